@@ -156,6 +156,14 @@ var arrows = []arrow{
 		why: "the engine cannot tell whether its machine is simulated, who injects faults, or who checks",
 	},
 	{
+		from: "internal/...",
+		why:  "helpers that every layer may use cannot depend on any layer",
+	},
+	{
+		from: "docs/...",
+		why:  "the manual's tests use the product as a reader does, through its commands",
+	},
+	{
 		from: "model/...",
 		may:  []string{"model/...", "engine/page"},
 		why:  "what is right must not be computed by the code that it judges",
@@ -246,6 +254,9 @@ func (a *arrow) targets() string {
 }
 
 func testAllows(dir, imported string) bool {
+	if imported == "internal/testtier" {
+		return true
+	}
 	for _, more := range testMay {
 		if covers(more.from, dir) && coversAny(more.may, imported) {
 			return true

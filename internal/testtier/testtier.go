@@ -1,0 +1,60 @@
+// Package testtier sizes tests. A plain "go test" runs the quick tier, with few
+// seeds; TORNPAGE_TESTS=full runs the same assertions on many more, and adds the
+// tests that build programs or need a browser. Only test files import it.
+package testtier
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"strconv"
+	"testing"
+)
+
+// Full reports whether the full tier was requested. It panics on an unknown
+// tier, so that a typo cannot silently run fewer tests.
+func Full() bool {
+	switch tier := os.Getenv("TORNPAGE_TESTS"); tier {
+	case "", "quick":
+		return false
+	case "full":
+		return true
+	default:
+		panic(fmt.Sprintf("TORNPAGE_TESTS=%q: use quick or full", tier))
+	}
+}
+
+// Pick returns the value for the current tier, such as a seed count or a list of cases.
+func Pick[T any](quick, full T) T {
+	if Full() {
+		return full
+	}
+	return quick
+}
+
+// FullOnly skips the test in the quick tier.
+func FullOnly(t testing.TB) {
+	t.Helper()
+	if !Full() {
+		t.Skip("set TORNPAGE_TESTS=full to run this test")
+	}
+}
+
+// Rapid fixes the seed of a package's rapid properties and, in the quick tier,
+// limits each to quickChecks cases. Call it from an init function in a test
+// file. The RAPID_* variables and -rapid.* flags take precedence.
+func Rapid(quickChecks int) {
+	setDefault("rapid.seed", "RAPID_SEED", 1)
+	if !Full() {
+		setDefault("rapid.checks", "RAPID_CHECKS", quickChecks)
+	}
+}
+
+func setDefault(flagName, envName string, value int) {
+	if os.Getenv(envName) != "" {
+		return
+	}
+	if err := flag.Set(flagName, strconv.Itoa(value)); err != nil {
+		panic(fmt.Sprintf("testtier.Rapid needs a package that imports rapid: %v", err))
+	}
+}
