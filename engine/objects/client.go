@@ -13,6 +13,10 @@ var (
 	ErrNotFound    = errors.New("no such object")
 	ErrUnavailable = errors.New("object storage does not answer; nothing is known of what was asked")
 	ErrDamaged     = errors.New("the object is damaged")
+	// ErrRange is S3's 416: the range starts at or past the end of the object.
+	ErrRange = errors.New("range not satisfiable")
+	// ErrPrecondition is S3's 412: a conditional put was rejected and changed nothing.
+	ErrPrecondition = errors.New("precondition failed")
 )
 
 // Client asks the service. Several tasks of a process may share one.
@@ -44,20 +48,39 @@ func NewClient(m host.Machine, cfg Config) *Client {
 // Put blocks until the object is durable; it replaces one of the same key. After
 // ErrUnavailable it may have happened, or happen yet.
 func (c *Client) Put(key string, content []byte) error {
-	if len(content) > MaxObject {
-		return fmt.Errorf("objects: %q of %d bytes, an object has at most %d: put it in parts", key, len(content), MaxObject)
+	return c.put(&request{op: opPut, key: key, body: content})
+}
+
+func (c *Client) put(q *request) error {
+	if len(q.body) > MaxObject {
+		return fmt.Errorf("objects: %q of %d bytes, an object has at most %d: put it in parts", q.key, len(q.body), MaxObject)
 	}
-	_, err := c.ask(&request{op: opPut, key: key, body: content})
+	_, err := c.ask(q)
 	return err
 }
 
 // Get blocks for an object.
-func (c *Client) Get(key string) ([]byte, error) { return c.GetRange(key, 0, MaxObject) }
+func (c *Client) Get(key string) ([]byte, error) {
+	return c.ask(&request{op: opGet, key: key, length: MaxObject})
+}
 
 // GetRange blocks for length bytes of an object from offset on, or as many as
-// there are.
+// there are. A range that starts at or past the end is ErrRange.
 func (c *Client) GetRange(key string, offset, length int) ([]byte, error) {
-	return c.ask(&request{op: opGet, key: key, offset: uint32(offset), length: uint32(length)})
+	return c.GetRange64(key, int64(offset), int64(length))
+}
+
+// GetRange64 is GetRange with 64-bit offsets on every platform.
+func (c *Client) GetRange64(key string, offset, length int64) ([]byte, error) {
+	if offset < 0 || length < 0 {
+		return nil, fmt.Errorf("objects: %q: %w: offset %d and length %d must not be negative", key, ErrRange, offset, length)
+	}
+	// No object is longer than MaxObject, so clamping does not change the result.
+	b, err := c.ask(&request{op: opGet, key: key, offset: uint32(min(offset, MaxObject)), length: uint32(min(length, MaxObject))})
+	if err == nil && len(b) == 0 && length > 0 {
+		return nil, fmt.Errorf("objects: %q: %w: offset %d is at or past the end", key, ErrRange, offset)
+	}
+	return b, err
 }
 
 // Delete blocks until there is no object of that key.
@@ -89,7 +112,7 @@ func (c *Client) List(prefix, after string) (keys []string, err error) {
 
 // ask tries until it has an answer, or has tried enough (O5).
 func (c *Client) ask(q *request) ([]byte, error) {
-	if q.op != opList {
+	if q.op != opList || q.key != "" {
 		if err := checkKey(q.key); err != nil {
 			return nil, err
 		}
@@ -104,6 +127,11 @@ func (c *Client) ask(q *request) ([]byte, error) {
 		switch {
 		case err != nil:
 			why = err
+		case a.status == statusPrecondition && try > 0:
+			return nil, fmt.Errorf("objects: %q: %w: the condition failed on a retry, and an earlier attempt may have succeeded: %w",
+				q.key, ErrUnavailable, why)
+		case a.status == statusPrecondition:
+			return nil, fmt.Errorf("objects: %q: %w", q.key, ErrPrecondition)
 		case a.status == statusNotFound:
 			return nil, fmt.Errorf("objects: %q: %w", q.key, ErrNotFound)
 		case a.status == statusDamaged:

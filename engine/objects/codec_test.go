@@ -13,7 +13,7 @@ import (
 func TestNames(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		key := rapid.OneOf(rapid.String(), rapid.StringMatching(`[a-z/+%.-]+`)).Draw(t, "key")
-		if checkKey(key) != nil {
+		if checkKey(key) != nil || isLong(key) {
 			return
 		}
 		number := rapid.Uint64().Draw(t, "number")
@@ -65,6 +65,7 @@ func FuzzFile(f *testing.F) {
 // read is written the same.
 func FuzzMessages(f *testing.F) {
 	f.Add((&request{op: opPut, id: 7, offset: 1, length: 2, key: "a/b", body: []byte("c")}).encode(nil))
+	f.Add((&request{op: opPutIfMatch, key: "a", match: ETagOf(nil), body: []byte("c")}).encode(nil))
 	f.Add((&answer{status: statusDamaged, id: 7, body: encodeKeys([]string{"a", ""})}).encode(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if q, err := decodeRequest(b); err == nil {

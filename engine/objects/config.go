@@ -16,13 +16,43 @@ type Config struct {
 	// Disk has the objects. Default "objects".
 	Disk string
 	// Timeout is how long a client waits for an answer before it tries again.
-	// Default 200 ms.
+	// Default 200 ms plus twice the longest delay that Latency adds.
 	Timeout time.Duration
 	// Pause is how long it waits before that. Default 20 ms.
 	Pause time.Duration
 	// Tries is how often it tries in all. Default 3.
 	Tries int
+	// Latency is added to the time that network and disk take. Default none.
+	Latency Latency
 }
+
+// Latency is the service time of a request. Concurrent requests do not delay
+// each other.
+type Latency struct {
+	Min, Max       time.Duration // time to first byte, drawn uniformly
+	BytesPerSecond int64         // transfer rate of one request; 0 is unlimited
+}
+
+// S3Latency returns the profile for studies: the 100 to 200 ms to first byte that
+// AWS documents for S3 Standard, and an assumed 85 MB/s for each request.
+func S3Latency() Latency {
+	return Latency{Min: 100 * time.Millisecond, Max: 200 * time.Millisecond, BytesPerSecond: 85e6}
+}
+
+// Draw returns the service time of a request that transfers size bytes.
+func (l Latency) Draw(r *host.Rand, size int) time.Duration {
+	return l.Min + time.Duration(r.N(uint64(max(0, l.Max-l.Min)))) + l.transfer(size)
+}
+
+func (l Latency) transfer(size int) time.Duration {
+	if l.BytesPerSecond <= 0 {
+		return 0
+	}
+	return time.Duration(int64(size) * int64(time.Second) / l.BytesPerSecond)
+}
+
+// MaxKey is the longest key in bytes, as in S3.
+const MaxKey = 1024
 
 // MaxObject is the longest object, in bytes.
 const MaxObject = 8 << 20
@@ -38,7 +68,7 @@ func (c Config) withDefaults() Config {
 		c.Disk = "objects"
 	}
 	if c.Timeout <= 0 {
-		c.Timeout = 200 * time.Millisecond
+		c.Timeout = 200*time.Millisecond + 2*(max(c.Latency.Min, c.Latency.Max, 0)+c.Latency.transfer(MaxObject))
 	}
 	if c.Pause <= 0 {
 		c.Pause = 20 * time.Millisecond

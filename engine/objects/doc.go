@@ -25,6 +25,8 @@
 //	O4  Get and List show what O1 protects, and every acknowledged Put.
 //	O5  Every call of a client ends: after Config.Tries tries, each bounded by
 //	    Config.Timeout and the time that the machine takes to dial.
+//	O6  A conditional put tests its condition and writes in one atomic step. After
+//	    ErrPrecondition it has changed nothing and never will.
 //
 // # Not promised
 //
@@ -45,5 +47,5 @@
 //	objects.retried      a client tries again
 //	objects.unavailable  a client gave up
 //
-// Reading route: client.go, server.go; index.go, file.go, name.go; message.go.
+// Reading route: client.go, server.go, conditional.go; index.go, file.go, name.go, longkey.go; message.go.
 package objects

@@ -18,6 +18,7 @@ import (
 //	sums     4  for each 32 KiB of it, CRC-32C
 //	sum      4  of all before
 //	content
+//	key and its length (2), only if the key is too long for the file name
 const (
 	magic     = "tornobj1"
 	fixedPart = len(magic) + 4

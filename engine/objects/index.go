@@ -47,11 +47,12 @@ func (x index) list(prefix, after string) (keys []string) {
 
 // load reads the names on a disk. It removes what a crash has left: files that
 // were being written, and versions that a newer one had replaced. Then it makes
-// all names durable, for a kill may have come before that.
-func load(m host.Machine, disk host.Disk) (x index, last uint64, err error) {
+// all names durable, for a kill may have come before that. Objects with long
+// keys are returned in long, by digest.
+func load(m host.Machine, disk host.Disk) (x, long index, last uint64, err error) {
 	names, err := disk.List()
 	if err != nil {
-		return nil, 0, fmt.Errorf("objects: list the disk: %w", err)
+		return nil, nil, 0, fmt.Errorf("objects: list the disk: %w", err)
 	}
 	cleaned := false
 	remove := func(name string) error {
@@ -60,6 +61,11 @@ func load(m host.Machine, disk host.Disk) (x index, last uint64, err error) {
 	}
 	for _, name := range names { // sorted, so by number
 		number, key, ok := parseName(name)
+		into, nameOf := &x, fileName
+		if !ok {
+			number, key, ok = parseDigestName(name)
+			into, nameOf = &long, digestName
+		}
 		switch {
 		case strings.HasPrefix(name, temporary):
 			err = remove(name)
@@ -67,19 +73,19 @@ func load(m host.Machine, disk host.Disk) (x index, last uint64, err error) {
 			m.Logf("objects: %q on the disk is no object; ignored", name)
 		default:
 			last = max(last, number)
-			if old, replaced := x.put(key, number); replaced {
-				err = remove(fileName(old, key))
+			if old, replaced := into.put(key, number); replaced {
+				err = remove(nameOf(old, key))
 			}
 		}
 		if err != nil {
-			return nil, 0, fmt.Errorf("objects: remove what a crash left: %w", err)
+			return nil, nil, 0, fmt.Errorf("objects: remove what a crash left: %w", err)
 		}
 	}
 	if cleaned {
 		m.Mark("objects.cleaned")
 	}
 	if err := disk.SyncDir(); err != nil {
-		return nil, 0, fmt.Errorf("objects: sync the directory: %w", err)
+		return nil, nil, 0, fmt.Errorf("objects: sync the directory: %w", err)
 	}
-	return x, last, nil
+	return x, long, last, nil
 }

@@ -10,8 +10,12 @@ const (
 	opGet
 	opList
 	opDelete
+	opPutIfAbsent
+	opPutIfMatch
 	ops
 )
+
+func (o op) isPut() bool { return o == opPut || o == opPutIfAbsent || o == opPutIfMatch }
 
 // status is how it ended.
 type status uint8
@@ -21,6 +25,7 @@ const (
 	statusNotFound
 	statusDamaged // the body says what
 	statusFailed  // the same; it may be well the next time
+	statusPrecondition
 	statuses
 )
 
@@ -32,6 +37,7 @@ type request struct {
 	id             uint64
 	offset, length uint32
 	key            string
+	match          ETag // only opPutIfMatch has it, between key and body
 	body           []byte
 }
 
@@ -51,6 +57,9 @@ func (q *request) encode(b []byte) []byte {
 	b = le.AppendUint32(b, q.length)
 	b = le.AppendUint16(b, uint16(len(q.key)))
 	b = append(b, q.key...)
+	if q.op == opPutIfMatch {
+		b = append(b, q.match[:]...)
+	}
 	return append(b, q.body...)
 }
 
@@ -65,6 +74,12 @@ func decodeRequest(b []byte) (q request, err error) {
 		return q, fmt.Errorf("request with a key of %d bytes, have %d", n, len(rest))
 	}
 	q.key, q.body = string(rest[:n]), rest[n:]
+	if q.op == opPutIfMatch {
+		if len(q.body) < len(q.match) {
+			return q, fmt.Errorf("conditional put of %q without an ETag", q.key)
+		}
+		q.body = q.body[copy(q.match[:], q.body):]
+	}
 	if q.op != opList {
 		err = checkKey(q.key)
 	}

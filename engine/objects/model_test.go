@@ -25,6 +25,9 @@ type model struct {
 	wrong string
 }
 
+// modelKey returns the i-th key. Every second one is too long for a file name.
+func modelKey(i int) string { return fmt.Sprintf("k/%0*d", i%2*500, i) }
+
 // may narrows what a key holds to what was seen.
 func (k *model) saw(key, content string) {
 	if !slices.Contains(k.may[key], content) && k.wrong == "" {
@@ -41,7 +44,7 @@ func (k *model) boot(m host.Machine) {
 	r := m.Rand("model", 0)
 	for {
 		m.Sleep(time.Duration(r.N(uint64(3 * time.Millisecond))))
-		key := fmt.Sprintf("k/%d", r.N(6))
+		key := modelKey(int(r.N(6)))
 		k.calls++
 		switch r.N(5) {
 		case 0, 1:
@@ -100,7 +103,7 @@ func TestModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		k := &model{may: map[string][]string{}}
 		for i := range 6 {
-			k.may[fmt.Sprintf("k/%d", i)] = []string{""}
+			k.may[modelKey(i)] = []string{""}
 		}
 		disk := simdisk.Config{Sector: rapid.SampledFrom([]int{512, 4096}).Draw(t, "sector")}
 		w := newWorld(t, rapid.Uint64().Draw(t, "seed"), disk, k.boot)

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-
-	"tornpage/engine/host"
 )
 
 // A file's name is the number of its put, 16 hexadecimal digits, a minus and the
@@ -19,9 +17,8 @@ const (
 
 // checkKey is an error for a key that no object can have.
 func checkKey(key string) error {
-	if n := len(temporary) + digits + 1 + len(escape(key)); key == "" || n > host.MaxFileName {
-		return fmt.Errorf("objects: %.300q is no key: it needs %d bytes of a file's name, which has 1 to %d; take a shorter one",
-			key, n, host.MaxFileName)
+	if key == "" || len(key) > MaxKey {
+		return fmt.Errorf("objects: %.60q is no key: it has %d bytes and a key has 1 to %d; take a shorter one", key, len(key), MaxKey)
 	}
 	return nil
 }
@@ -69,6 +66,9 @@ func unescape(name string) (key string, ok bool) {
 }
 
 func fileName(number uint64, key string) string {
+	if isLong(key) {
+		return digestName(number, digestOf(key))
+	}
 	return fmt.Sprintf("%0*x-%s", digits, number, escape(key))
 }
 

@@ -47,7 +47,7 @@ func TestCalls(t *testing.T) {
 		require.ErrorIs(t, err, objects.ErrNotFound)
 
 		require.ErrorContains(t, c.Put("", nil), "is no key")
-		require.ErrorContains(t, c.Put(strings.Repeat("x", 300), nil), "take a shorter one")
+		require.ErrorContains(t, c.Put(strings.Repeat("x", objects.MaxKey+1), nil), "take a shorter one")
 		require.ErrorContains(t, c.Put("big", make([]byte, objects.MaxObject+1)), "put it in parts")
 	})
 }

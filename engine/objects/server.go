@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"tornpage/engine/host"
 )
@@ -14,6 +15,10 @@ type server struct {
 	disk host.Disk
 	all  index
 	last uint64 // number of the newest put
+
+	unresolved index // by digest: objects whose long key could not be read yet
+	latency    Latency
+	rand       host.Rand
 
 	busy []string   // keys that are being put or deleted
 	free *host.Cond // one of them no longer is
@@ -32,9 +37,13 @@ func Run(m host.Machine, cfg Config) {
 	cfg = cfg.withDefaults()
 	s := &server{m: m, disk: m.Disk(cfg.Disk), free: m.NewCond(host.WaitKey), synced: m.NewCond(host.WaitDirSync)}
 	var err error
-	if s.all, s.last, err = load(m, s.disk); err != nil {
+	if s.all, s.unresolved, s.last, err = load(m, s.disk); err != nil {
 		m.Exit(err)
 	}
+	if err := s.resolveAll(); err != nil {
+		m.Logf("objects: %v", err)
+	}
+	s.latency, s.rand = cfg.Latency, m.Rand("objects.latency", 0)
 	m.Logf("objects: %d objects", len(s.all))
 	m.Listen(cfg.Port, s.accept)
 	for {
@@ -57,7 +66,10 @@ func (s *server) accept(c host.Conn) {
 		}
 		q.body = s.keep(&q)
 		s.m.Go("object request", func() {
+			// The delay comes first, so that overlapping requests take effect in any order.
+			s.delay(s.latency.Draw(&s.rand, len(q.body)))
 			a := s.do(&q)
+			s.delay(s.latency.transfer(len(a.body)))
 			a.id = q.id
 			s.spare = append(s.spare, q.body)
 			s.m.Charge(host.WorkMessage, 1)
@@ -67,6 +79,12 @@ func (s *server) accept(c host.Conn) {
 	})
 }
 
+func (s *server) delay(d time.Duration) {
+	if d > 0 {
+		s.m.Sleep(d)
+	}
+}
+
 // keep copies the body of a request, which is longer there than its message. For a
 // put it becomes what the object's file has.
 func (s *server) keep(q *request) []byte {
@@ -74,21 +92,28 @@ func (s *server) keep(q *request) []byte {
 	if last := len(s.spare) - 1; last >= 0 {
 		b, s.spare = s.spare[last], s.spare[:last]
 	}
-	if q.op == opPut {
-		return seal(b, q.body)
+	if q.op.isPut() {
+		return appendLongKey(seal(b, q.body), q.key)
 	}
 	return append(b[:0], q.body...)
 }
 
 func (s *server) do(q *request) answer {
+	s.resolve(q.key)
 	switch q.op {
 	case opList:
+		if err := s.resolveAll(); err != nil {
+			return s.readFailure(err)
+		}
 		return answer{body: encodeKeys(s.all.list(q.key, string(q.body)))}
 	case opGet:
 		return s.get(q)
 	}
 	s.lock(q.key)
 	defer s.unlock(q.key)
+	if a := s.checkCondition(q); a.status != statusOK {
+		return a
+	}
 	if q.op == opDelete {
 		s.delete(q.key)
 	} else if err := s.put(q.key, q.body); err != nil {
@@ -107,7 +132,7 @@ func (s *server) get(q *request) answer {
 			return answer{status: statusNotFound}
 		}
 		number := s.all[i].number
-		b, err := s.read(fileName(number, q.key), int(q.offset), int(q.length))
+		b, err := s.read(fileName(number, q.key), int(min(q.offset, MaxObject)), int(min(q.length, MaxObject)))
 		gone := errors.Is(err, host.ErrNotExist)
 		if gone && slices.Contains(s.busy, q.key) {
 			s.free.Wait()
@@ -116,15 +141,20 @@ func (s *server) get(q *request) answer {
 		if i, found := s.all.find(q.key); gone && (!found || s.all[i].number != number) {
 			continue
 		}
-		switch {
-		case gone, errors.Is(err, ErrDamaged):
-			s.m.Mark("objects.damaged")
-			return answer{status: statusDamaged, body: []byte(err.Error())}
-		case err != nil:
-			return answer{status: statusFailed, body: []byte(err.Error())}
+		if err != nil {
+			return s.readFailure(err)
 		}
 		return answer{body: b}
 	}
+}
+
+// readFailure is the answer when the file of an existing object cannot be read.
+func (s *server) readFailure(err error) answer {
+	if errors.Is(err, host.ErrNotExist) || errors.Is(err, ErrDamaged) {
+		s.m.Mark("objects.damaged")
+		return answer{status: statusDamaged, body: []byte(err.Error())}
+	}
+	return answer{status: statusFailed, body: []byte(err.Error())}
 }
 
 func (s *server) read(name string, offset, length int) ([]byte, error) {
