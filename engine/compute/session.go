@@ -3,6 +3,7 @@ package compute
 import (
 	"tornpage/engine/db"
 	"tornpage/engine/invariant"
+	"tornpage/engine/row"
 	"tornpage/engine/table"
 	"tornpage/engine/txn"
 )
@@ -10,13 +11,14 @@ import (
 // Session is one connection: at most one transaction at a time. A statement
 // that fails fails its transaction, of which only the rollback is left.
 type Session struct {
-	e       *Engine
-	x       *txn.Xact // nil: none
-	block   bool      // x was begun by Begin
-	failed  bool      // a statement of the block has failed
-	gone    bool      // the client is
-	touched []touch
-	sets    []table.Set
+	e         *Engine
+	x         *txn.Xact // nil: none
+	block     bool      // x was begun by Begin
+	failed    bool      // a statement of the block has failed
+	gone      bool      // the client is
+	touched   []touch
+	sets      []table.Set
+	projected []row.Value // the row being returned
 }
 
 // touch is what a transaction has done to a table, for autovacuum.

@@ -62,16 +62,23 @@ func (s *Session) changed(t *table.Table, out *db.Results, was bool, err error, 
 
 // read executes Get and Scan.
 func (s *Session) read(t *table.Table, st *db.Stmt, out *db.Results) error {
+	if err := st.CheckColumns(t.Def()); err != nil {
+		return err
+	}
 	emit := func(values []row.Value, position []byte) error {
 		r := out.Last()
 		if s.conflicted() {
 			return errConflict
 		}
+		if !st.Matches(values) {
+			return nil
+		}
 		if st.Limit > 0 && r.Count >= st.Limit {
 			r.More = true
 			return table.ErrStop
 		}
-		if !out.AddRow(values) {
+		s.projected = st.Project(s.projected[:0], values)
+		if !out.AddRow(s.projected) {
 			r.More = true
 			return table.ErrStop
 		}

@@ -32,6 +32,7 @@ import (
 //	index T NAME COLUMN[-][,COLUMN[-]]... [unique]   drop T       (-: descending)
 //	insert T VALUE...   get T KEY... [@INDEX] [lock]   update T KEY COLUMN=VALUE|COLUMN+=VALUE [@INDEX]
 //	delete T KEY [@INDEX]   scan T [@INDEX] [from V] [to V] [desc] [limit N] [more]   heap T
+//	get, scan and heap also take [select NUMBER,...] [where NUMBER OPERATOR INT4]...
 //	vacuum T   check T
 //
 // A value "x*9000" is a text of so many x. "crash" kills the writer and boots it again.
@@ -256,6 +257,15 @@ func (s *talk) rows(st *db.Stmt, f []string) {
 			st.To = db.Bound{Key: []row.Value{s.key(def, f, 0, f[i])}, Inclusive: true}
 		case word == "more": // after the answer before
 			st.After = append([]byte(nil), s.next...)
+		case word == "select":
+			i++
+			for c := range strings.SplitSeq(f[i], ",") {
+				st.Columns = append(st.Columns, int(s.value(row.Int4, c).N))
+			}
+		case word == "where":
+			op := slices.Index([]string{"=", "<>", "<", "<=", ">", ">=", "is-null", "is-not-null"}, f[i+2])
+			st.Where = append(st.Where, db.Predicate{Column: int(s.value(row.Int4, f[i+1]).N), Op: db.Operator(op), Value: s.value(row.Int4, f[i+3])})
+			i += 3
 		case word == "limit":
 			i++
 			st.Limit, _ = strconv.Atoi(f[i])

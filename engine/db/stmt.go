@@ -21,10 +21,10 @@ const (
 	CreateIndex                 // NewIndex
 	DropTable                   //
 	Insert                      // Row: a value for each column
-	Get                         // Index, Key: all columns; ForUpdate, Limit, After
+	Get                         // Index, Key: all columns; ForUpdate, Limit, After, Columns, Where
 	Update                      // Index, Key: all columns of a unique index; Sets
 	Delete                      // Index, Key: all columns of a unique index
-	Scan                        // Index, From, To, Desc, or Heap; ForUpdate, Limit, After
+	Scan                        // Index, From, To, Desc, or Heap; ForUpdate, Limit, After, Columns, Where
 	Vacuum                      //
 	Check                       // answers with findings, rows of one text
 	kinds
@@ -107,12 +107,15 @@ type Stmt struct {
 	Sets      []Set
 	ForUpdate bool   // lock the rows until the transaction ends
 	After     []byte // go on after this position: Result.Next
+
+	Columns []int       // the columns to return, by number and in this order; empty: all
+	Where   []Predicate // return only rows that satisfy all of these; Limit counts those rows
 }
 
 // Reset makes s an empty statement of a kind, and keeps its memory.
 func (s *Stmt) Reset(k Kind) {
 	*s = Stmt{Kind: k, Row: s.Row[:0], Key: s.Key[:0], From: Bound{Key: s.From.Key[:0]}, To: Bound{Key: s.To.Key[:0]},
-		Sets: s.Sets[:0], After: s.After[:0]}
+		Sets: s.Sets[:0], After: s.After[:0], Columns: s.Columns[:0], Where: s.Where[:0]}
 }
 
 // Batch is a message of statements, in memory that is used again after Reset.

@@ -3,6 +3,7 @@ package db
 import (
 	"fmt"
 	"math"
+	"math/bits"
 
 	"tornpage/engine/row"
 )
@@ -36,13 +37,15 @@ const (
 	fForUpdate
 	fFromIn
 	fToIn
-	fAll = fToIn<<1 - 1
+	fColumns
+	fWhere
+	fAll = fWhere<<1 - 1
 )
 
 var fieldNames = [...]string{"level", "name", "table", "index", "table definition", "index definition", "row", "key", "from", "to",
-	"sets", "limit", "after", "desc", "heap", "for update", "from inclusive", "to inclusive"}
+	"sets", "limit", "after", "desc", "heap", "for update", "from inclusive", "to inclusive", "columns", "where"}
 
-const fRead = fLimit | fAfter | fForUpdate
+const fRead = fLimit | fAfter | fForUpdate | fColumns | fWhere
 
 var kindFields = [kinds]struct{ need, may uint32 }{
 	Begin:       {0, fLevel},
@@ -65,7 +68,7 @@ var kindFields = [kinds]struct{ need, may uint32 }{
 func (s *Stmt) fields() (f uint32) {
 	for i, there := range [...]bool{s.Level != 0, s.Name != "", s.Table != "", s.Index != "", s.Def != nil, s.NewIndex != nil,
 		len(s.Row) > 0, len(s.Key) > 0, len(s.From.Key) > 0, len(s.To.Key) > 0, len(s.Sets) > 0, s.Limit != 0, len(s.After) > 0,
-		s.Desc, s.Heap, s.ForUpdate, s.From.Inclusive, s.To.Inclusive} {
+		s.Desc, s.Heap, s.ForUpdate, s.From.Inclusive, s.To.Inclusive, len(s.Columns) > 0, len(s.Where) > 0} {
 		if there {
 			f |= 1 << i
 		}
@@ -80,13 +83,12 @@ func (s *Stmt) Validate() error {
 		return fmt.Errorf("statement %d is not known", s.Kind)
 	}
 	f, want := s.fields(), kindFields[s.Kind]
-	for i, name := range fieldNames {
-		switch bit := uint32(1) << i; {
-		case want.need&bit != 0 && f&bit == 0:
-			return fmt.Errorf("%v without %s", s.Kind, name)
-		case (want.need|want.may)&bit == 0 && f&bit != 0:
-			return fmt.Errorf("%v with %s, which it has no use for", s.Kind, name)
+	if wrong := (f ^ want.need) &^ want.may; wrong != 0 {
+		i := bits.TrailingZeros32(wrong)
+		if f&(1<<i) == 0 {
+			return fmt.Errorf("%v without %s", s.Kind, fieldNames[i])
 		}
+		return fmt.Errorf("%v with %s, which it has no use for", s.Kind, fieldNames[i])
 	}
 	if err := s.bounds(); err != nil {
 		return err
@@ -136,7 +138,7 @@ func (s *Stmt) bounds() error {
 	if s.NewIndex != nil {
 		return checkIndex(s.NewIndex)
 	}
-	return nil
+	return s.validateSelection()
 }
 
 // checkIndex checks a definition without its table: that it can be carried.

@@ -72,7 +72,7 @@ func appendStmt(dst []byte, s *Stmt) []byte {
 		dst = le.AppendUint16(dst, uint16(len(s.After)))
 		dst = append(dst, s.After...)
 	}
-	return dst
+	return appendSelection(dst, s)
 }
 
 func appendRow(dst []byte, values []row.Value) []byte {
@@ -178,7 +178,7 @@ func DecodeBatch(msg []byte, b *Batch) error {
 
 func (r *reader) stmt(b *Batch, s *Stmt) {
 	name, table, index := s.Name, s.Table, s.Index
-	*s = Stmt{Sets: s.Sets[:0]}
+	*s = Stmt{Sets: s.Sets[:0], Columns: s.Columns[:0], Where: s.Where[:0]}
 	s.Kind = Kind(r.u8("kind of statement", int(kinds)-1))
 	f := r.u32("flags of a statement", fAll)
 	if f&fLevel != 0 {
@@ -209,6 +209,7 @@ func (r *reader) stmt(b *Batch, s *Stmt) {
 	if f&fAfter != 0 {
 		s.After = r.take(r.u16("length of a position", MaxPosition), "position")
 	}
+	r.selection(f, s)
 	s.Desc, s.Heap, s.ForUpdate = f&fDesc != 0, f&fHeap != 0, f&fForUpdate != 0
 	s.From.Inclusive, s.To.Inclusive = f&fFromIn != 0, f&fToIn != 0
 	if got := s.fields(); r.err == nil && got != f {
