@@ -1,7 +1,7 @@
 package calibration
 
 import (
-	"slices"
+	"golang.org/x/exp/stats"
 
 	"tornpage/experiments/measured"
 )
@@ -80,8 +80,8 @@ func FitRead() (fetch, device float64) {
 			cold, coldSys, pages = elapsed, sys, r.Float("end_of_recovery_checkpoint_buffers")
 		}
 	}
-	fetch = (coldSys - median(warmSys)) / pages
-	return fetch, (cold-median(warm))/pages - fetch
+	fetch = (coldSys - stats.Median(warmSys)) / pages
+	return fetch, (cold-stats.Median(warm))/pages - fetch
 }
 
 // Commit is what a commit of one client is made of, in µs.
@@ -115,11 +115,11 @@ func FitCommit() Commit {
 			all[column] = append(all[column], r.Float(column))
 		}
 	}
-	c.Latency, c.Sync = 1000*mean(all["lat_avg_ms"]), 1000*mean(all["avg_sync_ms"])
-	c.Bandwidth = (longBytes - mean(all["avg_bytes_per_sync"])) / (long - c.Sync/1000) * 1000
-	c.P50, c.P95 = 1000*median(all["lat_p50_ms"]), 1000*median(all["lat_p95_ms"])
-	c.P99, c.P999 = 1000*median(all["lat_p99_ms"]), 1000*median(all["lat_p999_ms"])
-	c.Max = 1000 * median(all["lat_max_ms"])
+	c.Latency, c.Sync = 1000*stats.Mean(all["lat_avg_ms"]), 1000*stats.Mean(all["avg_sync_ms"])
+	c.Bandwidth = (longBytes - stats.Mean(all["avg_bytes_per_sync"])) / (long - c.Sync/1000) * 1000
+	c.P50, c.P95 = 1000*stats.Median(all["lat_p50_ms"]), 1000*stats.Median(all["lat_p95_ms"])
+	c.P99, c.P999 = 1000*stats.Median(all["lat_p99_ms"]), 1000*stats.Median(all["lat_p999_ms"])
+	c.Max = 1000 * stats.Median(all["lat_max_ms"])
 	return c
 }
 
@@ -158,17 +158,4 @@ func FitStatement() (base, process float64, fit *Fit, err error) {
 		return 0, 0, nil, err
 	}
 	return fit.Terms[0], fit.Terms[1], fit, nil
-}
-
-func mean(v []float64) (m float64) {
-	for _, x := range v {
-		m += x / float64(len(v))
-	}
-	return m
-}
-
-// median is the mean of the middle two if there are two.
-func median(v []float64) float64 {
-	v = slices.Sorted(slices.Values(v))
-	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
 }

@@ -3,6 +3,9 @@ package calibration
 import (
 	"errors"
 	"math"
+
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/mat"
 )
 
 // ErrSingular says that the rows do not tell the terms apart.
@@ -27,27 +30,20 @@ func (f *Fit) Predict(x []float64) (y float64) {
 // the relative errors is smallest: a measurement of milliseconds counts as much
 // as one of seconds. All y must be positive.
 func Relative(x [][]float64, y []float64) (*Fit, error) {
-	if len(x) == 0 || len(x) != len(y) {
+	if len(x) == 0 || len(x) != len(y) || len(x[0]) == 0 || len(x) < len(x[0]) {
 		return nil, ErrSingular
 	}
-	n := len(x[0])
-	a := make([][]float64, n) // normal equations, the right side in the last column
-	for i := range a {
-		a[i] = make([]float64, n+1)
-	}
+	// Dividing each row by its y makes the residuals relative.
+	a, ones := mat.NewDense(len(x), len(x[0]), nil), mat.NewVecDense(len(x), nil)
 	for r := range x {
-		for i := range n {
-			for j := range n {
-				a[i][j] += x[r][i] / y[r] * x[r][j] / y[r]
-			}
-			a[i][n] += x[r][i] / y[r]
-		}
+		floats.ScaleTo(a.RawRowView(r), 1/y[r], x[r])
+		ones.SetVec(r, 1)
 	}
-	terms, err := solve(a)
-	if err != nil {
-		return nil, err
+	var terms mat.VecDense
+	if mat.Cond(a, 2) > 1e12 || terms.SolveVec(a, ones) != nil {
+		return nil, ErrSingular
 	}
-	f := &Fit{Terms: terms}
+	f := &Fit{Terms: terms.RawVector().Data}
 	for r := range x {
 		off := f.Predict(x[r])/y[r] - 1
 		f.Worst = max(f.Worst, math.Abs(off))
@@ -55,35 +51,4 @@ func Relative(x [][]float64, y []float64) (*Fit, error) {
 	}
 	f.RMS = math.Sqrt(f.RMS)
 	return f, nil
-}
-
-// solve is Gauss's elimination with the largest pivot of each column.
-func solve(a [][]float64) ([]float64, error) {
-	n := len(a)
-	for c := range n {
-		p := c
-		for r := c + 1; r < n; r++ {
-			if math.Abs(a[r][c]) > math.Abs(a[p][c]) {
-				p = r
-			}
-		}
-		a[c], a[p] = a[p], a[c]
-		if math.Abs(a[c][c]) < 1e-12 {
-			return nil, ErrSingular
-		}
-		for r := range n {
-			if r == c {
-				continue
-			}
-			k := a[r][c] / a[c][c]
-			for j := c; j <= n; j++ {
-				a[r][j] -= k * a[c][j]
-			}
-		}
-	}
-	terms := make([]float64, n)
-	for i := range n {
-		terms[i] = a[i][n] / a[i][i]
-	}
-	return terms, nil
 }
