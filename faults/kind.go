@@ -1,6 +1,10 @@
 package faults
 
-import "fmt"
+import (
+	"fmt"
+
+	"tornpage/internal/suggest"
+)
 
 // Kind is one kind of fault: what swarms switch on, budgets allow and coverage
 // counts. Cures (boot, zone up, heal, quiet) have none.
@@ -79,7 +83,7 @@ func ParseKind(name string) (Kind, error) {
 			return Kind(k), nil
 		}
 	}
-	return 0, fmt.Errorf("unknown kind of fault %q%s", name, didYouMean(name, kindNames[:]))
+	return 0, suggest.Unknown("kind of fault", name, kindNames[:])
 }
 
 // damages reports whether the kind leaves harm on a disk after it ended: what

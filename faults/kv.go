@@ -3,8 +3,11 @@ package faults
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+
+	"tornpage/internal/suggest"
 )
 
 // Values reads the settings of one line of a plan. Each getter takes the value
@@ -56,20 +59,26 @@ func (v *Values) Choice(key, def string, options ...string) string {
 	if !ok {
 		return def
 	}
-	if !slices.Contains(options, s) {
-		v.fail(key, fmt.Errorf("%q is not one of %s", s, strings.Join(options, ", ")))
-		return def
+	if slices.Contains(options, s) {
+		return s
 	}
-	return s
+	value, isBool := parseBool(s)
+	for _, option := range options {
+		if b, ok := parseBool(option); strings.EqualFold(option, s) || isBool && ok && b == value {
+			return option
+		}
+	}
+	v.fail(key, fmt.Errorf("%q is not one of %s%s", s, strings.Join(options, ", "), suggest.DidYouMean(s, options)))
+	return def
 }
 
 // Int returns the whole number of key, within least and most, or def.
 func (v *Values) Int(key string, def, least, most int64) int64 {
-	return get(v, key, def, least, most, func(s string) (int64, error) {
+	return get(v, key, def, least, most, formatInt, func(s string) (int64, error) {
 		body, negative := strings.CutPrefix(s, "-")
-		n, ok := digits(body)
+		n, ok := wholeNumber(body)
 		if !ok || n > 1<<63-1 {
-			return 0, fmt.Errorf("%q is no whole number", s)
+			return 0, fmt.Errorf("%q is not a whole number", s)
 		}
 		if negative {
 			return -int64(n), nil
@@ -81,42 +90,42 @@ func (v *Values) Int(key string, def, least, most int64) int64 {
 // Bytes returns the size of key in bytes ("8KiB"), within least and most, or
 // def.
 func (v *Values) Bytes(key string, def, least, most int64) int64 {
-	return get(v, key, def, least, most, ParseBytes)
+	return get(v, key, def, least, most, formatBytes, ParseBytes)
 }
 
 // Duration returns the time of key ("10ms"), within least and most, or def.
 func (v *Values) Duration(key string, def, least, most time.Duration) time.Duration {
-	return get(v, key, def, least, most, ParseDuration)
+	return get(v, key, def, least, most, time.Duration.String, ParseDuration)
 }
 
 // Rate returns the chance of key ("5%"), or def.
 func (v *Values) Rate(key string, def Rate) Rate {
-	return get(v, key, def, 0, Million, ParseRate)
+	return get(v, key, def, 0, Million, Rate.String, ParseRate)
 }
 
-// Bool returns key, one of on, off, true and false, or def.
+// Bool returns key, or def. It reads on, off, true, false, yes, no, 1 and 0.
 func (v *Values) Bool(key string, def bool) bool {
 	s, ok := v.lookup(key)
-	switch {
-	case !ok:
+	if !ok {
 		return def
-	case s == "on" || s == "true":
-		return true
-	case s == "off" || s == "false":
-		return false
+	}
+	if value, ok := parseBool(s); ok {
+		return value
 	}
 	v.fail(key, fmt.Errorf("%q is neither on nor off", s))
 	return def
 }
 
-func get[T int64 | time.Duration | Rate](v *Values, key string, def, least, most T, parse func(string) (T, error)) T {
+func formatInt(n int64) string { return strconv.FormatInt(n, 10) }
+
+func get[T int64 | time.Duration | Rate](v *Values, key string, def, least, most T, format func(T) string, parse func(string) (T, error)) T {
 	s, ok := v.lookup(key)
 	if !ok {
 		return def
 	}
 	n, err := parse(s)
 	if err == nil && (n < least || n > most) {
-		err = fmt.Errorf("%s is not within %v and %v", s, least, most)
+		err = fmt.Errorf("%s is outside the valid range (%s to %s)", s, format(least), format(most))
 	}
 	if err != nil {
 		v.fail(key, err)
@@ -149,7 +158,7 @@ func (v *Values) Err() error {
 	for _, kv := range v.kvs {
 		if !slices.Contains(v.known, kv.Key) {
 			keys := slices.Sorted(slices.Values(v.known))
-			return fmt.Errorf("%s: unknown key %q%s; known: %s", v.line, kv.Key, didYouMean(kv.Key, keys), list(slices.Compact(keys)))
+			return fmt.Errorf("%s: unknown key %q%s; known: %s", v.line, kv.Key, suggest.DidYouMean(kv.Key, keys), list(slices.Compact(keys)))
 		}
 	}
 	return nil

@@ -31,12 +31,12 @@ func TestValues(t *testing.T) {
 
 func TestValuesErrors(t *testing.T) {
 	for want, read := range map[string]func(*faults.Values){
-		`config: k: "x" is no whole number`:           func(v *faults.Values) { v.Int("k", 0, 0, 1) },
+		`config: k: "x" is not a whole number`:        func(v *faults.Values) { v.Int("k", 0, 0, 1) },
 		`config: k: "x" is neither on nor off`:        func(v *faults.Values) { v.Bool("k", false) },
 		`config: k: "x" is not one of a, b`:           func(v *faults.Values) { v.Choice("k", "a", "a", "b") },
-		`config: k: "x" is no size: want bytes, or a`: func(v *faults.Values) { v.Bytes("k", 0, 0, 1) },
-		`config: k: "x" is no time: want a number`:    func(v *faults.Values) { v.Duration("k", 0, 0, 1) },
-		`config: k: "x" is no rate`:                   func(v *faults.Values) { v.Rate("k", 0) },
+		`config: k: invalid size "x": expected bytes`: func(v *faults.Values) { v.Bytes("k", 0, 0, 1) },
+		`config: k: invalid duration "x": expected`:   func(v *faults.Values) { v.Duration("k", 0, 0, 1) },
+		`config: k: invalid rate "x"`:                 func(v *faults.Values) { v.Rate("k", 0) },
 		`config: unknown key "k"; known: clients, ops`: func(v *faults.Values) {
 			v.Int("ops", 1, 0, 9)
 			v.Int("clients", 1, 0, 9)
@@ -52,7 +52,7 @@ func TestValuesErrors(t *testing.T) {
 	require.EqualError(t, v.Err(), `scenario: unknown key "client"; did you mean "clients"?; known: clients`)
 	v = faults.NewValues("scenario", []faults.KV{{"clients", "9"}})
 	require.Equal(t, int64(1), v.Int("clients", 1, 0, 8), "a bad value leaves the default")
-	require.EqualError(t, v.Err(), `scenario: clients: 9 is not within 0 and 8`)
+	require.EqualError(t, v.Err(), `scenario: clients: 9 is outside the valid range (0 to 8)`)
 }
 
 func TestUnits(t *testing.T) {
@@ -69,22 +69,22 @@ func TestUnits(t *testing.T) {
 	}
 	for text, want := range map[string]time.Duration{
 		"0s": 0, "1.5s": 1500 * time.Millisecond, "2m": 2 * time.Minute, "0.001us": 1, "3µs": 3000, "-5ms": -5 * time.Millisecond,
-		"2400h": 2400 * time.Hour,
+		"2400h": 2400 * time.Hour, "1m0.5s": 60500 * time.Millisecond, "5min": 5 * time.Minute, "1d": 24 * time.Hour, "3MS": 3e6, "0": 0,
 	} {
 		got, err := faults.ParseDuration(text)
 		require.NoError(t, err, text)
 		require.Equal(t, want, got, text)
 	}
-	for _, bad := range []string{"", "s", "5", "1.2.3s", "0.0001us", "2401h", "1 s", "--1s", "1d", "99999999999999999999999h"} {
+	for _, bad := range []string{"", "s", "5", "1.2.3s", "0.0001us", "2401h", "1 s", "--1s", "1w", "1s1m", "1m5", "1,5s", "100d1ns", "99999999999999999999999h"} {
 		_, err := faults.ParseDuration(bad)
 		require.Error(t, err, bad)
 	}
-	for text, want := range map[string]int64{"0": 0, "512": 512, "512B": 512, "8KiB": 8192, "16MiB": 16 << 20, "2GiB": 2 << 30} {
+	for text, want := range map[string]int64{"0": 0, "512": 512, "512B": 512, "8KiB": 8192, "16MiB": 16 << 20, "2GiB": 2 << 30, "8kB": 8192, "1.5mb": 3 << 19, "8,192": 8192} {
 		got, err := faults.ParseBytes(text)
 		require.NoError(t, err, text)
 		require.Equal(t, want, got, text)
 	}
-	for _, bad := range []string{"", "KiB", "8kb", "-1", "9223372036854775807KiB", "99999999999999999999"} {
+	for _, bad := range []string{"", "KiB", "8kbit", "1,5MB", "8.192", "0.1kB", "-1", "9223372036854775807KiB", "99999999999999999999"} {
 		_, err := faults.ParseBytes(bad)
 		require.Error(t, err, bad)
 	}
@@ -99,6 +99,9 @@ func TestUnitsPrintAndParse(t *testing.T) {
 		limit := int64(100 * 24 * time.Hour)
 		d := time.Duration(rapid.Int64Range(-limit, limit).Draw(t, "time"))
 		again, err := faults.ParseDuration(faults.FormatDuration(d))
+		require.NoError(t, err)
+		require.Equal(t, d, again)
+		again, err = faults.ParseDuration(d.String())
 		require.NoError(t, err)
 		require.Equal(t, d, again)
 	})

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"tornpage/internal/suggest"
 )
 
 // Names is what a plan may name: the parts of one world.
@@ -107,7 +109,7 @@ func known(what, name string, all []string) error {
 	if slices.Contains(all, name) {
 		return nil
 	}
-	return fmt.Errorf("there is no %s %q%s; there is: %s", what, name, didYouMean(name, all), list(all))
+	return suggest.Unknown(what, name, all)
 }
 
 func list(names []string) string {
@@ -115,44 +117,4 @@ func list(names []string) string {
 		return "none"
 	}
 	return strings.Join(names, ", ")
-}
-
-// didYouMean returns a hint at the candidate nearest to name, or nothing if
-// none is within two letters and a third of the name, at least one kept.
-func didYouMean(name string, candidates []string) string {
-	if len(name) > maxName {
-		return ""
-	}
-	best, at := min(2, (len(name)+2)/3, len(name)-1)+1, ""
-	for _, c := range candidates {
-		if d := editDistance(name, c); d < best {
-			best, at = d, c
-		}
-	}
-	if at == "" {
-		return ""
-	}
-	return fmt.Sprintf("; did you mean %q?", at)
-}
-
-// editDistance counts the bytes to insert, delete or replace to turn a into b
-// (Levenshtein).
-func editDistance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := diagonal
-			if a[i] != b[j] {
-				cost++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(cost, row[j]+1, row[j+1]+1)
-		}
-	}
-	return row[len(b)]
 }

@@ -3,6 +3,8 @@ package faults
 import (
 	"fmt"
 	"strings"
+
+	"tornpage/internal/suggest"
 )
 
 // SyntaxError says where a plan's text goes wrong, what is there and what was
@@ -127,7 +129,7 @@ func (s *scanner) wrap(w word, err error) error {
 
 // unknown is the error for a word that is none of a closed set.
 func (s *scanner) unknown(what string, w word, known []string) error {
-	return s.errorIn(w, "unknown %s %s%s; known: %s", what, quote(w.text), didYouMean(w.text, known), list(known))
+	return s.wrap(w, suggest.Unknown(what, w.text, known))
 }
 
 // quote quotes a word of foreign text, shortened so that errors stay readable.

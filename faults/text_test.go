@@ -134,7 +134,7 @@ func TestCheckRefuses(t *testing.T) {
 		`no fault is given; want one of drop`:           step(faults.Step{Action: faults.Link{Ends: ends}}),
 		`drop: rate 100.0001% is above`:                 step(faults.Step{Action: faults.Link{Ends: ends, Faults: faults.LinkFaults{Drop: faults.Million + 1}}}),
 		`delay: time -1ns is out of range`:              step(faults.Step{Action: faults.Link{Ends: ends, Faults: faults.LinkFaults{Delay: -1}}}),
-		`slow: factor 1x is not within 2x and 1000000x`: step(faults.Step{Action: faults.Disk{Disk: disk, Faults: faults.DiskFaults{Slow: 1}}}),
+		`slow: factor 1x must be between 2x and 1000000x`: step(faults.Step{Action: faults.Disk{Disk: disk, Faults: faults.DiskFaults{Slow: 1}}}),
 		`the count of syncs is 0`:                       step(faults.Step{Action: faults.FailSync{Disk: disk}}),
 		`the count of sectors is 0`:                     step(faults.Step{Action: faults.Rot{Disk: disk}}),
 		`drift -1000000ppm`:                             step(faults.Step{Action: faults.Clock{Name: "a", Drift: -1_000_000}}),

@@ -117,7 +117,7 @@ func TestLogAndTrace(t *testing.T) {
 
 	_, stderr, code = call("run", scenario, "--trace", "no/such/directory/x")
 	require.Equal(t, exitUnknown, code)
-	require.Contains(t, stderr, "give another file with --trace")
+	require.Contains(t, stderr, "choose another file with --trace")
 }
 
 // lying is beyond every budget: the disk of the log acknowledges syncs that it

@@ -50,7 +50,7 @@ that is not the same. Needs the go command and the source of tornpage.`,
 	}
 	c.Flags().Uint64Var(&f.seed, "seed", 1, "the first seed")
 	c.Flags().Uint64Var(&f.seeds, "seeds", 20, "how many seeds")
-	c.Flags().StringVar(&f.src, "src", ".", "a directory of the source checkout")
+	c.Flags().StringVar(&f.src, "source", ".", "`DIR` of a tornpage checkout (alias: --src)")
 	c.Flags().BoolVar(&f.same, "same-binary", false, "build nothing: only the settings of the runtime, with this very program")
 	c.Flags().StringSliceVar(&f.skip, "skip", nil, "variants to leave out, like GOARCH=386 where the kernel runs no 32-bit programs")
 	return c

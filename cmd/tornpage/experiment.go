@@ -1,11 +1,7 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -179,26 +175,5 @@ func quoted(s string) string {
 	if s != "" && strings.Trim(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./=:,") == "" {
 		return s
 	}
-	return strconv.Quote(s)
-}
-
-// writable refuses, before a long run, files that could not be written after
-// it.
-func (f *studyFlags) writable() error {
-	for _, x := range [][2]string{{"csv", f.csv}, {"html", f.html}} {
-		if x[1] == "" {
-			continue
-		}
-		info, err := os.Stat(filepath.Dir(x[1]))
-		if err == nil && !info.IsDir() {
-			err = fmt.Errorf("%s is no directory", filepath.Dir(x[1]))
-		}
-		if info, e := os.Stat(x[1]); err == nil && e == nil && info.IsDir() {
-			err = errors.New(x[1] + " is a directory")
-		}
-		if err != nil {
-			return unknown(fmt.Errorf("--%s %s: %w", x[0], x[1], err), "give another file with --"+x[0])
-		}
-	}
-	return nil
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }

@@ -33,7 +33,7 @@ func (l *loadFlags) check() error {
 	if l.html != "" && !l.load {
 		return usage(errors.New("--html is the page of the load"), "add --load")
 	}
-	return (&studyFlags{html: l.html}).writable()
+	return nil
 }
 
 // interval is how often to look: finer than what is shown if the length of the

@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 func newRoot(a *app) *cobra.Command {
@@ -19,11 +20,18 @@ The same seed gives the same run, to the byte.
 Start with:  tornpage demo
 Exit codes:  0 clean, 1 a check is broken or a goal missed, 2 not known,
              3 runs differ, 64 usage`,
-		SilenceUsage:  true,
-		SilenceErrors: true,
+		SilenceUsage:      true,
+		SilenceErrors:     true,
+		PersistentPreRunE: checkOutputs,
 	}
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print JSON")
 	root.PersistentFlags().BoolVar(&a.noColor, "no-color", false, "print without colour (so does the environment's NO_COLOR)")
+	root.SetGlobalNormalizationFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		if name == "src" {
+			return "source"
+		}
+		return pflag.NormalizedName(name)
+	})
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		return usage(err, "try: "+c.CommandPath()+" --help")
 	})

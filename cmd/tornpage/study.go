@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/csv"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -17,13 +16,11 @@ import (
 	"tornpage/experiments/compare"
 	"tornpage/experiments/report"
 	"tornpage/experiments/validate"
+	"tornpage/internal/outfile"
 )
 
 // experiment runs one part and shows what it found.
 func (a *app) experiment(ctx context.Context, p validate.Part, f *studyFlags) error {
-	if err := f.writable(); err != nil {
-		return err
-	}
 	defer a.spare()()
 	r, done, err := a.study(ctx, p, f, f.resume, f.only)
 	if err != nil {
@@ -48,9 +45,6 @@ func (a *app) experiment(ctx context.Context, p validate.Part, f *studyFlags) er
 // validate runs parts and shows what they found together. A part that fails
 // does not keep others from their turn.
 func (a *app) validate(ctx context.Context, parts []validate.Part, f *studyFlags) error {
-	if err := f.writable(); err != nil {
-		return err
-	}
 	if f.resume != "" {
 		if err := os.MkdirAll(f.resume, 0o755); err != nil {
 			return unknown(err, "give another directory with --resume")
@@ -237,14 +231,7 @@ func (a *app) write(all []validate.Result, f *studyFlags) error {
 
 // inFile writes a file as a whole.
 func inFile(name string, write func(io.Writer) error) error {
-	file, err := os.Create(name)
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(write(file), file.Close()); err != nil {
-		return fmt.Errorf("%s is not complete: %w", name, err)
-	}
-	return nil
+	return outfile.Write(name, write)
 }
 
 // writePoints writes all points as CSV, numbers with all their digits.

@@ -23,13 +23,17 @@ var oshost = []string{"engine/host/oshost/..."}
 var arrows = []arrow{
 	{
 		from: "cmd/...",
-		may:  []string{"cmd/...", "experiments/...", "checkers/...", "faults/...", "sim/...", "engine/...", "model/..."},
+		may:  []string{"cmd/...", "experiments/...", "checkers/...", "faults/...", "sim/...", "engine/...", "model/...", "internal/..."},
 		why:  "commands are the top: nothing imports them",
 	},
 	{
 		from: "experiments/...",
-		may:  []string{"experiments/...", "checkers/...", "faults/...", "sim/...", "engine/...", "model/..."},
+		may:  []string{"experiments/...", "checkers/...", "faults/...", "sim/...", "engine/...", "model/...", "internal/..."},
 		why:  "an experiment puts engine, world, faults and checkers together; how it is shown belongs to cmd",
+	},
+	{
+		from: "internal/...",
+		why:  "helpers for reading input and writing output know nothing about databases",
 	},
 	{
 		from: "checkers/...",
@@ -38,7 +42,7 @@ var arrows = []arrow{
 	},
 	{
 		from: "faults/...",
-		may:  []string{"faults/...", "sim/...", "engine/host/..."}, never: oshost,
+		may:  []string{"faults/...", "sim/...", "engine/host/...", "internal/..."}, never: oshost,
 		why: "a plan acts on the simulated world and may not depend on which engine runs there",
 	},
 	{

@@ -1,0 +1,170 @@
+package faults
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"tornpage/internal/suggest"
+)
+
+// postgresAlias maps a PostgreSQL parameter to the setting with the same meaning.
+type postgresAlias struct {
+	name, key string
+	convert   func(value string) (string, error) // nil if values are the same
+}
+
+var postgresAliases = []postgresAlias{
+	{"full_page_writes", "fpw", nil},
+	{"data_checksums", "checksums", nil},
+	{"shared_buffers", "pool.pages", sizeToPages},
+	{"wal_buffers", "wal.buffer", pagesToSize},
+	{"wal_segment_size", "wal.segment", nil},
+	{"wal_compression", "wal.compression", boolToCompression},
+	{"max_slot_wal_keep_size", "wal.held", defaultUnit("MiB")},
+	{"checkpoint_timeout", "checkpoint.time", defaultUnit("s")},
+	{"checkpoint_completion_target", "checkpoint.target", fractionToPercent},
+	{"zero_damaged_pages", "zero-damaged", nil},
+	{"data_sync_retry", "trust-cache", nil},
+	{"fillfactor", "fill", nil},
+	{"autovacuum_naptime", "vacuum.nap", defaultUnit("s")},
+	{"autovacuum_vacuum_threshold", "vacuum.threshold", nil},
+	{"autovacuum_vacuum_insert_threshold", "vacuum.inserts", nil},
+	{"autovacuum_vacuum_cost_delay", "vacuum.delay", defaultUnit("ms")},
+	{"vacuum_cost_delay", "vacuum.delay", defaultUnit("ms")},
+	{"autovacuum_vacuum_cost_limit", "vacuum.limit", nil},
+	{"vacuum_cost_limit", "vacuum.limit", nil},
+	{"bgwriter_delay", "writer.delay", defaultUnit("ms")},
+	{"bgwriter_lru_maxpages", "writer.pages", nil},
+}
+
+// postgresRelatives are parameters whose closest setting means something else.
+// Translating them silently would run a different experiment.
+var postgresRelatives = []struct{ name, key, meaning string }{
+	{"max_wal_size", "checkpoint.bytes", "the WAL between checkpoints: max_wal_size / (1 + checkpoint_completion_target)"},
+	{"min_wal_size", "wal.kept", "the number of WAL segments kept for recycling"},
+	{"wal_keep_size", "wal.held", "the most WAL kept for a lagging standby"},
+	{"wal_log_hints", "hints", "whether hint bits are set; they are logged when checksums are on"},
+	{"synchronous_commit", "standby.sync", "whether a commit also waits for the standby"},
+	{"hot_standby_feedback", "feedback.every", "the feedback interval; 0s turns feedback off"},
+	{"maintenance_work_mem", "vacuum.dead", "the number of dead tuples per vacuum pass"},
+	{"max_connections", "clients", "the number of clients that run the workload"},
+}
+
+// PostgresNames returns the PostgreSQL parameters that NormalizeSetting accepts
+// in place of key.
+func PostgresNames(key string) (names []string) {
+	for _, a := range postgresAliases {
+		if a.key == key {
+			names = append(names, a.name)
+		}
+	}
+	return names
+}
+
+// NormalizeSetting translates a setting as a user typed it into one of the known
+// keys. It ignores letter case and the difference between "_", "-" and "." in
+// the key, and quotes and spaces in the value. It accepts PostgreSQL's parameter
+// names with their units: shared_buffers='1MB' becomes pool.pages=128. The error
+// for an unknown key suggests the closest one. Values checks the value later.
+func NormalizeSetting(kv KV, known []string) (KV, error) {
+	kv = KV{strings.TrimSpace(kv.Key), normalizeValue(kv.Value)}
+	if slices.Contains(known, kv.Key) {
+		return kv, nil
+	}
+	name, candidates := foldKey(kv.Key), slices.Clone(known)
+	for _, a := range postgresAliases {
+		if !slices.Contains(known, a.key) {
+			continue
+		}
+		if a.name == name {
+			return a.translate(kv.Value)
+		}
+		candidates = append(candidates, a.name)
+	}
+	for _, key := range known {
+		if foldKey(key) == name {
+			return KV{key, kv.Value}, nil
+		}
+	}
+	for _, r := range postgresRelatives {
+		if r.name == name && slices.Contains(known, r.key) {
+			return kv, fmt.Errorf("%s has no exact equivalent; did you mean %q? It sets %s", r.name, r.key, r.meaning)
+		}
+	}
+	return kv, suggest.Unknown("setting", kv.Key, candidates)
+}
+
+func (a postgresAlias) translate(value string) (kv KV, err error) {
+	if a.convert != nil {
+		if value, err = a.convert(value); err != nil {
+			return kv, fmt.Errorf("%s: %w", a.name, err)
+		}
+	}
+	return KV{a.key, value}, nil
+}
+
+var keySeparators = strings.NewReplacer(".", "_", "-", "_")
+
+func foldKey(key string) string { return keySeparators.Replace(strings.ToLower(key)) }
+
+// quoteMarks includes the typographic quotes that word processors substitute.
+const quoteMarks = "'\"`‘’“”"
+
+func normalizeValue(value string) string {
+	value = strings.TrimRight(strings.TrimSpace(value), ",;")
+	value = strings.TrimSpace(strings.Trim(value, quoteMarks))
+	if words := strings.Fields(value); len(words) == 2 && isUnit(words[1]) {
+		return words[0] + words[1]
+	}
+	if _, ok := parseBool(value); ok {
+		return strings.ToLower(value)
+	}
+	return value
+}
+
+// postgresPage is the unit of shared_buffers and wal_buffers, in bytes.
+const postgresPage = 8 << 10
+
+func defaultUnit(unit string) func(string) (string, error) {
+	return func(value string) (string, error) {
+		if _, _, ok := decimal(value); ok {
+			value += unit
+		}
+		return value, nil
+	}
+}
+
+func sizeToPages(value string) (string, error) {
+	if _, ok := wholeNumber(value); ok {
+		return value, nil
+	}
+	n, err := ParseBytes(value)
+	if err == nil && n%postgresPage != 0 {
+		err = fmt.Errorf("%s is not a multiple of the 8kB page size", value)
+	}
+	return strconv.FormatInt(n/postgresPage, 10), err
+}
+
+func pagesToSize(value string) (string, error) {
+	if n, ok := wholeNumber(value); ok && n < 1<<50 {
+		return formatBytes(int64(n) * postgresPage), nil
+	}
+	return value, nil
+}
+
+func fractionToPercent(value string) (string, error) {
+	num, den, ok := decimal(value)
+	if !ok || num > den || num*100%den != 0 {
+		return "", fmt.Errorf("expected a fraction from 0 to 1 with at most two decimals, found %s", quote(value))
+	}
+	return strconv.FormatUint(num*100/den, 10), nil
+}
+
+func boolToCompression(value string) (string, error) {
+	if on, _ := parseBool(value); on {
+		return "pglz", nil
+	}
+	return value, nil
+}
