@@ -1,8 +1,9 @@
 package groupcommit
 
 import (
-	"slices"
 	"time"
+
+	"golang.org/x/exp/stats"
 
 	"tornpage/engine/buffer"
 	"tornpage/engine/compute"
@@ -68,8 +69,8 @@ type outcome struct {
 	Latency  [5]float64 // ms: mean and the percentiles of quantiles
 }
 
-// quantiles are the percentiles that are compared, in tenths of a percent.
-var quantiles = [...]int{500, 950, 990, 999}
+// quantiles are the percentiles that are compared.
+var quantiles = [...]float64{0.5, 0.95, 0.99, 0.999}
 
 // measure runs so many clients on a server that has just made a checkpoint.
 // sync is synchronous_commit.
@@ -112,14 +113,10 @@ func measure(img *server.Image, seed uint64, z size, clients int, sync bool) (o 
 
 // latencies are the mean and the percentiles, as pgbench's log would give them.
 func (o *outcome) latencies(all []time.Duration) {
-	sum := time.Duration(0)
-	for _, l := range all {
-		sum += l
+	ms := make([]float64, len(all))
+	for i, l := range all {
+		ms[i] = float64(l) / 1e6
 	}
-	ms := func(l time.Duration) float64 { return float64(l) / 1e6 }
-	o.Latency[0] = ms(sum) / float64(len(all))
-	slices.Sort(all)
-	for i, q := range quantiles {
-		o.Latency[i+1] = ms(all[(len(all)-1)*q/1000])
-	}
+	o.Latency[0] = stats.Mean(ms)
+	copy(o.Latency[1:], stats.Quantiles(ms, quantiles[:]...))
 }
