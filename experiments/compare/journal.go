@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"sync"
 )
 
 // Journal is a file of results by name, one JSON line each, so that a long
@@ -16,6 +17,7 @@ import (
 type Journal struct {
 	path string
 	f    *os.File
+	mu   sync.Mutex // guards have and writes to f
 	have map[string]json.RawMessage
 }
 
@@ -99,10 +101,13 @@ func (j *Journal) Close() error {
 }
 
 // Once gives what measure gave, which runs only if the journal does not have
-// its result. j may be nil.
+// its result. j may be nil. It is safe for concurrent use.
 func Once[T any](j *Journal, name string, measure func() (T, error)) (v T, err error) {
 	if j != nil {
-		if raw, ok := j.have[name]; ok {
+		j.mu.Lock()
+		raw, ok := j.have[name]
+		j.mu.Unlock()
+		if ok {
 			if err := json.Unmarshal(raw, &v); err != nil {
 				return v, fmt.Errorf("%s: %s: %w; remove the file", j.path, name, err)
 			}
@@ -120,6 +125,8 @@ func Once[T any](j *Journal, name string, measure func() (T, error)) (v T, err e
 	if err != nil {
 		return v, err
 	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
 	j.have[name] = raw
 	_, err = j.f.Write(append(line, '\n'))
 	return v, err

@@ -1,6 +1,10 @@
 package compare
 
-import "context"
+import (
+	"context"
+
+	"tornpage/experiments/stats"
+)
 
 // Study is one comparison with a real server, or with another storage.
 type Study struct {
@@ -13,6 +17,9 @@ type Study struct {
 	// was asked for.
 	Against string
 	Run     func(context.Context, Job) (*Report, error)
+
+	// Claims are the published figures that Run tests; see Report.Claims.
+	Claims []Claim
 }
 
 // Job says how a study is to run.
@@ -21,6 +28,8 @@ type Job struct {
 	Seed    uint64   // of everything that is drawn
 	Only    []string // cases to run, by substrings of their names; none: all
 	Journal *Journal // nil: nothing is kept
+	// ClaimsOnly lets the study skip cases that none of its claims needs.
+	ClaimsOnly bool
 
 	// Planned is told how many cases there will be, and Done of each that has
 	// ended. Both may be nil.
@@ -51,6 +60,8 @@ type Report struct {
 	Goals  []Goal
 	Charts []Chart
 	Notes  []string // what differs, and by which mechanism
+	// Claims holds the measured value of each of Study.Claims, by name.
+	Claims map[string]stats.Estimate
 }
 
 // Point is one quantity of one case, measured on the real server (or what
@@ -96,6 +107,19 @@ type Chart struct {
 	// of all have the same x. Dashed series are lines above them.
 	Stacked bool
 	Series  []Series
+
+	// Categories, if set, label the x axis: category i is at x = i.
+	Categories []string
+	// ZeroY starts a linear y axis at zero.
+	ZeroY bool
+	// Events are marked on the x axis, for example faults on a time series.
+	Events []Event
+}
+
+// Event is a labelled range of a chart's x axis, or an instant if To equals From.
+type Event struct {
+	Label    string
+	From, To float64
 }
 
 // Series is points of one colour, with a line through them or not.
@@ -104,4 +128,6 @@ type Series struct {
 	Line   bool
 	Dashed bool
 	Points [][2]float64
+	// Intervals, if set, holds the low and high y of each point's error bar.
+	Intervals [][2]float64
 }

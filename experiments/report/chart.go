@@ -64,6 +64,11 @@ func drawChart(id string, c compare.Chart) (figure, error) {
 			return figure{}, err
 		}
 	}
+	for _, e := range c.Events {
+		if err := f.key(e.Label, eventLook); err != nil {
+			return figure{}, err
+		}
+	}
 	if c.Equal {
 		err = f.key("equal", equalLook)
 	}
@@ -96,14 +101,18 @@ func plottable(c compare.Chart) *plotted {
 	var xs, ys []float64
 	for _, s := range c.Series {
 		kept := s
-		kept.Points = nil
-		for _, v := range s.Points {
+		kept.Points, kept.Intervals = nil, nil
+		for i, v := range s.Points {
 			if !shown(v[0], c.LogX) || !shown(v[1], c.LogY) {
 				p.hidden++
 				continue
 			}
 			kept.Points = append(kept.Points, v)
 			xs, ys = append(xs, v[0]), append(ys, v[1])
+			if i < len(s.Intervals) {
+				kept.Intervals = append(kept.Intervals, s.Intervals[i])
+				ys = append(ys, errorBarExtent(v[1], s.Intervals[i], c.LogY)...)
+			}
 		}
 		p.Series = append(p.Series, kept)
 	}
@@ -120,7 +129,13 @@ func plottable(c compare.Chart) *plotted {
 			p.LogX, p.LogY = false, false // else the line of equality is none
 		}
 	}
+	if c.ZeroY && !p.LogY {
+		ys = append(ys, 0)
+	}
 	p.x, p.y = spanOf(xs, p.LogX), spanOf(ys, p.LogY)
+	if n := len(c.Categories); n > 0 {
+		p.x = span{min: -0.5, max: float64(n) - 0.5}
+	}
 	return p
 }
 
@@ -136,6 +151,10 @@ func (p *plotted) draw(c draw.Canvas) {
 	g.BackgroundColor = nil
 	axis(&g.X, p.X, p.x, chartWidth*5/6)
 	axis(&g.Y, p.Y, p.y, chartHeight*5/6)
+	if len(p.Categories) > 0 {
+		g.X.Tick.Marker = categoryTicks(p.Categories)
+	}
+	g.Add(eventBands{p})
 	grid := plotter.NewGrid()
 	for _, l := range []*draw.LineStyle{&grid.Vertical, &grid.Horizontal} {
 		l.Color, l.Width = roleColour(roleGrid), 0.7
@@ -151,7 +170,8 @@ func (p *plotted) draw(c draw.Canvas) {
 	looks := p.looks()
 	for i, s := range p.Series {
 		if !p.Stacked || s.Dashed {
-			g.Add(drawn{looks[i], p, s.Points})
+			s.Points = p.dodge(i)
+			g.Add(errorBars{p, s, looks[i].role}, drawn{looks[i], p, s.Points})
 		}
 	}
 	g.Draw(draw.Crop(c, 2, -4, 2, -4))
@@ -216,7 +236,7 @@ func (p *plotted) describe() string {
 		fmt.Fprintf(&b, " %s: %s", s.Name, Plural(len(s.Points), "point"))
 		if len(s.Points) > 0 {
 			x0, x1, y0, y1 := bounds(s.Points)
-			fmt.Fprintf(&b, ", horizontally from %s to %s, vertically from %s to %s", Number(x0), Number(x1), Number(y0), Number(y1))
+			fmt.Fprintf(&b, ", horizontally from %s to %s, vertically from %s to %s", p.xLabel(x0), p.xLabel(x1), Number(y0), Number(y1))
 		}
 		b.WriteByte('.')
 	}
@@ -240,7 +260,7 @@ func (p *plotted) numbers() (t compare.Table) {
 	t = compare.Table{Title: p.Title, Header: []string{"series", p.X, p.Y}, Right: []int{1, 2}}
 	for _, s := range p.Series {
 		for _, v := range s.Points {
-			t.Rows = append(t.Rows, []string{s.Name, Number(v[0]), Number(v[1])})
+			t.Rows = append(t.Rows, []string{s.Name, p.xLabel(v[0]), Number(v[1])})
 		}
 	}
 	if len(t.Rows) > most {

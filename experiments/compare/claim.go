@@ -1,0 +1,30 @@
+package compare
+
+// Claim is a figure that somebody published about a real system. A Study declares
+// it, the study's Report carries the measured value, and package claims compares
+// the two.
+type Claim struct {
+	Name      string // unique, for the command line: "fpw-blow-up"
+	System    string // "PostgreSQL"
+	Text      string // the claim, in one sentence
+	Source    string // where it was published
+	Setup     string // the published hardware, workload and sizes
+	Scaling   string // what the study runs instead
+	Published float64
+	Unit      ClaimUnit
+	// Explanation says what the figure depends on, or why ours differs. Optional.
+	Explanation string
+	// NotTestable, if set, says why the testbed cannot measure the figure.
+	NotTestable string
+}
+
+// ClaimUnit is the unit of a claim's figure. Times and PercentChange compare two
+// configurations and therefore have a direction. Any other unit, such as "ms",
+// is an absolute figure that either matches or does not.
+type ClaimUnit string
+
+// The relative units.
+const (
+	Times         ClaimUnit = "x" // a ratio; 1 means no effect
+	PercentChange ClaimUnit = "%" // 0 means no effect
+)

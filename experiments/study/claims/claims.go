@@ -1,0 +1,90 @@
+// Package claims compares published figures with what the testbed measures.
+//
+// The registry is the list of experiments: each compare.Study declares its Claims
+// and reports their measured values. All of them run on the same cost model, which
+// is never adjusted for a claim, so "not-reproduced" is a result and not a failure.
+package claims
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"tornpage/experiments/compare"
+	"tornpage/experiments/stats"
+)
+
+// Verdict says how a measured value relates to the published one.
+type Verdict string
+
+// The verdicts.
+const (
+	Matches       Verdict = "matches"        // the median is within Tolerance
+	Direction     Verdict = "direction"      // a significant effect in the same direction, of another size
+	NotReproduced Verdict = "not-reproduced" // no effect, the opposite one, or another absolute figure
+	NotTestable   Verdict = "not-testable"   // the testbed cannot measure it
+)
+
+// Tolerance is the largest relative deviation that still matches.
+const Tolerance = 0.20
+
+// Result is a claim with its measured value and verdict.
+type Result struct {
+	compare.Claim
+	Measured stats.Estimate // N is 0 if nothing was measured
+	Verdict  Verdict
+	Reason   string
+}
+
+// Evaluate compares a claim with a measured value.
+func Evaluate(c compare.Claim, measured stats.Estimate) Result {
+	if c.NotTestable != "" {
+		return Result{Claim: c, Verdict: NotTestable, Reason: c.NotTestable}
+	}
+	if sum := measured.Median + measured.Low + measured.High; measured.N == 0 || math.IsNaN(sum) || math.IsInf(sum, 0) {
+		return Result{Claim: c, Verdict: NotTestable, Reason: "The experiment produced no value for this claim."}
+	}
+	noEffect, relative := map[compare.ClaimUnit]float64{compare.Times: 1, compare.PercentChange: 0}[c.Unit]
+	effect, published := measured.Median-noEffect, c.Published-noEffect
+	relative = relative && published != 0
+	r := Result{Claim: c, Measured: measured, Verdict: NotReproduced}
+	switch {
+	case relative && (effect == 0 || measured.N > 1 && !measured.Excludes(noEffect)):
+		r.Reason = "The 95% interval includes no effect."
+	case relative && effect*published < 0:
+		r.Reason = "The effect is in the opposite direction."
+	case math.Abs(measured.Median-c.Published) <= Tolerance*math.Abs(c.Published):
+		r.Verdict, r.Reason = Matches, "Within 20% of the published figure."
+	case !relative:
+		r.Reason = "More than 20% from the published figure."
+	case math.Abs(effect) < math.Abs(published):
+		r.Verdict, r.Reason = Direction, "Same direction, but a smaller effect."
+	default:
+		r.Verdict, r.Reason = Direction, "Same direction, but a larger effect."
+	}
+	r.Reason = strings.TrimSpace(r.Reason + " " + c.Explanation)
+	return r
+}
+
+// Select returns the studies that have claims matching name, each with only those
+// claims. The name is that of a claim, a system or a study; "" selects all.
+func Select(studies []compare.Study, name string) ([]compare.Study, error) {
+	var selected []compare.Study
+	var available []string
+	for _, s := range studies {
+		s.Claims = slices.DeleteFunc(slices.Clone(s.Claims), func(c compare.Claim) bool {
+			names := []string{s.Name, strings.ToLower(c.System), c.Name}
+			available = append(available, names...)
+			return name != "" && !slices.Contains(names, strings.ToLower(name))
+		})
+		if len(s.Claims) > 0 {
+			selected = append(selected, s)
+		}
+	}
+	if len(selected) == 0 && name != "" {
+		slices.Sort(available)
+		return nil, fmt.Errorf("no claim, system or experiment matches %q. Available: %s", name, strings.Join(slices.Compact(available), ", "))
+	}
+	return selected, nil
+}

@@ -1,0 +1,50 @@
+package claims
+
+import (
+	"math"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments/compare"
+	"tornpage/experiments/stats"
+)
+
+func TestEvaluate(t *testing.T) {
+	for _, c := range []struct {
+		unit                      compare.ClaimUnit
+		published, median, margin float64
+		want                      Verdict
+	}{
+		{compare.Times, 15, 12, 1, Matches},
+		{compare.Times, 15, 11.9, 1, Direction},
+		{compare.Times, 15, 40, 1, Direction},
+		{compare.Times, 15, 1.5, 1, NotReproduced},
+		{compare.Times, 1.1, 0.95, 0.01, NotReproduced}, // within 20%, but the opposite effect
+		{compare.Times, 1, 1.05, 0.1, Matches},
+		{compare.PercentChange, -94, -80, 1, Matches},
+		{compare.PercentChange, -94, -30, 1, Direction},
+		{compare.PercentChange, -94, 30, 1, NotReproduced},
+		{"KB", 58, 50, 1, Matches},
+		{"KB", 58, 20, 1, NotReproduced},
+		{"KB", 58, math.Inf(1), 1, NotTestable},
+	} {
+		got := Evaluate(compare.Claim{Published: c.published, Unit: c.unit},
+			stats.Estimate{Median: c.median, Low: c.median - c.margin, High: c.median + c.margin, N: 3})
+		require.Equal(t, c.want, got.Verdict, "%+v", c)
+		require.NotEmpty(t, got.Reason)
+	}
+	require.Equal(t, "no fleet", Evaluate(compare.Claim{NotTestable: "no fleet"}, stats.Estimate{}).Reason)
+}
+
+func TestSelect(t *testing.T) {
+	studies := []compare.Study{{Name: "plain"}, {Name: "s", Claims: []compare.Claim{{Name: "a", System: "Neon"}, {Name: "b", System: "RDS"}}}}
+	for name, want := range map[string]int{"": 2, "s": 2, "b": 1, "NEON": 1} {
+		got, err := Select(studies, name)
+		require.NoError(t, err)
+		require.Len(t, got, 1)
+		require.Len(t, got[0].Claims, want, name)
+	}
+	_, err := Select(studies, "plain")
+	require.ErrorContains(t, err, "Available: a, b, neon, rds, s")
+}
