@@ -191,16 +191,17 @@ func (s *sweep) fault(core []int32) suspect {
 func (c *Checker) refuted(ops, keys []int32, at int32) Verdict {
 	core := c.sweep.core(at)
 	if core == nil {
-		return broken("linear", c.identities(at), "keys %s: no order of the %d operations gives these answers; it fails by the return of %s",
+		return broken("linear", c.identities(at), "keys %s: the %d operations are not linearizable; the violation shows at the return of %s",
 			c.keyList(keys), len(ops), c.describe(at))
 	}
+	return c.explain(core)
+}
+
+// explain reports a few operations that are not linearizable by themselves, and
+// asks porcupine to confirm that.
+func (c *Checker) explain(core []int32) Verdict {
 	few, on, whole := c.sweep.operations(core)
-	budget := &budget{left: c.Options.steps()}
-	if whole && porcupine.CheckOperations(c.porcupine(on, budget), few) {
-		return undecided("linear", c.identities(core...), "keys %s: two searches disagree on these %d operations, which is a bug of the checker",
-			c.keyList(on), len(core))
-	}
-	v := broken("linear", c.identities(core...), "keys %s: no order of these gives their answers:", c.keyList(on))
+	v := broken("linear", c.identities(core...), "keys %s: these operations are not linearizable:", c.keyList(on))
 	c.reason(&v, c.sweep.fault(core))
 	for n, i := range core {
 		if n == 8 {
@@ -208,6 +209,15 @@ func (c *Checker) refuted(ops, keys []int32, at int32) Verdict {
 			break
 		}
 		v.Details = append(v.Details, c.opText(i))
+	}
+	if !whole { // the core depends on deletes outside it, so porcupine cannot judge it alone
+		return v
+	}
+	switch c.runPorcupine(on, few, c.Options.steps()) {
+	case Holds:
+		return c.disagreement(on, len(core), v)
+	case Undecided:
+		v.Details = append(v.Details, fmt.Sprintf("found by the linear-time check; porcupine did not confirm it within %d steps", c.Options.steps()))
 	}
 	return v
 }

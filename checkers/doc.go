@@ -39,7 +39,10 @@
 //	     time too (after Lowe, 2017). What it refutes, it cuts down to the few
 //	     operations that have no legal order by themselves, which porcupine
 //	     confirms; stays of single values give the reason where they can
-//	     (Gibbons and Korach, 1997).
+//	     (Gibbons and Korach, 1997). Porcupine also checks every whole group,
+//	     passing or not: unguided within a step budget, and then guided by the
+//	     commit order. If it contradicts the linear-time check, the run fails. A
+//	     spent budget confirms nothing and is not counted in PorcupineOps.
 //	C8   Bounds are in steps and in memory, never in time: a verdict is a
 //	     function of the history. Porcupine's own time-out is wall-clock and is
 //	     not used.
@@ -62,7 +65,7 @@
 // # Reading route
 //
 // history.go, verdict.go; index.go (what is malformed); tighten.go (C2 to C6);
-// linear.go, witness.go, sweep.go, core.go, zones.go, search.go (C7, C8);
+// linear.go, witness.go, sweep.go, core.go, zones.go, search.go, crosscheck.go (C7, C8);
 // views.go; durable.go; watermarks.go, progress.go; pages.go, pagediff.go; needs.go.
 // Package audit breaks good runs on purpose and counts what each check misses.
 package checkers

@@ -43,6 +43,7 @@ func Groups(h *History) (answers []GroupAnswer) {
 		panic(err)
 	}
 	c.s.build(&c.x)
+	c.accepted = make([]bool, len(c.x.name))
 	for _, g := range c.w.suspects(&c.s, true) {
 		keys, ops := c.s.members(g.root)
 		a := GroupAnswer{Search: c.search(g).Result}
@@ -65,7 +66,7 @@ func Groups(h *History) (answers []GroupAnswer) {
 			core := s.core(at)
 			few, on, whole := s.operations(core)
 			a.Core = len(core)
-			a.Confirmed = !whole || !porcupine.CheckOperations(c.porcupine(on, &budget{left: 1_000_000}), few)
+			a.Confirmed = !whole || c.runPorcupine(on, few, 1_000_000) == Broken
 		}
 		answers = append(answers, a)
 	}

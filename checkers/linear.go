@@ -13,8 +13,7 @@ type Options struct {
 	// and 500 more for each operation of the group. Steps, not time: a verdict
 	// must not hang on the speed of the machine.
 	Steps int
-	// SearchOnly sends every group to porcupine; tests hold both ways against each
-	// other.
+	// SearchOnly uses porcupine alone, without the linear-time check.
 	SearchOnly bool
 }
 
@@ -43,6 +42,9 @@ type Checker struct {
 	sweep sweep
 	pre   prefixes
 	pages *Oracle
+
+	accepted     []bool // by group root: porcupine found a linearization
+	porcupineOps uint64
 }
 
 // Check runs all checks that a history alone can answer: reads of aborted
@@ -103,11 +105,11 @@ func (c *Checker) dirty() Verdict {
 			k := c.x.keysOf(i)[n]
 			switch by := c.x.writerOf(k, val); {
 			case by == nobody:
-				return broken(check, []int64{o.ID}, "%s saw %d at key %d, which nobody wrote",
+				return broken(check, []int64{o.ID}, "%s read %d from key %d, but no operation wrote that value",
 					c.describe(i), val, c.x.name[k])
 			case by >= 0 && c.x.h.Ops[by].Outcome == Aborted:
 				return broken(check, []int64{o.ID, c.x.h.Ops[by].ID},
-					"%s saw %d at key %d, of %s, which aborted",
+					"%s read %d from key %d, an uncommitted value written by %s",
 					c.describe(i), val, c.x.name[k], c.describe(by))
 			}
 		}
@@ -115,16 +117,25 @@ func (c *Checker) dirty() Verdict {
 	return holds(check)
 }
 
-// linear tries, for every key group, the witness; where it fails, decide.
+// linear checks every key group twice: in linear time, and with porcupine.
 func (c *Checker) linear() Verdict {
 	suspects := c.w.suspects(&c.s, c.Options.SearchOnly)
+	c.accepted = append(c.accepted[:0], make([]bool, len(c.x.name))...)
+	defer c.countAccepted()
 	open := holds("linear")
-	for _, group := range suspects {
-		decide := c.decide
-		if c.Options.SearchOnly {
-			decide = c.search
+	for root := range int32(len(c.x.name)) {
+		var v Verdict
+		switch {
+		case c.s.groups.find(root) != root:
+			continue
+		case len(suspects) == 0 || suspects[0].root != root:
+			v = c.crossCheck(root, holds("linear"), true)
+		case c.Options.SearchOnly:
+			v, suspects = c.search(suspects[0]), suspects[1:]
+		default:
+			v, suspects = c.crossCheck(root, c.decide(suspects[0]), false), suspects[1:]
 		}
-		switch v := decide(group); v.Result {
+		switch v.Result {
 		case Broken:
 			return v
 		case Undecided:
@@ -169,7 +180,7 @@ func (c *Checker) decide(g suspect) Verdict {
 	if len(ops) <= small {
 		return c.search(g)
 	}
-	return undecided("linear", nil, "keys %s: no legal order found for %d operations, and no proof that there is none",
+	return undecided("linear", nil, "keys %s: could not decide whether the %d operations are linearizable; try a shorter run or fewer clients",
 		c.keyList(keys), len(ops))
 }
 
@@ -179,7 +190,7 @@ func (c *Checker) describe(i int32) string {
 	case fromStart:
 		return "the initial state"
 	case nobody:
-		return "nobody"
+		return "no operation"
 	}
 	o := &c.x.h.Ops[i]
 	s := fmt.Sprintf("%v of client %d (op %d, events %s", o.Kind, o.Client, o.ID, interval(o.Call, o.Return))

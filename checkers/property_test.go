@@ -116,6 +116,7 @@ func TestFastPathsAgreeWithPorcupine(t *testing.T) {
 			t.Skip("more than porcupine decides within its steps")
 		}
 		require.Equal(t, b.Result, a.Result, "%v\n%v\n%v", a, b, h)
+		require.NotContains(t, a.What, "checker bug")
 		if a.Result == checkers.Broken {
 			brokenSeen++
 		}

@@ -1,6 +1,7 @@
 package checkers
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,16 +15,15 @@ import (
 func (c *Checker) search(g suspect) Verdict {
 	const check = "linear"
 	ops, keys := c.group(g.root)
-	budget := &budget{left: c.Options.steps()}
-	ok := porcupine.CheckOperations(c.porcupine(keys, budget), ops)
-	switch {
-	case ok:
+	switch c.runPorcupine(keys, ops, c.Options.steps()) {
+	case Holds:
+		c.accepted[g.root] = true
 		return holds(check)
-	case budget.spent():
-		return undecided(check, nil, "keys %s: no answer for %d operations within %d steps",
+	case Undecided:
+		return undecided(check, nil, "keys %s: porcupine could not check %d operations within %d steps",
 			c.keyList(keys), len(ops), c.Options.steps())
 	}
-	v := broken(check, nil, "keys %s: no order of the %d operations gives these answers",
+	v := broken(check, nil, "keys %s: the %d operations are not linearizable",
 		c.keyList(keys), len(ops))
 	c.reason(&v, g)
 	return v
@@ -40,10 +40,10 @@ func (c *Checker) reason(v *Verdict, g suspect) {
 	v.Ops = c.identities(g.at)
 	switch {
 	case g.why == late:
-		v.What = c.describe(g.at) + " ended before an operation began that committed ahead of what it saw"
+		v.What = c.describe(g.at) + " returned before the start of an operation that precedes it in commit order"
 		v.Details = append(v.Details, c.saw(g.at)...)
 	case p.Verb == model.Keep && len(p.Values) == 0:
-		v.What = fmt.Sprintf("%s failed although key %d held the %s that it expected",
+		v.What = fmt.Sprintf("%s failed although key %d held the expected value %s",
 			c.describe(g.at), c.x.name[p.Keys[0]], value(p.Old))
 	default:
 		k := p.Keys[g.n]
@@ -53,7 +53,7 @@ func (c *Checker) reason(v *Verdict, g suspect) {
 		}
 		by, due := c.x.writerOf(k, got), c.x.writerOf(k, g.want)
 		v.Ops = c.identities(g.at, due, by)
-		v.What = fmt.Sprintf("%s saw %s at key %d, of %s; want %s of %s", c.describe(g.at), value(got),
+		v.What = fmt.Sprintf("%s read %s from key %d, set by %s; expected %s, set by %s", c.describe(g.at), value(got),
 			c.x.name[k], c.describe(by), value(g.want), c.describe(due))
 		if len(p.Keys) > 1 {
 			v.Details = append(v.Details, c.saw(g.at)...)
@@ -74,7 +74,7 @@ func (c *Checker) saw(i int32) []string {
 		case p.Verb != model.Swap:
 			val = p.Values[n]
 		}
-		lines = append(lines, fmt.Sprintf("it saw %s at key %d, of %s", value(val), c.x.name[k],
+		lines = append(lines, fmt.Sprintf("it read %s from key %d, set by %s", value(val), c.x.name[k],
 			c.describe(c.x.writerOf(k, val))))
 	}
 	return lines
@@ -96,6 +96,12 @@ func (b *budget) spent() bool { return b.left < 0 }
 // Views, which may span groups, are projected.
 func (c *Checker) group(root int32) (ops []porcupine.Operation, keys []int32) {
 	keys, members := c.s.members(root)
+	return c.project(keys, members), keys
+}
+
+// project converts the members of a key group to porcupine's operations.
+func (c *Checker) project(keys, members []int32) []porcupine.Operation {
+	ops := make([]porcupine.Operation, 0, len(members))
 	for _, i := range members {
 		p := &c.s.of[i]
 		whole := c.s.op(i)
@@ -113,7 +119,7 @@ func (c *Checker) group(root int32) (ops []porcupine.Operation, keys []int32) {
 		ops = append(ops, porcupine.Operation{ClientId: c.x.h.Ops[i].Client, Input: step{&op, i},
 			Call: p.begin, Return: p.end})
 	}
-	return redundant(ops), keys
+	return redundant(ops)
 }
 
 // redundant leaves out each read whose interval contains that of another read
@@ -123,13 +129,18 @@ func (c *Checker) group(root int32) (ops []porcupine.Operation, keys []int32) {
 func redundant(ops []porcupine.Operation) []porcupine.Operation {
 	kept := map[string][]int{} // places in out, by what was read
 	out := ops[:0]
+	var read []byte
 	for _, o := range ops {
 		p := o.Input.(step).op
 		if p.Verb != model.Read {
 			out = append(out, o)
 			continue
 		}
-		key := fmt.Sprint(p.Keys, p.Values)
+		read = read[:0]
+		for n, k := range p.Keys {
+			read = binary.AppendUvarint(binary.AppendUvarint(read, uint64(k)), p.Values[n])
+		}
+		key := string(read)
 		covers := slices.ContainsFunc(kept[key], func(i int) bool {
 			return o.Call <= out[i].Call && out[i].Return <= o.Return
 		})

@@ -171,6 +171,8 @@ type Row struct {
 	Struck    []uint64  // by kind of fault
 	// Plan is the text of a failing run's plan, if it is not the seed's own.
 	Plan string
+	// PorcupineOps is how many operations porcupine found linearizable.
+	PorcupineOps uint64
 
 	planned kindSet
 	marks   map[string]uint64

@@ -52,6 +52,8 @@ type Totals struct {
 	Missed    []string          // marks that the scenario asks for, reached less often than Least
 	Hash      uint64            // over the hashes of all seeds, in their order
 	Failures  []Group
+	// PorcupineOps is how many operations porcupine found linearizable.
+	PorcupineOps uint64 `json:",omitempty"`
 }
 
 // Group is the seeds that failed the same check for the same cause.
@@ -175,11 +177,13 @@ func (h Hunt) one(seed uint64, c *checkers.Checker, reuse *sim.Reuse) (*Row, err
 	if err != nil {
 		return nil, err
 	}
+	checked := c.PorcupineOps()
 	m, err := h.Scenario.Measure(p, Options{Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents})
 	if err != nil {
 		return nil, fmt.Errorf("%s seed %d: %w", h.Scenario.Name, seed, err)
 	}
 	r := rowOf(m)
+	r.PorcupineOps = c.PorcupineOps() - checked
 	if text := faults.Print(p); !r.Verdict.Green() && text != faults.Print(h.Scenario.Plan(seed)) {
 		r.Plan = text
 	}
@@ -211,6 +215,7 @@ func (t *tally) add(r *Row) {
 	t.Events += r.Events
 	t.Virtual += r.Virtual
 	t.Outcomes.add(r.Outcomes)
+	t.PorcupineOps += r.PorcupineOps
 	t.Kills += r.Kills
 	t.PowerOffs += r.PowerOffs
 	t.Torn += r.Torn

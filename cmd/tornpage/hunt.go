@@ -186,10 +186,14 @@ func (a *app) totals(sc experiments.Scenario, f *huntFlags, t *experiments.Total
 	} else if t.Untested() {
 		word = a.paint(red, fmt.Sprintf("not clean: it missed %s", plural(uint64(len(t.Missed)), "mark")))
 	}
+	operations := plural(t.Outcomes.All(), "operation")
+	if t.PorcupineOps > 0 {
+		operations += fmt.Sprintf(" (%s checked by porcupine)", count(t.PorcupineOps))
+	}
 	fmt.Fprintf(a.out, "%s: %s from %d, %s: %s simulated in %s (%s), %s, %d of %d planned fault kinds struck, %s, %s, hash %016x\n",
 		sc.Name, plural(t.Seeds, "seed"), f.seed, word, span(t.Virtual), span(wall), speedUp(t.Virtual, wall),
 		plural(t.Kills+t.PowerOffs, "crash point"), len(t.Struck), len(t.Planned), plural(t.Torn, "torn page"),
-		plural(t.Outcomes.All(), "operation"), t.Hash)
+		operations, t.Hash)
 	for _, m := range t.Missed {
 		a.warn("mark %s was reached %s, want at least %d: what it stands for is not tested", m, plural(t.Marks[m], "time"), experiments.Least(m))
 	}

@@ -115,6 +115,7 @@ type huntJSON struct {
 	Marks       map[string]uint64 `json:"marks"`
 	Missed      []string          `json:"marks_missed"`
 	Failures    []groupJSON       `json:"failures"`
+	Porcupine   uint64            `json:"porcupine_ops"`
 }
 
 func totalsJSON(sc experiments.Scenario, f *runFlags, t *experiments.Totals, wall time.Duration, failures []failure) *huntJSON {
@@ -123,7 +124,7 @@ func totalsJSON(sc experiments.Scenario, f *runFlags, t *experiments.Totals, wal
 		Hash: fmt.Sprintf("%016x", t.Hash), Events: t.Events, VirtualNS: int64(t.Virtual), WallNS: int64(wall),
 		Operations: outcomes(t.Outcomes), CrashPoints: t.Kills + t.PowerOffs, Torn: t.Torn,
 		Struck: names(t.Struck), NeverStruck: names(t.NeverStruck()), Marks: t.Marks,
-		Missed: append([]string{}, t.Missed...), Failures: []groupJSON{},
+		Missed: append([]string{}, t.Missed...), Failures: []groupJSON{}, Porcupine: t.PorcupineOps,
 	}
 	for _, x := range failures {
 		j.Failures = append(j.Failures, groupJSON{x.Check, x.Result.String(), x.Cause, x.Seeds, x.lines, x.file})
