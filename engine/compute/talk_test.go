@@ -36,6 +36,7 @@ import (
 //	vacuum T   check T
 //
 // A value "x*9000" is a text of so many x. "crash" kills the writer and boots it again.
+// "pause MARK" suspends the next session that reaches the mark, until "resume".
 func TestSessions(t *testing.T) {
 	datadriven.Walk(t, "testdata/sessions", func(t *testing.T, path string) {
 		s := newTalk(t)
@@ -61,6 +62,24 @@ type talk struct {
 	out      strings.Builder
 	defs     map[string]*row.Table
 	next     []byte // where the last answer that was cut ends
+	pauseAt  string // the mark that suspends the next session to reach it
+	paused   bool
+}
+
+// pausingMachine turns a mark into an injection point, so that a test can force an
+// interleaving inside a statement.
+type pausingMachine struct {
+	host.Machine
+	talk *talk
+}
+
+func (m pausingMachine) Mark(name string) {
+	m.Machine.Mark(name)
+	if s := m.talk; name == s.pauseAt {
+		for s.pauseAt, s.paused = "", true; s.paused; {
+			m.Sleep(time.Millisecond)
+		}
+	}
 }
 
 // speaker is one session, in a task of its own.
@@ -94,7 +113,7 @@ func (s *talk) restart() {
 }
 
 func (s *talk) boot(m host.Machine) {
-	eng, err := compute.New(m, compute.Config{
+	eng, err := compute.New(pausingMachine{m, s}, compute.Config{
 		Relational: true, Pool: buffer.Config{Frames: 12},
 		Tables: table.Config{LinesPerPage: 8, ItemsPerPage: 4},
 		Auto:   compute.AutoConfig{Naptime: -1}, MaxTables: 3,
@@ -156,6 +175,16 @@ func (s *talk) line(line string) {
 	if line == "crash" {
 		s.w.Kill("writer")
 		s.restart()
+		return
+	}
+	if mark, ok := strings.CutPrefix(line, "pause "); ok {
+		s.pauseAt = mark
+		return
+	}
+	if line == "resume" {
+		require.True(s.t, s.paused, "no session reached %s", s.pauseAt)
+		s.paused = false
+		s.w.Run(s.w.Now() + 50*time.Millisecond)
 		return
 	}
 	who, text, ok := strings.Cut(line, ": ")

@@ -20,6 +20,9 @@
 //	R3  Equal keys of a unique index are judged and added under the key's lock,
 //	    so that no two inserts of one key overlap. A key that an unfinished
 //	    transaction holds, or gives up, is waited for without that lock.
+//	    An update that keeps the key adds its entry under the lock too. Otherwise
+//	    it could commit between a check's index lookup and its heap fetch, and the
+//	    check would find the old version dead and never see the new one.
 //	R4  An entry is added after its heap tuple, and removed (by vacuum) before
 //	    the tuple's line pointer is given up. A crash leaves tuples without
 //	    entries or entries to dead tuples, never of a transaction that commits.

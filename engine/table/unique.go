@@ -14,8 +14,8 @@ type claim struct {
 }
 
 // claimKeys judges the entries of w that go into unique indexes, and leaves
-// their keys locked until release (rule R3). skip leaves out the indexes whose
-// key an update does not change.
+// their keys locked until release (rule R3). skip selects the indexes whose key
+// an update does not change: those keys are locked, but need no check.
 func (t *Table) claimKeys(x *txn.Xact, w *work, skip func(*Index) bool) error {
 	for {
 		wait, err := t.tryClaim(x, w, skip)
@@ -36,7 +36,7 @@ func (t *Table) claimKeys(x *txn.Xact, w *work, skip func(*Index) bool) error {
 // tryClaim judges all keys once. wait is a transaction whose end decides.
 func (t *Table) tryClaim(x *txn.Xact, w *work, skip func(*Index) bool) (wait uint32, err error) {
 	for i, ix := range t.indexes {
-		if !ix.def.Unique || row.HasNull(w.entry[i]) || skip != nil && skip(ix) {
+		if !ix.def.Unique || row.HasNull(w.entry[i]) {
 			continue
 		}
 		id := txn.KeyLock(ix.rel, hash(w.entry[i]))
@@ -44,6 +44,9 @@ func (t *Table) tryClaim(x *txn.Xact, w *work, skip func(*Index) bool) (wait uin
 			return 0, err
 		}
 		w.claims = append(w.claims, claim{ix, id})
+		if skip != nil && skip(ix) {
+			continue
+		}
 		if w.tids, _, err = ix.tree.Lookup(w.entry[i], w.tids[:0]); err != nil {
 			return 0, err
 		}
@@ -58,6 +61,7 @@ func (t *Table) tryClaim(x *txn.Xact, w *work, skip func(*Index) bool) (wait uin
 // of a row that is gone, and its place another row's by now.
 func (t *Table) judge(x *txn.Xact, w *work, ix *Index, entry []byte) (wait uint32, err error) {
 	for _, tid := range w.tids {
+		t.m.Mark("table.unique-check-fetch")
 		d, err := t.heap.Alive(x, tid, w.rival)
 		if err != nil {
 			return 0, err

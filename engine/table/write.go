@@ -230,9 +230,9 @@ func (t *Table) update(x *txn.Xact, w *work, r heap.Row, sets []Set) (heap.Resul
 	for _, ix := range t.indexes {
 		hot = hot && (!ix.touched(sets) || same(ix))
 	}
+	defer t.release(x, w)
 	if !hot {
 		t.entries(w, w.want)
-		defer t.release(x, w)
 		if err := t.claimKeys(x, w, same); err != nil {
 			return heap.Done, err
 		}
@@ -250,6 +250,9 @@ func (t *Table) update(x *txn.Xact, w *work, r heap.Row, sets []Set) (heap.Resul
 	}
 	if hot { // but there was no room on the page
 		t.entries(w, w.want)
+		if err := t.claimKeys(x, w, same); err != nil {
+			return res, err
+		}
 	}
 	return res, t.addEntries(w, xid, tid)
 }
