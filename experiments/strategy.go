@@ -15,9 +15,8 @@ type Strategy interface {
 	Plan(sc Scenario, seed uint64) faults.Plan
 }
 
-// Strategies lists all strategies, the plain one first. What others were tried,
-// and what each found, is in NOTES.md.
-func Strategies() []Strategy { return []Strategy{Swarm{}, PCT{}} }
+// Strategies lists all strategies, the default of the commands first.
+func Strategies() []Strategy { return []Strategy{Correlated{}, Swarm{}, PCT{}} }
 
 // FindStrategy gives the strategy of a name.
 func FindStrategy(name string) (Strategy, error) {
@@ -40,7 +39,7 @@ func (Swarm) Name() string { return "swarm" }
 
 // About implements Strategy.
 func (Swarm) About() string {
-	return "random subsets of faults and sizes; who goes first is drawn evenly"
+	return "independent random faults and sizes, uniform scheduling"
 }
 
 // Plan implements Strategy.

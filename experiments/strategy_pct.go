@@ -17,7 +17,7 @@ func (PCT) Name() string { return "pct" }
 
 // About implements Strategy.
 func (PCT) About() string {
-	return "swarm, and in half of the seeds some tasks fall behind the others: finds races sooner"
+	return "swarm, with priority scheduling in half of the seeds"
 }
 
 // Plan implements Strategy. Faults and sizes are those of the seed's own plan.

@@ -2,6 +2,7 @@ package experiments
 
 import (
 	"context"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -24,7 +25,13 @@ func TestStrategiesDrawGoodPlans(t *testing.T) {
 					require.NoError(t, err, "%s", text)
 				}
 				if b := sc.Space.Budget; b != nil {
-					ok, why := faults.Within(p, *b)
+					b := *b
+					for _, v := range sc.profile().Variants {
+						if slices.Equal(p.Config, faults.WithValues(p.Config, v.Config...)) {
+							b.Claims = slices.Concat(b.Claims, v.Detects)
+						}
+					}
+					ok, why := faults.Within(p, b)
 					require.True(t, ok, "%s\n%s", why, text)
 				}
 				again, err := faults.Parse("plan", text)
@@ -65,7 +72,7 @@ func TestFindStrategy(t *testing.T) {
 		require.NotEmpty(t, s.About())
 	}
 	_, err := FindStrategy("luck")
-	require.ErrorContains(t, err, `no strategy is named "luck"; there are swarm, pct`)
+	require.ErrorContains(t, err, `no strategy is named "luck"; there are correlated, swarm, pct`)
 }
 
 // A hunt by a strategy depends on jobs as little as others, and a failing row

@@ -30,7 +30,7 @@ func (n Names) Check(p Plan) error {
 
 func (n Names) checkStep(s Step) error {
 	if s.Trigger.Kind == AfterMark {
-		if n.Marks != nil {
+		if n.Marks != nil && !slices.Contains(IOMarks(), s.Trigger.Mark) {
 			if err := known("mark", s.Trigger.Mark, n.Marks); err != nil {
 				return err
 			}

@@ -26,6 +26,8 @@ type Space struct {
 	Quiet    time.Duration // so long before the horizon all faults end, for progress
 	MaxSteps int           // most faults of a plan; 0: 16
 	Budget   *Budget       // no plan goes beyond it; nil: anything goes
+
+	Profile Profile // for Correlated; Swarm ignores it
 }
 
 // Dim is one setting and the values it may take, the tiniest first: low

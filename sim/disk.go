@@ -118,7 +118,9 @@ func (v volume) Rename(old, name string) error {
 	}
 	v.note(3, old)
 	v.note(4, name)
-	return v.disk.wrap("rename", old, v.disk.d.Rename(old, name))
+	err := v.disk.d.Rename(old, name)
+	v.markIO(v.w.io.rename)
+	return v.disk.wrap("rename", old, err)
 }
 
 func (v volume) List() ([]string, error) {
@@ -130,6 +132,7 @@ func (v volume) List() ([]string, error) {
 
 func (v volume) SyncDir() error {
 	v.group.PayDebt()
+	v.markIO(v.w.io.sync)
 	cut := v.disk.d.DirPoint()
 	v.ready(v.disk, host.WaitDirSync)
 	asked := v.disk.d.Asked()
@@ -181,6 +184,7 @@ func (f *file) WriteAt(b []byte, off int64) (int, error) {
 	f.ready(f.disk, f.class.WriteEvent())
 	digest, err := f.f.WriteAt(b, off)
 	f.w.log.Add(f.w.now, trace.Write, f.who(), f.id(), uint64(off), digest)
+	f.markIO(f.w.io.write)
 	asked := f.disk.d.Asked()
 	f.answered(f.disk, asked, f.f.WriteDone(f.w.now, len(b)), f.class.WriteEvent(), host.WorkWake)
 	if err != nil {
@@ -194,6 +198,7 @@ func (f *file) Sync() error {
 	if err := f.usable("sync"); err != nil {
 		return err
 	}
+	f.markIO(f.w.io.sync)
 	cut := f.f.SyncPoint()
 	f.ready(f.disk, f.class.SyncEvent())
 	asked := f.disk.d.Asked()

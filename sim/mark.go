@@ -97,7 +97,7 @@ func (w *World) postponed(m *incarnation, off bool, crash func()) bool {
 // OnMark calls f once, inside the count-th mark of that name on a process
 // (over all its boots), or on all processes if process is empty.
 func (w *World) OnMark(name, process string, count uint64, f func()) {
-	k := w.markOf(name)
+	k := w.counterOf(name)
 	wt := markWait{any: process == "", count: count, f: f}
 	if process != "" {
 		wt.on = w.byName[process]

@@ -42,6 +42,7 @@ type World struct {
 	messages  slab[message]
 	calls     slab[call]
 	marks     map[string]*marks
+	io        ioMarks
 	lately    [64]namedMarks // of marks, by a hash of the name
 	faulty    bool           // some link has faults or is cut
 	links     map[[2]uint32]*LinkFaults

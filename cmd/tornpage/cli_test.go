@@ -348,7 +348,7 @@ func TestProgressWaits(t *testing.T) {
 
 // The load by wait event: a table for people, numbers for machines.
 func TestLoadByWaitEvent(t *testing.T) {
-	args := []string{"run", "local/register", "--seed", "7", "--load", "--load-every", "500ms"}
+	args := []string{"run", "local/register", "--strategy", "swarm", "--seed", "7", "--load", "--load-every", "500ms"}
 	out, _, code := call(args...)
 	require.Zero(t, code)
 	require.Contains(t, out, "load of db: average active sessions by wait event")

@@ -32,6 +32,8 @@ type huntFlags struct {
 	limit  time.Duration // real time; 0: none
 	resume string
 	tries  int // to make a failing plan smaller; 0: it stays
+
+	strategyGiven bool // otherwise a resumed hunt keeps the strategy of its file
 }
 
 func huntCommand(a *app) *cobra.Command {
@@ -58,6 +60,7 @@ where it was interrupted: the file has all that was found so far.`,
 			if f.limit > 0 && !c.Flags().Changed("seeds") {
 				f.seeds = math.MaxUint64 - f.seed
 			}
+			f.strategyGiven = c.Flags().Changed("strategy")
 			return a.hunt(c.Context(), sc, &f)
 		},
 	}
@@ -83,7 +86,7 @@ func (a *app) hunt(ctx context.Context, sc experiments.Scenario, f *huntFlags) e
 		return err
 	}
 	step, done := a.huntProgress(sc, f, before)
-	strategy, err := experiments.FindStrategy(f.strategy)
+	strategy, err := f.chosenStrategy(sc)
 	if err != nil {
 		return err
 	}
@@ -109,6 +112,30 @@ func (a *app) hunt(ctx context.Context, sc experiments.Scenario, f *huntFlags) e
 	}
 	a.hintAfter(sc, f, t)
 	return ended(codeOf(t.Worst()))
+}
+
+// chosenStrategy returns the strategy that --strategy names.
+func (f *runFlags) chosenStrategy(sc experiments.Scenario) (experiments.Strategy, error) {
+	s, err := experiments.FindStrategy(f.strategy)
+	if err != nil {
+		return nil, usage(err, "leave --strategy out")
+	}
+	if _, ok := s.(experiments.Correlated); ok {
+		s = experiments.Correlated{Fixed: f.setKeys(sc)}
+	}
+	return s, nil
+}
+
+// setKeys returns the keys given with --set, spelled as in a plan.
+func (f *runFlags) setKeys(sc experiments.Scenario) (keys []string) {
+	for _, text := range f.set {
+		key, value, _ := strings.Cut(text, "=")
+		params, config := experiments.Keys(sc.Name)
+		if kv, err := faults.NormalizeSetting(faults.KV{Key: key, Value: value}, append(params, config...)); err == nil {
+			keys = append(keys, kv.Key)
+		}
+	}
+	return keys
 }
 
 // checkHunt refuses what a worker would only meet later.

@@ -65,7 +65,7 @@ func TestHuntResumes(t *testing.T) {
 // A failure comes as a small plan that fails again, a bundle and a page.
 func TestHuntShrinks(t *testing.T) {
 	t.Chdir(t.TempDir())
-	stdout, stderr, code := call("hunt", "local/register", "--seed", "9", "--seeds", "1", "--set", "fpw=off", "--set", "checksums=off", "--shrink", "200")
+	stdout, stderr, code := call("hunt", "local/register", "--strategy", "swarm", "--seed", "9", "--seeds", "1", "--set", "fpw=off", "--set", "checksums=off", "--shrink", "200")
 	require.Equal(t, exitViolation, code, "%s%s", stdout, stderr)
 	_, story, _ := strings.Cut(stdout, "\n\n")
 	require.LessOrEqual(t, strings.Count(story, "\n"), experiments.MaxLines+1, "%s", story)

@@ -66,6 +66,9 @@ func (f *huntFlags) before(sc experiments.Scenario) (*experiments.Totals, error)
 	if err := json.Unmarshal(text, &old); err != nil {
 		return nil, usage(fmt.Errorf("%s is no file of a hunt: %w", f.resume, err), again)
 	}
+	if !f.strategyGiven {
+		f.strategy = old.Strategy
+	}
 	now := f.file(sc, nil)
 	switch {
 	case old.Format != now.Format || old.Found == nil || old.Found.Marks == nil:

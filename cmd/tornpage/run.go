@@ -101,9 +101,9 @@ func (f *runFlags) addSeedFlags(c *cobra.Command) {
 
 // draw is the plan that the strategy draws from a seed.
 func (f *runFlags) draw(sc experiments.Scenario, seed uint64) (faults.Plan, error) {
-	s, err := experiments.FindStrategy(f.strategy)
+	s, err := f.chosenStrategy(sc)
 	if err != nil {
-		return faults.Plan{}, usage(err, "leave --strategy out")
+		return faults.Plan{}, err
 	}
 	return s.Plan(sc, seed), nil
 }

@@ -1,0 +1,219 @@
+package faults
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"tornpage/sim"
+	"tornpage/sim/draw"
+)
+
+// Correlated turns a seed into a plan whose faults come in episodes: a few
+// steps that share a trigger and whose targets and lengths follow from the
+// space's Profile. A plan repeats a few kinds of episode (episode.go) under a
+// load between idle and saturated (correlated_load.go).
+//
+// Every fault ends. The plan stays within the space's budget, extended by what
+// its variants detect. fixed names settings that the caller will override; no
+// variant that depends on one of them is drawn.
+func Correlated(seed uint64, s Space, fixed ...string) Plan {
+	g := &generator{topology: topologyOf(s), plan: Plan{Scenario: s.Scenario, Seed: seed}, budget: AnyBudget()}
+	g.space, g.level = s, 3
+	if s.Budget != nil {
+		g.budget = *s.Budget
+	}
+	g.drawSettings()
+	g.drawLoad()
+	g.drawVariants(fixed)
+	g.drawSchedule()
+	g.estimateTimes()
+	g.stream("faults")
+	end := g.busy
+	if len(g.servers) > 0 && g.Chance(15, 16) {
+		end = g.drawEpisodes()
+		g.active = end
+		g.drawBackground()
+	}
+	steps := slices.DeleteFunc(g.plan.Steps, func(s Step) bool { return s.Trigger.Time >= end })
+	slices.SortStableFunc(steps, func(a, b Step) int {
+		return cmp.Or(cmp.Compare(a.Trigger.Kind, b.Trigger.Kind), cmp.Compare(a.Trigger.Time, b.Trigger.Time))
+	})
+	g.plan.Steps = append(steps, Step{Trigger: At(end), Action: Quiet{}})
+	return g.plan
+}
+
+// generator holds the state of one call of Correlated.
+type generator struct {
+	drawer
+	topology
+	plan     Plan
+	budget   Budget
+	timeouts []time.Duration
+	latency  time.Duration // estimated time of one operation
+	busy     time.Duration // estimated time that the clients need without faults
+	ops      uint64
+	damaged  DiskName // the disk that damage goes to: budgets allow few
+
+	// The episode being drawn.
+	anchor  Trigger
+	subject string        // the host it is about
+	length  time.Duration // from the anchor to the end of its last step
+}
+
+const (
+	// maxCorrelatedSteps is the size of a plan from which no episode is added.
+	maxCorrelatedSteps = 64
+	// maxFaultTime is the simulated time from which no episode is added.
+	maxFaultTime = 1500 * time.Millisecond
+)
+
+// stream switches to the random stream of one part of the plan, so that a
+// change to one part leaves the others alone.
+func (g *generator) stream(part string) { g.Stream = draw.New(g.plan.Seed, "faults.correlated", part) }
+
+// oneOf draws one of the values.
+func oneOf[T any](g *generator, values ...T) T { return pick(&g.drawer, values) }
+
+// drawEpisodes spreads episodes over the busy time and returns when all faults end.
+func (g *generator) drawEpisodes() time.Duration {
+	all := g.episodeKinds()
+	var kinds []func()
+	for range 1 + g.N(3) {
+		kinds = append(kinds, oneOf(g, all...))
+	}
+	count := oneOf(g, 2, 4, 6, 8, 12, 20)
+	byMark := g.N(4) // of 4 episodes
+	mark, focused := g.drawMark(), g.Chance(1, 3)
+	gap := g.busy / time.Duration(count+1)
+	now, extra := 4*g.latency, time.Duration(0)
+	for i := 0; i < count && len(g.plan.Steps) < maxCorrelatedSteps && now+extra < maxFaultTime; i++ {
+		now += g.upTo(2 * gap)
+		g.anchor, g.subject, g.length = At(now), g.server(), 0
+		if g.Chance(byMark, 4) {
+			if !focused {
+				mark = g.drawMark()
+			}
+			g.anchorAt(mark)
+		}
+		oneOf(g, kinds...)()
+		if g.anchor.Kind == AtTime && g.Chance(7, 8) {
+			now += g.length + g.latency
+		} else {
+			extra += g.length / 2
+		}
+	}
+	if marks := g.space.Profile.Transitions; len(marks) > 0 && g.Chance(1, 3) {
+		for range 1 + g.N(4) {
+			g.anchorAt(oneOf(g, marks...))
+			g.anchor.Count = g.count(8)
+			oneOf(g, g.crash, oneOf(g, all...))()
+		}
+	}
+	if g.Chance(1, 8) {
+		g.firstBoot()
+	}
+	return max(g.busy, now+extra+gap).Truncate(time.Millisecond) + time.Millisecond
+}
+
+// IOMarks returns the marks that the simulator reaches at every write, sync and
+// rename of any engine.
+func IOMarks() []string { return []string{sim.MarkIOWrite, sim.MarkIOSync, sim.MarkIORename} }
+
+// drawMark draws a list of marks, and then a mark from it.
+func (g *generator) drawMark() string {
+	p, io := g.space.Profile, IOMarks()
+	for {
+		if marks := oneOf(g, io, io[:2], g.space.Marks, g.space.Marks, g.space.Marks, p.Marks, p.Marks, p.RareMarks); len(marks) > 0 {
+			return oneOf(g, marks...)
+		}
+	}
+}
+
+// anchorAt starts the episode at an occurrence of a mark. Its subject is
+// usually the host that reached the mark.
+func (g *generator) anchorAt(mark string) {
+	hosts, count := g.reaching(mark), g.count(oneOf(g, 8, 32, g.ops/2))
+	switch {
+	case slices.Contains(IOMarks(), mark) && len(g.storage) > 0:
+		hosts = g.storage
+		if mark != sim.MarkIORename {
+			count = 1 + g.N(g.ops)
+		}
+	case slices.Contains(g.space.Profile.RareMarks, mark):
+		count = g.count(3)
+	}
+	g.subject = oneOf(g, hosts...)
+	g.anchor = OnMark(count, mark, g.subject)
+	if len(g.space.Profile.Roles) == 0 || g.Chance(1, 5) {
+		g.subject, g.anchor.Host = g.server(), ""
+	}
+	if g.Chance(1, 3) {
+		g.anchor.Delay = g.octave(10*time.Microsecond, 2*g.latency)
+	}
+}
+
+// add appends a step at an offset from the anchor, if space and budget allow it.
+func (g *generator) add(offset, length time.Duration, a Action) {
+	if a == nil || !g.allows(a) {
+		return
+	}
+	s := Step{Trigger: g.anchor.After(offset.Truncate(time.Microsecond)), Action: a}
+	if a.lasting() {
+		s.For = max(length.Truncate(time.Microsecond), time.Microsecond)
+	}
+	steps := append(g.plan.Steps, s)
+	if slices.ContainsFunc(a.Kinds(), func(k Kind) bool { return g.budget.Claims[g.budget.claim(k, target(a))].AtOnce > 0 }) {
+		if ok, _ := Within(Plan{Steps: steps}, g.budget); !ok {
+			return
+		}
+	}
+	g.plan.Steps, g.length = steps, max(g.length, offset+s.For)
+}
+
+func (g *generator) allows(a Action) bool {
+	excluded := func(k Kind) bool { return g.space.Kinds != nil && !slices.Contains(g.space.Kinds, k) }
+	return g.budget.knows(a) && !slices.ContainsFunc(a.Kinds(), excluded)
+}
+
+// server draws a role and then a host, so that a large group does not take all faults.
+func (g *generator) server() string {
+	if g.Chance(1, 4) {
+		return g.leader()
+	}
+	return oneOf(g, oneOf(g, g.roles...).Hosts...)
+}
+
+// leader draws a host that is likely to be the leader.
+func (g *generator) leader() string { return oneOf(g, g.leaders[0], oneOf(g, g.leaders...)) }
+
+func (g *generator) shuffled(hosts []string) []string {
+	hosts = slices.Clone(hosts)
+	for i := range hosts {
+		j := g.N(uint64(i + 1))
+		hosts[i], hosts[j] = hosts[j], hosts[i]
+	}
+	return hosts
+}
+
+// count draws a number from 1 to most; each doubling is equally likely.
+func (g *generator) count(most uint64) uint64 {
+	return uint64(g.octave(time.Microsecond, time.Duration(most)*time.Microsecond) / time.Microsecond)
+}
+
+// upTo draws a time below most, in whole microseconds.
+func (g *generator) upTo(most time.Duration) time.Duration {
+	return time.Duration(g.N(1+uint64(most/time.Microsecond))) * time.Microsecond
+}
+
+// brief draws the time of a quick restart.
+func (g *generator) brief() time.Duration { return g.octave(250*time.Microsecond, 7*time.Millisecond) }
+
+// window draws a time in which some operations run.
+func (g *generator) window() time.Duration { return g.octave(g.latency, 15*g.latency) }
+
+// outage draws a time from half of one of the design's timeouts to three times it.
+func (g *generator) outage() time.Duration {
+	t := oneOf(g, g.timeouts...)
+	return min(t/2+g.upTo(oneOf(g, t, 5*t/2)), maxFaultTime/2).Truncate(time.Microsecond)
+}

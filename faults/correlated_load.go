@@ -1,0 +1,92 @@
+package faults
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"time"
+
+	"tornpage/sim"
+)
+
+// What the runner assumes of a plan without these settings.
+const (
+	defaultOps     = 300
+	defaultTimeout = 150 * time.Millisecond
+)
+
+// drawSettings draws the space's dimensions, then a subset of the profile's.
+func (g *generator) drawSettings() {
+	g.stream("settings")
+	share := oneOf[uint64](g, 1, 2, 4) // of 8 dimensions
+	line := func(name string, usual, further []Dim) []KV {
+		kvs := drawDims(g.plan.Seed, name, usual)
+		for _, d := range further {
+			if g.stream(name + " " + d.Key); g.Chance(share, 8) {
+				kvs = WithValues(kvs, KV{d.Key, oneOf(g, d.Values...)})
+			}
+		}
+		return kvs
+	}
+	g.plan.Params = line("params", g.space.Params, g.space.Profile.Params)
+	g.plan.Config = line("config", g.space.Config, g.space.Profile.Config)
+}
+
+// drawLoad draws the number of clients, their pauses and the length of the run.
+func (g *generator) drawLoad() {
+	g.stream("load")
+	g.latency = cmp.Or(g.space.Profile.Latency, 2*time.Millisecond)
+	clients := oneOf(g, 2, 4, 4, 8, 8, 8, 8, 16, 16, 32)
+	think := oneOf[time.Duration](g, 0, 0, 1, 1, 2, 5, 10, 40) * time.Millisecond
+	ops := NewValues("", g.plan.Params).Int("ops", defaultOps, 1, 1<<30) * oneOf[int64](g, 1, 1, 1, 1, 2, 2, 4)
+	if clients < 8 && g.Chance(1, 8) { // idle: timers expire between operations
+		think, ops = 400*time.Millisecond, min(ops, int64(12*clients))
+	}
+	// Clients that time out merely because they queue would retry for ever.
+	timeout := max(oneOf(g, defaultTimeout, defaultTimeout, time.Second), 8*time.Duration(clients)*g.latency)
+	g.plan.Params = WithValues(g.plan.Params, KV{"clients", strconv.Itoa(clients)}, KV{"ops", strconv.FormatInt(ops, 10)},
+		KV{"think", FormatDuration(think)}, KV{"timeout", FormatDuration(timeout)})
+}
+
+// drawVariants applies each variant to about one plan in six.
+func (g *generator) drawVariants(fixed []string) {
+	g.stream("variants")
+	taken := slices.Clone(fixed)
+	for _, v := range g.space.Profile.Variants {
+		settings := slices.Concat(v.Params, v.Config)
+		if !g.Chance(1, 6) || slices.ContainsFunc(settings, func(kv KV) bool { return slices.Contains(taken, kv.Key) }) {
+			continue
+		}
+		for _, kv := range settings {
+			taken = append(taken, kv.Key)
+		}
+		g.plan.Params, g.plan.Config = WithValues(g.plan.Params, v.Params...), WithValues(g.plan.Config, v.Config...)
+		g.budget.Claims = slices.Concat(g.budget.Claims, v.Detects)
+	}
+}
+
+// drawSchedule gives half of the plans priority scheduling.
+func (g *generator) drawSchedule() {
+	if g.stream("schedule"); g.Chance(1, 2) {
+		g.plan.Config = WithValues(g.plan.Config, KV{"sched", sim.Priorities.String()},
+			KV{"sched.changes", oneOf(g, "8", "64", "64")}, KV{"sched.horizon", oneOf(g, "10000", "30000", "100000")})
+	}
+}
+
+// parallelism is roughly how many operations a server completes in the time of one.
+const parallelism = 6
+
+// estimateTimes derives the busy time and the timeouts from the drawn settings.
+func (g *generator) estimateTimes() {
+	v := NewValues("", slices.Concat(g.plan.Params, g.plan.Config))
+	ops, clients := time.Duration(v.Int("ops", defaultOps, 1, 1<<30)), time.Duration(v.Int("clients", 1, 1, 1<<30))
+	meanPause := v.Duration("think", 0, 0, time.Minute) / 4
+	g.ops = uint64(ops)
+	g.busy = min(max(ops*(meanPause+g.latency)/clients, ops*g.latency/parallelism), maxFaultTime).Truncate(time.Microsecond)
+	g.timeouts = []time.Duration{defaultTimeout, 10 * g.latency}
+	for _, t := range g.space.Profile.Timeouts {
+		if d := v.Duration(t.Setting, t.Default, 0, maxSpan); d > 0 {
+			g.timeouts = append(g.timeouts, d)
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package faults
+
+import (
+	"slices"
+	"strings"
+)
+
+// topology is a Space's hosts sorted by role, with defaults for what its
+// Profile leaves out.
+type topology struct {
+	names   Names
+	roles   []Role // every server is in one
+	groups  []Role // roles of several hosts
+	leaders []string
+	servers []string
+	clients []string
+	storage []string // servers with disks
+}
+
+func topologyOf(s Space) topology {
+	t := topology{names: s.Names}
+	for _, h := range s.Hosts {
+		if s.Markers != nil && !slices.Contains(s.Markers, h) && t.machineOf(h) == "" {
+			t.clients = append(t.clients, h)
+			continue
+		}
+		t.servers = append(t.servers, h)
+		if len(t.disksOf(h)) > 0 {
+			t.storage = append(t.storage, h)
+		}
+	}
+	rest := t.servers
+	add := func(r Role) {
+		if r.Hosts = except(r.Hosts, except(r.Hosts, rest...)...); len(r.Hosts) == 0 {
+			return
+		}
+		rest, t.roles = except(rest, r.Hosts...), append(t.roles, r)
+		if r.Leader {
+			t.leaders = append(t.leaders, r.Hosts...)
+		}
+		if len(r.Hosts) > 1 {
+			t.groups = append(t.groups, r)
+		}
+	}
+	for _, r := range s.Profile.Roles {
+		add(r)
+	}
+	for _, h := range append([]string{s.Hub}, t.servers...) {
+		if t.leaders == nil {
+			add(Role{Hosts: []string{h}, Leader: true})
+		}
+	}
+	if t.leaders == nil {
+		t.leaders = t.servers
+	}
+	add(Role{Hosts: t.storage})
+	for _, h := range rest {
+		add(Role{Hosts: []string{h}})
+	}
+	return t
+}
+
+// machineOf returns the machine that a host runs on, or "" if it is unknown.
+func (t *topology) machineOf(host string) string {
+	for _, m := range t.names.Machines {
+		if strings.TrimSuffix(m, "-m") == host {
+			return m
+		}
+	}
+	return ""
+}
+
+func (t *topology) disksOf(host string) []DiskName {
+	machine := t.machineOf(host)
+	return slices.DeleteFunc(slices.Clone(t.names.Disks), func(d DiskName) bool { return d.Machine != machine })
+}
+
+// reaching returns the hosts that reach a mark.
+func (t *topology) reaching(mark string) []string {
+	hosts, longest := t.leaders, 0
+	for _, r := range t.roles {
+		for _, prefix := range r.Marks {
+			if len(prefix) > longest && strings.HasPrefix(mark, prefix) {
+				hosts, longest = r.Hosts, len(prefix)
+			}
+		}
+	}
+	return hosts
+}
+
+// except returns a copy of hosts without the others.
+func except(hosts []string, others ...string) []string {
+	return slices.DeleteFunc(slices.Clone(hosts), func(h string) bool { return slices.Contains(others, h) })
+}

@@ -1,0 +1,41 @@
+package sim
+
+// Marks that the world reaches on behalf of a process, so that a fault can be
+// triggered by the nth disk operation of an engine that has no marks of its
+// own. OnMark accepts them. They are not trace events, and Marks omits them.
+const (
+	MarkIOWrite  = "io.write"  // a write has taken effect and has not returned
+	MarkIOSync   = "io.sync"   // a file or directory is about to be synced
+	MarkIORename = "io.rename" // a rename has taken effect and is not synced
+)
+
+// ioMarks counts disk operations. A field is nil until OnMark asks for it.
+type ioMarks struct{ write, sync, rename *marks }
+
+// counterOf returns the counter of a disk operation or of an engine's mark.
+func (w *World) counterOf(name string) *marks {
+	var k **marks
+	switch name {
+	case MarkIOWrite:
+		k = &w.io.write
+	case MarkIOSync:
+		k = &w.io.sync
+	case MarkIORename:
+		k = &w.io.rename
+	default:
+		return w.markOf(name)
+	}
+	if *k == nil {
+		*k = &marks{by: make([]uint64, len(w.procs))}
+	}
+	return *k
+}
+
+// markIO counts a disk operation. It does not return if that crashes the process.
+func (m *incarnation) markIO(k *marks) {
+	if k != nil {
+		k.total++
+		k.by[m.p.addr]++
+		m.w.reached(m, k)
+	}
+}
