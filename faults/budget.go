@@ -46,7 +46,7 @@ func Within(p Plan, b Budget) (ok bool, why string) {
 		for _, k := range s.Action.Kinds() {
 			c := b.claim(k, target(s.Action))
 			if c < 0 {
-				return false, fmt.Sprintf("step %d, %q: %s claims nothing under %s%s",
+				return false, fmt.Sprintf("step %d, %q: %s does not tolerate %s%s",
 					i+1, s.brief(), b.Storage, k, b.elsewhere(k))
 			}
 			if !spans[i].cured && !b.Claims[c].Forever {
@@ -64,7 +64,7 @@ func Within(p Plan, b Budget) (ok bool, why string) {
 			continue
 		}
 		if h, targets := crowd(hits[c], claim.AtOnce); targets != nil {
-			return false, fmt.Sprintf("step %d, %q: %s claims at most %d at once under %s; with it there are %d: %s",
+			return false, fmt.Sprintf("step %d, %q: %s tolerates at most %d affected at once by %s; this step makes %d: %s",
 				h.step+1, p.Steps[h.step].brief(), b.Storage, claim.AtOnce, claim.names(), len(targets),
 				strings.Join(targets, ", "))
 		}
@@ -155,17 +155,17 @@ func target(a Action) string {
 func endless(a Action) string {
 	switch a := a.(type) {
 	case Kill, PowerOff:
-		return target(a) + " is never booted again"
+		return target(a) + " is never restarted"
 	case Pause:
-		return a.Host + " never runs again"
+		return a.Host + " is never resumed"
 	case Zone:
 		return "zone " + a.Zone + " never comes up again"
 	case Cut, Link:
 		return target(a) + " is never healed"
 	case Clock:
-		return "the clock of " + a.Name + " is never set right"
+		return "the clock of " + a.Name + " is never corrected"
 	case NIC:
-		return "the network card of " + a.Machine + " stays slow for ever"
+		return "the network card of " + a.Machine + " stays slow forever"
 	}
-	return "disk " + target(a) + " never gets well"
+	return "disk " + target(a) + " never recovers"
 }

@@ -91,11 +91,11 @@ func (s Step) check() error {
 	}
 	for _, d := range []time.Duration{s.Trigger.Time, s.Trigger.Delay, s.For} {
 		if d < 0 || d > maxSpan {
-			return fmt.Errorf("time %v is not within 0s and %v", d, maxSpan)
+			return fmt.Errorf("time %v must be between 0s and %v", d, maxSpan)
 		}
 	}
 	if s.For != 0 && !s.Action.lasting() {
-		return fmt.Errorf("%q is done in an instant and takes no \"for\"", s.Action.String())
+		return fmt.Errorf("%q is instantaneous and takes no \"for\"", s.Action.String())
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func isAction(a Action) bool {
 func checkComment(lines []string) error {
 	for _, l := range lines {
 		if strings.ContainsAny(l, "\n\r") || strings.TrimSpace(l) != l {
-			return fmt.Errorf("comment %q must be one line without blanks around it", l)
+			return fmt.Errorf("comment %q must be one line without leading or trailing spaces", l)
 		}
 	}
 	return nil
@@ -144,11 +144,11 @@ func checkValue(v string) error {
 		return errEmpty
 	}
 	if !utf8.ValidString(v) {
-		return errors.New("is no UTF-8")
+		return errors.New("is not valid UTF-8")
 	}
 	for _, r := range v {
 		if unicode.IsSpace(r) || !unicode.IsPrint(r) {
-			return fmt.Errorf("has the character %q, which is blank or does not print", r)
+			return fmt.Errorf("has the character %q, which is whitespace or unprintable", r)
 		}
 	}
 	return nil
@@ -170,14 +170,14 @@ func checkName(what, name string) error {
 		if alnum || i > 0 && strings.IndexByte("-./:", c) >= 0 {
 			continue
 		}
-		return fmt.Errorf("%s: %q is no name: letters, digits and _ - . / : after a first letter, digit or _", what, name)
+		return fmt.Errorf("%s: invalid name %q: use letters, digits and _ - . / : and start with a letter, digit or _", what, name)
 	}
 	return nil
 }
 
 func checkNoSlash(what, name string) error {
 	if strings.Contains(name, "/") {
-		return fmt.Errorf("%s: %q has a slash; those are kept for MACHINE/DISK", what, name)
+		return fmt.Errorf("%s: %q has a slash, which is reserved for MACHINE/DISK", what, name)
 	}
 	return checkName(what, name)
 }
@@ -198,7 +198,7 @@ func (e Ends) check() error {
 		if end.Zone {
 			what = "zone"
 		} else if end.Name == "zone" {
-			return errors.New("a host named \"zone\" cannot be an end: the word starts a zone's end")
+			return errors.New("a host named \"zone\" cannot be a link endpoint, because the word is reserved there")
 		}
 		if err := checkNoSlash(what, end.Name); err != nil {
 			return err
@@ -272,7 +272,7 @@ func checkFields(fields []field) error {
 		}
 	}
 	if !some {
-		return fmt.Errorf("no fault is given; want one of %s", list(keysOf(fields)))
+		return fmt.Errorf("no fault is given; expected one of %s", list(keysOf(fields)))
 	}
 	return nil
 }
@@ -286,7 +286,7 @@ func (f field) check() error {
 	case f.dur != nil && (*f.dur > maxSpan || *f.dur < -maxSpan || *f.dur < 0 && !f.signed):
 		return fmt.Errorf("time %v is out of range", *f.dur)
 	case f.ppm != nil && (*f.ppm > maxDriftPPM || *f.ppm < -maxDriftPPM):
-		return fmt.Errorf("drift %dppm is not within %dppm, either way", *f.ppm, maxDriftPPM)
+		return fmt.Errorf("drift %dppm exceeds the limit of %dppm", *f.ppm, maxDriftPPM)
 	}
 	return nil
 }

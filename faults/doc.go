@@ -59,6 +59,10 @@
 // step below; those above the last head line, or below the last step, to the
 // plan. A comment behind a step is printed above it.
 //
+// Parse also accepts text as people save it: any common encoding, keywords and
+// units in any letter case, spaces around "=" and before a unit, times such as
+// 5min or 1m0.5s, and a plan inside Markdown, a mail or tornpage's own output.
+//
 // # Faults
 //
 // Where "for" ends a fault, so does "quiet". One machine's disks are a storage's
@@ -97,7 +101,8 @@
 //	F1  Parse never panics and never allocates more than the limits of check.go
 //	    allow; its errors name line, column, what was found and what expected.
 //	F2  Parse(Print(p)) is p for every plan that passes Check, and equal plans
-//	    print equal bytes.
+//	    print equal bytes. Unicode variants of spaces and hyphens are read as
+//	    the ASCII ones, and invisible characters are dropped.
 //	F3  All chances are whole parts per million, all times whole nanoseconds;
 //	    text that is neither is refused, never rounded.
 //	F4  Swarm(seed, space) is the same text on every machine; each choice is

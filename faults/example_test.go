@@ -33,7 +33,7 @@ at 2s quiet
 	// at 120ms for 30ms  power-off db-m
 	// at 200ms for 1s   disk db-m/data lost-write=0.1%
 	// at 2s             quiet
-	// step 2, "at 200ms for 1s disk db-m/data lost-write=0.1%": local claims nothing under lost-write
+	// step 2, "at 200ms for 1s disk db-m/data lost-write=0.1%": local does not tolerate lost-write
 }
 
 // A swarm turns a seed into a plan over a space.

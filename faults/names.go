@@ -22,7 +22,7 @@ type Names struct {
 func (n Names) Check(p Plan) error {
 	for i, s := range p.Steps {
 		if err := n.checkStep(s); err != nil {
-			return fmt.Errorf("step %d, %q: %w", i+1, s.brief(), err)
+			return &partError{part{"step", i + 1}, fmt.Errorf("step %d, %q: %w", i+1, s.brief(), err)}
 		}
 	}
 	return nil

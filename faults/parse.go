@@ -12,17 +12,20 @@ type parser struct {
 	plan    Plan
 	pending []string // comment lines that wait for their step
 	seeded  bool     // the seed line was read
+
+	continued string            // "scenario" or "config" while the next line may continue that one
+	positions map[part]position // nil unless Locate needs them
 }
 
 // Parse reads a plan; file names it in errors, which are SyntaxErrors and stop
-// at the first fault. See doc.go for the grammar.
+// at the first mistake. See doc.go for the grammar and the variations accepted.
 func Parse(file, text string) (Plan, error) {
-	p := &parser{scanner: scanner{file: file, rest: text}}
+	p := &parser{scanner: scanner{file: file}}
 	if len(text) > MaxText {
 		p.line = 1
 		return Plan{}, p.errorAt(1, "the text has %d bytes, above the limit of %d", len(text), MaxText)
 	}
-	if err := p.parse(); err != nil {
+	if err := p.parseDocument(text); err != nil {
 		return Plan{}, err
 	}
 	return p.plan, nil
@@ -34,9 +37,6 @@ func (p *parser) parse() error {
 	}
 	for p.nextLine() {
 		if p.hasNote {
-			if strings.Contains(p.comment, "\r") {
-				return p.errorAt(p.end, "a comment has a carriage return inside")
-			}
 			p.pending = append(p.pending, p.comment)
 		}
 		if len(p.words) == 0 {
@@ -46,7 +46,7 @@ func (p *parser) parse() error {
 			return err
 		}
 		if p.more() {
-			return p.errorIn(p.words[p.next], "want the end of the line, found %s", quote(p.peek()))
+			return p.errorIn(p.words[p.next], "expected the end of the line, found %s", quote(p.peek()))
 		}
 	}
 	// A comment without a step below it joins those of the head.
@@ -57,7 +57,7 @@ func (p *parser) parse() error {
 		there bool
 	}{{"scenario", p.plan.Scenario != ""}, {"seed", p.seeded}} {
 		if !need.there {
-			return p.errorAt(1, "want a %q line, found the end of the plan", need.line)
+			return p.errorAt(1, "expected a %q line, found the end of the plan", need.line)
 		}
 	}
 	if err := p.plan.Check(); err != nil {
@@ -67,9 +67,11 @@ func (p *parser) parse() error {
 }
 
 func (p *parser) magicLine() error {
-	if !p.nextLine() {
-		p.line = 1
-		return p.errorAt(1, "want %q, found an empty text", magic)
+	for !p.more() {
+		if !p.nextLine() {
+			p.line = 1
+			return p.errorAt(1, "the file is empty; a plan starts with %q", magic)
+		}
 	}
 	found := make([]string, 0, 3)
 	for _, w := range p.words[:min(len(p.words), 4)] {
@@ -77,27 +79,36 @@ func (p *parser) magicLine() error {
 	}
 	line := strings.Join(found, " ")
 	switch {
-	case line == magic:
+	case strings.EqualFold(line, magic):
 		if p.hasNote {
 			p.pending = append(p.pending, p.comment)
 		}
 		return nil
 	case len(found) == 3 && strings.HasPrefix(magic, found[0]+" "+found[1]+" "):
-		return p.errorIn(p.words[2], "want version 1 of the plan format, found %s", quote(found[2]))
+		return p.errorIn(p.words[2], "expected version 1 of the plan format, found %s", quote(found[2]))
 	}
-	return p.errorAt(1, "want %q as the first line, found %s", magic, quote(line))
+	return p.errorAt(1, "expected %q as the first line, found %s", magic, quote(line))
 }
 
 // statement reads one line that is not blank.
 func (p *parser) statement() error {
-	w, err := p.take("a line")
+	// Mail wraps long lines, so a line that starts with a setting continues the last one.
+	if p.continued != "" && strings.Contains(p.peek(), "=") {
+		return p.settingsLine(p.continued)
+	}
+	p.continued = ""
+	w, err := p.takeKeyword("a line")
 	if err != nil {
 		return err
 	}
 	switch w.text {
+	case "tornpage":
+		if p.accept("plan") {
+			return p.errorIn(w, secondPlan)
+		}
 	case "scenario", "config", "seed":
 		if len(p.plan.Steps) > 0 {
-			return p.errorIn(w, "the %s line must stand above the first step", w.text)
+			return p.errorIn(w, "the %s line must come before the first step", w.text)
 		}
 		p.plan.Comment, p.pending = append(p.plan.Comment, p.pending...), nil
 	}
@@ -106,32 +117,45 @@ func (p *parser) statement() error {
 		return p.scenario(w)
 	case "config":
 		if !p.more() {
-			return p.errorAt(p.end, "want key=value, found the end of the line")
+			return p.errorAt(p.end, "expected key=value, found the end of the line")
 		}
-		p.plan.Config, err = p.settings("config", p.plan.Config)
-		return err
+		return p.settingsLine("config")
 	case "seed":
 		return p.seed(w)
 	case "at", "after":
 		return p.step(w)
 	}
-	return p.unknown("line", w, []string{"scenario", "config", "seed", "at", "after"})
+	if strings.Contains(w.text, "=") && !strings.HasPrefix(w.text, "seed=") {
+		return p.errorIn(w, "a setting needs a keyword; did you mean %s?", quote("config "+w.text))
+	}
+	return p.unknown("keyword", w, []string{"scenario", "config", "seed", "at", "after"})
 }
 
 func (p *parser) scenario(w word) (err error) {
 	if p.plan.Scenario != "" {
-		return p.errorIn(w, "the scenario is given twice: it is %q above", p.plan.Scenario)
+		return p.errorIn(w, "the scenario is given twice; it is already %q", p.plan.Scenario)
 	}
 	if p.plan.Scenario, err = p.takeName("scenario", true); err != nil {
 		return err
 	}
-	p.plan.Params, err = p.settings("scenario", nil)
+	p.recordPosition(part{line: "scenario"}, p.words[p.next-1])
+	return p.settingsLine("scenario")
+}
+
+// settingsLine reads the rest of a scenario or config line into the plan.
+func (p *parser) settingsLine(line string) (err error) {
+	kvs := &p.plan.Config
+	if line == "scenario" {
+		kvs = &p.plan.Params
+	}
+	p.continued = line
+	*kvs, err = p.settings(line, *kvs)
 	return err
 }
 
 func (p *parser) seed(w word) error {
 	if p.seeded {
-		return p.errorIn(w, "the seed is given twice: it is %d above", p.plan.Seed)
+		return p.errorIn(w, "the seed is given twice; it is already %d", p.plan.Seed)
 	}
 	n, err := p.takeNumber("a seed")
 	p.plan.Seed, p.seeded = n, true
@@ -143,9 +167,9 @@ func (p *parser) takeNumber(what string) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	n, ok := digits(w.text)
+	n, ok := wholeNumber(w.text)
 	if !ok {
-		return 0, p.errorIn(w, "want %s, a whole number below 2^64, found %s", what, quote(w.text))
+		return 0, p.errorIn(w, "expected %s, a whole number below 2^64, found %s", what, quote(w.text))
 	}
 	return n, nil
 }
@@ -159,7 +183,7 @@ func (p *parser) settings(line string, kvs []KV) ([]KV, error) {
 		}
 		key, value, ok := strings.Cut(w.text, "=")
 		if !ok || value == "" {
-			return nil, p.errorIn(w, "want key=value, found %s", quote(w.text))
+			return nil, p.errorIn(w, "expected key=value, found %s", quote(w.text))
 		}
 		if err := checkName("key", key); err != nil {
 			return nil, p.wrap(w, err)
@@ -171,9 +195,10 @@ func (p *parser) settings(line string, kvs []KV) ([]KV, error) {
 			return nil, p.errorIn(w, "%s has more than %d settings", line, maxSettings)
 		}
 		if before, ok := Lookup(kvs, key); ok {
-			return nil, p.errorIn(w, "key %q is given twice: it is %s before", key, quote(before))
+			return nil, p.errorIn(w, "key %q is given twice; it is already %s", key, quote(before))
 		}
 		kvs = append(kvs, KV{key, value})
+		p.recordPosition(part{line, len(kvs)}, w)
 	}
 	return kvs, nil
 }
@@ -194,10 +219,10 @@ func (p *parser) step(first word) error {
 		return err
 	}
 	forWord := word{col: p.end}
-	if p.peek() == "for" {
+	if strings.EqualFold(p.peek(), "for") {
 		forWord = p.words[p.next]
 		p.next++
-		if s.For, err = p.duration("how long, for example 2s"); err != nil {
+		if s.For, err = p.duration("a duration, for example 2s"); err != nil {
 			return err
 		}
 		if s.For == 0 {
@@ -215,9 +240,10 @@ func (p *parser) step(first word) error {
 		return p.wrap(action, err)
 	}
 	if s.For != 0 && !s.Action.lasting() {
-		return p.errorIn(forWord, "%q is done in an instant and takes no \"for\"", s.Action.String())
+		return p.errorIn(forWord, "%q is instantaneous and takes no \"for\"", s.Action.String())
 	}
 	p.plan.Steps = append(p.plan.Steps, s)
+	p.recordPosition(part{"step", len(p.plan.Steps)}, first)
 	return nil
 }
 
@@ -258,7 +284,7 @@ func (p *parser) count(what string) (uint64, error) {
 	}
 	n, err := p.takeNumber(what)
 	if err == nil && n == 0 {
-		err = p.errorAt(col, "want %s from 1, found 0", what)
+		err = p.errorAt(col, "expected %s from 1, found 0", what)
 	}
 	return n, err
 }
@@ -269,9 +295,13 @@ func (p *parser) duration(what string) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
+	if isQuantity(w.text, p.peek()) {
+		w.text += p.peek()
+		p.next++
+	}
 	d, err := ParseDuration(w.text)
 	if err == nil && d < 0 {
-		err = fmt.Errorf("want %s, found a negative one: %s", what, quote(w.text))
+		err = fmt.Errorf("expected %s, found a negative one: %s", what, quote(w.text))
 	}
 	return d, p.wrap(w, err)
 }

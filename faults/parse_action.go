@@ -12,7 +12,7 @@ var actions = []string{
 
 // action reads an action with its arguments.
 func (p *parser) action() (Action, error) {
-	w, err := p.take("an action (" + list(actions) + ")")
+	w, err := p.takeKeyword("an action (" + list(actions) + ")")
 	if err != nil {
 		return nil, err
 	}
@@ -56,12 +56,12 @@ func (p *parser) zone() (Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	w, err := p.take("up or down")
+	w, err := p.takeKeyword("up or down")
 	if err != nil {
 		return nil, err
 	}
 	if w.text != "up" && w.text != "down" {
-		return nil, p.errorIn(w, "want up or down, found %s", quote(w.text))
+		return nil, p.errorIn(w, "expected up or down, found %s", quote(w.text))
 	}
 	return Zone{Zone: name, Up: w.text == "up"}, nil
 }
@@ -74,8 +74,8 @@ func (p *parser) ends() (e Ends, err error) {
 	if err != nil {
 		return e, err
 	}
-	if w.text != "->" && w.text != "<->" {
-		return e, p.errorIn(w, "want -> or <->, found %s", quote(w.text))
+	if w.text = arrows.Replace(w.text); w.text != "->" && w.text != "<->" {
+		return e, p.errorIn(w, "expected -> or <->, found %s", quote(w.text))
 	}
 	e.Both = w.text == "<->"
 	e.To, err = p.oneEnd()
@@ -83,7 +83,7 @@ func (p *parser) ends() (e Ends, err error) {
 }
 
 func (p *parser) oneEnd() (e End, err error) {
-	e.Zone = p.accept("zone")
+	e.Zone = p.peek() == "zone" && p.accept("zone") // "Zone" is a valid host name
 	what := "host"
 	if e.Zone {
 		what = "zone"
@@ -110,7 +110,7 @@ func (p *parser) disk() (Action, error) {
 	machine, disk, _ := strings.Cut(w.text, "/")
 	name := DiskName{machine, disk}
 	if err := name.check(); err != nil {
-		return nil, p.errorIn(w, "want MACHINE/DISK: %v", err)
+		return nil, p.errorIn(w, "expected MACHINE/DISK: %v", err)
 	}
 	if once, err := p.diskOnce(name); once != nil || err != nil {
 		return once, err
@@ -123,7 +123,7 @@ func (p *parser) disk() (Action, error) {
 
 // diskOnce reads a disk fault of an instant, or takes nothing.
 func (p *parser) diskOnce(name DiskName) (Action, error) {
-	key, value, hasValue := strings.Cut(p.peek(), "=")
+	key, value, hasValue := strings.Cut(strings.ToLower(p.peek()), "=")
 	if key != "fail-sync" && key != "rot" && key != "lose" {
 		return nil, nil
 	}
@@ -174,10 +174,10 @@ func (p *parser) clock() (Action, error) {
 func (p *parser) faults(what string, fields []field, others []string) error {
 	keys := append(keysOf(fields), others...)
 	if !p.more() {
-		return p.errorAt(p.end, "want a %s (%s), found the end of the line", what, list(keys))
+		return p.errorAt(p.end, "expected a %s (%s), found the end of the line", what, list(keys))
 	}
 	for p.more() {
-		w, err := p.take("a " + what)
+		w, err := p.takeKeyword("a " + what)
 		if err != nil {
 			return err
 		}
@@ -191,7 +191,7 @@ func (p *parser) faults(what string, fields []field, others []string) error {
 		if at < 0 {
 			for _, o := range others {
 				if o == key {
-					return p.errorIn(w, "%s is done in an instant; write it as a step of its own", key)
+					return p.errorIn(w, "%s is instantaneous; write it as a separate step", key)
 				}
 			}
 			return p.unknown(what, word{key, w.col}, keys)
@@ -203,7 +203,7 @@ func (p *parser) faults(what string, fields []field, others []string) error {
 			return p.errorAt(w.col, "%s: %v", key, err)
 		}
 		if !fields[at].set() {
-			return p.errorIn(w, "%s does nothing; leave it out", quote(w.text))
+			return p.errorIn(w, "%s has no effect; remove it", quote(w.text))
 		}
 	}
 	return nil
@@ -220,7 +220,7 @@ func (f field) read(value string, hasValue bool) (err error) {
 	case f.rate != nil && !hasValue:
 		*f.rate = Million
 	case !hasValue:
-		return fmt.Errorf("want a value behind %s=", f.key)
+		return fmt.Errorf("expected a value after %s=", f.key)
 	case f.rate != nil:
 		*f.rate, err = ParseRate(value)
 	case f.factor != nil:

@@ -46,7 +46,6 @@ func (s *scanner) nextLine() bool {
 	}
 	var text string
 	text, s.rest, _ = strings.Cut(s.rest, "\n")
-	text = strings.TrimSuffix(text, "\r")
 	s.line++
 	s.words, s.next, s.end, s.comment, s.hasNote = s.words[:0], 0, 1, "", false
 	for i := 0; i < len(text); {
@@ -66,6 +65,7 @@ func (s *scanner) nextLine() bool {
 		i += n
 		s.end = i + 1
 	}
+	s.words = joinWords(s.words)
 	return true
 }
 
@@ -79,9 +79,9 @@ func (s *scanner) peek() string {
 	return s.words[s.next].text
 }
 
-// accept takes the next word if it is text.
+// accept takes the next word if it is text, in any letter case.
 func (s *scanner) accept(text string) bool {
-	if s.peek() != text {
+	if !strings.EqualFold(s.peek(), text) {
 		return false
 	}
 	s.next++
@@ -91,10 +91,17 @@ func (s *scanner) accept(text string) bool {
 // take returns the next word; want says what it should be.
 func (s *scanner) take(want string) (word, error) {
 	if !s.more() {
-		return word{}, s.errorAt(s.end, "want %s, found the end of the line", want)
+		return word{}, s.errorAt(s.end, "expected %s, found the end of the line", want)
 	}
 	s.next++
 	return s.words[s.next-1], nil
+}
+
+// takeKeyword returns the next word in lower case.
+func (s *scanner) takeKeyword(want string) (word, error) {
+	w, err := s.take(want)
+	w.text = strings.ToLower(w.text)
+	return w, err
 }
 
 // takeName takes a name of what it says; slash allows "/" in it.

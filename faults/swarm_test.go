@@ -141,16 +141,16 @@ func TestSwarmOnANarrowSpace(t *testing.T) {
 
 func TestSpaceCheck(t *testing.T) {
 	for want, change := range map[string]func(*faults.Space){
-		`dimension "x" has no values`:      func(s *faults.Space) { s.Config = []faults.Dim{{Key: "x"}} },
-		`value "" is empty`:                func(s *faults.Space) { s.Params = []faults.Dim{{Key: "x", Values: []string{""}}} },
-		`key "fpw" is given twice`:         func(s *faults.Space) { s.Config = append(s.Config, s.Config[2]) },
-		`quiet time 2s and horizon 1s`:     func(s *faults.Space) { s.Horizon = time.Second },
-		`steps at most are not within`:     func(s *faults.Space) { s.MaxSteps = -1 },
-		`scenario: the name is missing`:    func(s *faults.Space) { s.Scenario = "" },
-		`host: "a/b" has a slash`:          func(s *faults.Space) { s.Hosts = []string{"a/b"} },
-		`zone: the name is missing`:        func(s *faults.Space) { s.Zones = []string{""} },
-		`disk: the name is missing`:        func(s *faults.Space) { s.Disks = []faults.DiskName{{Machine: "m"}} },
-		`mark: "a b" is no name: letters,`: func(s *faults.Space) { s.Marks = []string{"a b"} },
+		`dimension "x" has no values`:     func(s *faults.Space) { s.Config = []faults.Dim{{Key: "x"}} },
+		`value "" is empty`:               func(s *faults.Space) { s.Params = []faults.Dim{{Key: "x", Values: []string{""}}} },
+		`key "fpw" is given twice`:        func(s *faults.Space) { s.Config = append(s.Config, s.Config[2]) },
+		`quiet time 2s and horizon 1s`:    func(s *faults.Space) { s.Horizon = time.Second },
+		`steps at most are not within`:    func(s *faults.Space) { s.MaxSteps = -1 },
+		`scenario: the name is missing`:   func(s *faults.Space) { s.Scenario = "" },
+		`host: "a/b" has a slash`:         func(s *faults.Space) { s.Hosts = []string{"a/b"} },
+		`zone: the name is missing`:       func(s *faults.Space) { s.Zones = []string{""} },
+		`disk: the name is missing`:       func(s *faults.Space) { s.Disks = []faults.DiskName{{Machine: "m"}} },
+		`mark: invalid name "a b": use l`: func(s *faults.Space) { s.Marks = []string{"a b"} },
 	} {
 		s := wide()
 		change(&s)

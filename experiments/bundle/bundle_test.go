@@ -138,18 +138,18 @@ func TestErrors(t *testing.T) {
 	good := string(b.Text())
 	lineOf := func(text, part string) int { return strings.Count(text[:strings.Index(text, part)], "\n") + 1 }
 	for _, c := range []struct{ old, new, want string }{
-		{"tornpage bundle 1", "tornpage bundle 2", "x:1: the bundle has format 2, this tornpage reads 1: take a newer one"},
+		{"tornpage bundle 1", "tornpage bundle 2", "x:1: the bundle has format 2, but this tornpage reads format 1"},
 		{"tornpage bundle 1", "tornpage plan 1", `x:1: "tornpage plan 1`},
-		{"tornpage bundle 1:", "tornpage bundle one:", `x:1: version "one" of the bundle's format is no number`},
+		{"tornpage bundle 1:", "tornpage bundle one:", `x:1: invalid bundle format version "one"`},
 		{"seed      3\n", "seed      q\n", `section plan: column 11: `},
 		{"-- verdicts --\n", "-- verdict --\n", "x: section verdicts is missing"},
 		{"-- log --\n", "-- logs --\n", "section logs: format 1 has no such section"},
-		{"-- edit --\n", "-- log --\n", "section log: it is here a second time"},
+		{"-- edit --\n", "-- log --\n", "section log: duplicate section"},
 		{" broken ", " bad ", `section verdicts: "bad" is no result of a check`},
 		{"tornpage history 1", "tornpage history 9", `section history: line 1: "tornpage history 9"`},
-		{"every 1\n", "every 3\n", "every 3 of them, and "},
+		{"every 1\n", "every 3\n", "sampled every 3 do not match"},
 		{"\nhash ", "\nhush ", `section hashes: "hush `},
-		{"-- environment --\n", "-- environment --\ncolour red\n", `section environment: "colour red", want module`},
+		{"-- environment --\n", "-- environment --\ncolour red\n", `section environment: "colour red": expected module`},
 	} {
 		require.Contains(t, good, c.old)
 		i := strings.Index(good, c.old)

@@ -71,7 +71,7 @@ func (c *Course) Event(n uint64) string {
 	case n == 0 || n > c.Events:
 		return ""
 	case n%c.Every != 0:
-		return "an event that was not kept"
+		return "an event that was not recorded"
 	}
 	d, who := c.at(n), "world"
 	if i := int(d >> hashBits % (1 << whoBits)); i > 0 && i <= len(c.Who) {
@@ -101,7 +101,7 @@ func (s Split) String() string {
 		return e
 	}
 	if s.Was == s.Is {
-		return fmt.Sprintf("%s: %s in both, with other values", place, word(s.Was))
+		return fmt.Sprintf("%s: %s in both, with different arguments", place, word(s.Was))
 	}
 	return fmt.Sprintf("%s: was %s, is %s", place, word(s.Was), word(s.Is))
 }
@@ -156,25 +156,30 @@ func parseCourse(s *section) (*Course, error) {
 		{"every ", func(v string) (err error) { c.Every, err = strconv.ParseUint(v, 10, 64); return err }},
 		{"processes ", func(v string) error { c.Who = strings.Fields(v); return nil }},
 	}
+	previous := 0
 	for number, line := range s.lines() {
+		if len(head) == 0 && c.Every > 0 && uint64(len(c.digests)) == c.Events/c.Every && number > previous+1 {
+			break // the section is complete; what follows a blank line is the rest of a mail
+		}
+		previous = number
 		if len(head) > 0 {
-			value, ok := strings.CutPrefix(line, head[0].key)
-			if !ok || head[0].read(value) != nil {
-				return nil, s.errorf(number, "%.60q, want %sand its value", line, head[0].key)
+			value, ok := strings.CutPrefix(line+" ", head[0].key)
+			if !ok || head[0].read(strings.TrimSpace(value)) != nil {
+				return nil, s.errorf(number, "%.60q: expected %sand its value", line, head[0].key)
 			}
 			head = head[1:]
 			continue
 		}
 		raw, err := base64.StdEncoding.DecodeString(line)
 		if err != nil || len(raw)%3 != 0 {
-			return nil, s.errorf(number, "%.60q, want four characters of base64 for each event", line)
+			return nil, s.errorf(number, "%.60q: expected four characters of base64 for each event", line)
 		}
 		for e := range slices.Chunk(raw, 3) {
 			c.digests = append(c.digests, uint32(e[0])<<16|uint32(e[1])<<8|uint32(e[2]))
 		}
 	}
 	if len(head) > 0 || bits.OnesCount64(c.Every) != 1 || uint64(len(c.digests)) != c.Events/c.Every {
-		return nil, s.errorf(0, "%d events, every %d of them, and %d digests do not fit: the file is cut, or was edited", c.Events, c.Every, len(c.digests))
+		return nil, s.errorf(0, "%d events sampled every %d do not match %d digests: the file was truncated or edited", c.Events, c.Every, len(c.digests))
 	}
 	return c, nil
 }

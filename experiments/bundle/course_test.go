@@ -47,7 +47,7 @@ func TestLongCourse(t *testing.T) {
 	}
 	s, differs := a.Split(notes(t, 100, 50))
 	require.True(t, differs)
-	require.Equal(t, "events 49 to 52: world note in both, with other values", s.String())
+	require.Equal(t, "events 49 to 52: world note in both, with different arguments", s.String())
 	s, differs = notes(t, 90, 0).Split(notes(t, 100, 0))
 	require.True(t, differs)
 	require.Equal(t, "event 91: was the end of the run, is world note", s.String())

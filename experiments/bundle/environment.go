@@ -105,7 +105,7 @@ func parseEnvironment(s *section) (Environment, error) {
 		}
 		value = strings.TrimSpace(value)
 		if to == nil || *to != "" || value == "" {
-			return e, s.errorf(number, "%.60q, want module, tornpage, commit, go, arch and replay, once each, with a value", line)
+			return e, s.errorf(number, "%.60q: expected module, tornpage, commit, go, arch and replay, once each, with a value", line)
 		}
 		*to = value
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments"
 	"tornpage/faults"
+	"tornpage/internal/textin"
 )
 
 // MaxText is how many bytes a bundle may have.
@@ -46,23 +48,56 @@ func (s *section) errorf(number int, format string, args ...any) error {
 	return fmt.Errorf("%s:%d: section %s: %s", s.file, s.before+number+1, s.name, fmt.Sprintf(format, args...))
 }
 
-// Parse reads a bundle; file is its name for errors. Line ends may be those of
-// Windows.
+// Parse reads a bundle; file is its name for errors. The text may be in any
+// common encoding, and inside Markdown or a mail.
 func Parse(file string, text []byte) (*Bundle, error) {
-	if len(text) > MaxText {
-		return nil, fmt.Errorf("%s: more than %d bytes, which no bundle has", file, MaxText)
-	}
-	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
-	if err := checkHeader(file, text); err != nil {
-		return nil, err
-	}
-	sections, err := sectionsOf(file, txtar.Parse(text))
+	sections, err := splitSections(file, text)
 	if err != nil {
 		return nil, err
 	}
+	return readSections(file, sections)
+}
+
+func splitSections(file string, text []byte) ([]*section, error) {
+	if len(text) > MaxText {
+		return nil, fmt.Errorf("%s: larger than the limit of %d MiB for a bundle", file, MaxText>>20)
+	}
+	doc, err := textin.Extract(string(text))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	if doc.Kind == "plan" { // the bundle's own header is damaged or missing
+		doc = textin.Document{Body: strings.Join(append(doc.Before, doc.Body), "\n")}
+	}
+	if err := checkHeader(doc.Body); err != nil {
+		return nil, fmt.Errorf("%s:%d: %w", file, len(doc.Before)+1, err)
+	}
+	return sectionsOf(file, txtar.Parse(trimLines(strings.Repeat("\n", len(doc.Before))+doc.Body)))
+}
+
+var sectionMarker = regexp.MustCompile(`^-- (.*) --$`)
+
+// trimLines removes trailing whitespace. In the edit section, which is a patch,
+// it removes only the padding that was also added to the section's marker.
+func trimLines(text string) (trimmed []byte) {
+	var current, padding string
+	for line := range strings.Lines(text) {
+		line = strings.TrimSuffix(line, "\n")
+		bare := strings.TrimRight(line, " \t")
+		if m := sectionMarker.FindStringSubmatch(bare); m != nil {
+			current, padding = m[1], line[len(bare):]
+		} else if current == editSection {
+			bare = strings.TrimSuffix(line, padding)
+		}
+		trimmed = append(append(trimmed, bare...), '\n')
+	}
+	return trimmed
+}
+
+func readSections(file string, sections []*section) (*Bundle, error) {
 	for _, name := range []string{planSection, verdictSection, historySection, environmentName} {
 		if !slices.ContainsFunc(sections, func(s *section) bool { return s.name == name }) {
-			return nil, fmt.Errorf("%s: section %s is missing: the file is cut, or was edited", file, name)
+			return nil, fmt.Errorf("%s: section %s is missing: the file was truncated or edited", file, name)
 		}
 	}
 	b := &Bundle{}
@@ -75,18 +110,19 @@ func Parse(file string, text []byte) (*Bundle, error) {
 }
 
 // checkHeader reads the first line.
-func checkHeader(file string, text []byte) error {
-	if !Is(text) {
-		first, _, _ := bytes.Cut(text, []byte("\n"))
-		return fmt.Errorf("%s:1: %.60q, want %q", file, first, header+strconv.Itoa(Format))
+func checkHeader(text string) error {
+	first, _, _ := strings.Cut(text, "\n")
+	rest, ok := strings.CutPrefix(strings.ToLower(strings.Join(strings.Fields(first), " ")), header)
+	if !ok {
+		return fmt.Errorf("%.60q: expected %q", first, header+strconv.Itoa(Format))
 	}
-	digits, _, _ := bytes.Cut(text[len(header):], []byte(":"))
-	version, err := strconv.ParseUint(string(digits), 10, 31)
+	digits, _, _ := strings.Cut(rest, ":")
+	version, err := strconv.ParseUint(digits, 10, 31)
 	switch {
 	case err != nil || version == 0:
-		return fmt.Errorf("%s:1: version %.20q of the bundle's format is no number", file, digits)
+		return fmt.Errorf("invalid bundle format version %.20q", digits)
 	case version > Format:
-		return fmt.Errorf("%s:1: the bundle has format %d, this tornpage reads %d: take a newer one", file, version, Format)
+		return fmt.Errorf("the bundle has format %d, but this tornpage reads format %d; upgrade tornpage", version, Format)
 	}
 	return nil
 }
@@ -99,7 +135,7 @@ func sectionsOf(file string, a *txtar.Archive) (all []*section, err error) {
 		before++ // the line that begins it
 		s := &section{file: file, name: f.Name, before: before, text: string(unescape(f.Data))}
 		if seen[f.Name] {
-			return nil, s.errorf(-1, "it is here a second time")
+			return nil, s.errorf(-1, "duplicate section")
 		}
 		seen[f.Name] = true
 		all = append(all, s)
@@ -122,12 +158,12 @@ func (b *Bundle) read(s *section) (err error) {
 		b.Verdicts, err = parseVerdicts(s)
 	case storySection:
 		if !json.Valid([]byte(s.text)) {
-			return s.errorf(0, "it is no JSON")
+			return s.errorf(0, "invalid JSON")
 		}
 		b.Story = json.RawMessage(strings.TrimSuffix(s.text, "\n"))
 	case historySection:
 		if b.History, err = checkers.Parse(s.text); err != nil {
-			err = s.errorf(-1, "%v of it", err)
+			err = s.errorf(-1, "%v", err)
 		}
 	case hashSection:
 		b.Course, err = parseCourse(s)

@@ -1,7 +1,6 @@
 package bundle
 
 import (
-	"bytes"
 	"fmt"
 	"regexp"
 	"slices"
@@ -32,16 +31,13 @@ const (
 // titleWidth is how long a comment line may be, in bytes.
 const titleWidth = 240
 
-// Is reports whether a text begins as a bundle does.
-func Is(text []byte) bool { return bytes.HasPrefix(text, []byte(header)) }
-
 // Text is the bundle's file.
 func (b *Bundle) Text() []byte {
-	again := "run it again: " + b.Replay("FILE")
+	again := "replay: " + b.Replay("FILE")
 	if b.Real() {
-		again = "it ran on real machines, so that nothing repeats it; its plan in the simulator: " + b.Replay("FILE")
+		again = "a run on real processes cannot be replayed exactly; simulate its plan: " + b.Replay("FILE")
 	}
-	a := txtar.Archive{Comment: fmt.Appendf(nil, "%s%d: a failed run (%v)\n%s\n%s; read it: tornpage show FILE\n\n",
+	a := txtar.Archive{Comment: fmt.Appendf(nil, "%s%d: a failed run (%v)\n%s\n%s; summary: tornpage show FILE\n\n",
 		header, Format, b.Env, cut(oneLine(b.Title()), titleWidth), again)}
 	add := func(name, text string, there bool) {
 		if there {
@@ -57,7 +53,9 @@ func (b *Bundle) Text() []byte {
 	add(editSection, b.Edit, b.Edit != "")
 	var log []string
 	for _, l := range b.Log {
-		log = append(log, oneLine(l)+"\n")
+		if l = oneLine(l); l != "" {
+			log = append(log, l+"\n")
+		}
 	}
 	add(logSection, strings.Join(log, ""), len(log) > 0)
 	add(historySection, b.History.String(), true)
@@ -70,7 +68,7 @@ func (b *Bundle) Text() []byte {
 
 // looksLikeMarker is a line that txtar would take for the beginning of a section,
 // and such a line that was escaped, once or several times.
-var looksLikeMarker = regexp.MustCompile(`(?m)^\\*-- .* --\r?$`)
+var looksLikeMarker = regexp.MustCompile(`(?m)^\\*-- .* --[ \t\r]*$`)
 
 // escape puts a backslash before lines that would begin a section.
 func escape(text string) []byte {
@@ -78,7 +76,7 @@ func escape(text string) []byte {
 }
 
 // escaped is what escape has made.
-var escaped = regexp.MustCompile(`(?m)^\\(\\*-- .* --\r?)$`)
+var escaped = regexp.MustCompile(`(?m)^\\(\\*-- .* --[ \t\r]*)$`)
 
 func unescape(data []byte) []byte { return escaped.ReplaceAll(data, []byte("$1")) }
 

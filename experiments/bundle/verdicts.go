@@ -32,7 +32,9 @@ func verdictText(vs []checkers.Verdict) string {
 		}
 		b.WriteByte('\n')
 		for _, d := range v.Details {
-			b.WriteString("  " + oneLine(d) + "\n")
+			if d = oneLine(d); d != "" {
+				b.WriteString("  " + d + "\n")
+			}
 		}
 	}
 	return b.String()
@@ -62,7 +64,7 @@ func parseVerdicts(s *section) ([]checkers.Verdict, error) {
 		vs = append(vs, v)
 	}
 	if len(vs) == 0 {
-		return nil, s.errorf(0, "no verdict, want at least one")
+		return nil, s.errorf(0, "expected at least one verdict")
 	}
 	return vs, nil
 }
@@ -71,7 +73,7 @@ func parseVerdict(line string) (v checkers.Verdict, err error) {
 	head, what, _ := strings.Cut(line, ": ")
 	words := strings.Split(head, " ")
 	if len(words) < 2 || len(words) > 3 || words[0] == "" {
-		return v, fmt.Errorf("%.60q, want CHECK RESULT, then perhaps ops=1,2 and a colon with a sentence", line)
+		return v, fmt.Errorf("%.60q: expected CHECK RESULT, optionally followed by ops=1,2 and a colon with a message", line)
 	}
 	v.Check, v.What = words[0], what
 	if err := v.Result.UnmarshalText([]byte(words[1])); err != nil {
@@ -82,12 +84,12 @@ func parseVerdict(line string) (v checkers.Verdict, err error) {
 	}
 	list, ok := strings.CutPrefix(words[2], opsKey)
 	if !ok {
-		return v, fmt.Errorf("%.60q, want ops=1,2 or a colon", words[2])
+		return v, fmt.Errorf("%.60q: expected ops=1,2 or a colon", words[2])
 	}
 	for _, word := range strings.Split(list, ",") {
 		op, err := strconv.ParseInt(word, 10, 64)
 		if err != nil {
-			return v, fmt.Errorf("operation %.60q, want a number", word)
+			return v, fmt.Errorf("operation %.60q: expected a number", word)
 		}
 		v.Ops = append(v.Ops, op)
 	}

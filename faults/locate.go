@@ -1,0 +1,78 @@
+package faults
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// position is a line and column of a plan's text.
+type position struct{ line, col int }
+
+// part identifies something in a plan whose position the parser records.
+type part struct {
+	line  string // "scenario", "config" or "step"
+	index int    // of the setting or step, from 1; 0 is the scenario's name
+}
+
+// partError is an error about a part of a plan that was found after parsing.
+type partError struct {
+	part part
+	err  error
+}
+
+func (e *partError) Error() string { return e.err.Error() }
+func (e *partError) Unwrap() error { return e.err }
+
+// recordPosition notes that a part of the plan starts at w.
+func (p *parser) recordPosition(what part, w word) {
+	if p.positions != nil {
+		p.positions[what] = position{p.line, w.col}
+	}
+}
+
+// Locate adds the file name to an error about the plan parsed from text. If the
+// error comes from Values, Names.Check or NormalizeSettings, the result is a
+// SyntaxError with the line and column of the setting or step.
+func Locate(file, text string, err error) error {
+	if about, ok := errors.AsType[*partError](err); ok {
+		p := parser{positions: map[part]position{}}
+		_ = p.parseDocument(text) // positions before a syntax error are still valid
+		if at, ok := p.positions[about.part]; ok {
+			return &SyntaxError{File: file, Line: at.line, Col: at.col, Msg: about.Error()}
+		}
+	}
+	return fmt.Errorf("%s: %w", file, err)
+}
+
+// ScenarioError marks err as being about a plan's scenario name, for Locate.
+func ScenarioError(err error) error { return &partError{part{line: "scenario"}, err} }
+
+// NormalizeSettings applies NormalizeSetting to every setting of the plan, given
+// the keys of the scenario line and of the config lines. The receiver is not changed.
+func (p Plan) NormalizeSettings(params, config []string) (_ Plan, err error) {
+	if p.Params, err = normalizeLine("scenario", p.Params, params, "a config line", config); err == nil {
+		p.Config, err = normalizeLine("config", p.Config, config, "the scenario line", params)
+	}
+	return p, err
+}
+
+func normalizeLine(line string, kvs []KV, keys []string, otherLine string, otherKeys []string) (normalized []KV, _ error) {
+	known := slices.Concat(keys, otherKeys)
+	for i, typed := range kvs {
+		kv, err := NormalizeSetting(typed, known)
+		previous, duplicate := Lookup(normalized, kv.Key)
+		switch {
+		case err != nil:
+		case !slices.Contains(keys, kv.Key):
+			err = fmt.Errorf("setting %q belongs on %s", typed.Key, otherLine)
+		case duplicate:
+			err = fmt.Errorf("%s sets %s a second time; it is already %s", typed.Key, kv.Key, quote(previous))
+		}
+		if err != nil {
+			return nil, &partError{part{line, i + 1}, err}
+		}
+		normalized = append(normalized, kv)
+	}
+	return normalized, nil
+}

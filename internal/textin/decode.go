@@ -1,0 +1,65 @@
+// Package textin recovers a plan or bundle from the forms in which people save
+// and send text. Decode handles encodings and invisible characters; Extract finds
+// the document inside Markdown, mail, terminal output, JSON or an HTML report.
+// Both keep line numbers, so that errors point into the user's file.
+package textin
+
+import (
+	"errors"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	utf16 "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
+)
+
+var lineEndings = strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n")
+
+// Decode converts UTF-8, UTF-16, UTF-32 or Windows-1252 text to UTF-8 with "\n"
+// line endings and plain spaces, without byte order marks or zero-width spaces.
+func Decode(text string) (string, error) {
+	if strings.HasPrefix(text, "\x1f\x8b") || strings.HasPrefix(text, "PK\x03\x04") {
+		return "", errors.New("this is a gzip or zip archive; extract it first, or save it as plain text")
+	}
+	if enc := detectEncoding(text); enc != nil {
+		var err error
+		if text, err = enc.NewDecoder().String(strings.TrimPrefix(text, "\ufeff")); err != nil {
+			return "", err
+		}
+	}
+	return lineEndings.Replace(strings.Map(plainRune, text)), nil
+}
+
+// detectEncoding returns nil for UTF-8.
+func detectEncoding(text string) encoding.Encoding {
+	zeros := func(i, j int) bool { return len(text) > j && text[i] == 0 && text[j] == 0 }
+	switch {
+	case zeros(2, 3):
+		return utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM)
+	case zeros(0, 1):
+		return utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM)
+	case strings.HasPrefix(text, "\xff\xfe"), zeros(1, 3):
+		return utf16.UTF16(utf16.LittleEndian, utf16.IgnoreBOM)
+	case strings.HasPrefix(text, "\xfe\xff"), zeros(0, 2):
+		return utf16.UTF16(utf16.BigEndian, utf16.IgnoreBOM)
+	case !utf8.ValidString(text):
+		return charmap.Windows1252
+	}
+	return nil
+}
+
+func plainRune(r rune) rune {
+	switch r {
+	case '\ufeff', '\u200b', '\u200e', '\u200f', '\u2060', '\u00ad', '\x1a': // the last ends a DOS file
+		return -1
+	case '\u2010', '\u2011', '\u2212':
+		return '-'
+	}
+	if r >= utf8.RuneSelf && unicode.Is(unicode.Zs, r) {
+		return ' '
+	}
+	return r
+}
