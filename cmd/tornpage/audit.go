@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -14,19 +15,20 @@ func auditCommand(a *app) *cobra.Command {
 	var trials int
 	c := &cobra.Command{
 		Use:   "audit",
-		Short: "Ask the checkers themselves: how often do they miss an anomaly, or accuse a good run?",
-		Long: `Makes good runs, breaks them in known ways, and counts what each checker says. It
-exits with 1 if one misses more than it is declared to, or accuses a good run.`,
-		Args: exactly(0, "nothing"),
-		RunE: func(*cobra.Command, []string) error {
+		Short: "Measure the checkers' false negative and false positive rates",
+		Long: `Generates valid histories, plants known anomalies in them, and counts each
+checker's wrong verdicts. Exits with 1 if a checker misses more anomalies than
+its declared limit, or rejects a valid history.`,
+		Args: exactly(0, "no arguments"),
+		RunE: func(c *cobra.Command, _ []string) error {
 			if trials < 1 {
-				return usage(fmt.Errorf("--trials %d: want at least 1", trials), "leave it out")
+				return usage(fmt.Errorf("--trials %d: expected at least 1", trials), "omit --trials to use the default")
 			}
-			return a.audit(seed, trials)
+			return a.audit(c.Context(), seed, trials)
 		},
 	}
-	c.Flags().Uint64Var(&seed, "seed", 1, "of all runs")
-	c.Flags().IntVar(&trials, "trials", 200, "runs for each way to break one")
+	c.Flags().Uint64Var(&seed, "seed", 1, "random seed")
+	c.Flags().IntVar(&trials, "trials", 200, "histories per kind of anomaly")
 	return c
 }
 
@@ -41,25 +43,31 @@ type auditJSON struct {
 	Example string     `json:"example,omitempty"`
 }
 
-func (a *app) audit(seed uint64, trials int) error {
+func (a *app) audit(ctx context.Context, seed uint64, trials int) error {
+	code := exitClean
 	var rows []audit.Row
 	subjects := audit.Subjects()
 	step, done := a.progress(uint64(len(subjects)), "checkers")
 	for _, s := range subjects {
-		rows = append(rows, audit.Run(seed, trials, s)...)
+		more, err := interruptible(ctx, func() ([]audit.Row, error) { return audit.Run(seed, trials, s), nil })
+		if err != nil {
+			a.warn("interrupted; showing only the checkers that finished")
+			code = exitUnknown
+			break
+		}
+		rows = append(rows, more...)
 		step()
 	}
 	done()
-	code := exitClean
 	all := []auditJSON{}
-	t := newTable("checker", "anomaly", "runs", "wrong", "95 %", "")
+	t := newTable("checker", "anomaly", "runs", "wrong", "95% interval", "")
 	t.SetColumnConfigs(right(3, 4, 5))
 	for _, r := range rows {
 		low, high := r.Interval()
 		all = append(all, auditJSON{r.Checker, r.Anomaly, r.Trials, r.Wrong, r.Unsure, [2]float64{low, high}, r.Passed(), r.Example})
 		anomaly, verdict := r.Anomaly, a.paint(green, "ok")
 		if r.Good() {
-			anomaly = "(good runs)"
+			anomaly = "(valid histories)"
 		}
 		if !r.Passed() {
 			verdict, code = a.paint(red, "wrong too often"), exitViolation

@@ -82,7 +82,7 @@ func TestBundleIsReplayed(t *testing.T) {
 	put(t, "other.bundle", b)
 	stdout, _, code = call("replay", "other.bundle")
 	require.Equal(t, exitViolation, code)
-	require.Regexp(t, `^REPRODUCED: .* \(another hash: code or plan changed since it was written\)\n  first event that is not the recorded one: event \d+: was `, stdout)
+	require.Regexp(t, `^REPRODUCED: .* \(hash differs: the code or plan changed since the recording\)\n  first difference from the recording: event \d+: was `, stdout)
 	stdout, _, _ = call("replay", "other.bundle", "--json")
 	var j runJSON
 	require.NoError(t, json.Unmarshal([]byte(stdout), &j))
@@ -98,9 +98,9 @@ func TestFixedOrHidden(t *testing.T) {
 	put(t, "mended.bundle", &mended)
 	stdout, _, code := call("replay", "mended.bundle")
 	require.Equal(t, exitClean, code)
-	require.Regexp(t, `^FIXED: mended.bundle: expected \w+ broken, found holds \(another hash`, stdout)
-	require.Regexp(t, `first event that is not the recorded one: event \d+: `, stdout)
-	require.Contains(t, stdout, "likely cause: the code changed between no commit known, ")
+	require.Regexp(t, `^FIXED: mended.bundle: expected \w+ broken, found holds \(hash differs`, stdout)
+	require.Regexp(t, `first difference from the recording: event \d+: `, stdout)
+	require.Contains(t, stdout, "likely cause: the code changed (recorded: no commit known, ")
 
 	hidden := *b
 	for hidden.Plan.Seed = 100; ; hidden.Plan.Seed++ { // a seed with which the lying disk does no harm
@@ -115,7 +115,7 @@ func TestFixedOrHidden(t *testing.T) {
 	stdout, _, code = call("replay", "hidden.bundle")
 	require.Equal(t, exitViolation, code)
 	require.Regexp(t, `^DIVERGED at event \d+: hidden.bundle: expected `, stdout)
-	require.Regexp(t, `it is not fixed: with seed \d+ in place of \d+ the plan still breaks `+b.Worst().Check, stdout)
+	require.Regexp(t, `not fixed: with seed \d+ instead of \d+ the plan still fails check `+b.Worst().Check, stdout)
 }
 
 // Nothing repeats a run on real machines. That its twin passes says nothing.
@@ -130,10 +130,10 @@ func TestBundleOfRealMachines(t *testing.T) {
 	require.Equal(t, []string{"db panic: x", "db  x.go:12 +0x1", "1ms db killed"}, b.Log)
 	stdout, _, code := call("show", "real.bundle")
 	require.Equal(t, exitClean, code)
-	require.Contains(t, stdout, "it ran on real machines: nothing repeats it")
+	require.Contains(t, stdout, "recorded on real processes")
 	stdout, stderr, code := call("replay", "real.bundle")
 	require.Equal(t, exitUnknown, code)
-	require.Contains(t, stdout, "real.bundle: expected durable broken on real machines, which nothing can repeat; the plan's simulated twin: holds\n")
+	require.Contains(t, stdout, "real.bundle: expected durable broken on real processes, which cannot be replayed exactly; in simulation: holds\n")
 	require.Contains(t, stderr, " --real")
 	_, _, code = call("export", "real.bundle", "--to", "shiviz")
 	require.Equal(t, exitUsage, code)
@@ -149,7 +149,7 @@ func TestBundleWithPlantedBug(t *testing.T) {
 	put(t, "planted.bundle", b)
 	_, stderr, code := call("replay", "planted.bundle", "--source", ".")
 	require.Equal(t, exitUnknown, code)
-	require.Contains(t, stderr, "a planted bug was on, mine, which has to be compiled: ")
+	require.Contains(t, stderr, "the bundle has the planted bug mine, which must be compiled: ")
 	require.Contains(t, stderr, "run it without the bug, with --plain")
 	stdout, _, code := call("replay", "planted.bundle", "--plain")
 	require.Equal(t, exitViolation, code, "this one needs no bug to fail")
@@ -163,8 +163,8 @@ func TestUntil(t *testing.T) {
 	at := number(shownAt(b.Worst(), b.History, b.Course.Events))
 	stdout, stderr, code := call("replay", "lost.bundle", "--until", at, "--page", "16384/0", "--log-records", "0/8200", "--files")
 	require.Equal(t, exitClean, code, stderr)
-	require.Contains(t, stdout, "faults that act: disk db-m/wal lost-sync=100%\n")
-	require.Contains(t, stdout, "rel 16384 block 0, as the writer's last logged change left it")
+	require.Contains(t, stdout, "active faults: disk db-m/wal lost-sync=100%\n")
+	require.Contains(t, stdout, "rel 16384 block 0, in memory after its last WAL-logged change")
 	require.Contains(t, stdout, "durable  Heap/")
 	require.Contains(t, stdout, "\ndb-m/data/control ")
 	require.Contains(t, stderr, "dlv debug ./cmd/tornpage -- replay lost.bundle --break "+at)
@@ -202,7 +202,7 @@ func TestShell(t *testing.T) {
 	lines := regexp.MustCompile(`(?m)^311 .*$`).FindAllString(stdout, -1)
 	require.Len(t, lines, 2)
 	require.Equal(t, lines[0], lines[1])
-	require.Contains(t, stderr, `"foo" is no command; help lists the commands`)
+	require.Contains(t, stderr, `unknown command "foo"; type help`)
 	require.Equal(t, 2, strings.Count(stderr, "the run has events 1 to "))
 }
 
@@ -223,7 +223,7 @@ func TestExport(t *testing.T) {
 	}
 	_, stderr, code := call("export", "lost.bundle", "--to", "pdf")
 	require.Equal(t, exitUsage, code)
-	require.Contains(t, stderr, "want one of md, perfetto, shiviz, porcupine, csv, bundle")
+	require.Contains(t, stderr, "expected one of md, perfetto, shiviz, porcupine, csv, bundle")
 }
 
 func TestDiff(t *testing.T) {
@@ -245,7 +245,7 @@ func TestDiff(t *testing.T) {
 	stdout, _, code = call("diff", "lost.bundle", "other.bundle")
 	require.Equal(t, exitClean, code)
 	require.Regexp(t, `(?m)^after +- +2$`, stdout)
-	require.Contains(t, stdout, "only lost.bundle: at 401ms boot db-m\n")
+	require.Contains(t, stdout, "only in lost.bundle: at 401ms boot db-m\n")
 	require.Regexp(t, `event [\d,]+ is the first that differs\n  both  \d+ `, stdout)
 
 	// One plan with two runs: the recorded one is of other code.
@@ -253,7 +253,7 @@ func TestDiff(t *testing.T) {
 	put(t, "other.bundle", x)
 	stdout, stderr, code := call("diff", "lost.bundle", "other.bundle", "--json")
 	require.Equal(t, exitDiverged, code)
-	require.Contains(t, stderr, "one plan gave two runs")
+	require.Contains(t, stderr, "the same plan gave different runs")
 	var j diffJSON
 	require.NoError(t, json.Unmarshal([]byte(stdout), &j))
 	require.NotZero(t, j.Event)
@@ -262,16 +262,16 @@ func TestDiff(t *testing.T) {
 
 func TestSweep(t *testing.T) {
 	t.Chdir(t.TempDir())
-	args := []string{"sweep", scenario, "--no-faults", "--set", "ops=30", "--set", "clients=2", "--from", "200", "--every", "10", "--to", "250"}
+	args := []string{"sweep", scenario, "--strategy", "swarm", "--no-faults", "--set", "ops=30", "--set", "clients=2", "--from", "200", "--every", "10", "--to", "250"}
 	stdout, _, code := call(args...)
 	require.Equal(t, exitClean, code)
-	require.Contains(t, stdout, "power of db-m cut after each of 6 events, in 12 runs: nothing broke\n")
+	require.Contains(t, stdout, "power of db-m cut after each of 6 events, in 12 runs: all checks passed\n")
 
 	// Without full-page images, and without checksums to see it, pages stay torn.
 	args = append(args, "--set", "fpw=off", "--set", "checksums=off", "--set", "checkpoint.records=20")
 	stdout, stderr, code := call(args...)
 	require.Equal(t, exitViolation, code, stdout+stderr)
-	require.Contains(t, stdout, "how likely a power cut breaks something, along the run\n")
+	require.Contains(t, stdout, "share of power cuts that fail a check, by position in the run\n")
 	file := regexp.MustCompile(`next: tornpage replay (\S+)`).FindStringSubmatch(stderr)
 	require.NotNil(t, file)
 	stdout, _, code = call("replay", file[1])

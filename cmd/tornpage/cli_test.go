@@ -96,6 +96,10 @@ func TestRunOneSeed(t *testing.T) {
 	require.Equal(t, exitClean, code, stderr)
 	require.Contains(t, stdout, "local/register, seed 7")
 	require.Contains(t, stdout, "simulated in 2s")
+	require.Regexp(t, `^PASSED: all \d+ checks hold\n`, stdout)
+	require.NotContains(t, stdout, "wal.flushed")
+	withMarks, _, _ := call(append(args, "--marks")...)
+	require.Regexp(t, `wal.flushed \d+`, withMarks)
 	require.Contains(t, stderr, "next: tornpage run local/register --seeds 1000")
 	again, _, _ := call(args...)
 	require.Equal(t, stdout, again)
@@ -165,7 +169,7 @@ func TestReplay(t *testing.T) {
 	write("mended.plan", experiments.WithoutFaults(m.Expecting()))
 	stdout, _, code = call("replay", "mended.plan")
 	require.Equal(t, exitClean, code)
-	require.Regexp(t, `^FIXED: mended.plan: expected \w+ broken, found holds \(another hash: code or plan changed`, stdout)
+	require.Regexp(t, `^FIXED: mended.plan: expected \w+ broken, found holds \(hash differs: the code or plan changed`, stdout)
 
 	other := m.Expecting()
 	other.Comment = []string{"expect: views undecided"}
@@ -264,10 +268,12 @@ func TestDeterminismOfThisBinary(t *testing.T) {
 }
 
 func TestDeterminismWithoutSource(t *testing.T) {
-	_, stderr, code := call("determinism", scenario, "--src", t.TempDir())
-	require.Equal(t, exitUnknown, code)
-	require.Contains(t, stderr, "no source of tornpage at ")
-	require.Contains(t, stderr, "--src DIR")
+	for _, flag := range []string{"--src", "--source"} {
+		dir := t.TempDir()
+		_, stderr, code := call("determinism", scenario, flag, dir)
+		require.Equal(t, exitUnknown, code)
+		require.Contains(t, stderr, "no tornpage checkout at "+dir)
+	}
 }
 
 // Two programs that give other hashes: the answer names seed and event of the

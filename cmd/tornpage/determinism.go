@@ -26,7 +26,7 @@ func determinismCommand(a *app) *cobra.Command {
 	var f determinismFlags
 	c := &cobra.Command{
 		Use:   "determinism SCENARIO",
-		Short: "Prove that the hash does not depend on build, cores or garbage collection",
+		Short: "Verify that runs are identical across builds, core counts and GC settings",
 		Long: `Builds this tool with and without the race detector, for 32 bits, and without
 optimisation, runs the same seeds in all of them and under several settings of
 the runtime, and compares the hashes. Where two differ, it finds the first event
@@ -38,11 +38,11 @@ that is not the same. Needs the go command and the source of tornpage.`,
 				return usage(err, "try: tornpage list")
 			}
 			if f.seeds == 0 || f.seed+f.seeds < f.seed {
-				return usage(fmt.Errorf("--seed %d --seeds %d: want at least one seed, and none above 2^64-1", f.seed, f.seeds), "try: --seeds 20")
+				return usage(fmt.Errorf("--seed %d --seeds %d: expected at least one seed, and none above 2^64-1", f.seed, f.seeds), "try: --seeds 20")
 			}
 			for _, name := range f.skip {
 				if !slices.ContainsFunc(variants, func(v variant) bool { return v.name == name }) {
-					return usage(fmt.Errorf("--skip %s: no variant has that name", name), "names are in the first column of the table, like GOARCH=386")
+					return usage(fmt.Errorf("--skip %s: unknown variant", name), "names are in the first column of the table, like GOARCH=386")
 				}
 			}
 			return a.determinism(c.Context(), sc.Name, &f)
@@ -51,8 +51,8 @@ that is not the same. Needs the go command and the source of tornpage.`,
 	c.Flags().Uint64Var(&f.seed, "seed", 1, "the first seed")
 	c.Flags().Uint64Var(&f.seeds, "seeds", 20, "how many seeds")
 	c.Flags().StringVar(&f.src, "source", ".", "`DIR` of a tornpage checkout (alias: --src)")
-	c.Flags().BoolVar(&f.same, "same-binary", false, "build nothing: only the settings of the runtime, with this very program")
-	c.Flags().StringSliceVar(&f.skip, "skip", nil, "variants to leave out, like GOARCH=386 where the kernel runs no 32-bit programs")
+	c.Flags().BoolVar(&f.same, "same-binary", false, "build nothing; vary only the Go runtime's settings")
+	c.Flags().StringSliceVar(&f.skip, "skip", nil, "variants to skip, such as GOARCH=386 if 32-bit programs cannot run")
 	return c
 }
 
@@ -93,22 +93,28 @@ func (a *app) determinism(ctx context.Context, scenario string, f *determinismFl
 		}
 		t := a.try(ctx, scenario, v, f, dir, &plain)
 		if ctx.Err() != nil {
-			return unknown(errors.New("interrupted"), "run it again with fewer --seeds")
+			if len(trials) == 0 {
+				return errInterrupted
+			}
+			break
 		}
 		trials = append(trials, t)
 	}
 	if len(trials) == 0 {
-		return usage(errors.New("no variant is left"), "leave out fewer with --skip")
+		return usage(errors.New("--skip excludes every variant"), "skip fewer variants")
 	}
 	code := a.compare(scenario, trials)
 	if err := a.trials(scenario, f, trials); err != nil {
 		return err
 	}
+	if ctx.Err() != nil {
+		return &exit{codeAfter(code), fmt.Errorf("interrupted after %s", plural(len(trials), "variant"))}
+	}
 	switch code {
 	case exitClean:
 		a.next("tornpage run %s --seeds 1000", scenario)
 	case exitUnknown:
-		a.next("mend what kept a variant from running, or see to it elsewhere; the others are equal")
+		a.next("fix or --skip the variants that did not run; the others are identical")
 	case exitDiverged:
 		a.next("go run ./cmd/tornvet, then look at the code that made the first event that differs")
 	}
@@ -189,12 +195,12 @@ func differ(scenario string, a, b *trial) string {
 		case err != nil:
 			return fmt.Sprintf("seed %d: %v", seed, err)
 		case d == nil:
-			return fmt.Sprintf("seed %d: differed, and did not when run again", seed)
+			return fmt.Sprintf("seed %d: differed at first, but not when rerun", seed)
 		}
 		return fmt.Sprintf("seed %d, event %d is the first that differs\n  before        %s\n  %-13s %s\n  %-13s %s",
 			seed, d.Event, orNone(d.Before), a.Variant, orNone(d.Lines[0]), b.Variant, orNone(d.Lines[1]))
 	}
-	return "the same seeds with the same hashes, but not as many"
+	return "the hashes match, but the number of seeds differs"
 }
 
 func orNone(line string) string {

@@ -16,10 +16,10 @@ func diffCommand(a *app) *cobra.Command {
 	var lines uint64
 	c := &cobra.Command{
 		Use:   "diff A B",
-		Short: "Compare two runs: what their plans have apart, and the first event that differs",
+		Short: "Compare two runs: settings, faults and the first event that differs",
 		Long: `Compares two bundles or plans: settings, steps, and the first event in which the
-runs differ, with lines around it. A plan is run for that. It exits with 3 if one
-plan gave two runs.`,
+runs differ, with context. Exits with 3 if the plans are identical but the
+runs are not.`,
 		Args: exactly(2, "two files, bundles or plans"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			var sides [2]*side
@@ -49,7 +49,7 @@ type side struct {
 // sideOf takes the course of a run from its bundle, or runs the plan.
 func sideOf(g *given) (*side, error) {
 	if g.b != nil && g.b.Real() {
-		return nil, usage(fmt.Errorf("%s is of a run on real machines, which has no trace of events", g.file), "compare the plans: tornpage plan print FILE")
+		return nil, usage(fmt.Errorf("%s was recorded on real processes and has no event trace", g.file), "compare the plans: tornpage plan print FILE")
 	}
 	sc, err := g.scenario()
 	if err != nil {
@@ -125,7 +125,7 @@ func (a *app) diff(x, y *side, around uint64) error {
 	}
 	samePlan := len(j.Settings)+len(j.Steps[0])+len(j.Steps[1]) == 0
 	if differs && samePlan {
-		return &exit{exitDiverged, fmt.Errorf("one plan gave two runs: the code was not the same, or something is not drawn from the seed\ntry: tornpage replay %s", x.file)}
+		return &exit{exitDiverged, fmt.Errorf("the same plan gave different runs: the code changed, or the run is not deterministic\ntry: tornpage replay %s", x.file)}
 	}
 	if differs {
 		a.next("tornpage replay %s --until %d --shell", x.file, max(1, j.Event-1))
@@ -143,7 +143,7 @@ func (a *app) printDiff(j *diffJSON, x, y *side) {
 	}
 	for i, s := range []*side{x, y} {
 		for _, step := range j.Steps[i] {
-			fmt.Fprintf(a.out, "only %s: %s\n", s.file, step)
+			fmt.Fprintf(a.out, "only in %s: %s\n", s.file, step)
 		}
 	}
 	if j.Event == 0 {

@@ -22,32 +22,28 @@ type studyFlags struct {
 }
 
 func (f *studyFlags) add(c *cobra.Command) {
-	c.Flags().BoolVar(&f.short, "short", false, "fewer cases, the same goals: seconds for each experiment")
-	c.Flags().Uint64Var(&f.seed, "seed", 1, "the seed of everything that is drawn")
-	c.Flags().StringVar(&f.csv, "csv", "", "write every point to this file")
-	c.Flags().StringVar(&f.html, "html", "", "write one offline page with charts to this file")
+	c.Flags().BoolVar(&f.short, "short", false, "run fewer cases against the same goals")
+	c.Flags().Uint64Var(&f.seed, "seed", 1, "random seed")
+	c.Flags().StringVar(&f.csv, "csv", "", "write every data point to `FILE`")
+	c.Flags().StringVar(&f.html, "html", "", "write an offline HTML report with charts to `FILE`")
 }
 
 // resuming explains --resume.
 const resuming = `
-Cases that have ended are kept with --resume: a run that was stopped, by ctrl-C
-for instance, goes on there. What is kept is used again only by the same
-experiment, seed, --short and executable file (its SHA-256); another one refuses
-it, since it might measure something else. "go run" builds the same file from the
-same source.
+With --resume, finished cases are saved and an interrupted run continues where
+it stopped. Saved results are reused only with the same experiment, seed,
+--short flag and executable (by SHA-256).
 
-Exit codes: 0 every goal is met, 1 a goal is missed, 2 undecided: stopped, or
-nothing was measured.`
+Exit codes: 0 all goals met, 1 a goal missed, 2 interrupted or nothing measured.`
 
 func experimentCommand(a *app) *cobra.Command {
 	var f studyFlags
 	c := &cobra.Command{
 		Use:   "experiment [NAME]",
-		Short: "Hold one part of the engine against a real " + measured.ServerName + ", or a storage against another",
-		Long: `Runs one of the experiments that "tornpage validate" consists of: the same
-cases as on a real server, and how far the engine is off. Or one that runs the
-engine on two storages, with the same load, network, disks and faults. Without a
-name it lists them.
+		Short: "Run one comparison with " + measured.ServerName + " or between storage designs",
+		Long: `Runs one experiment. It either repeats measurements taken on a real PostgreSQL
+server and reports the differences, or compares storage designs under the same
+workload, hardware and faults. Without NAME, lists the experiments.
 ` + resuming,
 		Example: `  tornpage experiment
   tornpage experiment wal-volume --short
@@ -65,8 +61,8 @@ name it lists them.
 		},
 	}
 	f.add(c)
-	c.Flags().StringArrayVar(&f.only, "only", nil, "only cases whose names contain this; may be repeated")
-	c.Flags().StringVar(&f.resume, "resume", "", "keep what was measured in this file, and go on from it")
+	c.Flags().StringArrayVar(&f.only, "only", nil, "run only cases whose name contains `TEXT`; repeatable")
+	c.Flags().StringVar(&f.resume, "resume", "", "save progress to `FILE` and resume from it")
 	return c
 }
 
@@ -74,15 +70,15 @@ func validateCommand(a *app) *cobra.Command {
 	var f studyFlags
 	c := &cobra.Command{
 		Use:   "validate",
-		Short: "Say how far the engine is from a real " + measured.ServerName + ", and why",
-		Long: `Runs all experiments that hold the engine against a real ` + measured.ServerName + `:
-what each reached, by which mechanism it differs, and what the testbed can
-therefore be asked.
+		Short: "Compare the engine with measurements of " + measured.ServerName,
+		Long: `Runs all experiments that compare the engine with ` + measured.ServerName + `.
+Reports how close each comes, what causes the differences, and which questions
+the simulator can therefore answer.
 ` + resuming,
 		Example: `  tornpage validate --short
   tornpage validate --resume journals --html validate.html --csv validate.csv
   tornpage validate --only torn-page --only recovery`,
-		Args: exactly(0, "nothing"),
+		Args: exactly(0, "no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
 			parts, err := validate.Find(a.parts(), f.only...)
 			if err != nil {
@@ -92,8 +88,8 @@ therefore be asked.
 		},
 	}
 	f.add(c)
-	c.Flags().StringArrayVar(&f.only, "only", nil, "only this experiment; may be repeated")
-	c.Flags().StringVar(&f.resume, "resume", "", "keep what was measured in files of this directory, and go on from them")
+	c.Flags().StringArrayVar(&f.only, "only", nil, "run only experiment `NAME`; repeatable")
+	c.Flags().StringVar(&f.resume, "resume", "", "save progress in `DIR` and resume from it")
 	return c
 }
 
@@ -124,7 +120,7 @@ func (a *app) listStudies() error {
 			Experiments []studyJSON `json:"experiments"`
 		}{all})
 	}
-	t := newTable("experiment", "what", "question")
+	t := newTable("experiment", "title", "question")
 	for _, p := range a.experiments() {
 		t.AppendRow([]any{a.paint(green, p.Study.Name), p.Study.Title, report.Fold(p.Study.Asks, wrapAt)})
 	}

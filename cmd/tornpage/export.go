@@ -30,12 +30,12 @@ var forms = []struct {
 	name, about, next string
 	write             func(*exported, io.Writer) error
 }{
-	{"md", "an issue, ready to paste", "paste it", (*exported).markdown},
+	{"md", "a Markdown bug report", "paste it into an issue", (*exported).markdown},
 	{"perfetto", "trace events of every process", "open it at ui.perfetto.dev, or in chrome://tracing", (*exported).perfetto},
 	{"shiviz", "a log with vector clocks", "load it at bestchai.bitbucket.io/shiviz", (*exported).shiviz},
-	{"porcupine", "porcupine's picture of the keys concerned, a page", "open it in a browser", (*exported).porcupine},
-	{"csv", "the history, a row an operation", "open it in a spreadsheet", (*exported).csv},
-	{"bundle", "the bundle of a plan, which is run for it", "give it to somebody: tornpage show FILE", (*exported).bundle},
+	{"porcupine", "Porcupine's HTML visualisation of the keys involved", "open it in a browser", (*exported).porcupine},
+	{"csv", "the history, one row per operation", "open it in a spreadsheet", (*exported).csv},
+	{"bundle", "a self-contained recording of the run", "share it, or read it with: tornpage show FILE", (*exported).bundle},
 }
 
 func exportCommand(a *app) *cobra.Command {
@@ -48,14 +48,14 @@ func exportCommand(a *app) *cobra.Command {
 	}
 	c := &cobra.Command{
 		Use:   "export FILE",
-		Short: "Write a bundle's run for other tools: an issue, Perfetto, ShiViz, porcupine, CSV",
-		Long:  "Writes the run of a bundle, or of a plan, which is then run, as\n" + about.String(),
+		Short: "Export a run as Markdown, Perfetto, ShiViz, Porcupine, CSV or a bundle",
+		Long:  "Exports the run in a bundle. A plan is run first. Formats:\n" + about.String(),
 		Example: `  tornpage export local-register-7.bundle --to md | gh issue create -F -
   tornpage export local-register-7.bundle --to perfetto --out trace.json`,
 		Args: exactly(1, "a bundle or a plan file"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			for _, form := range forms {
-				if form.name == f.to {
+				if strings.EqualFold(form.name, f.to) {
 					g, err := readGiven(args[0])
 					if err != nil {
 						return err
@@ -63,14 +63,15 @@ func exportCommand(a *app) *cobra.Command {
 					return a.export(&exported{a: a, g: g, f: &f}, form.write, form.next)
 				}
 			}
-			return usage(fmt.Errorf("--to %q: want one of %s", f.to, strings.Join(names, ", ")), "try: tornpage export "+args[0]+" --to md")
+			return usage(fmt.Errorf("--to %q: expected one of %s", f.to, strings.Join(names, ", ")), "try: tornpage export "+args[0]+" --to md")
 		},
 	}
-	c.Flags().StringVar(&f.to, "to", "", "the form: "+strings.Join(names, ", "))
-	c.Flags().StringVar(&f.out, "out", "", "write to `FILE`, not to standard output")
-	c.Flags().Uint64Var(&f.from, "from", 1, "of perfetto and shiviz: the first event")
-	c.Flags().Uint64Var(&f.up, "up-to", math.MaxUint64, "of perfetto and shiviz: the last event")
-	c.Flags().Int64Var(&f.key, "key", -1, "of porcupine: this key and those that it is written with; else that of the failure")
+	c.Flags().StringVar(&f.to, "to", "", "output `FORMAT`: "+strings.Join(names, ", "))
+	c.Flags().StringVar(&f.out, "out", "", "write to `FILE` instead of standard output")
+	c.Flags().Uint64Var(&f.from, "from", 1, "first event to export (perfetto, shiviz)")
+	c.Flags().Uint64Var(&f.up, "up-to", math.MaxUint64, "last event to export (perfetto, shiviz)")
+	c.Flags().Lookup("up-to").DefValue = "all"
+	c.Flags().Int64Var(&f.key, "key", -1, "key to show with the keys written alongside it; -1 for the failing key (porcupine)")
 	return c
 }
 
@@ -109,7 +110,7 @@ func (x *exported) markdown(w io.Writer) error {
 // traced finds the scenario of a run whose events are needed.
 func (x *exported) traced() (experiments.Scenario, error) {
 	if x.b.Real() {
-		return experiments.Scenario{}, usage(errors.New("a run on real machines has no trace of events"), "try: --to md, csv or porcupine")
+		return experiments.Scenario{}, usage(errors.New("a run on real processes has no event trace"), "try: --to md, csv or porcupine")
 	}
 	return x.g.scenario()
 }
@@ -133,7 +134,7 @@ func (x *exported) shiviz(w io.Writer) error {
 	n, err := convert.ShiViz(w, sc, x.g.plan, x.b.History, x.f.from, x.f.up)
 	if n > enoughForShiViz {
 		at := shownAt(x.b.Worst(), x.b.History, x.b.Course.Events)
-		x.a.warn("%s are more than ShiViz shows well; try --from %d --up-to %d", plural(n, "event"), at-min(at-1, 5000), at)
+		x.a.warn("%s will make ShiViz slow; try --from %d --up-to %d", plural(n, "event"), at-min(at-1, 5000), at)
 	}
 	return err
 }
@@ -144,7 +145,7 @@ func (x *exported) porcupine(w io.Writer) error {
 		key, _ = x.b.Key()
 	}
 	if err := (&checkers.Checker{}).Picture(w, x.b.History.Keyed(), key); err != nil {
-		return usage(err, "name a key of the history with --key N; loads on tables have none")
+		return usage(err, "choose a key with --key N; only key-value workloads have keys")
 	}
 	return nil
 }

@@ -15,6 +15,8 @@ type given struct {
 	file string
 	plan faults.Plan
 	b    *bundle.Bundle // nil: a plan
+
+	locate func(error) error // adds the file and line to an error about the plan
 }
 
 // readGiven reads a bundle or a plan; "-" is standard input.
@@ -32,18 +34,13 @@ func readGiven(file string) (*given, error) {
 	if err != nil {
 		return nil, usage(err, "give a file, not a directory")
 	}
-	g := &given{file: file}
-	if bundle.Is(text) {
-		if g.b, err = bundle.Parse(file, text); err != nil {
-			return nil, usage(err, "ask for the file again; an edited one needs the form that experiments/bundle/doc.go describes")
-		}
-		g.plan = g.b.Plan
-		return g, nil
+	in, err := bundle.ReadInput(file, text)
+	if err != nil && bundle.Is(text) {
+		return nil, usage(err, "fix the line, or get the bundle again as an attachment")
+	} else if err != nil {
+		return nil, usage(err, "for an example plan: tornpage plan print local/register; for settings: tornpage list SCENARIO")
 	}
-	if g.plan, err = faults.Parse(file, string(text)); err != nil {
-		return nil, usage(err, "mend the line; tornpage plan print local/register --seed 1 shows a whole plan")
-	}
-	return g, nil
+	return &given{file, in.Plan, in.Bundle, in.Locate}, nil
 }
 
 // readPlan reads the plan of a bundle, or of a plan file.
@@ -55,16 +52,19 @@ func readPlan(file string) (faults.Plan, error) {
 	return g.plan, nil
 }
 
-// scenario finds what runs the plan.
+// scenario returns the plan's scenario, after checking that the plan can run.
 func (g *given) scenario() (experiments.Scenario, error) {
 	sc, err := experiments.Find(g.plan.Scenario)
 	switch {
 	case err == nil:
+		if err := experiments.CheckPlan(g.plan); err != nil {
+			return sc, usage(g.locate(err), "try: tornpage list "+sc.Name)
+		}
 		return sc, nil
 	case g.b != nil && g.b.Env.Replay != "":
-		return sc, usage(fmt.Errorf("%s is a scenario of a test, which this program has not", g.plan.Scenario), "run it there: "+g.b.Replay(g.file))
+		return sc, usage(fmt.Errorf("scenario %s is defined in a Go test, not in this binary", g.plan.Scenario), "replay it with: "+g.again())
 	}
-	return sc, usage(err, "try: tornpage list")
+	return sc, usage(g.locate(faults.ScenarioError(err)), "try: tornpage list")
 }
 
 // bundled gives the bundle, made by a run if there is none.
@@ -86,7 +86,7 @@ func (g *given) bundled() (*bundle.Bundle, error) {
 // again is the command that runs the file once more.
 func (g *given) again() string {
 	if g.b != nil {
-		return g.b.Replay(g.file)
+		return g.b.Replay(quoted(g.file))
 	}
-	return "tornpage replay " + g.file
+	return "tornpage replay " + quoted(g.file)
 }

@@ -37,7 +37,7 @@ func TestHuntThatTestsNothing(t *testing.T) {
 }
 
 // A hunt that is cut in two says what one in one piece says, and refuses a file
-// that is of another hunt.
+// that belongs to a different hunt.
 func TestHuntResumes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	args := []string{"hunt", "local/register", "--set", "ops=30", "--json", "--seeds"}
@@ -55,11 +55,11 @@ func TestHuntResumes(t *testing.T) {
 
 	_, stderr, code := call(append(args, "9", "--resume", "my.hunt", "--seed", "4")...)
 	require.Equal(t, exitUsage, code)
-	require.Contains(t, stderr, "my.hunt is of another hunt: local/register from seed 1")
+	require.Contains(t, stderr, "my.hunt belongs to a different hunt: local/register from seed 1")
 	require.NoError(t, os.WriteFile("my.hunt", []byte("{"), 0o644))
 	_, stderr, code = call(append(args, "9", "--resume", "my.hunt")...)
 	require.Equal(t, exitUsage, code)
-	require.Contains(t, stderr, "my.hunt is no file of a hunt")
+	require.Contains(t, stderr, "my.hunt is not a hunt's resume file")
 }
 
 // A failure comes as a small plan that fails again, a bundle and a page.

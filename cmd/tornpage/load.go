@@ -12,6 +12,7 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/experiments"
+	"tornpage/experiments/moment"
 )
 
 // loadFlags ask for the load by wait event.
@@ -20,18 +21,20 @@ type loadFlags struct {
 	every time.Duration
 	html  string // a file
 	again string // the command line of this run, for the page
+
+	faults moment.FaultLog
 }
 
 func (l *loadFlags) add(c *cobra.Command) {
-	c.Flags().BoolVar(&l.load, "load", false, "print what the writer's sessions waited for, over simulated time")
-	c.Flags().DurationVar(&l.every, "load-every", 0, "length of an interval of --load; 0: a twentieth of the run")
-	c.Flags().StringVar(&l.html, "html", "", "with --load: write it to `FILE` too, as one offline page with a picture")
+	c.Flags().BoolVar(&l.load, "load", false, "chart database load (active sessions by wait event) over simulated time")
+	c.Flags().DurationVar(&l.every, "load-every", 0, "sampling interval of --load (default: 1/20 of the run)")
+	c.Flags().StringVar(&l.html, "html", "", "with --load: also write an offline HTML report to `FILE`")
 }
 
 // check refuses, before a run, a page that could not be made after it.
 func (l *loadFlags) check() error {
 	if l.html != "" && !l.load {
-		return usage(errors.New("--html is the page of the load"), "add --load")
+		return usage(errors.New("--html writes the database load report, which needs --load"), "add --load")
 	}
 	return nil
 }
@@ -110,8 +113,8 @@ func (a *app) printLoad(l *experiments.Load, f *loadFlags) {
 	if len(events) > len(columns) {
 		header = append(header, "others")
 	}
-	t := newTable(append(header, "")...)
-	t.SetColumnConfigs(right(1, 2, 3, 4, 5, 6, 7, 8, 9))
+	t := newTable(append(header, "", "faults and starts")...)
+	t.SetColumnConfigs(right(1, 2, 3, 4, 5, 6, 7, 8, 9)[:len(header)])
 	peak := 0.0
 	for i := range samples {
 		peak = max(peak, active(&samples[i], events))
@@ -125,7 +128,7 @@ func (a *app) printLoad(l *experiments.Load, f *loadFlags) {
 		if len(events) > len(columns) {
 			row = append(row, sessions(active(s, events[len(columns):])))
 		}
-		t.AppendRow(append(row, bar(active(s, events), peak)+booted(s)))
+		t.AppendRow(append(row, bar(active(s, events), peak), f.annotate(s)))
 	}
 	a.print(t)
 }
@@ -156,11 +159,27 @@ func bar(x, peak float64) string {
 	return strings.Repeat("#", int(x/peak*loadBar+0.5))
 }
 
-func booted(s *experiments.LoadSample) string {
-	if s.Boots == 0 {
-		return ""
+// faultsIn returns the faults that began during an interval.
+func (l *loadFlags) faultsIn(s *experiments.LoadSample) (began []string) {
+	for _, f := range l.faults.Spans(s.To) {
+		if s.From <= f.From && f.From < s.To {
+			began = append(began, f.Action.String())
+		}
 	}
-	return " " + plural(int(s.Boots), "boot")
+	return began
+}
+
+// annotate summarises an interval's faults and process starts in one cell.
+func (l *loadFlags) annotate(s *experiments.LoadSample) string {
+	const most = 2
+	notes := l.faultsIn(s)
+	if len(notes) > most {
+		notes = append(notes[:most], fmt.Sprintf("%d more", len(notes)-most))
+	}
+	if s.Boots > 0 {
+		notes = append(notes, plural(s.Boots, "start"))
+	}
+	return strings.Join(notes, "; ")
 }
 
 // loadJSON is one interval.
@@ -168,12 +187,13 @@ type loadJSON struct {
 	FromNS int64              `json:"from_ns"`
 	ToNS   int64              `json:"to_ns"`
 	Boots  uint64             `json:"boots,omitempty"`
+	Faults []string           `json:"faults,omitempty"`
 	Active map[string]float64 `json:"active_sessions"`
 }
 
 func jsonOfLoad(l *experiments.Load, f *loadFlags) (out []loadJSON) {
 	for _, s := range f.shown(l.Samples) {
-		j := loadJSON{FromNS: int64(s.From), ToNS: int64(s.To), Boots: s.Boots, Active: map[string]float64{}}
+		j := loadJSON{FromNS: int64(s.From), ToNS: int64(s.To), Boots: s.Boots, Faults: f.faultsIn(&s), Active: map[string]float64{}}
 		for _, ev := range busiest([]experiments.LoadSample{s}) {
 			j.Active[host.EventName(ev)] = s.Active(ev)
 		}

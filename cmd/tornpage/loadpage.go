@@ -10,23 +10,48 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments"
 	"tornpage/experiments/compare"
+	"tornpage/experiments/moment"
 	"tornpage/experiments/report"
 )
 
 const (
-	pageIntervals = 120 // of a picture, unless --load-every says another length
-	pageLayers    = 6   // wait events with a colour of their own
-	pageWaits     = 12  // wait events in the table
+	pageIntervals  = 120 // of a picture, unless --load-every says another length
+	pageLayers     = 6   // wait events with a colour of their own
+	pageWaits      = 12  // wait events in the table
+	pageFaultNames = 4   // with more faults, the chart shows only their numbers
 )
 
 // writeLoadPage writes the load of a run as a page.
 func writeLoadPage(m *experiments.Measured, f *loadFlags) error {
+	if f.html == "" || m.Load == nil {
+		return nil
+	}
 	page := loadPage(m.Load, f)
-	page.Title = fmt.Sprintf("Load of %s, seed %d", m.Plan.Scenario, m.Plan.Seed)
+	markFaults(page.Parts[0].Report, f.faults.Spans(m.Virtual))
+	page.Title = fmt.Sprintf("Database load of %s, seed %d", m.Plan.Scenario, m.Plan.Seed)
 	if err := inFile(f.html, func(w io.Writer) error { return report.Write(w, page) }); err != nil {
-		return unknown(err, "give another file with --html")
+		return unknown(err, "choose another file with --html")
 	}
 	return nil
+}
+
+// markFaults numbers the faults on the load chart and lists them in a table.
+func markFaults(r *compare.Report, spans []moment.FaultSpan) {
+	t := compare.Table{Title: "Faults marked on the chart", Header: []string{"number", "start", "duration", "fault"}, Right: []int{0, 1, 2}}
+	for i, f := range spans {
+		label, duration := fmt.Sprint(i+1), "instant"
+		if f.To > f.From {
+			duration = span(f.To - f.From)
+		}
+		t.Rows = append(t.Rows, []string{label, span(f.From), duration, f.Action.String()})
+		if len(spans) <= pageFaultNames {
+			label += ": " + f.Action.String()
+		}
+		r.Charts[0].Events = append(r.Charts[0].Events, compare.Event{Label: label, From: f.From.Seconds(), To: f.To.Seconds()})
+	}
+	if len(spans) > 0 {
+		r.Tables = slices.Insert(r.Tables, 0, t)
+	}
 }
 
 // loadPage is a page like the dashboards of databases' services: a stack of waits over
@@ -48,27 +73,24 @@ func loadPage(l *experiments.Load, f *loadFlags) report.Page {
 	if n := len(samples); n > 0 {
 		mean /= float64(max(1, samples[n-1].To-samples[0].From))
 	}
-	good, than := mean <= float64(l.Cores), "more than"
-	if good {
-		than = "no more than"
-	}
-	verdict := fmt.Sprintf("%.2f sessions were active on average, %s %s can run; at most %.2f, at %s.", mean, than, plural(l.Cores, "core"), peak, span(at))
+	good := mean <= float64(l.Cores)
+	verdict := fmt.Sprintf("%.2f average active sessions on %s, with a peak of %.2f at %s.", mean, plural(l.Cores, "core"), peak, span(at))
 	if len(events) > 0 {
-		verdict += fmt.Sprintf(" The largest part of their time went to %s.", host.EventName(events[0]))
+		verdict += fmt.Sprintf(" Top wait event: %s.", host.EventName(events[0]))
 	}
 	r := &compare.Report{Charts: []compare.Chart{loadChart(samples, events, l.Cores)}, Tables: []compare.Table{topWaits(samples, events)}}
 	if t := bootsOf(l.Process, samples); len(t.Rows) > 0 {
 		r.Tables = append(r.Tables, t)
 	}
 	return report.Page{
-		Lead:    fmt.Sprintf("What the sessions and background tasks of the process %s did or waited for. Tasks that have nothing to do are not counted.", l.Process),
+		Lead:    fmt.Sprintf("Where the sessions and background tasks of process %s spent their time. Idle tasks are not counted.", l.Process),
 		Verdict: verdict, Good: good,
 		Parts: []report.Part{{
 			Study: compare.Study{Name: "load", Title: "Average active sessions by wait event",
-				Asks: "One session that waits, or works, during a whole interval counts as 1. Above the line there are more than the machine has cores."},
+				Asks: "A session that runs or waits for a whole interval counts as 1. The horizontal dashed line is the number of cores."},
 			Report: r, Command: f.again + " --load --html load.html",
 		}},
-		Foot: "Simulated time. The same command gives the same page.",
+		Foot: "Simulated time. The same command gives the same report.",
 	}
 }
 
@@ -100,7 +122,7 @@ func loadChart(samples []experiments.LoadSample, events []host.WaitEvent, cores 
 
 // topWaits are the busiest events with their share and their worst interval.
 func topWaits(samples []experiments.LoadSample, events []host.WaitEvent) compare.Table {
-	t := compare.Table{Title: "Top waits", Header: []string{"wait event", "average active sessions", "share", "most in an interval", "which began at"}, Right: []int{1, 2, 3, 4}}
+	t := compare.Table{Title: "Top waits", Header: []string{"wait event", "average active sessions", "share", "peak", "time of peak"}, Right: []int{1, 2, 3, 4}}
 	total, length := time.Duration(0), time.Duration(0)
 	waited := map[host.WaitEvent]time.Duration{}
 	for i := range samples {
@@ -121,7 +143,7 @@ func topWaits(samples []experiments.LoadSample, events []host.WaitEvent) compare
 // bootsOf says when the process began anew, which is where its load stops and
 // recovery is.
 func bootsOf(process string, samples []experiments.LoadSample) compare.Table {
-	t := compare.Table{Title: "Boots of " + process, Header: []string{"between", "and", "boots"}, Right: []int{0, 1, 2}}
+	t := compare.Table{Title: "Starts of " + process, Header: []string{"from", "to", "starts"}, Right: []int{0, 1, 2}}
 	for _, s := range samples {
 		if s.Boots > 0 {
 			t.Rows = append(t.Rows, []string{span(s.From), span(s.To), fmt.Sprint(s.Boots)})

@@ -26,7 +26,7 @@ func TestLoadPage(t *testing.T) {
 		return string(text)
 	}
 	first := page()
-	for _, want := range []string{"Load of local/tpcb, seed 7", "IO:WALSync", "2 cores", "Top waits",
+	for _, want := range []string{"Database load of local/tpcb, seed 7", "IO:WALSync", "2 cores", "Top waits",
 		"tornpage run local/tpcb --seed 7 --set cores=2 --no-faults --load --html load.html"} {
 		require.True(t, strings.Contains(first, want), "the page lacks %q", want)
 	}
@@ -41,7 +41,7 @@ func TestLoadPageNumbers(t *testing.T) {
 	l.Samples[1].Waited[host.WaitWALSync] = 3 * time.Second
 	l.Samples[1].Waited[host.WaitCPU] = time.Second
 	p := loadPage(l, &loadFlags{})
-	require.Equal(t, "2.50 sessions were active on average, more than 2 cores can run; at most 4.00, at 1s. The largest part of their time went to IO:WALSync.", p.Verdict)
+	require.Equal(t, "2.50 average active sessions on 2 cores, with a peak of 4.00 at 1s. Top wait event: IO:WALSync.", p.Verdict)
 	require.False(t, p.Good)
 	r := p.Parts[0].Report
 	require.Equal(t, [][]string{
@@ -54,5 +54,5 @@ func TestLoadPageNumbers(t *testing.T) {
 	l.Cores = 4
 	require.True(t, loadPage(l, &loadFlags{}).Good)
 	empty := loadPage(&experiments.Load{Process: "db", Cores: 1}, &loadFlags{})
-	require.Contains(t, empty.Verdict, "0.00 sessions")
+	require.Contains(t, empty.Verdict, "0.00 average active sessions")
 }

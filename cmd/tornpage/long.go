@@ -33,11 +33,11 @@ func (f *runFlags) checkLong(c *cobra.Command) error {
 	}
 	for _, other := range []string{"seeds", "csv", "real", "kills"} {
 		if c.Flags().Changed(other) {
-			return usage(fmt.Errorf("--for and --%s: a long run is one run of one seed, simulated", other), "leave one of them out")
+			return usage(fmt.Errorf("--for cannot be combined with --%s: a soak test simulates a single seed", other), "omit one of the two flags")
 		}
 	}
 	if f.length <= 0 {
-		return usage(fmt.Errorf("--for %v: want a time above 0", f.length), "try: tornpage run local/tpcb --for 24h")
+		return usage(fmt.Errorf("--for %v: expected a positive duration", f.length), "try: tornpage run local/tpcb --for 24h")
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func mega(n uint64) string { return fmt.Sprintf("%.1f", float64(n)/(1<<20)) }
 // printLong prints a long run interval by interval.
 func (a *app) printLong(l *experiments.Long, m *meter) {
 	fmt.Fprintln(a.out)
-	t := newTable("until", "commits", "refused", "deleted", "log MiB", "images", "checkpoints", "vacuums", "removed", "reclaimed", "cuts", "heap MiB", "events/s")
+	t := newTable("until", "commits", "aborts", "deletes", "WAL MiB", "FPIs", "checkpoints", "vacuums", "tuples\nremoved", "line pointers\nreclaimed", "truncations", "memory MiB", "events/s")
 	t.SetColumnConfigs(right(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13))
 	for i, r := range l.Rows {
 		heap, speed := "", ""
@@ -111,17 +111,17 @@ func (a *app) printLong(l *experiments.Long, m *meter) {
 			count(r.Checkpoints), count(r.Vacuums), count(r.Removed), count(r.Reclaimed), count(r.Cut), heap, speed})
 	}
 	a.print(t)
-	fmt.Fprintln(a.out, "\npages of each relation, and rows of the journal")
+	fmt.Fprintln(a.out, "\nrelation sizes in pages")
 	a.print(longPages(l))
 }
 
 // longPages is the table of sizes.
 func longPages(l *experiments.Long) table.Writer {
-	header := []any{"until", "rows"}
+	header := []any{"until", "history rows"}
 	for _, name := range l.Relations {
 		header = append(header, strings.TrimPrefix(name, "pgbench_"))
 	}
-	t := newTable(append(header, "freed", "reused")...)
+	t := newTable(append(header, "index pages freed", "reused")...)
 	columns := make([]int, len(header)+2)
 	for i := range columns {
 		columns[i] = i + 1
@@ -164,15 +164,15 @@ func longSummary(l *experiments.Long, m *meter, wall time.Duration) [][2]string 
 		each = wall / time.Duration(t.Commits)
 	}
 	rows := [][2]string{
-		{"load", fmt.Sprintf("filled in %s; %s committed, %s refused, %s of real time for each", span(l.Fill), count(t.Commits), count(t.Aborted), span(each))},
-		{"log", fmt.Sprintf("%s MiB, %s, %s", mega(t.LogBytes), plural(t.Images, "full-page image"), plural(t.Checkpoints, "checkpoint"))},
-		{"vacuum", fmt.Sprintf("%s; %s removed, %s reclaimed; %s freed, %s reused; %s", plural(t.Vacuums, "automatic vacuum"),
-			plural(t.Removed, "row version"), plural(t.Reclaimed, "line pointer"), plural(t.Freed, "index page"), count(t.Reused), plural(t.Cut, "cut"))},
-		{"audits", fmt.Sprintf("%s of every balance", count(l.Audits))},
+		{"workload", fmt.Sprintf("data loaded in %s; %s committed, %s aborted, %s of wall time per commit", span(l.Fill), count(t.Commits), count(t.Aborted), span(each))},
+		{"WAL", fmt.Sprintf("%s MiB, %s, %s", mega(t.LogBytes), plural(t.Images, "full-page image"), plural(t.Checkpoints, "checkpoint"))},
+		{"vacuum", fmt.Sprintf("%s; %s removed, %s reclaimed; %s freed, %s reused; %s", plural(t.Vacuums, "autovacuum run"),
+			plural(t.Removed, "row version"), plural(t.Reclaimed, "line pointer"), plural(t.Freed, "index page"), count(t.Reused), plural(t.Cut, "truncation"))},
+		{"audits", fmt.Sprintf("%s, each checking every balance", count(l.Audits))},
 	}
 	if m != nil && len(m.rows) > 0 {
 		last := m.rows[len(m.rows)-1].heap
-		rows = append(rows, [2]string{"memory", fmt.Sprintf("%s MiB in use at the end of the load, at most %s", mega(last), mega(m.most(0, len(m.rows))))})
+		rows = append(rows, [2]string{"memory", fmt.Sprintf("%s MiB in use at the end, peak %s MiB", mega(last), mega(m.most(0, len(m.rows))))})
 	}
 	return rows
 }
@@ -193,7 +193,7 @@ func (m *meter) grew() string {
 	if after <= before+before/5+(16<<20) {
 		return ""
 	}
-	return fmt.Sprintf("memory grew: %s MiB in use in the first half of the run, %s in the second", mega(before), mega(after))
+	return fmt.Sprintf("memory grew: %s MiB in use in the first half of the run, %s MiB in the second", mega(before), mega(after))
 }
 
 // longJSON is a long run; heap and wall are this machine's.

@@ -27,10 +27,10 @@ func TestLongRun(t *testing.T) {
 	for _, end := range []string{"3s", "18s", "33s"} {
 		require.Equal(t, 2, strings.Count(stdout, " "+end+" "), "%s\n%s", end, stdout)
 	}
-	for _, word := range []string{"balances holds", "growth holds", "pace holds", "integrity holds", "until", "heap MiB", "history_pkey", "reclaimed", "MiB in use"} {
+	for _, word := range []string{"PASSED", "balances", "growth", "pace", "integrity", "until", "memory MiB", "history_pkey", "reclaimed", "MiB in use"} {
 		require.Contains(t, stdout, word)
 	}
-	require.NotContains(t, stdout, "faults struck")
+	require.NotContains(t, stdout, "faults")
 	require.Contains(t, stderr, "next: tornpage run local/tpcb --for 36s --seed 2")
 }
 
@@ -55,11 +55,11 @@ func TestLongRunJSON(t *testing.T) {
 
 func TestLongRunUsage(t *testing.T) {
 	for _, x := range []struct{ args, want string }{
-		{"run local/tpcb --for 0s", "want a time above 0"},
-		{"run local/tpcb --for -1h", "want a time above 0"},
-		{"run local/tpcb --for 1h --seeds 3", "--for and --seeds"},
-		{"run local/tpcb --for 1h --csv x.csv", "--for and --csv"},
-		{"run local/tpcb --for 1h --real", "--for and --real"},
+		{"run local/tpcb --for 0s", "expected a positive duration"},
+		{"run local/tpcb --for -1h", "expected a positive duration"},
+		{"run local/tpcb --for 1h --seeds 3", "--for cannot be combined with --seeds"},
+		{"run local/tpcb --for 1h --csv x.csv", "--for cannot be combined with --csv"},
+		{"run local/tpcb --for 1h --real", "--for cannot be combined with --real"},
 		{"run local/register --for 1h", "has no long run"},
 		{"run local/tpcb --for 2000h", "horizon"},
 	} {

@@ -8,12 +8,14 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"syscall"
 	"time"
 
 	"golang.org/x/term"
 
 	"tornpage/experiments"
 	"tornpage/experiments/validate"
+	"tornpage/internal/outfile"
 )
 
 // The exit codes; see K2.
@@ -76,7 +78,7 @@ func (a *app) execute(ctx context.Context, args []string) int {
 	root.SetArgs(args)
 	root.SetOut(a.out)
 	root.SetErr(a.err)
-	err := root.ExecuteContext(ctx)
+	err := executeInterruptibly(ctx, root, args)
 	if err == nil {
 		return exitClean
 	}
@@ -100,12 +102,14 @@ func main() {
 		// Worlds are small and short: a larger heap saves a fifth of a hunt.
 		debug.SetGCPercent(400)
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	// A later Ctrl-C kills the process. Wrappers such as timeout(1) deliver the first one twice.
+	context.AfterFunc(ctx, func() { time.AfterFunc(interruptGrace, stop) })
 	a := &app{
 		out: os.Stdout, err: os.Stderr, env: os.Getenv, now: time.Now,
 		outTTY: term.IsTerminal(int(os.Stdout.Fd())), errTTY: term.IsTerminal(int(os.Stderr.Fd())),
 	}
 	code := a.execute(ctx, os.Args[1:])
-	stop()
+	outfile.DiscardAll()
 	os.Exit(code)
 }

@@ -52,7 +52,7 @@ func (v *view) look(now *moment.Moment, q query) *momentJSON {
 	if q.records != nil {
 		j.Records = now.Records(*q.records, recordsShown)
 		if found, end := now.LogOnDisk(); end != "" {
-			j.LogEnd = fmt.Sprintf("%s from the redo point on; %s", plural(len(found), "record"), end)
+			j.LogEnd = fmt.Sprintf("%s since the redo point; %s", plural(len(found), "record"), end)
 		}
 	}
 	if q.files {
@@ -102,7 +102,7 @@ func (v *view) show(now *moment.Moment, q query) error {
 		table.AppendRow([]any{"  " + p.Name, "boot " + number(p.Boots), "on " + p.Machine, state})
 	}
 	v.a.print(table)
-	fmt.Fprintf(out, "faults that act: %s\n", indent(wrap(j.Faults), 2))
+	fmt.Fprintf(out, "active faults: %s\n", indent(wrap(j.Faults), 2))
 	var places []string
 	for _, p := range j.Log {
 		value := p.LSN.String()
@@ -111,12 +111,12 @@ func (v *view) show(now *moment.Moment, q query) error {
 		}
 		places = append(places, fmt.Sprintf("%s %s", p.Name, value))
 	}
-	fmt.Fprintf(out, "the writer's log: %s\n", indent(wrap(places), 2))
+	fmt.Fprintf(out, "WAL positions: %s\n", indent(wrap(places), 2))
 	for _, o := range j.Ended {
-		fmt.Fprintf(out, "  ended      %s\n", o)
+		fmt.Fprintf(out, "  finished  %s\n", o)
 	}
 	for _, o := range j.UnderWay {
-		fmt.Fprintf(out, "  under way  %s\n", o)
+		fmt.Fprintf(out, "  running   %s\n", o)
 	}
 	v.showPage(j.Page)
 	if q.records != nil {
@@ -138,21 +138,21 @@ func (v *view) showPage(j *pageJSON) {
 		}
 		fmt.Fprintf(v.a.out, "%s, %s\n  %s\n", j.Page, where, strings.Join(lines, "\n  "))
 	}
-	one(fmt.Sprintf("as the writer's last logged change left it (event %d)", j.ChangedAt), j.Memory, "no boot that goes on has changed it")
-	one("as the disk shows it", j.Disk, "no file has it")
+	one(fmt.Sprintf("in memory after its last WAL-logged change (event %d)", j.ChangedAt), j.Memory, "not modified since the writer started")
+	one("on disk", j.Disk, "not in any file")
 	if j.Sectors != "" {
-		fmt.Fprintf(v.a.out, "their sectors of 512 bytes, x where more than hints differs: %s\n", j.Sectors)
+		fmt.Fprintf(v.a.out, "512-byte sectors (x: memory and disk differ, ignoring hint bits): %s\n", j.Sectors)
 	}
 }
 
 // showRecords shows the log around a position, and its end on disk.
 func (v *view) showRecords(now *moment.Moment, j *momentJSON) {
-	table := newTable("ends at", "event", "state", "record")
+	table := newTable("end LSN", "event", "state", "record")
 	for _, r := range j.Records {
 		state := v.a.paint(yellow, "not durable")
 		switch {
 		case r.Lost > 0:
-			state = v.a.paint(red, fmt.Sprintf("lost, seen at event %d", r.Lost))
+			state = v.a.paint(red, fmt.Sprintf("lost, detected at event %d", r.Lost))
 		case now.Durable(r):
 			state = "durable"
 		}
@@ -160,12 +160,12 @@ func (v *view) showRecords(now *moment.Moment, j *momentJSON) {
 	}
 	v.a.print(table)
 	if j.LogEnd != "" {
-		fmt.Fprintf(v.a.out, "in the log's files: %s\n", j.LogEnd)
+		fmt.Fprintf(v.a.out, "WAL on disk: %s\n", j.LogEnd)
 	}
 }
 
 func (v *view) showFiles(files []moment.File) {
-	table := newTable("file", "bytes", "sectors not synced", "sectors in the cache alone")
+	table := newTable("file", "bytes", "unsynced sectors", "sectors lost by fsync")
 	table.SetColumnConfigs(right(2, 3, 4))
 	for _, f := range files {
 		table.AppendRow([]any{f.Name, count(uint64(f.Size)), f.Dirty, f.Lost})

@@ -10,9 +10,9 @@ import (
 
 // pageLines decode a page: its header, then each item.
 func pageLines(id page.ID, p *page.Page) (lines []string) {
-	state := "sound"
+	state := "valid"
 	if err := page.Verify(id, p, p.Checksum() != 0); err != nil {
-		state = "NOT SOUND: " + err.Error()
+		state = "INVALID: " + err.Error()
 	}
 	if id.Rel.HasParts() {
 		return append([]string{state}, parts(id, p)...)
@@ -24,10 +24,10 @@ func pageLines(id page.ID, p *page.Page) (lines []string) {
 	lines = append(lines, fmt.Sprintf("LSN %v, %s, flags %04x, free space %d to %d, special area from %d; %s",
 		p.LSN(), sum, p.Flags(), p.Lower(), p.Upper(), p.Special(), state))
 	if !readable(id, p) {
-		return append(lines, "its items cannot be read")
+		return append(lines, "line pointers are unreadable")
 	}
 	if meta, err := p.IndexMeta(); err == nil && p.Special() < page.Size {
-		return append(lines, fmt.Sprintf("the index: %+v", meta))
+		return append(lines, fmt.Sprintf("index metapage: %+v", meta))
 	}
 	for off := uint16(1); off <= p.MaxOffset(); off++ {
 		lines = append(lines, fmt.Sprintf("%3d  %s", off, item(p, off)))
@@ -42,7 +42,7 @@ func item(p *page.Page, off uint16) string {
 	at := p.ItemID(off)
 	switch at.Flags() {
 	case page.Redirect:
-		return fmt.Sprintf("see %d", at.Offset())
+		return fmt.Sprintf("redirect to %d", at.Offset())
 	case page.Dead:
 		return "dead"
 	case page.Unused:
@@ -51,12 +51,12 @@ func item(p *page.Page, off uint16) string {
 	if p.Special() < page.Size {
 		t := p.IndexTuple(off)
 		if t.List() {
-			return fmt.Sprintf("entries for %d rows, %v to %v, %d bytes: % x", t.Rows().Len(), t.TID(), t.LastTID(), t.Size(), shortened(t[page.IndexHeader:t.KeySize()]))
+			return fmt.Sprintf("posting list of %d TIDs, %v to %v, %d bytes: % x", t.Rows().Len(), t.TID(), t.LastTID(), t.Size(), shortened(t[page.IndexHeader:t.KeySize()]))
 		}
 		return fmt.Sprintf("entry for %v, %d bytes: % x", t.TID(), t.Size(), shortened(t[page.IndexHeader:]))
 	}
 	t := p.Tuple(off)
-	return fmt.Sprintf("made by xid %d, ended by %d, next version %v, hints %04x, %d bytes: % x",
+	return fmt.Sprintf("xmin %d, xmax %d, ctid %v, hint bits %04x, %d bytes: % x",
 		t.Xmin(), t.Xmax(), t.Ctid(), t.Infomask()&page.HintBits, len(t), shortened(t.Data()))
 }
 
@@ -69,7 +69,7 @@ func parts(id page.ID, p *page.Page) []string {
 	for n := range uint32(page.StatusXIDs) {
 		switch {
 		case id.Rel.IsVM() && page.VMGet(p, n) != 0:
-			words = append(words, fmt.Sprintf("block %d visible to all", id.Block*page.VMBlocks+n))
+			words = append(words, fmt.Sprintf("block %d all-visible", id.Block*page.VMBlocks+n))
 		case !id.Rel.IsVM() && page.Status(p, id.Block*page.StatusXIDs+n) != page.InProgress:
 			xid := id.Block*page.StatusXIDs + n
 			words = append(words, fmt.Sprintf("xid %d %v", xid, page.Status(p, xid)))

@@ -30,7 +30,7 @@ func TestDamagedPagesAreShown(t *testing.T) {
 	sound := heap()
 	lines := pageLines(page.ID{Rel: 16384, Block: 3}, &sound)
 	require.Len(t, lines, 6)
-	require.Contains(t, lines[1], "made by xid 3, ended by 0, next version (3,1)")
+	require.Contains(t, lines[1], "xmin 3, xmax 0, ctid (3,1)")
 	require.Equal(t, "================", sectors(page.ID{Rel: 16384}, &sound, &sound))
 	rapid.Check(t, func(t *rapid.T) {
 		p := rapid.SampledFrom([]func() page.Page{heap, index, status, func() page.Page { return page.Page{} }}).Draw(t, "page")()

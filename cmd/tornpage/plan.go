@@ -14,10 +14,10 @@ import (
 func planCheck(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "check FILE...",
-		Short: "Say whether plans can run, and whether they stay within the scenario's budget",
+		Short: "Check plans for errors, and for faults that the scenario does not tolerate",
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return usage(errors.New("plan check: want plan files"), "try: tornpage plan check failures/*.plan")
+				return usage(errors.New("plan check: expected plan files"), "try: tornpage plan check failures/*.plan")
 			}
 			return nil
 		},
@@ -43,9 +43,9 @@ func planCheck(a *app) *cobra.Command {
 				}
 			}
 			if bad > 0 {
-				return &exit{exitUsage, fmt.Errorf("%d of %s cannot run; mend the lines named above", bad, plural(len(args), "plan"))}
+				return &exit{exitUsage, fmt.Errorf("%d of %s failed the check", bad, plural(len(args), "plan"))}
 			}
-			a.next("tornpage replay %s", args[0])
+			a.next("tornpage replay %s", quoted(args[0]))
 			return nil
 		},
 	}
@@ -65,20 +65,18 @@ type checkJSON struct {
 
 func checkPlan(file string) checkJSON {
 	c := checkJSON{File: file}
-	var p faults.Plan
-	if p, c.err = readPlan(file); c.err != nil {
+	g, err := readGiven(file)
+	if c.err = err; err != nil {
 		return c
 	}
+	p := g.plan
 	c.Scenario, c.Seed, c.Steps = p.Scenario, p.Seed, len(p.Steps)
-	sc, err := experiments.Find(p.Scenario)
-	if err == nil {
-		_, _, err = experiments.ExpectedOf(p)
+	sc, err := g.scenario()
+	if c.err = err; err != nil {
+		return c
 	}
-	if err == nil {
-		err = experiments.CheckPlan(p)
-	}
-	if err != nil {
-		c.err = usage(fmt.Errorf("%s: %w", file, err), "try: tornpage list "+p.Scenario)
+	if _, _, err = experiments.ExpectedOf(p); err != nil {
+		c.err = usage(g.locate(err), "try: tornpage list "+p.Scenario)
 		return c
 	}
 	c.Within, c.Why = faults.Within(p, sc.Budget)
@@ -89,16 +87,16 @@ func checkPlan(file string) checkJSON {
 func (c *checkJSON) line(a *app) string {
 	s := fmt.Sprintf("%s: %s, seed %d, %s: %s, ", c.File, c.Scenario, c.Seed, plural(c.Steps, "step"), a.paint(green, "ok"))
 	if c.Within {
-		return s + "within the scenario's budget"
+		return s + "within the scenario's fault budget"
 	}
-	return s + a.paint(yellow, "beyond the scenario's budget") + ": " + c.Why
+	return s + a.paint(yellow, "beyond the scenario's fault budget") + ": " + c.Why
 }
 
 func planPrint(a *app) *cobra.Command {
 	var f runFlags
 	c := &cobra.Command{
 		Use:   "print FILE|SCENARIO",
-		Short: "Print a plan file in its one canonical form, or the plan of a seed",
+		Short: "Print a plan file in canonical form, or the plan that a seed generates",
 		Example: `  tornpage plan print failures/local-register-7.plan
   tornpage plan print local/register --seed 7 > mine.plan`,
 		Args: exactly(1, "a plan file or a scenario"),
@@ -114,7 +112,7 @@ func planPrint(a *app) *cobra.Command {
 				return a.printJSON(map[string]string{"plan": faults.Print(p)})
 			}
 			fmt.Fprint(a.out, faults.Print(p))
-			a.next("tornpage replay FILE, once the plan is in a file")
+			a.next("save the plan to a file, then: tornpage replay FILE")
 			return nil
 		},
 	}
@@ -132,7 +130,7 @@ func planOf(name string, f *runFlags, seeded bool) (faults.Plan, error) {
 		return faults.Plan{}, usage(fmt.Errorf("%q is neither a plan file nor a scenario: %w", name, err), "try: tornpage list")
 	}
 	if seeded {
-		return faults.Plan{}, usage(fmt.Errorf("%s is a file and has its own seed", name), "leave --seed out, or edit the plan's seed line")
+		return faults.Plan{}, usage(fmt.Errorf("%s is a file and has its own seed", name), "omit --seed, or edit the plan's seed line")
 	}
 	return readPlan(name)
 }

@@ -26,7 +26,7 @@ func (a *app) replayPlanted(c *cobra.Command, g *given, source string) error {
 		_, err = exec.LookPath("go")
 	}
 	if err != nil {
-		return unknown(fmt.Errorf("a planted bug was on, %s, which has to be compiled: %w", bug.Name, err),
+		return unknown(fmt.Errorf("the bundle has the planted bug %s, which must be compiled: %w", bug.Name, err),
 			"name a checkout with --source DIR, and have go on PATH; "+plain)
 	}
 	dir, err := os.MkdirTemp("", "tornpage-planted")
@@ -43,15 +43,17 @@ func (a *app) replayPlanted(c *cobra.Command, g *given, source string) error {
 		err = zoo.Go(c.Context(), root, dir, edited, "build", "-o", program, "./cmd/tornpage")
 	}
 	if err != nil {
-		return unknown(fmt.Errorf("the planted bug %s: %w", bug.Name, err), "the source may have changed since: take the checkout of "+g.b.Env.String())
+		return unknown(fmt.Errorf("the planted bug %s: %w", bug.Name, err), "the source may have changed since the recording; check out "+g.b.Env.String())
 	}
 	args := []string{c.Name(), g.file, "--planted"}
 	c.Flags().Visit(func(f *pflag.Flag) { args = append(args, "--"+f.Name+"="+f.Value.String()) })
 	run := exec.CommandContext(c.Context(), program, args...)
 	run.Stdin, run.Stdout, run.Stderr = c.InOrStdin(), a.out, a.err
+	run.Cancel = func() error { return run.Process.Signal(os.Interrupt) } // let it print partial results
+	run.WaitDelay = interruptGrace
 	err = run.Run()
 	var left *exec.ExitError
-	if errors.As(err, &left) {
+	if errors.As(err, &left) && left.Exited() {
 		return ended(left.ExitCode())
 	}
 	if err != nil {

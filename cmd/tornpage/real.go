@@ -18,15 +18,15 @@ type realFlags struct {
 }
 
 func (f *realFlags) add(c *cobra.Command) {
-	c.Flags().BoolVar(&f.real, "real", false, "run on this machine instead: one OS process per host, real clock, TCP and files")
-	c.Flags().IntVar(&f.kills, "kills", 3, "with --real: how many servers are killed (SIGKILL) and started again")
+	c.Flags().BoolVar(&f.real, "real", false, "run without simulation: one OS process per host, real clock, TCP and files")
+	c.Flags().IntVar(&f.kills, "kills", 3, "with --real: number of times a server is killed (SIGKILL) and restarted")
 }
 
 // deploy runs one seed with one OS process per host. Of faults it has kills
 // only: whatever else a plan may do needs the simulated world.
 func (a *app) deploy(ctx context.Context, sc experiments.Scenario, f *runFlags) error {
 	if f.kills < 0 {
-		return usage(fmt.Errorf("--kills %d: want 0 or more", f.kills), "try: tornpage run "+sc.Name+" --real")
+		return usage(fmt.Errorf("--kills %d: expected 0 or more", f.kills), "try: tornpage run "+sc.Name+" --real")
 	}
 	p, err := sc.KillPlan(f.seed, f.kills)
 	if err == nil {

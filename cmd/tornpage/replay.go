@@ -28,22 +28,20 @@ func replayCommand(a *app) *cobra.Command {
 	var f replayFlags
 	c := &cobra.Command{
 		Use:   "replay FILE",
-		Short: "Run a bundle or a plan again: is the failure still there? Or stop at an event and look around",
-		Long: `Runs the plan in FILE, a bundle or a plan alone, twice. If the file says what to
-expect, the first word of the answer is one of
+		Short: "Replay a bundle or plan, or stop at an event and inspect the state",
+		Long: `Runs the bundle or plan in FILE ("-" for standard input) twice, to verify that
+the run is deterministic. If the file records a result, the output starts with:
 
-  REPRODUCED  it happened again
-  FIXED       every check holds now, and does so with the seeds next to it
-  DIFFERENT   something else breaks
-  DIVERGED    two runs that must be equal are not, or a change of the code has
-              made it another run, which passes while the plan's failure is still
-              there with other seeds
+  REPRODUCED  the recorded result happened again
+  FIXED       all checks pass now, also with neighbouring seeds
+  DIFFERENT   a different check fails
+  DIVERGED    the run is not deterministic, or a code change altered the
+              schedule so that this seed passes while other seeds still fail
 
-A bundle knows each event of its run, so that the first one that is not the same
-is named.
+For a bundle, replay also reports the first event that differs from the recording.
 
-With --until N the run stops directly after event N and shows who runs, which
-faults act and where the log stands.`,
+With --until N, the run stops after event N and shows the processes, active
+faults and WAL positions.`,
 		Example: `  tornpage replay local-register-7.bundle
   tornpage replay local-register-7.bundle --until 812 --page 16384/3 --log-records 0/86E0
   tornpage replay local-register-7.bundle --until 812 --shell`,
@@ -70,8 +68,8 @@ faults act and where the log stands.`,
 	}
 	f.watch.add(c)
 	f.until.add(c)
-	c.Flags().BoolVar(&f.plain, "plain", false, "without the planted bug that a bundle has")
-	c.Flags().StringVar(&f.source, "source", ".", "a checkout, to build a planted bug from")
+	c.Flags().BoolVar(&f.plain, "plain", false, "replay without the bundle's planted bug")
+	c.Flags().StringVar(&f.source, "source", ".", "`DIR` of a tornpage checkout, to build a planted bug (alias: --src)")
 	c.Flags().BoolVar(&f.planted, "planted", false, "this program has the planted bug")
 	_ = c.Flags().MarkHidden("planted") // it exists
 	return c
@@ -103,7 +101,7 @@ func (a *app) replay(ctx context.Context, g *given, f *replayFlags) error {
 	w, r := &f.watch, &replayed{given: g, plain: f.plain && g.b != nil && g.b.Edit != ""}
 	var said bool
 	if r.expected, said, err = experiments.ExpectedOf(g.plan); err != nil {
-		return usage(fmt.Errorf("%s: %w", g.file, err), "mend the comment, or take it out")
+		return usage(fmt.Errorf("%s: %w", g.file, err), "fix or remove the comment")
 	}
 	var course *bundle.Course
 	if r.m, course, r.wall, err = a.recorded(sc, g.plan, w); err != nil {
@@ -157,14 +155,15 @@ func (a *app) equalToItself(sc experiments.Scenario, g *given, first *bundle.Cou
 	if !differs {
 		return nil
 	}
-	return &exit{exitDiverged, fmt.Errorf(`DIVERGED at event %d: two runs of %s are not equal here: %v
-likely cause: something that is not drawn from the seed: the order of a map, the wall clock, real I/O, a goroutine
+	return &exit{exitDiverged, fmt.Errorf(`DIVERGED at event %d: two runs of %s differ: %v
+likely cause: nondeterminism from map iteration order, the wall clock, real I/O or a goroutine
 try: go run ./cmd/tornvet, which finds most of these in a checkout`, split.Event, g.file, split)}
 }
 
 // neighbours is how many other seeds a plan is tried with, before a failure that
 // is gone after a change of the code is called fixed.
-const neighbours = 20
+// Short runs get more: a shrunk plan often fails with only a few percent of seeds.
+func (r *replayed) neighbours() uint64 { return min(max(400_000/(r.m.Events+1), 20), 500) }
 
 // compare holds the run against the recorded one. The code is exitClean if that
 // changes nothing in the answer.
@@ -186,7 +185,7 @@ func (r *replayed) compare(ctx context.Context, sc experiments.Scenario, course 
 	case !r.moved || r.plain || r.answer != experiments.Fixed:
 		return exitClean, nil
 	}
-	h := experiments.Hunt{Scenario: sc, From: r.plan.Seed + 1, Seeds: neighbours, Jobs: runtime.GOMAXPROCS(0),
+	h := experiments.Hunt{Scenario: sc, From: r.plan.Seed + 1, Seeds: r.neighbours(), Jobs: runtime.GOMAXPROCS(0),
 		Change: func(p faults.Plan) (faults.Plan, error) {
 			seed := p.Seed
 			p = r.plan
@@ -209,7 +208,10 @@ func (r *replayed) compare(ctx context.Context, sc experiments.Scenario, course 
 
 func (a *app) printReplayed(r *replayed, w *watchFlags) error {
 	if a.json {
-		j := jsonOf(r.m, r.wall, r.file)
+		j, err := w.runJSON(r.m, r.wall, r.file)
+		if err != nil {
+			return err
+		}
 		if r.expected.Result != "" {
 			j.Expected, j.Answer = r.expected.String(), string(r.answer)
 		}
@@ -232,17 +234,17 @@ func (r *replayed) lines(a *app) (lines []string) {
 		found = worst.Check + " " + found
 	}
 	if r.b != nil && r.b.Real() {
-		return []string{fmt.Sprintf("%s: expected %v on real machines, which nothing can repeat; the plan's simulated twin: %s", r.file, r.expected, found)}
+		return []string{fmt.Sprintf("%s: expected %v on real processes, which cannot be replayed exactly; in simulation: %s", r.file, r.expected, found)}
 	}
 	hash := "hash equal"
 	switch {
 	case r.expected.Hash == "":
 		hash = "no hash to compare"
 	case r.moved:
-		hash = "another hash: code or plan changed since it was written"
+		hash = "hash differs: the code or plan changed since the recording"
 	}
 	if r.answer == "" {
-		return []string{fmt.Sprintf("%s: %s", r.file, found)}
+		return []string{fmt.Sprintf("%s: %s", r.file, a.headline(r.m))}
 	}
 	colour := map[experiments.Answer]string{experiments.Reproduced: yellow, experiments.Fixed: green}[r.answer]
 	if colour == "" {
@@ -254,10 +256,13 @@ func (r *replayed) lines(a *app) (lines []string) {
 	}
 	lines = append(lines, fmt.Sprintf("%s: %s: expected %v, found %s (%s)", word, r.file, r.expected, found, hash))
 	if r.split != nil {
-		lines = append(lines, fmt.Sprintf("  first event that is not the recorded one: %v", *r.split), "  likely cause: "+r.cause())
+		lines = append(lines, fmt.Sprintf("  first difference from the recording: %v", *r.split), "  likely cause: "+r.cause())
+	}
+	if r.answer == experiments.Fixed && r.moved && !r.plain {
+		lines = append(lines, fmt.Sprintf("  check %s also passes with the next %d seeds", r.expected.Check, r.neighbours()))
 	}
 	if r.still > 0 {
-		lines = append(lines, fmt.Sprintf("  it is not fixed: with seed %d in place of %d the plan still breaks %s", r.still, r.plan.Seed, r.expected.Check))
+		lines = append(lines, fmt.Sprintf("  not fixed: with seed %d instead of %d the plan still fails check %s", r.still, r.plan.Seed, r.expected.Check))
 	}
 	return lines
 }
@@ -267,11 +272,11 @@ func (r *replayed) cause() string {
 	was, here := r.b.Env, bundle.Here()
 	switch {
 	case r.plain:
-		return "the planted bug is off; without --plain it is on"
+		return "--plain disabled the planted bug"
 	case was.SameCode(here):
-		return fmt.Sprintf("the same source (%v; here %v) gives other events: something is not drawn from the seed", was, here)
+		return fmt.Sprintf("nondeterminism or an edited plan, since the source is the same (recorded: %v; now: %v)", was, here)
 	}
-	return fmt.Sprintf("the code changed between %v, and %v here", was, here)
+	return fmt.Sprintf("the code changed (recorded: %v; now: %v)", was, here)
 }
 
 func (a *app) afterReplay(r *replayed, w *watchFlags) {
@@ -281,9 +286,9 @@ func (a *app) afterReplay(r *replayed, w *watchFlags) {
 	case r.m.Worst().Result == checkers.Holds:
 		a.next("tornpage run %s --seed %d --seeds 1000", r.m.Plan.Scenario, r.m.Plan.Seed)
 	case r.b != nil || w.any():
-		a.next("tornpage replay %s --until %d --shell", r.file, shownAt(r.m.Worst(), r.m.History, r.m.Events))
+		a.next("tornpage replay %s --until %d --shell", quoted(r.file), shownAt(r.m.Worst(), r.m.History, r.m.Events))
 	default:
-		a.next("tornpage replay %s --log --trace trace.txt", r.file)
+		a.next("tornpage replay %s --log --trace trace.txt", quoted(r.file))
 	}
 }
 
@@ -293,7 +298,7 @@ func planCommand(a *app) *cobra.Command {
 		Use:   "plan",
 		Short: "Check and print plans",
 		RunE: func(c *cobra.Command, _ []string) error {
-			return usage(errors.New("plan: want check or print"), "try: tornpage plan --help")
+			return usage(errors.New("plan: expected check or print"), "try: tornpage plan --help")
 		},
 	}
 	c.AddCommand(planCheck(a), planPrint(a))

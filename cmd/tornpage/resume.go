@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"tornpage/experiments"
+	"tornpage/internal/outfile"
 )
 
 // resumeFormat is the version of a hunt's file.
@@ -58,13 +59,13 @@ func (f *huntFlags) before(sc experiments.Scenario) (*experiments.Totals, error)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	const again = "give another file with --resume, or remove it to begin anew"
+	const again = "choose another file with --resume, or delete it to start over"
 	if err != nil {
 		return nil, unknown(err, again)
 	}
 	var old huntFile
 	if err := json.Unmarshal(text, &old); err != nil {
-		return nil, usage(fmt.Errorf("%s is no file of a hunt: %w", f.resume, err), again)
+		return nil, usage(fmt.Errorf("%s is not a hunt's resume file: %w", f.resume, err), again)
 	}
 	if !f.strategyGiven {
 		f.strategy = old.Strategy
@@ -72,11 +73,11 @@ func (f *huntFlags) before(sc experiments.Scenario) (*experiments.Totals, error)
 	now := f.file(sc, nil)
 	switch {
 	case old.Format != now.Format || old.Found == nil || old.Found.Marks == nil:
-		return nil, usage(fmt.Errorf("%s has format %d, want %d with what was found", f.resume, old.Format, now.Format), again)
+		return nil, usage(fmt.Errorf("%s is incomplete or has an unsupported format (%d; expected %d)", f.resume, old.Format, now.Format), again)
 	case old.Scenario != now.Scenario || old.From != now.From || old.NoFaults != now.NoFaults || old.Strategy != now.Strategy || !slices.Equal(old.Set, now.Set):
-		return nil, usage(fmt.Errorf("%s is of another hunt: %s from seed %d, settings %v", f.resume, old.Scenario, old.From, old.Set), again)
+		return nil, usage(fmt.Errorf("%s belongs to a different hunt: %s from seed %d, settings %v", f.resume, old.Scenario, old.From, old.Set), again)
 	case old.Build != now.Build:
-		return nil, usage(fmt.Errorf("%s was found in another build (%s, this is %s)", f.resume, old.Build, now.Build), again)
+		return nil, usage(fmt.Errorf("%s was written by a different build (%s; this is %s)", f.resume, old.Build, now.Build), again)
 	}
 	return old.Found, nil
 }
@@ -125,11 +126,10 @@ func (f *huntFlags) save(sc experiments.Scenario, t *experiments.Totals) error {
 	if err != nil {
 		return err
 	}
-	next := f.resume + ".new"
-	if err := os.WriteFile(next, append(text, '\n'), 0o644); err != nil {
-		return unknown(err, "give another file with --resume")
+	if err := outfile.WriteBytes(f.resume, append(text, '\n')); err != nil {
+		return unknown(err, "choose another file with --resume")
 	}
-	return os.Rename(next, f.resume)
+	return nil
 }
 
 // huntProgress shows how far a hunt is: by seeds, or by time where it has a

@@ -2,30 +2,39 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"runtime/debug"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"tornpage/internal/suggest"
 )
 
 func newRoot(a *app) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "tornpage",
-		Short: "Deterministic simulation of database storage: run, break, replay, explain",
-		Long: `tornpage runs a real storage engine in a simulated world whose disks tear
-pages and whose machines lose power, and holds every run against checkers.
-The same seed gives the same run, to the byte.
+		Short: "Deterministic simulation of database storage: inject faults, find failures, replay them",
+		Long: `tornpage runs a real storage engine on simulated disks, networks and clocks,
+injects faults such as torn writes and power loss, and checks every run for
+lost writes and isolation anomalies. The same seed always gives the same run.
 
-Start with:  tornpage demo
-Exit codes:  0 clean, 1 a check is broken or a goal missed, 2 not known,
-             3 runs differ, 64 usage`,
+Start with: tornpage demo
+
+Exit codes:
+   0  all checks passed
+   1  a check failed or a goal was missed
+   2  inconclusive: interrupted, undecided, or unable to run or write
+   3  two runs that must be identical differ
+  64  invalid arguments or input`,
 		SilenceUsage:      true,
 		SilenceErrors:     true,
 		PersistentPreRunE: checkOutputs,
 	}
 	root.PersistentFlags().BoolVar(&a.json, "json", false, "print JSON")
-	root.PersistentFlags().BoolVar(&a.noColor, "no-color", false, "print without colour (so does the environment's NO_COLOR)")
+	root.PersistentFlags().BoolVar(&a.noColor, "no-color", false, "disable colour (same as setting NO_COLOR)")
 	root.SetGlobalNormalizationFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		if name == "src" {
 			return "source"
@@ -33,16 +42,21 @@ Exit codes:  0 clean, 1 a check is broken or a goal missed, 2 not known,
 		return pflag.NormalizedName(name)
 	})
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
+		if missing, ok := errors.AsType[*pflag.NotExistError](err); ok {
+			var flags []string
+			c.Flags().VisitAll(func(f *pflag.Flag) { flags = append(flags, "--"+f.Name) })
+			err = fmt.Errorf("%w%s", err, suggest.DidYouMean("--"+missing.GetSpecifiedName(), flags))
+		}
 		return usage(err, "try: "+c.CommandPath()+" --help")
 	})
 	for _, g := range []struct {
 		title    string
 		commands []*cobra.Command
 	}{
-		{"Begin here:", []*cobra.Command{demoCommand(a), listCommand(a)}},
-		{"Search for failures:", []*cobra.Command{runCommand(a), huntCommand(a), sweepCommand(a), zooCommand(a)}},
-		{"Understand one:", []*cobra.Command{showCommand(a), replayCommand(a), shrinkCommand(a), diffCommand(a), exportCommand(a), planCommand(a)}},
-		{"See what the answers are worth:", []*cobra.Command{determinismCommand(a), auditCommand(a), validateCommand(a), experimentCommand(a)}},
+		{"Getting started:", []*cobra.Command{demoCommand(a), listCommand(a)}},
+		{"Finding failures:", []*cobra.Command{runCommand(a), huntCommand(a), sweepCommand(a), zooCommand(a)}},
+		{"Debugging a failure:", []*cobra.Command{showCommand(a), replayCommand(a), shrinkCommand(a), diffCommand(a), exportCommand(a), planCommand(a)}},
+		{"Validation and experiments:", []*cobra.Command{determinismCommand(a), auditCommand(a), validateCommand(a), experimentCommand(a)}},
 	} {
 		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title})
 		for _, c := range g.commands {
@@ -51,6 +65,9 @@ Exit codes:  0 clean, 1 a check is broken or a goal missed, 2 not known,
 		}
 	}
 	root.AddCommand(hashesCommand(a), eventsCommand(a), versionCommand(a), plantedCommand(a))
+	for _, c := range root.Commands() {
+		acceptPlanUnits(c)
+	}
 	return root
 }
 
@@ -60,7 +77,7 @@ func exactly(n int, what string) cobra.PositionalArgs {
 		if len(args) == n {
 			return nil
 		}
-		return usage(fmt.Errorf("%s: want %s, found %d arguments", c.CommandPath(), what, len(args)), "try: "+c.CommandPath()+" --help")
+		return usage(fmt.Errorf("%s: expected %s, got %s", strings.TrimPrefix(c.CommandPath(), "tornpage "), what, plural(len(args), "argument")), "try: "+c.CommandPath()+" --help")
 	}
 }
 
@@ -88,8 +105,8 @@ func (a *app) warn(format string, args ...any) {
 func versionCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
-		Short: "Print what this binary was built from",
-		Args:  exactly(0, "nothing"),
+		Short: "Print the version and build information",
+		Args:  exactly(0, "no arguments"),
 		RunE: func(*cobra.Command, []string) error {
 			v := map[string]string{"module": "tornpage", "version": "(devel)", "plan_format": "1"}
 			if b, ok := debug.ReadBuildInfo(); ok {

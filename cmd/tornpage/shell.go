@@ -12,21 +12,21 @@ import (
 )
 
 // shellHelp is what the prompt understands.
-const shellHelp = `n [COUNT]       on by one event, or so many
-p [COUNT]       back by one event, or so many
-goto EVENT      to an event; also just its number
-state           who runs, which faults act, where the log stands
-page REL/BLOCK  a page as the writer has it, and as the disk has it
-wal [LSN]       the log's records there, or at its end
-ops             operations that are under way, and those that ended last
-files           every file, and how much of it is at risk
+const shellHelp = `n [COUNT]       step forward COUNT events (default 1)
+p [COUNT]       step back COUNT events (default 1)
+goto EVENT      go to an event; the number alone works too
+state           processes, active faults and WAL positions
+page REL/BLOCK  decode a page, in memory and on disk
+wal [LSN]       WAL records around LSN (default: end of WAL)
+ops             running and recently finished operations
+files           files and their unsynced sectors
 quit`
 
 // shell looks around in a run by commands, one a line. To go back it runs the
 // plan again from its start.
 func (v *view) shell(in io.Reader, at uint64, q query) error {
 	lines := bufio.NewScanner(in)
-	fmt.Fprintln(v.a.err, "help lists the commands")
+	fmt.Fprintln(v.a.err, "type help for a list of commands")
 	first := true
 	for at > 0 {
 		var shown error
@@ -59,7 +59,7 @@ func (v *view) prompt(now *moment.Moment, lines *bufio.Scanner) uint64 {
 			fmt.Fprintln(v.a.err)
 			return 0
 		}
-		words := strings.Fields(lines.Text())
+		words := strings.Fields(strings.ToLower(lines.Text()))
 		if len(words) == 0 {
 			words = []string{"n"}
 		}
@@ -68,7 +68,7 @@ func (v *view) prompt(now *moment.Moment, lines *bufio.Scanner) uint64 {
 		case err == io.EOF:
 			return 0
 		case err != nil:
-			fmt.Fprintf(v.a.err, "%v; help lists the commands\n", err)
+			fmt.Fprintf(v.a.err, "%v; type help for a list of commands\n", err)
 		case next == now.Event.N:
 		case next < 1 || next > v.m.Events:
 			fmt.Fprintf(v.a.err, "the run has events 1 to %d\n", v.m.Events)
@@ -82,7 +82,7 @@ func (v *view) prompt(now *moment.Moment, lines *bufio.Scanner) uint64 {
 // to stay. io.EOF: it is over.
 func (v *view) command(now *moment.Moment, word, rest string) (next uint64, err error) {
 	here := now.Event.N
-	if _, err := strconv.ParseUint(word, 10, 64); err == nil && rest == "" {
+	if _, err := strconv.ParseUint(ungrouped(word), 10, 64); err == nil && rest == "" {
 		word, rest = "goto", word
 	}
 	switch word {
@@ -100,7 +100,7 @@ func (v *view) command(now *moment.Moment, word, rest string) (next uint64, err 
 		return here, v.wal(now, rest)
 	case "ops":
 		under, ended := now.Operations(10)
-		fmt.Fprintf(v.a.out, "ended last\n  %s\nunder way\n  %s\n", strings.Join(opLines(ended), "\n  "), strings.Join(opLines(under), "\n  "))
+		fmt.Fprintf(v.a.out, "recently finished\n  %s\nrunning\n  %s\n", strings.Join(opLines(ended), "\n  "), strings.Join(opLines(under), "\n  "))
 	case "files":
 		v.showFiles(now.Files())
 	case "help", "?":
@@ -108,7 +108,7 @@ func (v *view) command(now *moment.Moment, word, rest string) (next uint64, err 
 	case "quit", "q", "exit":
 		return 0, io.EOF
 	default:
-		return here, fmt.Errorf("%q is no command", word)
+		return here, fmt.Errorf("unknown command %q", word)
 	}
 	return here, nil
 }
@@ -118,8 +118,8 @@ func step(here uint64, word, rest string) (uint64, error) {
 	n := uint64(1)
 	if rest != "" || word == "goto" {
 		var err error
-		if n, err = strconv.ParseUint(rest, 10, 63); err != nil {
-			return here, fmt.Errorf("%s %q: want a number", word, rest)
+		if n, err = strconv.ParseUint(ungrouped(rest), 10, 63); err != nil {
+			return here, fmt.Errorf("%s %q: expected a number", word, rest)
 		}
 	}
 	switch word[0] {

@@ -17,7 +17,7 @@ func showCommand(a *app) *cobra.Command {
 	var html string
 	c := &cobra.Command{
 		Use:   "show FILE",
-		Short: "Say what a bundle is about: verdict, story, plan, versions. Runs nothing",
+		Short: "Show a bundle's verdict, timeline and plan without running it",
 		Example: `  tornpage show local-register-7.bundle
   tornpage show local-register-7.bundle --html report.html`,
 		Args: exactly(1, "a bundle"),
@@ -27,7 +27,7 @@ func showCommand(a *app) *cobra.Command {
 				return err
 			}
 			if g.b == nil {
-				return usage(fmt.Errorf("%s is a plan, which says what to run and not what came of it", g.file),
+				return usage(fmt.Errorf("%s is a plan, so it has no recorded results to show", g.file),
 					fmt.Sprintf("try: tornpage replay %s, or tornpage export %s --to bundle --out FILE", g.file, g.file))
 			}
 			if html != "" {
@@ -36,8 +36,8 @@ func showCommand(a *app) *cobra.Command {
 			return a.show(g, all)
 		},
 	}
-	c.Flags().BoolVar(&all, "all", false, "every verdict with its details, the whole story, the log")
-	c.Flags().StringVar(&html, "html", "", "write the report to `FILE`, a page that loads nothing; a bundle without a story is run for it")
+	c.Flags().BoolVar(&all, "all", false, "print every verdict in detail, the full timeline and the log")
+	c.Flags().StringVar(&html, "html", "", "write an offline HTML report to `FILE`; runs the plan if the bundle has no timeline")
 	return c
 }
 
@@ -81,7 +81,7 @@ func (a *app) show(g *given, all bool) error {
 		fmt.Fprintln(a.out, l)
 	}
 	if b.Story != nil {
-		a.next("tornpage show %s --html report.html, or run it again: %s", g.file, g.again())
+		a.next("tornpage show %s --html report.html, or run it again: %s", quoted(g.file), g.again())
 	} else {
 		a.next("%s", g.again())
 	}
@@ -113,7 +113,7 @@ func (a *app) shown(g *given, all bool) []string {
 	v, s := b.Worst(), b.Told()
 	lines := []string{strings.Replace(b.Title(), v.Result.String(), a.verdict(v.Result), 1)}
 	if s != nil && s.Verdict.Want != "" {
-		lines = append(lines, "  want "+s.Verdict.Want, "  got  "+s.Verdict.Got)
+		lines = append(lines, "  expected "+s.Verdict.Want, "  found    "+s.Verdict.Got)
 	}
 	if s != nil && all {
 		lines = append(lines, "  "+v.What)
@@ -125,15 +125,15 @@ func (a *app) shown(g *given, all bool) []string {
 	}
 	lines = append(lines, "replay  "+g.again())
 	if b.Real() {
-		lines = append(lines, "        it ran on real machines: nothing repeats it, and its plan is run in the simulator")
+		lines = append(lines, "        recorded on real processes; replay can only simulate the same plan")
 	}
-	lines = append(lines, fmt.Sprintf("ran     %v", b.Env))
+	lines = append(lines, fmt.Sprintf("build   %v", b.Env))
 	if b.Edit != "" {
 		first, _, _ := strings.Cut(b.Edit, "\n")
 		lines = append(lines, "planted "+strings.Join(strings.Fields(first), " "))
 	}
 	if s != nil {
-		lines = append(lines, "story")
+		lines = append(lines, "timeline")
 		for i, e := range s.Told {
 			lines = append(lines, fmt.Sprintf("  %d. event %d, %v: %s", i+1, e.Event, e.At, e.Text))
 		}
@@ -145,10 +145,10 @@ func (a *app) shown(g *given, all bool) []string {
 	}
 	lines = append(lines, indented("plan", faults.Print(b.Plan))...)
 	if !all {
-		return append(lines, "also    "+others(b.Verdicts[1:]))
+		return append(lines, "checks  "+others(b.Verdicts[1:]))
 	}
 	if b.First != nil {
-		lines = append(lines, indented("plan as it was found", faults.Print(*b.First))...)
+		lines = append(lines, indented("plan before shrinking", faults.Print(*b.First))...)
 	}
 	for _, v := range b.Verdicts[1:] {
 		lines = append(lines, strings.Split(v.String(), "\n")...)
@@ -190,10 +190,10 @@ func (a *app) showHTML(g *given, file string) error {
 	}
 	s := g.b.Page(g.again())
 	if s == nil {
-		return unknown(fmt.Errorf("%s has no story that this tornpage can read, and its plan fails no check here", g.file), "try: "+g.again())
+		return unknown(fmt.Errorf("%s has no readable timeline and its plan passes now, so there is no failure to report", g.file), "try: "+g.again())
 	}
 	if err := inFile(file, s.HTML); err != nil {
-		return unknown(err, "give another file with --html")
+		return unknown(err, "choose another file with --html")
 	}
 	a.next("open %s in a browser", file)
 	return nil

@@ -28,10 +28,10 @@ func (a *app) showStudy(r validate.Result, f *studyFlags) error {
 	}
 	form := ""
 	if f.short {
-		form = ", the short form"
+		form = " (short form)"
 	}
 	if r.Study.Real {
-		form += ", which also measures this machine: its figures differ from run to run"
+		form += "; it also measures this machine, so figures vary between runs"
 	}
 	fmt.Fprintf(a.out, "%s: %s%s\n%s\n\n", r.Study.Name, r.Study.Title, form, report.Fold(r.Study.Asks, wrapAt))
 	a.goals(r.Report.Goals)
@@ -39,11 +39,11 @@ func (a *app) showStudy(r validate.Result, f *studyFlags) error {
 		a.tableOf(t)
 	}
 	if far := report.Farthest(r.Report.Points, mostWorst); len(far) > 0 && r.Study.Against == "" {
-		a.tableOf(report.Points("farthest from the measurement", far))
+		a.tableOf(report.Points("Largest differences from the reference", far))
 	}
 	a.notes(r)
 	if r.Study.Against == "" {
-		fmt.Fprintf(a.out, "%s, here against there: %s\n", plural(len(r.Report.Points), "point"), within(r.Report.Points))
+		fmt.Fprintf(a.out, "%s compared with the reference: %s\n", plural(len(r.Report.Points), "point"), within(r.Report.Points))
 	}
 	fmt.Fprintln(a.out, a.painted(validate.Together([]validate.Result{r}), r.Means()))
 	return nil
@@ -131,7 +131,7 @@ func (a *app) showValidate(all []validate.Result, f *studyFlags) error {
 		}
 		return a.printJSON(j)
 	}
-	t := newTable("part", "points", "within 5 %", "goals met", "farthest off, here/there")
+	t := newTable("experiment", "points", "within 5 %", "goals met", "largest difference (tornpage / reference)")
 	t.SetColumnConfigs(right(2, 3))
 	for _, row := range validate.Summary(all).Rows {
 		t.AppendRow([]any{row[0], row[2], row[3], row[4], row[5]})

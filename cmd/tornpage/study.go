@@ -30,7 +30,7 @@ func (a *app) experiment(ctx context.Context, p validate.Part, f *studyFlags) er
 		if ctx.Err() != nil {
 			return a.stopped(f.again(p)+f.files(), f.resume, done)
 		}
-		return unknown(fmt.Errorf("%s: %w", p.Study.Name, r.Err), "again: "+f.again(p)+f.files())
+		return unknown(fmt.Errorf("%s: %w", p.Study.Name, r.Err), "to retry: "+f.again(p)+f.files())
 	}
 	all := []validate.Result{r}
 	if err := a.write(all, f); err != nil {
@@ -47,7 +47,7 @@ func (a *app) experiment(ctx context.Context, p validate.Part, f *studyFlags) er
 func (a *app) validate(ctx context.Context, parts []validate.Part, f *studyFlags) error {
 	if f.resume != "" {
 		if err := os.MkdirAll(f.resume, 0o755); err != nil {
-			return unknown(err, "give another directory with --resume")
+			return unknown(err, "choose another directory with --resume")
 		}
 	}
 	defer a.spare()()
@@ -100,7 +100,7 @@ func (a *app) judged(all []validate.Result, f *studyFlags) error {
 	result := validate.Together(all)
 	switch {
 	case result == validate.Undecided:
-		a.next("tornpage experiment, for the names; or leave --only out")
+		a.next("tornpage experiment to list the names, or omit --only")
 	case f.html != "":
 		a.next("open %s", f.html)
 	case len(all) == 1:
@@ -121,9 +121,9 @@ func (a *app) judged(all []validate.Result, f *studyFlags) error {
 func (a *app) stopped(again, resume string, done int) *exit {
 	err := fmt.Errorf("interrupted after %s", plural(done, "case"))
 	if resume == "" {
-		return unknown(err, "nothing was kept; with --resume a run that is stopped goes on where it was: "+again)
+		return unknown(err, "progress was not saved; add --resume to make the run resumable: "+again)
 	}
-	return unknown(err, "what was measured is kept; go on with: "+again)
+	return unknown(err, "progress was saved; continue with: "+again)
 }
 
 // study runs one part with its journal and progress bar. done counts the cases
@@ -136,17 +136,20 @@ func (a *app) study(ctx context.Context, p validate.Part, f *studyFlags, resume 
 			job.Journal, err = compare.OpenJournal(resume, identity)
 		}
 		if err != nil {
-			return r, 0, unknown(fmt.Errorf("--resume: %w", err), "or leave --resume out")
+			return r, 0, unknown(fmt.Errorf("--resume: %w", err), "or omit --resume")
 		}
 	}
 	bar := &casesBar{a: a, what: p.Study.Name}
 	job.Planned, job.Done = bar.planned, bar.ended
-	r = validate.Run(ctx, p, job)
-	bar.close()
+	r, err = interruptible(ctx, func() (validate.Result, error) { return validate.Run(ctx, p, job), nil })
+	if err != nil {
+		r = validate.Result{Part: p, Err: ctx.Err()}
+	}
+	done = bar.close()
 	if err := job.Journal.Close(); err != nil && r.Err == nil {
 		a.warn("%s is not complete: %v", resume, err)
 	}
-	return r, bar.n, nil
+	return r, done, nil
 }
 
 // identity says whose results a journal holds. The program has no version that
@@ -196,10 +199,13 @@ func (b *casesBar) ended(string) {
 	}
 }
 
-func (b *casesBar) close() {
+func (b *casesBar) close() (finished int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	if b.clear != nil {
 		b.clear()
 	}
+	return b.n
 }
 
 // spare sets the collector back to its default: data of a real server's size
@@ -217,13 +223,13 @@ func (a *app) spare() (restore func()) {
 func (a *app) write(all []validate.Result, f *studyFlags) error {
 	if f.csv != "" {
 		if err := inFile(f.csv, func(w io.Writer) error { return writePoints(w, all) }); err != nil {
-			return unknown(err, "give another file with --csv")
+			return unknown(err, "choose another file with --csv")
 		}
 	}
 	if f.html != "" {
 		page := validate.Page(all, f.again)
 		if err := inFile(f.html, func(w io.Writer) error { return report.Write(w, page) }); err != nil {
-			return unknown(err, "give another file with --html")
+			return unknown(err, "choose another file with --html")
 		}
 	}
 	return nil

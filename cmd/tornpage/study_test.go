@@ -139,7 +139,7 @@ func TestResume(t *testing.T) {
 	_, stderr, code := b.call(args...)
 	require.Equal(t, exitUnknown, code)
 	require.Contains(t, stderr, "interrupted after 2 cases\n")
-	require.Contains(t, stderr, "go on with: tornpage experiment near --resume j --csv out.csv\n")
+	require.Contains(t, stderr, "continue with: tornpage experiment near --resume j --csv out.csv\n")
 	require.NoFileExists(t, "out.csv", "what is not whole is not written")
 
 	b = &bench{}
@@ -158,7 +158,7 @@ func TestResume(t *testing.T) {
 	stdout, stderr, code := b.call("validate", "--short", "--resume", "dir", "--html", "page.html")
 	require.Equal(t, exitUnknown, code)
 	require.Contains(t, stdout, "Nothing: not run.")
-	require.Contains(t, stderr, "go on with: tornpage validate --short --resume dir --html page.html\n")
+	require.Contains(t, stderr, "continue with: tornpage validate --short --resume dir --html page.html\n")
 	require.FileExists(t, "dir/near.journal")
 	require.NoFileExists(t, "page.html")
 }
@@ -183,7 +183,7 @@ func TestStudyFiles(t *testing.T) {
 		b := &bench{}
 		_, stderr, code = b.call("experiment", "near", flag, "no/such/x")
 		require.Equal(t, exitUnknown, code)
-		require.Contains(t, stderr, "give another file with "+flag)
+		require.Contains(t, stderr, "choose another file with "+flag)
 		require.Zero(t, b.measured, "said before, not after a long run")
 	}
 }
@@ -226,6 +226,7 @@ func TestStudyOnTerminal(t *testing.T) {
 
 func TestQuoted(t *testing.T) {
 	require.Equal(t, "a/b-1.csv", quoted("a/b-1.csv"))
-	require.Equal(t, `"scale 1"`, quoted("scale 1"))
-	require.Equal(t, `""`, quoted(""))
+	require.Equal(t, `'scale 1'`, quoted("scale 1"))
+	require.Equal(t, `''`, quoted(""))
+	require.Equal(t, `'$a'\''s'`, quoted("$a's"))
 }

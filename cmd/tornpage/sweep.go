@@ -15,11 +15,13 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/faults"
+	"tornpage/internal/outfile"
 )
 
 // sweepFlags are the flags of sweep.
 type sweepFlags struct {
 	runFlags
+	input          string // the file or scenario that is swept
 	machine        string
 	from, to, step uint64
 }
@@ -28,11 +30,10 @@ func sweepCommand(a *app) *cobra.Command {
 	var f sweepFlags
 	c := &cobra.Command{
 		Use:   "sweep FILE|SCENARIO",
-		Short: "Cut a machine's power after every event of a run, and say after which it breaks",
-		Long: `Runs a plan, or the plan of a scenario's seed, once for each event: directly after
-it a machine loses power, and once more with a second power cut within the
-recovery that follows. The plan's own steps stay. The answer is where in the run
-a power cut breaks a check, and how often.`,
+		Short: "Test a power cut after every event of a run",
+		Long: `Runs a plan once per event, cutting a machine's power right after that event,
+and once more with a second power cut during recovery. The plan's own faults
+are kept. Reports where in the run a power cut makes a check fail.`,
 		Example: `  tornpage sweep local/register --machine db-m --no-faults --to 500
   tornpage sweep local-register-7.bundle --machine db-m --every 10`,
 		Args: exactly(1, "a bundle, a plan file or a scenario"),
@@ -44,16 +45,17 @@ a power cut breaks a check, and how often.`,
 			if err != nil {
 				return err
 			}
+			f.input = args[0]
 			return a.sweep(c.Context(), args[0], p, &f)
 		},
 	}
 	f.addPlanFlags(c)
 	c.Flags().StringVar(&f.machine, "machine", "db-m", "the machine that loses power")
 	c.Flags().Uint64Var(&f.from, "from", 1, "the first event")
-	c.Flags().Uint64Var(&f.to, "to", 0, "the last event; 0: that of the run")
-	c.Flags().Uint64Var(&f.step, "every", 1, "only every so many events")
-	c.Flags().IntVarP(&f.jobs, "jobs", "j", runtime.GOMAXPROCS(0), "worlds at a time; changes no result")
-	c.Flags().StringVar(&f.out, "out", "failures", "directory for the first plan of each failure")
+	c.Flags().Uint64Var(&f.to, "to", 0, "the last event (default: the end of the run)")
+	c.Flags().Uint64Var(&f.step, "every", 1, "test every `N`th event")
+	c.Flags().IntVarP(&f.jobs, "jobs", "j", runtime.GOMAXPROCS(0), "simulations to run in parallel; does not affect results")
+	c.Flags().StringVar(&f.out, "out", "failures", "`DIR` for the first failing plan of each check")
 	return c
 }
 
@@ -97,10 +99,10 @@ func (a *app) sweep(ctx context.Context, name string, p faults.Plan, f *sweepFla
 		return usage(fmt.Errorf("--machine %q: %w", f.machine, err), "try: tornpage list "+p.Scenario)
 	}
 	if f.from == 0 || f.from > f.to || f.to > m.Events || f.step == 0 || f.jobs < 1 {
-		return usage(fmt.Errorf("--from %d --to %d --every %d --jobs %d: the run has events 1 to %d", f.from, f.to, f.step, f.jobs, m.Events), "leave them out for all of it")
+		return usage(fmt.Errorf("--from %d --to %d --every %d --jobs %d: the run has events 1 to %d", f.from, f.to, f.step, f.jobs, m.Events), "omit these flags to sweep the whole run")
 	}
 	if b := m.Breach(); b.Check != "" {
-		a.warn("%s breaks without any further power cut, %v: a sweep says more with --no-faults", name, b)
+		a.warn("%s already fails without an added power cut (%v); try --no-faults", name, b)
 	}
 	all := make([]cuts, (f.to-f.from)/f.step+1)
 	step, done := a.progress(uint64(len(all)), "events")
@@ -169,7 +171,7 @@ func (a *app) swept(p faults.Plan, f *sweepFlags, all []cuts) error {
 	}
 	switch {
 	case missed > 0:
-		return &exit{codeAfter(code), fmt.Errorf("interrupted after %s; go on with the same command and --from %d", plural(j.Events, "event"), missed)}
+		return &exit{codeAfter(code), fmt.Errorf("interrupted after %s; continue with the same command and --from %d", plural(j.Events, "event"), missed)}
 	case len(j.Checks) > 0:
 		a.next("tornpage replay %s", j.Checks[0].Plan)
 	default:
@@ -196,6 +198,9 @@ func (a *app) weigh(j *sweepJSON, f *sweepFlags, c cuts) {
 		if i < 0 {
 			i = len(j.Checks)
 			file := filepath.ToSlash(filepath.Join(f.out, fmt.Sprintf("%s-%d-%s-event-%d.plan", strings.ReplaceAll(j.Scenario, "/", "-"), j.Seed, b.Check, c.event)))
+			if overwrites(file, f.input) {
+				file = strings.TrimSuffix(file, ".plan") + "-2.plan"
+			}
 			a.savePlan(file, faults.Print(b.plan))
 			j.Checks = append(j.Checks, weakness{Check: b.Check, Result: b.Result.String(), First: c.event, Plan: file})
 		}
@@ -210,10 +215,10 @@ func (a *app) weigh(j *sweepJSON, f *sweepFlags, c cuts) {
 func (a *app) savePlan(file, text string) {
 	err := os.MkdirAll(filepath.Dir(file), 0o755)
 	if err == nil {
-		err = os.WriteFile(file, []byte(text), 0o644)
+		err = outfile.WriteBytes(file, []byte(text))
 	}
 	if err != nil {
-		a.warn("%s is not written: %v; give another directory with --out", file, err)
+		a.warn("%s was not saved: %v; choose another directory with --out", file, err)
 	}
 }
 
@@ -227,9 +232,9 @@ func (a *app) printSwept(j *sweepJSON, f *sweepFlags) error {
 	if a.json {
 		return a.printJSON(j)
 	}
-	word := a.paint(green, "nothing broke")
+	word := a.paint(green, "all checks passed")
 	if n := len(j.Broken); n > 0 {
-		word = a.paint(red, fmt.Sprintf("something broke after %d of them", n))
+		word = a.paint(red, fmt.Sprintf("checks failed after %s", plural(n, "event")))
 	}
 	fmt.Fprintf(a.out, "%s seed %d: power of %s cut after each of %s, in %s: %s\n", j.Scenario, j.Seed, j.Machine, plural(j.Events, "event"), plural(j.Runs, "run"), word)
 	if len(j.Broken) == 0 {
@@ -238,7 +243,7 @@ func (a *app) printSwept(j *sweepJSON, f *sweepFlags) error {
 	for _, w := range j.Checks {
 		fmt.Fprintf(a.out, "  %s %s after %s, first after event %d: %s\n", w.Check, w.Result, plural(w.Events, "event"), w.First, w.Plan)
 	}
-	fmt.Fprintln(a.out, "how likely a power cut breaks something, along the run")
+	fmt.Fprintln(a.out, "share of power cuts that fail a check, by position in the run")
 	t := newTable("  events", "", "")
 	t.SetColumnConfigs(right(3))
 	per := (j.Events + chartRows - 1) / chartRows

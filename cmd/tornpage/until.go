@@ -28,18 +28,18 @@ type untilFlags struct {
 }
 
 func (u *untilFlags) add(c *cobra.Command) {
-	c.Flags().Uint64Var(&u.event, "until", 0, "stop directly after event `N`, and show how things stand")
-	c.Flags().StringVar(&u.page, "page", "", "with --until: page `REL/BLOCK`, as the writer has it and as the disk has it")
-	c.Flags().StringVar(&u.records, "log-records", "", "with --until: the log's records around this `LSN`")
-	c.Flags().BoolVar(&u.files, "files", false, "with --until: every file, and how much of it is at risk")
-	c.Flags().BoolVar(&u.shell, "shell", false, "with --until: look around and step on or back, by commands")
-	c.Flags().Uint64Var(&u.stop, "break", 0, "stop a debugger in the code that makes event `N`")
+	c.Flags().Uint64Var(&u.event, "until", 0, "stop after event `N` and show the state")
+	c.Flags().StringVar(&u.page, "page", "", "with --until: decode page `REL/BLOCK`, in memory and on disk")
+	c.Flags().StringVar(&u.records, "log-records", "", "with --until: list the WAL records around `LSN`")
+	c.Flags().BoolVar(&u.files, "files", false, "with --until: list files and their unsynced sectors")
+	c.Flags().BoolVar(&u.shell, "shell", false, "with --until: open a prompt to inspect the state and step forward or back")
+	c.Flags().Uint64Var(&u.stop, "break", 0, "under a debugger such as dlv: break in the code that produces event `N`")
 }
 
 // check refuses flags that mean nothing without --until.
 func (u *untilFlags) check() error {
 	if u.event == 0 && (u.page != "" || u.records != "" || u.files || u.shell) {
-		return usage(errors.New("--page, --log-records, --files and --shell show one moment of the run"), "say which, with --until N")
+		return usage(errors.New("--page, --log-records, --files and --shell inspect the state at one event"), "choose the event with --until N")
 	}
 	return nil
 }
@@ -92,8 +92,12 @@ func (v *view) walk(event uint64, look func(*moment.Moment) uint64) error {
 // hintDebugger says how to stop a debugger at an event.
 func (v *view) hintDebugger(event uint64) {
 	if !v.a.json {
-		fmt.Fprintf(v.a.err, "debugger, in a checkout: dlv debug ./cmd/tornpage -- replay %s --break %d    then: continue, stack, frame 9\n", v.g.file, event)
+		fmt.Fprintln(v.a.err, debuggerHint(v.g.file, event))
 	}
+}
+
+func debuggerHint(file string, event uint64) string {
+	return fmt.Sprintf("to debug, in a checkout: dlv debug ./cmd/tornpage -- replay %s --break %d    then: continue, stack", quoted(file), event)
 }
 
 // shownAt is the event at which a failure shows: the return of the first
@@ -128,7 +132,7 @@ func (u *untilFlags) query() (q query, err error) {
 	if u.records != "" {
 		lsn, err := parseLSN(u.records)
 		if err != nil {
-			return q, usage(err, "what --until shows of the writer's log has some")
+			return q, usage(err, "--until N alone prints the current WAL positions")
 		}
 		q.records = &lsn
 	}
@@ -142,7 +146,7 @@ func parsePage(text string) (id page.ID, err error) {
 	r, err1 := strconv.ParseUint(rel, 10, 31)
 	b, err2 := strconv.ParseUint(block, 10, 32)
 	if !ok || err1 != nil || err2 != nil {
-		return id, fmt.Errorf("page %q: want REL/BLOCK, or RELvm/BLOCK", text)
+		return id, fmt.Errorf("page %q: expected REL/BLOCK, or RELvm/BLOCK", text)
 	}
 	id = page.ID{Rel: page.Rel(r), Block: uint32(b)}
 	if vm {
@@ -156,13 +160,16 @@ func parseLSN(text string) (page.LSN, error) {
 	h, err1 := strconv.ParseUint(high, 16, 32)
 	l, err2 := strconv.ParseUint(low, 16, 32)
 	if !ok || err1 != nil || err2 != nil {
-		return 0, fmt.Errorf("LSN %q: want one like 0/1FD8", text)
+		return 0, fmt.Errorf("LSN %q: expected a form like 0/1FD8", text)
 	}
 	return page.LSN(h<<32 | l), nil
 }
 
 // debug runs the plan and stops a debugger in the code that makes an event.
 func (a *app) debug(g *given, event uint64) error {
+	if !debuggerAttached() {
+		return usage(fmt.Errorf("--break needs a debugger, and none is attached; without one, use --until %d --shell", event), debuggerHint(g.file, event))
+	}
 	sc, err := g.scenario()
 	if err != nil {
 		return err

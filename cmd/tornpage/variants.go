@@ -41,13 +41,13 @@ var variants = []variant{
 // module, or of one that requires it.
 func checkout(ctx context.Context, dir string) error {
 	if _, err := exec.LookPath("go"); err != nil {
-		return unknown(err, "put the go command on the path, or say --same-binary")
+		return unknown(err, "put the go command on PATH, or use --same-binary")
 	}
 	c := exec.CommandContext(ctx, "go", "list", "-f", "{{.Dir}}", "tornpage/cmd/tornpage")
 	c.Dir = dir
 	if out, err := c.CombinedOutput(); err != nil {
-		return unknown(fmt.Errorf("no source of tornpage at %s: %s", dir, lastLine(out, err)),
-			"give a checkout with --src DIR, or say --same-binary")
+		return unknown(fmt.Errorf("no tornpage checkout at %s: %s", dir, lastLine(out, err)),
+			"give a checkout with --source DIR, or use --same-binary")
 	}
 	return nil
 }

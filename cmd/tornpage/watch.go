@@ -1,14 +1,13 @@
 package main
 
 import (
-	"bufio"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"tornpage/experiments"
+	"tornpage/internal/outfile"
 	"tornpage/sim"
 	"tornpage/sim/trace"
 )
@@ -16,6 +15,7 @@ import (
 // watchFlags say what of a run is shown while it goes.
 type watchFlags struct {
 	log   bool
+	marks bool
 	trace string
 	load  loadFlags
 	meter *meter // of a long run
@@ -23,7 +23,8 @@ type watchFlags struct {
 
 func (w *watchFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&w.log, "log", false, "print the processes' log lines to standard error")
-	c.Flags().StringVar(&w.trace, "trace", "", "write every event to this file")
+	c.Flags().StringVar(&w.trace, "trace", "", "write every event to `FILE`")
+	c.Flags().BoolVar(&w.marks, "marks", false, "print how often each mark (a named point in the engine's code) was reached")
 	w.load.add(c)
 }
 
@@ -34,7 +35,9 @@ func (w *watchFlags) options(a *app) (opt experiments.Options, finish func() err
 	if err := w.load.check(); err != nil {
 		return opt, nil, err
 	}
-	opt.Load = w.load.interval()
+	if opt.Load = w.load.interval(); opt.Load > 0 {
+		opt.Witness = &experiments.Witness{Faults: w.load.faults.Watch}
+	}
 	if w.log {
 		opt.Log = func(at time.Duration, process, line string) {
 			fmt.Fprintf(a.err, "%12v %-8s %s\n", at, process, line)
@@ -43,20 +46,15 @@ func (w *watchFlags) options(a *app) (opt experiments.Options, finish func() err
 	if w.trace == "" {
 		return opt, func() error { return nil }, nil
 	}
-	f, err := os.Create(w.trace)
+	f, err := outfile.Create(w.trace)
 	if err != nil {
-		return opt, nil, unknown(err, "give another file with --trace")
+		return opt, nil, unknown(err, "choose another file with --trace")
 	}
-	b := bufio.NewWriterSize(f, 1<<20)
 	var names experiments.EventNames
-	opt.Trace = func(world *sim.World, e *trace.Event) { b.WriteString(names.Line(world, e)) }
+	opt.Trace = func(world *sim.World, e *trace.Event) { f.WriteString(names.Line(world, e)) }
 	return opt, func() error {
-		err := b.Flush()
-		if e := f.Close(); err == nil {
-			err = e
-		}
-		if err != nil {
-			return unknown(fmt.Errorf("the trace is not complete: %w", err), "give another file with --trace")
+		if err := f.Commit(); err != nil {
+			return unknown(err, "choose another file with --trace")
 		}
 		return nil
 	}, nil

@@ -96,7 +96,7 @@ func (m *Moment) LogOnDisk() (records []string, end string) {
 		}
 	})
 	if files == nil {
-		return nil, fmt.Sprintf("log ends before the redo point %v: its segment is not there", control.Redo)
+		return nil, fmt.Sprintf("log ends before the redo point %v: its segment file is missing", control.Redo)
 	}
 	source := func(b []byte, at wal.LSN) (int, error) {
 		n, err := read(files, layout.SegmentName(layout.Segment(at)), b, layout.Offset(at))

@@ -1,7 +1,6 @@
 package moment
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -12,20 +11,32 @@ import (
 // The world holds one state for each slot, and is told of each change.
 type acting struct {
 	faults.World
-	now map[string]string
+	now   map[string]int // for each slot with an active fault, its index in spans
+	spans []FaultSpan
 }
 
 // Faults are the lasting faults that act now, as a plan writes them. What is down
 // or off is among Processes.
 func (m *Moment) Faults() []string {
-	return slices.Sorted(maps.Values(m.faults.now))
+	var active []string
+	for _, i := range m.faults.now {
+		active = append(active, m.faults.spans[i].Action.String())
+	}
+	slices.Sort(active)
+	return active
 }
 
 func (a *acting) set(slot string, f faults.Action, on bool) {
-	if on {
-		a.now[slot] = f.String()
-	} else {
+	if i, active := a.now[slot]; active {
+		if on && a.spans[i].Action == f {
+			return
+		}
+		a.spans[i].To = a.Now()
 		delete(a.now, slot)
+	}
+	if on {
+		a.now[slot] = len(a.spans)
+		a.record(f)
 	}
 }
 

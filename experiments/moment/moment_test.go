@@ -66,7 +66,7 @@ func TestLookingChangesNothing(t *testing.T) {
 		at++
 		return at
 	})
-	require.ErrorContains(t, err, "the run ends with event ")
+	require.ErrorContains(t, err, "the run ends at event ")
 	require.Equal(t, m.Events+1, at)
 }
 

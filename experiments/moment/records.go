@@ -22,7 +22,7 @@ func (w *watch) logged(m *wal.MTR, end wal.LSN) {
 		id, _, _, image := m.Block(i)
 		text += ", " + id.String()
 		if image {
-			text += " with image"
+			text += " with full-page image"
 		}
 	}
 	w.records = append(w.records, Record{End: end, Event: w.event, Text: text})

@@ -30,7 +30,7 @@ func Walk(sc experiments.Scenario, p faults.Plan, history *checkers.History, fir
 	stop := max(first, 1)
 	r, err := walk(sc, p, history, &stop, look)
 	if err == nil && stop > 0 {
-		err = fmt.Errorf("the run ends with event %d, before %d", r.Events, stop)
+		err = fmt.Errorf("the run ends at event %d, before event %d", r.Events, stop)
 	}
 	return err
 }
@@ -49,7 +49,7 @@ func walk(sc experiments.Scenario, p faults.Plan, history *checkers.History, sto
 		Witness: &experiments.Witness{
 			Position: w.position, Logged: w.logged, Appended: w.appended,
 			Faults: func(world faults.World) faults.World {
-				w.faults = &acting{World: world, now: map[string]string{}}
+				w.faults = &acting{World: world, now: map[string]int{}}
 				return w.faults
 			},
 		},

@@ -15,6 +15,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 )
 
 // File is a buffered output file that appears under its name on Commit.
@@ -32,6 +33,7 @@ func Create(name string) (*File, error) {
 		return nil, writeError(name, err)
 	}
 	f.Writer = bufio.NewWriterSize(f.file, 64<<10)
+	pending.Store(f, nil)
 	return f, nil
 }
 
@@ -92,9 +94,20 @@ func (f *File) Commit() error {
 
 // Discard abandons the file. After Commit it has no effect.
 func (f *File) Discard() {
+	pending.Delete(f)
 	_ = f.file.Close()
 	if f.target != "" {
 		_ = os.Remove(f.file.Name())
+	}
+}
+
+// pending is the set of Files that are neither committed nor discarded.
+var pending sync.Map
+
+// DiscardAll abandons every unfinished file. A program calls it before it exits.
+func DiscardAll() {
+	for f := range pending.Range {
+		f.(*File).Discard()
 	}
 }
 

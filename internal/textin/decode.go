@@ -30,8 +30,11 @@ func Decode(text string) (string, error) {
 			return "", err
 		}
 	}
-	return lineEndings.Replace(strings.Map(plainRune, text)), nil
+	return Clean(text), nil
 }
+
+// Clean is Decode for text that is known to be UTF-8, such as an argument.
+func Clean(text string) string { return lineEndings.Replace(strings.Map(plainRune, text)) }
 
 // detectEncoding returns nil for UTF-8.
 func detectEncoding(text string) encoding.Encoding {

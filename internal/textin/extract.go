@@ -63,7 +63,7 @@ func embeddedPlan(text string) string {
 	} else if json.Unmarshal([]byte(text), &output) != nil || output.Plan == "" {
 		return text
 	}
-	return lineEndings.Replace(strings.Map(plainRune, output.Plan))
+	return Clean(output.Plan)
 }
 
 // block describes how a document is set off from the text around it.
