@@ -3,13 +3,13 @@ package sim_test
 import (
 	"iter"
 	"runtime"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/host"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 	"tornpage/sim/draw"
 	"tornpage/sim/simdisk"
@@ -46,11 +46,11 @@ func BenchmarkPull(b *testing.B) {
 		next[i] = n
 	}
 	b.ReportAllocs()
-	start := cpu()
+	start := testtier.CPUTime()
 	for i := range b.N {
 		next[i&1]()
 	}
-	b.ReportMetric(float64(cpu()-start)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(testtier.CPUTime()-start)/float64(b.N), "cpu-ns/op")
 }
 
 // BenchmarkSwitch: two tasks of one process yield to each other.
@@ -77,24 +77,14 @@ func (doneError) Error() string { return "done" }
 
 var errDone = doneError{}
 
-// cpu is the processor time of this process so far: on a busy machine it says
-// more than the time on the wall.
-func cpu() time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		return 0
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-}
-
 func runBench(b *testing.B, w *sim.World) {
 	w.BootAll()
 	b.ReportAllocs()
 	b.ResetTimer()
-	start := cpu()
+	start := testtier.CPUTime()
 	why := w.Run(1 << 62)
 	b.StopTimer()
-	b.ReportMetric(float64(cpu()-start)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(testtier.CPUTime()-start)/float64(b.N), "cpu-ns/op")
 	if f := w.Failure(); f != nil {
 		b.Fatalf("%v: %v\n%s", why, f, f.Stack)
 	}

@@ -6,13 +6,12 @@ import (
 	"math/rand/v2"
 	"runtime"
 	"slices"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
+	"tornpage/internal/testtier"
 )
 
 // longShapes are histories of which two answers in a hundred were lost, and
@@ -106,24 +105,15 @@ func million(b *testing.B, s Shape, spoil func(*run, *rand.Rand) bool, want chec
 		b.Skip("no place for it")
 	}
 	runtime.GC()
-	from := processor()
+	from := testtier.CPUTime()
 	for b.Loop() {
 		var c checkers.Checker
 		if v := c.Check(h)[1]; v.Result != want {
 			b.Fatal(v)
 		}
 	}
-	b.ReportMetric((processor()-from).Seconds()/float64(b.N), "cpu-s/op")
+	b.ReportMetric((testtier.CPUTime()-from).Seconds()/float64(b.N), "cpu-s/op")
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	b.ReportMetric(float64(m.HeapSys>>20), "heap-MiB")
-}
-
-// processor is the time that this process has had on the processors.
-func processor() time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		return 0
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

@@ -2,11 +2,10 @@ package isolation
 
 import (
 	"math/rand/v2"
-	"syscall"
 	"testing"
-	"time"
 
 	"tornpage/checkers"
+	"tornpage/internal/testtier"
 )
 
 // load is what 30 sessions did on 60 keys, each given up for a new one after some
@@ -45,23 +44,13 @@ func benchCheck(b *testing.B, h *History, want checkers.Result) {
 		}
 	}
 	b.ReportAllocs()
-	n, start := 0, cpu()
+	n, start := 0, testtier.CPUTime()
 	for b.Loop() {
 		if v := Check(h, Options{Order: RealTime}); v.Result != want {
 			b.Fatal(v)
 		}
 		n++
 	}
-	b.ReportMetric(float64(cpu()-start)/float64(n), "cpu-ns/op")
+	b.ReportMetric(float64(testtier.CPUTime()-start)/float64(n), "cpu-ns/op")
 	b.ReportMetric(float64(committed), "committed")
-}
-
-// cpu is the processor time of this process so far: on a busy machine it says
-// more than the time on the wall.
-func cpu() time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		return 0
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

@@ -2,7 +2,6 @@ package compute_test
 
 import (
 	"runtime"
-	"syscall"
 	"testing"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/local"
 	"tornpage/engine/row"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 	"tornpage/sim/simdisk"
 )
@@ -219,21 +219,14 @@ func (l *tpcb) bench(b *testing.B) {
 	runtime.GC()
 	b.ReportAllocs()
 	b.ResetTimer()
-	start, began := cpu(b), l.w.Now()
+	start, began := testtier.CPUTime(), l.w.Now()
 	l.run(b, b.N)
-	used := cpu(b) - start
+	used := testtier.CPUTime() - start
 	b.StopTimer()
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "tx/s")
 	b.ReportMetric(float64(used)/float64(b.N), "cpu-ns/op")
 	b.ReportMetric(float64(l.w.Now()-began)/float64(b.N), "sim-ns/op")
 	b.ReportMetric(float64(l.refused), "refused")
-}
-
-// cpu is the processor time that this process has used.
-func cpu(b *testing.B) time.Duration {
-	var u syscall.Rusage
-	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // BenchmarkTPCB: everything is in the pool.
