@@ -141,7 +141,12 @@ var arrows = []arrow{
 	},
 	{
 		from: "engine/quorum/...",
-		may:  below("engine", "engine/objects", "engine/local/lsnwait", "engine/quorum/..."), never: oshost,
+		may:  below("engine", "engine/objects", "engine/internal/codec", "engine/local/lsnwait", "engine/quorum/..."), never: oshost,
+		why: "a storage does not know what compute keeps on its pages",
+	},
+	{
+		from: "engine/lake/...",
+		may:  below("engine", "engine/objects", "engine/internal/codec", "engine/local/lsnwait", "engine/quorum/hotlog", "engine/lake/..."), never: oshost,
 		why: "a storage does not know what compute keeps on its pages",
 	},
 	{

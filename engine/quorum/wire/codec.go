@@ -4,8 +4,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"tornpage/engine/page"
-	"tornpage/engine/wal"
+	"tornpage/engine/internal/codec"
 )
 
 // A datagram is magic, version, kind, CRC-32C of these four bytes and of the
@@ -22,25 +21,18 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// codec writes fields to b, or reads them from it.
-type codec struct {
-	reads bool
-	b     []byte
-	at    int // of the next field, when reading
-	err   error
-}
-
 // Encode appends m to dst[:0].
 func Encode(dst []byte, m *Message) []byte {
 	dst = le.AppendUint16(dst[:0], magic)
 	dst = append(dst, version, byte(m.Kind), 0, 0, 0, 0)
-	c := codec{b: dst}
+	c := codec.Encoder(dst)
 	m.fields(&c)
-	if c.err != nil {
-		panic(c.err) // a message of a kind that there is not: the sender's bug
+	if err := c.Finish(); err != nil {
+		panic(err) // a message of a kind that there is not: the sender's bug
 	}
-	le.PutUint32(c.b[4:], sum(c.b))
-	return c.b
+	b := c.Encoded()
+	le.PutUint32(b[4:], sum(b))
+	return b
 }
 
 func sum(b []byte) uint32 {
@@ -60,104 +52,20 @@ func Decode(b []byte, m *Message) error {
 		return fmt.Errorf("datagram of kind %d, %d bytes: checksum %08x, want %08x", b[3], len(b), got, want)
 	}
 	*m = Message{Kind: Kind(b[3]), History: m.History[:0]}
-	c := codec{reads: true, b: b, at: header}
+	c := codec.Decoder(b, header)
 	m.fields(&c)
-	if c.err == nil && c.at != len(b) {
-		c.fail("%d bytes behind the last field", len(b)-c.at)
-	}
-	if c.err != nil {
-		return fmt.Errorf("datagram of kind %d: %w", m.Kind, c.err)
+	if err := c.Finish(); err != nil {
+		return fmt.Errorf("datagram of kind %d: %w", m.Kind, err)
 	}
 	return nil
 }
 
-func (c *codec) fail(format string, args ...any) {
-	if c.err == nil {
-		c.err = fmt.Errorf("at byte %d: "+format, append([]any{c.at}, args...)...)
+func spans(c *codec.Codec, v *[]Span) {
+	for i := range codec.Slice(c, v, 16) {
+		c.U64(&(*v)[i].Epoch)
+		c.LSN(&(*v)[i].End)
 	}
-}
-
-// take gives the next n bytes, zeros after an error.
-func (c *codec) take(n int) []byte {
-	if c.err != nil || n > len(c.b)-c.at {
-		c.fail("%d bytes left, want %d", len(c.b)-c.at, n)
-		return nil
+	if c.Decoding() && len(*v) > maxSpans {
+		c.Fail("%d spans, want at most %d", len(*v), maxSpans)
 	}
-	b := c.b[c.at : c.at+n]
-	c.at += n
-	return b
-}
-
-func (c *codec) u32(v *uint32) {
-	if !c.reads {
-		c.b = le.AppendUint32(c.b, *v)
-	} else if b := c.take(4); b != nil {
-		*v = le.Uint32(b)
-	}
-}
-
-func (c *codec) u64(v *uint64) {
-	if !c.reads {
-		c.b = le.AppendUint64(c.b, *v)
-	} else if b := c.take(8); b != nil {
-		*v = le.Uint64(b)
-	}
-}
-
-func (c *codec) lsn(v *wal.LSN) { c.u64((*uint64)(v)) }
-
-func (c *codec) page(v *page.ID) {
-	c.u32((*uint32)(&v.Rel))
-	c.u32(&v.Block)
-}
-
-func (c *codec) status(v *Status) {
-	if !c.reads {
-		c.b = append(c.b, byte(*v))
-		return
-	}
-	if b := c.take(1); b != nil {
-		if *v = Status(b[0]); *v >= statuses {
-			c.fail("status %d, want below %d", *v, statuses)
-		}
-	}
-}
-
-// bytes is a short field with its length.
-func (c *codec) bytes(v *[]byte) {
-	n := uint32(len(*v))
-	c.u32(&n)
-	switch {
-	case !c.reads:
-		c.b = append(c.b, *v...)
-	case n > maxConfig:
-		c.fail("%d bytes, want at most %d", n, maxConfig)
-	default:
-		*v = c.take(int(n))
-	}
-}
-
-func (c *codec) spans(v *[]Span) {
-	n := uint32(len(*v))
-	c.u32(&n)
-	if c.reads {
-		if n > maxSpans || int(n)*16 > len(c.b)-c.at {
-			c.fail("%d spans in %d bytes", n, len(c.b)-c.at)
-			return
-		}
-		*v = append((*v)[:0], make([]Span, n)...)
-	}
-	for i := range *v {
-		c.u64(&(*v)[i].Epoch)
-		c.lsn(&(*v)[i].End)
-	}
-}
-
-// rest is all that is left.
-func (c *codec) rest(v *[]byte) {
-	if !c.reads {
-		c.b = append(c.b, *v...)
-		return
-	}
-	*v = c.take(len(c.b) - c.at)
 }

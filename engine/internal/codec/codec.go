@@ -1,0 +1,209 @@
+// Package codec is a two-way binary codec. A type lists its fields once, in a
+// function that takes a *Codec, and that function both encodes and decodes it.
+//
+// Integers are little endian. Decoding never panics and allocates in proportion
+// to its input. After the first error, further fields are skipped.
+package codec
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"slices"
+
+	"tornpage/engine/page"
+)
+
+var le = binary.LittleEndian
+
+// Codec appends fields to a buffer or reads them from one.
+type Codec struct {
+	decoding bool
+	buf      []byte
+	offset   int // of the next field, when decoding
+	err      error
+}
+
+// Encoder returns a codec that appends to dst.
+func Encoder(dst []byte) Codec { return Codec{buf: dst} }
+
+// Decoder returns a codec that reads b, starting at offset.
+func Decoder(b []byte, offset int) Codec { return Codec{decoding: true, buf: b, offset: offset} }
+
+// Decoding reports whether the codec reads.
+func (c *Codec) Decoding() bool { return c.decoding }
+
+// Encoded returns an encoder's buffer.
+func (c *Codec) Encoded() []byte { return c.buf }
+
+// Finish returns the first error. Unread input is an error.
+func (c *Codec) Finish() error {
+	if c.decoding && c.offset != len(c.buf) {
+		c.Fail("%d bytes behind the last field", len(c.buf)-c.offset)
+	}
+	return c.err
+}
+
+// Fail records an error at the current offset, unless there already is one.
+func (c *Codec) Fail(format string, args ...any) {
+	if c.err == nil {
+		c.err = fmt.Errorf("at byte %d: %s", c.offset, fmt.Sprintf(format, args...))
+	}
+}
+
+// take returns the next n bytes, or nil after an error.
+func (c *Codec) take(n int) []byte {
+	if c.err != nil || n > len(c.buf)-c.offset {
+		c.Fail("%d bytes left, want %d", len(c.buf)-c.offset, n)
+		return nil
+	}
+	c.offset += n
+	return c.buf[c.offset-n : c.offset]
+}
+
+// U32 codes a 32-bit integer.
+func (c *Codec) U32(v *uint32) {
+	if !c.decoding {
+		c.buf = le.AppendUint32(c.buf, *v)
+	} else if b := c.take(4); b != nil {
+		*v = le.Uint32(b)
+	}
+}
+
+// U64 codes a 64-bit integer.
+func (c *Codec) U64(v *uint64) {
+	if !c.decoding {
+		c.buf = le.AppendUint64(c.buf, *v)
+	} else if b := c.take(8); b != nil {
+		*v = le.Uint64(b)
+	}
+}
+
+// LSN codes a log position.
+func (c *Codec) LSN(v *page.LSN) { c.U64((*uint64)(v)) }
+
+// Page codes a page ID.
+func (c *Codec) Page(v *page.ID) {
+	c.U32((*uint32)(&v.Rel))
+	c.U32(&v.Block)
+}
+
+// Enum codes one byte that must be below limit; name is used in the error.
+func Enum[T ~uint8](c *Codec, v *T, limit T, name string) {
+	if !c.decoding {
+		c.buf = append(c.buf, byte(*v))
+	} else if b := c.take(1); b != nil {
+		if *v = T(b[0]); *v >= limit {
+			c.Fail("%s %d, want below %d", name, *v, limit)
+		}
+	}
+}
+
+// Bool codes a boolean as one byte.
+func (c *Codec) Bool(v *bool) {
+	var b uint8
+	if *v {
+		b = 1
+	}
+	Enum(c, &b, 2, "boolean")
+	*v = b == 1
+}
+
+// Bytes codes up to limit bytes and their length. Decoded bytes alias the input.
+func (c *Codec) Bytes(v *[]byte, limit int32) {
+	n := uint32(len(*v))
+	c.U32(&n)
+	switch {
+	case !c.decoding:
+		c.buf = append(c.buf, *v...)
+	case n > uint32(limit):
+		c.Fail("%d bytes, want at most %d", n, limit)
+	default:
+		*v = c.take(int(n))
+	}
+}
+
+// OwnedBytes is like Bytes, but decodes into a copy.
+func (c *Codec) OwnedBytes(v *[]byte) {
+	c.Bytes(v, math.MaxInt32)
+	if c.decoding {
+		*v = slices.Clone(*v)
+	}
+}
+
+// Array codes exactly len(v) bytes in place.
+func (c *Codec) Array(v []byte) {
+	if c.decoding {
+		copy(v, c.take(len(v)))
+	} else {
+		c.buf = append(c.buf, v...)
+	}
+}
+
+// Text codes a string and its length.
+func (c *Codec) Text(v *string) {
+	b := []byte(*v)
+	c.Bytes(&b, math.MaxInt32)
+	if c.decoding {
+		*v = string(b)
+	}
+}
+
+// Rest codes the last field, without a length. Decoded bytes alias the input.
+func (c *Codec) Rest(v *[]byte) {
+	if c.decoding {
+		*v = c.take(len(c.buf) - c.offset)
+	} else {
+		c.buf = append(c.buf, *v...)
+	}
+}
+
+// Slice codes and returns the length of *v, whose elements the caller codes
+// next. Each must take at least minSize bytes. Decoding reuses v's memory.
+func Slice[S ~[]T, T any](c *Codec, v *S, minSize int) int {
+	n := uint32(len(*v))
+	c.U32(&n)
+	if c.decoding {
+		if left := len(c.buf) - c.offset; c.err != nil || uint64(n)*uint64(minSize) > uint64(left) {
+			c.Fail("%d elements in %d bytes", n, left)
+			n = 0
+		}
+		*v = append((*v)[:0], make(S, n)...)
+	}
+	return len(*v)
+}
+
+// Value is a type that lists its fields.
+type Value interface{ Fields(*Codec) }
+
+// List codes a slice of values.
+func List[S ~[]T, T any, P interface {
+	*T
+	Value
+}](c *Codec, v *S) {
+	for i := range Slice(c, v, 1) {
+		P(&(*v)[i]).Fields(c)
+	}
+}
+
+// Version codes the version of a stored format and rejects any other.
+func (c *Codec) Version(want uint32) {
+	got := want
+	if c.U32(&got); got != want {
+		c.Fail("format version %d, but this build reads version %d", got, want)
+	}
+}
+
+// Append appends the encoding of v to dst.
+func Append(dst []byte, v Value) []byte {
+	c := Encoder(dst)
+	v.Fields(&c)
+	return c.buf
+}
+
+// Decode decodes all of b into v.
+func Decode(b []byte, v Value) error {
+	c := Decoder(b, 0)
+	v.Fields(&c)
+	return c.Finish()
+}
