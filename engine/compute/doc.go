@@ -41,7 +41,8 @@
 //	    before it waits: the page gets room as others end, and readers never
 //	    wait for writers.
 //	C8  A session has at most one transaction. A statement that fails fails it,
-//	    and only its rollback, or one to a savepoint, is left.
+//	    and only its rollback, or one to a savepoint, is left. Its changes and locks
+//	    since the innermost savepoint are released at once.
 //	C9  A table or an index is known to others once the transaction that made
 //	    it is published, and before its locks are given up. Definitions change
 //	    one at a time, in transactions of their own.

@@ -1,6 +1,8 @@
 package compute
 
 import (
+	"fmt"
+
 	"tornpage/engine/db"
 	"tornpage/engine/invariant"
 	"tornpage/engine/row"
@@ -60,7 +62,31 @@ func (s *Session) Execute(stmts []db.Stmt, out *db.Results) {
 			break
 		}
 	}
+	if s.failed && s.x != nil {
+		s.abortFailed()
+	}
 	out.State = s.state()
+}
+
+// abortFailed rolls back the innermost savepoint, or else the whole transaction, as
+// soon as a statement fails, so that others need not wait for the client's rollback.
+func (s *Session) abortFailed() {
+	if name, ok := s.x.InnermostSavepoint(); ok {
+		_ = s.rollbackTo(name) // it is open
+	} else {
+		s.end(false)
+	}
+}
+
+func (s *Session) rollbackTo(name string) error {
+	if s.x == nil {
+		return fmt.Errorf("%w: %q is not open in this transaction", txn.ErrNoSavepoint, name)
+	}
+	dead, err := s.x.RollbackTo(name)
+	if len(dead) > 0 {
+		s.e.logAbortTree(dead[0], dead[1:])
+	}
+	return err
 }
 
 func (s *Session) state() db.State {
@@ -159,9 +185,7 @@ func (s *Session) within(st *db.Stmt, out *db.Results) error {
 		s.end(false)
 		return err
 	}
-	if sn := s.x.Snapshot(); sn != nil { // the statement may have begun anew
-		out.Last().At = sn.LSN
-	}
+	out.Last().At = s.x.ReadLSN() // it may have waited for a row and read a newer version
 	s.x.EndStatement()
 	if s.block {
 		return nil
@@ -242,8 +266,11 @@ func (s *Session) begin(st *db.Stmt, r *db.Result) bool {
 // endBlock ends a transaction block. Its transaction may be gone already.
 func (s *Session) endBlock(commit bool) db.Outcome {
 	s.block, s.failed = false, false
-	if s.x == nil {
+	if s.x == nil && commit {
 		invariant.Broken("C8", "a transaction block without a transaction")
+	}
+	if s.x == nil {
+		return db.Outcome{Status: db.Aborted, Why: db.WhyRollback}
 	}
 	return s.end(commit)
 }
@@ -257,12 +284,8 @@ func (s *Session) savepoint(st *db.Stmt, r *db.Result) bool {
 	case db.Release:
 		err = s.x.Release(st.Name)
 	default:
-		var dead []uint32
-		if dead, err = s.x.RollbackTo(st.Name); err == nil {
+		if err = s.rollbackTo(st.Name); err == nil {
 			s.failed = false
-			if len(dead) > 0 {
-				s.e.logAbortTree(dead[0], dead[1:])
-			}
 		}
 	}
 	if err == nil {

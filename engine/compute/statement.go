@@ -65,18 +65,23 @@ func (s *Session) read(t *table.Table, st *db.Stmt, out *db.Results) error {
 	if err := st.CheckColumns(t.Def()); err != nil {
 		return err
 	}
-	emit := func(values []row.Value, position []byte) error {
-		r := out.Last()
-		if s.conflicted() {
-			return errConflict
-		}
-		if !st.Matches(values) {
-			return nil
-		}
-		if st.Limit > 0 && r.Count >= st.Limit {
+	wanted := func(values []row.Value) (bool, error) {
+		switch r := out.Last(); {
+		case s.conflicted():
+			return false, errConflict
+		case !st.Matches(values):
+			return false, nil
+		case st.Limit > 0 && r.Count >= st.Limit:
 			r.More = true
-			return table.ErrStop
+			return false, table.ErrStop
 		}
+		return true, nil
+	}
+	emit := func(values []row.Value, position []byte) error {
+		if ok, err := wanted(values); !ok {
+			return err
+		}
+		r := out.Last()
 		s.projected = st.Project(s.projected[:0], values)
 		if !out.AddRow(s.projected) {
 			r.More = true
@@ -88,20 +93,29 @@ func (s *Session) read(t *table.Table, st *db.Stmt, out *db.Results) error {
 	}
 	var err error
 	switch {
-	case st.ForUpdate && st.Kind == db.Get && len(st.After) == 0:
+	case st.ForUpdate && st.Kind == db.Get && len(st.After)+len(st.Where) == 0 && t.IsUniqueKey(s.x, st.Index, st.Key):
 		err = t.GetLocked(s.x, st.Index, st.Key, emit)
 	case st.ForUpdate:
-		return db.Errorf(db.CodeNotSupported, "get the rows one by one, by a whole key of a unique index", "%v for update of a range", st.Kind)
+		err = t.ScanLocked(s.x, scanOf(st), wanted, emit)
 	case st.Kind == db.Get:
 		err = t.Get(s.x, st.Index, st.Key, st.After, emit)
 	default:
-		err = t.Scan(s.x, table.Scan{Index: st.Index, Heap: st.Heap, From: table.Bound(st.From), To: table.Bound(st.To),
-			Desc: st.Desc, After: st.After}, emit)
+		err = t.Scan(s.x, scanOf(st), emit)
 	}
 	if r := out.Last(); !r.More {
 		r.Next = r.Next[:0]
 	}
 	return err
+}
+
+// scanOf is the range that a Get or Scan reads.
+func scanOf(st *db.Stmt) table.Scan {
+	s := table.Scan{Index: st.Index, Heap: st.Heap, From: table.Bound(st.From), To: table.Bound(st.To), Desc: st.Desc}
+	if st.Kind == db.Get {
+		s = table.KeyScan(st.Index, st.Key)
+	}
+	s.After = st.After
+	return s
 }
 
 // alone executes what runs in no transaction block.

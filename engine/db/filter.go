@@ -109,8 +109,6 @@ func (s *Stmt) validateSelection() error {
 	switch n := len(s.Where); {
 	case n > maxPredicates:
 		return fmt.Errorf("%v with %d predicates, at most %d", s.Kind, n, maxPredicates)
-	case n > 0 && s.ForUpdate:
-		return fmt.Errorf("%v for update cannot have a filter; lock the row and then test it", s.Kind)
 	}
 	for i := range s.Where {
 		p := &s.Where[i]

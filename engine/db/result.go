@@ -94,7 +94,7 @@ type Result struct {
 	Count   int     // rows inserted, found, updated, deleted
 	Err     *Error  // nil: it succeeded
 	Outcome Outcome // of statements that ended a transaction: Commit, Rollback, or any outside a block; else zero
-	At      Token   // the last commit in the statement's snapshot
+	At      Token   // the last commit in the statement's snapshot, or a later one to a row that it waited for
 	More    bool    // rows are left: ask again, with After = Next
 	Next    []byte  // with More: after the last row; opaque
 	columns int

@@ -78,7 +78,7 @@ func fillStmt(t *rapid.T, s *db.Stmt) {
 		s.ForUpdate, s.Limit = some(), rapid.IntRange(0, 1<<31-1).Draw(t, "limit")
 		s.After = append(s.After, rapid.SliceOfN(rapid.Byte(), 0, 9).Draw(t, "after")...)
 		s.Columns = rapid.SliceOfNDistinct(rapid.IntRange(0, 63), 0, 4, rapid.ID).Draw(t, "columns")
-		for len(s.Where) < 3 && !s.ForUpdate && some() {
+		for len(s.Where) < 3 && some() {
 			s.Where = append(s.Where, db.Predicate{Column: len(s.Where), Op: db.Operator(rapid.IntRange(0, 5).Draw(t, "op")), Value: drawCell(t)})
 		}
 	}
@@ -232,7 +232,6 @@ func TestStmtValidate(t *testing.T) {
 		"scan of column -1":                                       {Kind: db.Scan, Table: "t", Columns: []int{-1}},
 		"filters on column -1":                                    {Kind: db.Scan, Table: "t", Where: []db.Predicate{{Column: -1}}},
 		"unknown operator 8":                                      {Kind: db.Scan, Table: "t", Where: []db.Predicate{{Op: 8}}},
-		"for update cannot have a filter":                         {Kind: db.Scan, Table: "t", ForUpdate: true, Where: []db.Predicate{{}}},
 		"begin with level 3, at most 2":                           {Kind: db.Begin, Level: 3},
 		"scan of the heap with an index, bounds or desc: only an": {Kind: db.Scan, Table: "t", Heap: true, Desc: true},
 		"index of column 64, want 0 to 63":                        {Kind: db.CreateIndex, Table: "t", NewIndex: &row.Index{Columns: []row.IndexColumn{{Column: 64}}}},

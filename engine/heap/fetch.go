@@ -85,8 +85,8 @@ func (o *op) after(x Xact, block uint32) error {
 
 // Latest follows the updates of the version at tid, which x's snapshot sees,
 // over pages to the newest version whose maker has committed, or is x. found
-// false: the row was deleted. Whoever locks it looks at it again afterwards:
-// Update, Delete and Lock do.
+// false: the row was deleted, by the XID in Row.Since. Whoever locks it looks at it
+// again afterwards: Update, Delete and Lock do.
 func (h *Heap) Latest(x Xact, tid page.TID, dst []byte) (row Row, found bool, err error) {
 	o := h.take()
 	defer h.give(o)
@@ -115,7 +115,7 @@ func (h *Heap) Latest(x Xact, tid page.TID, dst []byte) (row Row, found bool, er
 		case next == 0:
 			return row, true, nil
 		case to == tid:
-			return Row{}, false, nil
+			return Row{Since: next}, false, nil
 		case to == mark: // after Brent: mark is the version at the last power of two
 			return Row{}, false, h.corrupt(tid, "its newer versions lead in a circle to %v", to)
 		default:

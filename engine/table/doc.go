@@ -15,8 +15,9 @@
 //	    a version has one successor, and what is read under the lock stays so.
 //	    Locks of versions would not do: a version's place is used again.
 //	R2  A statement that finds its version superseded by a committed transaction
-//	    starts over with a new snapshot at read committed, and fails with
-//	    ErrConflict at repeatable read (first updater wins).
+//	    fails with ErrConflict at repeatable read (first updater wins). At read
+//	    committed it follows the row to its latest version and checks its condition
+//	    again on that one alone, as PostgreSQL's EvalPlanQual does.
 //	R3  Equal keys of a unique index are judged and added under the key's lock,
 //	    so that no two inserts of one key overlap. A key that an unfinished
 //	    transaction holds, or gives up, is waited for without that lock.
@@ -32,6 +33,9 @@
 //	    that it sees may have no entry.
 //	R7  What Load brings in is frozen: all see it who find the table. Nobody
 //	    does before the transaction that loads has committed.
+//	R8  Until a row is deleted or its key changes, a unique key names the same row
+//	    in every snapshot. So long, a read committed statement waits for that row
+//	    without a snapshot and looks the key up again: the result is that of R2.
 //
 // # Not promised
 //
@@ -44,13 +48,8 @@
 //   - Uniqueness is checked before the heap insert, under a lock of the key's
 //     hash; PostgreSQL inserts first and checks under the leaf's latch, reading
 //     heap pages under it.
-//   - Read committed starts a statement over with a new snapshot; PostgreSQL
-//     re-evaluates the one row (EvalPlanQual), and so mixes two snapshots.
-//   - At read committed a change waits for a row's lock before it reads the row, if
-//     another transaction has it. If that one has made the row, too, PostgreSQL
-//     finds none and does not wait.
 //   - Statements address rows by a key of an index, one at a time, or scan.
 //
-// Reading route: table.go, read.go, write.go, unique.go, build.go, load.go,
-// check.go.
+// Reading route: table.go, read.go, write.go, rowlock.go, unique.go, build.go,
+// load.go, check.go.
 package table

@@ -37,16 +37,32 @@ var ErrStop = errors.New("enough rows")
 // Scan hands the rows of a range to emit, as the statement's snapshot shows
 // them. The values live until emit returns.
 func (t *Table) Scan(x *txn.Xact, s Scan, emit Emit) error {
-	err := t.Lock(x, txn.AccessShare)
-	if err != nil {
+	if err := t.Lock(x, txn.AccessShare); err != nil {
 		return err
 	}
 	w := t.take()
 	defer t.give(w)
+	return t.scan(x, w, s, t.emitter(w, emit))
+}
+
+// KeyScan is the scan of the rows with a key, the first columns of an index's.
+func KeyScan(index string, key []row.Value) Scan {
+	whole := Bound{Key: key, Inclusive: true}
+	return Scan{Index: index, From: whole, To: whole}
+}
+
+// visitor takes a visible row version and its position in a scan.
+type visitor func(r heap.Row, position []byte) error
+
+func (t *Table) emitter(w *work, emit Emit) visitor {
+	return func(r heap.Row, position []byte) error { return t.emit(w, r, position, emit) }
+}
+
+func (t *Table) scan(x *txn.Xact, w *work, s Scan, visit visitor) (err error) {
 	if s.Heap {
-		err = t.scanHeap(x, w, s.After, emit)
+		err = t.scanHeap(x, w, s.After, visit)
 	} else {
-		err = t.scanIndex(x, w, s, emit)
+		err = t.scanIndex(x, w, s, visit)
 	}
 	if err == ErrStop {
 		return nil
@@ -65,11 +81,12 @@ func (t *Table) Get(x *txn.Xact, index string, key []row.Value, after []byte, em
 	if err != nil {
 		return err
 	}
-	if len(after) == 0 && ix.single(key) {
+	if len(after) == 0 && ix.single(key) && !mayRepeatKeys(x) {
 		err = t.getOne(x, w, ix, key, emit)
 	} else {
-		whole := Bound{Key: key, Inclusive: true}
-		err = t.scanIndex(x, w, Scan{Index: index, From: whole, To: whole, After: after}, emit)
+		s := KeyScan(index, key)
+		s.After = after
+		err = t.scanIndex(x, w, s, t.emitter(w, emit))
 	}
 	if err == ErrStop {
 		return nil
@@ -104,7 +121,7 @@ func (t *Table) getOne(x *txn.Xact, w *work, ix *Index, key []row.Value, emit Em
 	return t.markDead(x, w, ix)
 }
 
-func (t *Table) scanHeap(x *txn.Xact, w *work, after []byte, emit Emit) error {
+func (t *Table) scanHeap(x *txn.Xact, w *work, after []byte, visit visitor) error {
 	s, err := t.heap.Scan(x)
 	if err != nil {
 		return err
@@ -127,7 +144,7 @@ func (t *Table) scanHeap(x *txn.Xact, w *work, after []byte, emit Emit) error {
 			continue
 		}
 		w.search = putTID(w.search[:0], r.TID)
-		if err := t.emit(w, r, w.search, emit); err != nil {
+		if err := visit(r, w.search); err != nil {
 			return err
 		}
 	}
@@ -146,14 +163,22 @@ func getTID(b []byte) page.TID {
 }
 
 // emit decodes a row.
-func (t *Table) emit(w *work, r heap.Row, position []byte, emit Emit) (err error) {
-	if w.values, err = t.schema.Decode(r.Tuple, w.values[:0]); err != nil {
-		return fmt.Errorf("rel %d row %v: %w", t.rel, r.TID, err)
+func (t *Table) emit(w *work, r heap.Row, position []byte, emit Emit) error {
+	if err := t.decode(w, r); err != nil {
+		return err
 	}
 	return emit(w.values, position)
 }
 
-func (t *Table) scanIndex(x *txn.Xact, w *work, s Scan, emit Emit) error {
+// decode puts a row's values into w.values.
+func (t *Table) decode(w *work, r heap.Row) (err error) {
+	if w.values, err = t.schema.Decode(r.Tuple, w.values[:0]); err != nil {
+		return fmt.Errorf("rel %d row %v: %w", t.rel, r.TID, err)
+	}
+	return nil
+}
+
+func (t *Table) scanIndex(x *txn.Xact, w *work, s Scan, visit visitor) error {
 	ix, err := t.index(x, s.Index)
 	if err != nil {
 		return err
@@ -190,7 +215,7 @@ func (t *Table) scanIndex(x *txn.Xact, w *work, s Scan, emit Emit) error {
 			continue
 		}
 		w.tuple = r.Tuple
-		if err := t.emit(w, r, entry, emit); err != nil {
+		if err := visit(r, entry); err != nil {
 			return err
 		}
 	}

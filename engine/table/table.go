@@ -70,6 +70,9 @@ type Index struct {
 	rel  page.Rel
 	tree *btree.Tree
 	from wal.LSN // snapshots below do not see it (rule R6)
+
+	keysReleased bool      // a row has lost its key since the boot (rule R8)
+	waiters      []*waiter // statements that wait for a row without a snapshot
 }
 
 // Rels are the relations of a table: its heap, then its indexes in the order of
@@ -142,6 +145,7 @@ type work struct {
 	rival  []byte // a row with the same key
 	rivals []row.Value
 	claims []claim
+	waiter waiter
 	next   *work
 }
 

@@ -82,8 +82,17 @@ func (t *Table) Update(x *txn.Xact, index string, key []row.Value, sets []Set) (
 // none.
 func (t *Table) Delete(x *txn.Xact, index string, key []row.Value) (bool, error) {
 	return t.change(x, index, key, func(_ *work, r heap.Row) (heap.Result, error) {
+		for _, ix := range t.indexes {
+			ix.releaseKey()
+		}
 		return t.heap.Delete(x, r.TID)
 	})
+}
+
+// IsUniqueKey reports whether key is a whole key of a unique index, without nulls.
+func (t *Table) IsUniqueKey(x *txn.Xact, index string, key []row.Value) bool {
+	ix, err := t.index(x, index)
+	return err == nil && ix.single(key)
 }
 
 // GetLocked locks the row with a whole key of a unique index, and hands its
@@ -96,124 +105,16 @@ func (t *Table) GetLocked(x *txn.Xact, index string, key []row.Value, emit Emit)
 		}
 		return res, err
 	})
+	if err == ErrStop {
+		return nil
+	}
 	return err
-}
-
-// change finds a row, locks it, and has f change it (rules R1, R2).
-func (t *Table) change(x *txn.Xact, index string, key []row.Value, f func(*work, heap.Row) (heap.Result, error)) (bool, error) {
-	if err := t.Lock(x, txn.RowExclusive); err != nil {
-		return false, err
-	}
-	w := t.take()
-	defer t.give(w)
-	var locked page.TID // the root of the row that this statement has locked
-	waited := false
-	for {
-		ix, err := t.index(x, index)
-		if err != nil {
-			return false, err
-		}
-		r, found, err := t.findAgain(x, w, ix, key, locked, waited)
-		if err == nil && !found {
-			err = t.markDead(x, w, ix)
-		}
-		if err != nil || !found {
-			return false, err
-		}
-		waited, err = t.lockRow(x, &locked, r.Root)
-		if err != nil {
-			return false, err
-		}
-		if waited {
-			continue
-		}
-		res, err := f(w, r)
-		if err == nil && res == heap.Done {
-			err = t.markDead(x, w, ix)
-		}
-		if err != nil || res == heap.Done {
-			return err == nil, err
-		}
-		t.m.Mark("table.row-changed-meanwhile")
-		if x.Level() == txn.RepeatableRead {
-			return false, fmt.Errorf("%w: table %q, key %v", ErrConflict, t.def.Name, key)
-		}
-		x.Statement() // start over with what is committed now
-	}
-}
-
-// findAgain is find for a change. After a wait for the lock of a row it gives that
-// row, if it has the key still: no two rows that a snapshot sees have one key, so
-// the index would lead to the same. Of a row that somebody else has locked it gives
-// the root alone.
-func (t *Table) findAgain(x *txn.Xact, w *work, ix *Index, key []row.Value, root page.TID, waited bool) (r heap.Row, found bool, err error) {
-	if waited && ix.single(key) {
-		r, found, err = t.heap.Fetch(x, root, w.tuple)
-		if err != nil {
-			return r, false, err
-		}
-		if found {
-			w.tuple = r.Tuple
-			if found, err = t.hasKey(r.Tuple, ix, key); found || err != nil {
-				return r, found, err
-			}
-		}
-	}
-	if err := t.lookup(w, ix, key); err != nil {
-		return r, false, err
-	}
-	if len(w.tids) == 1 && x.Level() == txn.ReadCommitted && t.env.Locks.Busy(x.Owner(), txn.RowLock(t.rel, w.tids[0])) {
-		return heap.Row{Root: w.tids[0]}, true, nil // lockRow will wait, and what is read now is read again then
-	}
-	return t.fetch(x, w)
-}
-
-// hasKey compares the columns of an index.
-func (t *Table) hasKey(tuple page.Tuple, ix *Index, key []row.Value) (bool, error) {
-	for i := range key {
-		v, err := t.schema.DecodeColumn(tuple, ix.key.Column(i))
-		if err != nil {
-			return false, err
-		}
-		if row.Compare(v, key[i]) != 0 {
-			return false, nil
-		}
-	}
-	return true, nil
-}
-
-// lockRow locks a row. The lock of another one, which this statement took for
-// what has turned out to be an old version, is given up: its place may be
-// another row's by now. waited: at read committed a new snapshot was taken
-// since, so that none was held while the lock was waited for: each would keep
-// versions from being pruned, and a row that many want has many.
-func (t *Table) lockRow(x *txn.Xact, locked *page.TID, root page.TID) (waited bool, err error) {
-	if *locked == root {
-		return false, nil
-	}
-	if *locked != (page.TID{}) {
-		t.env.Locks.Release(x.Owner(), txn.RowLock(t.rel, *locked), txn.Exclusive)
-	}
-	*locked = page.TID{}
-	id := txn.RowLock(t.rel, root)
-	got, err := t.env.Locks.TryAcquire(x.Owner(), id, txn.Exclusive)
-	if err == nil && !got {
-		waited = x.Level() == txn.ReadCommitted
-		x.EndStatement()
-		err = t.env.Locks.Acquire(x.Owner(), id, txn.Exclusive)
-		x.Statement()
-	}
-	if err == nil {
-		*locked = root
-	}
-	return waited, err
 }
 
 // update makes the new version of a row that is locked.
 func (t *Table) update(x *txn.Xact, w *work, r heap.Row, sets []Set) (heap.Result, error) {
-	var err error
-	if w.values, err = t.schema.Decode(r.Tuple, w.values[:0]); err != nil {
-		return heap.Done, fmt.Errorf("rel %d row %v: %w", t.rel, r.TID, err)
+	if err := t.decode(w, r); err != nil {
+		return heap.Done, err
 	}
 	w.want = append(w.want[:0], w.values...)
 	if err := t.apply(w.want, sets); err != nil {
@@ -228,7 +129,10 @@ func (t *Table) update(x *txn.Xact, w *work, r heap.Row, sets []Set) (heap.Resul
 	same := func(ix *Index) bool { return ix.key.Same(w.values, w.want) }
 	hot := true
 	for _, ix := range t.indexes {
-		hot = hot && (!ix.touched(sets) || same(ix))
+		if ix.touched(sets) && !same(ix) {
+			hot = false
+			ix.releaseKey()
+		}
 	}
 	defer t.release(x, w)
 	if !hot {

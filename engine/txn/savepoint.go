@@ -21,6 +21,11 @@ func (x *Xact) Savepoint(name string) error {
 // Savepoints is the number of open savepoints.
 func (x *Xact) Savepoints() int { return len(x.frames) - 1 }
 
+// InnermostSavepoint is the name of the savepoint opened last, if one is open.
+func (x *Xact) InnermostSavepoint() (name string, ok bool) {
+	return x.frames[len(x.frames)-1].name, len(x.frames) > 1
+}
+
 func (x *Xact) find(name string) (int, error) {
 	for i := len(x.frames) - 1; i > 0; i-- {
 		if x.frames[i].name == name {

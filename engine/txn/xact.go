@@ -57,6 +57,7 @@ type Xact struct {
 	view   View
 	level  Level
 	snap   *Snapshot // nil: between statements
+	seen   wal.LSN   // the newest commit passed to Observe
 	owner  Owner
 	frames []frame  // the transaction, then its open savepoints
 	live   []uint32 // its XIDs that were not rolled back, ascending
@@ -99,7 +100,7 @@ func (t *Manager) Start(level Level) (*Xact, error) {
 	} else {
 		t.idle, x.next = x.next, nil
 	}
-	x.level, x.state = level, xactOpen
+	x.level, x.state, x.seen = level, xactOpen, 0
 	x.view.Begin(t)
 	x.frames = append(x.frames[:0], frame{})
 	x.live = x.live[:0]
@@ -246,6 +247,17 @@ func (x *Xact) AsOf() wal.LSN {
 	}
 	return x.snap.LSN
 }
+
+// Observe records that the statement has read the effect of xid, which may have
+// committed after its snapshot.
+func (x *Xact) Observe(xid uint32) {
+	if end := x.t.window.end(xid); end <= x.t.Published() {
+		x.seen = max(x.seen, end)
+	}
+}
+
+// ReadLSN is the newest commit that the statement's result can depend on.
+func (x *Xact) ReadLSN() wal.LSN { return max(x.AsOf(), x.seen) }
 
 // SeesCommitted implements heap.View.
 func (x *Xact) SeesCommitted(xid uint32) heap.Verdict {
