@@ -98,11 +98,21 @@ func openFile(path string, flags int) (*os.File, error) {
 	return f, nil
 }
 
+// retryInterrupted repeats a raw system call that a signal interrupted, as package
+// os does for its own. The Go runtime sends signals to preempt goroutines.
+func retryInterrupted(call func() error) error {
+	for {
+		if err := call(); !errors.Is(err, syscall.EINTR) {
+			return err
+		}
+	}
+}
+
 func (d *disk) Remove(name string) error {
 	d.p.group.Alive()
 	path, err := d.path(name)
 	if err == nil {
-		d.p.block(host.WaitName, func() { err = syscall.Unlink(path) })
+		d.p.block(host.WaitName, func() { err = retryInterrupted(func() error { return syscall.Unlink(path) }) })
 	}
 	return d.fault("remove", name, err)
 }

@@ -65,7 +65,7 @@ func memoryFolder(dir string) error {
 		return err
 	}
 	var fs unix.Statfs_t
-	if err := unix.Statfs(dir, &fs); err != nil {
+	if err := retryInterrupted(func() error { return unix.Statfs(dir, &fs) }); err != nil {
 		return err
 	}
 	if kind := uint32(fs.Type); kind != unix.TMPFS_MAGIC && kind != unix.RAMFS_MAGIC {
@@ -83,12 +83,26 @@ func sized(path string, size int64) (*os.File, error) {
 	}
 	info, err := f.Stat()
 	if err == nil && info.Size() != size {
-		err = errors.Join(f.Truncate(0), unix.Fallocate(int(f.Fd()), 0, 0, size))
+		err = errors.Join(f.Truncate(0), allocate(f, size))
 	}
 	if err != nil {
 		return nil, errors.Join(err, f.Close(), os.Remove(path))
 	}
 	return f, nil
+}
+
+// allocate reserves a file's memory in steps. tmpfs undoes an interrupted call, so
+// a single large one might never finish between two signals.
+func allocate(f *os.File, size int64) (err error) {
+	const step = 1 << 20
+	var fs unix.Statfs_t
+	if unix.Fstatfs(int(f.Fd()), &fs) == nil && fs.Blocks > 0 && uint64(size) > fs.Bavail*uint64(fs.Bsize) {
+		return unix.ENOSPC // without filling the file system first
+	}
+	for off := int64(0); off < size && err == nil; off += step {
+		err = retryInterrupted(func() error { return unix.Fallocate(int(f.Fd()), 0, off, min(step, size-off)) })
+	}
+	return err
 }
 
 // cutOff leaves the bytes readable and writable where they are, on pages of the

@@ -117,7 +117,7 @@ func Start(cfg Config, name string, opts Options, boot func(host.Machine)) (*Pro
 // second process on the same configuration stops at the address in use.
 func (p *Process) prepare() error {
 	for _, dir := range append([]string{p.cfg.Dir}, p.diskDirs()...) {
-		if err := os.MkdirAll(dir, 0o755); err != nil {
+		if err := makeDurableDir(dir, syncDir); err != nil {
 			return err
 		}
 	}

@@ -78,3 +78,28 @@ func syncDir(dir string) error {
 	}
 	return errors.Join(d.Sync(), d.Close())
 }
+
+// makeDurableDir creates a directory with its missing ancestors and syncs the parent
+// of each. Otherwise a power failure could lose it with all its synced files.
+func makeDurableDir(dir string, sync func(dir string) error) error {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return err
+	}
+	parent := filepath.Dir(dir)
+	if info, err := os.Stat(dir); err == nil && info.IsDir() {
+		// Its creator may have died before the sync. A parent that cannot be synced,
+		// such as a read-only one, must not keep an existing directory from being used.
+		_ = sync(parent)
+		return nil
+	}
+	if parent != dir {
+		if err := makeDurableDir(parent, sync); err != nil {
+			return err
+		}
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	return sync(parent)
+}
