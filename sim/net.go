@@ -20,7 +20,7 @@ type message struct {
 	ep     *endpoint // of a connection: the receiving end
 	digest uint64
 	buf    []byte
-	_      [8]byte
+	sent   uint64 // number of the Send event
 }
 
 const (
@@ -216,6 +216,7 @@ func (w *World) launch(at int64, from, to host.Addr, port host.Port, digest uint
 	ref := w.messages.take()
 	m := w.messages.at(ref)
 	m.kind, m.port, m.from, m.to, m.digest = msgDatagram, port, from, to, digest
+	m.sent = w.log.N()
 	m.buf = append(m.buf[:0], b...)
 	w.q.Push(sched.Item{At: at, Kind: evDeliver, Ref: ref})
 	return ref
@@ -243,7 +244,7 @@ func (w *World) deliver(it sched.Item) {
 		inc.held = append(inc.held, it)
 		return
 	}
-	w.log.Add(w.now, trace.Deliver, inc.who(), uint64(msg.from), uint64(len(msg.buf)), msg.digest)
+	w.traceDelivery(inc, msg)
 	mb := inc.mailbox(msg.port)
 	switch {
 	case mb.handler != nil:
@@ -258,6 +259,15 @@ func (w *World) deliver(it sched.Item) {
 		w.wakeOne(&mb.waiters)
 	}
 }
+
+func (w *World) traceDelivery(to *incarnation, msg *message) {
+	w.sendEvent = msg.sent
+	w.log.Add(w.now, trace.Deliver, to.who(), uint64(msg.from), uint64(len(msg.buf)), msg.digest)
+}
+
+// SendEvent is the number of the Send event that caused the latest Deliver event.
+// Payloads cannot pair the two: messages may be equal, lost, duplicated or corrupted.
+func (w *World) SendEvent() uint64 { return w.sendEvent }
 
 // wakeOne lets the event, whose last act it must be, resume the first task that
 // still waits, in place of an event of its own: which of several same-time events

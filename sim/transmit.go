@@ -13,7 +13,7 @@ func (e *endpoint) push(kind uint8, digest uint64, b []byte) {
 	ref := e.w.messages.take()
 	m := e.w.messages.at(ref)
 	m.kind, m.port, m.from, m.to, m.digest = kind, e.port, e.p.addr, e.peer.p.addr, digest
-	m.ep = e.peer
+	m.ep, m.sent = e.peer, e.w.log.N()
 	m.buf = append(m.buf[:0], b...)
 	if len(e.held) == 0 && e.try(ref) {
 		return
@@ -145,7 +145,7 @@ func (w *World) inTurn(e *endpoint, ref uint32) {
 
 func (w *World) receive(e *endpoint, ref uint32) {
 	msg := w.messages.at(ref)
-	w.log.Add(w.now, trace.Deliver, e.inc.who(), uint64(msg.from), uint64(len(msg.buf)), msg.digest)
+	w.traceDelivery(e.inc, msg)
 	if e.onRecv != nil && e.inbox.len() == 0 {
 		e.inc.enter()
 		e.onRecv(msg.buf, nil)

@@ -60,6 +60,7 @@ type World struct {
 	stopped   bool
 	quietTo   uint64 // the event up to which between finds nothing to do
 	woken     parked // whom the present event resumes
+	sendEvent uint64 // of the message delivered last
 	failure   *Failure
 	own       rooms // without Config.Reuse
 }

@@ -12,9 +12,8 @@
 //	    of its own, so that nothing has to nest: operations overlap and outlive
 //	    processes. Times are the simulation's.
 //	V3  ShiViz' clocks are exact within the events asked for: one event happened
-//	    before another if, and only if, its clock says so. Messages are told apart
-//	    by their bytes; equal ones on one way are taken in the order in which they
-//	    were sent.
+//	    before another if, and only if, its clock says so. Each arrival is paired
+//	    with its own send, also among equal, lost and duplicated messages.
 //
 // # Not promised
 //

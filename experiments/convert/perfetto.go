@@ -45,15 +45,15 @@ type perfetto struct {
 	names    []string
 	machines []string
 	faults   []string
-	open     []slice // what has begun, in its order
-	sent     messages[slice]
+	open     []slice           // what has begun, in its order
+	sent     map[uint64]micros // by Send event
 	count    int
 }
 
 // Perfetto runs a plan and writes its trace events from one event to another,
 // both included, as one JSON object.
 func Perfetto(w io.Writer, sc experiments.Scenario, p faults.Plan, history *checkers.History, from, to uint64) error {
-	x := &perfetto{w: bufio.NewWriter(w), sent: messages[slice]{}}
+	x := &perfetto{w: bufio.NewWriter(w), sent: map[uint64]micros{}}
 	x.w.WriteString(`{"displayTimeUnit":"ns","traceEvents":[`)
 	last := micros(0)
 	err := moment.Each(sc, p, history, func(m *moment.Moment) {
@@ -139,10 +139,10 @@ func (x *perfetto) see(m *moment.Moment, shown bool) {
 			}
 		}
 	case trace.Send:
-		x.sent.push(e.Who, uint32(e.A)+1, e.Data, slice{TS: at})
+		x.sent[e.N] = at
 	case trace.Deliver:
-		s, ok := x.sent.pop(uint32(e.A)+1, e.Who, e.Data)
-		if ok && shown {
+		if shown {
+			s := slice{TS: x.sent[m.World.SendEvent()]}
 			x.count++
 			s.Name, s.Cat, s.ID, s.PID = "to "+x.names[who-1], "message", fmt.Sprint("m", x.count), int(e.A)+1
 			s.Args = map[string]string{"event": fmt.Sprint(e.N), "bytes": fmt.Sprint(e.B)}

@@ -38,7 +38,7 @@ func (c clock) merge(o clock) {
 func ShiViz(w io.Writer, sc experiments.Scenario, p faults.Plan, history *checkers.History, from, to uint64) (lines int, err error) {
 	out := bufio.NewWriter(w)
 	fmt.Fprintf(out, "%s\n\n", shivizParser)
-	clocks, sent := map[string]clock{}, messages[clock]{}
+	clocks, sent := map[string]clock{}, map[uint64]clock{}
 	tell := func(m *moment.Moment, who, text string, known clock) clock {
 		c := clocks[who]
 		if c == nil {
@@ -72,10 +72,9 @@ func ShiViz(w io.Writer, sc experiments.Scenario, p faults.Plan, history *checke
 		who := names[e.Who-1]
 		switch e.Kind {
 		case trace.Send:
-			sent.push(e.Who, uint32(e.A)+1, e.Data, maps.Clone(tell(m, who, fmt.Sprintf("sends %d bytes to %s", e.B, names[e.A]), nil)))
+			sent[e.N] = maps.Clone(tell(m, who, fmt.Sprintf("sends %d bytes to %s", e.B, names[e.A]), nil))
 		case trace.Deliver:
-			known, _ := sent.pop(uint32(e.A)+1, e.Who, e.Data)
-			tell(m, who, fmt.Sprintf("gets %d bytes from %s", e.B, names[e.A]), known)
+			tell(m, who, fmt.Sprintf("gets %d bytes from %s", e.B, names[e.A]), sent[m.World.SendEvent()])
 		case trace.Mark:
 			_, text, _ := strings.Cut(m.Line, " mark ")
 			tell(m, who, "mark "+text, nil)

@@ -15,9 +15,9 @@ const maxArrows = 60
 type traffic struct {
 	spans  []span
 	arrows []Arrow
-	lost   int // arrows beyond maxArrows
-	sent   map[message][]int
-	synced int // one more than the arrow of the last sync, until it is known whether it lied
+	lost   int            // arrows beyond maxArrows
+	sent   map[uint64]int // arrows by Send event
+	synced int            // one more than the arrow of the last sync, until it is known whether it lied
 	lies   uint64
 }
 
@@ -27,15 +27,9 @@ type span struct {
 	client   string // its process
 }
 
-// message tells one message from others under way.
-type message struct {
-	from, to string
-	digest   uint64
-}
-
 // look says what matters.
 func (t *traffic) look(ops []*checkers.Op) {
-	t.sent = map[message][]int{}
+	t.sent = map[uint64]int{}
 	const most = 3
 	for _, o := range ops[:min(len(ops), most)] {
 		if o.Return != checkers.Open {
@@ -77,14 +71,12 @@ func (t *traffic) hear(w *sim.World, log *rawLog, who string, e *trace.Event) {
 			return
 		}
 		if i := t.add(Arrow{From: who, To: to, Sent: e.N}); i >= 0 {
-			m := message{who, to, e.Data}
-			t.sent[m] = append(t.sent[m], i)
+			t.sent[e.N] = i
 		}
 	case trace.Deliver:
-		m := message{log.processes[e.A], who, e.Data}
-		if under := t.sent[m]; len(under) > 0 {
-			t.arrows[under[0]].Came = e.N
-			t.sent[m] = under[1:]
+		if i, ok := t.sent[w.SendEvent()]; ok {
+			t.arrows[i].Came = e.N
+			delete(t.sent, w.SendEvent())
 		}
 	case trace.Write, trace.Sync:
 		if !t.matters(e.N, who, who) {

@@ -1,0 +1,50 @@
+package convert_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"math"
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments"
+	"tornpage/experiments/bundle"
+	"tornpage/experiments/convert"
+	"tornpage/faults"
+)
+
+// An idle primary sends equal heartbeats 50 ms apart. Each arrival belongs to its
+// own send.
+func TestEqualMessages(t *testing.T) {
+	p, err := faults.Parse("test", "tornpage plan 1\nscenario streaming/register clients=1 ops=10\nseed 1\nat 400ms quiet\n")
+	require.NoError(t, err)
+	sc, err := experiments.Find(p.Scenario)
+	require.NoError(t, err)
+	b, _, err := bundle.Record(sc, p)
+	require.NoError(t, err)
+
+	var text bytes.Buffer
+	_, err = convert.ShiViz(&text, sc, p, b.History, 1, math.MaxUint64)
+	require.NoError(t, err)
+	require.Contains(t, regexp.MustCompile(`(?m)^697 .* gets .*\n.*`).FindString(text.String()), `"db":87`)
+
+	text.Reset()
+	require.NoError(t, convert.Perfetto(&text, sc, p, b.History, 697, 697))
+	var file struct {
+		TraceEvents []struct {
+			Cat string
+			TS  float64
+		}
+	}
+	require.NoError(t, json.Unmarshal(text.Bytes(), &file))
+	var micros []float64
+	for _, e := range file.TraceEvents {
+		if e.Cat == "message" {
+			micros = append(micros, e.TS)
+		}
+	}
+	require.Len(t, micros, 2)
+	require.InDelta(t, 473, micros[1]-micros[0], 1)
+}
