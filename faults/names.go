@@ -19,9 +19,21 @@ type Names struct {
 
 // Check returns an error that names the first step of the plan whose host,
 // machine, zone, disk or mark does not exist, and what does.
-func (n Names) Check(p Plan) error {
+func (n Names) Check(p Plan) error { return p.checkSteps(n.checkStep) }
+
+// CheckMarks returns an error for the first step that waits for a mark not in marks.
+func (p Plan) CheckMarks(marks []string) error {
+	return p.checkSteps(func(s Step) error {
+		if s.Trigger.Kind != AfterMark {
+			return nil
+		}
+		return known("mark", s.Trigger.Mark, marks)
+	})
+}
+
+func (p Plan) checkSteps(check func(Step) error) error {
 	for i, s := range p.Steps {
-		if err := n.checkStep(s); err != nil {
+		if err := check(s); err != nil {
 			return &partError{part{"step", i + 1}, fmt.Errorf("step %d, %q: %w", i+1, s.brief(), err)}
 		}
 	}

@@ -49,6 +49,8 @@ func (p *parser) rejectStrayLines(lines []string, offset int) error {
 		probe := parser{scanner: scanner{file: p.file, rest: line, line: offset + i}}
 		switch {
 		case !probe.nextLine():
+		case line == "plan before shrinking":
+			return nil // "tornpage show --all" lists it after the plan that replays
 		case strings.EqualFold(line, magic):
 			return probe.errorAt(1, secondPlan)
 		case truncationNotice.MatchString(line):

@@ -43,6 +43,7 @@ func TestPlansAsPeopleSaveThem(t *testing.T) {
 		"UTF-16BE, no BOM":  encode(unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)),
 		"UTF-32":            encode(utf32.UTF32(utf32.LittleEndian, utf32.UseBOM)),
 		"Windows-1252":      encode(charmap.Windows1252),
+		"colour codes":      replace("seed", "\x1b[32mseed\x1b[0m"),
 		"CR":                replace("\n", "\r"),
 		"Unicode spaces":    replace(" ", "\u00a0\u200b"),
 		"spaces":            replace("=", " = ", "ms", " ms", "kB", " kB", "%", " %"),

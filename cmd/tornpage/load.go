@@ -13,6 +13,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments"
 	"tornpage/experiments/moment"
+	"tornpage/faults"
 )
 
 // loadFlags ask for the load by wait event.
@@ -160,21 +161,28 @@ func bar(x, peak float64) string {
 }
 
 // faultsIn returns the faults that began during an interval.
-func (l *loadFlags) faultsIn(s *experiments.LoadSample) (began []string) {
-	for _, f := range l.faults.Spans(s.To) {
-		if s.From <= f.From && f.From < s.To {
-			began = append(began, f.Action.String())
-		}
+func (l *loadFlags) faultsIn(s *experiments.LoadSample) []moment.FaultSpan {
+	return slices.DeleteFunc(l.faults.Spans(s.To), func(f moment.FaultSpan) bool { return f.From < s.From || f.From >= s.To })
+}
+
+// describeFaults names a single fault in full, and several by their kinds.
+func describeFaults(spans []moment.FaultSpan) string {
+	if len(spans) == 1 {
+		return spans[0].Action.String()
 	}
-	return began
+	var kinds []faults.Kind
+	for _, f := range spans {
+		kinds = append(kinds, f.Action.Kinds()...)
+	}
+	slices.Sort(kinds)
+	return join(slices.Compact(kinds))
 }
 
 // annotate summarises an interval's faults and process starts in one cell.
 func (l *loadFlags) annotate(s *experiments.LoadSample) string {
-	const most = 2
-	notes := l.faultsIn(s)
-	if len(notes) > most {
-		notes = append(notes[:most], fmt.Sprintf("%d more", len(notes)-most))
+	var notes []string
+	if began := l.faultsIn(s); len(began) > 0 {
+		notes = append(notes, describeFaults(began))
 	}
 	if s.Boots > 0 {
 		notes = append(notes, plural(s.Boots, "start"))
@@ -193,9 +201,12 @@ type loadJSON struct {
 
 func jsonOfLoad(l *experiments.Load, f *loadFlags) (out []loadJSON) {
 	for _, s := range f.shown(l.Samples) {
-		j := loadJSON{FromNS: int64(s.From), ToNS: int64(s.To), Boots: s.Boots, Faults: f.faultsIn(&s), Active: map[string]float64{}}
+		j := loadJSON{FromNS: int64(s.From), ToNS: int64(s.To), Boots: s.Boots, Active: map[string]float64{}}
 		for _, ev := range busiest([]experiments.LoadSample{s}) {
 			j.Active[host.EventName(ev)] = s.Active(ev)
+		}
+		for _, fault := range f.faultsIn(&s) {
+			j.Faults = append(j.Faults, fault.Action.String())
 		}
 		out = append(out, j)
 	}

@@ -15,10 +15,9 @@ import (
 )
 
 const (
-	pageIntervals  = 120 // of a picture, unless --load-every says another length
-	pageLayers     = 6   // wait events with a colour of their own
-	pageWaits      = 12  // wait events in the table
-	pageFaultNames = 4   // with more faults, the chart shows only their numbers
+	pageIntervals = 120 // of a picture, unless --load-every says another length
+	pageLayers    = 6   // wait events with a colour of their own
+	pageWaits     = 12  // wait events in the table
 )
 
 // writeLoadPage writes the load of a run as a page.
@@ -35,23 +34,37 @@ func writeLoadPage(m *experiments.Measured, f *loadFlags) error {
 	return nil
 }
 
-// markFaults numbers the faults on the load chart and lists them in a table.
+// markFaults marks the faults on the load chart and lists them in a table.
 func markFaults(r *compare.Report, spans []moment.FaultSpan) {
-	t := compare.Table{Title: "Faults marked on the chart", Header: []string{"number", "start", "duration", "fault"}, Right: []int{0, 1, 2}}
-	for i, f := range spans {
-		label, duration := fmt.Sprint(i+1), "instant"
+	t := compare.Table{Title: "Faults", Header: []string{"start", "duration", "fault"}, Right: []int{0, 1}}
+	for _, f := range spans {
+		duration := "instant"
 		if f.To > f.From {
 			duration = span(f.To - f.From)
 		}
-		t.Rows = append(t.Rows, []string{label, span(f.From), duration, f.Action.String()})
-		if len(spans) <= pageFaultNames {
-			label += ": " + f.Action.String()
-		}
-		r.Charts[0].Events = append(r.Charts[0].Events, compare.Event{Label: label, From: f.From.Seconds(), To: f.To.Seconds()})
+		t.Rows = append(t.Rows, []string{span(f.From), duration, f.Action.String()})
 	}
 	if len(spans) > 0 {
 		r.Tables = slices.Insert(r.Tables, 0, t)
 	}
+	r.Charts[0].Events = faultEvents(spans)
+}
+
+// faultEvents returns one chart event for each group of overlapping faults.
+func faultEvents(spans []moment.FaultSpan) (events []compare.Event) {
+	for len(spans) > 0 {
+		from, to, n := spans[0].From, spans[0].To, 1
+		for ; n < len(spans) && spans[n].From <= to; n++ {
+			to = max(to, spans[n].To)
+		}
+		when := span(from)
+		if to > from {
+			when += " to " + span(to)
+		}
+		events = append(events, compare.Event{Label: when + ": " + describeFaults(spans[:n]), From: from.Seconds(), To: to.Seconds()})
+		spans = spans[n:]
+	}
+	return events
 }
 
 // loadPage is a page like the dashboards of databases' services: a stack of waits over
@@ -87,7 +100,7 @@ func loadPage(l *experiments.Load, f *loadFlags) report.Page {
 		Verdict: verdict, Good: good,
 		Parts: []report.Part{{
 			Study: compare.Study{Name: "load", Title: "Average active sessions by wait event",
-				Asks: "A session that runs or waits for a whole interval counts as 1. The horizontal dashed line is the number of cores."},
+				Asks: "A session that runs or waits for a whole interval counts as 1. The horizontal dashed line is the number of cores. Vertical lines and shading mark faults."},
 			Report: r, Command: f.again + " --load --html load.html",
 		}},
 		Foot: "Simulated time. The same command gives the same report.",

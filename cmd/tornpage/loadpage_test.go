@@ -56,3 +56,15 @@ func TestLoadPageNumbers(t *testing.T) {
 	empty := loadPage(&experiments.Load{Process: "db", Cores: 1}, &loadFlags{})
 	require.Contains(t, empty.Verdict, "0.00 average active sessions")
 }
+
+func TestLoadChartMarksFaults(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const plan = "tornpage plan 1\nscenario local/register ops=80\nseed 1\nat 50ms for 10ms kill db\n" +
+		"at 100ms for 100ms disk db-m/wal stall\nat 150ms for 100ms pause c1\n"
+	require.NoError(t, os.WriteFile("faults.plan", []byte(plan), 0o600))
+	stdout, _ := expectExit(t, exitClean, "replay faults.plan --load --html load.html")
+	require.Contains(t, stdout, "kill db")
+	for _, label := range []string{"50ms: kill db", "100ms to 250ms: pause, stall"} {
+		require.True(t, strings.Contains(fileText(t, "load.html"), label), label)
+	}
+}

@@ -75,7 +75,10 @@ func checkPlan(file string) checkJSON {
 	if c.err = err; err != nil {
 		return c
 	}
-	if _, _, err = experiments.ExpectedOf(p); err != nil {
+	if _, _, err = experiments.ExpectedOf(p); err == nil {
+		err = sc.CheckMarks(p)
+	}
+	if err != nil {
 		c.err = usage(g.locate(err), "try: tornpage list "+p.Scenario)
 		return c
 	}

@@ -97,6 +97,9 @@ func (a *app) replay(ctx context.Context, g *given, f *replayFlags) error {
 	if err != nil {
 		return err
 	}
+	if err := sc.CheckMarks(g.plan); err != nil {
+		a.warn("%v", g.locate(err))
+	}
 	f.watch.load.again = "tornpage replay " + quoted(g.file)
 	w, r := &f.watch, &replayed{given: g, plain: f.plain && g.b != nil && g.b.Edit != ""}
 	var said bool

@@ -6,6 +6,7 @@ package textin
 
 import (
 	"errors"
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -16,10 +17,14 @@ import (
 	"golang.org/x/text/encoding/unicode/utf32"
 )
 
+// colourCode matches a terminal colour code, or an escape character on its own.
+var colourCode = regexp.MustCompile(`\x1b(\[[0-9;]*[mK])?`)
+
 var lineEndings = strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n")
 
 // Decode converts UTF-8, UTF-16, UTF-32 or Windows-1252 text to UTF-8 with "\n"
-// line endings and plain spaces, without byte order marks or zero-width spaces.
+// line endings and plain spaces, without byte order marks, zero-width spaces or
+// terminal colour codes.
 func Decode(text string) (string, error) {
 	if strings.HasPrefix(text, "\x1f\x8b") || strings.HasPrefix(text, "PK\x03\x04") {
 		return "", errors.New("this is a gzip or zip archive; extract it first, or save it as plain text")
@@ -34,7 +39,9 @@ func Decode(text string) (string, error) {
 }
 
 // Clean is Decode for text that is known to be UTF-8, such as an argument.
-func Clean(text string) string { return lineEndings.Replace(strings.Map(plainRune, text)) }
+func Clean(text string) string {
+	return lineEndings.Replace(colourCode.ReplaceAllString(strings.Map(plainRune, text), ""))
+}
 
 // detectEncoding returns nil for UTF-8.
 func detectEncoding(text string) encoding.Encoding {

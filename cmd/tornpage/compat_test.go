@@ -1,0 +1,82 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// inCopyOf changes to a temporary copy of a directory.
+func inCopyOf(t *testing.T, dir string) {
+	t.Helper()
+	temp := t.TempDir()
+	require.NoError(t, os.CopyFS(temp, os.DirFS(dir)))
+	t.Chdir(temp)
+}
+
+// expectExit runs a command line, requires an exit code, and returns the output.
+func expectExit(t *testing.T, want int, line string) (stdout, stderr string) {
+	t.Helper()
+	stdout, stderr, code := call(strings.Fields(line)...)
+	require.Equal(t, want, code, "tornpage %s\n%s%s", line, stdout, stderr)
+	return stdout, stderr
+}
+
+func fileText(t *testing.T, name string) string {
+	t.Helper()
+	data, err := os.ReadFile(name)
+	require.NoError(t, err)
+	return string(data)
+}
+
+// The files in testdata/v1 were written by the first release. Never regenerate them.
+
+func TestReleasedPlans(t *testing.T) {
+	inCopyOf(t, "testdata/v1")
+	for _, file := range []string{"local.plan", "quorum.plan", "streaming.plan"} {
+		printed, _ := expectExit(t, exitClean, "plan print "+file)
+		require.Equal(t, fileText(t, file), printed)
+		expectExit(t, exitClean, "plan check "+file)
+		expectExit(t, exitClean, "replay "+file)
+	}
+}
+
+func TestReleasedBundles(t *testing.T) {
+	inCopyOf(t, "testdata/v1")
+	sections := func(bundle string) string { return bundle[strings.Index(bundle, "-- plan --"):] }
+	for _, file := range []string{"torn-page.bundle", "demo.bundle"} {
+		rewritten, _ := expectExit(t, exitClean, "export --to bundle "+file)
+		require.True(t, sections(fileText(t, file)) == sections(rewritten), "%s lost something when it was read", file)
+
+		b := reread(t, file)
+		decoded, err := json.Marshal(b.Told())
+		require.NoError(t, err)
+		require.JSONEq(t, string(b.Story), string(decoded))
+		expectExit(t, exitClean, "show --html report.html "+file)
+
+		// An engine change may move the trace hash, but these pages must still tear.
+		stdout, _ := expectExit(t, exitViolation, "replay "+file)
+		require.Regexp(t, "^REPRODUCED", stdout)
+	}
+}
+
+func TestReleasedResumeFile(t *testing.T) {
+	inCopyOf(t, "testdata/v1")
+	hunt := func(flags string) (j huntJSON, failing []uint64) {
+		stdout, _ := expectExit(t, exitViolation, "hunt local/register -j 1 --shrink 0 --set fpw=off --set checksums=off --json "+flags)
+		require.NoError(t, json.Unmarshal([]byte(stdout), &j))
+		for _, group := range j.Failures {
+			failing = append(failing, group.Seeds...)
+		}
+		return j, failing
+	}
+	stored, storedFailing := hunt("--seeds 5 --resume register.hunt")
+	require.Contains(t, storedFailing, uint64(3))
+	rest, restFailing := hunt("--seed 6 --seeds 5 --strategy swarm")
+	resumed, failing := hunt("--seeds 10 --resume register.hunt")
+	require.Equal(t, stored.Events+rest.Events, resumed.Events)
+	require.ElementsMatch(t, append(storedFailing, restFailing...), failing)
+}

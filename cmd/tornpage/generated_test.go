@@ -1,0 +1,126 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments"
+)
+
+const (
+	regenerate      = "go test ./cmd/tornpage -run TestGenerated -rewrite"
+	generatedNotice = "<!-- Generated; do not edit. To update: " + regenerate + " -->\n\n"
+)
+
+// TestGenerated keeps the files that are derived from the source up to date.
+func TestGenerated(t *testing.T) {
+	t.Chdir("../..")
+	for file, want := range map[string]string{
+		"docs/cli.md":               commandReference(),
+		"experiments/marknames.txt": strings.Join(marksInSource(t), "\n") + "\n",
+	} {
+		if flag.Lookup("rewrite").Value.String() == "true" { // datadriven's flag
+			require.NoError(t, os.WriteFile(file, []byte(want), 0o644))
+		}
+		got, err := os.ReadFile(file)
+		require.NoError(t, err)
+		assert.True(t, strings.ReplaceAll(string(got), "\r\n", "\n") == want, "%s is out of date; run: %s", file, regenerate)
+	}
+}
+
+const commandConventions = `## Conventions
+
+- Results go to standard output. Progress, warnings and "next:" hints go to standard error.
+- FILE is a [plan](plans.md) or a [bundle](replaying.md); "-" reads standard input. [Settings](settings.md) have their own page.
+- Output paths are checked before the work starts. Files are replaced atomically, and an input is never overwritten.
+- Ctrl-C or SIGTERM stops a command, which prints its partial results and exits with 2, or with 1 if it had already found a
+  failure. A second Ctrl-C ends the process immediately.
+
+`
+
+func commandReference() string {
+	root := newRoot(&app{})
+	var b, sections strings.Builder
+	fmt.Fprintf(&b, "# Command reference\n\n%s```text\n%s\n\nFlags of every command:\n%s```\n\n",
+		generatedNotice, root.Long, root.PersistentFlags().FlagUsages())
+	b.WriteString("| Command | Purpose |\n|---|---|\n")
+	var describe func(parent *cobra.Command)
+	describe = func(parent *cobra.Command) {
+		for _, c := range parent.Commands() {
+			if c.Hidden {
+				continue
+			}
+			name := strings.TrimPrefix(c.CommandPath(), "tornpage ")
+			fmt.Fprintf(&b, "| [%s](#%s) | %s |\n", name, strings.ReplaceAll(name, " ", "-"), c.Short)
+			fmt.Fprintf(&sections, "\n## %s\n\n%s.\n\n```text\n%s\n```\n", name, c.Short, commandHelp(c))
+			describe(c)
+		}
+	}
+	describe(root)
+	return b.String() + "\n" + commandConventions + sections.String()[1:]
+}
+
+func commandHelp(c *cobra.Command) string {
+	if jobs := c.Flags().Lookup("jobs"); jobs != nil {
+		jobs.DefValue = "one per core" // not this machine's number
+	}
+	parts := []string{c.UseLine(), c.Long, strings.TrimRight(c.LocalFlags().FlagUsagesWrapped(120), "\n")}
+	if c.Example != "" {
+		parts = append(parts, "Examples:\n"+c.Example)
+	}
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), "\n\n")
+}
+
+var (
+	// markLiteral matches m.Mark("a.b"), and "a.b" assigned to a name that contains "mark".
+	markLiteral = regexp.MustCompile(`(?:[Mm]ark\(|[Mm]ark\w*\s*:?= )"([\w-]+\.[\w.-]*\w)"`)
+	// watchName matches the name of a host.Watch, which is the prefix of two marks.
+	watchName = regexp.MustCompile(`(?:\.Name\b[\w., ]*= |host\.Watch\{[^}]*Name: )"([\w.-]+)"`)
+)
+
+func marksInSource(t *testing.T) (marks []string) {
+	for _, dir := range []string{"engine", "experiments", "sim"} {
+		require.NoError(t, filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+			switch {
+			case err == nil && (d.Name() == "testdata" || d.Name() == "hosttest"):
+				return fs.SkipDir
+			case err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go"):
+				return err
+			}
+			source, err := os.ReadFile(path)
+			for _, m := range markLiteral.FindAllSubmatch(source, -1) {
+				marks = append(marks, string(m[1]))
+			}
+			if dir == "engine" {
+				for _, m := range watchName.FindAllSubmatch(source, -1) {
+					marks = append(marks, string(m[1])+".bad-message", string(m[1])+".silent")
+				}
+			}
+			return err
+		}))
+	}
+	slices.Sort(marks)
+	return slices.Compact(marks)
+}
+
+// A declared mark that is not listed is misspelled, or is reached in a way that
+// marksInSource cannot see.
+func TestDeclaredMarksAreListed(t *testing.T) {
+	listed := experiments.MarkNames()
+	for _, sc := range experiments.Scenarios() {
+		declared := slices.Concat(sc.Must(), sc.Space.Names.Marks)
+		missing := slices.DeleteFunc(declared, func(m string) bool { return slices.Contains(listed, m) })
+		require.Empty(t, missing, "%s; if these marks are new, run: %s", sc.Name, regenerate)
+	}
+}

@@ -1,0 +1,110 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments"
+)
+
+func TestSavedFilesReplay(t *testing.T) {
+	t.Chdir("testdata/inputs")
+	for _, file := range strings.Fields("bom.plan utf16.plan comment-first.plan nbsp.plan fenced.plan trailing-spaces.bundle signature.bundle") {
+		stdout, _ := expectExit(t, exitViolation, "replay "+file)
+		require.Regexp(t, "^REPRODUCED", stdout)
+	}
+}
+
+func TestTypedSettings(t *testing.T) {
+	t.Chdir("testdata/inputs")
+	read := func(file string) experiments.Settings {
+		p, err := readPlan(file)
+		require.NoError(t, err)
+		s, err := experiments.SettingsOf(p)
+		require.NoError(t, err)
+		return s
+	}
+	require.Equal(t, 8192, read("size-kB.plan").Local.WALBuffer)
+	require.False(t, read("postgres-name.plan").Local.FullPageWrites)
+	require.True(t, read("value-upper.plan").Local.FullPageWrites)
+	stdout, _ := expectExit(t, exitClean, "plan print compound-time.plan")
+	require.Regexp(t, `at 60500ms +quiet`, stdout)
+}
+
+func TestErrorsNameTheLine(t *testing.T) {
+	inCopyOf(t, "testdata/inputs")
+	edited := strings.Replace(fileText(t, "signature.bundle"), "fpw=off", "fpw=of", 1)
+	require.NoError(t, os.WriteFile("edited.bundle", []byte("Hello,\n\n"+edited), 0o600))
+	const typo = `mark-typo.plan:7:1: step 3, "after 3 wal.flushd on db power-off db-m": unknown mark "wal.flushd"; did you mean "wal.flushed"?`
+	for line, want := range map[string]string{
+		"replay wrong-line.plan":    `wrong-line.plan:2:46: setting "wal.kept" belongs on a config line`,
+		"replay edited.bundle":      `edited.bundle:13:31: config: fpw: "of" is neither on nor off`,
+		"plan check mark-typo.plan": typo,
+		"replay bom.plan --untl 3":  `did you mean "--until"?`,
+	} {
+		_, stderr := expectExit(t, exitUsage, line)
+		require.Contains(t, stderr, want)
+	}
+	_, stderr := expectExit(t, exitClean, "replay mark-typo.plan")
+	require.Contains(t, stderr, "warning: "+typo)
+}
+
+// Every output that contains a plan is accepted as that plan.
+func TestOwnOutputIsInput(t *testing.T) {
+	inCopyOf(t, "testdata/v1")
+	want, _ := expectExit(t, exitClean, "plan print torn-page.bundle")
+	expectExit(t, exitClean, "show torn-page.bundle --html report.html")
+	texts := map[string]string{
+		"HTML report":   fileText(t, "report.html"),
+		"upper case":    strings.ToUpper(want),
+		"quoted bundle": "You wrote:\n> " + strings.ReplaceAll(fileText(t, "torn-page.bundle"), "\n", " \r\n> ") + "\r\nThanks\r\n",
+	}
+	for _, command := range []string{"plan print", "plan print --json", "show --all", "show --json", "export --to md"} {
+		stdout, stderr := expectExit(t, exitClean, command+" torn-page.bundle")
+		texts[command] = stdout + stderr
+	}
+	for name, text := range texts {
+		require.NoError(t, os.WriteFile("saved", []byte(text), 0o600))
+		got, stderr, _ := call("plan", "print", "saved")
+		require.Equal(t, strings.ToLower(want), strings.ToLower(got), "%s: %s", name, stderr)
+	}
+	stdout, _ := expectExit(t, exitClean, "replay local.plan --until 1,204")
+	require.Contains(t, stdout, "after event 1,204 of")
+}
+
+func TestOutputNeverOverwritesInput(t *testing.T) {
+	inCopyOf(t, "testdata/v1")
+	const file = "torn-page.bundle"
+	before := fileText(t, file)
+	require.NoError(t, os.Link(file, "link"))
+	for _, command := range []string{"export --to md --out ./" + file, "show --html link", "replay --trace " + file} {
+		_, stderr := expectExit(t, exitUsage, command+" "+file)
+		require.Contains(t, stderr, "would overwrite the input file")
+	}
+	_, stderr := expectExit(t, exitUsage, "hunt local/register --csv register.hunt --resume register.hunt")
+	require.Contains(t, stderr, "--csv and --resume both write to")
+	require.Equal(t, before, fileText(t, file))
+}
+
+func TestUnwritableOutputFailsFirst(t *testing.T) {
+	inCopyOf(t, "testdata/v1")
+	for _, line := range []string{
+		"hunt local/register --out local.plan/dir", "hunt local/register --resume missing/file", "shrink demo.bundle --out local.plan",
+		"export local.plan --to md --out .", "validate --resume local.plan", "zoo --csv missing/file",
+	} {
+		stdout, stderr := expectExit(t, exitUnknown, line)
+		require.Empty(t, stdout)
+		require.Contains(t, stderr, "cannot write")
+	}
+}
+
+func TestBreakWithoutDebugger(t *testing.T) {
+	if debuggerAttached() {
+		t.Skip("a debugger is attached")
+	}
+	_, stderr := expectExit(t, exitUsage, "replay testdata/v1/local.plan --break 10")
+	require.Contains(t, stderr, "--break needs a debugger")
+}
