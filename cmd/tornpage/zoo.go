@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,9 +12,11 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
+	"tornpage/experiments"
 	"tornpage/experiments/compare"
 	"tornpage/experiments/planted"
 	"tornpage/faults/zoo"
@@ -32,23 +35,32 @@ type zooFlags struct {
 	source  string
 	list    bool
 	whole   bool
+
+	blind    bool
+	cpu      time.Duration
+	from     uint64
+	strategy string
 }
 
 func zooCommand(a *app) *cobra.Command {
 	var f zooFlags
 	c := &cobra.Command{
 		Use:   "zoo [BUG...]",
-		Short: "Plant bugs in the engine, and say what catches them after how many seeds",
+		Short: "Plant bugs in the engine and measure how soon the checks catch them",
 		Long: `Plants bugs in the engine's source, one at a time, and runs seeds until a check
-catches each. BUG is a name or a pattern ('vacuum-*'), or a folder of the engine
-(engine/btree); without any, all bugs are hunted. It exits with 1 if one
-escapes. It needs a checkout and the go command; the checkout stays as it is.
+catches each. BUG is a name, a pattern ('vacuum-*') or an engine directory
+(engine/btree); the default is all bugs. Exits with 1 if a bug escapes. Needs a
+checkout, which it does not modify, and the go command.
 
-To score an edit of your own, change the engine and give the difference:
+Some bug files have hints: a scenario, settings and faults that expose the bug.
+--blind ignores them and hunts in the scenarios that run the edited code. It
+defaults to --trials 1 --cpu 15s --no-shrink; --seeds replaces the CPU budget.
+
+To score your own change to the engine, pass its diff:
 
   git diff engine/ | tornpage zoo --edit -
 
-or write the bug down, in a file of the form
+or write a bug file:
 
   edit engine/local/writer.go
   <<<<
@@ -58,27 +70,67 @@ or write the bug down, in a file of the form
   	s.syncLogNames()
   >>>>
 
-with the old text above ==== and the new one below. More lines may say where to
-hunt it (scenario, config, at, after: as in a plan) and what it is about (bug,
-breaks, origin); see faults/zoo/doc.go. A file with these under faults/zoo/bugs
-belongs to the zoo.`,
+with the old text above ==== and the new text below. See docs/hunting.md.`,
 		Example: `  tornpage zoo ack-before-sync
   tornpage zoo engine/btree --trials 3
-  tornpage zoo --resume zoo.journal --csv zoo.csv`,
-		RunE: func(c *cobra.Command, args []string) error { return a.zoo(c.Context(), &f, args) },
+  tornpage zoo --blind --resume zoo.journal --csv zoo.csv`,
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := f.complete(c); err != nil {
+				return err
+			}
+			return a.zoo(c.Context(), &f, args)
+		},
 	}
-	c.Flags().IntVar(&f.trials, "trials", 6, "hunts of each bug, over seeds of their own; six give a 95 % interval")
-	c.Flags().Uint64Var(&f.seeds, "seeds", 0, "seeds of a hunt at most; 0: the bug's own budget, usually 2,000")
-	c.Flags().IntVarP(&f.jobs, "jobs", "j", runtime.GOMAXPROCS(0), "hunts at a time")
-	c.Flags().StringVar(&f.edit, "edit", "", "score the edit in `FILE`, a bug file or a diff; - is standard input")
-	c.Flags().StringVar(&f.resume, "resume", "", "keep what was found in `FILE`, and go on from there")
-	c.Flags().StringVar(&f.csv, "csv", "", "write a row a bug to `FILE`")
-	c.Flags().StringVar(&f.plans, "plans", "", "write the plan that caught each bug to `DIR`")
-	c.Flags().StringVar(&f.program, "program", "", "build the program with all bugs as `FILE`, or use it if it is there; "+zoo.Env+"=BUG FILE replay PLAN runs it with one on")
-	c.Flags().StringVar(&f.source, "source", ".", "the checkout, if it is not here")
-	c.Flags().BoolVar(&f.whole, "no-shrink", false, "do not look for the smallest plan that shows each bug, which takes most of the time")
-	c.Flags().BoolVar(&f.list, "list", false, "list the bugs, and plant none")
+	f.add(c)
 	return c
+}
+
+func (f *zooFlags) add(c *cobra.Command) {
+	c.Flags().BoolVar(&f.blind, "blind", false, "ignore the bugs' hints and pick scenarios by the code they run")
+	c.Flags().DurationVar(&f.cpu, "cpu", 0, "maximum CPU time per trial; 0: no limit")
+	c.Flags().StringVar(&f.strategy, "strategy", experiments.Strategies()[0].Name(), "how plans are drawn for bugs without hints")
+	c.Flags().IntVar(&f.trials, "trials", 6, "hunts per bug, on disjoint seeds; six give a 95% interval")
+	c.Flags().Uint64Var(&f.from, "seed", 0, "offset added to every seed, to score on fresh seeds")
+	c.Flags().Uint64Var(&f.seeds, "seeds", 0, "maximum seeds per trial; 0: the bug's own budget, usually 2,000")
+	c.Flags().IntVarP(&f.jobs, "jobs", "j", runtime.GOMAXPROCS(0), "trials to run in parallel")
+	c.Flags().StringVar(&f.edit, "edit", "", "score the edit in `FILE`, a bug file or a diff; - is standard input")
+	c.Flags().StringVar(&f.resume, "resume", "", "save finished trials in `FILE` and continue from it")
+	c.Flags().StringVar(&f.csv, "csv", "", "write one row per bug to `FILE`")
+	c.Flags().StringVar(&f.plans, "plans", "", "write the plan that caught each bug to `DIR`")
+	c.Flags().StringVar(&f.program, "program", "", "build tornpage with all bugs as `FILE`, or reuse it; "+zoo.Env+"=BUG FILE replay PLAN enables one")
+	c.Flags().StringVar(&f.source, "source", ".", "directory of the tornpage checkout")
+	c.Flags().BoolVar(&f.whole, "no-shrink", false, "do not shrink the failing plans, which takes most of the time")
+	c.Flags().BoolVar(&f.list, "list", false, "list the bugs and exit")
+}
+
+const (
+	blindCPU = 15 * time.Second
+	// maxTrialSeeds keeps the seeds of different trials disjoint.
+	maxTrialSeeds = 1_000_000
+	maxTrials     = 1000
+)
+
+// complete applies the defaults of --blind and validates the flags.
+func (f *zooFlags) complete(c *cobra.Command) error {
+	if given := c.Flags().Changed; f.blind {
+		if !given("trials") {
+			f.trials = 1
+		}
+		if !given("cpu") && !given("seeds") {
+			f.cpu = blindCPU
+		}
+		f.whole = f.whole || !given("no-shrink")
+	}
+	if f.cpu > 0 && f.seeds == 0 {
+		f.seeds = maxTrialSeeds
+	}
+	switch {
+	case f.trials < 1 || f.trials > maxTrials:
+		return usage(fmt.Errorf("--trials %d: must be between 1 and %d", f.trials, maxTrials), "try: --trials 1")
+	case f.cpu < 0:
+		return usage(fmt.Errorf("--cpu %v: must not be negative", f.cpu), "try: --cpu 15s")
+	}
+	return nil
 }
 
 // plantedCommand answers tornpage zoo, which starts a program with bugs.
@@ -119,7 +171,7 @@ func (a *app) zoo(ctx context.Context, f *zooFlags, names []string) error {
 		}
 		defer func() { _ = s.Journal.Close() }()
 	}
-	step, done := a.progress(uint64(len(s.Bugs)*s.Trials), "hunts")
+	step, done := a.progress(uint64(len(s.Bugs)*s.Trials), "trials")
 	s.Step = step
 	scores, err := s.Run(ctx)
 	done()
@@ -127,9 +179,9 @@ func (a *app) zoo(ctx context.Context, f *zooFlags, names []string) error {
 	if err == nil {
 		return shown
 	}
-	next := "with --resume FILE a run that is stopped goes on where it was"
+	next := "use --resume FILE to make the run resumable"
 	if f.resume != "" {
-		next = "what was found is kept; the same command goes on"
+		next = "finished trials are saved; run the same command to continue"
 	}
 	if ctx.Err() != nil {
 		err = errors.New("interrupted")
@@ -141,46 +193,69 @@ func (a *app) zoo(ctx context.Context, f *zooFlags, names []string) error {
 	return e
 }
 
-// scoring builds what the scoreboard needs.
+// scoring selects the bugs and builds the programs that run them.
 func (a *app) scoring(ctx context.Context, f *zooFlags, root, dir string, names []string) (s planted.Scoring, err error) {
-	s.Trials, s.Jobs, s.Shrink = f.trials, f.jobs, !f.whole
+	s = planted.Scoring{Trials: f.trials, Jobs: f.jobs, Shrink: !f.whole, CPU: f.cpu, From: f.from}
+	if s.Strategy, err = experiments.FindStrategy(f.strategy); err != nil {
+		return s, usage(err, "leave --strategy out")
+	}
+	if a.errTTY {
+		fmt.Fprintln(a.err, "compiling the planted bugs ...")
+	}
 	if f.edit != "" {
-		b, err := readEdit(f.edit)
-		if err != nil {
-			return s, err
-		}
-		with, without, err := planted.BuildEdit(ctx, root, dir, b)
-		if err != nil {
-			return s, usage(err, "mend the edit; tornpage zoo --help shows its form")
-		}
-		s.Bugs, s.Without = []zoo.Bug{b}, without
-		s.With = func(zoo.Bug) planted.Program { return with }
-		return s, nil
+		err = f.buildEdit(ctx, &s, root, dir)
+	} else {
+		err = f.buildZoo(ctx, &s, root, dir, names)
 	}
-	all, err := zoo.All(root)
-	if err != nil {
-		return s, unknown(err, "mend the bug file")
-	}
-	if s.Bugs, err = chosen(all, names); err != nil {
-		return s, err
+	if ctx.Err() != nil {
+		return s, unknown(errors.New("interrupted while compiling"), "run the command again")
 	}
 	for i := range s.Bugs {
-		if f.seeds > 0 {
-			s.Bugs[i].Seeds = f.seeds
+		s.Bugs[i].Seeds = cmp.Or(f.seeds, s.Bugs[i].Seeds)
+		if f.blind {
+			s.Bugs[i].Hunts = nil
 		}
 	}
-	program := f.program
-	if program == "" {
-		program = filepath.Join(dir, "tornpage-bugs")
+	return s, err
+}
+
+func (f *zooFlags) buildEdit(ctx context.Context, s *planted.Scoring, root, dir string) error {
+	b, err := readEdit(f.edit)
+	if err != nil {
+		return err
 	}
-	if _, err := os.Stat(program); err != nil {
-		if err := planted.Build(ctx, root, program, all); err != nil {
-			return s, unknown(err, "go test ./faults/zoo says more")
-		}
+	with, without, err := planted.BuildEdit(ctx, root, dir, b)
+	if err != nil {
+		return usage(err, "fix the edit; tornpage zoo --help shows the format")
+	}
+	s.Bugs, s.Without = []zoo.Bug{b}, without
+	s.With = func(zoo.Bug) planted.Program { return with }
+	return nil
+}
+
+func (f *zooFlags) buildZoo(ctx context.Context, s *planted.Scoring, root, dir string, names []string) error {
+	all, err := zoo.All(root)
+	if err != nil {
+		return unknown(err, "fix the bug file")
+	}
+	if s.Bugs, err = chosen(all, names); err != nil {
+		return err
+	}
+	program, err := filepath.Abs(cmp.Or(f.program, filepath.Join(dir, "tornpage-bugs")))
+	if err != nil {
+		return unknown(err, "give --program an absolute path")
+	}
+	if f.program == "" {
+		err = planted.BuildServer(ctx, root, program, s.Bugs)
+	} else if _, err = os.Stat(program); err != nil {
+		err = planted.Build(ctx, root, program, all)
+	}
+	if err != nil {
+		return unknown(err, "run go test ./faults/zoo for details")
 	}
 	s.Without.Path = program
 	s.With = func(b zoo.Bug) planted.Program { return planted.Program{Path: program, Bug: b.Name} }
-	return s, nil
+	return nil
 }
 
 // chosen are the bugs that names, patterns and folders choose.
@@ -193,7 +268,7 @@ func chosen(all []zoo.Bug, names []string) (bugs []zoo.Bug, err error) {
 	}
 	for _, n := range names {
 		if !slices.ContainsFunc(all, func(b zoo.Bug) bool { return fits(b, n) }) {
-			return nil, usage(fmt.Errorf("no planted bug fits %q", n), "try: tornpage zoo --list")
+			return nil, usage(fmt.Errorf("no planted bug matches %q", n), "try: tornpage zoo --list")
 		}
 	}
 	for _, b := range all {
@@ -216,7 +291,7 @@ func readEdit(file string) (zoo.Bug, error) {
 	}
 	b, err := parse(file, text)
 	if err != nil {
-		return b, usage(err, "tornpage zoo --help shows the form")
+		return b, usage(err, "tornpage zoo --help shows the format")
 	}
 	return b, nil
 }

@@ -26,7 +26,7 @@ func TestZooAsks(t *testing.T) {
 
 	_, stderr, code = call("zoo", "--source", source, "no-such-*")
 	require.Equal(t, exitUsage, code)
-	require.Contains(t, stderr, `no planted bug fits "no-such-*"`)
+	require.Contains(t, stderr, `no planted bug matches "no-such-*"`)
 
 	const edit = "edit engine/local/writer.go\n<<<<\n\ts.syncSegment()\n\ts.stats.Flushes++\n====\n>>>>\n"
 	require.NoError(t, os.WriteFile("my.bug", []byte(edit), 0o600))

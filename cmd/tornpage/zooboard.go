@@ -3,15 +3,19 @@ package main
 import (
 	"cmp"
 	"encoding/csv"
-	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"time"
 
 	"tornpage/experiments/report"
+	"tornpage/faults"
 	"tornpage/faults/zoo"
+	"tornpage/internal/outfile"
 )
 
 type bugJSON struct {
@@ -30,6 +34,10 @@ type bugJSON struct {
 	Coverage float64        `json:"interval_percent"`
 	Plan     string         `json:"plan,omitempty"` // that caught it first
 	Small    *smallJSON     `json:"minimal,omitempty"`
+	Blind    bool           `json:"blind"`
+	CPU      float64        `json:"cpu_seconds"`        // median of the trials
+	Scenario string         `json:"scenario,omitempty"` // of Plan
+	Reached  uint64         `json:"seeds_reaching_edit"`
 }
 
 type smallJSON struct {
@@ -48,12 +56,17 @@ func bugOf(s zoo.Score) bugJSON {
 	j := bugJSON{
 		Bug: s.Bug.Name, Breaks: s.Bug.Breaks, Origin: s.Bug.Origin, Caught: s.Checks(), Alone: s.Alone(), Apart: s.Apart(),
 		Trials: len(s.Trials), Escaped: s.Escaped(), Median: e.Median, Low: e.Low, High: e.High, Coverage: e.Percent,
+		Blind: len(s.Bug.Hunts) == 0, CPU: s.CPU().Seconds(),
 	}
 	for _, t := range s.Trials {
 		j.Seeds = append(j.Seeds, t.Seeds)
+		j.Reached += t.Reached
 		if j.Plan == "" {
 			j.Plan = t.Found.Plan
 		}
+	}
+	if p, err := faults.Parse(j.Bug, j.Plan); err == nil {
+		j.Scenario = p.Scenario
 	}
 	if m := s.Small(); m != nil {
 		j.Small = &smallJSON{m.Faults, m.Operations, m.Clients, m.Settings, m.Events, m.Tries, m.Without, m.Plan}
@@ -86,42 +99,55 @@ func (a *app) board(f *zooFlags, scores []zoo.Score) error {
 	if len(escaped) == 0 {
 		return nil
 	}
-	return &exit{exitViolation, fmt.Errorf("%s escaped: %s\ntry: give the bug a hunt that makes its race likely (faults/zoo/doc.go), or mend the check that is blind",
+	return &exit{exitViolation, fmt.Errorf("%s escaped: %s\ntry: a larger budget (--cpu, --seeds); docs/hunting.md says what to do about an escape",
 		plural(len(escaped), "bug"), strings.Join(escaped, ", "))}
 }
 
 func (a *app) showBoard(f *zooFlags, scores []zoo.Score) {
-	t := newTable("bug", "seeds to detection", "smallest plan", "caught by", "origin")
+	if len(scores) == 0 {
+		return
+	}
+	t := newTable("bug", "seeds to detection", "CPU seconds", "scenario", "shrunk plan", "caught by")
+	alone := map[string]int{}
 	for _, s := range scores {
-		seeds := s.Estimate().String()
-		if n := s.Escaped(); n > 0 {
-			seeds += a.paint(red, fmt.Sprintf(" escaped %d of %d", n, len(s.Trials)))
+		b, seeds := bugOf(s), s.Estimate().String()
+		if b.Escaped > 0 {
+			seeds += a.paint(red, fmt.Sprintf(" escaped %d of %d", b.Escaped, b.Trials))
 		}
-		caught := cmp.Or(s.CaughtBy(), a.paint(red, "nothing"))
-		if apart := s.Apart(); apart != "" {
-			caught += "; apart: " + apart
+		caught := cmp.Or(s.CaughtBy(), a.paint(red, "nothing")+"; the edited code ran in "+plural(b.Reached, "seed"))
+		if b.Apart != "" {
+			caught += "; not counted: " + b.Apart
 		}
-		origin, _, _ := strings.Cut(report.Fold(s.Bug.Origin, 70), "\n")
-		t.AppendRow([]any{s.Bug.Name, seeds, sizeOf(s.Small()), caught, origin})
+		t.AppendRow([]any{b.Bug, seeds, fmt.Sprintf("%.2f", b.CPU), cmp.Or(b.Scenario, "-"), sizeOf(s.Small()), caught})
+		alone[b.Alone]++
 	}
 	a.print(t)
 	if f.edit != "" {
 		a.showCatch(scores[0])
 		return
 	}
-	alone := map[string][]string{}
-	for _, s := range scores {
-		if c := s.Alone(); c != "" {
-			alone[c] = append(alone[c], s.Bug.Name)
-		}
+	a.showDetectionTimes(scores)
+	delete(alone, "")
+	var counts []string
+	for _, check := range slices.Sorted(maps.Keys(alone)) {
+		counts = append(counts, fmt.Sprintf("%s %d", check, alone[check]))
 	}
-	fmt.Fprintln(a.out, "\ncaught by one check alone:")
-	t = newTable()
-	for _, c := range zoo.Checks() {
-		names := strings.Join(alone[c], ", ")
-		t.AppendRow([]any{c, fmt.Sprint(len(alone[c])), report.Fold(names, 110)})
+	if counts != nil {
+		fmt.Fprintln(a.out, report.Fold("Bugs caught by one check only: "+strings.Join(counts, ", "), 110))
 	}
-	a.print(t)
+}
+
+// showDetectionTimes prints the score, and a bar chart of the bugs caught by CPU time.
+func (a *app) showDetectionTimes(scores []zoo.Score) {
+	caught := slices.DeleteFunc(slices.Clone(scores), func(s zoo.Score) bool { return s.Escaped() > 0 })
+	fmt.Fprintf(a.out, "\nCaught %d of %s (%.1f%%)\n", len(caught), plural(len(scores), "bug"), 100*float64(len(caught))/float64(len(scores)))
+	if len(caught) < 2 {
+		return
+	}
+	for _, limit := range []time.Duration{100 * time.Millisecond, time.Second, 5 * time.Second, blindCPU} {
+		n := len(slices.DeleteFunc(slices.Clone(caught), func(s zoo.Score) bool { return s.CPU() > limit }))
+		fmt.Fprintf(a.out, "  within %5v of CPU time %4d  %s\n", limit, n, strings.Repeat("#", 40*n/len(scores)))
+	}
 }
 
 // showCatch says what an edit did, and the smallest plan in which it does.
@@ -134,7 +160,7 @@ func (a *app) showCatch(s zoo.Score) {
 		if t.Small != nil {
 			fmt.Fprintf(a.out, "\n%s", t.Small.Plan)
 		}
-		a.next("keep the plan as FILE and the edit in the checkout: go run ./cmd/tornpage replay FILE")
+		a.next("save the plan as FILE, apply the edit, and run: go run ./cmd/tornpage replay FILE")
 		return
 	}
 }
@@ -164,7 +190,7 @@ func (f *zooFlags) write(scores []zoo.Score, all []bugJSON) error {
 			plan = b.Small.Plan
 		}
 		if err == nil && plan != "" {
-			err = os.WriteFile(filepath.Join(f.plans, b.Bug+".plan"), []byte(plan), 0o644)
+			err = outfile.WriteBytes(filepath.Join(f.plans, b.Bug+".plan"), []byte(plan))
 		}
 	}
 	if err != nil {
@@ -174,28 +200,24 @@ func (f *zooFlags) write(scores []zoo.Score, all []bugJSON) error {
 }
 
 func writeBugs(name string, scores []zoo.Score, all []bugJSON) error {
-	file, err := os.Create(name)
-	if err != nil {
-		return err
-	}
-	w := csv.NewWriter(file)
-	rows := [][]string{{"bug", "origin", "caught_by", "alone", "trials", "escaped", "median", "low", "high", "interval_percent", "faults", "operations"}}
+	rows := [][]string{{"bug", "origin", "caught_by", "alone", "trials", "escaped", "median", "low", "high", "interval_percent", "faults", "operations", "blind", "cpu_seconds", "scenario"}}
 	for i, b := range all {
 		faults, operations := "", ""
 		if b.Small != nil {
 			faults, operations = fmt.Sprint(b.Small.Faults), fmt.Sprint(b.Small.Operations)
 		}
 		rows = append(rows, []string{b.Bug, b.Origin, scores[i].CaughtBy(), b.Alone, fmt.Sprint(b.Trials), fmt.Sprint(b.Escaped),
-			fmt.Sprint(b.Median), fmt.Sprint(b.Low), fmt.Sprint(b.High), fmt.Sprintf("%.1f", b.Coverage), faults, operations})
+			fmt.Sprint(b.Median), fmt.Sprint(b.Low), fmt.Sprint(b.High), fmt.Sprintf("%.1f", b.Coverage), faults, operations,
+			fmt.Sprint(b.Blind), fmt.Sprintf("%.3f", b.CPU), b.Scenario})
 	}
-	return errors.Join(w.WriteAll(rows), file.Close())
+	return outfile.Write(name, func(w io.Writer) error { return csv.NewWriter(w).WriteAll(rows) })
 }
 
 // listBugs prints what may be hunted.
 func (a *app) listBugs(root string, names []string) error {
 	bugs, err := zoo.All(root)
 	if err != nil {
-		return unknown(err, "mend the bug file")
+		return unknown(err, "fix the bug file")
 	}
 	if bugs, err = chosen(bugs, names); err != nil {
 		return err

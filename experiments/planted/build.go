@@ -11,11 +11,33 @@ import (
 // Build builds the one program that has all the bugs of the checkout at root.
 // Which of them is on is decided when it starts.
 func Build(ctx context.Context, root, program string, bugs []zoo.Bug) error {
+	return buildBugs(ctx, root, program, "cmd/tornpage", bugs)
+}
+
+// BuildServer is like Build, but faster: its program has no command but Serve.
+func BuildServer(ctx context.Context, root, program string, bugs []zoo.Bug) error {
+	return buildBugs(ctx, root, program, serverDir, bugs)
+}
+
+func buildBugs(ctx context.Context, root, program, main string, bugs []zoo.Bug) error {
 	overlay, err := zoo.Overlay(root, bugs)
+	if err == nil {
+		err = addProbes(root, overlay, bugs)
+	}
 	if err != nil {
 		return err
 	}
-	return build(ctx, root, program, overlay)
+	return build(ctx, root, program, main, overlay)
+}
+
+// serverDir is the main package that only serves runs.
+const serverDir = "experiments/planted/internal/server"
+
+// addProbes instruments the edited packages and lets Serve read the probes.
+func addProbes(root string, overlay map[string]string, bugs []zoo.Bug) error {
+	err := zoo.AddProbes(root, overlay, bugs)
+	overlay["experiments/planted/overlay_probes.go"] = "package planted\nimport `" + zoo.ProbePackage + "`\nfunc init() { takeProbes = probe.Take }\n"
+	return err
 }
 
 // BuildEdit builds a program with one bug, whose edits may be anywhere in a
@@ -25,19 +47,20 @@ func BuildEdit(ctx context.Context, root, dir string, b zoo.Bug) (with, without 
 	if err != nil {
 		return with, without, err
 	}
-	for _, files := range []map[string]string{edited, original} {
-		for name, text := range files { // so that the compiler names the file
-			files[name] = "//line " + name + ":1\n" + text
-		}
+	if err = addProbes(root, edited, []zoo.Bug{b}); err != nil {
+		return with, without, err
+	}
+	for name := range original { // so that the compiler names the file
+		edited[name] = "//line " + name + ":1\n" + edited[name]
 	}
 	with.Path, without.Path = filepath.Join(dir, "edited"), filepath.Join(dir, "plain")
-	if err = build(ctx, root, with.Path, edited); err == nil {
-		err = build(ctx, root, without.Path, original)
+	if err = build(ctx, root, with.Path, serverDir, edited); err == nil {
+		err = build(ctx, root, without.Path, serverDir, original)
 	}
 	return with, without, err
 }
 
-func build(ctx context.Context, root, program string, overlay map[string]string) error {
+func build(ctx context.Context, root, program, main string, overlay map[string]string) error {
 	dir, err := os.MkdirTemp("", "tornpage-overlay")
 	if err != nil {
 		return err
@@ -46,5 +69,9 @@ func build(ctx context.Context, root, program string, overlay map[string]string)
 	if program, err = filepath.Abs(program); err != nil {
 		return err
 	}
-	return zoo.Go(ctx, root, dir, overlay, "build", "-o", program, "./cmd/tornpage")
+	args := []string{"-o", program}
+	if main == serverDir {
+		args = append(args, "-ldflags=-s -w") // nobody debugs it
+	}
+	return zoo.Go(ctx, root, dir, overlay, "build", append(args, "./"+main)...)
 }

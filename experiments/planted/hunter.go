@@ -3,6 +3,7 @@ package planted
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments"
@@ -16,12 +17,15 @@ func rangeOf(trial int) uint64 { return 1_000_000 * uint64(trial+1) }
 // Hunter runs the hunts of one bug, one seed after the other.
 type Hunter struct {
 	with, without process
+	survey        *survey
+	strategy      experiments.Strategy // of blind trials; nil: the default
+	cpu           time.Duration        // budget of a trial; 0: none
 }
 
 // NewHunter makes a hunter from the program with the bug and the one without.
 // Close ends their processes.
 func NewHunter(with, without Program) *Hunter {
-	return &Hunter{with: process{program: with}, without: process{program: without}}
+	return &Hunter{with: process{program: with}, without: process{program: without}, survey: &survey{}}
 }
 
 // use takes another program with a bug.
@@ -39,15 +43,25 @@ func (h *Hunter) Close() {
 }
 
 // Trial runs seeds from the first on until a check catches the bug or its
-// budget is spent.
+// budget is spent. A bug without hints is hunted blind.
 func (h *Hunter) Trial(ctx context.Context, b zoo.Bug, first uint64) (zoo.Trial, error) {
 	t := zoo.Trial{Apart: map[zoo.Kind]int{}, Found: zoo.Sighting{Kind: zoo.Green}}
+	run, err := h.runner(ctx, b)
+	if err != nil {
+		return t, err
+	}
 	for t.Seeds < b.Seeds {
-		s, err := h.Seed(ctx, b, first+t.Seeds)
+		s, a, err := run(first + t.Seeds)
 		if err != nil {
 			return t, err
 		}
 		t.Seeds++
+		if b.Reach(a.Probes) == zoo.ReachedFunction {
+			t.Reached++
+		}
+		if t.CPU += a.CPU; h.cpu > 0 && t.CPU > h.cpu {
+			break
+		}
 		switch s.Kind {
 		case zoo.Green:
 		case zoo.Caught:
@@ -66,20 +80,54 @@ func (h *Hunter) Trial(ctx context.Context, b zoo.Bug, first uint64) (zoo.Trial,
 // Seed runs one seed of a bug's hunt, and if a check caught the bug, the same
 // plan without the bug (rule Z5).
 func (h *Hunter) Seed(ctx context.Context, b zoo.Bug, seed uint64) (zoo.Sighting, error) {
-	p, err := b.Plan(seed, drawPlan)
+	run, err := h.runner(ctx, b)
 	if err != nil {
-		return zoo.Sighting{}, fmt.Errorf("bug %s: %w", b.Name, err)
+		return zoo.Sighting{}, err
 	}
-	s, err := h.with.sight(ctx, p)
+	s, _, err := run(seed)
+	return s, err
+}
+
+// runner returns a function that draws and runs the plan of a seed: by the bug's
+// hints if it has any, and otherwise as a plain hunt of a picked scenario would.
+func (h *Hunter) runner(ctx context.Context, b zoo.Bug) (func(seed uint64) (zoo.Sighting, answer, error), error) {
+	if len(b.Hunts) > 0 {
+		return func(seed uint64) (zoo.Sighting, answer, error) {
+			p, err := b.Plan(seed, drawPlan)
+			if err != nil {
+				return zoo.Sighting{}, answer{}, fmt.Errorf("bug %s: %w", b.Name, err)
+			}
+			return h.compare(ctx, p)
+		}, nil
+	}
+	probed := &h.without
+	if h.with.program.Path != h.without.program.Path { // of BuildEdit
+		probed = &h.with
+	}
+	samples, err := h.survey.take(ctx, probed)
+	picker, strategy := newPicker(b, samples), h.strategy
+	if strategy == nil {
+		strategy = experiments.Correlated{}
+	}
+	return func(seed uint64) (zoo.Sighting, answer, error) {
+		c := picker.next()
+		s, a, err := h.compare(ctx, strategy.Plan(c.scenario, seed))
+		picker.record(c, a.Events, a.Probes)
+		return s, a, err
+	}, err
+}
+
+// compare runs a plan with the bug and, if a check fails, without it.
+func (h *Hunter) compare(ctx context.Context, p faults.Plan) (zoo.Sighting, answer, error) {
+	s, a, err := h.with.sight(ctx, p)
 	if err != nil || s.Kind != zoo.Caught {
-		return s, err
+		return s, a, err
 	}
-	plain, err := h.without.sight(ctx, p)
-	if err != nil || plain.Kind == zoo.Green {
-		return s, err
+	plain, _, err := h.without.sight(ctx, p)
+	if err == nil && plain.Kind != zoo.Green {
+		s.Kind, s.What = zoo.Tainted, plain.What
 	}
-	s.Kind, s.What = zoo.Tainted, plain.What
-	return s, nil
+	return s, a, err
 }
 
 // Shrink looks for the smallest plan that fails as the one that caught a bug
@@ -89,14 +137,14 @@ func (h *Hunter) Shrink(ctx context.Context, s zoo.Sighting) (*zoo.Small, error)
 	if err != nil {
 		return nil, err
 	}
-	a, died, err := h.with.run(ctx, p, true)
+	a, died, err := h.with.ask(ctx, p, order{Shrink: true})
 	if err != nil || died != zoo.Green || a.Small == nil {
 		return nil, err
 	}
 	if p, err = faults.Parse("shrunk", a.Small.Plan); err != nil {
 		return nil, err
 	}
-	plain, err := h.without.sight(ctx, p)
+	plain, _, err := h.without.sight(ctx, p)
 	if err != nil || plain.Kind != zoo.Green {
 		return nil, err
 	}
@@ -113,10 +161,10 @@ func drawPlan(scenario string, seed uint64) (faults.Plan, error) {
 }
 
 // sight runs a plan and says what became of it.
-func (p *process) sight(ctx context.Context, plan faults.Plan) (zoo.Sighting, error) {
-	a, died, err := p.run(ctx, plan, false)
+func (p *process) sight(ctx context.Context, plan faults.Plan) (zoo.Sighting, answer, error) {
+	a, died, err := p.ask(ctx, plan, order{})
 	if err != nil {
-		return zoo.Sighting{}, err
+		return zoo.Sighting{}, a, err
 	}
 	s := a.sighting()
 	if died != zoo.Green {
@@ -126,7 +174,7 @@ func (p *process) sight(ctx context.Context, plan faults.Plan) (zoo.Sighting, er
 	if s.Kind != zoo.Green {
 		s.Plan = faults.Print(plan)
 	}
-	return s, nil
+	return s, a, nil
 }
 
 // sighting is rule Z4.

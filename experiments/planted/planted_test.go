@@ -20,7 +20,7 @@ func TestZoo(t *testing.T) {
 	bugs, err := zoo.All(root)
 	require.NoError(t, err)
 	program := filepath.Join(t.TempDir(), "program")
-	require.NoError(t, Build(t.Context(), root, program, bugs))
+	require.NoError(t, BuildServer(t.Context(), root, program, bugs))
 
 	// With no bug on, the overlay changes nothing (rule Z3).
 	p, err := bugs[0].Plan(1, drawPlan)
@@ -28,7 +28,7 @@ func TestZoo(t *testing.T) {
 	plain, err := experiments.Run(p, experiments.Options{})
 	require.NoError(t, err)
 	off := process{program: Program{Path: program}}
-	a, _, err := off.run(t.Context(), p, false)
+	a, _, err := off.ask(t.Context(), p, order{})
 	require.NoError(t, err)
 	require.Equal(t, plain.Hash, a.Hash, "the overlay without a bug is another engine")
 	require.Zero(t, off.end())

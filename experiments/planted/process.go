@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"strings"
 	"time"
 
 	"tornpage/faults"
@@ -38,11 +39,13 @@ type process struct {
 	in      io.WriteCloser
 	out     *json.Decoder
 	stderr  bytes.Buffer
+	cpu     time.Duration // of the runs that it has answered
 }
 
 func (p *process) start(ctx context.Context) error {
 	p.cmd = exec.CommandContext(ctx, p.program.Path, Command)
-	p.cmd.Env = append(os.Environ(), zoo.Env+"="+p.program.Bug)
+	p.cmd.Env = append(os.Environ(), zoo.Env+"="+p.program.Bug, "GOMAXPROCS=1")
+	p.cpu = 0
 	p.stderr.Reset()
 	p.cmd.Stderr = &p.stderr
 	in, err := p.cmd.StdinPipe()
@@ -57,9 +60,9 @@ func (p *process) start(ctx context.Context) error {
 	return p.cmd.Start()
 }
 
-// run runs a plan, or shrinks it. A kind other than Green says that the process
+// ask runs a plan, or shrinks it. A kind other than Green says that the process
 // did not live to answer.
-func (p *process) run(ctx context.Context, plan faults.Plan, small bool) (a answer, died zoo.Kind, err error) {
+func (p *process) ask(ctx context.Context, plan faults.Plan, o order) (a answer, died zoo.Kind, err error) {
 	if p.cmd == nil {
 		if err := p.start(ctx); err != nil {
 			p.cmd = nil
@@ -67,19 +70,23 @@ func (p *process) run(ctx context.Context, plan faults.Plan, small bool) (a answ
 		}
 	}
 	patience := silence
-	if small {
+	if o.Shrink {
 		patience = shrinking
 	}
 	guard := time.AfterFunc(patience, func() { _ = p.cmd.Process.Kill() })
-	err = json.NewEncoder(p.in).Encode(order{Plan: faults.Print(plan), Shrink: small})
+	o.Plan = faults.Print(plan)
+	err = json.NewEncoder(p.in).Encode(o)
 	if err == nil {
 		err = p.out.Decode(&a)
 	}
 	silent := !guard.Stop()
 	if err == nil {
+		p.cpu += a.CPU
 		return a, zoo.Green, nil
 	}
+	cmd := p.cmd
 	ended := p.end()
+	a.Events, a.CPU = maxEvents, max(0, cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime()-p.cpu)
 	switch {
 	case ctx.Err() != nil:
 		return a, zoo.Green, context.Cause(ctx)
@@ -89,6 +96,9 @@ func (p *process) run(ctx context.Context, plan faults.Plan, small bool) (a answ
 	case ended == exitMemory:
 		a.Failure = p.stderr.String()
 		return a, zoo.Memory, nil
+	case bytes.Contains(p.stderr.Bytes(), []byte("\ngoroutine ")) && p.cpu > 0: // a stack overflow, or a panic in a checker
+		a.Failure, _, _ = strings.Cut(p.stderr.String(), "\n")
+		return a, zoo.Panic, nil
 	}
 	return a, zoo.Green, fmt.Errorf("%s seed %d: the program ended with code %d: %w\n%s", plan.Scenario, plan.Seed, ended, err, tail(p.stderr.Bytes()))
 }

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"tornpage/experiments"
 	"tornpage/experiments/compare"
 	"tornpage/faults/zoo"
 )
@@ -24,6 +26,13 @@ type Scoring struct {
 	Shrink  bool             // also look for the smallest plan, once a bug
 	Journal *compare.Journal // has the trials of an earlier run; nil: none are kept
 	Step    func()           // if set, called after every trial, by one goroutine at a time
+
+	// From is added to every seed.
+	From uint64
+	// Strategy draws the plans for bugs without hints; nil: the default.
+	Strategy experiments.Strategy
+	// CPU, if not 0, ends a trial once its runs have taken so much CPU time.
+	CPU time.Duration
 }
 
 // errNew says that a journal does not have a trial yet.
@@ -33,8 +42,9 @@ var errNew = errors.New("not in the journal")
 func (s Scoring) Run(ctx context.Context) ([]zoo.Score, error) {
 	jobs := max(1, s.Jobs)
 	hunters := make(chan *Hunter, jobs)
+	shared := &survey{}
 	for range jobs {
-		h := &Hunter{without: process{program: s.Without}}
+		h := &Hunter{without: process{program: s.Without}, survey: shared, strategy: s.Strategy, cpu: s.CPU}
 		defer h.Close()
 		hunters <- h
 	}
@@ -76,6 +86,12 @@ func (s Scoring) Run(ctx context.Context) ([]zoo.Score, error) {
 func (s Scoring) trial(ctx context.Context, h *Hunter, one *sync.Mutex, b zoo.Bug, trial int) (zoo.Trial, error) {
 	sum := sha256.Sum256(fmt.Append(nil, b)) // a bug that was changed is run again
 	name := fmt.Sprintf("%s %x trial %d", b.Name, sum[:4], trial)
+	if s.Strategy != nil && len(b.Hunts) == 0 {
+		name += " " + s.Strategy.Name()
+	}
+	if s.CPU > 0 || s.From > 0 {
+		name += fmt.Sprintf(" for %v from %d", s.CPU, s.From)
+	}
 	one.Lock()
 	t, err := compare.Once(s.Journal, name, func() (zoo.Trial, error) { return zoo.Trial{}, errNew })
 	one.Unlock()
@@ -83,7 +99,7 @@ func (s Scoring) trial(ctx context.Context, h *Hunter, one *sync.Mutex, b zoo.Bu
 		return t, err
 	}
 	h.use(s.With(b))
-	if t, err = h.Trial(ctx, b, rangeOf(trial)); err != nil {
+	if t, err = h.Trial(ctx, b, s.From+rangeOf(trial)); err != nil {
 		return t, err
 	}
 	if s.Shrink && trial == 0 && !t.Escaped() {

@@ -1,6 +1,7 @@
 package planted
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,7 +21,7 @@ import (
 
 // Bounds of a run with a planted bug, which may go on for ever or eat memory.
 const (
-	maxEvents = 3_000_000 // a sound run has some 20,000
+	maxEvents = 3_000_000 // most correct runs have 20,000 to 500,000
 	maxMemory = 1 << 30   // bytes of heap
 )
 
@@ -30,8 +31,9 @@ const exitMemory = 3
 // order is what a program is asked for: a run, or a search for the smallest plan
 // that fails like this one.
 type order struct {
-	Plan   string // its text
-	Shrink bool   `json:",omitempty"`
+	Plan      string // its text
+	Shrink    bool   `json:",omitempty"`
+	MaxEvents uint64 `json:",omitempty"` // 0: maxEvents
 }
 
 // answer is what became of a run.
@@ -43,7 +45,13 @@ type answer struct {
 	Events   uint64             `json:",omitempty"`
 	Hash     uint64             `json:",omitempty"`
 	Small    *zoo.Small         `json:",omitempty"` // the smallest plan, if that was asked for
+	Probes   []string           `json:",omitempty"` // that the run reached; see zoo.AddProbes
+	CPU      time.Duration      `json:",omitempty"`
 }
+
+// takeProbes returns the probes reached since its last call. An overlay with
+// probes replaces it.
+var takeProbes = func() []string { return nil }
 
 // Serve is what a program with planted bugs does when it is asked by a Hunter:
 // it reads plans, runs them, and says what became of each, a line of JSON for
@@ -66,10 +74,12 @@ func Serve(in io.Reader, out io.Writer) error {
 		if err != nil {
 			return err
 		}
-		a, err := carryOut(p, o.Shrink, experiments.Options{MaxEvents: maxEvents, Checker: &checker, Reuse: &reuse})
+		begin := cpuTime()
+		a, err := carryOut(p, o.Shrink, experiments.Options{MaxEvents: cmp.Or(o.MaxEvents, maxEvents), Checker: &checker, Reuse: &reuse})
 		if err != nil {
 			return err
 		}
+		a.Probes, a.CPU = takeProbes(), cpuTime()-begin
 		if err := answers.Encode(a); err != nil {
 			return err
 		}

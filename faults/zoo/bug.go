@@ -17,7 +17,7 @@ type Bug struct {
 	Required bool   // every run of go test hunts it
 	Breaks   string // the invariant, in words, with the rule's name
 	Origin   string // where such a bug was seen, or "own"
-	Hunts    []Hunt // where it should be caught; seeds take them in turn
+	Hunts    []Hunt // hints, which seeds take in turn; none: it is hunted blind
 	Seeds    uint64 // within so many seeds a check must have caught it
 	Edits    []Edit
 }
@@ -40,8 +40,8 @@ type Edit struct {
 // Over lays the hunt over a plan: its settings win, its steps are added before
 // a closing quiet step, which ends them with all others.
 func (h Hunt) Over(p faults.Plan) faults.Plan {
-	p.Params = set(p.Params, h.Params)
-	p.Config = set(p.Config, h.Config)
+	p.Params = faults.WithValues(p.Params, h.Params...)
+	p.Config = faults.WithValues(p.Config, h.Config...)
 	at := len(p.Steps)
 	if at > 0 {
 		if _, quiet := p.Steps[at-1].Action.(faults.Quiet); quiet {
@@ -52,22 +52,14 @@ func (h Hunt) Over(p faults.Plan) faults.Plan {
 	return p
 }
 
-func set(kvs, over []faults.KV) []faults.KV {
-	kvs = slices.Clone(kvs)
-	for _, o := range over {
-		i := slices.IndexFunc(kvs, func(kv faults.KV) bool { return kv.Key == o.Key })
-		if i < 0 {
-			kvs = append(kvs, o)
-		} else {
-			kvs[i] = o
-		}
-	}
-	return kvs
-}
-
 // Plan lays the hunt whose turn it is over the plan that draw makes of a seed.
+// Package planted chooses the scenarios for a bug without hints; Plan alone
+// uses local/bank for it.
 func (b Bug) Plan(seed uint64, draw func(scenario string, seed uint64) (faults.Plan, error)) (faults.Plan, error) {
-	h := b.Hunts[seed%uint64(len(b.Hunts))]
+	h := Hunt{Scenario: "local/bank"}
+	if len(b.Hunts) > 0 {
+		h = b.Hunts[seed%uint64(len(b.Hunts))]
+	}
 	p, err := draw(h.Scenario, seed)
 	return h.Over(p), err
 }
@@ -89,27 +81,16 @@ func (b Bug) told() error {
 // usualSeeds is the budget of a bug that names none.
 const usualSeeds = 2000
 
-// complete fills in what a bug file may leave out: hunts in the scenarios that
-// run what is edited, each a few seeds long in turn.
+// complete fills in what a bug file may leave out.
 func (b *Bug) complete() {
 	if b.Seeds == 0 {
 		b.Seeds = usualSeeds
 	}
-	if b.Hunts != nil {
-		return
-	}
-	all := []string{"local/bank", "remote/register", "local/register", "remote/mixed", "local/mixed"}
-	for _, storage := range []string{"remote/", "quorum/"} {
-		if slices.ContainsFunc(b.Edits, func(e Edit) bool { return strings.HasPrefix(e.File, "engine/"+storage) }) {
-			all = []string{storage + "register", storage + "mixed", storage + "bank"}
-		}
-	}
-	for _, s := range all {
-		b.Hunts = append(b.Hunts, Hunt{Scenario: s})
-	}
 }
 
-// Checks are the names of the checks that bugs are to be caught by.
+// Checks are the names of the checks of the first designs and workloads.
+//
+// Deprecated: scenarios bring their own checks. Use Score.Checks.
 func Checks() []string {
 	return []string{"dirty", "linear", "views", "durable", "isolation", "ledger", "integrity", "pages", "copies", "restored pages", "restore", "watermarks", "service", "progress"}
 }

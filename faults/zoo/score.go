@@ -1,11 +1,13 @@
 package zoo
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/big"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Kind is how a run with a planted bug ended.
@@ -40,8 +42,10 @@ type Trial struct {
 	Seeds   uint64   // looked at, the one that caught it included
 	Found   Sighting // the one that caught it; Green: it escaped
 	Apart   map[Kind]int
-	Control string // the last plan that was tainted, and why
-	Small   *Small `json:",omitempty"`
+	Control string        // the last plan that was tainted, and why
+	Small   *Small        `json:",omitempty"`
+	CPU     time.Duration `json:",omitempty"` // of the runs with the bug
+	Reached uint64        `json:",omitempty"` // seeds that ran an edited function
 }
 
 // Small is the smallest plan that was found to show a bug.
@@ -74,6 +78,15 @@ func (s Score) Escaped() int {
 		}
 	}
 	return n
+}
+
+// CPU is the median CPU time of the trials.
+func (s Score) CPU() time.Duration {
+	if len(s.Trials) == 0 {
+		return 0
+	}
+	sorted := slices.SortedFunc(slices.Values(s.Trials), func(a, b Trial) int { return cmp.Compare(a.CPU, b.CPU) })
+	return sorted[len(sorted)/2].CPU
 }
 
 // Estimate is the median of seeds to detection, with a distribution-free

@@ -128,7 +128,6 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		b, err := Parse("x.bug", text)
 		if err == nil {
-			require.NotEmpty(t, b.Hunts)
 			require.NotZero(t, b.Seeds)
 		}
 	})

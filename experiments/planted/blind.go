@@ -1,0 +1,113 @@
+package planted
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+
+	"tornpage/experiments"
+	"tornpage/faults"
+	"tornpage/faults/zoo"
+)
+
+// survey records which code each scenario runs and at what cost. It is taken
+// once, with one short run of every scenario, and shared by all trials.
+type survey struct {
+	once    sync.Once
+	samples []sample
+	err     error
+}
+
+type sample struct {
+	scenario experiments.Scenario
+	events   uint64
+	probes   []string
+}
+
+// surveyEvents bounds a run of the survey.
+const surveyEvents = 300_000
+
+// surveyPlan is a scenario at its first sizes, without faults. Like every run it
+// ends with a power cut and a recovery.
+func surveyPlan(sc experiments.Scenario) faults.Plan {
+	first := func(dims []faults.Dim) (kvs []faults.KV) {
+		for _, d := range dims {
+			kvs = append(kvs, faults.KV{Key: d.Key, Value: d.Values[0]})
+		}
+		return kvs
+	}
+	params := faults.WithValues(first(sc.Space.Params), faults.KV{Key: "ops", Value: "80"}, faults.KV{Key: "think", Value: "10ms"})
+	return faults.Plan{Scenario: sc.Name, Params: params, Config: first(sc.Space.Config), Seed: 1}
+}
+
+func (s *survey) take(ctx context.Context, p *process) ([]sample, error) {
+	s.once.Do(func() {
+		for _, sc := range experiments.Scenarios() {
+			if strings.HasPrefix(sc.Name, "demo/") { // its plan is fixed
+				continue
+			}
+			a, died, err := p.ask(ctx, surveyPlan(sc), order{MaxEvents: surveyEvents})
+			if s.err = err; err != nil || died != zoo.Green {
+				s.samples = []sample{{scenario: sc, events: surveyEvents}} // it does run the bug
+				return
+			}
+			s.samples = append(s.samples, sample{sc, a.Events, a.Probes})
+		}
+	})
+	return s.samples, s.err
+}
+
+// picker chooses the scenario for each seed of a blind trial. It ranks the
+// scenarios that run the edited package by how often they run the edited code
+// per simulated event, and divides the events among them by rank. It knows
+// nothing else about the bug, and does not depend on real time.
+type picker struct {
+	bug        zoo.Bug
+	candidates []*candidate
+}
+
+type candidate struct {
+	sample
+	runs, credit uint64 // the survey's run included
+	spent        uint64 // events
+}
+
+// credits is what a run is worth by how close it came to the edit.
+var credits = [...]uint64{zoo.ReachedNothing: 1, zoo.ReachedPackage: 1, zoo.ReachedFile: 4, zoo.ReachedFunction: 64}
+
+func newPicker(b zoo.Bug, samples []sample) *picker {
+	reaches := func(s sample) bool { return b.Reach(s.probes) != zoo.ReachedNothing }
+	p, some := &picker{bug: b}, slices.ContainsFunc(samples, reaches)
+	for _, s := range samples {
+		if !some || reaches(s) {
+			c := &candidate{sample: s}
+			p.record(c, s.events, s.probes)
+			p.candidates = append(p.candidates, c)
+		}
+	}
+	return p
+}
+
+func (p *picker) record(c *candidate, events uint64, probes []string) {
+	c.runs++
+	c.spent += events
+	c.credit += credits[p.bug.Reach(probes)]
+}
+
+// next returns the candidate that is furthest behind its share. The share of
+// rank r, from 0, is proportional to 1/(r+3)², so that the first few keep most
+// of the budget however many scenarios there are.
+func (p *picker) next() *candidate {
+	cost := func(c *candidate) uint64 { return c.events * c.runs / c.credit }
+	slices.SortStableFunc(p.candidates, func(a, b *candidate) int { return cmp.Compare(cost(a), cost(b)) })
+	used := func(rank int) uint64 { return p.candidates[rank].spent * uint64((rank+3)*(rank+3)) }
+	best := 0
+	for rank := range p.candidates {
+		if used(rank) < used(best) {
+			best = rank
+		}
+	}
+	return p.candidates[best]
+}
