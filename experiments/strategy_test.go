@@ -114,3 +114,13 @@ func TestHuntByStrategy(t *testing.T) {
 	}
 	require.NotZero(t, failed)
 }
+
+// The default load makes commits overlap.
+func TestCorrelatedLoadGroupsCommits(t *testing.T) {
+	sc, err := Find("quorum/register")
+	require.NoError(t, err)
+	totals, err := Hunt{Scenario: sc, From: 1, Seeds: 12, Strategy: Correlated{}}.Run(t.Context())
+	require.NoError(t, err)
+	require.Empty(t, totals.Failures)
+	require.GreaterOrEqual(t, 50*totals.Marks["commit.grouped"], totals.Outcomes.All())
+}

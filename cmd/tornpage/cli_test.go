@@ -190,7 +190,7 @@ func TestHunt(t *testing.T) {
 	stdout, stderr, code := call(args...)
 	require.Equal(t, exitViolation, code, stdout+stderr)
 	lines := strings.Split(stdout, "\n")
-	require.Regexp(t, `^local/register: 20 seeds from 1, .*broken in \d+ seeds?.*: .* simulated in 2s .* crash points?, .* fault kinds struck, .* hash [0-9a-f]{16}$`, lines[0])
+	require.Regexp(t, `^local/register: 20 seeds from 1, .*broken in \d+ seeds?.*: .* simulated in 2s .* crash points?, .* fault kinds took effect, .* hash [0-9a-f]{16}$`, lines[0])
 	match := regexp.MustCompile(`replay: tornpage replay (bad/local-register-\d+\.plan)`).FindStringSubmatch(stdout)
 	require.NotNil(t, match, stdout)
 	replayed, _, code := call("replay", match[1])

@@ -1,13 +1,11 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"encoding/csv"
 	"errors"
 	"fmt"
 	"math"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -17,6 +15,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments"
 	"tornpage/faults"
+	"tornpage/internal/outfile"
 )
 
 // Limits of what a hunt says of its failures; the rest is in the CSV file.
@@ -40,11 +39,11 @@ func huntCommand(a *app) *cobra.Command {
 	var f huntFlags
 	c := &cobra.Command{
 		Use:   "hunt SCENARIO",
-		Short: "Search many seeds for runs that break a check",
-		Long: `Runs seed after seed on all cores, for so many seeds or so long, and groups what
-fails by check and cause. The first failure of each of the first causes is cut
-down to a small plan, with a page that explains it. With --resume a hunt goes on
-where it was interrupted: the file has all that was found so far.`,
+		Short: "Search many seeds for runs that fail a check",
+		Long: `Runs seeds on all cores, up to a count or a time limit, and groups the failures
+by check and cause. For each of the first three causes it shrinks one failing
+plan and writes an HTML report. Shrinking keeps the settings given with --set.
+With --resume an interrupted hunt continues where it stopped.`,
 		Example: `  tornpage hunt local/register --seeds 10000
   tornpage hunt local/bank --for 5m -j 2 --resume bank.hunt
   tornpage hunt local/register --seeds 500 --set fpw=off --set checksums=off`,
@@ -66,9 +65,9 @@ where it was interrupted: the file has all that was found so far.`,
 	}
 	f.addSeedFlags(c)
 	f.addHuntFlags(c, 1000)
-	c.Flags().DurationVar(&f.limit, "for", 0, "end after so much real time")
-	c.Flags().StringVar(&f.resume, "resume", "", "keep what was found in this file, and go on from it")
-	c.Flags().IntVar(&f.tries, "shrink", shrinkTries, "runs at most to make a failing plan smaller; 0: leave it as it is")
+	c.Flags().DurationVar(&f.limit, "for", 0, "stop after this much real time")
+	c.Flags().StringVar(&f.resume, "resume", "", "save progress in this file and continue from it")
+	c.Flags().IntVar(&f.tries, "shrink", shrinkTries, "maximum runs spent on shrinking a failing plan; 0: do not shrink")
 	return c
 }
 
@@ -77,7 +76,7 @@ func (a *app) hunt(ctx context.Context, sc experiments.Scenario, f *huntFlags) e
 	if err := a.checkHunt(sc, f); err != nil {
 		return err
 	}
-	before, err := f.before(sc)
+	before, err := f.before(a, sc)
 	if err != nil {
 		return err
 	}
@@ -103,14 +102,18 @@ func (a *app) hunt(ctx context.Context, sc experiments.Scenario, f *huntFlags) e
 		err = e
 	}
 	if t.Seeds > 0 {
-		if e := a.totals(sc, f, t, wall); e != nil {
+		if e := a.totals(ctx, sc, f, t, wall); e != nil {
 			return e
 		}
 	}
 	if err != nil {
 		return a.halted(ctx, err, sc, f, t)
 	}
-	a.hintAfter(sc, f, t)
+	if ctx.Err() != nil && len(t.Failures) > 0 {
+		a.warn("interrupted; continue with tornpage shrink on the plans named above")
+	} else {
+		a.hintAfter(sc, f, t)
+	}
 	return ended(codeOf(t.Worst()))
 }
 
@@ -146,7 +149,7 @@ func (a *app) checkHunt(sc experiments.Scenario, f *huntFlags) error {
 	case f.seeds == 0 || f.seed+f.seeds < f.seed:
 		return usage(fmt.Errorf("--seed %d --seeds %d: want at least one seed, and none above 2^64-1", f.seed, f.seeds), "try: --seeds 100")
 	case f.jobs < 1:
-		return usage(fmt.Errorf("--jobs %d: want at least 1", f.jobs), "leave it out for one a core")
+		return usage(fmt.Errorf("--jobs %d: want at least 1", f.jobs), "the default is one per core")
 	}
 	_, err := f.drawn(sc, f.seed)
 	return err
@@ -159,9 +162,9 @@ func (a *app) halted(ctx context.Context, err error, sc experiments.Scenario, f 
 	}
 	on := fmt.Sprintf("tornpage hunt %s --seed %d --seeds %d%s", sc.Name, f.seed+t.Seeds, f.seeds-t.Seeds, f.again())
 	if f.resume != "" {
-		on = "the same command: " + f.resume + " has what was found"
+		on = "the same command: " + f.resume + " has the results so far"
 	}
-	e := unknown(err, "go on with "+on)
+	e := unknown(err, "continue with "+on)
 	if t.Worst() == checkers.Broken {
 		e.code = exitViolation
 	}
@@ -184,26 +187,21 @@ func rowWriter(name string) (write func([]string) error, finish func() error, er
 	if name == "" {
 		return func([]string) error { return nil }, func() error { return nil }, nil
 	}
-	file, err := os.Create(name)
+	file, err := outfile.Create(name)
 	if err != nil {
 		return nil, nil, unknown(err, "give another file with --csv")
 	}
-	b := bufio.NewWriter(file)
-	w := csv.NewWriter(b)
+	w := csv.NewWriter(file)
 	finish = func() error {
 		w.Flush()
-		err := errors.Join(w.Error(), b.Flush(), file.Close())
-		if err != nil {
-			return fmt.Errorf("%s is not complete: %w", name, err)
-		}
-		return nil
+		return errors.Join(w.Error(), file.Commit())
 	}
 	return w.Write, finish, w.Write(experiments.Columns())
 }
 
 // totals prints the summary, the failures, and what the green does not mean.
-func (a *app) totals(sc experiments.Scenario, f *huntFlags, t *experiments.Totals, wall time.Duration) error {
-	failures := a.failures(sc, f, t)
+func (a *app) totals(ctx context.Context, sc experiments.Scenario, f *huntFlags, t *experiments.Totals, wall time.Duration) error {
+	failures := a.failures(ctx, sc, f, t)
 	if a.json {
 		return a.printJSON(totalsJSON(sc, &f.runFlags, t, wall, failures))
 	}
@@ -211,21 +209,21 @@ func (a *app) totals(sc experiments.Scenario, f *huntFlags, t *experiments.Total
 	if len(t.Failures) > 0 {
 		word = a.paint(red, byCheck(t.Failures))
 	} else if t.Untested() {
-		word = a.paint(red, fmt.Sprintf("not clean: it missed %s", plural(uint64(len(t.Missed)), "mark")))
+		word = a.paint(red, fmt.Sprintf("inconclusive (%s not reached)", plural(uint64(len(t.Missed)), "required mark")))
 	}
 	operations := plural(t.Outcomes.All(), "operation")
 	if t.PorcupineOps > 0 {
 		operations += fmt.Sprintf(" (%s checked by porcupine)", count(t.PorcupineOps))
 	}
-	fmt.Fprintf(a.out, "%s: %s from %d, %s: %s simulated in %s (%s), %s, %d of %d planned fault kinds struck, %s, %s, hash %016x\n",
+	fmt.Fprintf(a.out, "%s: %s from %d, %s: %s simulated in %s (%s), %s, %d of %d planned fault kinds took effect, %s, %s, hash %016x\n",
 		sc.Name, plural(t.Seeds, "seed"), f.seed, word, span(t.Virtual), span(wall), speedUp(t.Virtual, wall),
 		plural(t.Kills+t.PowerOffs, "crash point"), len(t.Struck), len(t.Planned), plural(t.Torn, "torn page"),
 		operations, t.Hash)
 	for _, m := range t.Missed {
-		a.warn("mark %s was reached %s, want at least %d: what it stands for is not tested", m, plural(t.Marks[m], "time"), experiments.Least(m))
+		a.warn("mark %s was reached %s, need at least %d: that code path is untested", m, plural(t.Marks[m], "time"), experiments.Least(m))
 	}
 	if never := t.NeverStruck(); len(never) > 0 {
-		a.warn("faults that were planned and never struck: %s", join(never))
+		a.warn("planned faults that never took effect: %s", join(never))
 	}
 	for _, x := range failures[:min(explained, len(failures))] {
 		fmt.Fprintf(a.out, "\n%s in %s of %s: %s\n", x.Group, count(len(x.Seeds)), plural(t.Seeds, "seed"), some(x.Seeds))
@@ -276,14 +274,14 @@ type failure struct {
 
 // failures has each cause, and the first seed of the first few explained and
 // its plan saved.
-func (a *app) failures(sc experiments.Scenario, f *huntFlags, t *experiments.Totals) (all []failure) {
+func (a *app) failures(ctx context.Context, sc experiments.Scenario, f *huntFlags, t *experiments.Totals) (all []failure) {
 	for i, g := range t.Failures {
 		x := failure{Group: g}
 		if i >= explained {
 			all = append(all, x)
 			continue
 		}
-		if err := a.explain(sc, f, &x); err != nil {
+		if err := a.explain(ctx, sc, f, &x); err != nil {
 			a.warn("seed %d cannot be explained: %v", g.Seeds[0], err)
 		}
 		all = append(all, x)
@@ -293,15 +291,24 @@ func (a *app) failures(sc experiments.Scenario, f *huntFlags, t *experiments.Tot
 
 // explain runs the first seed of a failure once more, makes its plan small if that
 // was asked for, and saves it.
-func (a *app) explain(sc experiments.Scenario, f *huntFlags, x *failure) error {
+func (a *app) explain(ctx context.Context, sc experiments.Scenario, f *huntFlags, x *failure) error {
 	p, err := f.drawn(sc, x.Seeds[0])
 	if err != nil {
 		return err
 	}
+	if ctx.Err() != nil {
+		x.file = planFile(f.out, sc.Name, p.Seed)
+		a.savePlan(x.file, faults.Print(p))
+		x.lines = []string{"  " + x.Cause, "  replay: tornpage replay " + x.file}
+		return nil
+	}
 	if f.tries > 0 {
-		l, err := a.smallest(sc, p, shrinkFlags{tries: f.tries, out: f.out})
+		l, err := a.smallest(ctx, sc, p, shrinkFlags{tries: f.tries, out: f.out, keep: f.setKeys(sc)})
+		if err != nil && ctx.Err() != nil {
+			return a.explain(ctx, sc, f, x)
+		}
 		if err == nil {
-			x.lines, x.file = l.lines(), l.bundle
+			x.lines, x.file = l.lines(), l.replayFile()
 		}
 		return err
 	}
@@ -330,7 +337,7 @@ func (f *runFlags) again() string {
 
 func (a *app) hintAfter(sc experiments.Scenario, f *huntFlags, t *experiments.Totals) {
 	if len(t.Failures) > 0 && f.tries > 0 {
-		a.next("open the first failure's page in a browser, or: tornpage show %s",
+		a.next("open the first failure's report in a browser, or: tornpage show %s",
 			strings.TrimSuffix(planFile(f.out, sc.Name, t.Failures[0].Seeds[0]), ".plan")+".bundle")
 		return
 	}

@@ -18,8 +18,8 @@ func TestHuntThatTestsNothing(t *testing.T) {
 	args := []string{"run", "local/register", "--set", "ops=4", "--set", "clients=2", "--set", "wal.segment=1MiB", "--no-faults", "--seeds"}
 	stdout, stderr, code := call(append(args, "50")...)
 	require.Equal(t, exitUnknown, code, "%s%s", stdout, stderr)
-	require.Regexp(t, `^local/register: 50 seeds from 1, not clean: it missed \d+ marks: `, stdout)
-	require.Contains(t, stderr, "mark wal.segment-recycled was reached 0 times, want at least 1: what it stands for is not tested")
+	require.Regexp(t, `^local/register: 50 seeds from 1, inconclusive \(\d+ required marks not reached\): `, stdout)
+	require.Contains(t, stderr, "mark wal.segment-recycled was reached 0 times, need at least 1: that code path is untested")
 	require.NotContains(t, stderr, "recovery.redone", "every run ends with a recovery")
 
 	stdout, stderr, code = call(append(args, "49")...)
@@ -82,4 +82,24 @@ func TestHuntShrinks(t *testing.T) {
 	stdout, _, code = call("replay", "failures/local-register-9.bundle")
 	require.Equal(t, exitViolation, code)
 	require.Contains(t, stdout, "REPRODUCED")
+
+	require.Contains(t, story, "local/register seed 9:")
+	require.Contains(t, story, "passes with fpw=on")
+	require.Contains(t, found.String(), "checksums=off")
+	stdout, _, _ = call("shrink", "failures/local-register-9.bundle", "--tries", "5")
+	require.NotContains(t, stdout, "failures/local-register-9.bundle", "the input is not overwritten")
+}
+
+func TestResumeKeepsTheStrategy(t *testing.T) {
+	t.Chdir(t.TempDir())
+	hash := func(more ...string) string {
+		stdout, stderr, code := call(append([]string{"hunt", "local/register", "--set", "ops=30", "--seeds"}, more...)...)
+		require.Equal(t, exitClean, code, stderr)
+		_, hash, _ := strings.Cut(stdout, "hash ")
+		return hash
+	}
+	hash("2", "--strategy", "swarm", "--resume", "old.hunt")
+	resumed := hash("4", "--resume", "old.hunt")
+	require.Equal(t, hash("4", "--strategy", "swarm"), resumed)
+	require.NotEqual(t, hash("4"), resumed)
 }

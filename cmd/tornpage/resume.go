@@ -51,7 +51,7 @@ func (f *huntFlags) file(sc experiments.Scenario, t *experiments.Totals) huntFil
 }
 
 // before is what an earlier hunt left in the file of --resume; nil: nothing.
-func (f *huntFlags) before(sc experiments.Scenario) (*experiments.Totals, error) {
+func (f *huntFlags) before(a *app, sc experiments.Scenario) (*experiments.Totals, error) {
 	if f.resume == "" {
 		return nil, nil
 	}
@@ -75,9 +75,9 @@ func (f *huntFlags) before(sc experiments.Scenario) (*experiments.Totals, error)
 	case old.Format != now.Format || old.Found == nil || old.Found.Marks == nil:
 		return nil, usage(fmt.Errorf("%s is incomplete or has an unsupported format (%d; expected %d)", f.resume, old.Format, now.Format), again)
 	case old.Scenario != now.Scenario || old.From != now.From || old.NoFaults != now.NoFaults || old.Strategy != now.Strategy || !slices.Equal(old.Set, now.Set):
-		return nil, usage(fmt.Errorf("%s belongs to a different hunt: %s from seed %d, settings %v", f.resume, old.Scenario, old.From, old.Set), again)
+		return nil, usage(fmt.Errorf("%s belongs to a different hunt: %s from seed %d, strategy %s, settings %v", f.resume, old.Scenario, old.From, old.Strategy, old.Set), again)
 	case old.Build != now.Build:
-		return nil, usage(fmt.Errorf("%s was written by a different build (%s; this is %s)", f.resume, old.Build, now.Build), again)
+		a.warn("%s was written by a different build (%s; this is %s): its %s will not be run again", f.resume, old.Build, now.Build, plural(old.Found.Seeds, "seed"))
 	}
 	return old.Found, nil
 }

@@ -1,9 +1,13 @@
 package main
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
-	"path/filepath"
+	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -11,25 +15,31 @@ import (
 	"tornpage/experiments/bundle"
 	"tornpage/experiments/shrink"
 	"tornpage/faults"
+	"tornpage/internal/outfile"
+	"tornpage/internal/suggest"
 )
 
 // shrinkFlags are those of whatever cuts plans down.
 type shrinkFlags struct {
 	tries int
 	out   string
+	keep  []string
+	input string // a file that must not be overwritten
 }
 
 func shrinkCommand(a *app) *cobra.Command {
 	var f shrinkFlags
 	c := &cobra.Command{
 		Use:   "shrink FILE",
-		Short: "Cut a failing plan down to a small one that fails the same check",
-		Long: `Leaves out operations, faults and settings as long as the same check fails, then
-runs the small plan without each of its faults, to show what they are for. Writes
-the plan, a bundle to hand around and a page that explains it.`,
+		Short: "Reduce a failing plan to a small one that fails for the same cause",
+		Long: `Removes operations, faults and settings as long as the same check fails for the
+same cause, then reruns the small plan without each remaining part to show which
+are needed. Safeguards that the plan turns off, such as fpw or checksums, stay
+off. Writes the plan, a bundle to share and an HTML report. Ctrl-C saves the
+smallest plan found so far.`,
 		Example: "  tornpage shrink failures/local-register-7.plan",
 		Args:    exactly(1, "a bundle or a plan file"),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) error {
 			g, err := readGiven(args[0])
 			if err != nil {
 				return err
@@ -38,73 +48,151 @@ the plan, a bundle to hand around and a page that explains it.`,
 			if err != nil {
 				return err
 			}
-			left, err := a.smallest(sc, g.plan, f)
+			if err := f.check(g); err != nil {
+				return err
+			}
+			left, err := a.smallest(c.Context(), sc, g.plan, f)
+			if err != nil && c.Context().Err() != nil {
+				return unknown(errors.New("interrupted before the first run ended"), "run the command again")
+			}
 			if err != nil {
 				return usage(err, "try: tornpage replay "+g.file)
 			}
 			return a.printSmallest(left)
 		},
 	}
-	c.Flags().IntVar(&f.tries, "tries", shrinkTries, "runs at most")
-	c.Flags().StringVar(&f.out, "out", "failures", "directory for the files")
+	c.Flags().IntVar(&f.tries, "tries", shrinkTries, "maximum number of runs; a long run counts as several")
+	c.Flags().StringSliceVar(&f.keep, "keep", nil, "settings of the plan that must keep their values")
+	c.Flags().StringVar(&f.out, "out", "failures", "output directory")
 	return c
 }
 
 // shrinkTries is enough for most plans.
 const shrinkTries = 3000
 
-// left is a small failing plan with its files.
+// check validates the flags against the input.
+func (f *shrinkFlags) check(g *given) error {
+	f.input = g.file
+	var keys []string
+	for _, kv := range slices.Concat(g.plan.Params, g.plan.Config) {
+		keys = append(keys, kv.Key)
+	}
+	for _, key := range f.keep {
+		if !slices.Contains(keys, key) {
+			return usage(suggest.Unknown("setting", key, keys), "--keep takes names of settings that the plan has")
+		}
+	}
+	return nil
+}
+
+// left is a small failing plan with its files. If shrinking was interrupted it
+// has no bundle and no report.
 type left struct {
 	*experiments.Measured
 	b                  *bundle.Bundle
+	seed               uint64 // of the original plan
 	plan, bundle, page string
 }
 
-// smallest cuts a plan down and writes its files.
-func (a *app) smallest(sc experiments.Scenario, p faults.Plan, f shrinkFlags) (*left, error) {
-	try, done := a.progress(uint64(f.tries), fmt.Sprintf("shrinking seed %d", p.Seed))
-	shown := 0
-	b, m, err := bundle.Smallest(sc, p, shrink.Options{Tries: f.tries, Step: func(tries int, _ shrink.Size) {
-		for ; shown < tries; shown++ {
-			try()
-		}
-	}})
-	done()
+// smallest shrinks a plan and writes its files.
+func (a *app) smallest(ctx context.Context, sc experiments.Scenario, p faults.Plan, f shrinkFlags) (*left, error) {
+	l, err := a.shrinkPlan(ctx, sc, p, f)
 	if err != nil {
 		return nil, err
 	}
-	l := &left{Measured: m, b: b, bundle: filepath.ToSlash(filepath.Join(f.out, b.FileName()))}
-	name := strings.TrimSuffix(l.bundle, filepath.Ext(l.bundle))
-	l.plan, l.page = name+".plan", name+".html"
-	a.savePlan(l.plan, faults.Print(b.Plan))
-	a.savePlan(l.bundle, string(b.Text()))
-	if told := b.Page(b.Replay(l.bundle)); told != nil {
+	name := strings.TrimSuffix(planFile(f.out, sc.Name, p.Seed), ".plan")
+	if f.input != "" && slices.ContainsFunc([]string{".plan", ".bundle", ".html"}, func(ext string) bool { return outfile.Same(f.input, name+ext) }) {
+		name += "-shrunk"
+	}
+	l.plan = name + ".plan"
+	small := l.Expecting()
+	small.Comment = append(small.Comment, fmt.Sprintf("shrunk from seed %d", p.Seed))
+	a.savePlan(l.plan, faults.Print(small))
+	if l.b == nil {
+		return l, nil
+	}
+	l.bundle, l.page = name+".bundle", name+".html"
+	a.savePlan(l.bundle, string(l.b.Text()))
+	if told := l.b.Page(l.b.Replay(l.bundle)); told != nil {
 		if err := inFile(l.page, told.HTML); err != nil {
-			a.warn("%s is not written: %v; give another directory with --out", l.page, err)
+			a.warn("cannot write %s: %v; give another directory with --out", l.page, err)
 		}
 	}
 	return l, nil
 }
 
+// shrinkPlan searches in the background, so that it can return the smallest
+// plan so far as soon as ctx ends, even in the middle of a run or of the report.
+func (a *app) shrinkPlan(ctx context.Context, sc experiments.Scenario, p faults.Plan, f shrinkFlags) (*left, error) {
+	var best atomic.Pointer[experiments.Measured]
+	whole, finished, spent := &left{seed: p.Seed}, make(chan error, 1), make(chan int, 1)
+	go func() {
+		var err error
+		whole.b, whole.Measured, err = bundle.Smallest(sc, p, shrink.Options{
+			Tries: f.tries, Keep: f.keep, Context: ctx, Found: best.Store,
+			Step: func(tries int, _ shrink.Size) {
+				select {
+				case spent <- tries:
+				default:
+				}
+			},
+		})
+		finished <- err
+	}()
+	step, done := a.progress(uint64(max(f.tries, 0)), fmt.Sprintf("shrinking seed %d", p.Seed))
+	defer done()
+	for shown := 0; ; {
+		select {
+		case tries := <-spent:
+			for ; shown < tries; shown++ {
+				step()
+			}
+		case err := <-finished:
+			if ctx.Err() == nil {
+				return whole, err
+			}
+		case <-ctx.Done():
+			if m := best.Load(); m != nil {
+				return &left{Measured: m, seed: p.Seed}, nil
+			}
+			return nil, ctx.Err()
+		}
+	}
+}
+
 func (a *app) printSmallest(l *left) error {
+	if l.b == nil {
+		a.warn("interrupted; continue with: tornpage shrink %s", l.plan)
+	}
 	if a.json {
 		return a.printJSON(jsonOf(l.Measured, 0, l.plan))
 	}
 	for _, line := range l.lines() {
 		fmt.Fprintln(a.out, line)
 	}
-	a.next("open %s in a browser, or: tornpage show %s", l.page, l.bundle)
+	if l.b != nil {
+		a.next("open %s in a browser, or: tornpage show %s", l.page, l.bundle)
+	}
 	return ended(codeOf(l.Worst().Result))
 }
 
-// lines explain the failure, with how much smaller it has become.
+func (l *left) replayFile() string { return cmp.Or(l.bundle, l.plan) }
+
+// lines explain the failure under its original seed: the shrunk plan's own seed
+// draws another plan when it is given to --seed.
 func (l *left) lines() []string {
-	lines := l.Explain(l.bundle)
-	if s := l.b.Told(); s != nil {
-		// In place of the plan's line: the bundle has the plan.
-		lines[len(lines)-1] = fmt.Sprintf("  page:   %s (from %s, %s and %s to %s, %d and %d)", l.page,
-			plural(s.First.Events, "event"), plural(s.First.Faults, "fault"), plural(s.First.Operations, "operation"),
-			count(s.Last.Events), s.Last.Faults, s.Last.Operations)
+	m, r := *l.Measured, *l.Result
+	m.Result, r.Plan.Seed = &r, l.seed
+	if l.b == nil || l.b.Told() == nil {
+		return m.Explain(l.replayFile())
 	}
+	s := l.b.Told()
+	more := []string{fmt.Sprintf("shrunk from %s and %s to %s and %s",
+		plural(s.First.Operations, "operation"), plural(s.First.Faults, "fault"), plural(s.Last.Operations, "operation"), plural(s.Last.Faults, "fault"))}
+	if len(s.Without) > 0 && s.Without[0].Passes {
+		more[0] += "; passes " + s.Without[0].Change
+	}
+	lines := m.Explain(l.bundle, more...)
+	lines[len(lines)-1] = "  report: " + l.page // in place of the plan, which is in the bundle
 	return lines
 }

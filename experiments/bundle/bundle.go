@@ -36,14 +36,19 @@ func (b *Bundle) Real() bool { return b.Course == nil }
 // FileName is a name for the bundle's file: local-register-7.bundle, with the seed
 // that was found to fail.
 func (b *Bundle) FileName() string {
-	real, seed := "", b.Plan.Seed
+	real := ""
 	if b.Real() {
 		real = "-real"
 	}
+	return fmt.Sprintf("%s-%d%s.bundle", strings.ReplaceAll(b.Plan.Scenario, "/", "-"), b.originalSeed(), real)
+}
+
+// originalSeed is the seed that found the failure. A shrunk plan may have another.
+func (b *Bundle) originalSeed() uint64 {
 	if b.First != nil {
-		seed = b.First.Seed
+		return b.First.Seed
 	}
-	return fmt.Sprintf("%s-%d%s.bundle", strings.ReplaceAll(b.Plan.Scenario, "/", "-"), seed, real)
+	return b.Plan.Seed
 }
 
 // Expected is what the plan's comment says of the run.
@@ -63,7 +68,7 @@ func (b *Bundle) Title() string {
 	if what != "" {
 		what = ": " + what
 	}
-	return fmt.Sprintf("%s seed %d: %s %v%s", b.Plan.Scenario, b.Plan.Seed, checkName(v.Check), v.Result, what)
+	return fmt.Sprintf("%s seed %d: %s %v%s", b.Plan.Scenario, b.originalSeed(), checkName(v.Check), v.Result, what)
 }
 
 // Replay is the command that runs a file with this bundle or its plan again.

@@ -23,6 +23,7 @@ func (b *Bundle) Tell(sc experiments.Scenario, more story.More) error {
 	if err != nil {
 		return err
 	}
+	s.Seed = b.originalSeed()
 	s.Picture = "" // Page makes it again from the history
 	b.Story, err = json.MarshalIndent(s, "", " ")
 	return err

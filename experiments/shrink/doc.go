@@ -28,13 +28,14 @@
 //	H2  A plan within its scenario's budget stays within it, and one whose faults
 //	    all end stays one.
 //	H3  The same plan in gives the same plan out: bounds are in tries and events.
-//	H4  Another seed must at first fail in words that the plan's own seed has led
-//	    to. Only a plan that stays large takes any.
+//	H4  It fails for the same cause: the verdict, and the error of a crash loop,
+//	    differ in numbers only. It keeps the settings of Options.Keep and every
+//	    safeguard that the plan turns off (keep.go).
 //
 // # Not promised
 //
 //   - The smallest plan that there is.
-//   - That the defect is the same, where two of them fail one check.
+//   - That the defect is the same, where two of them fail one check in the same words.
 //   - That a run without the change a Counterfactual names differs in nothing
 //     else: a fault moves all that comes after it.
 //

@@ -35,7 +35,9 @@ func (s *search) shrink() {
 	})
 	s.part(3, func() { s.seeds(0, 1, math.MaxInt) })
 	s.polish()
+	s.part(2, s.incidental)
 	s.reroll()
+	s.incidental()
 	s.tidy()
 	s.choices()
 }
@@ -159,13 +161,13 @@ func (s *search) steps() {
 func (s *search) settings() {
 	var keys []string
 	for _, kv := range slices.Concat(s.plan.Params, s.plan.Config) {
-		if !slices.Contains(sizing, kv.Key) {
+		if !s.fixed(kv) {
 			keys = append(keys, kv.Key)
 		}
 	}
 	reduce(keys, 1, func(rest []string) bool {
 		p := s.plan
-		other := func(kv faults.KV) bool { return !slices.Contains(sizing, kv.Key) && !slices.Contains(rest, kv.Key) }
+		other := func(kv faults.KV) bool { return !s.fixed(kv) && !slices.Contains(rest, kv.Key) }
 		p.Params = slices.DeleteFunc(slices.Clone(p.Params), other)
 		p.Config = slices.DeleteFunc(slices.Clone(p.Config), other)
 		return s.try(p)

@@ -1,6 +1,7 @@
 package shrink
 
 import (
+	"context"
 	"slices"
 
 	"tornpage/engine/invariant"
@@ -14,13 +15,16 @@ type search struct {
 	sc     experiments.Scenario
 	run    func(faults.Plan) (*experiments.Measured, error)
 	step   func(int, Size)
+	found  func(*experiments.Measured)
+	ctx    context.Context // may be nil
+	kept   faults.Plan     // settings that no pass may change
 	want   failure
 	budget *faults.Budget // which all plans keep to; nil: none
 
 	plan    faults.Plan // the smallest so far
 	best    *experiments.Measured
 	tried   map[string]bool
-	causes  map[string]bool // for which the plan failed with its own seed
+	least   int // weight of the last plan given to found
 	tries   int
 	left    int    // of Options.Tries
 	reserve int    // of them, for later passes
@@ -31,12 +35,13 @@ type search struct {
 // failure is what must go on failing.
 type failure struct {
 	experiments.Breach
-	where string // of a panic: the rule that was broken, or the function
+	where string // the cause; of a panic the rule that was broken, or the function
 }
 
 func failureOf(m *experiments.Measured) failure {
 	f := failure{Breach: m.Breach()}
 	if f.Check != "panic" || m.Failure == nil {
+		f.where = causeOf(m)
 		return f
 	}
 	if v, ok := m.Failure.Value.(*invariant.Violation); ok {
@@ -62,7 +67,13 @@ const (
 // take makes a plan the smallest. A run that was cut off says nothing of how
 // long others may take.
 func (s *search) take(p faults.Plan, m *experiments.Measured) {
-	s.plan, s.best = p, m
+	s.plan, s.best = s.restored(p), m
+	if s.found != nil {
+		if w := s.size().weight(); s.least == 0 || w <= s.least {
+			s.least = w
+			s.found(m)
+		}
+	}
 	switch {
 	case s.want.Check == "events":
 		s.bound = boundHang
@@ -84,7 +95,6 @@ func (s *search) try(p faults.Plan) bool {
 		return false
 	}
 	s.take(p, m)
-	s.causes[m.Breach().Cause] = true
 	if s.step != nil {
 		s.step(s.tries, s.size())
 	}
@@ -94,8 +104,12 @@ func (s *search) try(p faults.Plan) bool {
 // fails runs a plan that was not run yet. It gives the run if that fails as the
 // first one did.
 func (s *search) fails(p faults.Plan) *experiments.Measured {
+	if s.left <= s.reserve {
+		return nil
+	}
+	p = s.restored(p)
 	text := textOf(p)
-	if s.left <= s.reserve || s.tried[text] {
+	if s.tried[text] {
 		return nil
 	}
 	s.tried[text] = true
@@ -123,8 +137,13 @@ func (s *search) carry(p faults.Plan) (*experiments.Measured, error) {
 		s.left -= int(m.Events / long)
 		s.last = m.Events
 	}
+	if s.interrupted() {
+		s.left = 0
+	}
 	return m, err
 }
+
+func (s *search) interrupted() bool { return s.ctx != nil && s.ctx.Err() != nil }
 
 // reduce leaves out what can be left out of a list, until no part of a size can
 // (after Zeller and Hildebrandt, "Simplifying and isolating failure-inducing

@@ -33,7 +33,7 @@ func (s *search) seeds(round, least, most int) bool {
 				p := operating(v(n), min(ops, z.Clients), ops)
 				p.Seed += uint64(n) + 1
 				m := s.fails(p)
-				if m == nil || round == 0 && !s.causes[m.Breach().Cause] {
+				if m == nil {
 					continue
 				}
 				s.take(p, m)
@@ -50,6 +50,19 @@ func (s *search) seeds(round, least, most int) bool {
 	}
 	s.bound = was.bound
 	return false
+}
+
+// incidental removes faults that only shift timing: without one the plan passes,
+// but fails as before with another seed.
+func (s *search) incidental() {
+	for i := len(s.plan.Steps) - 1; i >= 0; i-- {
+		p := s.plan.Removed(i)
+		for range rolls {
+			if p.Seed++; s.try(p) {
+				break
+			}
+		}
+	}
 }
 
 // many operations are more than a small plan has.
@@ -118,7 +131,7 @@ func (s *search) tidy() {
 	for n := range uint64(rolls) {
 		p := operating(s.plan, z.Clients, z.Operations)
 		p.Seed += n
-		if m := s.fails(p); m != nil && s.causes[m.Breach().Cause] {
+		if m := s.fails(p); m != nil {
 			s.take(p, m)
 			s.polish()
 			return

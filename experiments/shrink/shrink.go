@@ -1,6 +1,7 @@
 package shrink
 
 import (
+	"context"
 	"fmt"
 
 	"tornpage/checkers"
@@ -20,6 +21,15 @@ type Options struct {
 	// Run carries out a plan; nil: the scenario does. An error says that the plan
 	// is none, which counts as a plan that passes.
 	Run func(faults.Plan) (*experiments.Measured, error)
+	// Keep names settings whose values must stay, such as those a user chose. The
+	// numbers of clients and operations shrink regardless.
+	Keep []string
+	// Found, if set, is called with the run of the given plan, and then with that
+	// of each smaller one.
+	Found func(*experiments.Measured)
+	// Context, if set, ends the search early. The result is then the smallest plan
+	// so far, without counterfactuals.
+	Context context.Context
 }
 
 // Result is what is left of a plan.
@@ -36,15 +46,16 @@ type Result struct {
 const defaultTries = 5000
 
 // proofs is how many tries are kept for what is run with the smallest plan.
-const proofs = 100
+const proofs = 300
 
-// Shrink finds a small plan that fails the same check as p. The error is about
+// Shrink finds a small plan that fails the same check as p, for the same cause. The error is about
 // p itself: it cannot run, or nothing fails.
 func Shrink(sc experiments.Scenario, p faults.Plan, opt Options) (*Result, error) {
 	if opt.Tries <= 0 {
 		opt.Tries = defaultTries
 	}
-	s := &search{sc: sc, left: opt.Tries, step: opt.Step, run: opt.Run, tried: map[string]bool{}, causes: map[string]bool{}}
+	s := &search{sc: sc, left: opt.Tries, step: opt.Step, run: opt.Run, tried: map[string]bool{},
+		found: opt.Found, ctx: opt.Context, kept: keptOf(p, opt.Keep)}
 	if s.run == nil {
 		var checker checkers.Checker
 		var reuse sim.Reuse
@@ -62,9 +73,14 @@ func Shrink(sc experiments.Scenario, p faults.Plan, opt Options) (*Result, error
 	s.reserve = 0
 	r.Plan, r.Last = s.plan, s.size()
 	r.Without, r.Neighbour = s.without(), s.neighbour()
+	s.rank(r.Without)
 	// Once more, to its end, with memory that no later run uses.
 	s.bound = 0
 	m, err := s.carry(s.plan)
+	if s.interrupted() {
+		r.Measured, r.Without, r.Neighbour, r.Tries = s.best, nil, 0, s.tries
+		return r, nil
+	}
 	if r.Measured = m; err == nil && !failureOf(m).same(s.want) { // it took long, and came to an end
 		r.Plan, r.Measured, r.Last, r.Without, r.Neighbour = p, first, r.First, nil, 0
 	}
@@ -80,10 +96,10 @@ func (s *search) begin(p faults.Plan) error {
 	}
 	s.want = failureOf(m)
 	if s.want.Result == checkers.Holds {
-		return fmt.Errorf("%s seed %d: every check holds, so there is nothing to shrink", p.Scenario, p.Seed)
+		return fmt.Errorf("%s seed %d: all checks pass, so there is nothing to shrink", p.Scenario, p.Seed)
 	}
 	s.budget = budgetOf(p, s.sc.Budget)
-	s.tried[textOf(p)], s.causes[s.want.Cause] = true, true
+	s.tried[textOf(p)] = true
 	s.take(p, m)
 	return nil
 }

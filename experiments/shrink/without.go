@@ -9,10 +9,8 @@ import (
 	"tornpage/faults"
 )
 
-// telling are settings whose sound values say what a failure is about.
-var telling = []struct{ setting, value string }{
-	{"fpw", "on"}, {"checksums", "on"}, {"trust-cache", "off"}, {"zero-damaged", "off"},
-}
+// fewClients is the most clients that each get a counterfactual.
+const fewClients = 6
 
 // without runs the smallest plan without each of its faults, with each setting
 // as it should be, and without what each of several clients does.
@@ -25,22 +23,14 @@ func (s *search) without() (all []experiments.Counterfactual) {
 			all = append(all, experiments.Counterfactual{Change: fmt.Sprintf(format, args...), Plan: p, Breach: m.Breach()})
 		}
 	}
+	for _, safe := range safeguards {
+		if value, ok := faults.Lookup(s.plan.Config, safe.Key); ok && value != safe.Value {
+			add(with(s.plan, []faults.KV{safe}), "with %s=%s", safe.Key, safe.Value)
+		}
+	}
 	for i, step := range s.plan.Steps {
 		if _, quiet := step.Action.(faults.Quiet); !quiet {
 			add(s.plan.Removed(i), "without step %d (%v)", i+1, step.Action)
-		}
-	}
-	for _, kv := range s.plan.Config {
-		p := s.plan
-		i := slices.IndexFunc(telling, func(t struct{ setting, value string }) bool { return t.setting == kv.Key })
-		switch {
-		case slices.Contains(sizing, kv.Key):
-		case i >= 0:
-			p.Config = changed(p.Config, kv.Key, telling[i].value)
-			add(p, "with %s=%s", kv.Key, telling[i].value)
-		default:
-			p.Config = changed(p.Config, kv.Key, "")
-			add(p, "without %s=%s", kv.Key, kv.Value)
 		}
 	}
 	if s.best.Torn > 0 {
@@ -48,14 +38,40 @@ func (s *search) without() (all []experiments.Counterfactual) {
 		p.Config = changed(p.Config, "disk.sector", "8192")
 		add(p, "with disk.sector=8192, so that no page tears")
 	}
+	for _, kv := range s.plan.Config {
+		if _, safeguard := faults.Lookup(safeguards, kv.Key); !safeguard && !slices.Contains(sizing, kv.Key) {
+			p := s.plan
+			p.Config = changed(p.Config, kv.Key, "")
+			add(p, "without %s=%s", kv.Key, kv.Value)
+		}
+	}
 	l := loadOf(s.plan)
-	for client := 1; client <= l.clients && s.size().Clients > 1; client++ {
+	for client := 1; client <= l.clients && s.size().Clients > 1 && s.size().Clients <= fewClients; client++ {
 		others := slices.DeleteFunc(slices.Clone(l.ops), func(o op) bool { return o.client == client })
 		if len(others) < len(l.ops) {
-			add(s.only(others), "without what client %d does", client)
+			add(s.only(others), "without the operations of client %d", client)
 		}
 	}
 	return all
+}
+
+// rank sorts causes before incidental changes. A change that makes the run pass
+// is tried with other seeds; if the failure returns, it only shifted timing, and
+// that failing run takes its place.
+func (s *search) rank(all []experiments.Counterfactual) {
+	passes := func(c experiments.Counterfactual) bool { return c.Breach.Result == checkers.Holds }
+	for i := range all {
+		c, p := &all[i], all[i].Plan
+		for n := 0; n < rolls && passes(*c) && s.left > 0; n++ {
+			p.Seed++
+			if m, err := s.carry(p); err == nil && failureOf(m).same(s.want) {
+				*c = experiments.Counterfactual{Change: c.Change + " and with another seed", Plan: p, Breach: m.Breach()}
+			}
+		}
+	}
+	incidental := slices.DeleteFunc(slices.Clone(all), passes)
+	causal := slices.DeleteFunc(all, func(c experiments.Counterfactual) bool { return !passes(c) })
+	copy(all[len(causal):], incidental)
 }
 
 // maxDistance bounds the search for a seed that passes.

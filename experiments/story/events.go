@@ -104,7 +104,9 @@ func decide(all []telling, without []Without) {
 			s += proven // no plan can do without it
 		}
 		for _, c := range without {
-			if c.Passes && t.action != "" && strings.Contains(c.Change, t.action) {
+			// If atomic page writes save the run, it needs a power cut that did damage.
+			tore := t.rank == rankPower && strings.Contains(c.Change, "disk.sector=8192")
+			if c.Passes && (tore || t.action != "" && strings.Contains(c.Change, t.action)) {
 				s += proven
 				break
 			}
