@@ -1,0 +1,59 @@
+package experiments
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
+
+	"tornpage/faults"
+)
+
+// TestPinned guards the released scenarios against accidental change. The file
+// "plans" must never change, because users refer to plans by seed. The file
+// "runs" changes with the engine: run with -rewrite and explain it in the commit.
+func TestPinned(t *testing.T) {
+	datadriven.Walk(t, "testdata/pinned", func(t *testing.T, path string) {
+		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
+			sc, err := Find(d.Input)
+			require.NoError(t, err)
+			switch d.Cmd {
+			case "plans":
+				return pinnedPlans(sc)
+			case "long":
+				return pinnedRun(t, smallServer(t, sc.Name, 30*time.Second, "20"))
+			}
+			var seed uint64
+			d.ScanArgs(t, "seed", &seed)
+			return pinnedRun(t, sc.Plan(seed))
+		})
+	})
+}
+
+func pinnedPlans(sc Scenario) string {
+	sum := sha256.New()
+	for seed := range uint64(40) {
+		fmt.Fprint(sum, faults.Print(Swarm{}.Plan(sc, seed)), faults.Print(PCT{}.Plan(sc, seed)))
+	}
+	marks := sha256.Sum256([]byte(strings.Join(slices.Sorted(slices.Values(sc.Must())), " ")))
+	return fmt.Sprintf("plan text %.8x, required marks %.8x", sum.Sum(nil), marks)
+}
+
+func pinnedRun(t *testing.T, p faults.Plan) string {
+	r, err := Run(p, Options{})
+	require.NoError(t, err)
+	var verdicts []string
+	for _, v := range r.Verdicts {
+		if !v.Green() {
+			v.Check += "=" + v.Result.String()
+		}
+		verdicts = append(verdicts, v.Check)
+	}
+	slices.Sort(verdicts)
+	return fmt.Sprintf("hash %016x, %d events, %d operations\n%s", r.Hash, r.Events, len(r.History.Ops), strings.Join(verdicts, ", "))
+}
