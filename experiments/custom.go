@@ -9,6 +9,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
+	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -52,7 +53,7 @@ func (c Custom) Scenario() (Scenario, error) {
 	if err != nil {
 		return Scenario{}, err
 	}
-	kinds := connectionKinds()
+	kinds := scenario.ConnectionFaults()
 	if len(c.Budget.Claims) == 0 {
 		c.Budget = faults.LocalBudget()
 	} else {
@@ -64,9 +65,12 @@ func (c Custom) Scenario() (Scenario, error) {
 	c.Budget.Storage = cmp.Or(c.Budget.Storage, c.Name)
 	sc := Scenario{
 		Name: c.Name, Budget: c.Budget, must: c.Marks, custom: &c,
-		world: c.world, load: func(x *run) workload { return &customLoad{x, &c} },
+		design: c.design(), workload: scenario.Workload{
+			Settings: scenario.Common("keys", "writes"),
+			New:      func(env *scenario.Env) (scenario.Driver, error) { return &customLoad{env, &c}, nil },
+		},
 		Space: faults.Space{
-			Scenario: c.Name, Names: names, Kinds: kinds, Markers: names.Hosts[len(clientNames):], Budget: &c.Budget,
+			Scenario: c.Name, Names: names, Kinds: kinds, Markers: names.Hosts[len(scenario.TargetedClients()):], Budget: &c.Budget,
 			Params: []faults.Dim{
 				{Key: "clients", Values: []string{"4", "2", "8"}},
 				{Key: "keys", Values: []string{"8", "2", "32"}},
@@ -88,7 +92,7 @@ func (c Custom) Scenario() (Scenario, error) {
 
 // names are the parts of the world that faults may strike, clients first.
 func (c *Custom) names() (faults.Names, error) {
-	n := faults.Names{Hosts: slices.Clone(clientNames[:]), Zones: []string{clientZone}, Marks: c.Marks}
+	n := faults.Names{Hosts: scenario.TargetedClients(), Zones: []string{clientZone}, Marks: c.Marks}
 	for _, m := range c.World.Machines {
 		n.Machines = append(n.Machines, m.Name)
 		if zone := cmp.Or(m.Zone, defaultZone); !slices.Contains(n.Zones, zone) {
@@ -107,21 +111,19 @@ func (c *Custom) names() (faults.Names, error) {
 	return n, nil
 }
 
-// settings reads a plan's two lines. What a custom scenario's engine is told is
-// for that engine to understand.
-func (s Scenario) settings(p faults.Plan) (Settings, error) {
-	if s.custom != nil {
-		p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool {
-			return slices.ContainsFunc(s.custom.Settings, func(d faults.Dim) bool { return d.Key == kv.Key })
-		})
+// design declares the user's settings. It has no nodes, because the user's machines
+// may run several processes; addServers adds them.
+func (c *Custom) design() scenario.Design {
+	d := scenario.Design{Build: func(*scenario.Env) (scenario.Topology, error) { return scenario.Topology{}, nil }}
+	for _, dim := range c.Settings {
+		d.Settings = append(d.Settings, scenario.Setting{Key: dim.Key, Line: scenario.ConfigLine})
 	}
-	return parse(p)
+	return d
 }
 
-// world is what the user describes, with sizes that seeds vary where that says
-// nothing, and the clients.
-func (c *Custom) world(x *run) sim.Config {
-	cfg, own := x.base(), c.World
+// addServers adds what the user describes, with the plan's sizes where that has none.
+func (c *Custom) addServers(x *run, cfg *sim.Config) {
+	own := c.World
 	cfg.Net, cfg.Costs, cfg.Quantum, cfg.Timeshare = own.Net, own.Costs, own.Quantum, own.Timeshare
 	for _, m := range own.Machines {
 		m.Zone, m.Cores = cmp.Or(m.Zone, defaultZone), cmp.Or(m.Cores, x.s.Cores)
@@ -134,19 +136,18 @@ func (c *Custom) world(x *run) sim.Config {
 	for _, h := range own.Hosts {
 		boot := h.Boot
 		h.Boot = func(m host.Machine) {
-			boot(&served{exits: exits{m, x.rec}, c: c, plan: &x.plan})
-			x.rec.exit(m, errors.New("its boot function returned, which ends a process"))
+			boot(&served{Machine: x.env.Server(m), rec: x.rec, c: c, plan: &x.plan})
+			x.rec.Exit(m, errors.New("its boot function returned, which ends a process"))
 		}
 		cfg.Hosts = append(cfg.Hosts, h)
 	}
-	x.addClients(&cfg, "")
-	return cfg
 }
 
 // served is the machine that a custom process gets. The history hears of its
 // exits, and that it begins to serve.
 type served struct {
-	exits
+	host.Machine
+	rec    *Recorder
 	c      *Custom
 	plan   *faults.Plan
 	opened bool
@@ -158,7 +159,7 @@ type served struct {
 func (s *served) Listen(port host.Port, accept func(host.Conn)) {
 	if !s.opened {
 		s.opened = true
-		s.rec.boot(checkers.Boot{Host: s.Name(), Boot: s.Boot(), Follower: len(s.c.World.Hosts) > 1})
+		s.rec.Boot(checkers.Boot{Host: s.Name(), Boot: s.Boot(), Follower: len(s.c.World.Hosts) > 1})
 	}
 	s.Machine.Listen(port, accept)
 }

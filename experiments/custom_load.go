@@ -9,53 +9,53 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
+	"tornpage/experiments/scenario"
 )
 
 // customLoad is the load of a Custom scenario.
 type customLoad struct {
-	x *run
-	c *Custom
+	env *scenario.Env
+	c   *Custom
 }
 
 // asker is one client of a Custom scenario. It outlives boots of its process.
 type asker struct {
-	client
+	*scenario.Client
 	l      *customLoad
 	id     int              // changes after each unknown outcome
 	flight int64            // the operation under way; 0: none
 	last   map[int64]uint64 // what the client believes each key to hold
 }
 
-func (l *customLoad) asker() *asker { return &asker{l: l, last: map[int64]uint64{}} }
-
-func (l *customLoad) client(int, string) (*client, func(host.Machine)) {
-	a := l.asker()
-	return &a.client, a.boot
+func (l *customLoad) asker(c *scenario.Client) *asker {
+	return &asker{Client: c, l: l, last: map[int64]uint64{}}
 }
 
-// verdicts are those of the user's own checks.
-func (l *customLoad) verdicts() (all []checkers.Verdict) {
+func (l *customLoad) Client(c *scenario.Client) func(host.Machine) { return l.asker(c).boot }
+
+// Verdicts are those of the user's own checks.
+func (l *customLoad) Verdicts() (all []checkers.Verdict) {
 	for _, check := range l.c.Checks {
-		all = append(all, check(&l.x.rec.hist))
+		all = append(all, check(&l.env.Recorder.History))
 	}
 	return all
 }
 
-// audit asks what the user wants asked last, and reads every key that the
+// Audit asks what the user wants asked last, and reads every key that the
 // history names. What is not answered is asked again.
-func (l *customLoad) audit(m host.Machine) {
+func (l *customLoad) Audit(m host.Machine) {
 	ops := slices.Clone(l.c.Last)
 	var keys []int64
-	for _, o := range l.x.rec.hist.Keyed().Ops {
+	for _, o := range l.env.Recorder.History.Keyed().Ops {
 		keys = append(keys, o.Keys...)
 	}
 	slices.Sort(keys)
 	for _, k := range slices.Compact(keys) {
 		ops = append(ops, checkers.Op{Kind: checkers.Get, Keys: []int64{k}})
 	}
-	a := l.asker()
-	a.id = l.x.rec.client()
-	carryOut := l.c.Client(m, &l.x.s)
+	a := l.asker(&scenario.Client{})
+	a.id = l.env.Recorder.NewClientID()
+	carryOut := l.c.Client(m, l.env.Settings)
 	for _, op := range ops {
 		for a.ask(carryOut, op) != nil {
 			m.Sleep(10 * time.Millisecond)
@@ -68,24 +68,24 @@ func (a *asker) boot(m host.Machine) {
 	if a.flight != 0 { // the process died and will never know
 		a.end(checkers.Op{}, checkers.Unknown)
 	}
-	a.id = a.l.x.rec.client()
-	carryOut := a.l.c.Client(m, &a.l.x.s)
+	a.id = a.l.env.Recorder.NewClientID()
+	carryOut := a.l.c.Client(m, a.l.env.Settings)
 	var r host.Rand
-	for a.next(m, &r, a.l.x.s.Think) {
+	for a.Next(m, &r) {
 		err := a.ask(carryOut, a.draw(&r))
 		if errors.Is(err, ErrNotSent) {
 			m.Sleep(5*time.Millisecond + time.Duration(r.N(uint64(5*time.Millisecond))))
 			continue
 		}
-		a.did(err == nil)
+		a.Count(err == nil)
 	}
 }
 
 // draw chooses an operation: a get or a put of one key, which the user may turn
 // into another. Few keys get most operations, so that clients meet.
 func (a *asker) draw(r *host.Rand) checkers.Op {
-	s := &a.l.x.s
-	op := checkers.Op{Worker: a.worker, Kind: checkers.Get, Keys: []int64{int64(min(r.N(uint64(s.Keys)), r.N(uint64(s.Keys))))}}
+	s := a.l.env.Settings
+	op := checkers.Op{Worker: a.Worker, Kind: checkers.Get, Keys: []int64{int64(min(r.N(uint64(s.Keys)), r.N(uint64(s.Keys))))}}
 	if r.Chance(uint64(s.Writes), 100) {
 		op.Kind = checkers.Put
 	}
@@ -96,29 +96,29 @@ func (a *asker) draw(r *host.Rand) checkers.Op {
 		op.Old = a.last[op.Keys[0]]
 	}
 	for op.Writes() && len(op.Values) < len(op.Keys) {
-		op.Values = append(op.Values, a.l.x.rec.value())
+		op.Values = append(op.Values, a.l.env.Recorder.NewValue())
 	}
 	return op
 }
 
 // ask has one operation carried out and records it.
 func (a *asker) ask(carryOut func(*checkers.Op) error, op checkers.Op) error {
-	rec := a.l.x.rec
-	op.Client, op.Worker = a.id, a.worker
+	rec := a.l.env.Recorder
+	op.Client, op.Worker = a.id, a.Worker
 	if hosts := a.l.c.World.Hosts; len(hosts) == 1 {
 		op.Host = hosts[0].Name
 	}
-	a.flight = rec.hist.Ops[rec.begin(op)].ID
+	a.flight = rec.History.Ops[rec.Begin(op)].ID
 	err := carryOut(&op)
 	switch {
 	case errors.Is(err, ErrNotSent):
-		rec.hist.Ops = slices.Delete(rec.hist.Ops, a.at(), a.at()+1)
+		rec.History.Ops = slices.Delete(rec.History.Ops, a.at(), a.at()+1)
 		a.flight = 0
 	case errors.Is(err, ErrAborted):
 		a.end(op, checkers.Aborted)
 	case err != nil:
 		a.end(op, checkers.Unknown)
-		a.id = rec.client()
+		a.id = rec.NewClientID()
 	default:
 		a.saw(&op)
 		a.end(op, checkers.Committed)
@@ -147,15 +147,15 @@ func (a *asker) saw(op *checkers.Op) {
 // at is the place of the operation under way in the history, which is in order
 // of numbers.
 func (a *asker) at() int {
-	i, _ := slices.BinarySearchFunc(a.l.x.rec.hist.Ops, a.flight, func(o checkers.Op, id int64) int { return cmp.Compare(o.ID, id) })
+	i, _ := slices.BinarySearchFunc(a.l.env.Recorder.History.Ops, a.flight, func(o checkers.Op, id int64) int { return cmp.Compare(o.ID, id) })
 	return i
 }
 
 // end records the end of the operation under way.
 func (a *asker) end(op checkers.Op, o checkers.Outcome) {
 	i := a.at()
-	rec := &a.l.x.rec.hist.Ops[i]
+	rec := &a.l.env.Recorder.History.Ops[i]
 	rec.Results, rec.OK = op.Results, op.OK
-	a.l.x.rec.end(i, o, op.Token)
+	a.l.env.Recorder.End(i, o, op.Token)
 	a.flight = 0
 }

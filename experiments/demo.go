@@ -171,7 +171,7 @@ func runSetting(s *demoSetting, seed uint64) (t *tornRun, perPage int64, err err
 			return nil, 0, err
 		}
 	}
-	at, err := parse(p)
+	at, err := SettingsOf(p)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -7,6 +7,8 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/heap"
 	"tornpage/engine/page"
+	"tornpage/experiments/workload/register"
+	"tornpage/experiments/workload/session"
 )
 
 // DemoValue is what a row holds: the number of the write that made it, 0 for no
@@ -18,7 +20,7 @@ func (v DemoValue) String() string {
 	switch uint64(v) {
 	case 0:
 		return "no row"
-	case damaged:
+	case session.Damaged:
 		return "mixed bytes"
 	}
 	return fmt.Sprintf("value %d", uint64(v))
@@ -30,7 +32,7 @@ func (v DemoValue) MarshalJSON() ([]byte, error) {
 	switch uint64(v) {
 	case 0:
 		return []byte("null"), nil
-	case damaged:
+	case session.Damaged:
 		return []byte(`"mixed bytes"`), nil
 	}
 	return fmt.Appendf(nil, "%d", uint64(v)), nil
@@ -134,7 +136,7 @@ func (r *DemoRow) judge(know *truth) {
 	case r.Read == r.Committed && len(r.Versions) > 1:
 		r.Damage = damageLatent
 	case r.Read == r.Committed:
-	case uint64(r.Read) == damaged:
+	case uint64(r.Read) == session.Damaged:
 		r.Damage = damageMixed
 	case r.Read == 0:
 		r.Damage = damageLost
@@ -171,7 +173,7 @@ func versions(p *page.Page, key int64) []tupleVersion {
 		}
 		ended := t.Xmax() != 0 && t.Infomask()&(page.XmaxInvalid|page.XmaxLockOnly) == 0
 		found = append(found, tupleVersion{
-			value: DemoValue(decodeValue(value)), sector: p.ItemID(off).Offset() / demoSector, visible: !ended,
+			value: DemoValue(register.DecodeValue(value)), sector: p.ItemID(off).Offset() / demoSector, visible: !ended,
 		})
 	}
 	return found

@@ -7,6 +7,7 @@ import (
 	"tornpage/engine/compute"
 	"tornpage/engine/local"
 	"tornpage/engine/page"
+	"tornpage/experiments/workload/register"
 	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/simdisk"
@@ -43,11 +44,11 @@ func runTorn(p faults.Plan, opt Options) (*tornRun, error) {
 			}
 		})
 	}
-	see(markFilled, loadName, 1, func() (e error) { t.filledLog = x.loc.Stats(); t.filled, e = t.tableOf(x.w); return e })
-	see(markLoaded, loadName, 1, func() (e error) { t.loadedLog = x.loc.Stats(); t.loaded, e = t.tableOf(x.w); return e })
+	see(register.MarkFilled, loadName, 1, func() (e error) { t.filledLog = x.loc.Stats(); t.filled, e = t.tableOf(x.w); return e })
+	see(register.MarkLoaded, loadName, 1, func() (e error) { t.loadedLog = x.loc.Stats(); t.loaded, e = t.tableOf(x.w); return e })
 	// Behind the plan's own step, which was there first.
-	see(markCut, loadName, 1, func() (e error) { t.cutAt = int64(x.w.Event()); t.cut, e = t.tableOf(x.w); return e })
-	see(markRead, loadName, 1, func() (e error) { t.read, e = t.tableOf(x.w); return e })
+	see(register.MarkCut, loadName, 1, func() (e error) { t.cutAt = int64(x.w.Event()); t.cut, e = t.tableOf(x.w); return e })
+	see(register.MarkRead, loadName, 1, func() (e error) { t.read, e = t.tableOf(x.w); return e })
 	// The first boot marks recovery.redone too, over an empty disk.
 	see("recovery.redone", writerName, 2, func() error { t.recovery = x.loc.Stats(); return nil })
 	see("recovery.refused", writerName, 1, func() error { t.recovery = x.loc.Stats(); return nil })

@@ -17,6 +17,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
+	"tornpage/experiments/workload/session"
 	"tornpage/faults"
 )
 
@@ -235,7 +236,7 @@ func TestDemoRowDamage(t *testing.T) {
 		{7, 7, []DemoValue{7, 3}, checkers.Committed, damageLatent},
 		{7, 0, nil, checkers.Committed, damageLost},
 		{0, 3, []DemoValue{3}, checkers.Committed, damageRisen},
-		{7, damaged, []DemoValue{DemoValue(damaged)}, checkers.Committed, damageMixed},
+		{7, session.Damaged, []DemoValue{DemoValue(session.Damaged)}, checkers.Committed, damageMixed},
 		{7, 0, nil, checkers.Aborted, damageRefused},
 	} {
 		r := DemoRow{Committed: DemoValue(c.committed), Read: DemoValue(c.read), Versions: c.versions}

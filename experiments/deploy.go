@@ -12,6 +12,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
+	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -156,7 +157,7 @@ func (s Scenario) KillPlan(seed uint64, kills int) (faults.Plan, error) {
 	if err != nil {
 		return p, err
 	}
-	servers := x.servers(x.sc.world(x))
+	servers := x.servers(x.world())
 	r := host.NewRand(host.RandKey(seed, "deploy", 0, "kills", 0))
 	at := time.Duration(0)
 	for range kills {
@@ -186,7 +187,7 @@ func (x *run) servers(cfg sim.Config) []string {
 }
 
 func (x *run) isClient(name string) bool {
-	return slices.ContainsFunc(x.clients, func(c *client) bool { return c.name == name })
+	return slices.ContainsFunc(x.clients, func(c *scenario.Client) bool { return c.Name == name })
 }
 
 // clean removes what the deployment has made.

@@ -10,9 +10,10 @@ import (
 	"strconv"
 	"strings"
 
-	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/engine/host/oshost"
+	"tornpage/experiments/internal/journal"
+	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -100,13 +101,10 @@ func deployedBoot(dir, name string, p faults.Plan, b *board) (func(host.Machine)
 	}
 	x.real = b
 	session := b.words[boardSessions].Add(1)
-	x.rec.stamp, x.rec.now = b.stamp, b.now
+	x.rec.Stamp, x.rec.Now = b.stamp, b.now
 	// Values are unique in the whole deployment: each process has its range.
-	x.rec.values = uint64(session) * valuesOfSession
-	if l, ok := x.work.(*ledgerLoad); ok {
-		l.ids, l.audits = session*valuesOfSession, session*valuesOfSession
-	}
-	hosts := x.sc.world(x).Hosts
+	x.rec.FirstID = session * valuesOfSession
+	hosts := x.world().Hosts
 	i := slices.IndexFunc(hosts, func(h sim.Host) bool { return h.Name == name })
 	if i < 0 {
 		return nil, fmt.Errorf("scenario %s has no process %q", p.Scenario, name)
@@ -116,17 +114,17 @@ func deployedBoot(dir, name string, p faults.Plan, b *board) (func(host.Machine)
 		return nil, err
 	}
 	for _, c := range x.clients {
-		if c.name == name {
+		if c.Name == name {
 			for _, a := range earlier {
-				c.done += len(a.hist.Ops)
+				c.Done += len(a.hist.Ops)
 			}
 		}
 	}
-	x.rec.log, err = openJournal(journalPath(dir, name, session))
+	x.rec.Journal, err = journal.Create(journalPath(dir, name, session))
 	if err != nil {
 		return nil, err
 	}
-	x.rec.log.answered = func() { b.words[boardAnswered].Add(1) }
+	x.rec.Journal.OnCommit = func() { b.words[boardAnswered].Add(1) }
 	return hosts[i].Boot, nil
 }
 
@@ -140,15 +138,15 @@ func forReal(p faults.Plan) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := &run{plan: p, sc: sc, rec: &Recorder{}}
-	if x.s, err = parse(p); err != nil {
+	x, err := sc.newRun(p, Options{}, scenario.Real)
+	switch {
+	case err != nil:
 		return nil, err
-	}
-	if x.s.Soak {
+	case x.meter != nil:
+		return nil, errors.New("a measured run is simulated only; leave measure out")
+	case x.s.Soak:
 		return nil, errors.New("a long run (soak) is simulated only: its balances are kept in one process; leave soak out")
 	}
-	x.obs = newObserver(x.rec, &checkers.Checker{})
-	x.work = sc.load(x)
 	return x, nil
 }
 

@@ -13,6 +13,8 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
+	"tornpage/experiments/internal/journal"
+	"tornpage/faults"
 )
 
 // scribe is an observer of its own with what a test tells it and the journal.
@@ -25,20 +27,20 @@ type scribe struct {
 // act draws something that a writer's boot may do.
 func (w *scribe) act(rt *rapid.T) {
 	w.lsn += 8
-	j := w.o.rec.log
+	j := w.o.rec.Journal
 	switch rapid.IntRange(0, 5).Draw(rt, "act") {
 	case 5:
 		blocks := uint32(rapid.IntRange(0, 3).Draw(rt, "blocks"))
 		w.o.oracle.Truncated(16384, blocks, w.lsn)
-		j.cut(16384, blocks, w.lsn)
+		j.Cut(16384, blocks, w.lsn)
 	case 0:
 		w.o.commits = append(w.o.commits, w.lsn)
-		j.appended(w.lsn)
+		j.Appended(w.lsn)
 	case 1:
 		if len(w.o.commits) > 0 {
 			first := w.o.commits[0]
 			w.o.recall(first)
-			w.o.rec.visible(first)
+			w.o.rec.Visible(first)
 		}
 	case 2:
 		w.o.survived(w.lsn - wal.LSN(8*rapid.IntRange(1, 4).Draw(rt, "back")))
@@ -51,16 +53,16 @@ func (w *scribe) act(rt *rapid.T) {
 		}
 		p[rapid.IntRange(0, page.Size-1).Draw(rt, "byte")]++
 		w.o.oracle.Appended(id, w.lsn, p)
-		j.page(id, w.lsn, p)
+		j.Page(id, w.lsn, p)
 	}
 }
 
 func newScribe(t require.TestingT, path string) *scribe {
 	event := int64(0)
-	rec := &Recorder{stamp: func() int64 { event++; return event }}
-	j, err := openJournal(path)
+	rec := &Recorder{Stamp: func() int64 { event++; return event }}
+	j, err := journal.Create(path)
 	require.NoError(t, err)
-	rec.log = j
+	rec.Journal = j
 	return &scribe{o: newObserver(rec, &checkers.Checker{}), page: map[page.ID]*page.Page{}}
 }
 
@@ -75,11 +77,11 @@ func TestJournalIsMemory(t *testing.T) {
 		for range rapid.IntRange(0, 30).Draw(rt, "acts") {
 			w.act(rt)
 		}
-		require.NoError(rt, w.o.rec.log.f.Close())
+		require.NoError(rt, w.o.rec.Journal.Close())
 		o := newObserver(&Recorder{}, &checkers.Checker{})
 		a, err := readJournal(path, "w", o)
 		require.NoError(rt, err)
-		require.Equal(rt, w.o.rec.hist.Commits, a.hist.Commits)
+		require.Equal(rt, w.o.rec.History.Commits, a.hist.Commits)
 		require.True(rt, slices.Equal(w.o.commits, o.commits), "%v %v", w.o.commits, o.commits)
 		require.True(rt, slices.Equal(w.o.found, o.found), "%v %v", w.o.found, o.found)
 		for id, p := range w.page {
@@ -95,16 +97,16 @@ func TestJournalIsMemory(t *testing.T) {
 func TestJournalCutShort(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "c1.1.journal")
-	j, err := openJournal(path)
+	j, err := journal.Create(path)
 	require.NoError(t, err)
 	op := checkers.Op{ID: 1, Client: 1, Worker: 1, Kind: checkers.Put, Keys: []int64{3}, Values: []uint64{17},
 		Host: "db", Outcome: checkers.Pending, Call: 5, Return: checkers.Open}
-	j.op(&op)
+	j.Op(&op)
 	op.Outcome, op.Return, op.Token = checkers.Committed, 9, 0x120
-	j.op(&op)
-	j.mark(checkers.Observation{Name: "epoch", Host: "db", Boot: 2, LSN: 7, Event: 10})
-	j.broken(checkers.Verdict{Check: "pages", What: "bad", Details: []string{"a \"b\"", "c"}})
-	require.NoError(t, j.f.Close())
+	j.Op(&op)
+	j.Mark(checkers.Observation{Name: "epoch", Host: "db", Boot: 2, LSN: 7, Event: 10})
+	j.Broken(checkers.Verdict{Check: "pages", What: "bad", Details: []string{"a \"b\"", "c"}})
+	require.NoError(t, j.Close())
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
 	seen := map[checkers.Outcome]bool{}
@@ -131,8 +133,8 @@ func FuzzJournal(f *testing.F) {
 	f.Add("op 1 c1 n1 db/0 put k3=17 pending 5..\nop 1 c1 n1 db/0 put k3=17 committed @0/120 5..9\n")
 	f.Add("page 16384 3 0/120 AAAA\ncut 16384 2 0/128\nbroken pages \"what\\nmore\"\n")
 	f.Add("boot db/1 4 end 0/80\nexit db/1 9 disk full\ndurable 5 0/80\n")
-	f.Add("op 1 c1 n1 db/0 other pending 5..\ntransfer 1 1000000001 3:-7 4:7\nop 1 c1 n1 db/0 other committed @0/120 5..9\n")
-	f.Add("op 2 c1 n1 db/0 other committed @0/120 5..9\naudit 2 0/120 1 2 3:4 5:-6\nfound \"x\"\nchecked\n")
+	f.Add("op 1 c1 n1 db/0 other pending 5..\nnote ledger \"{\\\"Op\\\":1,\\\"Transfer\\\":7}\"\nop 1 c1 n1 db/0 other committed @0/120 5..9\n")
+	f.Add("op 2 c1 n1 db/0 other committed @0/120 5..9\nnote ledger \"{\\\"Op\\\":2,\\\"Audit\\\":{}}\"\nnote found \"x\"\n")
 	path := filepath.Join(f.TempDir(), "x.1.journal")
 	f.Fuzz(func(t *testing.T, text string) {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
@@ -143,7 +145,7 @@ func FuzzJournal(f *testing.F) {
 		}
 		h := merge([]*account{a})
 		require.Len(t, h.Ops, len(a.hist.Ops))
-		l := ledgerOf([]*account{a}, nil)
+		l, _, _ := mergedLedger(t, faults.Plan{Scenario: "local/bank"}, a)
 		require.LessOrEqual(t, max(len(l.Transfers), len(l.Audits)), len(a.hist.Ops))
 	})
 }
@@ -160,6 +162,7 @@ func TestJournalErrorsNameTheLine(t *testing.T) {
 		"page 1 2 0/8 !\n":                ":1: illegal base64",
 		"broken pages what\n":             `:1: "what"`,
 		"op 1 c1 db/0 put k1=1 hm 1..2\n": "its history: line 2",
+		"note found x\n":                  `:1: "x"`,
 		"hello\n":                         "its history: line 2",
 	} {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o644))

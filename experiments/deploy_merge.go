@@ -13,6 +13,8 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
+	"tornpage/experiments/internal/journal"
+	"tornpage/experiments/scenario"
 )
 
 // account is what one process of a deployment left in its journal.
@@ -21,7 +23,7 @@ type account struct {
 	hist   checkers.History
 	marks  []checkers.Observation
 	broken []checkers.Verdict
-	deals  deals
+	notes  map[string][]string
 }
 
 // readJournal reads the journal of a process. What concerns pages and commits
@@ -32,7 +34,7 @@ func readJournal(path, host string, o *observer) (*account, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := reader{a: account{host: host}, o: o, pages: map[page.ID]*page.Page{}}
+	r := reader{a: account{host: host, notes: map[string][]string{}}, o: o, pages: map[page.ID]*page.Page{}}
 	empty := checkers.History{}
 	r.text.WriteString(empty.String())
 	for number := 1; ; number++ {
@@ -80,11 +82,16 @@ type reader struct {
 
 func (r *reader) line(line string) error {
 	word, rest, _ := strings.Cut(line, " ")
-	if known, err := r.a.deals.read(word, rest); known {
-		return err
-	}
 	f := strings.Fields(rest)
 	switch word {
+	case "note":
+		kind, quoted, _ := strings.Cut(rest, " ")
+		text, err := strconv.Unquote(quoted)
+		if err != nil {
+			return fmt.Errorf("%.60q: %w", quoted, err)
+		}
+		r.a.notes[kind] = append(r.a.notes[kind], text)
+		return nil
 	case "mark":
 		return r.mark(f)
 	case "broken":
@@ -171,13 +178,13 @@ func (r *reader) page(f []string) error {
 		p = new(page.Page)
 		r.pages[id] = p
 	}
-	for ; len(sectors) > 0; sectors = sectors[1+pageSector:] {
-		at := int(sectors[0]) * pageSector
-		if len(sectors) < 1+pageSector || at+pageSector > page.Size {
+	for ; len(sectors) > 0; sectors = sectors[1+journal.Sector:] {
+		at := int(sectors[0]) * journal.Sector
+		if len(sectors) < 1+journal.Sector || at+journal.Sector > page.Size {
 			return fmt.Errorf("page %v: sector %d with %d bytes, want one below %d with %d", id, sectors[0],
-				len(sectors)-1, page.Size/pageSector, pageSector)
+				len(sectors)-1, page.Size/journal.Sector, journal.Sector)
 		}
-		copy(p[at:], sectors[1:1+pageSector])
+		copy(p[at:], sectors[1:1+journal.Sector])
 	}
 	if r.o != nil {
 		r.o.oracle.Appended(id, lsn, p)
@@ -296,4 +303,17 @@ func pagesVerdict(accounts []*account) checkers.Verdict {
 		}
 	}
 	return checkers.Verdict{Check: "pages", Result: checkers.Holds}
+}
+
+// mergedVerdicts returns the workload's own checks of a deployment.
+func (x *run) mergedVerdicts(accounts []*account) ([]checkers.Verdict, error) {
+	merger, ok := x.work.(scenario.Merger)
+	if !ok {
+		return x.work.Verdicts(), nil // those that needed the processes' memory are undecided
+	}
+	var logs []scenario.ProcessLog
+	for _, a := range accounts {
+		logs = append(logs, scenario.ProcessLog{Host: a.host, History: &a.hist, Notes: a.notes})
+	}
+	return merger.Merge(logs)
 }

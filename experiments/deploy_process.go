@@ -34,7 +34,7 @@ func newDeployment(p faults.Plan, opt DeployOptions) (*deployment, error) {
 	}
 	d := &deployment{plan: p, opt: opt, x: x, dir: opt.Dir, procs: map[string]*process{},
 		killed: map[string]uint64{}, ends: map[string]int{}}
-	d.world = x.sc.world(x)
+	d.world = x.world()
 	d.servers = x.servers(d.world)
 	if err := (realWorld{d: d}).Names().Check(p); err != nil {
 		return nil, fmt.Errorf("plan for %s: %w", p.Scenario, err)

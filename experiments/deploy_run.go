@@ -11,6 +11,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host/oshost"
+	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -121,7 +122,7 @@ func (d *deployment) until(ctx context.Context, what string, cond func() bool) e
 }
 
 func (d *deployment) clientsDone() bool {
-	return !slices.ContainsFunc(d.x.clients, func(c *client) bool { return !d.finish[c.name] })
+	return !slices.ContainsFunc(d.x.clients, func(c *scenario.Client) bool { return !d.finish[c.Name] })
 }
 
 // bootAll starts every process but the auditor and those that have done their
@@ -256,8 +257,12 @@ func (d *deployment) result(runErr error) (*Deployed, error) {
 	if runErr != nil && !errors.Is(runErr, errBound) {
 		r.Failure = runErr.Error()
 	}
+	own, err := d.x.mergedVerdicts(accounts)
+	if err != nil {
+		return nil, err
+	}
 	c := &checkers.Checker{}
-	r.Verdicts = append(c.Check(r.History.Keyed()), d.x.tableVerdicts(accounts)...)
+	r.Verdicts = append(c.Check(r.History.Keyed()), own...)
 	r.Verdicts = append(r.Verdicts, pagesVerdict(accounts), watermarks(accounts), d.progress(r.History, runErr))
 	if !r.Green() {
 		r.Tails = map[string]string{}
@@ -282,7 +287,7 @@ func (d *deployment) progress(h *checkers.History, runErr error) checkers.Verdic
 	}
 	var workers []int
 	for _, c := range d.x.clients {
-		workers = append(workers, c.worker)
+		workers = append(workers, c.Worker)
 	}
 	return checkers.Progress(h, checkers.Expectation{From: d.quietAt, Bound: d.opt.Bound, End: d.loaded + d.opt.Bound, Workers: workers})
 }

@@ -83,7 +83,7 @@ func requireWorked(t *testing.T, r *Deployed) {
 	require.GreaterOrEqual(t, len(r.History.Boots), 2)
 	require.NotEmpty(t, r.History.Durable)
 	require.NotEmpty(t, r.History.Commits)
-	if r.Killed[replicaName] > 0 {
+	if r.Killed["replica"] > 0 {
 		require.Positive(t, views)
 	}
 }
@@ -167,7 +167,7 @@ func TestDeployFindsLoss(t *testing.T) {
 	})
 	require.NoError(t, d.load(t.Context()))
 	d.kill(d.servers...)
-	require.NoError(t, os.RemoveAll(filepath.Join(d.dir, "log-m", logName)))
+	require.NoError(t, os.RemoveAll(filepath.Join(d.dir, "log-m", "log")))
 	require.NoError(t, d.final(t.Context()))
 	d.stopAll()
 	r, err := d.result(nil)

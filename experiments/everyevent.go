@@ -73,6 +73,3 @@ func (r *window) see(w *sim.World, e *trace.Event) {
 		r.to = e.N
 	}
 }
-
-// openedMark is the mark of a writer that has opened.
-const openedMark = "db.opened"

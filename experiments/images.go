@@ -2,7 +2,6 @@ package experiments
 
 import (
 	"fmt"
-	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
@@ -65,10 +64,9 @@ func (i *images) judge(b *bare, end wal.LSN) checkers.Verdict {
 }
 
 // toggleImages switches full-page writes off and on again, for ever.
-func (x *run) toggleImages(m host.Machine, every time.Duration) {
-	st := x.loc
+func (x *run) toggleImages(m host.Machine, st imageSwitch) {
 	for on := x.s.Local.FullPageWrites; ; {
-		m.Sleep(every)
+		m.Sleep(x.s.Toggle)
 		on = !on
 		st.SetFullPageWrites(on)
 	}

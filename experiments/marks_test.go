@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
+	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/scenario"
 )
 
 // localDirs are the parts of the engine that scenarios on storage local run, and
@@ -60,7 +62,7 @@ func TestEveryMarkIsListed(t *testing.T) {
 	}
 	inCode := engineMarks(t, append(quorumDirs, localDirs...))
 	requireListed(t, engineMarks(t, quorumDirs), mustOf(t, func(name string) bool { return !strings.HasPrefix(name, "remote/") }), rareQuorumMarks())
-	for _, m := range slices.Concat(slices.Collect(maps.Keys(rareMarks())), slices.Collect(maps.Keys(rareQuorumMarks())), tableCrashMarks()) {
+	for _, m := range slices.Concat(slices.Collect(maps.Keys(rareMarks())), slices.Collect(maps.Keys(rareQuorumMarks())), localdesign.Faults("local", scenario.Tables).Marks) {
 		require.True(t, inCode[m], "mark %s is listed and not in the engine's text", m)
 	}
 }
@@ -83,7 +85,7 @@ func requireListed(t *testing.T, inCode, must map[string]bool, rare map[string]s
 	require.Greater(t, len(inCode), 60)
 	for _, m := range slices.Sorted(maps.Keys(inCode)) {
 		_, isRare := rare[m]
-		require.True(t, must[m] || isRare, "mark %s is new: put it into a must list of marks.go, or into the rare marks with the reason", m)
+		require.True(t, must[m] || isRare, "mark %s is new: put it into a design's RequiredMarks, or into the rare marks with the reason", m)
 		require.False(t, must[m] && isRare && m != "heap.pruned", "mark %s is in both lists", m)
 	}
 }

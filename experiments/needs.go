@@ -1,33 +1,13 @@
 package experiments
 
 import (
-	"time"
-
 	"tornpage/checkers"
 	"tornpage/engine/compute"
 	"tornpage/engine/feedback"
 	"tornpage/engine/host"
 	"tornpage/engine/wal"
-	"tornpage/faults"
+	"tornpage/experiments/scenario"
 )
-
-// parseFeedback reads whether replicas tell the writer what their reads need.
-func (s *Settings) parseFeedback(v *faults.Values) {
-	every := v.Duration("feedback.every", 0, 0, time.Hour)
-	f := feedback.Config{Every: every, Expiry: v.Duration("feedback.expiry", 200*time.Millisecond, time.Millisecond, 24*time.Hour)}
-	if every > 0 {
-		f.Writers = []string{writerName}
-	}
-	s.Compute.Feedback = f
-}
-
-// feedbackDims are the dimensions of that.
-func feedbackDims() []faults.Dim {
-	return []faults.Dim{
-		{Key: "feedback.every", Values: []string{"0s", "2ms", "20ms"}},
-		{Key: "feedback.expiry", Values: []string{"50ms", "300ms"}},
-	}
-}
 
 // needs holds the writers of a run to what replicas have told them. nil: nothing is
 // told.
@@ -62,7 +42,7 @@ func (h heeding) Handle(port host.Port, f func(host.Addr, []byte)) {
 // heed begins the check of a writer's boot, and gives the machine for its engine.
 // Only tables are checked: a writer to the thin table does not wait for replicas.
 func (x *run) heed(m host.Machine) host.Machine {
-	if len(x.s.Compute.Feedback.Writers) == 0 || !x.sc.relational || x.real != nil || x.s.Soak {
+	if len(x.s.Compute.Feedback.Writers) == 0 || !x.sc.relational || x.env.Mode != scenario.Checked {
 		return m
 	}
 	n := &needs{Needs: checkers.NewNeeds(x.s.Compute.Feedback.Expiry), m: m}

@@ -8,7 +8,6 @@ import (
 	"tornpage/engine"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
-	"tornpage/engine/quorum"
 	"tornpage/engine/wal"
 )
 
@@ -89,9 +88,9 @@ func (w *watched) note(name string, lsn wal.LSN) {
 	if w.past() {
 		return
 	}
-	seen := checkers.Observation{Event: w.o.rec.stamp(), Host: w.m.Name(), Boot: w.m.Boot(), Name: name, LSN: lsn}
+	seen := checkers.Observation{Event: w.o.rec.Stamp(), Host: w.m.Name(), Boot: w.m.Boot(), Name: name, LSN: lsn}
 	w.o.marks.Observe(seen)
-	w.o.rec.log.mark(seen)
+	w.o.rec.Journal.Mark(seen)
 	w.o.witness.position(seen)
 	if floor := w.Storage.Floor(); floor > w.redo {
 		w.redo = floor
@@ -109,9 +108,9 @@ func (w *watched) page(v checkers.Verdict) {
 // page keeps the first page that was wrong.
 func (o *observer) page(v checkers.Verdict) {
 	if o.pages.Result == checkers.Holds && v.Result == checkers.Broken {
-		v.What = fmt.Sprintf("at event %d, %s", o.rec.stamp(), v.What)
+		v.What = fmt.Sprintf("at event %d, %s", o.rec.Stamp(), v.What)
 		o.pages = v
-		o.rec.log.broken(v)
+		o.rec.Journal.Broken(v)
 	}
 }
 
@@ -124,12 +123,12 @@ func (w *watched) Open() (engine.State, error) {
 	o := w.o
 	o.images = images{redo: w.Storage.Floor(), on: w.Storage.Floor() != 0}
 	o.survived(st.Survived)
-	o.rec.boot(checkers.Boot{Host: w.m.Name(), Boot: w.m.Boot(), End: st.Survived})
+	o.rec.Boot(checkers.Boot{Host: w.m.Name(), Boot: w.m.Boot(), End: st.Survived})
 	w.note("epoch", wal.LSN(st.Epoch))
 	w.note("durable", st.End)
-	o.rec.durable(st.End)
+	o.rec.Durable(st.End)
 	for _, lsn := range o.found {
-		o.rec.visible(lsn)
+		o.rec.Visible(lsn)
 	}
 	o.found = o.found[:0]
 	return st, nil
@@ -139,7 +138,7 @@ func (w *watched) Open() (engine.State, error) {
 // told before the new boot appends, which gives LSNs above end a new meaning.
 // Commits below that nobody had published become visible when the boot opens.
 func (o *observer) survived(end wal.LSN) {
-	o.rec.log.survived(end)
+	o.rec.Journal.Survived(end)
 	o.oracle.Crashed(end)
 	o.found = slices.DeleteFunc(o.found, func(lsn wal.LSN) bool { return lsn > end })
 	for _, lsn := range o.commits {
@@ -148,18 +147,6 @@ func (o *observer) survived(end wal.LSN) {
 		}
 	}
 	o.commits = o.commits[:0]
-}
-
-// marked is a machine whose marks the observer hears first: a boot may die in
-// recovery, after it has cut the log and before Open returns.
-type marked struct {
-	host.Machine
-	heard func(mark string)
-}
-
-func (m marked) Mark(name string) {
-	m.heard(name)
-	m.Machine.Mark(name)
 }
 
 // Append shows the oracle each page as its change left it.
@@ -177,20 +164,20 @@ func (w *watched) Append(m *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 	for i := range m.Blocks() {
 		if id, p, _, _ := m.Block(i); p != nil {
 			w.page(w.o.oracle.Appended(id, lsn, p))
-			if w.o.witness != nil || w.o.rec.log != nil {
+			if w.o.witness != nil || w.o.rec.Journal != nil {
 				p = w.o.canonical(id, p)
 				w.o.witness.appended(id, lsn, p)
-				w.o.rec.log.page(id, lsn, p)
+				w.o.rec.Journal.Page(id, lsn, p)
 			}
 		}
 	}
 	if rel, blocks, ok := m.Truncation(); ok {
 		w.page(w.o.oracle.Truncated(rel, blocks, lsn))
-		w.o.rec.log.cut(rel, blocks, lsn)
+		w.o.rec.Journal.Cut(rel, blocks, lsn)
 	}
 	if m.Rmgr() == wal.RmgrTransaction && m.Info()&wal.XactOpMask == wal.InfoCommit {
 		w.o.commits = append(w.o.commits, lsn)
-		w.o.rec.log.appended(lsn)
+		w.o.rec.Journal.Appended(lsn)
 	}
 	return lsn, nil
 }
@@ -215,7 +202,7 @@ func (w *watched) point(lsn wal.LSN) {
 	}
 	w.durable = lsn
 	w.note("durable", lsn)
-	w.o.rec.durable(lsn)
+	w.o.rec.Durable(lsn)
 }
 
 // ReadPage holds what storage gives against what was appended. A cut may be
@@ -258,7 +245,7 @@ func (w *watched) published(_ uint32, lsn wal.LSN) {
 	}
 	w.point(w.Storage.Durable())
 	w.note("visible", lsn)
-	w.o.rec.visible(lsn)
+	w.o.rec.Visible(lsn)
 	w.o.commits = slices.DeleteFunc(w.o.commits, func(c wal.LSN) bool { return c <= lsn })
 }
 
@@ -267,28 +254,6 @@ func (w *watched) published(_ uint32, lsn wal.LSN) {
 func (o *observer) shown(lsn wal.LSN) {
 	if i := slices.Index(o.found, lsn); i >= 0 {
 		o.found = slices.Delete(o.found, i, i+1)
-		o.rec.visible(lsn)
+		o.rec.Visible(lsn)
 	}
-}
-
-// followed is a replica's side of storage quorum under observation.
-type followed struct {
-	*quorum.Follower
-	o *observer // nil: the writer is observed in another process
-}
-
-func (x *run) followed(f *quorum.Follower) followed {
-	if x.real != nil {
-		return followed{f, nil}
-	}
-	return followed{f, x.obs}
-}
-
-// ReadPage holds what storage gives against what was appended.
-func (f followed) ReadPage(id page.ID, at wal.LSN, p *page.Page) error {
-	err := f.Follower.ReadPage(id, at, p)
-	if err == nil && f.o != nil {
-		f.o.page(f.o.oracle.Check(id, at, p))
-	}
-	return err
 }

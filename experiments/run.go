@@ -1,16 +1,16 @@
 package experiments
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/compute"
 	"tornpage/engine/host"
-	"tornpage/engine/local"
-	"tornpage/engine/quorum"
+	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/trace"
@@ -30,74 +30,46 @@ type Options struct {
 	// Tick is called from time to time in a long run, Row after each interval.
 	Tick func(now time.Duration)
 	Row  func(*LongRow)
-}
-
-// Result is what a run gave.
-type Result struct {
-	Plan     faults.Plan
-	Why      sim.Why
-	Failure  *sim.Failure
-	Verdicts []checkers.Verdict
-	History  *checkers.History
-	Hash     uint64
-	Events   uint64
-	Virtual  time.Duration
-	Marks    map[string]uint64
-	Struck   map[string]uint64 // faults that really happened
-	Unfired  []int             // steps of the plan that never acted
-	Crashes  []sim.Crash
-	Refusals []checkers.Exit // boots that did not open, or ended by themselves
-	Compute  compute.Stats   // of the writer, over all its boots
-	Local    local.Stats
-	Load     *Load            // with Options.Load
-	Long     *Long            // of a long run, which has no History
-	Ledger   *checkers.Ledger // of loads that move amounts
-}
-
-// Green reports whether every verdict holds.
-func (r *Result) Green() bool {
-	return r.Failure == nil && !slices.ContainsFunc(r.Verdicts, func(v checkers.Verdict) bool { return !v.Green() })
+	// Context, if set, stops the run when it is cancelled; see Result.Interrupted.
+	// A bulk load that is cancelled returns the context's error instead.
+	Context context.Context
+	// Datasets, if set, shares bulk loads between measured runs.
+	Datasets *DatasetCache
 }
 
 // run is a run in progress.
 type run struct {
-	plan    faults.Plan
-	s       Settings
-	sc      Scenario
-	opt     Options
-	w       *sim.World
-	real    *board // in a process of a deployment, where w is nil
-	rec     *Recorder
-	obs     *observer
-	inj     *faults.Injector
-	sampler *sampler
-	work    workload
-	clients []*client
-	left    int
-	quietAt time.Duration
-	audited bool
-	// inspected: the copies of storage quorum are being read, or were.
-	inspected bool
-	// troubles are errors of the writer's background work.
-	troubles []string
-	opened   func(host.Machine)
+	plan     faults.Plan
+	s        Settings
+	sc       Scenario
+	opt      Options
+	env      *scenario.Env
+	topology scenario.Topology
+	work     scenario.Driver
+	w        *sim.World
+	real     *board // in a process of a deployment, where w is nil
+	rec      *Recorder
+	obs      *observer
+	inj      *faults.Injector
+	sampler  *sampler
+	clients  []*scenario.Client
+	left     int
+	quietAt  time.Duration
+	audited  bool
 	eng      *compute.Engine // of the writer's present boot
-	loc      *local.Storage
-	vol      *quorum.Writer    // of the writer's present boot, on storage quorum
-	copies   *checkers.Verdict // what all of its segments have
-	service  *service          // nil: not checked
+	loc      localStats
 	total    engineStats
-	sight    *sight // of a long run
-	turns    uint64 // roles that instances of a cluster have taken
-	operator operator
+	sight    *sight    // of a long run
+	table    longTable // of a long run
+	meter    *meter    // of a measured run
+
+	interrupted      bool
+	exitsBeforeQuiet int // exits in the history when faults had ended
 }
 
 // loadBound is how long clients may take for what is left of their share once
 // the faults are over; that they get on at all is for the progress check.
 const loadBound = 30 * time.Second
-
-// auditBound is how long the final read of every key may take.
-const auditBound = 30 * time.Second
 
 // Run carries out a plan of one of Scenarios in a simulated world. The error is
 // about the plan; what went wrong in the run is in the Result.
@@ -111,18 +83,27 @@ func Run(p faults.Plan, opt Options) (*Result, error) {
 
 // Run carries out a plan of this scenario, which need not be one of Scenarios.
 func (s Scenario) Run(p faults.Plan, opt Options) (*Result, error) {
-	x, err := s.prepare(p, opt)
+	x, err := s.newSimulatedRun(p, opt)
+	if err == nil {
+		err = x.attachDataset()
+	}
+	if err == nil {
+		err = x.createWorld()
+	}
 	if err != nil {
 		return nil, err
 	}
 	defer x.w.Close()
 	var why sim.Why
-	if x.s.Soak {
+	switch x.env.Mode {
+	case scenario.Long:
 		why = x.endure()
-	} else {
+	case scenario.Measured:
+		why = x.meter.measure()
+	default:
 		why = x.load()
 	}
-	if why == sim.TimeUp || why == sim.Stopped {
+	if (why == sim.TimeUp || why == sim.Stopped) && !x.interrupted {
 		why = x.final()
 	}
 	return x.result(why), nil
@@ -138,59 +119,83 @@ func prepare(p faults.Plan, opt Options) (*run, error) {
 }
 
 func (s Scenario) prepare(p faults.Plan, opt Options) (*run, error) {
-	if p.Scenario != s.Name {
+	x, err := s.newSimulatedRun(p, opt)
+	if err != nil {
+		return nil, err
+	}
+	return x, x.createWorld()
+}
+
+func (s Scenario) newSimulatedRun(p faults.Plan, opt Options) (*run, error) {
+	if p.Scenario != s.Name && p.Scenario != s.design.Name+"/"+s.workload.Name {
 		return nil, fmt.Errorf("a plan of %q cannot run as %q", p.Scenario, s.Name)
 	}
-	x := &run{plan: p, sc: s, opt: opt, rec: &Recorder{}}
-	var err error
-	if x.s, err = s.settings(p); err != nil {
+	x, err := s.newRun(p, opt, scenario.Checked)
+	if err != nil {
 		return nil, err
 	}
-	if x.opt.MaxEvents == 0 && x.s.Soak {
-		x.opt.MaxEvents = math.MaxUint64 // it ends by its clock
-	} else if x.opt.MaxEvents == 0 {
-		x.opt.MaxEvents = 20_000_000
+	x.quietAt = x.s.Horizon
+	if x.env.Mode == scenario.Checked {
+		x.opt.MaxEvents = cmp.Or(opt.MaxEvents, 20_000_000)
+		x.rec.History.Ops = make([]checkers.Op, 0, x.s.Ops+min(x.s.Ops, int(x.s.Keys))+16) // with what the audit reads
+		if at, ok := p.QuietAt(); ok {
+			x.quietAt = at
+		}
+	} else {
+		x.opt.MaxEvents = cmp.Or(opt.MaxEvents, math.MaxUint64) // it ends by its clock
 	}
-	if x.opt.Checker == nil {
-		x.opt.Checker = &checkers.Checker{}
+	return x, x.prepareLong()
+}
+
+// createWorld makes the simulated world and schedules the plan's faults.
+func (x *run) createWorld() (err error) {
+	if x.w, err = sim.New(x.world()); err != nil {
+		return err
 	}
-	x.obs = newObserver(x.rec, x.opt.Checker)
-	x.obs.witness = opt.Witness
-	x.work = s.load(x)
-	if !x.s.Soak {
-		x.rec.hist.Ops = make([]checkers.Op, 0, x.s.Ops+min(x.s.Ops, int(x.s.Keys))+16) // with what the audit reads
+	if x.opt.Load > 0 {
+		x.sampler = newSampler(x.w, writerName, x.s.Cores, x.opt.Load)
 	}
-	if err := x.prepareLong(); err != nil {
-		return nil, err
-	}
-	if x.w, err = sim.New(s.world(x)); err != nil {
-		return nil, err
-	}
-	if opt.Load > 0 {
-		x.sampler = newSampler(x.w, writerName, x.s.Cores, opt.Load)
-	}
-	x.rec.stamp = func() int64 { return int64(x.w.Event()) }
-	x.rec.now = x.w.Now
+	x.rec.Stamp = func() int64 { return int64(x.w.Event()) }
+	x.rec.Now = x.w.Now
 	x.left = len(x.clients)
-	at, ok := p.QuietAt()
-	if !ok {
-		at = x.s.Horizon
-	}
-	if x.s.Soak {
-		at = x.s.Horizon
-	}
-	x.quietAt = at
-	if opt.Trace != nil || x.sampler != nil {
+	if x.opt.Trace != nil || x.sampler != nil {
 		x.w.Trace().Full = x.look
 	}
-	onSim := faults.OnSim{World: x.w}
-	world := opt.Witness.over(onSim)
-	if x.service != nil {
-		x.service.health = faults.NewHealth(world, writerName, onSim.Under)
-		world, x.rec.fell = x.service.health, x.service.health.Fell
+	if x.opt.Context != nil {
+		x.w.OnEvent(1, x.pollContext)
 	}
-	x.inj, err = faults.Inject(p, world)
-	return x, err
+	onSim := faults.OnSim{World: x.w}
+	x.env.World, x.env.Health = x.w, faults.NewHealth(x.opt.Witness.over(onSim), writerName, onSim.Under)
+	x.rec.OnExit = x.env.Health.Fell
+	p := x.plan
+	if x.meter != nil { // its faults are scheduled when the window opens
+		if err := cmp.Or(p.Check(), onSim.Names().Check(p)); err != nil {
+			return fmt.Errorf("plan for %s: %w", p.Scenario, err)
+		}
+		p.Steps = nil
+	}
+	x.inj, err = faults.Inject(p, x.env.Health)
+	return err
+}
+
+// CheckPlan says what would keep a plan from running, without running it.
+func (s Scenario) CheckPlan(p faults.Plan) error {
+	x, err := s.prepare(p, Options{})
+	if x != nil && x.w != nil {
+		x.w.Close()
+	}
+	return err
+}
+
+// pollEvents is the number of events between two looks at Options.Context.
+const pollEvents = 2048
+
+func (x *run) pollContext() {
+	if x.interrupted = x.opt.Context.Err() != nil; x.interrupted {
+		x.w.Stop()
+		return
+	}
+	x.w.OnEvent(x.w.Event()+pollEvents, x.pollContext)
 }
 
 // look is called for every event, if anybody wants to see them.
@@ -203,8 +208,11 @@ func (x *run) look(e *trace.Event) {
 	}
 }
 
-// isQuiet tells clients that the faults are over.
-func (x *run) isQuiet() bool {
+// ClientsDone implements scenario.Runner.
+func (x *run) ClientsDone() bool { return x.left == 0 }
+
+// Quiet implements scenario.Runner.
+func (x *run) Quiet() bool {
 	if x.real != nil {
 		return x.real.quiet()
 	}
@@ -213,7 +221,7 @@ func (x *run) isQuiet() bool {
 
 func (x *run) clientEnded() {
 	x.left--
-	if x.left == 0 && x.real == nil {
+	if x.left == 0 && x.real == nil && x.meter == nil {
 		x.w.Stop()
 	}
 }
@@ -251,7 +259,9 @@ func (x *run) revive() {
 // final is rule X4: power-off of the writer's machine and of every one that has
 // disks, recovery, and a read of every key.
 func (x *run) final() sim.Why {
-	x.service.end()
+	if x.topology.WorkloadEnded != nil {
+		x.topology.WorkloadEnded()
+	}
 	for _, m := range x.w.Machines() {
 		if len(x.w.Disks(m)) > 0 || m == writerName+"-m" {
 			x.w.PowerOff(m)
@@ -261,7 +271,8 @@ func (x *run) final() sim.Why {
 	x.w.Boot(auditName)
 	end := x.w.Now() + x.auditBound()
 	why := sim.TimeUp
-	for !x.audited && why == sim.TimeUp && x.w.Now() < end {
+	x.exitsBeforeQuiet = len(x.rec.History.Exits)
+	for !x.audited && why == sim.TimeUp && x.w.Now() < end && (x.env.Mode == scenario.Checked || x.crashLoop() == nil) {
 		why = x.w.Run(min(x.w.Now()+50*time.Millisecond, end))
 		x.revive()
 	}
@@ -271,9 +282,9 @@ func (x *run) final() sim.Why {
 
 // audit is the process that reads everything at the end.
 func (x *run) audit(m host.Machine) {
-	x.work.audit(m)
-	if x.vol != nil && x.real == nil {
-		x.auditCopies(m)
+	x.work.Audit(m)
+	if x.topology.Audit != nil && x.meter == nil {
+		x.topology.Audit(m)
 	}
 	x.audited = true
 	if x.real == nil {
@@ -292,76 +303,4 @@ func (x *run) collect() {
 		addLocal(&x.total.Local, x.loc.Stats())
 	}
 	x.eng, x.loc = nil, nil
-}
-
-// result runs the checks.
-func (x *run) result(why sim.Why) *Result {
-	nameBoots(&x.rec.hist)
-	r := &Result{
-		Plan: x.plan, Why: why, Failure: x.w.Failure(), History: &x.rec.hist,
-		Hash: x.w.Hash(), Events: x.w.Event(), Virtual: x.w.Now(),
-		Marks: x.w.Marks(), Struck: x.struck(), Unfired: x.inj.Unfired(), Crashes: x.w.Crashes(),
-		Refusals: x.rec.hist.Exits, Compute: x.total.Compute, Local: x.total.Local,
-	}
-	if x.sampler != nil {
-		r.Load = x.sampler.end()
-	}
-	if l, ok := x.work.(*soakLoad); ok {
-		r.Long = l.long()
-		r.Verdicts = append(l.verdicts(), x.obs.pages, x.obs.marks.Verdict(), x.lasted(why))
-		return r
-	}
-	r.Verdicts = append(r.Verdicts, x.opt.Checker.Check(x.rec.hist.Keyed())...)
-	r.Verdicts = append(r.Verdicts, x.work.verdicts()...)
-	if l, ok := x.work.(*ledgerLoad); ok {
-		r.Ledger = &l.ledger
-	}
-	if x.sc.custom == nil { // nobody else's engine has these pages and LSNs
-		r.Verdicts = append(r.Verdicts, x.obs.pages, x.obs.marks.Verdict())
-	}
-	if x.obs.needs != nil {
-		r.Verdicts = append(r.Verdicts, x.obs.needs.all())
-	}
-	if x.copies != nil {
-		r.Verdicts = append(r.Verdicts, *x.copies)
-	}
-	if x.service != nil {
-		r.Verdicts = append(r.Verdicts, x.service.verdict(x.s.Quorum.Scheme, x.s.Quorum.Node.Nodes, x.s.Disk.Profile))
-	}
-	r.Verdicts = append(r.Verdicts, x.progress(why))
-	return r
-}
-
-// progress holds the run to what the scenario owes inside its budget.
-func (x *run) progress(why sim.Why) checkers.Verdict {
-	var workers []int
-	for _, c := range x.clients {
-		if !c.finish || c.after > 0 {
-			workers = append(workers, c.worker)
-		}
-	}
-	v := checkers.Progress(&x.rec.hist, checkers.Expectation{
-		From: x.quietAt, Bound: x.sc.patience(), End: x.w.Now(), Workers: workers,
-	})
-	if !v.Green() {
-		v.Details = append(v.Details, x.exits()...)
-	}
-	if v.Green() && !x.audited {
-		v.Result = checkers.Broken
-		v.What = fmt.Sprintf("not everything could be read within %v of the last recovery: %v", auditBound, why)
-		v.Details = x.exits()
-	}
-	return v
-}
-
-// exits are the reasons for which processes ended by themselves, each once.
-func (x *run) exits() (lines []string) {
-	seen := map[string]bool{}
-	for _, e := range x.rec.hist.Exits {
-		if !seen[e.Reason] && len(lines) < 4 {
-			seen[e.Reason] = true
-			lines = append(lines, fmt.Sprintf("%s ended its boot %d at event %d: %s", e.Host, e.Boot, e.Event, e.Reason))
-		}
-	}
-	return lines
 }

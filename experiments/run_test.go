@@ -37,7 +37,7 @@ func TestPoolIsSmall(t *testing.T) {
 		sc, err := Find(name)
 		require.NoError(t, err)
 		for seed := range uint64(200) {
-			s, err := parse(sc.Plan(seed))
+			s, err := SettingsOf(sc.Plan(seed))
 			require.NoError(t, err)
 			_, geo, err := s.Compute.Table()
 			require.NoError(t, err)

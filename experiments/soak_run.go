@@ -9,6 +9,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/compute"
 	"tornpage/engine/page"
+	"tornpage/experiments/scenario"
 	"tornpage/sim"
 )
 
@@ -42,21 +43,8 @@ type LongRow struct {
 	Pages       []uint32 // of each relation, at the end
 }
 
-// longEvery is the length of an interval: an hour, or a twelfth of a run of less
-// than half a day.
-func longEvery(length time.Duration) time.Duration {
-	if length >= 12*time.Hour {
-		return time.Hour
-	}
-	return max(length/12, time.Second)
-}
-
 // longSlice is how far the world runs before the caller hears of it.
 const longSlice = 10 * time.Second
-
-// longAudit is how long the final audit of a long run may take, and each of its
-// statements.
-const longAudit = 10 * time.Minute
 
 // longTable gathers the rows.
 type longTable struct {
@@ -64,6 +52,8 @@ type longTable struct {
 	rows  []LongRow
 	last  longCounts
 	at    time.Duration
+
+	trimBatch int64
 }
 
 // longCounts are counters since the beginning.
@@ -75,9 +65,8 @@ type longCounts struct {
 
 // endure runs the load of a long run.
 func (x *run) endure() sim.Why {
-	l := x.work.(*soakLoad)
 	x.revive()
-	end, every := x.quietAt, longEvery(x.quietAt)
+	end, every := x.quietAt, scenario.LongInterval(x.quietAt)
 	row := every
 	for now := x.w.Now(); now < end; now = x.w.Now() {
 		why := x.w.Run(min(now+longSlice, row, end))
@@ -86,7 +75,7 @@ func (x *run) endure() sim.Why {
 		}
 		if now = x.w.Now(); now >= row || now >= end {
 			row += every
-			l.row()
+			x.longRow()
 		}
 		if x.opt.Tick != nil {
 			x.opt.Tick(x.w.Now())
@@ -99,10 +88,10 @@ func (x *run) endure() sim.Why {
 	return why
 }
 
-// row ends an interval.
-func (l *soakLoad) row() {
-	x, t := l.x, &l.table
-	now := longCounts{commits: l.commits, aborted: l.aborted, deleted: l.deleted, removed: x.sight.removed,
+// longRow ends an interval.
+func (x *run) longRow() {
+	l, t := x.work.(scenario.LongRunner).LongStats(), &x.table
+	now := longCounts{commits: l.Commits, aborted: l.Aborted, deleted: l.Deleted, removed: x.sight.removed,
 		reclaimed: x.sight.reclaimed, events: x.w.Event(), marks: x.w.Marks()}
 	if x.eng != nil {
 		now.compute = x.eng.Stats()
@@ -117,7 +106,7 @@ func (l *soakLoad) row() {
 		LogBytes: now.compute.LogBytes - was.compute.LogBytes, Records: now.compute.Records - was.compute.Records,
 		Images: now.compute.Images - was.compute.Images, Checkpoints: now.checkpoints - was.checkpoints,
 		Vacuums: since("vacuum.automatic"), Freed: since("btree.page-deleted"), Reused: since("btree.page-reused"),
-		Cut: since("vacuum.cut"), Events: now.events - was.events, Journal: l.lines(),
+		Cut: since("vacuum.cut"), Events: now.events - was.events, Journal: l.JournalRows,
 		Waiting: now.deleted - min(now.deleted, x.sight.journal), Pages: x.sight.sizes(len(t.names))}
 	t.rows, t.last, t.at = append(t.rows, r), now, r.To
 	if x.opt.Row != nil {
@@ -135,8 +124,9 @@ func (s *sight) sizes(n int) (pages []uint32) {
 }
 
 // long is the result's part of a long run.
-func (l *soakLoad) long() *Long {
-	return &Long{Relations: append(l.table.names[:len(l.table.names):len(l.table.names)], "status"), Rows: l.table.rows, Fill: l.begun, Audits: l.audits}
+func (x *run) long() *Long {
+	l := x.work.(scenario.LongRunner).LongStats()
+	return &Long{Relations: append(l.Relations, "status"), Rows: x.table.rows, Fill: l.LoadTime, Audits: l.Audits}
 }
 
 // In a run's second half a relation may be larger than it ever was in the first
@@ -183,7 +173,7 @@ func (t *longTable) kept(s *Settings) checkers.Verdict {
 		return v
 	}
 	for i, r := range t.rows {
-		if v.What = r.behind(s, i == 0); v.What != "" {
+		if v.What = r.behind(s, t.trimBatch, i == 0); v.What != "" {
 			v.Result = checkers.Broken
 			return v
 		}
@@ -193,7 +183,7 @@ func (t *longTable) kept(s *Settings) checkers.Verdict {
 
 // behind says what an interval owes, "" if nothing. In the first one the tables
 // are filled.
-func (r *LongRow) behind(s *Settings, first bool) string {
+func (r *LongRow) behind(s *Settings, trimBatch int64, first bool) string {
 	seconds := func(d time.Duration) uint64 { return uint64(s.Rate) * uint64(d/time.Millisecond) / 1000 }
 	if want := max(1, seconds(r.To-r.From)*9/10); !first && r.Commits < want {
 		return fmt.Sprintf("%d commits from %v to %v, want at least %d", r.Commits, r.From, r.To, want)
@@ -218,22 +208,25 @@ func (x *run) prepareLong() error {
 	if !x.s.Soak {
 		return nil
 	}
-	if _, ok := x.work.(*soakLoad); !ok {
+	l, ok := x.work.(scenario.LongRunner)
+	if !ok || x.sc.design.Restores {
 		return noSoak(x.sc.Name)
 	}
 	if n := len(x.plan.Steps); n > 0 {
 		return fmt.Errorf("a long run (soak) has no faults, and the plan has %d steps: take them out", n)
 	}
-	x.sight, x.rec.lean = newSight(), true
+	stats := l.LongStats()
+	x.table.names, x.table.trimBatch = stats.Relations, stats.TrimBatch
+	x.sight, x.rec.SkipDurable = newSight(), true
 	return nil
 }
 
 // auditBound is how long the final audit may take.
 func (x *run) auditBound() time.Duration {
-	if x.s.Soak {
-		return longAudit
+	if x.s.Soak || x.meter != nil {
+		return scenario.LongAuditTimeout
 	}
-	return auditBound
+	return scenario.AuditTimeout
 }
 
 // lasted holds a long run to coming to its end.
@@ -241,7 +234,7 @@ func (x *run) lasted(why sim.Why) checkers.Verdict {
 	v := checkers.Verdict{Check: "progress", Result: checkers.Holds}
 	running := 0
 	for _, c := range x.clients {
-		if !c.finish {
+		if !c.Finished {
 			running++
 		}
 	}
@@ -250,8 +243,8 @@ func (x *run) lasted(why sim.Why) checkers.Verdict {
 		v.What = fmt.Sprintf("%d of %d clients had not ended %v after the load's end: %v", running, len(x.clients), loadBound, why)
 	case !x.audited:
 		v.What = fmt.Sprintf("not everything could be read within %v of the last recovery: %v", x.auditBound(), why)
-	case slices.ContainsFunc(x.rec.hist.Exits, func(e checkers.Exit) bool {
-		return !strings.HasPrefix(e.Host, replicaName) // it may, when its writer begins anew
+	case slices.ContainsFunc(x.rec.History.Exits, func(e checkers.Exit) bool {
+		return !strings.HasPrefix(e.Host, "replica") // it may, when its writer begins anew
 	}):
 		v.What = "a process ended by itself, in a run without faults"
 	default:

@@ -3,6 +3,7 @@ package experiments
 import (
 	"bytes"
 	"fmt"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine"
@@ -49,6 +50,9 @@ type watcher interface {
 
 // watch puts a boot's storage under observation.
 func (x *run) watch(m host.Machine, st engine.Storage) watcher {
+	if x.meter != nil {
+		return &meteredStorage{Storage: st, meter: x.meter, pending: map[wal.LSN]time.Duration{}}
+	}
 	if !x.s.Soak {
 		return x.obs.watch(m, st)
 	}
@@ -56,7 +60,7 @@ func (x *run) watch(m host.Machine, st engine.Storage) watcher {
 }
 
 func (w *lean) note(name string, lsn wal.LSN) {
-	w.o.marks.Observe(checkers.Observation{Event: w.o.rec.stamp(), Host: w.m.Name(), Boot: w.m.Boot(), Name: name, LSN: lsn})
+	w.o.marks.Observe(checkers.Observation{Event: w.o.rec.Stamp(), Host: w.m.Name(), Boot: w.m.Boot(), Name: name, LSN: lsn})
 }
 
 // Open records the boot, and forgets what it did not find. What the last boot
@@ -72,7 +76,7 @@ func (w *lean) Open() (engine.State, error) {
 			w.s.crashed = true
 		}
 	}
-	w.o.rec.boot(checkers.Boot{Host: w.m.Name(), Boot: w.m.Boot(), End: st.Survived})
+	w.o.rec.Boot(checkers.Boot{Host: w.m.Name(), Boot: w.m.Boot(), End: st.Survived})
 	w.note("epoch", wal.LSN(st.Epoch))
 	w.note("durable", st.End)
 	return st, nil
@@ -194,7 +198,7 @@ func (w *lean) compare(id page.ID, want, got *page.Page) {
 	}
 	v := o.Check(id, at, got)
 	if v.Result != checkers.Holds {
-		v.What = fmt.Sprintf("at event %d, %s", w.o.rec.stamp(), v.What)
+		v.What = fmt.Sprintf("at event %d, %s", w.o.rec.Stamp(), v.What)
 		w.o.pages = v
 	}
 }

@@ -1,136 +1,89 @@
 package experiments
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
+	"slices"
 
-	"tornpage/engine"
-	"tornpage/engine/buffer"
-	"tornpage/engine/compute"
-	"tornpage/engine/db"
-	"tornpage/engine/host"
-	"tornpage/engine/local"
+	"tornpage/checkers"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
 	"tornpage/sim"
 )
 
-func isNoPage(err error) bool { return errors.Is(err, engine.ErrNoPage) }
-
-// engineStats are counters of the writer, summed over its boots.
-type engineStats struct {
-	Compute compute.Stats
-	Local   local.Stats
-}
-
-// writerName and its machine's, in every scenario of one writer.
-const (
-	writerName = "db"
-	auditName  = "audit"
-)
-
-// localWriter is the boot function of a writer on storage local.
-func (x *run) localWriter(m host.Machine) {
-	x.writer(m, "recovery.redone", func(m host.Machine, eng *compute.Engine) engine.Storage {
-		x.loc = local.New(m, x.s.Local, eng.Pool())
-		return x.loc
-	})
-}
-
-// writer makes an engine on a storage, both under observation, and serves. cut
-// is the mark in which the storage has decided what survived, as its durable
-// point says then.
-func (x *run) writer(m host.Machine, cut string, storage func(host.Machine, *compute.Engine) engine.Storage) {
-	x.collect()
-	cfg := x.s.Compute
-	cfg.Relational = x.sc.relational
-	cfg.Troubled = x.troubled
-	var w watcher
-	cfg.Published = func(xid uint32, lsn db.Token) {
-		w.published(xid, lsn)
-		x.obs.needs.committed(xid, lsn)
-	}
-	cfg.Warm = func(pool *buffer.Pool) {
-		if o, ok := w.(*watched); ok {
-			pool.Each(o.warm)
-		}
-	}
-	eng, err := compute.New(x.heed(m), cfg)
+// newRun builds the design and the workload of a plan, but no world. mode applies
+// unless the plan asks for a long or measured run.
+func (s Scenario) newRun(p faults.Plan, opt Options, mode scenario.Mode) (*run, error) {
+	set, v, err := s.readSettings(p)
 	if err != nil {
-		x.refuse(m, err)
+		return nil, err
 	}
-	var st engine.Storage
-	st = storage(marked{m, func(mark string) {
-		x.obs.images.mark(mark)
-		if mark == cut {
-			x.obs.survived(st.Durable())
+	if opt.Checker == nil {
+		opt.Checker = &checkers.Checker{}
+	}
+	x := &run{plan: p, s: set, sc: s, opt: opt, rec: &Recorder{}}
+	x.s.Compute.Relational = s.relational
+	x.obs = newObserver(x.rec, opt.Checker)
+	x.obs.witness = opt.Witness
+	window := scenario.ReadWindow(v)
+	x.env = &scenario.Env{Runner: x, Mode: modeOf(&set, window, mode), Plan: p, Values: v, Settings: &x.s,
+		Hardware: scenario.ReadHardware(v), Recorder: x.rec, Oracle: x.obs.oracle}
+	if window.Measure {
+		if err := x.prepareMeter(window); err != nil {
+			return nil, err
 		}
-	}}, eng)
-	w = x.watch(m, st)
-	x.eng = eng
-	if x.obs.needs != nil {
-		x.obs.needs.eng = eng
 	}
-	x.serve(m, eng, w)
+	if x.topology, err = s.design.Build(x.env); err != nil {
+		return nil, err
+	}
+	x.env.Endpoints = x.topology.Endpoints
+	if window.Measure && s.workload.Benchmark != nil {
+		x.work, err = newBenchmarkDriver(x)
+	} else {
+		x.work, err = s.workload.New(x.env)
+	}
+	x.env.Driver = x.work
+	return x, err
 }
 
-// troubled notes an error of the writer's background work.
-func (x *run) troubled(err error) {
-	if !errors.Is(err, host.ErrIO) { // a fault of the disk, which reads meet too
-		x.troubles = append(x.troubles, err.Error())
-		x.rec.log.found(err.Error())
+// world returns the servers, the clients, the audit process and the auxiliary
+// nodes, in that order. It is called once per run.
+func (x *run) world() sim.Config {
+	hw := x.env.Hardware
+	cfg := sim.Config{Seed: x.plan.Seed, Schedule: x.s.Schedule, Log: x.opt.Log, MaxEvents: x.opt.MaxEvents, Reuse: x.opt.Reuse,
+		Net: hw.Net, Costs: hw.Costs, Timeshare: hw.Timeshare}
+	if x.sc.custom != nil {
+		x.sc.custom.addServers(x, &cfg)
 	}
-}
-
-// serve opens the engine, answers clients, and exits when it fails.
-func (x *run) serve(m host.Machine, eng *compute.Engine, st engine.Storage) {
-	if err := eng.Open(st); err != nil {
-		x.refuse(m, fmt.Errorf("does not open: %w", err))
+	audit := scenario.Node{Name: auditName, Zone: "audit", Boot: x.audit}
+	nodes := slices.Concat(x.topology.Nodes, x.clientNodes(), []scenario.Node{audit})
+	if x.meter == nil {
+		nodes = append(nodes, x.topology.Auxiliary...)
 	}
-	m.Mark(openedMark)
-	db.Serve(m, dbPort, eng)
-	if x.s.Toggle > 0 && x.loc != nil {
-		m.Go("full-page writes", func() { x.toggleImages(m, x.s.Toggle) })
+	for _, n := range nodes {
+		cfg.Machines = append(cfg.Machines, sim.Machine{Name: scenario.MachineOf(n.Name), Zone: n.Zone, Cores: n.Cores, Disks: n.Disks})
+		cfg.Hosts = append(cfg.Hosts, sim.Host{Name: n.Name, Machine: scenario.MachineOf(n.Name), Boot: n.Boot})
 	}
-	if x.opened != nil {
-		x.opened(m)
-	}
-	x.refuse(m, eng.Wait())
-}
-
-// refuse ends the process with a reason that the history keeps.
-func (x *run) refuse(m host.Machine, reason error) {
-	x.rec.exit(m, reason)
-	m.Exit(reason)
-}
-
-// localWorld is one machine with a writer, and one for each client.
-func localWorld(x *run) sim.Config {
-	cfg := x.base()
-	cfg.Machines = append(cfg.Machines, sim.Machine{
-		Name: "db-m", Zone: "a", Cores: x.s.Cores,
-		Disks: []sim.Disk{{Name: "wal", Config: x.s.Disk}, {Name: "data", Config: x.s.Disk}},
-	})
-	cfg.Hosts = append(cfg.Hosts, sim.Host{Name: writerName, Machine: "db-m", Boot: x.localWriter})
-	x.addClients(&cfg, "")
 	return cfg
 }
 
-// base is what all worlds share.
-func (x *run) base() sim.Config {
-	return sim.Config{Seed: x.plan.Seed, Schedule: x.s.Schedule, Log: x.opt.Log, MaxEvents: x.opt.MaxEvents, Reuse: x.opt.Reuse}
-}
-
-// addClients adds the clients of the scenario's load and the auditor, in zones
-// of their own.
-func (x *run) addClients(cfg *sim.Config, replica string) {
-	per := (x.s.Ops + x.s.Clients - 1) / x.s.Clients
-	for i := range x.s.Clients {
-		c, boot := x.work.client(i+1, replica)
-		name := fmt.Sprintf("c%d", i+1)
-		*c = client{worker: i + 1, name: name, ops: per, more: x.s.After, only: x.s.Only, seed: x.plan.Seed, quiet: x.isQuiet, ended: x.clientEnded}
-		cfg.Machines = append(cfg.Machines, sim.Machine{Name: name + "-m", Zone: "c"})
-		cfg.Hosts = append(cfg.Hosts, sim.Host{Name: name, Machine: name + "-m", Boot: boot})
-		x.clients = append(x.clients, c)
+func (x *run) clientNodes() (nodes []scenario.Node) {
+	node := scenario.Node{Zone: cmp.Or(x.env.Endpoints.ClientZone, clientZone)}
+	processes := x.s.Clients
+	if x.meter != nil {
+		node.Zone = x.meter.window.ClientZone
 	}
-	cfg.Machines = append(cfg.Machines, sim.Machine{Name: auditName + "-m", Zone: "audit"})
-	cfg.Hosts = append(cfg.Hosts, sim.Host{Name: auditName, Machine: auditName + "-m", Boot: x.audit})
+	if b, ok := x.work.(*benchmarkDriver); ok {
+		processes, node.Cores = b.machines()
+	}
+	for i := range processes {
+		node.Name = fmt.Sprintf("c%d", i+1)
+		if x.sc.Name == demoName {
+			node.Name = loadName
+		}
+		c := scenario.NewClient(x.env, i+1, node.Name, x.clientEnded)
+		node.Boot = x.work.Client(c)
+		x.clients, nodes = append(x.clients, c), append(nodes, node)
+	}
+	return nodes
 }

@@ -75,6 +75,13 @@ func Run(t testing.TB, s Scenario) {
 	run(t, sc, true)
 }
 
+// RunScenario runs seeds of a scenario that experiments.Compose made, such as
+// your own storage under a built-in workload.
+func RunScenario(t testing.TB, sc experiments.Scenario) {
+	t.Helper()
+	run(t, sc, true)
+}
+
 // Builtin runs seeds of a scenario of this project, such as local/register.
 func Builtin(t testing.TB, name string) {
 	t.Helper()

@@ -1,0 +1,62 @@
+// Package local is the design of one writer on its machine's disks, with WAL,
+// checkpoints and full-page writes as in PostgreSQL.
+package local
+
+import (
+	"tornpage/engine"
+	"tornpage/engine/compute"
+	"tornpage/engine/host"
+	"tornpage/engine/local"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// RecoveredMark is reached when redo has found the end of the log.
+const RecoveredMark = "recovery.redone"
+
+// Design returns the design. To try a variant, replace its Name and Build and
+// call Boot on a machine with wrapped disks, or Env.Writer with your own storage.
+func Design() scenario.Design {
+	return scenario.Design{
+		Name: "local", About: "one writer on its own disks (PostgreSQL)",
+		Offers: scenario.ComputeFeatures, Settings: Settings(), Faults: targets,
+		Build: func(env *scenario.Env) (scenario.Topology, error) {
+			return Topology(env, func(m host.Machine) { Boot(env, m) }), nil
+		},
+	}
+}
+
+// Topology returns a single writer with the disks "wal" and "data".
+func Topology(env *scenario.Env, boot func(host.Machine)) scenario.Topology {
+	return scenario.Topology{Nodes: []scenario.Node{env.ComputeNode(scenario.WriterName, "a", boot, "wal", "data")}}
+}
+
+// Boot runs a writer on the disks of m.
+func Boot(env *scenario.Env, m host.Machine) {
+	env.Writer(m, RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
+		return local.New(m, env.Settings.Local, eng.Pool())
+	})
+}
+
+func targets(uses scenario.Features) scenario.Faults {
+	f := Faults("local", uses)
+	f.Target(scenario.WriterName, "wal", "data")
+	f.TargetClients()
+	f.Zones, f.Markers = []string{"a", "c"}, []string{scenario.WriterName}
+	return f
+}
+
+// Faults returns the budget, marks and drawn settings of engine/local, without
+// targets, for a design that builds on it.
+func Faults(design string, uses scenario.Features) (f scenario.Faults) {
+	budget := faults.LocalBudget()
+	budget.Storage = design
+	f.Budget, f.Kinds = &budget, scenario.ConnectionFaults()
+	f.Marks, f.RequiredMarks = crashMarks(uses), requiredMarks(uses)
+	f.Config = scenario.Dims(Settings(), scenario.Common("disk.sector", "disk.cache", "disk.profile"))
+	if uses.Has(scenario.Tables) {
+		// With a pool of a few pages, a run on slower disks only waits for reads.
+		f.Config[len(f.Config)-1].Values = []string{"fast", "nvme"}
+	}
+	return f
+}

@@ -1,0 +1,113 @@
+// Package mirrored is the design of engine/local on a network volume: a server
+// and its mirror in the writer's zone, and the same behind a standby in another.
+package mirrored
+
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"tornpage/engine/host"
+	"tornpage/engine/page"
+	"tornpage/engine/volume"
+	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// The processes besides the writer, and the disk of each volume server.
+const (
+	volumeName    = "vol"
+	mirrorName    = "mir"
+	standbyName   = "standby"
+	farVolumeName = "vol2"
+	farMirrorName = "mir2"
+	volumeDisk    = "volume"
+)
+
+// Design returns the design.
+func Design() scenario.Design {
+	return scenario.Design{
+		Name: "mirrored", About: "one writer on a mirrored network volume that is copied to a second zone (RDS Multi-AZ)",
+		Offers: scenario.ComputeFeatures, Settings: append(localdesign.Settings(), scenario.Common("cores.storage")...),
+		Faults: targets, Build: build,
+	}
+}
+
+func build(env *scenario.Env) (scenario.Topology, error) {
+	server := func(name, zone, mirror string) scenario.Node {
+		cfg := volumeConfig(env)
+		cfg.Disk, cfg.Mirror = volumeDisk, mirror
+		return env.StorageNode(name, zone, func(m host.Machine) { volume.Run(env.Server(m), cfg) }, volumeDisk)
+	}
+	far := volumeConfig(env)
+	far.Volume = farVolumeName
+	return scenario.Topology{Nodes: []scenario.Node{
+		env.ComputeNode(scenario.WriterName, "a", func(m host.Machine) { bootWriter(env, m) }),
+		server(mirrorName, "a", ""), server(volumeName, "a", mirrorName),
+		server(farMirrorName, "b", ""), server(farVolumeName, "b", farMirrorName),
+		env.ComputeNode(standbyName, "b", func(m host.Machine) { volume.RunStandby(m, far) }),
+	}}, nil
+}
+
+// volumeConfig draws the volume's sizes from the seed. Measured runs use the
+// production defaults, and the page cache that a local disk would have.
+func volumeConfig(env *scenario.Env) volume.Config {
+	if env.Mode == scenario.Measured {
+		cache := cmp.Or(int64(env.Settings.Disk.CachePages)*page.Size, math.MaxInt32)
+		return volume.Config{Cache: int(min(cache, math.MaxInt32))}
+	}
+	size := func(what string, values ...int) int {
+		r := host.NewRand(host.RandKey(env.Plan.Seed, volumeName, 0, what, 0))
+		return values[r.N(uint64(len(values)))]
+	}
+	return volume.Config{
+		Journal:   size("journal", 16<<10, 64<<10, 1<<20),
+		History:   size("history", 1, 64<<10),
+		Cache:     size("cache", 16<<10, 256<<10),
+		Dirty:     size("dirty", 64<<10, 1<<20),
+		Writeback: time.Duration(size("writeback", 1, 20, 5000)) * time.Millisecond,
+	}
+}
+
+// attachedMachine is a machine whose disks are on a volume.
+type attachedMachine struct {
+	host.Machine
+	disks host.Machine
+}
+
+func (m attachedMachine) Disk(name string) host.Disk { return m.disks.Disk(name) }
+
+// bootWriter runs the writer. Outside measured runs every second boot is a
+// failover: it attaches only the other zone's volume, which must hold every
+// acknowledged write. The next boot attaches both, and the first must catch up.
+func bootWriter(env *scenario.Env, m host.Machine) {
+	cfg := volumeConfig(env)
+	cfg.Volume = farVolumeName
+	if m.Boot()%2 == 1 || env.Mode == scenario.Measured {
+		cfg.Volume, cfg.Standby = volumeName, standbyName
+	}
+	localdesign.Boot(env, attachedMachine{m, volume.Attach(env.Server(m), cfg)})
+}
+
+func targets(uses scenario.Features) scenario.Faults {
+	f := localdesign.Faults("mirrored", uses)
+	f.Budget.Claims = append(f.Budget.Claims, faults.Claim{Kinds: []faults.Kind{faults.KindLose}, AtOnce: 1})
+	f.Target(scenario.WriterName)
+	f.Target(standbyName)
+	f.TargetClients()
+	f.Zones, f.Markers = []string{"a", "b", "c"}, []string{scenario.WriterName}
+	for _, name := range []string{volumeName, mirrorName, farVolumeName, farMirrorName} {
+		f.Target(name, volumeDisk)
+		f.Markers = append(f.Markers, name)
+	}
+	f.Marks = append(f.Marks,
+		"volume.synced", "volume.checkpointed", "volume.recovered", "volume.copied", "volume.behind-mirror",
+		"volume.mirror-replaced",
+	)
+	f.RequiredMarks = append(f.RequiredMarks,
+		"volume.attached", "volume.behind-mirror", "volume.chains-differ", "volume.checkpointed", "volume.copied",
+		"volume.mirror-replaced", "volume.reconnecting", "volume.recovered", "volume.synced", "volume.too-dirty",
+	)
+	return f
+}

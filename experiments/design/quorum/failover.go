@@ -1,0 +1,181 @@
+package quorum
+
+import (
+	"slices"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/engine/cluster"
+	"tornpage/engine/compute"
+	"tornpage/engine/host"
+	"tornpage/engine/quorum"
+	"tornpage/engine/replica"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// The processes of a cluster beside the storage nodes, and the monitor's disk.
+const (
+	monitorName = "monitor"
+	monitorDisk = "decisions"
+	instances   = 3
+)
+
+// instanceAt is the process of a database instance, from 0: the first is the
+// first writer.
+func instanceAt(i int) string { return [instances]string{scenario.WriterName, "db2", "db3"}[i] }
+
+// Failover returns three instances on one volume, with a monitor that promotes a
+// replica when the writer's lease expires.
+func Failover() scenario.Design {
+	settings := slices.DeleteFunc(volumeSettings(readCluster), func(s scenario.Setting) bool {
+		return s.Key == "quorum.replicas" || s.Key == "quorum.move"
+	})
+	return scenario.Design{
+		Name: "failover", About: "three instances on one quorum volume, with automatic failover (Aurora)",
+		Offers: scenario.ComputeFeatures, Settings: settings, Faults: failoverFaults, Build: buildFailover,
+	}
+}
+
+// failoverCluster boots the instances of one run.
+type failoverCluster struct {
+	*volume
+	roles uint64 // roles that instances have taken so far
+}
+
+func buildFailover(env *scenario.Env) (scenario.Topology, error) {
+	c, cfg := &failoverCluster{volume: newVolume(env)}, env.Settings.Cluster
+	var nodes []scenario.Node
+	for i, name := range cfg.Instances {
+		nodes = append(nodes, env.ComputeNode(name, zones[i], c.bootInstance))
+	}
+	t := c.topology(instanceAt(1), nodes...)
+	t.Nodes = append(t.Nodes, env.StorageNode(monitorName, "control", func(m host.Machine) { cluster.RunMonitor(env.Server(m), cfg) }, monitorDisk))
+	// Half of the clients resolve a name, and half use a topology-aware driver.
+	t.Endpoints.Finder = func(m host.Machine) cluster.Finder {
+		if name := m.Name(); name != scenario.AuditName && name[len(name)-1]%2 == 0 {
+			return cluster.NewNames(m, cfg)
+		}
+		return cluster.NewDriver(m, cfg)
+	}
+	return t, nil
+}
+
+func (c *failoverCluster) bootInstance(m host.Machine) {
+	s := c.env.Settings
+	cfg := s.Compute
+	if len(cfg.Feedback.Writers) > 0 {
+		cfg.Feedback.Writers = s.Cluster.Instances
+	}
+	var writer *observedWriter
+	cluster.RunInstance(m, s.Cluster, cluster.Instance{
+		Compute: cfg,
+		Replica: replica.Config{Patience: 20 * time.Millisecond, Reach: s.Timeout / 4},
+		Writer: func(m host.Machine, cfg *compute.Config) cluster.Writer {
+			writer = c.newWriter(m, cfg)
+			return writer
+		},
+		Follower: c.newFollower,
+		Opened:   func(e *compute.Engine) { writer.Opened(e) },
+		Ended:    func(_ cluster.Role, why error) { c.env.Recorder.Exit(m, why) },
+	})
+}
+
+// nextRole returns the volume's configuration for an instance that changes role.
+func (c *failoverCluster) nextRole() quorum.Config {
+	c.roles++
+	q := c.env.Settings.Quorum
+	q.Writers, q.Turn = c.env.Settings.Cluster.Instances, c.roles
+	return q
+}
+
+// observedWriter is a cluster.Writer whose storage calls pass through the checks.
+type observedWriter struct {
+	scenario.ObservedStorage
+	cluster.Changes
+	writer *quorum.Writer
+}
+
+func (w *observedWriter) Stop(why error) { w.writer.Stop(why) }
+
+func (c *failoverCluster) newWriter(m host.Machine, cfg *compute.Config) *observedWriter {
+	q, w := c.nextRole(), &observedWriter{}
+	q.Synced = c.env.Recorder.Durable
+	w.writer = quorum.NewWriter(scenario.OnMark(m, func(mark string) {
+		if mark == recoveredMark {
+			w.TookOver(w.writer.Epoch(), w.writer.Durable())
+		}
+	}), q)
+	w.Changes = w.writer
+	w.ObservedStorage = c.env.Observe(scenario.WithBoot(m, q.Turn), cfg, c.service.storage(m, w.writer))
+	return w
+}
+
+func (c *failoverCluster) newFollower(m host.Machine, _ *replica.Config) cluster.Follower {
+	q := c.nextRole()
+	c.env.Recorder.Boot(checkers.Boot{Host: m.Name(), Boot: q.Turn, Follower: true})
+	return checkedFollower{quorum.NewFollower(m, q), c.env}
+}
+
+func failoverFaults(uses scenario.Features) scenario.Faults {
+	f := volumeFaults(uses, instanceAt(0), instanceAt(1), instanceAt(2), monitorName)
+	f.Aimed = strikeWriters
+	f.Config = append(f.Config, scenario.Dims(scenario.DeclareFields(readCluster))...)
+	f.Marks = append(f.Marks, "cluster.decided", "cluster.opened", "cluster.renamed", "cluster.missed")
+	f.RequiredMarks = append(f.RequiredMarks, "cluster.decided", "cluster.missed", "cluster.opened", "cluster.renamed", "quorum.replica-dropped", "quorum.stopped")
+	if !uses.Has(scenario.Tables) {
+		f.RequiredMarks = append(f.RequiredMarks, "cluster.warm", "cluster.lease-awaited")
+	}
+	return f
+}
+
+// strikeWriters draws what makes a cluster fail over while clients work: the first
+// writer, and then any instance, is dead, asleep, or cut off, for a while that is
+// mostly longer than a lease. Just before, the others may have lost its log. Where the
+// old writer lives, some clients look for a writer anew and the rest stays with it.
+func strikeWriters(seed uint64) (steps []faults.Step) {
+	r := host.NewRand(host.RandKey(seed, "failover", 0, "aimed", 0))
+	us := func(least, more uint64) time.Duration { return time.Duration(least+r.N(more)) * time.Microsecond }
+	at, i := 120*time.Millisecond, uint64(0)
+	for range 2 {
+		at += us(0, 300_000)
+		target, length := instanceAt(int(i)), us(20_000, 230_000)
+		strike := func(from time.Duration, a faults.Action) {
+			steps = append(steps, faults.Step{Trigger: faults.At(from), For: length, Action: a})
+		}
+		apart := func(from time.Duration, other faults.End, both bool) {
+			strike(from, faults.Cut{Ends: faults.Ends{From: faults.HostEnd(target), To: other, Both: both}})
+		}
+		move := func() {
+			for _, c := range scenario.TargetedClients() {
+				steps = append(steps, faults.Step{Trigger: faults.At(at + us(20_000, 60_000)), For: time.Millisecond, Action: faults.Kill{Host: c}})
+			}
+		}
+		if r.Chance(1, 2) {
+			before := at - us(0, 15_000)
+			apart(before, faults.HostEnd(instanceAt(int(i+1)%instances)), false)
+			apart(before, faults.HostEnd(instanceAt(int(i+2)%instances)), false)
+		}
+		switch r.N(6) {
+		case 0, 1:
+			strike(at, faults.Kill{Host: target})
+		case 2:
+			apart(at, faults.ZoneEnd("app"), true)
+		case 3: // nobody but its clients can reach it
+			length += 200 * time.Millisecond
+			apart(at, faults.HostEnd(monitorName), true)
+			for _, z := range zones {
+				apart(at, faults.ZoneEnd(z), true)
+			}
+			move()
+		default: // it wakes before its clients have given up
+			length = us(70_000, 70_000)
+			strike(at, faults.Pause{Host: target})
+			length += 30 * time.Millisecond
+			apart(at, faults.HostEnd(monitorName), true) // nobody tells it then
+			move()
+		}
+		i = r.N(instances)
+	}
+	return steps
+}

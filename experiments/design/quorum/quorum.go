@@ -1,0 +1,164 @@
+// Package quorum has three designs on the Aurora-style volume of engine/quorum:
+// a single writer (Design), a cluster with automatic failover (Failover), and
+// continuous backup with point-in-time restore (Restore).
+package quorum
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"tornpage/checkers"
+	"tornpage/engine"
+	"tornpage/engine/cluster"
+	"tornpage/engine/compute"
+	"tornpage/engine/host"
+	"tornpage/engine/objects"
+	"tornpage/engine/quorum"
+	"tornpage/engine/quorum/node"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+	"tornpage/sim"
+)
+
+// zones are assigned to storage nodes in turn.
+var zones = []string{"a", "b", "c"}
+
+const (
+	hotlogDisk    = "hotlog"
+	pagesDisk     = "pages"
+	replicaName   = "replica" // the one that clients read from
+	recoveredMark = "quorum.took-over"
+)
+
+func nodeName(i int) string { return fmt.Sprintf("s%d", i) }
+
+// Design returns a single writer with replicas on a quorum volume.
+func Design() scenario.Design {
+	return scenario.Design{
+		Name: "quorum", About: "a writer that sends its WAL to six segments in three zones, with 4/6 writes (Aurora)",
+		Offers: scenario.ComputeFeatures, Settings: volumeSettings(readBackup), Faults: singleWriterFaults,
+		Build: func(env *scenario.Env) (scenario.Topology, error) { return newVolume(env).singleWriter(), nil },
+	}
+}
+
+// volume is the state that the three designs share during one run.
+type volume struct {
+	env       *scenario.Env
+	service   *service          // nil: latency is not checked
+	writer    *quorum.Writer    // of the single writer's current boot
+	inspected bool              // the final audit of all copies has begun
+	copies    *checkers.Verdict // its result
+}
+
+func newVolume(env *scenario.Env) *volume { return &volume{env: env, service: newService(env)} }
+
+// topology returns the writers followed by the storage nodes.
+func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Topology {
+	env := v.env
+	t := scenario.Topology{
+		Nodes: writers, WorkloadEnded: v.service.end, Audit: v.auditCopies, Verdicts: v.verdicts,
+		Endpoints: scenario.Endpoints{Replica: replica, ClientZone: "app",
+			ReplicaErrors: []error{quorum.ErrOld, quorum.ErrCutOff, cluster.ErrAnotherRole}},
+	}
+	cfg := env.Settings.Quorum.Node
+	for i, name := range cfg.Nodes {
+		t.Nodes = append(t.Nodes, env.StorageNode(name, zones[i%len(zones)], func(m host.Machine) { node.Run(env.Server(m), cfg) }, hotlogDisk, pagesDisk))
+	}
+	return t
+}
+
+func (v *volume) singleWriter() scenario.Topology {
+	env, s := v.env, v.env.Settings
+	t := v.topology(replicaName, env.ComputeNode(scenario.WriterName, "a", v.bootWriter))
+	if s.Backup {
+		t.Nodes = append(t.Nodes, objectStore(env, storeName, "store", func(m host.Machine) { objects.Run(m, s.Quorum.Node.Backup.Service) }))
+	}
+	for i := range s.Replicas {
+		name := replicaName
+		if i > 0 {
+			name += strconv.Itoa(i + 1)
+		}
+		t.Nodes = append(t.Nodes, env.ComputeNode(name, zones[(i+1)%len(zones)], v.bootReplica))
+	}
+	return t
+}
+
+// objectStore returns a node whose disk does not depend on the plan's settings.
+func objectStore(env *scenario.Env, name, zone string, boot func(host.Machine)) scenario.Node {
+	n := env.StorageNode(name, zone, boot)
+	n.Disks = []sim.Disk{{Name: "objects"}}
+	return n
+}
+
+func (v *volume) bootWriter(m host.Machine) {
+	v.env.Writer(m, recoveredMark, func(m host.Machine, _ *compute.Engine) engine.Storage {
+		cfg := v.env.Settings.Quorum
+		cfg.Synced = v.env.Recorder.Durable
+		v.writer = quorum.NewWriter(m, cfg)
+		if v.env.Settings.Move > 0 {
+			m.Go("mover", func() { v.moveSegments(m, v.writer) })
+		}
+		return v.service.storage(m, v.writer)
+	})
+}
+
+// moveSegments keeps moving segments between nodes until the final audit, which
+// needs complete copies. A move is refused without a spare node or during another move.
+func (v *volume) moveSegments(m host.Machine, w *quorum.Writer) {
+	s, r := v.env.Settings, m.Rand("mover", 0)
+	for !v.inspected {
+		m.Sleep(s.Move)
+		group, from := uint32(r.N(4)), s.Quorum.Node.Nodes[r.N(uint64(s.Nodes))]
+		if err := w.Move(group, from, ""); err == nil {
+			m.Logf("group %d leaves %s", group, from)
+		}
+	}
+}
+
+func (v *volume) bootReplica(m host.Machine) {
+	f := checkedFollower{quorum.NewFollower(m, v.env.Settings.Quorum), v.env}
+	v.env.Server(m).Exit(v.env.Replica(m, v.service.follower(m, f)))
+}
+
+func singleWriterFaults(uses scenario.Features) scenario.Faults {
+	f := volumeFaults(uses, scenario.WriterName, replicaName)
+	if uses.Has(scenario.Tables) {
+		f.Marks = slices.DeleteFunc(f.Marks, func(m string) bool { return m == "heap.pruned" })
+	} else {
+		f.RequiredMarks = append(f.RequiredMarks, "heap.pruned")
+	}
+	return f
+}
+
+// volumeFaults targets the given servers, the clients and six storage nodes.
+func volumeFaults(uses scenario.Features, servers ...string) (f scenario.Faults) {
+	budget := faults.QuorumBudget()
+	f.Budget, f.Kinds, f.Hub = &budget, faults.Kinds(), scenario.WriterName
+	f.Zones, f.Markers = []string{"a", "b", "c", "app"}, slices.Clone(servers)
+	for _, name := range servers {
+		f.Target(name)
+	}
+	f.TargetClients()
+	for i := range 6 {
+		f.Target(nodeName(i+1), hotlogDisk, pagesDisk)
+		f.Markers = append(f.Markers, nodeName(i+1))
+	}
+	f.Config = scenario.Dims(scenario.Common("pool.lasting"), scenario.DeclareFields(readVolume),
+		scenario.Common("disk.sector", "disk.profile"), scenario.ReplicaSettings())
+	f.Marks = []string{"quorum.promised", "quorum.installed", "quorum.coalesced", "quorum.log-dropped", "quorum.gap", "quorum.gossip-filled",
+		recoveredMark, "buffer.evicted", "heap.pruned", "commit.grouped"}
+	f.RequiredMarks = []string{
+		"buffer.evicted", "blocks.directory-compacted", "blocks.flushed", "blocks.read", "hotlog.file-created",
+		"hotlog.file-dropped", "hotlog.synced", "quorum.coalesced", "quorum.filled", "quorum.filling", "quorum.gap",
+		"quorum.gossip-filled", "quorum.installed", "quorum.log-dropped", "quorum.log-gone", "quorum.promised",
+		"quorum.read-behind", "quorum.read-hedged", "quorum.recalled", "quorum.refused", "quorum.replica-began",
+		"quorum.replica-refused", "quorum.resent", "quorum.segment-empty", "quorum.segment-filled", "quorum.stream-broken",
+		"quorum.takeover-retried", "quorum.took-over", "quorum.volume-grown", "feedback.begun", "replica.applied",
+		"replica.kept-for-fetch", "replica.view-moved",
+	}
+	if uses.Has(scenario.Tables) {
+		f.RequiredMarks = append(f.RequiredMarks, "btree.split")
+	}
+	return f
+}

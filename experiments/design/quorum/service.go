@@ -1,0 +1,240 @@
+package quorum
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/engine"
+	"tornpage/engine/host"
+	"tornpage/engine/page"
+	"tornpage/engine/quorum/member"
+	"tornpage/engine/wal"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+	"tornpage/sim/simdisk"
+)
+
+// service checks that storage calls of the writer and replicas return promptly
+// whenever a write quorum of nodes is healthy.
+type service struct {
+	env     *scenario.Env
+	watches []*stopwatch // one per boot
+	ended   bool         // the workload is over; later calls are not checked
+}
+
+// newService returns nil outside checked runs, and on disks with a low IOPS
+// limit, where every node waits once the limit is reached.
+func newService(env *scenario.Env) *service {
+	if budget := env.Settings.Disk.Profile.WriteIOPS; env.Mode != scenario.Checked || 0 < budget && budget < leastBudget {
+		return nil
+	}
+	return &service{env: env}
+}
+
+const (
+	// serviceBound has room for two segments that do not answer a read (5 ms each)
+	// and two messages that are lost (10 ms each). No seed of 2,500 took 20 ms.
+	serviceBound = 30 * time.Millisecond
+	// leastBudget is more operations a second than a busy node asks of its disk.
+	leastBudget = 10_000
+	// recovery is for how long after a fault a process counts as unhealthy: a writer opens, a
+	// node catches up.
+	recovery = 300 * time.Millisecond
+)
+
+// stopwatch times the calls of one boot to its storage that may wait.
+type stopwatch struct {
+	s       *service
+	process string
+	calls   []timedCall
+	free    []int
+	long    []checkers.Wait // those that took longer than serviceBound
+}
+
+type timedCall struct {
+	what  string
+	id    page.ID
+	lsn   wal.LSN
+	event int64
+	from  time.Duration // Never: the place is free
+}
+
+// timedStorage is a writer's storage.
+type timedStorage struct {
+	engine.Storage
+	*stopwatch
+}
+
+// timedFollower is a replica's.
+type timedFollower struct {
+	engine.Follower
+	*stopwatch
+}
+
+// storage times that of one more boot of a writer. s may be nil.
+func (s *service) storage(m host.Machine, st engine.Storage) engine.Storage {
+	if s == nil {
+		return st
+	}
+	return timedStorage{st, s.watch(m)}
+}
+
+// follower times that of one more boot of a replica. s may be nil.
+func (s *service) follower(m host.Machine, f engine.Follower) engine.Follower {
+	if s == nil {
+		return f
+	}
+	return timedFollower{f, s.watch(m)}
+}
+
+func (s *service) watch(m host.Machine) *stopwatch {
+	w := &stopwatch{s: s, process: m.Name()}
+	s.watches = append(s.watches, w)
+	return w
+}
+
+// end is the end of the load: calls under way have waited until now. Those of boots
+// before ended with them.
+func (s *service) end() {
+	if s == nil {
+		return
+	}
+	for _, w := range s.watches {
+		for i := range w.calls {
+			w.end(i)
+		}
+	}
+	s.ended = true
+}
+
+func (w *stopwatch) begin(what string, id page.ID, lsn wal.LSN) int {
+	if len(w.free) == 0 {
+		w.free = append(w.free, len(w.calls))
+		w.calls = append(w.calls, timedCall{})
+	}
+	i := w.free[len(w.free)-1]
+	w.free = w.free[:len(w.free)-1]
+	w.calls[i] = timedCall{what, id, lsn, w.s.env.Recorder.Stamp(), w.s.env.Recorder.Now()}
+	return i
+}
+
+func (w *stopwatch) end(i int) {
+	c := &w.calls[i]
+	if c.from == faults.Never {
+		return
+	}
+	if now := w.s.env.Recorder.Now(); now-c.from > serviceBound && !w.s.ended {
+		what := fmt.Sprintf("%s's %s %v", w.process, c.what, c.id)
+		if c.lsn != 0 {
+			what = fmt.Sprintf("%s's %s %v", w.process, c.what, c.lsn)
+		}
+		w.long = append(w.long, checkers.Wait{What: what, Event: c.event, From: c.from, Until: now})
+	}
+	c.from = faults.Never
+	w.free = append(w.free, i)
+}
+
+// Admit implements engine.Storage.
+func (t timedStorage) Admit(bytes int) error {
+	defer t.end(t.begin("wait for WAL space above", page.ID{}, t.Storage.Durable()))
+	return t.Storage.Admit(bytes)
+}
+
+// WaitDurable implements engine.Storage.
+func (t timedStorage) WaitDurable(lsn wal.LSN) error {
+	defer t.end(t.begin("wait for the flush of", page.ID{}, lsn))
+	return t.Storage.WaitDurable(lsn)
+}
+
+// ReadPage implements engine.Storage.
+func (t timedStorage) ReadPage(id page.ID, changedBy, at wal.LSN, p *page.Page) error {
+	defer t.end(t.begin("read of", id, 0))
+	return t.Storage.ReadPage(id, changedBy, at, p)
+}
+
+// Evict implements engine.Storage.
+func (t timedStorage) Evict(id page.ID, p *page.Page) error {
+	defer t.end(t.begin("eviction of", id, 0))
+	return t.Storage.Evict(id, p)
+}
+
+// Size implements engine.Storage.
+func (t timedStorage) Size(r page.Rel, at wal.LSN) (uint32, error) {
+	defer t.end(t.begin("size request for", page.ID{Rel: r}, 0))
+	return t.Storage.Size(r, at)
+}
+
+// ReadPage implements engine.Follower.
+func (t timedFollower) ReadPage(id page.ID, at wal.LSN, p *page.Page) error {
+	defer t.end(t.begin("read of", id, 0))
+	return t.Follower.ReadPage(id, at, p)
+}
+
+// Size implements engine.Follower.
+func (t timedFollower) Size(r page.Rel, at wal.LSN) (uint32, error) {
+	defer t.end(t.begin("size request for", page.ID{Rel: r}, 0))
+	return t.Follower.Size(r, at)
+}
+
+// verdict compares the calls with what is owed. Where as many nodes are unhealthy as a write can
+// do without, it waits for all others, and so for the slowest answer of a healthy disk;
+// with one more at hand it does not.
+func (s *service) verdict(scheme member.Scheme, nodes []string, disk simdisk.Profile) checkers.Verdict {
+	v := checkers.Service(nil, nil, serviceBound)
+	slowest := disk.Write.Longest() + disk.Barrier.Longest()
+	for _, w := range s.watches {
+		if len(w.long) > 0 && v.Green() {
+			v = checkers.Service(w.long, s.owed(w.process, scheme.Spare()-1, nodes), serviceBound)
+		}
+		if len(w.long) > 0 && v.Green() {
+			v = checkers.Service(w.long, s.owed(w.process, scheme.Spare(), nodes), serviceBound+slowest)
+		}
+	}
+	return v
+}
+
+// owed are the times at which who asks is well, and no more nodes are unhealthy than a write can
+// do without.
+func (s *service) owed(asks string, spare int, nodes []string) (owed []checkers.Span) {
+	times := []time.Duration{0, faults.Never}
+	for _, p := range append([]string{asks}, nodes...) {
+		for _, sp := range s.env.Health.Spells(p) {
+			times = append(times, sp.From, wellAgain(sp))
+		}
+	}
+	slices.Sort(times)
+	for i, t := range times[:len(times)-1] {
+		if t == times[i+1] || !s.well(asks, t, spare, nodes) {
+			continue
+		}
+		if n := len(owed); n > 0 && owed[n-1].Until == t {
+			owed[n-1].Until = times[i+1]
+		} else {
+			owed = append(owed, checkers.Span{From: t, Until: times[i+1]})
+		}
+	}
+	return owed
+}
+
+func (s *service) well(asks string, at time.Duration, spare int, nodes []string) bool {
+	down := 0
+	for _, n := range nodes {
+		if s.unhealthy(n, at) {
+			down++
+		}
+	}
+	return down <= spare && !s.unhealthy(asks, at)
+}
+
+func (s *service) unhealthy(process string, at time.Duration) bool {
+	return slices.ContainsFunc(s.env.Health.Spells(process), func(sp faults.Spell) bool { return sp.From <= at && at < wellAgain(sp) })
+}
+
+func wellAgain(s faults.Spell) time.Duration {
+	if s.Until == faults.Never {
+		return faults.Never
+	}
+	return s.Until + recovery
+}

@@ -1,0 +1,88 @@
+package quorum
+
+import (
+	"slices"
+	"time"
+
+	"tornpage/engine/cluster"
+	"tornpage/engine/objects"
+	"tornpage/engine/quorum"
+	"tornpage/engine/quorum/member"
+	"tornpage/experiments/scenario"
+)
+
+// ReadSettings fills the fields of s that belong to this package's designs.
+func ReadSettings(v *scenario.Values, s *scenario.Settings) {
+	readVolume(v, s)
+	readBackup(v, s)
+	readRestore(v, s)
+	readCluster(v, s)
+}
+
+func volumeSettings(more ...func(*scenario.Values, *scenario.Settings)) []scenario.Setting {
+	return slices.Concat(scenario.DeclareFields(readVolume), scenario.DeclareFields(more...), scenario.ReplicaSettings(), scenario.Common("cores.storage"))
+}
+
+// readVolume reads the volume's settings. Measured runs have Aurora's 10 GiB
+// segments, in extents of 1 MiB.
+func readVolume(v *scenario.Values, s *scenario.Settings) {
+	tuning := func(key, help string) scenario.Field { return v.Config("quorum."+key, help).Runtime() }
+	layout := func(key, help string) scenario.Field { return v.Config("quorum."+key, help) }
+	s.Quorum = quorum.Config{Zones: len(zones), Writers: []string{scenario.WriterName}}
+	q, n := &s.Quorum, &s.Quorum.Node
+	schemes := []string{"4/6", "3/4", "3/3", "2/3", "full+tail"} // in the order of member.Scheme
+	q.Scheme = member.Scheme(slices.Index(schemes,
+		layout("scheme", "write quorum and number of copies; full+tail: three copies with pages, three with WAL only").Choice(schemes[0], schemes...)))
+	q.Unacknowledged = int(tuning("unacknowledged", "WAL that may await its write quorum").Draw("4KiB", "64KiB", "1MiB").Measured("16MiB").Bytes(64<<10, 1<<10, 1<<30))
+	s.Replicas = int(tuning("replicas", "read replicas").Draw("1", "3").Int(1, 1, 15)) // Aurora's limit
+	q.Spares = int(layout("spares", "spare storage nodes that replace unresponsive ones").Draw("0", "3").Int(0, 0, 54))
+	s.Nodes = max(int(layout("nodes", "storage nodes, spares included").Int(6, 6, 60)), 6+q.Spares)
+	s.Move = tuning("move", "interval between segment moves; 0: never").Draw("0s", "60ms").Duration(0, 0, 24*time.Hour)
+	q.Suspect = tuning("suspect", "silence after which a segment is replaced").Draw("50ms", "200ms").Measured("10s").Duration(100*time.Millisecond, time.Millisecond, 24*time.Hour)
+	q.Extent.Extent = uint32(layout("extent", "consecutive pages placed in one protection group").Draw("1", "4", "16").Measured("128").Int(4, 1, 1<<20))
+	q.Extent.Groups = uint32(layout("groups", "protection groups of a new volume").Draw("1", "2", "3").Measured("1").Int(2, 1, 64))
+	q.Extent.GroupPages = uint32(layout("group-pages", "pages per protection group").Draw("8", "64").Measured("1310720").Int(64, 1, 1<<30))
+	n.LogDisk, n.PageDisk, n.Blocks.Slack = hotlogDisk, pagesDisk, 32<<10
+	n.HotLog.FileSize = layout("log-file", "size of a storage node's log files").Draw("16KiB", "64KiB").Measured("4MiB").Bytes(32<<10, 16<<10, 1<<30)
+	n.Blocks.Cache = int(tuning("cache", "pages cached by a storage node").Draw("8", "32", "1000").Measured("4096").Int(32, 8, 1<<24))
+	n.Past = int(tuning("past", "applied WAL that a storage node keeps for gossip").Draw("1", "4KiB", "256KiB").Measured("256KiB").Bytes(4<<10, 1, 1<<30))
+	n.Dirty = int(tuning("dirty", "dirty pages that make a storage node flush").Draw("2", "16", "200").Measured("2048").Int(16, 1, 1<<24))
+	n.Scrub = tuning("scrub", "interval between scrubbing steps").Measured("1s").Duration(250*time.Millisecond, time.Millisecond, 24*time.Hour)
+	for i := range s.Nodes {
+		n.Nodes = append(n.Nodes, nodeName(i+1))
+	}
+}
+
+func readBackup(v *scenario.Values, s *scenario.Settings) {
+	b := &s.Quorum.Node.Backup
+	if s.Backup = v.Config("backup", "continuous backup to object storage; always on in the restore design").Bool(false); s.Backup {
+		b.Service, b.Prefix = objects.Config{Server: storeName}, backupOf
+	}
+	b.Every = v.Config("backup.every", "interval between uploads of a segment's WAL").Draw("20ms", "100ms").Measured("1s").Duration(50*time.Millisecond, time.Millisecond, time.Hour)
+	b.Snapshot = int(v.Config("backup.snapshot", "WAL between snapshots of a segment's pages").Draw("8KiB", "64KiB").Measured("64MiB").Bytes(32<<10, 1, 1<<40))
+	b.Keep = v.Config("backup.keep", "point-in-time restore window; 0: unlimited").Draw("0s", "200ms", "1s").Duration(0, 0, 10*365*24*time.Hour)
+}
+
+func readRestore(v *scenario.Values, s *scenario.Settings) {
+	field := func(key, help string) scenario.Field { return v.Config(key, help).In(^scenario.Measured) }
+	s.Region = field("restore.region", "other: restore from a copy of the backup while the first region is unreachable").
+		Draw("same", "same", "other").Choice("same", "same", "other") == "other"
+	s.Quorum.Node.Backup.Pace = field("restore.pace", "pause between background reads of a restore").Draw("0s", "20ms").Duration(0, 0, time.Hour)
+	s.Away = field("backup.away", "load: object storage is unavailable while the workload runs").Draw("no", "no", "load").Choice("no", "no", "load") == "load"
+}
+
+func readCluster(v *scenario.Values, s *scenario.Settings) {
+	read := func(f scenario.Field, ms time.Duration) time.Duration {
+		return f.Runtime().Duration(ms*time.Millisecond, time.Millisecond, time.Hour)
+	}
+	s.Cluster = cluster.Config{
+		Monitor: monitorName, Disk: monitorDisk, Clients: scenario.Port,
+		Beat:    read(v.Config("cluster.beat", "heartbeat interval between monitor and instances").Draw("5ms", "20ms").Measured("100ms"), 10),
+		Lease:   read(v.Config("cluster.lease", "how long a writer may serve without a heartbeat").Draw("30ms", "100ms").Measured("1s"), 50),
+		Opening: read(v.Config("cluster.opening", "how long a promoted replica may take to open the volume").Draw("300ms", "100ms").Measured("5s"), 300),
+		TTL:     read(v.Config("cluster.ttl", "how long clients cache the writer's address").Draw("20ms", "200ms").Measured("1s"), 50),
+	}
+	for i := range instances {
+		s.Cluster.Instances = append(s.Cluster.Instances, instanceAt(i))
+	}
+}

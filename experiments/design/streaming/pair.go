@@ -1,0 +1,138 @@
+package streaming
+
+import (
+	"errors"
+	"time"
+
+	"tornpage/engine"
+	"tornpage/engine/cluster"
+	"tornpage/engine/compute"
+	"tornpage/engine/host"
+	"tornpage/engine/local"
+	"tornpage/engine/page"
+	"tornpage/engine/standby"
+	"tornpage/engine/wal"
+	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/scenario"
+)
+
+// pair boots the two servers and acts as the operator who decides which one writes.
+type pair struct {
+	env      *scenario.Env
+	writer   string
+	timeline uint64 // number of promotions
+	opened   uint64 // how often a writer had opened at the last promotion
+	roles    uint64 // roles taken so far
+}
+
+func peerOf(name string) string {
+	if name == firstName {
+		return secondName
+	}
+	return firstName
+}
+
+func (p *pair) promote(name string) {
+	p.writer = name
+	p.timeline++
+}
+
+// Find implements cluster.Finder.
+func (p *pair) Find(r cluster.Role) (string, error) {
+	if r == cluster.Writes {
+		return p.writer, nil
+	}
+	return peerOf(p.writer), nil
+}
+
+// boot runs either server. A restarted writer may find that its synchronous
+// standby was promoted, and then follows it.
+func (p *pair) boot(m host.Machine) {
+	if r := m.Rand("streaming.failover", 0); p.writer == m.Name() && p.mayPromote() && r.Chance(1, 2) {
+		p.opened = p.env.World.Marks()[scenario.OpenedMark]
+		p.promote(peerOf(m.Name()))
+	}
+	for p.writer != m.Name() || !p.promoteDisks(m) {
+		if err := p.follow(m); !errors.Is(err, standby.ErrPromoted) && !errors.Is(err, standby.ErrAnew) {
+			p.env.Server(m).Exit(err)
+		}
+	}
+	p.env.Writer(p.nextRole(m), localdesign.RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
+		return standby.NewWriter(m, p.config(m), eng.Pool())
+	})
+}
+
+// mayPromote reports whether the standby has every acknowledged commit, which is
+// so once a synchronous writer has opened. Real processes share no operator, and
+// measured runs always restart the writer so that seeds are comparable.
+func (p *pair) mayPromote() bool {
+	return p.env.Mode&(scenario.Real|scenario.Measured) == 0 && p.env.Settings.Standby.Synchronous > 0 &&
+		p.env.World.Marks()[scenario.OpenedMark] > p.opened
+}
+
+// promoteDisks turns a standby's disks into a writer's. If they hold no base
+// backup, it hands the role back and returns false.
+func (p *pair) promoteDisks(m host.Machine) bool {
+	if p.timeline == 0 {
+		return true
+	}
+	err := local.Promote(m, p.env.Settings.Standby.Local, p.timeline)
+	if errors.Is(err, local.ErrNoCopy) {
+		p.promote(peerOf(m.Name()))
+		return false
+	}
+	if err != nil {
+		p.env.Server(m).Exit(err)
+	}
+	return true
+}
+
+// nextRole makes each role count as a boot in the history.
+func (p *pair) nextRole(m host.Machine) host.Machine {
+	if p.env.Mode == scenario.Real {
+		return m
+	}
+	p.roles++
+	return scenario.WithBoot(m, p.roles)
+}
+
+func (p *pair) config(m host.Machine) standby.Config {
+	c := p.env.Settings.Standby
+	c.Writer = peerOf(m.Name())
+	c.Standbys = []string{c.Writer}
+	c.Synced = p.env.Recorder.Durable
+	return c
+}
+
+// follow runs a standby until it is promoted or needs a new base backup.
+func (p *pair) follow(m host.Machine) error {
+	f := standby.NewFollower(m, p.config(m))
+	stopped := false
+	m.Go("operator", func() {
+		for !stopped && p.writer != m.Name() {
+			m.Sleep(5 * time.Millisecond)
+		}
+		f.Stop(standby.ErrPromoted)
+	})
+	err := p.env.Replica(p.nextRole(m), checkedFollower{f, p.env})
+	stopped = true
+	f.Stop(err)
+	f.Wait()
+	return err
+}
+
+// checkedFollower compares a standby's pages with the page oracle.
+type checkedFollower struct {
+	*standby.Follower
+	env *scenario.Env
+}
+
+func (c checkedFollower) ReadPage(id page.ID, at wal.LSN, p *page.Page) error {
+	err := c.Follower.ReadPage(id, at, p)
+	if err == nil {
+		c.env.CheckPage(id, at, p)
+	} else if errors.Is(err, engine.ErrNoPage) {
+		c.env.CheckPage(id, at, nil)
+	}
+	return err
+}

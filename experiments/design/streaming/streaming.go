@@ -1,0 +1,93 @@
+// Package streaming is the design of a writer and a hot standby in two zones,
+// each with engine/local on its own disks.
+package streaming
+
+import (
+	"slices"
+	"time"
+
+	"tornpage/engine/cluster"
+	"tornpage/engine/host"
+	"tornpage/engine/standby"
+	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// The two servers. Either may be the writer; the other is its standby.
+const (
+	firstName  = scenario.WriterName
+	secondName = "db2"
+)
+
+func servers() []string { return []string{firstName, secondName} }
+
+// Design returns the design.
+func Design() scenario.Design {
+	return scenario.Design{
+		Name: "streaming", About: "a writer and a standby that is promoted when the writer dies (PostgreSQL streaming replication)",
+		Offers:   scenario.ComputeFeatures,
+		Settings: slices.Concat(localdesign.Settings(), scenario.DeclareFields(ReadSettings), scenario.ReplicaSettings()),
+		Faults:   targets, Build: build,
+	}
+}
+
+// ReadSettings fills s.Standby, once s.Local is filled.
+func ReadSettings(v *scenario.Values, s *scenario.Settings) {
+	s.Standby = standby.Config{Standbys: servers(), Local: s.Local}
+	c := &s.Standby
+	if v.Config("standby.sync", "commits wait for the standby's flush, which allows promotion").Draw("on", "off").Bool(true) {
+		c.Synchronous = 1
+	}
+	c.Window = int(v.Config("standby.window", "WAL in flight to the standby").Draw("4KiB", "64KiB", "1MiB").Measured("4MiB").Runtime().Bytes(64<<10, 1<<10, 1<<30))
+	c.Ahead = int(v.Config("standby.ahead", "WAL by which the standby's read view may lead its data files").Draw("1", "2KiB", "1MiB").Measured("1MiB").Runtime().Bytes(16<<10, 1, 1<<30))
+	c.Local.HeldLog = uint64(v.Config("wal.held", "WAL retained for a lagging standby").Draw("128KiB", "16KiB", "1MiB").Measured("1GiB").Runtime().Bytes(1<<20, 1<<10, 1<<40))
+}
+
+func build(env *scenario.Env) (scenario.Topology, error) {
+	p := &pair{env: env, writer: firstName}
+	return scenario.Topology{
+		Nodes: []scenario.Node{
+			env.ComputeNode(firstName, "a", p.boot, "wal", "data"),
+			env.ComputeNode(secondName, "b", p.boot, "wal", "data"),
+		},
+		Endpoints: scenario.Endpoints{
+			Replica: secondName, Finder: func(host.Machine) cluster.Finder { return p },
+			ReplicaErrors: []error{standby.ErrPromoted, standby.ErrAnew},
+		},
+	}, nil
+}
+
+func targets(uses scenario.Features) scenario.Faults {
+	f := localdesign.Faults("streaming", uses)
+	f.Target(firstName, "wal", "data")
+	f.Target(secondName, "wal", "data")
+	f.TargetClients()
+	f.Zones, f.Markers, f.Aimed = []string{"a", "b", "c"}, servers(), divergeLogs
+	f.Config = append(f.Config, scenario.Dims(scenario.DeclareFields(ReadSettings))...)
+	f.Marks = append(f.Marks,
+		"copy.begun", "copy.finished", "copy.opened", "copy.log-flushed", "copy.restartpoint", "copy.promoted",
+		"copy.given-up", "standby.joined", "standby.page-made",
+	)
+	f.RequiredMarks = append(f.RequiredMarks,
+		"copy.finished", "copy.log-flushed", "copy.promoted", "copy.restartpoint", "replica.applied", "standby.anew",
+		"standby.copy-sent", "standby.followed", "standby.joined", "standby.refused",
+	)
+	return f
+}
+
+// divergeLogs partitions the servers and then kills one, which may hold WAL that
+// the other lacks.
+func divergeLogs(seed uint64) (steps []faults.Step) {
+	r := host.NewRand(host.RandKey(seed, "streaming", 0, "aimed", 0))
+	us := func(least, more uint64) time.Duration { return time.Duration(least+r.N(more)) * time.Microsecond }
+	pair := servers()
+	for at := us(60_000, 200_000); at < 900*time.Millisecond; at += us(150_000, 400_000) {
+		target, apart := pair[r.N(2)], us(5_000, 40_000)
+		steps = append(steps,
+			faults.Step{Trigger: faults.At(at), For: apart + us(0, 30_000), Action: faults.Cut{
+				Ends: faults.Ends{From: faults.HostEnd(pair[0]), To: faults.HostEnd(pair[1]), Both: true}}},
+			faults.Step{Trigger: faults.At(at + apart), For: us(1_000, 20_000), Action: faults.Kill{Host: target}})
+	}
+	return steps
+}

@@ -1,0 +1,127 @@
+package experiments
+
+// rareMarks are marks of the engine that no scenario on storage local must
+// reach, with the reason.
+func rareMarks() map[string]string {
+	const (
+		fullDisk = "only with a full disk, which few plans have"
+		race     = "a race of two operations within one page visit"
+		standbys = "a standby's disks, which storage local has none of: streaming/* must reach it"
+		toggled  = "a setting that changes while the writer runs, which plans may ask for (fpw.toggle)"
+		never    = "a defect, or a fault beyond the budget"
+		given    = "damaged pages that are given up (zero-damaged), which no seed draws"
+		lasting  = "a pool that outlives its process (pool.lasting), which seeds of storage quorum draw"
+	)
+	return map[string]string{
+		"btree.deletion-raced":       race,
+		"btree.half-dead-completed":  "a crash between the two records of a page's deletion",
+		"btree.plant-raced":          race,
+		"btree.scan-again":           race,
+		"btree.split-left":           fullDisk,
+		"buffer.inherited":           lasting,
+		"buffer.left-by-another":     lasting,
+		"buffer.left-in-change":      lasting,
+		"buffer.left-too-new":        lasting,
+		"buffer.refused":             fullDisk,
+		"checkpoint.waits-for-space": fullDisk,
+		"commit.grouped":             "two commits within one sync of the log, which a fast disk has few of",
+		"copy.begun":                 standbys,
+		"copy.finished":              standbys,
+		"copy.given-up":              standbys,
+		"copy.log-flushed":           standbys,
+		"copy.opened":                standbys,
+		"copy.promoted":              standbys,
+		"copy.restartpoint":          standbys,
+		"fpw.changed":                toggled,
+		"fpw.off-logged":             toggled,
+		"fpw.on-logged":              toggled,
+		"heap.page-full":             "the thin table's; its pages have room for every row's versions",
+		"heap.prune-refused":         fullDisk,
+		"heap.pruned":                "the thin table's: local/register must reach it",
+		"local.cut-off-write":        race,
+		"local.disk-full":            fullDisk,
+		"local.space-returned":       fullDisk,
+		"local.waits-for-space":      fullDisk,
+		"heap.blank":                 never,
+		"page.torn":                  never,
+		"page.zeroed":                given,
+		"recovery.change-lost":       given,
+		"recovery.doubt-settled":     "a torn page of a relation that the log cuts off later",
+		"recovery.read-ahead":        "scenarios do not set local.Config.RedoAhead; storage local's crash tests do",
+		"recovery.refused":           never,
+		"replica.catalog-read":       "a replica's, which storage local has none of",
+		"recovery.waits-for-space":   fullDisk,
+		"table.damage-found":         never,
+		"txn.lock-upgrade-waited":    "two transactions that hold one table's lock and ask for a stronger one",
+		"txn.xids-run-out":           "two thousand million transactions, or a test's first identifier",
+		"vacuum.bypassed":            "vacuums of these scenarios bypass nothing, so that they clean indexes",
+		"vacuum.cut-interrupted":     "somebody waits for a table while its end is being cut",
+		"vacuum.cut-refused":         "somebody holds a table for as long as vacuum waits",
+		"vacuum.disk-full":           fullDisk,
+		"vacuum.new-page":            "a crash between a relation's extension and the page's first record",
+	}
+}
+
+// rareQuorumMarks are marks of what runs beside and below storage quorum, and of the
+// baselines, that no scenario must reach, with the reason. Conversations and tests of
+// the packages reach them.
+func rareQuorumMarks() map[string]string {
+	const (
+		rot, lost    = "rot on a disk, which few plans have", "a lost disk, which few plans have"
+		members      = "spare nodes and a silent or moved member, which few plans have together"
+		two          = "two writers that open at a time, or one that dies while it does"
+		long, region = "more time, or more log, than a run has", "a second region or object storage that is away, which few plans have"
+		cancels      = "reads of tables on a replica: remote/* must reach it"
+		standbys     = "a standby that is far behind or cut off at a bad time"
+	)
+	return map[string]string{
+		"backup.copied":             region,
+		"backup.gap":                region,
+		"backup.log-read":           region,
+		"backup.pin-expired":        long,
+		"backup.snapshot-copied":    region,
+		"backup.snapshot-disturbed": "a snapshot of a segment whose pages move on, which its own rules exclude",
+		"backup.unavailable":        region,
+		"blocks.damaged":            rot,
+		"cluster.monitor-forgot":    lost,
+		"feedback.expired":          "a replica that is silent for long",
+		"feedback.too-long":         long,
+		"hotlog.damaged":            rot,
+		"hotlog.tail-cut":           "a power-off within a write of a node's log",
+		"objects.cleaned":           "a crash of the object service while it puts something",
+		"objects.damaged":           rot,
+		"quorum.bad-datagram":       "damage on the network that a datagram's sum does not end at the host",
+		"quorum.cut":                "a relation's end is cut off, which the thin table has not",
+		"quorum.cut-refused":        two,
+		"quorum.directory-damaged":  rot,
+		"quorum.found-more":         long,
+		"quorum.log-damaged":        rot,
+		"quorum.log-lost":           lost,
+		"quorum.member-filled":      members,
+		"quorum.member-replaced":    members,
+		"quorum.member-returned":    members,
+		"quorum.member-suspected":   members,
+		"quorum.page-damaged":       rot,
+		"quorum.page-failed":        rot,
+		"quorum.page-mended":        rot,
+		"quorum.pages-gone-back":    rot,
+		"quorum.pages-lost":         lost,
+		"quorum.read-again":         "a page that no segment gives at once",
+		"quorum.read-too-old":       "a replica that is far behind",
+		"quorum.replacement-failed": members,
+		"quorum.rival-forgotten":    two,
+		"quorum.segment-moved":      members,
+		"quorum.takeover-again":     two,
+		"quorum.takeover-waits":     lost,
+		"replica.behind":            "a client that has seen more than the replica, for as long as it waits",
+		"replica.cancelled":         cancels,
+		"replica.catalog-read":      cancels,
+		"replica.cut":               "a relation's end is cut off, which the thin table has not",
+		"replica.waited-for-reads":  cancels,
+		"standby.broken-off":        standbys,
+		"standby.copy-interrupted":  standbys,
+		"standby.log-gone":          standbys,
+		"standby.page-made":         standbys,
+		"volume.fenced":             "a second writer on one volume, which mirrored/* has not",
+	}
+}

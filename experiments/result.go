@@ -1,0 +1,126 @@
+package experiments
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/engine/compute"
+	"tornpage/engine/local"
+	"tornpage/faults"
+	"tornpage/sim"
+)
+
+// Result is what a run gave.
+type Result struct {
+	Plan     faults.Plan
+	Why      sim.Why
+	Failure  *sim.Failure
+	Verdicts []checkers.Verdict
+	History  *checkers.History
+	Hash     uint64
+	Events   uint64
+	Virtual  time.Duration
+	Marks    map[string]uint64
+	Struck   map[string]uint64 // faults that really happened
+	Unfired  []int             // steps of the plan that never acted
+	Crashes  []sim.Crash
+	Refusals []checkers.Exit // boots that did not open, or ended by themselves
+	Compute  compute.Stats   // of the writer, over all its boots
+	Local    local.Stats
+	Load     *Load            // with Options.Load
+	Long     *Long            // of a long run, which has no History
+	Ledger   *checkers.Ledger // of loads that move amounts
+
+	Measurement *Measurement // of a plan with measure=on
+	Interrupted bool         // Options.Context ended the run early
+}
+
+// Green reports whether every verdict holds.
+func (r *Result) Green() bool {
+	return r.Failure == nil && !slices.ContainsFunc(r.Verdicts, func(v checkers.Verdict) bool { return !v.Green() })
+}
+
+// result runs the checks.
+func (x *run) result(why sim.Why) *Result {
+	nameBoots(&x.rec.History)
+	r := &Result{
+		Plan: x.plan, Why: why, Failure: x.w.Failure(), History: &x.rec.History,
+		Hash: x.w.Hash(), Events: x.w.Event(), Virtual: x.w.Now(),
+		Marks: x.w.Marks(), Struck: x.struck(), Unfired: x.inj.Unfired(), Crashes: x.w.Crashes(),
+		Refusals: x.rec.History.Exits, Compute: x.total.Compute, Local: x.total.Local,
+	}
+	if x.sampler != nil {
+		r.Load = x.sampler.end()
+	}
+	if l, ok := x.work.(interface{ Ledger() *checkers.Ledger }); ok {
+		r.Ledger = l.Ledger()
+	}
+	if x.s.Soak {
+		r.Long = x.long()
+	}
+	if x.meter != nil && !x.interrupted {
+		r.Measurement = &x.meter.Measurement
+	}
+	r.Interrupted, r.Verdicts = x.interrupted, x.verdicts(why)
+	return r
+}
+
+func (x *run) verdicts(why sim.Why) []checkers.Verdict {
+	var observed []checkers.Verdict
+	if x.sc.custom == nil && x.meter == nil { // nobody else's engine has these pages and LSNs
+		observed = []checkers.Verdict{x.obs.pages, x.obs.marks.Verdict()}
+	}
+	switch {
+	case x.interrupted:
+		return append(observed, checkers.Verdict{Check: "progress", Result: checkers.Undecided,
+			What: fmt.Sprintf("interrupted at %v, before the final checks", x.w.Now())})
+	case x.meter != nil:
+		return x.meter.verdicts()
+	case x.s.Soak:
+		return append(slices.Concat(x.work.Verdicts(), []checkers.Verdict{x.table.bounded(), x.table.kept(&x.s)}, observed), x.lasted(why))
+	}
+	all := slices.Concat(x.opt.Checker.Check(x.rec.History.Keyed()), x.work.Verdicts(), observed)
+	if x.obs.needs != nil {
+		all = append(all, x.obs.needs.all())
+	}
+	if x.topology.Verdicts != nil {
+		all = append(all, x.topology.Verdicts()...)
+	}
+	return append(all, x.progress(why))
+}
+
+// progress holds the run to what the scenario owes inside its budget.
+func (x *run) progress(why sim.Why) checkers.Verdict {
+	var workers []int
+	for _, c := range x.clients {
+		if !c.Finished || c.AfterQuiet > 0 {
+			workers = append(workers, c.Worker)
+		}
+	}
+	v := checkers.Progress(&x.rec.History, checkers.Expectation{
+		From: x.quietAt, Bound: x.sc.patience(), End: x.w.Now(), Workers: workers,
+	})
+	if !v.Green() {
+		v.Details = append(v.Details, x.exits()...)
+	}
+	if v.Green() && !x.audited {
+		v.Result = checkers.Broken
+		v.What = fmt.Sprintf("not everything could be read within %v of the last recovery: %v", x.auditBound(), why)
+		v.Details = x.exits()
+	}
+	return v
+}
+
+// exits are the reasons for which processes ended by themselves, each once.
+func (x *run) exits() (lines []string) {
+	seen := map[string]bool{}
+	for _, e := range x.rec.History.Exits {
+		if !seen[e.Reason] && len(lines) < 4 {
+			seen[e.Reason] = true
+			lines = append(lines, fmt.Sprintf("%s ended its boot %d at event %d: %s", e.Host, e.Boot, e.Event, e.Reason))
+		}
+	}
+	return lines
+}

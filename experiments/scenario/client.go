@@ -1,0 +1,77 @@
+package scenario
+
+import (
+	"time"
+
+	"tornpage/engine/host"
+)
+
+// Client tracks one client's share of the workload across restarts of its
+// process. A driver loops on Next and calls Count after each operation.
+type Client struct {
+	Worker int    // from 1
+	Name   string // of its process
+	Ops    int    // its share of the plan's operations
+
+	Done       int // operations so far
+	AfterQuiet int // operations committed since the faults ended
+	Finished   bool
+
+	env      *Env
+	onFinish func()
+}
+
+// NewClient returns a client that calls onFinish when it has done its share.
+func NewClient(env *Env, worker int, name string, onFinish func()) *Client {
+	s := env.Settings
+	return &Client{Worker: worker, Name: name, Ops: (s.Ops + s.Clients - 1) / s.Clients, env: env, onFinish: onFinish}
+}
+
+// Next waits until the next operation is due, or returns false if the client is
+// done. It resets r to a stream that depends only on the seed, the client and the
+// operation's number, so shrinking can drop an operation and leave the others.
+func (c *Client) Next(m host.Machine, r *host.Rand) bool {
+	s := c.env.Settings
+	for !c.over() {
+		*r = host.NewRand(host.RandKey(c.env.Plan.Seed, c.Name, 0, "operation", uint64(c.Done)))
+		if s.Think > 0 && r.Chance(1, 2) {
+			m.Sleep(time.Duration(r.N(uint64(s.Think))))
+		}
+		switch {
+		case c.env.Mode == Measured:
+			return true
+		case c.Done < c.Ops && !s.Only.Has(c.Worker, c.Done):
+			c.Done++
+		case c.Done < c.Ops, c.env.Quiet() && !c.over(): // the faults may have ended during the pause
+			return true
+		default:
+			m.Sleep(20 * time.Millisecond) // only the operations after the faults remain
+		}
+	}
+	c.Finish()
+	return false
+}
+
+func (c *Client) over() bool {
+	return c.env.Quiet() && (c.env.Mode == Measured || c.Done >= c.Ops && c.AfterQuiet >= c.env.Settings.After)
+}
+
+// Count records the end of an operation.
+func (c *Client) Count(committed bool) {
+	c.Done++
+	if committed && c.env.Quiet() {
+		c.AfterQuiet++
+	}
+}
+
+// Finish tells the runner that the client is done. Next calls it.
+func (c *Client) Finish() {
+	if !c.Finished {
+		c.Finished = true
+		c.onFinish()
+	}
+}
+
+// First reports whether this is the first client that has operations to run,
+// which is the one that should create the tables.
+func (c *Client) First() bool { return c.Worker == c.env.Settings.Only.first() }

@@ -1,0 +1,134 @@
+package scenario
+
+import (
+	"slices"
+	"strings"
+
+	"tornpage/checkers"
+	"tornpage/engine/cluster"
+	"tornpage/engine/host"
+	"tornpage/faults"
+	"tornpage/sim"
+)
+
+// Names that all scenarios share.
+const (
+	WriterName           = "db"        // the process of the first writer
+	AuditName            = "audit"     // the process that reads everything after the last recovery
+	OpenedMark           = "db.opened" // reached when a writer has recovered
+	Port       host.Port = 1           // where writers and replicas accept clients
+)
+
+// Features is a set of capabilities that a design offers and a workload requires.
+type Features uint32
+
+// The features.
+const (
+	Keys           Features = 1 << iota // the key-value interface, db.Client
+	Tables                              // tables with indexes, db.Conn
+	RepeatableRead                      // transactions on one snapshot
+
+	// ComputeFeatures are offered by every design that runs package compute.
+	ComputeFeatures = Keys | Tables | RepeatableRead
+)
+
+// Has reports whether f includes all of other.
+func (f Features) Has(other Features) bool { return f&other == other }
+
+// String lists the features by name.
+func (f Features) String() string {
+	var names []string
+	for i, name := range []string{"key-value access", "tables", "repeatable read"} {
+		if f.Has(1 << i) {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// Design is one storage topology.
+type Design struct {
+	Name, About string
+	Offers      Features
+	// Restores says that the design audits restored copies of the database, so
+	// the workload's Driver must be a PastAuditor.
+	Restores bool
+	Settings []Setting
+	// Faults describes the faults to draw under a workload that uses the given
+	// features. If it is nil, every node is a target of faults.LocalBudget.
+	Faults func(uses Features) Faults
+	// Build is called once per run, before Env.World exists. The topology owns
+	// all of the run's state: several runs execute concurrently.
+	Build func(*Env) (Topology, error)
+}
+
+// Faults is what seeds draw for a design.
+type Faults struct {
+	// Space holds the budget, fault targets, crash marks and the design's drawn
+	// settings. Compose adds the name, the horizon and the workload's settings.
+	faults.Space
+	// RequiredMarks are code paths that a hunt must reach to count as clean.
+	RequiredMarks []string
+	// Aimed optionally draws steps that every plan has besides the random ones.
+	Aimed func(seed uint64) []faults.Step
+}
+
+// Target adds a server, its machine and its disks to the fault targets.
+func (f *Faults) Target(name string, disks ...string) {
+	f.Hosts = append(f.Hosts, name)
+	f.Machines = append(f.Machines, MachineOf(name))
+	for _, d := range disks {
+		f.Disks = append(f.Disks, faults.DiskName{Machine: MachineOf(name), Disk: d})
+	}
+}
+
+// TargetClients adds the clients of TargetedClients to the fault targets.
+func (f *Faults) TargetClients() { f.Hosts = append(f.Hosts, TargetedClients()...) }
+
+// TargetedClients returns the clients that exist in every drawn plan.
+func TargetedClients() []string { return []string{"c1", "c2"} }
+
+// ConnectionFaults returns the kinds of fault that can affect a design that uses
+// only connections, which neither reorder nor duplicate messages.
+func ConnectionFaults() []faults.Kind {
+	return slices.DeleteFunc(faults.Kinds(), func(k faults.Kind) bool {
+		return k == faults.KindDup || k == faults.KindReorder
+	})
+}
+
+// Topology is the servers of one run.
+type Topology struct {
+	Nodes []Node
+	// Auxiliary nodes serve only Audit. They follow the clients in boot order and
+	// are left out of measured runs.
+	Auxiliary []Node
+	Endpoints Endpoints
+	// WorkloadEnded is optionally called before the final power cut.
+	WorkloadEnded func()
+	// Audit optionally runs in the audit process, after the workload's audit.
+	Audit func(host.Machine)
+	// Verdicts optionally returns the design's own checks of a Checked run.
+	Verdicts func() []checkers.Verdict
+}
+
+// Node is a server process on a machine of its own.
+type Node struct {
+	Name, Zone string
+	Cores      int
+	Disks      []sim.Disk
+	Boot       func(host.Machine)
+}
+
+// MachineOf returns the name of a node's machine.
+func MachineOf(node string) string { return node + "-m" }
+
+// Endpoints tells clients where to connect.
+type Endpoints struct {
+	Replica string // the replica that clients read from; empty if there is none
+	// Finder locates servers whose roles change. If nil, the writer is WriterName.
+	Finder func(client host.Machine) cluster.Finder
+	// ClientZone is the clients' zone outside measured runs. The default is "c".
+	ClientZone string
+	// ReplicaErrors are the storage errors that a correct replica may return.
+	ReplicaErrors []error
+}

@@ -1,0 +1,22 @@
+// Package scenario is the contract between storage designs, workloads and the
+// runner in package experiments.
+//
+// A Design describes servers: their machines, boot functions, settings and the
+// faults they tolerate. A Workload describes clients: their transactions and
+// the checks of what they saw. experiments.Compose joins any design with any
+// workload whose required Features it offers. Neither side imports the other or
+// the runner; both receive an Env for each run.
+//
+// A setting is declared by reading it, in one place:
+//
+//	func read(v *scenario.Values) int64 {
+//		return v.Config("batch.pages", "pages per write").Draw("2", "16").Measured("128").Int(4, 1, 1024)
+//	}
+//
+// Declare(read) lists the settings for help and validation, Dims turns that
+// list into the values seeds draw, and read(env.Values) gives a run its values.
+//
+// Trace hashes depend on the order of nodes, and a seed's plan on the order of
+// fault targets, crash marks and drawn settings. Append to these lists; do not
+// sort them.
+package scenario

@@ -1,0 +1,130 @@
+package scenario
+
+import (
+	"cmp"
+
+	"tornpage/checkers"
+	"tornpage/engine"
+	"tornpage/engine/compute"
+	"tornpage/engine/host"
+	"tornpage/engine/page"
+	"tornpage/engine/wal"
+	"tornpage/faults"
+	"tornpage/sim"
+)
+
+// Mode is a kind of run. A Setting holds a set of them.
+type Mode uint8
+
+// The modes.
+const (
+	Checked  Mode = 1 << iota // simulated, with a full history and every check
+	Long                      // simulated, paced, without faults or history (soak=on)
+	Measured                  // simulated, with realistic sizes and costs (measure=on)
+	Real                      // one operating system process per node
+)
+
+// Env is what the runner gives a design and a workload for one run.
+type Env struct {
+	Runner
+	Mode     Mode
+	Plan     faults.Plan
+	Values   *Values // reads the plan's settings
+	Settings *Settings
+	Hardware Hardware
+	Recorder *Recorder
+	Metrics  *Metrics // nil outside measured runs; its methods accept nil
+	// Oracle knows every version of every page, in Checked runs only.
+	Oracle *checkers.Oracle
+
+	// The remaining fields are set after Design.Build returns.
+	Endpoints Endpoints
+	Driver    Driver
+	World     *sim.World     // nil in Real runs
+	Health    *faults.Health // when each process was affected by a fault; nil in Real runs
+}
+
+// Runner boots compute nodes under the runner's checks. Only package experiments
+// implements it.
+type Runner interface {
+	// Writer runs a writer on the given storage until its process exits. The
+	// storage reaches recoveredMark once Durable returns the end of the log that
+	// survived, before it appends anything. A storage with the methods Stats,
+	// Checkpoint or SetFullPageWrites of local.Storage has them called.
+	Writer(m host.Machine, recoveredMark string, newStorage func(host.Machine, *compute.Engine) engine.Storage)
+	// Observe puts a writer's storage under the checks, for designs that open
+	// the engine themselves or have overlapping writers. It sets the hooks of cfg.
+	Observe(m host.Machine, cfg *compute.Config, st engine.Storage) ObservedStorage
+	// Replica serves reads from a follower and returns the error that stops it.
+	Replica(m host.Machine, f engine.Follower) error
+	// CheckPage compares a page that a replica read with the page oracle. A nil
+	// page means that storage reported it missing.
+	CheckPage(id page.ID, at wal.LSN, p *page.Page)
+	// Quiet reports whether the plan's faults have ended.
+	Quiet() bool
+	// ClientsDone reports whether the workload has ended.
+	ClientsDone() bool
+}
+
+// ObservedStorage is one writer's storage under the runner's checks.
+type ObservedStorage struct {
+	engine.Storage
+	// TookOver must be called when this writer has fenced all older ones, with
+	// the end of the log that survived.
+	TookOver func(epoch uint64, end wal.LSN)
+	// Opened must be called when the engine has opened on this storage.
+	Opened func(*compute.Engine)
+}
+
+// ComputeNode returns a writer or replica with the plan's cores and disks.
+func (e *Env) ComputeNode(name, zone string, boot func(host.Machine), disks ...string) Node {
+	n := Node{Name: name, Zone: zone, Cores: e.Settings.Cores, Boot: boot}
+	for _, d := range disks {
+		n.Disks = append(n.Disks, sim.Disk{Name: d, Config: e.Settings.Disk})
+	}
+	return n
+}
+
+// StorageNode returns a storage server with the plan's cores and disks.
+func (e *Env) StorageNode(name, zone string, boot func(host.Machine), disks ...string) Node {
+	n := e.ComputeNode(name, zone, boot, disks...)
+	n.Cores = cmp.Or(e.Hardware.StorageCores, n.Cores)
+	return n
+}
+
+// Server returns a machine whose exits are recorded in the history.
+func (e *Env) Server(m host.Machine) host.Machine { return recordedMachine{m, e.Recorder} }
+
+type recordedMachine struct {
+	host.Machine
+	recorder *Recorder
+}
+
+func (m recordedMachine) Exit(reason error) {
+	m.recorder.Exit(m.Machine, reason)
+	m.Machine.Exit(reason)
+}
+
+// WithBoot returns a machine with another boot number. A process that changes
+// roles without restarting uses it so that each role counts as a boot.
+func WithBoot(m host.Machine, boot uint64) host.Machine { return renumberedMachine{m, boot} }
+
+type renumberedMachine struct {
+	host.Machine
+	boot uint64
+}
+
+func (m renumberedMachine) Boot() uint64 { return m.boot }
+
+// OnMark returns a machine that calls f at each mark, before a fault can strike there.
+func OnMark(m host.Machine, f func(mark string)) host.Machine { return markedMachine{m, f} }
+
+type markedMachine struct {
+	host.Machine
+	onMark func(string)
+}
+
+func (m markedMachine) Mark(name string) {
+	m.onMark(name)
+	m.Machine.Mark(name)
+}

@@ -1,0 +1,40 @@
+package scenario
+
+import hdrhistogram "github.com/HdrHistogram/hdrhistogram-go"
+
+// Metrics collects a design's or workload's own figures in a measured run.
+// Values outside the measured window are ignored.
+type Metrics struct {
+	Active     bool // set by the runner during the window
+	Counters   map[string]uint64
+	Histograms map[string]*hdrhistogram.Histogram
+}
+
+// histogramMax is an hour in nanoseconds.
+const histogramMax = 3600e9
+
+// NewHistogram returns a histogram with three significant digits.
+func NewHistogram() *hdrhistogram.Histogram { return hdrhistogram.New(1, histogramMax, 3) }
+
+// Record adds a value to a histogram of NewHistogram, clamped to its range.
+func Record(h *hdrhistogram.Histogram, value int64) {
+	_ = h.RecordValue(min(max(value, 0), histogramMax)) // fails only out of range
+}
+
+// Add increases a counter.
+func (m *Metrics) Add(name string, n uint64) {
+	if m != nil && m.Active {
+		m.Counters[name] += n
+	}
+}
+
+// Observe adds a value to a histogram.
+func (m *Metrics) Observe(name string, value int64) {
+	if m == nil || !m.Active {
+		return
+	}
+	if m.Histograms[name] == nil {
+		m.Histograms[name] = NewHistogram()
+	}
+	Record(m.Histograms[name], value)
+}

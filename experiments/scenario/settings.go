@@ -1,0 +1,198 @@
+package scenario
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"tornpage/engine/buffer"
+	"tornpage/engine/cluster"
+	"tornpage/engine/compute"
+	"tornpage/engine/heap"
+	"tornpage/engine/local"
+	"tornpage/engine/quorum"
+	"tornpage/engine/remote"
+	"tornpage/engine/standby"
+	"tornpage/engine/table"
+	"tornpage/engine/vacuum"
+	"tornpage/faults"
+	"tornpage/sim"
+	"tornpage/sim/simdisk"
+)
+
+// Settings holds the common settings of a plan and those of the first five
+// designs. It gains no fields: other designs and workloads read theirs from Values.
+type Settings struct {
+	// The scenario line.
+	Clients int           // clients, each a process on a machine of its own
+	Ops     int           // operations in all
+	Only    Selection     // those of them that are done
+	After   int           // operations that each client commits once faults have ended, for progress
+	Keys    int64         // rows of the table
+	Group   int64         // consecutive keys that are read and written together
+	Think   time.Duration // longest pause of a client between two operations
+	Writes  int64         // percent of operations that write
+	Deletes int64         // of local/mixed and remote/mixed: so many of six written rows are deleted
+	Groups  bool          // every write is of a group of keys and meant to commit
+	Horizon time.Duration // when faults end at the latest
+	Timeout time.Duration // how long a client waits for an answer
+	Soak    bool          // a long run: load at a pace, without faults and history
+	Rate    int64         // of a long run: transactions a second of all clients; 0: unpaced
+	Journal int64         // of a long run: rows of the journal that are kept
+
+	// The config line.
+	Schedule sim.Schedule
+	Compute  compute.Config
+	Local    local.Config
+	Remote   remote.Config
+	Quorum   quorum.Config
+	Nodes    int           // storage nodes of storage quorum
+	Backup   bool          // the volume has one, though nobody restores it
+	Away     bool          // object storage is away as long as the load goes on
+	Replicas int           // of storage quorum
+	Move     time.Duration // between two moves of a segment; 0: none
+	Region   bool          // restores read a copy of the backup in another region
+	Cluster  cluster.Config
+	Standby  standby.Config
+	Disk     simdisk.Config
+	Cores    int
+	Toggle   time.Duration // full-page writes are switched so often; 0: never
+	Tree     int           // entries of an index page
+	Fill     int           // fill factor of tables and indexes, percent
+	Value    int           // bytes of a value
+	Fixed    bool          // every value has all of them
+}
+
+// Limits of a plan.
+const (
+	MaxClients = 4096
+	longestRun = 1000 * time.Hour
+)
+
+var commonSettings = sync.OnceValue(func() []Setting {
+	return slices.Concat(DeclareFields(ReadSettings), Declare(ReadWindow), Declare(ReadHardware))
+})
+
+// Universal returns the settings that every scenario has.
+func Universal() []Setting {
+	return slices.DeleteFunc(slices.Clone(commonSettings()), func(s Setting) bool { return s.optional })
+}
+
+// Common returns settings that this package declares, such as "keys" or
+// "disk.sector", for a design or workload that uses or draws them.
+func Common(keys ...string) (settings []Setting) {
+	all := commonSettings()
+	for _, key := range keys {
+		i := slices.IndexFunc(all, func(s Setting) bool { return s.Key == key })
+		if i < 0 {
+			panic("scenario: no common setting is named " + key)
+		}
+		settings = append(settings, all[i])
+	}
+	return settings
+}
+
+// ReplicaSettings returns the common settings of designs with read replicas.
+func ReplicaSettings() []Setting { return Common("feedback.every", "feedback.expiry") }
+
+// ReadSettings fills the fields of s that do not belong to one design.
+func ReadSettings(v *Values, s *Settings) {
+	readClients(v, s)
+	readSchedule(v, &s.Schedule)
+	readCompute(v, s)
+	readTables(v, s)
+	s.Disk = readDisk(v)
+}
+
+func readClients(v *Values, s *Settings) {
+	const counted = Checked | Real
+	s.Clients = int(v.Param("clients", "concurrent client sessions").Measured("16").Runtime().Int(4, 1, MaxClients))
+	s.Ops = int(v.Param("ops", "operations of all clients together").In(counted).Int(300, 1, 1_000_000))
+	s.Only = readField(v.Param("only", "the operations to run; shrinking sets it").In(counted),
+		func(v *faults.Values, key string) Selection {
+			return faults.Parsed(v, key, Selection{}, ParseSelection)
+		},
+		func() (string, string) { return "all", "all, none, CLIENT:FROM-TO,..." })
+	s.After = int(v.Param("after", "operations each client must commit after the faults end").In(counted).Int(3, 0, 1000))
+	s.Keys = v.Param("keys", "rows in the main table").optional().Int(48, 1, 100_000_000)
+	s.Group = v.Param("group", "consecutive keys read and written together").optional().Int(3, 1, 64)
+	s.Think = v.Param("think", "longest pause of a client between operations").In(^Long).Measured("0s").Runtime().Duration(40*time.Millisecond, 0, time.Minute)
+	s.Writes = v.Param("writes", "percentage of operations that write").optional().Int(50, 0, 100)
+	s.Deletes = v.Param("deletes", "deletes among every six row writes").optional().Int(1, 0, 6)
+	s.Groups = v.Param("mix", "all: every kind of write; groups: multi-key puts only").optional().Choice("all", "all", "groups") == "groups"
+	s.Horizon = v.Param("horizon", "when faults end if the plan has no quiet step").In(^Measured).Duration(time.Second, 0, longestRun)
+	s.Timeout = v.Param("timeout", "how long a client waits for a response").Measured("30s").Runtime().Duration(150*time.Millisecond, time.Millisecond, time.Minute)
+	s.Soak = v.Param("soak", "long run: paced until the horizon, without faults or history").optional().In(^Measured).Bool(false)
+	s.Rate = v.Param("rate", "transactions per second of all clients; 0: unlimited").optional().In(Long|Measured).Measured("0").Runtime().Int(50, 0, 1_000_000)
+	s.Journal = v.Param("history.keep", "rows kept in the journal table during a long run").optional().In(Long).Int(10_000, 1, 1<<40)
+}
+
+func readSchedule(v *Values, s *sim.Schedule) {
+	policies := []sim.Policy{sim.Uniform, sim.Priorities, sim.Order}
+	names := []string{policies[0].String(), policies[1].String(), policies[2].String()}
+	name := v.Config("sched", "scheduling policy: random, by priorities (PCT) or in arrival order").Runtime().Choice(names[0], names...)
+	s.Policy = policies[slices.Index(names, name)]
+	s.Changes = int(v.Config("sched.changes", "priority changes under PCT").Int(3, 0, 64))
+	s.Horizon = uint64(v.Config("sched.horizon", "events over which the priority changes are spread").Int(20_000, 1, 1<<62))
+	s.Until = uint64(v.Config("sched.until", "event after which tasks run in arrival order; 0: never").Int(0, 0, 1<<62))
+}
+
+func readCompute(v *Values, s *Settings) {
+	s.Value = int(v.Config("value.bytes", "maximum length of a value").optional().Measured("100").Int(24, 8, 2000))
+	s.Fixed = v.Config("value.fixed", "give every value the maximum length").optional().Bool(false)
+	s.Cores = int(v.Config("cores", "cores of each writer and replica").Runtime().Int(2, 1, 64))
+	s.Compute = compute.Config{
+		Rows: s.Keys, ValueBytes: s.Value,
+		RowsPerPage: v.Config("rows.per-page", "keys per heap page; 0: as many as fit").Needs(Keys).Measured("0").Int(2, 0, 400),
+		Lines:       int(v.Config("heap.lines", "line pointers per heap page; 0: as many as fit").Measured("0").Int(24, 0, 1000)),
+		Pool:        buffer.Config{Frames: int(v.Config("pool.pages", "buffer pool size in 8 KiB pages").Measured("16384").Runtime().Int(8, 4, 1<<20))},
+		XIDBatch:    uint32(v.Config("xid.batch", "transaction IDs reserved per WAL record").Measured("1024").Runtime().Int(64, 1, 1<<20)),
+		StatusCache: int(v.Config("status.cache", "cached transaction statuses").Measured("65536").Runtime().Int(64, 1, 1<<20)),
+	}
+	if v.Config("pool.lasting", "keep the buffer pool across process restarts").Draw("off", "on").Runtime().Bool(false) {
+		s.Compute.Pool.Lasting = "pool"
+	}
+	s.Local.Checksums = v.Config("checksums", "page checksums; with them, setting hint bits can log a page image").Bool(true)
+	s.Toggle = v.Config("fpw.toggle", "switch full-page writes on and off at this interval; 0: never").optional().Runtime().Duration(0, 0, time.Hour)
+	f := &s.Compute.Feedback
+	f.Every = v.Config("feedback.every", "how often a replica reports its oldest snapshot to the writer; 0: never").
+		optional().Draw("0s", "2ms", "20ms").Runtime().Duration(0, 0, time.Hour)
+	f.Expiry = v.Config("feedback.expiry", "how long the writer honours a silent replica's feedback").
+		optional().Draw("50ms", "300ms").Runtime().Duration(200*time.Millisecond, time.Millisecond, 24*time.Hour)
+	if f.Every > 0 {
+		f.Writers = []string{WriterName}
+	}
+}
+
+// readTables reads the settings of tables with indexes. The defaults for measured
+// runs are those of PostgreSQL 15.
+func readTables(v *Values, s *Settings) {
+	tuning := func(key, help, measured string) Field {
+		return v.Config(key, help).Needs(Tables).Measured(measured).Runtime()
+	}
+	s.Tree = int(v.Config("tree.items", "entries per index page; 0: as many as fit").Needs(Tables).Measured("0").Int(4, 0, 400))
+	s.Fill = int(v.Config("fill", "fill factor in percent; 0: 100 for tables, 90 for indexes").Needs(Tables).Int(0, 0, 100))
+	c := &s.Compute
+	c.Tables = table.Config{LinesPerPage: c.Lines, ItemsPerPage: s.Tree, Vacuum: vacuum.Config{
+		DeadTIDs:  int(tuning("vacuum.dead", "dead rows that vacuum collects per pass; 0: 8 million", "0").Int(8, 0, 1<<23)),
+		CostDelay: tuning("vacuum.delay", "pause of vacuum at its cost limit", "2ms").Duration(0, 0, time.Second),
+		CostLimit: int(tuning("vacuum.limit", "cost after which vacuum pauses", "200").Int(20, 1, 10_000)),
+	}}
+	c.Auto.Naptime = tuning("vacuum.nap", "interval between autovacuum checks of a table", "1m").Duration(100*time.Millisecond, time.Millisecond, time.Hour)
+	c.Auto.Policy.Threshold = uint64(tuning("vacuum.threshold", "dead rows, beyond the scale factor, that trigger autovacuum", "50").Int(10, 1, 1<<30))
+	c.Auto.Policy.InsertThreshold = tuning("vacuum.inserts", "inserted rows, beyond the scale factor, that trigger autovacuum", "1000").Int(20, 1, 1<<30)
+	if tuning("vacuum.numbers", "tiny: scale factor 5% and eager truncation; postgres: PostgreSQL's defaults", "postgres").Choice("tiny", "tiny", "postgres") == "tiny" {
+		vac, p := &c.Tables.Vacuum, &c.Auto.Policy
+		vac.BypassPercent, vac.SkipRun, vac.TruncateBlocks, vac.TruncateFraction = -1, 1, 1, 1<<20
+		vac.LockTries, vac.LockWait = 3, 2*time.Millisecond
+		p.Percent, p.InsertPercent = 5, 5
+	}
+	c.Writer.Delay = tuning("writer.delay", "interval between background writer rounds", "200ms").Duration(10*time.Millisecond, time.Microsecond, time.Hour)
+	c.Writer.MaxPages = int(tuning("writer.pages", "pages per background writer round", "100").Int(4, 1, 1<<20))
+	if tuning("hints", "set hint bits in tuples", "").Bool(true) {
+		c.Tables.Hints = heap.PlainHints
+		if s.Local.Checksums {
+			c.Tables.Hints = heap.LoggedHints
+		}
+	}
+}

@@ -1,0 +1,113 @@
+package scenario
+
+import (
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/engine/db"
+	"tornpage/engine/host"
+	"tornpage/engine/row"
+	"tornpage/engine/table"
+	"tornpage/engine/wal"
+	"tornpage/faults"
+)
+
+// Workload is a schema, its transactions and the checks of their results.
+type Workload struct {
+	Name, About string
+	Requires    Features
+	AuditsPast  bool // its Driver is a PastAuditor
+	Settings    []Setting
+	// Params are the values that seeds draw for the plan's scenario line.
+	Params []faults.Dim
+	// Measured overrides the defaults of common settings in measured runs.
+	Measured []faults.KV
+	// RequiredMarks are added to the design's, and UnreachedMarks removed from them.
+	RequiredMarks, UnreachedMarks []string
+	// New is called once per run, after Design.Build.
+	New func(*Env) (Driver, error)
+	// Benchmark optionally replaces New in measured runs, to bulk-load the data
+	// and keep no history. Without it the Driver's operations are measured.
+	Benchmark func(*Env) (*Benchmark, error)
+}
+
+// Driver runs a workload in one run.
+type Driver interface {
+	// Client returns the boot function of a client's process.
+	Client(*Client) func(host.Machine)
+	// Audit reads everything after the last recovery and blocks until it has.
+	Audit(host.Machine)
+	// Verdicts returns the workload's checks. The runner checks the key-value
+	// operations of the history itself.
+	Verdicts() []checkers.Verdict
+}
+
+// PastAuditor is a Driver that can check a point-in-time restore.
+type PastAuditor interface {
+	// Writes reports whether an operation of the history changes the database.
+	Writes(*checkers.Op) bool
+	// AuditAsOf reads the database from server, retrying until it answers, and
+	// returns an error unless it holds exactly the commits up to at.
+	AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.LSN) error
+}
+
+// Merger is a Driver that can check a run of real processes. They share no
+// memory, so it works from what each passed to Recorder.Note.
+type Merger interface {
+	Merge([]ProcessLog) ([]checkers.Verdict, error)
+}
+
+// LongRunner is a Driver whose memory does not grow with the length of the run.
+type LongRunner interface {
+	LongStats() LongStats
+}
+
+// LongStats is the state of a long run. Counters are totals since its start.
+type LongStats struct {
+	Relations                         []string // in order of creation, the journal table first
+	Commits, Aborted, Deleted, Audits uint64
+	JournalRows                       int64
+	TrimBatch                         int64         // journal rows deleted per transaction
+	LoadTime                          time.Duration // spent filling the tables
+}
+
+// Time limits of the final audit and each of its statements.
+const (
+	AuditTimeout     = 30 * time.Second
+	LongAuditTimeout = 10 * time.Minute // in long and measured runs
+)
+
+// LongInterval returns the reporting interval of a long run: an hour, or a
+// twelfth of a run shorter than half a day.
+func LongInterval(length time.Duration) time.Duration {
+	return min(max(length/12, time.Second), time.Hour)
+}
+
+// Benchmark is a workload in a measured run. The runner loads the tables,
+// connects the clients and times their transactions.
+type Benchmark struct {
+	// Tables are loaded once and shared between runs, so their rows may depend
+	// neither on the seed nor on Runtime settings.
+	Tables []Table
+	// Bytes estimates the loaded size, indexes included, and GrowthBytes what
+	// one transaction adds. They are used to refuse runs that exceed memory.
+	Bytes, GrowthBytes int64
+	// Types names the transaction types.
+	Types []string
+	// Client returns the transaction function of a client, numbered from 1.
+	Client func(worker int) Transaction
+	// Verify checks consistency after the final power cut and recovery.
+	Verify func(*db.Conn) error
+}
+
+// Table is a table with its initial rows. Rows is nil for an empty table.
+type Table struct {
+	Def  *row.Table
+	Rows table.Rows
+}
+
+// Transaction executes one transaction and returns its index in Benchmark.Types.
+// A nil error counts as completed. After an error the runner rolls back, and
+// reconnects if necessary; deadlocks, serialization failures and unique
+// violations count as aborts.
+type Transaction func(r *host.Rand, conn *db.Conn) (kind int, err error)

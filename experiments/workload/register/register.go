@@ -1,0 +1,115 @@
+// Package register is the key-value workload whose history is checked for
+// linearizability and consistent replica read views.
+package register
+
+import (
+	"cmp"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/engine/cluster"
+	"tornpage/engine/db"
+	"tornpage/engine/host"
+	"tornpage/engine/wal"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// Workload returns the workload.
+func Workload() scenario.Workload {
+	return scenario.Workload{
+		Name: "register", About: "gets, puts, compare-and-sets and multi-key transactions, with read views on a replica",
+		Requires: scenario.Keys, AuditsPast: true,
+		Settings: scenario.Common("keys", "group", "writes", "mix", "value.bytes", "value.fixed"),
+		Params: []faults.Dim{
+			{Key: "clients", Values: []string{"4", "2", "8"}},
+			{Key: "keys", Values: []string{"48", "96"}},
+			{Key: "writes", Values: []string{"50", "80"}},
+		},
+		Measured: []faults.KV{{Key: "keys", Value: "10000"}},
+		New:      func(env *scenario.Env) (scenario.Driver, error) { return &driver{env: env}, nil },
+	}
+}
+
+type driver struct {
+	env *scenario.Env
+	// Arenas for the many short slices that the history keeps.
+	keys    []int64
+	numbers []uint64
+}
+
+// carve takes n elements from an arena, which it replaces when it is used up.
+func carve[T any](arena *[]T, n int) []T {
+	if n > len(*arena) {
+		*arena = make([]T, max(n, 256))
+	}
+	part := (*arena)[:n:n]
+	*arena = (*arena)[n:]
+	return part
+}
+
+func (d *driver) newClient(c *scenario.Client) *client {
+	env := d.env
+	return &client{Client: c, d: d, s: env.Settings, rec: env.Recorder, writer: scenario.WriterName,
+		replica: env.Endpoints.Replica, router: env.NewRouter(), last: map[int64]uint64{}}
+}
+
+func (d *driver) Client(c *scenario.Client) func(host.Machine) { return d.newClient(c).boot }
+
+// Verdicts adds nothing: every operation is in the key-value history.
+func (d *driver) Verdicts() []checkers.Verdict { return nil }
+
+// Audit reads every key, those that clients write together in one snapshot. That is
+// as good as one by one: the checks hold an answer against the history key by key,
+// and views knows besides that its values are of one moment. What is not answered is
+// asked again key by key, so that a page that cannot be read hides no other.
+func (d *driver) Audit(m host.Machine) {
+	c := d.newClient(&scenario.Client{})
+	c.id = c.rec.NewClientID()
+	size := c.s.Group
+	for k := int64(0); k < c.s.Keys; {
+		name, err := c.router.Find(m, c.writer, cluster.Writes)
+		if err != nil {
+			continue
+		}
+		conn, err := db.Dial(m, name, scenario.Port, time.Second)
+		if err != nil {
+			m.Sleep(10 * time.Millisecond)
+			continue
+		}
+		for k < c.s.Keys && conn.Broken() == nil {
+			keys := c.from(k, size)
+			c.writer, c.answered = name, false
+			c.read(c.op(checkers.MultiGet, keys...), conn, false)
+			if !c.answered {
+				alone := size == 1
+				size = 1
+				c.rejected = true // where another server may answer, that one is asked
+				if conn.Broken() != nil || c.reroute(m, conn) || !alone {
+					continue
+				}
+			}
+			k += int64(len(keys))
+		}
+	}
+}
+
+func (d *driver) Writes(op *checkers.Op) bool { return op.Writes() }
+
+func (d *driver) AuditAsOf(m host.Machine, _ *host.Rand, server string, at wal.LSN) (wrong error) {
+	for k := int64(0); k < d.env.Settings.Keys; {
+		conn, err := db.Dial(m, server, scenario.Port, time.Second)
+		if err != nil {
+			m.Sleep(10 * time.Millisecond)
+			continue
+		}
+		for ; k < d.env.Settings.Keys; k++ {
+			values, _, err := conn.MultiGet([]int64{k})
+			if err != nil {
+				break
+			}
+			wrong = cmp.Or(wrong, d.env.Recorder.CheckValueAsOf(k, DecodeValue(values.At(0)), at))
+		}
+	}
+	return wrong
+}

@@ -1,0 +1,162 @@
+// Package session has what the clients of all table workloads share: a
+// connection that is reopened when it breaks, the classification of outcomes,
+// and the integrity check.
+package session
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/engine/cluster"
+	"tornpage/engine/db"
+	"tornpage/engine/host"
+	"tornpage/engine/row"
+	"tornpage/experiments/scenario"
+)
+
+// Session is a client's connection to the writer or a replica. It outlives
+// restarts of the client's process; call Reset at each boot.
+type Session struct {
+	*scenario.Client
+	Env       *scenario.Env
+	Settings  *scenario.Settings
+	Recorder  *scenario.Recorder
+	Router    *scenario.Router
+	ID        int    // client number in the history; renew it after an unknown outcome
+	Host      string // the server
+	OnReplica bool
+	Timeout   time.Duration
+
+	conn *db.Conn
+}
+
+// New returns a session with the writer. c is nil for sessions that have no share
+// of the plan's operations.
+func New(env *scenario.Env, c *scenario.Client) Session {
+	if c == nil {
+		c = &scenario.Client{}
+	}
+	return Session{Client: c, Env: env, Settings: env.Settings, Recorder: env.Recorder,
+		Router: env.NewRouter(), Host: scenario.WriterName, Timeout: env.Settings.Timeout}
+}
+
+// NewAudit returns a session with the long timeout of the final audit.
+func NewAudit(env *scenario.Env) Session {
+	s := New(env, nil)
+	s.Timeout = scenario.AuditTimeout
+	if env.Mode == scenario.Long || env.Mode == scenario.Measured {
+		s.Timeout = scenario.LongAuditTimeout
+	}
+	s.Reset()
+	return s
+}
+
+// Replica returns a second session of the same client, with the design's replica.
+func (s *Session) Replica() Session {
+	r := New(s.Env, s.Client)
+	r.Host, r.OnReplica, r.Router = s.Env.Endpoints.Replica, true, s.Router
+	return r
+}
+
+// Reset forgets the connection of an earlier boot and takes a new client number.
+func (s *Session) Reset() { s.ID, s.conn = s.Recorder.NewClientID(), nil }
+
+// Connect returns a working connection, or nil after a short pause.
+func (s *Session) Connect(m host.Machine, r *host.Rand) *db.Conn {
+	if s.conn != nil && s.conn.Broken() == nil {
+		return s.conn
+	}
+	conn, err := s.dial(m)
+	if err != nil {
+		m.Sleep(5*time.Millisecond + time.Duration(r.N(uint64(5*time.Millisecond))))
+		return nil
+	}
+	s.conn = conn
+	return conn
+}
+
+func (s *Session) dial(m host.Machine) (*db.Conn, error) {
+	role := cluster.Writes
+	if s.OnReplica {
+		role = cluster.Reads
+	}
+	name, err := s.Router.Find(m, s.Host, role)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := db.Connect(m, name, scenario.Port, s.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	s.Host = name
+	if s.Router.Dynamic() && !s.OnReplica {
+		// The server may have become a replica, whose reads are stale. A replica
+		// rejects any write; only the writer reports that the table is missing.
+		if _, err := conn.Delete("no such table", "", row.NewInt8(0)); Code(err) != db.CodeNoTable {
+			conn.Close()
+			return nil, err
+		}
+	}
+	return conn, nil
+}
+
+// Retry calls f until it succeeds, rolling back and reconnecting as necessary.
+func (s *Session) Retry(m host.Machine, r *host.Rand, f func(*db.Conn) error) {
+	for {
+		if conn := s.Connect(m, r); conn != nil {
+			err := f(conn)
+			if err == nil {
+				return
+			}
+			s.Fail(err)
+			m.Sleep(5 * time.Millisecond)
+		}
+	}
+}
+
+// NewOp returns an operation of this session, for Recorder.Begin.
+func (s *Session) NewOp() checkers.Op {
+	return checkers.Op{Client: s.ID, Worker: s.Worker, Host: s.Host}
+}
+
+// Fail rolls back after an error and returns the transaction's outcome.
+func (s *Session) Fail(err error) checkers.Outcome {
+	var lost *db.Lost
+	if errors.As(err, &lost) {
+		if lost.Outcome.Status == db.Unknown {
+			return checkers.Unknown
+		}
+		return checkers.Aborted
+	}
+	if s.conn.State() != db.Idle && s.conn.Broken() == nil {
+		_ = s.conn.Rollback() // a broken connection rolls back too
+	}
+	return checkers.Aborted
+}
+
+// Send executes a transaction, at random as one batch or statement by statement.
+func (s *Session) Send(r *host.Rand, conn *db.Conn, b *db.Batch) (checkers.Outcome, db.Token) {
+	size := len(b.Stmts)
+	if r.Chance(1, 2) {
+		size = 1
+	}
+	for part := range slices.Chunk(b.Stmts, size) {
+		if err := Exec(conn, &db.Batch{Stmts: part}); err != nil {
+			return s.Fail(err), 0
+		}
+	}
+	return Outcome(conn.Outcome())
+}
+
+// Outcome converts the outcome of a commit for the history.
+func Outcome(o db.Outcome) (checkers.Outcome, db.Token) {
+	switch o.Status {
+	case db.Committed:
+		return checkers.Committed, o.Token
+	case db.Aborted:
+		return checkers.Aborted, 0
+	}
+	return checkers.Unknown, 0
+}
