@@ -144,6 +144,9 @@ func (m *meter) measure() sim.Why {
 	}
 	m.metrics.Active, m.ended = false, true
 	m.countSince(before)
+	if !m.runUntil(x.quietAt + 1) { // the step that ends all faults
+		return m.stopped
+	}
 	for _, c := range x.clients { // so that the audit sees a database at rest
 		x.w.Kill(c.Name)
 	}
@@ -161,7 +164,10 @@ func (m *meter) injectFaults() bool {
 			steps[i].Trigger.Time += m.start
 		}
 	}
-	inj, err := faults.Inject(m.x.plan.WithSteps(append(steps, faults.Step{Trigger: faults.At(m.x.quietAt), Action: faults.Quiet{}})), m.x.env.Health)
+	if len(steps) > 0 { // faults end with the window
+		steps = append(steps, faults.Step{Trigger: faults.At(m.x.quietAt), Action: faults.Quiet{}})
+	}
+	inj, err := faults.Inject(m.x.plan.WithSteps(steps), m.x.env.Health)
 	if m.setupErr = err; err == nil {
 		m.x.inj = inj
 	}

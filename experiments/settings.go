@@ -48,7 +48,7 @@ func (s Scenario) Settings() []scenario.Setting {
 // AcceptedSettings returns every setting that a plan of the scenario may contain.
 // Those of other built-in designs and workloads are accepted and ignored.
 func (s Scenario) AcceptedSettings() []scenario.Setting {
-	return mergeSettings(slices.Concat(s.design.Settings, s.workload.Settings), registry().settings)
+	return mergeSettings(slices.Clone(registry().settings), slices.Concat(s.design.Settings, s.workload.Settings))
 }
 
 // Warnings describes the settings of a plan that have no effect on it.
@@ -123,18 +123,24 @@ func Keys(string) (params, config []string) {
 // Set is Scenario.Set for a plan of a built-in scenario.
 func Set(p faults.Plan, key, value string) (faults.Plan, error) { return Scenario{}.Set(p, key, value) }
 
-// Set changes one setting of a plan, on the line it belongs to, and checks the value.
+// Set changes one setting of a plan, on the line it belongs to, and checks the
+// value. It accepts the spellings of faults.NormalizeSetting.
 func (s Scenario) Set(p faults.Plan, key, value string) (faults.Plan, error) {
-	known, kv := s.AcceptedSettings(), faults.KV{Key: key, Value: value}
-	switch i := indexSetting(known, key); {
-	case i < 0:
-		return p, fmt.Errorf("unknown key %q", key)
-	case known[i].Line == scenario.ScenarioLine:
+	known := s.AcceptedSettings()
+	keys := make([]string, len(known))
+	for i := range known {
+		keys[i] = known[i].Key
+	}
+	kv, err := faults.NormalizeSetting(faults.KV{Key: key, Value: value}, keys)
+	if err != nil {
+		return p, err
+	}
+	if known[indexSetting(known, kv.Key)].Line == scenario.ScenarioLine {
 		p.Params = replaced(p.Params, kv)
-	default:
+	} else {
 		p.Config = replaced(p.Config, kv)
 	}
-	_, _, err := s.readSettings(p)
+	_, _, err = s.readSettings(p)
 	return p, err
 }
 

@@ -262,7 +262,7 @@ func TestDiff(t *testing.T) {
 
 func TestSweep(t *testing.T) {
 	t.Chdir(t.TempDir())
-	args := []string{"sweep", scenario, "--strategy", "swarm", "--no-faults", "--set", "ops=30", "--set", "clients=2", "--from", "200", "--every", "10", "--to", "250"}
+	args := []string{"sweep", testScenario, "--strategy", "swarm", "--no-faults", "--set", "ops=30", "--set", "clients=2", "--from", "200", "--every", "10", "--to", "250"}
 	stdout, _, code := call(args...)
 	require.Equal(t, exitClean, code)
 	require.Contains(t, stdout, "power of db-m cut after each of 6 events, in 12 runs: all checks passed\n")
@@ -281,8 +281,8 @@ func TestSweep(t *testing.T) {
 	two, _, _ := call(append(args, "--json", "-j", "2")...)
 	require.Equal(t, one, two)
 
-	_, _, code = call("sweep", scenario, "--machine", "nobody")
+	_, _, code = call("sweep", testScenario, "--machine", "nobody")
 	require.Equal(t, exitUsage, code)
-	_, _, code = call("sweep", scenario, "--from", "5", "--to", "4")
+	_, _, code = call("sweep", testScenario, "--from", "5", "--to", "4")
 	require.Equal(t, exitUsage, code)
 }

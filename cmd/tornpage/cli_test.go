@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
@@ -87,11 +86,11 @@ func conversation(d *datadriven.TestData) string {
 	return scenarios.ReplaceAllString(b.String(), "there are ...") + fmt.Sprintf("exit %d\n", code)
 }
 
-const scenario = "local/register"
+const testScenario = "local/register"
 
 func TestRunOneSeed(t *testing.T) {
 	t.Chdir(t.TempDir())
-	args := []string{"run", scenario, "--seed", "0x7", "--set", "ops=40", "--no-faults"}
+	args := []string{"run", testScenario, "--seed", "0x7", "--set", "ops=40", "--no-faults"}
 	stdout, stderr, code := call(args...)
 	require.Equal(t, exitClean, code, stderr)
 	require.Contains(t, stdout, "local/register, seed 7")
@@ -109,7 +108,7 @@ func TestRunOneSeed(t *testing.T) {
 
 func TestLogAndTrace(t *testing.T) {
 	t.Chdir(t.TempDir())
-	stdout, stderr, code := call("run", scenario, "--set", "ops=20", "--log", "--trace", "events", "--json")
+	stdout, stderr, code := call("run", testScenario, "--set", "ops=20", "--log", "--trace", "events", "--json")
 	require.Equal(t, exitClean, code)
 	require.Contains(t, stderr, " db ")
 	var run runJSON
@@ -119,7 +118,7 @@ func TestLogAndTrace(t *testing.T) {
 	require.Equal(t, run.Events, uint64(bytes.Count(text, []byte("\n"))))
 	require.Contains(t, string(text), " world power-off db-m\n")
 
-	_, stderr, code = call("run", scenario, "--trace", "no/such/directory/x")
+	_, stderr, code = call("run", testScenario, "--trace", "no/such/directory/x")
 	require.Equal(t, exitUnknown, code)
 	require.Contains(t, stderr, "choose another file with --trace")
 }
@@ -186,7 +185,7 @@ func TestReplay(t *testing.T) {
 // replays it.
 func TestHunt(t *testing.T) {
 	t.Chdir(t.TempDir())
-	args := []string{"run", scenario, "--seeds", "20", "--set", "fpw=off", "--set", "checksums=off", "--out", "bad", "--csv", "rows.csv"}
+	args := []string{"run", testScenario, "--seeds", "20", "--set", "fpw=off", "--set", "checksums=off", "--out", "bad", "--csv", "rows.csv"}
 	stdout, stderr, code := call(args...)
 	require.Equal(t, exitViolation, code, stdout+stderr)
 	lines := strings.Split(stdout, "\n")
@@ -214,14 +213,14 @@ func TestHunt(t *testing.T) {
 
 func TestHuntThatIsClean(t *testing.T) {
 	t.Chdir(t.TempDir())
-	stdout, stderr, code := call("run", scenario, "--seeds", "3", "--set", "ops=30", "--json")
+	stdout, stderr, code := call("run", testScenario, "--seeds", "3", "--set", "ops=30", "--json")
 	require.Equal(t, exitClean, code, stdout+stderr)
 	var hunt huntJSON
 	require.NoError(t, json.Unmarshal([]byte(stdout), &hunt))
 	require.Equal(t, uint64(3), hunt.Seeds)
 	require.Equal(t, "holds", hunt.Result)
 	require.Empty(t, hunt.Failures)
-	stdout, stderr, code = call("run", scenario, "--seeds", "3", "--set", "ops=30", "--no-faults")
+	stdout, stderr, code = call("run", testScenario, "--seeds", "3", "--set", "ops=30", "--no-faults")
 	require.Equal(t, exitClean, code)
 	require.Contains(t, stdout, "3 seeds from 1, clean: ")
 	require.Contains(t, stderr, "next: tornpage hunt local/register --seed 4 --seeds 3 --set ops=30 --no-faults")
@@ -229,6 +228,7 @@ func TestHuntThatIsClean(t *testing.T) {
 
 // list names every setting, with the default that holds when a plan is silent.
 func TestListIsComplete(t *testing.T) {
+	checked := map[string]bool{}
 	for _, sc := range experiments.Scenarios() {
 		silent, err := experiments.SettingsOf(faults.Plan{Scenario: sc.Name})
 		require.NoError(t, err)
@@ -238,19 +238,24 @@ func TestListIsComplete(t *testing.T) {
 		stdout, _, code := call("list", sc.Name)
 		require.Equal(t, exitClean, code)
 		require.Contains(t, stdout, sc.About)
-		for _, key := range append(params, config...) {
-			require.NotEmpty(t, known[key].about, "%s: say in keys.go what it means", key)
-			p, err := experiments.Set(faults.Plan{Scenario: sc.Name}, key, known[key].value)
-			require.NoError(t, err)
-			s, err := experiments.SettingsOf(p)
-			require.NoError(t, err)
-			require.True(t, reflect.DeepEqual(silent, s), "%s: a plan that is silent does not mean %s; mend keys.go", key, known[key].value)
-			require.Contains(t, stdout, key)
+		for _, set := range sc.Settings() {
+			require.NotEmpty(t, set.Help, set.Key)
+			require.Contains(t, stdout, set.Key)
+			if !checked[set.Key] {
+				checked[set.Key] = true
+				p, err := experiments.Set(faults.Plan{Scenario: sc.Name}, set.Key, set.Default)
+				require.NoError(t, err)
+				s, err := experiments.SettingsOf(p)
+				require.NoError(t, err)
+				require.Equal(t, silent, s, "the default of %s", set.Key)
+			}
 		}
+		require.Equal(t, strings.HasPrefix(sc.Name, "remote/"), strings.Contains(stdout, "remote.window"), sc.Name)
 	}
 	stdout, _, _ := call("list")
 	for _, sc := range experiments.Scenarios() {
-		require.Contains(t, stdout, sc.Name)
+		require.Contains(t, stdout, sc.Design().Name)
+		require.Contains(t, stdout, sc.Workload().Name)
 	}
 	require.Less(t, strings.Count(stdout, "\n"), 100, "an overview fits two screens")
 	stdout, _, _ = call("list", "--json")
@@ -261,7 +266,7 @@ func TestListIsComplete(t *testing.T) {
 
 func TestDeterminismOfThisBinary(t *testing.T) {
 	t.Setenv(asCommand, "1")
-	stdout, stderr, code := call("determinism", scenario, "--same-binary", "--seeds", "2")
+	stdout, stderr, code := call("determinism", testScenario, "--same-binary", "--seeds", "2")
 	require.Equal(t, exitClean, code, stdout+stderr)
 	require.Equal(t, 1, strings.Count(stdout, " reference"))
 	require.Equal(t, 3, strings.Count(stdout, " equal"), stdout)
@@ -270,7 +275,7 @@ func TestDeterminismOfThisBinary(t *testing.T) {
 func TestDeterminismWithoutSource(t *testing.T) {
 	for _, flag := range []string{"--src", "--source"} {
 		dir := t.TempDir()
-		_, stderr, code := call("determinism", scenario, flag, dir)
+		_, stderr, code := call("determinism", testScenario, flag, dir)
 		require.Equal(t, exitUnknown, code)
 		require.Contains(t, stderr, "no tornpage checkout at "+dir)
 	}
@@ -289,7 +294,7 @@ func TestDivergence(t *testing.T) {
 	a := &app{now: time.Now}
 	trialOf := func(name, path string) *trial {
 		x := &trial{Variant: name, p: &program{variant: variant{name: name}, path: path, ctx: context.Background()}}
-		x.hashes, x.err = x.p.steps(scenario, 7, 1, 0)
+		x.hashes, x.err = x.p.steps(testScenario, 7, 1, 0)
 		if x.err == nil {
 			x.Hash, x.Events = strconv.FormatUint(x.hashes[7][0].Hash, 16), 1
 		}
@@ -301,13 +306,13 @@ func TestDivergence(t *testing.T) {
 	require.NoError(t, os.WriteFile("bad", []byte("#!/bin/sh\necho data race >&2\nexit 66\n"), 0o700))
 	bad := trialOf("bad", "./bad")
 
-	require.Equal(t, exitClean, a.compare(scenario, []*trial{one, trialOf("same", "./one")}))
-	require.Equal(t, exitUnknown, a.compare(scenario, []*trial{one, none}))
+	require.Equal(t, exitClean, a.compare(testScenario, []*trial{one, trialOf("same", "./one")}))
+	require.Equal(t, exitUnknown, a.compare(testScenario, []*trial{one, none}))
 	require.Equal(t, "not run", none.Result)
-	require.Equal(t, exitUnknown, a.compare(scenario, []*trial{one, bad}))
+	require.Equal(t, exitUnknown, a.compare(testScenario, []*trial{one, bad}))
 	require.Equal(t, "failed", bad.Result)
 	require.Contains(t, bad.Detail, "data race")
-	require.Equal(t, exitDiverged, a.compare(scenario, []*trial{one, two, none}))
+	require.Equal(t, exitDiverged, a.compare(testScenario, []*trial{one, two, none}))
 	require.Equal(t, "seed 7, event 1 is the first that differs\n  before        (no event)\n"+
 		"  one           aa 1 0s db boot\n  two           bb 1 0s db kill", two.Detail)
 }
@@ -341,7 +346,7 @@ func TestWords(t *testing.T) {
 func TestProgressWaits(t *testing.T) {
 	var err bytes.Buffer
 	a := &app{err: &err, errTTY: true}
-	step, done := a.progress(3, scenario)
+	step, done := a.progress(3, testScenario)
 	step()
 	step()
 	done()

@@ -9,14 +9,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"tornpage/experiments"
+	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
 
 type settingJSON struct {
-	Key     string   `json:"key"`
-	Default string   `json:"default"`
-	Swarm   []string `json:"swarm_values,omitempty"`
-	About   string   `json:"about"`
+	Key      string   `json:"key"`
+	Default  string   `json:"default"`
+	Measured string   `json:"measured_default,omitempty"`
+	Range    string   `json:"range"`
+	Swarm    []string `json:"swarm_values,omitempty"`
+	About    string   `json:"about"`
 }
 
 type scenarioJSON struct {
@@ -50,21 +53,27 @@ func listCommand(a *app) *cobra.Command {
 				a.next("tornpage run %s --seed 1", all[0].Name)
 				return nil
 			}
-			a.overview(all)
+			a.overview()
 			a.next("tornpage list %s", all[0].Name)
 			return nil
 		},
 	}
 }
 
-// overview prints a line a scenario: all settings of all are a book.
-func (a *app) overview(all []experiments.Scenario) {
-	t := newTable("scenario", "what runs")
-	for _, sc := range all {
-		t.AppendRow([]any{sc.Name, text.WrapSoft(sc.About, wrapAt)})
+// overview prints the designs and the workloads, whose pairs are the scenarios.
+func (a *app) overview() {
+	fmt.Fprintf(a.out, "A scenario is DESIGN/WORKLOAD, such as local/register. failover/register is also\nnamed quorum/failover, and demo/torn-page is the scenario of the demo.\n\n")
+	designs, workloads := newTable("design", "servers"), newTable("workload", "transactions")
+	for _, d := range experiments.Designs() {
+		designs.AppendRow([]any{d.Name, text.WrapSoft(d.About, wrapAt)})
 	}
-	a.print(t)
-	fmt.Fprintf(a.out, "\nkinds of fault\n  %s\n", indent(wrap(names(faults.Kinds())), 2))
+	for _, w := range experiments.Workloads() {
+		workloads.AppendRow([]any{w.Name, text.WrapSoft(w.About, wrapAt)})
+	}
+	a.print(designs)
+	fmt.Fprintln(a.out)
+	a.print(workloads)
+	fmt.Fprintf(a.out, "\nKinds of fault\n  %s\n", indent(wrap(names(faults.Kinds())), 2))
 }
 
 func (a *app) listJSON(all []experiments.Scenario) error {
@@ -80,9 +89,8 @@ func (a *app) listJSON(all []experiments.Scenario) error {
 
 // describe gathers what is known of a scenario.
 func describe(sc experiments.Scenario) scenarioJSON {
-	params, config := experiments.Keys(sc.Name)
 	j := scenarioJSON{Name: sc.Name, About: sc.About, Must: sc.Must()}
-	j.Params, j.Config = settings(params, sc.Space.Params), settings(config, sc.Space.Config)
+	j.Params, j.Config = settings(sc, scenario.ScenarioLine), settings(sc, scenario.ConfigLine)
 	for _, c := range sc.Budget.Claims {
 		s := join(c.Kinds)
 		if len(c.On) > 0 {
@@ -92,42 +100,41 @@ func describe(sc experiments.Scenario) scenarioJSON {
 			s += fmt.Sprintf("; at most %d at once", c.AtOnce)
 		}
 		if c.Forever {
-			s += "; for ever, if need be"
+			s += "; also permanently"
 		}
 		j.Budget = append(j.Budget, s)
 	}
 	return j
 }
 
-func settings(keys []string, dims []faults.Dim) (all []settingJSON) {
-	for _, k := range keys {
-		s := settingJSON{Key: k, Default: known[k].value, About: known[k].about}
-		if i := slices.IndexFunc(dims, func(d faults.Dim) bool { return d.Key == k }); i >= 0 {
-			s.Swarm = dims[i].Values
+func settings(sc experiments.Scenario, line scenario.Line) (all []settingJSON) {
+	for _, s := range sc.Settings() {
+		if s.Line == line {
+			all = append(all, settingJSON{Key: s.Key, Default: s.Default, Measured: s.Measured, Range: s.Range, Swarm: s.Drawn, About: s.Help})
 		}
-		all = append(all, s)
 	}
+	slices.SortFunc(all, func(a, b settingJSON) int { return strings.Compare(a.Key, b.Key) })
 	return all
 }
 
 // scenario prints one scenario.
 func (a *app) scenario(j scenarioJSON) {
 	fmt.Fprintf(a.out, "%s\n  %s\n\n", a.paint(green, j.Name), j.About)
-	t := newTable("  setting", "line", "default", "drawn by seeds", "meaning")
+	t := newTable("  setting", "line", "default", "in studies", "drawn by seeds", "meaning")
 	for _, part := range []struct {
 		line string
 		all  []settingJSON
 	}{{"scenario", j.Params}, {"config", j.Config}} {
 		for _, s := range part.all {
-			t.AppendRow([]any{"  " + s.Key, part.line, s.Default, strings.Join(s.Swarm, " "), s.About})
+			t.AppendRow([]any{"  " + s.Key, part.line, s.Default, s.Measured, strings.Join(s.Swarm, " "), text.WrapSoft(s.About, 56)})
 		}
 	}
 	a.print(t)
-	fmt.Fprintf(a.out, "\n  stays correct, and gets on once they end, under\n")
+	fmt.Fprintf(a.out, "\n  Tolerated faults\n")
 	for _, b := range j.Budget {
 		fmt.Fprintf(a.out, "    %s\n", indent(wrap(strings.Split(b, ", ")), 4))
 	}
-	fmt.Fprintf(a.out, "  a set of runs must reach the marks\n    %s\n\n", indent(wrap(j.Must), 4))
+	fmt.Fprintf(a.out, "  Marks that a hunt must reach\n    %s\n\n", indent(wrap(j.Must), 4))
 }
 
 // indent puts blanks before every line but the first.

@@ -36,6 +36,21 @@ var arrows = []arrow{
 		why:  "helpers for reading input and writing output know nothing about databases",
 	},
 	{
+		from: "experiments/scenario",
+		may:  belowRunner("experiments/calibration"),
+		why:  "the contract depends on neither the runner nor any design or workload",
+	},
+	{
+		from: "experiments/design/...",
+		may:  belowRunner("experiments/scenario", "experiments/design/..."),
+		why:  "a design runs under any workload and knows the runner only through the contract",
+	},
+	{
+		from: "experiments/workload/...",
+		may:  belowRunner("experiments/scenario", "experiments/workload/..."),
+		why:  "a workload runs on any design and knows the runner only through the contract",
+	},
+	{
 		from: "checkers/...",
 		may:  []string{"checkers/...", "model/...", "engine/page", "engine/wal", "engine/invariant"},
 		why:  "a checker judges a history by the model alone; engine code that it shared would hide the engine's bugs",
@@ -179,6 +194,11 @@ var arrows = []arrow{
 	},
 }
 
+// belowRunner is what the parts of a scenario may import, and more.
+func belowRunner(more ...string) []string {
+	return append([]string{"experiments/internal/...", "internal/...", "checkers/...", "faults/...", "sim/...", "engine/...", "model/..."}, more...)
+}
+
 // below is what every part of the engine may import, and more.
 func below(more ...string) []string {
 	return append([]string{"engine/host/...", "engine/page", "engine/wal", "engine/invariant"}, more...)
@@ -190,6 +210,7 @@ var testMay = []struct {
 	from string
 	may  []string
 }{
+	{"experiments/...", []string{"experiments/..."}},
 	{"engine/...", []string{"sim/...", "engine/..."}},
 }
 

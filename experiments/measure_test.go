@@ -1,0 +1,110 @@
+package experiments
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/engine/host"
+	"tornpage/faults"
+	"tornpage/internal/testtier"
+)
+
+func measuredPlan(t testing.TB, name, params, rest string) faults.Plan {
+	t.Helper()
+	p, err := faults.Parse("plan", fmt.Sprintf("tornpage plan 1\nscenario %s measure=on %s\nseed 1\n%s\n", name, params, rest))
+	require.NoError(t, err)
+	return p
+}
+
+const (
+	briefWindow  = "keys=2000 clients=4 warmup=20ms duration=200ms"
+	smallBuffers = "config pool.pages=256 redo.pages=256 wal.segment=1MiB"
+)
+
+func runMeasured(t *testing.T, p faults.Plan, cache *DatasetCache) *Result {
+	t.Helper()
+	r, err := Run(p, Options{Datasets: cache})
+	require.NoError(t, err)
+	require.True(t, r.Green(), "%v %v", r.Failure, r.Verdicts)
+	return r
+}
+
+func TestMeasureEveryDesign(t *testing.T) {
+	for _, d := range Designs() {
+		for _, workload := range testtier.Pick([]string{"tpcb"}, []string{"tpcb", "bank", "register", "mixed", "isolation"}) {
+			t.Run(d.Name+"/"+workload, func(t *testing.T) {
+				params := strings.Replace(briefWindow, "keys=2000", "keys=40", 1)
+				m := runMeasured(t, measuredPlan(t, d.Name+"/"+workload, params, smallBuffers), nil).Measurement
+				require.Greater(t, m.Commits, uint64(10))
+				require.Zero(t, m.Errors)
+				require.EqualValues(t, m.Commits, m.TransactionLatency.TotalCount())
+				require.Positive(t, m.CommitLatency.Min())
+				require.Greater(t, m.WALBytes, m.ImageBytes)
+				require.Greater(t, m.DiskWriteBytes, m.WALBytes/2)
+				require.Positive(t, m.Recovery)
+				require.Positive(t, m.Waits[host.WaitCPU])
+				var commits uint64
+				for _, step := range m.Series {
+					commits += step.Commits
+				}
+				require.Equal(t, m.Commits, commits)
+			})
+		}
+	}
+}
+
+// A point of a study must replay without the study's cache.
+func TestSharedDatasetChangesNothing(t *testing.T) {
+	var cache DatasetCache
+	on := runMeasured(t, measuredPlan(t, "local/tpcb", briefWindow, smallBuffers), &cache)
+	p := measuredPlan(t, "local/tpcb", briefWindow, smallBuffers+" fpw=off disk.sector=8192")
+	shared := runMeasured(t, p, &cache)
+	require.Len(t, cache.loads, 1)
+	require.Equal(t, runMeasured(t, p, nil).Hash, shared.Hash)
+	require.Positive(t, on.Measurement.Images)
+	require.Zero(t, shared.Measurement.Images)
+	require.Zero(t, on.Measurement.NetworkBytes)
+}
+
+func TestMeasuredFaultsCountFromTheWindow(t *testing.T) {
+	r := runMeasured(t, measuredPlan(t, "local/tpcb", briefWindow+" rate=1000", smallBuffers+"\nat 100ms for 40ms pause db"), nil)
+	m := r.Measurement
+	for _, step := range m.Series[51:70] {
+		require.Zero(t, step.Commits, "at %v", step.From)
+	}
+	require.InDelta(t, 200, m.Commits, 8, "the clients catch up")
+	require.Greater(t, time.Duration(m.TransactionLatency.ValueAtQuantile(90)), 15*time.Millisecond, "queued transactions count their wait")
+	require.Empty(t, r.Unfired)
+}
+
+func TestMeasureManyClients(t *testing.T) {
+	testtier.FullOnly(t)
+	r := runMeasured(t, measuredPlan(t, "local/bank", "keys=50000 clients=4096 warmup=1s duration=1s", ""), nil)
+	require.Greater(t, r.Measurement.Commits, uint64(4096))
+	require.Zero(t, r.Measurement.Errors)
+}
+
+// BenchmarkMeasuredTPCB reports the cost of a measured transaction, boot and final
+// audit included. Compare it with BenchmarkTPCB of engine/compute.
+func BenchmarkMeasuredTPCB(b *testing.B) {
+	var cache DatasetCache
+	run := func(duration string) uint64 {
+		r, err := Run(measuredPlan(b, "local/tpcb", "keys=100000 clients=32 warmup=0s duration="+duration, ""), Options{Datasets: &cache})
+		require.NoError(b, err)
+		return r.Measurement.Commits
+	}
+	run("1ms")
+	for _, duration := range []string{"10s", "100s"} {
+		b.Run(duration, func(b *testing.B) {
+			commits, begin := uint64(0), testtier.CPUTime()
+			for b.Loop() {
+				commits += run(duration)
+			}
+			b.ReportMetric(float64(testtier.CPUTime()-begin)/float64(commits), "cpu-ns/txn")
+		})
+	}
+}
