@@ -111,7 +111,7 @@ func (c *Checker) logEnds() Verdict {
 		}
 		if top != nobody && b.End != 0 && b.End < c.x.lsnOf[top] {
 			return broken(durableCheck, c.identities(top),
-				"boot %s opened at event %d with a log that ends at %v, below %s, acknowledged before",
+				"boot %s recovered at event %d with WAL ending at %v, and lost the acknowledged %s",
 				hostBoot(b.Host, b.Boot), b.OpenedAt, b.End, c.describe(top))
 		}
 	}
@@ -166,7 +166,7 @@ func (c *Checker) lost(k, r int32) Verdict {
 	if got == want {
 		return holds(durableCheck)
 	}
-	v := broken(durableCheck, c.identities(w, r, g), "%s is gone: key %d held %s, and %s saw %s of %s",
+	v := broken(durableCheck, c.identities(w, r, g), "%s was lost: key %d held %s, but %s saw %s from %s",
 		c.describe(w), c.x.name[k], value(want), c.describe(r), value(got), c.describe(g))
 	v.Details = c.blame(w, k, want)
 	return v
@@ -263,14 +263,14 @@ func (c *Checker) blame(w, k int32, want uint64) []string {
 }
 
 func (c *Checker) suspectBoot(b Boot, lsn page.LSN) string {
-	text := fmt.Sprintf("boot %s opened in between, at event %d", hostBoot(b.Host, b.Boot), b.OpenedAt)
+	text := fmt.Sprintf("boot %s recovered in between, at event %d", hostBoot(b.Host, b.Boot), b.OpenedAt)
 	switch {
 	case b.End == 0: // an engine that tells no LSNs
 		return text
 	case b.End < lsn:
-		return fmt.Sprintf("%s, with a log that ends at %v, below it", text, b.End)
+		return fmt.Sprintf("%s, with WAL ending at %v, before the commit", text, b.End)
 	}
-	return fmt.Sprintf("%s, with a log that ends at %v, above it", text, b.End)
+	return fmt.Sprintf("%s, with WAL ending at %v, which includes the commit", text, b.End)
 }
 
 // resurrected looks for unknown writes that a boot after theirs did not show
@@ -293,7 +293,7 @@ func (c *Checker) resurrected() Verdict {
 			}
 			if m := c.missed(k, o.Results[n], opened); m != nobody && c.x.h.Ops[m].Return < o.Call {
 				return broken(durableCheck, c.identities(i, u, m),
-					"%s saw %s at key %d: %s came back, which %s had not shown after the boot at event %d",
+					"%s saw %s at key %d: %s reappeared, although %s did not see it after the recovery at event %d",
 					c.describe(i), value(o.Results[n]), c.x.name[k], c.describe(u), c.describe(m), opened)
 			}
 		}

@@ -127,7 +127,7 @@ func (x *index) addOp(i int32) error {
 		return fmt.Errorf("op %d: %w", o.ID, err)
 	}
 	if first, ok := x.ids.enter(o.ID, i); !ok {
-		return fmt.Errorf("op %d: two operations have this number, called at events %d and %d",
+		return fmt.Errorf("op %d: duplicate operation ID, called at events %d and %d",
 			o.ID, x.h.Ops[first].Call, o.Call)
 	}
 	x.byCall = append(x.byCall, i)
@@ -140,7 +140,7 @@ func (x *index) addOp(i int32) error {
 	for n, key := range o.Keys {
 		k := x.number(key)
 		if slices.Contains(x.num[x.off[i]:], k) {
-			return fmt.Errorf("op %d: key %d twice", o.ID, key)
+			return fmt.Errorf("op %d: key %d appears twice", o.ID, key)
 		}
 		x.num = append(x.num, k)
 		if !o.Writes() || o.Values[n] == 0 || o.Kind == CAS && o.Outcome == Committed && !o.OK {
@@ -157,10 +157,10 @@ func (x *index) addOp(i int32) error {
 
 func (x *index) twice(first int32, o *Op, key int64, val uint64) error {
 	if first == fromStart {
-		return fmt.Errorf("op %d: key %d held %d from the start; give every write a value of its own",
+		return fmt.Errorf("op %d: key %d already had the initial value %d; written values must be unique",
 			o.ID, key, val)
 	}
-	return fmt.Errorf("op %d: key %d gets %d as in op %d; give every write a value of its own",
+	return fmt.Errorf("op %d: key %d is set to %d as in op %d; written values must be unique",
 		o.ID, key, val, x.h.Ops[first].ID)
 }
 
@@ -185,9 +185,9 @@ func (o *Op) wellFormed() error {
 	n := len(o.Keys)
 	switch {
 	case o.Kind < Get || o.Kind > View:
-		return fmt.Errorf("kind %d is none", o.Kind)
+		return fmt.Errorf("invalid kind %d", o.Kind)
 	case o.Outcome < Committed || o.Outcome > Pending:
-		return fmt.Errorf("outcome %d is none", o.Outcome)
+		return fmt.Errorf("invalid outcome %d", o.Outcome)
 	case n == 0 || n > 1 && (o.Kind == Get || o.Kind == Put || o.Kind == CAS):
 		return fmt.Errorf("%d keys for a %v", n, o.Kind)
 	case o.Writes() && len(o.Values) != n:
@@ -199,7 +199,7 @@ func (o *Op) wellFormed() error {
 	case o.Call < 0 || o.Return < o.Call:
 		return fmt.Errorf("called at event %d, returned at event %d", o.Call, o.Return)
 	case o.Return == Open && (o.Outcome == Committed || o.Outcome == Aborted):
-		return fmt.Errorf("%v, yet it never returned", o.Outcome)
+		return fmt.Errorf("outcome is %v, but it never returned", o.Outcome)
 	}
 	return nil
 }
@@ -212,7 +212,7 @@ func (x *index) clients() error {
 		if last, ok := x.lastOp[o.Client]; ok {
 			p := &x.h.Ops[last]
 			if p.Outcome == Unknown || p.Outcome == Pending {
-				return fmt.Errorf("op %d: client %d goes on after op %d, whose outcome is %v; give it a new number",
+				return fmt.Errorf("op %d: client %d continues after op %d, whose outcome is %v; use a new client ID",
 					o.ID, o.Client, p.ID, p.Outcome)
 			}
 			if p.Return > o.Call {
@@ -236,7 +236,7 @@ func (x *index) order() error {
 		}
 		i, ok := x.ids.find(c.Op)
 		if !ok {
-			return fmt.Errorf("commit at %v: no operation has number %d", c.LSN, c.Op)
+			return fmt.Errorf("commit at %v: no operation has ID %d", c.LSN, c.Op)
 		}
 		if x.lsnOf[i] == 0 && x.h.Ops[i].Writes() {
 			x.lsnOf[i] = c.LSN

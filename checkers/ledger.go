@@ -129,7 +129,7 @@ func (c *ledgerWork) audit(i int) Verdict {
 	for _, id := range a.Journal {
 		k, known := c.byID[id]
 		if !known {
-			return broken(ledgerCheck, []int64{id}, "%s shows transfer %d, which nobody began", describeAudit(a), id)
+			return broken(ledgerCheck, []int64{id}, "%s shows transfer %d, which no client started", describeAudit(a), id)
 		}
 		if present[k] {
 			return broken(ledgerCheck, []int64{id}, "%s shows %s twice", describeAudit(a), c.describe(k))
@@ -153,7 +153,7 @@ func (c *ledgerWork) transfer(i, k int, present bool) Verdict {
 		case t.Outcome == Aborted:
 			return broken(ledgerCheck, ops, "%s shows %s, which was aborted", describeAudit(a), c.describe(k))
 		case t.Token > a.LSN && t.Outcome == Committed:
-			return broken(ledgerCheck, ops, "%s shows %s, which is beyond it", describeAudit(a), c.describe(k))
+			return broken(ledgerCheck, ops, "%s shows %s, which committed after the snapshot", describeAudit(a), c.describe(k))
 		case t.Call > a.Return:
 			return broken(ledgerCheck, ops, "%s shows %s, which began later", describeAudit(a), c.describe(k))
 		}
@@ -163,17 +163,17 @@ func (c *ledgerWork) transfer(i, k int, present bool) Verdict {
 		return holds(ledgerCheck)
 	}
 	if t.Outcome == Committed && t.Token != 0 && t.Token <= a.LSN {
-		v := broken(ledgerCheck, ops, "%s lacks %s", describeAudit(a), c.describe(k))
+		v := broken(ledgerCheck, ops, "%s is missing %s", describeAudit(a), c.describe(k))
 		v.Details = c.boots(t.Return, a.Return)
 		return v
 	}
 	if t.Outcome == Committed && t.Return < a.Call {
-		v := broken(ledgerCheck, ops, "%s lacks %s, which had returned before", describeAudit(a), c.describe(k))
+		v := broken(ledgerCheck, ops, "%s is missing %s, which was already acknowledged", describeAudit(a), c.describe(k))
 		v.Details = c.boots(t.Return, a.Return)
 		return v
 	}
 	if s := c.firstSeen[k]; s >= 0 {
-		v := broken(ledgerCheck, ops, "%s lacks %s, which %s shows", describeAudit(a), c.describe(k), describeAudit(&c.l.Audits[s]))
+		v := broken(ledgerCheck, ops, "%s is missing %s, which %s shows", describeAudit(a), c.describe(k), describeAudit(&c.l.Audits[s]))
 		v.Details = c.boots(c.l.Audits[s].Call, a.Return)
 		return v
 	}
@@ -201,7 +201,7 @@ func (c *ledgerWork) balances(a *Audit, present []bool) Verdict {
 		if b.Amount == want[b.Account] {
 			continue
 		}
-		v := broken(ledgerCheck, nil, "%s shows %d on account %d, want %d by the transfers that it shows", describeAudit(a), b.Amount, b.Account, want[b.Account])
+		v := broken(ledgerCheck, nil, "%s shows balance %d on account %d, but its journal adds up to %d", describeAudit(a), b.Amount, b.Account, want[b.Account])
 		v.Ops, v.Details = c.posted(b.Account, present)
 		return v
 	}
@@ -220,7 +220,7 @@ func (c *ledgerWork) each(a *Audit) Verdict {
 	}
 	for _, b := range c.l.Opening {
 		if a.All && !seen[b.Account] {
-			return broken(ledgerCheck, nil, "%s lacks account %d", describeAudit(a), b.Account)
+			return broken(ledgerCheck, nil, "%s is missing account %d", describeAudit(a), b.Account)
 		}
 	}
 	return holds(ledgerCheck)
@@ -261,7 +261,7 @@ func (c *ledgerWork) sum(a *Audit) Verdict {
 	if got == want {
 		return holds(ledgerCheck)
 	}
-	return broken(ledgerCheck, nil, "%s sums up to %d over %d accounts, want %d: no transfer changes the sum",
+	return broken(ledgerCheck, nil, "%s totals %d over %d accounts, want %d: transfers must preserve the total",
 		describeAudit(a), got, len(a.Balances), want)
 }
 
@@ -269,7 +269,7 @@ func (c *ledgerWork) sum(a *Audit) Verdict {
 func (c *ledgerWork) boots(from, to int64) (lines []string) {
 	for _, e := range c.l.Boots {
 		if e >= from && e <= to {
-			lines = append(lines, fmt.Sprintf("a boot of the writer opened in between, at event %d", e))
+			lines = append(lines, fmt.Sprintf("the writer recovered in between, at event %d", e))
 		}
 	}
 	return lines

@@ -36,20 +36,20 @@ func TestLedgerRejects(t *testing.T) {
 		want string
 	}{
 		"lost after recovery": {func(l *Ledger) { l.Audits[2].Journal = []int64{7}; l.Audits[2].Balances = []Balance{{1, 90}, {2, 60}} },
-			"audit 3 (events 30..33, snapshot 0/1E) lacks transfer 8"},
+			"audit 3 (events 30..33, snapshot 0/1E) is missing transfer 8"},
 		"returned and not there": {func(l *Ledger) { l.Transfers[1].Token = 0; l.Audits[2].Journal = []int64{7} },
-			"had returned before"},
+			"already acknowledged"},
 		"aborted and there":       {func(l *Ledger) { l.Transfers[0].Outcome = Aborted }, "which was aborted"},
-		"beyond the snapshot":     {func(l *Ledger) { l.Transfers[0].Token = 25 }, "beyond it"},
+		"beyond the snapshot":     {func(l *Ledger) { l.Transfers[0].Token = 25 }, "after the snapshot"},
 		"from the future":         {func(l *Ledger) { l.Transfers[1].Call = 40; l.Transfers[1].Return = 41 }, "began later"},
 		"twice in the journal":    {func(l *Ledger) { l.Audits[1].Journal = []int64{7, 7} }, "twice"},
-		"nobody's":                {func(l *Ledger) { l.Audits[1].Journal = []int64{9} }, "nobody began"},
+		"nobody's":                {func(l *Ledger) { l.Audits[1].Journal = []int64{9} }, "no client started"},
 		"recorded twice":          {func(l *Ledger) { l.Transfers[1].ID = 7 }, "recorded twice"},
-		"lost update":             {func(l *Ledger) { l.Audits[2].Balances[0].Amount = 100 }, "shows 100 on account 1, want 95"},
-		"half a transaction":      {func(l *Ledger) { l.Audits[1].Balances[1].Amount = 50 }, "shows 50 on account 2, want 60"},
+		"lost update":             {func(l *Ledger) { l.Audits[2].Balances[0].Amount = 100 }, "balance 100 on account 1, but its journal adds up to 95"},
+		"half a transaction":      {func(l *Ledger) { l.Audits[1].Balances[1].Amount = 50 }, "balance 50 on account 2, but its journal adds up to 60"},
 		"an account twice":        {func(l *Ledger) { l.Audits[1].Balances = append(l.Audits[1].Balances, Balance{1, 90}) }, "account 1 twice"},
-		"an account missing":      {func(l *Ledger) { l.Audits[1].Balances = l.Audits[1].Balances[:1] }, "lacks account 2"},
-		"sum without the journal": {func(l *Ledger) { l.Audits[3].Balances[0].Amount = 96 }, "sums up to 151 over 2 accounts, want 150"},
+		"an account missing":      {func(l *Ledger) { l.Audits[1].Balances = l.Audits[1].Balances[:1] }, "is missing account 2"},
+		"sum without the journal": {func(l *Ledger) { l.Audits[3].Balances[0].Amount = 96 }, "totals 151 over 2 accounts, want 150"},
 		"came and went": {func(l *Ledger) {
 			l.Transfers[0].Outcome, l.Transfers[0].Token, l.Transfers[0].Return = Unknown, 0, Open
 			l.Audits[2].Journal, l.Audits[2].Balances = []int64{8}, []Balance{{1, 105}, {2, 45}}

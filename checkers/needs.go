@@ -111,7 +111,7 @@ func (n *Needs) Removed(lsn page.LSN, at time.Duration, xid uint32) {
 		}
 		for i := len(n.commits) - 1; i >= 0 && n.commits[i].lsn > s.Oldest; i-- {
 			if c := n.commits[i]; c.xid <= xid && c.xid >= s.first {
-				n.broken("the record that ends at %v takes what rests on XIDs up to %d, of which %d committed at %v; %v before, %s said that it reads as of %v",
+				n.broken("the WAL record ending at %v removes row versions up to XID %d, and XID %d committed at %v; %v earlier, %s reported a snapshot at %v",
 					lsn, xid, c.xid, c.lsn, at-s.At, s.Replica, s.Oldest)
 			}
 		}
@@ -128,7 +128,8 @@ func (n *Needs) Waited(replica string, lsn, oldest page.LSN) {
 	for _, r := range n.removed {
 		i := slices.Index(r.knew, replica)
 		if r.lsn == lsn && i >= 0 && oldest >= r.since[i] {
-			n.broken("the record that ends at %v takes something from a read of %s as of %v or later, though the writer knew of all its reads from %v on",
+			n.broken("the WAL record ending at %v removes row versions that %s needs for a snapshot at %v or later, although feedback covered its "+
+				"snapshots from %v on",
 				lsn, replica, oldest, r.since[i])
 		}
 	}
@@ -150,9 +151,9 @@ func (n *Needs) Keeps(at time.Duration, oldest page.LSN) {
 		n.wrong = at
 	case at-n.wrong <= n.expiry: // it may just have woken up
 	case need == nil:
-		n.broken("at %v the writer keeps what reads as of %v need, and no replica has said anything for %v", at, oldest, 2*n.expiry)
+		n.broken("at %v the writer still keeps row versions for snapshot %v, although no replica has sent feedback for %v", at, oldest, 2*n.expiry)
 	default:
-		n.broken("at %v the writer keeps what reads as of %v need, and the oldest that any replica has told for %v is %s's as of %v",
+		n.broken("at %v the writer still keeps row versions for snapshot %v, although the oldest reported in the last %v is %s's at %v",
 			at, oldest, 2*n.expiry, need.Replica, need.Oldest)
 	}
 }

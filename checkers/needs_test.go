@@ -46,18 +46,18 @@ func TestNeedsBroken(t *testing.T) {
 		what string
 		do   func(*Needs)
 	}{
-		{"XIDs up to 8, of which 7 committed at 0/2BC", func(n *Needs) { n.Removed(720, 30*ms, 8) }},
-		{"r said that it reads as of 0/1F4", func(n *Needs) {
+		{"up to XID 8, and XID 7 committed at 0/2BC", func(n *Needs) { n.Removed(720, 30*ms, 8) }},
+		{"r reported a snapshot at 0/1F4", func(n *Needs) {
 			n.Told(Word{Replica: "s", At: 30 * ms, Oldest: 700, Next: 9, Running: 9, Published: 700})
 			n.Removed(720, 30*ms, 8)
 		}},
-		{"takes something from a read of r", func(n *Needs) { n.Waited("r", 710, 500) }},
-		{"no replica has said anything for 200ms", func(n *Needs) {
+		{"removes row versions that r needs", func(n *Needs) { n.Waited("r", 710, 500) }},
+		{"no replica has sent feedback for 200ms", func(n *Needs) {
 			for at := 150 * ms; at < 500*ms; at += 10 * ms {
 				n.Keeps(at, 500)
 			}
 		}},
-		{"the oldest that any replica has told for 200ms is s's as of 0/2BC", func(n *Needs) {
+		{"the oldest reported in the last 200ms is s's at 0/2BC", func(n *Needs) {
 			for at := 150 * ms; at < 500*ms; at += 10 * ms {
 				n.Told(Word{Replica: "s", At: at, Oldest: 700, Next: 9, Running: 9, Published: 700})
 				n.Keeps(at, 500)

@@ -241,10 +241,10 @@ func sectorReport(w, g, got *page.Page, c *chain, i int, raw bool) []string {
 		}
 		old := !slices.ContainsFunc(differ, func(s int) bool { return *sector(&then, s) != *sector(&now, s) })
 		if old && samePage(&then, &now, false) {
-			return append(lines, fmt.Sprintf("the page is whole, but it is the older version at %v", older.lsn))
+			return append(lines, fmt.Sprintf("the page is intact but stale: it is the version at %v", older.lsn))
 		}
 		if old {
-			return append(lines, fmt.Sprintf("these sectors are those of the older version at %v: the page is torn", older.lsn))
+			return append(lines, fmt.Sprintf("these sectors match the older version at %v: the page is torn", older.lsn))
 		}
 	}
 	return lines

@@ -127,14 +127,14 @@ func (o *Oracle) Truncated(rel page.Rel, blocks uint32, at page.LSN) Verdict {
 		return holds(pagesCheck)
 	}
 	id := slices.MinFunc(late, func(a, b page.ID) int { return cmp.Compare(a.Block, b.Block) })
-	return broken(pagesCheck, nil, "%v cut off at %v after %v", id, at, o.Latest(id))
+	return broken(pagesCheck, nil, "%v truncated at %v after %v", id, at, o.Latest(id))
 }
 
 // Check holds what storage returned for (id, at) against the last version at
 // or below at; got is nil if storage said that the page is absent.
 func (o *Oracle) Check(id page.ID, at page.LSN, got *page.Page) Verdict {
 	if at < o.floor {
-		return undecided(pagesCheck, nil, "%v at %v: versions below %v are forgotten", id, at, o.floor)
+		return undecided(pagesCheck, nil, "%v at %v: the page oracle has discarded versions below %v", id, at, o.floor)
 	}
 	c, n := o.find(id), 0
 	if c != nil {
@@ -144,12 +144,12 @@ func (o *Oracle) Check(id page.ID, at page.LSN, got *page.Page) Verdict {
 	case absent && got == nil:
 		return holds(pagesCheck)
 	case n == 0:
-		return broken(pagesCheck, nil, "%v at %v: want absent, got a page of LSN %v", id, at, page.LSNOf(id, got))
+		return broken(pagesCheck, nil, "%v at %v: want no page, got one with LSN %v", id, at, page.LSNOf(id, got))
 	case absent:
-		return broken(pagesCheck, nil, "%v at %v: want absent since it was cut off at %v, got a page of LSN %v",
+		return broken(pagesCheck, nil, "%v at %v: want no page after the truncation at %v, got one with LSN %v",
 			id, at, c.versions[n-1].lsn, page.LSNOf(id, got))
 	case got == nil:
-		return broken(pagesCheck, nil, "%v at %v: want the page of LSN %v, got absent", id, at, c.versions[n-1].lsn)
+		return broken(pagesCheck, nil, "%v at %v: want the page with LSN %v, got no page", id, at, c.versions[n-1].lsn)
 	}
 	want := c.newest
 	if n < len(c.versions) {

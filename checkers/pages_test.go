@@ -142,7 +142,7 @@ func TestOlderWholeVersionIsNamed(t *testing.T) {
 	p.SetLSN(16)
 	require.True(t, o.Appended(id, 16, &p).Green())
 	v := o.Check(id, 16, &old)
-	require.Contains(t, v.Details, "the page is whole, but it is the older version at 0/8")
+	require.Contains(t, v.Details, "the page is intact but stale: it is the version at 0/8")
 	require.Equal(t, page.LSN(16), o.Latest(id))
 }
 
@@ -194,5 +194,5 @@ func TestCutOutOfOrder(t *testing.T) {
 		require.True(t, o.Appended(page.ID{Rel: 16384, Block: b}, 24, &p).Green())
 	}
 	v := o.Truncated(16384, 2, 16)
-	require.Equal(t, "pages broken: rel 16384 block 2 cut off at 0/10 after 0/18", v.String())
+	require.Equal(t, "pages broken: rel 16384 block 2 truncated at 0/10 after 0/18", v.String())
 }

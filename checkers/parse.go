@@ -39,7 +39,7 @@ func Parse(text string) (*History, error) {
 		}
 	}
 	if !started {
-		return nil, fmt.Errorf("line %d: the end, want %q first", number+1, header)
+		return nil, fmt.Errorf("line %d: unexpected end of file, want %q first", number+1, header)
 	}
 	return h, nil
 }
@@ -110,7 +110,7 @@ func (c *cursor) fail(want string) {
 		c.err = fmt.Errorf("%.60q, want %s", f, want)
 		return
 	}
-	c.err = fmt.Errorf("the line ends, want %s", want)
+	c.err = fmt.Errorf("unexpected end of line, want %s", want)
 }
 
 func (c *cursor) word(w string) {

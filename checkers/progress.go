@@ -62,10 +62,10 @@ func (e Expectation) worker(h *History, w int) Verdict {
 		return undecided(progressCheck, nil, "worker %d committed nothing yet, but the run ended at %v, before %v had passed since faults stopped at %v",
 			w, e.End, e.Bound, e.From)
 	}
-	v := broken(progressCheck, nil, "worker %d committed nothing from %v, when faults stopped, to %v", w, e.From, e.From+e.Bound)
+	v := broken(progressCheck, nil, "worker %d committed nothing between %v, when faults stopped, and %v", w, e.From, e.From+e.Bound)
 	if last != nil {
 		v.Ops = []int64{last.ID}
-		v.Details = []string{fmt.Sprintf("it got %d answers, the last of them %v (op %d)", answers, last.Outcome, last.ID)}
+		v.Details = []string{fmt.Sprintf("it got %d responses; the last was %v (op %d)", answers, last.Outcome, last.ID)}
 	}
 	return v
 }
@@ -121,7 +121,7 @@ func (g *Gauges) Verdict() Verdict {
 	if g.verdict.Result == Holds {
 		for i, l := range g.limits {
 			if !g.seen[i] {
-				return undecided("gauges", nil, "%s was never read", l.Name)
+				return undecided("gauges", nil, "%s was never sampled", l.Name)
 			}
 		}
 	}

@@ -55,7 +55,7 @@ func (c *Checker) views() Verdict {
 			break
 		}
 		if at := c.x.durableAt(o.Return); o.Token > at {
-			return broken(viewsCheck, []int64{o.ID}, "%s lies beyond the durable point, which was %v at event %d",
+			return broken(viewsCheck, []int64{o.ID}, "%s is ahead of the durable LSN, which was %v at event %d",
 				c.describe(i), at, o.Return)
 		}
 	}
@@ -64,7 +64,7 @@ func (c *Checker) views() Verdict {
 	}
 	if blind != nobody {
 		return undecided(viewsCheck, c.identities(blind),
-			"no durable points were recorded to hold %s against", c.describe(blind))
+			"no durable LSNs were recorded to check %s against", c.describe(blind))
 	}
 	return holds(viewsCheck)
 }
@@ -91,7 +91,7 @@ func (c *Checker) sessions() Verdict {
 			continue
 		}
 		if (o.Kind == View || o.Token != 0) && o.Token < o.AtLeast {
-			return broken(viewsCheck, []int64{o.ID}, "%s came with token %v, which its snapshot has not reached",
+			return broken(viewsCheck, []int64{o.ID}, "%s has a snapshot older than its session token %v",
 				c.describe(i), o.AtLeast)
 		}
 		if o.Kind != View {
@@ -99,7 +99,7 @@ func (c *Checker) sessions() Verdict {
 		}
 		key := session{o.Client, o.Host, o.Boot}
 		if last, ok := p.sessions[key]; ok && c.x.h.Ops[last].Token > o.Token {
-			return broken(viewsCheck, c.identities(i, last), "%s goes back on %s/%d: %s came before it",
+			return broken(viewsCheck, c.identities(i, last), "%s went back in time on %s/%d: it followed %s",
 				c.describe(i), o.Host, o.Boot, c.describe(last))
 		}
 		p.sessions[key] = i
@@ -170,7 +170,7 @@ func (p *prefixes) read(c *Checker, at place, n int, k int32) Verdict {
 		(got != 0 || !c.looseDelete(k)) {
 		// The write that this snapshot shows elsewhere lies above what this
 		// key holds, yet the key does not show it.
-		return broken(viewsCheck, c.identities(at.i, u, now.by), "%s saw %s in part: key %d still holds %s of %s",
+		return broken(viewsCheck, c.identities(at.i, u, now.by), "%s saw only part of %s: key %d still holds %s from %s",
 			c.describe(at.i), c.describe(u), c.x.name[k], value(now.val), c.describe(now.by))
 	}
 	p.cells[k].read = at.lsn
@@ -188,7 +188,7 @@ func (p *prefixes) half(c *Checker, at place, u, k int32) Verdict {
 		case other == k || at.lsn == 0 || cl.read != at.lsn || cl.val == c.x.h.Ops[u].Values[n]:
 		case floor < cl.lsn || cl.lsn == 0 && cl.by != fromStart || cl.val == 0 && c.looseDelete(other):
 		default:
-			return broken(viewsCheck, c.identities(at.i, u, cl.by), "%s saw %s in part: at the same LSN key %d still held %s of %s",
+			return broken(viewsCheck, c.identities(at.i, u, cl.by), "%s saw only part of %s: at the same LSN key %d still held %s from %s",
 				c.describe(at.i), c.describe(u), c.x.name[other], value(cl.val), c.describe(cl.by))
 		}
 	}
@@ -235,18 +235,18 @@ func (p *prefixes) wrong(c *Checker, at place, n int, k int32) Verdict {
 	by := c.x.writerOf(k, got)
 	ids := c.identities(at.i, now.by, by)
 	if by >= 0 && c.x.lsnOf[by] > at.lsn {
-		return broken(viewsCheck, ids, "%s saw %s at key %d, of %s, which lies above its snapshot; want %s of %s",
+		return broken(viewsCheck, ids, "%s saw %s at key %d, from %s, which committed after its snapshot; want %s from %s",
 			c.describe(at.i), value(got), c.x.name[k], c.describe(by), value(now.val), c.describe(now.by))
 	}
-	v := broken(viewsCheck, ids, "%s saw %s at key %d, of %s; the prefix of commits up to %v has %s of %s",
+	v := broken(viewsCheck, ids, "%s saw %s at key %d, from %s; the commits up to %v give %s from %s",
 		c.describe(at.i), value(got), c.x.name[k], c.describe(by), at.lsn, value(now.val), c.describe(now.by))
 	for m, other := range c.x.keysOf(at.i) {
 		for _, whole := range [...]int32{now.by, by} {
 			if m != n && whole >= 0 && c.x.writerOf(other, o.Results[m]) == whole {
-				v.Details = append(v.Details, "in part: "+c.describe(whole)+" shows at key "+
+				v.Details = append(v.Details, "partial transaction: "+c.describe(whole)+" is visible at key "+
 					numeral(c.x.name[other])+" but not at key "+numeral(c.x.name[k]))
 				if whole == by {
-					v.Details[len(v.Details)-1] = "in part: key " + numeral(c.x.name[k]) + " shows " +
+					v.Details[len(v.Details)-1] = "partial transaction: key " + numeral(c.x.name[k]) + " shows " +
 						c.describe(by) + " where key " + numeral(c.x.name[other]) + " does too"
 				}
 			}

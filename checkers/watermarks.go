@@ -73,9 +73,9 @@ func Sole(name string) Rule { return Rule{kind: sole, a: name} }
 func (r Rule) String() string {
 	switch r.kind {
 	case monotone:
-		return r.a + " never retreats within a boot"
+		return r.a + " never decreases within a boot"
 	case lasting:
-		return r.a + " never retreats"
+		return r.a + " never decreases"
 	case same:
 		return "one " + r.a + " per (LSN, part)"
 	case sole:
@@ -224,7 +224,7 @@ func (w *Watermarks) boot(host string, n uint64) int {
 // names was ever observed.
 func (w *Watermarks) Verdict() Verdict {
 	if w.verdict.Result == Holds && w.seen == 0 {
-		return undecided(watermarksCheck, nil, "nothing that a rule names was observed")
+		return undecided(watermarksCheck, nil, "none of the declared watermarks was observed")
 	}
 	return w.verdict
 }
@@ -331,9 +331,9 @@ func (w *Watermarks) breach(r *Rule, o, other Observation) {
 	if other.Name == "" {
 		second = "no " + r.b + " yet"
 	}
-	w.verdict = broken(watermarksCheck, nil, "%v: %s, against %s", r, o.text(), second)
+	w.verdict = broken(watermarksCheck, nil, "rule \"%v\" violated: %s, but %s", r, o.text(), second)
 	if r.kind == same {
-		w.verdict.Details = []string{fmt.Sprintf("part %d: value %x, and first %x", o.Part, o.Value, other.Value)}
+		w.verdict.Details = []string{fmt.Sprintf("part %d: value %x, previously %x", o.Part, o.Value, other.Value)}
 	}
 }
 

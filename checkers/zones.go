@@ -134,10 +134,10 @@ func (z *zones) explain(c *Checker, k int32, a, b *zone) Verdict {
 		old, now = b, a
 	}
 	v := broken("linear", c.identities(old.begins, now.by, old.by, now.ends, old.ends),
-		"%s saw %s at key %d, want %s of %s",
+		"%s saw %s at key %d, want %s from %s",
 		c.describe(old.begins), value(old.val), c.x.name[k], value(now.val), c.describe(now.by))
 	if old.begins == old.by {
-		v.What = c.describe(old.begins) + " took effect at two times"
+		v.What = c.describe(old.begins) + " took effect twice"
 	}
 	for _, s := range []*zone{old, now} {
 		v.Details = append(v.Details, c.stay(k, s))
@@ -178,7 +178,7 @@ func (c *Checker) returned(i int32) string {
 	case o.Kind == View:
 		return "the next commit became visible (op " + numeral(o.ID) + ")"
 	case c.s.of[i].end != o.Return:
-		return "op " + numeral(o.ID) + " had to be over (first seen, or the next boot opened)"
+		return "op " + numeral(o.ID) + " must have finished (it was first read, or the writer recovered)"
 	}
 	return "op " + numeral(o.ID) + " returned"
 }

@@ -21,6 +21,8 @@ type DemoOptions struct {
 	Seed  uint64 // DemoSeed is a good one
 	Color bool   // for terminals
 	JSON  bool   // a DemoReport instead of text
+	// Verbose adds each run's recovery, wrong rows, verdicts and replay command to the text.
+	Verbose bool
 }
 
 // Class is how a run of the demo ended.
@@ -47,15 +49,15 @@ type demoSetting struct {
 
 var demoSettings = [...]demoSetting{
 	{"Full-page writes on", "full-page writes on",
-		"the first change of a page after a checkpoint puts the whole page into the log.", nil, Repaired},
+		"the first change to a page after a checkpoint logs the whole page.", nil, Repaired},
 	{"Full-page writes off, no checksums", "off, no checksums",
-		"the log has changes only, and nobody can see that a page is torn.",
+		"nothing detects or repairs a torn page.",
 		[]faults.KV{{Key: "fpw", Value: "off"}}, Silent},
 	{"Full-page writes off, checksums on", "off, with checksums",
-		"a page carries a checksum, so that a torn one is seen, though not repaired.",
+		"a torn page is detected but cannot be repaired.",
 		[]faults.KV{{Key: "fpw", Value: "off"}, {Key: "checksums", Value: "on"}}, Refused},
 	{"Full-page writes off, on a disk whose 8 KiB writes are atomic", "off, 8 KiB writes are atomic",
-		"the disk's unit is the page (a drive or a file system may promise that).",
+		"pages cannot tear.",
 		[]faults.KV{{Key: "fpw", Value: "off"}, {Key: "disk.sector", Value: "8192"}}, Safe},
 }
 
@@ -131,7 +133,7 @@ func Demo(w io.Writer, opt DemoOptions) (ok bool, err error) {
 		e.SetIndent("", "  ")
 		return r.OK, e.Encode(r)
 	}
-	_, err = io.WriteString(w, r.text(opt.Color))
+	_, err = io.WriteString(w, r.text(opt))
 	return r.OK, err
 }
 

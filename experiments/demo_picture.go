@@ -15,7 +15,7 @@ func drawPage(t *tornRun, d *DemoRun) []string {
 		return nil
 	}
 	b := &demoText{}
-	b.line("Block %d of run 2 after the power cut: 16 sectors of 512 bytes. N new, o old, = equal in both", p.Block)
+	b.line("Block %d in run 2 after the power failure: 16 sectors (N new, o old, = unchanged)", p.Block)
 	var numbers, letters, holds strings.Builder
 	for i, c := range []byte(p.Sectors) {
 		fmt.Fprintf(&numbers, " %3d ", i)
@@ -26,8 +26,7 @@ func drawPage(t *tornRun, d *DemoRun) []string {
 	for _, s := range []string{" " + strings.TrimRight(numbers.String(), " "), rule, letters.String() + "|", holds.String() + "|", rule} {
 		b.line("   %s", strings.TrimRight(s, " "))
 	}
-	b.para("   ", "   ", `head: page header and line pointers. new: versions written since the checkpoint. rows: those of the
-		checkpoint, in which a change marks the version that it replaces.`)
+	b.para("   ", "   ", "head: header and line pointers; new: rows added since the checkpoint; rows: older rows")
 	t.explainLSN(b, p)
 	for i := range d.Wrong {
 		if r := &d.Wrong[i]; r.Block == p.Block {
@@ -76,14 +75,11 @@ func (t *tornRun) explainLSN(b *demoText, p *DemoPage) {
 	old, loaded := t.filled.page(p.Block).LSN(), t.loaded.page(p.Block).LSN()
 	switch p.Sectors[0] {
 	case 'N', '=':
-		b.para("   ", "   ", `The header is new: LSN %s, the log position of the page's last change. Recovery compares each
-			log record with it, takes all of them for done, and leaves the old sectors as they are.`, p.LSN)
+		b.para("   ", "   ", "The header has the new page LSN, %s, so recovery skips this page's WAL records and the old sectors are never repaired.", p.LSN)
 	case 'o':
-		b.para("   ", "   ", `The header is old: LSN %v, as of the checkpoint, where the last change has %v. Recovery makes every
-			change again.`, old, loaded)
+		b.para("   ", "   ", "The header has the old page LSN, %v, and the last change is at %v, so recovery replays every change.", old, loaded)
 	default:
-		b.para("   ", "   ", `The header is of a version in between: LSN %s, where the checkpoint has %v and the last change %v.
-			Recovery makes only the changes above it again.`, p.LSN, old, loaded)
+		b.para("   ", "   ", "The header has page LSN %s, between the checkpoint (%v) and the last change (%v), so recovery replays only the later changes.", p.LSN, old, loaded)
 	}
 }
 

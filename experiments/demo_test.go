@@ -34,7 +34,10 @@ func TestDemoText(t *testing.T) {
 		var seed uint64
 		d.ScanArgs(t, "seed", &seed)
 		require.Equal(t, DemoSeed, seed)
-		text, ok := demoOf(t, DemoOptions{Seed: seed})
+		text, ok := demoOf(t, DemoOptions{Seed: seed, Verbose: d.HasArg("verbose")})
+		if !d.HasArg("verbose") {
+			require.LessOrEqual(t, strings.Count(text, "\n"), 50)
+		}
 		require.True(t, ok)
 		return text
 	})
@@ -44,11 +47,11 @@ var ansi = regexp.MustCompile("\x1b\\[[0-9]*m")
 
 func TestDemoTextFits(t *testing.T) {
 	for _, seed := range []uint64{DemoSeed, DemoSeed + 1} {
-		plain, _ := demoOf(t, DemoOptions{Seed: seed})
+		plain, _ := demoOf(t, DemoOptions{Seed: seed, Verbose: true})
 		for _, line := range strings.Split(plain, "\n") {
 			require.LessOrEqual(t, utf8.RuneCountInString(line), demoWidth, line)
 		}
-		coloured, _ := demoOf(t, DemoOptions{Seed: seed, Color: true})
+		coloured, _ := demoOf(t, DemoOptions{Seed: seed, Verbose: true, Color: true})
 		require.NotEqual(t, plain, coloured)
 		require.Equal(t, plain, ansi.ReplaceAllString(coloured, ""), "colours add nothing to the words")
 	}
@@ -216,7 +219,7 @@ func TestDemoWithoutTear(t *testing.T) {
 		next, _, err := runSetting(&demoSettings[1], *r.NextSeed)
 		require.NoError(t, err)
 		require.NotEmpty(t, next.torn())
-		require.Contains(t, r.text(false), fmt.Sprintf("tornpage demo --seed %d", *r.NextSeed))
+		require.Contains(t, r.text(DemoOptions{}), fmt.Sprintf("tornpage demo --seed %d", *r.NextSeed))
 		return
 	}
 	t.Fatal("every seed tears a page: the disk draws no crash that keeps all, nothing or a prefix")

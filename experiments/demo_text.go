@@ -75,13 +75,20 @@ func (b *demoText) paint(code, s string) string {
 func (b *demoText) heading(s string) { b.line("%s", b.paint("1", s)) }
 
 // text is the report for people.
-func (r *DemoReport) text(color bool) string {
-	b := &demoText{color: color}
+func (r *DemoReport) text(opt DemoOptions) string {
+	b := &demoText{color: opt.Color}
 	r.intro(b)
 	r.table(b)
+	b.line("")
 	for i := range r.Runs {
-		b.line("")
-		r.Runs[i].text(b, i+1)
+		d := &r.Runs[i]
+		if opt.Verbose && i > 0 {
+			b.line("")
+		}
+		b.para(b.paint("1", fmt.Sprintf("%d  %s:", i+1, d.Title))+" ", "   ", "%s", d.setting.lesson)
+		if opt.Verbose {
+			d.details(b)
+		}
 	}
 	for i, line := range r.picture {
 		if i == 0 {
@@ -91,7 +98,7 @@ func (r *DemoReport) text(color bool) string {
 		}
 		b.line("%s", b.letters(line))
 	}
-	r.real(b)
+	r.real(b, opt.Verbose)
 	r.next(b)
 	return b.String()
 }
@@ -106,20 +113,17 @@ func (b *demoText) letters(line string) string {
 }
 
 func (r *DemoReport) intro(b *demoText) {
-	b.heading(fmt.Sprintf("Why full-page writes exist: one load, one power cut, four settings (seed %d)", r.Seed))
+	b.heading(fmt.Sprintf("Why full-page writes exist: one workload, one power failure, four settings (seed %d)", r.Seed))
 	b.line("")
-	b.para("", "", `A table of %d rows lies on %d pages of 8 KiB, all of it safe on disk: a checkpoint has just
-		been made. Then %d transactions change one row each, and are acknowledged: their log records are safe on disk.
-		The changed pages are written as well, but not yet synced, when the power fails. A disk of 512-byte sectors
-		stores each sector whole, not a whole page, which is 16 of them: of a page it may have kept some and
-		lost others. Such a page is TORN: part old, part new. At the restart, recovery
-		reads the log since the checkpoint and makes the changes again that the pages lack.`, r.Rows, r.Pages, r.Changes)
+	b.para("", "", "A table has %d rows on %d pages of 8 KiB. After a checkpoint, %d transactions each change one row and commit, so their WAL "+
+		"records are on disk. The changed pages are written but not yet synced when the power fails. The disk writes only 512-byte "+
+		"sectors atomically, so a page can end up TORN: part old, part new. Recovery then replays the WAL from the checkpoint.", r.Rows, r.Pages, r.Changes)
 	b.line("")
 }
 
 func (r *DemoReport) table(b *demoText) {
-	b.heading(fmt.Sprintf("   %-28s %9s %6s  %-22s  %s", "full-page writes", "log bytes", "pages", "recovery", "outcome"))
-	b.heading(fmt.Sprintf("   %-28s %9s %6s", "", "a change", "torn"))
+	b.heading(fmt.Sprintf("   %-28s %9s %6s  %-22s  %s", "full-page writes", "WAL bytes", "pages", "recovery", "outcome"))
+	b.heading(fmt.Sprintf("   %-28s %9s %6s", "", "per txn", "torn"))
 	for i := range r.Runs {
 		d := &r.Runs[i]
 		b.line("%d  %-28s %9d %6d  %-22s  %s", i+1, d.setting.short, d.LogPerChange, len(d.Torn), d.brief(), d.outcome(b))
@@ -135,7 +139,7 @@ func (d *DemoRun) brief() string {
 	case r.Images > 0:
 		return fmt.Sprintf("%d records, %s", r.Records, plural(r.Images, "image"))
 	}
-	return fmt.Sprintf("%d records, no image", r.Records)
+	return fmt.Sprintf("%d records, no images", r.Records)
 }
 
 func (d *DemoRun) outcome(b *demoText) string {
@@ -162,14 +166,13 @@ func plural(n uint64, thing string) string {
 	return fmt.Sprintf("%d %ss", n, thing)
 }
 
-// text is what is to say of a run.
-func (d *DemoRun) text(b *demoText, number int) {
-	b.para(b.paint("1", fmt.Sprintf("%d  %s:", number, d.Title))+" ", "   ", "%s", d.setting.lesson)
+// details prints a run's WAL volume, recovery, wrong rows and verdicts.
+func (d *DemoRun) details(b *demoText) {
 	images := "no page images"
 	if d.Logged > 0 {
-		images = plural(d.Logged, "page image") + " among them"
+		images = plural(d.Logged, "page image") + " included"
 	}
-	b.field("log", "%d bytes for the changes, %s", d.LogBytes, images)
+	b.field("WAL", "%d bytes, %s", d.LogBytes, images)
 	b.field("torn", "%s", d.torn())
 	b.field("recovery", "%s", d.recovery())
 	d.rows(b)
@@ -180,9 +183,9 @@ func (d *DemoRun) text(b *demoText, number int) {
 func (d *DemoRun) torn() string {
 	if len(d.Torn) == 0 {
 		if d.setting.expected == Safe {
-			return "no page: each was kept or lost whole"
+			return "none: each page write was atomic"
 		}
-		return fmt.Sprintf("no page: with this seed the disk kept %s of what was unsynced", d.mode)
+		return fmt.Sprintf("none: with this seed the disk kept %s of the unsynced data", d.mode)
 	}
 	var blocks []string
 	for _, p := range d.Torn {
@@ -193,15 +196,15 @@ func (d *DemoRun) torn() string {
 
 func (d *DemoRun) recovery() string {
 	r := &d.Recovery
-	read := plural(r.Records, "log record") + " read, "
+	read := plural(r.Records, "WAL record") + " read, "
 	switch {
 	case r.Refusal != "" && r.File != "":
-		return fmt.Sprintf("%sthen it met a torn page and stopped: file %s, block %s, LSN %s in its header. The server's words: %q",
+		return fmt.Sprintf("%sthen stopped at a torn page: file %s, block %s, page LSN %s. Server error: %q",
 			read, r.File, r.Block, r.LSN, r.Refusal)
 	case r.Refusal != "":
-		return fmt.Sprintf("%sthen it stopped: %q", read, r.Refusal)
+		return fmt.Sprintf("%sthen stopped: %q", read, r.Refusal)
 	case r.Images > 0:
-		return fmt.Sprintf("%s%s put back over whatever was there: %s",
+		return fmt.Sprintf("%s%s restored: %s",
 			read, plural(r.Images, "page image"), d.fate())
 	}
 	return fmt.Sprintf("%snone with a page image: %s", read, d.fate())
@@ -210,10 +213,10 @@ func (d *DemoRun) recovery() string {
 // fate tells what became of the torn pages, and why.
 func (d *DemoRun) fate() string {
 	if len(d.Torn) == 0 {
-		return "every row is right"
+		return "all rows are correct"
 	}
 	if len(d.Wrong)+len(d.Latent) == 0 && d.Recovery.Images > 0 {
-		return fmt.Sprintf("all %d torn pages are right again", len(d.Torn))
+		return fmt.Sprintf("all %d torn pages were repaired", len(d.Torn))
 	}
 	wrong, oldRight, newWrong := 0, 0, 0
 	for _, p := range d.Torn {
@@ -228,14 +231,12 @@ func (d *DemoRun) fate() string {
 			oldRight++
 		}
 	}
-	s := fmt.Sprintf("%s wrong now, %d right.", isOrAre(wrong, "torn page"), len(d.Torn)-wrong)
+	s := fmt.Sprintf("%s corrupt, %d correct.", isOrAre(wrong, "torn page"), len(d.Torn)-wrong)
 	if oldRight > 0 {
-		s += fmt.Sprintf(` On %d of the right ones the first sector stayed old. It says up to which log position (LSN)
-			the page's changes reach, so that recovery made the later ones again.`, oldRight)
+		s += fmt.Sprintf(" On %d correct pages the header kept its old LSN, so recovery replayed the later changes.", oldRight)
 	}
 	if newWrong > 0 {
-		s += fmt.Sprintf(` On %d of the wrong ones the first sector is new: recovery believed that nothing was
-			missing there.`, newWrong)
+		s += fmt.Sprintf(" On %d corrupt pages the header has the new LSN, so recovery skipped their WAL records.", newWrong)
 	}
 	return s
 }
@@ -255,7 +256,7 @@ func (d *DemoRun) rows(b *demoText) {
 	for i, r := range d.Wrong {
 		label := ""
 		if i == 0 {
-			b.line("   %-11s%5s %5s   %-15s %s", "wrong rows", "key", "block", "committed", "reads now")
+			b.line("   %-11s%5s %5s   %-15s %s", "wrong rows", "key", "block", "committed", "read back")
 		}
 		if i == demoRows {
 			b.line("   %-11s... and %d more (--json lists all)", label, len(d.Wrong)-i)
@@ -280,7 +281,7 @@ func (r *DemoRow) why() string {
 	for _, v := range r.Versions {
 		vs = append(vs, fmt.Sprint(uint64(v)))
 	}
-	return "both versions are there: " + strings.Join(vs, " and ")
+	return "two visible versions: " + strings.Join(vs, " and ")
 }
 
 // checks says what the checkers found, and for one of them why.
@@ -300,26 +301,26 @@ func (d *DemoRun) checks(b *demoText) {
 		}
 	}
 	if tell == nil {
-		b.field("checks", "all hold: %s", strings.Join(hold, ", "))
+		b.field("checks", "Passed: %s", strings.Join(hold, ", "))
 		return
 	}
-	b.field("checks", "BROKEN: %s. Hold: %s", strings.Join(fail, ", "), strings.Join(hold, ", "))
+	b.field("checks", "FAILED: %s. Passed: %s", strings.Join(fail, ", "), strings.Join(hold, ", "))
 	b.field("", "%s: %s", tell.Check, tell.What)
 }
 
 // real holds the demo against a real server.
-func (r *DemoReport) real(b *demoText) {
+func (r *DemoReport) real(b *demoText, verbose bool) {
 	on, off, sums := r.RealServer[0], r.RealServer[2], r.RealServer[3]
 	b.line("")
-	b.heading("What a real server does")
-	b.para("   ", "   ", `PostgreSQL 15.18, one page torn by hand in each crashed copy. 1: %d of %d repaired. 2: of %d, %d
-		silently wrong and %d more with a damaged index (latent), %d undamaged, %d on pages made after the checkpoint, which the log
-		builds from nothing. 3: %d of %d refused to start, %d made after the checkpoint. 4 was not measured. There
-		too the first part decides: new first half over old last half, %d of %d heap pages wrong; the other way round,
-		%d of %d undamaged.`, on.Repaired, on.Trials, off.Trials, off.Silent, off.Latent, off.Undamaged, off.NewPage,
-		sums.Refused, sums.Trials, sums.NewPage, off.HeapNewFirst, off.HeapNewTrials, off.HeapOldFirst, off.HeapOldTrials)
-	if r.OK {
-		b.para("   ", "   ", "Runs 1 to 3 above ended in the same ways: repaired, silently wrong, refused.")
+	b.heading("Measured on PostgreSQL 15.18, tearing one page per trial")
+	b.line("1  %d of %d repaired", on.Repaired, on.Trials)
+	b.line("2  %d of %d silently corrupt, and %d more with a damaged index", off.Silent, off.Trials, off.Latent)
+	b.line("3  %d of %d refused to start", sums.Refused, sums.Trials)
+	if verbose {
+		b.para("   ", "   ", `Of the other trials, %d in setting 2 and %d in setting 3 tore a page created after the checkpoint,
+			which redo rebuilds, and %d in setting 2 were undamaged. The header decides in PostgreSQL too: with a new first
+			half, %d of %d heap pages were corrupt; with an old first half, %d of %d were undamaged. Setting 4 was not measured.`,
+			off.NewPage, sums.NewPage, off.Undamaged, off.HeapNewFirst, off.HeapNewTrials, off.HeapOldFirst, off.HeapOldTrials)
 	}
 }
 
@@ -327,22 +328,20 @@ func (r *DemoReport) real(b *demoText) {
 func (r *DemoReport) next(b *demoText) {
 	b.line("")
 	if !r.OK {
-		b.heading("Not as expected")
+		b.heading("Unexpected result")
 		for i := range r.Runs {
 			if d := &r.Runs[i]; d.Class != d.Expected {
 				b.para("   ", "   ", "run %d ended as %s, expected %s", i+1, d.Class, d.Expected)
 			}
 		}
 		if r.NextSeed != nil {
-			b.para("   ", "   ", "With seed %d the power cut tears no page, so that there is nothing to show. Another one:", r.Seed)
+			b.para("   ", "   ", "With seed %d the power failure tears no page. Try:", r.Seed)
 			b.line("   tornpage demo --seed %d", *r.NextSeed)
 		}
 		b.line("")
 	}
-	b.heading("Next (without an installed tornpage: go run ./cmd/tornpage ...)")
-	b.line("   tornpage demo --seed %d          other pages, other rows (some seeds tear none)", r.Seed+1)
-	b.line("   tornpage demo --json            all of this as data, with the plan of each run")
-	b.line("   tornpage run local/register --seeds 100")
-	b.line("                                   the engine under random faults, checked")
-	b.line("   tornpage list                   every scenario")
+	b.heading("Next (from a checkout: go run ./cmd/tornpage ...)")
+	b.line("   tornpage demo --verbose         every wrong row, verdicts and replay commands")
+	b.line("   tornpage hunt local/register    test the engine under random faults")
+	b.line("   tornpage list                   all scenarios")
 }

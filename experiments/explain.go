@@ -86,7 +86,7 @@ func diskFault(p faults.Plan, at time.Duration) string {
 		case s.Trigger.Time == at:
 			texts = append(texts, "fault: "+s.Action.String())
 		case s.For != 0 && s.Trigger.Time+s.For == at:
-			texts = append(texts, "over: "+s.Action.String())
+			texts = append(texts, "fault ends: "+s.Action.String())
 		}
 	}
 	return strings.Join(texts, "; ")
@@ -119,7 +119,7 @@ func (m *Measured) Checks() []checkers.Verdict {
 	}
 	if m.Why == sim.TooMany {
 		vs = append(vs, checkers.Verdict{Check: "events", Result: checkers.Undecided,
-			What: fmt.Sprintf("the run was ended after %d events; something in it goes on for ever", m.Events)})
+			What: fmt.Sprintf("the run was stopped at its limit of %d events; a process may be looping", m.Events)})
 	}
 	badness := map[checkers.Result]int{checkers.Broken: 0, checkers.Undecided: 1, checkers.Holds: 2}
 	slices.SortStableFunc(vs, func(a, b checkers.Verdict) int {
@@ -178,7 +178,7 @@ func (m *Measured) Explain(file string, more ...string) []string {
 	}
 	story := m.story(v, max(0, MaxLines-headAndTails-len(lines)-len(more)+2))
 	if len(story) > 0 {
-		lines = append(lines, "  what happened, by event:")
+		lines = append(lines, "  timeline (event, time):")
 		lines = append(lines, story...)
 	}
 	for _, l := range more {
@@ -270,11 +270,11 @@ func (m *Measured) world() (all []moment) {
 		case trace.PowerOff:
 			text = m.machines[e.A] + " loses power" + m.losses(m.machines[e.A], at)
 		case trace.Boot:
-			text = fmt.Sprintf("%s boots (boot %d)", who, e.A)
+			text = fmt.Sprintf("%s starts (boot %d)", who, e.A)
 		case trace.Exit:
-			text = fmt.Sprintf("%s (boot %d) ends itself", who, e.A)
+			text = fmt.Sprintf("%s (boot %d) exits", who, e.A)
 			if e.more > 0 {
-				text += fmt.Sprintf(", and so do the next %d", e.more)
+				text = fmt.Sprintf("%s exits on %d consecutive starts", who, e.more+1)
 			}
 			if e.reason != "" {
 				text += ": " + e.reason
@@ -301,15 +301,15 @@ func (m *Measured) losses(machine string, at time.Duration) string {
 			old += f.Old + f.Between
 			torn += len(f.Torn)
 			if len(f.Torn) > 0 && where == "" {
-				where = fmt.Sprintf(", first page %d of %s/%s", f.Torn[0], c.Disk, f.Name)
+				where = fmt.Sprintf(", including page %d of %s/%s", f.Torn[0], c.Disk, f.Name)
 			}
 		}
 	}
 	switch {
 	case torn > 0:
-		return fmt.Sprintf(": %d sectors go back, %d pages torn%s", old, torn, where)
+		return fmt.Sprintf(": %s lost, %s torn%s", plural(uint64(old), "unsynced sector"), plural(uint64(torn), "page"), where)
 	case old > 0:
-		return fmt.Sprintf(": %d sectors go back", old)
+		return fmt.Sprintf(": %s lost", plural(uint64(old), "unsynced sector"))
 	}
 	return ""
 }

@@ -32,7 +32,7 @@ func (f *findings) add(class, about string, o int32, txns []int32, format string
 
 func (f *findings) garbage(read int32, val uint64) {
 	t := f.x.ops[read].txn
-	f.add("garbage read", "", read, []int32{t}, "%s saw %d at key %d, which nobody wrote", f.x.name(t), val, f.x.op(read).Key)
+	f.add("garbage read", "", read, []int32{t}, "%s saw %d at key %d, which no transaction wrote", f.x.name(t), val, f.x.op(read).Key)
 }
 
 func (f *findings) aborted(read, write int32) {
@@ -43,7 +43,7 @@ func (f *findings) aborted(read, write int32) {
 func (f *findings) between(read, write int32) {
 	t, by := f.x.ops[read].txn, f.x.ops[write].txn
 	next := f.x.ops[write].wroteNext
-	f.add("G1b", "intermediate read", read, []int32{t, by}, "%s saw %s, but not its next one of %d",
+	f.add("G1b", "intermediate read", read, []int32{t, by}, "%s saw %s, but not that transaction's later write of %d",
 		f.x.name(t), f.x.deedAt(write), f.x.op(next).Value)
 }
 

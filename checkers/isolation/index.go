@@ -73,7 +73,7 @@ func (x *index) build(h *History, opt Options) error {
 			return fmt.Errorf("transaction %d: %w", txn.ID, err)
 		}
 		if !ids.put(0, uint64(txn.ID), int32(t)) {
-			return fmt.Errorf("two transactions are T%d", txn.ID)
+			return fmt.Errorf("duplicate transaction ID T%d", txn.ID)
 		}
 		x.from = append(x.from, int32(len(x.ops)))
 		for i := range txn.Ops {
@@ -97,7 +97,7 @@ func (x *index) add(names table, t int32, o *Op) error {
 		x.keys, x.list = append(x.keys, o.Key), append(x.list, isList)
 	}
 	if x.list[k] != isList {
-		return fmt.Errorf("key %d is a register and a list; take two keys", o.Key)
+		return fmt.Errorf("key %d is used as both a register and a list; use two keys", o.Key)
 	}
 	at := int32(len(x.ops))
 	statement := at
@@ -106,7 +106,7 @@ func (x *index) add(names table, t int32, o *Op) error {
 	}
 	x.ops = append(x.ops, opIndex{txn: t, key: k, statement: statement})
 	if (o.Kind == Write || o.Kind == Append) && !x.writes.put(k, o.Value, at) {
-		return fmt.Errorf("key %d gets %d as from T%d; give every write a value of its own",
+		return fmt.Errorf("key %d is set to %d as in T%d; written values must be unique",
 			o.Key, o.Value, x.txn(x.writes.get(k, o.Value)).ID)
 	}
 	return nil
@@ -116,20 +116,20 @@ func (x *index) add(names table, t int32, o *Op) error {
 func (t *Txn) wellFormed() error {
 	switch {
 	case t.Outcome < checkers.Committed || t.Outcome > checkers.Pending:
-		return fmt.Errorf("outcome %d is none", t.Outcome)
+		return fmt.Errorf("invalid outcome %d", t.Outcome)
 	case t.Level > Serializable:
-		return fmt.Errorf("level %d is none", t.Level)
+		return fmt.Errorf("invalid isolation level %d", t.Level)
 	case t.Call < 0 || t.Return < t.Call:
 		return fmt.Errorf("called at event %d, returned at event %d", t.Call, t.Return)
 	case t.Return == checkers.Open && (t.Outcome == checkers.Committed || t.Outcome == checkers.Aborted):
-		return fmt.Errorf("%v, yet it never returned", t.Outcome)
+		return fmt.Errorf("outcome is %v, but it never returned", t.Outcome)
 	}
 	for i := range t.Ops {
 		switch o := &t.Ops[i]; {
 		case o.Kind < Read || o.Kind > Append:
-			return fmt.Errorf("kind %d is none", o.Kind)
+			return fmt.Errorf("invalid kind %d", o.Kind)
 		case o.Value == 0 && (o.Kind == Write || o.Kind == Append):
-			return fmt.Errorf("0 written to key %d; that is what a register holds that nobody wrote", o.Key)
+			return fmt.Errorf("0 written to key %d; 0 is reserved for an unwritten register", o.Key)
 		}
 	}
 	return nil
@@ -189,7 +189,7 @@ func (x *index) sessions() error {
 	for i := 1; i < len(x.sorted); i++ {
 		p, q := &x.h.Txns[x.sorted[i-1]], &x.h.Txns[x.sorted[i]]
 		if p.Session == q.Session && p.Return > q.Call {
-			return fmt.Errorf("session %d: T%d was called at event %d, before T%d had returned; take a new session after an unknown outcome",
+			return fmt.Errorf("session %d: T%d was called at event %d, before T%d had returned; use a new session after an unknown outcome",
 				p.Session, q.ID, q.Call, p.ID)
 		}
 	}

@@ -32,7 +32,7 @@ func Parse(text string) (*History, error) {
 		}
 	}
 	if !started {
-		return nil, fmt.Errorf("line %d: the end, want %q first", number+1, header)
+		return nil, fmt.Errorf("line %d: unexpected end of file, want %q first", number+1, header)
 	}
 	return h, nil
 }

@@ -39,7 +39,7 @@ func (a *app) showStudy(r validate.Result, f *studyFlags) error {
 		a.tableOf(t)
 	}
 	if far := report.Farthest(r.Report.Points, mostWorst); len(far) > 0 && r.Study.Against == "" {
-		a.tableOf(report.Points("Largest differences from the reference", far))
+		a.tableOf(report.StudyPoints(r.Study, "Largest differences from the reference", far))
 	}
 	a.notes(r)
 	if r.Study.Against == "" {

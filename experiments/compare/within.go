@@ -52,7 +52,7 @@ func Share(text string, points []Point, percent int, off float64) Goal {
 	g := Goal{Text: text, Met: len(points) > 0 && 100*n >= percent*len(points)}
 	g.Reached = fmt.Sprintf("%d of %d within %g %%", n, len(points), math.Round(off*1000)/10)
 	if w, ok := Worst(points); ok {
-		g.Reached += fmt.Sprintf("; the worst, %s %s, is %.3f", w.Group, w.Case, w.Ratio())
+		g.Reached += fmt.Sprintf("; worst ratio (%s %s): %.3f", w.Group, w.Case, w.Ratio())
 	}
 	return g
 }

@@ -13,27 +13,27 @@ const off = 0.25
 func conclude(rep *compare.Report) {
 	factor := compare.Of(rep.Points, perFlush)
 	rep.Goals = append(rep.Goals,
-		compare.Share("commits per flush within 25 % of the server's at every number of clients", factor, 100, off),
+		compare.Share("commits per flush within 25 % of PostgreSQL's at every client count", factor, 100, off),
 		published(rep.Points))
 	rep.Charts = append(rep.Charts,
-		chart(rep.Points, "Commits that one flush makes durable", perFlush, "commits per flush", ""),
+		chart(rep.Points, "Commits per WAL flush", perFlush, "commits per flush", ""),
 		chart(rep.Points, "Throughput", perSec, "transactions/s", "synchronous_commit=off"),
 		chart(rep.Points, "Median latency", latency+latencyNames[1], "ms", "synchronous_commit=off"),
-		chart(rep.Points, "99th percentile of the latency", latency+latencyNames[3], "ms", "synchronous_commit=off"))
+		chart(rep.Points, "99th percentile latency", latency+latencyNames[3], "ms", "synchronous_commit=off"))
 	rep.Notes = append(rep.Notes, notes...)
 }
 
 // published says with which errors percentiles are published: that is the goal,
 // not a size of the errors.
 func published(all []compare.Point) compare.Goal {
-	g := compare.Goal{Text: "percentiles of the latency published with their error"}
+	g := compare.Goal{Text: "the error of each latency percentile is reported"}
 	var of []compare.Point
 	for _, name := range latencyNames[1:] {
 		of = append(of, compare.Of(all, latency+name)...)
 	}
 	if w, ok := compare.Worst(of); ok {
 		g.Met = true
-		g.Reached = fmt.Sprintf("%d percentiles, %d within 25 %%; the worst, %s %s, %s, is %.3f", len(of), compare.Within(of, off),
+		g.Reached = fmt.Sprintf("%d percentiles, %d within 25 %%; worst ratio (%s %s, %s): %.3f", len(of), compare.Within(of, off),
 			w.Group, w.Case, w.What, w.Ratio())
 	}
 	return g
@@ -69,12 +69,18 @@ func chart(all []compare.Point, title, what, y, also string) compare.Chart {
 
 // notes are the mechanisms that were found, and what was not measured.
 var notes = []string{
-	"The device is calibrated on one client and the processor on synchronous_commit=off (experiments/calibration); the rows of more clients with synchronous_commit=on were used for neither.",
-	"Commits gather because the core is busy when the device answers: whoever flushes waits for it among the backends that are ready to run. In the model the core is given to one " +
-		"of them by chance, and a task keeps it until it blocks. The server's kernel prefers who has run least, and lets a woken backend interrupt the client; and its next flush begins only once " +
-		"one of the waiting backends has got the core, where here the log writer goes on at once. These two may be why fewer commits gather there at 64 clients and more at 16. No run has tested that.",
-	"No constant was fitted to the rows compared here, but the model was chosen with them in view: of six variants of who keeps the core, and of what a device's answer costs, this one fits best. A prediction made blindly it is not.",
-	"A statement costs more the more processes share the core; the straight line in their number is fitted to the rows with synchronous_commit=off, within 7 %.",
-	"Maxima and the 99.9th percentile at several clients are single events there: a checkpoint of the file system, or another process on the core. The model's device repeats the tail that one client saw.",
-	"commit_delay and commit_siblings do not exist in the engine, whose commits have no timer; the rows that set them are not compared. At one and four clients the server does not wait either, as fewer than five transactions are active.",
+	"The disk is calibrated on one client and the CPU on synchronous_commit=off (experiments/calibration). Measurements with " +
+		"several clients and synchronous_commit=on were not used.",
+	"Commits accumulate because the flushing process must wait for the CPU when the disk responds. The simulator picks a runnable " +
+		"task at random and runs it until it blocks; Linux favours the process that has run least, and preempts. PostgreSQL also " +
+		"starts the next flush only when a backend is scheduled, while tornpage's WAL writer continues at once. This may explain " +
+		"PostgreSQL's smaller groups at 64 clients and larger ones at 16, but has not been tested.",
+	"No constant was fitted to the compared measurements, but the model is the best fitting of six variants, so these figures show" +
+		" fit, not prediction.",
+	"Statement cost grows linearly with the number of processes sharing the core. The line fits the synchronous_commit=off " +
+		"measurements within 7 %.",
+	"With several clients, PostgreSQL's maximum and 99.9th percentile reflect single events, such as a file system checkpoint. The" +
+		" simulated disk reproduces the tail measured with one client.",
+	"tornpage has no commit_delay or commit_siblings, so measurements that set them are not compared. They have no effect in " +
+		"PostgreSQL with fewer than five active transactions.",
 }

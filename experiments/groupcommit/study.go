@@ -16,7 +16,7 @@ func Study() compare.Study {
 	return compare.Study{
 		Name:  "group-commit",
 		Title: "Group commit",
-		Asks:  "How many commits does one flush of the log make durable, and how long do clients wait, as their number grows?",
+		Asks:  "How do commits per WAL flush and commit latency change with the number of clients?",
 		Run:   run,
 	}
 }

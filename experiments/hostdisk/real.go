@@ -84,7 +84,7 @@ func onThisMachine(z size, seed uint64) (f *found, err error) {
 		return nil, fmt.Errorf("host-disk: %w", err)
 	}
 	if end := p.Wait(); end.Kind != oshost.Returned {
-		return nil, fmt.Errorf("host-disk: the process ended: %v: %s", end.Kind, end.Text)
+		return nil, fmt.Errorf("host-disk: the process exited: %v: %s", end.Kind, end.Text)
 	}
 	return f, failed
 }

@@ -13,8 +13,8 @@ import (
 func Study() compare.Study {
 	return compare.Study{
 		Name:  "host-disk",
-		Title: "The simulated disk and this machine's",
-		Asks:  "How far is the latency of commits on a simulated disk from that on this machine's disk, which it was fitted to?",
+		Title: "Simulated and real disk",
+		Asks:  "How close is commit latency on a simulated disk to this machine's disk, which it was fitted to?",
 		Real:  true,
 		Run:   study,
 	}
@@ -68,8 +68,8 @@ func report(short bool, f *found, here []clientRun) *compare.Report {
 	}
 	rep.Tables = append(rep.Tables, probed(f))
 	worst, _ := compare.Worst(of)
-	rep.Goals = append(rep.Goals, compare.Goal{Text: "the error of each percentile of the latency of commits is published", Met: len(of) > 0,
-		Reached: fmt.Sprintf("%d percentiles, %d within 25 %%; the worst, %s %s, is %.3f", len(of), compare.Within(of, 0.25), worst.Case, worst.What, worst.Ratio())})
+	rep.Goals = append(rep.Goals, compare.Goal{Text: "the error of each commit latency percentile is reported", Met: len(of) > 0,
+		Reached: fmt.Sprintf("%d percentiles, %d within 25 %%; worst ratio (%s %s): %.3f", len(of), compare.Within(of, 0.25), worst.Case, worst.What, worst.Ratio())})
 	return rep
 }
 
@@ -77,11 +77,11 @@ func ms(d time.Duration) float64 { return float64(d) / 1e6 }
 
 // probed shows what was timed.
 func probed(f *found) compare.Table {
-	t := compare.Table{Title: "Times on this machine that the simulated one was fitted to, µs", Header: []string{"what", "calls", "p50", "p90", "p99", "p99.9", "max"}, Right: []int{1, 2, 3, 4, 5, 6}}
+	t := compare.Table{Title: "Measured times used to fit the simulated machine, µs", Header: []string{"what", "calls", "p50", "p90", "p99", "p99.9", "max"}, Right: []int{1, 2, 3, 4, 5, 6}}
 	for _, k := range []struct {
 		name string
 		of   times
-	}{{"write of 8 KiB", f.Write}, {"sync of it", f.Sync}, {"read of it, cached", f.Read}, {"transaction without a sync", f.Async}} {
+	}{{"8 KiB write", f.Write}, {"fsync", f.Sync}, {"cached 8 KiB read", f.Read}, {"transaction without fsync", f.Async}} {
 		s := k.of.sorted()
 		row := []string{k.name, fmt.Sprint(len(s))}
 		for _, ppm := range []int{500_000, 900_000, 990_000, 999_000, 1_000_000} {
@@ -94,7 +94,7 @@ func probed(f *found) compare.Table {
 
 // chart is the latency by percentile.
 func chart(clients int, there, here times) compare.Chart {
-	c := compare.Chart{Title: fmt.Sprintf("Latency of commits, %d clients", clients), X: "one in so many is slower", Y: "ms", LogX: true, LogY: true}
+	c := compare.Chart{Title: fmt.Sprintf("Commit latency, %d clients", clients), X: "tail: 1 in N commits is slower", Y: "ms", LogX: true, LogY: true}
 	for _, s := range []struct {
 		name string
 		of   times
@@ -110,7 +110,9 @@ func chart(clients int, there, here times) compare.Chart {
 
 // notes are what a difference comes from.
 var notes = []string{
-	"The simulated disk draws each sync by itself from the quantiles that were timed; on a machine slow syncs come together, so that the tail differs more than the median.",
-	"A process of this machine gives file calls to worker threads, whose wake-ups take time that depends on what else runs; the probe sees that once a call, the load together with the engine's own work.",
-	"What the processor takes is fitted to one client without syncs, as the time of a statement; the simulated machine has one core, this process uses another for its file calls.",
+	"The simulated disk draws each fsync time independently from the measured quantiles. Real slow fsyncs come in bursts, so the " +
+		"tail differs more than the median.",
+	"On the real machine, file calls run on worker threads whose wake-up time depends on other activity, which differs between the" +
+		" probe and the workload.",
+	"CPU cost is fitted to one client without fsync. The simulated machine has one core; the real process uses a second for file calls.",
 }

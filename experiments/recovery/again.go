@@ -58,8 +58,8 @@ func (a *asks) price() (least, most float64) {
 // for: the single runs that the times are compared with, the same cases again and
 // again, and here.
 func prices(results []result) compare.Table {
-	t := compare.Table{Title: "What a page asked for ahead of redo adds to the time from a warm cache, µs",
-		Header: []string{"case", "PostgreSQL, runs", "each", "again, runs", "least", "most", "tornpage"}, Right: []int{1, 2, 3, 4, 5, 6}}
+	t := compare.Table{Title: "Extra redo time per prefetched page compared with a warm cache, µs",
+		Header: []string{"case", "PostgreSQL, runs", "each", "repeated, runs", "least", "most", "tornpage"}, Right: []int{1, 2, 3, 4, 5, 6}}
 	repeated := again()
 	for i := range results {
 		cold := &results[i]

@@ -33,7 +33,7 @@ func report(short bool, results []result) *compare.Report {
 			add(ahead, a.pages, here.Ahead)
 		}
 	}
-	rep.Goals = append(rep.Goals, compare.Share("every time of redo within 25 % of the server's, after one calibration", compare.Of(rep.Points, seconds), 100, off))
+	rep.Goals = append(rep.Goals, compare.Share("every redo time within 25 % of PostgreSQL's, with one calibration", compare.Of(rep.Points, seconds), 100, off))
 	shape(rep, results)
 	rep.Tables = append(rep.Tables, prices(results))
 	rep.Charts = append(rep.Charts, charts(results)...)
@@ -50,16 +50,16 @@ type model struct {
 
 // models: what recovery's time might follow.
 var models = [...]model{
-	{"records and pages", []string{"µs a record", "µs a page", "µs an image"}, func(f *facts) []float64 {
+	{"records and pages", []string{"µs per record", "µs per page", "µs per image"}, func(f *facts) []float64 {
 		return []float64{f.Records, max(f.Pages-f.Images, 0), f.Images}
 	}},
-	{"bytes", []string{"µs a byte"}, func(f *facts) []float64 { return []float64{f.Bytes} }},
+	{"bytes", []string{"µs per byte"}, func(f *facts) []float64 { return []float64{f.Bytes} }},
 }
 
 // shape fits both models to the times of a warm cache, there and here, and
 // demands that the first explains them and the second does not.
 func shape(rep *compare.Report, results []result) {
-	t := compare.Table{Title: "What the time of redo follows: least squares of the relative error, warm cache, images not compressed",
+	t := compare.Table{Title: "Predictors of redo time: least-squares fit of relative error, warm cache, uncompressed images",
 		Header: []string{"where", "by", "cases", "terms", "typical error", "largest error"}, Right: []int{2, 4, 5}}
 	ok, fits := true, 0
 	var rms [2]float64 // here, by model
@@ -80,10 +80,10 @@ func shape(rep *compare.Report, results []result) {
 				fmt.Sprintf("%.1f %%", 100*f.RMS), fmt.Sprintf("%.1f %%", 100*f.Worst)})
 		}
 	}
-	g := compare.Goal{Text: "the time follows records and pages (typical error below 15 %), and not bytes, here and there", Met: ok && fits >= 2}
-	g.Reached = fmt.Sprintf("here, a typical error of %.1f %% by records and pages, of %.1f %% by bytes", 100*rms[0], 100*rms[1])
+	g := compare.Goal{Text: "in both systems, records and pages predict redo time (typical error below 15 %) and WAL bytes do not", Met: ok && fits >= 2}
+	g.Reached = fmt.Sprintf("tornpage's typical error is %.1f %% using records and pages, %.1f %% using bytes", 100*rms[0], 100*rms[1])
 	if fits < 2 {
-		g.Reached = "too few cases to tell"
+		g.Reached = "too few cases for a fit"
 	}
 	rep.Goals = append(rep.Goals, g)
 	rep.Tables = append(rep.Tables, t)
@@ -117,9 +117,9 @@ func rows(results []result, m model, here bool) (x [][]float64, y []float64) {
 
 // charts show every time against the server's, and what they follow.
 func charts(results []result) []compare.Chart {
-	equal := compare.Chart{Title: "Time of redo", X: "PostgreSQL, s", Y: "tornpage, s", LogX: true, LogY: true, Equal: true}
-	byRecords := compare.Chart{Title: "By records: images cost what pages cost", X: "records", Y: "redo, s", LogX: true, LogY: true}
-	byBytes := compare.Chart{Title: "By bytes: the same times, no line", X: "bytes of log", Y: "redo, s", LogX: true, LogY: true}
+	equal := compare.Chart{Title: "Redo time", X: "PostgreSQL, s", Y: "tornpage, s", LogX: true, LogY: true, Equal: true}
+	byRecords := compare.Chart{Title: "Redo time by number of WAL records", X: "records", Y: "redo, s", LogX: true, LogY: true}
+	byBytes := compare.Chart{Title: "Redo time by WAL size", X: "WAL bytes", Y: "redo, s", LogX: true, LogY: true}
 	for _, c := range []bool{false, true} {
 		for _, image := range []bool{true, false} {
 			name := fmt.Sprintf("images %s, %s", map[bool]string{true: "on", false: "off"}[image], map[bool]string{true: "cold", false: "warm"}[c])
@@ -147,13 +147,17 @@ func charts(results []result) []compare.Chart {
 
 // notes are the mechanisms.
 var notes = []string{
-	"A page costs about the same whether redo reads it or makes it from an image: what an image takes in the log it saves in a read. So images make the log twenty times as long, and recovery hardly longer.",
-	"Reading ahead (recovery_prefetch) shortens recovery from a cold cache without images, and lengthens it with them: the log is looked ahead of redo, and of a LOCK record with an image and the UPDATE " +
-		"that follows it the second asks for the page, which the image makes a moment later. The read is for nothing. The engine has the server's rule, and the effect.",
-	"Where a time is more than 25 % off, the cache is cold, the log has images and is read ahead, and the server's time is of a single run. A page asked for costs 57 µs there in one such case and 20 in the next, " +
-		"so no one cost is within 25 % of both. The same cases run again and again (postgres-recovery-again.csv) ask for the same pages each time and pay up to twice as much in one run as in another. " +
-		"The price is the hypervisor's: to ask a virtual disk is to leave the guest, and the answer interrupts it. In a profile of 120,000 transactions these two were two thirds of what the cold cache added. How long either takes is up to the host.",
-	"Processor and device are calibrated once (experiments/calibration): on the rows from a warm cache, and for the device on the one row that reads each page by itself. The rows from a cold cache with reading ahead were not used.",
-	"The structure of the costs was settled with all rows in view (reading ahead, what asking the device costs, whether a read that meets a fetch is charged): the figures say how well one table of costs describes the server, not that it was foretold.",
-	"Decompressing an image is charged as going over its bytes once; no row was used for that.",
+	"Restoring a page from an image costs about as much as reading it. Full-page images therefore make the WAL twenty times longer" +
+		" but hardly slow recovery.",
+	"With a cold cache, recovery_prefetch speeds up recovery without images and slows it down with them. When a LOCK record with " +
+		"an image is followed by an UPDATE, the UPDATE prefetches a page that the image is about to restore. tornpage uses the same " +
+		"rule and shows the same effect.",
+	"Errors above 25 % occur with a cold cache, images and prefetching, where the reference is a single run. A prefetched page " +
+		"cost PostgreSQL 57 µs in one such case and 20 µs in the next, so no constant fits both. Repeated runs " +
+		"(postgres-recovery-again.csv) fetch the same pages but vary up to twofold in cost. In a profile of 120,000 transactions, " +
+		"hypervisor exits and interrupts made up two thirds of the cold-cache overhead.",
+	"CPU costs are calibrated on the warm-cache measurements, and the disk on the one cold-cache measurement without prefetching " +
+		"(experiments/calibration). Cold-cache measurements with prefetching were not used.",
+	"The structure of the cost model was chosen with all measurements in view, so these figures show fit, not prediction.",
+	"Decompressing an image is charged as one pass over its bytes; this cost is not calibrated.",
 }

@@ -15,7 +15,7 @@ func Study() compare.Study {
 	return compare.Study{
 		Name:  "recovery",
 		Title: "Crash recovery",
-		Asks:  "How long does redo take after a crash, and does that follow the records and pages, or the bytes of the log?",
+		Asks:  "How long does redo take after a crash, and does it depend on records and pages or on WAL bytes?",
 		Run: func(ctx context.Context, job compare.Job) (*compare.Report, error) {
 			if job.Short {
 				return run(ctx, job, quick(3_000, 15_000))

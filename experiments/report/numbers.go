@@ -74,9 +74,21 @@ func Farthest(points []compare.Point, n int) []compare.Point {
 
 // Points makes a table of points.
 func Points(title string, points []compare.Point) compare.Table {
-	t := compare.Table{Title: title, Header: []string{"group", "case", "quantity", "there", "here", "here/there"}, Right: []int{3, 4, 5}}
+	t := compare.Table{Title: title, Header: []string{"group", "case", "quantity", "PostgreSQL", "tornpage", "ratio"}, Right: []int{3, 4, 5}}
 	for _, p := range points {
 		t.Rows = append(t.Rows, []string{p.Group, p.Case, p.What, Number(p.There), Number(p.Here), Ratio(p.Ratio())})
+	}
+	return t
+}
+
+// StudyPoints is Points with the value columns named after what the study compares.
+func StudyPoints(s compare.Study, title string, points []compare.Point) compare.Table {
+	t := Points(title, points)
+	switch {
+	case s.Against != "":
+		t.Header[3], t.Header[4] = "baseline", "result"
+	case s.Real:
+		t.Header[3], t.Header[4] = "this machine", "simulated"
 	}
 	return t
 }

@@ -147,14 +147,14 @@ func sectionOf(p Part, rows *int) (section, error) {
 	for _, t := range r.Tables {
 		s.Tables = append(s.Tables, folded{t, rows})
 	}
-	s.Points = folded{Points(fmt.Sprintf("All %s", Plural(len(r.Points), "point")), r.Points), rows}
+	s.Points = folded{StudyPoints(p.Study, fmt.Sprintf("All %s", Plural(len(r.Points), "point")), r.Points), rows}
 	if p.Study.Against != "" {
-		s.Within = fmt.Sprintf("There: %s.", p.Study.Against)
+		s.Within = fmt.Sprintf("Baseline: %s.", p.Study.Against)
 		s.Far = folded{most: rows}
 		return s, nil
 	}
 	const far = 8
-	s.Far = folded{Points("Farthest from the measurement", Farthest(r.Points, far)), rows}
+	s.Far = folded{StudyPoints(p.Study, "Largest errors", Farthest(r.Points, far)), rows}
 	s.Within = fmt.Sprintf("%s: %d within 1 %%, %d within 5 %%, %d within 10 %%, %d within 25 %%.", Plural(len(r.Points), "point"),
 		compare.Within(r.Points, 0.01), compare.Within(r.Points, 0.05), compare.Within(r.Points, 0.10), compare.Within(r.Points, 0.25))
 	return s, nil
@@ -162,7 +162,7 @@ func sectionOf(p Part, rows *int) (section, error) {
 
 // hereAgainstThere is the chart of a study that drew none.
 func hereAgainstThere(points []compare.Point) compare.Chart {
-	c := compare.Chart{Title: "Here against there", X: "there", Y: "here", LogX: true, LogY: true, Equal: true}
+	c := compare.Chart{Title: "Results compared with the reference", X: "reference", Y: "tornpage", LogX: true, LogY: true, Equal: true}
 	at := map[string]int{}
 	for _, p := range points {
 		i, ok := at[p.What]

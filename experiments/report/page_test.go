@@ -90,8 +90,8 @@ func TestSections(t *testing.T) {
 	for _, want := range []string{
 		`id="part-volume"`, `id="part-lengths"`, `id="part-tears"`, "Volume of the log", "How much log does a load write?",
 		"met</span> <b>equal bytes", "missed</span> <b>90 % within 5 %", "Hint bits are &lt;not&gt; set &amp; so", "By type",
-		"<code>tornpage experiment volume --short</code>", "stopped", "Volumes can be trusted.", "The short form", "differ from run to run",
-		"3 points: 2 within 1 %, 2 within 5 %, 2 within 10 %, 2 within 25 %.", "1 point cannot be shown on these axes.", "Here against there", "∞",
+		"<code>tornpage experiment volume --short</code>", "stopped", "Volumes can be trusted.", "Short run", "differ from run to run",
+		"3 points: 2 within 1 %, 2 within 5 %, 2 within 10 %, 2 within 25 %.", "1 point cannot be shown on these axes.", "Results compared with the reference", "∞",
 	} {
 		requireText(t, page, want)
 	}

@@ -83,9 +83,9 @@ func (a *acts) SetZone(zone string, up bool) {
 func (a *acts) SetPaused(host string, paused bool) {
 	x := act{action: faults.Pause{Host: host}.String(), slot: "pause " + host, lane: host, rank: rankNet,
 		brief: "paused",
-		text:  host + " stops running; its memory stays, and messages to it wait."}
+		text:  host + " is paused; messages to it are queued."}
 	if !paused {
-		x.text, x.over = host+" runs again.", true
+		x.text, x.over = host+" resumes.", true
 	}
 	a.note(x)
 	a.World.SetPaused(host, paused)
@@ -93,9 +93,9 @@ func (a *acts) SetPaused(host string, paused bool) {
 
 func (a *acts) SetCut(from, to faults.End, cut bool) {
 	x := act{action: faults.Cut{Ends: faults.Ends{From: from, To: to}}.String(), slot: "cut " + from.String() + " " + to.String(),
-		lane: to.Name, rank: rankNet, brief: "cut off", text: fmt.Sprintf("No message gets from %v to %v any more.", from, to)}
+		lane: to.Name, rank: rankNet, brief: "partitioned", text: fmt.Sprintf("A partition blocks messages from %v to %v.", from, to)}
 	if !cut {
-		x.text, x.over = fmt.Sprintf("Messages get from %v to %v again.", from, to), true
+		x.text, x.over = fmt.Sprintf("The partition from %v to %v heals.", from, to), true
 	}
 	a.note(x)
 	a.World.SetCut(from, to, cut)
@@ -105,9 +105,9 @@ func (a *acts) SetLink(from, to faults.End, f faults.LinkFaults) {
 	l := faults.Link{Ends: faults.Ends{From: from, To: to}, Faults: f}
 	brief := strings.TrimPrefix(l.String(), "link "+l.Ends.String()+" ")
 	x := act{action: l.String(), slot: "link " + from.String() + " " + to.String(), lane: to.Name, rank: rankNet, brief: brief,
-		text: fmt.Sprintf("Messages from %v to %v suffer: %s.", from, to, brief)}
+		text: fmt.Sprintf("The link from %v to %v degrades: %s.", from, to, brief)}
 	if f == (faults.LinkFaults{}) {
-		x.text, x.over = fmt.Sprintf("Messages from %v to %v are well again.", from, to), true
+		x.text, x.over = fmt.Sprintf("The link from %v to %v recovers.", from, to), true
 	}
 	a.note(x)
 	a.World.SetLink(from, to, f)
@@ -117,7 +117,7 @@ func (a *acts) SetNIC(machine string, slow uint32) {
 	x := act{action: faults.NIC{Machine: machine, Slow: slow}.String(), slot: "nic " + machine, rank: rankSlow, brief: fmt.Sprintf("%d times slower", slow),
 		text: fmt.Sprintf("The network card of %s becomes %d times slower.", machine, slow)}
 	if slow <= 1 {
-		x.text, x.over = "The network card of "+machine+" is as fast as before.", true
+		x.text, x.over = "The network card of "+machine+" returns to normal speed.", true
 	}
 	a.note(x)
 	a.World.SetNIC(machine, slow)
@@ -129,9 +129,9 @@ func (a *acts) SetDisk(disk faults.DiskName, f faults.DiskFaults) {
 		x.rank = rankSlow
 	}
 	words, brief := diskWords(f)
-	x.text, x.brief = "The disk "+disk.String()+" "+strings.Join(words, ", and ")+".", strings.Join(brief, ", ")
+	x.text, x.brief = "Disk "+disk.String()+" "+strings.Join(words, ", and ")+".", strings.Join(brief, ", ")
 	if f == (faults.DiskFaults{}) {
-		x.text, x.over = "The disk "+disk.String()+" works properly again.", true
+		x.text, x.over = "Disk "+disk.String()+" returns to normal.", true
 	}
 	a.note(x)
 	a.World.SetDisk(disk, f)
@@ -151,19 +151,19 @@ func diskWords(f faults.DiskFaults) (words, brief []string) {
 		}
 		brief = append(brief, short)
 	}
-	rate(f.LostSync, "ignores syncs", "begins to lie: it confirms every sync and stores nothing", "begins to lie: it confirms syncs and ignores %s of them")
-	rate(f.LostWrite, "loses writes", "begins to lie: it confirms every write and stores none", "begins to lie: it confirms writes and never stores %s of them")
+	rate(f.LostSync, "ignores syncs", "starts acknowledging every fsync without persisting anything", "starts ignoring %s of fsyncs while reporting success")
+	rate(f.LostWrite, "loses writes", "starts dropping every write while reporting success", "starts dropping %s of writes while reporting success")
 	rate(f.EIORead, "reads fail", "fails every read", "fails %s of all reads")
 	rate(f.EIOWrite, "writes fail", "fails every write", "fails %s of all writes")
-	rate(f.MisdirectRead, "reads elsewhere", "answers every read with another sector", "answers %s of all reads with another sector")
-	rate(f.MisdirectWrite, "writes elsewhere", "puts every write into another sector", "puts %s of all writes into another sector")
+	rate(f.MisdirectRead, "misdirects reads", "returns the wrong sector for every read", "returns the wrong sector for %s of reads")
+	rate(f.MisdirectWrite, "misdirects writes", "sends every write to the wrong sector", "sends %s of writes to the wrong sector")
 	add := func(is bool, text, short string) {
 		if is {
 			words, brief = append(words, text), append(brief, short)
 		}
 	}
 	add(f.Full, "is full", "full")
-	add(f.Stall, "stops answering", "stalls")
+	add(f.Stall, "stalls", "stalls")
 	slow := fmt.Sprintf("%d times slower", f.Slow)
 	add(f.Slow > 1, "becomes "+slow, slow)
 	return words, brief
@@ -171,19 +171,19 @@ func diskWords(f faults.DiskFaults) (words, brief []string) {
 
 func (a *acts) FailSync(disk faults.DiskName, count uint32) {
 	a.note(act{action: faults.FailSync{Disk: disk, Count: count}.String(), lane: disk.String(), rank: rankDisk,
-		text: fmt.Sprintf("The next %s of the disk %v will fail, and drop what was to be stored.", strings.TrimPrefix(plural(int(count), "sync"), "1 "), disk)})
+		text: fmt.Sprintf("The next %s on disk %v will fail and drop the dirty data.", strings.TrimPrefix(plural(int(count), "sync"), "1 "), disk)})
 	a.World.FailSync(disk, count)
 }
 
 func (a *acts) Rot(disk faults.DiskName, sectors uint32) {
 	a.note(act{action: faults.Rot{Disk: disk, Sectors: sectors}.String(), lane: disk.String(), rank: rankDisk,
-		text: fmt.Sprintf("Bits flip in %s that the disk %v had stored.", plural(int(sectors), "sector"), disk)})
+		text: fmt.Sprintf("Bit rot corrupts %s on disk %v.", plural(int(sectors), "sector"), disk)})
 	a.World.Rot(disk, sectors)
 }
 
 func (a *acts) Lose(disk faults.DiskName) {
 	a.note(act{action: faults.Lose{Disk: disk}.String(), lane: disk.String(), rank: rankDisk,
-		text: fmt.Sprintf("The disk %v is gone, an empty one takes its place.", disk)})
+		text: fmt.Sprintf("Disk %v is lost and replaced by an empty one.", disk)})
 	a.World.Lose(disk)
 }
 
@@ -191,7 +191,7 @@ func (a *acts) SetClock(name string, skew time.Duration, drift int64) {
 	x := act{action: faults.Clock{Name: name, Skew: skew, Drift: drift}.String(), slot: "clock " + name, rank: rankSlow, brief: fmt.Sprintf("%v off, %d ppm", skew, drift),
 		text: fmt.Sprintf("The wall clock of %s is off by %v and gains %d ppm.", name, skew, drift)}
 	if skew == 0 && drift == 0 {
-		x.text, x.over = "The wall clock of "+name+" is right again.", true
+		x.text, x.over = "The wall clock of "+name+" is correct again.", true
 	}
 	a.note(x)
 	a.World.SetClock(name, skew, drift)

@@ -253,7 +253,7 @@ func (d *diagram) arrow(a Arrow) {
 	y1, y2 = y1+down*edge(a.From), y2-down*edge(a.To)
 	text := a.Text
 	if a.Lie {
-		text += ": a lie"
+		text += ": not persisted"
 	}
 	d.add(`<g class="%s"><title>%s</title><line x1="%d" y1="%d" x2="%d" y2="%d"/>`, class, strings.TrimSpace(a.From+" to "+a.To+" "+text), x1, y1, x2, y2-5*down)
 	d.add(`<path d="M%d %dl-4 %dh8z"/></g>`, x2, y2, -6*down)

@@ -81,12 +81,12 @@ func TestCounterfactuals(t *testing.T) {
 	})
 	require.NoError(t, err)
 	for _, e := range s.Told {
-		require.Equal(t, strings.Contains(e.Text, "begins to lie"), e.Decisive, e.Text)
+		require.Equal(t, strings.Contains(e.Text, "without persisting"), e.Decisive, e.Text)
 	}
 	text := page(t, s)
 	for _, want := range []string{
-		"<code id=\"replay\">tornpage replay lost.plan</code>", "From 18,204 events, 31 faults and 300 operations to",
-		"<b>without step 1 (disk db-m/wal lost-sync=100%)</b>: it passes", "</b>: still durable broken", "<b>with seed 3</b>",
+		"<code id=\"replay\">tornpage replay lost.plan</code>", "Shrunk from 300 operations and 31 faults to",
+		"<b>without step 1 (disk db-m/wal lost-sync=100%)</b>: passes", "</b>: still durable broken", "<b>with seed 3</b>",
 	} {
 		require.True(t, strings.Contains(text, want), "the page lacks %q", want)
 	}
@@ -101,8 +101,8 @@ func TestSize(t *testing.T) {
 	}
 	text := page(t, &s)
 	require.Less(t, len(text), story.MaxBytes)
-	require.True(t, strings.Contains(text, "too large for this page"))
-	require.True(t, strings.Contains(text, "lines of the raw log the last"))
+	require.True(t, strings.Contains(text, "too large for this report"))
+	require.True(t, strings.Contains(text, "lines; the last"))
 }
 
 // Promise T6.

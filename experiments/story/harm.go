@@ -37,21 +37,21 @@ func (w *watch) ends() (all []telling) {
 			if isClient(l.who) {
 				t.weight = ofIdle
 			}
-			t.Text = fmt.Sprintf("%s is killed: its memory is gone, its files stay.", l.who)
+			t.Text = fmt.Sprintf("%s is killed; its files and the OS page cache survive.", l.who)
 		case trace.Exit:
 			t.weight, t.Kind = ofRecovery, Refuse
 			if refused++; refused > 1 {
 				t.weight = ofRepeat
 			}
-			t.Text = strings.TrimSuffix(fmt.Sprintf("%s ends itself: %s", l.who, shorten(l.reason)), ": ")
+			t.Text = strings.TrimSuffix(fmt.Sprintf("%s exits: %s", l.who, shorten(l.reason)), ": ")
 			if l.more > 0 {
-				t.More = fmt.Sprintf("So do the next %s boots.", thousands(l.more))
+				t.More = fmt.Sprintf("The next %s starts fail the same way.", thousands(l.more))
 			}
 		case trace.Mark:
 			t.weight, t.Kind = ofCrash, Refuse
-			t.Text = fmt.Sprintf("%s gives up a damaged page: zeros stand for it, and what it held is lost.", l.who)
+			t.Text = fmt.Sprintf("%s replaces a damaged page with zeros; its rows are lost.", l.who)
 			if l.more > 0 {
-				t.More = fmt.Sprintf("It reads such pages %s more.", plural(int(l.more), "time"))
+				t.More = fmt.Sprintf("This repeats %s.", plural(int(l.more), "time"))
 			}
 		}
 		if t.Text != "" {
@@ -69,12 +69,12 @@ func (w *watch) powerOff(l *life, t *telling) {
 	t.weight, t.rank, t.action = ofIdle, rankIdle, l.planned
 	t.Text = fmt.Sprintf("%s loses power.", l.who)
 	if l.planned == "" {
-		t.Text = fmt.Sprintf("The run ends as every run does: %s loses power.", l.who)
+		t.Text = fmt.Sprintf("%s loses power, as at the end of every run.", l.who)
 	}
 	if hurt := w.damage(l.who, l.at); hurt != "" {
 		t.weight, t.rank, t.More = ofCrash, rankPower, hurt
 	} else if w.hasDisks(l.who) {
-		t.More = "Its disks keep all that was written."
+		t.More = "No writes were lost."
 	}
 }
 
@@ -89,15 +89,15 @@ func (w *watch) boots() (all []telling) {
 			continue
 		case i == 0 || b.Boot == 1:
 			weight = ofContext
-			e.Text = fmt.Sprintf("%s is up and answers clients.", b.Host)
+			e.Text = fmt.Sprintf("%s starts accepting clients.", b.Host)
 		case b.End == 0:
-			e.Text = fmt.Sprintf("%s is up again.", b.Host)
+			e.Text = fmt.Sprintf("%s has restarted.", b.Host)
 		default:
-			e.Text = fmt.Sprintf("%s has recovered: the log that it found ends at %v.", b.Host, b.End)
+			e.Text = fmt.Sprintf("%s finishes recovery; its WAL ends at %v.", b.Host, b.End)
 			if lost {
 				weight = ofRepeat
 			} else if o := w.lostBy(b); o != nil {
-				e.More = fmt.Sprintf("The write that was acknowledged was at %v.", o.Token)
+				e.More = fmt.Sprintf("The acknowledged commit was at %v.", o.Token)
 				weight, lost = ofBreach, true
 			}
 		}
@@ -141,10 +141,10 @@ func (w *watch) damage(machine string, at time.Duration) string {
 	case back == 0:
 		return ""
 	case torn > 0:
-		return fmt.Sprintf("%s, not stored yet, %s old bytes again; so %s of tables %s torn.",
-			plural(back, "sector"), verb(back, "has", "have"), plural(torn, "page"), verb(torn, "is", "are"))
+		return fmt.Sprintf("%s %s lost, and %s %s torn.",
+			plural(back, "unsynced sector"), verb(back, "was", "were"), plural(torn, "data page"), verb(torn, "is", "are"))
 	}
-	return fmt.Sprintf("%s of %s, not stored yet, %s old bytes again.", plural(back, "sector"), strings.TrimPrefix(where, ", "), verb(back, "has", "have"))
+	return fmt.Sprintf("%s on %s %s lost.", plural(back, "unsynced sector"), strings.TrimPrefix(where, ", "), verb(back, "was", "were"))
 }
 
 func verb(n int, one, many string) string {

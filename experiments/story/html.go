@@ -70,13 +70,13 @@ func (s *Story) cut() bool {
 	cut := ""
 	switch {
 	case s.Picture != "":
-		s.Picture, cut = "", "The picture of possible orders is too large for this page."
+		s.Picture, cut = "", "The linearizability diagram is too large for this report."
 	case len(s.Lines) > fewLines:
 		n := len(s.Lines)
 		s.Lines = s.Lines[n/2:]
-		cut = fmt.Sprintf("Of %s of the raw log the last %s are here.", plural(n, "line"), thousands(uint64(len(s.Lines))))
+		cut = fmt.Sprintf("The event log has %s; the last %s are shown.", plural(n, "line"), thousands(uint64(len(s.Lines))))
 	case len(s.Changes) > 0:
-		s.Changes, cut = nil, "The machines' state is too large for this page."
+		s.Changes, cut = nil, "The machine state is too large for this report."
 	default:
 		return false
 	}

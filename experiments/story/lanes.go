@@ -50,7 +50,7 @@ func (w *watch) draw(s *Story) {
 		}
 	}
 	if left > 0 {
-		s.Cut = append(s.Cut, plural(left, "operation")+" of this time are not drawn.")
+		s.Cut = append(s.Cut, plural(left, "operation")+" in this interval are not shown.")
 	}
 	s.Bars = append(s.Bars, w.faultBars(x)...)
 	s.Bars = append(s.Bars, w.downBars(x)...)
@@ -60,7 +60,7 @@ func (w *watch) draw(s *Story) {
 		}
 	}
 	if w.traffic.lost > 0 {
-		s.Cut = append(s.Cut, plural(w.traffic.lost, "more message")+" and calls of disks are not drawn.")
+		s.Cut = append(s.Cut, plural(w.traffic.lost, "more message")+" and disk calls are not shown.")
 	}
 	s.Reached = w.reached(x)
 }
@@ -116,7 +116,7 @@ func (w *watch) lanes(s *Story, ops []*checkers.Op) {
 		}
 	}
 	if left > 0 {
-		s.Cut = append(s.Cut, plural(left, "more client")+" had no part in this and are not drawn.")
+		s.Cut = append(s.Cut, plural(left, "more client")+" not involved in the failure: not shown.")
 	}
 	for _, p := range w.names {
 		if !isClient(p) {
@@ -193,7 +193,7 @@ func (l *life) word() string {
 	if l.more > 0 {
 		return "refuses to start"
 	}
-	return "ended itself"
+	return "exited"
 }
 
 // reached are the durable point, by the writer's word, and the highest position

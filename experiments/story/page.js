@@ -44,7 +44,7 @@ function show(event) {
   const state = stateAt(event), told = data.told.indexOf(event);
   for (const group of ["process", "fault", "log", "client"]) fill(group, state);
   $("event").textContent = event.toLocaleString("en");
-  $("told").textContent = told < 0 ? "" : "(" + (told + 1) + " of the story)";
+  $("told").textContent = told < 0 ? "" : "(step " + (told + 1) + ")";
   for (const a of document.querySelectorAll(".told > li")) {
     const on = Number(a.firstElementChild.dataset.event) === event;
     a.classList.toggle("on", on);

@@ -167,15 +167,15 @@ func fields(id page.ID, pages []*page.Page) (all []Field) {
 		return &all[len(all)-1]
 	}
 	last := pages[len(pages)-1]
-	row("LSN of the last change", func(p *page.Page) string { return p.LSN().String() })
-	stored := row("checksum stored", func(p *page.Page) string {
+	row("page LSN", func(p *page.Page) string { return p.LSN().String() })
+	stored := row("stored checksum", func(p *page.Page) string {
 		if p.Checksum() == 0 {
 			return "none"
 		}
 		return fmt.Sprintf("%04x", p.Checksum())
 	})
 	stored.Bad = last.Checksum() != 0 && last.Checksum() != page.ComputeChecksum(id.Block, last)
-	row("checksum computed", func(p *page.Page) string { return fmt.Sprintf("%04x", page.ComputeChecksum(id.Block, p)) })
+	row("computed checksum", func(p *page.Page) string { return fmt.Sprintf("%04x", page.ComputeChecksum(id.Block, p)) })
 	row("free space (lower to upper)", func(p *page.Page) string { return fmt.Sprintf("%d to %d", p.Lower(), p.Upper()) })
 	row("line pointers", func(p *page.Page) string { return fmt.Sprint(p.MaxOffset()) })
 	const few = 6
@@ -193,7 +193,7 @@ func pointer(i page.ItemID) string {
 	case page.Normal:
 		return fmt.Sprintf("%d bytes at %d", i.Len(), i.Offset())
 	case page.Redirect:
-		return fmt.Sprintf("see %d", i.Offset())
+		return fmt.Sprintf("redirect to %d", i.Offset())
 	case page.Dead:
 		return "dead"
 	}
@@ -236,7 +236,7 @@ func rowPart(at int) string {
 	for _, f := range []struct {
 		end  int
 		name string
-	}{{4, "xmin (who made it)"}, {8, "xmax (who replaced it)"}, {12, "cid"}, {18, "ctid (where the next version is)"}, {24, "flags"}} {
+	}{{4, "xmin (inserting transaction)"}, {8, "xmax (deleting transaction)"}, {12, "cid"}, {18, "ctid (next row version)"}, {24, "flags"}} {
 		if at < f.end {
 			return f.name
 		}

@@ -175,7 +175,7 @@ func (w *pageWatch) name(id page.ID) string {
 	all := w.versions[id]
 	switch {
 	case id.Rel == page.StatusRel:
-		return fmt.Sprintf("page %d of the transactions' status", id.Block)
+		return fmt.Sprintf("transaction status page %d", id.Block)
 	case id.Rel.IsVM():
 		return fmt.Sprintf("page %d of the visibility map of table %v", id.Block, id.Rel.Main())
 	case len(all) > 0 && all[len(all)-1].page().Special() < page.Size:
@@ -199,23 +199,23 @@ func (w *pageWatch) judge(b *badPage) (d damage) {
 		n--
 	}
 	if n == 0 {
-		return damage{what: "came back from storage, though nothing had ever been written there", want: "no page"}
+		return damage{what: "was returned by storage but never written", want: "no page"}
 	}
 	d.good = all[n-1].page()
-	d.want = fmt.Sprintf("the page as the change at %v left it", all[n-1].lsn)
+	d.want = fmt.Sprintf("the page as of LSN %v", all[n-1].lsn)
 	if b.got == nil {
-		d.what, d.got = "is gone: storage says that there is none", "no page"
+		d.what, d.got = "is missing from storage", "no page"
 		return d
 	}
 	var from wal.LSN
 	d.old, from = olderMatch(b.id, all[:n-1], d.good, b.got)
 	switch {
 	case d.old == nil:
-		d.what, d.want = "came back from storage with bytes that were never written like that", ""
+		d.what, d.want = "is corrupt: it matches no version that was written", ""
 	case masked(b.id, d.old, d.good) == masked(b.id, b.got, d.good):
-		d.what, d.got = "came back from storage without its latest change", fmt.Sprintf("the page as it was at %v", from)
+		d.what, d.got = "is stale: its latest change is missing", fmt.Sprintf("the older version at LSN %v", from)
 	default:
-		d.what, d.got = "came back from storage torn: part new, part old", fmt.Sprintf("a mixture with the page as it was at %v", from)
+		d.what, d.got = "is torn: part new, part old", fmt.Sprintf("some sectors from the older version at LSN %v", from)
 	}
 	return d
 }
@@ -264,7 +264,7 @@ func (w *pageWatch) refused(id page.ID) (Page, bool) {
 			continue
 		}
 		p := Page{Name: w.name(id), Event: c.event,
-			What: "The loss of power left the page torn: part of it is what had been written, part of it an older version."}
+			What: "The power failure tore this page: only some sectors of the last write reached the disk."}
 		old, _ := olderMatch(id, w.versions[id], good, bad)
 		p.show(id, good, old, bad)
 		return p, true
@@ -289,7 +289,7 @@ func (w *pageWatch) lost() (pages []Page) {
 				good, bad := pageAt(was[name], n), pageAt(now[name], n)
 				if *good != *bad {
 					p := Page{Name: fmt.Sprintf("%s/%s, bytes from %s", c.disk, name, thousands(uint64(n*page.Size))), Event: c.event,
-						What: "The loss of power took back what had been written and was not stored."}
+						What: "The power failure discarded unsynced writes."}
 					p.showRaw(good, bad)
 					pages = append(pages, p)
 				}

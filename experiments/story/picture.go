@@ -24,7 +24,7 @@ func (w *watch) picture(s *Story) {
 		return // of a malformed history there is none
 	}
 	if b.Len() > maxPicture {
-		s.Cut = append(s.Cut, "The picture of possible orders is too large for this page.")
+		s.Cut = append(s.Cut, "The linearizability diagram is too large for this report.")
 		return
 	}
 	s.Picture = b.String()

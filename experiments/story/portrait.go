@@ -46,4 +46,4 @@ func sectorWords(sectors string) string {
 }
 
 // VersionTitles are what the roles mean, for people.
-var versionTitles = map[string]string{"good": "as it was written", "old": "an older version", "bad": "what was there"}
+var versionTitles = map[string]string{"good": "as written", "old": "older version", "bad": "as found"}

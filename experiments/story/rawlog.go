@@ -39,7 +39,7 @@ func (l *rawLog) look(w *sim.World) {
 
 // say is a line that a process logged.
 func (l *rawLog) say(at time.Duration, process, line string) {
-	l.add(fmt.Sprintf("%v %s says: %s", at, process, line))
+	l.add(fmt.Sprintf("%v %s logs: %s", at, process, line))
 }
 
 func (l *rawLog) add(text string) {
@@ -111,7 +111,7 @@ func (l *rawLog) file(w *sim.World, id uint64) (disk, file string) {
 		l.renamed = false
 		l.list(w)
 		if p, known = l.files[id]; !known {
-			p = place{"a disk", "a file without a name"}
+			p = place{"a disk", "an unlinked file"}
 			l.files[id] = p
 		}
 	}

@@ -31,7 +31,7 @@ func (d *diagram) reach() {
 			x = d.of(d.Reached[i].Event)
 		}
 		if d.lossAt(durable, said) {
-			d.add(`<rect class="loss" x="%d" y="%d" width="%d" height="%d"><title>acknowledged, and not in the log any more</title></rect>`,
+			d.add(`<rect class="loss" x="%d" y="%d" width="%d" height="%d"><title>acknowledged but missing from the WAL</title></rect>`,
 				max(durable.x, said.x), y(said.lsn), max(0, x-max(durable.x, said.x)), y(durable.lsn)-y(said.lsn))
 		}
 		if i == len(d.Reached) {
@@ -82,10 +82,10 @@ func (d *diagram) labels(durable, said steps, y func(uint64) int) {
 		}
 	}
 	if said.lsn > durable.lsn || durable.path == "" {
-		name(&said, "acknowledged", "acknowledged to", -5)
-		name(&durable, "durable", "in the log to", 12)
+		name(&said, "acknowledged", "acknowledged LSN", -5)
+		name(&durable, "durable", "end of WAL", 12)
 		return
 	}
-	name(&durable, "durable", "durable to", -5)
-	name(&said, "acknowledged", "acknowledged to", 13)
+	name(&durable, "durable", "flush LSN", -5)
+	name(&said, "acknowledged", "acknowledged LSN", 13)
 }

@@ -36,7 +36,7 @@ func (w *watch) took(m *wal.MTR, end wal.LSN) {
 		id, _, _, image := m.Block(0)
 		r.pages = w.pages.name(id)
 		if image {
-			r.pages += ", with its image"
+			r.pages += ", with full-page image"
 		}
 	}
 	w.records = append(w.records, r)

@@ -47,7 +47,7 @@ func (w *watch) changes(s *Story) {
 			all = append(all, c)
 		}
 		all = append(all, rest...)
-		s.Cut = append(s.Cut, fmt.Sprintf("The state of the machines is known from event %s on.", thousands(first)))
+		s.Cut = append(s.Cut, fmt.Sprintf("Machine state is available from event %s.", thousands(first)))
 	}
 	s.Changes = all
 }
@@ -102,7 +102,7 @@ func (w *watch) faultChanges() (all []Change) {
 
 // logNames are positions in the log, for people.
 var logNames = map[string]string{
-	"append": "written", "durable": "durable (its word)", "visible": "visible", "redo": "redo point",
+	"append": "written", "durable": "reported flush LSN", "visible": "visible", "redo": "redo point",
 }
 
 func (w *watch) logChanges() (all []Change) {
@@ -149,11 +149,11 @@ func (w *watch) clientChanges() (all []Change) {
 			c := Change{Event: uint64(o.Return), Group: ofClient, Name: fmt.Sprintf("key %d", k)}
 			switch {
 			case o.Outcome == checkers.Committed && o.Writes() && (o.OK || o.Kind != checkers.CAS):
-				c.Value = fmt.Sprintf("%s, says %s", value(o.Values[n]), who)
+				c.Value = fmt.Sprintf("%s, according to %s", value(o.Values[n]), who)
 			case o.Outcome == checkers.Committed && n < len(o.Results) && o.Reads():
-				c.Value = fmt.Sprintf("%s, says %s", value(o.Results[n]), who)
+				c.Value = fmt.Sprintf("%s, according to %s", value(o.Results[n]), who)
 			case o.Writes() && o.Outcome != checkers.Committed && o.Outcome != checkers.Aborted:
-				c.Value = fmt.Sprintf("perhaps %s, says %s", value(o.Values[n]), who)
+				c.Value = fmt.Sprintf("possibly %s, written by %s", value(o.Values[n]), who)
 			default:
 				continue
 			}

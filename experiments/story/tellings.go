@@ -19,7 +19,7 @@ func (w *watch) operations() (all []telling) {
 		end := Event{Event: uint64(o.Return), At: o.End, Lane: lane, Kind: Ack, Text: who + " " + got(o) + "."}
 		switch {
 		case o.Return == checkers.Open:
-			call.Text = who + " " + w.asks(o) + ", and never gets an answer."
+			call.Text = who + " " + w.asks(o) + " and gets no response."
 			all = append(all, telling{Event: call, weight: weight})
 		case o.Reads() || o.Kind == checkers.Other && !w.isTransfer(o):
 			end.Kind, end.Text = Read, who+" "+w.asks(o)+" and "+got(o)+"."
@@ -53,7 +53,7 @@ func (w *watch) belief(o *checkers.Op) []telling {
 		if p.Name == "durable" && p.Event >= o.Call && p.Event <= o.Return && p.LSN >= o.Token {
 			t := telling{weight: ofBelief, Event: Event{
 				Event: uint64(p.Event), At: w.timeOf(uint64(p.Event)), Lane: p.Host, Kind: Ack,
-				Text: fmt.Sprintf("%s takes its log for stored, up to %v.", p.Host, p.LSN),
+				Text: fmt.Sprintf("%s reports its WAL flushed up to %v.", p.Host, p.LSN),
 				More: w.risks[p.Event],
 			}}
 			if t.More != "" {
@@ -79,7 +79,7 @@ func (w *watch) pageHistory() (all []telling) {
 			continue
 		}
 		e := Event{Event: r.event, At: w.timeOf(r.event), Lane: w.writer(), Kind: Write,
-			Text: fmt.Sprintf("%s changes %s (%s, up to %v).", w.writer(), w.pages.name(id), r.name, r.end)}
+			Text: fmt.Sprintf("%s changes %s (%s, LSN %v).", w.writer(), w.pages.name(id), r.name, r.end)}
 		if o := w.during(r.event); o != nil {
 			e.More = fmt.Sprintf("%s %s.", upper(whoAsks(o)), w.asks(o))
 		}
@@ -146,7 +146,7 @@ func (w *watch) breach() []telling {
 		if f := w.first.Failure; f != nil {
 			e.Lane = f.Process
 			text, _, _ := strings.Cut(fmt.Sprint(f.Value), "\n")
-			e.Text = fmt.Sprintf("%s breaks off: %s", f.Process, shorten(text))
+			e.Text = fmt.Sprintf("%s panics: %s", f.Process, shorten(text))
 			e.More = strings.Join(w.verdict.Details, ", called ")
 		}
 	case "progress":

@@ -16,20 +16,20 @@ import (
 type law struct{ rule, broken string }
 
 var laws = map[string]law{
-	"durable":    {"whatever a client was told is committed survives every crash", "An acknowledged write is gone after a crash."},
-	"linear":     {"all clients agree on one order in which reads and writes happened", "A client saw a value that no order of the operations explains."},
-	"dirty":      {"nobody reads what was never written, or was taken back", "A client read what it must never see."},
-	"views":      {"a read shows the database as it was at one moment", "A read shows a state that the database never had."},
-	"isolation":  {"transactions do not see each other half done", "Transactions saw each other half done."},
-	"pages":      {"storage gives back every page as it was written", "Storage gave back a page that was never written like that."},
-	"watermarks": {"positions in the log keep their order, and what is durable stays so", "A position in the log moved where it must not."},
-	"integrity":  {"a table and its indexes agree, down to every row", "A table contradicts itself or its index."},
-	"ledger":     {"every audit of the accounts adds up", "The books do not add up."},
-	"service":    {"nobody waits for the parts that have failed", "Enough of the storage was well, and yet it did not answer."},
-	"progress":   {"once the faults are over, work goes on", "The faults were over, and the database did not come back."},
-	"panic":      {"the program never reaches a state that it declares impossible", "The program broke off by itself."},
-	"events":     {"a run comes to an end", "The run did not come to an end."},
-	"history":    {"what was recorded makes sense", "What was recorded makes no sense."},
+	"durable":    {"acknowledged commits survive crashes", "An acknowledged write was lost in a crash."},
+	"linear":     {"reads and writes are linearizable", "The history is not linearizable: no order of the operations explains the results."},
+	"dirty":      {"reads return only committed values", "A client read an aborted or unwritten value."},
+	"views":      {"every read view is a consistent snapshot", "A read returned a state that the database never had."},
+	"isolation":  {"transactions respect their isolation level", "Transactions show an anomaly that their isolation level forbids."},
+	"pages":      {"storage returns every page as it was written", "Storage returned a page that differs from what was written."},
+	"watermarks": {"LSNs keep their required order, and the durable LSN never decreases", "An LSN ordering rule was violated."},
+	"integrity":  {"tables and their indexes are consistent", "A table or index is corrupt."},
+	"ledger":     {"account balances match the journal", "Account balances do not match the journal."},
+	"service":    {"storage responds promptly during tolerated faults", "Storage did not respond in time, although enough nodes were healthy."},
+	"progress":   {"clients can commit again after faults stop", "The database did not recover after the faults stopped."},
+	"panic":      {"no process panics or fails an assertion", "A process panicked."},
+	"events":     {"the run finishes within its event limit", "The run exceeded its event limit."},
+	"history":    {"the recorded history is well formed", "The recorded history is malformed."},
 }
 
 // words is a check's answer for somebody who does not know the check.
@@ -58,7 +58,7 @@ func (w *watch) explain(v *Verdict) {
 		w.explainPage(v)
 	case "ledger":
 		if what := w.audited(); what != "" {
-			v.What = "The books do not add up: an audit " + what + "."
+			v.What = "The ledger is inconsistent: an audit " + what + "."
 		}
 	case "integrity":
 		v.Got = shorten(w.verdict.What)
@@ -66,7 +66,7 @@ func (w *watch) explain(v *Verdict) {
 		w.explainStop(v)
 	case "panic":
 		if f := w.first.Failure; f != nil {
-			v.What = fmt.Sprintf("The process %s broke off by itself, at event %s.", f.Process, thousands(f.Event))
+			v.What = fmt.Sprintf("Process %s panicked at event %s.", f.Process, thousands(f.Event))
 			v.Got, _, _ = strings.Cut(fmt.Sprint(f.Value), "\n")
 		}
 	}
@@ -79,12 +79,12 @@ func (w *watch) explainLoss(v *Verdict) {
 	}
 	o := w.guilty[0]
 	key, want := o.Keys[0], o.Values[0]
-	v.What = fmt.Sprintf("Key %d lost a write that %s had been told is committed.", key, whoAsks(o))
+	v.What = fmt.Sprintf("Key %d lost a write that was acknowledged to %s.", key, whoAsks(o))
 	v.Want = fmt.Sprintf("%s, acknowledged at event %s", value(want), thousands(uint64(o.Return)))
 	if r, n := w.reader(key, want); r != nil {
-		v.Got = fmt.Sprintf("%s, as %s sees at event %s", value(r.Results[n]), whoAsks(r), thousands(uint64(r.Return)))
+		v.Got = fmt.Sprintf("%s, read by %s at event %s", value(r.Results[n]), whoAsks(r), thousands(uint64(r.Return)))
 	} else if b := w.boot(w.seen); b != nil && b.End < o.Token {
-		v.Got = fmt.Sprintf("the log ends at %v, and this write is at %v", b.End, o.Token)
+		v.Got = fmt.Sprintf("WAL ends at %v, before the commit at %v", b.End, o.Token)
 	}
 }
 
@@ -146,25 +146,25 @@ func (w *watch) explainRead(v *Verdict) {
 				continue
 			}
 			if o.Outcome == checkers.Aborted && r.Results[n] == o.Values[i] {
-				v.What = fmt.Sprintf("Key %d: %s sees a write that %s was told never happened.", k, whoAsks(r), whoAsks(o))
-				v.Want = fmt.Sprintf("nothing of it, as %s was told at event %s", whoAsks(o), thousands(uint64(o.Return)))
+				v.What = fmt.Sprintf("Aborted read of key %d: %s sees an aborted write by %s.", k, whoAsks(r), whoAsks(o))
+				v.Want = fmt.Sprintf("no effect: the abort was reported to %s at event %s", whoAsks(o), thousands(uint64(o.Return)))
 				v.Got = fmt.Sprintf("%s, read at event %s", value(r.Results[n]), thousands(uint64(r.Return)))
 				return
 			}
 			if r.Results[n] == o.Values[i] || o.Outcome != checkers.Committed || o.Return > r.Call {
 				continue
 			}
-			v.What = fmt.Sprintf("Key %d: %s sees a value that had been replaced.", k, whoAsks(r))
+			v.What = fmt.Sprintf("Stale read of key %d: %s sees an overwritten value.", k, whoAsks(r))
 			v.Want = fmt.Sprintf("%s, committed at event %s", value(o.Values[i]), thousands(uint64(o.Return)))
 			v.Got = fmt.Sprintf("%s, read at event %s", value(r.Results[n]), thousands(uint64(r.Return)))
 			return
 		}
 	}
 	v.Got = fmt.Sprintf("%s %s and %s", whoAsks(r), w.asks(r), got(r))
-	if _, rest, ok := strings.Cut(w.verdict.What, "beyond the durable point, which was "); ok {
-		v.What = fmt.Sprintf("%s saw what a crash could still have taken back.", upper(whoAsks(r)))
-		v.Want = "nothing beyond the durable point, " + rest
-		v.Got = fmt.Sprintf("a state of %v", r.Token)
+	if _, rest, ok := strings.Cut(w.verdict.What, "ahead of the durable LSN, which was "); ok {
+		v.What = fmt.Sprintf("%s read data that was not yet durable.", upper(whoAsks(r)))
+		v.Want = "a snapshot at or below the durable LSN, " + rest
+		v.Got = fmt.Sprintf("a snapshot at %v", r.Token)
 	}
 }
 
@@ -174,9 +174,9 @@ func (w *watch) explainSwap(v *Verdict) {
 	for _, o := range w.guilty[1:] {
 		n := slices.Index(o.Keys, s.Keys[0])
 		if s.OK && o.Writes() && n >= 0 && o.Values[n] != s.Old && o.Outcome == checkers.Committed {
-			v.What = fmt.Sprintf("Key %d: a write that expected %s there replaced the %s of %s.", s.Keys[0], value(s.Old), value(o.Values[n]), whoAsks(o))
-			v.Want = fmt.Sprintf("%s is told that the key holds something else", whoAsks(s))
-			v.Got = fmt.Sprintf("it is told: committed, and nobody saw the write of %s", whoAsks(o))
+			v.What = fmt.Sprintf("Lost update on key %d: a compare-and-set that expected %s overwrote %s, written by %s.", s.Keys[0], value(s.Old), value(o.Values[n]), whoAsks(o))
+			v.Want = fmt.Sprintf("the compare-and-set by %s fails", whoAsks(s))
+			v.Got = fmt.Sprintf("it committed, and the write by %s was lost", whoAsks(o))
 			return
 		}
 	}
@@ -228,8 +228,8 @@ func (w *watch) audit() *checkers.Op {
 // explainStop: the database does not work any more.
 func (w *watch) explainStop(v *Verdict) {
 	if e := refuses(w.first.History.Exits); e != nil {
-		v.What = fmt.Sprintf("The faults were over, and %s refuses to start.", e.Host)
-		v.Want, v.Got = "it recovers and answers", shorten(e.Reason)
+		v.What = fmt.Sprintf("%s fails to start after the faults have stopped.", e.Host)
+		v.Want, v.Got = "recovery succeeds", shorten(e.Reason)
 		return
 	}
 	if len(w.guilty) > 0 {

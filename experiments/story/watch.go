@@ -19,7 +19,7 @@ import (
 )
 
 // ErrGreen says that there is nothing to tell.
-var ErrGreen = errors.New("every check holds: there is no failure to tell")
+var ErrGreen = errors.New("all checks passed: there is no failure to report")
 
 // watch is what was seen of a plan's two runs.
 type watch struct {
@@ -189,7 +189,7 @@ func (w *watch) position(o checkers.Observation) {
 	for _, m := range w.machines {
 		for _, name := range w.disks[m] {
 			if n := unstored(w.world, m, name); n > 0 {
-				w.risks[o.Event] = fmt.Sprintf("In truth %s of %s/%s %s not stored.", plural(n, "sector"), m, name, verb(n, "was", "were"))
+				w.risks[o.Event] = fmt.Sprintf("In fact %s of %s/%s %s not on disk.", plural(n, "sector"), m, name, verb(n, "was", "were"))
 			}
 		}
 	}
@@ -272,7 +272,7 @@ func (w *watch) tell(more More) (*Story, error) {
 	for _, c := range more.Without {
 		gave := c.Breach.String()
 		if c.Breach.Result == checkers.Holds {
-			gave = "every check holds"
+			gave = "all checks pass"
 		}
 		s.Without = append(s.Without, Without{c.Change, c.Breach.Result == checkers.Holds, gave, faults.Print(c.Plan)})
 	}

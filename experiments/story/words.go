@@ -47,7 +47,7 @@ func value(v uint64) string {
 	case 0:
 		return "nothing"
 	case ^uint64(0):
-		return "bytes that nobody wrote"
+		return "a corrupt value"
 	}
 	return fmt.Sprint(v)
 }
@@ -118,19 +118,19 @@ func (w *watch) moves(o *checkers.Op) string {
 func got(o *checkers.Op) string {
 	switch {
 	case o.Outcome == checkers.Aborted:
-		return "is told that nothing of it happened"
+		return "receives an abort"
 	case o.Outcome != checkers.Committed && o.Reads():
-		return "gets no answer"
+		return "gets no response"
 	case o.Outcome != checkers.Committed:
-		return "gets no answer: it may have happened or not"
+		return "gets no response, so the outcome is unknown"
 	case o.Kind == checkers.CAS && !o.OK:
-		return "is told that the key held something else"
+		return "learns that the comparison failed"
 	case o.Reads():
 		return "sees " + list(o.Results, value)
 	}
-	text := "is told: committed"
+	text := "receives a commit acknowledgement"
 	if o.Token != 0 && o.Kind != checkers.Other {
-		text += fmt.Sprintf(" (log position %v)", o.Token)
+		text += fmt.Sprintf(" (LSN %v)", o.Token)
 	}
 	return text
 }

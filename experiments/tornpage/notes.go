@@ -16,21 +16,21 @@ func notes(all []cell, here tally, again []twin) []string {
 		}
 	}
 	return []string{
-		fmt.Sprintf("Where no checksum is looked at, %d of %d trials here ended in %s, and none there: a boundary of sectors runs through a tuple's header, so that "+
-			"the XIDs of one version have zeros behind them. PostgreSQL reads a row without columns, all of it null; the engine finds that it is no row. A header that is zeros as a whole "+
-			"is one of an aborted transaction in both, an index entry of zeros the smallest key, which leads nowhere. %s", read, of, AtRead, otherwise(again)),
-		"Counts are compared by Fisher's exact test, since both are samples, and the server's of 2 or 3 trials a cell: " +
-			"a binomial interval would take one of them for exact. The pages of one data set are not independent of each other, there or here.",
-		"hint: rows are loaded and not read before the checkpoint; the first reader sets their hint bits. With checksums and full-page writes both log FPI_FOR_HINT. " +
-			"With checksums alone it is logged without an image, which moves the page's LSN and repairs nothing. The torn page fails its checksum at the first read in both. " +
-			"In the other loads VACUUM has set them before the checkpoint.",
-		fmt.Sprintf("%s: the engine has no such option; the trial gives the page the checksum that it should have, which comes to the same.", ignoreChecksum),
-		fmt.Sprintf("%s: both read a damaged page as zeros, and redo leaves out what changes it, so that the server starts. Each such reading is a line in the log of both; "+
-			"the statements that follow say nothing, and the page's rows are gone (here %s).", zeroDamaged, zeroed),
-		"The state before is the data files at the checkpoint, the state after those of the killed process, after its dirty pages were written without a checkpoint: " +
-			"by the pool's write-back here, by reading another table through 128 buffers there.",
-		"By the primary key both read leaf after leaf: a statement for all ids is joined so by PostgreSQL. Damage in the root is then met by the check only (latent), " +
-			"but the engine's way down to the first leaf compares with downlinks in the middle of the root, where PostgreSQL takes the first one, so it may meet zeros there.",
+		fmt.Sprintf("Without checksum verification, %d of %d tornpage trials ended in %s, and no PostgreSQL trial did. In these a sector boundary "+
+			"splits a tuple header, leaving zeros after the XIDs. PostgreSQL returns an all-null row; tornpage reports an invalid row. "+
+			"Both treat an all-zero header as aborted and an all-zero index entry as the smallest key. %s", read, of, AtRead, otherwise(again)),
+		"Counts are compared with Fisher's exact test because both sides are samples, PostgreSQL's with only 2 or 3 trials per cell. " +
+			"Pages of one data set are not independent in either system.",
+		"In the hint workload, rows are first read after the checkpoint, which sets their hint bits. With checksums and full-page " +
+			"writes, both systems log FPI_FOR_HINT. With checksums alone the record has no image, so the torn page fails its checksum on " +
+			"the first read. In other workloads VACUUM sets the hint bits before the checkpoint.",
+		fmt.Sprintf("%s: tornpage has no such option; the trial gets the same effect by correcting the page's checksum.", ignoreChecksum),
+		fmt.Sprintf("%s: both systems read a damaged page as zeros, skip its redo and start. They log the event, but later statements report no "+
+			"error and the page's rows are lost (tornpage: %s).", zeroDamaged, zeroed),
+		"A torn page mixes the data file at the checkpoint with the file after dirty pages were written without a checkpoint. tornpage" +
+			" flushes its buffer pool; PostgreSQL was made to evict them by scanning another table with 128 buffers.",
+		"Both systems scan the primary key leaf by leaf, so damage to the root is usually found only by the integrity check (latent). " +
+			"tornpage searches the root to reach the first leaf and may meet the damage; PostgreSQL takes the first downlink.",
 		alike(again),
 	}
 }
@@ -50,7 +50,8 @@ func otherwise(again []twin) string {
 			deep++
 		}
 	}
-	return fmt.Sprintf("Of the server's trials made again %d end otherwise: %d with such an error where the server was silent, %d with one where its check alone found the damage.", other, loud, deep)
+	return fmt.Sprintf("Of PostgreSQL's trials repeated in tornpage, %d differ: %d give this error where PostgreSQL was silent, and %d where only its"+
+		" integrity check found the damage.", other, loud, deep)
 }
 
 // alike says how like the torn pages are.
@@ -68,6 +69,6 @@ func alike(again []twin) string {
 			near++
 		}
 	}
-	return fmt.Sprintf("The pages are the server's: the same tears differ in the same number of bytes as there in %d of %d trials, and in %d more in as many but for %d. "+
-		"Those are bytes of LSNs, XIDs and checksums that chance makes equal.", same, of, near, nearly)
+	return fmt.Sprintf("The same tear changes exactly as many bytes as in PostgreSQL in %d of %d trials, and in %d more the difference is at most %d "+
+		"bytes. These are bytes of LSNs, XIDs and checksums that happen to be equal.", same, of, near, nearly)
 }

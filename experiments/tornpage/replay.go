@@ -118,14 +118,14 @@ func twinGoal(all []twin) compare.Goal {
 			same++
 		}
 	}
-	return compare.Goal{Text: "the server's trials again, the same sectors of the same pages: each with the same outcome",
+	return compare.Goal{Text: "PostgreSQL's trials, repeated on the same sectors of the same pages, have the same outcomes",
 		Reached: fmt.Sprintf("%d of %d", same, len(all)), Met: len(all) > 0 && same == len(all)}
 }
 
 // unequal is the table of the server's trials that end in another way here.
 func unequal(all []twin) compare.Table {
-	t := compare.Table{Title: "The server's trials that end in another way here",
-		Header: []string{"trial", "load", "cell", "block", "there", "here", "what was found here"}}
+	t := compare.Table{Title: "Repeated trials with a different outcome",
+		Header: []string{"trial", "load", "cell", "block", "PostgreSQL", "tornpage", "tornpage's finding"}}
 	for _, x := range all {
 		if x.there.outcome != x.here.Outcome {
 			t.Rows = append(t.Rows, []string{strconv.Itoa(x.there.number), x.there.load, x.there.String(), strconv.Itoa(x.there.block),
@@ -150,7 +150,7 @@ func bytesPoints(all []twin) (points []compare.Point) {
 }
 
 func bytesChart(points []compare.Point) compare.Chart {
-	ch := compare.Chart{Title: "Bytes that the server's trials tore, and that the same tears tear here", X: "bytes there", Y: "bytes here", Equal: true}
+	ch := compare.Chart{Title: "Bytes changed by the same tear", X: "PostgreSQL, bytes", Y: "tornpage, bytes", Equal: true}
 	for _, load := range loads {
 		s := compare.Series{Name: load.name}
 		for _, p := range points {

@@ -34,7 +34,7 @@ func report(short bool, there, here tally, again []twin) *compare.Report {
 		twinGoal(again),
 	}
 	torn := bytesPoints(again)
-	r.Charts = []compare.Chart{chart("Rate of each outcome, five loads taken together", pooled(all, there, here)), chart("Rate of each outcome, by cell", r.Points), bytesChart(torn)}
+	r.Charts = []compare.Chart{chart("Rate of each outcome, five workloads combined", pooled(all, there, here)), chart("Rate of each outcome, by cell", r.Points), bytesChart(torn)}
 	r.Points = append(r.Points, torn...)
 	r.Notes = notes(all, here, again)
 	return r
@@ -94,15 +94,15 @@ func classGoal(all []cell, there, here tally) compare.Goal {
 		if s {
 			same++
 		} else {
-			not = append(not, fmt.Sprintf("%s, %v (there %v; here %v)", c.load, c, there[c], here[c]))
+			not = append(not, fmt.Sprintf("%s, %v (PostgreSQL %v; tornpage %v)", c.load, c, there[c], here[c]))
 		}
 		if e {
 			equal++
 		}
 	}
-	g := compare.Goal{Text: "every cell: the outcomes that the server had, and no other but what its few trials may have missed",
+	g := compare.Goal{Text: "every cell: the same outcomes as PostgreSQL, apart from rare ones that its few trials could have missed",
 		Met: len(all) > 0 && same == len(all)}
-	g.Reached = fmt.Sprintf("%d of %d cells (%d of them with exactly the same)%s", same, len(all), equal, listed("; not: ", not))
+	g.Reached = fmt.Sprintf("%d of %d cells (%d identical)%s", same, len(all), equal, listed("; exceptions: ", not))
 	return g
 }
 
@@ -114,23 +114,23 @@ func rateGoal(all []cell, there, here tally) compare.Goal {
 		tested += n
 		bad += len(differing)
 		for _, o := range differing {
-			not = append(not, fmt.Sprintf("%s, %v: %s %d of %d there, %d of %d here", c.load, c, o,
+			not = append(not, fmt.Sprintf("%s, %v: %s in %d of %d PostgreSQL trials, %d of %d tornpage trials", c.load, c, o,
 				there[c][o], there[c].sum(), here[c][o], here[c].sum()))
 		}
 	}
 	return compare.Goal{Text: "every cell: the rate of each outcome does not differ (Fisher's exact test at 5 %)",
-		Reached: fmt.Sprintf("%d of %d rates%s", tested-bad, tested, listed("; not: ", not)), Met: tested > 0 && bad == 0}
+		Reached: fmt.Sprintf("%d of %d rates%s", tested-bad, tested, listed("; exceptions: ", not)), Met: tested > 0 && bad == 0}
 }
 
 func rightGoal(all []cell, there, here tally) compare.Goal {
 	var not []string
 	for _, c := range all {
 		if a, b := there[c], here[c]; fisher(a.right(), a.sum(), b.right(), b.sum()) < significant {
-			not = append(not, fmt.Sprintf("%s, %v: %d of %d there, %d of %d here", c.load, c, a.right(), a.sum(), b.right(), b.sum()))
+			not = append(not, fmt.Sprintf("%s, %v: %d of %d PostgreSQL trials, %d of %d tornpage trials", c.load, c, a.right(), a.sum(), b.right(), b.sum()))
 		}
 	}
 	return compare.Goal{Text: "every cell: the share of trials without any damage does not differ (Fisher's exact test at 5 %)",
-		Reached: fmt.Sprintf("%d of %d cells%s", len(all)-len(not), len(all), listed("; not: ", not)), Met: len(all) > 0 && len(not) == 0}
+		Reached: fmt.Sprintf("%d of %d cells%s", len(all)-len(not), len(all), listed("; exceptions: ", not)), Met: len(all) > 0 && len(not) == 0}
 }
 
 // pool adds up the heap pages of the five loads: the same number of each.
@@ -167,7 +167,7 @@ func poolGoal(all []cell, there, here tally) compare.Goal {
 	a, order := pool(all, there)
 	b, _ := pool(all, here)
 	g := rateGoal(order, a, b)
-	g.Text = "the same of the heap pages of all loads but hint and lost_after_checkpoint together: more trials, so a sharper test"
+	g.Text = "the same test on pooled heap pages of all workloads except hint and lost_after_checkpoint"
 	return g
 }
 
@@ -187,7 +187,7 @@ func listed(before string, all []string) string {
 // start option.
 func summary(all []cell, there, here tally) compare.Table {
 	t := compare.Table{Title: "By setting: trials and outcomes",
-		Header: []string{"load", "full-page writes", "checksums", "start option", "there", "here"}}
+		Header: []string{"load", "full-page writes", "checksums", "start option", "PostgreSQL", "tornpage"}}
 	for _, loads := range []string{fiveLoads, "hint", "lost_after_checkpoint"} {
 		for _, images := range []bool{true, false} {
 			for _, checksums := range []bool{false, true} {
@@ -211,7 +211,7 @@ func summary(all []cell, there, here tally) compare.Table {
 
 func byCell(all []cell, there, here, both tally) compare.Table {
 	t := compare.Table{Title: "Cell by cell: trials and outcomes",
-		Header: []string{"load", "checksums", "full-page writes", "page of", "tear", "start option", "there", "here, drawn", "here, the server's again", "agrees"}}
+		Header: []string{"load", "checksums", "full-page writes", "page type", "tear", "start option", "PostgreSQL", "tornpage, random tears", "tornpage, same tears", "agrees"}}
 	for _, c := range all {
 		t.Rows = append(t.Rows, []string{c.load, onOff(c.checksums), onOff(c.images), c.target, c.tear, c.option,
 			there[c].String(), here[c].String(), both[c].less(here[c]).String(), verdict(there[c], here[c], both[c])})
@@ -225,17 +225,17 @@ func verdict(there, here, both counts) string {
 	differing, _ := differ(there, here)
 	switch {
 	case !same:
-		return "other outcomes"
+		return "outcomes differ"
 	case len(differing) > 0:
-		return "other rates"
+		return "rates differ"
 	case !equal:
-		return "within chance"
+		return "consistent"
 	}
 	return "yes"
 }
 
 func chart(title string, points []compare.Point) compare.Chart {
-	ch := compare.Chart{Title: title, X: "share of trials there", Y: "share of trials here", Equal: true}
+	ch := compare.Chart{Title: title, X: "PostgreSQL, share of trials", Y: "tornpage, share of trials", Equal: true}
 	for _, o := range outcomes {
 		s := compare.Series{Name: string(o)}
 		for _, p := range compare.Of(points, "share of "+string(o)) {

@@ -19,7 +19,7 @@ func Study() compare.Study {
 	return compare.Study{
 		Name:  name,
 		Title: "Torn pages",
-		Asks:  "What becomes of a page of which a crash kept only some sectors, with and without checksums and full-page writes?",
+		Asks:  "What happens when a crash persists only part of a page, with and without checksums and full-page writes?",
 		Run:   run,
 	}
 }

@@ -221,7 +221,7 @@ func TestShort(t *testing.T) {
 	cells := r.Tables[1]
 	require.Len(t, cells.Rows, len(measuredTrials()))
 	for _, row := range cells.Rows {
-		require.Contains(t, []string{"yes", "within chance"}, row[9], "%q", row)
+		require.Contains(t, []string{"yes", "consistent"}, row[9], "%q", row)
 	}
 	require.Len(t, r.Goals, 5)
 	for _, g := range r.Goals[:4] { // the fifth has none to spare: see the notes

@@ -34,32 +34,32 @@ func partsOf(studies []compare.Study) []Part {
 // texts say of each study what it compares and what it is good for.
 var texts = map[string]struct{ compared, carries string }{
 	"wal-volume": {
-		"log bytes, records, page images and pages touched of pgbench's loads, by distance of checkpoints, full-page writes, size, fill factor and skew",
-		"how much log a load writes, and what full-page writes, checkpoints, fill factor and skew cost in log",
+		"WAL bytes, records, full-page images and pages touched by pgbench, by checkpoint distance, scale, fill factor and skew",
+		"how full-page writes, checkpoints, fill factor and skew affect WAL volume",
 	},
 	"wal-records": {
-		"each log record of single statements: type, length and page image",
-		"what a statement logs, to the byte",
+		"type, length and full-page image of each WAL record of single statements",
+		"exactly what a statement writes to WAL",
 	},
 	"torn-page": {
-		"what becomes of one torn page: repaired, refused, found at a read, or a wrong answer that nobody sees",
-		"which tears are repaired, which are found and which are not, with full-page writes and checksums on and off",
+		"outcome of one torn page: repaired, startup failure, read error or silent corruption",
+		"when torn pages are repaired, detected or missed, with and without full-page writes and checksums",
 	},
 	"recovery": {
-		"records and bytes replayed after a crash, and the time that takes, from a cold and a warm cache",
-		"how recovery grows with the log, and what page images and a cold cache change in it; times after one calibration",
+		"records and bytes replayed after a crash, and redo time with a cold and a warm cache",
+		"how recovery time depends on WAL length, full-page images and cache state",
 	},
 	"group-commit": {
-		"commits per flush, throughput and latencies against the number of clients",
-		"how commits share flushes as clients are added; the shape of latencies, not their milliseconds",
+		"commits per flush, throughput and latency by number of clients",
+		"how commits share flushes as clients are added, and relative latencies",
 	},
 	"quorum": {
-		"messages and bytes, commit latency under faults, time to open, and replicas, of six segments and of mirrored volumes",
-		"what a quorum of segments costs and saves against mirrored volumes, at equal networks and disks",
+		"network traffic, commit latency under faults, recovery time and replica cost of quorum storage and mirrored volumes",
+		"the costs and benefits of quorum storage and mirrored volumes on equal networks and disks",
 	},
 	"host-disk": {
-		"the engine on this machine's disk against the engine on a simulated disk that was fitted to it",
-		"how far a simulated disk stands for a real one, percentile by percentile",
+		"commit latency on this machine's disk and on a simulated disk fitted to it",
+		"how closely a simulated disk matches a real one at each percentile",
 	},
 }
 
@@ -74,7 +74,7 @@ func Find(parts []Part, names ...string) ([]Part, error) {
 	}
 	for _, n := range names {
 		if !slices.Contains(all, n) {
-			return nil, fmt.Errorf("no experiment is named %q; there are %s", n, strings.Join(all, ", "))
+			return nil, fmt.Errorf("unknown experiment %q; available: %s", n, strings.Join(all, ", "))
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(parts), func(p Part) bool { return !slices.Contains(names, p.Study.Name) }), nil

@@ -21,7 +21,7 @@ type Result struct {
 // The errors of parts when a run is stopped.
 var (
 	ErrNotRun  = errors.New("not run") // its turn did not come
-	ErrStopped = errors.New("stopped before its end")
+	ErrStopped = errors.New("interrupted")
 )
 
 // Run runs a part.
@@ -31,7 +31,7 @@ func Run(ctx context.Context, p Part, job compare.Job) Result {
 		err = ErrStopped
 	}
 	if err == nil && r == nil {
-		err = errors.New("the study gave no report")
+		err = errors.New("the study produced no report")
 	}
 	if err != nil {
 		return Result{Part: p, Err: err}
@@ -107,13 +107,13 @@ func (r Result) Means() string {
 	case Undecided:
 		switch {
 		case r.Err != nil:
-			return fmt.Sprintf("Nothing: %v.", r.Err)
+			return fmt.Sprintf("No result: %v.", r.Err)
 		case len(r.Report.Points) == 0:
-			return "Nothing: no case was measured."
+			return "No result: no case was measured."
 		}
-		return "Nothing: the study has no goals."
+		return "No result: the study has no goals."
 	case Met:
-		return fmt.Sprintf("The testbed can be asked %s.", r.Carries)
+		return fmt.Sprintf("Suitable for studying %s.", r.Carries)
 	}
 	var missed []string
 	for _, g := range r.Report.Goals {
@@ -121,7 +121,7 @@ func (r Result) Means() string {
 			missed = append(missed, strconv.Quote(g.Text))
 		}
 	}
-	return fmt.Sprintf("The testbed can be asked %s, but with care: it missed %s.", r.Carries, strings.Join(missed, " and "))
+	return fmt.Sprintf("Use with care for studying %s. Missed: %s.", r.Carries, strings.Join(missed, " and "))
 }
 
 // Worst names the point that is farthest off; "" if all are exact.

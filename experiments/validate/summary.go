@@ -13,7 +13,7 @@ import (
 func Summary(all []Result) compare.Table {
 	t := compare.Table{
 		Title:  "Summary",
-		Header: []string{"part", "compared", "points", "within 5 %", "goals met", "farthest off, here/there", "what it means"},
+		Header: []string{"experiment", "compared", "points", "within 5 %", "goals met", "worst ratio to the reference", "conclusion"},
 		Right:  []int{2, 3},
 	}
 	for _, r := range all {
@@ -49,14 +49,14 @@ func Verdict(all []Result) string {
 	case goals == 0:
 		b.WriteString("No goal was decided")
 	case goals == 1 && met == 1:
-		b.WriteString("The one goal is met")
+		b.WriteString("The goal is met")
 	case met == goals:
 		fmt.Fprintf(&b, "All %d goals are met", goals)
 	default:
 		fmt.Fprintf(&b, "%d of %s are met", met, report.Plural(goals, "goal"))
 	}
 	if len(missed) > 0 {
-		fmt.Fprintf(&b, "; %s missed some", strings.Join(missed, ", "))
+		fmt.Fprintf(&b, "; missed goals in %s", strings.Join(missed, ", "))
 	}
 	if len(undecided) > 0 {
 		fmt.Fprintf(&b, "; undecided: %s", strings.Join(undecided, ", "))
@@ -68,15 +68,16 @@ func Verdict(all []Result) string {
 // again.
 func Page(all []Result, command func(Part) string) report.Page {
 	p := report.Page{
-		Title:   "tornpage against " + measured.ServerName,
-		Lead:    "The same loads on a real server and on the simulated engine, quantity by quantity. There: the server. Here: the engine.",
+		Title:   "tornpage compared with " + measured.ServerName,
+		Lead:    "The same workloads on a real PostgreSQL server and in the simulator.",
 		Verdict: Verdict(all), Good: Together(all) == Met,
-		Foot: fmt.Sprintf("Measured there: %s, %s. Computed here: a deterministic simulation; the same command gives the same page, but for parts that measure this machine.", measured.ServerName, measured.ServerDetail),
+		Foot: fmt.Sprintf("Reference: %s, %s. The simulation is deterministic: the same command gives the same report, except for experiments that "+
+			"measure this machine.", measured.ServerName, measured.ServerDetail),
 	}
 	if len(all) == 1 && all[0].Study.Against != "" {
 		s := all[0].Study
-		p.Title, p.Lead = s.Title, "The same load, network and disks for both. There: "+s.Against+"."
-		p.Foot = "Computed: a deterministic simulation; the same command gives the same page."
+		p.Title, p.Lead = s.Title, "Both designs use the same workload, network and disks. Baseline: "+s.Against+"."
+		p.Foot = "The simulation is deterministic: the same command gives the same report."
 	}
 	if len(all) > 1 {
 		p.Summary = Summary(all)

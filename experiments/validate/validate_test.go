@@ -48,7 +48,7 @@ func TestFind(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, found, 3)
 	_, err = validate.Find(parts, "d")
-	require.EqualError(t, err, `no experiment is named "d"; there are a, b, c`)
+	require.EqualError(t, err, `unknown experiment "d"; available: a, b, c`)
 }
 
 // V1 and V2: nothing is met that was not measured, and what was missed is said.
@@ -65,13 +65,13 @@ func TestResults(t *testing.T) {
 	require.Equal(t, validate.Met, good.Outcome())
 	require.True(t, good.Report.Short)
 	require.Equal(t, "good", good.Report.Study)
-	require.Equal(t, "The testbed can be asked what is so.", good.Means())
+	require.Equal(t, "Suitable for studying what is so.", good.Means())
 	require.Equal(t, "g, 2, bytes: 0.930", good.Worst())
 	require.Equal(t, validate.Missed, bad.Outcome())
-	require.Equal(t, `The testbed can be asked what is so, but with care: it missed "nearer".`, bad.Means())
-	for r, why := range map[*validate.Result]string{&empty: "no case was measured", &aimless: "the study has no goals", &failed: "disk full", &silent: "the study gave no report"} {
+	require.Equal(t, `Use with care for studying what is so. Missed: "nearer".`, bad.Means())
+	for r, why := range map[*validate.Result]string{&empty: "no case was measured", &aimless: "the study has no goals", &failed: "disk full", &silent: "the study produced no report"} {
 		require.Equal(t, validate.Undecided, r.Outcome())
-		require.Equal(t, "Nothing: "+why+".", r.Means())
+		require.Equal(t, "No result: "+why+".", r.Means())
 	}
 
 	require.Equal(t, validate.Met, validate.Together([]validate.Result{good}))
@@ -79,18 +79,18 @@ func TestResults(t *testing.T) {
 	require.Equal(t, validate.Missed, validate.Together([]validate.Result{empty, bad, good}))
 	require.Equal(t, validate.Undecided, validate.Together(nil))
 
-	require.Equal(t, "The one goal is met.", validate.Verdict([]validate.Result{good}))
+	require.Equal(t, "The goal is met.", validate.Verdict([]validate.Result{good}))
 	all := []validate.Result{good, bad, failed}
-	require.Equal(t, "2 of 3 goals are met; bad missed some; undecided: failed.", validate.Verdict(all))
+	require.Equal(t, "2 of 3 goals are met; missed goals in bad; undecided: failed.", validate.Verdict(all))
 	require.Equal(t, "No goal was decided; undecided: failed.", validate.Verdict(all[2:]))
 	s := validate.Summary(all)
 	require.Len(t, s.Rows, 3)
 	require.Equal(t, []string{"bad", "this and that", "2", "50 %", "1 of 2", "g, 2, bytes: 0.930", bad.Means()}, s.Rows[1])
-	require.Equal(t, []string{"failed", "this and that", "0", "", "undecided", "", "Nothing: disk full."}, s.Rows[2])
+	require.Equal(t, []string{"failed", "this and that", "0", "", "undecided", "", "No result: disk full."}, s.Rows[2])
 
 	var b bytes.Buffer
 	require.NoError(t, report.Write(&b, validate.Page(all, func(p validate.Part) string { return "run " + p.Study.Name })))
-	for _, want := range []string{"2 of 3 goals are met", "T good", "T bad", "T failed", "Nothing: disk full.", "run failed"} {
+	for _, want := range []string{"2 of 3 goals are met", "T good", "T bad", "T failed", "No result: disk full.", "run failed"} {
 		require.True(t, bytes.Contains(b.Bytes(), []byte(want)), want)
 	}
 }

@@ -147,22 +147,22 @@ func (s *summary) finish() {
 	r := s.rep
 	r.Points = append(append(r.Points, s.bytes...), s.counted...)
 	r.Goals = []compare.Goal{
-		s.goal("Every record of a type that the engine has is exact: length without images, images, their bytes and holes", "records", s.exact, s.plain),
-		s.goal("Of each type a case has as many records as there", "types in cases", s.equal, len(s.counted)),
-		s.goal("They come in the same order", "cases", s.ordered, s.cases),
+		s.goal("Every record of a supported type matches exactly: length, images, image bytes and holes", "records", s.exact, s.plain),
+		s.goal("Each case writes as many records of each type as PostgreSQL", "record counts", s.equal, len(s.counted)),
+		s.goal("Records are written in the same order", "cases", s.ordered, s.cases),
 		s.compressed(),
 	}
-	r.Tables = []compare.Table{s.types(), {Title: "What differs: bytes without images + bytes of images",
-		Header: []string{"case", "type", "there", "here"}, Rows: s.differs}, s.ours()}
-	line := compare.Chart{Title: "Length of each record that was compared, images included", X: "PostgreSQL, bytes", Y: "tornpage, bytes", LogX: true, LogY: true, Equal: true}
+	r.Tables = []compare.Table{s.types(), {Title: "Differences: record bytes + image bytes",
+		Header: []string{"case", "type", "PostgreSQL", "tornpage"}, Rows: s.differs}, s.ours()}
+	line := compare.Chart{Title: "Length of each compared record, including images", X: "PostgreSQL, bytes", Y: "tornpage, bytes", LogX: true, LogY: true, Equal: true}
 	r.Charts = []compare.Chart{s.series(line)}
 	for _, why := range slices.Sorted(maps.Keys(s.causes)) {
 		r.Notes = append(r.Notes, fmt.Sprintf("%d differences: %s.", s.causes[why], why))
 	}
 	for _, why := range slices.Sorted(maps.Keys(s.skipped)) {
-		r.Notes = append(r.Notes, fmt.Sprintf("%d records are of cases that are not executed: %s.", s.skipped[why], why))
+		r.Notes = append(r.Notes, fmt.Sprintf("%d records belong to cases that are not run: %s.", s.skipped[why], why))
 	}
-	r.Notes = append(r.Notes, "The statements are reconstructed from the descriptions, line pointers and holes in the file, which has no statements.")
+	r.Notes = append(r.Notes, "The reference data has no SQL text; statements were reconstructed from record descriptions, line pointers and holes.")
 }
 
 func (s *summary) goal(text, of string, n, all int) compare.Goal {
@@ -175,7 +175,7 @@ func (s *summary) goal(text, of string, n, all int) compare.Goal {
 const slack = 8
 
 func (s *summary) compressed() compare.Goal {
-	g := compare.Goal{Text: fmt.Sprintf("Images that pglz compresses are as long as there, to %d bytes: LSNs, XIDs and some texts are not theirs", slack)}
+	g := compare.Goal{Text: fmt.Sprintf("pglz-compressed images are within %d bytes of PostgreSQL's (LSNs, XIDs and some text values differ)", slack)}
 	near, exact, worst := 0, 0, 0.0
 	for _, p := range s.packed {
 		off := math.Abs(p.Here - p.There)
@@ -187,7 +187,7 @@ func (s *summary) compressed() compare.Goal {
 		}
 		worst = max(worst, off)
 	}
-	g.Reached = fmt.Sprintf("%d of %d, %d of them to the byte; the worst is %g off", near, len(s.packed), exact, worst)
+	g.Reached = fmt.Sprintf("%d of %d, %d exactly; largest difference %g bytes", near, len(s.packed), exact, worst)
 	g.Met = near == len(s.packed) && near > 0
 	return g
 }
@@ -205,7 +205,7 @@ func (s *summary) types() compare.Table {
 
 // ours is the table of what only the engine logs.
 func (s *summary) ours() compare.Table {
-	t := compare.Table{Title: "Records that only the engine has", Header: []string{"type", "records", "why"}, Right: []int{1}}
+	t := compare.Table{Title: "Records that only tornpage writes", Header: []string{"type", "records", "why"}, Right: []int{1}}
 	for _, kind := range slices.Sorted(maps.Keys(s.own)) {
 		for _, why := range slices.Sorted(maps.Keys(s.own[kind])) {
 			t.Rows = append(t.Rows, []string{kind, fmt.Sprint(s.own[kind][why]), why})

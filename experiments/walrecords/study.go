@@ -12,8 +12,8 @@ import (
 func Study() compare.Study {
 	return compare.Study{
 		Name:  "wal-records",
-		Title: "Log records of single operations",
-		Asks:  "Does each operation write the log records that PostgreSQL writes, and are they as long, images and holes included?",
+		Title: "WAL records of single operations",
+		Asks:  "Does each operation write the same WAL records as PostgreSQL, with the same lengths, images and holes?",
 		Run:   run,
 	}
 }

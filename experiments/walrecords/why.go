@@ -23,11 +23,11 @@ func noCase(k key) string {
 
 // kinds that this engine does not write, and why.
 var kindless = map[string]string{
-	"Standby/LOCK":            "replicas read pages as of an LSN: nobody replays locks",
+	"Standby/LOCK":            "replicas read pages as of an LSN and do not replay locks",
 	"Standby/RUNNING_XACTS":   "a replica takes the running transactions from its storage",
 	"Standby/INVALIDATIONS":   "one process holds the catalog: there are no caches to invalidate",
 	"Storage/CREATE":          "a file appears with its first page, not with a record",
-	"Heap/INPLACE":            "the catalog keeps no numbers of rows and pages",
+	"Heap/INPLACE":            "the catalog stores no row or page counts",
 	"Heap2/MULTI_INSERT":      "a statement inserts one row, and a record describes one (compute/doc.go)",
 	"Heap2/MULTI_INSERT+INIT": "a statement inserts one row, and a record describes one (compute/doc.go)",
 	"XLOG/SWITCH":             "there is no archiver",
@@ -41,9 +41,9 @@ func noCounterpart(t *theirs) string {
 	case kindless[t.Kind] != "":
 		return kindless[t.Kind]
 	case t.Catalog:
-		return "of a system table; the catalog here is one table with a row for each table"
+		return "system catalog change; tornpage's catalog is a single table"
 	case strings.Contains(t.refs, ".fsm:"):
-		return "of the free-space map, which is in memory here"
+		return "free-space map change; tornpage keeps the map in memory"
 	case strings.Contains(t.desc, "inval msgs"):
 		return "with invalidation messages: one process holds the catalog"
 	}
@@ -54,23 +54,23 @@ func noCounterpart(t *theirs) string {
 func ownReason(caseName string, r *Record) string {
 	switch {
 	case r.Kind == "XLOG/NEXTXID":
-		return "the XID horizon, which a storage that opens without reading its log needs (wal/doc.go)"
+		return "XID reservation, needed by storage that opens without reading WAL (wal/doc.go)"
 	case r.Kind == "CLOG/ZEROPAGE":
-		return "falls where the XIDs of this run begin a status page"
+		return "written when this run's XIDs reach a new status page"
 	case r.Catalog:
-		return "of the catalog"
+		return "catalog change"
 	case strings.HasPrefix(caseName, "ddl/") && r.Kind == "Transaction/COMMIT":
-		return "without the invalidation messages that it has there"
+		return "without PostgreSQL's invalidation messages"
 	case strings.HasPrefix(r.Kind, "Heap/INSERT") && strings.HasSuffix(caseName, "multi_insert_copy"):
-		return "one for each row of what is one MULTI_INSERT there"
+		return "one record per row where PostgreSQL writes one MULTI_INSERT"
 	}
 	return ""
 }
 
 // The mechanisms.
 const (
-	byLSN  = "the page's LSN and XIDs are not theirs, and so a few bytes of its compressed image differ"
-	byText = "the texts of the rows are not in the file; those here are of the same kind (three MD5 sums, two of them the next row's), and compress almost as well"
+	byLSN  = "the page's LSN and XIDs differ, which changes a few bytes of its compressed image"
+	byText = "the reference data omits the rows' text; tornpage uses similar values (three MD5 sums), which compress almost as well"
 )
 
 // mechanism says where the difference in a record comes from, "" if that is not

@@ -38,7 +38,7 @@ func report(job compare.Job, cs []*configuration, here map[string][]Interval, ag
 	}
 	r.Goals = goals(plain, packed, again)
 	r.Tables = []compare.Table{kinds(cs, here)}
-	r.Charts = append(r.Charts, scatterChart(cs, r.Points))
+	r.Charts = append(distanceCharts(cs, here), scatterChart(cs, r.Points))
 	if ch, ok := curves(cs, here); ok {
 		r.Charts = append(r.Charts, ch)
 	}
@@ -50,17 +50,17 @@ func report(job compare.Job, cs []*configuration, here map[string][]Interval, ag
 // were.
 func goals(plain, packed []compare.Point, again bool) (g []compare.Goal) {
 	if len(plain) > 0 {
-		g = append(g, compare.Share("WAL bytes a transaction: 90 % of the intervals within 5 %", plain, 90, 0.05),
-			compare.Share("WAL bytes a transaction: all intervals within 10 %", plain, 100, 0.10))
+		g = append(g, compare.Share("WAL bytes per transaction: 90 % of intervals within 5 %", plain, 90, 0.05),
+			compare.Share("WAL bytes per transaction: all intervals within 10 %", plain, 100, 0.10))
 	}
 	if len(packed) > 0 {
-		g = append(g, compare.Share("WAL bytes a transaction, images compressed by pglz: 90 % of the intervals within 5 %", packed, 90, 0.05))
+		g = append(g, compare.Share("WAL bytes per transaction with pglz compression: 90 % of intervals within 5 %", packed, 90, 0.05))
 	}
-	reached := "the smallest configuration, loaded and run again, wrote something else"
+	reached := "a second run of the smallest configuration wrote a different volume"
 	if again {
-		reached = "the smallest configuration, loaded and run again, wrote the same"
+		reached = "a second run of the smallest configuration wrote the same volume"
 	}
-	return append(g, compare.Goal{Text: "volumes reproduce to the byte from the same seed", Met: again, Reached: reached})
+	return append(g, compare.Goal{Text: "the same seed gives exactly the same WAL volume", Met: again, Reached: reached})
 }
 
 // points are the quantities of one interval.
@@ -113,9 +113,10 @@ func kinds(cs []*configuration, here map[string][]Interval) compare.Table {
 		}
 	}
 	t := compare.Table{
-		Title:  "Kinds of records, over the first and last interval of each configuration",
-		Header: []string{"record", "there", "here", "bytes there", "here", "image bytes there", "here", "intervals equal to the byte"},
-		Right:  []int{1, 2, 3, 4, 5, 6, 7},
+		Title: "WAL by record type, over the first and last interval of each configuration",
+		Header: []string{"record", "PostgreSQL count", "tornpage count", "PostgreSQL bytes", "tornpage bytes",
+			"PostgreSQL image bytes", "tornpage image bytes", "intervals with an exact match"},
+		Right: []int{1, 2, 3, 4, 5, 6, 7},
 	}
 	num := func(n int64) string { return strconv.FormatInt(n, 10) }
 	for _, op := range slices.Sorted(maps.Keys(all)) {
@@ -128,12 +129,12 @@ func kinds(cs []*configuration, here map[string][]Interval) compare.Table {
 
 // scatterChart has a point an interval, a series a script.
 func scatterChart(cs []*configuration, all []compare.Point) compare.Chart {
-	ch := compare.Chart{Title: "WAL bytes a transaction", X: measured.ServerName + ", bytes", Y: "tornpage, bytes", LogX: true, LogY: true, Equal: true}
+	ch := compare.Chart{Title: "WAL bytes per transaction, all intervals", X: measured.ServerName + ", bytes", Y: "tornpage, bytes", LogX: true, LogY: true, Equal: true}
 	script := map[string]string{}
 	for _, c := range cs {
-		script[c.id] = c.script
-		if !slices.ContainsFunc(ch.Series, func(s compare.Series) bool { return s.Name == c.script }) {
-			ch.Series = append(ch.Series, compare.Series{Name: c.script})
+		script[c.id] = scriptLabel(c.script)
+		if !slices.ContainsFunc(ch.Series, func(s compare.Series) bool { return s.Name == script[c.id] }) {
+			ch.Series = append(ch.Series, compare.Series{Name: script[c.id]})
 		}
 	}
 	for _, p := range compare.Of(all, bytesTxn) {
@@ -145,13 +146,13 @@ func scatterChart(cs []*configuration, all []compare.Point) compare.Chart {
 
 // curves are the bytes since a checkpoint, added up.
 func curves(cs []*configuration, here map[string][]Interval) (compare.Chart, bool) {
-	ch := compare.Chart{Title: "WAL since the checkpoint", X: "transactions since the checkpoint", Y: "MB", LogX: true, LogY: true}
+	ch := compare.Chart{Title: "WAL since the checkpoint", X: "transactions since the checkpoint", Y: "WAL, MB", LogX: true, LogY: true}
 	const mb = 1e6
 	for _, c := range cs {
 		if c.every != curve {
 			continue
 		}
-		name := fmt.Sprintf("%s, scale %d, full-page writes %t", c.script, c.data.scale, c.fullPages)
+		name := c.workloadLabel() + ", " + c.imageLabel()
 		there, ours := compare.Series{Name: name + ", " + measured.ServerName, Line: true, Dashed: true}, compare.Series{Name: name + ", tornpage", Line: true}
 		var a, b float64
 		for i, p := range c.parts {
@@ -169,9 +170,10 @@ func curves(cs []*configuration, here map[string][]Interval) (compare.Chart, boo
 
 // notes are the mechanisms of what differs.
 var notes = []string{
-	"NEXTXID is this engine's own record of 30 bytes: it reserves XIDs, 1,024 at a time, where PostgreSQL finds the next one in records and checkpoints.",
-	"The first interval has one prune and one image more there: of a catalog page that the load left behind. The engine's catalog is one small table.",
-	"RUNNING_XACTS is logged there by the background writer, every 15 seconds of real time; no replica listens here.",
-	"With wal_compression = pglz images are up to 1 % smaller here, some bytes a page. The first row of a page, which the others repeat, has more zeros here: " +
-		"XIDs, command ids and LSNs are larger there after initdb and the load's other statements. (Inferred, not measured apart.)",
+	"NEXTXID is a 30-byte record that only tornpage writes. It reserves 1,024 XIDs at a time; PostgreSQL recovers the next XID " +
+		"from records and checkpoints.",
+	"In the first interval PostgreSQL prunes one more page and logs one more image, for a catalog page. tornpage's catalog is one small table.",
+	"PostgreSQL's background writer logs RUNNING_XACTS every 15 seconds. tornpage does not.",
+	"With wal_compression = pglz, tornpage's images are up to 1 % smaller. The likely cause, not measured separately, is that its " +
+		"XIDs, command IDs and LSNs are smaller and contain more zero bytes.",
 }

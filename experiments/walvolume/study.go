@@ -18,8 +18,8 @@ import (
 func Study() compare.Study {
 	return compare.Study{
 		Name:  "wal-volume",
-		Title: "Volume of the log under pgbench",
-		Asks:  "How many bytes of log does a transaction of pgbench write, for each distance between checkpoints, data set and access pattern?",
+		Title: "WAL volume under pgbench",
+		Asks:  "How much WAL does a pgbench transaction write, by checkpoint distance, data size and access pattern?",
 		Run:   run,
 	}
 }
@@ -46,7 +46,7 @@ func choose(job compare.Job) (cs []*configuration) {
 func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	cs := choose(job)
 	if len(cs) == 0 {
-		return nil, fmt.Errorf("wal-volume: no configuration is meant; the names are as tpcb_s1_ff100_ck0_fpwon_off_hoff_avoff_N500")
+		return nil, fmt.Errorf("wal-volume: no configuration matches --only; names look like tpcb_s1_ff100_ck0_fpwon_off_hoff_avoff_N500")
 	}
 	job.Plan(len(cs) + 1)
 	// Half of the memory of a large configuration comes while it runs: pages that
@@ -69,7 +69,7 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	job.Tell("once more")
+	job.Tell("repeat run")
 	return report(job, cs, here, again), nil
 }
 

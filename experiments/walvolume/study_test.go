@@ -101,5 +101,5 @@ func TestStudy(t *testing.T) {
 	require.Equal(t, a, again)
 	require.NoError(t, job.Journal.Close())
 	_, err = Study().Run(context.Background(), compare.Job{Only: []string{"no such"}})
-	require.ErrorContains(t, err, "no configuration is meant")
+	require.ErrorContains(t, err, "no configuration matches")
 }
