@@ -3,6 +3,7 @@ package wal
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 )
 
@@ -77,7 +78,8 @@ func (r *Reader) Position() Position { return r.pos }
 
 // Next returns the next record, valid until the next call. At the log's end
 // the error is an *EndOfLog; calling again looks at the source again, so a
-// growing log can be followed. Any other error is the source's.
+// growing log can be followed. An intact record that this package cannot decode
+// is errors.ErrUnsupported. Any other error is the source's.
 func (r *Reader) Next() (*Record, error) {
 	rec, err := r.next()
 	if err != nil {
@@ -126,6 +128,8 @@ func (r *Reader) length(p []byte, start LSN) (uint32, error) {
 	switch {
 	case n == 0:
 		return 0, r.end(start, "length 0: nothing was written here")
+	case n > MaxRecord && r.unchained && (len(p) < RecordHeader || r.prevMismatch(p) == ""):
+		return 0, r.unsupported(start, fmt.Errorf("record of %d bytes, at most %d", n, MaxRecord))
 	case n < RecordHeader || n > MaxRecord:
 		return 0, r.end(start, "length %d, want %d to %d", n, RecordHeader, MaxRecord)
 	case len(p) >= RecordHeader:
@@ -178,6 +182,9 @@ func (r *Reader) accept(b []byte, start, end LSN) (*Record, error) {
 	}
 	crc, err := r.rec.Decode(b, start, chain)
 	if err != nil {
+		if chainCRC(crc32.Checksum(b[RecordHeader:], castagnoli), chain, b) == le.Uint32(b[offCRC:]) {
+			return nil, r.unsupported(start, err)
+		}
 		return nil, r.end(start, "%v", err)
 	}
 	if r.rec.Rmgr == RmgrXLOG && r.rec.Op() == InfoSwitch && r.layout.Offset(end) != 0 {
@@ -207,6 +214,9 @@ func (r *Reader) page(at LSN) ([]byte, error) {
 	}
 	h, why := r.layout.checkHeader(p, at)
 	if why != "" {
+		if r.unchained && le.Uint16(p[offMagic:]) != pageMagic && LSN(le.Uint64(p[offPageAddr:])) == at {
+			return nil, r.unsupported(at, errors.New(why)) // another PostgreSQL version
+		}
 		return nil, r.end(at, "%s", why)
 	}
 	r.header, r.found = at, h
@@ -231,6 +241,12 @@ func (r *Reader) load(at LSN) error {
 		return r.end(at, "the file ends, or is not there")
 	}
 	return nil
+}
+
+// unsupported reports valid WAL that cannot be read. Taking it for the end of the
+// log would silently drop every later record.
+func (r *Reader) unsupported(at LSN, reason error) error {
+	return fmt.Errorf("%s offset %d: %w: %w", r.layout.SegmentName(r.layout.Segment(at)), r.layout.Offset(at), errors.ErrUnsupported, reason)
 }
 
 func (r *Reader) end(at LSN, format string, args ...any) error {
