@@ -100,7 +100,7 @@ func isClient(process string) bool {
 
 // causes orders checks from what goes wrong first to what only shows it: a torn
 // page may lose a commit, and a lost commit breaks the order of reads.
-var causes = []string{"panic", "pages", "durable", "watermarks", "integrity", "dirty", "ledger", "views", "isolation", "linear", "service", "progress"}
+var causes = []string{"panic", "pages", "durable", "watermarks", "integrity", "dirty", "ledger", "contents", "consistency", "views", "isolation", "linear", "service", "progress"}
 
 func cause(check string) int {
 	if i := slices.Index(causes, check); i >= 0 {

@@ -13,10 +13,13 @@ import (
 	"tornpage/experiments/design/streaming"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/bank"
+	"tornpage/experiments/workload/ingest"
 	"tornpage/experiments/workload/isolation"
 	"tornpage/experiments/workload/mixed"
 	"tornpage/experiments/workload/register"
+	"tornpage/experiments/workload/sysbench"
 	"tornpage/experiments/workload/tpcb"
+	"tornpage/experiments/workload/tpcc"
 )
 
 // Designs lists the built-in storage designs.
@@ -40,6 +43,9 @@ func Workloads() []scenario.Workload {
 		tpcb.Workload(),
 		mixed.Workload(),
 		isolation.Workload(),
+		tpcc.Workload(),
+		sysbench.Workload(),
+		ingest.Workload(),
 	}
 }
 

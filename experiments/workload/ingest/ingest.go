@@ -1,0 +1,126 @@
+// Package ingest is a bulk-ingest workload: each transaction appends a batch of
+// rows to one table, which starts empty. Rows are pipelined inserts, each with its
+// own WAL record, as with INSERT rather than COPY in PostgreSQL.
+package ingest
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"tornpage/engine/host"
+	"tornpage/engine/row"
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/workload/internal/oltp"
+	"tornpage/experiments/workload/session"
+)
+
+// Workload returns the workload "ingest".
+func Workload() scenario.Workload {
+	own := scenario.Declare(readConfig)
+	return oltp.Define(scenario.Workload{
+		Name:     "ingest",
+		About:    "bulk ingest: batches of inserts with sequential or random keys",
+		Settings: slices.Concat(own, scenario.Common("rate")),
+		Params:   oltp.Params(own),
+	}, newSuite)
+}
+
+type config struct {
+	batchRows, payloadBytes int64
+	randomKeys, indexed     bool
+}
+
+func readConfig(v *scenario.Values) config {
+	return config{
+		batchRows:    v.Param("ingest.rows", "rows per transaction").Draw("3", "6").Measured("100").Runtime().Int(3, 1, 100_000),
+		payloadBytes: v.Param("ingest.bytes", "payload bytes per row").Draw("100", "1500").Runtime().Int(100, 0, 8000),
+		randomKeys: v.Param("ingest.order", "order of the primary keys").
+			Draw("sequential", "random").Runtime().Choice("sequential", "sequential", "random") == "random",
+		indexed: v.Param("ingest.index", "add a secondary index on a column with 1,000 distinct values").Draw("off", "on").Bool(false),
+	}
+}
+
+// Column numbers.
+const (
+	colID = iota
+	colBatch
+	colLine
+	colSource
+)
+
+const sources = 1000
+
+type workload struct {
+	config
+	env     *scenario.Env
+	events  *row.Table
+	batches oltp.CommitCounter
+}
+
+func newSuite(env *scenario.Env) (*oltp.Suite, error) {
+	w := &workload{config: readConfig(env.Values), env: env}
+	w.events = &row.Table{Name: "events", Indexes: []row.Index{session.PrimaryKey("events_pkey", colID)}, Columns: []row.Column{
+		session.Int8Column("id"), session.Int8Column("batch"),
+		{Name: "line", Type: row.Int4}, {Name: "source", Type: row.Int4}, {Name: "payload", Type: row.Text},
+	}}
+	if w.indexed {
+		w.events.Indexes = append(w.events.Indexes, oltp.Index("events_source", colSource))
+	}
+	const maxCheckedRows = 50_000
+	if rows := w.batchRows * int64(env.Settings.Ops); env.Mode != scenario.Measured && rows > maxCheckedRows {
+		return nil, fmt.Errorf("a checked run inserts at most %d rows, not %d; lower ops or ingest.rows, or use tornpage study", maxCheckedRows, rows)
+	}
+	return &oltp.Suite{Tables: []scenario.Table{{Def: w.events}}, Types: []string{"batch"}, Pipeline: true,
+		GrowthBytes: w.batchRows * (w.payloadBytes + 100), Run: w.run, Check: w.check}, nil
+}
+
+// row computes a row from its position, so that check can compute it again.
+func (w *workload) row(batch, line int64) [5]row.Value {
+	id := uint64(batch*w.batchRows + line)
+	r := host.NewRand(host.Mix(id))
+	if w.randomKeys {
+		id = host.Mix(id) // a bijection, so keys stay unique
+	}
+	return [...]row.Value{row.NewInt8(int64(id)), row.NewInt8(batch), oltp.Int(line), oltp.Int(oltp.Between(&r, 1, sources)),
+		{Kind: row.Text, B: oltp.RandomText(&r, oltp.Alphanumeric, w.payloadBytes)}}
+}
+
+func (w *workload) run(r *host.Rand, tx *oltp.Tx) int {
+	for line := range w.batchRows {
+		values := w.row(tx.ID, line)
+		tx.Insert(w.events, values[:]...)
+	}
+	if w.env.Mode != scenario.Measured && r.Chance(1, 8) { // leaves dead rows for vacuum
+		tx.Rollback()
+		return 0
+	}
+	if w.batches.Commit(tx); tx.Err() == nil {
+		w.env.Metrics.Add("rows", uint64(w.batchRows))
+	}
+	return 0
+}
+
+// check verifies that every row is intact and every batch is complete.
+func (w *workload) check(scan oltp.Scanner, final bool) (err error) {
+	rows := map[int64]int64{} // by batch
+	scan(w.events, nil, func(got []row.Value) {
+		rows[got[colBatch].N]++
+		want := w.row(got[colBatch].N, got[colLine].N)
+		if err == nil && slices.CompareFunc(got, want[:], row.Compare) != 0 {
+			err = fmt.Errorf("the row with id %d differs from what was inserted", got[colID].N)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	for _, batch := range slices.Sorted(maps.Keys(rows)) {
+		if rows[batch] != w.batchRows {
+			return fmt.Errorf("batch %d has %d rows, want %d", batch, rows[batch], w.batchRows)
+		}
+	}
+	if final {
+		return w.batches.Check("batches", int64(len(rows)))
+	}
+	return nil
+}

@@ -1,0 +1,142 @@
+// Package oltp runs one set of transactions both as a checked workload and as a
+// benchmark.
+//
+// A Suite describes tables, transactions and consistency conditions. Transactions
+// issue their statements through a Tx. In a measured run that is all.
+//
+// In a checked run a Tx also records its writes, and inserts its ID into the
+// table "journal" before it commits. An audit reads all tables in one snapshot.
+// The journal says which transactions took effect, even where the client never
+// learned the outcome. Three checks follow:
+//
+//	ledger       the journal has every acknowledged commit and no aborted one
+//	contents     replaying the journal's transactions gives exactly the rows read
+//	consistency  the suite's own conditions hold
+//
+// Transactions are replayed in the order in which they sent their commits. Each
+// holds all its row locks at that moment, so that is the order of conflicting writes.
+package oltp
+
+import (
+	"cmp"
+	"fmt"
+
+	"tornpage/engine/db"
+	"tornpage/engine/host"
+	"tornpage/engine/row"
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/workload/session"
+	"tornpage/faults"
+)
+
+// Suite is a workload in one run.
+type Suite struct {
+	Tables             []scenario.Table
+	Types              []string
+	Bytes, GrowthBytes int64 // as in scenario.Benchmark
+	// Pipeline sends statements together until a result is needed. Otherwise each
+	// takes a round trip.
+	Pipeline bool
+	// Run executes a transaction up to its Commit or Rollback and returns its
+	// index in Types.
+	Run func(*host.Rand, *Tx) int
+	// Check verifies the consistency conditions of one snapshot. With final set,
+	// the clients of a measured run have stopped, and it also verifies that their
+	// acknowledged commits are there.
+	Check func(scan Scanner, final bool) error
+}
+
+// Scanner passes the given columns of every row of a table to each, in any order.
+// Its creator reports read errors.
+type Scanner func(table *row.Table, columns []int, each func([]row.Value))
+
+// Define completes a workload with the driver and the benchmark of a suite.
+func Define(w scenario.Workload, newSuite func(*scenario.Env) (*Suite, error)) scenario.Workload {
+	w.Requires, w.AuditsPast = scenario.Tables|scenario.RepeatableRead, true
+	build := func(env *scenario.Env) (*Suite, error) {
+		s, err := newSuite(env)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", w.Name, err)
+		}
+		for _, t := range s.Tables {
+			t.Def.Fill = env.Settings.Fill
+			for i := range t.Def.Indexes {
+				t.Def.Indexes[i].Fill = env.Settings.Fill
+			}
+			if err := t.Def.Validate(); err != nil {
+				return nil, err
+			}
+		}
+		return s, nil
+	}
+	w.New = func(env *scenario.Env) (scenario.Driver, error) {
+		s, err := build(env)
+		if err != nil {
+			return nil, err
+		}
+		return newDriver(env, s)
+	}
+	w.Benchmark = func(env *scenario.Env) (*scenario.Benchmark, error) {
+		s, err := build(env)
+		if err != nil {
+			return nil, err
+		}
+		return s.benchmark(), nil
+	}
+	return w
+}
+
+// Params returns what seeds draw for a workload with the given settings of its own.
+func Params(own []scenario.Setting) []faults.Dim {
+	return append([]faults.Dim{{Key: "clients", Values: []string{"4", "2", "8"}}, {Key: "ops", Values: []string{"120"}}}, scenario.Dims(own)...)
+}
+
+func (s *Suite) benchmark() *scenario.Benchmark {
+	var lastID int64
+	return &scenario.Benchmark{
+		Tables: s.Tables, Types: s.Types, Bytes: s.Bytes, GrowthBytes: s.GrowthBytes, Verify: s.verify,
+		Client: func(int) scenario.Transaction {
+			tx := &Tx{pipeline: s.Pipeline}
+			return func(r *host.Rand, conn *db.Conn) (int, error) {
+				lastID++
+				tx.begin(conn, lastID, db.ReadCommitted)
+				kind := s.Run(r, tx)
+				return kind, tx.err
+			}
+		},
+	}
+}
+
+func (s *Suite) verify(conn *db.Conn) error {
+	err := conn.Begin(db.RepeatableRead)
+	violation := s.Check(func(table *row.Table, columns []int, each func([]row.Value)) {
+		if err == nil {
+			err = session.ScanAll(conn, db.Stmt{Kind: db.Scan, Table: table.Name, Heap: true, Columns: columns}, new(db.Token), each)
+		}
+	}, true)
+	return cmp.Or(err, violation, conn.Rollback())
+}
+
+// CommitCounter bounds how many transactions of one type a database may hold.
+type CommitCounter struct{ acknowledged, inDoubt int64 }
+
+// Commit commits and counts a transaction.
+func (c *CommitCounter) Commit(tx *Tx) {
+	c.inDoubt++ // stays if the client dies while it waits
+	switch tx.Commit().Status {
+	case db.Committed:
+		c.acknowledged++
+		c.inDoubt--
+	case db.Aborted:
+		c.inDoubt--
+	}
+}
+
+// Check returns an error if found is not a possible number of commits.
+func (c *CommitCounter) Check(what string, found int64) error {
+	if found < c.acknowledged || found > c.acknowledged+c.inDoubt {
+		return fmt.Errorf("the database holds %d %s, but %d were acknowledged and %d more have an unknown outcome",
+			found, what, c.acknowledged, c.inDoubt)
+	}
+	return nil
+}

@@ -1,0 +1,77 @@
+package sysbench
+
+import (
+	"fmt"
+	"hash/crc32"
+	"slices"
+
+	"tornpage/engine/db"
+	"tornpage/engine/row"
+	"tornpage/experiments/workload/internal/oltp"
+)
+
+// writeLog remembers which values column c may have, in memory that grows with
+// the table and not with the length of the run.
+type writeLog struct {
+	latest  map[rowID]acknowledgedWrite
+	inDoubt map[write]bool
+}
+
+type write struct {
+	row      rowID
+	checksum uint32
+}
+
+type acknowledgedWrite struct {
+	lsn      db.Token
+	checksum uint32
+}
+
+func newWriteLog() writeLog { return writeLog{map[rowID]acknowledgedWrite{}, map[write]bool{}} }
+
+func (l *writeLog) begin(at rowID, c row.Value) write {
+	w := write{at, crc32.ChecksumIEEE(c.B)}
+	l.inDoubt[w] = true
+	return w
+}
+
+func (l *writeLog) end(w write, o db.Outcome, foundRow bool) {
+	if o.Status != db.Unknown {
+		delete(l.inDoubt, w)
+	}
+	if o.Status == db.Committed && foundRow && o.Token >= l.latest[w.row].lsn {
+		l.latest[w.row] = acknowledgedWrite{o.Token, w.checksum}
+	}
+}
+
+// isCurrent reports whether c is the row's last acknowledged value, or one in doubt.
+func (w *workload) isCurrent(at rowID, c row.Value) bool {
+	got := write{at, crc32.ChecksumIEEE(c.B)}
+	want, written := w.writes.latest[at]
+	if !written {
+		want.checksum = crc32.ChecksumIEEE(w.initialRow(at)[colC].B)
+	}
+	return got.checksum == want.checksum || w.writes.inDoubt[got]
+}
+
+// check verifies that each table has every key exactly once.
+func (w *workload) check(scan oltp.Scanner, final bool) (err error) {
+	for t, table := range w.tables {
+		seen := make([]bool, w.rows)
+		scan(table, []int{colID, colC}, func(v []row.Value) {
+			switch id := v[0].N; {
+			case err != nil:
+			case id < 1 || id > w.rows || seen[id-1]:
+				err = fmt.Errorf("table %s has an extra row with id %d", table.Name, id)
+			case final && !w.isCurrent(rowID{int64(t), id}, v[1]):
+				err = fmt.Errorf("table %s, id %d: column c does not have its last acknowledged value", table.Name, id)
+			default:
+				seen[id-1] = true
+			}
+		})
+		if missing := slices.Index(seen, false); err == nil && missing >= 0 {
+			err = fmt.Errorf("table %s is missing the row with id %d", table.Name, missing+1)
+		}
+	}
+	return err
+}
