@@ -38,6 +38,7 @@ func (x *run) estimateMemory() int64 {
 	}
 	clients := float64(s.Clients)
 	total := baseline + pools*float64(s.Compute.Pool.Frames)*page.Size + clients*perSession
+	total += float64(s.Local.WALBuffer) + copies*float64(s.Local.SegmentSize)
 	b, bulk := x.work.(*benchmarkDriver)
 	if !bulk {
 		rowBytes := float64(2*s.Value + 100)

@@ -20,6 +20,7 @@ import (
 	"tornpage/experiments/workload/sysbench"
 	"tornpage/experiments/workload/tpcb"
 	"tornpage/experiments/workload/tpcc"
+	"tornpage/internal/suggest"
 )
 
 // Designs lists the built-in storage designs.
@@ -101,7 +102,7 @@ func Scenarios() (all []Scenario) {
 
 // Find returns the scenario named DESIGN/WORKLOAD.
 func Find(name string) (Scenario, error) {
-	switch name {
+	switch name = strings.ToLower(name); name {
 	case demoName:
 		return demoTornPage(), nil
 	case "quorum/failover":
@@ -118,6 +119,9 @@ func Find(name string) (Scenario, error) {
 	design, workload, _ := strings.Cut(name, "/")
 	if d, w := slices.Index(designs, design), slices.Index(workloads, workload); d >= 0 && w >= 0 {
 		return composeBuiltin(r.designs[d], r.workloads[w])
+	}
+	if d, w := suggest.Closest(design, designs), suggest.Closest(workload, workloads); d != "" && w != "" {
+		return Scenario{}, fmt.Errorf("no scenario is named %q; did you mean %q?", name, d+"/"+w)
 	}
 	return Scenario{}, fmt.Errorf("no scenario is named %q; write DESIGN/WORKLOAD, such as local/register\ndesigns: %s\nworkloads: %s",
 		name, strings.Join(designs, ", "), strings.Join(workloads, ", "))

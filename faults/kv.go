@@ -151,15 +151,15 @@ func Parsed[T any](v *Values, key string, def T, parse func(string) (T, error)) 
 }
 
 // Err returns the first error of the getters called so far, or an error about
-// a key that none of them asked for, with the keys that are known.
+// a key that none of them asked for, with the closest known key.
 func (v *Values) Err() error {
 	if v.err != nil {
 		return v.err
 	}
-	for _, kv := range v.kvs {
+	for i, kv := range v.kvs {
 		if !slices.Contains(v.known, kv.Key) {
 			keys := slices.Sorted(slices.Values(v.known))
-			return fmt.Errorf("%s: unknown key %q%s; known: %s", v.line, kv.Key, suggest.DidYouMean(kv.Key, keys), list(slices.Compact(keys)))
+			return &partError{part{v.line, i + 1}, fmt.Errorf("%s: %w", v.line, suggest.Unknown("key", kv.Key, slices.Compact(keys)))}
 		}
 	}
 	return nil

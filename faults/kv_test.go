@@ -37,7 +37,7 @@ func TestValuesErrors(t *testing.T) {
 		`config: k: invalid size "x": expected bytes`: func(v *faults.Values) { v.Bytes("k", 0, 0, 1) },
 		`config: k: invalid duration "x": expected`:   func(v *faults.Values) { v.Duration("k", 0, 0, 1) },
 		`config: k: invalid rate "x"`:                 func(v *faults.Values) { v.Rate("k", 0) },
-		`config: unknown key "k"; known: clients, ops`: func(v *faults.Values) {
+		`config: unknown key "k"; available: clients, ops`: func(v *faults.Values) {
 			v.Int("ops", 1, 0, 9)
 			v.Int("clients", 1, 0, 9)
 			v.Int("ops", 1, 0, 9)
@@ -49,7 +49,7 @@ func TestValuesErrors(t *testing.T) {
 	}
 	v := faults.NewValues("scenario", []faults.KV{{"client", "9"}})
 	require.Equal(t, int64(1), v.Int("clients", 1, 0, 8))
-	require.EqualError(t, v.Err(), `scenario: unknown key "client"; did you mean "clients"?; known: clients`)
+	require.EqualError(t, v.Err(), `scenario: unknown key "client"; did you mean "clients"?`)
 	v = faults.NewValues("scenario", []faults.KV{{"clients", "9"}})
 	require.Equal(t, int64(1), v.Int("clients", 1, 0, 8), "a bad value leaves the default")
 	require.EqualError(t, v.Err(), `scenario: clients: 9 is outside the valid range (0 to 8)`)

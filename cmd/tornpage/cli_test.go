@@ -45,7 +45,7 @@ func call(args ...string) (stdout, stderr string, code int) {
 }
 
 // scenarios is the list of all of them, which grows.
-var scenarios = regexp.MustCompile(`there are local/.*`)
+var scenarios = regexp.MustCompile(`(designs|workloads): .*`)
 
 // Conversations with the command line. "file NAME" writes a file, "tornpage
 // ARGS" runs a command; "first-line" leaves out the numbers that are the
@@ -83,7 +83,7 @@ func conversation(d *datadriven.TestData) string {
 			b.WriteString("! " + l)
 		}
 	}
-	return scenarios.ReplaceAllString(b.String(), "there are ...") + fmt.Sprintf("exit %d\n", code)
+	return scenarios.ReplaceAllString(b.String(), "$1: ...") + fmt.Sprintf("exit %d\n", code)
 }
 
 const testScenario = "local/register"

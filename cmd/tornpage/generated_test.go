@@ -16,6 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
 )
 
 const (
@@ -28,6 +30,7 @@ func TestGenerated(t *testing.T) {
 	t.Chdir("../..")
 	for file, want := range map[string]string{
 		"docs/cli.md":               commandReference(),
+		"docs/settings.md":          settingsReference(),
 		"experiments/marknames.txt": strings.Join(marksInSource(t), "\n") + "\n",
 	} {
 		if flag.Lookup("rewrite").Value.String() == "true" { // datadriven's flag
@@ -80,6 +83,66 @@ func commandHelp(c *cobra.Command) string {
 		parts = append(parts, "Examples:\n"+c.Example)
 	}
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), "\n\n")
+}
+
+const settingsIntroduction = "Give a setting as `--set KEY=VALUE`, or in a [plan](plans.md) on the line shown below. `tornpage list SCENARIO` prints the\n" +
+	"settings of one scenario, with the values that seeds draw and its workload's own defaults for studies. A setting that does not\n" +
+	"apply to the scenario gives a warning.\n\n" +
+	"Defaults are tiny, so that short runs reach evictions, page splits and checkpoints. Studies use the realistic value in parentheses.\n" +
+	"A PostgreSQL name is accepted in place of the key, with PostgreSQL's units: `shared_buffers=1MB` means `pool.pages=128`.\n"
+
+// settingsReference lists each setting once, under the designs or workloads that declare it.
+func settingsReference() string {
+	var all []scenario.Setting
+	owners := map[string][]string{}
+	declare := func(owner string, settings []scenario.Setting) {
+		for _, s := range settings {
+			if owners[s.Key] == nil {
+				all = append(all, s)
+			}
+			if !slices.Contains(owners[s.Key], owner) && !slices.Contains(owners[s.Key], "All scenarios") {
+				owners[s.Key] = append(owners[s.Key], owner)
+			}
+		}
+	}
+	declare("All scenarios", scenario.Universal())
+	for _, d := range experiments.Designs() {
+		declare("`"+d.Name+"/*`", d.Settings)
+	}
+	for _, w := range experiments.Workloads() {
+		declare("`*/"+w.Name+"`", w.Settings)
+	}
+	var headings []string
+	rows := map[string]string{}
+	for _, s := range all {
+		heading := strings.Join(owners[s.Key], ", ")
+		if s.Needs.Has(scenario.Tables) {
+			heading += " with tables and indexes"
+		}
+		if rows[heading] == "" {
+			headings = append(headings, heading)
+		}
+		rows[heading] += settingRow(s)
+	}
+	page := "# Settings reference\n\n" + generatedNotice + settingsIntroduction
+	for _, heading := range headings {
+		page += "\n## " + heading + "\n\n| Key | Line | Default | Values | Meaning |\n|---|---|---|---|---|\n" + rows[heading]
+	}
+	return page
+}
+
+func settingRow(s scenario.Setting) string {
+	if s.Measured != "" && s.Measured != s.Default {
+		s.Default += " (" + s.Measured + ")"
+	}
+	if s.Modes == scenario.Measured {
+		s.Help += " (measured runs only)"
+	}
+	if names := faults.PostgresNames(s.Key); names != nil {
+		s.Help += ". PostgreSQL: `" + strings.Join(names, "`, `") + "`"
+	}
+	escape := strings.NewReplacer("|", `\|`, "*", `\*`, "<", "&lt;").Replace
+	return fmt.Sprintf("| `%s` | %s | %s | %s | %s |\n", s.Key, s.Line, s.Default, escape(s.Range), escape(s.Help))
 }
 
 var (

@@ -57,7 +57,10 @@ func (g *given) scenario() (experiments.Scenario, error) {
 	sc, err := experiments.Find(g.plan.Scenario)
 	switch {
 	case err == nil:
-		if err := experiments.CheckPlan(g.plan); err != nil {
+		if _, err := checkMemory(sc, g.plan); err != nil {
+			return sc, &exit{exitUsage, g.locate(err)}
+		}
+		if err := sc.CheckPlan(g.plan); err != nil {
 			return sc, usage(g.locate(err), "try: tornpage list "+sc.Name)
 		}
 		return sc, nil

@@ -151,7 +151,10 @@ func (a *app) checkHunt(sc experiments.Scenario, f *huntFlags) error {
 	case f.jobs < 1:
 		return usage(fmt.Errorf("--jobs %d: want at least 1", f.jobs), "the default is one per core")
 	}
-	_, err := f.drawn(sc, f.seed)
+	p, err := f.drawn(sc, f.seed)
+	if err == nil {
+		f.jobs, err = a.preflight(sc, p, f.jobs)
+	}
 	return err
 }
 
@@ -324,7 +327,7 @@ func (a *app) explain(ctx context.Context, sc experiments.Scenario, f *huntFlags
 func (f *runFlags) again() string {
 	var b strings.Builder
 	for _, kv := range f.set {
-		b.WriteString(" --set " + kv)
+		b.WriteString(" --set " + quoted(kv))
 	}
 	if f.strategy != experiments.Strategies()[0].Name() {
 		b.WriteString(" --strategy " + f.strategy)

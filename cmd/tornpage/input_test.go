@@ -32,6 +32,8 @@ func TestTypedSettings(t *testing.T) {
 	require.True(t, read("value-upper.plan").Local.FullPageWrites)
 	stdout, _ := expectExit(t, exitClean, "plan print compound-time.plan")
 	require.Regexp(t, `at 60500ms +quiet`, stdout)
+	stdout, _ = expectExit(t, exitClean, "plan print size-kB.plan --set Shared_Buffers='1MB' --set full_page_writes=OFF")
+	require.Contains(t, stdout, "pool.pages=128 fpw=off")
 }
 
 func TestErrorsNameTheLine(t *testing.T) {
@@ -43,6 +45,7 @@ func TestErrorsNameTheLine(t *testing.T) {
 		"replay wrong-line.plan":    `wrong-line.plan:2:46: setting "wal.kept" belongs on a config line`,
 		"replay edited.bundle":      `edited.bundle:13:31: config: fpw: "of" is neither on nor off`,
 		"plan check mark-typo.plan": typo,
+		"run Local/regster":         `did you mean "local/register"?`,
 		"replay bom.plan --untl 3":  `did you mean "--until"?`,
 	} {
 		_, stderr := expectExit(t, exitUsage, line)

@@ -10,7 +10,7 @@ import (
 )
 
 // interruptGrace is how long interrupted work gets to return its partial result.
-const interruptGrace = 500 * time.Millisecond
+var interruptGrace = 500 * time.Millisecond
 
 var errInterrupted error = &exit{exitUnknown, errors.New("interrupted")}
 

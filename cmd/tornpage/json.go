@@ -58,6 +58,8 @@ type runJSON struct {
 	Marks       map[string]uint64 `json:"marks"`
 	Warnings    []string          `json:"warnings,omitempty"`
 	Load        []loadJSON        `json:"load,omitempty"`
+	Performance *performance      `json:"performance,omitempty"`
+	Interrupted bool              `json:"interrupted,omitempty"`
 	Long        *longJSON         `json:"long,omitempty"`
 }
 
@@ -75,7 +77,7 @@ func jsonOf(m *experiments.Measured, wall time.Duration, file string) *runJSON {
 		Hash: fmt.Sprintf("%016x", m.Hash), Events: m.Events, VirtualNS: int64(m.Virtual), WallNS: int64(wall),
 		Steps: len(m.Plan.Steps), Unfired: []int{}, Operations: outcomes(experiments.OutcomesOf(m.History)),
 		Struck: map[string]uint64{}, Kills: m.Kills, PowerOffs: m.PowerOffs, Torn: m.Torn, Refusals: len(m.Refusals),
-		Marks: m.Marks, Warnings: warnings(m),
+		Marks: m.Marks, Warnings: warnings(m), Performance: performanceOf(m.Measurement), Interrupted: m.Interrupted,
 	}
 	for _, i := range m.Unfired {
 		j.Unfired = append(j.Unfired, i+1)

@@ -34,7 +34,7 @@ type scenarioJSON struct {
 func listCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list [SCENARIO]",
-		Short: "List scenarios and kinds of fault; or one scenario's settings, budget and marks",
+		Short: "List designs, workloads and faults, or the settings of one scenario",
 		Args:  cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			all := experiments.Scenarios()

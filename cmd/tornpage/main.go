@@ -16,6 +16,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/validate"
 	"tornpage/internal/outfile"
+	"tornpage/internal/sysmem"
 )
 
 // The exit codes; see K2.
@@ -101,6 +102,10 @@ func main() {
 	if os.Getenv("GOGC") == "" {
 		// Worlds are small and short: a larger heap saves a fifth of a hunt.
 		debug.SetGCPercent(400)
+	}
+	if os.Getenv("GOMEMLIMIT") == "" {
+		// Collect earlier than that when memory runs short.
+		debug.SetMemoryLimit(sysmem.Available() / 4 * 3)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	// A later Ctrl-C kills the process. Wrappers such as timeout(1) deliver the first one twice.

@@ -34,6 +34,9 @@ func planCheck(a *app) *cobra.Command {
 					}
 				} else if !a.json {
 					fmt.Fprintln(a.out, c.line(a))
+					for _, text := range c.Warnings {
+						a.warn("%s: %s", file, text)
+					}
 				}
 				found = append(found, c)
 			}
@@ -53,13 +56,14 @@ func planCheck(a *app) *cobra.Command {
 
 // checkJSON is what plan check says of one file.
 type checkJSON struct {
-	File     string `json:"file"`
-	Scenario string `json:"scenario,omitempty"`
-	Seed     uint64 `json:"seed"`
-	Steps    int    `json:"steps"`
-	Within   bool   `json:"within_budget"`
-	Why      string `json:"beyond,omitempty"`
-	Error    string `json:"error,omitempty"`
+	File     string   `json:"file"`
+	Scenario string   `json:"scenario,omitempty"`
+	Seed     uint64   `json:"seed"`
+	Steps    int      `json:"steps"`
+	Within   bool     `json:"within_budget"`
+	Why      string   `json:"beyond,omitempty"`
+	Error    string   `json:"error,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
 	err      error
 }
 
@@ -82,6 +86,7 @@ func checkPlan(file string) checkJSON {
 		c.err = usage(g.locate(err), "try: tornpage list "+p.Scenario)
 		return c
 	}
+	c.Warnings = planWarnings(sc, p)
 	c.Within, c.Why = faults.Within(p, sc.Budget)
 	return c
 }

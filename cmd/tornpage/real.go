@@ -35,7 +35,13 @@ func (a *app) deploy(ctx context.Context, sc experiments.Scenario, f *runFlags) 
 	if err != nil {
 		return err
 	}
+	if _, err := a.preflight(sc, p, 1); err != nil {
+		return err
+	}
 	d, err := experiments.Deploy(ctx, p, experiments.DeployOptions{})
+	if err != nil && ctx.Err() != nil {
+		return errInterrupted
+	}
 	if err != nil {
 		return unknown(err, "a real run needs free TCP ports on the loopback interface and a place for temporary files")
 	}

@@ -1,11 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"runtime"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -50,7 +50,7 @@ faults and WAL positions.`,
 			if err := f.until.check(); err != nil {
 				return err
 			}
-			g, err := readGiven(args[0])
+			g, err := interruptible(c.Context(), func() (*given, error) { return readGiven(args[0]) })
 			if err != nil {
 				return err
 			}
@@ -59,9 +59,9 @@ faults and WAL positions.`,
 			}
 			switch {
 			case f.until.stop > 0:
-				return a.debug(g, f.until.stop)
+				return abandonOnInterrupt(c.Context(), func() error { return a.debug(g, f.until.stop) })
 			case f.until.event > 0:
-				return a.until(c, g, &f.until)
+				return abandonOnInterrupt(c.Context(), func() error { return a.until(c, g, &f.until) })
 			}
 			return a.replay(c.Context(), g, &f)
 		},
@@ -78,8 +78,7 @@ faults and WAL positions.`,
 // replayed is what became of a run that was repeated.
 type replayed struct {
 	*given
-	m        *experiments.Measured
-	wall     time.Duration
+	simulation
 	expected experiments.Expected
 	answer   experiments.Answer // "" if the file expects nothing
 	moved    bool               // it is known to be another run than the file's
@@ -106,18 +105,24 @@ func (a *app) replay(ctx context.Context, g *given, f *replayFlags) error {
 	if r.expected, said, err = experiments.ExpectedOf(g.plan); err != nil {
 		return usage(fmt.Errorf("%s: %w", g.file, err), "fix or remove the comment")
 	}
-	var course *bundle.Course
-	if r.m, course, r.wall, err = a.recorded(sc, g.plan, w); err != nil {
+	if _, err := a.preflight(sc, g.plan, 1); err != nil {
 		return err
 	}
-	if err := a.equalToItself(sc, g, course); err != nil {
+	if r.simulation, err = a.simulate(ctx, sc, g.plan, w, true); err != nil {
+		return err
+	}
+	if err := a.equalToItself(ctx, sc, g, r.course); ctx.Err() != nil {
+		return a.reportInterrupted(r.simulation, w)
+	} else if err != nil {
 		return err
 	}
 	if said {
 		r.answer = r.expected.Judge(r.m)
 	}
 	code := codeOf(r.m.Worst().Result)
-	if c, err := r.compare(ctx, sc, course); err != nil {
+	if c, err := r.compare(ctx, sc, r.course); ctx.Err() != nil {
+		return a.reportInterrupted(r.simulation, w)
+	} else if err != nil {
 		return unknown(err, "run it again")
 	} else if c != exitClean {
 		code = c
@@ -129,32 +134,14 @@ func (a *app) replay(ctx context.Context, g *given, f *replayFlags) error {
 	return ended(code)
 }
 
-// recorded runs a plan and keeps its course.
-func (a *app) recorded(sc experiments.Scenario, p faults.Plan, w *watchFlags) (*experiments.Measured, *bundle.Course, time.Duration, error) {
-	opt, closeTrace, err := w.options(a)
-	if err != nil {
-		return nil, nil, 0, err
-	}
-	recorder, opt := bundle.NewRecorder(opt)
-	done := w.long(a, p, &opt)
-	begin := a.now()
-	m, err := sc.Measure(p, opt)
-	wall := a.now().Sub(begin)
-	done()
-	if err != nil {
-		return nil, nil, 0, usage(err, "try: tornpage list "+p.Scenario)
-	}
-	return m, recorder.Course(), wall, closeTrace()
-}
-
 // equalToItself runs the plan once more: whatever the code is, it must give the
 // same events again.
-func (a *app) equalToItself(sc experiments.Scenario, g *given, first *bundle.Course) error {
-	recorder, opt := bundle.NewRecorder(experiments.Options{})
-	if _, err := sc.Measure(g.plan, opt); err != nil {
-		return err
+func (a *app) equalToItself(ctx context.Context, sc experiments.Scenario, g *given, first *bundle.Course) error {
+	second, err := a.simulate(ctx, sc, g.plan, &watchFlags{}, true)
+	if err != nil || second.m.Interrupted {
+		return cmp.Or(err, errInterrupted)
 	}
-	split, differs := first.Split(recorder.Course())
+	split, differs := first.Split(second.course)
 	if !differs {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
 	"runtime"
@@ -61,7 +62,7 @@ audits. Memory use stays constant. See the settings rate and history.keep.`,
 			if c.Flags().Changed("seeds") || f.csv != "" {
 				return a.hunt(c.Context(), sc, &huntFlags{runFlags: f})
 			}
-			return a.one(sc, &f)
+			return a.one(c.Context(), sc, &f)
 		},
 	}
 	f.addPlanFlags(c)
@@ -135,7 +136,7 @@ func (f *runFlags) change(p faults.Plan) (faults.Plan, error) {
 }
 
 // one runs one seed.
-func (a *app) one(sc experiments.Scenario, f *runFlags) error {
+func (a *app) one(ctx context.Context, sc experiments.Scenario, f *runFlags) error {
 	p, err := f.planOf(sc)
 	if err == nil {
 		p, err = f.change(p)
@@ -147,18 +148,24 @@ func (a *app) one(sc experiments.Scenario, f *runFlags) error {
 	if f.length > 0 {
 		f.watch.load.again += fmt.Sprintf(" --for %v", f.length)
 	}
-	m, wall, err := a.measure(p, &f.watch)
+	if _, err := a.preflight(sc, p, 1); err != nil {
+		return err
+	}
+	s, err := a.simulate(ctx, sc, p, &f.watch, false)
 	if err != nil {
 		return err
 	}
-	file := ""
+	if s.m.Interrupted {
+		return a.reportInterrupted(s, &f.watch)
+	}
+	m, file := s.m, ""
 	if !m.Worst().Green() {
 		file = a.save(f.out, m)
 	}
 	if !a.json {
 		fmt.Fprintln(a.out, a.headline(m))
 	}
-	if err := a.report(m, wall, file, &f.watch); err != nil {
+	if err := a.report(m, s.wall, file, &f.watch); err != nil {
 		return err
 	}
 	switch {
@@ -172,23 +179,6 @@ func (a *app) one(sc experiments.Scenario, f *runFlags) error {
 		a.next("tornpage run %s --seeds 1000", sc.Name)
 	}
 	return ended(codeOf(m.Worst().Result))
-}
-
-// measure runs a plan with its log and trace.
-func (a *app) measure(p faults.Plan, w *watchFlags) (*experiments.Measured, time.Duration, error) {
-	opt, closeTrace, err := w.options(a)
-	if err != nil {
-		return nil, 0, err
-	}
-	done := w.long(a, p, &opt)
-	begin := a.now()
-	m, err := experiments.Measure(p, opt)
-	wall := a.now().Sub(begin)
-	done()
-	if err != nil {
-		return nil, 0, usage(err, "try: tornpage list "+p.Scenario)
-	}
-	return m, wall, closeTrace()
 }
 
 // save writes a failing run's plan and gives the file's name, also where it

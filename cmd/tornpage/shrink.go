@@ -40,7 +40,7 @@ smallest plan found so far.`,
 		Example: "  tornpage shrink failures/local-register-7.plan",
 		Args:    exactly(1, "a bundle or a plan file"),
 		RunE: func(c *cobra.Command, args []string) error {
-			g, err := readGiven(args[0])
+			g, err := interruptible(c.Context(), func() (*given, error) { return readGiven(args[0]) })
 			if err != nil {
 				return err
 			}

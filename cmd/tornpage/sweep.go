@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -38,7 +39,7 @@ are kept. Reports where in the run a power cut makes a check fail.`,
   tornpage sweep local-register-7.bundle --machine db-m --every 10`,
 		Args: exactly(1, "a bundle, a plan file or a scenario"),
 		RunE: func(c *cobra.Command, args []string) error {
-			p, err := planOf(args[0], &f.runFlags, c.Flags().Changed("seed"))
+			p, err := interruptible(c.Context(), func() (faults.Plan, error) { return planOf(args[0], &f.runFlags, c.Flags().Changed("seed")) })
 			if err == nil {
 				p, err = f.change(p)
 			}
@@ -87,10 +88,18 @@ func cutAfter(p faults.Plan, machine string, event uint64) cuts {
 
 // sweep cuts the power after each event asked for.
 func (a *app) sweep(ctx context.Context, name string, p faults.Plan, f *sweepFlags) error {
-	m, err := experiments.Measure(p, experiments.Options{})
+	sc, err := experiments.Find(p.Scenario)
 	if err != nil {
-		return usage(err, "try: tornpage list "+p.Scenario)
+		return usage(err, "try: tornpage list")
 	}
+	if f.jobs, err = a.preflight(sc, p, f.jobs); err != nil {
+		return err
+	}
+	base, err := a.simulate(ctx, sc, p, &watchFlags{}, false)
+	if err != nil || base.m.Interrupted {
+		return cmp.Or(err, errInterrupted)
+	}
+	m := base.m
 	if f.to == 0 {
 		f.to = m.Events
 	}
@@ -112,7 +121,8 @@ func (a *app) sweep(ctx context.Context, name string, p faults.Plan, f *sweepFla
 	for range f.jobs {
 		workers.Go(func() {
 			for i := next.Add(1) - 1; i < int64(len(all)) && ctx.Err() == nil; i = next.Add(1) - 1 {
-				all[i] = cutAfter(p, f.machine, f.from+uint64(i)*f.step)
+				// An interrupted event counts as not tried.
+				all[i], _ = interruptible(ctx, func() (cuts, error) { return cutAfter(p, f.machine, f.from+uint64(i)*f.step), nil })
 				bar.Lock()
 				step()
 				bar.Unlock()

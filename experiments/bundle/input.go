@@ -71,7 +71,7 @@ var expectation = regexp.MustCompile(`^(expect) ?: ?(holds|\S+ broken|\S+ undeci
 // normalizePlan leaves plans of other scenarios alone: only built-in names are
 // known to be lower case.
 func normalizePlan(p faults.Plan) (faults.Plan, error) {
-	sc, unknown := experiments.Find(strings.ToLower(p.Scenario))
+	sc, unknown := experiments.Find(p.Scenario)
 	if unknown != nil {
 		return p, nil
 	}

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"os/exec"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/internal/testtier"
+)
+
+// cancelOnLog stands in for standard error, and presses Ctrl-C once the engine has started.
+type cancelOnLog struct{ cancel context.CancelFunc }
+
+func (c cancelOnLog) Write(line []byte) (int, error) {
+	if bytes.Contains(line, []byte("epoch 1")) {
+		c.cancel()
+	}
+	return len(line), nil
+}
+
+func TestInterruptKeepsPartialResults(t *testing.T) {
+	inCopyOf(t, "testdata/inputs")
+	defer func(grace time.Duration) { interruptGrace = grace }(interruptGrace)
+	interruptGrace = time.Hour // the run itself must stop, however slow this machine is
+	for _, line := range []string{"replay quiet-at-1000h.plan", "run local/tpcb --for 999h --set keys=100"} {
+		ctx, cancel := context.WithCancel(t.Context())
+		var out bytes.Buffer
+		a := &app{out: &out, err: cancelOnLog{cancel}, env: os.Getenv, now: time.Now}
+		require.Equal(t, exitUnknown, a.execute(ctx, strings.Fields(line+" --log --trace events")))
+		require.Regexp(t, `(?s)^INTERRUPTED after .*\nevents +[1-9]`, out.String())
+		require.Contains(t, fileText(t, "events"), " boot")
+		require.NoDirExists(t, "failures")
+	}
+}
+
+func TestInterruptAbandonsBlockedWork(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	require.ErrorIs(t, abandonOnInterrupt(ctx, func() error {
+		cancel()
+		<-t.Context().Done()
+		return nil
+	}), errInterrupted)
+}
+
+func TestPlanWarnings(t *testing.T) {
+	inCopyOf(t, "testdata/inputs")
+	_, stderr := expectExit(t, exitClean, "plan check quiet-at-1000h.plan")
+	require.Contains(t, stderr, "faults end only after 1000h")
+
+	const args = " local/register --no-faults --set ops=10 --set quorum.nodes=7"
+	plan, _ := expectExit(t, exitClean, "plan print"+args)
+	require.NoError(t, os.WriteFile("p", []byte(plan), 0o600))
+	for _, line := range []string{"run" + args, "hunt --seeds 2" + args, "replay p", "plan check p"} {
+		_, stderr := expectExit(t, exitClean, line)
+		require.Equal(t, 1, strings.Count(stderr, "setting quorum.nodes has no effect on local/register"), line)
+	}
+}
+
+func TestRunTooLargeForMemory(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs ulimit -v")
+	}
+	t.Setenv(asCommand, "1")
+	self, err := os.Executable()
+	require.NoError(t, err)
+	limited := func(line string) *exec.Cmd {
+		return exec.Command("sh", "-c", `ulimit -v 4000000 && exec "$0" `+line, self)
+	}
+	if err := limited("version").Run(); err != nil {
+		t.Skipf("this binary cannot start under the limit, as with -race: %v", err)
+	}
+	const args = " local/register --set shared_buffers=8GB"
+	for _, line := range []string{"replay testdata/inputs/pool-at-limit.plan", "run" + args, "hunt" + args} {
+		c := limited(line)
+		out, _ := c.CombinedOutput()
+		require.Regexp(t, `^tornpage: .*needs about [\d.]+ GiB of memory.*\n$`, string(out))
+		require.Equal(t, exitUsage, c.ProcessState.ExitCode())
+	}
+}
+
+func TestEveryOperationRuns(t *testing.T) {
+	testtier.FullOnly(t)
+	stdout, _ := expectExit(t, exitClean, "replay testdata/inputs/ops-30000.plan")
+	require.Regexp(t, `operations +30,\d{3}:`, stdout)
+}
+
+func TestMeasuredRunReportsPerformance(t *testing.T) {
+	stdout, _ := expectExit(t, exitClean, "run local/register --no-faults --set measure=on --set warmup=10ms --set duration=50ms")
+	require.Regexp(t, `throughput +[1-9][\d.]* transactions/s over 50ms\ncommit latency +p50 `, stdout)
+}
