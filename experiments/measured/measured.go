@@ -23,6 +23,7 @@ const (
 	Recovery      = "postgres-recovery.csv"
 	RecoveryAgain = "postgres-recovery-again.csv" // some of its cases, each several times
 	GroupCommit   = "postgres-commit-latency.csv"
+	OLTPWAL       = "postgres-oltp-wal.csv"
 	ServerName    = "PostgreSQL 15.18"
 	ServerDetail  = "Debian 12, 2 vCPUs of an AMD EPYC, ext4 on a virtio disk; see experiments/measured/data/README.md"
 )

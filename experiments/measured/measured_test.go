@@ -21,6 +21,7 @@ func TestFiles(t *testing.T) {
 		measured.TornPage:      {342, []string{"trial", "block"}},
 		measured.Recovery:      {36, []string{"wal_records", "redo_elapsed_s"}},
 		measured.RecoveryAgain: {76, []string{"redo_elapsed_s", "pages_asked_ahead"}},
+		measured.OLTPWAL:       {18, []string{"txns", "records", "wal_bytes", "fpi_bytes"}},
 		measured.GroupCommit:   {28, []string{"clients", "commits_per_sync"}},
 	} {
 		rows := measured.Read(file)

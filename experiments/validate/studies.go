@@ -4,6 +4,7 @@ import (
 	"tornpage/experiments/compare"
 	"tornpage/experiments/groupcommit"
 	"tornpage/experiments/hostdisk"
+	"tornpage/experiments/internal/oltpwal"
 	"tornpage/experiments/quorumcost"
 	"tornpage/experiments/recovery"
 	"tornpage/experiments/tornpage"
@@ -19,6 +20,7 @@ func studies() []compare.Study {
 	return []compare.Study{
 		walvolume.Study(),
 		walrecords.Study(),
+		oltpwal.Study(),
 		tornpage.Study(),
 		recovery.Study(),
 		groupcommit.Study(),
