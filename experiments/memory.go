@@ -6,11 +6,19 @@ import (
 	"tornpage/engine/page"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/sysmem"
 )
+
+// bytesPerKey is the least memory that a run needs for each key.
+const bytesPerKey = 100
 
 // EstimateMemory returns a rough upper estimate, in bytes, of the memory that a
 // plan needs. Simulated disks and buffer pools live in memory.
 func (s Scenario) EstimateMemory(p faults.Plan) (int64, error) {
+	// Workloads build a model of every key, which may itself be too large.
+	if set, _, err := s.readSettings(p); err == nil && set.Keys*bytesPerKey > sysmem.Available() {
+		return set.Keys * bytesPerKey, nil
+	}
 	x, err := s.newSimulatedRun(p, Options{})
 	if err != nil {
 		return 0, err
@@ -39,6 +47,9 @@ func (x *run) estimateMemory() int64 {
 	clients := float64(s.Clients)
 	total := baseline + pools*float64(s.Compute.Pool.Frames)*page.Size + clients*perSession
 	total += float64(s.Local.WALBuffer) + copies*float64(s.Local.SegmentSize)
+	if x.meter == nil { // a restart allocates its pools before the old ones are collected
+		total += pools * float64(s.Compute.Pool.Frames+2*s.Local.RedoPages) * page.Size
+	}
 	b, bulk := x.work.(*benchmarkDriver)
 	if !bulk {
 		rowBytes := float64(2*s.Value + 100)
@@ -49,7 +60,7 @@ func (x *run) estimateMemory() int64 {
 		if !x.sc.relational { // only written keys have pages
 			rows = min(rows, float64(s.Ops)*float64(s.Group))
 		}
-		total += (copies+1)*rows*rowBytes + float64(s.Keys)*100 + float64(s.Ops)*perOperation + 32*clients*clients
+		total += (copies+1)*rows*rowBytes + float64(s.Keys)*bytesPerKey + float64(s.Ops)*perOperation + 32*clients*clients
 	}
 	if x.meter != nil {
 		busy := (x.meter.window.Warmup + x.meter.window.Duration).Seconds() * min(clients, float64(s.Cores))

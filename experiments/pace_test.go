@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 // BenchmarkPaceQuorum is a long run of quorum/tpcb at a pace: how much time passes
@@ -38,7 +39,7 @@ func benchPace(b *testing.B, scenario string, rate int) {
 	p := pacePlan(b, scenario, rate, longSlice*time.Duration(b.N+1))
 	var from, to [2]time.Duration // simulated, and the processor's
 	r, err := Run(p, Options{Tick: func(now time.Duration) {
-		to = [2]time.Duration{now, processorTime(b)}
+		to = [2]time.Duration{now, testtier.CPUTime()}
 		if from[0] == 0 {
 			from = to
 			b.ResetTimer()

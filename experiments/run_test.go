@@ -2,14 +2,13 @@ package experiments
 
 import (
 	"runtime/debug"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 )
 
@@ -65,7 +64,7 @@ func benchSeed(b *testing.B, scenario string) {
 	defer reuse.Close()
 	ops, events := 0, uint64(0)
 	b.ReportAllocs()
-	start := processorTime(b)
+	start := testtier.CPUTime()
 	for i := range b.N {
 		r, err := Run(sc.Plan(uint64(i)), Options{Checker: &c, Reuse: &reuse})
 		require.NoError(b, err)
@@ -73,17 +72,10 @@ func benchSeed(b *testing.B, scenario string) {
 		ops += len(r.History.Ops)
 		events += r.Events
 	}
-	b.ReportMetric(float64(processorTime(b)-start)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(testtier.CPUTime()-start)/float64(b.N), "cpu-ns/op")
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "seeds/s")
 	b.ReportMetric(float64(ops)/float64(b.N), "ops/seed")
 	b.ReportMetric(float64(events)/float64(b.N), "events/seed")
-}
-
-// processorTime is what this process has used.
-func processorTime(b *testing.B) time.Duration {
-	var u syscall.Rusage
-	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // TestCountersCoverEveryBoot: a writer that was killed has done its work all

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"tornpage/internal/testtier"
 )
 
 // inCopyOf changes to a temporary copy of a directory.
@@ -61,6 +63,14 @@ func TestReleasedBundles(t *testing.T) {
 		stdout, _ := expectExit(t, exitViolation, "replay "+file)
 		require.Regexp(t, "^REPRODUCED", stdout)
 	}
+}
+
+// The smallest form of the demo has a transaction without writes.
+func TestReleasedBundleShrinks(t *testing.T) {
+	testtier.FullOnly(t)
+	inCopyOf(t, "testdata/v1")
+	stdout, _ := expectExit(t, exitViolation, "shrink demo.bundle")
+	require.Contains(t, stdout, "shrunk from")
 }
 
 func TestReleasedResumeFile(t *testing.T) {

@@ -77,7 +77,8 @@ func TestRunTooLargeForMemory(t *testing.T) {
 		t.Skipf("this binary cannot start under the limit, as with -race: %v", err)
 	}
 	const args = " local/register --set shared_buffers=8GB"
-	for _, line := range []string{"replay testdata/inputs/pool-at-limit.plan", "run" + args, "hunt" + args} {
+	for _, line := range []string{"replay testdata/inputs/pool-at-limit.plan", "run" + args, "hunt" + args,
+		"run local/bank --set keys=100,000,000", "run local/register --set redo.pages=1048576"} {
 		c := limited(line)
 		out, _ := c.CombinedOutput()
 		require.Regexp(t, `^tornpage: .*needs about [\d.]+ GiB of memory.*\n$`, string(out))

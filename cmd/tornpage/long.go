@@ -99,6 +99,9 @@ func mega(n uint64) string { return fmt.Sprintf("%.1f", float64(n)/(1<<20)) }
 
 // printLong prints a long run interval by interval.
 func (a *app) printLong(l *experiments.Long, m *meter) {
+	if len(l.Rows) == 0 {
+		return
+	}
 	fmt.Fprintln(a.out)
 	t := newTable("until", "commits", "aborts", "deletes", "WAL MiB", "FPIs", "checkpoints", "vacuums", "tuples\nremoved", "line pointers\nreclaimed", "truncations", "memory MiB", "events/s")
 	t.SetColumnConfigs(right(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13))
@@ -158,6 +161,9 @@ func longTotals(l *experiments.Long) (sum experiments.LongRow) {
 
 // longSummary is what the summary of a long run says in place of faults.
 func longSummary(l *experiments.Long, m *meter, wall time.Duration) [][2]string {
+	if len(l.Rows) == 0 {
+		return [][2]string{{"workload", "stopped before the first reporting interval ended"}}
+	}
 	t := longTotals(l)
 	each := time.Duration(0)
 	if t.Commits > 0 {

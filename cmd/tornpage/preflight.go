@@ -40,8 +40,8 @@ func (a *app) preflight(sc experiments.Scenario, p faults.Plan, jobs int) (int, 
 func planWarnings(sc experiments.Scenario, p faults.Plan) []string {
 	warnings := sc.Warnings(p)
 	if end := faultsEnd(p); end > longFaultPhase {
-		warnings = append(warnings, fmt.Sprintf("faults end only after %s of simulated time, and clients keep working until then; "+
-			"the run may be slow and reach its event limit first. End the faults earlier, or use run --for for a soak test", span(end)))
+		warnings = append(warnings, fmt.Sprintf("faults end only after %s of simulated time, so the run may be slow and "+
+			"reach its event limit first; end them earlier, or use run --for to soak test", span(end)))
 	}
 	return warnings
 }

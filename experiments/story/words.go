@@ -82,6 +82,9 @@ func (w *watch) asks(o *checkers.Op) string {
 	case checkers.CAS:
 		return fmt.Sprintf("writes %s to %s if it holds %s", value(o.Values[0]), keys, value(o.Old))
 	case checkers.Put, checkers.MultiPut:
+		if len(o.Values) == 0 {
+			return "commits an empty transaction"
+		}
 		if slices.Max(o.Values) == 0 {
 			return "deletes " + keys
 		}
