@@ -3,6 +3,8 @@ package main
 import (
 	"bytes"
 	"context"
+	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"runtime"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/experiments"
 	"tornpage/internal/testtier"
 )
 
@@ -47,6 +50,23 @@ func TestInterruptAbandonsBlockedWork(t *testing.T) {
 		<-t.Context().Done()
 		return nil
 	}), errInterrupted)
+}
+
+// Watching for Ctrl-C, showing progress and logging faults must not change a run.
+func TestWatchingKeepsTheHash(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, setting := range []string{"sched=uniform", "sched=priorities", "costs=calibrated"} {
+		plan, _ := expectExit(t, exitClean, "plan print local/bank --strategy swarm --set ops=40 --set "+setting)
+		require.NoError(t, os.WriteFile("p", []byte(plan), 0o600))
+		p, err := readPlan("p")
+		require.NoError(t, err)
+		plain, err := experiments.Run(p, experiments.Options{})
+		require.NoError(t, err)
+		var out bytes.Buffer
+		a := &app{out: &out, err: io.Discard, errTTY: true, env: os.Getenv, now: time.Now}
+		require.Equal(t, exitClean, a.execute(t.Context(), []string{"replay", "p", "--load"}))
+		require.Contains(t, out.String(), fmt.Sprintf("%016x", plain.Hash), setting)
+	}
 }
 
 func TestPlanWarnings(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/bundle"
 	"tornpage/faults"
+	"tornpage/sim"
+	"tornpage/sim/trace"
 )
 
 // simulation is one run that a user waited for.
@@ -54,25 +56,17 @@ func (a *app) showStatus(opt *experiments.Options) (erase func()) {
 	if a.errTTY {
 		format, interval = eraseLine+"%s", 100*time.Millisecond
 	}
-	begin, inner := time.Now(), opt.Witness
+	begin, inner := time.Now(), opt.Trace
 	due := begin.Add(patience)
-	opt.Witness = &experiments.Witness{Faults: func(world faults.World) faults.World {
-		var pollAt func(event uint64)
-		pollAt = func(event uint64) {
-			world.OnEvent(event, func() {
-				if now := time.Now(); now.After(due) {
-					due = now.Add(interval)
-					fmt.Fprintf(a.err, format, fmt.Sprintf("running: %s simulated, %s", span(world.Now()), plural(event, "event")))
-				}
-				pollAt(event + pollEvents)
-			})
-		}
-		pollAt(pollEvents)
+	opt.Trace = func(world *sim.World, e *trace.Event) {
 		if inner != nil {
-			return inner.Faults(world)
+			inner(world, e)
 		}
-		return world
-	}}
+		if e.N%pollEvents == 0 && time.Now().After(due) {
+			due = time.Now().Add(interval)
+			fmt.Fprintf(a.err, format, fmt.Sprintf("running: %s simulated, %s", span(world.Now()), plural(e.N, "event")))
+		}
+	}
 	return func() {
 		if a.errTTY && time.Since(begin) > patience {
 			fmt.Fprint(a.err, eraseLine)
