@@ -24,6 +24,7 @@ type volume struct {
 	redo    wal.Redo
 	stats   *Stats
 	at      wal.LSN // cached pages are as of here
+	xmin    uint32  // of the last hold
 	fetches []*fetch
 	sizings []*sizing
 	sizes   map[page.Rel]uint32 // that somebody has asked for
@@ -65,6 +66,7 @@ func (v *volume) ReadPage(id page.ID, _, _ wal.LSN, p *page.Page) error {
 	v.stats.Fetched++
 	err := v.f.ReadPage(id, k.at, p)
 	v.fetches = slices.DeleteFunc(v.fetches, func(o *fetch) bool { return o == k })
+	v.release(k.at)
 	if len(k.kept) == 0 || err != nil && !errors.Is(err, engine.ErrNoPage) {
 		return err
 	}
@@ -109,6 +111,7 @@ func (v *volume) Size(rel page.Rel, _ wal.LSN) (uint32, error) {
 	v.sizings = append(v.sizings, k)
 	n, err := v.f.Size(rel, k.at)
 	v.sizings = slices.DeleteFunc(v.sizings, func(o *sizing) bool { return o == k })
+	v.release(k.at)
 	if err != nil {
 		return 0, err
 	}
@@ -149,6 +152,20 @@ func (v *volume) cut(rel page.Rel, blocks uint32) {
 		}
 	}
 	v.sizes[rel] = blocks
+}
+
+// hold tells the follower what the replica still reads.
+func (v *volume) hold(xmin uint32) {
+	v.xmin = xmin
+	v.f.Hold(v.oldest(), xmin)
+}
+
+// release advances the hold after a request that may have held it back. A follower
+// may deliver no more WAL until the hold moves, so the next batch is too late.
+func (v *volume) release(requestedAt wal.LSN) {
+	if requestedAt < v.at {
+		v.hold(v.xmin)
+	}
 }
 
 // oldest is the oldest LSN as of which something is being asked for.

@@ -83,7 +83,7 @@ func (r *Replica) Pages(f func(id page.ID, p *page.Page)) wal.LSN {
 // shown tells everybody how far the replica has come.
 func (r *Replica) shown() {
 	r.cfg.Stats.At = r.vol.at
-	r.vol.f.Hold(r.vol.oldest(), r.eng.Txns().OldestXID())
+	r.vol.hold(r.eng.Txns().OldestXID())
 	r.teller.Moved(r.eng.Txns().OldestRead())
 	if lsn := r.eng.Published(); lsn > r.told {
 		r.told = lsn
