@@ -37,6 +37,7 @@ type (
 // Writer implements scenario.Runner.
 func (x *run) Writer(m host.Machine, recoveredMark string, newStorage func(host.Machine, *compute.Engine) engine.Storage) {
 	x.collect()
+	delete(x.replicas, m.Name())
 	cfg := x.s.Compute
 	var w watcher
 	x.hook(&cfg, &w)
@@ -74,6 +75,7 @@ func (x *run) Writer(m host.Machine, recoveredMark string, newStorage func(host.
 // Observe implements scenario.Runner.
 func (x *run) Observe(m host.Machine, cfg *compute.Config, st engine.Storage) scenario.ObservedStorage {
 	x.collect()
+	delete(x.replicas, m.Name())
 	w := x.watch(m, st)
 	x.hook(cfg, &w)
 	cfg.Troubled = func(err error) {
@@ -125,7 +127,7 @@ func (x *run) Replica(m host.Machine, f engine.Follower) error {
 	patience := [...]time.Duration{-1, 20 * time.Millisecond, 200 * time.Millisecond}[r.N(3)]
 	c := replica.Config{Compute: x.s.Compute, Port: scenario.Port, Patience: patience, Reach: x.s.Timeout / 4}
 	c.Waited = func(rec, oldest wal.LSN) { x.obs.needs.waited(m.Name(), rec, oldest) }
-	return replica.Run(m, c, f)
+	return replica.Run(m, c, x.Follow(m, f))
 }
 
 // CheckPage implements scenario.Runner.

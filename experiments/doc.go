@@ -26,9 +26,8 @@
 //   - That simulated time says anything about a real machine's, unless an
 //     experiment says how it was calibrated.
 //
-// Reading route: scenario.go, settings.go, client.go and register.go (the first
-// workload), topology.go, mirrored.go, streaming.go, recorder.go, observe.go, run.go; tables.go, book.go,
-// ledger.go, bank.go, tpcb.go, mixed.go and append.go (loads on tables); custom.go and
-// custom_load.go (engines of others, for package simtest); soak.go,
-// soak_exact.go, soak_watch.go and soak_run.go (long runs); load.go.
+// Reading route: package scenario (the contract), registry.go, scenario.go,
+// topology.go, run.go, result.go; compute.go, observe.go, synced.go, exits.go and
+// catchup.go (checks of the servers); measure.go (measured runs); soak_run.go
+// (long runs); custom.go (other engines, for package simtest).
 package experiments

@@ -3,6 +3,13 @@ package experiments
 import (
 	"fmt"
 	"slices"
+	"strings"
+
+	"tornpage/checkers"
+	"tornpage/engine/host"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+	"tornpage/sim/simdisk"
 )
 
 // crashLoopExits is how many consecutive starts of a process must end in an exit,
@@ -28,4 +35,70 @@ func (x *run) crashLoop() error {
 		}
 	}
 	return nil
+}
+
+// crashLoopEvents is how many events a checked run may spend on a crash loop.
+// Below it the run continues to its time limit, so small plans keep their hashes.
+const crashLoopEvents = 1_000_000
+
+// givesUp reports whether restarting processes has become pointless.
+func (x *run) givesUp() bool {
+	if x.crashLoop() == nil {
+		return false
+	}
+	return x.env.Mode != scenario.Checked || int64(x.w.Event())-x.rec.History.Exits[x.exitsBeforeQuiet].Event > crashLoopEvents
+}
+
+// checkExit is called when a process exits, and notes the first exit that no fault explains.
+func (x *run) checkExit(process string) {
+	exit := x.rec.History.Exits[len(x.rec.History.Exits)-1]
+	if x.unexplained == nil && x.env.Mode == scenario.Checked && !x.explained(exit) {
+		x.unexplained = fmt.Errorf("%s exited at event %d, and no fault explains it: %s", process, exit.Event, exit.Reason)
+	}
+	x.env.Health.Fell(process)
+}
+
+func (x *run) explained(exit checkers.Exit) bool {
+	t := &x.topology
+	among := func(errs ...error) bool {
+		return slices.ContainsFunc(errs, func(err error) bool { return strings.Contains(exit.Reason, err.Error()) })
+	}
+	if among(t.ExpectedExits...) {
+		return true
+	}
+	if t.ExpectedExits == nil && t.FaultExits == nil || among(t.FaultExits...) {
+		return x.poweredOff || x.faultStruck()
+	}
+	machine := x.w.MachineOf(exit.Host)
+	for _, name := range x.w.Disks(machine) {
+		if d, err := x.w.Disk(machine, name); err == nil && diskExplains(d, among(host.ErrIO, host.ErrNoSpace)) {
+			return true
+		}
+	}
+	return false
+}
+
+// faultStruck reports whether a step of the plan other than "quiet" has acted.
+func (x *run) faultStruck() bool {
+	unfired := x.inj.Unfired()
+	for i, step := range x.plan.Steps {
+		if _, quiet := step.Action.(faults.Quiet); !quiet && !slices.Contains(unfired, i) {
+			return true
+		}
+	}
+	return false
+}
+
+// diskExplains reports whether a disk accounts for an exit: an error it returned
+// explains an I/O error, and data it damaged explains anything.
+func diskExplains(d *simdisk.Disk, ioError bool) bool {
+	stats := d.Stats()
+	for kind, count := range stats.Struck {
+		switch name := faultName(kind); {
+		case count == 0, name == "slow", name == "stall":
+		case ioError, !slices.Contains([]string{"eio-read", "eio-write", "fail-sync", "full"}, name):
+			return true
+		}
+	}
+	return stats.Losses > 0 || ioError && d.Config().Size > 0
 }

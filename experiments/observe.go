@@ -25,6 +25,7 @@ type observer struct {
 	images  images
 	witness *Witness // may be nil
 	needs   *needs
+	synced  *syncChecker // may be nil
 
 	// Where several writers may live at a time: who owns the volume, and since which
 	// epoch. What others still do is not the volume's.
@@ -63,13 +64,15 @@ func (o *observer) canonical(id page.ID, p *page.Page) *page.Page {
 type watched struct {
 	engine.Storage
 	m       host.Machine
+	process string
 	o       *observer
 	durable wal.LSN // the last one noted
 	redo    wal.LSN // the same
 }
 
 func (o *observer) watch(m host.Machine, st engine.Storage) *watched {
-	return &watched{Storage: st, m: m, o: o}
+	o.synced.restarted(m.Name())
+	return &watched{Storage: st, m: m, process: m.Name(), o: o}
 }
 
 // past reports that a newer writer has taken the volume over.
@@ -152,7 +155,7 @@ func (o *observer) survived(end wal.LSN) {
 // Append shows the oracle each page as its change left it.
 func (w *watched) Append(m *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 	bare := bareOf(m)
-	lsn, err := w.Storage.Append(m, builtFor)
+	lsn, err := w.o.synced.append(w, m, builtFor)
 	if err != nil || w.past() {
 		return lsn, err
 	}
@@ -239,6 +242,7 @@ func (w *watched) Evict(id page.ID, p *page.Page) error {
 
 // published is told by the engine of each commit that readers can see.
 func (w *watched) published(_ uint32, lsn wal.LSN) {
+	w.o.synced.acknowledged(w, lsn)
 	if w.past() {
 		w.o.shown(lsn)
 		return

@@ -79,7 +79,7 @@ func (x *run) verdicts(why sim.Why) []checkers.Verdict {
 	case x.meter != nil:
 		return x.meter.verdicts()
 	case x.s.Soak:
-		return append(slices.Concat(x.work.Verdicts(), []checkers.Verdict{x.table.bounded(), x.table.kept(&x.s)}, observed), x.lasted(why))
+		return append(slices.Concat(x.work.Verdicts(), x.table.verdicts(&x.s), observed), x.lasted(why))
 	}
 	all := slices.Concat(x.opt.Checker.Check(x.rec.History.Keyed()), x.work.Verdicts(), observed)
 	if x.obs.needs != nil {
@@ -88,7 +88,13 @@ func (x *run) verdicts(why sim.Why) []checkers.Verdict {
 	if x.topology.Verdicts != nil {
 		all = append(all, x.topology.Verdicts()...)
 	}
-	return append(all, x.progress(why))
+	if x.obs.synced != nil {
+		all = append(all, verdictOf("synced", x.obs.synced.err))
+	}
+	if x.replicas != nil {
+		all = append(all, verdictOf("catch-up", x.lagging))
+	}
+	return append(all, verdictOf("exits", x.unexplained), x.progress(why))
 }
 
 // progress holds the run to what the scenario owes inside its budget.
@@ -109,6 +115,12 @@ func (x *run) progress(why sim.Why) checkers.Verdict {
 		v.Result = checkers.Broken
 		v.What = fmt.Sprintf("not everything could be read within %v of the last recovery: %v", x.auditBound(), why)
 		v.Details = x.exits()
+	}
+	if n := x.remainingOps(); v.Green() && n > 0 {
+		v.Result, v.What = checkers.Broken, fmt.Sprintf("%d of %d operations did not run: the clients completed none for %v", n, x.s.Ops, loadBound)
+	}
+	if err := x.crashLoop(); err != nil && !v.Green() {
+		v.Details = append([]string{err.Error()}, v.Details...)
 	}
 	return v
 }

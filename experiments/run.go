@@ -19,7 +19,7 @@ import (
 // Options of one run that change nothing in it.
 type Options struct {
 	Log       func(at time.Duration, process, line string)
-	MaxEvents uint64                             // 0: 20 million, of a long run no limit
+	MaxEvents uint64                             // 0: 20,000 per operation and at least 20 million; no limit in long and measured runs
 	Trace     func(w *sim.World, e *trace.Event) // called for every event
 	Checker   *checkers.Checker                  // used again from run to run
 	Witness   *Witness                           // hears more than the trace says
@@ -64,11 +64,15 @@ type run struct {
 	meter    *meter    // of a measured run
 
 	interrupted      bool
-	exitsBeforeQuiet int // exits in the history when faults had ended
+	exitsBeforeQuiet int                         // exits in the history when faults had ended
+	poweredOff       bool                        // the final power cut has happened
+	unexplained      error                       // the first exit that no fault explains
+	replicas         map[string]*trackedFollower // by process
+	lagging          error                       // a replica that did not catch up
 }
 
-// loadBound is how long clients may take for what is left of their share once
-// the faults are over; that they get on at all is for the progress check.
+// loadBound is how long after the faults, or after the last of the plan's
+// operations that any client completed, the run waits for its clients.
 const loadBound = 30 * time.Second
 
 // Run carries out a plan of one of Scenarios in a simulated world. The error is
@@ -136,7 +140,7 @@ func (s Scenario) newSimulatedRun(p faults.Plan, opt Options) (*run, error) {
 	}
 	x.quietAt = x.s.Horizon
 	if x.env.Mode == scenario.Checked {
-		x.opt.MaxEvents = cmp.Or(opt.MaxEvents, 20_000_000)
+		x.opt.MaxEvents = cmp.Or(opt.MaxEvents, max(20_000_000, uint64(x.s.Ops)*20_000))
 		x.rec.History.Ops = make([]checkers.Op, 0, x.s.Ops+min(x.s.Ops, int(x.s.Keys))+16) // with what the audit reads
 		if at, ok := p.QuietAt(); ok {
 			x.quietAt = at
@@ -166,7 +170,11 @@ func (x *run) createWorld() (err error) {
 	}
 	onSim := faults.OnSim{World: x.w}
 	x.env.World, x.env.Health = x.w, faults.NewHealth(x.opt.Witness.over(onSim), writerName, onSim.Under)
-	x.rec.OnExit = x.env.Health.Fell
+	x.rec.OnExit = x.checkExit
+	if x.topology.WAL != nil && x.env.Mode == scenario.Checked {
+		x.obs.synced = &syncChecker{rule: x.topology.WAL, world: x.w}
+		x.w.ObserveDisks(x.obs.synced)
+	}
 	p := x.plan
 	if x.meter != nil { // its faults are scheduled when the window opens
 		if err := cmp.Or(p.Check(), onSim.Names().Check(p)); err != nil {
@@ -234,13 +242,31 @@ func (x *run) load() sim.Why {
 		return why
 	}
 	x.revive()
-	x.quietAt = x.calmAt()
-	for end := x.quietAt + loadBound; x.left > 0 && why == sim.TimeUp && x.w.Now() < end; {
+	x.quietAt, x.exitsBeforeQuiet = x.calmAt(), len(x.rec.History.Exits)
+	commits, remaining := len(x.rec.History.Commits), x.remainingOps()
+	for end := x.quietAt + loadBound; x.left > 0 && why == sim.TimeUp && x.w.Now() < end && !x.givesUp(); {
 		why = x.w.Run(min(x.w.Now()+50*time.Millisecond, end))
 		x.revive()
+		if now := x.remainingOps(); x.w.Now() >= end && now < remaining && x.crashLoop() == nil {
+			end, remaining = end+loadBound+x.s.Think, now
+		}
 	}
+	finished := x.left == 0
 	x.left = 0 // whoever goes on after the bound stops nothing any more
+	if finished && !x.interrupted && (why == sim.TimeUp || why == sim.Stopped) {
+		return x.awaitReplicas(commits)
+	}
 	return why
+}
+
+// remainingOps returns how many of the plan's operations have not run yet.
+func (x *run) remainingOps() (n int) {
+	for _, c := range x.clients {
+		if !c.Finished {
+			n += max(0, c.Ops-c.Done)
+		}
+	}
+	return n
 }
 
 // revive switches on and boots all that is down, as an operator would: at the
@@ -271,8 +297,8 @@ func (x *run) final() sim.Why {
 	x.w.Boot(auditName)
 	end := x.w.Now() + x.auditBound()
 	why := sim.TimeUp
-	x.exitsBeforeQuiet = len(x.rec.History.Exits)
-	for !x.audited && why == sim.TimeUp && x.w.Now() < end && (x.env.Mode == scenario.Checked || x.crashLoop() == nil) {
+	x.poweredOff, x.exitsBeforeQuiet = true, len(x.rec.History.Exits)
+	for !x.audited && why == sim.TimeUp && x.w.Now() < end && !x.givesUp() {
 		why = x.w.Run(min(x.w.Now()+50*time.Millisecond, end))
 		x.revive()
 	}

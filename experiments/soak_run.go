@@ -19,6 +19,7 @@ type Long struct {
 	Rows      []LongRow
 	Fill      time.Duration // how long it took to fill the tables
 	Audits    uint64        // that found every balance exact
+	Skipped   []string      // checks that the run was too short for, with the reason
 }
 
 // LongRow is one interval of a long run. Counts are those of the interval.
@@ -126,7 +127,8 @@ func (s *sight) sizes(n int) (pages []uint32) {
 // long is the result's part of a long run.
 func (x *run) long() *Long {
 	l := x.work.(scenario.LongRunner).LongStats()
-	return &Long{Relations: append(l.Relations, "status"), Rows: x.table.rows, Fill: l.LoadTime, Audits: l.Audits}
+	return &Long{Relations: append(l.Relations, "status"), Rows: x.table.rows, Fill: l.LoadTime, Audits: l.Audits,
+		Skipped: x.table.skipped(&x.s)}
 }
 
 // In a run's second half a relation may be larger than it ever was in the first
@@ -136,6 +138,26 @@ const (
 	growthPages   = 4
 )
 
+// verdicts returns the checks that the run was long enough for.
+func (t *longTable) verdicts(s *Settings) []checkers.Verdict {
+	if growth := t.bounded(); growth.Result != checkers.Undecided {
+		return []checkers.Verdict{growth, t.kept(s)}
+	}
+	return []checkers.Verdict{t.kept(s)}
+}
+
+// skipped explains what verdicts leaves out.
+func (t *longTable) skipped(s *Settings) []string {
+	if t.bounded().Result != checkers.Undecided {
+		return nil
+	}
+	advice := "run longer"
+	if s.Rate > 0 { // the journal must fill in the first half
+		advice = fmt.Sprintf("run for at least %d minutes", 2*s.Journal/s.Rate/60+1)
+	}
+	return []string{"growth: too short to measure table growth; " + advice + " or lower history.keep"}
+}
+
 // bounded holds the relations to not growing in the second half of the run,
 // once the journal is as long as it shall be. The status of transactions is
 // apart: without freezing it grows with each.
@@ -144,7 +166,7 @@ func (t *longTable) bounded() checkers.Verdict {
 	full := slices.IndexFunc(t.rows, func(r LongRow) bool { return r.Deleted > 0 })
 	half := (full + len(t.rows)) / 2
 	if full < 0 || half-full < 2 {
-		v.Result, v.What = checkers.Undecided, "the run is too short: less than four intervals lie behind the first rows that the journal's janitor deleted"
+		v.Result, v.What = checkers.Undecided, "too short to measure table growth"
 		return v
 	}
 	for i, name := range t.names {
@@ -239,6 +261,8 @@ func (x *run) lasted(why sim.Why) checkers.Verdict {
 		}
 	}
 	switch {
+	case x.crashLoop() != nil:
+		v.What = x.crashLoop().Error()
 	case running > 0:
 		v.What = fmt.Sprintf("%d of %d clients had not ended %v after the load's end: %v", running, len(x.clients), loadBound, why)
 	case !x.audited:
@@ -246,7 +270,7 @@ func (x *run) lasted(why sim.Why) checkers.Verdict {
 	case slices.ContainsFunc(x.rec.History.Exits, func(e checkers.Exit) bool {
 		return !strings.HasPrefix(e.Host, "replica") // it may, when its writer begins anew
 	}):
-		v.What = "a process ended by itself, in a run without faults"
+		v.What = "a process exited in a run without faults"
 	default:
 		return v
 	}

@@ -184,6 +184,9 @@ func (f *file) WriteAt(b []byte, off int64) (int, error) {
 	f.ready(f.disk, f.class.WriteEvent())
 	digest, err := f.f.WriteAt(b, off)
 	f.w.log.Add(f.w.now, trace.Write, f.who(), f.id(), uint64(off), digest)
+	if o := f.w.diskObserver; o != nil && err == nil {
+		o.Wrote(f.fileID(), b)
+	}
 	f.markIO(f.w.io.write)
 	asked := f.disk.d.Asked()
 	f.answered(f.disk, asked, f.f.WriteDone(f.w.now, len(b)), f.class.WriteEvent(), host.WorkWake)
@@ -199,7 +202,7 @@ func (f *file) Sync() error {
 		return err
 	}
 	f.markIO(f.w.io.sync)
-	cut := f.f.SyncPoint()
+	cut, began := f.f.SyncPoint(), f.w.Event()
 	f.ready(f.disk, f.class.SyncEvent())
 	asked := f.disk.d.Asked()
 	written, done := f.f.SyncSteps(f.w.now)
@@ -209,7 +212,11 @@ func (f *file) Sync() error {
 	}
 	f.answered(f.disk, asked, done, f.class.SyncEvent(), host.WorkWake)
 	f.w.log.Add(f.w.now, trace.Sync, f.who(), f.id(), 0, uint64(cut))
-	return f.disk.wrap("sync", f.f.Name(), f.f.SyncTo(cut))
+	err := f.f.SyncTo(cut)
+	if o := f.w.diskObserver; o != nil && err == nil {
+		o.Synced(f.fileID(), began)
+	}
+	return f.disk.wrap("sync", f.f.Name(), err)
 }
 
 func (f *file) Truncate(size int64) error {

@@ -28,21 +28,24 @@ const (
 // World is one simulated world. It is not safe for concurrent use; run
 // several worlds on several goroutines instead.
 type World struct {
-	cfg       Config
-	net       latencies
-	now       int64
-	q         sched.Queue
-	loop      coop.Loop
-	log       trace.Log
-	choice    draw.Stream
-	chooser   chooser
-	machines  []*machine
-	procs     []*process // by address
-	byName    map[string]host.Addr
-	messages  slab[message]
-	calls     slab[call]
-	marks     map[string]*marks
-	io        ioMarks
+	cfg      Config
+	net      latencies
+	now      int64
+	q        sched.Queue
+	loop     coop.Loop
+	log      trace.Log
+	choice   draw.Stream
+	chooser  chooser
+	machines []*machine
+	procs    []*process // by address
+	byName   map[string]host.Addr
+	messages slab[message]
+	calls    slab[call]
+	marks    map[string]*marks
+	io       ioMarks
+
+	diskObserver DiskObserver
+
 	lately    [64]namedMarks // of marks, by a hash of the name
 	faulty    bool           // some link has faults or is cut
 	links     map[[2]uint32]*LinkFaults

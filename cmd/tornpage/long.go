@@ -176,6 +176,9 @@ func longSummary(l *experiments.Long, m *meter, wall time.Duration) [][2]string 
 			plural(t.Removed, "row version"), plural(t.Reclaimed, "line pointer"), plural(t.Freed, "index page"), count(t.Reused), plural(t.Cut, "truncation"))},
 		{"audits", fmt.Sprintf("%s, each checking every balance", count(l.Audits))},
 	}
+	for _, reason := range l.Skipped {
+		rows = append(rows, [2]string{"not checked", reason})
+	}
 	if m != nil && len(m.rows) > 0 {
 		last := m.rows[len(m.rows)-1].heap
 		rows = append(rows, [2]string{"memory", fmt.Sprintf("%s MiB in use at the end, peak %s MiB", mega(last), mega(m.most(0, len(m.rows))))})
@@ -204,9 +207,10 @@ func (m *meter) grew() string {
 
 // longJSON is a long run; heap and wall are this machine's.
 type longJSON struct {
-	FillNS int64         `json:"fill_ns"`
-	Audits uint64        `json:"audits"`
-	Rows   []longRowJSON `json:"intervals"`
+	FillNS  int64         `json:"fill_ns"`
+	Audits  uint64        `json:"audits"`
+	Skipped []string      `json:"skipped_checks,omitempty"`
+	Rows    []longRowJSON `json:"intervals"`
 }
 
 type longRowJSON struct {
@@ -233,7 +237,7 @@ type longRowJSON struct {
 }
 
 func jsonOfLong(l *experiments.Long, m *meter) *longJSON {
-	j := &longJSON{FillNS: int64(l.Fill), Audits: l.Audits, Rows: []longRowJSON{}}
+	j := &longJSON{FillNS: int64(l.Fill), Audits: l.Audits, Skipped: l.Skipped, Rows: []longRowJSON{}}
 	for i, r := range l.Rows {
 		row := longRowJSON{FromNS: int64(r.From), ToNS: int64(r.To), Commits: r.Commits, Aborted: r.Aborted, Deleted: r.Deleted,
 			LogBytes: r.LogBytes, Records: r.Records, Images: r.Images, Checkpoints: r.Checkpoints, Vacuums: r.Vacuums,

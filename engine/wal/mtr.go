@@ -292,6 +292,9 @@ func (m *MTR) Finish(prev LSN, prevCRC uint32) (b []byte, crc uint32) {
 	return m.buf, crc
 }
 
+// CRC returns the record's checksum once Finish has set it.
+func (m *MTR) CRC() uint32 { return le.Uint32(m.buf[offCRC:]) }
+
 // Stamp sets the LSN of every touched page, implied ones included, to the
 // record's end.
 func (m *MTR) Stamp(end LSN) {

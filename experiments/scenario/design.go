@@ -3,6 +3,7 @@ package scenario
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/cluster"
@@ -103,12 +104,36 @@ type Topology struct {
 	// are left out of measured runs.
 	Auxiliary []Node
 	Endpoints Endpoints
+	// WAL optionally enables the check that acknowledged commits are synced.
+	WAL *WALCopies
+	// ExpectedExits are errors with which a correct server may exit at any time,
+	// and FaultExits those it may give once any fault has struck. If either is set,
+	// other exits need a fault of the server's own disks; otherwise any earlier
+	// fault explains an exit.
+	ExpectedExits, FaultExits []error
 	// WorkloadEnded is optionally called before the final power cut.
 	WorkloadEnded func()
 	// Audit optionally runs in the audit process, after the workload's audit.
 	Audit func(host.Machine)
 	// Verdicts optionally returns the design's own checks of a Checked run.
 	Verdicts func() []checkers.Verdict
+}
+
+// WALCopies says where a design must have synced a WAL record before it
+// acknowledges a later commit. The runner recognizes a record by its checksum in
+// the bytes that are written to the simulated disks.
+type WALCopies struct {
+	Disk string // the name of the disks that hold WAL
+	// Required returns the number of machines for a record appended at the given time.
+	Required func(appended time.Duration) int
+	// Decode optionally appends the plain content of a write to dst, for logs that
+	// do not store records verbatim.
+	Decode func(dst, written []byte) []byte
+}
+
+// SyncedOn returns the rule that n machines sync each record to the named disk.
+func SyncedOn(n int, disk string) *WALCopies {
+	return &WALCopies{Disk: disk, Required: func(time.Duration) int { return n }}
 }
 
 // Node is a server process on a machine of its own.

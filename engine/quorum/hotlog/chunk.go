@@ -121,6 +121,19 @@ func decode(b []byte, at Pos) (c chunk, err error) {
 	return c, nil
 }
 
+// AppendBodies appends the contents of the whole chunks in b, an aligned part of a
+// log file, to dst. It is for tools that inspect a disk.
+func AppendBodies(dst, b []byte) []byte {
+	for len(b) >= headerSize {
+		if c, err := decode(b, Pos(binary.LittleEndian.Uint64(b[8:]))); err == nil {
+			dst, b = append(dst, c.body...), b[sizeOf(len(c.body)):]
+		} else {
+			b = b[align:]
+		}
+	}
+	return dst
+}
+
 // walk goes through the chunks of a stretch of log.
 type walk struct {
 	data   []byte

@@ -21,7 +21,9 @@ func Design() scenario.Design {
 		Name: "local", About: "one writer on its own disks (PostgreSQL)",
 		Offers: scenario.ComputeFeatures, Settings: Settings(), Faults: targets,
 		Build: func(env *scenario.Env) (scenario.Topology, error) {
-			return Topology(env, func(m host.Machine) { Boot(env, m) }), nil
+			t := Topology(env, func(m host.Machine) { Boot(env, m) })
+			t.WAL, t.ExpectedExits = scenario.SyncedOn(1, "wal"), []error{}
+			return t, nil
 		},
 	}
 }

@@ -42,7 +42,13 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	}
 	far := volumeConfig(env)
 	far.Volume = farVolumeName
-	return scenario.Topology{Nodes: []scenario.Node{
+	copies := &scenario.WALCopies{Disk: volumeDisk, Required: func(time.Duration) int {
+		if bothZones(env, env.World.Boots(scenario.WriterName)) {
+			return 4
+		}
+		return 2
+	}}
+	return scenario.Topology{WAL: copies, ExpectedExits: []error{}, Nodes: []scenario.Node{
 		env.ComputeNode(scenario.WriterName, "a", func(m host.Machine) { bootWriter(env, m) }),
 		server(mirrorName, "a", ""), server(volumeName, "a", mirrorName),
 		server(farMirrorName, "b", ""), server(farVolumeName, "b", farMirrorName),
@@ -84,10 +90,14 @@ func (m attachedMachine) Disk(name string) host.Disk { return m.disks.Disk(name)
 func bootWriter(env *scenario.Env, m host.Machine) {
 	cfg := volumeConfig(env)
 	cfg.Volume = farVolumeName
-	if m.Boot()%2 == 1 || env.Mode == scenario.Measured {
+	if bothZones(env, m.Boot()) {
 		cfg.Volume, cfg.Standby = volumeName, standbyName
 	}
 	localdesign.Boot(env, attachedMachine{m, volume.Attach(env.Server(m), cfg)})
+}
+
+func bothZones(env *scenario.Env, boot uint64) bool {
+	return boot%2 == 1 || env.Mode == scenario.Measured
 }
 
 func targets(uses scenario.Features) scenario.Faults {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/engine"
 	"tornpage/engine/cluster"
 	"tornpage/engine/compute"
 	"tornpage/engine/host"
@@ -114,8 +115,18 @@ func (c *failoverCluster) newWriter(m host.Machine, cfg *compute.Config) *observ
 func (c *failoverCluster) newFollower(m host.Machine, _ *replica.Config) cluster.Follower {
 	q := c.nextRole()
 	c.env.Recorder.Boot(checkers.Boot{Host: m.Name(), Boot: q.Turn, Follower: true})
-	return checkedFollower{quorum.NewFollower(m, q), c.env}
+	f := quorum.NewFollower(m, q)
+	return observedFollower{c.env.Follow(m, checkedFollower{f, c.env}), f, f.Stop}
 }
+
+// observedFollower is a cluster.Follower whose calls pass through the checks.
+type observedFollower struct {
+	engine.Follower
+	cluster.Changes
+	stop func(error)
+}
+
+func (f observedFollower) Stop(why error) { f.stop(why) }
 
 func failoverFaults(uses scenario.Features) scenario.Faults {
 	f := volumeFaults(uses, instanceAt(0), instanceAt(1), instanceAt(2), monitorName)

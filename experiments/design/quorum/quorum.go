@@ -15,6 +15,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/objects"
 	"tornpage/engine/quorum"
+	"tornpage/engine/quorum/hotlog"
 	"tornpage/engine/quorum/node"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -61,6 +62,10 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 		Endpoints: scenario.Endpoints{Replica: replica, ClientZone: "app",
 			ReplicaErrors: []error{quorum.ErrOld, quorum.ErrCutOff, cluster.ErrAnotherRole}},
 	}
+	// The smallest write quorum of each scheme, stated independently of the engine.
+	t.WAL = scenario.SyncedOn([...]int{4, 3, 3, 2, 3}[env.Settings.Quorum.Scheme], hotlogDisk)
+	t.WAL.Decode = hotlog.AppendBodies
+	t.ExpectedExits, t.FaultExits = t.Endpoints.ReplicaErrors, []error{engine.ErrFenced}
 	cfg := env.Settings.Quorum.Node
 	for i, name := range cfg.Nodes {
 		t.Nodes = append(t.Nodes, env.StorageNode(name, zones[i%len(zones)], func(m host.Machine) { node.Run(env.Server(m), cfg) }, hotlogDisk, pagesDisk))

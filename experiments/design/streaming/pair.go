@@ -20,9 +20,10 @@ import (
 type pair struct {
 	env      *scenario.Env
 	writer   string
-	timeline uint64 // number of promotions
-	opened   uint64 // how often a writer had opened at the last promotion
-	roles    uint64 // roles taken so far
+	timeline uint64        // number of promotions
+	opened   uint64        // how often a writer had opened at the last promotion
+	roles    uint64        // roles taken so far
+	copiedAt time.Duration // when the last base backup finished
 }
 
 func peerOf(name string) string {
@@ -87,6 +88,15 @@ func (p *pair) promoteDisks(m host.Machine) bool {
 	return true
 }
 
+// requiredCopies counts a synchronous standby, unless a base backup may have brought
+// it the record's effect in place of the record.
+func (p *pair) requiredCopies(appended time.Duration) int {
+	if appended <= p.copiedAt {
+		return 1
+	}
+	return 1 + p.env.Settings.Standby.Synchronous
+}
+
 // nextRole makes each role count as a boot in the history.
 func (p *pair) nextRole(m host.Machine) host.Machine {
 	if p.env.Mode == scenario.Real {
@@ -106,7 +116,11 @@ func (p *pair) config(m host.Machine) standby.Config {
 
 // follow runs a standby until it is promoted or needs a new base backup.
 func (p *pair) follow(m host.Machine) error {
-	f := standby.NewFollower(m, p.config(m))
+	f := standby.NewFollower(scenario.OnMark(m, func(mark string) {
+		if mark == "copy.finished" {
+			p.copiedAt = p.env.Recorder.Now()
+		}
+	}), p.config(m))
 	stopped := false
 	m.Go("operator", func() {
 		for !stopped && p.writer != m.Name() {

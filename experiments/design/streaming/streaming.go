@@ -51,6 +51,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 			env.ComputeNode(firstName, "a", p.boot, "wal", "data"),
 			env.ComputeNode(secondName, "b", p.boot, "wal", "data"),
 		},
+		WAL: &scenario.WALCopies{Disk: "wal", Required: p.requiredCopies}, ExpectedExits: []error{},
 		Endpoints: scenario.Endpoints{
 			Replica: secondName, Finder: func(host.Machine) cluster.Finder { return p },
 			ReplicaErrors: []error{standby.ErrPromoted, standby.ErrAnew},

@@ -1,0 +1,119 @@
+package experiments_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/engine"
+	"tornpage/engine/compute"
+	"tornpage/engine/host"
+	"tornpage/engine/local"
+	"tornpage/engine/wal"
+	"tornpage/experiments"
+	localdesign "tornpage/experiments/design/local"
+	quorumdesign "tornpage/experiments/design/quorum"
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/simtest"
+	"tornpage/experiments/workload/bank"
+	"tornpage/experiments/workload/register"
+	"tornpage/faults"
+)
+
+// variant returns local/register with another boot function for the writer, built
+// from exported names only, as another module would.
+func variant(t *testing.T, boot func(*scenario.Env, host.Machine)) experiments.Scenario {
+	t.Helper()
+	sc, err := experiments.Compose(scenario.Design{
+		Name: "variant", Offers: scenario.ComputeFeatures, Settings: localdesign.Settings(),
+		Build: func(env *scenario.Env) (scenario.Topology, error) {
+			topology := localdesign.Topology(env, func(m host.Machine) { boot(env, m) })
+			topology.WAL = scenario.SyncedOn(1, "wal")
+			return topology, nil
+		},
+	}, register.Workload())
+	require.NoError(t, err)
+	return sc
+}
+
+// brokenChecks runs a plan without faults and returns the messages of the checks that fail.
+func brokenChecks(t *testing.T, sc experiments.Scenario) map[string]string {
+	t.Helper()
+	r, err := sc.Run(faults.Plan{Scenario: sc.Name, Seed: 1}, experiments.Options{})
+	require.NoError(t, err)
+	broken := map[string]string{}
+	for _, v := range r.Verdicts {
+		if !v.Green() {
+			broken[v.Check] = v.What
+		}
+	}
+	return broken
+}
+
+func TestComposedScenarioHunts(t *testing.T) {
+	sc := variant(t, localdesign.Boot)
+	require.Equal(t, []string{"db", "c1", "c2"}, sc.Space.Hosts)
+	simtest.RunScenario(t, sc)
+}
+
+func TestComposeNamesTheMissingFeature(t *testing.T) {
+	d, w := localdesign.Design(), bank.Workload()
+	d.Offers &^= scenario.RepeatableRead
+	_, err := experiments.Compose(d, w)
+	require.EqualError(t, err, "workload bank requires repeatable read, which design local does not offer")
+	w.AuditsPast = false
+	_, err = experiments.Compose(quorumdesign.Restore(), w)
+	require.ErrorContains(t, err, "requires an audit as of an LSN")
+}
+
+// earlyAck reports WAL as durable as soon as its flush has been requested.
+type earlyAck struct {
+	engine.Storage
+	m       host.Machine
+	claimed wal.LSN
+}
+
+func (s *earlyAck) Durable() wal.LSN { return max(s.claimed, s.Storage.Durable()) }
+
+func (s *earlyAck) WaitDurable(lsn wal.LSN) error {
+	s.claimed = max(s.claimed, lsn)
+	s.m.Go("flush", func() { _ = s.Storage.WaitDurable(lsn) })
+	return nil
+}
+
+func TestEarlyAcknowledgementNeedsNoCrash(t *testing.T) {
+	broken := brokenChecks(t, variant(t, func(env *scenario.Env, m host.Machine) {
+		env.Writer(m, localdesign.RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
+			return &earlyAck{Storage: local.New(m, env.Settings.Local, eng.Pool()), m: m}
+		})
+	}))
+	require.Contains(t, broken["synced"], "synced on 0 of the 1 required machines")
+}
+
+func TestUnexplainedExit(t *testing.T) {
+	broken := brokenChecks(t, variant(t, func(env *scenario.Env, m host.Machine) {
+		if m.Boot() == 1 {
+			env.Server(m).Exit(errors.New("out of file descriptors"))
+		}
+		localdesign.Boot(env, m)
+	}))
+	require.Len(t, broken, 1)
+	require.Contains(t, broken["exits"], "no fault explains it: out of file descriptors")
+}
+
+func TestReplicaThatNeverCatchesUp(t *testing.T) {
+	d := localdesign.Design()
+	d.Build = func(env *scenario.Env) (scenario.Topology, error) {
+		topology, err := localdesign.Design().Build(env)
+		topology.Nodes = append(topology.Nodes, env.ComputeNode("idle", "a", func(m host.Machine) {
+			env.Follow(m, nil)
+			m.Sleep(time.Hour)
+		}))
+		return topology, err
+	}
+	sc, err := experiments.Compose(d, register.Workload())
+	require.NoError(t, err)
+	require.Contains(t, brokenChecks(t, sc)["catch-up"], "idle has applied the WAL up to 0/0")
+}

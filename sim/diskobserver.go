@@ -1,0 +1,20 @@
+package sim
+
+// DiskObserver sees what processes write and sync. It changes nothing in a run.
+type DiskObserver interface {
+	// Wrote is called when a write has taken effect. b is valid during the call.
+	Wrote(f FileID, b []byte)
+	// Synced is called when a sync has succeeded. It covers the writes up to the given event.
+	Synced(f FileID, upTo uint64)
+}
+
+// FileID identifies a file, also across renames.
+type FileID struct {
+	Machine, Disk string
+	Number        uint64
+}
+
+// ObserveDisks sets the world's one disk observer.
+func (w *World) ObserveDisks(o DiskObserver) { w.diskObserver = o }
+
+func (f *file) fileID() FileID { return FileID{f.disk.m.name, f.disk.name, f.f.ID()} }
