@@ -65,3 +65,13 @@ func TestJournal(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, 7.0, v.A)
 }
+
+func TestJournalKeepsForeignFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "notes.txt")
+	require.NoError(t, os.WriteFile(path, []byte("one line, no newline"), 0o644))
+	_, err := compare.OpenJournal(path, "job")
+	require.Error(t, err)
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.Equal(t, "one line, no newline", string(text))
+}

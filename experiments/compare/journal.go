@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
+	"strings"
 	"sync"
 )
 
@@ -75,10 +77,12 @@ func (j *Journal) read(head string) (whole int64, err error) {
 	r := bufio.NewReader(f)
 	for n := 1; ; n++ {
 		line, err := r.ReadString('\n')
-		if err != nil {
+		if err != nil && !errors.Is(err, io.EOF) {
+			return 0, err
+		} else if err != nil && (n > 1 || strings.HasPrefix(head, line)) {
 			return whole, nil // what was cut off is measured again
 		}
-		text := line[:len(line)-1]
+		text := strings.TrimSuffix(line, "\n")
 		var l journalLine
 		if n == 1 && text != head {
 			return 0, fmt.Errorf("%s belongs to another program or job: it begins with %.200s, want %s; remove it, or name another file", j.path, text, head)
