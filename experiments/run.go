@@ -165,7 +165,7 @@ func (x *run) createWorld() (err error) {
 	if x.opt.Trace != nil || x.sampler != nil {
 		x.w.Trace().Full = x.look
 	}
-	if x.opt.Context != nil {
+	if x.opt.Context != nil && x.meter == nil {
 		x.w.OnEvent(1, x.pollContext)
 	}
 	onSim := faults.OnSim{World: x.w}
