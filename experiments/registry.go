@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"tornpage/experiments/design/doublewrite"
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/design/mirrored"
 	"tornpage/experiments/design/quorum"
@@ -33,6 +34,7 @@ func Designs() []scenario.Design {
 		quorum.Design(),
 		quorum.Failover(),
 		quorum.Restore(),
+		doublewrite.Design(),
 	}
 }
 

@@ -1,0 +1,70 @@
+// Package doublewrite is the local design with a double-write buffer in place of
+// full-page writes. It uses only what an outside module can, and is the worked
+// example of docs/prototyping.md.
+package doublewrite
+
+import (
+	"slices"
+
+	"tornpage/engine/doublewrite"
+	"tornpage/engine/host"
+	"tornpage/experiments/design/local"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// Design returns the design.
+func Design() scenario.Design {
+	d := local.Design()
+	d.Name, d.About = "doublewrite", "one writer whose pages go through a double-write buffer, without full-page writes (InnoDB)"
+	d.Settings = slices.DeleteFunc(d.Settings, func(s scenario.Setting) bool { return configuresImages(s.Key) })
+	d.Settings = append(d.Settings, scenario.Declare(readBatchPages)...)
+	d.Build, d.Faults = build, drawnFaults
+	return d
+}
+
+func readBatchPages(v *scenario.Values) int {
+	return int(v.Config("doublewrite.pages", "pages per batch of the double-write buffer").
+		Draw("4", "1", "16").Measured("128").Runtime().Int(4, 1, 1024))
+}
+
+func build(env *scenario.Env) (scenario.Topology, error) {
+	pages := readBatchPages(env.Values)
+	env.Settings.Local.FullPageWrites = false
+	return local.Topology(env, func(m host.Machine) {
+		server := env.Server(m)
+		data, err := doublewrite.Open(server, m.Disk("data"), pages)
+		if err != nil {
+			server.Exit(err)
+		}
+		local.Boot(env, protectedMachine{m, data})
+	}), nil
+}
+
+// protectedMachine is a machine with another data disk.
+type protectedMachine struct {
+	host.Machine
+	data host.Disk
+}
+
+func (m protectedMachine) Disk(name string) host.Disk {
+	if name == "data" {
+		return m.data
+	}
+	return m.Machine.Disk(name)
+}
+
+func drawnFaults(uses scenario.Features) scenario.Faults {
+	f := local.Design().Faults(uses)
+	f.Budget.Storage = "doublewrite"
+	f.Config = slices.DeleteFunc(f.Config, func(d faults.Dim) bool { return configuresImages(d.Key) })
+	f.Config = append(f.Config, scenario.Dims(scenario.Declare(readBatchPages))...)
+	f.Marks = append(f.Marks, "doublewrite.buffered", "doublewrite.written")
+	f.RequiredMarks = []string{"doublewrite.written", "doublewrite.restored", "checkpoint.done", "recovery.done"}
+	return f
+}
+
+// configuresImages reports whether a setting is about full-page writes.
+func configuresImages(key string) bool {
+	return key == "fpw" || key == "fpw.toggle" || key == "wal.compression"
+}
