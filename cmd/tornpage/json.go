@@ -34,33 +34,33 @@ func outcomes(o experiments.Outcomes) outcomesJSON {
 }
 
 type runJSON struct {
-	Scenario    string            `json:"scenario"`
-	Seed        uint64            `json:"seed"`
-	Result      string            `json:"result"`
-	Answer      string            `json:"answer,omitempty"`
-	Expected    string            `json:"expected,omitempty"`
-	Diverged    *divergedJSON     `json:"diverged,omitempty"`
-	Verdicts    []verdictJSON     `json:"verdicts"`
-	Explanation []string          `json:"explanation,omitempty"`
-	PlanFile    string            `json:"plan_file,omitempty"`
-	Hash        string            `json:"hash"`
-	Events      uint64            `json:"events"`
-	VirtualNS   int64             `json:"virtual_ns"`
-	WallNS      int64             `json:"wall_ns"`
-	Steps       int               `json:"steps"`
-	Unfired     []int             `json:"unfired_steps"`
-	Operations  outcomesJSON      `json:"operations"`
-	Struck      map[string]uint64 `json:"faults_struck"`
-	Kills       uint64            `json:"kills"`
-	PowerOffs   uint64            `json:"power_offs"`
-	Torn        uint64            `json:"torn_pages"`
-	Refusals    int               `json:"refusals"`
-	Marks       map[string]uint64 `json:"marks"`
-	Warnings    []string          `json:"warnings,omitempty"`
-	Load        []loadJSON        `json:"load,omitempty"`
-	Performance *performance      `json:"performance,omitempty"`
-	Interrupted bool              `json:"interrupted,omitempty"`
-	Long        *longJSON         `json:"long,omitempty"`
+	Scenario    string             `json:"scenario"`
+	Seed        uint64             `json:"seed"`
+	Result      string             `json:"result"`
+	Answer      string             `json:"answer,omitempty"`
+	Expected    string             `json:"expected,omitempty"`
+	Diverged    *divergedJSON      `json:"diverged,omitempty"`
+	Verdicts    []verdictJSON      `json:"verdicts"`
+	Explanation []string           `json:"explanation,omitempty"`
+	PlanFile    string             `json:"plan_file,omitempty"`
+	Hash        string             `json:"hash"`
+	Events      uint64             `json:"events"`
+	VirtualNS   int64              `json:"virtual_ns"`
+	WallNS      int64              `json:"wall_ns"`
+	Steps       int                `json:"steps"`
+	Unfired     []int              `json:"unfired_steps"`
+	Operations  outcomesJSON       `json:"operations"`
+	Struck      map[string]uint64  `json:"faults_struck"`
+	Kills       uint64             `json:"kills"`
+	PowerOffs   uint64             `json:"power_offs"`
+	Torn        uint64             `json:"torn_pages"`
+	Refusals    int                `json:"refusals"`
+	Marks       map[string]uint64  `json:"marks"`
+	Warnings    []string           `json:"warnings,omitempty"`
+	Load        []loadJSON         `json:"load,omitempty"`
+	Performance map[string]float64 `json:"performance,omitempty"`
+	Interrupted bool               `json:"interrupted,omitempty"`
+	Long        *longJSON          `json:"long,omitempty"`
 }
 
 // divergedJSON is the first event that is not the one of a recorded run.
@@ -77,7 +77,10 @@ func jsonOf(m *experiments.Measured, wall time.Duration, file string) *runJSON {
 		Hash: fmt.Sprintf("%016x", m.Hash), Events: m.Events, VirtualNS: int64(m.Virtual), WallNS: int64(wall),
 		Steps: len(m.Plan.Steps), Unfired: []int{}, Operations: outcomes(experiments.OutcomesOf(m.History)),
 		Struck: map[string]uint64{}, Kills: m.Kills, PowerOffs: m.PowerOffs, Torn: m.Torn, Refusals: len(m.Refusals),
-		Marks: m.Marks, Warnings: warnings(m), Performance: performanceOf(m.Measurement), Interrupted: m.Interrupted,
+		Marks: m.Marks, Warnings: warnings(m), Interrupted: m.Interrupted,
+	}
+	if point := measuredPoint(m.Result); point != nil {
+		j.Performance = point.Metrics
 	}
 	for _, i := range m.Unfired {
 		j.Unfired = append(j.Unfired, i+1)

@@ -114,5 +114,5 @@ func TestEveryOperationRuns(t *testing.T) {
 
 func TestMeasuredRunReportsPerformance(t *testing.T) {
 	stdout, _ := expectExit(t, exitClean, "run local/register --no-faults --set measure=on --set warmup=10ms --set duration=50ms")
-	require.Regexp(t, `throughput +[1-9][\d.]* transactions/s over 50ms\ncommit latency +p50 `, stdout)
+	require.Regexp(t, `throughput +[1-9][\d,]* txn/s\ncommit p50 `, stdout)
 }

@@ -58,7 +58,7 @@ type measuredRow struct {
 func (w *watchFlags) long(a *app, p faults.Plan, opt *experiments.Options) (done func()) {
 	s, err := experiments.SettingsOf(p)
 	if err != nil || !s.Soak {
-		return func() {}
+		return a.measurementProgress(p, opt)
 	}
 	w.meter = &meter{begin: a.now()}
 	opt.Row = func(*experiments.LongRow) {

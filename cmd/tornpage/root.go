@@ -56,6 +56,7 @@ Exit codes:
 		{"Getting started:", []*cobra.Command{demoCommand(a), listCommand(a)}},
 		{"Finding failures:", []*cobra.Command{runCommand(a), huntCommand(a), sweepCommand(a), zooCommand(a)}},
 		{"Debugging a failure:", []*cobra.Command{showCommand(a), replayCommand(a), shrinkCommand(a), diffCommand(a), exportCommand(a), planCommand(a)}},
+		{"Measuring trade-offs:", []*cobra.Command{studyCommand(a), claimsCommand(a)}},
 		{"Validation and experiments:", []*cobra.Command{determinismCommand(a), auditCommand(a), validateCommand(a), experimentCommand(a), whatifCommand(a)}},
 	} {
 		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title})

@@ -130,14 +130,8 @@ func (a *app) stopped(again, resume string, done int) *exit {
 // that have ended; err is about the journal.
 func (a *app) study(ctx context.Context, p validate.Part, f *studyFlags, resume string, only []string) (r validate.Result, done int, err error) {
 	job := compare.Job{Short: f.short, Seed: f.seed, Only: only}
-	if resume != "" {
-		identity, err := f.identity(p)
-		if err == nil {
-			job.Journal, err = compare.OpenJournal(resume, identity)
-		}
-		if err != nil {
-			return r, 0, unknown(fmt.Errorf("--resume: %w", err), "or omit --resume")
-		}
+	if job.Journal, err = openJournal(resume, fmt.Sprintf("experiment %s, seed %d, short %t", p.Study.Name, f.seed, f.short)); err != nil {
+		return r, 0, err
 	}
 	bar := &casesBar{a: a, what: p.Study.Name}
 	job.Planned, job.Done = bar.planned, bar.ended
@@ -152,9 +146,24 @@ func (a *app) study(ctx context.Context, p validate.Part, f *studyFlags, resume 
 	return r, done, nil
 }
 
-// identity says whose results a journal holds. The program has no version that
+// openJournal opens the file of --resume for a job. Without a file it returns nil.
+func openJournal(file, job string) (journal *compare.Journal, err error) {
+	if file == "" {
+		return nil, nil
+	}
+	identity, err := journalIdentity(job)
+	if err == nil {
+		journal, err = compare.OpenJournal(file, identity)
+	}
+	if err != nil {
+		return nil, unknown(fmt.Errorf("--resume: %w", err), "or omit --resume")
+	}
+	return journal, nil
+}
+
+// journalIdentity says whose results a journal holds. The program has no version that
 // could be trusted while it is worked on, so its file stands for it.
-func (f *studyFlags) identity(p validate.Part) (string, error) {
+func journalIdentity(job string) (string, error) {
 	name, err := os.Executable()
 	if err != nil {
 		return "", err
@@ -168,7 +177,7 @@ func (f *studyFlags) identity(p validate.Part) (string, error) {
 	if _, err := io.Copy(h, file); err != nil {
 		return "", fmt.Errorf("%s: %w", name, err)
 	}
-	return fmt.Sprintf("experiment %s, seed %d, short %t, executable %s", p.Study.Name, f.seed, f.short, hex.EncodeToString(h.Sum(nil)[:8])), nil
+	return fmt.Sprintf("%s, executable %s", job, hex.EncodeToString(h.Sum(nil)[:8])), nil
 }
 
 // casesBar is the progress of one part. Cases may end in several goroutines.

@@ -128,12 +128,8 @@ func faultSummary(m *experiments.Measured) [][2]string {
 	o := experiments.OutcomesOf(m.History)
 	rows := [][2]string{{"operations", fmt.Sprintf("%s: %s committed, %s aborted, %s with unknown outcome, %s unfinished",
 		count(o.All()), count(o.Committed), count(o.Aborted), count(o.Unknown), count(o.Pending))}}
-	if p := performanceOf(m.Measurement); p != nil {
-		rows = [][2]string{
-			{"throughput", fmt.Sprintf("%.1f transactions/s over %s", p.PerSecond, span(m.Measurement.Duration))},
-			{"commit latency", fmt.Sprintf("p50 %.3f ms, p99 %.3f ms", p.CommitP50, p.CommitP99)},
-			{"WAL", fmt.Sprintf("%.0f bytes per transaction", p.WALBytes)},
-		}
+	if point := measuredPoint(m.Result); point != nil {
+		rows = measurementSummary(m.Measurement, point)
 	}
 	return append(rows, [][2]string{
 		{"plan", steps},
@@ -141,23 +137,6 @@ func faultSummary(m *experiments.Measured) [][2]string {
 		{"crashes", fmt.Sprintf("%s, %s, %s, %s", plural(m.Kills, "kill"), plural(m.PowerOffs, "power cut"),
 			plural(m.Torn, "torn page"), plural(len(m.Refusals), "fatal startup or background error"))},
 	}...)
-}
-
-// performance holds the main figures of a plan with measure=on, such as a study's point.
-type performance struct {
-	PerSecond float64 `json:"txn_per_s"`
-	CommitP50 float64 `json:"commit_p50_ms"`
-	CommitP99 float64 `json:"commit_p99_ms"`
-	WALBytes  float64 `json:"wal_bytes_per_txn"`
-}
-
-// performanceOf returns nil if no transaction was measured.
-func performanceOf(m *experiments.Measurement) *performance {
-	if m == nil || m.Commits == 0 || m.Duration == 0 {
-		return nil
-	}
-	commitMillis := func(percentile float64) float64 { return float64(m.CommitLatency.ValueAtPercentile(percentile)) / 1e6 }
-	return &performance{float64(m.Commits) / m.Duration.Seconds(), commitMillis(50), commitMillis(99), float64(m.WALBytes) / float64(m.Commits)}
 }
 
 // warnings say what a green run did not test.

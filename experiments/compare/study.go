@@ -2,6 +2,8 @@ package compare
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"tornpage/experiments/stats"
 )
@@ -18,6 +20,9 @@ type Study struct {
 	Against string
 	Run     func(context.Context, Job) (*Report, error)
 
+	// Compares says what is put side by side, and UsefulFor what the testbed can
+	// be used to study if the goals are met. Both are noun phrases.
+	Compares, UsefulFor string
 	// Claims are the published figures that Run tests; see Report.Claims.
 	Claims []Claim
 }
@@ -35,6 +40,11 @@ type Job struct {
 	// ended. Both may be nil.
 	Planned func(cases int)
 	Done    func(name string)
+}
+
+// Selects reports whether Only includes the named case.
+func (j *Job) Selects(name string) bool {
+	return len(j.Only) == 0 || slices.ContainsFunc(j.Only, func(part string) bool { return strings.Contains(name, part) })
 }
 
 // Plan tells how many cases there will be.

@@ -62,6 +62,19 @@ func Difference(a, b []float64) Estimate {
 	return Median(differences)
 }
 
+// PercentChange estimates by how many percent a[i] exceeds b[i], from samples that
+// are paired by index. If any b[i] is 0 there is no estimate, and N is 0.
+func PercentChange(a, b []float64) Estimate {
+	changes := make([]float64, min(len(a), len(b)))
+	for i := range changes {
+		if b[i] == 0 {
+			return Estimate{}
+		}
+		changes[i] = 100 * (a[i] - b[i]) / math.Abs(b[i])
+	}
+	return Median(changes)
+}
+
 // Ratio estimates a[i] / b[i] from samples that are paired by index. It works on
 // logarithms, so that swapping a and b gives the reciprocal interval. If any
 // sample is not positive there is no estimate, and N is 0.
@@ -91,10 +104,6 @@ func Proportion(hits, n int) (low, high float64) {
 	}
 	return low, high
 }
-
-// NewLatencyHistogram returns a histogram of nanoseconds, up to an hour, with
-// three significant digits.
-func NewLatencyHistogram() *hdrhistogram.Histogram { return hdrhistogram.New(1, int64(time.Hour), 3) }
 
 // PercentileMillis returns a percentile (0 to 100) of a histogram of nanoseconds,
 // in milliseconds. It reports false if the histogram is nil or empty.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/stretchr/testify/require"
 )
 
@@ -50,7 +51,7 @@ func TestProportion(t *testing.T) {
 }
 
 func TestPercentileMillis(t *testing.T) {
-	h := NewLatencyHistogram()
+	h := hdrhistogram.New(1, int64(time.Hour), 3)
 	_, ok := PercentileMillis(h, 50)
 	require.False(t, ok)
 	for i := range int64(1000) {

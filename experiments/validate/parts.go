@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,7 +27,7 @@ func partsOf(studies []compare.Study) []Part {
 	var parts []Part
 	for _, s := range studies {
 		t := texts[s.Name]
-		parts = append(parts, Part{s, t.compared, t.carries})
+		parts = append(parts, Part{s, cmp.Or(s.Compares, t.compared), cmp.Or(s.UsefulFor, t.carries)})
 	}
 	return parts
 }

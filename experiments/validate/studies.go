@@ -7,13 +7,19 @@ import (
 	"tornpage/experiments/internal/oltpwal"
 	"tornpage/experiments/quorumcost"
 	"tornpage/experiments/recovery"
+	"tornpage/experiments/study/fpw"
 	"tornpage/experiments/tornpage"
 	"tornpage/experiments/walrecords"
 	"tornpage/experiments/walvolume"
 )
 
 // paired are the studies that hold storages of the engine against each other.
-func paired() []compare.Study { return []compare.Study{quorumcost.Study()} }
+func paired() []compare.Study {
+	return []compare.Study{
+		fpw.Study(),
+		quorumcost.Study(),
+	}
+}
 
 // studies are all studies of a real server, in the order of the parts.
 func studies() []compare.Study {

@@ -1,0 +1,147 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"tornpage/experiments/compare"
+	"tornpage/experiments/report"
+	"tornpage/experiments/study"
+	"tornpage/experiments/study/claims"
+)
+
+func claimsCommand(a *app) *cobra.Command {
+	job := compare.Job{ClaimsOnly: true}
+	var resume string
+	c := &cobra.Command{
+		Use:   "claims [NAME]",
+		Short: "Compare published performance claims with what the testbed measures",
+		Long: `Measures a scaled-down version of each published claim and gives a verdict:
+
+  matches         within 20% of the published figure
+  direction       an effect in the same direction, of a different size
+  not-reproduced  no effect, the opposite one, or a different absolute figure
+  not-testable    the testbed cannot measure it
+
+NAME selects a claim, a system or an experiment. All claims share one cost model.
+Every verdict is a result, so the exit code is 0 unless a run fails (2).`,
+		Example: "  tornpage claims\n  tornpage claims fpw-blow-up --json",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			var all []compare.Study
+			for _, p := range a.experiments() {
+				all = append(all, p.Study)
+			}
+			selected, err := claims.Select(all, strings.Join(args, ""))
+			if err != nil {
+				return usage(err, "try: tornpage claims")
+			}
+			if job.Journal, err = openJournal(resume, fmt.Sprintf("claims, seed %d, short %t", job.Seed, job.Short)); err != nil {
+				return err
+			}
+			results, err := a.measureClaims(c.Context(), selected, job)
+			if err = errors.Join(err, job.Journal.Close(), a.showClaims(results)); err != nil {
+				return unknown(err, "with --resume FILE, a second run continues where the first one stopped")
+			}
+			return nil
+		},
+	}
+	c.Flags().BoolVar(&job.Short, "short", false, "use each experiment's short form: faster, and further from the published setup")
+	c.Flags().Uint64Var(&job.Seed, "seed", 1, "first seed")
+	c.Flags().StringVar(&resume, "resume", "", "store finished runs in `FILE`, and reuse those already there")
+	return c
+}
+
+// measureClaims runs each study once. One that fails does not stop the others.
+func (a *app) measureClaims(ctx context.Context, studies []compare.Study, job compare.Job) (results []claims.Result, failures error) {
+	defer a.spare()()
+	for _, s := range studies {
+		measured, err := &compare.Report{}, error(nil)
+		if slices.ContainsFunc(s.Claims, func(c compare.Claim) bool { return c.NotTestable == "" }) {
+			bar := &casesBar{a: a, what: s.Name}
+			job.Planned, job.Done = bar.planned, bar.ended
+			measured, err = interruptible(ctx, func() (*compare.Report, error) { return s.Run(ctx, job) })
+			bar.close()
+		}
+		if ctx.Err() != nil {
+			return results, fmt.Errorf("interrupted during experiment %s", s.Name)
+		} else if err != nil {
+			failures = errors.Join(failures, fmt.Errorf("experiment %s: %w", s.Name, err))
+			continue
+		}
+		for _, c := range s.Claims {
+			results = append(results, claims.Evaluate(c, measured.Claims[c.Name]))
+		}
+	}
+	return results, failures
+}
+
+// claimJSON is one claim in --json. Measured, Low and High are null if it is not testable.
+type claimJSON struct {
+	Name      string            `json:"name"`
+	System    string            `json:"system"`
+	Claim     string            `json:"claim"`
+	Published float64           `json:"published"`
+	Measured  *float64          `json:"measured"`
+	Low       *float64          `json:"low"`
+	High      *float64          `json:"high"`
+	Unit      compare.ClaimUnit `json:"unit"`
+	Verdict   claims.Verdict    `json:"verdict"`
+	Reason    string            `json:"reason"`
+	Source    string            `json:"source"`
+	Setup     string            `json:"setup"`
+	Scaling   string            `json:"scaling"`
+}
+
+func claimsJSON(results []claims.Result) map[string][]claimJSON {
+	all := []claimJSON{}
+	for _, r := range results {
+		j := claimJSON{Name: r.Name, System: r.System, Claim: r.Text, Published: r.Published, Unit: r.Unit,
+			Verdict: r.Verdict, Reason: r.Reason, Source: r.Source, Setup: r.Setup, Scaling: r.Scaling}
+		if m := r.Measured; m.N > 0 {
+			j.Measured, j.Low, j.High = &m.Median, &m.Low, &m.High
+		}
+		all = append(all, j)
+	}
+	return map[string][]claimJSON{"claims": all}
+}
+
+// showClaims prints the details of each claim, and then a table of all.
+func (a *app) showClaims(results []claims.Result) error {
+	if a.json {
+		return a.printJSON(claimsJSON(results))
+	}
+	colours := map[claims.Verdict]string{claims.Matches: green, claims.Direction: yellow, claims.NotReproduced: red, claims.NotTestable: yellow}
+	summary := newTable("claim", "system", "published", "measured", "95% interval", "verdict")
+	summary.SetColumnConfigs(right(3, 4, 5))
+	for _, r := range results {
+		fmt.Fprintln(a.out, report.Fold(r.Name+": "+r.Text, wrapAt))
+		for _, line := range [][2]string{{"source", r.Source}, {"their setup", r.Setup}, {"our setup", r.Scaling}, {"verdict", string(r.Verdict) + ". " + r.Reason}} {
+			if line[1] != "" {
+				fmt.Fprintf(a.out, "  %-13s%s\n", line[0], indent(report.Fold(line[1], wrapAt-15), 15))
+			}
+		}
+		fmt.Fprintln(a.out)
+		figure := func(v float64) string { return study.FormatNumber(v) + " " + string(r.Unit) }
+		published, measured, interval := "-", "-", "-"
+		if r.Published != 0 || r.Measured.N > 0 {
+			published = figure(r.Published)
+		}
+		if r.Measured.N > 0 {
+			measured = figure(r.Measured.Median)
+		}
+		if r.Measured.N > 1 {
+			interval = study.FormatNumber(r.Measured.Low) + " to " + study.FormatNumber(r.Measured.High)
+		}
+		summary.AppendRow([]any{r.Name, r.System, published, measured, interval, a.paint(colours[r.Verdict], string(r.Verdict))})
+	}
+	if len(results) > 0 {
+		a.print(summary)
+	}
+	return nil
+}

@@ -1,0 +1,43 @@
+package main
+
+import (
+	"fmt"
+	"time"
+
+	"tornpage/experiments"
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/study"
+	"tornpage/faults"
+)
+
+// measuredPoint returns the figures of a run with measure=on, or nil.
+func measuredPoint(r *experiments.Result) *study.Point {
+	if r.Measurement != nil {
+		if p, err := study.NewPoint(r); err == nil { // otherwise the verdicts say why
+			return &p
+		}
+	}
+	return nil
+}
+
+// measurementSummary returns the rows that a measured run adds to its summary.
+func measurementSummary(m *experiments.Measurement, p *study.Point) [][2]string {
+	window := fmt.Sprintf("%v: %s committed, %s aborted, %s failed", m.Duration, count(m.Commits), count(m.Aborts), count(m.Errors))
+	return append([][2]string{{"measured", window}}, p.Rows()...)
+}
+
+// measurementProgress shows a progress bar if the plan is measured.
+func (a *app) measurementProgress(p faults.Plan, opt *experiments.Options) (done func()) {
+	window := scenario.ReadWindow(scenario.NewValues(p, nil))
+	if !window.Measure {
+		return func() {}
+	}
+	step, done := a.progress(100, "percent measured")
+	shown := time.Duration(0)
+	opt.Tick = func(now time.Duration) {
+		for ; shown*window.Duration < 100*now; shown++ {
+			step()
+		}
+	}
+	return done
+}

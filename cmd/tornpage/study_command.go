@@ -1,0 +1,251 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"tornpage/experiments"
+	"tornpage/experiments/compare"
+	"tornpage/experiments/report"
+	"tornpage/experiments/study"
+	"tornpage/faults"
+	"tornpage/internal/outfile"
+)
+
+// studyOptions holds the flags of the study command.
+type studyOptions struct {
+	study.Study
+	vary, set, faults           []string
+	duration, warmup, memory    string
+	jobs                        int
+	csv, html, benchstat, plans string
+	resume                      string
+}
+
+func studyCommand(a *app) *cobra.Command {
+	var o studyOptions
+	c := &cobra.Command{
+		Use:   "study SCENARIO",
+		Short: "Measure a scenario under different settings or designs, and compare them",
+		Long: `Runs every combination of the varied settings (an arm) with the same seeds, at
+realistic sizes and calibrated costs. Prints throughput, latency, bytes per
+transaction and recovery time, each with a 95% confidence interval and the paired
+difference from the first arm.
+
+"tornpage list SCENARIO" shows the settings; design and workload can be varied too.
+Ctrl-C prints what has finished, and --resume continues from there.
+
+Exit codes: 0 finished, 1 a check failed in a run without torn pages,
+2 interrupted, 64 refused.`,
+		Example: `  tornpage study local/tpcc --vary fpw=on,off --vary checkpoint.time=1s,10s,60s --seeds 5 --html fpw.html
+  tornpage study quorum/tpcb --vary quorum.scheme=4/6,3/3 --fault 'at 2s for 1s zone a down'
+  tornpage study local/sysbench --vary design=local,mirrored,quorum --vary clients=8,64,512
+  tornpage study local/tpcb --vary fpw=on,off --vary checksums=on,off --crashes 100`,
+		Args: exactly(1, "a scenario"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opt, err := o.parse(args[0])
+			if err != nil {
+				return err
+			}
+			return a.runStudy(c.Context(), &o, opt, studyCommandLine(c, args[0]))
+		},
+	}
+	f := c.Flags()
+	f.StringArrayVar(&o.vary, "vary", nil, "compare the values of a setting, as `KEY=A,B,...`; repeatable")
+	f.StringArrayVar(&o.set, "set", nil, "fix a setting in all arms, as `KEY=VALUE`; repeatable")
+	f.StringArrayVar(&o.faults, "fault", nil, "inject a plan `STEP`, timed from the start of the measured window; repeatable")
+	f.IntVar(&o.Seeds, "seeds", study.DefaultSeeds, "runs per arm")
+	f.Uint64Var(&o.FirstSeed, "seed", 1, "first seed")
+	f.IntVar(&o.Crashes, "crashes", 0, "also cut the power `N` times per arm and count the outcomes")
+	f.StringVar(&o.duration, "duration", "", "simulated `TIME` to measure in each run (default: long enough for faults and checkpoints)")
+	f.StringVar(&o.warmup, "warmup", "", "simulated `TIME` to run before measuring")
+	f.IntVarP(&o.jobs, "jobs", "j", runtime.GOMAXPROCS(0), "concurrent runs; changes no result")
+	f.StringVar(&o.memory, "memory", "", "memory limit, a `SIZE` such as 8GiB (default: three quarters of this machine's)")
+	f.StringVar(&o.csv, "csv", "", "write one row per arm to `FILE`")
+	f.StringVar(&o.html, "html", "", "write an offline report with charts to `FILE`")
+	f.StringVar(&o.benchstat, "benchstat", "", "write every run to `FILE` in Go's benchmark format")
+	f.StringVar(&o.plans, "plans", "", "write the plan of every run and failed crash trial to `DIR`, for replay")
+	f.StringVar(&o.resume, "resume", "", "store finished runs in `FILE`, and reuse those already there")
+	return c
+}
+
+// studyCommandLine rebuilds the command with the flags that affect the result.
+func studyCommandLine(c *cobra.Command, scenario string) string {
+	line := "tornpage study " + quoted(scenario)
+	for _, name := range []string{"vary", "set", "fault", "duration", "warmup", "seed", "seeds", "crashes"} {
+		if f := c.Flag(name); f.Changed {
+			values := []string{f.Value.String()}
+			if list, ok := f.Value.(pflag.SliceValue); ok {
+				values = list.GetSlice()
+			}
+			for _, v := range values {
+				line += " --" + name + " " + quoted(v)
+			}
+		}
+	}
+	return line
+}
+
+// parse completes o.Study from the flags and checks it, without running anything.
+func (o *studyOptions) parse(scenario string) (opt study.Options, err error) {
+	const help = "try: tornpage study --help"
+	if o.Scenario, err = experiments.Find(scenario); err != nil {
+		return opt, usage(err, "try: tornpage list")
+	}
+	if o.Seeds < 1 || o.jobs < 1 {
+		return opt, usage(errors.New("--seeds and --jobs must be at least 1"), help)
+	}
+	if err := o.parseSettings(); err != nil {
+		return opt, usage(err, help)
+	}
+	if o.Faults, err = study.ParseFaults(o.faults...); err != nil {
+		return opt, usage(err, "for the kinds of faults: tornpage list")
+	}
+	opt = study.Options{Workers: o.jobs}
+	if o.memory != "" {
+		if opt.Memory, err = faults.ParseBytes(o.memory); err != nil || opt.Memory <= 0 {
+			return opt, usage(fmt.Errorf("--memory %q: expected a size such as 8GiB", o.memory), help)
+		}
+	}
+	err = o.Check(opt)
+	if _, tooLarge := errors.AsType[*study.MemoryError](err); tooLarge {
+		return opt, usage(err, "use less data, a smaller buffer pool or a shorter --duration, or raise --memory")
+	} else if err != nil {
+		return opt, usage(err, "for settings and fault targets: tornpage list "+o.Scenario.Name)
+	}
+	return opt, nil
+}
+
+func (o *studyOptions) parseSettings() error {
+	for _, text := range o.vary {
+		key, list, ok := strings.Cut(text, "=")
+		if !ok {
+			return fmt.Errorf("--vary %q: expected KEY=A,B,... such as fpw=on,off", text)
+		}
+		values := strings.Split(list, ",")
+		for i := range values {
+			values[i] = strings.TrimSpace(values[i])
+		}
+		o.Factors = append(o.Factors, study.Vary(strings.TrimSpace(key), values...))
+	}
+	for _, text := range o.set {
+		key, value, ok := strings.Cut(text, "=")
+		if !ok {
+			return fmt.Errorf("--set %q: expected KEY=VALUE such as clients=32", text)
+		}
+		o.Settings = append(o.Settings, faults.KV{Key: key, Value: value})
+	}
+	window := []faults.KV{{Key: "duration", Value: o.duration}, {Key: "warmup", Value: o.warmup}}
+	o.Settings = append(o.Settings, slices.DeleteFunc(window, func(kv faults.KV) bool { return kv.Value == "" })...)
+	return nil
+}
+
+func (a *app) runStudy(ctx context.Context, o *studyOptions, opt study.Options, command string) (err error) {
+	if opt.Journal, err = openJournal(o.resume, "study"); err != nil {
+		return err
+	}
+	defer a.spare()()
+	step, done := a.progress(uint64(o.Runs()), "study")
+	finished := 0
+	opt.Done = func(string) { finished++; step() }
+	result, err := o.Run(ctx, opt)
+	done()
+	err = errors.Join(err, opt.Journal.Close())
+	if finished > 0 {
+		if err := errors.Join(o.writeFiles(result, command), a.showStudyResult(result)); err != nil {
+			return err
+		}
+	}
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return a.studyInterrupted(o, finished, command)
+	case err != nil:
+		return unknown(err, "to reproduce: "+command)
+	case result.Failed():
+		a.next("%s --plans plans, then tornpage replay on the failed run's plan", command)
+		return ended(exitViolation)
+	case o.html != "":
+		a.next("open %s", quoted(o.html))
+	default:
+		a.next("add --html study.html for charts, or --plans DIR to replay a run")
+	}
+	return nil
+}
+
+func (a *app) studyInterrupted(o *studyOptions, finished int, command string) error {
+	err := fmt.Errorf("interrupted after %d of %s", finished, plural(o.Runs(), "run"))
+	if o.resume == "" {
+		return unknown(err, "start again with: "+command)
+	}
+	return unknown(err, "finished runs are kept; continue with: "+command+" --resume "+quoted(o.resume))
+}
+
+func (a *app) showStudyResult(r *study.Result) (err error) {
+	if a.json {
+		err = a.printJSON(r)
+	} else {
+		fmt.Fprintf(a.out, "%s\n\n", r.Describe())
+		for _, t := range r.Tables() {
+			for rows := range slices.Chunk(t.Rows, mostRows) {
+				a.tableOf(compare.Table{Title: t.Title, Header: t.Header, Right: t.Right, Rows: rows})
+			}
+		}
+		for _, note := range r.Notes() {
+			fmt.Fprintln(a.out, report.Fold(note, wrapAt))
+		}
+	}
+	for _, w := range r.Warnings {
+		a.warn("%s", w)
+	}
+	return err
+}
+
+func (o *studyOptions) writeFiles(r *study.Result, command string) (err error) {
+	write := func(name string, content func(io.Writer) error) {
+		if name != "" {
+			err = errors.Join(err, outfile.Write(name, content))
+		}
+	}
+	write(o.csv, r.WriteCSV)
+	write(o.benchstat, r.WriteBenchstat)
+	write(o.html, func(w io.Writer) error { return r.WriteHTML(w, command) })
+	if o.plans != "" {
+		err = errors.Join(err, writeStudyPlans(o.plans, r))
+	}
+	if err != nil {
+		return unknown(err, "choose another place for the output")
+	}
+	return nil
+}
+
+// writeStudyPlans writes armA-seedS.plan for each point, and armA-crashS.plan for
+// each failed crash trial. Arms are numbered from 1, in the order of the table.
+func writeStudyPlans(dir string, r *study.Result) error {
+	err := os.MkdirAll(dir, 0o755)
+	for i, arm := range r.Arms {
+		write := func(kind string, t study.Trial) {
+			if err == nil {
+				err = outfile.WriteBytes(filepath.Join(dir, fmt.Sprintf("arm%d-%s%d.plan", i+1, kind, t.Seed)), []byte(t.Plan))
+			}
+		}
+		for _, p := range arm.Points {
+			write("seed", p.Trial)
+		}
+		if arm.Risk != nil {
+			for _, t := range arm.Risk.Failures {
+				write("crash", t)
+			}
+		}
+	}
+	return err
+}

@@ -1,0 +1,188 @@
+package study
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"tornpage/experiments"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+	"tornpage/internal/suggest"
+)
+
+// The keys that select a scenario.
+const designKey, workloadKey = "design", "workload"
+
+// checkShape refuses a study with malformed factors, or one beyond the limits.
+func (s Study) checkShape() error {
+	arms := 1
+	for i, f := range s.Factors {
+		if slices.ContainsFunc(s.Factors[:i], func(g Factor) bool { return g.Name == f.Name }) {
+			return fmt.Errorf("%s is varied twice; list all its values at once", f.Name)
+		}
+		if arms *= len(f.Levels); arms == 0 {
+			return fmt.Errorf("%s is varied over no values", f.Name)
+		} else if arms > MaxArms {
+			return fmt.Errorf("the study has more than %d arms; vary fewer values", MaxArms)
+		}
+		for j, l := range f.Levels {
+			if l.Label == "" {
+				return fmt.Errorf("value %d of %s is empty", j+1, f.Name)
+			}
+			if slices.ContainsFunc(f.Levels[:j], func(m Level) bool { return m.Label == l.Label }) {
+				return fmt.Errorf("%s has the value %s twice", f.Name, l.Label)
+			}
+		}
+	}
+	if s.Seeds < 0 || s.Crashes < 0 {
+		return fmt.Errorf("the numbers of seeds (%d) and crashes (%d) must not be negative", s.Seeds, s.Crashes)
+	}
+	if s.Seeds > MaxRuns/arms-s.Crashes {
+		return fmt.Errorf("the study has more than %d runs; use fewer arms, seeds or crashes", MaxRuns)
+	}
+	return nil
+}
+
+// prepare checks the study and returns a result whose arms have not run yet.
+func (s Study) prepare() (*Result, error) {
+	s.Seeds = cmp.Or(s.Seeds, DefaultSeeds)
+	if err := s.checkShape(); err != nil {
+		return nil, err
+	}
+	r := &Result{Scenario: s.Scenario.Name, Seeds: s.Seeds, Warnings: []string{}, study: s}
+	var known []string
+	for _, levels := range combinations(s.Factors) {
+		a, err := s.newArm(levels)
+		if err != nil {
+			return nil, err
+		}
+		for _, setting := range a.declared {
+			if setting.AppliesIn(scenario.Measured) && setting.Key != "measure" && !slices.Contains(known, setting.Key) {
+				known = append(known, setting.Key)
+			}
+		}
+		r.Arms = append(r.Arms, a)
+	}
+	for _, a := range r.Arms {
+		if err := r.applySettings(a, append(known, designKey, workloadKey)); err != nil {
+			return nil, err
+		}
+	}
+	r.chooseRate()
+	for _, a := range r.Arms {
+		if err := cmp.Or(a.fitWindow(r.Rate), a.checkPlan()); err != nil {
+			return nil, fmt.Errorf("%s: %w", a.Name, err)
+		}
+	}
+	return r, nil
+}
+
+// combinations returns, for each arm, the index of its level of each factor.
+func combinations(factors []Factor) [][]int {
+	all := [][]int{nil}
+	for _, f := range factors {
+		var longer [][]int
+		for _, prefix := range all {
+			for level := range f.Levels {
+				longer = append(longer, append(slices.Clone(prefix), level))
+			}
+		}
+		all = longer
+	}
+	return all
+}
+
+// newArm gathers an arm's scenario, settings and faults from its levels.
+func (s Study) newArm(levels []int) (a *Arm, err error) {
+	a = &Arm{Settings: map[string]string{}, Points: []*Point{}, levels: levels, scenario: s.Scenario, given: slices.Clone(s.Settings)}
+	a.plan = faults.Plan{Params: Settings("measure=on"), Steps: slices.Clone(s.Faults)}
+	for i, f := range s.Factors {
+		l := f.Levels[levels[i]]
+		a.Settings[f.Name] = l.Label
+		a.given, a.plan.Steps = append(a.given, l.Settings...), append(a.plan.Steps, l.Faults...)
+		if l.Scenario != nil {
+			a.scenario = *l.Scenario
+		}
+	}
+	design, workload, _ := strings.Cut(a.scenario.Name, "/")
+	parts := map[string]*string{designKey: &design, workloadKey: &workload}
+	selected := a.scenario.Name == ""
+	for _, kv := range a.given {
+		if part := parts[strings.ToLower(kv.Key)]; part != nil && *part != kv.Value {
+			*part, selected = kv.Value, true
+		}
+	}
+	if selected {
+		if a.scenario, err = experiments.Find(design + "/" + workload); err != nil {
+			return nil, err
+		}
+	}
+	a.Name = cmp.Or(s.describe(a, -1), a.scenario.Name)
+	a.plan.Scenario, a.declared = a.scenario.Name, a.scenario.Settings()
+	return a, nil
+}
+
+// describe names an arm by its levels, leaving out the factor with index skip.
+func (s Study) describe(a *Arm, skip int) string {
+	var words []string
+	for i, f := range s.Factors {
+		if i != skip {
+			words = append(words, f.Name+"="+a.Settings[f.Name])
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// applySettings writes an arm's settings into its plan. known lists the keys that
+// apply to at least one arm of the study.
+func (r *Result) applySettings(a *Arm, known []string) error {
+	seen := map[string]bool{}
+	for _, typed := range a.given {
+		kv, err := faults.NormalizeSetting(typed, known)
+		if err != nil {
+			return cmp.Or(a.inapplicable(typed, known), err)
+		}
+		if seen[kv.Key] {
+			return fmt.Errorf("%s is given twice; either set it or vary it, once", kv.Key)
+		}
+		seen[kv.Key] = true
+		switch line := a.setting(kv.Key).Line; {
+		case line == scenario.ScenarioLine:
+			a.plan.Params = append(a.plan.Params, kv)
+		case line == scenario.ConfigLine:
+			a.plan.Config = append(a.plan.Config, kv)
+		case kv.Key != designKey && kv.Key != workloadKey:
+			r.warn("%s does not apply to %s, which runs without it", kv.Key, a.scenario.Name)
+		}
+	}
+	return nil
+}
+
+// inapplicable returns an error if the setting exists, but not in this study.
+func (a *Arm) inapplicable(typed faults.KV, known []string) error {
+	params, config := experiments.Keys(a.scenario.Name)
+	kv, err := faults.NormalizeSetting(typed, slices.Concat(params, config))
+	if err != nil || slices.Contains(known, kv.Key) {
+		return nil
+	}
+	return fmt.Errorf("setting %s does not apply to a study of %s%s", kv.Key, a.scenario.Name, suggest.DidYouMean(kv.Key, known))
+}
+
+// setting returns the declaration of a key, or the zero Setting.
+func (a *Arm) setting(key string) scenario.Setting {
+	if i := slices.IndexFunc(a.declared, func(s scenario.Setting) bool { return s.Key == key }); i >= 0 {
+		return a.declared[i]
+	}
+	return scenario.Setting{}
+}
+
+// checkPlan validates the arm's values and fault targets, and estimates its memory.
+func (a *Arm) checkPlan() (err error) {
+	if err := cmp.Or(a.scenario.CheckPlan(a.plan), a.plan.Check()); err != nil {
+		return err
+	}
+	a.memory, err = a.scenario.EstimateMemory(a.plan)
+	return err
+}

@@ -1,0 +1,127 @@
+package study
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"tornpage/experiments/compare"
+	"tornpage/experiments/stats"
+	"tornpage/faults"
+)
+
+// maxTimeSeries is how many arms a chart over time can show legibly.
+const maxTimeSeries = 12
+
+// ArmCharts returns one chart per metric, with a varied setting on the x axis.
+func (r *Result) ArmCharts() (charts []compare.Chart) {
+	for _, m := range r.measured(slices.Concat(speedMetrics, costMetrics, r.study.Metrics)) {
+		if len(r.Arms) > 1 && slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Metrics[m.Key].High != 0 }) {
+			charts = append(charts, r.Chart(m))
+		}
+	}
+	if r.study.Crashes > 0 {
+		charts = append(charts, r.RiskChart(Refused), r.RiskChart(Corrupt))
+	}
+	return charts
+}
+
+// Charts returns ArmCharts and time series with the faults marked. If there are
+// faults, the series come first.
+func (r *Result) Charts() []compare.Chart {
+	charts := r.ArmCharts()
+	overTime := []compare.Chart{
+		r.timeChart("Throughput", "txn/s", false, func(s Sample) float64 { return s.Throughput }),
+		r.timeChart("Transaction p99", "ms", true, func(s Sample) float64 { return s.TxnP99 }),
+		r.timeChart("WAL rate", "bytes/s", false, func(s Sample) float64 { return s.WALRate }),
+	}
+	if len(overTime[0].Events) > 0 {
+		return append(overTime, charts...)
+	}
+	return append(charts, overTime...)
+}
+
+// Chart plots one metric of every arm, with error bars.
+func (r *Result) Chart(m Metric) compare.Chart {
+	title := cmp.Or(m.Name, m.Key)
+	c := r.armChart(strings.ToUpper(title[:1])+title[1:], m.Unit, func(a *Arm) stats.Estimate { return a.Metrics[m.Key].Estimate })
+	var values []float64
+	for _, a := range r.Arms {
+		values = append(values, a.Samples(m.Key)...)
+	}
+	const widestLinearRange = 50
+	c.LogY = len(values) > 0 && slices.Min(values) > 0 && slices.Max(values) > widestLinearRange*slices.Min(values)
+	return c
+}
+
+// RiskChart plots how often each arm's power cuts had an outcome.
+func (r *Result) RiskChart(o Outcome) compare.Chart {
+	return r.armChart("Power cuts that ended "+o.label(), "% of power cuts", func(a *Arm) stats.Estimate { return a.Risk.percent(o) })
+}
+
+// isQuantity reports whether a setting's value is a number, size or time.
+func isQuantity(value string) bool {
+	return strings.IndexAny(value, "0123456789") == 0 && !strings.Contains(value, "/")
+}
+
+// xFactor picks the factor for the x axis: the last one whose levels are
+// quantities, or else the last one.
+func (r *Result) xFactor() (index int, quantities bool) {
+	for i, f := range slices.Backward(r.study.Factors) {
+		if len(f.Levels) > 1 && !slices.ContainsFunc(f.Levels, func(l Level) bool { return !isQuantity(l.Label) }) {
+			return i, true
+		}
+	}
+	return len(r.study.Factors) - 1, false
+}
+
+// armChart has one series for each combination of the factors that are not on the x axis.
+func (r *Result) armChart(title, unit string, estimate func(*Arm) stats.Estimate) compare.Chart {
+	c := compare.Chart{Title: title, Y: unit, ZeroY: true, Categories: []string{r.Scenario}}
+	factor, quantities := r.xFactor()
+	if factor >= 0 {
+		c.X, c.Categories = r.study.Factors[factor].Name, nil
+		for _, l := range r.study.Factors[factor].Levels {
+			c.Categories = append(c.Categories, l.Label)
+		}
+	}
+	for _, a := range r.Arms {
+		name := cmp.Or(r.study.describe(a, factor), "median and 95% interval")
+		i := slices.IndexFunc(c.Series, func(s compare.Series) bool { return s.Name == name })
+		if i < 0 {
+			i, c.Series = len(c.Series), append(c.Series, compare.Series{Name: name, Line: quantities})
+		}
+		if e, s := estimate(a), &c.Series[i]; e.N > 0 {
+			x := max(slices.Index(c.Categories, a.Settings[c.X]), 0)
+			s.Points, s.Intervals = append(s.Points, [2]float64{float64(x), e.Median}), append(s.Intervals, [2]float64{e.Low, e.High})
+		}
+	}
+	return c
+}
+
+// timeChart plots the first point of each arm over time.
+func (r *Result) timeChart(title, unit string, log bool, value func(Sample) float64) compare.Chart {
+	c := compare.Chart{Title: title + " over time, first seed", X: "seconds since the start of the window", Y: unit, ZeroY: true, LogY: log}
+	if len(r.Arms) > maxTimeSeries {
+		c.Title += fmt.Sprintf(", first %d arms", maxTimeSeries)
+	}
+	for _, a := range r.Arms[:min(len(r.Arms), maxTimeSeries)] {
+		series := compare.Series{Name: a.Name, Line: !log} // a latency line would bridge outages
+		for _, p := range a.Points[:min(len(a.Points), 1)] {
+			for _, s := range p.Series {
+				if !log || value(s) > 0 {
+					series.Points = append(series.Points, [2]float64{s.Time, value(s)})
+				}
+			}
+		}
+		c.Series = append(c.Series, series)
+		for _, step := range a.plan.Steps {
+			e := compare.Event{Label: faultText(step), From: step.Trigger.Time.Seconds(), To: (step.Trigger.Time + step.For).Seconds()}
+			if step.Trigger.Kind == faults.AtTime && !slices.Contains(c.Events, e) {
+				c.Events = append(c.Events, e)
+			}
+		}
+	}
+	return c
+}

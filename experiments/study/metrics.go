@@ -1,0 +1,163 @@
+package study
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"tornpage/engine/host"
+	"tornpage/experiments"
+	"tornpage/experiments/stats"
+)
+
+// Keys of the standard metrics. A point also has TYPE_per_min for each transaction
+// type, NAME_per_txn for each counter of its design and workload, and NAME_p50 and
+// NAME_p99 for each of their histograms.
+const (
+	Throughput   = "txn_per_s"
+	CommitP50    = "commit_p50_ms"
+	CommitP99    = "commit_p99_ms"
+	PageReadP50  = "page_read_p50_ms"
+	PageReadP99  = "page_read_p99_ms"
+	TxnP50       = "txn_p50_ms"
+	TxnP99       = "txn_p99_ms"
+	WALBytes     = "wal_bytes_per_txn"
+	ImageBytes   = "image_bytes_per_txn"
+	NetworkBytes = "network_bytes_per_txn"
+	Messages     = "messages_per_txn"
+	DiskBytes    = "disk_bytes_per_txn"
+	Recovery     = "recovery_ms"
+	Aborts       = "aborts_per_s"
+	Errors       = "errors_per_s"
+	Checkpoints  = "checkpoints"
+	NewOrders    = "new_order_per_min" // TPC-C only
+)
+
+// Metric is a figure that a study derives from each point.
+type Metric struct {
+	Key        string // in JSON and CSV
+	Name, Unit string // in tables and charts; without a Name it appears in neither
+	// Value returns NaN if the run has no such figure.
+	Value func(*experiments.Measurement) float64
+}
+
+// The standard metrics that tables and charts show, in order.
+var (
+	speedMetrics = []Metric{
+		{Key: Throughput, Name: "throughput", Unit: "txn/s"},
+		{Key: NewOrders, Name: "new orders", Unit: "per minute"},
+		{Key: CommitP50, Name: "commit p50", Unit: "ms"},
+		{Key: CommitP99, Name: "commit p99", Unit: "ms"},
+		{Key: TxnP99, Name: "transaction p99", Unit: "ms"},
+		{Key: PageReadP50, Name: "page read p50", Unit: "ms"},
+		{Key: PageReadP99, Name: "page read p99", Unit: "ms"},
+	}
+	costMetrics = []Metric{
+		{Key: WALBytes, Name: "WAL", Unit: "bytes/txn"},
+		{Key: NetworkBytes, Name: "network", Unit: "bytes/txn"},
+		{Key: DiskBytes, Name: "disk writes", Unit: "bytes/txn"},
+		{Key: Recovery, Name: "recovery", Unit: "ms"},
+	}
+)
+
+// Point is one measured run. Its Trial says how the power cut at its end turned out.
+type Point struct {
+	Trial
+	// Metrics leaves out what the run cannot say, such as the latency of page reads
+	// if there were none.
+	Metrics map[string]float64 `json:"metrics"`
+	Waits   map[string]float64 `json:"waits"` // average active sessions by wait event
+	Series  []Sample           `json:"series"`
+	Unfired []string           `json:"unfired_faults,omitempty"`
+}
+
+// Sample is one interval of a point's time series.
+type Sample struct {
+	Time       float64 `json:"time_s"` // its middle, since the start of the window
+	Throughput float64 `json:"txn_per_s"`
+	TxnP99     float64 `json:"txn_p99_ms"`
+	WALRate    float64 `json:"wal_bytes_per_s"`
+}
+
+// NewPoint derives the standard metrics and any extra ones from a measured run.
+func NewPoint(r *experiments.Result, extra ...Metric) (Point, error) {
+	m, trial := r.Measurement, newTrial(r)
+	if m == nil || m.Duration <= 0 {
+		return Point{}, fmt.Errorf("the run ended before its measured window: %s\n%s", trial.Problem, trial.Plan)
+	}
+	p := Point{Trial: trial, Metrics: standardMetrics(m), Waits: map[string]float64{}}
+	for _, metric := range extra {
+		if v := metric.Value(m); !math.IsNaN(v) && !math.IsInf(v, 0) {
+			p.Metrics[metric.Key] = v
+		}
+	}
+	for i, waited := range m.Waits {
+		if event := host.WaitEvent(i); waited > 0 && !experiments.Idle(event) {
+			p.Waits[host.EventName(event)] = float64(waited) / float64(m.Duration)
+		}
+	}
+	for _, in := range m.Series {
+		if seconds := (in.To - in.From).Seconds(); seconds > 0 {
+			p.Series = append(p.Series, Sample{((in.From + in.To) / 2).Seconds(), float64(in.Commits) / seconds, millis(in.P99), float64(in.WALBytes) / seconds})
+		}
+	}
+	for _, step := range r.Unfired {
+		p.Unfired = append(p.Unfired, faultText(r.Plan.Steps[step]))
+	}
+	return p, nil
+}
+
+// Suffixes of the keys of metrics that come from counters.
+const perTxn, perMinute = "_per_txn", "_per_min"
+
+var snakeCase = strings.NewReplacer("-", "_", ".", "_", " ", "_")
+
+func standardMetrics(m *experiments.Measurement) map[string]float64 {
+	seconds := m.Duration.Seconds()
+	values := map[string]float64{
+		Throughput: float64(m.Commits) / seconds, Aborts: float64(m.Aborts) / seconds, Errors: float64(m.Errors) / seconds,
+		Checkpoints: float64(m.Checkpoints),
+	}
+	totals := map[string]uint64{
+		WALBytes: m.WALBytes, ImageBytes: m.ImageBytes, NetworkBytes: m.NetworkBytes, Messages: m.Messages, DiskBytes: m.DiskWriteBytes,
+		"wal_records_per_txn": m.WALRecords, "writer_bytes_per_txn": m.WriterBytes, "client_bytes_per_txn": m.ClientBytes,
+		"disk_read_bytes_per_txn": m.DiskReadBytes, "syncs_per_txn": m.DiskSyncs,
+	}
+	for name, n := range m.Counters {
+		totals[snakeCase.Replace(name)+perTxn] = n
+	}
+	for key, n := range totals {
+		if m.Commits > 0 {
+			values[key] = float64(n) / float64(m.Commits)
+		}
+	}
+	for name, n := range m.ByType {
+		values[snakeCase.Replace(name)+perMinute] = float64(n) / m.Duration.Minutes()
+	}
+	latencies := map[string]*hdrhistogram.Histogram{"commit": m.CommitLatency, "page_read": m.PageReadLatency, "txn": m.TransactionLatency}
+	for _, percentile := range []float64{50, 99} {
+		for name, h := range latencies {
+			if ms, ok := stats.PercentileMillis(h, percentile); ok {
+				values[fmt.Sprintf("%s_p%g_ms", name, percentile)] = ms
+			}
+		}
+		for name, h := range m.Histograms {
+			values[fmt.Sprintf("%s_p%g", snakeCase.Replace(name), percentile)] = float64(h.ValueAtPercentile(percentile))
+		}
+	}
+	if m.Recovered {
+		values[Recovery] = millis(m.Recovery)
+	}
+	return values
+}
+
+// value returns a metric of the point. A counter that was never increased is 0.
+func (p *Point) value(key string) (float64, bool) {
+	v, ok := p.Metrics[key]
+	return v, ok || strings.HasSuffix(key, perMinute) || strings.HasSuffix(key, perTxn) && p.Metrics[Throughput] > 0
+}
+
+func millis(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }

@@ -1,0 +1,118 @@
+package study
+
+import (
+	"bufio"
+	"encoding/csv"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"tornpage/experiments/compare"
+	"tornpage/experiments/report"
+	"tornpage/experiments/stats"
+)
+
+// Report returns the result in the form that experiments use. Its points compare
+// each arm (Here) with the first one (There).
+func (r *Result) Report() *compare.Report {
+	rep := &compare.Report{Tables: r.Tables(), Charts: r.Charts(), Notes: r.Notes()}
+	for _, w := range r.Warnings {
+		rep.Notes = append(rep.Notes, "Warning: "+w)
+	}
+	for _, a := range r.Arms[1:] {
+		for _, m := range r.measured(slices.Concat(speedMetrics, costMetrics, r.study.Metrics)) {
+			if own, first := a.Metrics[m.Key], r.Arms[0].Metrics[m.Key]; own.N > 0 && first.N > 0 {
+				rep.Points = append(rep.Points, compare.Point{Group: r.Scenario, Case: a.Name, What: m.Key, There: first.Median, Here: own.Median})
+			}
+		}
+	}
+	return rep
+}
+
+// WriteHTML writes a report that loads nothing. command says how to reproduce it.
+func (r *Result) WriteHTML(w io.Writer, command string) error {
+	rep := r.Report()
+	rep.Points = nil // the tables have the same figures, with intervals
+	page := report.Page{
+		Title: "Study of " + r.Scenario, Lead: r.Describe(),
+		Foot: "The simulation is deterministic: the same command gives the same report.",
+		Parts: []report.Part{{Report: rep, Command: command,
+			Study: compare.Study{Name: "study", Title: "Results", Asks: "Points are medians over seeds, and bars are 95% confidence intervals."}}},
+	}
+	if len(r.Warnings) > 0 {
+		page.Verdict = report.Plural(len(r.Warnings), "warning") + "; see the notes below the charts."
+	}
+	return report.Write(w, page)
+}
+
+// metricKeys returns the sorted keys of all metrics that any arm has.
+func (r *Result) metricKeys() []string {
+	all := map[string]Summary{}
+	for _, a := range r.Arms {
+		maps.Copy(all, a.Metrics)
+	}
+	return slices.Sorted(maps.Keys(all))
+}
+
+func exact(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
+
+// WriteCSV writes one row per arm. Each metric has the columns KEY, KEY_low and
+// KEY_high, and the same three for KEY_diff, its difference from the first arm.
+func (r *Result) WriteCSV(w io.Writer) error {
+	t := r.newTable("")
+	for _, row := range append(t.Rows, t.Header) {
+		for i, label := range row {
+			if strings.IndexAny(label, "=+-@\t\r") == 0 {
+				row[i] = "'" + label // or a spreadsheet would run it as a formula
+			}
+		}
+	}
+	addEstimate := func(name string, of func(*Arm) *stats.Estimate) {
+		for i, suffix := range []string{"", "_low", "_high"} {
+			r.addColumn(&t, name+suffix, func(a *Arm) string {
+				if e := of(a); e != nil && e.N > 0 {
+					return exact([]float64{e.Median, e.Low, e.High}[i])
+				}
+				return ""
+			})
+		}
+	}
+	r.addColumn(&t, "seeds", func(a *Arm) string { return strconv.Itoa(len(a.Points)) })
+	r.addColumn(&t, "top_wait", func(a *Arm) string { return a.TopWait })
+	for _, key := range r.metricKeys() {
+		addEstimate(key, func(a *Arm) *stats.Estimate { return new(a.Metrics[key].Estimate) })
+		addEstimate(key+"_diff", func(a *Arm) *stats.Estimate { return a.Metrics[key].Difference })
+	}
+	if r.study.Crashes > 0 {
+		r.addColumn(&t, "power_cuts", func(a *Arm) string { return strconv.Itoa(len(a.trials)) })
+		for _, o := range outcomes {
+			addEstimate(string(o)+"_percent", func(a *Arm) *stats.Estimate { return new(a.Risk.percent(o)) })
+		}
+	}
+	return csv.NewWriter(w).WriteAll(append([][]string{t.Header}, t.Rows...))
+}
+
+// WriteBenchstat writes one line per point in Go's benchmark format, with each
+// factor as a name key: "benchstat -col /fpw FILE" compares the values of fpw.
+func (r *Result) WriteBenchstat(w io.Writer) error {
+	word := func(s string) string { return strings.Join(strings.Fields(strings.ReplaceAll(s, "/", " ")), "_") }
+	out := bufio.NewWriter(w)
+	fmt.Fprintf(out, "scenario: %s\nUnit %s better=higher\n", r.Scenario, Throughput)
+	for _, a := range r.Arms {
+		name := "BenchmarkStudy"
+		for _, f := range r.study.Factors {
+			name += "/" + word(f.Name) + "=" + word(a.Settings[f.Name])
+		}
+		for _, p := range a.Points {
+			fmt.Fprint(out, name, " 1")
+			for _, key := range slices.Sorted(maps.Keys(p.Metrics)) {
+				fmt.Fprintf(out, " %s %s", exact(p.Metrics[key]), word(key))
+			}
+			fmt.Fprintln(out)
+		}
+	}
+	return out.Flush()
+}

@@ -1,0 +1,157 @@
+package study
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"tornpage/experiments"
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/stats"
+	"tornpage/faults"
+)
+
+// Result is what a study measured. Its JSON form is the output of "tornpage study --json".
+type Result struct {
+	Scenario string   `json:"scenario"`
+	Seeds    int      `json:"seeds"`
+	Complete bool     `json:"complete"`                  // false if the study was interrupted
+	Rate     int      `json:"paced_txn_per_s,omitempty"` // set if the study chose to pace its clients
+	Arms     []*Arm   `json:"arms"`
+	Warnings []string `json:"warnings"`
+
+	study Study
+}
+
+// Arm is one combination of levels, and its measurements.
+type Arm struct {
+	Name     string             `json:"name"`
+	Settings map[string]string  `json:"settings"` // the label of its level, by factor name
+	Metrics  map[string]Summary `json:"metrics"`
+	// TopWait is the wait event in which the writer's active sessions spent most
+	// time, and TopWaitShare its part of that time.
+	TopWait      string   `json:"top_wait"`
+	TopWaitShare float64  `json:"top_wait_share"`
+	Risk         *Risk    `json:"crashes,omitempty"`
+	Points       []*Point `json:"points"` // in order of seeds
+
+	levels   []int // by factor
+	scenario experiments.Scenario
+	declared []scenario.Setting
+	given    []faults.KV // settings as the user typed them
+	plan     faults.Plan // without a seed
+	memory   int64       // estimated bytes of one point
+	trials   []Trial
+}
+
+// Summary is one metric of an arm over all seeds.
+type Summary struct {
+	stats.Estimate
+	// Difference is this arm minus the first one, seed by seed, in the metric's unit.
+	Difference *stats.Estimate `json:"difference,omitempty"`
+	// Change is the same in percent of the first arm. It is nil if the first arm measured 0.
+	Change *stats.Estimate `json:"change_percent,omitempty"`
+}
+
+// Arm returns the arm with the given label for each factor, or nil.
+func (r *Result) Arm(labels ...string) *Arm {
+	for _, a := range r.Arms {
+		if slices.Equal(r.labels(a), labels) {
+			return a
+		}
+	}
+	return nil
+}
+
+func (r *Result) labels(a *Arm) (labels []string) {
+	for _, f := range r.study.Factors {
+		labels = append(labels, a.Settings[f.Name])
+	}
+	return labels
+}
+
+// Samples returns a metric of each point that has it, in order of seeds.
+func (a *Arm) Samples(key string) []float64 {
+	samples, _ := a.paired(a, key)
+	return samples
+}
+
+// Ratio estimates a metric of this arm divided by that of another, seed by seed.
+func (a *Arm) Ratio(other *Arm, key string) stats.Estimate { return stats.Ratio(a.paired(other, key)) }
+
+// paired returns a metric of both arms for the seeds in which both have it.
+func (a *Arm) paired(other *Arm, key string) (own, others []float64) {
+	bySeed := map[uint64]float64{}
+	for _, p := range other.Points {
+		if v, ok := p.value(key); ok {
+			bySeed[p.Seed] = v
+		}
+	}
+	for _, p := range a.Points {
+		v, ok := p.value(key)
+		if w, both := bySeed[p.Seed]; ok && both {
+			own, others = append(own, v), append(others, w)
+		}
+	}
+	return own, others
+}
+
+// Failed reports whether a run broke a check although none of its pages was torn.
+// Damage from torn pages is something that studies measure, and is not a failure.
+func (r *Result) Failed() bool {
+	return slices.ContainsFunc(r.Arms, func(a *Arm) bool {
+		return slices.ContainsFunc(a.trials, Trial.unexplained) || slices.ContainsFunc(a.Points, (*Point).unexplained)
+	})
+}
+
+func (r *Result) summarize() {
+	for _, a := range r.Arms {
+		slices.SortFunc(a.Points, func(p, q *Point) int { return cmp.Compare(p.Seed, q.Seed) })
+		a.summarizeMetrics(r.Arms[0])
+		a.TopWait, a.TopWaitShare = topWait(a.Points...)
+		a.Risk = newRisk(a.trials)
+	}
+	r.addWarnings()
+}
+
+func (a *Arm) summarizeMetrics(baseline *Arm) {
+	a.Metrics = map[string]Summary{}
+	for _, p := range a.Points {
+		for key := range p.Metrics {
+			a.Metrics[key] = Summary{}
+		}
+	}
+	for key := range a.Metrics {
+		samples := a.Samples(key)
+		s := Summary{Estimate: stats.Median(samples)}
+		if slices.Min(samples) >= 0 {
+			s.Low = max(s.Low, 0)
+		}
+		if d := stats.Difference(a.paired(baseline, key)); a != baseline && d.N > 0 {
+			s.Difference = &d
+			if change := stats.PercentChange(a.paired(baseline, key)); change.N > 0 {
+				s.Change = &change
+			}
+		}
+		a.Metrics[key] = s
+	}
+}
+
+// topWait returns the wait event with the most time in the points, and its share.
+func topWait(points ...*Point) (top string, share float64) {
+	waits, total := map[string]float64{}, 0.0
+	for _, p := range points {
+		for event, sessions := range p.Waits {
+			waits[event] += sessions
+		}
+	}
+	for _, event := range slices.Sorted(maps.Keys(waits)) {
+		if total += waits[event]; waits[event] > waits[top] {
+			top = event
+		}
+	}
+	if total == 0 {
+		return "", 0
+	}
+	return top, waits[top] / total
+}

@@ -1,0 +1,147 @@
+package study
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"tornpage/checkers"
+	"tornpage/engine/host"
+	"tornpage/experiments"
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/stats"
+	"tornpage/faults"
+)
+
+// Outcome is how a power cut ended.
+type Outcome string
+
+// The outcomes.
+const (
+	Intact   Outcome = "intact"           // no page was torn, and all data was correct
+	Repaired Outcome = "repaired"         // pages were torn, and all data was correct after recovery
+	Refused  Outcome = "refused"          // the database did not start, or answered reads with errors
+	Corrupt  Outcome = "silently_corrupt" // the database served wrong data, or lost a commit, without an error
+)
+
+var outcomes = []Outcome{Intact, Repaired, Refused, Corrupt}
+
+func (o Outcome) label() string { return strings.ReplaceAll(string(o), "_", " ") }
+
+// Trial is one run that ended with a power cut, recovery and an audit.
+type Trial struct {
+	Seed      uint64  `json:"seed"`
+	Plan      string  `json:"plan"` // replays the run
+	Hash      string  `json:"hash"` // of the run's trace
+	Outcome   Outcome `json:"outcome"`
+	TornPages int     `json:"torn_pages"`        // on all disks but the one named "wal"
+	Problem   string  `json:"problem,omitempty"` // the check that failed
+}
+
+func (t Trial) unexplained() bool { return t.Problem != "" && t.TornPages == 0 }
+
+// Risk counts the outcomes of an arm's crash trials.
+//
+// A trial is a fully checked run with the arm's settings at the small sizes of a
+// hunt, where pages are written all the time. After a random number of operations
+// every server loses power. The counts therefore compare protections under stress;
+// they are not failure rates of a production system.
+type Risk struct {
+	PowerCuts int               `json:"power_cuts"`
+	Outcomes  map[Outcome]Share `json:"outcomes"`
+	Failures  []Trial           `json:"failures"` // the refused and the corrupt trials
+}
+
+// Share is how often an outcome occurred, with the 95% interval of its probability.
+type Share struct {
+	Count int     `json:"count"`
+	Low   float64 `json:"low"`
+	High  float64 `json:"high"`
+}
+
+// String prints the count with its interval; for a count of 0 that is an upper bound.
+func (s Share) String() string {
+	if s.Count == 0 {
+		return fmt.Sprintf("0 (at most %s%%)", FormatNumber(100*s.High))
+	}
+	return fmt.Sprintf("%d (%s-%s%%)", s.Count, FormatNumber(100*s.Low), FormatNumber(100*s.High))
+}
+
+func newRisk(trials []Trial) *Risk {
+	if len(trials) == 0 {
+		return nil
+	}
+	slices.SortFunc(trials, func(a, b Trial) int { return cmp.Compare(a.Seed, b.Seed) })
+	r := &Risk{PowerCuts: len(trials), Outcomes: map[Outcome]Share{}, Failures: []Trial{}}
+	counts := map[Outcome]int{}
+	for _, t := range trials {
+		if counts[t.Outcome]++; t.Problem != "" {
+			r.Failures = append(r.Failures, t)
+		}
+	}
+	for _, o := range outcomes {
+		low, high := stats.Proportion(counts[o], len(trials))
+		r.Outcomes[o] = Share{counts[o], low, high}
+	}
+	return r
+}
+
+// trialPlan returns a crash trial. It has no fault steps: the power cut is the one
+// with which every run ends, directly after the last operation.
+func (a *Arm) trialPlan(seed uint64) faults.Plan {
+	const fewestOps, mostOps = 40, 200
+	r := host.NewRand(host.RandKey(seed, "study", 0, "power cut", 0))
+	p := faults.Plan{Scenario: a.plan.Scenario, Seed: seed, Config: slices.Clone(a.plan.Config),
+		Params: Settings(fmt.Sprintf("horizon=0s ops=%d", fewestOps+r.N(mostOps-fewestOps)))}
+	for _, kv := range a.plan.Params {
+		// Of the workload's settings a trial keeps the choices, but not the sizes.
+		if !isQuantity(kv.Value) && kv.Key != "measure" && a.setting(kv.Key).AppliesIn(scenario.Checked) {
+			p.Params = append(p.Params, kv)
+		}
+	}
+	if (a.sets("checkpoint.time") || a.sets("checkpoint.bytes")) && !a.sets("checkpoint.records") {
+		p.Config = append(p.Config, Settings("checkpoint.records=0")...) // its default would come first
+	}
+	return p
+}
+
+// availabilityChecks fail when the database gives errors or no answer, rather than a wrong one.
+var availabilityChecks = []string{"progress", "service", "recovery", "readable"}
+
+// newTrial classifies a finished run.
+func newTrial(r *experiments.Result) Trial {
+	t := Trial{Seed: r.Plan.Seed, Plan: (&experiments.Measured{Result: r}).Expecting().String(), Hash: fmt.Sprintf("%016x", r.Hash), Outcome: Intact}
+	for _, c := range r.Crashes {
+		if c.Disk != "wal" {
+			t.TornPages += c.Torn()
+		}
+	}
+	wrong := slices.IndexFunc(r.Verdicts, func(v checkers.Verdict) bool {
+		return v.Result == checkers.Broken && !slices.Contains(availabilityChecks, v.Check)
+	})
+	switch {
+	case r.Green() && t.TornPages > 0:
+		t.Outcome = Repaired
+	case r.Green():
+	case wrong >= 0:
+		t.Outcome, t.Problem = Corrupt, r.Verdicts[wrong].Check+": "+r.Verdicts[wrong].What
+	case r.Failure != nil:
+		t.Outcome, t.Problem = Refused, r.Failure.Error()
+	case len(r.Refusals) > 0:
+		t.Outcome, t.Problem = Refused, r.Refusals[len(r.Refusals)-1].Reason
+	default:
+		worst := checkers.Worst(r.Verdicts)
+		t.Outcome, t.Problem = Refused, worst.Check+": "+worst.What
+	}
+	return t
+}
+
+// percent estimates the probability of an outcome, in percent. r may be nil.
+func (r *Risk) percent(o Outcome) stats.Estimate {
+	if r == nil {
+		return stats.Estimate{}
+	}
+	s := r.Outcomes[o]
+	return stats.Estimate{Median: 100 * float64(s.Count) / float64(r.PowerCuts), Low: 100 * s.Low, High: 100 * s.High, N: r.PowerCuts}
+}

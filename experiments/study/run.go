@@ -1,0 +1,200 @@
+package study
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
+
+	"tornpage/experiments"
+	"tornpage/experiments/compare"
+	"tornpage/faults"
+	"tornpage/internal/sysmem"
+)
+
+// Options say how to run a study. They change no result.
+type Options struct {
+	Workers int // concurrent runs; 0: one per CPU
+	// Memory limits the estimated bytes of all concurrent runs. A study with a
+	// single run above it is refused. 0: three quarters of the machine's memory.
+	Memory int64
+	// Journal, if set, stores finished runs under their plans and supplies them again.
+	Journal *compare.Journal
+	// Done, if set, is called after each run, never concurrently.
+	Done func(name string)
+}
+
+// MemoryError reports an arm that does not fit in Options.Memory.
+type MemoryError struct {
+	Arm             string
+	Estimate, Limit int64 // bytes
+}
+
+func (e *MemoryError) Error() string {
+	const gib = 1 << 30
+	return fmt.Sprintf("%s needs an estimated %s GiB of memory for one run, and the limit is %s GiB",
+		e.Arm, FormatNumber(float64(e.Estimate)/gib), FormatNumber(float64(e.Limit)/gib))
+}
+
+// Runs returns the number of points and crash trials, for progress bars.
+func (s Study) Runs() int {
+	runs := cmp.Or(s.Seeds, DefaultSeeds) + s.Crashes
+	for _, f := range s.Factors {
+		runs *= len(f.Levels)
+	}
+	return runs
+}
+
+// Check returns the error for which Run would refuse to start.
+func (s Study) Check(opt Options) error {
+	_, err := s.newRunner(opt)
+	return err
+}
+
+// Run measures every arm. If ctx is cancelled or a run fails, it returns the runs
+// that had finished along with the error. A study that is refused has no result.
+func (s Study) Run(ctx context.Context, opt Options) (*Result, error) {
+	r, err := s.newRunner(opt)
+	if err != nil {
+		return nil, err
+	}
+	err = r.runAll(ctx)
+	r.result.Complete = err == nil
+	r.result.summarize()
+	return r.result, err
+}
+
+// RunJob is Run for an experiment: the job supplies the first seed, the journal and
+// the progress callbacks. An experiment made of several studies first calls job.Plan
+// with the sum of their Runs, and then sets job.Planned to nil.
+func (s Study) RunJob(ctx context.Context, job compare.Job) (*Result, error) {
+	s.FirstSeed = job.Seed
+	job.Plan(s.Runs())
+	return s.Run(ctx, Options{Journal: job.Journal, Done: job.Done})
+}
+
+// runner executes the runs of one study.
+type runner struct {
+	Options
+	datasets experiments.DatasetCache
+	mu       sync.Mutex // guards result and calls of Done
+	result   *Result
+}
+
+func (s Study) newRunner(opt Options) (*runner, error) {
+	result, err := s.prepare()
+	if err != nil {
+		return nil, err
+	}
+	opt.Memory, opt.Workers = cmp.Or(opt.Memory, sysmem.Available()/4*3), cmp.Or(max(opt.Workers, 0), runtime.GOMAXPROCS(0))
+	largest := slices.MaxFunc(result.Arms, func(a, b *Arm) int { return cmp.Compare(a.memory, b.memory) })
+	if largest.memory > opt.Memory {
+		return nil, &MemoryError{largest.Name, largest.memory, opt.Memory}
+	}
+	return &runner{Options: opt, result: result}, nil
+}
+
+// task is a point or a crash trial that waits to run.
+type task struct {
+	run    func(context.Context, *Arm, uint64) error
+	arm    *Arm
+	seed   uint64
+	memory int64
+}
+
+// tasks orders the runs. Points that share a bulk load stay together, so that it
+// is done once. Among them all arms take a turn before the next seed, so that an
+// interrupted study still has pairs to compare.
+func (r *runner) tasks() (tasks []task) {
+	s, arms := r.result.study, r.result.Arms
+	for rest := slices.Clone(arms); len(rest) > 0; {
+		dataset := rest[0].dataset()
+		sharing := slices.DeleteFunc(slices.Clone(rest), func(a *Arm) bool { return a.dataset() != dataset })
+		rest = slices.DeleteFunc(rest, func(a *Arm) bool { return a.dataset() == dataset })
+		for i := range uint64(s.Seeds) {
+			for _, a := range sharing {
+				tasks = append(tasks, task{r.runPoint, a, s.FirstSeed + i, a.memory})
+			}
+		}
+	}
+	for i := range uint64(s.Crashes) {
+		for _, a := range arms {
+			tasks = append(tasks, task{r.runTrial, a, s.FirstSeed + i, 0})
+		}
+	}
+	return tasks
+}
+
+// dataset identifies the data that an arm starts from.
+func (a *Arm) dataset() string {
+	stored := slices.DeleteFunc(slices.Concat(a.plan.Params, a.plan.Config), func(kv faults.KV) bool { return a.setting(kv.Key).Runtime })
+	return fmt.Sprint(a.plan.Scenario, stored)
+}
+
+func (r *runner) runAll(ctx context.Context) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(r.Workers)
+	memory := semaphore.NewWeighted(r.Memory)
+	for _, t := range r.tasks() {
+		if err := memory.Acquire(ctx, t.memory); err != nil {
+			return cmp.Or(group.Wait(), err)
+		}
+		group.Go(func() error {
+			defer memory.Release(t.memory)
+			if err := t.run(ctx, t.arm, t.seed); err != nil {
+				return fmt.Errorf("%s, seed %d: %w", t.arm.Name, t.seed, err)
+			}
+			return nil
+		})
+	}
+	return group.Wait()
+}
+
+func (r *runner) runPoint(ctx context.Context, a *Arm, seed uint64) error {
+	plan, extra := a.plan, r.result.study.Metrics
+	plan.Seed = seed
+	key := plan.String()
+	for _, m := range extra {
+		key += " " + m.Key
+	}
+	point, err := compare.Once(r.Journal, key, func() (Point, error) {
+		result, err := a.scenario.Run(plan, experiments.Options{Context: ctx, Datasets: &r.datasets})
+		if err = cmp.Or(ctx.Err(), err); err != nil {
+			return Point{}, err
+		}
+		return NewPoint(result, extra...)
+	})
+	if err == nil {
+		r.record(a, func() { a.Points = append(a.Points, &point) })
+	}
+	return err
+}
+
+func (r *runner) runTrial(ctx context.Context, a *Arm, seed uint64) error {
+	plan := a.trialPlan(seed)
+	trial, err := compare.Once(r.Journal, plan.String(), func() (Trial, error) {
+		result, err := a.scenario.Run(plan, experiments.Options{Context: ctx})
+		if err = cmp.Or(ctx.Err(), err); err != nil {
+			return Trial{}, fmt.Errorf("crash trial: %w", err)
+		}
+		return newTrial(result), nil
+	})
+	if err == nil {
+		r.record(a, func() { a.trials = append(a.trials, trial) })
+	}
+	return err
+}
+
+// record adds a finished run to the result and reports progress.
+func (r *runner) record(a *Arm, add func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if add(); r.Done != nil {
+		r.Done(a.Name)
+	}
+}

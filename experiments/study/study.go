@@ -1,0 +1,99 @@
+// Package study measures a scenario under several configurations and compares them.
+//
+// A Study varies some factors. Each combination of their levels is an arm, and each
+// arm runs once per seed; one such run is a point. All arms use the same seeds, so
+// they are compared pairwise. A point is an ordinary plan with measure=on, which
+// replays to the same figures.
+//
+//	sc, _ := experiments.Find("local/tpcb") // or experiments.Compose
+//	result, err := study.Study{
+//		Scenario: sc,
+//		Factors:  []study.Factor{study.Vary("fpw", "on", "off")},
+//	}.Run(ctx, study.Options{})
+//
+// Results do not depend on the number of workers or on resuming. See docs/studies.md.
+package study
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"tornpage/experiments"
+	"tornpage/faults"
+)
+
+// DefaultSeeds is the number of points per arm if Study.Seeds is 0.
+const DefaultSeeds = 3
+
+// Limits of a study.
+const (
+	MaxArms = 256
+	MaxRuns = 100_000 // points and crash trials together
+)
+
+// Study describes what to measure.
+type Study struct {
+	Scenario experiments.Scenario
+	// Settings apply to every arm that has them. Besides the scenario's own, the
+	// keys "design" and "workload" select another registered scenario.
+	Settings []faults.KV
+	// Factors are varied in all combinations, the last one fastest. The first arm
+	// is the baseline.
+	Factors []Factor
+	// Faults strike in every point. Times count from the start of the measured window.
+	Faults    []faults.Step
+	Seeds     int      // points per arm; 0: DefaultSeeds
+	FirstSeed uint64   // the seeds are FirstSeed, FirstSeed+1, ...
+	Crashes   int      // power-cut trials per arm; see Risk
+	Metrics   []Metric // reported in addition to the standard ones
+}
+
+// Factor is one dimension of a study.
+type Factor struct {
+	Name   string
+	Levels []Level
+}
+
+// Level is one value of a factor, and what it changes in the study.
+type Level struct {
+	Label    string
+	Settings []faults.KV
+	Faults   []faults.Step
+	Scenario *experiments.Scenario // replaces Study.Scenario if not nil
+}
+
+// Vary returns a factor that gives a setting each of the values.
+func Vary(key string, values ...string) Factor {
+	f := Factor{Name: key}
+	for _, v := range values {
+		f.Levels = append(f.Levels, Level{Label: v, Settings: []faults.KV{{Key: key, Value: v}}})
+	}
+	return f
+}
+
+// Settings splits "key=value key=value". Study.Run checks keys and values.
+func Settings(text string) (settings []faults.KV) {
+	for word := range strings.FieldsSeq(text) {
+		key, value, _ := strings.Cut(word, "=")
+		settings = append(settings, faults.KV{Key: key, Value: value})
+	}
+	return settings
+}
+
+// ParseFaults reads fault steps as a plan has them: "at 2s for 1s zone a down".
+func ParseFaults(lines ...string) (steps []faults.Step, err error) {
+	for _, line := range lines {
+		p, err := faults.Parse("", "tornpage plan 1\nscenario study\nseed 0\n"+line+"\n")
+		if syntax, ok := errors.AsType[*faults.SyntaxError](err); ok {
+			return nil, fmt.Errorf("fault %q, column %d: %s", line, syntax.Col, syntax.Msg)
+		} else if err != nil {
+			return nil, fmt.Errorf("fault %q: %w", line, err)
+		}
+		if len(p.Steps) == 0 || len(p.Config) > 0 {
+			return nil, fmt.Errorf("fault %q: expected a step such as \"at 2s for 1s zone a down\"", line)
+		}
+		steps = append(steps, p.Steps...)
+	}
+	return steps, nil
+}

@@ -1,0 +1,220 @@
+package study
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"tornpage/experiments/compare"
+	"tornpage/experiments/report"
+	"tornpage/experiments/stats"
+	"tornpage/faults"
+)
+
+// FormatNumber prints three significant digits, or all digits before the point.
+func FormatNumber(v float64) string {
+	if math.Abs(v) < 1000 {
+		v, _ = strconv.ParseFloat(strconv.FormatFloat(v, 'g', 3, 64), 64)
+	}
+	return report.Number(v)
+}
+
+// FormatEstimate prints a median with the half-width of its interval: "1,250 ±2.1%".
+func FormatEstimate(e stats.Estimate) string {
+	switch {
+	case e.N == 0:
+		return "-"
+	case e.N == 1 || e.High == 0:
+		return FormatNumber(e.Median)
+	case e.Median == 0:
+		return "0 ±" + FormatNumber(e.High)
+	}
+	return FormatNumber(e.Median) + " ±" + percent((e.High-e.Median)/e.Median) + "%"
+}
+
+// percent prints the magnitude of a fraction in percent, without the percent sign.
+func percent(fraction float64) string {
+	if v := math.Abs(100 * fraction); v < 99.95 {
+		return strconv.FormatFloat(v, 'f', 1, 64)
+	}
+	return report.Number(math.Round(math.Abs(100 * fraction)))
+}
+
+// formatDifference prints a paired difference as a percentage of the baseline, or
+// in the metric's unit if the baseline is 0.
+func formatDifference(s Summary) string {
+	d := *cmp.Or(s.Change, s.Difference)
+	size, margin := FormatNumber(math.Abs(d.Median)), FormatNumber(d.High-d.Median)
+	if s.Change != nil {
+		size, margin = percent(d.Median/100)+"%", percent((d.High-d.Median)/100)
+	}
+	text := "+" + size
+	if d.Median < 0 {
+		text = "-" + size
+	}
+	switch {
+	case d.Low == 0 && d.High == 0:
+		return "same"
+	case d.N == 1:
+		return text
+	case !d.Excludes(0):
+		text = "~" + text
+	}
+	return text + " ±" + margin
+}
+
+func faultText(step faults.Step) string { return strings.Join(strings.Fields(step.String()), " ") }
+
+func formatWait(event string, share float64) string {
+	if event == "" {
+		return "-"
+	}
+	return fmt.Sprintf("%s %.0f%%", event, 100*share)
+}
+
+// Rows returns the point's main figures as pairs of label and text.
+func (p *Point) Rows() (rows [][2]string) {
+	for _, m := range slices.Concat(speedMetrics, costMetrics) {
+		if v, ok := p.Metrics[m.Key]; ok {
+			rows = append(rows, [2]string{m.Name, FormatNumber(v) + " " + m.Unit})
+		}
+	}
+	return append(rows, [2]string{"top wait event", formatWait(topWait(p))})
+}
+
+// Tables returns tables with one row per arm: speed, cost, the study's own metrics
+// and, after crash trials, risk.
+func (r *Result) Tables() []compare.Table {
+	cost := r.Table("Cost", costMetrics...)
+	cost.Header = append(cost.Header, "top wait event")
+	for i, a := range r.Arms {
+		cost.Rows[i] = append(cost.Rows[i], formatWait(a.TopWait, a.TopWaitShare))
+	}
+	tables := []compare.Table{r.Table("Throughput and latency", r.measured(speedMetrics)...), cost}
+	if own := r.measured(r.study.Metrics); len(own) > 0 {
+		tables = append(tables, r.Table("Other metrics", own...))
+	}
+	if r.study.Crashes > 0 {
+		tables = append(tables, r.riskTable())
+	}
+	return tables
+}
+
+// measured returns those of the metrics that have a name and a value in some arm.
+func (r *Result) measured(metrics []Metric) []Metric {
+	return slices.DeleteFunc(slices.Clone(metrics), func(m Metric) bool { return m.Name == "" || !r.has(m.Key) })
+}
+
+func (r *Result) has(key string) bool {
+	return slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Metrics[key].N > 0 })
+}
+
+// Table returns one row per arm and one column per metric.
+func (r *Result) Table(title string, metrics ...Metric) compare.Table {
+	t := r.newTable(title)
+	for _, m := range metrics {
+		r.addColumn(&t, m.Name+"\n"+m.Unit, func(a *Arm) string {
+			s := a.Metrics[m.Key]
+			cell := FormatEstimate(s.Estimate)
+			if m.Key == Recovery && s.N == 0 && len(a.Points) > 0 {
+				return "refused"
+			} else if s.N > 0 && s.N < r.Seeds {
+				cell += fmt.Sprintf(" (n=%d)", s.N)
+			}
+			if s.Difference != nil {
+				cell += "\n" + formatDifference(s)
+			}
+			return cell
+		})
+	}
+	return t
+}
+
+func (r *Result) riskTable() compare.Table {
+	t := r.newTable("Risk: outcomes of power cuts (95% interval of the probability)")
+	r.addColumn(&t, "cuts", func(a *Arm) string { return strconv.Itoa(len(a.trials)) })
+	for _, o := range outcomes {
+		r.addColumn(&t, o.label(), func(a *Arm) string {
+			switch {
+			case a.Risk == nil:
+				return "-"
+			case o == Intact || o == Repaired:
+				return strconv.Itoa(a.Risk.Outcomes[o].Count)
+			}
+			return a.Risk.Outcomes[o].String()
+		})
+	}
+	return t
+}
+
+// newTable starts a table with the columns that identify the arms.
+func (r *Result) newTable(title string) compare.Table {
+	t := compare.Table{Title: title}
+	for _, f := range r.study.Factors {
+		t.Header = append(t.Header, f.Name)
+	}
+	for _, a := range r.Arms {
+		t.Rows = append(t.Rows, r.labels(a))
+	}
+	return t
+}
+
+func (r *Result) addColumn(t *compare.Table, header string, cell func(*Arm) string) {
+	t.Right, t.Header = append(t.Right, len(t.Header)), append(t.Header, header)
+	for i, a := range r.Arms {
+		t.Rows[i] = append(t.Rows[i], cell(a))
+	}
+}
+
+// Notes explains how to read the tables, and what the figures rest on.
+func (r *Result) Notes() []string {
+	legend := fmt.Sprintf("Values are medians of %d seeds ± the 95%% confidence interval.", r.Seeds)
+	if r.Seeds == 1 {
+		legend = "Values are from one seed, so there are no confidence intervals."
+	}
+	if len(r.Arms) > 1 {
+		legend += " Below each is the paired difference from the first arm; ~ marks one whose interval includes zero."
+	}
+	notes := []string{legend}
+	if r.has(Throughput) && !r.has(PageReadP50) {
+		notes = append(notes, "There is no page read latency because no read missed the buffer pool; lower pool.pages to measure it.")
+	}
+	if slices.ContainsFunc(r.Arms, func(a *Arm) bool {
+		return a.Metrics[ImageBytes].Median > 0 && a.Metrics[Checkpoints].High == 0 && a.setting("checkpoint.time").Key != ""
+	}) {
+		notes = append(notes, "A window without a checkpoint directly follows the one at startup, when full-page images are most frequent. Set checkpoint.time to measure whole cycles.")
+	}
+	if r.study.Crashes > 0 {
+		notes = append(notes, "Power cuts strike small, fully checked runs that write pages constantly; intact means that none was torn. "+
+			"The counts compare arms under stress and are not production failure rates.")
+	}
+	return append(notes, "Times are simulated. CPU and disk costs are calibrated on one core of one PostgreSQL server, and network "+
+		"latencies are typical values, not measurements. Trust ratios more than absolute figures.")
+}
+
+// Describe summarises the setup in one line.
+func (r *Result) Describe() string {
+	var windows []string
+	for _, a := range r.Arms {
+		if d, _ := a.duration("duration"); !slices.Contains(windows, faults.FormatDuration(d)) {
+			windows = append(windows, faults.FormatDuration(d))
+		}
+	}
+	text := fmt.Sprintf("%s: %s, %s each, measured for %s of simulated time", r.Scenario,
+		report.Plural(len(r.Arms), "arm"), report.Plural(r.Seeds, "seed"), strings.Join(windows, " / "))
+	if r.Rate > 0 {
+		text += fmt.Sprintf(", paced at %d txn/s", r.Rate)
+	}
+	for _, kv := range r.study.Settings {
+		if kv.Key != "duration" {
+			text += ", " + kv.Key + "=" + kv.Value
+		}
+	}
+	for _, step := range r.study.Faults {
+		text += "; " + faultText(step)
+	}
+	return text
+}

@@ -1,0 +1,87 @@
+package study
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"tornpage/faults"
+)
+
+func (r *Result) warn(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(r.Warnings, text) {
+		r.Warnings = append(r.Warnings, text)
+	}
+}
+
+// addWarnings notes everything that makes the result weaker than it looks.
+func (r *Result) addWarnings() {
+	finished := 0
+	for _, a := range r.Arms {
+		finished += len(a.Points) + len(a.trials)
+		r.warnAboutPoints(a)
+		if i := slices.IndexFunc(a.trials, Trial.unexplained); i >= 0 {
+			r.warn("%s: the crash trial with seed %d failed without a torn page: %s", a.Name, a.trials[i].Seed, a.trials[i].Problem)
+		}
+	}
+	if !r.Complete {
+		r.warn("the study is incomplete: %d of %d runs finished", finished, r.study.Runs())
+		return
+	}
+	for i := range r.study.Factors {
+		r.warnAboutEqualLevels(i)
+	}
+}
+
+func (r *Result) warnAboutPoints(a *Arm) {
+	var failed []*Point
+	for _, p := range a.Points {
+		if p.Problem != "" {
+			failed = append(failed, p)
+		}
+		for _, fault := range p.Unfired {
+			r.warn("%s: fault %q never fired in at least one run", a.Name, fault)
+		}
+		if p.Metrics[Throughput] == 0 {
+			r.warn("%s: no transaction committed in at least one run", a.Name)
+		}
+		if p.Metrics[Errors] > 0 && len(a.plan.Steps) == 0 {
+			r.warn("%s: clients saw timeouts or errors although no fault was injected; see %s", a.Name, Errors)
+		}
+	}
+	if len(failed) > 0 {
+		r.warn("%s: %d of %d runs failed their checks after the final power cut. Seed %d, with %d torn pages: %s",
+			a.Name, len(failed), len(a.Points), failed[0].Seed, failed[0].TornPages, failed[0].Problem)
+	}
+	window, _ := a.duration("duration")
+	if cycle := a.checkpointCycle(); cycle > window {
+		r.warn("the measured window of %v covers only part of a checkpoint cycle of %v, which overstates full-page images "+
+			"and understates recovery time; set duration=%[2]v to cover it", faults.FormatDuration(window), faults.FormatDuration(cycle))
+	}
+}
+
+// warnAboutEqualLevels reports each group of a factor's levels that measured the same.
+func (r *Result) warnAboutEqualLevels(factor int) {
+	f := r.study.Factors[factor]
+	armsOf := make([][]*Arm, len(f.Levels))
+	for _, a := range r.Arms {
+		armsOf[a.levels[factor]] = append(armsOf[a.levels[factor]], a)
+	}
+	groups := make([][]string, len(f.Levels))
+	for level, arms := range armsOf {
+		first := slices.IndexFunc(armsOf, func(other []*Arm) bool { return slices.EqualFunc(arms, other, sameMeasurements) })
+		groups[first] = append(groups[first], f.Levels[level].Label)
+	}
+	for _, labels := range groups {
+		if len(labels) > 1 {
+			r.warn("varying %s changed nothing: %s gave identical measurements; it has no effect at this workload, size and duration",
+				f.Name, strings.Join(labels, " and "))
+		}
+	}
+}
+
+func sameMeasurements(a, b *Arm) bool {
+	return slices.EqualFunc(a.Points, b.Points, func(p, q *Point) bool { return maps.Equal(p.Metrics, q.Metrics) }) &&
+		slices.EqualFunc(a.trials, b.trials, func(s, t Trial) bool { return s.Outcome == t.Outcome })
+}
