@@ -65,7 +65,6 @@ func (x *run) prepareMeter(window scenario.Window) error {
 
 // record counts a transaction that ends now.
 func (m *meter) record(kind string, outcome checkers.Outcome, latency time.Duration) {
-	m.pollContext()
 	switch {
 	case !m.metrics.Active:
 	case outcome == checkers.Committed:
@@ -77,15 +76,6 @@ func (m *meter) record(kind string, outcome checkers.Outcome, latency time.Durat
 		m.Aborts++
 	default:
 		m.Errors++
-	}
-}
-
-// pollContext stops the world if the run was cancelled. It is called from the
-// run's own work, because an event trigger would change how cores are shared.
-func (m *meter) pollContext() {
-	if ctx := m.x.opt.Context; ctx != nil && ctx.Err() != nil {
-		m.x.interrupted = true
-		m.x.w.Stop()
 	}
 }
 

@@ -22,7 +22,6 @@ func (s *meteredStorage) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 		return lsn, err
 	}
 	m := s.meter
-	m.pollContext()
 	if record.Rmgr() == wal.RmgrTransaction && record.Info()&wal.XactOpMask == wal.InfoCommit {
 		s.pending[lsn] = m.x.w.Now()
 	}
@@ -52,7 +51,6 @@ func (s *meteredStorage) published(_ uint32, lsn wal.LSN) {
 
 func (s *meteredStorage) ReadPage(id page.ID, changedBy, at wal.LSN, p *page.Page) error {
 	m := s.meter
-	m.pollContext()
 	begin := m.x.w.Now()
 	err := s.Storage.ReadPage(id, changedBy, at, p)
 	if err == nil && m.metrics.Active {

@@ -165,8 +165,8 @@ func (x *run) createWorld() (err error) {
 	if x.opt.Trace != nil || x.sampler != nil {
 		x.w.Trace().Full = x.look
 	}
-	if x.opt.Context != nil && x.meter == nil {
-		x.w.OnEvent(1, x.pollContext)
+	if x.opt.Context != nil {
+		x.w.SetPoll(x.pollContext)
 	}
 	onSim := faults.OnSim{World: x.w}
 	x.env.World, x.env.Health = x.w, faults.NewHealth(x.opt.Witness.over(onSim), writerName, onSim.Under)
@@ -195,15 +195,10 @@ func (s Scenario) CheckPlan(p faults.Plan) error {
 	return err
 }
 
-// pollEvents is the number of events between two looks at Options.Context.
-const pollEvents = 2048
-
 func (x *run) pollContext() {
 	if x.interrupted = x.opt.Context.Err() != nil; x.interrupted {
 		x.w.Stop()
-		return
 	}
-	x.w.OnEvent(x.w.Event()+pollEvents, x.pollContext)
 }
 
 // look is called for every event, if anybody wants to see them.

@@ -81,6 +81,7 @@ func (m *incarnation) SkipTo(t *coop.Task, at int64) bool {
 		return false
 	}
 	w.now = at
+	w.pollIfDue()
 	w.log.Add(at, trace.TaskRun, 0, uint64(t.ID()), 0, 0)
 	return true
 }

@@ -92,6 +92,7 @@ func (w *World) guarded() (why Why, done bool) {
 			w.woken.t = nil
 			w.loop.Resume(t, w.woken.gen)
 		}
+		w.pollIfDue()
 		if w.log.N() < w.quietTo && w.q.Len() != w.stopItems {
 			continue // between would find nothing
 		}

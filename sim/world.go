@@ -45,6 +45,8 @@ type World struct {
 	io       ioMarks
 
 	diskObserver DiskObserver
+	poll         func()
+	pollAt       uint64 // the event at which poll is next due
 
 	lately    [64]namedMarks // of marks, by a hash of the name
 	faulty    bool           // some link has faults or is cut
