@@ -16,23 +16,25 @@ import (
 type law struct{ rule, broken string }
 
 var laws = map[string]law{
-	"durable":    {"acknowledged commits survive crashes", "An acknowledged write was lost in a crash."},
-	"linear":     {"reads and writes are linearizable", "The history is not linearizable: no order of the operations explains the results."},
-	"dirty":      {"reads return only committed values", "A client read an aborted or unwritten value."},
-	"views":      {"every read view is a consistent snapshot", "A read returned a state that the database never had."},
-	"isolation":  {"transactions respect their isolation level", "Transactions show an anomaly that their isolation level forbids."},
-	"pages":      {"storage returns every page as it was written", "Storage returned a page that differs from what was written."},
-	"watermarks": {"LSNs keep their required order, and the durable LSN never decreases", "An LSN ordering rule was violated."},
-	"integrity":  {"tables and their indexes are consistent", "A table or index is corrupt."},
-	"ledger":     {"account balances match the journal", "Account balances do not match the journal."},
-	"synced":     {"acknowledged commits are synced on a write quorum", "A commit was acknowledged before enough disks had synced it."},
-	"catch-up":   {"replicas catch up once faults end", "A replica did not catch up."},
-	"exits":      {"every process exit is explained by a fault", "A process exited for a reason that no fault explains."},
-	"service":    {"storage responds promptly during tolerated faults", "Storage did not respond in time, although enough nodes were healthy."},
-	"progress":   {"clients can commit again after faults stop", "The database did not recover after the faults stopped."},
-	"panic":      {"no process panics or fails an assertion", "A process panicked."},
-	"events":     {"the run finishes within its event limit", "The run exceeded its event limit."},
-	"history":    {"the recorded history is well formed", "The recorded history is malformed."},
+	"durable":     {"acknowledged commits survive crashes", "An acknowledged write was lost in a crash."},
+	"linear":      {"reads and writes are linearizable", "The history is not linearizable: no order of the operations explains the results."},
+	"dirty":       {"reads return only committed values", "A client read an aborted or unwritten value."},
+	"views":       {"every read view is a consistent snapshot", "A read returned a state that the database never had."},
+	"isolation":   {"transactions respect their isolation level", "Transactions show an anomaly that their isolation level forbids."},
+	"pages":       {"storage returns every page as it was written", "Storage returned a page that differs from what was written."},
+	"watermarks":  {"LSNs keep their required order, and the durable LSN never decreases", "An LSN ordering rule was violated."},
+	"integrity":   {"tables and their indexes are consistent", "A table or index is corrupt."},
+	"ledger":      {"account balances match the journal", "Account balances do not match the journal."},
+	"synced":      {"acknowledged commits are synced on a write quorum", "A commit was acknowledged before enough disks had synced it."},
+	"catch-up":    {"replicas catch up once faults end", "A replica did not catch up."},
+	"exits":       {"every process exit is explained by a fault", "A process exited for a reason that no fault explains."},
+	"contents":    {"tables hold exactly what the committed transactions wrote", "A row differs from what the committed transactions wrote."},
+	"consistency": {"the workload's consistency conditions hold", "A consistency condition of the workload is violated."},
+	"service":     {"storage responds promptly during tolerated faults", "Storage did not respond in time, although enough nodes were healthy."},
+	"progress":    {"clients can commit again after faults stop", "The database did not recover after the faults stopped."},
+	"panic":       {"no process panics or fails an assertion", "A process panicked."},
+	"events":      {"the run finishes within its event limit", "The run exceeded its event limit."},
+	"history":     {"the recorded history is well formed", "The recorded history is malformed."},
 }
 
 // words is a check's answer for somebody who does not know the check.
@@ -63,7 +65,7 @@ func (w *watch) explain(v *Verdict) {
 		if what := w.audited(); what != "" {
 			v.What = "The ledger is inconsistent: an audit " + what + "."
 		}
-	case "integrity":
+	case "integrity", "contents", "consistency":
 		v.Got = shorten(w.verdict.What)
 	case "progress":
 		w.explainStop(v)

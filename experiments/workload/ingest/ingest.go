@@ -22,7 +22,12 @@ func Workload() scenario.Workload {
 		Name:     "ingest",
 		About:    "bulk ingest: batches of inserts with sequential or random keys",
 		Settings: slices.Concat(own, scenario.Common("rate")),
-		Params:   oltp.Params(own),
+		Params:   oltp.Params("50", own),
+		// Rows are never updated or deleted, and a table that only grows is rarely truncated.
+		UnreachedMarks: []string{
+			"heap.chain-followed", "heap.cross-page-update", "heap.hot-update", "heap.line-dead", "heap.pruned-on-read",
+			"heap.redirected", "table.row-changed-meanwhile", "local.cut", "local.file-cut", "vacuum.cut", "vacuum.cut-logged",
+		},
 	}, newSuite)
 }
 
@@ -33,7 +38,7 @@ type config struct {
 
 func readConfig(v *scenario.Values) config {
 	return config{
-		batchRows:    v.Param("ingest.rows", "rows per transaction").Draw("3", "6").Measured("100").Runtime().Int(3, 1, 100_000),
+		batchRows:    v.Param("ingest.rows", "rows per transaction").Draw("2", "3").Measured("100").Runtime().Int(3, 1, 100_000),
 		payloadBytes: v.Param("ingest.bytes", "payload bytes per row").Draw("100", "1500").Runtime().Int(100, 0, 8000),
 		randomKeys: v.Param("ingest.order", "order of the primary keys").
 			Draw("sequential", "random").Runtime().Choice("sequential", "sequential", "random") == "random",

@@ -25,7 +25,7 @@ func Workload() scenario.Workload {
 		Name:     "sysbench",
 		About:    "sysbench OLTP: point selects, range scans, updates, a delete and an insert",
 		Settings: slices.Concat(own, scenario.Common("keys", "rate")),
-		Params:   oltp.Params(own),
+		Params:   append(oltp.Params("80", own), faults.Vary("keys", "24", "12")),
 		Measured: []faults.KV{{Key: "keys", Value: "100000"}},
 	}, newSuite)
 }

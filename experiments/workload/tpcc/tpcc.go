@@ -24,7 +24,7 @@ func Workload() scenario.Workload {
 		Name:     "tpcc",
 		About:    "TPC-C: five order-entry transactions, with the consistency conditions checked after every recovery",
 		Settings: slices.Concat(own, scenario.Common("rate")),
-		Params:   oltp.Params(own),
+		Params:   oltp.Params("100", own),
 	}, func(env *scenario.Env) (*oltp.Suite, error) { return newSuite(readConfig(env.Values)), nil })
 }
 

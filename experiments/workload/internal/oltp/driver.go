@@ -14,7 +14,10 @@ import (
 const (
 	maxInitialRows = 5000 // of a checked run, which keeps every version of every page
 	loadBatchRows  = 16
-	scanBatchRows  = 32 // few enough to arrive within a client's timeout
+	// Requests stay small enough to finish within a client's timeout, even if every
+	// page they touch comes from another zone.
+	scanBatchRows        = 16
+	statementsPerMessage = 4
 )
 
 // journal has a row for each writing transaction. Batch n of the initial load,
@@ -76,7 +79,7 @@ func (d *driver) load(conn *db.Conn) error {
 			return err
 		}
 	}
-	tx := Tx{pipeline: true}
+	tx := Tx{perMessage: statementsPerMessage}
 	for n := d.loadedBatches; n < d.loadBatches(); n++ {
 		tx.begin(conn, 0, db.ReadCommitted)
 		tx.Insert(journal, row.NewInt8(int64(-n-1))).MayExist()
@@ -145,7 +148,7 @@ func (d *driver) readSnapshot(r *host.Rand, conn *db.Conn, onReplica bool) (snap
 func (d *driver) Client(c *scenario.Client) func(host.Machine) {
 	cl := &client{driver: d, writer: session.New(d.env, c), openOp: noOp}
 	cl.replica = cl.writer.Replica()
-	cl.tx = Tx{pipeline: d.suite.Pipeline, onCommit: cl.recordCommit}
+	cl.tx = Tx{perMessage: d.suite.perMessage(statementsPerMessage), onCommit: cl.recordCommit}
 	return cl.run
 }
 

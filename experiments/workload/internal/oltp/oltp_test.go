@@ -2,6 +2,7 @@ package oltp_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,6 +15,7 @@ import (
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/ingest"
+	"tornpage/experiments/workload/internal/oltp"
 	"tornpage/experiments/workload/session"
 	"tornpage/experiments/workload/sysbench"
 	"tornpage/experiments/workload/tpcc"
@@ -22,7 +24,7 @@ import (
 )
 
 func parsePlan(t testing.TB, name, rest string) faults.Plan {
-	p, err := faults.Parse("plan", fmt.Sprintf("tornpage plan 1\nscenario %s %s\nseed 1\n", name, rest))
+	p, err := faults.Parse("plan", fmt.Sprintf("tornpage plan 1\nseed 1\nscenario %s %s\n", name, rest))
 	require.NoError(t, err)
 	return p
 }
@@ -167,6 +169,21 @@ func TestAuditAsOf(t *testing.T) {
 	require.Empty(t, failedChecks(t, w, "ops=8"))
 	require.NoError(t, atLast)
 	require.Error(t, earlier)
+}
+
+func TestEveryRecoveryIsAudited(t *testing.T) {
+	var boots []checkers.Boot
+	var audits []int64
+	w := withHook(tpcc.Workload(), func(env *scenario.Env, d scenario.Driver, _ host.Machine) {
+		boots, audits = env.Recorder.History.Boots, oltp.AuditCalls(d)
+	})
+	require.Empty(t, failedChecks(t, w, "ops=40 clients=2 think=200ms\nat 300ms for 5ms power-off db-m\nat 700ms for 5ms power-off db-m"))
+	require.Len(t, boots, 3)
+	for i, boot := range boots {
+		require.True(t, slices.ContainsFunc(audits, func(event int64) bool {
+			return event > boot.OpenedAt && (i == len(boots)-1 || event < boots[i+1].OpenedAt)
+		}), "no audit followed boot %d", boot.Boot)
+	}
 }
 
 func TestOversizedCheckedRunsAreRefused(t *testing.T) {

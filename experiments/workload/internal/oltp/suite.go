@@ -53,6 +53,7 @@ type Scanner func(table *row.Table, columns []int, each func([]row.Value))
 // Define completes a workload with the driver and the benchmark of a suite.
 func Define(w scenario.Workload, newSuite func(*scenario.Env) (*Suite, error)) scenario.Workload {
 	w.Requires, w.AuditsPast = scenario.Tables|scenario.RepeatableRead, true
+	w.UnreachedMarks = append(w.UnreachedMarks, "btree.built", "compute.index-created") // no CREATE INDEX
 	build := func(env *scenario.Env) (*Suite, error) {
 		s, err := newSuite(env)
 		if err != nil {
@@ -86,9 +87,17 @@ func Define(w scenario.Workload, newSuite func(*scenario.Env) (*Suite, error)) s
 	return w
 }
 
-// Params returns what seeds draw for a workload with the given settings of its own.
-func Params(own []scenario.Setting) []faults.Dim {
-	return append([]faults.Dim{{Key: "clients", Values: []string{"4", "2", "8"}}, {Key: "ops", Values: []string{"120"}}}, scenario.Dims(own)...)
+// Params returns what seeds draw for a workload with the given number of
+// operations and settings of its own.
+func Params(ops string, own []scenario.Setting) []faults.Dim {
+	return append([]faults.Dim{{Key: "clients", Values: []string{"4", "2", "8"}}, {Key: "ops", Values: []string{ops}}}, scenario.Dims(own)...)
+}
+
+func (s *Suite) perMessage(most int) int {
+	if s.Pipeline {
+		return most
+	}
+	return 1
 }
 
 func (s *Suite) benchmark() *scenario.Benchmark {
@@ -96,7 +105,7 @@ func (s *Suite) benchmark() *scenario.Benchmark {
 	return &scenario.Benchmark{
 		Tables: s.Tables, Types: s.Types, Bytes: s.Bytes, GrowthBytes: s.GrowthBytes, Verify: s.verify,
 		Client: func(int) scenario.Transaction {
-			tx := &Tx{pipeline: s.Pipeline}
+			tx := &Tx{perMessage: s.perMessage(db.MaxStmts)}
 			return func(r *host.Rand, conn *db.Conn) (int, error) {
 				lastID++
 				tx.begin(conn, lastID, db.ReadCommitted)

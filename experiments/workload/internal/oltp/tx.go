@@ -13,13 +13,13 @@ import (
 type Tx struct {
 	ID int64 // positive and unique in the run
 
-	pipeline bool
-	conn     *db.Conn
-	queue    db.Batch
-	wanted   []expectation // by queued statement
-	results  db.Results    // by statement of the transaction
-	outcome  db.Outcome
-	err      error
+	perMessage int // most statements that are sent together
+	conn       *db.Conn
+	queue      db.Batch
+	wanted     []expectation // by queued statement
+	results    db.Results    // by statement of the transaction
+	outcome    db.Outcome
+	err        error
 
 	// onCommit is set in checked runs. It is called before a transaction that has
 	// effects sends its commit.
@@ -64,12 +64,8 @@ func (tx *Tx) add(kind db.Kind, table string, rows int64) Statement {
 func (tx *Tx) flush() {
 	stmts := tx.queue.Stmts
 	total := tx.results.Len() + len(stmts)
-	size := 1
-	if tx.pipeline {
-		size = len(stmts)
-	}
-	for i := 0; i < len(stmts) && tx.err == nil; i += size {
-		tx.err = tx.send(stmts[i:i+size], tx.wanted[i:])
+	for i := 0; i < len(stmts) && tx.err == nil; i += tx.perMessage {
+		tx.err = tx.send(stmts[i:min(i+tx.perMessage, len(stmts))], tx.wanted[i:])
 	}
 	for tx.results.Len() < total {
 		tx.results.Add()
