@@ -103,7 +103,7 @@ func parseEnvironment(s *section) (Environment, error) {
 				to = f.value
 			}
 		}
-		value = strings.TrimSpace(value)
+		value = oneLine(value)
 		if to == nil || *to != "" || value == "" {
 			return e, s.errorf(number, "%.60q: expected module, tornpage, commit, go, arch and replay, once each, with a value", line)
 		}
