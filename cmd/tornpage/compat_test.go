@@ -90,3 +90,18 @@ func TestReleasedResumeFile(t *testing.T) {
 	require.Equal(t, stored.Events+rest.Events, resumed.Events)
 	require.ElementsMatch(t, append(storedFailing, restFailing...), failing)
 }
+
+// Another seed stands in for an engine change after which the page happens not to
+// tear. The failure is hidden, and replay must not call it fixed.
+func TestReleasedBundleWithMovedSchedule(t *testing.T) {
+	inCopyOf(t, "testdata/v1")
+	b := reread(t, "torn-page.bundle")
+	for b.Plan.Seed = 1; b.Plan.Seed < 20; b.Plan.Seed++ {
+		put(t, "moved.bundle", b)
+		if stdout, _ := expectExit(t, exitViolation, "replay moved.bundle"); strings.HasPrefix(stdout, "DIVERGED") {
+			require.Contains(t, stdout, "the plan still fails check pages")
+			return
+		}
+	}
+	t.Fatal("no seed hid the failure")
+}
