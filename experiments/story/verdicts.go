@@ -28,12 +28,15 @@ var laws = map[string]law{
 	"synced":      {"acknowledged commits are synced on a write quorum", "A commit was acknowledged before enough disks had synced it."},
 	"catch-up":    {"replicas catch up once faults end", "A replica did not catch up."},
 	"exits":       {"every process exit is explained by a fault", "A process exited for a reason that no fault explains."},
-	"contents":    {"tables hold exactly what the committed transactions wrote", "A row differs from what the committed transactions wrote."},
-	"consistency": {"the workload's consistency conditions hold", "A consistency condition of the workload is violated."},
 	"service":     {"storage responds promptly during tolerated faults", "Storage did not respond in time, although enough nodes were healthy."},
 	"progress":    {"clients can commit again after faults stop", "The database did not recover after the faults stopped."},
 	"panic":       {"no process panics or fails an assertion", "A process panicked."},
 	"events":      {"the run finishes within its event limit", "The run exceeded its event limit."},
+	"copies":      {"every storage node has every page as it was written", "A storage node has a wrong copy of a page."},
+	"needs":       {"vacuum keeps exactly the row versions that replicas need", "Vacuum did not follow the replicas' feedback."},
+	"restore":     {"a restore equals the database at the chosen point", "The restore did not reproduce the database at the chosen point."},
+	"contents":    {"tables contain the effects of exactly the committed transactions", "Table contents differ from the committed transactions."},
+	"consistency": {"the workload's consistency conditions hold", "A consistency condition of the workload is violated."},
 	"history":     {"the recorded history is well formed", "The recorded history is malformed."},
 }
 
@@ -65,7 +68,7 @@ func (w *watch) explain(v *Verdict) {
 		if what := w.audited(); what != "" {
 			v.What = "The ledger is inconsistent: an audit " + what + "."
 		}
-	case "integrity", "contents", "consistency":
+	case "integrity", "synced", "exits", "catch-up", "copies", "needs", "restore", "contents", "consistency":
 		v.Got = shorten(w.verdict.What)
 	case "progress":
 		w.explainStop(v)

@@ -52,6 +52,15 @@ func addPoint(chart *compare.Chart, series compare.Series, x, y float64) {
 	slices.SortFunc(s.Points, func(a, b [2]float64) int { return cmp.Compare(a[0], b[0]) })
 }
 
+// label describes the whole configuration.
+func (c *configuration) label() string {
+	checkpoints := "one checkpoint"
+	if _, err := strconv.Atoi(c.every); err == nil {
+		checkpoints = "checkpoint every " + c.every + " transactions"
+	}
+	return c.workloadLabel() + ", " + c.imageLabel() + ", " + checkpoints
+}
+
 // workloadLabel describes the script and data set, omitting default settings.
 func (c *configuration) workloadLabel() string {
 	label := fmt.Sprintf("%s, scale %d", scriptLabel(c.script), c.data.scale)

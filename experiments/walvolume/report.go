@@ -30,6 +30,9 @@ func report(job compare.Job, cs []*configuration, here map[string][]Interval, ag
 	for _, c := range cs {
 		of := compare.Of(r.Points, bytesTxn)
 		of = slices.DeleteFunc(of, func(p compare.Point) bool { return p.Group != c.id })
+		for i := range of { // goals name their worst point
+			of[i].Group = c.label() + ","
+		}
 		if c.pglz {
 			packed = append(packed, of...)
 		} else {
@@ -114,8 +117,8 @@ func kinds(cs []*configuration, here map[string][]Interval) compare.Table {
 	}
 	t := compare.Table{
 		Title: "WAL by record type, over the first and last interval of each configuration",
-		Header: []string{"record", "PostgreSQL count", "tornpage count", "PostgreSQL bytes", "tornpage bytes",
-			"PostgreSQL image bytes", "tornpage image bytes", "intervals with an exact match"},
+		Header: []string{"record", "count: PostgreSQL", "tornpage", "bytes: PostgreSQL", "tornpage",
+			"image bytes: PostgreSQL", "tornpage", "exact intervals"},
 		Right: []int{1, 2, 3, 4, 5, 6, 7},
 	}
 	num := func(n int64) string { return strconv.FormatInt(n, 10) }
