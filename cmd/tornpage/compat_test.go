@@ -86,7 +86,15 @@ func TestReleasedResumeFile(t *testing.T) {
 	stored, storedFailing := hunt("--seeds 5 --resume register.hunt")
 	require.Contains(t, storedFailing, uint64(3))
 	rest, restFailing := hunt("--seed 6 --seeds 5 --strategy swarm")
+
+	// New failures must join stored groups even if the verdicts were worded differently then.
+	text, err := os.ReadFile("register.hunt")
+	require.NoError(t, err)
+	reworded := strings.ReplaceAll(string(text), `"Cause": "`, `"Cause": "old wording: `)
+	require.NoError(t, os.WriteFile("register.hunt", []byte(reworded), 0o600))
 	resumed, failing := hunt("--seeds 10 --resume register.hunt")
+	fresh, _ := hunt("--seeds 10 --strategy swarm")
+	require.Len(t, resumed.Failures, len(fresh.Failures))
 	require.Equal(t, stored.Events+rest.Events, resumed.Events)
 	require.ElementsMatch(t, append(storedFailing, restFailing...), failing)
 }

@@ -82,12 +82,38 @@ func (f *huntFlags) before(a *app, sc experiments.Scenario) (*experiments.Totals
 	return old.Found, nil
 }
 
+// refreshCauses rewords the causes in a resume file, so that new failures join the
+// stored groups even if another version phrased the verdict differently. It reruns
+// the first seed of each group, and leaves a group alone unless the same check fails.
+func refreshCauses(ctx context.Context, h experiments.Hunt) {
+	if h.Before == nil {
+		return
+	}
+	groups := h.Before.Failures
+	for i, g := range groups {
+		if len(g.Seeds) == 0 {
+			continue
+		}
+		rerun := h
+		rerun.From, rerun.Seeds, rerun.Before, rerun.Each = g.Seeds[0], 1, nil, nil
+		found, err := rerun.Run(ctx)
+		if err != nil || len(found.Failures) == 0 {
+			continue
+		}
+		now := found.Failures[0].Breach
+		if now.Same(g.Breach) && !slices.ContainsFunc(groups, func(o experiments.Group) bool { return o.Breach == now }) {
+			groups[i].Breach = now
+		}
+	}
+}
+
 // chunk is how many seeds lie between two savings of what was found.
 const chunk = 400
 
 // run hunts until the seeds or the time are used up. Running out of time is a
 // good end.
 func (f *huntFlags) run(ctx context.Context, h experiments.Hunt) (*experiments.Totals, error) {
+	refreshCauses(ctx, h)
 	timed := ctx
 	if f.limit > 0 {
 		var cancel context.CancelFunc
