@@ -1,0 +1,156 @@
+// Package docs_test checks the manual's links and runs its commands. The
+// conventions are in contributing.md.
+package docs_test
+
+import (
+	"bytes"
+	"context"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/shlex"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"tornpage/internal/testtier"
+)
+
+var (
+	codeBlock   = regexp.MustCompile("(?ms)^```([^\n]*)\n(.*?)^```$")
+	link        = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	heading     = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
+	exitOption  = regexp.MustCompile(`\bexit (\d+)`)
+	quickOption = regexp.MustCompile(`\bquick:([^;#]*)`)
+	slowOption  = regexp.MustCompile(`(^|[;#])\s*slow\b`)
+)
+
+// readPages returns the text of every page by its path from the module root.
+func readPages(t *testing.T) map[string]string {
+	names := []string{"README.md", "NOTES.md"}
+	require.NoError(t, filepath.WalkDir(".", func(name string, _ fs.DirEntry, err error) error {
+		if filepath.Ext(name) == ".md" {
+			names = append(names, filepath.Join("docs", name))
+		}
+		return err
+	}))
+	pages := map[string]string{}
+	for _, name := range names {
+		text, err := os.ReadFile(filepath.Join("..", name))
+		require.NoError(t, err)
+		pages[name] = strings.ReplaceAll(string(text), "\r\n", "\n")
+	}
+	return pages
+}
+
+func TestLinks(t *testing.T) {
+	pages := readPages(t)
+	linked := map[string]bool{"README.md": true}
+	for name, text := range pages {
+		for _, m := range link.FindAllStringSubmatch(codeBlock.ReplaceAllString(text, ""), -1) {
+			if strings.Contains(m[1], "://") {
+				continue
+			}
+			file, anchor, _ := strings.Cut(m[1], "#")
+			target := name
+			if file != "" {
+				target = filepath.Join(filepath.Dir(name), file)
+				linked[target] = true
+			}
+			_, err := os.Stat(filepath.Join("..", target))
+			assert.NoError(t, err, "%s links to %s", name, m[1])
+			if page, ok := pages[target]; ok && anchor != "" {
+				assert.Contains(t, anchors(page), anchor, "%s links to %s", name, m[1])
+			}
+		}
+	}
+	for name := range pages {
+		assert.True(t, linked[name], "nothing links to %s; add it to the table in README.md", name)
+	}
+}
+
+// anchors returns the fragment identifiers that GitHub gives a page's headings.
+func anchors(page string) (all []string) {
+	for _, m := range heading.FindAllStringSubmatch(page, -1) {
+		all = append(all, strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
+	}
+	return all
+}
+
+func TestCommands(t *testing.T) {
+	testtier.FullOnly(t)
+	binary := filepath.Join(t.TempDir(), "tornpage.exe")
+	out, err := exec.Command("go", "build", "-o", binary, "tornpage/cmd/tornpage").CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	for name, text := range readPages(t) {
+		t.Run(filepath.Base(name), func(t *testing.T) {
+			dir := t.TempDir()
+			for _, block := range codeBlock.FindAllStringSubmatch(text, -1) {
+				language, body := block[1], block[2]
+				if _, file, ok := strings.Cut(language, " file="); ok {
+					require.NoError(t, os.WriteFile(filepath.Join(dir, file), []byte(body), 0o600))
+				}
+				for line := range strings.Lines(strings.ReplaceAll(body, "\\\n", " ")) {
+					if language == "sh" && strings.HasPrefix(line, "tornpage ") {
+						parseExample(t, strings.TrimSpace(line)).run(t, binary, dir)
+					}
+				}
+			}
+		})
+	}
+}
+
+// example is one command of the manual, in the form that the test runs.
+type example struct {
+	line     string
+	args     []string
+	redirect string // file that receives standard output, if any
+	exitCode int
+}
+
+func parseExample(t *testing.T, line string) example {
+	command, options, _ := strings.Cut(line, " #")
+	if m := quickOption.FindStringSubmatch(options); m != nil {
+		command += " " + m[1]
+	}
+	words, err := shlex.Split(command)
+	require.NoError(t, err, line)
+	e := example{line: line, args: words[1:]}
+	if i := slices.Index(e.args, ">"); i >= 0 && i+1 < len(e.args) {
+		e.redirect = e.args[i+1]
+		e.args = slices.Delete(e.args, i, i+2)
+	}
+	if slowOption.MatchString(options) {
+		e.args = append(e.args, "--help") // still rejects unknown commands and flags
+	} else if m := exitOption.FindStringSubmatch(options); m != nil {
+		e.exitCode, err = strconv.Atoi(m[1])
+		require.NoError(t, err, line)
+	}
+	return e
+}
+
+func (e example) run(t *testing.T, binary, dir string) {
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute) // guards against a hang
+	defer cancel()
+	var stdout, stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, binary, e.args...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &stdout, &stderr
+	err := cmd.Run()
+	require.NotNil(t, cmd.ProcessState, "%s: %v", e.line, err)
+	t.Logf("%5.1f CPU-seconds: %s", cmd.ProcessState.UserTime().Seconds(), e.line)
+	assert.Equal(t, e.exitCode, cmd.ProcessState.ExitCode(), "exit code of %s\n%s%s", e.line, &stdout, &stderr)
+	if slices.Contains(e.args, "--help") {
+		assert.Contains(t, stdout.String(), "tornpage "+e.args[0], "unknown command in %s", e.line)
+	}
+	if e.redirect != "" {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, e.redirect), stdout.Bytes(), 0o600))
+	}
+}
