@@ -1,0 +1,44 @@
+# Step runner shared by .ci/run and .ci/soak. A script lists its steps in the
+# array "steps", defines step_NAME for each, and calls run_steps "$@".
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+
+# tornpage runs the command line, building it on first use. The timeout only guards against a hang.
+tornpage() {
+	[[ -x $scratch/tornpage ]] || go build -o "$scratch/tornpage" ./cmd/tornpage || return
+	echo "\$ tornpage $*" >&2
+	timeout --foreground 30m "$scratch/tornpage" "$@"
+}
+
+# run_steps runs the named steps, or all. A step stops at its first error, later
+# steps still run, and the exit code is 1 if any failed.
+run_steps() {
+	local name begin code result failed=0 summary=()
+	if [[ ${1:-} == --list ]]; then
+		printf '%s\n' "${steps[@]}"
+		return
+	fi
+	(($#)) || set -- "${steps[@]}"
+	for name; do
+		if ! declare -F "step_$name" >/dev/null; then
+			echo "unknown step \"$name\"; available: ${steps[*]}" >&2
+			return 64
+		fi
+	done
+	exec 2>&1
+	trap 'exit 130' INT
+	go version
+	set +e
+	for name; do
+		printf '\n=== %s\n' "$name"
+		begin=$SECONDS
+		# Not part of an "if" or "||", where bash would ignore set -e.
+		(set -e; "step_$name")
+		code=$? result=ok
+		((code == 0)) || result="FAILED ($code)" failed=1
+		summary+=("$(printf '%5ds  %-12s %s' $((SECONDS - begin)) "$name" "$result")")
+	done
+	printf '\n=== summary (%ds)\n' "$SECONDS"
+	printf '%s\n' "${summary[@]}"
+	return "$failed"
+}
