@@ -21,7 +21,7 @@ func TestBeyondTheQuorum(t *testing.T) {
 				var b strings.Builder
 				fmt.Fprintf(&b, "tornpage plan 1\nscenario quorum/register clients=4 ops=120\nconfig quorum.groups=1\nseed %d\n", seed+1)
 				for i := range lost {
-					name := fmt.Sprint("s", i + 1)
+					name := fmt.Sprint("s", i+1)
 					fmt.Fprintf(&b, "at 400ms disk %s-m/hotlog lose\nat 400ms disk %s-m/pages lose\nat 400ms for 10ms power-off %s-m\n", name, name, name)
 				}
 				b.WriteString("at 400ms for 20ms power-off db-m\nat 1s quiet\n")

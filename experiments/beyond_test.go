@@ -7,6 +7,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 // lostKeys is a second, plain opinion on what a run has lost, from nothing but
@@ -59,7 +60,7 @@ func lostKeys(h *checkers.History) (lost []int64) {
 // lost; no run loses one without a check that says so. With no disk left that
 // answers, an engine may refuse: that is said too.
 func TestBeyondTheBudget(t *testing.T) {
-	lossesAreReported(t, 300, faults.Dim{Key: "checksums", Values: []string{"off"}})
+	lossesAreReported(t, testtier.Pick[uint64](100, 300), faults.Dim{Key: "checksums", Values: []string{"off"}})
 }
 
 // TestZeroDamaged: where damaged pages are given up so that the rest can be read,

@@ -19,6 +19,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/experiments/workload/session"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 func demoOf(t *testing.T, opt DemoOptions) (string, bool) {
@@ -46,7 +47,7 @@ func TestDemoText(t *testing.T) {
 var ansi = regexp.MustCompile("\x1b\\[[0-9]*m")
 
 func TestDemoTextFits(t *testing.T) {
-	for _, seed := range []uint64{DemoSeed, DemoSeed + 1} {
+	for _, seed := range testtier.Pick([]uint64{DemoSeed}, []uint64{DemoSeed, DemoSeed + 1}) {
 		plain, _ := demoOf(t, DemoOptions{Seed: seed, Verbose: true})
 		for _, line := range strings.Split(plain, "\n") {
 			require.LessOrEqual(t, utf8.RuneCountInString(line), demoWidth, line)
@@ -70,7 +71,7 @@ func TestDemoClasses(t *testing.T) {
 	for i := range seen {
 		seen[i] = map[Class]int{}
 	}
-	for seed := range uint64(20) {
+	for seed := range testtier.Pick[uint64](3, 20) {
 		var first []int64
 		for i := range demoSettings {
 			s := &demoSettings[i]

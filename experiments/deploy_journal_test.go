@@ -15,7 +15,10 @@ import (
 	"tornpage/engine/wal"
 	"tornpage/experiments/internal/journal"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
+
+func init() { testtier.Rapid(10) }
 
 // scribe is an observer of its own with what a test tells it and the journal.
 type scribe struct {

@@ -13,10 +13,12 @@ import (
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/session"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 // TestDeployTables: a ledger that several processes keep is judged as one.
 func TestDeployTables(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "run")
 	r, err := Deploy(t.Context(), deployPlanFile(t, "bank.plan"), DeployOptions{Dir: dir})

@@ -173,7 +173,7 @@ func TestDeployFindsLoss(t *testing.T) {
 	r, err := d.result(nil)
 	require.NoError(t, err)
 	require.False(t, r.Green())
-	require.Contains(t, r.String(), "durable broken: boot db/2 opened")
+	require.Contains(t, r.String(), "durable broken: boot db/2 recovered")
 	require.Contains(t, r.String(), "--- log of db")
 	require.Contains(t, r.String(), "--- history")
 	require.Contains(t, r.String(), "scenario  remote/register")

@@ -12,41 +12,41 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 // hashFile names the file to which a child process of the test writes.
 const hashFile = "TORNPAGE_TEST_HASHES"
 
-// allHashes are the hashes of a few seeds of every scenario that swarms draw.
-func allHashes(t *testing.T) string {
+// hashesOf returns the intermediate trace hashes of one seed of each scenario.
+func hashesOf(t *testing.T, scenarios []Scenario, seed uint64) string {
 	t.Helper()
 	var b strings.Builder
-	for _, sc := range Scenarios() {
-		for seed := range uint64(2) {
-			steps, err := Steps(sc.Plan(seed), 4096)
-			require.NoError(t, err)
-			fmt.Fprintf(&b, "%s %d %v\n", sc.Name, seed, steps)
-		}
+	for _, sc := range scenarios {
+		steps, err := Steps(sc.Plan(seed), 4096)
+		require.NoError(t, err)
+		fmt.Fprintf(&b, "%s %d %v\n", sc.Name, seed, steps)
 	}
 	return b.String()
 }
 
 // A run is a function of its plan, in one process.
 func TestRunsAreRepeatable(t *testing.T) {
-	first := allHashes(t)
-	require.Equal(t, first, allHashes(t))
-	if name := os.Getenv(hashFile); name != "" {
-		require.NoError(t, os.WriteFile(name, []byte(first), 0o600))
-	}
+	scenarios := testtier.Pick(SampleScenarios()[:2], Scenarios())
+	require.Equal(t, hashesOf(t, scenarios, 0), hashesOf(t, scenarios, 0))
 }
 
 // And in others, whatever the runtime does. The command determinism compares
 // builds too.
 func TestHashesDoNotDependOnTheRuntime(t *testing.T) {
-	want := allHashes(t)
+	want := hashesOf(t, testtier.Pick(Scenarios()[:1], SampleScenarios()), 1)
+	if name := os.Getenv(hashFile); name != "" { // this is the child process
+		require.NoError(t, os.WriteFile(name, []byte(want), 0o600))
+		return
+	}
 	for _, env := range [][]string{{"GOMAXPROCS=1", "GOGC=1"}, {"GOMAXPROCS=2", "GOGC=off"}} {
 		file := filepath.Join(t.TempDir(), "hashes")
-		c := exec.Command(os.Args[0], "-test.run=^TestRunsAreRepeatable$")
+		c := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 		c.Env = append(append(os.Environ(), env...), hashFile+"="+file)
 		out, err := c.CombinedOutput()
 		require.NoError(t, err, "%s: %s", env, out)

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 // short is a plan whose load is over within some hundred events: two clients
@@ -29,7 +30,7 @@ at 12ms quiet
 // after each event of a run, recovery, and power-off again within it.
 func TestCrashAtEveryEvent(t *testing.T) {
 	marks := everyEvent(t, short, "db-m", 450)
-	require.Greater(t, marks["recovery.redone"], uint64(1800))
+	require.Greater(t, marks["recovery.redone"], testtier.Pick[uint64](360, 1800))
 }
 
 // TestCrashAtEveryEventRemote: each machine of storage remote in turn.
@@ -48,7 +49,7 @@ func TestCrashAtEveryEventRemote(t *testing.T) {
 func everyEvent(t *testing.T, plan, machine string, last uint64) map[string]uint64 {
 	p, err := faults.Parse("plan", plan)
 	require.NoError(t, err)
-	if testing.Short() {
+	if !testtier.Full() {
 		last /= 5
 	}
 	runs, marks := 0, map[string]uint64{}

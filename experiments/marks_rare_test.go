@@ -51,6 +51,7 @@ func rareMarks() map[string]string {
 		"recovery.refused":           never,
 		"replica.catalog-read":       "a replica's, which storage local has none of",
 		"recovery.waits-for-space":   fullDisk,
+		"table.unique-check-fetch":   "needs an index entry with the inserted key; the session tests of engine/compute pause there",
 		"table.damage-found":         never,
 		"txn.lock-upgrade-waited":    "two transactions that hold one table's lock and ask for a stronger one",
 		"txn.xids-run-out":           "two thousand million transactions, or a test's first identifier",

@@ -56,9 +56,10 @@ func engineMarks(t *testing.T, dirs []string) map[string]bool {
 // or why none does.
 func TestEveryMarkIsListed(t *testing.T) {
 	local := mustOf(t, func(name string) bool { return strings.HasPrefix(name, "local/") })
-	requireListed(t, engineMarks(t, localDirs), local, rareMarks())
+	inLocalCode := engineMarks(t, localDirs)
+	requireListed(t, inLocalCode, local, rareMarks())
 	for _, m := range slices.Sorted(maps.Keys(local)) {
-		require.True(t, engineMarks(t, localDirs)[m], "mark %s is listed and not in the engine's text", m)
+		require.True(t, inLocalCode[m], "mark %s is listed and not in the engine's text", m)
 	}
 	inCode := engineMarks(t, append(quorumDirs, localDirs...))
 	requireListed(t, engineMarks(t, quorumDirs), mustOf(t, func(name string) bool { return !strings.HasPrefix(name, "remote/") }), rareQuorumMarks())

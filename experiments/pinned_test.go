@@ -31,7 +31,7 @@ func TestPinned(t *testing.T) {
 			}
 			var seed uint64
 			d.ScanArgs(t, "seed", &seed)
-			if seed > 1 && !testtier.Full() && !d.Rewrite {
+			if (seed > 1 || !IsSampled(sc)) && !testtier.Full() && !d.Rewrite {
 				return d.Expected
 			}
 			return pinnedRun(t, sc.Plan(seed))

@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 // trimBatch is how many journal rows the ledger workloads delete per transaction.
@@ -38,7 +39,7 @@ func smallServer(t *testing.T, scenario string, length time.Duration, rate strin
 // TestLongRun: the journal is trimmed, vacuum gives its rows up and their pages
 // are used again, no relation grows, and every balance is right to the unit.
 func TestLongRun(t *testing.T) {
-	for _, name := range []string{"local/tpcb", "local/bank"} {
+	for _, name := range testtier.Pick([]string{"local/tpcb"}, []string{"local/tpcb", "local/bank"}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			const rate, minutes = 20, 3
@@ -96,7 +97,7 @@ func TestLongRun(t *testing.T) {
 
 // TestLongRunsAreRepeatable: also unpaced ones, and watching changes nothing.
 func TestLongRunsAreRepeatable(t *testing.T) {
-	p := smallServer(t, "local/tpcb", 12*time.Second, "0")
+	p := smallServer(t, "local/tpcb", testtier.Pick(2*time.Second, 12*time.Second), "0")
 	a, err := Run(p, Options{Row: func(*LongRow) {}, Tick: func(time.Duration) {}})
 	require.NoError(t, err)
 	require.Greater(t, longCommits(a), uint64(1000))

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 )
 
@@ -16,7 +17,7 @@ import (
 func TestStrategiesDrawGoodPlans(t *testing.T) {
 	for _, sc := range Scenarios() {
 		for _, s := range Strategies() {
-			for seed := range uint64(60) {
+			for seed := range testtier.Pick[uint64](3, 60) {
 				p := s.Plan(sc, seed)
 				text := faults.Print(p)
 				require.NoError(t, p.Check())

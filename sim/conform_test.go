@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/host/hosttest"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 	"tornpage/sim/simdisk"
 	"tornpage/sim/trace"
@@ -106,8 +107,8 @@ func seeds(tb testing.TB, def uint64) uint64 {
 		require.NoError(tb, err, "TORNPAGE_SEEDS")
 		return n
 	}
-	if testing.Short() {
-		return min(def, 20)
+	if !testtier.Full() {
+		return max(1, def/20)
 	}
 	return def
 }

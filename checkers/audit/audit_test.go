@@ -7,16 +7,18 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
+	"tornpage/internal/testtier"
 )
 
 // The gate: no checker misses more than it is declared to, and none accuses a
 // good run.
 func TestCheckersKeepTheirBounds(t *testing.T) {
-	for _, r := range Run(1, 100, Subjects()...) {
+	trials := testtier.Pick(10, 100)
+	for _, r := range Run(1, trials, Subjects()...) {
 		low, high := r.Interval()
 		t.Logf("%-10s %-42s %3d of %d wrong, %4.1f to %4.1f %%, %d undecided",
 			r.Checker, r.Anomaly, r.Wrong, r.Trials, 100*low, 100*high, r.Unsure)
-		require.Equal(t, 100, r.Trials, "%s has no place for: %s", r.Checker, r.Anomaly)
+		require.Equal(t, trials, r.Trials, "%s has no place for: %s", r.Checker, r.Anomaly)
 		require.True(t, r.Passed(), "%s, %q: %s", r.Checker, r.Anomaly, r.Example)
 	}
 }

@@ -10,7 +10,10 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/checkers"
+	"tornpage/internal/testtier"
 )
+
+func init() { testtier.Rapid(25) }
 
 var allLevels = []Level{ReadCommitted, RepeatableRead, Serializable}
 

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/compute/computetest"
+	"tornpage/internal/testtier"
 )
 
 // A crash at any moment around a step that others have to complete leaves a
@@ -19,7 +20,7 @@ func TestCrashSweep(t *testing.T) {
 	for _, mark := range []string{"btree.split", "btree.root-split", "btree.page-half-dead", "btree.page-deleted", "btree.page-reused",
 		"btree.deduplicated", "btree.list-entered", "btree.list-shortened"} {
 		for count := uint64(1); count <= 2; count++ {
-			for after := time.Duration(1); after <= 25; after += 6 {
+			for after := time.Duration(1); after <= 25; after += testtier.Pick[time.Duration](18, 6) {
 				s := &scene{
 					mem:    &computetest.Mem{WithFloor: count%2 == 0, FlushTime: time.Microsecond, ReadTime: time.Duration(count%3) * 20 * time.Microsecond},
 					cfg:    Config{ItemsPerPage: 3, Marks: Marks(count)},

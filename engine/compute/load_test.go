@@ -15,8 +15,11 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/row"
 	"tornpage/engine/table"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 )
+
+func init() { testtier.Rapid(25) }
 
 // loads is a process that loads tables into a small geometry.
 type loads struct {

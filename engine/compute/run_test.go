@@ -16,6 +16,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 )
 
@@ -315,7 +316,7 @@ func newScene(t testing.TB, seed uint64) *scene {
 // against redo.
 func TestRuns(t *testing.T) {
 	var all []compute.Stats
-	for seed := range uint64(40) {
+	for seed := range testtier.Pick[uint64](15, 40) {
 		s := newScene(t, seed)
 		s.run()
 		all = append(all, s.stats...)

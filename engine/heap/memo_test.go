@@ -8,7 +8,10 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/engine/buffer"
+	"tornpage/internal/testtier"
 )
+
+func init() { testtier.Rapid(25) }
 
 // twins holds a plan of what is remembered of each page against a plan of the
 // whole page.

@@ -10,6 +10,7 @@ import (
 
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
+	"tornpage/internal/testtier"
 )
 
 // machine is the model: one page, transactions of one row each, readers with
@@ -236,7 +237,7 @@ func TestPageModel(t *testing.T) {
 		full += m.stats.full
 	})
 	t.Logf("%d prunings, %d times no room", pruned, full)
-	if testing.Short() {
+	if testing.Short() || !testtier.Full() {
 		return // too few runs to have had everything
 	}
 	require.NotZero(t, pruned)

@@ -10,6 +10,7 @@ import (
 
 	"tornpage/engine"
 	"tornpage/engine/page"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 	"tornpage/sim/draw"
 	"tornpage/sim/simdisk"
@@ -77,7 +78,7 @@ func (up *engineUp) reader() {
 // was let in go on, and all goes on once there is space.
 func TestReserves(t *testing.T) {
 	marks := map[string]uint64{}
-	for seed := range uint64(12) {
+	for seed := range testtier.Pick[uint64](3, 12) {
 		w := fillAndReturn(t, seed, int(seed%3), seed%2 == 1)
 		for k, n := range w.world.Marks() {
 			marks[k] += n
@@ -153,7 +154,7 @@ func fillAndReturn(t testing.TB, seed uint64, disks int, crash bool) *cells {
 // nothing that was answered is lost, and all goes on afterwards.
 func TestNothingGrows(t *testing.T) {
 	refused, marks := 0, map[string]uint64{}
-	for seed := range uint64(8) {
+	for seed := range testtier.Pick[uint64](4, 8) {
 		r := draw.New(seed, "growth")
 		cfg := tiny(&r)
 		frames := 5 + int(r.N(8))

@@ -8,7 +8,10 @@ import (
 
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
+	"tornpage/internal/testtier"
 )
+
+func init() { testtier.Rapid(30) }
 
 func TestConfig(t *testing.T) {
 	var c Config

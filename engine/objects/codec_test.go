@@ -7,7 +7,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"tornpage/internal/testtier"
 )
+
+func init() { testtier.Rapid(25) }
 
 // TestNames: every key has a file's name of its own, and comes back from it.
 func TestNames(t *testing.T) {

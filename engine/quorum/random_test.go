@@ -20,8 +20,11 @@ import (
 	"tornpage/engine/quorum/hotlog"
 	"tornpage/engine/quorum/node"
 	"tornpage/engine/wal"
+	"tornpage/internal/testtier"
 	"tornpage/sim/simdisk"
 )
+
+func init() { testtier.Rapid(25) }
 
 // pages is how many pages the random load changes.
 const pages = 12

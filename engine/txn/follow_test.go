@@ -11,7 +11,10 @@ import (
 
 	"tornpage/engine/heap"
 	"tornpage/engine/wal"
+	"tornpage/internal/testtier"
 )
+
+func init() { testtier.Rapid(25) }
 
 // followed is a log of transactions as a replica hears of it, and what is true
 // of them.

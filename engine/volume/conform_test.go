@@ -12,6 +12,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/host/hosttest"
 	"tornpage/engine/volume"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 	"tornpage/sim/simdisk"
 	"tornpage/sim/trace"
@@ -160,8 +161,8 @@ func seeds(tb testing.TB, def uint64) uint64 {
 		require.NoError(tb, err, "TORNPAGE_SEEDS")
 		return n
 	}
-	if testing.Short() {
-		return min(def, 6)
+	if !testtier.Full() {
+		return min(def, 2)
 	}
 	return def
 }

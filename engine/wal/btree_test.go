@@ -14,7 +14,10 @@ import (
 
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
+	"tornpage/internal/testtier"
 )
+
+func init() { testtier.Rapid(25) }
 
 const indexRel page.Rel = 16387
 

@@ -10,11 +10,13 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments"
 	"tornpage/faults/zoo"
+	"tornpage/internal/testtier"
 )
 
 // TestZoo hunts the planted bugs that are required, once. "tornpage zoo" hunts
 // all of them.
 func TestZoo(t *testing.T) {
+	testtier.FullOnly(t)
 	root, err := zoo.Root(".")
 	require.NoError(t, err)
 	bugs, err := zoo.All(root)
@@ -72,9 +74,7 @@ func TestSighting(t *testing.T) {
 // TestEdit: an edit may be anywhere in a file, is hunted without saying where,
 // and comes back with a small plan.
 func TestEdit(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds two programs")
-	}
+	testtier.FullOnly(t) // builds two programs
 	root, err := zoo.Root(".")
 	require.NoError(t, err)
 	b, err := zoo.Parse("fate.bug", `edit engine/heap/prune.go

@@ -18,7 +18,10 @@ import (
 
 	"tornpage/experiments/compare"
 	"tornpage/experiments/report"
+	"tornpage/internal/testtier"
 )
+
+func init() { testtier.Rapid(25) }
 
 var rewrite = flag.Bool("rewrite", false, "write the golden page anew")
 

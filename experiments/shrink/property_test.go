@@ -13,8 +13,11 @@ import (
 	"tornpage/engine/invariant"
 	"tornpage/experiments"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 )
+
+func init() { testtier.Rapid(10) }
 
 // toy makes runs without a world: bad says whether a plan fails, and in which
 // check.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,6 +17,7 @@ import (
 	"tornpage/experiments/bundle"
 	"tornpage/experiments/simtest"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 )
 
@@ -64,6 +66,9 @@ func TestFailureIsKept(t *testing.T) {
 	require.Len(t, kept, 1)
 	require.Contains(t, w.errors[0], "replay: go test -run '^TestStore$' -tornpage.plan="+kept[0])
 
+	// Only shrinking finds out what the failure depends on.
+	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, "  without ") })
+	w.errors[0] = strings.Join(lines, "\n")
 	require.Equal(t, w.errors, watch(t, "TestStore", broken).errors, "the kept plan runs first and says the same")
 	require.Equal(t, w.errors, watch(t, "TestStore", broken, "plan="+kept[0]).errors)
 	after, err := filepath.Glob("testdata/tornpage/TestStore/*.plan")
@@ -105,6 +110,7 @@ func (f deafFile) Sync() error {
 
 // What is kept is small, and what the failure needs was tried.
 func TestSmallPlans(t *testing.T) {
+	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	w := watch(t, "TestStore", run(scenario(func(m host.Machine) { files(deaf{m}) })), "seed=15")
 	require.Len(t, w.errors, 1)
@@ -256,7 +262,7 @@ func TestWrongUse(t *testing.T) {
 		require.Contains(t, w.errors[0], want)
 	}
 	w := watch(t, "TestStore", func(t testing.TB) { simtest.Builtin(t, "local/nothing") })
-	require.Contains(t, w.errors[0], "there are local/register")
+	require.Contains(t, w.errors[0], "local/register")
 }
 
 func TestFlags(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/internal/testtier"
 )
 
 // toy copies the example module, which stands for a stranger's, and gives a
@@ -44,6 +45,7 @@ func toy(t *testing.T) (dir string, goTest func(args ...string) (output string, 
 // TestToy is a stranger's first contact: another module, the public package, an
 // engine of a hundred lines, and a bug in it that is found, kept and mended.
 func TestToy(t *testing.T) {
+	testtier.FullOnly(t)
 	dir, goTest := toy(t)
 	out, passed := goTest(".")
 	require.False(t, passed, "%s", out)

@@ -21,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/story"
+	"tornpage/internal/testtier"
 )
 
 // chromiumEnv names the browser, or is "required": then a missing one fails the
@@ -30,6 +31,7 @@ const chromiumEnv = "TORNPAGE_CHROMIUM"
 // browser starts a headless one, or skips the test.
 func browser(t *testing.T) context.Context {
 	t.Helper()
+	testtier.FullOnly(t)
 	path := os.Getenv(chromiumEnv)
 	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
 		if path != "" && path != "required" {

@@ -13,6 +13,7 @@ import (
 
 	"tornpage/experiments/compare"
 	"tornpage/experiments/measured"
+	"tornpage/internal/testtier"
 )
 
 func loadOf(t require.TestingT, name string) *load {
@@ -212,6 +213,7 @@ func TestMeasured(t *testing.T) {
 // TestShort: a short run has a trial in every cell of the server's file, does the
 // same damage, and every cell has the outcomes that the server had.
 func TestShort(t *testing.T) {
+	testtier.FullOnly(t)
 	planned, done := 0, 0
 	r, err := Study().Run(context.Background(), compare.Job{Short: true, Seed: 1,
 		Planned: func(n int) { planned = n }, Done: func(string) { done++ }})

@@ -9,7 +9,10 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/engine/host"
+	"tornpage/internal/testtier"
 )
+
+func init() { testtier.Rapid(25) }
 
 const second = 1000 * ms
 

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/host/hosttest"
+	"tornpage/internal/testtier"
 )
 
 // What tells a copy of the test binary that it is the process of a host.
@@ -149,6 +150,7 @@ func (w *childWorld) Kill(host string) {
 const killLimit = 60_000_000_000
 
 func TestConformanceWithProcesses(t *testing.T) {
+	testtier.FullOnly(t)
 	for _, c := range hosttest.Cases() {
 		if c.Fits(caps()) {
 			t.Run(c.Name, func(t *testing.T) {

@@ -10,7 +10,10 @@ import (
 	"tornpage/engine/page"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
+	"tornpage/internal/testtier"
 )
+
+func init() { testtier.Rapid(10) }
 
 // slowReach goes from entry to entry as long as some stretch has the next one.
 func slowReach(ends []wal.LSN, logs []Log, from wal.LSN) (at wal.LSN) {

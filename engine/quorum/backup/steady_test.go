@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/quorum"
 	"tornpage/engine/quorum/node"
 	"tornpage/engine/wal"
+	"tornpage/internal/testtier"
 	"tornpage/sim"
 )
 
@@ -75,6 +76,7 @@ func (l *steady) lag() {
 // TestSteady: under a steady load what object storage holds grows without a window,
 // and stops to grow with one, in both regions; and the other region is not far behind.
 func TestSteady(t *testing.T) {
+	testtier.FullOnly(t)
 	const seconds = 12
 	sizes := map[time.Duration][]int64{}
 	for _, keep := range []time.Duration{0, time.Second} {

@@ -10,7 +10,10 @@ import (
 	"tornpage/engine/page"
 	"tornpage/engine/quorum/extent"
 	"tornpage/engine/wal"
+	"tornpage/internal/testtier"
 )
+
+func init() { testtier.Rapid(25) }
 
 const table page.Rel = 16384
 

@@ -6,7 +6,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"tornpage/internal/testtier"
 )
+
+func init() { testtier.Rapid(25) }
 
 // TestCoverage: whatever a chunk has, none of its blocks is stored as zeros, and the
 // mask gives its bytes back (rule HL10).

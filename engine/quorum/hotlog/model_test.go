@@ -12,6 +12,7 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/engine/quorum/hotlog"
+	"tornpage/internal/testtier"
 	"tornpage/sim/simdisk"
 )
 
@@ -91,7 +92,7 @@ func TestModel(t *testing.T) {
 // TestSweep cuts the power after every event of a short life in which each chunk
 // gets a file of its own and old ones are dropped at once.
 func TestSweep(t *testing.T) {
-	for seed := range uint64(8) {
+	for seed := range testtier.Pick[uint64](1, 8) {
 		for n := uint64(1); n < 200; n++ {
 			k := &model{cfg: hotlog.Config{FileSize: 1}, longest: 10, eager: true}
 			w := newWorld(t, seed, simdisk.Config{}, k.boot)
