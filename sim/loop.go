@@ -15,6 +15,9 @@ func (w *World) Stop() {
 	w.attend()
 }
 
+// CheckCalls has f called, on the caller's goroutine, whenever a process uses its machine.
+func (w *World) CheckCalls(f func()) { w.loop.CheckCall = f }
+
 // Why says why Run returned.
 type Why uint8
 

@@ -20,7 +20,9 @@
 // The example of Run is a whole engine with its scenario, and testdata/toy a module
 // to copy. Each seed draws sizes, a load of gets and puts of a few keys, and
 // faults. After a second they end; the engine must answer again; power fails once
-// more, and every key is read.
+// more, and every key is read. Each seed runs under two strategies. Fixed plans then
+// cut the power at each of the first boot's first writes and syncs, and make each
+// disk fail a write and a sync.
 //
 // # Promises
 //
@@ -28,7 +30,9 @@
 //	    lost, and clients get on once the faults are over; or the test fails. A
 //	    check that cannot decide fails it too.
 //	U2  A seed gives the same run everywhere. An engine that breaks this is told
-//	    of the first event that differs.
+//	    of the first event that differs: a plain go test runs every plan twice. A
+//	    task that blocks on a mutex or channel, and a goroutine that uses the
+//	    machine, are reported with their stacks.
 //	U3  A failure is at most 15 lines, and a small plan that fails the same check,
 //	    in testdata/tornpage/TEST/. It runs first from then on. Keep it: green
 //	    again, it is a regression test.
@@ -43,6 +47,7 @@
 //	-tornpage.seeds=200   run so many seeds
 //	-tornpage.seed=7      run this one, or start there
 //	-tornpage.for=5m      run as many as fit into this time
+//	-tornpage.strategy=S  draw plans with these strategies; default swarm,correlated
 //	-tornpage.plan=FILE   run a plan or a bundle; with -v the processes' log is shown
 //	-tornpage.shrink=0    leave a failing plan as it is; else the runs to spend on it
 //	-tornpage.report=DIR  of a failure, write a page to read and a bundle to hand on
@@ -57,5 +62,6 @@
 //     an earlier boot was asked, which the checks take for a lost write that came
 //     back.
 //
-// Reading route: simtest.go, client.go, run.go, plans.go, report.go, flags.go.
+// Reading route: simtest.go, client.go, run.go, sweep.go, watchdog.go, plans.go,
+// report.go, flags.go.
 package simtest

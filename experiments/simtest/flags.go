@@ -1,23 +1,27 @@
 package simtest
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
 	"time"
+
+	"tornpage/experiments"
 )
 
 // The flags of "go test". Each has a twin in the environment (TORNPAGE_SEEDS),
 // since a flag that a package's tests do not know breaks "go test ./...".
 var (
-	seedFlag   = define("seed", "the first `seed`, and the only one without seeds or for")
-	seedsFlag  = define("seeds", "run so `many` seeds; default: as many as a second has room for")
-	forFlag    = define("for", "run as many seeds as fit into this `time`, such as 5m")
-	planFlag   = define("plan", "run this plan or bundle `file` and no seed")
-	shrinkFlag = define("shrink", "make a failing plan smaller with at most so many `runs`; 0: leave it; default: 1000")
-	reportFlag = define("report", "write a page and a bundle of a failure to this `folder`")
+	seedFlag     = define("seed", "the first `seed`, and the only one without seeds or for")
+	seedsFlag    = define("seeds", "run so `many` seeds; default: as many as a second has room for")
+	forFlag      = define("for", "run as many seeds as fit into this `time`, such as 5m")
+	planFlag     = define("plan", "run this plan or bundle `file` and no seed")
+	shrinkFlag   = define("shrink", "make a failing plan smaller with at most so many `runs`; 0: leave it; default: 1000")
+	strategyFlag = define("strategy", "draw plans with these `strategies`; default: "+defaultStrategies)
+	reportFlag   = define("report", "write a page and a bundle of a failure to this `folder`")
 )
 
 func define(name, usage string) *string {
@@ -28,6 +32,9 @@ func define(name, usage string) *string {
 // enoughEvents bounds a plain "go test", whatever a seed costs: some tenths of a
 // second up to a few. Counted in events, so that the same seeds run everywhere.
 const enoughEvents = 300_000
+
+// defaultStrategies complement each other: many independent faults, and few related ones.
+const defaultStrategies = "swarm,correlated"
 
 // defaultTries is enough for most plans, and half a minute at most.
 const defaultTries = 1000
@@ -40,13 +47,21 @@ type options struct {
 	first, seeds uint64
 	events       uint64        // no further seed after so many; 0: no bound
 	chosen       bool          // a first seed was named: nothing else runs
-	limit        time.Duration // 0: none
+	limit        time.Duration // for all strategies together; 0: none
 	plan, report string
+	strategies   []experiments.Strategy
 	tries        int // of the shrinker
 }
 
 func parseFlags() (o options, err error) {
 	o = options{first: 1, seeds: anySeeds, events: enoughEvents, tries: defaultTries, plan: *planFlag, report: *reportFlag}
+	for name := range strings.SplitSeq(cmp.Or(*strategyFlag, defaultStrategies), ",") {
+		s, err := experiments.FindStrategy(name)
+		if err != nil {
+			return o, fmt.Errorf("-tornpage.strategy: %w", err)
+		}
+		o.strategies = append(o.strategies, s)
+	}
 	if *forFlag != "" {
 		o.events = 0
 		if o.limit, err = time.ParseDuration(*forFlag); err != nil || o.limit <= 0 {

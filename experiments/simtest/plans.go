@@ -16,6 +16,7 @@ import (
 	"tornpage/experiments/shrink"
 	"tornpage/experiments/story"
 	"tornpage/faults"
+	"tornpage/internal/outfile"
 )
 
 // dir is where the plans of a test's failures are, below the package's folder.
@@ -35,7 +36,7 @@ func (h *hunt) kept() bool {
 			return false
 		}
 	}
-	if len(files) > 0 {
+	if h.passed = files; len(files) > 0 {
 		h.t.Logf("kept plans, all green now: %d", len(files))
 	}
 	return true
@@ -63,27 +64,24 @@ func (h *hunt) read(file string) faults.Plan {
 	if err != nil {
 		h.t.Fatalf("simtest: %v", err)
 	}
-	if bundle.Is(text) {
-		b, err := bundle.Parse(file, text)
-		if err != nil {
-			h.t.Fatalf("simtest: %v", err)
-		}
-		return b.Plan
-	}
-	p, err := faults.Parse(file, string(text))
+	in, err := bundle.ReadInput(file, text)
 	if err != nil {
-		h.t.Fatalf("simtest: %v; mend the plan or delete it", err)
+		h.t.Fatalf("simtest: %v; fix the plan or delete it", err)
 	}
-	return p
+	return in.Plan
 }
 
 // replay runs a plan and reports whether every check holds.
 func (h *hunt) replay(file string, opt experiments.Options) bool {
 	h.t.Helper()
-	m, err := h.sc.Measure(h.read(file), opt)
-	if err != nil {
-		h.t.Fatalf("simtest: %s: %v; mend the plan or delete it", file, err)
-	}
+	p := h.read(file)
+	var m *experiments.Measured
+	h.guard(func() (err error) {
+		if m, err = h.sc.Measure(p, opt); err != nil {
+			return fmt.Errorf("%s: %w; fix the plan or delete it", file, err)
+		}
+		return nil
+	})
 	if m.Worst().Green() {
 		return true
 	}
@@ -92,45 +90,53 @@ func (h *hunt) replay(file string, opt experiments.Options) bool {
 }
 
 // red makes a seed that failed a small plan that is kept, and explains it.
-func (h *hunt) red(r *experiments.Row) {
+func (h *hunt) red(p faults.Plan, r *experiments.Row) {
 	h.t.Helper()
-	p := h.sc.Plan(r.Seed)
 	m, err := h.sc.Measure(p, experiments.Options{})
 	if err != nil {
 		h.t.Fatalf("simtest: %v", err)
 	}
 	if m.Hash != r.Hash {
-		h.same(p, r.Hash)
+		h.differs(p)
 		return
 	}
-	file := h.save(m, r.Seed) // a test that runs out of time has it at least
+	file := h.planFile(r.Seed)
+	h.save(m, file) // a test that runs out of time has it at least
 	if h.opt.tries == 0 {
 		h.explain(m, file, nil, story.More{})
 		return
 	}
-	small, err := shrink.Shrink(h.sc, p, shrink.Options{Tries: h.opt.tries})
-	if err != nil {
-		h.t.Fatalf("simtest: %v", err)
-	}
-	h.save(small.Measured, r.Seed, fmt.Sprintf("made of a plan with %d faults and %d operations", small.First.Faults, small.First.Operations))
+	var small *shrink.Result
+	h.guard(func() (err error) {
+		small, err = shrink.Shrink(h.sc, p, shrink.Options{Tries: h.opt.tries})
+		return err
+	})
+	h.save(small.Measured, file, fmt.Sprintf("made of a plan with %d faults and %d operations", small.First.Faults, small.First.Operations))
 	h.explain(small.Measured, file, &p, bundle.Found(small))
 }
 
-// save writes the run's plan, with what fails in its comment, to a file that has its
-// name from the seed that failed, and gives the name.
-func (h *hunt) save(m *experiments.Measured, seed uint64, comment ...string) string {
-	h.t.Helper()
+// planFile names the plan of a failing seed. Different strategies fail with the same
+// seed, and none may overwrite a regression test, which has passed by now.
+func (h *hunt) planFile(seed uint64) string {
 	file := filepath.Join(h.dir(), fmt.Sprintf("%d.plan", seed))
+	for n := 2; slices.Contains(h.passed, file); n++ {
+		file = filepath.Join(h.dir(), fmt.Sprintf("%d-%d.plan", seed, n))
+	}
+	return file
+}
+
+// save writes the run's plan, with what fails in its comment.
+func (h *hunt) save(m *experiments.Measured, file string, comment ...string) {
+	h.t.Helper()
 	p := m.Expecting()
 	p.Comment = slices.Concat([]string{strings.TrimSpace(m.Explain(file)[0])}, comment, p.Comment)
 	err := os.MkdirAll(h.dir(), 0o755)
 	if err == nil {
-		err = os.WriteFile(file, []byte(faults.Print(p)), 0o644)
+		err = outfile.WriteBytes(file, []byte(faults.Print(p)))
 	}
 	if err != nil {
-		h.t.Logf("the plan is not kept: %v; run seed %d again with -tornpage.seed", err, seed)
+		h.t.Logf("the plan is not kept: %v\n%s", err, faults.Print(p))
 	}
-	return file
 }
 
 // explain fails the test with what happened, what of the plan it takes, and where to

@@ -72,14 +72,14 @@ func Run(t testing.TB, s Scenario) {
 	if err != nil {
 		t.Fatalf("simtest: %v", err)
 	}
-	run(t, sc, true)
+	run(&hunt{t: t, sc: sc, twice: true, custom: true})
 }
 
 // RunScenario runs seeds of a scenario that experiments.Compose made, such as
 // your own storage under a built-in workload.
 func RunScenario(t testing.TB, sc experiments.Scenario) {
 	t.Helper()
-	run(t, sc, true)
+	run(&hunt{t: t, sc: sc, twice: true})
 }
 
 // Builtin runs seeds of a scenario of this project, such as local/register.
@@ -89,17 +89,7 @@ func Builtin(t testing.TB, name string) {
 	if err != nil {
 		t.Fatalf("simtest: %v", err)
 	}
-	run(t, sc, false)
-}
-
-func run(t testing.TB, sc experiments.Scenario, twice bool) {
-	t.Helper()
-	opt, err := parseFlags()
-	if err != nil {
-		t.Fatalf("simtest: %v", err)
-	}
-	h := hunt{t: t, sc: sc, opt: opt, twice: twice}
-	h.run()
+	run(&hunt{t: t, sc: sc})
 }
 
 // plain keeps what a plan's names may have.

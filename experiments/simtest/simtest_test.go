@@ -86,7 +86,7 @@ func TestFailureIsKept(t *testing.T) {
 
 	require.NoError(t, os.WriteFile(kept[0], []byte("tornpage plan 1\nscenario x\nat noon kill store\n"), 0o600))
 	spoilt := watch(t, "TestStore", run(scenario(files)))
-	require.Contains(t, spoilt.errors[0], "mend the plan or delete it")
+	require.Contains(t, spoilt.errors[0], "fix the plan or delete it")
 }
 
 // deaf is the machine of an engine that does not hear when a sync fails.

@@ -9,6 +9,11 @@ var ErrGoexit = errors.New("the task ended by runtime.Goexit (t.FailNow inside a
 // killed is the panic that unwinds the tasks of a dead group.
 type killed struct{}
 
+// String is printed if nothing recovers the panic, which tasks always do.
+func (killed) String() string {
+	return "coop: a goroutine used the machine of a dead process; start tasks with Machine.Go, not with the go statement"
+}
+
 // Killed reports whether a recovered value is the panic that unwinds what a
 // dead group was doing: a driver that runs handlers meets it too.
 func Killed(v any) bool {
@@ -60,6 +65,16 @@ const EventCPU WaitEvent = 0
 
 // Alive panics if the group is dead: the door to the world is closed (C5).
 func (g *Group) Alive() {
+	if g.loop.CheckCall != nil || g.dead {
+		g.checkAlive()
+	}
+}
+
+//go:noinline
+func (g *Group) checkAlive() {
+	if check := g.loop.CheckCall; check != nil {
+		check()
+	}
 	if g.dead {
 		panic(killed{})
 	}
@@ -163,7 +178,7 @@ func (g *Group) running() *Task {
 	g.Alive()
 	t := g.loop.current
 	if t == nil || t.group != g {
-		panic("coop: a blocking call outside of a task of its own process (in a handler?)")
+		panic("coop: a blocking call outside of a task of its own process (in a handler, or in a goroutine not started by Machine.Go?)")
 	}
 	return t
 }

@@ -44,8 +44,11 @@ type Loop struct {
 	// outside of any task. Nil: such a panic is dropped.
 	Panicked func(t *Task, value any, stack []byte)
 	// Pool, if set before the first task, lends and takes back coroutines.
-	Pool   *Pool
-	failed *failure
+	Pool *Pool
+	// CheckCall, if set, is called first by whoever uses a group, on the caller's
+	// goroutine. Tests use it to catch goroutines that are not tasks.
+	CheckCall func()
+	failed    *failure
 }
 
 type failure struct {

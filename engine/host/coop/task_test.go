@@ -202,9 +202,9 @@ func TestBlockingInTheWrongPlace(t *testing.T) {
 	g, other := c.loop.NewGroup(&c), c.loop.NewGroup(&c)
 	cond := g.NewCond(3)
 	for _, call := range []func(){cond.Wait, func() { cond.WaitFor(5) }, g.Pay, func() { g.Park(1) }, func() { g.SleepUntil(5, 1) }} {
-		require.PanicsWithValue(t, "coop: a blocking call outside of a task of its own process (in a handler?)", call)
+		require.PanicsWithValue(t, "coop: a blocking call outside of a task of its own process (in a handler, or in a goroutine not started by Machine.Go?)", call)
 		other.Go("stranger", func() {
-			require.PanicsWithValue(t, "coop: a blocking call outside of a task of its own process (in a handler?)", call)
+			require.PanicsWithValue(t, "coop: a blocking call outside of a task of its own process (in a handler, or in a goroutine not started by Machine.Go?)", call)
 		})
 	}
 	c.run()
