@@ -199,11 +199,10 @@ func (r *reader) answered(from host.Addr, m *wire.Message) {
 	switch m.Status {
 	case wire.OK, wire.Absent:
 		if m.Kind == wire.GotPage && m.Status == wire.OK {
-			if len(m.Body) != page.Size {
+			if !m.UnpackPage(k.to) {
 				r.m.Logf("quorum: %v of %d bytes from %s; ignored", m.Page, len(m.Body), r.m.NameOf(from))
 				return
 			}
-			copy(k.to[:], m.Body)
 		}
 		k.status, k.count, k.done = m.Status, m.Count, true
 	case wire.TooOld:

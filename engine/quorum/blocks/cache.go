@@ -20,7 +20,12 @@ type cache struct {
 	queue  []int32
 	head   int // of queue
 	held   int // frames with memory
+
+	spare []*page.Page // given up by trim, for the next burst of dirty pages
 }
+
+// maxSpare bounds cache.spare: 1 MiB.
+const maxSpare = 128
 
 // enqueue offers a frame for eviction.
 func (c *cache) enqueue(f int32) {
@@ -62,7 +67,11 @@ func (c *cache) extend() {
 	} else {
 		c.frames = append(c.frames, frame{entry: none})
 	}
-	c.frames[f].page = new(page.Page)
+	if n := len(c.spare); n > 0 {
+		c.frames[f].page, c.spare = c.spare[n-1], c.spare[:n-1]
+	} else {
+		c.frames[f].page = new(page.Page)
+	}
 	c.held++
 	c.free = append(c.free, f)
 }
@@ -101,6 +110,9 @@ func (s *Store) trim() {
 		n := len(c.free) - 1
 		f := c.free[n]
 		c.free = c.free[:n]
+		if len(c.spare) < maxSpare {
+			c.spare = append(c.spare, c.frames[f].page)
+		}
 		c.frames[f].page = nil
 		c.bare = append(c.bare, f)
 		c.held--

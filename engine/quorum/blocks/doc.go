@@ -38,6 +38,7 @@
 //	    begins a Flush once Dirty exceeds, say, half of Config.Cache, and holds
 //	    changes back while Dirty exceeds a limit of its own.
 //	    Only Create and Put of pages that are not in memory, and Get, add pages.
+//	    Up to 1 MiB of freed pages is kept for reuse.
 //	K7  Flush may be called again after an error. Until one has returned nil, Dirty
 //	    is not 0 and nothing that an older Flush covered is lost.
 //

@@ -217,8 +217,9 @@ func (n *node) lend(to host.Addr, m *wire.Message) {
 }
 
 func (n *node) sendPages(to host.Addr, out *wire.Message, keys []blocks.Key) {
-	p := n.room()
-	defer func() { n.spare = append(n.spare, p) }()
+	r := n.newPageRead()
+	p := r.page
+	defer func() { n.spare = append(n.spare, r) }()
 	out.Body = make([]byte, 0, len(keys)*(8+page.Size))
 	for _, k := range keys {
 		exists, err := n.pages.Get(k, p)

@@ -53,8 +53,8 @@ func (n *node) gotPage(m *wire.Message) {
 	case m.Status == wire.Absent:
 		n.pages.Remove(key)
 		s.before = max(s.before, min(s.floor, max(s.tail, s.end()))) // cut off by then, at the latest
-	case m.Status == wire.OK && len(m.Body) == page.Size:
-		n.pages.Put(key, (*page.Page)(m.Body))
+	case m.Status == wire.OK && m.UnpackPage(&n.served):
+		n.pages.Put(key, &n.served)
 	default:
 		return
 	}

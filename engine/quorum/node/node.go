@@ -51,7 +51,7 @@ type node struct {
 	served       page.Page  // getPage's
 	encoded      []byte     // scratch of what goes into the log
 	object       []byte     // of what goes to object storage
-	spare        []*page.Page
+	spare        []*pageRead
 }
 
 // later is what waits for the log to be durable.

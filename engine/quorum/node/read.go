@@ -42,25 +42,35 @@ func (n *node) getPage(from host.Addr, m *wire.Message) {
 		n.answer(from, m, s, &n.served, exists)
 		return
 	}
-	kept := *m
-	n.m.Go("page read", func() { n.readAndAnswer(from, &kept) })
+	r := n.newPageRead()
+	r.from, r.request = from, *m
+	n.m.Go("page read", r.run)
 }
 
-// room is memory for a page, of a task that blocks; spare has it back afterwards.
-func (n *node) room() *page.Page {
-	last := len(n.spare) - 1
-	if last < 0 {
-		return new(page.Page)
+// pageRead is the reusable memory of a task that serves a page from disk.
+type pageRead struct {
+	from    host.Addr
+	request wire.Message
+	page    *page.Page
+	run     func()
+}
+
+func (n *node) newPageRead() *pageRead {
+	if last := len(n.spare) - 1; last >= 0 {
+		r := n.spare[last]
+		n.spare = n.spare[:last]
+		return r
 	}
-	p := n.spare[last]
-	n.spare = n.spare[:last]
-	return p
+	r := &pageRead{page: (*page.Page)(n.m.Room(page.Size))}
+	r.run = func() {
+		n.readAndAnswer(r.from, &r.request, r.page)
+		n.spare = append(n.spare, r)
+	}
+	return r
 }
 
 // readAndAnswer reads the page first. The segment may have moved on meanwhile.
-func (n *node) readAndAnswer(to host.Addr, m *wire.Message) {
-	p := n.room()
-	defer func() { n.spare = append(n.spare, p) }()
+func (n *node) readAndAnswer(to host.Addr, m *wire.Message, p *page.Page) {
 	unavailable := n.bring(n.segment(m.Group), m.Page)
 	exists, err := n.pages.Get(blocks.Key{Group: m.Group, Page: m.Page}, p)
 	s, why := n.serves(m)
@@ -97,7 +107,7 @@ func (n *node) answer(to host.Addr, m *wire.Message, s *segment, p *page.Page, e
 		n.m.Mark("quorum.read-too-old")
 		out.Status = wire.TooOld
 	default:
-		out.Body = p[:]
+		out.PackPage(p, p)
 	}
 	n.port.Send(to, n.cfg.Port, &out)
 }

@@ -53,7 +53,7 @@ const (
 	// GetPage, reader to segment: Page as of At; the group's log must have come
 	// to Need.
 	GetPage
-	// GotPage: Status, then the page in Body or a reason.
+	// GotPage: Status, then the page (see PackPage) or a reason in Body.
 	GotPage
 	// GetSize, reader to segment: how far Page.Rel exists as of At, among the
 	// Count blocks from Page.Block on.
