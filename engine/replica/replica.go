@@ -63,13 +63,16 @@ func (r *Replica) Run() error {
 	r.m.Logf("replica: begins at %v with %d transactions running", at, len(running.XIDs))
 	db.Serve(r.m, r.cfg.Port, r)
 	err = r.follow()
-	r.eng.Stop(err)
+	r.Stop(err)
 	return err
 }
 
 // Stop ends what clients are reading, with an error that they are told. Run
 // returns once the log has ended too. It does not block.
-func (r *Replica) Stop(why error) { r.eng.Stop(why) }
+func (r *Replica) Stop(why error) {
+	r.eng.Stop(why)
+	r.moved.Broadcast() // readers waiting for an LSN that will never come
+}
 
 // Pages calls f with the pages that are cached, once Run has returned, and gives
 // the LSN that they are as of. It has none if a record was applied in part.
