@@ -42,10 +42,6 @@ var texts = map[string]struct{ compared, carries string }{
 		"type, length and full-page image of each WAL record of single statements",
 		"exactly what a statement writes to WAL",
 	},
-	"oltp-wal": {
-		"WAL bytes, records and page images per TPC-C and sysbench transaction, by checkpoint distance and full-page writes",
-		"how much WAL workloads with secondary indexes and wide rows write, and how much of it is full-page images",
-	},
 	"torn-page": {
 		"outcome of one torn page: repaired, startup failure, read error or silent corruption",
 		"when torn pages are repaired, detected or missed, with and without full-page writes and checksums",

@@ -25,7 +25,9 @@ const (
 func Study() compare.Study {
 	return compare.Study{
 		Name: studyName, Title: "WAL volume of TPC-C and sysbench", Run: run,
-		Asks: "How much WAL does a TPC-C or sysbench transaction write, by checkpoint distance and with full-page writes on and off?",
+		Asks:      "How much WAL does a TPC-C or sysbench transaction write, by checkpoint distance and with full-page writes on and off?",
+		Compares:  "WAL bytes, records and page images per TPC-C and sysbench transaction, by checkpoint distance and full-page writes",
+		UsefulFor: "how much WAL workloads with secondary indexes and wide rows write, and how much of it is full-page images",
 	}
 }
 

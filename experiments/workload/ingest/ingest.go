@@ -23,10 +23,11 @@ func Workload() scenario.Workload {
 		About:    "bulk ingest: batches of inserts with sequential or random keys",
 		Settings: slices.Concat(own, scenario.Common("rate")),
 		Params:   oltp.Params("50", own),
-		// Rows are never updated or deleted, and a table that only grows is rarely truncated.
+		// Rows are never updated or deleted, so dead index entries and truncation are rare.
 		UnreachedMarks: []string{
 			"heap.chain-followed", "heap.cross-page-update", "heap.hot-update", "heap.line-dead", "heap.pruned-on-read",
 			"heap.redirected", "table.row-changed-meanwhile", "local.cut", "local.file-cut", "vacuum.cut", "vacuum.cut-logged",
+			"btree.list-entered", "btree.list-shortened", "btree.marked-removed",
 		},
 	}, newSuite)
 }
