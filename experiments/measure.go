@@ -208,41 +208,6 @@ func (m *meter) sampleWaits() (waited [host.WaitEvents]time.Duration) {
 	return waited
 }
 
-// totals returns the world's running counters, keyed by the field that reports them.
-func (m *meter) totals() map[*uint64]uint64 {
-	x := m.x
-	servers := map[string]bool{}
-	for _, n := range x.topology.Nodes {
-		servers[n.Name] = true
-	}
-	sum := map[*uint64]uint64{&m.Checkpoints: x.w.Marks()["checkpoint.done"]}
-	for _, t := range x.w.Traffic() {
-		if !servers[t.From] || !servers[t.To] {
-			sum[&m.ClientBytes] += t.Bytes
-			continue
-		}
-		sum[&m.NetworkBytes] += t.Bytes
-		sum[&m.Messages] += t.Messages
-		if t.From == writerName {
-			sum[&m.WriterBytes] += t.Bytes
-			sum[&m.WriterMessages] += t.Messages
-		}
-	}
-	for _, d := range x.disks() {
-		s := d.Stats()
-		sum[&m.DiskReadBytes] += s.ReadBytes
-		sum[&m.DiskWriteBytes] += s.WrittenBytes
-		sum[&m.DiskSyncs] += s.Syncs
-	}
-	return sum
-}
-
-func (m *meter) countSince(before map[*uint64]uint64) {
-	for field, total := range m.totals() {
-		*field = total - before[field]
-	}
-}
-
 // verdicts returns the workload's checks and "recovery". A run whose window was
 // not measured has only a broken "progress".
 func (m *meter) verdicts() []checkers.Verdict {

@@ -6,6 +6,7 @@ import (
 	hdrhistogram "github.com/HdrHistogram/hdrhistogram-go"
 
 	"tornpage/engine/host"
+	"tornpage/sim"
 )
 
 // Measurement is the performance of a plan with measure=on during its window.
@@ -32,6 +33,9 @@ type Measurement struct {
 	// Disk counters are of file system calls, summed over all servers.
 	DiskReadBytes, DiskWriteBytes, DiskSyncs uint64
 	Checkpoints                              uint64 // completed
+
+	Traffic    []sim.Traffic     // between servers, by sender and receiver
+	DiskWrites map[string]uint64 // DiskWriteBytes by server
 
 	// Recovery is the time from the power cut at the end of the window until a
 	// writer had opened. It is 0 if Recovered is false.

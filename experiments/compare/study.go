@@ -126,6 +126,18 @@ type Chart struct {
 	Events []Event
 }
 
+// AddEstimate adds a point with an error bar to the named series, which starts as
+// a line. An estimate without samples adds the series, but no point.
+func (c *Chart) AddEstimate(series string, x float64, e stats.Estimate) {
+	i := slices.IndexFunc(c.Series, func(s Series) bool { return s.Name == series })
+	if i < 0 {
+		i, c.Series = len(c.Series), append(c.Series, Series{Name: series, Line: true})
+	}
+	if s := &c.Series[i]; e.N > 0 {
+		s.Points, s.Intervals = append(s.Points, [2]float64{x, e.Median}), append(s.Intervals, [2]float64{e.Low, e.High})
+	}
+}
+
 // Event is a labelled range of a chart's x axis, or an instant if To equals From.
 type Event struct {
 	Label    string

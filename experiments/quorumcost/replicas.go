@@ -3,158 +3,140 @@ package quorumcost
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"tornpage/engine"
+	"tornpage/engine/compute"
 	"tornpage/engine/db"
 	"tornpage/engine/host"
+	"tornpage/engine/quorum"
 	"tornpage/engine/replica"
 	"tornpage/engine/row"
+	"tornpage/engine/standby"
 	"tornpage/engine/wal"
-	"tornpage/experiments/pgbench"
-	"tornpage/sim"
+	"tornpage/experiments"
+	"tornpage/experiments/design/local"
+	quorumdesign "tornpage/experiments/design/quorum"
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/study"
 )
 
-const (
-	replicaPort host.Port = 1
-	readerName            = "reader"
-)
+var lagP50, lagP99 = observed("lag p50", "lag", 50), observed("lag p99", "lag", 99)
 
-// addReplicas adds replicas whose pool holds everything, and a client that reads
-// every row of each once: a replica applies the log to pages that it has.
-func (x *site) addReplicas(of func(host.Machine) engine.Follower, disks ...sim.Disk) {
-	x.lag.replicas = make([]follower, x.replicas)
-	if x.replicas == 0 {
-		return
+func replicaName(i int) string { return fmt.Sprint(replicaPrefix, i+1) }
+
+func (z size) replicaCase(n int) *comparison {
+	streaming, shared := local.Design(), quorumdesign.Design()
+	streaming.Name, shared.Name = fmt.Sprint("streaming-", n), fmt.Sprint("quorum-", n)
+	streaming.Build = func(env *scenario.Env) (scenario.Topology, error) { return streamingReplicas(env, n), nil }
+	shared.Build = func(env *scenario.Env) (scenario.Topology, error) { return quorumReplicas(env, n) }
+	baseline, other := arm(streaming, checkpointEvery(z.window)), arm(shared, "")
+	baseline.Label, other.Label = "streaming", "quorum"
+	c := z.newCase(replicasGroup, fmt.Sprint(n, " replicas"), z.window, baseline, other)
+	perReplica := func(name, unit string, total func(*experiments.Measurement) float64) study.Metric {
+		return study.Metric{Key: name, Name: name, Unit: unit,
+			Value: func(m *experiments.Measurement) float64 { return total(m) / float64(m.Commits) / float64(n) }}
 	}
-	cfg := x.cfg.Compute
-	cfg.Relational, cfg.Published = true, nil
-	for i := range x.replicas {
-		f := &x.lag.replicas[i]
-		x.others.add(replicaName(i), zones[(i+1)%len(zones)], func(m host.Machine) {
-			m = charged{m, &f.cpu}
-			c := replica.Config{Compute: cfg, Port: replicaPort, Shown: func(lsn wal.LSN) { f.shown = append(f.shown, moment{lsn, x.lag.now()}) }}
-			m.Exit(replica.Run(m, c, of(m)))
-		}, disks...)
+	cpu := perReplica("CPU", "µs/txn", func(m *experiments.Measurement) float64 { return float64(m.Counters["CPU"]) / 1e3 })
+	disk := perReplica("disk writes", "bytes/txn", func(m *experiments.Measurement) (sum float64) {
+		for i := range n {
+			sum += float64(m.DiskWrites[replicaName(i)])
+		}
+		return sum
+	})
+	network, _ := traffic(withReplicas, n)
+	network.Name = "network"
+	c.Metrics, c.x = []study.Metric{lagP50, lagP99, cpu, network, disk}, float64(n)
+	return c
+}
+
+// streamingReplicas is a writer with n asynchronous standbys, all on their own disks.
+func streamingReplicas(env *scenario.Env, n int) scenario.Topology {
+	lag := &lagMeter{env: env}
+	cfg := standby.Config{Writer: scenario.WriterName, Local: env.Settings.Local, Synced: lag.recordDurable}
+	t := local.Topology(env, func(m host.Machine) {
+		env.Writer(m, local.RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage { return standby.NewWriter(m, cfg, eng.Pool()) })
+	})
+	for i := range n {
+		node := lag.replica(i, func(m host.Machine) engine.Follower { return standby.NewFollower(m, cfg) }, "wal", "data")
+		t.Nodes, cfg.Standbys = append(t.Nodes, node), append(cfg.Standbys, node.Name)
 	}
-	x.others.add(readerName, "a", func(m host.Machine) { x.lag.read(m) })
+	return t
 }
 
-// charged is a machine that adds up the processor time that is charged to it.
-type charged struct {
-	host.Machine
-	spent *time.Duration
+// quorumReplicas is the quorum design with n instrumented replicas.
+func quorumReplicas(env *scenario.Env, n int) (scenario.Topology, error) {
+	t, err := quorumdesign.Design().Build(env)
+	if err != nil {
+		return t, err
+	}
+	lag, cfg := &lagMeter{env: env}, env.Settings.Quorum
+	cfg.Synced = lag.recordDurable
+	nodes := slices.DeleteFunc(t.Nodes, func(node scenario.Node) bool { return strings.HasPrefix(node.Name, replicaPrefix) })
+	nodes[0].Boot = func(m host.Machine) {
+		env.Writer(m, "quorum.took-over", func(m host.Machine, _ *compute.Engine) engine.Storage { return quorum.NewWriter(m, cfg) })
+	}
+	for i := range n {
+		nodes = append(nodes, lag.replica(i, func(m host.Machine) engine.Follower { return quorum.NewFollower(m, cfg) }))
+	}
+	return scenario.Topology{Nodes: nodes}, nil
 }
 
-// Charge implements host.Machine.
-func (c charged) Charge(w host.Work, n int) {
-	*c.spent += time.Duration(sim.DefaultCosts()[w] * int64(n))
-	c.Machine.Charge(w, n)
+// lagMeter measures the time from WAL becoming durable until a replica's reads see it.
+type lagMeter struct {
+	env     *scenario.Env
+	flushes []flush // during the measured window
 }
 
-// moment is when a point of the log was reached.
-type moment struct {
+type flush struct {
 	lsn wal.LSN
 	at  time.Duration
 }
 
-// reached is when the points had come to lsn; false: not yet.
-func reached(all []moment, lsn wal.LSN) (time.Duration, bool) {
-	i, _ := slices.BinarySearchFunc(all, lsn, func(m moment, lsn wal.LSN) int {
-		if m.lsn < lsn {
-			return -1
+func (l *lagMeter) recordDurable(lsn wal.LSN) {
+	if l.env.Metrics.Active {
+		l.flushes = append(l.flushes, flush{lsn, l.env.World.Now()})
+	}
+}
+
+// replica returns the i-th replica. They are placed in zones b, c and a in turn.
+func (l *lagMeter) replica(i int, follow func(host.Machine) engine.Follower, disks ...string) scenario.Node {
+	env, next := l.env, 0
+	cfg := replica.Config{Compute: env.Settings.Compute, Port: scenario.Port, Shown: func(lsn wal.LSN) {
+		for ; next < len(l.flushes) && l.flushes[next].lsn <= lsn; next++ {
+			env.Metrics.Observe("lag", int64(env.World.Now()-l.flushes[next].at))
 		}
-		return 1
-	})
-	if i == len(all) {
-		return 0, false
-	}
-	return all[i].at, true
-}
-
-// lag is what is known of commits and of how far replicas are.
-type lag struct {
-	now      func() time.Duration
-	commits  []wal.LSN
-	points   []moment // of the writer's durable point
-	replicas []follower
-	filled   bool // the tables
-	ready    int  // replicas that have all pages
-	err      error
-}
-
-type follower struct {
-	shown []moment
-	cpu   time.Duration
-}
-
-func (l *lag) committed(_ uint32, lsn wal.LSN) { l.commits = append(l.commits, lsn) }
-func (l *lag) durable(lsn wal.LSN)             { l.points = append(l.points, moment{lsn, l.now()}) }
-
-// written is how many bytes the disks of all replicas were asked to write.
-func (x *site) written() (n uint64) {
-	w := x.World()
-	for i := range x.replicas {
-		for _, disk := range w.Disks(replicaName(i)) {
-			if d, err := w.Disk(replicaName(i), disk); err == nil {
-				n += d.Stats().WrittenBytes
+	}}
+	return env.ComputeNode(replicaName(i), []string{"b", "c", "a"}[i%3], func(m host.Machine) {
+		m.Go("prewarm", func() {
+			for scanAccounts(m) != nil {
+				m.Sleep(10 * time.Millisecond)
 			}
-		}
-	}
-	return n
-}
-
-// reset forgets what was before a measurement.
-func (l *lag) reset() {
-	l.commits = l.commits[:0]
-	for i := range l.replicas {
-		l.replicas[i].cpu = 0
-	}
-}
-
-// all is how long each commit took from the moment at which it was durable until
-// new reads of a replica saw it, for each replica.
-func (l *lag) all() (lags []time.Duration) {
-	for _, lsn := range l.commits {
-		from, ok := reached(l.points, lsn)
-		for i := range l.replicas {
-			if to, seen := reached(l.replicas[i].shown, lsn); ok && seen {
-				lags = append(lags, to-from)
-			}
-		}
-	}
-	return lags
-}
-
-// read is the client's process. It begins once the tables are there.
-func (l *lag) read(m host.Machine) {
-	for i := range l.replicas {
-		m.Go("reader", func() {
-			if err := l.readAll(m, replicaName(i)); err != nil && l.err == nil {
-				l.err = fmt.Errorf("%s: %w", replicaName(i), err)
-			}
-			l.ready++
 		})
-	}
-	for {
-		m.Sleep(time.Hour)
-	}
+		metered := meteredMachine{m, env}
+		env.Server(m).Exit(replica.Run(metered, cfg, follow(metered)))
+	}, disks...)
 }
 
-func (l *lag) readAll(m host.Machine, name string) error {
-	for !l.filled || len(l.points) == 0 {
-		m.Sleep(10 * time.Millisecond)
-	}
-	m.Sleep(100 * time.Millisecond) // the replica has the last table, too
-	c, err := db.Connect(m, name, replicaPort, 0)
+// scanAccounts fills a replica's pool, because a replica applies WAL only to cached pages.
+func scanAccounts(m host.Machine) error {
+	conn, err := db.Connect(m, m.Name(), scenario.Port, time.Minute)
 	if err != nil {
 		return err
 	}
-	for _, table := range []string{pgbench.Accounts, pgbench.Tellers, pgbench.Branches} {
-		n, err := c.Scan(&db.Stmt{Kind: db.Scan, Table: table}, func([]row.Value) error { return nil })
-		if err != nil || n == 0 {
-			return fmt.Errorf("%d rows of %s: %w", n, table, err)
-		}
-	}
-	return nil
+	defer conn.Close()
+	_, err = conn.Scan(&db.Stmt{Kind: db.Scan, Table: "accounts"}, func([]row.Value) error { return nil })
+	return err
+}
+
+// meteredMachine counts a replica's CPU time.
+type meteredMachine struct {
+	host.Machine
+	env *scenario.Env
+}
+
+func (m meteredMachine) Charge(w host.Work, n int) {
+	m.env.Metrics.Add("CPU", uint64(m.env.Hardware.Costs[w])*uint64(n))
+	m.Machine.Charge(w, n)
 }

@@ -61,7 +61,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 func volumeConfig(env *scenario.Env) volume.Config {
 	if env.Mode == scenario.Measured {
 		cache := cmp.Or(int64(env.Settings.Disk.CachePages)*page.Size, math.MaxInt32)
-		return volume.Config{Cache: int(min(cache, math.MaxInt32))}
+		return volume.Config{Cache: int(min(cache, math.MaxInt32)), Dirty: int(min(cache, 64<<20))}
 	}
 	size := func(what string, values ...int) int {
 		r := host.NewRand(host.RandKey(env.Plan.Seed, volumeName, 0, what, 0))
