@@ -85,6 +85,10 @@ func (x *run) attachDataset() (err error) {
 	return nil
 }
 
+// loadSeed is the seed of every bulk load. It must differ from the seed of the run,
+// whose servers would otherwise draw the identities that the loaders left on disk.
+const loadSeed = 0x9e3779b97f4a7c15
+
 // loadPlan reduces a plan to the settings that determine the stored data.
 func (s Scenario) loadPlan(p faults.Plan) faults.Plan {
 	own := s.Settings()
@@ -95,7 +99,7 @@ func (s Scenario) loadPlan(p faults.Plan) faults.Plan {
 			return i < 0 || own[i].Runtime
 		})
 	}
-	return faults.Plan{Scenario: s.Name, Params: stored(p.Params), Config: stored(p.Config)}
+	return faults.Plan{Scenario: s.Name, Seed: loadSeed, Params: stored(p.Params), Config: stored(p.Config)}
 }
 
 // settleTime lets storage nodes and standbys apply a bulk load before their disks are copied.
