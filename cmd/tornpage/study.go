@@ -217,10 +217,10 @@ func (b *casesBar) close() (finished int) {
 	return b.n
 }
 
-// spare sets the collector back to its default: data of a real server's size
+// spare makes the collector run early: data of a real server's size
 // would otherwise be kept five times over. restore ends that.
 func (a *app) spare() (restore func()) {
-	const percent = 100 // the default of runtime/debug.SetGCPercent
+	const percent = 40 // most of the heap is pages without pointers, which are cheap to mark
 	if a.env("GOGC") != "" {
 		return func() {}
 	}

@@ -70,7 +70,7 @@ Exit codes: 0 finished, 1 a check failed in a run without torn pages,
 	f.StringVar(&o.duration, "duration", "", "simulated `TIME` to measure in each run (default: long enough for faults and checkpoints)")
 	f.StringVar(&o.warmup, "warmup", "", "simulated `TIME` to run before measuring")
 	f.IntVarP(&o.jobs, "jobs", "j", runtime.GOMAXPROCS(0), "concurrent runs; changes no result")
-	f.StringVar(&o.memory, "memory", "", "memory limit, a `SIZE` such as 8GiB (default: three quarters of this machine's)")
+	f.StringVar(&o.memory, "memory", "", "`SIZE` of memory for all concurrent runs (default: 1.5GiB per job, more if one run needs it)")
 	f.StringVar(&o.csv, "csv", "", "write one row per arm to `FILE`")
 	f.StringVar(&o.html, "html", "", "write an offline report with charts to `FILE`")
 	f.StringVar(&o.benchstat, "benchstat", "", "write every run to `FILE` in Go's benchmark format")

@@ -16,7 +16,11 @@ const maxTimeSeries = 12
 
 // ArmCharts returns one chart per metric, with a varied setting on the x axis.
 func (r *Result) ArmCharts() (charts []compare.Chart) {
-	for _, m := range r.measured(slices.Concat(speedMetrics, costMetrics, r.study.Metrics)) {
+	metrics := slices.Concat(throughputMetrics, costMetrics, latencyMetrics, r.study.Metrics)
+	if r.Rate > 0 { // throughput was chosen, not measured
+		metrics = metrics[len(throughputMetrics):]
+	}
+	for _, m := range r.measured(metrics) {
 		if len(r.Arms) > 1 && slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Metrics[m.Key].High != 0 }) {
 			charts = append(charts, r.Chart(m))
 		}
@@ -38,6 +42,9 @@ func (r *Result) Charts() []compare.Chart {
 	}
 	if len(overTime[0].Events) > 0 {
 		return append(overTime, charts...)
+	}
+	if r.Rate > 0 {
+		overTime = overTime[2:]
 	}
 	return append(charts, overTime...)
 }
@@ -88,13 +95,12 @@ func (r *Result) armChart(title, unit string, estimate func(*Arm) stats.Estimate
 	}
 	for _, a := range r.Arms {
 		name := cmp.Or(r.study.describe(a, factor), "median and 95% interval")
-		i := slices.IndexFunc(c.Series, func(s compare.Series) bool { return s.Name == name })
-		if i < 0 {
-			i, c.Series = len(c.Series), append(c.Series, compare.Series{Name: name, Line: quantities})
-		}
-		if e, s := estimate(a), &c.Series[i]; e.N > 0 {
-			x := max(slices.Index(c.Categories, a.Settings[c.X]), 0)
-			s.Points, s.Intervals = append(s.Points, [2]float64{float64(x), e.Median}), append(s.Intervals, [2]float64{e.Low, e.High})
+		c.AddEstimate(name, float64(max(slices.Index(c.Categories, a.Settings[c.X]), 0)), estimate(a))
+	}
+	for i := range c.Series {
+		c.Series[i].Line = quantities
+		if len(c.Series[i].Points) == 0 {
+			c.Series[i].Name += " (no value)"
 		}
 	}
 	return c

@@ -3,6 +3,7 @@ package study
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -46,9 +47,12 @@ type Metric struct {
 
 // The standard metrics that tables and charts show, in order.
 var (
-	speedMetrics = []Metric{
+	speedMetrics      = slices.Concat(throughputMetrics, latencyMetrics)
+	throughputMetrics = []Metric{
 		{Key: Throughput, Name: "throughput", Unit: "txn/s"},
 		{Key: NewOrders, Name: "new orders", Unit: "per minute"},
+	}
+	latencyMetrics = []Metric{
 		{Key: CommitP50, Name: "commit p50", Unit: "ms"},
 		{Key: CommitP99, Name: "commit p99", Unit: "ms"},
 		{Key: TxnP99, Name: "transaction p99", Unit: "ms"},

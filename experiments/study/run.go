@@ -17,11 +17,14 @@ import (
 	"tornpage/internal/sysmem"
 )
 
+const memoryPerWorker = 3 << 29
+
 // Options say how to run a study. They change no result.
 type Options struct {
 	Workers int // concurrent runs; 0: one per CPU
 	// Memory limits the estimated bytes of all concurrent runs. A study with a
-	// single run above it is refused. 0: three quarters of the machine's memory.
+	// single run above it is refused. If it is 0, concurrent runs share 1.5 GiB per
+	// worker, and a single one may use three quarters of the machine's memory.
 	Memory int64
 	// Journal, if set, stores finished runs under their plans and supplies them again.
 	Journal *compare.Journal
@@ -91,11 +94,13 @@ func (s Study) newRunner(opt Options) (*runner, error) {
 	if err != nil {
 		return nil, err
 	}
-	opt.Memory, opt.Workers = cmp.Or(opt.Memory, sysmem.Available()/4*3), cmp.Or(max(opt.Workers, 0), runtime.GOMAXPROCS(0))
+	opt.Workers = cmp.Or(max(opt.Workers, 0), runtime.GOMAXPROCS(0))
+	limit := cmp.Or(opt.Memory, sysmem.Available()/4*3)
 	largest := slices.MaxFunc(result.Arms, func(a, b *Arm) int { return cmp.Compare(a.memory, b.memory) })
-	if largest.memory > opt.Memory {
-		return nil, &MemoryError{largest.Name, largest.memory, opt.Memory}
+	if largest.memory > limit {
+		return nil, &MemoryError{largest.Name, largest.memory, limit}
 	}
+	opt.Memory = cmp.Or(opt.Memory, min(limit, max(largest.memory, int64(opt.Workers)*memoryPerWorker)))
 	return &runner{Options: opt, result: result}, nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"tornpage/experiments/compare"
 	"tornpage/experiments/report"
@@ -182,6 +183,9 @@ func (r *Result) Notes() []string {
 	if r.has(Throughput) && !r.has(PageReadP50) {
 		notes = append(notes, "There is no page read latency because no read missed the buffer pool; lower pool.pages to measure it.")
 	}
+	if slices.ContainsFunc(r.study.Faults, func(s faults.Step) bool { return strings.HasSuffix(faultText(s), "zone a down") }) {
+		notes = append(notes, "Zone a holds the first writer and, unless client.zone says otherwise, the clients. To lose only storage, take zone b or c down.")
+	}
 	if slices.ContainsFunc(r.Arms, func(a *Arm) bool {
 		return a.Metrics[ImageBytes].Median > 0 && a.Metrics[Checkpoints].High == 0 && a.setting("checkpoint.time").Key != ""
 	}) {
@@ -207,6 +211,9 @@ func (r *Result) Describe() string {
 		report.Plural(len(r.Arms), "arm"), report.Plural(r.Seeds, "seed"), strings.Join(windows, " / "))
 	if r.Rate > 0 {
 		text += fmt.Sprintf(", paced at %d txn/s", r.Rate)
+		if nap, _ := r.Arms[0].duration("vacuum.nap"); nap == time.Hour {
+			text += ", without autovacuum"
+		}
 	}
 	for _, kv := range r.study.Settings {
 		if kv.Key != "duration" {

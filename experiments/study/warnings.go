@@ -35,10 +35,13 @@ func (r *Result) addWarnings() {
 }
 
 func (r *Result) warnAboutPoints(a *Arm) {
-	var failed []*Point
+	if i := slices.IndexFunc(a.Points, (*Point).unexplained); i >= 0 {
+		r.warn("%s: the run with seed %d failed without a torn page: %s", a.Name, a.Points[i].Seed, a.Points[i].Problem)
+	}
+	torn := map[Outcome]int{}
 	for _, p := range a.Points {
-		if p.Problem != "" {
-			failed = append(failed, p)
+		if p.TornPages > 0 {
+			torn[p.Outcome]++
 		}
 		for _, fault := range p.Unfired {
 			r.warn("%s: fault %q never fired in at least one run", a.Name, fault)
@@ -50,9 +53,10 @@ func (r *Result) warnAboutPoints(a *Arm) {
 			r.warn("%s: clients saw timeouts or errors although no fault was injected; see %s", a.Name, Errors)
 		}
 	}
-	if len(failed) > 0 {
-		r.warn("%s: %d of %d runs failed their checks after the final power cut. Seed %d, with %d torn pages: %s",
-			a.Name, len(failed), len(a.Points), failed[0].Seed, failed[0].TornPages, failed[0].Problem)
+	for _, o := range []Outcome{Refused, Corrupt} {
+		if torn[o] > 0 {
+			r.warn("%s: in %d of %d runs the final power cut tore pages and ended %s", a.Name, torn[o], len(a.Points), o.label())
+		}
 	}
 	window, _ := a.duration("duration")
 	if cycle := a.checkpointCycle(); cycle > window {

@@ -12,7 +12,7 @@ import (
 
 // The default window. A simulated second at full load costs a second or two of CPU.
 const (
-	shortestWindow = 2 * time.Second
+	shortestWindow = time.Second
 	afterFault     = time.Second // measured after the last fault has ended
 
 	longestUnpacedCycle = 5 * time.Second  // checkpoint cycle that is measured at full load
@@ -83,6 +83,10 @@ func (a *Arm) fitWindow(rate int) error {
 	set := func(key, value string) { a.plan.Params = append(a.plan.Params, faults.KV{Key: key, Value: value}) }
 	if rate > 0 {
 		set("rate", strconv.Itoa(rate))
+		// The first autovacuum visits every table, and would fall in the longest windows only.
+		if !a.sets("vacuum.nap") && a.setting("vacuum.nap").Key != "" {
+			a.plan.Config = append(a.plan.Config, Settings("vacuum.nap=1h")...)
+		}
 		window = max(window, time.Duration(pacedTransactions/4/rate)*time.Second)
 	}
 	if cycle := a.checkpointCycle(); cycle > 0 && cycle <= longestCycle {

@@ -31,14 +31,17 @@ func readBatchPages(v *scenario.Values) int {
 func build(env *scenario.Env) (scenario.Topology, error) {
 	pages := readBatchPages(env.Values)
 	env.Settings.Local.FullPageWrites = false
-	return local.Topology(env, func(m host.Machine) {
+	t := local.Topology(env, func(m host.Machine) {
 		server := env.Server(m)
 		data, err := doublewrite.Open(server, m.Disk("data"), pages)
 		if err != nil {
 			server.Exit(err)
 		}
 		local.Boot(env, protectedMachine{m, data})
-	}), nil
+	})
+	// Check that commits are synced, and that only faults stop the server.
+	t.WAL, t.ExpectedExits = scenario.SyncedOn(1, "wal"), []error{}
+	return t, nil
 }
 
 // protectedMachine is a machine with another data disk.

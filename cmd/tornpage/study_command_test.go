@@ -1,0 +1,57 @@
+package main
+
+import (
+	"encoding/json"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments/study"
+)
+
+func TestStudyCommand(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const command = "study local/tpcb --vary fpw=on,off --seeds 2 --set keys=1000 --set pool.pages=64 --set redo.pages=64 --warmup 0s --duration 20ms --resume journal"
+	stdout, _ := expectExit(t, exitClean, command+" --json --csv s.csv --html s.html --benchstat s.txt --plans plans")
+	var result study.Result
+	require.NoError(t, json.Unmarshal([]byte(stdout), &result))
+	require.Equal(t, map[string]string{"fpw": "off"}, result.Arms[1].Settings)
+	for _, key := range []string{"txn_per_s", "commit_p99_ms", "wal_bytes_per_txn"} {
+		require.Positive(t, result.Arms[1].Metrics[key].Median, key)
+		require.Contains(t, fileText(t, "s.csv"), key+"_diff_high")
+		require.Contains(t, fileText(t, "s.txt"), key)
+	}
+	require.Contains(t, fileText(t, "s.html"), "--vary fpw=on,off")
+
+	journal := fileText(t, "journal")
+	stdout, _ = expectExit(t, exitClean, command)
+	require.Contains(t, stdout, "top wait event")
+	require.Equal(t, journal, fileText(t, "journal"), "nothing ran again")
+
+	stdout, _ = expectExit(t, exitClean, "replay plans/arm2-seed2.plan")
+	require.Contains(t, stdout, "hash equal")
+	require.Contains(t, stdout, study.FormatNumber(result.Arms[1].Points[1].Metrics[study.Throughput])+" txn/s")
+}
+
+func TestStudyRefusals(t *testing.T) {
+	for flags, want := range map[string]string{
+		"--vary fwp=on,off":                  `did you mean "fpw"`,
+		"--vary fpw":                         "expected KEY=A,B",
+		"--seeds 0":                          "at least 1",
+		"--set keys=100000000 --memory 4GiB": "needs an estimated",
+	} {
+		_, stderr := expectExit(t, exitUsage, "study local/tpcb "+flags)
+		require.Contains(t, stderr, want)
+	}
+}
+
+func TestClaimsCommand(t *testing.T) {
+	stdout, _ := expectExit(t, exitClean, "claims fpw-blow-up --short --json")
+	var out map[string][]claimJSON
+	require.NoError(t, json.Unmarshal([]byte(stdout), &out))
+	require.Len(t, out["claims"], 1)
+	require.Equal(t, 15.0, out["claims"][0].Published)
+	require.Greater(t, *out["claims"][0].Low, 1.0)
+	_, stderr := expectExit(t, exitUsage, "claims nonsense")
+	require.Contains(t, stderr, "fpw-blow-up")
+}
