@@ -195,15 +195,21 @@ func (c *Codec) Version(want uint32) {
 }
 
 // Append appends the encoding of v to dst.
-func Append(dst []byte, v Value) []byte {
-	c := Encoder(dst)
-	v.Fields(&c)
+func Append(dst []byte, v Value) []byte { return new(Codec).Append(dst, v) }
+
+// Decode decodes all of b into v.
+func Decode(b []byte, v Value) error { return new(Codec).Decode(b, v) }
+
+// Append is like the function Append, but reuses c instead of allocating.
+func (c *Codec) Append(dst []byte, v Value) []byte {
+	*c = Encoder(dst)
+	v.Fields(c)
 	return c.buf
 }
 
-// Decode decodes all of b into v.
-func Decode(b []byte, v Value) error {
-	c := Decoder(b, 0)
-	v.Fields(&c)
+// Decode is like the function Decode, but reuses c instead of allocating.
+func (c *Codec) Decode(b []byte, v Value) error {
+	*c = Decoder(b, 0)
+	v.Fields(c)
 	return c.Finish()
 }

@@ -1,0 +1,140 @@
+// Package config holds the configuration that all processes of a lake
+// deployment share, and the events that they report.
+package config
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"tornpage/engine/host"
+	"tornpage/engine/objects"
+	"tornpage/engine/page"
+	"tornpage/engine/wal"
+)
+
+// TimelineID identifies a timeline: the main one (0) or a branch. IDs are never reused.
+type TimelineID uint32
+
+// Zones is the number of availability zones. A timeline has one safekeeper in each.
+const Zones = 3
+
+// Config describes a deployment. A zero field selects the stated default.
+type Config struct {
+	// Safekeepers names at least three processes. The i-th is in zone i mod 3;
+	// those after the first three are spares.
+	Safekeepers []string
+	Pageservers []string       // at least one process
+	Controller  string         // the storage controller's process; default "controller"
+	Objects     objects.Config // the object store
+	Port        host.Port      // where all of them listen; default 51
+	Disk        string         // the disk of each safekeeper and pageserver; default "data"
+
+	// Shards and StripePages distribute pages over pageservers. They are fixed
+	// when the deployment is created. Defaults: one shard per pageserver, 2,048 pages.
+	Shards, StripePages int
+
+	// Compute.
+	FullPageWrites     bool          // the initial setting; see Writer.SetFullPageWrites
+	CompressImages     bool          // compress full-page images with pglz
+	CheckpointBytes    uint64        // WAL between redo points; 0: no limit
+	CheckpointRecords  uint64        // records between redo points; 0: no limit
+	CheckpointInterval time.Duration // time between redo points; 0: no limit
+	MaxUncommitted     int           // WAL bytes that may await a quorum; default 16 MiB
+	MaxIngestLag       uint64        // committed WAL bytes a shard has not ingested; default 16 MiB
+	MaxFlushLag        uint64        // the same, not uploaded; default 8, and at least 2, flush distances
+
+	// Safekeepers.
+	SegmentBytes int // size of a journal file and of an archived WAL object; default and maximum 4 MiB
+
+	// Pageservers.
+	ImageThreshold      int           // image pushdown: deltas of a page before it gets an image; 0: off
+	FlushDistance       uint64        // WAL bytes per in-memory layer; default 64 MiB
+	FlushInterval       time.Duration // longest time before WAL is flushed and archived; default 10 min
+	LayerFileBytes      int           // target size of a layer file; default 4 MiB
+	CompactionThreshold int           // L0 layers that are merged into an L1 layer; default 10
+	ImageLayerThreshold int           // L1 layers before an image layer is due; default 3
+	CacheBytes          int64         // layer files kept on local disk, per shard; default 16 GiB
+
+	// Retention. History stays readable while any of the first three covers it.
+	GCHorizon  uint64        // WAL bytes; default 64 MiB
+	PITR       time.Duration // point-in-time recovery window; default none
+	Lease      time.Duration // how long a silent replica holds back GC; default 1 min
+	GCInterval time.Duration // how often the cutoff advances and layers are evicted; default 10 s
+
+	// Failure detection.
+	Timeout   time.Duration // of a request; default 2 s
+	Heartbeat time.Duration // between the controller's heartbeats; default Timeout/2
+	Offline   time.Duration // silence after which a node's work is moved; default 3 Timeouts
+
+	Events Events
+}
+
+// Events are optional callbacks for checks and metrics. They must not block or
+// keep the slices that they are given.
+type Events struct {
+	// Elected reports that a compute won a term whose WAL begins at start.
+	Elected func(timeline TimelineID, term uint64, start wal.LSN)
+	// Committed reports WAL that reached a quorum, before any other process
+	// learns of it. A new compute first reports its start LSN, with no records.
+	Committed func(timeline TimelineID, term uint64, from wal.LSN, records []byte)
+	// SafekeeperCommitted reports WAL that a safekeeper now regards as committed.
+	SafekeeperCommitted func(node string, timeline TimelineID, from wal.LSN, records []byte)
+	// PageServed reports a GetPage request and the deltas replayed for it.
+	PageServed func(timeline TimelineID, id page.ID, deltas int)
+	// LayerUploaded reports the size of a layer file.
+	LayerUploaded func(bytes int)
+	// LeaseGranted reports that history from lsn on is retained for a holder.
+	LeaseGranted func(timeline TimelineID, holder uint64, lsn wal.LSN)
+	// CutoffChosen reports the GC cutoff that the controller is about to store.
+	CutoffChosen func(timeline TimelineID, cutoff wal.LSN)
+}
+
+// Validate returns an error if no deployment can run with c.
+func (c *Config) Validate() error {
+	names := slices.Concat(c.Safekeepers, c.Pageservers)
+	switch {
+	case len(c.Safekeepers) < Zones || len(c.Pageservers) == 0:
+		return fmt.Errorf("lake: %d safekeepers and %d pageservers; name at least %d and 1", len(c.Safekeepers), len(c.Pageservers), Zones)
+	case len(slices.Compact(slices.Sorted(slices.Values(names)))) != len(names):
+		return fmt.Errorf("lake: a name occurs twice in %q; each safekeeper and pageserver needs its own process", names)
+	case c.Objects.Server == "":
+		return errors.New("lake: Objects.Server is empty; name the object store's process")
+	case c.SegmentBytes > maxSegment:
+		return fmt.Errorf("lake: SegmentBytes is %d; the maximum is %d", c.SegmentBytes, maxSegment)
+	case min(c.Shards, c.StripePages, c.MaxUncommitted, c.SegmentBytes, c.ImageThreshold, c.LayerFileBytes, c.CompactionThreshold, c.ImageLayerThreshold) < 0,
+		min(c.CheckpointInterval, c.FlushInterval, c.PITR, c.Lease, c.GCInterval, c.Timeout, c.Heartbeat, c.Offline) < 0, c.CacheBytes < 0:
+		return errors.New("lake: a size or duration is negative; use 0 for the default")
+	}
+	return nil
+}
+
+const maxSegment = 4 << 20
+
+// WithDefaults returns a copy of c with its defaults filled in.
+func (c Config) WithDefaults() *Config {
+	c.Controller = cmp.Or(c.Controller, "controller")
+	c.Port = cmp.Or(c.Port, 51)
+	c.Disk = cmp.Or(c.Disk, "data")
+	c.Shards = cmp.Or(c.Shards, len(c.Pageservers))
+	c.StripePages = cmp.Or(c.StripePages, 2048)
+	c.MaxUncommitted = cmp.Or(c.MaxUncommitted, 16<<20)
+	c.MaxIngestLag = cmp.Or(c.MaxIngestLag, 16<<20)
+	c.SegmentBytes = cmp.Or(c.SegmentBytes, maxSegment)
+	c.FlushDistance = cmp.Or(c.FlushDistance, 64<<20)
+	c.MaxFlushLag = max(cmp.Or(c.MaxFlushLag, 8*c.FlushDistance), 2*c.FlushDistance)
+	c.FlushInterval = cmp.Or(c.FlushInterval, 10*time.Minute)
+	c.LayerFileBytes = cmp.Or(c.LayerFileBytes, 4<<20)
+	c.CompactionThreshold = cmp.Or(c.CompactionThreshold, 10)
+	c.ImageLayerThreshold = cmp.Or(c.ImageLayerThreshold, 3)
+	c.CacheBytes = cmp.Or(c.CacheBytes, 16<<30)
+	c.GCHorizon = cmp.Or(c.GCHorizon, 64<<20)
+	c.Lease = cmp.Or(c.Lease, time.Minute)
+	c.GCInterval = cmp.Or(c.GCInterval, 10*time.Second)
+	c.Timeout = cmp.Or(c.Timeout, 2*time.Second)
+	c.Heartbeat = cmp.Or(c.Heartbeat, c.Timeout/2)
+	c.Offline = cmp.Or(c.Offline, 3*c.Timeout)
+	return &c
+}

@@ -1,0 +1,137 @@
+package pageserver
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"tornpage/engine/host"
+	"tornpage/engine/lake/internal/layer"
+	"tornpage/engine/lake/internal/proto"
+	"tornpage/engine/lake/internal/rpc"
+)
+
+var errStopped = errors.New("the shard was detached or the timeline deleted")
+
+// shard is one attachment of a shard, with its part of every timeline.
+type shard struct {
+	*server
+	number     uint32
+	generation uint64
+	loaded     bool
+	detached   bool
+	timelines  []*timeline // parents first
+	advanced   *host.Cond  // a timeline ingested or uploaded WAL, or stopped
+
+	work    *host.Cond // wakes maintenance
+	workDue bool
+
+	cache       map[layer.FileID]*cachedFile
+	cachedBytes int64
+	cacheClock  uint64     // orders cache accesses
+	readers     *readGroup // reads that began since the last deletion
+
+	sequence   uint64  // of the last object written
+	indexKey   string  // the last index uploaded
+	indexStale bool    // layers have changed since
+	unlinked   garbage // still referenced by the uploaded index
+	deletable  garbage // no longer referenced by it
+	deleting   bool
+}
+
+func attach(s *server, number uint32, generation uint64) *shard {
+	sh := &shard{
+		server: s, number: number, generation: generation, cache: map[layer.FileID]*cachedFile{}, readers: &readGroup{},
+		advanced: s.m.NewCond(host.WaitLogServer), work: s.m.NewCond(host.WaitWork),
+	}
+	s.m.Go("shard maintenance", func() {
+		if sh.retry(sh.loadIndex) == nil {
+			s.m.Mark("pageserver.attached")
+			sh.maintain()
+		}
+		sh.drainReaders()
+		sh.evictTo(0)
+	})
+	return sh
+}
+
+func (sh *shard) detach() {
+	sh.detached = true
+	for _, t := range sh.timelines {
+		t.stop()
+	}
+	sh.wakeMaintenance()
+	sh.m.Mark("pageserver.detached")
+}
+
+func (sh *shard) wakeMaintenance() {
+	sh.workDue = true
+	sh.work.Signal()
+}
+
+func (sh *shard) timeline(id proto.TimelineID) *timeline {
+	for _, t := range sh.timelines {
+		if t.id == id {
+			return t
+		}
+	}
+	return nil
+}
+
+// syncTimelines starts and stops timelines to match the cluster map.
+func (sh *shard) syncTimelines() {
+	if !sh.loaded {
+		return
+	}
+	for _, t := range sh.timelines {
+		if sh.cluster.Deleted(t.id) {
+			t.stop()
+		}
+	}
+	for i := range sh.cluster.Timelines {
+		if info := &sh.cluster.Timelines[i]; sh.timeline(info.ID) == nil {
+			sh.timelines = append(sh.timelines, startTimeline(sh, info))
+		}
+	}
+	sh.wakeMaintenance()
+}
+
+// dropStopped releases the layers of deleted timelines.
+func (sh *shard) dropStopped() {
+	sh.timelines = slices.DeleteFunc(sh.timelines, func(t *timeline) bool {
+		if t.stopped {
+			sh.unlink(t.layers)
+		}
+		return t.stopped
+	})
+}
+
+// retry repeats attempt until it succeeds or its shard or timeline stops. Data
+// that cannot be decoded or replayed ends the process.
+func (sh *shard) retry(attempt func() error) error {
+	for failures := 0; !sh.detached; failures++ {
+		err := attempt()
+		if err == nil || errors.Is(err, errStopped) {
+			return err
+		}
+		if errors.Is(err, rpc.Invalid) {
+			sh.m.Exit(fmt.Errorf("pageserver: shard %d: %w", sh.number, err))
+		}
+		if failures == 0 {
+			sh.m.Logf("pageserver: shard %d: %v; retrying", sh.number, err)
+		}
+		sh.m.Sleep(rpc.Backoff(failures, sh.cfg.Timeout))
+	}
+	return errStopped
+}
+
+// corrupt marks a non-nil error as one that retrying cannot fix.
+func corrupt(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%w: %w", rpc.Invalid, err)
+}
+
+// maxTransfers is how many object store requests one operation makes at a time.
+const maxTransfers = 16

@@ -1,0 +1,165 @@
+package safekeeper
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"tornpage/engine/host"
+	"tornpage/engine/internal/codec"
+	"tornpage/engine/lake/config"
+	"tornpage/engine/lake/internal/proto"
+	"tornpage/engine/lake/internal/rpc"
+	"tornpage/engine/objects"
+	"tornpage/engine/quorum/hotlog"
+)
+
+// server is one run of a safekeeper process.
+type server struct {
+	m       host.Machine
+	cfg     *config.Config
+	peers   *rpc.Client
+	store   *objects.Client
+	rand    host.Rand
+	copies  map[proto.TimelineID]*acceptor
+	journal *hotlog.Log
+	trimmed hotlog.Pos // journal files below have been dropped
+	buf     []byte
+
+	unsynced    []heldReply // in journal order
+	readers     []waitingReader
+	lastArchive time.Duration // when partial segments were last offloaded
+}
+
+// heldReply is sent once the journal is synced up to pos.
+type heldReply struct {
+	pos   hotlog.Pos
+	to    rpc.Responder
+	reply codec.Value
+}
+
+// waitingReader is a ReadWAL request at or beyond the commit LSN.
+type waitingReader struct {
+	*proto.ReadWAL
+	to    rpc.Responder
+	since time.Duration
+}
+
+// Run serves until the disk fails, and returns that error.
+func Run(m host.Machine, cfg *config.Config) error {
+	s := &server{
+		m: m, cfg: cfg, peers: rpc.NewClient(m, cfg.Port, cfg.Timeout), store: objects.NewClient(m, cfg.Objects),
+		rand: m.Rand("safekeeper.copy", 0), copies: map[proto.TimelineID]*acceptor{}, lastArchive: m.Now(),
+	}
+	if err := s.openJournal(); err != nil {
+		return err
+	}
+	s.journal.OnSync(s.releaseReplies)
+	listener := rpc.Listen(m, cfg.Port)
+	rpc.Handle(listener, s.handleVote)
+	rpc.Handle(listener, s.handleElected)
+	rpc.Handle(listener, s.handleAppend)
+	rpc.Handle(listener, s.handleRead)
+	rpc.Handle(listener, s.handleRecover)
+	rpc.Handle(listener, s.handleHeartbeat)
+	s.expireReaders()
+	return s.journal.Run()
+}
+
+func (s *server) sortedCopies() (copies []*acceptor) {
+	for _, id := range slices.Sorted(maps.Keys(s.copies)) {
+		copies = append(copies, s.copies[id])
+	}
+	return copies
+}
+
+// copyOf returns the copy of a timeline, or replies with an error and returns nil.
+func (s *server) copyOf(id proto.TimelineID, r rpc.Responder) *acceptor {
+	a := s.copies[id]
+	if a == nil {
+		r.Reply(nil, rpc.NotFound)
+	}
+	return a
+}
+
+// replyWhenSynced sends a reply once the state that it describes is durable.
+func (s *server) replyWhenSynced(r rpc.Responder, reply codec.Value, err error) {
+	if err != nil || s.journal.Durable() == s.journal.End() {
+		r.Reply(reply, err)
+		return
+	}
+	s.unsynced = append(s.unsynced, heldReply{s.journal.End(), r, reply})
+}
+
+func (s *server) releaseReplies(synced hotlog.Pos) {
+	n := 0
+	for ; n < len(s.unsynced) && s.unsynced[n].pos <= synced; n++ {
+		s.unsynced[n].to.Reply(s.unsynced[n].reply, nil)
+	}
+	s.unsynced = slices.Delete(s.unsynced, 0, n)
+}
+
+func (s *server) handleVote(req *proto.Vote, r rpc.Responder) {
+	if a := s.copyOf(req.Timeline, r); a != nil {
+		s.replyWhenSynced(r, a.vote(req), nil)
+	}
+}
+
+func (s *server) handleElected(req *proto.Elected, r rpc.Responder) {
+	if a := s.copyOf(req.Timeline, r); a != nil {
+		err := a.elected(req)
+		s.replyWhenSynced(r, new(a.CopyState), err)
+		if a.FlushLSN < req.BufferLSN {
+			s.startRecovery(a)
+		}
+	}
+}
+
+func (s *server) handleAppend(req *proto.Append, r rpc.Responder) {
+	if a := s.copyOf(req.Timeline, r); a != nil {
+		err := a.append(req)
+		s.replyWhenSynced(r, &proto.LSNReply{LSN: a.FlushLSN}, err)
+	}
+}
+
+func (s *server) handleRecover(req *proto.Recover, r rpc.Responder) {
+	if a := s.copyOf(req.Timeline, r); a != nil {
+		r.Reply(a.donate(req), nil)
+	}
+}
+
+func (s *server) handleRead(req *proto.ReadWAL, r rpc.Responder) {
+	if a := s.copyOf(req.Timeline, r); a != nil && !a.serveRead(req, r) {
+		s.readers = append(s.readers, waitingReader{req, r, s.m.Now()})
+	}
+}
+
+// serveRead replies with committed WAL only. It returns false if there is none yet.
+func (a *acceptor) serveRead(req *proto.ReadWAL, r rpc.Responder) bool {
+	switch {
+	case req.From < a.StartLSN:
+		r.Reply(nil, fmt.Errorf("%w: WAL below %v has been removed", rpc.TooOld, a.StartLSN))
+	case req.From < a.CommitLSN:
+		r.Reply(&proto.WALReply{Records: a.wal.read(req.From, a.CommitLSN, proto.MaxBatch)}, nil)
+	default:
+		return false
+	}
+	return true
+}
+
+func (s *server) wakeReaders(a *acceptor) {
+	s.readers = slices.DeleteFunc(s.readers, func(w waitingReader) bool {
+		return w.Timeline == a.Timeline && a.serveRead(w.ReadWAL, w.to)
+	})
+}
+
+// expireReaders answers waiting readers before their requests time out.
+func (s *server) expireReaders() {
+	period := s.cfg.Timeout * 2 / 5
+	for len(s.readers) > 0 && s.m.Now()-s.readers[0].since >= period {
+		s.readers[0].to.Reply(&proto.WALReply{}, nil)
+		s.readers = s.readers[1:]
+	}
+	s.m.After(period, s.expireReaders)
+}
