@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"tornpage/experiments/design/doublewrite"
+	"tornpage/experiments/design/lake"
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/design/mirrored"
 	"tornpage/experiments/design/quorum"
@@ -35,6 +36,7 @@ func Designs() []scenario.Design {
 		quorum.Failover(),
 		quorum.Restore(),
 		doublewrite.Design(),
+		lake.Design(),
 	}
 }
 

@@ -38,6 +38,13 @@ var laws = map[string]law{
 	"contents":    {"tables contain the effects of exactly the committed transactions", "Table contents differ from the committed transactions."},
 	"consistency": {"the workload's consistency conditions hold", "A consistency condition of the workload is violated."},
 	"history":     {"the recorded history is well formed", "The recorded history is malformed."},
+
+	"elections":    {"each term has one leader, whose log has all earlier commits", "An election was unsafe."},
+	"log-matching": {"computes and safekeepers agree on the committed WAL", "Two nodes disagree about the committed WAL."},
+	"wal-copies":   {"all three safekeepers catch up once faults end", "A safekeeper did not catch up."},
+	"branches":     {"a branch shows its own writes and its parent's up to the branch point", "A request on a branch failed or returned a wrong page."},
+	"retention":    {"retained history stays readable", "History that should be retained was lost or misread."},
+	"chains":       {"image pushdown bounds the deltas replayed per read", "A delta chain exceeded its bound."},
 }
 
 // words is a check's answer for somebody who does not know the check.
@@ -68,7 +75,8 @@ func (w *watch) explain(v *Verdict) {
 		if what := w.audited(); what != "" {
 			v.What = "The ledger is inconsistent: an audit " + what + "."
 		}
-	case "integrity", "synced", "exits", "catch-up", "copies", "needs", "restore", "contents", "consistency":
+	case "integrity", "synced", "exits", "catch-up", "copies", "needs", "restore", "contents", "consistency",
+		"elections", "log-matching", "wal-copies", "branches", "retention", "chains":
 		v.Got = shorten(w.verdict.What)
 	case "progress":
 		w.explainStop(v)

@@ -1,0 +1,189 @@
+package lake
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/engine/lake"
+	"tornpage/engine/lake/config"
+	"tornpage/engine/page"
+	"tornpage/engine/wal"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// The design's own checks.
+const (
+	checkElections = "elections"    // one winner per term, who has everything committed in earlier terms
+	checkLogs      = "log-matching" // all agree on committed WAL
+	checkBranches  = "branches"     // a timeline shows its own writes and its ancestors' up to the branch point
+	checkRetention = "retention"    // retained history stays readable, and the cutoff honours horizons and leases
+	checkChains    = "chains"       // with image pushdown, a read replays fewer than 2K deltas
+	checkService   = "service"      // commits do not wait for one faulty safekeeper
+	checkCopies    = "wal-copies"   // every member catches up once the faults end
+)
+
+// checker verifies the events of a deployment as they happen.
+type checker struct {
+	env      *scenario.Env
+	cfg      lake.Config
+	verdicts []checkers.Verdict
+	logs     map[lake.TimelineID]*observedLog
+}
+
+// observedLog is what the events have shown of one timeline.
+type observedLog struct {
+	terms       []observedTerm
+	checksums   map[wal.LSN]uint32 // of committed records
+	commitLSN   wal.LSN
+	commits     []timedLSN
+	safekeepers map[string]wal.LSN  // their commit LSNs
+	leases      map[uint64]timedLSN // by holder
+	cutoff      wal.LSN             // the highest ever chosen
+}
+
+type observedTerm struct {
+	term             uint64
+	start, committed wal.LSN
+}
+
+type timedLSN struct {
+	at  time.Duration
+	lsn wal.LSN
+}
+
+func newChecker(env *scenario.Env, cfg lake.Config) *checker {
+	c := &checker{env: env, cfg: cfg, logs: map[lake.TimelineID]*observedLog{}}
+	for _, name := range []string{checkElections, checkLogs, checkBranches, checkRetention, checkChains, checkService, checkCopies} {
+		c.verdicts = append(c.verdicts, checkers.Verdict{Check: name, Result: checkers.Holds})
+	}
+	return c
+}
+
+func (c *checker) events() config.Events {
+	return config.Events{
+		Elected: c.elected, Committed: c.committed, SafekeeperCommitted: c.safekeeperCommitted,
+		PageServed: c.pageServed, LeaseGranted: c.leaseGranted, CutoffChosen: c.cutoffChosen,
+	}
+}
+
+// fail records the first violation of a check.
+func (c *checker) fail(check string, id lake.TimelineID, format string, args ...any) {
+	v := &c.verdicts[slices.IndexFunc(c.verdicts, func(v checkers.Verdict) bool { return v.Check == check })]
+	if v.Green() {
+		v.Result, v.What = checkers.Broken, fmt.Sprintf("at event %d, on timeline %d, %s", c.env.World.Event(), id, fmt.Sprintf(format, args...))
+	}
+}
+
+func (c *checker) log(id lake.TimelineID) *observedLog {
+	if c.logs[id] == nil {
+		c.logs[id] = &observedLog{checksums: map[wal.LSN]uint32{}, safekeepers: map[string]wal.LSN{}, leases: map[uint64]timedLSN{}}
+	}
+	return c.logs[id]
+}
+
+func (c *checker) elected(id lake.TimelineID, term uint64, start wal.LSN) {
+	l := c.log(id)
+	for _, other := range l.terms {
+		if other.term == term {
+			c.fail(checkElections, id, "two computes won term %d", term)
+		} else if other.term < term && other.committed > start {
+			c.fail(checkElections, id, "term %d starts at %v, but term %d had committed up to %v", term, start, other.term, other.committed)
+		}
+	}
+	l.terms = append(l.terms, observedTerm{term: term, start: start})
+}
+
+func (c *checker) committed(id lake.TimelineID, term uint64, from wal.LSN, records []byte) {
+	l, end := c.log(id), from+wal.LSN(len(records))
+	for i, other := range l.terms {
+		if other.term == term {
+			l.terms[i].committed = end
+		} else if other.term > term && end > other.start {
+			c.fail(checkElections, id, "term %d committed up to %v after term %d had started at %v", term, end, other.term, other.start)
+		}
+	}
+	if end > l.commitLSN {
+		l.commitLSN, l.commits = end, append(l.commits, timedLSN{c.env.World.Now(), end})
+	}
+	c.matchRecords("the compute", id, from, records)
+}
+
+func (c *checker) safekeeperCommitted(node string, id lake.TimelineID, from wal.LSN, records []byte) {
+	l, end := c.log(id), from+wal.LSN(len(records))
+	if end > l.commitLSN {
+		c.fail(checkLogs, id, "%s regards %v as committed, but computes have committed only up to %v", node, end, l.commitLSN)
+	}
+	l.safekeepers[node] = end
+	c.matchRecords(node, id, from, records)
+}
+
+// matchRecords compares committed records with those first reported at their LSNs.
+func (c *checker) matchRecords(who string, id lake.TimelineID, lsn wal.LSN, records []byte) {
+	checksums := c.log(id).checksums
+	for len(records) >= wal.RecordHeader {
+		length, sum := wal.HeaderSum(records)
+		padded := (uint64(length) + 7) &^ 7
+		if length < wal.RecordHeader || padded > uint64(len(records)) {
+			break
+		}
+		if first, ok := checksums[lsn]; !ok {
+			checksums[lsn] = sum
+		} else if first != sum {
+			c.fail(checkLogs, id, "%s committed a record with checksum %08x at %v, where one with %08x was committed before", who, sum, lsn, first)
+		}
+		lsn, records = lsn+wal.LSN(padded), records[padded:]
+	}
+	if len(records) > 0 {
+		c.fail(checkLogs, id, "%s committed WAL at %v that is not a whole record", who, lsn)
+	}
+}
+
+func (c *checker) pageServed(id lake.TimelineID, p page.ID, deltas int) {
+	if k := c.cfg.ImageThreshold; k > 0 && deltas >= 2*k {
+		c.fail(checkChains, id, "reading %v replayed %d deltas; image threshold %d allows %d", p, deltas, k, 2*k-1)
+	}
+}
+
+func (c *checker) leaseGranted(id lake.TimelineID, holder uint64, lsn wal.LSN) {
+	c.log(id).leases[holder] = timedLSN{c.env.World.Now(), lsn}
+}
+
+func (c *checker) cutoffChosen(id lake.TimelineID, cutoff wal.LSN) {
+	l, now := c.log(id), c.env.World.Now()
+	l.cutoff = max(l.cutoff, cutoff)
+	if cutoff+wal.LSN(c.cfg.GCHorizon) > l.commitLSN {
+		c.fail(checkRetention, id, "GC cutoff %v is within %d bytes of commit LSN %v", cutoff, c.cfg.GCHorizon, l.commitLSN)
+	}
+	// The controller's clock may drift, so only nine tenths of a period are demanded.
+	within := func(since, period time.Duration) bool { return now-since < period/10*9 }
+	if i := slices.IndexFunc(l.commits, func(t timedLSN) bool { return t.lsn >= cutoff }); i >= 0 && within(l.commits[i].at, c.cfg.PITR) {
+		c.fail(checkRetention, id, "GC cutoff %v was committed %v ago, inside the PITR window of %v", cutoff, now-l.commits[i].at, c.cfg.PITR)
+	}
+	for _, holder := range slices.Sorted(maps.Keys(l.leases)) {
+		if lease := l.leases[holder]; lease.lsn < cutoff && within(lease.at, c.cfg.Lease) {
+			c.fail(checkRetention, id, "GC cutoff %v passes a lease on %v granted %v ago for %v", cutoff, lease.lsn, now-lease.at, c.cfg.Lease)
+		}
+	}
+}
+
+// commitWaited bounds a commit's wait while the writer and two safekeepers have
+// been healthy for a while. It exempts runs with spares, where commits may wait
+// for new members to catch up, and disks whose IOPS limit makes everyone queue.
+func (c *checker) commitWaited(lsn wal.LSN, began time.Duration) {
+	const roundTrips, leastIOPS = 30 * time.Millisecond, 10_000
+	disk, waited := &c.env.Settings.Disk.Profile, c.env.World.Now()-began
+	bound := roundTrips + 2*(disk.Write.Longest()+disk.Barrier.Longest())
+	if waited <= bound || len(c.cfg.Safekeepers) > len(zones) || 0 < disk.WriteIOPS && disk.WriteIOPS < leastIOPS || c.env.ClientsDone() {
+		return
+	}
+	faulty := func(name string) bool {
+		return slices.ContainsFunc(c.env.Health.Spells(name), func(s faults.Spell) bool { return s.Until > began-4*c.cfg.Timeout })
+	}
+	if healthy := slices.DeleteFunc(slices.Clone(c.cfg.Safekeepers), faulty); len(healthy) >= 2 && !faulty(scenario.WriterName) {
+		c.fail(checkService, lake.Main, "the commit of %v took %v, more than %v, although %v were healthy", lsn, waited, bound, healthy)
+	}
+}

@@ -1,0 +1,57 @@
+package lake
+
+import (
+	"slices"
+	"time"
+
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// targets leaves out the object store's disk, which stands for a replicated
+// service, and spare safekeepers, which not every plan has. Zone faults reach those.
+func targets(uses scenario.Features) (f scenario.Faults) {
+	safekeepers, pageservers := numbered("sk", 3), numbered("ps", 2)
+	f.Budget, f.Kinds, f.Hub = new(faults.LakeBudget()), scenario.ConnectionFaults(), scenario.WriterName
+	f.Zones = append(slices.Clone(zones), "app")
+	for _, name := range append([]string{scenario.WriterName, replicaName, controllerName, storeName}, branchHosts...) {
+		f.Target(name)
+	}
+	for _, name := range slices.Concat(safekeepers, pageservers) {
+		f.Target(name, dataDisk)
+	}
+	f.Markers = slices.Clone(f.Hosts)
+	f.TargetClients()
+	f.Config = scenario.Dims(scenario.Declare(readSettings), scenario.Common("disk.sector", "disk.profile"), scenario.ReplicaSettings())
+	f.Config = append(f.Config, faults.Vary("fpw.toggle", "0s", "40ms"))
+	transitions := []string{
+		recoveredMark, "proposer.elected", "safekeeper.voted", "safekeeper.recovered", "controller.joint-membership",
+		"controller.membership-changed", "controller.shard-moved", "pageserver.attached",
+	}
+	f.Marks = append(slices.Clone(transitions),
+		"hotlog.synced", "hotlog.file-dropped", "safekeeper.wal-archived", "safekeeper.wal-removed", "pageserver.flushed",
+		"pageserver.index-uploaded", "pageserver.compacted", "pageserver.image-layer", "pageserver.collected",
+		"pageserver.objects-deleted", "controller.map-stored", "controller.branch-created", "controller.cutoff-advanced", "buffer.evicted")
+	f.RequiredMarks = append(slices.Clone(f.Marks),
+		"proposer.fenced", "safekeeper.skipped-ahead", "pageserver.image-built", "pageserver.read-waited",
+		"pageserver.downloaded", "pageserver.evicted", "controller.branch-deleted", "lake.backpressure", "lake.suspended",
+		"lake.prewarmed", "fpw.changed", "replica.applied")
+	if !uses.Has(scenario.Tables) {
+		f.RequiredMarks = append(f.RequiredMarks, "safekeeper.truncated")
+	}
+	f.Profile = faults.Profile{
+		Latency: 2 * time.Millisecond, Transitions: transitions, RareMarks: []string{"safekeeper.truncated", "proposer.reelected", "safekeeper.journal-damaged"},
+		Roles: []faults.Role{
+			{Hosts: []string{scenario.WriterName}, Leader: true},
+			{Hosts: safekeepers, WriteQuorum: 2, Marks: []string{"safekeeper.", "hotlog."}},
+			{Hosts: pageservers, Marks: []string{"pageserver."}},
+			{Hosts: []string{controllerName}, Marks: []string{"controller."}},
+			{Hosts: []string{storeName}, Marks: []string{"objects."}},
+			{Hosts: []string{replicaName}, Marks: []string{"replica."}},
+			{Hosts: branchHosts, Marks: []string{"lake.suspended", "lake.prewarmed", "proposer.fenced"}},
+		},
+		Timeouts: []faults.Timeout{{Setting: "lake.timeout", Default: 100 * time.Millisecond}, {Setting: "lake.offline"}, {Setting: "lake.lease"}, {Setting: "lake.gc-interval"}},
+		Config:   []faults.Dim{faults.Vary("pool.lasting", "on"), faults.Vary("lake.timeout", "40ms"), faults.Vary("lake.image-threshold", "1", "256")},
+	}
+	return f
+}

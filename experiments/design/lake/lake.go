@@ -1,0 +1,189 @@
+// Package lake is the Neon and Lakebase design of engine/lake: a stateless writer
+// and a replica over safekeepers, pageservers, a controller and an object store.
+//
+// The workload runs on the main timeline. In checked runs, two more processes
+// create branches, write to them and read the past.
+package lake
+
+import (
+	"errors"
+	"slices"
+
+	"tornpage/checkers"
+	"tornpage/engine"
+	"tornpage/engine/compute"
+	"tornpage/engine/host"
+	"tornpage/engine/lake"
+	"tornpage/engine/objects"
+	"tornpage/engine/page"
+	"tornpage/engine/quorum/hotlog"
+	"tornpage/engine/wal"
+	"tornpage/experiments/scenario"
+	"tornpage/sim"
+)
+
+const (
+	replicaName    = "replica"
+	controllerName = "controller"
+	storeName      = "store"
+	dataDisk       = "data"
+	recoveredMark  = "lake.took-over"
+)
+
+// Names of the design's own figures in a measured run.
+const (
+	ChainLength   = "chain_length"       // histogram: deltas replayed per GetPage
+	UploadedBytes = "layer_upload_bytes" // counter: layer files written, including by compaction
+)
+
+var (
+	zones       = []string{"a", "b", "c"}
+	branchHosts = []string{"branch1", "branch2"}
+)
+
+// Design returns the design.
+func Design() scenario.Design {
+	return scenario.Design{
+		Name: "lake", About: "a stateless writer over three safekeepers, sharded pageservers and an object store (Neon, Lakebase)",
+		Offers:   scenario.ComputeFeatures,
+		Settings: slices.Concat(scenario.Declare(readSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage", "fpw.toggle")),
+		Faults:   targets, Build: build,
+	}
+}
+
+// deployment is the state of one run.
+type deployment struct {
+	settings
+	env   *scenario.Env
+	check *checker // nil outside checked runs
+}
+
+func build(env *scenario.Env) (scenario.Topology, error) {
+	d := &deployment{settings: readSettings(env.Values), env: env}
+	if env.Mode == scenario.Checked {
+		d.check = newChecker(env, d.cfg)
+		d.cfg.Events = d.check.events()
+	} else {
+		d.cfg.Events.PageServed = func(_ lake.TimelineID, _ page.ID, deltas int) { env.Metrics.Observe(ChainLength, int64(deltas)) }
+		d.cfg.Events.LayerUploaded = func(bytes int) { env.Metrics.Add(UploadedBytes, uint64(bytes)) }
+	}
+	t := scenario.Topology{Nodes: d.servers(), Endpoints: scenario.Endpoints{Replica: replicaName, ClientZone: "app", ReplicaErrors: []error{lake.ErrTooOld}}}
+	t.WAL, t.FaultExits = scenario.SyncedOn(2, dataDisk), []error{lake.ErrTooOld} // a replica whose lease expired
+	t.WAL.Decode = hotlog.AppendBodies
+	bootBranchHost := idle
+	if d.check != nil {
+		b := newBrancher(d)
+		bootBranchHost, t.Audit = b.boot, b.audit
+		t.Verdicts = func() []checkers.Verdict { return d.check.verdicts }
+	}
+	if env.Mode&(scenario.Checked|scenario.Real) != 0 { // drawn plans name these hosts
+		for i, name := range branchHosts {
+			t.Nodes = append(t.Nodes, env.ComputeNode(name, zones[i+1], bootBranchHost))
+		}
+	}
+	return t, d.cfg.Validate()
+}
+
+func idle(m host.Machine) {
+	for never := m.NewCond(host.WaitWork); ; {
+		never.Wait()
+	}
+}
+
+func (d *deployment) servers() []scenario.Node {
+	env := d.env
+	nodes := []scenario.Node{env.ComputeNode(scenario.WriterName, "a", d.bootWriter), env.ComputeNode(replicaName, "b", d.bootReplica)}
+	for i, name := range d.cfg.Safekeepers {
+		nodes = append(nodes, env.StorageNode(name, zones[i%len(zones)], func(m host.Machine) { lake.RunSafekeeper(env.Server(m), d.cfg) }, dataDisk))
+	}
+	for i, name := range d.cfg.Pageservers {
+		nodes = append(nodes, env.StorageNode(name, zones[i%d.pageserverZones], func(m host.Machine) { lake.RunPageserver(env.Server(m), d.cfg) }, dataDisk))
+	}
+	store := env.StorageNode(storeName, "store", func(m host.Machine) { objects.Run(env.Server(m), d.cfg.Objects) })
+	store.Disks = []sim.Disk{{Name: "objects"}}
+	return append(nodes, store, env.StorageNode(controllerName, "control", d.bootController))
+}
+
+// mainWriter has the optional methods that the runner calls. They drop errors,
+// which also reach the engine and end the boot.
+type mainWriter struct {
+	*lake.Writer
+	check *checker
+}
+
+func (w mainWriter) SetFullPageWrites(on bool) { _ = w.Writer.SetFullPageWrites(on) }
+func (w mainWriter) Checkpoint()               { _ = w.Materialize() }
+
+func (w mainWriter) WaitDurable(lsn wal.LSN) error {
+	if w.check == nil {
+		return w.Writer.WaitDurable(lsn)
+	}
+	began := w.check.env.World.Now()
+	err := w.Writer.WaitDurable(lsn)
+	w.check.commitWaited(lsn, began)
+	return err
+}
+
+func (d *deployment) bootWriter(m host.Machine) {
+	cfg := d.cfg
+	cfg.Events.Committed = func(id lake.TimelineID, term uint64, from wal.LSN, records []byte) {
+		d.env.Recorder.Durable(from + wal.LSN(len(records)))
+		if d.check != nil {
+			d.check.committed(id, term, from, records)
+		}
+	}
+	d.env.Writer(m, recoveredMark, func(m host.Machine, _ *compute.Engine) engine.Storage {
+		return mainWriter{lake.NewWriter(m, cfg, lake.Main), d.check}
+	})
+}
+
+// checkedFollower compares a replica's pages with the page oracle.
+type checkedFollower struct {
+	*lake.Follower
+	env *scenario.Env
+}
+
+func (f checkedFollower) ReadPage(id page.ID, at wal.LSN, p *page.Page) error {
+	err := f.Follower.ReadPage(id, at, p)
+	if err == nil {
+		f.env.CheckPage(id, at, p)
+	} else if errors.Is(err, engine.ErrNoPage) {
+		f.env.CheckPage(id, at, nil)
+	}
+	return err
+}
+
+func (d *deployment) bootReplica(m host.Machine) {
+	d.env.Server(m).Exit(d.env.Replica(m, checkedFollower{lake.NewFollower(m, d.cfg, lake.Main), d.env}))
+}
+
+func (d *deployment) bootController(m host.Machine) {
+	if d.moveEvery > 0 {
+		m.Go("operator", func() { d.keepMoving(m) })
+	}
+	lake.RunController(d.env.Server(m), d.cfg)
+}
+
+// keepMoving is an operator who moves shards and safekeepers under load, until
+// the faults of a checked run have ended.
+func (d *deployment) keepMoving(m host.Machine) {
+	admin, r := lake.NewAdmin(m, d.cfg), m.Rand("lake.operator", 0)
+	for m.Sleep(d.moveEvery); d.check == nil || !d.env.Quiet(); m.Sleep(d.moveEvery) {
+		var err error
+		if spares := len(d.cfg.Safekeepers) > len(zones); spares && r.Chance(1, 2) {
+			var members []string
+			for zone := range zones {
+				inZone := (len(d.cfg.Safekeepers) - zone + len(zones) - 1) / len(zones)
+				members = append(members, d.cfg.Safekeepers[zone+len(zones)*int(r.N(uint64(inZone)))])
+			}
+			err = admin.MoveSafekeepers(lake.Main, members...)
+		} else {
+			err = admin.MoveShard(uint32(r.N(uint64(d.cfg.Shards))), pick(&r, d.cfg.Pageservers))
+		}
+		if err != nil {
+			m.Logf("operator: %v", err)
+		}
+	}
+}
+
+func pick[T any](r *host.Rand, from []T) T { return from[r.N(uint64(len(from)))] }

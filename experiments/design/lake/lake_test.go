@@ -1,0 +1,54 @@
+package lake_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments"
+	"tornpage/faults"
+	"tornpage/internal/testtier"
+	"tornpage/sim"
+)
+
+func runSeed(t testing.TB, name string, seed uint64, opt experiments.Options) {
+	sc, err := experiments.Find(name)
+	require.NoError(t, err)
+	r, err := sc.Run(experiments.Correlated{}.Plan(sc, seed), opt)
+	require.NoError(t, err)
+	require.True(t, r.Green(), "%s seed %d: %v %v", name, seed, r.Failure, r.Verdicts)
+}
+
+func TestSeeds(t *testing.T) {
+	for seed := range testtier.Pick[uint64](3, 20) {
+		runSeed(t, "lake/register", seed, experiments.Options{})
+		runSeed(t, "lake/mixed", seed, experiments.Options{})
+	}
+}
+
+func BenchmarkSeed(b *testing.B) {
+	opt := experiments.Options{Reuse: &sim.Reuse{}}
+	for seed := uint64(1); b.Loop(); seed++ {
+		runSeed(b, "lake/tpcb", seed, opt)
+	}
+}
+
+// BenchmarkCommit reports the CPU time to simulate a TPC-B commit, including its
+// share of the run's start and final recovery.
+func BenchmarkCommit(b *testing.B) {
+	for _, design := range []string{"quorum", "lake"} {
+		b.Run(design, func(b *testing.B) {
+			plan, err := faults.Parse("", "tornpage plan 1\nscenario "+design+"/tpcb measure=on keys=20000 warmup=0s duration=4s\nseed 1\nconfig fpw=off\n")
+			require.NoError(b, err)
+			var commits uint64
+			began := testtier.CPUTime()
+			for b.Loop() {
+				r, err := experiments.Run(plan, experiments.Options{})
+				require.NoError(b, err)
+				require.True(b, r.Green(), "%v", r.Verdicts)
+				commits += r.Measurement.Commits
+			}
+			b.ReportMetric(float64((testtier.CPUTime()-began).Microseconds())/float64(commits), "cpu-µs/commit")
+		})
+	}
+}

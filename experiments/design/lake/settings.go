@@ -1,0 +1,78 @@
+package lake
+
+import (
+	"strconv"
+	"time"
+
+	"tornpage/engine/lake"
+	"tornpage/engine/objects"
+	"tornpage/experiments/scenario"
+)
+
+type settings struct {
+	cfg             lake.Config
+	pageserverZones int
+	moveEvery       time.Duration
+	branchEvery     time.Duration
+}
+
+const day = 24 * time.Hour
+
+func numbered(prefix string, n int64) (names []string) {
+	for i := range int(n) {
+		names = append(names, prefix+strconv.Itoa(i+1))
+	}
+	return names
+}
+
+func readSettings(v *scenario.Values) (s settings) {
+	c := &s.cfg
+	c.Controller, c.Disk, c.Objects.Server = controllerName, dataDisk, storeName
+	c.Safekeepers = numbered("sk", v.Config("lake.safekeepers", "safekeepers; those beyond three are spares").Draw("3", "4", "6").Int(3, 3, 30))
+	c.Pageservers = numbered("ps", v.Config("lake.pageservers", "pageservers").Int(2, 2, 32))
+	s.pageserverZones = int(v.Config("lake.pageserver-zones", "zones that hold pageservers, starting with the writer's").Measured("1").Runtime().Int(3, 1, 3))
+	c.Shards = int(v.Config("lake.shards", "shards that pages are distributed over").Draw("2", "1", "3").Int(2, 1, 64))
+	c.StripePages = int(v.Config("lake.stripe", "consecutive pages that belong to one shard").Draw("2", "16").Measured("256").Int(2, 1, 1<<20))
+	c.Timeout = v.Config("lake.timeout", "request timeout; heartbeats are sent twice per timeout").Measured("2s").Runtime().Duration(100*time.Millisecond, 10*time.Millisecond, time.Minute)
+	c.Offline = v.Config("lake.offline", "silence after which the controller replaces a node").Draw("50ms", "300ms").Measured("6s").Runtime().Duration(150*time.Millisecond, time.Millisecond, day)
+	c.Objects.Timeout = 2 * c.Timeout
+	if v.Config("lake.store", "object store latency: that of its disk, or that of S3").Measured("s3").Runtime().Choice("disk", "disk", "s3") == "s3" {
+		c.Objects.Latency, c.Objects.Timeout = objects.S3Latency(), 0
+	}
+	s.moveEvery = v.Config("lake.move", "pause between an operator's moves of shards and safekeepers; 0: none").Draw("0s", "100ms", "30ms").Runtime().Duration(0, 0, day)
+	s.branchEvery = v.Config("lake.branch", "longest pause between branch operations and reads in the past; 0: none").
+		In(scenario.Checked).Draw("150ms", "0s", "50ms").Duration(0, 0, day)
+	readCompute(v, c)
+	readLayers(v, c)
+	return s
+}
+
+func readCompute(v *scenario.Values, c *lake.Config) {
+	tuning := func(key, help string) scenario.Field { return v.Config(key, help).Runtime() }
+	c.FullPageWrites = tuning("fpw", "full-page writes: log a page's image at its first change after a checkpoint").Draw("off", "on").Bool(true)
+	c.CheckpointRecords = uint64(tuning("checkpoint.records", "WAL records between checkpoints; 0: no limit").Draw("400", "40").Measured("0").Int(120, 0, 1<<40))
+	c.CheckpointBytes = uint64(tuning("checkpoint.bytes", "WAL volume between checkpoints; 0: no limit").Measured("528MiB").Bytes(0, 0, 1<<40))
+	c.CheckpointInterval = tuning("checkpoint.time", "time between checkpoints; 0: no limit").Measured("5m").Duration(0, 0, day)
+	c.CompressImages = tuning("wal.compression", "compression of full-page images").Draw("off", "pglz").Choice("off", "off", "pglz") == "pglz"
+	c.MaxUncommitted = int(tuning("lake.uncommitted", "WAL that may await a quorum of safekeepers").Draw("64KiB", "1KiB").Measured("16MiB").Bytes(64<<10, 1<<10, 1<<30))
+	c.MaxIngestLag = uint64(tuning("lake.ingest-lag", "WAL that a shard may have left to ingest before writes stall").Draw("1MiB", "8KiB").Measured("15MiB").Bytes(1<<20, 1<<10, 1<<40))
+	c.MaxFlushLag = uint64(tuning("lake.flush-lag", "WAL that a shard may have left to upload before writes stall").Draw("1MiB", "32KiB").Measured("1GiB").Bytes(1<<20, 1<<10, 1<<40))
+	c.SegmentBytes = int(tuning("lake.segment", "size of safekeeper journal files and archived WAL objects").Draw("16KiB", "64KiB").Measured("4MiB").Bytes(64<<10, 4<<10, 4<<20))
+}
+
+func readLayers(v *scenario.Values, c *lake.Config) {
+	tuning := func(key, help, measured string) scenario.Field {
+		return v.Config(key, help).Measured(measured).Runtime()
+	}
+	c.ImageThreshold = int(v.Config("lake.image-threshold", "image pushdown: deltas of a page after which storage builds an image; 0: off").Runtime().Draw("8", "0", "2", "32").Int(32, 0, 1<<20))
+	c.FlushDistance = uint64(tuning("lake.flush", "WAL per in-memory layer", "64MiB").Draw("32KiB", "8KiB", "256KiB").Bytes(64<<10, 1<<10, 256<<20))
+	c.FlushInterval = tuning("lake.flush-interval", "longest time before WAL is flushed to layers and archived", "10m").Draw("60ms", "300ms").Duration(time.Second, time.Millisecond, day)
+	c.LayerFileBytes = int(tuning("lake.layer-file", "target size of a layer file", "4MiB").Draw("256KiB", "16KiB").Bytes(256<<10, 1<<10, 256<<20))
+	c.CompactionThreshold = int(tuning("lake.compaction", "L0 layers that are merged into one L1 layer", "10").Draw("2", "4").Int(4, 1, 100))
+	c.ImageLayerThreshold = int(tuning("lake.image-layer", "L1 layers after which an image layer is due", "3").Draw("1", "2").Int(2, 1, 1<<20))
+	c.CacheBytes = tuning("lake.cache", "layer files that each shard keeps on local disk", "16GiB").Draw("64MiB", "32KiB").Bytes(64<<20, 1, 1<<40)
+	c.GCHorizon = uint64(tuning("lake.gc-horizon", "WAL distance for which history is retained", "64MiB").Draw("1", "16KiB").Bytes(64<<10, 1, 1<<40))
+	c.PITR = tuning("lake.pitr", "time for which history is retained", "").Draw("0s", "200ms").Duration(0, 0, 365*day)
+	c.GCInterval = tuning("lake.gc-interval", "how often the GC cutoff advances and WAL is removed", "1s").Draw("60ms", "200ms").Duration(200*time.Millisecond, time.Millisecond, day)
+	c.Lease = tuning("lake.lease", "how long a silent replica holds back GC", "10s").Draw("200ms", "400ms").Duration(400*time.Millisecond, 10*time.Millisecond, day)
+}
