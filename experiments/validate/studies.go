@@ -8,6 +8,7 @@ import (
 	"tornpage/experiments/quorumcost"
 	"tornpage/experiments/recovery"
 	"tornpage/experiments/study/fpw"
+	"tornpage/experiments/study/lakebase"
 	"tornpage/experiments/tornpage"
 	"tornpage/experiments/walrecords"
 	"tornpage/experiments/walvolume"
@@ -16,7 +17,7 @@ import (
 // paired are the studies that hold storages of the engine against each other.
 func paired() []compare.Study {
 	return []compare.Study{
-		fpw.Study(),
+		fpw.Study(), lakebase.Study(),
 		quorumcost.Study(),
 	}
 }

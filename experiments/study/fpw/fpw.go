@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/compare"
 	"tornpage/experiments/stats"
 	"tornpage/experiments/study"
+	"tornpage/experiments/study/lakebase"
 	"tornpage/faults"
 )
 
@@ -20,6 +21,7 @@ const (
 	protectionFactor = "protection"
 	fullPageWrites   = "full-page writes"
 	nothing          = "nothing" // begins the label of every unprotected arm
+	lakePushdown     = "lake, pushdown"
 	blowUpClaim      = "fpw-blow-up"
 )
 
@@ -52,6 +54,9 @@ func protections() (levels []study.Level) {
 		{"atomic 8 KiB writes", "fpw=off disk.sector=8192"},
 		{nothing, "fpw=off"},
 		{nothing + ", no checksums", "fpw=off checksums=off"},
+		{"lake, FPW on", "design=lake fpw=on lake.image-threshold=0"},
+		{"lake, FPW off", "design=lake fpw=off lake.image-threshold=0"},
+		{lakePushdown, "design=lake fpw=off"},
 	} {
 		levels = append(levels, study.Level{Label: p[0], Settings: study.Settings(p[1])})
 	}
@@ -97,6 +102,11 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	withReads := !job.ClaimsOnly && job.Selects(lakePushdown)
+	if withReads {
+		job.Plan(s.Runs() + lakebase.ReadRuns(job))
+		job.Planned = nil
+	}
 	result, err := s.RunJob(ctx, job)
 	if err != nil {
 		return nil, err
@@ -109,7 +119,10 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	if on, off := result.Arm(fullPageWrites, shortest), result.Arm(nothing, shortest); on != nil && off != nil {
 		report.Claims = map[string]stats.Estimate{blowUpClaim: on.Ratio(off, study.WALBytes)}
 	}
-	return report, nil
+	if withReads {
+		err = lakebase.AddReads(ctx, job, report)
+	}
+	return report, err
 }
 
 // goals require that protections work, and that the power cuts could have shown otherwise.
@@ -147,5 +160,6 @@ var mechanisms = []string{
 	"The double-write buffer keeps the WAL small and writes every flushed page twice, outside the commit path. " +
 		"Pages can tear only while a batch is being flushed, so most power cuts leave them intact.",
 	"Atomic writes are modelled as a disk with 8 KiB sectors. A real device and file system must both guarantee them.",
+	"Lake never overwrites a page, so it is safe without images. Its commits cross zones, and its disk writes count three safekeepers and the object store.",
 	"Checksums repair nothing: they turn silent corruption into a database that refuses to start.",
 }

@@ -22,7 +22,7 @@ func TestShortForm(t *testing.T) {
 	r, err := run(t.Context(), compare.Job{Short: true, Seed: 1, ClaimsOnly: !testtier.Full()})
 	require.NoError(t, err)
 	require.Greater(t, r.Claims[blowUpClaim].Median, 2.0)
-	require.Len(t, r.Goals, testtier.Pick(0, 2))
+	require.Len(t, r.Goals, testtier.Pick(0, 3))
 	for _, g := range r.Goals {
 		require.True(t, g.Met, "%+v", g)
 	}
