@@ -142,7 +142,7 @@ func onlyKills(p faults.Plan) error {
 				continue
 			}
 		}
-		return fmt.Errorf("step %d, %q: real machines know kill, boot and quiet at given times alone; "+
+		return fmt.Errorf("step %d, %q: real runs support only kill, boot and quiet at fixed times; "+
 			"other faults, marks and events need the simulator", i+1, strings.TrimSpace(s.String()))
 	}
 	return nil

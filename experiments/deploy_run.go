@@ -173,11 +173,11 @@ func (d *deployment) ended(name string, code int) {
 	case code == 0 && !slices.Contains(d.servers, name):
 		d.finish[name] = true
 	case code == exitedCode && d.zero == 0:
-		d.fail(fmt.Errorf("process %s refuses to go on before any fault: see its log", name))
+		d.fail(fmt.Errorf("process %s exited before any fault: see its log", name))
 	case code == exitedCode:
 		d.ends[name]++
 		if d.ends[name] > maxEnds {
-			d.fail(fmt.Errorf("process %s has ended by itself %d times", name, d.ends[name]))
+			d.fail(fmt.Errorf("process %s exited %d times", name, d.ends[name]))
 		}
 	default:
 		d.fail(fmt.Errorf("process %s ended with code %d: see its log", name, code))
@@ -281,7 +281,7 @@ func (d *deployment) progress(h *checkers.History, runErr error) checkers.Verdic
 	if runErr != nil {
 		v := checkers.Verdict{Check: "progress", Result: checkers.Broken, What: runErr.Error()}
 		for _, e := range h.Exits[max(0, len(h.Exits)-lastExits):] {
-			v.Details = append(v.Details, fmt.Sprintf("%s boot %d ended at event %d: %s", e.Host, e.Boot, e.Event, e.Reason))
+			v.Details = append(v.Details, fmt.Sprintf("%s (boot %d) exited at event %d: %s", e.Host, e.Boot, e.Event, e.Reason))
 		}
 		return v
 	}

@@ -188,7 +188,7 @@ func TestDeployExplains(t *testing.T) {
 	require.NoError(t, err)
 	r, err := Deploy(t.Context(), p, DeployOptions{})
 	require.NoError(t, err)
-	require.Equal(t, "process db refuses to go on before any fault: see its log", r.Failure)
+	require.Equal(t, "process db exited before any fault: see its log", r.Failure)
 	require.Contains(t, r.String(), "400 rows")
 	requireGone(t, r.Log)
 }

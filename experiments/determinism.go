@@ -179,7 +179,7 @@ func firstLine(a, b Side, from, to uint64) (*Difference, error) {
 		d.Before = d.Lines[0]
 		d.Event++
 	}
-	return nil, fmt.Errorf("%s and %s gave other hashes a moment ago than now; one of them is not even equal to itself", a.Name, b.Name)
+	return nil, fmt.Errorf("%s and %s gave different hashes when rerun; one of them is nondeterministic", a.Name, b.Name)
 }
 
 func lineAt(lines []string, i int) string {

@@ -30,11 +30,12 @@ func (x *run) crashLoop() error {
 		if e.Reason != last.Reason {
 			break
 		}
-		if count++; count == crashLoopExits {
-			return fmt.Errorf("%s exited on %d consecutive starts: %s", e.Host, count, e.Reason)
-		}
+		count++
 	}
-	return nil
+	if count < crashLoopExits {
+		return nil
+	}
+	return fmt.Errorf("%s exited on %d consecutive starts: %s", last.Host, count, last.Reason)
 }
 
 // crashLoopEvents is how many events a checked run may spend on a crash loop.

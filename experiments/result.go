@@ -113,7 +113,7 @@ func (x *run) progress(why sim.Why) checkers.Verdict {
 	}
 	if v.Green() && !x.audited {
 		v.Result = checkers.Broken
-		v.What = fmt.Sprintf("not everything could be read within %v of the last recovery: %v", x.auditBound(), why)
+		v.What = fmt.Sprintf("the final audit did not finish within %v of the last recovery: %v", x.auditBound(), why)
 		v.Details = x.exits()
 	}
 	if n := x.remainingOps(); v.Green() && n > 0 {
@@ -131,7 +131,7 @@ func (x *run) exits() (lines []string) {
 	for _, e := range x.rec.History.Exits {
 		if !seen[e.Reason] && len(lines) < 4 {
 			seen[e.Reason] = true
-			lines = append(lines, fmt.Sprintf("%s ended its boot %d at event %d: %s", e.Host, e.Boot, e.Event, e.Reason))
+			lines = append(lines, fmt.Sprintf("%s (boot %d) exited at event %d: %s", e.Host, e.Boot, e.Event, e.Reason))
 		}
 	}
 	return lines

@@ -191,7 +191,7 @@ func (t *longTable) bounded() checkers.Verdict {
 func (t *longTable) kept(s *Settings) checkers.Verdict {
 	v := checkers.Verdict{Check: "pace", Result: checkers.Holds}
 	if len(t.rows) < 2 {
-		v.Result, v.What = checkers.Undecided, "the run has one interval"
+		v.Result, v.What = checkers.Undecided, "too short to check the transaction rate; run for at least 2 seconds"
 		return v
 	}
 	for i, r := range t.rows {
@@ -264,9 +264,9 @@ func (x *run) lasted(why sim.Why) checkers.Verdict {
 	case x.crashLoop() != nil:
 		v.What = x.crashLoop().Error()
 	case running > 0:
-		v.What = fmt.Sprintf("%d of %d clients had not ended %v after the load's end: %v", running, len(x.clients), loadBound, why)
+		v.What = fmt.Sprintf("%d of %d clients were still running %v after the workload ended: %v", running, len(x.clients), loadBound, why)
 	case !x.audited:
-		v.What = fmt.Sprintf("not everything could be read within %v of the last recovery: %v", x.auditBound(), why)
+		v.What = fmt.Sprintf("the final audit did not finish within %v of the last recovery: %v", x.auditBound(), why)
 	case slices.ContainsFunc(x.rec.History.Exits, func(e checkers.Exit) bool {
 		return !strings.HasPrefix(e.Host, "replica") // it may, when its writer begins anew
 	}):

@@ -94,7 +94,7 @@ func (l *restorer) staged(m host.Machine, commits []commit) {
 		if err == nil && w.To >= last {
 			for _, c := range commits {
 				if c.when >= since && c.at < w.From && !l.wrongClock {
-					l.broken("the backup begins at %v, and %v was begun at %v; everything since %v is promised", w.From, c.at, c.when, since)
+					l.broken("the backup starts at %v, after the commit at %v (time %v), but the restore window reaches back to %v", w.From, c.at, c.when, since)
 				}
 			}
 			return

@@ -192,7 +192,7 @@ func (c *longClient) commit(conn *db.Conn) (lsn db.Token, ok bool) {
 	case o == checkers.Committed:
 		return lsn, true
 	case o == checkers.Unknown:
-		l.found("a transaction of client %d is unknown, in a run without faults: %v", c.Worker, err)
+		l.found("a transaction of client %d has an unknown outcome in a run without faults: %v", c.Worker, err)
 	case session.Code(err).Retry():
 	default:
 		l.found("a transaction of client %d was refused: %v", c.Worker, err)
