@@ -71,9 +71,14 @@ func (s Study) prepare() (*Result, error) {
 		}
 	}
 	r.chooseRate()
-	for _, a := range r.Arms {
+	for i, a := range r.Arms {
 		if err := cmp.Or(a.fitWindow(r.Rate), a.checkPlan()); err != nil {
 			return nil, fmt.Errorf("%s: %w", a.Name, err)
+		}
+		for _, b := range r.Arms[:i] { // plans identify bulk loads and stored results
+			if a.origin != b.origin && a.plan.String() == b.plan.String() {
+				return nil, fmt.Errorf("%s and %s have different scenarios named %s; give each design its own Name", b.Name, a.Name, a.plan.Scenario)
+			}
 		}
 	}
 	return r, nil
@@ -103,7 +108,7 @@ func (s Study) newArm(levels []int) (a *Arm, err error) {
 		a.Settings[f.Name] = l.Label
 		a.given, a.plan.Steps = append(a.given, l.Settings...), append(a.plan.Steps, l.Faults...)
 		if l.Scenario != nil {
-			a.scenario = *l.Scenario
+			a.scenario, a.origin = *l.Scenario, l.Scenario
 		}
 	}
 	design, workload, _ := strings.Cut(a.scenario.Name, "/")

@@ -37,6 +37,7 @@ type Arm struct {
 
 	levels   []int // by factor
 	scenario experiments.Scenario
+	origin   *experiments.Scenario // the Level.Scenario that it came from, if any
 	declared []scenario.Setting
 	given    []faults.KV // settings as the user typed them
 	plan     faults.Plan // without a seed

@@ -100,9 +100,11 @@ func (a *Arm) trialPlan(seed uint64) faults.Plan {
 			p.Params = append(p.Params, kv)
 		}
 	}
-	if (a.sets("checkpoint.time") || a.sets("checkpoint.bytes")) && !a.sets("checkpoint.records") {
-		p.Config = append(p.Config, Settings("checkpoint.records=0")...) // its default would come first
-	}
+	// A trial keeps the frequent checkpoints of a hunt. Before its first one, WAL
+	// replay rebuilds every page from nothing, and any design would look safe.
+	p.Config = slices.DeleteFunc(p.Config, func(kv faults.KV) bool {
+		return kv.Key == "checkpoint.time" || kv.Key == "checkpoint.bytes" || kv.Key == "checkpoint.records"
+	})
 	return p
 }
 
@@ -144,4 +146,14 @@ func (r *Risk) percent(o Outcome) stats.Estimate {
 	}
 	s := r.Outcomes[o]
 	return stats.Estimate{Median: 100 * float64(s.Count) / float64(r.PowerCuts), Low: 100 * s.Low, High: 100 * s.High, N: r.PowerCuts}
+}
+
+// FailedPoints counts the measured runs that ended refused or silently corrupt.
+func (a *Arm) FailedPoints() (n int) {
+	for _, p := range a.Points {
+		if p.Problem != "" {
+			n++
+		}
+	}
+	return n
 }

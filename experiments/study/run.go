@@ -85,8 +85,9 @@ func (s Study) RunJob(ctx context.Context, job compare.Job) (*Result, error) {
 type runner struct {
 	Options
 	datasets experiments.DatasetCache
-	mu       sync.Mutex // guards result and calls of Done
+	mu       sync.Mutex // guards result, trials and calls of Done
 	result   *Result
+	trials   map[string]func() (Trial, error) // by plan; arms that differ only in size share them
 }
 
 func (s Study) newRunner(opt Options) (*runner, error) {
@@ -101,7 +102,7 @@ func (s Study) newRunner(opt Options) (*runner, error) {
 		return nil, &MemoryError{largest.Name, largest.memory, limit}
 	}
 	opt.Memory = cmp.Or(opt.Memory, min(limit, max(largest.memory, int64(opt.Workers)*memoryPerWorker)))
-	return &runner{Options: opt, result: result}, nil
+	return &runner{Options: opt, result: result, trials: map[string]func() (Trial, error){}}, nil
 }
 
 // task is a point or a crash trial that waits to run.
@@ -182,13 +183,21 @@ func (r *runner) runPoint(ctx context.Context, a *Arm, seed uint64) error {
 
 func (r *runner) runTrial(ctx context.Context, a *Arm, seed uint64) error {
 	plan := a.trialPlan(seed)
-	trial, err := compare.Once(r.Journal, plan.String(), func() (Trial, error) {
+	run := func() (Trial, error) {
 		result, err := a.scenario.Run(plan, experiments.Options{Context: ctx})
 		if err = cmp.Or(ctx.Err(), err); err != nil {
 			return Trial{}, fmt.Errorf("crash trial: %w", err)
 		}
 		return newTrial(result), nil
-	})
+	}
+	key := plan.String()
+	r.mu.Lock()
+	if r.trials[key] == nil {
+		r.trials[key] = sync.OnceValues(func() (Trial, error) { return compare.Once(r.Journal, key, run) })
+	}
+	shared := r.trials[key]
+	r.mu.Unlock()
+	trial, err := shared()
 	if err == nil {
 		r.record(a, func() { a.trials = append(a.trials, trial) })
 	}

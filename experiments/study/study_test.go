@@ -79,7 +79,7 @@ func TestInterruptAndResume(t *testing.T) {
 
 func TestCrashOutcomes(t *testing.T) {
 	s := small(t, study.Vary("fpw", "on", "off"), study.Vary("checksums", "on", "off"))
-	s.Seeds, s.Crashes, s.Settings = 1, 3, study.Settings("keys=200 pool.pages=12 redo.pages=16 wal.segment=64KiB warmup=0s duration=5ms")
+	s.Seeds, s.Crashes, s.Settings = 1, 3, study.Settings("keys=200 pool.pages=12 redo.pages=16 wal.segment=64KiB checkpoint.time=1h warmup=0s duration=5ms")
 	r := run(t, s, study.Options{})
 	require.Empty(t, r.Arm("on", "off").Risk.Failures)
 	require.Positive(t, r.Arm("on", "on").Risk.Outcomes[study.Repaired].Count)
@@ -145,6 +145,8 @@ func TestRefusals(t *testing.T) {
 		}
 		require.ErrorContains(t, err, want)
 	}
+	twin := study.Factor{Name: "code", Levels: []study.Level{{Label: "old"}, {Label: "new", Scenario: new(small(t).Scenario)}}}
+	require.ErrorContains(t, small(t, twin).Check(study.Options{}), "its own Name")
 	var tooLarge *study.MemoryError
 	require.ErrorAs(t, small(t).Check(study.Options{Memory: 1 << 20}), &tooLarge)
 }

@@ -148,6 +148,7 @@ func (r *Result) riskTable() compare.Table {
 			return a.Risk.Outcomes[o].String()
 		})
 	}
+	r.addColumn(&t, "full-size runs\nfailed", func(a *Arm) string { return fmt.Sprintf("%d of %d", a.FailedPoints(), len(a.Points)) })
 	return t
 }
 
@@ -187,13 +188,13 @@ func (r *Result) Notes() []string {
 		notes = append(notes, "Zone a holds the first writer and, unless client.zone says otherwise, the clients. To lose only storage, take zone b or c down.")
 	}
 	if slices.ContainsFunc(r.Arms, func(a *Arm) bool {
-		return a.Metrics[ImageBytes].Median > 0 && a.Metrics[Checkpoints].High == 0 && a.setting("checkpoint.time").Key != ""
+		return a.Metrics[ImageBytes].Median > 0 && a.Metrics[Checkpoints].High == 0 && a.setting("checkpoint.time").Key != "" && !a.sets("checkpoint.time")
 	}) {
 		notes = append(notes, "A window without a checkpoint directly follows the one at startup, when full-page images are most frequent. Set checkpoint.time to measure whole cycles.")
 	}
 	if r.study.Crashes > 0 {
-		notes = append(notes, "Power cuts strike small, fully checked runs that write pages constantly; intact means that none was torn. "+
-			"The counts compare arms under stress and are not production failure rates.")
+		notes = append(notes, "Power cuts strike small, fully checked runs that write pages and checkpoint constantly, whatever the arm's checkpoint distance; intact means that no page was torn. "+
+			"The counts compare arms under stress and are not production failure rates. Each measured run also ends with a power cut: see the last column.")
 	}
 	return append(notes, "Times are simulated. CPU and disk costs are calibrated on one core of one PostgreSQL server, and network "+
 		"latencies are typical values, not measurements. Trust ratios more than absolute figures.")

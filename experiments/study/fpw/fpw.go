@@ -19,6 +19,7 @@ import (
 
 const (
 	protectionFactor = "protection"
+	distanceFactor   = "checkpoint.time"
 	fullPageWrites   = "full-page writes"
 	nothing          = "nothing" // begins the label of every unprotected arm
 	lakePushdown     = "lake, pushdown"
@@ -75,7 +76,7 @@ func distances(cycles ...time.Duration) (levels []study.Level) {
 }
 
 func define(job compare.Job) (s study.Study, err error) {
-	s = study.Study{Settings: study.Settings("keys=200000"), Crashes: 20}
+	s = study.Study{Settings: study.Settings("keys=200000"), Crashes: 50}
 	protection, distance := protections(), distances(125*time.Millisecond, 500*time.Millisecond, 2*time.Second)
 	if job.Short {
 		s = study.Study{Settings: study.Settings("keys=20000"), Seeds: 2, Crashes: 3}
@@ -92,7 +93,7 @@ func define(job compare.Job) (s study.Study, err error) {
 	if job.ClaimsOnly {
 		distance, s.Crashes = distance[:1], 0
 	}
-	s.Factors = []study.Factor{{Name: protectionFactor, Levels: protection}, {Name: "checkpoint.time", Levels: distance}}
+	s.Factors = []study.Factor{{Name: protectionFactor, Levels: protection}, {Name: distanceFactor, Levels: distance}}
 	s.Scenario, err = experiments.Find("local/tpcb")
 	return s, err
 }
@@ -133,11 +134,9 @@ func goals(r *study.Result) (all []compare.Goal) {
 			if a.Risk == nil || strings.HasPrefix(a.Settings[protectionFactor], nothing) == protected {
 				continue
 			}
-			cuts, damaged = cuts+a.Risk.PowerCuts+len(a.Points), damaged+len(a.Risk.Failures)
-			for _, p := range a.Points {
-				if p.Problem != "" {
-					damaged++
-				}
+			cuts, damaged = cuts+len(a.Points), damaged+a.FailedPoints()
+			if a.Settings[distanceFactor] == r.Arms[0].Settings[distanceFactor] { // all distances share their trials
+				cuts, damaged = cuts+a.Risk.PowerCuts, damaged+len(a.Risk.Failures)
 			}
 		}
 		g := compare.Goal{Text: "with a protection, every power cut ends with correct data", Met: (damaged == 0) == protected,
