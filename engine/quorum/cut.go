@@ -3,6 +3,7 @@ package quorum
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 
 	"tornpage/engine"
@@ -314,7 +315,7 @@ func (w *Writer) lostTo() error {
 // forgotten its promise, and took part.
 var errUnseen = errors.New("quorum: a segment has log that this writer has not read")
 
-var errRival = errors.New("quorum: another writer took over while this one opened; boot again")
+var errRival = fmt.Errorf("quorum: %w while this one opened; boot again", engine.ErrFenced)
 
 // survived is the end of the last record that lives of the epochs before one: an
 // epoch may have none.
