@@ -110,13 +110,24 @@ func (t *Table) findAndLock(x *txn.Xact, w *work, ix *Index, key []row.Value) (h
 		// The row may have moved, and another may have taken its line pointer.
 		if r, found, err = t.heap.Fetch(x, r.Root, w.tuple); found && err == nil {
 			w.tuple = r.Tuple
-			found, err = t.inRange(x, w, r, KeyScan(ix.def.Name, key))
+			found, err = t.hasKey(r, ix, key)
 		}
 		if found || err != nil {
 			return r, err == nil, err
 		}
 		t.env.Locks.Release(x.Owner(), id, txn.Exclusive)
 	}
+}
+
+// hasKey compares a row's indexed columns with a key, without decoding the others.
+func (t *Table) hasKey(r heap.Row, ix *Index, key []row.Value) (bool, error) {
+	for i := range key {
+		v, err := t.schema.DecodeColumn(r.Tuple, ix.key.Column(i))
+		if err != nil || row.Compare(v, key[i]) != 0 {
+			return false, err
+		}
+	}
+	return true, nil
 }
 
 // mayRepeatKeys reports whether x can see two rows with one unique key: a row that
@@ -147,21 +158,25 @@ func (t *Table) refuseSecondRow(x *txn.Xact, w *work, r heap.Row) error {
 // waiter is a statement in Index.waiters.
 type waiter struct {
 	x    *txn.Xact
-	slot int
+	next *waiter
+	link **waiter // the pointer that leads here
 }
 
 // waitWithoutSnapshot acquires a row lock and leaves x with a newer snapshot. A
 // queue of waiters with snapshots would keep every version of a hot row from
 // being pruned.
 func (t *Table) waitWithoutSnapshot(x *txn.Xact, w *work, ix *Index, id txn.LockID) error {
-	w.waiter = waiter{x, len(ix.waiters)}
-	ix.waiters = append(ix.waiters, &w.waiter)
+	self := &w.waiter
+	*self = waiter{x: x, next: ix.waiters, link: &ix.waiters}
+	if ix.waiters = self; self.next != nil {
+		self.next.link = &self.next
+	}
 	x.EndStatement()
 	err := t.env.Locks.Acquire(x.Owner(), id, txn.Exclusive)
 	if !ix.keysReleased {
-		last := ix.waiters[len(ix.waiters)-1]
-		ix.waiters[w.waiter.slot], last.slot = last, w.waiter.slot
-		ix.waiters = ix.waiters[:len(ix.waiters)-1]
+		if *self.link = self.next; self.next != nil {
+			self.next.link = self.link
+		}
 		x.Statement()
 	}
 	return err
@@ -170,7 +185,7 @@ func (t *Table) waitWithoutSnapshot(x *txn.Xact, w *work, ix *Index, id txn.Lock
 // releaseKey is called before a row loses its key in the index. From then on a key
 // no longer identifies a row across snapshots, so waiters need theirs (rule R8).
 func (ix *Index) releaseKey() {
-	for _, w := range ix.waiters {
+	for w := ix.waiters; w != nil; w = w.next {
 		w.x.Statement()
 	}
 	ix.keysReleased, ix.waiters = true, nil

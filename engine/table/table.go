@@ -71,8 +71,8 @@ type Index struct {
 	tree *btree.Tree
 	from wal.LSN // snapshots below do not see it (rule R6)
 
-	keysReleased bool      // a row has lost its key since the boot (rule R8)
-	waiters      []*waiter // statements that wait for a row without a snapshot
+	keysReleased bool    // a row has lost its key since the boot (rule R8)
+	waiters      *waiter // list of statements that wait for a row without a snapshot
 }
 
 // Rels are the relations of a table: its heap, then its indexes in the order of
