@@ -153,7 +153,10 @@ func (h Hunt) work(ctx context.Context, next *atomic.Uint64, out chan<- done) {
 		if i >= h.Seeds {
 			return
 		}
-		row, err := h.one(h.From+i, &c, &reuse)
+		row, err := h.one(ctx, h.From+i, &c, &reuse)
+		if ctx.Err() != nil {
+			return // the run may have been cut short
+		}
 		out <- done{i, row, err}
 	}
 }
@@ -171,15 +174,18 @@ func (h Hunt) Plan(seed uint64) (faults.Plan, error) {
 }
 
 // one runs one seed.
-func (h Hunt) one(seed uint64, c *checkers.Checker, reuse *sim.Reuse) (*Row, error) {
+func (h Hunt) one(ctx context.Context, seed uint64, c *checkers.Checker, reuse *sim.Reuse) (*Row, error) {
 	p, err := h.Plan(seed)
 	if err != nil {
 		return nil, err
 	}
 	checked := c.PorcupineOps()
-	m, err := h.Scenario.Measure(p, Options{Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents})
+	m, err := h.Scenario.Measure(p, Options{Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents, Context: ctx})
 	if err != nil {
 		return nil, fmt.Errorf("%s seed %d: %w", h.Scenario.Name, seed, err)
+	}
+	if m.Interrupted {
+		return nil, context.Cause(ctx)
 	}
 	r := rowOf(m)
 	r.PorcupineOps = c.PorcupineOps() - checked

@@ -112,6 +112,7 @@ func compose(name string, d scenario.Design, w scenario.Workload) (Scenario, err
 	}
 	s.Budget, s.Space, s.aimed = *f.Budget, f.Space, f.Aimed
 	s.Space.Scenario, s.Space.Horizon, s.Space.Quiet = name, time.Second+quietTail, quietTail
+	s.Space.Profile = f.Profile.With(w.Profile)
 	s.Space.Params = slices.Clone(w.Params)
 	s.Space.Config = append(computeDims(w.Requires), f.Config...)
 	s.must = slices.DeleteFunc(slices.Concat(f.RequiredMarks, w.RequiredMarks), func(m string) bool { return slices.Contains(w.UnreachedMarks, m) })

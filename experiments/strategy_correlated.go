@@ -2,6 +2,7 @@ package experiments
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"tornpage/faults"
@@ -9,7 +10,7 @@ import (
 )
 
 // Correlated is the default strategy. It draws plans with faults.Correlated from
-// the profile that the scenario declares. One seed in eight gets the plan of PCT
+// the profile that the scenario declares. One seed in twelve gets the plan of PCT
 // instead, whose faults are independent and assume nothing about the design.
 type Correlated struct {
 	// Fixed names the settings that the caller will override. Groups of settings
@@ -30,7 +31,7 @@ func (c Correlated) Plan(sc Scenario, seed uint64) faults.Plan {
 	if sc.steps != nil {
 		return sc.Plan(seed)
 	}
-	if r := draw.New(seed, "strategy", "correlated"); r.Chance(1, 8) {
+	if r := draw.New(seed, "strategy", "correlated"); r.Chance(1, 12) {
 		return PCT{}.Plan(sc, seed)
 	}
 	space := sc.Space
@@ -47,6 +48,7 @@ func (s Scenario) profile() faults.Profile {
 	p = p.With(computeProfile())
 	if s.relational {
 		p = p.With(tablesProfile())
+		p.Latency += 5 * s.Space.Profile.Latency // a transaction goes to storage many times
 	} else {
 		p = p.With(keyValueProfile())
 	}
@@ -54,7 +56,30 @@ func (s Scenario) profile() faults.Profile {
 	if !slices.ContainsFunc(s.Space.Params, func(d faults.Dim) bool { return d.Key == "keys" }) {
 		p.Params = nil
 	}
-	return p.With(s.Space.Profile).With(designProfile(s.Name))
+	p = p.With(s.Space.Profile)
+	own := s.Settings()
+	unused := func(d faults.Dim) bool { return indexSetting(own, d.Key) < 0 }
+	p.Params, p.Config = slices.DeleteFunc(p.Params, unused), slices.DeleteFunc(p.Config, unused)
+	p.RareMarks = append(p.RareMarks, s.otherMarks()...)
+	return p
+}
+
+// otherMarks returns the marks that the scenario does not list, of the
+// components that it runs. A mark is named COMPONENT.EVENT.
+func (s Scenario) otherMarks() []string {
+	listed := slices.Concat(s.must, s.Space.Marks)
+	runs := map[string]bool{"txn": true, "commit": true, "buffer": true}
+	for _, component := range []string{"btree", "compute", "heap", "table", "vacuum"} {
+		runs[component] = s.relational
+	}
+	for _, mark := range listed {
+		component, _, _ := strings.Cut(mark, ".")
+		runs[component] = true
+	}
+	return slices.DeleteFunc(slices.Clone(MarkNames()), func(mark string) bool {
+		component, _, _ := strings.Cut(mark, ".")
+		return !runs[component] || slices.Contains(listed, mark)
+	})
 }
 
 // computeProfile varies what the compute layer has on every design.
@@ -64,7 +89,7 @@ func computeProfile() faults.Profile {
 		Config: []faults.Dim{
 			faults.Vary("pool.pages", "16", "24", "64"),
 			faults.Vary("value.fixed", "on"),
-			faults.Vary("xid.batch", "1", "1000", "8192"),
+			faults.Vary("xid.batch", "1", "1000", "3000", "20000"),
 			faults.Vary("status.cache", "1", "1024"),
 			faults.Vary("writer.pages", "1", "64"),
 		},
@@ -74,7 +99,10 @@ func computeProfile() faults.Profile {
 func keyValueProfile() faults.Profile {
 	return faults.Profile{
 		Latency: 1500 * time.Microsecond,
-		Params:  []faults.Dim{faults.Vary("keys", "3", "6", "12", "24"), faults.Vary("group", "1", "2", "8"), faults.Vary("mix", "groups")},
+		Params:  []faults.Dim{faults.Vary("keys", "3", "6", "12", "24"), faults.Vary("group", "1", "2"), faults.Vary("mix", "groups")},
+		Variants: []faults.Variant{ // few, large transactions
+			{Params: []faults.KV{{Key: "group", Value: "12"}, {Key: "ops", Value: "120"}}},
+		},
 	}
 }
 
@@ -83,6 +111,9 @@ func tablesProfile() faults.Profile {
 		Latency: 10 * time.Millisecond,
 		Params:  []faults.Dim{faults.Vary("keys", "4", "8", "12", "24"), faults.Vary("deletes", "0", "3", "5")},
 		Config: []faults.Dim{
+			faults.Vary("pool.pages", "16", "32", "256"),
+			faults.Vary("value.bytes", "900"),
+			faults.Vary("heap.lines", "2", "64"),
 			faults.Vary("tree.items", "3", "3", "32"),
 			faults.Vary("vacuum.inserts", "1", "1000"),
 			faults.Vary("vacuum.limit", "5", "200"),

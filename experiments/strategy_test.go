@@ -25,6 +25,9 @@ func TestStrategiesDrawGoodPlans(t *testing.T) {
 				if _, err := SettingsOf(p); err != nil {
 					require.NoError(t, err, "%s", text)
 				}
+				if s.Name() == "correlated" && sc.steps == nil {
+					require.Empty(t, sc.Warnings(p))
+				}
 				if b := sc.Space.Budget; b != nil {
 					b := *b
 					for _, v := range sc.profile().Variants {

@@ -30,14 +30,21 @@ func Correlated(seed uint64, s Space, fixed ...string) Plan {
 	g.estimateTimes()
 	g.stream("faults")
 	end := g.busy
-	if len(g.servers) > 0 && g.Chance(15, 16) {
+	switch n := g.N(16); {
+	case len(g.servers) == 0 || n == 0: // load alone
+	case len(g.detected) > 0:
+		end = g.drawDetected()
+	case len(g.servers) > 1 && n <= 2:
+		end = g.degrade()
+	default:
 		end = g.drawEpisodes()
 		g.active = end
 		g.drawBackground()
 	}
 	steps := slices.DeleteFunc(g.plan.Steps, func(s Step) bool { return s.Trigger.Time >= end })
 	slices.SortStableFunc(steps, func(a, b Step) int {
-		return cmp.Or(cmp.Compare(a.Trigger.Kind, b.Trigger.Kind), cmp.Compare(a.Trigger.Time, b.Trigger.Time))
+		return cmp.Or(cmp.Compare(a.Trigger.Kind, b.Trigger.Kind), cmp.Compare(a.Trigger.Time, b.Trigger.Time),
+			cmp.Compare(a.Trigger.Mark, b.Trigger.Mark), cmp.Compare(a.Trigger.Count, b.Trigger.Count))
 	})
 	g.plan.Steps = append(steps, Step{Trigger: At(end), Action: Quiet{}})
 	return g.plan
@@ -49,6 +56,7 @@ type generator struct {
 	topology
 	plan     Plan
 	budget   Budget
+	detected []Claim // by the drawn variants
 	timeouts []time.Duration
 	latency  time.Duration // estimated time of one operation
 	busy     time.Duration // estimated time that the clients need without faults
@@ -63,9 +71,13 @@ type generator struct {
 
 const (
 	// maxCorrelatedSteps is the size of a plan from which no episode is added.
-	maxCorrelatedSteps = 64
-	// maxFaultTime is the simulated time from which no episode is added.
+	maxCorrelatedSteps = 80
+	// maxFaultTime bounds the estimated busy time. Faults end within twice that.
 	maxFaultTime = 1500 * time.Millisecond
+	// reconnectTime is about how long clients take to find a restarted server.
+	reconnectTime = 25 * time.Millisecond
+	// silenceTime is how long a connection takes to notice a peer without power.
+	silenceTime = 400 * time.Millisecond
 )
 
 // stream switches to the random stream of one part of the plan, so that a
@@ -75,33 +87,32 @@ func (g *generator) stream(part string) { g.Stream = draw.New(g.plan.Seed, "faul
 // oneOf draws one of the values.
 func oneOf[T any](g *generator, values ...T) T { return pick(&g.drawer, values) }
 
-// drawEpisodes spreads episodes over the busy time and returns when all faults end.
+// drawEpisodes spreads episodes over the run and returns when all faults end.
+// Most plans count in client operations rather than time, because nobody can
+// tell beforehand for how long a fault will stall the clients.
 func (g *generator) drawEpisodes() time.Duration {
 	all := g.episodeKinds()
 	var kinds []func()
 	for range 1 + g.N(3) {
 		kinds = append(kinds, oneOf(g, all...))
 	}
-	count := oneOf(g, 2, 4, 6, 8, 12, 20)
-	byMark := g.N(4) // of 4 episodes
-	mark, focused := g.drawMark(), g.Chance(1, 3)
-	gap := g.busy / time.Duration(count+1)
-	now, extra := 4*g.latency, time.Duration(0)
-	for i := 0; i < count && len(g.plan.Steps) < maxCorrelatedSteps && now+extra < maxFaultTime; i++ {
-		now += g.upTo(2 * gap)
+	count := oneOf[uint64](g, 2, 4, 6, 8, 12, 16, 24)
+	byTime, byMark := g.Chance(1, 4), oneOf[uint64](g, 0, 0, 1, 2, 4) // of 4 episodes
+	mark, focused := g.drawMark(), g.Chance(1, 2)
+	now := 4 * g.latency
+	for i := uint64(0); i < count && len(g.plan.Steps) < maxCorrelatedSteps && now < 2*maxFaultTime; i++ {
+		now += g.upTo(2 * g.busy / time.Duration(count+1))
 		g.anchor, g.subject, g.length = At(now), g.server(), 0
+		if !focused {
+			mark = g.drawMark()
+		}
 		if g.Chance(byMark, 4) {
-			if !focused {
-				mark = g.drawMark()
-			}
 			g.anchorAt(mark)
+		} else if !byTime {
+			g.anchor = OnMark(1+g.N(g.ops*7/8+1), sim.MarkOperation, "").After(g.upTo(g.latency))
 		}
 		oneOf(g, kinds...)()
-		if g.anchor.Kind == AtTime && g.Chance(7, 8) {
-			now += g.length + g.latency
-		} else {
-			extra += g.length / 2
-		}
+		now += g.length + reconnectTime
 	}
 	if marks := g.space.Profile.Transitions; len(marks) > 0 && g.Chance(1, 3) {
 		for range 1 + g.N(4) {
@@ -113,16 +124,18 @@ func (g *generator) drawEpisodes() time.Duration {
 	if g.Chance(1, 8) {
 		g.firstBoot()
 	}
-	return max(g.busy, now+extra+gap).Truncate(time.Millisecond) + time.Millisecond
+	return min(now+2*g.busy, 2*maxFaultTime).Truncate(time.Millisecond) + time.Millisecond
 }
 
-// IOMarks returns the marks that the simulator reaches at every write, sync and
-// rename of any engine.
-func IOMarks() []string { return []string{sim.MarkIOWrite, sim.MarkIOSync, sim.MarkIORename} }
+// BuiltinMarks returns the marks that every scenario has: a write, a sync, a
+// rename, and the end of a client's operation.
+func BuiltinMarks() []string { return append(ioMarks(), sim.MarkOperation) }
+
+func ioMarks() []string { return []string{sim.MarkIOWrite, sim.MarkIOSync, sim.MarkIORename} }
 
 // drawMark draws a list of marks, and then a mark from it.
 func (g *generator) drawMark() string {
-	p, io := g.space.Profile, IOMarks()
+	p, io := g.space.Profile, ioMarks()
 	for {
 		if marks := oneOf(g, io, io[:2], g.space.Marks, g.space.Marks, g.space.Marks, p.Marks, p.Marks, p.RareMarks); len(marks) > 0 {
 			return oneOf(g, marks...)
@@ -135,7 +148,7 @@ func (g *generator) drawMark() string {
 func (g *generator) anchorAt(mark string) {
 	hosts, count := g.reaching(mark), g.count(oneOf(g, 8, 32, g.ops/2))
 	switch {
-	case slices.Contains(IOMarks(), mark) && len(g.storage) > 0:
+	case slices.Contains(ioMarks(), mark) && len(g.storage) > 0:
 		hosts = g.storage
 		if mark != sim.MarkIORename {
 			count = 1 + g.N(g.ops)
@@ -210,7 +223,9 @@ func (g *generator) upTo(most time.Duration) time.Duration {
 func (g *generator) brief() time.Duration { return g.octave(250*time.Microsecond, 7*time.Millisecond) }
 
 // window draws a time in which some operations run.
-func (g *generator) window() time.Duration { return g.octave(g.latency, 15*g.latency) }
+func (g *generator) window() time.Duration {
+	return g.octave(g.latency, min(15*g.latency, 100*time.Millisecond))
+}
 
 // outage draws a time from half of one of the design's timeouts to three times it.
 func (g *generator) outage() time.Duration {

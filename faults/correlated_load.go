@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"tornpage/sim"
@@ -22,7 +23,7 @@ func (g *generator) drawSettings() {
 	line := func(name string, usual, further []Dim) []KV {
 		kvs := drawDims(g.plan.Seed, name, usual)
 		for _, d := range further {
-			if g.stream(name + " " + d.Key); g.Chance(share, 8) {
+			if g.stream(name + " " + d.Key + " " + strings.Join(d.Values, ",")); g.Chance(share, 8) {
 				kvs = WithValues(kvs, KV{d.Key, oneOf(g, d.Values...)})
 			}
 		}
@@ -37,31 +38,39 @@ func (g *generator) drawLoad() {
 	g.stream("load")
 	g.latency = cmp.Or(g.space.Profile.Latency, 2*time.Millisecond)
 	clients := oneOf(g, 2, 4, 4, 8, 8, 8, 8, 16, 16, 32)
-	think := oneOf[time.Duration](g, 0, 0, 1, 1, 2, 5, 10, 40) * time.Millisecond
-	ops := NewValues("", g.plan.Params).Int("ops", defaultOps, 1, 1<<30) * oneOf[int64](g, 1, 1, 1, 1, 2, 2, 4)
-	if clients < 8 && g.Chance(1, 8) { // idle: timers expire between operations
+	think := oneOf[time.Duration](g, 0, 0, 1, 1, 2, 5, 5, 10, 10, 40) * time.Millisecond
+	ops := NewValues("", g.plan.Params).Int("ops", defaultOps, 1, 1<<30)
+	if clients >= 8 {
+		ops *= oneOf[int64](g, 1, 1, 1, 1, 1, 2, 2, 4)
+	} else if g.Chance(1, 8) { // idle: timers expire between operations
 		think, ops = 400*time.Millisecond, min(ops, int64(12*clients))
 	}
 	// Clients that time out merely because they queue would retry for ever.
-	timeout := max(oneOf(g, defaultTimeout, defaultTimeout, time.Second), 8*time.Duration(clients)*g.latency)
+	timeout := max(oneOf(g, defaultTimeout, defaultTimeout, time.Second), min(8*time.Duration(clients)*g.latency, 4*time.Second))
+	// Patient clients expose hangs that a disconnect would end. Replicas rule them
+	// out: they may make a reader wait for a fraction of its timeout.
+	if len(g.servers) == 1 && g.Chance(1, 4) {
+		timeout = time.Minute
+	}
 	g.plan.Params = WithValues(g.plan.Params, KV{"clients", strconv.Itoa(clients)}, KV{"ops", strconv.FormatInt(ops, 10)},
 		KV{"think", FormatDuration(think)}, KV{"timeout", FormatDuration(timeout)})
 }
 
-// drawVariants applies each variant to about one plan in six.
+// drawVariants applies each variant to about one plan in six, or in twelve if
+// it replaces the episodes.
 func (g *generator) drawVariants(fixed []string) {
 	g.stream("variants")
 	taken := slices.Clone(fixed)
 	for _, v := range g.space.Profile.Variants {
 		settings := slices.Concat(v.Params, v.Config)
-		if !g.Chance(1, 6) || slices.ContainsFunc(settings, func(kv KV) bool { return slices.Contains(taken, kv.Key) }) {
+		if !g.Chance(1, 6) || len(v.Detects) > 0 && g.Chance(1, 2) || slices.ContainsFunc(settings, func(kv KV) bool { return slices.Contains(taken, kv.Key) }) {
 			continue
 		}
 		for _, kv := range settings {
 			taken = append(taken, kv.Key)
 		}
 		g.plan.Params, g.plan.Config = WithValues(g.plan.Params, v.Params...), WithValues(g.plan.Config, v.Config...)
-		g.budget.Claims = slices.Concat(g.budget.Claims, v.Detects)
+		g.detected = append(g.detected, v.Detects...)
 	}
 }
 

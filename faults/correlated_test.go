@@ -86,7 +86,7 @@ func TestVariantsYieldToFixedSettings(t *testing.T) {
 }
 
 func TestCrashAtNthDiskOperation(t *testing.T) {
-	for i, mark := range IOMarks() {
+	for i, mark := range ioMarks() {
 		returned := 0
 		count := func(err error) {
 			require.NoError(t, err)

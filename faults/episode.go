@@ -3,23 +3,25 @@ package faults
 import (
 	"slices"
 	"time"
+
+	"tornpage/sim"
 )
 
 // episodeKinds lists the episodes that the topology allows; one that is listed
 // twice is drawn twice as often.
 func (g *generator) episodeKinds() []func() {
-	kinds := []func(){g.crash, g.crash, g.crashInRecovery, g.backlogThenCrash, g.isolate}
+	kinds := []func(){g.crash, g.crash, g.crashInRecovery, g.backlogThenCrash, g.isolate, g.clientCrash}
 	if len(g.storage) > 0 {
-		kinds = append(kinds, g.diskError)
+		kinds = append(kinds, g.diskError, g.diskError)
 	}
 	if slices.ContainsFunc(g.names.Disks, g.damageable) {
-		kinds = append(kinds, g.damageDisk)
+		kinds = append(kinds, g.damageDisk, g.damageDisk)
 	}
 	if len(g.servers) > 1 {
 		kinds = append(kinds, g.partition, g.blackout, g.fallBehind)
 	}
 	if len(g.groups) > 0 {
-		kinds = append(kinds, g.starveThenCrash, g.starveThenCrash, g.quorumLoss)
+		kinds = append(kinds, g.starveThenCrash, g.starveThenCrash, g.starveThenCrash, g.starveThenCrash, g.quorumLoss)
 	}
 	if len(g.leaders) > 1 {
 		kinds = append(kinds, g.isolateLeader, g.isolateLeader, g.isolateLeader)
@@ -27,24 +29,46 @@ func (g *generator) episodeKinds() []func() {
 	return kinds
 }
 
-// crash restarts the subject.
-func (g *generator) crash() { g.add(0, g.brief(), g.stop(g.subject)) }
+// crash restarts the subject, or each host of its role at the same point of its own work.
+func (g *generator) crash() {
+	for _, h := range g.alike(g.subject) {
+		if g.anchor.Host != "" {
+			g.anchor.Host = h
+		}
+		g.restart(0, g.brief(), h)
+	}
+}
+
+// clientCrash makes clients vanish, usually inside a transaction.
+func (g *generator) clientCrash() {
+	for _, c := range g.clients {
+		if at := g.upTo(g.latency); g.Chance(1, 2) {
+			g.add(at, g.brief(), Kill{c})
+		} else {
+			g.add(at, g.window(), Pause{c}) // it keeps its locks and its snapshot
+		}
+	}
+}
 
 // crashInRecovery restarts the subject, and again while it recovers or just after.
 func (g *generator) crashInRecovery() {
 	at := g.brief()
-	g.add(0, at, oneOf(g, Action(Kill{g.subject}), g.stop(g.subject)))
+	if g.Chance(1, 2) {
+		g.add(0, at, Kill{g.subject}) // recovery reads unsynced data
+	} else {
+		g.restart(0, at, g.subject)
+	}
 	for range 1 + g.N(2) {
 		at += g.octave(100*time.Microsecond, 8*g.latency)
 		down := g.brief()
-		g.add(at, down, g.stop(oneOf(g, g.subject, g.subject, g.server())))
+		g.restart(at, down, oneOf(g, g.subject, g.subject, g.server()))
 		at += down
 	}
 }
 
 // firstBoot crashes a server while it creates its files.
 func (g *generator) firstBoot() {
-	g.anchorAt(oneOf(g, IOMarks()...))
+	g.anchorAt(oneOf(g, ioMarks()...))
 	g.anchor.Count = g.count(15)
 	g.crash()
 }
@@ -61,7 +85,7 @@ func (g *generator) backlogThenCrash() {
 	at := length - oneOf(g, time.Microsecond, g.upTo(length/2))
 	victims := g.shuffled(slices.Compact([]string{g.subject, g.leader()}))
 	for _, h := range victims[:1+g.N(uint64(len(victims)))] {
-		g.add(at, g.brief(), g.stop(h))
+		g.restart(at, g.brief(), h)
 		at += oneOf(g, 0, g.brief())
 	}
 }
@@ -71,7 +95,7 @@ func (g *generator) isolate() {
 	length := g.outage()
 	g.separate(length, []string{g.subject}, g.peers(g.subject))
 	if g.Chance(1, 3) {
-		g.add(g.upTo(length), g.brief(), g.stop(oneOf(g, g.subject, g.leader())))
+		g.restart(g.upTo(length), g.brief(), oneOf(g, g.subject, g.leader()))
 	}
 }
 
@@ -84,7 +108,7 @@ func (g *generator) isolateLeader() {
 	case 0:
 		g.add(oneOf(g, 0, g.brief()), length/2+g.upTo(length/2), Pause{leader})
 	case 1:
-		g.add(g.window(), oneOf(g, g.brief(), length), g.stop(leader))
+		g.restart(g.window(), oneOf(g, g.brief(), length), leader)
 	}
 	for _, c := range g.clients {
 		g.add(g.upTo(length), time.Millisecond, Kill{c})
@@ -107,7 +131,7 @@ func (g *generator) blackout() {
 		return
 	}
 	for _, h := range oneOf(g, g.storage, g.servers) {
-		g.add(0, g.brief(), g.powerOff(h))
+		g.powerCycle(0, g.brief(), h)
 	}
 }
 
@@ -120,7 +144,7 @@ func (g *generator) fallBehind() {
 	}
 	g.starve(length, []string{host})
 	if g.Chance(1, 2) {
-		g.add(length+oneOf(g, 0, g.window()), g.brief(), g.stop(oneOf(g, host, g.leader())))
+		g.restart(length+oneOf(g, 0, g.window()), g.brief(), oneOf(g, host, g.leader()))
 	}
 }
 
@@ -148,12 +172,12 @@ func (g *generator) starveThenCrash() {
 			if g.Chance(1, 2) {
 				g.add(at, 0, g.damage(others[i]))
 			}
-			g.add(at, g.brief(), g.stop(others[i]))
+			g.restart(at, g.brief(), others[i])
 			others = except(others, others[i])
 		}
 	}
 	for _, h := range others {
-		g.add(at, down, g.stop(h))
+		g.restart(at, down, h)
 	}
 	if g.Chance(3, 4) {
 		g.add(at, g.brief(), Kill{g.leader()})
@@ -173,24 +197,30 @@ func (g *generator) quorumLoss() {
 	}
 }
 
-// diskError makes a disk fail requests. A process that exits over it is
-// restarted, and a power cut may then show what the error left unsynced.
+// diskError makes a disk fail requests, or the same disk of all hosts of a role.
+// A process that exits over it is restarted, and a power cut may then show what
+// the error left unsynced.
 func (g *generator) diskError() {
-	host := g.storageHost()
-	disk, length, rate := oneOf(g, g.disksOf(host)...), g.window(), oneOf[Rate](g, 20_000, 200_000, Million)
-	errs := slices.DeleteFunc([]Action{
-		FailSync{disk, 1}, FailSync{disk, uint32(g.count(3))}, Disk{disk, DiskFaults{Full: true}},
-		Disk{disk, DiskFaults{EIOWrite: rate}}, Disk{disk, DiskFaults{EIORead: rate}}, Disk{disk, DiskFaults{MisdirectRead: rate / 5}},
-	}, func(a Action) bool { return !g.allows(a) })
-	if len(errs) == 0 {
-		return
-	}
-	g.add(0, length, oneOf(g, errs...))
-	g.add(length, 0, Boot{host})
-	if at := length + g.window(); g.Chance(2, 3) {
-		g.add(at, g.brief(), g.powerOff(host))
-	} else {
-		g.add(at, 0, Boot{host})
+	length, rate := g.window(), oneOf[Rate](g, 20_000, 200_000, Million)
+	fault := oneOf(g, DiskFaults{}, DiskFaults{}, DiskFaults{}, DiskFaults{Full: true}, DiskFaults{Full: true},
+		DiskFaults{EIOWrite: rate}, DiskFaults{EIORead: rate}, DiskFaults{MisdirectRead: rate / 5})
+	which, cut := g.Uint64(), oneOf(g, 0, g.upTo(length), length+g.octave(50*time.Microsecond, reconnectTime), length+g.window())
+	for _, h := range g.alike(g.storageHost()) {
+		disk, ok := g.nthDisk(h, which)
+		if !ok {
+			continue
+		}
+		if a := (Disk{disk, fault}); fault != (DiskFaults{}) && g.allows(a) {
+			g.add(0, length, a)
+		} else {
+			g.add(0, 0, FailSync{disk, 1})
+		}
+		g.add(length, 0, Boot{h})
+		if cut > 0 {
+			g.powerCycle(cut, g.brief(), h)
+		} else {
+			g.add(length+reconnectTime, 0, Boot{h})
+		}
 	}
 }
 
@@ -202,19 +232,52 @@ func (g *generator) damageDisk() {
 	}
 	g.add(0, 0, g.damage(host))
 	if g.Chance(1, 2) {
-		g.add(0, g.brief(), g.stop(host))
+		g.restart(0, g.brief(), host)
 	}
+}
+
+// degrade takes a follower, or as many members as a quorum can spare, away for the
+// whole run and returns its end. Nothing else fails, so full service is owed throughout.
+func (g *generator) degrade() time.Duration {
+	hosts := []string{oneOf(g, except(g.servers, g.leaders[0])...)}
+	if r := g.roleOf(hosts[0]); g.redundant(hosts[0]) && g.Chance(3, 4) {
+		hosts = g.shuffled(r.Hosts)[r.WriteQuorum:]
+	}
+	end := g.busy + silenceTime + g.outage()
+	for _, h := range hosts {
+		g.anchor = At(10*g.latency + g.upTo(g.busy/4))
+		g.starve(end, []string{h})
+	}
+	return end
+}
+
+// drawDetected adds the faults that the plan's variants detect, in the second half
+// of the operations, and returns when they end.
+func (g *generator) drawDetected() time.Duration {
+	g.budget.Claims = g.detected
+	for range 8 { // a claim may not cover the drawn target
+		g.anchor = OnMark(1+g.ops/2+g.N(1+g.ops/4), sim.MarkOperation, "")
+		if kinds := oneOf(g, g.detected...).Kinds; len(kinds) > 0 {
+			g.add(0, g.busy/2, g.action(oneOf(g, kinds...), g.anchor))
+		}
+	}
+	return 2 * g.busy
 }
 
 // drawBackground adds faults that are independent of the episodes: a slow disk
 // or bad links for much of the run, which widen races, and single faults of any kind.
 func (g *generator) drawBackground() {
-	g.anchor = At(oneOf(g, 0, g.upTo(g.active/2)))
-	if len(g.names.Disks) > 0 && g.Chance(1, 3) {
-		g.add(0, g.active, Disk{oneOf(g, g.names.Disks...), DiskFaults{Slow: g.factor()}})
+	g.anchor = At(oneOf(g, 0, g.upTo(g.busy/2)))
+	if g.subject = g.server(); g.Chance(1, 3) {
+		which, slow := g.Uint64(), DiskFaults{Slow: g.factor()}
+		for _, h := range oneOf(g, g.storage, g.alike(g.storageHost())) {
+			if disk, ok := g.nthDisk(h, which); ok {
+				g.add(0, g.active, Disk{disk, slow})
+			}
+		}
 	}
-	if len(g.servers) > 1 && g.Chance(1, 3) {
-		host, rate := g.server(), oneOf[Rate](g, 10_000, 50_000, 200_000)
+	if len(g.servers) > 1 && g.Chance(2, 5) {
+		host, rate := g.server(), oneOf[Rate](g, 10_000, 100_000, 300_000)
 		bad := oneOf(g, LinkFaults{Drop: rate}, LinkFaults{Dup: rate, Reorder: rate}, LinkFaults{Corrupt: rate},
 			LinkFaults{Delay: g.brief()}, LinkFaults{Delay: g.brief()})
 		for _, e := range g.links([]string{host}, g.peers(host)) {
@@ -227,106 +290,4 @@ func (g *generator) drawBackground() {
 			g.add(0, s.For, s.Action)
 		}
 	}
-}
-
-// stop draws a power cut or a kill of a host.
-func (g *generator) stop(host string) Action {
-	if stores := slices.Contains(g.storage, host) || g.machineOf(host) == ""; g.Chance(3, 4) == stores {
-		return g.powerOff(host)
-	}
-	return Kill{host}
-}
-
-// powerOff cuts the power of a host's machine, or of any if that is unknown.
-func (g *generator) powerOff(host string) Action {
-	if m := g.machineOf(host); m != "" {
-		return PowerOff{m}
-	}
-	return g.machine(KindPowerOff)
-}
-
-// starve keeps hosts from storing or applying writes, all by the same means.
-func (g *generator) starve(length time.Duration, hosts []string) {
-	how := g.N(5)
-	if how < 2 {
-		g.separate(length, except([]string{g.leader()}, hosts...), hosts)
-		return
-	}
-	for _, h := range hosts {
-		switch disks := g.disksOf(h); {
-		case how == 2:
-			g.add(0, length, Pause{h})
-		case how == 3 && len(disks) > 0:
-			g.add(0, length, Disk{oneOf(g, disks...), DiskFaults{Stall: true}})
-		default:
-			g.add(0, length, g.stop(h))
-		}
-	}
-}
-
-// separate loses or holds back the messages between two disjoint sets of hosts.
-func (g *generator) separate(length time.Duration, from, to []string) {
-	delay := oneOf(g, 0, 0, length, g.upTo(length))
-	for _, e := range g.links(from, to) {
-		if delay == 0 {
-			g.add(0, length, Cut{e})
-		} else {
-			g.add(0, length, Link{e, LinkFaults{Delay: delay}})
-		}
-	}
-}
-
-// links returns the links between two disjoint sets of hosts, in a drawn direction or both.
-func (g *generator) links(from, to []string) (ends []Ends) {
-	direction := g.N(5)
-	if direction == 0 {
-		from, to = to, from
-	}
-	for _, a := range from {
-		for _, b := range to {
-			ends = append(ends, Ends{From: HostEnd(a), To: HostEnd(b), Both: direction > 2})
-		}
-	}
-	return ends
-}
-
-// peers draws other hosts by whole roles, or the clients if there is no other server.
-func (g *generator) peers(host string) (peers []string) {
-	if len(g.servers) == 1 {
-		return g.clients
-	}
-	for len(peers) == 0 {
-		for _, r := range g.roles {
-			if g.Chance(1, 2) {
-				peers = append(peers, except(r.Hosts, host)...)
-			}
-		}
-	}
-	return peers
-}
-
-// storageHost returns the subject if it has a disk, and otherwise a host that has.
-func (g *generator) storageHost() string {
-	if len(g.storage) == 0 || slices.Contains(g.storage, g.subject) {
-		return g.subject
-	}
-	return oneOf(g, g.storage...)
-}
-
-func (g *generator) damageable(d DiskName) bool { return g.allows(Lose{d}) || g.allows(Rot{d, 1}) }
-
-// damage draws corruption or loss of a disk of a host; nil if the host has none,
-// or the plan damages another host's.
-func (g *generator) damage(host string) Action {
-	disks := slices.DeleteFunc(g.disksOf(host), func(d DiskName) bool { return !g.damageable(d) })
-	if g.damaged.Machine == "" && len(disks) > 0 {
-		g.damaged = oneOf(g, disks...)
-	}
-	if !slices.Contains(disks, g.damaged) {
-		return nil
-	}
-	if rot := (Rot{g.damaged, uint32(g.count(127))}); g.allows(rot) && g.Chance(3, 4) {
-		return rot
-	}
-	return Lose{g.damaged}
 }

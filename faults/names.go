@@ -42,7 +42,7 @@ func (p Plan) checkSteps(check func(Step) error) error {
 
 func (n Names) checkStep(s Step) error {
 	if s.Trigger.Kind == AfterMark {
-		if n.Marks != nil && !slices.Contains(IOMarks(), s.Trigger.Mark) {
+		if n.Marks != nil && !slices.Contains(BuiltinMarks(), s.Trigger.Mark) {
 			if err := known("mark", s.Trigger.Mark, n.Marks); err != nil {
 				return err
 			}

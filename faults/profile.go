@@ -57,7 +57,8 @@ type Timeout struct {
 type Variant struct {
 	Params, Config []KV
 	// Detects lists faults beyond the Budget that the design survives with these
-	// settings, because it detects them and fails the request.
+	// settings, because it detects them and fails the request. A plan with this
+	// variant has only these faults, after half of its operations.
 	Detects []Claim
 }
 

@@ -75,6 +75,16 @@ func (t *topology) disksOf(host string) []DiskName {
 	return slices.DeleteFunc(slices.Clone(t.names.Disks), func(d DiskName) bool { return d.Machine != machine })
 }
 
+func (t *topology) roleOf(server string) Role {
+	return t.roles[slices.IndexFunc(t.roles, func(r Role) bool { return slices.Contains(r.Hosts, server) })]
+}
+
+// redundant reports whether a server belongs to a quorum that can write without it.
+func (t *topology) redundant(server string) bool {
+	r := t.roleOf(server)
+	return 0 < r.WriteQuorum && r.WriteQuorum < len(r.Hosts)
+}
+
 // reaching returns the hosts that reach a mark.
 func (t *topology) reaching(mark string) []string {
 	hosts, longest := t.leaders, 0

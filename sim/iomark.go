@@ -1,16 +1,19 @@
 package sim
 
+import "tornpage/engine/host"
+
 // Marks that the world reaches on behalf of a process, so that a fault can be
 // triggered by the nth disk operation of an engine that has no marks of its
 // own. OnMark accepts them. They are not trace events, and Marks omits them.
 const (
-	MarkIOWrite  = "io.write"  // a write has taken effect and has not returned
-	MarkIOSync   = "io.sync"   // a file or directory is about to be synced
-	MarkIORename = "io.rename" // a rename has taken effect and is not synced
+	MarkIOWrite   = "io.write"         // a write has taken effect and has not returned
+	MarkIOSync    = "io.sync"          // a file or directory is about to be synced
+	MarkIORename  = "io.rename"        // a rename has taken effect and is not synced
+	MarkOperation = "client.operation" // a client has ended an operation; see CountOperation
 )
 
 // ioMarks counts disk operations. A field is nil until OnMark asks for it.
-type ioMarks struct{ write, sync, rename *marks }
+type ioMarks struct{ write, sync, rename, operation *marks }
 
 // counterOf returns the counter of a disk operation or of an engine's mark.
 func (w *World) counterOf(name string) *marks {
@@ -22,6 +25,8 @@ func (w *World) counterOf(name string) *marks {
 		k = &w.io.sync
 	case MarkIORename:
 		k = &w.io.rename
+	case MarkOperation:
+		k = &w.io.operation
 	default:
 		return w.markOf(name)
 	}
@@ -29,6 +34,14 @@ func (w *World) counterOf(name string) *marks {
 		*k = &marks{by: make([]uint64, len(w.procs))}
 	}
 	return *k
+}
+
+// CountOperation reaches MarkOperation, unless m is a real machine. Like any
+// mark, it does not return if a fault crashes the process there.
+func CountOperation(m host.Machine) {
+	if p, ok := m.(proc); ok {
+		p.markIO(p.w.io.operation)
+	}
 }
 
 // markIO counts a disk operation. It does not return if that crashes the process.

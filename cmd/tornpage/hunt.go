@@ -315,7 +315,10 @@ func (a *app) explain(ctx context.Context, sc experiments.Scenario, f *huntFlags
 		}
 		return err
 	}
-	m, err := sc.Measure(p, experiments.Options{})
+	m, err := sc.Measure(p, experiments.Options{Context: ctx})
+	if ctx.Err() != nil {
+		return a.explain(ctx, sc, f, x)
+	}
 	if err == nil {
 		x.file = a.save(f.out, m)
 		x.lines = m.Explain(x.file)

@@ -59,10 +59,9 @@ func (s *survey) take(ctx context.Context, p *process) ([]sample, error) {
 	return s.samples, s.err
 }
 
-// picker chooses the scenario for each seed of a blind trial. It ranks the
-// scenarios that run the edited package by how often they run the edited code
-// per simulated event, and divides the events among them by rank. It knows
-// nothing else about the bug, and does not depend on real time.
+// picker chooses the scenario for each seed of a blind trial, among those that
+// run the edited package. It knows nothing about the bug but where the edit is,
+// and does not depend on real time.
 type picker struct {
 	bug        zoo.Bug
 	candidates []*candidate
@@ -96,18 +95,23 @@ func (p *picker) record(c *candidate, events uint64, probes []string) {
 	c.credit += credits[p.bug.Reach(probes)]
 }
 
-// next returns the candidate that is furthest behind its share. The share of
-// rank r, from 0, is proportional to 1/(r+3)², so that the first few keep most
-// of the budget however many scenarios there are.
-func (p *picker) next() *candidate {
+// next returns the candidate that is furthest behind its share of the events. A
+// share is proportional to the workload's weight, to the mean credit, and to
+// 1/(r(r+1)) for the design of rank r by cost. So the cheapest design that runs
+// the code keeps half of the budget however many designs there are.
+func (p *picker) next() (best *candidate) {
 	cost := func(c *candidate) uint64 { return c.events * c.runs / c.credit }
 	slices.SortStableFunc(p.candidates, func(a, b *candidate) int { return cmp.Compare(cost(a), cost(b)) })
-	used := func(rank int) uint64 { return p.candidates[rank].spent * uint64((rank+3)*(rank+3)) }
-	best := 0
-	for rank := range p.candidates {
-		if used(rank) < used(best) {
-			best = rank
+	ranks, least := map[string]uint64{}, uint64(0)
+	for _, c := range p.candidates {
+		w := c.scenario.Workload()
+		ranks[w.Name]++
+		r := ranks[w.Name]
+		// A full run is about four times as long as the survey's.
+		used := (c.spent + 3*c.events) * r * (r + 1) * c.runs / c.credit / max(1, w.SearchWeight)
+		if best == nil || used < least {
+			best, least = c, used
 		}
 	}
-	return p.candidates[best]
+	return best
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"tornpage/engine/host"
+	"tornpage/sim"
 )
 
 // Client tracks one client's share of the workload across restarts of its
@@ -12,6 +13,7 @@ type Client struct {
 	Worker int    // from 1
 	Name   string // of its process
 	Ops    int    // its share of the plan's operations
+	marked int    // operations reported to the simulator
 
 	Done       int // operations so far
 	AfterQuiet int // operations committed since the faults ended
@@ -33,6 +35,10 @@ func NewClient(env *Env, worker int, name string, onFinish func()) *Client {
 func (c *Client) Next(m host.Machine, r *host.Rand) bool {
 	s := c.env.Settings
 	for !c.over() {
+		for c.marked < c.Done { // skipped ones too, so that shrinking does not move faults
+			c.marked++
+			sim.CountOperation(m)
+		}
 		*r = host.NewRand(host.RandKey(c.env.Plan.Seed, c.Name, 0, "operation", uint64(c.Done)))
 		if s.Think > 0 && r.Chance(1, 2) {
 			m.Sleep(time.Duration(r.N(uint64(s.Think))))

@@ -20,6 +20,11 @@ type Workload struct {
 	Settings    []Setting
 	// Params are the values that seeds draw for the plan's scenario line.
 	Params []faults.Dim
+	// Profile optionally tells the correlated strategy about further values and marks.
+	Profile faults.Profile
+	// SearchWeight is the workload's share of a blind search for a planted bug. The
+	// default, 1, suits a benchmark; workloads written to find bugs have more.
+	SearchWeight uint64
 	// Measured overrides the defaults of common settings in measured runs.
 	Measured []faults.KV
 	// RequiredMarks are added to the design's, and UnreachedMarks removed from them.

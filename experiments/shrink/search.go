@@ -139,6 +139,7 @@ func (s *search) carry(p faults.Plan) (*experiments.Measured, error) {
 	}
 	if s.interrupted() {
 		s.left = 0
+		return nil, context.Cause(s.ctx)
 	}
 	return m, err
 }

@@ -61,7 +61,7 @@ func Shrink(sc experiments.Scenario, p faults.Plan, opt Options) (*Result, error
 		var reuse sim.Reuse
 		defer reuse.Close()
 		s.run = func(p faults.Plan) (*experiments.Measured, error) {
-			return sc.Measure(p, experiments.Options{Checker: &checker, Reuse: &reuse, MaxEvents: s.bound})
+			return sc.Measure(p, experiments.Options{Checker: &checker, Reuse: &reuse, MaxEvents: s.bound, Context: opt.Context})
 		}
 	}
 	if err := s.begin(p); err != nil {

@@ -42,6 +42,7 @@ func Boot(env *scenario.Env, m host.Machine) {
 
 func targets(uses scenario.Features) scenario.Faults {
 	f := Faults("local", uses)
+	f.Profile = f.Profile.With(searchProfile(uses))
 	f.Target(scenario.WriterName, "wal", "data")
 	f.TargetClients()
 	f.Zones, f.Markers = []string{"a", "c"}, []string{scenario.WriterName}
@@ -54,6 +55,7 @@ func Faults(design string, uses scenario.Features) (f scenario.Faults) {
 	budget := faults.LocalBudget()
 	budget.Storage = design
 	f.Budget, f.Kinds = &budget, scenario.ConnectionFaults()
+	f.Profile = storageProfile()
 	f.Marks, f.RequiredMarks = crashMarks(uses), requiredMarks(uses)
 	f.Config = scenario.Dims(Settings(), scenario.Common("disk.sector", "disk.cache", "disk.profile"))
 	if uses.Has(scenario.Tables) {

@@ -102,6 +102,7 @@ func bothZones(env *scenario.Env, boot uint64) bool {
 
 func targets(uses scenario.Features) scenario.Faults {
 	f := localdesign.Faults("mirrored", uses)
+	f.Profile = f.Profile.With(searchProfile())
 	f.Budget.Claims = append(f.Budget.Claims, faults.Claim{Kinds: []faults.Kind{faults.KindLose}, AtOnce: 1})
 	f.Target(scenario.WriterName)
 	f.Target(standbyName)

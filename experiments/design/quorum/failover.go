@@ -130,6 +130,7 @@ func (f observedFollower) Stop(why error) { f.stop(why) }
 
 func failoverFaults(uses scenario.Features) scenario.Faults {
 	f := volumeFaults(uses, instanceAt(0), instanceAt(1), instanceAt(2), monitorName)
+	f.Profile = failoverProfile()
 	f.Aimed = strikeWriters
 	f.Config = append(f.Config, scenario.Dims(scenario.DeclareFields(readCluster))...)
 	f.Marks = append(f.Marks, "cluster.decided", "cluster.opened", "cluster.renamed", "cluster.missed")

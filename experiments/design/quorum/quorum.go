@@ -128,6 +128,7 @@ func (v *volume) bootReplica(m host.Machine) {
 
 func singleWriterFaults(uses scenario.Features) scenario.Faults {
 	f := volumeFaults(uses, scenario.WriterName, replicaName)
+	f.Profile = singleWriterProfile()
 	if uses.Has(scenario.Tables) {
 		f.Marks = slices.DeleteFunc(f.Marks, func(m string) bool { return m == "heap.pruned" })
 	} else {

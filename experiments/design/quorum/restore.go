@@ -101,6 +101,7 @@ func (l *restorer) nodes() []scenario.Node {
 
 func restoreFaults(uses scenario.Features) scenario.Faults {
 	f := singleWriterFaults(uses)
+	f.Profile = restoreProfile()
 	f.Target(storeName)
 	f.Markers = append(f.Markers, storeName)
 	f.Config = append(f.Config, scenario.Dims(scenario.DeclareFields(readBackup, readRestore))...)

@@ -73,6 +73,7 @@ func targets(uses scenario.Features, withReplica bool) (f scenario.Faults) {
 	budget := faults.LocalBudget()
 	budget.Storage = "remote"
 	f.Budget, f.Kinds, f.Zones = &budget, scenario.ConnectionFaults(), []string{"a", "b", "c"}
+	f.Profile = searchProfile()
 	f.Target(scenario.WriterName)
 	f.Target(logName, logName)
 	f.Target(pagesName)

@@ -61,6 +61,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 
 func targets(uses scenario.Features) scenario.Faults {
 	f := localdesign.Faults("streaming", uses)
+	f.Profile = f.Profile.With(searchProfile())
 	f.Target(firstName, "wal", "data")
 	f.Target(secondName, "wal", "data")
 	f.TargetClients()

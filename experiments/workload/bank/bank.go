@@ -37,6 +37,7 @@ func Workload() scenario.Workload {
 			return &bank{env.Settings}, nil
 		})
 	w.Settings = append(w.Settings, scenario.Common("value.bytes")...)
+	w.SearchWeight = 10
 	return w
 }
 

@@ -41,7 +41,8 @@ func Workload() scenario.Workload {
 	return scenario.Workload{
 		Name: "isolation", About: "short transactions that read, write and append to a few hot rows, checked for isolation anomalies",
 		Requires: scenario.Tables | scenario.RepeatableRead, AuditsPast: true,
-		Settings: scenario.Common("keys", "writes", "value.bytes"),
+		Settings:     scenario.Common("keys", "writes", "value.bytes"),
+		SearchWeight: 4,
 		Params: []faults.Dim{
 			{Key: "clients", Values: []string{"8", "4"}},
 			{Key: "keys", Values: []string{"24", "48", "8"}},

@@ -47,7 +47,8 @@ func Workload() scenario.Workload {
 	return scenario.Workload{
 		Name: "mixed", About: "upserts, compare-and-sets, range scans, deletes, savepoints and DDL on a table with several indexes",
 		Requires: scenario.Tables | scenario.RepeatableRead, AuditsPast: true,
-		Settings: scenario.Common("keys", "group", "writes", "deletes", "value.bytes"),
+		Settings:     scenario.Common("keys", "group", "writes", "deletes", "value.bytes"),
+		SearchWeight: 10,
 		Params: []faults.Dim{
 			{Key: "clients", Values: []string{"4", "2", "8"}},
 			{Key: "keys", Values: []string{"48", "96"}},

@@ -20,7 +20,8 @@ func Workload() scenario.Workload {
 	return scenario.Workload{
 		Name: "register", About: "gets, puts, compare-and-sets and multi-key transactions, with read views on a replica",
 		Requires: scenario.Keys, AuditsPast: true,
-		Settings: scenario.Common("keys", "group", "writes", "mix", "value.bytes", "value.fixed"),
+		Settings:     scenario.Common("keys", "group", "writes", "mix", "value.bytes", "value.fixed"),
+		SearchWeight: 32,
 		Params: []faults.Dim{
 			{Key: "clients", Values: []string{"4", "2", "8"}},
 			{Key: "keys", Values: []string{"48", "96"}},

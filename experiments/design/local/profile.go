@@ -1,0 +1,52 @@
+package local
+
+import (
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// storageProfile is the search profile of every design that runs engine/local.
+func storageProfile() faults.Profile {
+	return faults.Profile{
+		Transitions: []string{"recovery.begun", "recovery.redone", "recovery.done", "control.written"},
+		Config: []faults.Dim{
+			faults.Vary("checkpoint.records", "10", "20", "2000"),
+			faults.Vary("checkpoint.bytes", "32KiB", "256KiB"),
+			faults.Vary("checkpoint.time", "20ms", "200ms"),
+			faults.Vary("checksums", "off"),
+			faults.Vary("wal.segment", "256KiB"),
+			faults.Vary("redo.pages", "64"),
+		},
+	}
+}
+
+// searchProfile describes the design to the correlated strategy.
+func searchProfile(uses scenario.Features) faults.Profile {
+	atomicPages := faults.KV{Key: "disk.sector", Value: "8192"}
+	p := faults.Profile{
+		Roles:  []faults.Role{{Hosts: []string{"db"}, Leader: true}},
+		Config: []faults.Dim{faults.Vary("disk.profile", "sata-ssd"), faults.Vary("pool.lasting", "on")},
+		Variants: []faults.Variant{
+			{Config: []faults.KV{atomicPages, {Key: "fpw.toggle", Value: "10ms"}}},
+			{Config: []faults.KV{atomicPages, {Key: "fpw", Value: "off"}}},
+		},
+	}
+	if !uses.Has(scenario.Tables) {
+		p.Variants = append(p.Variants, misdirectedReads())
+	}
+	return p
+}
+
+// misdirectedReads has checksums detect reads from the wrong place. As in
+// PostgreSQL, a page of zeros passes for a new one, so the table is small enough
+// to have no holes by the time the faults begin.
+func misdirectedReads() faults.Variant {
+	return faults.Variant{
+		Params: []faults.KV{{Key: "keys", Value: "8"}, {Key: "group", Value: "4"}, {Key: "writes", Value: "80"}},
+		Config: []faults.KV{
+			{Key: "checksums", Value: "on"}, {Key: "zero-damaged", Value: "off"}, {Key: "pool.pages", Value: "4"},
+			{Key: "rows.per-page", Value: "1"}, {Key: "xid.batch", Value: "64"}, {Key: "checkpoint.records", Value: "40"},
+		},
+		Detects: []faults.Claim{{Kinds: []faults.Kind{faults.KindMisdirectRead}, On: []string{"db-m/data"}}},
+	}
+}

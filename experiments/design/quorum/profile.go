@@ -1,0 +1,59 @@
+package quorum
+
+import (
+	"time"
+
+	"tornpage/faults"
+)
+
+// volumeProfile is the search profile of a quorum volume that one of writers leads.
+func volumeProfile(writers ...string) faults.Profile {
+	return faults.Profile{
+		Latency: 2 * time.Millisecond,
+		Roles: []faults.Role{
+			{Hosts: writers, Leader: true, Marks: []string{
+				"quorum.took-over", "quorum.takeover-", "quorum.member-", "quorum.segment-moved", "quorum.replacement-failed",
+				"quorum.read-hedged", "quorum.read-again", "quorum.resent", "quorum.volume-grown", "quorum.found-more", "quorum.stopped",
+			}},
+			{Hosts: []string{"s1", "s2", "s3", "s4", "s5", "s6"}, WriteQuorum: 4, Marks: []string{"quorum.", "hotlog.", "blocks.", "backup."}},
+			{Hosts: []string{"replica"}, Marks: []string{"replica.", "quorum.replica-began", "quorum.stream-broken"}},
+		},
+		Timeouts: []faults.Timeout{
+			{Setting: "quorum.suspect"}, {Setting: "feedback.expiry"},
+			{Default: 10 * time.Millisecond}, // resending and gossip
+			{Default: 50 * time.Millisecond}, // a replica's heartbeat
+		},
+		Transitions: []string{
+			"quorum.promised", "quorum.installed", "quorum.took-over", "quorum.volume-grown", "quorum.filling",
+			"quorum.member-suspected", "quorum.member-filled", "quorum.member-replaced", "quorum.segment-moved",
+		},
+		Config: []faults.Dim{
+			faults.Vary("quorum.scrub", "50ms", "10s"), faults.Vary("quorum.suspect", "20ms", "1s"),
+			faults.Vary("quorum.spares", "3"), faults.Vary("feedback.every", "2ms"), faults.Vary("disk.profile", "sata-ssd"),
+		},
+	}
+}
+
+func singleWriterProfile() faults.Profile {
+	return volumeProfile("db").With(faults.Profile{
+		Config: []faults.Dim{faults.Vary("quorum.scheme", "full+tail", "full+tail", "3/4", "2/3", "3/3"), faults.Vary("quorum.nodes", "9", "12")},
+		Variants: []faults.Variant{ // membership changes all the time
+			{Config: []faults.KV{{Key: "quorum.spares", Value: "6"}, {Key: "quorum.move", Value: "5ms"}}},
+		},
+	})
+}
+
+func failoverProfile() faults.Profile {
+	return volumeProfile("db", "db2", "db3").With(faults.Profile{
+		Roles:       []faults.Role{{Hosts: []string{"monitor"}, Marks: []string{"cluster.decided", "cluster.renamed", "cluster.missed"}}},
+		Timeouts:    []faults.Timeout{{Setting: "cluster.lease"}, {Setting: "cluster.opening"}, {Setting: "cluster.ttl"}},
+		Transitions: []string{"cluster.decided", "cluster.opened", "cluster.renamed", "cluster.lease-awaited"},
+	})
+}
+
+func restoreProfile() faults.Profile {
+	return volumeProfile("db").With(faults.Profile{
+		Roles:    []faults.Role{{Hosts: []string{"store"}, Marks: []string{"objects.put", "objects.replaced", "objects.cleaned"}}},
+		Timeouts: []faults.Timeout{{Setting: "backup.every"}, {Setting: "backup.keep"}},
+	})
+}

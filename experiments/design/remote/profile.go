@@ -1,0 +1,26 @@
+package remote
+
+import (
+	"time"
+
+	"tornpage/faults"
+)
+
+// searchProfile describes the design to the correlated strategy.
+func searchProfile() faults.Profile {
+	return faults.Profile{
+		Latency: 2 * time.Millisecond,
+		Roles: []faults.Role{
+			{Hosts: []string{"db"}, Leader: true},
+			{Hosts: []string{"log"}, Marks: []string{"remote.log-synced", "remote.taken-over", "remote.tail-cut"}},
+			{Hosts: []string{"pages"}, Marks: []string{"remote.page-waited", "remote.folded", "remote.too-old", "remote.cut"}},
+			{Hosts: []string{"replica"}, Marks: []string{"replica."}},
+		},
+		Timeouts:    []faults.Timeout{{Setting: "feedback.expiry"}, {Default: 50 * time.Millisecond}}, // heartbeat
+		Transitions: []string{"remote.taken-over", "remote.took-over", "remote.reconnected", "remote.resumed"},
+		Config: []faults.Dim{
+			faults.Vary("remote.history", "1", "2KiB"), faults.Vary("remote.retry", "500us", "20ms"),
+			faults.Vary("disk.profile", "sata-ssd"), faults.Vary("pool.lasting", "on"), faults.Vary("feedback.every", "2ms"),
+		},
+	}
+}
