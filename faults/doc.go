@@ -15,8 +15,9 @@
 // # Reading route
 //
 // plan.go and action.go have the types; parse.go and print.go the text;
-// budget.go and claims.go say what a storage claims to tolerate; swarm.go makes
-// a plan from a seed; inject.go carries a plan out on a World (world.go). The
+// budget.go and claims.go say what a storage claims to tolerate; swarm.go and
+// correlated.go make a plan from a seed;
+// inject.go carries a plan out on a World (world.go). The
 // rapid generators are in plangen.
 //
 // # Grammar

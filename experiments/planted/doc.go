@@ -13,9 +13,10 @@
 // # Promises
 //
 //	H1  A score depends on source, bugs and trials alone, not on jobs or time;
-//	    but a run that says nothing for a minute is taken for a loop.
+//	    but a run that says nothing for a minute is taken for a loop, and
+//	    Scoring.CPU ends a trial by the speed of the machine.
 //	H2  Trials use disjoint ranges of seeds.
 //	H3  What is in the journal is of the same source and the same bug.
 //
-// Reading route: score.go, hunter.go, process.go, serve.go; build.go.
+// Reading route: score.go, hunter.go, blind.go, process.go, serve.go; build.go.
 package planted

@@ -26,7 +26,8 @@
 // "scenario", "config" and steps are written as in a plan; they are laid over
 // the plan that the scenario draws for each seed. A second scenario line begins
 // a second hunt, and seeds take the hunts in turn. Without any, the bug is
-// hunted in the scenarios that run the edited code. "required" says that every
+// hunted blind, in the scenarios that run the edited code (probe.go). New bugs
+// have no such hints. "required" says that every
 // go test hunts the bug; "seeds N" gives it another budget than 2,000.
 //
 // # How it is built
