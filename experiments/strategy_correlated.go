@@ -60,6 +60,9 @@ func (s Scenario) profile() faults.Profile {
 	own := s.Settings()
 	unused := func(d faults.Dim) bool { return indexSetting(own, d.Key) < 0 }
 	p.Params, p.Config = slices.DeleteFunc(p.Params, unused), slices.DeleteFunc(p.Config, unused)
+	p.Variants = slices.DeleteFunc(p.Variants, func(v faults.Variant) bool {
+		return slices.ContainsFunc(slices.Concat(v.Params, v.Config), func(kv faults.KV) bool { return indexSetting(own, kv.Key) < 0 })
+	})
 	p.RareMarks = append(p.RareMarks, s.otherMarks()...)
 	return p
 }

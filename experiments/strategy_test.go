@@ -15,9 +15,10 @@ import (
 // Whatever a strategy draws can run, stays within what the scenario claims, and
 // is the same again from its text.
 func TestStrategiesDrawGoodPlans(t *testing.T) {
-	for _, sc := range Scenarios() {
+	for i, sc := range Scenarios() {
 		for _, s := range Strategies() {
-			for seed := range testtier.Pick[uint64](3, 60) {
+			for seed := range testtier.Pick[uint64](4, 60) {
+				seed += 100 * uint64(i)
 				p := s.Plan(sc, seed)
 				text := faults.Print(p)
 				require.NoError(t, p.Check())

@@ -34,7 +34,7 @@ func Correlated(seed uint64, s Space, fixed ...string) Plan {
 	case len(g.servers) == 0 || n == 0: // load alone
 	case len(g.detected) > 0:
 		end = g.drawDetected()
-	case len(g.servers) > 1 && n <= 2:
+	case n <= 2 && len(g.dispensable()) > 0:
 		end = g.degrade()
 	default:
 		end = g.drawEpisodes()

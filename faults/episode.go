@@ -239,7 +239,7 @@ func (g *generator) damageDisk() {
 // degrade takes a follower, or as many members as a quorum can spare, away for the
 // whole run and returns its end. Nothing else fails, so full service is owed throughout.
 func (g *generator) degrade() time.Duration {
-	hosts := []string{oneOf(g, except(g.servers, g.leaders[0])...)}
+	hosts := []string{oneOf(g, g.dispensable()...)}
 	if r := g.roleOf(hosts[0]); g.redundant(hosts[0]) && g.Chance(3, 4) {
 		hosts = g.shuffled(r.Hosts)[r.WriteQuorum:]
 	}

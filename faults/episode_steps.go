@@ -72,7 +72,7 @@ func (g *generator) starve(length time.Duration, hosts []string) {
 
 // separate loses or holds back the messages between two disjoint sets of hosts.
 func (g *generator) separate(length time.Duration, from, to []string) {
-	delay := oneOf(g, 0, 0, length, g.upTo(length))
+	delay := min(oneOf(g, 0, 0, length, g.upTo(length)), maxFaultTime/2)
 	for _, e := range g.links(from, to) {
 		if delay == 0 {
 			g.add(0, length, Cut{e})

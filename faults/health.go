@@ -13,6 +13,7 @@ type Health struct {
 	under  func(End) []string
 	hub    string
 	spells map[string][]Spell
+	delays map[arrow]time.Duration
 }
 
 // Spell is a time in which a process suffered from something.
@@ -28,7 +29,7 @@ const Never = never
 // machine or a zone, and of a process itself. Where the hub cannot talk to others,
 // the others suffer: they are out of its reach.
 func NewHealth(w World, hub string, under func(End) []string) *Health {
-	return &Health{World: w, under: under, hub: hub, spells: map[string][]Spell{}}
+	return &Health{World: w, under: under, hub: hub, spells: map[string][]Spell{}, delays: map[arrow]time.Duration{}}
 }
 
 // Spells are those of a process, by when they began.
@@ -49,6 +50,11 @@ func (h *Health) suffer(processes []string, state string, on bool) {
 }
 
 func (h *Health) link(from, to End, state string, on bool) {
+	h.suffer(h.across(from, to), state+from.String()+" -> "+to.String(), on)
+}
+
+// across returns the processes that a fault of a link affects.
+func (h *Health) across(from, to End) []string {
 	a, b := h.under(from), h.under(to)
 	switch {
 	case slices.Contains(a, h.hub):
@@ -56,9 +62,7 @@ func (h *Health) link(from, to End, state string, on bool) {
 	case slices.Contains(b, h.hub):
 		b = nil
 	}
-	state += from.String() + " -> " + to.String()
-	h.suffer(a, state, on)
-	h.suffer(b, state, on)
+	return slices.Concat(a, b)
 }
 
 const isDown = "down"
@@ -105,6 +109,12 @@ func (h *Health) SetCut(from, to End, cut bool) {
 // SetLink implements World.
 func (h *Health) SetLink(from, to End, f LinkFaults) {
 	h.link(from, to, "link ", f != LinkFaults{})
+	if delay := h.delays[arrow{from, to}]; f.Delay < delay { // delayed messages are still in flight
+		for _, p := range h.across(from, to) {
+			h.spells[p] = append(h.spells[p], Spell{From: h.Now(), Until: h.Now() + delay})
+		}
+	}
+	h.delays[arrow{from, to}] = f.Delay
 	h.World.SetLink(from, to, f)
 }
 

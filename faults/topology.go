@@ -85,6 +85,11 @@ func (t *topology) redundant(server string) bool {
 	return 0 < r.WriteQuorum && r.WriteQuorum < len(r.Hosts)
 }
 
+// dispensable returns the servers that writes are not known to need.
+func (t *topology) dispensable() []string {
+	return slices.DeleteFunc(except(t.servers, t.leaders[0]), func(h string) bool { return t.roleOf(h).WriteQuorum > 0 && !t.redundant(h) })
+}
+
 // reaching returns the hosts that reach a mark.
 func (t *topology) reaching(mark string) []string {
 	hosts, longest := t.leaders, 0

@@ -73,17 +73,16 @@ type candidate struct {
 	spent        uint64 // events
 }
 
-// credits is what a run is worth by how close it came to the edit.
-var credits = [...]uint64{zoo.ReachedNothing: 1, zoo.ReachedPackage: 1, zoo.ReachedFile: 4, zoo.ReachedFunction: 64}
+// credits is what the survey's run is worth, by how close it came to the edit.
+// Later runs count only if they reach an edited function.
+var credits = [...]uint64{zoo.ReachedNothing: 1, zoo.ReachedPackage: 4, zoo.ReachedFile: 16, zoo.ReachedFunction: 64}
 
 func newPicker(b zoo.Bug, samples []sample) *picker {
 	reaches := func(s sample) bool { return b.Reach(s.probes) != zoo.ReachedNothing }
 	p, some := &picker{bug: b}, slices.ContainsFunc(samples, reaches)
 	for _, s := range samples {
 		if !some || reaches(s) {
-			c := &candidate{sample: s}
-			p.record(c, s.events, s.probes)
-			p.candidates = append(p.candidates, c)
+			p.candidates = append(p.candidates, &candidate{sample: s, runs: 1, credit: credits[b.Reach(s.probes)]})
 		}
 	}
 	return p
@@ -92,7 +91,9 @@ func newPicker(b zoo.Bug, samples []sample) *picker {
 func (p *picker) record(c *candidate, events uint64, probes []string) {
 	c.runs++
 	c.spent += events
-	c.credit += credits[p.bug.Reach(probes)]
+	if p.bug.Reach(probes) == zoo.ReachedFunction {
+		c.credit += credits[zoo.ReachedFunction]
+	}
 }
 
 // next returns the candidate that is furthest behind its share of the events. A
@@ -108,7 +109,7 @@ func (p *picker) next() (best *candidate) {
 		ranks[w.Name]++
 		r := ranks[w.Name]
 		// A full run is about four times as long as the survey's.
-		used := (c.spent + 3*c.events) * r * (r + 1) * c.runs / c.credit / max(1, w.SearchWeight)
+		used := (c.spent + 4*c.events) * r * (r + 1) * c.runs / c.credit / max(1, w.SearchWeight)
 		if best == nil || used < least {
 			best, least = c, used
 		}

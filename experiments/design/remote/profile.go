@@ -12,8 +12,8 @@ func searchProfile() faults.Profile {
 		Latency: 2 * time.Millisecond,
 		Roles: []faults.Role{
 			{Hosts: []string{"db"}, Leader: true},
-			{Hosts: []string{"log"}, Marks: []string{"remote.log-synced", "remote.taken-over", "remote.tail-cut"}},
-			{Hosts: []string{"pages"}, Marks: []string{"remote.page-waited", "remote.folded", "remote.too-old", "remote.cut"}},
+			{Hosts: []string{"log"}, WriteQuorum: 1, Marks: []string{"remote.log-synced", "remote.taken-over", "remote.tail-cut"}},
+			{Hosts: []string{"pages"}, WriteQuorum: 1, Marks: []string{"remote.page-waited", "remote.folded", "remote.too-old", "remote.cut"}},
 			{Hosts: []string{"replica"}, Marks: []string{"replica."}},
 		},
 		Timeouts:    []faults.Timeout{{Setting: "feedback.expiry"}, {Default: 50 * time.Millisecond}}, // heartbeat
