@@ -91,6 +91,7 @@ func computeProfile() faults.Profile {
 		Params: []faults.Dim{faults.Vary("writes", "20", "80", "90", "100")},
 		Config: []faults.Dim{
 			faults.Vary("pool.pages", "16", "24", "64"),
+			faults.Vary("value.bytes", "900"),
 			faults.Vary("value.fixed", "on"),
 			faults.Vary("xid.batch", "1", "1000", "3000", "20000"),
 			faults.Vary("status.cache", "1", "1024"),
@@ -115,7 +116,6 @@ func tablesProfile() faults.Profile {
 		Params:  []faults.Dim{faults.Vary("keys", "4", "8", "12", "24"), faults.Vary("deletes", "0", "3", "5")},
 		Config: []faults.Dim{
 			faults.Vary("pool.pages", "16", "32", "256"),
-			faults.Vary("value.bytes", "900"),
 			faults.Vary("heap.lines", "2", "64"),
 			faults.Vary("tree.items", "3", "3", "32"),
 			faults.Vary("vacuum.inserts", "1", "1000"),

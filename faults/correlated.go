@@ -25,8 +25,8 @@ func Correlated(seed uint64, s Space, fixed ...string) Plan {
 	}
 	g.drawSettings()
 	g.drawLoad()
-	g.drawVariants(fixed)
 	g.drawSchedule()
+	g.drawVariants(fixed)
 	g.estimateTimes()
 	g.stream("faults")
 	end := g.busy
@@ -41,6 +41,7 @@ func Correlated(seed uint64, s Space, fixed ...string) Plan {
 		g.active = end
 		g.drawBackground()
 	}
+	g.drawPatience()
 	steps := slices.DeleteFunc(g.plan.Steps, func(s Step) bool { return s.Trigger.Time >= end })
 	slices.SortStableFunc(steps, func(a, b Step) int {
 		return cmp.Or(cmp.Compare(a.Trigger.Kind, b.Trigger.Kind), cmp.Compare(a.Trigger.Time, b.Trigger.Time),

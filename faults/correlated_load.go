@@ -41,19 +41,31 @@ func (g *generator) drawLoad() {
 	think := oneOf[time.Duration](g, 0, 0, 1, 1, 2, 5, 5, 10, 10, 40) * time.Millisecond
 	ops := NewValues("", g.plan.Params).Int("ops", defaultOps, 1, 1<<30)
 	if clients >= 8 {
-		ops *= oneOf[int64](g, 1, 1, 1, 1, 1, 2, 2, 4)
+		fit := int64(maxFaultTime * parallelism / g.latency / 2) // end well before the faults do
+		ops = max(ops, min(fit, ops*oneOf[int64](g, 1, 1, 1, 1, 1, 2, 2, 4)))
 	} else if g.Chance(1, 8) { // idle: timers expire between operations
 		think, ops = 400*time.Millisecond, min(ops, int64(12*clients))
 	}
 	// Clients that time out merely because they queue would retry for ever.
 	timeout := max(oneOf(g, defaultTimeout, defaultTimeout, time.Second), min(8*time.Duration(clients)*g.latency, 4*time.Second))
-	// Patient clients expose hangs that a disconnect would end. Replicas rule them
-	// out: they may make a reader wait for a fraction of its timeout.
-	if len(g.servers) == 1 && g.Chance(1, 4) {
-		timeout = time.Minute
-	}
 	g.plan.Params = WithValues(g.plan.Params, KV{"clients", strconv.Itoa(clients)}, KV{"ops", strconv.FormatInt(ops, 10)},
 		KV{"think", FormatDuration(think)}, KV{"timeout", FormatDuration(timeout)})
+}
+
+// drawPatience sometimes makes clients wait for a minute, which exposes hangs
+// that a disconnect would end. It does not where a long wait is legitimate: a
+// link fault can leave a connection half-open, and a replica may hold a reader
+// for a fraction of its timeout.
+func (g *generator) drawPatience() {
+	for _, s := range g.plan.Steps {
+		switch s.Action.(type) {
+		case Cut, Link:
+			return
+		}
+	}
+	if len(g.servers) == 1 && g.Chance(1, 2) {
+		g.plan.Params = WithValues(g.plan.Params, KV{"timeout", FormatDuration(time.Minute)})
+	}
 }
 
 // drawVariants applies each variant to about one plan in six, or in twelve if

@@ -265,7 +265,8 @@ func (g *generator) drawDetected() time.Duration {
 }
 
 // drawBackground adds faults that are independent of the episodes: a slow disk
-// or bad links for much of the run, which widen races, and single faults of any kind.
+// or bad links for much of the run, which widen races; disk damage; and single
+// faults of any kind.
 func (g *generator) drawBackground() {
 	g.anchor = At(oneOf(g, 0, g.upTo(g.busy/2)))
 	if g.subject = g.server(); g.Chance(1, 3) {
@@ -282,6 +283,12 @@ func (g *generator) drawBackground() {
 			LinkFaults{Delay: g.brief()}, LinkFaults{Delay: g.brief()})
 		for _, e := range g.links([]string{host}, g.peers(host)) {
 			g.add(0, g.active, Link{e, bad})
+		}
+	}
+	if slices.ContainsFunc(g.names.Disks, g.damageable) && g.Chance(1, 3) {
+		for range 1 + g.N(3) {
+			g.anchor = OnMark(g.ops-g.N(g.ops), sim.MarkOperation, "")
+			g.damageDisk()
 		}
 	}
 	for range oneOf(g, 0, 0, 3, 8) {

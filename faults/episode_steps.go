@@ -131,7 +131,7 @@ func (g *generator) damage(host string) Action {
 	if !slices.Contains(disks, g.damaged) {
 		return nil
 	}
-	if rot := (Rot{g.damaged, oneOf[uint32](g, 1, 4, 16, 64, 128)}); g.allows(rot) && g.Chance(2, 3) {
+	if rot := (Rot{g.damaged, oneOf[uint32](g, 1, 4, 16, 64, 256)}); g.allows(rot) && g.Chance(3, 4) {
 		return rot
 	}
 	return Lose{g.damaged}

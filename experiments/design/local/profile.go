@@ -17,6 +17,9 @@ func storageProfile() faults.Profile {
 			faults.Vary("wal.segment", "256KiB"),
 			faults.Vary("redo.pages", "64"),
 		},
+		Variants: []faults.Variant{ // the WAL alone holds the changes for long
+			{Config: []faults.KV{{Key: "checkpoint.records", Value: "2000"}, {Key: "pool.pages", Value: "64"}}},
+		},
 	}
 }
 

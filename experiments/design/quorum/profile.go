@@ -48,6 +48,9 @@ func failoverProfile() faults.Profile {
 		Roles:       []faults.Role{{Hosts: []string{"monitor"}, Marks: []string{"cluster.decided", "cluster.renamed", "cluster.missed"}}},
 		Timeouts:    []faults.Timeout{{Setting: "cluster.lease"}, {Setting: "cluster.opening"}, {Setting: "cluster.ttl"}},
 		Transitions: []string{"cluster.decided", "cluster.opened", "cluster.renamed", "cluster.lease-awaited"},
+		Variants: []faults.Variant{ // mostly cached reads, which an instance can answer without storage
+			{Params: []faults.KV{{Key: "writes", Value: "10"}}, Config: []faults.KV{{Key: "pool.pages", Value: "256"}}},
+		},
 	})
 }
 
