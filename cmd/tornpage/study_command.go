@@ -185,7 +185,7 @@ func (a *app) runStudy(ctx context.Context, o *studyOptions, opt study.Options, 
 func (a *app) studyInterrupted(o *studyOptions, finished int, command string) error {
 	err := fmt.Errorf("interrupted after %d of %s", finished, plural(o.Runs(), "run"))
 	if o.resume == "" {
-		return unknown(err, "start again with: "+command)
+		return unknown(err, "to be able to continue next time, add --resume FILE")
 	}
 	return unknown(err, "finished runs are kept; continue with: "+command+" --resume "+quoted(o.resume))
 }

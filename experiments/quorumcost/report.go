@@ -33,7 +33,7 @@ func newReport(all cases) *compare.Report {
 	r.Charts = slices.DeleteFunc([]compare.Chart{
 		commits.chart("Network traffic by checkpoint distance", "seconds between checkpoints on mirrored volumes", traffic[0]),
 		commits.where(func(c *comparison) bool { return c.name == healthy || c.x == 0 && c.name != smallPool }).latencyChart(),
-		all.in(openGroup).chart("Recovery time", "seconds under load without a checkpoint, after the warm-up", openTime),
+		all.in(openGroup).chart("Recovery time", "seconds under load without a checkpoint", openTime),
 		all.in(failoverGroup).failoverChart(),
 		all.in(replicasGroup).chart("From durable to visible on a replica", "replicas", lagP50, lagP99),
 	}, func(c compare.Chart) bool { return len(c.Series) == 0 })

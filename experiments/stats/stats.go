@@ -63,8 +63,12 @@ func Difference(a, b []float64) Estimate {
 }
 
 // PercentChange estimates by how many percent a[i] exceeds b[i], from samples that
-// are paired by index. If any b[i] is 0 there is no estimate, and N is 0.
+// are paired by index. For positive samples it has the asymmetric interval of
+// Ratio. If any b[i] is 0 there is no estimate, and N is 0.
 func PercentChange(a, b []float64) Estimate {
+	if ratio := Ratio(a, b); ratio.N > 0 {
+		return ratio.Map(func(r float64) float64 { return 100 * (r - 1) })
+	}
 	changes := make([]float64, min(len(a), len(b)))
 	for i := range changes {
 		if b[i] == 0 {

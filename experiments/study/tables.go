@@ -64,6 +64,9 @@ func formatDifference(s Summary) string {
 	case !d.Excludes(0):
 		text = "~" + text
 	}
+	if d.High-d.Low > 10 && d.High-d.Median > 1.2*(d.Median-d.Low) {
+		return fmt.Sprintf("%s [%+.0f,%+.0f]", text, d.Low, d.High)
+	}
 	return text + " ±" + margin
 }
 

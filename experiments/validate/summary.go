@@ -76,7 +76,7 @@ func Page(all []Result, command func(Part) string) report.Page {
 	}
 	if len(all) == 1 && all[0].Study.Against != "" {
 		s := all[0].Study
-		p.Title, p.Lead = s.Title, "Both designs use the same workload, network and disks. Baseline: "+s.Against+"."
+		p.Title, p.Lead = s.Title, "All arms use the same workload, network and disks. Baseline: "+s.Against+"."
 		p.Foot = "The simulation is deterministic: the same command gives the same report."
 	}
 	if len(all) > 1 {
