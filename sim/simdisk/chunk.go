@@ -6,7 +6,6 @@ type chunk struct {
 	data   *[chunkSize]byte
 	shared bool // data belongs to an image too: copy before writing
 
-	blank bitmap // blocks of data known to be zeros (blank.go)
 	dirty bitmap // sectors that a sync must bring down
 	ghost bitmap // sectors that no sync will: visible in the cache alone
 	pend  [chunkSize / 512]int32
@@ -37,7 +36,7 @@ func (f *File) chunkAt(i uint32) *chunk {
 	}
 	c := f.chunks[i]
 	if c == nil {
-		c = &chunk{data: f.d.pool.chunks.take(), blank: bitmap{^uint64(0), ^uint64(0)}}
+		c = &chunk{data: f.d.pool.chunks.take()}
 		f.chunks[i] = c
 	} else if c.shared {
 		c.own()

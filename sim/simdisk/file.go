@@ -101,7 +101,7 @@ func (f *File) copyOut(b []byte, off int64) {
 		at := int(off & (chunkSize - 1))
 		n := min(chunkSize-at, len(b))
 		if c := f.peek(uint32(off >> chunkShift)); c != nil {
-			c.load(b[:n], at)
+			copy(b[:n], c.data[at:])
 		} else {
 			clear(b[:n])
 		}
@@ -172,7 +172,7 @@ func (f *File) writeChunk(c *chunk, index, at uint32, b []byte, h uint64) uint64
 	ghosts := c.ghost[0]|c.ghost[1] != 0
 	for len(b) > 0 {
 		m := min(compareAt, uint32(len(b)))
-		if !ghosts && (m == compareAt || int(m) > g.sector) && bytes.Equal(c.view(at, m), b[:m]) {
+		if !ghosts && (m == compareAt || int(m) > g.sector) && bytes.Equal(c.data[at:at+m], b[:m]) {
 			at += m
 			b = b[m:]
 			continue
@@ -181,12 +181,13 @@ func (f *File) writeChunk(c *chunk, index, at uint32, b []byte, h uint64) uint64
 		for same, found := false, false; len(b) > 0 && !(found && (same || g.sector > compareAt)); {
 			s := at >> g.shift
 			n := min((s+1)<<g.shift-at, uint32(len(b)))
-			same = bytes.Equal(c.view(at, n), b[:n]) && !(ghosts && c.ghost.has(s))
+			old := c.data[at : at+n]
+			same = bytes.Equal(old, b[:n]) && !(ghosts && c.ghost.has(s))
 			if !same {
 				found = true
 				sector := index<<g.chunkShift | s
 				f.mark(c, sector, f.version, int64(sector)<<g.shift >= f.size)
-				c.store(b[:n], at)
+				copy(old, b)
 				h = Digest(h+uint64(sector)*k1, b[:n])
 			}
 			at += n

@@ -83,7 +83,7 @@ func (f *File) keep(c *chunk, s uint32, from, until Version, zero bool) int32 {
 	v := p.newVersion()
 	p.versions[v] = version{from: from, until: until, zero: zero}
 	if !zero {
-		c.load(p.bytes(v), int(s<<f.d.geo.shift))
+		copy(p.bytes(v), c.data[s<<f.d.geo.shift:])
 	}
 	return v
 }
@@ -199,7 +199,7 @@ func (f *File) put(c *chunk, i, v int32) {
 	if p.versions[v].zero {
 		clear(b)
 	} else {
-		c.store(p.bytes(v), (sector&g.chunkMask)<<g.shift)
+		copy(b, p.bytes(v))
 	}
 	if past := f.size - int64(sector)<<g.shift; past < int64(g.sector) {
 		clear(b[max(past, 0):])

@@ -16,7 +16,7 @@ type pool struct {
 // slabVersions is how many versions share one allocation.
 const slabVersions = 64
 
-// chunks are free buffers, all zeros. All disks of a Memory share
+// chunks are free buffers, with old bytes in them. All disks of a Memory share
 // them: else each would keep as many as the largest that had its place before.
 type chunks struct {
 	free []*[chunkSize]byte
@@ -107,13 +107,13 @@ func (c *chunks) take() *[chunkSize]byte {
 	}
 	b := c.free[n-1]
 	c.free = c.free[:n-1]
+	clear(b[:])
 	return b
 }
 
 // give takes back a buffer that nobody else has.
-func (c *chunks) give(old *chunk) {
+func (c *chunks) give(b *[chunkSize]byte) {
 	if len(c.free) < maxFreeChunks {
-		old.wipe()
-		c.free = append(c.free, old.data)
+		c.free = append(c.free, b)
 	}
 }

@@ -73,7 +73,7 @@ func (f *File) trim() {
 func (f *File) release(c *chunk) {
 	f.d.cache.forget(c)
 	if !c.shared {
-		f.d.pool.chunks.give(c)
+		f.d.pool.chunks.give(c.data)
 	}
 	c.data = nil
 }

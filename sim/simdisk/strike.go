@@ -102,7 +102,6 @@ func (f *File) spoil(sector uint32, change func(b []byte)) {
 	}
 	if !d.cache.has(c, s>>g.pageShift) {
 		b := c.data[s<<g.shift:][:g.sector]
-		c.blank = bitmap{}
 		change(b)
 		if past := f.size - int64(sector)<<g.shift; past < int64(g.sector) {
 			clear(b[max(past, 0):])
