@@ -10,11 +10,13 @@ package tpcc
 import (
 	"math/bits"
 	"slices"
+	"time"
 
 	"tornpage/engine/host"
 	"tornpage/engine/row"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/internal/oltp"
+	"tornpage/faults"
 )
 
 // Workload returns the workload "tpcc".
@@ -25,6 +27,8 @@ func Workload() scenario.Workload {
 		About:    "TPC-C: five order-entry transactions, with the consistency conditions checked after every recovery",
 		Settings: slices.Concat(own, scenario.Common("rate")),
 		Params:   oltp.Params("100", own),
+		// Its transactions and initial load are long, so faults must be spread further.
+		Profile: faults.Profile{Latency: 15 * time.Millisecond},
 	}, func(env *scenario.Env) (*oltp.Suite, error) { return newSuite(readConfig(env.Values)), nil })
 }
 
