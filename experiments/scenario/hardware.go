@@ -37,6 +37,7 @@ func readDisk(v *Values) simdisk.Config {
 		CachePages: int(v.Config("disk.cache", "operating system page cache in pages; 0: unlimited").Draw("0", "32").Runtime().Int(0, 0, 1<<30)),
 		Profile:    calibration.Profile(),
 	}
+	c.ReadAheadPages = int(v.Config("disk.readahead", "read-ahead of sequential reads, merged into one request; 0: none").Runtime().Bytes(0, 0, 64<<20)+simdisk.PageSize-1) / simdisk.PageSize
 	name := v.Config("disk.profile", "disk latency and throughput; measured is the disk of the calibration").
 		Draw("fast", "nvme", "gp3").Measured(c.Profile.Name).Runtime().Choice("fast", append(simdisk.Profiles(), c.Profile.Name)...)
 	if profile, err := simdisk.ProfileByName(name); err == nil {

@@ -27,6 +27,9 @@ type Config struct {
 	Size       int64   // capacity in bytes; 0: unlimited
 	CachePages int     // capacity of the page cache in 8 KiB pages; 0: unlimited, nothing is evicted
 	Profile    Profile // performance; zero: ProfileByName("fast")
+
+	// ReadAheadPages is how many pages sequential reads fetch ahead, merged into one request; 0: none.
+	ReadAheadPages int
 }
 
 // Check reports what is wrong with the configuration.

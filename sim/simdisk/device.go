@@ -148,6 +148,9 @@ func (f *File) ReadDone(now, off int64, n int) int64 {
 		return d.dev.cached(now, 0)
 	}
 	n = int(min(int64(n), f.size-off))
+	if d.cfg.ReadAheadPages > 0 {
+		f.readAhead(now, off, off+int64(n))
+	}
 	var missed, runs int32
 	for at, end := off, off+int64(n); at < end; {
 		in := uint32(at & (chunkSize - 1))

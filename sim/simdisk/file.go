@@ -30,6 +30,8 @@ type File struct {
 	runs   int32 // runs of dirty pages
 	cut    bool  // truncated since the last sync
 
+	readEnd, aheadEnd int64 // where the last read and the last read-ahead ended
+
 	points []Version // cuts of syncs that have not ended
 
 	reads, writes, syncs uint64 // key the draws of faults
