@@ -21,6 +21,31 @@ type LoadSample struct {
 	From, To time.Duration
 	Waited   [host.WaitEvents]time.Duration // by wait event, over all tasks
 	Boots    uint64                         // boots of the process that began in it
+
+	further [host.AllWaitEvents - host.WaitEvents]time.Duration
+}
+
+func (s *LoadSample) slot(ev host.WaitEvent) *time.Duration {
+	if ev < host.WaitEvents {
+		return &s.Waited[ev]
+	}
+	return &s.further[ev-host.WaitEvents]
+}
+
+// Waits returns Waited together with the events from host.WaitEvents on.
+func (s *LoadSample) Waits() (all [host.AllWaitEvents]time.Duration) {
+	for ev := range host.AllWaitEvents {
+		all[ev] = *s.slot(ev)
+	}
+	return all
+}
+
+// Extend merges the following interval into s.
+func (s *LoadSample) Extend(next *LoadSample) {
+	s.To, s.Boots = next.To, s.Boots+next.Boots
+	for ev := range host.AllWaitEvents {
+		*s.slot(ev) += *next.slot(ev)
+	}
 }
 
 // Active is the average number of sessions that were at ev in the interval.
@@ -28,7 +53,7 @@ func (s *LoadSample) Active(ev host.WaitEvent) float64 {
 	if s.To <= s.From {
 		return 0
 	}
-	return float64(s.Waited[ev]) / float64(s.To-s.From)
+	return float64(*s.slot(ev)) / float64(s.To-s.From)
 }
 
 // Idle reports the wait events of tasks that have nothing to do: a connection
@@ -47,7 +72,7 @@ type sampler struct {
 	w    *sim.World
 	load Load
 	boot uint64
-	last [host.WaitEvents]time.Duration
+	last [host.AllWaitEvents]time.Duration
 	at   time.Duration
 }
 
@@ -88,7 +113,7 @@ func (s *sampler) sample(now time.Duration) {
 			continue
 		}
 		total := s.w.Waited(s.load.Process, host.WaitEvent(ev))
-		out.Waited[ev] = total - s.last[ev]
+		*out.slot(host.WaitEvent(ev)) = total - s.last[ev]
 		s.last[ev] = total
 	}
 	s.load.Samples = append(s.load.Samples, out)

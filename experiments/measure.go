@@ -200,10 +200,10 @@ func (m *meter) measureStep(to time.Duration) bool {
 }
 
 // sampleWaits returns what the writer's tasks waited for since the last call.
-func (m *meter) sampleWaits() (waited [host.WaitEvents]time.Duration) {
+func (m *meter) sampleWaits() (waited [host.AllWaitEvents]time.Duration) {
 	load := m.waits.end()
 	if len(load.Samples) > 0 {
-		waited, load.Samples = load.Samples[0].Waited, load.Samples[:0]
+		waited, load.Samples = load.Samples[0].Waits(), load.Samples[:0]
 	}
 	return waited
 }

@@ -42,7 +42,7 @@ type Measurement struct {
 	Recovery  time.Duration
 	Recovered bool
 
-	Waits      [host.WaitEvents]time.Duration // of the writer's tasks; see Idle
+	Waits      [host.AllWaitEvents]time.Duration // of the writer's tasks; see Idle
 	Series     []Interval
 	Counters   map[string]uint64 // the design's and workload's own
 	Histograms map[string]*hdrhistogram.Histogram

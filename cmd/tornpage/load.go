@@ -69,10 +69,7 @@ func joined(all []experiments.LoadSample, most int) (out []experiments.LoadSampl
 	for part := range slices.Chunk(all, n) {
 		s := part[0]
 		for _, more := range part[1:] {
-			s.To, s.Boots = more.To, s.Boots+more.Boots
-			for ev := range s.Waited {
-				s.Waited[ev] += more.Waited[ev]
-			}
+			s.Extend(&more)
 		}
 		out = append(out, s)
 	}
@@ -85,14 +82,14 @@ const loadColumns = 6
 // busiest are the wait events with the most time, without those of tasks that
 // have nothing to do.
 func busiest(samples []experiments.LoadSample) []host.WaitEvent {
-	var total [host.WaitEvents]time.Duration
+	var total [host.AllWaitEvents]time.Duration
 	for i := range samples {
-		for ev, d := range samples[i].Waited {
+		for ev, d := range samples[i].Waits() {
 			total[ev] += d
 		}
 	}
 	var events []host.WaitEvent
-	for ev := range host.WaitEvents {
+	for ev := range host.AllWaitEvents {
 		if total[ev] > 0 && !experiments.Idle(ev) {
 			events = append(events, ev)
 		}

@@ -141,8 +141,8 @@ func topWaits(samples []experiments.LoadSample, events []host.WaitEvent) compare
 	for i := range samples {
 		length += samples[i].To - samples[i].From
 		for _, ev := range events {
-			waited[ev] += samples[i].Waited[ev]
-			total += samples[i].Waited[ev]
+			waited[ev] += samples[i].Waits()[ev]
+			total += samples[i].Waits()[ev]
 		}
 	}
 	for _, ev := range events[:min(len(events), pageWaits)] {

@@ -39,14 +39,22 @@ const (
 	WaitRelation
 	WaitKey
 	WaitTransaction
-	// WaitEvents is the number of wait events.
+	// WaitEvents is the number of the events above. It sizes exported arrays, so
+	// it cannot grow; use AllWaitEvents.
 	WaitEvents
 )
 
-// Processes have room for the time of each.
-const _ = uint(coop.Events - WaitEvents)
+// Further wait events.
+const (
+	WaitFetch = WaitEvents + iota // for a chunk of a snapshot in object storage
+	// AllWaitEvents is the number of wait events.
+	AllWaitEvents
+)
 
-var waitNames = [WaitEvents]string{
+// Processes have room for the time of each.
+const _ = uint(coop.Events - AllWaitEvents)
+
+var waitNames = [AllWaitEvents]string{
 	"CPU", "Timeout:Sleep", "Client:Recv", "Net:Dial",
 	"IO:DataRead", "IO:DataWrite", "IO:DataSync",
 	"IO:WALRead", "IO:WALWrite", "IO:WALSync",
@@ -54,12 +62,12 @@ var waitNames = [WaitEvents]string{
 	"LWLock:WALInsert", "LWLock:WALBuffer", "Activity:WALWriter", "IPC:Durable", "IPC:CommitQueue",
 	"LWLock:BufferContent", "LWLock:BufferPin", "IPC:BufferIO", "Lock:Tuple", "IPC:Checkpoint",
 	"Net:PageServer", "Net:LogServer", "Activity:Work", "Net:Client", "IPC:Space",
-	"Lock:Relation", "Lock:Key", "Lock:Transaction",
+	"Lock:Relation", "Lock:Key", "Lock:Transaction", "IO:SnapshotFetch",
 }
 
 // EventName is the printed name of a wait event.
 func EventName(ev WaitEvent) string {
-	if ev < WaitEvents {
+	if ev < AllWaitEvents {
 		return waitNames[ev]
 	}
 	return "?"

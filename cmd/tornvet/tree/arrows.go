@@ -175,6 +175,11 @@ var arrows = []arrow{
 		why: "a volume is a disk at the end of a wire: it knows no files of anybody's",
 	},
 	{
+		from: "engine/volume/lazy",
+		may:  below("engine/objects"), never: oshost,
+		why: "a lazily loaded volume stores files and knows nothing of the database on it",
+	},
+	{
 		from: "engine/...",
 		may:  []string{"engine/..."}, never: oshost,
 		why: "the engine cannot tell whether its machine is simulated, who injects faults, or who checks",
