@@ -8,6 +8,7 @@ import (
 
 	"tornpage/experiments/design/doublewrite"
 	"tornpage/experiments/design/lake"
+	"tornpage/experiments/design/lazy"
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/design/mirrored"
 	"tornpage/experiments/design/quorum"
@@ -35,6 +36,7 @@ func Designs() []scenario.Design {
 		quorum.Design(),
 		quorum.Failover(),
 		quorum.Restore(),
+		lazy.Design(),
 		doublewrite.Design(),
 		lake.Design(),
 	}

@@ -44,7 +44,8 @@ type Scenario struct {
 	// steps, if any, stand in every plan in place of the swarm's.
 	steps []faults.Step
 	// aimed, if set, draws faults that stand in every plan beside the swarm's.
-	aimed func(seed uint64) []faults.Step
+	aimed       func(seed uint64) []faults.Step
+	alwaysAimed bool
 	// relational: the load has tables with indexes.
 	relational bool
 	// must are marks without which a set of runs has tested nothing.
@@ -110,7 +111,7 @@ func compose(name string, d scenario.Design, w scenario.Workload) (Scenario, err
 		f.Budget = &budget
 		f.Budget.Storage = d.Name
 	}
-	s.Budget, s.Space, s.aimed = *f.Budget, f.Space, f.Aimed
+	s.Budget, s.Space, s.aimed, s.alwaysAimed = *f.Budget, f.Space, f.Aimed, f.AlwaysAimed && f.Aimed != nil
 	s.Space.Scenario, s.Space.Horizon, s.Space.Quiet = name, time.Second+quietTail, quietTail
 	s.Space.Profile = f.Profile.With(w.Profile)
 	s.Space.Params = slices.Clone(w.Params)

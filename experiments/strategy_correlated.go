@@ -36,7 +36,11 @@ func (c Correlated) Plan(sc Scenario, seed uint64) faults.Plan {
 	}
 	space := sc.Space
 	space.Profile = sc.profile()
-	return faults.Correlated(seed, space, c.Fixed...)
+	p := faults.Correlated(seed, space, c.Fixed...)
+	if sc.alwaysAimed {
+		p.Steps = append(sc.aimed(seed), p.Steps...)
+	}
+	return p
 }
 
 // profile is the scenario's own profile with that of the compute layer.

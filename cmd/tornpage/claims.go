@@ -87,6 +87,7 @@ type claimJSON struct {
 	System    string            `json:"system"`
 	Claim     string            `json:"claim"`
 	Published float64           `json:"published"`
+	Range     [2]float64        `json:"range,omitzero"`
 	Measured  *float64          `json:"measured"`
 	Low       *float64          `json:"low"`
 	High      *float64          `json:"high"`
@@ -101,7 +102,7 @@ type claimJSON struct {
 func claimsJSON(results []claims.Result) map[string][]claimJSON {
 	all := []claimJSON{}
 	for _, r := range results {
-		j := claimJSON{Name: r.Name, System: r.System, Claim: r.Text, Published: r.Published, Unit: r.Unit,
+		j := claimJSON{Name: r.Name, System: r.System, Claim: r.Text, Published: r.Published, Range: r.Range, Unit: r.Unit,
 			Verdict: r.Verdict, Reason: r.Reason, Source: r.Source, Setup: r.Setup, Scaling: r.Scaling}
 		if m := r.Measured; m.N > 0 {
 			j.Measured, j.Low, j.High = &m.Median, &m.Low, &m.High
@@ -129,7 +130,9 @@ func (a *app) showClaims(results []claims.Result) error {
 		fmt.Fprintln(a.out)
 		figure := func(v float64) string { return study.FormatNumber(v) + " " + string(r.Unit) }
 		published, measured, interval := "-", "-", "-"
-		if r.Published != 0 || r.Measured.N > 0 {
+		if r.Range != [2]float64{} {
+			published = report.Number(r.Range[0]) + " to " + figure(r.Range[1])
+		} else if r.Published != 0 || r.Measured.N > 0 {
 			published = figure(r.Published)
 		}
 		if r.Measured.N > 0 {

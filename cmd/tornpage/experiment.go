@@ -16,6 +16,7 @@ type studyFlags struct {
 	short  bool
 	seed   uint64
 	only   []string
+	set    []string
 	resume string // a file; of validate, a directory
 	csv    string
 	html   string
@@ -57,10 +58,19 @@ workload, hardware and faults. Without NAME, lists the experiments.
 			if err != nil {
 				return usage(err, "try: tornpage experiment")
 			}
+			if s := &found[0].Study; len(f.set) > 0 {
+				if s.Configure == nil {
+					return usage(fmt.Errorf("experiment %s has no settings", s.Name), "to vary settings, see: tornpage study --help")
+				}
+				if *s, err = s.Configure(f.set); err != nil {
+					return usage(err, "for the settings, see: tornpage experiment "+args[0]+" --short")
+				}
+			}
 			return a.experiment(c.Context(), found[0], &f)
 		},
 	}
 	f.add(c)
+	c.Flags().StringArrayVar(&f.set, "set", nil, "change a parameter of lazy-restore with `KEY=VALUE`; repeatable")
 	c.Flags().StringArrayVar(&f.only, "only", nil, "run only cases whose name contains `TEXT`; repeatable")
 	c.Flags().StringVar(&f.resume, "resume", "", "save progress to `FILE` and resume from it")
 	return c
@@ -148,6 +158,9 @@ func (f *studyFlags) common() string {
 	s := ""
 	if f.short {
 		s += " --short"
+	}
+	for _, setting := range f.set {
+		s += " --set " + quoted(setting)
 	}
 	if f.seed != 1 {
 		s += fmt.Sprintf(" --seed %d", f.seed)

@@ -130,7 +130,7 @@ func (a *app) stopped(again, resume string, done int) *exit {
 // that have ended; err is about the journal.
 func (a *app) study(ctx context.Context, p validate.Part, f *studyFlags, resume string, only []string) (r validate.Result, done int, err error) {
 	job := compare.Job{Short: f.short, Seed: f.seed, Only: only}
-	if job.Journal, err = openJournal(resume, fmt.Sprintf("experiment %s, seed %d, short %t", p.Study.Name, f.seed, f.short)); err != nil {
+	if job.Journal, err = openJournal(resume, fmt.Sprintf("experiment %s, seed %d, short %t, settings %q", p.Study.Name, f.seed, f.short, f.set)); err != nil {
 		return r, 0, err
 	}
 	bar := &casesBar{a: a, what: p.Study.Name}

@@ -12,6 +12,8 @@ type Claim struct {
 	Scaling   string // what the study runs instead
 	Published float64
 	Unit      ClaimUnit
+	// Range, if set, is the interval that matches, and Published its midpoint.
+	Range [2]float64
 	// Explanation says what the figure depends on, or why ours differs. Optional.
 	Explanation string
 	// NotTestable, if set, says why the testbed cannot measure the figure.

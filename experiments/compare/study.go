@@ -25,6 +25,8 @@ type Study struct {
 	Compares, UsefulFor string
 	// Claims are the published figures that Run tests; see Report.Claims.
 	Claims []Claim
+	// Configure, if set, returns the study with KEY=VALUE settings applied.
+	Configure func(settings []string) (Study, error)
 }
 
 // Job says how a study is to run.

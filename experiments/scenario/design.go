@@ -72,6 +72,8 @@ type Faults struct {
 	RequiredMarks []string
 	// Aimed optionally draws steps that every plan has besides the random ones.
 	Aimed func(seed uint64) []faults.Step
+	// AlwaysAimed adds them also under a strategy that aims its own faults.
+	AlwaysAimed bool
 }
 
 // Target adds a server, its machine and its disks to the fault targets.

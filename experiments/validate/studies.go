@@ -4,6 +4,7 @@ import (
 	"tornpage/experiments/compare"
 	"tornpage/experiments/groupcommit"
 	"tornpage/experiments/hostdisk"
+	"tornpage/experiments/internal/lazyrestore"
 	"tornpage/experiments/internal/oltpwal"
 	"tornpage/experiments/quorumcost"
 	"tornpage/experiments/recovery"
@@ -19,6 +20,7 @@ func paired() []compare.Study {
 	return []compare.Study{
 		fpw.Study(), lakebase.Study(),
 		quorumcost.Study(),
+		lazyrestore.Study(),
 	}
 }
 

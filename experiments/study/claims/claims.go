@@ -50,6 +50,10 @@ func Evaluate(c compare.Claim, measured stats.Estimate) Result {
 	relative = relative && published != 0
 	r := Result{Claim: c, Measured: measured, Verdict: NotReproduced}
 	switch {
+	case c.Range != [2]float64{}:
+		if r.Reason = "Outside the range."; c.Range[0] <= measured.Median && measured.Median <= c.Range[1] {
+			r.Verdict, r.Reason = Matches, "Within the range."
+		}
 	case relative && (effect == 0 || measured.N > 1 && !measured.Excludes(noEffect)):
 		r.Reason = "The 95% interval includes no effect."
 	case relative && effect*published < 0:
