@@ -30,10 +30,10 @@ type figure struct {
 const followsFromDuration = "Follows from the fitted scan duration."
 
 var figures = []figure{
-	{"progress-idle", "Without warm-up, progress follows the published table (largest gap)", 0, 3, "points",
+	{"progress-idle", "Without warm-up, progress follows the published table (largest gap; 3 points is our target)", 0, 3, "points",
 		"Fitted to minutes 20 and 440 and to the 15-minute steps; the other rows are predicted.",
 		func(idle, _ outcome) float64 { return largestGap(idle, none) }},
-	{"progress-scanned", "With ten table scans, progress follows the published table (largest gap)", 0, 3, "points",
+	{"progress-scanned", "With ten table scans, progress follows the published table (largest gap; 3 points is our target)", 0, 3, "points",
 		"Predicted from the idle instance, the table size and the scan duration.",
 		func(_, s outcome) float64 { return largestGap(s, tables) }},
 	{"scan-duration", "The first scan of all tables takes 110 minutes", 110, 110, "min", "Fitted, by the number of concurrent fetches.",
