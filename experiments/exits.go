@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"tornpage/checkers"
+	"tornpage/engine"
 	"tornpage/engine/host"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -72,7 +73,7 @@ func (x *run) explained(exit checkers.Exit) bool {
 	}
 	machine := x.w.MachineOf(exit.Host)
 	for _, name := range x.w.Disks(machine) {
-		if d, err := x.w.Disk(machine, name); err == nil && diskExplains(d, among(host.ErrIO, host.ErrNoSpace)) {
+		if d, err := x.w.Disk(machine, name); err == nil && diskExplains(d, among(host.ErrIO, host.ErrNoSpace, engine.ErrFull)) {
 			return true
 		}
 	}

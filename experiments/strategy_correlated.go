@@ -127,7 +127,10 @@ func tablesProfile() faults.Profile {
 		},
 		Variants: []faults.Variant{
 			{Config: []faults.KV{{Key: "vacuum.nap", Value: "2ms"}, {Key: "vacuum.threshold", Value: "1"}, {Key: "vacuum.inserts", Value: "1"}}},
-			{Config: []faults.KV{{Key: "vacuum.nap", Value: "1s"}, {Key: "vacuum.numbers", Value: "postgres"}}},
+			{ // Each VACUUM may then wait 5 s for its truncation lock, so clients must time out.
+				Params: []faults.KV{{Key: "clients", Value: "8"}, {Key: "timeout", Value: "1500ms"}},
+				Config: []faults.KV{{Key: "vacuum.nap", Value: "1s"}, {Key: "vacuum.numbers", Value: "postgres"}},
+			},
 		},
 	}
 }

@@ -57,7 +57,8 @@ type generator struct {
 	topology
 	plan     Plan
 	budget   Budget
-	detected []Claim // by the drawn variants
+	detected []Claim  // by the drawn variants
+	taken    []string // settings that the caller or a variant has decided
 	timeouts []time.Duration
 	latency  time.Duration // estimated time of one operation
 	busy     time.Duration // estimated time that the clients need without faults

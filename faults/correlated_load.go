@@ -63,7 +63,7 @@ func (g *generator) drawPatience() {
 			return
 		}
 	}
-	if len(g.servers) == 1 && g.Chance(1, 2) {
+	if len(g.servers) == 1 && !slices.Contains(g.taken, "timeout") && g.Chance(1, 2) {
 		g.plan.Params = WithValues(g.plan.Params, KV{"timeout", FormatDuration(time.Minute)})
 	}
 }
@@ -72,14 +72,14 @@ func (g *generator) drawPatience() {
 // it replaces the episodes.
 func (g *generator) drawVariants(fixed []string) {
 	g.stream("variants")
-	taken := slices.Clone(fixed)
+	g.taken = slices.Clone(fixed)
 	for _, v := range g.space.Profile.Variants {
 		settings := slices.Concat(v.Params, v.Config)
-		if !g.Chance(1, 6) || len(v.Detects) > 0 && g.Chance(1, 2) || slices.ContainsFunc(settings, func(kv KV) bool { return slices.Contains(taken, kv.Key) }) {
+		if !g.Chance(1, 6) || len(v.Detects) > 0 && g.Chance(1, 2) || slices.ContainsFunc(settings, func(kv KV) bool { return slices.Contains(g.taken, kv.Key) }) {
 			continue
 		}
 		for _, kv := range settings {
-			taken = append(taken, kv.Key)
+			g.taken = append(g.taken, kv.Key)
 		}
 		g.plan.Params, g.plan.Config = WithValues(g.plan.Params, v.Params...), WithValues(g.plan.Config, v.Config...)
 		g.detected = append(g.detected, v.Detects...)
