@@ -106,6 +106,23 @@ func (r *Result) armChart(title, unit string, estimate func(*Arm) stats.Estimate
 	return c
 }
 
+// smooth, if on, averages the rates of neighbouring samples. Without faults to
+// resolve, the full resolution shows only noise.
+func smooth(series []Sample, on bool) (smoothed []Sample) {
+	if !on {
+		return series
+	}
+	for group := range slices.Chunk(series, 5) {
+		var mean Sample
+		for _, s := range group {
+			n := float64(len(group))
+			mean.Time, mean.Throughput, mean.WALRate = mean.Time+s.Time/n, mean.Throughput+s.Throughput/n, mean.WALRate+s.WALRate/n
+		}
+		smoothed = append(smoothed, mean)
+	}
+	return smoothed
+}
+
 // timeChart plots the first point of each arm over time.
 func (r *Result) timeChart(title, unit string, log bool, value func(Sample) float64) compare.Chart {
 	c := compare.Chart{Title: title + " over time, first seed", X: "seconds since the start of the window", Y: unit, ZeroY: true, LogY: log}
@@ -115,7 +132,7 @@ func (r *Result) timeChart(title, unit string, log bool, value func(Sample) floa
 	for _, a := range r.Arms[:min(len(r.Arms), maxTimeSeries)] {
 		series := compare.Series{Name: a.Name, Line: !log} // a latency line would bridge outages
 		for _, p := range a.Points[:min(len(a.Points), 1)] {
-			for _, s := range p.Series {
+			for _, s := range smooth(p.Series, !log && len(a.plan.Steps) == 0) {
 				if !log || value(s) > 0 {
 					series.Points = append(series.Points, [2]float64{s.Time, value(s)})
 				}
