@@ -49,7 +49,10 @@ func (e *Engine) autovacuum() {
 			}
 			seen[name] = true
 			e.m.Mark("vacuum.automatic")
-			if _, err := t.Vacuum(); err != nil && e.failed == nil {
+			if _, err := t.AutoVacuum(); errors.Is(err, table.ErrVacuumCancelled) {
+				e.m.Mark("vacuum.cancelled")
+				seen[name] = false // the next round tries again
+			} else if err != nil && e.failed == nil {
 				e.autoFailed(name, err)
 			}
 		}

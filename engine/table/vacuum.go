@@ -1,6 +1,9 @@
 package table
 
 import (
+	"errors"
+	"time"
+
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/txn"
@@ -12,7 +15,17 @@ type vacuumer struct {
 	turn  *host.Latch // one vacuum of the table at a time
 	owner *txn.Owner
 	vac   *vacuum.Vacuum
+
+	automatic bool          // the running vacuum is an autovacuum
+	cancelAt  time.Duration // when it gives way to a waiting statement; 0: none waits
 }
+
+// ErrVacuumCancelled ends an autovacuum that has kept a statement waiting.
+var ErrVacuumCancelled = errors.New("autovacuum cancelled: a statement waits for the table lock")
+
+// autovacuumGrace is how long an autovacuum may block a statement. PostgreSQL cancels
+// it after deadlock_timeout.
+const autovacuumGrace = time.Second
 
 func (t *Table) newVacuum() vacuumer {
 	v := vacuumer{
@@ -27,16 +40,34 @@ func (t *Table) newVacuum() vacuumer {
 		},
 		Unlock: func() { t.env.Locks.Release(v.owner, id, txn.AccessExclusive) },
 		Wanted: func() bool { return t.env.Locks.Wanted(id) },
-	}}, t.cfg.Vacuum)
+	}, Interrupt: t.interruptVacuum}, t.cfg.Vacuum)
 	return v
 }
 
 // Vacuum vacuums the table and its indexes. Another vacuum, or the creation of
 // an index, waits for it; reading and writing go on.
-func (t *Table) Vacuum() (vacuum.Stats, error) {
+func (t *Table) Vacuum() (vacuum.Stats, error) { return t.runVacuum(false) }
+
+// AutoVacuum is Vacuum that may end early with ErrVacuumCancelled.
+func (t *Table) AutoVacuum() (vacuum.Stats, error) { return t.runVacuum(true) }
+
+func (t *Table) interruptVacuum() error {
+	switch v := &t.vacuumer; {
+	case !v.automatic || !t.env.Locks.Wanted(txn.TableLock(t.rel)):
+		v.cancelAt = 0
+	case v.cancelAt == 0:
+		v.cancelAt = t.m.Now() + autovacuumGrace
+	case t.m.Now() >= v.cancelAt:
+		return ErrVacuumCancelled
+	}
+	return nil
+}
+
+func (t *Table) runVacuum(automatic bool) (vacuum.Stats, error) {
 	v := &t.vacuumer
 	v.turn.Lock()
 	defer v.turn.Unlock()
+	v.automatic, v.cancelAt = automatic, 0
 	if err := t.env.Locks.Acquire(v.owner, txn.TableLock(t.rel), txn.ShareUpdateExclusive); err != nil {
 		return vacuum.Stats{}, err
 	}

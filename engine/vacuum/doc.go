@@ -71,6 +71,7 @@
 // pure; the task that asks and runs belongs to compute. As counters do not
 // survive a boot, a table that is only read after it gets no vacuum, and the
 // free-space map of one that is only deleted from a little fills with its next.
+// An autovacuum that blocks a statement for a second is cancelled (Table.Interrupt).
 //
 // # Not promised
 //

@@ -5,6 +5,9 @@ import "tornpage/engine/page"
 // scan is the first pass: over the blocks below n.
 func (v *Vacuum) scan(n uint32) error {
 	for b := uint32(0); b < n; b++ {
+		if err := v.table.Interrupt(); err != nil {
+			return err
+		}
 		next, err := v.skip(b, n)
 		if err != nil {
 			return err

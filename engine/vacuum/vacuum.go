@@ -46,6 +46,10 @@ type Table struct {
 	Lock  Lock          // Try nil: the tail is never cut
 	Lines int           // line pointers that a page may have (heap's LinesPerPage); 0: 291
 	Hints heap.HintRule // as the table's heap has it
+
+	// Interrupt, if set, is called before each block of the heap scan and each pass
+	// over the indexes. An error ends the vacuum. It must not block.
+	Interrupt func() error
 }
 
 // Stats counts what one vacuum did.
@@ -100,6 +104,9 @@ type Vacuum struct {
 // New makes the vacuum of a table.
 func New(pg *pager.Pager, t Table, cfg Config) *Vacuum {
 	t.Lines = orDefault(t.Lines, page.MaxHeapTuples)
+	if t.Interrupt == nil {
+		t.Interrupt = func() error { return nil }
+	}
 	return &Vacuum{pg: pg, m: pg.Machine(), table: t, cfg: cfg.withDefaults()}
 }
 
@@ -155,6 +162,9 @@ func (v *Vacuum) bypass() bool {
 // round removes the entries of the dead line pointers from all indexes, then
 // gives the line pointers up (rule V1).
 func (v *Vacuum) round() error {
+	if err := v.table.Interrupt(); err != nil {
+		return err
+	}
 	v.stats.Rounds++
 	if v.stats.Rounds > 1 {
 		v.m.Mark("vacuum.another-round")
