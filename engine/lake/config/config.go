@@ -84,8 +84,12 @@ type Events struct {
 	SafekeeperCommitted func(node string, timeline TimelineID, from wal.LSN, records []byte)
 	// PageServed reports a GetPage request and the deltas replayed for it.
 	PageServed func(timeline TimelineID, id page.ID, deltas int)
-	// LayerUploaded reports the size of a layer file.
-	LayerUploaded func(bytes int)
+	// LayerUploaded reports that an object of a layer file has been stored.
+	LayerUploaded func(key string, bytes int)
+	// IndexChanged reports the layer objects of an index that a shard has loaded or uploaded.
+	IndexChanged func(shard uint32, generation uint64, keys []string)
+	// ObjectDeleted reports that a shard has deleted an object.
+	ObjectDeleted func(shard uint32, key string)
 	// LeaseGranted reports that history from lsn on is retained for a holder.
 	LeaseGranted func(timeline TimelineID, holder uint64, lsn wal.LSN)
 	// CutoffChosen reports the GC cutoff that the controller is about to store.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"maps"
+	"slices"
 	"time"
 
 	"tornpage/engine"
@@ -39,20 +40,71 @@ func (b *brancher) newCompute(m host.Machine, t *timeline) *branchCompute {
 }
 
 // runCompute starts a compute, cold or prewarmed, and writes until it is fenced,
-// suspends or stops abruptly.
+// suspends, or stops with WAL that has reached a single zone.
 func (b *brancher) runCompute(m host.Machine, r *host.Rand, t *timeline) {
-	c := b.newCompute(m, t)
-	ok := c.open(r.Chance(1, 3))
-	for n, pause := r.N(40), r.N(uint64(b.branchEvery)/8+1); ok && n > 0; n-- {
-		ok = c.step(r)
+	network, zone := &partitionedMachine{Machine: m}, int(r.N(3))
+	if r.Chance(2, 3) {
+		network.cutOff(b.cfg.Safekeepers, zone)
+	}
+	c := b.newCompute(network, t)
+	defer c.writer.Stop(errAbandoned)
+	if !c.open(network.unreachable == nil && r.Chance(1, 2)) {
+		return
+	}
+	for n, pause := r.N(2+r.N(30)), r.N(uint64(b.branchEvery)/16+1); n > 0; n-- {
+		if !c.step(r) {
+			return
+		}
 		m.Sleep(time.Duration(r.N(pause + 1)))
 	}
-	if ok && r.Chance(1, 2) {
+	// A writer has no lease, so its reads in the past race with GC.
+	id, at, p := pick(r, t.pages), min(b.pickLSN(r, t), c.lastLSN), new(page.Page)
+	c.check.checkRead(t, id, at, p, c.writer.ReadPage(id, at, at, p))
+	if r.Chance(1, 3) {
 		if end, err := c.writer.Suspend(); c.succeeded(err) {
-			b.readAt(m, t, end, t.pages, 0)
+			m.Go("read in the past", func() { b.readAt(m, t, end, t.pages, 0) })
 		}
+		return
 	}
-	c.writer.Stop(engine.ErrStopped)
+	network.cutOff(b.cfg.Safekeepers, zone)
+	network.cutOff(b.cfg.Safekeepers, zone+1)
+	m.After(2*time.Millisecond, func() { c.writer.Stop(errAbandoned) })
+	for n := 1 + r.N(8); n > 0 && c.write(r, id, nil); {
+		n--
+	}
+	c.succeeded(c.writer.WaitDurable(c.lastLSN))
+}
+
+// errAbandoned stops a compute on purpose.
+var errAbandoned = errors.New("the compute was abandoned")
+
+// partitionedMachine drops one compute's messages to some safekeepers. A plan's
+// faults apply to whole hosts, and rarely change as often as these computes do.
+type partitionedMachine struct {
+	host.Machine
+	unreachable []host.Addr
+}
+
+func (m *partitionedMachine) cutOff(safekeepers []string, zone int) {
+	for i := zone % len(zones); i < len(safekeepers); i += len(zones) {
+		m.unreachable = append(m.unreachable, m.Lookup(safekeepers[i]))
+	}
+}
+
+func (m *partitionedMachine) Dial(to host.Addr, port host.Port) (host.Conn, error) {
+	conn, err := m.Machine.Dial(to, port)
+	return partitionedConn{conn, m}, err
+}
+
+type partitionedConn struct {
+	host.Conn
+	machine *partitionedMachine
+}
+
+func (c partitionedConn) Send(b []byte) {
+	if !slices.Contains(c.machine.unreachable, c.Peer()) {
+		c.Conn.Send(b)
+	}
 }
 
 func (c *branchCompute) succeeded(err error) bool {
@@ -97,8 +149,17 @@ func (c *branchCompute) step(r *host.Rand) bool {
 	} else if err = c.writer.ReadPage(id, c.lastLSN, 0, p); !c.check.checkRead(c.timeline, id, c.lastLSN, p, err) {
 		return false
 	}
-	wal.Generic(&c.mtr, 0)
 	if err != nil || p.IsZero() {
+		p = nil
+	}
+	return c.write(r, id, p)
+}
+
+// write changes a page, or initializes it if p is nil.
+func (c *branchCompute) write(r *host.Rand, id page.ID, p *page.Page) bool {
+	wal.Generic(&c.mtr, 0)
+	if p == nil {
+		p = new(page.Page)
 		p.Init(0)
 		wal.GenericInit(&c.mtr, 0, id, p)
 	} else {

@@ -41,13 +41,18 @@ func (b *brancher) boot(m host.Machine) {
 		case branches < maxBranches && r.Chance(1, uint64(1+4*branches)):
 			b.createBranch(admin, &r, t)
 		case t.parent == nil || r.Chance(1, 4):
+			m.Go("replica start", func() { b.startReplica(m) })
 			at, pages := b.pickLSN(&r, t), append(b.pickPages(&r), t.pages...)
 			m.Go("read in the past", func() { b.readAt(m, t, at, pages, time.Duration(r.N(uint64(b.cfg.Lease)/8))) })
 		case r.Chance(1, 8):
 			b.deleteBranch(admin, t)
 		default:
 			for range 1 + r.N(4)/3 {
-				m.Go("branch compute", func() { b.runCompute(m, &r, t) })
+				m.Go("branch compute", func() {
+					for n := 1 + r.N(4); n > 0 && !b.env.Quiet(); n-- {
+						b.runCompute(m, &r, t)
+					}
+				})
 			}
 		}
 		m.Sleep(time.Duration(r.N(uint64(b.branchEvery))) + time.Millisecond)
@@ -95,6 +100,15 @@ func (b *brancher) deleteBranch(admin *lake.Admin, t *timeline) {
 	if admin.DeleteBranch(t.id) == nil {
 		b.timelines = slices.DeleteFunc(b.timelines, func(other *timeline) bool { return other == t })
 	}
+}
+
+// startReplica records the state that a new replica would start from.
+func (b *brancher) startReplica(m host.Machine) {
+	f := lake.NewFollower(m, b.cfg, lake.Main)
+	if lsn, running, err := f.Start(); err == nil {
+		b.check.starts = append(b.check.starts, replicaStart{lsn, running})
+	}
+	f.Stop(engine.ErrStopped)
 }
 
 // readAt checks pages through a read-only compute at a fixed LSN.

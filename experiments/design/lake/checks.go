@@ -28,10 +28,14 @@ const (
 
 // checker verifies the events of a deployment as they happen.
 type checker struct {
-	env      *scenario.Env
-	cfg      lake.Config
-	verdicts []checkers.Verdict
-	logs     map[lake.TimelineID]*observedLog
+	env          *scenario.Env
+	cfg          lake.Config
+	verdicts     []checkers.Verdict
+	objects      map[string]bool          // layer objects in the store
+	indexes      map[uint32]observedIndex // by shard, of its newest generation
+	transactions map[uint32]lsnRange      // on the main timeline
+	starts       []replicaStart
+	logs         map[lake.TimelineID]*observedLog
 }
 
 // observedLog is what the events have shown of one timeline.
@@ -56,7 +60,10 @@ type timedLSN struct {
 }
 
 func newChecker(env *scenario.Env, cfg lake.Config) *checker {
-	c := &checker{env: env, cfg: cfg, logs: map[lake.TimelineID]*observedLog{}}
+	c := &checker{
+		env: env, cfg: cfg, logs: map[lake.TimelineID]*observedLog{},
+		objects: map[string]bool{}, indexes: map[uint32]observedIndex{}, transactions: map[uint32]lsnRange{},
+	}
 	for _, name := range []string{checkElections, checkLogs, checkBranches, checkRetention, checkChains, checkService, checkCopies} {
 		c.verdicts = append(c.verdicts, checkers.Verdict{Check: name, Result: checkers.Holds})
 	}
@@ -67,6 +74,7 @@ func (c *checker) events() config.Events {
 	return config.Events{
 		Elected: c.elected, Committed: c.committed, SafekeeperCommitted: c.safekeeperCommitted,
 		PageServed: c.pageServed, LeaseGranted: c.leaseGranted, CutoffChosen: c.cutoffChosen,
+		LayerUploaded: c.layerUploaded, IndexChanged: c.indexChanged, ObjectDeleted: c.objectDeleted,
 	}
 }
 
@@ -132,6 +140,9 @@ func (c *checker) matchRecords(who string, id lake.TimelineID, lsn wal.LSN, reco
 		}
 		if first, ok := checksums[lsn]; !ok {
 			checksums[lsn] = sum
+			if id == lake.Main {
+				c.noteTransaction(lsn, records)
+			}
 		} else if first != sum {
 			c.fail(checkLogs, id, "%s committed a record with checksum %08x at %v, where one with %08x was committed before", who, sum, lsn, first)
 		}

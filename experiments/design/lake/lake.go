@@ -8,8 +8,8 @@ package lake
 import (
 	"errors"
 	"slices"
+	"time"
 
-	"tornpage/checkers"
 	"tornpage/engine"
 	"tornpage/engine/compute"
 	"tornpage/engine/host"
@@ -19,6 +19,7 @@ import (
 	"tornpage/engine/quorum/hotlog"
 	"tornpage/engine/wal"
 	"tornpage/experiments/scenario"
+	"tornpage/faults"
 	"tornpage/sim"
 )
 
@@ -60,12 +61,16 @@ type deployment struct {
 
 func build(env *scenario.Env) (scenario.Topology, error) {
 	d := &deployment{settings: readSettings(env.Values), env: env}
+	if _, set := faults.Lookup(env.Plan.Config, "lake.timeout"); !set && env.Mode == scenario.Real {
+		// Real syncs and scheduling delays can exceed the default for simulations.
+		d.cfg.Timeout, d.cfg.Objects.Timeout = time.Second, 2*time.Second
+	}
 	if env.Mode == scenario.Checked {
 		d.check = newChecker(env, d.cfg)
 		d.cfg.Events = d.check.events()
 	} else {
 		d.cfg.Events.PageServed = func(_ lake.TimelineID, _ page.ID, deltas int) { env.Metrics.Observe(ChainLength, int64(deltas)) }
-		d.cfg.Events.LayerUploaded = func(bytes int) { env.Metrics.Add(UploadedBytes, uint64(bytes)) }
+		d.cfg.Events.LayerUploaded = func(_ string, bytes int) { env.Metrics.Add(UploadedBytes, uint64(bytes)) }
 	}
 	t := scenario.Topology{Nodes: d.servers(), Endpoints: scenario.Endpoints{Replica: replicaName, ClientZone: "app", ReplicaErrors: []error{lake.ErrTooOld}}}
 	t.WAL, t.FaultExits = scenario.SyncedOn(2, dataDisk), []error{lake.ErrTooOld} // a replica whose lease expired
@@ -74,7 +79,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	if d.check != nil {
 		b := newBrancher(d)
 		bootBranchHost, t.Audit = b.boot, b.audit
-		t.Verdicts = func() []checkers.Verdict { return d.check.verdicts }
+		t.Verdicts = d.check.finish
 	}
 	if env.Mode&(scenario.Checked|scenario.Real) != 0 { // drawn plans name these hosts
 		for i, name := range branchHosts {

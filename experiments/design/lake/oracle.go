@@ -79,7 +79,7 @@ func (c *checker) checkRead(t *timeline, id page.ID, at wal.LSN, got *page.Page,
 // checkError verifies that storage had a reason to fail a request about t at an LSN.
 func (c *checker) checkError(t *timeline, at wal.LSN, err error) {
 	switch cutoff := c.log(t.owner(at).id).cutoff; {
-	case err == nil, errors.Is(err, engine.ErrFenced), errors.Is(err, lake.ErrNoTimeline) && t.deleted:
+	case err == nil, errors.Is(err, errAbandoned), errors.Is(err, engine.ErrFenced), errors.Is(err, lake.ErrNoTimeline) && t.deleted:
 	case !errors.Is(err, lake.ErrTooOld):
 		c.fail(checkBranches, t.id, "a request at %v failed: %v", at, err)
 	case at >= cutoff:

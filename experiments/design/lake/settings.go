@@ -33,7 +33,7 @@ func readSettings(v *scenario.Values) (s settings) {
 	s.pageserverZones = int(v.Config("lake.pageserver-zones", "zones that hold pageservers, starting with the writer's").Measured("1").Runtime().Int(3, 1, 3))
 	c.Shards = int(v.Config("lake.shards", "shards that pages are distributed over").Draw("2", "1", "3").Int(2, 1, 64))
 	c.StripePages = int(v.Config("lake.stripe", "consecutive pages that belong to one shard").Draw("2", "16").Measured("256").Int(2, 1, 1<<20))
-	c.Timeout = v.Config("lake.timeout", "request timeout; heartbeats are sent twice per timeout").Measured("2s").Runtime().Duration(100*time.Millisecond, 10*time.Millisecond, time.Minute)
+	c.Timeout = v.Config("lake.timeout", "request timeout, by default 1s with --real; heartbeats are sent twice per timeout").Measured("2s").Runtime().Duration(100*time.Millisecond, 10*time.Millisecond, time.Minute)
 	c.Offline = v.Config("lake.offline", "silence after which the controller replaces a node").Draw("50ms", "300ms").Measured("6s").Runtime().Duration(150*time.Millisecond, time.Millisecond, day)
 	c.Objects.Timeout = 2 * c.Timeout
 	if v.Config("lake.store", "object store latency: that of its disk, or that of S3").Measured("s3").Runtime().Choice("disk", "disk", "s3") == "s3" {

@@ -2,6 +2,7 @@ package pageserver
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"tornpage/engine/host"
@@ -75,10 +76,10 @@ func (sh *shard) upload(f *layer.File, content []byte) error {
 		if err := sh.store.Put(key, content[:n]); err != nil {
 			return err
 		}
+		if report := sh.cfg.Events.LayerUploaded; report != nil {
+			report(key, n)
+		}
 		content = content[n:]
-	}
-	if report := sh.cfg.Events.LayerUploaded; report != nil {
-		report(f.Size())
 	}
 	return nil
 }
@@ -140,21 +141,33 @@ func (sh *shard) loadIndex() error {
 func (sh *shard) resume(stored index, listed []string) {
 	sh.loaded, sh.indexStale = true, len(listed) > 0
 	sh.syncTimelines()
-	used := map[string]bool{}
 	for _, entry := range stored {
 		if t := sh.timeline(entry.id); t != nil {
 			t.restore(entry)
-			for _, f := range entry.layers.Files() {
-				for _, key := range sh.partKeys(&f) {
-					used[key] = true
-				}
-			}
 		}
 	}
+	used := slices.Sorted(slices.Values(sh.layerKeys()))
+	sh.reportIndex()
 	for _, key := range listed {
-		if !used[key] {
+		if _, found := slices.BinarySearch(used, key); !found {
 			sh.unlinked.keys = append(sh.unlinked.keys, key)
 		}
+	}
+}
+
+// layerKeys returns the objects of all timelines' layers.
+func (sh *shard) layerKeys() (keys []string) {
+	for _, t := range sh.timelines {
+		for _, f := range t.layers.Files() {
+			keys = append(keys, sh.partKeys(&f)...)
+		}
+	}
+	return keys
+}
+
+func (sh *shard) reportIndex() {
+	if report := sh.cfg.Events.IndexChanged; report != nil {
+		report(sh.number, sh.generation, sh.layerKeys())
 	}
 }
 
@@ -180,6 +193,7 @@ func (sh *shard) uploadIndex() {
 	if sh.retry(func() error { return sh.store.Put(key, content) }) != nil {
 		return
 	}
+	sh.reportIndex()
 	sh.m.Mark("pageserver.index-uploaded")
 	for _, t := range sh.timelines {
 		t.uploadedLSN = t.flushedLSN
@@ -221,12 +235,20 @@ func (sh *shard) deleteGarbage() {
 		if sh.retry(sh.validateGeneration) != nil {
 			break
 		}
-		remove := func(i int) error { return sh.retry(func() error { return sh.store.Delete(batch.keys[i]) }) }
+		remove := func(i int) error { return sh.retry(func() error { return sh.deleteObject(batch.keys[i]) }) }
 		if rpc.Parallel(sh.m, len(batch.keys), maxTransfers, remove) == nil {
 			sh.m.Mark("pageserver.objects-deleted")
 		}
 	}
 	sh.deleting = false
+}
+
+func (sh *shard) deleteObject(key string) error {
+	err := sh.store.Delete(key)
+	if report := sh.cfg.Events.ObjectDeleted; report != nil && err == nil {
+		report(sh.number, key)
+	}
+	return err
 }
 
 func (sh *shard) validateGeneration() error {

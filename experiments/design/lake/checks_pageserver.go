@@ -1,0 +1,69 @@
+package lake
+
+import (
+	"cmp"
+	"encoding/binary"
+	"maps"
+	"slices"
+
+	"tornpage/checkers"
+	"tornpage/engine"
+	"tornpage/engine/lake"
+	"tornpage/engine/wal"
+)
+
+// observedIndex is the index of a shard's newest owner. Checking that its objects
+// exist needs no crash; the local cache would otherwise hide a missing one.
+type observedIndex struct {
+	generation uint64
+	keys       []string
+}
+
+func (c *checker) layerUploaded(key string, _ int) { c.objects[key] = true }
+
+func (c *checker) indexChanged(shard uint32, generation uint64, keys []string) {
+	if generation < c.indexes[shard].generation {
+		return
+	}
+	c.indexes[shard] = observedIndex{generation, slices.Clone(keys)}
+	if i := slices.IndexFunc(keys, func(key string) bool { return !c.objects[key] }); i >= 0 {
+		c.fail(checkRetention, lake.Main, "the index of generation %d refers to %s, which is not in the object store", generation, keys[i])
+	}
+}
+
+func (c *checker) objectDeleted(shard uint32, key string) {
+	delete(c.objects, key)
+	if index := c.indexes[shard]; slices.Contains(index.keys, key) {
+		c.fail(checkRetention, lake.Main, "%s was deleted while the index of generation %d referred to it", key, index.generation)
+	}
+}
+
+// lsnRange holds where a transaction's first and last records begin.
+type lsnRange struct{ first, last wal.LSN }
+
+// replicaStart is a basebackup of the main timeline.
+type replicaStart struct {
+	lsn     wal.LSN
+	running engine.Running
+}
+
+func (c *checker) noteTransaction(lsn wal.LSN, header []byte) {
+	if xid := binary.LittleEndian.Uint32(header[4:]); xid != 0 {
+		r := c.transactions[xid]
+		c.transactions[xid] = lsnRange{min(cmp.Or(r.first, lsn), lsn), max(r.last, lsn)}
+	}
+}
+
+// finish checks that each basebackup listed the transactions with records on both
+// sides of its LSN, and returns all verdicts.
+func (c *checker) finish() []checkers.Verdict {
+	for _, xid := range slices.Sorted(maps.Keys(c.transactions)) {
+		r := c.transactions[xid]
+		for _, s := range c.starts {
+			if r.first < s.lsn && s.lsn <= r.last && !slices.Contains(s.running.XIDs, xid) {
+				c.fail(checkLogs, lake.Main, "the basebackup at %v omitted transaction %d, which has records from %v to %v", s.lsn, xid, r.first, r.last)
+			}
+		}
+	}
+	return c.verdicts
+}
