@@ -23,6 +23,7 @@ const (
 	fullPageWrites   = "full-page writes"
 	nothing          = "nothing" // begins the label of every unprotected arm
 	lakePushdown     = "lake, pushdown"
+	onLake           = "design=lake pool.pages=8192 " // holds all data; each of its computes has a pool
 	blowUpClaim      = "fpw-blow-up"
 )
 
@@ -55,9 +56,9 @@ func protections() (levels []study.Level) {
 		{"atomic 8 KiB writes", "fpw=off disk.sector=8192"},
 		{nothing, "fpw=off"},
 		{nothing + ", no checksums", "fpw=off checksums=off"},
-		{"lake, FPW on", "design=lake fpw=on lake.image-threshold=0"},
-		{"lake, FPW off", "design=lake fpw=off lake.image-threshold=0"},
-		{lakePushdown, "design=lake fpw=off"},
+		{"lake, FPW on", onLake + "fpw=on lake.image-threshold=0"},
+		{"lake, FPW off", onLake + "fpw=off lake.image-threshold=0"},
+		{lakePushdown, onLake + "fpw=off"},
 	} {
 		levels = append(levels, study.Level{Label: p[0], Settings: study.Settings(p[1])})
 	}

@@ -57,7 +57,7 @@ func claims() (all []compare.Claim) {
 		claim(claimReadP99, -40, compare.PercentChange, "p99 read latency falls by 30% to 50%."),
 		claim(claimReadP50, -30, compare.PercentChange, "p50 read latency falls by about 30%."))
 	add("One customer's synced tables.", "Batches of 100 rows with random keys into an empty table with two indexes, on 2 cores; a checkpoint every 4 MiB.",
-		"Ingest is limited by the writer's CPU here, not by the WAL rate.",
+		"At this size, ingest stays far below the network's limit on the WAL rate.",
 		claim(claimIngest, 62.0/17, compare.Times, "Ingest rises from 17,000 to 62,000 rows a second."))
 	add("The whole fleet.", "Client errors under TPC-B while full-page writes are switched every 100 ms.", "",
 		claim(claimRollout, 0, "errors/s", "The switch needs no restart and interrupts no client."))
