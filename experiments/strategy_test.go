@@ -122,9 +122,10 @@ func TestHuntByStrategy(t *testing.T) {
 
 // The default load makes commits overlap.
 func TestCorrelatedLoadGroupsCommits(t *testing.T) {
+	testtier.FullOnly(t) // a few saturated seeds have most of the grouped commits
 	sc, err := Find("quorum/register")
 	require.NoError(t, err)
-	totals, err := Hunt{Scenario: sc, From: 1, Seeds: 12, Strategy: Correlated{}}.Run(t.Context())
+	totals, err := Hunt{Scenario: sc, From: 1, Seeds: 60, Strategy: Correlated{}}.Run(t.Context())
 	require.NoError(t, err)
 	require.Empty(t, totals.Failures)
 	require.GreaterOrEqual(t, 50*totals.Marks["commit.grouped"], totals.Outcomes.All())

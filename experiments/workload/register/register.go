@@ -22,6 +22,10 @@ func Workload() scenario.Workload {
 		Requires: scenario.Keys, AuditsPast: true,
 		Settings:     scenario.Common("keys", "group", "writes", "mix", "value.bytes", "value.fixed"),
 		SearchWeight: 32,
+		Profile: faults.Profile{Variants: []faults.Variant{{ // commits, not page reads, are the bottleneck
+			Params: []faults.KV{{Key: "clients", Value: "32"}, {Key: "think", Value: "0s"}, {Key: "timeout", Value: "1s"}, {Key: "keys", Value: "96"}},
+			Config: []faults.KV{{Key: "pool.pages", Value: "256"}},
+		}}},
 		Params: []faults.Dim{
 			{Key: "clients", Values: []string{"4", "2", "8"}},
 			{Key: "keys", Values: []string{"48", "96"}},
