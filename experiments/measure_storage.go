@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"tornpage/engine"
+	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
 	"tornpage/experiments/scenario"
@@ -12,6 +13,7 @@ import (
 // meteredStorage counts one writer's WAL and times its commits and page reads.
 type meteredStorage struct {
 	engine.Storage
+	machine host.Machine
 	meter   *meter
 	pending map[wal.LSN]time.Duration // when each unacknowledged commit record was appended
 }
@@ -51,8 +53,10 @@ func (s *meteredStorage) published(_ uint32, lsn wal.LSN) {
 
 func (s *meteredStorage) ReadPage(id page.ID, changedBy, at wal.LSN, p *page.Page) error {
 	m := s.meter
+	s.machine.Pay() // CPU time is charged lazily; the read gets its own and no other
 	begin := m.x.w.Now()
 	err := s.Storage.ReadPage(id, changedBy, at, p)
+	s.machine.Pay()
 	if err == nil && m.metrics.Active {
 		scenario.Record(m.PageReadLatency, int64(m.x.w.Now()-begin))
 	}

@@ -51,7 +51,7 @@ type watcher interface {
 // watch puts a boot's storage under observation.
 func (x *run) watch(m host.Machine, st engine.Storage) watcher {
 	if x.meter != nil {
-		return &meteredStorage{Storage: st, meter: x.meter, pending: map[wal.LSN]time.Duration{}}
+		return &meteredStorage{Storage: st, machine: m, meter: x.meter, pending: map[wal.LSN]time.Duration{}}
 	}
 	if !x.s.Soak {
 		return x.obs.watch(m, st)
