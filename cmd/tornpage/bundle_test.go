@@ -12,6 +12,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments"
 	"tornpage/experiments/bundle"
+	"tornpage/internal/testtier"
 )
 
 // handed writes lost.bundle, which a run that loses something left.
@@ -92,6 +93,7 @@ func TestBundleIsReplayed(t *testing.T) {
 
 // A failure that is gone is fixed, or only hidden: then other seeds still show it.
 func TestFixedOrHidden(t *testing.T) {
+	testtier.FullOnly(t)
 	b := handed(t)
 	mended := *b
 	mended.Plan = experiments.WithoutFaults(b.Plan)

@@ -84,7 +84,7 @@ func TestMeterGrew(t *testing.T) {
 	flat := &meter{rows: []measuredRow{{heap: 10 << 20}, {heap: 150 << 20}, {heap: 160 << 20}, {heap: 155 << 20}}}
 	require.Empty(t, flat.grew())
 	flat.rows[3].heap = 250 << 20
-	require.Equal(t, "memory grew: 150.0 MiB in use in the first half of the run, 250.0 in the second", flat.grew())
+	require.Equal(t, "memory grew: 150.0 MiB in use in the first half of the run, 250.0 MiB in the second", flat.grew())
 	flat.rows[1].wall, flat.rows[2].wall = 2*time.Second, 5*time.Second
 	require.Equal(t, 3*time.Second, flat.took(2))
 	require.EqualValues(t, 40, perSecond(120, flat.took(2)))

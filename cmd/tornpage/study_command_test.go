@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/study"
+	"tornpage/internal/testtier"
 )
 
 func TestStudyCommand(t *testing.T) {
@@ -46,6 +47,7 @@ func TestStudyRefusals(t *testing.T) {
 }
 
 func TestClaimsCommand(t *testing.T) {
+	testtier.FullOnly(t)
 	stdout, _ := expectExit(t, exitClean, "claims fpw-blow-up --short --json")
 	var out map[string][]claimJSON
 	require.NoError(t, json.Unmarshal([]byte(stdout), &out))

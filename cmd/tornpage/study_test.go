@@ -152,7 +152,7 @@ func TestResume(t *testing.T) {
 	_, stderr, code = (&bench{}).call("experiment", "near", "--resume", "j", "--seed", "2")
 	require.Equal(t, exitUnknown, code)
 	require.Contains(t, stderr, "j belongs to another program or job")
-	require.Contains(t, stderr, "experiment near, seed 1, short false, executable ")
+	require.Contains(t, stderr, "experiment near, seed 1, short false, settings [], executable ")
 
 	b = &bench{stopAt: "200"}
 	stdout, stderr, code := b.call("validate", "--short", "--resume", "dir", "--html", "page.html")

@@ -27,6 +27,7 @@ func point(t *testing.T, r *compare.Report, name, what string) compare.Point {
 }
 
 func TestStudy(t *testing.T) {
+	testtier.FullOnly(t)
 	planned, done := 0, 0
 	job := compare.Job{Seed: 1, Only: testtier.Pick([]string{healthy, lostZone, replicasGroup}, nil),
 		Planned: func(n int) { planned = n }, Done: func(string) { done++ }}

@@ -7,11 +7,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"tornpage/internal/testtier"
 )
 
 // TestBugsCompile: every bug file parses, every old text matches once within a
 // function, and the one overlay of all edits type-checks (rules Z1, Z2).
 func TestBugsCompile(t *testing.T) {
+	testtier.FullOnly(t)
 	root, err := Root(".")
 	require.NoError(t, err)
 	bugs, err := All(root)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestWALMatchesPostgreSQL(t *testing.T) {
+	testtier.FullOnly(t)
 	report, err := Study().Run(t.Context(), compare.Job{Short: true, Seed: 1, Only: testtier.Pick([]string{"special_fpwon"}, nil)})
 	require.NoError(t, err)
 	require.Len(t, report.Goals, testtier.Pick(1, 3))

@@ -13,7 +13,7 @@ import (
 func TestDefinition(t *testing.T) {
 	s, err := define(compare.Job{})
 	require.NoError(t, err)
-	require.NoError(t, s.Check(study.Options{Memory: 2 << 30}))
+	require.NoError(t, s.Check(study.Options{Memory: 3 << 30}))
 	_, err = define(compare.Job{Only: []string{"raid"}})
 	require.ErrorContains(t, err, "Available: full-page writes")
 }
