@@ -109,7 +109,7 @@ func keyValueProfile() faults.Profile {
 		Latency: 1500 * time.Microsecond,
 		Params:  []faults.Dim{faults.Vary("keys", "3", "6", "12", "24"), faults.Vary("group", "1", "2"), faults.Vary("mix", "groups")},
 		Variants: []faults.Variant{ // few, large transactions
-			{Params: []faults.KV{{Key: "group", Value: "12"}, {Key: "ops", Value: "120"}}},
+			{Params: []faults.KV{{Key: "group", Value: "12"}, {Key: "ops", Value: "120"}, {Key: "clients", Value: "8"}, {Key: "timeout", Value: "1s"}}},
 		},
 	}
 }
