@@ -206,6 +206,11 @@ func (a *app) scoring(ctx context.Context, f *zooFlags, root, dir string, names 
 		err = f.buildEdit(ctx, &s, root, dir)
 	} else {
 		err = f.buildZoo(ctx, &s, root, dir, names)
+		if all := len(s.Bugs); len(names) == 0 && !f.blind {
+			if s.Bugs = slices.DeleteFunc(s.Bugs, func(b zoo.Bug) bool { return b.Escapes }); len(s.Bugs) < all {
+				a.warn("skipping %s; --blind includes them", plural(all-len(s.Bugs), "known escape"))
+			}
+		}
 	}
 	if ctx.Err() != nil {
 		return s, unknown(errors.New("interrupted while compiling"), "run the command again")

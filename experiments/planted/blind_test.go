@@ -17,7 +17,7 @@ func TestPickerFollowsTheEditedCode(t *testing.T) {
 			samples = append(samples, sample{experiments.Scenario{Name: p}, 1000, []string{p}})
 		}
 		p, count := newPicker(bug, samples), map[string]int{}
-		for range 100 {
+		for range 1000 {
 			c := p.next()
 			count[c.scenario.Name]++
 			p.record(c, c.events, c.probes)

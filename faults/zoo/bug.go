@@ -20,6 +20,7 @@ type Bug struct {
 	Hunts    []Hunt // hints, which seeds take in turn; none: it is hunted blind
 	Seeds    uint64 // within so many seeds a check must have caught it
 	Edits    []Edit
+	Escapes  bool // a known escape: hunted only with --blind or when selected
 }
 
 // Hunt is what is laid over the plans of a scenario to make the bug likely.

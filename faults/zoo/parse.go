@@ -76,6 +76,8 @@ func (p *reader) line(line string) error {
 		p.bug.Name = rest
 	case "required":
 		p.bug.Required = true
+	case "escapes":
+		p.bug.Escapes = true
 	case "breaks":
 		p.bug.Breaks = strings.TrimSpace(p.bug.Breaks + " " + rest)
 	case "origin":
