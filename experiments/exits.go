@@ -10,6 +10,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/sim"
 	"tornpage/sim/simdisk"
 )
 
@@ -72,6 +73,10 @@ func (x *run) explained(exit checkers.Exit) bool {
 		return x.poweredOff || x.faultStruck()
 	}
 	machine := x.w.MachineOf(exit.Host)
+	torn := func(c sim.Crash) bool { return c.Machine == machine && c.Torn() > 0 }
+	if (!x.s.Local.FullPageWrites || x.s.Toggle > 0) && slices.ContainsFunc(x.w.Crashes(), torn) {
+		return true // nothing can repair the page
+	}
 	for _, name := range x.w.Disks(machine) {
 		if d, err := x.w.Disk(machine, name); err == nil && diskExplains(d, among(host.ErrIO, host.ErrNoSpace, engine.ErrFull)) {
 			return true

@@ -56,6 +56,7 @@ func rareMarks() map[string]string {
 		"txn.lock-upgrade-waited":    "two transactions that hold one table's lock and ask for a stronger one",
 		"txn.xids-run-out":           "two thousand million transactions, or a test's first identifier",
 		"vacuum.bypassed":            "vacuums of these scenarios bypass nothing, so that they clean indexes",
+		"vacuum.cancelled":           "an autovacuum blocks a statement for a second",
 		"vacuum.cut-interrupted":     "somebody waits for a table while its end is being cut",
 		"vacuum.cut-refused":         "somebody holds a table for as long as vacuum waits",
 		"vacuum.disk-full":           fullDisk,
