@@ -157,7 +157,7 @@ func TestResume(t *testing.T) {
 	b = &bench{stopAt: "200"}
 	stdout, stderr, code := b.call("validate", "--short", "--resume", "dir", "--html", "page.html")
 	require.Equal(t, exitUnknown, code)
-	require.Contains(t, stdout, "Nothing: not run.")
+	require.Contains(t, stdout, "No result: not run.")
 	require.Contains(t, stderr, "continue with: tornpage validate --short --resume dir --html page.html\n")
 	require.FileExists(t, "dir/near.journal")
 	require.NoFileExists(t, "page.html")
