@@ -8,7 +8,7 @@ import (
 
 // maxSessions bounds the connections of a server at one time; PostgreSQL's
 // max_connections is 100 by default.
-const maxSessions = 1024
+const maxSessions = 8192
 
 // Server answers requests that arrive on a port.
 type Server struct {
