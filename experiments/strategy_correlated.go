@@ -117,7 +117,7 @@ func keyValueProfile() faults.Profile {
 func tablesProfile() faults.Profile {
 	return faults.Profile{
 		Latency: 10 * time.Millisecond,
-		Params:  []faults.Dim{faults.Vary("keys", "4", "8", "12", "24"), faults.Vary("deletes", "0", "3", "5")},
+		Params:  []faults.Dim{faults.Vary("keys", "2", "4", "8", "12", "24"), faults.Vary("deletes", "0", "3", "5")},
 		Config: []faults.Dim{
 			faults.Vary("pool.pages", "16", "32", "256"),
 			faults.Vary("heap.lines", "2", "64"),

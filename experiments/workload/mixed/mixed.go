@@ -49,10 +49,6 @@ func Workload() scenario.Workload {
 		Requires: scenario.Tables | scenario.RepeatableRead, AuditsPast: true,
 		Settings:     scenario.Common("keys", "group", "writes", "deletes", "value.bytes"),
 		SearchWeight: 12,
-		Profile: faults.Profile{Variants: []faults.Variant{{ // a hot spot: all clients write the same rows
-			Params: []faults.KV{{Key: "keys", Value: "2"}, {Key: "writes", Value: "100"}, {Key: "clients", Value: "8"}, {Key: "think", Value: "0s"}},
-			Config: []faults.KV{{Key: "sched", Value: "priorities"}, {Key: "sched.changes", Value: "64"}, {Key: "sched.horizon", Value: "30000"}},
-		}}},
 		Params: []faults.Dim{
 			{Key: "clients", Values: []string{"4", "2", "8"}},
 			{Key: "keys", Values: []string{"48", "96"}},
