@@ -89,10 +89,10 @@ const almost = fading
 	require.NoError(t, err)
 	with, without, err := BuildEdit(t.Context(), root, t.TempDir(), b)
 	require.NoError(t, err)
-	scores, err := Scoring{Bugs: []zoo.Bug{b}, Trials: 1, Shrink: true, Without: without, With: func(zoo.Bug) Program { return with }}.Run(t.Context())
+	scores, err := Scoring{Bugs: []zoo.Bug{b}, Trials: 1, Strategy: experiments.Swarm{}, Shrink: true, Without: without, With: func(zoo.Bug) Program { return with }}.Run(t.Context())
 	require.NoError(t, err)
 	require.Zero(t, scores[0].Escaped())
 	small := scores[0].Small()
 	require.NotNil(t, small)
-	require.LessOrEqual(t, small.Operations, 12)
+	require.LessOrEqual(t, small.Operations, 12, "%+v", small)
 }
