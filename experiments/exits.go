@@ -77,8 +77,12 @@ func (x *run) explained(exit checkers.Exit) bool {
 	if (!x.s.Local.FullPageWrites || x.s.Toggle > 0) && slices.ContainsFunc(x.w.Crashes(), torn) {
 		return true // nothing can repair the page
 	}
+	ioError := among(host.ErrIO, host.ErrNoSpace, engine.ErrFull)
+	if len(x.w.Disks(machine)) == 0 { // storage servers pass their errors on
+		return slices.ContainsFunc(x.disks(), func(d *simdisk.Disk) bool { return diskExplains(d, ioError) })
+	}
 	for _, name := range x.w.Disks(machine) {
-		if d, err := x.w.Disk(machine, name); err == nil && diskExplains(d, among(host.ErrIO, host.ErrNoSpace, engine.ErrFull)) {
+		if d, err := x.w.Disk(machine, name); err == nil && diskExplains(d, ioError) {
 			return true
 		}
 	}

@@ -269,7 +269,9 @@ func (l *restorer) broken(format string, args ...any) {
 func (l *restorer) commits() (list []commit) {
 	writes := l.env.Driver.(scenario.PastAuditor).Writes
 	for i := range l.env.Recorder.History.Ops {
-		if o := &l.env.Recorder.History.Ops[i]; o.Outcome == checkers.Committed && o.Token != 0 && writes(o) {
+		o := &l.env.Recorder.History.Ops[i]
+		mismatch := o.Kind == checkers.CAS && !o.OK // its token is a snapshot, which may be old
+		if o.Outcome == checkers.Committed && o.Token != 0 && writes(o) && !mismatch {
 			list = append(list, commit{o.Token, o.Start})
 		}
 	}
