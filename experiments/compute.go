@@ -3,6 +3,7 @@ package experiments
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"tornpage/checkers"
@@ -114,7 +115,7 @@ func (x *run) hook(cfg *compute.Config, w *watcher) {
 
 // troubled records an error of the writer's background work, unless a disk fault caused it.
 func (x *run) troubled(err error) {
-	if !errors.Is(err, host.ErrIO) {
+	if !errors.Is(err, host.ErrIO) && !strings.Contains(err.Error(), host.ErrIO.Error()) { // storage servers send it as text
 		x.rec.BackgroundError(err)
 	}
 }
