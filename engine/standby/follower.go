@@ -146,7 +146,9 @@ func (f *Follower) Next() (engine.Batch, error) {
 		if f.bytes < f.cfg.Ahead && f.reader.Position().End < f.copy.End().End {
 			continue // it has grown while it was read
 		}
-		f.changed.Wait()
+		if f.failed == nil { // Stop may have come during the read
+			f.changed.Wait()
+		}
 	}
 	return engine.Batch{}, f.failed
 }
