@@ -43,10 +43,10 @@
 //	V9  A group takes log once a write quorum of it has the history, and a write
 //	    quorum of group 0 knows that it exists: no later writer can overlook it.
 //	V10 A membership counts once a write quorum of the one before has stored it. Log
-//	    waits for no replacement that is being filled. When that has its say in
-//	    recoveries, and all that was durable as it joined, log needs a quorum with it
+//	    waits for no replacement that is being filled. When that has its pages, its say
+//	    in recoveries, and all that was durable as it joined, log needs a quorum with it
 //	    too; and it takes over once it has all that was durable then, also if another
-//	    writer has begun the change (membership, moving, opening_amid_changes). What a
+//	    writer has begun the change (membership, moving, returning, opening_amid_changes). What a
 //	    newer writer says of the members replaces what older ones have said
 //	    (forgotten_change).
 //	V11 A read names its point, and the end of the group's last entry up to there:

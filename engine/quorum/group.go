@@ -59,6 +59,7 @@ type peer struct {
 	installed bool    // it has this writer's history
 	joins     bool    // it takes another's place, and begins with nothing
 	votes     bool    // it has a say in what the group has
+	filled    bool    // it votes, and has the pages that its role needs
 	counts    bool    // it was filled: log needs a quorum with it, too
 	leaves    bool    // it is to be replaced though it answers
 	asked     bool    // it owes an answer

@@ -28,7 +28,7 @@ func (w *Writer) repair(g *group) {
 	for _, c := range changes {
 		fresh, old := &g.peers[c.Fresh.Node], &g.peers[c.Old.Node]
 		switch {
-		case fresh.now >= g.joined && fresh.installed && fresh.votes:
+		case fresh.now >= g.joined && fresh.installed && fresh.filled:
 			if !fresh.counts {
 				w.m.Mark("quorum.member-filled")
 				fresh.counts, g.joined = true, g.pgcl

@@ -168,7 +168,8 @@ func (w *Writer) acknowledged(from host.Addr, m *wire.Message) {
 	}
 	g := w.groups[m.Group]
 	p := &g.peers[n]
-	p.asked, p.heard, p.now, p.votes = false, w.m.Now(), m.SCL, m.Status == wire.OK
+	p.asked, p.heard, p.now, p.votes = false, w.m.Now(), m.SCL, m.Status != wire.Behind
+	p.filled = m.Status == wire.OK && m.Member >= g.epochOf() // an older answer may be a tail's
 	p.groups, p.member = max(p.groups, m.Groups), max(p.member, m.Member)
 	if m.ID != 0 {
 		w.port.Send(from, w.cfg.Node.Port, &wire.Message{

@@ -49,7 +49,9 @@ func (n *node) copied(from host.Addr, m *wire.Message) {
 	switch {
 	case s == nil || s.epoch != m.Epoch:
 	case m.ID == 0 && m.Status == wire.TooOld:
-		n.startFill(s, from) // that one is well
+		if m.Need >= s.end() { // otherwise another peer has supplied that WAL meanwhile
+			n.startFill(s, from) // that one is well
+		}
 	case s.copy != nil && s.copy.id == m.ID && s.copy.from == from && !s.copy.done:
 		c := s.copy
 		c.reply, c.done = m.Status, true
@@ -99,8 +101,9 @@ func (n *node) fill(s *segment, first []host.Addr) {
 	for n.coalescing == s { // it has begun to change pages, and will cut the chain
 		n.m.Sleep(n.cfg.Keep)
 	}
-	for done := false; !done; {
-		peer, ok := n.drawPeer(s)
+	var peer host.Addr
+	for done, ok := false, false; !done; {
+		peer, ok = n.drawPeer(s)
 		if len(first) > 0 {
 			peer, ok, first = first[0], true, first[1:]
 		}
@@ -113,6 +116,11 @@ func (n *node) fill(s *segment, first []host.Addr) {
 		if !done {
 			n.m.Sleep(n.cfg.Gossip)
 		}
+	}
+	// Only the lender is sure to have the WAL since its pages. Another peer would
+	// answer that it is gone, and the copy would start again.
+	if s.lacked = s.missing(); s.lacked != 0 {
+		n.askPeer(s, peer)
 	}
 	s.filling, s.copy = false, nil
 	n.m.Mark("quorum.filled")
@@ -183,6 +191,7 @@ func (n *node) filledFrom(s *segment, c *copying) (done bool, err error) {
 	s.install(s.history)
 	s.mixed, s.origin = false, nil
 	n.marked(s, n.save(s))
+	n.whenDurable(n.log.End(), func() { n.ack(s) }) // a replacement may take over now
 	return true, nil
 }
 

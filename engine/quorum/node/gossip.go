@@ -70,7 +70,12 @@ func (n *node) ask(s *segment) {
 	if to == n.self || to >= len(n.peers) {
 		return
 	}
-	n.port.Send(n.peers[to], n.cfg.Port, &wire.Message{Kind: wire.Ask, Group: s.group, Epoch: s.epoch, SCL: s.end()})
+	n.askPeer(s, n.peers[to])
+}
+
+// askPeer requests the entries that follow the segment's chain.
+func (n *node) askPeer(s *segment, peer host.Addr) {
+	n.port.Send(peer, n.cfg.Port, &wire.Message{Kind: wire.Ask, Group: s.group, Epoch: s.epoch, SCL: s.end()})
 }
 
 // asked answers with entries that follow, if they are here.
@@ -83,7 +88,7 @@ func (n *node) asked(from host.Addr, m *wire.Message) {
 	if m.SCL < s.applied && len(past) == 0 {
 		if !s.mixed {
 			n.m.Mark("quorum.log-gone")
-			n.port.Send(from, n.cfg.Port, &wire.Message{Kind: wire.Copied, Group: s.group, Epoch: s.epoch, Status: wire.TooOld})
+			n.port.Send(from, n.cfg.Port, &wire.Message{Kind: wire.Copied, Group: s.group, Epoch: s.epoch, Status: wire.TooOld, Need: m.SCL})
 		}
 		return
 	}
@@ -105,7 +110,7 @@ func (n *node) asked(from host.Addr, m *wire.Message) {
 
 // filled takes entries from a peer that has the same history. They count
 // towards quorums only by the acknowledgement that follows.
-func (n *node) filled(m *wire.Message) {
+func (n *node) filled(from host.Addr, m *wire.Message) {
 	s := n.segment(m.Group)
 	if s == nil || s.epoch != m.Epoch {
 		return
@@ -116,8 +121,8 @@ func (n *node) filled(m *wire.Message) {
 	}
 	if fresh {
 		n.m.Mark("quorum.gossip-filled")
-		if s.lacked > s.end() { // it did not fit one message
-			n.ask(s)
+		if s.lacked > s.end() { // it did not fit one message; other peers may have dropped the rest
+			n.askPeer(s, from)
 		}
 	}
 	n.watch(s)

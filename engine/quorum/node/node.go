@@ -111,7 +111,7 @@ func (n *node) receive(from host.Addr, m *wire.Message) {
 	case wire.Ask:
 		n.asked(from, m)
 	case wire.Fill:
-		n.filled(m)
+		n.filled(from, m)
 	case wire.GotPage:
 		n.gotPage(m)
 	case wire.Copy:
@@ -256,6 +256,8 @@ func (n *node) ack(s *segment) {
 	out := wire.Message{Kind: wire.Ack, Group: s.group, Member: s.member, Groups: s.groups, Epoch: s.epoch, SCL: s.scl}
 	if s.partial || s.saved >= n.log.Durable() { // it may have none after a crash
 		out.Status = wire.Behind
+	} else if s.mixed {
+		out.Status = wire.Failed
 	}
 	if s.partial && !s.told {
 		out.ID = s.question

@@ -18,8 +18,8 @@ const (
 	Append Kind = iota + 1
 	// Ack, segment to writer: all entries up to SCL are durable here, and so is
 	// the history of Epoch, the membership and the number of groups. Status Behind: but
-	// it has no say in what the group has. ID, if not 0, asks how long the group's log
-	// is now: this segment has lost some.
+	// it has no say in what the group has. Failed: it has, but is still copying its pages.
+	// ID, if not 0, asks how long the group's log is now: this segment has lost some.
 	Ack
 	// Refused, segment to writer: not from this writer (Status says why). The node is
 	// promised to Owner, for Epoch.
@@ -65,7 +65,7 @@ const (
 	Copy
 	// Copied: some of them in Body, as of At; Count is where to go on. They may have
 	// more already, up to Need. Status Absent: these are the last; TooOld: they have
-	// moved on, begin again.
+	// moved on, begin again. Without an ID, TooOld answers an Ask whose SCL was Need.
 	Copied
 	// Staged, segment to segment: the backup has every entry up to SCL, and there is
 	// no other up to At.
