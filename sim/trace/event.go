@@ -35,6 +35,9 @@ type Log struct {
 	ring [keep]kept
 	// Full, if set, is called with every event, after it was hashed.
 	Full func(*Event)
+	// spare holds the next arguments of Full, which may keep them. Allocating them
+	// together is cheaper than one at a time.
+	spare []Event
 }
 
 // Add records an event. Its number is N afterwards.
@@ -47,8 +50,12 @@ func (l *Log) Add(at int64, k Kind, who uint32, a, b, data uint64) {
 	e := &l.ring[l.n%keep]
 	e.at, e.kindWho, e.a, e.b, e.data = at, kw, a, b, data
 	if l.Full != nil {
-		e := l.event(l.n)
-		l.Full(&e)
+		if len(l.spare) == 0 {
+			l.spare = make([]Event, keep)
+		}
+		e := &l.spare[0]
+		*e, l.spare = Event{l.n, at, k, who, a, b, data}, l.spare[1:]
+		l.Full(e)
 	}
 }
 
