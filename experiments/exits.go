@@ -52,6 +52,17 @@ func (x *run) givesUp() bool {
 	return x.env.Mode != scenario.Checked || int64(x.w.Event())-x.rec.History.Exits[x.exitsBeforeQuiet].Event > crashLoopEvents
 }
 
+// recordExit records an exit of a server that did not go through Env.Server, such as
+// one from a background task of its storage.
+func (x *run) recordExit(m host.Machine, reason error) {
+	if exits := x.rec.History.Exits; len(exits) > 0 && exits[len(exits)-1].Host == m.Name() && exits[len(exits)-1].Event == x.rec.Stamp() {
+		return
+	}
+	if slices.ContainsFunc(x.topology.Nodes, func(n scenario.Node) bool { return n.Name == m.Name() }) {
+		x.rec.Exit(m, reason)
+	}
+}
+
 // checkExit is called when a process exits, and notes the first exit that no fault explains.
 func (x *run) checkExit(process string) {
 	exit := x.rec.History.Exits[len(x.rec.History.Exits)-1]
@@ -59,6 +70,21 @@ func (x *run) checkExit(process string) {
 		x.unexplained = fmt.Errorf("%s exited at event %d, and no fault explains it: %s", process, exit.Event, exit.Reason)
 	}
 	x.env.Health.Fell(process)
+	x.scheduleRestart(process)
+}
+
+// scheduleRestart acts as a process supervisor while faults go on. Afterwards revive does.
+func (x *run) scheduleRestart(process string) {
+	delay := x.env.Hardware.RestartDelay
+	if delay == 0 || x.env.Mode != scenario.Checked || x.Quiet() {
+		return
+	}
+	boots := x.w.Boots(process)
+	x.w.At(x.w.Now()+delay, func() {
+		if !x.w.Up(process) && x.w.Boots(process) == boots {
+			x.inj.Restart(process)
+		}
+	})
 }
 
 func (x *run) explained(exit checkers.Exit) bool {

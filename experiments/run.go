@@ -172,6 +172,7 @@ func (x *run) createWorld() (err error) {
 	onSim := faults.OnSim{World: x.w}
 	x.env.World, x.env.Health = x.w, faults.NewHealth(x.opt.Witness.over(onSim), writerName, onSim.Under)
 	x.rec.OnExit = x.checkExit
+	x.w.OnExit(x.recordExit)
 	if x.topology.WAL != nil && x.env.Mode == scenario.Checked {
 		x.obs.synced = &syncChecker{rule: x.topology.WAL, world: x.w, plaintexts: map[*byte][]byte{}}
 		x.w.ObserveDisks(x.obs.synced)
@@ -237,7 +238,7 @@ func (x *run) clientEnded() {
 // load runs clients and faults, until every client is done.
 func (x *run) load() sim.Why {
 	x.revive()
-	why := x.w.Run(x.quietAt)
+	why := x.runFaults()
 	if why != sim.TimeUp {
 		return why
 	}
@@ -255,6 +256,23 @@ func (x *run) load() sim.Why {
 	x.left = 0 // whoever goes on after the bound stops nothing any more
 	if finished && !x.interrupted && (why == sim.TimeUp || why == sim.Stopped) {
 		return x.awaitReplicas(commits)
+	}
+	return why
+}
+
+// runFaults runs until the faults end: at the planned time, or earlier if a mark
+// or an event triggers a quiet step.
+func (x *run) runFaults() sim.Why {
+	x.inj.OnQuiet = func() {
+		if now := x.w.Now(); now < x.quietAt {
+			x.quietAt = now
+			x.w.Stop()
+		}
+	}
+	why := x.w.Run(x.quietAt)
+	x.inj.OnQuiet = nil
+	if why == sim.Stopped && x.inj.Quiet() && !x.interrupted {
+		return sim.TimeUp
 	}
 	return why
 }

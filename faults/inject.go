@@ -15,6 +15,9 @@ import (
 // order, whatever the world does with ties: ends first, then starts in the
 // order of the plan.
 type Injector struct {
+	// OnQuiet, if set, is called when a quiet step has ended the faults.
+	OnQuiet func()
+
 	plan   Plan
 	world  World
 	fired  []bool
@@ -66,11 +69,12 @@ func Inject(p Plan, w World) (*Injector, error) {
 }
 
 // Unfired returns the indexes of the steps that have not acted: a mark that
-// was never reached, or a time after the end of the run.
+// was never reached, or a time after the end of the run. Of several quiet steps
+// only one can act, so the others are not listed then.
 func (in *Injector) Unfired() []int {
 	var steps []int
 	for i, fired := range in.fired {
-		if !fired {
+		if !fired && !(in.quiet && in.plan.Steps[i].Action == Quiet{}) {
 			steps = append(steps, i)
 		}
 	}
@@ -79,6 +83,13 @@ func (in *Injector) Unfired() []int {
 
 // Quiet reports whether a quiet step has ended the faults of the run.
 func (in *Injector) Quiet() bool { return in.quiet }
+
+// Restart boots a process, unless a kill step keeps it down.
+func (in *Injector) Restart(host string) {
+	if !slices.ContainsFunc(in.active, func(x effect) bool { return x.action == Kill{host} }) {
+		in.world.Boot(host)
+	}
+}
 
 // reached is called at the mark or event of step i.
 func (in *Injector) reached(i int) {
@@ -189,6 +200,9 @@ func (in *Injector) act(a Action) {
 	case Quiet:
 		in.quiet, in.agenda = true, nil
 		in.lift(func(effect) bool { return true })
+		if in.OnQuiet != nil {
+			in.OnQuiet()
+		}
 	default:
 		in.refresh(a)
 	}

@@ -133,8 +133,14 @@ func (m proc) Disk(name string) host.Disk {
 	panic(fmt.Sprintf("sim: machine %q has no disk %q", m.p.m.name, name))
 }
 
+// OnExit sets a function that is called when a process calls Exit, before it ends.
+func (w *World) OnExit(f func(m host.Machine, reason error)) { w.onExit = f }
+
 func (m proc) Exit(reason error) {
 	m.group.Alive()
+	if m.w.onExit != nil {
+		m.w.onExit(m, reason)
+	}
 	m.p.last = reason
 	m.w.log.Add(m.w.now, trace.Exit, m.who(), m.boot, 0, draw.Key(0, reason.Error()))
 	m.logf("exit: %v", reason)

@@ -139,7 +139,7 @@ func faultSummary(m *experiments.Measured) [][2]string {
 		{"plan", steps},
 		{"faults", wrap(injected)},
 		{"crashes", fmt.Sprintf("%s, %s, %s, %s", plural(m.Kills, "kill"), plural(m.PowerOffs, "power cut"),
-			plural(m.Torn, "torn page"), plural(len(m.Refusals), "fatal startup or background error"))},
+			plural(m.Torn, "torn page"), plural(len(m.Refusals), "exit"))},
 	}...)
 }
 

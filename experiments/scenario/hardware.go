@@ -16,7 +16,8 @@ type Hardware struct {
 	Costs        sim.Costs
 	Timeshare    bool
 	Net          sim.Net
-	Encrypted    bool // the disks of all servers
+	Encrypted    bool          // the disks of all servers
+	RestartDelay time.Duration // after an exit while faults go on; 0: no restart
 }
 
 // ReadHardware reads the cost model and the network settings.
@@ -26,6 +27,8 @@ func ReadHardware(v *Values) (h Hardware) {
 		Choice("nominal", "nominal", "calibrated") == "calibrated" {
 		h.Costs, h.Timeshare = calibration.Costs(1), true
 	}
+	h.RestartDelay = v.Config("restart.delay", "time after which a process that exited is restarted; 0: only once the faults have ended").
+		In(Checked).Duration(0, 0, time.Hour)
 	h.Encrypted = v.Config("encryption", "encrypt every disk and the object store, with a fixed test key").Bool(false)
 	const longest = 200 * time.Millisecond
 	net := readCost(v, "net", "network latency and transfer time")
