@@ -42,6 +42,9 @@ func (c Correlated) Plan(sc Scenario, seed uint64) faults.Plan {
 	space.Profile = sc.profile()
 	p := faults.Correlated(seed, space, c.Fixed...)
 	p.Config = faults.WithValues(p.Config, append(layout, c.drawEncryption(sc, seed)...)...)
+	if _, stalls := faults.Lookup(p.Config, "sched.stall"); stalls && sc.custom == nil && !sc.ownEngine() {
+		p.Config = faults.WithValues(p.Config, faults.KV{Key: "pool.preempt", Value: "on"}) // so that a stall can fall between any two pages
+	}
 	// A client whose request was lost must retry before the progress check expires.
 	// Plans with a timeout of a minute lose no requests.
 	if timeout, most := faults.NewValues("", p.Params).Duration("timeout", 0, 0, time.Hour), sc.patience()*3/4; most < timeout && timeout < time.Minute {
@@ -131,6 +134,7 @@ func computeProfile() faults.Profile {
 		Params: []faults.Dim{faults.Vary("writes", "20", "80", "90", "100")},
 		Config: []faults.Dim{
 			faults.Vary("pool.pages", "16", "24", "64"),
+			faults.Vary("pool.preempt", "on"),
 			faults.Vary("value.bytes", "900"),
 			faults.Vary("value.fixed", "on"),
 			faults.Vary("xid.batch", "1", "1000", "3000", "20000"),

@@ -40,6 +40,7 @@ func Correlated(seed uint64, s Space, fixed ...string) Plan {
 		end = g.drawEpisodes()
 		g.active = end
 		g.drawBackground()
+		end = g.drawEnd(end)
 	}
 	g.drawPatience()
 	steps := slices.DeleteFunc(g.plan.Steps, func(s Step) bool { return s.Trigger.Time >= end })
@@ -47,6 +48,9 @@ func Correlated(seed uint64, s Space, fixed ...string) Plan {
 		return cmp.Or(cmp.Compare(a.Trigger.Kind, b.Trigger.Kind), cmp.Compare(a.Trigger.Time, b.Trigger.Time),
 			cmp.Compare(a.Trigger.Mark, b.Trigger.Mark), cmp.Compare(a.Trigger.Count, b.Trigger.Count))
 	})
+	if g.lastOperation.Count > 0 {
+		steps = append(steps, Step{Trigger: g.lastOperation, Action: Quiet{}})
+	}
 	g.plan.Steps = append(steps, Step{Trigger: At(end), Action: Quiet{}})
 	return g.plan
 }
@@ -65,6 +69,10 @@ type generator struct {
 	ops      uint64
 	damaged  DiskName // the disk that damage goes to: budgets allow few
 
+	timed         bool          // the episodes start at times, not at client operations
+	longest       time.Duration // of the episodes
+	lastOperation Trigger       // ends the faults once the clients are done; zero: none
+
 	// The episode being drawn.
 	anchor  Trigger
 	subject string        // the host it is about
@@ -74,7 +82,7 @@ type generator struct {
 const (
 	// maxCorrelatedSteps is the size of a plan from which no episode is added.
 	maxCorrelatedSteps = 80
-	// maxFaultTime bounds the estimated busy time. Faults end within twice that.
+	// maxFaultTime bounds the estimated busy time. Faults are drawn for twice that.
 	maxFaultTime = 1500 * time.Millisecond
 	// reconnectTime is about how long clients take to find a restarted server.
 	reconnectTime = 25 * time.Millisecond
@@ -99,7 +107,8 @@ func (g *generator) drawEpisodes() time.Duration {
 		kinds = append(kinds, oneOf(g, all...))
 	}
 	count := oneOf[uint64](g, 2, 4, 6, 8, 12, 16, 24)
-	byTime, byMark := g.Chance(1, 4), oneOf[uint64](g, 0, 0, 1, 2, 4) // of 4 episodes
+	g.timed = g.Chance(1, 4)
+	byMark := oneOf[uint64](g, 0, 0, 1, 2, 4) // of 4 episodes
 	mark, focused := g.drawMark(), g.Chance(1, 2)
 	now := 4 * g.latency
 	for i := uint64(0); i < count && len(g.plan.Steps) < maxCorrelatedSteps && now < 2*maxFaultTime; i++ {
@@ -110,11 +119,12 @@ func (g *generator) drawEpisodes() time.Duration {
 		}
 		if g.Chance(byMark, 4) {
 			g.anchorAt(mark)
-		} else if !byTime {
+		} else if !g.timed {
 			g.anchor = OnMark(1+g.N(g.ops*7/8+1), sim.MarkOperation, "").After(g.upTo(g.latency))
 		}
 		oneOf(g, kinds...)()
 		now += g.length + reconnectTime
+		g.longest = max(g.longest, g.length)
 	}
 	if marks := g.space.Profile.Transitions; len(marks) > 0 && g.Chance(1, 3) {
 		for range 1 + g.N(4) {
@@ -127,6 +137,21 @@ func (g *generator) drawEpisodes() time.Duration {
 		g.firstBoot()
 	}
 	return min(now+2*g.busy, 2*maxFaultTime).Truncate(time.Millisecond) + time.Millisecond
+}
+
+// drawEnd returns the time limit of the faults. Most plans restart a process that exits,
+// since its clients would otherwise wait out the remaining episodes. If those count in
+// operations, they then end shortly after the last one, however fast the design is.
+func (g *generator) drawEnd(estimate time.Duration) time.Duration {
+	if g.stream("restarts"); g.Chance(1, 8) {
+		return estimate
+	}
+	g.plan.Config = WithValues(g.plan.Config, KV{"restart.delay", oneOf(g, "5ms", "20ms", "20ms", "80ms")})
+	if g.timed {
+		return estimate
+	}
+	g.lastOperation = OnMark(g.ops, sim.MarkOperation, "").After(g.longest + reconnectTime)
+	return 3 * estimate
 }
 
 // BuiltinMarks returns the marks that every scenario has: a write, a sync, a
@@ -150,13 +175,15 @@ func (g *generator) drawMark() string {
 func (g *generator) anchorAt(mark string) {
 	hosts, count := g.reaching(mark), g.count(oneOf(g, 8, 32, g.ops/2))
 	switch {
-	case slices.Contains(ioMarks(), mark) && len(g.storage) > 0:
-		hosts = g.storage
+	case slices.Contains(ioMarks(), mark) && len(g.storage) > len(g.spares):
+		hosts = except(g.storage, g.spares...)
 		if mark != sim.MarkIORename {
 			count = 1 + g.N(g.ops)
 		}
 	case slices.Contains(g.space.Profile.RareMarks, mark):
 		count = g.count(3)
+	case slices.Contains(g.space.Profile.Transitions, mark):
+		hosts = slices.Concat(hosts, g.roleOf(hosts[0]).Spares)
 	}
 	g.subject = oneOf(g, hosts...)
 	g.anchor = OnMark(count, mark, g.subject)

@@ -188,6 +188,9 @@ func (g *generator) starveThenCrash() {
 		g.restart(early, at-early, others[0])
 		others = others[1:]
 	}
+	if spares := g.roleOf(starved[0]).Spares; len(spares) > 0 && g.Chance(3, 4) { // they may be members by now
+		others = slices.Concat(others, spares)
+	}
 	for _, h := range others {
 		g.restart(at, down, h)
 	}

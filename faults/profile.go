@@ -40,6 +40,8 @@ type Role struct {
 	// WriteQuorum is how many of the hosts must store a write; 0 if they do not
 	// form a quorum.
 	WriteQuorum int
+	// Spares are hosts that can replace members while the run goes on.
+	Spares []string
 	// Marks are prefixes of the marks that these hosts reach. The longest prefix
 	// decides, and a mark that no role claims is the leader's.
 	Marks []string

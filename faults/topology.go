@@ -16,6 +16,7 @@ type topology struct {
 	servers  []string
 	clients  []string
 	storage  []string // servers with disks
+	spares   []string
 }
 
 func topologyOf(s Space) topology {
@@ -35,12 +36,17 @@ func topologyOf(s Space) topology {
 		if r.Hosts = except(r.Hosts, except(r.Hosts, rest...)...); len(r.Hosts) == 0 {
 			return
 		}
+		r.Spares = except(r.Spares, except(r.Spares, rest...)...)
 		rest, t.roles = except(rest, r.Hosts...), append(t.roles, r)
 		if r.Leader {
 			t.leaders = append(t.leaders, r.Hosts...)
 		}
 		if len(r.Hosts) > 1 {
 			t.groups = append(t.groups, r)
+		}
+		if len(r.Spares) > 0 { // they form no quorum of their own
+			rest, t.roles = except(rest, r.Spares...), append(t.roles, Role{Hosts: r.Spares})
+			t.spares = append(t.spares, r.Spares...)
 		}
 	}
 	for _, r := range s.Profile.Roles {

@@ -33,6 +33,9 @@ type Config struct {
 	// Lasting names memory of the machine in which the pages lie, so that the next
 	// process finds them there (package lasting). Empty: the process's own.
 	Lasting string
+	// Preempt lets other tasks run before every Pin, as preemptive threads would.
+	// Otherwise they run only when a page is missing, which costs fewer task switches.
+	Preempt bool
 }
 
 // Stats counts what a pool did since it was made.
@@ -72,6 +75,7 @@ type Pool struct {
 	failed   error
 	onFail   func(error)
 	stats    Stats
+	preempt  bool
 }
 
 // Frame is the place of one page. It is valid while it is pinned. What each use
@@ -121,6 +125,7 @@ func New(m host.Machine, cfg Config) *Pool {
 		unpinned: m.NewCond(host.WaitBufferPin),
 		dropping: m.NewCond(host.WaitBufferPin),
 		lsns:     newLSNCache(cfg.Remember),
+		preempt:  cfg.Preempt,
 	}
 	p.reserve = reservation{free: cfg.Frames, latch: host.NewLatch(m, host.WaitBufferPin), cond: m.NewCond(host.WaitBufferPin)}
 	if cfg.Lasting != "" {
@@ -181,7 +186,12 @@ func (p *Pool) Fail(err error) {
 // blocks for that and for a frame. A page that does not exist is zeros.
 // engine.ErrFull: every frame that could be freed holds changes that the full
 // disk has no room for (rule B10).
-func (p *Pool) Pin(id page.ID) (*Frame, error) { return p.pin(id, false) }
+func (p *Pool) Pin(id page.ID) (*Frame, error) {
+	if p.preempt {
+		p.m.Pay()
+	}
+	return p.pin(id, false)
+}
 
 func (p *Pool) pin(id page.ID, isNew bool) (*Frame, error) {
 	p.m.Charge(host.WorkPageLookup, 1)

@@ -99,6 +99,16 @@ func (f *Faults) Target(name string, disks ...string) {
 	}
 }
 
+// TargetSpares adds servers that can replace the hosts of member's role.
+func (f *Faults) TargetSpares(member string, spares []string, disks ...string) {
+	for _, name := range spares {
+		f.Target(name, disks...)
+	}
+	f.Markers = append(f.Markers, spares...)
+	role := slices.IndexFunc(f.Profile.Roles, func(r faults.Role) bool { return slices.Contains(r.Hosts, member) })
+	f.Profile.Roles[role].Spares = spares
+}
+
 // TargetClients adds the clients of TargetedClients to the fault targets.
 func (f *Faults) TargetClients() { f.Hosts = append(f.Hosts, TargetedClients()...) }
 

@@ -158,6 +158,7 @@ func readCompute(v *Values, s *Settings) {
 	if v.Config("pool.lasting", "keep the buffer pool across process restarts").Draw("off", "on").Runtime().Bool(false) {
 		s.Compute.Pool.Lasting = "pool"
 	}
+	s.Compute.Pool.Preempt = v.Config("pool.preempt", "let other tasks run before every page access, not only on a miss").In(Checked).Bool(false)
 	s.Local.Checksums = v.Config("checksums", "page checksums; with them, setting hint bits can log a page image").Bool(true)
 	s.Toggle = v.Config("fpw.toggle", "switch full-page writes on and off at this interval; 0: never").optional().Runtime().Duration(0, 0, time.Hour)
 	f := &s.Compute.Feedback

@@ -26,7 +26,9 @@ func addFaults(f scenario.Faults, uses scenario.Features) scenario.Faults {
 		Timeouts: []faults.Timeout{{Setting: "cache.lease"}, {Setting: "cache.timeout"}},
 	}
 	f.RequiredMarks = append(f.RequiredMarks, "cache.committed")
-	if !uses.Has(scenario.Tables) {
+	if uses.Has(scenario.Tables) { // one write invalidates the whole table, so hits need rare writes
+		profile.Params = []faults.Dim{faults.Vary("writes", "5"), faults.Vary("writes", "10"), faults.Vary("writes", "20")}
+	} else {
 		f.RequiredMarks = append(f.RequiredMarks, "cache.hit", "cache.registered")
 		profile.Variants = []faults.Variant{ // most reads are hits
 			{Params: []faults.KV{{Key: "keys", Value: "8"}, {Key: "writes", Value: "20"}, {Key: "clients", Value: "8"}}},

@@ -8,8 +8,7 @@ import (
 	"tornpage/faults"
 )
 
-// targets leaves out the object store's disk, which stands for a replicated
-// service, and spare safekeepers, which not every plan has. Zone faults reach those.
+// targets leaves out the object store's disk, which stands for a replicated service.
 func targets(uses scenario.Features) (f scenario.Faults) {
 	safekeepers, pageservers := numbered("sk", 3), numbered("ps", 2)
 	f.Budget, f.Kinds, f.Hub = new(faults.LakeBudget()), scenario.ConnectionFaults(), scenario.WriterName
@@ -24,6 +23,10 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 	f.TargetClients()
 	f.Config = scenario.Dims(scenario.Declare(readSettings), scenario.Common("disk.sector", "disk.profile"), scenario.ReplicaSettings())
 	f.Config = append(f.Config, faults.Vary("fpw.toggle", "0s", "40ms"))
+	f.Layouts = []faults.Dim{faults.Vary("lake.safekeepers", "3", "4", "6")}
+	f.Extend = func(layout *scenario.Values, f *scenario.Faults) {
+		f.TargetSpares(safekeepers[0], readSettings(layout).cfg.Safekeepers[len(safekeepers):], dataDisk)
+	}
 	transitions := []string{
 		recoveredMark, "proposer.elected", "safekeeper.voted", "safekeeper.recovered", "controller.joint-membership",
 		"controller.membership-changed", "controller.shard-moved", "pageserver.attached",

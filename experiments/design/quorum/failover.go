@@ -130,7 +130,11 @@ func (f observedFollower) Stop(why error) { f.stop(why) }
 func failoverFaults(uses scenario.Features) scenario.Faults {
 	f := volumeFaults(uses, instanceAt(0), instanceAt(1), instanceAt(2), monitorName)
 	f.Profile = failoverProfile()
-	f.Layouts, f.Extend = []faults.Dim{ha.Layout()}, ha.ExtendFaults
+	f.Layouts = append(f.Layouts, ha.Layout())
+	f.Extend = func(layout *scenario.Values, f *scenario.Faults) {
+		targetSpares(layout, f)
+		ha.ExtendFaults(layout, f)
+	}
 	f.Aimed = strikeWriters
 	f.Config = append(f.Config, scenario.Dims(scenario.DeclareFields(readCluster))...)
 	f.Marks = append(f.Marks, "cluster.decided", "cluster.opened", "cluster.renamed", "cluster.missed")

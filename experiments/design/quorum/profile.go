@@ -3,6 +3,7 @@ package quorum
 import (
 	"time"
 
+	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
 
@@ -29,16 +30,23 @@ func volumeProfile(writers ...string) faults.Profile {
 		},
 		Config: []faults.Dim{
 			faults.Vary("quorum.scrub", "50ms", "10s"), faults.Vary("quorum.suspect", "20ms", "1s"),
-			faults.Vary("quorum.spares", "3"), faults.Vary("feedback.every", "2ms"), faults.Vary("disk.profile", "sata-ssd"),
+			faults.Vary("feedback.every", "2ms"), faults.Vary("disk.profile", "sata-ssd"),
 		},
 	}
+}
+
+// targetSpares extends the faults to the spare nodes of a layout.
+func targetSpares(layout *scenario.Values, f *scenario.Faults) {
+	var s scenario.Settings
+	readVolume(layout, &s)
+	f.TargetSpares(nodeName(1), s.Quorum.Node.Nodes[6:], hotlogDisk, pagesDisk)
 }
 
 func singleWriterProfile() faults.Profile {
 	return volumeProfile("db").With(faults.Profile{
 		Config: []faults.Dim{faults.Vary("quorum.scheme", "full+tail", "full+tail", "3/4", "2/3", "3/3"), faults.Vary("quorum.nodes", "9", "12")},
 		Variants: []faults.Variant{ // membership changes all the time
-			{Config: []faults.KV{{Key: "quorum.spares", Value: "6"}, {Key: "quorum.move", Value: "5ms"}}},
+			{Config: []faults.KV{{Key: "quorum.move", Value: "5ms"}}},
 		},
 	})
 }

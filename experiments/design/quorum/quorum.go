@@ -78,7 +78,7 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 	t.ExpectedExits, t.FaultExits = t.Endpoints.ReplicaErrors, []error{engine.ErrFenced}
 	cfg := env.Settings.Quorum.Node
 	for i, name := range cfg.Nodes {
-		t.Nodes = append(t.Nodes, env.StorageNode(name, zones[i%len(zones)], func(m host.Machine) { node.Run(env.Server(m), cfg) }, hotlogDisk, pagesDisk))
+		t.Nodes = append(t.Nodes, env.StorageNode(name, zones[i%len(zones)], func(m host.Machine) { node.Run(v.service.node(env.Server(m)), cfg) }, hotlogDisk, pagesDisk))
 	}
 	return t
 }
@@ -160,6 +160,7 @@ func volumeFaults(uses scenario.Features, servers ...string) (f scenario.Faults)
 		f.Target(nodeName(i+1), hotlogDisk, pagesDisk)
 		f.Markers = append(f.Markers, nodeName(i+1))
 	}
+	f.Layouts, f.Extend = []faults.Dim{faults.Vary("quorum.spares", "0", "0", "3", "3", "6")}, targetSpares
 	f.Config = scenario.Dims(scenario.Common("pool.lasting"), scenario.DeclareFields(readVolume),
 		scenario.Common("disk.sector", "disk.profile"), scenario.ReplicaSettings())
 	f.Marks = []string{"quorum.promised", "quorum.installed", "quorum.coalesced", "quorum.log-dropped", "quorum.gap", "quorum.gossip-filled",

@@ -25,6 +25,7 @@ type service struct {
 	ended   bool         // the workload is over; later calls are not checked
 
 	slowSyncs map[string][]checkers.Span // by machine: syncs in the tail of the disk's latency distribution
+	refills   map[string][]checkers.Span // by node: times at which it copied a peer's pages
 }
 
 // newService returns nil outside checked runs, and on disks with a low IOPS
@@ -33,7 +34,7 @@ func newService(env *scenario.Env) *service {
 	if budget := env.Settings.Disk.Profile.WriteIOPS; env.Mode != scenario.Checked || 0 < budget && budget < leastBudget {
 		return nil
 	}
-	return &service{env: env, slowSyncs: map[string][]checkers.Span{}}
+	return &service{env: env, slowSyncs: map[string][]checkers.Span{}, refills: map[string][]checkers.Span{}}
 }
 
 const (
@@ -104,6 +105,33 @@ func (s *service) recordSync(file sim.FileID, latency time.Duration) {
 	if now := s.env.World.Now(); latency > serviceBound/2 {
 		s.slowSyncs[file.Machine] = append(s.slowSyncs[file.Machine], checkers.Span{From: now, Until: now + latency})
 	}
+}
+
+// node records when one boot of a storage node copies pages from its peers. s may be nil.
+func (s *service) node(m host.Machine) host.Machine {
+	if s == nil {
+		return m
+	}
+	name, segments := m.Name(), 0
+	finish := func() {
+		if spans := s.refills[name]; len(spans) > 0 {
+			last := &spans[len(spans)-1]
+			last.Until = min(last.Until, s.env.World.Now())
+		}
+	}
+	finish() // a crash ended it
+	return scenario.OnMark(m, func(mark string) {
+		switch mark {
+		case "quorum.filling":
+			if segments++; segments == 1 {
+				s.refills[name] = append(s.refills[name], checkers.Span{From: s.env.World.Now(), Until: faults.Never})
+			}
+		case "quorum.filled":
+			if segments--; segments == 0 {
+				finish()
+			}
+		}
+	})
 }
 
 // end is the end of the load: calls under way have waited until now. Those of boots
@@ -211,10 +239,7 @@ func (s *service) verdict(scheme member.Scheme, nodes []string, disk simdisk.Pro
 func (s *service) owed(asks string, spare int, nodes []string, slowSyncs map[string][]checkers.Span) (owed []checkers.Span) {
 	times := []time.Duration{0, faults.Never}
 	for _, p := range append([]string{asks}, nodes...) {
-		for _, sp := range s.env.Health.Spells(p) {
-			times = append(times, sp.From, wellAgain(sp))
-		}
-		for _, sp := range slowSyncs[s.env.World.MachineOf(p)] {
+		for _, sp := range slices.Concat(s.unhealthySpans(p), slowSyncs[s.env.World.MachineOf(p)]) {
 			times = append(times, sp.From, sp.Until)
 		}
 	}
@@ -237,7 +262,7 @@ func (s *service) well(asks string, at time.Duration, spare int, nodes []string,
 	for _, n := range nodes {
 		if s.unhealthy(n, at) {
 			down++
-		} else if slices.ContainsFunc(slowSyncs[s.env.World.MachineOf(n)], func(sp checkers.Span) bool { return sp.From <= at && at < sp.Until }) {
+		} else if covers(slowSyncs[s.env.World.MachineOf(n)], at) {
 			slow++
 		}
 	}
@@ -245,7 +270,26 @@ func (s *service) well(asks string, at time.Duration, spare int, nodes []string,
 }
 
 func (s *service) unhealthy(process string, at time.Duration) bool {
-	return slices.ContainsFunc(s.env.Health.Spells(process), func(sp faults.Spell) bool { return sp.From <= at && at < wellAgain(sp) })
+	return covers(s.unhealthySpans(process), at)
+}
+
+// unhealthySpans returns a process's faults, each with the time to recover from it. A page
+// copy that starts within that time extends it, because it takes longer with more data.
+func (s *service) unhealthySpans(process string) (spans []checkers.Span) {
+	for _, sp := range s.env.Health.Spells(process) {
+		spans = append(spans, checkers.Span{From: sp.From, Until: wellAgain(sp)})
+	}
+	faulty := len(spans)
+	for _, refill := range s.refills[process] {
+		if covers(spans[:faulty], refill.From) {
+			spans = append(spans, refill)
+		}
+	}
+	return spans
+}
+
+func covers(spans []checkers.Span, at time.Duration) bool {
+	return slices.ContainsFunc(spans, func(sp checkers.Span) bool { return sp.From <= at && at < sp.Until })
 }
 
 func wellAgain(s faults.Spell) time.Duration {
