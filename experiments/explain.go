@@ -3,7 +3,9 @@ package experiments
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -218,6 +220,9 @@ func (m *Measured) nextBoot(event int64) int64 {
 	return next
 }
 
+// namedEvent finds the event at which a check without operations, such as service, failed.
+var namedEvent = regexp.MustCompile(`at event (\d+)`)
+
 // story is up to n telling events in order: the operations that show the
 // breach, and the latest of what happened to processes and machines.
 func (m *Measured) story(v checkers.Verdict, n int) []string {
@@ -230,6 +235,9 @@ func (m *Measured) story(v checkers.Verdict, n int) []string {
 				until = max(until, o.Call)
 			}
 		}
+	}
+	if named := namedEvent.FindStringSubmatch(v.What); until == 0 && named != nil {
+		until, _ = strconv.ParseInt(named[1], 10, 64)
 	}
 	if v.Check == "durable" {
 		until = m.nextBoot(until) // which lost what these had written

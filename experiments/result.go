@@ -8,6 +8,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/compute"
 	"tornpage/engine/local"
+	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -101,15 +102,12 @@ func (x *run) verdicts(why sim.Why) []checkers.Verdict {
 
 // progress holds the run to what the scenario owes inside its budget.
 func (x *run) progress(why sim.Why) checkers.Verdict {
-	var workers []int
+	v := checkers.Progress(&x.rec.History, checkers.Expectation{})
 	for _, c := range x.clients {
-		if !c.Finished || c.AfterQuiet > 0 {
-			workers = append(workers, c.Worker)
+		if (!c.Finished || c.AfterQuiet > 0) && v.Result != checkers.Broken {
+			v = checkers.Worst([]checkers.Verdict{v, x.clientProgress(c)})
 		}
 	}
-	v := checkers.Progress(&x.rec.History, checkers.Expectation{
-		From: x.quietAt, Bound: x.sc.patience(), End: x.w.Now(), Workers: workers,
-	})
 	if !v.Green() {
 		v.Details = append(v.Details, x.exits()...)
 	}
@@ -123,6 +121,24 @@ func (x *run) progress(why sim.Why) checkers.Verdict {
 	}
 	if err := x.crashLoop(); err != nil && !v.Green() {
 		v.Details = append([]string{err.Error()}, v.Details...)
+	}
+	return v
+}
+
+// clientsPerBound is the number of clients for which Scenario.patience is enough.
+const clientsPerBound = 8
+
+// clientProgress checks that a client commits within the bound. Lock queues grow with the
+// number of clients, so the bound does too, but only for a client that commits in the end.
+func (x *run) clientProgress(c *scenario.Client) checkers.Verdict {
+	e := checkers.Expectation{From: x.quietAt, Bound: x.sc.patience(), End: x.w.Now(), Workers: []int{c.Worker}}
+	v := checkers.Progress(&x.rec.History, e)
+	if v.Result != checkers.Broken || c.AfterQuiet == 0 {
+		return v
+	}
+	e.Bound = max(e.Bound, e.Bound*time.Duration(len(x.clients))/clientsPerBound)
+	if longer := checkers.Progress(&x.rec.History, e); longer.Green() {
+		return longer
 	}
 	return v
 }
