@@ -45,6 +45,7 @@ func (w *Writer) cut(v *volume) (end wal.LSN, next uint32, err error) {
 		if err := w.lostTo(); err != nil {
 			return 0, 0, err
 		}
+		w.askForPromises() // a node of the first read quorum may be gone for good
 	}
 	union, next := w.unite(v)
 	w.stream.from = v.start

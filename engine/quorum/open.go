@@ -114,11 +114,7 @@ func (w *Writer) takeOver() (v volume, err error) {
 			w.epoch = w.rival + 1
 			w.told = slices.Repeat([]told{{all: -1}}, len(w.nodes))
 		}
-		for i, t := range w.told {
-			if len(t.segments) != t.all {
-				w.port.Send(w.nodes[i], w.cfg.Node.Port, &wire.Message{Kind: wire.TakeOver, Epoch: w.epoch, Owner: w.owner})
-			}
-		}
+		w.askForPromises()
 		w.await(func() bool { return w.rival >= w.epoch || w.allTold() })
 		if w.rival >= w.epoch {
 			w.m.Mark("quorum.takeover-retried")
@@ -135,6 +131,15 @@ func (w *Writer) takeOver() (v volume, err error) {
 			w.m.Mark("quorum.takeover-waits")
 			w.m.Sleep(w.cfg.Retry)
 			w.told = slices.Repeat([]told{{all: -1}}, len(w.nodes))
+		}
+	}
+}
+
+// askForPromises sends the takeover to the nodes that have not answered it.
+func (w *Writer) askForPromises() {
+	for i, t := range w.told {
+		if len(t.segments) != t.all {
+			w.port.Send(w.nodes[i], w.cfg.Node.Port, &wire.Message{Kind: wire.TakeOver, Epoch: w.epoch, Owner: w.owner})
 		}
 	}
 }

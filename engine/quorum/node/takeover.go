@@ -45,7 +45,7 @@ func (n *node) follow(m *wire.Message) {
 // known to be complete, as the history that it has chosen lets it live.
 func (n *node) fetch(from host.Addr, m *wire.Message) {
 	s := n.segment(m.Group)
-	if s == nil || m.Epoch != n.epoch || m.Owner != n.owner {
+	if s == nil || s.partial || m.Epoch != n.epoch || m.Owner != n.owner { // it may have lost WAL since its promise
 		n.refuse(from, m, wire.Unknown)
 		return
 	}
