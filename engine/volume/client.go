@@ -169,12 +169,18 @@ func (c *client) order(to string, at point, source []byte) error {
 // ErrTakenOver is the reason with which a superseded writer exits.
 var ErrTakenOver = errors.New("another writer has taken it over")
 
+// ErrContended is the reason with which a writer exits if another one appended to the
+// volume while it was attaching. Nothing is lost, and the next start tries again.
+var ErrContended = errors.New("another writer appended while this one was attaching")
+
 // refuse ends a process whose volume is not what it was (rule V7).
 func (c *client) refuse(l *line, st message) (message, error) {
 	why := errors.New("it has lost what it acknowledged")
 	if st.at.epoch > c.epoch {
 		why = ErrTakenOver
 		c.m.Mark("volume.fenced")
+	} else if !c.open && c.log.base.less(st.at) {
+		why = ErrContended
 	}
 	c.m.Exit(fmt.Errorf("volume %s: %w: its log ends at %v, this writer's goes from %v to %v", l.M.NameOf(l.Conn.Peer()), why, st.at, c.log.base, c.log.end()))
 	return st, nil

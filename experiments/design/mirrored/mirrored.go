@@ -51,7 +51,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		}
 		return 2
 	}}
-	t := scenario.Topology{WAL: copies, ExpectedExits: []error{}, Nodes: []scenario.Node{
+	t := scenario.Topology{WAL: copies, ExpectedExits: []error{}, FaultExits: []error{volume.ErrContended}, Nodes: []scenario.Node{
 		env.ComputeNode(scenario.WriterName, "a", func(m host.Machine) { bootWriter(env, m) }),
 		server(mirrorName, "a", ""), server(volumeName, "a", mirrorName),
 		server(farMirrorName, "b", ""), server(farVolumeName, "b", farMirrorName),
