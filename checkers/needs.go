@@ -41,6 +41,9 @@ type spoken struct {
 	Word
 	first   uint32   // Next at the first word: what could go before may go still
 	settled page.LSN // from here on snapshots see how all below first ended; 0: not yet
+	// released is the newest snapshot that the writer had published when it was reported.
+	// A late report does not move it, although the writer may have caught up by then.
+	released page.LSN
 }
 
 type ended struct {
@@ -84,6 +87,7 @@ func (n *Needs) Told(w Word) {
 	if s.first == 0 || w.At-s.At >= n.expiry { // nothing was kept for it
 		*s = spoken{first: w.Next}
 	}
+	s.released = max(s.released, min(w.Oldest, w.Published))
 	w.Oldest = max(w.Oldest, s.Oldest)
 	s.Word = w
 	if s.settled == 0 && w.Running >= s.first {
@@ -140,12 +144,12 @@ func (n *Needs) Waited(replica string, lsn, oldest page.LSN) {
 func (n *Needs) Keeps(at time.Duration, oldest page.LSN) {
 	var need *spoken
 	for i := range n.words {
-		if s := &n.words[i]; at-s.At < 2*n.expiry && (need == nil || s.Oldest < need.Oldest) {
+		if s := &n.words[i]; at-s.At < 2*n.expiry && (need == nil || s.released < need.released) {
 			need = s
 		}
 	}
 	switch {
-	case oldest == 0 || need != nil && min(need.Oldest, need.Published) <= oldest:
+	case oldest == 0 || need != nil && need.released <= oldest:
 		n.wrong = 0
 	case n.wrong == 0:
 		n.wrong = at

@@ -40,6 +40,18 @@ func TestNeedsHold(t *testing.T) {
 	require.Equal(t, Holds, n.Verdict().Result, n.Verdict().What)
 }
 
+// A replica reports a snapshot that the writer has not published yet. Only delayed reports follow.
+func TestNeedsWithLateReports(t *testing.T) {
+	ms := time.Millisecond
+	n := talkOfNeeds()
+	n.Told(Word{Replica: "r", At: 30 * ms, Oldest: 900, Next: 9, Running: 9, Published: 700})
+	for at := 40 * ms; at < 400*ms; at += 10 * ms {
+		n.Told(Word{Replica: "r", At: at, Oldest: 600, Next: 9, Running: 9, Published: 900})
+		n.Keeps(at, 700)
+	}
+	require.Equal(t, Holds, n.Verdict().Result, n.Verdict().What)
+}
+
 func TestNeedsBroken(t *testing.T) {
 	ms := time.Millisecond
 	for _, c := range []struct {
