@@ -110,7 +110,7 @@ func (a *app) hunt(ctx context.Context, sc experiments.Scenario, f *huntFlags) e
 		err = e
 	}
 	if t.Seeds > 0 {
-		if e := a.totals(ctx, sc, f, t, wall); e != nil {
+		if e := a.totals(ctx, sc, f, t, wall, before == nil && a.merged == nil); e != nil {
 			return e
 		}
 	}
@@ -215,7 +215,8 @@ func rowWriter(name string) (write func([]string) error, finish func() error, er
 }
 
 // totals prints the summary, the failures, and what the green does not mean.
-func (a *app) totals(ctx context.Context, sc experiments.Scenario, f *huntFlags, t *experiments.Totals, wall time.Duration) error {
+// ranAll says that wall covers every seed, so none came from a resume file.
+func (a *app) totals(ctx context.Context, sc experiments.Scenario, f *huntFlags, t *experiments.Totals, wall time.Duration, ranAll bool) error {
 	failures := a.failures(ctx, sc, f, t)
 	if a.json {
 		return a.printJSON(totalsJSON(sc, &f.runFlags, t, wall, failures))
@@ -230,8 +231,12 @@ func (a *app) totals(ctx context.Context, sc experiments.Scenario, f *huntFlags,
 	if t.PorcupineOps > 0 {
 		operations += fmt.Sprintf(" (%s checked by porcupine)", count(t.PorcupineOps))
 	}
-	fmt.Fprintf(a.out, "%s: %s from %d, %s: %s simulated in %s (%s), %s, %d of %d planned fault kinds took effect, %s, %s, hash %016x\n",
-		sc.Name, plural(t.Seeds, "seed"), f.seed, word, span(t.Virtual), span(wall), speedUp(t.Virtual, wall),
+	simulated := span(t.Virtual) + " simulated"
+	if ranAll {
+		simulated += fmt.Sprintf(" in %s (%s)", span(wall), speedUp(t.Virtual, wall))
+	}
+	fmt.Fprintf(a.out, "%s: %s from %d, %s: %s, %s, %d of %d planned fault kinds took effect, %s, %s, hash %016x\n",
+		sc.Name, plural(t.Seeds, "seed"), f.seed, word, simulated,
 		plural(t.Kills+t.PowerOffs, "crash point"), len(t.Struck), len(t.Planned), plural(t.Torn, "torn page"),
 		operations, t.Hash)
 	for _, m := range t.Missed {
