@@ -96,6 +96,7 @@ async function openStep(next, number, runIndex) {
   stepNumber = number;
   $("step-number").textContent = step ? `${number} / ${lesson.steps.length}` : "Predict";
   $("step-text").textContent = step?.text ?? "Make a prediction, then go through the steps or press Play.";
+  $("takeaway").parentElement.style.visibility = step ? "" : "hidden"; // it would give the prediction away
   $("previous-step").ariaDisabled = number === 0;
   $("next-step").ariaDisabled = number === lesson.steps.length;
   [...$("runs").children].forEach((button, i) => (button.ariaPressed = i === runIndex));
