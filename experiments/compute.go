@@ -91,11 +91,6 @@ func (x *run) Observe(m host.Machine, cfg *compute.Config, st engine.Storage) sc
 	delete(x.replicas, m.Name())
 	w := x.watch(m, st)
 	x.hook(cfg, &w)
-	cfg.Troubled = func(err error) {
-		if !errors.Is(err, cluster.ErrAnotherRole) && !errors.Is(err, engine.ErrFenced) {
-			x.troubled(err)
-		}
-	}
 	return scenario.ObservedStorage{
 		Storage: w,
 		TookOver: func(epoch uint64, end wal.LSN) {
@@ -125,8 +120,12 @@ func (x *run) hook(cfg *compute.Config, w *watcher) {
 	}
 }
 
-// troubled records an error of the writer's background work, unless a disk fault caused it.
+// troubled records an error of the writer's background work, unless a disk fault caused it
+// or the writer was deposed. The exits check judges why a writer is deposed.
 func (x *run) troubled(err error) {
+	if errors.Is(err, cluster.ErrAnotherRole) || errors.Is(err, engine.ErrFenced) {
+		return
+	}
 	if !errors.Is(err, host.ErrIO) && !strings.Contains(err.Error(), host.ErrIO.Error()) { // storage servers send it as text
 		x.rec.BackgroundError(err)
 	}
