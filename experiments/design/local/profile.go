@@ -15,6 +15,7 @@ func storageProfile() faults.Profile {
 			faults.Vary("checkpoint.time", "20ms", "200ms"),
 			faults.Vary("checksums", "off"),
 			faults.Vary("wal.segment", "256KiB"),
+			faults.Vary("wal.writer-delay", "5ms", "200ms"),
 			faults.Vary("redo.pages", "64"),
 		},
 		Variants: []faults.Variant{ // the WAL alone holds the changes for long
