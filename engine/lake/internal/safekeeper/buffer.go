@@ -41,6 +41,17 @@ func (b *walBuffer) setEnd(lsn wal.LSN) {
 
 func (b *walBuffer) removeBelow(lsn wal.LSN) { b.chunks = slices.Delete(b.chunks, 0, b.search(lsn)) }
 
+// covers reports whether the buffer has all WAL in [from, to).
+func (b *walBuffer) covers(from, to wal.LSN) bool {
+	for lsn, records := range b.between(from, to) {
+		if lsn != from {
+			return false
+		}
+		from += wal.LSN(len(records))
+	}
+	return from >= to
+}
+
 // between yields the WAL in [from, to) chunk by chunk.
 func (b *walBuffer) between(from, to wal.LSN) iter.Seq2[wal.LSN, []byte] {
 	return func(yield func(wal.LSN, []byte) bool) {

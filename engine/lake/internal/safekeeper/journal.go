@@ -91,8 +91,10 @@ func (s *server) openJournal() (err error) {
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(s.journal.Lost(), func(pos hotlog.Pos) bool { return pos >= lastReset }) {
-		s.m.Logf("safekeeper: the journal is damaged at %v; discarding all timelines", s.journal.Lost())
+	// Losing the first files looks like trimming, except that retained WAL is missing.
+	incomplete := slices.ContainsFunc(s.sortedCopies(), func(a *acceptor) bool { return !a.wal.covers(a.StartLSN, a.FlushLSN) })
+	if incomplete || slices.ContainsFunc(s.journal.Lost(), func(pos hotlog.Pos) bool { return pos >= lastReset }) {
+		s.m.Logf("safekeeper: the journal has lost files, or is damaged at %v; discarding all timelines", s.journal.Lost())
 		clear(s.copies)
 		s.log(journalRecord{kind: recordReset})
 		s.m.Mark("safekeeper.journal-damaged")
