@@ -50,8 +50,8 @@ func (g *generator) drawLoad() {
 	timeout := max(oneOf(g, defaultTimeout, defaultTimeout, time.Second), min(8*time.Duration(clients)*g.latency, 4*time.Second))
 	g.plan.Params = WithValues(g.plan.Params, KV{"clients", strconv.Itoa(clients)}, KV{"ops", strconv.FormatInt(ops, 10)},
 		KV{"think", FormatDuration(think)}, KV{"timeout", FormatDuration(timeout)})
-	if clients >= 16 { // or most of the run would follow the faults
-		g.plan.Params = WithValues(g.plan.Params, KV{"after", "1"})
+	if clients >= 16 { // shortens the fault-free end; the first of the two may have committed earlier
+		g.plan.Params = WithValues(g.plan.Params, KV{"after", "2"})
 	}
 }
 
