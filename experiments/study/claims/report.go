@@ -129,7 +129,9 @@ func (r Result) chart() compare.Chart {
 func (f Finding) part(flags string, allCharts bool) report.Part {
 	r := compare.Report{Short: f.Report.Short, Goals: f.Report.Goals, Notes: f.Report.Notes}
 	setups := compare.Table{Title: "Sources and scaling", Header: []string{"claim", "source", "their setup", "our setup"}}
+	reasons := compare.Table{Title: "Verdicts", Header: []string{"claim", "verdict", "reason"}}
 	for _, result := range f.Results {
+		reasons.Rows = append(reasons.Rows, []string{result.Name, string(result.Verdict), result.Reason})
 		setups.Rows = append(setups.Rows, []string{result.Name, result.Source, result.Setup, result.Scaling})
 		if result.Measured.N > 0 && !result.Unreadable {
 			r.Charts = append(r.Charts, result.chart())
@@ -140,7 +142,7 @@ func (f Finding) part(flags string, allCharts bool) report.Part {
 			r.Charts = append(r.Charts, c)
 		}
 	}
-	r.Tables = append([]compare.Table{setups}, f.Report.Tables...)
+	r.Tables = append([]compare.Table{reasons, setups}, f.Report.Tables...)
 	return report.Part{Study: f.Study, Report: &r, Command: "tornpage claims " + f.Study.Name + flags}
 }
 
@@ -151,7 +153,7 @@ func (all Findings) Page(flags string) report.Page {
 	verdicts := map[Verdict]int{}
 	for _, r := range all.Results() {
 		published, measured, interval := r.Figures()
-		page.Summary.Rows = append(page.Summary.Rows, []string{r.Name, r.Text, published, measured, interval, string(r.Verdict) + ". " + r.Reason})
+		page.Summary.Rows = append(page.Summary.Rows, []string{r.Name, r.Text, published, measured, interval, string(r.Verdict)})
 		verdicts[r.Verdict]++
 	}
 	page.Lead = fmt.Sprintf("Published figures compared with scaled-down simulations. Matches: %d; same direction: %d; not reproduced: %d; not testable: %d. "+
