@@ -95,6 +95,7 @@ func (n *node) store(s *segment, b []byte) error {
 func (n *node) fill(s *segment, first []host.Addr) {
 	n.m.Mark("quorum.filling")
 	s.mixed = true
+	clear(s.mending) // an answer could put an older page over the copied one
 	if err := n.log.Wait(n.save(s)); err != nil {
 		n.m.Exit(fmt.Errorf("quorum: storage node: hot log: %w", err))
 	}

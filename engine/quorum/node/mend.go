@@ -15,13 +15,13 @@ import (
 // mend has a peer asked for a page that this node's disk has lost. err is what
 // the disk said.
 func (n *node) mend(s *segment, id page.ID, err error) {
-	if !errors.Is(err, blocks.ErrDamaged) || s.mending[id] {
+	if !errors.Is(err, blocks.ErrDamaged) || s.mending[id] != 0 || s.filling { // a copy replaces every page
 		return
 	}
 	if s.mending == nil {
-		s.mending = map[page.ID]bool{}
+		s.mending = map[page.ID]uint64{}
 	}
-	s.mending[id] = true
+	s.mending[id] = n.lastCopy + 1
 	n.m.Mark("quorum.page-damaged")
 	n.m.Logf("quorum: group %d: %v: %v; asking a peer", s.group, id, err)
 	n.askForPage(s, id)
@@ -31,7 +31,7 @@ func (n *node) mend(s *segment, id page.ID, err error) {
 // there. As of the floor is soon enough: nobody reads older pages, and redo
 // passes over what a page has already.
 func (n *node) askForPage(s *segment, id page.ID) {
-	if !s.mending[id] {
+	if s.mending[id] == 0 {
 		return
 	}
 	if peer, ok := n.drawPeer(s); ok {
@@ -43,8 +43,8 @@ func (n *node) askForPage(s *segment, id page.ID) {
 
 // gotPage is a handler. The answer does not name the group, the page does.
 func (n *node) gotPage(m *wire.Message) {
-	i := slices.IndexFunc(n.segments, func(s *segment) bool { return s.mending[m.Page] })
-	if i < 0 {
+	i := slices.IndexFunc(n.segments, func(s *segment) bool { return s.mending[m.Page] != 0 })
+	if i < 0 || m.ID < n.segments[i].mending[m.Page] || m.ID > n.lastCopy { // an earlier repair's answer may be too old
 		return
 	}
 	s := n.segments[i]

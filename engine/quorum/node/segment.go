@@ -58,10 +58,10 @@ type segment struct {
 	owes     wal.LSN // everything up to here
 	told     bool    // owes is known
 
-	mending map[page.ID]bool // pages that a peer is asked for: the disk has lost them
-	filling bool             // a task copies pages from a peer
-	copy    *copying         // what it waits for
-	lent    time.Duration    // until then the pages stay as they are: a peer copies them
+	mending map[page.ID]uint64 // pages that the disk has lost, with the ID of the first request for each
+	filling bool               // a task copies pages from a peer
+	copy    *copying           // what it waits for
+	lent    time.Duration      // until then the pages stay as they are: a peer copies them
 	staging staging
 	origin  *origin      // the backup that some of the pages are only in; nil: none
 	list    []blocks.Key // of the pages lent
