@@ -114,7 +114,7 @@ type client struct {
 	l       *driver
 	flight  *transfer // the process died while it was under way
 	looked  int       // one more than the operation of such an audit
-	sighted bool      // its replica has had the first rows
+	sighted string    // the replica that it last saw with the first rows
 	view    *client   // its other session, on the replica; nil: there is none
 }
 
@@ -166,8 +166,10 @@ func (c *client) restart() {
 // readReplica does one operation on the replica, once that has the rows that were there
 // when the load began: it may be far behind.
 func (c *client) readReplica(r *host.Rand, conn *db.Conn) bool {
-	if !c.sighted {
-		c.sighted = c.l.Filled(conn)
+	if c.sighted != c.Host { // a reader endpoint may have moved it to one that lags
+		if c.l.Filled(conn) {
+			c.sighted = c.Host
+		}
 		return false
 	}
 	if r.Chance(1, 16) && !c.Router.Dynamic() { // else it may be the writer
