@@ -127,8 +127,12 @@ func (n *node) stageSegment(v *backup.Volume, s *segment) error {
 		return nil
 	}
 	rank, members := n.rank(s)
+	replaced := rank < 0
+	if replaced { // its successor copied pages, so it may alone have WAL that the backup lacks
+		rank = 1
+	}
 	waited := func() int { return int((n.m.Now() - b.moved) / n.cfg.Backup.Every) }
-	if rank < 0 || waited() < rank*turn {
+	if waited() < rank*turn {
 		return nil
 	}
 	if !b.known || !b.mine {
@@ -138,7 +142,8 @@ func (n *node) stageSegment(v *backup.Volume, s *segment) error {
 	}
 	gap, err := n.stageLog(v, s)
 	switch {
-	case err != nil:
+	case err != nil || replaced:
+		b.mine = b.mine && !replaced // the members go on, and do not tell it
 		return err
 	case gap && n.confirmGap(s) && waited() >= (members+rank)*turn:
 		// Nobody has what lies between: the backup begins again.
