@@ -22,6 +22,7 @@ import (
 type service struct {
 	env     *scenario.Env
 	watches []*stopwatch // one per boot
+	writer  *stopwatch   // of the newest writer
 	ended   bool         // the workload is over; later calls are not checked
 
 	slowSyncs map[string][]checkers.Span // by machine: syncs in the tail of the disk's latency distribution
@@ -54,6 +55,7 @@ type stopwatch struct {
 	process string
 	calls   []timedCall
 	free    []int
+	stopped bool
 	long    []checkers.Wait // those that took longer than serviceBound
 }
 
@@ -82,7 +84,11 @@ func (s *service) storage(m host.Machine, st engine.Storage) engine.Storage {
 	if s == nil {
 		return st
 	}
-	return timedStorage{st, s.watch(m)}
+	if s.writer != nil { // it is about to be fenced, and may learn of that late
+		s.writer.stop()
+	}
+	s.writer = s.watch(m)
+	return timedStorage{st, s.writer}
 }
 
 // follower times that of one more boot of a replica. s may be nil.
@@ -95,7 +101,7 @@ func (s *service) follower(m host.Machine, f engine.Follower) engine.Follower {
 
 func (s *service) watch(m host.Machine) *stopwatch {
 	s.env.World.OnSync(s.recordSync)
-	w := &stopwatch{s: s, process: m.Name()}
+	w := &stopwatch{s: s, process: m.Name(), stopped: s.ended}
 	s.watches = append(s.watches, w)
 	return w
 }
@@ -141,11 +147,17 @@ func (s *service) end() {
 		return
 	}
 	for _, w := range s.watches {
-		for i := range w.calls {
-			w.end(i)
-		}
+		w.stop()
 	}
 	s.ended = true
+}
+
+// stop ends the calls under way. Later calls are not checked.
+func (w *stopwatch) stop() {
+	for i := range w.calls {
+		w.end(i)
+	}
+	w.stopped = true
 }
 
 func (w *stopwatch) begin(what string, id page.ID, lsn wal.LSN) int {
@@ -164,7 +176,7 @@ func (w *stopwatch) end(i int) {
 	if c.from == faults.Never {
 		return
 	}
-	if now := w.s.env.Recorder.Now(); now-c.from > serviceBound && !w.s.ended {
+	if now := w.s.env.Recorder.Now(); now-c.from > serviceBound && !w.stopped {
 		what := fmt.Sprintf("%s's %s %v", w.process, c.what, c.id)
 		if c.lsn != 0 {
 			what = fmt.Sprintf("%s's %s %v", w.process, c.what, c.lsn)
