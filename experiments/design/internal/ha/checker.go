@@ -18,6 +18,7 @@ type leaseChecker struct {
 	writer      string        // that opened last
 	stableSince time.Duration // when the writer opened; Never during a change of writer
 	violation   string
+	leasedSince map[string]time.Duration // by instance: since when it has held its lease without a gap
 }
 
 func (c *leaseChecker) observe(m host.Machine) host.Machine {
@@ -40,6 +41,7 @@ func (c *leaseChecker) onMark(process, mark string) {
 			c.fail("%s lost its lease, although it and a majority of monitors were healthy", process)
 		}
 	case "cluster.proposed":
+		c.requireExpiredLease(process)
 		if c.leaseOwed() {
 			c.fail("%s began a failover, although the writer and a majority of monitors were healthy", process)
 		}
@@ -57,6 +59,15 @@ func (c *leaseChecker) requireNoOtherLease(process, action string) {
 		if m, ok := c.running(other); ok && other != process && m.Leased() {
 			c.fail("%s %s while %s held a lease", process, action, other)
 		}
+	}
+}
+
+// requireExpiredLease verifies that a failover begins only after the writer has lost its
+// lease (the pre-vote of rule F7). A vote may be as old as three heartbeats.
+func (c *leaseChecker) requireExpiredLease(monitor string) {
+	m, ok := c.running(c.writer)
+	if held := c.env.World.Now() - c.leasedSince[c.writer]; ok && m.Leased() && c.cfg.Lease >= 3*c.cfg.Beat && held > 3*c.cfg.Lease {
+		c.fail("%s began a failover, although %s had held its lease for %v", monitor, c.writer, held)
 	}
 }
 

@@ -4,6 +4,7 @@ package ha
 
 import (
 	"slices"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/cluster"
@@ -33,7 +34,7 @@ type member struct {
 func New(env *scenario.Env, instances ...string) *Cluster {
 	c := &Cluster{env: env, cfg: env.Settings.Cluster, members: map[string]member{}}
 	c.cfg.Instances = instances
-	c.checker = leaseChecker{Cluster: c, stableSince: faults.Never}
+	c.checker = leaseChecker{Cluster: c, stableSince: faults.Never, leasedSince: map[string]time.Duration{}}
 	return c
 }
 
@@ -66,7 +67,7 @@ func (c *Cluster) Finder(m host.Machine) cluster.Finder {
 
 // Join makes a boot of an instance a member.
 func (c *Cluster) Join(m host.Machine) cluster.Member {
-	joined := cluster.Join(c.checker.observe(m), c.cfg)
+	joined := cluster.Join(c.checker.observeInstance(m), c.cfg)
 	c.members[m.Name()] = member{joined, m.Boot()}
 	return joined
 }
