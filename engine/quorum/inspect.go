@@ -67,3 +67,24 @@ func (i *Inspector) copyOn(n member.Node, number uint32, id page.ID, bound time.
 		}
 	}
 }
+
+// GroupStatus is a writer's view of one protection group.
+type GroupStatus struct {
+	Members  member.Group // the membership in force
+	Proposed member.Group // the newest membership, which may still await its write quorum
+	Tail     wal.LSN      // end of the last entry appended
+	PGCL     wal.LSN      // end of the last entry counted as durable in this group
+}
+
+// Group returns the status of a group, or false if the writer has no such group yet.
+func (w *Writer) Group(number uint32) (GroupStatus, bool) {
+	if int(number) >= len(w.groups) {
+		return GroupStatus{}, false
+	}
+	g := w.groups[number]
+	status := GroupStatus{Members: g.members, Proposed: g.members, Tail: g.tail, PGCL: g.pgcl}
+	if g.change != nil {
+		status.Proposed = g.change.to
+	}
+	return status, true
+}

@@ -26,6 +26,7 @@ var laws = map[string]law{
 	"integrity":   {"tables and their indexes are consistent", "A table or index is corrupt."},
 	"ledger":      {"account balances match the journal", "Account balances do not match the journal."},
 	"synced":      {"acknowledged commits are synced on a write quorum", "A commit was acknowledged before enough disks had synced it."},
+	"quorums":     {"every read quorum has all durable WAL, also while members change", "A rule of the quorum protocol was violated."},
 	"leases":      {"one lease holder at a time", "The writer's lease was violated."},
 	"balance":     {"reads spread over the replicas", "The reader endpoint does not balance."},
 	"catch-up":    {"replicas catch up once faults end", "A replica did not catch up."},
@@ -85,7 +86,7 @@ func (w *watch) explain(v *Verdict) {
 		if what := w.audited(); what != "" {
 			v.What = "The ledger is inconsistent: an audit " + what + "."
 		}
-	case "integrity", "synced", "exits", "catch-up", "leases", "balance", "copies", "needs", "restore", "contents", "consistency",
+	case "integrity", "synced", "quorums", "exits", "catch-up", "leases", "balance", "copies", "needs", "restore", "contents", "consistency",
 		"elections", "log-matching", "wal-copies", "branches", "retention", "chains", "volume", "replicas", "failover", "epochs", "partition":
 		v.Got = shorten(w.verdict.What)
 	case "progress":

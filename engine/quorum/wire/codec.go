@@ -39,6 +39,14 @@ func sum(b []byte) uint32 {
 	return crc32.Update(crc32.Update(0, castagnoli, b[:4]), castagnoli, b[header:])
 }
 
+// KindOf returns the kind that a datagram claims to be, without verifying it.
+func KindOf(b []byte) Kind {
+	if len(b) < header {
+		return 0
+	}
+	return Kind(b[3])
+}
+
 // Decode reads b into m, whose slices it uses again but for Body, Config: they
 // point into b.
 func Decode(b []byte, m *Message) error {

@@ -45,6 +45,9 @@ func (v *volume) verdicts() (all []checkers.Verdict) {
 	if v.copies != nil {
 		all = append(all, *v.copies)
 	}
+	if v.protocol != nil {
+		all = append(all, v.protocol.verdict())
+	}
 	if s := v.env.Settings; v.service != nil {
 		all = append(all, v.service.verdict(s.Quorum.Scheme, s.Quorum.Node.Nodes, s.Disk.Profile))
 	}

@@ -75,7 +75,7 @@ func (c *failoverCluster) bootInstance(m host.Machine) {
 			return writer
 		},
 		Follower: c.newFollower,
-		Serve:    c.env.Serve,
+		Serve:    c.members.Serve,
 		Opened:   func(e *compute.Engine) { writer.Opened(e) },
 		Ended:    func(_ cluster.Role, why error) { c.env.Recorder.Exit(m, why) },
 	})
@@ -101,7 +101,7 @@ func (w *observedWriter) Stop(why error) { w.writer.Stop(why) }
 func (c *failoverCluster) newWriter(m host.Machine, cfg *compute.Config) *observedWriter {
 	q, w := c.nextRole(), &observedWriter{}
 	q.Synced = c.env.Recorder.Durable
-	w.writer = quorum.NewWriter(scenario.OnMark(m, func(mark string) {
+	w.writer = c.protocol.newWriter(scenario.OnMark(m, func(mark string) {
 		if mark == recoveredMark {
 			w.TookOver(w.writer.Epoch(), w.writer.Durable())
 		}

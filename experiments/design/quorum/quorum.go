@@ -17,7 +17,6 @@ import (
 	"tornpage/engine/objects"
 	"tornpage/engine/quorum"
 	"tornpage/engine/quorum/hotlog"
-	"tornpage/engine/quorum/node"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -48,6 +47,7 @@ func Design() scenario.Design {
 type volume struct {
 	env       *scenario.Env
 	service   *service          // nil: latency is not checked
+	protocol  *protocolChecker  // nil outside checked runs
 	writer    *quorum.Writer    // of the single writer's current boot
 	inspected bool              // the final audit of all copies has begun
 	copies    *checkers.Verdict // its result
@@ -61,7 +61,7 @@ func newVolume(env *scenario.Env) *volume {
 		q := &env.Settings.Quorum
 		q.Beat, q.Hedge, q.Retry, q.Node.Gossip, q.Alive = interval, interval, interval, interval, time.Second
 	}
-	return &volume{env: env, service: newService(env)}
+	return &volume{env: env, service: newService(env), protocol: newProtocolChecker(env)}
 }
 
 // topology returns the writers followed by the storage nodes.
@@ -78,7 +78,7 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 	t.ExpectedExits, t.FaultExits = t.Endpoints.ReplicaErrors, []error{engine.ErrFenced}
 	cfg := env.Settings.Quorum.Node
 	for i, name := range cfg.Nodes {
-		t.Nodes = append(t.Nodes, env.StorageNode(name, zones[i%len(zones)], func(m host.Machine) { node.Run(v.service.node(env.Server(m)), cfg) }, hotlogDisk, pagesDisk))
+		t.Nodes = append(t.Nodes, env.StorageNode(name, zones[i%len(zones)], func(m host.Machine) { v.protocol.runNode(v.service.node(env.Server(m)), cfg) }, hotlogDisk, pagesDisk))
 	}
 	return t
 }
@@ -110,7 +110,7 @@ func (v *volume) bootWriter(m host.Machine) {
 	v.env.Writer(m, recoveredMark, func(m host.Machine, _ *compute.Engine) engine.Storage {
 		cfg := v.env.Settings.Quorum
 		cfg.Synced = v.env.Recorder.Durable
-		v.writer = quorum.NewWriter(m, cfg)
+		v.writer = v.protocol.newWriter(m, cfg)
 		if v.env.Settings.Move > 0 {
 			m.Go("mover", func() { v.moveSegments(m, v.writer) })
 		}

@@ -1,0 +1,168 @@
+package quorum
+
+import (
+	"fmt"
+
+	"tornpage/checkers"
+	"tornpage/engine/host"
+	"tornpage/engine/quorum"
+	"tornpage/engine/quorum/member"
+	"tornpage/engine/quorum/node"
+	"tornpage/engine/quorum/wire"
+	"tornpage/engine/wal"
+	"tornpage/experiments/scenario"
+)
+
+// protocolChecker is the check "quorums". It compares the decisions of writers and
+// the state of restarted storage nodes with the acknowledgements on the wire, so a
+// violation shows without the further failures that would turn it into data loss.
+type protocolChecker struct {
+	env       *scenario.Env
+	numbers   map[host.Addr]member.Node
+	acked     map[segmentID]wal.LSN // the highest SCL acknowledged with a vote, within the acknowledged epoch's WAL
+	violation string
+}
+
+type segmentID struct {
+	node  member.Node
+	group uint32
+}
+
+// newProtocolChecker returns nil outside checked runs. Its methods accept nil.
+func newProtocolChecker(env *scenario.Env) *protocolChecker {
+	if env.Mode != scenario.Checked {
+		return nil
+	}
+	return &protocolChecker{env: env, numbers: map[host.Addr]member.Node{}, acked: map[segmentID]wal.LSN{}}
+}
+
+func (c *protocolChecker) fail(format string, args ...any) {
+	if c.violation == "" {
+		c.violation = fmt.Sprintf("at event %d, %s", c.env.World.Event(), fmt.Sprintf(format, args...))
+	}
+}
+
+func (c *protocolChecker) verdict() checkers.Verdict {
+	if c.violation != "" {
+		return checkers.Verdict{Check: "quorums", Result: checkers.Broken, What: c.violation}
+	}
+	return checkers.Verdict{Check: "quorums", Result: checkers.Holds}
+}
+
+// runNode is node.Run, with a check of what the node has recovered.
+func (c *protocolChecker) runNode(m host.Machine, cfg node.Config) {
+	if c != nil {
+		cfg.Observer = new(node.Observer)
+		m = recoveringNode{m, c, cfg.Observer}
+	}
+	node.Run(m, cfg)
+}
+
+type recoveringNode struct {
+	host.Machine
+	checker  *protocolChecker
+	observer *node.Observer
+}
+
+// Handle is called when recovery has ended. A segment that still votes must have
+// all WAL that it has acknowledged (rule G4), unless a later writer may have annulled it.
+func (n recoveringNode) Handle(port host.Port, f func(host.Addr, []byte)) {
+	if self, known := n.checker.numbers[n.Lookup(n.Name())]; known && port == n.checker.port() {
+		for _, s := range n.observer.Segments() {
+			acked := n.checker.acked[segmentID{self, s.Group}]
+			if !s.Partial && s.SCL < acked && lastEpoch(s.History) <= node.Epoch(acked) {
+				n.checker.fail("%s acknowledged group %d up to %v, but restarted with WAL up to %v and still votes", n.Name(), s.Group, acked, s.SCL)
+			}
+		}
+	}
+	n.Machine.Handle(port, f)
+}
+
+func (c *protocolChecker) port() host.Port { return c.env.Settings.Quorum.Node.WithDefaults().Port }
+
+func lastEpoch(history []wire.Span) uint64 {
+	if len(history) == 0 {
+		return 0
+	}
+	return history[len(history)-1].Epoch
+}
+
+// newWriter is quorum.NewWriter, with checks of the messages that it exchanges with storage nodes.
+func (c *protocolChecker) newWriter(m host.Machine, cfg quorum.Config) *quorum.Writer {
+	if c == nil {
+		return quorum.NewWriter(m, cfg)
+	}
+	for i, name := range cfg.Node.Nodes {
+		c.numbers[m.Lookup(name)] = member.Node(i)
+	}
+	w := &checkedWriter{Machine: m, checker: c, storagePort: c.port()}
+	w.writer = quorum.NewWriter(w, cfg)
+	return w.writer
+}
+
+// checkedWriter is the machine of one writer.
+type checkedWriter struct {
+	host.Machine
+	checker     *protocolChecker
+	storagePort host.Port
+	writer      *quorum.Writer
+	epoch       uint64        // that groups belong to
+	groups      []*groupModel // by number
+	in, out     wire.Message
+}
+
+// Send verifies that a writer installs only the history of its own epoch (rule V7).
+func (w *checkedWriter) Send(to host.Addr, port host.Port, b []byte) {
+	if port == w.storagePort && wire.KindOf(b) == wire.Install && wire.Decode(b, &w.out) == nil && lastEpoch(w.out.History) != w.out.Epoch {
+		w.checker.fail("%s sent the history of epoch %d as that of epoch %d", w.Name(), lastEpoch(w.out.History), w.out.Epoch)
+	}
+	w.Machine.Send(to, port, b)
+}
+
+// Handle checks the writer's state before and after each acknowledgement.
+func (w *checkedWriter) Handle(port host.Port, f func(host.Addr, []byte)) {
+	if port != w.storagePort || f == nil {
+		w.Machine.Handle(port, f)
+		return
+	}
+	w.Machine.Handle(port, func(from host.Addr, b []byte) {
+		ack := &w.in
+		if wire.KindOf(b) != wire.Ack || wire.Decode(b, ack) != nil {
+			f(from, b)
+			return
+		}
+		sender := w.checker.numbers[from]
+		if id := (segmentID{sender, ack.Group}); ack.Status != wire.Behind && ack.SCL > node.First(ack.Epoch) {
+			w.checker.acked[id] = max(w.checker.acked[id], ack.SCL)
+		}
+		before, exists := w.writer.Group(ack.Group)
+		if !exists || ack.Epoch != w.writer.Epoch() {
+			f(from, b)
+			return
+		}
+		g := w.model(ack.Group, &before)
+		err := g.checkMembership(&before)
+		g.record(sender, ack, before.Tail)
+		f(from, b)
+		if after, _ := w.writer.Group(ack.Group); err == nil {
+			err = g.checkPGCL(&after)
+		}
+		if err != nil {
+			w.checker.fail("%s, group %d: %v", w.Name(), ack.Group, err)
+		}
+	})
+}
+
+// model returns the model of a group in the writer's current epoch.
+func (w *checkedWriter) model(number uint32, status *quorum.GroupStatus) *groupModel {
+	if w.epoch != w.writer.Epoch() {
+		w.epoch, w.groups = w.writer.Epoch(), nil
+	}
+	for int(number) >= len(w.groups) {
+		w.groups = append(w.groups, nil)
+	}
+	if w.groups[number] == nil {
+		w.groups[number] = &groupModel{seen: *status, first: node.First(w.epoch), segments: make([]segmentAcks, len(w.checker.numbers))}
+	}
+	return w.groups[number]
+}
