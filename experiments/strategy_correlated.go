@@ -93,7 +93,8 @@ func (s Scenario) profile() faults.Profile {
 		p = p.With(keyValueProfile())
 	}
 	// A workload that does not vary the table's size may depend on it.
-	if !slices.ContainsFunc(s.Space.Params, func(d faults.Dim) bool { return d.Key == "keys" }) {
+	fixedSize := !slices.ContainsFunc(s.Space.Params, func(d faults.Dim) bool { return d.Key == "keys" })
+	if fixedSize {
 		p.Params = nil
 	}
 	p = p.With(s.Space.Profile)
@@ -101,8 +102,11 @@ func (s Scenario) profile() faults.Profile {
 	unused := func(d faults.Dim) bool { return indexSetting(own, d.Key) < 0 }
 	p.Params, p.Config = slices.DeleteFunc(p.Params, unused), slices.DeleteFunc(p.Config, unused)
 	p.Variants = slices.DeleteFunc(p.Variants, func(v faults.Variant) bool {
-		return slices.ContainsFunc(slices.Concat(v.Params, v.Config), func(kv faults.KV) bool { return indexSetting(own, kv.Key) < 0 })
+		return slices.ContainsFunc(slices.Concat(v.Params, v.Config), func(kv faults.KV) bool {
+			return indexSetting(own, kv.Key) < 0 || fixedSize && kv.Key == "keys"
+		})
 	})
+	p.LargeSizes = slices.DeleteFunc(p.LargeSizes, func(kv faults.KV) bool { return !s.relational || indexSetting(own, kv.Key) < 0 })
 	p.RareMarks = append(p.RareMarks, s.otherMarks()...)
 	return p
 }
@@ -156,8 +160,9 @@ func keyValueProfile() faults.Profile {
 
 func tablesProfile() faults.Profile {
 	return faults.Profile{
-		Latency: 10 * time.Millisecond,
-		Params:  []faults.Dim{faults.Vary("keys", "2", "4", "8", "12", "24"), faults.Vary("deletes", "0", "3", "5")},
+		Latency:    10 * time.Millisecond,
+		LargeSizes: []faults.KV{{Key: "pool.pages", Value: "256"}, {Key: "heap.lines", Value: "0"}, {Key: "tree.items", Value: "0"}},
+		Params:     []faults.Dim{faults.Vary("keys", "2", "4", "8", "12", "24"), faults.Vary("deletes", "0", "3", "5")},
 		Config: []faults.Dim{
 			faults.Vary("pool.pages", "16", "32", "256"),
 			faults.Vary("heap.lines", "2", "64"),

@@ -33,13 +33,27 @@ func (g *generator) drawSettings() {
 	g.plan.Config = line("config", g.space.Config, g.space.Profile.Config)
 }
 
+// largeSpeedup is about how many times faster operations are with Profile.LargeSizes.
+const largeSpeedup = 4
+
+// drawSizes gives a quarter of the plans the profile's large sizes, which drawing each setting
+// on its own would almost never combine. It returns the factor on the speed of operations.
+func (g *generator) drawSizes() (speedup int64) {
+	if g.stream("sizes"); len(g.space.Profile.LargeSizes) == 0 || !g.Chance(1, 4) {
+		return 1
+	}
+	g.plan.Config = WithValues(g.plan.Config, g.space.Profile.LargeSizes...)
+	return largeSpeedup
+}
+
 // drawLoad draws the number of clients, their pauses and the length of the run.
 func (g *generator) drawLoad() {
+	speedup := g.drawSizes()
 	g.stream("load")
-	g.latency = cmp.Or(g.space.Profile.Latency, 2*time.Millisecond)
+	g.latency = cmp.Or(g.space.Profile.Latency, 2*time.Millisecond) / time.Duration(speedup)
 	clients := oneOf(g, 2, 4, 4, 8, 8, 8, 8, 16, 16, 32)
-	think := oneOf[time.Duration](g, 0, 0, 1, 1, 2, 5, 5, 10, 10, 40) * time.Millisecond
-	ops := NewValues("", g.plan.Params).Int("ops", defaultOps, 1, 1<<30)
+	think := oneOf[time.Duration](g, 0, 0, 1, 1, 2, 5, 5, 10, 10, 40) * time.Millisecond / time.Duration(speedup)
+	ops := speedup * NewValues("", g.plan.Params).Int("ops", defaultOps, 1, 1<<30)
 	if clients >= 8 {
 		fit := int64(maxFaultTime * parallelism / g.latency / 2) // end well before the faults do
 		ops = max(ops, min(fit, ops*oneOf[int64](g, 1, 1, 1, 1, 1, 2, 2, 4)))

@@ -115,3 +115,21 @@ func TestCrashAtNthDiskOperation(t *testing.T) {
 		w.Close()
 	}
 }
+
+func TestLargeSizesRunMoreOperations(t *testing.T) {
+	small := clusterSpace(3, 2)
+	large := small
+	large.Profile.LargeSizes = []KV{{"pool.pages", "256"}}
+	ops := func(p Plan) int64 { return NewValues("", p.Params).Int("ops", 0, 0, 1<<30) }
+	drawn := 0
+	for seed := range uint64(100) {
+		with, without := Correlated(seed, large), Correlated(seed, small)
+		if slices.Contains(with.Config, KV{"pool.pages", "256"}) {
+			drawn++
+			require.GreaterOrEqual(t, ops(with), ops(without))
+		} else {
+			require.Equal(t, without, with)
+		}
+	}
+	require.InDelta(t, 25, drawn, 12)
+}

@@ -126,7 +126,9 @@ func (g *generator) damageable(d DiskName) bool { return g.allows(Lose{d}) || g.
 func (g *generator) damage(host string) Action {
 	disks := slices.DeleteFunc(g.disksOf(host), func(d DiskName) bool { return !g.damageable(d) })
 	if g.damaged.Machine == "" && len(disks) > 0 {
-		g.damaged = oneOf(g, disks...)
+		if g.damaged = oneOf(g, disks...); g.Chance(1, 2) {
+			g.plan.Config = WithValues(g.plan.Config, KV{"disk.rot", "file"})
+		}
 	}
 	if !slices.Contains(disks, g.damaged) {
 		return nil

@@ -26,6 +26,9 @@ type Profile struct {
 	// plan takes a random subset of them, so all combinations must be safe.
 	Params, Config []Dim
 	Variants       []Variant
+	// LargeSizes are settings for full pages and caches that hold all data. Operations
+	// are then several times cheaper, so a plan that takes them runs more.
+	LargeSizes []KV
 
 	// Latency is roughly how long one client operation takes on an idle system.
 	// It places faults within the time that clients are busy. Default 2 ms.
@@ -72,7 +75,7 @@ func (p Profile) With(o Profile) Profile {
 		Marks: slices.Concat(p.Marks, o.Marks), RareMarks: slices.Concat(p.RareMarks, o.RareMarks),
 		Transitions: slices.Concat(p.Transitions, o.Transitions), Switchovers: p.Switchovers || o.Switchovers,
 		Params: slices.Concat(p.Params, o.Params), Config: slices.Concat(p.Config, o.Config),
-		Variants: slices.Concat(p.Variants, o.Variants), Latency: p.Latency + o.Latency,
+		Variants: slices.Concat(p.Variants, o.Variants), LargeSizes: slices.Concat(p.LargeSizes, o.LargeSizes), Latency: p.Latency + o.Latency,
 	}
 }
 

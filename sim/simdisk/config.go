@@ -30,6 +30,10 @@ type Config struct {
 
 	// ReadAheadPages is how many pages sequential reads fetch ahead, merged into one request; 0: none.
 	ReadAheadPages int
+
+	// RotOneFile confines each call of Rot to one file, chosen regardless of its size.
+	// Otherwise small metadata files are rarely hit.
+	RotOneFile bool
 }
 
 // Check reports what is wrong with the configuration.

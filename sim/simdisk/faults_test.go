@@ -1,6 +1,7 @@
 package simdisk
 
 import (
+	"bytes"
 	"math/bits"
 	"testing"
 
@@ -285,4 +286,24 @@ func TestSwitchesSurvive(t *testing.T) {
 		require.NotContains(t, k.String(), "fault ")
 	}
 	require.Equal(t, "fault 200", Fault(200).String())
+}
+
+func TestRotOneFileIgnoresSize(t *testing.T) {
+	smallHit := 0
+	for seed := range uint64(40) {
+		d := New(Config{RotOneFile: true}, seed)
+		small, large := open(t, d, "small"), open(t, d, "large")
+		fill(t, small, 'a', 0, 512)
+		fill(t, large, 'a', 0, 16*PageSize)
+		require.NoError(t, small.Sync())
+		require.NoError(t, large.Sync())
+		_, err := d.Rot("*", 5, 1)
+		require.NoError(t, err)
+		damaged := func(f *File) bool { return len(bytes.Trim(all(t, f), "a")) > 0 }
+		require.NotEqual(t, damaged(small), damaged(large))
+		if damaged(small) {
+			smallHit++
+		}
+	}
+	require.InDelta(t, 20, smallHit, 10)
 }

@@ -27,6 +27,11 @@ func (d *Disk) Rot(pattern string, sectors, bits uint32) (uint32, error) {
 	if total == 0 {
 		return 0, nil
 	}
+	if d.cfg.RotOneFile {
+		r := d.stream(siteRot, d.stats.Struck[Rot], d.crashes, 1)
+		file := files[r.N(uint64(len(files)))]
+		files, total = []*File{file}, file.size
+	}
 	for n := uint32(0); n < sectors; n++ {
 		d.stats.Struck[Rot]++
 		r := d.stream(siteRot, d.stats.Struck[Rot], d.crashes, 0)

@@ -24,10 +24,14 @@ func addFaults(f scenario.Faults, uses scenario.Features) scenario.Faults {
 	profile := faults.Profile{
 		Roles:    []faults.Role{{Hosts: proxies, Marks: proxyMarks}, {Hosts: []string{MemcachedName}}},
 		Timeouts: []faults.Timeout{{Setting: "cache.lease"}, {Setting: "cache.timeout"}},
+		Config:   []faults.Dim{faults.Vary("cache.lease", "400ms")}, // outlasts a restart of the writer
 	}
 	f.RequiredMarks = append(f.RequiredMarks, "cache.committed")
 	if uses.Has(scenario.Tables) { // one write invalidates the whole table, so hits need rare writes
 		profile.Params = []faults.Dim{faults.Vary("writes", "5"), faults.Vary("writes", "10"), faults.Vary("writes", "20")}
+		for _, keys := range []string{"2", "3", "4", "6"} { // and few distinct queries
+			profile.Variants = append(profile.Variants, faults.Variant{Params: []faults.KV{{Key: "keys", Value: keys}, {Key: "writes", Value: "10"}}})
+		}
 	} else {
 		f.RequiredMarks = append(f.RequiredMarks, "cache.hit", "cache.registered")
 		profile.Variants = []faults.Variant{ // most reads are hits

@@ -32,6 +32,7 @@ func volumeProfile(writers ...string) faults.Profile {
 			faults.Vary("quorum.scrub", "50ms", "10s"), faults.Vary("quorum.suspect", "20ms", "1s"),
 			faults.Vary("feedback.every", "2ms"), faults.Vary("disk.profile", "sata-ssd"),
 		},
+		LargeSizes: []faults.KV{{Key: "quorum.cache", Value: "1000"}, {Key: "quorum.dirty", Value: "200"}, {Key: "quorum.log-file", Value: "64KiB"}},
 	}
 }
 
