@@ -82,6 +82,10 @@ type Events struct {
 	Committed func(timeline TimelineID, term uint64, from wal.LSN, records []byte)
 	// SafekeeperCommitted reports WAL that a safekeeper now regards as committed.
 	SafekeeperCommitted func(node string, timeline TimelineID, from wal.LSN, records []byte)
+	// SafekeeperReplied reports the state of a copy that a safekeeper's reply has just vouched for.
+	SafekeeperReplied func(SafekeeperState)
+	// SafekeeperRestarted reports a copy that a safekeeper has read from its journal.
+	SafekeeperRestarted func(SafekeeperState)
 	// PageServed reports a GetPage request and the deltas replayed for it.
 	PageServed func(timeline TimelineID, id page.ID, deltas int)
 	// ImageBuilt reports that pushdown has replaced a delta with an image.
@@ -92,12 +96,26 @@ type Events struct {
 	IndexChanged func(shard uint32, generation uint64, keys []string)
 	// IndexCovers follows IndexChanged, with the LSN up to which that index holds a timeline.
 	IndexCovers func(shard uint32, generation uint64, timeline TimelineID, lsn wal.LSN)
+	// UploadAccepted reports that the controller takes a shard's layers to be uploaded up to lsn.
+	UploadAccepted func(shard uint32, timeline TimelineID, lsn wal.LSN)
 	// ObjectDeleted reports that a shard has deleted an object.
 	ObjectDeleted func(shard uint32, key string)
 	// LeaseGranted reports that history from lsn on is retained for a holder.
 	LeaseGranted func(timeline TimelineID, holder uint64, lsn wal.LSN)
 	// CutoffChosen reports the GC cutoff that the controller is about to store.
 	CutoffChosen func(timeline TimelineID, cutoff wal.LSN)
+}
+
+// SafekeeperState is the durable state of one safekeeper's copy of a timeline.
+type SafekeeperState struct {
+	Node       string
+	Timeline   TimelineID
+	Copy       uint64  // differs after the node has lost the timeline and joined again
+	Generation uint64  // of the membership
+	Term       uint64  // the highest that it has voted in or seen
+	LeaderTerm uint64  // of the compute whose WAL it follows
+	StartLSN   wal.LSN // WAL below has been removed
+	FlushLSN   wal.LSN
 }
 
 // Validate returns an error if no deployment can run with c.

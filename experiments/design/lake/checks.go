@@ -44,9 +44,12 @@ type observedLog struct {
 	checksums   map[wal.LSN]uint32 // of committed records
 	commitLSN   wal.LSN
 	commits     []timedLSN
-	safekeepers map[string]wal.LSN  // their commit LSNs
-	leases      map[uint64]timedLSN // by holder
-	cutoff      wal.LSN             // the highest ever chosen
+	safekeepers map[string]wal.LSN                // their commit LSNs
+	leases      map[uint64]timedLSN               // by holder
+	replied     map[uint64]config.SafekeeperState // by copy
+	uploaded    []wal.LSN                         // by shard: the highest LSN that an index has covered
+	start       wal.LSN                           // of the timeline
+	cutoff      wal.LSN                           // the highest ever chosen
 }
 
 type observedTerm struct {
@@ -73,8 +76,10 @@ func newChecker(env *scenario.Env, cfg lake.Config) *checker {
 func (c *checker) events() config.Events {
 	return config.Events{
 		Elected: c.elected, Committed: c.committed, SafekeeperCommitted: c.safekeeperCommitted,
+		SafekeeperReplied: c.safekeeperReplied, SafekeeperRestarted: c.safekeeperRestarted,
 		PageServed: c.pageServed, LeaseGranted: c.leaseGranted, CutoffChosen: c.cutoffChosen,
-		LayerUploaded: c.layerUploaded, IndexChanged: c.indexChanged, IndexCovers: c.indexCovers, ObjectDeleted: c.objectDeleted,
+		LayerUploaded: c.layerUploaded, IndexChanged: c.indexChanged, IndexCovers: c.indexCovers,
+		UploadAccepted: c.uploadAccepted, ObjectDeleted: c.objectDeleted,
 	}
 }
 
@@ -88,7 +93,10 @@ func (c *checker) fail(check string, id lake.TimelineID, format string, args ...
 
 func (c *checker) log(id lake.TimelineID) *observedLog {
 	if c.logs[id] == nil {
-		c.logs[id] = &observedLog{checksums: map[wal.LSN]uint32{}, safekeepers: map[string]wal.LSN{}, leases: map[uint64]timedLSN{}}
+		c.logs[id] = &observedLog{
+			checksums: map[wal.LSN]uint32{}, safekeepers: map[string]wal.LSN{}, leases: map[uint64]timedLSN{},
+			replied: map[uint64]config.SafekeeperState{}, uploaded: make([]wal.LSN, max(1, c.cfg.Shards)),
+		}
 	}
 	return c.logs[id]
 }

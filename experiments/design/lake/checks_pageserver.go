@@ -34,8 +34,16 @@ func (c *checker) indexChanged(shard uint32, generation uint64, keys []string) {
 // indexCovers verifies that a shard's layers reach the GC cutoff. The WAL below it
 // may be gone, so the shard could not rebuild what it lacks.
 func (c *checker) indexCovers(shard uint32, generation uint64, id lake.TimelineID, lsn wal.LSN) {
-	if cutoff := c.log(id).cutoff; lsn < cutoff && generation == c.indexes[shard].generation {
+	l := c.log(id)
+	l.uploaded[shard] = max(l.uploaded[shard], lsn)
+	if cutoff := l.cutoff; lsn < cutoff && generation == c.indexes[shard].generation {
 		c.fail(checkRetention, id, "the layers of shard %d in generation %d end at %v, below the GC cutoff %v", shard, generation, lsn, cutoff)
+	}
+}
+
+func (c *checker) uploadAccepted(shard uint32, id lake.TimelineID, lsn wal.LSN) {
+	if uploaded := c.log(id).uploaded[shard]; lsn > uploaded {
+		c.fail(checkRetention, id, "shard %d reported layers up to %v as uploaded, but its index ends at %v", shard, lsn, uploaded)
 	}
 }
 

@@ -41,6 +41,9 @@ func (c *controller) recordUploads(reports []proto.Progress) {
 			state.uploaded = make([]wal.LSN, len(shards))
 		}
 		state.uploaded[p.Shard] = p.UploadedLSN
+		if report := c.cfg.Events.UploadAccepted; report != nil && p.UploadedLSN > c.current.Timeline(p.Timeline).StartLSN {
+			report(p.Shard, p.Timeline, p.UploadedLSN)
+		}
 	}
 }
 

@@ -36,12 +36,12 @@ func (s *server) handleHeartbeat(req *proto.Heartbeat, r rpc.Responder) {
 		}
 	}
 	s.trimJournal()
-	reply := &proto.HeartbeatReply{}
-	for _, a := range s.sortedCopies() {
+	reply, copies := &proto.HeartbeatReply{}, s.sortedCopies()
+	for _, a := range copies {
 		a.saveCommit()
 		reply.Copies = append(reply.Copies, a.CopyState)
 	}
-	s.replyWhenSynced(r, reply, nil)
+	s.replyWhenSynced(r, reply, nil, copies...)
 }
 
 // applyMap updates or deletes a copy. A copy joins in the generation after its

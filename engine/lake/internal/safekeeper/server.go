@@ -37,6 +37,7 @@ type heldReply struct {
 	pos   hotlog.Pos
 	to    rpc.Responder
 	reply codec.Value
+	about []config.SafekeeperState // for Events.SafekeeperReplied
 }
 
 // waitingReader is a ReadWAL request at or beyond the commit LSN.
@@ -54,6 +55,11 @@ func Run(m host.Machine, cfg *config.Config) error {
 	}
 	if err := s.openJournal(); err != nil {
 		return err
+	}
+	if report := cfg.Events.SafekeeperRestarted; report != nil {
+		for _, a := range s.sortedCopies() {
+			report(a.eventState())
+		}
 	}
 	s.journal.OnSync(s.releaseReplies)
 	listener := rpc.Listen(m, cfg.Port)
@@ -83,33 +89,57 @@ func (s *server) copyOf(id proto.TimelineID, r rpc.Responder) *acceptor {
 	return a
 }
 
-// replyWhenSynced sends a reply once the state that it describes is durable.
-func (s *server) replyWhenSynced(r rpc.Responder, reply codec.Value, err error) {
-	if err != nil || s.journal.Durable() == s.journal.End() {
+// replyWhenSynced sends a reply once the state of the copies that it describes is durable.
+func (s *server) replyWhenSynced(r rpc.Responder, reply codec.Value, err error, copies ...*acceptor) {
+	if err != nil {
 		r.Reply(reply, err)
 		return
 	}
-	s.unsynced = append(s.unsynced, heldReply{s.journal.End(), r, reply})
+	held := heldReply{pos: s.journal.End(), to: r, reply: reply}
+	if s.cfg.Events.SafekeeperReplied != nil {
+		for _, a := range copies {
+			held.about = append(held.about, a.eventState())
+		}
+	}
+	if s.journal.Durable() == s.journal.End() {
+		s.send(&held)
+	} else {
+		s.unsynced = append(s.unsynced, held)
+	}
+}
+
+func (s *server) send(held *heldReply) {
+	for _, state := range held.about {
+		s.cfg.Events.SafekeeperReplied(state)
+	}
+	held.to.Reply(held.reply, nil)
+}
+
+func (a *acceptor) eventState() config.SafekeeperState {
+	return config.SafekeeperState{
+		Node: a.Member.Node, Timeline: a.Timeline, Copy: a.Member.Copy, Generation: a.Membership.Generation,
+		Term: a.Term, LeaderTerm: a.Following().Term, StartLSN: a.StartLSN, FlushLSN: a.FlushLSN,
+	}
 }
 
 func (s *server) releaseReplies(synced hotlog.Pos) {
 	n := 0
 	for ; n < len(s.unsynced) && s.unsynced[n].pos <= synced; n++ {
-		s.unsynced[n].to.Reply(s.unsynced[n].reply, nil)
+		s.send(&s.unsynced[n])
 	}
 	s.unsynced = slices.Delete(s.unsynced, 0, n)
 }
 
 func (s *server) handleVote(req *proto.Vote, r rpc.Responder) {
 	if a := s.copyOf(req.Timeline, r); a != nil {
-		s.replyWhenSynced(r, a.vote(req), nil)
+		s.replyWhenSynced(r, a.vote(req), nil, a)
 	}
 }
 
 func (s *server) handleElected(req *proto.Elected, r rpc.Responder) {
 	if a := s.copyOf(req.Timeline, r); a != nil {
 		err := a.elected(req)
-		s.replyWhenSynced(r, new(a.CopyState), err)
+		s.replyWhenSynced(r, new(a.CopyState), err, a)
 		if a.FlushLSN < req.BufferLSN {
 			s.startRecovery(a)
 		}
@@ -119,7 +149,7 @@ func (s *server) handleElected(req *proto.Elected, r rpc.Responder) {
 func (s *server) handleAppend(req *proto.Append, r rpc.Responder) {
 	if a := s.copyOf(req.Timeline, r); a != nil {
 		err := a.append(req)
-		s.replyWhenSynced(r, &proto.LSNReply{LSN: a.FlushLSN}, err)
+		s.replyWhenSynced(r, &proto.LSNReply{LSN: a.FlushLSN}, err, a)
 	}
 }
 
