@@ -143,6 +143,8 @@ func (c *client) finish(conn *db.Conn, err error) checkers.Outcome {
 	case c.wrote:
 		c.asked = true
 		o, token = session.Outcome(conn.Commit())
+	case c.l.commitsReads:
+		conn.Commit()
 	default:
 		_ = conn.Rollback()
 	}

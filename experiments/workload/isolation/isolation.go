@@ -4,6 +4,7 @@ package isolation
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -41,7 +42,8 @@ func Workload() scenario.Workload {
 	return scenario.Workload{
 		Name: "isolation", About: "short transactions that read, write and append to a few hot rows, checked for isolation anomalies",
 		Requires: scenario.Tables | scenario.RepeatableRead, AuditsPast: true,
-		Settings:     scenario.Common("keys", "writes", "value.bytes"),
+		Settings:     append(scenario.Common("keys", "writes", "value.bytes"), scenario.Declare(commitsReads)...),
+		Profile:      faults.Profile{Config: slices.Repeat([]faults.Dim{faults.Vary("isolation.readonly", "commit")}, 3)},
 		SearchWeight: 4,
 		Params: []faults.Dim{
 			{Key: "clients", Values: []string{"8", "4"}},
@@ -51,9 +53,14 @@ func Workload() scenario.Workload {
 		},
 		UnreachedMarks: []string{"replica.applied", "replica.kept-for-fetch"}, // it never reads from replicas
 		New: func(env *scenario.Env) (scenario.Driver, error) {
-			return &driver{Integrity: session.Integrity{Env: env}}, nil
+			return &driver{Integrity: session.Integrity{Env: env}, commitsReads: commitsReads(env.Values)}, nil
 		},
 	}
+}
+
+// commitsReads matters to a query cache, which keeps only what committed transactions have read.
+func commitsReads(v *scenario.Values) bool {
+	return v.Config("isolation.readonly", "how a transaction that only read ends").Choice("rollback", "rollback", "commit") == "commit"
 }
 
 // driver lets transactions meet on a few rows, and records all that they saw
@@ -63,6 +70,8 @@ type driver struct {
 	hist    isolation.History
 	indexed bool // cellByHead was asked for
 	byHead  bool // and is there
+
+	commitsReads bool
 }
 
 func (l *driver) Client(share *scenario.Client) func(host.Machine) {
