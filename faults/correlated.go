@@ -130,7 +130,7 @@ func (g *generator) drawEpisodes() time.Duration {
 		for range 1 + g.N(4) {
 			g.anchorAt(oneOf(g, marks...))
 			g.anchor.Count = g.count(8)
-			oneOf(g, g.crash, oneOf(g, all...))()
+			oneOf(g, g.crash, g.partialBroadcast, oneOf(g, all...))()
 		}
 	}
 	if g.Chance(1, 8) {

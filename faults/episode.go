@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -18,10 +19,10 @@ func (g *generator) episodeKinds() []func() {
 		kinds = append(kinds, g.damageDisk, g.damageDisk)
 	}
 	if len(g.servers) > 1 {
-		kinds = append(kinds, g.partition, g.blackout, g.fallBehind)
+		kinds = append(kinds, g.partition, g.blackout, g.fallBehind, g.partialBroadcast)
 	}
 	if len(g.groups) > 0 {
-		kinds = append(kinds, g.starveThenCrash, g.starveThenCrash, g.starveThenCrash, g.starveThenCrash, g.quorumLoss, g.rollingRestart)
+		kinds = append(kinds, g.starveThenCrash, g.starveThenCrash, g.starveThenCrash, g.starveThenCrash, g.quorumLoss, g.rollingRestart, g.diverge)
 	}
 	if len(g.leaders) > 1 {
 		kinds = append(kinds, g.isolateLeader, g.isolateLeader, g.isolateLeader)
@@ -197,6 +198,40 @@ func (g *generator) starveThenCrash() {
 	if g.Chance(3, 4) {
 		g.add(at, g.brief(), Kill{g.leader()})
 	}
+}
+
+// partialBroadcast lets the subject's last messages reach only some of the other servers.
+func (g *generator) partialBroadcast() {
+	group := oneOf(g, g.roles...).Hosts
+	if own := g.roleOf(g.subject).Hosts; len(own) > 1 && g.Chance(1, 2) {
+		group = own
+	}
+	group = g.shuffled(except(group, g.subject))
+	at, down := g.octave(g.latency/8, 4*g.latency), oneOf(g, g.brief(), g.outage())
+	for _, h := range group[:min(len(group), 1+int(g.N(uint64(len(group)/2+1))))] {
+		g.add(0, at+down, Cut{Ends{From: HostEnd(g.subject), To: HostEnd(h)}})
+	}
+	g.powerCycle(at, down, g.subject)
+}
+
+// diverge leaves unacknowledged writes on a minority, which then misses the leader's
+// recovery and some later writes. It returns in time for the next recovery.
+func (g *generator) diverge() {
+	group, leader := oneOf(g, g.groups...), g.leader()
+	hosts := g.shuffled(except(group.Hosts, leader))
+	spared := max(1, len(group.Hosts)-cmp.Or(group.WriteQuorum, len(group.Hosts)))
+	minority := hosts[:1+g.N(uint64(min(spared, len(hosts))))]
+	first, away := g.window(), oneOf(g, g.brief(), reconnectTime+g.window(), g.outage())
+	for _, h := range except(hosts, minority...) {
+		g.add(0, first+time.Microsecond, Cut{Ends{From: HostEnd(leader), To: HostEnd(h)}})
+	}
+	down := g.brief()
+	g.add(first, down, Kill{leader})
+	second := first + down + away
+	for _, h := range minority {
+		g.restart(first, second-first, h)
+	}
+	g.add(second, g.brief(), Kill{oneOf(g, leader, g.leader())})
 }
 
 // rollingRestart takes the members of a group away one after the other, without

@@ -10,7 +10,7 @@ import (
 	"tornpage/faults"
 )
 
-// The servers that drawn faults name. Zone faults also reach those of larger layouts.
+// The servers that the swarm strategy's faults name. Zone faults also reach those of larger layouts.
 var (
 	dataTargets       = numbered("d", 6)
 	sqlTargets        = sqlNodes(2)
@@ -29,6 +29,10 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 	f.Markers = slices.Clone(dataTargets[:4])
 	f.TargetClients()
 	f.Config = scenario.Dims(scenario.Declare(readSettings), scenario.Common("disk.sector", "disk.profile"))
+	f.Layouts = slices.DeleteFunc(slices.Clone(f.Config), func(d faults.Dim) bool {
+		return !slices.Contains([]string{"ndb.replicas", "ndb.groups", "ndb.add-group"}, d.Key)
+	})
+	f.Extend = targetLayout
 	f.Config = append(f.Config, faults.Vary("value.bytes", "24", "200"))
 
 	transitions := []string{"ndb.node-failed", "ndb.view-accepted", "ndb.view-installed", "ndb.restored", "ndb.copy-done"}
@@ -55,6 +59,21 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 	return f
 }
 
+// targetLayout replaces dataTargets with the data nodes that a layout has.
+func targetLayout(layout *scenario.Values, f *scenario.Faults) {
+	nodes := readSettings(layout).cfg.DataNodes
+	for _, name := range dataTargets[min(len(nodes), len(dataTargets)):] {
+		f.Hosts = slices.DeleteFunc(f.Hosts, func(h string) bool { return h == name })
+		f.Machines = slices.DeleteFunc(f.Machines, func(m string) bool { return m == scenario.MachineOf(name) })
+		f.Disks = slices.DeleteFunc(f.Disks, func(d faults.DiskName) bool { return d.Machine == scenario.MachineOf(name) })
+	}
+	for _, name := range nodes[min(len(nodes), len(dataTargets)):] {
+		f.Target(name, redoDisk)
+	}
+	f.Markers = slices.Clone(nodes)
+	f.Profile.Roles[slices.IndexFunc(f.Profile.Roles, func(r faults.Role) bool { return r.Leader })].Hosts = nodes
+}
+
 // powerFailure adds a power failure of all zones to a quarter of the plans. The zones
 // return at different times.
 func powerFailure(seed uint64) (steps []faults.Step) {
@@ -70,7 +89,7 @@ func powerFailure(seed uint64) (steps []faults.Step) {
 }
 
 // standIns returns idle nodes for the targets and zones that a plan names and its layout
-// lacks. Faults are drawn independently of the settings.
+// lacks. The swarm strategy draws faults independently of the settings.
 func standIns(env *scenario.Env, existing []scenario.Node) (nodes []scenario.Node) {
 	words := strings.FieldsFunc(faults.Print(env.Plan), func(r rune) bool { return strings.ContainsRune(" \n-", r) })
 	for _, name := range slices.Concat(dataTargets, sqlTargets, managementTargets) {
