@@ -286,9 +286,16 @@ func (s *service) unhealthy(process string, at time.Duration) bool {
 }
 
 // unhealthySpans returns a process's faults, each with the time to recover from it. A page
-// copy that starts within that time extends it, because it takes longer with more data.
+// copy that starts within that time extends it, because it takes longer with more data. So
+// does a sync that began during the fault, because a slow disk finishes it at the old speed.
 func (s *service) unhealthySpans(process string) (spans []checkers.Span) {
 	for _, sp := range s.env.Health.Spells(process) {
+		faultEnd := sp.Until
+		for _, sync := range s.slowSyncs[s.env.World.MachineOf(process)] {
+			if sp.From <= sync.From && sync.From < faultEnd {
+				sp.Until = max(sp.Until, sync.Until)
+			}
+		}
 		spans = append(spans, checkers.Span{From: sp.From, Until: wellAgain(sp)})
 	}
 	faulty := len(spans)
