@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"runtime/metrics"
 	"time"
 
@@ -130,6 +131,10 @@ func guardMemory() {
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	for {
 		time.Sleep(200 * time.Millisecond)
+		if metrics.Read(heap); heap[0].Value.Uint64() <= maxMemory {
+			continue
+		}
+		runtime.GC() // most of it may be garbage of earlier runs
 		if metrics.Read(heap); heap[0].Value.Uint64() > maxMemory {
 			fmt.Fprintf(os.Stderr, "heap of %d bytes\n", heap[0].Value.Uint64())
 			os.Exit(exitMemory)
