@@ -44,23 +44,43 @@ func (x *run) Follow(m host.Machine, f engine.Follower) engine.Follower {
 	return x.replicas[m.Name()]
 }
 
-// awaitReplicas gives every replica time to apply the first commit after the
-// faults ended, or the last one if there was none, and notes one that does not.
+// storageCatchUp is how long a storage node may take to catch up. It may have to copy all pages.
+const storageCatchUp = 10 * time.Second
+
+// awaitReplicas gives every replica and storage node time to get the first commit after
+// the faults ended, or the last one if there was none, and notes one that does not.
 func (x *run) awaitReplicas(commitsBeforeQuiet int) sim.Why {
-	commits, why := x.rec.History.Commits, sim.TimeUp
+	commits := x.rec.History.Commits
 	if len(commits) == 0 {
-		return why
+		return sim.TimeUp
 	}
 	target := commits[min(commitsBeforeQuiet, len(commits)-1)].LSN
-	for end := x.w.Now() + x.sc.patience(); why == sim.TimeUp; x.revive() {
-		names := slices.Sorted(maps.Keys(x.replicas))
-		i := slices.IndexFunc(names, func(name string) bool { return x.replicas[name].applied < target })
-		if i < 0 {
+	why := x.awaitCatchUp(target, x.sc.patience(), x.laggingReplica)
+	if why == sim.TimeUp && x.lagging == nil && x.topology.LaggingCopy != nil {
+		why = x.awaitCatchUp(target, storageCatchUp, x.topology.LaggingCopy)
+	}
+	return why
+}
+
+func (x *run) laggingReplica(target wal.LSN) string {
+	for _, name := range slices.Sorted(maps.Keys(x.replicas)) {
+		if applied := x.replicas[name].applied; applied < target {
+			return fmt.Sprintf("%s has applied the WAL up to %v, and", name, applied)
+		}
+	}
+	return ""
+}
+
+// awaitCatchUp runs until lagging names nobody, for at most bound.
+func (x *run) awaitCatchUp(target wal.LSN, bound time.Duration, lagging func(wal.LSN) string) sim.Why {
+	why := sim.TimeUp
+	for end := x.w.Now() + bound; why == sim.TimeUp; x.revive() {
+		who := lagging(target)
+		if who == "" {
 			break
 		}
 		if x.w.Now() >= end {
-			x.lagging = fmt.Errorf("%s has applied the WAL up to %v, and still lacks the commit at %v %v after the faults ended",
-				names[i], x.replicas[names[i]].applied, target, x.w.Now()-x.quietAt)
+			x.lagging = fmt.Errorf("%s still lacks the commit at %v %v after the faults ended", who, target, x.w.Now()-x.quietAt)
 			break
 		}
 		why = x.w.Run(x.w.Now() + 20*time.Millisecond)

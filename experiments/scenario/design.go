@@ -8,6 +8,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/cluster"
 	"tornpage/engine/host"
+	"tornpage/engine/wal"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -142,6 +143,10 @@ type Topology struct {
 	// Switchover optionally begins a planned handover to one of Instances. It does not block.
 	Switchover func(instance string)
 	Instances  []string
+	// LaggingCopy optionally names a storage node that should have the WAL up to lsn and
+	// lacks it, or returns "". It is polled before the final power cut, which would
+	// revive a node that is stuck.
+	LaggingCopy func(lsn wal.LSN) string
 	// WorkloadEnded is optionally called before the final power cut.
 	WorkloadEnded func()
 	// Audit optionally runs in the audit process, after the workload's audit.

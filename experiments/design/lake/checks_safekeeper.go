@@ -2,9 +2,12 @@ package lake
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
+	"tornpage/engine/lake"
 	"tornpage/engine/lake/config"
+	"tornpage/engine/wal"
 )
 
 // safekeeperReplied records what a safekeeper has promised, and verifies that it
@@ -31,4 +34,14 @@ func (c *checker) safekeeperRestarted(s config.SafekeeperState) {
 	case cmp.Or(cmp.Compare(s.LeaderTerm, was.LeaderTerm), cmp.Compare(s.FlushLSN, was.FlushLSN)) < 0:
 		c.fail(checkLogs, s.Timeline, "%s had acknowledged %v in term %d, but restarted with %v in term %d", s.Node, was.FlushLSN, was.LeaderTerm, s.FlushLSN, s.LeaderTerm)
 	}
+}
+
+// laggingSafekeeper implements Topology.LaggingCopy for the main timeline.
+func (c *checker) laggingSafekeeper(lsn wal.LSN) string {
+	reached := c.log(lake.Main).safekeepers
+	behind := slices.DeleteFunc(slices.Clone(c.cfg.Safekeepers), func(node string) bool { return reached[node] >= lsn })
+	if len(c.cfg.Safekeepers)-len(behind) >= len(zones) {
+		return ""
+	}
+	return fmt.Sprintf("a member among the safekeepers %v", behind)
 }

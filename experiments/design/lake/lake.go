@@ -87,7 +87,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	bootBranchHost := idle
 	if d.check != nil {
 		b := newBrancher(d)
-		bootBranchHost, t.Audit = b.boot, b.audit
+		bootBranchHost, t.Audit, t.LaggingCopy = b.boot, b.audit, b.check.laggingSafekeeper
 		t.Verdicts = d.check.finish
 	}
 	if env.Mode&(scenario.Checked|scenario.Real) != 0 { // drawn plans name these hosts

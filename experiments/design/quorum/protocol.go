@@ -20,6 +20,7 @@ type protocolChecker struct {
 	env       *scenario.Env
 	numbers   map[host.Addr]member.Node
 	acked     map[segmentID]wal.LSN // the highest SCL acknowledged with a vote, within the acknowledged epoch's WAL
+	newest    *checkedWriter        // of those that have been acknowledged, the one with the highest epoch
 	violation string
 }
 
@@ -47,6 +48,25 @@ func (c *protocolChecker) verdict() checkers.Verdict {
 		return checkers.Verdict{Check: "quorums", Result: checkers.Broken, What: c.violation}
 	}
 	return checkers.Verdict{Check: "quorums", Result: checkers.Holds}
+}
+
+// laggingMember implements Topology.LaggingCopy.
+func (c *protocolChecker) laggingMember(lsn wal.LSN) string {
+	if c.newest == nil {
+		return ""
+	}
+	for number, g := range c.newest.groups {
+		status, exists := c.newest.writer.Group(uint32(number))
+		if g == nil || !exists {
+			continue
+		}
+		for _, m := range status.Members.Sets[0] {
+			if g.segments[m.Node].scl < min(lsn, status.PGCL) {
+				return fmt.Sprintf("%s, a member of group %d,", nodeName(int(m.Node)+1), number)
+			}
+		}
+	}
+	return ""
 }
 
 // runNode is node.Run, with a check of what the node has recovered.
@@ -157,6 +177,9 @@ func (w *checkedWriter) Handle(port host.Port, f func(host.Addr, []byte)) {
 func (w *checkedWriter) model(number uint32, status *quorum.GroupStatus) *groupModel {
 	if w.epoch != w.writer.Epoch() {
 		w.epoch, w.groups = w.writer.Epoch(), nil
+		if newest := w.checker.newest; newest == nil || newest.epoch <= w.epoch {
+			w.checker.newest = w
+		}
 	}
 	for int(number) >= len(w.groups) {
 		w.groups = append(w.groups, nil)

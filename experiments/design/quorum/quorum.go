@@ -72,6 +72,9 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 		Endpoints: scenario.Endpoints{Replica: replica, ClientZone: "app",
 			ReplicaErrors: []error{quorum.ErrOld, quorum.ErrCutOff, cluster.ErrAnotherRole}},
 	}
+	if v.protocol != nil {
+		t.LaggingCopy = v.protocol.laggingMember
+	}
 	// The smallest write quorum of each scheme, stated independently of the engine.
 	t.WAL = scenario.SyncedOn([...]int{4, 3, 3, 2, 3}[env.Settings.Quorum.Scheme], hotlogDisk)
 	t.WAL.Decode = hotlog.AppendBodies
