@@ -133,7 +133,7 @@ func (g *generator) drawEpisodes() time.Duration {
 			oneOf(g, g.crash, g.partialBroadcast, oneOf(g, all...))()
 		}
 	}
-	if g.Chance(1, 8) {
+	if g.Chance(1, 4) {
 		g.firstBoot()
 	}
 	return min(now+2*g.busy, 2*maxFaultTime).Truncate(time.Millisecond) + time.Millisecond

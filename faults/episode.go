@@ -70,11 +70,15 @@ func (g *generator) crashInRecovery() {
 	}
 }
 
-// firstBoot crashes a server while it creates its files.
+// firstBoot crashes a server, or fails its disk, while it creates and extends its files.
 func (g *generator) firstBoot() {
 	g.anchorAt(oneOf(g, ioMarks()...))
-	g.anchor.Count = g.count(15)
-	g.crash()
+	if g.anchor.Count = g.count(15); len(g.storage) > 0 && g.Chance(1, 2) {
+		g.anchor.Count = g.count(60)
+		g.diskError()
+	} else {
+		g.crash()
+	}
 }
 
 // backlogThenCrash lets unfinished work pile up at the subject, then crashes it,
