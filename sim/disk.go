@@ -137,7 +137,11 @@ func (v volume) SyncDir() error {
 	cut := v.disk.d.DirPoint()
 	v.ready(v.disk, host.WaitDirSync)
 	asked := v.disk.d.Asked()
-	v.answered(v.disk, asked, v.disk.d.SyncDirDone(v.w.now), host.WaitDirSync, host.WorkWake)
+	done := v.disk.d.SyncDirDone(v.w.now)
+	if v.w.onSync != nil {
+		v.w.onSync(FileID{Machine: v.disk.m.name, Disk: v.disk.name}, time.Duration(done-v.w.now))
+	}
+	v.answered(v.disk, asked, done, host.WaitDirSync, host.WorkWake)
 	v.note(5, "")
 	return v.disk.wrap("sync", "", v.disk.d.SyncDirTo(cut))
 }
@@ -238,6 +242,9 @@ func (f *file) Size() (int64, error) {
 	f.group.Alive()
 	if f.closed {
 		return 0, f.disk.wrap("size", f.f.Name(), host.ErrClosed)
+	}
+	if f.f.Gone() {
+		return 0, f.disk.wrap("size", f.f.Name(), host.ErrIO)
 	}
 	return f.f.Size(), nil
 }

@@ -48,6 +48,9 @@ func (f *File) ID() uint64 { return f.id }
 // Size is the visible size in bytes.
 func (f *File) Size() int64 { return f.size }
 
+// Gone reports that the file's disk was lost while it was open.
+func (f *File) Gone() bool { return f.gone }
+
 // AtRisk is how many sectors may change at a power-off: those that a sync would
 // bring down, and those that are visible in the cache alone.
 func (f *File) AtRisk() (dirty, lost int) { return int(f.dirty.n), int(f.ghosts.n) }

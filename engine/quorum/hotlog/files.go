@@ -38,6 +38,14 @@ func (l *Log) create(start Pos) error {
 	if err != nil {
 		return fmt.Errorf("create %s: %w", fileName(start), err)
 	}
+	if n := len(l.files); n > 0 {
+		// If the disk was replaced, the log must not go on there: the next Open
+		// would take the missing files for dropped ones.
+		previous := l.files[n-1]
+		if _, err := previous.f.Size(); err != nil {
+			return fmt.Errorf("%s is gone: %w", fileName(previous.start), err)
+		}
+	}
 	l.files = append(l.files, &logFile{start: start, f: f})
 	l.m.Mark("hotlog.file-created")
 	return nil

@@ -134,3 +134,25 @@ func (k *rotten) check(t *rapid.T, spoilt []hotlog.Pos) {
 	require.Len(t, k.found, i)
 	require.Equal(t, k.lost, k.bad)
 }
+
+// A disk that is replaced just before a new file begins fails no write.
+func TestDiskLostBetweenFiles(t *testing.T) {
+	var runErr error
+	k := &rotten{cfg: hotlog.Config{FileSize: 1}}
+	w := newWorld(t, 1, simdisk.Config{}, func(m host.Machine) {
+		l := k.open(m)
+		m.Go("log", func() { runErr = l.Run() })
+		for l.Wait(l.Append([]byte("chunk"))) == nil {
+			m.Sleep(100 * time.Millisecond)
+		}
+	})
+	defer w.Close()
+	w.BootAll()
+	let(t, w, 250*time.Millisecond)
+	require.NoError(t, runErr)
+	d, err := w.Disk("m", "d")
+	require.NoError(t, err)
+	d.Loss()
+	let(t, w, time.Second)
+	require.ErrorIs(t, runErr, host.ErrIO)
+}
