@@ -20,6 +20,7 @@ type FileID struct {
 func (w *World) ObserveDisks(o DiskObserver) { w.diskObserver = o }
 
 // OnSync sets a function that is called when a sync begins, with the time that the device needs for it.
+// For a directory, file.Number is 0.
 func (w *World) OnSync(f func(file FileID, latency time.Duration)) { w.onSync = f }
 
 func (f *file) fileID() FileID { return FileID{f.disk.m.name, f.disk.name, f.f.ID()} }
