@@ -42,11 +42,11 @@ func searchProfile(uses scenario.Features) faults.Profile {
 }
 
 // misdirectedReads has checksums detect reads from the wrong place. As in
-// PostgreSQL, a page of zeros passes for a new one, so the table is small enough
-// to have no holes by the time the faults begin.
+// PostgreSQL, a page of zeros passes for a new one, so the table is small enough,
+// and the run long enough, to have no holes by the time the faults begin.
 func misdirectedReads() faults.Variant {
 	return faults.Variant{
-		Params: []faults.KV{{Key: "keys", Value: "8"}, {Key: "group", Value: "4"}, {Key: "writes", Value: "80"}},
+		Params: []faults.KV{{Key: "keys", Value: "8"}, {Key: "group", Value: "4"}, {Key: "writes", Value: "80"}, {Key: "ops", Value: "300"}, {Key: "think", Value: "2ms"}},
 		Config: []faults.KV{
 			{Key: "checksums", Value: "on"}, {Key: "zero-damaged", Value: "off"}, {Key: "pool.pages", Value: "4"},
 			{Key: "rows.per-page", Value: "1"}, {Key: "xid.batch", Value: "64"}, {Key: "checkpoint.records", Value: "40"},
