@@ -25,7 +25,7 @@ func (s sweep) Plan(_ experiments.Scenario, seed uint64) faults.Plan { return s[
 
 // shortPlan is a few operations under the given steps, with default settings.
 func shortPlan(sc experiments.Scenario, seed, ops int, steps string) (faults.Plan, error) {
-	return faults.Parse("sweep", fmt.Sprintf("tornpage plan 1\nscenario %s clients=2 keys=8 ops=%d think=2ms\nseed %d\n%s\nat 200ms quiet\n",
+	return faults.Parse("sweep", fmt.Sprintf("tornpage plan 1\nscenario %s clients=2 keys=48 ops=%d think=2ms\nseed %d\n%s\nat 200ms quiet\n",
 		sc.Name, ops, seed, steps))
 }
 
