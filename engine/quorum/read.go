@@ -3,6 +3,7 @@ package quorum
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -35,6 +36,7 @@ type source struct {
 	members *member.Group
 	scl     func(member.Node) wal.LSN // nil: not known, ask anybody
 	only    []member.Node             // nobody else; nil: no matter
+	last    []member.Node             // asked only after all others
 	bound   time.Duration             // give up after so long; 0: never
 	// point is the newest point that can be read, and the end of the group's
 	// last entry at or below it: an idle group never gets any further.
@@ -78,12 +80,13 @@ func (r *reader) page(s source, id page.ID, at wal.LSN, p *page.Page) error {
 	return nil
 }
 
-// size blocks for how many of the count blocks from first on there are.
-func (r *reader) size(s source, first page.ID, count uint32, at wal.LSN) (uint32, error) {
+// size blocks for how many of the count blocks from first on there are. It returns
+// s.last with the segments that it asked in vain.
+func (r *reader) size(s source, first page.ID, count uint32, at wal.LSN) (blocks uint32, last []member.Node, err error) {
 	k := r.take(wire.GotSize, first)
 	defer r.give(k)
-	err := r.ask(s, k, &wire.Message{Kind: wire.GetSize, Group: s.group, Page: first, Count: count}, at)
-	return k.count, err
+	err = r.ask(s, k, &wire.Message{Kind: wire.GetSize, Group: s.group, Page: first, Count: count}, at)
+	return k.count, append(s.last, k.asked[:max(0, len(k.asked)-1)]...), err
 }
 
 func (r *reader) take(kind wire.Kind, id page.ID) *call {
@@ -174,11 +177,17 @@ var errBound = errors.New("no answer in time")
 
 // choose is the fastest segment that has what is needed and was not asked yet.
 func (r *reader) choose(s source, k *call, need wal.LSN) (best member.Node, ok bool) {
+	expected := func(n member.Node) time.Duration {
+		if slices.Contains(s.last, n) {
+			return math.MaxInt64
+		}
+		return r.latency[n]
+	}
 	for _, m := range s.members.Members() {
 		if m.Tail || s.only != nil && !slices.Contains(s.only, m.Node) || slices.Contains(k.asked, m.Node) || s.scl != nil && s.scl(m.Node) < need {
 			continue
 		}
-		if !ok || r.latency[m.Node] < r.latency[best] {
+		if !ok || expected(m.Node) < expected(best) {
 			best, ok = m.Node, true
 		}
 	}
