@@ -76,6 +76,9 @@ func Serve(in io.Reader, out io.Writer) error {
 			return err
 		}
 		begin := cpuTime()
+		if heapBytes() > maxMemory/2 { // garbage of earlier runs must not count against this one
+			runtime.GC()
+		}
 		a, err := carryOut(p, o.Shrink, experiments.Options{MaxEvents: cmp.Or(o.MaxEvents, maxEvents), Checker: &checker, Reuse: &reuse})
 		if err != nil {
 			return err
@@ -126,17 +129,18 @@ func answerOf(r *experiments.Result) answer {
 	return a
 }
 
+func heapBytes() uint64 {
+	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
+	metrics.Read(heap)
+	return heap[0].Value.Uint64()
+}
+
 // guardMemory ends the process when its heap passes a bound.
 func guardMemory() {
-	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	for {
 		time.Sleep(200 * time.Millisecond)
-		if metrics.Read(heap); heap[0].Value.Uint64() <= maxMemory {
-			continue
-		}
-		runtime.GC() // most of it may be garbage of earlier runs
-		if metrics.Read(heap); heap[0].Value.Uint64() > maxMemory {
-			fmt.Fprintf(os.Stderr, "heap of %d bytes\n", heap[0].Value.Uint64())
+		if heap := heapBytes(); heap > maxMemory {
+			fmt.Fprintf(os.Stderr, "heap of %d bytes\n", heap)
 			os.Exit(exitMemory)
 		}
 	}
