@@ -3,13 +3,13 @@ package quorum
 import (
 	"fmt"
 
-	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/engine/quorum"
 	"tornpage/engine/quorum/member"
 	"tornpage/engine/quorum/node"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
+	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/scenario"
 )
 
@@ -17,11 +17,11 @@ import (
 // the state of restarted storage nodes with the acknowledgements on the wire, so a
 // violation shows without the further failures that would turn it into data loss.
 type protocolChecker struct {
-	env       *scenario.Env
-	numbers   map[host.Addr]member.Node
-	acked     map[segmentID]wal.LSN // the highest SCL acknowledged with a vote, within the acknowledged epoch's WAL
-	newest    *checkedWriter        // of those that have been acknowledged, the one with the highest epoch
-	violation string
+	*violation.First
+	env     *scenario.Env
+	numbers map[host.Addr]member.Node
+	acked   map[segmentID]wal.LSN // the highest SCL acknowledged with a vote, within the acknowledged epoch's WAL
+	newest  *checkedWriter        // of those that have been acknowledged, the one with the highest epoch
 }
 
 type segmentID struct {
@@ -29,25 +29,12 @@ type segmentID struct {
 	group uint32
 }
 
-// newProtocolChecker returns nil outside checked runs. Its methods accept nil.
+// newProtocolChecker returns nil outside checked runs. runNode and newWriter accept nil.
 func newProtocolChecker(env *scenario.Env) *protocolChecker {
 	if env.Mode != scenario.Checked {
 		return nil
 	}
-	return &protocolChecker{env: env, numbers: map[host.Addr]member.Node{}, acked: map[segmentID]wal.LSN{}}
-}
-
-func (c *protocolChecker) fail(format string, args ...any) {
-	if c.violation == "" {
-		c.violation = fmt.Sprintf("at event %d, %s", c.env.World.Event(), fmt.Sprintf(format, args...))
-	}
-}
-
-func (c *protocolChecker) verdict() checkers.Verdict {
-	if c.violation != "" {
-		return checkers.Verdict{Check: "quorums", Result: checkers.Broken, What: c.violation}
-	}
-	return checkers.Verdict{Check: "quorums", Result: checkers.Holds}
+	return &protocolChecker{First: violation.NewFirst(env, "quorums"), env: env, numbers: map[host.Addr]member.Node{}, acked: map[segmentID]wal.LSN{}}
 }
 
 // laggingMember implements Topology.LaggingCopy.
@@ -91,7 +78,7 @@ func (n recoveringNode) Handle(port host.Port, f func(host.Addr, []byte)) {
 		for _, s := range n.observer.Segments() {
 			acked := n.checker.acked[segmentID{self, s.Group}]
 			if !s.Partial && s.SCL < acked && lastEpoch(s.History) <= node.Epoch(acked) {
-				n.checker.fail("%s acknowledged group %d up to %v, but restarted with WAL up to %v and still votes", n.Name(), s.Group, acked, s.SCL)
+				n.checker.Fail("%s acknowledged group %d up to %v, but restarted with WAL up to %v and still votes", n.Name(), s.Group, acked, s.SCL)
 			}
 		}
 	}
@@ -134,7 +121,7 @@ type checkedWriter struct {
 // Send verifies that a writer installs only the history of its own epoch (rule V7).
 func (w *checkedWriter) Send(to host.Addr, port host.Port, b []byte) {
 	if port == w.storagePort && wire.KindOf(b) == wire.Install && wire.Decode(b, &w.out) == nil && lastEpoch(w.out.History) != w.out.Epoch {
-		w.checker.fail("%s sent the history of epoch %d as that of epoch %d", w.Name(), lastEpoch(w.out.History), w.out.Epoch)
+		w.checker.Fail("%s sent the history of epoch %d as that of epoch %d", w.Name(), lastEpoch(w.out.History), w.out.Epoch)
 	}
 	w.Machine.Send(to, port, b)
 }
@@ -168,7 +155,7 @@ func (w *checkedWriter) Handle(port host.Port, f func(host.Addr, []byte)) {
 			err = g.checkPGCL(&after)
 		}
 		if err != nil {
-			w.checker.fail("%s, group %d: %v", w.Name(), ack.Group, err)
+			w.checker.Fail("%s, group %d: %v", w.Name(), ack.Group, err)
 		}
 	})
 }

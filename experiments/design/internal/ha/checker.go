@@ -1,12 +1,11 @@
 package ha
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
-	"tornpage/checkers"
 	"tornpage/engine/host"
+	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -14,10 +13,10 @@ import (
 // leaseChecker verifies that a writer opens only when no other instance holds a
 // lease, and that faults of a minority of monitors neither stall nor depose it.
 type leaseChecker struct {
+	*violation.First
 	*Cluster
-	writer      string        // that opened last
-	stableSince time.Duration // when the writer opened; Never during a change of writer
-	violation   string
+	writer      string                   // that opened last
+	stableSince time.Duration            // when the writer opened; Never during a change of writer
 	leasedSince map[string]time.Duration // by instance: since when it has held its lease without a gap
 }
 
@@ -38,12 +37,12 @@ func (c *leaseChecker) onMark(process, mark string) {
 		c.requireNoOtherLease(process, "began to serve as the writer")
 	case "cluster.lease-awaited":
 		if c.leaseOwed() {
-			c.fail("%s lost its lease, although it and a majority of monitors were healthy", process)
+			c.Fail("%s lost its lease, although it and a majority of monitors were healthy", process)
 		}
 	case "cluster.proposed":
 		c.requireExpiredLease(process)
 		if c.leaseOwed() {
-			c.fail("%s began a failover, although the writer and a majority of monitors were healthy", process)
+			c.Fail("%s began a failover, although the writer and a majority of monitors were healthy", process)
 		}
 	case "cluster.decided":
 		if c.stableSince = faults.Never; len(c.cfg.Monitors) == 1 { // one of several may be ahead of the majority
@@ -57,7 +56,7 @@ func (c *leaseChecker) onMark(process, mark string) {
 func (c *leaseChecker) requireNoOtherLease(process, action string) {
 	for _, other := range c.cfg.Instances {
 		if m, ok := c.running(other); ok && other != process && m.Leased() {
-			c.fail("%s %s while %s held a lease", process, action, other)
+			c.Fail("%s %s while %s held a lease", process, action, other)
 		}
 	}
 }
@@ -67,7 +66,7 @@ func (c *leaseChecker) requireNoOtherLease(process, action string) {
 func (c *leaseChecker) requireExpiredLease(monitor string) {
 	m, ok := c.running(c.writer)
 	if held := c.env.World.Now() - c.leasedSince[c.writer]; ok && m.Leased() && c.cfg.Lease >= 3*c.cfg.Beat && held > 3*c.cfg.Lease {
-		c.fail("%s began a failover, although %s had held its lease for %v", monitor, c.writer, held)
+		c.Fail("%s began a failover, although %s had held its lease for %v", monitor, c.writer, held)
 	}
 }
 
@@ -92,17 +91,4 @@ func (c *leaseChecker) leaseOwed() bool {
 	}
 	return unhealthy([]string{c.writer}, since) == 0 && unhealthy(c.Dependencies, since-storageRecovery) == 0 &&
 		2*unhealthy(c.cfg.Monitors, since) < len(c.cfg.Monitors)
-}
-
-func (c *leaseChecker) fail(format string, args ...any) {
-	if c.violation == "" {
-		c.violation = fmt.Sprintf("at event %d, %s", c.env.World.Event(), fmt.Sprintf(format, args...))
-	}
-}
-
-func (c *leaseChecker) verdict() checkers.Verdict {
-	if c.violation != "" {
-		return checkers.Verdict{Check: "leases", Result: checkers.Broken, What: c.violation}
-	}
-	return checkers.Verdict{Check: "leases", Result: checkers.Holds}
 }

@@ -9,6 +9,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/cluster"
 	"tornpage/engine/host"
+	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -34,7 +35,7 @@ type member struct {
 func New(env *scenario.Env, instances ...string) *Cluster {
 	c := &Cluster{env: env, cfg: env.Settings.Cluster, members: map[string]member{}}
 	c.cfg.Instances = instances
-	c.checker = leaseChecker{Cluster: c, stableSince: faults.Never, leasedSince: map[string]time.Duration{}}
+	c.checker = leaseChecker{First: violation.NewFirst(env, "leases"), Cluster: c, stableSince: faults.Never, leasedSince: map[string]time.Duration{}}
 	return c
 }
 
@@ -52,7 +53,7 @@ func (c *Cluster) AddTo(t *scenario.Topology) {
 		if others != nil {
 			all = others()
 		}
-		return append(all, c.checker.verdict())
+		return append(all, c.checker.Verdict())
 	}
 }
 

@@ -49,7 +49,7 @@ func (o *observedInstance) Handle(port host.Port, f func(host.Addr, []byte)) {
 			}
 		}
 		if o.leased() && 2*recent <= len(c.cfg.Monitors) {
-			c.fail("%s holds a lease, but has heard from only %d of %d monitors within %v", o.Name(), recent, len(c.cfg.Monitors), c.cfg.Lease)
+			c.Fail("%s holds a lease, but has heard from only %d of %d monitors within %v", o.Name(), recent, len(c.cfg.Monitors), c.cfg.Lease)
 		}
 	})
 }
@@ -79,7 +79,7 @@ type checkedBackend struct {
 func (b checkedBackend) Vouch() bool {
 	vouched := b.writerBackend.Vouch()
 	if m, ok := b.cluster.running(b.name); vouched && ok && !m.Leased() {
-		b.cluster.checker.fail("%s answered a client without a lease", b.name)
+		b.cluster.checker.Fail("%s answered a client without a lease", b.name)
 	}
 	return vouched
 }
