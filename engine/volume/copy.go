@@ -164,7 +164,7 @@ func (s *server) install(in *incoming) error {
 	if err := s.journal.begin(number, nil); err != nil {
 		s.fail(err)
 	}
-	if err := writeState(s.disk, &state{gen: in.files.gen, journal: number, at: in.at, files: all}); err != nil {
+	if err := s.writeState(&state{gen: in.files.gen, journal: number, at: in.at, files: all}); err != nil {
 		s.fail(err)
 	}
 	s.files = in.files

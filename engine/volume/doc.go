@@ -78,7 +78,7 @@
 // Rejected: writing files in place before acknowledging. One sync for each file
 // that a batch touches, and no way to tell which of two copies is further.
 //
-// Reading route: entry.go, tail.go, message.go; server.go, journal.go, recover.go,
-// files.go; feeder.go, copy.go, standby.go; attach.go, client.go, cache.go,
-// disk.go.
+// Reading route: entry.go, tail.go, message.go; server.go, journal.go, state.go,
+// recover.go, files.go; feeder.go, copy.go, standby.go; attach.go, client.go,
+// cache.go, disk.go.
 package volume

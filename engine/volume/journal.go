@@ -3,7 +3,6 @@ package volume
 import (
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"strconv"
 	"strings"
@@ -22,46 +21,9 @@ type journal struct {
 	next   host.File // already made, so that a change of files costs a writer nothing
 }
 
-// state is what a server begins from.
-type state struct {
-	gen     uint64 // of the files
-	journal uint64 // the first one that counts
-	at      point  // the files have all up to there
-	files   []listed
-}
-
-const (
-	stateName     = "state"
-	stateNew      = "state.new"
-	stateHeader   = 36
-	journalPrefix = "journal-"
-)
+const journalPrefix = "journal-"
 
 func journalName(n uint64) string { return journalPrefix + strconv.FormatUint(n, 10) }
-
-// encode is CRC-32C of the rest, then the fields.
-func (s *state) encode() []byte {
-	b := make([]byte, stateHeader)
-	le.PutUint64(b[4:], s.gen)
-	le.PutUint64(b[12:], s.journal)
-	le.PutUint64(b[20:], s.at.epoch)
-	le.PutUint64(b[28:], s.at.seq)
-	b = appendList(b, s.files)
-	le.PutUint32(b, crc32.Checksum(b[4:], castagnoli))
-	return b
-}
-
-func decodeState(b []byte) (s state, err error) {
-	if len(b) < stateHeader {
-		return s, fmt.Errorf("%s: %d bytes, want %d or more", stateName, len(b), stateHeader)
-	}
-	if got, want := crc32.Checksum(b[4:], castagnoli), le.Uint32(b); got != want {
-		return s, fmt.Errorf("%s: CRC-32C %08x, want %08x", stateName, got, want)
-	}
-	s = state{gen: le.Uint64(b[4:]), journal: le.Uint64(b[12:]), at: point{le.Uint64(b[20:]), le.Uint64(b[28:])}}
-	s.files, err = decodeList(b[stateHeader:])
-	return s, err
-}
 
 // readAll reads a whole file.
 func readAll(d host.Disk, name string, class host.FileClass) ([]byte, error) {
@@ -69,6 +31,14 @@ func readAll(d host.Disk, name string, class host.FileClass) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	b, err := readFile(f, name)
+	if err != nil {
+		return nil, err
+	}
+	return b, f.Close()
+}
+
+func readFile(f host.File, name string) ([]byte, error) {
 	size, err := f.Size()
 	if err != nil {
 		return nil, err
@@ -79,32 +49,7 @@ func readAll(d host.Disk, name string, class host.FileClass) ([]byte, error) {
 	} else if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
-	return b, f.Close()
-}
-
-// writeState replaces the state: whole, or not at all.
-func writeState(d host.Disk, s *state) error {
-	f, err := d.Open(stateNew, host.ClassControl, true)
-	if err != nil {
-		return err
-	}
-	b := s.encode()
-	if err := f.Truncate(int64(len(b))); err != nil {
-		return err
-	}
-	if _, err := f.WriteAt(b, 0); err != nil {
-		return err
-	}
-	if err := f.Sync(); err != nil {
-		return err
-	}
-	if err := f.Close(); err != nil {
-		return err
-	}
-	if err := d.Rename(stateNew, stateName); err != nil {
-		return err
-	}
-	return d.SyncDir()
+	return b, nil
 }
 
 // begin makes the files of a journal with these first entries: durable, but for
@@ -152,22 +97,21 @@ func (j *journal) change() error {
 	return err
 }
 
-// numbers are those of the journal's files that there are, in no order.
-func (j *journal) numbers() (all []uint64, err error) {
-	names, err := j.disk.List()
+// journalNumbers returns the numbers of the journal files among names, in no order.
+func journalNumbers(names []string) (all []uint64) {
 	for _, name := range names {
 		digits, ok := strings.CutPrefix(name, journalPrefix)
 		if n, err := strconv.ParseUint(digits, 10, 64); ok && err == nil {
 			all = append(all, n)
 		}
 	}
-	return all, err
+	return all
 }
 
 // removeBelow removes the files that no recovery needs.
 func (j *journal) removeBelow(first uint64) error {
-	all, err := j.numbers()
-	for _, n := range all {
+	names, err := j.disk.List()
+	for _, n := range journalNumbers(names) {
 		if n < first && err == nil {
 			err = j.disk.Remove(journalName(n))
 		}

@@ -1,7 +1,6 @@
 package volume
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -12,19 +11,21 @@ import (
 // a new journal before anything is built on it: it may be in the operating
 // system's cache only. The files follow as always, see runFiles.
 func (s *server) recover() error {
-	st := state{gen: 1}
-	b, err := readAll(s.disk, stateName, host.ClassControl)
-	switch {
-	case err == nil:
-		if st, err = decodeState(b); err != nil {
-			return fmt.Errorf("%w; restore the disk, or empty it and let the mirror fill it", err)
-		}
-	case !errors.Is(err, host.ErrNotExist):
+	st, err := s.readState()
+	if err != nil {
 		return err
 	}
 	s.log.base = st.at
-	last, err := s.readJournals(st.journal)
+	names, err := s.disk.List()
 	if err != nil {
+		return err
+	}
+	last, err := s.readJournals(st.journal, journalNumbers(names))
+	if err != nil {
+		return err
+	}
+	s.files = newFiles(s.disk, st.gen)
+	if err := s.checkFiles(st.files, names); err != nil {
 		return err
 	}
 	entries, _ := s.log.after(nil, st.at.seq, s.log.end().seq, s.log.bytes)
@@ -32,11 +33,10 @@ func (s *server) recover() error {
 	if err := s.journal.begin(st.journal, entries); err != nil {
 		return err
 	}
-	s.files = newFiles(s.disk, st.gen)
 	if err := s.files.load(st.files); err != nil {
 		return err
 	}
-	if err := writeState(s.disk, &st); err != nil {
+	if err := s.writeState(&st); err != nil {
 		return err
 	}
 	s.applied, s.durable = st.at.seq, s.log.end().seq
@@ -46,14 +46,37 @@ func (s *server) recover() error {
 	return s.journal.removeBelow(st.journal)
 }
 
+// checkFiles fails if a file that the state lists is missing, unless the journal drops
+// it. Recovery would otherwise create it empty, and the server would return zeros.
+func (s *server) checkFiles(all []listed, present []string) error {
+	for _, f := range all {
+		name := s.files.nameOf(f.id)
+		if !slices.Contains(present, name) && !s.drops(f) {
+			return fmt.Errorf("%s is missing; %s", name, restoreAdvice)
+		}
+	}
+	return nil
+}
+
+// drops reports whether applying the log removes a file.
+func (s *server) drops(f listed) bool {
+	for seq := s.log.base.seq + 1; seq <= s.log.end().seq; seq++ {
+		switch e, _ := s.entry(seq); { // readJournals has decoded it before
+		case e.op == opDrop && e.file == f.id, e.op == opTake && f.name == "":
+			return true
+		case e.op == opName && e.file == f.id:
+			f.name = e.name
+		case e.op == opName && e.name == f.name:
+			f.name = ""
+		}
+	}
+	return false
+}
+
 // readJournals adds to the log what the files from first on have behind its
 // base, up to the first entry that does not fit. It gives the highest number
 // that any file has.
-func (s *server) readJournals(first uint64) (last uint64, err error) {
-	all, err := s.journal.numbers()
-	if err != nil {
-		return 0, err
-	}
+func (s *server) readJournals(first uint64, all []uint64) (last uint64, err error) {
 	slices.Sort(all)
 	for _, n := range all {
 		last = n
@@ -117,7 +140,7 @@ func (s *server) checkpoint() error {
 	if err := s.files.sync(); err != nil {
 		return err
 	}
-	if err := writeState(s.disk, &st); err != nil {
+	if err := s.writeState(&st); err != nil {
 		return err
 	}
 	if err := s.journal.removeBelow(number); err != nil {

@@ -18,6 +18,8 @@ type server struct {
 	files   *files
 	mirror  *feeder // nil: none
 
+	stateFile host.File // kept open to notice a replaced disk; nil on an empty disk
+
 	durable uint64 // the journal has all up to there
 	applied uint64 // and the files have
 	told    uint64 // and the writer knows so, with the mirror's word
