@@ -145,6 +145,17 @@ func TestDirectoryWithBothCopiesBad(t *testing.T) {
 	l.run(func(m host.Machine) { require.Empty(t, damaged(t, open(m, blocks.Config{}), 3, 3)) })
 }
 
+// A directory that was rewritten on a replaced disk must not pass for a full copy.
+func TestDirectoryWithoutPages(t *testing.T) {
+	l := newLab(t, 1, simdisk.Config{})
+	l.run(func(m host.Machine) { require.NoError(t, write(open(m, blocks.Config{}), 3, 1)) })
+	require.NoError(t, l.disk.Remove(blocks.PagesName))
+	l.run(func(m host.Machine) {
+		_, err := blocks.Open(m, m.Disk("d"), blocks.Config{})
+		require.ErrorIs(t, err, blocks.ErrDamaged)
+	})
+}
+
 // Open fails if a sync does, and loses nothing.
 func TestOpenWithFailingSyncs(t *testing.T) {
 	l := newLab(t, 1, simdisk.Config{})

@@ -103,8 +103,16 @@ func (s *Store) apply(r record) {
 
 // claim marks the slots that the directory names as taken.
 func (s *Store) claim() error {
+	size, err := s.pages.Size()
+	if err != nil {
+		return err
+	}
 	for i := range s.index.entries {
-		if e := &s.index.entries[i]; e.exists && (e.slot >= maxSlots || !s.space.claim(e.slot)) {
+		e := &s.index.entries[i]
+		if e.exists && size == 0 { // the disk was replaced just before the directory was rewritten
+			return fmt.Errorf("it lists pages, but %s is missing or empty: %w", pagesName, ErrDamaged)
+		}
+		if e.exists && (e.slot >= maxSlots || !s.space.claim(e.slot)) {
 			return fmt.Errorf("slot %d of %v in group %d is out of range or another page's: %w", e.slot, e.key.Page, e.key.Group, ErrDamaged)
 		}
 	}
