@@ -3,7 +3,6 @@ package quorum
 import (
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -24,10 +23,12 @@ type reader struct {
 	port    *wire.Port
 	nodes   []host.Addr
 	latency []time.Duration // moving averages, by node
-	active  []*call
-	free    []*call
-	lastID  uint64
-	stopped error
+	// avoidUntil is, by node, when one that let a request time out is a first choice again.
+	avoidUntil []time.Duration
+	active     []*call
+	free       []*call
+	lastID     uint64
+	stopped    error
 }
 
 // source says who has a group's pages, and as of when.
@@ -36,7 +37,6 @@ type source struct {
 	members *member.Group
 	scl     func(member.Node) wal.LSN // nil: not known, ask anybody
 	only    []member.Node             // nobody else; nil: no matter
-	last    []member.Node             // asked only after all others
 	bound   time.Duration             // give up after so long; 0: never
 	// point is the newest point that can be read, and the end of the group's
 	// last entry at or below it: an idle group never gets any further.
@@ -63,7 +63,8 @@ type call struct {
 }
 
 func newReader(m host.Machine, cfg *Config, port *wire.Port, nodes []host.Addr) *reader {
-	return &reader{m: m, cfg: cfg, port: port, nodes: nodes, latency: make([]time.Duration, len(nodes))}
+	return &reader{m: m, cfg: cfg, port: port, nodes: nodes,
+		latency: make([]time.Duration, len(nodes)), avoidUntil: make([]time.Duration, len(nodes))}
 }
 
 // page blocks for a page as of at; 0: as it is now.
@@ -80,13 +81,12 @@ func (r *reader) page(s source, id page.ID, at wal.LSN, p *page.Page) error {
 	return nil
 }
 
-// size blocks for how many of the count blocks from first on there are. It returns
-// s.last with the segments that it asked in vain.
-func (r *reader) size(s source, first page.ID, count uint32, at wal.LSN) (blocks uint32, last []member.Node, err error) {
+// size blocks for how many of the count blocks from first on there are.
+func (r *reader) size(s source, first page.ID, count uint32, at wal.LSN) (uint32, error) {
 	k := r.take(wire.GotSize, first)
 	defer r.give(k)
-	err = r.ask(s, k, &wire.Message{Kind: wire.GetSize, Group: s.group, Page: first, Count: count}, at)
-	return k.count, append(s.last, k.asked[:max(0, len(k.asked)-1)]...), err
+	err := r.ask(s, k, &wire.Message{Kind: wire.GetSize, Group: s.group, Page: first, Count: count}, at)
+	return k.count, err
 }
 
 func (r *reader) take(kind wire.Kind, id page.ID) *call {
@@ -146,8 +146,12 @@ func (r *reader) ask(s source, k *call, m *wire.Message, at wal.LSN) error {
 				break // nobody can
 			}
 			// Who says no is not waited out: the next one is asked at once.
-			for until, left := r.m.Now()+r.cfg.Hedge, k.left; r.m.Now() < until && !k.done && k.left == left && r.stopped == nil; {
+			until, left := r.m.Now()+r.cfg.Hedge, k.left
+			for r.m.Now() < until && !k.done && k.left == left && r.stopped == nil {
 				k.cond.WaitFor(int64(until - r.m.Now()))
+			}
+			if ok && !k.done && k.left == left {
+				r.avoidUntil[n] = r.m.Now() + avoidHedges*r.cfg.Hedge
 			}
 			if !ok && r.m.Now()-k.began > 4*r.cfg.Hedge {
 				break // lost on the way
@@ -175,13 +179,14 @@ var ErrOld = errors.New("quorum: the version is older than the segments keep: re
 
 var errBound = errors.New("no answer in time")
 
+// avoidHedges is how many hedge delays an unresponsive node stays the last choice.
+// Probing it again then costs a reader about 1% of its time.
+const avoidHedges = 100
+
 // choose is the fastest segment that has what is needed and was not asked yet.
 func (r *reader) choose(s source, k *call, need wal.LSN) (best member.Node, ok bool) {
 	expected := func(n member.Node) time.Duration {
-		if slices.Contains(s.last, n) {
-			return math.MaxInt64
-		}
-		return r.latency[n]
+		return max(r.latency[n], r.avoidUntil[n]-r.m.Now()) // the oldest timeout ranks best
 	}
 	for _, m := range s.members.Members() {
 		if m.Tail || s.only != nil && !slices.Contains(s.only, m.Node) || slices.Contains(k.asked, m.Node) || s.scl != nil && s.scl(m.Node) < need {

@@ -9,7 +9,6 @@ import (
 	"tornpage/engine/local/lsnwait"
 	"tornpage/engine/page"
 	"tornpage/engine/quorum/extent"
-	"tornpage/engine/quorum/member"
 	"tornpage/engine/quorum/node"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
@@ -301,12 +300,8 @@ func (w *Writer) size(r page.Rel, at wal.LSN) (uint32, error) {
 // died, and a later extent was placed before.
 func sizeOf(reads *reader, extents *extent.Map, extent uint32, from func(uint32) source, r page.Rel, at wal.LSN) (uint32, error) {
 	first, number, ok := extents.Last(r)
-	var unresponsive []member.Node // waiting for them once per extent would add up
 	for ok {
-		s := from(number)
-		s.last = unresponsive
-		n, last, err := reads.size(s, page.ID{Rel: r, Block: first}, extent, at)
-		unresponsive = last
+		n, err := reads.size(from(number), page.ID{Rel: r, Block: first}, extent, at)
 		if err != nil || n > 0 || first == 0 {
 			return first + n, err
 		}
