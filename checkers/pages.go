@@ -210,6 +210,17 @@ func (o *Oracle) Latest(id page.ID) page.LSN {
 	return 0
 }
 
+// Newest copies the last recorded version of a page to p. It reports false if there
+// is none, or the page was truncated.
+func (o *Oracle) Newest(id page.ID, p *page.Page) bool {
+	c := o.find(id)
+	if c == nil || len(c.versions) == 0 || c.versions[len(c.versions)-1].cut {
+		return false
+	}
+	*p = *c.newest
+	return true
+}
+
 // Pages lists the pages that were ever recorded, sorted.
 func (o *Oracle) Pages() []page.ID {
 	return slices.SortedFunc(maps.Keys(o.pages), func(a, b page.ID) int {

@@ -1,6 +1,7 @@
 package experiments
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -23,6 +24,7 @@ type observer struct {
 	found   []wal.LSN        // of them, what recovery kept
 	copy    page.Page
 	images  images
+	redo    redoChecker
 	witness *Witness // may be nil
 	needs   *needs
 	synced  *syncChecker // may be nil
@@ -35,9 +37,11 @@ type observer struct {
 
 // newObserver watches with an oracle that has seen no page, in c's memory.
 func newObserver(rec *Recorder, c *checkers.Checker) *observer {
+	oracle := c.Oracle(checkers.Masking{Hints: true, Sums: true})
 	return &observer{
 		rec:    rec,
-		oracle: c.Oracle(checkers.Masking{Hints: true, Sums: true}),
+		oracle: oracle,
+		redo:   redoChecker{oracle: oracle},
 		marks: checkers.NewWatermarks(
 			checkers.Monotone("durable"), checkers.Monotone("append"), checkers.Monotone("visible"),
 			checkers.Lasting("epoch"), checkers.Sole("epoch"),
@@ -154,7 +158,7 @@ func (o *observer) survived(end wal.LSN) {
 
 // Append shows the oracle each page as its change left it.
 func (w *watched) Append(m *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
-	bare := bareOf(m)
+	bare, encoded := bareOf(m), w.o.redo.encode(m)
 	lsn, err := w.o.synced.append(w, m, builtFor)
 	if err != nil || w.past() {
 		return lsn, err
@@ -166,7 +170,7 @@ func (w *watched) Append(m *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 	w.o.needs.logged(m, lsn)
 	for i := range m.Blocks() {
 		if id, p, _, _ := m.Block(i); p != nil {
-			w.page(w.o.oracle.Appended(id, lsn, p))
+			w.page(w.o.redo.appended(encoded, lsn, id, p))
 			if w.o.witness != nil || w.o.rec.Journal != nil {
 				p = w.o.canonical(id, p)
 				w.o.witness.appended(id, lsn, p)
@@ -218,6 +222,9 @@ func (w *watched) ReadPage(id page.ID, changedBy, at wal.LSN, p *page.Page) erro
 	case isNoPage(err):
 		got = nil
 	case err != nil:
+		if errors.Is(err, engine.ErrZeroed) { // the next change no longer starts from the oracle's version
+			w.o.redo.disabled = true
+		}
 		return err
 	}
 	if at == 0 {
