@@ -24,9 +24,15 @@ type (
 // ParseTableList reads comma-separated regular expressions.
 func ParseTableList(text string) (TableList, error) { return cache.ParseTableList(text) }
 
+// Proxy is a running proxy.
+type Proxy struct{ cache *cache.Cache }
+
+// Leased reports whether the proxy would serve a cached read of a key without asking the writer.
+func (p Proxy) Leased(key int64) bool { return p.cache.Leased(key) }
+
 // ServeProxy accepts clients of package db on port, and PostgreSQL clients on
 // pgwire.Port. findWriter blocks for the name of the writer's process.
-func ServeProxy(m host.Machine, cfg Config, port host.Port, findWriter func() (string, error)) {
+func ServeProxy(m host.Machine, cfg Config, port host.Port, findWriter func() (string, error)) Proxy {
 	dial := func(port host.Port) (host.Conn, error) {
 		writer, err := findWriter()
 		if err != nil {
@@ -37,6 +43,7 @@ func ServeProxy(m host.Machine, cfg Config, port host.Port, findWriter func() (s
 	c := cache.New(m, cfg, dial)
 	native.Serve(m, port, c, dial)
 	sqlproxy.Serve(m, c, dial)
+	return Proxy{c}
 }
 
 // ServeMemcached starts a stand-in for memcached, for simulated machines.

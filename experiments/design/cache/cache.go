@@ -10,6 +10,7 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/querycache"
+	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 )
@@ -57,8 +58,9 @@ func Wrap(inner scenario.Design) scenario.Design {
 // tier is the cache of one run.
 type tier struct {
 	settings
-	env   *scenario.Env
-	inner scenario.Endpoints
+	env    *scenario.Env
+	inner  scenario.Endpoints
+	leases *leaseChecker // nil outside Checked runs
 }
 
 func (c *tier) addTo(t *scenario.Topology) {
@@ -83,10 +85,17 @@ func (c *tier) addTo(t *scenario.Topology) {
 	t.Endpoints.Finder = func(m host.Machine) cluster.Finder {
 		return &finder{tier: c, m: m, router: c.innerRouter(), random: m.Rand("cache.proxy", 0)}
 	}
+	if env.Mode == scenario.Checked {
+		c.leases = &leaseChecker{First: violation.NewFirst(env, "revoked"), env: env}
+		c.leases.AddTo(t)
+	}
 	next := env.WrapWriter
 	env.WrapWriter = func(m host.Machine, backend db.Backend) db.Backend {
 		if c.slowRead > 0 {
-			backend = &slowReads{backend, backend.(db.Sessions), m, c.slowRead, m.Rand("cache.slow-read", 0)}
+			backend = &slowReads{decorate(backend), m, c.slowRead, m.Rand("cache.slow-read", 0)}
+		}
+		if c.leases != nil {
+			backend = checkedCommits{decorate(backend), c.leases}
 		}
 		backend = querycache.Attach(m, c.Config, backend)
 		if next != nil {
@@ -100,12 +109,15 @@ func (c *tier) innerRouter() *scenario.Router { return (&scenario.Env{Endpoints:
 
 func (c *tier) bootProxy(m host.Machine) {
 	router := c.innerRouter()
-	querycache.ServeProxy(c.counting(m), c.Config, scenario.Port, func() (string, error) {
+	proxy := querycache.ServeProxy(c.counting(m), c.Config, scenario.Port, func() (string, error) {
 		if c.inner.SharedCatalog { // one writer must see all commits
 			return scenario.WriterName, nil
 		}
 		return router.Find(m, scenario.WriterName, cluster.Writes)
 	})
+	if c.leases != nil {
+		c.leases.started(m, proxy)
+	}
 	waitForever(m)
 }
 

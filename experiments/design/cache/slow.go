@@ -10,8 +10,7 @@ import (
 // slowReads makes half of the key-value reads take longer after their snapshot. They
 // stand for the expensive queries that people cache, which the register workload lacks.
 type slowReads struct {
-	db.Backend
-	db.Sessions
+	decorator
 	m       host.Machine
 	longest time.Duration
 	random  host.Rand
@@ -22,9 +21,4 @@ func (s *slowReads) Do(req *db.Request, resp *db.Response) {
 	if !req.Op.Writes() && s.random.Chance(1, 2) {
 		s.m.Sleep(time.Duration(s.random.N(uint64(s.longest))))
 	}
-}
-
-func (s *slowReads) Vouch() bool {
-	voucher, ok := s.Backend.(db.Voucher)
-	return !ok || voucher.Vouch()
 }

@@ -7,6 +7,7 @@ import (
 	"tornpage/engine/compute"
 	"tornpage/engine/host"
 	"tornpage/engine/local"
+	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -22,6 +23,11 @@ func Design() scenario.Design {
 		Offers: scenario.ComputeFeatures, Settings: Settings(), Faults: targets,
 		Build: func(env *scenario.Env) (scenario.Topology, error) {
 			t := Topology(env, func(m host.Machine) { Boot(env, m) })
+			if env.Mode == scenario.Checked {
+				check := violation.NewFirst(env, "checkpoints")
+				t = Topology(env, func(m host.Machine) { bootChecked(env, m, check) })
+				check.AddTo(&t)
+			}
 			t.WAL, t.ExpectedExits = scenario.SyncedOn(1, "wal"), []error{}
 			return t, nil
 		},

@@ -64,3 +64,9 @@ func New(m host.Machine, cfg Config, dial lease.Dialer) *Cache {
 	}
 	return c
 }
+
+// Leased reports whether the proxy holds a lease on a key of the key-value interface.
+func (c *Cache) Leased(key int64) bool {
+	safe, ok := c.mode.(*safeMode)
+	return ok && safe.lease.Leased(lease.TablesOfKeys(nil, []int64{key}))
+}

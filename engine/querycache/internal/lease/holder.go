@@ -60,6 +60,11 @@ func (h *Holder) Stale(stamp Stamp, tables []Table) bool {
 	return false
 }
 
+// Leased reports whether the holder would serve a result of the tables without asking the writer.
+func (h *Holder) Leased(tables []Table) bool {
+	return h.covers(Stamp{Epoch: h.epoch}, tables, h.m.Now())
+}
+
 // covers reports whether the holder would know of any change to the tables.
 func (h *Holder) covers(stamp Stamp, tables []Table, now time.Duration) bool {
 	for _, table := range tables {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"tornpage/checkers"
 	"tornpage/engine/cluster"
 	"tornpage/engine/host"
 	"tornpage/experiments/design/internal/violation"
@@ -48,13 +47,7 @@ func (c *Cluster) AddTo(t *scenario.Topology) {
 	}
 	t.Endpoints.Finder, t.Switchover, t.Instances = c.Finder, c.switchover, c.cfg.Instances
 	t.ExpectedExits = append(slices.Clip(t.ExpectedExits), cluster.ErrAnotherRole)
-	others := t.Verdicts
-	t.Verdicts = func() (all []checkers.Verdict) {
-		if others != nil {
-			all = others()
-		}
-		return append(all, c.checker.Verdict())
-	}
+	c.checker.First.AddTo(t)
 }
 
 // Finder gives clients with even numbers a cached name, and the others a

@@ -28,3 +28,14 @@ func (f *First) Fail(format string, args ...any) {
 
 // Verdict returns the result of the check.
 func (f *First) Verdict() checkers.Verdict { return f.verdict }
+
+// AddTo adds the check to those that a topology has so far.
+func (f *First) AddTo(t *scenario.Topology) {
+	others := t.Verdicts
+	t.Verdicts = func() (all []checkers.Verdict) {
+		if others != nil {
+			all = others()
+		}
+		return append(all, f.verdict)
+	}
+}

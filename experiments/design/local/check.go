@@ -1,0 +1,162 @@
+package local
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"tornpage/engine"
+	"tornpage/engine/compute"
+	"tornpage/engine/host"
+	"tornpage/engine/local"
+	"tornpage/engine/page"
+	"tornpage/engine/wal"
+	"tornpage/experiments/design/internal/violation"
+	"tornpage/experiments/scenario"
+)
+
+// checkedStorage verifies that when a checkpoint completes, every page change before its redo
+// point has been written to the relation's file and synced (rule L6). It needs no crash.
+type checkedStorage struct {
+	*local.Storage
+	check    *violation.First
+	unsynced map[page.ID][]pageChange // oldest first
+	writes   uint64                   // of pages, so far
+}
+
+type pageChange struct {
+	end   wal.LSN
+	write uint64 // the number of the first write that included it; 0: none yet
+}
+
+// bootChecked is Boot under the check.
+func bootChecked(env *scenario.Env, m host.Machine, check *violation.First) {
+	env.Writer(m, RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
+		s := &checkedStorage{check: check, unsynced: map[page.ID][]pageChange{}}
+		s.Storage = local.New(checkedMachine{m, s}, env.Settings.Local, eng.Pool())
+		return s
+	})
+}
+
+// relationOf parses the name of a relation's file.
+func relationOf(name string) (rel page.Rel, ok bool) {
+	if _, err := fmt.Sscanf(name, "rel-%d", &rel); err != nil {
+		return 0, false
+	}
+	if strings.HasSuffix(name, "_vm") {
+		rel = rel.VM()
+	}
+	return rel, true
+}
+
+func (s *checkedStorage) Append(m *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
+	end, err := s.Storage.Append(m, builtFor)
+	if err != nil {
+		return end, err
+	}
+	for i := range m.Blocks() {
+		if id, p, _, _ := m.Block(i); p != nil {
+			s.unsynced[id] = append(s.unsynced[id], pageChange{end: end})
+		}
+	}
+	if rel, size, ok := m.Truncation(); ok {
+		maps.DeleteFunc(s.unsynced, func(id page.ID, _ []pageChange) bool { return id.Rel == rel && id.Block >= size })
+	}
+	return end, nil
+}
+
+func (s *checkedStorage) checkpointDone() {
+	redo := s.Control().Redo
+	var missed []page.ID
+	for id, changes := range s.unsynced {
+		if changes[0].end <= redo {
+			missed = append(missed, id)
+		}
+	}
+	if len(missed) == 0 {
+		return
+	}
+	id := slices.MinFunc(missed, func(a, b page.ID) int { return cmp.Or(cmp.Compare(a.Rel, b.Rel), cmp.Compare(a.Block, b.Block)) })
+	change, state := s.unsynced[id][0], "not written"
+	if change.write != 0 {
+		state = "written but not synced"
+	}
+	s.check.Fail("a checkpoint moved the redo point to %v, but the change of %v at %v was %s", redo, id, change.end, state)
+}
+
+type checkedMachine struct {
+	host.Machine
+	storage *checkedStorage
+}
+
+func (m checkedMachine) Disk(name string) host.Disk {
+	return checkedDisk{m.Machine.Disk(name), m.storage}
+}
+
+func (m checkedMachine) Mark(name string) {
+	if name == "checkpoint.done" {
+		m.storage.checkpointDone()
+	}
+	m.Machine.Mark(name)
+}
+
+type checkedDisk struct {
+	host.Disk
+	storage *checkedStorage
+}
+
+func (d checkedDisk) Open(name string, class host.FileClass, create bool) (host.File, error) {
+	f, err := d.Disk.Open(name, class, create)
+	if rel, ok := relationOf(name); ok && err == nil {
+		f = checkedFile{f, d.storage, rel}
+	}
+	return f, err
+}
+
+type checkedFile struct {
+	host.File
+	storage *checkedStorage
+	rel     page.Rel
+}
+
+func (f checkedFile) WriteAt(b []byte, off int64) (int, error) {
+	n, err := f.File.WriteAt(b, off)
+	if err == nil && n == page.Size {
+		f.storage.writes++
+		id := page.ID{Rel: f.rel, Block: uint32(off / page.Size)}
+		changes := f.storage.unsynced[id]
+		for i, c := range changes {
+			if c.write == 0 && c.end <= page.LSNOf(id, (*page.Page)(b)) {
+				changes[i].write = f.storage.writes
+			}
+		}
+	}
+	return n, err
+}
+
+func (f checkedFile) Sync() error {
+	covered := f.storage.writes
+	if err := f.File.Sync(); err != nil {
+		return err
+	}
+	for id, changes := range f.storage.unsynced {
+		if id.Rel != f.rel {
+			continue
+		}
+		if changes = slices.DeleteFunc(changes, func(c pageChange) bool { return 0 < c.write && c.write <= covered }); len(changes) > 0 {
+			f.storage.unsynced[id] = changes
+		} else {
+			delete(f.storage.unsynced, id)
+		}
+	}
+	return nil
+}
+
+// WillRead implements host.Adviser.
+func (f checkedFile) WillRead(off int64, n int) {
+	if adviser, ok := f.File.(host.Adviser); ok {
+		adviser.WillRead(off, n)
+	}
+}
