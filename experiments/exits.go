@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine"
@@ -38,6 +39,25 @@ func (x *run) crashLoop() error {
 		return nil
 	}
 	return fmt.Errorf("%s exited on %d consecutive starts: %s", last.Host, count, last.Reason)
+}
+
+// storageDown reports whether a server with disks has exited since the final power cut and is still down.
+func (x *run) storageDown() bool {
+	return slices.ContainsFunc(x.rec.History.Exits[x.exitsBeforeQuiet:], func(e checkers.Exit) bool {
+		return !x.w.Up(e.Host) && len(x.w.Disks(x.w.MachineOf(e.Host))) > 0
+	})
+}
+
+// awaitStorageStarts restarts storage servers until they stay up or prove to be in a crash
+// loop. The audit does not notice such a server if the others form a quorum.
+func (x *run) awaitStorageStarts() {
+	for range crashLoopExits {
+		x.revive()
+		if x.w.Run(x.w.Now() + 50*time.Millisecond); !x.storageDown() {
+			return
+		}
+	}
+	x.failedStart = x.crashLoop() != nil
 }
 
 // crashLoopEvents is how many events a checked run may spend on a crash loop.

@@ -116,6 +116,9 @@ func (x *run) progress(why sim.Why) checkers.Verdict {
 		v.What = fmt.Sprintf("the final audit did not finish within %v of the last recovery: %v", x.auditBound(), why)
 		v.Details = x.exits()
 	}
+	if v.Green() && x.failedStart {
+		v.Result, v.What = checkers.Broken, "a server does not start after the final power cut"
+	}
 	if n := x.remainingOps(); v.Green() && n > 0 {
 		v.Result, v.What = checkers.Broken, fmt.Sprintf("%d of %d operations did not run: the clients completed none for %v", n, x.s.Ops, loadBound)
 	}

@@ -69,6 +69,7 @@ type run struct {
 	unexplained      error                       // the first exit that no fault explains
 	replicas         map[string]*trackedFollower // by process
 	lagging          error                       // a replica that did not catch up
+	failedStart      bool                        // a server keeps exiting after the final power cut
 }
 
 // loadBound is how long after the faults, or after the last of the plan's
@@ -316,9 +317,14 @@ func (x *run) final() sim.Why {
 	end := x.w.Now() + x.auditBound()
 	why := sim.TimeUp
 	x.poweredOff, x.exitsBeforeQuiet = true, len(x.rec.History.Exits)
+	storageDown := false
 	for !x.audited && why == sim.TimeUp && x.w.Now() < end && !x.givesUp() {
 		why = x.w.Run(min(x.w.Now()+50*time.Millisecond, end))
+		storageDown = x.storageDown()
 		x.revive()
+	}
+	if x.audited && storageDown && x.env.Mode == scenario.Checked {
+		x.awaitStorageStarts()
 	}
 	x.collect()
 	return why

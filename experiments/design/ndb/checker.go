@@ -26,7 +26,7 @@ const (
 // checker compares every data node with a model at each view change, when no transaction
 // is open. The model replays the committed transactions, whole and in token order.
 type checker struct {
-	rec      *scenario.Recorder
+	env      *scenario.Env
 	cfg      *ndb.Config
 	verdicts [checks]checkers.Verdict
 
@@ -36,6 +36,13 @@ type checker struct {
 	open      map[ndb.TxnID]*transaction // since that view began
 	committed []*transaction             // before it
 	snapshots map[snapshotID]rows
+	ties      map[ndb.NodeSet]tie // by survivors
+}
+
+// tie is a decision that the survivors of a view need the arbitrator.
+type tie struct {
+	view   ndb.ViewID
+	grants uint64 // that arbitrators had given before
 }
 
 type transaction struct {
@@ -70,8 +77,8 @@ func (v version) String() string {
 	return fmt.Sprintf("the version of commit %v (epoch %v, checksum %08x)", v.token, ndb.EpochOf(v.token), v.checksum)
 }
 
-func newChecker(rec *scenario.Recorder, cfg *ndb.Config) *checker {
-	c := &checker{rec: rec, cfg: cfg, open: map[ndb.TxnID]*transaction{}, snapshots: map[snapshotID]rows{}}
+func newChecker(env *scenario.Env, cfg *ndb.Config) *checker {
+	c := &checker{env: env, cfg: cfg, ties: map[ndb.NodeSet]tie{}, open: map[ndb.TxnID]*transaction{}, snapshots: map[snapshotID]rows{}}
 	for i, name := range [checks]string{"replicas", "failover", "epochs", "partition"} {
 		c.verdicts[i] = checkers.Verdict{Check: name, Result: checkers.Holds}
 	}
@@ -80,7 +87,7 @@ func newChecker(rec *scenario.Recorder, cfg *ndb.Config) *checker {
 
 func (c *checker) report(check int, format string, args ...any) {
 	if v := &c.verdicts[check]; v.Green() {
-		v.Result, v.What = checkers.Broken, fmt.Sprintf("at event %d, ", c.rec.Stamp())+fmt.Sprintf(format, args...)
+		v.Result, v.What = checkers.Broken, fmt.Sprintf("at event %d, ", c.env.Recorder.Stamp())+fmt.Sprintf(format, args...)
 	}
 }
 
@@ -99,7 +106,12 @@ func (c *checker) decided(view ndb.View, survivors ndb.NodeSet, rule ndb.Rule) {
 	if !complete && rule != ndb.GroupLost || complete && 2*survivors.Len() > view.Members().Len() && !continues {
 		c.report(checkPartition, "%v of %v wrongly decided that %v", c.cfg.NamesOf(survivors), c.cfg.NamesOf(view.Active), rule)
 	}
+	if delete(c.ties, survivors); rule == ndb.Tie {
+		c.ties[survivors] = tie{view.ID, c.grants()}
+	}
 }
+
+func (c *checker) grants() uint64 { return c.env.World.Marks()["arbitrator.granted"] }
 
 func (c *checker) prepared(txn ndb.TxnID, image ndb.RowImage) {
 	if c.open[txn] == nil {
@@ -124,7 +136,7 @@ func (c *checker) acknowledged(txn ndb.TxnID, token db.Token) {
 }
 
 func (c *checker) saved(e ndb.Epoch) {
-	if c.lastSaved = max(c.lastSaved, e); c.rec.Rollbacks.Lost(e.Start()) {
+	if c.lastSaved = max(c.lastSaved, e); c.env.Recorder.Rollbacks.Lost(e.Start()) {
 		c.report(checkEpochs, "a system restart lost epoch %v, whose global checkpoint was complete", e)
 	}
 }
@@ -135,6 +147,9 @@ func (c *checker) installed(node ndb.NodeID, view ndb.View, digests iter.Seq[ndb
 		snapshot[rowID{d.Table, d.Key}] = version{d.Token, d.Checksum}
 	}
 	c.snapshots[snapshotID{node, view.ID}] = snapshot
+	if t, tied := c.ties[view.Active]; tied && t.view == c.view.ID && t.view.Generation() == view.ID.Generation() && t.grants == c.grants() {
+		c.report(checkPartition, "%v, half of %v, continued without asking the arbitrator", c.cfg.NamesOf(view.Active), c.cfg.NamesOf(c.view.Active))
+	}
 	if view.ID > c.view.ID && view.Active.Covers(c.view.Active) {
 		c.heirs |= view.Active // its president may fail before activating it
 	}
@@ -165,7 +180,7 @@ func (c *checker) activated(view ndb.View) {
 }
 
 func (c *checker) model() rows {
-	c.committed = slices.DeleteFunc(c.committed, func(t *transaction) bool { return c.rec.Rollbacks.Lost(t.token) })
+	c.committed = slices.DeleteFunc(c.committed, func(t *transaction) bool { return c.env.Recorder.Rollbacks.Lost(t.token) })
 	slices.SortFunc(c.committed, func(a, b *transaction) int { return cmp.Or(cmp.Compare(a.token, b.token), cmp.Compare(a.id, b.id)) })
 	model, tables := rows{}, map[string]ndb.TableID{}
 	for _, t := range c.committed {

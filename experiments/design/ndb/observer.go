@@ -39,7 +39,7 @@ type epochCommits struct {
 func newObserver(env *scenario.Env, cfg *ndb.Config) *observer {
 	o := &observer{env: env, cfg: cfg, unsaved: map[ndb.Epoch]epochCommits{}}
 	if env.Mode == scenario.Checked {
-		o.check = newChecker(env.Recorder, cfg)
+		o.check = newChecker(env, cfg)
 	}
 	return o
 }
