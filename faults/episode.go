@@ -13,7 +13,7 @@ import (
 func (g *generator) episodeKinds() []func() {
 	kinds := []func(){g.crash, g.crash, g.crashInRecovery, g.backlogThenCrash, g.isolate, g.clientCrash}
 	if len(g.storage) > 0 {
-		kinds = append(kinds, g.diskError, g.diskError)
+		kinds = append(kinds, g.diskError, g.diskError, g.diskFull)
 	}
 	if slices.ContainsFunc(g.names.Disks, g.damageable) {
 		kinds = append(kinds, g.damageDisk, g.damageDisk)
@@ -123,9 +123,14 @@ func (g *generator) isolateLeader() {
 	}
 }
 
-// partition separates two random sets of servers. Those in neither set still
-// reach both.
+// partition separates two halves of a group, or two random sets of servers. Those
+// in neither set still reach both.
 func (g *generator) partition() {
+	if len(g.groups) > 0 && g.Chance(1, 3) {
+		hosts := g.shuffled(oneOf(g, g.groups...).Hosts)
+		g.separate(g.outage(), hosts[:len(hosts)/2], hosts[len(hosts)/2:])
+		return
+	}
 	hosts := g.shuffled(g.servers)
 	left := 1 + g.N(min(2, uint64(len(hosts)-1)))
 	right := 1 + g.N(uint64(len(hosts))-left)
@@ -258,45 +263,6 @@ func (g *generator) quorumLoss() {
 	}
 	for range g.N(3) {
 		g.add(g.upTo(2*length), g.brief(), Kill{g.leader()})
-	}
-}
-
-// diskError makes a disk fail requests, or the same disk of all hosts of a role.
-// A process that exits over it is restarted, and a power cut may then show what
-// the error left unsynced.
-func (g *generator) diskError() {
-	length, rate := g.window(), oneOf[Rate](g, 20_000, 200_000, Million)
-	fault := oneOf(g, DiskFaults{}, DiskFaults{}, DiskFaults{}, DiskFaults{Full: true}, DiskFaults{Full: true},
-		DiskFaults{EIOWrite: rate}, DiskFaults{EIORead: rate}, DiskFaults{MisdirectRead: rate / 5})
-	which, cut := g.Uint64(), oneOf(g, 0, g.upTo(length), length+g.octave(50*time.Microsecond, reconnectTime), length+g.window())
-	for _, h := range g.alike(g.storageHost()) {
-		disk, ok := g.nthDisk(h, which)
-		if !ok {
-			continue
-		}
-		if a := (Disk{disk, fault}); fault != (DiskFaults{}) && g.allows(a) {
-			g.add(0, length, a)
-		} else {
-			g.add(0, 0, FailSync{disk, 1})
-		}
-		g.add(length, 0, Boot{h})
-		if cut > 0 {
-			g.powerCycle(cut, g.brief(), h)
-		} else {
-			g.add(length+reconnectTime, 0, Boot{h})
-		}
-	}
-}
-
-// damageDisk corrupts or replaces a disk. A restart makes its owner read it.
-func (g *generator) damageDisk() {
-	host := g.storageHost()
-	if i := slices.IndexFunc(g.storage, func(h string) bool { return g.machineOf(h) == g.damaged.Machine }); i >= 0 {
-		host = g.storage[i]
-	}
-	g.add(0, 0, g.damage(host))
-	if g.Chance(1, 2) {
-		g.restart(0, g.brief(), host)
 	}
 }
 

@@ -118,23 +118,3 @@ func (g *generator) storageHost() string {
 	}
 	return oneOf(g, g.storage...)
 }
-
-func (g *generator) damageable(d DiskName) bool { return g.allows(Lose{d}) || g.allows(Rot{d, 1}) }
-
-// damage draws corruption or loss of a disk of a host; nil if the host has none,
-// or the plan damages another host's.
-func (g *generator) damage(host string) Action {
-	disks := slices.DeleteFunc(g.disksOf(host), func(d DiskName) bool { return !g.damageable(d) })
-	if g.damaged.Machine == "" && len(disks) > 0 {
-		if g.damaged = oneOf(g, disks...); g.Chance(1, 2) {
-			g.plan.Config = WithValues(g.plan.Config, KV{"disk.rot", "file"})
-		}
-	}
-	if !slices.Contains(disks, g.damaged) {
-		return nil
-	}
-	if rot := (Rot{g.damaged, oneOf[uint32](g, 1, 4, 16, 64, 256)}); g.allows(rot) && g.Chance(3, 4) {
-		return rot
-	}
-	return Lose{g.damaged}
-}

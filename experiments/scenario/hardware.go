@@ -89,7 +89,9 @@ func readDisk(v *Values) simdisk.Config {
 		Profile:    calibration.Profile(),
 	}
 	c.ReadAheadPages = int(v.Config("disk.readahead", "read-ahead of sequential reads, merged into one request; 0: none").Runtime().Bytes(0, 0, 64<<20)+simdisk.PageSize-1) / simdisk.PageSize
-	c.RotOneFile = v.Config("disk.rot", "where a rot fault strikes; disk: any sectors; file: sectors of one file").Runtime().Choice("disk", "disk", "file") == "file"
+	rot := v.Config("disk.rot", "where a rot fault strikes; disk: any sectors; file: sectors of one file; last-write: those that one file wrote last").
+		Runtime().Choice("disk", "disk", "file", "last-write")
+	c.RotOneFile, c.RotLastWrite = rot == "file", rot == "last-write"
 	name := v.Config("disk.profile", "disk latency and throughput; measured is the disk of the calibration").
 		Draw("fast", "nvme", "gp3").Measured(c.Profile.Name).Runtime().Choice("fast", append(simdisk.Profiles(), c.Profile.Name)...)
 	if profile, err := simdisk.ProfileByName(name); err == nil {

@@ -34,6 +34,9 @@ type Config struct {
 	// RotOneFile confines each call of Rot to one file, chosen regardless of its size.
 	// Otherwise small metadata files are rarely hit.
 	RotOneFile bool
+	// RotLastWrite confines it further, to the sectors of that file's last write, where
+	// recovery can mistake damage for a torn write. It implies RotOneFile.
+	RotLastWrite bool
 }
 
 // Check reports what is wrong with the configuration.

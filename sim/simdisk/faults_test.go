@@ -307,3 +307,18 @@ func TestRotOneFileIgnoresSize(t *testing.T) {
 	}
 	require.InDelta(t, 20, smallHit, 10)
 }
+
+func TestRotLastWrite(t *testing.T) {
+	d := New(Config{RotLastWrite: true}, 1)
+	f := open(t, d, "log")
+	fill(t, f, 'a', 0, 8192)
+	fill(t, f, 'a', 1024, 512)
+	require.NoError(t, f.Sync())
+	_, err := d.Rot("*", 9, 1)
+	require.NoError(t, err)
+	got := make([]byte, 8192)
+	_, err = f.ReadAt(got, 0)
+	require.NoError(t, err)
+	damaged := func(b []byte) bool { return bytes.Count(b, []byte("a")) < len(b) }
+	require.Equal(t, []bool{false, true, false}, []bool{damaged(got[:1024]), damaged(got[1024:1536]), damaged(got[1536:])})
+}

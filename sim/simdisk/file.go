@@ -30,7 +30,8 @@ type File struct {
 	runs   int32 // runs of dirty pages
 	cut    bool  // truncated since the last sync
 
-	readEnd, aheadEnd int64 // where the last read and the last read-ahead ended
+	readEnd, aheadEnd    int64 // where the last read and the last read-ahead ended
+	writeStart, writeEnd int64 // of the last write
 
 	points []Version // cuts of syncs that have not ended
 
@@ -142,6 +143,7 @@ func (f *File) WriteAt(b []byte, off int64) (digest uint64, err error) {
 	d.stats.Writes++
 	d.stats.WrittenBytes += uint64(len(b))
 	f.version++
+	f.writeStart, f.writeEnd = off, end
 	digest = f.write(b, off)
 	if end > f.size && len(b) > 0 {
 		f.setSize(end)

@@ -16,7 +16,7 @@ func (d *Disk) Rot(pattern string, sectors, bits uint32) (uint32, error) {
 	if _, err := path.Match(pattern, ""); err != nil {
 		return 0, fmt.Errorf("disk: rot in %q: %w", pattern, err)
 	}
-	var total int64
+	var first, total int64
 	var files []*File
 	for _, e := range d.names {
 		if ok, _ := path.Match(pattern, e.name); ok && e.file.size > 0 {
@@ -27,15 +27,18 @@ func (d *Disk) Rot(pattern string, sectors, bits uint32) (uint32, error) {
 	if total == 0 {
 		return 0, nil
 	}
-	if d.cfg.RotOneFile {
+	if d.cfg.RotOneFile || d.cfg.RotLastWrite {
 		r := d.stream(siteRot, d.stats.Struck[Rot], d.crashes, 1)
 		file := files[r.N(uint64(len(files)))]
 		files, total = []*File{file}, file.size
+		if end := min(file.writeEnd, file.size); d.cfg.RotLastWrite && file.writeStart < end {
+			first, total = file.writeStart, end-file.writeStart
+		}
 	}
 	for n := uint32(0); n < sectors; n++ {
 		d.stats.Struck[Rot]++
 		r := d.stream(siteRot, d.stats.Struck[Rot], d.crashes, 0)
-		at := int64(r.N(uint64(total)))
+		at := first + int64(r.N(uint64(total)))
 		for _, f := range files {
 			if at < f.size {
 				f.rot(uint32(at>>d.geo.shift), bits, &r)
