@@ -18,11 +18,13 @@ import (
 )
 
 // checkedStorage verifies that when a checkpoint completes, every page change before its redo
-// point has been written to the relation's file and synced (rule L6). It needs no crash.
+// point has been written to the relation's file and synced (rule L6), and that recovery
+// could repair each page write if it were torn. It needs no crash.
 type checkedStorage struct {
 	*local.Storage
 	check    *violation.First
 	unsynced map[page.ID][]pageChange // oldest first
+	imaged   bool                     // full-page images must cover every write, even one of hint bits only
 	writes   uint64                   // of pages, so far
 }
 
@@ -35,7 +37,9 @@ type pageChange struct {
 func bootChecked(env *scenario.Env, m host.Machine, check *violation.First) {
 	env.Writer(m, RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
 		s := &checkedStorage{check: check, unsynced: map[page.ID][]pageChange{}}
-		s.Storage = local.New(checkedMachine{m, s}, env.Settings.Local, eng.Pool())
+		cfg := env.Settings.Local
+		s.imaged = cfg.FullPageWrites && cfg.Checksums && env.Settings.Toggle == 0
+		s.Storage = local.New(checkedMachine{m, s}, cfg, eng.Pool())
 		return s
 	})
 }
@@ -86,6 +90,13 @@ func (s *checkedStorage) checkpointDone() {
 	s.check.Fail("a checkpoint moved the redo point to %v, but the change of %v at %v was %s", redo, id, change.end, state)
 }
 
+// checkRepairable fails if a page is written that has no record, and so no image, after the redo point.
+func (s *checkedStorage) checkRepairable(id page.ID, lsn wal.LSN) {
+	if redo := s.Control().Redo; s.imaged && !id.Rel.HasParts() && lsn != 0 && lsn <= redo {
+		s.check.Fail("%v with LSN %v is written again after the checkpoint at %v; if torn, it would fail its checksum and have no image", id, lsn, redo)
+	}
+}
+
 type checkedMachine struct {
 	host.Machine
 	storage *checkedStorage
@@ -122,18 +133,24 @@ type checkedFile struct {
 }
 
 func (f checkedFile) WriteAt(b []byte, off int64) (int, error) {
+	if len(b) != page.Size {
+		return f.File.WriteAt(b, off)
+	}
+	id := page.ID{Rel: f.rel, Block: uint32(off / page.Size)}
+	lsn := page.LSNOf(id, (*page.Page)(b))
+	f.storage.checkRepairable(id, lsn)
 	n, err := f.File.WriteAt(b, off)
-	if err == nil && n == page.Size {
-		f.storage.writes++
-		id := page.ID{Rel: f.rel, Block: uint32(off / page.Size)}
-		changes := f.storage.unsynced[id]
-		for i, c := range changes {
-			if c.write == 0 && c.end <= page.LSNOf(id, (*page.Page)(b)) {
-				changes[i].write = f.storage.writes
-			}
+	if err != nil {
+		return n, err
+	}
+	f.storage.writes++
+	changes := f.storage.unsynced[id]
+	for i, c := range changes {
+		if c.write == 0 && c.end <= lsn {
+			changes[i].write = f.storage.writes
 		}
 	}
-	return n, err
+	return n, nil
 }
 
 func (f checkedFile) Sync() error {
