@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"tornpage/engine"
-	"tornpage/engine/cluster"
 	"tornpage/engine/compute"
+	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/local"
 	"tornpage/engine/volume"
@@ -62,7 +62,8 @@ func (p *pair) boot(m host.Machine) {
 	// Replacing the standby cannot cure a stall: the other instance needs zone b too.
 	member.AwaitPromotion(func() bool { return !standby && disks.Stalled() })
 	p.env.Writer(attachedMachine{m, disks}, localdesign.RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
-		return leasedStorage{local.New(m, p.env.Settings.Local, eng.Pool()), member, disks}
+		guard := func(eng *compute.Engine) db.Backend { return p.members.Checked(m.Name(), member.Guard(eng)) }
+		return leasedStorage{local.New(m, p.env.Settings.Local, eng.Pool()), guard, disks}
 	})
 }
 
@@ -87,13 +88,15 @@ func (p *pair) requiredCopies(appended time.Duration) int {
 // leasedStorage is local storage on a volume that another instance may take over.
 type leasedStorage struct {
 	*local.Storage
-	cluster.Member
+	guard func(*compute.Engine) db.Backend
 	disks volume.Attachment
 }
 
 var _ scenario.LeasedStorage = leasedStorage{}
 
 func (s leasedStorage) FencingEpoch() uint64 { return s.disks.Epoch() }
+
+func (s leasedStorage) Guard(eng *compute.Engine) db.Backend { return s.guard(eng) }
 
 // restartingMachine boots a demoted instance again, as its service manager would.
 type restartingMachine struct {

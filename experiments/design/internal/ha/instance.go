@@ -54,13 +54,17 @@ func (o *observedInstance) Handle(port host.Port, f func(host.Addr, []byte)) {
 	})
 }
 
-// Serve is Env.Serve for an instance, with a check that a writer answers only while
-// it holds its lease (rule F2).
+// Serve is Env.Serve for an instance, under the check of Checked.
 func (c *Cluster) Serve(m host.Machine, backend db.Backend) {
+	c.env.Serve(m, c.Checked(m.Name(), backend))
+}
+
+// Checked adds a check that a writer answers only while it holds its lease (rule F2).
+func (c *Cluster) Checked(instance string, backend db.Backend) db.Backend {
 	if writer, ok := backend.(writerBackend); ok && c.env.Mode == scenario.Checked {
-		backend = checkedBackend{writer, c, m.Name()}
+		return checkedBackend{writer, c, instance}
 	}
-	c.env.Serve(m, backend)
+	return backend
 }
 
 type writerBackend interface {
