@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -75,6 +76,11 @@ func (p *past) locate(to Target) (at wal.LSN, groups uint32, err error) {
 			return 0, 0, err
 		}
 		at = min(at, limit)
+	}
+	if err := p.refuseGap(at); err != nil {
+		return 0, 0, err
+	}
+	if !to.Time.IsZero() && len(p.groups) > 0 {
 		// A snapshot that was taken later may have commits that no log tells of.
 		g := &p.groups[0]
 		last := slices.Index(g.snapshots, backup.Base(g.snapshots, to.Time))
@@ -94,6 +100,20 @@ func (p *past) locate(to Target) (at wal.LSN, groups uint32, err error) {
 		// The volume had grown by a group of which nothing is staged yet.
 		at = grown
 	}
+}
+
+// refuseGap returns ErrReach if a group's backup breaks off before at and resumes after it.
+// Restoring to the start of the gap would silently drop commits before the target.
+func (p *past) refuseGap(at wal.LSN) error {
+	for i, g := range p.groups {
+		if !slices.ContainsFunc(g.snapshots, func(s backup.Snapshot) bool { return s.At > at }) {
+			continue
+		}
+		if _, _, reached, err := p.reach(uint32(i), at); err != nil || reached < at {
+			return cmp.Or(err, ErrReach)
+		}
+	}
+	return nil
 }
 
 // find lists the groups of which there is anything, and holds it until release.
