@@ -20,7 +20,10 @@ type group struct {
 	all     []member.Member
 	addrs   []host.Addr // of all
 	joined  wal.LSN     // PGCL when the last replacement joined, or began to count
-	born    uint64      // the epoch in which it began
+
+	backedUp wal.LSN // the backup has all of the group's WAL up to here
+
+	born uint64 // the epoch in which it began
 
 	installed bool // a write quorum has this writer's history
 	ready     bool // and group 0 knows of the group: entries may be sent

@@ -12,6 +12,7 @@ import (
 
 	"tornpage/engine"
 	"tornpage/engine/host"
+	"tornpage/engine/objects"
 	"tornpage/engine/page"
 	"tornpage/engine/quorum"
 	"tornpage/engine/quorum/node"
@@ -90,6 +91,9 @@ func newLab(tb tester, seed uint64, nodes int, cfg quorum.Config, disk simdisk.C
 		l.watcher = m
 		m.Sleep(1000 * time.Hour)
 	})
+	if service := cfg.Node.Backup.Service; service.Server != "" {
+		add(service.Server, "app", func(m host.Machine) { objects.Run(m, service) }, sim.Disk{Name: "objects"})
+	}
 	for _, boot := range replica {
 		add(replicaName, "b", boot)
 	}

@@ -105,6 +105,7 @@ func (w *Writer) beat() {
 		}
 	}
 	w.stream.beat()
+	w.announceBackup()
 	w.m.After(w.cfg.Beat, w.beat)
 }
 

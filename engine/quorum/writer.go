@@ -21,6 +21,7 @@ type Writer struct {
 	port    *wire.Port
 	nodes   []host.Addr // by number
 	numbers map[host.Addr]int
+	backup  backupProgress
 	reads   *reader
 
 	// Insertion.
@@ -100,6 +101,8 @@ func (w *Writer) receive(from host.Addr, m *wire.Message) {
 		w.stated(from, m)
 	case wire.Found:
 		w.gotFound(from, m)
+	case wire.Staged:
+		w.staged(m)
 	}
 }
 

@@ -51,6 +51,7 @@ type node struct {
 	served       page.Page  // getPage's
 	encoded      []byte     // scratch of what goes into the log
 	object       []byte     // of what goes to object storage
+	restorable   wal.LSN    // the backup of every group has come this far
 	spare        []*pageRead
 }
 

@@ -30,9 +30,8 @@ type Backup struct {
 	Snapshot int
 	// Keep is the window: any point of the last so much time can be restored, and what
 	// that does not need is deleted. Clocks of nodes that differ make it as much shorter
-	// or longer. It has to be many times Every: groups are staged one after the other, and
-	// a restore needs a point that the windows of all have. Default: everything is kept
-	// for ever.
+	// or longer. The newest point that all groups have reached is kept even if it is
+	// older. Default: everything is kept for ever.
 	Keep time.Duration
 	// Pace is the pause between two reads of a restore that nobody has asked for.
 	// Default none.
@@ -79,9 +78,11 @@ func (b *staging) advance(now time.Duration, to, upto wal.LSN, mine bool) {
 	b.logged = slices.Delete(b.logged, 0, n)
 }
 
-// staged is a handler: a peer tells how far the backup is.
+// staged is a handler: a peer or the writer tells how far the backup is.
 func (n *node) staged(m *wire.Message) {
-	if s := n.segment(m.Group); s != nil && m.At > s.staging.upto {
+	if m.Group == wire.AllGroups {
+		n.restorable = max(n.restorable, m.At)
+	} else if s := n.segment(m.Group); s != nil && m.At > s.staging.upto {
 		s.staging.advance(n.m.Now(), m.SCL, m.At, false)
 	}
 }
@@ -309,9 +310,13 @@ func (n *node) note(v *backup.Volume, s *segment, l backup.Log) error {
 	return v.DropNote(s.group, old)
 }
 
-// tell has the other segments hear how far the backup is.
+// tell has the other segments and the writer hear how far the backup is.
 func (n *node) tell(s *segment) {
-	n.port.SendAll(n.otherMembers(s), n.cfg.Port, &wire.Message{Kind: wire.Staged, Group: s.group, SCL: s.staging.to, At: s.staging.upto})
+	to := n.otherMembers(s)
+	if n.heard {
+		to = append(to, n.writer)
+	}
+	n.port.SendAll(to, n.cfg.Port, &wire.Message{Kind: wire.Staged, Group: s.group, SCL: s.staging.to, At: s.staging.upto})
 }
 
 // otherMembers returns the addresses of the other segments of the group.

@@ -1,9 +1,6 @@
 package node
 
-import (
-	"tornpage/engine/quorum/backup"
-	"tornpage/engine/wal"
-)
+import "tornpage/engine/quorum/backup"
 
 // A window of time needs a snapshot from before it, so a volume of which little
 // changes gets one in every quarter of the window; a look for what can go costs a few
@@ -27,7 +24,7 @@ func (n *node) thin(v *backup.Volume, s *segment) error {
 	if n.m.Now() < b.thinned+keep/looks {
 		return nil
 	}
-	if err := v.Thin(s.group, n.m.Wall().Add(-keep), ^wal.LSN(0)); err != nil {
+	if err := v.Thin(s.group, n.m.Wall().Add(-keep), n.restorable); err != nil {
 		return err
 	}
 	b.thinned = n.m.Now()

@@ -9,6 +9,9 @@ import (
 // Kind is what a message says.
 type Kind uint8
 
+// AllGroups is the Group of a message about the whole volume.
+const AllGroups = ^uint32(0)
+
 // The messages: who sends them to whom, and what they mean. "Segment" is the
 // storage node's segment of Group.
 const (
@@ -67,8 +70,8 @@ const (
 	// more already, up to Need. Status Absent: these are the last; TooOld: they have
 	// moved on, begin again. Without an ID, TooOld answers an Ask whose SCL was Need.
 	Copied
-	// Staged, segment to segment: the backup has every entry up to SCL, and there is
-	// no other up to At.
+	// Staged, segment to segments and writer: the backup has every entry up to SCL, and
+	// there is no other up to At. From the writer, for AllGroups: every group has come to At.
 	Staged
 	// Restore, whoever restores a volume to a node that has promised itself: make
 	// Group from the backup whose keys begin with Body, its pages as of SCL and its

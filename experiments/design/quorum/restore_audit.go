@@ -144,12 +144,7 @@ func (l *restorer) target(m host.Machine, r *host.Rand, commits []commit) quorum
 // restore makes the copy. false: it cannot, and need not.
 func (l *restorer) restore(m host.Machine, to quorum.Target, commits []commit) bool {
 	got, err := quorum.Restore(m, l.cfg, backupOf, to)
-	// A window may be shorter than a round of the backup through all groups: then there
-	// are moments without a point that all of them have.
-	short := func() bool {
-		return errors.Is(err, quorum.ErrReach) && l.cfg.Node.Backup.Keep > 0 && to == quorum.Target{}
-	}
-	for end := m.Now() + l.patience(); errors.Is(err, objects.ErrUnavailable) || short() && m.Now() < end; {
+	for errors.Is(err, objects.ErrUnavailable) {
 		m.Sleep(5 * time.Millisecond)
 		got, err = quorum.Restore(m, l.cfg, backupOf, to)
 	}
