@@ -39,6 +39,11 @@ func bootChecked(env *scenario.Env, m host.Machine, check *violation.First) {
 		s := &checkedStorage{check: check, unsynced: map[page.ID][]pageChange{}}
 		cfg := env.Settings.Local
 		s.imaged = cfg.FullPageWrites && cfg.Checksums && env.Settings.Toggle == 0
+		m = scenario.OnMark(m, func(mark string) {
+			if mark == "checkpoint.done" {
+				s.checkpointDone()
+			}
+		})
 		s.Storage = local.New(checkedMachine{m, s}, cfg, eng.Pool())
 		return s
 	})
@@ -104,13 +109,6 @@ type checkedMachine struct {
 
 func (m checkedMachine) Disk(name string) host.Disk {
 	return checkedDisk{m.Machine.Disk(name), m.storage}
-}
-
-func (m checkedMachine) Mark(name string) {
-	if name == "checkpoint.done" {
-		m.storage.checkpointDone()
-	}
-	m.Machine.Mark(name)
 }
 
 type checkedDisk struct {
