@@ -12,7 +12,6 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"tornpage/internal/pgtest"
 	"tornpage/internal/testtier"
 )
 
@@ -130,26 +129,4 @@ func testPgbench(t *testing.T, s *testServer) {
 		require.Equal(t, total, queryInt(t, conn, "SELECT sum("+table[:1]+"balance) FROM pgbench_"+table), table)
 	}
 	require.Contains(t, runClient(t, "pgbench", "-t5", s.url), processed+"5/5") // vacuums and truncates first
-}
-
-// BenchmarkPgbench alternates between the local design and PostgreSQL, both with
-// their defaults and fsync on. One iteration is two seconds of each.
-func BenchmarkPgbench(b *testing.B) {
-	for _, scale := range []string{"1", "10"} {
-		b.Run("scale="+scale, func(b *testing.B) {
-			urls := [2]string{startServer(b, Options{}).url, pgtest.Start(b)}
-			for _, url := range urls {
-				runClient(b, "pgbench", "-i", "-s", scale, url)
-			}
-			var rates [2]float64
-			for b.Loop() {
-				for i, url := range urls {
-					rates[i] += number(b, runClient(b, "pgbench", "-n", "-Mprepared", "-c8", "-T2", url), "tps = ")
-				}
-			}
-			b.ReportMetric(rates[0]/float64(b.N), "tornpage-tps")
-			b.ReportMetric(rates[1]/float64(b.N), "postgres-tps")
-			b.ReportMetric(rates[0]/rates[1], "ratio")
-		})
-	}
 }
