@@ -56,6 +56,9 @@ type Config struct {
 	// Suspect is how long a segment may owe an answer before a spare node begins
 	// to take its place. Default 1 s.
 	Suspect time.Duration
+	// Repairs is how many groups may be replacing segments at once. Copying pages slows
+	// nodes down, which without a limit makes healthy ones look silent. Default 8.
+	Repairs int
 	// Hedge is how long a reader waits for a segment before it asks another one
 	// too. Default 5 ms.
 	Hedge time.Duration
@@ -106,6 +109,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Suspect <= 0 {
 		c.Suspect = time.Second
+	}
+	if c.Repairs <= 0 {
+		c.Repairs = 8
 	}
 	if c.Hedge <= 0 {
 		c.Hedge = 5 * time.Millisecond

@@ -18,8 +18,9 @@ type change struct {
 
 // repair looks after a group's members: who has been silent for too long gets a
 // replacement, which is filled by its peers while writes go on; then one of the
-// two leaves. It decides one thing at a time.
-func (w *Writer) repair(g *group) {
+// two leaves. It decides one thing at a time. Unless mayBegin is set, it leaves a group
+// alone that is not under repair already.
+func (w *Writer) repair(g *group, mayBegin bool) {
 	if g.change != nil {
 		w.adopt(g)
 		return
@@ -40,10 +41,10 @@ func (w *Writer) repair(g *group) {
 				w.m.Mark("quorum.segment-moved")
 			}
 			w.propose(g)(g.members.Complete(c.Old.Node))
-		case !old.leaves && !w.silent(old) && old.now >= g.joined && old.votes:
+		case !old.leaves && !w.silent(g, c.Old.Node) && old.now >= g.joined && old.votes:
 			w.m.Mark("quorum.member-returned")
 			w.propose(g)(g.members.Revert(c.Fresh.Node))
-		case w.silent(fresh):
+		case w.silent(g, c.Fresh.Node):
 			w.m.Mark("quorum.replacement-failed")
 			old.leaves = false
 			w.propose(g)(g.members.Revert(c.Fresh.Node))
@@ -52,13 +53,16 @@ func (w *Writer) repair(g *group) {
 		}
 		return
 	}
-	if len(changes) == 2 {
+	if len(changes) == 2 || len(changes) == 0 && !mayBegin {
 		return
 	}
 	for _, m := range g.members.Members() {
 		replaced := slices.ContainsFunc(changes, func(c member.Change) bool { return c.Old == m || c.Fresh == m })
-		if replaced || !w.silent(&g.peers[m.Node]) {
+		if replaced || !w.silent(g, m.Node) {
 			continue
+		}
+		if !g.members.Write(func(n member.Node) bool { return !w.overdue(&g.peers[n]) }) {
+			return // no change could be stored now, and the delay may be the writer's own
 		}
 		if spare, ok := w.spare(g, m.Node); ok {
 			w.m.Mark("quorum.member-suspected")
@@ -88,7 +92,7 @@ func (w *Writer) Move(group uint32, from, to string) error {
 	if !g.ready { // a later writer may not know of it, and would begin it anew
 		return fmt.Errorf("quorum: group %d has only begun: ask again later", group)
 	}
-	if g.change != nil || len(g.members.Changes()) > 0 {
+	if g.underRepair() {
 		return fmt.Errorf("quorum: group %d has a change of its members on its way: ask again later", group)
 	}
 	members := g.members.Members()
@@ -112,8 +116,21 @@ func (w *Writer) Move(group uint32, from, to string) error {
 	return nil
 }
 
-// silent reports that a segment has owed an answer for too long.
-func (w *Writer) silent(p *peer) bool { return p.asked && w.m.Now()-p.heard > w.cfg.Suspect }
+// busyPatience is how many times Config.Suspect a segment may owe an answer while its
+// node answers for other groups.
+const busyPatience = 8
+
+// silent reports that a segment has owed an answer for too long. A node that answers for
+// other groups is probably only busy, and replacing its segments would add to the load.
+func (w *Writer) silent(g *group, n member.Node) bool {
+	p, now := &g.peers[n], w.m.Now()
+	return w.overdue(p) && (now-w.heard[n] > w.cfg.Suspect || now-p.heard > busyPatience*w.cfg.Suspect)
+}
+
+func (w *Writer) overdue(p *peer) bool { return p.asked && w.m.Now()-p.heard > w.cfg.Suspect }
+
+// underRepair reports whether the group's membership is changing.
+func (g *group) underRepair() bool { return g.change != nil || len(g.members.Sets) > 1 }
 
 // spare is a node that is no member of the group, of the same zone if there is
 // one, another one from time to time.

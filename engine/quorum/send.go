@@ -83,8 +83,9 @@ func (w *Writer) floorOf(g *group) wal.LSN {
 	floor := w.floor()
 	if g.members.Scheme == member.FullAndTail {
 		for _, m := range g.members.Members() {
-			if !m.Tail {
-				floor = min(floor, g.peers[m.Node].scl)
+			// A segment that has the group's last entry lacks nothing, however old that entry is.
+			if scl := g.peers[m.Node].scl; !m.Tail && scl < g.tail {
+				floor = min(floor, scl)
 			}
 		}
 	}
@@ -97,11 +98,20 @@ func (w *Writer) beat() {
 	if w.durable.Err() != nil {
 		return
 	}
+	repairs := 0
+	for _, g := range w.groups {
+		if g.underRepair() {
+			repairs++
+		}
+	}
 	for _, g := range w.groups {
 		w.introduce(g)
 		if g.ready {
 			w.remind(g)
-			w.repair(g)
+			was := g.underRepair()
+			if w.repair(g, repairs < w.cfg.Repairs); !was && g.underRepair() {
+				repairs++
+			}
 		}
 	}
 	w.stream.beat()
@@ -170,6 +180,7 @@ func (w *Writer) acknowledged(from host.Addr, m *wire.Message) {
 	g := w.groups[m.Group]
 	p := &g.peers[n]
 	p.asked, p.heard, p.now, p.votes = false, w.m.Now(), m.SCL, m.Status != wire.Behind
+	w.heard[n] = p.heard
 	p.filled = m.Status == wire.OK && m.Member >= g.epochOf() // an older answer may be a tail's
 	p.groups, p.member = max(p.groups, m.Groups), max(p.member, m.Member)
 	if m.ID != 0 {

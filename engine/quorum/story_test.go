@@ -120,7 +120,7 @@ func (s *story) begin() {
 		Extent: extent.Config{Extent: 1, Groups: uint32(number("groups", 1)), GroupPages: uint32(number("full", 0))},
 		Node:   node.Config{Gossip: ms("gossip"), Keep: ms("keep"), Dirty: number("dirty", 0), Past: number("past", 0)},
 		Beat:   ms("beat"), Suspect: ms("suspect"), Hedge: ms("hedge"),
-		Spares: number("spares", 0),
+		Spares: number("spares", 0), Repairs: number("repairs", 0),
 	}
 	if cfg.Suspect == 0 {
 		cfg.Suspect = time.Hour // nobody is replaced

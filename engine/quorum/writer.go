@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"fmt"
+	"time"
 
 	"tornpage/engine"
 	"tornpage/engine/host"
@@ -21,6 +22,7 @@ type Writer struct {
 	port    *wire.Port
 	nodes   []host.Addr // by number
 	numbers map[host.Addr]int
+	heard   []time.Duration // by node: its last acknowledgement for any group
 	backup  backupProgress
 	reads   *reader
 
@@ -65,7 +67,7 @@ var _ engine.Storage = (*Writer)(nil)
 func NewWriter(m host.Machine, cfg Config) *Writer {
 	cfg = cfg.withDefaults()
 	w := &Writer{
-		m: m, cfg: cfg, numbers: map[host.Addr]int{},
+		m: m, cfg: cfg, numbers: map[host.Addr]int{}, heard: make([]time.Duration, len(cfg.Node.Nodes)),
 		insertion: host.NewLatch(m, host.WaitWALInsert),
 		extents:   extent.New(cfg.Extent),
 		blocks:    map[page.Rel]uint32{},

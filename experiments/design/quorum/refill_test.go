@@ -7,6 +7,7 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 )
 
 // A node that missed WAL copies each of its two segments once, although only the
@@ -25,4 +26,24 @@ at 50ms for 100ms power-off s1-m
 		require.True(t, result.Green(), "seed %d: %v", plan.Seed, result.Verdicts)
 		require.EqualValues(t, 2, result.Marks["quorum.filling"], "seed %d", plan.Seed)
 	}
+}
+
+// Slow disks and a busy writer delay acknowledgements beyond quorum.suspect. Each
+// replacement used to add to the delay, so that this plan began more than a thousand.
+func TestOverloadStartsFewRepairs(t *testing.T) {
+	testtier.FullOnly(t)
+	plan, err := faults.Parse("test", `tornpage plan 1
+scenario quorum/ingest clients=8 ops=400 think=0s timeout=1s
+config quorum.group-pages=8 quorum.extent=8 quorum.spares=6 quorum.suspect=20ms quorum.cache=8 quorum.dirty=2 quorum.past=1
+config heap.lines=2 tree.items=3 pool.pages=16 disk.profile=sata-ssd cores=1 cores.storage=1
+seed 1
+after 300 client.operation for 100ms zone a down
+after 380 client.operation quiet
+at 19s quiet
+`)
+	require.NoError(t, err)
+	result, err := experiments.Run(plan, experiments.Options{})
+	require.NoError(t, err)
+	require.True(t, result.Green(), "%v", result.Verdicts)
+	require.Less(t, result.Marks["quorum.member-suspected"], uint64(100))
 }
