@@ -59,7 +59,8 @@ type Management interface {
 func RunDataNode(m host.Machine, cfg *Config) { datanode.Run(m, cfg) }
 
 // OpenSQLNode starts an SQL node and blocks until the cluster serves. The process exits
-// after a system restart of the data nodes, which ends all its sessions.
+// after a system restart of the data nodes, which ends all its sessions. The result also
+// implements Management, for clusters without a management node.
 func OpenSQLNode(m host.Machine, cfg *Config) Backend { return sqlnode.Open(m, cfg) }
 
 // StartManagementNode starts a management node.

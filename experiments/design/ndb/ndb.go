@@ -3,7 +3,6 @@
 package ndb
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -47,9 +46,6 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	d := &deployment{settings: readSettings(valuesFor(env)), env: env}
 	if err := d.cfg.Validate(); err != nil {
 		return scenario.Topology{}, err
-	}
-	if d.growAfter > 0 && len(d.cfg.ManagementNodes) == 0 {
-		return scenario.Topology{}, errors.New("ndb.add-group needs a management node; raise ndb.mgm-nodes")
 	}
 	if _, set := faults.Lookup(env.Plan.Params, "timeout"); !set && env.Mode == scenario.Real {
 		env.Settings.Timeout = d.cfg.Lease() // a client may wait for real syncs on every data node
@@ -98,6 +94,9 @@ func (d *deployment) bootSQLNode(m host.Machine) {
 	}
 	d.env.Serve(m, backend)
 	d.env.Opened(m, backend)
+	if len(d.cfg.ManagementNodes) == 0 {
+		m.Go("operator", func() { d.grow(m, backend.(ndb.Management)) })
+	}
 	if d.churnPause > 0 && d.env.Mode == scenario.Checked {
 		d.churn(m, backend.NewSession())
 	}
@@ -105,14 +104,18 @@ func (d *deployment) bootSQLNode(m host.Machine) {
 }
 
 func (d *deployment) bootManagementNode(m host.Machine) {
-	node := ndb.StartManagementNode(m, &d.cfg)
+	d.grow(m, ndb.StartManagementNode(m, &d.cfg))
+	idle(m)
+}
+
+// grow adds a node group after the delay of ndb.add-group, if that is set.
+func (d *deployment) grow(m host.Machine, node ndb.Management) {
 	if d.growAfter > 0 {
 		m.Sleep(d.growAfter)
 		if err := node.Grow(d.cfg.Groups + 1); err != nil {
 			d.env.Server(m).Exit(err)
 		}
 	}
-	idle(m)
 }
 
 // supervised is a process that starts again after it exits, as under NDB's angel process.

@@ -50,7 +50,7 @@ func readSettings(v *scenario.Values) (s settings) {
 	c := &s.cfg
 	c.Replicas = int(v.Config("ndb.replicas", "data nodes per node group (NoOfReplicas)").Draw("2", "3", "1", "4").Int(2, 1, ndb.MaxReplicas))
 	c.Groups = int(v.Config("ndb.groups", "node groups at the start").Draw("2", "1", "3").Int(2, 1, ndb.MaxDataNodes))
-	s.growAfter = v.Config("ndb.add-group", "add a node group and repartition this long after the management nodes start; 0: never").
+	s.growAfter = v.Config("ndb.add-group", "add a node group and repartition this long after the management nodes (if none, the SQL nodes) start; 0: never").
 		Draw("0s", "100ms", "400ms").Runtime().Duration(0, 0, day)
 	groups := c.Groups
 	if s.growAfter > 0 {

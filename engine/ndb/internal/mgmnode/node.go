@@ -3,8 +3,6 @@
 package mgmnode
 
 import (
-	"errors"
-
 	"tornpage/engine/host"
 	"tornpage/engine/ndb/internal/proto"
 	"tornpage/engine/ndb/internal/transport"
@@ -33,8 +31,8 @@ func Start(m host.Machine, cfg *proto.Config) *Node {
 
 // Grow asks the cluster to repartition onto the given number of node groups.
 func (n *Node) Grow(groups int) error {
-	if groups < n.cfg.Groups || groups > len(n.cfg.DataNodes)/n.cfg.Replicas {
-		return errors.New("ndb: node groups cannot be removed, and each new one needs spare data nodes in the configuration")
+	if err := n.cfg.CheckGrowth(groups); err != nil {
+		return err
 	}
 	n.wantedGroups = uint32(groups)
 	n.Tick()

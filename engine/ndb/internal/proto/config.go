@@ -135,3 +135,11 @@ func (c *Config) NamesOf(s NodeSet) (names []string) {
 
 // Lease returns how long an acknowledged heartbeat lets its sender serve rows.
 func (c *Config) Lease() time.Duration { return MissedHeartbeats * c.Heartbeat }
+
+// CheckGrowth returns an error unless the cluster can grow to the given number of node groups.
+func (c *Config) CheckGrowth(groups int) error {
+	if groups < c.Groups || groups > len(c.DataNodes)/c.Replicas {
+		return errors.New("ndb: node groups cannot be removed, and each new one needs spare data nodes in the configuration")
+	}
+	return nil
+}

@@ -24,6 +24,8 @@ type Node struct {
 	changed   *host.Cond
 	breaks    [proto.MaxDataNodes]uint64 // how often each link has gone down
 
+	wantedGroups uint32 // set by Grow
+
 	calls    map[uint32]callSlot
 	lastCall uint32
 	lastID   uint64
@@ -114,7 +116,20 @@ func (n *Node) Down(peer proto.NodeID) {
 func (*Node) Up(proto.NodeID) {}
 
 // Tick implements transport.Handler.
-func (*Node) Tick() {}
+func (n *Node) Tick() {
+	if n.wantedGroups > n.view.Groups {
+		n.mesh.Broadcast(n.view.Active, &proto.Message{Kind: proto.AddGroups, Number: n.wantedGroups})
+	}
+}
+
+// Grow asks the cluster to repartition onto the given number of node groups.
+func (n *Node) Grow(groups int) error {
+	err := n.cfg.CheckGrowth(groups)
+	if err == nil {
+		n.wantedGroups = uint32(groups)
+	}
+	return err
+}
 
 // chooseCoordinator prefers the primary replica of a transaction's first operation,
 // which may be nil. It blocks while no data node serves.
