@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/checkers"
 	"tornpage/engine"
 	"tornpage/engine/compute"
 	"tornpage/engine/host"
@@ -20,6 +21,7 @@ import (
 	"tornpage/experiments/workload/bank"
 	"tornpage/experiments/workload/register"
 	"tornpage/faults"
+	"tornpage/sim"
 )
 
 // variant returns local/register with another boot function for the writer, built
@@ -30,7 +32,8 @@ func variant(t *testing.T, boot func(*scenario.Env, host.Machine)) experiments.S
 		Name: "variant", Offers: scenario.ComputeFeatures, Settings: localdesign.Settings(),
 		Build: func(env *scenario.Env) (scenario.Topology, error) {
 			topology := localdesign.Topology(env, func(m host.Machine) { boot(env, m) })
-			topology.WAL = scenario.SyncedOn(1, "wal")
+			topology.WAL, topology.ExpectedExits = scenario.SyncedOn(1, "wal"), []error{}
+			topology.Nodes[0].Disks = append(topology.Nodes[0].Disks, sim.Disk{Name: "spare"})
 			return topology, nil
 		},
 	}, register.Workload())
@@ -116,4 +119,62 @@ func TestReplicaThatNeverCatchesUp(t *testing.T) {
 	sc, err := experiments.Compose(d, register.Workload())
 	require.NoError(t, err)
 	require.Contains(t, brokenChecks(t, sc)["catch-up"], "idle has applied the WAL up to 0/0")
+}
+
+func TestExitsNeedMatchingDamage(t *testing.T) {
+	const badPage = "rel 1 block 0: checksum 0001, want 0002; rebuild the page from an image in the log or from a copy"
+	for _, c := range []struct {
+		fault, reason string
+		explained     bool
+	}{
+		{"rot=1", badPage, true},
+		{"rot=1", "out of file descriptors", false},
+		{"rot=1", host.ErrIO.Error(), false},
+		{"full", host.ErrIO.Error(), false},
+		{"full", badPage, false},
+	} {
+		sc := variant(t, func(env *scenario.Env, m host.Machine) {
+			if m.Boot() == 1 {
+				f, err := m.Disk("spare").Open("unused", 0, true)
+				require.NoError(t, err)
+				_, err = f.WriteAt([]byte("x"), 0)
+				require.NoError(t, errors.Join(err, f.Sync()))
+				m.Sleep(100 * time.Millisecond)
+				_, _ = f.WriteAt(make([]byte, 1<<16), 0) // fails on a full disk
+				env.Server(m).Exit(errors.New(c.reason))
+			}
+			localdesign.Boot(env, m)
+		})
+		plan, err := faults.Parse("test", "tornpage plan 1\nscenario variant/register clients=1 ops=4\nseed 1\nat 90ms disk db-m/spare "+c.fault+"\n")
+		require.NoError(t, err)
+		r, err := sc.Run(plan, experiments.Options{})
+		require.NoError(t, err)
+		require.Equal(t, c.explained, r.Green(), "%+v: %v", c, r.Verdicts)
+	}
+}
+
+func TestRepairThatNeverEnds(t *testing.T) {
+	d := localdesign.Design()
+	d.Build = func(env *scenario.Env) (scenario.Topology, error) {
+		topology, err := localdesign.Design().Build(env)
+		topology.Repairing = func() string { return "group 0 is replacing a segment" }
+		topology.Nodes = append(topology.Nodes, env.ComputeNode("repair", "a", func(m host.Machine) { m.Sleep(time.Hour) }))
+		return topology, err
+	}
+	sc, err := experiments.Compose(d, register.Workload())
+	require.NoError(t, err)
+	require.Contains(t, brokenChecks(t, sc)["quiet"], "group 0 is replacing a segment")
+}
+
+// Many clients excuse a long wait for one of them, but not a server that answers nobody.
+func TestOutageIsNotOverload(t *testing.T) {
+	sc := variant(t, func(env *scenario.Env, m host.Machine) {
+		m.Sleep(3 * time.Second)
+		localdesign.Boot(env, m)
+	})
+	plan, err := faults.Parse("test", "tornpage plan 1\nscenario variant/register clients=32 ops=32 after=1\nseed 1\nat 1ms quiet\n")
+	require.NoError(t, err)
+	r, err := sc.Run(plan, experiments.Options{})
+	require.NoError(t, err)
+	require.Contains(t, checkers.Worst(r.Verdicts).What, "committed nothing")
 }

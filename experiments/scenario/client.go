@@ -19,6 +19,8 @@ type Client struct {
 	AfterQuiet int // operations committed since the faults ended
 	Finished   bool
 
+	calm     bool // the current operation began after the faults
+	failed   bool // the last operation did so too, and did not commit
 	env      *Env
 	onFinish func()
 }
@@ -49,6 +51,7 @@ func (c *Client) Next(m host.Machine, r *host.Rand) bool {
 		case c.Done < c.Ops && !s.Only.Has(c.Worker, c.Done):
 			c.Done++
 		case c.Done < c.Ops, c.env.Quiet() && !c.over(): // the faults may have ended during the pause
+			c.calm = c.env.Quiet()
 			return true
 		default:
 			m.Sleep(20 * time.Millisecond) // only the operations after the faults remain
@@ -68,6 +71,20 @@ func (c *Client) Count(committed bool) {
 	if committed && c.env.Quiet() {
 		c.AfterQuiet++
 	}
+	c.failed = c.calm && !committed
+}
+
+// ClientsPerBound is the number of clients for which the base bound of the check "progress" is enough.
+const ClientsPerBound = 8
+
+// Backoff returns the timeout for a new connection. With more than ClientsPerBound clients, an
+// overloaded server can make every attempt time out. A client that fails after the faults have
+// ended therefore waits longer, in proportion to the number of clients.
+func (c *Client) Backoff(timeout time.Duration) time.Duration {
+	if !c.failed || c.env.Settings.Clients <= ClientsPerBound {
+		return timeout
+	}
+	return 2 * timeout * time.Duration(c.env.Settings.Clients) / ClientsPerBound
 }
 
 // Finish tells the runner that the client is done. Next calls it.

@@ -158,8 +158,8 @@ type Topology struct {
 	WAL *WALCopies
 	// ExpectedExits are errors with which a correct server may exit at any time,
 	// and FaultExits those it may give once any fault has struck. If either is set,
-	// other exits need a fault of the server's own disks; otherwise any earlier
-	// fault explains an exit.
+	// any other exit must report an I/O error or damage ("damaged", "checksum") that
+	// the server's own disks had; otherwise any earlier fault explains an exit.
 	ExpectedExits, FaultExits []error
 	// Switchover optionally begins a planned handover to one of Instances. It does not block.
 	Switchover func(instance string)
@@ -168,6 +168,9 @@ type Topology struct {
 	// lacks it, or returns "". It is polled before the final power cut, which would
 	// revive a node that is stuck.
 	LaggingCopy func(lsn wal.LSN) string
+	// Repairing optionally describes a repair or membership change that is under way or
+	// has just ended, or returns "". The check "quiet" polls it after the workload.
+	Repairing func() string
 	// WorkloadEnded is optionally called before the final power cut.
 	WorkloadEnded func()
 	// Audit optionally runs in the audit process, after the workload's audit.

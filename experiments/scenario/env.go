@@ -61,6 +61,10 @@ type Env struct {
 	// cannot commit meanwhile, so the check of their progress allows that much longer.
 	InitTime time.Duration
 
+	// AuditSteps is incremented by a final audit for each page or group of keys that it has read.
+	// AuditTimeout counts from the last step, so a slow audit is not taken for a stuck one.
+	AuditSteps int
+
 	// The remaining fields are set after Design.Build returns.
 	Endpoints Endpoints
 	Driver    Driver

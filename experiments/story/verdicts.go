@@ -26,6 +26,7 @@ var laws = map[string]law{
 	"ledger":      {"account balances match the journal", "Account balances do not match the journal."},
 	"synced":      {"acknowledged commits are synced on a write quorum", "A commit was acknowledged before enough disks had synced it."},
 	"catch-up":    {"replicas catch up once faults end", "A replica did not catch up."},
+	"quiet":       {"repairs end once faults end", "Storage kept repairing itself without any fault."},
 	"exits":       {"every process exit is explained by a fault", "A process exited for a reason that no fault explains."},
 	"service":     {"storage responds promptly during tolerated faults", "Storage did not respond in time, although enough nodes were healthy."},
 	"progress":    {"clients can commit again after faults stop", "The database did not recover after the faults stopped."},

@@ -168,7 +168,7 @@ var (
 	// dataChecks fail when a client got a wrong answer, or an acknowledged commit was lost.
 	dataChecks = []string{"dirty", "linear", "views", "durable", "ledger", "balances", "contents", "consistency", "isolation", "restore", "atomic"}
 	// availabilityChecks fail when the database gives errors or no answer.
-	availabilityChecks = []string{"progress", "service", "recovery", "readable", "exits", "catch-up", "leases", "balance", "panic", "events"}
+	availabilityChecks = []string{"progress", "service", "recovery", "readable", "exits", "catch-up", "quiet", "leases", "balance", "panic", "events"}
 	// ruleChecks are the rules that can fail under a workload that is not built in, whose
 	// own checks count as data checks.
 	ruleChecks = []string{"synced", "checkpoints", "quorums", "pages", "copies", "watermarks", "needs", "integrity", "volume"}

@@ -35,7 +35,7 @@ func addFaults(f scenario.Faults, uses scenario.Features) scenario.Faults {
 	} else {
 		f.RequiredMarks = append(f.RequiredMarks, "cache.hit", "cache.registered")
 		profile.Variants = []faults.Variant{ // most reads are hits
-			{Params: []faults.KV{{Key: "keys", Value: "8"}, {Key: "writes", Value: "20"}, {Key: "clients", Value: "8"}}},
+			{Params: []faults.KV{{Key: "keys", Value: "8"}, {Key: "writes", Value: "20"}}},
 			{Params: []faults.KV{{Key: "keys", Value: "3"}, {Key: "writes", Value: "2"}, {Key: "think", Value: "10ms"}}}, // leases are renewed
 		}
 	}

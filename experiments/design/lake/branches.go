@@ -123,6 +123,7 @@ func (b *brancher) readAt(m host.Machine, t *timeline, at wal.LSN, ids []page.ID
 		if !b.check.checkRead(t, id, at, &p, f.ReadPage(id, at, &p)) {
 			break
 		}
+		b.env.AuditSteps++
 		m.Sleep(pause)
 	}
 	f.Stop(engine.ErrStopped)

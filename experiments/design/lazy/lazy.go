@@ -49,7 +49,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	store := env.StorageNode(storeName, "b", func(m host.Machine) { objects.Run(env.Server(m), in.objects) }, storeDisk)
 	store.Disks[0].Config = storeHardware(store.Disks[0].Config)
 	return scenario.Topology{Nodes: []scenario.Node{store, writer}, Verdicts: in.checker.verdicts,
-		FaultExits: []error{objects.ErrDamaged}}, nil
+		ExpectedExits: []error{}}, nil
 }
 
 // attachedMachine has WAL and data on one volume.

@@ -34,7 +34,7 @@ func (v *volume) auditCopies(m host.Machine) {
 		if err != nil && verdict.Green() {
 			verdict.Result, verdict.What = checkers.Broken, err.Error()
 		}
-		if !verdict.Green() {
+		if v.env.AuditSteps++; !verdict.Green() {
 			break
 		}
 	}

@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"fmt"
+	"time"
 
 	"tornpage/engine/host"
 	"tornpage/engine/quorum"
@@ -22,6 +23,9 @@ type protocolChecker struct {
 	numbers map[host.Addr]member.Node
 	acked   map[segmentID]wal.LSN // the highest SCL acknowledged with a vote, within the acknowledged epoch's WAL
 	newest  *checkedWriter        // of those that have been acknowledged, the one with the highest epoch
+
+	changes   int // of memberships, in all groups
+	changedAt time.Duration
 }
 
 type segmentID struct {
@@ -52,6 +56,30 @@ func (c *protocolChecker) laggingMember(lsn wal.LSN) string {
 				return fmt.Sprintf("%s, a member of group %d,", nodeName(int(m.Node)+1), number)
 			}
 		}
+	}
+	return ""
+}
+
+// calmPeriod is how long memberships must stay unchanged for a volume to count as quiet. It
+// exceeds the interval at which an idle writer probes its segments.
+const calmPeriod = 400 * time.Millisecond
+
+// recentChange describes a membership change that is under way or ended within calmPeriod.
+func (c *protocolChecker) recentChange() string {
+	if c.newest == nil {
+		return ""
+	}
+	for number := uint32(0); ; number++ {
+		status, exists := c.newest.writer.Group(number)
+		if !exists {
+			break
+		}
+		if len(status.Members.Sets) > 1 || status.Proposed.Epoch != status.Members.Epoch {
+			return fmt.Sprintf("group %d is still replacing a segment, in membership %d", number, status.Proposed.Epoch)
+		}
+	}
+	if c.changes > 0 && c.env.World.Now()-c.changedAt < calmPeriod {
+		return fmt.Sprintf("segments are still being replaced, after %d membership changes", c.changes)
 	}
 	return ""
 }
@@ -148,6 +176,9 @@ func (w *checkedWriter) Handle(port host.Port, f func(host.Addr, []byte)) {
 			return
 		}
 		g := w.model(ack.Group, &before)
+		if before.Members.Epoch != g.seen.Members.Epoch {
+			w.checker.changes, w.checker.changedAt = w.checker.changes+1, w.checker.env.World.Now()
+		}
 		err := g.checkMembership(&before)
 		g.record(sender, ack, before.Tail)
 		f(from, b)

@@ -50,6 +50,7 @@ type volume struct {
 	service   *service          // nil: latency is not checked
 	protocol  *protocolChecker  // nil outside checked runs
 	writer    *quorum.Writer    // of the single writer's current boot
+	settling  bool              // the check "quiet" is waiting, so no segment is moved
 	inspected bool              // the final audit of all copies has begun
 	copies    *checkers.Verdict // its result
 }
@@ -69,12 +70,15 @@ func newVolume(env *scenario.Env) *volume {
 func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Topology {
 	env := v.env
 	t := scenario.Topology{
-		Nodes: writers, WorkloadEnded: v.service.end, Audit: v.auditCopies, Verdicts: v.verdicts,
+		Nodes: writers, WorkloadEnded: v.workloadEnded, Audit: v.auditCopies, Verdicts: v.verdicts,
 		Endpoints: scenario.Endpoints{Replica: replica, ClientZone: "app",
 			ReplicaErrors: []error{quorum.ErrOld, quorum.ErrCutOff, cluster.ErrAnotherRole}},
 	}
 	if v.protocol != nil {
 		t.LaggingCopy = v.protocol.laggingMember
+		if env.Settings.Nodes > env.Settings.Quorum.Scheme.Size() {
+			t.Repairing = v.repairing
+		}
 	}
 	// The smallest write quorum of each scheme, stated independently of the engine.
 	t.WAL = scenario.SyncedOn([...]int{4, 3, 3, 2, 3}[env.Settings.Quorum.Scheme], hotlogDisk)
@@ -128,11 +132,25 @@ func (v *volume) moveSegments(m host.Machine, w *quorum.Writer) {
 	s, r := v.env.Settings, m.Rand("mover", 0)
 	for !v.inspected {
 		m.Sleep(s.Move)
+		if v.settling {
+			continue
+		}
 		group, from := uint32(r.N(4)), s.Quorum.Node.Nodes[r.N(uint64(s.Nodes))]
 		if err := w.Move(group, from, ""); err == nil {
 			m.Logf("group %d leaves %s", group, from)
 		}
 	}
+}
+
+// repairing implements Topology.Repairing.
+func (v *volume) repairing() string {
+	v.settling = true
+	return v.protocol.recentChange()
+}
+
+func (v *volume) workloadEnded() {
+	v.settling = false
+	v.service.end()
 }
 
 func (v *volume) bootReplica(m host.Machine) {

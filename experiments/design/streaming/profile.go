@@ -14,8 +14,8 @@ func searchProfile() faults.Profile {
 		Timeouts:    []faults.Timeout{{Default: 50 * time.Millisecond}}, // heartbeat
 		Transitions: []string{"copy.begun", "copy.finished", "copy.promoted", "standby.joined", "standby.copy-sent"},
 		Config:      []faults.Dim{faults.Vary("disk.profile", "sata-ssd")},
-		Variants: []faults.Variant{{ // This window carries under 1 MB/s: more clients would time out without any fault.
-			Params: []faults.KV{{Key: "clients", Value: "8"}, {Key: "timeout", Value: "1500ms"}},
+		Variants: []faults.Variant{{ // This window carries under 1 MB/s: clients need a long timeout.
+			Params: []faults.KV{{Key: "timeout", Value: "1500ms"}},
 			Config: []faults.KV{{Key: "standby.window", Value: "1KiB"}},
 		}},
 	}

@@ -100,3 +100,20 @@ func (x *checkedRun) awaitCatchUp(target wal.LSN, bound time.Duration, lagging f
 	}
 	return why
 }
+
+// awaitRepairs runs until storage has stopped repairing itself, and notes if it does not.
+func (x *checkedRun) awaitRepairs() sim.Why {
+	why := sim.TimeUp
+	for end := x.w.Now() + storageCatchUp; why == sim.TimeUp; x.revive() {
+		repair := x.topology.Repairing()
+		if repair == "" {
+			break
+		}
+		if x.w.Now() >= end {
+			x.restless = fmt.Errorf("%v after the faults ended, and with no client running, %s", x.w.Now()-x.quietAt, repair)
+			break
+		}
+		why = x.w.Run(x.w.Now() + 20*time.Millisecond)
+	}
+	return why
+}

@@ -19,6 +19,9 @@ type checkedRun struct {
 	unexplained error // the first exit that no fault explains
 	lagging     error // a replica that did not catch up
 	failedStart bool  // a server keeps exiting after the final power cut
+	restless    error // storage that keeps repairing itself after the faults
+
+	ioErrorsAtExit map[string]uint64 // by process: injected I/O errors when it last exited
 }
 
 func (x *checkedRun) prepare() error {
@@ -31,7 +34,7 @@ func (x *checkedRun) prepare() error {
 }
 
 func (x *checkedRun) attach() ([]faults.Step, error) {
-	x.rec.OnExit = x.checkExit
+	x.rec.OnExit, x.ioErrorsAtExit = x.checkExit, map[string]uint64{}
 	x.obs.ObserveDisks(x.w, x.topology.WAL)
 	return x.plan.Steps, nil
 }
@@ -56,7 +59,9 @@ func (x *checkedRun) drive() sim.Why {
 	finished := x.left == 0
 	x.left = 0 // whoever goes on after the bound stops nothing any more
 	if finished && !x.interrupted && (why == sim.TimeUp || why == sim.Stopped) {
-		return x.awaitReplicas(commits)
+		if why = x.awaitReplicas(commits); why == sim.TimeUp && x.topology.Repairing != nil {
+			why = x.awaitRepairs()
+		}
 	}
 	return why
 }
@@ -101,6 +106,9 @@ func (x *checkedRun) report(r *Result, why sim.Why) {
 	if x.replicas != nil {
 		all = append(all, verdictOf("catch-up", x.lagging))
 	}
+	if x.topology.Repairing != nil {
+		all = append(all, verdictOf("quiet", x.restless))
+	}
 	r.Verdicts = append(all, verdictOf("exits", x.unexplained), x.progress(why))
 }
 
@@ -117,7 +125,7 @@ func (x *checkedRun) progress(why sim.Why) checkers.Verdict {
 	}
 	if v.Green() && !x.audited {
 		v.Result = checkers.Broken
-		v.What = fmt.Sprintf("the final audit did not finish within %v of the last recovery: %v", scenario.AuditTimeout, why)
+		v.What = fmt.Sprintf("the final audit did not finish, and made no progress for %v: %v", scenario.AuditTimeout, why)
 		v.Details = x.exits()
 	}
 	if v.Green() && x.failedStart {
@@ -132,20 +140,24 @@ func (x *checkedRun) progress(why sim.Why) checkers.Verdict {
 	return v
 }
 
-// clientsPerBound is the number of clients for which Scenario.patience is enough.
-const clientsPerBound = 8
-
 // clientProgress checks that a client commits within the bound. Lock queues grow with the
-// number of clients, so the bound does too, but only for a client that commits in the end.
+// number of clients, so the bound does too, but only for a client that commits in the end,
+// and only if some other client commits within the base bound.
 func (x *checkedRun) clientProgress(c *scenario.Client) checkers.Verdict {
 	e := checkers.Expectation{From: x.quietAt, Bound: x.sc.patience() + x.env.InitTime, End: x.w.Now(), Workers: []int{c.Worker}}
 	v := checkers.Progress(&x.rec.History, e)
-	if v.Result != checkers.Broken || c.AfterQuiet == 0 {
+	if v.Result != checkers.Broken || c.AfterQuiet == 0 || !x.anyClientCommitted(e.From, e.From+e.Bound) {
 		return v
 	}
-	e.Bound = max(e.Bound, e.Bound*time.Duration(len(x.clients))/clientsPerBound)
+	e.Bound = max(e.Bound, e.Bound*time.Duration(len(x.clients))/scenario.ClientsPerBound)
 	if longer := checkers.Progress(&x.rec.History, e); longer.Green() {
 		return longer
 	}
 	return v
+}
+
+func (x *checkedRun) anyClientCommitted(from, to time.Duration) bool {
+	return slices.ContainsFunc(x.rec.History.Ops, func(o checkers.Op) bool {
+		return o.Worker > 0 && o.Outcome == checkers.Committed && from <= o.End && o.End <= to
+	})
 }

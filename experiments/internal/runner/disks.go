@@ -19,10 +19,15 @@ func (x *checkedRun) calmAt() time.Duration {
 // disks are those of all machines.
 func (x *run) disks() (all []*simdisk.Disk) {
 	for _, m := range x.w.Machines() {
-		for _, n := range x.w.Disks(m) {
-			if d, err := x.w.Disk(m, n); err == nil {
-				all = append(all, d)
-			}
+		all = append(all, x.disksOf(m)...)
+	}
+	return all
+}
+
+func (x *run) disksOf(machine string) (all []*simdisk.Disk) {
+	for _, name := range x.w.Disks(machine) {
+		if d, err := x.w.Disk(machine, name); err == nil {
+			all = append(all, d)
 		}
 	}
 	return all

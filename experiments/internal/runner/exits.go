@@ -2,6 +2,7 @@ package runner
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine"
 	"tornpage/engine/host"
+	"tornpage/engine/objects"
 	"tornpage/experiments/internal/oracle"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -109,6 +111,8 @@ func (x *checkedRun) scheduleRestart(process string) {
 	})
 }
 
+// explained reports whether a fault accounts for an exit. An I/O error needs an injected error
+// since the process last exited, and damaged data explains only an exit that reports damage.
 func (x *checkedRun) explained(exit checkers.Exit) bool {
 	t := &x.topology
 	among := func(errs ...error) bool {
@@ -121,21 +125,30 @@ func (x *checkedRun) explained(exit checkers.Exit) bool {
 		return x.poweredOff || x.faultStruck()
 	}
 	machine := x.w.MachineOf(exit.Host)
+	disks := x.disksOf(machine)
+	if len(disks) == 0 || among(objects.ErrDamaged) { // storage servers pass their errors on
+		disks = x.disks()
+	}
+	struck := countDiskFaults(disks)
+	newErrors := struck.ioErrors > x.ioErrorsAtExit[exit.Host]
+	x.ioErrorsAtExit[exit.Host] = struck.ioErrors
 	torn := func(c sim.Crash) bool { return c.Machine == machine && c.Torn() > 0 }
-	if (!x.s.Local.FullPageWrites || x.s.Toggle > 0) && slices.ContainsFunc(x.w.Crashes(), torn) {
-		return true // nothing can repair the page
+	switch {
+	case among(host.ErrIO) && newErrors, among(host.ErrNoSpace, engine.ErrFull) && struck.full:
+		return true
+	case badPageReport.MatchString(exit.Reason):
+		unprotected := !x.s.Local.FullPageWrites || x.s.Toggle > 0 // nothing can repair a torn page
+		return struck.damaged || unprotected && slices.ContainsFunc(x.w.Crashes(), torn)
 	}
-	ioError := among(host.ErrIO, host.ErrNoSpace, engine.ErrFull)
-	if len(x.w.Disks(machine)) == 0 { // storage servers pass their errors on
-		return slices.ContainsFunc(x.disks(), func(d *simdisk.Disk) bool { return diskExplains(d, ioError) })
-	}
-	for _, name := range x.w.Disks(machine) {
-		if d, err := x.w.Disk(machine, name); err == nil && diskExplains(d, ioError) {
-			return true
-		}
-	}
-	return false
+	return struck.damaged && damageReport.MatchString(exit.Reason)
 }
+
+// The engine's errors for a page that fails verification or redo, and for any other stored
+// data that is wrong or missing. They are matched as text because they cross connections.
+var (
+	badPageReport = regexp.MustCompile(`(rebuild|restore) the page|do not belong together`)
+	damageReport  = regexp.MustCompile(`damaged|checksum|CRC|magic|\blost\b|is gone|no such file|restore .* from a (copy|backup)|attach the disk`)
+)
 
 // faultStruck reports whether a step of the plan other than "quiet" has acted.
 func (x *checkedRun) faultStruck() bool {
@@ -148,16 +161,20 @@ func (x *checkedRun) faultStruck() bool {
 	return false
 }
 
-// diskExplains reports whether a disk accounts for an exit: an error it returned
-// explains an I/O error, and data it damaged explains anything.
-func diskExplains(d *simdisk.Disk, ioError bool) bool {
-	stats := d.Stats()
-	for kind, count := range stats.Struck {
-		switch name := faultName(kind); {
-		case count == 0, name == "slow", name == "stall":
-		case ioError, !slices.Contains([]string{"eio-read", "eio-write", "fail-sync", "full"}, name):
-			return true
-		}
+// diskFaults sums up the faults that have struck some disks.
+type diskFaults struct {
+	ioErrors uint64 // failed reads, writes and syncs
+	full     bool   // a disk was full, or has a size limit
+	damaged  bool   // a disk lost or changed data without an error
+}
+
+func countDiskFaults(disks []*simdisk.Disk) (f diskFaults) {
+	for _, d := range disks {
+		stats := d.Stats()
+		n := &stats.Struck
+		f.ioErrors += n[simdisk.EIORead] + n[simdisk.EIOWrite] + n[simdisk.FailSync] + stats.Losses
+		f.full = f.full || n[simdisk.Full] > 0 || d.Config().Size > 0
+		f.damaged = f.damaged || stats.Losses+n[simdisk.LostSync]+n[simdisk.LostWrite]+n[simdisk.MisdirectRead]+n[simdisk.MisdirectWrite]+n[simdisk.Rot] > 0
 	}
-	return stats.Losses > 0 || ioError && d.Config().Size > 0
+	return f
 }

@@ -244,8 +244,11 @@ func (x *run) powerCycle(bound time.Duration, givesUp func() bool) (why sim.Why,
 	end := x.w.Now() + bound
 	why = sim.TimeUp
 	x.exitsBeforeQuiet = len(x.rec.History.Exits)
-	for !x.audited && why == sim.TimeUp && x.w.Now() < end && !givesUp() {
+	for steps := x.env.AuditSteps; !x.audited && why == sim.TimeUp && x.w.Now() < end && !givesUp(); {
 		why = x.w.Run(min(x.w.Now()+50*time.Millisecond, end))
+		if x.env.AuditSteps > steps {
+			steps, end = x.env.AuditSteps, x.w.Now()+bound
+		}
 		storageDown = x.storageDown()
 		x.revive()
 	}

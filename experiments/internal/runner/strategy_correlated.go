@@ -153,7 +153,7 @@ func keyValueProfile() faults.Profile {
 		Latency: 1500 * time.Microsecond,
 		Params:  []faults.Dim{faults.Vary("keys", "3", "6", "12", "24"), faults.Vary("group", "1", "2"), faults.Vary("mix", "groups")},
 		Variants: []faults.Variant{ // few, large transactions
-			{Params: []faults.KV{{Key: "group", Value: "12"}, {Key: "ops", Value: "120"}, {Key: "clients", Value: "8"}, {Key: "timeout", Value: "1s"}}},
+			{Params: []faults.KV{{Key: "group", Value: "12"}, {Key: "ops", Value: "120"}, {Key: "timeout", Value: "1s"}}},
 		},
 	}
 }
@@ -173,7 +173,7 @@ func tablesProfile() faults.Profile {
 		Variants: []faults.Variant{
 			{Config: []faults.KV{{Key: "vacuum.nap", Value: "2ms"}, {Key: "vacuum.threshold", Value: "1"}, {Key: "vacuum.inserts", Value: "1"}}},
 			{ // Each VACUUM may then wait 5 s for its truncation lock, so clients must time out.
-				Params: []faults.KV{{Key: "clients", Value: "8"}, {Key: "timeout", Value: "1500ms"}},
+				Params: []faults.KV{{Key: "timeout", Value: "1500ms"}},
 				Config: []faults.KV{{Key: "vacuum.nap", Value: "1s"}, {Key: "vacuum.numbers", Value: "postgres"}},
 			},
 		},

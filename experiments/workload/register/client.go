@@ -81,7 +81,7 @@ func (c *client) dial(m host.Machine, name string, view bool) (*db.Client, error
 	if err != nil {
 		return nil, err
 	}
-	conn, err := db.Dial(m, name, scenario.Port, c.s.Timeout)
+	conn, err := db.Dial(m, name, scenario.Port, c.Backoff(c.s.Timeout))
 	if err == nil {
 		*to = name
 	}

@@ -95,6 +95,7 @@ func (d *driver) Audit(m host.Machine) {
 				}
 			}
 			k += int64(len(keys))
+			d.env.AuditSteps++
 		}
 	}
 }

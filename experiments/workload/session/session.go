@@ -86,7 +86,7 @@ func (s *Session) dial(m host.Machine) (*db.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn, err := db.Connect(m, name, scenario.Port, s.Timeout)
+	conn, err := db.Connect(m, name, scenario.Port, s.Backoff(s.Timeout))
 	if err != nil {
 		return nil, err
 	}
