@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
+	"time"
 
 	"tornpage/engine/host"
 )
@@ -171,6 +172,10 @@ func (f *file) at(off int64, n int) string { return fmt.Sprintf("%s, %d bytes at
 
 func (f *file) ReadAt(b []byte, off int64) (int, error) {
 	f.d.p.group.Alive()
+	if len(b) <= maxInline && f.readCached(b, off) {
+		f.d.p.pay()
+		return len(b), nil
+	}
 	buf := f.d.p.bufs.take(len(b)) // the worker's own: a kill may leave it at work
 	var n int
 	var err error
@@ -186,17 +191,26 @@ func (f *file) ReadAt(b []byte, off int64) (int, error) {
 	return n, err
 }
 
-// maxInlineWrite is the longest WAL write that the loop does itself. Copying it to
-// the page cache delays a commit less than waking a worker and being woken again.
-const maxInlineWrite = 64 << 10
+const (
+	// maxInline is the longest read or write that the loop does itself. Copying it from
+	// or to the page cache takes less time than waking a worker and being woken again.
+	maxInline = 64 << 10
+	// A write that takes longer than slowWrite shows that the kernel throttles writers.
+	// All but WAL writes then go to workers for inlinePause, so that other tasks can run.
+	slowWrite   = int64(5 * time.Millisecond)
+	inlinePause = int64(250 * time.Millisecond)
+)
 
 func (f *file) WriteAt(b []byte, off int64) (int, error) {
 	f.d.p.group.Alive()
 	var n int
 	var err error
-	if f.class == host.ClassWAL && len(b) <= maxInlineWrite {
+	if p, start := f.d.p, f.d.p.now(); len(b) <= maxInline && (f.class == host.ClassWAL || start >= p.inlineAt) {
 		n, err = f.f.WriteAt(b, off)
-		f.d.p.group.Pay()
+		if end := p.now(); end-start > slowWrite {
+			p.inlineAt = end + inlinePause
+		}
+		p.pay()
 	} else {
 		buf := f.d.p.bufs.take(len(b))
 		copy(buf, b) // rule O6
@@ -212,7 +226,13 @@ func (f *file) WriteAt(b []byte, off int64) (int, error) {
 func (f *file) Sync() error {
 	f.d.p.group.Alive()
 	var err error
-	f.d.p.block(f.class.SyncEvent(), func() { err = syncData(f.f) })
+	p, t := f.d.p, f.d.p.group.Running()
+	sync, gen := func() { err = syncData(f.f) }, t.Gen()
+	if f.class == host.ClassWAL && p.poller.trySync(&p.in, sync, func() { p.wake(t, gen, 0) }) {
+		p.group.Park(f.class.SyncEvent())
+	} else {
+		p.block(f.class.SyncEvent(), sync)
+	}
 	return f.d.fault("sync", f.name, err)
 }
 

@@ -5,9 +5,11 @@
 //
 // One goroutine, the loop, runs all tasks and handlers of a process: it drains
 // a list of events (completions, arrivals), fires timers, resumes ready tasks
-// in order of arrival and sleeps on a one-slot channel. Most file calls run in a
-// bounded set of worker goroutines, sockets in a reader and a writer goroutine
-// each; they touch only what the loop handed to them and answer by an event.
+// in order of arrival and sleeps. The loop itself does short writes to files, and
+// short reads that the page cache can answer. Other file calls run in a bounded set of
+// worker goroutines, sockets in a reader and a writer goroutine each (but see
+// Options.PollClients); they touch only what the loop handed to them and answer by
+// an event.
 //
 // A deployment (Config) names its processes; an address is the index into the
 // sorted names. Everything between two processes is one TCP protocol of
@@ -54,5 +56,5 @@
 // 4 stopped from outside.
 //
 // Reading route: config.go, process.go, loop.go, machine.go, disk.go, frame.go,
-// conn.go, datagram.go, memory_linux.go.
+// conn.go, datagram.go, poller_linux.go, memory_linux.go.
 package oshost

@@ -14,17 +14,32 @@ type inbox struct {
 	mu     sync.Mutex
 	events []func()
 	wake   chan struct{} // one slot: something came since the last take
+	poller *poller       // set while the loop waits there instead of on wake
 }
 
 // post hands f to the loop, which calls it as a handler.
 func (in *inbox) post(f func()) {
 	in.mu.Lock()
 	in.events = append(in.events, f)
+	poller := in.poller
+	in.poller = nil
 	in.mu.Unlock()
+	if poller != nil {
+		poller.interrupt()
+		return
+	}
 	select {
 	case in.wake <- struct{}{}:
 	default:
 	}
+}
+
+// setInterrupter makes the next post interrupt p, and reports whether the inbox is empty.
+func (in *inbox) setInterrupter(p *poller) bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.poller = p
+	return len(in.events) == 0
 }
 
 // take swaps the list of events for an empty one.
@@ -54,14 +69,46 @@ type scheduler struct {
 	timers timers
 	end    End
 	ending func(EndKind) // called once, before the tasks unwind
+	poller *poller       // nil: goroutines read all sockets
+	alarm  *time.Timer   // ends a sleep
+
+	clock     int64 // the last result of now
+	polledAt  int64
+	resumedAt int64 // of the running task
+	waiting   int   // tasks behind it in this turn
+	pays      uint
 }
 
+const (
+	// timeSlice is how long a task may run before Pay checks for events and timers.
+	timeSlice = int64(250 * time.Microsecond)
+	// paysPerClockRead spaces the clock reads of Pay, which runs several times per row.
+	paysPerClockRead = 8
+	// pollInterval is how often a loop that has ready tasks checks its sockets.
+	pollInterval = int64(100 * time.Microsecond)
+	// maxSleep limits a sleep that no timer ends.
+	maxSleep = time.Hour
+)
+
 // now is the time since the process started, in nanoseconds.
-func (s *scheduler) now() int64 { return int64(time.Since(s.start)) }
+func (s *scheduler) now() int64 {
+	s.clock = int64(time.Since(s.start))
+	return s.clock
+}
+
+// pay is Machine.Pay. It returns to the loop only if another task is ready, or if this
+// one has used its time slice.
+func (s *scheduler) pay() {
+	if s.pays++; len(s.ready)+s.waiting > 0 || s.pays%paysPerClockRead == 0 && s.now()-s.resumedAt >= timeSlice {
+		s.group.Pay()
+	} else {
+		s.group.Running() // panics in a handler or a dead process, as Pay does
+	}
+}
 
 // wake queues t, or sets a timer for a moment to come.
 func (s *scheduler) wake(t *coop.Task, gen uint32, at int64) {
-	if at > s.now() {
+	if at > s.clock && at > s.now() {
 		s.timers.add(timer{at: at, task: t, gen: gen})
 		return
 	}
@@ -101,9 +148,10 @@ func (s *scheduler) turn() {
 			return
 		}
 		s.again[i] = readyTask{}
+		s.resumedAt, s.waiting = s.clock, len(s.again)-i-1
 		s.loop.Resume(r.task, r.gen)
 	}
-	if len(s.ready) == 0 && !s.ended() {
+	if !s.ended() {
 		s.sleep()
 	}
 }
@@ -124,22 +172,26 @@ func (s *scheduler) fire() {
 	}
 }
 
-// sleep waits for an event or for the next timer.
+// sleep waits for an event or for the next timer, unless a task is ready.
 func (s *scheduler) sleep() {
-	at, ok := s.timers.next()
-	if !ok {
-		<-s.in.wake
-		return
+	timeout := maxSleep
+	if len(s.ready) > 0 {
+		timeout = 0
+	} else if at, ok := s.timers.next(); ok {
+		timeout = min(time.Duration(max(at-s.now(), 0)), maxSleep)
 	}
-	d := at - s.now()
-	if d <= 0 {
-		return
-	}
-	alarm := time.NewTimer(time.Duration(d))
-	defer alarm.Stop()
-	select {
-	case <-s.in.wake:
-	case <-alarm.C:
+	switch {
+	case s.poller.active():
+		if timeout > 0 || s.clock-s.polledAt >= pollInterval {
+			s.poller.poll(s, timeout)
+			s.polledAt = s.now()
+		}
+	case timeout > 0:
+		s.alarm.Reset(timeout)
+		select {
+		case <-s.in.wake:
+		case <-s.alarm.C:
+		}
 	}
 }
 

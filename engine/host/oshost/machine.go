@@ -43,7 +43,7 @@ func (m machine) NewCond(ev host.WaitEvent) *host.Cond { return m.alive().group.
 
 func (m machine) Charge(w host.Work, n int) { m.alive().charged[w] += uint64(n) }
 
-func (m machine) Pay() { m.alive().group.Pay() }
+func (m machine) Pay() { m.p.pay() }
 
 func (m machine) Rand(site string, entity uint64) host.Rand {
 	p := m.alive()
@@ -96,7 +96,9 @@ func (m machine) Disk(name string) host.Disk {
 
 func (m machine) Room(size int) []byte {
 	m.alive()
-	return make([]byte, size)
+	b := make([]byte, size)
+	adviseHugePages(b)
+	return b
 }
 
 func (m machine) Mark(name string) { m.alive().marks[name]++ }

@@ -38,16 +38,24 @@ func (o *openFiles) closeAll() {
 
 // buffers are the copies through which file calls pass. They belong to the
 // loop; one that a kill leaves in a worker's hands is not given back.
-type buffers struct{ free [][]byte }
+type buffers struct {
+	free  [][]byte
+	large []byte // one buffer above bufferSize, for the WAL writes of a bulk load
+}
 
 const (
 	bufferSize  = 64 << 10 // bytes: most calls are a page or a piece of log
 	maxBuffers  = 64       // kept: 4 MiB
+	maxLarge    = 8 << 20  // bytes
 	worthPooled = 512      // bytes from which taking one beats allocating
 )
 
 // take gives a buffer of n bytes of any content.
 func (p *buffers) take(n int) []byte {
+	if b := p.large; n > bufferSize && n <= cap(b) {
+		p.large = nil
+		return b[:n]
+	}
 	if n < worthPooled || n > bufferSize {
 		return make([]byte, n)
 	}
@@ -65,5 +73,7 @@ func (p *buffers) take(n int) []byte {
 func (p *buffers) give(b []byte) {
 	if cap(b) == bufferSize && len(p.free) < maxBuffers {
 		p.free = append(p.free, b)
+	} else if cap(b) > max(bufferSize, cap(p.large)) && cap(b) <= maxLarge {
+		p.large = b
 	}
 }

@@ -61,6 +61,10 @@ type Options struct {
 	Warn func(line string)
 	// Raw opens ports of the process to programs outside the deployment.
 	Raw map[host.Port]RawListener
+	// PollClients makes the loop read unencrypted connections of Raw itself, on Linux.
+	// That speeds up clients, but messages of other processes then cross threads. Set
+	// GOMAXPROCS to at least 3: the loop and one more thread wait in system calls.
+	PollClients bool
 }
 
 // Process is a running process.
@@ -80,6 +84,7 @@ type Process struct {
 	disks    map[string]*disk
 	files    openFiles
 	bufs     buffers
+	inlineAt int64 // before this time, writes go to workers
 	mapped   []*mapping
 	net      network
 	charged  [host.Works]uint64
@@ -110,7 +115,11 @@ func Start(cfg Config, name string, opts Options, boot func(host.Machine)) (*Pro
 	if err := p.prepare(); err != nil {
 		return nil, fmt.Errorf("process %s: %w", name, err)
 	}
-	p.scheduler = scheduler{loop: &coop.Loop{}, start: time.Now(), in: inbox{wake: make(chan struct{}, 1)}, ending: p.leaveMemory}
+	p.scheduler = scheduler{loop: &coop.Loop{}, start: time.Now(), in: inbox{wake: make(chan struct{}, 1)}, ending: p.leaveMemory,
+		alarm: time.NewTimer(maxSleep)}
+	if opts.PollClients {
+		p.poller = newPoller()
+	}
 	p.group = p.loop.NewGroup(driver{&p.scheduler})
 	p.loop.Panicked = func(t *coop.Task, value any, stack []byte) {
 		p.finish(Panicked, fmt.Sprintf("panic in task %q: %v\n%s", t.Name(), value, stack))
@@ -160,6 +169,7 @@ func (p *Process) run(boot func(host.Machine)) {
 		p.turn()
 	}
 	p.net.stop()
+	p.poller.close()
 	p.workers.stop()
 	p.files.closeAll()
 	if p.end.Kind == Panicked || p.end.Kind == Exited {

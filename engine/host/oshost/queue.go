@@ -11,6 +11,7 @@ const (
 	maxConnOut     = 64 << 20 // unsent on a connection: four of the longest messages
 	maxDatagramOut = 4 << 20  // unsent to one receiver: 64 of the longest datagrams
 	maxArrived     = 8 << 20  // read from one socket and not yet taken
+	maxRawArrived  = 1 << 20  // the same for a client, of which there may be thousands
 	maxBox         = 16 << 20 // datagrams that wait for a Recv of one port
 	perItem        = 64       // memory of a queued item besides its bytes
 	maxSpare       = 1 << 20  // a buffer longer than this is not kept for use again
@@ -107,18 +108,19 @@ func (o *outbox) flow(ctx context.Context, sock net.Conn, broken <-chan struct{}
 // credit bounds the bytes that one reader has handed to the loop and that were
 // not taken yet.
 type credit struct {
-	mu   sync.Mutex
-	used int
-	free chan struct{} // one slot, for the one reader
+	mu    sync.Mutex
+	limit int
+	used  int
+	free  chan struct{} // one slot, for the one reader
 }
 
-func newCredit() *credit { return &credit{free: make(chan struct{}, 1)} }
+func newCredit() *credit { return &credit{limit: maxArrived, free: make(chan struct{}, 1)} }
 
 // take waits until n more bytes may be handed over.
 func (c *credit) take(ctx context.Context, n int) bool {
 	for {
 		c.mu.Lock()
-		if c.used < maxArrived {
+		if c.used < c.limit {
 			c.used += n + perItem
 			c.mu.Unlock()
 			return true
@@ -130,6 +132,13 @@ func (c *credit) take(ctx context.Context, n int) bool {
 			return false
 		}
 	}
+}
+
+// exhausted reports whether take would wait.
+func (c *credit) exhausted() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.used >= c.limit
 }
 
 // give says that an item of n bytes was taken.

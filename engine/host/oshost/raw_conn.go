@@ -23,13 +23,34 @@ type rawConn struct {
 	sendErr  error // why nothing more can be sent
 	drained  *host.Cond
 	sent     chan struct{} // closed after the last write
+
+	stopPolling func() // set while the loop reads the socket; see poller
 }
 
 func (n *network) newRawConn(sock, stream net.Conn, peer host.Addr, readAhead []byte) *rawConn {
-	c := &rawConn{conn: n.newConn(sock, peer), stream: stream, tryWrite: nonblockingWriter(stream),
+	c := &rawConn{conn: n.newConn(sock, peer), stream: stream,
 		drained: n.p.group.NewCond(host.WaitClient), sent: make(chan struct{})}
-	n.gone.Go(func() { c.read(readAhead) })
+	c.arrived.limit = maxRawArrived
+	if !n.p.poller.adopt(c) {
+		c.startReader(readAhead)
+	} else if len(readAhead) > 0 {
+		c.arrived.take(n.ctx, len(readAhead))
+		c.take(readAhead)
+	}
 	return c
+}
+
+// startReader leaves the reading and closing of the socket to a goroutine.
+func (c *rawConn) startReader(readAhead []byte) {
+	c.tryWrite, c.stopPolling = nonblockingWriter(c.stream), nil
+	c.n.gone.Go(func() { c.read(readAhead) })
+}
+
+// leavePoller must precede any use of the connection's net.Conn by the loop.
+func (c *rawConn) leavePoller() {
+	if c.stopPolling != nil {
+		c.stopPolling()
+	}
 }
 
 // read is the goroutine that reads the socket and finally closes it.
@@ -79,8 +100,13 @@ func (c *rawConn) writeNext() {
 	if c.writing || len(c.unsent) == 0 && c.sendErr == nil {
 		return
 	}
+	c.leavePoller()
 	batch, last := c.unsent, c.sendErr != nil
 	c.unsent, c.writing = nil, true
+	if len(batch) > 2*drainLimit { // Drain must wait for most of it, and the rest must not keep it in memory
+		split := len(batch) - drainLimit - 1
+		batch, c.unsent, last = batch[:split], bytes.Clone(batch[split:]), false
+	}
 	c.drained.Broadcast()
 	c.n.gone.Go(func() {
 		_, err := c.stream.Write(batch)
@@ -99,6 +125,7 @@ func (c *rawConn) writeNext() {
 }
 
 func (c *rawConn) fail(cause error) {
+	c.leavePoller()
 	c.unsent, c.sendErr = nil, c.broken(cause)
 	_ = c.sock.Close() // ends the reader and any write
 	c.drained.Broadcast()
@@ -115,6 +142,7 @@ func (c *rawConn) Drain() error {
 
 func (c *rawConn) Close() {
 	c.conn.Close()
+	c.leavePoller()
 	if c.sendErr == nil {
 		c.sendErr = c.closed("by this side")
 		_ = c.sock.SetDeadline(time.Now().Add(lingerTime))

@@ -38,22 +38,28 @@ func requireEcho(t *testing.T, sock net.Conn) {
 	defer func() { _ = sock.Close() }()
 	require.NoError(t, sock.SetDeadline(time.Now().Add(limit)))
 	sent := bytes.Repeat([]byte("thirteen byte"), 500_000)
-	_, err := sock.Write(sent)
-	require.NoError(t, err)
-	closeWrite(sock)
+	go func() {
+		_, _ = sock.Write(sent) // a failure shows in the echo
+		closeWrite(sock)
+	}()
 	got, err := io.ReadAll(sock)
 	require.NoError(t, err)
 	require.True(t, bytes.Equal(sent, got), "sent %d bytes, got %d", len(sent), len(got))
 }
 
 func TestRawListener(t *testing.T) {
+	t.Run("goroutines", func(t *testing.T) { testRawListener(t, false) })
+	t.Run("polled", func(t *testing.T) { testRawListener(t, true) })
+}
+
+func testRawListener(t *testing.T, polled bool) {
 	l := RawListener{Socket: listenLoopback(t), Handshake: func(c net.Conn) (net.Conn, []byte, error) {
 		first := make([]byte, 3)
 		_, err := io.ReadFull(c, first)
 		return c, first, err
 	}}
 	listening := make(chan struct{})
-	p, err := Start(deployment(t, t.TempDir(), []string{"one"}), "one", Options{Raw: map[host.Port]RawListener{7: l}}, func(m host.Machine) {
+	p, err := Start(deployment(t, t.TempDir(), []string{"one"}), "one", Options{Raw: map[host.Port]RawListener{7: l}, PollClients: polled}, func(m host.Machine) {
 		m.Listen(7, host.Conn.Close)
 		m.Listen(7, nil)
 		m.Listen(7, func(c host.Conn) { m.Go("echo", func() { echoRaw(c) }) })
