@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"fmt"
 
 	"tornpage/engine/page"
@@ -67,33 +68,50 @@ func (a *Addition) Undo() {
 	a.t.def = a.old
 }
 
-// fill builds the index with an entry for each row that x sees. All of them are in
-// memory meanwhile.
+// fill builds the index with an entry for each row that x sees. If they exceed
+// Config.BuildBytes, it scans the table once for each range of keys that fits.
 func (t *Table) fill(x *txn.Xact, ix *Index) error {
+	for b := (indexBuilder{t: t, ix: ix}); ; {
+		var entries run
+		final, err := t.collect(x, ix, b.last, &entries)
+		if err == nil {
+			err = b.write(&entries, final)
+		}
+		if err != nil || final {
+			return err
+		}
+	}
+}
+
+// collect adds to entries the smallest index entries above after, which may be nil.
+// It reports whether all of them fit.
+func (t *Table) collect(x *txn.Xact, ix *Index, after []byte, entries *run) (all bool, err error) {
 	w := t.take()
 	defer t.give(w)
 	s, err := t.heap.Scan(x)
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer s.Close()
-	var entries run
+	var ceiling []byte // larger entries are left to a later scan
 	for {
 		r, ok, err := s.Next()
-		if err != nil {
-			return err
-		}
-		if !ok {
-			return t.build(ix, &entries)
+		if err != nil || !ok {
+			return ceiling == nil, err
 		}
 		if w.values, err = t.schema.Decode(r.Tuple, w.values[:0]); err != nil {
-			return fmt.Errorf("rel %d row %v: %w", t.rel, r.TID, err)
+			return false, fmt.Errorf("rel %d row %v: %w", t.rel, r.TID, err)
 		}
 		if err := ix.key.Check(w.values); err != nil {
-			return err
+			return false, err
 		}
 		w.search = ix.key.AppendRow(w.search[:0], w.values)
 		page.IndexTuple(w.search).SetTID(r.Root)
-		entries.add(w.search)
+		if after != nil && ix.compareEntries(w.search, after) <= 0 || ceiling != nil && ix.compareEntries(w.search, ceiling) > 0 {
+			continue
+		}
+		if entries.add(w.search); entries.bytes > cmp.Or(t.cfg.BuildBytes, defaultBuildBytes) {
+			ceiling = entries.dropLargest(ix)
+		}
 	}
 }

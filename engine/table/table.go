@@ -42,7 +42,10 @@ type Config struct {
 	Hints        heap.HintRule // with storage that verifies checksums: NoHints or LoggedHints
 	LinesPerPage int           // line pointers that a heap page may grow to; 0: as many as fit
 	ItemsPerPage int           // entries of an index page; 0: as many as fit
+	BuildBytes   int           // index entries that AddIndex sorts in memory at once; 0: 256 MiB
 	Vacuum       vacuum.Config
+	// FastManualVacuum applies Vacuum.CostDelay to autovacuum only, as PostgreSQL does by default.
+	FastManualVacuum bool
 }
 
 // Table is one table of one boot. Make it with Open.

@@ -90,6 +90,7 @@ func (t *Table) runVacuum(automatic bool) (vacuum.Stats, error) {
 	for _, ix := range t.indexes {
 		indexes = append(indexes, treeVacuum{ix})
 	}
+	v.vac.SetThrottled(automatic || !t.cfg.FastManualVacuum)
 	s, err := v.vac.Run(&view, indexes)
 	if err == nil {
 		t.Counters.Vacuumed(s)

@@ -84,6 +84,8 @@ type Vacuum struct {
 	marks []wal.LSN // of each map page: the last record of this boot that marked a block there
 	busy  bool
 
+	unthrottled bool
+
 	// Of the vacuum that runs.
 	h        Horizon
 	indexes  []Index
@@ -113,6 +115,9 @@ func New(pg *pager.Pager, t Table, cfg Config) *Vacuum {
 // SkipFullScan lets the first vacuum of this boot skip all-visible blocks, which it
 // would otherwise read to fill the free-space map (rule V7). The caller has filled it.
 func (v *Vacuum) SkipFullScan() { v.seen = true }
+
+// SetThrottled sets whether later runs pause for Config.CostDelay. They do by default.
+func (v *Vacuum) SetThrottled(on bool) { v.unthrottled = !on }
 
 // Run vacuums the table and the indexes given, which are all that it has. The
 // caller sees to rule V6. An error leaves the table right, and what was not
@@ -200,7 +205,7 @@ func (v *Vacuum) rest() {
 	v.m.Pay()
 	d, left := v.cfg.pause(v.balance)
 	v.balance = left
-	if d > 0 {
+	if d > 0 && !v.unthrottled {
 		v.stats.Rests++
 		v.m.Sleep(d)
 	}

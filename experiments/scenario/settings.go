@@ -195,6 +195,7 @@ func readTables(v *Values, s *Settings) {
 		CostDelay: tuning("vacuum.delay", "pause of vacuum at its cost limit", "2ms").Duration(0, 0, time.Second),
 		CostLimit: int(tuning("vacuum.limit", "cost after which vacuum pauses", "200").Int(20, 1, 10_000)),
 	}}
+	c.Tables.FastManualVacuum = !tuning("vacuum.manual-delay", "apply vacuum.delay to VACUUM statements as well as autovacuum; off by default under serve", "").Bool(true)
 	c.Auto.Naptime = tuning("vacuum.nap", "interval between autovacuum checks of a table", "1m").Duration(100*time.Millisecond, time.Millisecond, time.Hour)
 	c.Auto.Policy.Threshold = uint64(tuning("vacuum.threshold", "dead rows, beyond the scale factor, that trigger autovacuum", "50").Int(10, 1, 1<<30))
 	c.Auto.Policy.InsertThreshold = tuning("vacuum.inserts", "inserted rows, beyond the scale factor, that trigger autovacuum", "1000").Int(20, 1, 1<<30)

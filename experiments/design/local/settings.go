@@ -33,7 +33,7 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	c.CheckpointTarget = uint64(tuning("checkpoint.target", "percentage of the interval over which a checkpoint spreads its writes").Draw("0", "90").Int(90, 0, 100))
 	reserve := v.Config("reserve", "reserve disk space, so that a full disk rejects writes instead of stopping the server").Draw("off", "on").Bool(false)
 	c.RedoPages = int(tuning("redo.pages", "pages that recovery caches").Draw("2", "4", "16").Measured("16384").Int(16, 2, 1<<20))
-	c.RedoAhead = int(tuning("redo.prefetch", "pages that recovery reads ahead at once; 0, the default under serve: none").Measured("10").Int(0, 0, 1000))
+	c.RedoAhead = int(tuning("redo.prefetch", "pages that recovery reads ahead at once; 0: none").Measured("10").Int(0, 0, 1000))
 	c.ZeroDamaged = tuning("zero-damaged", "read a damaged page as zeros, losing its rows").Bool(false)
 	c.TrustCache = tuning("trust-cache", "trust the page cache after a failed fsync, which can lose data").Bool(false)
 	c.SpaceRetry = 20 * time.Millisecond

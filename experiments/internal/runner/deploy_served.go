@@ -22,7 +22,7 @@ func (c *Catalog) BuildServers(d scenario.Design, config []faults.KV) (*scenario
 		return nil, sim.Config{}, err
 	}
 	productionSizes := []faults.KV{{Key: "measure", Value: "on"}}
-	config = faults.WithValues([]faults.KV{{Key: "wal.init-zero", Value: "on"}, {Key: "redo.prefetch", Value: "0"}}, config...) // oshost cannot prefetch
+	config = faults.WithValues([]faults.KV{{Key: "wal.init-zero", Value: "on"}, {Key: "vacuum.manual-delay", Value: "off"}}, config...)
 	x, err := s.newRun(faults.Plan{Scenario: s.Name, Params: productionSizes, Config: config}, Options{}, scenario.Served)
 	if err != nil {
 		return nil, sim.Config{}, err
