@@ -68,15 +68,16 @@ func (r *Reader) Read(values []row.Value) error {
 	case len(r.fields) > len(r.columns):
 		return badFormat("extra data after last expected column")
 	}
-	for i, c := range r.columns {
+	for i := range r.columns {
+		c := &r.columns[i]
 		if i >= len(r.fields) {
 			return badFormat("missing data for column %q", c.Name)
 		}
 		if values[i] = (row.Value{}); r.fields[i] == nil {
 			continue
 		}
-		if values[i], err = c.Type.Decode(r.fields[i], r.Binary); err == nil {
-			values[i], err = types.Fit(values[i], c, types.Assignment)
+		if values[i], err = c.Type.Decode(r.fields[i], r.Binary); err == nil && c.Modifier.Length != 0 {
+			values[i], err = types.Fit(values[i], *c, types.Assignment)
 		}
 		if err != nil {
 			r.column = c.Name
@@ -91,6 +92,9 @@ func (r *Reader) readFields() error {
 	r.fields = r.fields[:0]
 	if r.Binary {
 		return r.readBinary()
+	}
+	if plain, err := r.splitPlainLine(); plain || err != nil {
+		return err
 	}
 	line, err := r.readLine()
 	if err != nil {
@@ -113,6 +117,35 @@ func (r *Reader) readFields() error {
 		}
 		line = line[length+1:]
 	}
+}
+
+// splitPlainLine is the fast path of readFields, for a buffered line that ends in LF and
+// has no backslash, quote or CR. It reports whether the next line is such a line.
+func (r *Reader) splitPlainLine() (bool, error) {
+	if _, err := r.in.Peek(1); err != nil {
+		return false, err
+	}
+	buffered, _ := r.in.Peek(r.in.Buffered())
+	end := bytes.IndexByte(buffered, '\n')
+	if end < 0 {
+		return false, nil
+	}
+	line := buffered[:end]
+	if bytes.IndexByte(line, '\\') >= 0 || bytes.IndexByte(line, '\r') >= 0 || r.csv && bytes.IndexByte(line, r.quote) >= 0 {
+		return false, nil
+	}
+	line = bytes.Clone(line)
+	_, _ = r.in.Discard(end + 1) // the bytes are buffered
+	for start, i := 0, 0; i <= len(line); i++ {
+		if i == len(line) || line[i] == r.delimiter {
+			field := line[start:i:i]
+			if string(field) == r.null {
+				field = nil
+			}
+			r.fields, start = append(r.fields, field), i+1
+		}
+	}
+	return true, nil
 }
 
 // readLine reads up to an LF, CR or CRLF that is neither quoted nor escaped.

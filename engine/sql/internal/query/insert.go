@@ -113,8 +113,11 @@ func (b *binder) planInsert(w *writer, input *relation, columns []int) {
 
 func (w *writer) queueInsert(x *execution, values []row.Value) {
 	st := x.Conn.Add(db.Insert, w.table.Storage)
-	for i, v := range values {
-		st.Row = append(st.Row, w.table.Columns[i].Store(v))
+	st.Row = append(st.Row, values...)
+	for i := range st.Row {
+		if c := &w.table.Columns[i]; !types.IsInteger(c.Type) { // integers are stored as they are
+			st.Row[i] = c.Store(st.Row[i])
+		}
 	}
 }
 
@@ -140,7 +143,9 @@ func (c *Context) BindCopy(n *ast.CopyStmt, open func(binary bool, columns int) 
 				return true
 			}
 			for i, values := 0, x.values(input.result); i < len(values) && err == nil; i++ {
-				values[i], err = x.Names.ResolveEnum(input.columns[i].Type, values[i])
+				if t := input.columns[i].Type; types.IsEnum(t) {
+					values[i], err = x.Names.ResolveEnum(t, values[i])
+				}
 			}
 			if !x.Check(err) || !x.step() || !emit() {
 				// Rows are sent in batches, so the backend's errors belong to no known line.

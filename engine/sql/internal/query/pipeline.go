@@ -48,8 +48,12 @@ func (b *binder) planSelect(s *selection) *relation {
 func (x *execution) project(list []*expr, into span) bool {
 	size := 0
 	for i := 0; i < len(list) && x.Err == nil; i++ {
-		v := list[i].eval(x)
-		x.slots[into.from+i] = v
+		v := &x.slots[into.from+i]
+		if e := list[i]; e.op == opSlot {
+			*v = x.slots[e.slot]
+		} else {
+			*v = e.eval(x)
+		}
 		if size += len(v.B); size > maxValueBytes {
 			x.Fail(pgerr.LimitExceeded, "a result row exceeds the limit of %d bytes", maxValueBytes)
 		}

@@ -3,7 +3,6 @@ package types
 import (
 	"bytes"
 	"math"
-	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -110,13 +109,16 @@ func Fit(v row.Value, c Column, context Coercion) (row.Value, error) {
 		}
 		v.B = v.B[:end]
 	case length < limit && c.Type == Char:
-		v.B = slices.Grow(slices.Clip(v.B), limit-length)
-		for range limit - length {
-			v.B = append(v.B, ' ')
+		padded := make([]byte, len(v.B)+limit-length)
+		for rest := padded[copy(padded, v.B):]; len(rest) > 0; {
+			rest = rest[copy(rest, spaces):]
 		}
+		v.B = padded
 	}
 	return v, nil
 }
+
+var spaces = bytes.Repeat([]byte{' '}, 256)
 
 // CharOffset returns the length in bytes of the first n characters of text.
 func CharOffset(text []byte, n int64) int {

@@ -72,6 +72,11 @@ func (t Type) Decode(data []byte, binaryFormat bool) (row.Value, error) {
 	if binaryFormat {
 		return t.decodeBinary(data)
 	}
+	if IsInteger(t) {
+		if n, ok := parseDigits(data); ok {
+			return NewInteger(t, n)
+		}
+	}
 	if err := CheckEncoding(data); err != nil {
 		return row.Value{}, err
 	}
@@ -101,6 +106,17 @@ func (t Type) Decode(data []byte, binaryFormat bool) (row.Value, error) {
 		return row.Value{Kind: row.Char, B: data}, nil
 	}
 	return NewText(data), nil
+}
+
+// parseDigits is the fast path for integers: 1 to 18 digits and nothing else.
+func parseDigits(text []byte) (n int64, ok bool) {
+	for _, c := range text {
+		if c-'0' > 9 {
+			return 0, false
+		}
+		n = 10*n + int64(c-'0')
+	}
+	return n, len(text) > 0 && len(text) <= 18
 }
 
 func (t Type) decodeBinary(data []byte) (row.Value, error) {
