@@ -24,6 +24,8 @@ const (
 	frameHeader = 5        // type and length
 	chunkSize   = 64 << 10 // most bytes in one send
 	maxIdle     = 1 << 20  // a larger buffer is released when it is empty
+
+	lingerTimeout = 10 * time.Second
 )
 
 // Request codes that take the place of the protocol version in a first message.
@@ -53,6 +55,10 @@ type Conn struct {
 	consumed int // bytes of in that were returned
 	chunk    []byte
 	out      []byte
+
+	// admit, if set, may refuse a message of more than chunkSize bytes before it is read.
+	admit   func(kind byte, size int) error
+	refused int64 // unread bytes of a message that was too long or not admitted
 
 	timeout  time.Duration
 	deadline time.Duration // of the receive in progress; 0: none
@@ -97,14 +103,47 @@ func (c *Conn) read(prefix int, limit uint32) ([]byte, error) {
 		return nil, errorf(codeProtocol, "invalid message length %d", length)
 	}
 	if length > limit {
+		if limit == MaxMessage { // the peer has authenticated
+			c.refused = int64(prefix) + int64(length)
+		}
 		return nil, errorf(codeLimit, "message of %d bytes exceeds the limit of %d bytes", length, limit)
 	}
 	size := prefix + int(length)
+	if size > chunkSize && c.admit != nil {
+		if err := c.admit(c.in[c.consumed], size); err != nil {
+			c.refused = int64(size)
+			return nil, err
+		}
+	}
 	if err := c.fill(size); err != nil {
 		return nil, err
 	}
 	c.consumed += size
 	return c.in[c.consumed-size : c.consumed : c.consumed], nil
+}
+
+// skipRefused reads and discards the rest of a refused message.
+func (c *Conn) skipRefused() error {
+	rest := c.refused
+	for c.refused = 0; rest > 0; {
+		if err := c.fill(1); err != nil {
+			return err
+		}
+		n := min(rest, int64(len(c.in)-c.consumed))
+		c.consumed, rest = c.consumed+int(n), rest-n
+	}
+	return nil
+}
+
+// Linger flushes, and waits until the peer has sent all of a message that Read found too
+// long, or has paused for lingerTimeout. Call it before Close: most clients read nothing
+// while they send, and would see a reset connection instead of the error.
+func (c *Conn) Linger() {
+	c.Flush()
+	if c.refused > 0 {
+		c.SetTimeout(lingerTimeout)
+		_ = c.skipRefused() // the connection ends either way
+	}
 }
 
 // fill blocks until n unread bytes are buffered.

@@ -14,6 +14,8 @@ import (
 const (
 	// maxRetained limits the parameters and unfetched rows of a session's portals.
 	maxRetained = 256 << 20
+	// maxParamBytes limits the decoded parameters of one Bind, which can be longer than their text.
+	maxParamBytes = 64 << 20
 	// portalOverhead and valueOverhead estimate the memory besides those bytes.
 	portalOverhead, valueOverhead = 1024, 48
 )
@@ -87,12 +89,13 @@ func (s *session) bind(msg *pgproto3.Bind) error {
 		}
 	}
 	size := portalOverhead + len(name) + 2*len(p.formats)
-	for _, param := range msg.Parameters {
-		size += valueOverhead + len(param)
+	for _, param := range p.params {
+		size += valueOverhead + len(param.B)
 	}
 	if err := s.retain(p, size); err != nil {
 		return err
 	}
+	s.sql.Pin(st)
 	if s.portals[name] = p; st.Info.Command == "SELECT" && len(st.Info.Storage) > 0 && !st.Info.Locking {
 		s.unstarted = p
 	}
@@ -138,6 +141,7 @@ func decodeParams(msg *pgproto3.Bind, types []sql.Type) ([]sql.Value, error) {
 		return nil, err
 	}
 	values := make([]sql.Value, len(types))
+	size := 0
 	for i, data := range msg.Parameters {
 		if data == nil {
 			continue
@@ -147,6 +151,9 @@ func decodeParams(msg *pgproto3.Bind, types []sql.Type) ([]sql.Value, error) {
 			located := *sql.AsError(err)
 			located.Where = fmt.Sprintf("parameter $%d", i+1)
 			return nil, &located
+		}
+		if size += len(value.B); size > maxParamBytes {
+			return nil, sqlError(codeLimit, "decoded parameters exceed the limit of %d MiB", maxParamBytes>>20)
 		}
 		value.B = bytes.Clone(value.B) // the next message overwrites the frame
 		values[i] = value
@@ -268,6 +275,9 @@ func (s *session) retain(p *portal, size int) error {
 	if s.retained+size > maxRetained {
 		return sqlError(codeLimit, "open portals exceed the limit of %d MiB; close some, or execute without a row limit", maxRetained>>20)
 	}
+	if err := s.sql.Hold(size); err != nil {
+		return err
+	}
 	p.size += size
 	s.retained += size
 	return nil
@@ -276,6 +286,9 @@ func (s *session) retain(p *portal, size int) error {
 func (s *session) dropPortal(name string) {
 	if p := s.portals[name]; p != nil {
 		s.retained -= p.size
+		s.sql.Release(p.size)
+		s.sql.Unpin(p.statement)
+		p.params, p.rows = nil, nil // s.output may still refer to p
 		delete(s.portals, name)
 	}
 }

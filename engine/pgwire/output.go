@@ -49,6 +49,12 @@ func (o *output) Row(values []sql.Value) error {
 		return sqlError(codeLimit, "result row exceeds the limit of %d MiB", maxRow>>20)
 	}
 	if o.held == nil {
+		if inFlight := 3 * len(row); len(row) > chunkSize { // a slow client keeps its copies in memory
+			if err := o.sql.Hold(inFlight); err != nil {
+				return err
+			}
+			defer o.sql.Release(inFlight)
+		}
 		o.conn.out = buf
 		return o.flushIfFull()
 	}
@@ -81,6 +87,7 @@ func (o *output) Complete(tag string) {
 	}
 	if o.held == nil {
 		o.sendComplete(tag)
+		_ = o.flushIfFull() // a query may have many statements; the next flush reports an error
 	}
 }
 
@@ -92,7 +99,10 @@ func (s *session) sendComplete(tag string) {
 	}
 }
 
-func (o *output) Notice(notice *sql.Error) { o.sendNotice(notice) }
+func (o *output) Notice(notice *sql.Error) {
+	o.sendNotice(notice)
+	_ = o.flushIfFull() // a trigger may raise one for each row; the next flush reports an error
+}
 
 func (s *session) sendNotice(notice *sql.Error) {
 	s.conn.Send((*pgproto3.NoticeResponse)(errorResponse(notice, notice.Severity)))
@@ -135,6 +145,10 @@ func (r *copyReader) next() ([]byte, error) {
 		return nil, io.EOF
 	case *pgproto3.CopyFail:
 		return nil, sqlError(codeCancelled, "COPY from stdin failed: %s", msg.Message)
+	case *refusedMessage:
+		if msg.kind == 'd' && err == nil {
+			return nil, msg.error
+		}
 	case *pgproto3.Flush:
 		return nil, nil
 	case *pgproto3.Sync: // sent before the client knew that this is a COPY

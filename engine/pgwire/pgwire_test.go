@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,7 +34,7 @@ func simulate(t require.TestingT, client func(host.Machine, *Server)) {
 	bootServer := func(m host.Machine) {
 		eng, err := compute.Open(m, new(computetest.Mem).Boot(m), compute.Config{Rows: 1, ValueBytes: 8, Relational: true})
 		require.NoError(t, err)
-		server = Serve(m, Port, &leasedBackend{Engine: eng}, Config{})
+		server = Serve(m, Port, &leasedBackend{Engine: eng}, Config{MemoryLimit: 1 << 20})
 		m.Exit(eng.Wait())
 	}
 	bootClient := func(m host.Machine) {
@@ -147,6 +148,35 @@ func TestStartupAndFraming(t *testing.T) {
 	} {
 		require.Equal(t, c.want, exchange(t, c.input, chunkSize), c.name)
 	}
+}
+
+func TestMessageWithoutMemory(t *testing.T) {
+	long, next := strings.Repeat(" ", 1<<20), &pgproto3.Query{String: "SELECT 1"}
+	startCopy := &pgproto3.Query{String: "CREATE TABLE t (a text); COPY t FROM STDIN"}
+	for want, messages := range map[string][]pgproto3.Message{
+		" 53200ZTDCZ":     {&pgproto3.Query{String: long}, next},
+		" 53200ZZTDCZ":    {&pgproto3.Parse{Query: long}, &pgproto3.Bind{}, &pgproto3.Query{String: long}, &pgproto3.Sync{}, &pgproto3.Sync{}, next},
+		"CG 53200ZTDCZ":   {startCopy, &pgproto3.CopyData{Data: []byte(long)}, &pgproto3.CopyData{Data: []byte(long)}, &pgproto3.CopyDone{}, next},
+		"IZIZIZ":          slices.Repeat([]pgproto3.Message{&pgproto3.Query{String: long[:150_000]}}, 3),
+		" 53200ZT 53200Z": {&pgproto3.Query{String: long}, &pgproto3.Query{String: "SELECT repeat('x', 600000)"}},
+	} {
+		require.Equal(t, "RKZ"+want, exchange(t, append(login(), encode(messages...)...), chunkSize))
+	}
+}
+
+func TestOversizedMessageIsReadBeforeClosing(t *testing.T) {
+	simulate(t, func(m host.Machine, server *Server) {
+		raw, err := m.Dial(m.Lookup("db"), Port)
+		require.NoError(t, err)
+		raw.Send(binary.BigEndian.AppendUint32(append(login(), 'Q'), MaxMessage+4))
+		for range 16 { // a slow client
+			m.Sleep(lingerTimeout / 2)
+			require.Len(t, server.conns, 1)
+			raw.Send(make([]byte, MaxMessage/16))
+		}
+		m.Sleep(time.Second)
+		require.Empty(t, server.conns)
+	})
 }
 
 func TestStartupSettings(t *testing.T) {

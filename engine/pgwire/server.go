@@ -28,6 +28,8 @@ type Config struct {
 	SharedCatalog bool
 	// AsyncCommit makes off the default of synchronous_commit.
 	AsyncCommit bool
+	// MemoryLimit bounds the messages, statements and portals of all sessions, in bytes. 0: 1 GiB.
+	MemoryLimit int
 	// Authenticate, if set, starts the SCRAM-SHA-256 exchange that a user must pass.
 	Authenticate func(user string) Conversation
 	// FillSecret generates cancel keys and UUIDs. The default is the machine's seeded stream.
@@ -71,7 +73,8 @@ type Server struct {
 // Serve accepts PostgreSQL clients from now on. The backend must implement db.Sessions.
 func Serve(m host.Machine, port host.Port, backend db.Backend, cfg Config) *Server {
 	cfg.MaxConnections = cmp.Or(cfg.MaxConnections, MaxConnections)
-	sqlConfig := sql.Config{Connect: sql.Local(backend.(db.Sessions)), SingleNode: !cfg.SharedCatalog, FillRandom: cfg.FillSecret, AsyncCommit: cfg.AsyncCommit}
+	sqlConfig := sql.Config{Connect: sql.Local(backend.(db.Sessions)), SingleNode: !cfg.SharedCatalog, FillRandom: cfg.FillSecret,
+		AsyncCommit: cfg.AsyncCommit, MemoryLimit: cfg.MemoryLimit}
 	if cfg.FillSecret == nil {
 		r := m.Rand("pgwire.secret", 0)
 		cfg.FillSecret = func(key []byte) {
@@ -93,7 +96,7 @@ func (s *Server) accept(c host.Conn) {
 		return
 	}
 	s.lastID++
-	conn := &session{server: s, id: s.lastID, conn: NewConn(s.m, c), portals: map[string]*portal{}}
+	conn := &session{server: s, id: s.lastID, conn: NewConn(s.m, c), decoder: new(Decoder), portals: map[string]*portal{}}
 	s.conns[conn.id] = conn
 	s.m.Go("SQL session "+strconv.Itoa(int(conn.id)), func() {
 		conn.run()

@@ -17,7 +17,7 @@ type session struct {
 	id       uint32
 	secret   [4]byte // of cancel requests
 	conn     *Conn
-	decoder  Decoder
+	decoder  *Decoder
 	sql      *sql.Session // nil during startup
 	observer Observer     // may be nil
 
@@ -25,6 +25,7 @@ type session struct {
 	portals   map[string]*portal
 	unstarted *portal // the last query that was bound, until it has taken its snapshot
 	retained  int     // bytes held by portals
+	received  int     // bytes held for the last message
 	skipping  bool    // an extended query failed, and Sync has not arrived
 }
 
@@ -33,6 +34,10 @@ func (s *session) run() {
 	if s.conn.err == nil && !errors.Is(err, host.ErrClosed) {
 		s.conn.Send(errorResponse(err, "FATAL"))
 		_ = s.flush() // the connection ends either way
+	}
+	if s.sql != nil && s.conn.refused > 0 {
+		s.sql.Abort() // other sessions need not wait for its locks meanwhile
+		s.conn.Linger()
 	}
 	s.conn.Close()
 	if s.sql != nil {
@@ -63,7 +68,14 @@ func (s *session) serve() error {
 }
 
 func (s *session) receive() (pgproto3.FrontendMessage, error) {
+	if s.received > 0 {
+		s.sql.Release(s.received)
+		s.received, s.decoder = 0, new(Decoder) // the old one refers to the message
+	}
 	frame, err := s.conn.Read()
+	if refusal, ok := err.(*refusedMessage); ok {
+		return refusal, s.conn.skipRefused()
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -73,10 +85,29 @@ func (s *session) receive() (pgproto3.FrontendMessage, error) {
 	return s.decoder.Decode(frame)
 }
 
+// refusedMessage stands for a message that was skipped because there was no memory for it.
+type refusedMessage struct {
+	pgproto3.FrontendMessage
+	error
+	kind byte
+}
+
+// endsWithReady reports whether the message is a Query or a FunctionCall.
+func (r *refusedMessage) endsWithReady() bool { return r.kind == 'Q' || r.kind == 'F' }
+
+// admit holds memory for a long message: its buffer, which grows, and its decoded copy.
+func (s *session) admit(kind byte, size int) error {
+	if err := s.sql.Hold(3 * size); err != nil {
+		return &refusedMessage{error: err, kind: kind}
+	}
+	s.received = 3 * size
+	return nil
+}
+
 // handle responds to one message. An error ends the connection.
 func (s *session) handle(msg pgproto3.FrontendMessage) error {
 	s.startBoundQuery(msg)
-	switch msg.(type) {
+	switch msg := msg.(type) {
 	case *pgproto3.Terminate:
 		return host.ErrClosed
 	case *pgproto3.Sync:
@@ -84,6 +115,10 @@ func (s *session) handle(msg pgproto3.FrontendMessage) error {
 		return s.finish(s.sql.Sync())
 	case *pgproto3.Query, *pgproto3.FunctionCall:
 		if s.skipping {
+			s.skip()
+		}
+	case *refusedMessage:
+		if s.skipping && msg.endsWithReady() {
 			s.skip()
 		}
 	}
@@ -97,6 +132,13 @@ func (s *session) handle(msg pgproto3.FrontendMessage) error {
 	case *pgproto3.FunctionCall:
 		s.sql.Abort()
 		return s.finish(errorf(codeNotSupported, "fast-path function calls are not supported"))
+	case *refusedMessage:
+		if msg.endsWithReady() {
+			s.sql.Abort()
+			return s.finish(msg.error)
+		} else if msg.kind != 'd' {
+			err = msg.error
+		}
 	case *pgproto3.Flush:
 		return s.flush()
 	case *pgproto3.Parse:

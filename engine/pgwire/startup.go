@@ -122,6 +122,7 @@ func (s *session) open(params map[string]string) error {
 	if s.sql, err = s.server.engine.NewSession(params["user"], settings); err != nil {
 		return err
 	}
+	s.conn.admit = s.admit
 	if backend, ok := s.server.backend.(Observable); ok {
 		s.observer = backend.Observe(params, s.sql)
 	}

@@ -24,10 +24,14 @@ var errFinished = errors.New("finished")
 
 // simulate runs f on a simulated machine with an empty database.
 func simulate(t testing.TB, f func(m host.Machine, database *compute.Engine)) {
+	simulateWith(t, compute.Config{Relational: true}, f)
+}
+
+func simulateWith(t testing.TB, cfg compute.Config, f func(m host.Machine, database *compute.Engine)) {
 	world, err := sim.New(sim.Config{MaxEvents: 1 << 62,
 		Machines: []sim.Machine{{Name: "m", Zone: "a"}},
 		Hosts: []sim.Host{{Name: "db", Machine: "m", Boot: func(m host.Machine) {
-			database, err := compute.Open(m, new(computetest.Mem).Boot(m), compute.Config{Relational: true})
+			database, err := compute.Open(m, new(computetest.Mem).Boot(m), cfg)
 			require.NoError(t, err)
 			f(m, database)
 			m.Exit(errFinished)

@@ -5,7 +5,7 @@
 // simple query protocol; Prepare, Execute and Sync are the extended one.
 //
 // Reading order, below internal: syntax (guarded parser), types (values and
-// formats), store (calls to package db), catalog, query (planner and executor),
+// formats), memory (limits), store (calls to package db), catalog, query (planner and executor),
 // ddl, psql (catalog queries of clients), session (transactions and settings).
 package sql
 

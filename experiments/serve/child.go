@@ -102,6 +102,8 @@ func (n *node) start() (*oshost.Process, error) {
 	if slices.Contains(env.Endpoints.Proxies, n.name) {
 		runtime.GOMAXPROCS(1) // passing a request between threads costs as much as a cache hit
 	}
+	options.PollClients = len(world.Hosts) == 1
+	tuneRuntime(options.PollClients)
 	if proxies := env.Endpoints.Proxies; len(proxies) == 0 || slices.Contains(proxies, n.name) {
 		listener, err := n.listener()
 		if err != nil {
@@ -138,7 +140,8 @@ func (n *node) listener() (l oshost.RawListener, err error) {
 // wait in the socket's queue for the next writer.
 func (n *node) serveSQL(m host.Machine, backend db.Backend) {
 	cfg := pgwire.Config{MaxConnections: n.MaxConnections, SharedCatalog: n.env.Endpoints.SharedCatalog,
-		AsyncCommit: n.env.Settings.AsyncCommit, FillSecret: func(key []byte) { _, _ = rand.Read(key) }}
+		AsyncCommit: n.env.Settings.AsyncCommit, MemoryLimit: sqlMemoryLimit(n.env.Settings.Compute.Pool.Frames),
+		FillSecret: func(key []byte) { _, _ = rand.Read(key) }}
 	if n.Auth != nil {
 		cfg.Authenticate = n.Auth.begin
 	}

@@ -86,6 +86,7 @@ func pump(src, dst *pgwire.Conn, handle func(pgwire.Frame) error) error {
 func (r *relay) close(reason error) {
 	if fatal, ok := errors.AsType[*pgwire.Error](reason); ok {
 		r.client.Send(fatal.Response("FATAL"))
+		r.client.Linger()
 	}
 	if r.server != nil {
 		r.server.Close()

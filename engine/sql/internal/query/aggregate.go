@@ -26,6 +26,7 @@ type aggregate struct {
 type accumulator struct {
 	value row.Value
 	count int64
+	bytes int // reserved for value
 	seen  map[string]bool
 }
 
@@ -112,11 +113,17 @@ func (a *aggregate) add(x *execution, state *accumulator) {
 	switch state.count++; {
 	case state.count == 1:
 		state.value = v
+		state.value.B = bytes.Clone(v.B) // as in keep
 	case a.sumType != 0:
 		state.value = x.checked(types.Arithmetic(a.sumType, '+', state.value, v))
 	case (a.name == "min" || a.name == "bool_and") && compare(v, state.value) <= 0,
 		(a.name == "max" || a.name == "bool_or") && compare(v, state.value) >= 0:
 		state.value = v
+		state.value.B = bytes.Clone(v.B)
+	}
+	if size := len(state.value.B); size > state.bytes {
+		x.reserve(size - state.bytes)
+		state.bytes = size
 	}
 }
 
@@ -156,9 +163,10 @@ func (x *execution) firstTime(set *map[string]bool, values ...row.Value) bool {
 	}
 	if *set == nil {
 		*set = map[string]bool{}
+		x.reserve(3 * entryOverhead)
 	}
 	(*set)[string(key)] = true
-	return x.reserve(valueOverhead + len(key))
+	return x.reserve(entryOverhead + len(key))
 }
 
 // groupNode emits one row for each group, in the order of first appearance.
@@ -175,15 +183,12 @@ func groupNode(input *node, slots span, keys []*expr, aggregates []*aggregate) *
 			groups = []group{{accumulators: make([]accumulator, len(aggregates))}}
 		}
 		input.run(x, func() bool {
-			key = key[:0]
-			for _, k := range keys {
-				key = appendKey(key, k.eval(x))
-			}
+			key = x.appendKeys(key[:0], keys)
 			at, ok := positions[string(key)]
 			if !ok && len(keys) > 0 {
 				at, positions[string(key)] = len(groups), len(groups)
 				groups = append(groups, group{x.keep(x.values(slots)), make([]accumulator, len(aggregates))})
-				x.reserve(len(key) + 2*valueOverhead*len(aggregates))
+				x.reserve(entryOverhead + len(key) + 2*valueOverhead*len(aggregates))
 			}
 			for i, a := range aggregates {
 				a.add(x, &groups[at].accumulators[i])

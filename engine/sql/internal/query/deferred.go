@@ -23,9 +23,15 @@ func (x *execution) deferCheck(k *foreignKey, key []row.Value, parentRemoved boo
 		x.Fail(pgerr.LimitExceeded, "a transaction can defer at most %d foreign key checks", maxDeferredChecks)
 		return
 	}
+	size := entryOverhead
 	for i := range key {
+		size += valueOverhead + len(key[i].B)
 		key[i].B = slices.Clone(key[i].B) // it may point into the client's message
 	}
+	if !x.Check(x.Memory.Hold(size)) {
+		return
+	}
+	x.deferredBytes += size
 	x.deferred = append(x.deferred, deferredCheck{member{k.child.ID, k.Name}, key, parentRemoved})
 }
 
@@ -33,7 +39,10 @@ func (x *execution) deferCheck(k *foreignKey, key []row.Value, parentRemoved boo
 func (c *Context) HasDeferredChecks() bool { return len(c.deferred) > 0 }
 
 // DiscardDeferredChecks forgets the checks of a transaction that has ended.
-func (c *Context) DiscardDeferredChecks() { c.deferred = nil }
+func (c *Context) DiscardDeferredChecks() {
+	c.Memory.Release(c.deferredBytes)
+	c.deferred, c.deferredBytes = nil, 0
+}
 
 // RunDeferredChecks verifies the deferred foreign keys that the transaction's changes affect.
 func (c *Context) RunDeferredChecks() error {
@@ -54,6 +63,6 @@ func (c *Context) RunDeferredChecks() error {
 			k.requireParent(x, check.key)
 		}
 	}
-	c.deferred = nil
+	c.DiscardDeferredChecks()
 	return x.Err
 }

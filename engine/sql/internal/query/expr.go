@@ -47,6 +47,9 @@ func newExpr(op string, t types.Type, args []*expr, eval func(*execution) row.Va
 		e.volatile = e.volatile || arg.volatile
 		e.size = min(e.size+arg.size, maxExprSize)
 	}
+	if len(args) > 0 && types.Storage(t).Bytes() {
+		e.eval = tracked(eval)
+	}
 	return e
 }
 
@@ -123,7 +126,7 @@ func (x *execution) holds(conditions []*expr) bool {
 }
 
 func (b *binder) expr(wrapped *ast.Node) *expr {
-	if b.Err != nil {
+	if !b.reserve(exprBytes) {
 		return null()
 	}
 	n := syntax.Unwrap(wrapped)
@@ -241,7 +244,9 @@ func (b *binder) coerce(e *expr, to types.Type) *expr {
 		return null()
 	case e.op == opConst && from == types.Unknown:
 		v, err := castValue(b.names.Catalog, e.value, from, to)
-		b.Check(err)
+		if b.Check(err) && types.CategoryOf(to) != types.String { // strings share the literal's bytes
+			b.reserve(len(v.B))
+		}
 		return constant(to, v)
 	case e.op == opParam && from == types.Unknown:
 		if known := b.plan.Params[e.slot]; known != types.Unknown && known != to {

@@ -118,6 +118,9 @@ func (b *binder) derivedSource(schema, name string, alias *ast.Alias, q *relatio
 
 // expandView binds a view's query with the privileges of its owner.
 func (b *binder) expandView(view *catalog.Object, columns []types.Column) *relation {
+	if !b.reserveTree(view.Source) {
+		return &relation{}
+	}
 	statement, err := syntax.ParseOne(view.Source)
 	b.Check(err)
 	outer, outerView, user, text := b.scope, b.view, b.names.User, b.text

@@ -34,6 +34,7 @@ func signature(result types.Type, call implementation, params ...types.Type) []o
 func strict(name string, t types.Type, args []*expr, call implementation) *expr {
 	values := make([]row.Value, len(args)) // an expression never runs inside itself
 	return newExpr(name, t, args, func(x *execution) row.Value {
+		defer clear(values) // or a prepared statement would keep them
 		for i, arg := range args {
 			values[i] = arg.eval(x)
 		}
@@ -72,6 +73,7 @@ func (b *binder) call(n *ast.FuncCall) *expr {
 
 // function calls the overload that matches exactly, or else the first that the arguments convert to.
 func (b *binder) function(name string, args []*expr) *expr {
+	b.reserve(operatorBytes)
 	switch {
 	case name == "mod" && len(args) == 2:
 		return b.arithmetic("%", args[0], args[1])

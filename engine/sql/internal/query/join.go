@@ -107,19 +107,12 @@ func filterNode(input *node, conditions []*expr) *node {
 
 // hashNode reads its input once, and then emits the rows whose keys equal the probes.
 func hashNode(input *node, slots span, keys, probes []*expr) *node {
-	hash := func(x *execution, list []*expr) string {
-		var key []byte
-		for _, e := range list {
-			key = appendKey(key, e.eval(x))
-		}
-		return string(key)
-	}
 	build := func(x *execution) *rowSet {
 		set := &rowSet{buckets: map[string][][]row.Value{}}
 		input.run(x, func() bool {
-			key := hash(x, keys)
+			key := string(x.appendKeys(nil, keys))
 			set.buckets[key] = append(set.buckets[key], x.keep(x.values(slots)))
-			return x.reserve(len(key))
+			return x.reserve(entryOverhead + len(key))
 		})
 		return set
 	}
@@ -128,7 +121,7 @@ func hashNode(input *node, slots span, keys, probes []*expr) *node {
 		label = "Materialize"
 	}
 	return &node{label, []*node{input}, func(x *execution, emit func() bool) bool {
-		return x.replay(x.cache(input, build).buckets[hash(x, probes)], slots, emit)
+		return x.replay(x.cache(input, build).buckets[string(x.appendKeys(nil, probes))], slots, emit)
 	}}
 }
 

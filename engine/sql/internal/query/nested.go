@@ -18,6 +18,7 @@ type nestedPlans struct {
 	steps   map[*syntax.Step]*Plan
 	queries map[string]*Plan
 	writes  map[int64]int64 // rows updated or deleted, by table
+	bytes   int             // held in the session's memory
 }
 
 // member names a constraint or trigger of a table.
@@ -28,7 +29,8 @@ type member struct {
 
 func (c *Context) plans() *nestedPlans {
 	if c.nested.names != c.Names {
-		c.nested = nestedPlans{c.Names, map[member]*foreignKey{}, map[member][]syntax.Step{}, map[*syntax.Step]*Plan{}, map[string]*Plan{}, map[int64]int64{}}
+		c.Memory.Release(c.nested.bytes)
+		c.nested = nestedPlans{c.Names, map[member]*foreignKey{}, map[member][]syntax.Step{}, map[*syntax.Step]*Plan{}, map[string]*Plan{}, map[int64]int64{}, 0}
 	}
 	return &c.nested
 }
@@ -41,7 +43,7 @@ func (x *execution) runNested(p *Plan, inner *execution, sink func([]row.Value) 
 	if !x.step() || !x.Check(x.Guard(p.Tables)) {
 		return 0
 	}
-	defer x.release(x.memory)
+	defer x.release(x.mark())
 	x.depth++
 	count, err := p.run(inner, sink)
 	x.depth--
@@ -60,9 +62,10 @@ func (x *execution) runInternal(text string, paramTypes []types.Type, params []r
 		if !x.Check(err) {
 			return 0
 		}
-		b := x.newBinder()
+		b, mark := x.newBinder(), x.mark()
+		b.reserveTree(text)
 		b.names.User, b.plan.Params = catalog.Superuser, paramTypes
-		if p, err = b.statement(statement); !x.Check(err) {
+		if p, err = b.statement(statement); !x.Check(err) || !x.holdNested(mark) {
 			return 0
 		}
 		x.nested.queries[text] = p

@@ -106,6 +106,9 @@ func (b *binder) comparable(op string, left, right *expr) (*expr, *expr) {
 }
 
 func (b *binder) operator(op string, left, right *expr) *expr {
+	if !b.reserve(operatorBytes) {
+		return null()
+	}
 	if accepts, ok := comparisons[op]; ok {
 		left, right = b.comparable(op, left, right)
 		return infix(op, types.Bool, left, right, func(l, r row.Value) (row.Value, error) {

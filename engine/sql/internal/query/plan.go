@@ -19,6 +19,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/row"
 	"tornpage/engine/sql/internal/catalog"
+	"tornpage/engine/sql/internal/memory"
 	"tornpage/engine/sql/internal/pgerr"
 	"tornpage/engine/sql/internal/store"
 	"tornpage/engine/sql/internal/syntax"
@@ -57,20 +58,20 @@ type Context struct {
 	ReadOnly bool
 	Start    time.Time // of the transaction
 	Rand     host.Rand
+	Memory   memory.Account
 
 	depth  int // of triggers and cascades
-	memory int // bytes that the running statement holds
 	steps  uint
 	nested nestedPlans
 
-	sequences sequenceHistory
-	deferred  []deferredCheck
-	uuidTicks int64 // time in the last UUID of version 7
+	sequences     sequenceHistory
+	deferred      []deferredCheck
+	deferredBytes int
+	uuidTicks     int64 // time in the last UUID of version 7
 }
 
 // Limits of one statement.
 const (
-	maxMemory     = 512 << 20
 	maxValueBytes = 16 << 20
 	maxNesting    = 1000 // triggers and cascades
 	maxRelations  = 1000 // with views expanded
@@ -120,6 +121,9 @@ type execution struct {
 	cached   map[*node]*rowSet // results of uncorrelated subqueries and hashed inputs
 	upserted map[string]bool   // keys that ON CONFLICT DO UPDATE has written
 	events   []event           // waiting for the end of the statement
+	largest  map[*producer]int // see track
+	assigned producer          // of the values that triggers assign
+	lasting  int               // reserved bytes that release must leave
 }
 
 func (x *execution) values(s span) []row.Value { return x.slots[s.from:s.to] }
@@ -146,29 +150,6 @@ func (x *execution) poll() bool {
 		x.Check(x.Interrupted())
 	}
 	return x.Err == nil
-}
-
-// reserve accounts for memory that the statement keeps.
-func (x *execution) reserve(size int) bool {
-	if x.Err != nil {
-		return false
-	}
-	if x.memory += size; x.memory > maxMemory {
-		x.Fail(pgerr.OutOfMemory, "statement needs more than %d MiB of memory", maxMemory>>20)
-	}
-	return x.Err == nil
-}
-
-// valueOverhead is the size of a row.Value on a 64-bit machine.
-const valueOverhead = 40
-
-// keep returns a copy of values, counted against the memory limit.
-func (x *execution) keep(values []row.Value) []row.Value {
-	x.reserve(valueOverhead)
-	for i := range values {
-		x.reserve(valueOverhead + len(values[i].B))
-	}
-	return slices.Clone(values)
 }
 
 // Bind plans a statement. Text is the query that error positions refer to.
@@ -206,7 +187,7 @@ func (b *binder) statement(statement *ast.Node) (*Plan, error) {
 
 // Run executes the plan and returns the number of rows returned or changed.
 func (p *Plan) Run(params []row.Value, sink func([]row.Value) error) (int64, error) {
-	p.ctx.memory = 0
+	defer p.ctx.Memory.ShrinkTo(p.ctx.Memory.Statement())
 	if slices.ContainsFunc(p.Params, types.IsEnum) {
 		params = slices.Clone(params)
 		for i, t := range p.Params {

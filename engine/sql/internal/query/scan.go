@@ -24,9 +24,10 @@ type scan struct {
 	*source
 	accessPath
 	scanOptions
-	conditions []*expr
-	predicates []restriction
-	columns    []int
+	conditions  []*expr
+	predicates  []restriction
+	columns     []int
+	parts, keys producer
 }
 
 func (b *binder) planScan(s *source, conditions []*expr, options scanOptions) *scan {
@@ -80,10 +81,11 @@ func (s *scan) run(x *execution, emit func() bool) bool {
 			base.Where = append(base.Where, db.Predicate{Column: r.column, Op: r.op, Value: v})
 		}
 	}
-	var owners map[string]int // ranges may overlap: the first to find a key emits its rows
+	var owners *keyOwners // ranges may overlap: the first to find a key emits its rows
 	if s.mayRepeat() {
-		owners = map[string]int{}
+		owners = &keyOwners{ranges: map[string]int{}}
 	}
+	largestPart := 0
 	more, count := true, max(1, len(s.ranges))
 	if s.each != nil {
 		count = len(s.each.elements(x))
@@ -97,6 +99,10 @@ func (s *scan) run(x *execution, emit func() bool) bool {
 			continue
 		}
 		x.Check(x.Conn.Scan(st, func(values []row.Value) bool {
+			if size := x.Conn.PartBytes(); size > largestPart {
+				largestPart = size
+				x.track(&s.parts, size)
+			}
 			s.load(x, values)
 			if (owners == nil || s.claimKey(x, owners, i)) && x.holds(s.conditions) {
 				more = emit()
@@ -118,16 +124,23 @@ func (s *scan) load(x *execution, values []row.Value) {
 	copy(slots[len(slots)-1:], values[len(s.columns):]) // the row ID, if any
 }
 
-func (s *scan) claimKey(x *execution, owners map[string]int, claimant int) bool {
+// keyOwners records which range of a scan found each index key first.
+type keyOwners struct {
+	ranges map[string]int
+	bytes  int
+}
+
+func (s *scan) claimKey(x *execution, owners *keyOwners, claimant int) bool {
 	var key []byte
 	for _, c := range s.index.Columns {
 		key = appendKey(key, x.slots[s.slots.from+c.Column])
 	}
-	if owner, ok := owners[string(key)]; ok {
+	if owner, ok := owners.ranges[string(key)]; ok {
 		return owner == claimant
 	}
-	owners[string(key)] = claimant
-	return true
+	owners.ranges[string(key)] = claimant
+	owners.bytes += entryOverhead + len(key)
+	return x.track(&s.keys, owners.bytes)
 }
 
 // setRange makes st read at least the rows of r. It returns false if there can be none.

@@ -50,6 +50,7 @@ func (c *Context) newBinder() *binder {
 }
 
 func (b *binder) allocate(count int) span {
+	b.reserve(count * slotBytes)
 	b.plan.slots += count
 	b.read = append(b.read, make([]bool, count)...)
 	return span{b.plan.slots - count, b.plan.slots}
@@ -99,7 +100,7 @@ func (b *binder) resolve(ref *ast.ColumnRef) (columns []*expr) {
 	for s := b.scope; s != nil && columns == nil; s = s.parent {
 		for _, c := range matching(s.columns, path) {
 			columns = append(columns, b.markRead(c.value))
-			for inner := b.scope; inner != s; inner = inner.parent {
+			for inner := b.scope; inner != s && b.reserve(valueOverhead); inner = inner.parent {
 				inner.outer = append(inner.outer, c.value)
 			}
 		}

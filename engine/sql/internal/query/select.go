@@ -44,7 +44,7 @@ func (b *binder) query(n *ast.SelectStmt, wanted []types.Column) *relation {
 	if n.GetOp() > ast.SetOperation_SETOP_NONE {
 		b.Unsupported("%s", syntax.EnumName(n.Op))
 	}
-	if b.Err != nil {
+	if !b.reserve(queryBytes) {
 		return &relation{}
 	}
 	b.scope = &scope{parent: b.scope}

@@ -25,6 +25,7 @@ type rowSet struct {
 func (x *execution) cache(n *node, compute func(*execution) *rowSet) *rowSet {
 	set := x.cached[n]
 	if set == nil {
+		defer x.makeLasting(x.mark())
 		if set = compute(x); x.cached == nil {
 			x.cached = map[*node]*rowSet{}
 		}
@@ -89,13 +90,10 @@ func (q *relation) collect(add func(*execution, *rowSet) bool) func(*execution) 
 		if len(q.outer) == 0 {
 			return x.cache(q.node, compute)
 		}
-		defer x.release(x.memory)
+		defer x.release(x.mark())
 		return compute(x)
 	}
 }
-
-// release returns to an earlier count of memory, after work whose results are dropped.
-func (x *execution) release(memory int) { x.memory = memory }
 
 func (b *binder) inSubquery(operand *expr, q *relation) *expr {
 	operand, member := b.comparable("=", operand, slotExpr(q.columns[0], q.result.from))

@@ -31,8 +31,12 @@ func (x *execution) fire(w *writer, t catalog.Trigger, c change) bool {
 	id := member{w.table.ID, t.Name}
 	body, ok := x.plans().bodies[id]
 	if !ok {
-		var err error
-		if body, err = syntax.ParseFunction(x.Names.ByID(t.Function).Source); !x.Check(err) {
+		source, mark := x.Names.ByID(t.Function).Source, x.mark()
+		size, err := syntax.TreeBytes(source)
+		if !x.Check(err) || !x.reserve(size) {
+			return false
+		}
+		if body, err = syntax.ParseFunction(source); !x.Check(err) || !x.holdNested(mark) {
 			return false
 		}
 		x.nested.bodies[id] = body
@@ -75,6 +79,7 @@ func (t *triggerCall) block(steps []syntax.Step) (returned string) {
 				t.Fail(pgerr.UndefinedColumn, `record "new" has no field %q`, step.Name)
 			} else {
 				t.variables[column] = t.evaluate(step, t.table.Columns[column].Column)
+				t.trackVariables()
 			}
 		case syntax.If:
 			if t.evaluate(step, types.Column{Type: types.Bool}).N != 0 {
@@ -85,6 +90,15 @@ func (t *triggerCall) block(steps []syntax.Step) (returned string) {
 		}
 	}
 	return returned
+}
+
+// trackVariables accounts for values assigned to NEW, which stay while nested triggers run.
+func (t *triggerCall) trackVariables() {
+	size := 0
+	for i := range t.variables {
+		size += len(t.variables[i].B)
+	}
+	t.track(&t.assigned, size)
 }
 
 func (t *triggerCall) bind(step *syntax.Step) (*Plan, error) {
@@ -110,7 +124,8 @@ func (t *triggerCall) query(step *syntax.Step) ([]row.Value, []types.Column) {
 	p := t.nested.steps[step]
 	if p == nil {
 		var err error
-		if p, err = t.bind(step); !t.Check(err) {
+		mark := t.mark()
+		if p, err = t.bind(step); !t.Check(err) || !t.holdNested(mark) {
 			return nil, nil
 		}
 		t.nested.steps[step] = p

@@ -84,6 +84,9 @@ func (b *binder) newWriter(table *catalog.Object) *writer {
 
 // storedExpr binds an expression from the catalog, which sees only the given columns.
 func (b *binder) storedExpr(source, clause string, columns []types.Column, slots span) *expr {
+	if !b.reserveTree(source) {
+		return null()
+	}
 	n, err := syntax.ParseExpr(source)
 	if !b.Check(err) {
 		return null()
@@ -107,6 +110,7 @@ func (b *binder) defaultValue(c *catalog.Column) *expr {
 	case c.Sequence == "":
 		return constant(c.Type, row.Value{})
 	}
+	b.reserve(queryBytes)
 	sequence := catalog.CountingSequence(c.Sequence, c.Type)
 	e := newExpr("nextval", c.Type, nil, func(x *execution) row.Value {
 		return x.checked(types.Cast(nextValue(x, sequence, nil), types.Int8, c.Type))
@@ -119,6 +123,7 @@ func (b *binder) defaultValue(c *catalog.Column) *expr {
 func (b *binder) assigned(n *ast.Node, c *catalog.Column) *expr {
 	if keyword := n.GetSetToDefault(); keyword != nil {
 		b.Use(keyword)
+		b.reserve(exprBytes)
 		return b.defaultValue(c)
 	}
 	return b.cast(b.expr(n), c.Column, types.Assignment)
@@ -195,6 +200,7 @@ func (w *writer) hasAfterEvents() bool { return len(w.after)+len(w.parents)+len(
 // written records a change and computes RETURNING.
 func (w *writer) written(x *execution, c change) bool {
 	if w.hasAfterEvents() {
+		x.reserve(valueOverhead)
 		x.events = append(x.events, event{change{x.keep(c.old), x.keep(c.next)}, w})
 	}
 	copy(x.values(w.returned), c.next)

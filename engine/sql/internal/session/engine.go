@@ -3,10 +3,12 @@
 package session
 
 import (
+	"cmp"
 	"slices"
 
 	"tornpage/engine/host"
 	"tornpage/engine/sql/internal/catalog"
+	"tornpage/engine/sql/internal/memory"
 	"tornpage/engine/sql/internal/pgerr"
 	"tornpage/engine/sql/internal/store"
 )
@@ -22,6 +24,8 @@ type Config struct {
 	FillRandom func([]byte)
 	// AsyncCommit makes off the default of synchronous_commit.
 	AsyncCommit bool
+	// MemoryLimit bounds the statements, prepared statements and portals of all sessions, in bytes. 0: 1 GiB.
+	MemoryLimit int
 }
 
 // Engine holds what the sessions of one process share. A process has only one: it
@@ -30,6 +34,7 @@ type Engine struct {
 	m        host.Machine
 	cfg      Config
 	sessions uint64
+	memory   memory.Budget
 
 	catalog     *catalog.Catalog // the last one loaded
 	activeDDL   int              // transactions that hold or want the catalog lock
@@ -45,7 +50,8 @@ type Engine struct {
 
 // NewEngine returns the Engine of a process.
 func NewEngine(m host.Machine, cfg Config) *Engine {
-	return &Engine{m: m, cfg: cfg, epoch: 1, sequences: map[string]*sequence{}, tempSchemas: map[string]bool{}}
+	return &Engine{m: m, cfg: cfg, epoch: 1, sequences: map[string]*sequence{}, tempSchemas: map[string]bool{},
+		memory: memory.Budget{Limit: cmp.Or(cfg.MemoryLimit, memory.DefaultLimit)}}
 }
 
 func (e *Engine) connect() (*store.Conn, error) {

@@ -8,15 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sqlc-dev/oliphant/ast"
-
 	"tornpage/engine/host"
 	"tornpage/engine/row"
 	"tornpage/engine/sql/internal/catalog"
 	"tornpage/engine/sql/internal/pgerr"
 	"tornpage/engine/sql/internal/query"
 	"tornpage/engine/sql/internal/store"
-	"tornpage/engine/sql/internal/syntax"
 	"tornpage/engine/sql/internal/types"
 )
 
@@ -70,6 +67,7 @@ func (e *Engine) NewSession(user string, parameters map[string]string) (*Session
 	e.sessions++
 	s := &Session{engine: e, login: user, reported: settings{}, statements: map[string]*Statement{}}
 	s.ctx = query.Context{Session: services{s}, Machine: e.m, Conn: conn, Rand: e.m.Rand("sql.random", e.sessions)}
+	s.ctx.Memory.Budget = &e.memory
 	if err := s.open(user, parameters); err != nil {
 		s.Close()
 		return nil, pgerr.From(err).WithSeverity("FATAL")
@@ -122,6 +120,7 @@ func (s *Session) Close() {
 	if err := s.dropTempTables(); err != nil {
 		s.engine.m.Logf("sql: temporary tables remain until the next connection: %v", err)
 	}
+	s.ctx.Memory.Close()
 	s.ctx.Conn.Close()
 	if s.side != nil {
 		s.side.Close()
@@ -137,7 +136,8 @@ func (s *Session) openSide() (err error) {
 
 // Query runs a simple query of any number of statements, and then Sync.
 func (s *Session) Query(text string, out Output) error {
-	trees, err := parse(text)
+	defer s.ctx.Memory.ShrinkTo(0)
+	trees, err := s.parse(text)
 	if err != nil {
 		return s.fail(err)
 	}
@@ -156,18 +156,6 @@ func (s *Session) Query(text string, out Output) error {
 		out.Complete(tag)
 	}
 	return err
-}
-
-// parse returns one empty statement for an empty query.
-func parse(text string) ([]*ast.RawStmt, error) {
-	trees, err := syntax.Parse(text)
-	if err == nil {
-		err = syntax.CheckNumbers(text)
-	}
-	if len(trees) == 0 {
-		trees = []*ast.RawStmt{{}}
-	}
-	return trees, err
 }
 
 // Execute runs a statement. Outside a transaction block its changes commit at Sync.
@@ -199,6 +187,7 @@ func (s *Session) run(st *Statement, params []row.Value, out Output, onError fun
 		s.observer.Before(st)
 	}
 	s.engine.m.Charge(host.WorkStatement, 1)
+	defer s.ctx.Memory.ShrinkTo(s.ctx.Memory.Statement())
 	s.out, s.guarded = out, s.guarded[:0]
 	if serial := s.serial; s.timeout > 0 {
 		s.engine.m.After(s.timeout, func() { s.stop(serial, pgerr.New(pgerr.QueryCanceled, "canceling statement due to statement timeout")) })

@@ -85,8 +85,12 @@ func (s *Session) setTransaction(modes []*ast.Node, prefix string) error {
 // set changes a setting in the active transaction. A local change ends with it.
 func (s *Session) set(name, value string, local bool) error {
 	p, err := findParameter(name)
+	if err == nil && len(value) > maxSettingBytes {
+		err = pgerr.New(pgerr.LimitExceeded, "the value of %s has %d bytes, the limit is %d", p.name, len(value), maxSettingBytes)
+	}
 	if err == nil {
-		value, err = p.normalize(value)
+		name = p.name // like the copy of the value, this does not keep the query's text in memory
+		value, err = p.normalize(strings.Clone(value))
 	}
 	if err != nil {
 		return err

@@ -33,6 +33,10 @@ type Statement struct {
 	plan     *query.Plan
 	names    catalog.Resolver // for which plan is valid
 	psql     *psql.Query
+
+	held      int // bytes in the session's memory
+	planBytes int // of the largest plan so far
+	pins      int // its name and its portals
 }
 
 func newStatement(raw *ast.RawStmt, text string) *Statement {
@@ -85,6 +89,7 @@ func (s *Session) Prepare(name, text string, params []types.Type) (*Statement, e
 	if name == "" {
 		s.Deallocate("")
 	}
+	defer s.ctx.Memory.ShrinkTo(0)
 	st, err := s.prepare(text, params)
 	switch {
 	case err != nil:
@@ -93,14 +98,20 @@ func (s *Session) Prepare(name, text string, params []types.Type) (*Statement, e
 	case len(s.statements) >= maxStatements && name != "":
 		err = pgerr.New(pgerr.LimitExceeded, "a session can have at most %d prepared statements", maxStatements)
 	default:
-		st.prepared, s.statements[name] = true, st
+		if err = s.ctx.Memory.Grow(statementBytes + len(name) + paramBytes*len(st.Params)); err != nil {
+			break
+		}
+		if err = s.holdStatement(st, 0, 0); err != nil {
+			break
+		}
+		st.prepared, st.pins, s.statements[name] = true, 1, st
 		return st, nil
 	}
 	return nil, s.fail(err)
 }
 
 func (s *Session) prepare(text string, params []types.Type) (*Statement, error) {
-	trees, err := parse(text)
+	trees, err := s.parse(text)
 	if err != nil {
 		return nil, err
 	}
@@ -135,10 +146,16 @@ func (s *Session) Statement(name string) (*Statement, error) {
 }
 
 // Deallocate forgets a prepared statement, if it exists.
-func (s *Session) Deallocate(name string) { delete(s.statements, name) }
+func (s *Session) Deallocate(name string) {
+	if st := s.statements[name]; st != nil {
+		delete(s.statements, name)
+		s.Unpin(st)
+	}
+}
 
 func (s *Session) bind(st *Statement, inferParams bool) (err error) {
 	var plan *query.Plan
+	mark := s.ctx.Memory.Statement()
 	switch n := st.node.(type) {
 	case *ast.CopyStmt:
 		plan, err = s.ctx.BindCopy(n, func(binary bool, columns int) io.Reader { return s.out.CopyIn(binary, columns) })
@@ -153,6 +170,13 @@ func (s *Session) bind(st *Statement, inferParams bool) (err error) {
 	if st.prepared && !slices.Equal(st.Columns, plan.Columns) {
 		return pgerr.New(pgerr.FeatureNotSupported, "cached plan must not change result type")
 	}
+	planBytes := s.ctx.Memory.Statement() - mark
+	if st.pins > 0 {
+		if err := s.holdStatement(st, mark, st.planBytes); err != nil {
+			return err
+		}
+	}
+	st.planBytes = max(st.planBytes, planBytes)
 	st.plan, st.names, st.Params, st.Columns = plan, s.ctx.Names, plan.Params, plan.Columns
 	st.Info.describe(plan)
 	return nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/sqlc-dev/oliphant/ast"
 
@@ -236,7 +237,7 @@ func (s *Session) savepoint(command, name string) error {
 		err := s.ctx.Conn.Run(db.Stmt{Kind: db.Savepoint, Name: strconv.Itoa(len(s.tx.savepoints))})
 		if err == nil {
 			s.savepointCount++
-			s.tx.savepoints = append(s.tx.savepoints, savepoint{s.savepointCount, name, s.tx.revertible, s.current})
+			s.tx.savepoints = append(s.tx.savepoints, savepoint{s.savepointCount, strings.Clone(name), s.tx.revertible, s.current})
 		}
 		return err
 	}

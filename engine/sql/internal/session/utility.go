@@ -65,7 +65,7 @@ func (s *Session) vacuum(n *ast.VacuumStmt) (tag string, err error) {
 
 func (s *Session) deallocate(n *ast.DeallocateStmt) (tag string, err error) {
 	if n.Isall {
-		clear(s.statements)
+		s.deallocateAll()
 		return "DEALLOCATE ALL", nil
 	}
 	_, err = s.Statement(n.Name)
@@ -80,7 +80,7 @@ func (s *Session) discard(n *ast.DiscardStmt) error {
 	if err := s.requireNoBlock("DISCARD ALL"); err != nil {
 		return err
 	}
-	clear(s.statements)
+	s.deallocateAll()
 	s.ctx.ForgetSequences()
 	s.tx.lasting, s.out = s.startup, nil // no notices about the tables
 	return cmp.Or(s.commit(), s.dropTempTables())

@@ -16,6 +16,8 @@ type Conn struct {
 	inBlock bool // Begin has been queued or sent
 	holding bool // the backend keeps a snapshot for the current SQL statement
 	fatal   error
+
+	partBytes int
 }
 
 // NewConn returns a Conn that owns backend.
@@ -172,7 +174,8 @@ func (c *Conn) Scan(st db.Stmt, visit func(values []row.Value) bool) error {
 		}
 		more, width := result.More, result.Columns()
 		st.After = append(st.After[:0], result.Next...)
-		for values := copyRows(result); len(values) > 0; values = values[width:] {
+		var values []row.Value
+		for values, c.partBytes = copyRows(result); len(values) > 0; values = values[width:] {
 			if !visit(values[:width:width]) {
 				return nil
 			}
@@ -183,8 +186,12 @@ func (c *Conn) Scan(st db.Stmt, visit func(values []row.Value) bool) error {
 	}
 }
 
-func copyRows(result *db.Result) []row.Value {
-	values := make([]row.Value, 0, result.Rows()*result.Columns())
+// PartBytes returns the memory of the rows that the latest Scan has read at once.
+func (c *Conn) PartBytes() int { return c.partBytes }
+
+func copyRows(result *db.Result) (values []row.Value, bytes int) {
+	const valueBytes = 40
+	values = make([]row.Value, 0, result.Rows()*result.Columns())
 	for i := range result.Rows() {
 		values = append(values, result.Row(i)...)
 	}
@@ -197,5 +204,5 @@ func copyRows(result *db.Result) []row.Value {
 		n := copy(arena, values[i].B)
 		values[i].B, arena = arena[:n:n], arena[n:]
 	}
-	return values
+	return values, size + valueBytes*len(values)
 }

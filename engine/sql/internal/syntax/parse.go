@@ -28,7 +28,7 @@ const (
 // Parse parses statements separated by semicolons.
 func Parse(text string) ([]*ast.RawStmt, error) {
 	if len(text) > maxQueryBytes {
-		return nil, pgerr.New(pgerr.LimitExceeded, "query has %d bytes, the limit is %d", len(text), maxQueryBytes)
+		return nil, tooLong(text)
 	}
 	if err := types.CheckEncoding([]byte(text)); err != nil {
 		return nil, err
@@ -45,6 +45,28 @@ func Parse(text string) ([]*ast.RawStmt, error) {
 	return tree.Stmts, nil
 }
 
+// TreeBytes estimates the memory of a query's parse tree and literals without parsing
+// it. It fails if the query is too long for Parse.
+func TreeBytes(text string) (int, error) {
+	const tokenBytes, copiesOfText = 320, 4
+	if len(text) > maxQueryBytes {
+		return 0, tooLong(text)
+	}
+	tokens := estimateTokens(text)
+	if tokens > maxTokens {
+		return 0, tooManyTokens()
+	}
+	return tokens*tokenBytes + copiesOfText*len(text), nil
+}
+
+func tooLong(text string) error {
+	return pgerr.New(pgerr.LimitExceeded, "query has %d bytes, the limit is %d", len(text), maxQueryBytes)
+}
+
+func tooManyTokens() error {
+	return pgerr.New(pgerr.LimitExceeded, "query has more than %d tokens", maxTokens).WithHint("Split the statement, or load the rows with COPY.")
+}
+
 func syntaxError(err error) error {
 	e := pgerr.New(pgerr.SyntaxError, "%v", err)
 	if cause, ok := errors.AsType[*parser.Error](err); ok {
@@ -56,7 +78,7 @@ func syntaxError(err error) error {
 // scan returns the tokens of text without comments.
 func scan(text string) ([]*ast.ScanToken, error) {
 	if len(text) > maxTokens && estimateTokens(text) > maxTokens {
-		return nil, pgerr.New(pgerr.LimitExceeded, "query has more than %d tokens", maxTokens).WithHint("Split the statement, or load the rows with COPY.")
+		return nil, tooManyTokens()
 	}
 	result, err := oliphant.Scan(text)
 	if err != nil {

@@ -60,6 +60,7 @@ func Elements(array row.Value) (elements []row.Value) {
 const (
 	elementHeader = 1 + 8 + 4 // Kind, N and the length of B
 	maxElements   = 1 << 20
+	maxArrayBytes = 32 << 20 // a short numeric can expand to hundreds of bytes
 )
 
 // arrayDecoder reads an array from rest and packs its elements for Elements.
@@ -83,8 +84,8 @@ func decodeArray(element Type, data []byte, binaryFormat bool) (row.Value, error
 
 func (d *arrayDecoder) add(field []byte, null bool) {
 	var v row.Value
-	if d.count++; d.count > maxElements {
-		d.Fail(pgerr.LimitExceeded, "an array can have at most %d elements", maxElements)
+	if d.count++; d.count > maxElements || len(d.packed) > maxArrayBytes {
+		d.Fail(pgerr.LimitExceeded, "an array can have at most %d elements and %d MiB", maxElements, maxArrayBytes>>20)
 	} else if !null {
 		var err error
 		v, err = d.element.Decode(field, d.binaryFormat)
