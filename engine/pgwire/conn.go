@@ -25,7 +25,9 @@ const (
 	chunkSize   = 64 << 10 // most bytes in one send
 	maxIdle     = 1 << 20  // a larger buffer is released when it is empty
 
-	lingerTimeout = 10 * time.Second
+	// copiesInTransit is the memory of a long message, as a multiple of its size.
+	copiesInTransit = 3
+	lingerTimeout   = 10 * time.Second
 )
 
 // Request codes that take the place of the protocol version in a first message.
@@ -58,7 +60,8 @@ type Conn struct {
 
 	// admit, if set, may refuse a message of more than chunkSize bytes before it is read.
 	admit   func(kind byte, size int) error
-	refused int64 // unread bytes of a message that was too long or not admitted
+	release func() // if set, returns the memory of the last message to a shared limit
+	refused int64  // unread bytes of a message that was too long or not admitted
 
 	timeout  time.Duration
 	deadline time.Duration // of the receive in progress; 0: none
@@ -72,10 +75,35 @@ func NewConn(m host.Machine, conn host.Conn) *Conn { return &Conn{m: m, conn: co
 // when the peer is silent for d. Zero removes the limit.
 func (c *Conn) SetTimeout(d time.Duration) { c.timeout = d }
 
+// ShareLimit makes long messages count against free, the bytes that several connections
+// have left, until the next read or Close. If too few are left, Read gives an *Error to
+// report to the peer before closing.
+func (c *Conn) ShareLimit(free *int) {
+	c.admit = func(_ byte, size int) error {
+		need := copiesInTransit * size
+		if c.err != nil {
+			return c.err
+		} else if need > *free {
+			return errorf(codeOutOfMemory, "out of memory for a message of %d bytes; retry when other sessions have finished", size)
+		}
+		*free -= need
+		c.release = func() { *free += need }
+		return nil
+	}
+}
+
+func (c *Conn) releaseMessage() {
+	if c.release != nil {
+		c.release()
+		c.release = nil
+	}
+}
+
 // Close closes the connection without flushing it. It never blocks.
 func (c *Conn) Close() { c.abort(host.ErrClosed) }
 
 func (c *Conn) abort(reason error) {
+	c.releaseMessage()
 	c.err = cmp.Or(c.err, reason)
 	c.conn.Close()
 }
@@ -95,6 +123,7 @@ func (c *Conn) Buffered() bool {
 
 // read returns a message whose length field follows prefix bytes.
 func (c *Conn) read(prefix int, limit uint32) ([]byte, error) {
+	c.releaseMessage()
 	if err := c.fill(prefix + 4); err != nil {
 		return nil, err
 	}
@@ -135,8 +164,8 @@ func (c *Conn) skipRefused() error {
 	return nil
 }
 
-// Linger flushes, and waits until the peer has sent all of a message that Read found too
-// long, or has paused for lingerTimeout. Call it before Close: most clients read nothing
+// Linger flushes, and waits until the peer has sent all of a message that Read
+// refused, or has paused for lingerTimeout. Call it before Close: most clients read nothing
 // while they send, and would see a reset connection instead of the error.
 func (c *Conn) Linger() {
 	c.Flush()
@@ -243,7 +272,7 @@ func (c *Conn) sendStartup(msg *pgproto3.StartupMessage) {
 // Write buffers messages that are already encoded.
 func (c *Conn) Write(encoded []byte) { c.out = append(c.out, encoded...) }
 
-// flowControlled is a connection to a peer that may be slow to read, like the raw
+// flowControlled is a connection to a peer that may be slow to read, like the
 // connections of oshost.
 type flowControlled interface {
 	// Drain blocks while much output is queued, and fails if the peer is gone.

@@ -22,6 +22,7 @@ const (
 	codeNoDatabase        = "3D000"
 	codeSyntax            = "42601"
 	codeDuplicatePortal   = "42P03"
+	codeOutOfMemory       = "53200"
 	codeTooManyClients    = "53300"
 	codeLimit             = "54000"
 	codeWrongState        = "55000"

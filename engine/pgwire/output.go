@@ -49,7 +49,7 @@ func (o *output) Row(values []sql.Value) error {
 		return sqlError(codeLimit, "result row exceeds the limit of %d MiB", maxRow>>20)
 	}
 	if o.held == nil {
-		if inFlight := 3 * len(row); len(row) > chunkSize { // a slow client keeps its copies in memory
+		if inFlight := copiesInTransit * len(row); len(row) > chunkSize { // a slow client keeps its copies in memory
 			if err := o.sql.Hold(inFlight); err != nil {
 				return err
 			}

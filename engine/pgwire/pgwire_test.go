@@ -157,11 +157,27 @@ func TestMessageWithoutMemory(t *testing.T) {
 		" 53200ZTDCZ":     {&pgproto3.Query{String: long}, next},
 		" 53200ZZTDCZ":    {&pgproto3.Parse{Query: long}, &pgproto3.Bind{}, &pgproto3.Query{String: long}, &pgproto3.Sync{}, &pgproto3.Sync{}, next},
 		"CG 53200ZTDCZ":   {startCopy, &pgproto3.CopyData{Data: []byte(long)}, &pgproto3.CopyData{Data: []byte(long)}, &pgproto3.CopyDone{}, next},
-		"IZIZIZ":          slices.Repeat([]pgproto3.Message{&pgproto3.Query{String: long[:150_000]}}, 3),
+		"IZIZIZ":          slices.Repeat([]pgproto3.Message{&pgproto3.Query{String: long[:70_000]}}, 3),
 		" 53200ZT 53200Z": {&pgproto3.Query{String: long}, &pgproto3.Query{String: "SELECT repeat('x', 600000)"}},
 	} {
 		require.Equal(t, "RKZ"+want, exchange(t, append(login(), encode(messages...)...), chunkSize))
 	}
+}
+
+func TestShareLimit(t *testing.T) {
+	long := encode(&pgproto3.CopyData{Data: make([]byte, chunkSize)})
+	free := copiesInTransit * len(long)
+	conns := []*Conn{{in: append(slices.Clone(long), encode(&pgproto3.Sync{})...)}, {in: long}}
+	for _, c := range conns {
+		c.ShareLimit(&free)
+	}
+	_, err := conns[0].Read()
+	require.NoError(t, err)
+	_, err = conns[1].Read()
+	require.ErrorContains(t, err, codeOutOfMemory)
+	_, err = conns[0].Read()
+	require.NoError(t, err)
+	require.Equal(t, copiesInTransit*len(long), free)
 }
 
 func TestOversizedMessageIsReadBeforeClosing(t *testing.T) {

@@ -97,10 +97,10 @@ func (r *refusedMessage) endsWithReady() bool { return r.kind == 'Q' || r.kind =
 
 // admit holds memory for a long message: its buffer, which grows, and its decoded copy.
 func (s *session) admit(kind byte, size int) error {
-	if err := s.sql.Hold(3 * size); err != nil {
+	if err := s.sql.Hold(copiesInTransit * size); err != nil {
 		return &refusedMessage{error: err, kind: kind}
 	}
-	s.received = 3 * size
+	s.received = copiesInTransit * size
 	return nil
 }
 

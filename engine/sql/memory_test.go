@@ -43,7 +43,7 @@ func TestMemoryLimit(t *testing.T) {
 	cases := map[string]string{
 		"VALUES":        "insert into u values " + list("(1, 'a')", 5000),
 		"IN":            "select 1 in (" + list("2", 3000) + ")",
-		"literal":       "select length('" + strings.Repeat("x", 1<<20) + "')",
+		"literal":       "select length('" + strings.Repeat("x", 200_000) + "')",
 		"converted":     "select '" + strings.Repeat("x", 50_000) + "' in (" + list("''::bytea", 100) + ")",
 		"views":         "select " + list("(select 1 from wide)", 40),
 		"temporaries":   "select " + strings.Repeat(big+" = (", 8) + "''" + strings.Repeat(")::text", 8),

@@ -103,7 +103,7 @@ func (n *node) start() (*oshost.Process, error) {
 		runtime.GOMAXPROCS(1) // passing a request between threads costs as much as a cache hit
 	}
 	options.PollClients = len(world.Hosts) == 1
-	tuneRuntime(options.PollClients)
+	tuneRuntime(options.PollClients, env.Settings.Compute.Pool.Frames)
 	if proxies := env.Endpoints.Proxies; len(proxies) == 0 || slices.Contains(proxies, n.name) {
 		listener, err := n.listener()
 		if err != nil {

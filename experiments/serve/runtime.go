@@ -11,10 +11,10 @@ import (
 
 // tuneRuntime configures the Go runtime of a node, unless the environment does. It must
 // run before the node allocates its buffer pool.
-func tuneRuntime(singleProcess bool) {
-	available := sysmem.Available()
-	if os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(available / 4 * 3) // collect earlier when memory runs short
+func tuneRuntime(singleProcess bool, poolPages int) {
+	if statements := int64(sqlMemoryLimit(poolPages)); os.Getenv("GOMEMLIMIT") == "" {
+		// Collect while there is still room for the largest allocation of a statement.
+		debug.SetMemoryLimit(int64(poolPages)*page.Size + statements/2*3)
 	}
 	if singleProcess && os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), 4)) // see oshost.Options.PollClients

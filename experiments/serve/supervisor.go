@@ -105,7 +105,8 @@ func (s *supervisor) start(c *child, kind EventKind) error {
 	}
 	p, err := osproc.Start(s.dir.logPath(c.name), func(cmd *exec.Cmd) {
 		cmd.Args = []string{"tornpage: " + s.spec.Design.Name + " " + c.name} // as ps shows it
-		cmd.Env = append(cmd.Env, childEnv+"="+c.name)
+		// Otherwise glibc reserves 64 MiB for each thread, which counts against "ulimit -v".
+		cmd.Env = append(cmd.Env, "MALLOC_ARENA_MAX=1", childEnv+"="+c.name)
 		cmd.ExtraFiles = []*os.File{s.socket, s.dir.lock}
 		cmd.Stdout = notifier(func() { s.post(ready) })
 		cmd.SysProcAttr = ownProcessGroup()

@@ -19,6 +19,7 @@ type conn struct {
 	out     *outbox
 	arrived *credit
 	some    *host.Cond
+	drained *host.Cond
 	queue   [][]byte // arrived and not yet taken
 	err     error    // how it ended
 	onRecv  func(msg []byte, err error)
@@ -27,7 +28,7 @@ type conn struct {
 
 func (n *network) newConn(sock net.Conn, peer host.Addr) *conn {
 	return &conn{n: n, peer: peer, sock: sock, out: newOutbox(), arrived: newCredit(),
-		some: n.p.group.NewCond(host.WaitRecv)}
+		some: n.p.group.NewCond(host.WaitRecv), drained: n.p.group.NewCond(host.WaitClient)}
 }
 
 // dial is Machine.Dial.
@@ -156,6 +157,7 @@ func (c *conn) finish(err error) {
 	if c.err == nil {
 		c.err = err
 		c.some.Broadcast()
+		c.drained.Broadcast()
 		c.deliver()
 	}
 }
@@ -201,8 +203,20 @@ func (c *conn) Send(b []byte) {
 	c.err = c.broken(cause)
 	_ = c.sock.Close() // ends its reader and writer
 	c.some.Broadcast()
+	c.drained.Broadcast()
 	c.n.p.later(c.deliver)
 }
+
+// Drain blocks while much output is queued. It never fails: Recv reports a break.
+func (c *conn) Drain() error {
+	c.n.p.group.Alive()
+	for c.err == nil && c.out.awaitDrain(c.notifyDrained) {
+		c.drained.Wait()
+	}
+	return nil
+}
+
+func (c *conn) notifyDrained() { c.n.p.in.post(c.drained.Broadcast) }
 
 func (c *conn) Recv(b []byte) ([]byte, error) {
 	c.n.p.group.Alive()
@@ -235,6 +249,7 @@ func (c *conn) Close() {
 	}
 	c.err = c.closed("by this side")
 	c.out.close(frameClose)
+	c.drained.Broadcast()
 	c.some.Broadcast()
 	c.n.p.later(c.deliver)
 }

@@ -19,10 +19,12 @@ const (
 
 // outbox is the encoded frames that a socket's writer has still to send.
 type outbox struct {
-	mu      sync.Mutex
-	buf     []byte
-	closing bool
-	wake    chan struct{} // one slot
+	mu        sync.Mutex
+	buf       []byte
+	closing   bool
+	sending   int           // bytes that the writer has taken and not yet written
+	onDrained func()        // called once when at most drainLimit bytes are left
+	wake      chan struct{} // one slot
 }
 
 func newOutbox() *outbox { return &outbox{wake: make(chan struct{}, 1)} }
@@ -67,8 +69,24 @@ func (o *outbox) take(spare []byte) (buf []byte, closing bool) {
 		spare = nil
 	}
 	buf = o.buf
-	o.buf = spare[:0]
+	o.buf, o.sending = spare[:0], len(buf)
+	if o.onDrained != nil && o.sending <= drainLimit {
+		o.onDrained()
+		o.onDrained = nil
+	}
 	return buf, o.closing
+}
+
+// awaitDrain reports whether more than drainLimit bytes are unsent. If so, the writer
+// calls notify when that has changed.
+func (o *outbox) awaitDrain(notify func()) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.buf)+o.sending <= drainLimit {
+		return false
+	}
+	o.onDrained = notify
+	return true
 }
 
 // empty reports whether nothing is queued.

@@ -19,17 +19,15 @@ type rawConn struct {
 	stream   net.Conn         // the socket, or TLS over it
 	tryWrite func([]byte) int // writes without blocking; nil if stream cannot
 	unsent   []byte
-	writing  bool  // a goroutine is writing earlier bytes
-	sendErr  error // why nothing more can be sent
-	drained  *host.Cond
+	writing  bool          // a goroutine is writing earlier bytes
+	sendErr  error         // why nothing more can be sent
 	sent     chan struct{} // closed after the last write
 
 	stopPolling func() // set while the loop reads the socket; see poller
 }
 
 func (n *network) newRawConn(sock, stream net.Conn, peer host.Addr, readAhead []byte) *rawConn {
-	c := &rawConn{conn: n.newConn(sock, peer), stream: stream,
-		drained: n.p.group.NewCond(host.WaitClient), sent: make(chan struct{})}
+	c := &rawConn{conn: n.newConn(sock, peer), stream: stream, sent: make(chan struct{})}
 	c.arrived.limit = maxRawArrived
 	if !n.p.poller.adopt(c) {
 		c.startReader(readAhead)

@@ -17,10 +17,13 @@ import (
 
 const startupTimeout = 30 * time.Second
 
+// maxInTransit limits the memory of the long messages that all sessions relay at a time.
+const maxInTransit = 384 << 20
+
 // Serve accepts PostgreSQL clients. Each gets its own connection to the server, which
 // authenticates it.
 func Serve(m host.Machine, c *cache.Cache, dial lease.Dialer) {
-	open := 0
+	open, free := 0, maxInTransit
 	m.Listen(pgwire.Port, func(conn host.Conn) {
 		if open >= pgwire.MaxConnections {
 			conn.Close()
@@ -29,7 +32,8 @@ func Serve(m host.Machine, c *cache.Cache, dial lease.Dialer) {
 		open++
 		m.Go("proxy requests", func() {
 			r := &relay{m: m, cache: c, session: c.NewSession(), client: pgwire.NewConn(m, conn),
-				statements: map[string]*statement{}, unverified: map[string]bool{}}
+				statements: map[string]*statement{}, unverified: map[string]bool{}, free: &free}
+			r.client.ShareLimit(r.free)
 			r.close(r.run(dial))
 			open--
 		})
@@ -43,6 +47,7 @@ type relay struct {
 	cache          *cache.Cache
 	session        *cache.Session
 	client, server *pgwire.Conn
+	free           *int // what all relays have left of maxInTransit
 
 	request    request
 	statements map[string]*statement // prepared SELECTs, by name
@@ -113,6 +118,7 @@ func (r *relay) start(dial lease.Dialer) error {
 		return &pgwire.Error{Code: "57P03", Message: "the query cache cannot connect to the database: " + err.Error()}
 	}
 	r.server, r.outstanding = pgwire.NewConn(r.m, conn), 1
+	r.server.ShareLimit(r.free)
 	var version uint32
 	if startup, ok := first.(*pgproto3.StartupMessage); ok {
 		version, r.session.User = startup.ProtocolVersion, startup.Parameters["user"]

@@ -17,11 +17,12 @@ const (
 func (s *Session) parse(text string) ([]*ast.RawStmt, error) {
 	size, err := syntax.TreeBytes(text)
 	if err == nil {
-		err = s.ctx.Memory.Grow(size)
+		err = s.ctx.Memory.Grow(size + syntax.ParserBytes(text))
 	}
 	if err != nil {
 		return nil, err
 	}
+	defer s.ctx.Memory.ShrinkTo(s.ctx.Memory.Statement() - syntax.ParserBytes(text))
 	trees, err := syntax.Parse(text)
 	if err == nil {
 		err = syntax.CheckNumbers(text)

@@ -59,6 +59,10 @@ func TreeBytes(text string) (int, error) {
 	return tokens*tokenBytes + copiesOfText*len(text), nil
 }
 
+// ParserBytes returns the memory that Parse needs only while it runs. The parser allocates
+// 40 bytes for every third byte of the text, even within a literal.
+func ParserBytes(text string) int { return 14 * len(text) }
+
 func tooLong(text string) error {
 	return pgerr.New(pgerr.LimitExceeded, "query has %d bytes, the limit is %d", len(text), maxQueryBytes)
 }
