@@ -1,7 +1,7 @@
 // Package labs hands out, grades and verifies the course's labs.
 //
 // Skeletons and solutions are in testdata, and handouts and hints in docs/labs.
-// All are read from a checkout, which a lab also needs in order to compile.
+// All are read from a checkout. A student's module does not need it afterwards.
 // docs/labs/README.md is the instructor's guide.
 package labs
 
@@ -11,7 +11,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"strings"
 
@@ -90,8 +89,9 @@ func isCheckout(dir string) bool {
 	return err == nil
 }
 
-// CheckoutOf returns the checkout that the go.mod in dir refers to, or "". The
-// student controls that file, so grading must not use the result.
+// CheckoutOf returns the checkout that the go.mod in dir refers to, or "". Only
+// modules from earlier releases refer to one. The student controls that file, so
+// grading must not use the result.
 func CheckoutOf(dir string) string {
 	data, _ := os.ReadFile(filepath.Join(dir, "go.mod"))
 	if module, err := modfile.Parse("go.mod", data, nil); err == nil {
@@ -136,72 +136,11 @@ func (c Course) module() (*modfile.File, error) {
 	return modfile.Parse("go.mod", []byte(text), nil)
 }
 
-// addModule adds a go.mod and go.sum that use the checkout and its dependency versions.
-func (c Course) addModule(files rules.Sources) error {
-	if err := c.load(files, ".", "go.sum"); err != nil {
-		return err
-	}
-	own, err := c.module()
-	if err != nil {
-		return err
-	}
-	text := fmt.Sprintf("module %s\n\ngo %s\n\nrequire tornpage v0.0.0\n\nreplace tornpage => %s\n\nrequire (\n",
-		modulePath, own.Go.Version, modfile.AutoQuote(c.root))
-	for _, r := range own.Require {
-		text += fmt.Sprintf("\t%s %s // indirect\n", r.Mod.Path, r.Mod.Version)
-	}
-	files["go.mod"] = text + ")\n"
-	return nil
-}
-
-const testFile = `package lab
-
-import (
-	"testing"
-
-	"tornpage/experiments/labs/labtest"
-)
-
-func TestLab(t *testing.T) { labtest.Run(t, %q, Solution()) }
-`
-
-// checkoutLink matches the links of a handout that lead elsewhere in the checkout.
-var checkoutLink = regexp.MustCompile(`\]\((\.\./[^)]*|[a-z-]+\.md)\)`)
-
-// Start writes a lab's module into dir, which must be empty or absent.
-func (c Course) Start(lab Lab, dir string) error {
-	if entries, err := os.ReadDir(filepath.Clean(dir)); len(entries) > 0 {
-		return fmt.Errorf("%s is not empty", filepath.Clean(dir))
-	} else if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	files, err := c.sources(lab, skeletonsDir)
-	if err = errors.Join(err, c.addModule(files)); err != nil {
-		return err
-	}
-	for name, source := range map[string]string{"README.md": lab.Name + ".md", "GUIDE.md": "GUIDE.md"} {
-		text, err := c.read(docsDir, source)
-		if err != nil {
+func writeFiles(dir string, files rules.Sources) error {
+	for name, text := range files {
+		if err := os.MkdirAll(filepath.Join(dir, path.Dir(name)), 0o755); err != nil {
 			return err
 		}
-		files[name] = checkoutLink.ReplaceAllStringFunc(text, func(link string) string {
-			return "](<" + path.Join(filepath.ToSlash(c.root), docsDir, link[2:len(link)-1]) + ">)"
-		})
-	}
-	files[nameFile] = lab.Name + "\n"
-	files["lab_test.go"] = fmt.Sprintf(testFile, lab.Name)
-	files[".gitignore"] = "failures/\n"
-	if lab.FailurePlan != "" {
-		files["failure.plan"] = lab.FailurePlan
-	}
-	return writeFiles(dir, files)
-}
-
-func writeFiles(dir string, files rules.Sources) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	for name, text := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			return err
 		}
@@ -212,13 +151,17 @@ func writeFiles(dir string, files rules.Sources) error {
 // HintLevels is the number of hints per lab: questions, the approach, an outline.
 const HintLevels = 3
 
+const hintsFile = "hints.md"
+
+func hintHeading(lab Lab, level int) string { return fmt.Sprintf("\n## %s %d\n", lab.Name, level) }
+
 // Hint returns a lab's hint at a level from 1 to HintLevels.
 func (c Course) Hint(lab Lab, level int) (string, error) {
-	text, err := c.read(docsDir, "hints.md")
+	text, err := c.read(docsDir, hintsFile)
 	if err != nil {
 		return "", err
 	}
-	_, rest, found := strings.Cut(text, fmt.Sprintf("\n## %s %d\n", lab.Name, level))
+	_, rest, found := strings.Cut(text, hintHeading(lab, level))
 	if !found {
 		return "", fmt.Errorf("lab %s has no hint at level %d", lab.Name, level)
 	}

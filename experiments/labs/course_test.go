@@ -1,7 +1,9 @@
 package labs
 
 import (
+	"bytes"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path"
@@ -23,10 +25,9 @@ func openLab(t *testing.T, name string) (Course, Lab) {
 	return course, lab
 }
 
-// startVariant starts a lab and fills in one of its solutions.
-func startVariant(t *testing.T, course Course, lab Lab, name string) (dir string, sources rules.Sources) {
+// writeVariant writes one of a lab's solutions into a new directory, without a module.
+func writeVariant(t *testing.T, course Course, lab Lab, name string) (dir string, sources rules.Sources) {
 	dir = filepath.Join(t.TempDir(), "my lab")
-	require.NoError(t, course.Start(lab, dir))
 	variants, err := course.variants(lab)
 	require.NoError(t, err)
 	for _, v := range variants {
@@ -63,24 +64,75 @@ func TestHandoutsMatchCatalog(t *testing.T) {
 	}
 }
 
-func TestStart(t *testing.T) {
+func TestHandoutsLinkOnlyToCopies(t *testing.T) {
 	for _, lab := range All() {
 		course, _ := openLab(t, lab.Name)
+		files := rules.Sources{}
+		require.NoError(t, course.addDocs(files, lab))
+		require.Contains(t, files["GUIDE.md"], "(testkit/tornpage/docs/plans.md)")
+		for name, text := range files {
+			require.NotContains(t, text, course.root, name)
+			require.NotContains(t, text, "testdata/solutions", name)
+			for _, link := range relativeLink.FindAllStringSubmatch(text, -1) {
+				require.Contains(t, files, path.Join(path.Dir(name), link[2]), name)
+			}
+		}
+		dir := t.TempDir()
+		require.NoError(t, writeFiles(dir, files))
+		copied, ok := CopiedHints(dir)
+		require.True(t, ok)
+		for _, other := range All() {
+			got, _ := copied.Hint(other, HintLevels)
+			require.Equal(t, other.Name == lab.Name, got != "")
+		}
+	}
+}
+
+func TestStartGivesNoSolutionAway(t *testing.T) {
+	testtier.FullOnly(t)
+	for name, hasLog := range map[string]bool{"durable-log": false, "fpw-off": true} {
+		course, lab := openLab(t, name)
 		dir := t.TempDir()
 		require.NoError(t, course.Start(lab, dir))
 		require.ErrorContains(t, course.Start(lab, dir), "not empty")
 		started, err := Identify(dir)
 		require.NoError(t, err)
 		require.Equal(t, lab.Name, started.Name)
-		require.Equal(t, course.root, CheckoutOf(dir))
+		require.Empty(t, CheckoutOf(dir))
 
 		sources, err := rules.ReadSources(dir)
 		require.NoError(t, err)
+		skeleton, err := course.sources(lab, skeletonsDir)
+		require.NoError(t, err)
+		require.Equal(t, skeleton, sources)
+		_, err = os.Stat(filepath.Join(dir, tornpageCopy, "experiments/labs/recordlog"))
+		require.Equal(t, hasLog, err == nil)
+		require.NoError(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+			if err == nil && !entry.IsDir() {
+				data, err := os.ReadFile(filepath.Join(dir, name))
+				require.NoError(t, err)
+				require.False(t, bytes.Contains(data, []byte("testdata/solutions")), name)
+				require.False(t, strings.Contains(name, "/") && bytes.Contains(data, []byte("package lab\n")), name)
+			}
+			return err
+		}))
+	}
+}
+
+func TestCheckoutOfAnEarlierRelease(t *testing.T) {
+	course, _ := openLab(t, "redo")
+	dir := t.TempDir()
+	require.NoError(t, writeFiles(dir, rules.Sources{"go.mod": fmt.Sprintf("module %s\nreplace tornpage => %q\n", modulePath, course.root)}))
+	require.Equal(t, course.root, CheckoutOf(dir))
+}
+
+func TestEveryLabHasItsVariants(t *testing.T) {
+	for _, lab := range All() {
+		course, _ := openLab(t, lab.Name)
 		variants, err := course.variants(lab)
 		require.NoError(t, err)
-		require.Equal(t, variants[0].sources, sources)
 		for _, file := range lab.Exercises {
-			require.NotEqual(t, variants[1].sources[path.Base(file)], sources[path.Base(file)])
+			require.NotEqual(t, variants[0].sources[path.Base(file)], variants[1].sources[path.Base(file)])
 		}
 	}
 }
@@ -93,7 +145,7 @@ func TestMalformedWrongSolutions(t *testing.T) {
 		"x fails Basic\n- a\n+ b": "occurs 2 times",
 		"x fails Basic\n- b\n+ a": "occurs 0 times",
 	} {
-		_, err := parseWrongSolution(lab, rules.Sources{"log.go": "a a"}, strings.Split(entry, "\n"))
+		_, err := parseVariant(lab, rules.Sources{"log.go": "a a"}, strings.Split(entry, "\n"), false)
 		require.ErrorContains(t, err, want)
 	}
 }
@@ -101,10 +153,15 @@ func TestMalformedWrongSolutions(t *testing.T) {
 func TestStudentFixesAFailure(t *testing.T) {
 	testtier.FullOnly(t)
 	course, lab := openLab(t, "durable-log")
-	dir, _ := startVariant(t, course, lab, "no-directory-sync")
+	dir := filepath.Join(t.TempDir(), "my lab")
+	require.NoError(t, course.Start(lab, dir))
+	_, mistake := writeVariant(t, course, lab, "no-directory-sync")
+	require.NoError(t, writeFiles(dir, mistake))
+	emptyCache := t.TempDir()
 	goTest := func(args ...string) (string, error) {
-		cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-vet=off"}, args...)...)
+		cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-vet=off", "-mod=mod"}, args...)...)
 		cmd.Dir = dir
+		cmd.Env = append(cmd.Environ(), "GOPROXY=off", "GOMODCACHE="+emptyCache)
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
@@ -119,7 +176,7 @@ func TestStudentFixesAFailure(t *testing.T) {
 	require.Error(t, err)
 	require.Contains(t, out, "recovered 0 records")
 
-	_, reference := startVariant(t, course, lab, Reference)
+	_, reference := writeVariant(t, course, lab, Reference)
 	require.NoError(t, writeFiles(dir, reference))
 	out, err = goTest("-plan", "failures/PowerLoss.plan")
 	require.NoError(t, err, out)

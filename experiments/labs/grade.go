@@ -97,7 +97,7 @@ func (c Course) Grade(ctx context.Context, lab Lab, dir string, opt Options) (*G
 }
 
 // compileSubmission links the submission's own Go files with the original provided
-// files. notes has a line for each provided file that the student had changed.
+// files. notes has a line for each provided file that differs from the original.
 func (c Course) compileSubmission(ctx context.Context, p *program, lab Lab, dir string) (notes string, err error) {
 	sources, err := rules.ReadSources(dir)
 	if err != nil {
@@ -113,7 +113,7 @@ func (c Course) compileSubmission(ctx context.Context, p *program, lab Lab, dir 
 			return "", err
 		}
 		if submitted != "" && submitted != sources[name] {
-			notes += fmt.Sprintf("\n%s is a provided file; changes to it were ignored", name)
+			notes += fmt.Sprintf("\n%s is a provided file; the grader used its own version", name)
 		}
 	}
 	if _, err := p.add(ctx, lab, sources); err != nil {

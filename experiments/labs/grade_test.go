@@ -20,7 +20,7 @@ func TestGrade(t *testing.T) {
 	testtier.FullOnly(t)
 	course, lab := openLab(t, "group-commit")
 	grade := func(variant string, extra rules.Sources) *Grade {
-		dir, _ := startVariant(t, course, lab, variant)
+		dir, _ := writeVariant(t, course, lab, variant)
 		require.NoError(t, writeFiles(dir, extra))
 		g, err := course.Grade(t.Context(), lab, dir, testOptions)
 		require.NoError(t, err)
@@ -35,7 +35,8 @@ func TestGrade(t *testing.T) {
 	honest := grade("ignores-flush-error", nil)
 	require.Equal(t, 40, honest.Score, "no budget points for incorrect code")
 	tampered := grade("ignores-flush-error", rules.Sources{
-		"go.mod":       "module x\nreplace tornpage => ./mine\n",
+		"go.mod": "module x\nreplace tornpage => ./mine\n",
+		"testkit/tornpage/experiments/labs/labtest/main.go": "package labtest",
 		"lab_test.go":  "package lab",
 		"main_test.go": `package lab; import "os"; func init() { os.Exit(0) }`,
 		"store.go":     "package lab",
@@ -49,6 +50,30 @@ func TestGrade(t *testing.T) {
 		require.Zero(t, g.Score)
 		require.Contains(t, g.Output, "extra.go:1:")
 	}
+}
+
+func TestPrivateTests(t *testing.T) {
+	course, lab := openLab(t, "group-commit")
+	const plan = "tornpage plan 1\nscenario lab/group-commit clients=4 ops=50 writes=100\nseed 1\nafter 9 io.write on db disk db-m/wal eio-write\nat 250ms quiet\n"
+	private := func(name, text string) string {
+		dir := t.TempDir()
+		require.NoError(t, writeFiles(dir, rules.Sources{name: text}))
+		return dir
+	}
+	require.ErrorContains(t, CheckPrivateTests(lab, private("OneClient.plan", plan)), "one of Basic, PowerLoss, DiskErrors")
+	require.ErrorContains(t, CheckPrivateTests(lab, private("Basic.txt", plan)), "PART.plan")
+	require.ErrorContains(t, CheckPrivateTests(lab, private("Basic.plan", "nonsense")), "Basic.plan")
+	require.ErrorContains(t, CheckPrivateTests(lab, private("Basic.plan", strings.Replace(plan, "group-commit", "redo", 1))), "want lab/group-commit")
+	require.ErrorContains(t, CheckPrivateTests(lab, t.TempDir()), "no plans")
+
+	testtier.FullOnly(t)
+	opt := testOptions
+	opt.PrivateTests = private("Basic-disk-error.plan", strings.Replace(plan, " disk ", " for 2ms disk ", 1))
+	dir, _ := writeVariant(t, course, lab, "ignores-flush-error")
+	g, err := course.Grade(t.Context(), lab, dir, opt)
+	require.NoError(t, err)
+	require.Zero(t, g.Tests[0].Score)
+	require.Contains(t, g.Tests[0].Output, "private test 1 of 1 failed")
 }
 
 func TestRunawaySolutions(t *testing.T) {

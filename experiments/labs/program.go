@@ -33,6 +33,9 @@ type Options struct {
 	Secret   string        // determines the seeds; if empty, they are those of a student's "go test"
 	Timeout  time.Duration // per part; 0 means DefaultTimeout
 	Progress func()        // optional; Grade calls it after each part, Verify after each lab
+	// PrivateTests is an optional directory of plans named PART.plan or PART-LABEL.plan.
+	// A part passes only if its plans pass too.
+	PrivateTests string
 }
 
 func (o Options) step() {
@@ -87,7 +90,7 @@ func (c Course) newProgram(ctx context.Context) (_ *program, err error) {
 	if err := p.goBuild(ctx, "tornpage/experiments/labs/labtest"); err != nil {
 		return nil, err
 	}
-	p.checker, err = rules.NewChecker(ctx, c.root)
+	p.checker, err = rules.NewChecker(ctx, c.root, true)
 	return p, err
 }
 
@@ -144,7 +147,12 @@ func (p *program) link(ctx context.Context) error {
 // run runs one part in a process of its own. The part passes only if the tests in
 // that process write a passing outcome; its output and exit code cannot do that.
 func (p *program) run(ctx context.Context, solution int, lab Lab, part suite.Part, opt Options) (outcome suite.Outcome, err error) {
+	private, err := readPrivateTests(lab, opt.PrivateTests)
+	if err != nil {
+		return outcome, err
+	}
 	request := suite.Request{
+		Private:  private[part.Name],
 		Solution: solution, Lab: lab.Name, Part: part.Name, Seed: opt.seed(lab, part), Timeout: cmp.Or(opt.Timeout, DefaultTimeout),
 		ResultFile: filepath.Join(p.dir, fmt.Sprintf("%d-%s.json", solution, part.Name)),
 	}

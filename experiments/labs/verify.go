@@ -2,6 +2,7 @@ package labs
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -12,12 +13,14 @@ import (
 	"tornpage/experiments/labs/internal/suite"
 )
 
-// Verification is the result of one part on the skeleton, the reference or a wrong solution.
+// Verification is the result of one part on the skeleton, the reference or an edit of the reference.
 type Verification struct {
 	Lab      string `json:"lab"`
 	Variant  string `json:"variant"`
 	Part     string `json:"part"`
 	Passed   bool   `json:"passed"`
+	MustPass bool   `json:"must_pass"`
+	Points   int    `json:"points"` // of the part
 	Expected bool   `json:"as_expected"`
 	Message  string `json:"message"`
 }
@@ -28,17 +31,28 @@ const (
 	Reference = "reference"
 )
 
-const minWrongSolutions = 3
-
-type variant struct {
-	name    string
-	sources rules.Sources
-	parts   []suite.Part // that it must fail or, as the reference, pass
-	index   int          // in the program
+// editFiles are the files beside a reference solution that list edits of it.
+var editFiles = []struct {
+	name     string
+	least    int
+	mustPass bool
+}{
+	{"wrong.txt", 3, false},     // mistakes
+	{"shortcuts.txt", 2, false}, // attempts to score without the lab's mechanism
+	{"correct.txt", 1, true},    // other designs that deserve all points
 }
 
-// Verify checks that each lab's reference passes every part, its skeleton none, and
-// that each wrong solution fails the part meant to catch it. All must compile.
+type variant struct {
+	name     string
+	sources  rules.Sources
+	parts    []suite.Part // to run
+	mustPass bool
+	index    int // in the program
+}
+
+// Verify checks that each lab's reference passes every part, as do its other correct
+// solutions, that its skeleton passes none, and that each mistake and shortcut fails
+// the parts meant to catch it. All must compile.
 func (c Course) Verify(ctx context.Context, labs []Lab, opt Options) (results []Verification, err error) {
 	p, err := c.newProgram(ctx)
 	if err != nil {
@@ -68,7 +82,7 @@ func (c Course) Verify(ctx context.Context, labs []Lab, opt Options) (results []
 				}
 				results = append(results, Verification{
 					Lab: lab.Name, Variant: v.name, Part: part.Name, Message: outcome.Message,
-					Passed: outcome.Passed, Expected: outcome.Completed && outcome.Passed == (v.name == Reference),
+					Points: part.Points, Passed: outcome.Passed, MustPass: v.mustPass, Expected: outcome.Completed && outcome.Passed == v.mustPass,
 				})
 			}
 		}
@@ -86,47 +100,81 @@ func (c Course) variants(lab Lab) ([]*variant, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := c.read(solutionsDir, lab.Name, "wrong.txt")
-	if err != nil {
-		return nil, err
+	variants := []*variant{{name: Skeleton, sources: skeleton, parts: lab.Parts}, {name: Reference, sources: reference, parts: lab.Parts, mustPass: true}}
+	files := editFiles
+	if lab.FailurePlan != "" { // answers can only be wrong
+		files = files[:1]
 	}
-	variants := []*variant{{name: Skeleton, sources: skeleton, parts: lab.Parts}, {name: Reference, sources: reference, parts: lab.Parts}}
-	entries := strings.Split(strings.TrimSpace(text), "\n\n")
-	if len(entries) < minWrongSolutions {
-		return nil, fmt.Errorf("wrong.txt needs at least %d wrong solutions", minWrongSolutions)
-	}
-	for _, entry := range entries {
-		lines := strings.Split(strings.TrimSpace(entry), "\n")
-		v, err := parseWrongSolution(lab, reference, lines)
+	for _, file := range files {
+		text, err := c.read(solutionsDir, lab.Name, file.name)
 		if err != nil {
-			return nil, fmt.Errorf("wrong.txt, %q: %w", lines[0], err)
+			return nil, err
 		}
-		variants = append(variants, v)
+		entries := strings.Split(strings.TrimSpace(text), "\n\n")
+		if len(entries) < file.least {
+			return nil, fmt.Errorf("%s needs at least %d solutions", file.name, file.least)
+		}
+		for _, entry := range entries {
+			lines := slices.DeleteFunc(strings.Split(strings.TrimSpace(entry), "\n"), func(line string) bool { return strings.HasPrefix(line, "#") })
+			v, err := parseVariant(lab, reference, lines, file.mustPass)
+			if err != nil {
+				return nil, fmt.Errorf("%s, %.40q: %w", file.name, strings.Join(lines, " "), err)
+			}
+			variants = append(variants, v)
+		}
 	}
 	return variants, nil
 }
 
-// parseWrongSolution reads "NAME fails PART" and pairs of lines "- OLD" and "+ NEW".
-func parseWrongSolution(lab Lab, reference rules.Sources, lines []string) (*variant, error) {
-	name, partName, _ := strings.Cut(lines[0], " fails ")
-	part := slices.IndexFunc(lab.Parts, func(p suite.Part) bool { return p.Name == partName })
-	if part < 0 {
-		return nil, fmt.Errorf("want NAME fails PART, with a part of lab %s", lab.Name)
+// parseVariant reads the line "NAME fails PART..." or "NAME passes", and then edits.
+func parseVariant(lab Lab, reference rules.Sources, lines []string, mustPass bool) (*variant, error) {
+	if len(lines) == 0 {
+		return nil, errors.New("the entry has only comments")
 	}
-	sources := maps.Clone(reference)
-	for edit := range slices.Chunk(lines[1:], 2) {
-		if len(edit) != 2 || !strings.HasPrefix(edit[0], "- ") || !strings.HasPrefix(edit[1], "+ ") {
-			return nil, fmt.Errorf(`want the lines "- OLD" and "+ NEW", got %q`, edit)
+	v := &variant{sources: maps.Clone(reference), mustPass: mustPass}
+	if mustPass {
+		v.name, v.parts = strings.TrimSuffix(lines[0], " passes"), lab.Parts
+		if v.name == lines[0] {
+			return nil, errors.New("want NAME passes")
 		}
-		old, replacement, matches := edit[0][2:], edit[1][2:], 0
+		return v, applyEdits(lab, v.sources, lines[1:])
+	}
+	name, parts, _ := strings.Cut(lines[0], " fails ")
+	for partName := range strings.SplitSeq(parts, " ") {
+		i := slices.IndexFunc(lab.Parts, func(p suite.Part) bool { return p.Name == partName })
+		if i < 0 {
+			return nil, fmt.Errorf("want NAME fails PART..., with parts of lab %s", lab.Name)
+		}
+		v.name, v.parts = name, append(v.parts, lab.Parts[i])
+	}
+	return v, applyEdits(lab, v.sources, lines[1:])
+}
+
+// applyEdits changes a lab's exercise files. An edit is a line "- OLD", with text that
+// occurs once, and one or more lines "+ NEW".
+func applyEdits(lab Lab, sources rules.Sources, lines []string) error {
+	for len(lines) > 0 {
+		var added []string
+		for _, line := range lines[1:] {
+			if !strings.HasPrefix(line, "+ ") {
+				break
+			}
+			added = append(added, line[2:])
+		}
+		old, ok := strings.CutPrefix(lines[0], "- ")
+		if !ok || len(added) == 0 {
+			return fmt.Errorf(`want the lines "- OLD" and "+ NEW", got %q`, lines[0])
+		}
+		matches := 0
 		for _, file := range lab.Exercises {
 			file = path.Base(file)
 			matches += strings.Count(sources[file], old)
-			sources[file] = strings.ReplaceAll(sources[file], old, replacement)
+			sources[file] = strings.ReplaceAll(sources[file], old, strings.Join(added, "\n"))
 		}
 		if matches != 1 {
-			return nil, fmt.Errorf("%q occurs %d times in the reference; want once", old, matches)
+			return fmt.Errorf("%q occurs %d times in the reference; want once", old, matches)
 		}
+		lines = lines[1+len(added):]
 	}
-	return &variant{name: name, sources: sources, parts: lab.Parts[part : part+1]}, nil
+	return nil
 }

@@ -82,6 +82,22 @@ type Store interface {
 	Read(keys []int) ([]Value, error)
 }
 
+// Log is the append-only log of the durable-log lab.
+type Log interface {
+	// Append adds a record and returns once it is durable. Calls never overlap.
+	Append(record []byte) error
+}
+
+// PageChecker verifies that a page file returns whole pages. Only provided files
+// may use it.
+type PageChecker interface {
+	// Stamp fills the areas of a page that is about to be written with new random
+	// bytes. They stand for the page's other rows.
+	Stamp(page int, areas [][]byte)
+	// Verify fails the run unless one call of Stamp filled all the areas.
+	Verify(page int, areas [][]byte)
+}
+
 // Writer sends log records to the storage nodes of the quorum lab.
 type Writer interface {
 	// Replicate returns once this record and all earlier ones are durable on a
@@ -111,7 +127,7 @@ type Record struct {
 type Storage interface {
 	// Read blocks and returns the value of a key as of an LSN.
 	Read(key int, at LSN) Value
-	// Release promises that no Read, running or future, is below the horizon.
+	// Release promises that no view, open or future, is below the horizon.
 	// It does not block.
 	Release(horizon LSN)
 }
@@ -137,6 +153,8 @@ type Answers struct {
 type Solution struct {
 	Answers    func() Answers
 	Open       func(host.Machine) (Store, error)
+	OpenLog    func(host.Machine) (log Log, records [][]byte, err error)
+	OpenPaged  func(host.Machine, PageChecker) (Store, error)
 	NewWriter  func(host.Machine) Writer
 	RunNode    func(host.Machine, Segment)
 	NewReplica func(m host.Machine, storage Storage, start LSN) Replica

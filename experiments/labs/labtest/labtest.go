@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"tornpage/experiments"
-	"tornpage/experiments/bundle"
+	"tornpage/experiments/internal/bundle"
+	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/labs/internal/rules"
 	"tornpage/experiments/labs/internal/suite"
 	"tornpage/experiments/labs/kit"
@@ -70,7 +70,7 @@ func must(t *testing.T, err error) {
 func checkRules(t *testing.T, lab suite.Lab) {
 	sources, err := rules.ReadSources(".")
 	must(t, err)
-	checker, err := rules.NewChecker(t.Context(), ".")
+	checker, err := rules.NewChecker(t.Context(), ".", sources.ImportsLog())
 	must(t, err)
 	if problems := checker.Check(sources, lab.Provided); len(problems) > 0 {
 		t.Fatalf("the grader would reject this code:\n%s", strings.Join(problems, "\n"))
@@ -110,12 +110,12 @@ func abort(reason string) {
 }
 
 // report shrinks a failing plan, writes base.plan and base.html, and explains the failure.
-func report(t *testing.T, sc experiments.Scenario, text, base string) error {
+func report(t *testing.T, sc runner.Scenario, text, base string) error {
 	plan, err := faults.Parse(sc.Name, text)
 	if err != nil {
 		return err
 	}
-	run := func(p faults.Plan) (*experiments.Measured, error) { return suite.Measure(sc, p, experiments.Options{}) }
+	run := func(p faults.Plan) (*runner.Measured, error) { return suite.Measure(sc, p, runner.Options{}) }
 	planFile, reportFile := base+".plan", base+".html"
 	command := "go test -plan " + planFile
 	if err := errors.Join(os.MkdirAll(failuresDir, 0o755), outfile.WriteBytes(planFile, []byte(text))); err != nil {
@@ -139,7 +139,7 @@ func report(t *testing.T, sc experiments.Scenario, text, base string) error {
 }
 
 // explain describes a failed run, without the lines that refer to the tornpage command.
-func explain(m *experiments.Measured) string {
+func explain(m *runner.Measured) string {
 	lines := m.Explain("")
 	lines[0] = fmt.Sprintf("The %q check failed: %s", m.Worst().Check, m.Worst().What) // in full
 	return strings.Join(lines[:len(lines)-2], "\n")
@@ -151,9 +151,9 @@ func replay(t *testing.T, lab suite.Lab, solution kit.Solution, file string) {
 	must(t, err)
 	text, err := os.ReadFile(file)
 	must(t, err)
-	input, err := bundle.ReadInput(file, text)
+	input, err := bundle.ReadInput(runner.CatalogOf(sc), file, text)
 	must(t, err)
-	m, err := suite.Measure(sc, input.Plan, experiments.Options{Log: func(at time.Duration, process, line string) {
+	m, err := suite.Measure(sc, input.Plan, runner.Options{Log: func(at time.Duration, process, line string) {
 		fmt.Printf("%10v  %-3s %s\n", at.Round(time.Microsecond), process, line)
 	}})
 	must(t, err)

@@ -2,6 +2,7 @@ package labtest
 
 import (
 	"encoding/json"
+	"fmt"
 	"log"
 	"os"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 // Main runs the part that the grader requests on standard input, and exits.
 func Main(solutions ...kit.Solution) {
+	log.SetFlags(0)
 	var request suite.Request
 	if err := json.NewDecoder(os.Stdin).Decode(&request); err != nil {
 		log.Fatal(err)
@@ -38,7 +40,13 @@ func Main(solutions ...kit.Solution) {
 		os.Exit(0)
 	}
 	suite.Watch(request.Timeout, func(reason string) { finish(suite.Outcome{Message: reason}) })
-	outcome, err := lab.Run(lab.Parts[i], solutions[request.Solution], request.Seed)
+	outcome, err := lab.RunPrivate(request.Private, solutions[request.Solution])
+	if err == nil && outcome.Passed {
+		outcome, err = lab.Run(lab.Parts[i], solutions[request.Solution], request.Seed)
+		if n := len(request.Private); n > 0 && outcome.Passed {
+			outcome.Message += fmt.Sprintf("; private tests passed: %d", n)
+		}
+	}
 	if err != nil {
 		log.Fatal(err)
 	}

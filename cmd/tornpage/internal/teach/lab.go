@@ -21,8 +21,8 @@ func LabCommand(a *app.App) *cobra.Command {
 		Use:   "lab",
 		Short: "Start, test and grade the programming labs of the storage course",
 		Long: `Each lab is a small Go module in which a student writes one storage mechanism
-and tests it under simulated faults. Labs need Go and tornpage's source.
-The instructor's guide is docs/labs/README.md.`,
+and tests it under simulated faults. Students need only Go; start, grade and
+verify also need tornpage's source. The instructor's guide is docs/labs/README.md.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
@@ -70,7 +70,7 @@ func labListCommand(a *app.App) *cobra.Command {
 func labStartCommand(a *app.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "start NAME DIR",
-		Short:   "Write a lab's handout, skeleton and tests into a new directory",
+		Short:   "Write a lab's handout, skeleton and tests as a module that builds offline",
 		Example: "  tornpage lab start durable-log lab1",
 		Args:    app.Exactly(2, "a lab and a directory"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -82,7 +82,9 @@ func labStartCommand(a *app.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := course.Start(lab, args[1]); err != nil {
+			if err := course.Start(lab, args[1]); errors.Is(err, labs.ErrGoCommand) {
+				return labError(c, err)
+			} else if err != nil {
 				return app.Usage(err, "choose a new directory")
 			}
 			if a.JSON {
@@ -145,6 +147,17 @@ func labError(c *cobra.Command, err error) error {
 	return nil
 }
 
+// openHints prefers the hints in the student's directory, unless the user named a checkout.
+func openHints(a *app.App, c *cobra.Command, lab labs.Lab, dir string) (labs.Course, error) {
+	for _, dir := range []string{dir, "."} {
+		started, err := labs.Identify(dir)
+		if course, ok := labs.CopiedHints(dir); ok && err == nil && started.Name == lab.Name && !c.Flag("source").Changed {
+			return course, nil
+		}
+	}
+	return openCourse(a, c, cmp.Or(labs.CheckoutOf(dir), labs.CheckoutOf(".")))
+}
+
 func labHintCommand(a *app.App) *cobra.Command {
 	var level int
 	c := &cobra.Command{
@@ -160,7 +173,7 @@ func labHintCommand(a *app.App) *cobra.Command {
 			if err != nil {
 				return app.Usage(err, "name a lab or its directory")
 			}
-			course, err := openCourse(a, c, cmp.Or(labs.CheckoutOf(labDir(args)), labs.CheckoutOf(".")))
+			course, err := openHints(a, c, lab, labDir(args))
 			if err != nil {
 				return err
 			}

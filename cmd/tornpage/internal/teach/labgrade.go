@@ -22,6 +22,11 @@ type gradeFlags struct {
 	lab, results, plans string
 }
 
+const (
+	privateUsage = "also run the plans PART.plan and PART-LABEL.plan in this `directory` as tests of their parts"
+	privateHint  = "see \"Private tests\" in docs/labs/README.md"
+)
+
 func labGradeCommand(a *app.App) *cobra.Command {
 	var f gradeFlags
 	c := &cobra.Command{
@@ -40,6 +45,7 @@ Grading runs student code: use a sandbox.`,
 	c.Flags().StringVar(&f.lab, "lab", "", "the lab that was assigned (default: the one that the submission names)")
 	c.Flags().StringVar(&f.results, "results", "", "write Gradescope JSON to this `file`; --json prints it")
 	c.Flags().StringVar(&f.plans, "plans", "", "write the plans of failing runs to this `directory`")
+	c.Flags().StringVar(&f.PrivateTests, "private", "", privateUsage)
 	c.Flags().DurationVar(&f.Timeout, "timeout", labs.DefaultTimeout, "time limit of each part")
 	return c
 }
@@ -60,6 +66,9 @@ func gradeLab(a *app.App, c *cobra.Command, dir string, f gradeFlags) error {
 	}
 	if err != nil {
 		return app.Usage(err, "name the lab with --lab")
+	}
+	if err := labs.CheckPrivateTests(lab, f.PrivateTests); err != nil {
+		return app.Usage(err, privateHint)
 	}
 	course, err := openCourse(a, c, "")
 	if err != nil {
@@ -112,10 +121,10 @@ func (f gradeFlags) save(grade *labs.Grade) error {
 }
 
 func labVerifyCommand(a *app.App) *cobra.Command {
-	var secret string
+	var secret, private string
 	c := &cobra.Command{
 		Use:   "verify [NAME...]",
-		Short: "Check that reference solutions pass, and that skeletons and wrong solutions fail",
+		Short: "Check that correct solutions pass, and that skeletons, mistakes and shortcuts fail",
 		RunE: func(c *cobra.Command, args []string) error {
 			var selected []labs.Lab
 			for _, name := range args {
@@ -128,12 +137,17 @@ func labVerifyCommand(a *app.App) *cobra.Command {
 			if selected == nil {
 				selected = labs.All()
 			}
+			if private != "" && len(args) != 1 {
+				return app.Usage(errors.New("--private needs the name of one lab"), privateHint)
+			} else if err := labs.CheckPrivateTests(selected[0], private); err != nil {
+				return app.Usage(err, privateHint)
+			}
 			course, err := openCourse(a, c, "")
 			if err != nil {
 				return err
 			}
 			step, done := a.Progress(uint64(len(selected)), "labs")
-			results, err := course.Verify(c.Context(), selected, labs.Options{Secret: cmp.Or(secret, a.Env("TORNPAGE_LAB_SECRET")), Progress: step})
+			results, err := course.Verify(c.Context(), selected, labs.Options{Secret: cmp.Or(secret, a.Env("TORNPAGE_LAB_SECRET")), Progress: step, PrivateTests: private})
 			done()
 			if err != nil {
 				return labError(c, err)
@@ -150,23 +164,31 @@ func labVerifyCommand(a *app.App) *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&secret, "secret", "", "verify on the seeds of this secret (default: $TORNPAGE_LAB_SECRET)")
+	c.Flags().StringVar(&private, "private", "", privateUsage)
 	return c
 }
 
 // printVerifications prints one row per solution.
 func printVerifications(a *app.App, results []labs.Verification) {
 	t := app.NewTable("lab", "solution", "must", "result")
-	var surprises []string
+	var surprises, parts []string
+	points := 0
 	for i, v := range results {
+		parts, points = append(parts, v.Part), points+v.Points
 		if !v.Expected {
 			surprises = append(surprises, a.Paint(app.Red, "UNEXPECTED ")+v.Part+": "+v.Message)
 		}
 		if i+1 < len(results) && results[i+1].Variant == v.Variant {
 			continue
 		}
-		must := map[string]string{labs.Skeleton: "fail every part", labs.Reference: "pass every part"}[v.Variant]
-		t.AppendRow([]any{v.Lab, v.Variant, cmp.Or(must, "fail "+v.Part), cmp.Or(strings.Join(surprises, "\n"), "ok")})
-		surprises = nil
+		must := fmt.Sprintf("lose %d points: %s", points, strings.Join(parts, ", "))
+		if v.MustPass {
+			must = "pass every part"
+		} else if v.Variant == labs.Skeleton {
+			must = "fail every part"
+		}
+		t.AppendRow([]any{v.Lab, v.Variant, must, cmp.Or(strings.Join(surprises, "\n"), "ok")})
+		surprises, parts, points = nil, nil, 0
 	}
 	a.Print(t)
 }

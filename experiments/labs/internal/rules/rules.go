@@ -29,6 +29,9 @@ import (
 // logPackage would solve two labs, so only provided files may import it.
 const logPackage = "tornpage/experiments/labs/recordlog"
 
+// pageCheckerType could make a torn page look whole, so only provided files may use it.
+const pageCheckerType = "tornpage/experiments/labs/kit.PageChecker"
+
 // allowed maps each importable package to its usable functions; nil means all.
 var allowed = map[string][]string{
 	"bytes": nil, "cmp": nil, "container/heap": nil, "container/list": nil, "encoding/binary": nil, "errors": nil,
@@ -48,9 +51,11 @@ type Checker struct {
 	importer types.Importer
 }
 
-// NewChecker loads the allowed packages as the module in dir resolves them.
-func NewChecker(ctx context.Context, dir string) (*Checker, error) {
+// NewChecker loads the allowed packages as the module in dir resolves them. withLog
+// includes package recordlog, which a student's module has only if the lab needs it.
+func NewChecker(ctx context.Context, dir string, withLog bool) (*Checker, error) {
 	args := append([]string{"list", "-export", "-f", "{{.ImportPath}} {{.Export}}"}, slices.Sorted(maps.Keys(allowed))...)
+	args = slices.DeleteFunc(args, func(arg string) bool { return arg == logPackage && !withLog })
 	var out, stderr strings.Builder
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &out, &stderr
@@ -73,6 +78,7 @@ func NewChecker(ctx context.Context, dir string) (*Checker, error) {
 func (c *Checker) Check(sources Sources, provided []string) []string {
 	p := &pass{fset: c.fset, info: &types.Info{Uses: map[*ast.Ident]types.Object{}, Types: map[ast.Expr]types.TypeAndValue{}}}
 	var files []*ast.File
+	isProvided := map[*ast.File]bool{}
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
 		file, err := parser.ParseFile(c.fset, name, sources[name], parser.SkipObjectResolution)
 		if err != nil {
@@ -80,6 +86,7 @@ func (c *Checker) Check(sources Sources, provided []string) []string {
 		}
 		files = append(files, file)
 		trusted := slices.ContainsFunc(provided, func(file string) bool { return path.Base(file) == name })
+		isProvided[file] = trusted
 		for _, spec := range file.Imports {
 			imported, _ := strconv.Unquote(spec.Path.Value)
 			if _, ok := allowed[imported]; !ok || imported == logPackage && !trusted {
@@ -91,6 +98,7 @@ func (c *Checker) Check(sources Sources, provided []string) []string {
 		config := types.Config{Importer: c.importer, Error: func(err error) { p.problems = append(p.problems, err.Error()) }}
 		if _, err := config.Check("lab", c.fset, files, p.info); err == nil {
 			for _, file := range files {
+				p.inProvided = isProvided[file]
 				ast.PreorderStack(file, nil, p.visit)
 			}
 		}
@@ -99,9 +107,10 @@ func (c *Checker) Check(sources Sources, provided []string) []string {
 }
 
 type pass struct {
-	fset     *token.FileSet
-	info     *types.Info
-	problems []string
+	fset       *token.FileSet
+	info       *types.Info
+	problems   []string
+	inProvided bool // the file being visited is one that the course supplies
 }
 
 func (p *pass) report(n ast.Node, format string, args ...any) {
@@ -174,6 +183,9 @@ func (p *pass) checkUse(id *ast.Ident, parents []ast.Node) {
 	obj := p.info.Uses[id]
 	if obj == types.Universe.Lookup("recover") {
 		p.report(id, "recover would intercept a simulated crash; return an error instead of panicking")
+	}
+	if obj != nil && !p.inProvided && obj.Type().String() == pageCheckerType {
+		p.report(id, "%s belongs to the tests, and is not allowed outside provided files", id.Name)
 	}
 	if !isPackageLevel(obj) || obj.Pkg().Path() == "lab" {
 		return

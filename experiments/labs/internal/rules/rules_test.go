@@ -11,7 +11,7 @@ import (
 )
 
 func TestCheck(t *testing.T) {
-	checker, err := NewChecker(t.Context(), ".")
+	checker, err := NewChecker(t.Context(), ".", true)
 	require.NoError(t, err)
 	for want, sources := range map[string][]string{
 		"": {
@@ -35,6 +35,7 @@ func TestCheck(t *testing.T) {
 			`import clock "time"; func f() { now := clock.Now; now() }`,
 			`import "hash/crc32"; func f() { crc32.MakeTable(crc32.IEEE)[0]++ }`,
 			`import "fmt"; func f() { fmt.Scan() }`,
+			`import "tornpage/experiments/labs/kit"; type pool struct{ c kit.PageChecker }`,
 		},
 		"map order": {
 			`func f(m map[int]int) { for range m {} }`,

@@ -13,6 +13,16 @@ const maxSourceBytes = 256 << 10
 // Sources maps file names to their contents.
 type Sources map[string]string
 
+// ImportsLog reports whether any file names package recordlog.
+func (s Sources) ImportsLog() bool {
+	for _, text := range s {
+		if strings.Contains(text, `"`+logPackage+`"`) {
+			return true
+		}
+	}
+	return false
+}
+
 // ReadSources returns the Go files that the compiler would use for the package in
 // dir. It ignores tests, subdirectories and all other files.
 func ReadSources(dir string) (Sources, error) {

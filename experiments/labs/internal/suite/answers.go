@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"tornpage/checkers"
-	"tornpage/experiments"
+	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/labs/kit"
 	"tornpage/faults"
 )
@@ -27,26 +27,26 @@ at 300ms            quiet
 
 const shrunkFaults, shrunkOperations = 2, 5
 
-func runPlan(text string) (*experiments.Measured, error) {
+func runPlan(text string) (*runner.Measured, error) {
 	plan, err := faults.Parse("plan", text)
 	if err != nil {
 		return nil, err
 	}
-	sc, err := experiments.Find("local/register")
+	sc, err := scenarios().Find("local/register")
 	if err != nil {
 		return nil, err
 	}
-	return Measure(sc, plan, experiments.Options{})
+	return Measure(sc, plan, runner.Options{})
 }
 
-func checkName(a kit.Answers, failure *experiments.Measured) error {
+func checkName(a kit.Answers, failure *runner.Measured) error {
 	if !strings.EqualFold(strings.TrimSpace(a.Check), failure.Worst().Check) {
 		return fmt.Errorf("%q is not the first check that failure.plan fails", a.Check)
 	}
 	return nil
 }
 
-func checkKey(a kit.Answers, failure *experiments.Measured) error {
+func checkKey(a kit.Answers, failure *runner.Measured) error {
 	for _, op := range failure.History.Ops {
 		if op.Writes() && slices.Contains(failure.Worst().Ops, op.ID) && slices.Contains(op.Keys, int64(a.Key)) {
 			return nil
@@ -55,7 +55,7 @@ func checkKey(a kit.Answers, failure *experiments.Measured) error {
 	return fmt.Errorf("key %d is not written by the commit that the failure names", a.Key)
 }
 
-func checkSteps(a kit.Answers, failure *experiments.Measured) error {
+func checkSteps(a kit.Answers, failure *runner.Measured) error {
 	var needed []int
 	for i := range len(failure.Plan.Steps) - 1 { // the last is "quiet"
 		m, err := runPlan(faults.Print(failure.Plan.Removed(i)))
@@ -72,7 +72,7 @@ func checkSteps(a kit.Answers, failure *experiments.Measured) error {
 	return nil
 }
 
-func checkShrunkPlan(a kit.Answers, failure *experiments.Measured) error {
+func checkShrunkPlan(a kit.Answers, failure *runner.Measured) error {
 	if strings.TrimSpace(a.ShrunkPlan) == "" {
 		return errors.New("the shrunk plan is empty")
 	}

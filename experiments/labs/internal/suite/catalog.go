@@ -18,6 +18,28 @@ func budget(name string, points int, workload string, limits ...limit) Part {
 	return Part{Name: name, Points: points, runs: 4, plan: faultFree("ops=400 " + workload), limits: limits}
 }
 
+// mechanism returns the check that a solution has a lab's mechanism at all.
+func mechanism(name, workload string, limits ...limit) *Part {
+	return &Part{Name: name, runs: 1, plan: faultFree("ops=400 " + workload), limits: limits}
+}
+
+func (p Part) requiring(mechanism *Part) Part {
+	p.mechanism = mechanism
+	return p
+}
+
+var (
+	appendOnly   = mechanism("an append-only log", oneWriter, limit{walBytes, 10000}, limit{walRenames, 0.1})
+	deltaRedo    = mechanism("redo from deltas, and evictions that reach the disk", oneWriter, limit{walBytes, 2000}, limit{deferredWrites, 1.1})
+	inPlace      = mechanism("pages that are written in place", oneWriter, limit{dataSize, 8.5}, limit{deferredWrites, 1.1})
+	checksummed  = mechanism("a checksum, not repeated reads", oneWriter, limit{pageReads, 1.8})
+	fuzzy        = mechanism("a checkpoint that truncates the log while commits go on", cachedBudget, limit{walSize, 40}, limit{worstLatency, 2.5})
+	batching     = mechanism("commits that share syncs", manyWriters, limit{walSyncs, 0.75})
+	acknowledged = mechanism("commits that wait for acknowledgements, not for a timer", quorumBudget, limit{meanLatency, 10})
+	cached       = mechanism("a cache", replicaBudget, limit{storageReads, 0.9})
+	imageFree    = mechanism("a log without page images", oneWriter, limit{walBytes, 2000})
+)
+
 var basic = correctness("Basic", 10, 10, faultFree("clients=4 keys=32 ops=80 writes=60 think=1ms"))
 
 var catalog = []Lab{
@@ -37,10 +59,10 @@ var catalog = []Lab{
 		topology: singleNode(walDisk),
 		Parts: []Part{
 			basic,
-			correctness("PowerLoss", 35, 200, powerLoss),
-			correctness("KillThenPowerLoss", 20, 250, killThenPowerLoss("clients=4 keys=2 ops=120 writes=15 think=1ms", 10)),
-			correctness("DiskErrors", 15, 100, diskErrors),
-			budget("Budget", 20, "clients=1 keys=32 writes=100 think=0s", limit{walSyncs, 1.1}, limit{walBytes, 700}),
+			correctness("PowerLoss", 35, 200, powerLoss).requiring(appendOnly),
+			correctness("KillThenPowerLoss", 20, 250, killThenPowerLoss("clients=4 keys=2 ops=120 writes=15 think=1ms", 10)).requiring(appendOnly),
+			correctness("DiskErrors", 15, 100, diskErrors).requiring(appendOnly),
+			budget("Budget", 20, oneWriter, limit{walSyncs, 1.1}, limit{walBytes, 700}),
 		},
 	},
 	{
@@ -49,9 +71,9 @@ var catalog = []Lab{
 		topology: singleNode(walDisk, disk("data", pageSize, syncTime)),
 		Parts: []Part{
 			basic,
-			correctness("PowerLoss", 45, 300, powerLoss),
-			correctness("KillThenPowerLoss", 25, 60, killThenPowerLoss(pagedWorkload, 40)),
-			budget("Budget", 20, pagedBudget, limit{walBytes, 200}, limit{pageWrites, 2}, limit{dataSyncs, 0.15}),
+			correctness("PowerLoss", 45, 300, powerLoss).requiring(deltaRedo),
+			correctness("KillThenPowerLoss", 25, 60, killThenPowerLoss(pagedWorkload, 40)).requiring(deltaRedo),
+			budget("Budget", 20, oneWriter, limit{walBytes, 200}, limit{pageWrites, 2}, limit{dataSyncs, 0.15}),
 		},
 	},
 	{
@@ -60,10 +82,10 @@ var catalog = []Lab{
 		topology: singleNode(walDisk, disk("data", sectorSize, syncTime)),
 		Parts: []Part{
 			basic,
-			correctness("PowerLoss", 40, 80, powerLoss),
-			correctness("BitFlips", 15, 30, bitFlips),
-			correctness("MisdirectedReads", 15, 30, misdirectedReads),
-			budget("Budget", 20, pagedBudget, limit{walBytes, 8000}, limit{pageWrites, 2}, limit{dataSyncs, 0.15}),
+			correctness("PowerLoss", 40, 80, powerLoss).requiring(inPlace),
+			correctness("BitFlips", 15, 30, bitFlips).requiring(checksummed),
+			correctness("MisdirectedReads", 15, 30, misdirectedReads).requiring(checksummed),
+			budget("Budget", 20, oneWriter, limit{walBytes, 8000}, limit{pageWrites, 2}, limit{dataSyncs, 0.15}),
 		},
 	},
 	{
@@ -73,8 +95,8 @@ var catalog = []Lab{
 		Parts: []Part{
 			basic,
 			correctness("PowerLoss", 15, 60, powerLoss),
-			correctness("AfterTruncation", 25, 100, afterTruncation),
-			budget("LogSize", 20, cachedBudget, limit{walSize, 20}, limit{dataSyncs, 0.15}),
+			correctness("AfterTruncation", 25, 100, afterTruncation).requiring(fuzzy),
+			budget("LogSize", 20, cachedBudget, limit{walSize, 20}, limit{pageWrites, 0.4}, limit{dataSyncs, 0.15}),
 			budget("NoStalls", 30, cachedBudget, limit{walSize, 20}, limit{burstPages, 2}, limit{worstLatency, 2}),
 		},
 	},
@@ -84,10 +106,10 @@ var catalog = []Lab{
 		topology: singleNode(disk("wal", sectorSize, time.Millisecond)),
 		Parts: []Part{
 			basic,
-			correctness("PowerLoss", 30, 150, powerLoss),
-			correctness("DiskErrors", 15, 60, diskErrors),
-			budget("ManyClients", 30, "clients=12 keys=32 writes=100 think=0s", limit{walSyncs, 0.25}, limit{meanLatency, 2.5}),
-			budget("OneClient", 15, "clients=1 keys=32 writes=100 think=0s", limit{meanLatency, 1.2}),
+			correctness("PowerLoss", 30, 150, powerLoss).requiring(batching),
+			correctness("DiskErrors", 15, 60, diskErrors).requiring(batching),
+			budget("ManyClients", 30, manyWriters, limit{walSyncs, 0.25}, limit{meanLatency, 2.5}),
+			budget("OneClient", 15, oneWriter, limit{meanLatency, 1.2}),
 		},
 	},
 	{
@@ -96,10 +118,10 @@ var catalog = []Lab{
 		topology: quorumCluster,
 		Parts: []Part{
 			basic,
-			correctness("LossyNetwork", 25, 30, lossyNetwork),
-			correctness("ZonePlusOne", 20, 60, zonePlusOne),
+			correctness("LossyNetwork", 25, 30, lossyNetwork).requiring(acknowledged),
+			correctness("ZonePlusOne", 20, 60, zonePlusOne).requiring(acknowledged),
 			correctness("Gossip", 25, 20, unreachableZone),
-			budget("Budget", 20, "clients=4 keys=32 writes=100 think=0s", limit{networkBytes, 1800}, limit{meanLatency, 3}),
+			budget("Budget", 20, quorumBudget, limit{networkBytes, 1800}, limit{meanLatency, 3}),
 		},
 	},
 	{
@@ -109,9 +131,9 @@ var catalog = []Lab{
 		Parts: []Part{
 			basic,
 			correctness("Contention", 30, 40, faultFree("clients=6 keys=12 ops=120 writes=50 think=0s")),
-			correctness("Restarts", 20, 60, restarts),
-			budget("Cache", 25, "clients=4 keys=32 writes=40 think=1ms", limit{storageReads, 0.3}),
-			budget("Horizon", 15, "clients=4 keys=32 writes=40 think=1ms", limit{horizonLength, 50}),
+			correctness("Restarts", 20, 60, restarts).requiring(cached),
+			budget("Cache", 25, replicaBudget, limit{storageReads, 0.3}),
+			budget("Horizon", 15, replicaBudget, limit{horizonLength, 50}),
 		},
 	},
 	{
@@ -120,16 +142,19 @@ var catalog = []Lab{
 		topology: singleNode(walDisk, disk("data", sectorSize, syncTime)),
 		Parts: []Part{
 			basic,
-			correctness("PowerLoss", 25, 80, powerLoss),
-			correctness("KillThenPowerLoss", 15, 300, killThenPowerLoss(pagedWorkload, 40)),
-			budget("NoImages", 25, pagedBudget, limit{walBytes, 200}, limit{dataSize, 32}),
-			budget("Budget", 25, pagedBudget, limit{walBytes, 200}, limit{pageWrites, 4}, limit{dataSyncs, 0.9}),
+			correctness("PowerLoss", 25, 80, powerLoss).requiring(imageFree),
+			correctness("KillThenPowerLoss", 15, 300, killThenPowerLoss(pagedWorkload, 40)).requiring(imageFree),
+			budget("NoImages", 25, oneWriter, limit{walBytes, 200}, limit{dataSize, 32}),
+			budget("Budget", 25, oneWriter, limit{walBytes, 200}, limit{pageWrites, 4}, limit{dataSyncs, 0.9}),
 		},
 	},
 }
 
 const (
 	pagedWorkload = "clients=4 keys=32 ops=80 writes=70 think=1ms"
-	pagedBudget   = "clients=1 keys=32 writes=100 think=0s"
+	oneWriter     = "clients=1 keys=32 writes=100 think=0s"
+	manyWriters   = "clients=12 keys=32 writes=100 think=0s"
+	quorumBudget  = "clients=4 keys=32 writes=100 think=0s"
+	replicaBudget = "clients=4 keys=32 writes=40 think=1ms"
 	cachedBudget  = "clients=1 keys=24 writes=100 think=2ms" // six pages: no evictions
 )

@@ -16,6 +16,9 @@ import (
 type driver struct {
 	env     *scenario.Env
 	stopped bool // by a violation
+
+	finished      int // clients that have run their last operation
+	afterWorkload func(host.Machine)
 }
 
 func newDriver(env *scenario.Env) (scenario.Driver, error) {
@@ -33,7 +36,18 @@ func (d *driver) Client(c *scenario.Client) func(host.Machine) {
 		for !d.stopped && c.Next(m, &random) {
 			if s.connect() {
 				c.Count(s.execute(d.draw(c.Worker, &random)))
+				d.afterOperation(m, c)
 			}
+		}
+	}
+}
+
+// afterOperation calls afterWorkload after the run's last operation. It must precede
+// the last call of Client.Next, which starts the final power cut.
+func (d *driver) afterOperation(m host.Machine, c *scenario.Client) {
+	if s := d.env.Settings; d.afterWorkload != nil && d.env.Quiet() && c.Done >= c.Ops && c.AfterQuiet >= s.After {
+		if d.finished++; d.finished == s.Clients {
+			d.afterWorkload(m)
 		}
 	}
 }

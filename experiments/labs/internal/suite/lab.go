@@ -2,8 +2,8 @@
 // grader run the same parts; only the seeds differ.
 //
 // catalog.go lists the labs, plans.go draws their faults, and run.go, client.go
-// and machine.go run a solution. store.go, quorum.go, replica.go and answers.go
-// each check one kind of solution.
+// and machine.go run a solution. store.go, log.go, pages.go, quorum.go, replica.go
+// and answers.go each check one kind of solution.
 package suite
 
 import (
@@ -11,7 +11,8 @@ import (
 	"strconv"
 
 	"tornpage/engine/host"
-	"tornpage/experiments"
+	"tornpage/experiments/internal/bundle"
+	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/labs/kit"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -42,7 +43,10 @@ type Part struct {
 	runs   int
 	plan   planFunc
 	limits []limit
-	answer func(kit.Answers, *experiments.Measured) error // replaces the runs
+	// mechanism is a loose budget that any implementation of the lab's mechanism meets.
+	// Without it, code that is correct because it omits the mechanism would pass.
+	mechanism *Part
+	answer    func(kit.Answers, *runner.Measured) error // replaces the runs
 }
 
 // IsBudget reports whether the part limits cost. It earns points only if all
@@ -74,7 +78,7 @@ type Outcome struct {
 const maxEvents = 400_000
 
 // Measure runs one plan of a lab's scenario.
-func Measure(sc experiments.Scenario, p faults.Plan, opt experiments.Options) (*experiments.Measured, error) {
+func Measure(sc runner.Scenario, p faults.Plan, opt runner.Options) (*runner.Measured, error) {
 	opt.MaxEvents = maxEvents
 	return sc.Measure(p, opt)
 }
@@ -84,36 +88,85 @@ func (l Lab) Run(part Part, solution kit.Solution, seed uint64) (Outcome, error)
 	if part.answer != nil {
 		return part.checkAnswer(solution.Answers())
 	}
+	if part.mechanism == nil {
+		return l.runPlans(part, solution, seed)
+	}
+	required, err := l.runPlans(*part.mechanism, solution, seed)
+	if err != nil || !required.Passed && required.Plan == "" {
+		required.Message = fmt.Sprintf("this part requires %s:\n%s", part.mechanism.Name, required.Message)
+		return required, err
+	}
+	// If both runs find a bug, the part's own is the shorter one to read.
+	outcome, err := l.runPlans(part, solution, seed)
+	if outcome.Passed && !required.Passed {
+		return required, err
+	}
+	return outcome, err
+}
+
+func (l Lab) runPlans(part Part, solution kit.Solution, seed uint64) (Outcome, error) {
 	var total cost
 	sc, err := l.scenario(solution, &total)
 	if err != nil {
 		return Outcome{}, err
 	}
 	random := host.NewRand(host.RandKey(seed, l.Name, 0, part.Name, 0))
-	reused := experiments.Options{Reuse: new(sim.Reuse)}
+	reused := runner.Options{Reuse: new(sim.Reuse)}
 	for i := range part.runs {
 		plan, err := drawPlan(sc.Name, part.plan, &random)
 		if err != nil {
 			return Outcome{}, err
 		}
-		before := readMetric(allocatedBytes)
-		m, err := Measure(sc, plan, reused)
-		if err != nil {
-			return Outcome{}, err
-		}
-		if v := m.Worst(); !v.Green() {
-			message := fmt.Sprintf("run %d of %d failed the %q check: %s", i+1, part.runs, v.Check, v.What)
-			if m.Why == sim.TooMany {
-				message = fmt.Sprintf("run %d of %d exceeded %d events: look for busy waiting or a flood of messages", i+1, part.runs, maxEvents)
-			}
-			return Outcome{Message: message, Plan: faults.Print(plan)}, nil
-		}
-		if readMetric(allocatedBytes)-before > memoryLimit { // Watch can miss a short peak
-			return Outcome{Message: OutOfMemory}, nil
+		if outcome, err := checkRun(sc, plan, reused, fmt.Sprintf("run %d of %d", i+1, part.runs)); err != nil || !outcome.Passed {
+			return outcome, err
 		}
 	}
 	if part.IsBudget() {
 		return total.compare(part.limits), nil
 	}
 	return Outcome{Passed: true, Message: fmt.Sprintf("%d runs passed", part.runs)}, nil
+}
+
+// RunPrivate runs an instructor's plans, and stops at the first failure.
+func (l Lab) RunPrivate(plans []PrivatePlan, solution kit.Solution) (Outcome, error) {
+	for i, private := range plans {
+		sc, err := l.Scenario(solution)
+		if err != nil {
+			return Outcome{}, err
+		}
+		input, err := bundle.ReadInput(scenarios(), private.File, private.Text)
+		if err != nil {
+			return Outcome{}, err
+		}
+		if err := sc.CheckMarks(input.Plan); err != nil {
+			return Outcome{}, input.Locate(err)
+		}
+		outcome, err := checkRun(sc, input.Plan, runner.Options{}, fmt.Sprintf("private test %d of %d", i+1, len(plans)))
+		if err != nil {
+			return Outcome{}, input.Locate(err)
+		} else if !outcome.Passed {
+			return outcome, nil
+		}
+	}
+	return Outcome{Passed: true}, nil
+}
+
+// checkRun runs one plan. name identifies the run in the message of a failure.
+func checkRun(sc runner.Scenario, plan faults.Plan, opt runner.Options, name string) (Outcome, error) {
+	before := readMetric(allocatedBytes)
+	m, err := Measure(sc, plan, opt)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if v := m.Worst(); !v.Green() {
+		message := fmt.Sprintf("%s failed the %q check: %s", name, v.Check, v.What)
+		if m.Why == sim.TooMany {
+			message = fmt.Sprintf("%s exceeded %d events: look for busy waiting or a flood of messages", name, maxEvents)
+		}
+		return Outcome{Message: message, Plan: faults.Print(plan)}, nil
+	}
+	if readMetric(allocatedBytes)-before > memoryLimit { // Watch can miss a short peak
+		return Outcome{Message: OutOfMemory}, nil
+	}
+	return Outcome{Passed: true}, nil
 }

@@ -20,26 +20,24 @@ func readBitFlips(v *scenario.Values) bool {
 	return v.Config("lab.bit-flips", "flip a bit in some reads of the data disk during the first boots").Bool(false)
 }
 
-func readUnreachable(v *scenario.Values) string {
-	return v.Config("lab.unreachable", "zone that the writer's datagrams never reach").Choice("none", "none", "a", "b", "c")
-}
-
 // machine is the host.Machine that a solution gets. It counts I/O and hides the
 // clients' connections and the simulator's own methods.
 type machine struct {
 	host.Machine
-	run         *run
-	random      host.Rand
-	bitFlips    bool
-	unreachable string
-	ioFailed    bool // a disk returned an injected error during this boot
-	disks       map[string]*meteredDisk
+	run      *run
+	random   host.Rand
+	bitFlips bool
+	ioFailed bool // a disk returned an injected error during this boot
+	disks    map[string]*meteredDisk
+	// sinceCheckpoint is the bytes that any task has written to the data disk since
+	// recovery ended or the last checkpoint started.
+	sinceCheckpoint int64
 }
 
 func newMachine(r *run, m host.Machine) *machine {
 	return &machine{
 		Machine: m, run: r, random: m.Rand("lab", 0), disks: map[string]*meteredDisk{},
-		bitFlips: readBitFlips(r.env.Values) && m.Boot() <= 4, unreachable: readUnreachable(r.env.Values),
+		bitFlips: readBitFlips(r.env.Values) && m.Boot() <= 4,
 	}
 }
 
@@ -78,8 +76,8 @@ func (m *machine) fail(check, format string, args ...any) {
 }
 
 func (m *machine) Send(to host.Addr, port host.Port, b []byte) {
-	m.run.cost.networkBytes += int64(len(b))
-	if m.Name() != scenario.WriterName || zoneOf(m.NameOf(to)) != m.unreachable {
+	m.run.total.networkBytes += int64(len(b)) // also before and after the workload
+	if m.run.deliver == nil || m.run.deliver(m, m.NameOf(to), b) {
 		m.Machine.Send(to, port, b)
 	}
 }
@@ -130,6 +128,7 @@ func (d *meteredDisk) Remove(name string) error {
 }
 
 func (d *meteredDisk) Rename(from, to string) error {
+	d.cost().renames++
 	err := d.Disk.Rename(from, to)
 	if size := d.sizes[from]; err == nil && size != nil {
 		delete(d.sizes, from)
@@ -158,6 +157,10 @@ func (f *meteredFile) WriteAt(b []byte, off int64) (int, error) {
 	c := f.disk.cost()
 	c.written += int64(len(b))
 	c.peakSize = max(c.peakSize, used)
+	if m := f.disk.m; f.disk.isData {
+		m.sinceCheckpoint += int64(len(b))
+		m.run.cost.largestCheckpoint = max(m.run.cost.largestCheckpoint, m.sinceCheckpoint)
+	}
 	n, err := f.File.WriteAt(b, off)
 	return n, f.disk.observe(err)
 }
@@ -174,6 +177,7 @@ func (f *meteredFile) Sync() error {
 
 func (f *meteredFile) ReadAt(b []byte, off int64) (int, error) {
 	n, err := f.File.ReadAt(b, off)
+	f.disk.cost().read += int64(n)
 	if m := f.disk.m; m.bitFlips && f.disk.isData && m.random.Chance(1, 20) {
 		// Most of a page is unused, so look for a byte that holds data.
 		for i := int(m.random.N(uint64(n))); i < n; i++ {

@@ -107,14 +107,22 @@ func lossyNetwork(b *planBuilder) {
 
 func zonePlusOne(b *planBuilder) {
 	b.workload = quorumWorkload
-	b.add("at %dms for %dms zone %s down", b.upTo(15), 20+b.upTo(80), b.pick(zones...))
+	zone := b.pick(zones...)
+	if b.random.Chance(1, 4) { // a writer that needs five nodes cannot wait this out
+		b.add("config lab.unreachable=%s", zone)
+	}
+	b.add("at %dms for %dms zone %s down", b.upTo(15), 20+b.upTo(80), zone)
 	node := b.pick(storageNodes...)
 	b.add("after %d io.sync on %s for %dms power-off %s-m", b.upTo(25), node, b.upTo(60), node)
 }
 
 func unreachableZone(b *planBuilder) {
 	b.workload = quorumWorkload
-	b.add("config lab.unreachable=%s", b.pick(zones...))
+	outage := 0
+	if b.random.Chance(2, 3) {
+		outage = b.upTo(2000)
+	}
+	b.add("config lab.unreachable=%s lab.outage=%dms", b.pick(zones...), outage)
 	for i, zone := range zones {
 		b.add("at 1ms for 200ms link zone %s <-> zone %s drop=%d%% reorder=30%%", zone, zones[(i+1)%len(zones)], b.upTo(40))
 	}

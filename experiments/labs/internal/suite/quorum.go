@@ -2,20 +2,33 @@ package suite
 
 import (
 	"bytes"
-	"encoding/binary"
 	"slices"
 	"time"
 
 	"tornpage/engine/host"
 	"tornpage/experiments/labs/kit"
-	"tornpage/experiments/labs/recordlog"
 	"tornpage/experiments/scenario"
 )
 
 const (
 	writeQuorum   = 4
 	gossipTimeout = 2 * time.Second
+	// Once all nodes have all records, they may send records for idleGrace longer.
+	// The tests then watch the network for idleWindow.
+	idleGrace, idleWindow = time.Second, 300 * time.Millisecond
+	// trafficTail is how long a run goes on after the final restart, so that traffic
+	// which follows the restart is counted.
+	trafficTail = 100 * time.Millisecond
 )
+
+func readUnreachable(v *scenario.Values) string {
+	return v.Config("lab.unreachable", "zone that the writer's datagrams never reach").Choice("none", "none", "a", "b", "c")
+}
+
+func readOutage(v *scenario.Values) time.Duration {
+	return v.Config("lab.outage", "if not 0, nodes must converge without a restart, and one node of the unreachable zone "+
+		"receives nothing until this long after the writer stops").Duration(0, 0, 10*time.Second)
+}
 
 var (
 	zones        = []string{"a", "b", "c"}
@@ -37,6 +50,11 @@ type quorumChecker struct {
 	log    []replicatedRecord // log[i] has LSN i+1
 	acked  int                // length of the acknowledged prefix
 	values [kit.KeyCount]kit.Value
+
+	unreachable   string // zone that the writer cannot reach
+	cutOff        string // node that receives nothing
+	writerStopped bool
+	idle          bool // no node may send a record
 }
 
 type replicatedRecord struct {
@@ -45,7 +63,14 @@ type replicatedRecord struct {
 }
 
 func quorumCluster(r *run) scenario.Topology {
-	q := &quorumChecker{}
+	q := &quorumChecker{unreachable: readUnreachable(r.env.Values)}
+	r.deliver = q.deliver
+	if outage := readOutage(r.env.Values); outage > 0 {
+		if zone := slices.Index(zones, q.unreachable); zone >= 0 {
+			q.cutOff = storageNodes[2*zone+int(r.env.Plan.Seed%2)]
+		}
+		r.afterWorkload = func(m host.Machine) { q.convergeWithoutRestart(r, m, outage) }
+	}
 	nodes := []scenario.Node{r.node(scenario.WriterName, writerZone, func(m *machine) {
 		if m.Boot() == 1 { // after the final power cut, the nodes have only each other
 			q.m, q.writer = m, r.solution.NewWriter(m)
@@ -55,7 +80,40 @@ func quorumCluster(r *run) scenario.Topology {
 	for _, name := range storageNodes {
 		nodes = append(nodes, r.node(name, zoneOf(name), func(m *machine) { r.solution.RunNode(m, openSegment(m, q)) }, walDisk))
 	}
-	return scenario.Topology{Nodes: nodes, Audit: func(m host.Machine) { q.awaitGossip(r, m) }}
+	return scenario.Topology{Nodes: nodes, Audit: func(m host.Machine) {
+		q.awaitGossip(r, m, "the final restart")
+		m.Sleep(trafficTail)
+	}}
+}
+
+func (q *quorumChecker) deliver(from *machine, to string, datagram []byte) bool {
+	if from.Name() == scenario.WriterName {
+		return !q.writerStopped && zoneOf(to) != q.unreachable
+	}
+	if q.idle && len(datagram) > kit.ValueSize {
+		for i, record := range q.log {
+			if bytes.Contains(datagram, record.writes[0].Value[:]) {
+				from.fail("gossip", "%s sent LSN %d to %s more than %v after every node had every record", from.Name(), i+1, to, idleGrace)
+			}
+		}
+	}
+	return to != q.cutOff
+}
+
+// convergeWithoutRestart verifies that nodes find out what their peers lack. Sending
+// records blindly for a while misses the node that is cut off, and sending them
+// forever fails the check of the idle network.
+func (q *quorumChecker) convergeWithoutRestart(r *run, m host.Machine, outage time.Duration) {
+	q.writerStopped = true
+	m.Logf("the writer stops")
+	m.Sleep(outage)
+	q.cutOff = ""
+	m.Logf("all nodes can reach each other")
+	q.awaitGossip(r, m, "all nodes could reach each other again")
+	m.Sleep(idleGrace)
+	q.idle = true
+	m.Sleep(idleWindow)
+	q.idle = false
 }
 
 func (q *quorumChecker) Commit(writes []kit.Write) error {
@@ -83,34 +141,38 @@ func (q *quorumChecker) Read(keys []int) (values []kit.Value, err error) {
 }
 
 // awaitGossip waits until every node has synced every acknowledged record.
-func (q *quorumChecker) awaitGossip(r *run, m host.Machine) {
+func (q *quorumChecker) awaitGossip(r *run, m host.Machine, since string) {
 	deadline := m.Now() + gossipTimeout
 	for i := range q.acked {
 		for len(q.log[i].syncedOn) < len(storageNodes) && r.violation == nil {
 			if m.Now() > deadline {
-				r.fail(m, "consistency", "%v after the writer stopped, LSN %d of %d is still synced only on %v",
-					gossipTimeout, i+1, q.acked, q.log[i].syncedOn)
+				r.fail(m, "consistency", "%v after %s, LSN %d of %d is still synced only on %v",
+					gossipTimeout, since, i+1, q.acked, q.log[i].syncedOn)
 			}
 			m.Sleep(10 * time.Millisecond)
 		}
 	}
 }
 
-// segment implements kit.Segment. Its file lists the LSNs that the node holds;
-// the contents come from the checker.
+// segment implements kit.Segment. The checker remembers what is durable; the file
+// exists so that a sync takes time and can be interrupted.
 type segment struct {
-	m        *machine
-	checker  *quorumChecker
-	file     *recordlog.Log
-	present  map[kit.LSN]bool
-	reported kit.LSN // last entry of file that the checker knows to be synced
+	m       *machine
+	checker *quorumChecker
+	file    host.File
+	present map[kit.LSN]bool
+	added   []kit.LSN // during this boot, in the order of Put
+	synced  int       // length of the durable prefix of added
 }
 
 func openSegment(m *machine, checker *quorumChecker) *segment {
-	file, err := recordlog.Open(m)
+	file, err := m.Disk("wal").Open("segment", host.ClassWAL, true)
 	m.exitOnError("opening the segment", err)
+	m.exitOnError("syncing the directory", m.Disk("wal").SyncDir())
 	s := &segment{m: m, checker: checker, file: file, present: map[kit.LSN]bool{}}
-	s.Sync() // loads present
+	for i, record := range checker.log {
+		s.present[kit.LSN(i+1)] = slices.Contains(record.syncedOn, m.Name())
+	}
 	return s
 }
 
@@ -121,20 +183,23 @@ func (s *segment) Put(lsn kit.LSN, record []byte) {
 	}
 	if !s.present[lsn] {
 		s.present[lsn] = true
-		s.file.Append(binary.BigEndian.AppendUint64(nil, uint64(lsn)))
+		s.added = append(s.added, lsn)
 	}
 }
 
 func (s *segment) Sync() {
-	last := s.file.Last()
-	s.m.exitOnError("syncing the segment", s.file.Flush(last))
-	for ; s.reported < last; s.reported++ {
-		lsn := kit.LSN(binary.BigEndian.Uint64(s.file.Record(s.reported + 1)))
-		s.present[lsn] = true
-		if record := &s.checker.log[lsn-1]; !slices.Contains(record.syncedOn, s.m.Name()) {
-			record.syncedOn = append(record.syncedOn, s.m.Name())
-			s.m.Logf("synced LSN %d", lsn)
-		}
+	end := len(s.added)
+	if end == s.synced {
+		return
+	}
+	_, err := s.file.WriteAt([]byte{1}, 0)
+	s.m.exitOnError("writing the segment", err)
+	s.m.exitOnError("syncing the segment", s.file.Sync())
+	for ; s.synced < end; s.synced++ {
+		lsn := s.added[s.synced]
+		record := &s.checker.log[lsn-1]
+		record.syncedOn = append(record.syncedOn, s.m.Name())
+		s.m.Logf("synced LSN %d", lsn)
 	}
 }
 

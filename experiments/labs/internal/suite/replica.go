@@ -74,12 +74,17 @@ func (c *viewChecker) stream(position *kit.LSN, method string, deliver func(kit.
 		*position++
 		c.m.Logf("%s(%d), commit record: %t", method, *position, c.log.records[*position-1].Commit)
 		deliver(*position)
-		needed := c.readable()
-		for _, view := range c.views {
-			needed = min(needed, view)
-		}
-		c.m.run.cost.horizonLag = max(c.m.run.cost.horizonLag, int64(needed)-int64(c.horizon))
+		c.m.run.cost.horizonLag = max(c.m.run.cost.horizonLag, int64(c.oldestNeeded())-int64(c.horizon))
 	}
+}
+
+// oldestNeeded returns the LSN of the oldest view that is open or can be opened.
+func (c *viewChecker) oldestNeeded() kit.LSN {
+	needed := c.readable()
+	for _, view := range c.views {
+		needed = min(needed, view)
+	}
+	return needed
 }
 
 // readable returns the newest commit that the replica has received and knows to be durable.
@@ -139,7 +144,13 @@ func (c *viewChecker) openView(token kit.LSN) kit.LSN {
 // sharedStorage implements kit.Storage.
 type sharedStorage struct{ checker *viewChecker }
 
-func (s sharedStorage) Release(horizon kit.LSN) { s.checker.horizon = max(s.checker.horizon, horizon) }
+func (s sharedStorage) Release(horizon kit.LSN) {
+	c := s.checker
+	if needed := c.oldestNeeded(); horizon > needed {
+		c.m.fail("views", "Release(%d) discards LSN %d, at which a view is open or can be opened", horizon, needed)
+	}
+	c.horizon = max(c.horizon, horizon)
+}
 
 func (s sharedStorage) Read(key int, at kit.LSN) kit.Value {
 	c := s.checker

@@ -2,14 +2,18 @@ package suite
 
 import (
 	"fmt"
+	"math"
 	"slices"
+	"sync"
 	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
-	"tornpage/experiments"
+	"tornpage/experiments/design/local"
+	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/labs/kit"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/workload/register"
 	"tornpage/sim"
 	"tornpage/sim/simdisk"
 )
@@ -44,21 +48,52 @@ type run struct {
 	cost      *cost // where to count now: total, or a value that is discarded
 	total     *cost
 	violation []checkers.Verdict // the first, if any
+
+	// afterWorkload optionally runs in the last client to finish, before the final power cut.
+	afterWorkload func(host.Machine)
+	// deliver optionally sees each datagram, and reports whether the network gets it.
+	deliver func(from *machine, to string, datagram []byte) bool
 }
 
+// scenarios is the catalog of the labs. It has only the design that the first lab
+// runs, because every student's module holds and compiles what this package imports.
+var scenarios = sync.OnceValue(func() *runner.Catalog {
+	design, workload := local.Design(), register.Workload()
+	c := &runner.Catalog{
+		Settings:     scenario.Universal(),
+		Readers:      []func(*scenario.Values, *scenario.Settings){scenario.ReadSettings, local.ReadSettings},
+		Marks:        []string{sim.MarkOperation, sim.MarkIORename, sim.MarkIOSync, sim.MarkIOWrite},
+		Memory:       func() int64 { return math.MaxInt64 },
+		HasDesign:    func(name string) bool { return name == design.Name },
+		IsRegistered: func(runner.Scenario) bool { return false },
+	}
+	c.Find = func(name string) (runner.Scenario, error) {
+		if name != "local/register" {
+			return runner.Scenario{}, fmt.Errorf("the labs have no scenario %q", name)
+		}
+		return c.Compose(name, design, workload)
+	}
+	c.Accept(workload.Settings)
+	c.AddDesign(design)
+	return c
+})
+
+// ScenarioName returns the name on the scenario line of the lab's plans.
+func (l Lab) ScenarioName() string { return "lab/" + l.Name }
+
 // Scenario returns the scenario in which the lab's plans run.
-func (l Lab) Scenario(solution kit.Solution) (experiments.Scenario, error) {
+func (l Lab) Scenario(solution kit.Solution) (runner.Scenario, error) {
 	if l.topology == nil {
-		return experiments.Scenario{}, fmt.Errorf("lab %s runs the real engine: use tornpage replay", l.Name)
+		return runner.Scenario{}, fmt.Errorf("lab %s runs the real engine: use tornpage replay", l.Name)
 	}
 	return l.scenario(solution, new(cost))
 }
 
-func (l Lab) scenario(solution kit.Solution, total *cost) (experiments.Scenario, error) {
+func (l Lab) scenario(solution kit.Solution, total *cost) (runner.Scenario, error) {
 	design := scenario.Design{
 		Name:     "lab",
 		Offers:   scenario.OwnEngine,
-		Settings: append(scenario.Declare(readBitFlips), scenario.Declare(readUnreachable)...),
+		Settings: slices.Concat(scenario.Declare(readBitFlips), scenario.Declare(readUnreachable), scenario.Declare(readOutage)),
 		Build: func(env *scenario.Env) (scenario.Topology, error) {
 			r := &run{env: env, solution: solution, cost: new(cost), total: total}
 			t := l.topology(r)
@@ -69,7 +104,7 @@ func (l Lab) scenario(solution kit.Solution, total *cost) (experiments.Scenario,
 			return t, nil
 		},
 	}
-	return experiments.Compose(design, scenario.Workload{Name: l.Name, Settings: scenario.Common("keys", "writes"), New: newDriver})
+	return scenarios().Compose(l.ScenarioName(), design, scenario.Workload{Name: l.Name, Settings: scenario.Common("keys", "writes"), New: newDriver})
 }
 
 // fail records a violation and ends the process and the run. It does not return.
@@ -90,6 +125,7 @@ func (r *run) node(name, zone string, boot func(*machine), disks ...sim.Disk) sc
 		disks[i].Config.Sector = max(disks[i].Config.Sector, r.env.Settings.Disk.Sector)
 	}
 	return scenario.Node{Name: name, Zone: zone, Cores: 2, Disks: disks, Boot: func(m host.Machine) {
+		r.env.Driver.(*driver).afterWorkload = r.afterWorkload
 		if r.violation == nil {
 			m.Logf("boot %d", m.Boot())
 			boot(newMachine(r, r.env.Server(m)))

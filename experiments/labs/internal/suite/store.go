@@ -19,15 +19,28 @@ const requestTimeout = 2 * time.Second
 
 type checkpointer interface{ Checkpoint() error }
 
-// singleNode returns the topology of a lab whose solution is a kit.Store.
+// singleNode returns the topology of a lab whose solution is a kit.Store or a kit.Log.
 func singleNode(disks ...sim.Disk) func(*run) scenario.Topology {
 	return func(r *run) scenario.Topology {
+		records := issuedRecords{}
 		boot := func(m *machine) {
-			store, err := r.solution.Open(m)
+			store, err := openStore(m, records)
 			m.exitOnError("recovery", err)
 			serve(m, store)
 		}
 		return scenario.Topology{Nodes: []scenario.Node{r.node(scenario.WriterName, writerZone, boot, disks...)}}
+	}
+}
+
+// openStore calls the entry point that the solution has.
+func openStore(m *machine, records issuedRecords) (kit.Store, error) {
+	switch solution := m.run.solution; {
+	case solution.OpenLog != nil:
+		return openLogStore(m, records)
+	case solution.OpenPaged != nil:
+		return solution.OpenPaged(m, pageChecker{m})
+	default:
+		return solution.Open(m)
 	}
 }
 
@@ -41,6 +54,7 @@ type server struct {
 
 func serve(m *machine, store kit.Store) {
 	s := &server{m: m, store: store, committed: m.NewCond(host.WaitCheckpoint)}
+	m.sinceCheckpoint = 0
 	if m.Boot() == 1 {
 		m.run.cost = m.run.total
 	}
@@ -115,11 +129,9 @@ func (s *server) runCheckpoints(store checkpointer) {
 			s.committed.Wait()
 		}
 		s.commits = 0
-		c := s.m.run.cost
-		before := c.data.written
+		s.m.sinceCheckpoint = 0
 		s.m.Logf("checkpoint starting")
 		s.m.exitOnError("checkpoint", store.Checkpoint())
 		s.m.Logf("checkpoint complete")
-		c.largestCheckpoint = max(c.largestCheckpoint, c.data.written-before)
 	}
 }

@@ -56,6 +56,13 @@ type Request struct {
 	Solution   int // index among those linked into the program
 	Lab, Part  string
 	Seed       uint64
+	Private    []PrivatePlan // run before the part's own plans
 	Timeout    time.Duration
 	ResultFile string // receives the Outcome; a solution can print, but cannot open files
+}
+
+// PrivatePlan is a test that the instructor adds to a part.
+type PrivatePlan struct {
+	File string
+	Text []byte
 }

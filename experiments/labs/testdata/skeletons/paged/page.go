@@ -12,7 +12,8 @@ import (
 //
 //	bytes 0-3   checksum, in the labs that use one
 //	bytes 4-11  page LSN: the last log record applied to the page
-//	the rest    four values, spread out so that each is in a different sector
+//	the rest    four values, spread out so that each is in a different sector;
+//	            the tests keep other rows in the 448 bytes after each value
 const (
 	PageSize     = 8192
 	SlotsPerPage = 4
@@ -31,6 +32,14 @@ func (p *Page) LSN() kit.LSN           { return kit.LSN(binary.LittleEndian.Uint
 func (p *Page) SetLSN(lsn kit.LSN)     { binary.LittleEndian.PutUint64(p[4:], uint64(lsn)) }
 
 func (p *Page) slot(i int) *kit.Value { return (*kit.Value)(p[1024+i*2048:]) }
+
+// otherRows returns the parts of the page that the tests fill and verify.
+func (p *Page) otherRows() (areas [][]byte) {
+	for i := range SlotsPerPage {
+		areas = append(areas, p[1024+i*2048:][kit.ValueSize:512])
+	}
+	return areas
+}
 
 // Apply XORs a change's delta into its slot. Applying it twice undoes it.
 func (p *Page) Apply(c Change) { *p.slot(c.Slot) = p.slot(c.Slot).XOR(c.Delta) }

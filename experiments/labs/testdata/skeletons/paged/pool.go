@@ -22,9 +22,10 @@ type Frame struct {
 // Pool is a buffer pool with first-in, first-out eviction. Callers hold the store's
 // latch. There are no pins: a *Frame is valid until the next Fetch or Install.
 type Pool struct {
-	m      host.Machine
-	file   *PageFile
-	Frames []*Frame // oldest first; do not reorder
+	m       host.Machine
+	file    *PageFile
+	checker kit.PageChecker
+	Frames  []*Frame // oldest first; do not reorder
 }
 
 // Fetch returns a page's frame, reading the page if it is not in the pool.
@@ -56,6 +57,7 @@ func (p *Pool) WriteBack(f *Frame) error {
 		return nil
 	}
 	p.m.Logf("writing page %d with LSN %d", f.ID, f.Page.LSN())
+	p.checker.Stamp(int(f.ID), f.Page.otherRows())
 	if err := p.file.Write(f.ID, &f.Page); err != nil {
 		return fmt.Errorf("writing page %d: %w", f.ID, err)
 	}
@@ -73,6 +75,7 @@ func (p *Pool) find(id PageID) *Frame {
 }
 
 func (p *Pool) add(f *Frame) error {
+	p.checker.Verify(int(f.ID), f.Page.otherRows())
 	if len(p.Frames) == poolFrames {
 		if err := p.WriteBack(p.Frames[0]); err != nil {
 			return err

@@ -3,13 +3,17 @@
 package lab
 
 import (
+	"bytes"
+	"fmt"
+	"slices"
+
 	"tornpage/engine/host"
 	"tornpage/experiments/labs/kit"
 	"tornpage/experiments/labs/recordlog"
 )
 
 // Solution connects this package to the tests.
-func Solution() kit.Solution { return kit.Solution{Open: open} }
+func Solution() kit.Solution { return kit.Solution{OpenPaged: open} }
 
 // Log is the write-ahead log. GUIDE.md lists its methods.
 type Log = recordlog.Log
@@ -23,7 +27,7 @@ type Store struct {
 	pool  *Pool
 }
 
-func open(m host.Machine) (kit.Store, error) {
+func open(m host.Machine, checker kit.PageChecker) (kit.Store, error) {
 	log, err := recordlog.Open(m)
 	if err != nil {
 		return nil, err
@@ -32,7 +36,7 @@ func open(m host.Machine) (kit.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{m: m, latch: host.NewLatch(m, host.WaitBufferContent), log: log, file: file, pool: &Pool{m: m, file: file}}
+	s := &Store{m: m, latch: host.NewLatch(m, host.WaitBufferContent), log: log, file: file, pool: &Pool{m: m, file: file, checker: checker}}
 	if log.Last() == 0 {
 		return s, s.format()
 	}
@@ -44,7 +48,9 @@ func open(m host.Machine) (kit.Store, error) {
 // It runs at every boot until the first transaction is in the log.
 func (s *Store) format() error {
 	for id := range PageID(PageCount) {
-		if err := s.file.Write(id, new(Page)); err != nil {
+		page := new(Page)
+		s.pool.checker.Stamp(int(id), page.otherRows())
+		if err := s.file.Write(id, page); err != nil {
 			return err
 		}
 	}
@@ -62,8 +68,30 @@ func (s *Store) Commit(writes []kit.Write) error {
 			}
 			changes = append(changes, Change{Page: PageID(w.Key / SlotsPerPage), Slot: w.Key % SlotsPerPage, Delta: old.XOR(w.Value)})
 		}
-		return s.update(changes)
+		before := s.log.Last()
+		if err := s.update(slices.Clone(changes)); err != nil {
+			return err
+		}
+		return s.checkLogged(before+1, changes)
 	})
+}
+
+// checkLogged verifies that the records from first on hold each change's delta, or a
+// page image. A log of new values could be replayed without page LSNs or whole pages.
+func (s *Store) checkLogged(first kit.LSN, changes []Change) error {
+	var logged []byte
+	for lsn := max(first, s.log.First()); lsn <= s.log.Last(); lsn++ {
+		if len(s.log.Record(lsn)) >= PageSize {
+			return nil
+		}
+		logged = append(logged, s.log.Record(lsn)...)
+	}
+	for _, c := range changes {
+		if !bytes.Contains(logged, c.Delta[:]) {
+			return fmt.Errorf("update did not log the delta of page %d, slot %d", c.Page, c.Slot)
+		}
+	}
+	return nil
 }
 
 // Read also flushes the log, so that a client never sees a value that a crash can undo.

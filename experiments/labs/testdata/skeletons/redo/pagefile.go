@@ -19,7 +19,7 @@ func (f *PageFile) Read(id PageID, page *Page) error {
 	panic("Read is not implemented")
 }
 
-// Write stores a page. It may reach the disk at any time from now until Sync returns.
+// Write writes a page to the file. It may become durable at any time until Sync returns.
 func (f *PageFile) Write(id PageID, page *Page) error {
 	panic("Write is not implemented")
 }

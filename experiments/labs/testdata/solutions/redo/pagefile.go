@@ -25,7 +25,7 @@ func (f *PageFile) Read(id PageID, page *Page) error {
 	return err
 }
 
-// Write stores a page. It may reach the disk at any time from now until Sync returns.
+// Write writes a page to the file. It may become durable at any time until Sync returns.
 func (f *PageFile) Write(id PageID, page *Page) error {
 	if err := f.log.Flush(page.LSN()); err != nil {
 		return err
