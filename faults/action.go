@@ -118,6 +118,8 @@ type DiskFaults struct {
 	Full           bool   // nothing can grow
 	Stall          bool   // every call waits until the stall ends
 	Slow           uint32 // service times are multiplied by this; 0: healthy
+	// SyncDelay is how long each sync waits before it reaches the device. Other calls go ahead.
+	SyncDelay time.Duration
 }
 
 // FailSync makes the next Count syncs of a disk fail with an I/O error; the

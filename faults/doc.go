@@ -48,7 +48,7 @@
 //	         | "reorder" [ "=" RATE ] | "corrupt" [ "=" RATE ]
 //	disk     = ( "lost-write" | "lost-sync" | "eio-read" | "eio-write"
 //	         | "misdirect-read" | "misdirect-write" ) [ "=" RATE ]
-//	         | "full" | "stall" | "slow=" FACTOR
+//	         | "full" | "stall" | "slow=" FACTOR | "sync-delay=" TIME
 //	once     = ( "fail-sync" | "rot" ) [ "=" UINT32 ] | "lose"
 //	clock    = "skew=" [ "-" ] TIME | "drift=" [ "-" ] UINT "ppm"
 //	TIME     = DECIMAL ( "ns" | "us" | "ms" | "s" | "m" | "h" )
@@ -94,6 +94,7 @@
 //	stall            -           every call waits for the end of the stall   device   for              A
 //	lose             -           everything is gone, an empty disk is there  device   never            Q1, K1
 //	slow-disk        FACTOR      "slow=": service times are multiplied       device   for              A
+//	                 TIME        "sync-delay=": syncs start so much later
 //	slow-nic         FACTOR      bandwidth divided, message cost multiplied  network  for              A
 //	skew             TIME        the wall clock is off; monotonic is right   clock    for              A
 //	drift            PPM         the wall clock runs fast or slow            clock    for              A

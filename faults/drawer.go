@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"slices"
 	"time"
 
 	"tornpage/sim/draw"
@@ -167,20 +168,17 @@ func (d *drawer) disk(k Kind) Action {
 	return a
 }
 
-// set draws the value of the one field of that kind.
+// set draws the value of the first field of that kind.
 func (d *drawer) set(k Kind, fields []field) {
-	for _, f := range fields {
-		switch {
-		case f.kind != k:
-		case f.rate != nil:
-			*f.rate = d.rate()
-		case f.factor != nil:
-			*f.factor = d.factor()
-		case f.flag != nil:
-			*f.flag = true
-		case f.dur != nil:
-			*f.dur = d.octave(100*time.Microsecond, time.Millisecond<<(2*d.level))
-		}
+	switch f := fields[slices.IndexFunc(fields, func(f field) bool { return f.kind == k })]; {
+	case f.rate != nil:
+		*f.rate = d.rate()
+	case f.factor != nil:
+		*f.factor = d.factor()
+	case f.flag != nil:
+		*f.flag = true
+	case f.dur != nil:
+		*f.dur = d.octave(100*time.Microsecond, time.Millisecond<<(2*d.level))
 	}
 }
 

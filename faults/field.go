@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"slices"
 	"strconv"
 	"time"
 )
@@ -40,6 +41,7 @@ func (d *DiskFaults) fields() []field {
 		{kind: KindFull, key: "full", flag: &d.Full},
 		{kind: KindStall, key: "stall", flag: &d.Stall},
 		{kind: KindSlowDisk, key: "slow", factor: &d.Slow},
+		{kind: KindSlowDisk, key: "sync-delay", dur: &d.SyncDelay},
 	}
 }
 
@@ -102,7 +104,7 @@ func (f field) merge(o field) {
 func kindsOf(fields []field) []Kind {
 	var kinds []Kind
 	for _, f := range fields {
-		if f.set() {
+		if f.set() && !slices.Contains(kinds, f.kind) {
 			kinds = append(kinds, f.kind)
 		}
 	}

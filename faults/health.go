@@ -15,6 +15,8 @@ type Health struct {
 	spells  map[string][]Spell
 	delays  map[arrow]time.Duration
 	noPower []string // processes whose machines are off
+
+	syncDelays map[DiskName]time.Duration
 }
 
 // Spell is a time in which a process suffered from something.
@@ -30,7 +32,8 @@ const Never = never
 // machine or a zone, and of a process itself. Where the hub cannot talk to others,
 // the others suffer: they are out of its reach.
 func NewHealth(w World, hub string, under func(End) []string) *Health {
-	return &Health{World: w, under: under, hub: hub, spells: map[string][]Spell{}, delays: map[arrow]time.Duration{}}
+	return &Health{World: w, under: under, hub: hub, spells: map[string][]Spell{}, delays: map[arrow]time.Duration{},
+		syncDelays: map[DiskName]time.Duration{}}
 }
 
 // Spells are those of a process, by when they began.
@@ -122,12 +125,17 @@ func (h *Health) SetCut(from, to End, cut bool) {
 func (h *Health) SetLink(from, to End, f LinkFaults) {
 	h.link(from, to, "link ", f != LinkFaults{})
 	if delay := h.delays[arrow{from, to}]; f.Delay < delay { // delayed messages are still in flight
-		for _, p := range h.across(from, to) {
-			h.spells[p] = append(h.spells[p], Spell{From: h.Now(), Until: h.Now() + delay})
-		}
+		h.linger(h.across(from, to), delay)
 	}
 	h.delays[arrow{from, to}] = f.Delay
 	h.World.SetLink(from, to, f)
+}
+
+// linger records that processes stay affected for some time after a fault has ended.
+func (h *Health) linger(processes []string, length time.Duration) {
+	for _, p := range processes {
+		h.spells[p] = append(h.spells[p], Spell{From: h.Now(), Until: h.Now() + length})
+	}
 }
 
 // SetNIC implements World.
@@ -139,6 +147,10 @@ func (h *Health) SetNIC(machine string, slow uint32) {
 // SetDisk implements World.
 func (h *Health) SetDisk(d DiskName, f DiskFaults) {
 	h.suffer(h.under(HostEnd(d.Machine)), "disk "+d.Disk, f != DiskFaults{})
+	if delay := h.syncDelays[d]; f.SyncDelay < delay { // delayed syncs are still waiting
+		h.linger(h.under(HostEnd(d.Machine)), delay)
+	}
+	h.syncDelays[d] = f.SyncDelay
 	h.World.SetDisk(d, f)
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"tornpage/internal/suggest"
+	"tornpage/sim"
 )
 
 // Names is what a plan may name: the parts of one world.
@@ -24,7 +25,7 @@ func (n Names) Check(p Plan) error { return p.checkSteps(n.checkStep) }
 // CheckMarks returns an error for the first step that waits for a mark not in marks.
 func (p Plan) CheckMarks(marks []string) error {
 	return p.checkSteps(func(s Step) error {
-		if s.Trigger.Kind != AfterMark {
+		if s.Trigger.Kind != AfterMark || sim.IsProtocolMark(s.Trigger.Mark) {
 			return nil
 		}
 		return known("mark", s.Trigger.Mark, marks)
@@ -42,7 +43,7 @@ func (p Plan) checkSteps(check func(Step) error) error {
 
 func (n Names) checkStep(s Step) error {
 	if s.Trigger.Kind == AfterMark {
-		if n.Marks != nil && !slices.Contains(BuiltinMarks(), s.Trigger.Mark) {
+		if n.Marks != nil && !slices.Contains(BuiltinMarks(), s.Trigger.Mark) && !sim.IsProtocolMark(s.Trigger.Mark) {
 			if err := known("mark", s.Trigger.Mark, n.Marks); err != nil {
 				return err
 			}

@@ -3,6 +3,7 @@ package faults
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"tornpage/sim"
@@ -91,7 +92,8 @@ func (w OnSim) disk(n DiskName) *simdisk.Disk {
 
 // SetDisk implements World.
 func (w OnSim) SetDisk(n DiskName, f DiskFaults) {
-	w.NoteFault(fmt.Sprintf("disk %v %+v", n, f))
+	// Without the unused field, the trace hashes of older plans stay the same.
+	w.NoteFault(strings.Replace(fmt.Sprintf("disk %v %+v", n, f), " SyncDelay:0s", "", 1))
 	d := w.disk(n)
 	set := func(k simdisk.Fault, r Rate) { d.Set(k, simdisk.Rate{PPM: uint32(r)}) }
 	set(simdisk.LostWrite, f.LostWrite)
@@ -103,6 +105,7 @@ func (w OnSim) SetDisk(n DiskName, f DiskFaults) {
 	d.SetFull(f.Full)
 	d.SetSlow(f.Slow)
 	w.SetStall(n.Machine, n.Disk, f.Stall)
+	w.SetSyncDelay(n.Machine, n.Disk, f.SyncDelay)
 }
 
 // FailSync implements World.

@@ -27,6 +27,9 @@ type endpoint struct {
 	last    int64 // when what was sent last arrives
 	held    []uint32
 	since   int64 // when the first of held could not be sent
+
+	accepted bool  // this end did not dial
+	request  uint8 // type of the last message received
 }
 
 var _ host.Conn = (*endpoint)(nil)
@@ -38,7 +41,7 @@ func (m proc) Dial(to host.Addr, port host.Port) (host.Conn, error) {
 	m.group.PayDebt()
 	w := m.w
 	a := &endpoint{w: w, inc: m.incarnation, p: m.p, port: port}
-	b := &endpoint{w: w, p: w.procs[to], peer: a, port: port}
+	b := &endpoint{w: w, p: w.procs[to], peer: a, port: port, accepted: true}
 	a.peer = b
 	m.conns = append(m.conns, a)
 	w.log.Add(w.now, trace.Connect, m.who(), uint64(to), uint64(port), 0)
@@ -92,6 +95,14 @@ func (e *endpoint) Send(b []byte) {
 	}
 	if e.dead || e.err != nil {
 		return
+	}
+	if e.w.protocol != nil {
+		typ := messageType(b)
+		reply := e.accepted && typ == 0 && len(b) > 0
+		if reply {
+			typ = e.request
+		}
+		e.inc.markSend(e.peer.p.addr, e.port, typ, reply)
 	}
 	d := trace.Bytes(uint64(e.port), b)
 	e.w.log.Add(e.w.now, trace.Send, e.inc.who(), uint64(e.peer.p.addr), uint64(len(b)), d)

@@ -133,8 +133,9 @@ func (v volume) List() ([]string, error) {
 
 func (v volume) SyncDir() error {
 	v.group.PayDebt()
-	v.markIO(v.w.io.sync)
+	v.markSync(v.disk, "")
 	cut := v.disk.d.DirPoint()
+	v.delaySync(v.disk, host.WaitDirSync)
 	v.ready(v.disk, host.WaitDirSync)
 	asked := v.disk.d.Asked()
 	done := v.disk.d.SyncDirDone(v.w.now)
@@ -206,8 +207,9 @@ func (f *file) Sync() error {
 	if err := f.usable("sync"); err != nil {
 		return err
 	}
-	f.markIO(f.w.io.sync)
+	f.markSync(f.disk, f.f.Name())
 	cut, began := f.f.SyncPoint(), f.w.Event()
+	f.delaySync(f.disk, f.class.SyncEvent())
 	f.ready(f.disk, f.class.SyncEvent())
 	asked := f.disk.d.Asked()
 	written, done := f.f.SyncSteps(f.w.now)

@@ -28,6 +28,9 @@ func (w *World) counterOf(name string) *marks {
 	case MarkOperation:
 		k = &w.io.operation
 	default:
+		if IsProtocolMark(name) {
+			return &w.protocolMarkOf(name).marks
+		}
 		return w.markOf(name)
 	}
 	if *k == nil {

@@ -168,6 +168,9 @@ func (m proc) Send(to host.Addr, port host.Port, b []byte) {
 		invariant.Broken("H-size", "datagram of %d bytes from %s to %s port %d, at most %d", len(b), m.p.name, m.NameOf(to), port, host.MaxDatagram)
 	}
 	w, inc := m.w, m.incarnation
+	if w.protocol != nil {
+		inc.markSend(to, port, messageType(b), false)
+	}
 	d := trace.Bytes(uint64(port), b)
 	w.log.Add(w.now, trace.Send, m.who(), uint64(to), uint64(len(b)), d)
 	q := w.procs[to]

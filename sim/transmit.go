@@ -146,6 +146,7 @@ func (w *World) inTurn(e *endpoint, ref uint32) {
 func (w *World) receive(e *endpoint, ref uint32) {
 	msg := w.messages.at(ref)
 	w.traceDelivery(e.inc, msg)
+	e.request = messageType(msg.buf)
 	if e.onRecv != nil && e.inbox.len() == 0 {
 		e.inc.enter()
 		e.onRecv(msg.buf, nil)

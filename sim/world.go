@@ -43,6 +43,9 @@ type World struct {
 	calls    slab[call]
 	marks    map[string]*marks
 	io       ioMarks
+	protocol *protocolLog // nil unless somebody records or waits for protocol marks
+
+	syncsDelayedUntil int64
 
 	diskObserver DiskObserver
 	onSync       func(FileID, time.Duration)
@@ -98,6 +101,8 @@ type disk struct {
 	m       *machine
 	id      uint64
 	stalled fifo[parked]
+
+	syncDelay int64 // ns
 }
 
 // process is a host over all its boots.

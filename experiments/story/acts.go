@@ -128,7 +128,7 @@ func (a *acts) SetNIC(machine string, slow uint32) {
 
 func (a *acts) SetDisk(disk faults.DiskName, f faults.DiskFaults) {
 	x := act{action: faults.Disk{Disk: disk, Faults: f}.String(), slot: "disk " + disk.String(), lane: disk.String(), rank: rankDisk}
-	if f.Slow > 1 || f.Stall || f.Full {
+	if f.Slow > 1 || f.Stall || f.Full || f.SyncDelay > 0 {
 		x.rank = rankSlow
 	}
 	words, brief := diskWords(f)
@@ -169,6 +169,7 @@ func diskWords(f faults.DiskFaults) (words, brief []string) {
 	add(f.Stall, "stalls", "stalls")
 	slow := fmt.Sprintf("%d times slower", f.Slow)
 	add(f.Slow > 1, "becomes "+slow, slow)
+	add(f.SyncDelay > 0, fmt.Sprintf("delays each new sync by %v", f.SyncDelay), "delays syncs")
 	return words, brief
 }
 

@@ -9,7 +9,7 @@ import (
 // calmAt is when nothing suffers from a fault any more, asked when the last was
 // lifted: a slow disk answers a call late, even if it is well again by then.
 func (x *checkedRun) calmAt() time.Duration {
-	at := x.quietAt
+	at := max(x.quietAt, x.w.SyncsDelayedUntil())
 	for _, d := range x.disks() {
 		at = max(at, time.Duration(d.Stats().SlowUntil))
 	}

@@ -1,0 +1,168 @@
+package faults
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"tornpage/sim"
+	"tornpage/sim/draw"
+)
+
+// Window asks for one type of message or sync to be held back while something else happens.
+type Window struct {
+	// Events are the occurrences of the type in earlier runs, one entry per process.
+	Events []sim.ProtocolEvent
+	// Disturbance is one of the space's Disturbances.
+	Disturbance string
+}
+
+// The verbs of a disturbance. The last two are followed by a role.
+const (
+	// waitDisturbance adds no fault: timeouts expire and garbage is collected.
+	waitDisturbance     = "wait"
+	restartDisturbance  = "restart "
+	takeoverDisturbance = "takeover "
+)
+
+// maxWindowSteps is the number of added steps from which no window is repeated.
+const maxWindowSteps = 40
+
+// RoleName returns the name of a process without its number: "ps" for "ps2".
+func RoleName(process string) string {
+	return cmp.Or(strings.TrimRight(process, "0123456789-"), process)
+}
+
+// Disturbances lists what can happen during a Window: "wait", "restart ROLE" for each
+// role, and "takeover ROLE" for each role in which one host can replace another.
+func Disturbances(s Space) []string {
+	all := []string{waitDisturbance}
+	for _, r := range topologyOf(s).roles {
+		all = append(all, restartDisturbance+RoleName(r.Hosts[0]))
+		if len(r.Hosts)+len(r.Spares) > 1 {
+			all = append(all, takeoverDisturbance+RoleName(r.Hosts[0]))
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// AddWindows adds steps for the windows to a plan of the space, within its budget. The
+// second result lists steps for each window: it has happened if one of them fired.
+func AddWindows(p Plan, s Space, windows []Window) (Plan, [][]int) {
+	g := &generator{topology: topologyOf(s), plan: p, budget: AnyBudget()}
+	g.space, g.level = s, 3
+	if s.Budget != nil {
+		g.budget = *s.Budget
+	}
+	evidence := make([][]int, len(windows))
+	if ok, _ := Within(p, g.budget); !ok || len(g.servers) == 0 {
+		return p, evidence
+	}
+	g.latency = cmp.Or(s.Profile.Latency, 2*time.Millisecond)
+	g.estimateTimes()
+	g.Stream = draw.New(p.Seed, "faults.windows")
+	end := len(p.Steps)
+	for end > 0 && p.Steps[end-1].Action == (Quiet{}) {
+		end--
+	}
+	g.plan.Steps = slices.Clone(p.Steps[:end])
+	for round := range oneOf(g, 1, 2, 4) {
+		for i, w := range windows {
+			if round > 0 && len(g.plan.Steps)-end >= maxWindowSteps {
+				break
+			}
+			if step, ok := g.addWindow(w); ok {
+				evidence[i] = append(evidence[i], step)
+			}
+		}
+	}
+	for _, quiet := range p.Steps[end:] {
+		if quiet.Trigger.Kind == AtTime {
+			quiet.Trigger = quiet.Trigger.After(g.longest)
+		}
+		g.plan.Steps = append(g.plan.Steps, quiet)
+	}
+	return g.plan, evidence
+}
+
+// addWindow holds one occurrence of the window's event and adds the disturbance. It
+// returns the step that shows, by firing, that both happened.
+func (g *generator) addWindow(w Window) (step int, ok bool) {
+	events := slices.DeleteFunc(slices.Clone(w.Events), func(e sim.ProtocolEvent) bool { return !slices.Contains(g.names.Hosts, e.Process) })
+	if len(events) == 0 {
+		return 0, false
+	}
+	e := oneOf(g, events...)
+	count := oneOf(g, g.count(e.Count), 1+g.N((e.Count+1)/2)) // this run may have fewer
+	g.anchor, g.subject, g.length = OnMark(count, e.Mark, e.Process), e.Process, 0
+	before := len(g.plan.Steps)
+	length := g.disturb(w.Disturbance, e)
+	held := len(g.plan.Steps)
+	g.hold(e, min(length, maxFaultTime/2).Truncate(time.Microsecond))
+	if len(g.plan.Steps) == held || held == before && w.Disturbance != waitDisturbance {
+		g.plan.Steps = g.plan.Steps[:before]
+		return 0, false
+	}
+	g.longest = max(g.longest, length)
+	return before, true
+}
+
+// hold delays what a process is about to send or sync. The steps last for an instant, so
+// other datagrams and syncs overtake; on a connection, later messages wait behind it.
+func (g *generator) hold(e sim.ProtocolEvent, length time.Duration) {
+	if disk := (DiskName{g.machineOf(e.Process), e.Disk}); slices.Contains(g.names.Disks, disk) {
+		g.add(0, 0, Disk{disk, DiskFaults{SyncDelay: length}})
+	}
+	if timeout, _ := Lookup(g.plan.Params, "timeout"); timeout == FormatDuration(time.Minute) {
+		return // see drawPatience
+	}
+	receivers := g.shuffled(except(e.Receivers, append(except(e.Receivers, g.names.Hosts...), e.Process)...))
+	if len(receivers) > 1 && g.Chance(1, 2) { // the others get a broadcast in time
+		receivers = receivers[:1+g.N(uint64(len(receivers)-1))]
+	}
+	for _, to := range receivers {
+		g.add(0, 0, Link{Ends{From: HostEnd(e.Process), To: HostEnd(to)}, LinkFaults{Delay: length}})
+	}
+}
+
+// disturb adds the steps of a disturbance and returns for how long to hold the event.
+func (g *generator) disturb(disturbance string, e sim.ProtocolEvent) time.Duration {
+	_, role, _ := strings.Cut(disturbance, " ")
+	hosts := slices.DeleteFunc(slices.Clone(g.servers), func(h string) bool { return RoleName(g.roleOf(h).Hosts[0]) != role })
+	if len(hosts) == 0 {
+		return oneOf(g, g.window(), g.outage(), g.outage()+g.outage())
+	}
+	host := oneOf(g, hosts...)
+	if slices.Contains(hosts, e.Process) && g.Chance(1, 2) {
+		host = e.Process
+	} else if g.roleOf(host).Leader {
+		host = g.leader()
+	}
+	at := time.Microsecond + oneOf(g, 0, g.brief(), g.window())
+	if strings.HasPrefix(disturbance, restartDisturbance) {
+		down := g.brief()
+		g.restart(at, down, host)
+		return at + down + oneOf(g, g.brief(), reconnectTime+g.window(), g.outage())
+	}
+	away := min(g.outage()+g.outage(), maxFaultTime/2)
+	g.replace(at, away, host)
+	return at + oneOf(g, away/2+g.upTo(away/2), away+g.window())
+}
+
+// replace makes a host unavailable, so that another one takes over.
+func (g *generator) replace(at, away time.Duration, host string) {
+	switch how := g.N(6); {
+	case how < 2 && g.space.Profile.Switchovers && g.roleOf(host).Leader:
+		g.add(at, 0, Switchover{oneOf(g, g.leaders...)})
+	case how == 2:
+		g.add(at, away, Pause{host})
+	case how == 3:
+		g.restart(at, away, host)
+	default: // it lives on, and keeps its clients
+		for _, e := range g.links([]string{host}, oneOf(g, except(g.servers, host), g.peers(host))) {
+			g.add(at, away, Cut{e})
+		}
+	}
+}
