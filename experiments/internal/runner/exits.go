@@ -125,13 +125,13 @@ func (x *checkedRun) explained(exit checkers.Exit) bool {
 		return x.poweredOff || x.faultStruck()
 	}
 	machine := x.w.MachineOf(exit.Host)
-	disks := x.disksOf(machine)
+	disks, scope := x.disksOf(machine), exit.Host
 	if len(disks) == 0 || among(objects.ErrDamaged) { // storage servers pass their errors on
-		disks = x.disks()
+		disks, scope = x.disks(), exit.Host+" on all disks"
 	}
 	struck := countDiskFaults(disks)
-	newErrors := struck.ioErrors > x.ioErrorsAtExit[exit.Host]
-	x.ioErrorsAtExit[exit.Host] = struck.ioErrors
+	newErrors := struck.ioErrors > x.ioErrorsAtExit[scope]
+	x.ioErrorsAtExit[scope] = struck.ioErrors
 	torn := func(c sim.Crash) bool { return c.Machine == machine && c.Torn() > 0 }
 	switch {
 	case among(host.ErrIO) && newErrors, among(host.ErrNoSpace, engine.ErrFull) && struck.full:
