@@ -55,13 +55,16 @@ type (
 	Totals     = runner.Totals     // what a hunt found
 	Group      = runner.Group      // seeds that failed alike
 	Strategy   = runner.Strategy   // draws the plans of a hunt
-	Correlated = runner.Correlated // the default strategy: faults derived from the design's roles
-	Swarm      = runner.Swarm      // independent random faults
-	PCT        = runner.PCT        // Swarm with priority scheduling
-	Step       = runner.Step       // the running hash after an event
-	EventNames = runner.EventNames // prints the events of a trace
-	Side       = runner.Side       // one of two runs to compare
-	Difference = runner.Difference // the first event in which two runs differ
+	Correlated = runner.Correlated // faults derived from the design's roles
+	Windows    = runner.Windows    // the default strategy: Correlated, and rare messages and syncs held back
+
+	WindowCoverage = runner.WindowCoverage // which windows a hunt has tried
+	Swarm          = runner.Swarm          // independent random faults
+	PCT            = runner.PCT            // Swarm with priority scheduling
+	Step           = runner.Step           // the running hash after an event
+	EventNames     = runner.EventNames     // prints the events of a trace
+	Side           = runner.Side           // one of two runs to compare
+	Difference     = runner.Difference     // the first event in which two runs differ
 )
 
 // The torn-page demo.

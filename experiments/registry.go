@@ -135,6 +135,25 @@ func Scenarios() (all []Scenario) {
 	return append(append(all, torndemo.Scenario(registry())), registered.scenarios...)
 }
 
+// WrappedScenarios lists the pairs of a design such as cache-quorum and a workload that
+// compose. Scenarios has each wrapper only in front of its default design.
+func WrappedScenarios() (all []Scenario) {
+	for _, wrapper := range allDesigns() {
+		for _, inner := range allDesigns() {
+			if wrapper.Wrap == nil || inner.Wrap != nil || inner.Name == "local" {
+				continue
+			}
+			d := wrapper.Wrap(inner)
+			for _, w := range allWorkloads() {
+				if sc, err := composeBuiltin(d, w); err == nil {
+					all = append(all, sc)
+				}
+			}
+		}
+	}
+	return all
+}
+
 // findDesign returns one of designs, or WRAPPER-DESIGN such as cache-quorum.
 func findDesign(designs []scenario.Design, name string) (scenario.Design, bool) {
 	index := func(name string) int {

@@ -19,6 +19,9 @@ import (
 func TestStrategiesDrawGoodPlans(t *testing.T) {
 	for i, sc := range Scenarios() {
 		for _, s := range Strategies() {
+			if _, surveys := s.(*Windows); surveys { // see TestWindowsDependOnTheSeedAlone
+				continue
+			}
 			for seed := range testtier.Pick[uint64](4, 60) {
 				seed += 100 * uint64(i)
 				p := s.Plan(sc, seed)
@@ -79,7 +82,7 @@ func TestFindStrategy(t *testing.T) {
 		require.NotEmpty(t, s.About())
 	}
 	_, err := FindStrategy("luck")
-	require.ErrorContains(t, err, `no strategy is named "luck"; there are correlated, swarm, pct`)
+	require.ErrorContains(t, err, `no strategy is named "luck"; there are windows, correlated, swarm, pct`)
 }
 
 // A hunt by a strategy depends on jobs as little as others, and a failing row
@@ -131,4 +134,33 @@ func TestCorrelatedLoadGroupsCommits(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, totals.Failures)
 	require.GreaterOrEqual(t, 50*totals.Marks["commit.grouped"], totals.Outcomes.All())
+}
+
+// Plans with windows depend neither on the jobs nor on where a hunt starts, although they
+// are derived from earlier runs.
+func TestWindowsDependOnTheSeedAlone(t *testing.T) {
+	sc, err := Find("remote/register")
+	require.NoError(t, err)
+	values := []faults.KV{{Key: "ops", Value: "40"}, {Key: "think", Value: "1ms"}}
+	run := func(from, seeds uint64, jobs int) (*Totals, []uint64) {
+		var hashes []uint64
+		totals, err := Hunt{Scenario: sc, From: from, Seeds: seeds, Jobs: jobs, Strategy: &Windows{Correlated: Correlated{Values: values}},
+			Change: func(p faults.Plan) (faults.Plan, error) {
+				p.Params = faults.WithValues(p.Params, values...)
+				return p, nil
+			},
+			Each: func(r *Row) error { hashes = append(hashes, r.Hash); return nil }}.Run(t.Context())
+		require.NoError(t, err)
+		require.Empty(t, totals.Failures)
+		return totals, hashes
+	}
+	whole, hashes := run(1, 36, 1)
+	first, _ := run(1, 28, 3)
+	second, later := run(29, 8, 2)
+	require.Equal(t, hashes[28:], later)
+	require.Equal(t, whole, Hunt{Scenario: sc}.Merge(first, second, later))
+	tried, all := whole.Windows.Share()
+	require.Greater(t, tried, 8)
+	require.Less(t, tried, all)
+	require.Contains(t, whole.Windows.Disturbances, "restart log")
 }

@@ -44,7 +44,7 @@ func surveyPlan(sc experiments.Scenario) faults.Plan {
 
 func (s *survey) take(ctx context.Context, p *process) ([]sample, error) {
 	s.once.Do(func() {
-		for _, sc := range experiments.Scenarios() {
+		for _, sc := range append(experiments.Scenarios(), experiments.WrappedScenarios()...) {
 			if strings.HasPrefix(sc.Name, "demo/") { // its plan is fixed
 				continue
 			}
@@ -100,17 +100,20 @@ func (p *picker) record(c *candidate, events uint64, probes []string) {
 // share is proportional to the workload's weight, to the mean credit, and to
 // 1/(r(r+1)) for the design of rank r by cost. So the cheapest design that runs
 // the code keeps half of the budget however many designs there are. Shared code has
-// paths that only replicas take, so the cheapest design with one ranks second at worst.
+// paths that only replicas or failovers take, so the cheapest design with each ranks second at worst.
 func (p *picker) next() (best *candidate) {
 	cost := func(c *candidate) uint64 { return c.events * c.runs / c.credit }
 	slices.SortStableFunc(p.candidates, func(a, b *candidate) int { return cmp.Compare(cost(a), cost(b)) })
-	ranks, replicated, least := map[string]uint64{}, map[string]bool{}, uint64(0)
+	ranks, replicated, failsOver, least := map[string]uint64{}, map[string]bool{}, map[string]bool{}, uint64(0)
 	for _, c := range p.candidates {
 		w := c.scenario.Workload()
 		ranks[w.Name]++
 		r := ranks[w.Name]
 		if !replicated[w.Name] && slices.Contains(c.scenario.Space.Hosts, "replica") {
 			r, replicated[w.Name] = min(r, 2), true
+		}
+		if !failsOver[w.Name] && slices.ContainsFunc(c.scenario.Space.Profile.Roles, func(r faults.Role) bool { return r.Leader && len(r.Hosts) > 1 }) {
+			r, failsOver[w.Name] = min(r, 2), true
 		}
 		// A full run is about four times as long as the survey's.
 		used := (c.spent + 4*c.events) * r * (r + 1) * c.runs / c.credit / max(1, w.SearchWeight)

@@ -1,12 +1,14 @@
 package planted
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/internal/runner"
 	"tornpage/faults"
 	"tornpage/faults/zoo"
 )
@@ -97,7 +99,7 @@ func (h *Hunter) runner(ctx context.Context, b zoo.Bug) (func(seed uint64) (zoo.
 			if err != nil {
 				return zoo.Sighting{}, answer{}, fmt.Errorf("bug %s: %w", b.Name, err)
 			}
-			return h.compare(ctx, p)
+			return h.compare(ctx, p, order{})
 		}, nil
 	}
 	probed := &h.without
@@ -106,24 +108,33 @@ func (h *Hunter) runner(ctx context.Context, b zoo.Bug) (func(seed uint64) (zoo.
 	}
 	samples, err := h.survey.take(ctx, probed)
 	picker, strategy := newPicker(b, samples), h.strategy
-	if strategy == nil {
-		strategy = experiments.Correlated{}
+	if _, ok := strategy.(*experiments.Windows); ok || strategy == nil {
+		strategy = &experiments.Windows{} // it must survey the runs with this bug
 	}
+	windows, _ := strategy.(*experiments.Windows)
+	var first uint64
 	return func(seed uint64) (zoo.Sighting, answer, error) {
+		// Each scenario takes consecutive seeds from the start of a block, as its own hunt would.
+		first = cmp.Or(first, seed/runner.BlockSeeds*runner.BlockSeeds+1)
 		c := picker.next()
-		s, a, err := h.compare(ctx, strategy.Plan(c.scenario, seed))
+		seed = first + c.runs - 1
+		o := order{Protocol: windows != nil && windows.Surveys(seed)}
+		s, a, err := h.compare(ctx, strategy.Plan(c.scenario, seed), o)
+		if o.Protocol {
+			windows.Observe(c.scenario, seed, a.Protocol)
+		}
 		picker.record(c, a.Events, a.Probes)
 		return s, a, err
 	}, err
 }
 
 // compare runs a plan with the bug and, if a check fails, without it.
-func (h *Hunter) compare(ctx context.Context, p faults.Plan) (zoo.Sighting, answer, error) {
-	s, a, err := h.with.sight(ctx, p)
+func (h *Hunter) compare(ctx context.Context, p faults.Plan, o order) (zoo.Sighting, answer, error) {
+	s, a, err := h.with.sight(ctx, p, o)
 	if err != nil || s.Kind != zoo.Caught {
 		return s, a, err
 	}
-	plain, _, err := h.without.sight(ctx, p)
+	plain, _, err := h.without.sight(ctx, p, order{})
 	if err == nil && plain.Kind != zoo.Green {
 		s.Kind, s.What = zoo.Tainted, plain.What
 	}
@@ -144,7 +155,7 @@ func (h *Hunter) Shrink(ctx context.Context, s zoo.Sighting) (*zoo.Small, error)
 	if p, err = faults.Parse("shrunk", a.Small.Plan); err != nil {
 		return nil, err
 	}
-	plain, _, err := h.without.sight(ctx, p)
+	plain, _, err := h.without.sight(ctx, p, order{})
 	if err != nil || plain.Kind != zoo.Green {
 		return nil, err
 	}
@@ -161,8 +172,8 @@ func drawPlan(scenario string, seed uint64) (faults.Plan, error) {
 }
 
 // sight runs a plan and says what became of it.
-func (p *process) sight(ctx context.Context, plan faults.Plan) (zoo.Sighting, answer, error) {
-	a, died, err := p.ask(ctx, plan, order{})
+func (p *process) sight(ctx context.Context, plan faults.Plan, o order) (zoo.Sighting, answer, error) {
+	a, died, err := p.ask(ctx, plan, o)
 	if err != nil {
 		return zoo.Sighting{}, a, err
 	}

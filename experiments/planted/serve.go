@@ -35,6 +35,7 @@ type order struct {
 	Plan      string // its text
 	Shrink    bool   `json:",omitempty"`
 	MaxEvents uint64 `json:",omitempty"` // 0: maxEvents
+	Protocol  bool   `json:",omitempty"` // record the run's messages and syncs
 }
 
 // answer is what became of a run.
@@ -48,6 +49,8 @@ type answer struct {
 	Small    *zoo.Small         `json:",omitempty"` // the smallest plan, if that was asked for
 	Probes   []string           `json:",omitempty"` // that the run reached; see zoo.AddProbes
 	CPU      time.Duration      `json:",omitempty"`
+
+	Protocol []sim.ProtocolEvent `json:",omitempty"`
 }
 
 // takeProbes returns the probes reached since its last call. An overlay with
@@ -79,7 +82,7 @@ func Serve(in io.Reader, out io.Writer) error {
 		if heapBytes() > maxMemory/2 { // garbage of earlier runs must not count against this one
 			runtime.GC()
 		}
-		a, err := carryOut(p, o.Shrink, experiments.Options{MaxEvents: cmp.Or(o.MaxEvents, maxEvents), Checker: &checker, Reuse: &reuse})
+		a, err := carryOut(p, o.Shrink, experiments.Options{MaxEvents: cmp.Or(o.MaxEvents, maxEvents), Checker: &checker, Reuse: &reuse, RecordProtocol: o.Protocol})
 		if err != nil {
 			return err
 		}
@@ -116,7 +119,7 @@ func carryOut(p faults.Plan, small bool, opt experiments.Options) (answer, error
 }
 
 func answerOf(r *experiments.Result) answer {
-	a := answer{Hash: r.Hash, Events: r.Events, Endless: r.Why == sim.TooMany}
+	a := answer{Hash: r.Hash, Events: r.Events, Endless: r.Why == sim.TooMany, Protocol: r.Protocol}
 	if r.Failure != nil {
 		a.Failure = r.Failure.Error()
 		_, a.Rule = r.Failure.Value.(*invariant.Violation)

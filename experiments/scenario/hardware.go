@@ -25,8 +25,8 @@ type Hardware struct {
 
 // ReadHardware reads the cost model and the network settings.
 func ReadHardware(v *Values) (h Hardware) {
-	h.StorageCores = int(v.Config("cores.storage", "cores of each storage server; 0: the same as cores").optional().Measured("4").Runtime().Int(0, 0, 64))
-	if v.Config("costs", "CPU cost model: nominal, or calibrated to PostgreSQL 15 on one core").Measured("calibrated").Runtime().
+	h.StorageCores = int(v.Config("cores.storage", "cores of each storage server; 0: the same as cores").Sometimes("1", "8").optional().Measured("4").Runtime().Int(0, 0, 64))
+	if v.Config("costs", "CPU cost model: nominal, or calibrated to PostgreSQL 15 on one core").Sometimes("calibrated").Measured("calibrated").Runtime().
 		Choice("nominal", "nominal", "calibrated") == "calibrated" {
 		h.Costs, h.Timeshare = costs.Costs(sessionsPerCore(v.undeclared())), true
 	}
@@ -36,9 +36,9 @@ func ReadHardware(v *Values) (h Hardware) {
 	const longest = 200 * time.Millisecond
 	net := readCost(v, "net", "network latency and transfer time")
 	latency := func(median time.Duration) draw.Quantiles { return sim.Latency(median * time.Duration(net) / 100) }
-	h.Net.Zone = latency(v.Config("net.zone", "median one-way latency within a zone").Runtime().Duration(60*time.Microsecond, time.Microsecond, longest))
-	h.Net.Cross = latency(v.Config("net.cross", "median one-way latency between zones").Runtime().Duration(500*time.Microsecond, time.Microsecond, longest))
-	h.Net.Bandwidth = v.Config("net.mbit", "network bandwidth of each machine in Mbit/s").Runtime().Int(10_000, 32, 1_000_000) * 1_000_000 / 8
+	h.Net.Zone = latency(v.Config("net.zone", "median one-way latency within a zone").Sometimes("10us", "300us").Runtime().Duration(60*time.Microsecond, time.Microsecond, longest))
+	h.Net.Cross = latency(v.Config("net.cross", "median one-way latency between zones").Sometimes("100us", "1ms").Runtime().Duration(500*time.Microsecond, time.Microsecond, longest))
+	h.Net.Bandwidth = v.Config("net.mbit", "network bandwidth of each machine in Mbit/s").Sometimes("1000").Runtime().Int(10_000, 32, 1_000_000) * 1_000_000 / 8
 	net.scaleRates(&h.Net.Bandwidth)
 	if cpu := readCost(v, "cpu", "CPU time of all work"); cpu != unscaled {
 		h.Costs = cmp.Or(h.Costs, sim.DefaultCosts())
@@ -82,12 +82,12 @@ func (c costPercent) scaleRates(rates ...*int64) {
 func readDisk(v *Values) simdisk.Config {
 	c := simdisk.Config{
 		Sector:     int(v.Config("disk.sector", "bytes that a disk writes atomically").Draw("512", "4096").Measured("4096").Runtime().Bytes(512, 512, 8192)),
-		Size:       v.Config("disk.size", "disk capacity; 0: unlimited").Bytes(0, 0, 1<<50),
-		CachePages: int(v.Config("disk.cache", "operating system page cache in pages; 0: unlimited").Draw("0", "32").Runtime().Int(0, 0, 1<<30)),
+		Size:       v.Config("disk.size", "disk capacity; 0: unlimited").Sometimes("1GiB").Bytes(0, 0, 1<<50),
+		CachePages: int(v.Config("disk.cache", "operating system page cache in pages; 0: unlimited").Sometimes("32").Draw("0", "32").Runtime().Int(0, 0, 1<<30)),
 		Profile:    costs.Profile(),
 		WholePages: v.measured,
 	}
-	c.ReadAheadPages = int(v.Config("disk.readahead", "read-ahead of sequential reads, merged into one request; 0: none").Runtime().Bytes(0, 0, 64<<20)+simdisk.PageSize-1) / simdisk.PageSize
+	c.ReadAheadPages = int(v.Config("disk.readahead", "read-ahead of sequential reads, merged into one request; 0: none").Sometimes("32KiB").Runtime().Bytes(0, 0, 64<<20)+simdisk.PageSize-1) / simdisk.PageSize
 	rot := v.Config("disk.rot", "where a rot fault strikes; disk: any sectors; file: sectors of one file; last-write: those that one file wrote last").
 		Runtime().Choice("disk", "disk", "file", "last-write")
 	c.RotOneFile, c.RotLastWrite = rot == "file", rot == "last-write"

@@ -115,7 +115,7 @@ func readClientCount(v *Values) int {
 }
 
 func readCores(v *Values) int {
-	return int(v.Config("cores", "cores of each writer and replica").Runtime().Int(2, 1, 64))
+	return int(v.Config("cores", "cores of each writer and replica").Sometimes("1", "4").Runtime().Int(2, 1, 64))
 }
 
 func readClients(v *Values, s *Settings) {
@@ -148,7 +148,7 @@ func readSchedule(v *Values, s *sim.Schedule) {
 	s.Policy = policies[slices.Index(names, name)]
 	s.Changes = int(v.Config("sched.changes", "priority changes under PCT").Int(3, 0, 64))
 	s.Horizon = uint64(v.Config("sched.horizon", "events over which the priority changes are spread").Int(20_000, 1, 1<<62))
-	s.Stall = v.Config("sched.stall", "longest time for which a task is descheduled at places that the seed selects; 0: never").Duration(0, 0, time.Second)
+	s.Stall = v.Config("sched.stall", "longest time for which a task is descheduled at places that the seed selects; 0: never").Sometimes("500us").Duration(0, 0, time.Second)
 	s.Until = uint64(v.Config("sched.until", "event after which tasks run in arrival order; 0: never").Int(0, 0, 1<<62))
 }
 
@@ -164,17 +164,17 @@ func readCompute(v *Values, s *Settings) {
 		XIDBatch:    uint32(v.Config("xid.batch", "transaction IDs reserved per WAL record").Measured("1024").Runtime().Int(64, 1, 1<<20)),
 		StatusCache: int(v.Config("status.cache", "cached transaction statuses").Measured("65536").Runtime().Int(64, 1, 1<<20)),
 	}
-	if v.Config("pool.lasting", "keep the buffer pool across process restarts").Draw("off", "on").Runtime().Bool(false) {
+	if v.Config("pool.lasting", "keep the buffer pool across process restarts").Sometimes("on").Draw("off", "on").Runtime().Bool(false) {
 		s.Compute.Pool.Lasting = "pool"
 	}
 	s.Compute.Pool.Preempt = v.Config("pool.preempt", "let other tasks run before every page access, not only on a miss").In(Checked).Bool(false)
-	s.Local.Checksums = v.Config("checksums", "page checksums; with them, setting hint bits can log a page image").Bool(true)
+	s.Local.Checksums = v.Config("checksums", "page checksums; with them, setting hint bits can log a page image").Sometimes("off").Bool(true)
 	s.Toggle = v.Config("fpw.toggle", "switch full-page writes on and off at this interval; 0: never").optional().Runtime().Duration(0, 0, time.Hour)
 	f := &s.Compute.Feedback
 	f.Every = v.Config("feedback.every", "how often a replica reports its oldest snapshot to the writer; 0: never").
-		optional().Draw("0s", "2ms", "20ms").Runtime().Duration(0, 0, time.Hour)
+		optional().Draw("0s", "2ms", "20ms").Sometimes("2ms").Runtime().Duration(0, 0, time.Hour)
 	f.Expiry = v.Config("feedback.expiry", "how long the writer honours a silent replica's feedback").
-		optional().Draw("50ms", "300ms").Runtime().Duration(200*time.Millisecond, time.Millisecond, 24*time.Hour)
+		optional().Draw("50ms", "300ms").Sometimes("50ms").Runtime().Duration(200*time.Millisecond, time.Millisecond, 24*time.Hour)
 	if f.Every > 0 {
 		f.Writers = []string{WriterName}
 	}
@@ -195,7 +195,7 @@ func readTables(v *Values, s *Settings) {
 		CostDelay: tuning("vacuum.delay", "pause of vacuum at its cost limit", "2ms").Duration(0, 0, time.Second),
 		CostLimit: int(tuning("vacuum.limit", "cost after which vacuum pauses", "200").Int(20, 1, 10_000)),
 	}}
-	c.Tables.FastManualVacuum = !tuning("vacuum.manual-delay", "apply vacuum.delay to VACUUM statements as well as autovacuum; off by default under serve", "").Bool(true)
+	c.Tables.FastManualVacuum = !tuning("vacuum.manual-delay", "apply vacuum.delay to VACUUM statements as well as autovacuum; off by default under serve", "").Sometimes("off").Bool(true)
 	c.Auto.Naptime = tuning("vacuum.nap", "interval between autovacuum checks of a table", "1m").Duration(100*time.Millisecond, time.Millisecond, time.Hour)
 	c.Auto.Policy.Threshold = uint64(tuning("vacuum.threshold", "dead rows, beyond the scale factor, that trigger autovacuum", "50").Int(10, 1, 1<<30))
 	c.Auto.Policy.InsertThreshold = tuning("vacuum.inserts", "inserted rows, beyond the scale factor, that trigger autovacuum", "1000").Int(20, 1, 1<<30)

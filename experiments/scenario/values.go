@@ -33,6 +33,8 @@ type Setting struct {
 	Modes    Mode     // it applies only in these modes; 0: in all
 	Runtime  bool     // it does not affect stored data, so runs can share a bulk load
 
+	Occasional []string // values that a few correlated plans take; see Field.Sometimes
+
 	File bool // its value names a file; see PinFile
 
 	optional bool // a common setting that applies only where it is listed
@@ -133,6 +135,10 @@ func (v *Values) Config(key, help string) Field {
 
 // Draw sets the values that seeds draw. Earlier ones are drawn more often.
 func (f Field) Draw(values ...string) Field { f.setting.Drawn = values; return f }
+
+// Sometimes sets values that a few correlated plans take, in every scenario that accepts the
+// setting. They must be safe with all other drawn values.
+func (f Field) Sometimes(values ...string) Field { f.setting.Occasional = values; return f }
 
 // Measured sets the default for measured runs.
 func (f Field) Measured(value string) Field { f.setting.Measured = value; return f }

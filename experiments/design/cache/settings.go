@@ -26,21 +26,21 @@ func readSettings(v *scenario.Values) (s settings) {
 	setting := func(key, help string) scenario.Field { return v.Config(key, help).Runtime() }
 	s.OIDDir = oidDisk
 	s.Pgpool = setting("cache.mode", "safe never serves a stale row; pgpool invalidates as pgpool-II does").Choice("safe", "safe", "pgpool") == "pgpool"
-	s.proxies = int(setting("cache.proxies", "proxies that clients use; 0: two in safe mode, one in pgpool mode").Measured("1").Int(0, 0, 16))
+	s.proxies = int(setting("cache.proxies", "proxies that clients use; 0: two in safe mode, one in pgpool mode").Sometimes("1").Measured("1").Int(0, 0, 16))
 	s.Lease = setting("cache.lease", "safe mode: how long an unreachable proxy can delay a commit").
 		Draw("40ms", "10ms", "100ms").Measured("250ms").Duration(40*time.Millisecond, time.Millisecond, 10*time.Second)
 	s.Timeout = setting("cache.timeout", "how long a proxy waits for memcached or a lease").
 		Draw("30ms", "5ms").Measured("500ms").Duration(30*time.Millisecond, time.Millisecond, time.Minute)
 	s.slowRead = setting("cache.slow-read", "half of the key-value reads take up to this much longer, like expensive queries").
 		Needs(scenario.Keys).Draw("20ms", "0s", "5ms").Duration(0, 0, time.Second)
-	s.Disabled = !setting("memory_cache_enabled", "off: the proxies only relay").Bool(true)
+	s.Disabled = !setting("memory_cache_enabled", "off: the proxies only relay").Sometimes("off").Bool(true)
 	if setting("memqcache_method", "where results are stored").Draw("shmem", "memcached").Choice("shmem", "shmem", "memcached") == "memcached" {
 		s.Memcached = MemcachedName
 	}
-	s.TotalSize = setting("memqcache_total_size", "size of the shared memory, or of the simulated memcached").Bytes(64<<20, 512, 1<<36)
-	s.BlockSize = int(setting("memqcache_cache_block_size", "unit of allocation and eviction").Bytes(1<<20, 512, 1<<30))
+	s.TotalSize = setting("memqcache_total_size", "size of the shared memory, or of the simulated memcached").Sometimes("1MiB").Bytes(64<<20, 512, 1<<36)
+	s.BlockSize = int(setting("memqcache_cache_block_size", "unit of allocation and eviction").Sometimes("512KiB").Bytes(1<<20, 512, 1<<30))
 	s.MaxItems = int(setting("memqcache_max_num_cache", "most results in the store").Draw("1000000", "16").Int(1_000_000, 1, 1<<30))
-	s.MaxResult = int(setting("memqcache_maxcache", "largest result that is cached").Bytes(400<<10, 0, 1<<30))
+	s.MaxResult = int(setting("memqcache_maxcache", "largest result that is cached").Sometimes("64").Bytes(400<<10, 0, 1<<30))
 	s.Expire = time.Second * time.Duration(setting("memqcache_expire", "seconds until a result expires; 0: never").Draw("0", "1").Int(0, 0, 30*24*3600))
 	s.NoInvalidation = !setting("memqcache_auto_cache_invalidation", "pgpool mode: delete a table's results when it is written").Bool(true)
 	const patterns = "comma-separated regular expressions"

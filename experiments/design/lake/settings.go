@@ -33,8 +33,8 @@ func readSettings(v *scenario.Values) (s settings) {
 	c := &s.cfg
 	c.Controller, c.Disk, c.Objects.Server = controllerName, dataDisk, storeName
 	c.Safekeepers = numbered("sk", v.Config("lake.safekeepers", "safekeepers; those beyond three are spares").Draw("3", "4", "6").Int(3, 3, 30))
-	c.Pageservers = numbered("ps", v.Config("lake.pageservers", "pageservers").Int(2, 2, 32))
-	s.pageserverZones = int(v.Config("lake.pageserver-zones", "zones that hold pageservers, starting with the writer's").Measured("1").Runtime().Int(3, 1, 3))
+	c.Pageservers = numbered("ps", v.Config("lake.pageservers", "pageservers").Sometimes("3").Int(2, 2, 32))
+	s.pageserverZones = int(v.Config("lake.pageserver-zones", "zones that hold pageservers, starting with the writer's").Sometimes("1", "2").Measured("1").Runtime().Int(3, 1, 3))
 	c.Shards = int(v.Config("lake.shards", "shards that pages are distributed over").Draw("2", "1", "3").Int(2, 1, 64))
 	c.StripePages = int(v.Config("lake.stripe", "consecutive pages that belong to one shard").Draw("2", "16").Measured("256").Int(2, 1, 1<<20))
 	c.Timeout = v.Config("lake.timeout", "request timeout, by default 1s with --real; heartbeats are sent twice per timeout").Measured("2s").Runtime().Duration(100*time.Millisecond, 10*time.Millisecond, time.Minute)
@@ -61,15 +61,15 @@ func readCompute(v *scenario.Values, c *lake.Config) {
 	tuning := func(key, help string) scenario.Field { return v.Config(key, help).Runtime() }
 	c.FullPageWrites = tuning("fpw", "full-page writes: log a page's image at its first change after a checkpoint").Draw("off", "on").Bool(true)
 	c.CheckpointRecords = uint64(tuning("checkpoint.records", "WAL records between checkpoints; 0: no limit").Draw("400", "40").Measured("0").Int(120, 0, 1<<40))
-	c.CheckpointBytes = uint64(tuning("checkpoint.bytes", "WAL volume between checkpoints; 0: no limit").Measured("528MiB").Bytes(0, 0, 1<<40))
-	c.CheckpointInterval = tuning("checkpoint.time", "time between checkpoints; 0: no limit").Measured("5m").Duration(0, 0, day)
+	c.CheckpointBytes = uint64(tuning("checkpoint.bytes", "WAL volume between checkpoints; 0: no limit").Sometimes("32KiB", "256KiB").Measured("528MiB").Bytes(0, 0, 1<<40))
+	c.CheckpointInterval = tuning("checkpoint.time", "time between checkpoints; 0: no limit").Sometimes("20ms", "200ms").Measured("5m").Duration(0, 0, day)
 	c.CompressImages = tuning("wal.compression", "compression of full-page images").Draw("off", "pglz").Choice("off", "off", "pglz") == "pglz"
 	c.MaxUncommitted = int(tuning("lake.uncommitted", "WAL that may await a quorum of safekeepers").Draw("64KiB", "1KiB").Measured("16MiB").Bytes(64<<10, 1<<10, 1<<30))
 	c.MaxIngestLag = uint64(tuning("lake.ingest-lag", "WAL that a shard may have left to ingest before writes stall; at most 15MiB by default on real processes").Draw("1MiB", "8KiB").Measured("500MiB").Bytes(1<<20, 1<<10, 1<<40))
 	c.MaxFlushLag = uint64(tuning("lake.flush-lag", "WAL that a shard may have left to upload before writes stall; at most 1GiB by default on real processes").Draw("1MiB", "32KiB").Measured("10GiB").Bytes(1<<20, 1<<10, 1<<40))
-	c.WALRate = readRate(tuning("lake.wal-rate", "WAL that the writer may produce per second; 0: no limit"))
-	c.WALBurst = tuning("lake.wal-burst", "with lake.wal-rate: how long unused rate is saved up for bursts").Duration(time.Second, time.Millisecond, time.Hour)
-	c.SafekeeperBuffer = int(tuning("lake.safekeeper-buffer", "committed WAL that a safekeeper keeps in memory; it reads older WAL from disk").Bytes(8<<20, 1, 1<<30))
+	c.WALRate = readRate(tuning("lake.wal-rate", "WAL that the writer may produce per second; 0: no limit").Sometimes("8MB"))
+	c.WALBurst = tuning("lake.wal-burst", "with lake.wal-rate: how long unused rate is saved up for bursts").Sometimes("10ms").Duration(time.Second, time.Millisecond, time.Hour)
+	c.SafekeeperBuffer = int(tuning("lake.safekeeper-buffer", "committed WAL that a safekeeper keeps in memory; it reads older WAL from disk").Sometimes("1", "4KiB").Bytes(8<<20, 1, 1<<30))
 	c.SegmentBytes = int(tuning("lake.segment", "size of safekeeper journal files and archived WAL objects").Draw("16KiB", "64KiB").Measured("4MiB").Bytes(64<<10, 4<<10, 4<<20))
 }
 
@@ -104,7 +104,7 @@ func readLayers(v *scenario.Values, c *lake.Config) {
 		return v.Config(key, help).Measured(measured).Runtime()
 	}
 	c.ImageThreshold = int(v.Config("lake.image-threshold", "image pushdown: deltas of a page after which storage builds an image; 0: off").Runtime().Draw("8", "0", "2", "32").Int(32, 0, 1<<20))
-	c.IngestRate = readRate(tuning("lake.ingest-rate", "WAL that each shard stores per second, counting 320 extra bytes per changed page; 0: no limit, the default on real processes", "300MB"))
+	c.IngestRate = readRate(tuning("lake.ingest-rate", "WAL that each shard stores per second, counting 320 extra bytes per changed page; 0: no limit, the default on real processes", "300MB").Sometimes("20MB"))
 	c.FlushDistance = uint64(tuning("lake.flush", "WAL per in-memory layer", "64MiB").Draw("32KiB", "8KiB", "256KiB").Bytes(64<<10, 1<<10, 256<<20))
 	c.FlushInterval = tuning("lake.flush-interval", "longest time before WAL is flushed to layers and archived", "10m").Draw("60ms", "300ms").Duration(time.Second, time.Millisecond, day)
 	c.LayerFileBytes = int(tuning("lake.layer-file", "target size of a layer file", "4MiB").Draw("256KiB", "16KiB").Bytes(256<<10, 1<<10, 256<<20))

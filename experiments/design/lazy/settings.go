@@ -37,11 +37,11 @@ func readSettings(v *scenario.Values) settings {
 			Draw("none", "working-set", "tables", "indexes", "device", "provisioned", "fast-restore").
 			Choice("none", "none", "tables", "indexes", "device", "working-set", "provisioned", "fast-restore"),
 		restorePercent:     uint64(key("restores", "percentage of later boots that snapshot and restore again").Draw("50", "20", "90").Int(50, 0, 100)),
-		stopped:            key("stopped", "time for which the volume loads before the database starts").Duration(0, 0, 5*time.Minute),
-		instanceIOPS:       key("instance-iops", "the instance's IOPS limit, if below the disk's; 0: none").Int(0, 0, 1e7),
-		instanceThroughput: key("instance-throughput", "the instance's limit in bytes per second, if below the disk's; 0: none").Bytes(0, 0, 1<<36),
+		stopped:            key("stopped", "time for which the volume loads before the database starts").Sometimes("20ms").Duration(0, 0, 5*time.Minute),
+		instanceIOPS:       key("instance-iops", "the instance's IOPS limit, if below the disk's; 0: none").Sometimes("20000").Int(0, 0, 1e7),
+		instanceThroughput: key("instance-throughput", "the instance's limit in bytes per second, if below the disk's; 0: none").Sometimes("100MiB").Bytes(0, 0, 1<<36),
 	}
-	rate := key("init-rate", "bytes per second of lazy.warmup=provisioned").Bytes(100<<20, 1<<20, 1<<30)
+	rate := key("init-rate", "bytes per second of lazy.warmup=provisioned").Sometimes("1MiB").Bytes(100<<20, 1<<20, 1<<30)
 	if s.warmup == "provisioned" {
 		s.volume.FillRate = rate
 	}

@@ -7,6 +7,7 @@ import (
 
 // storageProfile is the search profile of every design that runs engine/local.
 func storageProfile() faults.Profile {
+	atomicPages := faults.KV{Key: "disk.sector", Value: "8192"}
 	return faults.Profile{
 		Transitions: []string{"recovery.begun", "recovery.redone", "recovery.done", "control.written"},
 		Config: []faults.Dim{
@@ -18,22 +19,19 @@ func storageProfile() faults.Profile {
 			faults.Vary("wal.writer-delay", "5ms", "200ms"),
 			faults.Vary("redo.pages", "64"),
 		},
-		Variants: []faults.Variant{ // the WAL alone holds the changes for long
-			{Config: []faults.KV{{Key: "checkpoint.records", Value: "2000"}, {Key: "pool.pages", Value: "64"}}},
+		Variants: []faults.Variant{
+			{Config: []faults.KV{{Key: "checkpoint.records", Value: "2000"}, {Key: "pool.pages", Value: "64"}}}, // the WAL alone holds the changes for long
+			{Config: []faults.KV{atomicPages, {Key: "fpw.toggle", Value: "10ms"}}},
+			{Config: []faults.KV{atomicPages, {Key: "fpw", Value: "off"}}},
 		},
 	}
 }
 
 // searchProfile describes the design to the correlated strategy.
 func searchProfile(uses scenario.Features) faults.Profile {
-	atomicPages := faults.KV{Key: "disk.sector", Value: "8192"}
 	p := faults.Profile{
 		Roles:  []faults.Role{{Hosts: []string{"db"}, Leader: true}},
 		Config: []faults.Dim{faults.Vary("disk.profile", "sata-ssd"), faults.Vary("pool.lasting", "on"), faults.Vary("wal.init-zero", "on")},
-		Variants: []faults.Variant{
-			{Config: []faults.KV{atomicPages, {Key: "fpw.toggle", Value: "10ms"}}},
-			{Config: []faults.KV{atomicPages, {Key: "fpw", Value: "off"}}},
-		},
 	}
 	if !uses.Has(scenario.Tables) {
 		p.Variants = append(p.Variants, misdirectedReads())

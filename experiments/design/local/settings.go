@@ -20,12 +20,12 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	c.WALBuffer = int(tuning("wal.buffer", "WAL buffer size").Draw("8KiB", "16KiB", "64KiB").Measured("4MiB").Bytes(32<<10, 8<<10, 1<<30))
 	c.SegmentSize = uint32(v.Config("wal.segment", "WAL segment size").Draw("16KiB", "32KiB", "64KiB").Measured("16MiB").Bytes(32<<10, 16<<10, 1<<30))
 	c.SegmentsKept = int(v.Config("wal.kept", "old WAL segments kept for recycling").Draw("2", "0", "4").Measured("5").Int(2, 0, 1<<20))
-	c.ZeroSegments = v.Config("wal.init-zero", "fill new WAL segments with zeros; on by default under serve").Bool(false)
+	c.ZeroSegments = v.Config("wal.init-zero", "fill new WAL segments with zeros; on by default under serve").Sometimes("on").Bool(false)
 	c.WriterDelay = tuning("wal.writer-delay", "how long WAL that no commit waits for stays unflushed").Measured("200ms").Duration(0, 0, 10*time.Second)
 	s.Compute.WALWriterDelay = c.WriterDelay
 	c.CheckpointRecords = uint64(tuning("checkpoint.records", "WAL records between checkpoints; 0: no limit").Draw("40", "120", "400").Measured("0").Int(120, 0, 1<<40))
-	c.CheckpointBytes = uint64(tuning("checkpoint.bytes", "WAL volume between checkpoints; 0: no limit").Measured("528MiB").Bytes(0, 0, 1<<40))
-	c.CheckpointTime = tuning("checkpoint.time", "time between checkpoints; 0: no limit").Measured("5m").Duration(0, 0, 24*time.Hour)
+	c.CheckpointBytes = uint64(tuning("checkpoint.bytes", "WAL volume between checkpoints; 0: no limit").Sometimes("32KiB", "256KiB").Measured("528MiB").Bytes(0, 0, 1<<40))
+	c.CheckpointTime = tuning("checkpoint.time", "time between checkpoints; 0: no limit").Sometimes("20ms", "200ms").Measured("5m").Duration(0, 0, 24*time.Hour)
 	c.FullPageWrites = tuning("fpw", "full-page writes: log a page's image at its first change after a checkpoint").Bool(true)
 	if tuning("wal.compression", "compression of full-page images").Draw("off", "pglz").Choice("off", "off", "pglz") == "pglz" {
 		c.Compression = local.PGLZ
@@ -33,7 +33,7 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	c.CheckpointTarget = uint64(tuning("checkpoint.target", "percentage of the interval over which a checkpoint spreads its writes").Draw("0", "90").Int(90, 0, 100))
 	reserve := v.Config("reserve", "reserve disk space, so that a full disk rejects writes instead of stopping the server").Draw("off", "on").Bool(false)
 	c.RedoPages = int(tuning("redo.pages", "pages that recovery caches").Draw("2", "4", "16").Measured("16384").Int(16, 2, 1<<20))
-	c.RedoAhead = int(tuning("redo.prefetch", "pages that recovery reads ahead at once; 0: none").Measured("10").Int(0, 0, 1000))
+	c.RedoAhead = int(tuning("redo.prefetch", "pages that recovery reads ahead at once; 0: none").Sometimes("2", "10").Measured("10").Int(0, 0, 1000))
 	c.ZeroDamaged = tuning("zero-damaged", "read a damaged page as zeros, losing its rows").Bool(false)
 	c.TrustCache = tuning("trust-cache", "trust the page cache after a failed fsync, which can lose data").Bool(false)
 	c.SpaceRetry = 20 * time.Millisecond

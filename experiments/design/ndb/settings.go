@@ -57,15 +57,15 @@ func readSettings(v *scenario.Values) (s settings) {
 		groups++
 	}
 	c.DataNodes = numbered("d", groups*c.Replicas)
-	c.SQLNodes = sqlNodes(int(v.Config("ndb.sql-nodes", "SQL nodes: db, sql2, sql3, ...").Runtime().Int(2, 1, 64)))
+	c.SQLNodes = sqlNodes(int(v.Config("ndb.sql-nodes", "SQL nodes: db, sql2, sql3, ...").Sometimes("3").Runtime().Int(2, 1, 64)))
 	c.ManagementNodes = numbered("mgm", int(v.Config("ndb.mgm-nodes", "management nodes, one of which arbitrates").Draw("2", "1").Runtime().Int(1, 0, 4)))
-	s.zones = int(v.Config("ndb.zones", "zones that the replicas of a group are spread over").Measured("1").Runtime().Int(3, 1, 3))
+	s.zones = int(v.Config("ndb.zones", "zones that the replicas of a group are spread over").Sometimes("1", "2").Measured("1").Runtime().Int(3, 1, 3))
 	s.restartDelay = v.Config("ndb.restart", "delay before a node that shut itself down starts again; 0: only when the faults end").
 		In(scenario.Checked).Draw("10ms", "100ms", "0s").Duration(0, 0, day)
 	s.churnPause = v.Config("ndb.churn", "longest pause between the inserts, deletes and DDL that SQL nodes add to the workload; 0: none").
 		In(scenario.Checked).Draw("20ms", "0s").Duration(0, 0, day)
 	c.Threads = int(tuning(v, "ndb.threads", "execution threads of a data node (MaxNoOfExecutionThreads)", "8").Int(1, 1, 72))
-	c.ReceiveThreads = int(tuning(v, "ndb.connection-pool", "receive threads of an SQL node (ndb-cluster-connection-pool)", "8").Int(1, 1, 63))
+	c.ReceiveThreads = int(tuning(v, "ndb.connection-pool", "receive threads of an SQL node (ndb-cluster-connection-pool)", "8").Sometimes("4").Int(1, 1, 63))
 	readTimers(v, c)
 	readStorage(v, c)
 	readLimits(v, c)
@@ -79,9 +79,9 @@ func tuning(v *scenario.Values, key, help, measured string) scenario.Field {
 func readTimers(v *scenario.Values, c *ndb.Config) {
 	c.Heartbeat = tuning(v, "ndb.heartbeat", "heartbeat interval; four missed ones mean failure (HeartbeatIntervalDbDb)", "1500ms").
 		Duration(heartbeat, 10*millisecond, time.Minute)
-	c.ArbitrationTimeout = tuning(v, "ndb.arbitration-timeout", "how long half a cluster waits for the arbitrator (ArbitrationTimeout)", "7500ms").
+	c.ArbitrationTimeout = tuning(v, "ndb.arbitration-timeout", "how long half a cluster waits for the arbitrator (ArbitrationTimeout)", "7500ms").Sometimes("30ms", "400ms").
 		Duration(100*millisecond, 10*millisecond, day)
-	c.StartPartialTimeout = tuning(v, "ndb.partial-start", "how long a system restart waits for all data nodes; 0: forever (StartPartialTimeout)", "30s").
+	c.StartPartialTimeout = tuning(v, "ndb.partial-start", "how long a system restart waits for all data nodes; 0: forever (StartPartialTimeout)", "30s").Sometimes("0s", "10ms", "300ms").
 		Duration(50*millisecond, 0, day)
 	c.LockTimeout = tuning(v, "ndb.lock-timeout", "lock wait after which a transaction aborts (TransactionDeadlockDetectionTimeout)", "1200ms").
 		Draw("50ms", "20ms").Duration(50*millisecond, millisecond, day)
@@ -105,7 +105,7 @@ func readStorage(v *scenario.Values, c *ndb.Config) {
 	if tuning(v, "ndb.storage", "where tables keep their rows", "").Draw("memory", "disk").Choice("memory", "memory", "disk") == "disk" {
 		c.TablespaceDisk = tablespaceDisk
 	}
-	c.PageSize = int(tuning(v, "ndb.page", "page size of disk tables", "32KiB").Bytes(512, 512, 32<<10))
+	c.PageSize = int(tuning(v, "ndb.page", "page size of disk tables", "32KiB").Sometimes("4KiB").Bytes(512, 512, 32<<10))
 	c.PageBuffer = tuning(v, "ndb.page-buffer", "cache for the pages of disk tables (DiskPageBufferMemory)", "64MiB").
 		Draw("8KiB", "2KiB").Bytes(8<<10, 512, 1<<40)
 	c.BatchRows = int(tuning(v, "ndb.batch", "rows per step of a scan, a copy or a checkpoint (BatchSizePerLocalScan)", "256").Draw("16", "4").Int(16, 1, 992))
@@ -119,6 +119,6 @@ func readLimits(v *scenario.Values, c *ndb.Config) {
 	c.MaxOrderedIndexes = int(v.Config("ndb.max-ordered-indexes", "ordered indexes; error 903 (MaxNoOfOrderedIndexes)").Int(128, 0, most))
 	c.MaxUniqueIndexes = int(v.Config("ndb.max-unique-indexes", "unique indexes; error 640 (MaxNoOfUniqueHashIndexes)").Int(64, 0, most))
 	c.MaxScans = int(tuning(v, "ndb.max-scans", "concurrent scans per data node; error 488 (MaxNoOfConcurrentScans)", "").Int(256, 2, 500))
-	c.MaxTransactions = int(tuning(v, "ndb.max-transactions", "open transactions per data node; error 4006 (MaxNoOfConcurrentTransactions)", "").Int(4096, 1, most))
-	c.MaxOperations = int(tuning(v, "ndb.max-operations", "operations of open transactions per data node; error 233 (MaxNoOfConcurrentOperations)", "").Int(4<<20, 32, most))
+	c.MaxTransactions = int(tuning(v, "ndb.max-transactions", "open transactions per data node; error 4006 (MaxNoOfConcurrentTransactions)", "").Sometimes("8").Int(4096, 1, most))
+	c.MaxOperations = int(tuning(v, "ndb.max-operations", "operations of open transactions per data node; error 233 (MaxNoOfConcurrentOperations)", "").Sometimes("256").Int(4<<20, 32, most))
 }

@@ -33,11 +33,11 @@ func readVolume(v *scenario.Values, s *scenario.Settings) {
 	q, n := &s.Quorum, &s.Quorum.Node
 	schemes := []string{"4/6", "3/4", "3/3", "2/3", "full+tail"} // in the order of member.Scheme
 	q.Scheme = member.Scheme(slices.Index(schemes,
-		layout("scheme", "write quorum and number of copies; full+tail: three copies with pages, three with WAL only").Choice(schemes[0], schemes...)))
+		layout("scheme", "write quorum and number of copies; full+tail: three copies with pages, three with WAL only").Sometimes("full+tail", "3/4", "2/3", "3/3").Choice(schemes[0], schemes...)))
 	q.Unacknowledged = int(tuning("unacknowledged", "WAL that may await its write quorum").Draw("4KiB", "64KiB", "1MiB").Measured("16MiB").Bytes(64<<10, 1<<10, 1<<30))
 	s.Replicas = int(tuning("replicas", "read replicas").Draw("1", "3").Int(1, 1, 15)) // Aurora's limit
 	q.Spares = int(layout("spares", "spare storage nodes that replace unresponsive ones").Draw("0", "3").Int(0, 0, 54))
-	s.Nodes = max(int(layout("nodes", "storage nodes, spares included").Int(6, 6, 60)), 6+q.Spares)
+	s.Nodes = max(int(layout("nodes", "storage nodes, spares included").Sometimes("9", "12").Int(6, 6, 60)), 6+q.Spares)
 	s.Move = tuning("move", "interval between segment moves; 0: never").Draw("0s", "60ms").Duration(0, 0, 24*time.Hour)
 	q.Suspect = tuning("suspect", "silence after which a segment is replaced").Draw("50ms", "200ms").Measured("10s").Duration(100*time.Millisecond, time.Millisecond, 24*time.Hour)
 	q.Extent.Extent = uint32(layout("extent", "consecutive pages placed in one protection group").Draw("1", "4", "16").Measured("128").Int(4, 1, 1<<20))
@@ -56,12 +56,12 @@ func readVolume(v *scenario.Values, s *scenario.Settings) {
 
 func readBackup(v *scenario.Values, s *scenario.Settings) {
 	b := &s.Quorum.Node.Backup
-	if s.Backup = v.Config("backup", "continuous backup to object storage; always on in the restore design").Bool(false); s.Backup {
+	if s.Backup = v.Config("backup", "continuous backup to object storage; always on in the restore design").Sometimes("on").Bool(false); s.Backup {
 		b.Service, b.Prefix = objects.Config{Server: storeName}, backupOf
 	}
-	b.Every = v.Config("backup.every", "interval between uploads of a segment's WAL").Draw("20ms", "100ms").Measured("1s").Duration(50*time.Millisecond, time.Millisecond, time.Hour)
-	b.Snapshot = int(v.Config("backup.snapshot", "WAL between snapshots of a segment's pages").Draw("8KiB", "64KiB").Measured("64MiB").Bytes(32<<10, 1, 1<<40))
-	b.Keep = v.Config("backup.keep", "point-in-time restore window; 0: unlimited").Draw("0s", "200ms", "1s").Duration(0, 0, 10*365*24*time.Hour)
+	b.Every = v.Config("backup.every", "interval between uploads of a segment's WAL").Sometimes("20ms").Draw("20ms", "100ms").Measured("1s").Duration(50*time.Millisecond, time.Millisecond, time.Hour)
+	b.Snapshot = int(v.Config("backup.snapshot", "WAL between snapshots of a segment's pages").Sometimes("8KiB").Draw("8KiB", "64KiB").Measured("64MiB").Bytes(32<<10, 1, 1<<40))
+	b.Keep = v.Config("backup.keep", "point-in-time restore window; 0: unlimited").Sometimes("200ms").Draw("0s", "200ms", "1s").Duration(0, 0, 10*365*24*time.Hour)
 }
 
 func readRestore(v *scenario.Values, s *scenario.Settings) {

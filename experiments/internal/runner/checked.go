@@ -41,8 +41,13 @@ func (x *checkedRun) attach() ([]faults.Step, error) {
 
 // drive runs clients and faults, until every client is done.
 func (x *checkedRun) drive() sim.Why {
+	endRecording := func() {}
+	if x.opt.RecordProtocol {
+		endRecording = x.recordProtocol(func() {})
+	}
 	x.revive()
 	why := x.runFaults()
+	endRecording()
 	if why != sim.TimeUp {
 		return why
 	}

@@ -184,6 +184,7 @@ type Row struct {
 
 	planned kindSet
 	marks   map[string]uint64
+	windows *WindowCoverage
 }
 
 // RowOf keeps of a run what a hunt adds up.

@@ -53,6 +53,8 @@ type Totals struct {
 	Failures  []Group
 	// PorcupineOps is how many operations porcupine found linearizable.
 	PorcupineOps uint64 `json:",omitempty"`
+	// Windows is nil unless some plan had windows.
+	Windows *WindowCoverage `json:",omitempty"`
 }
 
 // Group is the seeds that failed the same check for the same cause.
@@ -163,10 +165,20 @@ func (h Hunt) work(ctx context.Context, next *atomic.Uint64, out chan<- done) {
 
 // Plan is the plan that runs for a seed.
 func (h Hunt) Plan(seed uint64) (faults.Plan, error) {
-	if h.Strategy == nil {
-		h.Strategy = Swarm{}
+	return h.changed(h.draw(context.Background(), seed).plan)
+}
+
+func (h Hunt) draw(ctx context.Context, seed uint64) aimedPlan {
+	switch s := h.Strategy.(type) {
+	case nil:
+		return aimedPlan{plan: Swarm{}.Plan(h.Scenario, seed)}
+	case *Windows:
+		return s.aim(ctx, h.Scenario, seed)
 	}
-	p := h.Strategy.Plan(h.Scenario, seed)
+	return aimedPlan{plan: h.Strategy.Plan(h.Scenario, seed)}
+}
+
+func (h Hunt) changed(p faults.Plan) (faults.Plan, error) {
 	if h.Change != nil {
 		return h.Change(p)
 	}
@@ -175,19 +187,27 @@ func (h Hunt) Plan(seed uint64) (faults.Plan, error) {
 
 // one runs one seed.
 func (h Hunt) one(ctx context.Context, seed uint64, c *checkers.Checker, reuse *sim.Reuse) (*Row, error) {
-	p, err := h.Plan(seed)
+	drawn := h.draw(ctx, seed)
+	p, err := h.changed(drawn.plan)
 	if err != nil {
 		return nil, err
 	}
+	// A run can stand in for the strategy's own only if Change did nothing that the strategy does not know.
+	windows, _ := h.Strategy.(*Windows)
+	surveys := windows != nil && windows.Surveys(seed) && faults.Print(p) == faults.Print(windows.withValues(h.Scenario, drawn.plan))
 	checked := c.PorcupineOps()
-	m, err := h.Scenario.Measure(p, Options{Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents, Context: ctx})
+	m, err := h.Scenario.Measure(p, Options{Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents, Context: ctx, RecordProtocol: surveys})
 	if err != nil {
 		return nil, fmt.Errorf("%s seed %d: %w", h.Scenario.Name, seed, err)
 	}
 	if m.Interrupted {
 		return nil, context.Cause(ctx)
 	}
+	if surveys && m.Why != sim.TooMany && m.Failure == nil {
+		windows.Observe(h.Scenario, seed, m.Protocol)
+	}
 	r := RowOf(m)
+	r.windows = drawn.coverage(m.Result)
 	r.PorcupineOps = c.PorcupineOps() - checked
 	if text := faults.Print(p); !r.Verdict.Green() && text != faults.Print(h.Scenario.Plan(seed)) {
 		r.Plan = text
@@ -208,7 +228,7 @@ func tallyOf(before *Totals) tally {
 	}
 	t := tally{Totals: *before, planned: setOf(before.Planned), struck: setOf(before.Struck)}
 	t.Marks = maps.Clone(before.Marks)
-	t.Failures = nil
+	t.Failures, t.Windows = nil, mergeCoverage(nil, before.Windows)
 	for _, g := range before.Failures {
 		t.Failures = append(t.Failures, Group{g.Breach, slices.Clone(g.Seeds)})
 	}
@@ -233,6 +253,7 @@ func (t *tally) add(r *Row) {
 		}
 	}
 	t.planned |= r.planned
+	t.Windows = mergeCoverage(t.Windows, r.windows)
 	t.Hash = FoldHash(t.Hash, r.Hash)
 	if !r.Verdict.Green() {
 		t.addFailures(breachOf(r.Verdict), r.Seed)

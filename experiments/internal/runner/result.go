@@ -37,6 +37,8 @@ type Result struct {
 	Measurement *Measurement       // of a plan with measure=on
 	Rollbacks   checkers.Rollbacks // what restarts lost, in a design with scenario.EpochCommits
 	Interrupted bool               // Options.Context ended the run early
+	// Protocol lists the servers' messages and syncs until the faults ended, with Options.RecordProtocol.
+	Protocol []sim.ProtocolEvent
 
 	clientErrors []clientError // of a custom scenario
 	finalEvent   uint64        // the last event before the final power cut; 0: the run ended earlier
@@ -55,6 +57,7 @@ func (x *run) result(why sim.Why) *Result {
 		Hash: x.w.Hash(), Events: x.w.Event(), Virtual: x.w.Now(),
 		Marks: x.w.Marks(), Struck: x.struck(), Unfired: x.inj.Unfired(), Crashes: x.w.Crashes(),
 		Refusals: x.rec.History.Exits, Compute: x.total.Compute, Local: x.total.Local, Rollbacks: x.rec.Rollbacks,
+		Protocol: x.protocol,
 	}
 	if x.sampler != nil {
 		r.Load = x.sampler.end()

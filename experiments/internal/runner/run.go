@@ -35,6 +35,8 @@ type Options struct {
 	Context context.Context
 	// Datasets, if set, shares bulk loads between measured runs.
 	Datasets *DatasetCache
+	// RecordProtocol fills Result.Protocol.
+	RecordProtocol bool
 }
 
 // Witness has callbacks for what the trace does not show.
@@ -64,6 +66,8 @@ type run struct {
 	eng        *compute.Engine // of the writer's present boot
 	loc        localStats
 	total      engineStats
+
+	protocol []sim.ProtocolEvent // with Options.RecordProtocol
 
 	interrupted      bool
 	exitsBeforeQuiet int                         // exits in the history when faults had ended

@@ -11,17 +11,26 @@ import (
 
 // mergeSettings returns all followed by those of more that it lacks.
 func mergeSettings(all, more []scenario.Setting) []scenario.Setting {
-	all = slices.Clip(all)
-	for _, s := range more {
-		if indexSetting(all, s.Key) < 0 {
-			all = append(all, s)
+	all = slices.Grow(slices.Clip(all), len(more))
+	known := make(map[string]bool, cap(all))
+	for i := range all {
+		known[all[i].Key] = true
+	}
+	for i := range more {
+		if key := more[i].Key; !known[key] {
+			all, known[key] = append(all, more[i]), true
 		}
 	}
 	return all
 }
 
 func indexSetting(all []scenario.Setting, key string) int {
-	return slices.IndexFunc(all, func(s scenario.Setting) bool { return s.Key == key })
+	for i := range all { // IndexFunc would copy each setting
+		if all[i].Key == key {
+			return i
+		}
+	}
+	return -1
 }
 
 // Settings returns the settings that affect the scenario in at least one mode.

@@ -16,7 +16,9 @@ type Strategy interface {
 }
 
 // Strategies lists all strategies, the default of the commands first.
-func Strategies() []Strategy { return []Strategy{Correlated{}, Swarm{}, PCT{}} }
+func Strategies() []Strategy {
+	return []Strategy{&Windows{}, Correlated{}, Swarm{}, PCT{}}
+}
 
 // FindStrategy gives the strategy of a name.
 func FindStrategy(name string) (Strategy, error) {

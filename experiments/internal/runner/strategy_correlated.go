@@ -10,7 +10,7 @@ import (
 	"tornpage/sim/draw"
 )
 
-// Correlated is the default strategy. It draws plans with faults.Correlated from
+// Correlated draws plans with faults.Correlated from
 // the profile that the scenario declares. One seed in twelve gets the plan of PCT
 // instead, whose faults are independent and assume nothing about the design.
 type Correlated struct {
@@ -31,17 +31,23 @@ func (Correlated) About() string {
 
 // Plan implements Strategy.
 func (c Correlated) Plan(sc Scenario, seed uint64) faults.Plan {
+	p, _ := c.draw(sc, seed)
+	return p
+}
+
+// draw returns the plan of a seed and the space of its layout.
+func (c Correlated) draw(sc Scenario, seed uint64) (faults.Plan, faults.Space) {
 	if sc.steps != nil {
-		return sc.Plan(seed)
+		return sc.Plan(seed), sc.Space
 	}
 	if r := draw.New(seed, "strategy", "correlated"); r.Chance(1, 12) {
-		return PCT{}.Plan(sc, seed)
+		return PCT{}.Plan(sc, seed), sc.profiledSpace()
 	}
 	layout := c.drawLayout(&sc, seed)
-	space := sc.Space
-	space.Profile = ProfileOf(sc)
+	space := sc.profiledSpace()
 	p := faults.Correlated(seed, space, c.Fixed...)
 	p.Config = faults.WithValues(p.Config, append(layout, c.drawEncryption(sc, seed)...)...)
+	p = c.drawOccasional(sc, p)
 	if _, stalls := faults.Lookup(p.Config, "sched.stall"); stalls && sc.custom == nil && !sc.ownEngine() {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "pool.preempt", Value: "on"}) // so that a stall can fall between any two pages
 	}
@@ -52,6 +58,27 @@ func (c Correlated) Plan(sc Scenario, seed uint64) faults.Plan {
 	}
 	if sc.alwaysAimed {
 		p.Steps = append(sc.aimed(seed), p.Steps...)
+	}
+	return p, space
+}
+
+// drawOccasional adds values of scenario.Field.Sometimes to half of the plans. Each setting
+// that the plan leaves at its default gets one with a chance of one in six.
+func (c Correlated) drawOccasional(sc Scenario, p faults.Plan) faults.Plan {
+	if r := draw.New(p.Seed, "occasional", sc.Name); sc.custom != nil || r.Chance(1, 2) {
+		return p
+	}
+	for _, s := range sc.Settings() {
+		line := &p.Config
+		if s.Line == scenario.ScenarioLine {
+			line = &p.Params
+		}
+		if _, drawn := faults.Lookup(*line, s.Key); drawn || len(s.Occasional) == 0 || !s.AppliesIn(scenario.Checked) || slices.Contains(c.Fixed, s.Key) {
+			continue
+		}
+		if r := draw.New(p.Seed, "occasional", s.Key); r.Chance(1, 6) {
+			*line = append(*line, faults.KV{Key: s.Key, Value: s.Occasional[r.N(uint64(len(s.Occasional)))]})
+		}
 	}
 	return p
 }

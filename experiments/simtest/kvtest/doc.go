@@ -54,7 +54,7 @@
 //	-tornpage.seeds=200   run so many seeds
 //	-tornpage.seed=7      run this one, or start there
 //	-tornpage.for=5m      run as many as fit into this time
-//	-tornpage.strategy=S  draw plans with these strategies; default swarm,correlated
+//	-tornpage.strategy=S  draw plans with these strategies; default swarm,windows
 //	-tornpage.plan=FILE   run a plan or a bundle; with -v the processes' log is shown
 //	-tornpage.shrink=0    leave a failing plan as it is; else the runs to spend on it
 //	-tornpage.report=DIR  of a failure, write a page to read and a bundle to hand on

@@ -34,7 +34,7 @@ func define(name, usage string) *string {
 const enoughEvents = 300_000
 
 // defaultStrategies complement each other: many independent faults, and few related ones.
-const defaultStrategies = "swarm,correlated"
+const defaultStrategies = "swarm,windows"
 
 // defaultTries is enough for most plans, and half a minute at most.
 const defaultTries = 1000

@@ -16,6 +16,7 @@ import (
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/internal/oltp"
 	"tornpage/experiments/workload/internal/script"
+	"tornpage/faults"
 	"tornpage/internal/textin"
 )
 
@@ -32,6 +33,7 @@ func Workload() scenario.Workload {
 		Name: "sql", About: "your own schema and pgbench script, over the PostgreSQL protocol",
 		Requires: scenario.Tables, Settings: settings, Params: oltp.Params("80", settings), NoRequiredMarks: true, ChecksAsyncCommits: true,
 		New: newDriver, Benchmark: newBenchmark, InputWarnings: describeIgnored,
+		Profile: faults.Profile{Config: []faults.Dim{faults.Vary("synchronous-commit", "off")}},
 	}
 }
 
@@ -46,8 +48,8 @@ func readConfig(v *scenario.Values) config {
 		initFile:   v.Param("sql.init", "SQL that creates and fills the tables").File(),
 		scriptFile: v.Param("sql.script", "one transaction, in pgbench's script syntax").Runtime().File(),
 		checkFile:  v.Param("sql.check", "queries that must return only true after the final recovery").Runtime().File(),
-		scale:      v.Param("sql.scale", "value of the variable :scale").Int(1, 1, 1<<31),
-		prepared: v.Param("sql.protocol", "how the script's statements are sent, like pgbench -M").
+		scale:      v.Param("sql.scale", "value of the variable :scale").Sometimes("2").Int(1, 1, 1<<31),
+		prepared: v.Param("sql.protocol", "how the script's statements are sent, like pgbench -M").Sometimes("prepared").
 			Runtime().Choice("simple", "simple", "prepared") == "prepared",
 	}
 }

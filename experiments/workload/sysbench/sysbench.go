@@ -50,7 +50,7 @@ func readConfig(v *scenario.Values) config {
 			Draw("uniform", "special").Choice("special", "special", "uniform") == "special",
 		pipeline:   v.Param("sysbench.pipeline", "send a transaction's statements in one message").Draw("on", "off").Runtime().Bool(false),
 		tableCount: v.Param("sysbench.tables", "number of tables; keys sets the rows of each").Draw("1", "2").Int(1, 1, 250),
-		rangeRows:  v.Param("sysbench.range", "rows per range scan").Measured("100").Runtime().Int(4, 1, 4000),
+		rangeRows:  v.Param("sysbench.range", "rows per range scan").Sometimes("1", "16").Measured("100").Runtime().Int(4, 1, 4000),
 	}
 }
 

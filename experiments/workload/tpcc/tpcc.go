@@ -44,9 +44,9 @@ type config struct {
 func readConfig(v *scenario.Values) config {
 	return config{
 		warehouses: v.Param("tpcc.warehouses", "warehouses, about 100 MiB each at the standard sizes").Draw("1", "2").Measured("2").Int(1, 1, 1000),
-		districts:  v.Param("tpcc.districts", "districts per warehouse").Measured("10").Int(2, 1, maxDistricts),
-		customers:  v.Param("tpcc.customers", "customers and initial orders per district").Measured("3000").Int(4, 1, 3000),
-		items:      v.Param("tpcc.items", "items; with fewer than 60, orders have fewer lines").Measured("100000").Int(12, 4, 100_000),
+		districts:  v.Param("tpcc.districts", "districts per warehouse").Sometimes("1", "3").Measured("10").Int(2, 1, maxDistricts),
+		customers:  v.Param("tpcc.customers", "customers and initial orders per district").Sometimes("2", "8").Measured("3000").Int(4, 1, 3000),
+		items:      v.Param("tpcc.items", "items; with fewer than 60, orders have fewer lines").Sometimes("4", "60").Measured("100000").Int(12, 4, 100_000),
 		pipeline:   v.Param("tpcc.pipeline", "send statements together until a result is needed").Draw("on", "off").Runtime().Bool(true),
 	}
 }

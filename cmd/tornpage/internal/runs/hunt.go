@@ -132,13 +132,21 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 
 // chosenStrategy returns the strategy that --strategy names.
 func (f *runFlags) chosenStrategy(sc experiments.Scenario) (experiments.Strategy, error) {
+	if f.chosen != nil && f.chosen.Name() == f.strategy {
+		return f.chosen, nil
+	}
 	s, err := experiments.FindStrategy(f.strategy)
 	if err != nil {
 		return nil, app.Usage(err, "leave --strategy out")
 	}
-	if _, ok := s.(experiments.Correlated); ok {
-		s = experiments.Correlated{Fixed: f.setKeys(sc), Values: f.setValues(sc)}
+	correlated := experiments.Correlated{Fixed: f.setKeys(sc), Values: f.setValues(sc)}
+	switch s.(type) {
+	case experiments.Correlated:
+		s = correlated
+	case *experiments.Windows:
+		s = &experiments.Windows{Correlated: correlated}
 	}
+	f.chosen = s
 	return s, nil
 }
 
@@ -233,6 +241,10 @@ func printTotals(ctx context.Context, a *app.App, sc experiments.Scenario, f *hu
 		sc.Name, app.Plural(t.Seeds, "seed"), f.seed, word, simulated,
 		app.Plural(t.Kills+t.PowerOffs, "crash point"), len(t.Struck), len(t.Planned), app.Plural(t.Torn, "torn page"),
 		operations, t.Hash)
+	if w := windowsJSON(t); w != nil {
+		fmt.Fprintf(a.Out, "windows: %d%% covered: %s of %s pairs (%s of message or sync, %s)\n", 100*w.Covered/w.Pairs, app.Count(w.Covered), app.Count(w.Pairs),
+			app.Plural(len(w.Types), "type"), app.Plural(len(w.Disturbances), "disturbance"))
+	}
 	for _, m := range t.Missed {
 		a.Warn("mark %s was reached %s, need at least %d: that code path is untested", m, app.Plural(t.Marks[m], "time"), experiments.Least(m))
 	}

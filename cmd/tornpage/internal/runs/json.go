@@ -125,6 +125,7 @@ type HuntJSON struct {
 	Missed      []string          `json:"marks_missed"`
 	Failures    []groupJSON       `json:"failures"`
 	Porcupine   uint64            `json:"porcupine_ops"`
+	Windows     *WindowsJSON      `json:"windows,omitempty"`
 }
 
 func totalsJSON(sc experiments.Scenario, f *runFlags, t *experiments.Totals, wall time.Duration, failures []failure) *HuntJSON {
@@ -133,7 +134,7 @@ func totalsJSON(sc experiments.Scenario, f *runFlags, t *experiments.Totals, wal
 		Hash: fmt.Sprintf("%016x", t.Hash), Events: t.Events, VirtualNS: int64(t.Virtual), WallNS: int64(wall),
 		Operations: outcomes(t.Outcomes), CrashPoints: t.Kills + t.PowerOffs, Torn: t.Torn,
 		Struck: names(t.Struck), NeverStruck: names(t.NeverStruck()), Marks: t.Marks,
-		Missed: append([]string{}, t.Missed...), Failures: []groupJSON{}, Porcupine: t.PorcupineOps,
+		Missed: append([]string{}, t.Missed...), Failures: []groupJSON{}, Porcupine: t.PorcupineOps, Windows: windowsJSON(t),
 	}
 	for _, x := range failures {
 		j.Failures = append(j.Failures, groupJSON{x.Check, x.Result.String(), x.Cause, x.Seeds, x.lines, x.file})
@@ -150,3 +151,23 @@ func names(kinds []faults.Kind) []string {
 }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+
+// WindowsJSON says which pairs of a held message or sync and a disturbance a hunt has tried.
+type WindowsJSON struct {
+	Covered      int                 `json:"covered"`
+	Pairs        int                 `json:"pairs"`
+	Disturbances []string            `json:"disturbances"`
+	Types        map[string][]string `json:"types"` // the disturbances that happened while each was held
+}
+
+func windowsJSON(t *experiments.Totals) *WindowsJSON {
+	if t.Windows == nil {
+		return nil
+	}
+	j := &WindowsJSON{Disturbances: t.Windows.Disturbances, Types: map[string][]string{}}
+	for name, tried := range t.Windows.Tried {
+		j.Types[name] = append([]string{}, tried...)
+	}
+	j.Covered, j.Pairs = t.Windows.Share()
+	return j
+}

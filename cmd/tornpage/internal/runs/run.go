@@ -28,6 +28,7 @@ type runFlags struct {
 	jobs        int
 	out         string
 	watch       watchFlags
+	chosen      experiments.Strategy // made once, since it may remember runs
 	realFlags
 }
 

@@ -1,0 +1,74 @@
+package experiments
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"tornpage/experiments/internal/torndemo"
+	"tornpage/experiments/scenario"
+)
+
+const (
+	losesData   = "it gives up durability, so a correct engine fails the checks"
+	selectsMode = "it selects another kind of run"
+	namesFile   = "it names the user's file"
+	refusesLoad = "a low limit refuses the workload's schema or rows for good, and a high one changes nothing"
+)
+
+// neverDrawn gives the reason for each setting that hunts leave at its default.
+var neverDrawn = map[string]string{
+	"measure": selectsMode, "soak": selectsMode,
+	"horizon":     "generated plans end their faults with a quiet step",
+	"only":        "the shrinker sets it",
+	"sched.until": "the shrinker sets it",
+	"sql.init":    namesFile, "sql.script": namesFile, "sql.check": namesFile,
+	"trust-cache": losesData, "zero-damaged": losesData,
+
+	"cache.mode":                        "pgpool mode serves stale rows by design; claims pgpool tests it",
+	"memqcache_auto_cache_invalidation": "only pgpool mode reads it",
+	"cache_safe_memqcache_table_list":   "it caches tables that the proxy cannot invalidate",
+	"cache_unsafe_memqcache_table_list": "it names the user's tables",
+
+	"ndb.data-memory": refusesLoad, "ndb.index-memory": refusesLoad, "ndb.max-tables": refusesLoad,
+	"ndb.max-ordered-indexes": refusesLoad, "ndb.max-unique-indexes": refusesLoad,
+
+	"lake.store":      "requests of 100 ms and more exceed the bounds of the progress check",
+	"lazy.s3-latency": "requests of 100 ms and more exceed the bounds of the progress check",
+	"disk.rot":        "only designs that tolerate bit rot draw it",
+}
+
+// TestEverySettingIsDrawn checks that each design's hunts draw every setting that it accepts.
+// Only workloads that can check asynchronous commits accept synchronous-commit=off.
+func TestEverySettingIsDrawn(t *testing.T) {
+	byDesign := map[string][]Scenario{}
+	for _, sc := range Scenarios() {
+		if sc.Design().Faults != nil && sc.Name != torndemo.Name {
+			byDesign[sc.Design().Name] = append(byDesign[sc.Design().Name], sc)
+		}
+	}
+	unused := maps.Clone(neverDrawn)
+	for _, design := range slices.Sorted(maps.Keys(byDesign)) {
+		missing := map[string]Scenario{} // by key: the first scenario that accepts it
+		for _, sc := range slices.Backward(byDesign[design]) {
+			for _, s := range sc.Settings() {
+				delete(unused, s.Key)
+				if neverDrawn[s.Key] == "" && s.AppliesIn(scenario.Checked) && (s.Key != "synchronous-commit" || sc.Workload().ChecksAsyncCommits) {
+					missing[s.Key] = sc
+				}
+			}
+		}
+		for _, key := range slices.Sorted(maps.Keys(missing)) {
+			for seed := uint64(1); seed <= 400 && missing[key].Name != ""; seed++ {
+				p := Correlated{}.Plan(missing[key], seed)
+				for _, kv := range slices.Concat(p.Params, p.Config) {
+					delete(missing, kv.Key)
+				}
+			}
+		}
+		assert.Empty(t, slices.Sorted(maps.Keys(missing)), "%s never draws these; use Field.Sometimes, or give a reason in neverDrawn", design)
+	}
+	assert.Empty(t, unused, "no design has these settings")
+}
