@@ -32,6 +32,8 @@ type Custom struct {
 
 	MayLoseSuffix bool
 	DiskLosses    int
+	// RecoveryTime, if above QuietTail, is how long after the faults clients may take to commit.
+	RecoveryTime time.Duration
 
 	// Client is called at each boot of a client's process. What it gives asks the
 	// engine for one operation and waits for the answer.

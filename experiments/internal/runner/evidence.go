@@ -228,7 +228,7 @@ func pageInError(text string) *page.ID {
 // Frames of a stack that say nothing about a panic, and those that say something
 // only if there are no others.
 var (
-	schedulerFrames = []string{"runtime.", "runtime/", "panic(", "iter.", "testing.", "created by ", "tornpage/engine/host/coop."}
+	schedulerFrames = []string{"runtime.", "runtime/", "panic(", "iter.", "testing.", "created by ", "tornpage/engine/host/coop.", "tornpage/experiments/simtest/plaingo"}
 	harnessFrames   = []string{"tornpage/sim.", "tornpage/sim/", "tornpage/experiments/internal/runner.", "tornpage/experiments/simtest/kvtest.(*"}
 )
 

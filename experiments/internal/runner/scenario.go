@@ -65,6 +65,9 @@ func (s Scenario) Workload() scenario.Workload { return s.workload }
 // pool of a few pages a transaction waits for some hundred reads, and eight
 // clients for one disk.
 func (s Scenario) patience() time.Duration {
+	if s.custom != nil {
+		return max(QuietTail, s.custom.RecoveryTime)
+	}
 	if s.relational {
 		return 5 * QuietTail
 	}

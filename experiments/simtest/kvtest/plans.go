@@ -50,7 +50,7 @@ func (h *hunt) only(file string) {
 	if p := h.read(file); p.Scenario != h.sc.Name {
 		h.t.Skipf("%s is a plan of %s", file, p.Scenario)
 	}
-	var opt runner.Options
+	opt := runner.Options{Trace: h.stopAtEvent()}
 	if testing.Verbose() {
 		opt.Log = func(at time.Duration, process, line string) { h.t.Logf("%12v %-8s %s", at, process, line) }
 	}
@@ -155,6 +155,9 @@ func (h *hunt) explain(m *runner.Measured, file string, first *faults.Plan, more
 	lines[replay] = "  replay: " + h.replayLine(file)
 	if page := h.report(m.Plan, file, first, more); page != "" {
 		lines[len(lines)-1] += ", report " + page
+	}
+	if m.Worst().Check == "progress" {
+		lines[len(lines)-1] += h.explainWith(h.hooks.ExplainHang, m.Plan)
 	}
 	h.t.Error(strings.Join(lines, "\n"))
 	h.t.Attr("tornpage.verdict", m.Breach().String())

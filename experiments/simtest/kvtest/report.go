@@ -51,6 +51,11 @@ func (h *hunt) write(dir string, p faults.Plan, first *faults.Plan, more story.M
 		return "", err
 	}
 	page := strings.TrimSuffix(name, filepath.Ext(name)) + ".html"
+	if h.hooks.RealProcesses {
+		if err := h.writeLogs(strings.TrimSuffix(page, ".html"), p); err != nil {
+			return "", err
+		}
+	}
 	f, err := os.Create(page)
 	if err != nil {
 		return "", err

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/simtest/internal/adapter"
 	"tornpage/faults"
 )
 
@@ -24,6 +25,7 @@ type hunt struct {
 	opt    options
 	twice  bool // plans run twice, to see whether the engine is deterministic
 	custom bool // the scenario comes from Run, and so takes the plans of a sweep
+	hooks  adapter.Hooks
 
 	passed     []string    // kept plans
 	progressed atomic.Bool // a seed has finished since the watchdog last looked
@@ -56,7 +58,7 @@ func (h *hunt) prepare() {
 	if h.opt, err = parseFlags(); err != nil {
 		h.t.Fatalf("simtest: %v", err)
 	}
-	if h.twice && h.opt.plan == "" {
+	if h.adaptOptions(); h.twice && h.opt.plan == "" && !h.hooks.RealProcesses {
 		p := h.sc.Plan(h.opt.first)
 		p.Steps = slices.DeleteFunc(p.Steps, func(s faults.Step) bool { _, quiet := s.Action.(faults.Quiet); return !quiet })
 		h.checkGoroutines(p)
@@ -75,7 +77,7 @@ func (h *hunt) search(strategy runner.Strategy, opt options) (all *runner.Totals
 		if last = r; !r.Verdict.Green() {
 			return errRed
 		}
-		if h.twice && (events < enoughEvents || r.Seed%recheckEvery == 0) {
+		if h.twice && (events < enoughEvents && !h.hooks.RealProcesses || events < slowEvents || r.Seed%recheckEvery == 0) {
 			if again, err := h.sc.Run(strategy.Plan(h.sc, r.Seed), runner.Options{}); err != nil || again.Hash != r.Hash {
 				return cmp.Or(err, errDiffers)
 			}
@@ -108,14 +110,14 @@ func (h *hunt) search(strategy runner.Strategy, opt options) (all *runner.Totals
 // sweep runs the fixed plans, and reports whether all pass.
 func (h *hunt) sweep() bool {
 	h.t.Helper()
-	plans, err := newSweep(h.sc)
+	plans, err := newSweep(h.sc, h.hooks.RealProcesses)
 	if err != nil {
 		h.t.Fatalf("simtest: %v", err)
 	}
 	if len(plans) == 0 {
 		return true
 	}
-	_, ok := h.search(plans, options{first: 1, seeds: uint64(len(plans))})
+	_, ok := h.search(h.adapt(plans), options{first: 1, seeds: uint64(len(plans))})
 	return ok
 }
 
@@ -198,6 +200,10 @@ func (h *hunt) differs(p faults.Plan) {
 				where = fmt.Sprintf("\nafter      %s\none run:   %s\nthe other: %s", strings.Join(one[max(0, i-1):i], ""), one[i], other[i])
 			}
 		}
+	}
+	if h.hooks.ExplainDifference != nil {
+		h.t.Errorf("two runs of seed %d differ, so that no failure could be replayed.%s%s", p.Seed, where, h.explainWith(h.hooks.ExplainDifference, p))
+		return
 	}
 	h.t.Errorf("two runs of seed %d differ, so that no failure could be replayed. Look for the order of a map, time.Now, math/rand, crypto/rand (see Scenario.SeedCryptoRand), goroutines, or variables of a package%s", p.Seed, where)
 }

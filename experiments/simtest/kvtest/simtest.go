@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
@@ -81,16 +82,19 @@ func Run(t testing.TB, s Scenario) {
 
 func newHunt(t testing.TB, s Scenario) *hunt {
 	t.Helper()
-	sc, err := s.Build(t.Name())
+	t, hooks := unwrap(t)
+	sc, err := s.build(t.Name(), hooks.RecoveryTime)
 	if err != nil {
 		t.Fatalf("simtest: %v", err)
 	}
-	return &hunt{t: t, sc: sc, twice: true, custom: true}
+	return &hunt{t: t, sc: sc, twice: true, custom: true, hooks: hooks}
 }
 
 // Build returns the scenario that Run runs in the test of that name, for use outside
 // a test. The result is an experiments.Scenario.
-func (s Scenario) Build(name string) (runner.Scenario, error) {
+func (s Scenario) Build(name string) (runner.Scenario, error) { return s.build(name, 0) }
+
+func (s Scenario) build(name string, recoveryTime time.Duration) (runner.Scenario, error) {
 	if s.Do == nil {
 		return runner.Scenario{}, errors.New("a Scenario needs Do, which asks the engine for an operation")
 	}
@@ -101,7 +105,7 @@ func (s Scenario) Build(name string) (runner.Scenario, error) {
 	c := runner.Custom{
 		Name: strings.Map(plain, name), World: s.World, Next: s.Next, Last: s.Last, Checks: s.Checks,
 		Budget: s.Budget, Settings: s.Settings, Marks: s.Marks, Profile: s.Profile, MayLoseSuffix: s.MayLoseSuffix,
-		DiskLosses: s.DiskLosses,
+		DiskLosses: s.DiskLosses, RecoveryTime: recoveryTime,
 		Client: func(m host.Machine, set *runner.Settings) func(*checkers.Op) error {
 			c := &Client{Machine: m, Timeout: set.Timeout, hosts: s.World.Hosts, picks: m.Rand("simtest.node", 0)}
 			return func(op *checkers.Op) error { return c.do(s.Do, op) }

@@ -34,7 +34,11 @@ func shortPlan(sc runner.Scenario, seed, ops int, steps string) (faults.Plan, er
 }
 
 // newSweep returns those of the plans that lie within the scenario's fault budget.
-func newSweep(sc runner.Scenario) (s sweep, err error) {
+func newSweep(sc runner.Scenario, few bool) (s sweep, err error) {
+	tears := sweepTears
+	if few {
+		tears = 1
+	}
 	add := func(ops int, steps string) {
 		p, parseErr := shortPlan(sc, len(s)+1, ops, steps)
 		if parseErr != nil {
@@ -45,14 +49,14 @@ func newSweep(sc runner.Scenario) (s sweep, err error) {
 	}
 	disks := sc.Space.Names.Disks
 	for i, d := range disks {
-		for n := range sweepTears {
+		for n := range tears {
 			add(80, fmt.Sprintf("at %dms disk %s/%s fail-sync", 20+15*n, d.Machine, d.Disk))
 			add(80, fmt.Sprintf("at %dms for 20ms disk %s/%s eio-write=100%%", 20+15*n, d.Machine, d.Disk))
 		}
 		if i > 0 && disks[i-1].Machine == d.Machine {
 			continue
 		}
-		for n := range sweepDepth * sweepTears {
+		for n := range sweepDepth * tears {
 			for _, mark := range []string{"io.write", "io.sync"} {
 				add(4, fmt.Sprintf("after %d %s for 1ms power-off %s", 1+n%sweepDepth, mark, d.Machine))
 			}

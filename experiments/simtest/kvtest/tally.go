@@ -85,12 +85,12 @@ func ExpectFailure(t testing.TB, s Scenario, pattern string) Failure {
 	if h.opt.seeds == anySeeds || h.opt.seeds < expectSeeds {
 		h.opt.seeds = expectSeeds
 	}
-	fixed, err := newSweep(h.sc)
+	fixed, err := newSweep(h.sc, h.hooks.RealProcesses)
 	if err != nil {
 		t.Fatalf("simtest: %v", err)
 	}
 	var others Totals
-	for _, opt := range []options{h.opt, {first: 1, seeds: uint64(len(fixed)), strategies: []runner.Strategy{fixed}}} {
+	for _, opt := range []options{h.opt, {first: 1, seeds: uint64(len(fixed)), strategies: []runner.Strategy{h.adapt(fixed)}}} {
 		var found Failure
 		var plan faults.Plan
 		var row *runner.Row

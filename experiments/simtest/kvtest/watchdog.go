@@ -1,6 +1,7 @@
 package kvtest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -42,6 +43,9 @@ func (h *hunt) guard(f func() error) {
 	for samples := 0; samples < stuckSamples; samples++ {
 		select {
 		case err := <-done:
+			if h.hooks.Err != nil {
+				err = cmp.Or(h.hooks.Err(), err)
+			}
 			if err != nil {
 				h.t.Fatalf("simtest: %v", err)
 			}

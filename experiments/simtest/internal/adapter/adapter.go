@@ -1,0 +1,35 @@
+// Package adapter lets package plaingo adjust how package kvtest runs a scenario, without
+// adding to the API of either.
+package adapter
+
+import (
+	"testing"
+	"time"
+
+	"tornpage/faults"
+)
+
+// T is passed to kvtest in place of the test. kvtest uses the zero Hooks for any other testing.TB.
+type T struct {
+	testing.TB
+	Hooks
+}
+
+// Hooks are the adjustments. A rerun function runs the failing plan again.
+type Hooks struct {
+	// RealProcesses selects fewer plans by default, and log files beside the report.
+	RealProcesses bool
+	// RecoveryTime is how long after the faults clients may take to commit again.
+	RecoveryTime time.Duration
+	// Adapt changes every generated plan before it runs.
+	Adapt func(faults.Plan) faults.Plan
+	// Err returns an error if the servers cannot be simulated. That ends the test without shrinking.
+	Err func() error
+	// ExplainDifference adds to the message about two runs of a plan that differ.
+	ExplainDifference func(rerun func()) string
+	// ExplainHang adds to the message about clients that made no progress.
+	ExplainHang func(rerun func()) string
+	// Stop is called at event StopEvent of a plan that is replayed.
+	Stop      func()
+	StopEvent uint64
+}

@@ -1,0 +1,87 @@
+package kvtest
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/simtest/internal/adapter"
+	"tornpage/faults"
+	"tornpage/sim"
+	"tornpage/sim/trace"
+)
+
+// slowEvents replaces enoughEvents if every event costs a switch between real processes.
+const slowEvents = 40_000
+
+// unwrap separates the test from the hooks of package plaingo.
+func unwrap(t testing.TB) (testing.TB, adapter.Hooks) {
+	if a, ok := t.(*adapter.T); ok {
+		return a.TB, a.Hooks
+	}
+	return t, adapter.Hooks{}
+}
+
+// adapted is a strategy whose plans pass through Hooks.Adapt.
+type adapted struct {
+	runner.Strategy
+	adapt func(faults.Plan) faults.Plan
+}
+
+func (a adapted) Plan(sc runner.Scenario, seed uint64) faults.Plan {
+	return a.adapt(a.Strategy.Plan(sc, seed))
+}
+
+func (h *hunt) adapt(s runner.Strategy) runner.Strategy {
+	if h.hooks.Adapt == nil {
+		return s
+	}
+	return adapted{s, h.hooks.Adapt}
+}
+
+// adaptOptions applies the hooks to what the flags ask for.
+func (h *hunt) adaptOptions() {
+	for i, s := range h.opt.strategies {
+		h.opt.strategies[i] = h.adapt(s)
+	}
+	if h.hooks.RealProcesses {
+		h.opt.events = min(h.opt.events, slowEvents)
+	}
+}
+
+// explainWith returns what a hook finds out by running a plan again.
+func (h *hunt) explainWith(hook func(rerun func()) string, p faults.Plan) string {
+	if hook == nil {
+		return ""
+	}
+	return hook(func() { _, _ = h.sc.Run(p, runner.Options{}) })
+}
+
+// stopAtEvent returns a trace function that calls Hooks.Stop once, or nil.
+func (h *hunt) stopAtEvent() func(*sim.World, *trace.Event) {
+	if h.hooks.StopEvent == 0 {
+		return nil
+	}
+	return func(_ *sim.World, e *trace.Event) {
+		if e.N == h.hooks.StopEvent {
+			h.hooks.Stop()
+		}
+	}
+}
+
+// writeLogs writes the whole log of each process to PREFIX.PROCESS.log. The report has only the lines near the failure.
+func (h *hunt) writeLogs(prefix string, p faults.Plan) error {
+	logs := map[string][]byte{}
+	_, err := h.sc.Run(p, runner.Options{Log: func(at time.Duration, process, line string) {
+		logs[process] = fmt.Appendf(logs[process], "%12v %s\n", at, line)
+	}})
+	for process, text := range logs {
+		if err == nil {
+			err = os.WriteFile(prefix+"."+strings.ReplaceAll(strings.Map(plain, process), "/", "_")+".log", text, 0o644)
+		}
+	}
+	return err
+}

@@ -1,0 +1,117 @@
+//go:build linux && amd64 && !tornpage_guest
+
+package plaingo
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"path"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"tornpage/experiments/simtest/plaingo/internal/kernel"
+	"tornpage/experiments/simtest/plaingo/internal/overlay"
+)
+
+// program is how to start a server or a client.
+type program struct {
+	executable *os.File
+	args, env  []string
+	isTest     bool // a copy of the test binary
+}
+
+// testDir is the folder of the package under test, before any test changes the working directory.
+var testDir, _ = os.Getwd()
+
+// built holds what this test binary has built. The files stay open until it ends.
+var built struct {
+	sync.Mutex
+	toolchain   *overlay.Toolchain
+	executables map[[2]string]*os.File // by folder and package
+}
+
+// buildProgram builds a main package, or for "" the test binary itself.
+func buildProgram(t testing.TB, dir, name string) (*os.File, error) {
+	built.Lock()
+	defer built.Unlock()
+	if built.toolchain == nil {
+		toolchain, err := overlay.Open(t.Context())
+		if err == nil {
+			err = kernel.SelfTest(t.Context(), toolchain)
+		}
+		if err != nil {
+			return nil, err
+		}
+		built.toolchain, built.executables = toolchain, map[[2]string]*os.File{}
+	}
+	if !path.IsAbs(dir) {
+		dir = path.Join(testDir, dir)
+	}
+	if f := built.executables[[2]string{dir, name}]; f != nil {
+		return f, nil
+	}
+	target := overlay.Target{Dir: dir, Package: cmp.Or(name, "."), Test: name == "", Tags: buildTags(), Debug: *stopFlag != 0}
+	f, err := built.toolchain.Build(t.Context(), target)
+	if err == nil && !target.Test {
+		err = built.toolchain.TouchSources(t.Context(), target)
+	}
+	if err == nil {
+		built.executables[[2]string{dir, name}] = f
+	}
+	return f, err
+}
+
+// buildTags returns the tags that the running test binary was built with.
+func buildTags() []string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			if s.Key == "-tags" {
+				return strings.Split(s.Value, ",")
+			}
+		}
+	}
+	return nil
+}
+
+// changesRuntime matches the environment variables that copies of the test binary do not
+// inherit. They need the others until they reach Run, because the test may depend on them.
+var changesRuntime = regexp.MustCompile(`^(GODEBUG|GOTRACEBACK|GOMEMLIMIT|GOCOVERDIR|TZ|PWD|TMPDIR)=`)
+
+// build prepares the programs of all servers and of the clients.
+func (x *simulation) build(t testing.TB) error {
+	call := countCall(t)
+	for _, server := range append([]Server{{}}, x.Servers...) {
+		executable, err := buildProgram(t, server.Dir, server.Package)
+		if err != nil {
+			return err
+		}
+		p := program{executable, append([]string{path.Base(server.Package)}, server.Args...), slices.Concat(server.Env, kernel.Environment()), server.Package == ""}
+		if p.isTest {
+			role := fmt.Sprintf(roleFormat, t.Name(), call, server.Name, strings.Join(p.env, "\x00"))
+			p.args, p.env = testArguments(t), slices.Concat(p.env, []string{roleVariable + "=" + role}, slices.DeleteFunc(os.Environ(), changesRuntime.MatchString))
+		}
+		x.programs[server.Name] = p
+	}
+	return nil
+}
+
+// testArguments selects only the calling test, and passes on the flags that the user has defined.
+func testArguments(t testing.TB) []string {
+	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
+	args := []string{"test", "-test.run=" + pattern}
+	if _, ok := t.(*testing.B); ok {
+		args = []string{"test", "-test.run=^$", "-test.bench=" + pattern, "-test.benchtime=1x"}
+	}
+	flag.Visit(func(f *flag.Flag) {
+		if f.Name == "test.short" || !strings.HasPrefix(f.Name, "test.") && !strings.HasPrefix(f.Name, "tornpage.") {
+			args = append(args, fmt.Sprintf("-%s=%s", f.Name, f.Value))
+		}
+	})
+	return args
+}

@@ -1,0 +1,31 @@
+// Package plaingo tests unmodified Go servers in the simulator, from "go test".
+//
+// A server is a main package or a function. It uses goroutines, sync, time, os and net as
+// always. The client is two functions that use the server's usual client library:
+//
+//	func TestStore(t *testing.T) {
+//		plaingo.Run(t, plaingo.Scenario{
+//			Servers: []plaingo.Server{{Name: "store", Package: ".", Args: []string{"-listen", ":8080"}}},
+//			Put:     func(ctx context.Context, key, value string) error { ... },
+//			Get:     func(ctx context.Context, key string) (string, error) { ... },
+//		})
+//	}
+//
+// Faults, checks, shrinking, saved plans, reports and flags are those of package kvtest.
+// The manual is docs/plaingo.md.
+//
+// # How it works
+//
+// Run builds the servers and the calling test binary with an overlay of the standard library,
+// which hands goroutine scheduling, clocks, randomness and system calls to the simulator. Each
+// boot of a server and each client is a real process that runs only when the simulator lets it.
+//
+// To reach Put, Get and Server.Main, such a process runs the calling test again up to its call
+// of Run. The code before that call, including TestMain, thus also runs inside the simulator,
+// where it has no real files or network.
+//
+// It needs Linux on amd64, and a Go release for which the overlay has been verified.
+//
+// Reading route: scenario.go, run.go, server.go, client.go, guest.go; then in internal,
+// overlay (the edits), kernel (the simulator's side of a process) and vfs (files).
+package plaingo

@@ -1,0 +1,97 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"syscall"
+
+	"tornpage/experiments/simtest/plaingo/internal/wire"
+)
+
+// Exit says how a program ended.
+type Exit struct {
+	Kind    ExitKind
+	Message string // the same in every run of a plan
+	Log     string // the last lines of its output
+}
+
+// ExitKind classifies the end of a program.
+type ExitKind int
+
+// The ways in which a program ends.
+const (
+	Exited      ExitKind = iota // by os.Exit, by a signal, by returning from main, or by a panic after a disk error
+	Crashed                     // by any other panic, a fatal error of the runtime or a deadlock
+	Unsupported                 // by doing what cannot be simulated
+)
+
+func (p *Process) newExit(kind ExitKind, format string, args ...any) *Exit {
+	return &Exit{Kind: kind, Message: fmt.Sprintf(format, args...), Log: strings.Join(p.lastLines, "\n")}
+}
+
+// explainStop describes an end that the program has announced.
+func (p *Process) explainStop(r wire.Record) *Exit {
+	switch r.Kind {
+	case wire.Terminated:
+		return p.newExit(Exited, "signal: %v", syscall.Signal(r.Args[0]))
+	case wire.Deadlock:
+		p.log(string(r.Data))
+		return p.newExit(Crashed, "deadlock: all goroutines are blocked\n%s", summarize(string(r.Data)))
+	}
+	var caller goroutine
+	for _, g := range parseStacks(string(r.Data)) {
+		if g.id == fmt.Sprint(r.ID) {
+			caller = g
+		}
+	}
+	return p.newExit(Unsupported, "%s made a system call that is not simulated: number %d with arguments %#x, in goroutine %d:\n%s",
+		p.m.Name(), r.Args[0], r.Args[1:4], r.ID, caller.trace(20, false))
+}
+
+var (
+	crashLine  = regexp.MustCompile(`(?m)^(panic|fatal error): .*`)
+	address    = regexp.MustCompile(`0x[0-9a-f]{6,}`)
+	timestamp  = regexp.MustCompile(`\d{4}[-/]\d\d[-/]\d\d[T ][\d:.]+Z? ?`)
+	callNumber = regexp.MustCompile(`(?m)^rax +(\w+)`)
+)
+
+// explainDeath describes the end of the real process.
+func (p *Process) explainDeath() *Exit {
+	text, status := p.child.runtimeOutput(), p.child.status
+	if p.partialLine != "" {
+		p.log("\n")
+	}
+	var running goroutine
+	if all := parseStacks(text); len(all) > 0 {
+		running = all[0]
+	}
+	switch crash := address.ReplaceAllString(crashLine.FindString(text), "0x…"); {
+	case p.child.looping:
+		return p.newExit(Unsupported, "%s ran for %v of CPU time without blocking. Goroutines switch only at channel operations, locks and system calls, "+
+			"so a loop that waits for a variable must call runtime.Gosched or time.Sleep. Goroutine %s was at:\n%s", p.m.Name(), p.Monitor.loopLimit(), running.id, running.trace(20, false))
+	case strings.Contains(text, "SIGSYS: bad system call") || status.Signaled() && status.Signal() == syscall.SIGSYS:
+		number := "unknown"
+		if m := callNumber.FindStringSubmatch(text); m != nil {
+			number = m[1]
+		}
+		return p.newExit(Unsupported, "%s tried to make a real system call (number %s) without package syscall, or to start a process. The sandbox stopped it at:\n%s",
+			p.m.Name(), number, running.trace(20, false))
+	case status.Signaled():
+		return p.newExit(Unsupported, "the real process of %s ended by signal %q\n%s", p.m.Name(), status.Signal(), text)
+	case crash != "" && status.ExitStatus() == 2:
+		p.log(text)
+		if p.fs.Failed && strings.HasPrefix(crash, "panic") && !strings.Contains(crash, "runtime error") {
+			return p.newExit(Exited, "%s", crash)
+		}
+		return p.newExit(Crashed, "%s\n%s", strings.TrimPrefix(crash, "panic: "), running.trace(4, true))
+	}
+	p.log(text)
+	last := ""
+	if n := len(p.lastLines); n > 0 {
+		last = ": " + timestamp.ReplaceAllString(address.ReplaceAllString(p.lastLines[n-1], "0x…"), "")
+	}
+	return p.newExit(Exited, "exit status %d%s", status.ExitStatus(), last)
+}

@@ -1,0 +1,185 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unique"
+
+	"tornpage/experiments/simtest/plaingo/internal/wire"
+)
+
+// Monitor observes the processes of one test, to explain failures. It changes nothing in a run.
+// Its methods that take a function call that to run one plan, and no other may run meanwhile.
+type Monitor struct {
+	// Debug prepares the processes for AwaitDebugger.
+	Debug bool
+	// LoopLimit, if set, replaces the default CPU time after which a loop counts as endless.
+	LoopLimit time.Duration
+
+	mu      sync.Mutex
+	err     error
+	running map[*Process]bool
+	steps   *[]step          // recorded if set
+	dumps   map[string]*dump // by process, recorded if set
+}
+
+// step is one record of a program's output, with the goroutine that was running.
+type step struct {
+	process   string
+	boot      uint64
+	at        time.Duration
+	goroutine int64
+	frames    unique.Handle[string]
+	record    wire.Kind
+	digest    uint32
+}
+
+// dump has the stacks at the end of a process's life.
+type dump struct {
+	lived, at time.Duration
+	stacks    string
+}
+
+// Fail notes an error after which no further process starts.
+func (o *Monitor) Fail(err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.err = cmp.Or(o.err, err)
+}
+
+// Err returns the first error that was passed to Fail.
+func (o *Monitor) Err() error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.err
+}
+
+func (o *Monitor) flags() (flags int64) {
+	if o.steps != nil {
+		flags |= wire.FlagSteps
+	}
+	if o.Debug {
+		flags |= wire.FlagDebugger
+	}
+	return flags
+}
+
+func (o *Monitor) loopLimit() time.Duration {
+	if o.Debug {
+		return 0
+	}
+	return cmp.Or(o.LoopLimit, loopLimit)
+}
+
+// watch registers a process. The returned function must be called before the real process is killed.
+func (o *Monitor) watch(p *Process) (done func()) {
+	name, started := p.m.Name(), p.m.Now()
+	if o.Debug {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		if o.running == nil {
+			o.running = map[*Process]bool{}
+		}
+		o.running[p] = true
+	}
+	return func() {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		delete(o.running, p)
+		if now := p.m.Now(); o.dumps != nil && p.child.pid != 0 && (o.dumps[name] == nil || o.dumps[name].lived < now-started) {
+			p.child.input.Add(wire.Header{Kind: wire.Dump})
+			p.child.turn(o.loopLimit())
+			for r := range p.child.output.All {
+				if r.Kind == wire.Stacks {
+					o.dumps[name] = &dump{now - started, now, string(r.Data)}
+				}
+			}
+		}
+	}
+}
+
+// Goroutines runs a plan and describes where the goroutines of the named processes were at
+// the end of each one's longest boot. After a hang that is the boot which hung.
+func (o *Monitor) Goroutines(run func(), processes []string) (text string) {
+	o.dumps = map[string]*dump{}
+	defer func() { o.dumps = nil }()
+	run()
+	for _, name := range processes {
+		if d := o.dumps[name]; d != nil {
+			text += fmt.Sprintf("\ngoroutines of %s at %v:\n%s", name, d.at, summarize(d.stacks))
+		}
+	}
+	return text
+}
+
+func (o *Monitor) record(p *Process) {
+	if o.steps == nil {
+		return
+	}
+	s := step{process: p.m.Name(), boot: p.m.Boot(), at: p.m.Now(), frames: unique.Make("")}
+	for r := range p.child.output.All {
+		switch s.record, s.digest = r.Kind, crc32.ChecksumIEEE(fmt.Append(nil, r.ID, r.Args, string(r.Data))); r.Kind {
+		case wire.Step:
+			s.goroutine, s.frames = r.ID, unique.Make(string(r.Data))
+		case wire.Output: // logs may show addresses, and change nothing
+			continue
+		}
+		*o.steps = append(*o.steps, s)
+	}
+}
+
+// Difference runs a plan until two runs differ, and names the goroutine that first acted differently.
+func (o *Monitor) Difference(run func()) string {
+	const tries = 10
+	trace := func() (steps []step) {
+		o.steps = &steps
+		defer func() { o.steps = nil }()
+		run()
+		return steps
+	}
+	one := trace()
+	for range tries {
+		other := trace()
+		for i := range min(len(one), len(other)) {
+			if one[i] == other[i] {
+				continue
+			}
+			s, what := one[i], "wrote other data or made another system call"
+			if i > 0 && (s.record == wire.Step || s.record == wire.Idle) {
+				s, what = one[i-1], "took another path"
+			}
+			return fmt.Sprintf("\nThe first difference: goroutine %d of %s (boot %d) %s at %v, after resuming\n%s",
+				s.goroutine, s.process, s.boot, what, s.at, goroutine{frames: parseFrames(s.frames.Value())}.trace(8, true))
+		}
+	}
+	return ""
+}
+
+// AwaitDebugger lists the running processes and waits until a debugger has attached to one.
+func (o *Monitor) AwaitDebugger(w io.Writer) {
+	o.mu.Lock()
+	all := slices.SortedFunc(maps.Keys(o.running), func(a, b *Process) int { return cmp.Compare(a.m.Name(), b.m.Name()) })
+	o.mu.Unlock()
+	for _, p := range all {
+		fmt.Fprintf(w, "  dlv attach %d   # %s\n", p.child.pid, p.m.Name())
+	}
+	for len(all) > 0 && !slices.ContainsFunc(all, isTraced) {
+		time.Sleep(100 * time.Millisecond)
+	}
+	time.Sleep(time.Second) // the debugger stops the threads one by one
+}
+
+func isTraced(p *Process) bool {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.child.pid))
+	return err == nil && !strings.Contains(string(status), "TracerPid:\t0\n")
+}

@@ -1,0 +1,211 @@
+//go:build linux && amd64
+
+// Package kernel runs a program that package overlay has built as a process of the simulator.
+//
+// The program is a real child process that takes turns with a task of the simulated one. In a
+// turn it runs its goroutines until all are blocked. The task then waits for the CPU time that
+// they used, and carries out what they asked for on the simulated network and disk. The next
+// turn starts when an answer arrives or one of the program's timers is due.
+package kernel
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"tornpage/engine/host"
+	"tornpage/experiments/simtest/plaingo/internal/vfs"
+	"tornpage/experiments/simtest/plaingo/internal/wire"
+)
+
+// Config describes a process.
+type Config struct {
+	Executable *os.File
+	Args, Env  []string
+	Servers    []string // the host names that resolve
+	FS         vfs.Config
+	Schedule   Schedule
+	Monitor    *Monitor
+
+	// Control, if set, receives what the program writes to wire.ControlFD.
+	Control func(data []byte)
+}
+
+// Schedule says how goroutines are interleaved.
+type Schedule struct {
+	Order   int           // such as wire.OrderRandom
+	Preempt int           // mean number of synchronization points between preemptions; 0: none
+	Stall   time.Duration // longest time for which a preempted goroutine is held back
+}
+
+// Process is one execution of a program.
+type Process struct {
+	Config
+	// BytesSent counts the data that the program has written to TCP connections.
+	BytesSent int
+
+	m     host.Machine
+	child child
+	fs    *vfs.FS
+	idle  *host.Cond // signalled when there is input
+	calls int        // file system calls in progress
+	exit  *Exit      // set once the program has ended
+
+	connections  map[int64]host.Conn // nil while dialling
+	lastAccepted int64
+
+	partialLine string
+	lastLines   []string
+}
+
+// uptime is the monotonic clock of every program when the simulation starts.
+const uptime = time.Hour
+
+// loopLimit is the CPU time after which a turn counts as a loop that never blocks.
+const loopLimit = 10 * time.Second
+
+// Run executes a program in the calling task until it ends. Before the program starts, Run
+// calls started, which must not block. If the simulated process is killed, so is the real one.
+func Run(m host.Machine, c Config, started func(*Process)) Exit {
+	p := &Process{Config: c, m: m, idle: m.NewCond(host.WaitWork), connections: map[int64]host.Conn{}}
+	if err := c.Monitor.Err(); err != nil {
+		return Exit{Kind: Unsupported, Message: err.Error()}
+	}
+	defer p.child.close()
+	if err := p.child.start(c.Executable, c.Args, c.Env); err != nil {
+		return Exit{Kind: Unsupported, Message: fmt.Sprintf("cannot start %s: %v", m.Name(), err)}
+	}
+	defer c.Monitor.watch(p)()
+	p.sendStart()
+	c.FS.Memory, c.FS.Files = p.child.memory, p.withNameFiles(c.FS.Files)
+	p.fs = vfs.Mount(m, c.FS)
+	m.Handle(udpPort, p.receiveDatagram)
+	started(p)
+	for p.exit == nil {
+		next := p.turn()
+		for p.exit == nil && p.child.input.Empty() && (next == 0 || next > m.Now()+uptime) {
+			if next == 0 {
+				p.idle.Wait()
+			} else {
+				p.idle.WaitFor(int64(next - uptime - m.Now()))
+			}
+		}
+	}
+	p.closeConnections()
+	for deadline := m.Now() + time.Minute; p.calls > 0 && m.Now() < deadline; { // a call may wait for a lock for ever
+		p.idle.WaitFor(int64(deadline - m.Now()))
+	}
+	return *p.exit
+}
+
+func (p *Process) sendStart() {
+	flags := p.Monitor.flags()
+	if p.Control != nil {
+		flags |= wire.FlagControl
+	}
+	random, s := p.m.Rand("goroutines", uint64(p.m.Now())), p.Schedule
+	p.send(wire.Header{Kind: wire.Start, Args: [7]int64{
+		int64(random.Uint64()), ipOf(p.m.Lookup(p.m.Name())), int64(s.Order), int64(s.Preempt), int64(s.Stall), flags,
+	}}, []byte(p.m.Name()))
+}
+
+// send adds a record to the input of the program's next turn.
+func (p *Process) send(h wire.Header, data ...[]byte) {
+	if p.exit == nil {
+		p.child.input.Add(h, data...)
+		p.idle.Signal()
+	}
+}
+
+// WriteControl makes data readable on the program's wire.ControlFD.
+func (p *Process) WriteControl(data []byte) {
+	p.send(wire.Header{Kind: wire.Segment, ID: wire.ControlID}, []byte{wire.SegmentData}, data)
+}
+
+// Signal sends a signal to the program.
+func (p *Process) Signal(s syscall.Signal) {
+	p.send(wire.Header{Kind: wire.Interrupt, Args: [7]int64{int64(s)}})
+}
+
+// turn runs the program once and applies its output. It returns when its next timer is due, or 0.
+func (p *Process) turn() (next time.Duration) {
+	now := p.m.Now() + uptime
+	p.child.input.Add(wire.Header{Kind: wire.Clock, Args: [7]int64{int64(now), p.m.Wall().UnixNano()}})
+	p.child.turn(p.Monitor.loopLimit())
+	p.Monitor.record(p)
+	var stores []int64
+	busyUntil, printed := now, false
+	for r := range p.child.output.All {
+		switch r.Kind {
+		case wire.Store:
+			stores = append(stores, r.Args[0])
+		case wire.Idle:
+			busyUntil, next, printed = time.Duration(r.Args[0]), time.Duration(r.Args[1]), r.Args[2] != 0
+		}
+	}
+	if busyUntil > now {
+		p.m.Sleep(busyUntil - now)
+	}
+	p.fs.Store(stores) // first, because a message may acknowledge them
+	for r := range p.child.output.All {
+		p.apply(r)
+	}
+	if p.child.pid == 0 && p.exit == nil {
+		p.exit = p.explainDeath()
+	} else if printed {
+		p.log(p.child.runtimeOutput())
+	}
+	return next
+}
+
+func (p *Process) apply(r wire.Record) {
+	switch r.Kind {
+	case wire.Call:
+		p.call(r.Header, slices.Clone(r.Data))
+	case wire.Output:
+		p.log(string(r.Data))
+	case wire.Listening:
+		p.m.Listen(tcpPort, p.accept)
+	case wire.Dial:
+		p.dial(r.ID, r.Args[0], slices.Clone(r.Data))
+	case wire.Segment:
+		p.sendSegment(r.ID, r.Data)
+	case wire.Hangup:
+		p.hangUp(r.ID)
+	case wire.Datagram:
+		p.sendDatagram(r.Args[0], r.Data)
+	case wire.Unsupported, wire.Deadlock, wire.Terminated:
+		p.exit = p.explainStop(r)
+	}
+}
+
+// call runs a file system call in a task of its own, so that other goroutines go on meanwhile.
+func (p *Process) call(h wire.Header, data []byte) {
+	if h.Args[0] == syscall.SYS_CLOSE { // the program does not wait for it
+		p.fs.Call(h.Args, nil)
+		return
+	}
+	p.calls++
+	p.m.Go("system call", func() {
+		result, out := p.fs.Call(h.Args, data)
+		p.calls--
+		p.send(wire.Header{Kind: wire.Result, ID: h.ID, Args: [7]int64{result}}, out)
+		p.idle.Signal()
+	})
+}
+
+// log passes the program's output to the simulator's log, a line at a time.
+func (p *Process) log(text string) {
+	const kept = 10
+	for line := range strings.Lines(text) {
+		if p.partialLine += line; !strings.HasSuffix(line, "\n") {
+			break
+		}
+		line, p.partialLine = strings.TrimRight(p.partialLine, "\r\n"), ""
+		p.m.Logf("%s", line)
+		p.lastLines = append(p.lastLines[max(0, len(p.lastLines)+1-kept):], line)
+	}
+}

@@ -1,0 +1,223 @@
+package tornpage
+
+import (
+	. "syscall"
+	"unsafe"
+)
+
+type fileKind int
+
+const (
+	standardStream fileKind = iota // reads nothing and writes to the log
+	diskFile                       // a file or directory, which the simulator holds
+	socketFile                     // a socket or one end of a pipe
+)
+
+// description is an open file, which several descriptors may share.
+type description struct {
+	kind   fileKind
+	refs   int
+	flags  uintptr
+	handle int64 // of a diskFile
+	socket *socket
+}
+
+// descriptor is an entry of the descriptor table, with the state of Go's network poller.
+type descriptor struct {
+	*description
+	evicted   bool     // the program is closing it
+	deadlines [2]int64 // to read and to write; 0: none
+}
+
+var descriptors []*descriptor
+
+func lookup(fd uintptr) *descriptor {
+	if fd < uintptr(len(descriptors)) {
+		return descriptors[fd]
+	}
+	return nil
+}
+
+// install gives an open file the lowest free descriptor.
+func install(d *description) int { return installFrom(0, d) }
+
+func installFrom(fd int, d *description) int {
+	for lookup(uintptr(fd)) != nil {
+		fd++
+	}
+	for len(descriptors) <= fd {
+		descriptors = append(descriptors, nil)
+	}
+	d.refs++
+	descriptors[fd] = &descriptor{description: d}
+	return fd
+}
+
+func release(fd uintptr) {
+	d := descriptors[fd]
+	descriptors[fd] = nil
+	if d.refs--; d.refs > 0 {
+		return
+	}
+	switch d.kind {
+	case diskFile:
+		output.Add(Header{Kind: Call, Args: [7]int64{SYS_CLOSE, d.handle}})
+	case socketFile:
+		d.socket.close()
+	}
+}
+
+// descriptorCall handles the calls whose meaning depends on the kind of file.
+func descriptorCall(t *thread, a *[7]uintptr) (int, Errno) {
+	d := lookup(a[1])
+	switch {
+	case d == nil:
+		return 0, EBADF
+	case a[0] == SYS_CLOSE:
+		release(a[1])
+		return 0, 0
+	case a[0] == SYS_DUP:
+		return install(d.description), 0
+	case a[0] == SYS_DUP2 || a[0] == SYS_DUP3:
+		if a[2] >= 1<<20 {
+			return 0, EBADF
+		} else if a[1] == a[2] {
+			return int(a[2]), 0
+		} else if lookup(a[2]) != nil {
+			release(a[2])
+		}
+		return installFrom(int(a[2]), d.description), 0
+	case a[0] == SYS_FCNTL:
+		return control(t, d, a)
+	case a[0] == SYS_IOCTL:
+		return 0, ENOTTY
+	case d.kind == diskFile && fileCallLayout(a[0]) != "":
+		return startCall(t, *a, fileCallLayout(a[0]))
+	case a[0] == SYS_FSTAT:
+		*at[Stat_t](a[2]) = Stat_t{Mode: S_IFIFO | 0o600, Nlink: 1}
+		return 0, 0
+	case d.kind == socketFile:
+		n, errno := d.socket.call(a)
+		if errno == EAGAIN && d.flags&O_NONBLOCK == 0 {
+			return block(t, d.socket, 0)
+		}
+		return n, errno
+	case a[0] == SYS_READ:
+		return 0, 0
+	case a[0] == SYS_WRITE || a[0] == SYS_WRITEV:
+		b := written(a)
+		output.Add(Header{Kind: Output}, b)
+		return len(b), 0
+	}
+	return 0, ENOTSOCK
+}
+
+// written returns the data of a call of write or writev.
+func written(a *[7]uintptr) (b []byte) {
+	if a[0] != SYS_WRITEV {
+		return bytesAt(a[2], a[3])
+	}
+	for _, v := range unsafe.Slice(at[Iovec](a[2]), a[3]) {
+		b = append(b, unsafe.Slice(v.Base, v.Len)...)
+	}
+	return b
+}
+
+// control is fcntl.
+func control(t *thread, d *descriptor, a *[7]uintptr) (int, Errno) {
+	const getOFDLock, setOFDLock, setOFDLockWait, setPipeSize = 36, 37, 38, 1031
+	switch a[2] {
+	case F_DUPFD, F_DUPFD_CLOEXEC:
+		return installFrom(int(min(a[3], 1<<20)), d.description), 0
+	case F_GETFD:
+		return FD_CLOEXEC, 0
+	case F_GETFL:
+		return int(d.flags), 0
+	case F_SETFL:
+		d.flags = d.flags&^O_NONBLOCK | a[3]&O_NONBLOCK
+	case F_SETFD, setPipeSize:
+	case F_GETLK, F_SETLK, F_SETLKW, getOFDLock, setOFDLock, setOFDLockWait:
+		return startCall(t, *a, "fnl")
+	default:
+		return 0, errUnsupported
+	}
+	return 0, 0
+}
+
+// Results of the functions below, which replace the runtime's network poller. A poll
+// context is the descriptor plus one. They run on the program's goroutines.
+const (
+	pollReady = iota
+	pollClosing
+	pollTimeout
+)
+
+func (d *descriptor) deadline(mode int) *int64 { return &d.deadlines[number(mode == 'w')] }
+
+func (d *descriptor) pollState(mode int) int {
+	if d.evicted {
+		return pollClosing
+	} else if deadline := *d.deadline(mode); deadline != 0 && deadline <= *clock {
+		return pollTimeout
+	}
+	return pollReady
+}
+
+func waitForSocket(t *thread, d *descriptor, mode int) (int, Errno) {
+	if state := d.pollState(mode); state != pollReady || d.socket.ready(mode) {
+		return state, 0
+	}
+	until := *d.deadline(mode)
+	if probe := d.socket.keepAlive(); probe != 0 && (until == 0 || probe < until) {
+		until = probe
+	}
+	return block(t, d.socket, until)
+}
+
+//go:linkname pollServerInit internal/poll.sim_pollServerInit
+func pollServerInit() {}
+
+//go:linkname pollOpen internal/poll.sim_pollOpen
+func pollOpen(fd uintptr) (uintptr, int) {
+	if d := lookup(fd); d == nil || d.kind != socketFile {
+		return 0, int(EPERM) // as epoll does for files
+	}
+	return fd + 1, 0
+}
+
+//go:linkname pollClose internal/poll.sim_pollClose
+func pollClose(context uintptr) {}
+
+//go:linkname pollWait internal/poll.sim_pollWait
+func pollWait(context uintptr, mode int) int {
+	state, _, _ := RawSyscall(sysPollWait, context-1, uintptr(mode), 0)
+	return int(state)
+}
+
+//go:linkname pollWaitCanceled internal/poll.sim_pollWaitCanceled
+func pollWaitCanceled(context uintptr, mode int) {}
+
+//go:linkname pollReset internal/poll.sim_pollReset
+func pollReset(context uintptr, mode int) int { return descriptors[context-1].pollState(mode) }
+
+//go:linkname pollSetDeadline internal/poll.sim_pollSetDeadline
+func pollSetDeadline(context uintptr, duration int64, mode int) {
+	d, deadline := descriptors[context-1], int64(0)
+	if duration != 0 {
+		deadline = *clock + min(max(duration, -1), 1<<62)
+	}
+	if mode != 'w' {
+		*d.deadline('r') = deadline
+	}
+	if mode != 'r' {
+		*d.deadline('w') = deadline
+	}
+	d.socket.notify()
+}
+
+//go:linkname pollUnblock internal/poll.sim_pollUnblock
+func pollUnblock(context uintptr) {
+	d := descriptors[context-1]
+	d.evicted = true
+	d.socket.notify()
+}

@@ -1,0 +1,339 @@
+// The overlay adds this file to package runtime. Changing it rebuilds every package,
+// so it holds only mechanisms; the policies are in package internal/tornpage.
+//
+// All of the program's goroutines belong to one synctest bubble that never becomes
+// idle. The bubble supplies inheritance by new goroutines and timers on a fake clock.
+// The runtime's main goroutine stays outside and becomes the driver. It resumes one
+// goroutine at a time and regains control when that goroutine blocks, yields or makes
+// a system call. A goroutine that is woken waits in simWoken instead of a run queue.
+// The garbage collector runs as usual, on the only P, and changes nothing in that order.
+
+package runtime
+
+import (
+	"internal/abi"
+	"unsafe"
+)
+
+// simulated guards the edits that switch a function off.
+const simulated = true
+
+// Reasons why control returns to the driver.
+const (
+	SimBlocked = iota // or the goroutine has ended
+	SimPreempted
+	SimYielded
+	SimSyscall
+)
+
+// Sim is the state that the runtime shares with the driver.
+var Sim struct {
+	Rand         uint64 // state of the program's random stream
+	WallOffset   int64  // wall clock minus monotonic clock
+	ClockCost    int64  // nanoseconds that a reading of the clock takes
+	UntilPreempt int64  // synchronization points until the next preemption
+	Printed      bool   // print or println has written to standard error
+
+	Why     int
+	Stopped SimG       // differs from the resumed goroutine after a coroutine switch
+	Args    [7]uintptr // a system call; then its result and error number
+}
+
+// SimG is a goroutine of the program.
+type SimG struct{ gp guintptr }
+
+var (
+	simBubble synctestBubble
+	simDriver guintptr
+	simWoken  gQueue
+	simLastID uint64 = 100 // above the runtime's own goroutines
+	simPinned []unsafe.Pointer
+)
+
+// simDrive is the driver. It never returns.
+//
+//go:linkname simDrive
+func simDrive()
+
+// simWriteFault reports whether a fault was the first store to a page of a mapped file.
+//
+//go:linkname simWriteFault
+func simWriteFault(address uintptr) bool
+
+// simInside reports whether the caller is a goroutine of the program.
+//
+//go:nosplit
+func simInside() bool {
+	gp := getg()
+	return gp.bubble != nil && gp == gp.m.curg && gp.m.locks == 0
+}
+
+func simMix(x uint64) uint64 {
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
+}
+
+func simRand() uint64 {
+	Sim.Rand += 0x9e3779b97f4a7c15
+	return simMix(Sim.Rand)
+}
+
+// simRandN replaces cheaprandn, whose state the allocator advances too.
+func simRandN(n uint32) uint32 {
+	if getg().bubble == nil {
+		return cheaprandn(n)
+	}
+	return uint32(simRand() >> 32 * uint64(n) >> 32)
+}
+
+func simNow() (sec int64, nsec int32, mono int64) {
+	mono = simNanotime()
+	wall := mono + Sim.WallOffset
+	return wall / 1e9, int32(wall % 1e9), mono
+}
+
+func simNanotime() int64 {
+	simBubble.now += Sim.ClockCost
+	return simBubble.now
+}
+
+// simNumber gives a new goroutine an ID that does not depend on the garbage collector's workers.
+func simNumber(gp *g) {
+	if gp.bubble != nil {
+		simLastID++
+		gp.goid = simLastID
+	}
+}
+
+// simWaits reports whether gp waits for the program or the driver, and not for the runtime.
+func simWaits(gp *g) bool {
+	w := gp.waitreason
+	return gp.bubble != nil && (w.isIdleInSynctest() || w.isMutexWait() || w == waitReasonIOWait || w == waitReasonSelect ||
+		w == waitReasonChanSend || w == waitReasonChanReceive || w == waitReasonSyncWaitGroupWait)
+}
+
+// simQueue hands a new goroutine to the driver.
+func simQueue(gp *g) {
+	gp.waitreason = waitReasonSynctestWait
+	casgstatus(gp, _Grunnable, _Gwaiting)
+	simWoken.pushBack(gp)
+}
+
+// simSwitch makes gp the next goroutine to run.
+func simSwitch(gp *g) {
+	casgstatus(gp, _Gwaiting, _Grunnable)
+	runqput(getg().m.p.ptr(), gp, true)
+}
+
+func simPark(gp *g) {
+	gp.waitreason = waitReasonSynctestWait
+	if Sim.Why == SimSyscall {
+		gp.waitreason = waitReasonIOWait
+	}
+	Sim.Stopped.gp.set(gp)
+	park_m(gp)
+}
+
+//go:nosplit
+func simStop(why int) {
+	Sim.Why = why
+	mcall(simPark)
+}
+
+// SimPreempt is a synchronization point, at which the driver may switch goroutines.
+func SimPreempt() {
+	if simInside() {
+		if Sim.UntilPreempt--; Sim.UntilPreempt <= 0 {
+			simStop(SimPreempted)
+		}
+	}
+}
+
+// SimCall hands a system call to the driver. Arguments may point into the stack,
+// which therefore must not move until the driver has answered.
+//
+//go:nosplit
+func SimCall(trap, a1, a2, a3, a4, a5, a6 uintptr) (result, errno uintptr) {
+	a := &Sim.Args
+	a[0], a[1], a[2], a[3], a[4], a[5], a[6] = trap, a1, a2, a3, a4, a5, a6
+	simStop(SimSyscall)
+	return a[0], a[1]
+}
+
+// SimReceiveSignal is the pseudo system call with which package os/signal waits.
+const SimReceiveSignal = 1 << 16
+
+// SimSignal reports what the program has asked to be done with a signal.
+func SimSignal(s uint32) (wanted, ignored bool) {
+	return sig.wanted[s/32]&(1<<(s&31)) != 0, signal_ignored(s)
+}
+
+// SimStart makes the caller the driver and creates the program's first goroutine. That
+// runs the package initializers and main.main, and then ends the process.
+func SimStart() {
+	simBubble.running, simBubble.total, simBubble.id = 1<<30, 1, bubbleGen.Add(1)
+	driver := getg()
+	simDriver.set(driver)
+	overrideWrite = simWrite
+	f := simMain
+	systemstack(func() {
+		gp := newproc1(*(**funcval)(unsafe.Pointer(&f)), driver, 0, false, waitReasonZero)
+		gp.bubble = &simBubble
+		simNumber(gp)
+		simQueue(gp)
+	})
+}
+
+func simMain() {
+	for m := &firstmoduledata; m != nil; m = m.next {
+		doInit(m.inittasks)
+	}
+	fn := main_main
+	fn()
+	exit(0)
+}
+
+//go:nosplit
+func simWrite(fd uintptr, p unsafe.Pointer, n int32) int32 {
+	Sim.Printed = true
+	return write1(fd, p, n)
+}
+
+// SimClock returns the program's monotonic clock.
+func SimClock() *int64 { return &simBubble.now }
+
+// SimRunTimers runs the timers that are due. It returns the time of the next, or 0.
+func SimRunTimers() int64 {
+	b := &simBubble
+	if next := b.timers.wakeTime(); next == 0 || next > b.now {
+		return next
+	}
+	gp := getg()
+	systemstack(func() {
+		gp.m.curg = nil
+		b.timers.check(b.now, b)
+		gp.m.curg = gp
+	})
+	return b.timers.wakeTime()
+}
+
+// SimNextWoken returns the goroutines that were created or woken, one at a time.
+func SimNextWoken() (s SimG, ok bool) {
+	s.gp.set(simWoken.pop())
+	return s, s.gp != 0
+}
+
+// Resume runs the goroutine until control returns to the driver.
+func (s SimG) Resume() {
+	Sim.Why = SimBlocked
+	gopark(func(_ *g, next unsafe.Pointer) bool {
+		simSwitch((*g)(next))
+		return true
+	}, unsafe.Pointer(s.gp.ptr()), waitReasonSynctestRun, traceBlockSynctest, 0)
+}
+
+// ID returns the number that stack traces show.
+func (s SimG) ID() uint64 { return s.gp.ptr().goid }
+
+// Callers is runtime.Callers for a goroutine that is not running.
+func (s SimG) Callers(pcs []uintptr) (n int) {
+	systemstack(func() { n = gcallers(s.gp.ptr(), 0, pcs) })
+	return n
+}
+
+// simHash hashes a map key without using addresses, which differ between runs.
+//
+//go:linkname simHash internal/runtime/maps.simHash
+func simHash(typ *abi.MapType, key unsafe.Pointer, seed uintptr) uintptr {
+	if t := typ.Key; !t.Pointers() || t.Kind() == abi.String {
+		return typ.Hasher(key, seed)
+	}
+	return simHashValue(typ.Key, key, seed)
+}
+
+//go:linkname sync_simHash internal/sync.simHash
+func sync_simHash(typ *abi.MapType, key unsafe.Pointer, seed uintptr) uintptr {
+	return simHash(typ, key, seed)
+}
+
+func simHashValue(t *_type, p unsafe.Pointer, h uintptr) uintptr {
+	if !t.Pointers() || t.Equal == nil { // typehash panics for an unhashable type
+		return typehash(t, p, h)
+	}
+	switch t.Kind() {
+	case abi.Pointer, abi.Chan, abi.UnsafePointer:
+		return uintptr(simMix(uint64(h) + simMix(simPointerNumber(*(*unsafe.Pointer)(p)))))
+	case abi.Interface:
+		e := (*eface)(p)
+		dynamic := e._type
+		if dynamic == nil {
+			return h
+		} else if len((*interfacetype)(unsafe.Pointer(t)).Methods) > 0 {
+			dynamic = (*iface)(p).tab.Type
+		}
+		if dynamic.Equal == nil {
+			panic(errorString("hash of unhashable type " + toRType(dynamic).string()))
+		} else if dynamic.IsDirectIface() {
+			return simHashValue(dynamic, unsafe.Pointer(&e.data), h)
+		}
+		return simHashValue(dynamic, e.data, h)
+	case abi.Array:
+		a := (*arraytype)(unsafe.Pointer(t))
+		for i := range a.Len {
+			h = simHashValue(a.Elem, add(p, i*a.Elem.Size_), h)
+		}
+		return h
+	case abi.Struct:
+		for _, f := range (*structtype)(unsafe.Pointer(t)).Fields {
+			if !f.Name.IsBlank() {
+				h = simHashValue(f.Typ, add(p, f.Offset), h)
+			}
+		}
+		return h
+	}
+	return typehash(t, p, h)
+}
+
+// simPointers numbers pointers in the order in which maps first see them. It keeps
+// their objects alive, because the garbage collector decides when an address is reused.
+var simPointers struct {
+	slots []simPointer
+	count uint64
+}
+
+type simPointer struct {
+	p      unsafe.Pointer
+	number uint64
+}
+
+func simPointerSlot(slots []simPointer, p unsafe.Pointer) *simPointer {
+	for i := uintptr(p) * 0x9e3779b97f4a7c15 >> 32; ; i++ {
+		if s := &slots[i&uintptr(len(slots)-1)]; s.p == p || s.p == nil {
+			return s
+		}
+	}
+}
+
+func simPointerNumber(p unsafe.Pointer) uint64 {
+	// A key that is stored in a map escapes to the heap, so no map holds a pointer into the stack.
+	if stack := getg().stack; p == nil || stack.lo <= uintptr(p) && uintptr(p) < stack.hi {
+		return 0
+	}
+	table := &simPointers
+	if 2*table.count >= uint64(len(table.slots)) {
+		larger := make([]simPointer, max(1024, 2*len(table.slots)))
+		for _, s := range table.slots {
+			if s.p != nil {
+				*simPointerSlot(larger, s.p) = s
+			}
+		}
+		table.slots = larger
+	}
+	s := simPointerSlot(table.slots, p)
+	if s.p == nil {
+		table.count++
+		*s = simPointer{p, table.count}
+	}
+	return s.number
+}

@@ -1,0 +1,90 @@
+//go:build linux && amd64
+
+package overlay
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// GuestTag is the build tag of everything that is built for the simulator.
+const GuestTag = "tornpage_guest"
+
+// Target is a program to build.
+type Target struct {
+	Dir     string // where the go command runs
+	Package string
+	Test    bool // build the package's test binary
+	Tags    []string
+	Debug   bool // keep debug information, whatever GOFLAGS says
+}
+
+// Build builds a program, or finds it up to date, and opens it. The file stays the
+// same if another test process rebuilds the program.
+func (t *Toolchain) Build(ctx context.Context, target Target) (*os.File, error) {
+	dir, err := filepath.Abs(target.Dir)
+	if err != nil {
+		return nil, err
+	}
+	target.Dir = dir
+	file := filepath.Join(t.Cache, filepath.Base(filepath.Join(dir, target.Package))+"-"+digest(fmt.Sprint(target)))
+	lock, err := os.Create(file + ".lock")
+	if err != nil {
+		return nil, err
+	}
+	defer lock.Close()
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
+		return nil, err
+	}
+	args := []string{"build"}
+	if target.Test {
+		args = []string{"test", "-c", "-vet=off"}
+	}
+	if target.Debug {
+		args = append(args, "-gcflags=all=-dwarf=true", "-ldflags=")
+	}
+	if _, err := output(t.command(ctx, target, append(args, "-o", file)...)); err != nil {
+		return nil, fmt.Errorf("cannot build %s for the simulator: %w%s", target.Package, err, t.cgoAdvice(ctx, target))
+	}
+	return os.Open(file)
+}
+
+func (t *Toolchain) command(ctx context.Context, target Target, args ...string) *exec.Cmd {
+	tags := strings.Join(append(slices.Clone(target.Tags), GuestTag), ",")
+	args = append(args, "-overlay", t.overlayFile(), "-tags", tags, "-race=false", "-buildvcs=false", "-buildmode=exe", target.Package)
+	c := exec.CommandContext(ctx, filepath.Join(t.root, "bin", "go"), args...)
+	c.Dir = target.Dir
+	c.Env = append(c.Environ(), "GOROOT="+t.root, "GOTOOLCHAIN=local", "CGO_ENABLED=0", "GOOS=linux", "GOARCH=amd64")
+	return c
+}
+
+// cgoAdvice names the packages with C code, which are a likely reason for a failed build.
+func (t *Toolchain) cgoAdvice(ctx context.Context, target Target) string {
+	c := t.command(ctx, target, "list", "-e", "-deps", fmt.Sprint("-test=", target.Test), "-f", "{{if and .CgoFiles (not .Standard)}}{{.ImportPath}}{{end}}")
+	c.Env = append(c.Env, "CGO_ENABLED=1")
+	text, _ := output(c)
+	if packages := strings.Fields(string(text)); len(packages) > 0 {
+		return "\ncgo cannot be simulated, so programs are built with CGO_ENABLED=0. These packages use cgo: " + strings.Join(packages, ", ")
+	}
+	return ""
+}
+
+// TouchSources reads the folders of a program's packages and its go.mod. The go command
+// notes that, and runs the calling test again when they change instead of reusing its result.
+func (t *Toolchain) TouchSources(ctx context.Context, target Target) error {
+	text, err := output(t.command(ctx, target, "list", "-deps", "-f", "{{if not .Standard}}{{.Dir}}\n{{with .Module}}{{.Dir}}{{end}}{{end}}"))
+	dirs := append(strings.Split(string(text), "\n"), target.Dir)
+	slices.Sort(dirs)
+	for _, dir := range slices.Compact(dirs) {
+		if dir != "" && !t.inModuleCache(dir) {
+			_, _ = os.ReadDir(dir)
+		}
+	}
+	return err
+}

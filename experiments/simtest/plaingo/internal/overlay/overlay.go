@@ -1,0 +1,166 @@
+// Package overlay builds Go programs for the simulator with the stock toolchain. It writes
+// edited copies of a few files of the standard library to a cache folder and passes them to
+// the go command's -overlay flag. The Go installation is only read.
+//
+// edits.go lists the edits. The folder _std has the files that are added.
+package overlay
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"go/version"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"tornpage/experiments/simtest/plaingo/internal/wire"
+	"tornpage/internal/gocmd"
+	"tornpage/internal/outfile"
+)
+
+//go:embed all:_std
+var added embed.FS
+
+// Toolchain is a Go installation together with its overlay.
+type Toolchain struct {
+	Version string
+	Cache   string // holds the overlay and the programs that were built with it
+
+	root     string // GOROOT
+	modCache string
+}
+
+// portingVariable names a release to accept although it is not verified.
+const portingVariable = "TORNPAGE_PORTING"
+
+// Open writes the overlay for the go command in PATH, unless it is cached.
+func Open(ctx context.Context) (*Toolchain, error) {
+	var env struct{ GOROOT, GOVERSION, GOMODCACHE, GOEXPERIMENT, GOCACHE string }
+	text, err := output(exec.CommandContext(ctx, "go", "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE", "GOEXPERIMENT", "GOCACHE"))
+	if err == nil {
+		err = json.Unmarshal(text, &env)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the go command is needed to build the servers: %w", err)
+	}
+	if err := checkRelease(env.GOVERSION, env.GOEXPERIMENT); err != nil {
+		return nil, err
+	}
+	files, err := editedFiles(os.DirFS(filepath.Join(env.GOROOT, "src")), env.GOVERSION)
+	if err != nil {
+		return nil, fmt.Errorf("the edits of the Go runtime do not fit %s in %s:\n%w", env.GOVERSION, env.GOROOT, err)
+	}
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		cache = env.GOCACHE
+	}
+	cache = filepath.Join(cache, "tornpage", "plaingo")
+	t := &Toolchain{Version: env.GOVERSION, Cache: filepath.Join(cache, env.GOVERSION+"-"+digest(env.GOROOT, files)), root: env.GOROOT, modCache: env.GOMODCACHE}
+	if err := os.MkdirAll(t.Cache, 0o755); err != nil {
+		return nil, err
+	}
+	if t.inModuleCache(t.root) { // the go command refuses to overlay files there, unless they have another path
+		t.root = filepath.Join(cache, "goroot-"+digest(env.GOROOT))
+		if err := os.Symlink(env.GOROOT, t.root); err != nil && !errors.Is(err, fs.ErrExist) {
+			return nil, err
+		}
+	}
+	return t, t.write(files)
+}
+
+func (t *Toolchain) inModuleCache(dir string) bool {
+	return t.modCache != "" && strings.HasPrefix(dir, t.modCache+string(filepath.Separator))
+}
+
+func checkRelease(release, experiment string) error {
+	if experiment != "" {
+		return fmt.Errorf("the simulator's edits of the Go runtime are not verified with GOEXPERIMENT=%s; unset it", experiment)
+	}
+	if slices.Contains(verified, release) || os.Getenv(portingVariable) == release {
+		return nil
+	}
+	suggested := verified[len(verified)-1]
+	if i := slices.IndexFunc(verified, func(v string) bool { return version.Lang(v) == version.Lang(release) }); i >= 0 {
+		suggested = verified[i]
+	}
+	return fmt.Errorf("the simulator's edits of the Go runtime are verified for %s, and this is %s. Run the test with GOTOOLCHAIN=%s, or port the edits as docs/plaingo.md describes",
+		strings.Join(verified, " and "), release, suggested)
+}
+
+// editedFiles returns the overlay's files by their paths below GOROOT/src.
+func editedFiles(src fs.FS, release string) (map[string]string, error) {
+	files := map[string]string{"internal/tornpage/wire.go": strings.Replace(wire.Source, "\npackage wire", "\n\npackage tornpage", 1)}
+	for from, to := range map[string]string{"_std/runtime": "runtime", "_std/guest": "internal/tornpage"} {
+		entries, _ := added.ReadDir(from)
+		for _, e := range entries {
+			text, _ := added.ReadFile(path.Join(from, e.Name()))
+			files[path.Join(to, e.Name())] = string(text)
+		}
+	}
+	var failures []error
+	for _, e := range edits {
+		if e.release != "" && e.release != version.Lang(release) {
+			continue
+		}
+		if files[e.file] == "" {
+			text, err := fs.ReadFile(src, e.file)
+			files[e.file], failures = string(text), append(failures, err)
+		}
+		if text, err := e.apply(files[e.file]); err != nil {
+			failures = append(failures, err)
+		} else {
+			files[e.file] = text
+		}
+	}
+	return files, errors.Join(failures...)
+}
+
+func (t *Toolchain) overlayFile() string { return filepath.Join(t.Cache, "overlay.json") }
+
+// write stores the files, and last the list that names them.
+func (t *Toolchain) write(files map[string]string) error {
+	if _, err := os.Stat(t.overlayFile()); err == nil {
+		return nil
+	}
+	replace := map[string]string{}
+	for name, text := range files {
+		file := filepath.Join(t.Cache, "src", name)
+		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+			return err
+		}
+		if err := outfile.WriteBytes(file, []byte(text)); err != nil {
+			return err
+		}
+		replace[filepath.Join(t.root, "src", name)] = file
+	}
+	text, err := json.Marshal(struct{ Replace map[string]string }{replace})
+	if err != nil {
+		return err
+	}
+	return outfile.WriteBytes(t.overlayFile(), text)
+}
+
+// digest returns a short hash of values. Package fmt prints maps in the order of their keys.
+func digest(values ...any) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", values))
+	return fmt.Sprintf("%x", sum[:8])
+}
+
+// output runs the go command and returns its standard output.
+func output(c *exec.Cmd) ([]byte, error) {
+	var stdout, stderr bytes.Buffer
+	c.Stdout, c.Stderr = &stdout, &stderr
+	if err := gocmd.Run(c); err != nil {
+		return nil, fmt.Errorf("go %s: %w\n%s", c.Args[1], err, bytes.TrimSpace(stderr.Bytes()))
+	}
+	return stdout.Bytes(), nil
+}

@@ -1,0 +1,87 @@
+//go:build linux && amd64
+
+package vfs
+
+import (
+	"bytes"
+	"cmp"
+	"io"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"tornpage/experiments/simtest/plaingo/internal/wire"
+)
+
+// Memory is the file that the simulator shares with the process. It has a region with a
+// copy of each mapped file, and the process maps that.
+type Memory interface {
+	io.ReaderAt
+	io.WriterAt
+	Fd() uintptr
+}
+
+const chunkSize = 64 << 10
+
+var zeros [chunkSize]byte
+
+// mapFile returns the offset in Memory that the process must map.
+func (fs *FS) mapFile(h *handle, protection, flags, offset int64) (int64, error) {
+	switch {
+	case h == nil || h.isDir() || fs.isDevice(h.node):
+		return 0, unix.ENODEV
+	case h.flags&unix.O_ACCMODE == unix.O_WRONLY, protection&unix.PROT_WRITE != 0 && flags&unix.MAP_SHARED != 0 && !h.writable():
+		return 0, unix.EACCES
+	case offset < 0 || offset > largestFile:
+		return 0, unix.EINVAL
+	}
+	modified := h.modified
+	defer fs.lockWrites(h.node)()
+	if h.modified = modified; h.region != 0 {
+		return h.region + offset, nil
+	}
+	fs.regions = append(fs.regions, h.node)
+	region := int64(len(fs.regions)) * wire.RegionSize
+	for at := int64(0); at < h.size(); at += chunkSize {
+		b, err := fs.read(h, at, chunkSize)
+		if err == nil && !bytes.Equal(b, zeros[:len(b)]) {
+			_, err = fs.Memory.WriteAt(b, region+at)
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+	h.region = region
+	return region + offset, nil
+}
+
+func (fs *FS) regionOwner(offset int64) *node { return fs.regions[offset/wire.RegionSize-1] }
+
+// clearRegion zeroes the copy of a mapped file from an offset on.
+func (fs *FS) clearRegion(n *node, from int64) error {
+	return unix.Fallocate(int(fs.Memory.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, n.region+from, wire.RegionSize-from)
+}
+
+// Store writes pages that the process has changed to their files, without a sync. It takes
+// their offsets in Memory, and blocks.
+func (fs *FS) Store(pages []int64) {
+	slices.Sort(pages)
+	for pages = slices.Compact(pages); len(pages) > 0; {
+		count := 1
+		for count < len(pages) && pages[count] == pages[0]+int64(count)*wire.PageSize {
+			count++
+		}
+		n := fs.regionOwner(pages[0])
+		unlock := fs.lockWrites(n)
+		if offset := pages[0] - n.region; offset < n.size() {
+			b := make([]byte, min(int64(count)*wire.PageSize, n.size()-offset))
+			_, err := fs.Memory.ReadAt(b, pages[0])
+			if err == nil {
+				_, err = n.file.WriteAt(b, offset)
+			}
+			n.storeErr = cmp.Or(n.storeErr, err)
+		}
+		unlock()
+		pages = pages[count:]
+	}
+}

@@ -1,0 +1,51 @@
+//go:build linux && amd64
+
+package plaingo_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"tornpage/experiments/simtest/plaingo"
+	"tornpage/internal/testtier"
+)
+
+func call(ctx context.Context, method, key, value string) (string, error) {
+	request, _ := http.NewRequestWithContext(ctx, method, "http://store:8080/"+key, strings.NewReader(value))
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s: %s", response.Status, body)
+	}
+	return string(body), err
+}
+
+func scenario(server plaingo.Server) plaingo.Scenario {
+	server.Name = "store"
+	return plaingo.Scenario{
+		Servers: []plaingo.Server{server},
+		Put: func(ctx context.Context, key, value string) error {
+			_, err := call(ctx, "PUT", key, value)
+			return err
+		},
+		Get: func(ctx context.Context, key string) (string, error) { return call(ctx, "GET", key, "") },
+	}
+}
+
+func TestStore(t *testing.T) {
+	testtier.FullOnly(t)
+	plaingo.Run(t, scenario(plaingo.Server{Package: "./testdata/store"}))
+}
+
+func TestMissingDirectorySync(t *testing.T) {
+	testtier.FullOnly(t)
+	plaingo.ExpectFailure(t, scenario(plaingo.Server{Package: "./testdata/store", Args: []string{"-syncdir=false"}}), "durable broken")
+}
