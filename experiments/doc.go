@@ -39,7 +39,8 @@
 // Testing your own code:
 //
 //	simtest/kvtest     go test for an engine written against host.Machine
-//	simtest            the same, plus the built-in scenarios
+//	simtest/plaingo    go test for unmodified Go servers
+//	simtest            the same as kvtest, plus the built-in scenarios
 //	crashtest          crash states of ordinary Go code
 //	examples           adapters for SQLite, Pebble, goleveldb and etcd raft
 //

@@ -20,7 +20,7 @@ import (
 	"tornpage/sim"
 )
 
-//go:embed _selftest/main.go
+//go:embed testdata/selftest/main.go
 var selfTestSource []byte
 
 // Environment returns the environment variables of every program. GOGC is the only one

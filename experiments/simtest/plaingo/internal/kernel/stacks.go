@@ -23,6 +23,7 @@ type frame struct{ function, location string }
 var (
 	goroutineHeader = regexp.MustCompile(`(?m)^goroutine (\d+) [^\[\n]*\[([^,(\]]*)`)
 	stackFrame      = regexp.MustCompile(`(?m)^(\S.*)\([^()]*\)\n\t(\S+:\d+)`)
+	overlayFrame    = regexp.MustCompile(`^(runtime\.([sS]im|goexit)|internal/tornpage)`)
 	plumbing        = regexp.MustCompile(`^(panic$|(runtime|internal|sync|syscall|testing)[./]|tornpage/experiments/simtest/plaingo\.)`)
 )
 
@@ -52,7 +53,7 @@ func (g goroutine) trace(limit int, brief bool) string {
 		if brief {
 			f.location = path.Base(f.location)
 		}
-		if len(lines) < limit && !(brief && plumbing.MatchString(f.function)) && !strings.HasPrefix(f.function, "runtime.sim") {
+		if len(lines) < limit && !(brief && plumbing.MatchString(f.function)) && !overlayFrame.MatchString(f.function) {
 			lines = append(lines, fmt.Sprintf("  in %s at %s", f.function, f.location))
 		}
 	}

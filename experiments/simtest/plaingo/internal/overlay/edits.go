@@ -76,6 +76,7 @@ var edits = []edit{
 	disable(proc, "LockOSThread(", ""),
 	prepend("runtime/stack.go", "shrinkstack(", "if gp.bubble != nil { return }"), // the driver holds pointers into stacks
 	change("runtime/sema.go", "func poll_runtime_Semacquire(", "waitReasonSemacquire", "waitReasonSyncMutexLock"),
+	change("runtime/sema.go", "func sync_runtime_Semacquire(", "waitReasonSemacquire", "waitReasonSyncMutexLock"),
 	disable("runtime/synctest.go", "synctest_isInBubble(", "false"),
 	change("runtime/chan.go", "func makechan(", "b != nil", "b != nil && !simulated"),
 	change("runtime/time.go", "func newTimer(", "t.isFake = true", "${0}; if c != nil { c.bubble = bubble }"),

@@ -42,7 +42,7 @@ func drive() {
 	runtime.Sim.ClockCost = clockCost
 	beginTurn()
 	sandbox()
-	runtime.SimStart()
+	runtime.SimStart(func() { runtime.SimMain() })
 	for {
 		next := wakeDue()
 		for steps := 0; steps < stepsPerTurn && len(runnable) > 0; steps++ {

@@ -1,4 +1,4 @@
-// The overlay adds this file to package runtime. Changing it rebuilds every package,
+// Package runtime gets this file from the overlay. Changing it rebuilds every package,
 // so it holds only mechanisms; the policies are in package internal/tornpage.
 //
 // All of the program's goroutines belong to one synctest bubble that never becomes
@@ -7,7 +7,6 @@
 // goroutine at a time and regains control when that goroutine blocks, yields or makes
 // a system call. A goroutine that is woken waits in simWoken instead of a run queue.
 // The garbage collector runs as usual, on the only P, and changes nothing in that order.
-
 package runtime
 
 import (
@@ -169,14 +168,13 @@ func SimSignal(s uint32) (wanted, ignored bool) {
 	return sig.wanted[s/32]&(1<<(s&31)) != 0, signal_ignored(s)
 }
 
-// SimStart makes the caller the driver and creates the program's first goroutine. That
-// runs the package initializers and main.main, and then ends the process.
-func SimStart() {
+// SimStart makes the caller the driver and creates the program's first goroutine. f must
+// call SimMain, and be outside this package, or stack dumps would omit the goroutine.
+func SimStart(f func()) {
 	simBubble.running, simBubble.total, simBubble.id = 1<<30, 1, bubbleGen.Add(1)
 	driver := getg()
 	simDriver.set(driver)
 	overrideWrite = simWrite
-	f := simMain
 	systemstack(func() {
 		gp := newproc1(*(**funcval)(unsafe.Pointer(&f)), driver, 0, false, waitReasonZero)
 		gp.bubble = &simBubble
@@ -185,7 +183,8 @@ func SimStart() {
 	})
 }
 
-func simMain() {
+// SimMain runs the package initializers and main.main, and ends the process.
+func SimMain() {
 	for m := &firstmoduledata; m != nil; m = m.next {
 		doInit(m.inittasks)
 	}

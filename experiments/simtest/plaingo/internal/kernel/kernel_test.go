@@ -1,0 +1,208 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"context"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/engine/host"
+	"tornpage/experiments/simtest/plaingo/internal/overlay"
+	"tornpage/experiments/simtest/plaingo/internal/vfs"
+	"tornpage/experiments/simtest/plaingo/internal/wire"
+	"tornpage/internal/testtier"
+	"tornpage/sim"
+)
+
+var buildProbe = sync.OnceValues(func() (*os.File, error) {
+	toolchain, err := overlay.Open(context.Background())
+	if err == nil {
+		err = SelfTest(context.Background(), toolchain)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return toolchain.Build(context.Background(), overlay.Target{Package: "./testdata/probe"})
+})
+
+// world runs testdata/probe on the machines "a" and "b".
+type world struct {
+	*sim.World
+	config  Config
+	log     string
+	exit    Exit     // of the process that ended last
+	process *Process // that started last
+}
+
+func newWorld(t *testing.T, seed uint64, commands ...string) *world {
+	testtier.FullOnly(t)
+	probe, err := buildProbe()
+	require.NoError(t, err)
+	w := &world{config: Config{Executable: probe, Env: Environment(), Monitor: &Monitor{}}}
+	config := sim.Config{Seed: seed, Log: func(_ time.Duration, _, line string) { w.log += line + "\n" }}
+	for i, command := range commands {
+		name := "ab"[i : i+1]
+		w.config.Servers = append(w.config.Servers, name)
+		config.Machines = append(config.Machines, sim.Machine{Name: name, Disks: []sim.Disk{{Name: "disk"}}})
+		config.Hosts = append(config.Hosts, sim.Host{Name: name, Machine: name, Boot: func(m host.Machine) {
+			c := w.config
+			c.Args, c.FS = append([]string{"probe"}, strings.Split(command, "\t")...), vfs.Config{Disk: m.Disk("disk"), Journaled: c.FS.Journaled}
+			w.exit = Run(m, c, func(p *Process) { w.process = p })
+		}})
+	}
+	w.World, err = sim.New(config)
+	require.NoError(t, err)
+	t.Cleanup(w.Close)
+	w.BootAll()
+	return w
+}
+
+func (w *world) finish(t *testing.T) *world {
+	w.Run(w.Now() + time.Minute)
+	require.Nil(t, w.Failure())
+	return w
+}
+
+func TestMatchesLinux(t *testing.T) {
+	testtier.FullOnly(t)
+	native := filepath.Join(t.TempDir(), "probe")
+	out, err := exec.Command("go", "build", "-o", native, "./testdata/probe").CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	for _, name := range []string{"files", "locks", "mappings", "tcp", "udp"} {
+		t.Run(name, func(t *testing.T) {
+			c := exec.Command(native, name)
+			c.Dir = t.TempDir()
+			want, err := c.CombinedOutput()
+			require.NoError(t, err, "%s", want)
+			for order := range 3 {
+				w := newWorld(t, 1, name)
+				w.config.Schedule = Schedule{Order: order, Preempt: 3 * order}
+				require.Equal(t, string(want), w.finish(t).log)
+			}
+		})
+	}
+}
+
+func TestTwoMachines(t *testing.T) {
+	w := newWorld(t, 1, "serve", "dial")
+	w.At(time.Second, func() { w.Kill("a") })
+	require.Equal(t, `udp: datagram
+loopback of another machine: connection refused
+unknown name: lookup missing: no such host true
+tcp: a greets 10.0.0.2 connection reset by peer
+`, w.finish(t).log)
+}
+
+func TestWhatSurvivesACrash(t *testing.T) {
+	const seeds = 12
+	survivors := func(journaled bool, crash func(w *world)) map[string]int {
+		count := map[string]int{}
+		for seed := range uint64(seeds) {
+			w := newWorld(t, seed, "crash")
+			w.config.FS.Journaled = journaled
+			w.At(time.Second, func() { crash(w) })
+			for line := range strings.Lines(w.finish(t).log) {
+				count[strings.TrimSpace(line)]++
+			}
+		}
+		require.Equal(t, seeds, count[`synced/file "data"`])
+		require.Equal(t, seeds, count[`msync "new"`])
+		return count
+	}
+	const unsyncedName, unsyncedStore = `other/unsynced-name ""`, `no-msync "new"`
+	killed := survivors(false, func(w *world) { w.Kill("a"); w.Boot("a") })
+	require.Equal(t, []int{seeds, seeds}, []int{killed[unsyncedName], killed[unsyncedStore]})
+	powerCycle := func(w *world) { w.PowerOff("a"); w.PowerOn("a") }
+	cut := survivors(false, powerCycle)
+	for _, line := range []string{unsyncedName, unsyncedStore} {
+		require.True(t, 0 < cut[line] && cut[line] < seeds, "%s survived %d of %d power failures", line, cut[line], seeds)
+	}
+	require.Equal(t, seeds, survivors(true, powerCycle)[unsyncedName])
+}
+
+func TestPreemptionFindsALostUpdate(t *testing.T) {
+	outcomes := func(s Schedule) map[string]bool {
+		seen := map[string]bool{}
+		for seed := range uint64(15) {
+			w := newWorld(t, seed, "race")
+			w.config.Schedule = s
+			seen[w.finish(t).log] = true
+		}
+		return seen
+	}
+	require.Equal(t, map[string]bool{"3\n": true}, outcomes(Schedule{}))
+	require.Contains(t, outcomes(Schedule{Order: wire.OrderRandom, Preempt: 2}), "2\n")
+	require.Contains(t, outcomes(Schedule{Order: wire.OrderPriority, Preempt: 2}), "2\n")
+}
+
+func TestSkewAndPause(t *testing.T) {
+	w := newWorld(t, 1, "clock")
+	w.At(time.Second, func() { w.SetClock("a", time.Minute, 0); w.SetPaused("a", true) })
+	w.At(5*time.Second, func() { w.SetPaused("a", false) })
+	require.Equal(t, "5s 1m5s\n", w.finish(t).log, "monotonic and wall clock time")
+}
+
+func TestSignals(t *testing.T) {
+	w := newWorld(t, 1, "signal")
+	for _, at := range []time.Duration{time.Second, 2 * time.Second} {
+		w.At(at, func() { w.process.Signal(syscall.SIGTERM) })
+	}
+	require.Equal(t, "got terminated\n", w.finish(t).log)
+	require.Equal(t, "signal: terminated", w.exit.Message, "the second one finds no handler")
+}
+
+func TestEnds(t *testing.T) {
+	for name, want := range map[string]Exit{
+		"poll":     {Exited, `^exit status 0$`, ""},
+		"spin":     {Unsupported, `(?s)^a ran for 200ms of CPU time without blocking.*probe/main.go:\d+`, ""},
+		"inotify":  {Unsupported, `(?s)^a made a system call that is not simulated: number 253.*syscall.InotifyInit.*probe/main.go:\d+`, ""},
+		"deadlock": {Crashed, `^deadlock: all goroutines are blocked\n1 goroutine \[sync.Mutex.Lock\]\n  in main.*\n1 goroutine \[select\]\n  in main`, ""},
+		"panic":    {Crashed, `^assignment to entry in nil map\n  in main\..* at main.go:\d+`, "last words\nprinted by the runtime\npanic: "},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, 1, name)
+			w.config.Monitor.LoopLimit = 200 * time.Millisecond
+			require.Regexp(t, want.Message, w.finish(t).exit.Message)
+			require.Equal(t, want.Kind, w.exit.Kind)
+			require.Contains(t, w.log, want.Log)
+		})
+	}
+}
+
+func TestSandbox(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "file")
+	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	require.NoError(t, err)
+	defer listener.Close()
+	targets := "\t" + file + "\t" + listener.Addr().String()
+	require.Equal(t, "write: no such file or directory\ndial: connection refused\n", newWorld(t, 1, "escape"+targets).finish(t).log)
+	require.Regexp(t, `(?s)real system call \(number 0x55\).*main.rawOpen`, newWorld(t, 1, "raw-open"+targets).finish(t).exit.Message)
+	require.Regexp(t, `(?s)real system call \(number 0x29\).*main.rawSocket`, newWorld(t, 1, "raw-socket"+targets).finish(t).exit.Message)
+	require.NoFileExists(t, file)
+	require.NoError(t, listener.SetDeadline(time.Now().Add(20*time.Millisecond)))
+	_, err = listener.Accept()
+	require.ErrorIs(t, err, os.ErrDeadlineExceeded)
+}
+
+func TestDifferenceNamesTheGoroutine(t *testing.T) {
+	var monitor Monitor
+	rerun := func(command string) func() {
+		return func() {
+			w := newWorld(t, 1, command)
+			w.config.Monitor = &monitor
+			w.finish(t)
+		}
+	}
+	require.Regexp(t, `(?s)goroutine 102 of a \(boot 1\) wrote other data.*in os.WriteFile.*main.go:\d+`, monitor.Difference(rerun("address")))
+	require.Empty(t, monitor.Difference(rerun("race")))
+}
