@@ -12,8 +12,9 @@ type NameSyncer interface {
 // SyncNames implements NameSyncer.
 func (v volume) SyncNames(match func(name string) bool) error {
 	v.group.PayDebt()
-	v.markIO(v.w.io.sync)
+	v.markSync(v.disk, "")
 	cut := v.disk.d.DirPoint()
+	v.delaySync(v.disk, host.WaitDirSync)
 	v.ready(v.disk, host.WaitDirSync)
 	asked := v.disk.d.Asked()
 	v.answered(v.disk, asked, v.disk.d.SyncDirDone(v.w.now), host.WaitDirSync, host.WorkWake)

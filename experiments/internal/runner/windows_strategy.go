@@ -32,6 +32,8 @@ const (
 // has not seen. It is safe for concurrent use, and scenarios are told apart by name.
 type Windows struct {
 	Correlated
+	// Adapt, if set, is what the caller does to every plan. The survey does the same.
+	Adapt func(faults.Plan) faults.Plan
 
 	mu     sync.Mutex
 	blocks map[string]map[uint64]*block // by scenario and first seed
@@ -117,7 +119,11 @@ func (w *Windows) scheduleOf(ctx context.Context, sc Scenario, seed uint64) *win
 		runs[i] = b.events[i]
 		w.mu.Unlock()
 		if !observed {
-			runs[i] = sc.survey(ctx, w.withValues(sc, w.Correlated.Plan(sc, first+uint64(i))))
+			p := w.withValues(sc, w.Correlated.Plan(sc, first+uint64(i)))
+			if w.Adapt != nil {
+				p = w.Adapt(p)
+			}
+			runs[i] = sc.survey(ctx, p)
 		}
 		if ctx.Err() != nil {
 			return nil

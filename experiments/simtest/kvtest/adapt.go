@@ -39,6 +39,9 @@ func (h *hunt) adapt(s runner.Strategy) runner.Strategy {
 	if h.hooks.Adapt == nil {
 		return s
 	}
+	if windows, ok := s.(*runner.Windows); ok {
+		windows.Adapt = h.hooks.Adapt
+	}
 	return adapted{s, h.hooks.Adapt}
 }
 
