@@ -225,9 +225,16 @@ func (w *World) launch(at int64, from, to host.Addr, port host.Port, digest uint
 	return ref
 }
 
+// maxReusedMessage is the largest buffer that a free message slot keeps. Otherwise every
+// slot would in time grow to the size of the largest message.
+const maxReusedMessage = 64 << 10
+
 func (w *World) release(ref uint32) {
 	m := w.messages.at(ref)
 	m.ep = nil
+	if cap(m.buf) > maxReusedMessage {
+		m.buf = nil
+	}
 	w.messages.free(ref)
 }
 
