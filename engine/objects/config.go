@@ -24,6 +24,10 @@ type Config struct {
 	Tries int
 	// Latency is added to the time that network and disk take. Default none.
 	Latency Latency
+	// MaxPending bounds the bytes of the puts that the service holds in memory. It
+	// refuses a put beyond that, like S3's 503 Slow Down, unless it is the only one.
+	// Default no limit.
+	MaxPending int
 }
 
 // Latency is the service time of a request. Concurrent requests do not delay

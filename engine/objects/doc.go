@@ -44,6 +44,7 @@
 //	objects.replaced     an older version was removed
 //	objects.cleaned      a boot has removed what a crash had left unfinished
 //	objects.damaged      an object is not as it was written
+//	objects.overloaded   a put was refused because of Config.MaxPending
 //	objects.retried      a client tries again
 //	objects.unavailable  a client gave up
 //

@@ -28,6 +28,25 @@ func TestRanges(t *testing.T) {
 	})
 }
 
+func TestPutsBeyondMaxPendingAreRefused(t *testing.T) {
+	defer func(old objects.Config) { config = old }(config)
+	config.MaxPending, config.Tries, config.Latency.Min = 2500, 1, 10*time.Millisecond
+	run(t, func(_ *sim.World, m host.Machine, c *objects.Client) {
+		for _, key := range []string{"a", "b", "c", "d"} {
+			m.Go("put", func() {
+				if err := c.Put(key, make([]byte, 1000)); err != nil {
+					require.ErrorIs(t, err, objects.ErrUnavailable)
+				}
+			})
+		}
+		m.Sleep(time.Second)
+		keys, err := c.List("", "")
+		require.NoError(t, err)
+		require.Len(t, keys, 2)
+		require.NoError(t, c.Put("larger than the limit, but alone", make([]byte, 5000)))
+	})
+}
+
 func TestConditionalPutHasOneWinner(t *testing.T) {
 	run(t, func(_ *sim.World, m host.Machine, c *objects.Client) {
 		race := func(put func(id byte) error) (winners []byte) {

@@ -1,8 +1,10 @@
 package objects
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -28,9 +30,15 @@ type server struct {
 	syncing          bool
 	synced           *host.Cond
 
+	pending, maxPending int // bytes of the requests in progress
+
 	answer []byte   // scratch
 	spare  [][]byte // memory of requests that are done
 }
+
+// maxSpare is the largest request buffer that is kept for reuse. Keeping larger ones would
+// hold as many objects in memory as were ever put at the same time.
+const maxSpare = 64 << 10
 
 // Run is the boot function of the service. It does not return.
 func Run(m host.Machine, cfg Config) {
@@ -43,6 +51,7 @@ func Run(m host.Machine, cfg Config) {
 	if err := s.resolveAll(); err != nil {
 		m.Logf("objects: %v", err)
 	}
+	s.maxPending = cmp.Or(cfg.MaxPending, math.MaxInt)
 	s.latency, s.rand = cfg.Latency, m.Rand("objects.latency", 0)
 	m.Logf("objects: %d objects", len(s.all))
 	m.Listen(cfg.Port, s.accept)
@@ -64,19 +73,32 @@ func (s *server) accept(c host.Conn) {
 			c.Close()
 			return
 		}
+		if q.op.isPut() && s.pending > 0 && len(q.body) > s.maxPending-s.pending {
+			s.m.Mark("objects.overloaded")
+			s.reply(c, &q, answer{status: statusFailed, body: []byte("too many puts are in progress")})
+			return
+		}
 		q.body = s.keep(&q)
+		s.pending += len(q.body)
 		s.m.Go("object request", func() {
 			// The delay comes first, so that overlapping requests take effect in any order.
 			s.delay(s.latency.Draw(&s.rand, len(q.body)))
 			a := s.do(&q)
 			s.delay(s.latency.transfer(len(a.body)))
-			a.id = q.id
-			s.spare = append(s.spare, q.body)
-			s.m.Charge(host.WorkMessage, 1)
-			s.answer = a.encode(s.answer)
-			c.Send(s.answer)
+			s.pending -= len(q.body)
+			if cap(q.body) <= maxSpare {
+				s.spare = append(s.spare, q.body)
+			}
+			s.reply(c, &q, a)
 		})
 	})
+}
+
+func (s *server) reply(c host.Conn, q *request, a answer) {
+	a.id = q.id
+	s.m.Charge(host.WorkMessage, 1)
+	s.answer = a.encode(s.answer)
+	c.Send(s.answer)
 }
 
 func (s *server) delay(d time.Duration) {
