@@ -34,6 +34,7 @@ type Config struct {
 	Pageservers []string       // at least one process
 	Controller  string         // the storage controller's process; default "controller"
 	Objects     objects.Config // the object store
+	Transfers   int            // layer files that a shard, or WAL segments that a safekeeper, transfers at a time; default 16
 	Port        host.Port      // where all of them listen; default 51
 	Disk        string         // the disk of each safekeeper and pageserver; default "data"
 
@@ -61,6 +62,7 @@ type Config struct {
 	ImageThreshold      int           // image pushdown: deltas of a page before it gets an image; 0: off
 	IngestRate          int64         // bytes per second that a shard stores, counting RecordOverhead; 0: no limit
 	FlushDistance       uint64        // WAL bytes per in-memory layer; default 64 MiB
+	LayerMemory         int64         // memory for the in-memory layers of a timeline, per shard; default 4 flush distances, and at least 16 MiB
 	FlushInterval       time.Duration // longest time before WAL is flushed and archived; default 10 min
 	LayerFileBytes      int           // target size of a layer file; default 4 MiB
 	CompactionThreshold int           // L0 layers that are merged into an L1 layer; default 10
@@ -71,7 +73,7 @@ type Config struct {
 	GCHorizon  uint64        // WAL bytes; default 64 MiB
 	PITR       time.Duration // point-in-time recovery window; default none
 	Lease      time.Duration // how long a silent replica holds back GC; default 1 min
-	GCInterval time.Duration // how often the cutoff advances and layers are evicted; default 10 s
+	GCInterval time.Duration // how often the cutoff advances; default 10 s
 
 	// Failure detection.
 	Timeout   time.Duration // of a request; default 2 s
@@ -139,9 +141,9 @@ func (c *Config) Validate() error {
 		return errors.New("lake: Objects.Server is empty; name the object store's process")
 	case c.SegmentBytes > maxSegment:
 		return fmt.Errorf("lake: SegmentBytes is %d; the maximum is %d", c.SegmentBytes, maxSegment)
-	case min(c.Shards, c.StripePages, c.MaxUncommitted, c.SegmentBytes, c.SafekeeperBuffer, c.ImageThreshold, c.LayerFileBytes, c.CompactionThreshold, c.ImageLayerThreshold) < 0,
+	case min(c.Shards, c.Transfers, c.StripePages, c.MaxUncommitted, c.SegmentBytes, c.SafekeeperBuffer, c.ImageThreshold, c.LayerFileBytes, c.CompactionThreshold, c.ImageLayerThreshold) < 0,
 		min(c.CheckpointInterval, c.FlushInterval, c.PITR, c.Lease, c.GCInterval, c.Timeout, c.Heartbeat, c.Offline, c.WALBurst) < 0,
-		min(c.CacheBytes, c.WALRate, c.IngestRate) < 0:
+		min(c.CacheBytes, c.LayerMemory, c.WALRate, c.IngestRate) < 0:
 		return errors.New("lake: a size or duration is negative; use 0 for the default")
 	}
 	return nil
@@ -153,6 +155,7 @@ const maxSegment = 4 << 20
 func (c Config) WithDefaults() *Config {
 	c.Controller = cmp.Or(c.Controller, "controller")
 	c.Port = cmp.Or(c.Port, 51)
+	c.Transfers = cmp.Or(c.Transfers, 16)
 	c.Disk = cmp.Or(c.Disk, "data")
 	c.Shards = cmp.Or(c.Shards, len(c.Pageservers))
 	c.StripePages = cmp.Or(c.StripePages, 2048)
@@ -163,6 +166,7 @@ func (c Config) WithDefaults() *Config {
 	c.SafekeeperBuffer = cmp.Or(c.SafekeeperBuffer, 8<<20)
 	c.FlushDistance = cmp.Or(c.FlushDistance, 64<<20)
 	c.MaxFlushLag = max(cmp.Or(c.MaxFlushLag, 8*c.FlushDistance), 2*c.FlushDistance)
+	c.LayerMemory = cmp.Or(c.LayerMemory, max(4*int64(c.FlushDistance), 16<<20))
 	c.FlushInterval = cmp.Or(c.FlushInterval, 10*time.Minute)
 	c.LayerFileBytes = cmp.Or(c.LayerFileBytes, 4<<20)
 	c.CompactionThreshold = cmp.Or(c.CompactionThreshold, 10)

@@ -37,7 +37,8 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 		"pageserver.objects-deleted", "controller.map-stored", "controller.branch-created", "controller.cutoff-advanced", "buffer.evicted")
 	f.RequiredMarks = append(slices.Clone(f.Marks),
 		"proposer.fenced", "safekeeper.skipped-ahead", "pageserver.image-built", "pageserver.read-waited",
-		"pageserver.downloaded", "pageserver.evicted", "controller.branch-deleted", "lake.backpressure", "lake.suspended",
+		"pageserver.downloaded", "pageserver.evicted", "pageserver.cache-bypassed", "pageserver.ingest-stalled",
+		"controller.branch-deleted", "lake.backpressure", "lake.suspended",
 		"lake.prewarmed", "fpw.changed", "replica.applied")
 	if !uses.Has(scenario.Tables) {
 		f.RequiredMarks = append(f.RequiredMarks, "safekeeper.truncated")

@@ -43,6 +43,7 @@ func readSettings(v *scenario.Values) (s settings) {
 	if v.Config("lake.store", "object store latency: that of its disk, or that of S3").Measured("s3").Runtime().Choice("disk", "disk", "s3") == "s3" {
 		c.Objects.Latency, c.Objects.Timeout = objects.S3Latency(), 0
 	}
+	c.Transfers = int(v.Config("lake.transfers", "files that a shard or safekeeper uploads or downloads at a time; by default 4 on real processes").Draw("16", "2").Runtime().Int(16, 1, 256))
 	s.moveEvery = v.Config("lake.move", "pause between an operator's moves of shards and safekeepers; 0: none").Draw("0s", "100ms", "30ms").Runtime().Duration(0, 0, day)
 	s.branchEvery = v.Config("lake.branch", "longest pause between branch operations and reads in the past; 0: none").
 		In(scenario.Checked).Draw("150ms", "0s", "50ms").Duration(0, 0, day)
@@ -90,6 +91,15 @@ func useRealDefaults(c *lake.Config, env *scenario.Env) {
 	if unset("lake.ingest-rate") { // a real pageserver has its own speed
 		c.IngestRate = 0
 	}
+	// The object store is one process with one disk. If it falls behind, puts that time out
+	// and are sent again must not pile up in its memory.
+	c.Objects.MaxPending = 96 << 20
+	if env.Mode == scenario.Served {
+		c.Objects.Timeout = max(c.Objects.Timeout, 10*time.Second)
+	}
+	if unset("lake.transfers") {
+		c.Transfers = 4
+	}
 	// One machine runs all processes, so a long lag only delays reads and restarts.
 	if unset("lake.ingest-lag") {
 		c.MaxIngestLag = min(c.MaxIngestLag, 15<<20)
@@ -106,11 +116,13 @@ func readLayers(v *scenario.Values, c *lake.Config) {
 	c.ImageThreshold = int(v.Config("lake.image-threshold", "image pushdown: deltas of a page after which storage builds an image; 0: off").Runtime().Draw("8", "0", "2", "32").Int(32, 0, 1<<20))
 	c.IngestRate = readRate(tuning("lake.ingest-rate", "WAL that each shard stores per second, counting 320 extra bytes per changed page; 0: no limit, the default on real processes", "300MB").Sometimes("20MB"))
 	c.FlushDistance = uint64(tuning("lake.flush", "WAL per in-memory layer", "64MiB").Draw("32KiB", "8KiB", "256KiB").Bytes(64<<10, 1<<10, 256<<20))
+	c.LayerMemory = tuning("lake.layer-memory", "memory for the WAL and page images that a shard has not flushed; ingest waits at this limit; 0: four times lake.flush, and at least 16MiB", "").
+		Draw("0", "48KiB").Bytes(0, 0, 1<<40)
 	c.FlushInterval = tuning("lake.flush-interval", "longest time before WAL is flushed to layers and archived", "10m").Draw("60ms", "300ms").Duration(time.Second, time.Millisecond, day)
 	c.LayerFileBytes = int(tuning("lake.layer-file", "target size of a layer file", "4MiB").Draw("256KiB", "16KiB").Bytes(256<<10, 1<<10, 256<<20))
 	c.CompactionThreshold = int(tuning("lake.compaction", "L0 layers that are merged into one L1 layer", "10").Draw("2", "4").Int(4, 1, 100))
 	c.ImageLayerThreshold = int(tuning("lake.image-layer", "L1 layers after which an image layer is due", "3").Draw("1", "2").Int(2, 1, 1<<20))
-	c.CacheBytes = tuning("lake.cache", "layer files that each shard keeps on local disk", "16GiB").Draw("64MiB", "32KiB").Bytes(64<<20, 1, 1<<40)
+	c.CacheBytes = tuning("lake.cache", "layer files that each shard keeps on local disk", "16GiB").Draw("64MiB", "32KiB", "256KiB").Bytes(64<<20, 1, 1<<40)
 	c.GCHorizon = uint64(tuning("lake.gc-horizon", "WAL distance for which history is retained", "64MiB").Draw("1", "16KiB").Bytes(64<<10, 1, 1<<40))
 	c.PITR = tuning("lake.pitr", "time for which history is retained", "").Draw("0s", "200ms").Duration(0, 0, 365*day)
 	c.GCInterval = tuning("lake.gc-interval", "how often the GC cutoff advances and WAL is removed", "1s").Draw("60ms", "200ms").Duration(200*time.Millisecond, time.Millisecond, day)

@@ -109,50 +109,78 @@ func (d Directory) Find(key Key, lsn wal.LSN) (Extent, bool) {
 	return d[i-1].Extent, true
 }
 
-// Encode builds one file from the leading keys, until it has about targetBytes,
-// and returns the keys that remain. The caller assigns the file's ID.
-func (m Memory) Encode(keys []Key, targetBytes int) (f File, content []byte, rest []Key) {
-	n, size := 0, 4
-	for ; n < len(keys) && (n == 0 || size < targetBytes); n++ {
-		for i, v := range m[keys[n]] {
-			size += versionOverhead + len(v.Data)
-			if i == 0 || v.Kind != Delta {
-				size += 4 + runRefSize
-			}
-		}
-	}
-	c := codec.Encoder(make([]byte, 0, size))
-	var directory Directory
-	for _, key := range keys[:n] {
-		for versions := m[key]; len(versions) > 0; {
-			length := 1
-			for length < len(versions) && versions[length].Kind == Delta {
-				length++
-			}
-			run, offset := Run(versions[:length]), len(c.Encoded())
-			run.Fields(&c)
-			directory = append(directory, RunRef{key, run[0].LSN, extentFrom(c.Encoded(), offset)})
-			versions = versions[length:]
-		}
-	}
-	offset := len(c.Encoded())
-	directory.Fields(&c)
-	content = c.Encoded()
-	return File{FirstKey: keys[0], LastKey: keys[n-1], Whole: extentFrom(content, 0), Directory: extentFrom(content, offset)}, content, keys[n:]
+// Builder encodes a file. Call Add for each key in ascending order, then Finish, after
+// which it can build the next file. The zero value is ready to use.
+type Builder struct {
+	runs      []byte
+	directory Directory
 }
 
-// Merge adds the versions of a file, which must be newer than those in m.
-func (m Memory) Merge(f *File, content []byte) error {
-	var directory Directory
-	if err := codec.Decode(f.Directory.In(content), &directory); err != nil {
-		return err
-	}
-	var run Run
-	for _, ref := range directory {
-		if err := codec.Decode(ref.Extent.In(content), &run); err != nil {
-			return err
+// Add copies all versions of a key, which are in ascending LSN order.
+func (b *Builder) Add(key Key, versions []Version) {
+	c := codec.Encoder(b.runs)
+	for len(versions) > 0 {
+		length := 1
+		for length < len(versions) && versions[length].Kind == Delta {
+			length++
 		}
-		m[ref.Key] = append(m[ref.Key], run...)
+		run, offset := Run(versions[:length]), len(c.Encoded())
+		run.Fields(&c)
+		b.directory = append(b.directory, RunRef{key, run[0].LSN, extentFrom(c.Encoded(), offset)})
+		versions = versions[length:]
 	}
-	return nil
+	b.runs = c.Encoded()
+}
+
+// Size returns the length that the file would have now, or 0 if it has no versions.
+func (b *Builder) Size() int {
+	if len(b.directory) == 0 {
+		return 0
+	}
+	return len(b.runs) + 4 + runRefSize*len(b.directory)
+}
+
+// Finish returns the file, which must not be empty. The caller assigns its ID.
+func (b *Builder) Finish() (File, []byte) {
+	content := codec.Append(append(make([]byte, 0, b.Size()), b.runs...), &b.directory)
+	f := File{
+		FirstKey: b.directory[0].Key, LastKey: b.directory[len(b.directory)-1].Key,
+		Whole: extentFrom(content, 0), Directory: extentFrom(content, len(b.runs)),
+	}
+	b.runs, b.directory = b.runs[:0], b.directory[:0]
+	return f, content
+}
+
+// Cursor reads a file key by key, in ascending order. The zero value is at the end.
+type Cursor struct {
+	content []byte
+	unread  Directory
+	run     Run
+}
+
+// NewCursor returns a cursor at the first key of a file.
+func NewCursor(f *File, content []byte) (Cursor, error) {
+	c := Cursor{content: content}
+	err := codec.Decode(f.Directory.In(content), &c.unread)
+	return c, err
+}
+
+// Key returns the next key, or false at the end of the file.
+func (c *Cursor) Key() (Key, bool) {
+	if len(c.unread) == 0 {
+		return 0, false
+	}
+	return c.unread[0].Key, true
+}
+
+// Take appends the versions of key, if that is the next key, and moves past them.
+// They alias the file's content.
+func (c *Cursor) Take(key Key, versions []Version) ([]Version, error) {
+	for ; len(c.unread) > 0 && c.unread[0].Key == key; c.unread = c.unread[1:] {
+		if err := codec.Decode(c.unread[0].Extent.In(c.content), &c.run); err != nil {
+			return nil, err
+		}
+		versions = append(versions, c.run...)
+	}
+	return versions, nil
 }

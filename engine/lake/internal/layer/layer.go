@@ -134,6 +134,9 @@ type Stack []Layer
 // Push returns s with l on top.
 func (s Stack) Push(l Layer) Stack { return append(slices.Clip(s), l) }
 
+// Replace returns s with l in place of s[from:to].
+func (s Stack) Replace(from, to int, l Layer) Stack { return slices.Concat(s[:from], Stack{l}, s[to:]) }
+
 // At returns the layers that a read at lsn needs: the newest image layer at or
 // below lsn, if there is one, and the delta layers from there up to lsn.
 func (s Stack) At(lsn wal.LSN) Stack {

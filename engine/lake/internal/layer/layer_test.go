@@ -1,6 +1,7 @@
 package layer
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,6 +15,14 @@ import (
 
 func init() { testtier.Rapid(50) }
 
+func readFile(into Memory, f *File, content []byte) error {
+	c, err := NewCursor(f, content)
+	for key, ok := c.Key(); ok && err == nil; key, ok = c.Key() {
+		into[key], err = c.Take(key, into[key])
+	}
+	return err
+}
+
 func TestFilesReadLikeMemory(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const keys, lsns = 5, 30
@@ -22,10 +31,15 @@ func TestFilesReadLikeMemory(t *testing.T) {
 			kind := rapid.SampledFrom([]VersionKind{Delta, Delta, Init, Image, Tombstone}).Draw(t, "kind")
 			memory.Add(Key(rapid.IntRange(0, keys-1).Draw(t, "key")), Version{lsn, kind, []byte{byte(lsn)}})
 		}
-		for rest := memory.Keys(); len(rest) > 0; {
-			f, content, left := memory.Encode(rest, rapid.IntRange(1, 1000).Draw(t, "size"))
-			rest = left
-			require.NoError(t, merged.Merge(&f, content))
+		var b Builder
+		for batch := range slices.Chunk(memory.Keys(), rapid.IntRange(1, keys).Draw(t, "keys per file")) {
+			for _, key := range batch {
+				b.Add(key, memory[key])
+			}
+			size := b.Size()
+			f, content := b.Finish()
+			require.Len(t, content, size)
+			require.NoError(t, readFile(merged, &f, content))
 			var directory Directory
 			require.NoError(t, codec.Decode(f.Directory.In(content), &directory))
 			for key := f.FirstKey; key <= f.LastKey; key++ {
@@ -77,13 +91,15 @@ func TestDeltaWithoutBaseIsAnError(t *testing.T) {
 // FuzzLayer feeds arbitrary bytes to the decoders, which must not panic, and
 // checks that they survive being packed as a page image.
 func FuzzLayer(f *testing.F) {
-	file, content, _ := Memory{0: {{8, Image, []byte{1, 0, 7}}, {16, Delta, make([]byte, 32)}}}.Encode([]Key{0}, 1)
+	var builder Builder
+	builder.Add(0, []Version{{8, Image, []byte{1, 0, 7}}, {16, Delta, make([]byte, 32)}})
+	file, content := builder.Finish()
 	f.Add(content, file.Directory.Offset)
 	f.Fuzz(func(t *testing.T, b []byte, offset uint32) {
 		var want, got page.Page
 		m := Memory{}
 		_ = codec.Decode(b, &Layer{})
-		_ = m.Merge(&File{Directory: Extent{Offset: offset, Length: uint32(len(b)) - offset}}, b)
+		_ = readFile(m, &File{Directory: Extent{Offset: offset, Length: uint32(len(b)) - offset}}, b)
 		_, _ = NewReplayer().Reconstruct(Chain{}.Extend(m[0], 1<<62), page.ID{}, &got)
 		copy(want[offset%page.Size:], b)
 		require.NoError(t, unpackImage(PackImage(&want), &got))

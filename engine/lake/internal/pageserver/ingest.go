@@ -24,6 +24,8 @@ type timeline struct {
 
 	open        layer.Memory // receives new versions
 	frozen      layer.Memory // is being flushed, or nil
+	openBytes   int64        // memory of open: its WAL, versions and images
+	frozenBytes int64        // the same for frozen
 	ingestedLSN wal.LSN
 	uploadedLSN wal.LSN // covered by the uploaded index
 	imageTarget wal.LSN // a compute has asked for an image layer here or later
@@ -99,7 +101,21 @@ func (t *timeline) runIngest() {
 				sh.wakeMaintenance()
 			}
 		}
+		t.awaitMemory()
 		sh.ingestRate.Wait()
+	}
+}
+
+// versionBytes is the memory that a version takes besides its data.
+const versionBytes = 64
+
+// awaitMemory blocks while the in-memory layers take all of Config.LayerMemory. One of them
+// is then being flushed, or is large enough to be flushed next.
+func (t *timeline) awaitMemory() {
+	for !t.stopped && t.openBytes+t.frozenBytes >= t.shard.cfg.LayerMemory {
+		t.shard.m.Mark("pageserver.ingest-stalled")
+		t.shard.wakeMaintenance()
+		t.shard.advanced.Wait()
 	}
 }
 
@@ -127,6 +143,7 @@ func (t *timeline) ingest(records []byte) error {
 		if t.running.Next != nextXID {
 			t.open.Add(layer.NextXIDKey, layer.Number(rec.End, t.running.Next))
 		}
+		t.openBytes += int64(rec.End - t.ingestedLSN) // even if only other shards own its pages: versions alias the batch
 		t.ingestedLSN, records = rec.End, rest
 	}
 	return nil
@@ -191,6 +208,7 @@ func (t *timeline) applyTruncation(rec *wal.Record) error {
 
 func (t *timeline) addVersion(id page.ID, v layer.Version) {
 	t.open.Add(layer.PageKey(id), v)
+	t.openBytes += versionBytes
 	t.countVersion(layer.PageKey(id), v)
 }
 

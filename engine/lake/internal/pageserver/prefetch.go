@@ -24,7 +24,7 @@ func (t *timeline) prefetch(records []byte) {
 			keys = append(keys, key)
 		}
 	}
-	_ = rpc.Parallel(t.shard.m, len(keys), maxTransfers, func(i int) error {
+	_ = rpc.Parallel(t.shard.m, len(keys), maxParallel, func(i int) error {
 		_, err := t.chain(keys[i], t.ingestedLSN)
 		return err
 	})
@@ -52,13 +52,13 @@ func (t *timeline) keysToLoad(records []byte) (keys []layer.Key) {
 	return keys
 }
 
-// requestColdFiles adds to requested the files that may hold key and are not on
-// the local disk, and reports whether any of them is new.
+// requestColdFiles adds to requested the files that may hold key and that the
+// cache lacks but has room for, and reports whether any of them is new.
 func (t *timeline) requestColdFiles(key layer.Key, requested map[layer.FileID]bool) bool {
 	before := len(requested)
 	for source, lsn := t, t.ingestedLSN; source != nil; source, lsn = source.parent, source.startLSN {
 		for _, l := range source.layers.At(lsn) {
-			if f := l.FileFor(key); f != nil && !t.shard.isLocal(f) {
+			if f := l.FileFor(key); f != nil && !t.shard.isLocal(f) && t.shard.hasRoom(int64(f.Size())) {
 				requested[f.ID] = true
 			}
 		}

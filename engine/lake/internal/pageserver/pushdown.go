@@ -3,6 +3,7 @@ package pageserver
 import (
 	"tornpage/engine/host"
 	"tornpage/engine/lake/internal/layer"
+	"tornpage/engine/page"
 	"tornpage/engine/wal"
 )
 
@@ -74,6 +75,7 @@ func (t *timeline) countVersion(key layer.Key, v layer.Version) {
 		return
 	}
 	*counter = deltaCounter{building: true}
+	t.openBytes += page.Size
 	p.jobs = append(p.jobs, &imageJob{memory: t.open, key: key, index: len(t.open[key]) - 1, lsn: v.LSN})
 	if p.workers < imageWorkers {
 		p.workers++

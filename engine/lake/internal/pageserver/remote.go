@@ -1,6 +1,7 @@
 package pageserver
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -84,22 +85,28 @@ func (sh *shard) upload(f *layer.File, content []byte) error {
 	return nil
 }
 
-func (sh *shard) download(f *layer.File) (content []byte, err error) {
+// download reads an extent of a file from the object store.
+func (sh *shard) download(f *layer.File, e layer.Extent) (content []byte, err error) {
+	from, to := int64(e.Offset), int64(e.Offset)+int64(e.Length)
 	for _, key := range sh.partKeys(f) {
-		part, err := sh.store.Get(key)
-		if err != nil {
-			return nil, err
+		if start, end := max(from, 0), min(to, objects.MaxObject); start < end {
+			part, err := sh.store.GetRange64(key, start, end-start)
+			if errors.Is(err, objects.ErrRange) {
+				break // too short, which the checksum shows
+			} else if err != nil {
+				return nil, err
+			}
+			if content == nil {
+				content = part
+			} else {
+				content = append(content, part...)
+			}
 		}
-		if content == nil {
-			content = part
-		} else {
-			content = append(content, part...)
-		}
+		from, to = from-objects.MaxObject, to-objects.MaxObject
 	}
-	if !f.Whole.Matches(content) {
+	if !e.Matches(content) {
 		return nil, corrupt(fmt.Errorf("object %q does not match the checksum in the index", sh.objectKey(kindLayer, f.ID)))
 	}
-	sh.m.Mark("pageserver.downloaded")
 	return content, nil
 }
 
@@ -231,7 +238,9 @@ func (sh *shard) deleteGarbage() {
 		sh.deletable = garbage{}
 		sh.drainReaders()
 		for _, f := range batch.files {
-			sh.evict(sh.cached(&f))
+			c := sh.cached(&f)
+			sh.evict(c)
+			sh.setDirectory(c, nil)
 			delete(sh.cache, f.ID)
 		}
 		if len(batch.files) > 0 {
@@ -241,7 +250,7 @@ func (sh *shard) deleteGarbage() {
 			break
 		}
 		remove := func(i int) error { return sh.retry(func() error { return sh.deleteObject(batch.keys[i]) }) }
-		if rpc.Parallel(sh.m, len(batch.keys), maxTransfers, remove) == nil {
+		if rpc.Parallel(sh.m, len(batch.keys), maxParallel, remove) == nil {
 			sh.m.Mark("pageserver.objects-deleted")
 		}
 	}

@@ -33,9 +33,12 @@ type shard struct {
 	workDue bool
 
 	cache       map[layer.FileID]*cachedFile
-	cachedBytes int64
+	cachedBytes int64      // on the local disk, or reserved there
+	cachedRuns  int        // entries of the directories in memory
 	cacheClock  uint64     // orders cache accesses
 	readers     *readGroup // reads that began since the last deletion
+
+	uploads, downloads transferSlots
 
 	sequence   uint64  // of the last object written
 	indexKey   string  // the last index uploaded
@@ -50,6 +53,8 @@ func attach(s *server, number uint32, generation uint64) *shard {
 		server: s, number: number, generation: generation, cache: map[layer.FileID]*cachedFile{}, readers: &readGroup{},
 		advanced: s.m.NewCond(host.WaitLogServer), work: s.m.NewCond(host.WaitWork),
 		ingestRate: throttle.New(s.m, s.cfg.IngestRate, ingestBurst),
+		uploads:    transferSlots{s.cfg.Transfers, s.m.NewCond(host.WaitWork)},
+		downloads:  transferSlots{s.cfg.Transfers, s.m.NewCond(host.WaitBufferIO)},
 	}
 	s.m.Go("shard maintenance", func() {
 		if sh.retry(sh.loadIndex) == nil {
@@ -140,5 +145,5 @@ func corrupt(err error) error {
 	return fmt.Errorf("%w: %w", rpc.Invalid, err)
 }
 
-// maxTransfers is how many object store requests one operation makes at a time.
-const maxTransfers = 16
+// maxParallel is how many reads or deletions one operation runs at a time.
+const maxParallel = 16

@@ -106,9 +106,6 @@ func (s *server) recoverFrom(a *acceptor, node string) (gained bool) {
 	return gained
 }
 
-// maxUploads is the number of segments offloaded at a time.
-const maxUploads = 16
-
 // archive offloads committed WAL. After a failure, a later heartbeat retries.
 func (s *server) archive(a *acceptor) {
 	var segments []span
@@ -127,7 +124,7 @@ func (s *server) archive(a *acceptor) {
 		}
 		return walstream.Archive(s.store, a.Timeline, segments[i][0].lsn, records)
 	}
-	if rpc.Parallel(s.m, len(segments), maxUploads, upload) == nil {
+	if rpc.Parallel(s.m, len(segments), s.cfg.Transfers, upload) == nil {
 		a.ArchiveLSN = max(a.ArchiveLSN, end)
 		s.m.Mark("safekeeper.wal-archived")
 	}
