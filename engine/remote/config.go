@@ -25,6 +25,9 @@ type Config struct {
 	// StreamWindow is how much log, in bytes, is on its way to one reader of
 	// the stream before the log host waits for it. Default 1 MiB.
 	StreamWindow uint64
+	// Buffer is how much durable log, in bytes, the log host keeps in memory. It
+	// reads older log from its disk. Default 16 MiB.
+	Buffer int
 	// History is how far behind the newest LSN, in bytes of log, pages can be
 	// read though nobody holds them: time for a follower to begin. Default
 	// 1 MiB.
@@ -68,6 +71,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.StreamWindow == 0 {
 		c.StreamWindow = 1 << 20
+	}
+	if c.Buffer <= 0 {
+		c.Buffer = 16 << 20
 	}
 	if c.History == 0 {
 		c.History = 1 << 20

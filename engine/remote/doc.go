@@ -1,7 +1,7 @@
 // Package remote is a storage of one log machine and one page machine, with a
 // follower: the smallest system in which the log is the database. It is the
 // seam's second proof and the simplest thing to teach with, and naive on
-// purpose: no replication, no segments, everything in memory.
+// purpose: no replication, no segments, all pages in memory.
 //
 // # Model
 //
@@ -45,7 +45,7 @@
 //
 // # Not promised
 //
-//   - A bound on memory: log host and page host keep the whole log.
+//   - A bound on memory: the page host keeps every page.
 //   - That the writer keeps row versions for a follower: it is not told of them.
 //   - A fast boot: the log host and the page host read the log from its start.
 //   - That a takeover that arrives late, from a boot that has died since, does
@@ -66,6 +66,6 @@
 // again); images in the log (Floor is 0: pages are made by redo and never
 // overwritten, nothing can tear).
 //
-// Reading route: message.go, chain.go; log.go, logconn.go; writer.go,
+// Reading route: message.go, chain.go; log.go, logconn.go, evicted.go; writer.go,
 // logclient.go; stream.go, versions.go, pages.go, pageclient.go; follower.go.
 package remote

@@ -14,8 +14,8 @@ const (
 	epochName = "epoch"
 )
 
-// logHost is the log machine: it has the whole log in memory and in one file,
-// and syncs what comes in as fast as it can.
+// logHost is the log machine: it has the whole log in one file and its end in
+// memory, and syncs what comes in as fast as it can.
 type logHost struct {
 	m      host.Machine
 	cfg    Config
@@ -23,9 +23,10 @@ type logHost struct {
 	file   host.File
 	epochs host.File
 
-	data    []byte // the log from firstLSN on
-	tail    chain  // at its end: received
-	stable  chain  // at the durable point
+	evicted []evictedBatch // the log before data
+	data    []byte         // the log from dataLSN on
+	tail    chain          // at its end: received
+	stable  chain          // at the durable point
 	record  wal.Control
 	epoch   uint64 // of the newest writer; record.Epoch once it is durable
 	writer  *link  // the connection of that writer, nil: none
@@ -59,8 +60,8 @@ func RunLog(m host.Machine, cfg Config) {
 	}
 }
 
-// at is the log from an LSN on.
-func (h *logHost) at(lsn wal.LSN) []byte { return h.data[lsn-firstLSN:] }
+// at is the log from an LSN on, which must be in memory.
+func (h *logHost) at(lsn wal.LSN) []byte { return h.data[lsn-h.dataLSN():] }
 
 // sync makes what has arrived durable, as one write: while it lasts, the next
 // one gathers. Crash: any part of the write may be there; the chain tells.
@@ -80,6 +81,7 @@ func (h *logHost) sync() error {
 	for _, r := range h.readers {
 		h.feed(r)
 	}
+	h.evict(h.stable.pos.End)
 	return nil
 }
 
@@ -109,25 +111,10 @@ func (h *logHost) recover() (err error) {
 	if err != nil {
 		return fmt.Errorf("size of %s: %w", logName, err)
 	}
-	h.data = make([]byte, size)
-	if n, err := h.file.ReadAt(h.data, 0); size > 0 && int64(n) < size {
-		return fmt.Errorf("read %s: %d bytes of %d: %w", logName, n, size, err)
+	if err := h.replay(size); err != nil {
+		return err
 	}
-	h.tail = newChain()
-	for rest := h.data; len(rest) > 0; {
-		_, n, err := h.tail.step(rest)
-		if err != nil {
-			h.m.Mark("remote.tail-cut")
-			h.m.Logf("remote: log host: the log ends at %v of %v: %v", h.tail.pos.End, firstLSN+wal.LSN(size), err)
-			break
-		}
-		rest = rest[n:]
-	}
-	h.data = h.data[:h.tail.pos.End-firstLSN]
-	if _, err := h.file.WriteAt(h.data, 0); err != nil {
-		return fmt.Errorf("write %s again: %w", logName, err)
-	}
-	if err := h.file.Truncate(int64(len(h.data))); err != nil {
+	if err := h.file.Truncate(int64(h.tail.pos.End - firstLSN)); err != nil {
 		return fmt.Errorf("truncate %s: %w", logName, err)
 	}
 	if err := h.file.Sync(); err != nil {
@@ -140,6 +127,33 @@ func (h *logHost) recover() (err error) {
 		return fmt.Errorf("sync the directory of disk %s: %w", h.cfg.LogDisk, err)
 	}
 	h.settle(h.tail.clone())
+	return nil
+}
+
+// replay reads a file of size bytes, Config.Buffer at a time, up to the first invalid
+// record, and writes the valid records again.
+func (h *logHost) replay(size int64) error {
+	h.tail = newChain()
+	for read, ended := int64(0), false; !ended; {
+		n := int(min(size-read, int64(h.cfg.Buffer)))
+		h.data = append(h.data, make([]byte, n)...)
+		if got, err := h.file.ReadAt(h.data[len(h.data)-n:], read); got < n {
+			return fmt.Errorf("read %s at %d: %d bytes of %d: %w", logName, read, got, n, err)
+		}
+		read += int64(n)
+		from := h.tail.pos.End
+		err := h.tail.check(h.at(from), nil)
+		// The error may only mean that the rest of a record has not been read yet.
+		if ended = read == size || len(h.at(h.tail.pos.End)) >= wal.MaxRecord; ended && err != nil {
+			h.m.Mark("remote.tail-cut")
+			h.m.Logf("remote: log host: the log ends at %v of %v: %v", h.tail.pos.End, firstLSN+wal.LSN(size), err)
+		}
+		if _, err := h.file.WriteAt(h.at(from)[:h.tail.pos.End-from], int64(from-firstLSN)); err != nil {
+			return fmt.Errorf("write %s again: %w", logName, err)
+		}
+		h.evict(h.tail.pos.End)
+	}
+	h.data = h.data[:h.tail.pos.End-h.dataLSN()]
 	return nil
 }
 
@@ -159,7 +173,7 @@ func (h *logHost) recoverEpoch() (err error) {
 	switch {
 	case err == nil:
 		h.record, h.epoch = c, c.Epoch
-	case len(h.data) > 0:
+	case h.tail.pos.End > firstLSN:
 		// The first writer's epoch was durable before its first record.
 		return fmt.Errorf("%s: %w", epochName, err)
 	}

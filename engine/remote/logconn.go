@@ -13,6 +13,7 @@ type reading struct {
 	link    *link
 	sent    wal.LSN
 	applied wal.LSN
+	loading bool // feedFromFile is running
 }
 
 // accept is a handler. Each connection becomes a writer's or a reader's by its
@@ -146,11 +147,18 @@ func (h *logHost) subscribe(l *link, at wal.LSN) *reading {
 // records: it must never learn of what a crash could still lose (rule R4).
 func (h *logHost) feed(r *reading) {
 	end := h.stable.pos.End
-	for r.sent < end && uint64(r.sent-r.applied) < h.cfg.StreamWindow {
-		b := batch(h.at(r.sent)[:end-r.sent])
-		r.link.send(&message{kind: msgRecords, at: r.sent, durable: end, body: b})
-		r.sent += wal.LSN(len(b))
+	for !r.loading && r.sent < end && uint64(r.sent-r.applied) < h.cfg.StreamWindow {
+		if r.loading = r.sent < h.dataLSN(); r.loading {
+			h.m.Go("read log", func() { h.feedFromFile(r) })
+		} else {
+			h.sendRecords(r, batch(h.at(r.sent)[:end-r.sent]))
+		}
 	}
+}
+
+func (h *logHost) sendRecords(r *reading, b []byte) {
+	r.link.send(&message{kind: msgRecords, at: r.sent, durable: h.stable.pos.End, body: b})
+	r.sent += wal.LSN(len(b))
 }
 
 // batch is the longest run of whole records at the start of b within maxBatch

@@ -13,16 +13,18 @@ import (
 // it. All of it is in memory; a boot reads the log from its start. It runs in
 // handlers, but for the task that keeps the stream connected.
 type pageHost struct {
-	m       host.Machine
-	cfg     Config
-	stream  *stream
-	pages   map[page.ID]*versions
-	sizes   map[page.Rel][]size
-	clients []*pageUser
-	waiting []request
-	floor   wal.LSN // nothing older is kept
-	refs    []wal.PageRef
-	scratch page.Page
+	m            host.Machine
+	cfg          Config
+	stream       *stream
+	pages        map[page.ID]*versions
+	sizes        map[page.Rel][]size
+	clients      []*pageUser
+	waiting      []request
+	floor        wal.LSN     // nothing older is kept
+	changedPages []*versions // those that may have records; see foldAll
+	foldedLSN    wal.LSN     // the floor at the last foldAll
+	refs         []wal.PageRef
+	scratch      page.Page
 }
 
 // pageUser is one connection: a writer's or a follower's.
@@ -82,6 +84,9 @@ func (h *pageHost) changed(id page.ID, c change) {
 		v = &versions{id: id}
 		h.pages[id] = v
 	}
+	if !v.listed {
+		v.listed, h.changedPages = true, append(h.changedPages, v)
+	}
 	v.changes = append(v.changes, c)
 	h.fold(v)
 }
@@ -129,6 +134,24 @@ func (h *pageHost) fold(v *versions) {
 	}
 }
 
+// foldDistance is how far the floor advances between two calls of foldAll.
+const foldDistance = 4 << 20
+
+// foldAll frees the records below the floor. A page that is neither changed nor
+// read again would otherwise keep its last records for ever.
+func (h *pageHost) foldAll() {
+	h.foldedLSN = h.floor
+	h.changedPages = slices.DeleteFunc(h.changedPages, func(v *versions) bool {
+		if len(v.changes) > 0 {
+			h.fold(v)
+		}
+		if v.listed = len(v.changes) > 0; !v.listed {
+			v.changes = nil
+		}
+		return !v.listed
+	})
+}
+
 // advanced raises the floor and answers who has waited.
 func (h *pageHost) advanced() {
 	h.raise()
@@ -152,6 +175,9 @@ func (h *pageHost) raise() {
 		}
 	}
 	h.floor = max(h.floor, to)
+	if h.floor >= h.foldedLSN+foldDistance {
+		h.foldAll()
+	}
 }
 
 // accept is a handler.

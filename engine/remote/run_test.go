@@ -20,6 +20,7 @@ func tiny(r *draw.Stream) remote.Config {
 		History:        1 + r.N(20_000),
 		Retry:          time.Duration(1+r.N(3000)) * time.Microsecond,
 		Heartbeat:      time.Duration(1+r.N(4)) * time.Millisecond,
+		Buffer:         20_000,
 	}
 }
 
@@ -55,7 +56,7 @@ func TestChaos(t *testing.T) {
 	t.Log(views, behind, marks)
 	for _, k := range []string{
 		"remote.taken-over", "remote.fenced", "remote.stopped", "remote.resumed", "remote.reconnected", "remote.tail-cut",
-		"remote.log-synced", "remote.stream-broken", "remote.page-waited", "remote.page-retried", "remote.folded",
+		"remote.log-synced", "remote.stream-broken", "remote.page-waited", "remote.page-retried", "remote.folded", "remote.read-from-file",
 		"replica.view-moved", "wal.buffer-full", "buffer.evicted",
 	} {
 		require.Positive(t, marks[k], k)

@@ -29,6 +29,7 @@ func (c *change) make(redo *wal.Redo, p *page.Page) (exists bool, err error) {
 type versions struct {
 	id      page.ID
 	exists  bool // the base is a page; else there is none before changes
+	listed  bool // in pageHost.changedPages
 	base    page.Page
 	changes []change
 }
