@@ -146,6 +146,9 @@ func (l *Log) Run() error {
 	}
 }
 
+// maxSpare is the largest write buffer that is reused, so that one burst does not keep its memory.
+const maxSpare = 4 << 20
+
 // flush makes durable what has gathered. A crash in it leaves any part.
 func (l *Log) flush() error {
 	b, end := l.gather, l.end
@@ -175,7 +178,9 @@ func (l *Log) flush() error {
 			return fmt.Errorf("sync the directory: %w", err)
 		}
 	}
-	l.spare = b
+	if cap(b.data) <= maxSpare {
+		l.spare = b
+	}
 	l.durable = end
 	l.m.Mark("hotlog.synced")
 	if l.onSync != nil {

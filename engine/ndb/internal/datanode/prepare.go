@@ -24,6 +24,8 @@ func (n *node) onPrepare(msg *proto.Message) {
 			b = &branch{branchID: id}
 			n.branches[id] = b
 		}
+		// A write is kept until its transaction ends, and must not keep its whole frame.
+		msg.Key, msg.Value = slices.Clone(msg.Key), slices.Clone(msg.Value)
 	}
 	primary := n.placement.Chain(msg.Route)[0] == n.self
 	if !primary && msg.Table != proto.CatalogTable { // the primary's lock protects the row

@@ -85,7 +85,7 @@ func (n *node) apply(b *branch, token db.Token) {
 	b.token = token
 	for _, image := range b.writes {
 		image.Token = token
-		n.store.Apply(image)
+		n.store.Adopt(image)
 		n.log.Append(image)
 		n.noteWritten(image)
 	}

@@ -126,11 +126,17 @@ func (s *Store) Memory(t *Table, r *Row, size int) int64 {
 
 // Apply stores a committed version. Rows may arrive before their table's catalog row.
 func (s *Store) Apply(image proto.RowImage) {
+	image.Value = slices.Clone(image.Value)
+	s.Adopt(image)
+}
+
+// Adopt is like Apply, but keeps image.Value instead of copying it.
+func (s *Store) Adopt(image proto.RowImage) {
 	s.m.Charge(host.WorkTuple, 1)
 	t := s.ensureTable(image.Table)
 	r := t.Ensure(image.Key)
 	r.Token = image.Token
-	s.setValue(t, r, slices.Clone(image.Value))
+	s.setValue(t, r, image.Value)
 	if t.ID == proto.CatalogTable {
 		s.define(r.Key, image.Value)
 	}
