@@ -66,9 +66,13 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 }
 
 // volumeConfig draws the volume's sizes from the seed. Measured runs use the
-// production defaults, and the page cache that a local disk would have.
+// production defaults, and the page cache that a local disk would have. On a real
+// server that cache is process memory, and the operating system caches the files again.
 func volumeConfig(env *scenario.Env) volume.Config {
-	if env.Mode&(scenario.Measured|scenario.Served) != 0 {
+	if env.Mode&scenario.Served != 0 {
+		return volume.Config{Cache: 64 << 20, Dirty: 16 << 20}
+	}
+	if env.Mode&scenario.Measured != 0 {
 		cache := cmp.Or(int64(env.Settings.Disk.CachePages)*page.Size, math.MaxInt32)
 		return volume.Config{Cache: int(min(cache, math.MaxInt32)), Dirty: int(min(cache, 64<<20))}
 	}
