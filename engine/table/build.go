@@ -71,6 +71,8 @@ func (a *Addition) Undo() {
 // fill builds the index with an entry for each row that x sees. If they exceed
 // Config.BuildBytes, it scans the table once for each range of keys that fits.
 func (t *Table) fill(x *txn.Xact, ix *Index) error {
+	ix.onCompare = t.yieldPeriodically()
+	defer func() { ix.onCompare = nil }()
 	for b := (indexBuilder{t: t, ix: ix}); ; {
 		var entries run
 		final, err := t.collect(x, ix, b.last, &entries)
@@ -79,6 +81,18 @@ func (t *Table) fill(x *txn.Xact, ix *Index) error {
 		}
 		if err != nil || final {
 			return err
+		}
+	}
+}
+
+// yieldPeriodically returns a function that now and then lets other tasks run. Sorting a
+// large index would otherwise hold up heartbeats for long enough to cause a failover.
+func (t *Table) yieldPeriodically() func() {
+	const callsPerYield = 1 << 13
+	calls := 0
+	return func() {
+		if calls++; calls%callsPerYield == 0 {
+			t.m.Pay()
 		}
 	}
 }
