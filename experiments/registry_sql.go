@@ -4,6 +4,7 @@ package experiments
 
 import (
 	"tornpage/experiments/design/cache"
+	"tornpage/experiments/internal/sqlgen"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/sqlscript"
 )
@@ -12,4 +13,6 @@ import (
 func sqlDesigns() []scenario.Design { return []scenario.Design{cache.Design()} }
 
 // sqlWorkloads lists the workloads that link the SQL parser.
-func sqlWorkloads() []scenario.Workload { return []scenario.Workload{sqlscript.Workload()} }
+func sqlWorkloads() []scenario.Workload {
+	return []scenario.Workload{sqlscript.Workload(), sqlgen.Workload()}
+}

@@ -35,6 +35,8 @@ var laws = map[string]law{
 	"needs":       {"vacuum keeps exactly the row versions that replicas need", "Vacuum did not follow the replicas' feedback."},
 	"contents":    {"tables contain the effects of exactly the committed transactions", "Table contents differ from the committed transactions."},
 	"consistency": {"the workload's consistency conditions hold", "A consistency condition of the workload is violated."},
+	"results":     {"every SQL statement returns what PostgreSQL could have returned", "A SQL statement or commit contradicts the reference model."},
+	"constraints": {"rows satisfy their constraints, and indexes find the rows of their tables", "An audit found a violated constraint or an incomplete index."},
 	"history":     {"the recorded history is well formed", "The recorded history is malformed."},
 	"prefix":      {"a restart loses only the most recent writes", "Recovery kept a write and lost an earlier one, or returned a value that was never written."},
 	"balances":    {"every audit of a long run finds the exact balances", "An audit found a wrong account balance."},
@@ -73,6 +75,8 @@ func (w *watch) explain(v *Verdict) {
 		if what := w.verdict.Evidence.Finding; what != "" {
 			v.What = "The ledger is inconsistent: an audit " + what + "."
 		}
+	case "results", "constraints":
+		v.Got = w.verdict.What
 	case "progress":
 		w.explainStop(v)
 	case "panic":

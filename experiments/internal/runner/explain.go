@@ -79,7 +79,7 @@ func isClient(process string) bool {
 
 // causes orders checks from what goes wrong first to what only shows it: a torn
 // page may lose a commit, and a lost commit breaks the order of reads.
-var causes = []string{"panic", "pages", "durable", "watermarks", "integrity", "dirty", "ledger", "contents", "consistency", "views", "isolation", "linear", "service", "progress"}
+var causes = []string{"panic", "pages", "durable", "watermarks", "integrity", "dirty", "ledger", "contents", "consistency", "results", "constraints", "views", "isolation", "linear", "service", "progress"}
 
 func cause(check string) int {
 	if i := slices.Index(causes, check); i >= 0 {
@@ -126,7 +126,10 @@ const (
 	headAndTails = 5 // the verdict, the other checks, the story's title, replay, plan
 )
 
-// Explain says in at most MaxLines lines, or 28 for a custom scenario, what broke:
+// HasSQLDetails reports whether the details of a check are a schema and the statements that led to the failure.
+func HasSQLDetails(check string) bool { return check == "results" || check == "constraints" }
+
+// Explain says in at most MaxLines lines, or 28 for a custom scenario or SQL statements, what broke:
 // the check and operation in words, the last events before it, and how to see it again. file is where the
 // plan is, more what else was found out, in lines that get room. It is empty for a
 // run that is green.
@@ -144,7 +147,11 @@ func (m *Measured) Explain(file string, more ...string) []string {
 	if m.custom || m.Failure != nil {
 		width = customWidth
 	}
-	for _, d := range v.Details[:min(details, len(v.Details))] {
+	shown := v.Details[:min(details, len(v.Details))]
+	if HasSQLDetails(v.Check) {
+		height, width, shown = customLines, customWidth, v.Details[max(0, len(v.Details)+headAndTails+len(more)-customLines):]
+	}
+	for _, d := range shown {
 		lines = append(lines, "  "+d)
 	}
 	var also []string

@@ -1,0 +1,286 @@
+// Package sqlgen is the workload "sqlgen": each seed generates a schema and concurrent
+// SQL transactions, whose results are checked against the model of package sqlmodel.
+package sqlgen
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/engine/cluster"
+	"tornpage/engine/db"
+	"tornpage/engine/host"
+	"tornpage/engine/pgwire"
+	"tornpage/engine/sql"
+	"tornpage/experiments/internal/sqlmodel"
+	"tornpage/experiments/scenario"
+	tables "tornpage/experiments/workload/session"
+	"tornpage/faults"
+)
+
+const (
+	maxKeys    = 32 // the model joins by nested loops
+	retryPause = 5 * time.Millisecond
+)
+
+// Workload returns the workload "sqlgen".
+func Workload() scenario.Workload {
+	own := scenario.Declare(readFeaturePercent)
+	return scenario.Workload{
+		Name: "sqlgen", About: "a generated schema and SQL transactions, checked against a model of PostgreSQL",
+		Requires: scenario.Tables, Settings: slices.Concat(scenario.Common("keys", "writes"), own),
+		Params: append([]faults.Dim{
+			{Key: "clients", Values: []string{"4", "2", "6"}},
+			{Key: "ops", Values: []string{"120"}},
+			{Key: "keys", Values: []string{"4", "3", "6", "16"}},
+			{Key: "writes", Values: []string{"60", "85", "20"}},
+			{Key: "think", Values: []string{"10ms", "2ms", "40ms"}},
+		}, scenario.Dims(own)...),
+		SearchWeight: 12, NoRequiredMarks: true, ChecksAsyncCommits: true, New: newDriver,
+	}
+}
+
+func readFeaturePercent(v *scenario.Values) int {
+	return int(v.Param("sqlgen.features", "percentage of SQL features that a seed uses, such as triggers or savepoints").Draw("75", "25", "50").Int(50, 0, 100))
+}
+
+// driver runs the workload. All clients share it, so it works only in simulation.
+type driver struct {
+	env       *scenario.Env
+	history   sqlmodel.History
+	integrity tables.Integrity
+	operation map[*sqlmodel.Transaction]int64 // the ID in the runner's history
+
+	recoveries, audited int // starts of a writer; those that an audit has followed
+	ending              bool
+	final               *sqlmodel.Transaction // the final audit, once it has completed
+	fatal               error                 // of the setup or the final audit
+}
+
+func newDriver(env *scenario.Env) (scenario.Driver, error) {
+	if env.Mode != scenario.Checked && env.Mode != scenario.Served {
+		return nil, scenario.InputError{Err: errors.New("the workload sqlgen runs only in simulated tests, with run or hunt; use the workload sql for studies and real processes")}
+	}
+	d := &driver{env: env, integrity: tables.Integrity{Env: env}, operation: map[*sqlmodel.Transaction]int64{}}
+	d.history.Schema = sqlmodel.NewSchema(sqlmodel.Config{Seed: env.Plan.Seed, Keys: int(min(env.Settings.Keys, maxKeys)), WritePercent: int(env.Settings.Writes),
+		FeaturePercent: readFeaturePercent(env.Values), NoSnapshots: !env.Offers.Has(scenario.RepeatableRead)})
+	env.OnServe(func(m host.Machine, backend db.Backend) { m.Go("sqlgen setup", func() { d.serve(m, backend) }) })
+	return d, nil
+}
+
+// serve creates the schema unless an earlier writer has, and then accepts SQL clients.
+func (d *driver) serve(m host.Machine, backend db.Backend) {
+	for start := m.Now(); backend.Serving(); m.Sleep(retryPause) {
+		created, err := d.createSchema(m, backend.(db.Sessions))
+		if !backend.Serving() || err != nil && sqlmodel.Interrupted(sql.AsError(err).Code) {
+			continue
+		}
+		if created {
+			d.env.InitTime = max(d.env.InitTime, m.Now()-start)
+		} else {
+			d.recoveries++
+		}
+		if err != nil {
+			d.fatal = err
+		}
+		pgwire.Serve(m, pgwire.Port, backend, pgwire.Config{SharedCatalog: d.env.Endpoints.SharedCatalog, AsyncCommit: d.env.Settings.AsyncCommit})
+		return
+	}
+}
+
+// createSchema uses one transaction, because a crash can interrupt it.
+func (d *driver) createSchema(m host.Machine, sessions db.Sessions) (created bool, err error) {
+	s, err := sql.NewEngine(m, sql.Config{Connect: sql.Local(sessions)}).NewSession("postgres", nil)
+	if err != nil {
+		return false, err
+	}
+	defer s.Close()
+	if _, err = s.Prepare("", "TABLE commits", nil); err != nil && sql.AsError(err).Code == "42P01" {
+		schema := d.history.Schema
+		err = s.Query(strings.Join(slices.Concat(schema.Bookkeeping, schema.Setup), "; "), discard{})
+		if created = true; err != nil && sql.AsError(err).Code == "42P07" { // another writer was faster
+			created, err = false, nil
+		}
+	}
+	if err == nil && d.env.Offers.Has(scenario.EpochCommits) {
+		err = s.Query("VACUUM commits", discard{}) // waits until the schema is durable
+	}
+	return created, err
+}
+
+// discard is a sql.Output that keeps nothing.
+type discard struct{}
+
+func (discard) Columns([]sql.Column)       {}
+func (discard) Row([]sql.Value) error      { return nil }
+func (discard) Complete(string)            {}
+func (discard) Notice(*sql.Error)          {}
+func (discard) CopyIn(bool, int) io.Reader { return strings.NewReader("") }
+
+// client is the state of a client during one boot of its process.
+type client struct {
+	*driver
+	m       host.Machine
+	router  *scenario.Router
+	timeout time.Duration
+	proxy   int // the next one to use
+	server  string
+	session *session
+}
+
+// connect returns false, after a pause, if no server accepts the client.
+func (c *client) connect() bool {
+	if c.session != nil && !c.session.closed {
+		return true
+	}
+	var err error
+	if proxies := c.env.Endpoints.Proxies; len(proxies) > 0 {
+		c.server = proxies[c.proxy%len(proxies)]
+		c.proxy++
+	} else {
+		c.server, err = c.router.Find(c.m, scenario.WriterName, cluster.Writes)
+	}
+	var conn host.Conn
+	if c.session = nil; err == nil {
+		conn, err = c.m.Dial(c.m.Lookup(c.server), pgwire.Port)
+	}
+	if err == nil {
+		framed := pgwire.NewConn(c.m, conn)
+		framed.SetTimeout(c.timeout)
+		c.session = startSession(framed, c.env.Recorder.Stamp, c.m.Sleep)
+	}
+	if c.session == nil {
+		c.m.Sleep(retryPause)
+	}
+	return c.session != nil
+}
+
+// Client implements scenario.Driver.
+func (d *driver) Client(share *scenario.Client) func(host.Machine) {
+	const none = -1
+	recorder, pending := d.env.Recorder, none
+	return func(m host.Machine) {
+		if pending != none { // the process died during it
+			recorder.End(pending, checkers.Unknown, 0)
+			pending = none
+		}
+		c := &client{driver: d, m: m, router: d.env.NewRouter(), timeout: d.env.Settings.Timeout, proxy: share.Worker}
+		for r := new(host.Rand); d.fatal == nil && !d.ending && share.Next(m, r); {
+			if !c.connect() || c.auditRecovery() {
+				continue
+			}
+			t := d.history.Add(d.history.Schema.Transaction(r), fmt.Sprintf("client %d, transaction %d", share.Worker, share.Done))
+			pending = recorder.Begin(checkers.Op{Kind: checkers.Other, Client: recorder.NewClientID(), Worker: share.Worker, Host: c.server})
+			d.operation[t] = recorder.History.Ops[pending].ID
+			outcome := checkers.Aborted
+			if t.Run(c.session) {
+				outcome = checkers.Committed
+			} else if t.InDoubt() {
+				outcome = checkers.Unknown
+			}
+			recorder.End(pending, outcome, 0)
+			pending = none
+			share.Count(outcome == checkers.Committed)
+		}
+		share.Finish()
+	}
+}
+
+// auditRecovery runs an audit, and returns true, if a writer has started since the last one.
+func (c *client) auditRecovery() bool {
+	previous := c.audited
+	if previous == c.recoveries {
+		return false
+	}
+	c.audited = c.recoveries
+	if !c.history.Add(c.history.Schema.Audit(false), "the audit after a recovery").Run(c.session) && !c.env.Quiet() {
+		c.audited = previous
+	}
+	return true
+}
+
+// Audit implements scenario.Driver.
+func (d *driver) Audit(m host.Machine) {
+	d.ending = true
+	c := &client{driver: d, m: m, router: d.env.NewRouter(), timeout: scenario.AuditTimeout}
+	for d.final == nil && d.fatal == nil {
+		if !c.connect() {
+			continue
+		}
+		if t := d.history.Add(d.history.Schema.Audit(true), "the final audit"); t.Run(c.session) {
+			d.final = t
+		} else if d.fatal = t.UnexplainedError(); d.fatal == nil {
+			m.Sleep(retryPause)
+		}
+	}
+	for d.fatal == nil && c.checkStorage() != nil {
+		m.Sleep(retryPause)
+	}
+}
+
+// checkStorage has the server verify the pages of the tables and their indexes.
+func (c *client) checkStorage() error {
+	r := c.m.Rand("audit", 0)
+	connect := func() (conn *db.Conn) {
+		s := tables.NewAudit(c.env)
+		for s.Router = c.router; conn == nil; {
+			conn = s.Connect(c.m, &r)
+		}
+		return conn
+	}
+	s, err := sql.NewEngine(c.m, sql.Config{Connect: func() (sql.Backend, error) { return connect(), nil }}).NewSession("postgres", nil)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	st, err := s.Prepare("", "SELECT FROM "+strings.Join(c.history.Schema.Tables(), ", "), nil)
+	if err != nil {
+		return err
+	}
+	conn := connect()
+	defer conn.Close()
+	for _, name := range st.Info.Storage {
+		if err := c.integrity.CheckTable(conn, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Verdicts implements scenario.Driver.
+func (d *driver) Verdicts() []checkers.Verdict {
+	results, constraints := d.verdict("results", nil), d.verdict("constraints", d.history.CheckAudits())
+	if d.history.MayLose = d.env.Recorder.Rollbacks.Commits(); d.env.Offers.Has(scenario.EpochCommits) {
+		d.history.MayLose = math.MaxInt
+	}
+	d.history.Asynchronous = d.env.Settings.AsyncCommit || d.env.Offers.Has(scenario.EpochCommits)
+	switch {
+	case d.fatal != nil:
+		results.Result, results.What, results.Details = checkers.Broken, d.fatal.Error(), d.history.Schema.Setup
+	case d.final == nil:
+		results.Result, results.What = checkers.Undecided, "the final audit did not finish"
+	default:
+		summary, v := d.history.Check(d.final)
+		results = d.verdict("results", v)
+		if v == nil {
+			results.What = summary.String()
+		}
+	}
+	return []checkers.Verdict{results, constraints, d.integrity.Verdict()}
+}
+
+func (d *driver) verdict(check string, v *sqlmodel.Violation) checkers.Verdict {
+	if v == nil {
+		return checkers.Verdict{Check: check, Result: checkers.Holds}
+	}
+	verdict := checkers.Verdict{Check: check, Result: checkers.Broken, What: v.What, Details: d.history.Report(v)}
+	if id, found := d.operation[v.Transaction]; found {
+		verdict.Ops = []int64{id}
+	}
+	return verdict
+}
