@@ -24,6 +24,7 @@ type Session struct {
 	lastAsync db.Token  // of the session's newest asynchronous commit
 	touched   []touch
 	sets      []table.Set
+	frozen    table.Rows  // of InsertFrozen, while it runs
 	projected []row.Value // the row being returned
 }
 
@@ -39,6 +40,7 @@ func (e *Engine) NewSession() db.Session { return &Session{e: e} }
 var (
 	_ db.Sessions = (*Engine)(nil)
 	_ db.Canceler = (*Session)(nil)
+	_ db.Freezer  = (*Session)(nil)
 )
 
 // Cancel makes a statement that waits for a lock fail, and all after it.

@@ -21,6 +21,9 @@ func (s *Session) statement(st *db.Stmt, out *db.Results) error {
 	}
 	switch st.Kind {
 	case db.Insert:
+		if s.frozen != nil {
+			return s.insertFrozen(t)
+		}
 		if err := t.Insert(s.x, st.Row); err != nil {
 			return err
 		}

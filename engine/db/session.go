@@ -4,7 +4,17 @@ import (
 	"errors"
 
 	"tornpage/engine/host"
+	"tornpage/engine/row"
 )
+
+// Freezer is a session that can run COPY FREEZE.
+type Freezer interface {
+	// InsertFrozen executes one Insert of all rows that the function passes to add, which
+	// must not use the session. If the table has no pages and no indexes, the rows are
+	// written page by page and stay visible even after a rollback. So nobody else may read
+	// the table before the open block commits, and it must be dropped if that fails.
+	InsertFrozen(table string, rows func(add func([]row.Value) error) error, out *Results)
+}
 
 // Sessions is a backend that also executes statements.
 type Sessions interface {

@@ -10,6 +10,23 @@ import (
 // whose error it gives.
 type Rows func(add func([]row.Value) error) error
 
+// InsertFrozen inserts rows with Load if the table has no pages and no indexes, and else
+// with Insert. The caller sees to rule R7: nobody reads the table before x has committed.
+func (t *Table) InsertFrozen(x *txn.Xact, rows Rows) error {
+	// This lock keeps vacuum from the page that is being filled.
+	if err := t.Lock(x, txn.Share); err != nil {
+		return err
+	}
+	blocks, err := t.env.Pager.Blocks(t.rel)
+	switch {
+	case err != nil:
+		return err
+	case blocks == 0 && len(t.indexes) == 0:
+		return t.Load(x, rows)
+	}
+	return rows(func(values []row.Value) error { return t.Insert(x, values) })
+}
+
 // Load fills a table without pages (rule R7), as COPY FREEZE and then CREATE INDEX do:
 // pages are filled one after the other, and indexes are built from the sorted
 // entries. What it loads counts as committed as soon as anybody can find the

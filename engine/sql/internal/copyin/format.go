@@ -13,18 +13,16 @@ import (
 
 // Format holds the options of COPY.
 type Format struct {
-	Binary                   bool
+	Binary, Freeze           bool
 	csv, header              bool
 	delimiter, quote, escape byte
 	null                     string
 }
 
-// ParseOptions reads the options of a COPY statement. FREEZE only saves later work
-// in PostgreSQL, and is accepted without effect.
+// ParseOptions reads the options of a COPY statement.
 func ParseOptions(u *syntax.Usage, list []*ast.Node) Format {
 	options := u.Options(list, "COPY", "format", "freeze", "header", "delimiter", "null", "quote", "escape")
-	u.Flag(options["freeze"])
-	f := Format{header: u.Flag(options["header"]), delimiter: '\t', null: `\N`}
+	f := Format{Freeze: u.Flag(options["freeze"]), header: u.Flag(options["header"]), delimiter: '\t', null: `\N`}
 	format := cmp.Or(options["format"], "text")
 	var inapplicable []string
 	switch format {

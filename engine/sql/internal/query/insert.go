@@ -97,6 +97,9 @@ func (b *binder) planInsert(w *writer, input *relation, columns []int) {
 		}
 	}
 	b.plan.root = w.node("Insert", input.node, func(x *execution, emit func() bool) bool {
+		if w.mayFreeze(x, values) {
+			return w.insertFrozen(x, input.node, values, emit)
+		}
 		return input.node.run(x, func() bool {
 			c := change{next: x.values(w.next)}
 			if !x.project(values, w.next) || !w.admit(x, c) {
@@ -114,11 +117,38 @@ func (b *binder) planInsert(w *writer, input *relation, columns []int) {
 func (w *writer) queueInsert(x *execution, values []row.Value) {
 	st := x.Conn.Add(db.Insert, w.table.Storage)
 	st.Row = append(st.Row, values...)
-	for i := range st.Row {
+	w.toStoredForm(st.Row)
+}
+
+func (w *writer) toStoredForm(values []row.Value) {
+	for i := range values {
 		if c := &w.table.Columns[i]; !types.IsInteger(c.Type) { // integers are stored as they are
-			st.Row[i] = c.Store(st.Row[i])
+			values[i] = c.Store(values[i])
 		}
 	}
+}
+
+// mayFreeze reports whether COPY FREEZE can take effect. The backend's session is busy
+// throughout, so no row may need a trigger, a foreign key check or a sequence.
+func (w *writer) mayFreeze(x *execution, values []*expr) bool {
+	volatile := func(e *expr) bool { return e.volatile }
+	return w.freeze && len(w.before) == 0 && !w.hasAfterEvents() && x.Conn.CanFreeze() && x.IsPrivate(w.table) &&
+		!slices.ContainsFunc(values, volatile) && !slices.ContainsFunc(w.checks, volatile)
+}
+
+func (w *writer) insertFrozen(x *execution, input *node, values []*expr, emit func() bool) bool {
+	return x.Check(x.Conn.InsertFrozen(w.table.Storage, func(add func([]row.Value) error) (err error) {
+		input.run(x, func() bool {
+			next := x.values(w.next)
+			if !x.project(values, w.next) || !w.admit(x, change{next: next}) {
+				return false
+			}
+			w.toStoredForm(next)
+			err = add(next)
+			return err == nil && emit()
+		})
+		return err // an error in x.Err rolls the transaction back as well
+	}))
 }
 
 // BindCopy plans COPY FROM STDIN. When the plan runs, it calls open for the client's data.
@@ -133,6 +163,7 @@ func (c *Context) BindCopy(n *ast.CopyStmt, open func(binary bool, columns int) 
 	if w == nil {
 		return nil, b.Err
 	}
+	w.freeze = format.Freeze
 	columns := b.targetColumns(w.table, syntax.Names(n.Attlist), pgerr.DuplicateColumn)
 	input := &relation{columns: pick(columnsOf(w.table), columns), result: b.allocate(len(columns))}
 	input.node = &node{run: func(x *execution, emit func() bool) bool {

@@ -30,6 +30,9 @@ import (
 type Session interface {
 	// Guard protects tables from concurrent DDL until the transaction ends.
 	Guard(tables []*catalog.Object) error
+	// IsPrivate reports whether a table's storage is new in this transaction, and will be
+	// dropped if the running statement or the transaction fails.
+	IsPrivate(table *catalog.Object) bool
 	// NextValue advances a sequence.
 	NextValue(sequence *catalog.Object) (int64, error)
 	// LastValue returns the value before the next one of a sequence.

@@ -26,6 +26,7 @@ type writer struct {
 	returned      span // the slots that RETURNING reads
 	result        span
 	conflict      *upsert // of INSERT ... ON CONFLICT
+	freeze        bool    // COPY has the option FREEZE
 }
 
 // change is a row before and after. Old is nil for an insert, and next for a delete.

@@ -240,6 +240,14 @@ func (s services) Guard(tables []*catalog.Object) error { return s.guard(tables)
 func (s services) Show(name string) (string, error)     { return s.show(name) }
 func (s services) Interrupted() error                   { return s.interrupt }
 
+func (s services) IsPrivate(table *catalog.Object) bool {
+	if s.tx.catalog == nil || len(s.tx.savepoints) > 0 {
+		return false
+	}
+	old := s.tx.baseCatalog.ByID(table.ID)
+	return old == nil || old.Storage != table.Storage
+}
+
 func (s services) Notice(notice *pgerr.Error) {
 	least := s.Setting("client_min_messages")
 	if s.out != nil && least != "error" && (least != "warning" || notice.Severity == "WARNING") {

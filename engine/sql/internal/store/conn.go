@@ -78,7 +78,10 @@ func (c *Conn) Flush() (*db.Result, error) {
 	if c.fatal != nil {
 		return nil, c.fatal
 	}
-	results, err := c.backend.Do(&c.batch)
+	return c.lastResult(c.backend.Do(&c.batch))
+}
+
+func (c *Conn) lastResult(results *db.Results, err error) (*db.Result, error) {
 	if err == nil {
 		c.inBlock = results.State != db.Idle
 		if err = resultError(results.Last()); err == nil {
@@ -106,6 +109,29 @@ func (c *Conn) Exec(st *db.Stmt) (*db.Result, error) {
 // Run is Exec without the result.
 func (c *Conn) Run(st db.Stmt) error {
 	_, err := c.Exec(&st)
+	return err
+}
+
+// CanFreeze reports whether the backend supports InsertFrozen.
+func (c *Conn) CanFreeze() bool {
+	l, ok := c.backend.(*local)
+	if ok {
+		_, ok = l.Session.(db.Freezer)
+	}
+	return ok
+}
+
+// InsertFrozen calls db.Freezer in the open block, after the statements in the queue.
+func (c *Conn) InsertFrozen(table string, rows func(add func([]row.Value) error) error) (err error) {
+	if len(c.batch.Stmts) > 0 {
+		_, err = c.Flush()
+	}
+	if err = cmp.Or(err, c.fatal); err == nil {
+		l := c.backend.(*local)
+		l.results.Reset(0)
+		l.Session.(db.Freezer).InsertFrozen(table, rows, &l.results)
+		_, err = c.lastResult(&l.results, nil)
+	}
 	return err
 }
 

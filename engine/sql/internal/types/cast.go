@@ -108,6 +108,8 @@ func Fit(v row.Value, c Column, context Coercion) (row.Value, error) {
 			return v, pgerr.New(pgerr.StringTooLong, "value too long for type %s", c.TypeName())
 		}
 		v.B = v.B[:end]
+	case length == 0 && limit <= len(spaces) && c.Type == Char:
+		v.B = spaces[:limit:limit]
 	case length < limit && c.Type == Char:
 		padded := make([]byte, len(v.B)+limit-length)
 		for rest := padded[copy(padded, v.B):]; len(rest) > 0; {
