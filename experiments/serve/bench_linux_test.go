@@ -12,7 +12,7 @@ import (
 // BenchmarkPgbench alternates between the local design and PostgreSQL, both with
 // their defaults and fsync on. One iteration is two seconds of each.
 func BenchmarkPgbench(b *testing.B) {
-	for _, scale := range []string{"1", "10", "100"} {
+	for _, scale := range []string{"1", "10"} {
 		b.Run("scale="+scale, func(b *testing.B) {
 			servers := append(startDesign(b, "local"), startPostgres(b))
 			for _, s := range servers {

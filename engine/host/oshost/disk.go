@@ -226,11 +226,8 @@ func (f *file) WriteAt(b []byte, off int64) (int, error) {
 func (f *file) Sync() error {
 	f.d.p.group.Alive()
 	var err error
-	p, t := f.d.p, f.d.p.group.Running()
-	sync, gen := func() { err = syncData(f.f) }, t.Gen()
-	if f.class == host.ClassWAL && p.poller.trySync(&p.in, sync, func() { p.wake(t, gen, 0) }) {
-		p.group.Park(f.class.SyncEvent())
-	} else {
+	sync := func() { err = syncData(f.f) }
+	if p := f.d.p; f.class != host.ClassWAL || !p.poller.syncWAL(&p.scheduler, sync) {
 		p.block(f.class.SyncEvent(), sync)
 	}
 	return f.d.fault("sync", f.name, err)

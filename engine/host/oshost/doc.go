@@ -56,5 +56,5 @@
 // 4 stopped from outside.
 //
 // Reading route: config.go, process.go, loop.go, machine.go, disk.go, frame.go,
-// conn.go, datagram.go, poller_linux.go, memory_linux.go.
+// conn.go, datagram.go, poller_linux.go, walsync_linux.go, memory_linux.go.
 package oshost
