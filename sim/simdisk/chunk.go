@@ -3,17 +3,44 @@ package simdisk
 // chunk is 64 KiB of a file: the visible bytes, and for each sector whether
 // they are persisted. A nil chunk is a hole of zeros.
 type chunk struct {
-	data   *[chunkSize]byte
-	shared bool // data belongs to an image too: copy before writing
+	block
 
-	dirty bitmap // sectors that a sync must bring down
-	ghost bitmap // sectors that no sync will: visible in the cache alone
-	pend  [chunkSize / 512]int32
+	dirty bitmap     // sectors that a sync must bring down
+	ghost bitmap     // sectors that no sync will: visible in the cache alone
+	pend  *pendTable // nil until a sector is at risk
 
 	epoch    uint64 // of the cache when resident and used were right
 	resident uint8  // pages in the cache
 	used     uint8  // pages read again since the clock's hand passed
 	frame    [chunkPages]int32
+}
+
+// pendTable has, for each sector of a chunk, its index in pool.pendings or 0.
+type pendTable [chunkSize / 512]int32
+
+// pendingAt returns a sector's index in pool.pendings, or 0 if it is not at risk.
+func (c *chunk) pendingAt(s uint32) int32 {
+	if c.pend == nil {
+		return 0
+	}
+	return c.pend[s]
+}
+
+// setPending records a sector's index in pool.pendings.
+func (c *chunk) setPending(s uint32, i int32) {
+	if c.pend == nil {
+		c.pend = new(pendTable)
+	}
+	c.pend[s] = i
+}
+
+// clearPending records that a sector is no longer at risk; call it after updating dirty
+// and ghost. A disk that spills drops empty tables, which would take 1% of its size.
+func (d *Disk) clearPending(c *chunk, s uint32) {
+	c.pend[s] = 0
+	if d.spill != nil && c.dirty[0]|c.dirty[1]|c.ghost[0]|c.ghost[1] == 0 {
+		c.pend = nil
+	}
 }
 
 // bitmap has a bit for each sector of a chunk; sectors of a page share a word.
@@ -36,20 +63,11 @@ func (f *File) chunkAt(i uint32) *chunk {
 	}
 	c := f.chunks[i]
 	if c == nil {
-		c = &chunk{data: f.d.pool.chunks.take()}
+		c = new(chunk)
 		f.chunks[i] = c
-	} else if c.shared {
-		c.own()
 	}
+	f.d.writable(&c.block)
 	return c
-}
-
-// own gives the chunk bytes of its own, before the first write after an image
-// was taken or loaded. Its size is that of a pool buffer, which it may become.
-func (c *chunk) own() {
-	b := new([chunkSize]byte)
-	*b = *c.data
-	c.data, c.shared = b, false
 }
 
 // peek gives chunk i or nil, for reading.

@@ -7,7 +7,7 @@ const (
 	// PageSize is the unit of the page cache, of torn-page reports and of
 	// misdirected I/O: the engine's page.
 	PageSize = 8192
-	// MaxFile bounds a file, which lives in memory: a write beyond it finds no
+	// MaxFile bounds a file: a write beyond it finds no
 	// space instead of eating the machine that simulates.
 	MaxFile = 64 << 30
 

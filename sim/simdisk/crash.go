@@ -244,9 +244,10 @@ func (f *File) become(q *pending, i, v int32, fr *FileReport) choice {
 		ch.from, ch.until = p.versions[v].from, p.versions[v].until
 		f.put(c, i, v)
 	}
-	c.pend[s] = 0
 	c.dirty.unset(s)
 	c.ghost.unset(s)
+	f.d.clearPending(c, s)
+	f.d.limitMemory()
 	p.freePending(i)
 	return ch
 }
@@ -256,10 +257,7 @@ func (f *File) become(q *pending, i, v int32, fr *FileReport) choice {
 func (f *File) cutImage(reach int64) {
 	f.trim()
 	if c := f.peek(uint32(f.size >> chunkShift)); c != nil && f.size < reach {
-		if c.shared {
-			c.own()
-		}
-		clear(c.data[f.size&(chunkSize-1):])
+		clear(f.d.writable(&c.block)[f.size&(chunkSize-1):])
 	}
 }
 

@@ -28,6 +28,7 @@ type Disk struct {
 	used    int64 // bytes of files, each rounded up to 4 KiB
 
 	pool   pool
+	spill  *Spill // nil: all bytes stay in memory
 	cache  cache
 	dev    device
 	faults faultState

@@ -77,5 +77,6 @@
 //
 // Reading route: file.go (read, write, truncate), pending.go (versions), sync.go,
 // crash.go; names.go; cache.go, device.go and profile.go for time; strike.go for
-// what faults do; memory.go for what an ended disk leaves to later ones.
+// what faults do; memory.go for what an ended disk leaves to later ones; spill.go
+// and stored.go for bytes that are kept in a real file.
 package simdisk

@@ -108,7 +108,7 @@ func (f *File) copyOut(b []byte, off int64) {
 		at := int(off & (chunkSize - 1))
 		n := min(chunkSize-at, len(b))
 		if c := f.peek(uint32(off >> chunkShift)); c != nil {
-			copy(b[:n], c.data[at:])
+			c.readAt(b[:n], at, f.d.spill)
 		} else {
 			clear(b[:n])
 		}
@@ -164,6 +164,7 @@ func (f *File) write(b []byte, off int64) uint64 {
 		c := f.chunkAt(i)
 		f.bringIn(c, i, at, n)
 		h = f.writeChunk(c, i, at, b[:n], h)
+		f.d.limitMemory()
 		b = b[n:]
 		off += int64(n)
 	}
@@ -238,9 +239,8 @@ func (f *File) cutOff(size int64) {
 		if c == nil || start >= f.size {
 			continue
 		}
-		if c.shared {
-			c.own()
-		}
+		f.d.limitMemory()
+		f.d.writable(&c.block)
 		at := uint32(max(size-start, 0))
 		stop := uint32(min(f.size-start, chunkSize))
 		if at < stop {

@@ -19,7 +19,7 @@ type Image struct {
 type imageFile struct {
 	name   string
 	size   int64
-	chunks []*[chunkSize]byte // nil: zeros
+	chunks []content
 }
 
 // Image takes an image of what is visible now. It copies nothing: chunks are
@@ -33,10 +33,9 @@ func (d *Disk) Image() *Image {
 				continue
 			}
 			for len(f.chunks) <= i {
-				f.chunks = append(f.chunks, nil)
+				f.chunks = append(f.chunks, content{})
 			}
-			f.chunks[i] = c.data
-			c.shared = true
+			f.chunks[i] = d.share(&c.block)
 		}
 		m.files = append(m.files, f)
 	}
@@ -54,9 +53,9 @@ func (m *Image) Start(cfg Config, key uint64) (*Disk, error) {
 		link(&d.names, mf.name, f)
 		link(&d.kept, mf.name, f)
 		f.chunks = make([]*chunk, len(mf.chunks))
-		for j, data := range mf.chunks {
-			if data != nil {
-				f.chunks[j] = &chunk{data: data, shared: true}
+		for j, c := range mf.chunks {
+			if !c.isHole() {
+				f.chunks[j] = &chunk{block: block{content: c, shared: true}}
 			}
 		}
 		d.used += blocks(f.size)
@@ -81,14 +80,14 @@ func (m *Image) Digest() uint64 {
 const (
 	imageMagic = "tornimg1"
 	blockSize  = 4096
-	// maxTable bounds the chunk tables of an image, 32 MiB of pointers, so that
+	// maxTable bounds the chunk tables of an image, 128 MiB, so that
 	// a few bytes cannot ask for more: 256 GiB of holes.
 	maxTable = 1 << 22
 )
 
 // Encode gives the image as bytes.
 func (m *Image) Encode() []byte {
-	b := append([]byte(nil), imageMagic...)
+	b, data := append([]byte(nil), imageMagic...), new([chunkSize]byte)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(m.files)))
 	for i := range m.files {
 		f := &m.files[i]
@@ -97,10 +96,11 @@ func (m *Image) Encode() []byte {
 		b = binary.LittleEndian.AppendUint64(b, uint64(f.size))
 		at, n := len(b), uint32(0)
 		b = binary.LittleEndian.AppendUint32(b, 0)
-		for j, data := range f.chunks {
-			if data == nil {
+		for j, c := range f.chunks {
+			if c.isHole() {
 				continue
 			}
+			c.readAt(data[:], 0, nil)
 			if used := usedBlocks(data); used != 0 {
 				b = appendChunk(b, uint32(j), used, data)
 				n++
@@ -133,7 +133,7 @@ func appendChunk(b []byte, index uint32, used uint16, data *[chunkSize]byte) []b
 }
 
 // DecodeImage reads an image. It needs memory of at most 16 times the bytes,
-// and 32 MiB.
+// and 128 MiB.
 func DecodeImage(b []byte) (*Image, error) {
 	n := len(b) - 8
 	if n < len(imageMagic)+4 || string(b[:len(imageMagic)]) != imageMagic {
@@ -242,7 +242,7 @@ func (r *reader) chunk(f *imageFile) {
 		}
 	}
 	for uint64(len(f.chunks)) <= index {
-		f.chunks = append(f.chunks, nil)
+		f.chunks = append(f.chunks, content{})
 	}
-	f.chunks[index] = data
+	f.chunks[index].data = data
 }

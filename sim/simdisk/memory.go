@@ -36,7 +36,7 @@ func (m *Memory) take(sector int) (p pool) {
 // Its files give ErrIO from now on; statistics and configuration stay.
 func (d *Disk) End(m *Memory) {
 	d.empty()
-	if m != nil && len(m.pools) < maxSpare {
+	if m != nil && d.spill == nil && len(m.pools) < maxSpare {
 		d.pool.reset()
 		m.pools = append(m.pools, d.pool)
 		d.pool = (*Memory)(nil).take(d.cfg.Sector)

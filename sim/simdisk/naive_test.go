@@ -263,14 +263,14 @@ func checkCounts(t require.TestingT, f *File) {
 			was = is
 		}
 		for s := range g.chunkMask + 1 {
-			require.Equal(t, c.pend[s] != 0, c.dirty.has(s) || c.ghost.has(s))
+			require.Equal(t, c.pendingAt(s) != 0, c.dirty.has(s) || c.ghost.has(s))
 			if c.dirty.has(s) {
 				dirty++
 			}
 			if c.ghost.has(s) {
 				ghosts++
 			}
-			if i := c.pend[s]; i != 0 {
+			if i := c.pendingAt(s); i != 0 {
 				q := &p.pendings[i]
 				n := int32(1)
 				for v := q.newest; v != q.base; v = p.versions[v].older {

@@ -38,13 +38,13 @@ func (l *list) remove(p *pool, i int32) {
 func (f *File) mark(c *chunk, sector uint32, ver Version, zero bool) {
 	p := &f.d.pool
 	s := sector & f.d.geo.chunkMask
-	i := c.pend[s]
+	i := c.pendingAt(s)
 	if i == 0 {
 		i = p.newPending()
 		v := f.keep(c, s, 0, ver, zero)
 		q := &p.pendings[i]
 		q.cur, q.sector, q.newest, q.base, q.count = ver, sector, v, v, 1
-		c.pend[s] = i
+		c.setPending(s, i)
 		f.setDirty(c, s, i)
 		return
 	}
@@ -83,7 +83,7 @@ func (f *File) keep(c *chunk, s uint32, from, until Version, zero bool) int32 {
 	v := p.newVersion()
 	p.versions[v] = version{from: from, until: until, zero: zero}
 	if !zero {
-		copy(p.bytes(v), c.data[s<<f.d.geo.shift:])
+		copy(f.d.versionBytes(v), c.data[s<<f.d.geo.shift:])
 	}
 	return v
 }
@@ -154,7 +154,7 @@ func (f *File) neighbours(c *chunk, page uint32) int32 {
 func (f *File) settle(c *chunk, s uint32) {
 	i := c.pend[s]
 	f.unsetDirty(c, s, i)
-	c.pend[s] = 0
+	f.d.clearPending(c, s)
 	f.d.pool.freePending(i)
 }
 
@@ -185,23 +185,20 @@ func (f *File) revert(c *chunk, s uint32) {
 	f.put(c, i, p.pendings[i].base)
 	f.ghosts.remove(p, i)
 	c.ghost.unset(s)
-	c.pend[s] = 0
+	f.d.clearPending(c, s)
 	p.freePending(i)
 }
 
 // put makes a version's bytes the visible ones of pending sector i, as far as
 // the file reaches.
 func (f *File) put(c *chunk, i, v int32) {
-	if c.shared {
-		c.own()
-	}
 	p, g := &f.d.pool, &f.d.geo
 	sector := p.pendings[i].sector
-	b := c.data[(sector&g.chunkMask)<<g.shift:][:g.sector]
+	b := f.d.writable(&c.block)[(sector&g.chunkMask)<<g.shift:][:g.sector]
 	if p.versions[v].zero {
 		clear(b)
 	} else {
-		copy(b, p.bytes(v))
+		copy(b, f.d.versionBytes(v))
 	}
 	if past := f.size - int64(sector)<<g.shift; past < int64(g.sector) {
 		clear(b[max(past, 0):])

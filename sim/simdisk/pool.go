@@ -10,11 +10,8 @@ type pool struct {
 	freePend int32
 	versions []version
 	freeVer  int32
-	slabs    [][]byte // bytes of versions, slabVersions each
+	slabs    []*block // bytes of the versions that are not zero, by index
 }
-
-// slabVersions is how many versions share one allocation.
-const slabVersions = 64
 
 // chunks are free buffers, with old bytes in them. All disks of a Memory share
 // them: else each would keep as many as the largest that had its place before.
@@ -55,10 +52,14 @@ func (p *pool) reset() {
 	p.versions, p.freeVer = p.versions[:1], 0
 }
 
-// bytes is the content of a version that is not zero.
-func (p *pool) bytes(v int32) []byte {
-	i := int(v%slabVersions) * p.sector
-	return p.slabs[v/slabVersions][i : i+p.sector : i+p.sector]
+// versionBytes returns the content of a version that is not zero.
+func (d *Disk) versionBytes(v int32) []byte {
+	p, g := &d.pool, &d.geo
+	i := int(v >> g.chunkShift)
+	for i >= len(p.slabs) {
+		p.slabs = append(p.slabs, new(block))
+	}
+	return d.writable(p.slabs[i])[(uint32(v)&g.chunkMask)<<g.shift:][:g.sector]
 }
 
 func (p *pool) newVersion() int32 {
@@ -69,9 +70,6 @@ func (p *pool) newVersion() int32 {
 	}
 	v = int32(len(p.versions))
 	p.versions = append(p.versions, version{})
-	for int(v/slabVersions) >= len(p.slabs) {
-		p.slabs = append(p.slabs, make([]byte, slabVersions*p.sector))
-	}
 	return v
 }
 

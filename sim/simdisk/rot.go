@@ -65,6 +65,7 @@ func (d *Disk) RotSector(name string, sector int64, bits uint32) error {
 
 func (f *File) rot(sector, bits uint32, r *host.Rand) {
 	g := &f.d.geo
+	f.d.limitMemory()
 	c := f.chunkAt(sector >> g.chunkShift)
 	page := sector & g.chunkMask >> g.pageShift
 	if (c.dirty.page(g, page) | c.ghost.page(g, page)) == 0 {

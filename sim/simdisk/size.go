@@ -72,10 +72,7 @@ func (f *File) trim() {
 // release gives a chunk's memory back.
 func (f *File) release(c *chunk) {
 	f.d.cache.forget(c)
-	if !c.shared {
-		f.d.pool.chunks.give(c.data)
-	}
-	c.data = nil
+	f.d.free(&c.block)
 }
 
 // discard gives all memory of a file back; nobody may use it again.

@@ -70,17 +70,15 @@ func (f *File) strikeWrite(off int64, n int, w writeStrike) {
 	for sec := first; sec <= last; sec++ {
 		c := f.chunks[sec>>g.chunkShift]
 		s := uint32(sec) & g.chunkMask
-		if i := c.pend[s]; i != 0 && c.dirty.has(s) && f.d.pool.pendings[i].cur == f.version {
+		if i := c.pendingAt(s); i != 0 && c.dirty.has(s) && f.d.pool.pendings[i].cur == f.version {
 			f.lose(c, s)
 		}
 	}
 	for sec := first; w.misplaced && sec <= last; sec++ {
 		c := f.chunks[sec>>g.chunkShift]
-		if c.data == nil {
-			continue
-		}
+		data := f.d.writable(&c.block)
 		at := (uint32(sec) & g.chunkMask) << g.shift
-		f.spoil(uint32(sec+shift), func(b []byte) { copy(b, c.data[at:int(at)+g.sector]) })
+		f.spoil(uint32(sec+shift), func(b []byte) { copy(b, data[at:int(at)+g.sector]) })
 	}
 }
 
@@ -91,13 +89,13 @@ func (f *File) spoil(sector uint32, change func(b []byte)) {
 	g, p := &d.geo, &d.pool
 	index, s := sector>>g.chunkShift, sector&g.chunkMask
 	c := f.chunkAt(index)
-	if i := c.pend[s]; i != 0 {
+	if i := c.pendingAt(s); i != 0 {
 		v := p.pendings[i].base
 		if p.versions[v].zero {
 			p.versions[v].zero = false
-			clear(p.bytes(v))
+			clear(d.versionBytes(v))
 		}
-		change(p.bytes(v))
+		change(d.versionBytes(v))
 		return
 	}
 	if !d.cache.has(c, s>>g.pageShift) {
@@ -111,8 +109,8 @@ func (f *File) spoil(sector uint32, change func(b []byte)) {
 	i := p.newPending()
 	v := f.keep(c, s, 0, f.version, false)
 	p.pendings[i] = pending{cur: f.version, sector: sector, newest: v, base: v, count: 1}
-	c.pend[s] = i
+	c.setPending(s, i)
 	c.ghost.set(s)
 	f.ghosts.push(p, i)
-	change(p.bytes(v))
+	change(d.versionBytes(v))
 }

@@ -82,8 +82,8 @@ func (f *File) settleTo(cut Version) {
 		next := q.next
 		c := f.chunks[q.sector>>g.chunkShift]
 		s := q.sector & g.chunkMask
-		c.pend[s] = 0
 		c.dirty.unset(s)
+		f.d.clearPending(c, s)
 		p.freePending(i)
 		i = next
 	}
