@@ -77,7 +77,7 @@ func (t *Table) fill(x *txn.Xact, ix *Index) error {
 		var entries run
 		final, err := t.collect(x, ix, b.last, &entries)
 		if err == nil {
-			err = b.write(&entries, final)
+			err = b.write(entries.sorted(ix.compareEntries), final)
 		}
 		if err != nil || final {
 			return err

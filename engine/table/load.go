@@ -39,7 +39,10 @@ func (t *Table) Load(x *txn.Xact, rows Rows) error {
 	w := t.take()
 	defer t.give(w)
 	l := t.heap.Load(xid)
-	runs := make([]run, len(t.indexes))
+	sorters := make([]loadSorter, len(t.indexes))
+	for i, ix := range t.indexes {
+		sorters[i].order = ix.compareEntries
+	}
 	err = rows(func(values []row.Value) error {
 		if err := t.check(values); err != nil {
 			return err
@@ -52,7 +55,7 @@ func (t *Table) Load(x *txn.Xact, rows Rows) error {
 		for i, ix := range t.indexes {
 			w.search = ix.key.AppendRow(w.search[:0], values)
 			page.IndexTuple(w.search).SetTID(tid)
-			runs[i].add(w.search)
+			sorters[i].add(w.search)
 		}
 		return nil
 	})
@@ -61,9 +64,9 @@ func (t *Table) Load(x *txn.Xact, rows Rows) error {
 	}
 	for i, ix := range t.indexes {
 		if err == nil {
-			err = (&indexBuilder{t: t, ix: ix}).write(&runs[i], true)
+			err = (&indexBuilder{t: t, ix: ix}).write(sorters[i].sorted, true)
 		}
-		runs[i] = run{}
+		sorters[i] = loadSorter{}
 	}
 	return err
 }

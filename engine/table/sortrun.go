@@ -2,6 +2,7 @@ package table
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 
 	"tornpage/engine/btree"
@@ -59,8 +60,23 @@ func (ix *Index) compareEntries(a, b page.IndexTuple) int {
 	return a.TID().Compare(b.TID())
 }
 
-func (r *run) sort(ix *Index) {
-	compare := func(a, b entryRef) int { return ix.compareEntries(r.entry(a), r.entry(b)) }
+// entryOrder is Index.compareEntries.
+type entryOrder func(a, b page.IndexTuple) int
+
+// sorted yields the entries in order.
+func (r *run) sorted(order entryOrder) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		r.sort(order)
+		for _, ref := range r.refs {
+			if !yield(r.entry(ref)) {
+				return
+			}
+		}
+	}
+}
+
+func (r *run) sort(order entryOrder) {
+	compare := func(a, b entryRef) int { return order(r.entry(a), r.entry(b)) }
 	if !slices.IsSortedFunc(r.refs, compare) {
 		slices.SortFunc(r.refs, compare)
 	}
@@ -68,7 +84,7 @@ func (r *run) sort(ix *Index) {
 
 // dropLargest drops the largest quarter of the entries and returns the largest one left.
 func (r *run) dropLargest(ix *Index) []byte {
-	r.sort(ix)
+	r.sort(ix.compareEntries)
 	var kept run
 	for _, ref := range r.refs[:max(1, len(r.refs)/4*3)] {
 		kept.add(r.entry(ref))
@@ -85,20 +101,21 @@ type indexBuilder struct {
 	last []byte         // the largest entry so far
 }
 
-// write adds a run to the index, and completes the index after the final one. Equal keys
+// write adds sorted entries to the index, and completes the index after the final ones. Equal keys
 // are a Violation if the index is unique.
-func (b *indexBuilder) write(r *run, final bool) (err error) {
+func (b *indexBuilder) write(entries iter.Seq[[]byte], final bool) (err error) {
 	ix := b.ix
 	if b.tree == nil {
 		b.tree, err = ix.tree.Build()
 	}
-	r.sort(ix)
-	for i := 0; i < len(r.refs) && err == nil; i++ {
-		entry := r.entry(r.refs[i])
+	for entry := range entries {
+		if err != nil {
+			break
+		}
 		if b.last != nil && ix.def.Unique && !row.HasNull(entry) && ix.key.Compare(b.last, entry) == 0 {
 			return b.t.violation(ix, entry)
 		}
-		b.last, err = entry, b.tree.Add(entry)
+		b.last, err = append(b.last[:0], entry...), b.tree.Add(entry)
 	}
 	if err == nil && final {
 		err = b.tree.Close()
