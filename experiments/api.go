@@ -37,6 +37,7 @@ type (
 	Measurement   = runner.Measurement   // the performance of a plan with measure=on
 	Interval      = runner.Interval      // one step of a Measurement's time series
 	DatasetCache  = runner.DatasetCache  // shares bulk loads between measured runs
+	Footprint     = runner.Footprint     // the memory and disk space that a run needs
 	Long          = runner.Long          // what a long run did
 	LongRow       = runner.LongRow       // one interval of a long run
 	DeployOptions = runner.DeployOptions // of a run on real processes

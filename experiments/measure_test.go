@@ -34,6 +34,27 @@ func runMeasured(t *testing.T, p faults.Plan, cache *DatasetCache) *Result {
 	return r
 }
 
+// A run has the same trace whether its disks are in memory, in a temporary file or in a
+// cache entry, also when it cuts the power and damages sectors.
+func TestSpillingAndCachingChangeNoHash(t *testing.T) {
+	for _, d := range testtier.Pick(Designs()[:1], Designs()) {
+		t.Run(d.Name, func(t *testing.T) {
+			config := smallBuffers + " ndb.gcp=20ms ndb.lock-timeout=5ms cache.lease=10ms"
+			if d.Name == "local" {
+				config = "config pool.pages=16 redo.pages=16 wal.segment=1MiB disk.cache=8\nat 10ms for 2ms power-off db-m"
+			}
+			p := measuredPlan(t, d.Name+"/tpcb", "keys=2000 clients=2 warmup=0s duration=60ms", config)
+			want, dir := runMeasured(t, p, nil), t.TempDir()
+			for _, cache := range []*DatasetCache{nil, {Dir: dir, Build: "a"}, {Dir: dir, Build: "a"}} {
+				got, err := Run(p, Options{Datasets: cache, DiskMemory: 128 << 10})
+				require.NoError(t, err)
+				require.Equal(t, want.Hash, got.Hash)
+				require.Equal(t, want.Verdicts, got.Verdicts)
+			}
+		})
+	}
+}
+
 func TestMeasureEveryDesign(t *testing.T) {
 	for _, d := range Designs() {
 		for _, workload := range testtier.Pick([]string{"tpcb"}, []string{"tpcb", "bank", "register", "mixed", "isolation"}) {

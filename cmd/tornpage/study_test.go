@@ -38,15 +38,17 @@ func TestStudyCommand(t *testing.T) {
 
 func TestStudyRefusals(t *testing.T) {
 	for flags, want := range map[string]string{
-		"--vary fwp=on,off":                  `did you mean "fpw"`,
-		"--vary fpw":                         "expected KEY=A,B",
-		"--seeds 0":                          "at least 1",
-		"--set keys=100000000 --memory 4GiB": "needs an estimated",
-		"--set keys=100000000 --memory 1GiB": "add --estimate",
-		"--set keys=7000000000":              "add --estimate",
-		"--estimate --vary design=local,ndb": "but not ndb",
-		"--estimate --set pool.pages=many":   "pool.pages",
-		"--crashes -1":                       "must not be negative",
+		"--vary fwp=on,off": `did you mean "fpw"`,
+		"--vary fpw":        "expected KEY=A,B",
+		"--disk-memory 0":   "expected a size",
+		"--clear-cache":     "no scenario",
+		"--seeds 0":         "at least 1",
+		"--set keys=100000000 --disk-memory 64GiB --memory 4GiB": "needs an estimated",
+		"--set keys=100000000 --memory 1GiB":                     "add --estimate",
+		"--set keys=7000000000":                                  "add --estimate",
+		"--estimate --vary design=local,ndb":                     "but not ndb",
+		"--estimate --set pool.pages=many":                       "pool.pages",
+		"--crashes -1":                                           "must not be negative",
 	} {
 		_, stderr := expectExit(t, app.ExitUsage, "study local/tpcb "+flags)
 		require.Contains(t, stderr, want)

@@ -128,7 +128,7 @@ func readClients(v *Values, s *Settings) {
 		},
 		func() (string, string) { return "all", "all, none, CLIENT:FROM-TO,..." })
 	s.After = int(v.Param("after", "operations each client must commit after the faults end").In(counted).Int(3, 0, 1000))
-	s.Keys = v.Param("keys", "rows in the main table").optional().Int(48, 1, 100_000_000)
+	s.Keys = v.Param("keys", "rows in the main table").optional().Int(48, 1, 400_000_000)
 	s.Group = v.Param("group", "consecutive keys read and written together").optional().Int(3, 1, 64)
 	s.Think = v.Param("think", "longest pause of a client between operations").In(^Long).Measured("0s").Runtime().Duration(40*time.Millisecond, 0, time.Minute)
 	s.Writes = v.Param("writes", "percentage of operations that write").optional().Int(50, 0, 100)

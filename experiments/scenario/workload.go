@@ -116,7 +116,7 @@ type Benchmark struct {
 	// neither on the seed nor on Runtime settings.
 	Tables []Table
 	// Bytes estimates the loaded size, indexes included, and GrowthBytes what
-	// one transaction adds. They are used to refuse runs that exceed memory.
+	// one transaction adds. They are used to refuse runs that exceed memory or disk space.
 	Bytes, GrowthBytes int64
 	// Types names the transaction types.
 	Types []string

@@ -204,11 +204,5 @@ func (a *Arm) setting(key string) scenario.Setting {
 	return scenario.Setting{}
 }
 
-// checkPlan validates the arm's values and fault targets, and estimates its memory.
-func (a *Arm) checkPlan() (err error) {
-	if err := cmp.Or(a.scenario.CheckPlan(a.plan), a.plan.Check()); err != nil {
-		return err
-	}
-	a.memory, err = a.scenario.EstimateMemory(a.plan)
-	return err
-}
+// checkPlan validates the arm's values and fault targets.
+func (a *Arm) checkPlan() error { return cmp.Or(a.scenario.CheckPlan(a.plan), a.plan.Check()) }

@@ -44,16 +44,16 @@ type Arm struct {
 	Risk        *Risk    `json:"crashes,omitempty"`
 	Points      []*Point `json:"points"` // in order of seeds
 
-	levels   []int // by factor
-	scenario experiments.Scenario
-	origin   *experiments.Scenario // the Level.Scenario that it came from, if any
-	declared []scenario.Setting
-	given    []faults.KV // settings as the user typed them
-	plan     faults.Plan // without a seed
-	memory   int64       // estimated bytes of one point
-	trials   []Trial
-	window   estimate.Window // of an estimate
-	cycle    float64         // of an estimate: seconds between checkpoints
+	levels    []int // by factor
+	scenario  experiments.Scenario
+	origin    *experiments.Scenario // the Level.Scenario that it came from, if any
+	declared  []scenario.Setting
+	given     []faults.KV           // settings as the user typed them
+	plan      faults.Plan           // without a seed
+	footprint experiments.Footprint // of one point
+	trials    []Trial
+	window    estimate.Window // of an estimate
+	cycle     float64         // of an estimate: seconds between checkpoints
 }
 
 // Summary is one metric of an arm over all seeds.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"sync"
 
@@ -16,10 +15,7 @@ import (
 	"tornpage/experiments/compare"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
-	"tornpage/internal/sysmem"
 )
-
-const memoryPerWorker = 3 << 29
 
 // Options say how to run a study. They change the result of no run.
 type Options struct {
@@ -28,6 +24,11 @@ type Options struct {
 	// single run above it is refused. If it is 0, concurrent runs share 1.5 GiB per
 	// worker, and a single one may use three quarters of the machine's memory.
 	Memory int64
+	// DiskMemory is how many bytes of each run's simulated disks stay in memory; the rest
+	// goes to temporary files. 0: 512 MiB.
+	DiskMemory int64
+	// Datasets, if set, supplies the bulk loads, for example from earlier invocations.
+	Datasets *experiments.DatasetCache
 	// Journal, if set, stores finished runs under their plans and supplies them again.
 	Journal *compare.Journal
 	// Done, if set, is called after each run, never concurrently.
@@ -64,8 +65,17 @@ func (s Study) Runs() int {
 
 // Check returns the error for which Run would refuse to start.
 func (s Study) Check(opt Options) error {
-	_, err := s.newScheduler(opt)
+	_, err := s.DiskSpace(opt)
 	return err
+}
+
+// DiskSpace is Check, and also estimates the most bytes that the study's temporary files take.
+func (s Study) DiskSpace(opt Options) (int64, error) {
+	r, err := s.newScheduler(opt)
+	if err != nil {
+		return 0, err
+	}
+	return r.diskBytes, nil
 }
 
 // Run measures every arm. If ctx is cancelled or a run fails, it returns the runs
@@ -103,10 +113,10 @@ func (s Study) RunJob(ctx context.Context, job compare.Job) (*Result, error) {
 // scheduler executes the runs of one study.
 type scheduler struct {
 	Options
-	datasets experiments.DatasetCache
-	mu       sync.Mutex // guards result, trials and calls of Done
-	result   *Result
-	trials   map[string]func() (Trial, error) // by plan; arms that differ only in size share them
+	diskBytes int64      // of temporary files, at most
+	mu        sync.Mutex // guards result, trials and calls of Done
+	result    *Result
+	trials    map[string]func() (Trial, error) // by plan; arms that differ only in size share them
 }
 
 func (s Study) newScheduler(opt Options) (*scheduler, error) {
@@ -114,14 +124,12 @@ func (s Study) newScheduler(opt Options) (*scheduler, error) {
 	if err != nil {
 		return nil, err
 	}
-	opt.Workers = cmp.Or(max(opt.Workers, 0), runtime.GOMAXPROCS(0))
-	limit := cmp.Or(opt.Memory, sysmem.Available()/4*3)
-	largest := slices.MaxFunc(result.Arms, func(a, b *Arm) int { return cmp.Compare(a.memory, b.memory) })
-	if largest.memory > limit {
-		return nil, &MemoryError{largest.Name, largest.memory, limit}
+	r := &scheduler{Options: opt, result: result, trials: map[string]func() (Trial, error){}}
+	r.Datasets = cmp.Or(r.Datasets, &experiments.DatasetCache{})
+	if err := r.fitMemory(); err != nil {
+		return nil, err
 	}
-	opt.Memory = cmp.Or(opt.Memory, min(limit, max(largest.memory, int64(opt.Workers)*memoryPerWorker)))
-	return &scheduler{Options: opt, result: result, trials: map[string]func() (Trial, error){}}, nil
+	return r, r.fitDisk()
 }
 
 // task is a point or a crash trial that waits to run.
@@ -143,7 +151,7 @@ func (r *scheduler) tasks() (tasks []task) {
 		rest = slices.DeleteFunc(rest, func(a *Arm) bool { return a.dataset() == dataset })
 		for i := range uint64(s.Seeds) {
 			for _, a := range sharing {
-				tasks = append(tasks, task{r.runPoint, a, s.FirstSeed + i, a.memory})
+				tasks = append(tasks, task{r.runPoint, a, s.FirstSeed + i, a.footprint.Memory})
 			}
 		}
 	}
@@ -191,7 +199,7 @@ func (r *scheduler) runPoint(ctx context.Context, a *Arm, seed uint64) error {
 		key += " " + m.Key
 	}
 	point, err := compare.Once(r.Journal, key, func() (Point, error) {
-		result, err := a.scenario.Run(plan, experiments.Options{Context: ctx, Datasets: &r.datasets})
+		result, err := a.scenario.Run(plan, experiments.Options{Context: ctx, Datasets: r.Datasets, DiskMemory: r.DiskMemory})
 		if err = cmp.Or(ctx.Err(), err); err != nil {
 			return Point{}, err
 		}

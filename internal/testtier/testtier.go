@@ -11,6 +11,9 @@ import (
 	"testing"
 )
 
+// No test, and no program that a test starts, may use the user's cache of bulk loads.
+func init() { _ = os.Setenv("TORNPAGE_LOAD_CACHE", "off") }
+
 // Full reports whether the full tier was requested. It panics on an unknown
 // tier, so that a typo cannot silently run fewer tests.
 func Full() bool {

@@ -93,6 +93,7 @@ func run() int {
 		Out: os.Stdout, Err: os.Stderr, Env: os.Getenv, Now: time.Now,
 		OutTTY: term.IsTerminal(int(os.Stdout.Fd())), ErrTTY: term.IsTerminal(int(os.Stderr.Fd())),
 	}
+	a.CacheDir, _ = os.UserCacheDir() // without one, nothing is cached
 	defer outfile.DiscardAll()
 	return commands.Execute(ctx, a, os.Args[1:])
 }

@@ -47,6 +47,11 @@ var arrows = []arrow{
 		why:  "describing the executable needs only quoting",
 	},
 	{
+		from: "internal/filecache",
+		may:  []string{"internal/tempfile"},
+		why:  "a cache of files needs only the free disk space",
+	},
+	{
 		from: "experiments/crashtest",
 		may:  []string{"internal/..."},
 		why:  "a crash test of ordinary code should not have to compile the engine or the simulator",

@@ -37,6 +37,7 @@ type meter struct {
 	waits    *sampler
 	interval *hdrhistogram.Histogram // transaction latency in the current step of the series
 	sizes    map[page.Rel]uint32     // blocks per relation, during a bulk load
+	loading  *loadProgress           // during a bulk load
 	probe    *Probe                  // nil in an ordinary measured run
 }
 
@@ -84,6 +85,7 @@ func (m *meter) prepare() error {
 // attach only checks the plan's faults. They are scheduled when the window opens.
 func (m *meter) attach() ([]faults.Step, error) {
 	m.obs.ObserveDisks(m.w, nil)
+	m.startSpilling()
 	if err := cmp.Or(m.plan.Check(), faults.OnSim{World: m.w}.Names().Check(m.plan)); err != nil {
 		return nil, fmt.Errorf("plan for %s: %w", m.plan.Scenario, err)
 	}
@@ -145,7 +147,7 @@ func (m *meter) runUntil(t time.Duration) bool {
 func (m *meter) openDatabase() bool {
 	x := m.run
 	x.quietAt = faults.Never
-	for !m.ready && x.w.Now() < setupTimeout && x.crashLoop() == nil {
+	for !m.ready && x.w.Now() < m.scaled(setupTimeout) && x.crashLoop() == nil {
 		for _, n := range x.topology.Nodes {
 			x.w.Boot(n.Name)
 		}

@@ -14,6 +14,7 @@ import (
 	"tornpage/engine/row"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/tempfile"
 	"tornpage/sim/simdisk"
 )
 
@@ -22,6 +23,17 @@ import (
 // zero value is ready and safe for concurrent use; scenarios that share a cache
 // need distinct names.
 type DatasetCache struct {
+	// Dir keeps loads between invocations, in at most Limit bytes (0: DefaultDatasetLimit).
+	// It is used only with a Build, which must differ between programs that could load
+	// other data for the same plan.
+	Dir, Build string
+	Limit      int64
+	// Progress, if set, is called as a stage of a load begins. step is then called up to
+	// n times, and done at the end. Warn is notified when Dir could not be used. Both may
+	// be called concurrently.
+	Progress func(n uint64, label string) (step, done func())
+	Warn     func(text string)
+
 	mu    sync.Mutex
 	loads []*cachedLoad // least recently used first
 }
@@ -41,6 +53,7 @@ type dataset struct {
 	sizes  map[page.Rel]uint32
 	// statistics spare the measured run a first autovacuum of every table.
 	statistics compute.Statistics
+	spillFile  *tempfile.File // holds the images' bytes after a large load
 }
 
 // entry returns the slot for a load plan. A nil cache returns an unshared one.
@@ -72,7 +85,7 @@ func (m *meter) loadData() (err error) {
 	load.mu.Lock()
 	defer load.mu.Unlock()
 	if load.data == nil {
-		if load.data, err = x.sc.bulkLoad(p, Options{Context: x.opt.Context}); err != nil {
+		if load.data, err = x.opt.Datasets.fetch(x.sc, p, x.opt); err != nil {
 			return fmt.Errorf("bulk load for %s: %w", x.sc.Name, err)
 		}
 	}
@@ -122,12 +135,18 @@ func (s Scenario) bulkLoad(p faults.Plan, opt Options) (*dataset, error) {
 	data := &dataset{images: map[faults.DiskName]*simdisk.Image{}, sizes: map[page.Rel]uint32{}}
 	m := x.mode.(*meter)
 	m.sizes, m.setup = data.sizes, x.work.(*benchmarkDriver).loadTables
-	if ok := m.openDatabase(); x.interrupted {
-		return nil, opt.Context.Err()
-	} else if !ok {
-		return nil, m.failure()
+	m.loading = opt.Datasets.newProgress(opt.Context, "percent loaded", x.work.(*benchmarkDriver).Bytes)
+	defer m.loading.end()
+	ok := m.openDatabase()
+	if ok && x.spill.Size() > 0 {
+		x.spill.Flush()
 	}
-	data.statistics = x.work.(*benchmarkDriver).statistics
+	if x.interrupted {
+		return nil, cmp.Or(x.spill.end(), opt.Context.Err())
+	} else if !ok || x.spill.Err() != nil {
+		return nil, cmp.Or(x.spill.end(), m.failure())
+	}
+	data.statistics, data.spillFile = x.work.(*benchmarkDriver).statistics, x.spill.file
 	for _, machine := range x.w.Machines() {
 		for _, name := range x.w.Disks(machine) {
 			d, err := x.w.Disk(machine, name)

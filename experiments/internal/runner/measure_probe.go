@@ -92,7 +92,9 @@ func (p Probe) Run(s Scenario, plan faults.Plan, opt Options) (*Usage, error) {
 	} else {
 		m.drive()
 	}
-	if x.interrupted {
+	if err := x.spill.end(); err != nil {
+		return nil, err
+	} else if x.interrupted {
 		return nil, opt.Context.Err()
 	} else if !m.ended {
 		return nil, m.failure()

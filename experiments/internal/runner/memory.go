@@ -2,6 +2,7 @@ package runner
 
 import (
 	"cmp"
+	"math"
 
 	"tornpage/engine/page"
 	"tornpage/experiments/scenario"
@@ -11,18 +12,37 @@ import (
 // bytesPerKey is the least memory that a run needs for each key.
 const bytesPerKey = 100
 
-// EstimateMemory returns a rough upper estimate, in bytes, of the memory that a
-// plan needs. Simulated disks and buffer pools live in memory.
+// Footprint is a rough upper estimate of what a run needs, in bytes.
+type Footprint struct {
+	Memory int64
+	// LoadDisk is the temporary disk space of the bulk load, which runs with the same data
+	// share. RunDisk is that of the run's own writes. Each is 0 if it stays in memory.
+	LoadDisk, RunDisk int64
+}
+
+// EstimateMemory returns the memory of a plan's Footprint with default options.
 func (s Scenario) EstimateMemory(p faults.Plan) (int64, error) {
-	// Workloads build a model of every key, which may itself be too large.
-	if set, _, err := s.readSettings(p); err == nil && set.Keys*bytesPerKey > CatalogOf(s).Memory() {
-		return set.Keys * bytesPerKey, nil
+	f, err := s.EstimateFootprint(p, Options{})
+	return f.Memory, err
+}
+
+// EstimateFootprint returns what a run of a plan needs. Buffer pools live in memory, and
+// so do simulated disks, except those of a benchmark beyond Options.DiskMemory.
+func (s Scenario) EstimateFootprint(p faults.Plan, opt Options) (Footprint, error) {
+	// Other workloads build a model of every key, which may itself be too large.
+	bulk := s.workload.Benchmark != nil && scenario.ReadWindow(scenario.NewValues(p, nil)).Measure
+	if set, _, err := s.readSettings(p); err == nil && !bulk && set.Keys*bytesPerKey > CatalogOf(s).Memory() {
+		return Footprint{Memory: set.Keys * bytesPerKey}, nil
 	}
-	x, err := s.newSimulatedRun(p, Options{})
+	x, err := s.newSimulatedRun(p, Options{DiskMemory: opt.DiskMemory})
 	if err != nil {
-		return 0, err
+		return Footprint{}, err
 	}
-	return x.estimateMemory(), nil
+	f := x.estimateFootprint()
+	if bulk && opt.Datasets.storedBytes(faults.Print(s.loadPlan(p))) > 0 {
+		f.LoadDisk = 0
+	}
+	return f, nil
 }
 
 // A core executes at most about this many small transactions a second, and writes at
@@ -60,7 +80,7 @@ func (m *meter) limitPool(b *scenario.Benchmark) {
 	}
 }
 
-func (x *run) estimateMemory() int64 {
+func (x *run) estimateFootprint() Footprint {
 	const (
 		baseline     = 32 << 20
 		perSession   = 96 << 10 // stacks and buffers on both ends
@@ -98,18 +118,47 @@ func (x *run) estimateMemory() int64 {
 		}
 		total += (copies+1)*rows*rowBytes + float64(s.Keys)*bytesPerKey + float64(s.Ops)*perOperation + 32*clients*clients
 	}
-	if measured {
-		busy := m.busySeconds(bulk)
-		retained := busy * walRate
-		if limit := s.Local.CheckpointBytes; limit > 0 {
-			retained = min(retained, 2*float64(limit))
-		}
-		total += copies * retained
-		if bulk { // the dataset, its WAL, and the run's changed pages
-			total += copies * (3*float64(b.Bytes) + growthBytes(b.Benchmark, busy))
-		} else {
-			total += busy * transactionRate * perOperation
-		}
+	if bulk {
+		return m.benchmarkFootprint(b.Benchmark, copies, total)
+	} else if measured {
+		busy := m.busySeconds(false)
+		total += copies*m.retainedWAL(busy*walRate) + busy*transactionRate*perOperation
 	}
-	return int64(min(total, 1<<62))
+	return Footprint{Memory: wholeBytes(total)}
+}
+
+func wholeBytes(n float64) int64 { return int64(min(n, 1<<60)) }
+
+// retainedWAL returns how much of the written WAL stays on disk.
+func (m *meter) retainedWAL(written float64) float64 {
+	if limit := m.s.Local.CheckpointBytes; limit > 0 {
+		return min(written, 2*float64(limit))
+	}
+	return written
+}
+
+// benchmarkFootprint adds a benchmark's data to the memory that its processes need.
+func (m *meter) benchmarkFootprint(b *scenario.Benchmark, copies, memory float64) Footprint {
+	const (
+		// A run copies each 64 KiB of the loaded data that it changes: typically for a row and its index entry.
+		copiedPerTransaction = 2 * 64 << 10
+		// Memory per stored byte for the tables of disks and engine, and per unsynced byte for sector versions.
+		perStored, perUnsynced = 1.0 / 64, 1.0 / 4
+	)
+	busy, data := m.busySeconds(true), max(float64(b.Bytes), 1)
+	growth := growthBytes(b, busy)
+	loaded := copies * (data + m.retainedWAL(2*data))
+	changed := copies * (m.retainedWAL(busy*walRate) + growth - data*math.Expm1(-busy*transactionRate*copiedPerTransaction/data))
+	if m.sc.ownEngine() { // its rows are in memory
+		memory += copies * (2*data + growth)
+	} else if copies > 1 { // caches and queues of storage servers
+		memory += copies * min(data, 128<<20)
+	}
+	budget := float64(cmp.Or(m.opt.DiskMemory, DefaultDiskMemory))
+	memory += min(loaded, budget) + min(changed, budget) + loaded*perStored + copies*m.retainedWAL(data)*perUnsynced
+	f := Footprint{Memory: wholeBytes(memory), RunDisk: wholeBytes(max(0, changed-budget))}
+	if loaded > budget {
+		f.LoadDisk = wholeBytes(loaded)
+	}
+	return f
 }

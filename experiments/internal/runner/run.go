@@ -37,6 +37,9 @@ type Options struct {
 	Datasets *DatasetCache
 	// RecordProtocol fills Result.Protocol.
 	RecordProtocol bool
+	// DiskMemory is how many bytes of a benchmark's simulated disks stay in memory; the
+	// rest goes to a temporary file. 0: DefaultDiskMemory.
+	DiskMemory int64
 }
 
 // Witness has callbacks for what the trace does not show.
@@ -58,6 +61,7 @@ type run struct {
 	inj        *faults.Injector
 	effects    *effectCounter
 	sampler    *sampler
+	spill      *spiller
 	clients    []*scenario.Client
 	clientZone string
 	left       int
@@ -92,6 +96,9 @@ func (s Scenario) Run(p faults.Plan, opt Options) (*Result, error) {
 		return nil, err
 	}
 	result := x.complete()
+	if err := x.spill.end(); err != nil {
+		return nil, err
+	}
 	if x.env.Refusal != nil {
 		return nil, x.env.Refusal
 	}

@@ -132,12 +132,18 @@ func (l *bank) replace(_ *host.Rand, b *db.Batch, account int64) {
 	b.Add(db.Release).Name = "closed"
 }
 
+func (l *bank) OpeningBalance() int64 { return bankOpening }
+
 func (l *bank) Balances(r *host.Rand, conn *db.Conn, a *checkers.Audit) error {
+	return l.ScanBalances(r, conn, a, func(b checkers.Balance) { a.Balances = append(a.Balances, b) })
+}
+
+func (l *bank) ScanBalances(r *host.Rand, conn *db.Conn, a *checkers.Audit, visit func(checkers.Balance)) error {
 	st := db.Stmt{Kind: db.Scan, Table: bankAccounts, Desc: r.Chance(1, 2)}
 	if r.Chance(1, 2) {
 		st.Index = bankByBranch
 	}
 	return session.ScanAll(conn, st, &a.LSN, func(v []row.Value) {
-		a.Balances = append(a.Balances, checkers.Balance{Account: v[0].N, Amount: v[2].N})
+		visit(checkers.Balance{Account: v[0].N, Amount: v[2].N})
 	})
 }

@@ -3,7 +3,6 @@ package ledger
 import (
 	"cmp"
 	"fmt"
-	"maps"
 
 	"tornpage/checkers"
 	"tornpage/engine/db"
@@ -32,13 +31,16 @@ func newBenchmark(env *scenario.Env, schema Schema) *scenario.Benchmark {
 	rowBytes := int64(rowOverhead + env.Settings.Value)
 	out := &scenario.Benchmark{Bytes: env.Settings.Keys * rowBytes, GrowthBytes: rowBytes, Types: []string{"transfer"}, Client: b.client, Verify: b.verify}
 	for _, def := range schema.Tables() {
-		out.Tables = append(out.Tables, scenario.Table{Def: def, Rows: func(add func([]row.Value) error) (err error) {
+		out.Tables = append(out.Tables, scenario.Table{Def: def, Rows: func(add func([]row.Value) error) error {
 			for name, values := range schema.Rows() {
-				if name == def.Name && err == nil {
-					err = add(values)
+				if name != def.Name {
+					continue
+				}
+				if err := add(values); err != nil {
+					return err
 				}
 			}
-			return err
+			return nil
 		}})
 	}
 	out.Tables[0].Rows = nil // the journal
@@ -97,28 +99,44 @@ func (b *benchmark) verify(conn *db.Conn) error {
 	b.discardLost()
 	var a checkers.Audit
 	journal := b.Tables()[0]
-	rows, accounts, r := 0, 0, host.NewRand(1)
+	rows, accounts, found := 0, 0, 0
+	var wrong error
 	err := session.ScanAll(conn, db.Stmt{Kind: db.Scan, Table: journal.Name, Heap: len(journal.Indexes) == 0}, &a.LSN, func(v []row.Value) {
 		rows++
 		b.commit(v[0].N)
 	})
-	if err = cmp.Or(err, b.Balances(&r, conn, &a)); err != nil {
+	err = cmp.Or(err, b.scanBalances(conn, &a, func(got checkers.Balance, opening int64) {
+		found++
+		if want := opening + b.change[got.Account]; got.Amount != want && wrong == nil {
+			wrong = fmt.Errorf("account %d has the balance %d, want %d", got.Account, got.Amount, want)
+		}
+	}))
+	if err != nil {
 		return err
 	}
 	for range b.Rows() {
 		accounts++
 	}
-	if rows != b.committed || len(a.Balances) != accounts {
-		return fmt.Errorf("found %d journal rows and %d accounts, want %d and %d", rows, len(a.Balances), b.committed, accounts)
+	if rows != b.committed || found != accounts {
+		return fmt.Errorf("found %d journal rows and %d accounts, want %d and %d", rows, found, b.committed, accounts)
 	}
-	want := maps.Clone(b.change)
+	return wrong
+}
+
+// scanBalances passes each account to visit, with its initial balance.
+func (b *benchmark) scanBalances(conn *db.Conn, a *checkers.Audit, visit func(got checkers.Balance, opening int64)) error {
+	r := host.NewRand(1)
+	if s, ok := b.Schema.(BalanceScanner); ok {
+		opening := s.OpeningBalance()
+		return s.ScanBalances(&r, conn, a, func(got checkers.Balance) { visit(got, opening) })
+	}
+	opening := map[int64]int64{}
 	for _, o := range b.Opening() {
-		want[o.Account] += o.Amount
+		opening[o.Account] += o.Amount
 	}
+	err := b.Balances(&r, conn, a)
 	for _, got := range a.Balances {
-		if got.Amount != want[got.Account] {
-			return fmt.Errorf("account %d has the balance %d, want %d", got.Account, got.Amount, want[got.Account])
-		}
+		visit(got, opening[got.Account])
 	}
-	return nil
+	return err
 }

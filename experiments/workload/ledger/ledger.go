@@ -21,7 +21,7 @@ type Schema interface {
 	Tables() []*row.Table
 	// Opening returns the initial balances that are not zero.
 	Opening() []checkers.Balance
-	// Rows yields the initial rows with the names of their tables.
+	// Rows yields the initial rows with the names of their tables. A row is valid until the next.
 	Rows() iter.Seq2[string, []row.Value]
 	// Filled reports whether the last of the initial rows exists.
 	Filled(conn *db.Conn) bool
@@ -33,6 +33,14 @@ type Schema interface {
 	Balances(r *host.Rand, conn *db.Conn, a *checkers.Audit) error
 	// Index returns an index to build on the journal during the run.
 	Index() *row.Index
+}
+
+// BalanceScanner is a Schema that lets a study verify its accounts without holding them in memory.
+type BalanceScanner interface {
+	// ScanBalances is Schema.Balances, but passes each account to visit.
+	ScanBalances(r *host.Rand, conn *db.Conn, a *checkers.Audit, visit func(checkers.Balance)) error
+	// OpeningBalance returns the initial balance that every account has.
+	OpeningBalance() int64
 }
 
 // Workload returns a workload on a schema, for hunts, long runs and studies.

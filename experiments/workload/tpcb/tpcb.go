@@ -108,8 +108,9 @@ func (l *tpcb) Rows() iter.Seq2[string, []row.Value] {
 				return
 			}
 		}
+		account, branches := []row.Value{zero, zero, zero, blank}, l.branches()
 		for a := range l.s.Keys {
-			if !yield(tpcbAccounts, []row.Value{num(a + 1), num(a%l.branches() + 1), zero, blank}) {
+			if account[0].N, account[1].N = a+1, a%branches+1; !yield(tpcbAccounts, account) {
 				return
 			}
 		}
@@ -144,7 +145,13 @@ func (l *tpcb) Statements(_ *host.Rand, b *db.Batch, id int64, p []checkers.Post
 	st.Row = append(st.Row, row.NewInt8(id), tid, bid, aid, delta, row.NewTimestamp(id), row.Null())
 }
 
+func (l *tpcb) OpeningBalance() int64 { return 0 }
+
 func (l *tpcb) Balances(r *host.Rand, conn *db.Conn, a *checkers.Audit) error {
+	return l.ScanBalances(r, conn, a, func(b checkers.Balance) { a.Balances = append(a.Balances, b) })
+}
+
+func (l *tpcb) ScanBalances(r *host.Rand, conn *db.Conn, a *checkers.Audit, visit func(checkers.Balance)) error {
 	for _, t := range []struct {
 		name   string
 		column int
@@ -152,7 +159,7 @@ func (l *tpcb) Balances(r *host.Rand, conn *db.Conn, a *checkers.Audit) error {
 	}{{tpcbAccounts, 2, 0}, {tpcbTellers, 2, ledgerTeller}, {tpcbBranches, 1, ledgerBranch}} {
 		st := db.Stmt{Kind: db.Scan, Table: t.name, Desc: r.Chance(1, 2)}
 		if err := session.ScanAll(conn, st, &a.LSN, func(v []row.Value) {
-			a.Balances = append(a.Balances, checkers.Balance{Account: t.base + v[0].N, Amount: v[t.column].N})
+			visit(checkers.Balance{Account: t.base + v[0].N, Amount: v[t.column].N})
 		}); err != nil {
 			return err
 		}

@@ -28,6 +28,7 @@ type App struct {
 	Now      func() time.Time
 	JSON     bool
 	NoColor  bool
+	CacheDir string           // the user's cache directory; "": none, as in tests
 	Studies  []validate.Part  // nil: all that there are
 	Merged   *compare.Journal // set by merge: the results of all shards
 

@@ -38,7 +38,10 @@ var ExecutableHash = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	file, err := os.Open(name)
+	file, err := os.Open("/proc/self/exe") // the running program, even if a build has replaced it since
+	if err != nil {
+		file, err = os.Open(name)
+	}
 	if err != nil {
 		return "", err
 	}

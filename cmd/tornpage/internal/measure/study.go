@@ -1,6 +1,7 @@
 package measure
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,9 @@ import (
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study"
 	"tornpage/faults"
+	"tornpage/internal/filecache"
 	"tornpage/internal/outfile"
+	"tornpage/internal/tempfile"
 )
 
 // studyOptions holds the flags of the study command.
@@ -28,6 +31,8 @@ type studyOptions struct {
 	study.Study
 	vary, set, faults           []string
 	duration, warmup, memory    string
+	diskMemory                  string
+	clearCache                  bool
 	jobs                        int
 	csv, html, benchstat, plans string
 	resume                      string
@@ -50,6 +55,8 @@ bottleneck and, if an arm weakens a safeguard, what power cuts did to it.
 against simulations of three smaller sizes.
 
 "tornpage list SCENARIO" shows the settings; design and workload can be varied too.
+Bulk loads are cached between invocations. TORNPAGE_LOAD_CACHE names another
+directory or is "off", and TORNPAGE_LOAD_CACHE_SIZE replaces the limit of 32GiB.
 Ctrl-C prints what has finished, and --resume continues from there.
 
 Exit codes: 0 finished, 1 a check failed in a run without torn pages,
@@ -60,28 +67,55 @@ Exit codes: 0 finished, 1 a check failed in a run without torn pages,
   tornpage study local/sysbench --vary design=local,mirrored,quorum --vary clients=8,64,512
   tornpage study local/tpcb --vary fpw=on,off --vary checksums=on,off --crashes 100
   tornpage study lake/tpcc --set tpcc.warehouses=1000 --vary fpw=on,off --vary cores=4,16,32 --estimate`,
-		Args: app.Exactly(1, "a scenario"),
+		Args: func(c *cobra.Command, args []string) error {
+			if o.clearCache {
+				return app.Exactly(0, "no scenario with --clear-cache")(c, args)
+			}
+			return app.Exactly(1, "a scenario")(c, args)
+		},
 		RunE: func(c *cobra.Command, args []string) error {
-			if a.Merged != nil {
-				o.memory = "1000000GiB" // nothing runs, so a small machine can merge a large study
+			if o.clearCache {
+				return clearLoadCache(a)
 			}
-			if !c.Flags().Changed("crashes") {
-				o.Crashes = study.AutoCrashes
-			} else if o.Crashes == 0 {
-				o.Crashes = study.NoCrashes
-			}
-			opt, err := o.parse(a, args[0])
-			if err != nil {
-				return err
-			}
-			if opt.Journal, err = a.JournalFor(c, o.shard, o.resume, "study"); err != nil {
-				return err
-			}
-			return runStudy(c.Context(), a, &o, opt, app.CommandLine(app.ResultArgs(c)))
+			return o.run(a, c, args[0])
 		},
 	}
 	o.addFlags(c)
 	return c
+}
+
+func (o *studyOptions) run(a *app.App, c *cobra.Command, scenario string) error {
+	if a.Merged != nil { // nothing runs, so a small machine can merge a large study
+		o.memory, o.diskMemory = "100000000GiB", "1000000GiB"
+	}
+	if !c.Flags().Changed("crashes") {
+		o.Crashes = study.AutoCrashes
+	} else if o.Crashes == 0 {
+		o.Crashes = study.NoCrashes
+	}
+	opt, err := o.parse(a, scenario)
+	if err != nil {
+		return err
+	}
+	if opt.Journal, err = a.JournalFor(c, o.shard, o.resume, "study"); err != nil {
+		return err
+	}
+	return runStudy(c.Context(), a, o, opt, app.CommandLine(app.ResultArgs(c)))
+}
+
+func clearLoadCache(a *app.App) error {
+	dir := a.LoadCacheDir()
+	if dir == "" {
+		return app.Usage(errors.New("the cache of bulk loads is off"), "set TORNPAGE_LOAD_CACHE to the directory to clear")
+	}
+	count, bytes, err := filecache.Cache{Dir: dir}.Clear()
+	if err != nil {
+		return app.Unknown(err, "stop the studies that are running, and try again")
+	} else if a.JSON {
+		return a.PrintJSON(map[string]int64{"removed": int64(count), "bytes": bytes})
+	}
+	fmt.Fprintf(a.Out, "Removed %s (%s MiB) from %s\n", app.Plural(count, "cached bulk load"), app.Count(int(bytes>>20)), dir)
+	return nil
 }
 
 func (o *studyOptions) addFlags(c *cobra.Command) {
@@ -97,6 +131,8 @@ func (o *studyOptions) addFlags(c *cobra.Command) {
 	f.StringVar(&o.warmup, "warmup", "", "simulated `TIME` to run before measuring")
 	f.IntVarP(&o.jobs, "jobs", "j", runtime.GOMAXPROCS(0), "concurrent runs; changes no result")
 	f.StringVar(&o.memory, "memory", "", "`SIZE` of memory for all concurrent runs (default: 1.5GiB per job, more if one run needs it)")
+	f.StringVar(&o.diskMemory, "disk-memory", "512MiB", "`SIZE` of each run's simulated disks to keep in memory; the rest goes to a temporary file")
+	f.BoolVar(&o.clearCache, "clear-cache", false, "remove the cached bulk loads, and run nothing")
 	f.StringVar(&o.csv, "csv", "", "write one row per arm to `FILE`")
 	f.StringVar(&o.html, "html", "", "write an offline report with charts to `FILE`")
 	f.StringVar(&o.benchstat, "benchstat", "", "write every run to `FILE` in Go's benchmark format")
@@ -130,16 +166,25 @@ func (o *studyOptions) parse(a *app.App, scenario string) (opt study.Options, er
 			return opt, app.Usage(fmt.Errorf("--memory %q: expected a size such as 8GiB", o.memory), help)
 		}
 	}
+	if opt.DiskMemory, err = faults.ParseBytes(o.diskMemory); err != nil || opt.DiskMemory <= 0 {
+		return opt, app.Usage(fmt.Errorf("--disk-memory %q: expected a size such as 2GiB", o.diskMemory), help)
+	}
+	if opt.Datasets, err = a.Datasets(); err != nil {
+		return opt, err
+	}
 	if o.Estimate && o.shard.Count > 0 {
 		return opt, app.Usage(errors.New("an estimate cannot be divided into shards"), "leave out --shard")
 	}
-	return opt, o.check(opt)
+	return opt, o.check(a, opt)
 }
 
 // check refuses a study that cannot run, and suggests --estimate if that would.
-func (o *studyOptions) check(opt study.Options) error {
-	err := o.config.Explain(o.Check(opt), o.Settings)
-	if err == nil {
+func (o *studyOptions) check(a *app.App, opt study.Options) error {
+	disk, err := o.DiskSpace(opt)
+	if err = o.config.Explain(err, o.Settings); err == nil {
+		if disk >= 1<<30 {
+			fmt.Fprintf(a.Err, "This study needs up to %.1f GiB of temporary disk space in %s.\n", float64(disk)/(1<<30), tempfile.Dir())
+		}
 		return nil
 	}
 	estimate := o.Study
@@ -148,6 +193,10 @@ func (o *studyOptions) check(opt study.Options) error {
 	_, tooLarge := errors.AsType[*study.MemoryError](err)
 	const smaller = "use less data, a smaller buffer pool or a shorter --duration, or raise --memory"
 	switch {
+	case errors.Is(err, study.ErrDiskSpace) && estimable:
+		return app.Usage(err, "add --estimate, which answers at any size; or raise --disk-memory, "+app.MoreDiskHint)
+	case errors.Is(err, study.ErrDiskSpace):
+		return app.Usage(err, "raise --disk-memory, "+app.MoreDiskHint)
 	case tooLarge && estimable:
 		return app.Usage(err, "add --estimate, which answers at any size; or "+smaller)
 	case tooLarge:
@@ -205,7 +254,7 @@ func runStudy(ctx context.Context, a *app.App, o *studyOptions, opt study.Option
 	case err != nil && ctx.Err() != nil:
 		return studyInterrupted(o, finished, command)
 	case err != nil:
-		return app.Unknown(err, "to reproduce: "+command)
+		return cmp.Or[error](app.TempFileFailure(err), app.Unknown(err, "to reproduce: "+command))
 	case result.Failed():
 		a.Next("%s --plans plans, then tornpage replay on the failed run's plan", command)
 		return app.Ended(app.ExitViolation)

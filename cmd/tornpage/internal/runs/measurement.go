@@ -27,6 +27,8 @@ func measurementSummary(m *experiments.Measurement, p *study.Point) [][2]string 
 	return append([][2]string{{"measured", window}}, p.Rows()...)
 }
 
+func isMeasured(p faults.Plan) bool { return scenario.ReadWindow(scenario.NewValues(p, nil)).Measure }
+
 // measurementProgress shows a progress bar if the plan is measured.
 func measurementProgress(a *app.App, p faults.Plan, opt *experiments.Options) (done func()) {
 	window := scenario.ReadWindow(scenario.NewValues(p, nil))

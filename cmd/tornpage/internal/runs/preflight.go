@@ -8,6 +8,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/faults"
 	"tornpage/internal/sysmem"
+	"tornpage/internal/tempfile"
 )
 
 // checkMemory returns the memory that one run of a plan needs, or a one-line
@@ -31,10 +32,30 @@ func preflight(a *app.App, sc experiments.Scenario, p faults.Plan, jobs int) (in
 		a.Warn("%d parallel runs do not fit in memory; using --jobs %d", jobs, fit)
 		jobs = int(fit)
 	}
+	if isMeasured(p) {
+		if err := checkDisk(a, sc, p, jobs); err != nil {
+			return 0, err
+		}
+	}
 	for _, text := range planWarnings(sc, p) {
 		a.Warn("%s", text)
 	}
 	return jobs, nil
+}
+
+// checkDisk returns an error if the temporary files of so many measured runs do not fit.
+func checkDisk(a *app.App, sc experiments.Scenario, p faults.Plan, jobs int) error {
+	datasets, err := a.Datasets()
+	if err != nil {
+		return err
+	}
+	f, _ := sc.EstimateFootprint(p, experiments.Options{Datasets: datasets})
+	if need := int64(jobs) * (f.LoadDisk + f.RunDisk); need > 0 {
+		if err := tempfile.Check(need); err != nil {
+			return app.Usage(fmt.Errorf("this run %w", err), app.MoreDiskHint)
+		}
+	}
+	return nil
 }
 
 // planWarnings describes what is legal in a plan but probably not intended.

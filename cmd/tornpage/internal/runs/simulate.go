@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -33,6 +34,11 @@ func simulate(ctx context.Context, a *app.App, sc experiments.Scenario, p faults
 		s.course = recorder.Course()
 	}
 	opt.Context = ctx
+	if isMeasured(p) {
+		if opt.Datasets, err = a.Datasets(); err != nil {
+			return s, err
+		}
+	}
 	defer w.long(a, p, &opt)()
 	if w.meter == nil && (a.ErrTTY || faultsEnd(p) > longFaultPhase) {
 		defer showStatus(a, &opt)()
@@ -44,7 +50,7 @@ func simulate(ctx context.Context, a *app.App, sc experiments.Scenario, p faults
 	case err != nil && ctx.Err() != nil:
 		return s, app.ErrInterrupted
 	case err != nil:
-		return s, app.Usage(err, "try: tornpage list "+p.Scenario)
+		return s, cmp.Or[error](app.TempFileFailure(err), app.Usage(err, "try: tornpage list "+p.Scenario))
 	}
 	return s, closeTrace()
 }
