@@ -9,14 +9,22 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"tornpage/internal/crash"
 )
 
-var errHang = errors.New("the check did not return")
+// runCheck calls the test's check on a copy of an image.
+func runCheck(test *Test, img crash.Image) error {
+	if test.CheckDir != nil {
+		return checkDir(test, img)
+	}
+	fsys, acked := &FS{state: img.State.Clone(), real: test.WorkloadDir != nil}, slices.Clone(img.Acked)
+	return callCheck(test, func() error { return test.Check(fsys, acked) })
+}
 
-// runCheck calls the test's check on a copy of an image, and turns a panic or a hang
-// into an error. A check that hangs cannot be stopped, so its goroutine is leaked.
-func runCheck(test *Test, img image) error {
-	fsys, acked := &FS{state: img.state.clone()}, slices.Clone(img.acked)
+// callCheck turns a panic or a hang into an error. A check that hangs cannot be
+// stopped, so its goroutine is leaked.
+func callCheck(test *Test, check func() error) error {
 	header, done := make(chan string, 1), make(chan error, 1)
 	go func() {
 		err := errors.New("the check called t.FailNow or runtime.Goexit; return an error instead")
@@ -30,7 +38,7 @@ func runCheck(test *Test, img image) error {
 		var stack [32]byte
 		goroutine, _, _ := strings.Cut(string(stack[:runtime.Stack(stack[:], false)]), "[")
 		header <- goroutine + "["
-		err = test.Check(fsys, acked)
+		err = check()
 	}()
 	select {
 	case err := <-done:
@@ -38,7 +46,7 @@ func runCheck(test *Test, img image) error {
 	case <-time.After(test.Timeout):
 		dump := make([]byte, 4<<20)
 		_, stack, _ := strings.Cut(string(dump[:runtime.Stack(dump, true)]), <-header)
-		return fmt.Errorf("%w within %v (see Test.Timeout)\nat %s", errHang, test.Timeout, describeDump(stack))
+		return fmt.Errorf("%w within %v (see Test.Timeout)\nat %s", crash.ErrHang, test.Timeout, describeDump(stack))
 	}
 }
 

@@ -1,6 +1,7 @@
 package crashtest
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -12,11 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"tornpage/internal/crash"
 	"tornpage/internal/outfile"
 )
 
 // Test describes a workload and how to check its recovery. Only Workload and Check
-// are required.
+// are required, or their counterparts for real directories.
 type Test struct {
 	// Setup creates the initial files. No crash interrupts it or loses its work.
 	Setup func(fsys *FS) error
@@ -38,6 +40,27 @@ type Test struct {
 	// copy runs the test function up to this call, without Setup and Workload, so
 	// Check must not use variables that they set.
 	Subprocess bool
+
+	// SetupDir, WorkloadDir and CheckDir replace Setup, Workload and Check for code
+	// that uses package os. Each call gets a real directory with another path.
+	//
+	// WorkloadDir needs Linux. It runs in a traced copy of the test process, which runs
+	// the test function up to this call. So it cannot see variables that SetupDir sets,
+	// and CheckDir cannot see those that it sets. It may call ack from any goroutine.
+	SetupDir    func(dir string) error
+	WorkloadDir func(dir string, ack func(note string)) error
+	CheckDir    func(dir string, acked []string) error
+
+	// SectorSize is the number of bytes that the disk writes atomically; default 512.
+	SectorSize int
+	// Fail also runs the workload with one call that returns an error: "write:EIO",
+	// "write:ENOSPC", "sync:EIO" or "sync:ENOSPC". Up to 20 calls are tried, one per run;
+	// "sync:EIO:3" selects the third. The workload may then return an error.
+	Fail string
+	// Recover, or RecoverDir, opens the files after a crash. If set, it is recorded on
+	// up to 20 crash images and crashed in turn.
+	Recover    func(fsys *FS) error
+	RecoverDir func(dir string) error
 }
 
 // Run fails t if the check fails on a crash image of the workload. It saves the
@@ -45,16 +68,28 @@ type Test struct {
 func Run(t testing.TB, test Test) {
 	t.Helper()
 	s := newSession(t, test)
-	if *replayFlag != "" {
+	if s == nil {
+		return
+	} else if *replayFlag != "" {
 		s.replay(*replayFlag)
 		return
 	}
-	r := s.record()
-	if !s.replaySaved(r) {
-		return
+	var saved []savedFailure
+	first := true
+	for r, limit := range s.recordings {
+		if first { // not earlier, because Check may use variables that Workload sets
+			saved, first = s.failingSaved(), false
+		}
+		if i := slices.IndexFunc(saved, func(f savedFailure) bool { return r.BeginsWith(f.image.Recording) }); i >= 0 {
+			s.fail(s.explain(saved[i].image, saved[i].err), saved[i].file)
+			return
+		} else if f := s.search(r, limit, s.check); f != nil {
+			s.fail(f, s.save(f))
+			return
+		}
 	}
-	if f := s.search(r, s.check); f != nil {
-		s.fail(f, s.save(f))
+	for _, f := range saved {
+		t.Logf("%s still fails, but the workload made different calls this time; delete the file if you fixed the writer", f.file)
 	}
 }
 
@@ -68,18 +103,26 @@ func ExpectFailure(t testing.TB, test Test, pattern string) *Finding {
 		t.Fatalf("crashtest: ExpectFailure: %v", err)
 	}
 	s := newSession(t, test)
-	if *replayFlag != "" {
+	if s == nil {
+		return &Finding{Err: errors.New("not searched in this copy of the test process"), failure: crash.Failure{Image: crash.Image{State: crash.NewState()}}}
+	} else if *replayFlag != "" {
 		t.Skipf("only Run replays %s", *replayFlag)
 	}
 	advice := "if the bug is fixed, call Run instead"
-	f := s.search(s.record(), func(img image) error {
+	check := func(img crash.Image) error {
 		err := s.check(img)
-		if err == nil || want.MatchString(err.Error()) || errors.Is(err, errHang) {
+		if err == nil || want.MatchString(err.Error()) || errors.Is(err, crash.ErrHang) {
 			return err
 		}
 		advice = "one failed with: " + err.Error()
 		return nil
-	})
+	}
+	var f *Finding
+	for r, limit := range s.recordings {
+		if f = s.search(r, limit, check); f != nil {
+			break
+		}
+	}
 	if f == nil {
 		t.Fatalf("crashtest: no image fails with an error that matches %q; %s", pattern, advice)
 	} else if !want.MatchString(f.Err.Error()) {
@@ -94,15 +137,29 @@ func ExpectFailure(t testing.TB, test Test, pattern string) *Finding {
 type session struct {
 	Test
 	t     testing.TB
-	check func(image) error
+	id    string // see sessionID
+	fault crash.Fault
+	check func(crash.Image) error
 }
 
+// newSession returns nil in a copy of the test process that has to reach a later call.
 func newSession(t testing.TB, test Test) *session {
 	t.Helper()
-	if err := test.configure(); err != nil {
+	fault, err := crash.ParseFault(test.Fail)
+	if err = errors.Join(test.configure(), err); err != nil {
 		t.Fatalf("crashtest: %v", err)
 	}
-	s := &session{Test: test, t: t, check: func(img image) error { return runCheck(&test, img) }}
+	s := &session{Test: test, t: t, id: sessionID(t), fault: fault}
+	if s.serveWorkload() {
+		return nil
+	}
+	s.check = func(img crash.Image) error {
+		err := runCheck(&test, img)
+		if errors.Is(err, errCannotCheck) {
+			t.Fatalf("crashtest: %v", err)
+		}
+		return err
+	}
 	if test.Subprocess {
 		if os.Getenv(childVariable) == t.Name() {
 			serveChecks(&test)
@@ -112,42 +169,8 @@ func newSession(t testing.TB, test Test) *session {
 	return s
 }
 
-func (s *session) record() *Recording {
-	s.t.Helper()
-	r, err := Record(s.Test)
-	if err != nil {
-		s.t.Fatalf("crashtest: %v", err)
-	}
-	return r
-}
-
-// search checks the images of each model, logs what it covered, and returns the
-// first failure, reduced.
-func (s *session) search(r *Recording, check func(image) error) *Finding {
-	s.t.Helper()
-	results := map[imageKey]error{} // the models and the reduction share many images
-	checkOnce := func(img image) error {
-		if _, known := results[img.key()]; !known {
-			results[img.key()] = check(img)
-		}
-		return results[img.key()]
-	}
-	for _, model := range models[:slices.Index(models, s.Model)+1] {
-		images, exhaustive := r.images(model, s.MaxImages, s.Seed)
-		method, count := "enumerated exhaustively", 0
-		if !exhaustive {
-			method = fmt.Sprintf("sampled with seed %d", s.Seed)
-		}
-		for img := range images {
-			count++
-			if err := checkOnce(img); err != nil {
-				s.t.Logf("%s: crash image %d failed (%d operations, %s)", model, count, r.Len(), method)
-				return newFinding(reduce(img, err, checkOnce))
-			}
-		}
-		s.t.Logf("%s: no finding in %d crash images (%d operations, %s)", model, count, r.Len(), method)
-	}
-	return nil
+func (s *session) explain(img crash.Image, err error) *Finding {
+	return s.newFinding(crash.Failure{Image: img, Err: err, Explanation: img.Explain()})
 }
 
 var unsafeInPath = regexp.MustCompile(`[^\pL\pN_/=-]`)
@@ -160,10 +183,12 @@ func (s *session) savedDir() string { return filepath.Join("testdata", "crashtes
 // save writes a finding to a file named after its content. It returns "" if it did not.
 func (s *session) save(f *Finding) string {
 	s.t.Helper()
-	if f.image.point == f.image.setupOps {
+	if f.failure.Point == 0 && f.failure.Context == "" {
 		return "" // a mistake in the test, which needs no recording to reproduce
 	}
-	data := encodeFailure(s.t.Name(), f.image)
+	var text bytes.Buffer
+	_ = crash.Encode(&text, crash.Label{Test: s.t.Name()}, f.failure.Image) // a buffer does not fail
+	data := text.Bytes()
 	file := filepath.Join(s.savedDir(), fmt.Sprintf("%.4x.jsonl", sha256.Sum256(data)))
 	err := os.MkdirAll(s.savedDir(), 0o755)
 	if err == nil {
@@ -176,16 +201,17 @@ func (s *session) save(f *Finding) string {
 	return file
 }
 
-func (s *session) load(file string) (test string, img image) {
+func (s *session) load(file string) (test string, img crash.Image) {
 	s.t.Helper()
 	data, err := os.ReadFile(file)
 	if err != nil {
 		s.t.Fatalf("crashtest: %v", err)
 	}
-	if test, img, err = decodeFailure(data); err != nil {
+	label, img, err := crash.Decode(data)
+	if err != nil {
 		s.t.Fatalf("crashtest: %s: %v; restore the file or delete it", file, err)
 	}
-	return test, img
+	return label.Test, img
 }
 
 func (s *session) replay(file string) {
@@ -195,34 +221,35 @@ func (s *session) replay(file string) {
 		s.t.Skipf("%s belongs to %s", file, test)
 	}
 	if err := s.check(img); err != nil {
-		s.fail(newFinding(img, err), file)
+		s.fail(s.explain(img, err), file)
 	} else {
 		s.t.Logf("%s passes", file)
 	}
 }
 
-// replaySaved checks the saved failures and reports whether the test may go on. A
-// fix such as a new sync prevents an image without making it recoverable, so an
-// image fails the test only if the current recording still leads to it.
-func (s *session) replaySaved(current *Recording) bool {
+// savedFailure is a saved image that still fails the check. A fix such as a new sync
+// prevents an image without making it recoverable, so it fails the test only if a
+// current recording still leads to it.
+type savedFailure struct {
+	file  string
+	image crash.Image
+	err   error
+}
+
+func (s *session) failingSaved() (failing []savedFailure) {
 	s.t.Helper()
 	files, _ := filepath.Glob(filepath.Join(s.savedDir(), "*.jsonl")) // the pattern is valid
 	for _, file := range files {
 		_, img := s.load(file)
-		if slices.Index(models, img.model) > slices.Index(models, s.Model) {
+		if rank(img.Model) > slices.Index(models, s.Model) {
 			continue
-		}
-		switch err := s.check(img); {
-		case err == nil:
+		} else if err := s.check(img); err != nil {
+			failing = append(failing, savedFailure{file, img, err})
+		} else {
 			s.t.Logf("%s passes", file)
-		case current.beginsWith(img.Recording):
-			s.fail(newFinding(img, err), file)
-			return false
-		default:
-			s.t.Logf("%s still fails, but the workload made different calls this time; delete the file if you fixed the writer", file)
 		}
 	}
-	return true
+	return failing
 }
 
 func (s *session) fail(f *Finding, file string) {

@@ -72,7 +72,8 @@ func TestFindings(t *testing.T) {
 	}{
 		{"truncate config 0; write config 0 1 n; sync config", crashtest.Kill, "Nothing was lost: the process stopped after the truncation of config"},
 		{"write tmp 0 1 n; sync tmp; rename tmp config", crashtest.Ext4, "was acknowledged, but the rename of tmp to config before it did not persist."},
-		{unsyncedSave, crashtest.POSIX, "The rename of tmp to config persisted, but the write of 1 byte at offset 0 of tmp before it did not."},
+		{unsyncedSave, crashtest.Ext4, "The rename of tmp to config persisted, but the write of 1 byte at offset 0 of tmp before it persisted only in part."},
+		{"write tmp 0 1 n; sync tmp; rename tmp config; sync config", crashtest.POSIX, "was acknowledged, but the rename of tmp to config before it did not persist."},
 	} {
 		f := crashtest.ExpectFailure(t, saveConfig(c.script), "config holds")
 		require.Equal(t, c.model, f.Models[0])
@@ -99,7 +100,7 @@ func TestSaveReplayExport(t *testing.T) {
 	require.Equal(t, first.failure, observe(t, broken, "replay="+saved[0], "export=out").failure)
 	data, err := os.ReadFile("out/TestSaveReplayExport/config")
 	require.NoError(t, err)
-	require.Empty(t, data)
+	require.Equal(t, []byte{0}, data)
 	require.Contains(t, observe(t, broken, "replay="+saved[0], "export=out").failure, "it is not empty")
 
 	require.NoError(t, os.WriteFile(saved[0], []byte("\n{}"), 0o644))

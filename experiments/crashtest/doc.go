@@ -6,6 +6,9 @@
 // images: the states in which a crash could have left the files. It passes each
 // image, with the acknowledgements made before that crash, to a check function.
 //
+// Code that uses package os needs no FS. On Linux, Test.WorkloadDir is recorded with
+// ptrace, and Test.CheckDir gets each image as a real directory.
+//
 // Run tries the models Kill, Ext4 and POSIX in that order. Each allows all images
 // of the one before, so a failure is reported under the mildest model in which it
 // was found. It is reduced to the fewest lost operations, explained with their call
@@ -22,12 +25,12 @@
 //
 // # Limits
 //
-// There are no I/O errors, symbolic links, memory maps, permission checks or
+// An FS has no symbolic links, memory maps or permission checks, and no image has
 // timestamps. A lost append reads as zeros or is missing; it never exposes garbage.
-// Only the goroutine schedule that was recorded is explored, and the check itself is
-// not crashed. The time to build an image grows with the amount of unsynced data,
-// but not with the amount that is synced.
+// Only the goroutine schedule that was recorded is explored. The time to build an
+// image grows with the amount of unsynced data, but not with the amount that is synced.
 //
-// Reading order: crashtest.go; fs.go, file.go and recording.go record; state.go,
-// model.go and images.go build images; check.go, reduce.go and finding.go report.
+// Reading order: crashtest.go and search.go; fs.go, file.go and recording.go record an
+// FS, and realdir.go a real directory. The models, the search and the explanations are
+// in package internal/crash.
 package crashtest

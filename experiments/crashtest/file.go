@@ -8,13 +8,15 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"tornpage/internal/crash"
 )
 
 // File is an open file or directory of an FS. Its methods behave like those of os.File.
 type File struct {
 	fs         *FS
 	name       string
-	id         inodeID
+	id         crash.InodeID
 	flag       int
 	offset     int64
 	lastListed string // the last name that ReadDir returned
@@ -68,10 +70,10 @@ func (f *File) read(b []byte, offset int64) (int, error) {
 		return 0, syscall.EINVAL
 	case f.flag&os.O_WRONLY != 0:
 		return 0, syscall.EBADF
-	case f.fs.state.isDir(f.id):
+	case f.fs.state.IsDir(f.id):
 		return 0, syscall.EISDIR
 	}
-	n := f.fs.state.read(f.id, offset, b)
+	n := f.fs.state.Read(f.id, offset, b)
 	if n < len(b) {
 		return n, io.EOF
 	}
@@ -82,7 +84,7 @@ func (f *File) read(b []byte, offset int64) (int, error) {
 func (f *File) Write(b []byte) (n int, err error) {
 	err = f.withLock("write", func() (err error) {
 		if f.flag&os.O_APPEND != 0 && f.writable() {
-			f.offset = f.fs.state.inode(f.id).size
+			f.offset = f.fs.state.Inode(f.id).Size
 		}
 		n, err = f.write(b, f.offset)
 		f.offset += int64(n)
@@ -112,14 +114,16 @@ func (f *File) write(b []byte, offset int64) (int, error) {
 	switch {
 	case !f.writable():
 		return 0, syscall.EBADF
-	case offset > maxFileSize-int64(len(b)):
+	case offset > crash.MaxFileSize-int64(len(b)):
 		return 0, syscall.EFBIG
 	case len(b) == 0:
 		return 0, nil
 	}
-	f.fs.execute(op{Kind: opWrite, Path: f.name, Inode: f.id, Offset: offset, Data: b})
+	if err := f.fs.attempt(crash.Op{Kind: crash.OpWrite, Path: crash.Name(f.name), Inode: f.id, Offset: offset, Data: b}); err != nil {
+		return 0, err
+	}
 	if f.flag&os.O_SYNC != 0 {
-		return len(b), f.sync()
+		return len(b), f.fs.attempt(crash.Op{Kind: crash.OpSync, Path: crash.Name(f.name), Inode: f.id, Offset: offset, Length: int64(len(b))})
 	}
 	return len(b), nil
 }
@@ -131,7 +135,7 @@ func (f *File) Seek(offset int64, whence int) (position int64, err error) {
 		case io.SeekCurrent:
 			offset += f.offset
 		case io.SeekEnd:
-			offset += f.fs.state.inode(f.id).size
+			offset += f.fs.state.Inode(f.id).Size
 		}
 		if offset < 0 || whence < io.SeekStart || whence > io.SeekEnd {
 			return syscall.EINVAL
@@ -147,10 +151,10 @@ func (f *File) Truncate(size int64) error {
 	return f.withLock("truncate", func() error {
 		if size < 0 || !f.writable() {
 			return syscall.EINVAL
-		} else if size > maxFileSize {
+		} else if size > crash.MaxFileSize {
 			return syscall.EFBIG
 		}
-		f.fs.execute(op{Kind: opTruncate, Path: f.name, Inode: f.id, Offset: size})
+		f.fs.execute(crash.Op{Kind: crash.OpTruncate, Path: crash.Name(f.name), Inode: f.id, Offset: size})
 		return nil
 	})
 }
@@ -159,14 +163,13 @@ func (f *File) Truncate(size int64) error {
 func (f *File) Sync() error { return f.withLock("sync", f.sync) }
 
 func (f *File) sync() error {
-	f.fs.execute(op{Kind: opSync, Path: f.name, Inode: f.id})
-	return nil
+	return f.fs.attempt(crash.Op{Kind: crash.OpSync, Path: crash.Name(f.name), Inode: f.id})
 }
 
 // Stat describes the file.
 func (f *File) Stat() (info fs.FileInfo, err error) {
 	err = f.withLock("stat", func() error {
-		info = fileInfo{filepath.Base(f.name), f.fs.state.inode(f.id)}
+		info = fileInfo{filepath.Base(f.name), f.fs.state.Inode(f.id)}
 		return nil
 	})
 	return info, err
@@ -175,10 +178,10 @@ func (f *File) Stat() (info fs.FileInfo, err error) {
 // ReadDir returns the next n entries of a directory, or all the rest if n <= 0.
 func (f *File) ReadDir(n int) (entries []fs.DirEntry, err error) {
 	err = f.withLock("readdir", func() error {
-		if !f.fs.state.isDir(f.id) {
+		if !f.fs.state.IsDir(f.id) {
 			return syscall.ENOTDIR
 		}
-		entries = slices.DeleteFunc(f.fs.state.list(f.id), func(e fs.DirEntry) bool { return e.Name() <= f.lastListed })
+		entries = slices.DeleteFunc(f.fs.list(f.id), func(e fs.DirEntry) bool { return e.Name() <= f.lastListed })
 		if n > 0 {
 			entries = entries[:min(n, len(entries))]
 		}
@@ -202,13 +205,13 @@ func (f *File) Close() error {
 }
 
 type fileInfo struct {
-	name string
-	inode
+	name  string
+	inode crash.Inode
 }
 
 func (i fileInfo) Name() string       { return i.name }
-func (i fileInfo) Size() int64        { return i.size }
-func (i fileInfo) Mode() fs.FileMode  { return i.mode }
+func (i fileInfo) Size() int64        { return i.inode.Size }
+func (i fileInfo) Mode() fs.FileMode  { return i.inode.Mode }
 func (i fileInfo) ModTime() time.Time { return time.Time{} }
-func (i fileInfo) IsDir() bool        { return i.mode.IsDir() }
+func (i fileInfo) IsDir() bool        { return i.inode.Mode.IsDir() }
 func (i fileInfo) Sys() any           { return nil }

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"tornpage/internal/crash"
 )
 
 var (
@@ -41,12 +43,19 @@ func (test *Test) configure() (err error) {
 		}
 	}
 	switch {
-	case test.Workload == nil || test.Check == nil:
-		return errors.New("a Test needs a Workload and a Check")
+	case test.Workload == nil && test.WorkloadDir == nil || test.Check == nil && test.CheckDir == nil:
+		return errors.New("a Test needs a Workload and a Check, or a WorkloadDir and a CheckDir")
+	case test.Setup != nil && test.SetupDir != nil || test.Workload != nil && test.WorkloadDir != nil ||
+		test.Check != nil && test.CheckDir != nil || test.Recover != nil && test.RecoverDir != nil:
+		return errors.New("a Test can have each function only once, either for an FS or for a real directory")
+	case test.RecoverDir != nil && test.WorkloadDir == nil:
+		return errors.New("a RecoverDir needs a WorkloadDir")
 	case !slices.Contains(models, test.Model):
 		return fmt.Errorf("unknown model %q; the models are %v", test.Model, models)
 	case test.MaxImages < 0 || test.Timeout < 0:
 		return errors.New("MaxImages and Timeout must not be negative")
+	case test.SectorSize != 0:
+		return crash.CheckSectorSize(int64(test.SectorSize))
 	}
 	return nil
 }

@@ -2,27 +2,30 @@ package crashtest
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"unicode/utf8"
+
+	"tornpage/internal/crash"
 )
 
 // FS is an in-memory file system. Its methods behave like the functions of package
 // os on Linux and are safe for concurrent use. Relative paths start at the root.
 // Names must be valid UTF-8, and a file holds at most 4 GiB.
 type FS struct {
-	mu        sync.Mutex
-	state     *state
-	recording *Recording // nil in a crash image
-	locked    sync.Map   // from an inodeID to the *File that holds its lock
+	mu       sync.Mutex
+	state    *crash.State
+	recorder *recorder // nil in a crash image
+	real     bool      // its permissions come from real files
+	locked   sync.Map  // from an inode to the *File that holds its lock
 }
 
 // Ack records a promise to the user, such as a commit that has returned. The check
@@ -30,41 +33,62 @@ type FS struct {
 func (f *FS) Ack(note string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.execute(op{Kind: opAck, Data: []byte(note)})
+	f.execute(crash.Op{Kind: crash.OpAck, Data: []byte(note)})
 }
 
 // execute applies and records an operation. The caller holds mu.
-func (f *FS) execute(o op) {
-	f.state.apply(&o)
-	if f.recording != nil {
-		f.recording.add(o)
+func (f *FS) execute(o crash.Op) crash.InodeID {
+	if o.Data = slices.Clone(o.Data); f.recorder == nil {
+		f.state.Execute(&o)
+		return o.Inode
 	}
+	o.Site = f.recorder.callSite()
+	return f.recorder.Add(o)
+}
+
+// attempt is execute for a write or sync, which Test.Fail may make fail.
+func (f *FS) attempt(o crash.Op) error {
+	if r := f.recorder; r != nil && r.injector != nil && r.injector.Kind == o.Kind {
+		if o.Site = r.callSite(); r.injector.Fails(r.Builder, o) {
+			return r.injector.Errno
+		}
+	}
+	f.execute(o)
+	return nil
+}
+
+// list returns a directory's entries in order of their names.
+func (f *FS) list(dir crash.InodeID) (entries []fs.DirEntry) {
+	for name, id := range f.state.List(dir) {
+		entries = append(entries, fs.FileInfoToDirEntry(fileInfo{string(name), f.state.Inode(id)}))
+	}
+	return entries
 }
 
 func absolute(name string) string { return path.Clean("/" + filepath.ToSlash(name)) }
 
 // resolve returns the entry that a path names, and its inode or 0. The root has the zero entry.
-func (f *FS) resolve(name string) (e entry, id inodeID, err error) {
+func (f *FS) resolve(name string) (e crash.Entry, id crash.InodeID, err error) {
 	if name == "" {
 		return e, 0, syscall.ENOENT
 	} else if !utf8.ValidString(name) || strings.ContainsRune(name, 0) {
 		return e, 0, syscall.EINVAL
 	}
-	id = rootInode
+	id = crash.Root
 	for part := range strings.FieldsFuncSeq(absolute(name), func(r rune) bool { return r == '/' }) {
 		if id == 0 {
 			return e, 0, syscall.ENOENT
-		} else if !f.state.isDir(id) {
+		} else if !f.state.IsDir(id) {
 			return e, 0, syscall.ENOTDIR
 		}
-		e = entry{id, part}
-		id = f.state.lookup(e)
+		e = crash.Entry{Dir: id, Name: crash.Name(part)}
+		id = f.state.Lookup(e)
 	}
 	return e, id, nil
 }
 
 // withPath calls do with the resolved path, holding mu, and wraps its error.
-func (f *FS) withPath(verb, name string, do func(entry, inodeID) error) error {
+func (f *FS) withPath(verb, name string, do func(crash.Entry, crash.InodeID) error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	e, id, err := f.resolve(name)
@@ -77,15 +101,13 @@ func (f *FS) withPath(verb, name string, do func(entry, inodeID) error) error {
 	return nil
 }
 
-func (f *FS) create(name string, e entry, mode fs.FileMode) inodeID {
-	id := f.state.allocate(mode)
-	f.execute(op{Kind: opCreate, Path: name, Inode: id, To: e, Mode: mode})
-	return id
+func (f *FS) create(name string, e crash.Entry, mode fs.FileMode) crash.InodeID {
+	return f.execute(crash.Op{Kind: crash.OpCreate, Path: crash.Name(name), To: e, Attributes: crash.Attributes{Mode: mode}})
 }
 
-// OpenFile is like os.OpenFile. With os.O_SYNC, a sync follows every write.
+// OpenFile is like os.OpenFile. With os.O_SYNC, every write also syncs its own range.
 func (f *FS) OpenFile(name string, flag int, perm fs.FileMode) (file *File, err error) {
-	err = f.withPath("open", name, func(e entry, id inodeID) error {
+	err = f.withPath("open", name, func(e crash.Entry, id crash.InodeID) error {
 		switch {
 		case id == 0 && flag&os.O_CREATE == 0:
 			return syscall.ENOENT
@@ -93,10 +115,10 @@ func (f *FS) OpenFile(name string, flag int, perm fs.FileMode) (file *File, err 
 			id = f.create(name, e, perm.Perm())
 		case flag&os.O_CREATE != 0 && flag&os.O_EXCL != 0:
 			return syscall.EEXIST
-		case f.state.isDir(id) && flag&(os.O_WRONLY|os.O_RDWR|os.O_CREATE|os.O_TRUNC) != 0:
+		case f.state.IsDir(id) && flag&(os.O_WRONLY|os.O_RDWR|os.O_CREATE|os.O_TRUNC) != 0:
 			return syscall.EISDIR
-		case flag&os.O_TRUNC != 0 && f.state.inode(id).size > 0:
-			f.execute(op{Kind: opTruncate, Path: name, Inode: id})
+		case flag&os.O_TRUNC != 0 && f.state.Inode(id).Size > 0:
+			f.execute(crash.Op{Kind: crash.OpTruncate, Path: crash.Name(name), Inode: id})
 		}
 		file = &File{fs: f, name: name, id: id, flag: flag}
 		return nil
@@ -182,7 +204,7 @@ func (f *FS) ReadDir(name string) ([]fs.DirEntry, error) {
 
 // Mkdir creates a directory.
 func (f *FS) Mkdir(name string, perm fs.FileMode) error {
-	return f.withPath("mkdir", name, func(e entry, id inodeID) error {
+	return f.withPath("mkdir", name, func(e crash.Entry, id crash.InodeID) error {
 		if id != 0 {
 			return syscall.EEXIST
 		}
@@ -198,10 +220,10 @@ func (f *FS) MkdirAll(name string, perm fs.FileMode) error {
 			return err
 		}
 	}
-	return f.withPath("mkdir", name, func(e entry, id inodeID) error {
+	return f.withPath("mkdir", name, func(e crash.Entry, id crash.InodeID) error {
 		if id == 0 {
 			f.create(name, e, fs.ModeDir|perm.Perm())
-		} else if !f.state.isDir(id) {
+		} else if !f.state.IsDir(id) {
 			return syscall.ENOTDIR
 		}
 		return nil
@@ -210,16 +232,16 @@ func (f *FS) MkdirAll(name string, perm fs.FileMode) error {
 
 // Remove removes a file or an empty directory. Open files stay usable.
 func (f *FS) Remove(name string) error {
-	return f.withPath("remove", name, func(e entry, id inodeID) error {
+	return f.withPath("remove", name, func(e crash.Entry, id crash.InodeID) error {
 		switch {
 		case id == 0:
 			return syscall.ENOENT
-		case id == rootInode:
+		case id == crash.Root:
 			return syscall.EINVAL
-		case len(f.state.list(id)) > 0:
+		case len(f.list(id)) > 0:
 			return syscall.ENOTEMPTY
 		}
-		f.execute(op{Kind: opRemove, Path: name, Inode: id, From: e})
+		f.execute(crash.Op{Kind: crash.OpRemove, Path: crash.Name(name), Inode: id, From: e})
 		return nil
 	})
 }
@@ -239,33 +261,35 @@ func (f *FS) RemoveAll(name string) error {
 }
 
 // Rename moves a file or directory, replacing a file at the new path.
-func (f *FS) Rename(oldpath, newpath string) error { return f.addName(opRename, oldpath, newpath) }
+func (f *FS) Rename(oldpath, newpath string) error {
+	return f.addName(crash.OpRename, oldpath, newpath)
+}
 
 // Link creates a hard link.
-func (f *FS) Link(oldpath, newpath string) error { return f.addName(opLink, oldpath, newpath) }
+func (f *FS) Link(oldpath, newpath string) error { return f.addName(crash.OpLink, oldpath, newpath) }
 
-func (f *FS) addName(kind opKind, oldpath, newpath string) error {
-	err := f.withPath(string(kind), oldpath, func(from entry, id inodeID) error {
+func (f *FS) addName(kind crash.OpKind, oldpath, newpath string) error {
+	err := f.withPath(string(kind), oldpath, func(from crash.Entry, id crash.InodeID) error {
 		to, replaced, err := f.resolve(newpath)
 		switch {
 		case err != nil:
 			return err
 		case id == 0:
 			return syscall.ENOENT
-		case f.state.isDir(replaced), kind == opLink && replaced != 0:
+		case f.state.IsDir(replaced), kind == crash.OpLink && replaced != 0:
 			return syscall.EEXIST
-		case kind == opLink && f.state.isDir(id):
+		case kind == crash.OpLink && f.state.IsDir(id):
 			return syscall.EPERM
-		case kind == opLink:
-			from = entry{}
+		case kind == crash.OpLink:
+			from = crash.Entry{}
 		case id == replaced:
 			return nil
-		case id == rootInode || strings.HasPrefix(absolute(newpath), absolute(oldpath)+"/"):
+		case id == crash.Root || strings.HasPrefix(absolute(newpath), absolute(oldpath)+"/"):
 			return syscall.EINVAL
-		case f.state.isDir(id) && replaced != 0:
+		case f.state.IsDir(id) && replaced != 0:
 			return syscall.ENOTDIR
 		}
-		f.execute(op{Kind: kind, Path: oldpath + " to " + newpath, Inode: id, From: from, To: to})
+		f.execute(crash.Op{Kind: kind, Path: crash.Name(oldpath + " to " + newpath), Inode: id, From: from, To: to})
 		return nil
 	})
 	if err != nil {
@@ -303,11 +327,11 @@ func (d dirFS) Open(name string) (fs.File, error) {
 	return file, nil
 }
 
-// Export copies all files to a real directory, which must be empty or absent.
-// Hard links become separate files.
+// Export copies all files to a real directory, which must be empty or absent. It keeps
+// links and permissions. An FS does not check permissions, so files that were recorded
+// on one also become readable and writable for their owner.
 func (f *FS) Export(dir string) error {
-	if existing, _ := os.ReadDir(dir); len(existing) > 0 {
-		return fmt.Errorf("cannot export to %s: it is not empty; remove it or choose another directory", dir)
-	}
-	return os.CopyFS(dir, f.DirFS())
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return crash.Export(f.state, dir, !f.real)
 }

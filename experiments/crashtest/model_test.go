@@ -55,7 +55,7 @@ func runStep[F file](fsys fileSystem[F], step []string) error {
 	case "link":
 		return fsys.Link(step[1], step[2])
 	}
-	flags := map[string]int{"append": os.O_APPEND, "replace": os.O_TRUNC, "new": os.O_EXCL}
+	flags := map[string]int{"append": os.O_APPEND, "replace": os.O_TRUNC, "new": os.O_EXCL, "osync": os.O_SYNC}
 	f, err := fsys.OpenFile(step[1], os.O_RDWR|os.O_CREATE|flags[step[0]], 0o644)
 	if err != nil {
 		return err
@@ -154,7 +154,7 @@ func stepGenerator(extraVerbs ...string) *rapid.Generator[string] {
 
 func TestModelsAreNested(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		script := strings.Join(rapid.SliceOfN(stepGenerator("sync", "sync ."), 1, 6).Draw(t, "script"), ";")
+		script := strings.Join(rapid.SliceOfN(stepGenerator("sync", "sync .", "osync"), 1, 6).Draw(t, "script"), ";")
 		syncAll := rapid.Bool().Draw(t, "syncAll")
 		var milder []string
 		r, err := crashtest.Record(crashtest.Test{

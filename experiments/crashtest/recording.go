@@ -3,99 +3,121 @@ package crashtest
 import (
 	"errors"
 	"fmt"
-	"io/fs"
+	"iter"
 	"path"
 	"runtime"
 	"slices"
 	"strings"
+
+	"tornpage/internal/crash"
 )
-
-type opKind string
-
-const (
-	opCreate   opKind = "create"
-	opLink     opKind = "link"
-	opRemove   opKind = "remove"
-	opRename   opKind = "rename"
-	opWrite    opKind = "write"
-	opTruncate opKind = "truncate"
-	opSync     opKind = "sync"
-	opAck      opKind = "ack"
-)
-
-// op is a recorded call.
-type op struct {
-	Kind   opKind      `json:"op"`
-	Path   string      `json:"path,omitzero"` // for messages; "OLD to NEW" for a rename or link
-	Inode  inodeID     `json:"inode,omitzero"`
-	From   entry       `json:"from,omitzero"` // the entry that it removes
-	To     entry       `json:"to,omitzero"`   // the entry that it adds or replaces
-	Mode   fs.FileMode `json:"mode,omitzero"`
-	Offset int64       `json:"offset,omitzero"` // of a write; the new size of a truncate
-	Data   []byte      `json:"data,omitempty"`  // of a write; the text of an ack
-	Site   string      `json:"site"`
-}
-
-func (o *op) end() int64 { return o.Offset + int64(len(o.Data)) }
-
-func (o *op) changesNames() bool { return o.From.Dir != 0 || o.To.Dir != 0 }
-
-func (o *op) String() string {
-	switch {
-	case o.Kind == opWrite && len(o.Data) == 1:
-		return fmt.Sprintf("write of 1 byte at offset %d of %s", o.Offset, o.Path)
-	case o.Kind == opWrite:
-		return fmt.Sprintf("write of %d bytes at offset %d of %s", len(o.Data), o.Offset, o.Path)
-	case o.Kind == opTruncate:
-		return fmt.Sprintf("truncation of %s to %d bytes", o.Path, o.Offset)
-	case o.Kind == opAck:
-		return fmt.Sprintf("acknowledgement %.40q", o.Data)
-	case o.Kind == opCreate:
-		return "creation of " + o.Path
-	case o.Kind == opRemove:
-		return "removal of " + o.Path
-	}
-	return string(o.Kind) + " of " + o.Path
-}
 
 // Recording is the sequence of file operations and acknowledgements of one workload.
 type Recording struct {
-	ops      []op
-	setupOps int // the first operations, which are durable before any crash
-	sites    map[callStack]string
+	_    [0]func() // not comparable
+	core *crash.Recording
 }
 
 // Record runs the test's Setup and Workload. Run calls it; use it directly only to
-// process the images yourself.
+// process the images yourself. It cannot record a WorkloadDir.
 func Record(test Test) (*Recording, error) {
-	r := &Recording{sites: map[callStack]string{}}
-	fsys := &FS{state: newState(), recording: r}
 	if test.Workload == nil {
 		return nil, errors.New("the test has no Workload")
 	}
-	if test.Setup != nil {
+	r, err := recordOnFS(&test, nil)
+	if err != nil {
+		return nil, err
+	}
+	return &Recording{core: r}, nil
+}
+
+// Len returns the number of operations that the workload made.
+func (r *Recording) Len() int { return r.core.Len() }
+
+// Images yields at most limit distinct crash images, each with the acknowledgements
+// made before its crash, which the caller must not modify. If exhaustive is true
+// these are all that the model allows; otherwise they are a sample drawn by seed.
+func (r *Recording) Images(model Model, limit int, seed uint64) (images iter.Seq2[*FS, []string], exhaustive bool) {
+	if !slices.Contains(models, model) {
+		panic(fmt.Sprintf("crashtest: unknown model %q", model))
+	}
+	all, exhaustive := r.core.Images(crash.Model(model), limit, seed)
+	return func(yield func(*FS, []string) bool) {
+		for img := range all {
+			if !yield(&FS{state: img.State}, img.Acked) {
+				return
+			}
+		}
+	}, exhaustive
+}
+
+// setUp returns a recording FS on which the test's setup has run.
+func setUp(test *Test) (*FS, error) {
+	b := crash.NewBuilder()
+	if test.SetupDir != nil {
+		r, err := setUpDir(test.SetupDir)
+		if err != nil {
+			return nil, fmt.Errorf("setup: %w", err)
+		}
+		b = r.Restart()
+	}
+	fsys := newRecordingFS(b)
+	if b.SectorSize = int64(test.SectorSize); test.Setup != nil {
 		if err := test.Setup(fsys); err != nil {
 			return nil, fmt.Errorf("setup: %w", err)
 		}
 	}
 	fsys.mu.Lock()
-	r.setupOps = len(r.ops)
-	fsys.mu.Unlock()
-	err := test.Workload(fsys)
-	fsys.mu.Lock()
 	defer fsys.mu.Unlock()
-	fsys.recording = nil // the workload's goroutines may still run
-	if err != nil {
-		return nil, fmt.Errorf("workload: %w", err)
+	b.EndSetup()
+	return fsys, nil
+}
+
+// recordOnFS records a test's Workload. After an injected error, the workload may fail.
+func recordOnFS(test *Test, injector *crash.Injector) (*crash.Recording, error) {
+	if test.SectorSize != 0 {
+		if err := crash.CheckSectorSize(int64(test.SectorSize)); err != nil {
+			return nil, err
+		}
 	}
-	if !slices.ContainsFunc(r.ops[r.setupOps:], func(o op) bool { return o.Kind != opAck }) {
-		return nil, errors.New("the workload changed no file; it must use the FS that it is given instead of package os")
+	fsys, err := setUp(test)
+	if err != nil {
+		return nil, err
+	}
+	r, err := fsys.recordCall(test.Workload, injector)
+	switch {
+	case r.Context != "":
+	case err != nil:
+		return nil, fmt.Errorf("workload: %w", err)
+	case !r.ChangesFiles():
+		return nil, errors.New("the workload changed no file; it must use the FS that it is given, or be a WorkloadDir to use package os")
 	}
 	return r, nil
 }
 
-// Len returns the number of operations that the workload made.
-func (r *Recording) Len() int { return len(r.ops) - r.setupOps }
+// recorder is the part of an FS that a crash image lacks.
+type recorder struct {
+	*crash.Builder
+	injector *crash.Injector
+	sites    map[callStack]string
+}
+
+func newRecordingFS(b *crash.Builder) *FS {
+	return &FS{state: b.State, recorder: &recorder{Builder: b, sites: map[callStack]string{}}}
+}
+
+// recordCall calls a function and ends the recording.
+func (f *FS) recordCall(function func(*FS) error, injector *crash.Injector) (*crash.Recording, error) {
+	f.mu.Lock()
+	r := f.recorder
+	r.injector = injector
+	f.mu.Unlock()
+	err := function(f)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.recorder = nil // the function's goroutines may still run
+	return r.Recording, err
+}
 
 type callStack [16]uintptr
 
@@ -103,26 +125,25 @@ type callStack [16]uintptr
 // and a buffered writer.
 const siteDepth = 5
 
-func (r *Recording) add(o op) {
+// callSite describes the code that called the FS.
+func (r *recorder) callSite() string {
 	var stack callStack
 	n := runtime.Callers(2, stack[:])
-	if o.Site = r.sites[stack]; o.Site == "" {
-		o.Site = describeStack(slices.Clone(stack[:n]))
-		r.sites[stack] = o.Site
+	if r.sites[stack] == "" {
+		r.sites[stack] = describeStack(slices.Clone(stack[:n]))
 	}
-	o.Data = slices.Clone(o.Data)
-	r.ops = append(r.ops, o)
+	return r.sites[stack]
 }
 
 // describeStack lists the innermost frames that belong to the code under test.
 func describeStack(callers []uintptr) string {
 	var places []string
 	frames := runtime.CallersFrames(callers)
-	for more := true; more && len(places) < siteDepth; {
+	for more := len(callers) > 0; more && len(places) < siteDepth; {
 		var f runtime.Frame
 		if f, more = frames.Next(); !isInternal(f.Function) {
 			places = append(places, fmt.Sprintf("%s:%d", path.Base(f.File), f.Line))
-		} else if strings.HasSuffix(f.Function, ".Record") {
+		} else if slices.ContainsFunc([]string{".recordCall", ".setUp", ".serveWorkload"}, func(s string) bool { return strings.HasSuffix(f.Function, s) }) {
 			break
 		}
 	}
@@ -130,6 +151,7 @@ func describeStack(callers []uintptr) string {
 }
 
 func isInternal(function string) bool {
-	prefixes := []string{"tornpage/experiments/crashtest.", "runtime.", "internal/", "testing.", "sync.", "bufio.", "fmt.", "io."}
-	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(function, prefix) })
+	prefixes := []string{"tornpage/experiments/crashtest.", "runtime.", "internal/", "testing.", "sync.", "bufio.", "fmt.", "io.",
+		"os.", "syscall.", "golang.org/x/sys/"}
+	return function == "" || slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(function, prefix) })
 }

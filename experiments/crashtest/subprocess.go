@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"tornpage/internal/crash"
 )
 
 // A child process runs the same test with childVariable set to the test's name. It
@@ -29,26 +31,28 @@ var startDir, _ = os.Getwd()
 var subprocessTests sync.Map
 
 type checkRequest struct {
-	Crash crash
-	Ops   []op // nil if the recording is that of the previous request
+	Crash crash.Crash
+	// The recording. Ops is nil if it is that of the previous request.
+	Ops        []crash.Op
+	SetupOps   int
+	SectorSize int64
 }
 
 // serveChecks is the main function of a child process. It does not return.
 func serveChecks(test *Test) {
-	var d *device
+	var replayer crash.Replayer
+	r := &crash.Recording{}
 	var result error
 	for requests := gob.NewDecoder(os.Stdin); ; {
-		fmt.Printf(replyMarker+replyFormat, result != nil, errors.Is(result, errHang), fmt.Sprint(result))
+		fmt.Printf(replyMarker+replyFormat, result != nil, errors.Is(result, crash.ErrHang), fmt.Sprint(result))
 		var req checkRequest
 		if requests.Decode(&req) != nil {
 			os.Exit(1) // the parent is gone
 		}
-		if c := req.Crash; req.Ops != nil {
-			d = newDevice(&Recording{ops: req.Ops, setupOps: c.SetupOps}, c.Model, 0)
-		} else if d.model != c.Model || d.point > c.Point {
-			d = newDevice(d.Recording, c.Model, 0)
+		if req.Ops != nil {
+			r = &crash.Recording{Ops: req.Ops, SetupOps: req.SetupOps, SectorSize: req.SectorSize}
 		}
-		result = runCheck(test, req.Crash.image(d))
+		result = runCheck(test, replayer.Image(r, req.Crash))
 	}
 }
 
@@ -58,7 +62,7 @@ type child struct {
 	cmd      *exec.Cmd
 	requests *gob.Encoder
 	output   *bufio.Reader
-	sent     *Recording
+	sent     *crash.Recording
 }
 
 func newChild(t testing.TB) *child {
@@ -105,15 +109,16 @@ func (c *child) stop() (status string) {
 	return status
 }
 
-func (c *child) check(img image) error {
+func (c *child) check(img crash.Image) error {
 	if c.cmd == nil {
 		if err := c.start(); err != nil {
 			c.t.Fatalf("crashtest: cannot run this test in a subprocess: %v", err)
 		}
 	}
-	req := checkRequest{Crash: img.crash()}
+	req := checkRequest{Crash: img.Crash}
 	if c.sent != img.Recording {
-		c.sent, req.Ops = img.Recording, img.ops
+		c.sent = img.Recording
+		req.Ops, req.SetupOps, req.SectorSize = c.sent.Ops, c.sent.SetupOps, c.sent.SectorSize
 	}
 	c.requests.Encode(req) // if the child is dead, readReply says why
 	return c.readReply()
@@ -150,7 +155,7 @@ func (c *child) parseReply(reply string) error {
 	switch {
 	case hung:
 		c.stop()
-		return fmt.Errorf("%w%s", errHang, strings.TrimPrefix(message, errHang.Error()))
+		return fmt.Errorf("%w%s", crash.ErrHang, strings.TrimPrefix(message, crash.ErrHang.Error()))
 	case failed:
 		return errors.New(message)
 	}

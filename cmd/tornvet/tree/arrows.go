@@ -52,6 +52,11 @@ var arrows = []arrow{
 		why:  "a cache of files needs only the free disk space",
 	},
 	{
+		from: "internal/crash/...",
+		may:  []string{"internal/..."},
+		why:  "crash images of ordinary programs need neither the engine nor the simulator",
+	},
+	{
 		from: "experiments/crashtest",
 		may:  []string{"internal/..."},
 		why:  "a crash test of ordinary code should not have to compile the engine or the simulator",

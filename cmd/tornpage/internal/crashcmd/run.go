@@ -1,0 +1,211 @@
+package crashcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"tornpage/cmd/tornpage/internal/app"
+	"tornpage/experiments/report/style"
+	"tornpage/internal/crash"
+	"tornpage/internal/crash/shelltest"
+	"tornpage/internal/outfile"
+)
+
+func search(ctx context.Context, a *app.App, f *flags) error {
+	f.Stage = func(name string, steps int) (step, done func()) {
+		if steps < 0 {
+			return nil, showElapsed(a, name)
+		}
+		return a.Progress(uint64(steps), name)
+	}
+	f.Warn = func(message string) { a.Warn("%s", message) }
+	r, err := shelltest.Run(ctx, f.Options)
+	if err != nil {
+		return explainError(ctx, err)
+	}
+	saveErr := f.save(r)
+	if err := f.finish(a, r); err != nil {
+		return err
+	}
+	switch {
+	case saveErr != nil:
+		return app.Unknown(fmt.Errorf("cannot save a finding: %w", saveErr), "choose another directory with --out")
+	case len(r.Findings) > 0:
+		a.Next("%s", f.replayCommand(r.Findings[0].File))
+		return app.Ended(app.ExitViolation)
+	case r.Interrupted:
+		return app.ErrInterrupted
+	case r.Images == 0:
+		return app.Unknown(errors.New("the time ran out before the first crash image"), "allow more with --for")
+	}
+	return nil
+}
+
+func explainError(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return app.ErrInterrupted
+	} else if _, ok := errors.AsType[*shelltest.UndamagedError](err); ok {
+		return app.Unknown(err, "no crash was tried; the check must accept $TORNPAGE_DIR both before and after the workload (--timeout allows it more time)")
+	} else if _, ok := errors.AsType[shelltest.InputError](err); ok {
+		return app.Usage(err, "try: tornpage crash --help")
+	}
+	return app.Unknown(err, "for the requirements and limits, see: tornpage crash --help")
+}
+
+// showElapsed shows the name and duration of a stage of unknown length, on a terminal.
+func showElapsed(a *app.App, name string) (done func()) {
+	if !a.ErrTTY {
+		return func() {}
+	}
+	var printer sync.WaitGroup
+	stop, began := make(chan struct{}), time.Now()
+	printer.Go(func() {
+		for wait := app.Patience; ; wait = time.Second {
+			select {
+			case <-stop:
+				fmt.Fprint(a.Err, "\r\x1b[K")
+				return
+			case <-time.After(wait):
+				fmt.Fprintf(a.Err, "\r%s: %v", name, time.Since(began).Round(time.Second))
+			}
+		}
+	})
+	return func() { close(stop); printer.Wait() }
+}
+
+// save writes each finding to the first free name of failure.crash, failure-2.crash, ...
+func (f *flags) save(r *shelltest.Report) (err error) {
+	if len(r.Findings) == 0 {
+		return nil
+	}
+	if f.isInsideDir(f.out) { // the default, if the current directory is tested
+		f.out, err = os.MkdirTemp("", "tornpage-findings-")
+	} else {
+		err = os.MkdirAll(f.out, 0o777)
+	}
+	for n, i := 1, 0; i < len(r.Findings) && err == nil; n++ {
+		file := filepath.Join(f.out, strings.Replace(fmt.Sprintf("failure-%d.crash", n), "-1.", ".", 1))
+		if _, err = os.Lstat(file); !errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		finding := r.Findings[i]
+		if err = outfile.Write(file, func(w io.Writer) error {
+			return crash.EncodeCompressed(w, crash.Label{Check: f.Check, Message: finding.Message}, finding.Image)
+		}); err == nil {
+			finding.File, i = file, i+1
+		}
+	}
+	return err
+}
+
+func (f *flags) replayCommand(file string) string {
+	command := "tornpage crash --replay " + app.QuoteFile(file)
+	if f.Check != "" {
+		command += " --check " + app.Quote(f.Check)
+	}
+	return command
+}
+
+func replay(ctx context.Context, a *app.App, f *flags) error {
+	var label crash.Label
+	img, err := app.Interruptible(ctx, func() (img crash.Image, err error) {
+		data, err := os.ReadFile(f.replay)
+		if err == nil {
+			label, img, err = crash.Decode(data)
+		}
+		return img, err
+	})
+	if ctx.Err() != nil {
+		return app.ErrInterrupted
+	} else if err != nil {
+		return app.Usage(fmt.Errorf("cannot replay %s: %w", f.replay, err), "give a file that tornpage crash or crashtest has saved")
+	}
+	r, err := shelltest.Replay(ctx, label, img, f.Check, f.Timeout)
+	if err != nil {
+		return explainError(ctx, err)
+	}
+	for _, finding := range r.Findings {
+		finding.File = f.replay
+	}
+	if err := f.exportImage(a, img); err != nil {
+		return err
+	}
+	if f.export = ""; f.Check == "" && label.Check != "" {
+		// A command from a file is shown, never run.
+		f.Check = crash.Printable(label.Check)
+		defer a.Next("%s", f.replayCommand(f.replay))
+	}
+	if err := f.finish(a, r); err != nil || r.Failed == 0 {
+		return err
+	}
+	return app.Ended(app.ExitViolation)
+}
+
+func (f *flags) exportImage(a *app.App, img crash.Image) error {
+	if f.export == "" {
+		return nil
+	}
+	if err := crash.Export(img.State, f.export, !img.Recording.IsReal()); err != nil {
+		return app.Unknown(err, "choose another directory with --export")
+	} else if !a.JSON {
+		fmt.Fprintf(a.Err, "exported the crash image to %s\n", f.export)
+	}
+	return nil
+}
+
+// finish prints the report and writes the other outputs.
+func (f *flags) finish(a *app.App, r *shelltest.Report) error {
+	if !a.JSON {
+		printReport(a, r)
+	} else if err := a.PrintJSON(r); err != nil {
+		return err
+	}
+	if f.html != "" {
+		command := func(file string) string { return a.Renamed(f.replayCommand(file)) }
+		if err := outfile.Write(f.html, func(w io.Writer) error { return r.WriteHTML(w, style.CSS, command) }); err != nil {
+			return app.Unknown(err, "choose another file with --html")
+		}
+	}
+	if len(r.Findings) > 0 {
+		return f.exportImage(a, r.Findings[0].Image)
+	}
+	return nil
+}
+
+func printReport(a *app.App, r *shelltest.Report) {
+	colour := app.Green
+	if r.Failed > 0 {
+		colour = app.Red
+	} else if r.Interrupted || r.Images == 0 {
+		colour = app.Yellow
+	}
+	fmt.Fprintln(a.Out, a.Paint(colour, r.Headline()))
+	for i, f := range r.Findings {
+		if r.Run != "" {
+			fmt.Fprintf(a.Out, "\nCause %d, in %s: %s\n", i+1, app.Plural(f.Images, "image"), f.Message)
+		} else if f.Message != "" {
+			fmt.Fprintf(a.Out, "\nMessage: %s\n", f.Message)
+		}
+		fmt.Fprintf(a.Out, "  %s\n", app.Indent(f.Details(), 2))
+		if r.Run != "" && f.File != "" {
+			fmt.Fprintf(a.Out, "  Saved as %s\n", f.File)
+		}
+	}
+	if r.Run == "" {
+		return
+	}
+	t := app.NewTable("model", "images checked", "failed", "coverage")
+	t.SetColumnConfigs(app.AlignRight(2, 3))
+	for _, c := range r.Models {
+		t.AppendRow([]any{c.Model, app.Count(c.Checked), app.Count(c.Failed), shelltest.Method(c)})
+	}
+	fmt.Fprintf(a.Out, "\n%s\n\n%s\n", t.Render(), strings.Join(r.Notes(), "\n"))
+}

@@ -1,0 +1,85 @@
+package crash
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// Fault makes one write or sync of a workload return an error. The zero Fault
+// does nothing.
+type Fault struct {
+	Kind  OpKind // OpWrite or OpSync
+	Errno syscall.Errno
+	Nth   int // counts the calls of that kind from 1; 0 lets Positions choose
+}
+
+var faultSyntax = regexp.MustCompile(`^(write|sync|fsync):(eio|enospc)(?::([1-9][0-9]{0,8}))?$`)
+
+// ParseFault reads a fault such as "sync:EIO" or "write:ENOSPC:3". The empty string
+// is the zero Fault.
+func ParseFault(text string) (f Fault, err error) {
+	m := faultSyntax.FindStringSubmatch(strings.ToLower(text))
+	if text == "" {
+		return f, nil
+	} else if m == nil {
+		return f, fmt.Errorf("%q is not an error to inject: write CALL:ERROR or CALL:ERROR:N, where CALL is write or sync and ERROR is EIO or ENOSPC", text)
+	}
+	f = Fault{Kind: OpKind(strings.TrimPrefix(m[1], "f")), Errno: syscall.EIO}
+	if m[2] == "enospc" {
+		f.Errno = syscall.ENOSPC
+	}
+	f.Nth, _ = strconv.Atoi(m[3]) // 0 if absent
+	return f, nil
+}
+
+// Positions returns up to limit copies of the fault, each for one call. calls holds,
+// for each call of f.Kind in a run without errors, a string that is equal for calls
+// from the same code. Every such group gets a position before any gets a second.
+func (f Fault) Positions(calls []string, limit int, seed uint64) ([]Fault, error) {
+	if len(calls) == 0 || f.Nth > len(calls) {
+		return nil, fmt.Errorf("cannot fail %s number %d: the workload makes %d such calls", f.Kind, max(1, f.Nth), len(calls))
+	} else if f.Nth > 0 {
+		return []Fault{f}, nil
+	}
+	order, rank, count := rand.New(rand.NewPCG(seed, 0)).Perm(len(calls)), make([]int, len(calls)), map[string]int{}
+	for _, i := range order {
+		rank[i] = count[calls[i]]
+		count[calls[i]]++
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return rank[a] - rank[b] })
+	var faults []Fault
+	for _, i := range order[:min(limit, len(order))] {
+		faults = append(faults, Fault{f.Kind, f.Errno, i + 1})
+	}
+	return faults, nil
+}
+
+// Injector decides which call of a workload fails. Recorders ask it before every
+// write and sync.
+type Injector struct {
+	Fault
+	Calls []string // for Fault.Positions
+}
+
+// Fails reports whether a call must return in.Errno. If so, it notes the failure in
+// the recording.
+func (in *Injector) Fails(b *Builder, o Op) bool {
+	if in == nil || o.Kind != in.Kind {
+		return false
+	}
+	if in.Calls = append(in.Calls, o.Call+" "+o.Site+" "+generalize(string(o.Path))); len(in.Calls) != in.Nth {
+		return false
+	}
+	name := map[syscall.Errno]string{syscall.EIO: "EIO", syscall.ENOSPC: "ENOSPC"}[in.Errno]
+	b.Context = fmt.Sprintf("After operation %d, a %s of %v failed with %s (%s:%s:%d).", b.Len(), o.Kind, o.Path, name, o.Kind, name, in.Nth)
+	if o.Kind == OpSync {
+		o.Failed = true
+		b.Add(o)
+	}
+	return true
+}

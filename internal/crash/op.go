@@ -1,0 +1,125 @@
+package crash
+
+import (
+	"encoding/hex"
+	"fmt"
+	"io/fs"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// OpKind is the type of a recorded operation.
+type OpKind string
+
+const (
+	OpCreate   OpKind = "create" // of a file, directory or symbolic link; without To it has no name yet
+	OpLink     OpKind = "link"
+	OpRemove   OpKind = "remove"
+	OpRename   OpKind = "rename"
+	OpChmod    OpKind = "chmod" // sets Mode and Owner
+	OpWrite    OpKind = "write"
+	OpTruncate OpKind = "truncate"
+	OpSync     OpKind = "sync" // of all files if Inode is 0
+	OpAck      OpKind = "ack"
+)
+
+// Op is a recorded operation. It is immutable once added to a recording.
+type Op struct {
+	Kind  OpKind  `json:"op"`
+	Path  Name    `json:"path,omitzero"` // for messages; "OLD to NEW" for a rename or link
+	Inode InodeID `json:"inode,omitzero"`
+	From  Entry   `json:"from,omitzero"` // the entry that it removes
+	To    Entry   `json:"to,omitzero"`   // the entry that it adds or replaces
+	Attributes
+	Exchanged InodeID `json:"exchanged,omitzero"` // of a rename: the inode that moves from To to From
+
+	Offset int64  `json:"offset,omitzero"` // of a write or ranged sync; the new size of a truncate
+	Length int64  `json:"length,omitzero"` // of a ranged sync
+	Data   []byte `json:"data,omitempty"`  // of a write; the text of an ack
+
+	// Overlap is the number of preceding operations that ran while a sync was in
+	// progress. The sync does not cover them.
+	Overlap int `json:"overlap,omitzero"`
+	// Failed marks a sync that returned an error.
+	Failed bool `json:"failed,omitzero"`
+	// Joined means that the process cannot stop between this operation and the next.
+	Joined bool `json:"joined,omitzero"`
+
+	Call string `json:"call,omitzero"` // the system call, if a real program was traced
+	Site string `json:"site"`          // source lines, if known
+}
+
+// Attributes holds the properties of an inode other than its content.
+type Attributes struct {
+	Mode   fs.FileMode `json:"mode,omitzero"`
+	UID    uint32      `json:"uid,omitzero"`
+	GID    uint32      `json:"gid,omitzero"`
+	Target Name        `json:"target,omitzero"` // of a symbolic link
+	// Rooted means that Target follows the absolute path of the tested directory,
+	// which differs in every copy.
+	Rooted bool `json:"rooted,omitzero"`
+}
+
+// Name is a file name or path. It can hold any bytes except NUL, so JSON stores a
+// name that is not UTF-8 as a NUL followed by hexadecimal digits.
+type Name string
+
+// MarshalText implements encoding.TextMarshaler.
+func (n Name) MarshalText() ([]byte, error) {
+	if utf8.ValidString(string(n)) {
+		return []byte(n), nil
+	}
+	return hex.AppendEncode([]byte{0}, []byte(n)), nil
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (n *Name) UnmarshalText(text []byte) (err error) {
+	if len(text) > 0 && text[0] == 0 {
+		text, err = hex.AppendDecode(nil, text[1:])
+	}
+	if *n = Name(text); strings.ContainsRune(string(text), 0) {
+		return fmt.Errorf("the name %.40q contains a NUL", text)
+	}
+	return err
+}
+
+// String returns the name, quoted if it has characters that a terminal would not show.
+func (n Name) String() string {
+	if s := string(n); utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl) {
+		return s
+	}
+	return strconv.Quote(string(n))
+}
+
+func (o *Op) end() int64 { return o.Offset + int64(len(o.Data)) }
+
+func (o *Op) changesNames() bool { return o.From.Dir != 0 || o.To.Dir != 0 }
+
+func (o *Op) String() string {
+	path := o.Path.String()
+	switch {
+	case o.Kind == OpWrite && len(o.Data) == 1:
+		return fmt.Sprintf("write of 1 byte at offset %d of %s", o.Offset, path)
+	case o.Kind == OpWrite:
+		return fmt.Sprintf("write of %d bytes at offset %d of %s", len(o.Data), o.Offset, path)
+	case o.Kind == OpTruncate && o.Call == "fallocate":
+		return fmt.Sprintf("extension of %s to %d bytes", path, o.Offset)
+	case o.Kind == OpTruncate:
+		return fmt.Sprintf("truncation of %s to %d bytes", path, o.Offset)
+	case o.Kind == OpAck:
+		return fmt.Sprintf("acknowledgement %.40q", o.Data)
+	case o.Kind == OpCreate:
+		return "creation of " + path
+	case o.Kind == OpRemove:
+		return "removal of " + path
+	case o.Kind == OpChmod:
+		return fmt.Sprintf("change of %s to mode %04o and owner %d:%d", path, uint32(o.Mode.Perm()), o.UID, o.GID)
+	case o.Failed:
+		return "failed sync of " + path
+	case o.Length > 0:
+		return fmt.Sprintf("sync of %d bytes at offset %d of %s", o.Length, o.Offset, path)
+	}
+	return string(o.Kind) + " of " + path
+}

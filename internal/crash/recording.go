@@ -1,0 +1,215 @@
+package crash
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"sync"
+)
+
+// Limits on a real directory and on the recording of a real program, both of which
+// are kept in memory.
+const (
+	MaxBytes = 1 << 30   // of data in the directory, and again of data written
+	MaxOps   = 1_000_000 // files in the directory, and again operations
+)
+
+// DefaultSectorSize is the number of bytes that a disk writes atomically, unless a
+// recording says otherwise.
+const DefaultSectorSize = 512
+
+// CheckSectorSize returns an error unless the models support the size.
+func CheckSectorSize(size int64) error {
+	if size < 512 || size > 1<<20 || size&(size-1) != 0 {
+		return fmt.Errorf("the sector size must be a power of two from 512 bytes to 1 MiB, not %d bytes", size)
+	}
+	return nil
+}
+
+// Recording is the sequence of file operations and acknowledgements of one workload.
+// Once complete it is safe for concurrent use.
+type Recording struct {
+	Ops        []Op
+	SetupOps   int    // the first operations, which are durable before any crash
+	SectorSize int64  // 0 means DefaultSectorSize
+	Context    string // a sentence about an injected error or an earlier crash, or ""
+
+	mu        sync.Mutex
+	base      *State   // after the setup
+	baseAcked []string // acknowledgements in the setup
+	classes   []string // see classOf
+}
+
+// Len returns the number of operations that the workload made.
+func (r *Recording) Len() int { return len(r.Ops) - r.SetupOps }
+
+// ChangesFiles reports whether the workload did more than acknowledge.
+func (r *Recording) ChangesFiles() bool {
+	return slices.ContainsFunc(r.Ops[r.SetupOps:], func(o Op) bool { return o.Kind != OpAck })
+}
+
+// IsReal reports whether system calls were recorded, so that the permissions of the
+// files are ones with which the program worked.
+func (r *Recording) IsReal() bool {
+	return slices.ContainsFunc(r.Ops, func(o Op) bool { return o.Call != "" })
+}
+
+func (r *Recording) sectorSize() int64 { return cmp.Or(r.SectorSize, DefaultSectorSize) }
+
+// afterSetup returns a copy of the initial state, and the initial acknowledgements.
+func (r *Recording) afterSetup() (*State, []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.base == nil {
+		r.base = NewState()
+		for i := range r.SetupOps {
+			r.base.Execute(&r.Ops[i])
+		}
+	}
+	if r.baseAcked == nil {
+		r.baseAcked = []string{}
+		for i := range r.SetupOps {
+			if o := &r.Ops[i]; o.Kind == OpAck {
+				r.baseAcked = append(r.baseAcked, string(o.Data))
+			}
+		}
+	}
+	return r.base.Clone(), slices.Clip(r.baseAcked)
+}
+
+// Initial returns the image before the workload's first operation.
+func (r *Recording) Initial() Image { return r.Image(Crash{Model: Kill, Point: r.SetupOps}) }
+
+// Final returns the image after the workload's last operation, with nothing lost.
+func (r *Recording) Final() Image { return r.Image(Crash{Model: Kill, Point: len(r.Ops)}) }
+
+// BeginsWith reports whether the recording starts with the calls of an older one.
+// Call sites may have moved.
+func (r *Recording) BeginsWith(old *Recording) bool {
+	return r.SetupOps == old.SetupOps && r.sectorSize() == old.sectorSize() &&
+		slices.EqualFunc(r.Ops[:min(len(r.Ops), len(old.Ops))], old.Ops, func(a, b Op) bool {
+			return a.Kind == b.Kind && a.Inode == b.Inode && a.From == b.From && a.To == b.To && a.Offset == b.Offset &&
+				a.Length == b.Length && a.Failed == b.Failed && bytes.Equal(a.Data, b.Data)
+		})
+}
+
+// variableWord matches numbers, hashes and the random parts of temporary names.
+var variableWord = regexp.MustCompile(`[[:alnum:]]*([0-9]|[a-z][A-Z]|[A-Z][A-Z][a-z])[[:alnum:]]*`)
+
+func generalize(text string) string { return variableWord.ReplaceAllString(text, "#") }
+
+// classOf returns a string that is equal for operations that probably come from the
+// same code: the call site, or else the system call and the pattern of the file name.
+func (r *Recording) classOf(index int) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.classes == nil {
+		type key struct {
+			kind OpKind
+			call string
+			path Name
+		}
+		known := map[key]string{}
+		r.classes = make([]string, len(r.Ops))
+		for i := max(0, r.SetupOps-1); i < len(r.Ops); i++ {
+			o := &r.Ops[i]
+			if r.classes[i] = o.Site; o.Site == "" {
+				k := key{o.Kind, o.Call, o.Path}
+				if known[k] == "" {
+					known[k] = fmt.Sprint(o.Kind, " ", o.Call, " ", generalize(string(o.Path)))
+				}
+				r.classes[i] = known[k]
+			}
+		}
+	}
+	if index < 0 {
+		return ""
+	}
+	return r.classes[index]
+}
+
+// Builder appends operations to a recording and keeps the state that they produce.
+// Operations belong to the setup until EndSetup is called.
+type Builder struct {
+	*Recording
+	State *State
+	bytes int64 // of data added since the start or the end of the setup
+}
+
+// NewBuilder starts a recording with an empty directory.
+func NewBuilder() *Builder { return &Builder{Recording: &Recording{}, State: NewState()} }
+
+// Restart returns a builder for another workload on the same initial directory.
+func (r *Recording) Restart() *Builder {
+	state, _ := r.afterSetup()
+	again := &Recording{Ops: r.Ops[:r.SetupOps:r.SetupOps], SectorSize: r.SectorSize, Context: r.Context}
+	b := &Builder{Recording: again, State: state}
+	b.EndSetup()
+	return b
+}
+
+// Add applies and records an operation, and returns its inode. It keeps o.Data.
+func (b *Builder) Add(o Op) InodeID {
+	b.State.Execute(&o)
+	b.Ops, b.bytes = append(b.Ops, o), b.bytes+int64(len(o.Data))
+	return o.Inode
+}
+
+// EndSetup declares all operations so far durable.
+func (b *Builder) EndSetup() { b.SetupOps, b.base, b.bytes = len(b.Ops), b.State.Clone(), 0 }
+
+// Join makes the operations from index first on a single step of the process.
+func (b *Builder) Join(first int) {
+	for i := first; i < len(b.Ops)-1; i++ {
+		b.Ops[i].Joined = true
+	}
+}
+
+// CheckLimits returns an error if adding more bytes would exceed MaxBytes, or if the
+// operations exceed MaxOps.
+func (b *Builder) CheckLimits(more int64) error {
+	if b.bytes+more > MaxBytes {
+		return fmt.Errorf("more than %d GiB of data, which is the limit", MaxBytes>>30)
+	} else if b.Len() > MaxOps {
+		return fmt.Errorf("more than %d million file operations, which is the limit", MaxOps/1_000_000)
+	}
+	return nil
+}
+
+// Snapshot returns a recording whose setup creates the files and acknowledgements of
+// an image. Restart it to record the recovery from that image.
+func Snapshot(img Image) *Recording {
+	b, copies := NewBuilder(), map[InodeID]InodeID{}
+	var copyDir func(from, to InodeID)
+	copyDir = func(from, to InodeID) {
+		for name, id := range img.State.List(from) {
+			n, entry := img.State.Inode(id), Entry{to, name}
+			if copies[id] != 0 {
+				b.Add(Op{Kind: OpLink, Inode: copies[id], To: entry})
+				continue
+			}
+			copies[id] = b.Add(Op{Kind: OpCreate, To: entry, Attributes: n.Attributes})
+			if n.Mode.IsDir() {
+				copyDir(id, copies[id])
+			} else if n.Size > 0 {
+				b.Add(Op{Kind: OpTruncate, Inode: copies[id], Offset: n.Size})
+			}
+			for offset := range img.State.chunksOf(id, 0) {
+				data := make([]byte, chunkSize)
+				b.Add(Op{Kind: OpWrite, Inode: copies[id], Offset: offset, Data: data[:img.State.Read(id, offset, data)]})
+			}
+		}
+	}
+	b.Add(Op{Kind: OpChmod, Inode: Root, Attributes: img.State.Inode(Root).Attributes})
+	copyDir(Root, Root)
+	for _, note := range img.Acked {
+		b.Add(Op{Kind: OpAck, Data: []byte(note)})
+	}
+	b.EndSetup()
+	b.SectorSize = img.Recording.SectorSize
+	b.Context = fmt.Sprintf("This is a second crash, during recovery from a first one after operation %d of the workload (model %s).",
+		img.Point-img.Recording.SetupOps, img.Model)
+	return b.Recording
+}

@@ -1,0 +1,222 @@
+package crash
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
+)
+
+// ErrHang is wrapped by the error of a check that did not return in time.
+var ErrHang = errors.New("the check did not return")
+
+// reduceBudget is the number of images that one reduction may try. A hang costs a
+// whole timeout, so it counts as hangCost images.
+const (
+	reduceBudget = 1000
+	hangCost     = reduceBudget / 2
+)
+
+// reducer simplifies a failing image.
+type reducer struct {
+	candidate
+	ctx     context.Context // when it is done, the reducer keeps what it has
+	err     error           // of the check on candidate
+	check   func(Image) error
+	budget  int
+	results map[imageKey]error
+}
+
+func newReducer(ctx context.Context, r *Recording, c Crash, err error, check func(Image) error) *reducer {
+	return &reducer{c.at(newDevice(r, c.Model, 0)), ctx, err, check, reduceBudget, map[imageKey]error{}}
+}
+
+// reduceThoroughly looks for a failure at the same crash point under a milder model,
+// with fewer lost operations and with fewer torn writes. It suits fast checks.
+func (r *reducer) reduceThoroughly() {
+	r.tryMilderModels(reduceBudget / 10)
+	r.tryOperations(nil, 0, 1)
+	r.minimize()
+	for size := 2; size < len(r.lostOps(r.lost)); size++ {
+		r.tryOperations(nil, 0, size)
+	}
+}
+
+// reduceQuickly is reduceThoroughly for slow checks: it needs a number of them that is
+// logarithmic in the number of lost operations.
+func (r *reducer) reduceQuickly() {
+	if r.model != Kill && !r.try(newDevice(r.Recording, Kill, r.point), nil) {
+		r.minimize()
+	}
+	if r.model == POSIX && r.trySameLossOnExt4() {
+		r.minimize()
+	}
+	if r.model == Kill {
+		r.findFirstFailingPoint()
+	}
+}
+
+func (r *reducer) minimize() {
+	r.restoreGroups(func(e *effect) int { return e.Op })
+	r.restoreGroups(func(e *effect) int { return e.position })
+	r.untear()
+}
+
+// try adopts an image if it fails.
+func (r *reducer) try(d *device, lost loss) bool {
+	if r.budget--; r.ctx.Err() != nil {
+		r.budget = -1
+	}
+	if r.budget < 0 {
+		return false
+	}
+	next := d.image(lost)
+	img := next.detach()
+	err, known := r.results[img.key()]
+	if !known {
+		err = r.check(img)
+		r.results[img.key()] = err
+	}
+	if errors.Is(err, ErrHang) {
+		r.budget -= hangCost
+	}
+	if err != nil {
+		r.candidate, r.err = next, err
+	}
+	return err != nil
+}
+
+// tryMilderModels covers the case that their samples missed this crash point.
+func (r *reducer) tryMilderModels(images int) {
+	for _, model := range Models[:slices.Index(Models, r.model)] {
+		d := newDevice(r.Recording, model, r.point)
+		for img := range d.sampleHere(images, imageSet{}, rand.New(rand.NewPCG(1, 0))) {
+			if r.try(d, img.lost) {
+				return
+			}
+		}
+	}
+}
+
+// trySameLossOnExt4 loses the same bytes, sizes and names under Ext4, and with them
+// whatever ext4 orders after them.
+func (r *reducer) trySameLossOnExt4() bool {
+	lost := map[int][]*effect{}
+	for i, e := range r.pending {
+		if r.lost[i] {
+			lost[e.Op] = append(lost[e.Op], e)
+		}
+	}
+	d := newDevice(r.Recording, Ext4, r.point)
+	return r.try(d, d.lose(func(e *effect) bool {
+		return slices.ContainsFunc(lost[e.Op], func(l *effect) bool {
+			if e.grows {
+				return l.grows && l.end <= e.end
+			}
+			return !e.storesData() || l.storesData() && l.start < e.end && e.start < l.end
+		})
+	}))
+}
+
+// findFirstFailingPoint moves a kill back to the operation that made the files invalid.
+func (r *reducer) findFirstFailingPoint() {
+	points := r.crashPoints()
+	failing, _ := slices.BinarySearch(points, r.point)
+	fails := func(i int) bool { return r.try(newDevice(r.Recording, Kill, points[i]), nil) }
+	passing := 0
+	for step := 1; failing-step > 0; step *= 2 {
+		if !fails(failing - step) {
+			passing = failing - step
+			break
+		}
+		failing -= step
+	}
+	for passing+1 < failing {
+		if middle := (passing + failing) / 2; fails(middle) {
+			failing = middle
+		} else {
+			passing = middle
+		}
+	}
+}
+
+// lostOps returns the operations that are lost wholly or in part.
+func (d *device) lostOps(lost loss) []int {
+	return d.groups(lost, func(e *effect) int { return e.Op })
+}
+
+// groups returns the groups with a lost effect. Group numbers ascend in program order.
+func (d *device) groups(lost loss, group func(*effect) int) (numbers []int) {
+	for i, e := range d.pending {
+		if lost[i] {
+			numbers = append(numbers, group(e))
+		}
+	}
+	return slices.Compact(numbers)
+}
+
+// tryOperations tries to lose each set of size operations among the most recent
+// ones, until one fails. It extends chosen with those from index first on.
+func (r *reducer) tryOperations(chosen []int, first, size int) {
+	const recent = 64
+	if len(chosen) == size {
+		lost := r.lose(func(e *effect) bool { return slices.Contains(chosen, e.Op) })
+		if r.budget--; len(r.lostOps(lost)) < len(r.lostOps(r.lost)) {
+			r.try(r.device, lost)
+		}
+		return
+	}
+	all := r.lostOps(r.lose(func(*effect) bool { return true }))
+	all = all[max(0, len(all)-recent):]
+	for i := first; i+size-len(chosen) <= len(all) && r.budget > 0 && size < len(r.lostOps(r.lost)); i++ {
+		r.tryOperations(append(chosen, all[i]), i+1, size)
+	}
+}
+
+// restoreGroups is delta debugging: it lets ever smaller runs of lost groups persist.
+func (r *reducer) restoreGroups(group func(*effect) int) {
+	groups := r.groups(r.lost, group)
+	for size := (len(groups) + 1) / 2; size > 0; size /= 2 {
+		for i := 0; i < len(groups) && r.budget > 0; {
+			first, last := groups[i], groups[min(i+size, len(groups))-1]
+			lost := r.lose(func(e *effect) bool { return r.lost[e.position] && (group(e) < first || group(e) > last) })
+			if !slices.Equal(lost, r.lost) && r.try(r.device, lost) {
+				groups = r.groups(r.lost, group)
+			} else {
+				i += size
+			}
+		}
+	}
+}
+
+// untear replaces torn writes by lost ones, which are easier to understand.
+func (r *reducer) untear() {
+	ops := r.lostOps(r.lost)
+	for _, i := range ops {
+		if r.budget < 0 {
+			return
+		}
+		lost := r.lose(func(e *effect) bool { return r.lost[e.position] || e.Op == i })
+		if !slices.Equal(lost, r.lost) && slices.Equal(r.lostOps(lost), ops) {
+			r.try(r.device, lost)
+		}
+	}
+}
+
+// earliest moves the crash before any final operations that are lost entirely. The
+// image stays the same.
+func (img candidate) earliest() candidate {
+	c := img.crash()
+	for i, e := range slices.Backward(img.pending) {
+		if !img.lost[i] || e.Op != c.Point-1 {
+			break
+		}
+		if e.Part == 0 {
+			c.Point--
+		}
+	}
+	if c.Point == img.point {
+		return img
+	}
+	return c.at(newDevice(img.Recording, img.model, 0))
+}

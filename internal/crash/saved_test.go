@@ -1,0 +1,120 @@
+package crash
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Each file in testdata/d489e40 was saved by that release, with a list of its image.
+func TestReleasedRecordings(t *testing.T) {
+	files, err := filepath.Glob("testdata/d489e40/*.jsonl")
+	require.NoError(t, err)
+	require.NotEmpty(t, files)
+	for _, file := range files {
+		data, err := os.ReadFile(file)
+		require.NoError(t, err)
+		label, img, err := Decode(data)
+		require.NoError(t, err)
+		require.Equal(t, "TestReleased", label.Test)
+		dir, got := t.TempDir(), ""
+		require.NoError(t, Export(img.State, dir, true))
+		require.NoError(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+			if content, _ := os.ReadFile(filepath.Join(dir, name)); !e.IsDir() {
+				got += fmt.Sprintf("%s %d %.4x\n", name, len(content), sha256.Sum256(content))
+			}
+			return err
+		}))
+		want, err := os.ReadFile(strings.TrimSuffix(file, "jsonl") + "files")
+		require.NoError(t, err)
+		require.Equal(t, string(want), got, file)
+	}
+}
+
+// everyOperation returns a recording with each kind of operation.
+func everyOperation() *Recording {
+	b := NewBuilder()
+	dir := b.Add(Op{Kind: OpCreate, To: Entry{Root, "d"}, Attributes: Attributes{Mode: fs.ModeDir | 0o500}})
+	b.EndSetup()
+	file := b.Add(Op{Kind: OpCreate, Path: "\xff", Attributes: Attributes{Mode: 0o644}})
+	link := b.Add(Op{Kind: OpCreate, To: Entry{Root, "out"}, Attributes: Attributes{Mode: fs.ModeSymlink, Target: "../outside"}})
+	for _, o := range []Op{
+		{Kind: OpWrite, Inode: file, Offset: 500, Data: []byte("data that crosses a sector")},
+		{Kind: OpLink, Inode: file, To: Entry{dir, "\xff"}},
+		{Kind: OpLink, Inode: file, To: Entry{Root, "c\u00a0é"}},
+		{Kind: OpSync, Inode: file, Offset: 512, Length: 1, Overlap: 1},
+		{Kind: OpSync, Inode: file, Failed: true},
+		{Kind: OpTruncate, Inode: file, Offset: 510},
+		{Kind: OpChmod, Inode: file, Attributes: Attributes{Mode: 0o400}},
+		{Kind: OpRename, Inode: link, From: Entry{Root, "out"}, To: Entry{Root, "d"}, Exchanged: dir},
+		{Kind: OpRemove, Inode: file, From: Entry{Root, "c\u00a0é"}},
+		{Kind: OpAck, Data: []byte("\xff")},
+	} {
+		b.Add(o)
+	}
+	return b.Recording
+}
+
+func encode(t testing.TB, img Image) []byte {
+	var text bytes.Buffer
+	require.NoError(t, Encode(&text, Label{Test: "Test"}, img))
+	return text.Bytes()
+}
+
+// FuzzDecode also exports each image next to a directory that must stay empty.
+func FuzzDecode(f *testing.F) {
+	r := everyOperation()
+	for _, model := range Models {
+		d := newDevice(r, model, len(r.Ops))
+		data := encode(f, d.image(d.lose(func(e *effect) bool { return e.storesData() })).detach())
+		_, decoded, err := Decode(data)
+		require.NoError(f, err)
+		require.Equal(f, r.Ops, decoded.Recording.Ops)
+		f.Add(data)
+	}
+	var compressed bytes.Buffer
+	require.NoError(f, EncodeCompressed(&compressed, Label{}, r.Final()))
+	f.Add(compressed.Bytes())
+	f.Fuzz(func(t *testing.T, data []byte) {
+		_, img, err := Decode(data)
+		if err != nil {
+			return
+		}
+		_, again, err := Decode(encode(t, img))
+		require.NoError(t, err)
+		require.Equal(t, img.key(), again.key())
+		require.Equal(t, img.Explain(), again.Explain())
+
+		parent := t.TempDir()
+		defer RemoveAll(parent)
+		require.NoError(t, os.Mkdir(filepath.Join(parent, "outside"), 0o755))
+		_ = Export(img.State, filepath.Join(parent, "image"), false) // a name may be too long
+		siblings, _ := os.ReadDir(parent)
+		outside, _ := os.ReadDir(filepath.Join(parent, "outside"))
+		require.Len(t, siblings, 2)
+		require.Empty(t, outside)
+	})
+}
+
+func TestDecodeRefusesNamesOutsideTheImage(t *testing.T) {
+	const header = `{"format":"tornpage crashtest 2","model":"kill","point":2}` + "\n"
+	link := fmt.Sprintf(`{"op":"create","inode":2,"to":{"dir":1,"name":"out"},"mode":%d,"target":".."}`+"\n", fs.ModeSymlink)
+	for _, op := range []string{
+		`{"op":"create","inode":3,"to":{"dir":1,"name":".."}}`,
+		`{"op":"create","inode":3,"to":{"dir":1,"name":"out/x"}}`,
+		`{"op":"create","inode":3,"to":{"dir":1,"name":"\u00002e2e2f78"}}`,
+		`{"op":"create","inode":3,"to":{"dir":2,"name":"x"}}`,
+		`{"op":"write","inode":2,"data":"eA=="}`,
+		fmt.Sprintf(`{"op":"create","inode":3,"to":{"dir":1,"name":"x"},"mode":%d}`, fs.ModeDevice),
+	} {
+		_, _, err := Decode([]byte(header + link + op))
+		require.ErrorContains(t, err, "line 3: operation", op)
+	}
+}

@@ -1,0 +1,209 @@
+package crash
+
+import (
+	"context"
+	"iter"
+	"math/rand/v2"
+	"sync"
+	"time"
+)
+
+// Failure is a reduced crash image that fails a check.
+type Failure struct {
+	Image Image
+	Err   error // what the check returned
+	Explanation
+}
+
+func (r *reducer) failure() Failure {
+	img := r.earliest()
+	return Failure{img.detach(), r.err, img.explain()}
+}
+
+// Coverage counts the images of one model that a search checked.
+type Coverage struct {
+	Model      Model `json:"model"`
+	Checked    int   `json:"checked"`
+	Failed     int   `json:"failed"`
+	Exhaustive bool  `json:"exhaustive"` // the images were enumerated, not sampled
+}
+
+// First checks up to limit images of each model up to harshest, one at a time. It
+// stops at the first failure and returns it reduced, or returns nil.
+func (r *Recording) First(harshest Model, limit int, seed uint64, check func(Image) error) (*Failure, []Coverage) {
+	var coverage []Coverage
+	results := map[imageKey]error{} // the models and the reduction share many images
+	for i, model := range harshest.UpTo() {
+		images, exhaustive := r.Images(model, limit, seed)
+		coverage = append(coverage, Coverage{Model: model, Exhaustive: exhaustive})
+		for img := range images {
+			coverage[i].Checked++
+			if _, known := results[img.key()]; known {
+				continue
+			}
+			err := check(img)
+			if results[img.key()] = err; err != nil {
+				coverage[i].Failed++
+				reducer := newReducer(context.Background(), r, img.Crash, err, check)
+				reducer.results = results
+				reducer.reduceThoroughly()
+				return new(reducer.failure()), coverage
+			}
+		}
+	}
+	return nil, coverage
+}
+
+// RecoveryStarts returns up to limit images from which to record a recovery.
+func (r *Recording) RecoveryStarts(model Model, limit int, seed uint64) []Image {
+	var images []Image
+	for img := range r.sample(model, limit, seed, imageSet{}) {
+		images = append(images, img)
+	}
+	rand.New(rand.NewPCG(seed, 1)).Shuffle(len(images), func(i, j int) { images[i], images[j] = images[j], images[i] })
+	return images
+}
+
+// Survey checks many images in parallel and collects all failures. Call Explore for
+// each recording, and then Group.
+type Survey struct {
+	Model Model // the harshest model to try
+	Seed  uint64
+	Jobs  int
+	// Check is called concurrently, but never twice at a time with the same job
+	// number. Its result is ignored once the context is done.
+	Check func(job int, img Image) error
+	// Progress, if set, is called after each check of Explore, one call at a time.
+	Progress func()
+
+	Coverage []Coverage
+
+	mu       sync.Mutex
+	failures []*failed
+}
+
+// failed is an image that failed its check and has not been reduced.
+type failed struct {
+	recording *Recording
+	Crash
+	err     error
+	symptom string          // the error's text without numbers
+	classes map[string]bool // of the lost operations
+}
+
+// HasFailures reports whether any check has failed. It is safe to call during Explore.
+func (s *Survey) HasFailures() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.failures) > 0
+}
+
+// Explore checks up to limit distinct images of a recording. It starts no check after
+// the time that deadline returns, unless that is zero. It samples in rounds of growing
+// size, so that all models and the whole recording are covered whenever it stops.
+func (s *Survey) Explore(ctx context.Context, r *Recording, limit int, deadline func() time.Time) {
+	models := s.Model.UpTo()
+	if s.Coverage == nil {
+		for _, model := range models {
+			s.Coverage = append(s.Coverage, Coverage{Model: model, Exhaustive: true})
+		}
+	}
+	x := &exploration{Survey: s, ctx: ctx, recording: r, deadline: deadline, left: limit, seen: imageSet{}, queue: make(chan Image)}
+	var jobs sync.WaitGroup
+	for job := range s.Jobs {
+		jobs.Go(func() {
+			for img := range x.queue {
+				if err := s.Check(job, img); ctx.Err() == nil {
+					s.note(img, err)
+				}
+			}
+		})
+	}
+	exhausted := x.run(models)
+	close(x.queue)
+	jobs.Wait()
+	for i := range s.Coverage {
+		s.Coverage[i].Exhaustive = s.Coverage[i].Exhaustive && exhausted[i] && ctx.Err() == nil
+	}
+}
+
+func (s *Survey) note(img Image, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c := &s.Coverage[len(img.Model.UpTo())-1]
+	if c.Checked++; err != nil {
+		c.Failed++
+		s.failures = append(s.failures, &failed{img.Recording, img.Crash, err, generalize(err.Error()), img.Recording.lostClasses(img.Crash)})
+	}
+	if s.Progress != nil {
+		s.Progress()
+	}
+}
+
+// exploration is one call of Explore.
+type exploration struct {
+	*Survey
+	ctx       context.Context
+	recording *Recording
+	deadline  func() time.Time
+	left      int // images that may still be checked
+	seen      imageSet
+	queue     chan Image
+}
+
+func (x *exploration) isOver() bool {
+	deadline := x.deadline()
+	return x.left == 0 || x.ctx.Err() != nil || !deadline.IsZero() && time.Now().After(deadline)
+}
+
+// submit hands images to the jobs. It returns their number, and whether it took all.
+func (x *exploration) submit(images iter.Seq[Image]) (n int, all bool) {
+	for img := range images {
+		if x.isOver() {
+			return n, false
+		}
+		x.queue <- img
+		n, x.left = n+1, x.left-1
+	}
+	return n, true
+}
+
+// run returns for each model whether all of its images were submitted.
+func (x *exploration) run(models []Model) (exhausted []bool) {
+	weight := map[Model]int{Kill: 1, Ext4: 3, POSIX: 3}
+	exhausted = make([]bool, len(models))
+	done, counted := make([]bool, len(models)), make([]bool, len(models))
+	limit, began := x.left, time.Now()
+	for round, size := uint64(0), 28; !x.isOver(); round, size = round+1, min(8*size, 1<<20) {
+		weightLeft, roundLeft := 0, min(size, x.left)
+		for i, model := range models {
+			if !done[i] {
+				weightLeft += weight[model]
+			}
+		}
+		if weightLeft == 0 {
+			break
+		}
+		if deadline := x.deadline(); round > 0 && !deadline.IsZero() { // finish the round in time
+			perImage := time.Since(began)/time.Duration(max(1, limit-x.left)) + 1
+			roundLeft = int(min(int64(roundLeft), max(7, int64(time.Until(deadline)/perImage))))
+		}
+		for i, model := range models {
+			if done[i] {
+				continue
+			}
+			quota := roundLeft * weight[model] / weightLeft
+			n, all := x.submit(x.recording.sample(model, quota, x.Seed+round<<32, x.seen))
+			roundLeft, weightLeft = roundLeft-n, weightLeft-weight[model]
+			if !all || 2*n >= quota {
+				continue
+			}
+			// Few images are left, or the sampler does not find them.
+			if !counted[i] && x.recording.enumerable(model, limit) {
+				_, exhausted[i] = x.submit(x.recording.enumerateNew(model, x.seen))
+			}
+			counted[i], done[i], roundLeft = true, exhausted[i] || n == 0, min(roundLeft, x.left)
+		}
+	}
+	return exhausted
+}

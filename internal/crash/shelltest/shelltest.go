@@ -1,0 +1,205 @@
+// Package shelltest crash-tests a program that shell commands run and check. It is
+// the implementation of "tornpage crash".
+package shelltest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"tornpage/internal/crash"
+	"tornpage/internal/crash/trace"
+	"tornpage/internal/format"
+)
+
+// Options describes a crash test.
+type Options struct {
+	Dir     string // the initial files; it is only read
+	Run     string // the workload
+	Check   string
+	Recover string // if set, this command is recorded on crash images and crashed in turn
+
+	Model      crash.Model // the harshest one to try
+	SectorSize int64
+	Fault      crash.Fault
+	Images     int
+	Seed       uint64
+	Jobs       int
+	Budget     time.Duration // for the search and the reduction; 0 is unlimited
+	Timeout    time.Duration // of one check; 0 adapts to the check's speed
+
+	// Stage is called when a stage begins, with its number of steps or -1. The stage
+	// calls step after each, and done at its end.
+	Stage func(name string, steps int) (step, done func())
+	Warn  func(message string)
+}
+
+// Report is the result of a crash test.
+type Report struct {
+	Dir         string           `json:"dir,omitzero"`
+	Run         string           `json:"run,omitzero"`
+	Check       string           `json:"check,omitzero"`
+	SectorSize  int64            `json:"sector_size"`
+	Seed        uint64           `json:"seed,omitzero"`
+	Operations  int              `json:"operations"`
+	Acks        int              `json:"acknowledgements"`
+	Images      int              `json:"images"`
+	Failed      int              `json:"failed"`
+	Models      []crash.Coverage `json:"models"`
+	Faults      int              `json:"runs_with_error,omitzero"`
+	Recoveries  int              `json:"crashed_recoveries,omitzero"`
+	OutOfTime   bool             `json:"out_of_time"`
+	Interrupted bool             `json:"interrupted"`
+	Seconds     float64          `json:"seconds"`
+	Findings    []*Finding       `json:"findings"`
+	Ungrouped   int              `json:"failed_with_unknown_cause,omitzero"`
+	Warnings    []string         `json:"warnings,omitempty"`
+}
+
+// Finding is a cause of failures, with a reduced example.
+type Finding struct {
+	Message string `json:"message"` // the check's last line
+	Output  string `json:"output"`  // the end of what the check printed
+	crash.Explanation
+	Images     int             `json:"images"`
+	Symptoms   []crash.Symptom `json:"messages"`
+	Reduced    bool            `json:"reduced"`
+	Repeatable bool            `json:"repeatable"`
+	File       string          `json:"file,omitzero"` // where the caller has saved it
+
+	Image crash.Image `json:"-"`
+}
+
+// UndamagedError means that the check fails although no crash has happened.
+type UndamagedError struct {
+	When string
+	*CheckError
+}
+
+func (e *UndamagedError) Error() string {
+	return fmt.Sprintf("the check fails on the undamaged directory, %s: %s%s", e.When, e.Status, indented(e.Output))
+}
+
+// InputError means that the directory cannot be tested.
+type InputError struct{ error }
+
+// session is one call of Run.
+type session struct {
+	Options
+	*workspace
+	report *Report
+	ctx    context.Context
+	survey *crash.Survey
+}
+
+// Run records the workload and searches its crash images. When ctx is cancelled during
+// the search, it returns what it has found so far.
+func Run(ctx context.Context, o Options) (*Report, error) {
+	began := time.Now()
+	if err := trace.Probe(); err != nil {
+		return nil, err
+	}
+	s := &session{Options: o, report: &Report{Dir: o.Dir, Run: o.Run, Check: o.Check, SectorSize: o.SectorSize, Seed: o.Seed, Findings: []*Finding{}}}
+	initial, copied, err := crash.Load(ctx, o.Dir)
+	if err != nil {
+		return nil, InputError{fmt.Errorf("cannot copy %s: %w", o.Dir, err)}
+	}
+	initial.SectorSize = o.SectorSize
+	for _, link := range copied {
+		s.warn("the symbolic link %v leads out of the directory, so the commands get a copy of its target instead", crash.Name(link))
+	}
+	if s.workspace, err = newWorkspace(o.Dir, o.Check, o.Jobs, o.Timeout); err != nil {
+		return nil, err
+	}
+	defer s.close()
+	var abort context.CancelCauseFunc
+	s.ctx, abort = context.WithCancelCause(ctx)
+	defer abort(nil)
+	s.survey = &crash.Survey{Model: o.Model, Seed: o.Seed, Jobs: o.Jobs, Check: func(job int, img crash.Image) error {
+		failure, err := s.check(s.ctx, job, img)
+		if err != nil {
+			abort(err)
+		} else if failure != nil {
+			return failure
+		}
+		return nil
+	}}
+	if err := s.test(initial); err != nil {
+		return nil, err
+	} else if ctx.Err() == nil && s.ctx.Err() != nil {
+		return nil, context.Cause(s.ctx)
+	}
+	s.report.Interrupted, s.report.Seconds = ctx.Err() != nil, time.Since(began).Seconds()
+	return s.report, nil
+}
+
+func (s *session) warn(format string, args ...any) {
+	message := fmt.Sprintf(format, args...)
+	s.report.Warnings = append(s.report.Warnings, message)
+	s.Warn(message)
+}
+
+func (s *session) test(initial *crash.Recording) error {
+	if err := s.checkUndamaged(initial.Initial(), "before the workload"); err != nil {
+		return err
+	}
+	began, counter := time.Now(), &crash.Injector{Fault: crash.Fault{Kind: s.Fault.Kind}}
+	r, err := s.recordWorkload(initial, counter)
+	if err != nil {
+		return err
+	}
+	runTimeout := 10*time.Second + 5*time.Since(began)
+	final := r.Final()
+	s.report.Operations, s.report.Acks = r.Len()-len(final.Acked), len(final.Acked)
+	if err := s.checkUndamaged(final, "after the complete workload"); err != nil {
+		return err
+	}
+	var faults []crash.Fault
+	if s.Fault.Kind != "" {
+		if faults, err = s.Fault.Positions(counter.Calls, max(1, min(maxVariants, s.Images/10)), s.Seed); err != nil {
+			return InputError{err}
+		}
+	}
+	s.adaptTimeout()
+	return s.search(r, faults, runTimeout)
+}
+
+func (s *session) checkUndamaged(img crash.Image, when string) error {
+	_, done := s.Stage("checking the undamaged directory", -1)
+	defer done()
+	failure, err := s.check(s.ctx, 0, img)
+	if failure != nil {
+		return &UndamagedError{when, failure}
+	}
+	return err
+}
+
+func (s *session) recordWorkload(initial *crash.Recording, counter *crash.Injector) (*crash.Recording, error) {
+	_, done := s.Stage("recording the workload", -1)
+	r, result, err := s.record(s.ctx, initial, s.Run, counter, 0)
+	switch done(); {
+	case err != nil:
+		return nil, fmt.Errorf("cannot record the workload: %w", err)
+	case result.Failed():
+		return nil, fmt.Errorf("the workload failed with %s%s", result.Status(), indented(crash.Printable(result.Output)))
+	case !r.ChangesFiles():
+		return nil, errors.New("the workload changed no file in $TORNPAGE_DIR before it exited")
+	}
+	if result.Killed > 0 {
+		s.warn("killed %s that outlived the workload", cmp.Or(map[int]string{1: "1 process"}[result.Killed], format.Count(result.Killed)+" processes"))
+	}
+	if acksAreLate(r) {
+		s.warn("the workload printed all acknowledgements at once, after its last write, so few images test them; " +
+			"if its output is buffered, flush it after each line or use stdbuf -oL")
+	}
+	return r, nil
+}
+
+// acksAreLate reports whether several acknowledgements came in one write, and none before it.
+func acksAreLate(r *crash.Recording) bool {
+	first := slices.IndexFunc(r.Ops, func(o crash.Op) bool { return o.Kind == crash.OpAck })
+	return first >= 0 && r.Ops[first].Joined && !slices.ContainsFunc(r.Ops[first:], func(o crash.Op) bool { return o.Kind == crash.OpWrite })
+}

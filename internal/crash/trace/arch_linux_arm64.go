@@ -1,0 +1,43 @@
+package trace
+
+import (
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+const nativeArch = unix.AUDIT_ARCH_AARCH64
+
+// legacySyscalls is empty: arm64 has only the "at" forms.
+var legacySyscalls map[uint64]syscallSpec
+
+// failSyscall makes the call at which a thread is stopped return an error without running.
+func failSyscall(tid int, errno unix.Errno) error {
+	const ntARMSystemCall = 0x404
+	if err := setResult(tid, errno); err != nil {
+		return err
+	}
+	skip := int32(-1)
+	vector := unix.Iovec{Base: (*byte)(unsafe.Pointer(&skip)), Len: 4}
+	if _, _, err := unix.Syscall6(unix.SYS_PTRACE, unix.PTRACE_SETREGSET, uintptr(tid), ntARMSystemCall, uintptr(unsafe.Pointer(&vector)), 0, 0); err != 0 {
+		return err
+	}
+	return nil
+}
+
+// frameRegisters returns the frame pointer and the link register.
+func frameRegisters(tid int) (frame, link uint64) {
+	var regs unix.PtraceRegs
+	_ = unix.PtraceGetRegs(tid, &regs) // zero ends the stack
+	return regs.Regs[29], regs.Regs[30]
+}
+
+// setResult makes the call from which a thread is returning report an error.
+func setResult(tid int, errno unix.Errno) error {
+	var regs unix.PtraceRegs
+	if err := unix.PtraceGetRegs(tid, &regs); err != nil {
+		return err
+	}
+	regs.Regs[0] = -uint64(errno)
+	return unix.PtraceSetRegs(tid, &regs)
+}

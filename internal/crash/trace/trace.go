@@ -1,0 +1,82 @@
+// Package trace runs real programs for a crash test, on Linux for amd64 and arm64.
+//
+// Record follows a process tree with ptrace and adds its file operations to a
+// recording. A seccomp filter stops only the calls that can change a file. Those that
+// change the tested directory enter the kernel one at a time, and their result is
+// read back from the file system. The recorder keeps no table of descriptors: /proc
+// says what one refers to, whatever dup, fork or SCM_RIGHTS did.
+//
+// A Supervisor runs check commands without tracing them, and ends what they leave
+// running.
+//
+// Both start this executable again as a helper, which the package's init function
+// recognizes by its argv[0].
+package trace
+
+import (
+	"fmt"
+	"time"
+
+	"tornpage/internal/crash"
+)
+
+// Workload describes the program that Record runs.
+type Workload struct {
+	Args    []string // Args[0] is an absolute path
+	Env     []string
+	WorkDir string // "" for that of this process
+
+	// Dir is the tested directory, as an absolute path without symbolic links. It holds
+	// the files of the builder's state.
+	Dir string
+	// Protected, if set, is the directory of which Dir is a copy. The program is stopped
+	// before it changes that.
+	Protected string
+	// Scratch is a directory for the program's output.
+	Scratch string
+
+	// AckDescriptor is the descriptor on which each line is an acknowledgement: 1, 3,
+	// or 0 for none.
+	AckDescriptor int
+	// DecodeAck, if set, turns such a line into the acknowledgement.
+	DecodeAck func(line string) string
+	// DescribeStack, if set, turns return addresses into Op.Site. It is called only for
+	// processes that run this executable at the same address.
+	DescribeStack func(callers []uintptr) string
+
+	Injector *crash.Injector // may be nil
+	Timeout  time.Duration   // after which the program is killed; 0 is never
+}
+
+// Result says how a program ended.
+type Result struct {
+	ExitCode int    // -1 after a signal or a timeout
+	Signal   string // such as "SIGSEGV"
+	TimedOut bool
+	Killed   int    // number of processes that outlived the program
+	Output   string // the end of what it printed, acknowledgements excluded
+}
+
+// Failed reports whether the program ended in any way but exit code 0.
+func (r Result) Failed() bool { return r.ExitCode != 0 }
+
+// Status describes how the program ended, such as "exit code 1".
+func (r Result) Status() string {
+	switch {
+	case r.TimedOut:
+		return "timeout"
+	case r.Signal != "":
+		return "signal " + r.Signal
+	}
+	return fmt.Sprintf("exit code %d", r.ExitCode)
+}
+
+// maxOutput is the number of bytes kept in Result.Output.
+const maxOutput = 4 << 10
+
+// Command is a program that a Supervisor runs.
+type Command struct {
+	Args    []string
+	Env     []string
+	Timeout time.Duration
+}
