@@ -184,9 +184,15 @@ func (w *Writer) acknowledged(from host.Addr, m *wire.Message) {
 	p.filled = m.Status == wire.OK && m.Member >= g.epochOf() // an older answer may be a tail's
 	p.groups, p.member = max(p.groups, m.Groups), max(p.member, m.Member)
 	if m.ID != 0 {
+		// The segment may have acknowledged whatever was sent, to this writer or, of what
+		// this one has found and not yet sent again, to an older one (rule G4).
+		need := g.sent
+		if !w.open {
+			need = g.tail
+		}
 		w.port.Send(from, w.cfg.Node.Port, &wire.Message{
 			Kind: wire.Append, Group: g.number, Member: g.epochOf(), Epoch: w.epoch, Owner: w.owner,
-			ID: m.ID, VDL: w.durable.LSN(), Floor: w.floorOf(g), Need: g.sent,
+			ID: m.ID, VDL: w.durable.LSN(), Floor: w.floorOf(g), Need: need,
 		})
 	}
 	if !p.installed {

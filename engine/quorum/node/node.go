@@ -249,9 +249,10 @@ func (n *node) marked(s *segment, at hotlog.Pos) {
 	}
 }
 
-// ack tells the writer how far the segment is durable.
+// ack tells the writer how far the segment is durable. It also reports the history, the
+// membership and the number of groups, so it is silent until a change of those is synced.
 func (n *node) ack(s *segment) {
-	if !n.heard {
+	if !n.heard || s.installed > n.log.Durable() {
 		return
 	}
 	out := wire.Message{Kind: wire.Ack, Group: s.group, Member: s.member, Groups: s.groups, Epoch: s.epoch, SCL: s.scl}

@@ -43,6 +43,8 @@ type segment struct {
 	before  wal.LSN // or may have it from a boot before, and some may be cut off
 	saved   hotlog.Pos
 
+	installed hotlog.Pos // the end of the state chunk that has what a writer installed last
+
 	// The chain: chain[0] follows applied, each entry the one before.
 	chain  []held
 	loose  []held // behind a gap, by LSN

@@ -146,6 +146,7 @@ func (n *node) install(from host.Addr, m *wire.Message) {
 	s.groups = max(s.groups, m.Groups)
 	n.m.Mark("quorum.installed")
 	n.marked(s, n.save(s))
+	s.installed = n.log.End()
 	n.whenDurable(n.log.End(), func() { n.ack(s) })
 	n.watch(s)
 }
