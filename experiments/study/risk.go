@@ -171,7 +171,7 @@ var (
 	availabilityChecks = []string{"progress", "service", "recovery", "readable", "exits", "catch-up", "quiet", "leases", "balance", "panic", "events"}
 	// ruleChecks are the rules that can fail under a workload that is not built in, whose
 	// own checks count as data checks.
-	ruleChecks = []string{"synced", "checkpoints", "quorums", "pages", "copies", "watermarks", "needs", "integrity", "volume"}
+	ruleChecks = []string{"synced", "checkpoints", "quorums", "segments", "backup", "pages", "copies", "watermarks", "needs", "integrity", "volume", "chunk-map"}
 )
 
 // outcomeOf returns what the failure of a check means in a scenario.

@@ -123,3 +123,6 @@ func decodeHistory(b []byte) (spans []wire.Span, err error) {
 	}
 	return spans, nil
 }
+
+// DecodeIndex decodes an index object, for tools that inspect a backup. At is not set.
+func DecodeIndex(b []byte) (Index, error) { return decodeIndex(b) }

@@ -124,14 +124,20 @@ func decode(b []byte, at Pos) (c chunk, err error) {
 // AppendBodies appends the contents of the whole chunks in b, an aligned part of a
 // log file, to dst. It is for tools that inspect a disk.
 func AppendBodies(dst, b []byte) []byte {
+	EachBody(b, func(body []byte) { dst = append(dst, body...) })
+	return dst
+}
+
+// EachBody is like AppendBodies, but calls f with the content of each chunk.
+func EachBody(b []byte, f func(body []byte)) {
 	for len(b) >= headerSize {
 		if c, err := decode(b, Pos(binary.LittleEndian.Uint64(b[8:]))); err == nil {
-			dst, b = append(dst, c.body...), b[sizeOf(len(c.body)):]
+			f(c.body)
+			b = b[sizeOf(len(c.body)):]
 		} else {
 			b = b[align:]
 		}
 	}
-	return dst
 }
 
 // walk goes through the chunks of a stretch of log.

@@ -89,18 +89,23 @@ func (c *tier) addTo(t *scenario.Topology) {
 		return &finder{tier: c, m: m, router: c.innerRouter(), random: m.Rand("cache.proxy", 0)}
 	}
 	if env.Mode == scenario.Checked {
-		c.leases = &leaseChecker{First: violation.NewFirst(env, "revoked"), env: env}
+		c.leases = &leaseChecker{First: violation.NewFirst(env, "revoked"), env: env, duration: c.Lease, epochs: map[uint64]*checkedWriter{}}
 		c.leases.AddTo(t)
 	}
 	next := env.WrapWriter
 	env.WrapWriter = func(m host.Machine, backend db.Backend) db.Backend {
+		var writer *checkedWriter
+		leaseServer := m
+		if c.leases != nil {
+			writer, leaseServer = c.leases.newWriter(m, backend)
+		}
 		if c.slowRead > 0 {
 			backend = &slowReads{decorate(backend), m, c.slowRead, m.Rand("cache.slow-read", 0)}
 		}
 		if c.leases != nil {
-			backend = checkedCommits{decorate(backend), c.leases}
+			backend = checkedCommits{decorate(backend), writer}
 		}
-		backend = querycache.Attach(m, c.Config, backend)
+		backend = querycache.Attach(leaseServer, c.Config, backend)
 		if next != nil {
 			return next(m, backend)
 		}
@@ -112,6 +117,9 @@ func (c *tier) innerRouter() *scenario.Router { return (&scenario.Env{Endpoints:
 
 func (c *tier) bootProxy(m host.Machine) {
 	router := c.innerRouter()
+	if c.leases != nil && !c.Pgpool {
+		m = c.leases.newProxy(m)
+	}
 	proxy := querycache.ServeProxy(c.counting(m), c.Config, scenario.Port, func() (string, error) {
 		if c.inner.SharedCatalog { // one writer must see all commits
 			return scenario.WriterName, nil

@@ -2,6 +2,7 @@ package cache
 
 import (
 	"slices"
+	"time"
 
 	"tornpage/engine/db"
 	"tornpage/engine/host"
@@ -14,8 +15,11 @@ import (
 // (rules Q3 and Q4), whether or not a client then reads the stale result.
 type leaseChecker struct {
 	*violation.First
-	env     *scenario.Env
-	proxies []proxyBoot
+	env      *scenario.Env
+	duration time.Duration // of a lease
+	proxies  []proxyBoot
+	epochs   map[uint64]*checkedWriter
+	granted  []*grantedLease
 }
 
 type proxyBoot struct {
@@ -44,17 +48,20 @@ func (c *leaseChecker) holder(keys []int64) (name string, key int64, found bool)
 // checkedCommits sees each request after the writer's side of the cache has let it through.
 type checkedCommits struct {
 	decorator
-	checker *leaseChecker
+	writer *checkedWriter
 }
 
 func (b checkedCommits) Do(req *db.Request, resp *db.Response) {
-	if !req.Op.Writes() {
+	if !req.Op.Writes() || req.Rollback {
 		b.Backend.Do(req, resp)
 		return
 	}
-	proxy, key, leased := b.checker.holder(req.Keys)
-	b.Backend.Do(req, resp)
+	proxy, key, leased := b.writer.checker.holder(req.Keys)
+	b.writer.commit(querycache.TablesOfKeys(req.Keys), func() db.Status {
+		b.Backend.Do(req, resp)
+		return resp.Outcome.Status
+	})
 	if leased && resp.Outcome.Status == db.Committed { // a deposed writer may try, but must fail
-		b.checker.Fail("a write to key %d committed, although %s held a lease on the key when it began", key, proxy)
+		b.writer.checker.Fail("a write to key %d committed, although %s held a lease on the key when it began", key, proxy)
 	}
 }

@@ -18,6 +18,7 @@ import (
 // The design's own checks.
 const (
 	checkElections = "elections"    // one winner per term, who has everything committed in earlier terms
+	checkMap       = "cluster-map"  // the controller publishes only stored maps, and changes members jointly
 	checkLogs      = "log-matching" // all agree on committed WAL
 	checkBranches  = "branches"     // a timeline shows its own writes and its ancestors' up to the branch point
 	checkRetention = "retention"    // retained history stays readable, and the cutoff honours horizons and leases
@@ -36,6 +37,8 @@ type checker struct {
 	transactions map[uint32]lsnRange      // on the main timeline
 	starts       []replicaStart
 	logs         map[lake.TimelineID]*observedLog
+	journals     map[string]*journalModel // by safekeeper
+	mapModel
 }
 
 // observedLog is what the events have shown of one timeline.
@@ -50,6 +53,12 @@ type observedLog struct {
 	uploaded    []wal.LSN                         // by shard: the highest LSN that an index has covered
 	start       wal.LSN                           // of the timeline
 	cutoff      wal.LSN                           // the highest ever chosen
+
+	reported    []wal.LSN  // by shard: the highest uploaded LSN that a current owner has reported
+	archivedLSN wal.LSN    // the archive has no gap below
+	archive     []lsnRange // segments beyond that
+	deleting    bool
+	consensusLog
 }
 
 type observedTerm struct {
@@ -64,10 +73,10 @@ type timedLSN struct {
 
 func newChecker(env *scenario.Env, cfg lake.Config) *checker {
 	c := &checker{
-		env: env, cfg: cfg, logs: map[lake.TimelineID]*observedLog{},
+		env: env, cfg: cfg, logs: map[lake.TimelineID]*observedLog{}, journals: map[string]*journalModel{},
 		objects: map[string]bool{}, indexes: map[uint32]observedIndex{}, transactions: map[uint32]lsnRange{},
 	}
-	for _, name := range []string{checkElections, checkLogs, checkBranches, checkRetention, checkChains, checkService, checkCopies} {
+	for _, name := range []string{checkElections, checkMap, checkLogs, checkBranches, checkRetention, checkChains, checkService, checkCopies} {
 		c.verdicts = append(c.verdicts, checkers.Verdict{Check: name, Result: checkers.Holds})
 	}
 	return c
@@ -107,6 +116,7 @@ func (c *checker) log(id lake.TimelineID) *observedLog {
 		c.logs[id] = &observedLog{
 			checksums: map[wal.LSN]uint32{}, safekeepers: map[string]wal.LSN{}, leases: map[uint64]timedLSN{},
 			replied: map[uint64]config.SafekeeperState{}, uploaded: make([]wal.LSN, max(1, c.cfg.Shards)),
+			reported: make([]wal.LSN, max(1, c.cfg.Shards)), consensusLog: newConsensusLog(),
 		}
 	}
 	return c.logs[id]
@@ -136,6 +146,7 @@ func (c *checker) committed(id lake.TimelineID, term uint64, from wal.LSN, recor
 	if end > l.commitLSN {
 		l.commitLSN, l.commits = end, append(l.commits, timedLSN{c.env.World.Now(), end})
 	}
+	c.requireQuorum(id, term, end)
 	c.matchRecords("the compute", id, from, records)
 }
 

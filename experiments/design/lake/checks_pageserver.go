@@ -45,6 +45,9 @@ func (c *checker) uploadAccepted(shard uint32, id lake.TimelineID, lsn wal.LSN) 
 	if uploaded := c.log(id).uploaded[shard]; lsn > uploaded {
 		c.fail(checkRetention, id, "shard %d reported layers up to %v as uploaded, but its index ends at %v", shard, lsn, uploaded)
 	}
+	if reported := c.log(id).reported[shard]; lsn > reported { // rule L7
+		c.fail(checkRetention, id, "the controller takes shard %d to be uploaded up to %v, but its current owner has reported only %v", shard, lsn, reported)
+	}
 }
 
 func (c *checker) objectDeleted(shard uint32, key string) {

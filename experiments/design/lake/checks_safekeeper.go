@@ -17,7 +17,11 @@ func (c *checker) safekeeperReplied(s config.SafekeeperState) {
 	if len(l.replied) == 0 {
 		l.start = s.StartLSN
 	}
-	l.replied[s.Copy] = s
+	c.requireSynced(s, l.replied[s.Copy])
+	l.granted[s.Copy], l.replied[s.Copy], c.journals[s.Node].replied = l.replied[s.Copy].Term, s, s
+	if archived := l.archivedFrom(l.start); s.StartLSN > archived {
+		c.fail(checkRetention, s.Timeline, "%s removed the WAL below %v, but the archive ends at %v", s.Node, s.StartLSN, archived)
+	}
 	if uploaded := slices.Min(l.uploaded); s.StartLSN > max(l.start, uploaded) {
 		c.fail(checkRetention, s.Timeline, "%s removed the WAL below %v, but the uploaded layers of a shard end at %v", s.Node, s.StartLSN, uploaded)
 	}

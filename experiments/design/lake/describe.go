@@ -9,6 +9,7 @@ import (
 
 // checkDescriptions describes the design's own checks.
 var checkDescriptions = []scenario.Check{
+	{Name: checkMap, Rule: "the controller publishes only stored maps, and changes safekeepers through a joint membership", Violation: "The controller changed the cluster map in an unsafe way."},
 	{Name: "elections", Rule: "each term has one leader, whose log has all earlier commits", Violation: "An election was unsafe."},
 	{Name: "log-matching", Rule: "computes and safekeepers agree on the committed WAL", Violation: "Two nodes disagree about the committed WAL."},
 	{Name: "wal-copies", Rule: "all three safekeepers catch up once faults end", Violation: "A safekeeper did not catch up."},

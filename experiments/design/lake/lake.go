@@ -104,7 +104,7 @@ func (d *deployment) servers() []scenario.Node {
 	env := d.env
 	nodes := []scenario.Node{env.ComputeNode(scenario.WriterName, "a", d.bootWriter), env.ComputeNode(replicaName, "b", d.bootReplica)}
 	for i, name := range d.cfg.Safekeepers {
-		n := env.StorageNode(name, zones[i%len(zones)], func(m host.Machine) { lake.RunSafekeeper(env.Server(m), d.cfg) }, dataDisk)
+		n := env.StorageNode(name, zones[i%len(zones)], func(m host.Machine) { lake.RunSafekeeper(d.check.watchSafekeeper(env.Server(m)), d.cfg) }, dataDisk)
 		nodes = append(nodes, env.WithRole("safekeeper", n))
 	}
 	for i, name := range d.cfg.Pageservers {
@@ -121,7 +121,7 @@ func (d *deployment) bootStore(m host.Machine) {
 		r := m.Rand("lake.store-errors", 0)
 		m = flakyMachine{m, func() bool { return !d.env.Quiet() && r.Chance(d.storeErrors, 100) }}
 	}
-	objects.Run(d.env.Server(m), d.cfg.Objects)
+	objects.Run(d.check.watchStore(d.env.Server(m)), d.cfg.Objects)
 }
 
 // mainWriter has the optional methods that the runner calls. They drop errors,
@@ -170,7 +170,7 @@ func (d *deployment) bootController(m host.Machine) {
 	if d.moveEvery > 0 {
 		m.Go("operator", func() { d.keepMoving(network) })
 	}
-	lake.RunController(d.env.Server(network), d.cfg)
+	lake.RunController(d.check.watchController(d.env.Server(network)), d.cfg)
 }
 
 // keepMoving is an operator who moves shards and safekeepers under load, until

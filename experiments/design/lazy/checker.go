@@ -22,6 +22,8 @@ type volumeChecker struct {
 	clock, bootAt int64
 	checkedBytes  int64
 	violation     string
+	onSynced      func(name string, start, end int64) // optional: a sync has covered a write
+	onWritten     func(name string, start, end int64) // optional: a write has succeeded
 }
 
 const (
@@ -166,6 +168,9 @@ func (f checkedFile) record(w *write, apply func() error) error {
 func (f checkedFile) WriteAt(b []byte, off int64) (n int, err error) {
 	w := &write{start: off, end: off + int64(len(b)), data: slices.Clone(b)}
 	err = f.record(w, func() (err error) { n, err = f.File.WriteAt(b, off); return err })
+	if err == nil && f.c.onWritten != nil {
+		f.c.onWritten(f.name, w.start, w.end)
+	}
 	return n, err
 }
 
@@ -179,7 +184,9 @@ func (f checkedFile) Sync() error {
 	began, err := f.c.tick(), f.File.Sync()
 	for ; err == nil && len(f.unsynced) > 0 && f.unsynced[0].returned < began; f.unsynced = f.unsynced[1:] {
 		w := f.unsynced[0]
-		w.synced = true
+		if w.synced = true; w.data != nil && f.c.onSynced != nil {
+			f.c.onSynced(f.name, w.start, w.end)
+		}
 		for i := (w.start + blockSize - 1) / blockSize; f.readers == 0 && i < w.end/blockSize; i++ {
 			f.blocks[i] = slices.Delete(f.blocks[i], 0, max(0, slices.Index(f.blocks[i], w)))
 		}

@@ -13,6 +13,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/objects"
 	"tornpage/engine/volume/lazy"
+	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -24,7 +25,10 @@ const storeName, storeDisk, volumeDisk = "s3", "objects", "data"
 func Design() scenario.Design {
 	return scenario.Design{
 		Name: "lazy", About: "one writer on a volume that is still loading from a snapshot (RDS restore)",
-		Checks: []scenario.Check{{Name: "volume", Rule: "a restored volume reads as its snapshot plus the later writes", Violation: "A restored volume returned wrong data."}},
+		Checks: []scenario.Check{
+			{Name: "volume", Rule: "a restored volume reads as its snapshot plus the later writes", Violation: "A restored volume returned wrong data."},
+			{Name: "chunk-map", Rule: "the chunk map records exactly the chunks that are synced", Violation: "A crash now could have left the restored volume with wrong data."},
+		},
 		Offers: scenario.ComputeFeatures, Settings: append(local.Settings(), scenario.Declare(readSettings)...),
 		Faults: targets, Build: build,
 	}
@@ -35,7 +39,8 @@ type instance struct {
 	settings
 	env      *scenario.Env
 	checker  *volumeChecker
-	previous *lazy.Volume // of the last boot that ran the database; only its working set is used
+	chunks   *chunkChecker // nil outside checked runs
+	previous *lazy.Volume  // of the last boot that ran the database; only its working set is used
 }
 
 func build(env *scenario.Env) (scenario.Topology, error) {
@@ -48,8 +53,13 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	in.limit(&writer.Disks[0].Config.Profile)
 	store := env.StorageNode(storeName, "b", func(m host.Machine) { objects.Run(env.Server(m), in.objects) }, storeDisk)
 	store.Disks[0].Config = storeHardware(store.Disks[0].Config)
-	return scenario.Topology{Nodes: []scenario.Node{store, writer}, Verdicts: in.checker.verdicts,
-		ExpectedExits: []error{}}, nil
+	t := scenario.Topology{Nodes: []scenario.Node{store, writer}, Verdicts: in.checker.verdicts, ExpectedExits: []error{}}
+	if env.Mode == scenario.Checked {
+		in.chunks = newChunkChecker(violation.NewFirst(env, "chunk-map"))
+		in.checker.onWritten, in.checker.onSynced = in.chunks.written, in.chunks.synced
+		in.chunks.AddTo(&t)
+	}
+	return t, nil
 }
 
 // attachedMachine has WAL and data on one volume.
@@ -92,7 +102,11 @@ func (in *instance) reportProgress(v *lazy.Volume) {
 
 func (in *instance) openVolume(m host.Machine) (*lazy.Volume, error) {
 	disk, store := m.Disk(volumeDisk), lazy.Store{Client: objects.NewClient(m, in.objects)}
-	v, err := lazy.Open(m, disk, store, in.volume)
+	var source lazy.Source = store
+	if in.chunks != nil {
+		disk, source = in.chunks.attach(disk), notedSource{store, in.chunks}
+	}
+	v, err := lazy.Open(m, disk, source, in.volume)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +133,7 @@ func (in *instance) openVolume(m host.Machine) (*lazy.Volume, error) {
 		return nil, err
 	}
 	m.Mark("lazy.restored")
-	return lazy.Open(m, disk, store, in.volume)
+	return lazy.Open(m, disk, source, in.volume)
 }
 
 // roundTrip uploads a snapshot and reads its manifest back, as a new instance would.

@@ -36,13 +36,9 @@ type checker struct {
 	open      map[ndb.TxnID]*transaction // since that view began
 	committed []*transaction             // before it
 	snapshots map[snapshotID]rows
-	ties      map[ndb.NodeSet]tie // by survivors
-}
+	locate    func(table ndb.TableID, key []byte) []ndb.NodeID // in view
 
-// tie is a decision that the survivors of a view need the arbitrator.
-type tie struct {
-	view   ndb.ViewID
-	grants uint64 // that arbitrators had given before
+	protocol
 }
 
 type transaction struct {
@@ -50,6 +46,7 @@ type transaction struct {
 	writes       []ndb.RowImage
 	token        db.Token
 	appliedBy    ndb.NodeSet
+	decided      bool // its coordinator has given it a token
 	acknowledged bool
 }
 
@@ -78,7 +75,7 @@ func (v version) String() string {
 }
 
 func newChecker(env *scenario.Env, cfg *ndb.Config) *checker {
-	c := &checker{env: env, cfg: cfg, ties: map[ndb.NodeSet]tie{}, open: map[ndb.TxnID]*transaction{}, snapshots: map[snapshotID]rows{}}
+	c := &checker{env: env, cfg: cfg, protocol: newProtocol(cfg), open: map[ndb.TxnID]*transaction{}, snapshots: map[snapshotID]rows{}}
 	for i, name := range [checks]string{"replicas", "failover", "epochs", "partition"} {
 		c.verdicts[i] = checkers.Verdict{Check: name, Result: checkers.Holds}
 	}
@@ -96,6 +93,7 @@ func (c *checker) served(node ndb.NodeID, view ndb.ViewID) {
 	if view != c.view.ID || !c.view.Active.Has(node) {
 		c.report(checkPartition, "%s served rows in a view of its own while %v were the cluster", c.cfg.DataNodes[node], c.cfg.NamesOf(c.view.Active))
 	}
+	c.requireLeases(node)
 }
 
 func (c *checker) decided(view ndb.View, survivors ndb.NodeSet, rule ndb.Rule) {
@@ -107,21 +105,18 @@ func (c *checker) decided(view ndb.View, survivors ndb.NodeSet, rule ndb.Rule) {
 	if !complete && rule != ndb.GroupLost || complete && 2*survivors.Len() > view.Members().Len() && !continues {
 		c.report(checkPartition, "%v of %v wrongly decided that %v", c.cfg.NamesOf(survivors), c.cfg.NamesOf(view.Active), rule)
 	}
-	if delete(c.ties, survivors); rule == ndb.Tie {
-		c.ties[survivors] = tie{view.ID, c.grants()}
-	}
 }
-
-func (c *checker) grants() uint64 { return c.env.World.Marks()["arbitrator.granted"] }
 
 func (c *checker) prepared(txn ndb.TxnID, image ndb.RowImage) {
 	if c.open[txn] == nil {
 		c.open[txn] = &transaction{id: txn}
 	}
 	c.open[txn].writes = append(c.open[txn].writes, image)
+	c.noteDefinition(image)
 }
 
 func (c *checker) applied(node ndb.NodeID, txn ndb.TxnID, token db.Token) {
+	c.nodes[node].unsynced[token] = true
 	if t := c.open[txn]; t != nil {
 		t.token, t.appliedBy = token, t.appliedBy|node.Set()
 		if e := ndb.EpochOf(token); e <= c.lastSaved {
@@ -130,9 +125,19 @@ func (c *checker) applied(node ndb.NodeID, txn ndb.TxnID, token db.Token) {
 	}
 }
 
+// acknowledged verifies that a commit has reached every active replica of its rows (rule N2).
 func (c *checker) acknowledged(txn ndb.TxnID, token db.Token) {
-	if t := c.open[txn]; t != nil {
-		t.token, t.acknowledged = token, true
+	t := c.open[txn]
+	if t == nil {
+		return
+	}
+	t.token, t.acknowledged = token, true
+	for _, w := range t.writes {
+		for _, node := range c.locate(w.Table, w.Key) {
+			if c.view.Active.Has(node) && !t.appliedBy.Has(node) {
+				c.report(checkFailover, "commit %v was acknowledged before %s had applied it", token, c.cfg.DataNodes[node])
+			}
+		}
 	}
 }
 
@@ -148,9 +153,7 @@ func (c *checker) installed(node ndb.NodeID, view ndb.View, digests iter.Seq[ndb
 		snapshot[rowID{d.Table, d.Key}] = version{d.Token, d.Checksum}
 	}
 	c.snapshots[snapshotID{node, view.ID}] = snapshot
-	if t, tied := c.ties[view.Active]; tied && t.view == c.view.ID && t.view.Generation() == view.ID.Generation() && t.grants == c.grants() {
-		c.report(checkPartition, "%v, half of %v, continued without asking the arbitrator", c.cfg.NamesOf(view.Active), c.cfg.NamesOf(c.view.Active))
-	}
+	c.nodes[node].view = view
 	if view.ID > c.view.ID && view.Active.Covers(c.view.Active) {
 		c.heirs |= view.Active // its president may fail before activating it
 	}
@@ -164,7 +167,7 @@ func (c *checker) activated(view ndb.View) {
 	if view.ID <= c.view.ID { // a president that was paused; it must not serve
 		return
 	}
-	c.view, c.heirs = view, view.Active
+	c.view, c.heirs, c.locate = view, view.Active, ndb.Locator(c.cfg, &view)
 	for _, t := range c.open {
 		if t.acknowledged || t.appliedBy&view.Members() != 0 || restarted && t.token != 0 {
 			c.committed = append(c.committed, t)
@@ -201,13 +204,13 @@ func (c *checker) model() rows {
 }
 
 func (c *checker) compare(check int, occasion string) {
-	model, locate := c.model(), ndb.Locator(c.cfg, &c.view)
+	model := c.model()
 	all := maps.Clone(model)
 	for node := range c.view.Active.All {
 		maps.Copy(all, c.snapshots[snapshotID{node, c.view.ID}])
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(all), func(a, b rowID) int { return cmp.Or(cmp.Compare(a.table, b.table), cmp.Compare(a.key, b.key)) }) {
-		replicas := locate(id.table, []byte(id.key))
+		replicas := c.locate(id.table, []byte(id.key))
 		for _, node := range replicas {
 			got, primary := c.snapshots[snapshotID{node, c.view.ID}][id], c.snapshots[snapshotID{replicas[0], c.view.ID}][id]
 			const format = "after a %s, for key %x of table %x, %s has %v, but %s %v"

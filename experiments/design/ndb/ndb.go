@@ -39,6 +39,7 @@ func Design() scenario.Design {
 type deployment struct {
 	settings
 	env         *scenario.Env
+	check       *checker // nil outside checked runs
 	connections int
 }
 
@@ -54,7 +55,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	t.Endpoints = scenario.Endpoints{ClientZone: "app", Finder: d.newFinder, SharedCatalog: len(d.cfg.SQLNodes) > 1}
 	if env.Mode != scenario.Served {
 		o := newObserver(env, &d.cfg)
-		d.cfg.Events, t.Verdicts = o.events(), o.verdicts
+		d.cfg.Events, t.Verdicts, d.check = o.events(), o.verdicts, o.check
 	}
 	return t, nil
 }
@@ -65,7 +66,7 @@ func (d *deployment) nodes() (nodes []scenario.Node) {
 		nodes = append(nodes, env.ComputeNode(name, zones[i%d.zones], d.bootSQLNode))
 	}
 	for i, name := range d.cfg.DataNodes {
-		boot := func(m host.Machine) { ndb.RunDataNode(d.supervise(m), &d.cfg) }
+		boot := func(m host.Machine) { ndb.RunDataNode(d.check.bootDataNode(d.supervise(m), ndb.NodeID(i)), &d.cfg) }
 		n := env.StorageNode(name, zones[i%d.cfg.Replicas%d.zones], boot, redoDisk, tablespaceDisk)
 		n.Disks[1].Config.CachePages = directIOPages
 		nodes = append(nodes, n)

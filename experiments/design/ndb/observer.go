@@ -51,6 +51,7 @@ func (o *observer) events() ndb.Events {
 	}
 	if c := o.check; c != nil {
 		e.Served, e.Prepared, e.Applied, e.Installed, e.Decided = c.served, c.prepared, c.applied, c.installed, c.decided
+		e.Sending, e.Handling = c.sending, c.handling
 	}
 	return e
 }
@@ -79,6 +80,7 @@ func (o *observer) acknowledged(txn ndb.TxnID, token db.Token, latency time.Dura
 
 func (o *observer) epochSaved(saved ndb.Epoch) {
 	if o.check != nil {
+		o.check.requireCheckpointSynced(saved)
 		o.check.saved(saved)
 	}
 	o.forgetUpTo(saved)

@@ -46,7 +46,7 @@ func (v *volume) verdicts() (all []checkers.Verdict) {
 		all = append(all, *v.copies)
 	}
 	if v.protocol != nil {
-		all = append(all, v.protocol.Verdict())
+		all = append(all, v.protocol.verdicts()...)
 	}
 	if s := v.env.Settings; v.service != nil {
 		all = append(all, v.service.verdict(s.Quorum.Scheme, s.Quorum.Node.Nodes, s.Disk.Profile))

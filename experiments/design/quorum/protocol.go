@@ -1,9 +1,11 @@
 package quorum
 
 import (
+	"bytes"
 	"fmt"
 	"time"
 
+	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/engine/quorum"
 	"tornpage/engine/quorum/member"
@@ -14,23 +16,22 @@ import (
 	"tornpage/experiments/scenario"
 )
 
-// protocolChecker is the check "quorums". It compares the decisions of writers and
-// the state of restarted storage nodes with the acknowledgements on the wire, so a
+// protocolChecker is the check "quorums". It compares the decisions of writers with
+// the messages that they have received and with the disks of the storage nodes, so a
 // violation shows without the further failures that would turn it into data loss.
 type protocolChecker struct {
 	*violation.First
-	env     *scenario.Env
-	numbers map[host.Addr]member.Node
-	acked   map[segmentID]wal.LSN // the highest SCL acknowledged with a vote, within the acknowledged epoch's WAL
-	newest  *checkedWriter        // of those that have been acknowledged, the one with the highest epoch
+	segments *violation.First // the check of storage nodes
+	env      *scenario.Env
+	numbers  map[host.Addr]member.Node
+	nodes    []*nodeChecker
+	volume   *volumeModel
+	backup   *backupChecker // nil without a backup
+	newest   *checkedWriter // of those that have been acknowledged, the one with the highest epoch
 
-	changes   int // of memberships, in all groups
+	groupZero [][]byte // every membership of group 0
+	changes   int      // of memberships, in all groups
 	changedAt time.Duration
-}
-
-type segmentID struct {
-	node  member.Node
-	group uint32
 }
 
 // newProtocolChecker returns nil outside checked runs. runNode and newWriter accept nil.
@@ -38,7 +39,24 @@ func newProtocolChecker(env *scenario.Env) *protocolChecker {
 	if env.Mode != scenario.Checked {
 		return nil
 	}
-	return &protocolChecker{First: violation.NewFirst(env, "quorums"), env: env, numbers: map[host.Addr]member.Node{}, acked: map[segmentID]wal.LSN{}}
+	c := &protocolChecker{First: violation.NewFirst(env, "quorums"), env: env, numbers: map[host.Addr]member.Node{}}
+	c.volume = newVolumeModel(c.First, &env.Settings.Quorum)
+	c.segments = violation.NewFirst(env, "segments")
+	for i, name := range env.Settings.Quorum.Node.Nodes {
+		c.nodes = append(c.nodes, newNodeChecker(c, member.Node(i), name))
+	}
+	if env.Settings.Quorum.Node.Backup.Prefix != "" {
+		c.backup = newBackupChecker(violation.NewFirst(env, "backup"), c.volume, nil)
+	}
+	return c
+}
+
+func (c *protocolChecker) verdicts() []checkers.Verdict {
+	all := []checkers.Verdict{c.Verdict(), c.segments.Verdict()}
+	if c.backup != nil {
+		all = append(all, c.backup.Verdict())
+	}
+	return all
 }
 
 // laggingMember implements Topology.LaggingCopy.
@@ -84,33 +102,10 @@ func (c *protocolChecker) recentChange() string {
 	return ""
 }
 
-// runNode is node.Run, with a check of what the node has recovered.
-func (c *protocolChecker) runNode(m host.Machine, cfg node.Config) {
-	if c != nil {
-		cfg.Observer = new(node.Observer)
-		m = recoveringNode{m, c, cfg.Observer}
+func (c *protocolChecker) lookUpNodes(m host.Machine) {
+	for _, n := range c.nodes {
+		c.numbers[m.Lookup(n.name)] = n.number
 	}
-	node.Run(m, cfg)
-}
-
-type recoveringNode struct {
-	host.Machine
-	checker  *protocolChecker
-	observer *node.Observer
-}
-
-// Handle is called when recovery has ended. A segment that still votes must have
-// all WAL that it has acknowledged (rule G4), unless a later writer may have annulled it.
-func (n recoveringNode) Handle(port host.Port, f func(host.Addr, []byte)) {
-	if self, known := n.checker.numbers[n.Lookup(n.Name())]; known && port == n.checker.port() {
-		for _, s := range n.observer.Segments() {
-			acked := n.checker.acked[segmentID{self, s.Group}]
-			if !s.Partial && s.SCL < acked && lastEpoch(s.History) <= node.Epoch(acked) {
-				n.checker.Fail("%s acknowledged group %d up to %v, but restarted with WAL up to %v and still votes", n.Name(), s.Group, acked, s.SCL)
-			}
-		}
-	}
-	n.Machine.Handle(port, f)
 }
 
 func (c *protocolChecker) port() host.Port { return c.env.Settings.Quorum.Node.WithDefaults().Port }
@@ -127,10 +122,14 @@ func (c *protocolChecker) newWriter(m host.Machine, cfg quorum.Config) *quorum.W
 	if c == nil {
 		return quorum.NewWriter(m, cfg)
 	}
-	for i, name := range cfg.Node.Nodes {
-		c.numbers[m.Lookup(name)] = member.Node(i)
-	}
+	c.lookUpNodes(m)
 	w := &checkedWriter{Machine: m, checker: c, storagePort: c.port()}
+	if synced := cfg.Synced; synced != nil {
+		cfg.Synced = func(vdl wal.LSN) {
+			c.volume.confirm(m.Name(), w.history, vdl)
+			synced(vdl)
+		}
+	}
 	w.writer = quorum.NewWriter(w, cfg)
 	return w.writer
 }
@@ -143,13 +142,24 @@ type checkedWriter struct {
 	writer      *quorum.Writer
 	epoch       uint64        // that groups belong to
 	groups      []*groupModel // by number
+	history     []wire.Span   // that it installs
+	takeover    takeover
 	in, out     wire.Message
+	lastAppend  []byte // it goes to several nodes, and is checked once
 }
 
-// Send verifies that a writer installs only the history of its own epoch (rule V7).
+// Send checks the writer's messages to storage nodes.
 func (w *checkedWriter) Send(to host.Addr, port host.Port, b []byte) {
-	if port == w.storagePort && wire.KindOf(b) == wire.Install && wire.Decode(b, &w.out) == nil && lastEpoch(w.out.History) != w.out.Epoch {
-		w.checker.Fail("%s sent the history of epoch %d as that of epoch %d", w.Name(), lastEpoch(w.out.History), w.out.Epoch)
+	kind, m := wire.KindOf(b), &w.out
+	switch {
+	case port != w.storagePort:
+	case kind == wire.TakeOver && wire.Decode(b, m) == nil:
+		w.takeover.begin(m, len(w.checker.nodes))
+	case kind == wire.Install && wire.Decode(b, m) == nil:
+		w.checkInstall(w.checker.numbers[to], m)
+	case kind == wire.Append && !bytes.Equal(b, w.lastAppend) && wire.Decode(b, m) == nil:
+		w.lastAppend = append(w.lastAppend[:0], b...)
+		w.checkAppend(m)
 	}
 	w.Machine.Send(to, port, b)
 }
@@ -161,14 +171,14 @@ func (w *checkedWriter) Handle(port host.Port, f func(host.Addr, []byte)) {
 		return
 	}
 	w.Machine.Handle(port, func(from host.Addr, b []byte) {
-		ack := &w.in
-		if wire.KindOf(b) != wire.Ack || wire.Decode(b, ack) != nil {
+		ack, sender := &w.in, w.checker.numbers[from]
+		kind := wire.KindOf(b)
+		if (kind == wire.State || kind == wire.Found || kind == wire.Piece) && wire.Decode(b, &w.in) == nil {
+			w.takeover.record(sender, &w.in)
+		}
+		if kind != wire.Ack || wire.Decode(b, ack) != nil {
 			f(from, b)
 			return
-		}
-		sender := w.checker.numbers[from]
-		if id := (segmentID{sender, ack.Group}); ack.Status != wire.Behind && ack.SCL > node.First(ack.Epoch) {
-			w.checker.acked[id] = max(w.checker.acked[id], ack.SCL)
 		}
 		before, exists := w.writer.Group(ack.Group)
 		if !exists || ack.Epoch != w.writer.Epoch() {
@@ -178,6 +188,7 @@ func (w *checkedWriter) Handle(port host.Port, f func(host.Addr, []byte)) {
 		g := w.model(ack.Group, &before)
 		if before.Members.Epoch != g.seen.Members.Epoch {
 			w.checker.changes, w.checker.changedAt = w.checker.changes+1, w.checker.env.World.Now()
+			w.checker.volume.group(ack.Group).adopted(before.Members.Epoch)
 		}
 		err := g.checkMembership(&before)
 		g.record(sender, ack, before.Tail)

@@ -89,7 +89,7 @@ func (g *groupModel) checkPGCL(now *quorum.GroupStatus) error {
 // checkReadQuorums verifies that the members that lack durable WAL are not a read quorum (rule Q4).
 func (g *groupModel) checkReadQuorums(members *member.Group, durable wal.LSN) error {
 	lacks := func(n member.Node) bool { return g.segments[n].scl < durable }
-	if durable <= g.first || !members.Read(lacks) {
+	if durable <= g.first || !isReadQuorum(members.Scheme, members.Sets[0], lacks) {
 		return nil
 	}
 	var names []string

@@ -14,7 +14,6 @@ import (
 	"tornpage/engine/cluster"
 	"tornpage/engine/compute"
 	"tornpage/engine/host"
-	"tornpage/engine/objects"
 	"tornpage/engine/quorum"
 	"tornpage/engine/quorum/hotlog"
 	"tornpage/experiments/scenario"
@@ -80,8 +79,7 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 			t.Repairing = v.repairing
 		}
 	}
-	// The smallest write quorum of each scheme, stated independently of the engine.
-	t.WAL = scenario.SyncedOn([...]int{4, 3, 3, 2, 3}[env.Settings.Quorum.Scheme], hotlogDisk)
+	t.WAL = scenario.SyncedOn(smallestWriteQuorum(env.Settings.Quorum.Scheme), hotlogDisk)
 	t.WAL.Decode = hotlog.AppendBodies
 	t.ExpectedExits, t.FaultExits = t.Endpoints.ReplicaErrors, []error{engine.ErrFenced}
 	cfg := env.Settings.Quorum.Node
@@ -95,7 +93,7 @@ func (v *volume) singleWriter() scenario.Topology {
 	env, s := v.env, v.env.Settings
 	t := v.topology(replicaName, env.ComputeNode(scenario.WriterName, "a", v.bootWriter))
 	if s.Backup {
-		t.Nodes = append(t.Nodes, objectStore(env, storeName, "store", func(m host.Machine) { objects.Run(m, s.Quorum.Node.Backup.Service) }))
+		t.Nodes = append(t.Nodes, objectStore(env, storeName, "store", func(m host.Machine) { v.protocol.runStore(m, s.Quorum.Node.Backup.Service) }))
 	}
 	for i := range s.Replicas {
 		name := replicaName
@@ -205,5 +203,7 @@ func volumeFaults(uses scenario.Features, servers ...string) (f scenario.Faults)
 // volumeChecks describes the checks of every design on a quorum volume.
 var volumeChecks = []scenario.Check{
 	{Name: "quorums", Rule: "every read quorum has all durable WAL, also while members change", Violation: "A rule of the quorum protocol was violated."},
+	{Name: "segments", Rule: "a storage node keeps its promises and what it has acknowledged", Violation: "A storage node violated a rule of the quorum protocol."},
+	{Name: "backup", Rule: "the backup holds only durable WAL and keeps what a restore needs", Violation: "The backup was changed in a way that could break a restore."},
 	{Name: "copies", Rule: "every storage node has every page as it was written", Violation: "A storage node has a wrong copy of a page."},
 }

@@ -57,6 +57,7 @@ func buildRestore(env *scenario.Env) (scenario.Topology, error) {
 		n.Retain, n.Past = 40, 4<<10 // so that the WAL awaiting upload does not fit in memory
 	}
 	l, v := newRestorer(env), newVolume(env)
+	l.protocol = v.protocol
 	t := v.singleWriter()
 	t.Auxiliary = l.nodes()
 	t.Audit = func(m host.Machine) {
@@ -91,8 +92,9 @@ func (l *restorer) nodes() []scenario.Node {
 		env.ComputeNode("operator", "far", l.operator),
 	}
 	if b, far := env.Settings.Quorum.Node.Backup, l.cfg.Node.Backup.Service; env.Settings.Region {
+		runStore := l.protocol.copyStore()
 		nodes = append(nodes,
-			objectStore(env, farStoreName, "far", func(m host.Machine) { objects.Run(m, far) }),
+			objectStore(env, farStoreName, "far", func(m host.Machine) { runStore(m, far) }),
 			env.StorageNode(copierName, "far", func(m host.Machine) {
 				backup.Follow(m, backup.Copy{From: b.Service, To: far, Prefix: backupOf, Every: b.Every, Keep: b.Keep})
 			}))

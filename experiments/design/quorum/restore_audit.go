@@ -31,6 +31,7 @@ type restorer struct {
 	fresh map[page.ID]bool // pages that the second writer has changed
 	early int              // how far the restore under the load is
 
+	protocol   *protocolChecker
 	wrongClock bool // at some time: the window is as exact as clocks are
 }
 
@@ -279,7 +280,7 @@ func (l *restorer) store(m host.Machine) {
 	for l.env.Settings.Away && !l.env.ClientsDone() {
 		m.Sleep(20 * time.Millisecond)
 	}
-	objects.Run(m, l.env.Settings.Quorum.Node.Backup.Service)
+	l.protocol.runStore(m, l.env.Settings.Quorum.Node.Backup.Service)
 }
 
 // second is the boot function of the second volume's writer.

@@ -67,6 +67,9 @@ type Config struct {
 type Events struct {
 	// Sent is called for each message, on all kinds of node.
 	Sent func(from, to NodeID, kind string)
+	// Sending and Handling give each message before it leaves and before it is handled. They
+	// must neither change nor keep it.
+	Sending, Handling func(from, to NodeID, msg *Message)
 	// Served says that a primary replica executed an operation or a scan.
 	Served func(node NodeID, view ViewID)
 	// Prepared gives the new image of a row on its primary replica.

@@ -80,6 +80,9 @@ func (t *Mesh) Send(to proto.NodeID, msg *proto.Message) {
 	if sent := t.cfg.Events.Sent; sent != nil {
 		sent(t.Self, to, msg.Kind.String())
 	}
+	if sending := t.cfg.Events.Sending; sending != nil {
+		sending(t.Self, to, msg)
+	}
 	l := &t.links[to]
 	if len(l.buffer) == 0 {
 		t.unsent = append(t.unsent, to)
@@ -174,6 +177,9 @@ func (t *Mesh) handle(e event) {
 			t.m.Logf("message from %s: %v; connection closed", t.names[e.peer], c.Err())
 			t.Disconnect(e.peer)
 			return
+		}
+		if handling := t.cfg.Events.Handling; handling != nil {
+			handling(e.peer, t.Self, &t.received)
 		}
 		t.handler.Receive(e.peer, &t.received)
 	}

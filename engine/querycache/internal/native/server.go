@@ -54,3 +54,14 @@ func (c *stampingConn) Send(response []byte) {
 	c.out = codec.Append(append(c.out[:0], response...), &c.arrival)
 	c.Conn.Send(c.out)
 }
+
+// WriterPort is writerPort, for tools that inspect the network.
+const WriterPort = writerPort
+
+// StampOf returns the stamp of a response on WriterPort, or the zero Stamp for a keepalive probe.
+func StampOf(response []byte) (stamp lease.Stamp) {
+	if end := len(response) - lease.StampSize; end < 0 || codec.Decode(response[end:], &stamp) != nil {
+		return lease.Stamp{}
+	}
+	return stamp
+}

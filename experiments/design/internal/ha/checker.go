@@ -18,6 +18,11 @@ type leaseChecker struct {
 	writer      string                   // that opened last
 	stableSince time.Duration            // when the writer opened; Never during a change of writer
 	leasedSince map[string]time.Duration // by instance: since when it has held its lease without a gap
+
+	instances map[string]*observedInstance // the last boot of each
+	monitors  map[string]*monitorModel
+	writers   map[uint64]string // by term
+	forgetful bool              // a monitor's disk was lost or damaged
 }
 
 func (c *leaseChecker) observe(m host.Machine) host.Machine {
@@ -34,6 +39,9 @@ func (c *leaseChecker) onMark(process, mark string) {
 	switch mark {
 	case "cluster.opened":
 		c.writer, c.stableSince = process, c.env.World.Now()
+		if !c.instances[process].holdsLease() { // rule F3
+			c.Fail("%s began to serve as the writer without a lease", process)
+		}
 		c.requireNoOtherLease(process, "began to serve as the writer")
 	case "cluster.lease-awaited":
 		if c.leaseOwed() {
@@ -55,7 +63,7 @@ func (c *leaseChecker) onMark(process, mark string) {
 
 func (c *leaseChecker) requireNoOtherLease(process, action string) {
 	for _, other := range c.cfg.Instances {
-		if m, ok := c.running(other); ok && other != process && m.Leased() {
+		if _, ok := c.running(other); ok && other != process && c.instances[other].holdsLease() {
 			c.Fail("%s %s while %s held a lease", process, action, other)
 		}
 	}

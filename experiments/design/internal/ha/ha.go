@@ -34,13 +34,14 @@ type member struct {
 func New(env *scenario.Env, instances ...string) *Cluster {
 	c := &Cluster{env: env, cfg: env.Settings.Cluster, members: map[string]member{}}
 	c.cfg.Instances = instances
-	c.checker = leaseChecker{First: violation.NewFirst(env, "leases"), Cluster: c, stableSince: faults.Never, leasedSince: map[string]time.Duration{}}
+	c.checker = leaseChecker{First: violation.NewFirst(env, "leases"), Cluster: c, stableSince: faults.Never, leasedSince: map[string]time.Duration{},
+		instances: map[string]*observedInstance{}, monitors: map[string]*monitorModel{}, writers: map[uint64]string{}}
 	return c
 }
 
 // AddTo completes a topology that has the instances and their storage.
 func (c *Cluster) AddTo(t *scenario.Topology) {
-	boot := func(m host.Machine) { cluster.RunMonitor(c.checker.observe(c.env.Server(m)), c.cfg) }
+	boot := func(m host.Machine) { cluster.RunMonitor(c.checker.observeMonitor(c.env.Server(m)), c.cfg) }
 	zones := []string{"control", "a", "b"}
 	for i, name := range c.cfg.Monitors {
 		t.Nodes = append(t.Nodes, c.env.StorageNode(name, zones[i], boot, monitorDisk))

@@ -1,57 +1,87 @@
 package ha
 
 import (
-	"slices"
 	"time"
 
+	"tornpage/engine/cluster"
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/experiments/scenario"
 )
 
-// observedInstance is the machine of an instance in a checked run. It compares the
-// instance's lease with the messages that it receives from monitors.
+// observedInstance is the machine of an instance in a checked run. It derives the instance's
+// lease from its messages, without asking the engine. Times are on the instance's clock.
 type observedInstance struct {
 	host.Machine
-	checker   *leaseChecker
-	lastHeard map[string]time.Duration // by monitor, on the instance's clock
+	checker  *leaseChecker
+	term     uint64                   // the highest that it has heard of
+	released bool                     // it has given that term up
+	reports  map[uint64]time.Duration // by ID: when it was sent
+	leases   map[string]time.Duration // by monitor: when its lease of that term ends
 }
 
 func (c *leaseChecker) observeInstance(m host.Machine) host.Machine {
 	if c.env.Mode != scenario.Checked {
 		return m
 	}
-	return &observedInstance{c.observe(m), c, map[string]time.Duration{}}
+	c.instances[m.Name()] = &observedInstance{Machine: c.observe(m), checker: c, reports: map[uint64]time.Duration{}, leases: map[string]time.Duration{}}
+	return c.instances[m.Name()]
 }
 
-func (o *observedInstance) leased() bool {
-	m, ok := o.checker.running(o.Name())
-	return ok && m.Leased()
+// holdsLease reports whether a majority of monitors have granted leases that still run (rule F7),
+// each counted from when its report was sent, and the instance has not released them (F8).
+func (o *observedInstance) holdsLease() bool {
+	running := 0
+	for _, monitor := range o.checker.cfg.Monitors {
+		if o.Now() < o.leases[monitor] {
+			running++
+		}
+	}
+	return !o.released && 2*running > len(o.checker.cfg.Monitors)
 }
 
-// Handle verifies that a lease rests on recent messages from a majority of monitors (rule F7).
+// Send notes reports and releases.
+func (o *observedInstance) Send(to host.Addr, port host.Port, b []byte) {
+	if port == o.checker.cfg.Times().Port {
+		switch out := cluster.DecodeDatagram(b); out.Kind {
+		case cluster.KindReport:
+			o.reports[out.ID] = o.Now()
+		case cluster.KindRelease:
+			o.released = true
+		}
+	}
+	o.Machine.Send(to, port, b)
+}
+
+// Handle verifies that the instance claims no more of a lease than its messages give it.
 func (o *observedInstance) Handle(port host.Port, f func(host.Addr, []byte)) {
 	c := o.checker
+	if port != c.cfg.Times().Port {
+		o.Machine.Handle(port, f)
+		return
+	}
 	o.Machine.Handle(port, func(from host.Addr, b []byte) {
-		sender := o.NameOf(from)
-		if !slices.Contains(c.cfg.Monitors, sender) {
-			f(from, b)
-			return
-		}
-		if o.lastHeard[sender] = o.Now(); !o.leased() {
+		if !o.holdsLease() {
 			c.leasedSince[o.Name()] = c.env.World.Now()
 		}
-		f(from, b)
-		recent := 0
-		for _, monitor := range c.cfg.Monitors {
-			if at, ok := o.lastHeard[monitor]; ok && o.Now()-at <= c.cfg.Lease {
-				recent++
-			}
+		if in := cluster.DecodeDatagram(b); in.Kind == cluster.KindOrders {
+			o.obey(o.NameOf(from), in)
 		}
-		if o.leased() && 2*recent <= len(c.cfg.Monitors) {
-			c.Fail("%s holds a lease, but has heard from only %d of %d monitors within %v", o.Name(), recent, len(c.cfg.Monitors), c.cfg.Lease)
+		f(from, b)
+		if m, ok := c.running(o.Name()); ok && m.Leased() && !o.holdsLease() {
+			c.Fail("%s claims a lease in term %d that a majority of monitors has not given it", o.Name(), o.term)
 		}
 	})
+}
+
+func (o *observedInstance) obey(monitor string, orders cluster.Datagram) {
+	if orders.Term > o.term {
+		o.term, o.released = orders.Term, false
+		clear(o.leases)
+	}
+	if sent, ok := o.reports[orders.ID]; ok && orders.Term == o.term && orders.Lease > 0 {
+		o.leases[monitor] = max(o.leases[monitor], sent+orders.Lease)
+	}
 }
 
 // Serve is Env.Serve for an instance, under the check of Checked.
@@ -82,8 +112,11 @@ type checkedBackend struct {
 // Vouch implements db.Voucher.
 func (b checkedBackend) Vouch() bool {
 	vouched := b.writerBackend.Vouch()
-	if m, ok := b.cluster.running(b.name); vouched && ok && !m.Leased() {
+	if vouched && !b.HoldsLease() {
 		b.cluster.checker.Fail("%s answered a client without a lease", b.name)
 	}
 	return vouched
 }
+
+// HoldsLease lets the checks of a wrapping design ask whether this writer may answer now.
+func (b checkedBackend) HoldsLease() bool { return b.cluster.checker.instances[b.name].holdsLease() }

@@ -1,0 +1,36 @@
+package ndb
+
+import (
+	"tornpage/engine/ndb/internal/proto"
+	"tornpage/engine/ndb/internal/redo"
+)
+
+// Types for tools that inspect the messages and disks of a cluster.
+type (
+	Message   = proto.Message
+	RedoChunk = redo.Chunk
+)
+
+// Some values of Message.Kind.
+const (
+	MsgCommit          = proto.Commit
+	MsgWriteCheckpoint = proto.WriteCheckpoint
+	MsgHeartbeatAck    = proto.HeartbeatAck
+	MsgWaiting         = proto.Waiting
+	MsgPropose         = proto.Propose
+	MsgAccept          = proto.Accept
+	MsgInstall         = proto.Install
+	MsgInstalled       = proto.Installed
+	MsgActivate        = proto.Activate
+	MsgArbitrate       = proto.Arbitrate
+	MsgArbitrated      = proto.Arbitrated
+)
+
+// Some reasons for a view change.
+const (
+	ReasonFailure       = proto.Failure
+	ReasonSystemRestart = proto.SystemRestart
+)
+
+// DecodeRedo decodes a chunk of a data node's log.
+func DecodeRedo(chunk []byte) RedoChunk { return redo.DecodeChunk(chunk) }

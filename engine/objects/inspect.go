@@ -1,0 +1,26 @@
+package objects
+
+import "tornpage/engine/host"
+
+// Change is a request to put or delete an object, for tools that inspect the network.
+type Change struct {
+	ID     uint64 // repeated by the answer
+	Key    string
+	Delete bool
+	Body   []byte // part of the decoded message
+}
+
+// DecodeChange decodes a message to the service. It returns false for other requests.
+func DecodeChange(b []byte) (Change, bool) {
+	q, err := decodeRequest(b)
+	return Change{q.id, q.key, q.op == opDelete, q.body}, err == nil && (q.op.isPut() || q.op == opDelete)
+}
+
+// DecodeResult decodes a message from the service.
+func DecodeResult(b []byte) (id uint64, succeeded bool) {
+	a, err := decodeAnswer(b)
+	return a.id, err == nil && a.status == statusOK
+}
+
+// ListenPort returns Port or its default.
+func (c Config) ListenPort() host.Port { return c.withDefaults().Port }

@@ -1,0 +1,136 @@
+package quorum
+
+import (
+	"bytes"
+	"slices"
+
+	"tornpage/engine/quorum/member"
+	"tornpage/engine/quorum/node"
+	"tornpage/engine/quorum/wire"
+)
+
+// takeover is what the storage nodes have answered to one writer in one epoch.
+type takeover struct {
+	epoch, owner uint64
+	answers      []nodeAnswer    // by node
+	installed    map[uint32]bool // groups for which the writer has sent its history
+}
+
+type nodeAnswer struct {
+	ended    bool            // the end of its list of segments has arrived
+	listed   int             // how many segments the list has
+	votes    map[uint32]bool // by group of each listed segment: whether it claims a vote
+	fetched  map[uint32]bool // groups whose WAL it has sent completely
+	longSent bool            // it has sent a message in pieces, which may have been such WAL
+}
+
+func (a *nodeAnswer) promised() bool { return a.ended && len(a.votes) >= a.listed }
+
+func (t *takeover) begin(m *wire.Message, nodes int) {
+	if m.Epoch == t.epoch && m.Owner == t.owner {
+		return
+	}
+	*t = takeover{epoch: m.Epoch, owner: m.Owner, installed: map[uint32]bool{}}
+	for range nodes {
+		t.answers = append(t.answers, nodeAnswer{votes: map[uint32]bool{}, fetched: map[uint32]bool{}})
+	}
+}
+
+func (t *takeover) record(from member.Node, m *wire.Message) {
+	if t.answers == nil {
+		return
+	}
+	switch a := &t.answers[from]; {
+	case m.Kind == wire.Piece:
+		a.longSent = true
+	case m.Epoch != t.epoch:
+	case m.Kind == wire.Found:
+		a.fetched[m.Group] = a.fetched[m.Group] || m.Count == 0
+	case m.Owner != t.owner:
+	case m.Status != wire.Unknown:
+		a.votes[m.Group] = a.votes[m.Group] || m.Status == wire.OK || m.Status == wire.Failed
+	case !a.ended || int(m.Groups) < a.listed:
+		a.ended, a.listed = true, int(m.Groups)
+	}
+}
+
+// checkInstall verifies the history and membership that a writer sends to a node.
+func (w *checkedWriter) checkInstall(to member.Node, m *wire.Message) {
+	c, t := w.checker, &w.takeover
+	members, _, err := member.Decode(m.Config)
+	if err != nil || lastEpoch(m.History) != m.Epoch || m.Epoch != t.epoch { // rule V7
+		c.Fail("%s sent the history of epoch %d as that of epoch %d, after taking over epoch %d", w.Name(), lastEpoch(m.History), m.Epoch, t.epoch)
+		return
+	}
+	if lastEpoch(w.history) != m.Epoch {
+		w.history = slices.Clone(m.History)
+	}
+	g := c.volume.group(m.Group)
+	if members.Epoch == 1 && g.first == nil {
+		g.first = slices.Clone(m.Config)
+	} else if members.Epoch == 1 && !bytes.Equal(g.first, m.Config) { // rule V1
+		c.Fail("%s begins group %d with other members than an earlier writer: %v", w.Name(), m.Group, &members)
+	}
+	if m.VDL >= node.First(m.Epoch) {
+		return // it has opened
+	}
+	if m.Status == wire.OK && !t.answers[to].promised() { // rule V8
+		c.Fail("%s claims to have read the WAL of %s, which has not answered its takeover", w.Name(), c.nodes[to].name)
+	}
+	if !t.installed[m.Group] {
+		t.installed[m.Group] = true
+		w.checkVoters(m.Group, &members)
+	}
+}
+
+// checkVoters verifies that a writer chose its history after reading a read quorum (rule V5).
+// A node that has ever acknowledged WAL of the group counts only with a segment that votes
+// (G4 and G5). The writer must also have found the newest membership (Q7).
+func (w *checkedWriter) checkVoters(group uint32, members *member.Group) {
+	c, answers := w.checker, w.takeover.answers
+	var voters []string
+	votes := func(n member.Node) bool {
+		a := &answers[n]
+		ok := a.promised() && (!c.nodes[n].segment(group).everAcked || a.votes[group] && (a.fetched[group] || a.longSent))
+		if ok {
+			voters = append(voters, c.nodes[n].name)
+		}
+		return ok
+	}
+	if !isReadQuorum(members.Scheme, members.Sets[0], votes) {
+		c.Fail("%s took over group %d without a read quorum: only %v have promised, may vote and have sent their WAL", w.Name(), group, voters)
+	}
+	for _, set := range members.Sets {
+		if !isReadQuorum(members.Scheme, set, func(n member.Node) bool { return answers[n].promised() }) {
+			c.Fail("%s took over group %d without promises from a read quorum of each set of membership %d", w.Name(), group, members.Epoch)
+		}
+	}
+	if adopted := c.volume.group(group).membership; members.Epoch < adopted && w.takeover.epoch > lastEpoch(c.volume.history) {
+		c.Fail("%s took over group %d with membership %d, but membership %d is in force", w.Name(), group, members.Epoch, adopted)
+	}
+}
+
+// checkAppend verifies that a group gets WAL only once a write quorum has synced the history and
+// knows of the group (rule V9), and that the floor releases only what nobody needs (G3).
+func (w *checkedWriter) checkAppend(m *wire.Message) {
+	c := w.checker
+	g, want := c.volume.group(m.Group), smallestWriteQuorum(c.volume.cfg.Scheme)
+	if got := g.installed[m.Epoch].count(); len(m.Body) > 0 && got < want {
+		c.Fail("%s sent WAL to group %d when %d of the %d required nodes had synced the history of epoch %d", w.Name(), m.Group, got, want, m.Epoch)
+	}
+	if got := g.knownTo.count(); len(m.Body) > 0 && got < want {
+		c.Fail("%s sent WAL to group %d when %d of the %d required nodes had synced that the group exists", w.Name(), m.Group, got, want)
+	}
+	if m.Floor > m.VDL || m.VDL > c.volume.vdl {
+		c.Fail("%s sent floor %v and durable point %v, but the WAL is durable only up to %v", w.Name(), m.Floor, m.VDL, c.volume.vdl)
+	}
+	if c.volume.cfg.Scheme != member.FullAndTail || m.Epoch != w.epoch || int(m.Group) >= len(w.groups) || w.groups[m.Group] == nil {
+		return
+	}
+	status, _ := w.writer.Group(m.Group)
+	for _, full := range status.Members.Sets[0] {
+		if scl := w.groups[m.Group].segments[full.Node].scl; !full.Tail && scl < g.lastDurable(m.Floor) {
+			c.Fail("%s lets the tails of group %d drop WAL up to %v, but %s has acknowledged only %v", w.Name(), m.Group, m.Floor, c.nodes[full.Node].name, scl)
+		}
+	}
+}
