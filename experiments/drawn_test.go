@@ -22,6 +22,7 @@ const (
 var neverDrawn = map[string]string{
 	"measure": selectsMode, "soak": selectsMode,
 	"horizon":     "generated plans end their faults with a quiet step",
+	"seed.offset": "the windows strategy sets it",
 	"only":        "the shrinker sets it",
 	"sched.until": "the shrinker sets it",
 	"sql.init":    namesFile, "sql.script": namesFile, "sql.check": namesFile,

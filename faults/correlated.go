@@ -18,11 +18,7 @@ import (
 // its variants detect. fixed names settings that the caller will override; no
 // variant that depends on one of them is drawn.
 func Correlated(seed uint64, s Space, fixed ...string) Plan {
-	g := &generator{topology: topologyOf(s), plan: Plan{Scenario: s.Scenario, Seed: seed}, budget: AnyBudget()}
-	g.space, g.level = s, 3
-	if s.Budget != nil {
-		g.budget = *s.Budget
-	}
+	g := newGenerator(Plan{Scenario: s.Scenario, Seed: seed}, s)
 	g.drawSettings()
 	g.drawLoad()
 	g.drawSchedule()
@@ -55,7 +51,16 @@ func Correlated(seed uint64, s Space, fixed ...string) Plan {
 	return g.plan
 }
 
-// generator holds the state of one call of Correlated.
+func newGenerator(p Plan, s Space) *generator {
+	g := &generator{topology: topologyOf(s), plan: p, budget: AnyBudget()}
+	g.space, g.level = s, 3
+	if s.Budget != nil {
+		g.budget = *s.Budget
+	}
+	return g
+}
+
+// generator holds the state of one call of Correlated or AddWindows.
 type generator struct {
 	drawer
 	topology

@@ -18,16 +18,17 @@ type Window struct {
 	Disturbance string
 }
 
-// The verbs of a disturbance. The last two are followed by a role.
+// The verbs of a disturbance. All but the first are followed by a role.
 const (
 	// waitDisturbance adds no fault: timeouts expire and garbage is collected.
 	waitDisturbance     = "wait"
 	restartDisturbance  = "restart "
 	takeoverDisturbance = "takeover "
+	damageDisturbance   = "damage "
 )
 
 // maxWindowSteps is the number of added steps from which no window is repeated.
-const maxWindowSteps = 40
+const maxWindowSteps = 60
 
 // RoleName returns the name of a process without its number: "ps" for "ps2".
 func RoleName(process string) string {
@@ -35,10 +36,14 @@ func RoleName(process string) string {
 }
 
 // Disturbances lists what can happen during a Window: "wait", "restart ROLE" for each
-// role, and "takeover ROLE" for each role in which one host can replace another.
+// role, "takeover ROLE" where one host can replace another, and "damage ROLE" where the
+// budget lets a host restart with a corrupt or empty disk.
 func Disturbances(s Space) []string {
-	all := []string{waitDisturbance}
-	for _, r := range topologyOf(s).roles {
+	g, all := newGenerator(Plan{}, s), []string{waitDisturbance}
+	for _, r := range g.roles {
+		if slices.ContainsFunc(g.disksOf(r.Hosts[0]), g.damageable) {
+			all = append(all, damageDisturbance+RoleName(r.Hosts[0]))
+		}
 		all = append(all, restartDisturbance+RoleName(r.Hosts[0]))
 		if len(r.Hosts)+len(r.Spares) > 1 {
 			all = append(all, takeoverDisturbance+RoleName(r.Hosts[0]))
@@ -51,11 +56,7 @@ func Disturbances(s Space) []string {
 // AddWindows adds steps for the windows to a plan of the space, within its budget. The
 // second result lists steps for each window: it has happened if one of them fired.
 func AddWindows(p Plan, s Space, windows []Window) (Plan, [][]int) {
-	g := &generator{topology: topologyOf(s), plan: p, budget: AnyBudget()}
-	g.space, g.level = s, 3
-	if s.Budget != nil {
-		g.budget = *s.Budget
-	}
+	g := newGenerator(p, s)
 	evidence := make([][]int, len(windows))
 	if ok, _ := Within(p, g.budget); !ok || len(g.servers) == 0 {
 		return p, evidence
@@ -141,7 +142,13 @@ func (g *generator) disturb(disturbance string, e sim.ProtocolEvent) time.Durati
 		host = g.leader()
 	}
 	at := time.Microsecond + oneOf(g, 0, g.brief(), g.window())
-	if strings.HasPrefix(disturbance, restartDisturbance) {
+	if !strings.HasPrefix(disturbance, takeoverDisturbance) {
+		if strings.HasPrefix(disturbance, damageDisturbance) {
+			before := len(g.plan.Steps)
+			if host = g.damageOnce(at, host, hosts); len(g.plan.Steps) == before {
+				return 0
+			}
+		}
 		down := g.brief()
 		g.restart(at, down, host)
 		return at + down + oneOf(g, g.brief(), reconnectTime+g.window(), g.outage())
@@ -149,6 +156,21 @@ func (g *generator) disturb(disturbance string, e sim.ProtocolEvent) time.Durati
 	away := min(g.outage()+g.outage(), maxFaultTime/2)
 	g.replace(at, away, host)
 	return at + oneOf(g, away/2+g.upTo(away/2), away+g.window())
+}
+
+// damageOnce damages a disk of the host, or of the one of hosts that the plan damages
+// anyway, since budgets allow few. It returns the host that it chose.
+func (g *generator) damageOnce(at time.Duration, host string, hosts []string) string {
+	for _, s := range g.plan.Steps {
+		if disk, ok := diskOf(s.Action); ok && slices.ContainsFunc(s.Action.Kinds(), func(k Kind) bool { return k == KindRot || k == KindLose }) {
+			g.damaged = disk
+		}
+	}
+	if i := slices.IndexFunc(hosts, func(h string) bool { return g.machineOf(h) == g.damaged.Machine }); i >= 0 {
+		host = hosts[i]
+	}
+	g.add(at, 0, g.damage(host))
+	return host
 }
 
 // replace makes a host unavailable, so that another one takes over.

@@ -12,7 +12,7 @@ import (
 
 func TestWindowsStayWithinSpaceAndBudget(t *testing.T) {
 	s := clusterSpace(3, 2)
-	require.Equal(t, []string{"restart db", "restart n", "takeover n", "wait"}, Disturbances(s))
+	require.Equal(t, []string{"damage n", "restart db", "restart n", "takeover n", "wait"}, Disturbances(s))
 	event := rapid.SampledFrom([]sim.ProtocolEvent{
 		{Mark: "send.5.1", Process: "db", Count: 40, Receivers: []string{"n0", "n2", "absent"}},
 		{Mark: "sync.log/seg", Process: "n1", Count: 1, Disk: "log"},
@@ -30,7 +30,9 @@ func TestWindowsStayWithinSpaceAndBudget(t *testing.T) {
 		require.True(t, ok, why)
 		require.Equal(t, Quiet{}, p.Steps[len(p.Steps)-1].Action)
 		for i, w := range windows {
-			require.Equal(t, w.Events[0].Process == "absent", len(evidence[i]) == 0)
+			if w.Disturbance != "damage n" { // the budget may be used up
+				require.Equal(t, w.Events[0].Process == "absent", len(evidence[i]) == 0)
+			}
 			for _, step := range evidence[i] {
 				trigger := p.Steps[step].Trigger
 				trigger.Delay = 0

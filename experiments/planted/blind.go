@@ -79,9 +79,15 @@ var credits = [...]uint64{zoo.ReachedNothing: 1, zoo.ReachedPackage: 4, zoo.Reac
 
 func newPicker(b zoo.Bug, samples []sample) *picker {
 	reaches := func(s sample) bool { return b.Reach(s.probes) != zoo.ReachedNothing }
+	redundant := func(s sample) bool { // a wrapper that comes no closer to the edit than its inner design
+		_, inner, _ := strings.Cut(s.scenario.Design().Name, "-")
+		return slices.ContainsFunc(samples, func(o sample) bool {
+			return inner != "" && o.scenario.Design().Name == inner && o.scenario.Workload().Name == s.scenario.Workload().Name && b.Reach(o.probes) >= b.Reach(s.probes)
+		})
+	}
 	p, some := &picker{bug: b}, slices.ContainsFunc(samples, reaches)
 	for _, s := range samples {
-		if !some || reaches(s) {
+		if (!some || reaches(s)) && !redundant(s) {
 			p.candidates = append(p.candidates, &candidate{sample: s, runs: 1, credit: credits[b.Reach(s.probes)]})
 		}
 	}

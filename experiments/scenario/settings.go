@@ -71,7 +71,7 @@ const (
 )
 
 var commonSettings = sync.OnceValue(func() []Setting {
-	return slices.Concat(DeclareFields(ReadSettings), Declare(ReadWindow), Declare(ReadHardware))
+	return slices.Concat(DeclareFields(ReadSettings), Declare(ReadWindow), Declare(ReadHardware), Declare(ReadSeedOffset))
 })
 
 // Universal returns the settings that every scenario has.
@@ -139,6 +139,11 @@ func readClients(v *Values, s *Settings) {
 	s.Soak = v.Param("soak", "long run: paced until the horizon, without faults or history").optional().In(^Measured).Bool(false)
 	s.Rate = v.Param("rate", "transactions per second of all clients; 0: unlimited").optional().In(Long|Measured).Measured("0").Runtime().Int(50, 0, 1_000_000)
 	s.Journal = v.Param("history.keep", "rows kept in the journal table during a long run").optional().In(Long).Int(10_000, 1, 1<<40)
+}
+
+// ReadSeedOffset returns what a run subtracts from its plan's seed.
+func ReadSeedOffset(v *Values) uint64 {
+	return uint64(v.Config("seed.offset", "subtracted from the seed; a hunt sets it to replay the start of an earlier seed's run").In(Checked).Int(0, 0, 1<<62))
 }
 
 func readSchedule(v *Values, s *sim.Schedule) {

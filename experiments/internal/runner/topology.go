@@ -23,13 +23,14 @@ func (s Scenario) newRun(p faults.Plan, opt Options, mode scenario.Mode) (*run, 
 		opt.Checker = &checkers.Checker{}
 	}
 	x := &run{plan: p, s: set, sc: s, opt: opt, rec: &Recorder{}}
+	p.Seed -= scenario.ReadSeedOffset(v)
 	x.s.Compute.Relational = s.relational
 	x.obs = oracle.New(x.rec, opt.Checker, opt.Witness)
 	window := scenario.ReadWindow(v)
 	window.Measure = window.Measure && mode != scenario.Served
 	x.env = &scenario.Env{Runner: x, Mode: modeOf(&set, window, mode), Plan: p, Values: v, Settings: &x.s,
 		Hardware: scenario.ReadHardware(v), Recorder: x.rec, Oracle: x.obs.Oracle, Offers: s.design.Offers, Opened: x.ownWriterOpened,
-		BulkLoad: p.Seed == loadSeed}
+		BulkLoad: x.plan.Seed == loadSeed}
 	if set.AsyncCommit && mode != scenario.Served && !s.workload.ChecksAsyncCommits && (!window.Measure || s.workload.Benchmark == nil || len(p.Steps) > 0) {
 		return nil, fmt.Errorf("%s: %w", s.Name, scenario.ErrAsyncUnchecked)
 	}
@@ -58,7 +59,7 @@ func (s Scenario) newRun(p faults.Plan, opt Options, mode scenario.Mode) (*run, 
 // nodes, in that order. It is called once per run.
 func (x *run) world() sim.Config {
 	hw := x.env.Hardware
-	cfg := sim.Config{Seed: x.plan.Seed, Schedule: x.s.Schedule, Log: x.opt.Log, MaxEvents: x.opt.MaxEvents, Reuse: x.opt.Reuse,
+	cfg := sim.Config{Seed: x.env.Plan.Seed, Schedule: x.s.Schedule, Log: x.opt.Log, MaxEvents: x.opt.MaxEvents, Reuse: x.opt.Reuse,
 		Net: hw.Net, Costs: hw.Costs, Timeshare: hw.Timeshare}
 	if x.sc.custom != nil {
 		x.sc.custom.addServers(x, &cfg)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
 	"sync"
 
 	"tornpage/faults"
@@ -147,8 +148,8 @@ type aimedPlan struct {
 	evidence [][]int // as from faults.AddWindows
 }
 
-// aim draws the plan of a seed. Half of the plans with windows repeat the settings and
-// faults of a survey run that had the first window's type, with the new seed.
+// aim draws the plan of a seed. If few survey runs had the first window's type, the plan
+// usually replays one of them up to that window, which a new run would seldom reach.
 func (w *Windows) aim(ctx context.Context, sc Scenario, seed uint64) aimedPlan {
 	r := draw.New(seed, "strategy", "windows")
 	if positionOf(seed) < firstAimed || sc.steps != nil || r.Chance(1, 6) {
@@ -165,10 +166,14 @@ func (w *Windows) aim(ctx context.Context, sc Scenario, seed uint64) aimedPlan {
 		base = seed - positionOf(seed) + uint64(run)
 	}
 	for _, aim := range aims {
-		a.windows = append(a.windows, aim.window(run))
+		if !aim.typ.precedes(aims[0].typ, run) {
+			a.windows = append(a.windows, aim.window(run))
+		}
 	}
 	p, space := w.draw(sc, base)
-	p.Seed = seed
+	if p.Seed = seed; base != seed {
+		p.Config = faults.WithValues(p.Config, faults.KV{Key: "seed.offset", Value: strconv.FormatUint(seed-base, 10)})
+	}
 	aimed, evidence := faults.AddWindows(w.withValues(sc, p), space, a.windows)
 	p.Steps = aimed.Steps
 	a.plan, a.evidence = p, evidence
