@@ -19,8 +19,9 @@ import (
 )
 
 var (
-	releasedBinary = flag.String("study.released", "", "absolute path of a released tornpage binary that BenchmarkStudySize also measures")
+	releasedBinary = flag.String("study.released", "", "absolute path of a released tornpage binary that the study benchmarks also measure")
 	studyMegabytes = flag.String("study.mb", "200,2000", "data sizes for BenchmarkStudySize, in MB")
+	studyDurations = flag.String("study.durations", "4s,40s", "simulated durations for BenchmarkStudyDuration")
 )
 
 // BenchmarkStudySize runs one point of local/tpcb in a process of its own, with the default
@@ -42,6 +43,23 @@ func BenchmarkStudySize(b *testing.B) {
 			}
 		}
 		require.NoError(b, os.RemoveAll(cache))
+	}
+}
+
+// BenchmarkStudyDuration runs lake/tpcc on the same data for different simulated durations,
+// in this source tree and in the released binary.
+func BenchmarkStudyDuration(b *testing.B) {
+	self, err := os.Executable()
+	require.NoError(b, err)
+	env := append(slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GOGC=") }), asCommand+"=1")
+	for duration := range strings.SplitSeq(*studyDurations, ",") {
+		args := strings.Fields("study lake/tpcc --set tpcc.warehouses=5 --set tpcc.customers=100 --set tpcc.items=3000 " +
+			"--set lake.probe=0 --seeds 1 --warmup 0s --memory 20GiB --json --duration " + duration)
+		for _, c := range [][2]string{{"current", self}, {"released", *releasedBinary}} {
+			if c[1] != "" {
+				b.Run(duration+"/"+c[0], func(b *testing.B) { measureStudy(b, &exec.Cmd{Path: c[1], Args: append(c[1:], args...), Env: env}) })
+			}
+		}
 	}
 }
 
