@@ -154,7 +154,7 @@ func (a *Arm) setEstimate(e pilot.Estimate, seed uint64) {
 		metrics[snakeCase.Replace(name)+perMinute] = 60 * share * e.Throughput
 	}
 	a.Points = []*Point{{Trial: Trial{Seed: seed}, Metrics: metrics, Waits: map[string]float64{}, Series: []Sample{}}}
-	a.Bottleneck, a.DataBytes, a.cycle = e.Bottleneck, e.DataBytes, e.Cycle
+	a.Bottleneck, a.DataBytes, a.cycle, a.Inputs = e.Bottleneck, e.DataBytes, e.Cycle, e.Inputs
 	for _, l := range e.Limits {
 		a.Limits = append(a.Limits, Limit(l))
 	}

@@ -43,6 +43,8 @@ type Arm struct {
 	DataBytes   float64  `json:"data_bytes,omitempty"` // of an estimate: tables and indexes
 	Risk        *Risk    `json:"crashes,omitempty"`
 	Points      []*Point `json:"points"` // in order of seeds
+	// Inputs are what the model was given for an estimate.
+	Inputs estimate.Inputs `json:"-"`
 
 	levels    []int // by factor
 	scenario  experiments.Scenario

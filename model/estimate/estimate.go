@@ -80,6 +80,12 @@ type System struct {
 	Data       DataDisk
 }
 
+// Inputs are the arguments of Predict that describe a database.
+type Inputs struct {
+	Workload Workload
+	System   System
+}
+
 // Checkpoint says when a checkpoint starts. Zero Bytes and Time mean never.
 type Checkpoint struct {
 	Bytes, Time float64 // since the start of the last one

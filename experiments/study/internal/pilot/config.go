@@ -29,7 +29,7 @@ var ignored = strings.Fields("checkpoint.records fpw.toggle prewarm verify disk.
 // sizeLimits are the largest values of the settings that only an estimate can exceed.
 var sizeLimits = map[string]int64{
 	"keys": 1e13, "pool.pages": 1e11, "disk.cache": 1e11, "tpcc.warehouses": 1e7, "tpcb.branches": 1e8,
-	"sysbench.tables": 1e5, "cores": 4096, "clients": 1e5,
+	"sysbench.tables": 1e5, "cores": 4096, "clients": 1e5, "ingest.preload": 1e13,
 }
 
 // Validate returns an error if the model does not cover the configuration, or if a
@@ -39,7 +39,10 @@ func (c Config) Validate() error {
 		return fmt.Errorf("an estimate covers the designs %s, but not %s", strings.Join(designs, ", "), name)
 	}
 	if c.workload().size == nil {
-		return fmt.Errorf("an estimate covers the workloads tpcb, tpcc, sysbench and bank, but not %s", c.Scenario.Workload().Name)
+		return fmt.Errorf("an estimate covers the workloads tpcb, tpcc, sysbench, bank and ingest, but not %s", c.Scenario.Workload().Name)
+	}
+	if c.Scenario.Workload().Name == "ingest" && (c.workload().size(c) < c.workload().small || c.on("ingest.index")) {
+		return fmt.Errorf("an estimate of ingest needs ingest.index=off and an ingest.preload of at least %.0f rows", c.workload().small)
 	}
 	if len(c.Plan.Steps) > 0 {
 		return errors.New("an estimate cannot predict the effect of faults")

@@ -36,6 +36,7 @@ type Estimate struct {
 	estimate.Prediction
 	DataBytes float64            // of tables and indexes after the bulk load
 	Mix       map[string]float64 // share of each transaction type
+	Inputs    estimate.Inputs
 }
 
 // Predict estimates a window of a valid configuration.
@@ -73,7 +74,7 @@ func (e *Estimator) predict(c Config, tracedSize float64, window estimate.Window
 		if s.PoolPages > p.dataPages+p.NewPages*to*result.Throughput {
 			p.Accessed = nil
 		}
-		result = Estimate{estimate.Predict(p.Workload, s, window), p.dataPages * 8192, map[string]float64{}}
+		result = Estimate{estimate.Predict(p.Workload, s, window), p.dataPages * 8192, map[string]float64{}, estimate.Inputs{Workload: p.Workload, System: s}}
 		for name, n := range runs.loaded.ByType {
 			result.Mix[name] = float64(n) / float64(runs.loaded.Commits)
 		}

@@ -113,6 +113,9 @@ func (s *sample) scaled(c Config, scale float64) profile {
 		r := s.relations[rel]
 		growth := c.growth(r, scale)
 		p.dataPages += growth * float64(r.Pages)
+		if appends := c.workload().appends; appends != nil && appends(c, r.Index) {
+			growth = 1
+		}
 		fit := func(touches []touch) []estimate.PageGroup {
 			only := func(tail bool) []touch {
 				return slices.DeleteFunc(slices.Clone(touches), func(t touch) bool { return t.tail != tail })

@@ -55,7 +55,7 @@ func (e *Estimator) costRuns(c Config, p profile) (r costRuns, err error) {
 			missing = missing.set(cache, max(32, pages*math.Exp2(math.Round(math.Log2(share)))))
 		}
 	}
-	r.misses = run(missing.set("pool.pages", max(16, pages/5)), short)
+	r.misses = run(missing.set("pool.pages", max(16, cmp.Or(w.touchedShare, 1)*pages/5)), short)
 	if c.writesPages() {
 		r.checkpoints = run(one.with("checkpoint.target=0").set("checkpoint.records", float64(r.base.WALRecords/3)), short)
 	}

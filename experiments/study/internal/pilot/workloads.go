@@ -27,6 +27,10 @@ type workload struct {
 	// far more than at full size.
 	clientsPerUnit float64
 	locks          func(Config) []rowLock
+	// appends optionally reports that transactions touch only the end of a table or index, however large it is.
+	appends func(c Config, index bool) bool
+	// touchedShare, if not 0, is the small share of the data that transactions use at all.
+	touchedShare float64
 }
 
 // rowLock describes the contended rows of a table.
@@ -36,7 +40,7 @@ type rowLock struct {
 	outer        bool // see estimate.Lock
 }
 
-var workloads = map[string]workload{"tpcb": tpcb(), "bank": bank(), "sysbench": sysbench(), "tpcc": tpcc()}
+var workloads = map[string]workload{"tpcb": tpcb(), "bank": bank(), "sysbench": sysbench(), "tpcc": tpcc(), "ingest": ingest()}
 
 // keyed returns a workload whose size is the setting keys.
 func keyed(traced, small float64) workload {
@@ -72,6 +76,19 @@ func tpcb() workload {
 func bank() workload {
 	w := keyed(200_000, 20_000)
 	w.locks = func(c Config) []rowLock { return []rowLock{{"accounts", c.number("keys"), 2, false}} }
+	return w
+}
+
+// ingest holds the table at its preloaded size, so it suits tables that grow little in a checkpoint cycle.
+func ingest() workload {
+	w := keyed(200_000, 50_000)
+	w.batch, w.sample = 200, 400
+	w.size = func(c Config) float64 { return c.number("ingest.preload") }
+	w.resize = func(c Config, rows float64) Config { return c.set("ingest.preload", rows) }
+	w.describe = func(c Config) string { return "ingest.preload=" + c.text("ingest.preload") }
+	w.locks = func(Config) []rowLock { return nil }
+	w.appends = func(c Config, index bool) bool { return !index || c.text("ingest.order") == "sequential" }
+	w.touchedShare = 0.15 // the primary key
 	return w
 }
 
