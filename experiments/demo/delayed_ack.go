@@ -11,7 +11,7 @@ import (
 
 var delayedAck = Demo{
 	Name:  "delayed-ack",
-	Title: "Stored is not the same as acknowledged",
+	Title: "Slow acknowledgements and timeouts",
 	Question: "All six storage nodes sync the WAL promptly, but acknowledgements are delayed: first from two nodes, " +
 		"then from three, and finally from the writer to its clients. What do the clients see?",
 	Takeaway: "A commit waits for the fourth-fastest acknowledgement, so a quorum hides two slow nodes. " +
@@ -38,12 +38,30 @@ func explainDelayedAck(runs []*recording.Recording) (Figure, []Step, error) {
 	f.addStates("acks from s2", during(three))
 	f.addStates("replies to clients", during(client))
 	f.addSeries("slowest commit", "ms", r.Commits, peakMillis)
+	// Find a moment at which every node has synced a record that the writer does not count as durable.
+	advances := r.Durable.Between(three.From+settleTime, three.To)
+	i := slices.IndexFunc(advances, func(s recording.Sample) bool {
+		return !slices.ContainsFunc(storageNodes, func(node string) bool { return !r.Stored(node, s.At-1)[s.Value-1] })
+	})
+	if i < 0 {
+		return f, nil, errors.New("no record waited only for its acknowledgements")
+	}
+	const title = "Median commit latency"
+	bars := []Bar{millisBar("healthy network", healthy), millisBar("two slow nodes", withTwo), millisBar("three slow nodes", withThree)}
+	timedOut := operationLane(*write, write.End, Bad, "c%d writes %d to key %d: timeout", write.Worker, write.Values[0], write.Keys[0])
 	return f, []Step{
-		stepf(0, two.From-1, "On a healthy network the median commit takes %s.", formatTime(healthy)),
-		stepf(0, three.From-1, "With two slow nodes it takes %s. The other four are a quorum.", formatTime(withTwo)),
-		stepf(0, midpoint(three), "With three it takes %s. The records are on disk, but the writer does not know that yet.", formatTime(withThree)),
-		stepf(0, max(client.From, write.End), "Client c%d times out after %s while writing value %d to key %d. The write has committed: a read at %s returns that value.",
-			write.Worker, formatTime(write.End-write.Start), write.Values[0], write.Keys[0], formatTime(read.End)),
+		stepf(0, two.From+settleTime, clusterView(quorumServers...).since(two.From),
+			"A commit needs acknowledgements from four of six storage nodes. Those from s3 and s6 are now delayed.").
+			ask("Two of six nodes answer late. What happens to commit latency?", 0, "It hardly changes", "It grows by the delay"),
+		stepf(0, three.From-1, barsView(title, bars[:2]...), "The median commit takes %s, because the four prompt nodes are a quorum.", formatTime(withTwo)),
+		stepf(0, three.From+settleTime, clusterView(quorumServers...).since(three.From), "Acknowledgements from s2 are delayed too.").
+			ask("Three of six nodes answer late. What happens to commit latency?", 1, "It hardly changes", "It grows by the delay"),
+		stepf(0, three.To-1, barsView(title, bars...), "Now the fourth acknowledgement is a slow one, and the median commit takes %s.", formatTime(withThree)),
+		stepf(0, advances[i].At-1, logsView(storageNodes...), "Some records beyond the durable LSN are already on all six disks. The writer does not know that yet."),
+		stepf(0, write.End, operationsView(write.End, timedOut), "Later, replies to clients are delayed. Client c%d times out after %s.", write.Worker, formatTime(write.End-write.Start)).
+			ask("The write timed out. What can the client conclude?", 2, "It failed", "It committed", "Nothing"),
+		stepf(0, read.End, operationsView(read.End, timedOut, operationLane(*read, read.End, Good, "a later read of key %d returns %d", write.Keys[0], write.Values[0])),
+			"This write did commit: a later read returns %d. A lost request would have caused the same timeout.", write.Values[0]),
 	}, nil
 }
 

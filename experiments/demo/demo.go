@@ -46,7 +46,7 @@ var planFiles embed.FS
 // Demo is a short experiment that shows one phenomenon.
 type Demo struct {
 	Name     string `json:"name"`
-	Title    string `json:"title"`
+	Title    string `json:"title"`    // must not give a prediction away
 	Question string `json:"question"` // the setup, ending with what students should predict
 	Takeaway string `json:"takeaway"`
 
@@ -69,15 +69,17 @@ type Lesson struct {
 	Runs   []Run  `json:"runs"`
 }
 
-// Step is a moment that a lecturer stops at.
+// Step is a moment that a lecturer stops at: one idea, and the picture that shows it.
 type Step struct {
-	Run  int           `json:"run"` // index in Lesson.Runs
-	At   time.Duration `json:"at_ns"`
-	Text string        `json:"text"`
+	Run        int           `json:"run"` // index in Lesson.Runs
+	At         time.Duration `json:"at_ns"`
+	Text       string        `json:"text"`
+	View       *View         `json:"view"`
+	Prediction *Prediction   `json:"prediction,omitempty"` // asked before the next step
 }
 
-func stepf(run int, at time.Duration, format string, args ...any) Step {
-	return Step{run, at, fmt.Sprintf(format, args...)}
+func stepf(run int, at time.Duration, view *View, format string, args ...any) Step {
+	return Step{Run: run, At: at, Text: fmt.Sprintf(format, args...), View: view}
 }
 
 // Run is one of a lesson's simulations.

@@ -2,6 +2,7 @@ package demo
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -23,7 +24,10 @@ func TestDemos(t *testing.T) {
 			require.NotEmpty(t, lesson.Steps)
 			text := lesson.Text(TextOptions{})
 			t.Log("\n" + text)
-			require.LessOrEqual(t, strings.Count(text, "\n"), 42, "lines on one screen")
+			if d.Name != Default { // the command prints its own text for that one
+				require.LessOrEqual(t, strings.Count(text, "\n"), 42, "lines on one screen")
+			}
+			checkSteps(t, lesson)
 			for line := range strings.SplitSeq(text, "\n") {
 				require.LessOrEqual(t, utf8.RuneCountInString(line), textWidth, line)
 			}
@@ -68,5 +72,30 @@ func TestDemosNeedNoLuckySeed(t *testing.T) {
 			_, err := d.Run(&seed)
 			require.NoError(t, err)
 		}
+	}
+}
+
+func checkSteps(t *testing.T, lesson *Lesson) {
+	predictions := 0
+	for i, step := range lesson.Steps {
+		require.NotNil(t, step.View, step.Text)
+		require.LessOrEqual(t, step.View.From, step.At, step.Text)
+		if p := step.Prediction; p != nil {
+			predictions++
+			require.Less(t, p.Answer, len(p.Choices))
+			require.Less(t, i+1, len(lesson.Steps), "a step must show the answer")
+		}
+		if chart := step.View.Chart; chart != nil && predictions == 0 {
+			require.LessOrEqual(t, chart.To, step.At+settleTime, "the chart shows the future")
+		}
+	}
+	require.Positive(t, predictions)
+	if lesson.Name != Default {
+		return
+	}
+	// Only the runs without a working protection may end with stale sectors.
+	for i, row := range lesson.Figure.Rows {
+		stale := slices.ContainsFunc(row.States, func(state int) bool { return lesson.Figure.Legend[state].Tone == Bad })
+		require.Equal(t, !lesson.Runs[i].Passed, stale, row.Label)
 	}
 }

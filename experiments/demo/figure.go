@@ -29,8 +29,10 @@ type Row struct {
 	Label  string    `json:"label"`
 	Values []float64 `json:"values,omitempty"`
 	Unit   string    `json:"unit,omitempty"`
-	Max    float64   `json:"max,omitempty"`    // top of the scale, shared by rows with the same unit
-	States []int     `json:"states,omitempty"` // indexes in Figure.Legend
+	Max    float64   `json:"max,omitempty"` // top of the scale, shared by rows with the same unit
+	// Summary is the figure that a caption may quote, such as "52 in total".
+	Summary string `json:"summary,omitempty"`
+	States  []int  `json:"states,omitempty"` // indexes in Figure.Legend
 }
 
 // State is an entry of a legend.
@@ -63,6 +65,9 @@ func (f *Figure) columnStart(column int) time.Duration {
 func (f *Figure) addBars(label, unit string, values []float64) {
 	f.Rows = append(f.Rows, Row{Label: label, Unit: unit, Values: values})
 	var top float64
+	if unit == "%" {
+		top = 100
+	}
 	for _, row := range f.Rows {
 		if row.Unit == unit {
 			top = max(top, slices.Max(row.Values))
@@ -75,26 +80,44 @@ func (f *Figure) addBars(label, unit string, values []float64) {
 	}
 }
 
-// addSeries adds a bar chart to a timeFigure. reduce summarizes the samples of a column.
-func (f *Figure) addSeries(label, unit string, s recording.Series, reduce func(recording.Series) float64) {
-	values := make([]float64, columns)
-	for i := range values {
-		values[i] = reduce(s.Between(f.columnStart(i), f.columnStart(i+1)))
-	}
-	f.addBars(label, unit, values)
+// statistic reduces the samples of a period to one number.
+type statistic struct {
+	format string // of Row.Summary
+	of     func(recording.Series) float64
 }
 
-func count(s recording.Series) float64      { return float64(len(s)) }
-func peak(s recording.Series) float64       { return float64(s.Peak().Value) }
-func peakMillis(s recording.Series) float64 { return peak(s) / float64(time.Millisecond) }
+var (
+	total      = statistic{"%s in total", count}
+	peak       = statistic{"at most %s", func(s recording.Series) float64 { return float64(s.Peak().Value) }}
+	peakMillis = statistic{"at most %s ms", func(s recording.Series) float64 { return float64(s.Peak().Value) / float64(time.Millisecond) }}
+)
 
-// addLevel adds a bar chart to a timeFigure, sampled in the middle of each column.
+func count(s recording.Series) float64 { return float64(len(s)) }
+
+// addSeries adds a bar chart to a timeFigure, with a statistic of each column's samples.
+func (f *Figure) addSeries(label, unit string, s recording.Series, stat statistic) {
+	values := make([]float64, columns)
+	for i := range values {
+		values[i] = stat.of(s.Between(f.columnStart(i), f.columnStart(i+1)))
+	}
+	f.addBars(label, unit, values)
+	f.Rows[len(f.Rows)-1].Summary = fmt.Sprintf(stat.format, formatNumber(stat.of(s.Between(f.From, f.To))))
+}
+
+// addLevel adds a bar chart to a timeFigure, sampled at the end of each column.
 func (f *Figure) addLevel(label, unit string, level func(time.Duration) int64) {
 	values := make([]float64, columns)
 	for i := range values {
-		values[i] = float64(level((f.columnStart(i) + f.columnStart(i+1)) / 2))
+		values[i] = float64(level(f.columnStart(i + 1)))
 	}
 	f.addBars(label, unit, values)
+	f.Rows[len(f.Rows)-1].Summary = fmt.Sprintf("up to %.0f %s", slices.Max(values), unit)
+}
+
+// addCurrentLevel is addLevel for a figure that ends at a step's moment.
+func (f *Figure) addCurrentLevel(label, unit string, level func(time.Duration) int64) {
+	f.addLevel(label, unit, level)
+	f.Rows[len(f.Rows)-1].Summary = fmt.Sprintf("now %d %s", level(f.To), unit)
 }
 
 // addStates adds a strip to a timeFigure. state returns an index in the legend.

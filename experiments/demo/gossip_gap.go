@@ -10,7 +10,7 @@ import (
 
 var gossipGap = Demo{
 	Name:  "gossip-gap",
-	Title: "Storage nodes fill each other's gaps",
+	Title: "A gap in a storage node's log",
 	Question: "The network briefly drops everything that the writer sends to storage node s6. " +
 		"Later records arrive as usual. Do commits wait, and who repairs the log of s6?",
 	Takeaway: "Each record links to the one before, so a node can detect a gap and fetch it from a peer. The repair stays off the commit path.",
@@ -45,10 +45,25 @@ func explainGossipGap(runs []*recording.Recording) (Figure, []Step, error) {
 		at := cut.From + (repaired-cut.From)*i/(snapshots-1)
 		f.Rows = append(f.Rows, Row{Label: "at " + formatTime(at), States: logStates(r, node, at)[from:to]})
 	}
+	var reply recording.Message // the last one from a peer, which the node acted on
+	for _, m := range r.Messages {
+		if r.Nodes[m.To].Name == node && m.Arrived <= fetched && slices.Contains(storageNodes, r.Nodes[m.From].Name) && m.Arrived > reply.Arrived {
+			reply = m
+		}
+	}
+	if reply.Arrived <= cut.To {
+		return f, nil, errors.New("no peer answered")
+	}
+	peer, dropped, stalled := r.Nodes[reply.From].Name, nextMessage(r, "db", node, cut.From), reply.Sent-1
 	return f, []Step{
-		stepf(0, cut.To-1, "The link from the writer to s6 is cut for %s, and %d WAL records are dropped.", formatTime(cut.To-cut.From), missing),
-		stepf(0, fetched-1, "Node s6 stores later records, but can acknowledge only up to the gap. The other nodes form a quorum for %d commits meanwhile.", len(commits)),
-		stepf(0, repaired, "Node s6 asks a peer, and gets the missing records %s after the link healed.", formatTime(fetched-cut.To)),
+		stepf(0, dropped.Sent+settleTime/25, clusterView(quorumServers...).since(dropped.Sent), "The link from the writer to s6 is cut, and WAL records on it are dropped.").
+			ask("Node s6 is missing records. Do commits wait for it?", 1, "Yes, until it has them", "No"),
+		stepf(0, cut.To, logsView(storageNodes...).since(cut.From), "The other nodes form a quorum, so the durable LSN moves on without s6."),
+		stepf(0, stalled, logsView(storageNodes...).since(cut.To), "The link heals and s6 stores later records, but its log has a gap of %d records.", missing).
+			ask("Who fills the gap in the log of s6?", 1, "The writer", "Another storage node", "Nobody"),
+		stepf(0, halfway(reply), clusterView(peer, node).since(reply.Sent).note("sends WAL", peer).note("has a gap", node),
+			"Node s6 asks a peer, and %s sends it the missing records. This is called gossip.", peer),
+		stepf(0, repaired, logsView(storageNodes...).since(stalled), "The gap is filled about %s after the link healed. Meanwhile %d transactions committed.", formatTime(fetched-cut.To), len(commits)),
 	}, nil
 }
 

@@ -2,28 +2,33 @@ package demo
 
 import (
 	"fmt"
+	"time"
 
 	"tornpage/experiments/internal/recording"
 )
 
 var groupCommit = Demo{
 	Name:  "group-commit",
-	Title: "Many commits share one fsync",
+	Title: "More clients on one WAL disk",
 	Question: "A commit waits until its WAL is flushed. Any new record starts a flush, and only one runs at a time. " +
 		"A single client keeps the disk busy with two flushes per transaction: the row, then the commit record. Can more clients commit any faster?",
 	Takeaway: "Commits that arrive during a flush all go into the next one. The disk limits flushes per second, not commits per second.",
-	variants: []variant{
-		{label: "1 client"},
-		{label: "4 clients", settings: "clients=4 ops=140"},
-		{label: "16 clients", settings: "clients=16 ops=480"},
-	},
-	explain: explainGroupCommit,
+	variants: groupCommitVariants,
+	explain:  explainGroupCommit,
+}
+
+var groupCommitVariants = []variant{
+	{label: "1 client"},
+	{label: "4 clients", settings: "clients=4 ops=140"},
+	{label: "16 clients", settings: "clients=16 ops=480"},
 }
 
 func explainGroupCommit(runs []*recording.Recording) (Figure, []Step, error) {
 	const flushes = columns / 2
 	f := Figure{Title: "Commits made durable by each WAL flush", Left: "flush 1", Right: fmt.Sprintf("flush %d", flushes)}
-	var steps []Step
+	var flushRates, commitRates []Bar
+	var views []*View
+	var ends []time.Duration
 	var previousRate float64
 	for i, r := range runs {
 		flushed := r.Marks("db", "wal.flushed").Between(r.Commits.Next(0), r.WorkloadEnd)
@@ -39,7 +44,7 @@ func explainGroupCommit(runs []*recording.Recording) (Figure, []Step, error) {
 		for _, op := range r.Result.History.Ops {
 			clients = max(clients, op.Worker)
 		}
-		f.addBars(fmt.Sprintf("clients=%d", clients), "commits", sizes)
+		f.addBars(groupCommitVariants[i].label, "commits", sizes)
 
 		from, to := flushed[0].At, flushed[flushes].At
 		commits, seconds := r.Commits.Between(from, to), (to - from).Seconds()
@@ -48,8 +53,41 @@ func explainGroupCommit(runs []*recording.Recording) (Figure, []Step, error) {
 			return f, nil, fmt.Errorf("%d clients reached only %.0f commits per second, after %.0f", clients, rate, previousRate)
 		}
 		previousRate = rate
-		steps = append(steps, stepf(i, flushed[flushes/2].At-1, "With clients=%d, the disk does %.0f flushes per second of %.1f commits each: %.0f commits per second, at a median latency of %s.",
-			clients, flushes/seconds, count(commits)/flushes, rate, formatTime(commits.Median())))
+		label := groupCommitVariants[i].label
+		flushRates = append(flushRates, Bar{label, flushes / seconds, "flushes/s"})
+		commitRates = append(commitRates, Bar{label, rate, "commits/s"})
+		const shown = 8
+		window := flushed[flushes-shown : flushes+1]
+		views, ends = append(views, transactionsView(r, clients, window)), append(ends, to)
 	}
-	return f, steps, nil
+	const one, many = 0, 2
+	return f, []Step{
+		stepf(one, ends[one], views[one], "A commit waits for a WAL flush, and one flush runs at a time. A single client keeps the disk busy."),
+		stepf(one, ends[one], barsView("Throughput", commitRates[one]), "That client gets %.0f commits per second.", commitRates[one].Value).
+			ask("The disk is already busy. What do 16 clients get in total?", 1, "About as many commits", "More commits", "Fewer commits"),
+		stepf(many, ends[many], barsView("Throughput", commitRates...), "With %s, throughput is %.1f times as high.",
+			commitRates[many].Label, commitRates[many].Value/commitRates[one].Value),
+		stepf(many, ends[many], barsView("WAL flushes", flushRates...), "The disk does not explain that: it does %.0f flushes per second, against %.0f for one client.",
+			flushRates[many].Value, flushRates[one].Value),
+		stepf(many, ends[many], views[many], "Commits that arrive during a flush share the next one, so several transactions end together. This is group commit."),
+	}, nil
+}
+
+// transactionsView draws each client's transactions between the first and the last of some flushes.
+func transactionsView(r *recording.Recording, clients int, flushes recording.Series) *View {
+	from, to := flushes[0].At, flushes[len(flushes)-1].At
+	v := &LanesView{MarkLabel: "a WAL flush ends"}
+	for _, flush := range flushes {
+		v.Marks = append(v.Marks, flush.At)
+	}
+	for worker := 1; worker <= clients; worker++ {
+		lane := Lane{Label: fmt.Sprint("c", worker), Tone: Good, Spans: []Span{}}
+		for _, op := range r.Result.History.Ops {
+			if op.Worker == worker && op.End > from && op.Start < to {
+				lane.Spans = append(lane.Spans, Span{max(op.Start, from), min(op.End, to)})
+			}
+		}
+		v.Lanes = append(v.Lanes, lane)
+	}
+	return &View{Title: "Transactions, from request to reply", From: from, Lanes: v}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/recording"
@@ -11,7 +12,7 @@ import (
 
 var lazyRestore = Demo{
 	Name:  "lazy-restore",
-	Title: "Available is not the same as restored",
+	Title: "Restoring a database from a snapshot",
 	Question: "A database restarts on a volume restored from a snapshot. The volume fetches each chunk from object storage " +
 		"on first access, and the rest in the background. When is the database ready for traffic?",
 	Takeaway: "Lazy loading moves the wait from startup to the first access of each chunk. Warm the volume before sending it latency-sensitive traffic.",
@@ -42,11 +43,25 @@ func explainLazyRestore(runs []*recording.Recording) (Figure, []Step, error) {
 	f.addSeries("lazy: latency", "ms", queries, peakMillis)
 	f.addLevel("preloaded: loaded", "%", preloaded.Gauge("db", "% loaded").At)
 	f.addSeries("preloaded: latency", "ms", queriesPreloaded, peakMillis)
+	loading := func(to time.Duration) Figure {
+		chart := timeFigure("The volume and the queries since the restore", restored, to)
+		chart.addCurrentLevel("volume loaded", "%", loaded.At)
+		return chart
+	}
+	whileLoading := loading(complete)
+	whileLoading.addSeries("query latency", "ms", queries.Between(opened, complete), peakMillis)
+	fetch := nextMessage(lazy, "s3", "db", restored+settleTime)
 	return f, []Step{
-		stepf(0, opened, "The database opens %s after the restore, with %d%% of the volume loaded.", formatTime(opened-restored), loaded.At(opened)),
-		stepf(0, cold.At, "Queries wait for %d chunks to be fetched on demand. The slowest takes %s.",
-			len(lazy.Marks("db", "lazy.fetched").Between(opened, complete+1)), formatTime(cold.Value)),
-		stepf(0, complete, "Loading ends %s after the restore. From then on no query takes more than %s.", formatTime(complete-restored), formatTime(warm.Value)),
-		stepf(1, openedPreloaded, "If the volume is loaded first, opening takes %s and the slowest query %s.", formatTime(openedPreloaded-restored), formatTime(slowestPreloaded.Value)),
+		stepf(0, halfway(fetch), clusterView("db", "s3").since(fetch.Sent).note(fmt.Sprintf("%d%% loaded", loaded.At(halfway(fetch))), "db"),
+			"The database restarts on a volume restored from a snapshot. The volume fetches its chunks from object storage."),
+		stepf(0, opened, chartView(loading(opened)), "The database opens after %s, with %d%% of the volume loaded.", formatTime(opened-restored), loaded.At(opened)).
+			ask("The database accepts queries. How do they fare?", 1, "As fast as usual", "Some are much slower", "Some fail"),
+		stepf(0, complete, chartView(whileLoading), "A query that needs a missing chunk waits for object storage. The slowest takes %s.", formatTime(cold.Value)),
+		stepf(0, lazy.WorkloadEnd, barsView("Slowest query", millisBar("while loading", cold.Value), millisBar("afterwards", warm.Value)),
+			"Loading ends %s after the restore. From then on no query takes more than %s.", formatTime(complete-restored), formatTime(warm.Value)),
+		stepf(1, preloaded.WorkloadEnd, barsView("Slowest query", millisBar("lazy loading", cold.Value), millisBar("preloaded", slowestPreloaded.Value)),
+			"If the whole volume is loaded first, the slowest query takes %s.", formatTime(slowestPreloaded.Value)),
+		stepf(1, openedPreloaded, barsView("Time until the database opens", millisBar("lazy loading", int64(opened-restored)), millisBar("preloaded", int64(openedPreloaded-restored))),
+			"The price is downtime: the database opens after %s.", formatTime(openedPreloaded-restored)),
 	}, nil
 }

@@ -3,6 +3,7 @@ package demo
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"tornpage/experiments/internal/recording"
@@ -20,6 +21,12 @@ var quorumLoss = Demo{
 
 // settleTime lets messages that were in flight when a fault began arrive.
 const settleTime = 5 * time.Millisecond
+
+// The servers of the quorum design, without its replica.
+var (
+	storageNodes  = []string{"s1", "s2", "s3", "s4", "s5", "s6"}
+	quorumServers = append([]string{"db"}, storageNodes...)
+)
 
 func explainQuorumLoss(runs []*recording.Recording) (Figure, []Step, error) {
 	r := runs[0]
@@ -39,12 +46,26 @@ func explainQuorumLoss(runs []*recording.Recording) (Figure, []Step, error) {
 	for _, name := range []string{"s1", "s4", "s2", "s5", "s3", "s6"} {
 		f.addStates(fmt.Sprintf("zone %s, %s", r.Node(name).Zone, name), r.Node(name).Up.At)
 	}
-	f.addSeries("throughput", "commits", r.Commits, count)
+	f.addSeries("throughput", "commits", r.Commits, total)
+	send := nextMessage(r, "db", "s3", r.Commits.Next(zone.From/2))
+	// The second step stops when s1, which is in the writer's zone, has synced a record.
+	log := r.Node("s1").Log
+	nearest := log[slices.IndexFunc(log, func(c recording.Copy) bool { return c.Synced > send.Sent })]
+	copies := len(slices.DeleteFunc(slices.Clone(storageNodes), func(name string) bool { return !r.Stored(name, nearest.Synced)[nearest.Record] }))
+	stalledAt := r.Records[r.Durable.At(midpoint(node))-1].LSN
 	return f, []Step{
-		stepf(0, zone.From-1, "With all six nodes up, %d transactions commit in the first %s.", len(r.Commits.Between(0, zone.From)), formatTime(zone.From)),
-		stepf(0, node.From-1, "Zone c fails. Four nodes are still a quorum, and %d more transactions commit.", len(r.Commits.Between(zone.From, node.From))),
-		stepf(0, midpoint(node), "Node s2 fails too. New WAL reaches only three nodes, so the durable LSN stops and clients wait for up to %s.", formatTime(r.Commits.Peak().Value)),
-		stepf(0, resumed, "Node s2 restarts and catches up. Commits resume %s later, with zone c still down.", formatTime(resumed-node.To)),
-		stepf(0, r.WorkloadEnd, "Zone c returns. The checkers confirm that none of the %d acknowledged commits was lost.", len(r.Commits)),
+		stepf(0, halfway(send), clusterView(quorumServers...).since(send.Sent), "The writer sends every WAL record to six storage nodes, two in each of three zones."),
+		stepf(0, nearest.Synced, logsView(storageNodes...).since(send.Sent-settleTime),
+			"A new record is on %d of the six disks so far. It is durable, and can commit, once four nodes have acknowledged it.", copies),
+		stepf(0, zone.From, clusterView(quorumServers...).since(zone.From-settleTime), "Zone c fails, and with it two storage nodes.").
+			ask("Zone c is down. What happens to new commits?", 0, "They continue", "They wait for zone c"),
+		stepf(0, node.From-1, commitsView(r, zone.From, node.From, storageNodes...),
+			"Four nodes are still a quorum: %d transactions commit without zone c.", len(r.Commits.Between(zone.From, node.From))),
+		stepf(0, node.From, clusterView(quorumServers...).since(node.From-settleTime), "Node s2 fails too, which leaves three storage nodes.").
+			ask("Three of six nodes are up. What happens now?", 1, "Commits continue", "Commits wait", "Earlier commits are lost"),
+		stepf(0, midpoint(node), logsView(storageNodes...).since(node.From),
+			"New WAL reaches only three nodes. The durable LSN stops at %s, and commits wait.", stalledAt),
+		stepf(0, resumed, logsView(storageNodes...).since(node.To), "Node s2 restarts and catches up. After %s the durable LSN has moved and commits resume.", formatTime(resumed-node.To)),
+		stepf(0, r.WorkloadEnd, checksView(r, "durable", "synced"), "The checkers confirm that none of the %d acknowledged commits was lost.", len(r.Commits)),
 	}, nil
 }

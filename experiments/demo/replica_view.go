@@ -11,7 +11,7 @@ import (
 
 var replicaView = Demo{
 	Name:  "replica-view",
-	Title: "A replica shows a consistent past",
+	Title: "Reading from a lagging replica",
 	Question: "Each transaction writes three keys, and the WAL stream to a read replica is delayed. " +
 		"Can a read on the replica see half a transaction? Can a client miss its own write?",
 	Takeaway: "A replica reads at one LSN, so it may be stale but never shows half a transaction. " +
@@ -40,12 +40,17 @@ func explainReplicaView(runs []*recording.Recording) (Figure, []Step, error) {
 	f.addLevel("replica lag", "records", lag)
 	f.addSeries("plain reads", "ms", plain, peakMillis)
 	f.addSeries("reads with an LSN", "ms", withLSN, peakMillis)
+	written := operationLane(*write, write.End, Good, "c%d commits %v at LSN %v", write.Worker, write.Values, write.Token)
 	return f, []Step{
-		stepf(0, read.Start, "The stream is delayed. At %s the replica is %d WAL records behind the writer.", formatTime(read.Start), lag(read.Start)),
-		stepf(0, read.End, "Client c%d has committed the values %v at LSN %v. It then reads the same keys on the replica, at LSN %v, and gets the older values %v.",
-			read.Worker, write.Values, write.Token, read.Token, read.Results),
-		stepf(0, slow.At, "Reads that send the client's last LSN wait up to %s. The median plain read takes %s.", formatTime(slow.Value), formatTime(fast)),
-		stepf(0, r.WorkloadEnd, "The checkers confirm that all %d replica reads saw a state that the database once had.", len(plain)+len(withLSN)),
+		stepf(0, delay.From, clusterView("db", "replica").since(delay.From-settleTime), "The writer streams its WAL to a read replica, and that link becomes slow."),
+		stepf(0, read.Start, logsView("s1", "replica").since(delay.From), "Commits do not wait for the replica. It falls %d records behind the durable LSN.", lag(read.Start)),
+		stepf(0, read.Start, operationsView(read.Start, written), "Client c%d writes %d keys in one transaction, which commits.", write.Worker, len(write.Keys)).
+			ask("The client now reads the same keys on the replica. What does it get?", 1, "All new values", "All old values", "Some old, some new"),
+		stepf(0, read.End, operationsView(read.End, written, operationLane(read, read.End, Bad, "c%d reads %v at LSN %v", read.Worker, read.Results, read.Token)),
+			"The replica reads every key at its own LSN, %v, so the client gets only older values.", read.Token),
+		stepf(0, delay.To, barsView("Latency of replica reads during the delay", millisBar("plain read, median", fast), millisBar("read with an LSN, slowest", slow.Value)),
+			"To see its own writes, a client sends its last LSN. Such a read waits for the replica, for up to %s.", formatTime(slow.Value)),
+		stepf(0, r.WorkloadEnd, checksView(r, "views", "dirty"), "The checkers confirm that all %d replica reads saw a state that the database once had.", len(plain)+len(withLSN)),
 	}, nil
 }
 

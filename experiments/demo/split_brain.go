@@ -3,6 +3,8 @@ package demo
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"tornpage/experiments/design/ndb"
 	"tornpage/experiments/internal/recording"
@@ -24,17 +26,19 @@ var splitBrainVariants = []variant{{label: "with an arbitrator"}, {label: "witho
 func explainSplitBrain(runs []*recording.Recording) (Figure, []Step, error) {
 	const with, without = 0, 1
 	r, cut := runs[with], runs[with].Faults[0]
-	winner, loser := "d1", "d2"
-	if len(r.Marks(winner, "ndb.shut-down")) > 0 {
-		winner, loser = loser, winner
+	winners, losers := []string{"d1", "d3"}, []string{"d2", "d4"}
+	if len(r.Marks(winners[0], "ndb.shut-down")) > 0 {
+		winners, losers = losers, winners
 	}
-	granted, stopped := r.Marks("mgm1", "arbitrator.granted").Next(cut.From), r.Marks(loser, "ndb.shut-down").Next(cut.From)
+	winner, dataNodes := winners[0], slices.Concat(winners, losers)
+	granted, stopped := r.Marks("mgm1", "arbitrator.granted").Next(cut.From), lastMark(r, "ndb.shut-down", cut.From, losers)
+	allStopped := lastMark(runs[without], "ndb.shut-down", cut.From, dataNodes)
 	switch {
 	case max(granted, stopped) > cut.To || len(r.Marks(winner, "ndb.shut-down")) > 0:
 		return Figure{}, nil, errors.New("the arbitrator did not choose exactly one half")
 	case len(r.Commits.Between(granted, cut.To)) == 0:
 		return Figure{}, nil, errors.New("the winning half committed nothing")
-	case len(runs[without].Commits.Between(cut.From+settleTime, cut.To)) > 0:
+	case allStopped > cut.To || len(runs[without].Commits.Between(cut.From+settleTime, cut.To)) > 0:
 		return Figure{}, nil, errors.New("commits continued without an arbitrator")
 	}
 
@@ -44,15 +48,29 @@ func explainSplitBrain(runs []*recording.Recording) (Figure, []Step, error) {
 		f.addStates(fmt.Sprintf("zone %s, %s", r.Node(name).Zone, name), r.Gauge(name, ndb.Member).At)
 	}
 	for i, run := range runs {
-		f.addSeries(splitBrainVariants[i].label, "commits", run.Commits, count)
+		f.addSeries(splitBrainVariants[i].label, "commits", run.Commits, total)
 	}
+	all := append([]string{"mgm1"}, dataNodes...)
+	copying, rejoined := nextMessage(r, "d1", "d2", r.Commits.Next(cut.From/2)), lastMark(r, "ndb.copy-done", cut.To, losers)
 	return f, []Step{
-		stepf(with, cut.From, "After %d commits the link fails. Every write needs a replica in each zone, so commits stop.", len(r.Commits.Between(0, cut.From))),
-		stepf(with, granted, "After %s of missed heartbeats, each half has a node of every group and exactly half of the nodes. Zone %s asks the arbitrator first and wins.",
-			formatTime(granted-cut.From), r.Node(winner).Zone),
-		stepf(with, stopped, "Zone %s is refused and shuts down. The winner commits %d transactions before the link returns.",
-			r.Node(loser).Zone, len(r.Commits.Between(granted, cut.To))),
-		stepf(with, r.Marks(loser, "ndb.copy-done").Next(cut.To), "The losers copy their rows from the winners and rejoin. No acknowledged commit was lost."),
-		stepf(without, cut.To, "Without an arbitrator both halves shut down, and nothing commits until the link returns."),
+		stepf(with, halfway(copying), clusterView(all...).since(copying.Sent), "Every row is on one data node in zone a and one in zone b. A write must reach both."),
+		stepf(with, cut.From, clusterView(all...).since(cut.From-settleTime), "The link between zones a and b fails. Each half has all the data, and cannot tell if the other is alive.").
+			ask("Which half goes on accepting writes?", 1, "Both", "Exactly one", "Neither"),
+		stepf(with, granted, clusterView(all...).since(granted-settleTime).note("picks zone "+r.Node(winner).Zone, "mgm1"),
+			"After %s of missed heartbeats, the halves ask the arbitrator. Zone %s is first, and wins.", formatTime(granted-cut.From), r.Node(winner).Zone),
+		stepf(with, stopped, clusterView(all...).note("shuts down", losers...).note("goes on", winners...), "Zone %s is refused, and its data nodes shut down.", r.Node(losers[0]).Zone),
+		stepf(with, cut.To-1, commitsView(r, cut.From, cut.To), "After the pause the winner works alone. During the partition, %d transactions commit.", len(r.Commits.Between(cut.From, cut.To))),
+		stepf(with, rejoined, clusterView(all...).since(rejoined-settleTime).note("rows copied", losers...), "The link returns. The losers copy their rows from the winners, and rejoin."),
+		stepf(without, cut.From, clusterView(dataNodes...), "Now the same link fails in a cluster without an arbitrator.").
+			ask("Without an arbitrator, which half goes on?", 2, "Both", "Exactly one", "Neither"),
+		stepf(without, allStopped, clusterView(dataNodes...).note("shuts down", dataNodes...), "Neither half can rule out that the other goes on, so both shut down."),
 	}, nil
+}
+
+// lastMark returns when the last of some nodes first reached a mark after a time, or recording.Never.
+func lastMark(r *recording.Recording, mark string, after time.Duration, nodes []string) (last time.Duration) {
+	for _, node := range nodes {
+		last = max(last, r.Marks(node, mark).Next(after))
+	}
+	return last
 }

@@ -10,7 +10,7 @@ import (
 
 var staleCache = Demo{
 	Name:  "stale-cache",
-	Title: "A slow query leaves a stale result in the cache",
+	Title: "A query cache and a slow query",
 	Question: "A proxy caches query results and deletes them whenever their table is written, as pgpool-II does. " +
 		"All clients use this proxy, and nothing fails. Can a client read a value that was already overwritten?",
 	Takeaway: "An invalidation cannot delete a result that has not arrived yet. " +
@@ -40,17 +40,28 @@ func explainStaleCache(runs []*recording.Recording) (Figure, []Step, error) {
 	f := timeFigure("One row, read and written through the cache", 0, pgpool.WorkloadEnd)
 	f.Legend = []State{{"idle", Neutral}, {"running", Bad}}
 	f.addStates("slow read", during(recording.Fault{From: slow.Start, To: slow.End}))
-	f.addSeries("commits", "ops", pgpool.Latencies(changedRow), count)
-	f.addSeries("stale, pgpool mode", "ops", staleReads(pgpool), count)
-	f.addSeries("stale, safe mode", "ops", staleReads(safe), count)
+	f.addSeries("commits", "ops", pgpool.Latencies(changedRow), total)
+	f.addSeries("stale, pgpool mode", "ops", staleReads(pgpool), total)
+	f.addSeries("stale, safe mode", "ops", staleReads(safe), total)
+	running := operationLane(slow, write.End, Neutral, "c%d reads from the database: still running", slow.Worker)
+	written := operationLane(*write, write.End, Good, "c%d commits %d", write.Worker, write.Values[0])
+	finished := operationLane(slow, slow.End, Neutral, "c%d reads %d from the database", slow.Worker, slow.Results[0])
+	staleLane := operationLane(stale, stale.End, Bad, "c%d reads %d from the cache", stale.Worker, stale.Results[0])
+	if len(staleReads(safe)) > 0 {
+		return f, nil, errors.New("safe mode served a stale read")
+	}
+	miss := nextMessage(pgpool, "proxy1", "db", slow.Start)
 	return f, []Step{
-		stepf(0, slow.Start, "Client c%d misses the cache. Its query sees the value %d, but will take %s.", slow.Worker, slow.Results[0], formatTime(slow.End-slow.Start)),
-		stepf(0, write.End, "Meanwhile c%d commits the value %d, and the proxy deletes the table's cached results.", write.Worker, write.Values[0]),
-		stepf(0, slow.End, "The slow query ends, and the proxy caches its result: the old value %d.", slow.Results[0]),
-		stepf(0, stale.End, "%s after the commit, c%d gets %d from the cache. In all, %d reads are stale, and the linearizability check fails.",
-			formatTime(stale.Start-write.End), stale.Worker, stale.Results[0], len(staleReads(pgpool))),
-		stepf(1, safe.WorkloadEnd, "In safe mode the same clients get %d hits and %d stale reads. The proxy rejects %d results that are older than the last commit.",
-			safe.Result.Marks["cache.hit"], len(staleReads(safe)), safe.Result.Marks["cache.rejected"]),
+		stepf(0, halfway(miss), clusterView("c1", "c2", "c3", "proxy1", "db").since(slow.Start),
+			"Clients query through a proxy that caches results. Client c%d misses the cache, so its query goes to the database.", slow.Worker),
+		stepf(0, write.End, operationsView(write.End, running, written),
+			"While that query runs, c%d commits the value %d, and the proxy deletes the table's cached results.", write.Worker, write.Values[0]).
+			ask("The commit has emptied the cache. Can a read that starts later get the old value?", 0, "Yes", "No"),
+		stepf(0, slow.End, operationsView(slow.End, finished, written), "The slow query ends with the value it saw at its start, %d. The proxy caches that result.", slow.Results[0]),
+		stepf(0, stale.End, operationsView(stale.End, finished, written, staleLane), "A read that starts %s after the commit gets the old value %d from the cache.",
+			formatTime(stale.Start-write.End), stale.Results[0]),
+		stepf(1, safe.WorkloadEnd, barsView("Stale reads in the whole run", Bar{"pgpool mode", count(staleReads(pgpool)), "reads"}, Bar{"safe mode", count(staleReads(safe)), "reads"}),
+			"Safe mode refuses to cache %d results that are older than the last commit, and no read is stale.", safe.Result.Marks["cache.rejected"]),
 	}, nil
 }
 

@@ -3,8 +3,10 @@ package demo
 import (
 	"errors"
 	"fmt"
-	"strings"
+	"slices"
 
+	"tornpage/checkers"
+	"tornpage/engine/page"
 	"tornpage/experiments"
 	"tornpage/experiments/internal/recording"
 )
@@ -16,13 +18,30 @@ var tornPage = Demo{
 		"and the disk writes only 512-byte sectors atomically. Can recovery restore every row?",
 	Takeaway: "Redo needs an intact page to start from. Full-page writes supply one, checksums only detect the damage, " +
 		"and atomic page writes prevent it.",
-	variants: []variant{
-		{label: "full-page writes on"},
-		{label: "off, no checksums", settings: "fpw=off", mayFail: true},
-		{label: "off, with checksums", settings: "fpw=off checksums=on", mayFail: true},
-		{label: "off, atomic 8 KiB writes", settings: "fpw=off disk.sector=8192"},
-	},
-	explain: explainTornPage,
+	variants: tornPageVariants,
+	explain:  explainTornPage,
+}
+
+// The runs of the demo, as indexes in tornPageVariants.
+const (
+	withImages = iota
+	unprotected
+	withChecksums
+	atomicWrites
+)
+
+var tornPageVariants = []variant{
+	{label: "full-page writes on"},
+	{label: "off, no checksums", settings: "fpw=off", mayFail: true},
+	{label: "off, with checksums", settings: "fpw=off checksums=on", mayFail: true},
+	{label: "off, atomic 8 KiB writes", settings: "fpw=off disk.sector=8192"},
+}
+
+// tornPageStory is the same block in each of the four runs.
+type tornPageStory struct {
+	runs   []*recording.Recording
+	report *experiments.DemoReport
+	pages  []*pageHistory
 }
 
 func explainTornPage(runs []*recording.Recording) (Figure, []Step, error) {
@@ -38,24 +57,118 @@ func explainTornPage(runs []*recording.Recording) (Figure, []Step, error) {
 			return Figure{}, nil, fmt.Errorf("run %d ended as %s, expected %s", i+1, run.Class, run.Expected)
 		}
 	}
-	repaired, silent, refused, atomic := report.Runs[0], report.Runs[1], report.Runs[2], report.Runs[3]
-	f := Figure{Title: "Torn pages after the power failure, without full-page writes", Left: "first sector (has the page LSN)", Right: "last sector",
-		Legend: []State{{"stale", Bad}, {"new", Good}, {"unchanged", Neutral}}}
-	for _, page := range silent.Torn {
-		row := Row{Label: fmt.Sprintf("block %d, wrong rows: %d", page.Block, page.Wrong)}
-		for _, sector := range page.Sectors {
-			row.States = append(row.States, 1+strings.IndexRune("N=", sector)) // any other letter is stale
+	block := slices.MaxFunc(report.Runs[unprotected].Torn, func(a, b experiments.DemoPage) int { return a.Wrong - b.Wrong }).Block
+	story := tornPageStory{runs: runs, report: report}
+	f := Figure{Title: fmt.Sprintf("Block %d after recovery", block), Left: "first sector", Right: "last sector",
+		Legend: []State{{"new", Good}, {"stale", Bad}, {"unchanged", Neutral}}}
+	for i, r := range runs {
+		h, err := followPage(r, block)
+		if err != nil {
+			return f, nil, err
 		}
-		f.Rows = append(f.Rows, row)
+		if crashed := h.describe(h.crashed.page, len(h.changes), ""); i != atomicWrites && crashed.count(Bad) == 0 {
+			return f, nil, fmt.Errorf("block %d was not torn in run %d", block, i+1)
+		}
+		row := Row{Label: tornPageVariants[i].label}
+		for _, tone := range h.describe(h.recovered.page, len(h.changes), "").Sectors {
+			row.States = append(row.States, slices.IndexFunc(f.Legend, func(s State) bool { return s.Tone == tone }))
+		}
+		f.Rows, story.pages = append(f.Rows, row), append(story.pages, h)
 	}
-	cut := runs[0].Faults[0].From
-	return f, []Step{
-		stepf(0, cut-1, "Since the last checkpoint, %d transactions have committed changes to a table of %d pages. Their WAL is synced.", report.Changes, report.Pages),
-		stepf(0, cut, "The power fails. %d pages are torn: some of their sectors are new and others are stale.", len(repaired.Torn)),
-		stepf(0, runs[0].Marks("db", "db.opened").Next(cut), "Recovery restores %d page images from the WAL, and every row is correct. The price is %d WAL bytes per transaction.",
-			repaired.Recovery.Images, repaired.LogPerChange),
-		stepf(1, runs[1].WorkloadEnd, "Without images, %d rows are silently wrong. Where the first sector is new, its page LSN makes redo skip the page.", len(silent.Wrong)),
-		stepf(2, runs[2].Marks("db", "recovery.refused").Next(0), "With checksums, recovery detects that block %s is torn. It cannot repair it, so the server refuses to start.", refused.Recovery.Block),
-		stepf(3, runs[3].WorkloadEnd, "On a disk with atomic page writes nothing tears, and %d WAL bytes per transaction are enough.", atomic.LogPerChange),
-	}, nil
+	return f, slices.Concat(story.repairSteps(), story.corruptionSteps(), story.alternativeSteps()), nil
+}
+
+// repairSteps follow the page from the checkpoint to its repair, with full-page writes on.
+func (s tornPageStory) repairSteps() []Step {
+	const run = withImages
+	h, label := s.pages[run], tornPageVariants[run].label
+	first, n := h.changes[0], len(h.changes)
+	changed, torn := h.inPool(label, "pool", 1), h.inFile(label, h.crashed, "torn")
+	redone, _ := h.afterRedo(label)
+	rows, _ := s.rowsView(run)
+	return []Step{
+		stepf(run, h.checkpointed.at, h.inPool(label, "file", 0), "A checkpoint has synced block %d of a table. This 8 KiB page is %d sectors, and the disk writes only a sector atomically.",
+			h.id.Block, page.Size/sectorSize),
+		stepf(run, first.at, changed, "A transaction changes one row in the buffer pool. That touches %d sectors, including the first, which holds the page LSN.", changed.Page.Pool.count(Good)),
+		stepf(run, first.at, h.inPool(label, "wal", 1), "It is the first change since the checkpoint, so the WAL record carries an image of the page without its free space: %d bytes.", first.record.Bytes),
+		stepf(run, s.writeOf(run, n-1).End, h.inPool(label, "wal", n), "The page changes %d times in all, and later records need no image. Each commit has synced its WAL.", n),
+		stepf(run, h.written.at, h.inFile(label, h.written, "not synced"), "The buffer pool evicts the page and writes it to the data file. Only the next checkpoint will sync that file.").
+			ask("The power fails before the sync. What can the file hold?", 1, "Only the old or the new page", "Any mix of old and new sectors"),
+		stepf(run, h.crashed.at, torn, "The page is torn. Of its changed sectors, %d reached the disk and %d did not.", torn.Page.File.count(Good), torn.Page.File.count(Bad)),
+		stepf(run, h.recovered.at, redone, "Redo overwrites the torn page with the image from the WAL, and replays the later records on it."),
+		stepf(run, s.runs[run].WorkloadEnd, rows, "Every row reads back as it was committed."),
+	}
+}
+
+// corruptionSteps repeat the power failure without full-page writes.
+func (s tornPageStory) corruptionSteps() []Step {
+	const run = unprotected
+	h, label := s.pages[run], "full-page writes off"
+	torn := h.inFile(label, h.crashed, "torn")
+	torn.Page.Focus = "wal file"
+	redone, skipped := h.afterRedo(label)
+	rows, wrong := s.rowsView(run)
+	return []Step{
+		stepf(run, h.crashed.at, torn, "Now the same power failure without full-page writes. Every change is in the WAL, but there is no image.").
+			ask("Every change is in the WAL. How does recovery end?", 2, "It repairs the page", "It reports an error", "Rows are wrong, with no error"),
+		stepf(run, h.recovered.at, redone, "The first sector has page LSN %s, so redo skips %d of %d records as already applied. Stale sectors remain.",
+			h.crashed.page.LSN(), skipped, len(h.changes)),
+		stepf(run, s.runs[run].WorkloadEnd, rows, "The server starts without an error, and returns wrong data for %d of these rows.", wrong),
+	}
+}
+
+// alternativeSteps try checksums and atomic writes in place of full-page writes.
+func (s tornPageStory) alternativeSteps() []Step {
+	checked, atomic := s.pages[withChecksums], s.pages[atomicWrites]
+	const checkedLabel, atomicLabel = "no images, checksums on", "no images, atomic page writes"
+	torn := checked.crashed.page
+	refused := checked.inFile(checkedLabel, checked.recovered, fmt.Sprintf("checksum %04x, expected %04x", torn.Checksum(), page.ComputeChecksum(checked.id.Block, torn)))
+	version := "the new"
+	if atomic.crashed.page.LSN() < atomic.latest().LSN() {
+		version = "an older"
+	}
+	redone, skipped := atomic.afterRedo(atomicLabel)
+	var walBytes []Bar
+	for i, run := range s.report.Runs {
+		walBytes = append(walBytes, Bar{tornPageVariants[i].label, float64(run.LogPerChange), "bytes"})
+	}
+	return []Step{
+		stepf(withChecksums, checked.crashed.at, checked.inFile(checkedLabel, checked.crashed, "torn"), "The third run also has no images, but each page has a checksum. The page tears again.").
+			ask("With checksums but no images, how does recovery end?", 1, "It repairs the page", "It reports an error", "Rows are wrong, with no error"),
+		stepf(withChecksums, checked.recovered.at, refused, "The torn page fails its checksum, and nothing can repair it. At the first such page, block %s, the server refuses to start.",
+			s.report.Runs[withChecksums].Recovery.Block),
+		stepf(atomicWrites, atomic.crashed.at, atomic.inFile(atomicLabel, atomic.crashed, "not torn"), "The last run's disk writes 8 KiB atomically. After the power failure it holds %s page, whole.", version),
+		stepf(atomicWrites, atomic.recovered.at, redone, "Here the page LSN is true for every sector. Redo replays only newer records, %d in this run, and needs no image.", len(atomic.changes)-skipped),
+		stepf(atomicWrites, s.runs[atomicWrites].WorkloadEnd, barsView("WAL per transaction", walBytes...), "Full-page writes need no special disk, but here they cost %.1f times as much WAL.",
+			walBytes[withImages].Value/walBytes[atomicWrites].Value),
+	}
+}
+
+// writeOf returns the transaction that made a change. The run has only one client.
+func (s tornPageStory) writeOf(run, change int) checkers.Op {
+	ops := s.runs[run].Result.History.Ops
+	return ops[slices.IndexFunc(ops, func(op checkers.Op) bool { return op.Return >= int64(s.pages[run].changes[change].record.Event) })]
+}
+
+// rowsView compares the page's changed rows with what the client read after recovery.
+func (s tornPageStory) rowsView(run int) (v *View, wrong int) {
+	h := s.pages[run]
+	v = &View{Title: fmt.Sprintf("Changed rows of block %d after recovery", h.id.Block), Table: []TableRow{{Cells: []string{"Key", "Committed", "Read back", "Result"}}}}
+	for i := range h.changes {
+		write := s.writeOf(run, i)
+		row := TableRow{[]string{fmt.Sprint(write.Keys[0]), experiments.DemoValue(write.Values[0]).String(), "an error", "wrong"}, Bad}
+		for _, op := range s.runs[run].Result.History.Ops {
+			if op.Kind == checkers.Get && op.Outcome == checkers.Committed && op.End > h.recovered.at && op.Keys[0] == write.Keys[0] {
+				row.Cells[2] = experiments.DemoValue(op.Results[0]).String()
+				break
+			}
+		}
+		if row.Cells[1] == row.Cells[2] {
+			row.Cells[3], row.Tone = "correct", Good
+		} else {
+			wrong++
+		}
+		v.Table = append(v.Table, row)
+	}
+	return v, wrong
 }

@@ -14,18 +14,23 @@ type Record struct {
 	Event uint64   `json:"event"`          // at which it was logged
 	Text  string   `json:"record"`         // what it does, to which pages
 	Lost  uint64   `json:"lost,omitempty"` // the event at which a recovery had not found it
+	// Operation, Bytes and Image repeat parts of Text.
+	Operation string `json:"-"`
+	Bytes     int    `json:"-"`
+	Image     bool   `json:"-"` // it has a full-page image
 }
 
 func (w *watch) logged(m *wal.MTR, end wal.LSN) {
-	text := fmt.Sprintf("%s xid %d len %d", wal.OpName(m.Rmgr(), m.Info()), m.XID(), m.Len())
+	r := Record{End: end, Event: w.event, Operation: wal.OpName(m.Rmgr(), m.Info()), Bytes: int(m.Len())}
+	r.Text = fmt.Sprintf("%s xid %d len %d", r.Operation, m.XID(), r.Bytes)
 	for i := range m.Blocks() {
 		id, _, _, image := m.Block(i)
-		text += ", " + id.String()
+		r.Text += ", " + id.String()
 		if image {
-			text += " with full-page image"
+			r.Text, r.Image = r.Text+" with full-page image", true
 		}
 	}
-	w.records = append(w.records, Record{End: end, Event: w.event, Text: text})
+	w.records = append(w.records, r)
 }
 
 // Records gives the records of the log around a position: n that end at or

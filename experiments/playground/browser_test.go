@@ -3,16 +3,19 @@ package playground
 import (
 	"bytes"
 	"context"
+	_ "embed"
 	"fmt"
 	"net"
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
 
 	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/log"
 	"github.com/chromedp/cdproto/runtime"
@@ -25,6 +28,7 @@ import (
 	"tornpage/experiments/bundle"
 	"tornpage/experiments/demo"
 	"tornpage/experiments/internal/browsertest"
+	"tornpage/experiments/playground/internal/tradeoff"
 	"tornpage/faults"
 )
 
@@ -119,6 +123,7 @@ func TestPlaygroundInChromium(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, site.Write(dir))
 	b.do(chromedp.Navigate("file://" + filepath.Join(dir, indexFile)))
+	b.explore()
 	b.requireNativeHash()
 	t.Run("zone plus one node", func(t *testing.T) { checkQuorumLoss(tab{t, b.ctx}) })
 
@@ -128,8 +133,10 @@ func TestPlaygroundInChromium(t *testing.T) {
 	b.do(chromedp.Navigate("http://" + listener.Addr().String()))
 	t.Run("cancel", func(t *testing.T) { checkCancel(tab{t, b.ctx}) })
 	t.Run("untrusted text", func(t *testing.T) { checkUntrustedText(tab{t, b.ctx}) })
+	t.Run("trade-off", func(t *testing.T) { checkTradeoff(tab{t, b.ctx}) })
 	for _, d := range demo.All() {
 		b.navigate(fmt.Sprintf(`location.hash = "demo=%s"`, d.Name))
+		b.explore()
 		b.requireNativeHash()
 		require.Equal(t, d.Title, b.text("title"))
 	}
@@ -137,6 +144,7 @@ func TestPlaygroundInChromium(t *testing.T) {
 
 func checkQuorumLoss(b tab) {
 	const ms = time.Millisecond
+	const durableLSN = `document.querySelector('#wal [data-lsn="durable"]').textContent`
 	b.startPlan("tornpage plan 1\nscenario quorum/register ops=300 writes=100 think=4ms\nconfig pool.pages=64\nseed 1\n")
 	b.awaitIdle()
 
@@ -155,16 +163,48 @@ func checkQuorumLoss(b tab) {
 	require.Equal(b.t, "s2,s3,s6", b.eval(`[...document.querySelectorAll(".node.down")].map(n => n.dataset.target).sort()`))
 	require.Contains(b.t, b.text("summary"), "checks passed")
 
-	stopped, durable := b.commitsAt(105*ms), b.text("durable-lsn")
+	stopped, durable := b.commitsAt(105*ms), b.eval(durableLSN)
 	require.Positive(b.t, stopped)
 	require.Equal(b.t, stopped, b.commitsAt(145*ms))
-	require.Equal(b.t, durable, b.text("durable-lsn"))
+	require.Equal(b.t, durable, b.eval(durableLSN))
 	require.Greater(b.t, b.commitsAt(220*ms), stopped)
 
 	b.navigate("history.back()")
 	b.awaitIdle()
 	require.Equal(b.t, withoutZone, b.text("hash"))
 	require.Less(b.t, b.commitsAt(105*ms), b.commitsAt(145*ms), "four nodes keep committing")
+}
+
+// explore skips a demo's predictions, and waits for the panels of its run.
+func (b tab) explore() {
+	b.awaitIdle()
+	b.eval(`document.getElementById("hash").textContent = ""`)
+	b.click("#unlock")
+	b.await(`document.getElementById("hash").textContent !== ""`)
+}
+
+// checkTradeoff moves a slider by keyboard, compares the result with a native prediction, and follows a link to a run.
+func checkTradeoff(b tab) {
+	b.navigate(`location.hash = "tradeoff=fpw&data=1024&checkpoint=256&device=2&order=0"`)
+	b.eval(`document.getElementById("slider-order").focus()`)
+	b.do(chromedp.KeyEvent(kb.ArrowRight))
+	b.await(`location.hash.endsWith("order=1")`)
+	rows, err := tradeoff.Predict(tradeoff.Sliders{DataMiB: 1024, CheckpointMiB: 256, Device: 2, KeyOrder: 1})
+	require.NoError(b.t, err)
+	for i, row := range rows {
+		for column, want := range []float64{row.WALBytes, row.Throughput} {
+			shown, err := strconv.ParseFloat(b.eval(`document.querySelectorAll("#protections b")[%d].textContent.replaceAll(",", "")`, 2*i+column), 64)
+			require.NoError(b.t, err)
+			require.InEpsilon(b.t, want, shown, 0.01, row.Label)
+		}
+	}
+	for _, size := range slices.Backward(windowSizes) {
+		b.do(chromedp.EmulateViewport(size[0], size[1]))
+		b.audit("auditLayout")
+	}
+	b.navigate(`document.querySelector("#protections tr:last-child a").click()`)
+	b.requireNativeHash()
+	require.Contains(b.t, b.text("summary"), "did not pass")
 }
 
 func checkCancel(b tab) {
@@ -201,24 +241,63 @@ func checkUntrustedText(b tab) {
 	require.Equal(b.t, "0", b.eval("document.images.length"))
 }
 
-func TestLectureInChromium(t *testing.T) {
-	b := newTab(t)
-	d, err := demo.Find("gossip-gap")
-	require.NoError(t, err)
+// writeLectureFile runs a demo and returns the address of its file.
+func writeLectureFile(t *testing.T, d demo.Demo) string {
 	lesson, err := d.Run(nil)
 	require.NoError(t, err)
 	var page bytes.Buffer
 	require.NoError(t, WriteLecture(&page, lesson))
-	file := filepath.Join(t.TempDir(), "lecture.html")
+	file := filepath.Join(t.TempDir(), d.Name+".html")
 	require.NoError(t, os.WriteFile(file, page.Bytes(), 0o600))
-	b.do(chromedp.Navigate("file://" + file))
+	return "file://" + file
+}
 
-	for i, step := range lesson.Steps {
-		b.do(chromedp.KeyEvent("n"))
-		require.Equal(t, step.Text, b.text("step-text"))
-		hasGap := b.eval(`document.querySelector('[data-log="s6"] .bad ~ .good') !== null`)
-		require.Equal(t, strconv.FormatBool(i == 1), hasGap, step.Text)
+//go:embed testdata/audit.js
+var auditScript string
+
+// audit calls a function of testdata/audit.js, which must find no problem.
+func (b tab) audit(function string) {
+	b.t.Helper()
+	b.eval(`(async () => { window.problems = null; %s; window.problems = await %s(); })()`, auditScript, function)
+	b.await("problems !== null")
+	assert.Empty(b.t, b.eval(`problems.join("\n")`), b.eval(`location.href + " at width " + innerWidth`))
+}
+
+// windowSizes are those of a small laptop and a small phone.
+var windowSizes = [][2]int64{{1280, 720}, {375, 667}}
+
+func TestEveryStepInChromium(t *testing.T) {
+	b := newTab(t)
+	_, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
+		Features: []*emulation.MediaFeature{{Name: "prefers-reduced-motion", Value: "reduce"}}})
+	require.NoError(t, err)
+	for _, d := range demo.All() {
+		address := writeLectureFile(t, d)
+		for _, size := range windowSizes {
+			b.do(chromedp.EmulateViewport(size[0], size[1]), chromedp.Navigate(address))
+			b.audit("auditLesson")
+		}
 	}
+}
+
+func TestLectureInChromium(t *testing.T) {
+	b := newTab(t)
+	d, err := demo.Find("gossip-gap")
+	require.NoError(t, err)
+	b.do(chromedp.Navigate(writeLectureFile(t, d) + "#step=99"))
+	require.Equal(t, "Predict: ", b.text("step-kind"), "an address must not pass a prediction")
+
+	const hasGap = `document.querySelector('#picture [data-log="s6"] .bad ~ .good') !== null`
+	b.do(chromedp.KeyEvent("1"))
+	require.Equal(t, "✗ The answer is “No”.", b.text("feedback"))
+	b.do(chromedp.KeyEvent("n"))
+	b.await(hasGap) // the step plays up to its moment
+	b.do(chromedp.Reload())
+	require.Contains(t, b.text("step-text"), "has a gap")
+
+	b.click("#unlock")
+	b.await(`document.getElementById("clock").textContent !== ""`)
+	b.eval(`document.activeElement.blur()`)
 	b.do(chromedp.KeyEvent(kb.ArrowLeft))
 	before := b.text("clock")
 	b.do(chromedp.KeyEvent(kb.ArrowRight), chromedp.KeyEvent(kb.ArrowLeft))
@@ -229,7 +308,7 @@ func TestLectureInChromium(t *testing.T) {
 	require.Equal(t, "Play", b.text("play"))
 
 	b.eval(`HTMLAnchorElement.prototype.click = () => {}, URL.createObjectURL = blob => blob.text().then(text => window.saved = text)`)
-	b.eval(`document.querySelector('[data-download="figure"]').click()`)
+	b.eval(`document.querySelector('[data-download="picture"]').click()`)
 	b.await(`Boolean(window.saved)`)
 	require.Contains(t, b.eval(`new DOMParser().parseFromString(saved, "image/svg+xml").querySelector(".good").getAttribute("fill")`), "rgb(")
 

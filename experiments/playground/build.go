@@ -13,6 +13,7 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/demo"
+	"tornpage/experiments/playground/internal/tradeoff"
 	"tornpage/internal/gocmd"
 )
 
@@ -50,6 +51,9 @@ func (s Site) addIndex(ctx context.Context, checkout string) error {
 		return err
 	}
 	data := pageData{Worker: string(support) + readAssets("worker.js")}
+	if data.Tradeoff, err = tradeoff.NewPage(); err != nil {
+		return err
+	}
 	for _, sc := range experiments.Scenarios() {
 		data.Scenarios = append(data.Scenarios, sc.Name)
 	}

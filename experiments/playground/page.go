@@ -14,6 +14,7 @@ import (
 
 	"tornpage/experiments/demo"
 	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/playground/internal/tradeoff"
 	"tornpage/experiments/report/style"
 )
 
@@ -21,7 +22,8 @@ import (
 var web embed.FS
 
 // viewerScripts share one scope, in this order.
-var viewerScripts = []string{"common.js", "cluster.js", "wal.js", "charts.js", "player.js", "simulator.js", "faults.js", "app.js"}
+var viewerScripts = []string{"common.js", "cluster.js", "wal.js", "charts.js", "figures.js", "page.js", "player.js", "lesson.js",
+	"simulator.js", "faults.js", "tradeoff.js", "app.js"}
 
 // pageData is what the viewer starts from.
 type pageData struct {
@@ -29,6 +31,7 @@ type pageData struct {
 	Recordings []*recording.Recording `json:"recordings,omitempty"` // lecture pages only
 	Scenarios  []string               `json:"scenarios,omitempty"`  // the playground only
 	Worker     string                 `json:"worker,omitempty"`     // the playground's worker script
+	Tradeoff   *tradeoff.Page         `json:"tradeoff,omitempty"`   // the playground only
 }
 
 // WriteLecture writes a self-contained HTML file that steps through a lesson.

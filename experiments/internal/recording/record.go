@@ -84,6 +84,7 @@ func (r *recorder) addNodes(w *sim.World) {
 	for _, name := range w.Processes() {
 		n := &Node{Name: name, Machine: w.MachineOf(name), Disks: w.Disks(w.MachineOf(name))}
 		n.Client = !slices.ContainsFunc(servers, func(s scenario.Node) bool { return s.Name == name })
+		n.Role = roleOf(r.Scenario, n)
 		for _, zone := range w.Zones() {
 			if slices.Contains(w.MachinesIn(zone), n.Machine) {
 				n.Zone = zone

@@ -39,6 +39,11 @@ func TestEveryDesignIsRecordedUnchanged(t *testing.T) {
 			require.Equal(t, unobserved.Hash, r.Result.Hash)
 			require.NotEmpty(t, r.Commits)
 			require.NotEmpty(t, r.Messages)
+			for _, m := range r.Messages {
+				if sender := r.Nodes[m.From]; sender.Role == "server" {
+					require.Fail(t, "add this node to roles", sender.Name)
+				}
+			}
 			for _, ack := range r.Acknowledged {
 				require.LessOrEqual(t, ack.Value, r.Durable.At(ack.At))
 				if ack.Value > 0 {

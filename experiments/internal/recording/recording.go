@@ -54,6 +54,7 @@ type Recording struct {
 // Node is a server or a client.
 type Node struct {
 	Name    string   `json:"name"`
+	Role    string   `json:"role"` // such as "safekeeper"
 	Zone    string   `json:"zone"`
 	Machine string   `json:"machine"`
 	Disks   []string `json:"disks"`

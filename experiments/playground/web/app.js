@@ -1,4 +1,5 @@
-// Navigation and controls. The address holds the state: #demo=NAME&step=N or #plan=TEXT&at=NANOSECONDS.
+// Navigation and controls. The address holds the state: #demo=NAME&step=N&answers=LIST,
+// #plan=TEXT&at=NANOSECONDS, or #tradeoff=fpw with the sliders.
 
 const MAX_INPUT_MIB = 64;
 
@@ -6,8 +7,9 @@ const page = JSON.parse($("data").textContent);
 const simulator = page.worker ? new Simulator(page.worker, page.scenarios, setStatus) : null;
 const player = new Player(simulator && selectTarget);
 const lessonRuns = new Map(page.recordings?.map((run) => [run.plan, normalize(run)])); // by plan text
-let lesson = null; // null while a plan of the user's is shown
-let stepNumber = 0; // 0 is the question, before the first step
+const tradeoff = page.tradeoff && new TradeoffPage(page.tradeoff, predict);
+/** @type {?Stage} null unless a demo is shown */
+let stage = null;
 let pending = null; // the AbortController of the simulation in progress
 
 function setStatus(message) {
@@ -28,18 +30,20 @@ function showError(message) {
   $("error").scrollIntoView({ block: "nearest" });
 }
 
-// simulate returns a recording, or null if the run failed or was cancelled.
-async function simulate(input, request = {}) {
+/**
+ * Sends a request to the worker, and cancels the one before.
+ * @param {string|Blob} input a plan or bundle
+ * @param {object} request a simulate.Request
+ * @returns {Promise<?object>} a simulate.Response, or null if the request failed or was cancelled
+ */
+async function ask(input, request) {
   const controller = new AbortController();
   setPending(controller);
   player.pause();
   $("error").hidden = true;
   try {
-    const began = performance.now();
     const bytes = new Uint8Array(await new Blob([input]).arrayBuffer());
-    const run = await simulator.run({ name: "plan", ...request }, bytes, controller.signal);
-    setStatus(`Simulated ${run.events.toLocaleString("en")} events in ${((performance.now() - began) / 1000).toFixed(1)} s`);
-    return run;
+    return await simulator.run({ name: "plan", ...request }, bytes, controller.signal);
   } catch (error) {
     if (!controller.signal.aborted) showError(error.message);
     return null;
@@ -48,89 +52,142 @@ async function simulate(input, request = {}) {
   }
 }
 
-function showRun(run, time, { title, question, choice, replay, notes = [] }) {
+// simulate returns a recording, or null if the run failed or was cancelled.
+async function simulate(input, request = {}) {
+  const began = performance.now();
+  const run = (await ask(input, request))?.recording;
+  if (!run) return null;
+  setStatus(`Simulated ${run.events.toLocaleString("en")} events in ${((performance.now() - began) / 1000).toFixed(1)} s`);
+  return normalize(run);
+}
+
+/**
+ * @param {Sliders} sliders
+ * @returns {Promise<?TradeoffRow[]>}
+ */
+async function predict(sliders) {
+  const response = await ask("", { tradeoff: sliders });
+  if (response) setStatus("");
+  return response?.tradeoff ?? null;
+}
+
+/**
+ * Switches between the three kinds of screen.
+ * @param {"demo"|"plan"|"tradeoff"} mode
+ * @param {{title: string, about?: string, choice: string, notes?: string[]}} heading choice is the picker's entry
+ */
+function showScreen(mode, { title, about = "", choice, notes = [] }) {
+  if (mode !== "demo") stage = null;
+  if (mode !== document.body.dataset.mode) $("explore").open = mode === "plan";
+  document.body.dataset.mode = mode;
   document.title = `${title} · tornpage`;
   $("title").textContent = title;
-  $("question").textContent = question;
+  $("about").textContent = about;
   $("picker").value = choice;
+  $("notes").replaceChildren(...notes.map((note) => html("li", {}, note)));
+  $("error").hidden = true;
+  $("lesson").hidden = mode !== "demo";
+  $("tradeoff").hidden = mode !== "tradeoff";
+  $("explore").hidden = mode === "tradeoff" || Boolean(stage?.locked);
+  $("unlock").hidden = !stage?.locked;
+  $("runs").hidden = !stage || stage.lesson.runs.length < 2;
+}
+
+/**
+ * Fills the panels behind Explore.
+ * @param {object} run
+ * @param {number} time
+ * @param {string} replay a shell command
+ */
+function showRun(run, time, replay) {
   $("plan").value = run.plan;
   $("hash").textContent = run.hash;
   $("replay").textContent = replay;
-  $("notes").replaceChildren(...[...notes, ...run.notes].map((note) => html("li", {}, note)));
-  $("lesson").hidden = $("result").hidden = !lesson;
-  $("runs").hidden = !lesson || lesson.runs.length < 2;
-  $("error").hidden = true;
   player.load(run);
   player.seek(time);
 }
 
 // A run opens at a moment when the cluster is at work.
 const startOf = (run) => run.commits[Math.floor(run.commits.length / 10)]?.at ?? 0;
-const addressOf = (state) => `#${new URLSearchParams(state)}`;
+const TRADEOFF = { title: "What torn-page protection costs", choice: addressOf({ tradeoff: "fpw" }) };
 const scenarioAddress = (name) => addressOf({ plan: `tornpage plan 1\nscenario ${name} think=10ms\nseed 1\n` });
 
 // openPlan simulates and shows a plan or bundle. An edit adds a history entry, so that Back undoes it.
 async function openPlan(input, { time, request, edit = true } = {}) {
   const run = await simulate(input, request);
   if (!run) return;
-  lesson = null;
   const failed = run.verdicts.filter((verdict) => verdict.result !== "holds");
-  showRun(run, time ?? startOf(run), {
-    title: run.scenario, question: run.about, choice: scenarioAddress(run.scenario), replay: "tornpage replay playground.plan",
-    notes: failed.slice(0, 1).map(({ check, result, what }) => `✗ The ${check} check is ${result}: ${what}`),
+  showScreen("plan", {
+    title: run.scenario, about: run.about, choice: scenarioAddress(run.scenario),
+    notes: [...failed.slice(0, 1).map(({ check, result, what }) => `✗ The ${check} check is ${result}: ${what}`), ...run.notes],
   });
+  showRun(run, time ?? startOf(run), "tornpage replay playground.plan");
   if (edit) history.pushState(null, "", addressOf({ plan: run.plan, at: player.time }));
 }
 
-// openStep shows a step of a lesson, by default in the run that the step is about.
-async function openStep(next, number, runIndex) {
-  number = clamp(number, 0, next.steps.length);
-  const step = next.steps[number - 1];
-  runIndex ??= step?.run ?? 0;
-  const { plan, hash, replay } = next.runs[runIndex];
+/**
+ * Shows a frame of a demo, or the first open prediction before it.
+ * @param {Stage} next
+ * @param {number} index
+ */
+async function openFrame(next, index) {
+  index = clamp(index, 0, next.limit);
+  const { lesson } = next;
+  const { plan, hash } = lesson.runs[next.frames[index].step.run];
   if (pending) cancel();
   const run = lessonRuns.get(plan) ?? (await simulate(plan));
   if (!run) return;
   lessonRuns.set(plan, run);
-  if (lesson !== next) showLesson(next);
-  stepNumber = number;
-  $("step-number").textContent = step ? `${number} / ${lesson.steps.length}` : "Predict";
-  $("step-text").textContent = step?.text ?? "Make a prediction, then go through the steps or press Play.";
-  $("takeaway").parentElement.style.visibility = step ? "" : "hidden"; // it would give the prediction away
-  $("previous-step").ariaDisabled = number === 0;
-  $("next-step").ariaDisabled = number === lesson.steps.length;
-  [...$("runs").children].forEach((button, i) => (button.ariaPressed = i === runIndex));
-  showRun(run, step?.at_ns ?? startOf(run), {
-    title: lesson.title, question: lesson.question, choice: addressOf({ demo: lesson.name }), replay,
-    notes: run.hash === hash ? [] : ["This run differs from the one that the text describes. Rebuild tornpage from the checkout and run tornpage play again."],
+  if (stage !== next) {
+    cancelAnimationFrame(stage?.animation);
+    $("explore").open = false;
+    $("runs").replaceChildren(...lesson.runs.map(({ label }, i) => Object.assign(html("button", {}, label), { onclick: () => exploreRun(i) })));
+  }
+  stage = next;
+  showScreen("demo", {
+    title: lesson.title, choice: addressOf({ demo: lesson.name }),
+    notes: run.hash === hash ? run.notes : ["This run differs from the one that the text describes. Rebuild tornpage from the checkout and run tornpage play again."],
   });
-  history.replaceState(null, "", addressOf({ demo: lesson.name, step: number }));
+  stage.show(index, run);
+  history.replaceState(null, "", addressOf({ demo: lesson.name, step: index + 1, answers: stage.answers }));
+  exploreRun();
 }
 
-function showLesson(next) {
-  lesson = next;
-  $("figure-title").textContent = lesson.figure.title;
-  $("takeaway").textContent = lesson.takeaway;
-  drawFigure($("figure"), lesson.figure);
-  $("runs").replaceChildren(...lesson.runs.map(({ label }, i) => {
-    const button = html("button", {}, label);
-    button.onclick = () => openStep(lesson, lesson.steps.findIndex((step) => step.run === i) + 1, i);
-    return button;
-  }));
+/**
+ * Shows a run of the demo behind Explore, if that is open.
+ * @param {number} [index] by default the run of the step, at its moment
+ */
+async function exploreRun(index) {
+  if (!stage || !$("explore").open) return player.pause();
+  const { step } = stage.frames[stage.index];
+  index ??= step.run;
+  const { plan, replay } = stage.lesson.runs[index];
+  const run = lessonRuns.get(plan) ?? (await simulate(plan));
+  if (!run) return;
+  lessonRuns.set(plan, run);
+  [...$("runs").children].forEach((button, i) => (button.ariaPressed = i === index));
+  showRun(run, index === step.run ? step.at_ns : startOf(run), replay);
 }
 
 function openAddress() {
   const state = new URLSearchParams(location.hash.slice(1));
   const integer = (name) => (/^\d+$/.test(state.get(name)) ? Number(state.get(name)) : undefined);
   $("fault").close();
+  if (tradeoff && state.has("tradeoff")) {
+    showScreen("tradeoff", TRADEOFF);
+    return tradeoff.open(state);
+  }
   if (simulator && state.has("plan")) {
+    showScreen("plan", { title: "Plan", choice: "" });
     $("plan").value = state.get("plan"); // editable even if it does not run
     return openPlan(state.get("plan"), { time: integer("at"), edit: false });
   }
   const name = state.get("demo") ?? (simulator ? "quorum-loss" : page.lessons[0].name);
   const found = page.lessons.find((candidate) => candidate.name === name);
-  if (found) openStep(found, integer("step") ?? 0);
-  else showError(`No demo is named "${name}". Available: ${page.lessons.map((l) => l.name).join(", ")}.`);
+  if (!found) return showError(`No demo is named "${name}". Available: ${page.lessons.map((l) => l.name).join(", ")}.`);
+  const answers = state.get("answers")?.match(/-?\d+/g)?.map(Number) ?? [];
+  const next = new Stage(found, answers, (index) => openFrame(next, index));
+  openFrame(next, (integer("step") ?? 1) - 1);
 }
 
 function openFile(file) {
@@ -151,15 +208,20 @@ function cancel() {
 }
 
 function moveStep(direction) {
-  if (lesson) openStep(lesson, stepNumber + direction);
+  if (stage && stage.index + direction >= 0 && stage.index + direction <= stage.limit) openFrame(stage, stage.index + direction);
 }
 
+// The arrows and Space move through a demo's steps, or through the run once Explore is open.
 function handleKey(event) {
   if (event.key === "Escape" && pending) return cancel();
-  if (!player.run || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
+  if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
   if (event.target.closest(event.key === " " ? "dialog, select, textarea, button, summary" : "dialog, select, textarea")) return;
+  const [next, previous] = [() => moveStep(1), () => moveStep(-1)];
   const move = (direction) => (event.shiftKey ? player.seek(player.time + (direction * player.end) / 50) : player.step(direction));
-  const actions = { " ": () => player.toggle(), arrowleft: () => move(-1), arrowright: () => move(1), n: () => moveStep(1), p: () => moveStep(-1) };
+  const actions = {};
+  if (stage) Object.assign(actions, { n: next, p: previous, arrowright: next, arrowleft: previous, " ": next });
+  if (stage && /^[1-9]$/.test(event.key)) actions[event.key] = () => stage.answer(event.key - 1);
+  if (player.run && $("explore").open) Object.assign(actions, { " ": () => player.toggle(), arrowleft: () => move(-1), arrowright: () => move(1) });
   if (event.target === $("timeline")) Object.assign(actions, { home: () => player.seek(0), end: () => player.seek(player.end) });
   const action = actions[event.key.toLowerCase()];
   if (!action) return;
@@ -170,6 +232,7 @@ function handleKey(event) {
 function enableEditing() {
   const group = (label, options) => html("optgroup", { label }, ...options);
   $("picker").append(group("Demos", page.lessons.map(({ name, title }) => new Option(`${name}: ${title}`, addressOf({ demo: name })))));
+  $("picker").append(group("Model", [new Option(TRADEOFF.title, TRADEOFF.choice)]));
   for (const [design, names] of Map.groupBy(page.scenarios, (name) => name.split("/")[0])) {
     if (design !== "demo") $("picker").append(group(`Design: ${design}`, names.map((name) => new Option(name, scenarioAddress(name)))));
   }
@@ -195,11 +258,23 @@ function enableEditing() {
 
 for (const button of document.querySelectorAll("[data-download]")) {
   const id = button.dataset.download;
-  button.onclick = () => download(`${lesson?.name ?? "playground"}-${id}.svg`, "image/svg+xml", standaloneSVG($(id)));
+  button.onclick = () => download(`${stage?.lesson.name ?? "playground"}-${id}.svg`, "image/svg+xml", standaloneSVG($(id)));
 }
-$("save").onclick = () => download(`${lesson?.name ?? "playground"}.plan`, "application/octet-stream", $("plan").value);
+$("save").onclick = () => download(`${stage?.lesson.name ?? "playground"}.plan`, "application/octet-stream", $("plan").value);
 $("previous-step").onclick = () => moveStep(-1);
 $("next-step").onclick = () => moveStep(1);
+$("again").onclick = () => stage.draw(true);
+$("explore").ontoggle = () => exploreRun();
+$("unlock").onclick = async () => {
+  stage.skipPredictions();
+  $("explore").open = true;
+  await openFrame(stage, stage.index);
+  $("explore").querySelector("summary").focus();
+};
+window.onresize = () => {
+  stage?.draw(false);
+  if (player.run && $("explore").open) player.layOut();
+};
 $("plan").readOnly = !simulator;
 document.addEventListener("keydown", handleKey);
 window.addEventListener("hashchange", openAddress);

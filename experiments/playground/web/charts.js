@@ -5,27 +5,32 @@ function bars(values, max, x, y, width, height) {
   return values.flatMap((value, i) => {
     if (!value) return [];
     const size = Math.max(1.5, (height * value) / max);
-    return withTooltip(rect(x + i * pitch, y + height - size, pitch - 1.5, size, "f-s0"), formatNumber(value));
+    return withTooltip(rect(x + i * pitch, y + height - size, pitch * 0.8, size, "f-s0"), formatNumber(value));
   });
 }
 
 // timeAxis labels round times. xOf converts a time to a position.
 function timeAxis(from, to, y, xOf) {
-  const magnitude = 10 ** Math.floor(Math.log10((to - from) / 8));
-  const step = magnitude * [1, 2, 5, 10].find((factor) => (to - from) / (factor * magnitude) <= 8);
+  const ticks = clamp((xOf(to) - xOf(from)) / 64, 3, 8);
+  const magnitude = 10 ** Math.floor(Math.log10((to - from) / ticks));
+  const step = magnitude * [1, 2, 5, 10].find((factor) => (to - from) / (factor * magnitude) <= ticks);
   const shapes = [line(xOf(from), y, xOf(to), y, "rule")];
   for (let time = Math.ceil(from / step) * step; time <= to; time += step) {
-    shapes.push(line(xOf(time), y, xOf(time), y + 4, "rule"), text(xOf(time), y + 16, "muted small middle", formatTime(time)));
+    const label = `${time / MILLISECOND} ms`;
+    const half = textWidth(label, 11) / 2;
+    shapes.push(line(xOf(time), y, xOf(time), y + 4, "rule"), text(clamp(xOf(time), half, xOf(to) - half), y + 16, "muted small middle", label));
   }
   return shapes;
 }
 
-const TIMELINE = { width: 1240, left: 70, plot: 1142, columns: 140, barHeight: 44, faultHeight: 19 };
+const TIMELINE = { left: 70, columnWidth: 8, barHeight: 44, faultHeight: 19 };
 
 // TimelineView shows commits and faults over the run, and seeks on a click or drag.
 class TimelineView {
-  constructor(picture, run, seek) {
-    const { width, left, plot, columns, barHeight, faultHeight } = TIMELINE;
+  constructor(picture, run, width, seek) {
+    const { left, columnWidth, barHeight, faultHeight } = TIMELINE;
+    const plot = width - left - 2;
+    const columns = Math.floor(plot / columnWidth);
     const end = Math.max(1, run.workloadEnd);
     this.picture = picture;
     this.run = run;
@@ -41,15 +46,17 @@ class TimelineView {
     for (const faults of Map.groupBy(run.faults.filter((f) => f.at < end), faultGroup).values()) {
       const [{ at, until, action }] = faults;
       const label = faults.length > 1 ? `${action} and ${faults.length - 1} more` : action;
-      const labelWidth = 6.2 * label.length;
+      const lines = wrap(label, plot - 8, 11);
+      const labelWidth = Math.max(...lines.map((part) => textWidth(part, 11)));
       const x = this.xOf(at);
-      const fits = x + labelWidth < this.xOf(until);
-      const labelX = Math.min((fits ? x : this.xOf(until)) + 6, width - labelWidth);
+      const fits = x + labelWidth + 6 < this.xOf(until);
+      const labelX = Math.min((fits ? x : this.xOf(until)) + 6, width - labelWidth - 2);
       let row = rowEnds.findIndex((rowEnd) => rowEnd < Math.min(x, labelX));
-      if (row < 0) row = rowEnds.length;
-      rowEnds[row] = Math.max(this.xOf(until), labelX + labelWidth);
+      if (row < 0 || lines.length > 1) row = rowEnds.length;
+      lines.forEach((_, i) => (rowEnds[row + i] = Math.max(this.xOf(until), labelX + labelWidth)));
       const y = faultsTop + row * faultHeight;
-      const span = svg("g", {}, rect(x, y, Math.max(2, this.xOf(until) - x), faultHeight - 4, "bad"), text(labelX, y + 11.5, "alert small", label));
+      const span = svg("g", {}, rect(x, y, Math.max(2, this.xOf(until) - x), faultHeight - 4, "bad"));
+      span.append(...lines.map((part, i) => text(labelX, y + 11.5 + i * faultHeight, "alert small", part)));
       shapes.push(withTooltip(span, faults.map((fault) => fault.action).join("\n")));
     }
     if (rowEnds.length) shapes.push(text(left - 12, faultsTop + 12, "muted end", "Faults"));
@@ -75,32 +82,38 @@ class TimelineView {
 // faultGroup merges simultaneous faults of one kind, such as the two directions of a cut.
 const faultGroup = ({ at, until, action }) => `${at} ${until} ${action.split(" ")[0]}`;
 
-// drawFigure draws a demo.Figure.
-function drawFigure(picture, figure) {
-  const width = 720;
-  const left = 16 + 6.6 * Math.max(...figure.rows.map((row) => row.label.length));
-  const plot = width - left - 80;
+/**
+ * Draws a demo.Figure. Short labels of strips stand beside them, and all others above.
+ * @param {SVGSVGElement} picture
+ * @param {object} figure
+ * @param {number} width
+ */
+function drawFigure(picture, figure, width) {
+  const labelWidth = Math.max(1, ...figure.rows.filter((row) => row.states).map((row) => 8 + textWidth(row.label, 12)));
+  const left = labelWidth < width / 3.5 ? labelWidth : 1;
+  const plot = width - left - 1;
+  const barHeight = clamp(190 / figure.rows.filter((row) => row.values).length - 4 * figure.rows.length, 40, 130);
   const shapes = [];
-  let y = 6;
+  let y = 2;
   for (const row of figure.rows) {
-    const height = row.values ? 72 : 15;
-    shapes.push(text(left - 10, y + height / 2 + 4, "end", row.label));
+    if (row.values || left <= 2) {
+      shapes.push(text(left, y + 14, "", row.label), text(width - 1, y + 14, "bold end", row.values ? row.summary ?? `at most ${Math.max(...row.values)}` : ""));
+      y += 20;
+    } else {
+      shapes.push(text(0, y + 11, "", row.label));
+    }
+    const height = row.values ? barHeight : figure.to_ns || figure.rows.length > 4 ? 13 : 26;
     if (row.values) {
-      shapes.push(line(left, y + height, left + plot, y + height, "rule"), ...bars(row.values, row.max, left, y + 4, plot, height - 4));
-      shapes.push(text(left + plot + 6, y + 12, "muted small", `${formatNumber(row.max ?? 0)} ${row.unit}`));
-      shapes.push(text(left + plot + 6, y + height, "muted small", "0"));
+      shapes.push(rect(left, y, plot, height, "track"), ...bars(row.values, row.max, left, y, plot, height));
     } else {
       const pitch = plot / row.states.length;
-      shapes.push(...row.states.map((state, i) => rect(left + i * pitch, y, pitch - 2, height, figure.legend[state].tone)));
+      shapes.push(...row.states.map((state, i) => rect(left + i * pitch, y, pitch - Math.min(2, pitch / 4), height, figure.legend[state].tone, 1)));
     }
-    y += height + (row.values ? 10 : 5);
+    y += height + 4;
   }
   const { from_ns: from, to_ns: to } = figure;
   if (to > from) shapes.push(...timeAxis(from, to, y, (time) => left + (plot * (time - from)) / (to - from)));
   else shapes.push(text(left, y + 12, "muted small", figure.left), text(left + plot, y + 12, "muted small end", figure.right));
-  if (figure.legend) {
-    y += 22;
-    shapes.push(...legend(left, y + 16, figure.legend));
-  }
-  draw(picture, width, y + 24, shapes);
+  const key = legend(left, y + 36, figure.legend ?? [], width);
+  draw(picture, width, figure.legend ? key.bottom + 5 : y + 22, [...shapes, ...key.shapes]);
 }

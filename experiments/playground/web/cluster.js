@@ -1,68 +1,79 @@
 // The cluster diagram: clients on top, then one box per zone with diskless servers above those with disks.
 
-const NODE = { width: 88, height: 40, pitchX: 102, pitchY: 54, tierGap: 34 };
-const CLIENT = { width: 50, height: 24, pitchX: 58, pitchY: 30 };
-const ZONE = { gap: 12, padding: 6, header: 26, label: 70 };
-const CLUSTER_WIDTH = 720; // at least
+const NODE = { width: 92, height: 48, pitchX: 100, pitchY: 62, tierGap: 24, wideTierGap: 56 };
+const CLIENT = { width: 50, height: 24, pitchX: 56, pitchY: 30 };
+const ZONE = { gap: 6, padding: 3, header: 22, label: 66 };
 const LOST_MESSAGE_TIME = MILLISECOND / 2; // how long a message that never arrives is drawn
 const MAX_DRAWN_MESSAGES = 300;
 
-// layOutCluster returns the boxes of zones and the centres of nodes.
-function layOutCluster(nodes) {
+/**
+ * Returns the boxes of zones and the centres of nodes. Zones that do not fit side by side go on further rows.
+ * @param {object[]} nodes
+ * @param {number} width
+ * @returns {{height: number, zones: object[], centres: Map<object, {x: number, y: number}>}}
+ */
+function layOutCluster(nodes, width) {
   const byZone = (client) => [...Map.groupBy(nodes.filter((n) => n.client === client), (n) => n.zone)];
-  const columnsThatFit = Math.floor(CLUSTER_WIDTH / NODE.pitchX / byZone(false).length);
-  const serverZones = byZone(false).sort(([a], [b]) => a.localeCompare(b)).map(([name, members]) => {
-    const tiers = [members.filter((n) => !n.disks.length), members.filter((n) => n.disks.length)];
-    const widest = Math.max(...tiers.map((tier) => tier.length));
-    const columns = clamp(columnsThatFit, Math.ceil(Math.sqrt(widest)), widest);
-    return { name, members, tiers, columns, width: columns * NODE.pitchX + 2 * ZONE.padding };
-  });
-  const neededWidth = serverZones.reduce((sum, zone) => sum + zone.width + ZONE.gap, -ZONE.gap);
-  const width = Math.max(CLUSTER_WIDTH, neededWidth + 4);
-
   const centres = new Map();
-  const placeGrid = (members, columns, centreX, top, size) => members.forEach((node, i) => {
+  const placeGrid = (members, columns, left, room, top, size) => members.forEach((node, i) => {
     const row = Math.floor(i / columns);
     const inRow = Math.min(columns, members.length - row * columns);
-    centres.set(node, { x: centreX + ((i % columns) - (inRow - 1) / 2) * size.pitchX, y: top + (row + 0.5) * size.pitchY });
+    const pitch = Math.min(room / inRow, 1.5 * size.pitchX);
+    centres.set(node, { x: left + room / 2 + ((i % columns) - (inRow - 1) / 2) * pitch, y: top + (row + 0.5) * size.pitchY });
   });
 
   const zones = [];
   let y = 2;
   for (const [name, members] of byZone(true)) {
-    const columns = Math.floor((width - 2 * ZONE.label) / CLIENT.pitchX);
+    const room = width - 2 * ZONE.label;
+    const columns = Math.floor(room / CLIENT.pitchX);
     const height = Math.ceil(members.length / columns) * CLIENT.pitchY + 2 * ZONE.padding;
-    placeGrid(members, columns, width / 2, y + ZONE.padding, CLIENT);
-    zones.push({ name, members, x: 2, y, width: width - 4, height });
-    y += height + 2 * ZONE.gap;
+    placeGrid(members, columns, ZONE.label, room, y + ZONE.padding, CLIENT);
+    zones.push({ name, members, x: 1, y, width: width - 2, height });
+    y += height + 3 * ZONE.gap;
   }
 
-  const [upper, lower] = [0, 1].map((tier) => NODE.pitchY * Math.max(...serverZones.map((z) => Math.ceil(z.tiers[tier].length / z.columns))));
-  const lowerTop = ZONE.header + upper + NODE.tierGap;
-  const height = lowerTop + lower + NODE.tierGap;
-  let x = 2;
-  for (const zone of serverZones) {
-    zone.width += (width - 4 - neededWidth) / serverZones.length;
-    placeGrid(zone.tiers[0], zone.columns, x + zone.width / 2, y + ZONE.header, NODE);
-    placeGrid(zone.tiers[1], zone.columns, x + zone.width / 2, y + lowerTop, NODE);
-    zones.push({ ...zone, x, y, height });
-    x += zone.width + ZONE.gap;
+  const servers = byZone(false).sort(([a], [b]) => a.length - b.length || a.localeCompare(b));
+  const perRow = Math.max(1, Math.floor((width + ZONE.gap) / (NODE.pitchX + ZONE.padding + ZONE.gap)));
+  while (servers.length) {
+    const row = servers.splice(0, Math.ceil(servers.length / Math.ceil(servers.length / perRow)));
+    const room = (width - 2 + ZONE.gap) / row.length - ZONE.gap;
+    const columns = Math.max(1, Math.floor(room / NODE.pitchX));
+    const tierOf = (members, withDisks) => members.filter((n) => n.disks.length > 0 === withDisks);
+    const [upper, lower] = [false, true].map((withDisks) => NODE.pitchY * Math.max(...row.map(([, members]) => Math.ceil(tierOf(members, withDisks).length / columns))));
+    const lowerTop = ZONE.header + upper + (upper && lower ? NODE[columns > 1 ? "wideTierGap" : "tierGap"] : 0);
+    const height = lowerTop + lower + (columns > 1 ? NODE.tierGap : ZONE.gap);
+    row.forEach(([name, members], i) => {
+      const x = 1 + i * (room + ZONE.gap);
+      placeGrid(tierOf(members, false), columns, x, room, y + ZONE.header, NODE);
+      placeGrid(tierOf(members, true), columns, x, room, y + lowerTop, NODE);
+      zones.push({ name, members, x, y, width: room, height });
+    });
+    y += height + ZONE.gap;
   }
-  return { width, height: y + height + 22, zones, centres };
+  return { height: y, zones, centres };
 }
 
 const sizeOf = (node) => (node.client ? CLIENT : NODE);
 
-// route returns a quadratic curve between the edges of two nodes. Within a row it bends below the nodes in between.
+/**
+ * Returns a quadratic curve between the edges of two nodes, which bends around the nodes in between.
+ * @param {object} a
+ * @param {object} b
+ * @param {Map<object, {x: number, y: number}>} centres
+ * @returns {{x: number, y: number}[]} the start, the control point and the end
+ */
 function route(a, b, centres) {
-  const edge = (node, other) => {
-    const { x, y } = centres.get(node);
-    return { x, y: y + (centres.get(other).y < y ? -0.5 : 0.5) * sizeOf(node).height };
-  };
-  const from = edge(a, b);
-  const to = edge(b, a);
-  const bend = from.y === to.y ? Math.min(74, 16 + Math.abs(from.x - to.x) / 9) : 0;
-  return [from, { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 + bend }, to];
+  const [p, q] = [centres.get(a), centres.get(b)];
+  const blocked = [...centres.values()].some(({ x, y }) => (
+    (p.y === q.y ? y === p.y && (x - p.x) * (x - q.x) < 0 : p.x === q.x && x === p.x && (y - p.y) * (y - q.y) < 0)));
+  const side = (node, sign) => ({ x: centres.get(node).x + (sign * sizeOf(node).width) / 2, y: centres.get(node).y });
+  const end = (node, sign) => ({ x: centres.get(node).x, y: centres.get(node).y + (sign * sizeOf(node).height) / 2 });
+  const curve = (from, to, dx, dy) => [from, { x: (from.x + to.x) / 2 + dx, y: (from.y + to.y) / 2 + dy }, to];
+  const [across, down] = [Math.sign(q.x - p.x), Math.sign(q.y - p.y)];
+  if (blocked) return down ? curve(side(a, 1), side(b, 1), 16, 0) : curve(end(a, 1), end(b, 1), 0, 32);
+  const stacked = down && (!across || Math.abs(q.y - p.y) > NODE.pitchY || a.client || b.client);
+  return stacked ? curve(end(a, down), end(b, -down), 0, 0) : curve(side(a, across), side(b, -across), 0, 0);
 }
 
 function pointOn([from, control, to], t) {
@@ -78,33 +89,42 @@ function activeNodes(run) {
   return run.nodes.filter((node, i) => talking.has(i) || node.disks.length);
 }
 
-// ClusterView draws a run's topology. onSelect, if given, receives the node, link or zone that the user picks.
+/** @type {(style: string) => (x: number, y: number) => SVGElement} */
+const wireSymbol = (style) => (x, y) => svg("g", { class: `link ${style}` }, svg("path", { class: "wire", d: `M${x - 7} ${y}h14` }));
+const CLUSTER_LEGEND = [
+  { label: "message", symbol: (cx, cy) => svg("circle", { cx, cy, r: 4.5, class: "message" }) },
+  { label: "dropped", symbol: (x, y) => text(x, y + 5, "alert strong middle", "×") },
+  { label: "slow link", symbol: wireSymbol("slow") },
+  { label: "cut link", symbol: wireSymbol("cut") },
+];
+
+/** ClusterView draws a run's topology. */
 class ClusterView {
-  constructor(picture, run, onSelect) {
-    this.run = run;
-    this.onSelect = onSelect;
-    const { width, height, zones, centres } = layOutCluster(activeNodes(run));
+  /**
+   * @param {SVGSVGElement} picture
+   * @param {object} run
+   * @param {number} width
+   * @param {object} options
+   * @param {(target: object) => void} [options.onSelect] receives the node, link or zone that the user picks
+   * @param {string[]} [options.only] the nodes to draw
+   * @param {Object<string, string>} [options.notes] replace the status of nodes from the time notesAt
+   * @param {number} [options.notesAt]
+   */
+  constructor(picture, run, width, { onSelect, only, notes = {}, notesAt = 0 }) {
+    Object.assign(this, { run, onSelect, notes, notesAt });
+    const { height, zones, centres } = layOutCluster(activeNodes(run).filter((node) => only?.includes(node.name) ?? true), width);
     this.zones = zones.map((zone) => this.createZone(zone));
     this.nodes = [...centres].map(([node, centre]) => this.createNode(node, centre));
+    this.sent = run.messages.filter((message) => centres.has(run.nodes[message.from]) && centres.has(run.nodes[message.to]));
     this.links = new Map();
-    for (const message of run.messages) {
+    for (const message of this.sent) {
       if (this.links.has(linkKey(message))) continue;
       this.links.set(linkKey(message), this.createLink(run.nodes[message.from], run.nodes[message.to], centres));
     }
     this.messages = svg("g", { class: "messages" });
-    const parts = [...this.zones, ...this.links.values(), ...this.nodes].map((part) => part.shape);
-    draw(picture, width, height, [...parts, this.messages, ...this.createLegend(height - 8)]);
-  }
-
-  createLegend(y) {
-    const wire = (x, state) => svg("g", { class: `link ${state}` }, svg("path", { class: "wire", d: `M${x - 12} ${y}h18` }));
-    const label = (x, content) => text(x + 10, y + 4, "muted small", content);
-    return [
-      svg("circle", { cx: 8, cy: y, r: 4.5, class: "message" }), label(8, "message in flight"),
-      text(130, y + 5, "alert strong middle", "×"), label(130, "never delivered"),
-      wire(250, "slow"), label(250, "slow or lossy link"),
-      wire(380, "cut"), label(380, "cut link"),
-    ];
+    const shapesOf = (parts) => [...parts].map((part) => part.shape);
+    const key = legend(0, height + 12, CLUSTER_LEGEND, width);
+    draw(picture, width, key.bottom + 5, [...shapesOf(this.zones), ...shapesOf(this.links.values()), this.messages, ...shapesOf(this.nodes), ...key.shapes]);
   }
 
   // Links are not tab stops, as there can be hundreds. A node's dialog offers each of its links.
@@ -121,19 +141,19 @@ class ClusterView {
 
   createZone({ name, members, x, y, width, height }) {
     const label = `zone ${name}`;
-    const shape = svg("g", { class: "zone" }, rect(x, y, width, height, "", 9), text(x + 10, y + 18, "muted", label));
+    const shape = svg("g", { class: "zone" }, rect(x, y, width, height, "", 9), text(x + 8, y + 16, "muted", label));
     return { members, shape: this.selectable(shape, { label, end: label }) };
   }
 
   createNode(node, { x, y }) {
     const { width, height } = sizeOf(node);
-    const status = text(x, y + 13, "muted small middle", "");
+    const status = text(x, y + 19, "status small middle", "");
     const shape = svg("g", { class: "node" }, rect(x - width / 2, y - height / 2, width, height, "", node.client ? 12 : 6));
     if (node.client) {
       shape.append(text(x, y + 4, "middle", node.name));
     } else {
       shape.classList.add(node.disks.length ? "storage" : "compute");
-      shape.append(text(x, y - 2, "strong middle", node.name), status);
+      shape.append(text(x, y - 8, "strong middle", node.name), text(x, y + 6, "muted small middle", node.role), status);
     }
     return { node, status, shape: this.selectable(shape, { label: node.name, end: node.name, node }) };
   }
@@ -156,10 +176,11 @@ class ClusterView {
       const fault = faultOn(node);
       shape.classList.toggle("down", isDown(node));
       shape.classList.toggle("impaired", Boolean(fault) && !isDown(node));
-      if (isDown(node)) status.textContent = "× down";
+      if (this.notes[node.name] && time >= this.notesAt) status.textContent = this.notes[node.name];
+      else if (isDown(node)) status.textContent = "× down";
       else if (fault) status.textContent = `${fault.action.split(" ")[0]} fault`;
       else if (valueAt(node.writer, time)) status.textContent = "writer";
-      else status.textContent = truncate(node.disks.join(", ") || "no disk", 15);
+      else status.textContent = "";
     }
     for (const { members, shape } of this.zones) shape.classList.toggle("down", members.every(isDown));
     for (const { a, b, shape } of this.links.values()) {
@@ -169,7 +190,7 @@ class ClusterView {
       shape.classList.toggle("slow", onLink.some((fault) => fault.action.startsWith("link")));
       shape.classList.toggle("cut", onLink.some((fault) => fault.action.startsWith("cut")));
     }
-    const inFlight = this.run.messages.filter((m) => m.at <= time && time <= (m.arrived === NEVER ? m.at + LOST_MESSAGE_TIME : m.arrived));
+    const inFlight = this.sent.filter((m) => m.at <= time && time <= (m.arrived === NEVER ? m.at + LOST_MESSAGE_TIME : m.arrived));
     this.messages.replaceChildren(...inFlight.slice(-MAX_DRAWN_MESSAGES).map((message) => this.drawMessage(message, time)));
   }
 

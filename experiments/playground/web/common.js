@@ -2,6 +2,7 @@
 
 const NEVER = 2 ** 53; // recording.Never
 const MILLISECOND = 1e6;
+const MIN_WIDTH = 320; // of a picture, which is scaled down in less room
 
 const $ = (id) => document.getElementById(id);
 
@@ -23,14 +24,58 @@ function draw(picture, width, height, shapes) {
   picture.replaceChildren(...shapes);
 }
 
-function legend(x, y, states) {
-  return states.flatMap(({ label, tone }) => {
-    const shapes = [rect(x, y - 10, 8, 12, tone), text(x + 12, y, "muted small", label)];
-    x += 24 + 5.8 * label.length;
-    return shapes;
-  });
+const ruler = document.createElement("canvas").getContext("2d");
+
+/**
+ * Measures text in the font of the pictures.
+ * @param {string} content
+ * @param {number} size in pixels
+ * @param {boolean} [bold]
+ * @returns {number}
+ */
+function textWidth(content, size, bold = false) {
+  ruler.font = `${bold ? 700 : 400} ${size}px Arial, "Liberation Sans", Helvetica, sans-serif`;
+  return ruler.measureText(content).width;
 }
 
+/**
+ * Breaks text into lines at spaces.
+ * @param {string} content
+ * @param {number} width
+ * @param {number} size of the font, in pixels
+ * @returns {string[]}
+ */
+function wrap(content, width, size) {
+  const lines = [];
+  for (const word of content.split(" ")) {
+    if (lines.length && textWidth(`${lines.at(-1)} ${word}`, size) <= width) lines.push(`${lines.pop()} ${word}`);
+    else lines.push(word);
+  }
+  return lines;
+}
+
+/**
+ * Lays out a legend from a baseline, on as many lines as it needs.
+ * @param {number} left
+ * @param {number} y
+ * @param {{label: string, tone?: string, symbol?: (x: number, y: number) => SVGElement}[]} states
+ * @param {number} right
+ * @returns {{shapes: SVGElement[], bottom: number}} bottom is the last baseline
+ */
+function legend(left, y, states, right) {
+  let x = left;
+  const shapes = states.flatMap(({ label, tone, symbol }) => {
+    const width = 18 + textWidth(label, 11);
+    if (x > left && x + width > right) [x, y] = [left, y + 17];
+    const entry = [symbol?.(x + 7, y - 4) ?? rect(x + 3, y - 10, 10, 12, tone), text(x + 18, y, "muted small", label)];
+    x += width + 12;
+    return entry;
+  });
+  return { shapes, bottom: y };
+}
+
+/** @type {(state: object) => string} */
+const addressOf = (state) => `#${new URLSearchParams(state)}`;
 const clamp = (value, low, high) => Math.max(low, Math.min(value, high));
 const formatNumber = (value) => String(value >= 100 ? Math.round(value) : Number(value.toPrecision(3)));
 const formatTime = (ns) => `${formatNumber(ns / MILLISECOND)} ms`;

@@ -39,19 +39,26 @@ class Player {
 
   load(run) {
     if (run === this.run) return;
-    const focused = document.activeElement?.dataset.target;
     this.run = run;
     this.events = listEvents(run);
-    this.views = [
-      new ClusterView($("cluster"), run, this.onSelect),
-      new WALView($("wal"), run),
-      new TimelineView($("timeline"), run, (time) => this.seek(time)),
-    ];
     $("wal-title").textContent = run.records.length ? "Write-ahead log on each node" : "State";
     $("viewer").hidden = false;
-    if (focused) $("cluster").querySelector(`[data-target="${CSS.escape(focused)}"]`)?.focus();
+    this.layOut();
     this.showVerdicts();
     this.showPorcupine();
+  }
+
+  /** Builds the panels at their present width. */
+  layOut() {
+    const focused = document.activeElement?.dataset.target;
+    const widthOf = (id) => Math.max(MIN_WIDTH, $(id).parentElement.clientWidth);
+    this.views = [
+      new ClusterView($("cluster"), this.run, widthOf("cluster"), { onSelect: this.onSelect }),
+      new WALView($("wal"), this.run, widthOf("wal")),
+      new TimelineView($("timeline"), this.run, widthOf("timeline"), (time) => this.seek(time)),
+    ];
+    if (focused) $("cluster").querySelector(`[data-target="${CSS.escape(focused)}"]`)?.focus();
+    this.show(this.time);
   }
 
   // end is the last moment before the final power cut.

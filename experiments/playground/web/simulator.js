@@ -33,7 +33,7 @@ class Simulator {
     this.onStatus = onStatus;
   }
 
-  // run returns the recording for a simulate.Request and the bytes of a plan or bundle.
+  // run returns the simulate.Response for a simulate.Request and the bytes of a plan or bundle.
   async run(request, input, signal) {
     let response = await this.send(request, input, signal);
     if (this.build === "tornpage-core" && this.scenarios.includes(response.unknownScenario)) {
@@ -43,7 +43,7 @@ class Simulator {
       response = await this.send(request, input, signal);
     }
     if (response.error) throw new Error(response.error);
-    return normalize(response.recording);
+    return response;
   }
 
   async send(request, input, signal) {
@@ -54,7 +54,7 @@ class Simulator {
     });
     const wasm = await this.download;
     signal.throwIfAborted();
-    this.onStatus("Simulating…");
+    this.onStatus(request.tradeoff ? "Computing…" : "Simulating…");
     const worker = this.idleWorker ?? new Worker(this.workerURL);
     worker.postMessage({ wasm: this.idleWorker ? null : wasm, request, input });
     this.idleWorker = null;

@@ -1,6 +1,6 @@
 // The state panel: the writer's LSNs, the newest WAL records on each node, and the design's gauges.
 
-const WAL = { width: 500, left: 66, records: 44, pitchX: 8, pitchY: 26 };
+const WAL = { records: 48, right: 74, pitchY: 26 };
 const RECORD_STATES = {
   synced: { label: "synced", tone: "good" },
   applied: { label: "applied", tone: "applied" },
@@ -10,35 +10,43 @@ const RECORD_STATES = {
 };
 
 class WALView {
-  constructor(picture, run) {
-    this.picture = picture;
-    this.run = run;
-    this.nodes = run.nodes.filter((node) => node.log.length || node.applied.length);
+  /**
+   * @param {SVGSVGElement} picture
+   * @param {object} run
+   * @param {number} width
+   * @param {string[]} [only] the nodes to draw; this also leaves out the gauges and the acknowledged LSN
+   */
+  constructor(picture, run, width, only) {
+    Object.assign(this, { picture, run, width, only });
+    this.nodes = run.nodes.filter((node) => (node.log.length || node.applied.length) && (only?.includes(node.name) ?? true));
+    this.left = 10 + Math.max(0, ...this.nodes.map((node) => textWidth(node.name, 12)));
+    this.pitch = (width - this.left - WAL.right) / WAL.records;
   }
 
   show(time) {
     this.shapes = [];
     this.y = 0;
+    this.used = new Set(); // the states that the legend explains
     if (this.run.records.length) this.drawLogs(time);
     else this.drawValue("Commits acknowledged to clients", countUntil(this.run.commits, time));
-    for (const { node, name, values } of this.run.gauges) {
+    for (const { node, name, values } of this.only ? [] : this.run.gauges) {
       this.drawValue(node ? `${node}: ${name}` : name, countUntil(values, time) ? valueAt(values, time) : "–");
     }
-    draw(this.picture, WAL.width, this.y + 8, this.shapes);
+    draw(this.picture, this.width, this.y + 8, this.shapes);
   }
 
   drawValue(label, value) {
-    this.y += 24;
-    this.shapes.push(text(0, this.y, "", label), text(WAL.width, this.y, "strong end", value), line(0, this.y + 7, WAL.width, this.y + 7, "rule"));
+    this.y += 8;
+    for (const part of wrap(label, this.width - 60, 12)) this.shapes.push(text(0, (this.y += 16), "", part));
+    this.shapes.push(text(this.width, this.y, "strong end", value), line(0, this.y + 7, this.width, this.y + 7, "rule"));
   }
 
   drawLogs(time) {
     const { records, durable, acknowledged } = this.run;
     const written = countUntil(records, time);
     const first = Math.max(0, written - WAL.records);
-    const top = 72;
+    const top = 54;
     this.y = top;
-    this.shapes.push(text(WAL.left, top - 10, "muted small", "One box per record, newest on the right"));
     for (const node of this.nodes) {
       const isReplica = countUntil(node.applied, time) && !valueAt(node.writer, time); // roles change in a failover
       if (node.log.length || isReplica) this.drawLog(node, first, this.recordStates(node, time));
@@ -47,19 +55,19 @@ class WALView {
       ["Acknowledged LSN", "acknowledged", valueAt(acknowledged, time)],
       ["Durable LSN", "durable", valueAt(durable, time)],
       ["Written LSN", "written", written],
-    ];
+    ].slice(this.only ? 1 : 0);
     positions.forEach(([label, style, count], i) => {
-      const x = WAL.left + 140 * i;
+      const x = 2 + Math.min(150, (this.width + 40) / positions.length) * i - (i === 2 ? 30 : 0);
       const lsn = text(x + 9, 36, "strong", records[count - 1]?.lsn ?? "–");
-      this.shapes.push(line(x, 7, x, 39, style), text(x + 9, 18, "muted", label), update(lsn, { id: `${style}-lsn` }));
+      this.shapes.push(line(x, 7, x, 39, style), text(x + 9, 18, "muted", label), update(lsn, { "data-lsn": style }));
     });
     for (const [, style, count] of positions.toReversed()) {
-      const x = WAL.left + (count - first) * WAL.pitchX - 1;
+      const x = this.left + (count - first) * this.pitch - 1;
       if (count >= first) this.shapes.push(line(x, top - 5, x, this.y, style));
     }
-    this.y += 20;
-    this.shapes.push(...legend(2, this.y, Object.values(RECORD_STATES)));
-    this.y += 6;
+    const key = legend(0, this.y + 18, Object.values(RECORD_STATES).filter((state) => this.used.has(state)), this.width);
+    this.shapes.push(...key.shapes);
+    this.y = key.bottom;
   }
 
   // recordStates returns a node's state for each record written so far.
@@ -77,13 +85,15 @@ class WALView {
   }
 
   drawLog(node, first, states) {
-    const row = svg("g", { "data-log": node.name }, text(WAL.left - 8, this.y + 14, "end", node.name));
-    states.slice(first).forEach(({ label, tone }, i) => {
-      const box = rect(WAL.left + i * WAL.pitchX, this.y, WAL.pitchX - 2, WAL.pitchY - 7, tone);
+    const row = svg("g", { "data-log": node.name }, text(this.left - 8, this.y + 14, "end", node.name));
+    states.slice(first).forEach((state, i) => {
+      const { label, tone } = state;
+      this.used.add(state);
+      const box = rect(this.left + i * this.pitch, this.y, this.pitch * 0.72, WAL.pitchY - 7, tone);
       row.append(withTooltip(box, `LSN ${this.run.records[first + i].lsn}: ${label}`));
     });
     const missing = states.filter((state) => state === RECORD_STATES.missing).length;
-    if (missing) row.append(text(WAL.width, this.y + 14, "alert end", `${missing} ${node.log.length ? "missing" : "behind"}`));
+    if (missing) row.append(text(this.width, this.y + 14, "alert small end", `${missing} ${node.log.length ? "missing" : "behind"}`));
     this.shapes.push(row);
     this.y += WAL.pitchY;
   }

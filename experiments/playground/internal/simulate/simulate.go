@@ -10,11 +10,14 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/bundle"
 	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/playground/internal/tradeoff"
 	"tornpage/faults"
 )
 
-// Request asks for one run.
+// Request asks for one run or, with Tradeoff, for the analytic model's predictions.
 type Request struct {
+	Tradeoff *tradeoff.Sliders `json:"tradeoff"`
+
 	Name  string `json:"name"` // of the input, for errors
 	Input []byte `json:"-"`    // a plan or a bundle
 	// AddSteps are plan lines to append.
@@ -23,16 +26,24 @@ type Request struct {
 	NextSeed bool `json:"nextSeed"`
 }
 
-// Response holds a recording or an error.
+// Response holds a recording, predictions or an error.
 type Response struct {
+	Tradeoff  []tradeoff.Row       `json:"tradeoff,omitempty"`
 	Recording *recording.Recording `json:"recording,omitempty"`
 	Error     string               `json:"error,omitempty"`
 	// UnknownScenario is set if this build lacks the plan's scenario.
 	UnknownScenario string `json:"unknownScenario,omitempty"`
 }
 
-// Run simulates the requested plan.
+// Run answers a request.
 func Run(req Request) Response {
+	if req.Tradeoff != nil {
+		rows, err := tradeoff.Predict(*req.Tradeoff)
+		if err != nil {
+			return Response{Error: err.Error()}
+		}
+		return Response{Tradeoff: rows}
+	}
 	in, err := bundle.ReadInput(req.Name, req.Input)
 	if err != nil {
 		return Response{Error: err.Error()}
