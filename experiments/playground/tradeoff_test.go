@@ -90,8 +90,17 @@ func rewriteMeasurements(t *testing.T) {
 	})
 	t.Run("simulations", func(t *testing.T) {
 		m.Simulations = nil
-		for _, s := range []tradeoff.Sliders{{DataMiB: 256, CheckpointMiB: 32, Device: 1, KeyOrder: 1}, {DataMiB: 128, CheckpointMiB: 16, Device: 0, KeyOrder: 0}} {
-			for i, a := range runStudy(t, study.Study{}, s.Settings()+" warmup=500ms duration=1500ms", tradeoff.Protections) {
+		for _, point := range []struct {
+			sliders     tradeoff.Sliders
+			window      string
+			protections []tradeoff.Option
+		}{
+			{tradeoff.Sliders{DataMiB: 256, CheckpointMiB: 32, Device: 1, KeyOrder: 1}, "warmup=500ms duration=1500ms", tradeoff.Protections},
+			{tradeoff.Sliders{DataMiB: 128, CheckpointMiB: 16, Device: 0, KeyOrder: 0}, "warmup=500ms duration=1500ms", tradeoff.Protections},
+			{tradeoff.Sliders{DataMiB: 512, CheckpointMiB: 64, Device: 2, KeyOrder: 1}, "warmup=350ms duration=700ms", tradeoff.Protections[:1]}, // slow to simulate
+		} {
+			s := point.sliders
+			for i, a := range runStudy(t, study.Study{}, s.Settings()+" "+point.window, point.protections) {
 				m.Simulations = append(m.Simulations, tradeoff.Simulation{Sliders: s, Protection: i,
 					Throughput: a.Metrics[study.Throughput].Median, WALBytes: a.Metrics[study.WALBytes].Median})
 			}
