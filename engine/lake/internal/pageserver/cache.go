@@ -93,6 +93,7 @@ func (sh *shard) trimDirectories() {
 
 // filesByAge returns the known files, least recently used first.
 func (sh *shard) filesByAge() []*cachedFile {
+	//tornvet:ordered no two files have the same lastUsed
 	return slices.SortedFunc(maps.Values(sh.cache), func(a, b *cachedFile) int { return cmp.Compare(a.lastUsed, b.lastUsed) })
 }
 
