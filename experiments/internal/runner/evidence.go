@@ -228,7 +228,7 @@ func pageInError(text string) *page.ID {
 // Frames of a stack that say nothing about a panic, and those that say something
 // only if there are no others.
 var (
-	schedulerFrames = []string{"runtime.", "runtime/", "panic(", "iter.", "testing.", "created by ", "tornpage/engine/host/coop.", "tornpage/experiments/simtest/plaingo"}
+	schedulerFrames = []string{"runtime.", "runtime/", "panic(", "iter.", "testing.", "created by ", "tornpage/engine/host/coop."}
 	harnessFrames   = []string{"tornpage/sim.", "tornpage/sim/", "tornpage/experiments/internal/runner.", "tornpage/experiments/simtest/kvtest.(*"}
 )
 
@@ -242,6 +242,9 @@ func panicFrames(stack string) []string {
 		arguments := strings.LastIndex(call, "(")
 		if from("panic(") { // the frames so far recovered the panic
 			own, harness = nil, nil
+		}
+		if from("tornpage/experiments/simtest/plaingo") { // the message has the frames of the real process
+			return nil
 		}
 		if from("tornpage/sim.(*World).Run(") { // the remaining frames started the run
 			break

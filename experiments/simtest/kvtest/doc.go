@@ -28,7 +28,7 @@
 //
 // RunScript runs faults written by hand. ExpectFailure documents a known bug, and Tally counts failures over all seeds.
 // Cleanup, RandReader and Scenario.SeedCryptoRand help to run libraries that were
-// not written for the simulator. For code with goroutines see package crashtest.
+// not written for the simulator. For code with goroutines see packages plaingo and crashtest.
 //
 // # Promises
 //

@@ -165,7 +165,7 @@ func (h *hunt) summary(all *runner.Totals, wall time.Duration) string {
 	if never := all.NeverStruck(); len(never) > 0 {
 		s += "; WARNING, planned and never struck: " + join(never)
 	}
-	if disks := h.sc.Space.Names.Disks; h.custom && len(disks) > 1 && !losesDisks(h.sc.Budget) {
+	if disks := h.sc.Space.Names.Disks; h.custom && !h.hooks.RealProcesses && len(disks) > 1 && !losesDisks(h.sc.Budget) {
 		s += "; no disk was lost, so replication was not tested: set Scenario.DiskLosses"
 	}
 	return s

@@ -70,6 +70,9 @@ func Tally(t testing.TB, s Scenario, seeds int) Totals {
 // expectSeeds is how many seeds ExpectFailure tries unless a flag asks for more.
 const expectSeeds = 1000
 
+// earlySeeds is how many of them precede the fixed plans if servers are real processes.
+const earlySeeds = 10
+
 // ExpectFailure documents a known bug or an unsafe setting. It passes as soon as
 // a run breaks a check with a message that matches the regular expression, such
 // as "durable broken", and returns that run. If none does within 1,000 seeds, it
@@ -90,7 +93,13 @@ func ExpectFailure(t testing.TB, s Scenario, pattern string) Failure {
 		t.Fatalf("simtest: %v", err)
 	}
 	var others Totals
-	for _, opt := range []options{h.opt, {first: 1, seeds: uint64(len(fixed)), strategies: []runner.Strategy{h.adapt(fixed)}}} {
+	rounds := []options{h.opt, {first: 1, seeds: uint64(len(fixed)), strategies: []runner.Strategy{h.adapt(fixed)}}}
+	if h.hooks.RealProcesses { // all seeds would take long, so the fixed plans come early
+		rest := h.opt
+		rounds[0].seeds, rest.first, rest.seeds = earlySeeds, rest.first+earlySeeds, rest.seeds-earlySeeds
+		rounds = append(rounds, rest)
+	}
+	for _, opt := range rounds {
 		var found Failure
 		var plan faults.Plan
 		var row *runner.Row

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
@@ -22,8 +23,8 @@ type client struct {
 	process  *kernel.Process
 	changed  *host.Cond
 	answer   string
-	answered bool // a server has answered this process
-	failed   bool // the last operation did
+	answered bool          // a server has answered this process
+	backoff  time.Duration // pause before the next operation; 0 after a success
 }
 
 func (x *simulation) startClient(m *kvtest.Client) *client {
@@ -45,10 +46,14 @@ func (x *simulation) do(m *kvtest.Client, op *checkers.Op) (err error) {
 		m.State = x.startClient(m)
 	}
 	c, key := m.State.(*client), fmt.Sprint("k", op.Keys[0])
-	if c.failed { // or an election would use up the plan's operations
-		m.Sleep(x.RecoveryTime / 200)
+	if c.backoff > 0 { // or an election would use up the plan's operations
+		m.Sleep(c.backoff)
 	}
-	defer func() { c.failed = err != nil }()
+	defer func() {
+		if c.backoff = min(max(2*c.backoff, x.RecoveryTime/400), x.RecoveryTime/25); err == nil {
+			c.backoff = 0
+		}
+	}()
 	if !c.answered && op.Kind == checkers.Put { // likewise while the servers first start
 		if _, err := c.call(operationGet, key, ""); err != nil {
 			return fmt.Errorf("%w: %v", runner.ErrNotSent, err)

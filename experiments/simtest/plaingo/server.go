@@ -85,7 +85,7 @@ func (x *simulation) boot(index int) func(host.Machine) {
 						m.Logf("receives SIGTERM")
 						p.Signal(syscall.SIGTERM)
 					})
-					m.After(wait+x.RecoveryTime/10, func() { p.Signal(syscall.SIGKILL) })
+					m.After(wait+x.RecoveryTime/5, func() { p.Signal(syscall.SIGKILL) })
 				}
 			})
 			if !terminated {

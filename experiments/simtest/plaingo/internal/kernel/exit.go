@@ -38,7 +38,7 @@ func (p *Process) explainStop(r wire.Record) *Exit {
 	case wire.Terminated:
 		return p.newExit(Exited, "signal: %v", syscall.Signal(r.Args[0]))
 	case wire.Deadlock:
-		p.log(string(r.Data))
+		p.m.Logf("%s", r.Data)
 		return p.newExit(Crashed, "deadlock: all goroutines are blocked\n%s", summarize(string(r.Data)))
 	}
 	var caller goroutine
@@ -82,7 +82,7 @@ func (p *Process) explainDeath() *Exit {
 	case status.Signaled():
 		return p.newExit(Unsupported, "the real process of %s ended by signal %q\n%s", p.m.Name(), status.Signal(), text)
 	case crash != "" && status.ExitStatus() == 2:
-		p.log(text)
+		p.m.Logf("%s", strings.TrimSpace(text)) // as one entry, so that a timeline shows its start
 		if p.fs.Failed && strings.HasPrefix(crash, "panic") && !strings.Contains(crash, "runtime error") {
 			return p.newExit(Exited, "%s", crash)
 		}

@@ -99,6 +99,7 @@ func TestTwoMachines(t *testing.T) {
 	require.Equal(t, `udp: datagram
 loopback of another machine: connection refused
 unknown name: lookup missing: no such host true
+interfaces: [127.0.0.1/8 10.0.0.2/8] eth0
 tcp: a greets 10.0.0.2 connection reset by peer
 `, w.finish(t).log)
 }
@@ -164,6 +165,7 @@ func TestSignals(t *testing.T) {
 func TestEnds(t *testing.T) {
 	for name, want := range map[string]Exit{
 		"poll":     {Exited, `^exit status 0$`, ""},
+		"raise":    {Exited, `^signal: terminated$`, ""},
 		"spin":     {Unsupported, `(?s)^a ran for 200ms of CPU time without blocking.*probe/main.go:\d+`, ""},
 		"inotify":  {Unsupported, `(?s)^a made a system call that is not simulated: number 253.*syscall.InotifyInit.*probe/main.go:\d+`, ""},
 		"deadlock": {Crashed, `^deadlock: all goroutines are blocked\n1 goroutine \[sync.Mutex.Lock\]\n  in main.*\n1 goroutine \[select\]\n  in main`, ""},

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -48,6 +49,11 @@ var probes = map[string]func(){
 		fmt.Println("got", <-c)
 		signal.Stop(c)
 		time.Sleep(time.Hour)
+	},
+	"raise": func() { // as etcd ends after its shutdown
+		var defaultAction [4]uint64
+		syscall.Syscall6(syscall.SYS_RT_SIGACTION, uintptr(syscall.SIGTERM), uintptr(unsafe.Pointer(&defaultAction)), 0, 8, 0, 0)
+		syscall.Kill(os.Getpid(), syscall.SIGTERM)
 	},
 	"poll": func() {
 		var done atomic.Bool

@@ -78,6 +78,7 @@ func dial() {
 	show("udp", string(b[:must(u.Read(b))]))
 	show("loopback of another machine", second(net.Dial("tcp", "a:81")))
 	show("unknown name", second(net.LookupHost("missing")), second(net.LookupTXT("a")) != nil)
+	show("interfaces", must(net.InterfaceAddrs()), must(net.Interfaces())[1].Name)
 	text, err := io.ReadAll(must(net.Dial("tcp", "a:54321")))
 	show("tcp", string(text), err)
 }

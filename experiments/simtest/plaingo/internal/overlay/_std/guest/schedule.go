@@ -209,6 +209,22 @@ func raise(signal uint32) {
 	}
 }
 
+// signalCall lets a program end itself by a signal, after restoring the default action.
+func signalCall(a *[7]uintptr) syscall.Errno {
+	const lastSignal = 64
+	switch {
+	case a[0] == syscall.SYS_RT_SIGACTION:
+		if wanted, _ := runtime.SimSignal(uint32(min(a[1], lastSignal))); wanted || a[2] == 0 || *at[uintptr](a[2]) != 0 {
+			return errUnsupported // only package os/signal can install handlers
+		}
+	case a[1] != processID || a[2] > lastSignal:
+		return syscall.ESRCH
+	case a[2] != 0:
+		raise(uint32(a[2]))
+	}
+	return 0
+}
+
 func receiveSignal(t *thread) (int, syscall.Errno) {
 	if len(pendingSignals) == 0 {
 		return block(t, &signalQueue, 0)

@@ -26,11 +26,11 @@ const (
 
 // socket is a TCP or UDP socket, or one end of a pipe.
 type socket struct {
-	udp         bool
-	state       socketState
-	local, peer address
-	waiters     []*thread
-	err         Errno // reported once
+	udp, netlink bool
+	state        socketState
+	local, peer  address
+	waiters      []*thread
+	err          Errno // reported once
 
 	backlog   []*socket
 	datagrams [][]byte // each starts with its route
@@ -80,7 +80,9 @@ func (s *socket) ready(mode int) bool {
 
 func openSocket(family, kind, protocol uintptr) (int, Errno) {
 	s := &socket{udp: kind&0xf == SOCK_DGRAM, idleTime: 7200e9}
-	if family != AF_INET {
+	if family == AF_NETLINK && protocol == NETLINK_ROUTE {
+		s.netlink = true
+	} else if family != AF_INET {
 		return 0, EAFNOSUPPORT // as on a kernel without IPv6
 	} else if !s.udp && kind&0xf != SOCK_STREAM || protocol != 0 && protocol != IPPROTO_TCP && protocol != IPPROTO_UDP {
 		return 0, EPROTONOSUPPORT
@@ -154,6 +156,9 @@ func (s *socket) routeTo(to address) (r route, machine uint32) {
 }
 
 func (s *socket) call(a *[7]uintptr) (int, Errno) {
+	if s.netlink {
+		return s.netlinkCall(a)
+	}
 	switch a[0] {
 	case SYS_READ:
 		return s.read(bytesAt(a[2], a[3]), 0, nil, 0)

@@ -66,6 +66,8 @@ func dispatch(t *thread, a *[7]uintptr) (int, Errno) {
 		return waitForSocket(t, descriptors[a[1]], int(a[2]))
 	case runtime.SimReceiveSignal:
 		return receiveSignal(t)
+	case SYS_KILL, SYS_RT_SIGACTION:
+		return 0, signalCall(a)
 	case SYS_SOCKET:
 		return openSocket(a[1], a[2], a[3])
 	case SYS_PIPE2:
@@ -131,12 +133,6 @@ func processCall(t *thread, a *[7]uintptr) (int, Errno) {
 	case sysPrlimit64:
 		if a[4] != 0 {
 			*at[Rlimit](a[4]) = Rlimit{Cur: 1 << 20, Max: 1 << 20}
-		}
-	case SYS_KILL:
-		if a[1] != processID || a[2] > 64 {
-			return 0, ESRCH
-		} else if a[2] != 0 {
-			raise(uint32(a[2]))
 		}
 	case SYS_EXIT_GROUP:
 		exit(a[1])

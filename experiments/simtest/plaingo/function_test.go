@@ -1,0 +1,118 @@
+//go:build linux && amd64
+
+package plaingo_test
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"flag"
+	"fmt"
+	"log"
+	"net"
+	"net/http"
+	"os"
+	"os/signal"
+	"regexp"
+	"runtime"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+
+	"tornpage/experiments/simtest/plaingo"
+	"tornpage/internal/testtier"
+)
+
+// recorder collects what a test would print. The test binary is also built for the simulator,
+// so these tests do without testify.
+type recorder struct {
+	testing.TB
+	output strings.Builder
+}
+
+func (r *recorder) Logf(format string, args ...any)   { fmt.Fprintf(&r.output, format+"\n", args...) }
+func (r *recorder) Errorf(format string, args ...any) { r.Logf(format, args...) }
+func (r *recorder) Error(args ...any)                 { fmt.Fprintln(&r.output, args...) }
+func (r *recorder) Fatalf(format string, args ...any) { r.Logf(format, args...); runtime.Goexit() }
+
+func simulated() bool { return flag.Lookup("tornpage.plan") == nil }
+
+// replay runs one plan, and requires that the output and the servers' logs match a regular expression.
+func replay(t *testing.T, s plaingo.Scenario, plan, want string) {
+	testtier.FullOnly(t)
+	if !simulated() {
+		file := t.TempDir() + "/test.plan"
+		if err := os.WriteFile(file, []byte("tornpage plan 1\nscenario "+t.Name()+" clients=2 "+plan+"\nseed 1\nat 1s quiet\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for name, value := range map[string]string{"tornpage.plan": file, "tornpage.shrink": "0", "test.v": "true"} {
+			defer flag.Set(name, flag.Lookup(name).Value.String())
+			flag.Set(name, value)
+		}
+	}
+	r := &recorder{TB: t}
+	var wg sync.WaitGroup
+	wg.Go(func() { plaingo.Run(r, s) })
+	if wg.Wait(); !regexp.MustCompile(want).MatchString(r.output.String()) {
+		t.Errorf("want a match of %s in\n%s", want, &r.output)
+	}
+}
+
+// readOnly is a scenario whose plans need no storage, because they only read.
+func readOnly(main func()) plaingo.Scenario { return scenario(plaingo.Server{Main: main}) }
+
+const onlyReads = "ops=10 writes=0 think=200ms"
+
+func TestTLSAndSIGTERM(t *testing.T) {
+	s := readOnly(func() {
+		public, private, _ := ed25519.GenerateKey(nil)
+		certificate, _ := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, public, private)
+		server := &http.Server{Addr: ":443", TLSConfig: &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{certificate}, PrivateKey: private}}}}
+		server.Handler = http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { log.Print(r.Proto) })
+		greeting, _ := os.ReadFile("/etc/greeting")
+		log.Printf("%s %s%s", greeting, os.Getenv("NAME"), os.Getenv("TORNPAGE_TESTS"))
+		go server.ListenAndServeTLS("", "")
+		ctx, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+		<-ctx.Done()
+		log.Print("shut down: ", server.Shutdown(context.Background()))
+	})
+	s.Servers[0].Env, s.Servers[0].Files = []string{"NAME=world"}, map[string]string{"/etc/greeting": "hello"}
+	client := &http.Client{Transport: &http.Transport{ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
+	s.Get = func(context.Context, string) (string, error) {
+		response, err := client.Get("https://store/")
+		if err != nil {
+			return "", err
+		}
+		return "", response.Body.Close()
+	}
+	replay(t, s, onlyReads+"\nconfig sigterm=100ms", `(?s)hello world\n.*HTTP/2.0.*receives SIGTERM.*shut down: <nil>.*hello world\n.*HTTP/2.0.* is green`)
+}
+
+func TestHangShowsGoroutines(t *testing.T) {
+	var mu sync.Mutex
+	replay(t, readOnly(func() {
+		log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { mu.Lock() })))
+	}), onlyReads+" timeout=5s", `(?s)progress broken.*goroutines of store at .*:\n\d+ goroutines \[sync.Mutex.Lock\]\n  in \S+TestHangShowsGoroutines\S+ at function_test.go:\d+`)
+}
+
+func TestPanicFailsTheRun(t *testing.T) {
+	replay(t, readOnly(func() { panic(net.ErrClosed) }), onlyReads, `panic broken: store \(boot 1\) .* use of closed network connection; +in \S+TestPanicFailsTheRun`)
+}
+
+func TestUnsupportedCallStopsTheTest(t *testing.T) {
+	replay(t, readOnly(func() { syscall.InotifyInit() }), onlyReads, `(?s)^simtest: store made a system call that is not simulated.*function_test.go`)
+}
+
+func TestSetupMustWorkInTheSimulator(t *testing.T) {
+	if _, err := os.Stat("function_test.go"); err != nil {
+		t.Fatal(err)
+	}
+	replay(t, readOnly(func() {}), onlyReads, `(?s)did not reach plaingo.Run.*stat function_test.go: no such file`)
+}
+
+func TestCgoIsRefused(t *testing.T) {
+	replay(t, scenario(plaingo.Server{Package: "./testdata/cgo"}), onlyReads, `cgo cannot be simulated.*These packages use cgo: \S+/testdata/cgo`)
+}

@@ -1,0 +1,56 @@
+package overlay
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestEditMustFitExactly(t *testing.T) {
+	const file = "package p\n\nfunc f() {\n\tg()\n\tg()\n}\n\nfunc h() {\n\tg()\n}\n"
+	text, err := change("p.go", "func h(", "g()", "${0}; more()").apply(file)
+	require.NoError(t, err)
+	require.Equal(t, strings.TrimSuffix(file, "\n}\n")+"; more()\n}\n", text)
+	for want, e := range map[string]edit{
+		"found 2 matches":      change("p.go", "func f(", "g()", ""),
+		"found 0 matches":      change("p.go", "func f(", "h()", ""),
+		"found 0 declarations": prepend("p.go", "moved(", ""),
+		"found 3 matches":      rename("p.go", `g\(`, "", 2),
+	} {
+		_, err := e.apply(file)
+		require.ErrorContains(t, err, want)
+	}
+}
+
+func TestUnverifiedReleaseIsRefused(t *testing.T) {
+	t.Setenv(portingVariable, "")
+	require.ErrorContains(t, checkRelease("go1.26.1", ""), "this is go1.26.1. Run the test with GOTOOLCHAIN=go1.26.8")
+	require.ErrorContains(t, checkRelease("go1.99.0", ""), "GOTOOLCHAIN="+verified[len(verified)-1])
+	require.ErrorContains(t, checkRelease(verified[0], "nogreenteagc"), "GOEXPERIMENT=nogreenteagc")
+	t.Setenv(portingVariable, "go1.99.0")
+	require.NoError(t, checkRelease("go1.99.0", ""))
+	require.Error(t, checkRelease("go1.99.1", ""))
+}
+
+func TestEditsKeepLineNumbers(t *testing.T) {
+	if !slices.Contains(verified, runtime.Version()) {
+		return // the full tier fails with the reason
+	}
+	root, err := exec.Command("go", "env", "GOROOT").Output()
+	require.NoError(t, err)
+	src := filepath.Join(strings.TrimSpace(string(root)), "src")
+	files, err := editedFiles(os.DirFS(src), runtime.Version())
+	require.NoError(t, err)
+	for name, text := range files {
+		if original, err := os.ReadFile(filepath.Join(src, name)); err == nil {
+			text = strings.TrimSuffix(strings.TrimSuffix(text, hashStub), callStubs)
+			require.Equal(t, strings.Count(string(original), "\n"), strings.Count(text, "\n"), name)
+		}
+	}
+}
