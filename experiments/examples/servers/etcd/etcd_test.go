@@ -1,0 +1,77 @@
+//go:build linux && amd64
+
+// Package etcd tests unmodified etcd servers through their usual client.
+package etcd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"tornpage/experiments/simtest/plaingo"
+)
+
+func cluster(size int, read []clientv3.OpOption, flags ...string) plaingo.Scenario {
+	var s plaingo.Scenario
+	var members, endpoints []string
+	for i := range size {
+		members, endpoints = append(members, fmt.Sprintf("n%d=http://n%[1]d:2380", i+1)), append(endpoints, fmt.Sprintf("n%d:2379", i+1))
+	}
+	for i := range size {
+		name := fmt.Sprint("n", i+1)
+		s.Servers = append(s.Servers, plaingo.Server{Name: name, Package: "go.etcd.io/etcd/server/v3", Args: append([]string{
+			"--name", name, "--data-dir", "/data", "--initial-cluster", strings.Join(members, ","), "--heartbeat-interval=50", "--election-timeout=250",
+			"--listen-peer-urls=http://0.0.0.0:2380", "--initial-advertise-peer-urls=http://" + name + ":2380",
+			"--listen-client-urls=http://0.0.0.0:2379", "--advertise-client-urls=http://" + name + ":2379",
+		}, flags...)})
+	}
+	client := sync.OnceValue(func() *clientv3.Client {
+		c, err := clientv3.New(clientv3.Config{Endpoints: endpoints})
+		if err != nil {
+			panic(err)
+		}
+		return c
+	})
+	s.Put = func(ctx context.Context, key, value string) error {
+		_, err := client().Put(ctx, key, value)
+		return err
+	}
+	s.Get = func(ctx context.Context, key string) (string, error) {
+		response, err := client().Get(ctx, key, read...)
+		if err != nil || len(response.Kvs) == 0 {
+			return "", err
+		}
+		return string(response.Kvs[0].Value), nil
+	}
+	s.JournaledNames, s.SkipFaults = true, []string{"fail-sync"} // see TestFailedSync
+	return s
+}
+
+func TestCluster(t *testing.T) { plaingo.Run(t, cluster(3, nil)) }
+
+// TestFailedSync shows that a member which restarts after a failed fsync reads log entries that
+// are only in the page cache, and takes them for durable.
+func TestFailedSync(t *testing.T) {
+	s := cluster(3, nil)
+	s.SkipFaults = nil
+	plaingo.ExpectFailure(t, s, "(panic|durable) broken")
+}
+
+// TestSingleNodeLosesWrite reproduces https://github.com/etcd-io/etcd/issues/14370 in v3.5.0.
+func TestSingleNodeLosesWrite(t *testing.T) {
+	s := cluster(1, nil)
+	s.Servers[0].Dir = "v3.5.0"
+	plaingo.ExpectFailure(t, s, "durable broken")
+}
+
+func TestNoFsync(t *testing.T) {
+	plaingo.ExpectFailure(t, cluster(3, nil, "--unsafe-no-fsync"), "durable broken")
+}
+
+func TestSerializableReads(t *testing.T) {
+	plaingo.ExpectFailure(t, cluster(3, []clientv3.OpOption{clientv3.WithSerializable()}), "linear broken")
+}
