@@ -72,7 +72,7 @@ func TestFindings(t *testing.T) {
 	}{
 		{"truncate config 0; write config 0 1 n; sync config", crashtest.Kill, "Nothing was lost: the process stopped after the truncation of config"},
 		{"write tmp 0 1 n; sync tmp; rename tmp config", crashtest.Ext4, "was acknowledged, but the rename of tmp to config before it did not persist."},
-		{unsyncedSave, crashtest.Ext4, "The rename of tmp to config persisted, but the write of 1 byte at offset 0 of tmp before it persisted only in part."},
+		{unsyncedSave, crashtest.Ext4, "The rename of tmp to config persisted, but the write of 1 byte at offset 0 of tmp before it did not."},
 		{"write tmp 0 1 n; sync tmp; rename tmp config; sync config", crashtest.POSIX, "was acknowledged, but the rename of tmp to config before it did not persist."},
 	} {
 		f := crashtest.ExpectFailure(t, saveConfig(c.script), "config holds")
@@ -192,4 +192,49 @@ func TestRareCallSiteIsSampled(t *testing.T) {
 		return nil
 	}
 	crashtest.ExpectFailure(t, test, "config holds")
+}
+
+func TestSectorSize(t *testing.T) {
+	test := crashtest.Test{
+		Setup:    func(fsys *crashtest.FS) error { return runScript(fsys, "write page 0 8192 o") },
+		Workload: func(fsys *crashtest.FS) error { return runScript(fsys, "write page 0 8192 n") },
+		Check: func(fsys *crashtest.FS, _ []string) error {
+			if data, _ := fsys.ReadFile("page"); data[0] != data[8191] {
+				return errors.New("torn page")
+			}
+			return nil
+		},
+		SectorSize: 4096,
+	}
+	crashtest.ExpectFailure(t, test, "torn page")
+	test.SectorSize = 8192
+	crashtest.Run(t, test)
+}
+
+// A second fsync succeeds without writing what the failed one dropped.
+func TestRetriedSync(t *testing.T) {
+	test := saveConfig("")
+	test.Workload = func(fsys *crashtest.FS) error {
+		if runScript(fsys, "write tmp 0 1 n; sync tmp") != nil && runScript(fsys, "sync tmp") != nil {
+			return errors.New("cannot sync")
+		}
+		return runScript(fsys, "rename tmp config")
+	}
+	crashtest.Run(t, test)
+	test.Fail = "sync:EIO"
+	require.Contains(t, crashtest.ExpectFailure(t, test, "config holds").String(), "a sync of tmp failed with EIO")
+}
+
+func TestCrashedRecoveryIsSavedAndReplayed(t *testing.T) {
+	t.Chdir(t.TempDir())
+	test := saveConfig(safeSave)
+	test.Recover = func(fsys *crashtest.FS) error {
+		data, err := fsys.ReadFile("config")
+		return errors.Join(err, fsys.WriteFile("config", data, 0o644))
+	}
+	first := observe(t, test).failure
+	require.Contains(t, first, "second crash")
+	saved, _ := filepath.Glob("testdata/crashtest/*/*")
+	require.Len(t, saved, 1)
+	require.Equal(t, first, observe(t, test, "replay="+saved[0]).failure)
 }

@@ -106,6 +106,9 @@ func (s *session) recordOnDir(injector *crash.Injector) (*crash.Recording, error
 	case err != nil:
 		return nil, fmt.Errorf("recording the workload: %w", err)
 	case r.Context != "":
+	case result.Failed() && strings.Contains(result.Output, "--- FAIL"):
+		return nil, fmt.Errorf("the test failed in the copy of the test process that runs WorkloadDir; that copy skips earlier calls "+
+			"of Run and ExpectFailure, so give each its own t.Run\n%s", result.Output)
 	case result.Failed():
 		return nil, fmt.Errorf("workload: %s: %s", result.Status(), strings.TrimSpace(result.Output))
 	case !r.ChangesFiles():

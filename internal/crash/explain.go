@@ -106,10 +106,10 @@ func (img candidate) cause(lost []int) (sentence string, witness int) {
 		return fmt.Sprintf("Nothing was lost: the process stopped after the %v.", &img.Ops[img.point-1]), -1
 	}
 	first := &img.Ops[lost[0]]
-	outcome := "did not persist"
-	if step := img.step(lost[0]); step.Fate == "torn" {
-		outcome = "persisted only in part"
-		if len(lost) == 1 && len(step.LostBytes) > 0 && step.LostBytes[0] != (Range{first.Offset, first.end()}) {
+	step, outcome := img.step(lost[0]), "did not persist"
+	lostAllData := len(step.LostBytes) > 0 && step.LostBytes[0] == Range{first.Offset, first.end()}
+	if step.Fate == "torn" && !lostAllData {
+		if outcome = "persisted only in part"; len(lost) == 1 && len(step.LostBytes) > 0 {
 			return fmt.Sprintf("The %v was torn.", first), -1
 		}
 	}
@@ -121,6 +121,9 @@ func (img candidate) cause(lost []int) (sentence string, witness int) {
 		case o.Kind != OpSync && !isLost:
 			return fmt.Sprintf("The %v persisted, but the %v before it %s.", o, first, strings.TrimSuffix(outcome, " persist")), i
 		}
+	}
+	if step.Fate == "torn" && lostAllData {
+		outcome = "extended the file, but its data did not persist"
 	}
 	return fmt.Sprintf("The %v %s.", first, outcome), -1
 }

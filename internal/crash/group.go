@@ -17,8 +17,8 @@ type Finding struct {
 	Repeatable bool      // false if the check passed when it ran on the example again
 
 	cause string
-	// classes holds the operations that the example lost. If it lost none, it holds
-	// those after which a kill has shown this failure.
+	// classes holds the operations whose loss caused the example. If it lost none, it
+	// holds those after which a kill has shown this failure.
 	classes map[string]bool
 }
 
@@ -130,7 +130,10 @@ func (s *Survey) reduce(ctx, reduceCtx context.Context, f *failed) *Finding {
 	}
 	finding := &Finding{Failure: r.failure(), Reduced: repeatable && r.budget >= 0, Repeatable: repeatable}
 	c := finding.Image.Crash
-	finding.classes = f.recording.lostClasses(c)
+	finding.classes = map[string]bool{}
+	for _, op := range r.lostOps(r.roots()) {
+		finding.classes[f.recording.classOf(op)] = true
+	}
 	finding.cause = strings.Join(slices.Sorted(maps.Keys(finding.classes)), "\n")
 	if len(c.Lost) == 0 {
 		finding.cause = "stop after " + f.recording.classOf(c.Point-1)

@@ -115,6 +115,9 @@ func (m *Mirror) examine(n *node) bool {
 	if now.key != n.stamp.key || m.changes.touched[n.watch][deleted] || !info.IsDir() && !info.Mode().IsRegular() {
 		return false
 	}
+	if m.changes.all { // it may be a new file with a reused inode number
+		n.watch = m.watcher.add(n.path, info.IsDir())
+	}
 	a, _ := ReadAttributes(m.dir, n.path, info) // cannot fail for these types
 	n.reset = n.reset || a.Mode != n.inode.Mode || isSuperuser && a != n.inode.Attributes
 	n.stale = n.stale || now != n.stamp || !m.watcher.trustsTimes()

@@ -30,6 +30,7 @@ type effect struct {
 	EffectID
 	op          *Op
 	start, end  int64     // of a write: the range of the file that it stores
+	oldSize     int64     // of a growth
 	needs       []*effect // it can persist only if these do
 	position    int       // in device.pending
 	format1Part int32     // Part as saved files of format 1 count it
@@ -40,15 +41,9 @@ type effect struct {
 
 func (e *effect) storesData() bool { return e.end > e.start }
 
-func (e *effect) applyTo(s *State) {
-	switch {
-	case e.grows:
-		s.resize(e.op.Inode, e.end)
-	case e.storesData():
-		s.write(e.op.Inode, e.start, e.op.Data[e.start-e.op.Offset:e.end-e.op.Offset])
-	default:
-		s.apply(e.op)
-	}
+// isWithin reports whether a sync's range overlaps the effect's data.
+func (e *effect) isWithin(sync *Op) bool {
+	return e.storesData() && (sync.Length == 0 || e.start < sync.Offset+sync.Length && e.end > sync.Offset)
 }
 
 // after adds dependencies.
@@ -163,7 +158,7 @@ func (f *dirtyInode) resize(e *effect, size int64) {
 // grow adds the effect that extends a file for a write.
 func (d *device) grow(f *dirtyInode, size int64) *effect {
 	e := d.newEffect(f, size, size)
-	e.grows = true
+	e.grows, e.oldSize = true, f.size
 	f.resize(e, size)
 	return e
 }
@@ -306,7 +301,7 @@ func (d *device) build(lost loss) *State {
 	var content []*effect
 	for i, e := range d.pending {
 		if !lost[i] && e.op.changesNames() {
-			e.applyTo(s)
+			s.apply(e.op)
 		}
 	}
 	for i, e := range d.pending {
@@ -318,17 +313,37 @@ func (d *device) build(lost loss) *State {
 	return s
 }
 
-// applyAll applies effects in order. It merges adjacent sectors of one write.
+// applyAll applies effects in order. For each write it sets the size once, and merges
+// adjacent sectors.
 func applyAll(s *State, effects []*effect) {
-	for i := 0; i < len(effects); {
-		merged := *effects[i]
-		for i++; merged.storesData() && i < len(effects); i++ {
-			next := effects[i]
-			if next.op != merged.op || next.start != merged.end || !next.storesData() {
-				break
+	for len(effects) > 0 {
+		o, n, size := effects[0].op, 0, int64(0)
+		for ; n < len(effects) && effects[n].op == o; n++ {
+			if effects[n].grows {
+				size = effects[n].end
 			}
-			merged.end = next.end
 		}
-		merged.applyTo(s)
+		if o.Kind != OpWrite {
+			s.apply(o)
+		} else if size > 0 {
+			s.resize(o.Inode, size)
+		}
+		var run Range
+		for _, e := range effects[:n] {
+			if e.storesData() && e.start == run.End {
+				run.End = e.end
+			} else if e.storesData() {
+				s.writePart(o, run)
+				run = Range{e.start, e.end}
+			}
+		}
+		s.writePart(o, run)
+		effects = effects[n:]
+	}
+}
+
+func (s *State) writePart(o *Op, part Range) {
+	if part.End > part.Start {
+		s.write(o.Inode, part.Start, o.Data[part.Start-o.Offset:part.End-o.Offset])
 	}
 }

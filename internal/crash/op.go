@@ -97,29 +97,36 @@ func (o *Op) end() int64 { return o.Offset + int64(len(o.Data)) }
 
 func (o *Op) changesNames() bool { return o.From.Dir != 0 || o.To.Dir != 0 }
 
+func countBytes(n int64) string {
+	if n == 1 {
+		return "1 byte"
+	}
+	return fmt.Sprintf("%d bytes", n)
+}
+
 func (o *Op) String() string {
 	path := o.Path.String()
 	switch {
-	case o.Kind == OpWrite && len(o.Data) == 1:
-		return fmt.Sprintf("write of 1 byte at offset %d of %s", o.Offset, path)
 	case o.Kind == OpWrite:
-		return fmt.Sprintf("write of %d bytes at offset %d of %s", len(o.Data), o.Offset, path)
+		return fmt.Sprintf("write of %s at offset %d of %s", countBytes(int64(len(o.Data))), o.Offset, path)
 	case o.Kind == OpTruncate && o.Call == "fallocate":
-		return fmt.Sprintf("extension of %s to %d bytes", path, o.Offset)
+		return fmt.Sprintf("extension of %s to %s", path, countBytes(o.Offset))
 	case o.Kind == OpTruncate:
-		return fmt.Sprintf("truncation of %s to %d bytes", path, o.Offset)
+		return fmt.Sprintf("truncation of %s to %s", path, countBytes(o.Offset))
 	case o.Kind == OpAck:
 		return fmt.Sprintf("acknowledgement %.40q", o.Data)
 	case o.Kind == OpCreate:
 		return "creation of " + path
 	case o.Kind == OpRemove:
 		return "removal of " + path
+	case o.Kind == OpChmod && strings.Contains(o.Call, "chown"):
+		return fmt.Sprintf("change of %s to owner %d:%d", path, o.UID, o.GID)
 	case o.Kind == OpChmod:
-		return fmt.Sprintf("change of %s to mode %04o and owner %d:%d", path, uint32(o.Mode.Perm()), o.UID, o.GID)
+		return fmt.Sprintf("change of %s to mode %04o", path, uint32(o.Mode.Perm()))
 	case o.Failed:
 		return "failed sync of " + path
 	case o.Length > 0:
-		return fmt.Sprintf("sync of %d bytes at offset %d of %s", o.Length, o.Offset, path)
+		return fmt.Sprintf("sync of %s at offset %d of %s", countBytes(o.Length), o.Offset, path)
 	}
 	return string(o.Kind) + " of " + path
 }

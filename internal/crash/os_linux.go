@@ -107,8 +107,7 @@ func (w *watcher) drain() changes {
 			end := unix.SizeofInotifyEvent + binary.NativeEndian.Uint32(b[12:])
 			name := Name(strings.TrimRight(string(b[unix.SizeofInotifyEvent:end]), "\x00"))
 			if b = b[end:]; mask&unix.IN_Q_OVERFLOW != 0 {
-				// Deletions were lost too, so a file with a known inode number may have no watch.
-				c.all, w.incomplete = true, true
+				c.all = true
 			} else if mask&unix.IN_DELETE_SELF != 0 {
 				name = deleted
 			}

@@ -10,25 +10,22 @@ import (
 // ErrHang is wrapped by the error of a check that did not return in time.
 var ErrHang = errors.New("the check did not return")
 
-// reduceBudget is the number of images that one reduction may try. A hang costs a
-// whole timeout, so it counts as hangCost images.
-const (
-	reduceBudget = 1000
-	hangCost     = reduceBudget / 2
-)
+// reduceBudget is the number of images that one reduction may try.
+const reduceBudget = 1000
 
 // reducer simplifies a failing image.
 type reducer struct {
 	candidate
-	ctx     context.Context // when it is done, the reducer keeps what it has
-	err     error           // of the check on candidate
-	check   func(Image) error
-	budget  int
-	results map[imageKey]error
+	ctx      context.Context // when it is done, the reducer keeps what it has
+	err      error           // of the check on candidate
+	check    func(Image) error
+	budget   int
+	hangCost int // a hang takes a whole timeout, so it counts as this many images
+	results  map[imageKey]error
 }
 
 func newReducer(ctx context.Context, r *Recording, c Crash, err error, check func(Image) error) *reducer {
-	return &reducer{c.at(newDevice(r, c.Model, 0)), ctx, err, check, reduceBudget, map[imageKey]error{}}
+	return &reducer{c.at(newDevice(r, c.Model, 0)), ctx, err, check, reduceBudget, reduceBudget / 2, map[imageKey]error{}}
 }
 
 // reduceThoroughly looks for a failure at the same crash point under a milder model,
@@ -45,6 +42,7 @@ func (r *reducer) reduceThoroughly() {
 // reduceQuickly is reduceThoroughly for slow checks: it needs a number of them that is
 // logarithmic in the number of lost operations.
 func (r *reducer) reduceQuickly() {
+	r.hangCost = reduceBudget / 8
 	if r.model != Kill && !r.try(newDevice(r.Recording, Kill, r.point), nil) {
 		r.minimize()
 	}
@@ -77,8 +75,8 @@ func (r *reducer) try(d *device, lost loss) bool {
 		err = r.check(img)
 		r.results[img.key()] = err
 	}
-	if errors.Is(err, ErrHang) {
-		r.budget -= hangCost
+	if errors.Is(err, ErrHang) && !known {
+		r.budget -= r.hangCost
 	}
 	if err != nil {
 		r.candidate, r.err = next, err
@@ -173,15 +171,25 @@ func (r *reducer) tryOperations(chosen []int, first, size int) {
 	}
 }
 
+// roots returns the lost effects that could have persisted: those that need no lost one.
+func (img candidate) roots() loss {
+	roots := make(loss, len(img.lost))
+	for i, e := range img.pending {
+		roots[i] = img.lost[i] && !img.lost.blocks(e)
+	}
+	return roots
+}
+
 // restoreGroups is delta debugging: it lets ever smaller runs of lost groups persist.
 func (r *reducer) restoreGroups(group func(*effect) int) {
-	groups := r.groups(r.lost, group)
+	groups, roots := r.groups(r.lost, group), r.groups(r.roots(), group)
 	for size := (len(groups) + 1) / 2; size > 0; size /= 2 {
 		for i := 0; i < len(groups) && r.budget > 0; {
 			first, last := groups[i], groups[min(i+size, len(groups))-1]
-			lost := r.lose(func(e *effect) bool { return r.lost[e.position] && (group(e) < first || group(e) > last) })
-			if !slices.Equal(lost, r.lost) && r.try(r.device, lost) {
-				groups = r.groups(r.lost, group)
+			root, _ := slices.BinarySearch(roots, first) // without a root, the run would be lost again
+			if root < len(roots) && roots[root] <= last &&
+				r.try(r.device, r.lose(func(e *effect) bool { return r.lost[e.position] && (group(e) < first || group(e) > last) })) {
+				groups, roots = r.groups(r.lost, group), r.groups(r.roots(), group)
 			} else {
 				i += size
 			}
@@ -192,12 +200,17 @@ func (r *reducer) restoreGroups(group func(*effect) int) {
 // untear replaces torn writes by lost ones, which are easier to understand.
 func (r *reducer) untear() {
 	ops := r.lostOps(r.lost)
-	for _, i := range ops {
-		if r.budget < 0 {
+	var torn []int
+	for i, e := range r.pending {
+		if _, isLost := slices.BinarySearch(ops, e.Op); isLost && !r.lost[i] {
+			torn = append(torn, e.Op)
+		}
+	}
+	for _, i := range slices.Compact(torn) {
+		if r.budget--; r.budget < 0 {
 			return
 		}
-		lost := r.lose(func(e *effect) bool { return r.lost[e.position] || e.Op == i })
-		if !slices.Equal(lost, r.lost) && slices.Equal(r.lostOps(lost), ops) {
+		if lost := r.lose(func(e *effect) bool { return r.lost[e.position] || e.Op == i }); slices.Equal(r.lostOps(lost), ops) {
 			r.try(r.device, lost)
 		}
 	}

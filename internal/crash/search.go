@@ -2,6 +2,7 @@ package crash
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"math/rand/v2"
 	"sync"
@@ -80,7 +81,11 @@ type Survey struct {
 
 	mu       sync.Mutex
 	failures []*failed
+	hangs    int
 }
+
+// MaxHangs is the number of timeouts after which a survey explores no further.
+const MaxHangs = 10
 
 // failed is an image that failed its check and has not been reduced.
 type failed struct {
@@ -96,6 +101,13 @@ func (s *Survey) HasFailures() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.failures) > 0
+}
+
+// HangsTooOften reports whether MaxHangs checks have timed out.
+func (s *Survey) HangsTooOften() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.hangs >= MaxHangs
 }
 
 // Explore checks up to limit distinct images of a recording. It starts no check after
@@ -132,7 +144,9 @@ func (s *Survey) note(img Image, err error) {
 	defer s.mu.Unlock()
 	c := &s.Coverage[len(img.Model.UpTo())-1]
 	if c.Checked++; err != nil {
-		c.Failed++
+		if c.Failed++; errors.Is(err, ErrHang) {
+			s.hangs++
+		}
 		s.failures = append(s.failures, &failed{img.Recording, img.Crash, err, generalize(err.Error()), img.Recording.lostClasses(img.Crash)})
 	}
 	if s.Progress != nil {
@@ -153,7 +167,7 @@ type exploration struct {
 
 func (x *exploration) isOver() bool {
 	deadline := x.deadline()
-	return x.left == 0 || x.ctx.Err() != nil || !deadline.IsZero() && time.Now().After(deadline)
+	return x.left == 0 || x.ctx.Err() != nil || x.HangsTooOften() || !deadline.IsZero() && time.Now().After(deadline)
 }
 
 // submit hands images to the jobs. It returns their number, and whether it took all.

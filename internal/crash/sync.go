@@ -13,18 +13,15 @@ func (d *device) sync(o *Op) {
 	case o.Failed:
 		// Linux marks the pages clean although it did not write them.
 		for _, e := range d.inode(o.Inode).effects {
-			e.abandoned = e.storesData()
+			e.abandoned = e.abandoned || e.isWithin(o)
 		}
 	case o.Inode == 0:
-		d.settle(covered(d.pending, o, began, true))
+		d.settle(d.covered(d.pending, o, began))
 	case d.model == Ext4 && d.durable.IsDir(o.Inode):
 		// The sync of any directory commits the whole journal.
 		d.settle(d.journalBefore(began))
 	default:
-		f := d.inode(o.Inode)
-		needsSize := o.Length == 0 || o.Offset+o.Length+max(ext4BlockSize, d.sectorSize()) > d.durable.Inode(o.Inode).Size ||
-			f.lastTruncate != nil && !f.lastTruncate.settled
-		d.settle(covered(f.effects, o, began, needsSize))
+		d.settle(d.covered(d.inode(o.Inode).effects, o, began))
 	}
 	if f := d.dirty[o.Inode]; f != nil {
 		if f.effects = slices.DeleteFunc(f.effects, func(e *effect) bool { return e.settled }); len(f.effects) == 0 {
@@ -49,8 +46,8 @@ func (d *device) journalBefore(op int) []*effect {
 }
 
 // covered selects the effects that a sync persists, among those from before it began.
-// A ranged sync persists its range, and the file's size if needsSize is set.
-func covered(effects []*effect, sync *Op, began int, needsSize bool) (selected []*effect) {
+// A ranged sync persists its range, and as much of the file's size as that needs.
+func (d *device) covered(effects []*effect, sync *Op, began int) (selected []*effect) {
 	truncatedTo := map[InodeID]int64{}
 	for _, e := range slices.Backward(effects) {
 		if e.settled || e.Op >= began {
@@ -63,12 +60,11 @@ func covered(effects []*effect, sync *Op, began int, needsSize bool) (selected [
 		var persists bool
 		switch {
 		case e.storesData():
-			inRange := sync.Length == 0 || e.start < sync.Offset+sync.Length && e.end > sync.Offset
-			persists = inRange && !e.abandoned || e.end > limit // truncated data must not come back
+			persists = e.isWithin(sync) && !e.abandoned || e.end > limit // truncated data must not come back
 		case e.op.Kind == OpTruncate:
 			persists, truncatedTo[e.op.Inode] = true, min(limit, e.op.Offset)
 		case e.grows:
-			persists = needsSize
+			persists = sync.Length == 0 || e.oldSize-e.oldSize%d.sectorSize() < sync.Offset+sync.Length
 		default:
 			persists = sync.Length == 0
 		}

@@ -23,6 +23,11 @@ make_temp() {
 	[ "$(id -u)" != 0 ] || chown postgres "$temp"
 }
 
+start() {
+	make_temp
+	pg pg_ctl start -s -w -D "$TORNPAGE_DIR" -l "$temp/log" -o "-k '$temp' $*" || { cat "$temp/log" >&2; exit 1; }
+}
+
 step=${1:-}
 [ $# = 0 ] || shift
 case $step in
@@ -44,12 +49,17 @@ setup)
 	mv -T "$temp/data" "$dir"
 	;;
 run)
-	make_temp
-	pg pg_ctl start -s -w -D "$TORNPAGE_DIR" -l "$temp/log" -o "-k '$temp' $*" || { cat "$temp/log" >&2; exit 1; }
+	start "$@"
 	for n in 1 2 3 4 5 6; do
 		printf '%s\n' "UPDATE account SET balance = balance + 1 WHERE id % 10 = $n;" "\\echo committed $n"
 		[ $((n % 2)) = 1 ] || echo 'CHECKPOINT;'
 	done | pg psql -qX -v ON_ERROR_STOP=1 -h "$temp" -U test postgres
+	pg pg_ctl stop -s -D "$TORNPAGE_DIR" -m immediate
+	;;
+pgbench) # measures the cost of recording; the check does not look at its tables
+	start -c shared_buffers=128MB -c max_connections=10
+	pg pgbench -iq -h "$temp" -U test postgres
+	pg pgbench -h "$temp" -U test "$@" postgres
 	pg pg_ctl stop -s -D "$TORNPAGE_DIR" -m immediate
 	;;
 check)
@@ -67,7 +77,7 @@ check)
 		{ echo "silent corruption: no error, but $1 rows with a sum of $2 after $3 commits"; exit 1; }
 	;;
 *)
-	echo "usage: $0 setup DIR [INITDB OPTIONS] | run [SERVER OPTIONS] | check" >&2
+	echo "usage: $0 setup DIR [INITDB OPTIONS] | run [SERVER OPTIONS] | pgbench [OPTIONS] | check" >&2
 	exit 64
 	;;
 esac

@@ -3,7 +3,7 @@
 #
 #   ./sqlite.sh setup data WAL
 #   tornpage crash --dir data --run './sqlite.sh run NORMAL' --check './sqlite.sh check'
-set -eu
+set -euf
 case ${1:-} in
 setup)
 	mkdir "$2"
@@ -22,7 +22,7 @@ check)
 	# The insert shows damage that reading alone does not.
 	output=$(sqlite3 -bail "$TORNPAGE_DIR/db" "PRAGMA synchronous=OFF; INSERT INTO t VALUES (0, '');
 		PRAGMA integrity_check(1); SELECT count(*) FROM t WHERE n > 0 AND padding = printf('%.3000c', n)" 2>&1) || true
-	set -f -- $output
+	set -- $output
 	[ "${1:-}" = ok ] || { echo "corrupt: $*"; exit 1; }
 	commits=$(wc -l <"$TORNPAGE_ACKS")
 	[ "$2" -ge "$commits" ] || { echo "lost commits: found $2 of $commits"; exit 1; }

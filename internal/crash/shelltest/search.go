@@ -80,6 +80,9 @@ func (s *session) search(r *crash.Recording, faults []crash.Fault, timeout time.
 	if len(faults) > 0 && s.report.Faults == 0 && s.ctx.Err() == nil {
 		s.warn("no error was injected: the workload made fewer calls when it ran again, or the time ran out first")
 	}
+	if s.survey.HangsTooOften() {
+		s.warn("stopped the search after %d checks had timed out; --timeout allows them more time", crash.MaxHangs)
+	}
 	var deadline time.Time
 	if s.Budget > 0 {
 		deadline = time.Now().Add(max(s.Budget-time.Since(began), s.Budget/4))
@@ -110,7 +113,7 @@ func (s *session) explore(variants []variant, began time.Time) error {
 	}
 	for i, v := range variants {
 		share, start := min(1, v.weight/weightLeft+1e-9), time.Now()
-		if weightLeft -= v.weight; s.ctx.Err() != nil || s.report.Images >= s.Images || i > 0 && s.Budget > 0 && start.After(end()) {
+		if weightLeft -= v.weight; s.ctx.Err() != nil || s.survey.HangsTooOften() || s.report.Images >= s.Images || i > 0 && s.Budget > 0 && start.After(end()) {
 			break
 		}
 		r, err := v.record()

@@ -3,7 +3,6 @@
 package shelltest
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +11,6 @@ import (
 
 	"tornpage/internal/crash"
 	"tornpage/internal/crash/trace"
-	"tornpage/internal/format"
 )
 
 // Options describes a crash test.
@@ -82,6 +80,9 @@ type UndamagedError struct {
 func (e *UndamagedError) Error() string {
 	return fmt.Sprintf("the check fails on the undamaged directory, %s: %s%s", e.When, e.Status, indented(e.Output))
 }
+
+// ErrWorkload is wrapped by the error about a workload that failed or did nothing.
+var ErrWorkload = errors.New("the workload")
 
 // InputError means that the directory cannot be tested.
 type InputError struct{ error }
@@ -184,12 +185,12 @@ func (s *session) recordWorkload(initial *crash.Recording, counter *crash.Inject
 	case err != nil:
 		return nil, fmt.Errorf("cannot record the workload: %w", err)
 	case result.Failed():
-		return nil, fmt.Errorf("the workload failed with %s%s", result.Status(), indented(crash.Printable(result.Output)))
+		return nil, fmt.Errorf("%w failed with %s%s", ErrWorkload, result.Status(), indented(crash.Printable(result.Output)))
 	case !r.ChangesFiles():
-		return nil, errors.New("the workload changed no file in $TORNPAGE_DIR before it exited")
+		return nil, fmt.Errorf("%w changed no file in $TORNPAGE_DIR before it exited%s", ErrWorkload, indented(crash.Printable(result.Output)))
 	}
 	if result.Killed > 0 {
-		s.warn("killed %s that outlived the workload", cmp.Or(map[int]string{1: "1 process"}[result.Killed], format.Count(result.Killed)+" processes"))
+		s.warn("the workload left processes running when it exited, so the recording ends there; killed %d of them", result.Killed)
 	}
 	if acksAreLate(r) {
 		s.warn("the workload printed all acknowledgements at once, after its last write, so few images test them; " +

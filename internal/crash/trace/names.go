@@ -43,9 +43,6 @@ func (r *recorder) resolve(c *call, dirfd uint64, path string, follow bool) plac
 		if name == "." || name == ".." {
 			dir, name = path, ""
 		}
-		if fd, err := strconv.Atoi(name); err == nil && follow && dir == c.proc("fd/") {
-			return place{target: r.byDescriptor(c, uint64(fd))}
-		}
 		parent, err := realDirectory(dir)
 		if r.checkAccess(c, err); err != nil {
 			return place{}
@@ -54,6 +51,9 @@ func (r *recorder) resolve(c *call, dirfd uint64, path string, follow bool) plac
 		p := place{target: r.find(real, real, unix.AT_SYMLINK_NOFOLLOW)}
 		if p.path = real; follow && p.mode&unix.S_IFMT == unix.S_IFLNK {
 			path, _ = os.Readlink(real)
+			if strings.HasPrefix(parent, "/proc/") && strings.HasSuffix(parent, "/fd") { // the file may have no name
+				return place{target: r.find(path, real, 0)}
+			}
 			base = parent
 			continue
 		}
@@ -240,7 +240,7 @@ func (r *recorder) openedUnnamed(c *call, fd int64) {
 		return
 	}
 	if info, err := os.Stat(c.descriptor(uint64(fd))); err == nil {
-		o := c.op(crash.OpCreate, "an unnamed file", 0)
+		o := c.op(crash.OpCreate, unnamedFile, 0)
 		o.Attributes, _ = crash.ReadAttributes(r.Dir, "", info) // cannot fail for a regular file
 		key, _ := crash.KeyOf(info)
 		r.Files[key] = r.Add(o)

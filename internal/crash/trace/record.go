@@ -187,10 +187,16 @@ func (c *call) op(kind crash.OpKind, path string, id crash.InodeID) crash.Op {
 	return crash.Op{Kind: kind, Path: crash.Name(path), Inode: id, Call: c.name, Site: c.site}
 }
 
+// unnamedFile stands for a file made with O_TMPFILE, which /proc calls "#INODE (deleted)".
+const unnamedFile = "an unnamed file"
+
 // label returns the name of a real path in messages.
 func (r *recorder) label(path string) string {
 	if relative, ok := crash.Inside(r.Dir, path); ok {
-		return strings.TrimSuffix(relative, " (deleted)")
+		if relative, deleted := strings.CutSuffix(relative, " (deleted)"); !deleted || !strings.HasPrefix(filepath.Base(relative), "#") {
+			return relative
+		}
+		return unnamedFile
 	}
 	return path
 }

@@ -86,9 +86,9 @@ func syscalls() map[uint64]syscallSpec {
 		unix.SYS_FSETXATTR:  {"fsetxattr", always, (*recorder).setxattr},
 		unix.SYS_SETXATTRAT: {"setxattrat", always, (*recorder).setxattr},
 
-		unix.SYS_IO_URING_SETUP: {"io_uring_setup", always, refuses("io_uring", "PostgreSQL's io_method=worker")},
-		unix.SYS_IO_URING_ENTER: {"io_uring_enter", always, refuses("io_uring", "PostgreSQL's io_method=worker")},
-		unix.SYS_IO_SETUP:       {"io_setup", always, refuses("Linux AIO", "MySQL's innodb_use_native_aio=0")},
+		unix.SYS_IO_URING_SETUP: {"io_uring_setup", always, refuses("io_uring", "io_method=worker in PostgreSQL")},
+		unix.SYS_IO_URING_ENTER: {"io_uring_enter", always, refuses("io_uring", "io_method=worker in PostgreSQL")},
+		unix.SYS_IO_SETUP:       {"io_setup", always, refuses("Linux AIO", "innodb_use_native_aio=0 in MySQL")},
 	}
 	maps.Copy(all, legacySyscalls)
 	return all
@@ -96,7 +96,7 @@ func syscalls() map[uint64]syscallSpec {
 
 func refuses(feature, example string) handler {
 	return func(r *recorder, c *call) *action {
-		return r.refuse(c, "uses %s (%s), whose writes cannot be recorded; switch it to ordinary system calls, as with %s", feature, c.name, example)
+		return r.refuse(c, "uses %s (%s), whose writes cannot be recorded; switch it to ordinary system calls, for example with %s", feature, c.name, example)
 	}
 }
 

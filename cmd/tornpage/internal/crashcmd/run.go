@@ -57,6 +57,9 @@ func explainError(ctx context.Context, err error) error {
 	} else if _, ok := errors.AsType[shelltest.InputError](err); ok {
 		return app.Usage(err, "try: tornpage crash --help")
 	}
+	if errors.Is(err, shelltest.ErrWorkload) {
+		return app.Unknown(err, "--run must change files in $TORNPAGE_DIR, wait for its work and exit with 0")
+	}
 	return app.Unknown(err, "for the requirements and limits, see: tornpage crash --help")
 }
 

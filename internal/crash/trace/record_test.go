@@ -1,0 +1,191 @@
+//go:build linux && (amd64 || arm64)
+
+package trace
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"unsafe"
+
+	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
+
+	"tornpage/internal/crash"
+)
+
+// The test binary is also the program under test: "PROGRAM syscalls NAME" runs one of these
+// in the tested directory. The file "a" holds 8,192 bytes.
+var programs = map[string]func(a int){
+	"writes": func(a int) {
+		two := [][]byte{[]byte("x"), []byte("yz")}
+		unix.Seek(a, 10, 0)
+		unix.Writev(a, two)
+		unix.Pwritev(a, two, 20)
+		unix.Pwritev2(a, two, -1, 0)
+		unix.Pwritev2(a, two, 0, unix.RWF_APPEND|unix.RWF_DSYNC)
+		unix.Pwrite(open("a", unix.O_APPEND), []byte("x"), 0)
+		unix.Pwrite(open("a", unix.O_DSYNC), []byte("x"), 30)
+		unix.Pwrite(open("a", unix.O_SYNC), []byte("x"), 40)
+		unix.SyncFileRange(a, 0, 0, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT)
+		unix.Fdatasync(a)
+	},
+	"direct": func(int) {
+		aligned, _ := unix.Mmap(-1, 0, 4096, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
+		fd := open("a", unix.O_DIRECT)
+		if fd < 0 { // tmpfs before Linux 6.6
+			fd = open("a", 0)
+		}
+		unix.Pwrite(fd, aligned, 4096)
+	},
+	"copies": func(a int) {
+		b, from, to := open("b", unix.O_CREAT), int64(0), int64(100)
+		unix.CopyFileRange(a, &from, b, &to, 10, 0)
+		unix.CopyFileRange(a, nil, b, nil, 20, 0)
+		unix.Sendfile(b, a, nil, 30)
+		var pipe [2]int
+		unix.Pipe(pipe[:])
+		go func() { unix.Fsync(a); unix.Ftruncate(a, 1); unix.Write(pipe[1], []byte("late")) }()
+		unix.Splice(pipe[0], nil, b, nil, 4, 0)
+	},
+	"fallocate": func(a int) {
+		unix.Fallocate(a, unix.FALLOC_FL_KEEP_SIZE, 0, 20000)
+		unix.Fallocate(a, 0, 0, 10000)
+		unix.Fallocate(a, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, 512, 1000)
+		unix.Truncate("a", 5)
+	},
+	"mappings": func(a int) {
+		m, _ := unix.Mmap(a, 0, 8192, unix.PROT_READ, unix.MAP_SHARED)
+		unix.Mprotect(m, unix.PROT_READ|unix.PROT_WRITE)
+		m[1], m[5000] = 'x', 'y'
+		unix.Msync(m[4096:4097], unix.MS_SYNC)
+		unix.Msync(m, unix.MS_ASYNC)
+		m[600] = 'z'
+		fmt.Println("stored")
+		private, _ := unix.Mmap(a, 0, 8192, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE)
+		private[0], m[1100] = 'p', 'q'
+	},
+	"unnamed": func(int) {
+		fd := open(".", unix.O_TMPFILE)
+		unix.Write(fd, []byte("x"))
+		unix.Linkat(unix.AT_FDCWD, fmt.Sprint("/proc/self/fd/", fd), unix.AT_FDCWD, "b", unix.AT_SYMLINK_FOLLOW)
+		unix.Renameat2(unix.AT_FDCWD, "a", unix.AT_FDCWD, "b", unix.RENAME_EXCHANGE)
+		unix.Openat2(unix.AT_FDCWD, "/c", &unix.OpenHow{Flags: unix.O_CREAT, Mode: 0o600, Resolve: unix.RESOLVE_IN_ROOT})
+		socket, _ := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM, 0)
+		unix.Bind(socket, &unix.SockaddrUnix{Name: "socket"})
+	},
+	"threads": func(int) {
+		var writers sync.WaitGroup
+		log := open("log", unix.O_CREAT|unix.O_APPEND)
+		for i := range 4 {
+			writers.Go(func() {
+				for range 50 {
+					unix.Write(log, bytes.Repeat([]byte{'a' + byte(i)}, 100))
+					os.Rename(fmt.Sprint("f", i), "f")
+					os.WriteFile(fmt.Sprint("f", (i+1)%4), []byte{byte(i)}, 0o644)
+				}
+			})
+		}
+		writers.Wait()
+	},
+	"exit in a write": func(a int) {
+		started := make(chan bool)
+		go func() {
+			for i, data := 0, make([]byte, 1<<20); ; i++ {
+				data[0], data[len(data)-1] = byte(i), byte(i)
+				if unix.Pwrite(a, data, 0); i == 2 {
+					close(started)
+				}
+			}
+		}()
+		<-started
+	},
+	"io_uring":  func(int) { unix.Syscall(unix.SYS_IO_URING_SETUP, 1, 0, 0) },
+	"aio":       func(int) { unix.Syscall(unix.SYS_IO_SETUP, 1, uintptr(unsafe.Pointer(new(uint64))), 0) },
+	"xattr":     func(a int) { unix.Fsetxattr(a, "user.version", []byte("1"), 0) },
+	"collapse":  func(a int) { unix.Fallocate(a, unix.FALLOC_FL_COLLAPSE_RANGE, 0, 4096) },
+	"huge file": func(a int) { unix.Pwrite(a, []byte("x"), 5<<30) },
+}
+
+func open(name string, flags int) int {
+	fd, _ := unix.Open(name, unix.O_RDWR|flags, 0o644)
+	return fd
+}
+
+func TestMain(m *testing.M) {
+	if len(os.Args) == 3 && os.Args[1] == "syscalls" {
+		programs[os.Args[2]](open("a", 0))
+		unix.Exit(0)
+	}
+	os.Exit(m.Run())
+}
+
+func newWorkload(t *testing.T, script string) (*crash.Builder, Workload) {
+	scratch, err := crash.RealPath(t.TempDir())
+	require.NoError(t, err)
+	t.Cleanup(func() { crash.RemoveAll(scratch) })
+	dir, original := filepath.Join(scratch, "the dir"), filepath.Join(scratch, "original")
+	require.NoError(t, os.Mkdir(original, 0o755))
+	require.NoError(t, os.WriteFile(filepath.Join(original, "a"), bytes.Repeat([]byte("o"), 8192), 0o644))
+	initial, _, err := crash.Load(t.Context(), original)
+	require.NoError(t, err)
+	b := initial.Restart()
+	require.NoError(t, crash.Export(b.State, dir, false))
+	program, err := os.Executable()
+	require.NoError(t, err)
+	return b, Workload{Args: []string{"/bin/sh", "-c", "umask 022; " + script}, Env: append(os.Environ(), "PROGRAM="+program),
+		WorkDir: dir, Dir: dir, Protected: original, Scratch: scratch, AckDescriptor: 1}
+}
+
+// TestRecord runs shell scripts. Record itself compares each recording with the real files.
+func TestRecord(t *testing.T) {
+	datadriven.RunTest(t, "testdata/record", func(t *testing.T, d *datadriven.TestData) (out string) {
+		b, w := newWorkload(t, d.Input)
+		if d.HasArg("fail") {
+			var text string
+			d.ScanArgs(t, "fail", &text)
+			fault, err := crash.ParseFault(text)
+			require.NoError(t, err)
+			w.Injector = &crash.Injector{Fault: fault}
+		}
+		result, err := Record(t.Context(), b, w)
+		if err != nil {
+			name, _, _ := strings.Cut(filepath.Base(os.Args[0]), " ")
+			return strings.NewReplacer(w.Scratch, "SCRATCH", name, "PROGRAM").Replace(err.Error())
+		}
+		for i := b.SetupOps; i < len(b.Ops) && !d.HasArg("quiet"); i++ {
+			out += strings.TrimSpace(b.Ops[i].String()) + "\n"
+		}
+		return out + result.Status()
+	})
+}
+
+func TestUnexplainedChange(t *testing.T) {
+	b, w := newWorkload(t, "echo x >b")
+	require.NoError(t, os.WriteFile(filepath.Join(w.Dir, "a"), make([]byte, 8192), 0o644))
+	_, err := Record(t.Context(), b, w)
+	require.ErrorContains(t, err, "the recording does not explain the content at offset 0 of a")
+}
+
+// The recorder neither reaps nor kills other children of this process.
+func TestOtherChildrenAreLeftAlone(t *testing.T) {
+	finished, waiting := exec.Command("/bin/sh", "-c", "exit 7"), exec.Command("cat")
+	input, err := waiting.StdinPipe()
+	require.NoError(t, err)
+	require.NoError(t, finished.Start())
+	require.NoError(t, waiting.Start())
+	b, w := newWorkload(t, "setsid sleep 1000 & echo x >b")
+	result, err := Record(context.Background(), b, w)
+	require.NoError(t, err)
+	require.Equal(t, 1, result.Killed)
+	require.EqualError(t, finished.Wait(), "exit status 7")
+	require.NoError(t, input.Close())
+	require.NoError(t, waiting.Wait())
+}
