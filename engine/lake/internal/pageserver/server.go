@@ -44,9 +44,9 @@ func Run(m host.Machine, cfg *config.Config) error {
 	leftovers, _ := s.disk.List()
 	listener := rpc.Listen(m, cfg.Port)
 	rpc.Handle(listener, s.handleHeartbeat)
-	rpc.HandleBlocking(listener, s.getPage)
-	rpc.HandleBlocking(listener, s.getSize)
-	rpc.HandleBlocking(listener, s.basebackup)
+	rpc.HandleShared(listener, s.getPage)
+	rpc.HandleShared(listener, s.getSize)
+	rpc.HandleShared(listener, s.basebackup)
 	rpc.HandleBlocking(listener, s.awaitProgress)
 	for _, name := range leftovers {
 		if strings.HasPrefix(name, cachePrefix) {

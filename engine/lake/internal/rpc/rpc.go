@@ -124,6 +124,27 @@ func HandleBlocking[T any, P requestPointer[T], R codec.Value](s *Server, handle
 	})
 }
 
+// HandleShared is HandleBlocking for reads. A request that equals one in progress gets that one's
+// reply. Otherwise a read that outlasts the client's timeout would begin anew with every retry.
+func HandleShared[T any, P requestPointer[T], R codec.Value](s *Server, handler func(P) (R, error)) {
+	waiting := map[string][]Responder{} // by encoded request
+	Handle(s, func(req P, r Responder) {
+		s.buf = s.codec.Append(s.buf[:0], req)
+		key := string(s.buf)
+		if waiting[key] = append(waiting[key], r); len(waiting[key]) > 1 {
+			return
+		}
+		s.m.Go("request", func() {
+			reply, err := handler(req)
+			responders := waiting[key]
+			delete(waiting, key)
+			for _, r := range responders {
+				r.Reply(reply, err)
+			}
+		})
+	})
+}
+
 // Responder answers one request.
 type Responder struct {
 	server *Server
