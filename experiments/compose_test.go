@@ -128,6 +128,7 @@ func TestExitsNeedMatchingDamage(t *testing.T) {
 		explained     bool
 	}{
 		{"rot=1", badPage, true},
+		{"rot=1", "hotlog: position 79864: no chunk begins here (input/output error)", true},
 		{"rot=1", "out of file descriptors", false},
 		{"rot=1", host.ErrIO.Error(), false},
 		{"full", host.ErrIO.Error(), false},

@@ -18,6 +18,7 @@ type Segment struct {
 	Config  []byte  // encoded membership
 	Applied wal.LSN // its pages have every entry up to here
 	SCL     wal.LSN
+	End     wal.LSN   // of its chain, synced or not
 	VDL     wal.LSN   // the highest that it has heard of
 	Floor   wal.LSN   // nobody asks for older pages
 	Loose   []wal.LSN // ends of the entries behind a gap
@@ -35,7 +36,7 @@ func (o *Observer) Segments() []Segment {
 	for _, s := range o.n.segments {
 		x := Segment{
 			Group: s.group, History: slices.Clone(s.history), Config: slices.Clone(s.config),
-			Applied: s.applied, SCL: s.scl, VDL: s.vdl, Floor: s.floor, Partial: s.partial, Mixed: s.mixed, Mending: len(s.mending),
+			Applied: s.applied, SCL: s.scl, End: s.end(), VDL: s.vdl, Floor: s.floor, Partial: s.partial, Mixed: s.mixed, Mending: len(s.mending),
 		}
 		for _, h := range s.loose {
 			x.Loose = append(x.Loose, h.End())

@@ -30,7 +30,6 @@ type segmentModel struct {
 	acked     wal.LSN // the highest acknowledged entry that no later history has annulled; it outlives the disk
 	everAcked bool
 	history   []wire.Span // the last that the node has accepted
-	received  wal.LSN     // the highest entry that has reached the node
 	segmentOnDisk
 }
 
@@ -61,7 +60,7 @@ func (c *protocolChecker) runNode(m host.Machine, cfg node.Config) {
 		c.lookUpNodes(m)
 		n := c.nodes[slices.Index(cfg.Nodes, m.Name())]
 		cfg.Observer = new(node.Observer)
-		m = &checkedNode{Machine: n.attach(m), n: n, observer: cfg.Observer, storagePort: c.port(), unfit: map[uint64]wire.Message{}}
+		m = &checkedNode{Machine: n.attach(m), n: n, observer: cfg.Observer, storagePort: c.port(), doubtful: map[uint64]wire.Message{}}
 	}
 	node.Run(m, cfg)
 }
@@ -74,10 +73,10 @@ type checkedNode struct {
 	storagePort host.Port
 	in, out     wire.Message
 
-	recall  *recall                 // nil unless the node may have lost a promise
-	obeying bool                    // it is known to answer writers
-	refused bool                    // it has refused the message that it is handling
-	unfit   map[uint64]wire.Message // by ID: reads that it could not answer when they arrived
+	recall   *recall                 // nil unless the node may have lost a promise
+	obeying  bool                    // it is known to answer writers
+	refused  bool                    // it has refused the message that it is handling
+	doubtful map[uint64]wire.Message // by ID: reads of more than it had acknowledged when they arrived
 }
 
 // recall is the answers of a node's peers after it has lost log.
@@ -104,7 +103,7 @@ func (m *checkedNode) Handle(port host.Port, f func(host.Addr, []byte)) {
 	}
 	m.recovered()
 	m.Machine.Handle(port, func(from host.Addr, b []byte) {
-		if wire.Decode(b, &m.in) != nil {
+		if kind := wire.KindOf(b); kind == wire.Fill || kind == wire.Copied || wire.Decode(b, &m.in) != nil {
 			f(from, b)
 			return
 		}
@@ -119,7 +118,7 @@ func (m *checkedNode) recovered() {
 	n.serving, m.obeying = true, true
 	for _, found := range m.observer.Segments() {
 		s := n.segment(found.Group)
-		s.history, s.received = found.History, max(s.received, found.SCL)
+		s.history = found.History
 		if !found.Partial && found.SCL < s.acked {
 			n.fail("acknowledged group %d up to %v, but restarted with WAL up to %v and still votes", found.Group, s.acked, found.SCL)
 		}
@@ -144,13 +143,6 @@ func (m *checkedNode) receive(from host.Addr, in *wire.Message, handle func()) {
 	case wire.Append, wire.TakeOver, wire.Fetch, wire.Install:
 		m.receiveFromWriter(in, handle)
 		return
-	case wire.Fill:
-		n.segment(in.Group).receive(in.Body)
-	case wire.Copied:
-		s := n.segment(in.Group)
-		s.received = max(s.received, in.At)
-	case wire.Piece:
-		n.receivedPieces = true
 	case wire.Recalled:
 		m.recalled(n.c.numbers[from], in)
 	case wire.GetPage, wire.GetSize:
@@ -158,21 +150,18 @@ func (m *checkedNode) receive(from host.Addr, in *wire.Message, handle func()) {
 		if last := n.c.volume.group(in.Group).lastDurable(in.At); in.Need < last && !repair { // rule V11
 			n.c.Fail("%s reads group %d as of %v and asks for WAL up to %v, but the group's last entry ends at %v", m.NameOf(from), in.Group, in.At, in.Need, last)
 		}
-		if !n.canServe(in) {
-			m.unfit[in.ID] = wire.Message{Group: in.Group, At: in.At, Need: in.Need}
+		if s := n.segment(in.Group); s.acked < in.Need || lastEpoch(s.history) < node.Epoch(in.At) {
+			m.doubtful[in.ID] = wire.Message{Group: in.Group, At: in.At, Need: in.Need}
 		}
 	}
 	handle()
 }
 
-func (s *segmentModel) receive(entries []byte) {
-	eachEntry(entries, func(e wire.Entry) { s.received = max(s.received, e.End()) })
-}
-
-// canServe reports whether a segment may have the WAL and the history that a read needs (rule G9).
-func (n *nodeChecker) canServe(read *wire.Message) bool {
-	s := n.segment(read.Group)
-	return lastEpoch(s.history) >= node.Epoch(read.At) && (s.received >= read.Need || n.receivedPieces)
+// canServe reports whether a segment has the WAL and the history that a read needs (rule G9).
+func (m *checkedNode) canServe(read *wire.Message) bool {
+	return slices.ContainsFunc(m.observer.Segments(), func(s node.Segment) bool {
+		return s.Group == read.Group && s.End >= read.Need && lastEpoch(s.History) >= node.Epoch(read.At)
+	})
 }
 
 // receiveFromWriter verifies that the node refuses older writers and rivals (rule G1), and a
@@ -184,9 +173,6 @@ func (m *checkedNode) receiveFromWriter(in *wire.Message, handle func()) {
 		rival, n.promised.owner = false, 0 // the other candidate has opened, which settles whose epoch it is
 	}
 	s := n.segment(in.Group)
-	if in.Kind == wire.Append {
-		s.receive(in.Body)
-	}
 	m.refused = false
 	handle()
 	switch {
@@ -227,7 +213,7 @@ func (m *checkedNode) recalled(from member.Node, in *wire.Message) {
 // Send checks what the node tells others.
 func (m *checkedNode) Send(to host.Addr, port host.Port, b []byte) {
 	switch kind := wire.KindOf(b); {
-	case port != m.storagePort, kind == wire.Fill, kind == wire.Copied, kind == wire.GotPage && len(m.unfit) == 0:
+	case port != m.storagePort, kind == wire.Fill, kind == wire.Copied, kind == wire.GotPage && len(m.doubtful) == 0:
 	case wire.Decode(b, &m.out) == nil:
 		m.checkSent(&m.out)
 	}
@@ -247,8 +233,8 @@ func (m *checkedNode) checkSent(out *wire.Message) {
 			m.requireRecall("told a peer that it knows its promises")
 		}
 	case wire.GotPage, wire.GotSize:
-		read, wasUnfit := m.unfit[out.ID]
-		if delete(m.unfit, out.ID); wasUnfit && (out.Status == wire.OK || out.Status == wire.Absent) && !n.canServe(&read) {
+		read, inDoubt := m.doubtful[out.ID]
+		if delete(m.doubtful, out.ID); inDoubt && (out.Status == wire.OK || out.Status == wire.Absent) && !m.canServe(&read) {
 			n.fail("answered a read of group %d as of %v without the WAL up to %v or the history of that epoch", read.Group, read.At, read.Need)
 		}
 	case wire.Refused, wire.State, wire.Found, wire.Ack:

@@ -33,10 +33,9 @@ type nodeDisks struct {
 	nextDirectory func() // installs the directory that is being written under a temporary name
 	renamed       func() // the same after its rename, until the name is synced
 
-	serving        bool // recovery has ended in this boot
-	diskGone       bool // a disk was replaced under this boot, which will exit
-	pagesReplaced  bool
-	receivedPieces bool // of a long message, which the checker does not reassemble
+	serving       bool // recovery has ended in this boot
+	diskGone      bool // a disk was replaced under this boot, which will exit
+	pagesReplaced bool
 }
 
 // segmentOnDisk is what a node has synced about one group.

@@ -147,7 +147,7 @@ func (x *checkedRun) explained(exit checkers.Exit) bool {
 // data that is wrong or missing. They are matched as text because they cross connections.
 var (
 	badPageReport = regexp.MustCompile(`(rebuild|restore) the page|do not belong together`)
-	damageReport  = regexp.MustCompile(`damaged|checksum|CRC|magic|\blost\b|is gone|no such file|restore .* from a (copy|backup)|attach the disk`)
+	damageReport  = regexp.MustCompile(`damaged|checksum|no chunk begins|cut short|CRC|magic|\blost\b|is gone|no such file|restore .* from a (copy|backup)|attach the disk`)
 )
 
 // faultStruck reports whether a step of the plan other than "quiet" has acted.
