@@ -79,7 +79,7 @@ func (d *Disk) Attach(env *scenario.Env, m host.Machine, name string) host.Machi
 // Wrap is Attach for a disk. losses counts how often it has been replaced by an empty one.
 func (d *Disk) Wrap(disk host.Disk, losses func() uint64) host.Disk {
 	for _, f := range d.files {
-		f.unsynced, f.failed = nil, false
+		f.unsynced, f.awaitName, f.failed = nil, nil, false
 	}
 	return trackedDisk{disk, d, losses}
 }

@@ -66,4 +66,11 @@ func TestWhenAWriteIsDurable(t *testing.T) {
 	write("e")
 	require.NoError(t, f.Sync())
 	require.Equal(t, "abe", durable, "d belongs to an earlier boot")
+
+	f, _ = disk.Open("next", host.ClassWAL, true)
+	write("f")
+	require.NoError(t, f.Sync())
+	boot()
+	require.NoError(t, disk.SyncDir())
+	require.Equal(t, "abe", durable, "a power failure may have lost the file of f")
 }
