@@ -94,7 +94,7 @@ func (m *modification) write(x *execution, emit func() bool) bool {
 		}
 	}
 	st := db.Stmt{Kind: m.kind}
-	writes := x.nested.writes[m.table.ID]
+	writes := x.plans().writes[m.table.ID] // after DDL, plans starts the counts again
 	if !m.admit(x, c) || !m.scan.address(x, &st) {
 		return x.Err == nil
 	}

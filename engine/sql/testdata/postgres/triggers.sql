@@ -39,3 +39,8 @@ truncate pair --> ERROR 0A000
 truncate pair cascade; select * from ref --> SELECT 0
 drop table pair --> ERROR 2BP01
 drop table pair cascade; insert into ref values ('q', 5) --> INSERT 0 1
+
+-- An earlier cascade and DDL in between are not mistaken for changes by a BEFORE trigger.
+create table owner (id int primary key); create table pet (id int references owner on delete cascade); insert into owner values (1), (2); insert into pet values (1), (2) --> INSERT 0 2
+create function keep() returns trigger language plpgsql as 'begin return old; end'; create trigger keep before delete on pet for each row execute function keep() --> CREATE TRIGGER
+delete from owner where id = 1; create view unrelated as select 1; delete from pet --> DELETE 1
