@@ -38,7 +38,7 @@ func (e *executor) createView(n *ast.ViewStmt) {
 		view = e.names.Edit(view.ID)
 		view.Columns, view.Bindings, view.Unsupported = columns, plan.Bindings, ""
 		e.qualifyNames(n.Query)
-		view.Source, err = syntax.Format(n.Query)
+		view.Source, err = syntax.FormatStored(n.Query)
 		e.Check(err)
 	}
 }

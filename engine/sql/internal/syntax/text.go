@@ -125,7 +125,7 @@ func FormatExpr(expr *ast.Node) (string, error) {
 		return "", err
 	}
 	statement.GetSelectStmt().TargetList[0].GetResTarget().Val = expr
-	text, err := Format(statement)
+	text, err := FormatStored(statement)
 	return strings.TrimPrefix(text, "SELECT "), err
 }
 

@@ -67,3 +67,9 @@ alter table person drop constraint person_pkey --> ERROR 2BP01
 select * from named --> (1,ann)
 alter table person drop constraint person_pkey cascade; select * from plain --> (ann)
 select * from above --> ERROR 42P01
+
+-- Stored expressions keep the parentheses around a condition.
+create table flags (a boolean, b boolean, check ((a is null) is not unknown), check ((a or b) is not null)); insert into flags values (true, null), (false, false) --> INSERT 0 2
+insert into flags values (null, false) --> ERROR 23514
+create view grouped as select (a or b) is null as c1, (not a) is null as c2, (a and b) in (false) as c3, (a or b) = any ('{f}') as c4, (a or b) between false and (a and b) as c5, (a or b) in (select false) as c6 from flags --> CREATE VIEW
+select * from grouped order by c4 --> (f,f,NULL,f,NULL,f) (f,f,t,t,t,t)
