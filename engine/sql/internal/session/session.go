@@ -175,7 +175,11 @@ func (s *Session) Execute(st *Statement, params []row.Value, out Output) error {
 // transaction yet: the caller must call Abort when it reports the error.
 func (s *Session) Prefetch(st *Statement, params []row.Value, out Output) (tag string, err error) {
 	s.standalone = false
-	return s.run(st, params, out, func() {})
+	tag, err = s.run(st, params, out, func() {})
+	if err != nil && !s.tx.failed {
+		s.tx.unreported = err
+	}
+	return tag, err
 }
 
 func (s *Session) execute(st *Statement, params []row.Value, out Output) (tag string, err error) {
@@ -198,6 +202,7 @@ func (s *Session) run(st *Statement, params []row.Value, out Output, onError fun
 		tag, err = s.dispatch(st, params)
 		s.ctx.Conn.Track(nil)
 	}
+	err = s.cause(err)
 	if pgerr.Is(err, pgerr.QueryCanceled) {
 		err = cmp.Or(s.interrupt, err)
 	}
@@ -212,7 +217,16 @@ func (s *Session) run(st *Statement, params []row.Value, out Output, onError fun
 	return tag, err
 }
 
+// cause replaces the backend's complaint about a failed transaction with the error of the Prefetch that failed it.
+func (s *Session) cause(err error) error {
+	if pgerr.Is(err, pgerr.FailedTransaction) && !s.tx.failed {
+		return cmp.Or(s.tx.unreported, err)
+	}
+	return err
+}
+
 func (s *Session) fail(err error) error {
+	err = s.cause(err)
 	s.Abort()
 	return err
 }

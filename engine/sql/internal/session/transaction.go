@@ -22,6 +22,9 @@ type transaction struct {
 	savepoints               []savepoint
 	isolation                string // as it was set; read uncommitted runs as read committed
 
+	// unreported is why the backend has failed or rolled back the transaction without the client's knowledge.
+	unreported error
+
 	hasSnapshot     bool
 	snapshotVersion int64 // of the catalog, as a repeatable read snapshot sees it
 
@@ -182,9 +185,15 @@ func (s *Session) end(surviving *catalog.Catalog) {
 // Abort fails the transaction after an error outside the session, such as a
 // malformed parameter. Locks taken since the last savepoint are released at once.
 func (s *Session) Abort() {
+	if s.tx.failed && len(s.tx.savepoints) == 0 {
+		return // nothing is left to roll back
+	}
 	explicit := s.tx.explicit
-	if last := len(s.tx.savepoints) - 1; last < 0 || s.rollbackTo(last) != nil {
+	if last := len(s.tx.savepoints) - 1; last < 0 {
 		s.rollback()
+	} else if err := s.rollbackTo(last); err != nil {
+		s.rollback()
+		s.tx.unreported = pgerr.New(pgerr.SerializationFailure, "the whole transaction was rolled back, including its savepoints: %s", pgerr.From(err).Message)
 	}
 	s.tx.active, s.tx.explicit, s.tx.failed = explicit, explicit, explicit
 }
@@ -192,6 +201,7 @@ func (s *Session) Abort() {
 func (s *Session) rollbackTo(i int) error {
 	target := s.tx.savepoints[i]
 	s.tx.savepoints, s.tx.revertible, s.tx.failed = s.tx.savepoints[:i+1], target.state, false
+	s.tx.unreported = nil
 	s.useSettings(target.settings)
 	return s.ctx.Conn.Run(db.Stmt{Kind: db.RollbackTo, Name: strconv.Itoa(i)})
 }
@@ -250,6 +260,9 @@ func (s *Session) savepoint(command, name string) error {
 			s.tx.savepoints, s.tx.readOnly = s.tx.savepoints[:i], candidate.state.readOnly
 			return s.ctx.Conn.Run(db.Stmt{Kind: db.Release, Name: strconv.Itoa(i)})
 		}
+	}
+	if s.tx.failed && s.tx.unreported != nil {
+		return s.tx.unreported
 	}
 	return pgerr.New(pgerr.InvalidSavepoint, "savepoint %q does not exist", name)
 }
