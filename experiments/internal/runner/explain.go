@@ -121,6 +121,7 @@ const (
 	// A user's engine gets more room for its own marks, log lines and errors.
 	customLines  = 28
 	customWidth  = 1000
+	maxSQLLines  = 50
 	maxMarks     = 4
 	maxLogs      = 4
 	headAndTails = 5 // the verdict, the other checks, the story's title, replay, plan
@@ -129,7 +130,7 @@ const (
 // HasSQLDetails reports whether the details of a check are a schema and the statements that led to the failure.
 func HasSQLDetails(check string) bool { return check == "results" || check == "constraints" }
 
-// Explain says in at most MaxLines lines, or 28 for a custom scenario or SQL statements, what broke:
+// Explain says in at most MaxLines lines, or more for a custom scenario or SQL statements, what broke:
 // the check and operation in words, the last events before it, and how to see it again. file is where the
 // plan is, more what else was found out, in lines that get room. It is empty for a
 // run that is green.
@@ -149,7 +150,9 @@ func (m *Measured) Explain(file string, more ...string) []string {
 	}
 	shown := v.Details[:min(details, len(v.Details))]
 	if HasSQLDetails(v.Check) {
-		height, width, shown = customLines, customWidth, v.Details[max(0, len(v.Details)+headAndTails+len(more)-customLines):]
+		if width, shown = customWidth, v.Details; len(shown) > maxSQLLines { // the plan has not been shrunk
+			shown = shown[len(shown)-height:]
+		}
 	}
 	for _, d := range shown {
 		lines = append(lines, "  "+d)

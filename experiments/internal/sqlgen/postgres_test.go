@@ -65,11 +65,15 @@ func startPostgres(t *testing.T) *postgres {
 }
 
 func (p *postgres) connect() *session {
-	conn, err := net.Dial("tcp", p.address)
-	if err != nil {
-		panic(err)
-	}
-	return startSession(&socket{conn: conn}, func() int64 { return p.clock.Add(1) }, func(d time.Duration) { time.Sleep(d / 8) })
+	return startSession(environment{
+		stamp: func() int64 { return p.clock.Add(1) }, sleep: func(d time.Duration) { time.Sleep(d / 8) }, spawn: func(f func()) { go f() },
+		dial: func() transport {
+			conn, err := net.Dial("tcp", p.address)
+			if err != nil {
+				return nil
+			}
+			return &socket{conn: conn}
+		}})
 }
 
 func (p *postgres) exec(t *testing.T, s *session, statements ...string) {
@@ -91,7 +95,10 @@ func (p *postgres) run(t *testing.T, h *sqlmodel.History, seed uint64, clients i
 		var transactions []*sqlmodel.Transaction
 		for i := range 120 / clients {
 			r := host.NewRand(host.RandKey(seed, "client", uint64(client), "operation", uint64(i)))
-			transactions = append(transactions, h.Add(h.Schema.Transaction(&r), fmt.Sprintf("client %d, transaction %d", client+1, i)))
+			transactions = append(transactions, h.Add(h.Schema.Transaction(&r, i), fmt.Sprintf("client %d, transaction %d", client+1, i)))
+			if reset := h.Schema.Reset(); reset != nil && i%clients == client {
+				transactions = append(transactions, h.Add(reset, "a reset"))
+			}
 		}
 		group.Go(func() {
 			s := p.connect()
@@ -117,7 +124,7 @@ func TestModelAgreesWithPostgres(t *testing.T) {
 	statements := 0
 	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
 		clients := []int{4, 1}[seed%2]
-		h := &sqlmodel.History{Schema: sqlmodel.NewSchema(sqlmodel.Config{Seed: seed, Keys: []int{4, 6, 16}[seed%3], WritePercent: 60, FeaturePercent: 75, NoDDL: clients > 1})}
+		h := &sqlmodel.History{Schema: sqlmodel.NewSchema(sqlmodel.Config{Seed: seed, Keys: []int{4, 6, 16}[seed%3], WritePercent: 60, FeaturePercent: 75, NoDDL: clients > 1, NoScripts: true})}
 		summary, v := h.Check(p.run(t, h, seed, clients))
 		if v == nil {
 			v = h.CheckAudits()

@@ -21,28 +21,54 @@ type transport interface {
 	Close()
 }
 
-// session is a client of the PostgreSQL protocol that implements sqlmodel.Conn. Unlike
-// pgwire.Client it has pipelines, COPY, the binary format and named portals.
-type session struct {
-	transport
+// environment is what a session needs of its process.
+type environment struct {
+	dial  func() transport // returns nil if the server cannot be reached
 	stamp func() int64
 	sleep func(time.Duration)
+	spawn func(func())
+}
+
+// session is a client of the PostgreSQL protocol that implements sqlmodel.Conn. Unlike
+// pgwire.Client it has pipelines, COPY, the binary format, named portals and cancel requests.
+type session struct {
+	transport
+	environment
 
 	closed   bool
+	key      pgproto3.BackendKeyData
 	prepared map[string]string // statement names by SQL text
+	unnamed  string            // the text of the unnamed statement, if it is known to exist
 	names    int
+	portal   string   // of the last statement with BindOnly
 	stale    []string // statements to close with the next extended query
 }
 
 // startSession returns nil if the server refuses the connection.
-func startSession(t transport, stamp func() int64, sleep func(time.Duration)) *session {
-	s := &session{transport: t, stamp: stamp, sleep: sleep, prepared: map[string]string{}}
+func startSession(e environment) *session {
+	s := &session{transport: e.dial(), environment: e, prepared: map[string]string{}}
+	if s.transport == nil {
+		return nil
+	}
 	s.Send(&pgproto3.StartupMessage{ProtocolVersion: pgproto3.ProtocolVersion30,
 		Parameters: map[string]string{"user": "postgres", "database": "postgres", "options": "-c application_name=sqlgen"}})
 	if !s.receive(&response{}) {
 		return nil
 	}
 	return s
+}
+
+// CancelAfter implements sqlmodel.Conn.
+func (s *session) CancelAfter(d time.Duration) {
+	s.spawn(func() {
+		s.sleep(d)
+		if t := s.dial(); t != nil {
+			t.Send(&pgproto3.CancelRequest{ProcessID: s.key.ProcessID, SecretKey: s.key.SecretKey})
+			t.Flush()
+			_, _ = t.Read() // the server closes the connection without a response
+			t.Close()
+		}
+	})
 }
 
 // Sleep implements sqlmodel.Conn.
@@ -72,7 +98,25 @@ type response struct {
 }
 
 // Exchange implements sqlmodel.Conn.
-func (s *session) Exchange(steps []*sqlmodel.Step) bool {
+func (s *session) Exchange(steps []*sqlmodel.Step) bool { return s.complete(s.request(steps), steps) }
+
+// Pipeline implements sqlmodel.Conn.
+func (s *session) Pipeline(steps []*sqlmodel.Step) bool {
+	var responses []*response
+	for i := range steps {
+		responses = append(responses, s.request(steps[i:i+1]))
+	}
+	for i, r := range responses {
+		if !s.complete(r, steps[i:i+1]) {
+			return false
+		}
+	}
+	s.unnamed = ""
+	return true
+}
+
+// request buffers the messages of one request.
+func (s *session) request(steps []*sqlmodel.Step) *response {
 	r := &response{extended: steps[0].Extended, copyData: steps[0].CopyData}
 	var texts []string
 	for _, step := range steps {
@@ -83,14 +127,26 @@ func (s *session) Exchange(steps []*sqlmodel.Step) bool {
 	if r.extended {
 		s.Send(&pgproto3.Sync{})
 	} else {
+		s.unnamed = ""
 		s.Send(&pgproto3.Query{String: strings.Join(texts, "; ")})
 	}
+	return r
+}
+
+// complete waits for the response to a request and records it in the steps.
+func (s *session) complete(r *response, steps []*sqlmodel.Step) bool {
 	if !s.receive(r) {
 		return false
+	}
+	if steps[0].BindOnly && len(r.results) == 0 {
+		r.results = []sqlmodel.Step{{}}
 	}
 	for i, result := range r.results {
 		step := steps[min(i, len(steps)-1)]
 		step.Return, step.Rows, step.Tag, step.Code, step.Message = s.stamp(), result.Rows, result.Tag, result.Code, result.Message
+		if step.Code != "" {
+			s.unnamed = ""
+		}
 		if name := s.prepared[step.Parameterized]; name != "" && step.Code == "0A000" { // DDL has changed its columns
 			s.stale = append(s.stale, name)
 			delete(s.prepared, step.Parameterized)
@@ -99,32 +155,52 @@ func (s *session) Exchange(steps []*sqlmodel.Step) bool {
 	return true
 }
 
+// parse returns the name of a prepared statement, and prepares it if necessary.
+func (s *session) parse(st *sqlmodel.Statement, r *response) (name string) {
+	if name = s.prepared[st.Parameterized]; st.Named && name != "" {
+		return name
+	} else if !st.Named && s.unnamed == st.Parameterized {
+		return ""
+	}
+	if name = ""; st.Named {
+		name = s.newName()
+	} else {
+		s.unnamed = ""
+	}
+	r.parsing = append(r.parsing, pgproto3.Parse{Name: name, Query: st.Parameterized})
+	s.Send(&r.parsing[len(r.parsing)-1])
+	return name
+}
+
+func (s *session) newName() string {
+	s.names++
+	return "n" + strconv.Itoa(s.names)
+}
+
 func (s *session) sendExtended(st *sqlmodel.Statement, r *response) {
 	for _, name := range s.stale {
 		s.Send(&pgproto3.Close{ObjectType: 'S', Name: name})
 	}
 	s.stale = nil
-	bind := &pgproto3.Bind{Parameters: st.Params}
-	if st.Named {
-		bind.PreparedStatement = s.prepared[st.Parameterized]
+	if st.Fetch {
+		s.Send(&pgproto3.Describe{ObjectType: 'P', Name: s.portal})
+		s.Send(&pgproto3.Execute{Portal: s.portal})
+		return
 	}
-	if bind.PreparedStatement == "" {
-		if s.names++; st.Named {
-			bind.PreparedStatement = "s" + strconv.Itoa(s.names)
-		}
-		r.parsing = append(r.parsing, pgproto3.Parse{Name: bind.PreparedStatement, Query: st.Parameterized})
-		s.Send(&r.parsing[len(r.parsing)-1])
-	}
+	bind := &pgproto3.Bind{PreparedStatement: s.parse(st, r), Parameters: st.Params}
 	if st.Describe {
 		s.Send(&pgproto3.Describe{ObjectType: 'S', Name: bind.PreparedStatement})
 	}
 	if st.Binary {
 		bind.ParameterFormatCodes, bind.ResultFormatCodes = []int16{pgproto3.BinaryFormat}, []int16{pgproto3.BinaryFormat}
 	}
-	if s.names++; st.Chunked {
-		bind.DestinationPortal = "p" + strconv.Itoa(s.names)
+	if st.Chunked || st.BindOnly {
+		bind.DestinationPortal = s.newName()
 	}
-	s.Send(bind)
+	if s.Send(bind); st.BindOnly {
+		s.portal = bind.DestinationPortal
+		return
+	}
 	s.Send(&pgproto3.Describe{ObjectType: 'P', Name: bind.DestinationPortal})
 	if st.Chunked { // the second Execute has an empty result if the first has returned everything
 		s.Send(&pgproto3.Flush{})
@@ -155,8 +231,12 @@ func (s *session) handle(frame pgwire.Frame, r *response) (err error) {
 	case '1':
 		if parsed := r.parsing[0]; parsed.Name != "" {
 			s.prepared[parsed.Query] = parsed.Name
+		} else {
+			s.unnamed = parsed.Query
 		}
 		r.parsing = r.parsing[1:]
+	case 'K':
+		err = s.key.Decode(slices.Clone(body))
 	case 'T':
 		var msg pgproto3.RowDescription
 		err = msg.Decode(body)

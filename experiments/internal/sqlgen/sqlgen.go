@@ -4,7 +4,6 @@ package sqlgen
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"math"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"tornpage/checkers"
-	"tornpage/engine/cluster"
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/pgwire"
@@ -35,13 +33,13 @@ func Workload() scenario.Workload {
 		Name: "sqlgen", About: "a generated schema and SQL transactions, checked against a model of PostgreSQL",
 		Requires: scenario.Tables, Settings: slices.Concat(scenario.Common("keys", "writes"), own),
 		Params: append([]faults.Dim{
-			{Key: "clients", Values: []string{"4", "2", "6"}},
+			{Key: "clients", Values: []string{"4", "3", "6"}},
 			{Key: "ops", Values: []string{"120"}},
 			{Key: "keys", Values: []string{"4", "3", "6", "16"}},
-			{Key: "writes", Values: []string{"60", "85", "20"}},
-			{Key: "think", Values: []string{"10ms", "2ms", "40ms"}},
+			{Key: "writes", Values: []string{"70", "90", "25"}},
+			{Key: "think", Values: []string{"2ms", "10ms"}},
 		}, scenario.Dims(own)...),
-		SearchWeight: 12, NoRequiredMarks: true, ChecksAsyncCommits: true, New: newDriver,
+		SearchWeight: 6, NoRequiredMarks: true, ChecksAsyncCommits: true, New: newDriver,
 	}
 }
 
@@ -56,6 +54,7 @@ type driver struct {
 	integrity tables.Integrity
 	operation map[*sqlmodel.Transaction]int64 // the ID in the runner's history
 
+	shares              []*scenario.Client
 	recoveries, audited int // starts of a writer; those that an audit has followed
 	ending              bool
 	final               *sqlmodel.Transaction // the final audit, once it has completed
@@ -68,7 +67,7 @@ func newDriver(env *scenario.Env) (scenario.Driver, error) {
 	}
 	d := &driver{env: env, integrity: tables.Integrity{Env: env}, operation: map[*sqlmodel.Transaction]int64{}}
 	d.history.Schema = sqlmodel.NewSchema(sqlmodel.Config{Seed: env.Plan.Seed, Keys: int(min(env.Settings.Keys, maxKeys)), WritePercent: int(env.Settings.Writes),
-		FeaturePercent: readFeaturePercent(env.Values), NoSnapshots: !env.Offers.Has(scenario.RepeatableRead)})
+		FeaturePercent: readFeaturePercent(env.Values), Cached: len(env.Endpoints.Proxies) > 0, NoSnapshots: !env.Offers.Has(scenario.RepeatableRead)})
 	env.OnServe(func(m host.Machine, backend db.Backend) { m.Go("sqlgen setup", func() { d.serve(m, backend) }) })
 	return d, nil
 }
@@ -121,136 +120,6 @@ func (discard) Row([]sql.Value) error      { return nil }
 func (discard) Complete(string)            {}
 func (discard) Notice(*sql.Error)          {}
 func (discard) CopyIn(bool, int) io.Reader { return strings.NewReader("") }
-
-// client is the state of a client during one boot of its process.
-type client struct {
-	*driver
-	m       host.Machine
-	router  *scenario.Router
-	timeout time.Duration
-	proxy   int // the next one to use
-	server  string
-	session *session
-}
-
-// connect returns false, after a pause, if no server accepts the client.
-func (c *client) connect() bool {
-	if c.session != nil && !c.session.closed {
-		return true
-	}
-	var err error
-	if proxies := c.env.Endpoints.Proxies; len(proxies) > 0 {
-		c.server = proxies[c.proxy%len(proxies)]
-		c.proxy++
-	} else {
-		c.server, err = c.router.Find(c.m, scenario.WriterName, cluster.Writes)
-	}
-	var conn host.Conn
-	if c.session = nil; err == nil {
-		conn, err = c.m.Dial(c.m.Lookup(c.server), pgwire.Port)
-	}
-	if err == nil {
-		framed := pgwire.NewConn(c.m, conn)
-		framed.SetTimeout(c.timeout)
-		c.session = startSession(framed, c.env.Recorder.Stamp, c.m.Sleep)
-	}
-	if c.session == nil {
-		c.m.Sleep(retryPause)
-	}
-	return c.session != nil
-}
-
-// Client implements scenario.Driver.
-func (d *driver) Client(share *scenario.Client) func(host.Machine) {
-	const none = -1
-	recorder, pending := d.env.Recorder, none
-	return func(m host.Machine) {
-		if pending != none { // the process died during it
-			recorder.End(pending, checkers.Unknown, 0)
-			pending = none
-		}
-		c := &client{driver: d, m: m, router: d.env.NewRouter(), timeout: d.env.Settings.Timeout, proxy: share.Worker}
-		for r := new(host.Rand); d.fatal == nil && !d.ending && share.Next(m, r); {
-			if !c.connect() || c.auditRecovery() {
-				continue
-			}
-			t := d.history.Add(d.history.Schema.Transaction(r), fmt.Sprintf("client %d, transaction %d", share.Worker, share.Done))
-			pending = recorder.Begin(checkers.Op{Kind: checkers.Other, Client: recorder.NewClientID(), Worker: share.Worker, Host: c.server})
-			d.operation[t] = recorder.History.Ops[pending].ID
-			outcome := checkers.Aborted
-			if t.Run(c.session) {
-				outcome = checkers.Committed
-			} else if t.InDoubt() {
-				outcome = checkers.Unknown
-			}
-			recorder.End(pending, outcome, 0)
-			pending = none
-			share.Count(outcome == checkers.Committed)
-		}
-		share.Finish()
-	}
-}
-
-// auditRecovery runs an audit, and returns true, if a writer has started since the last one.
-func (c *client) auditRecovery() bool {
-	previous := c.audited
-	if previous == c.recoveries {
-		return false
-	}
-	c.audited = c.recoveries
-	if !c.history.Add(c.history.Schema.Audit(false), "the audit after a recovery").Run(c.session) && !c.env.Quiet() {
-		c.audited = previous
-	}
-	return true
-}
-
-// Audit implements scenario.Driver.
-func (d *driver) Audit(m host.Machine) {
-	d.ending = true
-	c := &client{driver: d, m: m, router: d.env.NewRouter(), timeout: scenario.AuditTimeout}
-	for d.final == nil && d.fatal == nil {
-		if !c.connect() {
-			continue
-		}
-		if t := d.history.Add(d.history.Schema.Audit(true), "the final audit"); t.Run(c.session) {
-			d.final = t
-		} else if d.fatal = t.UnexplainedError(); d.fatal == nil {
-			m.Sleep(retryPause)
-		}
-	}
-	for d.fatal == nil && c.checkStorage() != nil {
-		m.Sleep(retryPause)
-	}
-}
-
-// checkStorage has the server verify the pages of the tables and their indexes.
-func (c *client) checkStorage() error {
-	r := c.m.Rand("audit", 0)
-	connect := func() (conn *db.Conn) {
-		s := tables.NewAudit(c.env)
-		for s.Router = c.router; conn == nil; {
-			conn = s.Connect(c.m, &r)
-		}
-		return conn
-	}
-	s, err := sql.NewEngine(c.m, sql.Config{Connect: func() (sql.Backend, error) { return connect(), nil }}).NewSession("postgres", nil)
-	if err != nil {
-		return err
-	}
-	defer s.Close()
-	st, err := s.Prepare("", "SELECT FROM "+strings.Join(c.history.Schema.Tables(), ", "), nil)
-	if err != nil {
-		return err
-	}
-	conn := connect()
-	defer conn.Close()
-	for _, name := range st.Info.Storage {
-		if err := c.integrity.CheckTable(conn, name); err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 // Verdicts implements scenario.Driver.
 func (d *driver) Verdicts() []checkers.Verdict {

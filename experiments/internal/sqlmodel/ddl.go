@@ -14,6 +14,9 @@ func (g *generator) ddl() (st *Statement) {
 		return nil
 	default:
 		o, create := pick(g, t.options...), g.oneIn(2)
+		if len(g.unstable) > 0 && !g.oneIn(3) {
+			o = pick(g, g.unstable...)
+		}
 		sql := o.drop
 		if create {
 			sql = o.create
@@ -45,8 +48,8 @@ func commandTag(ddl string) string {
 
 func (x *execution) setOption(o *option, create bool) {
 	t := o.table
-	if o.kind == grantOption { // it does not wait for those who write the table
-		x.grants = append(x.grants, grant{o, create})
+	if o.kind == grantOption || o.kind == functionOption {
+		x.toggles = append(x.toggles, toggle{o, create})
 		return
 	}
 	a := x.alter(t)
@@ -56,9 +59,7 @@ func (x *execution) setOption(o *option, create bool) {
 	case !create && !exists && o.missingCode != "":
 		fail(o.missingCode)
 	}
-	if a.options &^= o.bit; create {
-		a.options |= o.bit
-	}
+	a.options = a.options.with(o, create)
 	rows := x.overlay(t, a.base)
 	for i := 0; i < len(rows) && o.kind == extraOption; i++ {
 		values := slices.Clone(rows[i].values)

@@ -9,31 +9,70 @@ import (
 
 // writeKind is a kind of statement that changes or locks rows.
 type writeKind struct {
-	needs    feature
-	weight   int
-	generate func(*generator, *table) *Statement
+	needs     feature
+	weight    int
+	essential bool // every seed has it
+	generate  func(*generator, *table) *Statement
 }
 
 // always stands for no feature.
 const always = featureCount
 
 var writeKinds = []writeKind{
-	{always, 4, (*generator).insert},
-	{always, 3, (*generator).update},
-	{always, 2, (*generator).increment},
-	{always, 2, (*generator).delete},
-	{keyChanges, 2, (*generator).changeKey},
-	{foreignKeys, 2, (*generator).changeParent},
-	{upserts, 3, (*generator).upsert},
-	{rowLocks, 1, (*generator).selectForUpdate},
-	{copyFrom, 1, (*generator).copy},
-	{schemaChanges, 1, (*generator).updateExtra},
+	{always, 3, true, (*generator).insert},
+	{always, 2, true, (*generator).delete},
+	{always, 2, false, (*generator).update},
+	{always, 2, false, (*generator).increment},
+	{keyChanges, 1, false, (*generator).changeKey},
+	{foreignKeys, 2, false, (*generator).changeParent},
+	{upserts, 3, false, (*generator).upsert},
+	{rowLocks, 1, false, (*generator).selectForUpdate},
+	{copyFrom, 1, false, (*generator).copy},
+	{schemaChanges, 1, false, (*generator).updateExtra},
 }
 
+// write returns a statement that changes or locks rows. In a contended seed the tables
+// usually have their initial rows, so it prefers a statement that succeeds on those.
 func (g *generator) write() *Statement {
+	st := g.anyWrite()
+	for tries := 1; g.contended && tries < 5 && !g.changesInitialRows(st); tries++ {
+		st = g.anyWrite()
+	}
+	return st
+}
+
+func (g *generator) changesInitialRows(st *Statement) bool {
+	x := execution{schema: g.Schema, txn: &Transaction{}, states: []state{g.initial}, nextRowID: 1 << 20}
+	want, code := x.execute(st)
+	return code == "" && !strings.HasSuffix(want.tag, " 0")
+}
+
+// anyWrite often returns one of a few texts, so that sessions reuse prepared statements across DDL.
+func (g *generator) anyWrite() *Statement {
+	if favourite := g.favourite; g.oneIn(4) {
+		g = g.newGenerator(g.cfg.Seed<<8+uint64(16+g.intn(6)), pick(g, 0, g.shape.Uint64(), g.shape.Uint64()))
+		g.favourite = favourite
+	}
 	st := pick(g, g.weights...).generate(g, pick(g, g.tables...))
 	st.writes = true
 	return st
+}
+
+// insertInitialRows returns an INSERT of the rows that a table starts with, or nil if it has none.
+func (g *generator) insertInitialRows(t *table) *Statement {
+	rows := mapped(g.initial[t.number].rows, func(r *row) []value { return r.values })
+	if len(rows) == 0 {
+		return nil
+	}
+	return g.statement(fmt.Sprintf("INSERT INTO %s (%s) %s", t.name, t.names(ordinaryColumns), g.values(t, ordinaryColumns, rows)), func(x *execution) expectation {
+		return counted("INSERT 0", len(x.insert(t, ordinaryColumns, rows, nil)))
+	})
+}
+
+func (g *generator) values(t *table, columns []int, rows [][]value) string {
+	return "VALUES " + commaList(rows, func(values []value) string {
+		return "(" + commaList(columns, func(c int) string { return g.literal(t.columns[c].typ, values[slices.Index(columns, c)], true).sql }) + ")"
+	})
 }
 
 // writeStatement adds RETURNING to half of the statements.
@@ -96,9 +135,11 @@ func (g *generator) modification(t *table, list []assignment, where expr) *State
 func (g *generator) targetRows(t *table, n int) expr {
 	s := t.source("a", 0)
 	switch {
-	case g.oneIn(n):
+	case g.contended && g.oneIn(n):
+		return pick(g, alwaysTrue, g.restriction(s.column(numberColumn), s.columns[numberColumn]), g.keyPredicate(s, []int{refColumn}), g.where(scope{s}, g.depth))
+	case g.oneIn(g.unlessContended(n, 16)):
 		return g.where(scope{s}, g.depth)
-	case g.oneIn(4):
+	case g.oneIn(6):
 		return and(g.keyPredicate(s, t.key), g.restriction(s.column(numberColumn), s.columns[numberColumn]))
 	}
 	return g.keyPredicate(s, t.key)
@@ -137,7 +178,7 @@ func (g *generator) changeParent(t *table) *Statement {
 func (g *generator) changeKey(t *table) *Statement {
 	c := pick(g, t.key...)
 	if c == idColumn && t.columns[c].typ.kind == integerKind && g.oneIn(3) {
-		shifted := arithmetic("%", arithmetic("+", t.source("a", 0).column(c), g.smallInt(1, 2)), g.smallInt(g.cfg.Keys+1, g.cfg.Keys+1))
+		shifted := arithmetic("%", arithmetic("+", t.source("a", 0).column(c), g.smallInt(1, 2)), g.smallInt(t.columns[c].distinct+1, t.columns[c].distinct+1))
 		return g.modification(t, []assignment{{c, shifted}}, g.targetRows(t, 2))
 	}
 	return g.modification(t, []assignment{{c, g.constant(t.columns[c])}}, g.targetRows(t, 8))
@@ -162,7 +203,7 @@ func (g *generator) updateExtra(t *table) *Statement {
 // newRows returns the columns and rows of an INSERT or COPY.
 func (g *generator) newRows(t *table) (columns []int, rows [][]value) {
 	columns = slices.DeleteFunc(slices.Clone(ordinaryColumns), func(c int) bool { return c > groupColumn && g.oneIn(8) })
-	for range pick(g, 1, 1, 1, 2, 3) {
+	for range pick(g, 1, 1, 1, 1, 1, g.unlessContended(2, 1), 3) {
 		rows = append(rows, mapped(columns, func(c int) value {
 			if c == stringColumn && g.oneIn(16) {
 				return text(pick(g, "abc   ", "abcde"))
@@ -177,19 +218,19 @@ func (g *generator) newRows(t *table) (columns []int, rows [][]value) {
 func (g *generator) insertion(t *table, conflict string, clause *conflictClause) *Statement {
 	columns, rows := g.newRows(t)
 	input := func(*execution) [][]value { return rows }
-	sql := "VALUES " + commaList(rows, func(values []value) string {
-		return "(" + commaList(columns, func(c int) string { return g.literal(t.columns[c].typ, values[slices.Index(columns, c)], true).sql }) + ")"
-	})
-	if g.sometimes(subqueries, 4) {
+	sql := g.values(t, columns, rows)
+	if g.sometimes(subqueries, 6) {
 		columns = ordinaryColumns[:stringColumn]
 		q := g.wholeRelation(pick(g, g.tables...), columns)
 		q.where = g.where(scope{q.from[0].source}, g.depth)
 		q.tail += " WHERE " + q.where.sql
 		if id := t.columns[idColumn]; id.typ.kind == integerKind {
-			q.targets[idColumn] = arithmetic("%", arithmetic("+", q.targets[idColumn], g.smallInt(0, 3)), g.smallInt(id.distinct, id.distinct))
+			q.targets[idColumn] = arithmetic("%", arithmetic("+", q.targets[idColumn], g.smallInt(1, id.distinct)), g.smallInt(2*id.distinct, 2*id.distinct))
 		}
-		g.orderBy(q, len(columns))
-		q.limitTo(1 + g.intn(3))
+		if clause != nil || g.oneIn(2) { // with ON CONFLICT, the order of the rows matters
+			g.orderBy(q, len(columns))
+			q.limitTo(1 + g.intn(3))
+		}
 		sql, input = q.finish().sql, func(x *execution) [][]value { return q.rows(&env{snapshot: x.newSnapshot()}) }
 	}
 	return g.writeStatement(t, fmt.Sprintf("INSERT INTO %s AS a (%s) %s%s", t.name, t.names(columns), sql, conflict), "INSERT 0", func(x *execution) []event {
@@ -232,7 +273,7 @@ func (g *generator) upsert(t *table) *Statement {
 // selectForUpdate locks rows, often only the first in the order of the primary key, as a job queue does.
 func (g *generator) selectForUpdate(t *table) *Statement {
 	q := g.wholeRelation(t, append(slices.Clip(t.key), numberColumn, refColumn))
-	q.where = g.targetRows(t, 1)
+	q.where = g.targetRows(t, 2)
 	if q.tail += " WHERE " + q.where.sql; g.oneIn(2) {
 		g.orderBy(q, len(t.key))
 		q.limitTo(1 + g.intn(2))

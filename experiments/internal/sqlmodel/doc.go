@@ -21,5 +21,5 @@
 // Deadlocks, serialization failures and errors that a fault can cause are always accepted.
 //
 // Reading order: value, schema, state, execution, write (the model); expr, query, dml,
-// ddl, script, transaction (the generator); history, replay, audit (the checks).
+// ddl, script, transaction (the generator); run, history, replay, audit (the checks).
 package sqlmodel

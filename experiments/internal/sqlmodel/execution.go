@@ -122,9 +122,9 @@ func inOrder[T any](x *execution, items []T) iter.Seq[T] {
 // options returns the definition of a relation. It is the latest even at repeatable read.
 func (x *execution) options(t *table) optionSet {
 	if a := x.alteration(t); a != nil {
-		return a.options
+		return x.toggled(t, a.options)
 	}
-	return narrow(x, &x.definitions, func(s state) optionSet { return s[t.number].options })
+	return x.toggled(t, narrow(x, &x.definitions, func(s state) optionSet { return s[t.number].options }))
 }
 
 func (x *execution) option(t *table, kind optionKind) *option {
@@ -160,7 +160,7 @@ func (s *snapshot) follow(t *table, r *row) *row {
 	if c := x.change(t, r.id); c != nil {
 		return c.row
 	}
-	w := window{max(s.window.from, x.during.from), x.during.to}
+	w := window{max(s.window.from, x.during.from), max(s.window.from, x.during.to)}
 	newest := narrow(x, &w, func(st state) *row { return x.base(t, st).row(r.id) })
 	if newest != r && x.txn.repeatable {
 		fail(serializationFailure)

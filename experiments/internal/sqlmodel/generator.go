@@ -37,6 +37,9 @@ const (
 	roles
 	searchPaths
 	scripts
+	portals
+	pipelines
+	cancellations
 	featureCount
 )
 
@@ -48,6 +51,7 @@ type generator struct {
 	literals         []literal
 	reads            []*table // the tables and views named since the statement began
 	noSubqueries     bool
+	favourite        int // if not 0, many keys are this one less 1
 }
 
 func (s *Schema) newGenerator(shape, constants uint64) *generator {
@@ -136,6 +140,9 @@ func (g *generator) parameterize(sql string, binaryFormat bool) (text string, pa
 func (g *generator) draw(c column) value {
 	if c.nullable && g.constants.Chance(1, 8) {
 		return value{}
+	}
+	if g.favourite > 0 && (c.name == "id" && g.constants.Chance(1, 2) || c.name == "ref" && g.constants.Chance(3, 4)) {
+		return c.typ.at((g.favourite - 1) % c.distinct)
 	}
 	return c.typ.at(int(g.constants.N(uint64(max(c.distinct, 1)))))
 }

@@ -175,7 +175,9 @@ func (h *History) Report(v *Violation) (lines []string) {
 		if e.CopyData != nil {
 			line += fmt.Sprintf(", from the data %q", e.CopyData)
 		}
-		if e.Extended {
+		if e.BindOnly {
+			line += " (bound here, and fetched later)"
+		} else if e.Extended {
 			line += " (extended protocol)"
 		}
 		lines = append(lines, line)

@@ -16,13 +16,21 @@ const (
 	foreignKeyOption
 	beforeTriggerOption
 	afterTriggerOption
-	extraOption // extraColumn exists
-	grantOption // the role reader may read the relation
-	viewOption  // a view has its second definition
+	functionOption // the function of the AFTER trigger has its second definition
+	extraOption    // extraColumn exists
+	grantOption    // the role reader may read the relation
+	viewOption     // a view has its second definition
 )
 
 // optionSet has the bits of the options that are in force.
 type optionSet uint32
+
+func (set optionSet) with(o *option, on bool) optionSet {
+	if on {
+		return set | o.bit
+	}
+	return set &^ o.bit
+}
 
 // option is a part of a relation's definition that DDL can add and drop.
 type option struct {
@@ -166,7 +174,7 @@ func (g *generator) addGrants() {
 func (g *generator) addTrigger(t *table, kind optionKind, when, body string, run func(x *execution, e *env) bool) {
 	events, name := subset(g, 3, "INSERT", "UPDATE", "DELETE"), t.name+"_"+strings.ToLower(when)
 	t.add(&option{kind: kind, duplicateCode: "42710", missingCode: "42704",
-		function: fmt.Sprintf("CREATE FUNCTION %s() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN %s END$$", name, g.inline(body)),
+		function: fmt.Sprintf("CREATE OR REPLACE FUNCTION %s() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN %s END$$", name, g.inline(body)),
 		create:   fmt.Sprintf("CREATE TRIGGER %s %s %s ON %s FOR EACH ROW EXECUTE FUNCTION %[1]s()", name, when, strings.Join(events, " OR "), t.name),
 		drop:     fmt.Sprintf("DROP TRIGGER %s ON %s", name, t.name),
 		fire: func(x *execution, old, next []value) bool {
@@ -217,7 +225,13 @@ func (g *generator) addAfterTrigger(t *table) {
 	g.addTrigger(t, afterTriggerOption, "AFTER", body, func(x *execution, e *env) bool {
 		x.modify(g.tally, x.newSnapshot(), func(values []value) bool { return values[idColumn] == id.eval(e) }, func(values []value) {
 			values[numberColumn].n += amount.eval(e).n
+			if x.option(t, functionOption) != nil {
+				values[numberColumn].n++
+			}
 		})
 		return true
 	})
+	if first := t.find(afterTriggerOption, allOptions).function; g.has(schemaChanges) {
+		t.add(&option{kind: functionOption, create: strings.Replace(first, "n + ", "n + 1 + ", 1), drop: first})
+	}
 }

@@ -133,7 +133,7 @@ func (c *transactionCheck) extend(timelines []timeline, oldest int) (next []time
 // transaction: it is taken at the latest by the first query of a table that succeeds.
 func (c *transactionCheck) snapshotWindow() window {
 	first := slices.IndexFunc(c.steps, func(s *Step) bool { return !strings.HasPrefix(s.Text, "BEGIN") })
-	last := slices.IndexFunc(c.steps, func(s *Step) bool { return s.Code == "" && (s.writes || len(s.reads) > 0) })
+	last := slices.IndexFunc(c.steps, func(s *Step) bool { return s.Code == "" && !s.unfetched() && (s.writes || len(s.reads) > 0) })
 	if last < 0 {
 		last = len(c.steps) - 1
 	}
@@ -165,16 +165,7 @@ func (c *transactionCheck) excused(step *Step, during window) bool {
 	if step.Statement == commitStatement {
 		return step.interrupted() && c.position[c.txn] == 0
 	}
-	if step.Code == "3B001" && slices.ContainsFunc(c.steps, c.mayDiscardSavepoints) {
-		return true
-	}
 	return step.interrupted() || c.Schema.cfg.NoSnapshots && len(step.reads) > 0 && !step.writes && during.from < during.to
-}
-
-// mayDiscardSavepoints reports whether an error can have rolled back the whole transaction.
-// A conflict does that only in a cluster, which reports the failure of a node in the same way.
-func (c *transactionCheck) mayDiscardSavepoints(step *Step) bool {
-	return Interrupted(step.Code) && (c.Schema.cfg.NoSnapshots || !strings.HasPrefix(step.Code, "40"))
 }
 
 // advance appends the sessions that can follow a step.
@@ -244,7 +235,7 @@ func (x *execution) execute(st *Statement) (want expectation, code string) {
 }
 
 func (c *transactionCheck) accepts(step *Step, want expectation, code string) bool {
-	if step.Return == 0 || step.interrupted() { // the transaction has committed all the same
+	if step.Return == 0 || step.interrupted() || step.unfetched() { // there is no result to compare
 		return code == ""
 	}
 	return code == step.Code && (code != "" || want.tag == "" || want.matches(step))

@@ -15,8 +15,10 @@ type Config struct {
 	// NoSnapshots is for a database that has only read committed, and whose
 	// statements may see part of a concurrent commit.
 	NoSnapshots bool
-	// NoDDL leaves out schema changes and the fixed scripts.
-	NoDDL bool
+	// Cached says that a query cache serves the clients, so they should often repeat their queries.
+	Cached bool
+	// NoDDL leaves out schema changes, and NoScripts the fixed scripts.
+	NoDDL, NoScripts bool
 }
 
 // Schema is a generated schema with its first rows.
@@ -26,13 +28,18 @@ type Schema struct {
 
 	cfg       Config
 	features  [featureCount]bool
-	relations []*table // tables, then tally and the view if they exist
-	tables    []*table // those that statements write
-	tally     *table   // written by AFTER triggers
+	relations []*table  // tables, then tally and the view if they exist
+	tables    []*table  // those that statements write
+	tally     *table    // written by AFTER triggers
+	unstable  []*option // the few that most DDL changes
 	initial   state
 	weights   []writeKind // repeated by how often the seed uses each
 	depth     int         // of expressions
-	serial    bool        // writing transactions take the commit lock first
+	// contended says that the seed has few tables, keys and kinds of statement, in short transactions
+	// that are slow to commit. That makes races between two particular statements likely.
+	contended bool
+	ddlEvery  int  // one writing transaction in so many has DDL
+	serial    bool // writing transactions take the commit lock first
 }
 
 // All tables have these columns. Only DDL and a few statements name extraColumn.
@@ -87,7 +94,7 @@ func NewSchema(cfg Config) *Schema {
 	if g.sometimes(otherKeyTypes, 2) {
 		keyType = pick(g, slices.Concat(listedTypes[1:], []*dataType{textType, varcharType})...)
 	}
-	for i := range 2 + g.intn(2) {
+	for i := range 2 + g.intn(g.unlessContended(2, 1)) {
 		s.tables = append(s.tables, g.newTable(fmt.Sprint("t", i+1), keyType))
 	}
 	if g.has(triggers) {
@@ -100,6 +107,7 @@ func NewSchema(cfg Config) *Schema {
 		g.addOptions(t)
 	}
 	g.addGrants()
+	g.drawUnstable()
 	g.drawRows()
 	g.writeSetup()
 	return s
@@ -116,15 +124,28 @@ func (g *generator) drawFeatures() {
 	if g.cfg.NoSnapshots {
 		g.features[repeatableRead], g.serial = false, !g.oneIn(3)
 	}
-	if g.cfg.NoDDL {
-		g.features[schemaChanges], g.features[scripts] = false, false
+	g.features[schemaChanges] = g.has(schemaChanges) && !g.cfg.NoDDL
+	g.features[scripts] = g.has(scripts) && !g.cfg.NoScripts
+	if g.contended = g.oneIn(2); g.contended {
+		g.cfg.Keys, g.features[scripts] = min(g.cfg.Keys, 3), false
 	}
-	g.depth = 1 + g.intn(3)
+	g.depth, g.ddlEvery = 1+g.intn(g.unlessContended(3, 1)), pick(g, 3, 8)
 	for _, kind := range writeKinds {
 		if kind.needs == always || g.has(kind.needs) {
-			g.weights = append(g.weights, slices.Repeat([]writeKind{kind}, kind.weight*pick(g, 1, 1, 3))...)
+			copies := kind.weight * pick(g, 1, 1, 3)
+			if g.contended && !kind.essential && g.oneIn(2) {
+				copies = 0
+			}
+			g.weights = append(g.weights, slices.Repeat([]writeKind{kind}, copies)...)
 		}
 	}
+}
+
+func (s *Schema) unlessContended(usual, contended int) int {
+	if s.contended {
+		return contended
+	}
+	return usual
 }
 
 func (g *generator) newTable(name string, keyType *dataType) *table {
@@ -139,6 +160,8 @@ func (g *generator) newTable(name string, keyType *dataType) *table {
 	}}
 	if len(g.relations) == 0 && g.sometimes(compositeKeys, 2) || len(g.relations) > 0 && name != "tally" && len(g.relations[0].key) > 1 {
 		t.key = []int{groupColumn, idColumn}
+		t.columns[idColumn].distinct = (g.cfg.Keys + 1) / 2
+		t.columns[refColumn].distinct = t.columns[idColumn].distinct
 	}
 	t.indexes = [][]int{t.key}
 	g.relations = append(g.relations, t)
@@ -162,6 +185,15 @@ func (g *generator) newView() {
 	g.relations = append(g.relations, view)
 }
 
+// drawUnstable draws a relation first, because a view has few options.
+func (g *generator) drawUnstable() {
+	for _, t := range subset(g, 3, g.relations...) {
+		if len(t.options) > 0 {
+			g.unstable = append(g.unstable, pick(g, t.options...))
+		}
+	}
+}
+
 // drawRows fills the tables with rows that satisfy the initial constraints.
 func (g *generator) drawRows() {
 	for _, t := range g.relations {
@@ -175,7 +207,11 @@ func (g *generator) drawRows() {
 	}
 	for _, t := range g.relations {
 		ts := g.initial[t.number]
-		for i := 0; !t.isView() && i < 3*g.cfg.Keys && len(ts.rows) < max(2, 2*g.cfg.Keys/3); i++ {
+		wanted := max(2, 2*g.cfg.Keys/3)
+		if g.contended && t != g.tally && t.number > 0 && g.oneIn(2) {
+			wanted = 1
+		}
+		for i := 0; !t.isView() && i < 3*g.cfg.Keys && len(ts.rows) < wanted; i++ {
 			values := mapped(t.columns, g.draw)
 			if values[extraColumn] = (value{}); t.find(extraOption, ts.options) != nil {
 				values[extraColumn] = extraDefault
@@ -254,10 +290,8 @@ func (g *generator) createTable(t *table) (statements []string) {
 			statements = append(statements, index.create)
 		}
 	}
-	if rows := g.initial[t.number].rows; len(rows) > 0 {
-		statements = append(statements, g.inline(fmt.Sprintf("INSERT INTO %s (%s) VALUES %s", t.name, t.names(ordinaryColumns), commaList(rows, func(r *row) string {
-			return "(" + commaList(ordinaryColumns, func(c int) string { return g.literal(t.columns[c].typ, r.values[c], true).sql }) + ")"
-		}))))
+	if insert := g.insertInitialRows(t); insert != nil {
+		statements = append(statements, insert.Text)
 	}
 	return statements
 }

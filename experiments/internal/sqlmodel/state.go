@@ -53,10 +53,20 @@ type alteration struct {
 	options optionSet
 }
 
-// grant is a GRANT or REVOKE.
-type grant struct {
-	option  *option
-	granted bool
+// toggle is DDL that does not wait for those who write the table, such as GRANT.
+type toggle struct {
+	option *option
+	on     bool
+}
+
+// toggled applies the transaction's toggles to the options of a table.
+func (p *pending) toggled(t *table, options optionSet) optionSet {
+	for _, c := range p.toggles {
+		if c.option.table == t {
+			options = options.with(c.option, c.on)
+		}
+	}
+	return options
 }
 
 // keyCheck is a pending check of a foreign key.
@@ -72,7 +82,7 @@ const parentRemoved = -1
 type pending struct {
 	changes     []change
 	alterations []alteration
-	grants      []grant
+	toggles     []toggle
 	deferred    []keyCheck
 	asReader    bool // after SET LOCAL ROLE reader
 	otherPath   bool // after SET LOCAL search_path
@@ -80,7 +90,7 @@ type pending struct {
 
 func (p pending) clone() pending {
 	p.changes, p.alterations = slices.Clone(p.changes), slices.Clone(p.alterations)
-	p.grants, p.deferred = slices.Clip(p.grants), slices.Clip(p.deferred)
+	p.toggles, p.deferred = slices.Clip(p.toggles), slices.Clip(p.deferred)
 	return p
 }
 
@@ -156,12 +166,9 @@ func (s *Schema) commit(p *pending, last state) (next state, problem string) {
 		}
 		next[a.table.number] = &tableState{a.options, next[a.table.number].rows}
 	}
-	for _, g := range p.grants {
-		changed := *next[g.option.table.number]
-		if changed.options &^= g.option.bit; g.granted {
-			changed.options |= g.option.bit
-		}
-		next[g.option.table.number] = &changed
+	for _, c := range p.toggles {
+		ts := next[c.option.table.number]
+		next[c.option.table.number] = &tableState{ts.options.with(c.option, c.on), ts.rows}
 	}
 	return next, s.violation(next)
 }

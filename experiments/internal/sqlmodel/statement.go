@@ -29,6 +29,8 @@ type Protocol struct {
 	Binary   bool // parameters and results
 	Describe bool // ask for the types of the statement's parameters
 	Chunked  bool // fetch the first two rows on their own
+	// BindOnly leaves the statement in a portal, from which a later statement with Fetch gets the rows.
+	BindOnly, Fetch bool
 }
 
 // expectation is the successful result of a statement in the model.
@@ -116,12 +118,42 @@ func (g *generator) wholeRelation(t *table, columns []int) *query {
 	return &query{from: []fromItem{item}, where: alwaysTrue, targets: mapped(columns, all.column), limit: -1, tail: " FROM " + sql}
 }
 
-// read returns a SELECT. Many are among a few that all clients repeat, so that a query cache has hits.
+// read returns a SELECT.
 func (g *generator) read() *Statement {
-	if g.oneIn(2) {
-		shape := g.cfg.Seed<<8 + uint64(1+g.intn(4))
-		g = g.newGenerator(shape, shape+pick[uint64](g, 0, 0, 8))
+	if g.oneIn(3) || g.cfg.Cached && g.oneIn(2) {
+		return g.repeatedRead()
 	}
+	return g.newRead()
+}
+
+// repeatedRead returns one of a few queries that all clients use. The result of most
+// changes with any write, so a stale one is noticed.
+func (g *generator) repeatedRead() *Statement { return g.commonQuery(g.intn(4)) }
+
+// commonQuery returns one of the four repeated queries. Numbers 1 and 2 read every relation that they name.
+func (g *generator) commonQuery(number int) *Statement {
+	constants := pick[uint64](g, 0, 0, 8)
+	shape := g.cfg.Seed<<8 + uint64(1+number)
+	g = g.newGenerator(shape, shape+constants)
+	switch last := g.relations[len(g.relations)-1]; {
+	case number == 0:
+		return g.selectAll(pick(g, g.tables...))
+	case number == 1:
+		return g.pairs(pick(g, g.tables...), pick(g, g.tables...))
+	case number == 2 && last.isView():
+		q := g.wholeRelation(last, nil)
+		q.targets = q.from[0].allColumns()
+		return g.selectStatement(q.finish())
+	case number == 2:
+		q := g.wholeRelation(last, ordinaryColumns)
+		q.where = comparison("<>", q.from[0].column(idColumn), g.constant(last.columns[idColumn]))
+		q.tail += " WHERE " + q.where.sql
+		return g.selectStatement(q.finish())
+	}
+	return g.newRead()
+}
+
+func (g *generator) newRead() *Statement {
 	switch t := pick(g, g.tables...); {
 	case g.sometimes(sequences, 8):
 		st := g.statement("SELECT nextval('ids')", func(x *execution) expectation {
@@ -134,8 +166,10 @@ func (g *generator) read() *Statement {
 		return st
 	case g.sometimes(searchPaths, 8):
 		return g.origin()
-	case g.oneIn(4):
+	case g.oneIn(10):
 		return g.selectAll(t)
+	case g.sometimes(joins, 8):
+		return g.pairs(t, pick(g, t, t, pick(g, g.tables...)))
 	}
 	return g.selectStatement(g.query(nil, g.depth, true))
 }
@@ -171,8 +205,15 @@ func (g *generator) selectAll(t *table) *Statement {
 	return st
 }
 
-// firstColumn returns the same statement for a relation each time.
-func (g *generator) firstColumn(t *table) *Statement {
-	g = g.newGenerator(g.cfg.Seed+uint64(t.number), 0)
-	return g.selectStatement(g.wholeRelation(t, []int{0}).finish())
+// pairs joins two tables, or a table with itself, by their primary keys. It shows any
+// commit that becomes visible in the middle of the statement.
+func (g *generator) pairs(left, right *table) *Statement {
+	q := g.wholeRelation(left, ordinaryColumns)
+	item, sql := g.relationItem(right, "b", 1)
+	for _, c := range left.key {
+		item.on = and(comparison("=", q.from[0].column(c), item.column(c)), item.on)
+	}
+	item.join = "LEFT JOIN"
+	q.from, q.targets, q.tail = append(q.from, item), append(q.targets, item.allColumns()...), q.tail+" LEFT JOIN "+sql+" ON "+item.on.sql
+	return g.selectStatement(q.finish())
 }

@@ -1,9 +1,7 @@
 package sqlmodel
 
 import (
-	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"tornpage/engine/host"
@@ -17,20 +15,23 @@ type Transaction struct {
 	Name  string // for reports
 	Steps []*Step
 
-	schema     *Schema
-	statements []*Statement
-	implicit   bool // its statements are sent together, without BEGIN
-	repeatable bool
-	readOnly   bool
-	writes     bool // it adds its ID to the table commits
-	ending     ending
-	persistent bool          // it sends the next statement even after an error
-	pause      time.Duration // between statements
-	script     []scriptLine  // if set, it has nothing else
-	audit      bool
-	final      bool
-	commit     *Step                     // set when the COMMIT of a writing transaction is sent
-	recoveries map[*Statement]*Statement // ROLLBACK TO for each SAVEPOINT
+	schema      *Schema
+	statements  []*Statement
+	implicit    bool // its statements are sent together, without BEGIN
+	repeatable  bool
+	readOnly    bool
+	writes      bool // it adds its ID to the table commits
+	ending      ending
+	persistent  bool          // it sends the next statement even after an error
+	pipelined   bool          // it sends all statements before it reads a response
+	cancelAfter time.Duration // if not 0, a cancel request follows its start
+	delay       time.Duration // before the first statement
+	pause       time.Duration // between statements
+	script      []scriptLine  // if set, it has nothing else
+	audit       bool
+	final       bool
+	commit      *Step                     // set when the COMMIT of a writing transaction is sent
+	recoveries  map[*Statement]*Statement // ROLLBACK TO for each SAVEPOINT
 }
 
 type ending uint8
@@ -41,34 +42,14 @@ const (
 	disconnects
 )
 
-// Step is a statement that was sent, with its response.
-type Step struct {
-	*Statement
-	// Call and Return come from one counter for all clients. Return is 0 without a response.
-	Call, Return  int64
-	Rows          [][]string
-	Tag           string
-	Code, Message string // of an error
-}
-
-// Conn is a client's session.
-type Conn interface {
-	// Exchange sends statements in one request, which uses the protocol of the first. It sets the
-	// Call of each step before it blocks, and the responses only if the connection survives. The
-	// statements after an error get no response. An error at the implicit commit belongs to the last.
-	Exchange(steps []*Step) (ok bool)
-	// Sleep waits between two requests.
-	Sleep(time.Duration)
-	// Close ends the session.
-	Close()
-}
-
-// Transaction draws a transaction. It depends only on the schema and on r.
-func (s *Schema) Transaction(r *host.Rand) *Transaction {
+// Transaction draws a transaction, which depends only on the arguments. Those of one round
+// favour the same key, so they conflict if the clients run them at the same time.
+func (s *Schema) Transaction(r *host.Rand, round int) *Transaction {
 	g := s.newGenerator(r.Uint64(), r.Uint64())
 	t := &Transaction{schema: s, persistent: g.oneIn(8), recoveries: map[*Statement]*Statement{}}
-	if g.oneIn(2) {
-		t.pause = time.Duration(g.intn(12_000)) * time.Microsecond
+	g.favourite = 1 + s.newGenerator(s.cfg.Seed<<20+uint64(round), 0).intn(s.cfg.Keys)
+	if s.contended || g.oneIn(2) {
+		t.pause, t.delay = time.Duration(g.intn(15_000))*time.Microsecond, time.Duration(g.intn(pick(g, 2_000, 12_000)))*time.Microsecond
 	}
 	switch writes := g.intn(100) < s.cfg.WritePercent; {
 	case g.sometimes(scripts, 16):
@@ -84,19 +65,59 @@ func (s *Schema) Transaction(r *host.Rand) *Transaction {
 	}
 	t.writes = slices.ContainsFunc(t.statements, func(st *Statement) bool { return st.writes })
 	if t.writes && s.serial {
-		t.statements = slices.Insert(t.statements, 0, unchecked("UPDATE commit_lock SET n = n + 1"))
-		t.pause += 3 * time.Millisecond // lets the previous commit finish
+		t.statements = slices.Insert(t.statements, 0, earlyLock)
 	}
-	if slices.ContainsFunc(t.statements, func(st *Statement) bool { return st.CopyData != nil }) || t.writes && s.serial {
+	if slices.ContainsFunc(t.statements, func(st *Statement) bool { return st.CopyData != nil || st.BindOnly }) || t.writes && s.serial {
 		t.implicit = false
 	}
 	if !t.implicit {
 		t.statements = slices.Insert(t.statements, 0, g.begin(t)...)
-		if g.oneIn(8) {
-			t.ending = pick(g, rollsBack, rollsBack, disconnects)
-		}
+		g.drawDelivery(t)
 	}
 	return t
+}
+
+// earlyLock makes writing transactions run one at a time.
+var earlyLock = unchecked("UPDATE commit_lock SET n = n + 1")
+
+// Reset returns a transaction that restores the initial rows, to run between two rounds.
+// It returns nil if the seed lets its tables drift.
+func (s *Schema) Reset() *Transaction {
+	if !s.contended {
+		return nil
+	}
+	g, t := s.newGenerator(s.cfg.Seed, 0), &Transaction{schema: s, implicit: !s.serial, writes: true}
+	if s.serial {
+		t.add(append(g.begin(t), earlyLock)...)
+	}
+	first := len(t.statements)
+	for _, table := range slices.Backward(s.tables) {
+		t.add(g.modification(table, nil, alwaysTrue))
+	}
+	for _, table := range s.tables {
+		t.add(g.insertInitialRows(table))
+	}
+	for _, st := range t.statements[first:] {
+		st.writes, st.Protocol = true, Protocol{Extended: true, Named: true, Binary: st.Binary} // parsed once
+	}
+	return t
+}
+
+// Poll returns a query that clients repeat between their transactions, which keeps a query cache filled.
+func (s *Schema) Poll(r *host.Rand) *Transaction {
+	g := s.newGenerator(r.Uint64(), 0)
+	return &Transaction{schema: s, implicit: true, statements: []*Statement{g.repeatedRead()}}
+}
+
+// drawDelivery decides how a transaction block is sent and how it ends.
+func (g *generator) drawDelivery(t *Transaction) {
+	if g.oneIn(8) {
+		t.ending = pick(g, rollsBack, rollsBack, disconnects)
+	}
+	t.pipelined = g.sometimes(pipelines, 4) && !g.serial && !slices.ContainsFunc(t.statements, func(st *Statement) bool { return st.CopyData != nil || st.BindOnly })
+	if g.sometimes(cancellations, 20) {
+		t.cancelAfter = time.Duration(1+g.intn(20_000)) * time.Microsecond
+	}
 }
 
 // maintain makes t a statement outside any transaction.
@@ -127,20 +148,21 @@ func (t *Transaction) add(statements ...*Statement) {
 }
 
 func (g *generator) addReads(t *Transaction) {
-	switch t.repeatable = g.sometimes(repeatableRead, 3); {
-	case g.sometimes(roles, 6):
-		st := g.firstColumn(pick(g, g.relations...))
-		t.add(st, g.command("SET LOCAL ROLE reader", "SET", func(x *execution) { x.asReader = true }), st)
+	switch t.repeatable = g.sometimes(repeatableRead, 2); {
+	case g.sometimes(roles, 4):
+		t.add(g.command("SET LOCAL ROLE reader", "SET", func(x *execution) { x.asReader = true }), g.commonQuery(1+g.intn(2)))
 	case g.sometimes(searchPaths, 10):
 		t.add(g.origin(), g.command("SET LOCAL search_path = other, public", "SET", func(x *execution) { x.otherPath = true }), g.origin())
+	case g.sometimes(portals, 12):
+		g.readAround(t, g.read())
 	case !t.repeatable && !g.oneIn(4):
 		t.implicit = true
 		if t.add(g.read()); g.oneIn(6) {
 			t.add(g.read())
 		}
 	default:
-		t.readOnly = g.oneIn(3)
-		for range 1 + g.intn(3) {
+		t.readOnly, t.pause = g.oneIn(3), 2*t.pause // so that it outlasts the commits of its round
+		for range 1 + g.intn(2) {
 			t.add(g.read())
 		}
 		t.add(t.statements[0])
@@ -148,19 +170,24 @@ func (g *generator) addReads(t *Transaction) {
 }
 
 func (g *generator) addWrites(t *Transaction) {
-	ddl := g.sometimes(schemaChanges, 6)
-	t.repeatable = !ddl && g.sometimes(repeatableRead, 3)
+	ddl := g.sometimes(schemaChanges, g.ddlEvery)
+	t.repeatable = !ddl && g.sometimes(repeatableRead, g.unlessContended(3, 2))
 	t.implicit = !t.repeatable && g.oneIn(4)
+	if g.sometimes(cancellations, 20) && !t.implicit {
+		t.add(g.command("SET LOCAL statement_timeout = "+pick(g, "1", "3", "10"), "SET", nil))
+	}
 	var open []*Statement // savepoints
-	for i := range 1 + g.intn(4) {
-		if !t.implicit && g.sometimes(savepoints, 3) {
+	for i := range 1 + g.intn(g.unlessContended(4, 2)) {
+		if !t.implicit && g.sometimes(savepoints, g.unlessContended(3, 6)) {
 			open = append(open, g.savepoint(t))
 		}
 		switch {
 		case ddl && (i == 0 || !g.has(deferredKeys)) && !g.oneIn(4): // PostgreSQL refuses DDL while checks are pending
 			t.add(pick(g, (*generator).ddl, (*generator).ddl, (*generator).ddl, (*generator).indexDDL)(g))
-		case g.oneIn(4):
+		case g.oneIn(g.unlessContended(4, 8)):
 			t.add(g.read())
+		case !ddl && g.sometimes(portals, 12): // and while a portal is open
+			g.readAround(t, g.write())
 		default:
 			t.add(g.write())
 		}
@@ -178,6 +205,18 @@ func (g *generator) addWrites(t *Transaction) {
 	if len(t.statements) == 0 {
 		t.add(g.write())
 	}
+}
+
+// readAround binds a query before a statement and fetches its rows afterwards. The query keeps the snapshot of its Bind.
+func (g *generator) readAround(t *Transaction, between *Statement) {
+	var bind *Statement
+	if g.oneIn(2) {
+		bind = g.selectStatement(g.query(nil, 1, true))
+	} else {
+		bind = g.selectStatement(g.wholeRelation(pick(g, g.tables...), ordinaryColumns).finish())
+	}
+	bind.Extended, bind.Chunked, bind.BindOnly = true, false, true
+	t.add(bind, between, &Statement{Text: "/* Execute of the portal */", Protocol: Protocol{Extended: true, Fetch: true}})
 }
 
 func savepointName(st *Statement) string { return st.Text[len("SAVEPOINT "):] }
@@ -214,110 +253,3 @@ func (g *generator) release(savepoint *Statement) *Statement {
 
 // unchecked returns a statement whose effect the model does not know. It must succeed.
 func unchecked(sql string) *Statement { return &Statement{Text: sql, Parameterized: sql} }
-
-// commitStatements take the commit lock and record the transaction's position. With
-// snapshots the lock's row stays unchanged, because a change would fail at repeatable read.
-func (t *Transaction) commitStatements(extended bool) []*Statement {
-	lock, record := unchecked("SELECT FROM commit_lock FOR UPDATE"), "INSERT INTO commits VALUES (%s, nextval('commit_order'))"
-	if t.schema.cfg.NoSnapshots {
-		lock, record = unchecked("UPDATE commit_lock SET n = n + 1"), "INSERT INTO commits SELECT %s, n FROM commit_lock"
-	}
-	id := strconv.FormatInt(t.ID, 10)
-	insert := &Statement{Text: fmt.Sprintf(record, id), Parameterized: fmt.Sprintf(record, "$1::bigint"), Params: [][]byte{[]byte(id)}}
-	lock.Protocol, insert.Protocol = Protocol{Extended: extended, Named: true}, Protocol{Extended: extended, Named: true}
-	return []*Statement{lock, insert}
-}
-
-// commitStatement is COMMIT with the statements that precede it in its request.
-var commitStatement = &Statement{Text: "COMMIT", Parameterized: "COMMIT", run: func(x *execution) expectation {
-	for c := range inOrder(x, x.deferred) {
-		x.checkKey(c)
-	}
-	x.deferred = nil
-	return expectation{tag: "COMMIT"}
-}}
-
-// send runs one statement, and returns nil if the connection broke.
-func (t *Transaction) send(conn Conn, st *Statement) *Step {
-	step := &Step{Statement: st}
-	if t.Steps = append(t.Steps, step); !conn.Exchange([]*Step{step}) {
-		return nil
-	}
-	return step
-}
-
-// Run executes the transaction and reports whether it has committed. After an error it
-// returns to the last savepoint, or else ends the transaction.
-func (t *Transaction) Run(conn Conn) (committed bool) {
-	if t.script != nil {
-		t.runScript(conn)
-		return false
-	} else if t.implicit {
-		return t.finish(conn, t.statements)
-	}
-	var recovery *Statement
-	failed := false
-	for _, st := range t.statements {
-		step := t.send(conn, st)
-		if step != nil && step.Code != "" && recovery != nil && !t.persistent {
-			step = t.send(conn, recovery)
-		}
-		if step == nil {
-			return false
-		}
-		if failed = step.Code != ""; failed && !t.persistent {
-			break
-		} else if t.recoveries[st] != nil {
-			recovery = t.recoveries[st]
-		}
-		conn.Sleep(t.pause)
-	}
-	switch {
-	case t.ending == disconnects:
-		conn.Close()
-	case failed && t.pause == 0:
-		t.send(conn, &Statement{Text: "COMMIT", recovers: true, run: rolledBack})
-	case failed || t.ending == rollsBack:
-		t.send(conn, &Statement{Text: "ROLLBACK", recovers: true, run: rolledBack})
-	default:
-		return t.finish(conn, nil)
-	}
-	return false
-}
-
-func rolledBack(*execution) expectation { return expectation{tag: "ROLLBACK"} }
-
-// finish sends the last statements and the commit in one request.
-func (t *Transaction) finish(conn Conn, last []*Statement) (committed bool) {
-	newSteps := func(list ...*Statement) []*Step {
-		return mapped(list, func(st *Statement) *Step { return &Step{Statement: st} })
-	}
-	steps := newSteps(last...)
-	t.Steps = append(t.Steps, steps...)
-	if t.writes {
-		steps = append(steps, newSteps(t.commitStatements(t.statements[0].Extended)...)...)
-	}
-	if !t.implicit {
-		steps = append(steps, &Step{Statement: commitStatement})
-	}
-	if t.writes {
-		t.commit = steps[len(steps)-1]
-	}
-	if !conn.Exchange(steps) {
-		return false
-	}
-	failure := slices.IndexFunc(steps, func(s *Step) bool { return s.Code != "" })
-	if t.writes && (failure < 0 || failure >= len(last)) { // the bookkeeping counts as a part of COMMIT
-		end := *steps[max(failure, len(last))]
-		if end.Statement, end.Rows, end.Tag = commitStatement, nil, "COMMIT"; !t.implicit && failure < 0 {
-			end.Tag = t.commit.Tag
-		}
-		t.commit = &end
-	} else if t.writes {
-		t.commit = nil
-	}
-	if failure >= 0 && failure < len(steps)-1 && !t.implicit {
-		conn.Exchange(newSteps(unchecked("ROLLBACK")))
-	}
-	return failure < 0
-}

@@ -86,7 +86,7 @@ var (
 
 	listedTypes = []*dataType{
 		boolType, enumType,
-		listed("char(3)", "bpchar", 0, "   |a  |a b|ab |b  "),
+		listed("char(3)", "bpchar", 0, "   |a  |a\t |a b|ab |b  "),
 		listed("numeric(7,2)", "numeric", 1700, "-10000.00=00010001400000020001|-0.50=0001ffff400000021388|0.00=0000000000000002|"+
 			"0.01=0001ffff000000020064|9.99=0002000000000002000926ac|10.00=0001000000000002000a"),
 		listed("double precision", "float8", 701, "-Infinity=fff0000000000000|-1.5=bff8000000000000|0=0000000000000000|"+

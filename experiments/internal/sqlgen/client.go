@@ -1,0 +1,183 @@
+package sqlgen
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/engine/cluster"
+	"tornpage/engine/host"
+	"tornpage/engine/pgwire"
+	"tornpage/engine/sql"
+	"tornpage/experiments/internal/sqlmodel"
+	"tornpage/experiments/scenario"
+	tables "tornpage/experiments/workload/session"
+)
+
+// client is the state of a client during one boot of its process.
+type client struct {
+	*driver
+	m       host.Machine
+	router  *scenario.Router
+	timeout time.Duration
+	proxy   int // the next one to use
+	server  string
+	session *session
+}
+
+// connect returns false, after a pause, if no server accepts the client.
+func (c *client) connect() bool {
+	if c.session != nil && !c.session.closed {
+		return true
+	}
+	var err error
+	if proxies := c.env.Endpoints.Proxies; len(proxies) > 0 {
+		c.server = proxies[c.proxy%len(proxies)]
+		c.proxy++
+	} else {
+		c.server, err = c.router.Find(c.m, scenario.WriterName, cluster.Writes)
+	}
+	if c.session = nil; err == nil {
+		server := c.m.Lookup(c.server)
+		c.session = startSession(environment{stamp: c.env.Recorder.Stamp, sleep: c.m.Sleep, spawn: func(f func()) { c.m.Go("cancel request", f) },
+			dial: func() transport {
+				conn, err := c.m.Dial(server, pgwire.Port)
+				if err != nil {
+					return nil
+				}
+				framed := pgwire.NewConn(c.m, conn)
+				framed.SetTimeout(c.timeout)
+				return framed
+			}})
+	}
+	if c.session == nil {
+		c.m.Sleep(retryPause)
+	}
+	return c.session != nil
+}
+
+// Client implements scenario.Driver.
+func (d *driver) Client(share *scenario.Client) func(host.Machine) {
+	const none = -1
+	recorder, pending := d.env.Recorder, none
+	d.shares = append(d.shares, share)
+	return func(m host.Machine) {
+		if pending != none { // the process died during it
+			recorder.End(pending, checkers.Unknown, 0)
+			pending = none
+		}
+		c := &client{driver: d, m: m, router: d.env.NewRouter(), timeout: d.env.Settings.Timeout, proxy: share.Worker}
+		for r := new(host.Rand); d.fatal == nil && !d.ending && share.Next(m, r); {
+			if !c.connect() || c.auditRecovery() {
+				continue
+			}
+			c.awaitRound(share, share.Done)
+			t := d.history.Add(d.history.Schema.Transaction(r, share.Done), fmt.Sprintf("client %d, transaction %d", share.Worker, share.Done))
+			pending = recorder.Begin(checkers.Op{Kind: checkers.Other, Client: recorder.NewClientID(), Worker: share.Worker, Host: c.server})
+			d.operation[t] = recorder.History.Ops[pending].ID
+			outcome := checkers.Aborted
+			if t.Run(c.session) {
+				outcome = checkers.Committed
+			} else if t.InDoubt() {
+				outcome = checkers.Unknown
+			}
+			recorder.End(pending, outcome, 0)
+			pending = none
+			c.followUp(share, r)
+			share.Count(outcome == checkers.Committed)
+		}
+		share.Finish()
+	}
+}
+
+// awaitRound waits a little for the other clients to complete a number of operations, so
+// that transactions with the same number overlap.
+func (c *client) awaitRound(own *scenario.Client, done int) {
+	const longest = 60 * time.Millisecond
+	behind := func(other *scenario.Client) bool {
+		return other != own && !other.Finished && other.Done < min(done, other.Ops)
+	}
+	for end := c.m.Now() + longest; c.m.Now() < end && slices.ContainsFunc(c.shares, behind); {
+		c.m.Sleep(time.Millisecond)
+	}
+}
+
+// followUp runs what comes between two rounds: one client resets the tables, and all fill the query cache.
+func (c *client) followUp(share *scenario.Client, r *host.Rand) {
+	run := func(t *sqlmodel.Transaction) {
+		if !c.session.closed && !c.ending {
+			c.history.Add(t, fmt.Sprintf("client %d, after transaction %d", share.Worker, share.Done)).Run(c.session)
+		}
+	}
+	if share.Done%len(c.shares) == share.Worker-1 && share.Done < share.Ops-1 {
+		if reset := c.history.Schema.Reset(); reset != nil {
+			c.awaitRound(share, share.Done+1)
+			run(reset)
+		}
+	}
+	for i := 0; i < 2 && len(c.env.Endpoints.Proxies) > 0; i++ {
+		run(c.history.Schema.Poll(r))
+	}
+}
+
+// auditRecovery runs an audit, and returns true, if a writer has started since the last one.
+func (c *client) auditRecovery() bool {
+	previous := c.audited
+	if previous == c.recoveries {
+		return false
+	}
+	c.audited = c.recoveries
+	if !c.history.Add(c.history.Schema.Audit(false), "the audit after a recovery").Run(c.session) || c.checkStorage() != nil {
+		if !c.env.Quiet() { // later, the final audit takes its place
+			c.audited = previous
+		}
+	}
+	return true
+}
+
+// Audit implements scenario.Driver.
+func (d *driver) Audit(m host.Machine) {
+	d.ending = true
+	c := &client{driver: d, m: m, router: d.env.NewRouter(), timeout: scenario.AuditTimeout}
+	for d.final == nil && d.fatal == nil {
+		if !c.connect() {
+			continue
+		}
+		if t := d.history.Add(d.history.Schema.Audit(true), "the final audit"); t.Run(c.session) {
+			d.final = t
+		} else if d.fatal = t.UnexplainedError(); d.fatal == nil {
+			m.Sleep(retryPause)
+		}
+	}
+	for d.fatal == nil && c.checkStorage() != nil {
+		m.Sleep(retryPause)
+	}
+}
+
+// checkStorage has the server verify the pages of the tables and their indexes.
+func (c *client) checkStorage() error {
+	r := c.m.Rand("audit", 0)
+	native := tables.New(c.env, nil)
+	native.Router, native.Timeout = c.router, c.timeout
+	conn := native.Connect(c.m, &r)
+	if conn == nil {
+		return host.ErrBroken
+	}
+	s, err := sql.NewEngine(c.m, sql.Config{Connect: func() (sql.Backend, error) { return conn, nil }}).NewSession("postgres", nil)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	st, err := s.Prepare("", "SELECT FROM "+strings.Join(c.history.Schema.Tables(), ", "), nil)
+	if err != nil {
+		return err
+	}
+	for _, name := range st.Info.Storage {
+		if err := c.integrity.CheckTable(conn, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
