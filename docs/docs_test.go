@@ -1,5 +1,5 @@
-// Package docs_test checks the manual's links and runs its commands. The
-// conventions are in contributing.md.
+// Package docs_test checks the manual's links, runs its commands and regenerates its
+// figures. The conventions are in contributing.md.
 package docs_test
 
 import (
@@ -85,19 +85,29 @@ func anchors(page string) (all []string) {
 	return all
 }
 
-func TestCommands(t *testing.T) {
-	testtier.FullOnly(t)
+func buildCommand(t *testing.T) string {
 	binary := filepath.Join(t.TempDir(), "tornpage.exe")
 	out, err := exec.Command("go", "build", "-o", binary, "tornpage/cmd/tornpage").CombinedOutput()
 	require.NoError(t, err, "%s", out)
+	return binary
+}
+
+// saveFile writes a code block that is opened with "file=NAME" into dir.
+func saveFile(t *testing.T, dir string, block []string) {
+	if _, file, ok := strings.Cut(block[1], " file="); ok {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, file), []byte(block[2]), 0o600))
+	}
+}
+
+func TestCommands(t *testing.T) {
+	testtier.FullOnly(t)
+	binary := buildCommand(t)
 	for name, text := range readPages(t) {
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			dir := t.TempDir()
 			for _, block := range codeBlock.FindAllStringSubmatch(text, -1) {
 				language, body := block[1], block[2]
-				if _, file, ok := strings.Cut(language, " file="); ok {
-					require.NoError(t, os.WriteFile(filepath.Join(dir, file), []byte(body), 0o600))
-				}
+				saveFile(t, dir, block)
 				for line := range strings.Lines(strings.ReplaceAll(body, "\\\n", " ")) {
 					if language == "sh" && strings.HasPrefix(line, "tornpage ") {
 						parseExample(t, strings.TrimSpace(line)).run(t, binary, dir)
@@ -140,17 +150,22 @@ func parseExample(t *testing.T, line string) example {
 func (e example) run(t *testing.T, binary, dir string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute) // guards against a hang
 	defer cancel()
-	var stdout, stderr bytes.Buffer
+	stdout, stderr, code := e.execute(ctx, t, binary, dir)
+	assert.Equal(t, e.exitCode, code, "exit code of %s\n%s%s", e.line, stdout, stderr)
+	if slices.Contains(e.args, "--help") {
+		assert.Contains(t, stdout, "tornpage "+e.args[0], "unknown command in %s", e.line)
+	}
+	if e.redirect != "" {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, e.redirect), []byte(stdout), 0o600))
+	}
+}
+
+func (e example) execute(ctx context.Context, t *testing.T, binary, dir string) (stdout, stderr string, exitCode int) {
+	var outBuffer, errBuffer bytes.Buffer
 	cmd := exec.CommandContext(ctx, binary, e.args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &stdout, &stderr
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &outBuffer, &errBuffer
 	err := cmd.Run()
 	require.NotNil(t, cmd.ProcessState, "%s: %v", e.line, err)
 	t.Logf("%5.1f CPU-seconds: %s", cmd.ProcessState.UserTime().Seconds(), e.line)
-	assert.Equal(t, e.exitCode, cmd.ProcessState.ExitCode(), "exit code of %s\n%s%s", e.line, &stdout, &stderr)
-	if slices.Contains(e.args, "--help") {
-		assert.Contains(t, stdout.String(), "tornpage "+e.args[0], "unknown command in %s", e.line)
-	}
-	if e.redirect != "" {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, e.redirect), stdout.Bytes(), 0o600))
-	}
+	return outBuffer.String(), errBuffer.String(), cmd.ProcessState.ExitCode()
 }

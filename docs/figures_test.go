@@ -1,0 +1,183 @@
+package docs_test
+
+import (
+	"cmp"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"text/template"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"tornpage/internal/testtier"
+)
+
+var (
+	rewrite = flag.Bool("rewrite", false, "write the figures into their pages instead of comparing them")
+	slow    = flag.Bool("slow", false, "include the figures that are marked slow")
+
+	// figureBlock matches a figure's opening comment, which has one command per line, and its text:
+	//
+	//	<!-- [slow] figure NAME: tornpage ARGUMENTS -->
+	//	TEXT
+	//	<!-- end -->
+	figureBlock = regexp.MustCompile(`(?ms)^<!-- (slow )?figure ([a-z-]+):\s(.*?) -->\n(.*?)^<!-- end -->$`)
+	figureMark  = regexp.MustCompile(`(?m)^<!-- *(slow|figure)`)
+	tableBlock  = regexp.MustCompile(`(?m)(^\|.*\n)+`)
+	worstCase   = regexp.MustCompile(`worst ratio \(.*\):`)
+)
+
+// output is what one command of a figure printed. A template gets a list of them.
+type output struct {
+	Command string
+	Text    string
+	JSON    map[string]any // nil for a command with --markdown
+}
+
+func figureTemplates(t *testing.T) *template.Template {
+	templates, err := template.New("figures.tmpl").Option("missingkey=error").Funcs(template.FuncMap{
+		"number":  formatNumber,
+		"columns": selectColumns,
+		"largest": largestError,
+		"reached": func(o output, goal int) string {
+			text := o.JSON["goals"].([]any)[goal].(map[string]any)["reached"].(string)
+			return worstCase.ReplaceAllString(strings.ReplaceAll(text, " %", "%"), "worst ratio")
+		},
+		"chunks": func(size int, list []any) [][]any { return slices.Collect(slices.Chunk(list, size)) },
+		"before": func(separator, text string) string { return strings.Split(text, separator)[0] },
+	}).ParseFiles("figures.tmpl")
+	require.NoError(t, err)
+	return templates
+}
+
+// TestFigureMarks finds mistyped comments, which would leave a figure unchecked.
+func TestFigureMarks(t *testing.T) {
+	templates := figureTemplates(t)
+	for name, text := range readPages(t) {
+		figures := figureBlock.FindAllStringSubmatch(text, -1)
+		assert.Len(t, figures, len(figureMark.FindAllString(text, -1)), "%s has a malformed figure comment", name)
+		for _, m := range figures {
+			assert.NotNil(t, templates.Lookup(m[2]), "%s: figures.tmpl does not define %q", name, m[2])
+		}
+	}
+}
+
+// TestFigures runs the commands of each figure and compares the result with the page.
+// Its subtests are named PAGE/FIGURE, such as designs-lake.md/thresholds.
+func TestFigures(t *testing.T) {
+	if !*rewrite && !*slow {
+		testtier.FullOnly(t)
+	}
+	binary, templates := buildCommand(t), figureTemplates(t)
+	for name, text := range readPages(t) {
+		figures := figureBlock.FindAllStringSubmatch(text, -1)
+		figures = slices.DeleteFunc(figures, func(m []string) bool { return m[1] != "" && !*slow })
+		if len(figures) == 0 {
+			continue
+		}
+		t.Run(strings.ReplaceAll(strings.TrimPrefix(filepath.ToSlash(name), "docs/"), "/", "-"), func(t *testing.T) {
+			dir := t.TempDir()
+			for _, block := range codeBlock.FindAllStringSubmatch(text, -1) {
+				saveFile(t, dir, block)
+			}
+			for _, m := range figures {
+				t.Run(m[2], func(t *testing.T) {
+					var fresh strings.Builder
+					require.NoError(t, templates.ExecuteTemplate(&fresh, m[2], runFigure(t, binary, dir, m[3])))
+					if *rewrite {
+						replaceFigure(t, filepath.Join("..", name), m[2], fresh.String())
+						return
+					}
+					assert.Equal(t, m[4], fresh.String(), "%s is stale. Run go test ./docs -timeout 0 -run %s -slow -rewrite, "+
+						"and check the text around the figure.", name, t.Name())
+				})
+			}
+		})
+	}
+}
+
+func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
+	for line := range strings.Lines(commands) {
+		o := output{Command: strings.TrimSpace(line)}
+		e := parseExample(t, o.Command)
+		markdown := slices.Contains(e.args, "--markdown")
+		if !markdown {
+			e.args = append(e.args, "--json")
+		}
+		stdout, stderr, code := e.execute(t.Context(), t, binary, dir)
+		// An experiment exits with 1 if its error is large, and that is a result too.
+		require.True(t, code == 0 || code == 1 && e.args[0] == "experiment", "%s exited with %d\n%s", o.Command, code, stderr)
+		if o.Text = stdout; !markdown {
+			require.NoError(t, json.Unmarshal([]byte(stdout), &o.JSON), o.Command)
+		}
+		outputs = append(outputs, o)
+	}
+	return outputs
+}
+
+// replaceFigure reads the page again, so that edits made during a long run are kept.
+func replaceFigure(t *testing.T, path, name, body string) {
+	page, err := os.ReadFile(path)
+	require.NoError(t, err)
+	text := strings.ReplaceAll(string(page), "\r\n", "\n")
+	for _, m := range figureBlock.FindAllStringSubmatchIndex(text, -1) {
+		if text[m[4]:m[5]] == name {
+			require.NoError(t, os.WriteFile(path, []byte(text[:m[8]]+body+text[m[9]:]), 0o644))
+			return
+		}
+	}
+	t.Errorf("%s no longer has the figure %s", path, name)
+}
+
+// formatNumber prints a value with the given decimals and with thousands separators.
+func formatNumber(decimals int, value float64) string {
+	text := strconv.FormatFloat(value, 'f', decimals, 64)
+	whole, _, _ := strings.Cut(text, ".")
+	for i := len(whole) - 3; i > strings.Count(whole, "-"); i -= 3 {
+		text = text[:i] + "," + text[i:]
+	}
+	return text
+}
+
+// selectColumns joins the Markdown tables of a text, from the first given one on, and keeps some columns.
+func selectColumns(text string, first int, columns ...int) string {
+	var b strings.Builder
+	for i, table := range tableBlock.FindAllString(text, -1)[first:] {
+		rows := strings.Split(strings.TrimSpace(table), "\n")
+		if i > 0 {
+			rows = rows[2:]
+		}
+		for _, row := range rows {
+			cells := strings.Split(row, "|")[1:]
+			for _, column := range columns {
+				b.WriteString("|" + cells[column])
+			}
+			b.WriteString("|\n")
+		}
+	}
+	return b.String()
+}
+
+// largestError returns the largest error of a metric among the self-checks of an estimated arm.
+func largestError(o output, arm, metric string) (string, error) {
+	var errors []float64
+	for _, c := range o.JSON["estimate"].(map[string]any)["checks"].([]any) {
+		if check := c.(map[string]any); check["arm"] == arm {
+			errors = append(errors, check[metric].(map[string]any)["error_percent"].(float64))
+		}
+	}
+	if len(errors) == 0 {
+		return "", fmt.Errorf("%s did not check the arm %s", o.Command, arm)
+	}
+	largest := slices.MaxFunc(errors, func(a, b float64) int { return cmp.Compare(math.Abs(a), math.Abs(b)) })
+	return fmt.Sprintf("%+.1f%%", largest), nil
+}
