@@ -69,4 +69,33 @@
 // linear.go, witness.go, sweep.go, core.go, zones.go, search.go, crosscheck.go (C7, C8);
 // repeated.go; views.go; durable.go, prefix.go; watermarks.go, progress.go; pages.go, pagediff.go; needs.go.
 // Package audit breaks good runs on purpose and counts what each check misses.
+//
+// # Design decisions
+//
+//   - porcupine is cross-checked by a faster search, which also takes histories beyond its
+//     budget. It tries commit-LSN order, then a sweep over calls and returns (Lowe, 2017)
+//     that relies on unique values. Rejected: splitting at quiescent points, since busy
+//     clients leave none.
+//
+//   - Each record is checked against the full-page image rule. Otherwise a missing image
+//     shows only if that page later tears.
+//
+//   - Transfers write a journal row, so the database says which unknown transfers committed,
+//     and the ledger check needs no search.
+//
+//   - Isolation models a transaction as one or more instants and looks for cycles, so mixed
+//     levels are checked together. It uses only what clients saw, not commit LSNs.
+//
+//   - A commit is visible when the writer publishes it. A replica may legally show it
+//     between flush and publication.
+//
+//   - Availability is timed at the storage interface, since clients also wait for each
+//     other's locks.
+//
+//   - Open version orders are searched, within a step budget. A history that exhausts it is
+//     undecided instead of passing on inference alone.
+//
+//   - synced recognizes WAL records by their checksum in disk writes. One checker then
+//     serves every log format. Rejected: recovering a copy of the disks at each commit,
+//     which is slow and trusts the engine's recovery.
 package checkers

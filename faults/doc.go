@@ -127,4 +127,16 @@
 //     machine's boot a kill that goes on on it: up means all of it is up.
 //   - That a fault strikes anything: Unfired lists steps that never acted, and
 //     the world counts what a rate struck.
+//
+// # Accepted input
+//
+//   - Encodings: UTF-8, UTF-16, UTF-32, Windows-1252; any line ending; non-breaking spaces.
+//   - Surroundings: A Markdown code block, a quoted or signed mail, the HTML failure report,
+//     the output of export --to md, show --all and show --json.
+//   - Spelling: Any letter case; fpw = off; '8 kB'; 30,000; PostgreSQL's parameter names.
+//   - Units: kB, MB, GB and KiB, MiB, GiB, all powers of 1024; ns, us, ms, s, min, h, d, or
+//     1m0.5s.
+//
+// A second plan, or a plan line outside the plan's block, is an error. A bundle does not
+// survive a mail program that wraps long lines: attach it.
 package faults

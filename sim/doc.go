@@ -33,6 +33,20 @@
 //   - Memory pressure, CPU caches, or any cost that nobody charges.
 //   - A way back: to look at an earlier moment, run again up to it.
 //
+// # Design decisions
+//
+//   - One event loop over a radix heap of pointer-free items. Tasks are named by index and
+//     generation, so a stale wake-up costs one comparison.
+//   - A switch is skipped when the same task would run next. A test compares every event
+//     with and without this optimization.
+//   - Only changed sectors enter the trace hash and get a new version. Comparing 8 KiB is
+//     several times cheaper than hashing it.
+//   - The receiving NIC is charged before link latency. Otherwise one slow message delays
+//     all later ones and datagrams never overtake each other.
+//   - Rejected after measuring: a sorted list in front of the heap (slower from 20 items),
+//     no garbage collection (slower than GOGC=400), huge pages, profile-guided builds (4 to
+//     8% for a CPU-minute per build), prefetching pages before redo on storage nodes.
+//
 // Reading route: config.go, world.go, loop.go, process.go (host.Machine),
 // crash.go, cores.go, schedule.go, net.go, conn.go, disk.go, faults.go.
 package sim

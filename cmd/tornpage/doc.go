@@ -1,19 +1,7 @@
 // Command tornpage runs scenarios of the storage engine in simulated worlds,
 // hunts for seeds that break a check, and replays and explains them.
 //
-//	tornpage demo                          why full-page writes exist, in ten seconds
-//	tornpage list                          scenarios and kinds of fault; the settings of one
-//	tornpage run SCENARIO --seed 7         one seed
-//	tornpage run SCENARIO --seeds 1000     a hunt, on all cores
-//	tornpage show BUNDLE                   what a failed run's file is about
-//	tornpage replay FILE                   a bundle or plan again; --until N stops and looks
-//	tornpage sweep FILE|SCENARIO           a power cut after every event
-//	tornpage diff A B                      the first event that differs
-//	tornpage export FILE --to md           for an issue, Perfetto, ShiViz, porcupine, CSV
-//	tornpage plan check|print FILE         a plan's text
-//	tornpage determinism SCENARIO          the same hash whatever the build
-//	tornpage validate                      how far from a real PostgreSQL, and why
-//	tornpage experiment NAME               one part of that
+// docs/commands.md helps to choose a command, and docs/cli.md describes them all.
 //
 // # Conventions
 //

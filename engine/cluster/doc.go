@@ -56,6 +56,30 @@
 // planned failover wrote (Hightouch, "Uncovering a race condition in Aurora
 // RDS") is what F4 keeps from doing harm.
 //
+// # Switchover
+//
+// The target asks the writer to step down. The writer refuses new transactions, gives open
+// ones cluster.lease to finish, and releases its lease (marks cluster.draining and
+// cluster.released). The monitors promote the target at once. If it dies, an ordinary
+// failover follows. Nothing happens if the target is down, is the writer, or cannot reach
+// the writer within cluster.opening. The step needs the simulator. A client that dials the
+// old writer by its cached name may be disconnected without an answer.
+//
+// # Reader endpoint
+//
+// With cluster.readers=balanced, each new read connection goes to the next replica that
+// serves, or to the writer if none does. A promoted replica leaves the rotation and the old
+// writer joins it. Open connections are not moved. Unlike Aurora's DNS name, the endpoint
+// runs in the client and asks the instances. serve has no reader port.
+//
+// # Design decisions
+//
+// The term number encodes the writer, so monitors need no log to agree.
+//
+// With pool.lasting=on the buffer pool survives a process crash. A frame is unsealed before
+// each change and sealed after; the next writer keeps sealed frames at or below the last
+// known durable LSN. A copy or checksum per change would cost more than the change.
+//
 // Reading route: config.go, monitor.go with decision.go, election.go, member.go,
 // instance.go, writer.go, kept.go, clients.go, readers.go; message.go.
 package cluster

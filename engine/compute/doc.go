@@ -79,6 +79,63 @@
 //   - Deleting an absent row commits, with a commit record: every committed
 //     write then has a commit LSN of its own.
 //
+// # Crash semantics
+//
+// The state after recovery, by the call that a crash interrupted:
+//
+//   - Storage.Open: The next Open starts over. Repeated crashes lose nothing acknowledged.
+//   - Storage.Append: The record is whole or absent. If absent, so is every later one.
+//   - Storage.Evict: The page is old, new or torn. WAL repairs a torn page, or the read
+//     fails.
+//   - Follower.Start, Next: The replica resumes at a durable LSN no older than any it has
+//     served.
+//   - Follower.Hold, ReadPage: The hold lapses. Reading a collected version fails; it never
+//     returns another version.
+//   - Commit, autocommit write, DDL: Unknown to the client. It is whole or absent, and once
+//     absent it never appears.
+//   - Statement inside a transaction: No effect.
+//   - Vacuum: Work done so far remains.
+//
+// Some state is not fully logged:
+//
+//   - Hint bits: Dirty the page without moving its LSN. With checksums, the first after a
+//     checkpoint logs an image. Log-based designs lose them on eviction.
+//   - Free-space map: In memory. After a restart, inserts use the last block until vacuum
+//     rebuilds it.
+//   - Visibility map: Its own fork. Set by VISIBLE records and cleared implicitly by heap
+//     records.
+//   - Prune hints: Lost on eviction.
+//
+// # Design decisions
+//
+//   - WAL CRCs are chained, so a stale record beyond the end of the log never validates.
+//   - Transaction status and visibility map pages have a checksum per 512 bytes and
+//     idempotent redo, so they need no images. Redo ignores their LSN, whose sector may be
+//     newer than the rest. Visibility map images exist only to match PostgreSQL's WAL
+//     volume.
+//   - XID ranges are logged ahead of use. The record only has to precede its XIDs in the
+//     log; it needs no flush.
+//   - Row locks name the root of a HOT chain. Pruning reuses version slots, so locking
+//     versions causes false deadlocks.
+//   - Read committed rechecks a changed row as PostgreSQL does, but waits without a snapshot
+//     while no row has lost its key (table rule R8). Waiters' snapshots block pruning;
+//     walking the resulting chains cost two thirds of TPC-B's CPU time.
+//   - Uniqueness is checked before the insert, under a lock on the key's hash, comparing
+//     heap rows by key because vacuum reuses TIDs. PostgreSQL's check under the leaf latch
+//     would read cold pages while latched.
+//   - Deadlocks are detected when a wait begins, and the requester fails. No outcome depends
+//     on a timer.
+//   - B-tree scans copy a leaf's matches and hold no pin. A deleted page is reused once all
+//     older operations have ended.
+//   - LP_DEAD is set only if the leaf is unchanged since the search. Before a split, marked
+//     entries are removed along with dead entries for the same heap blocks; without the
+//     latter, leaves split that do not split in PostgreSQL. Bottom-up deletion is left to
+//     vacuum.
+//   - Truncation changes the size at once and the file once the record is durable. Empty
+//     pages are never all-visible, so no map bits need clearing.
+//   - Replica views report their durable LSN, not their last commit, because a session token
+//     may lie above the last commit.
+//
 // Reading route: config.go, engine.go, log.go; read.go, write.go, commit.go,
 // serve.go for the thin table; session.go, statement.go, xact.go, catalog.go,
 // ddl.go, auto.go, errors.go for tables; follow.go for replicas;

@@ -26,4 +26,9 @@
 //     on one disk are equal.
 //   - That a truncation inside a block is atomic. A crash may leave the old size, with
 //     the first bytes after the new one zeroed.
+//
+// # Design decisions
+//
+//   - The wrapped data key is stored outside the encrypted disks. With a header in each
+//     file, one bad sector would destroy the whole file.
 package encrypt

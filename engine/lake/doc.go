@@ -11,7 +11,7 @@
 // Give a Writer to compute.Open and a Follower to replica.Run. Admin creates
 // branches and moves shards and safekeepers.
 //
-// docs/designs/lake.md lists the tolerated faults and the differences from Neon. The
+// docs/designs/lake.md lists the tolerated faults and the limits. The
 // scripts in testdata show each rule at work.
 //
 // # Rules
@@ -37,4 +37,60 @@
 //	L11 A read waits for the page's last-written LSN. A branch sees its ancestors as of
 //	    its branch point.
 //	L12 With an image threshold of K, a read replays fewer than 2K deltas.
+//
+// # Memory
+//
+// What the servers hold in memory, and its bound:
+//
+//   - WAL and page images that a shard has not flushed: lake.layer-memory per timeline, by
+//     default four times lake.flush. A flush starts at half of it, also during a compaction.
+//     At the limit ingest waits, and with it reads of newer pages.
+//   - Compaction and image layers: One lake.layer-file for each of the lake.compaction
+//     inputs, and the file being built.
+//   - Files in transit: lake.transfers per shard and direction, and per safekeeper.
+//   - Directories of layer files: A quarter of lake.layer-memory.
+//   - A safekeeper's WAL: Uncommitted WAL and the last lake.safekeeper-buffer bytes. It
+//     reads the rest from disk.
+//   - Object store: Keys, and requests in progress. On real processes it refuses puts beyond
+//     96 MiB, and clients retry.
+//
+// A pageserver also keeps a delta counter for each changed page. lake.cache bounds its local
+// disk at every download and flush. Once that cache is full, a miss fetches only the bytes
+// it needs, and a file displaces others at its eighth miss.
+//
+// # Departures from Neon
+//
+//   - A member is a safekeeper's copy, with a random ID. Disk loss needs no protocol of its
+//     own. Any journal damage or missing WAL discards all of that safekeeper's copies.
+//   - The controller chooses GC cutoffs, in the same object as the branch list. Branch
+//     creation cannot race with GC. Without the controller, running computes go on but new
+//     ones cannot start.
+//   - Lagging safekeepers recover from peers, also after an election. A compute never
+//     downloads WAL to start.
+//   - A compute keeps its term across a membership change. No election is needed, but
+//     commits wait until a majority of the new set has caught up.
+//   - Local layer files are an unsynced cache. There is no disk-consistent LSN, and a
+//     restarted pageserver is cold.
+//   - Every shard receives all WAL. Network traffic grows with the shard count.
+//   - Redo runs inside the pageserver. Long chains cost less than with a separate redo
+//     process.
+//   - An image layer covers a shard's whole timeline. It waits until the deltas above the
+//     last one reach a quarter of its size.
+//   - In measured runs lake.flush is 64 MiB, lake.layer-file 4 MiB and lake.stripe 256
+//     pages; Neon has 256 MiB, 128 MiB and 2,048 pages. Simulated databases, which are
+//     small, still have several layers and use every shard.
+//   - The number of L0 layers causes no backpressure; Neon's begins at 30. Slow compaction
+//     lengthens reads but does not slow writes.
+//
+// # Limits
+//
+//   - Uncommitted WAL of a crashed compute keeps the safekeepers' journal files until that
+//     timeline is opened again or deleted.
+//   - A restarted controller holds the GC cutoff for one whole PITR window.
+//
+// # Design decisions
+//
+//   - A lake shard flushes between the steps of a compaction, in the same task, and uploads
+//     its index afterwards. Memory stays bounded, layers have one writer, and compaction
+//     debt still stalls writes.
 package lake

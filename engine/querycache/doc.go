@@ -26,5 +26,41 @@
 // assumes that a proxy's monotonic clock is at most 10% slower than the writer's, and
 // that all commits pass through one writer at a time.
 //
+// # What is cached
+//
+// A successful SELECT is stored when its transaction commits. The key holds the user, the
+// database, the text, and any parameters and formats. A transaction that has written gets no
+// hits. These are not cached:
+//
+//   - Volatile functions such as now(), FOR UPDATE, catalog queries, and texts that begin
+//     with /*NO QUERY CACHE*/.
+//   - Temporary tables, and relations in cache_unsafe_memqcache_table_list.
+//   - Unlogged tables and, in pgpool mode, views, unless they are in
+//     cache_safe_memqcache_table_list.
+//   - Several statements in one Query or before one Sync, named portals, and an Execute with
+//     a row limit.
+//
+// # Limits
+//
+//   - In safe mode any DDL, TRUNCATE or GRANT invalidates all results. After a commit whose
+//     outcome the writer does not know, its tables stay uncached until the writer restarts.
+//   - On ndb, proxies use only the first SQL node. Safe mode assumes that commits in flight
+//     when that node crashes end within one lease of its restart.
+//   - Reads from replicas bypass the cache. A prepared statement's first execution in each
+//     session is a miss, and a hit leaves no portal behind.
+//   - A proxy buffers a result that its client is slow to read.
+//   - Unlike pgpool-II, pgpool mode keeps using memcached after an error, and has no
+//     memqcache_oiddir: those files are on the proxy's disk oiddir. Like pgpool-II, it
+//     flushes the whole memcached on ALTER TABLE and REVOKE.
+//
+// # Design decisions
+//
+//   - Safe mode tracks commits in the writer, below SQL. Only there are triggers, direct
+//     writes and the outcome of a crashed proxy's commit visible. Rejected: version counters
+//     in memcached, which can lose them, and version rows, which serialize a table's
+//     commits.
+//   - The proxy parses no SQL. The server reports what each statement read and wrote, so a
+//     hit is a hash and a copy.
+//
 // Reading order, below internal: cache, lease, store, native, sqlproxy.
 package querycache

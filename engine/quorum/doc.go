@@ -95,6 +95,23 @@
 // Cloud-Native Relational Databases, SIGMOD 2017; On Avoiding Distributed Consensus
 // for I/Os, Commits, and Membership Changes, SIGMOD 2018.
 //
+// # Design decisions
+//
+// WAL, acknowledgements and gossip are datagrams: an acknowledgement is one increasing
+// number, and connections would hide the gaps that gossip exists to fill. Records link back
+// by volume (to find the end of the log), group (to detect gaps) and block (to build a page
+// without an index).
+//
+//   - Extents of relations are assigned to groups in a map that is stored on ordinary pages,
+//     so recovery, replicas and restore can read it as of any LSN.
+//   - Group 0 records the other groups and the XID horizon, so a new writer need not read
+//     old WAL.
+//   - A replacement is a learner until it has both WAL and pages. Requiring both quorums at
+//     once would stall commits when two other nodes are down.
+//   - Replicas apply WAL to cached pages only. Comparing commit LSNs cancels fewer queries
+//     than PostgreSQL's oldest-XID test. Feedback reports an LSN, because a replica does not
+//     know transactions that have logged nothing.
+//
 // Reading route: testdata/writing, config.go, writer.go (Append, ReadPage), send.go
 // and group.go (from entry to VDL), open.go and cut.go (taking over), repair.go
 // (members), read.go; stream.go and follower.go (replicas); restore.go, past.go, window.go;

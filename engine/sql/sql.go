@@ -1,12 +1,3 @@
-// Package sql executes a subset of PostgreSQL's SQL on any backend of package db.
-// docs/sql.md describes the subset.
-//
-// A process has one Engine, and a Session for each client. Session.Query is the
-// simple query protocol; Prepare, Execute and Sync are the extended one.
-//
-// Reading order, below internal: syntax (guarded parser), types (values and
-// formats), memory (limits), store (calls to package db), catalog, query (planner and executor),
-// ddl, psql (catalog queries of clients), session (transactions and settings).
 package sql
 
 import (

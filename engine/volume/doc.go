@@ -78,6 +78,16 @@
 // Rejected: writing files in place before acknowledging. One sync for each file
 // that a batch touches, and no way to tell which of two copies is further.
 //
+// # When WAL is flushed
+//
+// WAL is flushed when a commit waits for it, because flushing on the first record would make
+// a lone commit traverse the chain twice.
+//
+// # Design decisions
+//
+//   - Mirrored failover keeps zone b in every write set. Letting either zone continue alone
+//     would need agreement on which one is current.
+//
 // Reading route: entry.go, tail.go, message.go; server.go, journal.go, state.go,
 // recover.go, files.go; feeder.go, copy.go, standby.go; attach.go, client.go,
 // cache.go, disk.go.

@@ -41,4 +41,22 @@
 //     Split says where it leaves what was recorded.
 //   - That of runs with more than MaxDigests events each event is kept: then it is
 //     every second, fourth, and so on, as the section says.
+//
+// # Evidence
+//
+// In story.json, verdict.evidence has the event, key, page and lsn of the violation where
+// the check knows them. Go programs find them in checkers.Verdict.Evidence.
+//
+// # Design decisions
+//
+//   - A bundle is text, with three bytes per event (kind, process, 12 hash bits), enough to
+//     find the first divergence. Rejected: full traces (100 bytes per event) and compression
+//     (unreadable, and unstable across Go versions).
+//   - FIXED requires neighbouring seeds to pass too, because nearly any code change moves
+//     the schedule.
+//   - Hunts and shrinking match failures by check and message without numbers; replay
+//     matches on check and result. Shrinking by check alone drifts to other failures, while
+//     a newer build may word the same failure differently.
+//   - A plan names the program that wrote it in a comment, so released versions still read
+//     it.
 package bundle

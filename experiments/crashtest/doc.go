@@ -30,6 +30,12 @@
 // Only the goroutine schedule that was recorded is explored. The time to build an
 // image grows with the amount of unsynced data, but not with the amount that is synced.
 //
+// # Design decisions
+//
+//   - crashtest saves recordings, not seeds, because goroutines make each run different. It
+//     does not reuse simdisk, which draws one crash state at random; enumeration and
+//     reduction need explicit pending effects with dependencies, over a copy-on-write base.
+//
 // Reading order: crashtest.go and search.go; fs.go, file.go and recording.go record an
 // FS, and realdir.go a real directory. The models, the search and the explanations are
 // in package internal/crash.

@@ -1,10 +1,3 @@
-// Package demo holds the lecture demos of "tornpage demo".
-//
-// A demo is a plan in plans/NAME.plan, optional variants of its settings, and a
-// function that explains the recorded runs. That function takes every number from
-// the recordings, and returns an error if the phenomenon did not occur. To add a
-// demo, write those and add a line to All. The terminal, the lecture page, the
-// playground and the tests need no change.
 package demo
 
 import (

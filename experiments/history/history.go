@@ -1,9 +1,3 @@
-// Package history reads the histories that other tools record, checks them and draws
-// counterexamples. It implements "tornpage check"; docs/histories.md describes the formats.
-//
-// formats.go turns a file into events, whose fields value.go parses. times.go orders them
-// and operations.go pairs them. registers.go builds the input of package checkers,
-// transactions.go that of package isolation, and levels.go names the isolation levels.
 package history
 
 import (

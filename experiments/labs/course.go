@@ -1,8 +1,3 @@
-// Package labs hands out, grades and verifies the course's labs.
-//
-// Skeletons and solutions are in testdata, and handouts and hints in docs/labs.
-// All are read from a checkout. A student's module does not need it afterwards.
-// docs/labs/README.md is the instructor's guide.
 package labs
 
 import (

@@ -1,9 +1,3 @@
-// Package playground shows simulated runs in a browser.
-//
-// One viewer (web/) serves two purposes. A lecture page is a single file with a
-// demo's recordings in it. The playground is a static site that produces recordings
-// itself, by running the simulator as WebAssembly in a worker. The viewer draws only
-// what a recording contains and knows no design by name.
 package playground
 
 import (

@@ -19,4 +19,18 @@
 // Trace hashes depend on the order of nodes, and a seed's plan on the order of
 // fault targets, crash marks and drawn settings. Append to these lists; do not
 // sort them.
+//
+// # Designs with checks or an engine of their own
+//
+// A design also describes itself to users:
+//
+//   - Checks: For each check that Topology.Verdicts returns, the rule and the sentence that
+//     a failure report shows.
+//   - Aliases: Other names for its settings, such as the parameters of the system that it
+//     models. They work in plans, --set and --vary.
+//   - Notes: Text that a study prints below its tables.
+//
+// A design that implements db.Backend without package compute offers scenario.OwnEngine. If
+// it acknowledges commits before they are durable, it also offers scenario.EpochCommits and
+// reports each loss to Recorder.Rollback. design/ndb does both.
 package scenario

@@ -1,9 +1,3 @@
-// Package serve runs a storage design as a PostgreSQL-compatible server, with one
-// operating system process for each of its nodes.
-//
-// The supervisor locks the data directory, opens the clients' socket and passes both
-// to its children. Whichever child is the writer accepts connections, so the address
-// survives restarts and failovers. A program that calls Run must call Child first.
 package serve
 
 import (

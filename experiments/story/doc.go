@@ -30,6 +30,32 @@
 //     effect and the run passes without it.
 //   - Every message, operation and page: those that a verdict names come first.
 //
+// # Decisive faults
+//
+// A report calls a fault decisive if both of these hold:
+//
+//   - It took effect. A disk or network fault must have affected a disk call or a message.
+//     Kills, power failures, pauses, delays and clock faults always count.
+//   - The failure needs it. The plan passes without it, also with up to ten other seeds.
+//
+// Every such fault is listed, including one that the failure needs only for its timing. Of
+// two faults that each suffice, neither is decisive. The HTML report also marks the power
+// failure that tore a page, if the run passes with atomic page writes. For a plan that was
+// not shrunk, export and show make these reruns only up to 8 faults and 200,000 events.
+//
+// # Design decisions
+//
+//   - Going back in time reruns the plan. Inspection reads copies of the disks, since
+//     reading the originals would draw faults.
+//   - The report runs a plan twice: once to locate the failure, once to record detail near
+//     it. Its timeline is spaced by events, because half a millisecond of a commit needs
+//     more room than a long wait. Scripts are allowed by hash.
+//   - Verdicts carry evidence as values, and reports never parse a check's message. Only a
+//     page named in a server's own error is read from text, in the runner, because such
+//     errors cross the client protocol as strings.
+//   - A fault is decisive only by experiment: it affected something, and the plan passes
+//     without it. Guessing from the kind of fault blamed idle ones.
+//
 // Reading route: story.go (the data), watch.go (how it is gathered) with acts.go,
 // traffic.go, pagewatch.go and rawlog.go; events.go (what is told) with
 // tellings.go and harm.go; verdicts.go and words.go (in which words); lanes.go,

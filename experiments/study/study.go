@@ -1,17 +1,3 @@
-// Package study measures a scenario under several configurations and compares them.
-//
-// A Study varies some factors. Each combination of their levels is an arm, and each
-// arm runs once per seed; one such run is a point. All arms use the same seeds, so
-// they are compared pairwise. A point is an ordinary plan with measure=on, which
-// replays to the same figures.
-//
-//	sc, _ := experiments.Find("local/tpcb") // or experiments.Compose
-//	result, err := study.Study{
-//		Scenario: sc,
-//		Factors:  []study.Factor{study.Vary("fpw", "on", "off")},
-//	}.Run(ctx, study.Options{})
-//
-// Results do not depend on the number of workers or on resuming. See docs/studies.md.
 package study
 
 import (

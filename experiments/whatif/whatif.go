@@ -1,9 +1,3 @@
-// Package whatif predicts, from the WAL of a real PostgreSQL 14 to 18, what the same
-// workload would write with full_page_writes off, with wal_compression, or with
-// fewer checkpoints, and how long its delta chains would be on a page server.
-//
-// Analyze makes one pass over the log, with memory proportional to the number of
-// distinct pages, plus a bounded sample of their changes. docs/whatif.md describes the method and its accuracy.
 package whatif
 
 import (

@@ -95,6 +95,19 @@
 //	restore.complete           a segment has all its pages
 //	restore.done               the copy can be opened
 //
+// # Gaps and retention
+//
+// Snapshots are taken as of one LSN, since truncation would leave a fuzzy one without base
+// pages. Nodes keep WAL until it is uploaded, and a replaced member uploads what it still
+// has. If every member reports that it lacks the next record, or nobody supplies it for a
+// minute, the backup restarts from a new snapshot. A restore into that hole stops at the
+// last point before it, and reports that LSN. A target inside a gap of the backup is
+// refused.
+//
+// The newest point that every group has backed up is kept even if it is older than the
+// retention window. The writer sends that LSN to the nodes. Restores protect their data with
+// pins, because a grace period would have to outlast the slowest restore.
+//
 // Reading route: testdata/restore, volume.go, cover.go, index.go; testdata/window,
 // thin.go, pin.go; copy.go; then stage.go, snapshot.go, thin.go, restore.go and
 // origin.go of package node, past.go, window.go and restore.go of package quorum.

@@ -60,6 +60,23 @@
 //   - That a failed disk is told from a slow one. An error of the log ends the process
 //     (the next boot knows what is durable).
 //
+// # Repair and disk format
+//
+// A spare replaces a segment that has not answered for quorum.suspect, or for eight times as
+// long if its node answers for other groups. At most eight groups are repaired at once, and
+// only while a write quorum answers. Otherwise the load of copying pages makes healthy nodes
+// look dead.
+//
+// Each chunk in the hot log records where its write began, and a write begins only after
+// earlier ones are synced. That separates corruption, which peers repair, from a torn tail,
+// which is truncated. A marker after each sync would leave a window in which nothing is
+// proven. A disk that acknowledges a sync and loses whole sectors of the last write goes
+// undetected.
+//
+// Pages are never overwritten: a flush fills free slots, syncs, and appends to a directory
+// with checksums. With two alternating slots, a stale page would be served when the newer
+// one rots.
+//
 // Reading route: config.go, segment.go, memory.go, node.go (the foreground), takeover.go,
 // recover.go, recall.go; read.go; gossip.go, keep.go; fill.go and mend.go (from peers); stage.go,
 // unstaged.go, snapshot.go, thin.go, restore.go and origin.go (the backup); observe.go.

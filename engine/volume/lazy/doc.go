@@ -28,4 +28,10 @@
 //
 // Unsynced writes may be lost when the process is killed, not only at a power
 // failure. Chunks are never deleted from object storage.
+//
+// # Design decisions
+//
+//   - The chunk map finds files by name, so the backing disk stays an ordinary directory; a
+//     rename must load its file first. Rejected: a header in every file. Chunks are named by
+//     hash, which makes snapshots incremental and late uploads harmless.
 package lazy

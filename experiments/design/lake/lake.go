@@ -1,8 +1,3 @@
-// Package lake is the Neon and Lakebase design of engine/lake: a stateless writer
-// and a replica over safekeepers, pageservers, a controller and an object store.
-//
-// The workload runs on the main timeline. In checked runs, two more processes
-// create branches, write to them and read the past.
 package lake
 
 import (

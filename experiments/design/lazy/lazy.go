@@ -1,9 +1,3 @@
-// Package lazy is the design of engine/local on a volume that was restored from a
-// snapshot and is still loading from object storage, as after an RDS restore.
-//
-// The first boot that finds a database snapshots the volume, wipes the disk and
-// restores it. Later boots either do so again or resume loading. No acknowledged write
-// is lost by that, so every workload's checks apply unchanged.
 package lazy
 
 import (

@@ -69,6 +69,42 @@
 //     an earlier boot was asked, which the checks take for a lost write that came
 //     back.
 //
+// # Helpers
+//
+//   - ExpectFailure(t, s, regexp): In place of Run: passes once a run fails with a matching
+//     message, within 1,000 seeds.
+//   - Tally(t, s, seeds): In place of Run: runs all seeds and returns their failures.
+//   - Cleanup(m, f): Calls f when the process dies, to free a library's resources.
+//   - RandReader(m, site): A seeded io.Reader.
+//   - c.AnyNode(): A random server for c.Call, so that clients also reach deposed leaders.
+//
+// # Requests between servers
+//
+// host.Caller sends a request and waits for the answer, at most for a timeout that includes
+// connecting. host.Answer is the other end. After host.ErrNotSent the request had no effect;
+// after any other error it may still take effect.
+//
+//	host.Answer(m, Port, func(request []byte) []byte { return apply(request) }) // in the backup; it may block
+//
+//	backup := host.NewCaller(m, "backup", Port, 100*time.Millisecond) // in the primary
+//	answer, err := backup.Call(record)
+//
+// # Methods of a script
+//
+//   - At(time), AtMark(process, mark), Occurrence(n), Wait(delay): When the following
+//     actions happen. A mark counts from the start of the run.
+//   - Cut(a, b), Crash(process), Kill(process), Pause(process), Do(action): Partition, power
+//     failure, process crash, pause, or any plan action.
+//   - For(duration), Heal(): Undo the last action after that time; end all faults.
+//   - Set(key, value): Fix a setting, such as clients.
+//   - Plan(t, scenario, seed): The ordinary plan that a seed runs.
+//
+// # Design decisions
+//
+//   - kvtest records an operation before issuing it, so a killed client leaves an unknown
+//     write rather than a gap. Its default budget is in events, so every machine runs the
+//     same seeds. It saves a failing plan before shrinking, in case the test times out.
+//
 // Reading route: simtest.go, client.go, run.go, sweep.go, watchdog.go, plans.go,
 // report.go, flags.go; tally.go, process.go, random.go.
 package kvtest

@@ -26,6 +26,19 @@
 //
 // It needs Linux on amd64, and a Go release for which the overlay has been verified.
 //
+// # Design decisions
+//
+//   - A build overlay edits the stock runtime, and each boot is an OS process. Rejected: a
+//     forked toolchain; source translation, which new Go releases break; goroutines in the
+//     test's process, whose package variables survive a kill.
+//   - The scheduler and the sockets run in the child, so a process switch happens per
+//     simulated event, not per system call. They are in a package that only os imports,
+//     because an edit of runtime rebuilds everything.
+//   - Directories are flat names with a directory ID, so the simulated disk's crash model
+//     covers them and renaming a directory is atomic.
+//   - Generated plans are stretched to the servers' RecoveryTime. Scaling their clocks
+//     instead would make plans and logs disagree.
+//
 // Reading route: scenario.go, run.go, server.go, client.go, guest.go; then in internal,
 // overlay (the edits), kernel (the simulator's side of a process) and vfs (files).
 package plaingo

@@ -1,8 +1,3 @@
-// Package claims compares published figures with what the testbed measures.
-//
-// The registry is the list of experiments: each compare.Study declares its Claims
-// and reports their measured values. All of them run on the same cost model, which
-// is never adjusted for a claim, so "not-reproduced" is a result and not a failure.
 package claims
 
 import (

@@ -1,5 +1,3 @@
-// Package lakebase is the experiment that tests what Lakebase published about
-// replacing full-page writes with image pushdown.
 package lakebase
 
 import (

@@ -1,6 +1,3 @@
-// Package lazyrestore is the experiment "lazy-restore": how long a volume restored
-// from a snapshot takes to load under each warm-up strategy. It runs engine/volume/lazy
-// with generated chunks, beside model.Restore and a published measurement of RDS.
 package lazyrestore
 
 import (

@@ -1,0 +1,80 @@
+// Package history reads the histories that other tools record, checks them and draws
+// counterexamples. It implements "tornpage check"; docs/histories.md is the manual.
+//
+// formats.go turns a file into events, whose fields value.go parses. times.go orders them
+// and operations.go pairs them. registers.go builds the input of package checkers,
+// transactions.go that of package isolation, and levels.go names the isolation levels.
+//
+// # Formats
+//
+// The format is detected from the content. Keys and values may be any JSON value, or
+// anything that Clojure prints. In a log, time stamps before an event are ignored; other
+// messages and error text are skipped, and a warning counts those lines.
+//
+// Jepsen EDN, as a sequence or one vector, and Jepsen's history.txt or log:
+//
+//	{:process 0, :type :invoke, :f :cas, :value [1 2]}
+//	INFO jepsen.util - 0 :ok :read 3
+//
+// JSON Lines or one array, with a record per event, or per operation in any order:
+//
+//	{"process":0, "type":"invoke", "f":"write", "key":"x", "value":1}
+//	{"process":0, "f":"read", "key":"x", "value":1, "call":10, "return":25}
+//
+// After the line "tornpage history 1" or "tornpage transactions 1", respectively:
+//
+//	op 1 c1 -/0 put k2=5 committed 1..2
+//	T1 s1 r3=17 w3=18 a4=7 r4=[7] committed 1..2
+//
+// An event has these fields:
+//
+//   - type: invoke, then ok, fail (no effect) or info (may take effect at any later time). A
+//     missing completion counts as info. A failed cas says nothing about the register.
+//
+//   - f: read or get; write, put or set; delete; cas with [old new]; txn with steps [r key
+//     value], [w key value] and [append key element].
+//
+//   - value: For a read or a successful write, the completion's value counts. A read of nil
+//     means that the register is empty; Knossos accepts it in any state.
+//
+//   - key: Optional. Values of the form [key value], from jepsen.independent, work too. If
+//     only the shape of the values suggests that form, a warning says so.
+//
+//   - process: Runs one operation at a time. Events of nemesis are ignored. It may be left
+//     out if each completion fits only one running operation.
+//
+//   - time, or else index: Events are in real-time order. If this field disagrees with the
+//     order of the lines, events are sorted by it, with a warning.
+//
+// Transactions may be given as completions only, as in Elle's examples, for levels without
+// real-time order.
+//
+// # Levels
+//
+// read-uncommitted, read-committed, snapshot-isolation and serializable take Elle's
+// prefixes, with Elle's meaning: strong-session- adds session order and strong- adds
+// real-time order. Elle's other levels, such as monotonic-atomic-view and read-atomic, are
+// not checked themselves: they hold if pl-si does (pl-3 for update-serializable), are broken
+// if pl-2 is or if the anomaly found is one that they forbid by name, and are otherwise
+// undecided.
+//
+// # Search
+//
+// Before the search, each register gets two checks whose cost does not grow exponentially
+// with timed-out writes. They find stale reads and most other anomalies of a few operations.
+// The tests compare the verdicts on the 102 Jepsen etcd logs in the porcupine module with
+// that module's own.
+//
+// # Speed
+//
+// A list-append history of 72 MB and 257,000 transactions takes 3.7 CPU-seconds and 440 MB
+// (median of 3 runs on a busy 2-core AMD EPYC virtual machine). To repeat it:
+//
+//	$ TORNPAGE_BENCH_HISTORY=$PWD/big.edn go test ./experiments/history -run - -bench ListAppend
+//	$ /usr/bin/time -v tornpage check big.edn
+//
+// # Design decisions
+//
+//   - check has its own EDN scanner. Jepsen's files hold whatever Clojure prints, which EDN
+//     libraries refuse, and value trees took most of the memory.
+package history

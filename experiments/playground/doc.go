@@ -1,0 +1,25 @@
+// Package playground shows simulated runs in a browser.
+//
+// One viewer (web/) serves two purposes. A lecture page is a single file with a
+// demo's recordings in it. The playground is a static site that produces recordings
+// itself, by running the simulator as WebAssembly in a worker. The viewer draws only
+// what a recording contains and knows no design by name.
+//
+// # The trade-off page
+//
+// This command measures the inputs of the page's model again, and repeats the simulations
+// that it is compared with:
+//
+//	go test ./experiments/playground -run TestTradeoffMeasurements -rewrite
+//
+// # Design decisions
+//
+//   - The viewer plays a recording, so stepping back is free and a lecture page needs no
+//     simulator. An edit reruns the plan from the start.
+//   - A node's log is read from its disk writes, by record checksum. Rejected: an inspection
+//     interface that every design must implement.
+//   - The trade-off page stores the model's inputs, because pilot runs take too long in a
+//     browser. The formulas run in Go only.
+//   - The browser gets two builds. Scenarios that link the SQL parser are registered in
+//     registry_sql.go and downloaded on demand.
+package playground

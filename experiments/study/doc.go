@@ -1,0 +1,133 @@
+// Package study measures a scenario under several configurations and compares them.
+//
+// A Study varies some factors. Each combination of their levels is an arm, and each
+// arm runs once per seed; one such run is a point. All arms use the same seeds, so
+// they are compared pairwise. A point is an ordinary plan with measure=on, which
+// replays to the same figures.
+//
+//	sc, _ := experiments.Find("local/tpcb") // or experiments.Compose
+//	result, err := study.Study{
+//		Scenario: sc,
+//		Factors:  []study.Factor{study.Vary("fpw", "on", "off")},
+//	}.Run(ctx, study.Options{})
+//
+// Results do not depend on the number of workers or on resuming. See docs/studies.md.
+//
+// # The measured window
+//
+// Without --duration, the window is one simulated second, extended as follows.
+//
+//   - Timed faults: Ends one second after the last fault.
+//   - checkpoint.time up to 5 s: Covers whole checkpoint cycles, after a warm-up of at least
+//     half a cycle.
+//   - checkpoint.time up to 30 min: The same, with all arms paced to 6,000 transactions in
+//     the longest cycle.
+//   - Any other checkpoint setting, or the default: Covers part of a cycle, and the summary
+//     says so. --estimate covers whole cycles.
+//
+// A paced study says so, and its throughput is the offered load. --set rate=0 runs whole
+// cycles at full load instead, at a second or two of CPU per simulated second. Cycles of
+// checkpoint.bytes are not fitted: choose a --duration and look at the checkpoints metric.
+//
+// # Crash trials
+//
+// These settings enable crash trials by default: fpw=off, fpw.toggle, checksums=off,
+// zero-damaged=on, trust-cache=on, standby.sync=off, ndb.replicas=1 and a quorum.scheme
+// other than 4/6. A count of zero is printed with the upper end of its exact 95% interval.
+// The last column of the risk table counts the power cuts that end the measured runs, at the
+// arm's real size and checkpoint distance.
+//
+// # Temporary files and the load cache
+//
+// Simulated disks that exceed their memory go to TMPDIR, or to /var/tmp if that is a tmpfs.
+// They are gone when the process ends, even if it is killed. A study that needs over 1 GiB
+// for them says so before it starts. If they do not fit, it runs fewer jobs at once, or is
+// refused.
+//
+// Bulk loads are cached in tornpage/loads in your cache directory, such as ~/.cache. A
+// study, or a run or replay with measure=on, reuses a load if the executable, the settings
+// that shape the data and the contents of the input files are the same. A load is verified
+// by its checksum before use, and repeated if it is damaged. It is removed when a new one
+// needs the room, or finds it unused for a week. While a load is being cached it takes its
+// disk space twice; one that would leave less than 2 GiB free is not cached.
+//
+// # Estimates
+//
+// An estimate is computed in four steps:
+//
+//   - Pages: A trace of at most 100 MB of data divides each table and index into groups of P
+//     pages that a transaction touches t times. P grows with the data.
+//   - WAL: n transactions after a checkpoint have logged P * (1 - exp(-t*n/P)) images of
+//     each group. Buffer pool misses follow from the same formula.
+//   - Costs: Short runs on the arm's design and hardware give each device's time per
+//     transaction, WAL byte, flush, page read and page write.
+//   - Throughput: A queueing model of the clients, under the limits of CPU, WAL flushes,
+//     disks, network, row locks and lake's rate settings.
+//
+// With --duration, or a checkpoint.time up to 5 s, the window is that of the simulation.
+// Otherwise it is whole checkpoint cycles during the first five minutes after the bulk load.
+// The age matters, because the first update of a full page logs more than later ones.
+//
+// The settings keys, tpcc.warehouses, tpcb.branches, sysbench.tables, pool.pages,
+// disk.cache, cores and clients may exceed their usual limits.
+//
+// The table of ingest is held at the size of ingest.preload. A self-check predicts a small
+// simulation from inputs at a half, a quarter or an eighth of its size, and --plans saves
+// those simulations.
+//
+// # Output
+//
+//   - --csv FILE: One row per arm. Each metric has KEY, KEY_low, KEY_high, and the same for
+//     KEY_diff.
+//   - --benchstat FILE: One line per run, for benchstat -col /fpw FILE.
+//   - --json: summary, arms[].settings, arms[].bottleneck, arms[].whole_checkpoint_cycles,
+//     arms[].metrics.KEY.{median,low,high,n,difference,change_percent}, arms[].crashes,
+//     arms[].points, warnings. An estimate adds arms[].limits and estimate.checks.
+//
+// The main keys are txn_per_s, commit_p50_ms, commit_p99_ms, page_read_p50_ms,
+// page_read_p99_ms, wal_bytes_per_txn, network_bytes_per_txn, disk_bytes_per_txn and
+// recovery_ms; metrics.go has the rest. A metric that a run cannot have, such as page-read
+// latency without a buffer pool miss, is left out.
+//
+// In the text tables, +438% [+130,+1160] gives the bounds of an interval that is far from
+// symmetric, and (n=2) means that only two seeds have the figure.
+//
+// # Limits
+//
+//   - A setting that applies to no arm is refused. One that applies to only some designs
+//     gets a warning, as do values with identical measurements.
+//   - Concurrent runs share an estimated 1.5 GiB of memory per job, and a run that needs
+//     more than three quarters of the machine is refused. --memory replaces both limits.
+//
+// # PostgreSQL parameters in configuration files
+//
+// Each parameter is followed by the setting that it becomes:
+//
+//   - max_wal_size: checkpoint.bytes: divided by 1 + checkpoint_completion_target, in whole
+//     segments.
+//   - min_wal_size: wal.kept, in segments.
+//   - shared_buffers: pool.pages, and wal.buffer unless wal_buffers is set.
+//   - autovacuum = off: vacuum.nap=1h.
+//   - wal_compression = lz4 or zstd: pglz, with a warning.
+//   - synchronous_commit = off, fsync = off, commit_delay, wal_log_hints: Nothing, with a
+//     warning each.
+//
+// # Design decisions
+//
+//   - A bulk load always runs in a simulation of its own, cached or not, so a point replays
+//     with the same hash outside its study.
+//   - Disks spill through explicit reads and writes, in 64 KiB blocks. Rejected: mmap, where
+//     a full disk is a signal and no limit can be set.
+//   - Studies, claims and validation share one set of defaults. Validation may set only what
+//     describes the reference server.
+//   - Intervals are Student's t around the median: a rank interval needs six seeds, and most
+//     studies have three.
+//   - Crash trials run at hunt sizes under the page oracle. At realistic sizes each costs
+//     seconds and few tear a page.
+//   - Long checkpoint cycles are covered by pacing clients. Measuring part of a cycle
+//     misstates WAL; scaling the user's setting hides what ran.
+//   - An estimate takes page patterns from the local design and costs from the real one,
+//     because loading 100 MB into lake or quorum is too slow.
+//   - An estimate checks itself on the user's own arms. A stored table of errors would say
+//     nothing about their hardware.
+package study
