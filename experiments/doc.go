@@ -42,7 +42,7 @@
 //	simtest/plaingo    go test for unmodified Go servers
 //	simtest            the same as kvtest, plus the built-in scenarios
 //	crashtest          crash states of ordinary Go code
-//	examples           adapters for SQLite, Pebble, goleveldb and etcd raft
+//	examples           adapters for SQLite, Pebble, goleveldb and etcd raft; scripts for "tornpage crash"
 //
 // Failures:
 //

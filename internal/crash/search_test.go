@@ -74,6 +74,22 @@ func TestSyncs(t *testing.T) {
 	}
 }
 
+// A directory's sync that overlaps the last directory operation does not cover it, and
+// does not apply an earlier truncation again.
+func TestOverlappingDirectorySync(t *testing.T) {
+	b := NewBuilder()
+	id := addFile(b, "f", []byte("old"))
+	b.EndSetup()
+	b.Add(Op{Kind: OpTruncate, Inode: id})
+	addWrite(b, "f", 0, []byte("new"))
+	b.Add(Op{Kind: OpSync, Inode: id})
+	addFile(b, "late", nil)
+	b.Add(Op{Kind: OpSync, Inode: Root, Overlap: 1})
+	d := newDevice(b.Recording, Ext4, len(b.Ops))
+	require.Equal(t, "new", string(content(d.durable, "f")))
+	require.Len(t, d.pending, 1)
+}
+
 // Two bugs with one message are two findings, and one bug with two messages is one.
 func TestGroup(t *testing.T) {
 	b, old, updated := NewBuilder(), bytes.Repeat([]byte("o"), 2048), bytes.Repeat([]byte("n"), 2048)

@@ -38,7 +38,7 @@ func (d *device) journalBefore(op int) []*effect {
 		return []*effect{d.lastJournal}
 	}
 	for _, e := range slices.Backward(d.pending) {
-		if e.Op < op && e.op.Kind != OpWrite {
+		if e.Op < op && e.op.Kind != OpWrite && !e.settled {
 			return []*effect{e}
 		}
 	}

@@ -68,8 +68,7 @@ func (s *session) recordRecovery(img crash.Image, timeout time.Duration) (*crash
 // search explores the variants and groups the failures.
 func (s *session) search(r *crash.Recording, faults []crash.Fault, timeout time.Duration) error {
 	began := time.Now()
-	step, done := s.Stage("checking crash images", s.Images)
-	s.survey.Progress = step
+	done := s.showProgress(began)
 	err := s.explore(s.variants(r, faults, timeout), began)
 	if done(); err != nil && s.ctx.Err() == nil {
 		return err
@@ -97,6 +96,23 @@ func (s *session) search(r *crash.Recording, faults []crash.Fault, timeout time.
 			Images: f.Images, Symptoms: f.Symptoms, Reduced: f.Reduced, Repeatable: f.Repeatable, Image: f.Image})
 	}
 	return nil
+}
+
+// showProgress counts images. With a time budget it counts percent of whichever ends first.
+func (s *session) showProgress(began time.Time) (done func()) {
+	if s.Budget == 0 {
+		s.survey.Progress, done = s.Stage("checking crash images", s.Images)
+		return done
+	}
+	step, done := s.Stage("checking crash images, percent", 100)
+	var checked, shown float64
+	s.survey.Progress = func() {
+		checked++
+		for part := max(checked/float64(s.Images), time.Since(began).Seconds()/s.Budget.Seconds()); shown+1 <= 100*min(1, part); shown++ {
+			step()
+		}
+	}
+	return done
 }
 
 func (s *session) explore(variants []variant, began time.Time) error {

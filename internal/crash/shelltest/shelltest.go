@@ -3,10 +3,12 @@
 package shelltest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"tornpage/internal/crash"
@@ -165,7 +167,32 @@ func (s *session) test(initial *crash.Recording) error {
 		}
 	}
 	s.adaptTimeout()
+	if err := s.tryInParallel(initial.Initial(), final); err != nil {
+		return err
+	}
 	return s.search(r, faults, runTimeout)
+}
+
+// tryInParallel checks two images at once that have passed one at a time. If that fails,
+// the checks share a port or a file, and the search uses one job.
+func (s *session) tryInParallel(first, second crash.Image) error {
+	if s.Jobs == 1 {
+		return nil
+	}
+	_, done := s.Stage("checking the undamaged directory", -1)
+	var failures [2]*CheckError
+	var errs [2]error
+	var jobs sync.WaitGroup
+	for job, img := range []crash.Image{first, second} {
+		jobs.Go(func() { failures[job], errs[job] = s.check(s.ctx, job, img) })
+	}
+	jobs.Wait()
+	if done(); failures != [2]*CheckError{} {
+		s.survey.Jobs = 1
+		s.warn("two checks of the undamaged directory fail when they run at once (%v), so they run one at a time; "+
+			"give each its own port and files", cmp.Or(failures[:]...))
+	}
+	return cmp.Or(errs[:]...)
 }
 
 func (s *session) checkUndamaged(img crash.Image, when string) error {

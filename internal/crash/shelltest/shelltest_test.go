@@ -108,6 +108,18 @@ func TestMisuse(t *testing.T) {
 	}
 }
 
+// The third check waits for the fourth, which fails.
+func TestChecksThatShareAFileRunOneAtATime(t *testing.T) {
+	t.Setenv("SHARED", t.TempDir())
+	o := saveConfig(t, safeSave, `cd "$SHARED"; for n in 1 2 3 4 5; do mkdir $n 2>/dev/null && break; done
+		case $n in 3) until [ -d 4 ]; do sleep 0.01; done ;; 4) echo "port in use"; exit 1 ;; esac`)
+	r, err := Run(t.Context(), o)
+	require.NoError(t, err)
+	require.Empty(t, r.Findings)
+	require.Len(t, r.Warnings, 1)
+	require.Contains(t, r.Warnings[0], "(port in use), so they run one at a time")
+}
+
 func TestCheckTimesOut(t *testing.T) {
 	o := saveConfig(t, safeSave, "sleep 1000")
 	o.Timeout = 10 * time.Millisecond
