@@ -58,7 +58,10 @@ func (g *generator) damageDisk() {
 	}
 	g.add(0, 0, damage)
 	if g.Chance(1, 2) {
-		g.restart(0, g.brief(), host)
+		down := g.brief()
+		if g.restart(0, down, host); host != g.leaders[0] && g.Chance(1, 2) { // a leader recovers before the host has
+			g.add(g.upTo(down), g.brief(), Kill{g.leader()})
+		}
 	}
 }
 

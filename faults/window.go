@@ -16,6 +16,8 @@ type Window struct {
 	Events []sim.ProtocolEvent
 	// Disturbance is one of the space's Disturbances.
 	Disturbance string
+	// Replayed says that the plan repeats the run of Events, so every occurrence can be reached.
+	Replayed bool
 }
 
 // The verbs of a disturbance. All but the first are followed by a role.
@@ -95,8 +97,14 @@ func (g *generator) addWindow(w Window) (step int, ok bool) {
 	if len(events) == 0 {
 		return 0, false
 	}
-	e := oneOf(g, events...)
+	e, other := oneOf(g, events...), oneOf(g, events...)
+	if other.Count > e.Count { // more has happened to that process
+		e = other
+	}
 	count := oneOf(g, g.count(e.Count), 1+g.N((e.Count+1)/2)) // this run may have fewer
+	if w.Replayed {                                           // the first occurrences often belong to the start-up
+		count = oneOf(g, count, 1+g.N(e.Count), e.Count)
+	}
 	g.anchor, g.subject, g.length = OnMark(count, e.Mark, e.Process), e.Process, 0
 	before := len(g.plan.Steps)
 	length := g.disturb(w.Disturbance, e)

@@ -19,7 +19,7 @@ func TestWindowsStayWithinSpaceAndBudget(t *testing.T) {
 		{Mark: "send.5.2", Process: "absent", Count: 1, Receivers: []string{"db"}},
 	})
 	window := rapid.Custom(func(t *rapid.T) Window {
-		return Window{[]sim.ProtocolEvent{event.Draw(t, "event")}, rapid.SampledFrom(Disturbances(s)).Draw(t, "disturbance")}
+		return Window{[]sim.ProtocolEvent{event.Draw(t, "event")}, rapid.SampledFrom(Disturbances(s)).Draw(t, "disturbance"), rapid.Bool().Draw(t, "replayed")}
 	})
 	rapid.Check(t, func(t *rapid.T) {
 		base, windows := Correlated(rapid.Uint64().Draw(t, "seed"), s), rapid.SliceOfN(window, 1, 4).Draw(t, "windows")

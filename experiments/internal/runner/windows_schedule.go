@@ -17,7 +17,6 @@ type eventType struct {
 	runs   []int                 // of the survey that had it
 	events [][]sim.ProtocolEvent // for each of runs
 	ranks  []int                 // for each of runs: how many events had first occurred before this type
-	uses   uint64                // windows scheduled so far
 }
 
 // windowAim is a type to hold back and what happens meanwhile.
@@ -35,37 +34,42 @@ type windowSchedule struct {
 
 func typeName(e sim.ProtocolEvent) string { return faults.RoleName(e.Process) + " " + e.Mark }
 
-// newWindowSchedule gives each seed one of the rarer half of the types, in rotation, and up to
-// ten others, of which a third are common. Each type rotates through the disturbances, from a
-// start that advances with the block's number.
+// newWindowSchedule gives each seed a first type, in turn from the rarest eighth, quarter and
+// half of all, and up to ten others, of which a third are common. Each type rotates through
+// the disturbances, from a start that advances with the block's number.
 func newWindowSchedule(runs [][]sim.ProtocolEvent, disturbances []string, number uint64) *windowSchedule {
 	s := &windowSchedule{types: eventTypes(runs), disturbances: disturbances}
-	if len(s.types) == 0 {
+	n := len(s.types)
+	if n == 0 {
 		return s
 	}
-	rare, common := s.types[:(len(s.types)+1)/2], s.types[len(s.types)/2:]
-	var aims []*windowAim
-	for i, nextRare, nextCommon := 0, len(rare)/2, 0; i < BlockSeeds-firstAimed; i++ {
-		types := []*eventType{rare[i%len(rare)]}
-		for j := range min([]int{1, 4, 7, 10}[(i+i/len(rare))%4], len(s.types)/4) {
+	// A type's turns as the first window are counted apart, because those nearly always happen.
+	type use struct {
+		typ   *eventType
+		first bool
+	}
+	uses, nextRare, nextCommon := map[use]uint64{}, n/4, 0
+	for i := range BlockSeeds - firstAimed {
+		aims := []windowAim{{typ: s.types[i/3%(1+n>>(3-i%3))]}}
+		for j := range min(1+i%4*3, n/4) {
 			if j%3 == 0 {
-				types, nextCommon = append(types, common[nextCommon%len(common)]), nextCommon+1
+				aims, nextCommon = append(aims, windowAim{typ: s.types[n/2+nextCommon%(n-n/2)]}), nextCommon+1
 			} else {
-				types, nextRare = append(types, rare[nextRare%len(rare)]), nextRare+1
+				aims, nextRare = append(aims, windowAim{typ: s.types[nextRare%(1+n/2)]}), nextRare+1
 			}
 		}
-		s.aims[firstAimed+i] = make([]windowAim, len(types))
-		for j, t := range types {
-			t.uses++
-			s.aims[firstAimed+i][j].typ = t
-			aims = append(aims, &s.aims[firstAimed+i][j])
+		for j, a := range aims {
+			uses[use{a.typ, j == 0}]++
 		}
+		s.aims[firstAimed+i] = aims
 	}
-	turns := map[*eventType]uint64{}
-	for _, a := range aims {
-		order := a.typ.rotation(disturbances)
-		a.disturbance = order[(number*a.typ.uses+turns[a.typ])%uint64(len(order))]
-		turns[a.typ]++
+	turns := map[use]uint64{}
+	for _, aims := range s.aims {
+		for j, a := range aims {
+			u, order := use{a.typ, j == 0}, a.typ.rotation(disturbances)
+			aims[j].disturbance = order[(number*uses[u]+turns[u])%uint64(len(order))]
+			turns[u]++
+		}
 	}
 	return s
 }
@@ -110,7 +114,9 @@ func eventTypes(runs [][]sim.ProtocolEvent) (types []*eventType) {
 			t.events[len(t.runs)-1] = append(t.events[len(t.runs)-1], e)
 		}
 	}
-	slices.SortStableFunc(types, func(a, b *eventType) int { return cmp.Compare(a.total, b.total) })
+	slices.SortStableFunc(types, func(a, b *eventType) int {
+		return cmp.Compare(a.total*uint64(len(a.runs)), b.total*uint64(len(b.runs)))
+	})
 	return types
 }
 
@@ -118,7 +124,7 @@ func eventTypes(runs [][]sim.ProtocolEvent) (types []*eventType) {
 func (a windowAim) window(run int) faults.Window {
 	w := faults.Window{Events: slices.Concat(a.typ.events...), Disturbance: a.disturbance}
 	if i := slices.Index(a.typ.runs, run); i >= 0 {
-		w.Events = a.typ.events[i]
+		w.Events, w.Replayed = a.typ.events[i], true
 	}
 	return w
 }

@@ -164,6 +164,9 @@ func (w *Windows) aim(ctx context.Context, sc Scenario, seed uint64) aimedPlan {
 	if runs := aims[0].typ.runs; len(runs) < surveySeeds/2 && r.Chance(3, 4) {
 		run = runs[r.N(uint64(len(runs)))]
 		base = seed - positionOf(seed) + uint64(run)
+		if r.Chance(1, 2) { // another window could change the run before it gets there
+			aims = aims[:1]
+		}
 	}
 	for _, aim := range aims {
 		if !aim.typ.precedes(aims[0].typ, run) {
