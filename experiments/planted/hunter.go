@@ -22,6 +22,7 @@ type Hunter struct {
 	survey        *survey
 	strategy      experiments.Strategy // of blind trials; nil: the default
 	cpu           time.Duration        // budget of a trial; 0: none
+	anyFailure    bool                 // see Scoring
 }
 
 // NewHunter makes a hunter from the program with the bug and the one without.
@@ -58,10 +59,13 @@ func (h *Hunter) Trial(ctx context.Context, b zoo.Bug, first uint64) (zoo.Trial,
 			return t, err
 		}
 		t.Seeds++
-		if b.Reach(a.Probes) == zoo.ReachedFunction {
+		if b.RanEdit(a.Probes) {
 			t.Reached++
 		}
-		if t.CPU += a.CPU; h.cpu > 0 && t.CPU > h.cpu {
+		if t.CPU += a.CPU; h.anyFailure && isFailure(s.Kind) { // a hang may take longer than the budget
+			t.Found = s
+			break
+		} else if h.cpu > 0 && t.CPU > h.cpu {
 			break
 		}
 		switch s.Kind {
@@ -130,6 +134,9 @@ func (h *Hunter) runner(ctx context.Context, b zoo.Bug) (func(seed uint64) (zoo.
 
 // compare runs a plan with the bug and, if a check fails, without it.
 func (h *Hunter) compare(ctx context.Context, p faults.Plan, o order) (zoo.Sighting, answer, error) {
+	if h.anyFailure {
+		return h.compareAny(ctx, p, o)
+	}
 	s, a, err := h.with.sight(ctx, p, o)
 	if err != nil || s.Kind != zoo.Caught {
 		return s, a, err

@@ -22,7 +22,9 @@ func TestZoo(t *testing.T) {
 	bugs, err := zoo.All(root)
 	require.NoError(t, err)
 	program := filepath.Join(t.TempDir(), "program")
-	require.NoError(t, BuildServer(t.Context(), root, program, bugs))
+	mutants := failingMutants()
+	require.NoError(t, BuildServer(t.Context(), root, program, slices.Concat(bugs, mutants)))
+	checkAnyFailure(t, program, mutants)
 
 	// With no bug on, the overlay changes nothing (rule Z3).
 	p, err := bugs[0].Plan(1, drawPlan)
@@ -44,7 +46,30 @@ func TestZoo(t *testing.T) {
 	for _, s := range scores {
 		require.Len(t, s.Trials, 1)
 		require.Zero(t, s.Escaped(), "%s escaped: %s", s.Bug.Name, s.Bug.Breaks)
+		require.Positive(t, s.Trials[0].Reached, "%s was caught without running its edit", s.Bug.Name)
 		t.Logf("%s: %d seeds, %s", s.Bug.Name, s.Trials[0].Seeds, s.CaughtBy())
+	}
+}
+
+// failingMutants are named after how their trial ends. Each edits a condition of a checkpoint.
+func failingMutants() (bugs []zoo.Bug) {
+	for kind, code := range map[zoo.Kind]string{zoo.Panic: `func() bool { panic("mutant") }()`, zoo.Green: `(s == nil) && false`} {
+		bugs = append(bugs, zoo.Bug{Name: string(kind), Seeds: 2, Hunts: []zoo.Hunt{{Scenario: "local/register"}},
+			Edits: []zoo.Edit{{File: "engine/local/checkpoint.go", Old: "s.epoch\n\tif why == shutdown {", New: "s.epoch\n\tif " + code + " || why == shutdown {"}}})
+	}
+	return bugs
+}
+
+// checkAnyFailure verifies that a panic catches a mutant, and that a disabled condition
+// that is never true counts as not reached although its function runs.
+func checkAnyFailure(t *testing.T, program string, mutants []zoo.Bug) {
+	scores, err := Scoring{Bugs: mutants, Trials: 1, AnyFailure: true, Without: Program{Path: program},
+		With: func(b zoo.Bug) Program { return Program{Path: program, Bug: b.Name} }}.Run(t.Context())
+	require.NoError(t, err)
+	for _, s := range scores {
+		trial := s.Trials[0]
+		require.EqualValues(t, s.Bug.Name, trial.Found.Kind)
+		require.Equal(t, trial.Found.Kind == zoo.Panic, trial.Reached > 0)
 	}
 }
 

@@ -93,6 +93,9 @@ func (p *process) ask(ctx context.Context, plan faults.Plan, o order) (a answer,
 	case silent:
 		a.Failure = fmt.Sprintf("silent for %v", patience)
 		return a, zoo.Hang, nil
+	case ended == exitCPU:
+		a.Failure = fmt.Sprintf("no end after %v of CPU time", o.MaxCPU)
+		return a, zoo.Hang, nil
 	case ended == exitMemory:
 		a.Failure = p.stderr.String()
 		return a, zoo.Memory, nil

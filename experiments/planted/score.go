@@ -33,6 +33,9 @@ type Scoring struct {
 	Strategy experiments.Strategy
 	// CPU, if not 0, ends a trial once its runs have taken so much CPU time.
 	CPU time.Duration
+	// AnyFailure also ends a trial at an engine assertion, a panic, a hang or exhausted
+	// memory, if the plan passes without the bug. Trial.Found then has that kind.
+	AnyFailure bool
 }
 
 // errNew says that a journal does not have a trial yet.
@@ -44,7 +47,7 @@ func (s Scoring) Run(ctx context.Context) ([]zoo.Score, error) {
 	hunters := make(chan *Hunter, jobs)
 	shared := &survey{}
 	for range jobs {
-		h := &Hunter{without: process{program: s.Without}, survey: shared, strategy: s.Strategy, cpu: s.CPU}
+		h := &Hunter{without: process{program: s.Without}, survey: shared, strategy: s.Strategy, cpu: s.CPU, anyFailure: s.AnyFailure}
 		defer h.Close()
 		hunters <- h
 	}
@@ -91,6 +94,9 @@ func (s Scoring) trial(ctx context.Context, h *Hunter, one *sync.Mutex, b zoo.Bu
 	}
 	if s.CPU > 0 || s.From > 0 {
 		name += fmt.Sprintf(" for %v from %d", s.CPU, s.From)
+	}
+	if s.AnyFailure {
+		name += " any failure"
 	}
 	one.Lock()
 	t, err := compare.Once(s.Journal, name, func() (zoo.Trial, error) { return zoo.Trial{}, errNew })

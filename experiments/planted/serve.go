@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"runtime"
 	"runtime/metrics"
+	"sync/atomic"
 	"time"
 
 	"tornpage/checkers"
@@ -26,16 +28,17 @@ const (
 	maxMemory = 1 << 30   // bytes of heap
 )
 
-// exitMemory is the exit code of a program that used too much memory.
-const exitMemory = 3
+// The exit codes of a program that used too much memory, or exceeded order.MaxCPU.
+const exitMemory, exitCPU = 3, 4
 
 // order is what a program is asked for: a run, or a search for the smallest plan
 // that fails like this one.
 type order struct {
-	Plan      string // its text
-	Shrink    bool   `json:",omitempty"`
-	MaxEvents uint64 `json:",omitempty"` // 0: maxEvents
-	Protocol  bool   `json:",omitempty"` // record the run's messages and syncs
+	Plan      string        // its text
+	Shrink    bool          `json:",omitempty"`
+	MaxEvents uint64        `json:",omitempty"` // 0: maxEvents
+	MaxCPU    time.Duration `json:",omitempty"` // 0: no limit
+	Protocol  bool          `json:",omitempty"` // record the run's messages and syncs
 }
 
 // answer is what became of a run.
@@ -62,7 +65,8 @@ var takeProbes = func() []string { return nil }
 // a line of JSON, until in ends. The bug that is on was decided when the
 // program started (zoo.Env).
 func Serve(in io.Reader, out io.Writer) error {
-	go guardMemory()
+	var deadline atomic.Int64 // in CPU time
+	go guard(&deadline)
 	var checker checkers.Checker
 	var reuse sim.Reuse
 	defer reuse.Close()
@@ -79,6 +83,7 @@ func Serve(in io.Reader, out io.Writer) error {
 			return err
 		}
 		begin := cpuTime()
+		deadline.Store(int64(begin + cmp.Or(o.MaxCPU, math.MaxInt64/2)))
 		if heapBytes() > maxMemory/2 { // garbage of earlier runs must not count against this one
 			runtime.GC()
 		}
@@ -86,6 +91,7 @@ func Serve(in io.Reader, out io.Writer) error {
 		if err != nil {
 			return err
 		}
+		deadline.Store(0)
 		a.Probes, a.CPU = takeProbes(), cpuTime()-begin
 		if err := answers.Encode(a); err != nil {
 			return err
@@ -138,13 +144,15 @@ func heapBytes() uint64 {
 	return heap[0].Value.Uint64()
 }
 
-// guardMemory ends the process when its heap passes a bound.
-func guardMemory() {
+// guard ends the process when its heap passes a bound, or its CPU time a deadline that is not 0.
+func guard(deadline *atomic.Int64) {
 	for {
 		time.Sleep(200 * time.Millisecond)
 		if heap := heapBytes(); heap > maxMemory {
 			fmt.Fprintf(os.Stderr, "heap of %d bytes\n", heap)
 			os.Exit(exitMemory)
+		} else if limit := deadline.Load(); limit > 0 && int64(cpuTime()) > limit {
+			os.Exit(exitCPU)
 		}
 	}
 }

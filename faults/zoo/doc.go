@@ -42,6 +42,12 @@
 // A single edit of somebody's own gets a build for itself, and may be anywhere
 // in a file.
 //
+// # Mutants
+//
+// FindMutants lists mechanical edits of the engine, and a sample of them is
+// built and hunted like bugs without hints (tornpage zoo --mutate). Unlike a
+// bug, a mutant may be harmless, and any failure catches it, in spite of Z4.
+//
 // # Rules
 //
 //	Z1  An edit's old text occurs exactly once in its file, within one function.
@@ -60,5 +66,5 @@
 //     engine: the score is an estimate with an interval.
 //
 // Reading route: bug.go, parse.go, diff.go, match.go, rewrite.go, overlay.go,
-// score.go.
+// score.go; probe.go and branch.go for reach; mutant.go and operators.go.
 package zoo

@@ -21,8 +21,8 @@ const leastStatements = 3
 
 // AddProbes makes the packages that the bugs edit record which of their code
 // runs. A probe is named after a file, if it is in any sizeable function of that
-// file, or after a bug, if it is in a function that the bug edits. Probes change
-// neither behaviour nor line numbers.
+// file, or after a bug, if it is in a function that the bug edits. Each edited
+// branch has one more; see Bug.RanEdit. Probes change neither behaviour nor line numbers.
 func AddProbes(root string, overlay map[string]string, bugs []Bug) error {
 	edited, err := editedFunctions(root, bugs)
 	if err != nil {
@@ -32,6 +32,13 @@ func AddProbes(root string, overlay map[string]string, bugs []Bug) error {
 		return err
 	}
 	var names []string
+	branches := map[editedBody][]change{}
+	for i, b := range bugs {
+		names = append(names, branchProbe(b.Name))
+		if err := addBranchProbes(root, b, i, branches); err != nil {
+			return err
+		}
+	}
 	probe := func(name string) string {
 		if !slices.Contains(names, name) {
 			names = append(names, name)
@@ -55,6 +62,9 @@ func AddProbes(root string, overlay map[string]string, bugs []Bug) error {
 			if text != "" {
 				changes = append(changes, change{at, at, text})
 			}
+			for _, c := range branches[editedBody{file, r.text(f.Body)}] {
+				changes = append(changes, change{at - 1 + c.from, at - 1 + c.to, c.text})
+			}
 		}
 		if at := r.at(r.file.Name.End()); changes != nil {
 			changes = append(changes, change{at, at, fmt.Sprintf("; import zooProbe %q", ProbePackage)})
@@ -68,6 +78,15 @@ func AddProbes(root string, overlay map[string]string, bugs []Bug) error {
 const probeSource = `package probe
 
 var Reached [%d]bool
+
+func Set(i int) bool { Reached[i] = true; return true }
+
+func SetUnless(i int, constant, value bool) bool {
+	if value != constant {
+		Reached[i] = true
+	}
+	return value
+}
 
 func Take() (reached []string) {
 	for i, name := range %#v {

@@ -40,12 +40,12 @@ type Sighting struct {
 // Trial is one search through a range of seeds.
 type Trial struct {
 	Seeds   uint64   // looked at, the one that caught it included
-	Found   Sighting // the one that caught it; Green: it escaped
+	Found   Sighting // the one that caught it, or for a mutant the first failure; Green: it escaped
 	Apart   map[Kind]int
 	Control string        // the last plan that was tainted, and why
 	Small   *Small        `json:",omitempty"`
 	CPU     time.Duration `json:",omitempty"` // of the runs with the bug
-	Reached uint64        `json:",omitempty"` // seeds that ran an edited function
+	Reached uint64        `json:",omitempty"` // seeds that ran an edited branch; see Bug.RanEdit
 }
 
 // Small is the smallest plan that was found to show a bug.

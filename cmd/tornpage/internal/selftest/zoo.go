@@ -42,6 +42,11 @@ type zooFlags struct {
 	cpu      time.Duration
 	from     uint64
 	strategy string
+
+	mutate     int
+	out        string
+	population *zoo.Population
+	mutants    []zoo.Mutant
 }
 
 func ZooCommand(a *app.App) *cobra.Command {
@@ -57,6 +62,10 @@ go command and the source of tornpage, which it does not modify.
 Some bug files have hints: a scenario, settings and faults that expose the bug.
 --blind ignores them and hunts in the scenarios that run the edited code. It
 defaults to --trials 1 --cpu 15s --no-shrink; --seeds replaces the CPU budget.
+
+--mutate N hunts N mechanical edits instead, drawn by --seed from the whole engine
+or from the directories named in place of BUG. It reports how many were caught,
+never reached or survived, saves the uncaught ones for --edit, and exits with 0.
 
 To score your own change to the engine, pass its diff:
 
@@ -75,7 +84,8 @@ or write a bug file:
 with the old text above ==== and the new text below. See docs/hunting.md.`,
 		Example: `  tornpage zoo ack-before-sync
   tornpage zoo engine/btree --trials 3
-  tornpage zoo --blind --resume zoo.journal --csv zoo.csv`,
+  tornpage zoo --blind --resume zoo.journal --csv zoo.csv
+  tornpage zoo --mutate 50 --seed 1 engine/quorum`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.complete(c); err != nil {
 				return err
@@ -92,7 +102,7 @@ func (f *zooFlags) add(c *cobra.Command) {
 	c.Flags().DurationVar(&f.cpu, "cpu", 0, "maximum CPU time per trial; 0: no limit")
 	c.Flags().StringVar(&f.strategy, "strategy", experiments.Strategies()[0].Name(), "how plans are drawn for bugs without hints")
 	c.Flags().IntVar(&f.trials, "trials", 6, "hunts per bug, on disjoint seeds; six give a 95% interval")
-	c.Flags().Uint64Var(&f.from, "seed", 0, "offset added to every seed, to score on fresh seeds")
+	c.Flags().Uint64Var(&f.from, "seed", 0, "offset added to every seed, to score on fresh seeds; also draws the mutants")
 	c.Flags().Uint64Var(&f.seeds, "seeds", 0, "maximum seeds per trial; 0: the bug's own budget, usually 2,000")
 	c.Flags().IntVarP(&f.jobs, "jobs", "j", runtime.GOMAXPROCS(0), "trials to run in parallel")
 	c.Flags().StringVar(&f.edit, "edit", "", "score the edit in `FILE`, a bug file or a diff; - is standard input")
@@ -102,6 +112,8 @@ func (f *zooFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.program, "program", "", "build tornpage with all bugs as `FILE`, or reuse it; "+zoo.Env+"=BUG FILE replay PLAN enables one")
 	c.Flags().StringVar(&f.source, "source", "", source.FlagUsage)
 	c.Flags().BoolVar(&f.whole, "no-shrink", false, "do not shrink the failing plans, which takes most of the time")
+	c.Flags().IntVar(&f.mutate, "mutate", 0, "hunt `N` mechanical edits of the engine instead of the planted bugs; implies --blind")
+	c.Flags().StringVar(&f.out, "out", "mutants", "`DIR` for the mutants that were not caught")
 	c.Flags().BoolVar(&f.list, "list", false, "list the bugs and exit")
 }
 
@@ -114,6 +126,9 @@ const (
 
 // complete applies the defaults of --blind and validates the flags.
 func (f *zooFlags) complete(c *cobra.Command) error {
+	if err := f.checkMutate(c); err != nil {
+		return err
+	}
 	if given := c.Flags().Changed; f.blind {
 		if !given("trials") {
 			f.trials = 1
@@ -148,7 +163,13 @@ func runZoo(ctx context.Context, a *app.App, f *zooFlags, names []string) error 
 	if err != nil {
 		return app.Unknown(err, source.Hint)
 	}
-	if f.list {
+	if f.mutate > 0 {
+		if err := f.sampleMutants(a, root, names); err != nil {
+			return err
+		} else if f.list {
+			return listMutants(a, f.mutants)
+		}
+	} else if f.list {
 		return listBugs(a, root, names)
 	}
 	if _, err := exec.LookPath("go"); err != nil {
@@ -173,11 +194,20 @@ func runZoo(ctx context.Context, a *app.App, f *zooFlags, names []string) error 
 		}
 		defer func() { _ = s.Journal.Close() }()
 	}
-	step, done := a.Progress(uint64(len(s.Bugs)*s.Trials), "trials")
+	return runScoring(ctx, a, f, s)
+}
+
+// runScoring hunts the bugs or mutants and reports the trials that finished.
+func runScoring(ctx context.Context, a *app.App, f *zooFlags, s planted.Scoring) error {
+	report, unit := reportScores, "trials"
+	if f.mutate > 0 {
+		report, unit = reportMutants, "mutants"
+	}
+	step, done := a.Progress(uint64(len(s.Bugs)*s.Trials), unit)
 	s.Step = step
 	scores, err := s.Run(ctx)
 	done()
-	shown := reportScores(a, f, slices.DeleteFunc(scores, func(s zoo.Score) bool { return len(s.Trials) == 0 }))
+	shown := report(a, f, slices.DeleteFunc(scores, func(s zoo.Score) bool { return len(s.Trials) == 0 }))
 	if err == nil {
 		return shown
 	}
@@ -189,7 +219,7 @@ func runZoo(ctx context.Context, a *app.App, f *zooFlags, names []string) error 
 		err = errors.New("interrupted")
 	}
 	e := app.Unknown(err, next)
-	if shown != nil {
+	if shown != nil && f.mutate == 0 {
 		e.Code = app.ExitViolation
 	}
 	return e
@@ -204,7 +234,9 @@ func prepareScoring(ctx context.Context, a *app.App, f *zooFlags, root, dir stri
 	if a.ErrTTY {
 		fmt.Fprintln(a.Err, "compiling the planted bugs ...")
 	}
-	if f.edit != "" {
+	if f.mutate > 0 {
+		err = f.buildMutants(ctx, a, &s, root, dir)
+	} else if f.edit != "" {
 		err = f.buildEdit(ctx, &s, root, dir)
 	} else {
 		err = f.buildZoo(ctx, &s, root, dir, names)

@@ -115,7 +115,7 @@ func showBoard(a *app.App, f *zooFlags, scores []zoo.Score) {
 		if b.Escaped > 0 {
 			seeds += a.Paint(app.Red, fmt.Sprintf(" escaped %d of %d", b.Escaped, b.Trials))
 		}
-		caught := cmp.Or(s.CaughtBy(), a.Paint(app.Red, "nothing")+"; the edited code ran in "+app.Plural(b.Reached, "seed"))
+		caught := cmp.Or(s.CaughtBy(), a.Paint(app.Red, "nothing")+"; the edited branch ran in "+app.Plural(b.Reached, "seed"))
 		if b.Apart != "" {
 			caught += "; not counted: " + b.Apart
 		}
