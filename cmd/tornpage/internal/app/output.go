@@ -15,7 +15,7 @@ import (
 // Flags with these names are outputs in every command. There are two exceptions:
 // export's --out is a file, and validate's --resume is a directory.
 var (
-	outputFileFlags = []string{"benchstat", "csv", "html", "results", "resume", "trace"}
+	outputFileFlags = []string{"benchstat", "coverprofile", "csv", "html", "results", "resume", "trace"}
 	outputDirFlags  = []string{"out", "plans"}
 )
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strconv"
 	"strings"
 	"time"
 
@@ -36,6 +35,8 @@ type huntFlags struct {
 	resume string
 	tries  int // to make a failing plan smaller; 0: it stays
 
+	coverage coverageFlags
+
 	shard   app.ShardFlag
 	journal *compare.Journal // of a shard or a merge, instead of the resume file
 
@@ -50,21 +51,34 @@ func HuntCommand(a *app.App) *cobra.Command {
 		Long: `Runs seeds on all cores, up to a count or a time limit, and groups the failures
 by check and cause. For each of the first three causes it shrinks one failing
 plan and writes an HTML report. Shrinking keeps the settings given with --set.
-With --resume an interrupted hunt continues where it stopped.`,
+With --resume an interrupted hunt continues where it stopped.
+
+--coverage reports which code of the engine never ran. It takes any number of
+scenarios or patterns such as 'lake/*', by default every design and workload,
+and hunts each in turn: if there are several, for 2s unless --for or --seeds is given.`,
 		Example: `  tornpage hunt local/register --seeds 10000
   tornpage hunt local/bank --for 5m -j 2 --resume bank.hunt
-  tornpage hunt local/register --seeds 500 --set fpw=off --set checksums=off`,
-		Args: app.Exactly(1, "a scenario"),
-		RunE: func(c *cobra.Command, args []string) error {
-			sc, err := experiments.Find(args[0])
-			if err != nil {
-				return app.Usage(err, "try: tornpage list")
+  tornpage hunt local/register --seeds 500 --set fpw=off --set checksums=off
+  tornpage hunt --coverage --for 2s --coverprofile cover.out`,
+		Args: func(c *cobra.Command, args []string) error {
+			if f.coverage.requested() {
+				return nil
 			}
+			return app.Exactly(1, "a scenario")(c, args)
+		},
+		RunE: func(c *cobra.Command, args []string) error {
 			if f.limit < 0 {
 				return app.Usage(fmt.Errorf("--for %v: want a time above 0", f.limit), "try: --for 5m")
 			}
 			if f.limit > 0 && !c.Flags().Changed("seeds") {
 				f.seeds = math.MaxUint64 - f.seed
+			}
+			if f.coverage.requested() {
+				return huntCoverage(a, c, &f, args)
+			}
+			sc, err := experiments.Find(args[0])
+			if err != nil {
+				return app.Usage(err, "try: tornpage list")
 			}
 			f.strategyGiven = c.Flags().Changed("strategy")
 			if f.shard.Count > 0 || a.Merged != nil {
@@ -78,6 +92,7 @@ With --resume an interrupted hunt continues where it stopped.`,
 	c.Flags().DurationVar(&f.limit, "for", 0, "stop after this much real time")
 	c.Flags().StringVar(&f.resume, "resume", "", "save progress in this file and continue from it")
 	f.shard.Add(c)
+	f.coverage.add(c)
 	c.Flags().IntVar(&f.tries, "shrink", ShrinkTries, "maximum runs spent on shrinking a failing plan; 0: do not shrink")
 	return c
 }
@@ -375,25 +390,4 @@ func hintAfter(a *app.App, sc experiments.Scenario, f *huntFlags, t *experiments
 		return
 	}
 	a.Next("tornpage hunt %s --seed %d --seeds %d%s", sc.Name, f.seed+t.Seeds, t.Seeds, f.again())
-}
-
-// some names the first seeds.
-func some(seeds []uint64) string {
-	var words []string
-	for _, s := range seeds[:min(len(seeds), seedsTold)] {
-		words = append(words, strconv.FormatUint(s, 10))
-	}
-	text := "seeds " + strings.Join(words, ", ")
-	if n := len(seeds) - seedsTold; n > 0 {
-		text += fmt.Sprintf(" and %s more", app.Count(n))
-	}
-	return text
-}
-
-func join(kinds []faults.Kind) string {
-	var words []string
-	for _, k := range kinds {
-		words = append(words, k.String())
-	}
-	return strings.Join(words, ", ")
 }
