@@ -98,4 +98,18 @@
 //   - synced recognizes WAL records by their checksum in disk writes. One checker then
 //     serves every log format. Rejected: recovering a copy of the disks at each commit,
 //     which is slow and trusts the engine's recovery.
+//
+// # Porcupine
+//
+// Every key-value history is checked twice: by a linear-time check and by porcupine. If they
+// disagree, linear is broken. A replica's read view takes part as a read in the interval
+// during which its commit prefix was current on the writer.
+//
+// Porcupine first searches each group of keys unguided, with 16 steps per operation. Large
+// group commits exhaust that, so it then verifies the commit order against real time and the
+// model. Budgets count steps, never seconds, so results are deterministic. The linear-time
+// check decides alone for groups of more than 10,000 operations (fewer with over 100 keys),
+// and where the budget runs out and unknown outcomes leave the commit order incomplete. The
+// hunt summary, and porcupine_ops in its JSON, count only the operations that porcupine
+// accepted.
 package checkers

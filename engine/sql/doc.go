@@ -92,6 +92,23 @@
 // engine/sql/testdata/postgres, which cover DDL, types, sequences, privileges, triggers and
 // concurrent sessions; -rewrite records PostgreSQL's results in them.
 //
+// # Asynchronous commit
+//
+//   - Where it applies: The setting is the default of every session. SQL can change it with
+//     SET, SET LOCAL or a startup option. ndb ignores that, since its commits are always
+//     asynchronous.
+//   - Workloads: sql and sqlgen accept it in any run. The benchmarks accept it only in
+//     measured runs without faults, so their studies have no crash trials for it.
+//   - Flush: The writer flushes asynchronous commits after 200 ms (wal.writer-delay, where
+//     the design has it), when their session ends, and before a switchover. Designs that
+//     send WAL at once lose less.
+//   - Checks: The runner counts the asynchronous commits beyond the end of the recovered WAL
+//     as lost. Every other commit must survive. Unless the setting or a SQL file names
+//     synchronous_commit, no commit may be visible before it is durable.
+//   - Differences from PostgreSQL: DDL always commits synchronously. Commits become visible
+//     in WAL order, so an asynchronous one waits for synchronous ones ahead of it. local,
+//     remote_write and remote_apply act as on.
+//
 // Reading order, below internal: syntax (guarded parser), types (values and
 // formats), memory (limits), store (calls to package db), catalog, query (planner and executor),
 // ddl, psql (catalog queries of clients), session (transactions and settings).

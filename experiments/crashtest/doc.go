@@ -36,6 +36,42 @@
 //     does not reuse simdisk, which draws one crash state at random; enumeration and
 //     reduction need explicit pending effects with dependencies, over a copy-on-write base.
 //
+// # Recorded system calls
+//
+//   - All forms of write, copy_file_range, sendfile, splice, FICLONE, truncate, fallocate:
+//     Unsynced changes, also with O_DIRECT.
+//   - Creation, O_TMPFILE, removal, renames, hard and symbolic links, chmod, chown: Unsynced
+//     changes.
+//   - Stores to shared mappings: Found by comparing the file before every other recorded
+//     call, which is slow for large files.
+//   - fsync, fdatasync, sync, syncfs: Persist what was complete when they began.
+//   - O_SYNC, O_DSYNC, RWF_DSYNC, msync: Persist only their range.
+//   - sync_file_range: Persists nothing, since it does not flush the disk's cache.
+//   - io_uring, Linux AIO, extended attributes, devices, 32-bit programs, collapsing or
+//     inserting a range: Refused by name.
+//
+// # Speed
+//
+// An in-memory image is a copy-on-write clone of the synced state plus the unsynced
+// operations, so its cost grows with the unsynced data. For 10,000 synced Pebble puts,
+// building one of 2,000 images takes 33 µs of CPU time, and Pebble opens it in 750 µs; for
+// 1,000 puts it takes 19 µs (one AMD EPYC core, go test ./pebble -bench Image -cpu 1
+// -benchtime 1x in experiments/examples).
+//
+// Real directories cost more. Between images, the search rewrites only what differs. It must
+// read each file that the check has modified, so the cost grows with the size of those
+// files.
+//
+//   - 1,000 commits: 300 small files and a table of 4 MB that each check modifies. 2.5 ms.
+//   - 10,000 commits: the same. 3.7 ms.
+//   - 1,000 commits: 3,000 small files. 3.5 ms.
+//   - 1,000 commits: a table of 40 MB. 13.5 ms.
+//
+// Measured on one AMD EPYC core with go test ./internal/crash -run - -bench Image -cpu 1
+// -benchtime 1x. The benchmarks of ./internal/crash/shelltest compare pgbench with and
+// without the recorder, and writing an image with PostgreSQL's check. If $TMPDIR is on
+// tmpfs, a check's syncs cost nothing.
+//
 // Reading order: crashtest.go and search.go; fs.go, file.go and recording.go record an
 // FS, and realdir.go a real directory. The models, the search and the explanations are
 // in package internal/crash.

@@ -5,13 +5,6 @@
 // itself, by running the simulator as WebAssembly in a worker. The viewer draws only
 // what a recording contains and knows no design by name.
 //
-// # The trade-off page
-//
-// This command measures the inputs of the page's model again, and repeats the simulations
-// that it is compared with:
-//
-//	go test ./experiments/playground -run TestTradeoffMeasurements -rewrite
-//
 // # Design decisions
 //
 //   - The viewer plays a recording, so stepping back is free and a lecture page needs no

@@ -1,4 +1,3 @@
-// Package cache puts proxies with a query cache in front of another design.
 package cache
 
 import (

@@ -34,4 +34,16 @@
 //     per changed page. This gives the rates in Neon's bench_ingest.rs.
 //   - lake.ingest-lag, lake.flush-lag: 500 MiB, 10 GiB. Writes stall when a shard is this
 //     far behind in ingesting or uploading, as in Neon's production settings.
+//
+// # Checks of the storage protocol
+//
+//   - elections: Votes, leaders and commits have their quorums, and safekeepers report only
+//     synced state.
+//   - log-matching: Computes, safekeepers and readers agree on committed WAL.
+//   - cluster-map: The controller publishes only stored maps, and changes safekeepers
+//     through a joint membership.
+//   - retention: No WAL, layer or archive segment is removed while a current owner, a lease,
+//     a branch or the GC horizon needs it.
+//   - branches, chains, wal-copies: Every read of a branch is right, replays fewer than 2K
+//     deltas, and all three safekeepers catch up.
 package lake

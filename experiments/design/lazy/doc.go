@@ -20,4 +20,10 @@
 //   - In lazy/*, fetched chunks pass through the page cache and use the disk's write IOPS.
 //   - A snapshot blocks writes while it reads the local chunks. Snapshots are never deleted.
 //   - Fast snapshot restore has no credit bucket.
+//
+// # Checks of the storage protocol
+//
+//   - volume: Every read returns the snapshot plus the later writes.
+//   - chunk-map: A chunk is recorded as loaded after its data is synced and before a sync
+//     returns. No fetch overwrites newer data.
 package lazy

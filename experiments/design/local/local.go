@@ -1,5 +1,3 @@
-// Package local is the design of one writer on its machine's disks, with WAL,
-// checkpoints and full-page writes as in PostgreSQL.
 package local
 
 import (

@@ -1,5 +1,3 @@
-// Package ndb is the MySQL NDB Cluster design of engine/ndb: data nodes d1, d2, ...,
-// SQL nodes db, sql2, ..., and management nodes mgm1, mgm2, ....
 package ndb
 
 import (

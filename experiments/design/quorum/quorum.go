@@ -1,6 +1,3 @@
-// Package quorum has three designs on the Aurora-style volume of engine/quorum:
-// a single writer (Design), a cluster with automatic failover (Failover), and
-// continuous backup with point-in-time restore (Restore).
 package quorum
 
 import (

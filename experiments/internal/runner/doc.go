@@ -50,6 +50,49 @@
 //   - remote, mirrored and streaming have no checks of their storage protocols beyond
 //     synced, pages and watermarks.
 //
+// # Conditions of the checks
+//
+// progress gives each client 2 s to commit once the faults have stopped, or 10 s with
+// tables. With more than eight clients that time grows in proportion, provided that the
+// client does commit in the end and that some client commits within the base time. Such
+// clients also raise their timeout after a failure. The final audit may take any time, but
+// at most 30 s for one step.
+//
+// synced needs no crash and does not trust the engine's flush LSN. It finds each record's
+// checksum in the bytes written to the simulated disks, and counts a machine once a later
+// fsync of that file succeeds. It counts machines, not the members of a particular quorum,
+// and leaves a missing directory sync to durable.
+//
+// For exits, an I/O error needs a new injected error on the server's own disks (any disk,
+// for a diskless compute), fencing needs an earlier fault, and a replica may exit when it
+// falls behind the retained WAL. Damage to the server's disks explains only an exit that
+// reports damage, and a torn page with full-page writes off only one that reports a bad
+// page. For your own engine, any earlier fault explains an exit.
+//
+// On quorum storage, service allows a storage call 30 ms (two hedged reads and two lost
+// messages) while the caller is healthy and the write quorum has a node to spare. With none
+// to spare, or while every write quorum includes a disk whose sync takes over 15 ms, it adds
+// the slowest healthy disk response. A node counts as unhealthy during a fault on it or its
+// link, until syncs that began during the fault have ended, and for 300 ms afterwards, or
+// until a page copy that began by then is complete. IOPS-limited disks (gp3) are not judged,
+// nor is a writer once its successor has started.
+//
+//   - balance: After the last recovery, the reader endpoint rotates over all replicas within
+//     2 s.
+//   - catch-up: Every replica applies the first commit after the faults stop, within 2 s of
+//     the workload's end (10 s with tables). Every segment and safekeeper gets it within 10
+//     s, without a restart.
+//   - quiet: Quorum storage stops replacing segments within 10 s of the workload's end.
+//
+// # Long runs
+//
+// A long run has no faults and keeps no history. Every outcome is known, so an auditor
+// compares all balances exactly, twice per simulated hour. Old journal rows are deleted to
+// give vacuum work, and relations must stop growing in the second half. A run too short to
+// show growth lists that check as "not checked". A server that exits on 12 consecutive
+// starts ends a long or measured run with its error; a test run keeps restarting it for at
+// most a million events.
+//
 // Reading route: scenario.go, topology.go, run.go, result.go, compute.go. Then mode.go and
 // its implementations: checked.go with exits.go and catchup.go, measure*.go, soak*.go (long
 // runs) and deploy*.go (real processes). custom.go runs other engines, for package kvtest;

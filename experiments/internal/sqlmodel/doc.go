@@ -20,6 +20,47 @@
 //
 // Deadlocks, serialization failures and errors that a fault can cause are always accepted.
 //
+// # What the sqlgen workload generates
+//
+//   - Schema: Every comparable type, composite keys, indexes, CHECK, NOT NULL, UNIQUE,
+//     defaults, foreign keys with every action, triggers, a view, a sequence, a role.
+//   - Queries: Expressions and functions, joins, aggregates, subqueries, ORDER BY, LIMIT,
+//     FOR UPDATE.
+//   - Writes: INSERT, ON CONFLICT, UPDATE (also of primary keys), DELETE, COPY in three
+//     formats, TRUNCATE.
+//   - DDL: Adding and dropping constraints, indexes, triggers and a column; replacing a view
+//     or function; GRANT and REVOKE.
+//   - Transactions: Both isolation levels, savepoints, statements after an error, statement
+//     timeouts, cancel requests, disconnects.
+//   - Protocol: Simple and extended queries, prepared statements, the binary format,
+//     portals, pipelines.
+//
+// Clients start their transactions together and favour the same key, so that they conflict.
+// sqlgen.features is the percentage of features that a seed uses, and keys (at most 32) the
+// number of key values. Behind the cache, clients also repeat a few queries between their
+// transactions.
+//
+// Fixed scripts with known results cover what the model lacks, such as date arithmetic,
+// JSON, identity columns, temporary tables and settings. Nothing sends psql's catalog
+// queries or a password, and no table is large enough for a scan of more than 128 rows.
+//
+// # Testing the model
+//
+//	TORNPAGE_TESTS=full go test ./experiments/internal/sqlgen -sqlgen.seeds 200
+//
+// That command checks the model itself: it runs the same transactions on PostgreSQL, with
+// one client, or with four clients and no DDL.
+//
+// # Blind spots
+//
+//   - A needless deadlock or serialization failure goes unnoticed.
+//   - The commit lock keeps writing transactions from committing at the same moment. Other
+//     workloads test that.
+//   - ndb has no snapshots. The model skips reads that overlap a commit, and stops at the
+//     first such write. Two of three seeds there run their writers one at a time.
+//   - The replay also stops if too many executions remain possible. results then holds for
+//     the statements before, and run --json gives their number.
+//
 // Reading order: value, schema, state, execution, write (the model); expr, query, dml,
 // ddl, script, transaction (the generator); run, history, replay, audit (the checks).
 package sqlmodel

@@ -39,6 +39,40 @@
 //   - Generated plans are stretched to the servers' RecoveryTime. Scaling their clocks
 //     instead would make plans and logs disagree.
 //
+// # What is simulated
+//
+//   - Goroutines: One runs at a time. The seed decides their order, select, timers that are
+//     due together, map order, math/rand and crypto/rand.
+//   - Preemption: At channel operations, select, Lock, RLock and system calls.
+//   - Processes: Each boot is a new OS process, so a kill is real and package variables
+//     start fresh. Standard output and standard error go to the log.
+//   - Clocks: The date starts on 2030-01-01. Skew and drift change the wall clock, not the
+//     monotonic one. A goroutine switch takes 0.5 µs and computing takes no time.
+//   - Files: Directories, rename, truncate, fallocate, O_APPEND, O_SYNC, flock, fcntl locks,
+//     and read-only and writable mmap. At a power failure each unsynced sector and name
+//     change may be lost.
+//   - Network: IPv4 TCP with a window of 1 MiB, half-close, resets, deadlines and keepalive;
+//     UDP; pipes; the servers' names; net.Interfaces. A long partition breaks connections.
+//   - Signals: os/signal receives SIGTERM. SIGKILL follows after a fifth of RecoveryTime,
+//     and then a restart.
+//
+// Seeds vary these settings on a plan's config line:
+//
+//	Setting             Values
+//	goroutines.order    fifo, random, or priority (random priorities that change at preemptions, after PCT)
+//	goroutines.preempt  Mean number of preemption points between two preemptions; 0: only after 2,000
+//	goroutines.stall    Longest time for which a preempted goroutine is occasionally held back
+//	sigterm             When a rolling restart by SIGTERM begins; 0s: never
+//
+// Further differences from Linux:
+//
+//   - Addresses, memory statistics, runtime.nanotime and CPU instructions for time or
+//     randomness differ between runs. Logging them is harmless.
+//   - Finalizers and cleanups never run. Weak pointers, sync.Pool and pointers used as map
+//     keys keep their objects alive.
+//   - fallocate reserves no space. msync and O_SYNC sync the whole file. A kill can lose
+//     stores to a mapping since the program last blocked.
+//
 // Reading route: scenario.go, run.go, server.go, client.go, guest.go; then in internal,
 // overlay (the edits), kernel (the simulator's side of a process) and vfs (files).
 package plaingo

@@ -1,5 +1,3 @@
-// Package sqlscript is the workload "sql": a user's schema and pgbench script, which
-// simulated clients run over the PostgreSQL protocol.
 package sqlscript
 
 import (

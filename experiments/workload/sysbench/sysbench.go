@@ -1,8 +1,3 @@
-// Package sysbench is the OLTP workload of sysbench 1.0: oltp_read_write,
-// oltp_write_only and oltp_read_only, with their default statement counts.
-//
-// The engine has no SUM, ORDER BY or DISTINCT, so the range queries return the
-// column that those would read.
 package sysbench
 
 import (

@@ -1,10 +1,3 @@
-// Package tpcc is a workload derived from TPC-C: its nine tables, five
-// transactions in the mix 45/43/4/4/4, and twelve consistency conditions.
-//
-// It is not a conforming implementation. Clients have no keying or think times and
-// pick a warehouse for each transaction, Delivery is not deferred, and transactions
-// use read committed with row locks. Money is in cents and rates in basis points,
-// because the engine has no decimal type. Timestamps count transactions.
 package tpcc
 
 import (

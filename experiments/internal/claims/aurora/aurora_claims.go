@@ -133,7 +133,7 @@ func architectureClaims() []compare.Claim {
 			"The engine loses the disks of one zone and of each subset of the other nodes. A Monte Carlo simulation of failures and repairs samples those outcomes.",
 			claim.ByConstruction(absolute("durability", 3, "copies", "Data survives the loss of a zone and one more copy.", "")), modelled),
 		[]compare.Claim{
-			untestable("64tb", "A volume grows to 64 TB.", "Simulated disks live in memory."),
+			untestable("64tb", "A volume grows to 64 TB.", "That is too much data to simulate."),
 			untestable("s3", "Backups in S3 have eleven nines of durability.", "The redundancy inside the object store is not modelled."),
 		})
 }

@@ -1,20 +1,3 @@
-// Package oltp runs one set of transactions both as a checked workload and as a
-// benchmark.
-//
-// A Suite describes tables, transactions and consistency conditions. Transactions
-// issue their statements through a Tx. In a measured run that is all.
-//
-// In a checked run a Tx also records its writes, and inserts its ID into the
-// table "journal" before it commits. An audit reads all tables in one snapshot.
-// The journal says which transactions took effect, even where the client never
-// learned the outcome. Three checks follow:
-//
-//	ledger       the journal has every acknowledged commit and no aborted one
-//	contents     replaying the journal's transactions gives exactly the rows read
-//	consistency  the suite's own conditions hold
-//
-// Transactions are replayed in the order in which they sent their commits. Each
-// holds all its row locks at that moment, so that is the order of conflicting writes.
 package oltp
 
 import (

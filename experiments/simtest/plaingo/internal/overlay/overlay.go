@@ -1,8 +1,3 @@
-// Package overlay builds Go programs for the simulator with the stock toolchain. It writes
-// edited copies of a few files of the standard library to a cache folder and passes them to
-// the go command's -overlay flag. The Go installation is only read.
-//
-// edits.go lists the edits. The folder _std has the files that are added.
 package overlay
 
 import (

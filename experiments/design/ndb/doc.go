@@ -1,0 +1,12 @@
+// Package ndb is the MySQL NDB Cluster design of engine/ndb: data nodes d1, d2, ...,
+// SQL nodes db, sql2, ..., and management nodes mgm1, mgm2, ....
+//
+// # Checks of the storage protocol
+//
+//   - partition: Nodes serve only with leases, and continue only under the survival rules.
+//     Only the appointed boot of an arbitrator decides, for one half.
+//   - epochs: Epochs never overlap. A global checkpoint follows the sync of its commits, the
+//     redo log keeps what restores it, and a system restart keeps whole epochs.
+//   - atomic, replicas, failover: A commit reaches every replica before it is acknowledged.
+//     At each membership change, all replicas equal a replay of whole transactions.
+package ndb

@@ -1,0 +1,27 @@
+// Package sqlscript is the workload "sql": a user's schema and pgbench script, which
+// simulated clients run over the PostgreSQL protocol.
+//
+// # Scripts, errors and limits
+//
+//   - Commands: \set with pgbench's operators and functions except debug; \gset, \sleep,
+//     \if, \elif, \else, \endif. Use \if to mix transactions. sql.init may contain COPY ...
+//     FROM stdin with its data.
+//   - Variables: :scale (from sql.scale), :client_id, :default_seed.
+//   - Errors: Deadlocks, serialization failures and constraint violations count as aborts.
+//     Any other error that no fault explains fails consistency, with its file and line.
+//   - Refused files: Before the run, the files are tried on a scratch database. Syntax
+//     errors, unsupported features and unknown names are listed by line, and the exit code
+//     is 64. Outside CREATE TABLE, only the first mistake of each statement is listed. An
+//     unsupported feature that only the run reaches, such as one in a branch of a trigger,
+//     is refused then.
+//   - Saved plans and --resume: A plan holds each file's path and a digest, as in
+//     txn.sql@sha256:…, and refuses other contents. A study runs again if a file has
+//     changed. Share the files with the plan.
+//   - Size: A file may have 64 MiB. A study loads at most a 24th of the available memory.
+//     run and hunt load at most 512 KiB and 256 tables, counting each key or index that is
+//     added later as a table, in one transaction that skips the file's BEGIN, COMMIT and
+//     VACUUM.
+//   - Without files: A built-in script updates 20 × sql.scale accounts and checks their sum.
+//
+// A plan names SQL files instead of embedding them, so that it stays readable and small.
+package sqlscript

@@ -1,0 +1,13 @@
+// Package sysbench is the OLTP workload of sysbench 1.0: oltp_read_write,
+// oltp_write_only and oltp_read_only, with their default statement counts.
+//
+// Package db has no SUM, ORDER BY or DISTINCT, so the range queries return the
+// column that those would read.
+//
+// # Transactions
+//
+// The read part of a transaction is ten point selects and four range scans. The write part
+// updates an indexed column, updates a plain column, and deletes and reinserts a row.
+// Deadlocks and unique violations count as aborts. In the distribution "special", 75% of
+// accesses go to under 1% of the rows.
+package sysbench
