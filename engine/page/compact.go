@@ -63,7 +63,7 @@ func (p *Page) packed() (c packing, ok bool) {
 		from := id.Offset() // Normal, or Dead with storage
 		top := upper
 		upper -= RoundUp(size)
-		if upper < lower || from < lower || from+size > special {
+		if upper < lower || from < max(lower, int(p.Upper())) || from+size > special {
 			return c, false
 		}
 		if from != upper {

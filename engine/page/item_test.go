@@ -120,6 +120,10 @@ func TestCompactRefusesBadItems(t *testing.T) {
 	before := *p
 	require.Error(t, p.Compact())
 	require.Equal(t, before, *p)
+
+	p = heapPage(t, 3)
+	p.SetItemID(2, page.MakeItemID(int(p.Upper())-64, page.Normal, 32))
+	require.Error(t, p.Compact(), "an item below pd_upper")
 }
 
 // clearHole clears what no item is made of.
@@ -162,7 +166,7 @@ func slowCompact(p *page.Page) (page.Page, bool) {
 			continue
 		}
 		upper -= page.RoundUp(id.Len())
-		if upper < lower || id.Offset() < lower || id.Offset()+id.Len() > p.Special() {
+		if upper < lower || id.Offset() < max(lower, int(p.Upper())) || id.Offset()+id.Len() > p.Special() {
 			return *p, false
 		}
 		if id.Offset() != upper {

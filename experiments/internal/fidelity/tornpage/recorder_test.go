@@ -85,12 +85,10 @@ func compareCrashes(t *testing.T, dir string, s setting, sectorSize int) {
 	recorded := crashPostgres(t, dir, s, sectorSize, limit)
 	t.Logf("PostgreSQL: %v", recorded)
 	t.Logf("tornpage:   %v", simulated)
-	if tears && !s.checksums && sectorSize == 512 {
-		recorded.refused = 0 // a known difference: see "Against recorded PostgreSQL" in docs/fidelity.md
-	}
+	tearsLinePointers := tears && sectorSize == 512 // redo then finds one below pd_upper
 	for _, c := range []crashCounts{recorded, simulated} {
 		require.Positive(t, c.intact)
-		require.Equal(t, tears && s.checksums, c.refused > 0, "refused")
+		require.Equal(t, tears && s.checksums || tearsLinePointers, c.refused > 0, "refused")
 		require.Equal(t, tears && !s.checksums, c.corrupt > 0, "silently corrupt")
 	}
 }
