@@ -40,6 +40,9 @@ func (w *Writer) Open() (engine.State, error) {
 			return st, err
 		}
 		w.m.Mark("quorum.takeover-again")
+		for _, g := range w.groups {
+			g.ready = false // the sender may be in the middle of them (rule V9)
+		}
 		w.groups, w.under, w.first, w.found = nil, nil, 0, nil
 		w.history = nil // the sender runs, and must not give the old one to anybody
 		w.stream.log, w.stream.index, w.stream.from = nil, nil, 0
