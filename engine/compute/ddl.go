@@ -95,30 +95,46 @@ func (e *Engine) endFailed(x *txn.Xact) {
 	e.abortXact(x)
 }
 
+// changeTable is changeCatalog under a table lock and the DDL latch. The lock comes first:
+// deadlock detection cannot see a wait for the latch, so its holder must wait for no client.
+func (e *Engine) changeTable(t *table.Table, mode txn.Mode, f func(x *txn.Xact) error, done func(lsn db.Token)) (db.Outcome, error) {
+	latched := false
+	defer func() {
+		if latched {
+			e.ddl.Unlock()
+		}
+	}()
+	return e.changeCatalog(func(x *txn.Xact) error {
+		if err := t.Lock(x, mode); err != nil {
+			return err
+		}
+		e.ddl.Lock()
+		latched = true
+		return f(x)
+	}, done)
+}
+
 // createIndex makes an index on a table, from the rows that it has. Writers of
 // the table wait.
 func (e *Engine) createIndex(name string, def *row.Index) (db.Outcome, error) {
-	e.ddl.Lock()
-	defer e.ddl.Unlock()
 	t, err := e.table(name)
 	if err != nil {
 		return db.Outcome{}, err
 	}
-	if t.Def().Index(def.Name) != nil {
-		return db.Outcome{}, fmt.Errorf("%w: index %q of table %q", errTaken, def.Name, name)
-	}
-	grown := *t.Def()
-	grown.Indexes = append(append([]row.Index(nil), grown.Indexes...), *def)
-	if err := grown.Validate(); err != nil {
-		return db.Outcome{}, err
-	}
-	rel, err := e.freeRel()
-	if err != nil {
-		return db.Outcome{}, err
-	}
 	var added *table.Addition
-	o, err := e.changeCatalog(func(x *txn.Xact) error {
-		var err error
+	o, err := e.changeTable(t, txn.Share, func(x *txn.Xact) error {
+		if t.Def().Index(def.Name) != nil {
+			return fmt.Errorf("%w: index %q of table %q", errTaken, def.Name, name)
+		}
+		grown := *t.Def()
+		grown.Indexes = append(append([]row.Index(nil), grown.Indexes...), *def)
+		if err := grown.Validate(); err != nil {
+			return err
+		}
+		rel, err := e.freeRel()
+		if err != nil {
+			return err
+		}
 		if added, err = t.AddIndex(x, &grown, rel); err != nil {
 			return err
 		}
@@ -142,16 +158,12 @@ func (e *Engine) createIndex(name string, def *row.Index) (db.Outcome, error) {
 // dropTable removes a table. Its pages are given up after the commit; a crash
 // in between leaves them to nobody.
 func (e *Engine) dropTable(name string) (db.Outcome, error) {
-	e.ddl.Lock()
-	defer e.ddl.Unlock()
 	t, err := e.table(name)
 	if err != nil {
 		return db.Outcome{}, err
 	}
-	o, err := e.changeCatalog(func(x *txn.Xact) error {
-		if err := t.Lock(x, txn.AccessExclusive); err != nil {
-			return err
-		}
+	return e.changeTable(t, txn.AccessExclusive, func(x *txn.Xact) error {
+		x.Statement() // an index may have been added during the wait
 		_, err := e.catalog.rows.Delete(x, "", []row.Value{row.NewText(name)})
 		return err
 	}, func(db.Token) {
@@ -159,5 +171,4 @@ func (e *Engine) dropTable(name string) (db.Outcome, error) {
 		delete(e.catalog.tables, name)
 		e.m.Mark("compute.table-dropped")
 	})
-	return o, err
 }
