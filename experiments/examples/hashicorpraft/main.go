@@ -23,7 +23,6 @@ var (
 	peers      = flag.String("peers", "localhost", "host names of all servers, separated by commas")
 	noSync     = flag.Bool("nosync", false, "do not sync the log")
 	localReads = flag.Bool("localreads", false, "answer reads without going through the log")
-	inPlace    = flag.Bool("inplace", false, "create the bbolt file under its final name")
 )
 
 // command reads a key, and first writes it if Value is not empty.
@@ -90,9 +89,6 @@ func openLog(config *raft.Config, snapshots raft.SnapshotStore, transport raft.T
 	const name = "raft.db"
 	if _, err := os.Stat(name); os.IsNotExist(err) {
 		temporary := name + ".new"
-		if *inPlace {
-			temporary = name
-		}
 		check(os.RemoveAll(temporary))
 		db, err := raftboltdb.NewBoltStore(temporary)
 		check(err)

@@ -56,7 +56,7 @@ func buildProgram(t testing.TB, dir, name string) (*os.File, error) {
 	if f := built.executables[[2]string{dir, name}]; f != nil {
 		return f, nil
 	}
-	target := overlay.Target{Dir: dir, Package: cmp.Or(name, "."), Test: name == "", Tags: buildTags(), Debug: *stopFlag != 0}
+	target := overlay.Target{Dir: dir, Package: cmp.Or(name, "."), Test: name == "", Tags: buildTags()}
 	f, err := built.toolchain.Build(t.Context(), target)
 	if err == nil && !target.Test {
 		err = built.toolchain.TouchSources(t.Context(), target)

@@ -69,7 +69,7 @@ func TestSingleNodeLosesWrite(t *testing.T) {
 }
 
 func TestNoFsync(t *testing.T) {
-	plaingo.ExpectFailure(t, cluster(3, nil, "--unsafe-no-fsync"), "durable broken")
+	plaingo.ExpectFailure(t, cluster(1, nil, "--unsafe-no-fsync"), "durable broken")
 }
 
 func TestSerializableReads(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 	"unique"
 
@@ -173,10 +174,13 @@ func (o *Monitor) AwaitDebugger(w io.Writer) {
 	for _, p := range all {
 		fmt.Fprintf(w, "  dlv attach %d   # %s\n", p.child.pid, p.m.Name())
 	}
-	for len(all) > 0 && !slices.ContainsFunc(all, isTraced) {
-		time.Sleep(100 * time.Millisecond)
+	// kvtest would report a task in time.Sleep as blocked by mistake.
+	pause := syscall.NsecToTimespec(int64(100 * time.Millisecond))
+	for polls := 0; len(all) > 0 && polls < 10; _ = syscall.Nanosleep(&pause, nil) {
+		if slices.ContainsFunc(all, isTraced) { // wait a little longer, because the debugger stops the threads one by one
+			polls++
+		}
 	}
-	time.Sleep(time.Second) // the debugger stops the threads one by one
 }
 
 func isTraced(p *Process) bool {

@@ -22,7 +22,6 @@ type Target struct {
 	Package string
 	Test    bool // build the package's test binary
 	Tags    []string
-	Debug   bool // keep debug information, whatever GOFLAGS says
 }
 
 // Build builds a program, or finds it up to date, and opens it. The file stays the
@@ -45,9 +44,6 @@ func (t *Toolchain) Build(ctx context.Context, target Target) (*os.File, error) 
 	args := []string{"build"}
 	if target.Test {
 		args = []string{"test", "-c", "-vet=off"}
-	}
-	if target.Debug {
-		args = append(args, "-gcflags=all=-dwarf=true", "-ldflags=")
 	}
 	if _, err := output(t.command(ctx, target, append(args, "-o", file)...)); err != nil {
 		return nil, fmt.Errorf("cannot build %s for the simulator: %w%s", target.Package, err, t.cgoAdvice(ctx, target))

@@ -7,7 +7,7 @@ import (
 )
 
 // verified lists the Go releases on which this package's tests and the examples have passed.
-var verified = []string{"go1.26.8"}
+var verified = []string{"go1.26.8", "go1.27.5"}
 
 // An edit changes one file of the standard library. It adds no lines, so that the
 // line numbers in stack traces stay right.
