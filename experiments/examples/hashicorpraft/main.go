@@ -21,7 +21,6 @@ import (
 
 var (
 	peers      = flag.String("peers", "localhost", "host names of all servers, separated by commas")
-	noSync     = flag.Bool("nosync", false, "do not sync the log")
 	localReads = flag.Bool("localreads", false, "answer reads without going through the log")
 )
 
@@ -103,7 +102,7 @@ func openLog(config *raft.Config, snapshots raft.SnapshotStore, transport raft.T
 	dir, err := os.Open(".")
 	check(err)
 	check(dir.Sync())
-	db, err := raftboltdb.New(raftboltdb.Options{Path: name, NoSync: *noSync})
+	db, err := raftboltdb.NewBoltStore(name)
 	check(err)
 	return db
 }

@@ -63,8 +63,4 @@ func TestSnapshotDirectory(t *testing.T) {
 	plaingo.ExpectFailure(t, s, "log not found")
 }
 
-func TestNoSync(t *testing.T) {
-	plaingo.ExpectFailure(t, cluster("-nosync"), "(durable|linear) broken")
-}
-
 func TestLocalReads(t *testing.T) { plaingo.ExpectFailure(t, cluster("-localreads"), "linear broken") }
