@@ -47,18 +47,19 @@ func cluster(size int, read []clientv3.OpOption, flags ...string) plaingo.Scenar
 		}
 		return string(response.Kvs[0].Value), nil
 	}
-	s.JournaledNames, s.SkipFaults = true, []string{"fail-sync"} // see TestFailedSync
+	// After failed syncs and a power failure, a member has panicked with "need non-empty snapshot".
+	s.JournaledNames, s.SkipFaults = true, []string{"fail-sync"}
 	return s
 }
 
 func TestCluster(t *testing.T) { plaingo.Run(t, cluster(3, nil)) }
 
-// TestFailedSync shows that a member which restarts after a failed fsync reads log entries that
-// are only in the page cache, and takes them for durable.
-func TestFailedSync(t *testing.T) {
+// TestTornFirstWrite reproduces https://github.com/etcd-io/etcd/issues/16596: a power failure
+// during the first start tears the new bbolt file, and the member cannot start again.
+func TestTornFirstWrite(t *testing.T) {
 	s := cluster(3, nil)
 	s.SkipFaults = nil
-	plaingo.ExpectFailure(t, s, "(panic|durable) broken")
+	plaingo.ExpectFailure(t, s, "Page expected to be: [23], but self identifies as 0")
 }
 
 // TestSingleNodeLosesWrite reproduces https://github.com/etcd-io/etcd/issues/14370 in v3.5.0.
