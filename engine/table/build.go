@@ -71,7 +71,8 @@ func (a *Addition) Undo() {
 // fill builds the index with an entry for each row that x sees. If they exceed
 // Config.BuildBytes, it scans the table once for each range of keys that fits.
 func (t *Table) fill(x *txn.Xact, ix *Index) error {
-	ix.onCompare = t.yieldPeriodically()
+	yield := t.yieldPeriodically()
+	ix.onCompare = &yield
 	defer func() { ix.onCompare = nil }()
 	for b := (indexBuilder{t: t, ix: ix}); ; {
 		var entries run

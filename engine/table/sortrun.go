@@ -52,7 +52,7 @@ func (r *run) entry(ref entryRef) []byte { return r.chunks[ref.chunk][ref.start:
 // compareEntries orders entries by key and then by row.
 func (ix *Index) compareEntries(a, b page.IndexTuple) int {
 	if ix.onCompare != nil {
-		ix.onCompare()
+		(*ix.onCompare)()
 	}
 	if c := ix.key.Compare(a, b); c != 0 {
 		return c

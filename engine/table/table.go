@@ -77,7 +77,7 @@ type Index struct {
 	tree *btree.Tree
 	from wal.LSN // snapshots below do not see it (rule R6)
 
-	onCompare func() // set while fill sorts its entries
+	onCompare *func() // set while fill sorts its entries; a pointer keeps Index comparable
 
 	keysReleased bool    // a row has lost its key since the boot (rule R8)
 	waiters      *waiter // list of statements that wait for a row without a snapshot
