@@ -3,6 +3,7 @@ package experiments_test
 import (
 	"flag"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -25,7 +26,8 @@ func TestScenarios(t *testing.T) {
 		require.NoError(t, flag.Set("tornpage.seeds", testtier.Pick("1", "3")))
 		defer func() { require.NoError(t, flag.Set("tornpage.seeds", "")) }()
 	}
-	for _, sc := range experiments.Scenarios() {
+	wrapped := slices.DeleteFunc(experiments.WrappedScenarios(), func(sc experiments.Scenario) bool { return sc.Workload().Name != "register" })
+	for _, sc := range append(experiments.Scenarios(), wrapped...) {
 		t.Run(sc.Name, func(t *testing.T) {
 			saved, _ := filepath.Glob(filepath.Join("testdata", "tornpage", t.Name(), "*.plan"))
 			if defaults && !experiments.IsSampled(sc) && len(saved) == 0 {

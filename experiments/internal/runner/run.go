@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"tornpage/checkers"
@@ -246,7 +247,8 @@ func (x *run) powerCycle(bound time.Duration, givesUp func() bool) (why sim.Why,
 	}
 	x.finalEvent = x.w.Event()
 	for _, m := range x.w.Machines() {
-		if len(x.w.Disks(m)) > 0 || m == writerName+"-m" || x.sc.ownEngine() && x.isServer(m) {
+		caches := slices.Contains(x.topology.Endpoints.Proxies, strings.TrimSuffix(m, "-m")) // it could answer the audit by itself
+		if len(x.w.Disks(m)) > 0 || m == writerName+"-m" || caches || x.sc.ownEngine() && x.isServer(m) {
 			x.w.PowerOff(m)
 		}
 	}
