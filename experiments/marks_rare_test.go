@@ -102,6 +102,7 @@ func rareQuorumMarks() map[string]string {
 		"lazy.restore-resumed":      "a crash while a restore creates its files",
 		"objects.cleaned":           "a crash of the object service while it puts something",
 		"objects.damaged":           rot,
+		"objects.overloaded":        "puts of more than 96 MiB at once",
 		"quorum.bad-datagram":       "damage on the network that a datagram's sum does not end at the host",
 		"quorum.cut":                "a relation's end is cut off, which the thin table has not",
 		"quorum.cut-refused":        two,

@@ -45,7 +45,7 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	s.Remote = remote.Config{
 		Unacknowledged: int(size("remote.unacknowledged", "WAL that may await the log server's acknowledgement").Draw("4KiB", "64KiB", "1MiB").Bytes(64<<10, 1<<10, 1<<30)),
 		StreamWindow:   uint64(size("remote.window", "WAL in flight to each reader of the log").Draw("4KiB", "64KiB").Bytes(64<<10, 1<<10, 1<<30)),
-		Buffer:         int(size("remote.buffer", "durable WAL that the log server keeps in memory; it reads older WAL from disk").Bytes(16<<20, 1<<10, 1<<30)),
+		Buffer:         int(size("remote.buffer", "durable WAL that the log server keeps in memory; it reads older WAL from disk").Sometimes("2KiB").Bytes(16<<20, 1<<10, 1<<30)),
 		History:        uint64(size("remote.history", "WAL distance for which old page versions stay readable").Draw("16KiB", "64KiB", "1MiB").Bytes(64<<10, 0, 1<<40)),
 		Retry:          v.Config("remote.retry", "pause before reconnecting").Runtime().Duration(2*time.Millisecond, time.Microsecond, time.Second),
 	}
