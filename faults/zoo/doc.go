@@ -29,7 +29,8 @@
 // hunted blind, in the scenarios that run the edited code (probe.go). New bugs
 // have no such hints. "required" says that every
 // go test hunts the bug; "seeds N" gives it another budget than 2,000.
-// "escapes" marks a bug that often escapes, which a plain "tornpage zoo" skips.
+// "escapes" marks a bug that often escapes or takes seconds to find, which a plain
+// "tornpage zoo" skips.
 //
 // # How it is built
 //
