@@ -22,7 +22,10 @@ func (c *Catalog) BuildServers(d scenario.Design, config []faults.KV) (*scenario
 		return nil, sim.Config{}, err
 	}
 	productionSizes := []faults.KV{{Key: "measure", Value: "on"}}
-	config = faults.WithValues([]faults.KV{{Key: "wal.init-zero", Value: "on"}, {Key: "vacuum.manual-delay", Value: "off"}}, config...)
+	config = faults.WithValues([]faults.KV{
+		{Key: "wal.init-zero", Value: "on"}, {Key: "vacuum.manual-delay", Value: "off"},
+		{Key: "ndb.heartbeat", Value: "5s"}, // data nodes share cores, and send none while they commit millions of rows
+	}, config...)
 	x, err := s.newRun(faults.Plan{Scenario: s.Name, Params: productionSizes, Config: config}, Options{}, scenario.Served)
 	if err != nil {
 		return nil, sim.Config{}, err
