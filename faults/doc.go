@@ -16,7 +16,7 @@
 //
 // plan.go and action.go have the types; parse.go and print.go the text;
 // budget.go and claims.go say what a storage claims to tolerate; swarm.go and
-// correlated.go make a plan from a seed;
+// correlated.go make a plan from a seed, and window.go adds to it;
 // inject.go carries a plan out on a World (world.go). The
 // rapid generators are in plangen.
 //
@@ -98,6 +98,42 @@
 //	slow-nic         FACTOR      bandwidth divided, message cost multiplied  network  for              A
 //	skew             TIME        the wall clock is off; monotonic is right   clock    for              A
 //	drift            PPM         the wall clock runs fast or slow            clock    for              A
+//
+// # Episodes
+//
+// A plan of Correlated picks up to three kinds of episode and repeats them:
+//
+//   - Crash: a kill or power cut of one host, or of every host of a role.
+//   - Crash in recovery: a crash, and more while the host recovers; also during its first boot.
+//   - Backlog, then crash: a disk or link stalls, then its owner or the leader crashes.
+//   - Starve, then crash: some members of a quorum miss writes; then the others, the spares and
+//     the leader crash.
+//   - Divergence: unacknowledged writes reach a minority, which misses the leader's recovery
+//     and returns for the next one.
+//   - Partial broadcast: a host's last messages before a crash reach only some of its peers.
+//   - Quorum loss: members leave and return one by one, while the leader restarts.
+//   - Rolling restart: the members of a group restart in turn, sometimes overlapping.
+//   - Fall behind: a follower is away long enough to need a copy or a replacement.
+//   - Isolation, partition: full, partial or one-way, also into halves; an isolated leader
+//     keeps some of its clients.
+//   - Blackout: a zone, all storage or all servers lose power.
+//   - Disk error: a failed sync, I/O error or full disk, then a restart and a power cut.
+//   - Full disk: a disk stays full for long enough to use up its reserve.
+//   - Disk damage: bit rot, also in a file's last write, or a disk replaced between two file
+//     operations, where the design tolerates it.
+//   - Client crash: clients die or pause inside a transaction.
+//
+// An episode starts at a time, at the nth client operation, at the nth write, sync or rename,
+// or at any mark of the components that the scenario runs. Outages last from half to three
+// times one of the design's timeouts. Some plans add slow disks or lossy links for the whole
+// run. Others only take away the nodes that the design can spare, or have no faults. Plans have
+// 2 to 32 clients, and half use priority scheduling. On a single server, half also stall tasks
+// at a few places in the code, or between two page accesses, for as long as a transaction takes
+// (sched.stall, pool.preempt). Most plans restart a process that exits (restart.delay), and end
+// their faults soon after the last operation. A quarter of the plans for tables use full pages
+// and caches that hold all data, and run four times as many operations. The others use tiny
+// pages and caches, which reach splits and evictions sooner. The mixed workload favours
+// different statements in each seed (mixed.bias).
 //
 // # Promises
 //
