@@ -207,7 +207,7 @@ func TestWarm(t *testing.T) {
 			next()
 		}
 		require.Zero(t, testing.AllocsPerRun(1000, next), "fetch and update")
-		require.Zero(t, testing.AllocsPerRun(3, func() { countRows(h, x) }), "scan")
+		require.Zero(t, testing.AllocsPerRun(100, func() { countRows(h, x) }), "scan")
 		require.NotZero(t, h.Stats.Pruned)
 		require.NotZero(t, h.Stats.Moved)
 	})

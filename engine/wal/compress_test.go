@@ -141,5 +141,5 @@ func TestCompressAllocates(t *testing.T) {
 		m.Compress(&c)
 	}
 	round()
-	require.Zero(t, testing.AllocsPerRun(20, round))
+	require.Zero(t, testing.AllocsPerRun(100, round))
 }

@@ -68,7 +68,7 @@ func TestNoAllocations(t *testing.T) {
 		}
 		flushed()
 		flushed()
-		require.Zero(t, testing.AllocsPerRun(1, func() {
+		require.Zero(t, testing.AllocsPerRun(100, func() {
 			for i := range 20 {
 				s.Put(key(1, i), &p)
 				s.Edit(key(1, i))

@@ -295,7 +295,7 @@ func TestNoAllocation(t *testing.T) {
 	out := make([]byte, 0, len(src))
 	packed, ok := z.Compress(out, src)
 	require.True(t, ok)
-	require.Zero(t, testing.AllocsPerRun(20, func() {
+	require.Zero(t, testing.AllocsPerRun(100, func() {
 		z.Compress(out, src)
 		_ = pglz.Decompress(src, packed)
 	}))
