@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/recording"
@@ -46,12 +48,17 @@ func explainDelayedAck(runs []*recording.Recording) (Figure, []Step, error) {
 	if i < 0 {
 		return f, nil, errors.New("no record waited only for its acknowledgements")
 	}
+	_, delayText, _ := strings.Cut(two.Action, "delay=")
+	delay, err := time.ParseDuration(delayText)
+	if err != nil {
+		return f, nil, err
+	}
 	const title = "Median commit latency"
 	bars := []Bar{millisBar("healthy network", healthy), millisBar("two slow nodes", withTwo), millisBar("three slow nodes", withThree)}
 	timedOut := operationLane(*write, write.End, Bad, "c%d writes %d to key %d: timeout", write.Worker, write.Values[0], write.Keys[0])
 	return f, []Step{
 		stepf(0, two.From+settleTime, clusterView(quorumServers...).since(two.From),
-			"A commit needs acknowledgements from four of six storage nodes. Those from s3 and s6 are now delayed.").
+			"As in Aurora, a commit needs acknowledgements from four of six storage nodes. Those from s3 and s6 now arrive %s late.", formatTime(delay)).
 			ask("Two of six nodes answer late. What happens to commit latency?", 0, "It hardly changes", "It grows by the delay"),
 		stepf(0, three.From-1, barsView(title, bars[:2]...), "The median commit takes %s, because the four prompt nodes are a quorum.", formatTime(withTwo)),
 		stepf(0, three.From+settleTime, clusterView(quorumServers...).since(three.From), "Acknowledgements from s2 are delayed too.").

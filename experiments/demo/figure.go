@@ -56,6 +56,13 @@ func timeFigure(title string, from, to time.Duration) Figure {
 	return Figure{Title: title, From: from, To: to, Left: formatTime(from), Right: formatTime(to)}
 }
 
+// fromZero relabels the axis of a finished timeFigure with the time since its start.
+func (f Figure) fromZero() Figure {
+	relabelled := timeFigure(f.Title, 0, f.To-f.From)
+	relabelled.Rows, relabelled.Legend = f.Rows, f.Legend
+	return relabelled
+}
+
 // columnStart returns the time at which a column of a timeFigure begins.
 func (f *Figure) columnStart(column int) time.Duration {
 	return f.From + (f.To-f.From)*time.Duration(column)/columns
@@ -111,13 +118,13 @@ func (f *Figure) addLevel(label, unit string, level func(time.Duration) int64) {
 		values[i] = float64(level(f.columnStart(i + 1)))
 	}
 	f.addBars(label, unit, values)
-	f.Rows[len(f.Rows)-1].Summary = fmt.Sprintf("up to %.0f %s", slices.Max(values), unit)
+	f.Rows[len(f.Rows)-1].Summary = "up to " + formatAmount(slices.Max(values), unit)
 }
 
 // addCurrentLevel is addLevel for a figure that ends at a step's moment.
 func (f *Figure) addCurrentLevel(label, unit string, level func(time.Duration) int64) {
 	f.addLevel(label, unit, level)
-	f.Rows[len(f.Rows)-1].Summary = fmt.Sprintf("now %d %s", level(f.To), unit)
+	f.Rows[len(f.Rows)-1].Summary = "now " + formatAmount(float64(level(f.To)), unit)
 }
 
 // addStates adds a strip to a timeFigure. state returns an index in the legend.
@@ -139,6 +146,14 @@ func midpoint(fault recording.Fault) time.Duration { return (fault.From + fault.
 
 // formatTime formats nanoseconds as milliseconds.
 func formatTime[T ~int64](ns T) string { return formatNumber(float64(ns)/1e6) + " ms" }
+
+// formatAmount joins a number and its unit.
+func formatAmount(v float64, unit string) string {
+	if unit == "%" {
+		return formatNumber(v) + unit
+	}
+	return formatNumber(v) + " " + unit
+}
 
 // formatNumber keeps three significant digits, or all digits before the point.
 func formatNumber(v float64) string {

@@ -42,22 +42,24 @@ func explainGCPLoss(runs []*recording.Recording) (Figure, []Step, error) {
 	unsaved := r.Gauge("", ndb.UnsavedCommits)
 	syncs := func(run int) int { return len(runs[run].Marks("d1", "hotlog.synced").Between(0, power.From)) }
 	inMemory := timeFigure(f.Title, 0, power.From)
+	inMemory.Legend = f.Legend
+	inMemory.addStates("d2", r.Node("d2").Up.At)
 	inMemory.addCurrentLevel("only in memory", "commits", unsaved.At)
 	nodes, copying := []string{"db", "sql2", "d1", "d2"}, nextMessage(r, "d1", "d2", r.Commits.Next(crash.From/2))
 	restored, rareLabel, frequentLabel := r.Marks("d1", "ndb.restored").Next(power.To), gcpVariants[rare].label, gcpVariants[frequent].label
 	return f, []Step{
-		stepf(rare, halfway(copying), clusterView(nodes...).since(copying.Sent), "A commit returns once both data nodes have it in memory. It does not wait for a disk."),
+		stepf(rare, halfway(copying), clusterView(nodes...).since(copying.Sent), "As in MySQL NDB Cluster, a commit returns once both data nodes have it in memory. It does not wait for a disk."),
 		stepf(rare, crash.From, clusterView(nodes...).note(fmt.Sprintf("%d unsaved", unsaved.At(crash.From)), "d1"),
 			"Node d2 crashes while %d commits are only in memory.", unsaved.At(crash.From)).
 			ask("One data node has crashed. Are those commits lost?", 1, "Yes", "No"),
-		stepf(rare, power.From, chartView(inMemory), "Node d1 has them too, and a global checkpoint (GCP) saves them. New commits pile up in memory until the next GCP."),
+		stepf(rare, power.From, chartView(inMemory), "Node d1 has them too. Each drop in the chart is a global checkpoint (GCP), which writes the commits to disk."),
 		stepf(rare, power.From, clusterView(nodes...), "Both zones lose power while %d commits are newer than the last GCP.", unsaved.At(power.From)).
 			ask("Both data nodes restart from disk. Which acknowledged commits are lost?", 1, "None", "Those since the last GCP", "All"),
 		stepf(rare, restored, barsView("Commits before the power failure", Bar{"acknowledged", count(r.Commits.Between(0, power.To)), "commits"}, Bar{"lost", float64(lost.Commits), "commits"}),
-			"The cluster restarts from the last GCP. It loses %d commits: %d whole epochs, or %s of work.", lost.Commits, lost.Epochs, formatTime(lost.Span)),
+			"The cluster restarts from the last GCP. It loses %d commits: %d whole epochs (batches of commits), or %s of work.", lost.Commits, lost.Epochs, formatTime(lost.Span)),
 		stepf(frequent, runs[frequent].Marks("d1", "ndb.restored").Next(power.To),
 			barsView("Acknowledged commits lost", Bar{rareLabel, float64(lost.Commits), "commits"}, Bar{frequentLabel, float64(fewer.Commits), "commits"}),
-			"With a %s, the same failure loses %d.", frequentLabel, fewer.Commits),
+			"With a %s, the same failure loses %d commits.", frequentLabel, fewer.Commits),
 		stepf(frequent, power.From, barsView("Disk syncs on d1 before the power failure", Bar{rareLabel, float64(syncs(rare)), "syncs"}, Bar{frequentLabel, float64(syncs(frequent)), "syncs"}),
 			"The price is disk work: %d syncs instead of %d.", syncs(frequent), syncs(rare)),
 	}, nil

@@ -56,14 +56,14 @@ func explainGossipGap(runs []*recording.Recording) (Figure, []Step, error) {
 	}
 	peer, dropped, stalled := r.Nodes[reply.From].Name, nextMessage(r, "db", node, cut.From), reply.Sent-1
 	return f, []Step{
-		stepf(0, dropped.Sent+settleTime/25, clusterView(quorumServers...).since(dropped.Sent), "The link from the writer to s6 is cut, and WAL records on it are dropped.").
+		stepf(0, dropped.Sent+settleTime/25, clusterView(quorumServers...).since(dropped.Sent), "As in Aurora, a commit needs its WAL on four of six storage nodes. The link from the writer to s6 is now cut, and drops records.").
 			ask("Node s6 is missing records. Do commits wait for it?", 1, "Yes, until it has them", "No"),
 		stepf(0, cut.To, logsView(storageNodes...).since(cut.From), "The other nodes form a quorum, so the durable LSN moves on without s6."),
 		stepf(0, stalled, logsView(storageNodes...).since(cut.To), "The link heals and s6 stores later records, but its log has a gap of %d records.", missing).
 			ask("Who fills the gap in the log of s6?", 1, "The writer", "Another storage node", "Nobody"),
 		stepf(0, halfway(reply), clusterView(peer, node).since(reply.Sent).note("sends WAL", peer).note("has a gap", node),
 			"Node s6 asks a peer, and %s sends it the missing records. This is called gossip.", peer),
-		stepf(0, repaired, logsView(storageNodes...).since(stalled), "The gap is filled about %s after the link healed. Meanwhile %d transactions committed.", formatTime(fetched-cut.To), len(commits)),
+		stepf(0, repaired, logsView(storageNodes...).since(stalled), "The gap is filled %s after the link healed. %d transactions committed while s6 was behind.", formatTime(fetched-cut.To), len(commits)),
 	}, nil
 }
 

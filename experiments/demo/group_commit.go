@@ -62,14 +62,14 @@ func explainGroupCommit(runs []*recording.Recording) (Figure, []Step, error) {
 	}
 	const one, many = 0, 2
 	return f, []Step{
-		stepf(one, ends[one], views[one], "A commit waits for a WAL flush, and one flush runs at a time. A single client keeps the disk busy."),
+		stepf(one, ends[one], views[one], "One WAL flush runs at a time. A single client keeps the disk busy: each transaction waits for a flush of its row, then of its commit record."),
 		stepf(one, ends[one], barsView("Throughput", commitRates[one]), "That client gets %.0f commits per second.", commitRates[one].Value).
 			ask("The disk is already busy. What do 16 clients get in total?", 1, "About as many commits", "More commits", "Fewer commits"),
 		stepf(many, ends[many], barsView("Throughput", commitRates...), "With %s, throughput is %.1f times as high.",
 			commitRates[many].Label, commitRates[many].Value/commitRates[one].Value),
 		stepf(many, ends[many], barsView("WAL flushes", flushRates...), "The disk does not explain that: it does %.0f flushes per second, against %.0f for one client.",
 			flushRates[many].Value, flushRates[one].Value),
-		stepf(many, ends[many], views[many], "Commits that arrive during a flush share the next one, so several transactions end together. This is group commit."),
+		stepf(many, ends[many], views[many], "Commits that arrive during a flush share the next one, so several end together: group commit. Clients without a reply are waiting for a row lock."),
 	}, nil
 }
 

@@ -50,11 +50,11 @@ func explainImagePushdown(runs []*recording.Recording) (Figure, []Step, error) {
 	send := nextMessage(runs[on], "db", "sk2", runs[on].Commits.Next(runs[on].WorkloadEnd/10))
 	return f, []Step{
 		stepf(on, halfway(send), clusterView("db", "sk1", "sk2", "sk3", "ps1", "ps2").since(send.Sent),
-			"The writer sends WAL to safekeepers, and reads pages from pageservers. Those build pages from the WAL and never overwrite one."),
-		stepf(on, runs[on].WorkloadEnd, charts[on], "A read replays WAL deltas on the page's last image. With full-page writes (FPW), that is at most %d deltas.", longest[on].Value).
+			"As in Neon, the writer sends WAL to safekeepers and reads pages from pageservers. A pageserver builds pages from the WAL, and never overwrites one."),
+		stepf(on, runs[on].WorkloadEnd, charts[on], "A read replays the page's WAL records (deltas) on its last image. With full-page writes (FPW), that is at most %d deltas.", longest[on].Value).
 			ask("No page can tear. What happens if the writer turns FPW off?", 1, "Less WAL, at no cost", "Less WAL, but more work per read", "Nothing changes"),
 		stepf(off, runs[off].WorkloadEnd, barsView(walTitle, bars[:2]...), "Without FPW, a commit costs %d WAL bytes instead of %d.", walBytes[off], walBytes[on]),
-		stepf(off, runs[off].WorkloadEnd, charts[off], "But no new image ends a chain of deltas, so one read replays %d of them.", longest[off].Value),
+		stepf(off, runs[off].WorkloadEnd, charts[off], "But the chains of deltas grow without new images: the worst read replays %d deltas.", longest[off].Value),
 		stepf(pushdown, runs[pushdown].WorkloadEnd, charts[pushdown], "With image pushdown, the pageservers build %d images themselves. No read replays more than %d deltas.",
 			images, longest[pushdown].Value),
 		stepf(pushdown, runs[pushdown].WorkloadEnd, barsView(walTitle, bars...), "Those images are not in the WAL, so a commit costs %d WAL bytes.", walBytes[pushdown]),

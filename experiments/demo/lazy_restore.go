@@ -38,25 +38,25 @@ func explainLazyRestore(runs []*recording.Recording) (Figure, []Step, error) {
 	if warm.Value == 0 || cold.Value < 3*max(warm.Value, slowestPreloaded.Value) {
 		return Figure{}, nil, fmt.Errorf("the slowest query took %s while loading and %s afterwards", formatTime(cold.Value), formatTime(warm.Value))
 	}
-	f := timeFigure("Loading progress and the slowest query", 0, min(lazy.WorkloadEnd, preloaded.WorkloadEnd))
+	f := timeFigure("Loading progress and the slowest query, by time since the restore", restored, min(lazy.WorkloadEnd, preloaded.WorkloadEnd))
 	f.addLevel("lazy: loaded", "%", loaded.At)
 	f.addSeries("lazy: latency", "ms", queries, peakMillis)
 	f.addLevel("preloaded: loaded", "%", preloaded.Gauge("db", "% loaded").At)
 	f.addSeries("preloaded: latency", "ms", queriesPreloaded, peakMillis)
 	loading := func(to time.Duration) Figure {
-		chart := timeFigure("The volume and the queries since the restore", restored, to)
+		chart := timeFigure("Progress, by time since the restore", restored, to)
 		chart.addCurrentLevel("volume loaded", "%", loaded.At)
 		return chart
 	}
 	whileLoading := loading(complete)
 	whileLoading.addSeries("query latency", "ms", queries.Between(opened, complete), peakMillis)
 	fetch := nextMessage(lazy, "s3", "db", restored+settleTime)
-	return f, []Step{
+	return f.fromZero(), []Step{
 		stepf(0, halfway(fetch), clusterView("db", "s3").since(fetch.Sent).note(fmt.Sprintf("%d%% loaded", loaded.At(halfway(fetch))), "db"),
-			"The database restarts on a volume restored from a snapshot. The volume fetches its chunks from object storage."),
-		stepf(0, opened, chartView(loading(opened)), "The database opens after %s, with %d%% of the volume loaded.", formatTime(opened-restored), loaded.At(opened)).
+			"As in RDS, the database starts on a volume restored from a snapshot. The volume fetches its chunks from object storage."),
+		stepf(0, opened, chartView(loading(opened).fromZero()), "The database opens after %s, with %d%% of the volume loaded.", formatTime(opened-restored), loaded.At(opened)).
 			ask("The database accepts queries. How do they fare?", 1, "As fast as usual", "Some are much slower", "Some fail"),
-		stepf(0, complete, chartView(whileLoading), "A query that needs a missing chunk waits for object storage. The slowest takes %s.", formatTime(cold.Value)),
+		stepf(0, complete, chartView(whileLoading.fromZero()), "A query that needs a missing chunk waits for object storage. The slowest takes %s.", formatTime(cold.Value)),
 		stepf(0, lazy.WorkloadEnd, barsView("Slowest query", millisBar("while loading", cold.Value), millisBar("afterwards", warm.Value)),
 			"Loading ends %s after the restore. From then on no query takes more than %s.", formatTime(complete-restored), formatTime(warm.Value)),
 		stepf(1, preloaded.WorkloadEnd, barsView("Slowest query", millisBar("lazy loading", cold.Value), millisBar("preloaded", slowestPreloaded.Value)),

@@ -47,16 +47,17 @@ func explainQuorumLoss(runs []*recording.Recording) (Figure, []Step, error) {
 		f.addStates(fmt.Sprintf("zone %s, %s", r.Node(name).Zone, name), r.Node(name).Up.At)
 	}
 	f.addSeries("throughput", "commits", r.Commits, total)
-	send := nextMessage(r, "db", "s3", r.Commits.Next(zone.From/2))
+	send := nextMessage(r, "db", "s1", r.Commits.Next(zone.From/2))
+	allInFlight := min(send.Arrived, nextMessage(r, "db", "s4", send.Sent).Arrived) - (send.Arrived-send.Sent)/4
 	// The second step stops when s1, which is in the writer's zone, has synced a record.
 	log := r.Node("s1").Log
 	nearest := log[slices.IndexFunc(log, func(c recording.Copy) bool { return c.Synced > send.Sent })]
 	copies := len(slices.DeleteFunc(slices.Clone(storageNodes), func(name string) bool { return !r.Stored(name, nearest.Synced)[nearest.Record] }))
 	stalledAt := r.Records[r.Durable.At(midpoint(node))-1].LSN
 	return f, []Step{
-		stepf(0, halfway(send), clusterView(quorumServers...).since(send.Sent), "The writer sends every WAL record to six storage nodes, two in each of three zones."),
+		stepf(0, allInFlight, clusterView(quorumServers...).since(send.Sent), "As in Aurora, the writer sends every WAL record to six storage nodes, two in each of three zones."),
 		stepf(0, nearest.Synced, logsView(storageNodes...).since(send.Sent-settleTime),
-			"A new record is on %d of the six disks so far. It is durable, and can commit, once four nodes have acknowledged it.", copies),
+			"The newest WAL is on %d of the 6 disks so far. It becomes durable, and can commit, when 4 nodes have acknowledged it.", copies),
 		stepf(0, zone.From, clusterView(quorumServers...).since(zone.From-settleTime), "Zone c fails, and with it two storage nodes.").
 			ask("Zone c is down. What happens to new commits?", 0, "They continue", "They wait for zone c"),
 		stepf(0, node.From-1, commitsView(r, zone.From, node.From, storageNodes...),

@@ -2,7 +2,9 @@ package demo
 
 import (
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"tornpage/checkers"
@@ -40,18 +42,25 @@ func explainReplicaView(runs []*recording.Recording) (Figure, []Step, error) {
 	f.addLevel("replica lag", "records", lag)
 	f.addSeries("plain reads", "ms", plain, peakMillis)
 	f.addSeries("reads with an LSN", "ms", withLSN, peakMillis)
-	written := operationLane(*write, write.End, Good, "c%d commits %v at LSN %v", write.Worker, write.Values, write.Token)
+	written := operationLane(*write, write.End, Good, "c%d commits %s at LSN %v", write.Worker, formatValues(write.Values), write.Token)
+	applied := r.Records[r.Node("replica").Applied.At(read.Start)-1].LSN
 	return f, []Step{
 		stepf(0, delay.From, clusterView("db", "replica").since(delay.From-settleTime), "The writer streams its WAL to a read replica, and that link becomes slow."),
-		stepf(0, read.Start, logsView("s1", "replica").since(delay.From), "Commits do not wait for the replica. It falls %d records behind the durable LSN.", lag(read.Start)),
-		stepf(0, read.Start, operationsView(read.Start, written), "Client c%d writes %d keys in one transaction, which commits.", write.Worker, len(write.Keys)).
+		stepf(0, read.Start, logsView("s1", "replica").since(delay.From), "Commits wait for storage nodes such as s1, but not for the replica. It falls %d records behind the durable LSN.", lag(read.Start)),
+		stepf(0, read.Start, operationsView(read.Start, written), "Client c%d writes %d keys in one transaction, which commits at LSN %v. The replica has applied the WAL up to %s.",
+			write.Worker, len(write.Keys), write.Token, applied).
 			ask("The client now reads the same keys on the replica. What does it get?", 1, "All new values", "All old values", "Some old, some new"),
-		stepf(0, read.End, operationsView(read.End, written, operationLane(read, read.End, Bad, "c%d reads %v at LSN %v", read.Worker, read.Results, read.Token)),
+		stepf(0, read.End, operationsView(read.End, written, operationLane(read, read.End, Bad, "c%d reads %s at LSN %v", read.Worker, formatValues(read.Results), read.Token)),
 			"The replica reads every key at its own LSN, %v, so the client gets only older values.", read.Token),
 		stepf(0, delay.To, barsView("Latency of replica reads during the delay", millisBar("plain read, median", fast), millisBar("read with an LSN, slowest", slow.Value)),
 			"To see its own writes, a client sends its last LSN. Such a read waits for the replica, for up to %s.", formatTime(slow.Value)),
 		stepf(0, r.WorkloadEnd, checksView(r, "views", "dirty"), "The checkers confirm that all %d replica reads saw a state that the database once had.", len(plain)+len(withLSN)),
 	}, nil
+}
+
+// formatValues lists the values of an operation's keys, separated by commas.
+func formatValues[T any](values []T) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(values), "[]"), " ", ", ")
 }
 
 // missedWrite returns an earlier commit of the same client and keys that a replica read did not see, or nil.

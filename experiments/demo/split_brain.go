@@ -21,7 +21,7 @@ var splitBrain = Demo{
 	explain:  explainSplitBrain,
 }
 
-var splitBrainVariants = []variant{{label: "with an arbitrator"}, {label: "without", settings: "ndb.mgm-nodes=0"}}
+var splitBrainVariants = []variant{{label: "with an arbitrator"}, {label: "without one", settings: "ndb.mgm-nodes=0"}}
 
 func explainSplitBrain(runs []*recording.Recording) (Figure, []Step, error) {
 	const with, without = 0, 1
@@ -53,15 +53,16 @@ func explainSplitBrain(runs []*recording.Recording) (Figure, []Step, error) {
 	all := append([]string{"mgm1"}, dataNodes...)
 	copying, rejoined := nextMessage(r, "d1", "d2", r.Commits.Next(cut.From/2)), lastMark(r, "ndb.copy-done", cut.To, losers)
 	return f, []Step{
-		stepf(with, halfway(copying), clusterView(all...).since(copying.Sent), "Every row is on one data node in zone a and one in zone b. A write must reach both."),
-		stepf(with, cut.From, clusterView(all...).since(cut.From-settleTime), "The link between zones a and b fails. Each half has all the data, and cannot tell if the other is alive.").
+		stepf(with, halfway(copying), clusterView(all...).since(copying.Sent).note("node group 1", "d1", "d2").note("node group 2", "d3", "d4"),
+			"As in MySQL NDB Cluster, each row is on both nodes of one node group: one in zone a, one in zone b. A write must reach both."),
+		stepf(with, cut.From+settleTime, clusterView(all...).since(cut.From-settleTime), "The link between zones a and b fails. Each half has all the data, and cannot tell if the other is alive.").
 			ask("Which half goes on accepting writes?", 1, "Both", "Exactly one", "Neither"),
 		stepf(with, granted, clusterView(all...).since(granted-settleTime).note("picks zone "+r.Node(winner).Zone, "mgm1"),
 			"After %s of missed heartbeats, the halves ask the arbitrator. Zone %s is first, and wins.", formatTime(granted-cut.From), r.Node(winner).Zone),
 		stepf(with, stopped, clusterView(all...).note("shuts down", losers...).note("goes on", winners...), "Zone %s is refused, and its data nodes shut down.", r.Node(losers[0]).Zone),
 		stepf(with, cut.To-1, commitsView(r, cut.From, cut.To), "After the pause the winner works alone. During the partition, %d transactions commit.", len(r.Commits.Between(cut.From, cut.To))),
 		stepf(with, rejoined, clusterView(all...).since(rejoined-settleTime).note("rows copied", losers...), "The link returns. The losers copy their rows from the winners, and rejoin."),
-		stepf(without, cut.From, clusterView(dataNodes...), "Now the same link fails in a cluster without an arbitrator.").
+		stepf(without, cut.From+settleTime, clusterView(dataNodes...), "Now the same link fails in a cluster without an arbitrator.").
 			ask("Without an arbitrator, which half goes on?", 2, "Both", "Exactly one", "Neither"),
 		stepf(without, allStopped, clusterView(dataNodes...).note("shuts down", dataNodes...), "Neither half can rule out that the other goes on, so both shut down."),
 	}, nil

@@ -2,7 +2,9 @@ package demo
 
 import (
 	"errors"
+	"fmt"
 	"slices"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/recording"
@@ -50,18 +52,24 @@ func explainStaleCache(runs []*recording.Recording) (Figure, []Step, error) {
 	if len(staleReads(safe)) > 0 {
 		return f, nil, errors.New("safe mode served a stale read")
 	}
+	invalidatedAt, cachedAt := pgpool.Marks("proxy1", "cache.invalidated").Next(write.Start), pgpool.Marks("proxy1", "cache.registered").Next(slow.End-time.Millisecond)
+	if invalidatedAt > write.End || cachedAt < invalidatedAt || cachedAt > slow.End {
+		return f, nil, errors.New("the proxy did not cache the slow read after the invalidation")
+	}
+	emptied := Lane{"the proxy empties its cache", Neutral, []Span{{invalidatedAt, invalidatedAt}}}
+	cached := Lane{fmt.Sprintf("the proxy caches %d", slow.Results[0]), Neutral, []Span{{cachedAt, cachedAt}}}
 	miss := nextMessage(pgpool, "proxy1", "db", slow.Start)
 	return f, []Step{
 		stepf(0, halfway(miss), clusterView("c1", "c2", "c3", "proxy1", "db").since(slow.Start),
-			"Clients query through a proxy that caches results. Client c%d misses the cache, so its query goes to the database.", slow.Worker),
-		stepf(0, write.End, operationsView(write.End, running, written),
+			"Clients query through a proxy that caches results, as pgpool-II does. Client c%d misses the cache, so its query goes to the database.", slow.Worker),
+		stepf(0, write.End, operationsView(write.End, running, written, emptied),
 			"While that query runs, c%d commits the value %d, and the proxy deletes the table's cached results.", write.Worker, write.Values[0]).
 			ask("The commit has emptied the cache. Can a read that starts later get the old value?", 0, "Yes", "No"),
-		stepf(0, slow.End, operationsView(slow.End, finished, written), "The slow query ends with the value it saw at its start, %d. The proxy caches that result.", slow.Results[0]),
-		stepf(0, stale.End, operationsView(stale.End, finished, written, staleLane), "A read that starts %s after the commit gets the old value %d from the cache.",
+		stepf(0, slow.End, operationsView(slow.End, finished, written, emptied, cached), "The slow query ends with the value it saw at its start, %d. The proxy caches that result.", slow.Results[0]),
+		stepf(0, stale.End, operationsView(stale.End, finished, written, emptied, cached, staleLane), "A read that starts %s after the commit gets the old value %d from the cache.",
 			formatTime(stale.Start-write.End), stale.Results[0]),
 		stepf(1, safe.WorkloadEnd, barsView("Stale reads in the whole run", Bar{"pgpool mode", count(staleReads(pgpool)), "reads"}, Bar{"safe mode", count(staleReads(safe)), "reads"}),
-			"Safe mode refuses to cache %d results that are older than the last commit, and no read is stale.", safe.Result.Marks["cache.rejected"]),
+			"In safe mode the proxy does not cache a result whose query began before the last commit. It discards %d results, and no read is stale.", safe.Result.Marks["cache.rejected"]),
 	}, nil
 }
 

@@ -59,7 +59,7 @@ func explainTornPage(runs []*recording.Recording) (Figure, []Step, error) {
 	}
 	block := slices.MaxFunc(report.Runs[unprotected].Torn, func(a, b experiments.DemoPage) int { return a.Wrong - b.Wrong }).Block
 	story := tornPageStory{runs: runs, report: report}
-	f := Figure{Title: fmt.Sprintf("Block %d after recovery", block), Left: "first sector", Right: "last sector",
+	f := Figure{Title: fmt.Sprintf("Block %d after the restart", block), Left: "first sector", Right: "last sector",
 		Legend: []State{{"new", Good}, {"stale", Bad}, {"unchanged", Neutral}}}
 	for i, r := range runs {
 		h, err := followPage(r, block)
@@ -113,7 +113,7 @@ func (s tornPageStory) corruptionSteps() []Step {
 			ask("Every change is in the WAL. How does recovery end?", 2, "It repairs the page", "It reports an error", "Rows are wrong, with no error"),
 		stepf(run, h.recovered.at, redone, "The first sector has page LSN %s, so redo skips %d of %d records as already applied. Stale sectors remain.",
 			h.crashed.page.LSN(), skipped, len(h.changes)),
-		stepf(run, s.runs[run].WorkloadEnd, rows, "The server starts without an error, and returns wrong data for %d of these rows.", wrong),
+		stepf(run, s.runs[run].WorkloadEnd, rows, "The server starts without an error, and returns wrong data for %d of these %d rows.", wrong, len(h.changes)),
 	}
 }
 
@@ -123,9 +123,9 @@ func (s tornPageStory) alternativeSteps() []Step {
 	const checkedLabel, atomicLabel = "no images, checksums on", "no images, atomic page writes"
 	torn := checked.crashed.page
 	refused := checked.inFile(checkedLabel, checked.recovered, fmt.Sprintf("checksum %04x, expected %04x", torn.Checksum(), page.ComputeChecksum(checked.id.Block, torn)))
-	version := "the new"
+	version := "every sector is new"
 	if atomic.crashed.page.LSN() < atomic.latest().LSN() {
-		version = "an older"
+		version = "all its sectors are from the same older version, including the page LSN"
 	}
 	redone, skipped := atomic.afterRedo(atomicLabel)
 	var walBytes []Bar
@@ -135,10 +135,9 @@ func (s tornPageStory) alternativeSteps() []Step {
 	return []Step{
 		stepf(withChecksums, checked.crashed.at, checked.inFile(checkedLabel, checked.crashed, "torn"), "The third run also has no images, but each page has a checksum. The page tears again.").
 			ask("With checksums but no images, how does recovery end?", 1, "It repairs the page", "It reports an error", "Rows are wrong, with no error"),
-		stepf(withChecksums, checked.recovered.at, refused, "The torn page fails its checksum, and nothing can repair it. At the first such page, block %s, the server refuses to start.",
-			s.report.Runs[withChecksums].Recovery.Block),
-		stepf(atomicWrites, atomic.crashed.at, atomic.inFile(atomicLabel, atomic.crashed, "not torn"), "The last run's disk writes 8 KiB atomically. After the power failure it holds %s page, whole.", version),
-		stepf(atomicWrites, atomic.recovered.at, redone, "Here the page LSN is true for every sector. Redo replays only newer records, %d in this run, and needs no image.", len(atomic.changes)-skipped),
+		stepf(withChecksums, checked.recovered.at, refused, "A torn page fails its checksum, and nothing can repair it. Redo stops at the first one it reads, and the server refuses to start."),
+		stepf(atomicWrites, atomic.crashed.at, atomic.inFile(atomicLabel, atomic.crashed, "not torn"), "The last run's disk writes 8 KiB atomically, so the page cannot tear: %s.", version),
+		stepf(atomicWrites, atomic.recovered.at, redone, "The page LSN describes the whole page, so redo needs no image. It replays the %d records that are newer.", len(atomic.changes)-skipped),
 		stepf(atomicWrites, s.runs[atomicWrites].WorkloadEnd, barsView("WAL per transaction", walBytes...), "Full-page writes need no special disk, but here they cost %.1f times as much WAL.",
 			walBytes[withImages].Value/walBytes[atomicWrites].Value),
 	}

@@ -36,7 +36,7 @@ async function auditLesson() {
   const problems = [];
   const check = (ok, what) => ok || problems.push(`step ${byId("step-number").textContent}: ${what}`);
   const checkScreen = (sentence) => {
-    check(byId("step-text").textContent === sentence, `does not say "${sentence}"`);
+    check(byId("step-text").textContent.replaceAll("\u00a0", " ") === sentence, `does not say "${sentence}"`);
     const firstScreen = new DOMRect(0, 0, innerWidth, innerHeight);
     for (const id of ["step-text", "picture", "next-step"]) check(inside(byId(id).getBoundingClientRect(), firstScreen), `#${id} is not on the first screen`);
     check([...document.querySelectorAll("svg")].filter((picture) => picture.checkVisibility()).length === 1, "does not show exactly one figure");
@@ -49,7 +49,7 @@ async function auditLesson() {
     await press("n"); // must have no effect
     checkScreen(prediction.question);
     check(!byId("explore").checkVisibility(), "offers Explore");
-    for (const later of [...steps.slice(i + 1).map((step) => step.text), takeaway]) check(!document.body.innerText.includes(later), `shows "${later}"`);
+    for (const later of [...steps.slice(i + 1).map((step) => step.text), takeaway]) check(!document.body.innerText.replaceAll("\u00a0", " ").includes(later), `shows "${later}"`);
     await press(String(prediction.answer + 1));
     check(byId("feedback").textContent.startsWith("✓"), "does not confirm the right answer");
   }

@@ -96,13 +96,13 @@ function drawFigure(picture, figure, width) {
   const shapes = [];
   let y = 2;
   for (const row of figure.rows) {
+    const height = row.values ? barHeight : figure.to_ns || figure.rows.length > 4 ? 13 : 26;
     if (row.values || left <= 2) {
       shapes.push(text(left, y + 14, "", row.label), text(width - 1, y + 14, "bold end", row.values ? row.summary ?? `at most ${Math.max(...row.values)}` : ""));
       y += 20;
     } else {
-      shapes.push(text(0, y + 11, "", row.label));
+      shapes.push(text(0, y + height / 2 + 4.5, "", row.label));
     }
-    const height = row.values ? barHeight : figure.to_ns || figure.rows.length > 4 ? 13 : 26;
     if (row.values) {
       shapes.push(rect(left, y, plot, height, "track"), ...bars(row.values, row.max, left, y, plot, height));
     } else {

@@ -1,6 +1,6 @@
 // The cluster diagram: clients on top, then one box per zone with diskless servers above those with disks.
 
-const NODE = { width: 92, height: 48, pitchX: 100, pitchY: 62, tierGap: 24, wideTierGap: 56 };
+const NODE = { width: 92, height: 48, pitchX: 100, pitchY: 62, tierGap: 56, bottomGap: 24 };
 const CLIENT = { width: 50, height: 24, pitchX: 56, pitchY: 30 };
 const ZONE = { gap: 6, padding: 3, header: 22, label: 66 };
 const LOST_MESSAGE_TIME = MILLISECOND / 2; // how long a message that never arrives is drawn
@@ -41,8 +41,8 @@ function layOutCluster(nodes, width) {
     const columns = Math.max(1, Math.floor(room / NODE.pitchX));
     const tierOf = (members, withDisks) => members.filter((n) => n.disks.length > 0 === withDisks);
     const [upper, lower] = [false, true].map((withDisks) => NODE.pitchY * Math.max(...row.map(([, members]) => Math.ceil(tierOf(members, withDisks).length / columns))));
-    const lowerTop = ZONE.header + upper + (upper && lower ? NODE[columns > 1 ? "wideTierGap" : "tierGap"] : 0);
-    const height = lowerTop + lower + (columns > 1 ? NODE.tierGap : ZONE.gap);
+    const lowerTop = ZONE.header + upper + (upper && lower ? NODE.tierGap : 0);
+    const height = lowerTop + lower + (columns > 1 ? NODE.bottomGap : ZONE.gap);
     row.forEach(([name, members], i) => {
       const x = 1 + i * (room + ZONE.gap);
       placeGrid(tierOf(members, false), columns, x, room, y + ZONE.header, NODE);
@@ -57,30 +57,38 @@ function layOutCluster(nodes, width) {
 const sizeOf = (node) => (node.client ? CLIENT : NODE);
 
 /**
- * Returns a quadratic curve between the edges of two nodes, which bends around the nodes in between.
+ * Returns an SVG path between the edges of two nodes, which goes around the nodes in between.
  * @param {object} a
  * @param {object} b
  * @param {Map<object, {x: number, y: number}>} centres
- * @returns {{x: number, y: number}[]} the start, the control point and the end
+ * @returns {{d: string, detour?: boolean}}
  */
 function route(a, b, centres) {
   const [p, q] = [centres.get(a), centres.get(b)];
-  const blocked = [...centres.values()].some(({ x, y }) => (
-    (p.y === q.y ? y === p.y && (x - p.x) * (x - q.x) < 0 : p.x === q.x && x === p.x && (y - p.y) * (y - q.y) < 0)));
   const side = (node, sign) => ({ x: centres.get(node).x + (sign * sizeOf(node).width) / 2, y: centres.get(node).y });
   const end = (node, sign) => ({ x: centres.get(node).x, y: centres.get(node).y + (sign * sizeOf(node).height) / 2 });
-  const curve = (from, to, dx, dy) => [from, { x: (from.x + to.x) / 2 + dx, y: (from.y + to.y) / 2 + dy }, to];
+  const path = (...points) => `M${points.map(({ x, y }) => `${x} ${y}`).join("L")}`;
   const [across, down] = [Math.sign(q.x - p.x), Math.sign(q.y - p.y)];
-  if (blocked) return down ? curve(side(a, 1), side(b, 1), 16, 0) : curve(end(a, 1), end(b, 1), 0, 32);
+  if (!down && [...centres.values()].some(({ x, y }) => y === p.y && (x - p.x) * (x - q.x) < 0)) {
+    const [from, to] = [end(a, 1), end(b, 1)];
+    return { d: `${path(from)}Q${(from.x + to.x) / 2} ${from.y + 32} ${to.x} ${to.y}`, detour: true };
+  }
+  // A link to a node below another one runs down the gap beside that column.
+  const [upper, lower] = down > 0 ? [a, b] : [b, a];
+  const [top, bottom] = [centres.get(upper), centres.get(lower)];
+  const covering = [...centres.values()].filter(({ x, y }) => x === bottom.x && top.y < y && y < bottom.y);
+  if (covering.length && !lower.client) {
+    const entry = side(lower, top.x > bottom.x ? 1 : -1);
+    const x = entry.x + (top.x > bottom.x ? 7 : -7);
+    const points = [end(upper, 1), { x, y: Math.min(...covering.map(({ y }) => y)) - NODE.height / 2 - 6 }, { x, y: entry.y }, entry];
+    return { d: path(...(down > 0 ? points : points.reverse())) };
+  }
   const stacked = down && (!across || Math.abs(q.y - p.y) > NODE.pitchY || a.client || b.client);
-  return stacked ? curve(end(a, down), end(b, -down), 0, 0) : curve(side(a, across), side(b, -across), 0, 0);
+  return { d: stacked ? path(end(a, down), end(b, -down)) : path(side(a, across), side(b, -across)) };
 }
 
-function pointOn([from, control, to], t) {
-  const along = (axis) => (1 - t) ** 2 * from[axis] + 2 * t * (1 - t) * control[axis] + t ** 2 * to[axis];
-  return { x: along("x"), y: along("y") };
-}
-
+// goneAt returns when a message leaves the picture.
+const goneAt = ({ at, arrived }) => (arrived === NEVER ? at + LOST_MESSAGE_TIME : arrived);
 const linkKey = ({ from, to }) => `${Math.min(from, to)} ${Math.max(from, to)}`;
 
 // activeNodes leaves out processes that take no part in the workload, such as the final audit.
@@ -109,8 +117,9 @@ class ClusterView {
    * @param {string[]} [options.only] the nodes to draw
    * @param {Object<string, string>} [options.notes] replace the status of nodes from the time notesAt
    * @param {number} [options.notesAt]
+   * @param {number} [options.since] limits the legend to what happens from then until notesAt, and hides idle detours
    */
-  constructor(picture, run, width, { onSelect, only, notes = {}, notesAt = 0 }) {
+  constructor(picture, run, width, { onSelect, only, notes = {}, notesAt = 0, since }) {
     Object.assign(this, { run, onSelect, notes, notesAt });
     const { height, zones, centres } = layOutCluster(activeNodes(run).filter((node) => only?.includes(node.name) ?? true), width);
     this.zones = zones.map((zone) => this.createZone(zone));
@@ -123,8 +132,17 @@ class ClusterView {
     }
     this.messages = svg("g", { class: "messages" });
     const shapesOf = (parts) => [...parts].map((part) => part.shape);
-    const key = legend(0, height + 12, CLUSTER_LEGEND, width);
+    const key = legend(0, height + 12, since === undefined ? CLUSTER_LEGEND : this.listSymbols(since, notesAt), width);
+    if (since !== undefined) this.links.forEach(({ shape, detour }) => shape.classList.toggle("quiet", Boolean(detour)));
     draw(picture, width, key.bottom + 5, [...shapesOf(this.zones), ...shapesOf(this.links.values()), this.messages, ...shapesOf(this.nodes), ...key.shapes]);
+  }
+
+  // listSymbols returns the legend's entries that the picture needs between two times.
+  listSymbols(from, to) {
+    const moving = this.sent.filter((m) => m.at <= to && from <= goneAt(m));
+    const hasFault = (kind) => this.run.faults.some((f) => f.at <= to && from < f.until && f.action.startsWith(kind));
+    const needed = [moving.some((m) => m.arrived !== NEVER), moving.some((m) => m.arrived === NEVER), hasFault("link"), hasFault("cut")];
+    return CLUSTER_LEGEND.filter((_, i) => needed[i]);
   }
 
   // Links are not tab stops, as there can be hundreds. A node's dialog offers each of its links.
@@ -159,12 +177,11 @@ class ClusterView {
   }
 
   createLink(a, b, centres) {
-    const curve = route(a, b, centres);
-    const [from, control, to] = curve.map(({ x, y }) => `${x} ${y}`);
-    const d = `M${from}Q${control} ${to}`;
+    const { d, detour } = route(a, b, centres);
+    const wire = svg("path", { d, class: "wire" });
     const label = [a.name, b.name].sort().join(" ↔ ");
-    const shape = svg("g", { class: "link" }, svg("path", { d, class: "wire" }), svg("path", { d, class: "target" }));
-    return { a, b, curve, shape: this.selectable(withTooltip(shape, label), { label, end: a.name, peer: b.name }) };
+    const shape = svg("g", { class: "link" }, wire, svg("path", { d, class: "target" }));
+    return { a, b, wire, detour, shape: this.selectable(withTooltip(shape, label), { label, end: a.name, peer: b.name }) };
   }
 
   show(time) {
@@ -190,7 +207,7 @@ class ClusterView {
       shape.classList.toggle("slow", onLink.some((fault) => fault.action.startsWith("link")));
       shape.classList.toggle("cut", onLink.some((fault) => fault.action.startsWith("cut")));
     }
-    const inFlight = this.sent.filter((m) => m.at <= time && time <= (m.arrived === NEVER ? m.at + LOST_MESSAGE_TIME : m.arrived));
+    const inFlight = this.sent.filter((m) => m.at <= time && time <= goneAt(m));
     this.messages.replaceChildren(...inFlight.slice(-MAX_DRAWN_MESSAGES).map((message) => this.drawMessage(message, time)));
   }
 
@@ -198,7 +215,7 @@ class ClusterView {
     const link = this.links.get(linkKey(message));
     const lost = message.arrived === NEVER;
     const progress = (time - message.at) / (lost ? 1.5 * LOST_MESSAGE_TIME : Math.max(1, message.arrived - message.at));
-    const { x, y } = pointOn(link.curve, this.run.nodes[message.from] === link.a ? progress : 1 - progress);
+    const { x, y } = link.wire.getPointAtLength(link.wire.getTotalLength() * (this.run.nodes[message.from] === link.a ? progress : 1 - progress));
     if (lost) return text(x, y + 5, "alert strong middle", "×");
     link.shape.classList.add("active");
     return svg("circle", { cx: x, cy: y, r: 4.5, class: "message" });

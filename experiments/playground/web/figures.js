@@ -14,7 +14,7 @@
  * @returns {Picture}
  */
 function createPicture(picture, { view, at_ns: at }, run, width) {
-  if (view.cluster) return new ClusterView(picture, run, width, { only: view.cluster.nodes, notes: view.cluster.notes, notesAt: at });
+  if (view.cluster) return new ClusterView(picture, run, width, { only: view.cluster.nodes, notes: view.cluster.notes, notesAt: at, since: view.from_ns || at });
   if (view.logs) return new WALView(picture, run, width, view.logs);
   if (view.lanes) return { show: (time) => drawLanes(picture, view.lanes, view.from_ns, at, time, width) };
   if (view.chart) drawFigure(picture, view.chart, width);

@@ -77,7 +77,7 @@ class Stage {
     Object.assign(this, { index, run });
     $("step-number").textContent = `${index + 1} / ${this.frames.length}`;
     $("step-kind").textContent = asks ? "Predict: " : last ? "Takeaway: " : "";
-    $("step-text").textContent = sentence;
+    $("step-text").textContent = sentence.replaceAll(/(?<=\d) (?=ms|KiB)/g, "\u00a0");
     $("stage-title").textContent = step.view.title;
     $("previous-step").ariaDisabled = index === 0;
     $("next-step").ariaDisabled = index === this.limit;

@@ -4,10 +4,11 @@
 /** @typedef {{lsn: string, label: string, bytes: number, image: boolean, redo?: string}} PageRecord */
 
 const SECTOR_STATES = [{ label: "new", tone: "good" }, { label: "stale", tone: "bad" }, { label: "unchanged", tone: "neutral" }];
-const PLACE = { padding: 9, header: 26, gap: 8, record: 19 };
+const PLACE = { padding: 9, header: 26, gap: 8, record: 19, sectors: 52, records: 4 };
 
 /**
  * Draws the three places from top to bottom, and highlights those that the step is about.
+ * An empty place keeps its height, so that nothing moves between steps.
  * @param {SVGSVGElement} picture
  * @param {{focus: string, pool: PageCopy, records: PageRecord[], file: PageCopy}} view
  * @param {number} width
@@ -21,7 +22,7 @@ function drawPage(picture, { focus, pool, records, file }, width) {
     shapes.push(svg("g", { class: focus.includes(name) ? "place focus" : "place", transform: `translate(0 ${y})` }, frame, ...heading, ...content));
     y += PLACE.header + height + PLACE.gap;
   };
-  addPlace("pool", "Buffer pool", pool.state, pool.sectors ? drawSectors(pool, width) : [[], 2]);
+  addPlace("pool", "Buffer pool", pool.state, pool.sectors ? drawSectors(pool, width) : [[], PLACE.sectors]);
   addPlace("wal", "WAL", records.length ? "this page's records" : "no change since the checkpoint", drawRecords(records, width));
   addPlace("file", "Data file", file.state, drawSectors(file, width));
   const key = legend(2, y + 10, SECTOR_STATES, width);
@@ -40,7 +41,7 @@ function drawSectors({ lsn, sectors }, width) {
     const box = withTooltip(rect(x, PLACE.header, pitch - 2, 30, tone, 2), `Sector ${i}: ${SECTOR_STATES.find((state) => state.tone === tone).label}`);
     return tone === "bad" ? [box, text(x + pitch / 2 - 1, PLACE.header + 20, "alert strong middle", "×")] : [box];
   });
-  return [[...shapes, text(PLACE.padding + 4, PLACE.header + 45, "", `↑ page LSN ${lsn}`)], 52];
+  return [[...shapes, text(PLACE.padding + 4, PLACE.header + 45, "", `↑ page LSN ${lsn}`)], PLACE.sectors];
 }
 
 /**
@@ -62,5 +63,5 @@ function drawRecords(records, width) {
       text(width - PLACE.padding, y + 12, redo === "skipped" ? "bold alert end" : "bold end", redo ?? ""),
     ];
   });
-  return [shapes, records.length * PLACE.record + (records.length ? 5 : 2)];
+  return [shapes, Math.max(PLACE.records, records.length) * PLACE.record + 5];
 }

@@ -49,7 +49,7 @@ class WALView {
     this.y = top;
     for (const node of this.nodes) {
       const isReplica = countUntil(node.applied, time) && !valueAt(node.writer, time); // roles change in a failover
-      if (node.log.length || isReplica) this.drawLog(node, first, this.recordStates(node, time));
+      if (node.log.length || isReplica) this.drawLog(node, first, this.recordStates(node, time), !valueAt(node.up, time));
     }
     const positions = [
       ["Acknowledged LSN", "acknowledged", valueAt(acknowledged, time)],
@@ -84,7 +84,7 @@ class WALView {
     });
   }
 
-  drawLog(node, first, states) {
+  drawLog(node, first, states, down) {
     const row = svg("g", { "data-log": node.name }, text(this.left - 8, this.y + 14, "end", node.name));
     states.slice(first).forEach((state, i) => {
       const { label, tone } = state;
@@ -93,7 +93,8 @@ class WALView {
       row.append(withTooltip(box, `LSN ${this.run.records[first + i].lsn}: ${label}`));
     });
     const missing = states.filter((state) => state === RECORD_STATES.missing).length;
-    if (missing) row.append(text(this.width, this.y + 14, "alert small end", `${missing} ${node.log.length ? "missing" : "behind"}`));
+    const notes = [down && "× down", missing && `${missing} ${node.log.length ? "missing" : "behind"}`].filter(Boolean);
+    row.append(...notes.map((note, i) => text(this.width, this.y + 14 + 11 * (i - (notes.length - 1) / 2), "alert small end", note)));
     this.shapes.push(row);
     this.y += WAL.pitchY;
   }
