@@ -142,6 +142,7 @@ func TestTradeoffFollowsTheSliders(t *testing.T) {
 		for _, row := range rows {
 			require.Positive(t, row.Throughput)
 			require.Greater(t, row.WALBytes, row.ImageBytes)
+			require.Less(t, row.Throughput, 1.01*rows[len(rows)-1].Throughput, "%s is faster than no protection", row.Label)
 		}
 		return rows[0]
 	}

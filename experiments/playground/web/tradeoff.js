@@ -71,11 +71,14 @@ class TradeoffPage {
   showRows(rows) {
     const bar = (key, parts) => html("div", { class: "meter" }, ...parts.map(([value, style]) => (
       html("span", { class: style, style: `width: ${(100 * value) / Math.max(...rows.map((row) => row[key]))}%` }))));
+    const [on, off] = [rows[0], rows.at(-1)];
+    $("tradeoff-answer").textContent = `Here, full-page writes multiply WAL by ${(on.walBytes / off.walBytes).toFixed(1)} `
+      + `and lower throughput by ${Math.max(0, Math.round(100 * (1 - on.throughput / off.throughput)))}%.`;
     const note = (content) => html("small", {}, content);
     $("protections").replaceChildren(...rows.map(({ label, about, walBytes, imageBytes, throughput, bottleneck, risk }) => html("tr", {},
       html("th", { scope: "row" }, label, note(about)),
       html("td", {}, html("b", {}, formatEstimate(walBytes)), " bytes/txn", bar("walBytes", [[walBytes - imageBytes, "records"], [imageBytes, "images"]]),
-        note(imageBytes ? `${Math.round((100 * imageBytes) / walBytes)}% is page images` : "no page images")),
+        note(imageBytes ? `${Math.round((100 * imageBytes) / walBytes) || "under 1"}% is page images` : "no page images")),
       html("td", {}, html("b", {}, formatEstimate(throughput)), " txn/s", bar("throughput", [[throughput, "rate"]]), note(`limit: ${bottleneck}`)),
       html("td", { class: risk.damaged + risk.refused + risk.corrupt ? "wrong" : "right" }, describeRisk(risk),
         note(html("a", { href: addressOf({ plan: risk.plan }) }, "Simulate one power cut"))),
@@ -102,6 +105,6 @@ class TradeoffPage {
  * @returns {string}
  */
 function describeRisk({ powerCuts, repaired, damaged, refused, corrupt }) {
-  const failures = [corrupt && `${corrupt} silently corrupt`, damaged && `${damaged} with hidden damage`, refused && `${refused} refused to start or read`].filter(Boolean);
-  return failures.length ? `✗ Of ${powerCuts} power cuts: ${failures.join(", ")}` : `✓ No data lost in ${powerCuts} power cuts; ${repaired || "none"} tore a write`;
+  const failures = [corrupt && `${corrupt} returned wrong rows`, damaged && `${damaged} left damaged pages`, refused && `${refused} left data unreadable`].filter(Boolean);
+  return failures.length ? `✗ Of ${powerCuts} power cuts, ${failures.join(", ")}` : `✓ No data lost in ${powerCuts} power cuts; ${repaired || "none"} tore a write`;
 }

@@ -29,8 +29,8 @@ type Option struct {
 // Protections are the rows of the comparison. The last has no protection at all.
 var Protections = []Option{
 	{"Full-page writes", "PostgreSQL's default", "design=local fpw=on"},
-	{"Compressed full-page writes", "wal_compression=pglz", "design=local fpw=on wal.compression=pglz"},
-	{"Double-write buffer", "as in InnoDB", "design=doublewrite fpw=off"},
+	{"Compressed full-page writes", "pglz; random keys barely compress", "design=local fpw=on wal.compression=pglz"},
+	{"Double-write buffer", "as in InnoDB; writes each page twice", "design=doublewrite fpw=off"},
 	{"Atomic page writes", "a disk that cannot tear 8 KiB", "design=local fpw=off disk.sector=8192"},
 	{"Log-only storage", "safekeepers and pageservers, as in Neon", "design=lake fpw=off"},
 	{"Checksums only", "full_page_writes=off", "design=local fpw=off"},
@@ -128,6 +128,11 @@ func Predict(s Sliders) ([]Row, error) {
 	var rows []Row
 	for i, protection := range Protections {
 		in := m.Inputs[s.KeyOrder][s.Device][i]
+		if strings.Contains(protection.Settings, "design=doublewrite") {
+			// A pilot run's lock contention is noisy, and would make the extra writes look like a gain.
+			unprotected := m.Inputs[s.KeyOrder][s.Device][len(Protections)-1].System
+			in.System.Contention, in.System.ContendedAt = unprotected.Contention, unprotected.ContendedAt
+		}
 		scale := float64(s.DataMiB<<20) / m.DataBytes
 		in.Workload.Changed, in.Workload.Accessed = resize(in.Workload.Changed, scale), resize(in.Workload.Accessed, scale)
 		in.System.PoolPages, in.System.Checkpoint.Bytes = float64(s.poolPages()), float64(s.CheckpointMiB<<20)
