@@ -37,7 +37,7 @@ var (
 	batching     = mechanism("commits that share syncs", manyWriters, limit{walSyncs, 0.75})
 	acknowledged = mechanism("commits that wait for acknowledgements, not for a timer", quorumBudget, limit{meanLatency, 10})
 	cached       = mechanism("a cache", replicaBudget, limit{storageReads, 0.9})
-	imageFree    = mechanism("a log without page images", oneWriter, limit{walBytes, 2000})
+	imageFree    = mechanism("a log without page images, and writes of changed pages only", onePage, limit{walBytes, 500}, limit{pageWrites, 0.5})
 )
 
 var basic = correctness("Basic", 10, 10, faultFree("clients=4 keys=32 ops=80 writes=60 think=1ms"))
@@ -144,8 +144,8 @@ var catalog = []Lab{
 			basic,
 			correctness("PowerLoss", 25, 80, powerLoss).requiring(imageFree),
 			correctness("KillThenPowerLoss", 15, 300, killThenPowerLoss(pagedWorkload, 40)).requiring(imageFree),
-			budget("NoImages", 25, oneWriter, limit{walBytes, 200}, limit{dataSize, 32}),
-			budget("Budget", 25, oneWriter, limit{walBytes, 200}, limit{pageWrites, 4}, limit{dataSyncs, 0.9}),
+			budget("NoImages", 25, oneWriter, limit{walBytes, 200}, limit{dataSize, 32}).requiring(imageFree),
+			budget("Budget", 25, oneWriter, limit{walBytes, 200}, limit{pageWrites, 4}, limit{dataSyncs, 0.9}).requiring(imageFree),
 		},
 	},
 }
@@ -153,6 +153,7 @@ var catalog = []Lab{
 const (
 	pagedWorkload = "clients=4 keys=32 ops=80 writes=70 think=1ms"
 	oneWriter     = "clients=1 keys=32 writes=100 think=0s"
+	onePage       = "clients=1 keys=4 writes=100 think=0s"
 	manyWriters   = "clients=12 keys=32 writes=100 think=0s"
 	quorumBudget  = "clients=4 keys=32 writes=100 think=0s"
 	replicaBudget = "clients=4 keys=32 writes=40 think=1ms"
