@@ -14,6 +14,16 @@ import (
 	"tornpage/experiments"
 )
 
+// TestWaitLabels checks that reports use a design's label for a wait event, and JSON its name.
+func TestWaitLabels(t *testing.T) {
+	args := []string{"run", "ndb/register", "--set", "ops=20", "--no-faults", "--load"}
+	text, _, _ := call(args...)
+	require.Contains(t, text, "Net:DataNode")
+	require.NotContains(t, text, "Net:PageServer")
+	data, _, _ := call(append(args, "--json")...)
+	require.Contains(t, data, `"Net:PageServer"`)
+}
+
 // TestLoadPage: the page of a run has its waits, its cores and the command that
 // makes the same bytes again.
 func TestLoadPage(t *testing.T) {

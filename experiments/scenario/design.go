@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -77,6 +78,8 @@ type Design struct {
 	Aliases faults.Aliases
 	// Notes are printed below the tables of a study.
 	Notes []Note
+	// WaitLabels renames wait events in text and HTML reports.
+	WaitLabels WaitLabels
 
 	// Wrap, if set, puts this design in front of another, under the name THIS-OTHER.
 	Wrap func(inner Design) Design
@@ -88,6 +91,12 @@ type Check struct {
 	Rule      string // what must hold: "one lease holder at a time"
 	Violation string // a sentence that says what happened if it does not
 }
+
+// WaitLabels maps the name of a wait event to the label that suits a design. JSON and CSV keep the name.
+type WaitLabels map[string]string
+
+// Label returns the label of a wait event, which by default is its name.
+func (l WaitLabels) Label(name string) string { return cmp.Or(l[name], name) }
 
 // Note explains a design's figures in a study.
 type Note struct {

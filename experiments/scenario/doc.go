@@ -29,6 +29,7 @@
 //   - Aliases: Other names for its settings, such as the parameters of the system that it
 //     models. They work in plans, --set and --vary.
 //   - Notes: Text that a study prints below its tables.
+//   - WaitLabels: What reports call a wait event whose usual name would mislead.
 //
 // A design that implements db.Backend without package compute offers scenario.OwnEngine. If
 // it acknowledges commits before they are durable, it also offers scenario.EpochCommits and

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"tornpage/experiments"
 	"tornpage/experiments/compare"
 	"tornpage/experiments/report"
 	"tornpage/experiments/stats"
@@ -85,7 +86,12 @@ func (p *Point) Rows() (rows [][2]string) {
 			rows = append(rows, [2]string{m.Name, FormatNumber(v) + " " + m.Unit})
 		}
 	}
-	return append(rows, [2]string{"top wait event", formatWait(topWait(p))})
+	event, share := topWait(p)
+	if plan, err := faults.Parse("plan", p.Plan); err == nil {
+		sc, _ := experiments.Find(plan.Scenario) // an unknown scenario has no labels
+		event = sc.Design().WaitLabels.Label(event)
+	}
+	return append(rows, [2]string{"top wait event", formatWait(event, share)})
 }
 
 // Tables returns tables with one row per arm: speed, cost, page reconstruction, the
@@ -99,7 +105,7 @@ func (r *Result) Tables() []compare.Table {
 	cost := r.Table("Cost", slices.DeleteFunc(slices.Clone(costMetrics), func(m Metric) bool { return m.Key == LostCommits && !r.has(m.Key) })...)
 	cost.Header = append(cost.Header, "top wait event")
 	for i, a := range r.Arms {
-		cost.Rows[i] = append(cost.Rows[i], formatWait(a.TopWait, a.TopWaitShare))
+		cost.Rows[i] = append(cost.Rows[i], formatWait(a.scenario.Design().WaitLabels.Label(a.TopWait), a.TopWaitShare))
 	}
 	tables := []compare.Table{r.Table("Throughput and latency", r.measured(speedMetrics)...), cost}
 	if r.has(hotChainP50) {

@@ -25,7 +25,7 @@ var zones = []string{"a", "b", "c"}
 func Design() scenario.Design {
 	return scenario.Design{
 		Name: "ndb", About: "a shared-nothing in-memory cluster whose commits reach disk later (MySQL NDB Cluster)",
-		Checks: checkDescriptions, Aliases: aliases,
+		Checks: checkDescriptions, Aliases: aliases, WaitLabels: scenario.WaitLabels{"Net:PageServer": "Net:DataNode"},
 		Offers: scenario.Keys | scenario.Tables | scenario.OwnEngine | scenario.EpochCommits,
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.Common("cores.storage"),
 			scenario.RoleSettings("storage", redoDisk, tablespaceDisk)),

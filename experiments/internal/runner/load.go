@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"tornpage/engine/host"
+	"tornpage/experiments/scenario"
 	"tornpage/sim"
 )
 
@@ -17,7 +18,12 @@ type Load struct {
 
 	Statements []*StatementLoad // busiest first
 	Blocking   []*Blocking      // longest first
+
+	labels scenario.WaitLabels
 }
+
+// Label returns what reports call a wait event in the run's design.
+func (l *Load) Label(ev host.WaitEvent) string { return l.labels.Label(host.EventName(ev)) }
 
 // LoadSample is one interval of virtual time.
 type LoadSample struct {

@@ -148,6 +148,7 @@ func (x *run) createWorld() (err error) {
 		return fmt.Errorf("database load is sampled in the process %q, which scenario %s does not have", writerName, x.sc.Name)
 	} else if x.opt.Load > 0 {
 		x.sampler = newSampler(x.w, writerName, x.s.Cores, x.opt.Load)
+		x.sampler.load.labels = x.sc.design.WaitLabels
 		x.sampler.sampleStatements(x.env)
 	}
 	x.rec.Stamp = func() int64 { return int64(x.w.Event()) }

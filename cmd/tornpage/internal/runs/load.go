@@ -107,7 +107,7 @@ func printLoad(a *app.App, l *experiments.Load, f *LoadFlags) {
 	fmt.Fprintf(a.Out, "\nload of %s: average active sessions by wait event (idle tasks are not counted)\n", l.Process)
 	header := []any{"from", "active"}
 	for _, ev := range columns {
-		header = append(header, host.EventName(ev))
+		header = append(header, l.Label(ev))
 	}
 	if len(events) > len(columns) {
 		header = append(header, "others")

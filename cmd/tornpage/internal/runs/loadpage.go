@@ -91,9 +91,9 @@ func LoadPage(l *experiments.Load, f *LoadFlags) report.Page {
 	good := mean <= float64(l.Cores)
 	verdict := fmt.Sprintf("%.2f average active sessions on %s, with a peak of %.2f at %s.", mean, app.Plural(l.Cores, "core"), peak, app.Span(at))
 	if len(events) > 0 {
-		verdict += fmt.Sprintf(" Top wait event: %s.", host.EventName(events[0]))
+		verdict += fmt.Sprintf(" Top wait event: %s.", l.Label(events[0]))
 	}
-	r := &compare.Report{Charts: []compare.Chart{loadChart(samples, events, l.Cores)}, Tables: []compare.Table{topWaits(samples, events)}}
+	r := &compare.Report{Charts: []compare.Chart{loadChart(l, samples, events)}, Tables: []compare.Table{topWaits(l, samples, events)}}
 	if len(l.Statements) > 0 {
 		r.Charts, r.Tables = append(r.Charts, statementChart(l, samples)), append(r.Tables, statementTables(l)...)
 	}
@@ -114,7 +114,7 @@ func LoadPage(l *experiments.Load, f *LoadFlags) report.Page {
 
 // loadChart stacks the busiest events, and all others as one, in steps: an
 // interval has one height.
-func loadChart(samples []experiments.LoadSample, events []host.WaitEvent, cores int) compare.Chart {
+func loadChart(l *experiments.Load, samples []experiments.LoadSample, events []host.WaitEvent) compare.Chart {
 	c := compare.Chart{Title: "Active sessions over time", X: "simulated seconds", Y: "average active sessions", Stacked: true}
 	add := func(name string, of []host.WaitEvent) {
 		s := compare.Series{Name: name, Line: true}
@@ -126,20 +126,20 @@ func loadChart(samples []experiments.LoadSample, events []host.WaitEvent, cores 
 	}
 	own := min(len(events), pageLayers)
 	for _, ev := range events[:own] {
-		add(host.EventName(ev), []host.WaitEvent{ev})
+		add(l.Label(ev), []host.WaitEvent{ev})
 	}
 	if len(events) > own {
 		add("others", events[own:])
 	}
 	if n := len(samples); n > 0 {
-		c.Series = append(c.Series, compare.Series{Name: app.Plural(cores, "core"), Line: true, Dashed: true,
-			Points: [][2]float64{{samples[0].From.Seconds(), float64(cores)}, {samples[n-1].To.Seconds(), float64(cores)}}})
+		c.Series = append(c.Series, compare.Series{Name: app.Plural(l.Cores, "core"), Line: true, Dashed: true,
+			Points: [][2]float64{{samples[0].From.Seconds(), float64(l.Cores)}, {samples[n-1].To.Seconds(), float64(l.Cores)}}})
 	}
 	return c
 }
 
 // topWaits are the busiest events with their share and their worst interval.
-func topWaits(samples []experiments.LoadSample, events []host.WaitEvent) compare.Table {
+func topWaits(l *experiments.Load, samples []experiments.LoadSample, events []host.WaitEvent) compare.Table {
 	t := compare.Table{Title: "Top waits", Header: []string{"wait event", "average active sessions", "share", "peak", "time of peak"}, Right: []int{1, 2, 3, 4}}
 	total, length := time.Duration(0), time.Duration(0)
 	waited := map[host.WaitEvent]time.Duration{}
@@ -152,7 +152,7 @@ func topWaits(samples []experiments.LoadSample, events []host.WaitEvent) compare
 	}
 	for _, ev := range events[:min(len(events), pageWaits)] {
 		worst := slices.MaxFunc(samples, func(a, b experiments.LoadSample) int { return cmp.Compare(a.Active(ev), b.Active(ev)) })
-		t.Rows = append(t.Rows, []string{host.EventName(ev), fmt.Sprintf("%.2f", float64(waited[ev])/float64(length)),
+		t.Rows = append(t.Rows, []string{l.Label(ev), fmt.Sprintf("%.2f", float64(waited[ev])/float64(length)),
 			fmt.Sprintf("%.1f %%", 100*float64(waited[ev])/float64(total)), fmt.Sprintf("%.2f", worst.Active(ev)), app.Span(worst.From)})
 	}
 	return t

@@ -30,7 +30,7 @@ func statementTables(l *experiments.Load) []compare.Table {
 	plans := compare.Table{Title: "Plans of the top statements", Header: []string{"#", "plan"}, Right: []int{0}}
 	for i, st := range firstN(l.Statements, topStatements) {
 		rank := fmt.Sprint(i + 1)
-		top.Rows = append(top.Rows, []string{rank, st.Text, fmt.Sprintf("%.3f", averageSessions(l, st.Total)), topWaitsOf(st)})
+		top.Rows = append(top.Rows, []string{rank, st.Text, fmt.Sprintf("%.3f", averageSessions(l, st.Total)), topWaitsOf(l, st)})
 		for _, line := range st.Plan {
 			node := strings.TrimLeft(line, " ")
 			const indent = "." // tables collapse spaces
@@ -46,13 +46,13 @@ func statementTables(l *experiments.Load) []compare.Table {
 	return slices.DeleteFunc([]compare.Table{top, plans, blocking}, func(t compare.Table) bool { return len(t.Rows) == 0 })
 }
 
-func topWaitsOf(st *experiments.StatementLoad) string {
+func topWaitsOf(l *experiments.Load, st *experiments.StatementLoad) string {
 	events := slices.SortedFunc(maps.Keys(st.ByWait), func(a, b host.WaitEvent) int {
 		return cmp.Or(cmp.Compare(st.ByWait[b], st.ByWait[a]), cmp.Compare(a, b))
 	})
 	var parts []string
 	for _, ev := range firstN(events, 2) {
-		parts = append(parts, fmt.Sprintf("%s %.0f%%", host.EventName(ev), 100*float64(st.ByWait[ev])/float64(st.Total)))
+		parts = append(parts, fmt.Sprintf("%s %.0f%%", l.Label(ev), 100*float64(st.ByWait[ev])/float64(st.Total)))
 	}
 	return strings.Join(parts, ", ")
 }
