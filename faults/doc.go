@@ -108,6 +108,8 @@
 //   - Backlog, then crash: a disk or link stalls, then its owner or the leader crashes.
 //   - Starve, then crash: some members of a quorum miss writes; then the others, the spares and
 //     the leader crash.
+//   - Damaged voter: the leader restarts with a bare read quorum, whose only current member has
+//     a damaged or empty disk.
 //   - Divergence: unacknowledged writes reach a minority, which misses the leader's recovery
 //     and returns for the next one.
 //   - Partial broadcast: a host's last messages before a crash reach only some of its peers.
@@ -115,7 +117,7 @@
 //   - Rolling restart: the members of a group restart in turn, sometimes overlapping.
 //   - Fall behind: a follower is away long enough to need a copy or a replacement.
 //   - Isolation, partition: full, partial or one-way, also into halves; an isolated leader
-//     keeps some of its clients.
+//     keeps some of its clients and proxies.
 //   - Blackout: a zone, all storage or all servers lose power.
 //   - Disk error: a failed sync, I/O error or full disk, then a restart and a power cut.
 //   - Full disk: a disk stays full for long enough to use up its reserve.

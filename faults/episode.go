@@ -24,6 +24,9 @@ func (g *generator) episodeKinds() []func() {
 	if len(g.groups) > 0 {
 		kinds = append(kinds, g.starveThenCrash, g.starveThenCrash, g.starveThenCrash, g.starveThenCrash, g.quorumLoss, g.rollingRestart, g.diverge)
 	}
+	if len(g.groups) > 0 && slices.ContainsFunc(g.names.Disks, g.damageable) {
+		kinds = append(kinds, g.damagedVoter, g.damagedVoter, g.damagedVoter)
+	}
 	if len(g.leaders) > 1 {
 		kinds = append(kinds, g.isolateLeader, g.isolateLeader, g.isolateLeader)
 	}
@@ -111,7 +114,7 @@ func (g *generator) isolate() {
 // restart meanwhile find the new leader; the others stay with the old one.
 func (g *generator) isolateLeader() {
 	leader, length := g.leader(), g.outage()+g.outage()
-	g.separate(length, []string{leader}, oneOf(g, except(g.servers, leader), g.peers(leader)))
+	g.separate(length, []string{leader}, g.isolatedFrom(leader))
 	switch g.N(3) {
 	case 0:
 		g.add(oneOf(g, 0, g.brief()), length/2+g.upTo(length/2), Pause{leader})
@@ -183,15 +186,9 @@ func (g *generator) starveThenCrash() {
 	starved, others := g.split()
 	at, down := oneOf(g, g.window(), g.outage()), g.window()+g.outage()
 	g.starve(at, starved)
-	if g.Chance(1, 3) { // one of the others returns early, perhaps damaged
-		i := max(0, slices.IndexFunc(others, func(h string) bool { return g.machineOf(h) == g.damaged.Machine }))
-		if len(others) > 0 {
-			if g.Chance(1, 2) {
-				g.add(at, 0, g.damage(others[i]))
-			}
-			g.restart(at, g.brief(), others[i])
-			others = except(others, others[i])
-		}
+	if len(others) > 0 && g.Chance(1, 4) { // one of the others returns early
+		g.restart(at, g.brief(), others[0])
+		others = others[1:]
 	}
 	if len(others) > 1 && g.Chance(1, 4) { // one of them fails early, so that a repair is under way
 		early := g.upTo(at / 2)

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -63,6 +64,29 @@ func (g *generator) damageDisk() {
 			g.add(g.upTo(down), g.brief(), Kill{g.leader()})
 		}
 	}
+}
+
+// damagedVoter leaves a group with a bare read quorum when the leader restarts. Only one
+// of those members had the latest writes, and its disk was damaged or replaced.
+func (g *generator) damagedVoter() {
+	group := oneOf(g, g.groups...)
+	hosts := g.shuffled(group.Hosts)
+	voter := hosts[max(0, slices.IndexFunc(hosts, func(h string) bool { return g.machineOf(h) == g.damaged.Machine }))]
+	hosts = except(hosts, voter)
+	behind := max(0, len(group.Hosts)-cmp.Or(group.WriteQuorum, len(group.Hosts)/2+1))
+	at := g.window()
+	g.starve(at, hosts[:behind])
+	damage := g.damage(voter)
+	if rot, ok := damage.(Rot); ok && g.allows(Lose{rot.Disk}) && g.Chance(1, 2) {
+		damage = Lose{rot.Disk} // a voter cannot detect this by a checksum
+	}
+	g.add(at, 0, damage)
+	g.restart(at, g.brief(), voter)
+	down := reconnectTime + g.outage()
+	for _, h := range slices.Concat(hosts[behind:], group.Spares) {
+		g.restart(at, down, h)
+	}
+	g.add(at, g.brief(), Kill{g.leader()})
 }
 
 func (g *generator) damageable(d DiskName) bool { return g.allows(Lose{d}) || g.allows(Rot{d, 1}) }

@@ -111,6 +111,18 @@ func (g *generator) peers(host string) (peers []string) {
 	return peers
 }
 
+// isolatedFrom draws the servers that a host must lose to be replaced: some roles,
+// or all but one proxy.
+func (g *generator) isolatedFrom(host string) []string {
+	others := except(g.servers, host)
+	for _, r := range g.roles {
+		if r.Proxy {
+			others = except(others, oneOf(g, r.Hosts...))
+		}
+	}
+	return oneOf(g, others, g.peers(host))
+}
+
 // storageHost returns the subject if it has a disk, and otherwise a host that has.
 func (g *generator) storageHost() string {
 	if len(g.storage) == 0 || slices.Contains(g.storage, g.subject) {

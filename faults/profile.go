@@ -43,6 +43,9 @@ type Role struct {
 	// WriteQuorum is how many of the hosts must store a write; 0 if they do not
 	// form a quorum.
 	WriteQuorum int
+	// Proxy says that clients reach the leader through these hosts. An isolated
+	// leader keeps some of them, as it keeps its clients.
+	Proxy bool
 	// Spares are hosts that can replace members while the run goes on.
 	Spares []string
 	// Marks are prefixes of the marks that these hosts reach. The longest prefix

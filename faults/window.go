@@ -191,7 +191,7 @@ func (g *generator) replace(at, away time.Duration, host string) {
 	case how == 3:
 		g.restart(at, away, host)
 	default: // it lives on, and keeps its clients
-		for _, e := range g.links([]string{host}, oneOf(g, except(g.servers, host), g.peers(host))) {
+		for _, e := range g.links([]string{host}, g.isolatedFrom(host)) {
 			g.add(at, away, Cut{e})
 		}
 	}

@@ -22,7 +22,7 @@ func addFaults(f scenario.Faults, uses scenario.Features) scenario.Faults {
 	applicable := slices.DeleteFunc(scenario.Declare(readSettings), func(s scenario.Setting) bool { return !uses.Has(s.Needs) })
 	f.Config = slices.Concat(f.Config, scenario.Dims(applicable))
 	profile := faults.Profile{
-		Roles:    []faults.Role{{Hosts: proxies, Marks: proxyMarks}, {Hosts: []string{MemcachedName}}},
+		Roles:    []faults.Role{{Hosts: proxies, Proxy: true, Marks: proxyMarks}, {Hosts: []string{MemcachedName}}},
 		Timeouts: []faults.Timeout{{Setting: "cache.lease"}, {Setting: "cache.timeout"}},
 		Config:   []faults.Dim{faults.Vary("cache.lease", "400ms")}, // outlasts a restart of the writer
 	}
