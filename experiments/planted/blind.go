@@ -107,6 +107,7 @@ func (p *picker) record(c *candidate, events uint64, probes []string) {
 // 1/(r(r+1)) for the design of rank r by cost. So the cheapest design that runs
 // the code keeps half of the budget however many designs there are. Shared code has
 // paths that only replicas or failovers take, so the cheapest design with each ranks second at worst.
+// A wrapper sees little of the design behind it but its failovers, so each one that has them ranks first.
 func (p *picker) next() (best *candidate) {
 	cost := func(c *candidate) uint64 { return c.events * c.runs / c.credit }
 	slices.SortStableFunc(p.candidates, func(a, b *candidate) int { return cmp.Compare(cost(a), cost(b)) })
@@ -118,8 +119,12 @@ func (p *picker) next() (best *candidate) {
 		if !replicated[w.Name] && slices.Contains(c.scenario.Space.Hosts, "replica") {
 			r, replicated[w.Name] = min(r, 2), true
 		}
-		if !failsOver[w.Name] && slices.ContainsFunc(c.scenario.Space.Profile.Roles, func(r faults.Role) bool { return r.Leader && len(r.Hosts) > 1 }) {
-			r, failsOver[w.Name] = min(r, 2), true
+		if slices.ContainsFunc(c.scenario.Space.Profile.Roles, func(r faults.Role) bool { return r.Leader && len(r.Hosts) > 1 }) {
+			if strings.Contains(c.scenario.Design().Name, "-") {
+				r = 1
+			} else if !failsOver[w.Name] {
+				r, failsOver[w.Name] = min(r, 2), true
+			}
 		}
 		// A full run is about four times as long as the survey's.
 		used := (c.spent + 4*c.events) * r * (r + 1) * c.runs / c.credit / max(1, w.SearchWeight)
