@@ -68,8 +68,11 @@ select * from named --> (1,ann)
 alter table person drop constraint person_pkey cascade; select * from plain --> (ann)
 select * from above --> ERROR 42P01
 
--- Stored expressions keep the parentheses around a condition.
+-- Stored expressions keep the parentheses around their operands.
 create table flags (a boolean, b boolean, check ((a is null) is not unknown), check ((a or b) is not null)); insert into flags values (true, null), (false, false) --> INSERT 0 2
 insert into flags values (null, false) --> ERROR 23514
 create view grouped as select (a or b) is null as c1, (not a) is null as c2, (a and b) in (false) as c3, (a or b) = any ('{f}') as c4, (a or b) between false and (a and b) as c5, (a or b) in (select false) as c6 from flags --> CREATE VIEW
 select * from grouped order by c4 --> (f,f,NULL,f,NULL,f) (f,f,t,t,t,t)
+create table zoned (t timestamptz, check (t between (timestamp '2024-01-01' at time zone 'UTC') and '2025-01-01')); insert into zoned values ('2024-06-01') --> INSERT 0 1
+insert into zoned values ('2023-06-01') --> ERROR 23514
+create view in_utc as select t at time zone ('U' || 'TC') as utc from zoned; select * from in_utc --> (2024-06-01 00:00:00)
