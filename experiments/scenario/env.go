@@ -33,6 +33,7 @@ type Env struct {
 	Runner
 	Mode     Mode
 	Offers   Features // of the design
+	Restores bool     // as Design.Restores
 	BulkLoad bool     // the run only loads a Benchmark's data; runtime settings have their defaults
 	Plan     faults.Plan
 	Values   *Values // reads the plan's settings

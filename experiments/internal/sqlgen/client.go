@@ -8,6 +8,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/cluster"
+	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/pgwire"
 	"tornpage/engine/sql"
@@ -76,7 +77,7 @@ func (d *driver) Client(share *scenario.Client) func(host.Machine) {
 			c.awaitRound(share, share.Done)
 			t := d.history.Add(d.history.Schema.Transaction(r, share.Done), fmt.Sprintf("client %d, transaction %d", share.Worker, share.Done))
 			pending = recorder.Begin(checkers.Op{Kind: checkers.Other, Client: recorder.NewClientID(), Worker: share.Worker, Host: c.server})
-			d.operation[t] = recorder.History.Ops[pending].ID
+			d.operation[t], d.readOnly[recorder.History.Ops[pending].ID] = pending, !t.Writes()
 			outcome := checkers.Aborted
 			if t.Run(c.session) {
 				outcome = checkers.Committed
@@ -147,6 +148,7 @@ func (d *driver) Audit(m host.Machine) {
 		}
 		if t := d.history.Add(d.history.Schema.Audit(true), "the final audit"); t.Run(c.session) {
 			d.final = t
+			d.publishLSNs()
 		} else if d.fatal = t.UnexplainedError(); d.fatal == nil {
 			m.Sleep(retryPause)
 		}
@@ -165,17 +167,34 @@ func (c *client) checkStorage() error {
 	if conn == nil {
 		return host.ErrBroken
 	}
-	s, err := sql.NewEngine(c.m, sql.Config{Connect: func() (sql.Backend, error) { return conn, nil }}).NewSession("postgres", nil)
+	s, err := newSession(c.m, conn, native.Host)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	st, err := s.Prepare("", "SELECT FROM "+strings.Join(c.history.Schema.Tables(), ", "), nil)
+	return c.checkTables(s, conn)
+}
+
+// newSession returns a SQL session that runs in this process, over a connection of the native protocol.
+// It opens another connection to the server for sequences.
+func newSession(m host.Machine, conn *db.Conn, server string) (*sql.Session, error) {
+	connect := func() (sql.Backend, error) {
+		if first := conn; first != nil {
+			conn = nil
+			return first, nil
+		}
+		return db.Connect(m, server, scenario.Port, scenario.AuditTimeout)
+	}
+	return sql.NewEngine(m, sql.Config{Connect: connect}).NewSession("postgres", nil)
+}
+
+func (d *driver) checkTables(s *sql.Session, conn *db.Conn) error {
+	st, err := s.Prepare("", "SELECT FROM "+strings.Join(d.history.Schema.Tables(), ", "), nil)
 	if err != nil {
 		return err
 	}
 	for _, name := range st.Info.Storage {
-		if err := c.integrity.CheckTable(conn, name); err != nil {
+		if err := d.integrity.CheckTable(conn, name); err != nil {
 			return err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/pgwire"
 	"tornpage/engine/sql"
+	"tornpage/engine/wal"
 	"tornpage/experiments/internal/sqlmodel"
 	"tornpage/experiments/scenario"
 	tables "tornpage/experiments/workload/session"
@@ -39,7 +40,7 @@ func Workload() scenario.Workload {
 			{Key: "writes", Values: []string{"70", "90", "25"}},
 			{Key: "think", Values: []string{"2ms", "10ms"}},
 		}, scenario.Dims(own)...),
-		SearchWeight: 6, NoRequiredMarks: true, ChecksAsyncCommits: true, New: newDriver,
+		SearchWeight: 6, NoRequiredMarks: true, ChecksAsyncCommits: true, AuditsPast: true, New: newDriver,
 	}
 }
 
@@ -52,7 +53,9 @@ type driver struct {
 	env       *scenario.Env
 	history   sqlmodel.History
 	integrity tables.Integrity
-	operation map[*sqlmodel.Transaction]int64 // the ID in the runner's history
+	operation map[*sqlmodel.Transaction]int // the index in the runner's history
+	readOnly  map[int64]bool                // by the ID in the runner's history
+	commitLSN map[int64]wal.LSN             // by transaction ID, if the design restores
 
 	shares              []*scenario.Client
 	recoveries, audited int // starts of a writer; those that an audit has followed
@@ -65,7 +68,8 @@ func newDriver(env *scenario.Env) (scenario.Driver, error) {
 	if env.Mode != scenario.Checked && env.Mode != scenario.Served {
 		return nil, scenario.InputError{Err: errors.New("the workload sqlgen runs only in simulated tests, with run or hunt; use the workload sql for studies and real processes")}
 	}
-	d := &driver{env: env, integrity: tables.Integrity{Env: env}, operation: map[*sqlmodel.Transaction]int64{}}
+	d := &driver{env: env, integrity: tables.Integrity{Env: env}, operation: map[*sqlmodel.Transaction]int{},
+		readOnly: map[int64]bool{}, commitLSN: map[int64]wal.LSN{}}
 	d.history.Schema = sqlmodel.NewSchema(sqlmodel.Config{Seed: env.Plan.Seed, Keys: int(min(env.Settings.Keys, maxKeys)), WritePercent: int(env.Settings.Writes),
 		FeaturePercent: readFeaturePercent(env.Values), Cached: len(env.Endpoints.Proxies) > 0, NoSnapshots: !env.Offers.Has(scenario.RepeatableRead)})
 	env.OnServe(func(m host.Machine, backend db.Backend) { m.Go("sqlgen setup", func() { d.serve(m, backend) }) })
@@ -75,7 +79,7 @@ func newDriver(env *scenario.Env) (scenario.Driver, error) {
 // serve creates the schema unless an earlier writer has, and then accepts SQL clients.
 func (d *driver) serve(m host.Machine, backend db.Backend) {
 	for start := m.Now(); backend.Serving(); m.Sleep(retryPause) {
-		created, err := d.createSchema(m, backend.(db.Sessions))
+		commitsTable, created, err := d.createSchema(m, backend.(db.Sessions))
 		if !backend.Serving() || err != nil && sqlmodel.Interrupted(sql.AsError(err).Code) {
 			continue
 		}
@@ -87,29 +91,39 @@ func (d *driver) serve(m host.Machine, backend db.Backend) {
 		if err != nil {
 			d.fatal = err
 		}
+		if d.env.Restores {
+			backend = lsnRecorder{backend, commitsTable, d.commitLSN}
+		}
 		pgwire.Serve(m, pgwire.Port, backend, pgwire.Config{SharedCatalog: d.env.Endpoints.SharedCatalog, AsyncCommit: d.env.Settings.AsyncCommit})
 		return
 	}
 }
 
-// createSchema uses one transaction, because a crash can interrupt it.
-func (d *driver) createSchema(m host.Machine, sessions db.Sessions) (created bool, err error) {
+// createSchema uses one transaction, because a crash can interrupt it. It returns the storage name of the table commits.
+func (d *driver) createSchema(m host.Machine, sessions db.Sessions) (commitsTable string, created bool, err error) {
 	s, err := sql.NewEngine(m, sql.Config{Connect: sql.Local(sessions)}).NewSession("postgres", nil)
 	if err != nil {
-		return false, err
+		return "", false, err
 	}
 	defer s.Close()
-	if _, err = s.Prepare("", "TABLE commits", nil); err != nil && sql.AsError(err).Code == "42P01" {
+	st, err := s.Prepare("", "TABLE commits", nil)
+	if err != nil && sql.AsError(err).Code == "42P01" {
 		schema := d.history.Schema
 		err = s.Query(strings.Join(slices.Concat(schema.Bookkeeping, schema.Setup), "; "), discard{})
 		if created = true; err != nil && sql.AsError(err).Code == "42P07" { // another writer was faster
 			created, err = false, nil
 		}
+		if err == nil {
+			st, err = s.Prepare("", "TABLE commits", nil)
+		}
+	}
+	if err == nil {
+		commitsTable = st.Info.Storage[0]
 	}
 	if err == nil && d.env.Offers.Has(scenario.EpochCommits) {
 		err = s.Query("VACUUM commits", discard{}) // waits until the schema is durable
 	}
-	return created, err
+	return commitsTable, created, err
 }
 
 // discard is a sql.Output that keeps nothing.
@@ -148,8 +162,8 @@ func (d *driver) verdict(check string, v *sqlmodel.Violation) checkers.Verdict {
 		return checkers.Verdict{Check: check, Result: checkers.Holds}
 	}
 	verdict := checkers.Verdict{Check: check, Result: checkers.Broken, What: v.What, Details: d.history.Report(v)}
-	if id, found := d.operation[v.Transaction]; found {
-		verdict.Ops = []int64{id}
+	if i, found := d.operation[v.Transaction]; found {
+		verdict.Ops = []int64{d.env.Recorder.History.Ops[i].ID}
 	}
 	return verdict
 }

@@ -3,6 +3,9 @@ package sqlmodel
 import (
 	"fmt"
 	"slices"
+	"strconv"
+
+	"tornpage/engine/host"
 )
 
 // Audit returns a transaction that reads every table, whole and in the order of each index.
@@ -27,6 +30,48 @@ func (s *Schema) Audit(final bool) *Transaction {
 		t.add(unchecked("SELECT txn FROM commits ORDER BY position"))
 	}
 	return t
+}
+
+// Committed returns the transactions that an audit found in the table commits, in commit order.
+func (h *History) Committed(audit *Transaction) (committed []*Transaction) {
+	for _, row := range audit.Steps[len(audit.Steps)-1].Rows {
+		if id, _ := strconv.Atoi(row[0]); id >= 1 && id <= len(h.transactions) { // Check reports the others
+			committed = append(committed, h.transactions[id-1])
+		}
+	}
+	return committed
+}
+
+// RestoreQueries returns a few queries to run on a restored database.
+func (s *Schema) RestoreQueries(r *host.Rand) []*Transaction {
+	queries := []*Transaction{s.Poll(r), s.Poll(r), s.Poll(r)}
+	if s.has(sequences) {
+		queries = append(queries, &Transaction{schema: s, implicit: true, statements: []*Statement{{Text: "SELECT nextval('ids')", nextval: true}}})
+	}
+	return queries
+}
+
+// AddRestored adds a completed Audit(true) and queries that ran on a restored database. That
+// database must have the first commits of the final audit, and exactly those for which belongs
+// returns true, as far as it knows. Check compares the results with the state after those commits.
+func (h *History) AddRestored(final, audit *Transaction, queries []*Transaction, belongs func(*Transaction) (restored, known bool)) error {
+	all, got := h.Committed(final), audit.Steps[len(audit.Steps)-1].Rows
+	if len(got) > len(all) || !slices.EqualFunc(got, all[:len(got)], func(row []string, t *Transaction) bool { return row[0] == fmt.Sprint(t.ID) }) {
+		return fmt.Errorf("the table commits has the transactions %v, but their order in the original is %v", got, final.Steps[len(final.Steps)-1].Rows)
+	}
+	for i, t := range all {
+		switch restored, known := belongs(t); {
+		case known && restored && i >= len(got):
+			return fmt.Errorf("the table commits lacks %s, which committed before that point", t.Name)
+		case known && !restored && i < len(got):
+			return fmt.Errorf("the table commits has %s, which committed after that point", t.Name)
+		}
+	}
+	for _, t := range append(queries, audit) {
+		h.Add(t, audit.Name)
+		t.final, t.restored = false, &window{len(got), len(got)}
+	}
+	return nil
 }
 
 // CheckAudits verifies that the rows which audits read satisfy the constraints, and that

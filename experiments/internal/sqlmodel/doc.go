@@ -18,6 +18,9 @@
 // recorded response. At commit, no row that the transaction has locked may have changed,
 // and every constraint must hold. The check fails when no execution is left.
 //
+// A database that was restored to an LSN must have exactly the commits up to that LSN. Its
+// tables, indexes and a few queries are compared with the model's state after those commits.
+//
 // Deadlocks, serialization failures and errors that a fault can cause are always accepted.
 //
 // # What the sqlgen workload generates

@@ -125,17 +125,20 @@ func (r *replay) boundCommits() *Violation {
 }
 
 // checkSequence verifies that nextval returns no value twice. A database that loses
-// commits may repeat the values of transactions that did not survive.
+// commits may repeat the values of transactions that did not survive, and a restored one
+// those of the commits that it lacks.
 func (r *replay) checkSequence() *Violation {
 	first := map[string]*Transaction{}
 	for _, t := range r.transactions {
 		for _, step := range t.Steps {
-			if !step.nextval || len(step.Rows) == 0 || r.Asynchronous && r.position[t] == 0 {
+			if !step.nextval || len(step.Rows) == 0 || r.Asynchronous && r.position[t] == 0 && t.restored == nil {
 				continue
 			}
-			if value := step.Rows[0][0]; first[value] == nil {
+			switch value := step.Rows[0][0]; {
+			case t.restored != nil && (r.position[first[value]] == 0 || r.position[first[value]] > t.restored.to):
+			case first[value] == nil:
 				first[value] = t
-			} else {
+			default:
 				return &Violation{fmt.Sprintf("%s: nextval('ids') returned %s, which %s had got too", t.Name, value, first[value].Name), t, step}
 			}
 		}

@@ -37,6 +37,8 @@ func (r *replay) window(t *Transaction, step *Step) window {
 	n := len(r.committed)
 	if t.final {
 		return window{n, n}
+	} else if t.restored != nil {
+		return *t.restored
 	}
 	w := window{sort.Search(n, func(i int) bool { return r.visibleBy[i] >= step.Call }), n}
 	if step.Return != 0 {
@@ -51,7 +53,7 @@ func (r *replay) window(t *Transaction, step *Step) window {
 // checkable returns the steps that the model can judge.
 func (r *replay) checkable(t *Transaction) []*Step {
 	steps := t.history()
-	if r.position[t] > 0 || t.final {
+	if r.position[t] > 0 || t.final || t.restored != nil {
 		return steps
 	}
 	if i := slices.IndexFunc(steps, func(s *Step) bool { return s.Return == 0 || s.Return >= min(r.end, r.firstLoss) }); i >= 0 {

@@ -30,9 +30,13 @@ type Transaction struct {
 	script      []scriptLine  // if set, it has nothing else
 	audit       bool
 	final       bool
+	restored    *window                   // if set, it ran on a restored database, which has this one state
 	commit      *Step                     // set when the COMMIT of a writing transaction is sent
 	recoveries  map[*Statement]*Statement // ROLLBACK TO for each SAVEPOINT
 }
+
+// Writes reports whether the transaction changes or locks anything.
+func (t *Transaction) Writes() bool { return t.writes }
 
 type ending uint8
 
