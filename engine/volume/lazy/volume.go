@@ -100,7 +100,7 @@ func Open(m host.Machine, disk host.Disk, source Source, cfg Config) (*Volume, e
 		v.start("chunk map", 1, func() { v.whileLoading(cfg.CommitInterval, v.commitAll) })
 		v.start("status", 1, func() { v.whileLoading(cfg.PublishInterval, v.publish) })
 		if cfg.FillRate > 0 {
-			v.start("fill", cfg.FillFetchers, v.fill)
+			v.start("fill", min(cfg.FillFetchers, v.stats.Chunks-v.stats.Local), v.fill) // more would only poll
 		}
 	}
 	return v, nil
