@@ -9,7 +9,7 @@ import (
 )
 
 // Audit returns a transaction that reads every table, whole and in the order of each index.
-// A final audit also reads the table commits.
+// A final audit also reads the table commits, and the catalog if the seed has DDL.
 func (s *Schema) Audit(final bool) *Transaction {
 	g := s.newGenerator(0, 0)
 	t := &Transaction{schema: s, audit: true, final: final, repeatable: !s.cfg.NoSnapshots}
@@ -25,6 +25,10 @@ func (s *Schema) Audit(final bool) *Transaction {
 			q.order, q.tail = []sortKey{{target: first}}, q.tail+" ORDER BY "+relation.columns[first].name
 			t.add(g.selectStatement(q.finish()))
 		}
+	}
+	if final && s.has(schemaChanges) {
+		t.add(s.listObjects()...)
+		t.add(s.describeTable(pick(s.newGenerator(s.cfg.Seed+1, 0), s.tables...))...)
 	}
 	if final {
 		t.add(unchecked("SELECT txn FROM commits ORDER BY position"))

@@ -44,8 +44,9 @@
 // transactions.
 //
 // Fixed scripts with known results cover what the model lacks, such as date arithmetic,
-// JSON, identity columns, temporary tables and settings. Nothing sends psql's catalog
-// queries or a password, and no table is large enough for a scan of more than 128 rows.
+// JSON, identity columns, temporary tables and settings. If a seed has DDL, the final
+// audit compares the catalog with the model, through the queries of psql's \d commands.
+// Nothing sends a password, and no table is large enough for a scan of more than 128 rows.
 //
 // # Testing the model
 //
@@ -65,5 +66,5 @@
 //     the statements before, and run --json gives their number.
 //
 // Reading order: value, schema, state, execution, write (the model); expr, query, dml,
-// ddl, script, transaction (the generator); run, history, replay, audit (the checks).
+// ddl, script, transaction (the generator); run, history, replay, audit, catalog (the checks).
 package sqlmodel

@@ -148,6 +148,30 @@ func TestHistories(t *testing.T) {
 	}
 }
 
+// TestRestores restores to the point between two increments, T1 and T2.
+func TestRestores(t *testing.T) {
+	for _, c := range []struct{ commits, n, want string }{
+		{"1", "1", "the final rows agree"},
+		{"1", "0", "expected (1,1) (2,0)"},
+		{"1", "2", "expected (1,1) (2,0)"},
+		{"", "0", "lacks T1"},
+		{"1 2", "2", "has T2"},
+		{"2", "1", "their order in the original is"},
+	} {
+		r := newRecording()
+		r.commit(r.increment(r.begin(false)))
+		r.commit(r.increment(r.begin(false)))
+		final, audit := &Transaction{Steps: []*Step{{Rows: r.order}}}, &Transaction{schema: r.Schema}
+		r.read(audit, c.n)
+		audit.Steps = append(audit.Steps, r.step(unchecked("TABLE commits"), "", strings.Fields(c.commits)...))
+		if err := r.history.AddRestored(final, audit, nil, func(t *Transaction) (bool, bool) { return t.ID == 1, true }); err != nil {
+			require.ErrorContains(t, err, c.want)
+		} else {
+			require.Contains(t, r.check(), c.want)
+		}
+	}
+}
+
 // TestTransactionsAreIndependent verifies what shrinking needs: a transaction is the same
 // whichever others were generated before it.
 func TestTransactionsAreIndependent(t *testing.T) {

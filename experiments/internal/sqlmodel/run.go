@@ -60,6 +60,9 @@ var commitStatement = &Statement{Text: "COMMIT", Parameterized: "COMMIT", run: f
 
 // send runs one statement, and returns nil if the connection broke.
 func (t *Transaction) send(conn Conn, st *Statement) *Step {
+	if st.lookup != nil {
+		st = t.withOID(st)
+	}
 	step := &Step{Statement: st}
 	if t.Steps = append(t.Steps, step); !conn.Exchange([]*Step{step}) {
 		return nil

@@ -226,11 +226,15 @@ func (g *generator) drawRows() {
 	}
 }
 
+func (s *Schema) hasEnum() bool {
+	return slices.ContainsFunc(s.relations, func(t *table) bool {
+		return slices.ContainsFunc(t.columns, func(c column) bool { return c.typ == enumType })
+	})
+}
+
 func (g *generator) writeSetup() {
 	add := func(statements ...string) { g.Setup = append(g.Setup, statements...) }
-	if slices.ContainsFunc(g.relations, func(t *table) bool {
-		return slices.ContainsFunc(t.columns, func(c column) bool { return c.typ == enumType })
-	}) {
+	if g.hasEnum() {
 		add("CREATE TYPE mood AS ENUM (" + commaList(enumType.values, quote) + ")")
 	}
 	if g.has(roles) {

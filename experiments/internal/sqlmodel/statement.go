@@ -15,11 +15,12 @@ type Statement struct {
 	Params        [][]byte
 
 	run      func(*execution) expectation
-	reads    []*table // the relations that a SELECT names
-	writes   bool     // it changes or locks something
-	recovers bool     // it may run in a failed transaction
-	star     bool     // its columns change with DDL
-	nextval  bool     // it returns a value of the sequence ids
+	reads    []*table   // the relations that a SELECT names
+	writes   bool       // it changes or locks something
+	recovers bool       // it may run in a failed transaction
+	star     bool       // its columns change with DDL
+	nextval  bool       // it returns a value of the sequence ids
+	lookup   *Statement // of a catalog query: the earlier statement that returns its table's OID
 }
 
 // Protocol says which messages carry a statement. The zero value is a simple query.
@@ -39,12 +40,17 @@ type expectation struct {
 	rows [][]value
 	// query, if set, has the order of rows. They are sorted, but not limited.
 	query *query
+	// summarize, if set, turns a row of a catalog query into the text that rows has for it.
+	summarize func(row []string) string
 }
 
 func counted(command string, n int) expectation { return expectation{tag: fmt.Sprint(command, " ", n)} }
 
 // matches compares with a response. Rows that are equal in the query's order may come in any order.
 func (want expectation) matches(step *Step) bool {
+	if want.summarize != nil {
+		return want.matchesSummaries(step)
+	}
 	from, to := 0, len(want.rows)
 	if want.query != nil {
 		from, to = want.query.bounds(to)
@@ -107,7 +113,7 @@ func (g *generator) selectStatement(q *query) *Statement {
 	return g.statement(q.sql, func(x *execution) expectation {
 		rows := q.sorted(&env{snapshot: x.newSnapshot()})
 		from, to := q.bounds(len(rows))
-		return expectation{counted("SELECT", to-from).tag, rows, q}
+		return expectation{tag: counted("SELECT", to-from).tag, rows: rows, query: q}
 	})
 }
 
