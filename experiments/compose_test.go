@@ -179,3 +179,24 @@ func TestOutageIsNotOverload(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, checkers.Worst(r.Verdicts).What, "committed nothing")
 }
+
+func TestSlowStorageExtendsTheProgressLimit(t *testing.T) {
+	for slowdown, green := range map[int]bool{0: false, 2: false, 3: true} {
+		d := localdesign.Design()
+		d.Build = func(env *scenario.Env) (scenario.Topology, error) {
+			topology := localdesign.Topology(env, func(m host.Machine) {
+				m.Sleep(5 * time.Second)
+				localdesign.Boot(env, m)
+			})
+			topology.Slowdown = slowdown
+			return topology, nil
+		}
+		sc, err := experiments.Compose(d, register.Workload())
+		require.NoError(t, err)
+		plan, err := faults.Parse("test", "tornpage plan 1\nscenario local/register clients=2 ops=4 after=1\nseed 1\nat 1ms quiet\n")
+		require.NoError(t, err)
+		r, err := sc.Run(plan, experiments.Options{})
+		require.NoError(t, err)
+		require.Equal(t, green, r.Green(), "slowdown %d: %v", slowdown, r.Verdicts)
+	}
+}

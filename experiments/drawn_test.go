@@ -28,17 +28,13 @@ var neverDrawn = map[string]string{
 	"sql.init":    namesFile, "sql.script": namesFile, "sql.check": namesFile,
 	"trust-cache": losesData, "zero-damaged": losesData,
 
-	"cache.mode":                        "pgpool mode serves stale rows by design; claims pgpool tests it",
-	"memqcache_auto_cache_invalidation": "only pgpool mode reads it",
-	"cache_safe_memqcache_table_list":   "it caches tables that the proxy cannot invalidate",
-	"cache_unsafe_memqcache_table_list": "it names the user's tables",
+	"cache_safe_memqcache_table_list":   "it affects only unlogged tables, which no workload has, and views in pgpool mode, whose rows it makes stale",
+	"memqcache_auto_cache_invalidation": "off serves stale rows by design",
 
 	"ndb.data-memory": refusesLoad, "ndb.index-memory": refusesLoad, "ndb.max-tables": refusesLoad,
 	"ndb.max-ordered-indexes": refusesLoad, "ndb.max-unique-indexes": refusesLoad,
 
-	"lake.store":      "requests of 100 ms and more exceed the bounds of the progress check",
-	"lazy.s3-latency": "requests of 100 ms and more exceed the bounds of the progress check",
-	"disk.rot":        "only designs that tolerate bit rot draw it",
+	"disk.rot": "only designs that tolerate bit rot draw it",
 }
 
 // TestEverySettingIsDrawn checks that each design's hunts draw every setting that it accepts.

@@ -170,6 +170,9 @@ type Topology struct {
 	// any other exit must report an I/O error or damage ("damaged", "checksum") that
 	// the server's own disks had; otherwise any earlier fault explains an exit.
 	ExpectedExits, FaultExits []error
+	// Slowdown optionally multiplies the time limits of the checks "progress" and "catch-up",
+	// under settings that make storage much slower than usual.
+	Slowdown int
 	// Switchover optionally begins a planned handover to one of Instances. It does not block.
 	Switchover func(instance string)
 	Instances  []string
@@ -187,6 +190,10 @@ type Topology struct {
 	// Verdicts optionally returns the design's own checks of a Checked run.
 	Verdicts func() []checkers.Verdict
 }
+
+// S3Slowdown is the Topology.Slowdown of a design whose object store has the latency of S3. A
+// recovery makes many requests in a row, each of which then takes 100 ms or more.
+const S3Slowdown = 10
 
 // WALCopies says where a design must have synced a WAL record before it
 // acknowledges a later commit. The runner recognizes a record by its checksum in

@@ -45,7 +45,7 @@ func readSettings(v *scenario.Values) (s settings) {
 	s.NoInvalidation = !setting("memqcache_auto_cache_invalidation", "pgpool mode: delete a table's results when it is written").Bool(true)
 	const patterns = "comma-separated regular expressions"
 	s.safeList = setting(safeListKey, "views and unlogged tables to cache nevertheless").Text(emptyList, patterns)
-	s.unsafeList = setting(unsafeListKey, "tables and views never to cache").Text(emptyList, patterns)
+	s.unsafeList = setting(unsafeListKey, "tables and views never to cache").Sometimes("t2,public.tally").Text(emptyList, patterns)
 	return s
 }
 

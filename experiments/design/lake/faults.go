@@ -56,6 +56,8 @@ func targets(uses scenario.Features) (f scenario.Faults) {
 		},
 		Timeouts: []faults.Timeout{{Setting: "lake.timeout", Default: 100 * time.Millisecond}, {Setting: "lake.offline"}, {Setting: "lake.lease"}, {Setting: "lake.gc-interval"}},
 		Config:   []faults.Dim{faults.Vary("pool.lasting", "on"), faults.Vary("lake.timeout", "40ms"), faults.Vary("lake.image-threshold", "1", "256")},
+		// With a small cache, every page read would download several layers from S3 and outlast the clients' timeout.
+		Variants: []faults.Variant{{Config: []faults.KV{{Key: "lake.store", Value: "s3"}, {Key: "lake.cache", Value: "64MiB"}}}},
 	}
 	return f
 }

@@ -71,6 +71,9 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	t := scenario.Topology{Nodes: d.servers(), Endpoints: scenario.Endpoints{Replica: replicaName, ClientZone: "app", ReplicaErrors: []error{lake.ErrTooOld}}}
 	t.WAL, t.FaultExits = scenario.SyncedOn(2, dataDisk), []error{lake.ErrTooOld} // a replica whose lease expired
 	t.WAL.Decode = hotlog.AppendBodies
+	if d.cfg.Objects.Latency.Max > 0 {
+		t.Slowdown = scenario.S3Slowdown
+	}
 	if env.Mode == scenario.Measured && d.probeEvery > 0 {
 		d.prober = &prober{metrics: env.Metrics, every: d.probeEvery}
 		t.Nodes = append(t.Nodes, env.ComputeNode("probe", "a", d.bootProber))

@@ -48,6 +48,9 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	store := env.StorageNode(storeName, "b", func(m host.Machine) { objects.Run(env.Server(m), in.objects) }, storeDisk)
 	store.Disks[0].Config = storeHardware(store.Disks[0].Config)
 	t := scenario.Topology{Nodes: []scenario.Node{store, writer}, Verdicts: in.checker.verdicts, ExpectedExits: []error{}}
+	if in.objects.Latency.Max > 0 {
+		t.Slowdown = scenario.S3Slowdown
+	}
 	if env.Mode == scenario.Checked {
 		in.chunks = newChunkChecker(violation.NewFirst(env, "chunk-map"))
 		in.checker.onWritten, in.checker.onSynced = in.chunks.written, in.chunks.synced

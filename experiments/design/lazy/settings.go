@@ -45,7 +45,7 @@ func readSettings(v *scenario.Values) settings {
 	if s.warmup == "provisioned" {
 		s.volume.FillRate = rate
 	}
-	if key("s3-latency", "object storage takes 100 to 200 ms per request").Measured("on").Bool(false) {
+	if key("s3-latency", "object storage takes 100 to 200 ms per request").Sometimes("on").Measured("on").Bool(false) {
 		s.objects.Latency = objects.S3Latency()
 	}
 	s.volume.FillFetchers = s.volume.FetchersForFill(s.objects.Latency.Max + time.Millisecond)

@@ -87,7 +87,7 @@ func (x *run) laggingReplica(target wal.LSN) string {
 // awaitCatchUp runs until lagging names nobody, for at most bound.
 func (x *checkedRun) awaitCatchUp(target wal.LSN, bound time.Duration, lagging func(wal.LSN) string) sim.Why {
 	why := sim.TimeUp
-	for end := x.w.Now() + bound; why == sim.TimeUp; x.revive() {
+	for end := x.w.Now() + x.limit(bound); why == sim.TimeUp; x.revive() {
 		who := lagging(target)
 		if who == "" {
 			break

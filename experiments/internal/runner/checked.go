@@ -39,6 +39,11 @@ func (x *checkedRun) attach() ([]faults.Step, error) {
 	return x.plan.Steps, nil
 }
 
+// limit adapts a time limit to the speed of the design's storage.
+func (x *checkedRun) limit(d time.Duration) time.Duration {
+	return d * time.Duration(max(1, x.topology.Slowdown))
+}
+
 // drive runs clients and faults, until every client is done.
 func (x *checkedRun) drive() sim.Why {
 	endRecording := func() {}
@@ -54,11 +59,11 @@ func (x *checkedRun) drive() sim.Why {
 	x.revive()
 	x.quietAt, x.exitsBeforeQuiet = x.calmAt(), len(x.rec.History.Exits)
 	commits, remaining := len(x.rec.History.Commits), x.remainingOps()
-	for end := x.quietAt + LoadBound; x.left > 0 && why == sim.TimeUp && x.w.Now() < end && !x.givesUp(); {
+	for end := x.quietAt + x.limit(LoadBound); x.left > 0 && why == sim.TimeUp && x.w.Now() < end && !x.givesUp(); {
 		why = x.w.Run(min(x.w.Now()+50*time.Millisecond, end))
 		x.revive()
 		if now := x.remainingOps(); x.w.Now() >= end && now < remaining && x.crashLoop() == nil {
-			end, remaining = end+LoadBound+x.s.Think, now
+			end, remaining = end+x.limit(LoadBound)+x.s.Think, now
 		}
 	}
 	finished := x.left == 0
@@ -90,7 +95,7 @@ func (x *checkedRun) runFaults() sim.Why {
 
 func (x *checkedRun) final() sim.Why {
 	x.poweredOff = true
-	why, storageDown := x.powerCycle(scenario.AuditTimeout, x.givesUp)
+	why, storageDown := x.powerCycle(x.limit(scenario.AuditTimeout), x.givesUp)
 	if x.audited && storageDown {
 		x.awaitStorageStarts()
 	}
@@ -130,14 +135,14 @@ func (x *checkedRun) progress(why sim.Why) checkers.Verdict {
 	}
 	if v.Green() && !x.audited {
 		v.Result = checkers.Broken
-		v.What = fmt.Sprintf("the final audit did not finish, and made no progress for %v: %v", scenario.AuditTimeout, why)
+		v.What = fmt.Sprintf("the final audit did not finish, and made no progress for %v: %v", x.limit(scenario.AuditTimeout), why)
 		v.Details = x.exits()
 	}
 	if v.Green() && x.failedStart {
 		v.Result, v.What = checkers.Broken, "a server does not start after the final power cut"
 	}
 	if n := x.remainingOps(); v.Green() && n > 0 {
-		v.Result, v.What = checkers.Broken, fmt.Sprintf("%d of %d operations did not run: the clients completed none for %v", n, x.s.Ops, LoadBound)
+		v.Result, v.What = checkers.Broken, fmt.Sprintf("%d of %d operations did not run: the clients completed none for %v", n, x.s.Ops, x.limit(LoadBound))
 	}
 	if err := x.crashLoop(); err != nil && !v.Green() {
 		v.Details = append([]string{err.Error()}, v.Details...)
@@ -149,7 +154,7 @@ func (x *checkedRun) progress(why sim.Why) checkers.Verdict {
 // number of clients, so the bound does too, but only for a client that commits in the end,
 // and only if some other client commits within the base bound.
 func (x *checkedRun) clientProgress(c *scenario.Client) checkers.Verdict {
-	e := checkers.Expectation{From: x.quietAt, Bound: x.sc.patience() + x.env.InitTime, End: x.w.Now(), Workers: []int{c.Worker}}
+	e := checkers.Expectation{From: x.quietAt, Bound: x.limit(x.sc.patience()) + x.env.InitTime, End: x.w.Now(), Workers: []int{c.Worker}}
 	v := checkers.Progress(&x.rec.History, e)
 	if v.Result != checkers.Broken || c.AfterQuiet == 0 || !x.anyClientCommitted(e.From, e.From+e.Bound) {
 		return v

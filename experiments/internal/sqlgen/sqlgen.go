@@ -40,6 +40,11 @@ func Workload() scenario.Workload {
 			{Key: "writes", Values: []string{"70", "90", "25"}},
 			{Key: "think", Values: []string{"2ms", "10ms"}},
 		}, scenario.Dims(own)...),
+		// The cache's pgpool mode serves stale rows by design, so it is drawn only where the rows never change.
+		Profile: faults.Profile{Variants: []faults.Variant{{
+			Params: []faults.KV{{Key: "writes", Value: "0"}, {Key: "sqlgen.features", Value: "0"}},
+			Config: []faults.KV{{Key: "cache.mode", Value: "pgpool"}},
+		}}},
 		SearchWeight: 6, NoRequiredMarks: true, ChecksAsyncCommits: true, AuditsPast: true, New: newDriver,
 	}
 }
