@@ -48,18 +48,18 @@ func TestEverySettingIsDrawn(t *testing.T) {
 	}
 	unused := maps.Clone(neverDrawn)
 	for _, design := range slices.Sorted(maps.Keys(byDesign)) {
-		missing := map[string]Scenario{} // by key: the first scenario that accepts it
-		for _, sc := range slices.Backward(byDesign[design]) {
+		missing := map[string][]Scenario{} // by key: the scenarios that accept it
+		for _, sc := range byDesign[design] {
 			for _, s := range sc.Settings() {
 				delete(unused, s.Key)
 				if neverDrawn[s.Key] == "" && s.AppliesIn(scenario.Checked) && (s.Key != "synchronous-commit" || sc.Workload().ChecksAsyncCommits) {
-					missing[s.Key] = sc
+					missing[s.Key] = append(missing[s.Key], sc)
 				}
 			}
 		}
 		for _, key := range slices.Sorted(maps.Keys(missing)) {
-			for seed := uint64(1); seed <= 400 && missing[key].Name != ""; seed++ {
-				p := Correlated{}.Plan(missing[key], seed)
+			for seed := uint64(1); seed <= 1000 && missing[key] != nil; seed++ {
+				p := Correlated{}.Plan(missing[key][seed%uint64(len(missing[key]))], seed)
 				for _, kv := range slices.Concat(p.Params, p.Config) {
 					delete(missing, kv.Key)
 				}

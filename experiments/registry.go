@@ -27,6 +27,7 @@ import (
 	"tornpage/experiments/workload/sysbench"
 	"tornpage/experiments/workload/tpcb"
 	"tornpage/experiments/workload/tpcc"
+	"tornpage/faults"
 	"tornpage/internal/suggest"
 	"tornpage/internal/sysmem"
 )
@@ -82,6 +83,8 @@ func composeBuiltin(d scenario.Design, w scenario.Workload) (Scenario, error) {
 		w.RequiredMarks = movingRows
 	case "local/mixed":
 		w.RequiredMarks = append(movingRows, "compute.table-dropped", "table.waited-for-key", "txn.deadlock", "txn.end-waited")
+	case "restore/sqlgen": // other designs draw asynchronous commits under the workload sql
+		w.Profile = w.Profile.With(faults.Profile{Config: []faults.Dim{faults.Vary("synchronous-commit", "off")}})
 	case "failover/register":
 		return registry().Compose("quorum/failover", d, w)
 	}
