@@ -48,6 +48,7 @@ func figureTemplates(t *testing.T) *template.Template {
 		"number":  formatNumber,
 		"columns": selectColumns,
 		"largest": largestError,
+		"idle":    idleSeconds,
 		"reached": func(o output, goal int) string {
 			text := o.JSON["goals"].([]any)[goal].(map[string]any)["reached"].(string)
 			return worstCase.ReplaceAllString(strings.ReplaceAll(text, " %", "%"), "worst ratio")
@@ -109,13 +110,20 @@ func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 	for line := range strings.Lines(commands) {
 		o := output{Command: strings.TrimSpace(line)}
 		e := parseExample(t, o.Command)
+		for i, arg := range e.args {
+			if strings.HasPrefix(arg, "docs/") { // a file of the checkout
+				path, err := filepath.Abs(filepath.Join("..", arg))
+				require.NoError(t, err)
+				e.args[i] = path
+			}
+		}
 		markdown := slices.Contains(e.args, "--markdown")
 		if !markdown {
 			e.args = append(e.args, "--json")
 		}
 		stdout, stderr, code := e.execute(t.Context(), t, binary, dir)
-		// An experiment exits with 1 if its error is large, and that is a result too.
-		require.True(t, code == 0 || code == 1 && e.args[0] == "experiment", "%s exited with %d\n%s", o.Command, code, stderr)
+		// An experiment with a large error and a replay with a failed check exit with 1, and those are results too.
+		require.True(t, code == 0 || code == 1 && (e.args[0] == "experiment" || e.args[0] == "replay"), "%s exited with %d\n%s", o.Command, code, stderr)
 		if o.Text = stdout; !markdown {
 			require.NoError(t, json.Unmarshal([]byte(stdout), &o.JSON), o.Command)
 		}
@@ -165,6 +173,17 @@ func selectColumns(text string, first int, columns ...int) string {
 		}
 	}
 	return b.String()
+}
+
+// idleSeconds returns for how long a study's time series shows no commits.
+func idleSeconds(series []any) (seconds float64) {
+	interval := 2 * series[0].(map[string]any)["time_s"].(float64) // a sample's time is its middle
+	for _, sample := range series {
+		if sample.(map[string]any)["txn_per_s"] == 0.0 {
+			seconds += interval
+		}
+	}
+	return seconds
 }
 
 // largestError returns the largest error of a metric among the self-checks of an estimated arm.
