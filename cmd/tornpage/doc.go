@@ -19,9 +19,10 @@
 // # Packages
 //
 //	cli                Main, which other programs can call with their own designs
-//	internal/commands  the command tree
+//	internal/commands  the command tree, and merge
 //	internal/app       exit codes, output and flags that all commands share
 //	internal/runs      list, run, hunt, sweep, replay, shrink, show, diff, export, plan, check
+//	internal/crashcmd  crash
 //	internal/measure   study, claims, validate, experiment, whatif
 //	internal/selftest  zoo, determinism, audit
 //	internal/teach     demo, play, lab
