@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// verified lists the Go releases on which this package's tests and the examples have passed.
+// verified lists the Go releases on which this package's tests and the examples have passed, oldest first.
 var verified = []string{"go1.26.8", "go1.27.5"}
 
 // An edit changes one file of the standard library. It adds no lines, so that the

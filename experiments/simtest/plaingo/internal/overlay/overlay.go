@@ -83,12 +83,13 @@ func checkRelease(release, experiment string) error {
 	if slices.Contains(verified, release) || os.Getenv(portingVariable) == release {
 		return nil
 	}
-	suggested := verified[len(verified)-1]
-	if i := slices.IndexFunc(verified, func(v string) bool { return version.Lang(v) == version.Lang(release) }); i >= 0 {
-		suggested = verified[i]
+	// A release that is not older also satisfies the go line of the user's go.mod.
+	suggested, advice := verified[len(verified)-1], "\nThe go line in go.mod must not name a later release."
+	if i := slices.IndexFunc(verified, func(v string) bool { return version.Compare(v, release) >= 0 }); i >= 0 {
+		suggested, advice = verified[i], ""
 	}
-	return fmt.Errorf("the simulator's edits of the Go runtime are verified for %s, and this is %s. Run the test with GOTOOLCHAIN=%s, or port the edits as docs/plaingo.md describes",
-		strings.Join(verified, " and "), release, suggested)
+	return fmt.Errorf("the simulator's edits of the Go runtime are verified for %s, but this is %s. Run\n\n\tGOTOOLCHAIN=%s go test\n\n"+
+		"The go command then downloads that release into its module cache; your installation does not change.%s", strings.Join(verified, " and "), release, suggested, advice)
 }
 
 // editedFiles returns the overlay's files by their paths below GOROOT/src.

@@ -30,7 +30,9 @@ func TestEditMustFitExactly(t *testing.T) {
 
 func TestUnverifiedReleaseIsRefused(t *testing.T) {
 	t.Setenv(portingVariable, "")
-	require.ErrorContains(t, checkRelease("go1.26.1", ""), "this is go1.26.1. Run the test with GOTOOLCHAIN=go1.26.8")
+	require.ErrorContains(t, checkRelease("go1.26.1", ""), "this is go1.26.1. Run\n\n\tGOTOOLCHAIN=go1.26.8 go test\n")
+	require.ErrorContains(t, checkRelease("go1.26.99", ""), "GOTOOLCHAIN=go1.27.")
+	require.ErrorContains(t, checkRelease("go1.99.0", ""), "go.mod must not name a later release")
 	require.ErrorContains(t, checkRelease("go1.99.0", ""), "GOTOOLCHAIN="+verified[len(verified)-1])
 	require.ErrorContains(t, checkRelease(verified[0], "nogreenteagc"), "GOEXPERIMENT=nogreenteagc")
 	t.Setenv(portingVariable, "go1.99.0")
