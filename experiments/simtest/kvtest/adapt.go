@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"tornpage/checkers"
 	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/simtest/internal/adapter"
 	"tornpage/faults"
@@ -53,6 +54,51 @@ func (h *hunt) adaptOptions() {
 	if h.hooks.RealProcesses {
 		h.opt.events = min(h.opt.events, slowEvents)
 	}
+}
+
+// skipKnown logs a failure and returns true if it matches Hooks.KnownFailures.
+func (h *hunt) skipKnown(strategy runner.Strategy, r *runner.Row) bool {
+	for _, known := range h.hooks.KnownFailures {
+		if r.Verdict.Result == checkers.Broken && known.MatchString(r.Verdict.String()) {
+			h.knownFailures++
+			h.t.Logf("known failure at seed %d (%s): %s", r.Seed, strategy.Name(), r.Verdict)
+			return true
+		}
+	}
+	return false
+}
+
+// reportUnreachable fails the test and returns true if the clients of a failed run reach no
+// server even without faults. That is a mistake in the scenario, for which shrinking would blame a fault.
+func (h *hunt) reportUnreachable(p faults.Plan, m *runner.Measured) bool {
+	h.t.Helper()
+	unreachable := func(m *runner.Measured) bool {
+		return m.Worst().Check == "progress" && strings.Contains(m.Worst().String(), runner.ErrNotSent.Error())
+	}
+	if h.hooks.UnreachableAdvice == "" || !unreachable(m) {
+		return false
+	}
+	p.Config, p.Steps = nil, []faults.Step{{Trigger: faults.At(time.Millisecond), Action: faults.Quiet{}}}
+	logs := ""
+	m, err := h.sc.Measure(p, runner.Options{Log: func(at time.Duration, process, line string) {
+		if len(logs) < 4000 {
+			logs += fmt.Sprintf("\n%12v %-8s %s", at, process, line)
+		}
+	}})
+	if err != nil || !unreachable(m) {
+		return false
+	}
+	text, _ := m.LastError(m.Worst().Evidence.Worker)
+	h.t.Errorf("no server answers, even without faults: %s\n%s%s", strings.TrimPrefix(text, runner.ErrNotSent.Error()+": "), h.hooks.UnreachableAdvice, logs)
+	return true
+}
+
+// shrinkTries returns how many runs shrinking may use.
+func (h *hunt) shrinkTries() int {
+	if h.hooks.TooSlowToShrink != nil && h.hooks.TooSlowToShrink() {
+		return 0
+	}
+	return h.opt.tries
 }
 
 // explainWith returns what a hook finds out by running a plan again.

@@ -101,9 +101,12 @@ func (h *hunt) red(p faults.Plan, r *runner.Row) {
 		h.differs(p)
 		return
 	}
+	if h.reportUnreachable(p, m) {
+		return
+	}
 	file := h.planFile(r.Seed)
 	h.save(m, file) // a test that runs out of time has it at least
-	if h.opt.tries == 0 {
+	if h.shrinkTries() == 0 {
 		h.explain(m, file, nil, story.More{})
 		return
 	}
@@ -144,7 +147,7 @@ func (h *hunt) save(m *runner.Measured, file string, comment ...string) {
 // read more. first is the plan as it was found, if that is another.
 func (h *hunt) explain(m *runner.Measured, file string, first *faults.Plan, more story.More) {
 	h.t.Helper()
-	if first == nil && h.opt.tries > 0 {
+	if first == nil && h.shrinkTries() > 0 {
 		h.guard(func() (err error) {
 			more.Without, err = shrink.NeededFaults(h.sc, m.Plan, shrink.Options{Tries: h.opt.tries})
 			return err

@@ -27,6 +27,8 @@ type hunt struct {
 	custom bool // the scenario comes from Run, and so takes the plans of a sweep
 	hooks  adapter.Hooks
 
+	passedRuns, knownFailures int // of generated plans
+
 	passed     []string    // kept plans
 	progressed atomic.Bool // a seed has finished since the watchdog last looked
 }
@@ -74,8 +76,10 @@ func (h *hunt) search(strategy runner.Strategy, opt options) (all *runner.Totals
 	events := uint64(0)
 	each := func(r *runner.Row) error {
 		h.progressed.Store(true)
-		if last = r; !r.Verdict.Green() {
+		if last = r; !r.Verdict.Green() && !h.skipKnown(strategy, r) {
 			return errRed
+		} else if r.Verdict.Green() {
+			h.passedRuns++
 		}
 		if h.twice && (events < enoughEvents && !h.hooks.RealProcesses || events < slowEvents || r.Seed%recheckEvery == 0) {
 			if again, err := h.sc.Run(strategy.Plan(h.sc, r.Seed), runner.Options{}); err != nil || again.Hash != r.Hash {
@@ -148,9 +152,14 @@ func (h *hunt) seeds() {
 	case first.Seeds == 0:
 		h.t.Fatalf("simtest: not one seed ended within %v: give -tornpage.for more time", h.opt.limit)
 	case h.custom && !h.opt.chosen && !h.sweep():
+	case h.passedRuns == 0:
+		h.t.Errorf("all %d runs ended in known failures, so nothing else was tested", h.knownFailures)
 	case first.Untested():
 		h.t.Errorf("%d seeds never reached %s: what they are for was not tested", first.Seeds, strings.Join(first.Missed, ", "))
 	default:
+		if h.knownFailures > 0 {
+			others += fmt.Sprintf("; %d of %d runs ended in known failures", h.knownFailures, h.knownFailures+h.passedRuns)
+		}
 		h.t.Logf("%s%s; hash %016x", h.summary(first, wall), others, first.Hash)
 		h.t.Attr("tornpage.verdict", first.Worst().String())
 		h.t.Attr("tornpage.seeds", fmt.Sprint(first.Seeds))

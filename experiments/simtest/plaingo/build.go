@@ -94,7 +94,7 @@ func (x *simulation) build(t testing.TB) error {
 		p := program{executable, append([]string{path.Base(server.Package)}, server.Args...), slices.Concat(server.Env, kernel.Environment()), server.Package == ""}
 		if p.isTest {
 			role := fmt.Sprintf(roleFormat, t.Name(), call, server.Name, strings.Join(p.env, "\x00"))
-			p.args, p.env = testArguments(t), slices.Concat(p.env, []string{roleVariable + "=" + role}, slices.DeleteFunc(os.Environ(), changesRuntime.MatchString))
+			p.args, p.env = testArguments(t, call), slices.Concat(p.env, []string{roleVariable + "=" + role}, slices.DeleteFunc(os.Environ(), changesRuntime.MatchString))
 		}
 		x.programs[server.Name] = p
 	}
@@ -102,11 +102,12 @@ func (x *simulation) build(t testing.TB) error {
 }
 
 // testArguments selects only the calling test, and passes on the flags that the user has defined.
-func testArguments(t testing.TB) []string {
+// A benchmark gets enough iterations to reach the given call of Run.
+func testArguments(t testing.TB, call int) []string {
 	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
 	args := []string{"test", "-test.run=" + pattern}
 	if _, ok := t.(*testing.B); ok {
-		args = []string{"test", "-test.run=^$", "-test.bench=" + pattern, "-test.benchtime=1x"}
+		args = []string{"test", "-test.run=^$", "-test.bench=" + pattern, fmt.Sprintf("-test.benchtime=%dx", call)}
 	}
 	flag.Visit(func(f *flag.Flag) {
 		if f.Name == "test.short" || !strings.HasPrefix(f.Name, "test.") && !strings.HasPrefix(f.Name, "tornpage.") {

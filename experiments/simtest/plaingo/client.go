@@ -56,7 +56,7 @@ func (x *simulation) do(m *kvtest.Client, op *checkers.Op) (err error) {
 	}()
 	if !c.answered && op.Kind == checkers.Put { // likewise while the servers first start
 		if _, err := c.call(operationGet, key, ""); err != nil {
-			return fmt.Errorf("%w: %v", runner.ErrNotSent, err)
+			return notSent(err)
 		}
 	}
 	if op.Kind == checkers.Put {
@@ -65,11 +65,18 @@ func (x *simulation) do(m *kvtest.Client, op *checkers.Op) (err error) {
 	}
 	text, err := c.call(operationGet, key, "")
 	if err != nil && !c.answered {
-		return fmt.Errorf("%w: %v", runner.ErrNotSent, err)
+		return notSent(err)
 	} else if err == nil {
 		op.Results = []uint64{decodeValue(key, text)}
 	}
 	return err
+}
+
+func notSent(err error) error {
+	if errors.Is(err, runner.ErrNotSent) {
+		return err
+	}
+	return fmt.Errorf("%w: %v", runner.ErrNotSent, err)
 }
 
 func (c *client) call(operation, key, value string) (string, error) {

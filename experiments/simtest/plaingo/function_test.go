@@ -21,6 +21,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"tornpage/experiments/simtest/plaingo"
 	"tornpage/internal/testtier"
@@ -53,6 +54,10 @@ func replay(t *testing.T, s plaingo.Scenario, plan, want string) {
 			flag.Set(name, value)
 		}
 	}
+	requireOutput(t, s, want)
+}
+
+func requireOutput(t *testing.T, s plaingo.Scenario, want string) {
 	r := &recorder{TB: t}
 	var wg sync.WaitGroup
 	wg.Go(func() { plaingo.Run(r, s) })
@@ -100,6 +105,28 @@ func TestHangShowsGoroutines(t *testing.T) {
 
 func TestPanicFailsTheRun(t *testing.T) {
 	replay(t, readOnly(func() { panic(net.ErrClosed) }), onlyReads, `panic broken: store \(boot 1\) .* use of closed network connection; +in \S+TestPanicFailsTheRun`)
+}
+
+func onlySeed1(t *testing.T) {
+	if testtier.FullOnly(t); !simulated() {
+		before := flag.Lookup("tornpage.seed").Value.String()
+		t.Cleanup(func() { flag.Set("tornpage.seed", before) })
+		flag.Set("tornpage.seed", "1")
+	}
+}
+
+func TestUnreachableServer(t *testing.T) {
+	onlySeed1(t)
+	s := readOnly(func() { log.Print("listening"); log.Fatal(http.ListenAndServe("localhost:8080", nil)) })
+	s.RecoveryTime = 2 * time.Second
+	requireOutput(t, s, `(?s)^no server answers, even without faults: Get .*connection refused\n.*not on localhost.*store .* listening`)
+}
+
+func TestKnownFailures(t *testing.T) {
+	onlySeed1(t)
+	s := readOnly(func() { panic(net.ErrClosed) })
+	s.KnownFailures = []string{"another bug", "panic broken.*closed network"}
+	requireOutput(t, s, `(?s)^known failure at seed 1 \(swarm\): panic.*known failure at seed 1 \(windows\).*all 2 runs ended in known failures`)
 }
 
 func TestUnsupportedCallStopsTheTest(t *testing.T) {

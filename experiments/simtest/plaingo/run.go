@@ -30,6 +30,8 @@ type simulation struct {
 	monitor  kernel.Monitor
 	names    []string           // of the servers
 	programs map[string]program // by server name; "" is the client
+
+	knownFailures []*regexp.Regexp
 }
 
 // RecoveryTime is a multiple of baseRecoveryTime, for which kvtest generates its plans.
@@ -94,6 +96,13 @@ func newSimulation(s Scenario) (*simulation, error) {
 			return nil, fmt.Errorf("SkipFaults: %w", suggest.Unknown("fault", name, known))
 		}
 	}
+	for _, pattern := range s.KnownFailures {
+		failure, err := regexp.Compile(pattern)
+		if err != nil {
+			return nil, fmt.Errorf("KnownFailures: %w", err)
+		}
+		x.knownFailures = append(x.knownFailures, failure)
+	}
 	return x, nil
 }
 
@@ -121,10 +130,13 @@ func (x *simulation) scenario() kvtest.Scenario {
 func (x *simulation) adapt(t testing.TB) *adapter.T {
 	return &adapter.T{TB: t, Hooks: adapter.Hooks{
 		RealProcesses: true, RecoveryTime: x.RecoveryTime, Adapt: x.adaptPlan, Err: x.monitor.Err,
+		KnownFailures: x.knownFailures, TooSlowToShrink: x.monitor.SawLoop,
 		ExplainHang: func(rerun func()) string { return x.monitor.Goroutines(rerun, x.names) },
 		ExplainDifference: func(rerun func()) string {
 			return x.monitor.Difference(rerun) + "\nLook for code that uses addresses, memory statistics or the CPU's clock or random numbers."
 		},
+		UnreachableAdvice: "Clients must dial a Server.Name. Servers must listen on all addresses (such as \":8080\"), not on localhost, " +
+			"and be ready within RecoveryTime. Get must return \"\" and no error for a missing key.",
 		StopEvent: *stopFlag,
 		Stop: func() {
 			fmt.Fprintf(os.Stderr, "Stopped at event %d. Attach to a process, set breakpoints and continue:\n", *stopFlag)

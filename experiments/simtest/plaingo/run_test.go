@@ -29,6 +29,7 @@ func TestInvalidScenarios(t *testing.T) {
 		`"db" is taken`:                func(s *Scenario) { s.Servers = append(s.Servers, s.Servers[0]) },
 		"needs either Package or Main": func(s *Scenario) { s.Servers[0].Main = func() {} },
 		"apply only to Package":        func(s *Scenario) { s.Servers[0] = Server{Name: "db", Main: func() {}, Args: []string{"-v"}} },
+		"KnownFailures: error parsing": func(s *Scenario) { s.KnownFailures = []string{"(*WAL).Close"} },
 		"fail-sync":                    func(s *Scenario) { s.SkipFaults = []string{"failsync"} },
 	} {
 		s := validScenario()

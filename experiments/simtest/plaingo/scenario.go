@@ -30,6 +30,10 @@ type Scenario struct {
 	// clock skew and reported disk errors.
 	SkipFaults []string
 
+	// KnownFailures are regular expressions for bugs that you cannot fix yet. Run logs a generated
+	// plan whose failure message matches one, and goes on. A replayed plan still fails.
+	KnownFailures []string
+
 	// JournaledNames makes every fsync also save all earlier creates, renames and removes,
 	// as ext4's journal usually does. By default only an fsync of their directory does.
 	JournaledNames bool
@@ -69,8 +73,8 @@ func Run(t testing.TB, s Scenario) {
 }
 
 // ExpectFailure documents a known bug or an unsafe setting. It passes as soon as a run fails with
-// a message that matches the regular expression, such as "durable broken". It fails the test if
-// none does within 1,000 seeds.
+// a message that matches the regular expression, such as "durable broken", or "linear broken" if
+// there are several servers. It fails the test if none does within 1,000 seeds.
 func ExpectFailure(t testing.TB, s Scenario, pattern string) {
 	t.Helper()
 	run(t, s, &pattern)

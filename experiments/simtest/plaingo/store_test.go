@@ -4,9 +4,11 @@ package plaingo_test
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 
@@ -48,4 +50,25 @@ func TestStore(t *testing.T) {
 func TestMissingDirectorySync(t *testing.T) {
 	testtier.FullOnly(t)
 	plaingo.ExpectFailure(t, scenario(plaingo.Server{Package: "./testdata/store", Args: []string{"-syncdir=false"}}), "durable broken")
+}
+
+// BenchmarkMemory reports the test process's resident memory after 100, 500 and 1,000 seeds. Use -benchtime=1x.
+func BenchmarkMemory(b *testing.B) {
+	if !simulated() {
+		defer flag.Set("tornpage.strategy", "")
+		defer flag.Set("tornpage.seed", "")
+		defer flag.Set("tornpage.seeds", "")
+	}
+	flag.Set("tornpage.strategy", "swarm")
+	done := 0
+	for _, seeds := range []int{100, 500, 1000} {
+		flag.Set("tornpage.seed", fmt.Sprint(done+1))
+		flag.Set("tornpage.seeds", fmt.Sprint(seeds-done))
+		plaingo.Run(b, scenario(plaingo.Server{Package: "./testdata/store"}))
+		var size, resident int
+		text, _ := os.ReadFile("/proc/self/statm")
+		fmt.Sscan(string(text), &size, &resident)
+		b.ReportMetric(float64(resident*os.Getpagesize())/(1<<20), fmt.Sprintf("MiB-after-%d-seeds", seeds))
+		done = seeds
+	}
 }

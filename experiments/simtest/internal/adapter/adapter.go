@@ -3,6 +3,7 @@
 package adapter
 
 import (
+	"regexp"
 	"testing"
 	"time"
 
@@ -25,8 +26,14 @@ type Hooks struct {
 	Adapt func(faults.Plan) faults.Plan
 	// Err returns an error if the servers cannot be simulated. That ends the test without shrinking.
 	Err func() error
+	// KnownFailures match the failures of generated plans that are logged and do not fail the test.
+	KnownFailures []*regexp.Regexp
+	// TooSlowToShrink reports whether a failure must be saved as it was found.
+	TooSlowToShrink func() bool
 	// ExplainDifference adds to the message about two runs of a plan that differ.
 	ExplainDifference func(rerun func()) string
+	// UnreachableAdvice, if set, is shown if clients reach no server even without faults.
+	UnreachableAdvice string
 	// ExplainHang adds to the message about clients that made no progress.
 	ExplainHang func(rerun func()) string
 	// Stop is called at event StopEvent of a plan that is replayed.

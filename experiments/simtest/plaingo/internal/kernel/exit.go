@@ -24,7 +24,7 @@ type ExitKind int
 // The ways in which a program ends.
 const (
 	Exited      ExitKind = iota // by os.Exit, by a signal, by returning from main, or by a panic after a disk error
-	Crashed                     // by any other panic, a fatal error of the runtime or a deadlock
+	Crashed                     // by any other panic, a fatal error of the runtime, a deadlock or an endless loop
 	Unsupported                 // by doing what cannot be simulated
 )
 
@@ -70,8 +70,10 @@ func (p *Process) explainDeath() *Exit {
 	}
 	switch crash := address.ReplaceAllString(crashLine.FindString(text), "0x…"); {
 	case p.child.looping:
-		return p.newExit(Unsupported, "%s ran for %v of CPU time without blocking. Goroutines switch only at channel operations, locks and system calls, "+
-			"so a loop that waits for a variable must call runtime.Gosched or time.Sleep. Goroutine %s was at:\n%s", p.m.Name(), p.Monitor.loopLimit(), running.id, running.trace(20, false))
+		p.Monitor.sawLoop.Store(true)
+		p.m.Logf("goroutine %s is looping\n%s", running.id, running.trace(20, true)) // not in the message, because the line differs between runs
+		return p.newExit(Crashed, "endless loop: ran for %v of CPU time without blocking. Goroutines switch only at channel operations, locks and system calls, "+
+			"so a loop that waits for a variable must call runtime.Gosched or time.Sleep", p.Monitor.loopLimit())
 	case strings.Contains(text, "SIGSYS: bad system call") || status.Signaled() && status.Signal() == syscall.SIGSYS:
 		number := "unknown"
 		if m := callNumber.FindStringSubmatch(text); m != nil {

@@ -166,7 +166,7 @@ func TestEnds(t *testing.T) {
 	for name, want := range map[string]Exit{
 		"poll":     {Exited, `^exit status 0$`, ""},
 		"raise":    {Exited, `^signal: terminated$`, ""},
-		"spin":     {Unsupported, `(?s)^a ran for 200ms of CPU time without blocking.*probe/main.go:\d+`, ""},
+		"spin":     {Crashed, `^endless loop: ran for 200ms of CPU time without blocking[^\n]*$`, "is looping\n  in main."},
 		"inotify":  {Unsupported, `(?s)^a made a system call that is not simulated: number 253.*syscall.InotifyInit.*probe/main.go:\d+`, ""},
 		"deadlock": {Crashed, `^deadlock: all goroutines are blocked\n1 goroutine \[sync.Mutex.Lock\]\n  in main.*\n1 goroutine \[select\]\n  in main`, ""},
 		"panic":    {Crashed, `^assignment to entry in nil map\n  in main\..* at main.go:\d+`, "last words\nprinted by the runtime\npanic: "},

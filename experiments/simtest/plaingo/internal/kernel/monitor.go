@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 	"unique"
@@ -26,6 +27,8 @@ type Monitor struct {
 	Debug bool
 	// LoopLimit, if set, replaces the default CPU time after which a loop counts as endless.
 	LoopLimit time.Duration
+
+	sawLoop atomic.Bool
 
 	mu      sync.Mutex
 	err     error
@@ -64,6 +67,10 @@ func (o *Monitor) Err() error {
 	defer o.mu.Unlock()
 	return o.err
 }
+
+// SawLoop reports whether a process has been stopped in a loop that never blocks. Each such run
+// costs the whole LoopLimit.
+func (o *Monitor) SawLoop() bool { return o.sawLoop.Load() }
 
 func (o *Monitor) flags() (flags int64) {
 	if o.steps != nil {
