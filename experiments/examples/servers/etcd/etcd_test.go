@@ -47,20 +47,35 @@ func cluster(size int, read []clientv3.OpOption, flags ...string) plaingo.Scenar
 		}
 		return string(response.Kvs[0].Value), nil
 	}
-	// After failed syncs and a power failure, a member has panicked with "need non-empty snapshot".
-	s.JournaledNames, s.SkipFaults = true, []string{"fail-sync"}
+	s.JournaledNames = true
 	return s
 }
 
-func TestCluster(t *testing.T) { plaingo.Run(t, cluster(3, nil)) }
+// The bugs of etcd 3.7.5 that generated plans find. The first three need a fault during a member's first start.
+const (
+	// A power failure tears the new bbolt file: https://github.com/etcd-io/etcd/issues/16596.
+	tornFirstWrite = `Page expected to be: [23], but self identifies as 0`
+	// Members that crash after creating their WAL, but before storing the membership in it, never
+	// elect a leader: https://github.com/etcd-io/etcd/issues/12578. Another hang can match too,
+	// if it catches a client that has had no answer since it was restarted.
+	noMembership = `(?s)progress broken.*the request never left the client`
+	// If the fsync of the new WAL's parent directory fails, wal.Create overwrites that error
+	// with the result of closing the directory, and returns neither a WAL nor an error.
+	nilWAL = `(?s)nil pointer dereference.*wal\.\(\*WAL\)`
+	// After a failed fsync, etcd exits, reads the dropped sectors back from the page cache, and
+	// appends behind them. A later power failure leaves zeros there, which look like the end of
+	// the WAL, so the member forgets entries that it has acknowledged. Raft panics when another
+	// member refers to them. testdata/failed-sync.plan shows this.
+	truncatedWAL = `need non-empty snapshot|tocommit\(\d+\) is out of range`
+)
 
-// TestTornFirstWrite reproduces https://github.com/etcd-io/etcd/issues/16596: a power failure
-// during the first start tears the new bbolt file, and the member cannot start again.
-func TestTornFirstWrite(t *testing.T) {
+func TestCluster(t *testing.T) {
 	s := cluster(3, nil)
-	s.SkipFaults = nil
-	plaingo.ExpectFailure(t, s, "Page expected to be: [23], but self identifies as 0")
+	s.KnownFailures = []string{tornFirstWrite, noMembership, nilWAL, truncatedWAL}
+	plaingo.Run(t, s)
 }
+
+func TestTornFirstWrite(t *testing.T) { plaingo.ExpectFailure(t, cluster(3, nil), tornFirstWrite) }
 
 // TestSingleNodeLosesWrite reproduces https://github.com/etcd-io/etcd/issues/14370 in v3.5.0.
 func TestSingleNodeLosesWrite(t *testing.T) {
@@ -69,8 +84,9 @@ func TestSingleNodeLosesWrite(t *testing.T) {
 	plaingo.ExpectFailure(t, s, "durable broken")
 }
 
+// TestNoFsync loses an acknowledged write, which with several servers counts as not linearizable.
 func TestNoFsync(t *testing.T) {
-	plaingo.ExpectFailure(t, cluster(1, nil, "--unsafe-no-fsync"), "durable broken")
+	plaingo.ExpectFailure(t, cluster(3, nil, "--unsafe-no-fsync"), "linear broken")
 }
 
 func TestSerializableReads(t *testing.T) {

@@ -92,3 +92,10 @@ func TestKills(t *testing.T) {
 	s.SkipFaults = append(s.SkipFaults, "power-off", "zone-down")
 	plaingo.Run(t, s)
 }
+
+// TestClusterKills replicates the stream on three servers.
+func TestClusterKills(t *testing.T) {
+	s := cluster(3, "sync_interval: always")
+	s.SkipFaults = append(s.SkipFaults, "power-off", "zone-down")
+	plaingo.Run(t, s)
+}
