@@ -65,5 +65,6 @@ func restoreProfile() faults.Profile {
 	return volumeProfile("db").With(faults.Profile{
 		Roles:    []faults.Role{{Hosts: []string{"store"}, Marks: []string{"objects.put", "objects.replaced", "objects.cleaned"}}},
 		Timeouts: []faults.Timeout{{Setting: "backup.every"}, {Setting: "backup.keep"}},
+		Config:   []faults.Dim{faults.Vary("restore.region", "other")}, // swarm plans have the copier in only one seed of nine
 	})
 }
