@@ -200,3 +200,12 @@ func TestSlowStorageExtendsTheProgressLimit(t *testing.T) {
 		require.Equal(t, green, r.Green(), "slowdown %d: %v", slowdown, r.Verdicts)
 	}
 }
+
+// The audit of a restore must read the restored database, although proxies stand in front of the original.
+func TestRestoreAuditBypassesTheCache(t *testing.T) {
+	plan, err := faults.Parse("test", "tornpage plan 1\nscenario cache-restore/bank clients=2 ops=30\nseed 1\n")
+	require.NoError(t, err)
+	r, err := experiments.Run(plan, experiments.Options{})
+	require.NoError(t, err)
+	require.True(t, r.Green(), "%v", r.Verdicts)
+}

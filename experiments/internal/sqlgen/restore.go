@@ -11,7 +11,6 @@ import (
 	"tornpage/engine/sql"
 	"tornpage/engine/wal"
 	"tornpage/experiments/internal/sqlmodel"
-	"tornpage/experiments/scenario"
 	tables "tornpage/experiments/workload/session"
 )
 
@@ -84,7 +83,7 @@ func (d *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.L
 		return nil
 	}
 	native := tables.NewAudit(d.env)
-	native.Host, native.Router = server, new(scenario.Router)
+	native.Pin(server)
 	name := fmt.Sprintf("the audit of the restore to %v", at)
 	native.Retry(m, r, func(conn *db.Conn) error {
 		s, err := newSession(m, conn, server)

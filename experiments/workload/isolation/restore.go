@@ -20,7 +20,7 @@ func (l *driver) Writes(op *checkers.Op) bool { return op.Token != 0 }
 // AuditAsOf compares every row of a restored table with the commits up to at.
 func (l *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.LSN) error {
 	s := session.NewAudit(l.Env)
-	s.Host = server
+	s.Pin(server)
 	rows := map[int64][]uint64{}
 	s.Retry(m, r, func(conn *db.Conn) error {
 		_, err := conn.Scan(&db.Stmt{Kind: db.Scan, Table: cellTable}, func(v []row.Value) error {

@@ -85,7 +85,7 @@ func (l *driver) Writes(op *checkers.Op) bool { return op.Writes() }
 // AuditAsOf compares every key of a restored table with the history, and checks its indexes.
 func (l *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.LSN) (wrong error) {
 	c := l.newClient(session.NewAudit(l.Env))
-	c.Host = server
+	c.Pin(server)
 	c.Retry(m, r, func(conn *db.Conn) error {
 		for k := range c.Settings.Keys {
 			got, _, _, err := c.get(conn, k, false)

@@ -60,6 +60,9 @@ func (s *Session) Replica() Session {
 	return r
 }
 
+// Pin makes the session connect to one server, past any proxy or failover. It must precede Connect.
+func (s *Session) Pin(server string) { s.Host, s.Router = server, new(scenario.Router) }
+
 // Reset forgets the connection of an earlier boot and takes a new client number.
 func (s *Session) Reset() { s.ID, s.conn = s.Recorder.NewClientID(), nil }
 
