@@ -228,6 +228,9 @@ func (img candidate) earliest() candidate {
 			c.Point--
 		}
 	}
+	for 0 < c.Point && c.Point < img.point && img.Ops[c.Point-1].Joined { // no process stops there
+		c.Point++
+	}
 	if c.Point == img.point {
 		return img
 	}

@@ -123,4 +123,5 @@ func TestEmptyLogFile(t *testing.T) {
 func TestKeyWithoutValue(t *testing.T) {
 	finding := crashtest.ExpectFailure(t, workload{valueSize: 1000}.test(openWithRetries), "wrong value of 0 bytes")
 	require.Empty(t, finding.Acked) // the transaction may be lost, but only as a whole
+	require.Contains(t, finding.String(), ".vlog did not persist")
 }
