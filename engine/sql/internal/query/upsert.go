@@ -94,7 +94,7 @@ func (b *binder) arbiters(table *catalog.Object, target *ast.InferClause) (index
 // write inserts a row or resolves its conflict, and reports whether the statement continues.
 func (u *upsert) write(x *execution, c change, emit func() bool) bool {
 	for attempt := 0; attempt < upsertAttempts && x.Check(x.Interrupted()); attempt++ {
-		if index := u.findConflict(x, c.next); index != nil {
+		if index := u.findConflict(x, c.next, u.update != nil); index != nil {
 			return u.resolve(x, index, c.next, emit)
 		}
 		if x.Err == nil && u.tryInsert(x, c.next) {
@@ -117,9 +117,10 @@ func (u *upsert) storedKey(index *catalog.Index, values []row.Value) (key []row.
 	return key
 }
 
-// findConflict returns the arbiter in which a row conflicts, or nil. For DO UPDATE it
-// locks the conflicting row and loads it. At repeatable read, that row must be in the snapshot.
-func (u *upsert) findConflict(x *execution, values []row.Value) *catalog.Index {
+// findConflict returns the arbiter in which a row conflicts, or nil, and loads the conflicting
+// row. At repeatable read, that row must be in the snapshot. With lock, it misses a row that
+// replaces the one it waited for.
+func (u *upsert) findConflict(x *execution, values []row.Value, lock bool) *catalog.Index {
 	for _, index := range u.arbiters {
 		key := u.storedKey(index, values)
 		if key == nil {
@@ -133,7 +134,7 @@ func (u *upsert) findConflict(x *execution, values []row.Value) *catalog.Index {
 			}))
 			return found
 		}
-		lock, repeatable := u.update != nil, x.Level == db.RepeatableRead
+		repeatable := x.Level == db.RepeatableRead
 		latest := get(db.LatestSnapshot, lock && !repeatable)
 		if latest == nil {
 			continue
@@ -147,7 +148,7 @@ func (u *upsert) findConflict(x *execution, values []row.Value) *catalog.Index {
 	return nil
 }
 
-// tryInsert reports whether it inserted the row. It fails the statement unless an arbiter refused it.
+// tryInsert reports whether it inserted the row. It fails the statement unless the row conflicts in an arbiter.
 func (u *upsert) tryInsert(x *execution, values []row.Value) bool {
 	control := func(kind db.Kind) { x.Conn.Add(kind, "").Name = upsertSavepoint }
 	if !x.Check(x.Conn.Drain()) {
@@ -160,12 +161,14 @@ func (u *upsert) tryInsert(x *execution, values []row.Value) bool {
 	if !pgerr.Is(err, pgerr.UniqueViolation) {
 		return x.Check(err)
 	}
-	if name := pgerr.From(err).Constraint; name != "" && !slices.ContainsFunc(u.arbiters, func(i *catalog.Index) bool { return i.Name == name }) {
-		return x.Check(err)
-	}
 	control(db.RollbackTo)
 	control(db.Release)
-	x.Check(x.Conn.Drain())
+	// Another index may be the first to refuse a row that by now conflicts in an arbiter too.
+	name := pgerr.From(err).Constraint
+	byArbiter := name == "" || slices.ContainsFunc(u.arbiters, func(i *catalog.Index) bool { return i.Name == name })
+	if x.Check(x.Conn.Drain()) && !byArbiter && u.findConflict(x, values, false) == nil {
+		x.Check(err)
+	}
 	return false
 }
 

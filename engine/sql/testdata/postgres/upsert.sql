@@ -50,6 +50,21 @@ b: insert into t values (1) on conflict (id) do update set n = t.n + 1 returning
 a: commit --> COMMIT
 b: ... --> (21)
 
+-- The arbiter decides, although the concurrent row conflicts in an earlier index too.
+create table u (id int primary key, code text unique, n int) --> CREATE TABLE
+a: begin; insert into u values (1, 'a', 1), (2, 'b', 1), (3, 'c', 1) --> INSERT 0 3
+b: insert into u values (1, 'a', 2) on conflict (code) do update set n = u.n + 10 returning * --> waits
+c: insert into u values (2, 'b', 2) on conflict (code) do nothing --> waits
+d: insert into u values (3, 'd', 2) on conflict (code) do nothing --> waits
+a: commit --> COMMIT
+b: ... --> (1,a,11)
+c: ... --> INSERT 0 0
+d: ... --> ERROR 23505
+a: begin; delete from u; insert into u values (1, 'a', 5) --> INSERT 0 1
+b: insert into u values (1, 'a', 2) on conflict (code) do update set n = u.n + 10 returning * --> waits
+a: commit --> COMMIT
+b: ... --> (1,a,15)
+
 -- At repeatable read the conflicting row must be in the snapshot.
 a: begin isolation level repeatable read; insert into t values (1) on conflict (id) do update set n = t.n + 1 returning n --> (22)
 insert into t values (4); delete from t where id = 3 --> DELETE 1
