@@ -167,7 +167,7 @@ func (m *Measured) losses(machine string, at time.Duration) string {
 			old += f.Old + f.Between
 			torn += len(f.Torn)
 			if len(f.Torn) > 0 && where == "" {
-				where = fmt.Sprintf(", including page %d of %s/%s", f.Torn[0], c.Disk, f.Name)
+				where = fmt.Sprintf(", including %s of %s/%s", firstBlocks(f.Torn), c.Disk, f.Name)
 			}
 		}
 	}
@@ -185,6 +185,15 @@ func (m *Measured) losses(machine string, at time.Duration) string {
 		return ""
 	}
 	return ": " + strings.Join(parts, ", ")
+}
+
+// firstBlocks names up to six blocks: "block 9" or "blocks 9, 10".
+func firstBlocks(blocks []int64) string {
+	text := "block "
+	if len(blocks) > 1 {
+		text = "blocks "
+	}
+	return text + strings.ReplaceAll(strings.Trim(fmt.Sprint(blocks[:min(len(blocks), 6)]), "[]"), " ", ", ")
 }
 
 // opText is an operation in words.
