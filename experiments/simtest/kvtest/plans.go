@@ -83,6 +83,9 @@ func (h *hunt) replay(file string, opt runner.Options) bool {
 		}
 		return nil
 	})
+	if b, ok := h.t.(*testing.B); ok {
+		b.ReportMetric(m.Virtual.Seconds(), "simulated-s/op")
+	}
 	if m.Worst().Green() {
 		return true
 	}

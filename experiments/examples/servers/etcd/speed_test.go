@@ -11,9 +11,8 @@ import (
 	"tornpage/experiments/simtest/plaingo"
 )
 
-// BenchmarkCluster measures simulated seconds per CPU-second, for the simulator and all its processes together.
+// BenchmarkCluster reports the simulated time of one plan, and the CPU time that the simulator and all its processes take for it.
 func BenchmarkCluster(b *testing.B) {
-	const planSeconds = 10 // the final power failure and reads come on top, and are not counted
 	flag.Set("tornpage.plan", "testdata/speed.plan")
 	defer flag.Set("tornpage.plan", "")
 	s := cluster(3, nil)
@@ -22,7 +21,7 @@ func BenchmarkCluster(b *testing.B) {
 	for b.Loop() {
 		plaingo.Run(b, s)
 	}
-	b.ReportMetric(float64(b.N*planSeconds)/(cpuTime()-start).Seconds(), "simulated-s/CPU-s")
+	b.ReportMetric((cpuTime()-start).Seconds()/float64(b.N), "CPU-s/op")
 }
 
 func cpuTime() (total time.Duration) {
