@@ -231,15 +231,21 @@ func (r *scheduler) runTrial(ctx context.Context, a *Arm, seed uint64) error {
 	shared := r.trials[key]
 	r.mu.Unlock()
 	trial, err := shared()
-	if errors.Is(err, scenario.ErrAsyncUnchecked) {
+	switch {
+	case errors.Is(err, scenario.ErrAsyncUnchecked):
 		r.record(a, func() {
 			r.result.warn("%s: no crash trials, because only the workload sql can check asynchronous commits", a.Name)
 		})
-		return nil
-	} else if err == nil {
+	case errors.Is(err, scenario.ErrTooLargeToCheck):
+		r.record(a, func() {
+			r.result.warn("no crash trials, because the data is too large for them; to measure the risk, repeat the study with a smaller sql.init")
+		})
+	case err == nil:
 		r.record(a, func() { a.trials = append(a.trials, trial) })
+	default:
+		return err
 	}
-	return err
+	return nil
 }
 
 // record adds a finished run to the result and reports progress.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/csv"
 	"encoding/json"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -104,6 +105,24 @@ func TestUnregisteredDesign(t *testing.T) {
 	require.Positive(t, r.Arms[1].Metrics["commits"].Median)
 	require.Len(t, r.Warnings, 1)
 	require.Contains(t, r.Warnings[0], "varying unused changed nothing")
+}
+
+func TestDataTooLargeForCrashTrials(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"init.sql":   "CREATE TABLE t (n int); INSERT INTO t SELECT * FROM generate_series(1, 10000);",
+		"script.sql": "INSERT INTO t VALUES (1);",
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
+	}
+	t.Chdir(dir)
+	sc, err := experiments.Find("local/sql")
+	require.NoError(t, err)
+	r := run(t, study.Study{Scenario: sc, Factors: []study.Factor{study.Vary("fpw", "on", "off")}, Seeds: 1, Crashes: 2,
+		Settings: study.Settings("sql.init=init.sql sql.script=script.sql warmup=0s duration=20ms")}, study.Options{})
+	require.True(t, r.Complete)
+	require.Contains(t, strings.Join(r.Warnings, "\n"), "no crash trials, because the data is too large")
+	require.Contains(t, strings.Join(r.Summary, "\n"), "Risk: not measured")
 }
 
 func TestSummary(t *testing.T) {

@@ -253,10 +253,12 @@ func (r *Result) risks() (sentences []string) {
 	}
 	if all := append(harm, safe...); len(all) > 0 {
 		return []string{"Risk: " + strings.Join(all, "; ") + "."}
-	} else if r.study.Crashes == 0 && slices.ContainsFunc(r.Arms, (*Arm).weakened) {
+	} else if !slices.ContainsFunc(r.Arms, (*Arm).weakened) {
+		return nil
+	} else if r.study.Crashes == 0 {
 		return []string{"Risk: not measured, although a safeguard is weakened; --crashes 20 runs crash trials."}
 	}
-	return nil
+	return []string{"Risk: not measured, although a safeguard is weakened; the warnings say why."}
 }
 
 // harm describes the power cuts that did damage: the crash trials, or else those that

@@ -270,5 +270,9 @@ func (r *rehearsal) refusal() error {
 	if lines == nil {
 		return nil
 	}
-	return scenario.InputError{Err: fmt.Errorf("the SQL cannot run; docs/sql.md describes the supported subset:\n  %s", strings.Join(lines, "\n  "))}
+	reason := errors.New("the SQL cannot run; docs/sql.md describes the supported subset")
+	if r.env.Mode != scenario.Measured && len(lines) == 1 && strings.Contains(lines[0], loadTooLarge) {
+		reason = scenario.ErrTooLargeToCheck
+	}
+	return scenario.InputError{Err: fmt.Errorf("%w:\n  %s", reason, strings.Join(lines, "\n  "))}
 }
