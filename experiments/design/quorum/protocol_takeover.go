@@ -84,14 +84,14 @@ func (w *checkedWriter) checkInstall(to member.Node, m *wire.Message) {
 }
 
 // checkVoters verifies that a writer chose its history after reading a read quorum (rule V5).
-// A node that has ever acknowledged WAL of the group counts only with a segment that votes
-// (G4 and G5). The writer must also have found the newest membership (Q7).
+// A node that has acknowledged WAL of the group, other than to later writers, counts only with a
+// segment that votes (G4 and G5). The writer must also have found the newest membership (Q7).
 func (w *checkedWriter) checkVoters(group uint32, members *member.Group) {
 	c, answers := w.checker, w.takeover.answers
 	var voters []string
 	votes := func(n member.Node) bool {
-		a := &answers[n]
-		ok := a.promised() && (!c.nodes[n].segment(group).everAcked || a.votes[group] && (a.fetched[group] || a.longSent))
+		a, first := &answers[n], c.nodes[n].segment(group).firstAckEpoch
+		ok := a.promised() && (first == 0 || first > w.takeover.epoch || a.votes[group] && (a.fetched[group] || a.longSent))
 		if ok {
 			voters = append(voters, c.nodes[n].name)
 		}

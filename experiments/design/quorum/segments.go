@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"cmp"
 	"slices"
 
 	"tornpage/engine/host"
@@ -27,9 +28,9 @@ type promise struct{ epoch, owner uint64 }
 
 // segmentModel is what a node has said and synced about one group.
 type segmentModel struct {
-	acked     wal.LSN // the highest acknowledged entry that no later history has annulled; it outlives the disk
-	everAcked bool
-	history   []wire.Span // the last that the node has accepted
+	acked         wal.LSN     // the highest acknowledged entry that no later history has annulled; it outlives the disk
+	firstAckEpoch uint64      // of the writer to which it first acknowledged WAL; 0: none
+	history       []wire.Span // the last that the node has accepted
 	segmentOnDisk
 }
 
@@ -292,7 +293,7 @@ func (n *nodeChecker) checkAck(ack *wire.Message) {
 	switch missing := s.link(ack.SCL); {
 	case missing == 0:
 		if ack.SCL > 0 && n.c.volume.group(ack.Group).entries[ack.SCL] != nil {
-			s.acked, s.everAcked = max(s.acked, ack.SCL), true
+			s.acked, s.firstAckEpoch = max(s.acked, ack.SCL), cmp.Or(s.firstAckEpoch, ack.Epoch)
 		}
 	case votes || ack.SCL > n.c.volume.end: // otherwise it has just copied pages, which are durable elsewhere
 		n.fail("acknowledged group %d up to %v, but has not synced the entry ending at %v", ack.Group, ack.SCL, missing)
