@@ -67,8 +67,8 @@
 //
 // # Speed
 //
-// A list-append history of 72 MB and 257,000 transactions takes 3.7 CPU-seconds and 440 MB
-// (median of 3 runs on a busy 2-core AMD EPYC virtual machine). To repeat it:
+// A list-append history of 72 MB and 257,000 transactions takes 4.7 CPU-seconds and 450 MB
+// (median of 3 runs on a 2-core AMD EPYC virtual machine). To repeat it:
 //
 //	$ TORNPAGE_BENCH_HISTORY=$PWD/big.edn go test ./experiments/history -run - -bench ListAppend
 //	$ /usr/bin/time -v tornpage check big.edn
