@@ -63,16 +63,58 @@ func (h *hunt) reportPass(plans uint64) {
 	}
 }
 
-// skipKnown logs a failure and returns true if it matches Hooks.KnownFailures.
+// isStall reports whether clients made no progress or a server is not up. Such a verdict reads the same whatever the cause.
+func isStall(v checkers.Verdict) bool { return v.Check == "progress" || v.Check == "uptime" }
+
+// describeStall returns what the servers were doing in a plan that stalls, or "" for any other failure.
+func (h *hunt) describeStall(p faults.Plan, v checkers.Verdict) string {
+	if h.hooks.ExplainHang == nil || !isStall(v) {
+		return ""
+	}
+	return h.hooks.ExplainHang(p, func() { _, _ = h.sc.Run(p, runner.Options{}) })
+}
+
+// skipKnown logs a failure and returns true if it matches Hooks.KnownFailures. For a stall, a pattern
+// must depend on its cause. Otherwise "progress broken" would hide every other stall too.
 func (h *hunt) skipKnown(strategy runner.Strategy, r *runner.Row) bool {
+	v := r.Verdict
+	if v.Result != checkers.Broken || len(h.hooks.KnownFailures) == 0 {
+		return false
+	}
+	message := v.String() + h.describeStall(strategy.Plan(h.sc, r.Seed), v)
 	for _, known := range h.hooks.KnownFailures {
-		if r.Verdict.Result == checkers.Broken && known.MatchString(r.Verdict.String()) {
-			h.knownFailures++
-			h.t.Logf("known failure at seed %d (%s): %s", r.Seed, strategy.Name(), r.Verdict)
-			return true
+		if !known.MatchString(message) {
+			continue
 		}
+		if isStall(v) && known.MatchString(withoutCause(v)) {
+			h.t.Logf("the known failure `%v` would match any stall, so it does not count: "+
+				"make it match a server's exit message, log line or goroutine", known)
+			continue
+		}
+		h.knownFailures++
+		h.t.Logf("known failure at seed %d (%s): %s", r.Seed, strategy.Name(), v)
+		return true
 	}
 	return false
+}
+
+// withoutCause returns the part of a stall's verdict that has no words of the servers.
+func withoutCause(v checkers.Verdict) string {
+	v.What, _, _ = strings.Cut(v.What, ": ")
+	v.Details = nil
+	return v.String()
+}
+
+// notifySurveyed passes a run to Hooks.Surveyed, and returns errEnough if that wants no more.
+func (h *hunt) notifySurveyed(strategy runner.Strategy, seed uint64, v checkers.Verdict) error {
+	p, message := strategy.Plan(h.sc, seed), ""
+	if !v.Green() {
+		message = v.String() + h.describeStall(p, v)
+	}
+	if !h.hooks.Surveyed(strategy.Name(), p, message) {
+		return errEnough
+	}
+	return nil
 }
 
 // reportUnreachable fails the test and returns true if the clients of a failed run reach no

@@ -164,9 +164,7 @@ func (h *hunt) explain(m *runner.Measured, file string, first *faults.Plan, more
 	if page := h.report(m.Plan, file, first, more); page != "" {
 		lines[len(lines)-1] += ", report " + page
 	}
-	if check := m.Worst().Check; check == "progress" || check == "uptime" {
-		lines[len(lines)-1] += h.explainWith(h.hooks.ExplainHang, m.Plan)
-	}
+	lines[len(lines)-1] += h.describeStall(m.Plan, m.Worst())
 	h.t.Error(strings.Join(lines, "\n"))
 	h.t.Attr("tornpage.verdict", m.Breach().String())
 	h.t.Attr("tornpage.plan", file)

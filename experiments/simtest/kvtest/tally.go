@@ -63,7 +63,9 @@ func Tally(t testing.TB, s Scenario, seeds int) Totals {
 		totals.Failures = append(totals.Failures, f)
 		return true
 	})
-	t.Log(totals)
+	if h.hooks.Surveyed == nil {
+		t.Log(totals)
+	}
 	return totals
 }
 
@@ -104,7 +106,7 @@ func ExpectFailure(t testing.TB, s Scenario, pattern string) Failure {
 		var plan faults.Plan
 		var row *runner.Row
 		others.Runs += h.survey(opt, func(f Failure, p faults.Plan, r *runner.Row) bool {
-			if f.Verdict.Result == checkers.Broken && want.MatchString(f.Verdict.String()) {
+			if f.Verdict.Result == checkers.Broken && h.matches(want, p, f.Verdict) {
 				found, plan, row = f, p, r
 				return false
 			}
@@ -118,6 +120,11 @@ func ExpectFailure(t testing.TB, s Scenario, pattern string) Failure {
 	}
 	t.Fatalf("simtest: no failure matches %q in %d seeds; if the bug is fixed, call Run instead\n%v", pattern, h.opt.seeds, others)
 	return Failure{}
+}
+
+// matches reports whether a pattern matches a verdict, or what the servers were doing in a stall.
+func (h *hunt) matches(pattern *regexp.Regexp, p faults.Plan, v checkers.Verdict) bool {
+	return pattern.MatchString(v.String()) || pattern.MatchString(v.String()+h.describeStall(p, v))
 }
 
 // logExpected replays an expected failure and logs its explanation.
@@ -152,6 +159,9 @@ func (h *hunt) survey(opt options, failed func(Failure, faults.Plan, *runner.Row
 		h.progressed.Store(true)
 		strategy, seed := plans.at(uint64(runs))
 		runs++
+		if h.hooks.Surveyed != nil {
+			return h.notifySurveyed(strategy, seed, r.Verdict)
+		}
 		if !r.Verdict.Green() && !failed(Failure{seed, strategy.Name(), r.Verdict}, strategy.Plan(h.sc, seed), r) {
 			return errEnough
 		}

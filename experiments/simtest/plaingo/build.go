@@ -26,7 +26,16 @@ type program struct {
 	args, env        []string
 	files            map[string]string
 	disabledSyscalls []string
-	isTest           bool // a copy of the test binary
+	isTest           bool                      // a copy of the test binary
+	role             func(env []string) string // if isTest, the value of roleVariable
+}
+
+// environment returns the variables with which the real process starts.
+func (p program) environment() []string {
+	if !p.isTest {
+		return p.env
+	}
+	return slices.Concat(p.env, []string{roleVariable + "=" + p.role(p.env)}, slices.DeleteFunc(os.Environ(), changesRuntime.MatchString))
 }
 
 // testDir is the folder of the package under test, before any test changes the working directory.
@@ -105,8 +114,10 @@ func (x *simulation) build(t testing.TB) error {
 			env:  slices.Concat([]string{assertion.OutputVariable + "=" + assertionFile}, server.Env, kernel.Environment()),
 		}
 		if p.isTest {
-			role := fmt.Sprintf(roleFormat, t.Name(), call, server.Name, strings.Join(p.env, "\x00"))
-			p.args, p.env = testArguments(t, call), slices.Concat(p.env, []string{roleVariable + "=" + role}, slices.DeleteFunc(os.Environ(), changesRuntime.MatchString))
+			p.args = testArguments(t, call)
+			p.role = func(env []string) string {
+				return fmt.Sprintf(roleFormat, t.Name(), call, server.Name, strings.Join(env, "\x00"))
+			}
 		}
 		x.programs[server.Name] = p
 	}

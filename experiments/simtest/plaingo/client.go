@@ -45,7 +45,7 @@ func (c *client) start() {
 	}
 	c.m.Go("process", func() {
 		config := kernel.Config{Schedule: kernel.Schedule{Order: wire.OrderRandom}}
-		exit := c.execute(c.m, c.programs[clientProgram], config, answered, started)
+		exit := c.execute(c.m, c.programs[clientProgram].withSettings(c.values), config, answered, started)
 		panic("the client ended with " + exit.Message)
 	})
 	for c.process == nil {

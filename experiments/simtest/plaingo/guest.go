@@ -13,6 +13,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"tornpage/experiments/simtest/plaingo/internal/call"
 	"tornpage/experiments/simtest/plaingo/internal/wire"
@@ -20,6 +21,11 @@ import (
 
 // RunScript takes any script here, because its type would link the simulator into every client.
 func RunScript[Script any](t testing.TB, s Scenario, _ Script) { run(t, s, nil) }
+
+func survey(t testing.TB, s Scenario, _ time.Duration) SurveyResult {
+	run(t, s, nil)
+	return SurveyResult{}
+}
 
 // run turns this copy of the test binary into a server or a client, if this is the call that
 // started it. This version of the package does not import the simulator, which keeps the build small.

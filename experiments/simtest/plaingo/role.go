@@ -43,7 +43,7 @@ var calls struct {
 	count map[testing.TB]int
 }
 
-// countCall returns how often the test has called Run, RunScript or ExpectFailure, including this call.
+// countCall returns how often the test has called Run, RunScript, ExpectFailure or Survey, including this call.
 func countCall(t testing.TB) int {
 	calls.Lock()
 	defer calls.Unlock()

@@ -42,6 +42,7 @@ type simulation struct {
 	assertionMarks             []string
 	coverage                   coverage
 	progress                   progress
+	inspections                sync.Map // *kernel.Inspection by the text of a plan whose stall is being explained
 }
 
 // RecoveryTime is a multiple of baseRecoveryTime, for which kvtest generates its plans.
@@ -94,7 +95,9 @@ func newSimulation(s Scenario) (*simulation, error) {
 	s.RecoveryTime = cmp.Or(s.RecoveryTime, defaultRecoveryTime)
 	x := &simulation{Scenario: s, programs: map[string]program{}}
 	x.monitor.Debug = *stopFlag != 0
-	for _, step := range []func() error{x.checkOptions, x.checkServers, x.checkActions, x.compilePatterns, x.addKeyValue, x.addContracts} {
+	for _, step := range []func() error{
+		x.checkOptions, x.checkServers, x.checkSettings, x.checkActions, x.compilePatterns, x.addKeyValue, x.addContracts,
+	} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -144,6 +147,15 @@ func (x *simulation) finalCrash() runner.FinalCrash {
 	return runner.NoFinalCrash
 }
 
+// explainStall runs a plan again, and says what each server was doing.
+func (x *simulation) explainStall(p faults.Plan, rerun func()) string {
+	var inspection kernel.Inspection
+	x.inspections.Store(faults.Print(p), &inspection)
+	defer x.inspections.Delete(faults.Print(p))
+	rerun()
+	return inspection.Describe(x.names)
+}
+
 func (x *simulation) adapt(t testing.TB) *adapter.T {
 	return &adapter.T{TB: t, Hooks: adapter.Hooks{
 		RealProcesses: true, Custom: x.custom(), Adapt: x.adaptPlan, Err: x.monitor.Err,
@@ -152,7 +164,7 @@ func (x *simulation) adapt(t testing.TB) *adapter.T {
 			t.Helper()
 			x.reportCoverage(t, plans)
 		},
-		ExplainHang: func(rerun func()) string { return x.monitor.Goroutines(rerun, x.names) },
+		ExplainHang: x.explainStall,
 		ExplainDifference: func(rerun func()) string {
 			return x.monitor.Difference(rerun) + "\nLook for code that uses addresses, memory statistics or the CPU's clock or random numbers."
 		},

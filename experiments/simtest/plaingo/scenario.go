@@ -2,6 +2,8 @@ package plaingo
 
 import (
 	"context"
+	"fmt"
+	"os"
 	"testing"
 	"time"
 
@@ -53,6 +55,9 @@ type Scenario struct {
 	// ends with a kill instead of a power failure, and also without "kill" with neither.
 	SkipFaults []string
 
+	// Settings are the servers' own options that seeds vary, such as how often they take a snapshot.
+	Settings []Setting
+
 	// Actions are what an operator does to running servers. Seeds schedule them among the faults.
 	Actions []Action
 	// DiskLosses is the most servers whose disk a plan replaces with an empty one.
@@ -65,7 +70,8 @@ type Scenario struct {
 	LogMarks map[string]string
 
 	// KnownFailures are regular expressions for bugs that you cannot fix yet. Run logs a generated
-	// plan whose failure message matches one, and goes on. A replayed plan still fails.
+	// plan whose failure message matches one, and goes on. A replayed plan still fails. A stall is
+	// known only by its cause: the pattern must match a server's exit message, log or goroutines.
 	KnownFailures []string
 
 	// JournaledNames makes a sync also save all earlier creates, renames and removes if ext4
@@ -103,6 +109,28 @@ type Server struct {
 	// Upgrade is a second program for this machine and its disk. Half of the plans upgrade all
 	// servers that have one, in turn. Leave its Name, Start and Upgrade empty.
 	Upgrade *Server
+}
+
+// Setting is an option whose value each seed draws. Plans record it as app.NAME=VALUE.
+// The value replaces ${NAME} in the Args, Env and Files of every server.
+type Setting struct {
+	// Name consists of lowercase letters, digits and hyphens.
+	Name string
+	// Values contain no spaces. The first is the default, which shrinking tries to restore.
+	Values []string
+}
+
+// settingVariable, followed by a setting's name, is the environment variable that holds its value.
+const settingVariable = "TORNPAGE_SETTING_"
+
+// SettingValue returns the value that the current plan gives to one of Scenario.Settings.
+// Only the scenario's functions that run in clients, and a server's Main, can call it.
+func SettingValue(name string) string {
+	value, ok := os.LookupEnv(settingVariable + name)
+	if !ok {
+		panic(fmt.Sprintf("plaingo.SettingValue: %q is not in Scenario.Settings, or the caller is neither a client nor a server", name))
+	}
+	return value
 }
 
 // Start says when a server first starts.
@@ -180,4 +208,28 @@ func Run(t testing.TB, s Scenario) {
 func ExpectFailure(t testing.TB, s Scenario, pattern string) {
 	t.Helper()
 	run(t, s, &pattern)
+}
+
+// SurveyResult is what Survey has found.
+type SurveyResult struct {
+	Plans    int           // that have run
+	CPU      time.Duration // that they took
+	Failures []Failure     // in the order of seeds
+}
+
+// Failure is a generated plan that did not pass.
+type Failure struct {
+	Seed     uint64
+	Strategy string
+	Plan     string        // as a file for -tornpage.plan
+	Message  string        // what ExpectFailure and KnownFailures match
+	CPU      time.Duration // that the survey had used by then
+}
+
+// Survey runs generated plans until they have used the given CPU time, and returns all failures, including
+// KnownFailures. It does not fail the test for them, and neither shrinks nor saves plans. CPU time is that of
+// the whole test binary and its children, without building the servers, so run no other test in parallel.
+func Survey(t testing.TB, s Scenario, cpu time.Duration) SurveyResult {
+	t.Helper()
+	return survey(t, s, cpu)
 }

@@ -40,13 +40,13 @@ func (x *simulation) settings() []faults.Dim {
 	if !x.skips(sigtermSetting) && !x.scripted {
 		sigterm.Values = append(sigterm.Values, "0s", "0s", faults.FormatDuration(x.RecoveryTime/50), faults.FormatDuration(x.RecoveryTime/5))
 	}
-	return []faults.Dim{
+	return append([]faults.Dim{
 		faults.Vary(orderSetting, "fifo", "random", "priority"),
 		faults.Vary(preemptSetting, "0", "100", "10", "3"),
 		faults.Vary(stallSetting, "0s", "1ms", "20ms"),
 		sigterm,
 		faults.Vary(tcpTimeoutSetting, "0s", faults.FormatDuration(x.RecoveryTime/5)),
-	}
+	}, x.userSettings()...)
 }
 
 func readSettings(m host.Machine) (s kernel.Schedule, sigterm time.Duration, err error) {
@@ -152,14 +152,15 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 		}
 		noteRestart()
 	}()
-	program := w.programs[s.program]
+	program := w.programs[s.program].withSettings(w.values)
 	if !program.isTest {
 		program.args = slices.Concat(program.args, s.extraArgs)
 	}
 	config := kernel.Config{
-		Schedule: schedule,
-		FS:       vfs.Config{Disk: p.Disk(diskName), Files: program.files, Journaled: w.JournaledNames},
-		OnLine:   func(line string) { w.checkLogLine(p, line) },
+		Schedule:   schedule,
+		FS:         vfs.Config{Disk: p.Disk(diskName), Files: program.files, Journaled: w.JournaledNames},
+		Inspection: w.inspection,
+		OnLine:     func(line string) { w.checkLogLine(p, line) },
 	}
 	return w.execute(p, program, config, nil, func(process *kernel.Process) {
 		terminate := func() {
@@ -187,7 +188,7 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 
 // execute runs a program until it exits. Any other end fails the run. answer receives the lines that a client writes.
 func (w *world) execute(m host.Machine, p program, c kernel.Config, answer func([]byte), started func(*kernel.Process)) kernel.Exit {
-	c.Executable, c.Args, c.Env, c.Servers, c.Monitor = p.executable, p.args, p.env, w.names, &w.monitor
+	c.Executable, c.Args, c.Env, c.Servers, c.Monitor = p.executable, p.args, p.environment(), w.names, &w.monitor
 	c.DisabledSyscalls, c.TCPTimeout = p.disabledSyscalls, w.tcpTimeout
 	c.FS.Sinks = map[string]func([]byte){assertionFile: byLine(func(line []byte) { w.checkAssertion(m, line) })}
 	ready := !p.isTest

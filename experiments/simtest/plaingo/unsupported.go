@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"testing"
+	"time"
 
 	"tornpage/experiments/simtest/kvtest"
 )
@@ -13,6 +14,12 @@ import (
 func runScript(t testing.TB, s Scenario, _ kvtest.Script) {
 	t.Helper()
 	run(t, s, nil)
+}
+
+func survey(t testing.TB, s Scenario, _ time.Duration) SurveyResult {
+	t.Helper()
+	run(t, s, nil)
+	return SurveyResult{}
 }
 
 func run(t testing.TB, _ Scenario, _ *string) {

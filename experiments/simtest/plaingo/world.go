@@ -12,6 +12,7 @@ import (
 	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/simtest/plaingo/internal/contract"
+	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
 )
 
@@ -22,6 +23,8 @@ type world struct {
 	servers []*server
 
 	tcpTimeout time.Duration
+	values     []faults.KV        // of Scenario.Settings
+	inspection *kernel.Inspection // nil unless the run explains a stall
 
 	operated bool              // the plan has operator steps
 	pending  []faults.Operator // that have fired and wait for the operator
@@ -40,7 +43,10 @@ func (x *simulation) newWorld(env *scenario.Env) (runner.Extension, error) {
 	if err != nil {
 		return nil, fmt.Errorf("plan for %s: %w", env.Plan.Scenario, err)
 	}
-	w := &world{simulation: x, tcpTimeout: tcpTimeout}
+	w := &world{simulation: x, tcpTimeout: tcpTimeout, values: x.settingValues(env.Plan)}
+	if inspection, ok := x.inspections.Load(faults.Print(env.Plan)); ok {
+		w.inspection = inspection.(*kernel.Inspection)
+	}
 	w.run = contract.Run{Env: env, RecoveryTime: x.RecoveryTime, Durability: contract.Durability(x.Durability), Servers: w.runningServers}
 	for i, s := range x.Servers {
 		w.servers = append(w.servers, &server{name: s.Name, index: i, program: s.Name, stopped: s.Start == StartByAction})

@@ -37,7 +37,10 @@ type Hooks struct {
 	// UnreachableAdvice, if set, is shown if clients reach no server even without faults.
 	UnreachableAdvice string
 	// ExplainHang adds to the message about clients that made no progress, or a server that is not up.
-	ExplainHang func(rerun func()) string
+	// Other plans may run meanwhile.
+	ExplainHang func(p faults.Plan, rerun func()) string
+	// Surveyed, if set, is called after each run of Tally, with an empty message if it passed. Returning false ends Tally.
+	Surveyed func(strategy string, p faults.Plan, message string) (more bool)
 	// Stop is called at event StopEvent of a plan that is replayed.
 	Stop      func()
 	StopEvent uint64

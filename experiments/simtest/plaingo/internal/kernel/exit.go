@@ -32,7 +32,11 @@ const (
 )
 
 func (p *Process) newExit(kind ExitKind, format string, args ...any) *Exit {
-	return &Exit{Kind: kind, Message: fmt.Sprintf(format, args...), Log: strings.Join(p.lastLines, "\n")}
+	var lines []string
+	for _, line := range p.lastLines {
+		lines = append(lines, line.text)
+	}
+	return &Exit{Kind: kind, Message: fmt.Sprintf(format, args...), Log: strings.Join(lines, "\n")}
 }
 
 // explainStop describes an end that the program has announced.
@@ -105,7 +109,7 @@ func (p *Process) explainDeath() *Exit {
 	p.log(text)
 	last := ""
 	if n := len(p.lastLines); n > 0 {
-		last = ": " + timestamp.ReplaceAllString(address.ReplaceAllString(p.lastLines[n-1], "0x…"), "")
+		last = ": " + timestamp.ReplaceAllString(address.ReplaceAllString(p.lastLines[n-1].text, "0x…"), "")
 	}
 	return p.newExit(Exited, "exit status %d%s", status.ExitStatus(), last)
 }

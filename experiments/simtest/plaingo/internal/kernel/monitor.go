@@ -38,7 +38,6 @@ type Monitor struct {
 	stalls  map[uint64]*stall // by usage.history
 	stalled map[uint64]bool   // by usage.firstTurn
 	steps   *[]step           // recorded if set
-	dumps   map[string]*dump  // by process, recorded if set
 }
 
 // step is one record of a program's output, with the goroutine that was running.
@@ -50,12 +49,6 @@ type step struct {
 	frames    unique.Handle[string]
 	record    wire.Kind
 	digest    uint32
-}
-
-// dump has the stacks at the end of a process's life.
-type dump struct {
-	lived, at time.Duration
-	stacks    string
 }
 
 // Fail notes an error after which no further process starts.
@@ -121,41 +114,22 @@ func (o *Monitor) stallAt(history uint64) *stall {
 	return o.stalls[history]
 }
 
-// watch registers a process. The returned function must be called before the real process is killed.
+// watch registers a process for AwaitDebugger, until the returned function is called.
 func (o *Monitor) watch(p *Process) (done func()) {
-	name, started := p.m.Name(), p.m.Now()
-	if o.Debug {
-		o.mu.Lock()
-		defer o.mu.Unlock()
-		if o.running == nil {
-			o.running = map[*Process]bool{}
-		}
-		o.running[p] = true
+	if !o.Debug {
+		return func() {}
 	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.running == nil {
+		o.running = map[*Process]bool{}
+	}
+	o.running[p] = true
 	return func() {
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		delete(o.running, p)
-		if now := p.m.Now(); o.dumps != nil && p.child.pid != 0 && (o.dumps[name] == nil || o.dumps[name].lived < now-started) {
-			if stacks := p.dumpStacks(); stacks != "" {
-				o.dumps[name] = &dump{now - started, now, stacks}
-			}
-		}
 	}
-}
-
-// Goroutines runs a plan and describes where the goroutines of the named processes were at
-// the end of each one's longest boot. After a hang that is the boot which hung.
-func (o *Monitor) Goroutines(run func(), processes []string) (text string) {
-	o.dumps = map[string]*dump{}
-	defer func() { o.dumps = nil }()
-	run()
-	for _, name := range processes {
-		if d := o.dumps[name]; d != nil {
-			text += fmt.Sprintf("\ngoroutines of %s at %v:\n%s", name, d.at, summarize(d.stacks))
-		}
-	}
-	return text
 }
 
 func (o *Monitor) record(p *Process) {

@@ -31,6 +31,7 @@ type Config struct {
 	FS         vfs.Config
 	Schedule   Schedule
 	Monitor    *Monitor
+	Inspection *Inspection // may be nil
 
 	// TCPTimeout is how long TCP retransmits before it gives up; 0: Linux's default of 15 minutes.
 	TCPTimeout time.Duration
@@ -72,7 +73,7 @@ type Process struct {
 	delaysFailures bool
 
 	partialLine string
-	lastLines   []string
+	lastLines   []logLine
 }
 
 // uptime is the monotonic clock of every program when the simulation starts.
@@ -93,6 +94,7 @@ func Run(m host.Machine, c Config, started func(*Process)) Exit {
 		return Exit{Kind: Unsupported, Message: fmt.Sprintf("cannot start %s: %v", m.Name(), err)}
 	}
 	defer c.Monitor.watch(p)()
+	defer c.Inspection.record(p, m.Now())
 	p.sendStart()
 	c.FS.Memory, c.FS.Files = p.child.memory, p.withNameFiles(c.FS.Files)
 	c.FS.Executable = path.Join("/usr/local/bin", path.Base(c.Args[0]))
@@ -242,7 +244,7 @@ func (p *Process) log(text string) {
 		}
 		line, p.partialLine = strings.TrimRight(p.partialLine, "\r\n"), ""
 		p.m.Logf("%s", line)
-		p.lastLines = append(p.lastLines[max(0, len(p.lastLines)+1-kept):], line)
+		p.lastLines = append(p.lastLines[max(0, len(p.lastLines)+1-kept):], logLine{p.m.Now(), line})
 		if p.OnLine != nil {
 			p.OnLine(line)
 		}

@@ -1,0 +1,44 @@
+//go:build linux && (amd64 || arm64) && !tornpage_guest
+
+package plaingo
+
+import (
+	"math"
+	"syscall"
+	"testing"
+	"time"
+
+	"tornpage/experiments/simtest/kvtest"
+	"tornpage/faults"
+)
+
+func survey(t testing.TB, s Scenario, budget time.Duration) (result SurveyResult) {
+	t.Helper()
+	if budget <= 0 {
+		t.Fatalf("plaingo: Survey needs a CPU time above 0, got %v", budget)
+	}
+	x, done := prepare(t, s)
+	defer done()
+	start, adapted := cpuTime(), x.adapt(t)
+	adapted.Surveyed = func(strategy string, p faults.Plan, message string) bool {
+		result.Plans++
+		result.CPU = cpuTime() - start
+		if message != "" {
+			failure := Failure{Seed: p.Seed, Strategy: strategy, Plan: faults.Print(p), Message: message, CPU: result.CPU}
+			result.Failures = append(result.Failures, failure)
+		}
+		return result.CPU < budget
+	}
+	kvtest.Tally(adapted, kvtest.Scenario{}, math.MaxInt32)
+	return result
+}
+
+// cpuTime returns the CPU time of this process and of its children that have ended.
+func cpuTime() (total time.Duration) {
+	for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
+		var usage syscall.Rusage
+		_ = syscall.Getrusage(who, &usage) // fails only for invalid arguments
+		total += time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+	}
+	return total
+}
