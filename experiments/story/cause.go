@@ -89,7 +89,7 @@ func (w *watch) neededFaults(causes []runner.Counterfactual) []faultGroup {
 	}
 	// If the run is too long to leave out each fault, whole groups still take only a few reruns.
 	const groupRerunEvents = 10 * rerunEvents
-	affordable := w.maxEvents == 0 && w.first.Events <= groupRerunEvents && (len(causes) > 0 || w.size().Faults <= rerunFaults)
+	affordable := w.mayRerun && w.first.Events <= groupRerunEvents && (len(causes) > 0 || w.size().Faults <= rerunFaults)
 	for _, g := range w.groupFaults(func(int) bool { return affordable }) {
 		triedAlready := len(causes) > 0 && len(g.steps) == 1
 		if triedAlready || slices.ContainsFunc(g.steps, func(step int) bool { return needed[step] }) {

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -50,6 +51,11 @@ type Story struct {
 	Marks     []Mark    `json:"marks,omitempty"`
 	Lines     []Line    `json:"lines,omitempty"` // the raw log around the failure
 	Cut       []string  `json:"cut,omitempty"`   // what was left out, and how much of it
+}
+
+// Headline returns the first line of a report in text: the scenario, the seed, the check and what went wrong.
+func (s *Story) Headline() string {
+	return fmt.Sprintf("%s seed %d: %s %s: %s", s.Scenario, s.Seed, s.Verdict.Check, s.Verdict.Result, s.Verdict.What)
 }
 
 // Verdict is a check's answer in plain words.
@@ -184,6 +190,7 @@ type More struct {
 	Without     []runner.Counterfactual
 	Neighbour   uint64 // the nearest seed with which the plan's run passes; 0: not known
 	MaxEvents   uint64 // of a run; 0: as in runner.Options
+	NoReruns    bool   // do not run the plan without its faults; only Without can then show a cause
 }
 
 // Size is how large a plan and its run are.
@@ -199,6 +206,7 @@ func Tell(sc runner.Scenario, p faults.Plan, more More) (*Story, error) {
 	if err != nil {
 		return nil, err
 	}
+	w.mayRerun = !more.NoReruns && more.MaxEvents == 0
 	causes, err := w.causes(more)
 	if err != nil {
 		return nil, err

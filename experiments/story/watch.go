@@ -32,7 +32,7 @@ type watch struct {
 	guilty  []*checkers.Op   // operations that it names, as the first run had them
 	seen    uint64           // event at which the failure showed
 
-	maxEvents uint64 // as in More
+	mayRerun bool // the plan may be run without its faults, to find the cause
 
 	names     []string // of processes
 	machines  []string
@@ -66,7 +66,7 @@ type life struct {
 
 // observe runs a plan twice: to know what to look at, and to look.
 func observe(sc runner.Scenario, p faults.Plan, events uint64) (w *watch, err error) {
-	w = &watch{sc: sc, plan: p, maxEvents: events, acts: &acts{}, risks: map[int64]string{}}
+	w = &watch{sc: sc, plan: p, acts: &acts{}, risks: map[int64]string{}}
 	w.first, err = sc.Measure(p, runner.Options{MaxEvents: events, Trace: func(_ *sim.World, e *trace.Event) {
 		if len(w.times) < mostTimes {
 			w.times = append(w.times, e.At)
@@ -115,7 +115,7 @@ const (
 func (w *watch) causes(more More) ([]runner.Counterfactual, error) {
 	count := w.size().Faults
 	known := slices.ContainsFunc(more.Without, func(c runner.Counterfactual) bool { return c.Step > 0 || count == 0 })
-	if known || count > rerunFaults || w.first.Events > rerunEvents || more.MaxEvents != 0 {
+	if known || count > rerunFaults || w.first.Events > rerunEvents || !w.mayRerun {
 		return more.Without, nil
 	}
 	return shrink.NeededFaults(w.sc, w.plan, shrink.Options{Tries: rerunTries})

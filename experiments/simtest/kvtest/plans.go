@@ -159,6 +159,7 @@ func (h *hunt) explain(m *runner.Measured, file string, first *faults.Plan, more
 		})
 	}
 	lines := h.withLogs(m).Explain(file, dependencies(more.Without)...)
+	lines = slices.Replace(lines, 0, 1, h.headline(m, lines[0], more)...)
 	replay := slices.IndexFunc(lines, isReplayLine)
 	lines[replay] = "  replay: " + h.replayLine(file)
 	if page := h.report(m.Plan, file, first, more); page != "" {

@@ -3,14 +3,36 @@ package kvtest
 import (
 	"cmp"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"tornpage/experiments/internal/bundle"
+	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/story"
 	"tornpage/faults"
 )
+
+// headline returns the first lines of a failure: the headline and cause that the HTML report has, and then
+// the checker's own words, which ExpectFailure matches. checkerLine is the first line of Measured.Explain.
+func (h *hunt) headline(m *runner.Measured, checkerLine string, more story.More) []string {
+	h.t.Helper()
+	more.NoReruns = more.NoReruns || h.shrinkTries() == 0
+	s, err := story.Tell(h.sc, m.Plan, more)
+	if err != nil || s.Hash != fmt.Sprintf("%016x", m.Hash) {
+		return []string{checkerLine}
+	}
+	lines := []string{checkerLine}
+	if s.Cause != "" {
+		lines = append(lines, "  cause: "+s.Cause)
+	}
+	if s.Verdict.What != s.Verdict.Said {
+		lines[0] = strings.ReplaceAll(s.Headline(), "\n", "; ")
+		lines = append(lines, "  check: "+strings.TrimPrefix(checkerLine, fmt.Sprintf("%s seed %d: ", s.Scenario, s.Seed)))
+	}
+	return lines
+}
 
 // report writes the page and the bundle of a failing plan, if somebody wants them,
 // and gives the page's name. first is the plan as it was found, if that is another.

@@ -12,6 +12,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/story"
 	"tornpage/faults"
 )
 
@@ -139,7 +140,7 @@ func (h *hunt) logExpected(f Failure, p faults.Plan, hash uint64) {
 		return
 	}
 	lines := h.withLogs(m).Explain("")
-	lines = lines[:slices.IndexFunc(lines, isReplayLine)]
+	lines = append(h.headline(m, lines[0], story.More{NoReruns: true}), lines[1:slices.IndexFunc(lines, isReplayLine)]...)
 	h.t.Logf("failed as expected at seed %d (%s):\n%s", f.Seed, f.Strategy, strings.Join(lines, "\n"))
 }
 

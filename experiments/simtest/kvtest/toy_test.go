@@ -53,7 +53,7 @@ func TestToy(t *testing.T) {
 	require.NotContains(t, out, "TestMendedStore")
 	message, _, _ := strings.Cut(out[strings.Index(out, "store_test.go:"):], "\nFAIL")
 	require.LessOrEqual(t, strings.Count(message, "\n")+1, experiments.MaxLines, "%s", message)
-	require.Regexp(t, `TestStore seed \d+: durable broken: .* was lost`, message)
+	require.Regexp(t, `TestStore seed \d+: durable broken: Key \d+ lost a write`, message)
 
 	plans, err := filepath.Glob(filepath.Join(dir, "testdata/tornpage/TestStore/*.plan"))
 	require.NoError(t, err)

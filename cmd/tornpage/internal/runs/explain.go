@@ -43,7 +43,7 @@ func explainRun(m *experiments.Measured, s *story.Story, file string) explanatio
 // explainStory returns the headline, the cause and the timeline of a failure.
 func explainStory(s *story.Story) explanation {
 	v := s.Verdict
-	lines := explanation{fmt.Sprintf("%s seed %d: %s %s: %s", s.Scenario, s.Seed, v.Check, v.Result, v.What)}
+	lines := explanation{s.Headline()}
 	field := func(name, text string) {
 		if text != "" {
 			lines = append(lines, fmt.Sprintf("  %-9s  %s", name+":", text))
