@@ -35,6 +35,8 @@ type Custom struct {
 	// RecoveryTime, if above QuietTail, is how long after the faults clients may take to commit.
 	RecoveryTime time.Duration
 
+	// UnvariedSettings are further keys that plans may have on their config line. Seeds draw no values for them.
+	UnvariedSettings []string
 	// OptionalMarks are marks at which faults aim, and that the runs need not reach.
 	OptionalMarks []string
 	FinalCrash    FinalCrash
@@ -198,6 +200,9 @@ func (c *Custom) design() scenario.Design {
 	d := scenario.Design{Build: func(*scenario.Env) (scenario.Topology, error) { return scenario.Topology{}, nil }}
 	for _, dim := range c.Settings {
 		d.Settings = append(d.Settings, scenario.Setting{Key: dim.Key, Line: scenario.ConfigLine})
+	}
+	for _, key := range c.UnvariedSettings {
+		d.Settings = append(d.Settings, scenario.Setting{Key: key, Line: scenario.ConfigLine})
 	}
 	return d
 }

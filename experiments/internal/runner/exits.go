@@ -71,7 +71,7 @@ const crashLoopEvents = 1_000_000
 func (x *checkedRun) givesUp() bool {
 	if x.crashLoop() == nil {
 		return false
-	} else if x.env.Hardware.StopCrashLoop {
+	} else if x.env.Hardware.StopCrashLoop || x.outlastedRecovery() {
 		return true
 	}
 	return int64(x.w.Event())-x.rec.History.Exits[x.exitsBeforeQuiet].Event > crashLoopEvents

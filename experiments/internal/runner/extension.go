@@ -74,6 +74,9 @@ type Session struct{ a *asker }
 // Draw returns a get or a put of one key, as Custom.Next has changed it.
 func (s Session) Draw(r *host.Rand) checkers.Op { return s.a.draw(r) }
 
+// Completed returns how many operations of the plan the client has run or skipped.
+func (s Session) Completed() int { return s.a.Done }
+
 // Record records op around a call of do, whose error means what that of Custom.Client does.
 // The operation that do receives has its ID and the event of its call.
 func (s Session) Record(op checkers.Op, do func(*checkers.Op) error) error { return s.a.ask(do, op) }
@@ -154,6 +157,14 @@ func (x *checkedRun) finalWithExtension(e Extension) sim.Why {
 		return x.await(e.Finished)
 	}
 	return why
+}
+
+// outlastedRecovery reports whether the servers of an Extension have answered nothing for well over their
+// RecoveryTime, although the faults have ended. Each further start of a real process would only cost time.
+func (x *checkedRun) outlastedRecovery() bool {
+	since := x.w.Now() - x.progressBound()*3/2
+	answered := func(o checkers.Op) bool { return o.Outcome == checkers.Committed && o.End >= since }
+	return x.extension() != nil && since >= x.quietAt && !slices.ContainsFunc(x.rec.History.Ops, answered)
 }
 
 // await runs the world and restarts the servers that exit, until done returns true.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -81,9 +82,9 @@ func (h *hunt) skipKnown(strategy runner.Strategy, r *runner.Row) bool {
 	if v.Result != checkers.Broken || len(h.hooks.KnownFailures) == 0 {
 		return false
 	}
-	message := v.String() + h.describeStall(strategy.Plan(h.sc, r.Seed), v)
+	stall := sync.OnceValue(func() string { return h.describeStall(strategy.Plan(h.sc, r.Seed), v) }) // costs a run
 	for _, known := range h.hooks.KnownFailures {
-		if !known.MatchString(message) {
+		if !known.MatchString(v.String()) && !known.MatchString(v.String()+stall()) {
 			continue
 		}
 		if isStall(v) && known.MatchString(withoutCause(v)) {

@@ -55,9 +55,9 @@ type options struct {
 	tries        int // of the shrinker
 }
 
-func parseFlags() (o options, err error) {
+func parseFlags(strategies string) (o options, err error) {
 	o = options{first: 1, seeds: anySeeds, events: enoughEvents, tries: defaultTries, plan: *planFlag, report: *reportFlag}
-	for name := range strings.SplitSeq(cmp.Or(*strategyFlag, defaultStrategies), ",") {
+	for name := range strings.SplitSeq(cmp.Or(*strategyFlag, strategies, defaultStrategies), ",") {
 		s, err := runner.FindStrategy(name)
 		if err != nil {
 			return o, fmt.Errorf("-tornpage.strategy: %w", err)

@@ -57,7 +57,7 @@ func run(h *hunt) {
 func (h *hunt) prepare() {
 	h.t.Helper()
 	var err error
-	if h.opt, err = parseFlags(); err != nil {
+	if h.opt, err = parseFlags(h.hooks.DefaultStrategies); err != nil {
 		h.t.Fatalf("simtest: %v", err)
 	}
 	if h.adaptOptions(); h.twice && h.opt.plan == "" && !h.hooks.RealProcesses {

@@ -56,7 +56,7 @@ func Tally(t testing.TB, s Scenario, seeds int) Totals {
 		t.Fatalf("simtest: Tally needs at least one seed, got %d", seeds)
 	}
 	h.prepareSurvey()
-	if h.opt.seeds == anySeeds {
+	if h.opt.seeds == anySeeds || h.hooks.Surveyed != nil {
 		h.opt.seeds = uint64(seeds)
 	}
 	var totals Totals

@@ -68,6 +68,7 @@ func (c *client) invoke(method string, in call.Message, timeout time.Duration) (
 	c.coverage.addCall(method, response)
 	switch {
 	case response.Outcome == call.OK:
+		c.noteServed()
 		return response.Message, nil
 	case response.Outcome == call.Aborted:
 		return call.Message{}, fmt.Errorf("%w: %s", runner.ErrAborted, response.Error)
@@ -77,6 +78,13 @@ func (c *client) invoke(method string, in call.Message, timeout time.Duration) (
 		return call.Message{}, fmt.Errorf("%w: %w", runner.ErrAborted, errors.ErrUnsupported)
 	}
 	return call.Message{}, errors.New(response.Error)
+}
+
+func (c *client) noteServed() {
+	if c.servedAt == 0 {
+		c.servedAt = c.m.Now()
+		c.reachIfAwaited(c.m, markServed)
+	}
 }
 
 func (c *client) exchange(request call.Request, timeout time.Duration) (response call.Response) {

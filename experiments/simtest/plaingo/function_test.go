@@ -127,7 +127,7 @@ func TestKnownFailures(t *testing.T) {
 	onlySeed1(t)
 	s := readOnly(func() { panic(net.ErrClosed) })
 	s.KnownFailures = []string{"another bug", "panic broken.*closed network"}
-	requireOutput(t, s, `(?s)^known failure at seed 1 \(swarm\): panic.*known failure at seed 1 \(windows\).*all 2 runs ended in known failures`)
+	requireOutput(t, s, `(?s)^known failure at seed 1 \(swarm\): panic.*known failure at seed 1 \(correlated\).*all 2 runs ended in known failures`)
 }
 
 func TestUnsupportedCallStopsTheTest(t *testing.T) {

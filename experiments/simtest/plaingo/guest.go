@@ -22,7 +22,7 @@ import (
 // RunScript takes any script here, because its type would link the simulator into every client.
 func RunScript[Script any](t testing.TB, s Scenario, _ Script) { run(t, s, nil) }
 
-func survey(t testing.TB, s Scenario, _ time.Duration) SurveyResult {
+func survey(t testing.TB, s Scenario, _ time.Duration, _ []string) SurveyResult {
 	run(t, s, nil)
 	return SurveyResult{}
 }

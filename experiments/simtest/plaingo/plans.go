@@ -12,7 +12,7 @@ import (
 	"tornpage/sim/draw"
 )
 
-// mostClients bounds the clients of a plan, because each is a real process.
+// mostClients bounds the clients of a light plan, because each is a real process.
 const mostClients = 6
 
 // scale stretches a time of kvtest's plans to fit RecoveryTime.
@@ -42,7 +42,7 @@ func (x *simulation) adaptPlan(p faults.Plan) faults.Plan {
 	if delay := faults.NewValues("", p.Config).Duration("restart.delay", 0, 0, time.Hour); delay > 0 {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "restart.delay", Value: faults.FormatDuration(x.scale(delay))})
 	}
-	return p
+	return x.drawHeavy(p)
 }
 
 // drawOperatorSteps draws the operator actions of a plan whose times have not been stretched yet.

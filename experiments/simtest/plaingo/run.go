@@ -45,6 +45,9 @@ type simulation struct {
 	inspections                sync.Map // *kernel.Inspection by the text of a plan whose stall is being explained
 }
 
+// defaultStrategies leaves out "windows". It would run plans twice to find the types of message, which TCP does not show.
+const defaultStrategies = "swarm,correlated"
+
 // RecoveryTime is a multiple of baseRecoveryTime, for which kvtest generates its plans.
 const (
 	baseRecoveryTime    = 2 * time.Second
@@ -110,7 +113,7 @@ func (x *simulation) skips(fault string) bool { return slices.Contains(x.SkipFau
 // custom describes the scenario to the runner.
 func (x *simulation) custom() *runner.Custom {
 	c := &runner.Custom{
-		Budget: faults.LocalBudget(), Settings: x.settings(), RecoveryTime: x.RecoveryTime,
+		Budget: faults.LocalBudget(), Settings: x.settings(), UnvariedSettings: heavySettings, RecoveryTime: x.RecoveryTime,
 		Next: x.keyValue.Vary, Extend: x.newWorld, OptionalMarks: x.markNames(), FinalCrash: x.finalCrash(),
 	}
 	c.Budget.Claims[0].Kinds = slices.DeleteFunc(c.Budget.Claims[0].Kinds, func(k faults.Kind) bool { return x.skips(k.String()) })
@@ -158,7 +161,8 @@ func (x *simulation) explainStall(p faults.Plan, rerun func()) string {
 
 func (x *simulation) adapt(t testing.TB) *adapter.T {
 	return &adapter.T{TB: t, Hooks: adapter.Hooks{
-		RealProcesses: true, Custom: x.custom(), Adapt: x.adaptPlan, Err: x.monitor.Err,
+		DefaultStrategies: defaultStrategies,
+		RealProcesses:     true, Custom: x.custom(), Adapt: x.adaptPlan, Err: x.monitor.Err,
 		KnownFailures: x.knownFailures, TooSlowToShrink: x.monitor.SawLoop,
 		Passed: func(plans uint64) {
 			t.Helper()

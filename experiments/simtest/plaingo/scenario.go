@@ -229,7 +229,9 @@ type Failure struct {
 // Survey runs generated plans until they have used the given CPU time, and returns all failures, including
 // KnownFailures. It does not fail the test for them, and neither shrinks nor saves plans. CPU time is that of
 // the whole test binary and its children, without building the servers, so run no other test in parallel.
-func Survey(t testing.TB, s Scenario, cpu time.Duration) SurveyResult {
+//
+// If regular expressions are given, the survey ends as soon as each has matched the message of a failure.
+func Survey(t testing.TB, s Scenario, cpu time.Duration, until ...string) SurveyResult {
 	t.Helper()
-	return survey(t, s, cpu)
+	return survey(t, s, cpu, until)
 }

@@ -61,14 +61,6 @@ func readSettings(m host.Machine) (s kernel.Schedule, sigterm time.Duration, err
 	return kernel.Schedule{Order: order, Preempt: int(preempt), Stall: stall}, sigterm, err
 }
 
-// readTCPTimeout returns after how long a partition breaks a connection, or 0 for Linux's default.
-func readTCPTimeout(p faults.Plan) (time.Duration, error) {
-	only := slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return kv.Key != tcpTimeoutSetting })
-	values := faults.NewValues("config", only)
-	timeout := values.Duration(tcpTimeoutSetting, 0, 0, time.Hour)
-	return timeout, values.Err()
-}
-
 // server is the state of a server that outlasts its processes within one run.
 type server struct {
 	name  string
@@ -149,6 +141,7 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 	defer func() { // also runs when a fault kills the process
 		if s.process == p {
 			s.process = nil
+			w.leaders.forget(s.name)
 		}
 		noteRestart()
 	}()
@@ -159,6 +152,8 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 	config := kernel.Config{
 		Schedule:   schedule,
 		FS:         vfs.Config{Disk: p.Disk(diskName), Files: program.files, Journaled: w.JournaledNames},
+		Holds:      w.holdsOf(p),
+		OnSend:     w.observeTraffic(p),
 		Inspection: w.inspection,
 		OnLine:     func(line string) { w.checkLogLine(p, line) },
 	}

@@ -4,6 +4,8 @@ package plaingo
 
 import (
 	"math"
+	"regexp"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -12,10 +14,14 @@ import (
 	"tornpage/faults"
 )
 
-func survey(t testing.TB, s Scenario, budget time.Duration) (result SurveyResult) {
+func survey(t testing.TB, s Scenario, budget time.Duration, until []string) (result SurveyResult) {
 	t.Helper()
 	if budget <= 0 {
 		t.Fatalf("plaingo: Survey needs a CPU time above 0, got %v", budget)
+	}
+	missing, err := compileAll(until)
+	if err != nil {
+		t.Fatalf("plaingo: Survey: %v", err)
 	}
 	x, done := prepare(t, s)
 	defer done()
@@ -26,8 +32,9 @@ func survey(t testing.TB, s Scenario, budget time.Duration) (result SurveyResult
 		if message != "" {
 			failure := Failure{Seed: p.Seed, Strategy: strategy, Plan: faults.Print(p), Message: message, CPU: result.CPU}
 			result.Failures = append(result.Failures, failure)
+			missing = slices.DeleteFunc(missing, func(pattern *regexp.Regexp) bool { return pattern.MatchString(message) })
 		}
-		return result.CPU < budget
+		return result.CPU < budget && (len(until) == 0 || len(missing) > 0)
 	}
 	kvtest.Tally(adapted, kvtest.Scenario{}, math.MaxInt32)
 	return result

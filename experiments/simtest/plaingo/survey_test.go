@@ -35,15 +35,21 @@ func TestSettingsReachServersAndClients(t *testing.T) {
 	requireOutput(t, s, `value "very large" of setting size cannot stand in a plan`)
 }
 
-// deadlocked is a server that answers no request.
+// deadlocked is a server that takes a lock for good at its first write.
 func deadlocked() plaingo.Scenario {
 	var mu sync.Mutex
 	s := readOnly(func() {
-		mu.Lock()
-		log.Print("compaction has begun")
-		log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { mu.Lock() })))
+		log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			mu.Lock()
+			if r.Method == http.MethodGet {
+				mu.Unlock()
+				return
+			}
+			log.Print("compaction has begun")
+			mu.Lock()
+		})))
 	})
-	s.RecoveryTime = 2 * time.Second
+	s.RecoveryTime, s.SkipFaults = 2*time.Second, []string{"kill", "power-off", "zone-down", "sigterm"}
 	return s
 }
 
@@ -63,7 +69,7 @@ func TestKnownStallNeedsItsCause(t *testing.T) {
 
 func TestSurveyReturnsFailures(t *testing.T) {
 	testtier.FullOnly(t)
-	result := plaingo.Survey(t, deadlocked(), time.Nanosecond)
+	result := plaingo.Survey(t, deadlocked(), time.Hour, "compaction has begun")
 	if simulated() {
 		return
 	}

@@ -16,7 +16,7 @@ func runScript(t testing.TB, s Scenario, _ kvtest.Script) {
 	run(t, s, nil)
 }
 
-func survey(t testing.TB, s Scenario, _ time.Duration) SurveyResult {
+func survey(t testing.TB, s Scenario, _ time.Duration, _ []string) SurveyResult {
 	t.Helper()
 	run(t, s, nil)
 	return SurveyResult{}

@@ -22,7 +22,10 @@ type world struct {
 	run     contract.Run
 	servers []*server
 
-	tcpTimeout time.Duration
+	options
+	awaited    map[string]bool // the marks that the plan waits for
+	servedAt   time.Duration   // when a client first got an answer
+	leaders    leaderDetector
 	values     []faults.KV        // of Scenario.Settings
 	inspection *kernel.Inspection // nil unless the run explains a stall
 
@@ -39,11 +42,17 @@ type world struct {
 
 func (x *simulation) newWorld(env *scenario.Env) (runner.Extension, error) {
 	x.progress.startRun(env.Plan.Seed)
-	tcpTimeout, err := readTCPTimeout(env.Plan)
+	options, err := readOptions(env.Plan)
 	if err != nil {
 		return nil, fmt.Errorf("plan for %s: %w", env.Plan.Scenario, err)
 	}
-	w := &world{simulation: x, tcpTimeout: tcpTimeout, values: x.settingValues(env.Plan)}
+	w := &world{simulation: x, options: options, values: x.settingValues(env.Plan), awaited: map[string]bool{}}
+	w.leaders.silence = x.RecoveryTime / 100
+	for _, step := range env.Plan.Steps {
+		if step.Trigger.Kind == faults.AfterMark {
+			w.awaited[step.Trigger.Mark] = true
+		}
+	}
 	if inspection, ok := x.inspections.Load(faults.Print(env.Plan)); ok {
 		w.inspection = inspection.(*kernel.Inspection)
 	}
@@ -87,6 +96,7 @@ func (w *world) runningServers() (names []string) {
 func (w *world) Client(m host.Machine, s runner.Session) func(*host.Rand) error {
 	_, c := w.newClient(m, s, false)
 	return func(r *host.Rand) error {
+		w.awaitTurn(m, s.Completed(), r)
 		if len(w.contracts) == 1 { // without a draw, so that saved plans keep their operations
 			return w.contracts[0].Step(c, r)
 		}

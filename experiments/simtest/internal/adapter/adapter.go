@@ -20,6 +20,8 @@ type T struct {
 type Hooks struct {
 	// RealProcesses selects fewer plans by default, and log files beside the report.
 	RealProcesses bool
+	// DefaultStrategies, if set, applies without the flag -tornpage.strategy.
+	DefaultStrategies string
 	// Custom, if set, replaces the kvtest.Scenario. kvtest gives it its name.
 	Custom *runner.Custom
 	// Passed is called when no plan has failed, with the number of plans that seeds generated.

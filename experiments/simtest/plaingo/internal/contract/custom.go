@@ -37,6 +37,15 @@ type Operation[In, Out any] struct {
 // Methods implements Contract.
 func (x Custom[In, Out]) Methods() []string { return []string{call.Custom(x.Name)} }
 
+func (x Custom[In, Out]) hasModel() bool { return x.Model.Init != nil }
+
+// NeedsShortHistories reports whether a contract has a porcupine.Model. The search for an order of
+// its operations takes time exponential in the number of clients, and would end undecided.
+func NeedsShortHistories(c Contract) bool {
+	custom, ok := c.(interface{ hasModel() bool })
+	return ok && custom.hasModel()
+}
+
 // Step implements Contract.
 func (x Custom[In, Out]) Step(c *Client, r *host.Rand) error {
 	o := x.do(c, x.Generate(rand.New(r)))

@@ -21,7 +21,8 @@ import (
 // child is the real process of a simulated one. It runs only during a call of turn.
 type child struct {
 	pid           int // 0 once it has ended
-	socket        int
+	socket        int // ends a turn
+	pipe          int // begins a turn
 	memory        *os.File
 	errorFile     *os.File
 	errorsRead    int64
@@ -68,9 +69,20 @@ func (c *child) start(executable *os.File, args, env []string) (err error) {
 	if err = unix.SetsockoptTimeval(c.socket, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &timeout); err != nil {
 		return os.NewSyscallError("setsockopt", err)
 	}
+	// The socket cannot carry both directions: reading a byte from it also wakes the waiting writer,
+	// which doubles the cost of a turn. A pipe cannot either, because its reads have no timeout.
+	var pipe [2]int
+	if err = unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
+		return os.NewSyscallError("pipe2", err)
+	}
+	defer unix.Close(pipe[0])
+	c.pipe = pipe[1]
 	stderr := c.errorFile.Fd()
+	files := []uintptr{
+		stderr, stderr, wire.ErrorFD: stderr, wire.EndFD: uintptr(sockets[1]), wire.MemoryFD: c.memory.Fd(), wire.BeginFD: uintptr(pipe[0]),
+	}
 	c.pid, err = syscall.ForkExec(fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), executable.Fd()), args, &syscall.ProcAttr{
-		Env: env, Files: []uintptr{stderr, stderr, wire.ErrorFD: stderr, wire.TurnFD: uintptr(sockets[1]), wire.MemoryFD: c.memory.Fd()},
+		Env: env, Files: files,
 		Sys: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}, // the terminal's signals are for the test
 	})
 	return os.NewSyscallError("execve", err)
@@ -82,7 +94,7 @@ func (c *child) turn(l limits) (reason string) {
 	c.output.Reset()
 	defer c.input.Reset()
 	var b [1]byte
-	_, _, _ = syscall.RawSyscall6(unix.SYS_SENDTO, uintptr(c.socket), uintptr(unsafe.Pointer(&b)), 1, unix.MSG_NOSIGNAL, 0, 0)
+	_, _, _ = syscall.RawSyscall(unix.SYS_WRITE, uintptr(c.pipe), uintptr(unsafe.Pointer(&b)), 1) // the read below notices its death
 	for watch := (turnWatch{child: c, limits: l}); ; {
 		// A raw call saves the Go scheduler from waking another thread. Preemption interrupts it.
 		n, _, errno := syscall.RawSyscall(unix.SYS_READ, uintptr(c.socket), uintptr(unsafe.Pointer(&b)), 1)
@@ -200,6 +212,9 @@ func (c *child) close() {
 	}
 	if c.socket > 0 {
 		_ = unix.Close(c.socket)
+	}
+	if c.pipe > 0 {
+		_ = unix.Close(c.pipe)
 	}
 	_ = unix.Munmap(c.shared)
 	_, _ = c.memory.Close(), c.errorFile.Close()

@@ -46,9 +46,16 @@ func (p *Process) withNameFiles(files map[string]string) map[string]string {
 
 // sendDatagram adds a checksum, so that a corrupted datagram is dropped as UDP drops it.
 func (p *Process) sendDatagram(ip int64, datagram []byte) {
-	p.BytesSent += len(datagram)
 	if to, ok := p.processAt(ip); ok {
 		p.m.Send(to, udpPort, append(binary.LittleEndian.AppendUint32(nil, crc32.ChecksumIEEE(datagram)), datagram...))
+		p.noteSent(to, len(datagram))
+	}
+}
+
+func (p *Process) noteSent(to host.Addr, size int) {
+	p.BytesSent += size
+	if p.OnSend != nil {
+		p.OnSend(p.m.NameOf(to), size)
 	}
 }
 

@@ -30,6 +30,7 @@ type Config struct {
 	Servers    []string // the host names that resolve
 	FS         vfs.Config
 	Schedule   Schedule
+	Holds      Holds
 	Monitor    *Monitor
 	Inspection *Inspection // may be nil
 
@@ -43,6 +44,8 @@ type Config struct {
 	// OnLine, if set, receives each line of standard output and standard error after it has been
 	// logged. It runs in the task that called Run, and must not block.
 	OnLine func(line string)
+	// OnSend, if set, is called in that task too, after data has been sent to a process.
+	OnSend func(to string, size int)
 }
 
 // Schedule says how goroutines are interleaved.
@@ -71,6 +74,8 @@ type Process struct {
 	usage          usage
 	nextFailure    time.Duration // monotonic time before which no further disk error is returned
 	delaysFailures bool
+
+	heldSyncs, heldMessages holder
 
 	partialLine string
 	lastLines   []logLine
@@ -126,7 +131,7 @@ func (p *Process) sendStart() {
 	}
 	random, s := p.m.Rand("goroutines", uint64(p.m.Now())), p.Schedule
 	p.send(wire.Header{Kind: wire.Start, Args: [7]int64{
-		int64(random.Uint64()), ipOf(p.m.Lookup(p.m.Name())), int64(s.Order), int64(s.Preempt), int64(s.Stall), flags,
+		int64(random.Uint64()), ipOf(p.m.Lookup(p.m.Name())), int64(s.Order), int64(s.Preempt), int64(s.Stall), flags, int64(p.Holds.Goroutine),
 	}}, []byte(p.m.Name()))
 	for _, name := range p.DisabledSyscalls {
 		if number, known := overlay.Syscalls()[name]; known {
@@ -156,7 +161,7 @@ func (p *Process) Signal(s syscall.Signal) {
 // turn runs the program once and applies its output. It returns when its next timer is due, or 0.
 func (p *Process) turn() (next time.Duration) {
 	now := p.m.Now() + uptime
-	p.child.input.Add(wire.Header{Kind: wire.Clock, Args: [7]int64{int64(now), p.m.Wall().UnixNano()}})
+	p.child.input.Add(wire.Header{Kind: wire.Clock, Args: [7]int64{int64(now), p.m.Wall().UnixNano(), p.Holds.mayPause()}})
 	for region, size := range p.fs.ResizedRegions {
 		p.child.input.Add(wire.Header{Kind: wire.FileSize, Args: [7]int64{region, size}})
 	}
@@ -199,6 +204,8 @@ func (p *Process) apply(r wire.Record) {
 		p.call(r.Header, slices.Clone(r.Data))
 	case wire.Output:
 		p.log(string(r.Data))
+	case wire.Paused:
+		p.notePause(r)
 	case wire.Listening:
 		p.m.Listen(tcpPort, p.accept)
 	case wire.Dial:
@@ -224,6 +231,7 @@ func (p *Process) call(h wire.Header, data []byte) {
 	}
 	p.calls++
 	p.m.Go("system call", func() {
+		p.holdSync(h.Args)
 		result, out := p.fs.Call(h.Args, data)
 		if errno := syscall.Errno(-result); errno == syscall.EIO || errno == syscall.ENOSPC {
 			p.delayFailure()

@@ -73,7 +73,7 @@ func (p *Process) attach(id int64, conn host.Conn) {
 	c := &connection{TCPConn: conn.(sim.TCPConn)}
 	p.connections[id] = c
 	c.KeepOpen()
-	c.OnRecv(func(segment []byte, err error) {
+	c.OnRecv(p.holdMessages(p.m.NameOf(c.Peer()), func(segment []byte, err error) {
 		switch {
 		case p.connections[id] == nil:
 		case err != nil && c.PeerReset():
@@ -87,7 +87,7 @@ func (p *Process) attach(id int64, conn host.Conn) {
 			}
 			p.send(wire.Header{Kind: wire.Segment, ID: id}, segment)
 		}
-	})
+	}))
 }
 
 // established returns a connection, or nil if it has ended or is still being dialled.
@@ -125,7 +125,7 @@ func (p *Process) sendSegment(id int64, segment []byte, timeout, interval time.D
 	}
 	c.Send(segment)
 	if isData {
-		p.BytesSent += len(segment) - 1
+		p.noteSent(c.Peer(), len(segment)-1)
 	}
 	if c.Acknowledged() || segment[0] == wire.SegmentWindow && interval == 0 { // TCP does not retransmit a window update
 		return

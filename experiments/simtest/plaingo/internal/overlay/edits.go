@@ -75,6 +75,8 @@ var edits = []edit{
 	change(proc, "func main(", "newm(sysmon, nil, -1)", ""),
 	change(proc, "func main(", "gcenable()", "${0}; unlockOSThread(); simDrive()"),
 	change("os/proc.go", "import (", "import (", `${0} _ "internal/tornpage"`),
+	// Processes live briefly, and would spend much of that on the first touch of each small page.
+	change("runtime/mem_linux.go", "func sysMapOS(", "setVMAName(p, n, vmaName)", "${0}; madvise(v, n, _MADV_HUGEPAGE)"),
 
 	// Scheduling.
 	prepend(proc, "ready(", "if simWaits(gp) { simWoken.pushBack(gp); return }"),

@@ -44,6 +44,15 @@ func (fs *FS) Call(args [7]int64, data []byte) (result int64, out []byte) {
 	return result, out
 }
 
+// SyncedPath returns the path of the file that a call syncs, or "" if it is no fsync or fdatasync.
+func (fs *FS) SyncedPath(args [7]int64) string {
+	h := fs.handles[args[1]]
+	if h == nil || args[0] != unix.SYS_FSYNC && args[0] != unix.SYS_FDATASYNC {
+		return ""
+	}
+	return fs.pathOf(h.node)
+}
+
 // lookupFlags returns the flags that say how a call looks its path up.
 func lookupFlags(args [7]int64) int64 {
 	switch args[0] {

@@ -1,7 +1,7 @@
 // Package wire is the protocol between the simulator and a simulated program.
 //
 // The two take turns. Each writes records to its half of a shared memory file and then
-// sends one byte on a socket. What the program wrote before it died is still readable.
+// sends one byte. What the program wrote before it died is still readable.
 //
 // The overlay copies this file into the standard library, so it may import only unsafe.
 package wire
@@ -11,8 +11,9 @@ import "unsafe"
 // Real descriptors of the program's process.
 const (
 	ErrorFD  = 2 // what the Go runtime prints
-	TurnFD   = 3 // the socket
+	EndFD    = 3 // a socket, to which the program writes at the end of its turn
 	MemoryFD = 4 // the shared memory file
+	BeginFD  = 5 // a pipe, from which it reads to begin its turn
 )
 
 // Layout of the shared memory file: the program's input, its output, its Status, and then
@@ -68,8 +69,8 @@ type Kind uint32
 
 // Records from the simulator.
 const (
-	Start     Kind = iota // seed, IP address, Order, preemption interval, longest stall, flags; Data is the host name
-	Clock                 // monotonic time, wall clock time; starts every turn
+	Start     Kind = iota // seed, IP address, Order, preemption interval, longest stall, flags, longest pause; Data is the host name
+	Clock                 // monotonic time, wall clock time, whether goroutines may be paused; starts every turn
 	Result                // result or negative error number of Call ID; Data fills its buffer
 	Broken                // error number, or 0 if the peer has closed it normally: connection ID has ended
 	Interrupt             // signal number
@@ -100,6 +101,7 @@ const (
 	Deadlock                     // nothing can ever wake the program; Data as in Stacks
 	Terminated                   // signal number: the program has no handler for it
 	Unread                       // whether closing connection ID would reset it, the number of segments that this takes into account
+	Paused                       // duration: goroutine ID is paused; Data as in Step
 )
 
 // Flags of Start.

@@ -76,9 +76,9 @@ func exit(status uintptr) { realCall(syscall.SYS_EXIT_GROUP, status, 0, 0, 0, 0,
 var turnByte byte
 
 // signalTurn reads or writes the byte that passes the turn.
-func signalTurn(trap uintptr) {
+func signalTurn(trap, descriptor uintptr) {
 	for {
-		if n, errno := realCall(trap, TurnFD, uintptr(unsafe.Pointer(&turnByte)), 1, 0, 0, 0); errno == 0 && n == 1 {
+		if n, errno := realCall(trap, descriptor, uintptr(unsafe.Pointer(&turnByte)), 1, 0, 0, 0); errno == 0 && n == 1 {
 			return
 		} else if errno != syscall.EINTR {
 			exit(0) // the test has ended
@@ -89,17 +89,18 @@ func signalTurn(trap uintptr) {
 func endTurn(next int64) {
 	output.Add(Header{Kind: Idle, Args: [7]int64{*clock, next, number(runtime.Sim.Printed)}})
 	runtime.Sim.Printed = false
-	signalTurn(syscall.SYS_WRITE)
+	signalTurn(syscall.SYS_WRITE, EndFD)
 }
 
 func beginTurn() {
-	signalTurn(syscall.SYS_READ)
+	signalTurn(syscall.SYS_READ, BeginFD)
 	for r := range input.All {
 		switch r.Kind {
 		case Start:
 			configure(r)
 		case Clock:
 			*clock, runtime.Sim.WallOffset = max(*clock, r.Args[0]), r.Args[1]-r.Args[0]
+			allowPauses(r.Args[2] != 0)
 		case Result:
 			finishCall(r)
 		case Segment:
@@ -129,6 +130,7 @@ func configure(r Record) {
 	runtime.Sim.Rand, entropy.state = schedule.next(), schedule.next()
 	start.ip, start.name, start.order, start.flags = uint32(r.Args[1]), string(r.Data), r.Args[2], r.Args[5]
 	start.preempt, start.stall = uint64(r.Args[3]), uint64(r.Args[4])
+	pauses.longest = uint64(r.Args[6])
 	calls, connections = map[int64]*thread{}, map[int64]*socket{}
 	fileSizes, unixBound, inotifyInstances = map[uintptr]uintptr{}, map[unixKey]*socket{}, map[int64]*socket{}
 	for range 3 {

@@ -142,7 +142,7 @@ func run(t *thread) {
 	}
 	for !t.retry || answer(t) {
 		if start.flags&FlagSteps != 0 {
-			reportStep(t.g)
+			output.Add(Header{Kind: Step, ID: int64(t.g.ID())}, callers(t.g))
 		}
 		status.Resumed(t.g.ID())
 		sim.Args[0], sim.Args[1] = t.result, uintptr(t.errno)
@@ -155,6 +155,11 @@ func run(t *thread) {
 		case runtime.SimYielded:
 			t.priority, runnable = 0, append(runnable, t)
 			return
+		case runtime.SimRareSite:
+			if pause(t) {
+				return
+			}
+			continue
 		case runtime.SimSyscall:
 			t.args, t.retry, t.calledAt, t.transferred = sim.Args, true, *clock, 0
 			*clock += syscallCost
@@ -182,10 +187,9 @@ func preempt(t *thread) {
 	t.priority, runnable = schedule.next()>>schedule.below(4), append(runnable, t)
 }
 
-// reportStep tells the simulator where a goroutine resumes.
-func reportStep(g runtime.SimG) {
+// callers returns the stack of a goroutine that is not running.
+func callers(g runtime.SimG) (text []byte) {
 	var pcs [24]uintptr
-	var text []byte
 	for frames, more := runtime.CallersFrames(pcs[:g.Callers(pcs[:])]), true; more; {
 		var f runtime.Frame
 		f, more = frames.Next()
@@ -195,7 +199,7 @@ func reportStep(g runtime.SimG) {
 		}
 		text = append(text, f.Function+"()\n\t"+f.File+":"+string(digits)+"\n"...)
 	}
-	output.Add(Header{Kind: Step, ID: int64(g.ID())}, text)
+	return text
 }
 
 var (

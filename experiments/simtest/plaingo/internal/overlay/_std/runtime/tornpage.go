@@ -23,6 +23,7 @@ const (
 	SimPreempted
 	SimYielded
 	SimSyscall
+	SimRareSite
 )
 
 // Sim is the state that the runtime shares with the driver.
@@ -31,6 +32,7 @@ var Sim struct {
 	WallOffset   int64  // wall clock minus monotonic clock
 	ClockCost    int64  // nanoseconds that a reading of the clock takes
 	UntilPreempt int64  // synchronization points until the next preemption
+	Rarity       uint64 // visit N of a synchronization point is a SimRareSite once in N*Rarity times; 0: never
 	Printed      bool   // print or println has written to standard error
 
 	Why     int
@@ -142,11 +144,35 @@ func simStop(why int) {
 
 // SimPreempt is a synchronization point, at which the driver may switch goroutines.
 func SimPreempt() {
-	if simInside() {
-		if Sim.UntilPreempt--; Sim.UntilPreempt <= 0 {
-			simStop(SimPreempted)
-		}
+	if !simInside() {
+		return
 	}
+	if Sim.Rarity != 0 && simVisitSite() {
+		simStop(SimRareSite)
+	}
+	if Sim.UntilPreempt--; Sim.UntilPreempt <= 0 {
+		simStop(SimPreempted)
+	}
+}
+
+// simVisits counts the visits of each synchronization point, by a hash of its callers.
+var simVisits [1 << 16]uint8
+
+// simVisitSite counts a visit, and reports whether it is a SimRareSite.
+func simVisitSite() bool {
+	const frequent = 64
+	var callers [5]uintptr // the first ones are in the runtime or in package sync
+	fpTracebackPCs(unsafe.Pointer(getfp()), callers[:])
+	hash := uint64(0)
+	for _, pc := range callers {
+		hash = hash*31 + uint64(pc)
+	}
+	visits := &simVisits[simMix(hash)%uint64(len(simVisits))]
+	if *visits == frequent {
+		return false
+	}
+	*visits++
+	return simRand()%(Sim.Rarity*uint64(*visits)) == 0
 }
 
 // SimCall hands a system call to the driver. Arguments may point into the stack,

@@ -1,0 +1,79 @@
+//go:build linux && (amd64 || arm64) && !tornpage_guest
+
+package plaingo
+
+import (
+	"slices"
+	"time"
+
+	"tornpage/engine/host"
+	"tornpage/experiments/simtest/plaingo/internal/kernel"
+	"tornpage/faults"
+)
+
+// The settings that only heavy plans use. They are off by default.
+const (
+	pauseSetting       = "goroutines.pause"
+	syncHoldSetting    = "hold.syncs"
+	messageHoldSetting = "hold.messages"
+	periodSetting      = "load.period"
+	burstSetting       = "load.burst"
+)
+
+var heavySettings = []string{pauseSetting, syncHoldSetting, messageHoldSetting, periodSetting, burstSetting}
+
+// holdSetting describes one of kernel.Holds.
+type holdSetting struct {
+	key   string
+	fault faults.Kind // SkipFaults turns both off
+	mark  string
+}
+
+var holdSettings = []holdSetting{
+	{pauseSetting, faults.KindPause, kernel.MarkPaused},
+	{syncHoldSetting, faults.KindStall, kernel.MarkSyncHeld},
+	{messageHoldSetting, faults.KindDelay, ""},
+}
+
+// options are the settings of a plan that apply to the whole run.
+type options struct {
+	tcpTimeout time.Duration // after which a partition breaks a connection; 0: Linux's default
+	holds      kernel.Holds
+	period     time.Duration // between the starts of a client's bursts; 0: no pauses
+	burst      int           // operations
+}
+
+func readOptions(p faults.Plan) (o options, err error) {
+	isOther := func(kv faults.KV) bool { return kv.Key != tcpTimeoutSetting && !slices.Contains(heavySettings, kv.Key) }
+	v := faults.NewValues("config", slices.DeleteFunc(slices.Clone(p.Config), isOther))
+	o.tcpTimeout = v.Duration(tcpTimeoutSetting, 0, 0, time.Hour)
+	o.holds.Goroutine = v.Duration(pauseSetting, 0, 0, time.Minute)
+	o.holds.Sync = v.Duration(syncHoldSetting, 0, 0, time.Minute)
+	o.holds.Message = v.Duration(messageHoldSetting, 0, 0, time.Minute)
+	o.period = v.Duration(periodSetting, 0, 0, time.Minute)
+	o.burst = int(v.Int(burstSetting, 1, 1, 1_000_000))
+	return o, v.Err()
+}
+
+// holdsOf returns the holds of a server's process.
+func (w *world) holdsOf(m host.Machine) kernel.Holds {
+	holds := w.holds
+	holds.Allowed = func() bool { return !w.run.Env.Quiet() }
+	holds.Began = func(mark string) { w.reachIfAwaited(m, mark) }
+	return holds
+}
+
+// awaitTurn waits until a client's operation with this number is due, or the faults end. The schedule is fixed:
+// a client that an outage has held up catches up at full speed, and shrinking does not move the other operations.
+func (w *world) awaitTurn(m host.Machine, operation int, r *host.Rand) {
+	if w.period == 0 {
+		return
+	}
+	due := w.servedAt + time.Duration(operation/w.burst)*w.period
+	if w.burst == 1 { // bursts begin together, but single operations are spread out
+		due += time.Duration(r.N(uint64(w.period)))
+	}
+	for m.Now() < due && !w.run.Env.Quiet() {
+		m.Sleep(min(due-m.Now(), w.RecoveryTime/20))
+	}
+}
