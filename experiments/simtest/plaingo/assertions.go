@@ -96,7 +96,7 @@ func (x *simulation) findAssertionMarks(ctx context.Context) error {
 	for _, server := range x.serverPrograms() {
 		executable := x.programs[server.Name].executable
 		marks, known := scanned.marks[executable]
-		if !known {
+		if !known && !hasOldSDK(executable) {
 			code, err := io.ReadAll(io.NewSectionReader(executable, 0, math.MaxInt64))
 			if err == nil && bytes.Contains(code, []byte("antithesis-sdk-go/assert")) { // listing the packages takes seconds
 				marks, err = assertion.Marks(ctx, absoluteDir(server.Dir), cmp.Or(server.Package, "."), server.Package == "", buildTags())

@@ -46,6 +46,7 @@ var built struct {
 	sync.Mutex
 	toolchain   *overlay.Toolchain
 	executables map[[2]string]*os.File // by folder and package
+	oldSDK      map[*os.File]bool      // built without assertions, because its Antithesis SDK needs cgo
 }
 
 // buildProgram builds a main package, or for "" the test binary itself.
@@ -61,6 +62,7 @@ func buildProgram(t testing.TB, dir, name string) (*os.File, error) {
 			return nil, err
 		}
 		built.toolchain, built.executables = toolchain, map[[2]string]*os.File{}
+		built.oldSDK = map[*os.File]bool{}
 	}
 	dir = absoluteDir(dir)
 	if f := built.executables[[2]string{dir, name}]; f != nil {
@@ -68,6 +70,11 @@ func buildProgram(t testing.TB, dir, name string) (*os.File, error) {
 	}
 	target := overlay.Target{Dir: dir, Package: cmp.Or(name, "."), Test: name == "", Tags: buildTags()}
 	f, err := built.toolchain.Build(t.Context(), target)
+	if err != nil && strings.Contains(err.Error(), "# "+assertion.Module) { // the compiler's heading for a package
+		target.Tags = slices.DeleteFunc(target.Tags, func(tag string) bool { return tag == assertion.BuildTag })
+		f, err = built.toolchain.Build(t.Context(), target)
+		built.oldSDK[f] = true
+	}
 	if err == nil && !target.Test {
 		err = built.toolchain.TouchSources(t.Context(), target)
 	}
@@ -75,6 +82,12 @@ func buildProgram(t testing.TB, dir, name string) (*os.File, error) {
 		built.executables[[2]string{dir, name}] = f
 	}
 	return f, err
+}
+
+func hasOldSDK(executable *os.File) bool {
+	built.Lock()
+	defer built.Unlock()
+	return built.oldSDK[executable]
 }
 
 func absoluteDir(dir string) string {

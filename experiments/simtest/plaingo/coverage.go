@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"tornpage/experiments/simtest/plaingo/internal/assertion"
 	"tornpage/experiments/simtest/plaingo/internal/call"
 	"tornpage/internal/format"
 )
@@ -102,6 +103,10 @@ func (x *simulation) untested(plans uint64) (failures, warnings []string) {
 	if len(unreached) > 0 {
 		warnings = append(warnings, fmt.Sprintf("no plan reached %d of %s: %s",
 			len(unreached), format.Plural(len(x.coverage.marks), "mark"), strings.Join(unreached, ", ")))
+	}
+	if slices.ContainsFunc(slices.Collect(maps.Values(x.programs)), func(p program) bool { return hasOldSDK(p.executable) }) {
+		warnings = append(warnings, "assertions were not checked, because this release of the Antithesis SDK needs cgo; "+
+			"require v0.9.0 or later of "+assertion.Module)
 	}
 	if plans < trustedPlans {
 		warnings = append(warnings, fmt.Sprintf("seeds generated only %s, too few to trust a pass; run more with -tornpage.seeds=%d",

@@ -150,3 +150,7 @@ func TestSetupMustWorkInTheSimulator(t *testing.T) {
 func TestCgoIsRefused(t *testing.T) {
 	replay(t, scenario(plaingo.Server{Package: "./testdata/cgo"}), onlyReads, `cgo cannot be simulated.*These packages use cgo: \S+/testdata/cgo`)
 }
+
+func TestOldSDKRunsWithoutAssertions(t *testing.T) {
+	replay(t, scenario(plaingo.Server{Package: ".", Dir: "testdata/oldsdk"}), onlyReads, `is green`)
+}

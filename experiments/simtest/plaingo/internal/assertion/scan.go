@@ -15,7 +15,10 @@ import (
 	"strings"
 )
 
-const assertPackage = "github.com/antithesishq/antithesis-sdk-go/assert"
+// Module is the module path of the SDK.
+const Module = "github.com/antithesishq/antithesis-sdk-go"
+
+const assertPackage = Module + "/assert"
 
 // Marks returns the names of the Sometimes and Reachable assertions in a program's source, sorted.
 // The SDK cannot list them: without Antithesis's instrumentor, it reports only those that run.

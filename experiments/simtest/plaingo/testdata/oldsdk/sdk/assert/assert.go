@@ -1,0 +1,2 @@
+// Package assert compiles only without the tag that enables assertions.
+package assert
