@@ -39,6 +39,9 @@ func (h *hunt) guard(f func() error) {
 	}()
 	root, ticker := <-started, time.NewTicker(sampleEvery)
 	defer ticker.Stop()
+	if h.hooks.RealProcesses { // their seeds take long, and only the user's checks can block
+		ticker.Reset(10 * sampleEvery)
+	}
 	var stuck goroutine
 	for samples := 0; samples < stuckSamples; samples++ {
 		select {

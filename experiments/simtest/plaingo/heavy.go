@@ -28,11 +28,11 @@ type heavyPlan struct {
 	timeout time.Duration
 }
 
-// drawHeavy replaces two in five of the adapted plans with a heavy one, and returns the others unchanged.
+// drawHeavy replaces half of the adapted plans with a heavy one, and returns the others unchanged.
 func (x *simulation) drawHeavy(light faults.Plan) faults.Plan {
 	// Each strategy must get another heavy plan for the same seed.
 	g := heavyPlan{simulation: x, Stream: draw.New(light.Seed, "plaingo", "heavy", faults.Print(light)), plan: light}
-	if x.scripted || light.Seed <= lightSeeds || !g.Chance(2, 5) {
+	if x.scripted || light.Seed <= lightSeeds || !g.Chance(1, 2) {
 		return light
 	}
 	for _, s := range x.Servers {
@@ -99,14 +99,18 @@ func (g *heavyPlan) drawSettings() {
 
 // drawWorkload spreads the operations over the time of the faults, evenly or in bursts.
 func (g *heavyPlan) drawWorkload() {
-	clients := oneOf(g, 3, 6, 12, 12, 24, 48)
-	ops := oneOf(g, 200, 400, 400, 800, 800, 1600, 4000)
+	// Operations take most of the CPU time. Large plans are therefore rare, so that each size gets a similar share of it.
+	const fewestOps, mostOps = 150, 4800
+	ops := fewestOps
+	for ops < mostOps && g.Chance(2, 5) {
+		ops *= 2
+	}
+	clients := min(oneOf(g, 4, 8, 16, 16, 32, 48), ops/8)
 	// With few keys, writes whose outcome is unknown could explain a lost one. They also make the check slow.
 	keys := oneOf(g, clients, 4*clients, ops/2)
 	if slices.ContainsFunc(g.contracts, contract.NeedsShortHistories) {
-		clients, ops = min(clients, mostClients), 200
+		clients, ops = min(clients, mostClients), fewestOps
 	}
-	ops = max(ops, 10*clients)
 	burst := oneOf(g, 1, 1, 4, 16)
 	bursts := max(ops/clients/burst, 4)
 	burst = max(ops/clients/bursts, 1)

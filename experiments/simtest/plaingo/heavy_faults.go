@@ -87,9 +87,9 @@ func (g *heavyPlan) deposeLeaders() {
 	outages := []outage{g.isolateInstead, g.isolateInstead, g.isolateInstead, g.isolate, g.deafen, g.pause, g.crash()}
 	outages = []outage{oneOf(g, outages...), oneOf(g, outages...)}[:1+g.N(2)]
 	longestTerm := g.timeout * oneOf[time.Duration](g, 1, 4)
-	for count := range oneOf[uint64](g, 2, 4, 6) {
+	for count := range oneOf[uint64](g, 3, 5, 8) {
 		for _, server := range g.members {
-			elected := faults.OnMark(count+1, markElected, server)
+			elected := faults.OnMark(count+1, markLeader, server)
 			oneOf(g, outages...)(elected.After(g.between(longestTerm/64, longestTerm)), g.between(g.timeout, 8*g.timeout), server)
 		}
 	}

@@ -12,8 +12,9 @@ import (
 const (
 	// markServed is reached once, by the client that gets the first answer.
 	markServed = "clients.served"
-	// markElected is reached by a server when it begins to act as the leader.
-	markElected = "leader.elected"
+	// markLeader is reached by a server when it begins to act as the leader. It is reached again
+	// now and then while that lasts, because the traffic does not show whether it was elected anew.
+	markLeader = "leader.detected"
 	// markElectionMessage is reached after a follower has sent to another follower for the first
 	// time in a while. In most protocols that is a request for a vote, or the answer to one.
 	markElectionMessage = "election.message"
@@ -27,11 +28,13 @@ const leaderStreak = 3
 // A wrong guess only aims a fault at another server.
 type leaderDetector struct {
 	silence time.Duration // after which a message between followers is a markElectionMessage
+	repeat  time.Duration // after which the same leader reaches markLeader again
 
-	leader    string
-	candidate string // has led the latest exchanges
-	streak    int
-	links     map[[2]string]*link // by sender and receiver
+	leader     string
+	detectedAt time.Duration
+	candidate  string // has led the latest exchanges
+	streak     int
+	links      map[[2]string]*link // by sender and receiver
 }
 
 // link is one direction between two servers.
@@ -59,8 +62,8 @@ func (d *leaderDetector) observe(now time.Duration, from, to string, size int) (
 		mark = markElectionMessage
 	}
 	if out.answered {
-		if out.burst > back.burst && back.burst > 0 && d.leadsExchange(from) {
-			mark = markElected
+		if out.burst > back.burst && back.burst > 0 && d.leadsExchange(now, from) {
+			mark = markLeader
 		}
 		out.burst, out.answered = 0, false
 	}
@@ -70,16 +73,16 @@ func (d *leaderDetector) observe(now time.Duration, from, to string, size int) (
 	return mark
 }
 
-// leadsExchange reports whether that makes the server the new leader.
-func (d *leaderDetector) leadsExchange(server string) bool {
+// leadsExchange reports whether the server thereby reaches markLeader.
+func (d *leaderDetector) leadsExchange(now time.Duration, server string) bool {
 	if server != d.candidate {
 		d.candidate, d.streak = server, 0
 	}
 	d.streak++
-	if d.streak < leaderStreak || server == d.leader {
+	if d.streak < leaderStreak || server == d.leader && now < d.detectedAt+d.repeat {
 		return false
 	}
-	d.leader = server
+	d.leader, d.detectedAt = server, now
 	return true
 }
 
@@ -92,7 +95,7 @@ func (d *leaderDetector) forget(server string) {
 
 // observeTraffic returns the kernel's Config.OnSend for a server, or nil if the plan does not wait for these marks.
 func (w *world) observeTraffic(m host.Machine) func(to string, size int) {
-	if !w.awaited[markElected] && !w.awaited[markElectionMessage] {
+	if !w.awaited[markLeader] && !w.awaited[markElectionMessage] {
 		return nil
 	}
 	return func(to string, size int) {
@@ -100,7 +103,7 @@ func (w *world) observeTraffic(m host.Machine) func(to string, size int) {
 			return
 		}
 		mark := w.leaders.observe(m.Now(), m.Name(), to, size)
-		if mark == markElected {
+		if mark == markLeader {
 			m.Logf("acts as the leader, judging by its traffic")
 		}
 		w.reachIfAwaited(m, mark)

@@ -47,7 +47,7 @@ func (x *simulation) newWorld(env *scenario.Env) (runner.Extension, error) {
 		return nil, fmt.Errorf("plan for %s: %w", env.Plan.Scenario, err)
 	}
 	w := &world{simulation: x, options: options, values: x.settingValues(env.Plan), awaited: map[string]bool{}}
-	w.leaders.silence = x.RecoveryTime / 100
+	w.leaders = leaderDetector{silence: x.RecoveryTime / 100, repeat: x.RecoveryTime / 4}
 	for _, step := range env.Plan.Steps {
 		if step.Trigger.Kind == faults.AfterMark {
 			w.awaited[step.Trigger.Mark] = true

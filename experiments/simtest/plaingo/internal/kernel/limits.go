@@ -45,6 +45,7 @@ type usage struct {
 	sampled            time.Time
 	secondStart        time.Duration // simulated time at which the current second began
 	secondCPU          time.Duration // CPU time used before that
+	memoryCPU          time.Duration // CPU time at the last check of memory
 }
 
 var historySeed = maphash.MakeSeed()
@@ -100,7 +101,10 @@ func (p *Process) exceededLimit() string {
 		return fmt.Sprintf("busy loop: used more than %v of CPU time since it started. %s", loopsPerBoot*u.cpu, advice)
 	case p.fs.StoredBytes() > u.memory:
 		return fmt.Sprintf("runaway disk use: its files hold more than %d MiB, and the simulator keeps them in memory.", u.memory>>20)
+	case cpu-u.memoryCPU < sampleInterval/2: // reading /proc is slow, and memory grows only while a process runs
+		return ""
 	}
+	u.memoryCPU = cpu
 	return p.child.exceededMemory(u.memory)
 }
 
