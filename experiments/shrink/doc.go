@@ -30,7 +30,8 @@
 //	    broke, and of a panic the same rule or function.
 //	H2  A plan within its scenario's budget stays within it, and one whose faults
 //	    all end stays one.
-//	H3  The same plan in gives the same plan out: bounds are in tries and events.
+//	H3  The same plan in gives the same plan out: bounds are in tries and events,
+//	    unless Options.Time is set.
 //	H4  It fails for the same cause: the verdict, and the error of a crash loop,
 //	    differ in numbers only. It keeps the settings of Options.Keep and every
 //	    safeguard that the plan turns off (keep.go).
@@ -42,5 +43,5 @@
 //   - That a run without the change a Counterfactual names differs in nothing
 //     else: a fault moves all that comes after it.
 //
-// Reading route: shrink.go, search.go, passes.go, seeds.go, size.go, without.go.
+// Reading route: shrink.go, search.go, passes.go, seeds.go, slow.go, size.go, without.go.
 package shrink

@@ -21,7 +21,9 @@ const (
 
 // shrink lets the passes work, those that cut most first.
 func (s *search) shrink() {
-	if s.best.Events > dear {
+	if s.perTry > 0 {
+		s.slowRuns()
+	} else if s.best.Events > dear {
 		s.part(3, func() {
 			for round := 0; round < rounds && !s.seeds(round, many, many); round++ {
 			}

@@ -3,6 +3,7 @@ package shrink
 import (
 	"context"
 	"slices"
+	"time"
 
 	"tornpage/engine/invariant"
 	"tornpage/experiments/internal/runner"
@@ -32,6 +33,8 @@ type search struct {
 	last    uint64 // events of the last one
 	limit   int    // Options.Tries
 	unfired bool   // the last one was no valid plan, or one of its steps never acted
+
+	perTry time.Duration // Options.Time divided by the tries; 0: time does not count
 }
 
 // failure is what must go on failing.
@@ -134,10 +137,14 @@ const long = 10_000
 func (s *search) carry(p faults.Plan) (*runner.Measured, error) {
 	s.tries++
 	s.left--
+	began, left := time.Now(), s.left
 	m, err := s.run(p)
 	if s.unfired = err != nil || len(m.Unfired) > 0; err == nil {
 		s.left -= int(m.Events / long)
 		s.last = m.Events
+	}
+	if s.perTry > 0 {
+		s.left = min(s.left, left-int(time.Since(began)/s.perTry))
 	}
 	if s.interrupted() {
 		s.left = 0

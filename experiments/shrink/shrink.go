@@ -3,6 +3,7 @@ package shrink
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/runner"
@@ -15,6 +16,10 @@ type Options struct {
 	// Tries bounds the search: about so many runs, one of more than 10,000
 	// events counted as several. 0: 5,000.
 	Tries int
+	// Time, if set, also bounds the search: a run counts as at least its share of the
+	// tries. The result then depends on the speed of the machine. It suits scenarios whose
+	// runs take seconds, and makes the search begin with what leaves the start of a run unchanged.
+	Time time.Duration
 	// Step, if set, is called whenever a smaller plan was found, with the tries
 	// until then.
 	Step func(tries int, size Size)
@@ -58,8 +63,15 @@ func Shrink(sc runner.Scenario, p faults.Plan, opt Options) (*Result, error) {
 	}
 	r, first := &Result{First: s.size()}, s.best
 	s.reserve = min(s.limit/10, proofs)
+	if s.perTry > 0 {
+		s.reserve = s.limit / 10
+	}
 	s.shrink()
 	s.reserve = 0
+	if s.perTry > 0 { // the time may have run out before the last passes
+		s.left = max(s.left, 1)
+		s.try(s.plan.WithSteps(s.firedSteps()))
+	}
 	r.Plan, r.Last = s.plan, s.size()
 	r.Without, r.Neighbour = s.without(), s.neighbour()
 	s.rank(r.Without)
@@ -83,7 +95,7 @@ func newSearch(sc runner.Scenario, p faults.Plan, opt Options) (s *search, done 
 		opt.Tries = defaultTries
 	}
 	s = &search{sc: sc, left: opt.Tries, limit: opt.Tries, step: opt.Step, run: opt.Run, tried: map[string]bool{},
-		found: opt.Found, ctx: opt.Context, kept: keptOf(p, opt.Keep)}
+		found: opt.Found, ctx: opt.Context, kept: keptOf(p, opt.Keep), perTry: opt.Time / time.Duration(opt.Tries)}
 	var reuse sim.Reuse
 	if s.run == nil {
 		var checker checkers.Checker

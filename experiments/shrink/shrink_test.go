@@ -44,3 +44,20 @@ func TestLyingDisk(t *testing.T) {
 		require.Equal(t, checkers.Holds, m.Breach().Result, "%v", p)
 	}
 }
+
+// With Options.Time, a search that has only about twenty runs still removes the faults after the failure and those that never fire.
+func TestSlowRunsLoseTheirTail(t *testing.T) {
+	sc := register(t)
+	lie := faults.Disk{Disk: faults.DiskName{Machine: "db-m", Disk: "wal"}, Faults: faults.DiskFaults{LostSync: faults.Million}}
+	steps := []faults.Step{{Trigger: faults.At(time.Millisecond), For: 2 * time.Second, Action: lie}}
+	for i := range 60 {
+		steps = append(steps,
+			faults.Step{Trigger: faults.At(time.Duration(300+20*i) * time.Millisecond), For: time.Millisecond, Action: faults.PowerOff{Machine: "db-m"}},
+			faults.Step{Trigger: faults.OnMark(1<<40, "io.sync", "db"), For: time.Millisecond, Action: faults.Kill{Host: "db"}})
+	}
+	p := sc.Plan(3).WithSteps(append(steps, faults.Step{Trigger: faults.At(3 * time.Second), Action: faults.Quiet{}}))
+	r, err := Shrink(sc, p, Options{Tries: 300, Time: time.Hour}) // a run counts as 13 tries at first
+	require.NoError(t, err)
+	require.Equal(t, 121, r.First.Faults)
+	require.LessOrEqual(t, r.Last.Faults, 2)
+}

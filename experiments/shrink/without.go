@@ -50,7 +50,7 @@ func (s *search) idle(i int) bool { return i < len(s.best.Effects) && s.best.Eff
 // pages. It counts a long run as one try, so that no fault is left out.
 func (s *search) withoutFaults() (all []runner.Counterfactual) {
 	add := func(c runner.Counterfactual) {
-		if s.tries+1 >= s.limit || s.interrupted() {
+		if s.tries+1 >= s.limit || s.interrupted() || s.perTry > 0 && s.left <= 0 {
 			return
 		}
 		if m, err := s.carry(c.Plan); err == nil {

@@ -138,10 +138,14 @@ func (w *watch) lostBy(b checkers.Boot) *checkers.Op {
 type losses struct {
 	sectors, tornPages, directoryChanges int
 	disks                                []string // that lost sectors
+	files, changes                       []string // the names, of a user's engine only
 }
 
 func (a losses) plus(b losses) losses {
-	return losses{a.sectors + b.sectors, a.tornPages + b.tornPages, a.directoryChanges + b.directoryChanges, slices.Concat(a.disks, b.disks)}
+	return losses{
+		a.sectors + b.sectors, a.tornPages + b.tornPages, a.directoryChanges + b.directoryChanges,
+		slices.Concat(a.disks, b.disks), slices.Concat(a.files, b.files), slices.Concat(a.changes, b.changes),
+	}
 }
 
 // lossesOf returns what a machine lost in the power failure at a time.
@@ -163,6 +167,13 @@ func (w *watch) lossesOf(machine string, at time.Duration) (l losses) {
 			l.disks = append(l.disks, machine+"/"+c.Disk)
 		}
 	}
+	files, changes := w.run.UndoneFiles(machine, at)
+	if files != "" {
+		l.files = []string{files}
+	}
+	if changes != "" {
+		l.changes = []string{changes}
+	}
 	return l
 }
 
@@ -175,9 +186,15 @@ func (l losses) String() (text string) {
 		}
 		text += "."
 	}
+	if len(l.files) > 0 {
+		text += " Files that lost writes: " + strings.Join(l.files, "; ") + "."
+	}
 	if l.directoryChanges > 0 {
 		text += fmt.Sprintf(" %s (create, rename or remove) %s undone, because the directory was not synced.",
 			format.Plural(l.directoryChanges, "directory change"), verb(l.directoryChanges, "was", "were"))
+	}
+	if len(l.changes) > 0 {
+		text += " Undone: " + strings.Join(l.changes, "; ") + "."
 	}
 	return strings.TrimSpace(text)
 }

@@ -101,6 +101,8 @@ func (d *Disk) PowerOff() Report {
 	return rep
 }
 
+var opNames = [...]string{opCreate: "create", opRemove: "remove", opRename: "rename"}
+
 // crashNames decides which name operations persisted, and forgets files that
 // have no name now.
 func (d *Disk) crashNames(rep *Report) {
@@ -116,6 +118,8 @@ func (d *Disk) crashNames(rep *Report) {
 			if keep && d.applyOp(op) {
 				rep.NamesKept++
 				rep.Digest = fold(rep.Digest^op.number, k3)
+			} else {
+				rep.Undone = append(rep.Undone, NameChange{Kind: opNames[op.kind], Name: op.name, To: op.to})
 			}
 		}
 	}

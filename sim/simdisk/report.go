@@ -7,6 +7,15 @@ type Report struct {
 	NamesKept   int    // those that persisted
 	Files       []FileReport
 	Digest      uint64 // of every choice made, for the trace
+
+	// Undone are the name operations that did not persist, in order.
+	Undone []NameChange `json:"-"`
+}
+
+// NameChange is an operation on a directory.
+type NameChange struct {
+	Kind     string // "create", "remove" or "rename"
+	Name, To string // To is the new name of a rename
 }
 
 // FileReport is a file that had something at risk, in order of creation.

@@ -29,7 +29,7 @@ type checkedRun struct {
 func (x *checkedRun) prepare() error {
 	x.opt.MaxEvents = cmp.Or(x.opt.MaxEvents, max(20_000_000, uint64(x.s.Ops)*20_000))
 	x.rec.History.Ops = make([]checkers.Op, 0, x.s.Ops+min(x.s.Ops, int(x.s.Keys))+16) // with what the audit reads
-	if at, ok := x.plan.QuietAt(); ok {
+	if at, ok := x.sc.quietAt(x.plan); ok {
 		x.quietAt = at
 	}
 	return nil

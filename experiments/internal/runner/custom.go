@@ -40,6 +40,9 @@ type Custom struct {
 	// OptionalMarks are marks at which faults aim, and that the runs need not reach.
 	OptionalMarks []string
 	FinalCrash    FinalCrash
+	// LastsUntilQuiet, if set, reports whether a plan's settings act until its quiet step.
+	// Otherwise the faults end with the last of its steps.
+	LastsUntilQuiet func(faults.Plan) bool
 
 	// Extend, if set, is called once per run. Its result replaces Client, Last, Checks and MayLoseSuffix.
 	Extend func(*scenario.Env) (Extension, error)

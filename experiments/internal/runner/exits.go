@@ -154,6 +154,9 @@ var (
 
 // faultStruck reports whether a step of the plan other than "quiet" has acted.
 func (x *checkedRun) faultStruck() bool {
+	if e := x.extension(); e != nil && e.Disturbed() {
+		return true
+	}
 	unfired := x.inj.Unfired()
 	for i, step := range x.plan.Steps {
 		if _, quiet := step.Action.(faults.Quiet); !quiet && !slices.Contains(unfired, i) {

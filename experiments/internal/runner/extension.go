@@ -31,12 +31,17 @@ type Extension interface {
 	Settled() bool
 	Finished() bool
 
+	// Disturbed reports whether the extension has injected a fault that is no step of the plan.
+	Disturbed() bool
+
 	// Verdicts returns all checks of the history, including those of keys and values.
 	Verdicts() []checkers.Verdict
 	// Describe returns the call and the result of an operation of kind checkers.Other.
 	Describe(op int64) (call, result string)
 	// Picture returns porcupine's HTML view of a failed check, or "".
 	Picture(check string) string
+	// FileName returns the name by which a server knows a file of its disk.
+	FileName(stored string) string
 }
 
 // OperatorName is the process that runs an Extension's operator actions. Its capital
@@ -157,6 +162,17 @@ func (x *checkedRun) finalWithExtension(e Extension) sim.Why {
 		return x.await(e.Finished)
 	}
 	return why
+}
+
+// quietAt returns when the faults of a plan end at the latest, or false if it fixes no such time.
+func (s Scenario) quietAt(p faults.Plan) (time.Duration, bool) {
+	if s.custom != nil && s.custom.LastsUntilQuiet != nil && s.custom.LastsUntilQuiet(p) {
+		endless := faults.Step{Action: faults.Pause{Host: auditName}} // stands for the settings
+		if at, ok := p.WithSteps(append(slices.Clip(p.Steps), endless)).QuietAt(); ok {
+			return at, true
+		}
+	}
+	return p.QuietAt()
 }
 
 // outlastedRecovery reports whether the servers of an Extension have answered nothing for well over their

@@ -10,7 +10,6 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/faults"
-	"tornpage/internal/format"
 	"tornpage/sim/trace"
 )
 
@@ -161,6 +160,9 @@ func (m *Measured) world() (all []moment) {
 			}
 		case trace.Panic:
 			text = fmt.Sprintf("%s (boot %d) panics", who, e.A)
+			if v, ok := m.violation(); ok {
+				text = fmt.Sprintf("%s (boot %d) fails the check %q", who, e.A, v.Check)
+			}
 		}
 		all = append(all, moment{int64(e.N), at, text, rank})
 	}
@@ -207,48 +209,6 @@ func (m *Measured) finalCut() []moment {
 		cut.text = "all servers with disks lose power, as at the end of every run" + strings.Join(losses, "")
 	}
 	return []moment{cut}
-}
-
-// losses says what a power-off did to a machine's disks.
-func (m *Measured) losses(machine string, at time.Duration) string {
-	old, torn, names, where := 0, 0, 0, ""
-	for i := range m.Crashes {
-		c := &m.Crashes[i]
-		if c.Machine != machine || c.At != at {
-			continue
-		}
-		names += c.NamesAtRisk - c.NamesKept
-		for _, f := range c.Files {
-			old += f.Old + f.Between
-			torn += len(f.Torn)
-			if len(f.Torn) > 0 && where == "" {
-				where = fmt.Sprintf(", including %s of %s/%s", firstBlocks(f.Torn), c.Disk, f.Name)
-			}
-		}
-	}
-	var parts []string
-	if old > 0 || torn > 0 {
-		parts = append(parts, format.Plural(old, "unsynced sector")+" lost")
-	}
-	if torn > 0 {
-		parts = append(parts, format.Plural(torn, "page")+" torn"+where)
-	}
-	if names > 0 {
-		parts = append(parts, format.Plural(names, "directory change")+" (create, rename or remove) undone for lack of a directory sync")
-	}
-	if len(parts) == 0 {
-		return ""
-	}
-	return ": " + strings.Join(parts, ", ")
-}
-
-// firstBlocks names up to six blocks: "block 9" or "blocks 9, 10".
-func firstBlocks(blocks []int64) string {
-	text := "block "
-	if len(blocks) > 1 {
-		text = "blocks "
-	}
-	return text + strings.ReplaceAll(strings.Trim(fmt.Sprint(blocks[:min(len(blocks), 6)]), "[]"), " ", ", ")
 }
 
 // opText is an operation in words.

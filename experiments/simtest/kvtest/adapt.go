@@ -19,6 +19,9 @@ import (
 // slowEvents replaces enoughEvents if every event costs a switch between real processes.
 const slowEvents = 40_000
 
+// slowShrinkTime bounds the shrinking of a plan of real processes, whose runs can take seconds.
+const slowShrinkTime = 2 * time.Minute
+
 // unwrap separates the test from the hooks of package plaingo.
 func unwrap(t testing.TB) (testing.TB, adapter.Hooks) {
 	if a, ok := t.(*adapter.T); ok {
@@ -51,9 +54,18 @@ func (h *hunt) adapt(s runner.Strategy) runner.Strategy {
 func (h *hunt) adaptOptions() {
 	for i, s := range h.opt.strategies {
 		h.opt.strategies[i] = h.adapt(s)
+		if h.hooks.Vary != nil {
+			h.opt.strategies[i] = adapted{h.opt.strategies[i], h.hooks.Vary}
+		}
 	}
 	if h.hooks.RealProcesses {
 		h.opt.events = min(h.opt.events, slowEvents)
+		if *forFlag == "" && !testing.Short() {
+			h.opt.atLeast = h.hooks.DefaultTime
+		}
+		if *shrinkFlag == "" {
+			h.opt.shrinkTime = slowShrinkTime
+		}
 	}
 }
 
@@ -68,11 +80,17 @@ func (h *hunt) reportPass(plans uint64) {
 func isStall(v checkers.Verdict) bool { return v.Check == "progress" || v.Check == "uptime" }
 
 // describeStall returns what the servers were doing in a plan that stalls, or "" for any other failure.
-func (h *hunt) describeStall(p faults.Plan, v checkers.Verdict) string {
+func (h *hunt) describeStall(p faults.Plan, v checkers.Verdict) (shown, startupLogs string) {
 	if h.hooks.ExplainHang == nil || !isStall(v) {
-		return ""
+		return "", ""
 	}
 	return h.hooks.ExplainHang(p, func() { _, _ = h.sc.Run(p, runner.Options{}) })
+}
+
+// fullMessage returns all the text of a failure that patterns can match. For a stall that costs a run.
+func (h *hunt) fullMessage(p faults.Plan, v checkers.Verdict) string {
+	shown, startupLogs := h.describeStall(p, v)
+	return v.String() + shown + startupLogs
 }
 
 // skipKnown logs a failure and returns true if it matches Hooks.KnownFailures. For a stall, a pattern
@@ -82,9 +100,9 @@ func (h *hunt) skipKnown(strategy runner.Strategy, r *runner.Row) bool {
 	if v.Result != checkers.Broken || len(h.hooks.KnownFailures) == 0 {
 		return false
 	}
-	stall := sync.OnceValue(func() string { return h.describeStall(strategy.Plan(h.sc, r.Seed), v) }) // costs a run
+	message := sync.OnceValue(func() string { return h.fullMessage(strategy.Plan(h.sc, r.Seed), v) })
 	for _, known := range h.hooks.KnownFailures {
-		if !known.MatchString(v.String()) && !known.MatchString(v.String()+stall()) {
+		if !known.MatchString(v.String()) && !known.MatchString(message()) {
 			continue
 		}
 		if isStall(v) && known.MatchString(withoutCause(v)) {
@@ -110,7 +128,7 @@ func withoutCause(v checkers.Verdict) string {
 func (h *hunt) notifySurveyed(strategy runner.Strategy, seed uint64, v checkers.Verdict) error {
 	p, message := strategy.Plan(h.sc, seed), ""
 	if !v.Green() {
-		message = v.String() + h.describeStall(p, v)
+		message = h.fullMessage(p, v)
 	}
 	if !h.hooks.Surveyed(strategy.Name(), p, message) {
 		return errEnough

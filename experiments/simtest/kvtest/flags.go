@@ -19,9 +19,9 @@ var (
 	seedFlag     = define("seed", "the first `seed`, and the only one without seeds or for; a number or a commit hash")
 	shardFlag    = define("shard", "run only part `I/N` of the seeds, for N parallel jobs")
 	seedsFlag    = define("seeds", "run so `many` seeds; default: as many as a second has room for")
-	forFlag      = define("for", "run as many seeds as fit into this `time`, such as 5m")
+	forFlag      = define("for", "run as many seeds as fit into this `time`, such as 5m; 0: the same few seeds on every machine")
 	planFlag     = define("plan", "run this plan or bundle `file` and no seed")
-	shrinkFlag   = define("shrink", "make a failing plan smaller with at most so many `runs`; 0: leave it; default: 1000")
+	shrinkFlag   = define("shrink", "make a failing plan smaller with at most so many `runs`, or for a time such as 5m; 0: leave it; default: 1000")
 	strategyFlag = define("strategy", "draw plans with these `strategies`; default: "+defaultStrategies)
 	reportFlag   = define("report", "write a page and a bundle of a failure to this `folder`")
 )
@@ -41,6 +41,9 @@ const defaultStrategies = "swarm,windows"
 // defaultTries is enough for most plans, and half a minute at most.
 const defaultTries = 1000
 
+// timedTries are so many that a time for shrinking ends first.
+const timedTries = 100_000
+
 // anySeeds is more than there is time for.
 const anySeeds = 1 << 62
 
@@ -48,11 +51,13 @@ const anySeeds = 1 << 62
 type options struct {
 	first, seeds uint64
 	events       uint64        // no further seed after so many; 0: no bound
+	atLeast      time.Duration // for all strategies together; until then, events bound nothing
 	chosen       bool          // a first seed was named: nothing else runs
 	limit        time.Duration // for all strategies together; 0: none
 	plan, report string
 	strategies   []runner.Strategy
-	tries        int // of the shrinker
+	tries        int           // of the shrinker
+	shrinkTime   time.Duration // 0: only the tries count
 }
 
 func parseFlags(strategies string) (o options, err error) {
@@ -64,7 +69,7 @@ func parseFlags(strategies string) (o options, err error) {
 		}
 		o.strategies = append(o.strategies, s)
 	}
-	if *forFlag != "" {
+	if *forFlag != "" && *forFlag != "0" {
 		o.events = 0
 		if o.limit, err = time.ParseDuration(*forFlag); err != nil || o.limit <= 0 {
 			return o, fmt.Errorf("-tornpage.for=%q is no time: write 30s or 5m", *forFlag)
@@ -85,9 +90,11 @@ func parseFlags(strategies string) (o options, err error) {
 			return o, fmt.Errorf("-tornpage.seeds=%q is no number of seeds: write 200", *seedsFlag)
 		}
 	}
-	if *shrinkFlag != "" {
+	if limit, err := time.ParseDuration(*shrinkFlag); err == nil && limit > 0 {
+		o.tries, o.shrinkTime = timedTries, limit
+	} else if *shrinkFlag != "" {
 		if o.tries, err = strconv.Atoi(*shrinkFlag); err != nil || o.tries < 0 {
-			return o, fmt.Errorf("-tornpage.shrink=%q is no number of runs: write 1000, or 0 to leave a plan as it is", *shrinkFlag)
+			return o, fmt.Errorf("-tornpage.shrink=%q is no number of runs: write 1000, 5m, or 0 to leave a plan as it is", *shrinkFlag)
 		}
 	}
 	return o, o.selectShard(*shardFlag)

@@ -116,7 +116,7 @@ func (h *hunt) red(p faults.Plan, r *runner.Row) {
 	}
 	var small *shrink.Result
 	h.guard(func() (err error) {
-		small, err = shrink.Shrink(h.sc, p, shrink.Options{Tries: h.opt.tries})
+		small, err = shrink.Shrink(h.sc, p, shrink.Options{Tries: h.opt.tries, Time: h.opt.shrinkTime})
 		return err
 	})
 	small.Measured.Plan = runner.ShrunkFrom(small.Measured.Plan, p)
@@ -154,7 +154,7 @@ func (h *hunt) explain(m *runner.Measured, file string, first *faults.Plan, more
 	h.t.Helper()
 	if first == nil && h.shrinkTries() > 0 {
 		h.guard(func() (err error) {
-			more.Without, err = shrink.NeededFaults(h.sc, m.Plan, shrink.Options{Tries: h.opt.tries})
+			more.Without, err = shrink.NeededFaults(h.sc, m.Plan, shrink.Options{Tries: h.opt.tries, Time: h.opt.shrinkTime})
 			return err
 		})
 	}
@@ -165,7 +165,8 @@ func (h *hunt) explain(m *runner.Measured, file string, first *faults.Plan, more
 	if page := h.report(m.Plan, file, first, more); page != "" {
 		lines[len(lines)-1] += ", report " + page
 	}
-	lines[len(lines)-1] += h.describeStall(m.Plan, m.Worst())
+	stall, _ := h.describeStall(m.Plan, m.Worst())
+	lines[len(lines)-1] += stall
 	h.t.Error(strings.Join(lines, "\n"))
 	h.t.Attr("tornpage.verdict", m.Breach().String())
 	h.t.Attr("tornpage.plan", file)

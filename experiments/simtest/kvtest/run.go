@@ -44,6 +44,17 @@ var (
 // test all do.
 const recheckEvery = 8
 
+// slowRecheckEvery replaces it for real processes, of which only the first seed always runs twice.
+const slowRecheckEvery = 32
+
+// rechecks reports whether a seed runs twice. events are those of the earlier seeds.
+func (h *hunt) rechecks(seed, events uint64) bool {
+	if h.hooks.RealProcesses {
+		return events == 0 || seed%slowRecheckEvery == 0
+	}
+	return h.twice && (events < enoughEvents || seed%recheckEvery == 0)
+}
+
 func run(h *hunt) {
 	h.t.Helper()
 	if h.prepare(); h.opt.plan != "" {
@@ -73,7 +84,7 @@ func (h *hunt) search(strategy runner.Strategy, opt options) (all *runner.Totals
 	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(opt.limit, math.MaxInt64))
 	defer cancel()
 	var last *runner.Row
-	events := uint64(0)
+	events, began := uint64(0), time.Now()
 	each := func(r *runner.Row) error {
 		h.progressed.Store(true)
 		if last = r; !r.Verdict.Green() && !h.skipKnown(strategy, r) {
@@ -81,12 +92,12 @@ func (h *hunt) search(strategy runner.Strategy, opt options) (all *runner.Totals
 		} else if r.Verdict.Green() {
 			h.passedRuns++
 		}
-		if h.twice && (events < enoughEvents && !h.hooks.RealProcesses || events < slowEvents || r.Seed%recheckEvery == 0) {
+		if h.rechecks(r.Seed, events) {
 			if again, err := h.sc.Run(strategy.Plan(h.sc, r.Seed), runner.Options{}); err != nil || again.Hash != r.Hash {
 				return cmp.Or(err, errDiffers)
 			}
 		}
-		if events += r.Events; opt.events > 0 && events >= opt.events {
+		if events += r.Events; opt.events > 0 && events >= opt.events && time.Since(began) >= opt.atLeast {
 			return errEnough
 		}
 		return nil
@@ -132,6 +143,7 @@ func (h *hunt) seeds() {
 	if opt.limit > 0 {
 		opt.limit = max(1, opt.limit/time.Duration(len(opt.strategies)))
 	}
+	opt.atLeast /= time.Duration(len(opt.strategies))
 	var first *runner.Totals
 	var wall time.Duration
 	others, plans := "", uint64(0)

@@ -125,7 +125,7 @@ func ExpectFailure(t testing.TB, s Scenario, pattern string) Failure {
 
 // matches reports whether a pattern matches a verdict, or what the servers were doing in a stall.
 func (h *hunt) matches(pattern *regexp.Regexp, p faults.Plan, v checkers.Verdict) bool {
-	return pattern.MatchString(v.String()) || pattern.MatchString(v.String()+h.describeStall(p, v))
+	return pattern.MatchString(v.String()) || pattern.MatchString(h.fullMessage(p, v))
 }
 
 // logExpected replays an expected failure and logs its explanation.

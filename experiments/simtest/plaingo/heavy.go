@@ -32,7 +32,7 @@ type heavyPlan struct {
 func (x *simulation) drawHeavy(light faults.Plan) faults.Plan {
 	// Each strategy must get another heavy plan for the same seed.
 	g := heavyPlan{simulation: x, Stream: draw.New(light.Seed, "plaingo", "heavy", faults.Print(light)), plan: light}
-	if x.scripted || light.Seed <= lightSeeds || !g.Chance(1, 2) {
+	if light.Seed <= lightSeeds || !g.Chance(1, 2) {
 		return light
 	}
 	for _, s := range x.Servers {

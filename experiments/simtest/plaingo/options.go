@@ -22,6 +22,10 @@ const (
 
 var heavySettings = []string{pauseSetting, syncHoldSetting, messageHoldSetting, periodSetting, burstSetting}
 
+func hasHeavySettings(p faults.Plan) bool {
+	return slices.ContainsFunc(p.Config, func(kv faults.KV) bool { return slices.Contains(heavySettings, kv.Key) })
+}
+
 // holdSetting describes one of kernel.Holds.
 type holdSetting struct {
 	key   string
@@ -32,7 +36,7 @@ type holdSetting struct {
 var holdSettings = []holdSetting{
 	{pauseSetting, faults.KindPause, kernel.MarkPaused},
 	{syncHoldSetting, faults.KindStall, kernel.MarkSyncHeld},
-	{messageHoldSetting, faults.KindDelay, ""},
+	{messageHoldSetting, faults.KindDelay, kernel.MarkMessageHeld},
 }
 
 // options are the settings of a plan that apply to the whole run.
@@ -59,9 +63,15 @@ func readOptions(p faults.Plan) (o options, err error) {
 func (w *world) holdsOf(m host.Machine) kernel.Holds {
 	holds := w.holds
 	holds.Allowed = func() bool { return !w.run.Env.Quiet() }
-	holds.Began = func(mark string) { w.reachIfAwaited(m, mark) }
+	holds.Began = func(mark string) {
+		w.held = true
+		w.reachIfAwaited(m, mark)
+	}
 	return holds
 }
+
+// Disturbed implements runner.Extension.
+func (w *world) Disturbed() bool { return w.held }
 
 // awaitTurn waits until a client's operation with this number is due, or the faults end. The schedule is fixed:
 // a client that an outage has held up catches up at full speed, and shrinking does not move the other operations.

@@ -42,7 +42,7 @@ func (x *simulation) adaptPlan(p faults.Plan) faults.Plan {
 	if delay := faults.NewValues("", p.Config).Duration("restart.delay", 0, 0, time.Hour); delay > 0 {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "restart.delay", Value: faults.FormatDuration(x.scale(delay))})
 	}
-	return x.drawHeavy(p)
+	return p
 }
 
 // drawOperatorSteps draws the operator actions of a plan whose times have not been stretched yet.

@@ -115,6 +115,7 @@ func (x *simulation) custom() *runner.Custom {
 	c := &runner.Custom{
 		Budget: faults.LocalBudget(), Settings: x.settings(), UnvariedSettings: heavySettings, RecoveryTime: x.RecoveryTime,
 		Next: x.keyValue.Vary, Extend: x.newWorld, OptionalMarks: x.markNames(), FinalCrash: x.finalCrash(),
+		LastsUntilQuiet: hasHeavySettings,
 	}
 	c.Budget.Claims[0].Kinds = slices.DeleteFunc(c.Budget.Claims[0].Kinds, func(k faults.Kind) bool { return x.skips(k.String()) })
 	c.World.Net.BreakAfter = x.scale(400 * time.Millisecond)
@@ -150,19 +151,29 @@ func (x *simulation) finalCrash() runner.FinalCrash {
 	return runner.NoFinalCrash
 }
 
+// clusterTime is for how long a plain "go test" runs seeds of several servers. A fixed number of events would be one seed.
+const clusterTime = 30 * time.Second
+
+func (x *simulation) defaultTime() time.Duration {
+	if len(x.Servers) == 1 {
+		return 0
+	}
+	return clusterTime
+}
+
 // explainStall runs a plan again, and says what each server was doing.
-func (x *simulation) explainStall(p faults.Plan, rerun func()) string {
+func (x *simulation) explainStall(p faults.Plan, rerun func()) (shown, startupLogs string) {
 	var inspection kernel.Inspection
 	x.inspections.Store(faults.Print(p), &inspection)
 	defer x.inspections.Delete(faults.Print(p))
 	rerun()
-	return inspection.Describe(x.names)
+	return inspection.Describe(x.names), inspection.StartupLogs(x.names)
 }
 
 func (x *simulation) adapt(t testing.TB) *adapter.T {
 	return &adapter.T{TB: t, Hooks: adapter.Hooks{
-		DefaultStrategies: defaultStrategies,
-		RealProcesses:     true, Custom: x.custom(), Adapt: x.adaptPlan, Err: x.monitor.Err,
+		DefaultStrategies: defaultStrategies, DefaultTime: x.defaultTime(),
+		RealProcesses: true, Custom: x.custom(), Adapt: x.adaptPlan, Vary: x.drawHeavy, Err: x.monitor.Err,
 		KnownFailures: x.knownFailures, TooSlowToShrink: x.monitor.SawLoop,
 		Passed: func(plans uint64) {
 			t.Helper()

@@ -100,12 +100,14 @@ func TestSeedsScheduleOperatorActions(t *testing.T) {
 		require.Equal(t, text, faults.Print(parsed))
 		require.LessOrEqual(t, strings.Count(text, "replace-disk"), s.DiskLosses)
 		for _, step := range p.Steps {
-			seen[step.Action.String()] = true
+			if _, ok := step.Action.(faults.Operator); ok {
+				seen[step.Action.String()] = true
+			}
 		}
 	}
 	require.Equal(t, []string{
 		"operator compact db", "operator replace-disk db", "operator replace-disk late",
-		"operator start late", "operator upgrade late", "quiet",
+		"operator start late", "operator upgrade late",
 	}, slices.Sorted(maps.Keys(seen)))
 }
 

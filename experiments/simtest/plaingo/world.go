@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/simtest/plaingo/internal/contract"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
+	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/faults"
 )
 
@@ -25,6 +26,7 @@ type world struct {
 	options
 	awaited    map[string]bool // the marks that the plan waits for
 	servedAt   time.Duration   // when a client first got an answer
+	held       bool            // a goroutine, a sync or a message has been held back
 	leaders    leaderDetector
 	values     []faults.KV        // of Scenario.Settings
 	inspection *kernel.Inspection // nil unless the run explains a stall
@@ -196,3 +198,6 @@ func (w *world) Describe(op int64) (call, result string) { return w.run.Describe
 
 // Picture implements runner.Extension.
 func (w *world) Picture(check string) string { return w.run.Picture(check) }
+
+// FileName implements runner.Extension.
+func (*world) FileName(stored string) string { return vfs.DisplayName(stored) }

@@ -24,14 +24,15 @@ type Holds struct {
 
 	// Allowed reports whether faults are still injected. It must be set if any duration is.
 	Allowed func() bool
-	// Began is called with MarkPaused or MarkSyncHeld in a task of the process, which it may end.
+	// Began is called with the mark of each hold. It may end the process.
 	Began func(mark string)
 }
 
 // The marks of Holds.Began.
 const (
-	MarkPaused   = "goroutine.paused"
-	MarkSyncHeld = "sync.held"
+	MarkPaused      = "goroutine.paused"
+	MarkSyncHeld    = "sync.held"
+	MarkMessageHeld = "message.held"
 )
 
 func (h Holds) mayPause() int64 {
@@ -120,6 +121,7 @@ func (p *Process) holdMessages(from string, receive func([]byte, error)) func([]
 			}
 			p.m.Logf("a message of %d bytes from %s is held back for %v", len(segment)-1, from, roundDelay(delay))
 			p.m.After(delay, release)
+			p.Holds.Began(MarkMessageHeld)
 		}
 		segment = slices.Clone(segment)
 		held = append(held, func() { receive(segment, err) })

@@ -16,6 +16,7 @@ type Inspection struct {
 
 type inspectedBoot struct {
 	started, ended time.Duration
+	firstLines     []string
 	log            []logLine
 	goroutines     string
 }
@@ -42,7 +43,7 @@ func (in *Inspection) record(p *Process, started time.Duration) {
 	if in.boots == nil {
 		in.boots = map[string]inspectedBoot{}
 	}
-	in.boots[name] = inspectedBoot{started: started, ended: now, log: p.lastLines, goroutines: summarize(stacks)}
+	in.boots[name] = inspectedBoot{started: started, ended: now, firstLines: p.firstLines, log: p.lastLines, goroutines: summarize(stacks)}
 }
 
 // Describe returns the last log lines of the named processes, and then their goroutines.
@@ -65,4 +66,16 @@ func (in *Inspection) Describe(processes []string) string {
 		fmt.Fprintf(&goroutines, "\ngoroutines of %s at %v:\n%s", name, boot.ended, boot.goroutines)
 	}
 	return logs.String() + goroutines.String()
+}
+
+// startupLines is how many of a process's first lines of output an Inspection keeps.
+const startupLines = 200
+
+// StartupLogs returns the first log lines of the named processes, in which they say what they have recovered.
+func (in *Inspection) StartupLogs(processes []string) string {
+	var text strings.Builder
+	for _, name := range processes {
+		fmt.Fprintf(&text, "\nfirst log lines of %s:\n%s", name, strings.Join(in.boots[name].firstLines, "\n"))
+	}
+	return text.String()
 }

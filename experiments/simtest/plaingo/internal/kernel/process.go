@@ -78,6 +78,7 @@ type Process struct {
 	heldSyncs, heldMessages holder
 
 	partialLine string
+	firstLines  []string // kept only for an Inspection
 	lastLines   []logLine
 }
 
@@ -253,6 +254,9 @@ func (p *Process) log(text string) {
 		line, p.partialLine = strings.TrimRight(p.partialLine, "\r\n"), ""
 		p.m.Logf("%s", line)
 		p.lastLines = append(p.lastLines[max(0, len(p.lastLines)+1-kept):], logLine{p.m.Now(), line})
+		if p.Inspection != nil && len(p.firstLines) < startupLines {
+			p.firstLines = append(p.firstLines, line)
+		}
 		if p.OnLine != nil {
 			p.OnLine(line)
 		}

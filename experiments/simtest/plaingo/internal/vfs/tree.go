@@ -199,7 +199,33 @@ func (fs *FS) load(dir *node, byDirectory map[string][]string, files map[*simdis
 // newID returns an ID for a directory: its name, for those who read reports, and the time.
 func (fs *FS) newID(name string) string {
 	fs.lastID = max(fs.lastID+1, fs.m.Now().Microseconds())
-	return url.PathEscape(name[:min(len(name), 8)]) + "~" + strconv.FormatInt(fs.lastID, 36)
+	return url.PathEscape(name[:min(len(name), idLetters)]) + "~" + strconv.FormatInt(fs.lastID, 36)
+}
+
+// idLetters is how much of a directory's name its ID keeps.
+const idLetters = 8
+
+// DisplayName turns a name on the disk into one for reports, such as "wal/0001.log". The name
+// of a directory ends with a slash, and that of the parent directory may be abbreviated.
+func DisplayName(flat string) string {
+	escaped, _, isDir := strings.Cut(flat[strings.Index(flat, "|")+1:], ">")
+	name, _ := url.PathUnescape(escaped)
+	if isDir {
+		name += "/"
+	}
+	id := directoryOf(flat)
+	if id == "" {
+		return name
+	}
+	if builtIn, ok := strings.CutPrefix(id, "~"); ok {
+		dir, _ := url.PathUnescape(builtIn)
+		return dir + "/" + name
+	}
+	dir, _ := url.PathUnescape(id[:max(0, strings.LastIndex(id, "~"))])
+	if len(dir) == idLetters {
+		dir += "…"
+	}
+	return dir + "/" + name
 }
 
 func created(n *node) int64 {
