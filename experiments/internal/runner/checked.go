@@ -21,7 +21,8 @@ type checkedRun struct {
 	failedStart bool  // a server keeps exiting after the final power cut
 	restless    error // storage that keeps repairing itself after the faults
 
-	clientStall *Stall // taken before the final power cut, if the clients did not finish
+	finalCrashAt time.Duration
+	clientStall  *Stall // taken before the final power cut, if the clients did not finish
 
 	ioErrorsAtExit map[string]uint64 // by process: injected I/O errors when it last exited
 }
@@ -108,7 +109,7 @@ func (x *checkedRun) final() sim.Why {
 }
 
 func (x *checkedRun) crashAndAudit() sim.Why {
-	x.poweredOff = true
+	x.poweredOff, x.finalCrashAt = true, x.w.Now()
 	why, storageDown := x.powerCycle(x.limit(scenario.AuditTimeout), x.givesUp)
 	if x.audited && storageDown {
 		x.awaitStorageStarts()

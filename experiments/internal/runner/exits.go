@@ -69,9 +69,12 @@ const crashLoopEvents = 1_000_000
 
 // givesUp reports whether restarting processes has become pointless.
 func (x *checkedRun) givesUp() bool {
+	if x.outlastedRecovery() {
+		return true
+	}
 	if x.crashLoop() == nil {
 		return false
-	} else if x.env.Hardware.StopCrashLoop || x.outlastedRecovery() {
+	} else if x.env.Hardware.StopCrashLoop {
 		return true
 	}
 	return int64(x.w.Event())-x.rec.History.Exits[x.exitsBeforeQuiet].Event > crashLoopEvents

@@ -176,11 +176,23 @@ func (s Scenario) quietAt(p faults.Plan) (time.Duration, bool) {
 }
 
 // outlastedRecovery reports whether the servers of an Extension have answered nothing for well over their
-// RecoveryTime, although the faults have ended. Each further start of a real process would only cost time.
+// RecoveryTime since the faults or the final crash. The run has then failed, and real processes are slow.
 func (x *checkedRun) outlastedRecovery() bool {
+	if x.extension() == nil {
+		return false
+	}
 	since := x.w.Now() - x.progressBound()*3/2
+	if since < max(x.quietAt, x.finalCrashAt) {
+		return false
+	}
+	if x.crashLoop() == nil {
+		if x.poweredOff && x.clientStall == nil { // one call of the audit may take long
+			return false
+		}
+		since = x.quietAt
+	}
 	answered := func(o checkers.Op) bool { return o.Outcome == checkers.Committed && o.End >= since }
-	return x.extension() != nil && since >= x.quietAt && !slices.ContainsFunc(x.rec.History.Ops, answered)
+	return !slices.ContainsFunc(x.rec.History.Ops, answered)
 }
 
 // await runs the world and restarts the servers that exit, until done returns true.

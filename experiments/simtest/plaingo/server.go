@@ -87,6 +87,12 @@ type serverProcess struct {
 	terminated bool // it has been sent SIGTERM
 }
 
+// Wall returns a clock that differs between servers by a microsecond, as real ones do at least. Servers boot
+// at the same instant, and those that seed math/rand with the time would draw equal election timeouts for ever.
+func (p *serverProcess) Wall() time.Time {
+	return p.Machine.Wall().Add(time.Duration(p.server.index) * time.Microsecond)
+}
+
 // Listen notes that the program has recovered far enough to accept connections.
 func (p *serverProcess) Listen(port host.Port, accept func(host.Conn)) {
 	p.listening, p.server.listened = true, true
