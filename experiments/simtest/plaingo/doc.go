@@ -43,6 +43,11 @@
 //     test remembers that turn, so that the report's replays of the plan end at the same event.
 //   - Generated plans are stretched to the servers' RecoveryTime. Scaling their clocks
 //     instead would make plans and logs disagree.
+//   - Faults find the leader through marks that its traffic gives rise to. A plan therefore names
+//     every server for every election, and the steps that never fire are dropped in shrinking.
+//     An alias such as "kill leader" would need a budget check that knows who leads.
+//   - A goroutine is paused at a place chosen by how seldom the process has been there. Pausing
+//     at a random moment would nearly always hit the few places that run all the time.
 //   - Workloads and checks run in the test's process, and a client process only calls the
 //     user's functions. A killed client therefore leaves an unknown outcome, not a gap.
 //   - Weaker durability is one rule for all contracts: each time between two restarts is
@@ -73,6 +78,8 @@
 //	sigterm             When a rolling restart by SIGTERM begins; 0s: never
 //	tcp.timeout         How long TCP retransmits before ETIMEDOUT; 0s: Linux's 15 minutes
 //
+// Heavy plans have more settings, which the manual lists.
+//
 // Further differences from Linux:
 //
 //   - Addresses, memory statistics, runtime.nanotime and CPU instructions for time or
@@ -89,6 +96,7 @@
 //     Nagle's algorithm is always off.
 //
 // Reading route: scenario.go and contracts.go (the API); run.go, plans.go, world.go, server.go,
-// client.go and operator.go (a run); guest.go (inside a client). Then in internal: contract
-// (workloads and checks), overlay (the edits), kernel (the simulator's side of a process) and vfs (files).
+// client.go and operator.go (a run); heavy.go, heavy_faults.go and leader.go (heavy plans);
+// guest.go (inside a client). Then in internal: contract (workloads and checks), overlay (the edits),
+// kernel (the simulator's side of a process) and vfs (files).
 package plaingo

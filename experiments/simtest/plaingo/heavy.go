@@ -15,6 +15,9 @@ import (
 // lightSeeds is how many of the first seeds never get a heavy plan, so that easy bugs show in small ones.
 const lightSeeds = 2
 
+// seedsPerRound is the length of a round of seeds. Only its second half has large workloads, so that a short test runs many plans.
+const seedsPerRound = 64
+
 // heavyPlan generates a plan with the weight of a real test: up to dozens of clients and thousands of
 // operations, under long sequences of faults. Its times are final, and are not stretched again.
 type heavyPlan struct {
@@ -100,14 +103,17 @@ func (g *heavyPlan) drawSettings() {
 // drawWorkload spreads the operations over the time of the faults, evenly or in bursts.
 func (g *heavyPlan) drawWorkload() {
 	// Operations take most of the CPU time. Large plans are therefore rare, so that each size gets a similar share of it.
-	const fewestOps, mostOps = 150, 4800
-	ops := fewestOps
+	const fewestOps = 150
+	ops, mostOps := fewestOps, 4800
+	if g.plan.Seed%seedsPerRound < seedsPerRound/2 {
+		mostOps = 2 * fewestOps
+	}
 	for ops < mostOps && g.Chance(2, 5) {
 		ops *= 2
 	}
-	clients := min(oneOf(g, 4, 8, 16, 16, 32, 48), ops/8)
+	clients := min(oneOf(g, 3, 4, 6, 16, 16, 32, 48), ops/8)
 	// With few keys, writes whose outcome is unknown could explain a lost one. They also make the check slow.
-	keys := oneOf(g, clients, 4*clients, ops/2)
+	keys := oneOf(g, clients, 4*clients, ops/2, 2*ops)
 	if slices.ContainsFunc(g.contracts, contract.NeedsShortHistories) {
 		clients, ops = min(clients, mostClients), fewestOps
 	}

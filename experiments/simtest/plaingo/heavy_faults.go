@@ -11,16 +11,19 @@ import (
 	"tornpage/sim"
 )
 
-// drawFaults adds one or two sequences of faults. Few kinds in a plan, often repeated, reach deeper states than many kinds.
+// drawFaults adds one or two sequences of faults. Few kinds in a plan, often repeated, reach deeper
+// states than many kinds. Successive seeds take turns at the first, so that a short test has them all.
 func (g *heavyPlan) drawFaults() {
 	sequences := []func(){g.crashRepeatedly, g.crashWhileHeld, func() {}}
 	if len(g.members) > 1 {
 		sequences = []func(){
-			g.deposeLeaders, g.deposeLeaders, g.deposeLeaders, g.partitionRepeatedly, g.partitionRepeatedly,
-			g.letServerLag, g.letServerLag, g.restartInElections, g.restartInElections, g.crashRepeatedly, g.crashWhileHeld, func() {},
+			g.deposeLeaders, g.restartInElections, g.letServerLag, g.partitionRepeatedly, g.delayElections, g.crashRepeatedly, g.muteCandidates,
+			g.deposeLeaders, g.restartInElections, g.letServerLag, g.partitionRepeatedly, g.deposeLeaders, g.crashWhileHeld, func() {},
 		}
 	}
-	for range oneOf(g, 1, 1, 2) {
+	n := uint64(len(sequences))
+	sequences[(g.plan.Seed%n+g.N(2)*n/2)%n]()
+	if g.Chance(1, 3) {
 		oneOf(g, sequences...)()
 	}
 }
@@ -43,14 +46,21 @@ func (g *heavyPlan) pause(t faults.Trigger, length time.Duration, server string)
 // isolate cuts a server off from the other servers. Clients still reach it.
 func (g *heavyPlan) isolate(t faults.Trigger, length time.Duration, server string) {
 	for _, other := range g.others(server) {
-		g.add(t, length, faults.Cut{Ends: between(server, other)})
+		g.add(t, length, faults.Cut{Ends: bothWays(server, other)})
 	}
 }
 
 // deafen lets a server send to the other servers, but not receive from them.
 func (g *heavyPlan) deafen(t faults.Trigger, length time.Duration, server string) {
 	for _, other := range g.others(server) {
-		g.add(t, length, faults.Cut{Ends: faults.Ends{From: faults.End{Name: other}, To: faults.End{Name: server}}})
+		g.add(t, length, faults.Cut{Ends: oneWay(other, server)})
+	}
+}
+
+// mute lets a server receive from the other servers, but not send to them.
+func (g *heavyPlan) mute(t faults.Trigger, length time.Duration, server string) {
+	for _, other := range g.others(server) {
+		g.add(t, length, faults.Cut{Ends: oneWay(server, other)})
 	}
 }
 
@@ -59,14 +69,18 @@ func (g *heavyPlan) isolateInstead(t faults.Trigger, length time.Duration, serve
 	others := g.others(server)
 	for i, a := range others {
 		for _, b := range others[i+1:] {
-			g.add(t, 0, faults.Heal{Ends: between(a, b)})
+			g.add(t, 0, faults.Heal{Ends: bothWays(a, b)})
 		}
 	}
 	g.isolate(t, length, server)
 }
 
-// between returns both directions of a link. It orders the ends, so that one link has one name in a plan.
-func between(a, b string) faults.Ends {
+func oneWay(from, to string) faults.Ends {
+	return faults.Ends{From: faults.End{Name: from}, To: faults.End{Name: to}}
+}
+
+// bothWays returns both directions of a link. It orders the ends, so that one link has one name in a plan.
+func bothWays(a, b string) faults.Ends {
 	return faults.Ends{From: faults.End{Name: min(a, b)}, To: faults.End{Name: max(a, b)}, Both: true}
 }
 
@@ -84,13 +98,14 @@ func (g *heavyPlan) crash() outage {
 
 // deposeLeaders takes out each leader soon after its election, which causes the next one.
 func (g *heavyPlan) deposeLeaders() {
-	outages := []outage{g.isolateInstead, g.isolateInstead, g.isolateInstead, g.isolate, g.deafen, g.pause, g.crash()}
+	outages := []outage{g.isolateInstead, g.isolateInstead, g.isolateInstead, g.isolate, g.deafen, g.mute, g.pause, g.crash()}
 	outages = []outage{oneOf(g, outages...), oneOf(g, outages...)}[:1+g.N(2)]
 	longestTerm := g.timeout * oneOf[time.Duration](g, 1, 4)
 	for count := range oneOf[uint64](g, 3, 5, 8) {
 		for _, server := range g.members {
 			elected := faults.OnMark(count+1, markLeader, server)
-			oneOf(g, outages...)(elected.After(g.between(longestTerm/64, longestTerm)), g.between(g.timeout, 8*g.timeout), server)
+			term := oneOf(g, 0, g.between(longestTerm/64, longestTerm), g.between(longestTerm/8, longestTerm))
+			oneOf(g, outages...)(elected.After(term), g.between(g.timeout, 8*g.timeout), server)
 		}
 	}
 }
@@ -114,7 +129,7 @@ func (g *heavyPlan) cutSomeLinks(t faults.Trigger, length time.Duration) {
 	for i, a := range g.members {
 		for _, b := range g.members[i+1:] {
 			if g.Chance(1, 2) {
-				g.add(t, length, faults.Cut{Ends: between(a, b)})
+				g.add(t, length, faults.Cut{Ends: bothWays(a, b)})
 			}
 		}
 	}
@@ -142,20 +157,48 @@ func (g *heavyPlan) restartInElections() {
 	voters := g.members
 	if others := g.others(voter); len(others) > 1 && g.Chance(3, 4) {
 		i := g.N(uint64(len(others)))
-		g.add(oneOf(g, faults.At(0), afterServed(g.upTo(g.end/2))), g.end, faults.Cut{Ends: between(others[i], others[(i+1)%uint64(len(others))])})
+		g.add(oneOf(g, faults.At(0), afterServed(g.upTo(g.end/2))), g.end, faults.Cut{Ends: bothWays(others[i], others[(i+1)%uint64(len(others))])})
 		voters = []string{voter}
 	} else {
 		g.deposeLeaders()
 	}
-	crash := g.crash()
+	crash, missesWinner := g.crash(), g.Chance(2, 3)
 	for count := range oneOf[uint64](g, 4, 8, 16) {
 		for _, server := range voters {
-			if g.Chance(2, 3) {
-				sent := faults.OnMark(count+1, markElectionMessage, server)
-				crash(sent.After(g.between(g.timeout/2048, g.timeout/16)), time.Millisecond, server)
+			if g.Chance(1, 3) {
+				continue
+			}
+			sent := faults.OnMark(count+1, markElectionMessage, server)
+			crash(sent.After(g.between(g.timeout/2048, g.timeout/16)), time.Millisecond, server)
+			if missesWinner { // whose first message would end the election for this server
+				g.add(sent, g.between(g.timeout/2, 4*g.timeout), faults.Cut{Ends: oneWay(oneOf(g, g.others(server)...), server)})
 			}
 		}
 	}
+}
+
+// delayElections makes some directions of the links so slow that answers arrive in a later election.
+func (g *heavyPlan) delayElections() {
+	for range oneOf(g, 1, 2, 3) {
+		from := oneOf(g, g.members...)
+		delay := faults.LinkFaults{Delay: g.between(g.timeout/4, 4*g.timeout)}
+		slow := faults.Link{Ends: oneWay(from, oneOf(g, g.others(from)...)), Faults: delay}
+		g.add(oneOf(g, faults.At(0), afterServed(g.upTo(g.end/2))), g.between(g.end/4, g.end), slow)
+	}
+	oneOf(g, g.deposeLeaders, g.partitionRepeatedly)()
+}
+
+// muteCandidates cuts servers off just after they have asked for votes. Some win, but reach nobody as the leader.
+func (g *heavyPlan) muteCandidates() {
+	for count := range oneOf[uint64](g, 6, 12) {
+		for _, server := range g.members {
+			if g.Chance(1, 3) {
+				sent := faults.OnMark(count+1, markElectionMessage, server)
+				g.mute(sent.After(g.between(g.timeout/4096, g.timeout/64)), g.between(g.timeout/2, 4*g.timeout), server)
+			}
+		}
+	}
+	g.deposeLeaders()
 }
 
 // crashRepeatedly crashes one server or all of them, at any time or at the marks that the servers have.
