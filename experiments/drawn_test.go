@@ -21,12 +21,13 @@ const (
 // neverDrawn gives the reason for each setting that hunts leave at its default.
 var neverDrawn = map[string]string{
 	"measure": selectsMode, "soak": selectsMode,
-	"horizon":     "generated plans end their faults with a quiet step",
-	"seed.offset": "the windows strategy sets it",
-	"only":        "the shrinker sets it",
-	"sched.until": "the shrinker sets it",
-	"sql.define":  "only a user's own script has such variables",
-	"sql.init":    namesFile, "sql.script": namesFile, "sql.check": namesFile,
+	"horizon":              "generated plans end their faults with a quiet step",
+	"seed.offset":          "the windows strategy sets it",
+	"only":                 "the shrinker sets it",
+	"sched.until":          "the shrinker sets it",
+	"sql.define":           "only a user's own script has such variables",
+	"sql.quoted-variables": "only a user's own script has such variables",
+	"sql.init":             namesFile, "sql.script": namesFile, "sql.check": namesFile,
 	"trust-cache": losesData, "zero-damaged": losesData,
 
 	"cache_safe_memqcache_table_list":   "it affects only unlogged tables, which no workload has, and views in pgpool mode, whose rows it makes stale",

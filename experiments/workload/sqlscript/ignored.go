@@ -23,19 +23,28 @@ func inputWarnings(v *scenario.Values) []string {
 	return slices.Concat(describeIgnored(v), describeQuotedVariable(v))
 }
 
-// describeQuotedVariable warns of text such as 'oauth:client_id' in sql.script. pgbench replaces the
-// variable, which is rarely meant when the user has not defined it.
+// describeQuotedVariable warns of text such as ':name' in sql.script, which means something else to pgbench.
 func describeQuotedVariable(v *scenario.Values) []string {
 	w := &workload{config: readConfig(v)}
+	if w.quotedVariables != "warn" {
+		return nil
+	}
+	w.quotedVariables = "replace" // so that the parser finds them
 	file, err := w.readScript("script", w.scriptFile)
 	if err != nil {
 		return nil
 	}
-	line, name := file.QuotedUse("scale", "client_id", "default_seed")
+	names := []string{"scale", "client_id", "default_seed"}
+	defined, _ := parseDefinitions(w.definitions) // the run reports the error
+	for _, kv := range defined {
+		names = append(names, kv.Key)
+	}
+	line, name := file.QuotedUse(names...)
 	if line == 0 {
 		return nil
 	}
-	const format = "%s:%d: as in pgbench, :%s is replaced even inside quotes; for the literal text, write ':' || '%[3]s'"
+	const format = "%s:%d: :%s is inside quotes and stays as it is, but pgbench would replace it; " +
+		"choose with --set sql.quoted-variables=replace or =keep"
 	return []string{fmt.Sprintf(format, w.scriptFile.Path(), line, name)}
 }
 

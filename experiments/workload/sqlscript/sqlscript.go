@@ -40,6 +40,7 @@ type config struct {
 	scale                           int64
 	prepared                        bool
 	definitions                     string
+	quotedVariables                 string // warn, keep or replace
 }
 
 func readConfig(v *scenario.Values) config {
@@ -50,6 +51,8 @@ func readConfig(v *scenario.Values) config {
 		scale:      v.Param("sql.scale", "value of the variable :scale").Sometimes("2").Int(1, 1, 1<<31),
 		definitions: v.Param("sql.define", "variables for the SQL files, which -D NAME=VALUE sets").
 			Text(noDefinitions, "NAME=VALUE,NAME=VALUE,..."),
+		quotedVariables: v.Param("sql.quoted-variables", "what to do with :name inside quotes in sql.script; pgbench replaces it").
+			Runtime().Choice("warn", "warn", "keep", "replace"),
 		prepared: v.Param("sql.protocol", "how the script's statements are sent, like pgbench -M").Sometimes("prepared").
 			Runtime().Choice("simple", "simple", "prepared") == "prepared",
 	}
@@ -117,7 +120,7 @@ func (w *workload) readScript(role string, file scenario.File) (*script.Script, 
 		return nil, fmt.Errorf("sql.%s: %w", role, err)
 	}
 	dialect := script.Psql
-	if role == "script" {
+	if role == "script" && w.quotedVariables == "replace" {
 		dialect = script.Pgbench
 	}
 	s, errs := script.ParseAll(file.Path(), text, dialect)

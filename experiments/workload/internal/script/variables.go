@@ -12,6 +12,7 @@ const variableName = `[\pL_][\pL\d_]*`
 var (
 	variableOrCast = regexp.MustCompile(`::+|:` + variableName)
 	leadingColon   = regexp.MustCompile(`^(?:` + variableOrCast.String() + `)`)
+	columnWord     = regexp.MustCompile(`\(\*\)|\*|:?` + variableName) // count(*) and :name are no columns
 	validName      = regexp.MustCompile(`^` + variableName + `$`)
 )
 
@@ -95,14 +96,28 @@ func IsVariableName(name string) bool { return validName.MatchString(name) }
 // Define sets a variable from text, as pgbench's -D does.
 func (in *Interpreter) Define(name, text string) { in.assign(name, parseValue(text)) }
 
-// QuotedUse returns the first line on which quoted text contains one of the named variables.
+// QuotedUse returns the first line on which quoted text contains a variable: one of the
+// named ones, or one that the script assigns.
 func (s *Script) QuotedUse(names ...string) (line int, name string) {
 	for _, c := range s.commands {
 		for _, r := range c.references {
-			if r.quoted && slices.Contains(names, r.name) {
+			if r.quoted && (slices.Contains(names, r.name) || s.mayAssign(r.name)) {
 				return c.line + strings.Count(c.Text[:r.offset], "\n"), r.name
 			}
 		}
 	}
 	return 0, ""
+}
+
+// mayAssign reports whether a \set or \gset can assign a variable. A query's columns are
+// known only when it runs, so any word of the query counts as one, and * as all.
+func (s *Script) mayAssign(name string) bool {
+	return slices.ContainsFunc(s.commands, func(c command) bool {
+		if !c.Stored {
+			return c.kind == setCommand && c.name == name
+		}
+		column, ok := strings.CutPrefix(name, c.name)
+		isColumn := func(word string) bool { return word == "*" || strings.EqualFold(word, column) }
+		return ok && slices.ContainsFunc(columnWord.FindAllString(c.Text, -1), isColumn)
+	})
 }
