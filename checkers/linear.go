@@ -55,7 +55,7 @@ func (c *Checker) Check(h *History) []Verdict {
 	if err := c.x.build(h); errors.As(err, new(repeatedValueError)) {
 		return c.checkRepeated(err)
 	} else if err != nil {
-		return []Verdict{undecided("history", nil, "malformed: %v", err)}
+		return []Verdict{undecided("history", nil, "malformed: %v", err).malformed()}
 	}
 	c.s.build(&c.x)
 	return []Verdict{c.dirty(), c.linear(), c.views(), c.durable()}
@@ -87,7 +87,7 @@ func one(h *History, opt Options, name string, f func(*Checker) Verdict) Verdict
 	if err := c.x.build(h); name == "linear" && errors.As(err, new(repeatedValueError)) {
 		return c.linearRepeated()
 	} else if err != nil {
-		return undecided(name, nil, "malformed history: %v", err)
+		return undecided(name, nil, "malformed history: %v", err).malformed()
 	}
 	c.s.build(&c.x)
 	return f(&c)

@@ -18,7 +18,7 @@ func Prefix(h *History) Verdict {
 	const check = "prefix"
 	var c, epochChecker Checker
 	if err := c.x.build(h); err != nil {
-		return undecided(check, nil, "malformed history: %v", err)
+		return undecided(check, nil, "malformed history: %v", err).malformed()
 	}
 	if v := c.dirty(); !v.Green() {
 		return v

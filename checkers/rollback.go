@@ -113,7 +113,7 @@ func (c *Checker) checkProjection(h *History, absent Rollbacks, project func([]O
 	for _, ops := range splitIndependent(timeline.Ops) {
 		timeline.Ops = ops
 		if err := c.x.build(&timeline); err != nil {
-			return undecided("", nil, "malformed: %v", err)
+			return undecided("", nil, "malformed: %v", err).malformed()
 		}
 		c.s.build(&c.x)
 		if verdict = Worst([]Verdict{verdict, c.dirty(), c.linear()}); verdict.Result == Broken {

@@ -72,6 +72,10 @@ type Evidence struct {
 	// Finding is what an audit found, as the rest of a sentence that starts with
 	// "The audit". The audit returned at Event.
 	Finding string `json:"finding,omitempty"`
+	// Anomaly is the class of an isolation anomaly, such as "G-single" or "lost update".
+	Anomaly string `json:"anomaly,omitempty"`
+	// Malformed says that the check is undecided because no run can have produced the history.
+	Malformed bool `json:"malformed,omitempty"`
 }
 
 // Difference locates the first byte in which a page differs from the page that was written.
@@ -80,6 +84,11 @@ type Difference struct {
 	Field  string `json:"field"`  // the header field or tuple that contains the byte
 	Want   string `json:"want"`   // the field's bytes in hexadecimal
 	Got    string `json:"got"`
+}
+
+func (v Verdict) malformed() Verdict {
+	v.Evidence.Malformed = true
+	return v
 }
 
 func (v Verdict) atEvent(event int64) Verdict {

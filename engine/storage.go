@@ -25,6 +25,7 @@ package engine
 import (
 	"errors"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
 )
@@ -140,7 +141,7 @@ type Commit struct {
 var (
 	ErrFloorMoved = errors.New("the redo point moved: build the record again with images")
 	ErrNoPage     = errors.New("no such page")
-	ErrZeroed     = errors.New("a damaged page is given up: zeros stand for it")
+	ErrZeroed     = errkind.New("a damaged page is given up: zeros stand for it", errkind.ErrDamaged)
 	ErrFenced     = errors.New("a newer writer has taken over")
 	ErrStopped    = errors.New("storage stopped: everything above the durable point is unknown")
 	ErrFull       = errors.New("the disk is full: changes are refused, reads go on; free space or add some")

@@ -10,6 +10,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine"
 	"tornpage/engine/compute"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/local"
 	"tornpage/engine/wal"
@@ -125,18 +126,27 @@ func TestReplicaThatNeverCatchesUp(t *testing.T) {
 
 func TestExitsNeedMatchingDamage(t *testing.T) {
 	const badPage = "rel 1 block 0: checksum 0001, want 0002; rebuild the page from an image in the log or from a copy"
+	const byText, byKind = false, true
 	for _, c := range []struct {
-		fault, reason string
-		explained     bool
+		fault            string
+		reason           error
+		typed, explained bool
 	}{
-		{"rot=1", badPage, true},
-		{"rot=1", "hotlog: position 79864: no chunk begins here (input/output error)", true},
-		{"rot=1", "out of file descriptors", false},
-		{"rot=1", host.ErrIO.Error(), false},
-		{"full", host.ErrIO.Error(), false},
-		{"full", badPage, false},
+		{"rot=1", errors.New(badPage), byText, true},
+		{"rot=1", errors.New("hotlog: position 79864: no chunk begins here (input/output error)"), byText, true},
+		{"rot=1", errors.New("out of file descriptors"), byText, false},
+		{"rot=1", host.ErrIO, byText, false},
+		{"full", host.ErrIO, byText, false},
+		{"full", errors.New(badPage), byText, false},
+
+		{"rot=1", errkind.Damagedf("block 7 is unreadable"), byText, true},
+		{"rot=1", errkind.Decode(errkind.Encode(errkind.BadPagef("block 7 is unreadable"))), byKind, true},
+		{"rot=1", errors.New("the connection was lost"), byKind, false},
+		{"rot=1", errors.New(badPage), byKind, false},
+		{"full", errkind.BadPagef("block 7 is unreadable"), byKind, false},
 	} {
 		sc := variant(t, func(env *scenario.Env, m host.Machine) {
+			env.TypedErrors = c.typed
 			if m.Boot() == 1 {
 				f, err := m.Disk("spare").Open("unused", 0, true)
 				require.NoError(t, err)
@@ -144,7 +154,7 @@ func TestExitsNeedMatchingDamage(t *testing.T) {
 				require.NoError(t, errors.Join(err, f.Sync()))
 				m.Sleep(100 * time.Millisecond)
 				_, _ = f.WriteAt(make([]byte, 1<<16), 0) // fails on a full disk
-				env.Server(m).Exit(errors.New(c.reason))
+				env.Server(m).Exit(c.reason)
 			}
 			localdesign.Boot(env, m)
 		})

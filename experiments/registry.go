@@ -75,8 +75,9 @@ var settingsReaders = []func(*scenario.Values, *Settings){
 
 // composeBuiltin is Compose with the exceptions that released scenarios have.
 func composeBuiltin(d scenario.Design, w scenario.Workload) (Scenario, error) {
+	name := d.Name + "/" + w.Name
 	movingRows := []string{"btree.moved-right", "btree.split-completed", "btree.split-raced", "txn.rolled-back-to-savepoint"}
-	switch d.Name + "/" + w.Name {
+	switch name {
 	case "remote/isolation":
 		d = remote.WithoutReplica()
 	case "local/bank":
@@ -86,9 +87,13 @@ func composeBuiltin(d scenario.Design, w scenario.Workload) (Scenario, error) {
 	case "restore/sqlgen": // other designs draw asynchronous commits under the workload sql
 		w.Profile = w.Profile.With(faults.Profile{Config: []faults.Dim{faults.Vary("synchronous-commit", "off")}})
 	case "failover/register":
-		return registry().Compose("quorum/failover", d, w)
+		name = "quorum/failover"
 	}
-	return Compose(d, w)
+	sc, err := registry().Compose(name, d, w)
+	if err == nil && registry().HasDesign(d.Name) { // a design from Register may report errors only as text
+		sc = runner.WithTypedErrors(sc)
+	}
+	return sc, err
 }
 
 // Each list is built once.

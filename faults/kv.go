@@ -42,7 +42,7 @@ func (v *Values) lookup(key string) (string, bool) {
 func (v *Values) fail(key string, err error) {
 	if v.err == nil {
 		i := slices.IndexFunc(v.kvs, func(kv KV) bool { return kv.Key == key })
-		v.err = &partError{part{v.line, i + 1}, fmt.Errorf("%s: %s: %w", v.line, key, err)}
+		v.err = &partError{part{v.line, i + 1}, &SettingError{v.line, key, err}}
 	}
 }
 

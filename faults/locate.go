@@ -81,3 +81,16 @@ func (more Aliases) normalizeLine(line string, kvs []KV, keys []string, otherLin
 	}
 	return normalized, nil
 }
+
+// SettingError is an error about the value of a setting.
+type SettingError struct {
+	Line string // "scenario" or "config"
+	Key  string
+	Err  error
+}
+
+// Error names the line and the key.
+func (e *SettingError) Error() string { return fmt.Sprintf("%s: %s: %v", e.Line, e.Key, e.Err) }
+
+// Unwrap returns what is wrong with the value.
+func (e *SettingError) Unwrap() error { return e.Err }

@@ -29,7 +29,7 @@ type Dependency struct {
 func Explain(h *History, opt Options) (checkers.Verdict, []Dependency) {
 	x := &index{}
 	if err := x.build(h, opt); err != nil {
-		return checkers.Verdict{Check: name, What: "malformed history: " + err.Error()}, nil
+		return checkers.Verdict{Check: name, What: "malformed history: " + err.Error(), Evidence: checkers.Evidence{Malformed: true}}, nil
 	}
 	f := &findings{x: x}
 	s := newSeen(x, f)
@@ -102,6 +102,7 @@ func (f *findings) verdict() checkers.Verdict {
 	slices.SortStableFunc(f.all, func(a, b finding) int { return a.size - b.size })
 	first := f.all[0]
 	v := checkers.Verdict{Check: name, Result: checkers.Broken, What: f.say(first), Details: first.more}
+	v.Evidence.Anomaly = first.class
 	for _, t := range first.txns {
 		v.Ops = append(v.Ops, f.x.h.Txns[t].ID)
 		v.Details = append(v.Details, string(f.x.h.Txns[t].text(nil, first.keys)))

@@ -6,6 +6,7 @@ import (
 
 	"tornpage/engine"
 	"tornpage/engine/buffer/lasting"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/invariant"
 	"tornpage/engine/page"
@@ -22,8 +23,9 @@ type Store interface {
 
 // Errors of the pool.
 var (
-	ErrStale  = errors.New("storage gave an older version of the page than the pool has dropped (a lost write?): restore the page")
-	ErrFailed = errors.New("the buffer pool has failed with its storage")
+	ErrStale = errkind.New("storage gave an older version of the page than the pool has dropped (a lost write?): restore the page",
+		errkind.ErrBadPage)
+	ErrFailed = errkind.New("the buffer pool has failed with its storage")
 )
 
 // Config sizes a pool.

@@ -7,6 +7,7 @@ import (
 
 	"tornpage/engine/compute"
 	"tornpage/engine/db"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/replica"
 )
@@ -45,7 +46,7 @@ type question struct {
 }
 
 // ErrAnotherRole ends what an instance did in the role that it had.
-var ErrAnotherRole = errors.New("cluster: the monitor has given this instance another role; connect again")
+var ErrAnotherRole = errkind.New("cluster: the monitor has given this instance another role; connect again")
 
 // RunInstance is Join followed by Member.Run.
 func RunInstance(m host.Machine, cfg Config, run Instance) { Join(m, cfg).Run(run) }

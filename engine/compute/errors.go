@@ -59,7 +59,7 @@ func errorOf(err error) *db.Error {
 			return db.Errorf(c.code, c.hint, "%s", strings.TrimPrefix(err.Error(), c.code.String()+": "))
 		}
 	}
-	return db.Errorf(db.CodeStorage, "look at the server's log", "%v", err)
+	return db.StorageError(err, "look at the server's log")
 }
 
 // whyOf is why a transaction was aborted.

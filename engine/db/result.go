@@ -3,7 +3,9 @@ package db
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/invariant"
 	"tornpage/engine/row"
 )
@@ -51,11 +53,33 @@ type Error struct {
 	Code Code
 	Text string // names the objects and values, at most 1,024 bytes
 	Hint string // what to do, if anything, at most 1,024 bytes
+
+	kinds errkind.Set // of the cause of a StorageError
 }
 
 // Errorf makes an Error.
 func Errorf(code Code, hint, format string, args ...any) *Error {
 	return &Error{Code: code, Text: fmt.Sprintf(format, args...), Hint: hint}
+}
+
+// StorageError makes an Error with CodeStorage. errkind.Is finds the kinds of cause in it, also at the client.
+func StorageError(cause error, hint string) *Error {
+	return &Error{Code: CodeStorage, Text: cause.Error(), Hint: hint, kinds: errkind.Of(cause)}
+}
+
+// Kinds implements errkind.Carrier.
+func (e *Error) Kinds() errkind.Set { return e.kinds }
+
+// Index returns the index that a unique violation names, or "". In the text of such an error,
+// the first word "index" that precedes quoted text gives the name.
+func (e *Error) Index() string {
+	_, rest, ok := strings.Cut(e.Text, `index "`)
+	if !ok || e.Code != CodeUnique {
+		return ""
+	}
+	quoted, _ := strconv.QuotedPrefix(`"` + rest)
+	name, _ := strconv.Unquote(quoted)
+	return name
 }
 
 // Error gives code, text and hint.

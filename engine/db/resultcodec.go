@@ -3,6 +3,7 @@ package db
 import (
 	"math"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/internal/codec"
 	"tornpage/engine/row"
 )
@@ -93,6 +94,13 @@ func (e *Error) code(c *codec.Codec) {
 	if codec.Enum(c, &e.Code, codes, "code"); c.Decoding() && e.Code == 0 {
 		c.Reject("code", 0, 1)
 	}
-	codeText(c, &e.Text)
+	text := string(e.kinds) + e.Text
+	codeText(c, &text)
+	if c.Decoding() {
+		e.kinds, e.Text = "", text
+		if e.Code == CodeStorage {
+			e.kinds, e.Text = errkind.Split(text)
+		}
+	}
 	codeText(c, &e.Hint)
 }

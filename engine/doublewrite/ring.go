@@ -5,6 +5,7 @@ import (
 	"errors"
 	"hash/crc32"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/page"
 )
 
@@ -32,8 +33,8 @@ const maxCount = 1 << 16
 
 var (
 	errNoHeader      = errors.New("no header")
-	errDamagedHeader = errors.New("the header of the file " + fileName + " is damaged; " +
-		"remove the file to start without repairing torn pages")
+	errDamagedHeader = errkind.New("the header of the file "+fileName+" is damaged; "+
+		"remove the file to start without repairing torn pages", errkind.ErrDamaged)
 )
 
 func (r ring) slotBytes() int { return wholePages(batchHeader + int(r.batchPages)*maxEntry) }

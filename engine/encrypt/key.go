@@ -10,6 +10,8 @@ import (
 	"io"
 
 	"golang.org/x/crypto/xts"
+
+	"tornpage/engine/errkind"
 )
 
 // KeySize is the length of both kinds of key, in bytes.
@@ -47,7 +49,7 @@ func (k MasterKey) NewDataKey(random io.Reader) (WrappedKey, error) {
 func (k MasterKey) Unwrap(wrapped WrappedKey) (DataKey, error) {
 	aead := k.aead()
 	if want := nonceSize + KeySize + aead.Overhead(); len(wrapped) != want {
-		return DataKey{}, fmt.Errorf("the stored data key is damaged: it has %d bytes, expected %d", len(wrapped), want)
+		return DataKey{}, errkind.Damagedf("the stored data key is damaged: it has %d bytes, expected %d", len(wrapped), want)
 	}
 	key, err := aead.Open(nil, wrapped[:nonceSize], wrapped[nonceSize:], []byte(wrapLabel))
 	if err != nil {

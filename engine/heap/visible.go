@@ -3,6 +3,7 @@ package heap
 import (
 	"fmt"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/page"
 )
 
@@ -45,6 +46,9 @@ type Corrupt struct {
 func (c *Corrupt) Error() string {
 	return fmt.Sprintf("%v item %d: %s; restore the page", c.ID, c.Off, c.Reason)
 }
+
+// Unwrap returns errkind.ErrBadPage.
+func (c *Corrupt) Unwrap() error { return errkind.ErrBadPage }
 
 // frozen reports a version that counts as made before everything.
 func frozen(t page.Tuple) bool { return t.Infomask()&page.XminFrozen == page.XminFrozen }

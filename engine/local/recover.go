@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"tornpage/engine"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/wal"
 )
@@ -62,14 +63,15 @@ func (s *Storage) initialise() error {
 	}
 	for _, name := range names {
 		if _, ok := relOf(name); ok {
-			return fmt.Errorf("local: disk %s has %s but no %s file; restore that from a copy", s.cfg.DataDisk, name, controlName)
+			return errkind.Damagedf("local: disk %s has %s but no %s file; restore that from a copy", s.cfg.DataDisk, name, controlName)
 		}
 	}
 	if err := s.listSegments(); err != nil {
 		return err
 	}
 	if len(s.segments) > 0 {
-		return fmt.Errorf("local: disk %s has a log of %d segments but disk %s has no %s file; attach the disk that belongs to it, or remove the log",
+		return errkind.Damagedf(
+			"local: disk %s has a log of %d segments but disk %s has no %s file; attach the disk that belongs to it, or remove the log",
 			s.cfg.WALDisk, len(s.segments), s.cfg.DataDisk, controlName)
 	}
 	id := s.m.Rand("local.system", 0)

@@ -8,6 +8,7 @@ import (
 
 	"tornpage/engine"
 	"tornpage/engine/buffer"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
@@ -148,7 +149,7 @@ func (r *redo) checkEnd(end *wal.EndOfLog) error {
 		return err
 	}
 	if c := r.s.control.Checkpoint; c != 0 && end.LSN <= c {
-		return fmt.Errorf("local: the log from %v on should hold the checkpoint record at %v, but: %w; restore the log",
+		return errkind.Damagedf("local: the log from %v on should hold the checkpoint record at %v, but: %w; restore the log",
 			r.s.control.Redo, c, end)
 	}
 	r.s.m.Logf("local: %v", end)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tornpage/engine"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/invariant"
 	"tornpage/engine/local/lsnwait"
@@ -187,7 +188,8 @@ func (s *Storage) ReadPage(id page.ID, _, at wal.LSN, p *page.Page) error {
 	lsn := page.LSNOf(id, p)
 	if lsn > s.Durable() {
 		// Rule L4 keeps such a page from being written: the log lost its end.
-		return fmt.Errorf("local: %s block %d has LSN %v, but the log is durable to %v only: the log was lost; restore both from a copy",
+		return errkind.Damagedf(
+			"local: %s block %d has LSN %v, but the log is durable to %v only: the log was lost; restore both from a copy",
 			relName(id.Rel), id.Block, lsn, s.Durable())
 	}
 	if at != 0 && lsn > at {

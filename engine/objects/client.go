@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 )
 
@@ -12,7 +13,7 @@ import (
 var (
 	ErrNotFound    = errors.New("no such object")
 	ErrUnavailable = errors.New("object storage does not answer; nothing is known of what was asked")
-	ErrDamaged     = errors.New("the object is damaged")
+	ErrDamaged     = errkind.New("the object is damaged", errkind.ErrDamaged)
 	// ErrRange is S3's 416: the range starts at or past the end of the object.
 	ErrRange = errors.New("range not satisfiable")
 	// ErrPrecondition is S3's 412: a conditional put was rejected and changed nothing.
@@ -137,7 +138,7 @@ func (c *Client) ask(q *request) ([]byte, error) {
 		case a.status == statusDamaged:
 			return nil, fmt.Errorf("objects: %q: %w: %s", q.key, ErrDamaged, a.body)
 		case a.status == statusFailed:
-			why = errors.New(string(a.body))
+			why = errkind.Decode(a.body)
 		default:
 			return a.body, nil
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 )
 
@@ -140,7 +141,7 @@ func (s *server) do(q *request) answer {
 		s.delete(q.key)
 	} else if err := s.put(q.key, q.body); err != nil {
 		s.m.Logf("objects: %v", err)
-		return answer{status: statusFailed, body: []byte(err.Error())}
+		return answer{status: statusFailed, body: errkind.Encode(err)}
 	}
 	return answer{}
 }
@@ -176,7 +177,7 @@ func (s *server) readFailure(err error) answer {
 		s.m.Mark("objects.damaged")
 		return answer{status: statusDamaged, body: []byte(err.Error())}
 	}
-	return answer{status: statusFailed, body: []byte(err.Error())}
+	return answer{status: statusFailed, body: errkind.Encode(err)}
 }
 
 func (s *server) read(name string, offset, length int) ([]byte, error) {

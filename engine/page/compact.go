@@ -1,8 +1,10 @@
 package page
 
-import "errors"
+import (
+	"tornpage/engine/errkind"
+)
 
-var errItems = errors.New("items overlap or leave the page; restore the page")
+var errItems = errkind.New("items overlap or leave the page; restore the page", errkind.ErrBadPage)
 
 // Compact moves all items to the end of the page in line pointer order, drops
 // unused line pointers at the end of the array (PostgreSQL 15 does), and sets

@@ -1,6 +1,10 @@
 package page
 
-import "fmt"
+import (
+	"fmt"
+
+	"tornpage/engine/errkind"
+)
 
 // Sizes of index pages and their parts, in bytes (PostgreSQL 15 nbtree.h,
 // itup.h).
@@ -264,7 +268,7 @@ func (p *Page) InitIndexMeta(m IndexMeta) {
 func (p *Page) IndexMeta() (m IndexMeta, err error) {
 	o, ok := p.IndexOpaque()
 	if magic := le.Uint32(p[HeaderSize:]); !ok || !o.Has(IndexMetaPage) || magic != IndexMagic {
-		return m, fmt.Errorf("no metapage of an index: magic %06x, flags %04x, special %d; want %06x, %04x, %d",
+		return m, errkind.Damagedf("no metapage of an index: magic %06x, flags %04x, special %d; want %06x, %04x, %d",
 			magic, o.Flags, p.Special(), IndexMagic, IndexMetaPage, indexPos)
 	}
 	b := p[HeaderSize:]

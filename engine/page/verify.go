@@ -3,6 +3,8 @@ package page
 import (
 	"errors"
 	"fmt"
+
+	"tornpage/engine/errkind"
 )
 
 // ErrNew says that storage gave a page of zeros: allocated, never written.
@@ -21,6 +23,9 @@ type Corrupt struct {
 func (c *Corrupt) Error() string {
 	return fmt.Sprintf("%v, LSN %v: %s; rebuild the page from an image in the log or from a copy", c.ID, c.LSN, c.Reason)
 }
+
+// Unwrap returns errkind.ErrBadPage.
+func (c *Corrupt) Unwrap() error { return errkind.ErrBadPage }
 
 // Seal prepares p for storage: the checksum of a standard page (if checksums),
 // the part sums of a page of parts (always). A page without checksums keeps

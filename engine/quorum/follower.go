@@ -2,12 +2,12 @@ package quorum
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"tornpage/engine"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/invariant"
 	"tornpage/engine/page"
@@ -19,7 +19,7 @@ import (
 
 // ErrCutOff says that the writer no longer has the log from where a replica is:
 // the replica begins anew.
-var ErrCutOff = errors.New("quorum: the writer's log does not reach back to this replica's point; boot it again")
+var ErrCutOff = errkind.New("quorum: the writer's log does not reach back to this replica's point; boot it again")
 
 // Follower is a replica's side of the storage: the log comes from the writer,
 // pages from the segments.

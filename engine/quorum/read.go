@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tornpage/engine"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/quorum/member"
@@ -56,7 +57,7 @@ type call struct {
 	failed int // of asked, whose copy is damaged
 	began  time.Duration
 	status wire.Status
-	why    string
+	why    error
 	count  uint32
 	to     *page.Page
 	done   bool
@@ -159,7 +160,7 @@ func (r *reader) ask(s source, k *call, m *wire.Message, at wal.LSN) error {
 		}
 		switch {
 		case k.done && k.status == wire.Failed:
-			return fmt.Errorf("quorum: %v as of %v: every segment of group %d that answered has failed: %s", k.page, k.at, s.group, k.why)
+			return fmt.Errorf("quorum: %v as of %v: every segment of group %d that answered has failed: %w", k.page, k.at, s.group, k.why)
 		case k.done:
 			return nil
 		case at != 0 && k.old > 0 && k.failed == 0:
@@ -175,7 +176,7 @@ func (r *reader) ask(s source, k *call, m *wire.Message, at wal.LSN) error {
 }
 
 // ErrOld says that nobody keeps a version so old: it was not held.
-var ErrOld = errors.New("quorum: the version is older than the segments keep: read a newer one")
+var ErrOld = errkind.New("quorum: the version is older than the segments keep: read a newer one")
 
 var errBound = errors.New("no answer in time")
 
@@ -225,7 +226,7 @@ func (r *reader) answered(from host.Addr, m *wire.Message) {
 		// One that others can mend is asked again: they have the page, if only a
 		// newer version.
 		k.failed++
-		k.why = string(m.Body)
+		k.why = errkind.Decode(m.Body)
 		k.status, k.done = m.Status, k.failed == len(k.asked) && k.failed >= 3
 	}
 	k.cond.Signal()

@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"sort"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/wal"
 )
 
@@ -48,7 +49,7 @@ func (h *logHost) feedFromFile(r *reading) {
 		h.m.Exit(fmt.Errorf("remote: log host: read %s at %v: %w", logName, e.start, err))
 	}
 	if crc32.ChecksumIEEE(b) != e.checksum {
-		h.m.Exit(fmt.Errorf("remote: log host: %s is damaged between %v and %v", logName, e.start, e.end))
+		h.m.Exit(errkind.Damagedf("remote: log host: %s is damaged between %v and %v", logName, e.start, e.end))
 	}
 	h.m.Mark("remote.read-from-file")
 	h.sendRecords(r, b[r.sent-e.start:])

@@ -1,17 +1,17 @@
 package remote
 
 import (
-	"errors"
 	"fmt"
 
 	"tornpage/engine"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/invariant"
 	"tornpage/engine/wal"
 )
 
 // ErrLogLost says that the log host has less than it acknowledged.
-var ErrLogLost = errors.New("the log host has lost acknowledged log")
+var ErrLogLost = errkind.New("the log host has lost acknowledged log", errkind.ErrDamaged)
 
 // dialLog blocks until the log host can be reached.
 func (w *Writer) dialLog() *link {

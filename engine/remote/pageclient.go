@@ -1,19 +1,19 @@
 package remote
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
 	"tornpage/engine"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
 )
 
 // ErrOld says that the page host does not keep versions so old.
-var ErrOld = errors.New("the version is older than the page host keeps: begin a new view")
+var ErrOld = errkind.New("the version is older than the page host keeps: begin a new view")
 
 // pageClient asks the page host, over as many connections as it takes.
 type pageClient struct {
@@ -156,7 +156,7 @@ func (c *pageClient) answered(l *link, m *message) error {
 	case statusOld:
 		k.err = fmt.Errorf("%v: %w (%s)", m.page, ErrOld, m.body)
 	case statusFailed:
-		k.err = fmt.Errorf("page host: %v: %s", m.page, m.body)
+		k.err = fmt.Errorf("page host: %v: %w", m.page, errkind.Decode(m.body))
 	case statusOK:
 		k.blocks = m.page.Block
 		if m.kind == msgPage {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
@@ -246,7 +247,7 @@ func (h *pageHost) page(id page.ID, at wal.LSN, out *message) {
 	h.m.Charge(host.WorkPageCopy, 1)
 	switch {
 	case err != nil:
-		out.status, out.body = statusFailed, []byte(err.Error())
+		out.status, out.body = statusFailed, errkind.Encode(err)
 	case !exists:
 		out.status = statusNoPage
 	default:

@@ -1,15 +1,15 @@
 package remote
 
 import (
-	"errors"
 	"fmt"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/wal"
 )
 
 // errRefused says that the log host does not have the log that was asked for.
-var errRefused = errors.New("the log host refuses the stream")
+var errRefused = errkind.New("the log host refuses the stream", errkind.ErrDamaged)
 
 // stream reads the durable log from the log host, over as many connections as
 // it takes, without a gap and without a repetition.

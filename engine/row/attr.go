@@ -4,7 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
-	"fmt"
+
+	"tornpage/engine/errkind"
 )
 
 var le = binary.LittleEndian
@@ -166,14 +167,16 @@ func (a *attr) fits(data []byte) bool {
 func (a *attr) decode(b []byte, at, base int) (v Value, end int, err error) {
 	data, end, ok := a.field(b, at)
 	if !ok {
-		return v, 0, fmt.Errorf("%s column %q after byte %d of %d: not there, cut short, or with a header that is not known; restore the page",
+		return v, 0, errkind.BadPagef(
+			"%s column %q after byte %d of %d: not there, cut short, or with a header that is not known; restore the page",
 			a.kind, a.name, base+at, base+len(b))
 	}
 	if !a.fits(data) {
 		if a.kind == Bool {
-			return v, 0, fmt.Errorf("bool column %q at byte %d is %d, want 0 or 1; restore the page", a.name, base+end-1, data[0])
+			return v, 0, errkind.BadPagef("bool column %q at byte %d is %d, want 0 or 1; restore the page", a.name, base+end-1, data[0])
 		}
-		return v, 0, fmt.Errorf("char column %q before byte %d has %d bytes, want %d; restore the page", a.name, base+end, len(data), a.len)
+		return v, 0, errkind.BadPagef("char column %q before byte %d has %d bytes, want %d; restore the page",
+			a.name, base+end, len(data), a.len)
 	}
 	return a.value(data), end, nil
 }

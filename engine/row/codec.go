@@ -3,6 +3,8 @@ package row
 import (
 	"fmt"
 	"hash/crc32"
+
+	"tornpage/engine/errkind"
 )
 
 // A stored definition is a head, magic, version and CRC-32C of all other
@@ -78,6 +80,9 @@ func (e *DefError) Error() string {
 	return fmt.Sprintf("stored definition, byte %d: %s is %d, want %d (or at most that); restore the catalog",
 		e.Offset, e.Field, e.Got, e.Want)
 }
+
+// Unwrap returns errkind.ErrDamaged.
+func (e *DefError) Unwrap() error { return errkind.ErrDamaged }
 
 // defReader takes a definition apart. After an error it gives zeros.
 type defReader struct {

@@ -1,23 +1,23 @@
 package row
 
 import (
-	"fmt"
-
+	"tornpage/engine/errkind"
 	"tornpage/engine/page"
 )
 
 // layout checks a tuple's header; bitmap is nil if nothing is null.
 func (s *Schema) layout(t page.Tuple) (bitmap, data []byte, err error) {
 	if len(t) < page.TupleHeader {
-		return nil, nil, fmt.Errorf("tuple of table %q has %d bytes, its header %d; restore the page", s.name, len(t), page.TupleHeader)
+		return nil, nil, errkind.BadPagef("tuple of table %q has %d bytes, its header %d; restore the page",
+			s.name, len(t), page.TupleHeader)
 	}
 	if n := int(t.Infomask2() & page.AttsMask); n != len(s.attrs) {
-		return nil, nil, fmt.Errorf("tuple has %d columns, table %q %d; restore the page or the catalog", n, s.name, len(s.attrs))
+		return nil, nil, errkind.BadPagef("tuple has %d columns, table %q %d; restore the page or the catalog", n, s.name, len(s.attrs))
 	}
 	nulls := t.Infomask()&page.HasNull != 0
 	begin := hoff(len(s.attrs), nulls)
 	if t.Hoff() != begin || begin > len(t) {
-		return nil, nil, fmt.Errorf("data of a tuple of table %q begins at byte %d of %d, want %d (nulls: %t); restore the page",
+		return nil, nil, errkind.BadPagef("data of a tuple of table %q begins at byte %d of %d, want %d (nulls: %t); restore the page",
 			s.name, t.Hoff(), len(t), begin, nulls)
 	}
 	if nulls {
@@ -42,7 +42,7 @@ func (s *Schema) Decode(t page.Tuple, dst []Value) ([]Value, error) {
 		a := &s.attrs[i]
 		if isNull(bitmap, i) {
 			if a.notNull {
-				return dst[:n], fmt.Errorf("column %q: %w; restore the page", a.name, ErrNull)
+				return dst[:n], errkind.BadPagef("column %q: %w; restore the page", a.name, ErrNull)
 			}
 			dst = append(dst, Value{})
 			continue
@@ -54,7 +54,8 @@ func (s *Schema) Decode(t page.Tuple, dst []Value) ([]Value, error) {
 		dst, at = append(dst, v), end
 	}
 	if at != len(data) {
-		return dst[:n], fmt.Errorf("tuple of table %q has %d bytes after the last column at byte %d; restore the page", s.name, len(data)-at, base+at)
+		return dst[:n], errkind.BadPagef("tuple of table %q has %d bytes after the last column at byte %d; restore the page",
+			s.name, len(data)-at, base+at)
 	}
 	return dst, nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"tornpage/engine"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/local"
 	"tornpage/engine/wal"
@@ -14,12 +15,12 @@ import (
 var (
 	// ErrAnew says that the copy could not be continued, and was given up: the next
 	// boot fetches another one.
-	ErrAnew = errors.New("standby: the writer's log does not lead on from this copy, which is given up; boot again")
+	ErrAnew = errkind.New("standby: the writer's log does not lead on from this copy, which is given up; boot again")
 	// ErrOther says that the writer lacks log that this copy has, or is another system:
 	// the copy is kept, and may be the best there is.
 	ErrOther = errors.New("standby: the writer does not have the log of this copy, which is kept: promote it, or clear its disks to follow this writer")
 	// ErrPromoted says that the copy is a writer's now.
-	ErrPromoted = errors.New("standby: promoted")
+	ErrPromoted = errkind.New("standby: promoted")
 )
 
 // Follower is a standby: a copy on disks of its own, and a replica's side of it.
@@ -164,7 +165,7 @@ func (f *Follower) read(b *engine.Batch) error {
 		case errors.As(err, &end) && end.LSN >= synced:
 			return nil
 		case end != nil && again:
-			return fmt.Errorf("the log here was synced to %v, but: %w", synced, end)
+			return errkind.Damagedf("the log here was synced to %v, but: %w", synced, end)
 		case end != nil:
 			again = true
 			continue

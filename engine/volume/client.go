@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 )
 
@@ -175,7 +176,7 @@ var ErrContended = errors.New("another writer appended while this one was attach
 
 // refuse ends a process whose volume is not what it was (rule V7).
 func (c *client) refuse(l *line, st message) (message, error) {
-	why := errors.New("it has lost what it acknowledged")
+	why := errkind.Damagedf("it has lost what it acknowledged")
 	if st.at.epoch > c.epoch {
 		why = ErrTakenOver
 		c.m.Mark("volume.fenced")
@@ -297,7 +298,7 @@ func (c *client) answer(m *message) error {
 	if r.done = true; m.kind == msgData {
 		r.data = slices.Clone(m.body)
 	} else {
-		r.err = fmt.Errorf("volume %s: %s: %w", c.cfg.Volume, m.body, host.ErrIO)
+		r.err = fmt.Errorf("volume %s: %w: %w", c.cfg.Volume, errkind.Decode(m.body), host.ErrIO)
 	}
 	r.cond.Signal()
 	return nil

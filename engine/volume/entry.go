@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 )
 
@@ -93,7 +94,7 @@ func decodeEntry(b []byte) (e entry, n int, err error) {
 	}
 	b = b[:size]
 	if got, want := crc32.Checksum(b[8:], castagnoli), le.Uint32(b[4:]); got != want {
-		return e, 0, fmt.Errorf("volume: entry: CRC-32C %08x, want %08x", got, want)
+		return e, 0, errkind.Damagedf("volume: entry: CRC-32C %08x, want %08x", got, want)
 	}
 	e = entry{
 		point: point{le.Uint64(b[8:]), le.Uint64(b[16:])},

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 )
 
@@ -271,7 +272,7 @@ func (s *server) read(l *link, q *message) {
 		l.send(&message{kind: msgData, id: q.id, body: b})
 		return
 	}
-	l.send(&message{kind: msgFailed, id: q.id, body: []byte(err.Error())})
+	l.send(&message{kind: msgFailed, id: q.id, body: errkind.Encode(err)})
 	s.suspect()
 }
 
@@ -279,6 +280,6 @@ func (s *server) read(l *link, q *message) {
 // only a new boot can take in what the mirror has.
 func (s *server) suspect() {
 	if _, err := readAll(s.disk, stateName, host.ClassControl); err != nil {
-		s.fail(fmt.Errorf("the disk is gone or cannot be read: %w", err))
+		s.fail(errkind.Damagedf("the disk is gone or cannot be read: %w", err))
 	}
 }

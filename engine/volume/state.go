@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 )
 
@@ -39,7 +40,7 @@ func decodeState(b []byte) (s state, err error) {
 		return s, fmt.Errorf("%s: %d bytes, want %d or more", stateName, len(b), stateHeader)
 	}
 	if got, want := crc32.Checksum(b[4:], castagnoli), le.Uint32(b); got != want {
-		return s, fmt.Errorf("%s: CRC-32C %08x, want %08x", stateName, got, want)
+		return s, errkind.Damagedf("%s: CRC-32C %08x, want %08x", stateName, got, want)
 	}
 	s = state{gen: le.Uint64(b[4:]), journal: le.Uint64(b[12:]), at: point{le.Uint64(b[20:]), le.Uint64(b[28:])}}
 	s.files, err = decodeList(b[stateHeader:])
@@ -77,7 +78,7 @@ func (s *server) writeState(st *state) error {
 	}
 	if previous := s.stateFile; previous != nil {
 		if _, err := previous.Size(); err != nil {
-			return fmt.Errorf("the previous %s is gone: %w", stateName, err)
+			return errkind.Damagedf("the previous %s is gone: %w", stateName, err)
 		}
 		if err := previous.Close(); err != nil {
 			return err

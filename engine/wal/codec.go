@@ -6,6 +6,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/page"
 	"tornpage/engine/wal/pglz"
 )
@@ -72,10 +73,10 @@ func (c Codec) decompress(plain, compressed []byte) (err error) {
 		return pglz.Decompress(plain, compressed)
 	}
 	if err != nil {
-		return fmt.Errorf("%v: %w; the data is damaged", c, err)
+		return errkind.Damagedf("%v: %w; the data is damaged", c, err)
 	}
 	if n != len(plain) {
-		return fmt.Errorf("%v: decompressed to %d bytes; the data is damaged", c, n)
+		return errkind.Damagedf("%v: decompressed to %d bytes; the data is damaged", c, n)
 	}
 	return nil
 }

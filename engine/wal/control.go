@@ -3,6 +3,8 @@ package wal
 import (
 	"fmt"
 	"hash/crc32"
+
+	"tornpage/engine/errkind"
 )
 
 // Sizes of the control file: two slots, each within one sector, so that a
@@ -144,7 +146,7 @@ func ChooseControl(slots ...[]byte) (c Control, slot int, err error) {
 		}
 	}
 	if slot < 0 {
-		return Control{}, -1, fmt.Errorf("control file: no valid slot of %d%s; restore the file from a backup", len(slots), why)
+		return Control{}, -1, errkind.Damagedf("control file: no valid slot of %d%s; restore the file from a backup", len(slots), why)
 	}
 	return c, slot, nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/page"
 )
 
@@ -23,6 +24,14 @@ type DecodeError struct {
 // Error names place and values.
 func (e *DecodeError) Error() string {
 	return fmt.Sprintf("record at %v, byte %d: %s", e.LSN, e.Byte, e.Reason)
+}
+
+// Unwrap returns errkind.ErrDamaged if the record's CRC is wrong. Any other mistake may be its writer's.
+func (e *DecodeError) Unwrap() error {
+	if e.Byte == offCRC {
+		return errkind.ErrDamaged
+	}
+	return nil
 }
 
 // Decode decodes one record; see Record.Decode, which reuses memory.

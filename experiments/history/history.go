@@ -92,7 +92,7 @@ func Check(text string, opt Options) (*Report, error) {
 		f.explainSurprisingRead()
 	}
 	v := &f.Verdict
-	if v.Result == checkers.Undecided && strings.HasPrefix(v.What, "malformed") {
+	if v.Evidence.Malformed {
 		return nil, f.locate(v.What)
 	}
 	v.What = f.names.expand(v.What)

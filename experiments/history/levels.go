@@ -110,10 +110,10 @@ func (f *file) checkTransactions(opt Options) {
 
 // checkLowerBound decides a level that is not checked itself, after a stronger one failed.
 func (f *file) checkLowerBound(opt Options) {
-	anomaly, _, _ := strings.Cut(f.Verdict.What, " at "+opt.levelName)
-	if class, _, _ := strings.Cut(anomaly, " ("); slices.Contains(levels[opt.levelName].forbids, class) {
+	if slices.Contains(levels[opt.levelName].forbids, f.Verdict.Evidence.Anomaly) {
 		return
 	}
+	anomaly, _, _ := strings.Cut(f.Verdict.What, " at "+opt.levelName) // only for the message
 	f.Verdict, f.Dependencies = isolation.Explain(f.transactions, isolation.Options{Order: opt.Order, Adya: isolation.PL2, LevelName: opt.levelName})
 	if f.Verdict.Green() {
 		stronger := map[isolation.Level]string{isolation.RepeatableRead: "pl-si", isolation.Serializable: "pl-3"}[opt.Level]

@@ -169,8 +169,9 @@ type Topology struct {
 	WAL *WALCopies
 	// ExpectedExits are errors with which a correct server may exit at any time,
 	// and FaultExits those it may give once any fault has struck. If either is set,
-	// any other exit must report an I/O error or damage ("damaged", "checksum") that
-	// the server's own disks had; otherwise any earlier fault explains an exit.
+	// any other exit must report an I/O error or damage (errkind.ErrDamaged) that the
+	// server's own disks had; otherwise any earlier fault explains an exit. Without
+	// Env.TypedErrors, an error's text counts too, as do the words "damaged" and "checksum".
 	ExpectedExits, FaultExits []error
 	// Dependencies optionally lists the nodes without whose data the database stalls.
 	// A report of a stall names the first one that is not met.

@@ -44,6 +44,9 @@ type Env struct {
 	// SetsAsyncCommit is set by a workload whose statements may turn synchronous_commit off.
 	// Without it or Settings.AsyncCommit, a commit that is visible before it is durable fails the run.
 	SetsAsyncCommit bool
+	// TypedErrors says that the servers wrap their errors with %w and classify damage with package errkind,
+	// so that checks ignore the errors' text. It is set for the built-in designs, and Design.Build may set it.
+	TypedErrors bool
 	// Refusal is set by a workload that finds, during a simulated run, that it cannot run the
 	// user's input. The run then ends with this InputError instead of verdicts.
 	Refusal error

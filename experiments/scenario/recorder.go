@@ -31,9 +31,10 @@ type Recorder struct {
 	OnExit      func(process string) // optional
 	OnEnd       func(*checkers.Op)   // optional
 
-	ops     int64
-	values  uint64
-	clients int
+	ops      int64
+	values   uint64
+	clients  int
+	lastExit error
 }
 
 // Begin records the call of an operation and returns its index in History.Ops.
@@ -77,11 +78,15 @@ func (r *Recorder) NewClientID() int {
 func (r *Recorder) Exit(m host.Machine, reason error) {
 	e := checkers.Exit{Host: m.Name(), Boot: m.Boot(), Event: r.Stamp(), Reason: reason.Error()}
 	r.History.Exits = append(r.History.Exits, e)
+	r.lastExit = reason
 	if r.OnExit != nil {
 		r.OnExit(e.Host)
 	}
 	r.Journal.Exit(e)
 }
+
+// LastExit returns the error of the latest Exit, of which the history keeps only the text.
+func (r *Recorder) LastExit() error { return r.lastExit }
 
 // Boot records that a process has recovered and begins to serve.
 func (r *Recorder) Boot(b checkers.Boot) {

@@ -103,7 +103,7 @@ var arrows = []arrow{
 	},
 	{
 		from: "engine/host/...",
-		may:  []string{"engine/host/...", "engine/invariant"}, never: oshost,
+		may:  []string{"engine/host/...", "engine/invariant", "engine/errkind"}, never: oshost,
 		why: "the machine's interface lies below everything that asks it",
 	},
 	{
@@ -116,13 +116,17 @@ var arrows = []arrow{
 		why:  "every package may break a rule, so reporting one depends on nothing",
 	},
 	{
+		from: "engine/errkind",
+		why:  "every package may classify an error, so the kinds depend on nothing",
+	},
+	{
 		from: "engine/page",
-		may:  []string{"engine/invariant"},
+		may:  []string{"engine/invariant", "engine/errkind"},
 		why:  "a page is bytes: it knows nothing of logs, tasks or machines",
 	},
 	{
 		from: "engine/wal",
-		may:  []string{"engine/page", "engine/wal/pglz", "engine/invariant"},
+		may:  []string{"engine/page", "engine/wal/pglz", "engine/invariant", "engine/errkind"},
 		why:  "the log's codec is pure: whoever stores it or replays it lies above",
 	},
 	{
@@ -131,7 +135,7 @@ var arrows = []arrow{
 	},
 	{
 		from: "engine/row",
-		may:  []string{"engine/page", "engine/invariant"},
+		may:  []string{"engine/page", "engine/invariant", "engine/errkind"},
 		why:  "rows and keys are bytes of a page's items",
 	},
 	{
@@ -252,7 +256,7 @@ func belowRunner(more ...string) []string {
 
 // below is what every part of the engine may import, and more.
 func below(more ...string) []string {
-	return append([]string{"engine/host/...", "engine/page", "engine/wal", "engine/invariant"}, more...)
+	return append([]string{"engine/host/...", "engine/page", "engine/wal", "engine/invariant", "engine/errkind"}, more...)
 }
 
 // testMay is what test files of a layer may import besides: an engine test runs

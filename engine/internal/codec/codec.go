@@ -11,6 +11,7 @@ import (
 	"math"
 	"slices"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/page"
 )
 
@@ -57,6 +58,9 @@ func (c *Codec) Fail(format string, args ...any) {
 	}
 }
 
+// The fields of a frame's header that show damage.
+const crcField, magicField = "CRC-32C", "magic"
+
 // FieldError reports a decoded field whose value is not allowed.
 type FieldError struct {
 	Field     string
@@ -66,6 +70,14 @@ type FieldError struct {
 
 func (e *FieldError) Error() string {
 	return fmt.Sprintf("at byte %d: %s is %d, want %d (or at most that)", e.Offset, e.Field, e.Got, e.Want)
+}
+
+// Unwrap returns errkind.ErrDamaged if a frame's CRC or magic number is wrong. Any other mistake may be its writer's.
+func (e *FieldError) Unwrap() error {
+	if e.Field == crcField || e.Field == magicField {
+		return errkind.ErrDamaged
+	}
+	return nil
 }
 
 // Reject records a FieldError at the current offset, unless there already is an error.

@@ -42,9 +42,9 @@ func (f Frame) Open(msg []byte, maxSize int) (c Codec, kind uint8) {
 	case len(msg) > maxSize:
 		c.rejectAt(0, "length", uint64(len(msg)), uint64(maxSize))
 	case le.Uint32(msg[4:]) != checksum(msg):
-		c.rejectAt(4, "CRC-32C", uint64(le.Uint32(msg[4:])), uint64(checksum(msg)))
+		c.rejectAt(4, crcField, uint64(le.Uint32(msg[4:])), uint64(checksum(msg)))
 	case le.Uint16(msg) != f.Magic:
-		c.rejectAt(0, "magic", uint64(le.Uint16(msg)), uint64(f.Magic))
+		c.rejectAt(0, magicField, uint64(le.Uint16(msg)), uint64(f.Magic))
 	case msg[2] != f.Version:
 		c.rejectAt(2, "version", uint64(msg[2]), uint64(f.Version))
 	default:

@@ -2,16 +2,16 @@ package blocks
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 )
 
 // ErrDamaged says that what is on the disk is not what was written. Errors that
 // wrap it name the file and the offset.
-var ErrDamaged = errors.New("damaged")
+var ErrDamaged = errkind.New("damaged", errkind.ErrDamaged)
 
 // Key names a page of a segment.
 type Key struct {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
 )
@@ -115,7 +116,7 @@ func (x *Map) apply(r *wal.Record, i int, block uint32) error {
 	}
 	had := string(v.p[page.HeaderSize : page.HeaderSize+old*entrySize])
 	if _, err := wal.Apply(r, i, v.p); err != nil {
-		return v.refuse("%v", err)
+		return v.refuse("%w", err)
 	}
 	if err := v.check(x.cfg.Extent); err != nil {
 		return err
@@ -141,7 +142,7 @@ type version struct {
 }
 
 func (v version) refuse(format string, args ...any) error {
-	return fmt.Errorf("page %d of the map of extents, LSN %v: %s; %s", v.block, v.p.LSN(), fmt.Sprintf(format, args...), v.advice)
+	return fmt.Errorf("page %d of the map of extents, LSN %v: %w; %s", v.block, v.p.LSN(), fmt.Errorf(format, args...), v.advice)
 }
 
 // check refuses a page that is none of a map with such extents, whatever its
@@ -154,10 +155,10 @@ func (v version) check(extent uint32) error {
 	case errors.As(err, &bad):
 		return v.refuse("%s", bad.Reason)
 	case err != nil:
-		return v.refuse("%v", err)
+		return v.refuse("%w", err)
 	case p.Special() != special || p.Upper() != special || le.Uint32(p[special:]) != magic:
-		return v.refuse("upper %d, special %d, magic number %08x; want %d, %d, %08x",
-			p.Upper(), p.Special(), le.Uint32(p[special:]), special, special, uint32(magic))
+		return v.refuse("%w", errkind.Damagedf("upper %d, special %d, magic number %08x; want %d, %d, %08x",
+			p.Upper(), p.Special(), le.Uint32(p[special:]), special, special, uint32(magic)))
 	case entries(p) == 0 || p.Lower() != page.HeaderSize+entries(p)*entrySize:
 		return v.refuse("lower %d, want %d and a multiple of %d more", p.Lower(), page.HeaderSize, entrySize)
 	}

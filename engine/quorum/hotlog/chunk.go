@@ -3,8 +3,9 @@ package hotlog
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"hash/crc32"
+
+	"tornpage/engine/errkind"
 )
 
 // Pos is a place in the log: it begins above 0 and only grows. What Open cut
@@ -40,9 +41,9 @@ const (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 var (
-	errPlace = errors.New("no chunk begins here")
-	errShort = errors.New("the chunk is cut short")
-	errSum   = errors.New("the chunk's checksum is wrong")
+	errPlace = errkind.New("no chunk begins here", errkind.ErrDamaged)
+	errShort = errkind.New("the chunk is cut short", errkind.ErrDamaged)
+	errSum   = errkind.New("the chunk's checksum is wrong", errkind.ErrDamaged)
 )
 
 // chunk is a chunk as read.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 )
 
@@ -43,7 +44,7 @@ func (l *Log) create(start Pos) error {
 		// would take the missing files for dropped ones.
 		previous := l.files[n-1]
 		if _, err := previous.f.Size(); err != nil {
-			return fmt.Errorf("%s is gone: %w", fileName(previous.start), err)
+			return errkind.Damagedf("%s is gone: %w", fileName(previous.start), err)
 		}
 	}
 	l.files = append(l.files, &logFile{start: start, f: f})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/invariant"
 )
 
@@ -53,7 +54,9 @@ func Decode(b []byte) (g Group, rest []byte, err error) {
 		return Group{}, nil, errShort
 	}
 	if epoch == 0 || tails>>size != 0 {
-		return Group{}, nil, fmt.Errorf("a group's bytes with epoch %d and tails %#x of %d members are damaged: fetch them again from another node", epoch, tails, size)
+		return Group{}, nil, errkind.Damagedf(
+			"a group's bytes with epoch %d and tails %#x of %d members are damaged: fetch them again from another node",
+			epoch, tails, size)
 	}
 	members := make([]Member, size)
 	for i := range members {
@@ -61,7 +64,7 @@ func Decode(b []byte) (g Group, rest []byte, err error) {
 		b = b[nodeSize:]
 	}
 	if g, err = New(scheme, members); err != nil {
-		return Group{}, nil, fmt.Errorf("a group's bytes are damaged: %w", err)
+		return Group{}, nil, errkind.Damagedf("a group's bytes are damaged: %w", err)
 	}
 	for range changes {
 		slot := int(b[0])
@@ -70,7 +73,7 @@ func Decode(b []byte) (g Group, rest []byte, err error) {
 		}
 		fresh := Member{Node: Node(binary.LittleEndian.Uint32(b[1:])), Tail: members[slot].Tail}
 		if g, err = g.Suspect(members[slot].Node, fresh); err != nil {
-			return Group{}, nil, fmt.Errorf("a group's bytes are damaged: %w", err)
+			return Group{}, nil, errkind.Damagedf("a group's bytes are damaged: %w", err)
 		}
 		b = b[changeSize:]
 	}

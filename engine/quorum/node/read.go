@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/quorum/blocks"
@@ -84,7 +85,7 @@ func (n *node) readAndAnswer(to host.Addr, m *wire.Message, p *page.Page) {
 	if why != wire.OK {
 		out := wire.Message{Kind: wire.GotPage, ID: m.ID, Page: m.Page, Status: why}
 		if err != nil {
-			out.Body = []byte(err.Error())
+			out.Body = errkind.Encode(err)
 		}
 		n.port.Send(to, n.cfg.Port, &out)
 		return
@@ -100,7 +101,7 @@ func (n *node) answer(to host.Addr, m *wire.Message, s *segment, p *page.Page, e
 	switch {
 	case err != nil:
 		n.m.Mark("quorum.page-failed")
-		out.Status, out.Body = wire.Failed, []byte(err.Error())
+		out.Status, out.Body = wire.Failed, errkind.Encode(err)
 	case !exists:
 		out.Status = wire.Absent
 	case page.LSNOf(m.Page, p) > m.At: // written before a crash ended what was being made

@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"slices"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 )
 
@@ -55,7 +56,7 @@ func (c *chunkMap) decode(b []byte) (err error) {
 	}
 	for at := 0; at < len(c.bitmap); at += sectorSize {
 		if !checksumOK(c.bitmap[at:][:sectorSize]) {
-			return fmt.Errorf("wrong checksum in the sector at offset %d", at)
+			return errkind.Damagedf("wrong checksum in the sector at offset %d", at)
 		}
 	}
 	return nil

@@ -3,10 +3,10 @@ package lazy
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/objects"
 )
 
@@ -93,7 +93,7 @@ func (m *Manifest) encode() []byte {
 func decodeManifest(b []byte) (*Manifest, error) {
 	const header, fileHeader = len(manifestMagic) + 4, 13
 	if len(b) < header+crc32.Size || string(b[:len(manifestMagic)]) != manifestMagic || !checksumOK(b) {
-		return nil, errors.New("the manifest has a wrong magic number or checksum")
+		return nil, errkind.Damagedf("the manifest has a wrong magic number or checksum")
 	}
 	m := &Manifest{ChunkSize: int64(le.Uint32(b[len(manifestMagic):]))}
 	for b = b[header : len(b)-crc32.Size]; len(b) > 0; {

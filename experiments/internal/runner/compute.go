@@ -3,7 +3,6 @@ package runner
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"tornpage/checkers"
@@ -118,7 +117,7 @@ func (x *run) troubled(err error) {
 	if errors.Is(err, cluster.ErrAnotherRole) || errors.Is(err, engine.ErrFenced) {
 		return
 	}
-	if !errors.Is(err, host.ErrIO) && !strings.Contains(err.Error(), host.ErrIO.Error()) { // storage servers send it as text
+	if !x.env.ErrorIs(err, host.ErrIO) {
 		x.rec.BackgroundError(err)
 	}
 }

@@ -7,13 +7,15 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
+	"tornpage/experiments/scenario"
 )
 
 func TestInjectedIOErrorIsNoBackgroundFailure(t *testing.T) {
-	x := &run{rec: &Recorder{}}
+	x := &run{rec: &Recorder{}, env: &scenario.Env{TypedErrors: true}}
 	x.troubled(fmt.Errorf("vacuum: %w", host.ErrIO))
-	x.troubled(errors.New("vacuum: every segment has failed: " + host.ErrIO.Error()))
-	x.troubled(errors.New("vacuum: wrong checksum"))
-	require.Equal(t, []string{"vacuum: wrong checksum"}, x.rec.BackgroundErrors)
+	x.troubled(fmt.Errorf("vacuum: every segment has failed: %w", errkind.Decode(errkind.Encode(host.ErrIO))))
+	x.troubled(errors.New("vacuum: table \"input/output error\" has a wrong checksum"))
+	require.Equal(t, []string{"vacuum: table \"input/output error\" has a wrong checksum"}, x.rec.BackgroundErrors)
 }

@@ -31,7 +31,8 @@ func (c *Catalog) BuildServers(d scenario.Design, config []faults.KV) (*scenario
 		return nil, sim.Config{}, err
 	}
 	if pool := int64(x.s.Compute.Pool.Frames) * page.Size; pool > max(c.Memory(), 8<<30) {
-		return nil, sim.Config{}, fmt.Errorf("config: pool.pages: a buffer pool of %d GiB does not fit in this machine's memory", pool>>30)
+		err := fmt.Errorf("a buffer pool of %d GiB does not fit in this machine's memory", pool>>30)
+		return nil, sim.Config{}, &faults.SettingError{Line: "config", Key: "pool.pages", Err: err}
 	}
 	start := time.Now()
 	x.rec.Now = func() time.Duration { return time.Since(start) }

@@ -2,13 +2,12 @@ package runner
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine"
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/objects"
 	"tornpage/experiments/internal/oracle"
@@ -94,7 +93,7 @@ func (x *run) recordExit(m host.Machine, reason error) {
 // checkExit is called when a process exits, and notes the first exit that no fault explains.
 func (x *checkedRun) checkExit(process string) {
 	exit := x.rec.History.Exits[len(x.rec.History.Exits)-1]
-	if x.unexplained == nil && !x.explained(exit) {
+	if x.unexplained == nil && !x.explained(exit.Host, x.rec.LastExit()) {
 		err := fmt.Errorf("%s exited at event %d, and no fault explains it: %s", process, exit.Event, exit.Reason)
 		x.unexplained = oracle.Violation{Err: err, Evidence: checkers.Evidence{Event: exit.Event}}
 	}
@@ -118,21 +117,19 @@ func (x *checkedRun) scheduleRestart(process string) {
 
 // explained reports whether a fault accounts for an exit. An I/O error needs an injected error
 // since the process last exited, and damaged data explains only an exit that reports damage.
-func (x *checkedRun) explained(exit checkers.Exit) bool {
+func (x *checkedRun) explained(process string, reason error) bool {
 	t := &x.topology
-	among := func(errs ...error) bool {
-		return slices.ContainsFunc(errs, func(err error) bool { return strings.Contains(exit.Reason, err.Error()) })
-	}
+	among := func(errs ...error) bool { return x.env.ErrorIs(reason, errs...) }
 	if among(t.ExpectedExits...) {
 		return true
 	}
 	if t.ExpectedExits == nil && t.FaultExits == nil || among(t.FaultExits...) {
 		return x.poweredOff || x.faultStruck()
 	}
-	machine := x.w.MachineOf(exit.Host)
-	disks, scope := x.disksOf(machine), exit.Host
+	machine := x.w.MachineOf(process)
+	disks, scope := x.disksOf(machine), process
 	if len(disks) == 0 || among(objects.ErrDamaged) { // storage servers pass their errors on
-		disks, scope = x.disks(), exit.Host+" on all disks"
+		disks, scope = x.disks(), process+" on all disks"
 	}
 	struck := countDiskFaults(disks)
 	newErrors := struck.ioErrors > x.ioErrorsAtExit[scope]
@@ -141,19 +138,12 @@ func (x *checkedRun) explained(exit checkers.Exit) bool {
 	switch {
 	case among(host.ErrIO) && newErrors, among(host.ErrNoSpace, engine.ErrFull) && struck.full:
 		return true
-	case badPageReport.MatchString(exit.Reason):
+	case among(errkind.ErrBadPage):
 		unprotected := !x.s.Local.FullPageWrites || x.s.Toggle > 0 // nothing can repair a torn page
 		return struck.damaged || unprotected && slices.ContainsFunc(x.w.Crashes(), torn)
 	}
-	return struck.damaged && damageReport.MatchString(exit.Reason)
+	return struck.damaged && among(errkind.ErrDamaged, host.ErrNotExist)
 }
-
-// The engine's errors for a page that fails verification or redo, and for any other stored
-// data that is wrong or missing. They are matched as text because they cross connections.
-var (
-	badPageReport = regexp.MustCompile(`(rebuild|restore) the page|do not belong together`)
-	damageReport  = regexp.MustCompile(`damaged|checksum|no chunk begins|cut short|CRC|magic|\blost\b|is gone|no such file|restore .* from a (copy|backup)|attach the disk`)
-)
 
 // faultStruck reports whether a step of the plan other than "quiet" has acted.
 func (x *checkedRun) faultStruck() bool {

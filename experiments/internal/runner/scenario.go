@@ -46,7 +46,8 @@ type Scenario struct {
 	// relational: the load has tables with indexes.
 	relational bool
 	// must are marks without which a set of runs has tested nothing.
-	must []string
+	must        []string
+	typedErrors bool // as in scenario.Env
 	// custom is set where the engine is not this project's.
 	custom  *Custom
 	builtin bool // the program's own tests show that it is deterministic
@@ -178,4 +179,10 @@ func computeDims(uses scenario.Features) []faults.Dim {
 		{Key: "status.cache", Values: []string{"4", "64"}},
 		{Key: "cores", Values: []string{"1", "2", "4"}},
 	}
+}
+
+// WithTypedErrors returns a scenario whose runs have scenario.Env.TypedErrors set.
+func WithTypedErrors(s Scenario) Scenario {
+	s.typedErrors = true
+	return s
 }

@@ -30,7 +30,7 @@ func (s Scenario) newRun(p faults.Plan, opt Options, mode scenario.Mode) (*run, 
 	window.Measure = window.Measure && mode != scenario.Served
 	x.env = &scenario.Env{Runner: x, Mode: modeOf(&set, window, mode), Plan: p, Values: v, Settings: &x.s,
 		Hardware: scenario.ReadHardware(v), Recorder: x.rec, Oracle: x.obs.Oracle, Offers: s.design.Offers, Opened: x.ownWriterOpened,
-		Restores: s.design.Restores, BulkLoad: x.plan.Seed == loadSeed}
+		Restores: s.design.Restores, BulkLoad: x.plan.Seed == loadSeed, TypedErrors: s.typedErrors}
 	if set.AsyncCommit && mode != scenario.Served && !s.workload.ChecksAsyncCommits && (!window.Measure || s.workload.Benchmark == nil || len(p.Steps) > 0) {
 		return nil, fmt.Errorf("%s: %w", s.Name, scenario.ErrAsyncUnchecked)
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"tornpage/checkers"
 	"tornpage/engine/buffer"
@@ -58,12 +57,9 @@ func (i *Integrity) CheckReplicaError(err error) {
 	if !errors.As(err, &e) || e.Code != db.CodeStorage {
 		return
 	}
-	for _, allowed := range append([]error{host.ErrIO, buffer.ErrFailed}, i.Env.Endpoints.ReplicaErrors...) {
-		if strings.Contains(e.Text, allowed.Error()) {
-			return
-		}
+	if !i.Env.ErrorIs(e, host.ErrIO, buffer.ErrFailed) && !i.Env.ErrorIs(e, i.Env.Endpoints.ReplicaErrors...) {
+		i.Report("a replica returned: %v", e)
 	}
-	i.Report("a replica returned: %v", e)
 }
 
 // Verdict is broken by any finding or background error, and undecided if no

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -85,8 +86,12 @@ func (f *ConfigFlag) warnIgnored(a *App, inapplicable []string) {
 // Explain adds the file and line to an error about the value of a setting from a file.
 // used holds the settings in effect.
 func (f *ConfigFlag) Explain(err error, used []faults.KV) error {
+	invalid, ok := errors.AsType[*faults.SettingError](err)
+	if !ok {
+		return err
+	}
 	for _, s := range f.config.Settings {
-		if err != nil && slices.Contains(used, s.KV) && strings.Contains(err.Error(), " "+s.Key+": ") {
+		if s.Key == invalid.Key && slices.Contains(used, s.KV) {
 			if strings.HasPrefix(s.From.Where, "--") {
 				return fmt.Errorf("%s %s=%s: %w", s.From.Where, s.From.Name, s.From.Value, err)
 			}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/internal/codec"
 	"tornpage/engine/lake/internal/layer"
@@ -105,7 +106,7 @@ func (sh *shard) download(f *layer.File, e layer.Extent) (content []byte, err er
 		from, to = from-objects.MaxObject, to-objects.MaxObject
 	}
 	if !e.Matches(content) {
-		return nil, corrupt(fmt.Errorf("object %q does not match the checksum in the index", sh.objectKey(kindLayer, f.ID)))
+		return nil, corrupt(errkind.Damagedf("object %q does not match the checksum in the index", sh.objectKey(kindLayer, f.ID)))
 	}
 	return content, nil
 }

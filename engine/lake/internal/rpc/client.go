@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/internal/codec"
 )
@@ -146,7 +147,8 @@ func (c *Client) receive(l *link, frame []byte) {
 	k := l.calls[i]
 	l.calls = slices.Delete(l.calls, i, i+1)
 	if Code(code) != success {
-		k.done(&remoteError{Code(code), l.peer + ": " + string(body)})
+		kinds, message := errkind.Split(string(body))
+		k.done(&remoteError{Code(code), kinds, l.peer + ": " + message})
 		return
 	}
 	k.done(c.codec.Decode(body, k.reply))

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"time"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/internal/codec"
 )
@@ -49,6 +50,17 @@ func (c Code) Error() string {
 	return "temporarily unavailable"
 }
 
+// errTooOld has the text of TooOld, so that errkind.Is finds that code in a replica's error to its client.
+var errTooOld = errkind.New(TooOld.Error())
+
+// Unwrap returns the code's kind, if it has one.
+func (c Code) Unwrap() error {
+	if c == TooOld {
+		return errTooOld
+	}
+	return nil
+}
+
 // CodeOf returns the code of a non-nil error.
 func CodeOf(err error) Code {
 	if code, ok := errors.AsType[Code](err); ok {
@@ -58,12 +70,14 @@ func CodeOf(err error) Code {
 }
 
 type remoteError struct {
-	code Code
-	text string
+	code  Code
+	kinds errkind.Set
+	text  string
 }
 
-func (e *remoteError) Error() string { return e.text }
-func (e *remoteError) Unwrap() error { return e.code }
+func (e *remoteError) Error() string      { return e.text }
+func (e *remoteError) Unwrap() error      { return e.code }
+func (e *remoteError) Kinds() errkind.Set { return e.kinds }
 
 const headerSize = 9
 
@@ -159,7 +173,7 @@ func (r Responder) Reply(reply codec.Value, err error) {
 	case r.id == 0:
 		return
 	case err != nil:
-		s.buf = append(appendHeader(s.buf[:0], uint8(CodeOf(err)), r.id), err.Error()...)
+		s.buf = append(appendHeader(s.buf[:0], uint8(CodeOf(err)), r.id), errkind.Encode(err)...)
 	default:
 		s.buf = s.codec.Append(appendHeader(s.buf[:0], uint8(success), r.id), reply)
 	}

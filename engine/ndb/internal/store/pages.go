@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"slices"
 
+	"tornpage/engine/errkind"
 	"tornpage/engine/host"
 	"tornpage/engine/ndb/internal/proto"
 )
@@ -204,7 +205,7 @@ func (b *pageBuffer) read(p *page) {
 	for _, e := range p.stored {
 		if r := e.row; r.page == p && r.onDisk() {
 			if r.value = image[:e.size]; crc32.ChecksumIEEE(r.value) != r.checksum {
-				b.check(fmt.Errorf("the page at byte %d has a wrong checksum", p.offset))
+				b.check(errkind.Damagedf("the page at byte %d has a wrong checksum", p.offset))
 			}
 		}
 		image = image[e.size:]

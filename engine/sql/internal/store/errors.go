@@ -3,7 +3,6 @@ package store
 import (
 	"cmp"
 	"errors"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -43,8 +42,6 @@ func resultError(r *db.Result) error {
 	return nil
 }
 
-var indexInMessage = regexp.MustCompile(`index ("(?:\\.|[^"\\])*")`)
-
 func translate(err error) *pgerr.Error {
 	if lost, ok := errors.AsType[*db.Lost](err); ok && lost.Outcome.Status == db.Unknown {
 		return pgerr.New(pgerr.ResolutionUnknown, "the transaction may or may not have committed: %v", lost.Cause).WithSeverity("FATAL")
@@ -64,9 +61,8 @@ func translate(err error) *pgerr.Error {
 			e.Code, e.Message, e.Detail = pgerr.OutOfRange, "integer out of range", cause.Text
 		}
 	case db.CodeUnique:
-		if match := indexInMessage.FindStringSubmatch(cause.Text); match != nil {
-			e.Constraint, _ = strconv.Unquote(match[1])
-			e.Message, e.Detail = "duplicate key value violates unique constraint "+match[1], cause.Text
+		if e.Constraint = cause.Index(); e.Constraint != "" {
+			e.Message, e.Detail = "duplicate key value violates unique constraint "+strconv.Quote(e.Constraint), cause.Text
 		}
 	}
 	return e
