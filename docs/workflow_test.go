@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestWorkflows checks the workflow in ci.md, and the project's own, with actionlint. Debian has
-// no package of it, so the test is skipped where it is missing, even in CI.
+// TestWorkflows checks the workflow in ci.md, and the project's own, with actionlint. It is skipped
+// where that is missing; .ci/run installs it if it has micromamba.
 func TestWorkflows(t *testing.T) {
 	page, err := os.ReadFile("ci.md")
 	require.NoError(t, err)
