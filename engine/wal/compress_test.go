@@ -156,7 +156,8 @@ func FuzzRestoreImage(f *testing.F) {
 		f.Add(uint8(codec), r.Blocks[0].HoleOff, r.Blocks[0].HoleLen, r.Blocks[0].Image)
 	}
 	f.Fuzz(func(t *testing.T, codec uint8, holeOff, holeLen uint16, image []byte) {
-		ref := wal.BlockRef{HasImage: true, Packed: true, Codec: codecs[int(codec)%len(codecs)], HoleOff: holeOff, HoleLen: holeLen, Image: image}
+		ref := wal.BlockRef{HasImage: true, Packed: true, Codec: codecs[int(codec)%len(codecs)],
+			HoleOff: holeOff, HoleLen: holeLen, Image: image}
 		var p page.Page
 		if ref.RestoreImage(&p) != nil {
 			require.True(t, p.IsZero())

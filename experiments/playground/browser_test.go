@@ -196,7 +196,8 @@ func checkTradeoff(b tab) {
 	require.NoError(b.t, err)
 	for i, row := range rows {
 		for column, want := range []float64{row.WALBytes, row.DataWriteBytes, row.Throughput} {
-			shown, err := strconv.ParseFloat(b.eval(`document.querySelectorAll("#protections b")[%d].textContent.replaceAll(",", "")`, 3*i+column), 64)
+			shown, err := strconv.ParseFloat(
+				b.eval(`document.querySelectorAll("#protections b")[%d].textContent.replaceAll(",", "")`, 3*i+column), 64)
 			require.NoError(b.t, err)
 			require.InDelta(b.t, want, shown, 0.01*want, row.Label)
 		}

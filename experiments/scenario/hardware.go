@@ -115,7 +115,8 @@ func readBlockLayer(v *Values, c *simdisk.Config) {
 		Sometimes("16KiB", "1MiB").Measured("1MiB").Runtime().Bytes(0, 0, 1<<30)
 	c.Queue = int(v.Config("disk.queue", "write requests that syncs and writeback keep in a device at once; 0: any number").
 		Sometimes("1", "4").Measured("32").Runtime().Int(0, 0, 4096))
-	c.WritebackAge = v.Config("disk.writeback", "time after which the kernel writes a dirty file back (vm.dirty_expire_centisecs); 0: never").
+	c.WritebackAge = v.Config("disk.writeback",
+		"time after which the kernel writes a dirty file back (vm.dirty_expire_centisecs); 0: never").
 		Sometimes("1ms", "20ms").Measured("30s").Runtime().Duration(0, 0, 24*time.Hour)
 }
 
@@ -151,7 +152,8 @@ func ReadWindow(v *Values) Window {
 		ClientZone: param("client.zone", "zone of the clients; the first writer is in zone a").Choice("a", "a", "b", "c", "app"),
 		WholeCycles: param("window", "fixed: measure for exactly duration; cycles: extend warm-up and window to the next checkpoint").
 			Choice("fixed", "fixed", "cycles") == "cycles",
-		CycleLimit: uint64(param("window.limit", "with window=cycles: most transactions to wait for a checkpoint; 0: no limit").Int(0, 0, 1<<40)),
+		CycleLimit: uint64(param("window.limit",
+			"with window=cycles: most transactions to wait for a checkpoint; 0: no limit").Int(0, 0, 1<<40)),
 		ClientsOnWriter: param("client.machine", "where the clients run; own: on machines of their own; writer: on the writer's cores").
 			Choice("own", "own", "writer") == "writer",
 	}

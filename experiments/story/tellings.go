@@ -159,7 +159,8 @@ func (w *watch) meanwhile() (all []telling) {
 			continue
 		}
 		all = append(all, telling{weight: ofOthers, Event: Event{
-			Event: uint64(o.Return), At: o.End, Lane: clientOf(o), Kind: Ack, Text: fmt.Sprintf("%s %s and %s.", upper(whoAsks(o)), w.asks(o), w.got(o)),
+			Event: uint64(o.Return), At: o.End, Lane: clientOf(o), Kind: Ack,
+			Text: fmt.Sprintf("%s %s and %s.", upper(whoAsks(o)), w.asks(o), w.got(o)),
 		}})
 	}
 	return all

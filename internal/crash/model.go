@@ -187,7 +187,8 @@ func (d *device) inode(id InodeID) *dirtyInode {
 }
 
 func (f *dirtyInode) resize(e *effect, size int64) {
-	f.lastResize, f.size, f.minSize, f.maxSize = e.after(f.lastResize).after(f.bareSizes...), size, min(f.minSize, size), max(f.maxSize, size)
+	f.lastResize = e.after(f.lastResize).after(f.bareSizes...)
+	f.size, f.minSize, f.maxSize = size, min(f.minSize, size), max(f.maxSize, size)
 }
 
 // grow adds the effect that extends a file for a write.

@@ -127,7 +127,8 @@ func TestDecodeAcceptsEditedText(t *testing.T) {
 	text := string(encode(t, img))
 	utf16, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
 	require.NoError(t, err)
-	for _, edited := range []string{"\ufeff" + text, "\n" + strings.ReplaceAll(text, "\n", "\r\n"), strings.ReplaceAll(text, "\n", "\r"), utf16} {
+	for _, edited := range []string{"\ufeff" + text, "\n" + strings.ReplaceAll(text, "\n", "\r\n"),
+		strings.ReplaceAll(text, "\n", "\r"), utf16} {
 		_, decoded, err := Decode(strings.NewReader(edited))
 		require.NoError(t, err)
 		require.Equal(t, img.key(), decoded.key())

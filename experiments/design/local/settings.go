@@ -37,9 +37,11 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	c.FullPageWrites = tuning("fpw", "full-page writes: log a page's image at its first change after a checkpoint").Bool(true)
 	c.Compression = ReadCompression(v)
 	c.CheckpointTarget = uint64(tuning("checkpoint.target", "percentage of the interval over which a checkpoint spreads its writes").Draw("0", "90").Int(90, 0, 100))
-	c.CheckpointFlushAfter = int(tuning("checkpoint.flush-after", "pages after which a checkpoint has the kernel start writing them; 0: never").
+	c.CheckpointFlushAfter = int(tuning("checkpoint.flush-after",
+		"pages after which a checkpoint has the kernel start writing them; 0: never").
 		Sometimes("1", "4").Measured("32").Int(0, 0, 256))
-	c.WriterFlushAfter = int(tuning("writer.flush-after", "pages after which the background writer has the kernel start writing them; 0: never").
+	c.WriterFlushAfter = int(tuning("writer.flush-after",
+		"pages after which the background writer has the kernel start writing them; 0: never").
 		Sometimes("2").Measured("64").Int(0, 0, 256))
 	reserve := v.Config("reserve", "reserve disk space, so that a full disk rejects writes instead of stopping the server").Draw("off", "on").Bool(false)
 	c.RedoPages = int(tuning("redo.pages", "pages that recovery caches").Draw("2", "4", "16").Measured("16384").Int(16, 2, 1<<20))

@@ -80,7 +80,8 @@ func isClient(process string) bool {
 // causes orders checks from what goes wrong first to what only shows it: a torn
 // page may lose a commit, and a lost commit breaks the order of reads.
 var causes = []string{
-	"panic", "assertion", "pages", "durable", "watermarks", "integrity", "dirty", "ledger", "contents", "consistency", "results", "constraints",
+	"panic", "assertion", "pages", "durable", "watermarks", "integrity", "dirty", "ledger",
+	"contents", "consistency", "results", "constraints",
 	"views", "isolation", "linear", "log", "queue", "feed", "model", "custom", "service", "progress", "uptime",
 }
 

@@ -98,7 +98,8 @@ func sharedDeviceWarnings(p faults.Plan) (warnings []string) {
 		wal, _ := faults.Lookup(p.Config, "disk.wal."+limit)
 		data, _ := faults.Lookup(p.Config, "disk.data."+limit)
 		if wal != "" && data != "" && wal != data {
-			warnings = append(warnings, fmt.Sprintf("disk.data.%s=%s has no effect: with disk.layout=shared the one device has disk.wal.%s=%s",
+			warnings = append(warnings, fmt.Sprintf("disk.data.%s=%s has no effect: "+
+				"with disk.layout=shared the one device has disk.wal.%s=%s",
 				limit, data, limit, wal))
 		}
 	}

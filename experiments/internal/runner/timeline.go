@@ -62,7 +62,8 @@ func (m *Measured) timeline(v checkers.Verdict, n int) []string {
 		until = int64(m.finalEvent) // the clients stalled before the final power cut
 	}
 	until = cmp.Or(until, math.MaxInt64)
-	others := slices.DeleteFunc(slices.Concat(m.steps(), m.world(), m.finalCut(), m.noted(until)), func(x moment) bool { return x.event > until })
+	others := slices.DeleteFunc(slices.Concat(m.steps(), m.world(), m.finalCut(), m.noted(until)),
+		func(x moment) bool { return x.event > until })
 	slices.SortStableFunc(others, func(a, b moment) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.event, a.event))
 	})

@@ -83,7 +83,8 @@ func TestPgDumpOptions(t *testing.T) {
 	url := pgtest.Start(t, "fsync=off")
 	output, err := exec.Command(pgtest.Program(t, "psql"), "-X", "-v", "ON_ERROR_STOP=1", "-f", "testdata/ledger.sql", url).CombinedOutput()
 	require.NoError(t, err, "%s", output)
-	for _, options := range []string{"--clean --if-exists --column-inserts --on-conflict-do-nothing", "--create --quote-all-identifiers", "-n public -n ledger --no-owner",
+	for _, options := range []string{"--clean --if-exists --column-inserts --on-conflict-do-nothing", "--create --quote-all-identifiers",
+		"-n public -n ledger --no-owner",
 		"--encoding=LATIN9", "--encoding=GB18030 --inserts"} {
 		t.Run(options, func(t *testing.T) {
 			dump, err := exec.Command(pgtest.Program(t, "pg_dump"), append(strings.Fields(options), url)...).Output()

@@ -28,7 +28,8 @@ func (r *Report) Headline() string {
 	case r.Failed > 0:
 		return fmt.Sprintf("%s of %s failed the check, with %s.", format.Count(r.Failed), format.Plural(r.Images, "crash image"), format.Plural(len(r.Findings), "cause"))
 	case len(r.Warnings) > 0:
-		return fmt.Sprintf("%s passed the check, with %s.", format.Plural(r.Images, "crash image"), format.Plural(len(r.Warnings), "warning"))
+		return fmt.Sprintf("%s passed the check, with %s.",
+			format.Plural(r.Images, "crash image"), format.Plural(len(r.Warnings), "warning"))
 	}
 	return fmt.Sprintf("%s passed the check.", format.Plural(r.Images, "crash image"))
 }

@@ -95,7 +95,8 @@ func (s *session) search(r *crash.Recording, faults []crash.Fault, timeout time.
 	for _, f := range findings {
 		failure, _ := errors.AsType[*CheckError](f.Err) // the survey's check returns no other type
 		s.report.Findings = append(s.report.Findings, &Finding{Message: failure.Error(), Output: failure.Output, Explanation: f.Explanation,
-			Images: f.Images, Symptoms: f.Symptoms, OtherPlaces: f.Places[1:], Reduced: f.Reduced, Repeatable: f.Repeatable, Image: f.Image})
+			Images: f.Images, Symptoms: f.Symptoms, OtherPlaces: f.Places[1:],
+			Reduced: f.Reduced, Repeatable: f.Repeatable, Image: f.Image})
 	}
 	return nil
 }

@@ -202,7 +202,8 @@ func (s *session) test(initial *crash.Recording) error {
 		s.observeCheck(final, initial.Initial())
 	} else if s.ctx.Err() == nil {
 		if failure, _ := s.check(s.ctx, 0, final); failure != nil {
-			s.warn("after the search, the check also fails on the undamaged directory (%v), so its other failures may not be due to crashes", failure)
+			s.warn("after the search, the check also fails on the undamaged directory (%v), "+
+				"so its other failures may not be due to crashes", failure)
 		}
 	}
 	for i := range s.report.Models {

@@ -103,7 +103,8 @@ func newWorkspace(original, check, earlierDir string, jobs int, timeout time.Dur
 	if err != nil {
 		return nil, err
 	} else if _, inside := crash.Inside(w.original, temp); inside && original != "" {
-		return nil, InputError{fmt.Errorf("the temporary directory %s is inside %s, which is only read; set TMPDIR to another place", temp, original)}
+		return nil, InputError{fmt.Errorf("the temporary directory %s is inside %s, which is only read; "+
+			"set TMPDIR to another place", temp, original)}
 	}
 	var parent string
 	if w.scratch, parent = claim(earlierDir); w.scratch == "" {

@@ -71,7 +71,8 @@ func Command(a *app.App) *cobra.Command {
 	set.StringVar(&f.Check, "check", "", "the shell `command` that recovers and verifies a crash image")
 	set.StringVar(&f.model, "model", "posix", "the harshest crash `model` to try: kill, ext4 or posix")
 	set.StringVar(&f.sectorSize, "sector-size", "512", "the `size` that the disk writes atomically, such as 4096 or 8KiB")
-	set.StringVar(&f.fail, "fail", "", "also run the workload with one failing `call`: write:EIO, write:ENOSPC, write:short, sync:EIO or sync:ENOSPC; sync:EIO:3 is the third")
+	set.StringVar(&f.fail, "fail", "", "also run the workload with one failing `call`: "+
+		"write:EIO, write:ENOSPC, write:short, sync:EIO or sync:ENOSPC; sync:EIO:3 is the third")
 	set.StringVar(&f.Recover, "recover", "", "also crash this shell `command` while it recovers from crash images")
 	set.IntVar(&f.Images, "images", 1000, "check at most this many crash images in all")
 	set.DurationVar(&f.Budget, "for", 0, "time budget for checking and reducing (default 45s, or unlimited with --images)")
@@ -121,7 +122,8 @@ func (f *flags) validate(c *cobra.Command) (err error) {
 		return fmt.Errorf("--fail: %w", err)
 	}
 	if f.replay != "" {
-		for _, name := range []string{"dir", "run", "model", "sector-size", "fail", "recover", "images", "for", "seed", "out", "run-timeout"} {
+		for _, name := range []string{"dir", "run", "model", "sector-size", "fail", "recover",
+			"images", "for", "seed", "out", "run-timeout"} {
 			if c.Flags().Changed(name) {
 				return fmt.Errorf("--%s has no effect with --replay: the file holds the directory and the crash", name)
 			}

@@ -109,7 +109,8 @@ func (f *flags) save(r *shelltest.Report) (err error) {
 		}
 		finding := r.Findings[i]
 		if err = outfile.Write(file, func(w io.Writer) error {
-			return crash.EncodeCompressed(w, crash.Label{Check: f.Check, Message: finding.Message, Dir: crash.Name(r.SeenAt)}, finding.Image)
+			return crash.EncodeCompressed(w,
+				crash.Label{Check: f.Check, Message: finding.Message, Dir: crash.Name(r.SeenAt)}, finding.Image)
 		}); err == nil {
 			finding.File, i = file, i+1
 		}

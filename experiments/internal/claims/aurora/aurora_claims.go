@@ -11,7 +11,8 @@ const (
 	machineSetup   = " 64 vCPUs; PostgreSQL in one zone on EBS with 45,000 IOPS."
 	machineScaling = "Two cores (short form: one), each with 1/4,096 of the data and of a 12.5 GB checkpoint distance, 1/32 of the clients and 1/8 of the IOPS. " +
 		"The network stays at 10 Gbit/s. Uniform keys; 250 ms measured. Repeated with twice the cores."
-	fullSizeScaling = "The analytic estimate at the published size, with 64 cores, 20 Gbit/s, and one device with 45,000 IOPS for WAL and data. " +
+	fullSizeScaling = "The analytic estimate at the published size, with 64 cores, 20 Gbit/s, " +
+		"and one device with 45,000 IOPS for WAL and data. " +
 		"Fitted: the CPU time of a statement, and the device's throughput. Assumed: uniform keys and, where the slides state none, " +
 		"1,280 clients and an achieved checkpoint distance of 12.5 GB."
 	transferScaling = "1,000 bank transfers a second per core, on two cores (short form: one). Repeated with twice the cores."
@@ -78,8 +79,10 @@ func throughputClaims() []compare.Claim {
 			claim.Fitted(statementCost)(absolute("sustained", 120_211.75, perSecond,
 				"Aurora sustains 120,212 writes in 30,045 transactions a second on 64 vCPUs.", "The writer's CPU is the limit."))),
 		estimatedFor("sysbench write-only on 100 GiB.", claim.OneMeasurement("100gb",
-			claim.Fitted(diskThroughput)(absolute("postgres-100gb", 27_491, perSecond, "On 100 GiB, PostgreSQL makes 27,491 writes a second.", "")),
-			assumed(ratio("100gb", 82_714.0/27_491, "On 100 GiB, Aurora makes 82,714 writes a second and PostgreSQL 27,491.", flatSize)))...),
+			claim.Fitted(diskThroughput)(absolute("postgres-100gb", 27_491, perSecond,
+				"On 100 GiB, PostgreSQL makes 27,491 writes a second.", "")),
+			assumed(ratio("100gb", 82_714.0/27_491,
+				"On 100 GiB, Aurora makes 82,714 writes a second and PostgreSQL 27,491.", flatSize)))...),
 		estimatedFor("pgbench at scale 2,000 (30 GiB) for an hour.",
 			assumed(ratio("pgbench", 2, "Peak throughput on pgbench is at least twice that of PostgreSQL.", sameCPU))),
 		estimatedFor("sysbench write-only on 30 GB, and on 23 GiB for latency.", claim.OneMeasurement("sysbench",
@@ -90,7 +93,8 @@ func throughputClaims() []compare.Claim {
 		estimatedFor("sysbench write-only on 10 GiB.",
 			assumed(ratio("10gb", 112_390.0/75_666, "On 10 GiB, Aurora makes 112,390 writes a second and PostgreSQL 75,666.", sameCPU))),
 		estimatedFor("sysbench write-only on 10 GiB.", claim.OneMeasurement("checkpoints",
-			published(absolute("checkpoint-2gb", 16_075, perSecond, "PostgreSQL makes 16,075 writes a second with 2.1 GB checkpoints.", shortGap)),
+			published(absolute("checkpoint-2gb", 16_075, perSecond,
+				"PostgreSQL makes 16,075 writes a second with 2.1 GB checkpoints.", shortGap)),
 			published(ratio("checkpoint-8gb", 32_765.0/16_075, "With 8.3 GB checkpoints it makes 32,765 writes a second.", shortGap)),
 			published(ratio("checkpoint-12gb", 69_620.0/16_075, "With 12.5 GB checkpoints it makes 69,620 writes a second.", shortGap)),
 			published(ratio("no-checkpoints", 92_415.0/69_620,
@@ -113,11 +117,17 @@ func benchmarkClaims() []compare.Claim {
 				"Conflicts grow with the clients per row, of which the scaled setup has 128 times as many."))),
 		measuredBy("load", "pgbench -i -s 2000 -F 90."+machineSetup, "The scaled pgbench tables and indexes, loaded inside the server, without a vacuum. The WAL disk writes 78 MB/s at both scales.",
 			byDisks(ratio("load", 3, "Loading pgbench's tables is three times faster.", "The baseline is limited by the assumed throughput of its WAL disk, and quorum storage by its network link, which is not scaled down. The ratio follows those two assumptions."))),
-		measuredBy("recovery", "sysbench write-only on 10 GiB."+machineSetup, machineScaling+" Here data and distances are four times that, and PostgreSQL crashes just before a checkpoint completes.", claim.OneMeasurement("recovery",
-			byDisks(ratio("recovery", 85, "Crash recovery is up to 85 times faster.", "Replay time grows with the checkpoint distance, while a quorum writer needs a few round trips at any size. Neither side includes the start of a process.")),
-			timers(absolute("recovery-time", 1200, "ms", "Aurora recovers in 1.2 s.", "Only fencing and finding the end of the log are simulated, and not the start of a process.")),
-			byDisks(ratio("redo-8gb", 52.0/13, "PostgreSQL recovers in 52 s with 8.3 GB checkpoints, and in 13 s with 2.1 GB.", redo)),
-			byDisks(ratio("redo-12gb", 102.0/13, "PostgreSQL recovers in 102 s with 12.5 GB checkpoints, and in 13 s with 2.1 GB.", redo)))...))
+		measuredBy("recovery", "sysbench write-only on 10 GiB."+machineSetup,
+			machineScaling+" Here data and distances are four times that, and PostgreSQL crashes just before a checkpoint completes.",
+			claim.OneMeasurement("recovery",
+				byDisks(ratio("recovery", 85, "Crash recovery is up to 85 times faster.",
+					"Replay time grows with the checkpoint distance, "+
+						"while a quorum writer needs a few round trips at any size. Neither side includes the start of a process.")),
+				timers(absolute("recovery-time", 1200, "ms", "Aurora recovers in 1.2 s.",
+					"Only fencing and finding the end of the log are simulated, and not the start of a process.")),
+				byDisks(ratio("redo-8gb", 52.0/13, "PostgreSQL recovers in 52 s with 8.3 GB checkpoints, and in 13 s with 2.1 GB.", redo)),
+				byDisks(ratio("redo-12gb", 102.0/13,
+					"PostgreSQL recovers in 102 s with 12.5 GB checkpoints, and in 13 s with 2.1 GB.", redo)))...))
 }
 
 func architectureClaims() []compare.Claim {

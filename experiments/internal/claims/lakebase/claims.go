@@ -49,7 +49,8 @@ const (
 	productionSetup = "One production project on 56 vCPUs, which wrote 30 MB/s of WAL."
 	regionSetup     = "All tenants of a region."
 	coresScaling    = "TPC-C with one core and four clients per vCPU, on 32 warehouses of a thirtieth of the standard size; image threshold 32. The WAL rate limit is fitted to 16 vCPUs with full-page writes. " +
-		"The checkpoint distance (32 MiB) and the limiter's burst are about a sixteenth of the defaults. Repeated with twice the data, checkpoint distance and window."
+		"The checkpoint distance (32 MiB) and the limiter's burst are about a sixteenth of the defaults. " +
+		"Repeated with twice the data, checkpoint distance and window."
 	readsScaling = "TPC-C at 400 transactions a second on two small warehouses, with a 2 MiB buffer pool and image threshold 32. " +
 		"A checkpoint every 18 s, as the default distance gives at 30 MB/s. Repeated at twice the size and rate."
 	ingestScaling = "Batches of 100 rows with random keys into a table of 400,000 rows with two indexes, on 2 cores; a checkpoint every 4 MiB; " +
@@ -90,7 +91,8 @@ func throughputClaims() (all []compare.Claim) {
 		all = append(all, claim.OneMeasurement(s.claimName(""), predicted(gain),
 			baseline(cell(fpwCell, "full-page writes", s.fpw)), predicted(cell(pushdownCell, "image pushdown", s.pushdown)))...)
 	}
-	headline := claim.Figure(claimWrites, 5, compare.Times, "Image pushdown raises write throughput fivefold (the gain on 32 vCPUs, rounded up).")
+	headline := claim.Figure(claimWrites, 5, compare.Times,
+		"Image pushdown raises write throughput fivefold (the gain on 32 vCPUs, rounded up).")
 	headline.Measurement = all[len(all)-1].Measurement
 	return append(all, predicted(headline))
 }

@@ -64,7 +64,8 @@ func throughputClaims() []compare.Claim {
 	return slices.Concat(
 		group("replicas", sysbenchSetup, sysbenchScaling, replicaCost,
 			predicted(claim.Figure(claimReplicas+readOnly, -10, percent, "Three replicas instead of two cost about 10% of read-only throughput.")),
-			predicted(claim.Figure(claimReplicas+readWrite, -10, percent, "Three replicas instead of two cost about 10% of read-write throughput."))),
+			predicted(claim.Figure(claimReplicas+readWrite, -10, percent,
+				"Three replicas instead of two cost about 10% of read-write throughput."))),
 		group("replicas", sysbenchSetup, sysbenchScaling, byAtom,
 			assumed(claim.Between(claimSQLCPU, 90, 100, "% busy", "With three replicas, SQL nodes are at least 90% busy.")),
 			assumed(claim.Figure(claimNetwork, 117, "MB/s", "With two replicas, SQL nodes fill their 1 Gbit/s link.")),

@@ -137,7 +137,8 @@ func Predict(s Sliders) ([]Row, error) { return predict(s, estimate.Window{}) }
 
 func predict(s Sliders, window estimate.Window) ([]Row, error) {
 	if s.DataMiB < MinDataMiB || s.DataMiB > MaxDataMiB || s.CheckpointMiB < MinCheckpointMiB || s.CheckpointMiB > MaxCheckpointMiB ||
-		s.Device < 0 || s.Device >= len(Devices) || s.KeyOrder < 0 || s.KeyOrder >= len(KeyOrders) || s.Layout < 0 || s.Layout >= len(Layouts) {
+		s.Device < 0 || s.Device >= len(Devices) || s.KeyOrder < 0 || s.KeyOrder >= len(KeyOrders) ||
+		s.Layout < 0 || s.Layout >= len(Layouts) {
 		return nil, fmt.Errorf("a slider is out of range: %+v", s)
 	}
 	m := Stored()
