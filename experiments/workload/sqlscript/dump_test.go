@@ -114,12 +114,12 @@ func TestQuotedVariables(t *testing.T) {
 		{"", literal, ":1: :client_id is inside quotes"},
 		{"sql.quoted-variables=keep", literal, ""},
 		{"sql.quoted-variables=replace", "SELECT 1 AS one WHERE ':scale' = '1' \\gset", ""},
-		{"sql.define=who=x", "SELECT $$:who$$", ":1: :who is inside quotes"},
-		{"", "\\set id 1\nSELECT ':id'", ":2: :id is inside quotes"},
-		{"", "SELECT 1 AS Total \\gset p_\nSELECT ':p_total'", ":2: :p_total is inside quotes"},
-		{"", "SELECT count(*), 'HH24:MI' AS format FROM counters \\gset\nSELECT 'urn:x' /* :scale */", ""},
+		{"sql.define=who=x", "SELECT $$:who$$;", ":1: :who is inside quotes"},
+		{"", "\\set id 1\nSELECT ':id';", ":2: :id is inside quotes"},
+		{"", "SELECT 1 AS Total \\gset p_\nSELECT ':p_total';", ":2: :p_total is inside quotes"},
+		{"", "SELECT count(*), 'HH24:MI' AS format FROM counters \\gset\nSELECT 'urn:x' /* :scale */;", ""},
 	} {
-		p := newPlan(t, t.TempDir(), checked+" "+c.settings, schema, c.script)
+		p := newPlan(t, t.TempDir(), checked+" "+c.settings, schema, c.script+"\n"+atomic)
 		require.Equal(t, "all checks passed", outcome(p), c.script)
 		warnings := strings.Join(sc.Warnings(p), "\n")
 		require.Equal(t, c.warning == "", warnings == "", "%s: %s", c.script, warnings)
