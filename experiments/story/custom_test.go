@@ -91,7 +91,7 @@ func TestPanic(t *testing.T) {
 	sc, p := custom(t, 1)
 	s, err := story.Tell(sc, p, story.More{})
 	require.NoError(t, err)
-	require.Regexp(t, `^Process store panicked at event \d+\.$`, s.Verdict.What)
+	require.Regexp(t, `^Process store panicked: a value that I cannot bear\.$`, s.Verdict.What)
 	require.Regexp(t, `^a value that I cannot bear \(in \S+ at custom_test.go:\d+\)$`, s.Verdict.Got)
 	last := s.Told[len(s.Told)-1]
 	require.Equal(t, story.Wrong, last.Kind)

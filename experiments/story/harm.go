@@ -180,7 +180,8 @@ func (w *watch) lossesOf(machine string, at time.Duration) (l losses) {
 // String describes the losses in sentences, or returns "" if there are none.
 func (l losses) String() (text string) {
 	if l.sectors > 0 {
-		text = fmt.Sprintf("%s on %s %s lost", format.Plural(l.sectors, "unsynced sector"), format.List(l.disks), verb(l.sectors, "was", "were"))
+		text = fmt.Sprintf("%s on %s %s lost",
+			format.Plural(l.sectors, "unsynced sector"), format.List(l.disks), verb(l.sectors, "was", "were"))
 		if l.tornPages > 0 {
 			text += fmt.Sprintf(", and %s %s torn", format.Plural(l.tornPages, "data page"), verb(l.tornPages, "is", "are"))
 		}

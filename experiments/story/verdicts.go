@@ -83,8 +83,9 @@ func (w *watch) explain(v *Verdict) {
 		w.explainStop(v)
 	case "panic":
 		if f := w.first.Failure; f != nil {
-			v.What = fmt.Sprintf("Process %s panicked at event %s.", f.Process, format.Count(f.Event))
 			v.Got, _, _ = strings.Cut(fmt.Sprint(f.Value), "\n")
+			message := truncate(strings.TrimPrefix(v.Got, "panic: "))
+			v.What = fmt.Sprintf("Process %s panicked: %s.", f.Process, strings.TrimSuffix(message, "."))
 			if frames := w.verdict.Details; len(frames) > 0 {
 				v.Got += " (" + frames[0] + ")"
 			}
