@@ -45,14 +45,15 @@ func TestLyingDisk(t *testing.T) {
 	}
 }
 
-// With Options.Time, a search that has only about twenty runs still removes the faults after the failure and those that never fire.
+// With Options.Time, about twenty runs remove the faults after the failure and those that never fire.
 func TestSlowRunsLoseTheirTail(t *testing.T) {
 	sc := register(t)
 	lie := faults.Disk{Disk: faults.DiskName{Machine: "db-m", Disk: "wal"}, Faults: faults.DiskFaults{LostSync: faults.Million}}
 	steps := []faults.Step{{Trigger: faults.At(time.Millisecond), For: 2 * time.Second, Action: lie}}
 	for i := range 60 {
+		at := faults.At(time.Duration(300+20*i) * time.Millisecond)
 		steps = append(steps,
-			faults.Step{Trigger: faults.At(time.Duration(300+20*i) * time.Millisecond), For: time.Millisecond, Action: faults.PowerOff{Machine: "db-m"}},
+			faults.Step{Trigger: at, For: time.Millisecond, Action: faults.PowerOff{Machine: "db-m"}},
 			faults.Step{Trigger: faults.OnMark(1<<40, "io.sync", "db"), For: time.Millisecond, Action: faults.Kill{Host: "db"}})
 	}
 	p := sc.Plan(3).WithSteps(append(steps, faults.Step{Trigger: faults.At(3 * time.Second), Action: faults.Quiet{}}))

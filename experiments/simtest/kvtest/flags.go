@@ -21,7 +21,7 @@ var (
 	seedsFlag    = define("seeds", "run so `many` seeds; default: as many as a second has room for")
 	forFlag      = define("for", "run as many seeds as fit into this `time`, such as 5m; 0: the same few seeds on every machine")
 	planFlag     = define("plan", "run this plan or bundle `file` and no seed")
-	shrinkFlag   = define("shrink", "make a failing plan smaller with at most so many `runs`, or for a time such as 5m; 0: leave it; default: 1000")
+	shrinkFlag   = define("shrink", "shrink a failing plan for so many `runs`, or a time such as 5m; 0: leave it; default: 1000")
 	strategyFlag = define("strategy", "draw plans with these `strategies`; default: "+defaultStrategies)
 	reportFlag   = define("report", "write a page and a bundle of a failure to this `folder`")
 )

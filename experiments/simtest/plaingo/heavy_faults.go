@@ -17,8 +17,10 @@ func (g *heavyPlan) drawFaults() {
 	sequences := []func(){g.crashRepeatedly, g.crashWhileHeld, func() {}}
 	if len(g.members) > 1 {
 		sequences = []func(){
-			g.deposeLeaders, g.restartInElections, g.letServerLag, g.partitionRepeatedly, g.delayElections, g.crashRepeatedly, g.muteCandidates,
-			g.deposeLeaders, g.restartInElections, g.letServerLag, g.partitionRepeatedly, g.deposeLeaders, g.crashWhileHeld, func() {},
+			g.deposeLeaders, g.restartInElections, g.letServerLag, g.partitionRepeatedly,
+			g.delayElections, g.crashRepeatedly, g.muteCandidates,
+			g.deposeLeaders, g.restartInElections, g.letServerLag, g.partitionRepeatedly,
+			g.deposeLeaders, g.crashWhileHeld, func() {},
 		}
 	}
 	n := uint64(len(sequences))
@@ -145,7 +147,8 @@ func (g *heavyPlan) letServerLag() {
 		oneOf(g, g.isolate, g.isolate, g.crash())(afterServed(start), length, server)
 		if g.Chance(2, 3) {
 			back := afterServed(start + length + g.between(g.timeout/256, 2*g.timeout))
-			oneOf(g, g.isolate, g.crash(), g.crash())(back, g.between(g.timeout/64, 2*g.timeout), oneOf(g, server, oneOf(g, g.members...)))
+			victim := oneOf(g, server, oneOf(g, g.members...))
+			oneOf(g, g.isolate, g.crash(), g.crash())(back, g.between(g.timeout/64, 2*g.timeout), victim)
 		}
 	}
 }
@@ -157,7 +160,8 @@ func (g *heavyPlan) restartInElections() {
 	voters := g.members
 	if others := g.others(voter); len(others) > 1 && g.Chance(3, 4) {
 		i := g.N(uint64(len(others)))
-		g.add(oneOf(g, faults.At(0), afterServed(g.upTo(g.end/2))), g.end, faults.Cut{Ends: bothWays(others[i], others[(i+1)%uint64(len(others))])})
+		cut := faults.Cut{Ends: bothWays(others[i], others[(i+1)%uint64(len(others))])}
+		g.add(oneOf(g, faults.At(0), afterServed(g.upTo(g.end/2))), g.end, cut)
 		voters = []string{voter}
 	} else {
 		g.deposeLeaders()
@@ -208,7 +212,8 @@ func (g *heavyPlan) crashRepeatedly() {
 	for range oneOf(g, 3, 6, 12) {
 		server, length := oneOf(g, g.members...), g.between(g.timeout/256, 2*g.timeout)
 		t := afterServed(g.upTo(g.end))
-		if mark := oneOf(g, marks...); g.Chance(1, 2) {
+		if g.Chance(1, 2) {
+			mark := oneOf(g, marks...)
 			t = faults.OnMark(1+g.N(8), mark, server).After(oneOf(g, 0, g.between(g.timeout/2048, g.timeout/4)))
 			if slices.Contains(g.assertionMarks, mark) {
 				t.Count = 1 // the SDK reports an assertion only once per process
