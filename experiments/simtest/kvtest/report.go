@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 
 	"tornpage/experiments/internal/bundle"
@@ -30,6 +32,21 @@ func (h *hunt) headline(m *runner.Measured, checkerLine string, more story.More)
 	if s.Verdict.What != s.Verdict.Said {
 		lines[0] = strings.ReplaceAll(s.Headline(), "\n", "; ")
 		lines = append(lines, "  check: "+strings.TrimPrefix(checkerLine, fmt.Sprintf("%s seed %d: ", s.Scenario, s.Seed)))
+		lines = append(lines, renumbered(m, s.Verdict.What)...)
+	}
+	return lines
+}
+
+// renumbered returns a line for each client of the headline that has another number in the rest of the text.
+// Reports number the clients' processes, but checkers give a client a new number after each unknown outcome.
+func renumbered(m *runner.Measured, headline string) []string {
+	var lines []string
+	for _, o := range m.OpsOf(m.Worst()) {
+		line := fmt.Sprintf("  note: client %d of the headline is called client %d below", o.Worker, o.Client)
+		named := regexp.MustCompile(fmt.Sprintf(`\bclient %d\b`, o.Worker)).MatchString(headline)
+		if named && o.Client != o.Worker && !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
 	}
 	return lines
 }

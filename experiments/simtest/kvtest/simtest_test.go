@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -285,4 +286,14 @@ func TestBuiltin(t *testing.T) {
 	w := watch(t, "TestRegister", func(t testing.TB) { simtest.Builtin(t, "local/register") }, "seeds=3")
 	require.Empty(t, w.errors)
 	require.Regexp(t, "^seeds 1 to 3: ", w.logs[0])
+}
+
+func TestHeadlineExplainsRenumberedClients(t *testing.T) {
+	t.Chdir(t.TempDir())
+	w := watch(t, "TestStore", run(scenario(func(m host.Machine) { files(careless{m}) })), "shrink=0")
+	require.Len(t, w.errors, 1)
+	clients := regexp.MustCompile(`(?s)acknowledged to client (\d+).*broken: \w+ of client (\d+)`).FindStringSubmatch(w.errors[0])
+	require.NotNil(t, clients, w.errors[0])
+	require.NotEqual(t, clients[1], clients[2], "the plan must have an unknown outcome before the lost write")
+	require.Contains(t, w.errors[0], "note: client "+clients[1]+" of the headline is called client "+clients[2]+" below")
 }
