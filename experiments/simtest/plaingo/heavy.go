@@ -114,8 +114,10 @@ func (g *heavyPlan) drawWorkload() {
 	clients := min(oneOf(g, 3, 4, 6, 16, 16, 32, 48), ops/8)
 	// With few keys, writes whose outcome is unknown could explain a lost one. They also make the check slow.
 	keys := oneOf(g, clients, 4*clients, ops/2, 2*ops)
-	if slices.ContainsFunc(g.contracts, contract.NeedsShortHistories) {
-		clients, ops = min(clients, mostClients), fewestOps
+	for _, c := range g.contracts {
+		if limiter, ok := c.(contract.Limiter); ok {
+			clients, ops = limiter.Limit(clients, ops)
+		}
 	}
 	burst := oneOf(g, 1, 1, 4, 16)
 	bursts := max(ops/clients/burst, 4)

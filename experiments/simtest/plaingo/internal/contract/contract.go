@@ -36,6 +36,12 @@ type Settler interface {
 	Settle(c *Client)
 }
 
+// Limiter is a Contract that cannot check histories of every size.
+type Limiter interface {
+	// Limit reduces the numbers of clients and operations of a plan to what the contract can check.
+	Limit(clients, ops int) (int, int)
+}
+
 // Durability is a plaingo.Durability.
 type Durability int
 

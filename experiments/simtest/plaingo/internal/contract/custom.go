@@ -37,13 +37,13 @@ type Operation[In, Out any] struct {
 // Methods implements Contract.
 func (x Custom[In, Out]) Methods() []string { return []string{call.Custom(x.Name)} }
 
-func (x Custom[In, Out]) hasModel() bool { return x.Model.Init != nil }
-
-// NeedsShortHistories reports whether a contract has a porcupine.Model. The search for an order of
-// its operations takes time exponential in the number of clients, and would end undecided.
-func NeedsShortHistories(c Contract) bool {
-	custom, ok := c.(interface{ hasModel() bool })
-	return ok && custom.hasModel()
+// Limit implements Limiter. The search for an order that a Model allows takes time
+// exponential in the number of clients, and would end undecided.
+func (x Custom[In, Out]) Limit(clients, ops int) (int, int) {
+	if x.Model.Init == nil {
+		return clients, ops
+	}
+	return min(clients, 6), min(ops, 150)
 }
 
 // Step implements Contract.

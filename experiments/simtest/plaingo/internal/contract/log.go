@@ -17,6 +17,9 @@ type Log struct{ AllowDuplicates bool }
 // Methods implements Contract.
 func (Log) Methods() []string { return []string{call.LogAppend, call.LogRead} }
 
+// Limit implements Limiter. Each read returns the whole log, so the cost grows with the square of the operations.
+func (Log) Limit(clients, ops int) (int, int) { return clients, min(ops, 300) }
+
 // Step implements Contract.
 func (Log) Step(c *Client, r *host.Rand) error {
 	if c.drawWrite(r) {
