@@ -19,14 +19,16 @@ import (
 	"tornpage/experiments/internal/fidelity/rig/rigcase"
 )
 
-const usage = `Usage: rig [-bindir DIR] 'KEY=VALUE ...' ... >>results.jsonl
+const usage = `Usage: rig [-bindir DIR] [-watch COMMAND] 'KEY=VALUE ...' ... >>results.jsonl
 
 Measures real PostgreSQL or MariaDB on emulated disks. Each argument is one case.
 All cases run at once, so keep their rates low. The keys and their defaults are:
 
   server=postgres   or mariadb
   workload=tpcb     or sysbench (oltp_write_only)
+  sql=none          or a directory with init.sql and the pgbench script run.sql
   rows=1000000  clients=8  seconds=90
+  warmup=0          seconds of load before the measurement
   disks=shared      or separate, for WAL on a second disk of the same kind
   sync_ms=8  mbps=2.5  iops=250
   standby_rtt_ms=0  round trip to a synchronous standby; 0: none
@@ -47,6 +49,7 @@ func main() {
 		return
 	}
 	bindir := flag.String("bindir", defaultBindir(), "`DIR` with the programs of PostgreSQL 15 or 16")
+	watch := flag.String("watch", "", "shell `COMMAND` to run while each PostgreSQL is measured, with PGPORT and its number in CASE")
 	flag.Usage = func() {
 		fmt.Fprint(os.Stderr, usage)
 		flag.PrintDefaults()
@@ -59,7 +62,7 @@ func main() {
 	// The handler stays installed, so that a second Ctrl-C or a closed pipe cannot end the cleanup.
 	ctx, _ := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT)
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	if err := measureAll(ctx, flag.Args(), *bindir); err != nil {
+	if err := measureAll(ctx, flag.Args(), *bindir, *watch); err != nil {
 		log.Fatal(err)
 	}
 }
@@ -70,7 +73,7 @@ func defaultBindir() string {
 }
 
 // measureAll prepares the cases one after the other, and then measures them at once.
-func measureAll(ctx context.Context, texts []string, bindir string) (err error) {
+func measureAll(ctx context.Context, texts []string, bindir, watch string) (err error) {
 	var cases []rigcase.Case
 	for _, text := range texts {
 		c, err := rigcase.Parse(text)
@@ -101,6 +104,7 @@ func measureAll(ctx context.Context, texts []string, bindir string) (err error) 
 		if err != nil {
 			return fmt.Errorf("case %q: %w", c.Text, err)
 		}
+		t.number, t.watch = i+1, watch
 		trials = append(trials, t)
 	}
 	return measureTogether(ctx, trials)

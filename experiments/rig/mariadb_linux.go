@@ -47,7 +47,7 @@ func (m *mariadb) start(ctx context.Context) error {
 func (m *mariadb) resetCounters(context.Context) error { return nil }
 
 func (m *mariadb) runWorkload(ctx context.Context) (latencies, error) {
-	return m.runSysbench(ctx, m.login())
+	return m.runSysbench(ctx, m.login(), m.Seconds)
 }
 
 func (m *mariadb) counters(context.Context, int64) (*rigcase.PostgresCounters, error) {

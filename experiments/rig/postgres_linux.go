@@ -14,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 
+	"golang.org/x/sync/errgroup"
+
 	"tornpage/experiments/internal/fidelity/rig/rigcase"
 )
 
@@ -138,9 +140,12 @@ func (p *postgres) sysbenchLogin() []string {
 }
 
 func (p *postgres) loadTables(ctx context.Context) (err error) {
-	if p.Workload == rigcase.TPCB {
+	switch {
+	case p.SQLDir != rigcase.NoSQL:
+		err = p.runInitScript(ctx)
+	case p.Workload == rigcase.TPCB:
 		err = p.pgbench(ctx, "-i", "-q")
-	} else {
+	default:
 		_, err = p.sysbench(ctx, p.sysbenchLogin(), "prepare")
 	}
 	if err != nil {
@@ -149,6 +154,15 @@ func (p *postgres) loadTables(ctx context.Context) (err error) {
 	// A virtual machine may trim its page cache. With every page in the buffer pool, that causes few reads.
 	return p.execute(ctx, "vacuum analyze", "create extension pg_prewarm",
 		"select sum(pg_prewarm(oid)) from pg_class where relkind in ('r', 'i')", "checkpoint")
+}
+
+func (p *postgres) runInitScript(ctx context.Context) error {
+	file, err := filepath.Abs(filepath.Join(p.SQLDir, "init.sql")) // clients run in the root directory
+	if err != nil {
+		return err
+	}
+	_, err = p.client(ctx, "psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-f", file)
+	return err
 }
 
 func (p *postgres) startStandby(ctx context.Context) error {
@@ -188,18 +202,46 @@ func (p *postgres) recycleSegments(ctx context.Context) error {
 }
 
 func (p *postgres) resetCounters(ctx context.Context) error {
-	return p.execute(ctx, "checkpoint", "select pg_stat_reset_shared('wal'), pg_stat_reset_shared('bgwriter')")
+	return p.execute(ctx, "checkpoint", resetStatistics)
 }
 
+const resetStatistics = "select pg_stat_reset_shared('wal'), pg_stat_reset_shared('bgwriter')"
+
+// runWorkload runs the warm-up, and then the measured workload beside the command of -watch.
 func (p *postgres) runWorkload(ctx context.Context) (latencies, error) {
-	if p.Workload == rigcase.Sysbench {
-		return p.runSysbench(ctx, p.sysbenchLogin())
+	if p.WarmupSeconds > 0 {
+		_, err := p.runClients(ctx, p.WarmupSeconds, "warmup")
+		if err = errors.Join(err, p.execute(ctx, resetStatistics)); err != nil {
+			return latencies{}, err
+		}
 	}
-	script, logPrefix := filepath.Join(p.dir, "tpcb.sql"), filepath.Join(p.dir, "latency")
-	if err := os.WriteFile(script, tpcbScript, 0o600); err != nil {
+	var watcher errgroup.Group
+	if p.watch != "" {
+		cmd := command(ctx, nil, "sh", "-c", p.watch)
+		cmd.Dir, cmd.Stdout, cmd.Stderr = "", os.Stderr, os.Stderr
+		cmd.Env = append(cmd.Env, "PGHOST="+loopback, "PGPORT="+p.port, "PGUSER=postgres", fmt.Sprint("CASE=", p.number))
+		watcher.Go(cmd.Run)
+	}
+	l, err := p.runClients(ctx, p.Seconds, "latency")
+	if watchErr := watcher.Wait(); watchErr != nil {
+		err = errors.Join(err, fmt.Errorf("-watch: %w", watchErr))
+	}
+	return l, err
+}
+
+func (p *postgres) runClients(ctx context.Context, seconds int, logName string) (_ latencies, err error) {
+	if p.Workload == rigcase.Sysbench {
+		return p.runSysbench(ctx, p.sysbenchLogin(), seconds)
+	}
+	text := tpcbScript
+	if p.SQLDir != rigcase.NoSQL {
+		text, err = os.ReadFile(filepath.Join(p.SQLDir, "run.sql"))
+	}
+	script, logPrefix := filepath.Join(p.dir, "run.sql"), filepath.Join(p.dir, logName)
+	if err := errors.Join(err, os.WriteFile(script, text, 0o600)); err != nil {
 		return latencies{}, err
 	}
-	err := p.pgbench(ctx, "-n", "-c", strconv.Itoa(p.Clients), "-T", strconv.Itoa(p.Seconds), "-f", script, "-l", "--log-prefix="+logPrefix)
+	err = p.pgbench(ctx, "-n", "-c", strconv.Itoa(p.Clients), "-T", strconv.Itoa(seconds), "-f", script, "-l", "--log-prefix="+logPrefix)
 	if err != nil {
 		return latencies{}, err
 	}

@@ -24,6 +24,8 @@ type trial struct {
 	disks  []*helper
 	mounts []string
 	server server
+	number int    // of the case, from 1
+	watch  string // the value of -watch
 }
 
 // server is PostgreSQL or MariaDB.
@@ -174,8 +176,8 @@ func (t *trial) sysbench(ctx context.Context, login []string, args ...string) (s
 	return output(command(ctx, nil, "sysbench", append(append(common, login...), args...)...))
 }
 
-func (t *trial) runSysbench(ctx context.Context, login []string) (latencies, error) {
-	report, err := t.sysbench(ctx, login, "--threads="+strconv.Itoa(t.Clients), "--time="+strconv.Itoa(t.Seconds), "--percentile=99", "run")
+func (t *trial) runSysbench(ctx context.Context, login []string, seconds int) (latencies, error) {
+	report, err := t.sysbench(ctx, login, "--threads="+strconv.Itoa(t.Clients), "--time="+strconv.Itoa(seconds), "--percentile=99", "run")
 	if err != nil {
 		return latencies{}, err
 	}

@@ -1,6 +1,7 @@
 package rig
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -36,6 +37,9 @@ func isOff(value string) bool {
 // study returns the study that a user would run for the case. It sets only what describes
 // the hardware, the workload and the server's configuration.
 func (s *setup) study() (study.Study, error) {
+	if s.SQLDir != rigcase.NoSQL || s.WarmupSeconds > 0 {
+		return study.Study{}, errors.New("a case with sql or warmup has no matching study; predict it with tornpage calibrate")
+	}
 	sc, err := experiments.Find(s.design() + "/" + s.Workload)
 	if err != nil {
 		return study.Study{}, err

@@ -29,6 +29,9 @@ type Case struct {
 
 	Server, Workload       string
 	Rows, Clients, Seconds int
+	// SQLDir, unless it is NoSQL, holds init.sql and the pgbench script run.sql, which replace the workload.
+	SQLDir        string
+	WarmupSeconds int // of load on the limited disks before the measurement
 
 	Disks              string // Shared, or Separate for WAL on a second disk of the same kind
 	SyncMS, MBps       float64
@@ -42,7 +45,10 @@ type Case struct {
 
 // Defaults are the keys that describe the setup. Any other key is a server parameter.
 const Defaults = "server=postgres workload=tpcb rows=1000000 clients=8 seconds=90 " +
-	"disks=shared sync_ms=8 mbps=2.5 iops=250 standby_rtt_ms=0"
+	"disks=shared sync_ms=8 mbps=2.5 iops=250 standby_rtt_ms=0 sql=none warmup=0"
+
+// NoSQL is the value of the key sql in a case that runs a built-in workload.
+const NoSQL = "none"
 
 var defaultParameters = map[string]string{
 	Postgres: "full_page_writes=on wal_compression=off shared_buffers=512MB wal_buffers=4MB " +
@@ -129,6 +135,8 @@ func (c *Case) readSetup() error {
 	c.Rows = integer("rows", 10_000_000) // the emulated disk holds 4 GiB
 	c.Clients = integer("clients", 1000)
 	c.Seconds = integer("seconds", 86_400)
+	c.SQLDir = c.values["sql"]
+	c.WarmupSeconds = int(number("warmup", 0, 86_400))
 	c.IOPS = integer("iops", 1_000_000)
 	c.SyncMS = number("sync_ms", 0.001, 10_000)
 	c.MBps = number("mbps", 0.001, 100_000)
@@ -140,8 +148,10 @@ func (c *Case) check() error {
 	switch {
 	case c.Workload == TPCB && c.Rows%RowsPerScale != 0:
 		return fmt.Errorf("rows is %d; workload tpcb needs a multiple of %d", c.Rows, RowsPerScale)
-	case c.Server == MariaDB && (c.Workload != Sysbench || c.Disks != Shared || c.HasStandby()):
-		return errors.New("server=mariadb needs workload=sysbench, one disk and no standby")
+	case c.SQLDir != NoSQL && c.Workload != TPCB:
+		return errors.New("sql replaces the workload; give only one of them")
+	case c.Server == MariaDB && (c.Workload != Sysbench || c.Disks != Shared || c.HasStandby() || c.WarmupSeconds > 0):
+		return errors.New("server=mariadb needs workload=sysbench, one disk, no standby and no warmup")
 	}
 	return nil
 }
