@@ -23,6 +23,7 @@ import (
 	"tornpage/experiments/workload/ingest"
 	"tornpage/experiments/workload/isolation"
 	"tornpage/experiments/workload/mixed"
+	"tornpage/experiments/workload/observed"
 	"tornpage/experiments/workload/register"
 	"tornpage/experiments/workload/sysbench"
 	"tornpage/experiments/workload/tpcb"
@@ -55,7 +56,7 @@ func newDesigns() []scenario.Design {
 }
 
 func newWorkloads() []scenario.Workload {
-	return append([]scenario.Workload{
+	return slices.Concat([]scenario.Workload{
 		register.Workload(),
 		bank.Workload(),
 		tpcb.Workload(),
@@ -64,7 +65,7 @@ func newWorkloads() []scenario.Workload {
 		tpcc.Workload(),
 		sysbench.Workload(),
 		ingest.Workload(),
-	}, sqlWorkloads()...)
+	}, sqlWorkloads(), []scenario.Workload{observed.Workload()})
 }
 
 // settingsReaders fill Settings, whatever the design. The list is closed, because

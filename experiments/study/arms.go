@@ -56,8 +56,13 @@ func (s Study) prepare() (*Result, error) {
 	} else if s.Estimate {
 		return r, r.prepareEstimate()
 	}
-	r.chooseRate()
+	if s.Server == nil {
+		r.chooseRate()
+	}
 	for i, a := range r.Arms {
+		if s.Server != nil {
+			a.scaleDown(s.Server)
+		}
 		if err := cmp.Or(a.chooseWindow(r.Rate), a.checkPlan()); err != nil {
 			return nil, fmt.Errorf("%s: %w", a.Name, err)
 		}
@@ -94,6 +99,12 @@ func (s Study) newResult() (*Result, error) {
 		if err := r.applySettings(a, append(known, designKey, workloadKey, protectionKey)); err != nil {
 			return nil, err
 		}
+		if s.Server != nil {
+			a.compareSettings(s.Server)
+		}
+	}
+	if s.Server != nil {
+		r.study.Metrics = append(slices.Clip(s.Metrics), commitMean)
 	}
 	r.study.Crashes = r.chooseCrashes()
 	return r, nil
@@ -183,7 +194,7 @@ func (r *Result) applySettings(a *Arm, known []string) error {
 			a.plan.Params = append(a.plan.Params, kv)
 		case line == scenario.ConfigLine:
 			a.plan.Config = append(a.plan.Config, kv)
-		case kv.Key != designKey && kv.Key != workloadKey:
+		case kv.Key != designKey && kv.Key != workloadKey && !r.study.Server.has(kv):
 			r.warn("%s does not apply to %s, which runs without it", kv.Key, a.scenario.Name)
 		}
 	}

@@ -58,7 +58,7 @@ func (a *Arm) missesDistance() bool {
 		CheckpointDistance: float64(a.checkpointBytes()) / mebibyte,
 	} {
 		if achieved := a.Metrics[key]; limit > 0 && achieved.N > 0 {
-			if math.Abs(achieved.Median/limit-1) <= tolerance {
+			if math.Abs(achieved.Median/max(a.Scale, 1)/limit-1) <= tolerance {
 				return false
 			}
 			misses = true

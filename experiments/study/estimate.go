@@ -72,6 +72,9 @@ func (r *Result) accuracy() string {
 	text := fmt.Sprintf("These figures are estimates. Against the simulator, in %s on less data, they were off by at most %.1f%% on throughput "+
 		"and %.1f%% on WAL. The simulator's own error against a real server comes on top.",
 		report.Plural(len(r.Estimate.Checks), "run"), throughput, wal)
+	if r.hasFixedRate() {
+		text += " Those runs had the fixed rate, so they do not test the headroom."
+	}
 	return text + r.untestedBottlenecks()
 }
 

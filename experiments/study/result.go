@@ -21,11 +21,16 @@ type Result struct {
 	// Summary is the answer in a few sentences: what changed, the bottlenecks and the risk.
 	Summary  []string  `json:"summary"`
 	Estimate *Accuracy `json:"estimate,omitempty"` // set if the figures are estimates
+	Baseline *Baseline `json:"baseline,omitempty"` // set if the study has a Server
 	Arms     []*Arm    `json:"arms"`
 	Warnings []string  `json:"warnings"`
 
 	study           Study
 	imagesDistorted bool // the summary left out a comparison of bytes; see distortsImages
+
+	// From the companions of a study with a Server.
+	baseline, estimatedBaseline *Arm
+	fullLoad                    []*Result
 }
 
 // Arm is one combination of levels, and its measurements.
@@ -50,6 +55,9 @@ type Arm struct {
 	DataBytes   float64  `json:"data_bytes,omitempty"` // of an estimate: tables and indexes
 	Risk        *Risk    `json:"crashes,omitempty"`
 	Points      []*Point `json:"points"` // in order of seeds
+	// Scale is the factor by which a study with a Server divided the data and the checkpoint distance.
+	Scale    float64   `json:"scale,omitempty"`
+	Capacity *Capacity `json:"capacity,omitempty"` // with a Server that has a fixed rate or an unsaturated disk
 	// Inputs are what the model was given for an estimate.
 	Inputs estimate.Inputs `json:"-"`
 
@@ -66,6 +74,10 @@ type Arm struct {
 	window      estimate.Window // of an estimate
 	cycle       float64         // of an estimate: seconds between checkpoints
 	growth      float64         // of an estimate: bytes that an insert workload adds
+
+	// With a Server: the plan's settings before scaling, and the keys of those that are not the server's.
+	givenParams, givenConfig []faults.KV
+	differences              []string
 }
 
 // Summary is one metric of an arm over all seeds.
@@ -138,6 +150,7 @@ func (r *Result) summarize() {
 			a.findBottleneck()
 		}
 	}
+	r.compareWithServer()
 	r.addWarnings()
 	r.Summary = r.writeSummary()
 }

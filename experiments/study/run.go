@@ -52,16 +52,20 @@ func (e *MemoryError) Error() string {
 
 // Runs returns the number of points, crash trials and checks of an estimate, for progress bars.
 func (s Study) Runs() int {
+	var companionRuns int
 	if r, err := s.newResult(); err == nil {
+		for _, c := range r.companions() {
+			companionRuns += c.Runs()
+		}
 		if s = r.study; s.Estimate {
-			return len(r.Arms)*(1+s.Crashes) + len(r.plannedChecks())
+			return len(r.Arms)*(1+s.Crashes) + len(r.plannedChecks()) + companionRuns
 		}
 	}
 	runs := cmp.Or(s.Seeds, DefaultSeeds) + max(s.Crashes, 0)
 	for _, f := range s.Factors {
 		runs *= len(f.Levels)
 	}
-	return runs
+	return runs + companionRuns
 }
 
 // Check returns the error for which Run would refuse to start.
@@ -91,6 +95,9 @@ func (s Study) Run(ctx context.Context, opt Options) (*Result, error) {
 	}
 	if err == nil {
 		err = r.runAll(ctx)
+	}
+	if err == nil {
+		err = r.runCompanions(ctx, opt)
 	}
 	r.result.Complete = err == nil && opt.Shard.Count <= 1
 	r.result.summarize()
@@ -214,6 +221,7 @@ func (r *scheduler) runPoint(ctx context.Context, a *Arm, seed uint64) error {
 		return NewPoint(result, extra...)
 	})
 	if err == nil {
+		a.scaleUp(&point)
 		r.record(a, func() { a.Points = append(a.Points, &point) })
 	}
 	return err

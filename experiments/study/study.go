@@ -55,6 +55,11 @@ type Study struct {
 	Estimate bool
 	// SkipChecks leaves out the simulations that show an estimate's error.
 	SkipChecks bool
+
+	// Server, if set, is the real server that Settings describe.
+	Server *Server
+	// SkipBaseline leaves out the runs that compare the study with its Server, and those for ranges and headroom.
+	SkipBaseline bool
 }
 
 // Factor is one dimension of a study.

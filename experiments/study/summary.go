@@ -17,8 +17,8 @@ const leastChange = 0.02
 // writeSummary returns the answer: what changed, what limits each arm, what it risks,
 // and what weakens these statements.
 func (r *Result) writeSummary() []string {
-	sentences := slices.Concat(r.changes(), []string{r.bottlenecks()}, r.risks(), []string{r.accuracy(), r.validation(validated.All())},
-		r.checkpointSentences(), []string{r.wideIntervals()})
+	sentences := slices.Concat(r.headline(), []string{r.bottlenecks()}, r.risks(), r.advice(),
+		[]string{r.accuracy(), r.validation(validated.All()), r.scaling()}, r.checkpointSentences(), []string{r.wideIntervals()})
 	return slices.DeleteFunc(sentences, func(s string) bool { return s == "" })
 }
 

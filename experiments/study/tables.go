@@ -107,14 +107,29 @@ func (p *Point) Rows() (rows [][2]string) {
 
 // Tables returns tables with one row per arm: speed, cost, bottleneck, checkpoints, page
 // reconstruction, the study's own metrics and, after crash trials, risk.
+// With a Baseline, its table comes first.
 func (r *Result) Tables() []compare.Table {
+	switch {
+	case r.Baseline == nil:
+		return r.armTables()
+	case len(r.fullLoad) > 0:
+		return append([]compare.Table{r.baselineTable(), r.capacityTable()}, r.armTables()...)
+	}
+	return append([]compare.Table{r.baselineTable()}, r.armTables()...)
+}
+
+func (r *Result) armTables() []compare.Table {
 	if r.Estimate != nil && r.study.Crashes > 0 {
 		return append(r.estimateTables(), r.riskTable())
 	} else if r.Estimate != nil {
 		return r.estimateTables()
 	}
 	cost := r.Table("Cost", slices.DeleteFunc(slices.Clone(costMetrics), func(m Metric) bool { return m.Key == LostCommits && !r.has(m.Key) })...)
-	tables := []compare.Table{r.Table("Throughput and latency", r.measured(speedMetrics)...), cost, r.bottleneckTable()}
+	speed := r.Table("Throughput and latency", r.measured(speedMetrics)...)
+	if r.hasFixedRate() {
+		speed = r.Table("Latency", r.measured(latencyMetrics)...)
+	}
+	tables := []compare.Table{speed, cost, r.bottleneckTable()}
 	if r.showsCheckpoints() {
 		tables = append(tables, r.Table("Achieved checkpoint cycles", checkpointMetrics...))
 	}
@@ -173,8 +188,9 @@ func (r *Result) riskTable() compare.Table {
 			case !a.Risk.Tested:
 				return "not tested"
 			}
-			share := a.Risk.Outcomes[o]
-			return fmt.Sprintf("%d\n%s-%s%%", share.Count, FormatNumber(100*share.Low), FormatNumber(100*share.High))
+			count := a.Risk.Outcomes[o].Count
+			low, high := stats.Proportion(count, a.Risk.PowerCuts) // Outcomes lacks a rare one that only other arms had
+			return fmt.Sprintf("%d\n%s-%s%%", count, FormatNumber(100*low), FormatNumber(100*high))
 		})
 	}
 	if r.Estimate == nil {
@@ -265,7 +281,7 @@ func (r *Result) Describe() string {
 		text += fmt.Sprintf(", paced at %d txn/s", r.Rate)
 	}
 	for _, kv := range r.study.Settings {
-		if kv.Key != "duration" {
+		if kv.Key != "duration" && !r.study.Server.has(kv) {
 			text += ", " + kv.Key + "=" + kv.Value
 		}
 	}

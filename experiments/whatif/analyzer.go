@@ -10,6 +10,8 @@ import (
 
 // analyzer accumulates one pass over the log.
 type analyzer struct {
+	imageBytes map[string]float64 // see Result.ImageBytes
+
 	types      []typeVolume // by Type.Index
 	relations  []*relation  // in order of first appearance
 	byID       map[pgwal.Relation]*relation
@@ -215,6 +217,7 @@ func (a *analyzer) result(info pgwal.Info, o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	res.ImageBytes = a.imageBytes
 	spacing := a.predictCheckpoints(res.WALBytes, info)
 	res.WALBytesFPWOff, res.WALBytesCheckpointX2 = off.WALBytes, spacing[0].WALBytes
 	res.Predictions = slices.Concat([]Prediction{off}, compression, maxWALSize, spacing)

@@ -60,6 +60,7 @@ type compressionRatios struct {
 
 // predictCompression predicts the volume under each method that the server has. feedback may be nil.
 func (a *analyzer) predictCompression(total int64, info pgwal.Info, feedback *feedbackModel) (all []Prediction, err error) {
+	a.imageBytes = map[string]float64{}
 	unknown := info.Version == 0 && !info.Since15
 	is14 := info.Version == 14 || unknown && info.Probably14
 	for method := range pgwal.UnknownMethod {
@@ -69,6 +70,9 @@ func (a *analyzer) predictCompression(total int64, info pgwal.Info, feedback *fe
 		p, ratios, err := a.predictMethod(total, method)
 		if err != nil {
 			return nil, err
+		}
+		if a.images.n > 0 && p.WALBytes > 0 {
+			a.imageBytes[method.String()] = float64(p.WALBytes-total+a.images.cost) / float64(a.images.n)
 		}
 		if feedback != nil && a.images.byMethod[method] != a.images.n {
 			p = feedback.withCompression(p, ratios)

@@ -44,6 +44,9 @@ type Result struct {
 	ForcedFPIBytes int64  `json:"forced_fpi_bytes"`
 	Timeline       uint32 `json:"timeline,omitempty"`
 
+	// ImageBytes is the mean size of a page image under each value of wal_compression that the input can tell.
+	ImageBytes map[string]float64 `json:"-"`
+
 	Activity Activity `json:"activity"`
 	Findings []string `json:"findings,omitempty"` // what changes how the predictions should be read
 

@@ -15,8 +15,9 @@ import (
 
 // ConfigFlag is the value of --config: files in the syntax of postgresql.conf.
 type ConfigFlag struct {
-	files  []string
-	config pgconf.Config
+	files   []string
+	config  pgconf.Config
+	inFiles []pgconf.Parameter // without those of the command line
 }
 
 // Add declares the flag.
@@ -39,6 +40,7 @@ func (f *ConfigFlag) Apply(a *App, set *[]faults.KV, factors []study.Factor, add
 	if len(parameters) == 0 {
 		a.Warn("--config: found no parameters in %s", strings.Join(f.files, ", "))
 	}
+	f.inFiles = slices.Clone(parameters)
 	*set = slices.DeleteFunc(*set, func(kv faults.KV) bool {
 		p, ok := pgconf.Override("--set", kv)
 		if ok {
@@ -78,9 +80,44 @@ func (f *ConfigFlag) warnIgnored(a *App, inapplicable []string) {
 			ignored = append(ignored, name)
 		}
 	}
+	ignored = slices.DeleteFunc(ignored, func(name string) bool { // every file of calibrate has these
+		return strings.HasPrefix(name, study.BaselinePrefix) || strings.HasPrefix(name, "observed.")
+	})
 	if slices.Sort(ignored); len(ignored) > 0 {
 		a.Warn("--config: ignored %s without effect here: %s", Plural(len(ignored), "parameter"), strings.Join(ignored, ", "))
 	}
+}
+
+// Server returns the real server that the files describe, or nil if none is from
+// "tornpage calibrate". It is called after Apply.
+func (f *ConfigFlag) Server() (*study.Server, error) {
+	server, _, err := NewServer(f.inFiles)
+	if err != nil {
+		return nil, fmt.Errorf("--config: %w", err)
+	}
+	return server, nil
+}
+
+// NewServer returns the real server that parameters describe and its settings, or nil if they have no observed figures.
+func NewServer(parameters []pgconf.Parameter) (server *study.Server, settings []faults.KV, err error) {
+	var figures []faults.KV
+	for _, p := range parameters {
+		if strings.HasPrefix(p.Name, study.BaselinePrefix) {
+			figures = append(figures, faults.KV{Key: p.Name, Value: p.Value})
+		}
+	}
+	if len(figures) == 0 {
+		return nil, nil, nil
+	}
+	config, err := translateConfig(parameters)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, s := range config.Settings {
+		settings = append(settings, s.KV)
+	}
+	server, err = study.NewServer(settings, figures)
+	return server, settings, err
 }
 
 // Explain adds the file and line to an error about the value of a setting from a file.

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"tornpage/cmd/tornpage/internal/app"
+	"tornpage/experiments/whatif"
 	"tornpage/internal/outfile"
 )
 
@@ -18,30 +20,34 @@ const shortestWatch, longestWatch = 2 * samplePeriod, 7 * 24 * time.Hour
 
 // Command returns the command "calibrate".
 func Command(a *app.App) *cobra.Command {
-	var duration time.Duration
+	var o options
 	var out string
 	c := &cobra.Command{
 		Use:   "calibrate [URL]",
 		Short: "Watch a running PostgreSQL, and describe it for a study",
 		Long: `Samples the statistics of a PostgreSQL 14 to 18 primary under its own load, and
-writes its settings, WAL device and cores as a file for "study --config". Each
-value says whether it was observed, fitted or assumed.
+writes its settings, workload, WAL device and cores as a file for "study
+--config". Each value says whether it was observed, fitted or assumed. A few
+short simulations at the end fit three of them.
 
 It only reads, and needs the role pg_monitor. The PG* variables and ~/.pgpass
 supply what the URL leaves out. Ctrl-C writes what has been seen so far.
 
 Exit codes: 0 written, 2 interrupted or not written, 64 refused.`,
 		Example: `  tornpage calibrate postgres://monitor@db/shop --for 20m --out shop.conf
-  tornpage study local/tpcb --config shop.conf --vary fpw=on,off`,
+  tornpage study local/observed --config shop.conf --vary fpw=on,off`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if duration < shortestWatch || duration > longestWatch {
-				return app.Usage(fmt.Errorf("--for %v: expected 2s to 168h", duration), "cover at least three checkpoints")
+			if o.duration < shortestWatch || o.duration > longestWatch {
+				return app.Usage(fmt.Errorf("--for %v: expected 2s to 168h", o.duration), "cover at least three checkpoints")
 			}
 			if err := outfile.Check(out); err != nil { // before the long wait
 				return app.Unknown(err, "choose another file with --out")
 			}
-			p, err := observe(c.Context(), a, strings.Join(args, ""), duration)
+			if err := o.checkFiles(); err != nil {
+				return app.Usage(err, "try: tornpage calibrate --help")
+			}
+			p, err := o.observe(c.Context(), a, strings.Join(args, ""))
 			if refused, ok := errors.AsType[*refusal](err); ok && c.Context().Err() == nil {
 				return app.Usage(refused, refused.advice)
 			} else if err != nil {
@@ -56,13 +62,36 @@ Exit codes: 0 written, 2 interrupted or not written, 64 refused.`,
 			return app.ErrInterrupted
 		},
 	}
-	c.Flags().DurationVar(&duration, "for", 15*time.Minute, "how long to watch; cover at least three checkpoints")
+	c.Flags().DurationVar(&o.duration, "for", 15*time.Minute, "how long to watch; cover at least three checkpoints")
 	c.Flags().StringVar(&out, "out", "server.conf", "write the description to `FILE`")
+	c.Flags().StringVar(&o.wal, "wal", "", "read record sizes and compression from the WAL at `PATH`, as whatif does; "+
+		"none reads no WAL (default: the server's pg_wal, if readable)")
+	c.Flags().StringArrayVar(&o.pgbenchLogs, "pgbench-log", nil, "read the clients and their pacing from `FILE` of pgbench -l; repeatable")
 	return c
 }
 
-// observe watches the server at a connection string.
-func observe(ctx context.Context, a *app.App, address string, duration time.Duration) (*profile, error) {
+// options holds the flags that say what to observe.
+type options struct {
+	duration    time.Duration
+	wal         string
+	pgbenchLogs []string
+}
+
+const noWAL = "none"
+
+// checkFiles finds a mistyped file name before the long wait. The files are read after it, when they are complete.
+func (o options) checkFiles() error {
+	if _, err := os.Stat(o.wal); err != nil && o.wal != "" && o.wal != noWAL {
+		return fmt.Errorf("--wal: %w", err)
+	}
+	if _, err := readPgbenchLogs(o.pgbenchLogs); err != nil {
+		return fmt.Errorf("--pgbench-log: %w", err)
+	}
+	return nil
+}
+
+// observe watches the server at a connection string, and describes it.
+func (o options) observe(ctx context.Context, a *app.App, address string) (*profile, error) {
 	s, err := newServer(address)
 	if err != nil {
 		return nil, err
@@ -71,18 +100,71 @@ func observe(ctx context.Context, a *app.App, address string, duration time.Dura
 	if err := s.check(ctx); err != nil {
 		return nil, err
 	}
-	d, err := s.describe(ctx)
+	seen, err := o.watchServer(ctx, a, s)
 	if err != nil {
 		return nil, err
 	}
-	if d.settings["track_wal_io_timing"] == "off" {
-		a.Warn("track_wal_io_timing is off, so the WAL device cannot be described")
+	s.close()
+	if ctx.Err() != nil {
+		// The first Ctrl-C ends the watch. What follows takes seconds, and a second Ctrl-C ends the process.
+		ctx = context.WithoutCancel(ctx)
 	}
-	machine := watchMachine("/proc", d, s.config.User)
-	step, done := a.Progress(uint64(duration/samplePeriod), "seconds watched")
-	r := watch(ctx, s, duration, step)
+	notes := o.readFiles(ctx, a, &seen)
+	p, err := newProfile(s.version, seen)
+	if err != nil {
+		return nil, err
+	}
+	p.Gaps = append(p.Gaps, notes...)
+	step, done := a.Progress(tuningRounds, "fitting")
+	defer done()
+	if err := p.tune(ctx, step); err != nil {
+		p.note("The fitted values are first guesses, because the server could not be simulated: %v.", err)
+	}
+	return p, nil
+}
+
+func (o options) watchServer(ctx context.Context, a *app.App, s *server) (seen observations, err error) {
+	if seen.description, err = s.describe(ctx); err != nil {
+		return seen, err
+	}
+	if seen.settings["track_wal_io_timing"] == "off" {
+		a.Warn("track_wal_io_timing is off, so the WAL device is described less precisely")
+	}
+	machine := watchMachine("/proc", seen.description, s.config.User)
+	step, done := a.Progress(uint64(o.duration/samplePeriod), "seconds watched")
+	seen.recording = watch(ctx, s, o.duration, step)
 	done()
-	return newProfile(s.version, d, r, machine())
+	seen.machine = machine()
+	after, err := s.describe(context.WithoutCancel(ctx))
+	if err == nil && seen.discarded == 0 { // otherwise the differences cover more than the intervals
+		seen.statements = after.calls - seen.calls
+	}
+	if after.dataBytes > 0 && seen.dataBytes > 0 {
+		seen.growth, seen.dataBytes = after.dataBytes-seen.dataBytes, after.dataBytes
+	}
+	return seen, nil
+}
+
+// readFiles adds the WAL and the pgbench logs. A file that cannot be read must not cost the
+// whole watch, so it only gets a note.
+func (o options) readFiles(ctx context.Context, a *app.App, seen *observations) (notes []string) {
+	var err error
+	if seen.pgbench, err = readPgbenchLogs(o.pgbenchLogs); err != nil {
+		notes = append(notes, fmt.Sprintf("The pgbench log was not used: %v.", err))
+	}
+	source := whatif.Options{Paths: []string{o.wal}, StopAtDamage: true}
+	switch {
+	case o.wal == "" && seen.machine != nil && seen.machine.layout != "" && seen.last != nil:
+		source = recentWAL(seen.description, seen.last)
+	case o.wal == "" || o.wal == noWAL:
+		return notes
+	}
+	_, done := a.Progress(app.UnknownTotal, "reading WAL")
+	defer done()
+	if seen.wal, err = readWAL(ctx, source, seen.compression()); err != nil {
+		notes = append(notes, fmt.Sprintf("The WAL in %s was not used: %v.", source.Paths[0], err))
+	}
+	return notes
 }
 
 func show(a *app.App, p *profile, out string) error {
@@ -94,6 +176,6 @@ func show(a *app.App, p *profile, out string) error {
 	for _, gap := range p.Gaps {
 		fmt.Fprintf(a.Out, "\n%s\n", strings.Join(wrap(gap), "\n"))
 	}
-	a.Next("tornpage study local/tpcb --config %s --vary fpw=on,off", app.QuoteFile(out))
+	a.Next("tornpage study local/observed --config %s --vary fpw=on,off", app.QuoteFile(out))
 	return nil
 }

@@ -2,6 +2,7 @@ package calibrate
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/text"
@@ -33,6 +34,19 @@ func wrap(paragraph string) []string {
 	return lines
 }
 
+// section orders the file: PostgreSQL's parameters, the clients and the hardware, the workload, and the figures to compare with.
+func section(s setting) int {
+	switch {
+	case slices.Contains(parameters, s.Name):
+		return 0
+	case strings.HasPrefix(s.Name, "observed."):
+		return 2
+	case strings.HasPrefix(s.Name, study.BaselinePrefix):
+		return 3
+	}
+	return 1
+}
+
 // file returns the profile in the syntax of postgresql.conf.
 func (p *profile) file() string {
 	var b strings.Builder
@@ -42,18 +56,22 @@ func (p *profile) file() string {
 		}
 	}
 	comment(p.headline() + ".")
-	comment("Use it with: tornpage study SCENARIO --config THIS-FILE")
-	b.WriteString("\n")
-	for _, s := range p.Settings {
+	comment("Use it with: tornpage study local/observed --config THIS-FILE")
+	previous := -1
+	for _, s := range slices.SortedStableFunc(slices.Values(p.Settings), func(a, b setting) int { return section(a) - section(b) }) {
+		if section(s) != previous {
+			b.WriteString("\n")
+			previous = section(s)
+		}
 		note := string(s.Origin)
 		if s.Meaning != "" {
 			note += ": " + s.Meaning
 		}
 		// The values are numbers with units and names of options, so none needs escaping.
-		fmt.Fprintf(&b, "%-37s # %s\n", fmt.Sprintf("%s = '%s'", s.Name, s.Value), note)
+		fmt.Fprintf(&b, "%-36s # %s\n", fmt.Sprintf("%s = '%s'", s.Name, s.Value), note)
 	}
 	b.WriteString("\n")
-	comment("The server's load. Compare a study's first arm with it.")
+	comment("The server's load.")
 	comment(p.figureLines()...)
 	for _, gap := range p.Gaps {
 		b.WriteString("\n")

@@ -12,8 +12,7 @@ type point struct{ x1, x2, y float64 }
 // points turns the intervals into observations.
 func (r *recording) points(observe func(counters) point) (points []point) {
 	for i := 0; i+intervalsPerPoint <= len(r.intervals); i += intervalsPerPoint {
-		group := recording{intervals: r.intervals[i : i+intervalsPerPoint]}
-		points = append(points, observe(group.total()))
+		points = append(points, observe(total(r.intervals[i:i+intervalsPerPoint])))
 	}
 	return points
 }

@@ -13,6 +13,7 @@ type machineUse struct {
 	cores                   float64
 	serverCores, otherCores float64 // mean use
 	layout                  string  // a value of disk.layout; "": unknown
+	writebackSeconds        float64 // age at which the kernel writes a dirty page; 0: unknown
 }
 
 // cpuTicks is the CPU time used since boot, in the kernel's clock ticks.
@@ -103,6 +104,8 @@ func watchMachine(proc string, d description, user string) func() *machineUse {
 		coresPerTick := after.cores / (after.all - before.all)
 		server := (after.postgres - before.postgres) * coresPerTick
 		others := max((after.busy-before.busy)*coresPerTick-server, 0)
-		return &machineUse{cores: after.cores, serverCores: server, otherCores: others, layout: layoutOf(d.settings["data_directory"])}
+		centiseconds, _ := os.ReadFile(filepath.Join(proc, "sys/vm/dirty_expire_centisecs"))
+		return &machineUse{cores: after.cores, serverCores: server, otherCores: others, layout: layoutOf(d.settings["data_directory"]),
+			writebackSeconds: sumFields(strings.Fields(string(centiseconds))) / 100}
 	}
 }

@@ -24,8 +24,10 @@ func (r *refusal) Error() string { return r.reason }
 // server is a connection to the watched server, which is reopened after an error.
 type server struct {
 	config  *pgx.ConnConfig
-	conn    *pgx.Conn // nil while disconnected
+	conn    *pgx.Conn // nil or closed while disconnected
 	version int       // major
+
+	ownTransactions, ownStatements float64 // which the server's statistics include
 }
 
 // newServer parses a connection string. PG* variables and .pgpass supply what it leaves out.
@@ -47,15 +49,14 @@ func newServer(address string) (*server, error) {
 func (s *server) query(ctx context.Context, sql string, into func(pgx.Row) error) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*queryTimeout)
 	defer cancel()
-	if s.conn == nil {
+	s.ownTransactions++
+	s.ownStatements++
+	if s.conn == nil || s.conn.IsClosed() {
 		if s.conn, err = pgx.ConnectConfig(ctx, s.config); err != nil {
 			return err
 		}
 	}
-	if err = into(s.conn.QueryRow(ctx, sql)); err != nil && s.conn.IsClosed() {
-		s.conn = nil
-	}
-	return err
+	return into(s.conn.QueryRow(ctx, sql))
 }
 
 func (s *server) close() {
@@ -102,10 +103,11 @@ var parameters = []string{
 	"bgwriter_delay", "bgwriter_lru_maxpages", "bgwriter_flush_after", "autovacuum", "autovacuum_naptime",
 }
 
-// description is what is read from the server only once.
+// description is what is read from the server only before and after it is watched.
 type description struct {
 	settings  map[string]string
 	dataBytes float64 // of all databases; 0 if reading their sizes timed out
+	calls     float64 // statements in pg_stat_statements, without calibrate's own; 0 if it is not installed
 	pid       int     // of this connection's backend
 }
 
@@ -121,6 +123,17 @@ func (s *server) describe(ctx context.Context) (d description, err error) {
 	// This visits every file, so it may time out. The size is then reported as missing.
 	_ = s.query(ctx, `select sum(pg_database_size(oid))::float8 from pg_database where not datistemplate`,
 		func(r pgx.Row) error { return r.Scan(&d.dataBytes) })
+	var schema string // regnamespace quotes it
+	_ = s.query(ctx, `select extnamespace::regnamespace::text from pg_extension where extname = 'pg_stat_statements'`,
+		func(r pgx.Row) error { return r.Scan(&schema) })
+	if schema != "" {
+		// The argument false leaves out the query texts.
+		err := s.query(ctx, `select sum(calls)::float8 from `+schema+`.pg_stat_statements(false) where toplevel`,
+			func(r pgx.Row) error { return r.Scan(&d.calls) })
+		if err == nil {
+			d.calls -= s.ownStatements
+		}
+	}
 	return d, nil
 }
 
@@ -146,14 +159,45 @@ const (
 // counters holds totals, or their growth in an interval.
 type counters [counterCount]float64
 
+// gauge counts the client sessions in some state.
+type gauge int
+
+const (
+	working       gauge = iota // in a transaction, or in one during the last second
+	inTransaction              // or in a statement
+	running                    // on a CPU, or waiting for one
+	committing                 // waiting for the WAL
+	locked                     // waiting for a row or a table
+	reading                    // waiting for a data file or a standby
+	served                     // active, and not waiting for the client or sleeping
+	remote                     // working, and connected from another machine
+	flushing                   // 1 if any session is committing
+	gaugeCount
+)
+
+type gauges [gaugeCount]float64
+
+// sessionsQuery selects an array in the order of the gauges.
+const sessionsQuery = `select array[count(*), count(*) filter (where state <> 'idle'),
+		count(*) filter (where state = 'active' and wait_event is null), count(*) filter (where wait_event ilike 'wal%'),
+		count(*) filter (where wait_event_type = 'Lock'), count(*) filter (where wait_event in ('DataFileRead', 'AioIoCompletion', 'SyncRep')),
+		count(*) filter (where state = 'active' and coalesce(wait_event_type, '') not in ('Client', 'Timeout')),
+		count(*) filter (where not (client_addr <<= '127.0.0.0/8' or client_addr = '::1')),
+		least(count(*) filter (where wait_event ilike 'wal%'), 1)]::float8[]
+	from pg_stat_activity where backend_type = 'client backend' and pid <> pg_backend_pid()
+		and (state <> 'idle' or state_change > clock_timestamp() - interval '1s')`
+
 // sample is the server's statistics at one moment.
 type sample struct {
-	totals counters
+	totals   counters
+	sessions gauges
 	// epoch changes when the server starts and when statistics are reset.
-	epoch    string
-	active   float64 // client sessions in a statement or a transaction
-	redoLSN  float64 // of the last completed checkpoint
-	redoTime float64 // when that checkpoint began, in seconds
+	epoch           string
+	ownTransactions float64
+	flushedLSN      float64
+	redoLSN         float64 // of the last completed checkpoint
+	redoTime        float64 // when that checkpoint began, in seconds
+	checkpointing   bool
 }
 
 // sampleQuery returns the statement for a major version. Its array follows the order of the counters.
@@ -170,20 +214,34 @@ func sampleQuery(version int) string {
 	return `select array[extract(epoch from clock_timestamp()), d.transactions, pg_snapshot_xmax(pg_current_snapshot())::text::float8,
 			d.inserted, d.updated, d.deleted, w.wal_records, w.wal_fpi, w.wal_bytes, f.count, f.ms / 1000, c.pages]::float8[],
 		concat_ws(' ', pg_postmaster_start_time(), d.stats_reset, w.stats_reset, f.stats_reset, c.stats_reset),
-		(select count(*) from pg_stat_activity
-			where backend_type = 'client backend' and state <> 'idle' and pid <> pg_backend_pid())::float8,
+		(` + sessionsQuery + `),
+		exists (select from pg_stat_activity where backend_type = 'checkpointer' and wait_event is distinct from 'CheckpointerMain'),
+		(pg_current_wal_flush_lsn() - '0/0')::float8,
 		(p.redo_lsn - '0/0')::float8, extract(epoch from p.checkpoint_time)::float8
 	from pg_stat_wal w, pg_control_checkpoint() p, (` + flushes + `) f, (` + checkpoints + `) c,
 		(select sum(xact_commit + xact_rollback) as transactions, sum(tup_inserted) as inserted, sum(tup_updated) as updated,
 			sum(tup_deleted) as deleted, max(stats_reset) as stats_reset from pg_stat_database) d`
 }
 
+// A sample averages several counts of the sessions, because each is only a glimpse.
+const sessionCounts, sessionPause = 5, 30 * time.Millisecond
+
 func (s *server) sample(ctx context.Context) (sample, error) {
 	var result sample
-	var totals []float64
+	var totals, sessions []float64
 	err := s.query(ctx, sampleQuery(s.version), func(r pgx.Row) error {
-		return r.Scan(&totals, &result.epoch, &result.active, &result.redoLSN, &result.redoTime)
+		return r.Scan(&totals, &result.epoch, &sessions, &result.checkpointing, &result.flushedLSN, &result.redoLSN, &result.redoTime)
 	})
 	copy(result.totals[:], totals)
+	for i := range sessionCounts {
+		if err == nil && i > 0 {
+			time.Sleep(sessionPause)
+			err = s.query(ctx, sessionsQuery, func(r pgx.Row) error { return r.Scan(&sessions) })
+		}
+		for g, count := range sessions {
+			result.sessions[g] += count / sessionCounts
+		}
+	}
+	result.ownTransactions = s.ownTransactions
 	return result, err
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"tornpage/cmd/tornpage/internal/app"
@@ -88,9 +89,21 @@ func TestRealServer(t *testing.T) {
 	require.ErrorIs(t, err, app.ErrInterrupted, output)
 	require.NotContains(t, output, "secret")
 	require.Contains(t, output, "checkpoint_timeout = '77s'")
-	require.Contains(t, output, "disk.wal.sync = ")
+	require.Contains(t, output, "disk.sync = ")
 	require.Contains(t, output, "The figures leave out")
 	require.Regexp(t, `rows inserted +(0\.[5-9]|1\.[0-4]|1 )`, output)
-	_, _, err = pgconf.Read(file)
+	require.Regexp(t, `rate = '\d\d\d?' +# assumed: a fixed rate`, output)
+	parameters, _, err := pgconf.Read(file)
 	require.NoError(t, err)
+	described, _, err := app.NewServer(parameters)
+	require.NoError(t, err)
+	require.NotNil(t, described)
+
+	// The server restarts as a standby if this file exists.
+	run(`do $$ begin execute format('copy (select) to %L', current_setting('data_directory') || '/standby.signal'); end $$`)
+	_, _ = admin.Exec(t.Context(), "copy (select) to program 'kill -QUIT $PPID'") // the crash of its own backend restarts it
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		_, _, err := calibrate(t.Context(), t, monitor, "2s")
+		assert.ErrorContains(c, err, "the server is a standby")
+	}, time.Minute, 200*time.Millisecond)
 }

@@ -37,9 +37,14 @@ func printStudy(a *app.App, r *study.Result) {
 		}
 	}
 	printFolded(r.Describe(), "")
+	tables := r.Tables()
+	if r.Baseline != nil {
+		a.PrintTable(tables[0])
+		tables = tables[1:]
+	}
 	printFolded(r.Summary...)
 	fmt.Fprintln(a.Out)
-	for _, whole := range r.Tables() {
+	for _, whole := range tables {
 		for _, t := range splitColumns(whole, len(r.Arms[0].Settings)) {
 			for rows := range slices.Chunk(t.Rows, app.MaxRows) {
 				a.PrintTable(compare.Table{Title: t.Title, Header: t.Header, Right: t.Right, Rows: rows})

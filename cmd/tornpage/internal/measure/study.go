@@ -50,6 +50,9 @@ transaction and recovery time, each with a 95% confidence interval and the paire
 difference from the first arm. A summary comes first: what changed, each arm's
 bottleneck and, if an arm weakens a safeguard, what power cuts did to it.
 
+With a --config file from "tornpage calibrate", the study first compares a
+simulation of that server with what was observed.
+
 --estimate answers for data that is too large to simulate. It prints its own error
 against simulations of three smaller sizes.
 
@@ -151,6 +154,9 @@ func (o *studyOptions) parse(a *app.App, scenario string) (opt study.Options, er
 	}
 	if err := o.config.Apply(a, &o.Settings, o.Factors, o.AddDefaults); err != nil {
 		return opt, app.Usage(err, help)
+	}
+	if o.Server, err = o.config.Server(); err != nil {
+		return opt, app.Usage(err, "correct the file, or write it again with tornpage calibrate")
 	}
 	if o.Faults, err = study.ParseFaults(o.faults...); err != nil {
 		return opt, app.Usage(err, "for the kinds of faults: tornpage list")

@@ -27,6 +27,7 @@ var ignored = strings.Fields("window window.limit checkpoint.records fpw.toggle 
 var sizeLimits = map[string]int64{
 	"keys": 1e13, "pool.pages": 1e11, "disk.cache": 1e11, "tpcc.warehouses": 1e7, "tpcb.branches": 1e8,
 	"sysbench.tables": 1e5, "cores": 4096, "clients": 1e5, "ingest.preload": 1e13,
+	"observed.hot.pages": 1e11, "observed.warm.pages": 1e11, "observed.cold.pages": 1e11,
 }
 
 // Validate returns an error if the model does not cover the configuration, or if a
@@ -36,7 +37,7 @@ func (c Config) Validate() error {
 		return fmt.Errorf("an estimate covers the designs %s, but not %s", strings.Join(coveredDesigns(), ", "), d.Name)
 	}
 	if c.workload().size == nil {
-		return fmt.Errorf("an estimate covers the workloads tpcb, tpcc, sysbench, bank and ingest, but not %s", c.Scenario.Workload().Name)
+		return fmt.Errorf("an estimate covers the workloads tpcb, tpcc, sysbench, bank, ingest and observed, but not %s", c.Scenario.Workload().Name)
 	}
 	if len(c.Plan.Steps) > 0 {
 		return errors.New("an estimate cannot predict the effect of faults")
@@ -147,9 +148,11 @@ func (c Config) set(key string, n float64) Config {
 func (c Config) atMost(key string, most float64) Config { return c.set(key, min(c.number(key), most)) }
 
 // cores returns the writer's cores, which may be fractional.
-func (c Config) cores() float64 {
-	cores, _ := strconv.ParseFloat(c.text("cores"), 64) // Validate has checked it
-	return cores
+func (c Config) cores() float64 { return c.fraction("cores") }
+
+func (c Config) fraction(key string) float64 {
+	n, _ := strconv.ParseFloat(c.text(key), 64) // Validate has checked it
+	return n
 }
 
 // withClients limits the clients. It keeps the CPU cost of a statement, which depends on

@@ -134,6 +134,9 @@ func (s *sample) scaled(c Config, scale float64) profile {
 		}
 		p.Changed, p.Accessed = append(p.Changed, fit(s.changes[rel])...), append(p.Accessed, fit(s.accesses[rel])...)
 	}
+	if changed := c.workload().changed; changed != nil {
+		p.Changed = changed(c)
+	}
 	return p
 }
 

@@ -36,6 +36,9 @@ type costRuns struct {
 func (e *Estimator) costRuns(c Config, p profile) (r costRuns, err error) {
 	w := c.workload()
 	small := w.resize(w.shrink(c), w.pilotSize(c, w.small)).with(pilotSettings+" prewarm=on sysbench.dist=uniform").set("tpcb.branches", mostBranches)
+	if c.fraction("observed.lock-rows") > 0 {
+		small = small.set("observed.lock-rows", mostBranches)
+	}
 	small.Plan.Seed = e.Seed
 	run := func(c Config, j job) (o *observation) {
 		if j.skip = w.batch / 8; err == nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"tornpage/experiments/internal/runner"
+	"tornpage/model/estimate"
 )
 
 // workload says how a benchmark's data grows, and which rows its transactions contend for.
@@ -35,6 +36,8 @@ type workload struct {
 	insertPoints func(c Config, r runner.Relation) float64
 	// touchedShare, if not 0, is the small share of the data that transactions use at all.
 	touchedShare float64
+	// changed is set if the settings state which pages transactions change, so that no trace has to show it.
+	changed func(Config) []estimate.PageGroup
 }
 
 // anywhere is the number of insertPoints of an index on random keys.
@@ -56,7 +59,7 @@ type rowLock struct {
 	outer        bool // see estimate.Lock
 }
 
-var workloads = map[string]workload{"tpcb": tpcb(), "bank": bank(), "tpcc": tpcc(), "ingest": ingest()}
+var workloads = map[string]workload{"tpcb": tpcb(), "bank": bank(), "tpcc": tpcc(), "ingest": ingest(), "observed": observed()}
 
 // keyed returns a workload whose size is the setting keys.
 func keyed(traced, small float64) workload {
@@ -112,6 +115,47 @@ func ingest() workload {
 		return 1
 	}
 	w.touchedShare = 0.15 // the primary key
+	return w
+}
+
+// observed returns the workload whose size is the pages of its classes.
+func observed() workload {
+	classes := []string{"observed.hot", "observed.warm", "observed.cold"}
+	w := keyed(2000, 400)
+	w.size = func(c Config) (pages float64) {
+		for _, class := range classes {
+			pages += c.number(class + ".pages")
+		}
+		return max(pages, 1)
+	}
+	size := w.size
+	w.resize = func(c Config, pages float64) Config {
+		const fewestPages = 20 // sessions would wait for each other in a smaller class
+		share := pages / size(c)
+		for _, class := range classes {
+			n := c.number(class + ".pages")
+			c = c.set(class+".pages", max(n*share, min(n, fewestPages)))
+		}
+		return c
+	}
+	w.describe = func(c Config) string { return fmt.Sprintf("%.0f pages", size(c)) }
+	w.pageRows = func(c Config) map[string]float64 { return map[string]float64{"locks": 0, "padding": 0} }
+	w.locks = func(c Config) []rowLock {
+		if c.fraction("observed.lock-rows") == 0 {
+			return nil
+		}
+		return []rowLock{{"locks", c.fraction("observed.lock-rows"), c.fraction("observed.writes"), false}}
+	}
+	w.changed = func(c Config) (groups []estimate.PageGroup) {
+		imageBytes := c.imageBytes()(touch{image: int(c.number("observed.image-bytes"))})
+		for _, class := range classes {
+			touches := c.fraction("observed.writes") * c.fraction(class+".changes")
+			if pages := c.number(class + ".pages"); pages > 0 && touches > 0 {
+				groups = append(groups, estimate.PageGroup{Pages: pages, Touches: touches, ImageBytes: imageBytes})
+			}
+		}
+		return groups
+	}
 	return w
 }
 

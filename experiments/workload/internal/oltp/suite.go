@@ -45,7 +45,7 @@ func Define(w scenario.Workload, newSuite func(*scenario.Env) (*Suite, error)) s
 			return nil, fmt.Errorf("%s: %w", w.Name, err)
 		}
 		for _, t := range s.Tables {
-			t.Def.Fill = env.Settings.Fill
+			t.Def.Fill = cmp.Or(t.Def.Fill, env.Settings.Fill)
 			for i := range t.Def.Indexes {
 				t.Def.Indexes[i].Fill = env.Settings.Fill
 			}
