@@ -111,6 +111,11 @@ func allWorkloads() []scenario.Workload {
 	return append(slices.Clip(builtinWorkloads()), registered.workloads...)
 }
 
+// huntedWorkloads leaves out observed. It serves studies of a real server, and its checked runs are only crash trials.
+func huntedWorkloads() []scenario.Workload {
+	return slices.DeleteFunc(slices.Clone(allWorkloads()), func(w scenario.Workload) bool { return w.Name == observed.Name })
+}
+
 // registry returns the catalog of all designs and workloads.
 var registry func() *runner.Catalog
 
@@ -132,10 +137,10 @@ func newCatalog() *runner.Catalog {
 }
 
 // Scenarios lists every pair of a design and a workload that compose, the demo, and the
-// complete scenarios added with Register.
+// complete scenarios added with Register. It leaves out the workload observed, which Find accepts.
 func Scenarios() (all []Scenario) {
 	for _, d := range allDesigns() {
-		for _, w := range allWorkloads() {
+		for _, w := range huntedWorkloads() {
 			if sc, err := composeBuiltin(d, w); err == nil {
 				all = append(all, sc)
 			}
@@ -153,7 +158,7 @@ func WrappedScenarios() (all []Scenario) {
 				continue
 			}
 			d := wrapper.Wrap(inner)
-			for _, w := range allWorkloads() {
+			for _, w := range huntedWorkloads() {
 				if sc, err := composeBuiltin(d, w); err == nil {
 					all = append(all, sc)
 				}

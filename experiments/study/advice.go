@@ -22,8 +22,9 @@ func (r *Result) advice() (sentences []string) {
 	}
 	sentences = append(sentences, r.recoveryTimes())
 	if slices.ContainsFunc(r.Arms, (*Arm).risksTornPages) || r.baseline.risksTornPages() {
-		sentences = append(sentences, "Do not run with full_page_writes = off: a disk that writes less than 8 KiB atomically can tear pages "+
-			"in a power cut. If your whole storage stack guarantees 8 KiB, as ZFS does, add --set disk.sector=8KiB.")
+		sentences = append(sentences, "Do not run with full_page_writes = off: "+
+			"a disk that writes less than 8 KiB atomically can tear pages in a power cut. "+
+			"If your whole storage stack guarantees 8 KiB, as ZFS does, add --set disk.sector=8KiB.")
 	}
 	var lines []string
 	if best := r.bestArm(); best != nil {

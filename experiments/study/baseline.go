@@ -61,7 +61,8 @@ func (r *Result) compareWithServer() {
 	add(r.estimatedBaseline, Throughput, "estimated throughput, txn/s", s.throughput)
 	add(r.estimatedBaseline, WALBytes, "estimated WAL, bytes/txn", s.walBytes)
 	for i, a := range r.Arms {
-		if all := r.capacities(i); len(r.fullLoad) > 0 {
+		if len(r.fullLoad) > 0 {
+			all := r.capacities(i)
 			a.Capacity = &Capacity{Throughput: all[len(all)-1], Low: slices.Min(all), High: slices.Max(all)}
 			if r.hasFixedRate() {
 				a.Capacity.Headroom = a.Capacity.Throughput / a.number("rate")
@@ -89,7 +90,8 @@ func (r *Result) baselineTable() compare.Table {
 		if f.HeldBack {
 			note = "held back"
 		}
-		t.Rows = append(t.Rows, []string{f.Name, FormatNumber(f.Observed), FormatNumber(f.Simulated), fmt.Sprintf("%+.0f%%", f.Error), note})
+		difference := fmt.Sprintf("%+.0f%%", f.Error)
+		t.Rows = append(t.Rows, []string{f.Name, FormatNumber(f.Observed), FormatNumber(f.Simulated), difference, note})
 	}
 	return t
 }
@@ -118,14 +120,15 @@ func (r *Result) headline() []string {
 func (r *Result) mismatch() string {
 	var errors []string
 	for _, f := range r.Baseline.Figures {
-		if name, _, _ := strings.Cut(f.Name, ","); math.Abs(f.Error) > baselineTolerance {
+		if math.Abs(f.Error) > baselineTolerance {
+			name, _, _ := strings.Cut(f.Name, ",")
 			errors = append(errors, fmt.Sprintf("%s by %+.0f%%", name, f.Error))
 		}
 	}
 	advice := "Read the notes in the calibration file, and calibrate again for longer, under a steady load."
 	if name := r.baseline.scenario.Workload().Name; name != "observed" {
 		advice = "Adjust the workload " + name + " and its data size, or study the workload observed."
-	} else if len(errors) > 0 && r.estimatedBaseline != nil && !slices.ContainsFunc(r.Baseline.Figures, simulationMisses) {
+	} else if r.estimatedBaseline != nil && !slices.ContainsFunc(r.Baseline.Figures, simulationMisses) {
 		advice = "Only the estimate is off, so leave out --estimate; large data is then scaled down."
 	}
 	return fmt.Sprintf("The baseline does not resemble your server: it misses %s, and the limit is %d%%. "+
@@ -164,9 +167,10 @@ func (r *Result) ranges() (sentences []string) {
 		for disk, base := range r.capacities(0) {
 			changes[disk] = 100 * (changes[disk]/base - 1)
 		}
-		sentences = append(sentences, fmt.Sprintf("Compared with %s, %s changes throughput by %+.0f%% to %+.0f%% (%s txn/s on the fitted disk), "+
-			"and WAL from %s to %s bytes/txn.", first.Name, a.Name, slices.Min(changes), slices.Max(changes), FormatNumber(a.Capacity.Throughput),
-			FormatNumber(first.Metrics[WALBytes].Median), FormatNumber(a.Metrics[WALBytes].Median)))
+		throughput := fmt.Sprintf("throughput by %+.0f%% to %+.0f%% (%s txn/s on the fitted disk)",
+			slices.Min(changes), slices.Max(changes), FormatNumber(a.Capacity.Throughput))
+		sentences = append(sentences, fmt.Sprintf("Compared with %s, %s changes %s, and WAL from %s to %s bytes/txn.",
+			first.Name, a.Name, throughput, FormatNumber(first.Metrics[WALBytes].Median), FormatNumber(a.Metrics[WALBytes].Median)))
 	}
 	return sentences
 }
@@ -199,7 +203,9 @@ func (r *Result) capacityTable() compare.Table {
 	t := r.newTable("Throughput at full load, with the observed number of clients")
 	r.addColumn(&t, "fitted disk\ntxn/s", func(a *Arm) string { return FormatNumber(a.Capacity.Throughput) })
 	if r.hasRange() {
-		r.addColumn(&t, "range\ntxn/s", func(a *Arm) string { return FormatNumber(a.Capacity.Low) + " to " + FormatNumber(a.Capacity.High) })
+		r.addColumn(&t, "range\ntxn/s", func(a *Arm) string {
+			return FormatNumber(a.Capacity.Low) + " to " + FormatNumber(a.Capacity.High)
+		})
 	}
 	if r.hasFixedRate() {
 		r.addColumn(&t, "headroom", func(a *Arm) string { return fmt.Sprintf("%.1fx", a.Capacity.Headroom) })

@@ -71,6 +71,13 @@
 // A self-check predicts a small simulation from inputs at a half, a quarter or an eighth of
 // its size, and --plans saves those simulations.
 //
+// # Studies of a real server
+//
+// With a Server (server.go), arms are scaled down (scale.go), and smaller companion studies
+// run afterwards: the server's own settings, and all arms at full load on the disks that
+// bound a range. baseline.go and advice.go turn them into the summary. The JSON then has
+// "baseline", and each arm has "scale" and, for a range or a fixed rate, "capacity".
+//
 // # Output
 //
 //   - --csv FILE: One row per arm. Each metric has KEY, KEY_low, KEY_high, and the same for

@@ -31,6 +31,9 @@ func (r *Result) addWarnings() {
 			r.warn("%s: the crash trial with seed %d failed without a torn page: %s", a.Name, a.trials[i].Seed, a.trials[i].Problem)
 		}
 	}
+	if r.study.Server == nil && r.Arms[0].scenario.Workload().Name == "observed" {
+		r.warn("the workload observed imitates no real server here; give --config a file from tornpage calibrate")
+	}
 	if !r.Complete {
 		r.warn("the study is incomplete: %d of %d runs finished", finished, r.study.Runs())
 		return

@@ -11,11 +11,14 @@ import (
 	"tornpage/experiments/workload/internal/oltp"
 )
 
+// Name is the name of the workload.
+const Name = "observed"
+
 // Workload returns the workload "observed".
 func Workload() scenario.Workload {
 	own := scenario.Declare(readConfig)
 	return oltp.Define(scenario.Workload{
-		Name:     "observed",
+		Name:     Name,
 		About:    "imitates the server that tornpage calibrate watched; give its file with --config",
 		Settings: slices.Concat(own, scenario.Common("rate")),
 		Params:   oltp.Params("60", own),

@@ -33,7 +33,9 @@ const (
 
 func defineTable(name string, fill int) *row.Table {
 	return &row.Table{Name: name, Fill: fill, Indexes: []row.Index{session.PrimaryKey(name+"_pkey", colID)},
-		Columns: []row.Column{{Name: "id", Type: row.Int4, NotNull: true}, {Name: "count", Type: row.Int4}, {Name: "payload", Type: row.Text}}}
+		Columns: []row.Column{
+			{Name: "id", Type: row.Int4, NotNull: true}, {Name: "count", Type: row.Int4}, {Name: "payload", Type: row.Text},
+		}}
 }
 
 // defineTables returns the tables, and remembers them in w.

@@ -3,17 +3,19 @@
 //
 // # What it does on the server
 //
-// It opens one read-only connection with a statement timeout. Each sample is a single
-// statement over the statistics views, so no snapshot or lock is held between samples.
+// It opens one read-only connection with a statement timeout. Its statements read the
+// statistics views and the WAL positions, and no snapshot or lock is held between them.
 // It never selects query text or a row of a user's table.
 //
 // # Method
 //
 // The differences between consecutive samples are intervals. An interval in which the
 // statistics were reset, the server restarted or the connection broke is discarded.
-// Rates are totals over the remaining intervals. Two pairs of values cannot be read from
-// any view, and are fitted to the intervals by least squares: the bytes of a transaction's
-// records and of a page image, and the latency and throughput of WAL flushes.
+// Rates are totals over the remaining intervals of whole checkpoint cycles.
 //
-// Read server.go for the queries, then watch.go, profile.go and file.go.
+// What no view shows is fitted in two steps. Least squares give the page classes (pages.go)
+// and a first disk (flushes.go, disk.go). Simulations then adjust three inputs (tune.go).
+// Commit latency enters neither step, so that a study can check the result with it.
+//
+// Read server.go for the queries, then watch.go, profile.go, workload.go and hardware.go.
 package calibrate

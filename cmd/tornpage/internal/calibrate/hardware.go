@@ -31,10 +31,6 @@ func (p *profile) addMachine() {
 	}
 	// The kernel prefers a session that mostly sleeps to other programs, so a light server gets a whole core.
 	in.cores = max(m.cores-m.otherCores, m.serverCores, 1)
-	if p.isCPUBound() {
-		const fullUse = 0.95 // even a server that is short of CPU leaves a core idle at times
-		in.cores = min(m.serverCores/fullUse, m.cores)
-	}
 	in.cores = min(in.cores, mostCores)
 	p.set("cores", fmt.Sprintf("%.2f", in.cores), observed, fmt.Sprintf("what the server gets of %.0f", m.cores))
 	in.cpuTime = m.serverCores * p.Seconds / total(p.intervals)[transactions]

@@ -94,7 +94,8 @@ func fitClasses(spans []span, mostPages float64) []estimate.PageGroup {
 		for _, chosen := range combinations {
 			classes, squares := c.fit(chosen)
 			if classes != nil && distinctPages(classes, math.Inf(1)) <= mostPages {
-				all = append(all, candidate{classes, squares, distinctPages(classes, longerCycle*c.longest), 1 / float64(len(combinations))})
+				images := distinctPages(classes, longerCycle*c.longest)
+				all = append(all, candidate{classes, squares, images, 1 / float64(len(combinations))})
 				leastError = min(leastError, squares)
 			}
 		}

@@ -12,6 +12,7 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/study"
+	"tornpage/internal/testtier"
 	"tornpage/model/estimate"
 )
 
@@ -151,6 +152,7 @@ func TestDiskFromPolls(t *testing.T) {
 }
 
 func TestTuningReachesTheObservedThroughput(t *testing.T) {
+	testtier.FullOnly(t)
 	o := watchFor(100)
 	o.flushes = findFlushes(pollDisk(disk{sync: 0.002, page: 0.001}, 0.0002)) // about twice too fast
 	p, err := newProfile(15, o)

@@ -180,7 +180,8 @@ type gauges [gaugeCount]float64
 // sessionsQuery selects an array in the order of the gauges.
 const sessionsQuery = `select array[count(*), count(*) filter (where state <> 'idle'),
 		count(*) filter (where state = 'active' and wait_event is null), count(*) filter (where wait_event ilike 'wal%'),
-		count(*) filter (where wait_event_type = 'Lock'), count(*) filter (where wait_event in ('DataFileRead', 'AioIoCompletion', 'SyncRep')),
+		count(*) filter (where wait_event_type = 'Lock'),
+		count(*) filter (where wait_event in ('DataFileRead', 'AioIoCompletion', 'SyncRep')),
 		count(*) filter (where state = 'active' and coalesce(wait_event_type, '') not in ('Client', 'Timeout')),
 		count(*) filter (where not (client_addr <<= '127.0.0.0/8' or client_addr = '::1')),
 		least(count(*) filter (where wait_event ilike 'wal%'), 1)]::float8[]

@@ -1,6 +1,7 @@
 package calibrate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,16 +19,16 @@ import (
 type inputs struct {
 	statementTime float64 // fitted to cpuTime
 	lockRows      float64 // fitted to the sessions that waited for locks
-	// The third input is one of these two; see limit.
-	disk  disk
-	pause float64
+	// The third input is one of these; see limit.
+	disk         disk
+	cores, pause float64
 
-	cpuTime, flushSeconds, diskBusy, cores float64
-	clients, statements, changes           float64
-	groups                                 sizeGroups // nil if they do not describe the disk
-	fixedRate, sharedDisk                  bool
-	diskScaled                             bool   // the disk no longer follows groups
-	diskFrom                               origin // "" if the disk is unknown
+	cpuTime, flushSeconds, diskBusy float64
+	clients, statements, changes    float64
+	groups                          sizeGroups // nil if they do not describe the disk
+	fixedRate, sharedDisk           bool
+	diskScaled                      bool   // the disk no longer follows groups
+	diskFrom                        origin // "" if the disk is unknown
 }
 
 // limit is what held the observed server back. It decides the third input.
@@ -36,15 +37,16 @@ type limit int
 const (
 	diskLimit   limit = iota // the disk is fitted to the throughput
 	clientLimit              // the clients' pause, which stands for round trips and reads too, is fitted to the throughput
-	// The rate or the cores set the throughput. The disk is fitted to the mean flush time, which
-	// includes waits for other writes and for a core that the simulation would otherwise add again.
-	otherLimit
+	cpuLimit                 // the cores are fitted to the throughput
+	rateLimit                // the throughput is given, so the disk is fitted to the mean flush time
 )
 
 func (p *profile) limit() limit {
 	switch {
-	case p.inputs.fixedRate || p.isCPUBound():
-		return otherLimit
+	case p.inputs.fixedRate:
+		return rateLimit
+	case p.isCPUBound():
+		return cpuLimit
 	case p.inputs.diskBusy >= saturated:
 		return diskLimit
 	}
@@ -69,7 +71,7 @@ func (p *profile) guessInputs() {
 	if p.sessions[locked] > leastLockShare*p.sessions[inTransaction] {
 		in.lockRows = rowsFor(p.competing(), p.sessions[locked])
 	}
-	if p.limit() != otherLimit {
+	if !in.fixedRate {
 		in.pause = max(in.clients-p.sessions[served]+p.sessions[reading], 0) / p.throughput()
 	}
 }
@@ -91,8 +93,14 @@ func (p *profile) setInputs() {
 	}
 	p.set("cpu.statement", microseconds(in.statementTime), fitted, "to the CPU time")
 	p.set("observed.lock-rows", fmt.Sprintf("%.2f", in.lockRows), fitted, "to the waits for locks")
-	if p.limit() != otherLimit {
-		from := map[bool]origin{true: fitted, false: observed}[p.limit() == clientLimit]
+	if p.limit() == cpuLimit {
+		p.set("cores", fmt.Sprintf("%.2f", in.cores), fitted, "to the throughput")
+	}
+	if !in.fixedRate {
+		from := observed
+		if p.limit() == clientLimit || p.limit() == cpuLimit && in.cores == p.machine.cores {
+			from = fitted
+		}
 		p.set("think", microseconds(2*in.pause), from, "twice a client's mean pause")
 	}
 	if in.diskFrom == "" {
@@ -178,7 +186,7 @@ func (p *profile) adjust(point *study.Point) float64 {
 		in.lockRows *= min(max(step, 1/largestStep), largestStep)
 	}
 	tooFast := throughput / p.throughput()
-	if p.limit() == otherLimit {
+	if in.fixedRate {
 		flushing := point.Waits["IO:WALWrite"] + point.Waits["IO:WALSync"]
 		tooFast = in.flushSeconds * point.Metrics["syncs_per_txn"] * throughput / flushing
 	}
@@ -186,14 +194,19 @@ func (p *profile) adjust(point *study.Point) float64 {
 		tooFast = 1
 	}
 	tooFast = min(max(tooFast, 0.25), 4)
-	if p.limit() == clientLimit {
-		in.pause += in.clients/p.throughput() - in.clients/throughput
-	} else {
+	switch limit := p.limit(); {
+	case limit == diskLimit || limit == rateLimit:
 		in.slowDisk(tooFast)
+	case limit == cpuLimit && (tooFast > 1 || in.cores < p.machine.cores):
+		// The new CPU time per statement changes the throughput too.
+		in.cores = min(max(in.cores/tooFast*in.cpuTime/cmp.Or(cpuTime, in.cpuTime), 0.1), p.machine.cores, 64)
+	default: // also if even all cores are too few
+		in.pause += in.clients/p.throughput() - in.clients/throughput
 	}
 	// CPU time and lock waits count by their share of the sessions' time.
 	sessions := p.competing()
-	return max(math.Abs(tooFast-1), math.Abs(point.LockWaits-p.sessions[locked])/sessions/2, math.Abs(cpuTime-in.cpuTime)*throughput/sessions)
+	lockError := math.Abs(point.LockWaits-p.sessions[locked]) / sessions / 2
+	return max(math.Abs(tooFast-1), lockError, math.Abs(cpuTime-in.cpuTime)*throughput/sessions)
 }
 
 // slowDisk makes the disk slower by a factor. On a shared device it first changes the IOPS and

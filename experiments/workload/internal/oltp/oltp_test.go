@@ -16,6 +16,7 @@ import (
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/ingest"
 	"tornpage/experiments/workload/internal/oltp"
+	"tornpage/experiments/workload/observed"
 	"tornpage/experiments/workload/session"
 	"tornpage/experiments/workload/sysbench"
 	"tornpage/experiments/workload/tpcc"
@@ -117,7 +118,8 @@ func failedChecks(t *testing.T, w scenario.Workload, settings string) (failed []
 func TestChecksCatchAWrongDatabase(t *testing.T) {
 	const (
 		checked  = "ops=16 clients=2 horizon=50ms keys=8\nconfig pool.pages=64 tree.items=0"
-		measured = "measure=on clients=2 warmup=0s duration=30ms keys=50 tpcc.items=60 tpcc.customers=6 ingest.rows=3\n" +
+		measured = "measure=on clients=2 warmup=0s duration=30ms keys=50 tpcc.items=60 tpcc.customers=6 ingest.rows=3 " +
+			"observed.cold.pages=20 observed.added-bytes=300\n" +
 			"config pool.pages=128 redo.pages=128 wal.segment=256KiB wal.buffer=64KiB"
 	)
 	contents, consistency, both := []string{"contents"}, []string{"consistency"}, []string{"contents", "consistency"}
@@ -139,6 +141,11 @@ func TestChecksCatchAWrongDatabase(t *testing.T) {
 		{"lost row", sysbench.Workload(), checked, deleteLast("sbtest1", 1), both},
 		{"measured intact", sysbench.Workload(), measured, none, nil},
 		{"measured c", sysbench.Workload(), measured, setFirst("sbtest1", 2, row.NewChar("x")), consistency},
+		{"intact", observed.Workload(), checked, none, nil},
+		{"lost change", observed.Workload(), checked, setFirst("cold", 1, row.NewInt4(-1)), contents},
+		{"measured intact", observed.Workload(), measured, none, nil},
+		{"measured filler", observed.Workload(), measured, setFirst("cold", 2, row.NewText("x")), consistency},
+		{"measured lost inserts", observed.Workload(), measured, deleteLast("added", 3), consistency},
 		{"intact", ingest.Workload(), checked, none, nil},
 		{"partial batch", ingest.Workload(), checked, deleteLast("events", 1), both},
 		{"lost batch", ingest.Workload(), checked, deleteLast("events", 3), contents},
