@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -128,7 +129,7 @@ func (o options) watchServer(ctx context.Context, a *app.App, s *server) (seen o
 		return seen, err
 	}
 	if seen.settings["track_wal_io_timing"] == "off" {
-		a.Warn("track_wal_io_timing is off, so the WAL device is described less precisely")
+		a.Warn("track_wal_io_timing is off, so a fast WAL device cannot be described")
 	}
 	machine := watchMachine("/proc", seen.description, s.config.User)
 	step, done := a.Progress(uint64(o.duration/samplePeriod), "seconds watched")
@@ -152,17 +153,30 @@ func (o options) readFiles(ctx context.Context, a *app.App, seen *observations) 
 	if seen.pgbench, err = readPgbenchLogs(o.pgbenchLogs); err != nil {
 		notes = append(notes, fmt.Sprintf("The pgbench log was not used: %v.", err))
 	}
-	source := whatif.Options{Paths: []string{o.wal}, StopAtDamage: true}
+	// Only the WAL of the watch is read. Older WAL may be from a bulk load, whose records are far larger.
+	path, from, to := o.wal, seen.firstLSN, seen.firstLSN
+	if seen.last != nil {
+		to = seen.last.flushedLSN
+	}
 	switch {
 	case o.wal == "" && seen.machine != nil && seen.machine.layout != "" && seen.last != nil:
-		source = recentWAL(seen.description, seen.last)
+		const mostBytes = 512 << 20
+		path = filepath.Join(seen.settings["data_directory"], "pg_wal")
+		from = max(from, seen.last.redoLSN, to-mostBytes) // the server recycles what precedes its last checkpoint
 	case o.wal == "" || o.wal == noWAL:
 		return notes
 	}
 	_, done := a.Progress(app.UnknownTotal, "reading WAL")
 	defer done()
-	if seen.wal, err = readWAL(ctx, source, seen.compression()); err != nil {
-		notes = append(notes, fmt.Sprintf("The WAL in %s was not used: %v.", source.Paths[0], err))
+	seen.wal, err = readWAL(ctx, walBetween(path, from, to), seen.compression())
+	if err != nil && o.wal != "" {
+		seen.wal, err = readWAL(ctx, whatif.Options{Paths: []string{path}, StopAtDamage: true}, seen.compression())
+		if err == nil {
+			notes = append(notes, "The WAL in "+path+" is not from the time of the watch. It is assumed to be from the same kind of load.")
+		}
+	}
+	if err != nil {
+		notes = append(notes, fmt.Sprintf("The WAL in %s was not used: %v.", path, err))
 	}
 	return notes
 }

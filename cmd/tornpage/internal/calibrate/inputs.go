@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 
@@ -46,14 +45,12 @@ func readWAL(ctx context.Context, o whatif.Options, compression string) (*walSam
 	return s, nil
 }
 
-// recentWAL selects the newest WAL in a local server's pg_wal. The server keeps it from its last checkpoint on.
-func recentWAL(d description, last *sample) whatif.Options {
-	const mostBytes = 512 << 20
+// walBetween selects a part of the WAL at path.
+func walBetween(path string, from, to float64) whatif.Options {
 	lsn := func(position float64) string {
 		return fmt.Sprintf("%X/%X", uint64(position)>>32, uint32(uint64(position)))
 	}
-	return whatif.Options{Paths: []string{filepath.Join(d.settings["data_directory"], "pg_wal")}, StopAtDamage: true,
-		Start: lsn(max(last.redoLSN, last.flushedLSN-mostBytes)), End: lsn(last.flushedLSN)}
+	return whatif.Options{Paths: []string{path}, StopAtDamage: true, Start: lsn(from), End: lsn(to)}
 }
 
 // pgbenchLog is what the transaction logs of pgbench -l say about the clients.

@@ -93,6 +93,7 @@ func TestRealServer(t *testing.T) {
 	require.Contains(t, output, "The figures leave out")
 	require.Regexp(t, `rows inserted +(0\.[5-9]|1\.[0-4]|1 )`, output)
 	require.Regexp(t, `rate = '\d\d\d?' +# assumed: a fixed rate`, output)
+	require.Regexp(t, `observed.record-bytes = '\d+' +# observed`, output)
 	parameters, _, err := pgconf.Read(file)
 	require.NoError(t, err)
 	described, _, err := app.NewServer(parameters)

@@ -65,10 +65,10 @@ func (p *profile) competing() float64 { return max(p.sessions[inTransaction], p.
 
 // guessInputs gives the inputs their values before the first simulation.
 func (p *profile) guessInputs() {
-	const leastLockShare, engineShare = 0.04, 0.5
+	const leastLockShare, fewestSightings, engineShare = 0.04, 10, 0.5
 	in := &p.inputs
 	in.statementTime = (1 - engineShare) * in.cpuTime / p.simulatedStatements()
-	if p.sessions[locked] > leastLockShare*p.sessions[inTransaction] {
+	if p.sessions[locked] > max(leastLockShare*p.sessions[inTransaction], fewestSightings/p.samples/sessionCounts) {
 		in.lockRows = rowsFor(p.competing(), p.sessions[locked])
 	}
 	if !in.fixedRate {

@@ -1,6 +1,7 @@
 package calibrate
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -22,6 +23,7 @@ type recording struct {
 	starts    []float64 // when the completed checkpoints began, on the server's clock
 	busySince float64   // when the checkpoint in progress began; 0 if there is none or that is unknown
 	flushes   []flush
+	firstLSN  float64 // flushed when the watch began
 	last      *sample // nil after a failed sample
 	lastError error   // of the last failed sample
 }
@@ -29,7 +31,7 @@ type recording struct {
 // add records a sample, and the interval that it ends.
 func (r *recording) add(s sample) {
 	previous := r.last
-	r.last = &s
+	r.last, r.firstLSN = &s, cmp.Or(r.firstLSN, s.flushedLSN)
 	r.followCheckpoints(previous, s)
 	if previous == nil {
 		return

@@ -131,7 +131,8 @@ func (p *profile) recordBytes() (float64, origin) {
 	if images == 0 {
 		return bytes, observed
 	}
-	if p.wal != nil {
+	const smallestImage = 100 // a sample that leaves less room for the images is from another load
+	if p.wal != nil && p.wal.recordBytes*records < bytes-images*smallestImage {
 		return p.wal.recordBytes * records, observed
 	}
 	record, _, ok := fitTwoCosts(p.points(func(c counters) point { return point{c[walRecords], c[walImages], c[walBytes]} }))
