@@ -26,6 +26,15 @@ func TestZooAsks(t *testing.T) {
 	require.Contains(t, stdout, "latch-wakes-one")
 	require.NotContains(t, stdout, "ack-before-sync")
 
+	stdout, stderr, code = call("zoo", "--source", source, "--list", "--slow")
+	require.Equal(t, app.ExitClean, code, stderr)
+	require.Contains(t, stdout, "latch-wakes-one")
+	require.NotContains(t, stdout, "ack-before-sync")
+
+	_, stderr, code = call("zoo", "--source", source, "--slow", "ack-before-sync")
+	require.Equal(t, app.ExitUsage, code)
+	require.Contains(t, stderr, "none of the selected bugs is marked slow")
+
 	_, stderr, code = call("zoo", "--source", source, "no-such-*")
 	require.Equal(t, app.ExitUsage, code)
 	require.Contains(t, stderr, `no planted bug matches "no-such-*"`)

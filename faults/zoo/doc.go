@@ -29,8 +29,8 @@
 // hunted blind, in the scenarios that run the edited code (probe.go). New bugs
 // have no such hints. "required" says that every
 // go test hunts the bug; "seeds N" gives it another budget than 2,000.
-// "escapes" marks a bug that often escapes or takes seconds to find, which a plain
-// "tornpage zoo" skips.
+// A plain "tornpage zoo" skips the bugs marked "escapes", which it often misses, and
+// those marked "slow", which take long to catch blind. "tornpage zoo --slow" hunts the slow ones.
 //
 // # How it is built
 //

@@ -78,6 +78,8 @@ func (p *reader) line(line string) error {
 		p.bug.Required = true
 	case "escapes":
 		p.bug.Escapes = true
+	case "slow":
+		p.bug.Slow = true
 	case "breaks":
 		p.bug.Breaks = strings.TrimSpace(p.bug.Breaks + " " + rest)
 	case "origin":

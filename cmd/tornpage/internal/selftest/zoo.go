@@ -37,6 +37,7 @@ type zooFlags struct {
 	source  string
 	list    bool
 	whole   bool
+	slow    bool
 
 	blind    bool
 	cpu      time.Duration
@@ -99,6 +100,7 @@ with the old text above ==== and the new text below. See docs/hunting.md.`,
 
 func (f *zooFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&f.blind, "blind", false, "ignore the bugs' hints and pick scenarios by the code they run")
+	c.Flags().BoolVar(&f.slow, "slow", false, "hunt only the bugs marked slow, which a plain run skips")
 	c.Flags().DurationVar(&f.cpu, "cpu", 0, "maximum CPU time per trial; 0: no limit")
 	c.Flags().StringVar(&f.strategy, "strategy", experiments.Strategies()[0].Name(), "how plans are drawn for bugs without hints")
 	c.Flags().IntVar(&f.trials, "trials", 6, "hunts per bug, on disjoint seeds; six give a 95% interval")
@@ -142,6 +144,8 @@ func (f *zooFlags) complete(c *cobra.Command) error {
 		f.seeds = maxTrialSeeds
 	}
 	switch {
+	case f.slow && (f.mutate > 0 || f.edit != ""):
+		return app.Usage(errors.New("--slow selects planted bugs, so it cannot be combined with --mutate or --edit"), "leave --slow out")
 	case f.trials < 1 || f.trials > maxTrials:
 		return app.Usage(fmt.Errorf("--trials %d: must be between 1 and %d", f.trials, maxTrials), "try: --trials 1")
 	case f.cpu < 0:
@@ -170,7 +174,7 @@ func runZoo(ctx context.Context, a *app.App, f *zooFlags, names []string) error 
 			return listMutants(a, f.mutants)
 		}
 	} else if f.list {
-		return listBugs(a, root, names)
+		return listBugs(a, f, root, names)
 	}
 	if _, err := exec.LookPath("go"); err != nil {
 		return app.Unknown(fmt.Errorf("planted bugs are compiled: %w", err), "install Go (go.dev/dl) and have it on PATH")
@@ -240,9 +244,9 @@ func prepareScoring(ctx context.Context, a *app.App, f *zooFlags, root, dir stri
 		err = f.buildEdit(ctx, &s, root, dir)
 	} else {
 		err = f.buildZoo(ctx, &s, root, dir, names)
-		if all := len(s.Bugs); len(names) == 0 && !f.blind {
-			if s.Bugs = slices.DeleteFunc(s.Bugs, func(b zoo.Bug) bool { return b.Escapes }); len(s.Bugs) < all {
-				a.Warn("skipping %s; --blind includes them", app.Plural(all-len(s.Bugs), "known escape"))
+		if all := len(s.Bugs); len(names) == 0 && !f.blind && !f.slow {
+			if s.Bugs = slices.DeleteFunc(s.Bugs, func(b zoo.Bug) bool { return b.Escapes || b.Slow }); len(s.Bugs) < all {
+				a.Warn("skipping %s marked escapes or slow; --blind includes them", app.Plural(all-len(s.Bugs), "bug"))
 			}
 		}
 	}
@@ -277,7 +281,7 @@ func (f *zooFlags) buildZoo(ctx context.Context, s *planted.Scoring, root, dir s
 	if err != nil {
 		return app.Unknown(err, "fix the bug file")
 	}
-	if s.Bugs, err = chosen(all, names); err != nil {
+	if s.Bugs, err = f.chosen(all, names); err != nil {
 		return err
 	}
 	program, err := filepath.Abs(cmp.Or(f.program, filepath.Join(dir, "tornpage-bugs")))
@@ -297,8 +301,8 @@ func (f *zooFlags) buildZoo(ctx context.Context, s *planted.Scoring, root, dir s
 	return nil
 }
 
-// chosen are the bugs that names, patterns and folders choose.
-func chosen(all []zoo.Bug, names []string) (bugs []zoo.Bug, err error) {
+// chosen are the bugs that names, patterns and folders choose. With --slow, only the slow ones among them count.
+func (f *zooFlags) chosen(all []zoo.Bug, names []string) (bugs []zoo.Bug, err error) {
 	fits := func(b zoo.Bug, name string) bool {
 		ok, _ := path.Match(name, b.Name)
 		return ok || slices.ContainsFunc(b.Edits, func(e zoo.Edit) bool {
@@ -313,6 +317,12 @@ func chosen(all []zoo.Bug, names []string) (bugs []zoo.Bug, err error) {
 	for _, b := range all {
 		if len(names) == 0 || slices.ContainsFunc(names, func(n string) bool { return fits(b, n) }) {
 			bugs = append(bugs, b)
+		}
+	}
+	if f.slow {
+		bugs = slices.DeleteFunc(bugs, func(b zoo.Bug) bool { return !b.Slow })
+		if len(bugs) == 0 {
+			return nil, app.Usage(errors.New("none of the selected bugs is marked slow"), "try: tornpage zoo --slow --list")
 		}
 	}
 	return bugs, nil

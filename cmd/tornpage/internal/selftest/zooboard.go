@@ -216,12 +216,12 @@ func writeBugs(name string, scores []zoo.Score, all []bugJSON) error {
 }
 
 // listBugs prints what may be hunted.
-func listBugs(a *app.App, root string, names []string) error {
+func listBugs(a *app.App, f *zooFlags, root string, names []string) error {
 	bugs, err := zoo.All(root)
 	if err != nil {
 		return app.Unknown(err, "fix the bug file")
 	}
-	if bugs, err = chosen(bugs, names); err != nil {
+	if bugs, err = f.chosen(bugs, names); err != nil {
 		return err
 	}
 	t := app.NewTable("bug", "breaks", "origin")
