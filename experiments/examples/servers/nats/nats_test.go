@@ -24,16 +24,22 @@ type client struct {
 	stream  jetstream.Stream
 }
 
+func (c *client) dial() error {
+	if c.js != nil {
+		return nil
+	}
+	conn, err := nats.Connect(strings.Join(c.servers, ","), nats.MaxReconnects(-1), nats.ReconnectWait(200*time.Millisecond),
+		nats.ReconnectBufSize(-1), nats.PingInterval(time.Second))
+	if err != nil {
+		return err
+	}
+	c.js, err = jetstream.New(conn)
+	return err
+}
+
 func (c *client) connect(ctx context.Context) (err error) {
-	if c.js == nil {
-		conn, err := nats.Connect(strings.Join(c.servers, ","), nats.MaxReconnects(-1), nats.ReconnectWait(200*time.Millisecond),
-			nats.ReconnectBufSize(-1), nats.PingInterval(time.Second))
-		if err != nil {
-			return err
-		}
-		if c.js, err = jetstream.New(conn); err != nil {
-			return err
-		}
+	if err := c.dial(); err != nil {
+		return err
 	}
 	if c.stream == nil {
 		c.stream, err = c.js.CreateStream(ctx, jetstream.StreamConfig{Name: "kv", Subjects: []string{"kv.*"}, Replicas: len(c.servers)})

@@ -76,7 +76,7 @@ var bugs = []bug{
 		symptom: `(?s)index out of range.*\(\*Tx\)\.rollback`,
 	}, {
 		program: "buntdb", link: "https://github.com/tidwall/buntdb/issues/71", buggy: "v1.1.2", title: "A torn last record prevents opening",
-		symptom: `does not stay up.*unexpected EOF`,
+		symptom: `(consecutive starts|does not stay up).*unexpected EOF`,
 	}, {
 		program: "nats", link: natsIssues + "6600", buggy: "v2.10.22", title: "A kill while emptying resets the sequence",
 		symptom: `the only server restarted the sequence .* after its messages were removed`, without: `app.first-sequence=1000`,

@@ -1,6 +1,6 @@
 //go:build linux && (amd64 || arm64)
 
-// Package transactions tests the transactions of three embedded storage engines, each behind a small server.
+// Package transactions tests the transactions of five embedded storage engines, each behind a small server.
 package transactions
 
 import (
@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"tornpage/experiments/examples/servers/internal/survey"
 	"tornpage/experiments/simtest/plaingo"
 )
 
@@ -39,7 +40,21 @@ func scenario(folder string, flags ...string) plaingo.Scenario {
 	}
 }
 
-func TestBadger(t *testing.T) { plaingo.Run(t, scenario("./badger")) }
+// withSetting is the scenario of a server whose only flag is drawn from the seed.
+// It names the package by its import path, so that module old can build it too.
+func withSetting(folder, name string, values ...string) plaingo.Scenario {
+	s := scenario("tornpage/experiments/examples/servers/transactions/"+folder, "-"+name+"=${"+name+"}")
+	s.Settings = []plaingo.Setting{{Name: name, Values: values}}
+	return s
+}
+
+func TestBadger(t *testing.T) { survey.Run(t, withSetting("badger", "sync", "option", "call")) }
+
+func TestBbolt(t *testing.T) { survey.Run(t, withSetting("bbolt", "sync-freelist", "true", "false")) }
+
+func TestBuntDB(t *testing.T) {
+	survey.Run(t, withSetting("buntdb", "shrink-size", "33554432", "4096"))
+}
 
 // TestBadgerDirectorySync shows that Badger relies on the file system to save directory changes that it has not synced.
 func TestBadgerDirectorySync(t *testing.T) {

@@ -25,9 +25,10 @@ func run(txn *badger.Txn, s api.Statement) (read []byte, err error) {
 
 func main() {
 	conflicts := flag.Bool("conflicts", true, "detect conflicts between transactions")
+	sync := flag.String("sync", "option", "how commits become durable: \"option\" sets SyncWrites, and \"call\" calls DB.Sync")
 	flag.Parse()
 	// Small tables make flushes and compactions happen within a short run.
-	db, err := badger.Open(badger.DefaultOptions("/data").WithSyncWrites(true).WithDetectConflicts(*conflicts).
+	db, err := badger.Open(badger.DefaultOptions("/data").WithSyncWrites(*sync == "option").WithDetectConflicts(*conflicts).
 		WithMemTableSize(128 << 10).WithValueThreshold(1 << 10).WithValueLogFileSize(1 << 20).WithBlockCacheSize(1 << 20))
 	api.Must(err)
 	api.Serve(func(statements []api.Statement) (reads []string, err error) {
@@ -45,6 +46,9 @@ func main() {
 		err = txn.Commit()
 		if errors.Is(err, badger.ErrConflict) {
 			return nil, api.ErrConflict
+		}
+		if err == nil && *sync == "call" { // also after reads, which may have seen a commit that is not synced yet
+			err = db.Sync()
 		}
 		return reads, err
 	})

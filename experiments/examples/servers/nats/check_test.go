@@ -1,0 +1,157 @@
+//go:build linux && (amd64 || arm64)
+
+package nats
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"tornpage/experiments/simtest/plaingo"
+)
+
+type (
+	operation = plaingo.Operation[request, report]
+	history   = []operation
+)
+
+// checker verifies that a stream keeps each acknowledged message under its sequence until a request removes it.
+// Reads may be stale, because JetStream's leaders answer them without asking a quorum.
+type checker struct {
+	history   history
+	published history // acknowledged, in the order of their calls
+	final     report
+	servers   string // the subject of messages
+}
+
+func check(all history, size int) error {
+	c := &checker{history: all, final: all[len(all)-1].Output, servers: "the cluster"}
+	if size == 1 {
+		c.servers = "the only server"
+	}
+	var problem error
+	for _, op := range all {
+		if op.Err == nil && op.Output.Published != nil {
+			c.published = append(c.published, op)
+		}
+		if op.Err == nil && op.Output.Problem != "" {
+			problem = errors.New(op.Output.Problem)
+		}
+	}
+	// Each of these violations also causes those after it.
+	for _, step := range []func() error{c.checkStream, c.checkOrder, c.checkValues, c.checkLosses} {
+		if err := step(); err != nil {
+			return errors.Join(err, problem)
+		}
+	}
+	return problem
+}
+
+func (c *checker) kind(op operation) string { return op.Input.kind(c.final.Removal) }
+
+func isUnknown(op operation) bool { return op.Err != nil && !errors.Is(op.Err, plaingo.ErrAborted) }
+
+// checkStream verifies that no client had to create the stream again after it had accepted a message.
+func (c *checker) checkStream() error {
+	first := c.published[0]
+	if c.final.Stream != first.Output.Stream && !slices.Contains(c.final.Read, *first.Output.Published) && c.checkOrder() != nil {
+		return fmt.Errorf("%s lost the stream, and a client created it again", c.servers)
+	}
+	return nil
+}
+
+// checkOrder verifies that a message gets a higher sequence than all that were acknowledged before.
+func (c *checker) checkOrder() error {
+	for i, op := range c.published {
+		sequence := op.Output.Published.Sequence
+		for _, earlier := range slices.Backward(c.published[:i]) {
+			if earlier.Return > op.Call {
+				continue
+			}
+			if before := earlier.Output.Published.Sequence; before >= sequence {
+				return c.describeReuse(earlier, op)
+			}
+			break
+		}
+	}
+	return nil
+}
+
+func (c *checker) describeReuse(earlier, later operation) error {
+	from, to := earlier.Output.Published.Sequence, later.Output.Published.Sequence
+	// The sequence has restarted if concurrent and failed publications explain all numbers below the new one.
+	lowest, others := to, uint64(0)
+	for _, op := range c.published {
+		lowest = min(lowest, op.Output.Published.Sequence)
+	}
+	cause := "although nothing was removed"
+	for _, op := range c.history {
+		if op.Call > later.Return {
+			break
+		}
+		kind, recent := c.kind(op), op.Return > earlier.Call
+		switch {
+		case kind == "publish" && recent && op.Call != earlier.Call && op.Call != later.Call && !errors.Is(op.Err, plaingo.ErrAborted):
+			others++
+		case strings.HasPrefix(kind, "purge") && recent && isUnknown(op):
+			cause = "after an interrupted purge"
+		case slices.Contains(removals[c.final.Removal], kind) && cause != "after an interrupted purge":
+			cause = "after its messages were removed"
+		}
+	}
+	if to <= lowest+others {
+		return fmt.Errorf("%s restarted the sequence at %d, from %d, %s", c.servers, to, from, cause)
+	}
+	return fmt.Errorf("%s acknowledged sequence %d after sequence %d", c.servers, to, from)
+}
+
+// checkValues verifies that all answers agree on the message at each sequence.
+func (c *checker) checkValues() error {
+	values := map[uint64]string{}
+	for _, op := range c.history {
+		messages := op.Output.Read
+		if op.Output.Published != nil {
+			messages = append(slices.Clip(messages), *op.Output.Published)
+		}
+		for _, m := range messages {
+			if known, found := values[m.Sequence]; found && known != m.Value {
+				return fmt.Errorf("%s returned both %s and %s for sequence %d", c.servers, known, m.Value, m.Sequence)
+			}
+			values[m.Sequence] = m.Value
+		}
+	}
+	return nil
+}
+
+// checkLosses verifies that a removal explains each acknowledged message that is missing in the end.
+func (c *checker) checkLosses() error {
+	explained := map[uint64]bool{}
+	for _, m := range c.final.Read {
+		explained[m.Sequence] = true
+	}
+	var lastPurge int64
+	unknownRemovals := 0
+	for _, op := range c.history {
+		switch kind := c.kind(op); {
+		case strings.HasPrefix(kind, "purge") && isUnknown(op):
+			return nil // it may have run at any later time
+		case strings.HasPrefix(kind, "purge") && op.Err == nil:
+			lastPurge = max(lastPurge, op.Return)
+		case (kind == "delete" || kind == "consume") && isUnknown(op):
+			unknownRemovals++
+		}
+		explained[op.Output.Removed] = true
+	}
+	var lost []uint64
+	for _, op := range c.published {
+		if sequence := op.Output.Published.Sequence; op.Call > lastPurge && !explained[sequence] {
+			lost = append(lost, sequence)
+		}
+	}
+	if len(lost) > unknownRemovals {
+		return fmt.Errorf("%s lost at least %d acknowledged messages, between sequences %d and %d",
+			c.servers, len(lost)-unknownRemovals, slices.Min(lost), slices.Max(lost))
+	}
+	return nil
+}
