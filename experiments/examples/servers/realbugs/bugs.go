@@ -39,7 +39,7 @@ var bugs = []bug{
 		symptom: `denied a request that the user's role permits`,
 	}, {
 		program: "etcd", link: "https://github.com/etcd-io/etcd/pull/14685", buggy: "v3.5.5", title: "A crash in defragmentation repeats writes",
-		symptom: `applied a write twice`,
+		symptom: `applied a write twice`, with: `app.maintenance=on`,
 	}, {
 		program: "etcd", link: etcdIssues + "15220", buggy: "v3.5.5", title: "A progress notification overtakes events",
 		symptom: `after a progress notification for revision`,
