@@ -36,7 +36,7 @@ var operations = []operation{
 	{"compact", 8, "compaction"},
 	{"defragment", 3, "maintenance"}, {"move-leader", 1, "maintenance"},
 	{"watch-now", 2, "watches"}, {"watch-past", 3, "watches"}, {"watch-future", 1, "watches"}, {"watch-compacted", 3, "watches"},
-	{"request-progress", 4, "watches"}, {"stall-watches", 2, "watches"},
+	{"request-progress", 4, "watches"}, {"slow-watches", 4, "watches"},
 }
 
 func generate(r *rand.Rand) request {
@@ -87,7 +87,11 @@ func wholeAPI(size int) plaingo.Scenario {
 	c := &session{members: members[:size]}
 	s.Put, s.Get = nil, nil
 	s.Contracts = []plaingo.Contract{plaingo.Custom[request, report]{Name: "etcd", Generate: generate, Do: c.do, Final: final, Check: check}}
-	s.Settings, s.KnownFailures = settings, knownFailures
+	s.Settings = settings
+	s.KnownFailures = append([]string{earlyEvent}, knownFailures...)
+	if size == 1 {
+		s.KnownFailures = append(s.KnownFailures, skippedEntries)
+	}
 	s.RecoveryTime = 8 * time.Second
 	s.LogMarks = map[string]string{
 		"elected": "became leader", "snapshot-saved": "saved snapshot", "snapshot-received": "applying snapshot",

@@ -81,10 +81,9 @@ func cluster(size int, read []clientv3.OpOption, flags ...string) plaingo.Scenar
 const (
 	// A power failure tears the new bbolt file: https://github.com/etcd-io/etcd/issues/16596.
 	tornFirstWrite = `Page expected to be: [23], but self identifies as 0`
-	// Members that crash after creating their WAL, but before storing the membership in it, never
-	// elect a leader: https://github.com/etcd-io/etcd/issues/12578. Another hang can match too,
-	// if it catches a client that has had no answer since it was restarted.
-	noMembership = `(?s)progress broken.*the request never left the client`
+	// A member that crashes after creating its WAL, but before storing the membership in it, restarts
+	// without peers and never stands for election: https://github.com/etcd-io/etcd/issues/12578.
+	noMembership = `(?s)progress broken.*restarting local member[^\n]*"commit-index":0}\n([^\n]*\n){1,12}[^\n]*newRaft \w+ \[peers: \[\], `
 	// If the fsync of the new WAL's parent directory fails, wal.Create overwrites that error
 	// with the result of closing the directory, and returns neither a WAL nor an error.
 	nilWAL = `(?s)nil pointer dereference.*wal\.\(\*WAL\)`
@@ -93,6 +92,12 @@ const (
 	// the WAL, so the member forgets entries that it has acknowledged. Raft panics when another
 	// member refers to them. testdata/failed-sync.plan shows this.
 	truncatedWAL = `need non-empty snapshot|tocommit\(\d+\) is out of range`
+	// The same hole leaves the bbolt file of a single member ahead of its WAL. The member elects itself,
+	// but skips new entries as already applied, including the one that it awaits before serving clients.
+	skippedEntries = `(?s)progress broken.*input/output error.*failed to publish local member.*first log lines.*became leader`
+	// The response that creates a watch reads its revision after the watch has begun. A watch without a start
+	// revision can therefore deliver that revision, although the API reference promises only later ones.
+	earlyEvent = `^custom broken: etcd: a new watch delivered [^;]*$`
 )
 
 var knownFailures = []string{tornFirstWrite, noMembership, nilWAL, truncatedWAL}

@@ -26,6 +26,7 @@ type watchEntry struct {
 type watchStart struct {
 	Member, Prefix string
 	Revision       int64 // of the first event that it must deliver
+	Now            bool  // the request named no revision, so Revision follows that of the response
 	Future         bool  // the member had not reached the revision before that
 }
 
@@ -34,24 +35,35 @@ type stream struct {
 	pb.Watch_WatchClient
 	id, member string
 	cancel     context.CancelFunc
-	stalled    time.Time // until when the client does not read; guarded by session.mu
+
+	// session.mu guards the rest.
+	slowUntil time.Time
+	slowPause time.Duration // after each response, until slowUntil
+	ended     bool          // it has broken, or all its watches are canceled
 }
 
-// controlWatches opens a stream in place of an older one, or acts on an open one.
+// controlWatches opens a stream or acts on an open one. A client often replaces its first stream, and keeps its second.
 func (s *session) controlWatches(ctx context.Context, r request) error {
 	slot := &s.streams[r.Key%len(s.streams)]
 	var seen, compacted int64
-	s.update(func() { seen, compacted = s.seen, s.compacted })
+	var isOpen bool
+	s.update(func() { seen, compacted, isOpen = s.seen, s.compacted, *slot != nil && !(*slot).ended })
 	starts := map[string]int64{
 		"watch-now": 0, "watch-past": max(1, seen-int64(r.N)), "watch-future": seen + 2 + int64(r.N), "watch-compacted": compacted,
 	}
 	if start, opens := starts[r.Kind]; opens {
+		if isOpen {
+			slot = &s.streams[0]
+		}
 		return s.openStream(ctx, slot, start)
 	}
 	switch {
-	case *slot == nil:
-	case r.Kind == "stall-watches":
-		s.update(func() { (*slot).stalled = time.Now().Add(time.Duration(1+r.N) * 100 * time.Millisecond) })
+	case !isOpen:
+	case r.Kind == "slow-watches":
+		s.update(func() {
+			(*slot).slowUntil = time.Now().Add(time.Duration(2+r.N) * 200 * time.Millisecond)
+			(*slot).slowPause = []time.Duration{2 * time.Millisecond, 10 * time.Millisecond, 10 * time.Millisecond, time.Hour}[rand.N(4)]
+		})
 	default:
 		progress := &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}
 		_ = (*slot).Send(&pb.WatchRequest{RequestUnion: progress}) // the stream may have broken
@@ -72,7 +84,7 @@ func (s *session) openStream(ctx context.Context, slot **stream, start int64) er
 	}
 	*slot = &stream{Watch_WatchClient: client, id: uniqueID(), member: s.member, cancel: cancel}
 	var prefixes []string
-	for range []int{1, 1, 1, 1, 2, 2, 4, 40}[rand.N(8)] {
+	for range []int{1, 1, 1, 2, 4, 40}[rand.N(6)] {
 		prefix := []string{"", sharedPrefix, sharedPrefix, sharedPrefix + "0"}[rand.N(4)]
 		key, end := prefixBounds(prefix)
 		create := &pb.WatchCreateRequest{Key: key, RangeEnd: end, StartRevision: start, ProgressNotify: true, PrevKv: rand.N(4) == 0}
@@ -87,8 +99,9 @@ func (s *session) openStream(ctx context.Context, slot **stream, start int64) er
 
 // receive adds the responses of a stream to the journal until the stream ends. Its watches are created in the order of prefixes.
 func (s *session) receive(st *stream, prefixes []string, start int64) {
+	defer s.update(func() { st.ended = true })
 	open := map[int64]bool{}
-	for {
+	for len(open) > 0 || len(prefixes) > 0 {
 		response, err := st.Recv()
 		if err != nil {
 			return
@@ -100,7 +113,7 @@ func (s *session) receive(st *stream, prefixes []string, start int64) {
 			delete(open, response.WatchId)
 		case response.Created:
 			next := response.Header.Revision + 1
-			entry.Created = &watchStart{Member: st.member, Prefix: prefixes[0], Revision: start, Future: start > next}
+			entry.Created = &watchStart{Member: st.member, Prefix: prefixes[0], Revision: start, Now: start == 0, Future: start > next}
 			if start == 0 {
 				entry.Created.Revision = next
 			}
@@ -125,7 +138,7 @@ func (s *session) receive(st *stream, prefixes []string, start int64) {
 			}
 		}
 		s.compacted = max(s.compacted, response.CompactRevision)
-		pause := time.Until(st.stalled)
+		pause := min(st.slowPause, time.Until(st.slowUntil))
 		s.mu.Unlock()
 		time.Sleep(pause)
 	}
@@ -181,6 +194,10 @@ func (w *watchChecker) failWatch(format string, args ...any) {
 }
 
 func (w *watchChecker) checkEvent(event change) {
+	if w.Now && event.Revision < w.Revision && w.last.Key == "" {
+		w.fail("a new watch delivered %v, although its creation reported revision %d", event, w.Revision-1)
+		return
+	}
 	missed, found := w.firstMissed(event.Revision)
 	switch {
 	case event.Revision < w.Revision && w.Future:
@@ -189,10 +206,10 @@ func (w *watchChecker) checkEvent(event change) {
 		w.failWatch("a watch delivered %v twice in a row", event)
 	case event.Revision < w.last.Revision || event.Revision == w.last.Revision && w.delivered[event.Key]:
 		w.failWatch("a watch went back from revision %d to %v", w.last.Revision, event)
-	case event.Revision <= w.progress:
-		w.failWatch("a watch delivered %v after a progress notification for revision %d", event, w.progress)
 	case found:
 		w.reportGap(missed, event)
+	case event.Revision <= w.progress && !w.failed: // this does not disturb the order of later events
+		w.fail("a watch delivered %v after a progress notification for revision %d (%v)", event, w.progress, w)
 	}
 	if event.Revision != w.last.Revision {
 		clear(w.delivered)

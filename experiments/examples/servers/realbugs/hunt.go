@@ -38,7 +38,9 @@ var bothSizes = []test{{"TestWholeAPISingle", 0.25}, {"TestWholeAPICluster", 0.7
 
 const longRound, shortRound = 2 * time.Minute, 20 * time.Second
 
-const seedsPerRound = 100_000 // more than any round can run
+// seedsPerRound is more than any round can run. It is 32 modulo 64, so that every
+// other round begins among the seeds that get the largest workloads.
+const seedsPerRound = 100_000
 
 var programs = []program{
 	{name: "etcd", folder: "etcd", tests: bothSizes, round: longRound, fixed: "v3.7.5"},
