@@ -86,9 +86,11 @@ func wholeAPI(size int) plaingo.Scenario {
 	}
 	c := &session{members: members[:size]}
 	s.Put, s.Get = nil, nil
-	s.Contracts = []plaingo.Contract{plaingo.Custom[request, report]{Name: "etcd", Generate: generate, Do: c.do, Final: final, Check: check}}
+	s.Contracts = []plaingo.Contract{
+		plaingo.Custom[request, report]{Name: "etcd", Generate: generate, Do: c.do, Final: final, Check: check},
+	}
 	s.Settings = settings
-	s.KnownFailures = append([]string{earlyEvent}, knownFailures...)
+	s.KnownFailures = append([]string{earlyEvent, staleBackend}, knownFailures...)
 	if size == 1 {
 		s.KnownFailures = append(s.KnownFailures, skippedEntries)
 	}

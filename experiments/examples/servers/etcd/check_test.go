@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 
 	"tornpage/experiments/simtest/plaingo"
@@ -216,7 +217,7 @@ func (c *checker) checkReads() {
 }
 
 func (c *checker) checkRead(r read, key string, versions []change) {
-	count, _ := slices.BinarySearchFunc(versions, r.Revision+1, func(v change, revision int64) int { return cmp.Compare(v.Revision, revision) })
+	count := sort.Search(len(versions), func(i int) bool { return versions[i].Revision > r.Revision })
 	var latest change
 	if count > 0 {
 		latest = versions[count-1]

@@ -98,9 +98,15 @@ const (
 	// The response that creates a watch reads its revision after the watch has begun. A watch without a start
 	// revision can therefore deliver that revision, although the API reference promises only later ones.
 	earlyEvent = `^custom broken: etcd: a new watch delivered [^;]*$`
+	// A member renames a received snapshot over its bbolt file without syncing the directory. After a power failure
+	// the old file is back, but with the snapshot's index, so the member silently lacks the writes between.
+	// No log line tells this from other skipped writes. The command realbugs ignores these patterns.
+	staleBackend = `^custom broken: etcd: n\d skipped a write .* answered with revision`
+	// After a failed fsync of the bbolt file, later commits refer to pages that only the page cache has.
+	corruptBackend = `freepages: failed to get all reachable pages`
 )
 
-var knownFailures = []string{tornFirstWrite, noMembership, nilWAL, truncatedWAL}
+var knownFailures = []string{tornFirstWrite, noMembership, nilWAL, truncatedWAL, corruptBackend}
 
 func TestCluster(t *testing.T) {
 	s := cluster(3, nil)

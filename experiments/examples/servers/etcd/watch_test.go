@@ -161,8 +161,9 @@ func (c *checker) checkWatches() {
 	for _, op := range c.history {
 		for _, entry := range op.Output.Watches {
 			if start := entry.Created; start != nil {
-				watches[entry.Watch] = &watchChecker{checker: c, watchStart: *start, last: change{Revision: start.Revision}, delivered: map[string]bool{}}
-				all = append(all, watches[entry.Watch])
+				w := &watchChecker{checker: c, watchStart: *start, last: change{Revision: start.Revision}, delivered: map[string]bool{}}
+				watches[entry.Watch] = w
+				all = append(all, w)
 			}
 			w := watches[entry.Watch]
 			if w.Future && entry.Progress != 0 && entry.Progress < w.Revision-1 {

@@ -6,6 +6,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -68,6 +69,7 @@ func printScores(out io.Writer, all []*release) int {
 	fmt.Fprintln(w, "\nBug\tRelease\tSet aside\tCPU time to the first failure")
 	const builtAgainst, aside, etcd, others = "Built against", "Set aside", "etcd", "Other programs"
 	listed, found := map[string]int{}, map[string]int{}
+	var missed []string
 	for i, b := range bugs {
 		groups, mark := []string{builtAgainst, others}, ""
 		if setAside(i) {
@@ -81,6 +83,9 @@ func printScores(out io.Writer, all []*release) int {
 		}
 		result, counts := judge(b, all, *buggyCPU)
 		fmt.Fprintf(w, "%s %s\t%s\t%s\t%s\n", b.program, path.Base(b.link), b.buggy, mark, result)
+		if !counts {
+			missed = append(missed, fmt.Sprintf("  %s %s: %s", b.program, path.Base(b.link), b.title))
+		}
 		for _, group := range groups {
 			listed[group]++
 			if counts {
@@ -88,7 +93,7 @@ func printScores(out io.Writer, all []*release) int {
 			}
 		}
 	}
-	fmt.Fprintln(w)
+	fmt.Fprintf(w, "\nMissed:\n%s\n\n", strings.Join(missed, "\n"))
 	for _, group := range []string{aside, builtAgainst, etcd, others} {
 		fmt.Fprintf(w, "%s: %d of %d\n", group, found[group], listed[group])
 	}

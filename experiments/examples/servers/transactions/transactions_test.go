@@ -53,7 +53,10 @@ func TestBadger(t *testing.T) { survey.Run(t, withSetting("badger", "sync", "opt
 func TestBbolt(t *testing.T) { survey.Run(t, withSetting("bbolt", "sync-freelist", "true", "false")) }
 
 func TestBuntDB(t *testing.T) {
-	survey.Run(t, withSetting("buntdb", "shrink-size", "33554432", "4096"))
+	s := withSetting("buntdb", "shrink-size", "33554432", "4096")
+	// BuntDB's log has no checksums, so it cannot be opened once sectors in its middle are lost.
+	s.KnownFailures = []string{`consecutive starts: exit status 1: invalid database`}
+	survey.Run(t, s)
 }
 
 // TestBadgerDirectorySync shows that Badger relies on the file system to save directory changes that it has not synced.
