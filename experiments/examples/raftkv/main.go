@@ -1,4 +1,4 @@
-// Raftkv is a replicated key-value store of the kind that students write in a distributed systems
+// Command raftkv is a replicated key-value store of the kind that students write in a distributed systems
 // course. It follows the Raft paper (Ongaro and Ousterhout, 2014), with snapshots and client sessions,
 // and uses only the standard library. It does not know that it is simulated.
 //
