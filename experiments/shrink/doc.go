@@ -33,8 +33,9 @@
 //	H3  The same plan in gives the same plan out: bounds are in tries and events,
 //	    unless Options.Time is set.
 //	H4  It fails for the same cause: the verdict, and the error of a crash loop,
-//	    differ in numbers only. It keeps the settings of Options.Keep and every
-//	    safeguard that the plan turns off (keep.go).
+//	    differ in numbers only; of a user's own check, the part before the first
+//	    semicolon counts, without quoted strings and KEY=VALUE pairs. It keeps the
+//	    settings of Options.Keep and every safeguard that the plan turns off (keep.go).
 //
 // # Not promised
 //
@@ -43,5 +44,5 @@
 //   - That a run without the change a Counterfactual names differs in nothing
 //     else: a fault moves all that comes after it.
 //
-// Reading route: shrink.go, search.go, passes.go, seeds.go, slow.go, size.go, without.go.
+// Reading route: shrink.go, search.go, passes.go, seeds.go, slow.go, sample.go, size.go, without.go.
 package shrink

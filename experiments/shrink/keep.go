@@ -1,6 +1,7 @@
 package shrink
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -45,8 +46,15 @@ func causeOf(m *runner.Measured) string {
 	if exits, n := m.Refusals, len(m.Refusals); m.Breach().Check == "progress" && n > 1 && exits[n-1].Reason == exits[n-2].Reason {
 		cause += " " + exits[n-1].Reason
 	}
+	if m.Breach().Check == "custom" { // a user's message may list consequences, and quote random keys and values
+		cause, _, _ = strings.Cut(cause, ";")
+		cause = quotedData.ReplaceAllString(cause, "")
+	}
 	return strings.Join(slices.DeleteFunc(strings.Fields(cause), varies), " ")
 }
+
+// quotedData matches a quoted string or a pair KEY=VALUE.
+var quotedData = regexp.MustCompile(`"[^"]*"|\S*=\S*`)
 
 // varies reports whether a word differs between runs with the same cause: a
 // number, a name such as an LSN or a record type, or the value of a key that has none.

@@ -35,6 +35,7 @@ type search struct {
 	unfired bool   // the last one was no valid plan, or one of its steps never acted
 
 	perTry time.Duration // Options.Time divided by the tries; 0: time does not count
+	jobs   int           // plans that sampleFaults runs at the same time
 }
 
 // failure is what must go on failing.
@@ -94,8 +95,10 @@ func textOf(p faults.Plan) string {
 }
 
 // try runs a plan; true: it fails as the first one did, and is the smallest now.
-func (s *search) try(p faults.Plan) bool {
-	m := s.fails(p)
+func (s *search) try(p faults.Plan) bool { return s.accept(p, s.fails(p)) }
+
+// accept makes a plan the smallest, unless its failing run is nil.
+func (s *search) accept(p faults.Plan, m *runner.Measured) bool {
 	if m == nil {
 		return false
 	}
@@ -109,20 +112,29 @@ func (s *search) try(p faults.Plan) bool {
 // fails runs a plan that was not run yet. It gives the run if that fails as the
 // first one did.
 func (s *search) fails(p faults.Plan) *runner.Measured {
-	if s.left <= s.reserve {
+	p = s.restored(p)
+	if !s.admit(p) {
 		return nil
 	}
-	p = s.restored(p)
+	return s.failing(p)
+}
+
+// admit reports whether a plan is to be run: tries are left, it is new, and it keeps to the budget.
+func (s *search) admit(p faults.Plan) bool {
 	text := textOf(p)
-	if s.tried[text] {
-		return nil
+	if s.left <= s.reserve || s.tried[text] {
+		return false
 	}
 	s.tried[text] = true
-	if s.budget != nil {
-		if ok, _ := faults.Within(p, *s.budget); !ok {
-			return nil
-		}
+	if s.budget == nil {
+		return true
 	}
+	ok, _ := faults.Within(p, *s.budget)
+	return ok
+}
+
+// failing runs a plan, and returns the run if it fails as the first one did.
+func (s *search) failing(p faults.Plan) *runner.Measured {
 	m, err := s.carry(p)
 	if err != nil || !failureOf(m).same(s.want) {
 		return nil

@@ -73,7 +73,9 @@ func Shrink(sc runner.Scenario, p faults.Plan, opt Options) (*Result, error) {
 		s.try(s.plan.WithSteps(s.firedSteps()))
 	}
 	r.Plan, r.Last = s.plan, s.size()
-	r.Without, r.Neighbour = s.without(), s.neighbour()
+	if !s.tooLargeToExplain() {
+		r.Without, r.Neighbour = s.without(), s.neighbour()
+	}
 	s.rank(r.Without)
 	// Once more, to its end, with memory that no later run uses.
 	s.bound = 0
@@ -95,7 +97,7 @@ func newSearch(sc runner.Scenario, p faults.Plan, opt Options) (s *search, done 
 		opt.Tries = defaultTries
 	}
 	s = &search{sc: sc, left: opt.Tries, limit: opt.Tries, step: opt.Step, run: opt.Run, tried: map[string]bool{},
-		found: opt.Found, ctx: opt.Context, kept: keptOf(p, opt.Keep), perTry: opt.Time / time.Duration(opt.Tries)}
+		found: opt.Found, ctx: opt.Context, kept: keptOf(p, opt.Keep), perTry: opt.Time / time.Duration(opt.Tries), jobs: jobsOf(opt)}
 	var reuse sim.Reuse
 	if s.run == nil {
 		var checker checkers.Checker

@@ -9,14 +9,22 @@ import (
 	"tornpage/faults"
 )
 
+const (
+	// manyFaults is the most faults that a slow search tries to remove or to explain one by one.
+	manyFaults = 8
+	// fewFaults is the number of faults down to which sampling is worth its runs.
+	fewFaults = 2
+)
+
 // slowRuns shrinks a plan when there is time for only some dozens of runs. Any change moves
 // all that follows it, and a rare failure is then lost. So the end of the run goes first, which
-// moves nothing. Then the start goes, whose faults seldom matter to a failure at the end.
+// moves nothing. The other faults can only go by luck: a smaller plan must find the failure anew.
 func (s *search) slowRuns() {
 	s.try(s.plan.WithSteps(s.firedSteps()))
-	s.part(2, s.lastFaults)
+	s.part(4, s.lastFaults)
+	s.sampleFaults(manyFaults)
 	s.part(3, s.lastOperations)
-	s.part(2, s.firstFaults)
+	s.part(2, func() { s.sampleFaults(fewFaults) })
 	s.part(2, s.steps)
 	s.part(3, s.settings)
 	s.part(2, s.steps)
@@ -76,22 +84,6 @@ func (s *search) lastOperations() {
 	for step := enough / 4; step > 0 && step >= enough/16; step /= 2 {
 		if fails(enough - step) {
 			enough -= step
-		}
-	}
-}
-
-// firstFaults keeps only the last few faults. It tries other seeds too, because the run changes from its start.
-func (s *search) firstFaults() {
-	const seeds = 3
-	p := s.plan
-	at, times := s.startTimes()
-	for kept := 1; 2*kept <= len(times); kept *= 2 {
-		last := keeping(p, func(step int) bool { return at[step] >= times[len(times)-kept] })
-		for range seeds {
-			if s.try(last) {
-				return
-			}
-			last.Seed++
 		}
 	}
 }

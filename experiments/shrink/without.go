@@ -20,10 +20,16 @@ func NeededFaults(sc runner.Scenario, p faults.Plan, opt Options) ([]runner.Coun
 	if err := s.begin(p); err != nil {
 		return nil, err
 	}
+	if s.tooLargeToExplain() {
+		return nil, nil
+	}
 	all := s.withoutFaults()
 	s.rank(all)
 	return all, nil
 }
+
+// tooLargeToExplain reports whether the time is too short to tell which faults are causes, and which only shift the schedule.
+func (s *search) tooLargeToExplain() bool { return s.perTry > 0 && s.size().Faults > manyFaults }
 
 // prolonged returns the plan without step i, in which the fault that then ends last
 // takes until step i would have ended. Crashed processes stay down until the last
@@ -118,6 +124,9 @@ func (s *search) without() (all []runner.Counterfactual) {
 	return all
 }
 
+// fewestRolls is how many other seeds must pass before a timed search says that a change saves the run.
+const fewestRolls = 3
+
 // rank sorts causes before incidental changes. A change that makes the run pass
 // is tried with other seeds; if the failure returns, it only shifted timing, and
 // that failing run takes its place.
@@ -125,11 +134,16 @@ func (s *search) rank(all []runner.Counterfactual) {
 	passes := func(c runner.Counterfactual) bool { return c.Breach.Result == checkers.Holds && !c.Idle }
 	for i := range all {
 		c, p := &all[i], all[i].Plan
-		for n := 0; n < rolls && passes(*c) && s.left > 0; n++ {
+		n := 0
+		for ; n < rolls && passes(*c) && s.left > 0; n++ {
 			p.Seed++
 			if m, err := s.carry(p); err == nil && failureOf(m).same(s.want) {
 				c.Change, c.Plan, c.Breach = c.Change+" and with another seed", p, m.Breach()
 			}
+		}
+		if s.perTry > 0 && n < fewestRolls && passes(*c) {
+			c.Change += ", with too little time to try other seeds"
+			c.Breach = runner.Breach{Result: checkers.Undecided}
 		}
 	}
 	incidental := slices.DeleteFunc(slices.Clone(all), passes)

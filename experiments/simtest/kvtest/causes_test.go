@@ -34,6 +34,22 @@ func reportOf(t *testing.T, s kvtest.Scenario, plan string) (text, html string) 
 	return w.errors[0], string(content)
 }
 
+// A time for shrinking applies to a named plan too, whose file stays as it is.
+func TestNamedPlanShrinksForATime(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const plan = "tornpage plan 1\nscenario TestStore clients=1 ops=1\nseed 7\nat 1ms for 1ms pause c1\n"
+	require.NoError(t, os.WriteFile("x.plan", []byte(plan), 0o600))
+	s := scenario(func(host.Machine) { panic("broken") })
+	w := watch(t, "TestStore", run(s), "plan=x.plan", "shrink=1m")
+	require.Len(t, w.errors, 1)
+	small, err := os.ReadFile("testdata/tornpage/TestStore/7.plan")
+	require.NoError(t, err)
+	require.NotContains(t, string(small), "pause")
+	named, err := os.ReadFile("x.plan")
+	require.NoError(t, err)
+	require.Equal(t, plan, string(named))
+}
+
 func TestReportShowsErrorOfDo(t *testing.T) {
 	s := scenario(files)
 	s.Do = func(c *kvtest.Client, _ *checkers.Op) error {

@@ -58,6 +58,7 @@ type options struct {
 	strategies   []runner.Strategy
 	tries        int           // of the shrinker
 	shrinkTime   time.Duration // 0: only the tries count
+	shrinksPlan  bool          // shrink the named plan too, which is otherwise only explained
 }
 
 func parseFlags(strategies string) (o options, err error) {
@@ -92,6 +93,7 @@ func parseFlags(strategies string) (o options, err error) {
 	}
 	if limit, err := time.ParseDuration(*shrinkFlag); err == nil && limit > 0 {
 		o.tries, o.shrinkTime = timedTries, limit
+		o.shrinksPlan = o.plan != ""
 	} else if *shrinkFlag != "" {
 		if o.tries, err = strconv.Atoi(*shrinkFlag); err != nil || o.tries < 0 {
 			return o, fmt.Errorf("-tornpage.shrink=%q is no number of runs: write 1000, 5m, or 0 to leave a plan as it is", *shrinkFlag)

@@ -90,6 +90,10 @@ func (h *hunt) replay(file string, opt runner.Options) bool {
 	if m.Worst().Green() {
 		return true
 	}
+	if h.opt.shrinksPlan {
+		h.shrinkAndExplain(p, h.planFile(runner.OriginalSeed(p)))
+		return false
+	}
 	h.explain(m, file, nil, story.More{})
 	return false
 }
@@ -114,6 +118,12 @@ func (h *hunt) red(p faults.Plan, r *runner.Row) {
 		h.explain(m, file, nil, story.More{})
 		return
 	}
+	h.shrinkAndExplain(p, file)
+}
+
+// shrinkAndExplain saves the smallest plan that fails like p in a file, and fails the test with its explanation.
+func (h *hunt) shrinkAndExplain(p faults.Plan, file string) {
+	h.t.Helper()
 	var small *shrink.Result
 	h.guard(func() (err error) {
 		small, err = shrink.Shrink(h.sc, p, shrink.Options{Tries: h.opt.tries, Time: h.opt.shrinkTime})
@@ -158,7 +168,7 @@ func (h *hunt) explain(m *runner.Measured, file string, first *faults.Plan, more
 			return err
 		})
 	}
-	lines := h.withLogs(m).Explain(file, dependencies(more.Without)...)
+	lines := h.withLogs(m).Explain(file, slices.Concat(dependencies(more.Without), h.shrinkAdvice(more))...)
 	lines = slices.Replace(lines, 0, 1, h.headline(m, lines[0], more)...)
 	replay := slices.IndexFunc(lines, isReplayLine)
 	lines[replay] = "  replay: " + h.replayLine(file)
@@ -170,6 +180,18 @@ func (h *hunt) explain(m *runner.Measured, file string, first *faults.Plan, more
 	h.t.Error(strings.Join(lines, "\n"))
 	h.t.Attr("tornpage.verdict", m.Breach().String())
 	h.t.Attr("tornpage.plan", file)
+}
+
+// readableFaults is the most faults that a plan may keep without advice to shrink it further.
+const readableFaults = 8
+
+// shrinkAdvice returns a line if the time for shrinking has left a large plan.
+func (h *hunt) shrinkAdvice(more story.More) []string {
+	if h.opt.shrinkTime == 0 || more.Last.Faults <= readableFaults {
+		return nil
+	}
+	return []string{fmt.Sprintf("%d of %d faults are left after %v of shrinking; to go on, add -tornpage.shrink=%v to the command below",
+		more.Last.Faults, more.First.Faults, h.opt.shrinkTime, 5*h.opt.shrinkTime)}
 }
 
 // withLogs runs a failing plan again, so that its explanation has the processes' log lines.
