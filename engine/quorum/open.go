@@ -289,7 +289,11 @@ func (w *Writer) votes(n member.Node, group uint32, born uint64) bool {
 // joined reports that a node has no say in what a group has only because it is still
 // being filled: it knows who the members are.
 func (w *Writer) joined(n member.Node, group uint32) bool {
-	return slices.ContainsFunc(w.told[n].segments, func(s wire.Message) bool { return s.Group == group && s.Count == 1 })
+	t := &w.told[n]
+	if len(t.segments) != t.all { // survey takes no history from an incomplete answer, so it is no promise yet
+		return false
+	}
+	return slices.ContainsFunc(t.segments, func(s wire.Message) bool { return s.Group == group && s.Count == 1 })
 }
 
 // mapPage reads a page of the extent map.
