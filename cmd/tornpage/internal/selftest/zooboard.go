@@ -40,6 +40,8 @@ type bugJSON struct {
 	CPU      float64        `json:"cpu_seconds"`        // median of the trials
 	Scenario string         `json:"scenario,omitempty"` // of Plan
 	Reached  uint64         `json:"seeds_reaching_edit"`
+	// Control is a verdict and a plan that fails even without the bug.
+	Control string `json:"fails_without_bug,omitempty"`
 }
 
 type smallJSON struct {
@@ -63,6 +65,7 @@ func bugOf(s zoo.Score) bugJSON {
 	for _, t := range s.Trials {
 		j.Seeds = append(j.Seeds, t.Seeds)
 		j.Reached += t.Reached
+		j.Control = cmp.Or(j.Control, t.Control)
 		if j.Plan == "" {
 			j.Plan = t.Found.Plan
 		}
@@ -97,6 +100,11 @@ func reportScores(a *app.App, f *zooFlags, scores []zoo.Score) error {
 		}
 	} else {
 		showBoard(a, f, scores)
+		for _, b := range all {
+			if b.Control != "" {
+				fmt.Fprintf(a.Out, "\nThe hunt for %s found a plan that fails without any planted bug:\n%s", b.Bug, b.Control)
+			}
+		}
 	}
 	if len(escaped) == 0 {
 		return nil
