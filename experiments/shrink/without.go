@@ -143,7 +143,7 @@ func (s *search) rank(all []runner.Counterfactual) {
 		}
 		if s.perTry > 0 && n < fewestRolls && passes(*c) {
 			c.Change += ", with too little time to try other seeds"
-			c.Breach = runner.Breach{Result: checkers.Undecided}
+			c.Breach = runner.Unconfirmed
 		}
 	}
 	incidental := slices.DeleteFunc(slices.Clone(all), passes)

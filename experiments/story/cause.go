@@ -81,8 +81,9 @@ func (w *watch) groupFaults(include func(step int) bool) (groups []faultGroup) {
 // neededFaults returns the faults without which the run passes. If six disks ignore fsync
 // and three would suffice, none is decisive by itself, so such a group is left out as a whole.
 func (w *watch) neededFaults(causes []runner.Counterfactual) []faultGroup {
-	needed := map[int]bool{}
+	needed, settled := map[int]bool{}, map[int]bool{}
 	for _, c := range causes {
+		settled[c.Step-1] = c.Breach != runner.Unconfirmed
 		if c.Decisive() {
 			needed[c.Step-1] = true
 		}
@@ -91,7 +92,7 @@ func (w *watch) neededFaults(causes []runner.Counterfactual) []faultGroup {
 	const groupRerunEvents = 10 * rerunEvents
 	affordable := w.mayRerun && w.first.Events <= groupRerunEvents && (len(causes) > 0 || w.size().Faults <= rerunFaults)
 	for _, g := range w.groupFaults(func(int) bool { return affordable }) {
-		triedAlready := len(causes) > 0 && len(g.steps) == 1
+		triedAlready := len(g.steps) == 1 && settled[g.steps[0]]
 		if triedAlready || slices.ContainsFunc(g.steps, func(step int) bool { return needed[step] }) {
 			continue
 		}

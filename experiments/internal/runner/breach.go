@@ -16,6 +16,9 @@ type Breach struct {
 	Cause  string          // the check's sentence with "#" for each number
 }
 
+// Unconfirmed is the Breach of a Counterfactual that passed, but was not repeated with enough other seeds.
+var Unconfirmed = Breach{Result: checkers.Undecided}
+
 // Breach is that of the run's worst verdict.
 func (m *Measured) Breach() Breach { return breachOf(m.Worst()) }
 
