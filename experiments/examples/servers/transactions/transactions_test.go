@@ -50,7 +50,13 @@ func withSetting(folder, name string, values ...string) plaingo.Scenario {
 
 func TestBadger(t *testing.T) { survey.Run(t, withSetting("badger", "sync", "option", "call")) }
 
-func TestBbolt(t *testing.T) { survey.Run(t, withSetting("bbolt", "sync-freelist", "true", "false")) }
+func TestBbolt(t *testing.T) {
+	s := withSetting("bbolt", "sync-freelist", "true", "false")
+	// After a failed fsync and a restart, bbolt commits on top of pages that only the page cache has.
+	// A power failure then damages the file. It can also lose commits, which this pattern does not hide.
+	s.KnownFailures = []string{`panic: (invalid freelist page|freepages: failed to get all reachable pages)`}
+	survey.Run(t, s)
+}
 
 func TestBuntDB(t *testing.T) {
 	s := withSetting("buntdb", "shrink-size", "33554432", "4096")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"os"
+	"sync"
 
 	"go.etcd.io/bbolt"
 
@@ -41,7 +42,12 @@ func main() {
 	db, err := bbolt.Open(name, 0o600, options)
 	api.Must(err)
 	api.Must(db.Sync()) // the last process may have been killed between a write and its sync
+	// After a failed fsync, bbolt lets the next transaction read the failed commit and overwrite
+	// pages of the last durable one. This lock keeps that transaction out until the process has ended.
+	var mu sync.Mutex
 	api.Serve(func(statements []api.Statement) (reads []string, err error) {
+		mu.Lock()
+		defer mu.Unlock()
 		tx, err := db.Begin(true)
 		api.Must(err)
 		for _, s := range statements {
@@ -54,6 +60,7 @@ func main() {
 		if len(reads) == len(statements) {
 			return reads, tx.Rollback()
 		}
-		return reads, tx.Commit()
+		api.Must(tx.Commit())
+		return reads, nil
 	})
 }
