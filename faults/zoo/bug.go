@@ -21,7 +21,7 @@ type Bug struct {
 	Seeds    uint64 // within so many seeds a check must have caught it
 	Edits    []Edit
 	Escapes  bool // a known escape: hunted only with --blind or when selected
-	Slow     bool // takes long to catch blind: hunted only with --slow, --blind or when selected
+	Slow     bool // takes long to catch: hunted only with --slow, --blind or when selected
 }
 
 // Hunt is what is laid over the plans of a scenario to make the bug likely.

@@ -30,7 +30,7 @@
 // have no such hints. "required" says that every
 // go test hunts the bug; "seeds N" gives it another budget than 2,000.
 // A plain "tornpage zoo" skips the bugs marked "escapes", which it often misses, and
-// those marked "slow", which take long to catch blind. "tornpage zoo --slow" hunts the slow ones.
+// those marked "slow", which take long to catch. "tornpage zoo --slow" hunts the slow ones.
 //
 // # How it is built
 //
