@@ -15,6 +15,7 @@ func TestCompletion(t *testing.T) {
 		"hunt lake/":                         "lake/register",
 		"plan print quorum/b":                "quorum/bank",
 		"serve lak":                          "lake",
+		"study local/ob":                     "local/observed",
 		"demo t":                             "torn-page",
 		"lab start d":                        "durable-log",
 		"hunt local/register --set f":        "fpw=",

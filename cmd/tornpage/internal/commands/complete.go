@@ -10,6 +10,7 @@ import (
 	"tornpage/experiments/demo"
 	"tornpage/experiments/labs"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/workload/observed"
 	"tornpage/faults"
 )
 
@@ -22,6 +23,8 @@ func addCompletion(c *cobra.Command) {
 	_, arguments, _ := strings.Cut(c.Use, " ")
 	inLab := c.HasParent() && c.Parent().Name() == "lab"
 	switch {
+	case c.Name() == "study":
+		c.ValidArgsFunction = completeArgument(arguments, studyNames)
 	case strings.Contains(arguments, "SCENARIO"):
 		c.ValidArgsFunction = completeArgument(arguments, scenarioNames)
 	case arguments == "DESIGN":
@@ -66,6 +69,17 @@ func withPrefix(candidates []string, prefix string) []string {
 func scenarioNames() (names []string) {
 	for _, sc := range slices.Concat(experiments.Scenarios(), experiments.WrappedScenarios()) {
 		names = append(names, sc.Name)
+	}
+	return names
+}
+
+// studyNames adds the workload observed, which is never hunted and so is in no list of scenarios.
+func studyNames() []string {
+	names := scenarioNames()
+	for _, d := range experiments.Designs() {
+		if sc, err := experiments.Find(d.Name + "/" + observed.Name); err == nil {
+			names = append(names, sc.Name)
+		}
 	}
 	return names
 }
