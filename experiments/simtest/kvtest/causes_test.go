@@ -48,6 +48,13 @@ func TestNamedPlanShrinksForATime(t *testing.T) {
 	named, err := os.ReadFile("x.plan")
 	require.NoError(t, err)
 	require.Equal(t, plan, string(named))
+
+	// Another plan of that seed does not replace the saved one, but shrinking the saved one does.
+	watch(t, "TestStore", run(s), "plan=x.plan", "shrink=1m")
+	watch(t, "TestStore", run(s), "plan=testdata/tornpage/TestStore/7-2.plan", "shrink=1m")
+	saved, err := filepath.Glob("testdata/tornpage/TestStore/*")
+	require.NoError(t, err)
+	require.Len(t, saved, 2)
 }
 
 func TestReportShowsErrorOfDo(t *testing.T) {

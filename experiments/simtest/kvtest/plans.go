@@ -91,7 +91,7 @@ func (h *hunt) replay(file string, opt runner.Options) bool {
 		return true
 	}
 	if h.opt.shrinksPlan {
-		h.shrinkAndExplain(p, h.planFile(runner.OriginalSeed(p)))
+		h.shrinkAndExplain(p, h.shrunkFile(file, runner.OriginalSeed(p)))
 		return false
 	}
 	h.explain(m, file, nil, story.More{})
@@ -142,6 +142,13 @@ func (h *hunt) planFile(seed uint64) string {
 		file = filepath.Join(h.dir(), fmt.Sprintf("%d-%d.plan", seed, n))
 	}
 	return file
+}
+
+// shrunkFile names the result of shrinking the plan in a file. It may replace that plan, but no other.
+func (h *hunt) shrunkFile(original string, seed uint64) string {
+	saved, _ := filepath.Glob(filepath.Join(h.dir(), "*.plan")) // the folder's name has no pattern characters
+	h.passed = slices.DeleteFunc(saved, func(file string) bool { return file == filepath.Clean(original) })
+	return h.planFile(seed)
 }
 
 // save writes the run's plan, with what fails in its comment.
