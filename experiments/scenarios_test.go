@@ -18,8 +18,10 @@ import (
 // mended, and says which in its comment. The quick tier runs all those plans and
 // one seed of a sample of the scenarios; the full tier three seeds of each.
 func TestScenarios(t *testing.T) {
-	defaults := true
-	for _, name := range []string{"seed", "seeds", "for", "plan"} {
+	// A time of 0, which .ci/run sets, asks for fixed seeds and not for more of them.
+	limit := flag.Lookup("tornpage.for").Value.String()
+	defaults := limit == "" || limit == "0"
+	for _, name := range []string{"seed", "seeds", "plan"} {
 		defaults = defaults && flag.Lookup("tornpage."+name).Value.String() == ""
 	}
 	if defaults {
