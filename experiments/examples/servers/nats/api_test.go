@@ -232,10 +232,17 @@ func (s *session) dump(ctx context.Context, result *report) error {
 	return nil
 }
 
-// wholeAPI is the scenario that the benchmark of real bugs runs on every release.
+// wholeAPI is the scenario that the benchmark of real bugs runs on every release. It has no power failures,
+// because they make even the current release show the symptoms of the bugs that a kill exposes.
 func wholeAPI(size int) plaingo.Scenario {
-	s := cluster(size, "sync_interval: always")
+	s := withPowerFailures(size)
 	s.SkipFaults = append(s.SkipFaults, "power-off", "zone-down")
+	return s
+}
+
+// withPowerFailures covers the whole API of a stream that syncs every message.
+func withPowerFailures(size int) plaingo.Scenario {
+	s := cluster(size, "sync_interval: always")
 	c := &session{}
 	for _, server := range s.Servers {
 		c.servers = append(c.servers, server.Name)

@@ -2,6 +2,7 @@
 package survey
 
 import (
+	"cmp"
 	"encoding/json"
 	"flag"
 	"os"
@@ -20,7 +21,7 @@ var (
 func Run(t *testing.T, s plaingo.Scenario) {
 	t.Helper()
 	for i := range s.Servers {
-		s.Servers[i].Dir = *module
+		s.Servers[i].Dir = cmp.Or(*module, s.Servers[i].Dir)
 	}
 	if *budget == 0 {
 		plaingo.Run(t, s)

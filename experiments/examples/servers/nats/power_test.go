@@ -1,0 +1,34 @@
+//go:build linux && (amd64 || arm64)
+
+package nats
+
+import (
+	"go/version"
+	"runtime"
+	"testing"
+
+	"tornpage/experiments/examples/servers/internal/survey"
+)
+
+// These patterns match the failures of NATS 2.15.4. A purge replaces a stream's files with one that holds its last sequence.
+const (
+	// The purge does not sync the directories, so a power failure can keep the removal and undo the replacement.
+	purgeReset = `the only server restarted the sequence .* after (its messages were removed|an interrupted purge)`
+	// A replica does not sync the new file. If it loses the file, it waits for a leader to repair it. All can wait at once.
+	noLeader = `catchup aborted, no leader for stream`
+)
+
+func TestPowerFailuresSingle(t *testing.T)  { testCurrentRelease(t, 1, purgeReset) }
+func TestPowerFailuresCluster(t *testing.T) { testCurrentRelease(t, 3, noLeader) }
+
+func testCurrentRelease(t *testing.T, size int, knownFailure string) {
+	if version.Compare(runtime.Version(), "go1.27") < 0 {
+		t.Skip("NATS 2.15.4 needs Go 1.27; set GOTOOLCHAIN=go1.27.5")
+	}
+	s := withPowerFailures(size)
+	s.KnownFailures = []string{knownFailure}
+	for i := range s.Servers {
+		s.Servers[i].Dir = "v2.15.4"
+	}
+	survey.Run(t, s)
+}
