@@ -59,7 +59,11 @@ func (s *session) parse(msg *pgproto3.Parse) error {
 	for i, oid := range msg.ParameterOIDs {
 		types[i] = sql.Type(oid)
 	}
-	if _, err := s.sql.Prepare(msg.Name, msg.Query, types); err != nil {
+	st, err := s.sql.Prepare(msg.Name, msg.Query, types)
+	if err != nil {
+		return err
+	}
+	if err := s.sql.FixSnapshot(st); err != nil {
 		return err
 	}
 	s.conn.Send(&pgproto3.ParseComplete{})
@@ -79,6 +83,9 @@ func (s *session) bind(msg *pgproto3.Bind) error {
 		return errorf(codeDuplicatePortal, "portal %q already exists", name)
 	}
 	s.dropPortal(name)
+	if err := s.sql.FixSnapshot(st); err != nil {
+		return err
+	}
 	p := &portal{statement: st, formats: msg.ResultFormatCodes, savepoint: s.sql.Savepoint()}
 	if p.params, err = decodeParams(msg, st.Params); err != nil {
 		return err

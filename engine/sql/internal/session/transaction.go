@@ -116,6 +116,23 @@ func (s *Session) takeSnapshot() error {
 	return err
 }
 
+// FixSnapshot takes the snapshot of a repeatable read transaction before st runs. PostgreSQL
+// does so when it parses or binds a query or a write, even one that uses no table.
+func (s *Session) FixSnapshot(st *Statement) error {
+	level := s.ctx.Level
+	if !s.tx.active {
+		level = levelOf(s.current["default_"+isolation])
+	}
+	if _, isCopy := st.node.(*ast.CopyStmt); isCopy || !st.needsPlan() || level != db.RepeatableRead {
+		return nil
+	}
+	s.begin()
+	if err := s.takeSnapshot(); err != nil {
+		return s.fail(err)
+	}
+	return nil
+}
+
 // Sync commits the implicit transaction, if there is one.
 func (s *Session) Sync() error {
 	if !s.tx.active || s.tx.explicit {
