@@ -28,11 +28,16 @@ func TestScenarios(t *testing.T) {
 		require.NoError(t, flag.Set("tornpage.seeds", testtier.Pick("1", "3")))
 		defer func() { require.NoError(t, flag.Set("tornpage.seeds", "")) }()
 	}
-	wrapped := slices.DeleteFunc(experiments.WrappedScenarios(), func(sc experiments.Scenario) bool { return sc.Workload().Name != "register" })
+	hasPlans := func(sc experiments.Scenario) bool {
+		saved, _ := filepath.Glob(filepath.Join("testdata", "tornpage", t.Name(), sc.Name, "*.plan"))
+		return len(saved) > 0
+	}
+	wrapped := slices.DeleteFunc(experiments.WrappedScenarios(), func(sc experiments.Scenario) bool {
+		return sc.Workload().Name != "register" && !hasPlans(sc)
+	})
 	for _, sc := range append(experiments.Scenarios(), wrapped...) {
 		t.Run(sc.Name, func(t *testing.T) {
-			saved, _ := filepath.Glob(filepath.Join("testdata", "tornpage", t.Name(), "*.plan"))
-			if defaults && !experiments.IsSampled(sc) && len(saved) == 0 {
+			if defaults && !experiments.IsSampled(sc) && !hasPlans(sc) {
 				testtier.FullOnly(t)
 			}
 			simtest.Builtin(t, sc.Name)

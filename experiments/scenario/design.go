@@ -252,3 +252,9 @@ type Endpoints struct {
 	// ReplicaErrors are the storage errors that a correct replica may return.
 	ReplicaErrors []error
 }
+
+// Bypasses reports whether a commit of this writer would bypass the proxies. They use only
+// the first of several writers, because their caches must see every commit.
+func (e Endpoints) Bypasses(writer string) bool {
+	return len(e.Proxies) > 0 && e.SharedCatalog && writer != WriterName
+}

@@ -83,6 +83,9 @@ func newDriver(env *scenario.Env) (scenario.Driver, error) {
 
 // serve creates the schema unless an earlier writer has, and then accepts SQL clients.
 func (d *driver) serve(m host.Machine, backend db.Backend) {
+	if d.env.Endpoints.Bypasses(m.Name()) {
+		return
+	}
 	for start := m.Now(); backend.Serving(); m.Sleep(retryPause) {
 		commitsTable, created, err := d.createSchema(m, backend.(db.Sessions))
 		if !backend.Serving() || err != nil && sqlmodel.Interrupted(sql.AsError(err).Code) {

@@ -41,6 +41,9 @@ func (d *driver) report(err error) {
 }
 
 func (d *driver) loadAndListen(m host.Machine, backend db.Backend) {
+	if d.env.Endpoints.Bypasses(m.Name()) {
+		return
+	}
 	for ; backend.Serving(); m.Sleep(retryPause) {
 		start := m.Now()
 		if err := d.loadDurably(m, backend.(db.Sessions)); backend.Serving() && !causedByFault(err) && !hasState(err, "40", "55P03") {
