@@ -11,6 +11,12 @@ tornpage() {
 	timeout --foreground 30m "$scratch/tornpage" "$@"
 }
 
+# hunt_zoo hunts planted bugs once. It also fails on a bug of the real engine, which the command only reports.
+hunt_zoo() {
+	tornpage zoo --trials 1 --no-shrink "$@" | tee "$scratch/zoo"
+	! grep -q 'fails without any planted bug' "$scratch/zoo"
+}
+
 # notice saves a message for the end of the run, where it cannot scroll away.
 notice() { printf '%s\n' "$@" >>"$scratch/notices"; }
 
