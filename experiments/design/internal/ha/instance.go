@@ -47,6 +47,7 @@ func (o *observedInstance) Send(to host.Addr, port host.Port, b []byte) {
 		case cluster.KindReport:
 			o.reports[out.ID] = o.Now()
 		case cluster.KindRelease:
+			o.reports[out.ID] = o.Now() // a monitor in a later term answers it like a report, perhaps with a lease
 			o.released = true
 		}
 	}
