@@ -89,7 +89,8 @@ func (o *Monitor) limitsFor(firstTurn uint64) limits {
 	defer o.mu.Unlock()
 	l := limits{cpu: cmp.Or(o.LoopLimit, loopLimit), memory: cmp.Or(o.MemoryLimit, wire.MemoryLimit)}
 	if o.stalled[firstTurn] {
-		return limits{cpu: 3 * l.cpu, memory: 2 * l.memory}
+		// The first run grew past its limit until the next sample, by an amount that does not depend on that limit.
+		return limits{cpu: 3 * l.cpu, memory: l.memory + wire.MemoryLimit}
 	}
 	return l
 }
