@@ -104,7 +104,7 @@ func (r *relay) answerSimple(text []byte) bool {
 		return true
 	case !looksLikeSelect(text):
 		return false
-	case r.answer(text, ""):
+	case r.answer(text):
 		return true
 	}
 	r.response.capture = &capture{key: r.session.Key(text)}
@@ -127,7 +127,7 @@ func (r *relay) answerExtended() bool {
 	if q.statement == nil {
 		return false
 	}
-	if q.signature != "" && r.answer(q.encode(), "") {
+	if q.signature != "" && r.answer(q.encode()) {
 		return true
 	}
 	r.forwardHeld()
@@ -140,28 +140,43 @@ func (r *relay) answerExtended() bool {
 // from the current catalog, so the key needs no signature.
 func (r *relay) answerUnnamed(q query) bool {
 	encoded := q.encode()
-	if r.answer(encoded, parseComplete) {
+	result, ok := r.lookup(encoded)
+	switch {
+	case !ok:
+		r.response.capture = &capture{key: r.session.Key(encoded)}
+	case r.status == 'I':
 		delete(r.statements, "")
 		r.skippedParse = append(r.skippedParse[:0], r.request.parse...)
-		return true
+		r.client.Write([]byte(parseComplete))
+		r.client.Write(result)
+		r.sendReady()
+	default:
+		// In a transaction, the Parse cannot be deferred: if it failed
+		// later, it would abort the transaction without the client's knowledge.
+		r.response.cached = bytes.Clone(result)
+		r.forward(r.request.parse)
+		r.forward(pgwire.Frame(syncMessage))
 	}
-	r.response.capture = &capture{key: r.session.Key(encoded)}
-	return false
+	return ok
 }
 
 // answer sends the cached response to a query, if there is one.
-func (r *relay) answer(query []byte, prefix string) bool {
-	if r.report.disabled {
-		return false
-	}
-	result, ok := r.session.Lookup(r.session.Key(query))
-	r.m.Charge(host.WorkRecordBytes, 1+(len(query)+len(result))/64)
+func (r *relay) answer(query []byte) bool {
+	result, ok := r.lookup(query)
 	if ok {
-		r.client.Write([]byte(prefix))
 		r.client.Write(result)
 		r.sendReady()
 	}
 	return ok
+}
+
+func (r *relay) lookup(query []byte) (result []byte, ok bool) {
+	if r.report.disabled {
+		return nil, false
+	}
+	result, ok = r.session.Lookup(r.session.Key(query))
+	r.m.Charge(host.WorkRecordBytes, 1+(len(query)+len(result))/64)
+	return result, ok
 }
 
 func (r *relay) sendReady() {

@@ -12,6 +12,7 @@ type response struct {
 	hidden  bool // they answer a skipped Parse, which the client believes done
 	failed  bool
 	capture *capture // nil unless the client's request may be cacheable
+	cached  []byte   // a hit, which the client receives once its Parse has succeeded
 }
 
 // capture collects a response for the cache.
@@ -43,6 +44,7 @@ func (r *relay) handleResponse(frame pgwire.Frame) error {
 			c.messages = append(c.messages, frame...)
 		}
 	case 'Z':
+		r.client.Write(r.response.cached)
 		r.finishResponse(frame[len(frame)-1])
 	case 'E':
 		r.response = response{failed: true}
