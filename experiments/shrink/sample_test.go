@@ -81,7 +81,9 @@ func TestSlowRunsKeepNoFaultAfterTheViolation(t *testing.T) {
 		return &experiments.Measured{Result: r}, nil
 	}
 
-	r, err := Shrink(sc, p, Options{Tries: 1, Time: time.Hour, Run: failsAfterThirdFault})
-	require.NoError(t, err)
-	require.Equal(t, 3, r.Last.Faults)
+	for _, limit := range []time.Duration{0, time.Hour} {
+		r, err := Shrink(sc, p, Options{Tries: 1, Time: limit, Run: failsAfterThirdFault})
+		require.NoError(t, err)
+		require.Equal(t, 3, r.Last.Faults, "time limit %v", limit)
+	}
 }

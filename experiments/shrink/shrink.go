@@ -69,7 +69,8 @@ func Shrink(sc runner.Scenario, p faults.Plan, opt Options) (*Result, error) {
 	}
 	s.shrink()
 	s.reserve = 0
-	if s.perTry > 0 { // the time may have run out before the last passes
+	unfinished := s.perTry > 0 || s.size().Faults > manyFaults // the time or the tries may have run out before the last passes
+	if unfinished && !s.interrupted() {
 		s.left = max(s.left, 1)
 		s.dropAfterViolation()
 		s.left = max(s.left, 1)
