@@ -23,6 +23,7 @@ type nodeDisks struct {
 	synced      promise
 	promiseFile *watch.File
 	entriesIn   map[*watch.File][]*entry
+	removed     map[string][]*entry // the entries of removed files, by name
 	content     map[*watch.File][]byte
 
 	directory     map[blocks.Key]int32 // the slot of each page
@@ -61,8 +62,9 @@ type heldEntry struct {
 }
 
 func (n *nodeChecker) watchDisks() {
-	n.log = watch.Disk{Writing: n.writingLog, Removing: n.removingLog, Replaced: func() {
+	n.log = watch.Disk{Writing: n.writingLog, Removing: n.removingLog, Reappeared: n.restoreLog, Replaced: func() {
 		n.diskGone, n.synced, n.promiseFile, n.entriesIn = n.serving, promise{}, nil, map[*watch.File][]*entry{}
+		clear(n.removed)
 		for _, s := range n.segments {
 			s.segmentOnDisk, s.history = segmentOnDisk{}, nil
 		}
@@ -72,6 +74,7 @@ func (n *nodeChecker) watchDisks() {
 		Replaced: func() { n.clearDirectory(); n.pagesReplaced = true },
 	}
 	n.entriesIn, n.slotLSNs = map[*watch.File][]*entry{}, map[int32]wal.LSN{}
+	n.removed = map[string][]*entry{}
 	n.content = map[*watch.File][]byte{}
 	n.clearDirectory()
 }
@@ -213,8 +216,19 @@ func (n *nodeChecker) removingLog(f *watch.File) {
 			n.checkDropped(s, e, checkPages)
 		}
 	}
+	n.removed[f.Name] = n.entriesIn[f]
 	delete(n.entriesIn, f)
 	delete(n.content, f)
+}
+
+// restoreLog counts the entries of a file as synced again, after a crash has undone its removal.
+// The node needs them if the state that replaced them has rotted.
+func (n *nodeChecker) restoreLog(f *watch.File) {
+	n.entriesIn[f] = n.removed[f.Name]
+	delete(n.removed, f.Name)
+	for _, e := range n.entriesIn[f] {
+		n.segment(e.group).hold(e)
+	}
 }
 
 func (n *nodeChecker) checkDropped(s *segmentModel, e *entry, checkPages bool) {

@@ -23,6 +23,9 @@ type Disk struct {
 	Removing   func(f *File)
 	Renaming   func(f *File, to string)
 	Truncating func(f *File, size int64)
+	// Reappeared is called when the server opens an existing file that is not tracked,
+	// such as one whose removal a crash has undone.
+	Reappeared func(f *File)
 	// SyncFailed is called when the sync of a file returns an error.
 	SyncFailed func(f *File)
 	// Replaced is called when the server finds an empty disk in place of a lost one.
@@ -125,6 +128,8 @@ func (t trackedDisk) Open(name string, class host.FileClass, create bool) (host.
 		f = &File{Name: name}
 		if d.files = append(d.files, f); create {
 			f.namedAt = d.tick()
+		} else if d.Reappeared != nil {
+			d.Reappeared(f)
 		}
 	}
 	return trackedFile{file, d, f}, nil
