@@ -5,6 +5,11 @@ journal=
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
+export GOGC=400 # the compiler and the linters spend much of their time collecting garbage
+# Debug information slows every build, and vet has a step of its own.
+GOFLAGS="$(go env GOFLAGS) -gcflags=all=-dwarf=false -ldflags=-w -vet=off"
+export GOFLAGS
+
 releases=(18c3870 d489e40 e4f8b569 386a62ad) # programs written for these commits must keep working
 
 # These tests of the full tier compile large programs or run every scenario again. .ci/run skips them, and .ci/soak runs them.

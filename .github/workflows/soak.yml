@@ -34,7 +34,7 @@ jobs:
         with:
           go-version-file: go.mod
       - run: sudo apt-get update && sudo apt-get install -y postgresql mariadb-server sqlite3 sysbench fuse3 xfsprogs btrfs-progs
-      # Some steps mount loop devices.
-      - run: sudo env "PATH=$PATH" .ci/soak "$STEP"
+      # Some steps mount loop devices. Each has a machine to itself, so the budgets are larger than the defaults.
+      - run: sudo env "PATH=$PATH" SOAK_TIME=30s SOAK_CASES=1000 SOAK_CONTRACT_SEEDS=100 .ci/soak "$STEP"
         env:
           STEP: ${{ matrix.step }}
