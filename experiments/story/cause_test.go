@@ -95,3 +95,15 @@ after 33 io.write for 40us power-off db-m
 	assert.Contains(t, s.Cause, "a power failure of db-m; a page was torn")
 	assert.False(t, slices.ContainsFunc(s.Told, func(e story.Event) bool { return e.Decisive }))
 }
+
+// The first server of this design is its object store, which touches no page.
+func TestPageHistoryNamesTheDatabase(t *testing.T) {
+	text := timeline(tell(t, `tornpage plan 1
+scenario lazy/register clients=2 keys=24 ops=60 after=0
+config fpw=off checksums=off value.bytes=200
+seed 15
+at 200ms for 1ms power-off db-m
+`))
+	assert.Contains(t, text, "db changes page")
+	assert.Contains(t, text, "db reads page")
+}

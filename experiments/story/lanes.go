@@ -269,12 +269,12 @@ func (w *watch) timeOf(event uint64) time.Duration {
 	return time.Duration(w.times[min(event, uint64(len(w.times)))-1])
 }
 
-// writer is the process that clients ask.
-func (w *watch) writer() string {
-	for _, p := range w.names {
-		if !isClient(p) {
-			return p
+// firstWriter returns the first server that opened the database for writing, or "".
+func (w *watch) firstWriter() string {
+	for _, b := range w.first.History.Boots {
+		if !b.Follower {
+			return b.Host
 		}
 	}
-	return "the database"
+	return ""
 }

@@ -21,13 +21,14 @@ type Record struct {
 type logged struct {
 	end   wal.LSN
 	event uint64
+	host  string
 	name  string
 	pages string
 	ids   []page.ID
 }
 
 func (w *watch) took(m *wal.MTR, end wal.LSN) {
-	r := logged{end: end, event: w.log.event, name: wal.OpName(m.Rmgr(), m.Info())}
+	r := logged{end: end, event: w.log.event, host: w.running, name: wal.OpName(m.Rmgr(), m.Info())}
 	for i := range m.Blocks() {
 		id, _, _, _ := m.Block(i)
 		r.ids = append(r.ids, id)

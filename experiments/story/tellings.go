@@ -57,7 +57,7 @@ func (w *watch) operations() (all []telling) {
 func (w *watch) answer(o *checkers.Op) string {
 	var parts []string
 	switch server, answered := w.run.ServerOf(o); {
-	case server == "" || server == o.Host && len(w.run.History.Durable) > 0 && server == w.writer():
+	case server == "" || server == o.Host && len(w.run.History.Durable) > 0 && server == w.firstWriter():
 	case answered:
 		parts = append(parts, fmt.Sprintf("Operation %d, answered by %s.", o.ID, server))
 	default:
@@ -130,8 +130,8 @@ func (w *watch) pageHistory() (all []telling) {
 		if r.end > at || r.event > w.seen || !slices.Contains(r.ids, id) {
 			continue
 		}
-		e := Event{Event: r.event, At: w.timeOf(r.event), Lane: w.writer(), Kind: Write,
-			Text: fmt.Sprintf("%s changes %s (%s, LSN %v).", w.writer(), w.pages.name(id), r.name, r.end)}
+		e := Event{Event: r.event, At: w.timeOf(r.event), Lane: r.host, Kind: Write,
+			Text: fmt.Sprintf("%s changes %s (%s, LSN %v).", r.host, w.pages.name(id), r.name, r.end)}
 		if o := w.during(r.event); o != nil {
 			e.More = fmt.Sprintf("%s %s.", upper(whoAsks(o)), w.asks(o))
 			if len(o.Keys) > manyKeys {
@@ -187,7 +187,7 @@ func (w *watch) breach() []telling {
 	switch w.verdict.Check {
 	case "pages":
 		if b := w.pages.bad; b != nil {
-			e.Text = fmt.Sprintf("%s reads %s: it %s.", w.writer(), w.pages.name(b.id), w.pages.judge(b).what)
+			e.Text = fmt.Sprintf("%s reads %s: it %s.", w.seenOn, w.pages.name(b.id), w.pages.judge(b).what)
 		}
 	case "durable":
 		if len(w.guilty) == 0 || !w.guilty[0].Writes() {

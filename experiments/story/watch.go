@@ -31,6 +31,8 @@ type watch struct {
 	verdict checkers.Verdict // the worst
 	guilty  []*checkers.Op   // operations that it names, as the first run had them
 	seen    uint64           // event at which the failure showed
+	seenOn  string           // the process that ran then
+	running string           // the process of the latest event that had one
 
 	mayRerun bool // the plan may be run without its faults, to find the cause
 
@@ -130,6 +132,10 @@ func (w *watch) hear(world *sim.World, e *trace.Event) {
 	who := ""
 	if e.Who > 0 {
 		who = w.names[e.Who-1]
+		w.running = who
+	}
+	if e.N == w.seen {
+		w.seenOn = w.running
 	}
 	w.traffic.hear(world, &w.log, who, e)
 	w.log.hear(world, who, e)
