@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"tornpage/engine/host"
+	"tornpage/engine/page"
 )
 
 func isReserved(name string) bool { return strings.HasPrefix(name, reservedPrefix) }
@@ -105,6 +106,22 @@ func (v *Volume) discard(f *restoredFile, start int64, skipFetch bool, drop func
 	return err
 }
 
+// recordSplitPages prepares a write whose pages lie in several chunks, by making those chunks durable (Z8).
+// Otherwise a crash could keep one chunk and fetch the other again, which tears a page even on a disk with atomic writes.
+func (v *Volume) recordSplitPages(f *restoredFile, start, end int64) error {
+	size := v.cfg.ChunkSize
+	wholePages := start%page.Size == 0 && end%page.Size == 0
+	if f == nil || !wholePages || size%page.Size == 0 || start/size == (end-1)/size {
+		return nil
+	}
+
+	if err := v.load(f, start, end); err != nil {
+		return err
+	}
+	v.commit(f)
+	return nil
+}
+
 // handle is an open file of a Volume.
 type handle struct {
 	host.File
@@ -125,6 +142,10 @@ func (h *handle) ReadAt(b []byte, off int64) (int, error) {
 func (h *handle) WriteAt(b []byte, off int64) (int, error) {
 	h.v.writes.RLock()
 	defer h.v.writes.RUnlock()
+	if err := h.v.recordSplitPages(h.restored, off, off+int64(len(b))); err != nil {
+		return 0, err
+	}
+
 	claimed, err := h.v.prepare(h.restored, off, off+int64(len(b)), true)
 	if err != nil {
 		return 0, err

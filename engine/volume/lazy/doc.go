@@ -25,6 +25,8 @@
 //	Z6  A failed sync ends the process. Otherwise the volume's own background sync
 //	    could consume an error that the database has to see.
 //	Z7  After a crash during Restore the disk has its old contents or the snapshot's.
+//	Z8  The volume tears no page that its disk writes atomically. If the chunk size splits
+//	    a page, all its chunks are fetched and get their bits before it is written.
 //
 // Unsynced writes may be lost when the process is killed, not only at a power
 // failure. Chunks are never deleted from object storage.
