@@ -38,9 +38,17 @@ var libpqOnly = map[string]string{
 // libpqOptions holds the values of the parameters in libpqOnly.
 type libpqOptions map[string]string
 
+// The parts of a connection string of keywords and values.
+const (
+	keyword     = `[^=]*=[\s\v]*`
+	quotedValue = `'(\\.|[^\\'])*'`
+	plainValue  = `(\\.|[^\\'\s\v])(\\.|[^\\\s\v])*[\s\v]`
+)
+
 var (
-	databaseName     = regexp.MustCompile(`^[\pL\pN_-]+$`)
-	endsWithoutValue = regexp.MustCompile(`(^|\s)\w+\s*=\s*$`)
+	databaseName = regexp.MustCompile(`^[\pL\pN_-]+$`)
+	// endsWithoutValue matches from the start, because a value such as YQ== also looks like a keyword.
+	endsWithoutValue = regexp.MustCompile(`(?s)^(` + keyword + `(` + quotedValue + `|` + plainValue + `))*` + keyword + `$`)
 )
 
 // parseConnection reads what psql accepts: a URL, keywords and values, or the name of a database.

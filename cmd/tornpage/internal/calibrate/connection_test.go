@@ -91,7 +91,7 @@ func TestConnectionAttempts(t *testing.T) {
 // Adding the host that hostaddr stands for must not change the password.
 func FuzzPasswordSurvives(f *testing.F) {
 	isolate(f)
-	for _, password := range []string{"", "YQ==", "a?b", "a&", "a' b="} {
+	for _, password := range []string{"", "YQ==", "a?b", "a&", "a' b=", " YWI=", `a\ b=`, `a\`} {
 		f.Add(password)
 	}
 	f.Fuzz(func(t *testing.T, password string) {
