@@ -262,6 +262,9 @@ func (p *Pool) read(f *Frame, id page.ID) (*Frame, error) {
 	if err != nil {
 		p.unmap(f)
 		p.Unpin(f)
+		if errors.Is(err, engine.ErrFenced) {
+			p.Fail(err)
+		}
 		return nil, err
 	}
 	f.whole()

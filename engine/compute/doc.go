@@ -37,7 +37,8 @@
 //	C5  If a commit record was appended and its end is not known, the outcome
 //	    is Unknown; if none was appended, it is Aborted.
 //	C6  The first error of Append, Admit or WaitDurable ends the boot: nothing
-//	    is committed, read from pages or written to storage after it.
+//	    is committed, read from pages or written to storage after it. So does
+//	    ErrFenced from a read, since no statement may get as far as a write.
 //	C7  A writer that finds no room on a page gives up latch, pin and snapshot
 //	    before it waits: the page gets room as others end, and readers never
 //	    wait for writers.

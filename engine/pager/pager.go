@@ -201,6 +201,9 @@ func (p *Pager) Blocks(rel page.Rel) (uint32, error) {
 		return n, nil
 	}
 	n, err := p.st.Size(rel, 0)
+	if errors.Is(err, engine.ErrFenced) {
+		p.Fail(err)
+	}
 	if err != nil {
 		return 0, err
 	}
