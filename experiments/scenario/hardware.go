@@ -21,6 +21,7 @@ type Hardware struct {
 	StopCrashLoop bool          // end the run as soon as a server is in a crash loop
 
 	reserved int64                   // of the writer's cores, as sim.Machine.Reserved
+	latency  time.Duration           // the higher of the two median network latencies
 	disks    map[string][]diskLimits // by role; later ones override earlier ones
 	speeds   map[string]int64        // by role, as sim.Machine.Speed
 }
@@ -41,9 +42,16 @@ func ReadHardware(v *Values) (h Hardware) {
 	h.Encrypted = v.Config("encryption", "encrypt every disk and the object store, with a fixed test key").Bool(false)
 	const longest = 200 * time.Millisecond
 	net := readCost(v, "net", "network latency and transfer time")
-	latency := func(median time.Duration) draw.Quantiles { return sim.Latency(median * time.Duration(net) / 100) }
+	latency := func(median time.Duration) draw.Quantiles {
+		median = median * time.Duration(net) / 100
+		h.latency = max(h.latency, median)
+		return sim.Latency(median)
+	}
 	h.Net.Zone = latency(v.Config("net.zone", "median one-way latency within a zone").Sometimes("10us", "300us").Runtime().Duration(60*time.Microsecond, time.Microsecond, longest))
 	h.Net.Cross = latency(v.Config("net.cross", "median one-way latency between zones").Sometimes("100us", "1ms").Runtime().Duration(500*time.Microsecond, time.Microsecond, longest))
+	if h.latency > 40*time.Millisecond { // a dial could take longer than the default allows
+		h.Net.BreakAfter = 10 * h.latency
+	}
 	h.Net.Bandwidth = v.Config("net.mbit", "network bandwidth of each machine in Mbit/s").Sometimes("1000").Runtime().Int(10_000, 32, 1_000_000) * 1_000_000 / 8
 	net.scaleRates(&h.Net.Bandwidth)
 	h.Net.Fair = v.Config("net.sharing", "how connections share a network card; fair: equally; fifo: one whole message at a time").
@@ -54,6 +62,12 @@ func ReadHardware(v *Values) (h Hardware) {
 	}
 	h.readRoles(v)
 	return h
+}
+
+// NetworkSlowdown returns how many times slower the network is than the slowest that hunts draw, and at least 1.
+// A time limit that counts round trips should be multiplied by it.
+func (h Hardware) NetworkSlowdown() int {
+	return max(1, int((h.latency+time.Millisecond-1)/time.Millisecond))
 }
 
 // costPercent scales one group of costs, to show how much a result depends on them.

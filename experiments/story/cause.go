@@ -154,6 +154,9 @@ func (w *watch) cause(told []telling, causes []runner.Counterfactual) string {
 	if by, off := protection.ImagesOff(w.plan.Config); off {
 		text += ", and full-page writes were off (" + by.Key + "=" + by.Value + ")"
 	}
+	if value, given := faults.Lookup(w.plan.Config, "standby.protection"); given && value == protection.None {
+		text += "; the standby had no protection (standby.protection=none)"
+	}
 	return text
 }
 

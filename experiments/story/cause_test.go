@@ -107,3 +107,9 @@ at 200ms for 1ms power-off db-m
 	assert.Contains(t, text, "db changes page")
 	assert.Contains(t, text, "db reads page")
 }
+
+func TestStallOnADistantNetworkNamesTheSetting(t *testing.T) {
+	testtier.FullOnly(t)
+	s := tell(t, "tornpage plan 1\nscenario remote/register clients=1 ops=1\nconfig net.cross=150ms\nseed 1\n")
+	assert.Contains(t, s.Verdict.What, "net.cross")
+}

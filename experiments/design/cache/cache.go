@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"tornpage/engine/cluster"
 	"tornpage/engine/db"
@@ -66,6 +67,8 @@ type tier struct {
 }
 
 func (c *tier) addTo(t *scenario.Topology) {
+	t.Slowdown = max(1, t.Slowdown) + int(c.Lease/time.Second) // a writer waits for one lease when it starts
+
 	env, nodes := c.env, c.proxies
 	drawsFaults := env.Mode == scenario.Checked || env.Mode == scenario.Real
 	if drawsFaults { // fault targets exist under all settings

@@ -220,7 +220,7 @@ func (c *checker) cutoffChosen(id lake.TimelineID, cutoff wal.LSN) {
 func (c *checker) commitWaited(lsn wal.LSN, began time.Duration) {
 	const roundTrips, leastIOPS = 30 * time.Millisecond, 10_000
 	disk, waited := &c.env.Settings.Disk.Profile, c.env.World.Now()-began
-	bound := roundTrips + 2*(disk.Write.Longest()+disk.Barrier.Longest())
+	bound := roundTrips*time.Duration(c.env.Hardware.NetworkSlowdown()) + 2*(disk.Write.Longest()+disk.Barrier.Longest())
 	if waited <= bound || len(c.cfg.Safekeepers) > len(zones) || 0 < disk.WriteIOPS && disk.WriteIOPS < leastIOPS || c.env.ClientsDone() {
 		return
 	}

@@ -51,6 +51,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	if in.objects.Latency.Max > 0 {
 		t.Slowdown = scenario.S3Slowdown
 	}
+	t.Slowdown = max(1, t.Slowdown) + int(in.stopped/time.Second)
 	if env.Mode == scenario.Checked {
 		in.chunks = newChunkChecker(violation.NewFirst(env, "chunk-map"))
 		in.checker.onWritten, in.checker.onSynced = in.chunks.written, in.chunks.synced

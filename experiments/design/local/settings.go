@@ -26,7 +26,7 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	tuning := func(key, help string) scenario.Field { return v.Config(key, help).Runtime() }
 	c := &s.Local
 	c.WALBuffer = int(tuning("wal.buffer", "WAL buffer size").Draw("8KiB", "16KiB", "64KiB").Measured("4MiB").Bytes(32<<10, 8<<10, 1<<30))
-	c.SegmentSize = uint32(v.Config("wal.segment", "WAL segment size").Draw("16KiB", "32KiB", "64KiB").Measured("16MiB").Bytes(32<<10, 16<<10, 1<<30))
+	c.SegmentSize = uint32(v.Config("wal.segment", "WAL segment size, a power of two").Draw("16KiB", "32KiB", "64KiB").Measured("16MiB").Bytes(32<<10, 16<<10, 1<<30))
 	c.SegmentsKept = int(v.Config("wal.kept", "old WAL segments kept for recycling").Draw("2", "0", "4").Measured("5").Int(2, 0, 1<<20))
 	c.ZeroSegments = v.Config("wal.init-zero", "fill new WAL segments with zeros; on by default under serve").Sometimes("on").Bool(false)
 	c.WriterDelay = tuning("wal.writer-delay", "how long WAL that no commit waits for stays unflushed").Measured("200ms").Duration(0, 0, 10*time.Second)

@@ -62,6 +62,10 @@ func newVolume(env *scenario.Env) *volume {
 		q := &env.Settings.Quorum
 		q.Beat, q.Hedge, q.Retry, q.Node.Gossip, q.Alive = interval, interval, interval, interval, time.Second
 	}
+	if slowdown := env.Hardware.NetworkSlowdown(); env.Mode == scenario.Checked && slowdown > 1 {
+		// A reader discards answers after four hedge delays, so it would never hear a distant node.
+		env.Settings.Quorum.Hedge = time.Duration(slowdown) * 5 * time.Millisecond
+	}
 	return &volume{env: env, service: newService(env), protocol: newProtocolChecker(env)}
 }
 
@@ -224,5 +228,5 @@ var volumeChecks = []scenario.Check{
 	{Name: "quorums", Rule: "every read quorum has all durable WAL, also while members change", Violation: "A rule of the quorum protocol was violated."},
 	{Name: "segments", Rule: "a storage node keeps its promises and what it has acknowledged", Violation: "A storage node violated a rule of the quorum protocol."},
 	{Name: "backup", Rule: "the backup holds only durable WAL and keeps what a restore needs", Violation: "The backup was changed in a way that could break a restore."},
-	{Name: "copies", Rule: "every storage node has every page as it was written", Violation: "A storage node has a wrong copy of a page."},
+	{Name: "copies", Rule: "every storage node has every page as it was written", Violation: "A storage node has a wrong copy of a page, or does not return it."},
 }

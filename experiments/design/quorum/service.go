@@ -233,14 +233,15 @@ func (t timedFollower) Size(r page.Rel, at wal.LSN) (uint32, error) {
 // do without, it waits for all others, and so for the slowest answer of a healthy disk;
 // with one more at hand it does not, unless that node is in a slow sync too.
 func (s *service) verdict(scheme member.Scheme, nodes []string, disk simdisk.Profile) checkers.Verdict {
-	v := checkers.Service(nil, nil, serviceBound)
+	bound := serviceBound * time.Duration(s.env.Hardware.NetworkSlowdown())
+	v := checkers.Service(nil, nil, bound)
 	slowest := disk.Write.Longest() + disk.Barrier.Longest()
 	for _, w := range s.watches {
 		if len(w.long) > 0 && v.Green() {
-			v = checkers.Service(w.long, s.owed(w.process, scheme.Spare()-1, nodes, s.slowSyncs), serviceBound)
+			v = checkers.Service(w.long, s.owed(w.process, scheme.Spare()-1, nodes, s.slowSyncs), bound)
 		}
 		if len(w.long) > 0 && v.Green() {
-			v = checkers.Service(w.long, s.owed(w.process, scheme.Spare(), nodes, nil), serviceBound+slowest)
+			v = checkers.Service(w.long, s.owed(w.process, scheme.Spare(), nodes, nil), bound+slowest)
 		}
 	}
 	return v

@@ -45,9 +45,9 @@ func (x *checkedRun) attach() ([]faults.Step, error) {
 	return x.plan.Steps, nil
 }
 
-// limit adapts a time limit to the speed of the design's storage.
+// limit adapts a time limit to the speed of the design's storage and of the plan's hardware.
 func (x *checkedRun) limit(d time.Duration) time.Duration {
-	return d * time.Duration(max(1, x.topology.Slowdown))
+	return d * time.Duration(max(1, x.topology.Slowdown)*x.slowdown())
 }
 
 // drive runs clients and faults, until every client is done.

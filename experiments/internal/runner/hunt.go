@@ -53,6 +53,8 @@ type Totals struct {
 	Failures  []Group
 	// PorcupineOps is how many operations porcupine found linearizable.
 	PorcupineOps uint64 `json:",omitempty"`
+	// Overloaded counts the seeds in which a client was slow, but not stuck.
+	Overloaded uint64 `json:",omitempty"`
 	// Windows is nil unless some plan had windows.
 	Windows *WindowCoverage `json:",omitempty"`
 }
@@ -253,6 +255,9 @@ func (t *tally) add(r *Row) {
 	t.Virtual += r.Virtual
 	t.Outcomes.add(r.Outcomes)
 	t.PorcupineOps += r.PorcupineOps
+	if r.Overloaded {
+		t.Overloaded++
+	}
 	t.Kills += r.Kills
 	t.PowerOffs += r.PowerOffs
 	t.Torn += r.Torn

@@ -10,6 +10,7 @@ func (h Hunt) Merge(first, second *Totals, hashes []uint64) *Totals {
 	t.Events += second.Events
 	t.Virtual += second.Virtual
 	t.Outcomes.add(second.Outcomes)
+	t.Overloaded += second.Overloaded
 	t.PorcupineOps += second.PorcupineOps
 	t.Kills += second.Kills
 	t.PowerOffs += second.PowerOffs

@@ -3,17 +3,39 @@ package runner
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/scenario"
 )
 
+// overloadPrefix begins the text of a verdict that holds although a client was late.
+const overloadPrefix = "overload: "
+
+func isOverload(v checkers.Verdict) bool {
+	return v.Green() && strings.HasPrefix(v.What, overloadPrefix)
+}
+
 // commitStreak is the time since the faults in which the server never paused its commits for a whole time limit.
 // They are counted at the server, because under overload their clients have often timed out.
 type commitStreak struct {
 	commits int // in the history when the streak was last extended
 	until   time.Duration
+}
+
+// slowdown is the factor by which slow hardware or long pauses extend the time limits.
+// It is 1 for all values that hunts draw.
+func (x *checkedRun) slowdown() int {
+	if x.sc.custom != nil {
+		return 1
+	}
+
+	disk := &x.s.Disk.Profile
+	byDisk := int(max(disk.MeanSync(), disk.Read.Mean()) / (4 * time.Millisecond))
+	byNetwork := min(x.env.Hardware.NetworkSlowdown()/4, 15) // a real stall is simulated until the limit
+	byPauses := int(max(x.s.Think/time.Second, x.s.Schedule.Stall/(25*time.Millisecond)))
+	return 1 + max(byDisk, byNetwork, byPauses)
 }
 
 // watchOverload extends the streak, and lets the clients that have missed their time limit wait longer for each
@@ -24,12 +46,14 @@ func (x *checkedRun) watchOverload() {
 		x.working = commitStreak{commits, now}
 	}
 
-	if x.sc.custom != nil || now <= x.quietAt+x.progressBound() {
-		return
-	}
+	// On slow hardware, clients that give up early would bury the server in abandoned requests.
+	late := x.sc.custom == nil && now > x.quietAt+x.progressBound()
+	slow := x.slowdown() > 1
 	for _, c := range x.clients {
-		if c.AfterQuiet == 0 {
+		if late && c.AfterQuiet < max(1, x.s.After) {
 			c.MinTimeout = x.limit(LoadBound) / 2
+		} else if slow {
+			c.MinTimeout = max(c.MinTimeout, x.progressBound()/2)
 		}
 	}
 }
@@ -59,6 +83,6 @@ func (x *checkedRun) describeOverload(c *scenario.Client, e checkers.Expectation
 	if !checkers.Progress(&x.rec.History, e).Green() {
 		return ""
 	}
-	return fmt.Sprintf("overload: client %d first committed %v after the faults, while the server kept committing; "+
+	return fmt.Sprintf(overloadPrefix+"client %d first committed %v after the faults, while the server kept committing; "+
 		"lower clients or raise timeout", c.Worker, e.Bound.Round(time.Millisecond))
 }

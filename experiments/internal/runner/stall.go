@@ -92,6 +92,9 @@ func (x *checkedRun) unhealthy(nodes []string) (count int, text string) {
 	return count, strings.Join(clauses, ", and ")
 }
 
+// distantNetwork is the NetworkSlowdown at which a round trip nears the timeouts of the built-in designs.
+const distantNetwork = 10
+
 // diagnoseStall inspects the servers while the clients or the final audit are stuck.
 func (x *checkedRun) diagnoseStall() Stall {
 	s := Stall{Waits: x.writerWaits()}
@@ -101,6 +104,10 @@ func (x *checkedRun) diagnoseStall() Stall {
 			s.Unmet, s.Unhealthy = describeDependency(d), text
 			return s
 		}
+	}
+	if x.sc.custom == nil && len(x.topology.Nodes) > 1 && x.env.Hardware.NetworkSlowdown() >= distantNetwork {
+		s.Unhealthy = "the network's latency (net.cross, net.zone) may exceed the design's timeouts"
+		return s
 	}
 	var nodes []string
 	for _, n := range x.topology.Nodes {
@@ -132,7 +139,8 @@ func (x *checkedRun) writerWaits() string {
 	longest, text := QuietTail, ""
 	for ev := range host.AllWaitEvents {
 		waited := x.w.Waited(writer, ev)
-		if waited > longest && !Idle(ev) {
+		spareCPU := ev == host.WaitCPU && waited < x.w.Now()/2
+		if waited > longest && !Idle(ev) && !spareCPU {
 			longest, text = waited, writer+" waits for "+x.sc.design.WaitLabels.Label(host.EventName(ev))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"tornpage/checkers"
+	"tornpage/engine/wal"
 	"tornpage/experiments/internal/oracle"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -38,8 +39,11 @@ func (s Scenario) newRun(p faults.Plan, opt Options, mode scenario.Mode) (*run, 
 	if x.mode, err = x.newMode(window); err != nil {
 		return nil, err
 	}
+	if err := (wal.Layout{SegSize: x.s.Local.SegmentSize}).Validate(); err != nil {
+		return nil, scenario.InputError{Err: fmt.Errorf("wal.segment: %w", err)}
+	}
 	if x.topology, err = s.design.Build(x.env); err != nil {
-		return nil, err
+		return nil, scenario.InputError{Err: err}
 	}
 	if w := opt.Witness; w != nil && w.Built != nil {
 		if err := w.Built(x.env, &x.topology); err != nil {

@@ -266,6 +266,9 @@ func printTotals(ctx context.Context, a *app.App, sc experiments.Scenario, f *hu
 		}
 		a.Warn("mark %s was reached %s, need at least %d: that code path is untested", m, app.Plural(t.Marks[m], "time"), experiments.Least(m))
 	}
+	if t.Overloaded > 0 {
+		a.Warn("overload in %s: a client missed its time limit, while the server kept committing", app.Plural(t.Overloaded, "seed"))
+	}
 	if never := t.NeverStruck(); len(never) > 0 {
 		a.Warn("planned faults that never took effect: %s", join(never))
 	}

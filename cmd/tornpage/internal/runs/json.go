@@ -125,6 +125,7 @@ type HuntJSON struct {
 	Missed      []string          `json:"marks_missed"`
 	Failures    []groupJSON       `json:"failures"`
 	Porcupine   uint64            `json:"porcupine_ops"`
+	Overloaded  uint64            `json:"overloaded_seeds,omitempty"`
 	Windows     *WindowsJSON      `json:"windows,omitempty"`
 }
 
@@ -135,6 +136,7 @@ func totalsJSON(sc experiments.Scenario, f *runFlags, t *experiments.Totals, wal
 		Operations: outcomes(t.Outcomes), CrashPoints: t.Kills + t.PowerOffs, Torn: t.Torn,
 		Struck: names(t.Struck), NeverStruck: names(t.NeverStruck()), Marks: t.Marks,
 		Missed: append([]string{}, t.Missed...), Failures: []groupJSON{}, Porcupine: t.PorcupineOps, Windows: windowsJSON(t),
+		Overloaded: t.Overloaded,
 	}
 	for _, x := range failures {
 		j.Failures = append(j.Failures, groupJSON{x.Check, x.Result.String(), x.Cause, x.Seeds, x.lines, x.file})
