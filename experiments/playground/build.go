@@ -90,7 +90,7 @@ func (s Site) addSimulator(ctx context.Context, checkout, name, tags string) err
 	}
 	// The viewer decompresses, because many static hosts do not compress WebAssembly.
 	var compressed bytes.Buffer
-	w := gzip.NewWriter(&compressed)
+	w, _ := gzip.NewWriterLevel(&compressed, 8) // it fails only for an invalid level
 	if _, err := w.Write(wasm); err != nil {
 		return err
 	}
