@@ -5,6 +5,7 @@ package experiments
 func rareMarks() map[string]string {
 	const (
 		fullDisk = "only with a full disk, which few plans have"
+		backup   = "a base backup, which only an asynchronous standby or a benchmark run takes"
 		race     = "a race of two operations within one page visit"
 		standbys = "a standby's disks, which storage local has none of: streaming/* must reach it"
 		toggled  = "a setting that changes while the writer runs, which plans may ask for (fpw.toggle)"
@@ -14,6 +15,8 @@ func rareMarks() map[string]string {
 	)
 	return map[string]string{
 		"basebackup.images-forced":   "a base backup while full-page writes are off; TestRunningBackupForcesImages has one",
+		"basebackup.read-begun":      backup,
+		"basebackup.read-ended":      backup,
 		"btree.deletion-raced":       race,
 		"btree.half-dead-completed":  "a crash between the two records of a page's deletion",
 		"btree.plant-raced":          race,

@@ -38,7 +38,11 @@ func (s *Storage) BeginBackup() *Backup {
 
 // Files passes the data files to f in runs of blocks.
 func (b *Backup) Files(f func(rel page.Rel, block uint32, b []byte) error) error {
-	return b.storage.readFiles(func(r *relation, buf []byte, off int64) (int, error) { return r.file.ReadAt(buf, off) }, f)
+	s := b.storage
+	s.m.Mark("basebackup.read-begun")
+	err := s.readFiles(func(r *relation, buf []byte, off int64) (int, error) { return r.file.ReadAt(buf, off) }, f)
+	s.m.Mark("basebackup.read-ended")
+	return err
 }
 
 // End lets the storage omit images again.

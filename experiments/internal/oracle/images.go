@@ -16,6 +16,12 @@ import (
 type images struct {
 	on   bool // in the log
 	redo wal.LSN
+
+	// Rule L14 requires images while a base backup reads, whatever the setting. A storage
+	// that omits them reports no floor, so the checker finds the redo point by itself.
+	backups    int
+	appended   wal.LSN // end of the last record
+	backupRedo wal.LSN // appended, when images were last forced
 }
 
 // bare are the pages that a record changes without an image, with the LSNs of
@@ -32,6 +38,12 @@ func (i *images) mark(name string) {
 		i.on = false
 	case "fpw.on-logged":
 		i.on = true
+	case "basebackup.images-forced":
+		i.backupRedo = i.appended
+	case "basebackup.read-begun":
+		i.backups++
+	case "basebackup.read-ended":
+		i.backups = max(0, i.backups-1) // it may have begun before the boot was open
 	}
 }
 
@@ -52,11 +64,17 @@ func bareOf(m *wal.MTR) (b bare) {
 // judge is called once the record is in the log, up to end: only then is it
 // known which redo point it lies behind.
 func (i *images) judge(b *bare, end wal.LSN) checkers.Verdict {
+	i.appended = end
+
 	for _, p := range b {
 		if i.on && p.lsn != 0 && p.lsn <= i.redo {
 			return checkers.Verdict{Check: "pages", Result: checkers.Broken, What: fmt.Sprintf(
 				"the record up to %v changes %v without its image: the page was last changed at %v, and redo begins at %v; a torn write of it could not be repaired",
 				end, p.id, p.lsn, i.redo)}
+		}
+		if i.backups > 0 && p.lsn != 0 && p.lsn <= i.backupRedo {
+			const format = "the record up to %v changes %v without its image while a base backup reads; a torn copy could not be repaired"
+			return checkers.Verdict{Check: "pages", Result: checkers.Broken, What: fmt.Sprintf(format, end, p.id)}
 		}
 	}
 	return checkers.Verdict{Check: "pages", Result: checkers.Holds}
