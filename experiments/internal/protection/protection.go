@@ -128,7 +128,7 @@ func (c Config) Protect(env *scenario.Env, n *scenario.Node) (err error) {
 
 	for i, d := range n.Disks {
 		if n.Disks[i].Config, err = c.Disk(d.Name, d.Config); err != nil {
-			return err
+			return scenario.InputError{Err: err}
 		}
 	}
 

@@ -151,6 +151,7 @@ func (x *checkedRun) report(r *Result, why sim.Why) {
 		r.stall = x.stallOf(progress)
 	} else if progress.Green() {
 		progress.What = x.overload
+		r.overloaded = x.overload != ""
 	}
 	r.Verdicts = append(all, verdictOf("exits", x.unexplained), progress)
 }

@@ -194,7 +194,7 @@ func RowOf(m *Measured) *Row {
 		Virtual: m.Virtual, Steps: len(m.Plan.Steps), Unfired: len(m.Unfired), Outcomes: OutcomesOf(m.History),
 		Kills: m.Kills, PowerOffs: m.PowerOffs, Torn: m.Torn, Refusals: len(m.Refusals),
 		Engine: [5]uint64{m.Compute.Committed, m.Compute.Records, m.Compute.LogBytes, m.Compute.Images, m.Local.Checkpoints},
-		Struck: make([]uint64, len(faults.Kinds())), marks: m.Marks, Overloaded: slices.ContainsFunc(m.Verdicts, isOverload),
+		Struck: make([]uint64, len(faults.Kinds())), marks: m.Marks, Overloaded: m.overloaded,
 	}
 	for k, n := range m.Kinds {
 		r.Struck[k] = n

@@ -3,19 +3,11 @@ package runner
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/scenario"
 )
-
-// overloadPrefix begins the text of a verdict that holds although a client was late.
-const overloadPrefix = "overload: "
-
-func isOverload(v checkers.Verdict) bool {
-	return v.Green() && strings.HasPrefix(v.What, overloadPrefix)
-}
 
 // commitStreak is the time since the faults in which the server never paused its commits for a whole time limit.
 // They are counted at the server, because under overload their clients have often timed out.
@@ -83,6 +75,6 @@ func (x *checkedRun) describeOverload(c *scenario.Client, e checkers.Expectation
 	if !checkers.Progress(&x.rec.History, e).Green() {
 		return ""
 	}
-	return fmt.Sprintf(overloadPrefix+"client %d first committed %v after the faults, while the server kept committing; "+
+	return fmt.Sprintf("overload: client %d first committed %v after the faults, while the server kept committing; "+
 		"lower clients or raise timeout", c.Worker, e.Bound.Round(time.Millisecond))
 }

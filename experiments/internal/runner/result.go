@@ -43,6 +43,7 @@ type Result struct {
 	Syncs []sim.ProtocolEvent
 
 	stall        Stall         // if the check "progress" failed
+	overloaded   bool          // a client was slow, but not stuck
 	beyond       string        // how the plan exceeds the faults that the design tolerates
 	clientErrors []clientError // of a custom scenario
 	extension    Extension     // likewise, or nil

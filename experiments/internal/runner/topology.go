@@ -43,7 +43,7 @@ func (s Scenario) newRun(p faults.Plan, opt Options, mode scenario.Mode) (*run, 
 		return nil, scenario.InputError{Err: fmt.Errorf("wal.segment: %w", err)}
 	}
 	if x.topology, err = s.design.Build(x.env); err != nil {
-		return nil, scenario.InputError{Err: err}
+		return nil, err
 	}
 	if w := opt.Witness; w != nil && w.Built != nil {
 		if err := w.Built(x.env, &x.topology); err != nil {
