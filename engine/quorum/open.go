@@ -40,6 +40,7 @@ func (w *Writer) Open() (engine.State, error) {
 			return st, err
 		}
 		w.m.Mark("quorum.takeover-again")
+		w.restarts++
 		for _, g := range w.groups {
 			g.ready = false // the sender may be in the middle of them (rule V9)
 		}
@@ -149,7 +150,10 @@ func (w *Writer) askForPromises() {
 
 // await blocks until done, or for as long as an answer may take.
 func (w *Writer) await(done func() bool) {
-	for until := w.m.Now() + w.cfg.Retry; !done() && w.m.Now() < until; {
+	// A node that always answers later than the others would never be read, and
+	// would refuse every cut of the log. Each restart therefore waits longer.
+	timeout := w.cfg.Retry * time.Duration(max(1, w.restarts))
+	for until := w.m.Now() + timeout; !done() && w.m.Now() < until; {
 		w.answered.WaitFor(int64(until - w.m.Now()))
 	}
 }

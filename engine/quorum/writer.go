@@ -56,6 +56,7 @@ type Writer struct {
 	sending  bool      // the sender runs
 	unseen   bool      // a segment has log that was not read
 	rival    uint64    // the highest epoch that refused this writer
+	restarts int       // of the takeover, because a node had WAL that was not read
 	told     []told    // by node number
 	found    [][]found // by group
 	volume   *volume   // that found is of
