@@ -3,6 +3,7 @@ package experiments_test
 import (
 	"os"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -39,4 +40,16 @@ func TestHuntRefusesImpossibleSizes(t *testing.T) {
 		_, err := huntPlan(t, "tornpage plan 1\nscenario local/register\nconfig "+config+"\nseed 1\n")
 		require.ErrorAs(t, err, new(scenario.InputError), config)
 	}
+}
+
+func TestDrawnTimeoutsFitTheNetwork(t *testing.T) {
+	sc, err := experiments.Find("ndb/register")
+	require.NoError(t, err)
+	heartbeat := func(latency string) time.Duration {
+		strategy := experiments.Correlated{Fixed: []string{"net.cross"}, Values: []faults.KV{{Key: "net.cross", Value: latency}}}
+		return faults.NewValues("", strategy.Plan(sc, 1).Config).Duration("ndb.heartbeat", 20*time.Millisecond, 0, time.Hour)
+	}
+
+	require.LessOrEqual(t, heartbeat("1ms"), 20*time.Millisecond)
+	require.Greater(t, heartbeat("60ms"), 2*60*time.Millisecond)
 }

@@ -70,6 +70,12 @@ func (h Hardware) NetworkSlowdown() int {
 	return max(1, int((h.latency+time.Millisecond-1)/time.Millisecond))
 }
 
+// TimeoutFactor returns the factor by which a timeout of 10 ms must grow to exceed a round trip.
+func (h Hardware) TimeoutFactor() int { return 1 + h.NetworkSlowdown()/4 }
+
+// Heartbeat returns the interval at which servers probe a connection: 50 ms, or a round trip if that is longer.
+func (h Hardware) Heartbeat() time.Duration { return max(50*time.Millisecond, 2*h.latency) }
+
 // costPercent scales one group of costs, to show how much a result depends on them.
 type costPercent int64
 

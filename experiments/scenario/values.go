@@ -35,6 +35,8 @@ type Setting struct {
 
 	Occasional []string // values that a few correlated plans take; see Field.Sometimes
 
+	NetworkTimeout bool // see Field.NetworkTimeout
+
 	File bool // its value names a file; see PinFile
 
 	optional bool // a common setting that applies only where it is listed
@@ -157,6 +159,10 @@ func (f Field) In(modes Mode) Field { f.setting.Modes = modes; return f }
 
 // Runtime says that data stored under one value can be opened under another.
 func (f Field) Runtime() Field { f.setting.Runtime = true; return f }
+
+// NetworkTimeout marks a duration that must be longer than a round trip.
+// A hunt that sets a slow network draws it correspondingly longer.
+func (f Field) NetworkTimeout() Field { f.setting.NetworkTimeout = true; return f }
 
 func (f Field) optional() Field { f.setting.optional = true; return f }
 

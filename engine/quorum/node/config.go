@@ -26,6 +26,8 @@ type Config struct {
 	// Keep how often it looks for background work: pages to make, to write, log
 	// to give up. Default 10 ms each.
 	Gossip, Keep time.Duration
+	// CopyTimeout is how long a node waits for pages that it has requested from a peer. Default 20 ms.
+	CopyTimeout time.Duration
 	// Scrub is how often a node verifies a part of what lies on its disks: 16 pages
 	// and HotLog.Scrub bytes of log. Default 1 s.
 	Scrub time.Duration
@@ -71,6 +73,7 @@ func (c Config) WithDefaults() Config {
 	set(&c.PageDisk, "pages")
 	set(&c.Gossip, 10*time.Millisecond)
 	set(&c.Keep, 10*time.Millisecond)
+	set(&c.CopyTimeout, 20*time.Millisecond)
 	set(&c.Scrub, time.Second)
 	set(&c.HotLog.FileSize, 4<<20)
 	set(&c.Blocks.Cache, 4096)

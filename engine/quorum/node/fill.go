@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"tornpage/engine/host"
 	"tornpage/engine/page"
@@ -22,10 +21,8 @@ import (
 const (
 	// copyBatch is how many pages one message has: as many as fit a datagram.
 	copyBatch = 7
-	// copyWait is how long an answer may take, and lease how long a peer keeps its
-	// pages as they are for the next question.
-	copyWait = 20 * time.Millisecond
-	lease    = 5 * copyWait
+	// leaseTimeouts is for how many copy timeouts a peer keeps its pages as they are for the next request.
+	leaseTimeouts = 5
 )
 
 // copying is a segment's copy under way.
@@ -150,7 +147,7 @@ func (n *node) copyFrom(s *segment, peer host.Addr) (ok bool) {
 		n.lastCopy++
 		c.id, c.done = n.lastCopy, false
 		n.port.Send(peer, n.cfg.Port, &wire.Message{Kind: wire.Copy, Group: s.group, Epoch: s.epoch, ID: c.id, At: c.at, Need: s.applied, Count: c.count})
-		for until := n.m.Now() + copyWait; !c.done && n.m.Now() < until; {
+		for until := n.m.Now() + n.cfg.CopyTimeout; !c.done && n.m.Now() < until; {
 			c.got.WaitFor(int64(until - n.m.Now()))
 		}
 		switch {
@@ -215,7 +212,7 @@ func (n *node) lend(to host.Addr, m *wire.Message) {
 	if m.At == 0 {
 		s.list = n.pages.Keys(s.group)
 	}
-	s.lent = n.m.Now() + lease
+	s.lent = n.m.Now() + leaseTimeouts*n.cfg.CopyTimeout
 	out.At, out.Need, out.Next = s.applied, s.before, s.next
 	from := min(int(m.Count), len(s.list))
 	keys := s.list[from:min(from+copyBatch, len(s.list))]

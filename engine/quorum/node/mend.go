@@ -38,7 +38,7 @@ func (n *node) askForPage(s *segment, id page.ID) {
 		n.lastCopy++
 		n.port.Send(peer, n.cfg.Port, &wire.Message{Kind: wire.GetPage, Group: s.group, ID: n.lastCopy, Page: id, At: max(s.floor, s.applied), Need: s.applied})
 	}
-	n.m.After(copyWait, func() { n.askForPage(s, id) })
+	n.m.After(n.cfg.CopyTimeout, func() { n.askForPage(s, id) })
 }
 
 // gotPage is a handler. The answer does not name the group, the page does.

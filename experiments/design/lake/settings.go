@@ -39,8 +39,10 @@ func readSettings(v *scenario.Values) (s settings) {
 	s.pageserverZones = int(v.Config("lake.pageserver-zones", "zones that hold pageservers, starting with the writer's").Sometimes("1", "2").Measured("1").Runtime().Int(3, 1, 3))
 	c.Shards = int(v.Config("lake.shards", "shards that pages are distributed over").Draw("2", "1", "3").Int(2, 1, 64))
 	c.StripePages = int(v.Config("lake.stripe", "consecutive pages that belong to one shard").Draw("2", "16").Measured("256").Int(2, 1, 1<<20))
-	c.Timeout = v.Config("lake.timeout", "request timeout, by default 1s with --real; heartbeats are sent twice per timeout").Measured("2s").Runtime().Duration(100*time.Millisecond, 10*time.Millisecond, time.Minute)
-	c.Offline = v.Config("lake.offline", "silence after which the controller replaces a node").Draw("50ms", "300ms").Measured("6s").Runtime().Duration(150*time.Millisecond, time.Millisecond, day)
+	c.Timeout = v.Config("lake.timeout", "request timeout, by default 1s with --real; heartbeats are sent twice per timeout").
+		NetworkTimeout().Measured("2s").Runtime().Duration(100*time.Millisecond, 10*time.Millisecond, time.Minute)
+	c.Offline = v.Config("lake.offline", "silence after which the controller replaces a node").
+		NetworkTimeout().Draw("50ms", "300ms").Measured("6s").Runtime().Duration(150*time.Millisecond, time.Millisecond, day)
 	c.Objects.Timeout = 2 * c.Timeout
 	if v.Config("lake.store", "object store latency: that of its disk, or that of S3").Measured("s3").Runtime().Choice("disk", "disk", "s3") == "s3" {
 		c.Objects.Latency, c.Objects.Timeout = objects.S3Latency(), 0
@@ -130,5 +132,6 @@ func readLayers(v *scenario.Values, c *lake.Config) {
 	c.GCHorizon = uint64(tuning("lake.gc-horizon", "WAL distance for which history is retained", "64MiB").Draw("1", "16KiB").Bytes(64<<10, 1, 1<<40))
 	c.PITR = tuning("lake.pitr", "time for which history is retained", "").Draw("0s", "200ms").Duration(0, 0, 365*day)
 	c.GCInterval = tuning("lake.gc-interval", "how often the GC cutoff advances and WAL is removed", "1s").Draw("60ms", "200ms").Duration(200*time.Millisecond, time.Millisecond, day)
-	c.Lease = tuning("lake.lease", "how long a silent replica holds back GC", "10s").Draw("200ms", "400ms").Duration(400*time.Millisecond, 10*time.Millisecond, day)
+	c.Lease = tuning("lake.lease", "how long a silent replica holds back GC", "10s").
+		NetworkTimeout().Draw("200ms", "400ms").Duration(400*time.Millisecond, 10*time.Millisecond, day)
 }

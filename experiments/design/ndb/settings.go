@@ -78,17 +78,18 @@ func tuning(v *scenario.Values, key, help, measured string) scenario.Field {
 
 func readTimers(v *scenario.Values, c *ndb.Config) {
 	c.Heartbeat = tuning(v, "ndb.heartbeat", "heartbeat interval; four missed ones mean failure; 5s under serve (HeartbeatIntervalDbDb)", "1500ms").
-		Duration(heartbeat, 10*millisecond, time.Minute)
-	c.ArbitrationTimeout = tuning(v, "ndb.arbitration-timeout", "how long half a cluster waits for the arbitrator (ArbitrationTimeout)", "7500ms").Sometimes("30ms", "400ms").
+		NetworkTimeout().Duration(heartbeat, 10*millisecond, time.Minute)
+	c.ArbitrationTimeout = tuning(v, "ndb.arbitration-timeout", "how long half a cluster waits for the arbitrator (ArbitrationTimeout)", "7500ms").
+		NetworkTimeout().Sometimes("30ms", "400ms").
 		Duration(100*millisecond, 10*millisecond, day)
 	c.StartPartialTimeout = tuning(v, "ndb.partial-start", "how long a system restart waits for all data nodes; 0: forever (StartPartialTimeout)", "30s").Sometimes("0s", "10ms", "300ms").
 		Duration(50*millisecond, 0, day)
 	c.LockTimeout = tuning(v, "ndb.lock-timeout", "lock wait after which a transaction aborts (TransactionDeadlockDetectionTimeout)", "1200ms").
-		Draw("50ms", "20ms").Duration(50*millisecond, millisecond, day)
+		NetworkTimeout().Draw("50ms", "20ms").Duration(50*millisecond, millisecond, day)
 	c.EpochInterval = tuning(v, "ndb.epoch", "length of an epoch, or micro-GCP (TimeBetweenEpochs)", "100ms").
 		Draw("20ms", "5ms").Duration(20*millisecond, millisecond, 32*time.Second)
 	c.EpochTimeout = tuning(v, "ndb.epoch-timeout", "a node that delays an epoch this long is shut down; 0: never (TimeBetweenEpochsTimeout)", "").
-		Duration(0, 0, 256*time.Second)
+		NetworkTimeout().Duration(0, 0, 256*time.Second)
 	c.GCPInterval = tuning(v, "ndb.gcp", "time between global checkpoints, which make epochs durable (TimeBetweenGlobalCheckpoints)", "2s").
 		Draw("100ms", "20ms", "400ms").Duration(100*millisecond, 20*millisecond, 32*time.Second)
 }

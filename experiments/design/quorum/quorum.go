@@ -62,9 +62,13 @@ func newVolume(env *scenario.Env) *volume {
 		q := &env.Settings.Quorum
 		q.Beat, q.Hedge, q.Retry, q.Node.Gossip, q.Alive = interval, interval, interval, interval, time.Second
 	}
-	if slowdown := env.Hardware.NetworkSlowdown(); env.Mode == scenario.Checked && slowdown > 1 {
-		// A reader discards answers after four hedge delays, so it would never hear a distant node.
-		env.Settings.Quorum.Hedge = time.Duration(slowdown) * 5 * time.Millisecond
+	if slowdown := time.Duration(env.Hardware.TimeoutFactor()); slowdown > 1 && env.Mode != scenario.Served {
+		// These have no settings, and their defaults would expire within one round trip.
+		interval := slowdown * 10 * time.Millisecond
+		q := &env.Settings.Quorum
+		q.Beat, q.Hedge, q.Node.Gossip = interval, interval, interval
+		q.Node.CopyTimeout = 2 * interval
+		q.Alive = 5 * interval
 	}
 	return &volume{env: env, service: newService(env), protocol: newProtocolChecker(env)}
 }

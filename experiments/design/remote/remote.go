@@ -3,6 +3,7 @@
 package remote
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -53,6 +54,7 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 
 func build(env *scenario.Env, withReplica bool) scenario.Topology {
 	cfg := env.Settings.Remote
+	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, env.Hardware.Heartbeat())
 	cfg.Log, cfg.Pages, cfg.LogDisk, cfg.Synced = logName, pagesName, logName, env.Recorder.Durable
 	t := scenario.Topology{Nodes: []scenario.Node{
 		env.ComputeNode(scenario.WriterName, "a", func(m host.Machine) {

@@ -3,6 +3,7 @@
 package streaming
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -47,6 +48,9 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 }
 
 func build(env *scenario.Env) (scenario.Topology, error) {
+	cfg := &env.Settings.Standby
+	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, env.Hardware.Heartbeat())
+
 	p := &pair{env: env, writer: firstName, second: readSecondServer(env.Values)}
 	nodes, err := p.nodes()
 	if err != nil {

@@ -25,7 +25,7 @@ func (x *checkedRun) slowdown() int {
 
 	disk := &x.s.Disk.Profile
 	byDisk := int(max(disk.MeanSync(), disk.Read.Mean()) / (4 * time.Millisecond))
-	byNetwork := min(x.env.Hardware.NetworkSlowdown()/4, 15) // a real stall is simulated until the limit
+	byNetwork := min(x.env.Hardware.TimeoutFactor()-1, 15) // a real stall is simulated until the limit
 	byPauses := int(max(x.s.Think/time.Second, x.s.Schedule.Stall/(25*time.Millisecond)))
 	return 1 + max(byDisk, byNetwork, byPauses)
 }

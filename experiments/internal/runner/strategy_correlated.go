@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -41,13 +42,13 @@ func (c Correlated) draw(sc Scenario, seed uint64) (faults.Plan, faults.Space) {
 		return sc.Plan(seed), sc.Space
 	}
 	if r := draw.New(seed, "strategy", "correlated"); r.Chance(1, 12) {
-		return PCT{}.Plan(sc, seed), sc.profiledSpace()
+		return c.scaleTimeouts(sc, PCT{}.Plan(sc, seed)), sc.profiledSpace()
 	}
 	layout := c.drawLayout(&sc, seed)
 	space := sc.profiledSpace()
 	p := faults.Correlated(seed, space, c.Fixed...)
 	p.Config = faults.WithValues(p.Config, append(layout, c.drawEncryption(sc, seed)...)...)
-	p = c.drawOccasional(sc, p)
+	p = c.scaleTimeouts(sc, c.drawOccasional(sc, p))
 	if _, stalls := faults.Lookup(p.Config, "sched.stall"); stalls && sc.custom == nil && !sc.ownEngine() {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "pool.preempt", Value: "on"}) // so that a stall can fall between any two pages
 	}
@@ -78,6 +79,27 @@ func (c Correlated) drawOccasional(sc Scenario, p faults.Plan) faults.Plan {
 		}
 		if r := draw.New(p.Seed, "occasional", s.Key); r.Chance(1, 6) {
 			*line = append(*line, faults.KV{Key: s.Key, Value: s.Occasional[r.N(uint64(len(s.Occasional)))]})
+		}
+	}
+	return p
+}
+
+// scaleTimeouts fits the design's timeouts to a slow network that the caller sets.
+// A lease that is shorter than a round trip would stall a correct design.
+func (c Correlated) scaleTimeouts(sc Scenario, p faults.Plan) faults.Plan {
+	hardware := scenario.ReadHardware(scenario.NewValues(faults.Plan{Config: c.Values}, nil))
+	if hardware.NetworkSlowdown() == 1 {
+		return p
+	}
+
+	for _, s := range sc.Settings() {
+		if !s.NetworkTimeout || slices.Contains(c.Fixed, s.Key) {
+			continue
+		}
+		drawn, _ := faults.Lookup(p.Config, s.Key)
+		if timeout, err := time.ParseDuration(cmp.Or(drawn, s.Default)); err == nil && timeout > 0 {
+			timeout = max(timeout, 10*time.Millisecond) * time.Duration(hardware.TimeoutFactor())
+			p.Config = faults.WithValues(p.Config, faults.KV{Key: s.Key, Value: faults.FormatDuration(timeout)})
 		}
 	}
 	return p

@@ -21,10 +21,13 @@ func ReadConfig(v *scenario.Values) cluster.Config {
 	}
 	cfg := cluster.Config{
 		Monitor: MonitorName, Monitors: []string{MonitorName}, Disk: monitorDisk, Clients: scenario.Port,
-		Beat:    read(v.Config("cluster.beat", "heartbeat interval between monitor and instances").Draw("5ms", "20ms").Measured("100ms"), 10),
-		Lease:   read(v.Config("cluster.lease", "how long a writer may serve without a heartbeat").Draw("30ms", "100ms").Measured("1s"), 50),
-		Opening: read(v.Config("cluster.opening", "how long a promoted instance may take to open the volume").Draw("300ms", "100ms").Measured("5s"), 300),
-		TTL:     read(v.Config("cluster.ttl", "how long clients cache the writer's address").Draw("20ms", "200ms").Measured("1s"), 50),
+		Beat: read(v.Config("cluster.beat", "heartbeat interval between monitor and instances").
+			NetworkTimeout().Draw("5ms", "20ms").Measured("100ms"), 10),
+		Lease: read(v.Config("cluster.lease", "how long a writer may serve without a heartbeat").
+			NetworkTimeout().Draw("30ms", "100ms").Measured("1s"), 50),
+		Opening: read(v.Config("cluster.opening", "how long a promoted instance may take to open the volume").
+			NetworkTimeout().Draw("300ms", "100ms").Measured("5s"), 300),
+		TTL: read(v.Config("cluster.ttl", "how long clients cache the writer's address").Draw("20ms", "200ms").Measured("1s"), 50),
 	}
 	if v.Config("cluster.monitors", "failover monitors; with 3, the writer keeps serving when one fails").Measured("3").Choice("1", "1", "3") == "3" {
 		cfg.Monitors = append(cfg.Monitors, "monitor2", "monitor3")
