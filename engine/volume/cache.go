@@ -22,7 +22,7 @@ type inode struct {
 
 // block is a page of the cache.
 type block struct {
-	data    [blockSize]byte
+	data    []byte
 	dirty   bool
 	loading bool
 }
@@ -33,6 +33,8 @@ type held struct {
 	no int64
 	b  *block
 }
+
+func (i *inode) blockSize() int64 { return int64(i.c.cfg.BlockSize) }
 
 // block gives a block of the file for reading or changing it. For whole, what it
 // held does not matter. Up to and with last the caller wants others too. It may
@@ -45,7 +47,7 @@ func (i *inode) block(no, last int64, whole bool, ev host.WaitEvent) (*block, er
 			return b, nil
 		case b != nil:
 			i.c.wait(ev)
-		case whole || no*blockSize >= i.kept:
+		case whole || no*i.blockSize() >= i.kept:
 			return i.add(no), nil
 		default:
 			if err := i.load(no, last, ev); err != nil {
@@ -56,9 +58,9 @@ func (i *inode) block(no, last int64, whole bool, ev host.WaitEvent) (*block, er
 }
 
 func (i *inode) add(no int64) *block {
-	b := &block{}
+	b := &block{data: make([]byte, i.blockSize())}
 	i.blocks[no] = b
-	i.c.cached += blockSize
+	i.c.cached += i.c.cfg.BlockSize
 	i.c.queue = append(i.c.queue, held{i, no, b})
 	return b
 }
@@ -66,7 +68,7 @@ func (i *inode) add(no int64) *block {
 // load reads blocks that are missing, from no on, in one request.
 func (i *inode) load(no, last int64, ev host.WaitEvent) error {
 	end := no
-	for end <= last && end-no < maxBatch/blockSize && i.blocks[end] == nil && end*blockSize < i.kept {
+	for end <= last && end-no < maxBatch/i.blockSize() && i.blocks[end] == nil && end*i.blockSize() < i.kept {
 		i.add(end).loading = true
 		end++
 	}
@@ -75,12 +77,12 @@ func (i *inode) load(no, last int64, ev host.WaitEvent) error {
 		mine[k] = i.blocks[no+int64(k)]
 	}
 	kept := i.kept
-	b, err := i.c.fetch(i, no*blockSize, int(end-no)*blockSize, ev)
-	b = b[:min(int64(len(b)), max(0, kept-no*blockSize))]
+	b, err := i.c.fetch(i, no*i.blockSize(), int(end-no)*i.c.cfg.BlockSize, ev)
+	b = b[:min(int64(len(b)), max(0, kept-no*i.blockSize()))]
 	for k, to := range mine {
 		to.loading = false
-		if at := k * blockSize; at < len(b) {
-			copy(to.data[:], b[at:])
+		if at := k * i.c.cfg.BlockSize; at < len(b) {
+			copy(to.data, b[at:])
 		}
 		if err != nil && i.blocks[no+int64(k)] == to {
 			i.forget(no + int64(k))
@@ -93,9 +95,9 @@ func (i *inode) load(no, last int64, ev host.WaitEvent) error {
 func (i *inode) forget(no int64) {
 	if b := i.blocks[no]; b != nil {
 		delete(i.blocks, no)
-		i.c.cached -= blockSize
+		i.c.cached -= i.c.cfg.BlockSize
 		if b.dirty {
-			i.c.dirty -= blockSize
+			i.c.dirty -= i.c.cfg.BlockSize
 		}
 	}
 }
@@ -104,7 +106,7 @@ func (i *inode) forget(no int64) {
 func (i *inode) touch(no int64, b *block) {
 	if !b.dirty {
 		b.dirty = true
-		i.c.dirty += blockSize
+		i.c.dirty += i.c.cfg.BlockSize
 		i.dirty = append(i.dirty, no)
 	}
 }
@@ -127,15 +129,15 @@ func (c *client) evict() {
 // cut sets the size. What is behind it is gone, also when the file grows again.
 func (i *inode) cut(size int64) {
 	if size < i.size {
-		first := (size + blockSize - 1) / blockSize
-		for no := first; no*blockSize < i.size; no++ {
+		first := (size + i.blockSize() - 1) / i.blockSize()
+		for no := first; no*i.blockSize() < i.size; no++ {
 			i.forget(no)
 		}
-		if b := i.blocks[size/blockSize]; b != nil && size%blockSize > 0 {
+		if b := i.blocks[size/i.blockSize()]; b != nil && size%i.blockSize() > 0 {
 			if b.loading { // its reader looks again
-				i.forget(size / blockSize)
+				i.forget(size / i.blockSize())
 			} else {
-				clear(b.data[size%blockSize:])
+				clear(b.data[size%i.blockSize():])
 			}
 		}
 		i.kept = min(i.kept, size)
@@ -155,9 +157,9 @@ func (i *inode) flush() {
 			continue
 		}
 		b.dirty = false
-		i.c.dirty -= blockSize
-		at := no * blockSize
-		data := b.data[:min(blockSize, i.size-at)]
+		i.c.dirty -= i.c.cfg.BlockSize
+		at := no * i.blockSize()
+		data := b.data[:min(i.blockSize(), i.size-at)]
 		i.c.append(&entry{op: opWrite, file: i.id, at: at, data: data})
 		i.last = i.c.log.end()
 		i.sent = max(i.sent, at+int64(len(data)))
@@ -179,7 +181,7 @@ func (i *inode) release() {
 	if i.named || i.open > 0 {
 		return
 	}
-	for no := int64(0); no*blockSize < i.size; no++ {
+	for no := int64(0); no*i.blockSize() < i.size; no++ {
 		i.forget(no)
 	}
 	i.dirty = nil

@@ -8,9 +8,8 @@ import (
 
 // Sizes in bytes.
 const (
-	// blockSize is what a volume writes whole or not at all, and the page of the
-	// cache above it: 4 KiB, as on Linux. A page of 8 KiB can tear.
-	blockSize = 4096
+	// maxBlockSize is the size of a database page.
+	maxBlockSize = 8192
 	// maxFile bounds a file, so that no message can ask for more.
 	maxFile = 1 << 40
 )
@@ -49,6 +48,9 @@ type Config struct {
 	// Cache is how many bytes of files the machine keeps that are not dirty.
 	// Default 64 MiB.
 	Cache int
+	// BlockSize is what the volume writes atomically, and the unit of the cache.
+	// Default 4 KiB, as on Linux, so that a page can tear. At most 8 KiB.
+	BlockSize int
 	// Dirty is how many bytes may be dirty before a write waits until the volume
 	// has them (vm.dirty_bytes). Default 64 MiB.
 	Dirty int
@@ -87,6 +89,8 @@ func (c Config) withDefaults() Config {
 	if c.Port == 0 {
 		c.Port = 24
 	}
+	size(&c.BlockSize, 4096)
+	c.BlockSize = min(c.BlockSize, maxBlockSize)
 	size(&c.Journal, 16<<20)
 	size(&c.History, 4<<20)
 	size(&c.Cache, 64<<20)

@@ -150,13 +150,13 @@ func (f *file) ReadAt(b []byte, off int64) (int, error) {
 		if at >= f.i.size {
 			return n, io.EOF
 		}
-		last := (min(off+int64(len(b)), f.i.size) - 1) / blockSize
-		k, err := f.i.block(at/blockSize, last, false, f.class.ReadEvent())
+		last := (min(off+int64(len(b)), f.i.size) - 1) / f.i.blockSize()
+		k, err := f.i.block(at/f.i.blockSize(), last, false, f.class.ReadEvent())
 		if err != nil {
 			return n, fmt.Errorf("read %s at %d: %w", f.name, at, err)
 		}
 		if left := f.i.size - at; left > 0 { // it may have been cut meanwhile
-			n += copy(b[n:min(int64(len(b)), int64(n)+left)], k.data[at%blockSize:])
+			n += copy(b[n:min(int64(len(b)), int64(n)+left)], k.data[at%f.i.blockSize():])
 		}
 	}
 	f.i.c.evict()
@@ -174,8 +174,8 @@ func (f *file) WriteAt(b []byte, off int64) (int, error) {
 	}
 	for n := 0; n < len(b); {
 		at := off + int64(n)
-		no, in := at/blockSize, int(at%blockSize)
-		k, err := f.i.block(no, no, in == 0 && len(b)-n >= blockSize, f.class.WriteEvent())
+		no, in := at/f.i.blockSize(), int(at%f.i.blockSize())
+		k, err := f.i.block(no, no, in == 0 && len(b)-n >= f.i.c.cfg.BlockSize, f.class.WriteEvent())
 		if err != nil {
 			return n, fmt.Errorf("write %s at %d: %w", f.name, at, err)
 		}

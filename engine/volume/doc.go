@@ -70,7 +70,7 @@
 //     those of the servers' disks.
 //
 // Atomic is a block of 4 KiB: a page of 8 KiB can tear between two, and full-page
-// images are needed as on a disk.
+// images are needed as on a disk, unless Config.BlockSize is 8 KiB.
 //
 // Sources: A. Verbitski et al., "Amazon Aurora", SIGMOD 2017, figure 2 (the chain
 // and its five steps); D. Ongaro, J. Ousterhout, "Raft", ATC 2014, for V2 and V6.

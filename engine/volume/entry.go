@@ -56,7 +56,7 @@ const (
 	entryHeader = 48
 	// maxData bounds the data of an entry. A write of more is several entries,
 	// and any number of the first may survive a crash: this is what tears pages.
-	maxData = blockSize
+	maxData = maxBlockSize
 	// maxName is a disk's name, a slash and a file's.
 	maxName  = 2*host.MaxFileName + 1
 	maxEntry = entryHeader + 2*maxName + maxData

@@ -72,10 +72,20 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	return t, nil
 }
 
-// volumeConfig draws the volume's sizes from the seed. Measured runs use the
+// volumeConfig fits the volume to the plan's disks and network.
+func volumeConfig(env *scenario.Env) volume.Config {
+	cfg := volumeSizes(env)
+	cfg.Heartbeat = env.Hardware.Heartbeat()
+	if env.Settings.Disk.Sector >= page.Size { // the setting promises that no layer splits a page
+		cfg.BlockSize = page.Size
+	}
+	return cfg
+}
+
+// volumeSizes draws the volume's sizes from the seed. Measured runs use the
 // production defaults, and the page cache that a local disk would have. On a real
 // server that cache is process memory, and the operating system caches the files again.
-func volumeConfig(env *scenario.Env) volume.Config {
+func volumeSizes(env *scenario.Env) volume.Config {
 	if env.Mode&scenario.Served != 0 {
 		return volume.Config{Cache: 64 << 20, Dirty: 16 << 20}
 	}
