@@ -57,7 +57,15 @@ func (fs *FS) setLock(want lock, unlock, wait bool) error {
 }
 
 func (fs *FS) flock(h *handle, how int64) error {
-	return fs.setLock(lock{h, -1, 0, how&unix.LOCK_EX != 0}, how&unix.LOCK_UN != 0, how&unix.LOCK_NB == 0)
+	want := lock{h, -1, 0, how&unix.LOCK_EX != 0}
+
+	// Linux releases a shared lock before it upgrades it, so a failed upgrade leaves no lock.
+	if i := slices.Index(h.locks, lock{h, -1, 0, false}); i >= 0 && want.exclusive {
+		h.locks = slices.Delete(h.locks, i, i+1)
+		fs.unlocked.Broadcast()
+	}
+
+	return fs.setLock(want, how&unix.LOCK_UN != 0, how&unix.LOCK_NB == 0)
 }
 
 // lockRange handles the lock commands of fcntl. POSIX locks belong to a process, and a

@@ -47,6 +47,8 @@ func files() {
 func locks() {
 	a, b := must(os.Create("lock")), must(os.OpenFile("lock", os.O_RDWR, 0))
 	flock := func(f *os.File, how int) error { return unix.Flock(int(f.Fd()), how) }
+	const upgrade = unix.LOCK_EX | unix.LOCK_NB
+	show("failed upgrade", flock(a, unix.LOCK_SH), flock(b, unix.LOCK_SH), flock(b, upgrade), flock(a, upgrade))
 	show("flock", flock(a, unix.LOCK_SH), flock(b, unix.LOCK_SH|unix.LOCK_NB), flock(b, unix.LOCK_UN), flock(a, unix.LOCK_EX), flock(b, unix.LOCK_SH|unix.LOCK_NB))
 	lock := func(f *os.File, kind int16, start, length int64) error {
 		return unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: kind, Start: start, Len: length})
