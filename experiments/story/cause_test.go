@@ -113,3 +113,17 @@ func TestStallOnADistantNetworkNamesTheSetting(t *testing.T) {
 	s := tell(t, "tornpage plan 1\nscenario remote/register clients=1 ops=1\nconfig net.cross=150ms\nseed 1\n")
 	assert.Contains(t, s.Verdict.What, "net.cross")
 }
+
+func TestRecoveredStorageNodeIsNotBlamed(t *testing.T) {
+	s := tell(t, `tornpage plan 1
+scenario lake/register clients=1 ops=200 writes=100 think=10ms
+config restart.delay=5ms lake.safekeepers=3
+seed 1
+at 50ms for 600ms disk sk1-m/data full
+at 700ms disk sk2-m/data lose
+at 700ms disk sk3-m/data lose
+at 700ms for 1ms kill sk2
+at 700ms for 1ms kill sk3
+`)
+	assert.Contains(t, s.Verdict.What, "The database stalls")
+}

@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/experiments/internal/runner"
 	"tornpage/internal/format"
+	"tornpage/sim/trace"
 )
 
 // explainStop: the database does not work any more.
@@ -67,6 +68,15 @@ func (w *watch) refusal() *checkers.Exit {
 func (w *watch) recovered(first, last checkers.Exit, end uint64) bool {
 	loop := w.timeOf(uint64(last.Event)) - w.timeOf(uint64(first.Event))
 	round := loop / time.Duration(max(1, last.Boot-first.Boot))
+
+	// A storage node accepts no clients, so only its start is known.
+	if !slices.ContainsFunc(w.first.History.Boots, func(b checkers.Boot) bool { return b.Host == last.Host }) {
+		return slices.ContainsFunc(w.lives, func(l life) bool {
+			restarted := l.kind == trace.Boot && l.who == last.Host && l.boot > last.Boot
+			return restarted && w.timeOf(end)-l.at > max(2*round, time.Second)
+		})
+	}
+
 	return slices.ContainsFunc(w.first.History.Boots, func(b checkers.Boot) bool {
 		return b.Host == last.Host && b.OpenedAt > last.Event && w.timeOf(end)-w.timeOf(uint64(b.OpenedAt)) > 2*round
 	})
