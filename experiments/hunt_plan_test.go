@@ -53,3 +53,15 @@ func TestDrawnTimeoutsFitTheNetwork(t *testing.T) {
 	require.LessOrEqual(t, heartbeat("1ms"), 20*time.Millisecond)
 	require.Greater(t, heartbeat("60ms"), 2*60*time.Millisecond)
 }
+
+func TestHuntNeedsNoDisabledMarks(t *testing.T) {
+	sc, err := experiments.Find("local/register")
+	require.NoError(t, err)
+	missed := func(fixed ...faults.KV) []string {
+		totals, err := experiments.Hunt{Scenario: sc, Fixed: fixed}.Run(t.Context())
+		require.NoError(t, err)
+		return totals.Missed
+	}
+
+	require.ElementsMatch(t, missed(), append(missed(faults.KV{Key: "fpw", Value: "off"}), "wal.image-compressed"))
+}

@@ -114,6 +114,8 @@ type Faults struct {
 	faults.Space
 	// RequiredMarks are code paths that a hunt must reach to count as clean.
 	RequiredMarks []string
+	// DisabledMarks are the required marks that no run with a setting can reach. A hunt that fixes the setting needs none of them.
+	DisabledMarks map[faults.KV][]string
 	// Aimed optionally draws steps that every plan has besides the random ones.
 	Aimed func(seed uint64) []faults.Step
 	// AlwaysAimed adds them also under a strategy that aims its own faults.

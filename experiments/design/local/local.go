@@ -76,6 +76,10 @@ func Faults(design string, uses scenario.Features) (f scenario.Faults) {
 	f.Budget, f.Kinds = &budget, scenario.ConnectionFaults()
 	f.Profile = storageProfile()
 	f.Marks, f.RequiredMarks = crashMarks(uses), requiredMarks(uses)
+	f.DisabledMarks = map[faults.KV][]string{
+		{Key: "fpw", Value: "off"}:             {"wal.image-compressed"},
+		{Key: "wal.compression", Value: "off"}: {"wal.image-compressed"},
+	}
 	f.Config = scenario.Dims(Settings(), scenario.Common("disk.sector", "disk.cache", "disk.profile"))
 	if uses.Has(scenario.Tables) {
 		// With a pool of a few pages, a run on slower disks only waits for reads.

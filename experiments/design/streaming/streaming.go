@@ -85,6 +85,7 @@ func targets(uses scenario.Features) scenario.Faults {
 		"copy.finished", "copy.log-flushed", "copy.promoted", "copy.restartpoint", "replica.applied", "standby.anew",
 		"standby.copy-sent", "standby.followed", "standby.joined", "standby.refused",
 	)
+	f.DisabledMarks[faults.KV{Key: "standby.sync", Value: "off"}] = []string{"copy.promoted", "standby.joined", "standby.refused"}
 	return f
 }
 

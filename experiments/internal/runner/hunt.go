@@ -27,6 +27,8 @@ type Hunt struct {
 	Strategy Strategy
 	// Change, if set, gives the plan to run in place of the one that was drawn.
 	Change func(faults.Plan) (faults.Plan, error)
+	// Fixed lists the settings that Change gives every plan. Marks that they turn off are not required.
+	Fixed []faults.KV
 	// Each, if set, is called with every row in the order of seeds, from one
 	// goroutine. An error ends the hunt.
 	Each      func(*Row) error
@@ -128,7 +130,7 @@ func (h Hunt) Run(ctx context.Context) (*Totals, error) {
 			}
 		}
 	}
-	t.finish(h.Scenario.must)
+	t.finish(h.requiredMarks())
 	if failed == nil && t.Seeds < h.Seeds {
 		failed = context.Cause(ctx)
 	}
@@ -190,6 +192,15 @@ func (h Hunt) draw(ctx context.Context, seed uint64) aimedPlan {
 		return s.aim(ctx, h.Scenario, seed)
 	}
 	return aimedPlan{plan: h.Strategy.Plan(h.Scenario, seed)}
+}
+
+// requiredMarks leaves out the marks that a fixed setting of the hunt turns off.
+func (h Hunt) requiredMarks() []string {
+	marks := h.Scenario.Must()
+	for _, setting := range h.Fixed {
+		marks = slices.DeleteFunc(marks, func(m string) bool { return slices.Contains(h.Scenario.disabled[setting], m) })
+	}
+	return marks
 }
 
 func (h Hunt) changed(p faults.Plan) (faults.Plan, error) {

@@ -27,7 +27,7 @@ func (h Hunt) Merge(first, second *Totals, hashes []uint64) *Totals {
 	for _, g := range second.Failures {
 		t.addFailures(g.Breach, g.Seeds...)
 	}
-	t.finish(h.Scenario.must)
+	t.finish(h.requiredMarks())
 	return &t.Totals
 }
 

@@ -47,7 +47,8 @@ type Scenario struct {
 	relational bool
 	// must are marks without which a set of runs has tested nothing.
 	must        []string
-	typedErrors bool // as in scenario.Env
+	disabled    map[faults.KV][]string // scenario.Faults.DisabledMarks
+	typedErrors bool                   // as in scenario.Env
 	// custom is set where the engine is not this project's.
 	custom  *Custom
 	builtin bool // the program's own tests show that it is deterministic
@@ -120,6 +121,7 @@ func (c *Catalog) Compose(name string, d scenario.Design, w scenario.Workload) (
 	if s.ownEngine() {
 		s.Space.Config, w.RequiredMarks = f.Config, nil
 	}
+	s.disabled = f.DisabledMarks
 	s.must = slices.DeleteFunc(slices.Concat(f.RequiredMarks, w.RequiredMarks), func(m string) bool { return w.NoRequiredMarks || slices.Contains(w.UnreachedMarks, m) })
 	return s, nil
 }

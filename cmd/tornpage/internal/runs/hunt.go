@@ -117,6 +117,7 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 	}
 	h := experiments.Hunt{
 		Strategy: strategy,
+		Fixed:    f.setValues(sc),
 		Scenario: sc, From: f.seed, Jobs: f.jobs, Change: f.change, Before: before,
 		Each: func(r *experiments.Row) error { step(); return rows(r.Cells()) },
 	}
@@ -229,85 +230,6 @@ func rowWriter(name string) (write func([]string) error, finish func() error, er
 		return errors.Join(w.Error(), file.Commit())
 	}
 	return w.Write, finish, w.Write(experiments.Columns())
-}
-
-// printTotals prints the summary, the failures, and what the green does not mean.
-// ranAll says that wall covers every seed, so none came from a resume file.
-func printTotals(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags, t *experiments.Totals, wall time.Duration, ranAll bool) error {
-	failures := explainFailures(ctx, a, sc, f, t)
-	if a.JSON {
-		return a.PrintJSON(totalsJSON(sc, &f.runFlags, t, wall, failures))
-	}
-	word := a.Paint(app.Green, "clean")
-	if len(t.Failures) > 0 {
-		word = a.Paint(app.Red, byCheck(t.Failures))
-	} else if t.Untested() {
-		word = a.Paint(app.Red, fmt.Sprintf("inconclusive (%s not reached)", app.Plural(uint64(len(t.Missed)), "required mark")))
-	}
-	operations := app.Plural(t.Outcomes.All(), "operation")
-	if t.PorcupineOps > 0 {
-		operations += fmt.Sprintf(" (%s checked by porcupine)", app.Count(t.PorcupineOps))
-	}
-	simulated := app.Span(t.Virtual) + " simulated"
-	if ranAll {
-		simulated += fmt.Sprintf(" in %s (%s)", app.Span(wall), app.SpeedUp(t.Virtual, wall))
-	}
-	fmt.Fprintf(a.Out, "%s: %s from %d, %s: %s, %s, %d of %d planned fault kinds took effect, %s, %s, hash %016x\n",
-		sc.Name, app.Plural(t.Seeds, "seed"), f.seed, word, simulated,
-		app.Plural(t.Kills+t.PowerOffs, "crash point"), len(t.Struck), len(t.Planned), app.Plural(t.Torn, "torn page"),
-		operations, t.Hash)
-	if w := windowsJSON(t); w != nil {
-		fmt.Fprintf(a.Out, "windows: %d%% covered: %s of %s pairs (%s of message or sync, %s)\n", 100*w.Covered/w.Pairs, app.Count(w.Covered), app.Count(w.Pairs),
-			app.Plural(len(w.Types), "type"), app.Plural(len(w.Disturbances), "disturbance"))
-	}
-	for _, m := range t.Missed {
-		if len(t.Failures) > 0 { // untested code weakens only a clean result
-			break
-		}
-		a.Warn("mark %s was reached %s, need at least %d: that code path is untested", m, app.Plural(t.Marks[m], "time"), experiments.Least(m))
-	}
-	if t.Overloaded > 0 {
-		a.Warn("overload in %s: a client missed its time limit, while the server kept committing", app.Plural(t.Overloaded, "seed"))
-	}
-	if never := t.NeverStruck(); len(never) > 0 {
-		a.Warn("planned faults that never took effect: %s", join(never))
-	}
-	for _, x := range failures[:min(explained, len(failures))] {
-		fmt.Fprintf(a.Out, "\n%s in %s of %s: %s\n", x.Group, app.Count(len(x.Seeds)), app.Plural(t.Seeds, "seed"), some(x.Seeds))
-		x.lines.print(a)
-	}
-	printOtherCauses(a, sc, f, t.Failures[min(explained, len(t.Failures)):])
-	return nil
-}
-
-// printOtherCauses names the causes that are not explained, a line each.
-func printOtherCauses(a *app.App, sc experiments.Scenario, f *huntFlags, groups []experiments.Group) {
-	if len(groups) == 0 {
-		return
-	}
-	fmt.Fprintf(a.Out, "\n%s more; see one with: %s run %s%s --seed SEED\n", app.Plural(len(groups), "cause"), program.Command(), sc.Name, f.again())
-	for _, g := range groups[:min(causesTold, len(groups))] {
-		fmt.Fprintf(a.Out, "  %s in %s: %s\n", g, some(g.Seeds), g.Cause)
-	}
-	if n := len(groups) - causesTold; n > 0 {
-		fmt.Fprintf(a.Out, "  and %d more\n", n)
-	}
-}
-
-// byCheck says in how many seeds each check failed, whatever the cause.
-func byCheck(groups []experiments.Group) string {
-	var checks []string
-	seeds := map[string]int{}
-	for _, g := range groups {
-		if seeds[g.String()] == 0 {
-			checks = append(checks, g.String())
-		}
-		seeds[g.String()] += len(g.Seeds)
-	}
-	for i, c := range checks {
-		checks[i] = fmt.Sprintf("%s in %s", c, app.Plural(seeds[c], "seed"))
-	}
-	return strings.Join(checks, ", ")
 }
 
 // failure is a check that failed in some seeds, and its first seed explained.
