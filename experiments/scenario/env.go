@@ -71,6 +71,8 @@ type Env struct {
 	// AuditSteps is incremented by a final audit for each page or group of keys that it has read.
 	// AuditTimeout counts from the last step, so a slow audit is not taken for a stuck one.
 	AuditSteps int
+	// AuditExtension is added to AuditTimeout on slow storage or hardware.
+	AuditExtension time.Duration
 
 	// The remaining fields are set after Design.Build returns.
 	Endpoints Endpoints

@@ -88,6 +88,9 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	}
 	if d.cfg.Objects.Latency.Max > 0 {
 		t.Slowdown = scenario.S3Slowdown
+		if d.cfg.CacheBytes < 4*int64(d.cfg.LayerFileBytes) { // each page read then downloads several layers
+			t.Slowdown *= 10
+		}
 	}
 	if env.Mode == scenario.Measured && d.probeEvery > 0 {
 		d.prober = &prober{metrics: env.Metrics, every: d.probeEvery}

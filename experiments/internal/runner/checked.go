@@ -117,6 +117,7 @@ func (x *checkedRun) final() sim.Why {
 
 func (x *checkedRun) crashAndAudit() sim.Why {
 	x.poweredOff, x.finalCrashAt = true, x.w.Now()
+	x.env.AuditExtension = x.limit(scenario.AuditTimeout) - scenario.AuditTimeout
 	x.resetBackoff(x.finalCrashAt + x.limit(scenario.AuditTimeout))
 	why, storageDown := x.powerCycle(x.limit(scenario.AuditTimeout), x.givesUp)
 	x.backoff = nil

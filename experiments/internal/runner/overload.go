@@ -25,7 +25,7 @@ func (x *checkedRun) slowdown() int {
 
 	disk := &x.s.Disk.Profile
 	byDisk := int(max(disk.MeanSync(), disk.Read.Mean()) / (4 * time.Millisecond))
-	byNetwork := min(x.env.Hardware.TimeoutFactor()-1, 15) // a real stall is simulated until the limit
+	byNetwork := min(x.env.Hardware.NetworkSlowdown()-1, 31) // a real stall is simulated until the limit
 	byPauses := int(max(x.s.Think/time.Second, x.s.Schedule.Stall/(25*time.Millisecond)))
 	return 1 + max(byDisk, byNetwork, byPauses)
 }
@@ -40,7 +40,7 @@ func (x *checkedRun) watchOverload() {
 
 	// On slow hardware, clients that give up early would bury the server in abandoned requests.
 	late := x.sc.custom == nil && now > x.quietAt+x.progressBound()
-	slow := x.slowdown() > 1
+	slow := x.slowdown() > 1 || x.topology.Slowdown > scenario.S3Slowdown
 	for _, c := range x.clients {
 		if late && c.AfterQuiet < max(1, x.s.After) {
 			c.MinTimeout = x.limit(LoadBound) / 2

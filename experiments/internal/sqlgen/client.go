@@ -149,7 +149,7 @@ func (c *client) auditRecovery() bool {
 // Audit implements scenario.Driver.
 func (d *driver) Audit(m host.Machine) {
 	d.ending = true
-	c := &client{driver: d, m: m, router: d.env.NewRouter(), timeout: scenario.AuditTimeout}
+	c := &client{driver: d, m: m, router: d.env.NewRouter(), timeout: scenario.AuditTimeout + d.env.AuditExtension}
 	for d.final == nil && d.fatal == nil {
 		if !c.connect() {
 			continue

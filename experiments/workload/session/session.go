@@ -45,7 +45,7 @@ func New(env *scenario.Env, c *scenario.Client) Session {
 // NewAudit returns a session with the long timeout of the final audit.
 func NewAudit(env *scenario.Env) Session {
 	s := New(env, nil)
-	s.Timeout = scenario.AuditTimeout
+	s.Timeout = scenario.AuditTimeout + env.AuditExtension
 	if env.Mode == scenario.Long || env.Mode == scenario.Measured {
 		s.Timeout = scenario.LongAuditTimeout
 	}
