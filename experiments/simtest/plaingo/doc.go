@@ -54,13 +54,13 @@
 //     checked by itself, with the earlier writes that may be lost as unknown outcomes.
 //   - The sweep groups syncs and messages by call site, but its plans count them ("the 7th sync of
 //     n1"). A mark for each site would need a stack in every run, and would break with each edit.
-//   - Coverage counters and preemption between statements are separate builds of the servers. Pauses
-//     depend on the addresses of code, so any edit of the ordinary build would change saved schedules.
+//   - Coverage counters and preemption between statements are separate builds of the servers,
+//     so that neither changes a saved schedule.
 //   - Whatever changes a schedule, such as the probes after the faults, is a setting that
 //     generated plans have. A saved plan of an earlier release lacks it, and runs as it did.
 //   - Turns pass through a pipe and a socket, and runs are not pinned to a core. Pinning and GOGC=400
 //     together saved 12% of raftkv's CPU time, too little for locking threads and changing the test's
-//     collector. A futex would change the servers' addresses.
+//     collector.
 //   - Operator actions run in a process that no fault is aimed at. A real operator finishes
 //     a half-done membership change, and without that no server could be required to be up.
 //
@@ -93,7 +93,8 @@
 // Further differences from Linux:
 //
 //   - Addresses, memory statistics, runtime.nanotime and CPU instructions for time or
-//     randomness differ between runs. Logging them is harmless.
+//     randomness differ between runs. Logging them is harmless. The order of a map whose keys
+//     point into memory mappings can differ too.
 //   - Finalizers and cleanups never run. Weak pointers, sync.Pool and pointers used as map
 //     keys keep their objects alive.
 //   - msync and O_SYNC sync the whole file. A kill can lose stores to a mapping since the

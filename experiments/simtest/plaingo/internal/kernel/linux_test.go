@@ -131,3 +131,12 @@ func firstDifference(onLinux, simulated string) string {
 	}
 	return fmt.Sprintf("%s\nLinux:     %s\nsimulated: %s", strings.Join(want[1:max(i, 1)], "\n"), want[i], got[i])
 }
+
+// Linux may or may not reuse the address of a mapping, and package syscall keeps those addresses in a map.
+func TestMapOrderIgnoresMappedAddresses(t *testing.T) {
+	reused := newWorld(t, 1, "mapped-keys\ta").finish(t).log
+	distinct := newWorld(t, 1, "mapped-keys\tab").finish(t).log
+
+	require.NotEmpty(t, reused)
+	require.Equal(t, reused, distinct)
+}

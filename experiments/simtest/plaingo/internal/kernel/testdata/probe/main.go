@@ -26,6 +26,19 @@ var probes = map[string]func(){
 	"full": fullDisk, "eio": failingWrite, "identities": identities, "replace": replaceDirectory,
 	"storm": retryStorm, "busy": busyLoop, "leak": leak, "fill": fillDisk, "hang": sleepForReal, "sites": visitSites,
 
+	"mapped-keys": func() { // looks up as many mapped addresses as its argument has bytes, and prints a map's order
+		memory, _ := unix.Mmap(-1, 0, 4096, unix.PROT_READ, unix.MAP_PRIVATE|unix.MAP_ANON)
+		keys := map[*byte]int{new(byte): 0}
+		for i := range os.Args[2] {
+			delete(keys, &memory[i])
+		}
+		for i := range 100 {
+			keys[new(byte)] = i
+		}
+		for _, i := range keys {
+			fmt.Println(i)
+		}
+	},
 	"race": func() {
 		var mu sync.Mutex
 		var wg sync.WaitGroup

@@ -358,7 +358,13 @@ func simHashValue(t *_type, p unsafe.Pointer, h uintptr) uintptr {
 
 // simPointers numbers pointers in the order in which maps first see them. It keeps
 // their objects alive, because the garbage collector decides when an address is reused.
-var simPointers struct {
+var simPointers simPointerTable
+
+// simMappedPointers numbers the pointers into memory mappings. Linux decides whether it reuses
+// their addresses, so their count differs between runs and must not shift the other numbers.
+var simMappedPointers simPointerTable
+
+type simPointerTable struct {
 	slots []simPointer
 	count uint64
 }
@@ -381,7 +387,13 @@ func simPointerNumber(p unsafe.Pointer) uint64 {
 	if stack := getg().stack; p == nil || stack.lo <= uintptr(p) && uintptr(p) < stack.hi {
 		return 0
 	}
+
 	table := &simPointers
+	inProgram := firstmoduledata.text <= uintptr(p) && uintptr(p) <= firstmoduledata.end
+	if !inProgram && spanOf(uintptr(p)) == nil {
+		table = &simMappedPointers
+	}
+
 	if 2*table.count >= uint64(len(table.slots)) {
 		larger := make([]simPointer, max(1024, 2*len(table.slots)))
 		for _, s := range table.slots {
