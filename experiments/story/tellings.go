@@ -46,7 +46,12 @@ func (w *watch) operations() (all []telling) {
 			} else if i == 0 && w.verdict.Check == "linear" {
 				end.Kind = Wrong
 			}
-			all = append(all, telling{Event: call, weight: weight}, telling{Event: end, weight: ofAnswer - i})
+
+			answer := telling{Event: end, weight: ofAnswer - i}
+			if i == 0 { // the headline refers to it, so faults must not displace it
+				answer.weight = weight
+			}
+			all = append(all, telling{Event: call, weight: weight}, answer)
 		}
 	}
 	return all

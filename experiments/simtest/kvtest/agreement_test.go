@@ -151,3 +151,12 @@ func checkReruns(t *rapid.T, sc runner.Scenario, s *story.Story, m *runner.Measu
 		require.True(t, len(passes) == 0 || slices.Contains(passes, true), "not decisive: %s", e.Text)
 	}
 }
+
+func TestFaultsDoNotDisplaceTheAcknowledgement(t *testing.T) {
+	sc, err := flawedStore("rename-not-synced").Build("TestStore")
+	require.NoError(t, err)
+
+	s, err := story.Tell(sc, sc.Plan(2425), story.More{NoReruns: true})
+	require.NoError(t, err)
+	require.Contains(t, strings.Join(s.Text(story.Full), "\n"), "Client 2 receives a commit acknowledgement")
+}
