@@ -80,9 +80,9 @@ func cluster(size int, read []clientv3.OpOption, flags ...string) plaingo.Scenar
 // The bugs of etcd 3.7.5 that generated plans find. The first three need a fault during a member's first start.
 const (
 	// A power failure tears the new bbolt file: https://github.com/etcd-io/etcd/issues/16596.
-	// It has lost a data page, the freelist or, within two seconds of the start, the meta pages.
-	tornFirstWrite = `Page expected to be: [23], but self identifies as 0|invalid freelist page: 0, |` +
-		`at ([\d.]+ms|1\.\d+s), event \d+: task main: panic: failed to open database`
+	// It has lost a data page or, within two seconds of the start, the meta pages or the freelist.
+	tornFirstWrite = `Page expected to be: [23], but self identifies as 0|` +
+		`at ([\d.]+ms|1\.\d+s), event \d+: task main: panic: (failed to open database|invalid freelist page: 0, )`
 	// A member that crashes after creating its WAL, but before storing the membership in it, restarts
 	// without peers and never stands for election: https://github.com/etcd-io/etcd/issues/12578.
 	noMembership = `(?s)progress broken.*restarting local member[^\n]*"commit-index":0}\n([^\n]*\n){1,12}[^\n]*newRaft \w+ \[peers: \[\], `

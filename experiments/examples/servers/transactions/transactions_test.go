@@ -51,20 +51,23 @@ func withSetting(folder, name string, values ...string) plaingo.Scenario {
 func TestBadger(t *testing.T) { survey.Run(t, withSetting("badger", "sync", "option", "call")) }
 
 func TestBbolt(t *testing.T) {
-	survey.RunExcept(t, withSetting("bbolt", "sync-freelist", "true", "false"), "fail-sync")
-}
-
-// TestBboltFailedSync shows that after a failed fsync and a restart, bbolt commits on top of pages that only
-// the page cache has. A power failure then damages the file or loses commits.
-func TestBboltFailedSync(t *testing.T) {
-	plaingo.ExpectFailure(t, withSetting("bbolt", "sync-freelist", "true", "false"), "(durable|isolation|panic) broken")
+	s := withSetting("bbolt", "sync-freelist", "true", "false")
+	// After a failed fsync and a restart, bbolt commits on top of pages that only the page cache has.
+	// A power failure then damages the file. It can also lose commits, which this pattern does not hide.
+	s.KnownFailures = []string{`panic: (invalid freelist page|freepages: failed to get all reachable pages)`}
+	survey.Run(t, s)
 }
 
 func TestBuntDB(t *testing.T) {
 	s := withSetting("buntdb", "shrink-size", "33554432", "4096")
 	// BuntDB's log has no checksums, so once sectors in its middle are lost, it does not open or returns a torn value.
 	s.KnownFailures = []string{`consecutive starts: exit status 1: invalid database`, `returned a damaged value`}
-	survey.RunExcept(t, s, "fail-sync")
+	survey.Run(t, s)
+}
+
+// TestBboltFailedSync expects the damage that TestBbolt describes.
+func TestBboltFailedSync(t *testing.T) {
+	plaingo.ExpectFailure(t, withSetting("bbolt", "sync-freelist", "true", "false"), "(durable|isolation|panic) broken")
 }
 
 // TestBuntDBFailedSync shows that BuntDB acknowledges a commit although its fsync has failed.

@@ -39,13 +39,3 @@ func Run(t *testing.T, s plaingo.Scenario) {
 		t.Fatal(err)
 	}
 }
-
-// RunExcept is Run for a server that is known to lose data after one kind of fault. A pattern for that loss would
-// hide every other loss too, so the fault is left to a test that expects the failure. A survey keeps all faults.
-func RunExcept(t *testing.T, s plaingo.Scenario, fault string) {
-	t.Helper()
-	if *budget == 0 {
-		s.SkipFaults = append(s.SkipFaults, fault)
-	}
-	Run(t, s)
-}
