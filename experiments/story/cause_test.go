@@ -115,6 +115,7 @@ func TestStallOnADistantNetworkNamesTheSetting(t *testing.T) {
 }
 
 func TestRecoveredStorageNodeIsNotBlamed(t *testing.T) {
+	testtier.FullOnly(t)
 	s := tell(t, `tornpage plan 1
 scenario lake/register clients=1 ops=200 writes=100 think=10ms
 config restart.delay=5ms lake.safekeepers=3
