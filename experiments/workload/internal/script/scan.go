@@ -128,10 +128,13 @@ var (
 	dollarQuote  = regexp.MustCompile(`^\$(` + variableName + `)?\$`)
 )
 
-// tokenLength measures a word, a quoted text or a comment, or else returns 1.
+// tokenLength measures a word, a variable, a quoted text or a comment, or else returns 1.
+// A token that is not closed has no length.
 func tokenLength(text string) (length int, closed bool) {
 	var quote string
 	switch {
+	case text[0] == ':': // unlike a word, a variable's name ends at a dollar sign
+		return max(1, len(leadingColon.FindString(text))), true
 	case strings.HasPrefix(text, "/*"):
 		return commentLength(text)
 	case strings.HasPrefix(text, "E'") || strings.HasPrefix(text, "e'"):
@@ -144,7 +147,10 @@ func tokenLength(text string) (length int, closed bool) {
 	}
 	if quote != "" {
 		inside := strings.Index(text[len(quote):], quote)
-		return inside + 2*len(quote), inside >= 0
+		if inside < 0 {
+			return 0, false
+		}
+		return inside + 2*len(quote), true
 	}
 	return max(1, len(text)-len(strings.TrimLeftFunc(text, isWordRune))), true
 }

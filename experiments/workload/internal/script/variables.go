@@ -32,9 +32,6 @@ func findReferences(text string, inQuotes bool) (references []reference) {
 	for offset := 0; offset < len(text); {
 		rest := text[offset:]
 		length, _ := tokenLength(rest)
-		if rest[0] == ':' {
-			length = len(leadingColon.FindString(rest))
-		}
 		token := rest[:max(1, length)]
 		quoted := token[0] != ':'
 		if !quoted || inQuotes && !strings.HasPrefix(token, "/*") && strings.Contains(token, ":") {
