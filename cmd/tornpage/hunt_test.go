@@ -38,6 +38,17 @@ func TestHuntThatTestsNothing(t *testing.T) {
 	require.Empty(t, hunt.Failures)
 }
 
+func TestTimeLimitBeforeTheFirstSeed(t *testing.T) {
+	t.Chdir(t.TempDir())
+
+	stdout, stderr, code := call("hunt", "local/register", "--for", "1ns")
+
+	require.Equal(t, app.ExitUnknown, code)
+	require.Empty(t, stdout)
+	require.Contains(t, stderr, "no seed finished within the time limit, so nothing was tested")
+	require.Contains(t, stderr, "give --for more than 1ns, or use --seeds instead")
+}
+
 // A hunt that is cut in two says what one in one piece says, and refuses a file
 // that belongs to a different hunt.
 func TestHuntResumes(t *testing.T) {

@@ -41,6 +41,7 @@ type huntFlags struct {
 	journal *compare.Journal // of a shard or a merge, instead of the resume file
 
 	strategyGiven bool // otherwise a resumed hunt keeps the strategy of its file
+	timeOnly      bool // --for was given without --seeds, so the number of seeds has no limit
 }
 
 func HuntCommand(a *app.App) *cobra.Command {
@@ -70,7 +71,8 @@ and hunts each in turn: if there are several, for 2s unless --for or --seeds is 
 			if f.limit < 0 {
 				return app.Usage(fmt.Errorf("--for %v: want a time above 0", f.limit), "try: --for 5m")
 			}
-			if f.limit > 0 && !c.Flags().Changed("seeds") {
+			f.timeOnly = f.limit > 0 && !c.Flags().Changed("seeds")
+			if f.timeOnly {
 				f.seeds = math.MaxUint64 - f.seed
 			}
 			if f.coverage.requested() {
@@ -201,10 +203,21 @@ func halted(ctx context.Context, err error, sc experiments.Scenario, f *huntFlag
 	if refusal, ok := errors.AsType[scenario.InputError](err); ok {
 		return app.Usage(refusal, "try: tornpage list "+sc.Name)
 	}
-	if ctx.Err() != nil {
-		err = fmt.Errorf("interrupted after %s of %s", app.Count(t.Seeds), app.Plural(f.seeds, "seed"))
+	if errors.Is(err, errNoSeed) {
+		return app.Unknown(err, fmt.Sprintf("give --for more than %v, or use --seeds instead", f.limit))
 	}
-	on := fmt.Sprintf("tornpage hunt %s --seed %d --seeds %d%s", sc.Name, f.seed+t.Seeds, f.seeds-t.Seeds, f.again())
+
+	finished := fmt.Sprintf("%s of %s", app.Count(t.Seeds), app.Plural(f.seeds, "seed"))
+	budget := fmt.Sprintf("--seeds %d", f.seeds-t.Seeds)
+	if f.timeOnly {
+		finished = app.Plural(t.Seeds, "seed")
+		budget = fmt.Sprintf("--for %v", f.limit)
+	}
+	if ctx.Err() != nil {
+		err = fmt.Errorf("interrupted after %s", finished)
+	}
+
+	on := fmt.Sprintf("tornpage hunt %s --seed %d %s%s", sc.Name, f.seed+t.Seeds, budget, f.again())
 	if f.resume != "" {
 		on = "the same command: " + f.resume + " has the results so far"
 	}

@@ -111,8 +111,11 @@ func refreshCauses(ctx context.Context, h experiments.Hunt) {
 // chunk is how many seeds lie between two savings of what was found.
 const chunk = 400
 
+// errNoSeed ends a hunt whose time limit is shorter than its first seed.
+var errNoSeed = errors.New("no seed finished within the time limit, so nothing was tested")
+
 // run hunts until the seeds or the time are used up. Running out of time is a
-// good end.
+// good end, unless no seed has finished.
 func (f *huntFlags) run(ctx context.Context, h experiments.Hunt) (*experiments.Totals, error) {
 	if f.journal != nil {
 		return f.runBatches(ctx, h)
@@ -140,6 +143,8 @@ func (f *huntFlags) run(ctx context.Context, h experiments.Hunt) (*experiments.T
 		switch {
 		case err != nil && ctx.Err() == nil && timed.Err() != nil && t.Seeds > 0:
 			return t, nil
+		case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil:
+			return t, errNoSeed
 		case err != nil || t.Seeds >= f.seeds:
 			return t, err
 		}
