@@ -63,6 +63,7 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 		Diagnosis: driver.Diagnosis{
 			Err:               x.monitor.Err,
 			KnownFailures:     x.knownFailures,
+			KnownCauses:       x.knownCauses,
 			ReportedLines:     append([]*regexp.Regexp{kernel.RecoveredPanic}, x.logFailures...),
 			TooSlowToShrink:   x.monitor.SawLoop,
 			UnreachableAdvice: unreachableAdvice,

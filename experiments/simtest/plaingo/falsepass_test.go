@@ -71,6 +71,28 @@ func TestExcusedShareIsReported(t *testing.T) {
 	requireOutput(t, s, `warning: KnownFailures excused 1 of 1 runs \(100%\)`)
 }
 
+func TestKnownFailureAfterAFault(t *testing.T) {
+	removeSavedPlans(t)
+	for _, c := range []struct{ name, mode, fault, pattern, want string }{
+		{"excused", "ignore-sync-error", "fail-sync", "(durable|linear) broken", `warning: KnownFailures excused`},
+		{"other-symptom", "ignore-sync-error", "fail-sync", "panic broken", `replay: go test`},
+		{"other-fault", "ignore-sync-error", "skew", "(durable|linear) broken", `replay: go test`},
+		{"other-cause", "nosync", "fail-sync", "(durable|linear) broken", `replay: go test`},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			onlySeed1(t)
+			setFlag(t, "test.v", "true")
+			setFlag(t, "tornpage.seeds", "8")
+			setFlag(t, "tornpage.strategy", "swarm")
+			setFlag(t, "tornpage.shrink", "0")
+
+			s := keyValue(c.mode)
+			s.KnownFailuresAfter = map[string]string{c.fault: c.pattern}
+			requireOutput(t, s, c.want)
+		})
+	}
+}
+
 func TestPrefixNeedsASurvivor(t *testing.T) {
 	onlySeed1(t)
 	setFlag(t, "test.v", "true")

@@ -117,6 +117,14 @@ func onlySeed1(t *testing.T) {
 	}
 }
 
+// removeSavedPlans deletes the plans that a test and its subtests save for their failures, once they have ended.
+func removeSavedPlans(t *testing.T) {
+	t.Cleanup(func() {
+		os.RemoveAll("testdata/tornpage/" + t.Name())
+		os.Remove("testdata/tornpage")
+	})
+}
+
 func TestUnreachableServer(t *testing.T) {
 	onlySeed1(t)
 	s := readOnly(func() { log.Print("listening"); log.Fatal(http.ListenAndServe("localhost:8080", nil)) })
@@ -134,10 +142,7 @@ func TestExitsAreNotBlamedOnAddresses(t *testing.T) {
 func TestServerThatCannotRestartGetsAReport(t *testing.T) {
 	onlySeed1(t)
 	setFlag(t, "tornpage.shrink", "0")
-	t.Cleanup(func() {
-		os.RemoveAll("testdata/tornpage/" + t.Name())
-		os.Remove("testdata/tornpage")
-	})
+	removeSavedPlans(t)
 
 	s := readOnly(func() {
 		if err := os.Mkdir("lock", 0o700); err != nil {

@@ -3,6 +3,8 @@
 package plaingo
 
 import (
+	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 
@@ -11,6 +13,8 @@ import (
 	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/simtest/internal/driver"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
+	"tornpage/faults"
+	"tornpage/internal/suggest"
 	"tornpage/sim"
 )
 
@@ -21,6 +25,31 @@ const mostKnownCrashes = 2
 
 func matchesAny(patterns []*regexp.Regexp, text string) bool {
 	return slices.ContainsFunc(patterns, func(p *regexp.Regexp) bool { return p.MatchString(text) })
+}
+
+// compileKnownCauses checks Scenario.KnownFailuresAfter, and prepares it for the driver.
+func (x *simulation) compileKnownCauses() error {
+	names := injectedFaults()
+	for _, name := range slices.Sorted(maps.Keys(x.KnownFailuresAfter)) {
+		kind, err := faults.ParseKind(name)
+		if err != nil || !slices.Contains(names, name) {
+			return fmt.Errorf("KnownFailuresAfter: %w", suggest.Unknown("fault", name, names))
+		}
+		pattern, err := regexp.Compile(x.KnownFailuresAfter[name])
+		if err != nil {
+			return fmt.Errorf("KnownFailuresAfter: %w", err)
+		}
+		x.knownCauses = append(x.knownCauses, driver.KnownCause{Fault: kind, Pattern: pattern})
+	}
+	return nil
+}
+
+// injectedFaults returns the names of the kinds of fault that generated plans can have.
+func injectedFaults() (names []string) {
+	for _, kind := range faults.LocalBudget().Claims[0].Kinds {
+		names = append(names, kind.String())
+	}
+	return names
 }
 
 // isKnown reports whether a verdict matches Scenario.KnownFailures. The driver decides that for a stall.

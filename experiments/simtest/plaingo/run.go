@@ -38,6 +38,7 @@ type simulation struct {
 	contracts []contract.Contract
 
 	knownFailures, logFailures []*regexp.Regexp
+	knownCauses                []driver.KnownCause
 	logMarks                   []logMark
 	assertionMarks             []string
 	coverage                   coverage
@@ -103,7 +104,7 @@ func newSimulation(s Scenario) (*simulation, error) {
 	x.monitor.Debug = *stopFlag != 0
 	for _, step := range []func() error{
 		x.checkOptions, x.checkSizes, x.checkServers, x.checkSettings, x.checkCorruptions, x.checkActions,
-		x.compilePatterns, x.addKeyValue, x.addContracts, checkExportFlags,
+		x.compilePatterns, x.compileKnownCauses, x.addKeyValue, x.addContracts, checkExportFlags,
 	} {
 		if err := step(); err != nil {
 			return nil, err

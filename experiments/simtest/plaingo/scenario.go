@@ -81,6 +81,10 @@ type Scenario struct {
 	// and a replayed plan still fails. A stall is known only by its cause: the pattern must match a
 	// server's exit message, log or goroutines.
 	KnownFailures []string
+	// KnownFailuresAfter maps a kind of fault, such as "fail-sync", to a regular expression for the
+	// failures that it is known to cause. A generated plan with that fault and a matching failure
+	// runs again without the fault. It counts as a known failure only if that run passes.
+	KnownFailuresAfter map[string]string
 
 	// JournaledNames makes a sync also save all earlier creates, renames and removes if ext4
 	// would commit its journal for it: an fsync of a directory or a changed file, or an fdatasync

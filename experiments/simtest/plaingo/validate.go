@@ -19,7 +19,6 @@ import (
 	"tornpage/experiments/simtest/plaingo/internal/call"
 	"tornpage/experiments/simtest/plaingo/internal/contract"
 	"tornpage/experiments/simtest/plaingo/internal/overlay"
-	"tornpage/faults"
 	"tornpage/internal/suggest"
 )
 
@@ -45,10 +44,7 @@ func (x *simulation) checkOptions() error {
 	case x.monitor.Debug && flag.Lookup("tornpage.plan").Value.String() == "":
 		return errors.New("-tornpage.stop needs -tornpage.plan")
 	}
-	known := []string{sigtermSetting}
-	for _, kind := range faults.LocalBudget().Claims[0].Kinds {
-		known = append(known, kind.String())
-	}
+	known := append([]string{sigtermSetting}, injectedFaults()...)
 	for _, name := range x.SkipFaults {
 		if !slices.Contains(known, name) {
 			return fmt.Errorf("SkipFaults: %w", suggest.Unknown("fault", name, known))

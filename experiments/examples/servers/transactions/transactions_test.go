@@ -53,8 +53,8 @@ func TestBadger(t *testing.T) { survey.Run(t, withSetting("badger", "sync", "opt
 func TestBbolt(t *testing.T) {
 	s := withSetting("bbolt", "sync-freelist", "true", "false")
 	// After a failed fsync and a restart, bbolt commits on top of pages that only the page cache has.
-	// A power failure then damages the file. It can also lose commits, which this pattern does not hide.
-	s.KnownFailures = []string{`panic: (invalid freelist page|freepages: failed to get all reachable pages)`}
+	// A power failure then damages the file or loses commits.
+	s.KnownFailuresAfter = map[string]string{"fail-sync": `(durable|isolation|panic) broken`}
 	survey.Run(t, s)
 }
 
@@ -62,6 +62,8 @@ func TestBuntDB(t *testing.T) {
 	s := withSetting("buntdb", "shrink-size", "33554432", "4096")
 	// BuntDB's log has no checksums, so once sectors in its middle are lost, it does not open or returns a torn value.
 	s.KnownFailures = []string{`consecutive starts: exit status 1: invalid database`, `returned a damaged value`}
+	// It also acknowledges a commit although its fsync has failed.
+	s.KnownFailuresAfter = map[string]string{"fail-sync": `(durable|isolation) broken`}
 	survey.Run(t, s)
 }
 

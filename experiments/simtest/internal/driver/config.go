@@ -52,6 +52,8 @@ type Diagnosis struct {
 	Err func() error
 	// KnownFailures match the failures of generated plans that are logged and do not fail the test.
 	KnownFailures []*regexp.Regexp
+	// KnownCauses are further known failures, each of which needs a kind of fault.
+	KnownCauses []KnownCause
 	// ReportedLines match the log lines that are failures of their own. They excuse no stall.
 	ReportedLines []*regexp.Regexp
 	// TooSlowToShrink reports whether a failure must be saved as it was found.

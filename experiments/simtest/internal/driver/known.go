@@ -52,18 +52,54 @@ func (d *Driver) isKnown(p faults.Plan, v checkers.Verdict) bool {
 	return false
 }
 
-// skipKnown counts and logs the failure of a seed if it is known, and reports whether it is.
-func (d *Driver) skipKnown(strategy runner.Strategy, r *runner.Row) bool {
-	if !d.isKnown(strategy.Plan(d.sc, r.Seed), r.Verdict) {
-		return false
+// KnownCause is a known failure that only one kind of fault causes.
+type KnownCause struct {
+	Fault   faults.Kind
+	Pattern *regexp.Regexp
+}
+
+// outcome is a plan and how its run ended.
+type outcome struct {
+	plan    faults.Plan
+	verdict checkers.Verdict
+	hash    uint64
+}
+
+// unknownFailure returns nil if a run has passed or its failure is known. Otherwise it returns the run to report.
+// If a known cause matches, that is the run without the cause, since shrinking could turn the original into the known bug.
+func (d *Driver) unknownFailure(run outcome) *outcome {
+	if run.verdict.Green() || d.isKnown(run.plan, run.verdict) {
+		return nil
+	}
+
+	for _, cause := range d.cfg.KnownCauses {
+		injects := func(s faults.Step) bool { return slices.Contains(s.Action.Kinds(), cause.Fault) }
+		applies := run.verdict.Result == checkers.Broken && slices.ContainsFunc(run.plan.Steps, injects)
+		if !applies || !d.matches(cause.Pattern, run.plan, run.verdict) {
+			continue
+		}
+
+		p := run.plan.WithSteps(slices.DeleteFunc(slices.Clone(run.plan.Steps), injects))
+		if m, err := d.sc.Measure(p, runner.Options{}); err == nil {
+			return d.unknownFailure(outcome{p, m.Worst(), m.Hash})
+		}
+	}
+	return &run
+}
+
+// triage counts and logs the failure of a seed if it is known, and returns nil. Otherwise it returns the run to report.
+func (d *Driver) triage(strategy runner.Strategy, r *runner.Row) *outcome {
+	p := strategy.Plan(d.sc, r.Seed)
+	if failed := d.unknownFailure(outcome{p, r.Verdict, r.Hash}); failed != nil {
+		return failed
 	}
 
 	d.knownFailures++
-	if r.Verdict.Check == "assertion" { // the run went on to its end, and all other checks hold
+	if r.Verdict.Check == "assertion" { // the run or its rerun went on to its end, and all other checks hold
 		d.passedRuns++
 	}
 	d.t.Logf("known failure at seed %d (%s): %s", r.Seed, strategy.Name(), r.Verdict)
-	return true
+	return nil
 }
 
 // withoutReportedLines removes the log lines that are failures of their own, so that they excuse only themselves.

@@ -122,16 +122,16 @@ func (d *Driver) rerun(p faults.Plan, hash uint64) *runner.Measured {
 }
 
 // red makes a seed that failed a small plan that is kept, and explains it.
-func (d *Driver) red(p faults.Plan, r *runner.Row) {
+func (d *Driver) red(p faults.Plan, seed, hash uint64) {
 	d.t.Helper()
-	m := d.rerun(p, r.Hash)
+	m := d.rerun(p, hash)
 	if m == nil {
 		return
 	}
 	if d.reportUnreachable(p, m) {
 		return
 	}
-	file := d.planFile(r.Seed)
+	file := d.planFile(seed)
 	d.save(m, file) // a test that runs out of time has it at least
 	if d.shrinkTries() == 0 {
 		d.explain(failedRun{Measured: m, file: file})

@@ -67,7 +67,7 @@ func (d *Driver) runNearby(m *runner.Measured, check string, enough func(nearbyR
 		if p.Seed != m.Plan.Seed || !seen[r.Hash] {
 			seen[r.Hash] = true
 			result.runs++
-			if !r.Verdict.Green() && !d.isKnown(p, r.Verdict) {
+			if d.unknownFailure(outcome{p, r.Verdict, r.Hash}) != nil {
 				result.addFailure(p, r, check == "" || r.Verdict.Check == check)
 			}
 		}

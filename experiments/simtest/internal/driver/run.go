@@ -105,14 +105,15 @@ func (d *Driver) search(strategy runner.Strategy, opt options) (all *runner.Tota
 	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(opt.limit, math.MaxInt64))
 	defer cancel()
 	var last *runner.Row
+	var failed *outcome
 	events, began := uint64(0), time.Now()
 	each := func(r *runner.Row) error {
 		d.countRun(strategy, r.Seed)
 		last = r
-		if !r.Verdict.Green() && !d.skipKnown(strategy, r) {
-			return errRed
-		} else if r.Verdict.Green() {
+		if r.Verdict.Green() {
 			d.passedRuns++
+		} else if failed = d.triage(strategy, r); failed != nil {
+			return errRed
 		}
 		if d.rechecks(r.Seed, events) {
 			if again, err := d.sc.Run(strategy.Plan(d.sc, r.Seed), runner.Options{}); err != nil || again.Hash != r.Hash {
@@ -133,7 +134,7 @@ func (d *Driver) search(strategy runner.Strategy, opt options) (all *runner.Tota
 	})
 	switch {
 	case errors.Is(err, errRed):
-		d.red(strategy.Plan(d.sc, last.Seed), last)
+		d.red(failed.plan, last.Seed, failed.hash)
 	case errors.Is(err, errDiffers):
 		d.differs(strategy.Plan(d.sc, last.Seed))
 	case err != nil && !errors.Is(err, errEnough) && !errors.Is(err, context.DeadlineExceeded):

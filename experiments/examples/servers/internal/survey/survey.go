@@ -30,7 +30,7 @@ func Run(t *testing.T, s plaingo.Scenario) {
 		plaingo.Run(t, s)
 		return
 	}
-	s.KnownFailures = nil
+	s.KnownFailures, s.KnownFailuresAfter = nil, nil
 	data, err := json.MarshalIndent(plaingo.Survey(t, s, *budget), "", "\t")
 	if err == nil {
 		err = os.WriteFile(*output, data, 0o666)

@@ -110,7 +110,9 @@ func commit(batch ...change) {
 		record = append(record, '\n')
 		_, err := fmt.Fprintf(file, "%d %s", crc32.ChecksumIEEE(record), record)
 		must(err)
-		if !mode("nosync") {
+		if mode("ignore-sync-error") {
+			_ = file.Sync()
+		} else if !mode("nosync") {
 			must(file.Sync())
 		}
 	}
