@@ -175,7 +175,7 @@ func (c *client) checkStorage() error {
 	if conn == nil {
 		return host.ErrBroken
 	}
-	s, err := newSession(c.m, conn, native.Host)
+	s, err := newSession(c.m, conn, native.Host, c.timeout)
 	if err != nil {
 		return err
 	}
@@ -185,13 +185,13 @@ func (c *client) checkStorage() error {
 
 // newSession returns a SQL session that runs in this process, over a connection of the native protocol.
 // It opens another connection to the server for sequences.
-func newSession(m host.Machine, conn *db.Conn, server string) (*sql.Session, error) {
+func newSession(m host.Machine, conn *db.Conn, server string, timeout time.Duration) (*sql.Session, error) {
 	connect := func() (sql.Backend, error) {
 		if first := conn; first != nil {
 			conn = nil
 			return first, nil
 		}
-		return db.Connect(m, server, scenario.Port, scenario.AuditTimeout)
+		return db.Connect(m, server, scenario.Port, timeout)
 	}
 	return sql.NewEngine(m, sql.Config{Connect: connect}).NewSession("postgres", nil)
 }

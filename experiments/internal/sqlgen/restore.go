@@ -86,7 +86,7 @@ func (d *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.L
 	native.Pin(server)
 	name := fmt.Sprintf("the audit of the restore to %v", at)
 	native.Retry(m, r, func(conn *db.Conn) error {
-		s, err := newSession(m, conn, server)
+		s, err := newSession(m, conn, server, native.Timeout)
 		if err != nil {
 			return err
 		}
