@@ -31,13 +31,13 @@ func ClaimsCommand(a *app.App) *cobra.Command {
 	var o claimsOptions
 	c := &cobra.Command{
 		Use:   "claims [NAME]",
-		Short: "Compare published performance claims with what the testbed measures",
-		Long: `Measures a scaled-down version of each published claim and gives a verdict:
+		Short: "Compare published performance claims with simulations of them",
+		Long: `Simulates a scaled-down version of each published claim and gives a verdict:
 
   matches         within 20% of the published figure
   direction       an effect in the same direction, of a different size
   not-reproduced  no effect, the opposite one, or a different absolute figure
-  not-testable    the testbed cannot measure it, or the source has no readable figure
+  not-testable    the testbed cannot simulate it, or the source has no readable figure
 
 Each claim also has a kind, which says how much a match proves:
 

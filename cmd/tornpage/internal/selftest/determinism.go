@@ -29,7 +29,7 @@ func DeterminismCommand(a *app.App) *cobra.Command {
 	var f determinismFlags
 	c := &cobra.Command{
 		Use:   "determinism SCENARIO",
-		Short: "Verify that runs are identical across builds, core counts and GC settings",
+		Short: "Verify that builds, core counts and GC settings change no run",
 		Long: `Builds this tool with and without the race detector, for 32 bits, and without
 optimisation, runs the same seeds in all of them and under several settings of
 the runtime, and compares the hashes. Where two differ, it finds the first event
