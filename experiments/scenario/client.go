@@ -1,8 +1,10 @@
 package scenario
 
 import (
+	"slices"
 	"time"
 
+	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/sim"
 )
@@ -20,6 +22,8 @@ type Client struct {
 	Finished   bool
 	// MinTimeout is the least that Backoff returns. The runner sets it for a client that has missed its time limit.
 	MinTimeout time.Duration
+
+	rollbacks []time.Duration // the times of NoteRollback
 
 	calm     bool // the current operation began after the faults
 	failed   bool // the last operation did so too, and did not commit
@@ -83,6 +87,20 @@ func (c *Client) Count(committed bool) {
 		c.AfterQuiet++
 	}
 	c.failed = c.calm && !committed
+}
+
+// NoteRollback records that the current operation aborts because the workload wants it to, and not after an error.
+// Call it after the server's answer, before Recorder.End. The check "progress" then does not take the abort for a refusal.
+func (c *Client) NoteRollback() {
+	// Only the aborts before the first commit after the faults matter. Sessions without a share have no env.
+	if c.env != nil && c.env.Mode == Checked && c.env.Quiet() && c.AfterQuiet == 0 {
+		c.rollbacks = append(c.rollbacks, c.env.Recorder.Now())
+	}
+}
+
+// RolledBack reports whether NoteRollback was called for one of the client's first operations after the faults.
+func (c *Client) RolledBack(op checkers.Op) bool {
+	return slices.ContainsFunc(c.rollbacks, func(at time.Duration) bool { return op.Start < at && at <= op.End })
 }
 
 // ClientsPerBound is the number of clients for which the base bound of the check "progress" is enough.

@@ -58,10 +58,10 @@ func (x *checkedRun) describeOverload(c *scenario.Client, e checkers.Expectation
 		return ""
 	}
 
-	// The client must have done nothing but wait until it committed. An error is no sign of a queue.
+	// Until it committed, the client may only have waited, or rolled back on purpose. An error is no sign of a queue.
 	ops := x.rec.History.Ops
 	first := slices.IndexFunc(ops, func(o checkers.Op) bool {
-		refused := o.Outcome == checkers.Aborted && o.Start >= x.quietAt
+		refused := o.Outcome == checkers.Aborted && o.Start >= x.quietAt && !c.RolledBack(o)
 		return o.Worker == c.Worker && o.End >= x.quietAt && (o.Outcome == checkers.Committed || refused)
 	})
 	if first < 0 || ops[first].Outcome != checkers.Committed {

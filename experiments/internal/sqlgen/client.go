@@ -91,6 +91,8 @@ func (d *driver) Client(share *scenario.Client) func(host.Machine) {
 				outcome = checkers.Committed
 			} else if t.InDoubt() {
 				outcome = checkers.Unknown
+			} else if t.Undisturbed() {
+				share.NoteRollback()
 			}
 			recorder.End(pending, outcome, 0)
 			pending = none

@@ -75,6 +75,13 @@ func (t *Transaction) InDoubt() bool {
 	return t.commit != nil && (t.commit.Return == 0 || Interrupted(t.commit.Code) && !strings.HasPrefix(t.commit.Code, "40"))
 }
 
+// Undisturbed reports whether every statement got an answer, and none of them an error that a fault or a conflict causes.
+// If such a transaction has not committed, it was generated to fail or to roll back.
+func (t *Transaction) Undisturbed() bool {
+	disturbed := func(s *Step) bool { return s.Return == 0 || Interrupted(s.Code) }
+	return len(t.Steps) > 0 && !slices.ContainsFunc(t.Steps, disturbed)
+}
+
 // orderCommits compares the table commits with what the clients saw.
 func (r *replay) orderCommits(final *Transaction) *Violation {
 	r.position = map[*Transaction]int{}

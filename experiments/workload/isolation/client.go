@@ -148,6 +148,9 @@ func (c *client) finish(conn *db.Conn, err error) checkers.Outcome {
 	default:
 		_ = conn.Rollback()
 	}
+	if errors.Is(err, errChangedMind) {
+		c.NoteRollback()
+	}
 	c.end(o, token)
 	return o
 }

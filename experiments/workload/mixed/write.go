@@ -79,6 +79,9 @@ func (c *client) write(r *host.Rand, conn *db.Conn, w *mixedWrite) (o checkers.O
 		c.checkError(err)
 		o = c.Fail(err)
 	}
+	if w.rollback && err == nil && o == checkers.Aborted || errors.Is(err, errNothing) {
+		c.NoteRollback()
+	}
 	if wrote := &c.Recorder.History.Ops[i]; o == checkers.Committed && (w.kind != checkers.CAS || wrote.OK) {
 		for j, k := range wrote.Keys {
 			c.last[k] = wrote.Values[j]

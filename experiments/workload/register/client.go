@@ -237,6 +237,9 @@ func (c *client) write(op checkers.Op, conn *db.Client, rollback bool) {
 		c.rec.End(i, checkers.Committed, o.Token)
 	case o.Status == db.Aborted:
 		c.rejected = o.Why == db.WhyRequest
+		if o.Why == db.WhyRollback {
+			c.NoteRollback()
+		}
 		c.rec.End(i, checkers.Aborted, 0)
 	default:
 		c.rec.End(i, checkers.Unknown, 0)

@@ -153,6 +153,10 @@ func (s *Session) Send(r *host.Rand, conn *db.Conn, b *db.Batch) (checkers.Outco
 			return s.Fail(err), 0
 		}
 	}
+
+	if n := len(b.Stmts); n > 0 && b.Stmts[n-1].Kind == db.Rollback {
+		s.NoteRollback()
+	}
 	return Outcome(conn.Outcome())
 }
 

@@ -125,6 +125,9 @@ func (c *client) transact(r *host.Rand, conn *db.Conn) bool {
 		c.writer.Fail(err)
 	}
 	outcome, token := session.Outcome(c.tx.outcome)
+	if c.tx.err == nil && outcome == checkers.Aborted {
+		c.writer.NoteRollback()
+	}
 	c.endOp(outcome, token)
 	if outcome == checkers.Unknown {
 		c.writer.ID = c.env.Recorder.NewClientID()
