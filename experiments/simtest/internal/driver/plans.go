@@ -103,7 +103,11 @@ func (d *Driver) replay(file string, opt runner.Options) bool {
 		d.shrinkAndExplain(p, d.shrunkFile(file, runner.OriginalSeed(p)))
 		return false
 	}
+
 	d.explain(failedRun{Measured: m, file: file})
+	if d.opt.plan == "" && d.unknownFailure(outcome{p, m.Worst(), m.Hash}) == nil {
+		d.t.Logf("this failure is known, but a saved plan is never excused; move %s out of its folder until the bug is fixed", file)
+	}
 	return false
 }
 

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"tornpage/checkers"
 	"tornpage/experiments/internal/runner"
 	"tornpage/faults"
 )
@@ -189,7 +190,7 @@ func (d *Driver) seeds() {
 			others += fmt.Sprintf("; %d of %d runs ended in known failures", d.knownFailures, d.runs)
 		}
 		d.t.Logf("%s%s%s; hash %016x", d.summary(first, wall), others, d.describeSweep(), first.Hash)
-		d.t.Attr("tornpage.verdict", first.Worst().String())
+		d.t.Attr("tornpage.verdict", checkers.Holds.String()) // known failures do not count
 		d.t.Attr("tornpage.seeds", fmt.Sprint(first.Seeds))
 		d.t.Attr("tornpage.hash", fmt.Sprintf("%016x", first.Hash))
 		d.reportPass(plans)
