@@ -49,6 +49,28 @@ func TestTimeLimitBeforeTheFirstSeed(t *testing.T) {
 	require.Contains(t, stderr, "give --for more than 1ns, or use --seeds instead")
 }
 
+func TestResumedHuntKeepsItsCSV(t *testing.T) {
+	t.Chdir(t.TempDir())
+	hunt := func(file string, more ...string) (rows, stderr string) {
+		_, stderr, code := call(append([]string{"hunt", "local/register", "--set", "ops=30", "--csv", file}, more...)...)
+		require.Equal(t, app.ExitClean, code, stderr)
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		return string(text), stderr
+	}
+	whole, _ := hunt("whole.csv", "--seeds", "5")
+
+	hunt("parts.csv", "--seeds", "3", "--resume", "my.hunt")
+	for range 2 { // the second time, no seed is left
+		rows, stderr := hunt("parts.csv", "--seeds", "5", "--resume", "my.hunt")
+		require.Equal(t, whole, rows)
+		require.NotContains(t, stderr, "has rows for only")
+	}
+
+	_, stderr := hunt("other.csv", "--seeds", "6", "--resume", "my.hunt")
+	require.Contains(t, stderr, "other.csv has rows for only 1 of 6 seeds")
+}
+
 // A hunt that is cut in two says what one in one piece says, and refuses a file
 // that belongs to a different hunt.
 func TestHuntResumes(t *testing.T) {

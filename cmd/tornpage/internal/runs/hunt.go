@@ -2,7 +2,6 @@ package runs
 
 import (
 	"context"
-	"encoding/csv"
 	"errors"
 	"fmt"
 	"math"
@@ -17,7 +16,6 @@ import (
 	"tornpage/experiments/compare"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
-	"tornpage/internal/outfile"
 	"tornpage/internal/program"
 )
 
@@ -52,7 +50,8 @@ func HuntCommand(a *app.App) *cobra.Command {
 		Long: `Runs seeds on all cores, up to a count or a time limit, and groups the failures
 by check and cause. For each of the first three causes it shrinks one failing
 plan and writes an HTML report. Shrinking keeps the settings given with --set.
-With --resume an interrupted hunt continues where it stopped.
+With --resume an interrupted hunt continues where it stopped. The default strategy
+may run 16 earlier seeds to plan the first one; --for does not count that time.
 
 --coverage reports which code of the engine never ran. It takes any number of
 scenarios or patterns such as 'lake/*', by default every design and workload,
@@ -101,14 +100,14 @@ and hunts each in turn: if there are several, for 2s unless --for or --seeds is 
 
 // hunt runs many seeds.
 func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags) error {
-	if err := checkHunt(a, sc, f); err != nil {
+	if err := checkHunt(ctx, a, sc, f); err != nil {
 		return err
 	}
 	before, err := f.before(a, sc)
 	if err != nil {
 		return err
 	}
-	rows, closeRows, err := rowWriter(f.csv)
+	rows, err := f.openCSV(sc)
 	if err != nil {
 		return err
 	}
@@ -121,13 +120,13 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 		Strategy: strategy,
 		Fixed:    f.setValues(sc),
 		Scenario: sc, From: f.seed, Jobs: f.jobs, Change: f.change, Before: before,
-		Each: func(r *experiments.Row) error { step(); return rows(r.Cells()) },
+		Each: func(r *experiments.Row) error { step(); return rows.write(r) },
 	}
 	begin := a.Now()
 	t, err := f.run(ctx, h)
 	wall := a.Now().Sub(begin)
 	done()
-	if e := closeRows(); err == nil {
+	if e := rows.close(a, t.Seeds); err == nil {
 		err = e
 	}
 	if t.Seeds > 0 {
@@ -187,15 +186,20 @@ func (f *runFlags) setValues(sc experiments.Scenario) (values []faults.KV) {
 }
 
 // checkHunt refuses what a worker would only meet later.
-func checkHunt(a *app.App, sc experiments.Scenario, f *huntFlags) error {
+func checkHunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags) error {
 	if err := f.checkRange(sc); err != nil {
 		return err
 	}
-	p, err := f.drawn(sc, f.seed)
+	p, err := f.firstPlan(ctx, sc)
 	if err == nil {
 		f.jobs, err = preflight(a, sc, p, f.jobs)
 	}
 	return err
+}
+
+// firstPlan returns the plan of the first seed. It can be interrupted, because the strategy may first run the seeds of its survey.
+func (f *huntFlags) firstPlan(ctx context.Context, sc experiments.Scenario) (faults.Plan, error) {
+	return app.Interruptible(ctx, func() (faults.Plan, error) { return f.drawn(sc, f.seed) })
 }
 
 // halted is what is said of a hunt that did not come to its end.
@@ -226,23 +230,6 @@ func halted(ctx context.Context, err error, sc experiments.Scenario, f *huntFlag
 		e.Code = app.ExitViolation
 	}
 	return e
-}
-
-// rowWriter opens a CSV file; without a name it writes nowhere.
-func rowWriter(name string) (write func([]string) error, finish func() error, err error) {
-	if name == "" {
-		return func([]string) error { return nil }, func() error { return nil }, nil
-	}
-	file, err := outfile.Create(name)
-	if err != nil {
-		return nil, nil, app.Unknown(err, "give another file with --csv")
-	}
-	w := csv.NewWriter(file)
-	finish = func() error {
-		w.Flush()
-		return errors.Join(w.Error(), file.Commit())
-	}
-	return w.Write, finish, w.Write(experiments.Columns())
 }
 
 // failure is a check that failed in some seeds, and its first seed explained.
@@ -326,6 +313,10 @@ func hintAfter(a *app.App, sc experiments.Scenario, f *huntFlags, t *experiments
 	}
 	if len(t.Failures) > 0 {
 		a.Next("tornpage replay %s --log", app.QuoteFile(planFile(f.out, sc.Name, t.Failures[0].Seeds[0])))
+		return
+	}
+	if f.resume != "" && t.Seeds < f.seeds {
+		a.Next("the same command continues from %s", app.QuoteFile(f.resume))
 		return
 	}
 	a.Next("tornpage hunt %s --seed %d --seeds %d%s", sc.Name, f.seed+t.Seeds, t.Seeds, f.again())

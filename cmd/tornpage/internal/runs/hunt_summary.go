@@ -18,7 +18,9 @@ func printTotals(
 ) error {
 	failures := explainFailures(ctx, a, sc, f, t)
 	if a.JSON {
-		return a.PrintJSON(totalsJSON(sc, &f.runFlags, t, wall, failures))
+		j := totalsJSON(sc, &f.runFlags, t, wall, failures)
+		j.Interrupted = ctx.Err() != nil
+		return a.PrintJSON(j)
 	}
 	word := a.Paint(app.Green, "clean")
 	if len(t.Failures) > 0 {

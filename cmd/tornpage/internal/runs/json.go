@@ -127,6 +127,7 @@ type HuntJSON struct {
 	Porcupine   uint64            `json:"porcupine_ops"`
 	Overloaded  uint64            `json:"overloaded_seeds,omitempty"`
 	Windows     *WindowsJSON      `json:"windows,omitempty"`
+	Interrupted bool              `json:"interrupted,omitempty"` // Result covers only the seeds that had finished
 }
 
 func totalsJSON(sc experiments.Scenario, f *runFlags, t *experiments.Totals, wall time.Duration, failures []failure) *HuntJSON {

@@ -31,6 +31,15 @@ type huntFile struct {
 	Found    *experiments.Totals `json:"found"`
 }
 
+// describe lists everything in which a hunt must agree with the file to resume from it.
+func (h huntFile) describe() string {
+	text := fmt.Sprintf("%s from seed %d, strategy %s, settings %v", h.Scenario, h.From, h.Strategy, h.Set)
+	if h.NoFaults {
+		return text + ", with --no-faults"
+	}
+	return text + ", with faults"
+}
+
 // build names the source that this program was built from, as far as it knows.
 func build() string {
 	text := "unknown"
@@ -76,7 +85,7 @@ func (f *huntFlags) before(a *app.App, sc experiments.Scenario) (*experiments.To
 	case old.Format != now.Format || old.Found == nil || old.Found.Marks == nil:
 		return nil, app.Usage(fmt.Errorf("%s is incomplete or has an unsupported format (%d; expected %d)", f.resume, old.Format, now.Format), again)
 	case old.Scenario != now.Scenario || old.From != now.From || old.NoFaults != now.NoFaults || old.Strategy != now.Strategy || !slices.Equal(old.Set, now.Set):
-		return nil, app.Usage(fmt.Errorf("%s belongs to a different hunt: %s from seed %d, strategy %s, settings %v", f.resume, old.Scenario, old.From, old.Strategy, old.Set), again)
+		return nil, app.Usage(fmt.Errorf("%s belongs to a different hunt: %s", f.resume, old.describe()), again)
 	case old.Build != now.Build:
 		a.Warn("%s was written by a different build (%s; this is %s): its %s will not be run again", f.resume, old.Build, now.Build, app.Plural(old.Found.Seeds, "seed"))
 	}

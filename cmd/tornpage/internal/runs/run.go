@@ -140,7 +140,7 @@ func (f *runFlags) change(p faults.Plan) (faults.Plan, error) {
 
 // runOne runs one seed.
 func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlags) error {
-	p, err := f.planOf(sc)
+	p, err := app.Interruptible(ctx, func() (faults.Plan, error) { return f.planOf(sc) })
 	if err == nil {
 		p, err = f.change(p)
 	}

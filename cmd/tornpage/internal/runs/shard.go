@@ -33,7 +33,7 @@ func huntShard(a *app.App, c *cobra.Command, sc experiments.Scenario, f *huntFla
 	}
 	err := f.checkRange(sc)
 	if err == nil { // before the file is tied to these flags
-		_, err = f.drawn(sc, f.seed)
+		_, err = f.firstPlan(c.Context(), sc)
 	}
 	if f.journal = cmp.Or(a.Merged, &compare.Journal{}); err == nil && f.resume != "" {
 		f.journal, err = app.OpenShard(c, f.shard, f.resume)
