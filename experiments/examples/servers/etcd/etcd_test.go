@@ -12,6 +12,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 
 	"tornpage/experiments/simtest/plaingo"
 )
@@ -32,6 +34,12 @@ func connect(servers ...string) *clientv3.Client {
 	if clients.byServers[key] == nil {
 		// Without a keepalive, a watch waits for ever on a member that lost power. gRPC allows no shorter time.
 		config := clientv3.Config{DialKeepAliveTime: 10 * time.Second, DialKeepAliveTimeout: time.Second}
+
+		// A starting member accepts a connection long before it greets the client. If it loses power meanwhile, no packet
+		// tells the client, and the keepalive has not begun. gRPC would wait for 20 seconds, twice the RecoveryTime.
+		params := grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: 5 * time.Second}
+		config.DialOptions = []grpc.DialOption{grpc.WithConnectParams(params)}
+
 		for _, server := range servers {
 			config.Endpoints = append(config.Endpoints, server+":2379")
 		}
