@@ -37,10 +37,11 @@ type checkRequest struct {
 	Acked   []string
 	IsEmpty bool
 	// The recording. Ops is nil if it is that of the previous request.
-	Ops        []crash.Op
-	SetupOps   int
-	SectorSize int64
-	OldRules   bool
+	Ops           []crash.Op
+	SetupOps      int
+	SectorSize    int64
+	OldRules      bool
+	BeforeFormat4 bool
 }
 
 // serveChecks is the main function of a child process. It does not return.
@@ -55,7 +56,8 @@ func serveChecks(check func(crash.Image) error) {
 			os.Exit(1) // the parent is gone
 		}
 		if req.Ops != nil {
-			r = &crash.Recording{Ops: req.Ops, SetupOps: req.SetupOps, SectorSize: req.SectorSize, OldRules: req.OldRules}
+			r = &crash.Recording{Ops: req.Ops, SetupOps: req.SetupOps, SectorSize: req.SectorSize,
+				OldRules: req.OldRules, BeforeFormat4: req.BeforeFormat4}
 		}
 
 		img := replayer.Image(r, req.Crash)
@@ -149,6 +151,7 @@ func (c *child) check(img crash.Image) error {
 	if c.sent != img.Recording {
 		c.sent = img.Recording
 		req.Ops, req.SetupOps, req.SectorSize, req.OldRules = c.sent.Ops, c.sent.SetupOps, c.sent.SectorSize, c.sent.OldRules
+		req.BeforeFormat4 = c.sent.BeforeFormat4
 	}
 	c.requests.Encode(req) // if the child is dead, readReply says why
 	return c.readReply()

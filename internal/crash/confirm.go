@@ -83,7 +83,7 @@ func (r *Recording) withFixes(fixes []ordering) *Recording {
 	r = cmp.Or(r.original, r)
 	state, acked := r.afterSetup()
 	fixed := &Recording{Ops: r.Ops, SetupOps: r.SetupOps, SectorSize: r.SectorSize, Context: r.Context, OldRules: r.OldRules,
-		addedSyncs: map[int][]InodeID{}, original: r, base: state, baseAcked: acked}
+		BeforeFormat4: r.BeforeFormat4, addedSyncs: map[int][]InodeID{}, original: r, base: state, baseAcked: acked}
 	for _, fix := range fixes {
 		var unsynced []InodeID
 		for i := r.SetupOps; i < len(r.Ops); i++ {

@@ -148,7 +148,8 @@ func (r *Recording) withoutSyncs(chosen func(index int) bool) *Recording {
 	}
 
 	state, acked := r.afterSetup()
-	return &Recording{Ops: ops, SetupOps: r.SetupOps, SectorSize: r.SectorSize, OldRules: r.OldRules, base: state, baseAcked: acked}
+	return &Recording{Ops: ops, SetupOps: r.SetupOps, SectorSize: r.SectorSize,
+		OldRules: r.OldRules, BeforeFormat4: r.BeforeFormat4, base: state, baseAcked: acked}
 }
 
 // tryWithoutSyncs searches the recording as if the workload never synced.

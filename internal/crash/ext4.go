@@ -11,6 +11,7 @@ const ext4BlockSize = 4096
 // known about the blocks that the file had before the workload.
 type extents struct {
 	unknownUpTo int64         // a file offset
+	extendedTo  int64         // the size that the last truncation has grown the file to, which may have been a fallocate
 	filledBy    map[int64]int // by block number: the operation that wrote into the hole
 }
 
@@ -35,9 +36,19 @@ func (x *extents) fill(start, end int64, op int) bool {
 	return wasHole
 }
 
-func (x *extents) truncate(size int64) {
+func (x *extents) truncate(oldSize, size int64) {
+	x.extendedTo = min(x.extendedTo, size)
+	if size > oldSize {
+		x.extendedTo = size
+	}
+
 	x.unknownUpTo = min(x.unknownUpTo, size)
 	maps.DeleteFunc(x.filledBy, func(block int64, _ int) bool { return block*ext4BlockSize >= size })
+}
+
+// mayEndPreallocated reports whether the last block of a file can be preallocated.
+func (d *device) mayEndPreallocated(id InodeID, size int64) bool {
+	return size <= roundUp(d.extentsOf(id, size).extendedTo, d.blockSize()) && !d.BeforeFormat4
 }
 
 // journal orders e after ext4's earlier metadata changes.

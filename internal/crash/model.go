@@ -31,7 +31,7 @@ type effect struct {
 	EffectID
 	op          *Op
 	start, end  int64     // of a write: the range of the file that it stores
-	oldSize     int64     // of a growth
+	oldSize     int64     // of a growth, also one from device.resizeAlone
 	sizeBefore  *effect   // of data: the last change of its file's size before it
 	previous    *effect   // of a rename: the change of its new name before it
 	skipped     *effect   // of a rename: see device.replaceRenamedFile
@@ -148,8 +148,10 @@ func (d *device) step() {
 		d.writeAtomic(o)
 	case o.Kind == OpWrite && d.model == Ext4:
 		d.writeExt4(o)
+		d.growToDirectWrite(o)
 	case o.Kind == OpWrite:
 		d.writePOSIX(o)
+		d.growToDirectWrite(o)
 	case o.Kind == OpTruncate:
 		d.truncate(o)
 	case o.changesAttributes():
@@ -233,11 +235,25 @@ func roundUp(n, unit int64) int64 { return (n + unit - 1) / unit * unit }
 func (d *device) growPartly(f *dirtyInode, offset int64) {
 	block := d.blockSize()
 	start := offset - offset%block
-	if last := f.lastResize; last == nil || last.settled || !last.grows || start+block >= f.size {
+	d.addPartialSize(f, -1-int(start/block), start, start+block)
+}
+
+// growToDirectWrite handles an O_DIRECT write that ends before an unsynced extension of its file.
+// The write does not wait for that extension, so on ext4 the file can end where the write does.
+func (d *device) growToDirectWrite(o *Op) {
+	const part = math.MinInt32 + 2 // after those of resizeAlone
+	if f := d.inode(o.Inode); o.Direct && o.end() > f.minSize && !d.BeforeFormat4 {
+		d.addPartialSize(f, part, o.Offset, o.end())
+	}
+}
+
+// addPartialSize lets a file end with a range that lies before its unsynced extension, if it has one.
+func (d *device) addPartialSize(f *dirtyInode, part int, start, end int64) {
+	if last := f.lastResize; last == nil || last.settled || !last.grows || end >= f.size {
 		return
 	}
-	e := d.optionalEffect(f, -1-int(start/block)).after(f.lastTruncate, d.lastJournal)
-	e.grows, e.oldSize, e.start, e.end = true, start, start+block, start+block
+	e := d.optionalEffect(f, part).after(f.lastTruncate, d.lastJournal)
+	e.grows, e.oldSize, e.start, e.end = true, start, end, end
 	f.partialSizes = append(f.partialSizes, e)
 }
 
@@ -254,9 +270,11 @@ func (d *device) resizeAlone(f *dirtyInode, id InodeID, size int64) []*effect {
 	if f.lastResize == shrink && shrink.op.Offset < shrink.zeroedUpTo {
 		keepsLastBlock = d.optionalEffect(f, part+1)
 		keepsLastBlock.op = &Op{Kind: OpTruncate, Inode: id, Offset: size, firstTruncatesTo: shrink.zeroedUpTo}
+		keepsLastBlock.oldSize = f.size
 	}
 	e := d.optionalEffect(f, part)
 	e.op = &Op{Kind: OpTruncate, Inode: id, Offset: size}
+	e.oldSize = f.size
 	return []*effect{e, keepsLastBlock}
 }
 
@@ -321,7 +339,7 @@ func (d *device) truncate(o *Op) {
 			}
 		}
 	}
-	d.extentsOf(o.Inode, f.size).truncate(o.Offset)
+	d.extentsOf(o.Inode, f.size).truncate(f.size, o.Offset)
 	shrinks := o.Offset < f.size
 	f.resize(e, o.Offset)
 	f.lastTruncate, f.partialSizes = e, nil

@@ -9,6 +9,9 @@ func (d *device) changeNames(o *Op) {
 		d.renamePOSIX(o)
 		return
 	}
+	if d.model == POSIX && o.Kind == OpRemove && !d.BeforeFormat4 {
+		d.removeRenamedFile(o)
+	}
 	replaces := o.Kind != OpCreate && o.Exchanged == 0 && d.lookup(o.To) != 0
 	e := d.journal(d.changeEntries(o))
 	if d.model != Ext4 {
@@ -16,8 +19,10 @@ func (d *device) changeNames(o *Op) {
 	}
 	f := d.inode(o.Inode)
 	f.effects = append(f.effects, e)
-	if replaces {
-		e.after(f.lastResize) // auto_da_alloc starts the writeback, but does not wait for it
+
+	// auto_da_alloc starts the writeback, but does not wait for it. It skips a file that needs no new block.
+	if replaces && !d.mayEndPreallocated(o.Inode, f.size) {
+		e.after(f.lastResize)
 	}
 }
 
@@ -38,7 +43,7 @@ func (d *device) changeEntries(o *Op) *effect {
 }
 
 // renamePOSIX divides the rename of a file as the log tree of btrfs does. Between directories, the
-// new name can persist while the old one stays.
+// new name can persist while the old one stays, and even without the change that made the old one.
 func (d *device) renamePOSIX(o *Op) {
 	skipped := d.replaceRenamedFile(o)
 	previous := d.lastChange[o.To]
@@ -47,7 +52,10 @@ func (d *device) renamePOSIX(o *Op) {
 		first = d.changeEntries(o)
 		last = first
 	} else {
-		first = d.changeEntries(&Op{Kind: OpLink, Inode: o.Inode, To: o.To, ToTime: o.ToTime}).after(d.lastChange[o.From])
+		first = d.changeEntries(&Op{Kind: OpLink, Inode: o.Inode, To: o.To, ToTime: o.ToTime})
+		if d.BeforeFormat4 {
+			first.after(d.lastChange[o.From])
+		}
 		last = d.changeEntries(&Op{Kind: OpRemove, Inode: o.Inode, From: o.From, FromTime: o.FromTime}).after(first)
 	}
 	if previous != nil && !previous.settled {
@@ -66,16 +74,11 @@ func (d *device) replaceRenamedFile(o *Op) (skipped *effect) {
 	replaced := d.lookup(o.To)
 	earlier := slices.DeleteFunc(d.renames[replaced], isSettled)
 	delete(d.renames, replaced)
-	remove := func(name Entry, part int) *effect {
-		e := d.optionalEffect(d.inode(name.Dir), part)
-		e.op = &Op{Kind: OpRemove, Inode: replaced, From: name, ifStillThere: true}
-		return e
-	}
 	for _, rename := range earlier {
 		if rename.op.From == o.From { // o has to wait for it anyway
 			continue
 		}
-		remove(rename.op.From, -2-rename.Op)
+		d.dropName(replaced, rename.op.From, -2-rename.Op)
 		if rename == d.lastChange[o.To] && rename.op.Kind == OpRename {
 			skipped, d.lastChange[o.To] = rename, rename.previous
 		}
@@ -83,9 +86,26 @@ func (d *device) replaceRenamedFile(o *Op) (skipped *effect) {
 	// While the file's old directory is unsynced, even its synced new name can vanish, unless the
 	// file that replaces it has been synced.
 	if n := len(earlier); n > 0 && earlier[n-1].op.Kind == OpRemove && !d.everSynced[o.Inode] {
-		d.lastChange[o.To] = remove(o.To, -1).after(d.lastChange[o.To])
+		d.lastChange[o.To] = d.dropName(replaced, o.To, -1).after(d.lastChange[o.To])
 	}
 	return skipped
+}
+
+// removeRenamedFile handles the removal of a file whose renames are pending. As in replaceRenamedFile,
+// it can lose its earlier names although the renames do not persist.
+func (d *device) removeRenamedFile(o *Op) {
+	for _, rename := range d.renames[o.Inode] {
+		if !rename.settled && d.lookup(rename.op.From) != o.Inode { // otherwise the file has that name again
+			d.dropName(o.Inode, rename.op.From, -2-rename.Op)
+		}
+	}
+}
+
+// dropName adds an effect that removes a name if it still belongs to a file.
+func (d *device) dropName(file InodeID, name Entry, part int) *effect {
+	e := d.optionalEffect(d.inode(name.Dir), part)
+	e.op = &Op{Kind: OpRemove, Inode: file, From: name, ifStillThere: true}
+	return e
 }
 
 // retireSkipped is called when a rename becomes durable. The renames that it skipped must no longer

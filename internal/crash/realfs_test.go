@@ -228,3 +228,32 @@ func TestExt4Excludes(t *testing.T) {
 		}
 	}
 }
+
+// A saved crash lists what it has lost, so any effect that a later rule adds would persist and change its image.
+func TestFormat3KeepsItsRules(t *testing.T) {
+	for script, newState := range map[string]string{
+		"write b 4096 600; odirect b 0 1024":     "{a=4600o b=1024B d/ d/c=8192t e/}",
+		"rename d/c d/a; rename d/a b; fsync .":  "{a=4600o b=8192t d/ d/c=8192t e/}",
+		"rename d/c b; rename a d/c; remove d/c": "{b=8192t d/ d/c=8192t e/}",
+	} {
+		for _, isFormat3 := range []bool{true, false} {
+			r, _ := recordScript(realfs.ParseScript(script))
+			r.BeforeFormat4 = isFormat3
+			images, exhaustive := r.Images(POSIX, 10_000, 1)
+			require.True(t, exhaustive, script)
+
+			found := false
+			for img := range images {
+				var file bytes.Buffer
+				require.NoError(t, Encode(&file, Label{}, img))
+				require.Equal(t, isFormat3, strings.Contains(file.String(), savedFormat3))
+
+				_, decoded, err := Decode(&file)
+				require.NoError(t, err)
+				require.Equal(t, describe(img.State), describe(decoded.State), script)
+				found = found || describe(img.State) == newState
+			}
+			assert.Equal(t, !isFormat3, found, script)
+		}
+	}
+}

@@ -39,6 +39,8 @@ type Recording struct {
 	// OldRules selects the models of the release that saved the recording, under which its
 	// crash gives the same image as it did then.
 	OldRules bool
+	// BeforeFormat4 likewise leaves out the rules that were added after format 3 of saved files.
+	BeforeFormat4 bool
 	// DroppedXattrs lists the extended attributes of imported files that images lack, each with one such file.
 	DroppedXattrs map[string]Name
 

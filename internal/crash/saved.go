@@ -11,11 +11,13 @@ import (
 )
 
 // Format 1 was written before the Ext4 model let a size persist without its data. It
-// numbers the effects of a write differently. Formats 1 and 2 need Recording.OldRules.
+// numbers the effects of a write differently. Formats 1 and 2 need Recording.OldRules, and
+// formats 1 to 3 need Recording.BeforeFormat4.
 const (
 	savedFormat1 = "tornpage crashtest 1"
 	savedFormat2 = "tornpage crashtest 2"
-	savedFormat  = "tornpage crashtest 3"
+	savedFormat3 = "tornpage crashtest 3"
+	savedFormat  = "tornpage crashtest 4"
 )
 
 // dataPerLine is the most data that Encode puts on one line, so that neither it nor Decode
@@ -69,7 +71,11 @@ func Encode(w io.Writer, label Label, img Image) error {
 	}
 	r := img.Recording
 	notRewritten := img.Point > r.SetupOps && r.Ops[img.Point-1].empties() && !r.isRewritten(img.Point-1)
-	err := flush(encoder.Encode(savedHeader{savedFormat, label, r.SetupOps, r.SectorSize, r.Context, r.OldRules, notRewritten, img.Crash}))
+	format := savedFormat
+	if r.BeforeFormat4 {
+		format = savedFormat3
+	}
+	err := flush(encoder.Encode(savedHeader{format, label, r.SetupOps, r.SectorSize, r.Context, r.OldRules, notRewritten, img.Crash}))
 	for i := 0; i < img.Point && err == nil; i++ {
 		o := savedOp{Op: r.Ops[i]}
 		var more []byte

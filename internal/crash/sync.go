@@ -101,6 +101,8 @@ func (d *device) covered(effects []*effect, sync *Op, began int) (selected []*ef
 		switch {
 		case e.storesData():
 			persists = e.isWithin(sync) && !e.abandoned || e.end > limit // truncated data must not come back
+		case e.op.Kind == OpTruncate && sync.Length > 0 && sync.Offset+sync.Length <= e.oldSize && !d.BeforeFormat4:
+			// This is a growth from resizeAlone, and the range does not need it.
 		case e.op.Kind == OpTruncate:
 			persists, truncatedTo[e.op.Inode] = true, min(limit, e.op.Offset)
 		case e.grows && d.OldRules:

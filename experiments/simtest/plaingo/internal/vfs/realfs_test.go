@@ -137,6 +137,11 @@ func knownGap(fileSystem string, script realfs.Script, missing []string) string 
 		return slices.ContainsFunc(script, func(s realfs.Step) bool { return s.Verb == verb })
 	}
 	endsAtBlock := func(part string) bool { return strings.HasSuffix(part, ": 4096") || strings.HasSuffix(part, ": 8192") }
+	endsAtDirectWrite := func(part string) bool {
+		return slices.ContainsFunc(script, func(s realfs.Step) bool {
+			return s.Verb == "odirect" && strings.HasSuffix(part, fmt.Sprint(": ", s.Offset+s.Length))
+		})
+	}
 	switch {
 	case has("osync") || has("odsync"):
 		return "a synchronous write syncs the whole file"
@@ -146,6 +151,8 @@ func knownGap(fileSystem string, script realfs.Script, missing []string) string 
 		return "a rename is always atomic"
 	case !slices.ContainsFunc(missing, func(part string) bool { return !endsAtBlock(part) }):
 		return "a file grows by whole writes, not by blocks"
+	case !slices.ContainsFunc(missing, func(part string) bool { return !endsAtDirectWrite(part) }):
+		return "an O_DIRECT write is an ordinary write"
 	}
 	return ""
 }
