@@ -290,7 +290,7 @@ func explain(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFl
 	return err
 }
 
-// again are the flags that make a seed's plan what it was.
+// again are the flags that make a seed's plan what it was, and save its failure in the same place.
 func (f *runFlags) again() string {
 	var b strings.Builder
 	for _, kv := range f.set {
@@ -301,6 +301,9 @@ func (f *runFlags) again() string {
 	}
 	if f.noFaults {
 		b.WriteString(" --no-faults")
+	}
+	if f.out != "failures" {
+		b.WriteString(" --out " + app.QuoteFile(f.out))
 	}
 	return b.String()
 }
