@@ -49,6 +49,9 @@ var neverDrawn = map[string]string{
 	"cow.fs": statesStorage, "cow.record": statesStorage,
 	"doublewrite.pages": sizesRing, "doublewrite.batches": sizesRing,
 
+	"ingest.preload": "it inserts what the clients insert anyway",
+	"tpcb.branches":  "it follows keys, which hunts draw",
+
 	"disk.rot": "only designs that tolerate bit rot draw it",
 }
 

@@ -50,7 +50,7 @@ func readConfig(v *scenario.Values) config {
 		uuidKeys: v.Param("ingest.key", "type of the primary key; random uuids are like version 4, sequential ones like version 7").
 			Sometimes("uuid").Choice("bigint", "bigint", "uuid") == "uuid",
 		indexed:       v.Param("ingest.index", "add a secondary index on a column with 1,000 distinct values").Draw("off", "on").Bool(false),
-		preloadedRows: v.Param("ingest.preload", "rows that the table and its indexes start with").In(scenario.Measured).Int(0, 0, 1_000_000_000),
+		preloadedRows: v.Param("ingest.preload", "rows that the table and its indexes start with").Int(0, 0, 1_000_000_000),
 	}
 }
 

@@ -50,7 +50,7 @@ func Workload() scenario.Workload {
 }
 
 func readBranches(v *scenario.Values) int64 {
-	return v.Param("tpcb.branches", "number of branches; 0: one per 100,000 accounts, as in pgbench").In(scenario.Measured).Int(0, 0, 10_000)
+	return v.Param("tpcb.branches", "number of branches; 0: one per 100,000 accounts, as in pgbench").Int(0, 0, 10_000)
 }
 
 // branches: a branch has 100,000 accounts, as in pgbench, or few where tables
