@@ -20,11 +20,12 @@ type Client struct {
 	Done       int // operations so far
 	AfterQuiet int // operations committed since the faults ended
 	Finished   bool
-	// MinTimeout is the least that Backoff returns. The runner sets it for a client that has missed its time limit.
+	// MinTimeout is the least that Backoff returns. The runner raises it when commits are slow after the faults.
 	MinTimeout time.Duration
 
-	rollbacks []time.Duration // the times of NoteRollback
+	expectedAborts []time.Duration // the times of NoteExpectedAbort
 
+	firstOp  int  // the length of the history when the current operation began
 	calm     bool // the current operation began after the faults
 	failed   bool // the last operation did so too, and did not commit
 	env      *Env
@@ -58,6 +59,7 @@ func (c *Client) Next(m host.Machine, r *host.Rand) bool {
 			c.Done++
 		case c.Done < c.Ops, c.env.Quiet() && !c.over(): // the faults may have ended during the pause
 			c.calm = c.env.Quiet()
+			c.firstOp = len(c.env.Recorder.History.Ops)
 			return true
 		default:
 			m.Sleep(20 * time.Millisecond) // only the operations after the faults remain
@@ -77,7 +79,7 @@ func (c *Client) drawPause(r *host.Rand) time.Duration {
 }
 
 func (c *Client) over() bool {
-	return c.env.Quiet() && (c.env.Mode == Measured || c.Done >= c.Ops && c.AfterQuiet >= c.env.Settings.After)
+	return c.env.Quiet() && (c.env.Mode == Measured || c.Done >= c.Ops && c.AfterQuiet >= c.env.Settings.After && !c.OwesWrite())
 }
 
 // Count records the end of an operation.
@@ -87,20 +89,21 @@ func (c *Client) Count(committed bool) {
 		c.AfterQuiet++
 	}
 	c.failed = c.calm && !committed
+	c.countWrites()
 }
 
-// NoteRollback records that the current operation aborts because the workload wants it to, and not after an error.
-// Call it after the server's answer, before Recorder.End. The check "progress" then does not take the abort for a refusal.
-func (c *Client) NoteRollback() {
+// NoteExpectedAbort records that the current operation aborts as it can on a healthy server: on purpose, in a conflict,
+// or because the client stopped waiting. Call it just before Recorder.End. The check "progress" takes any other abort for a refusal.
+func (c *Client) NoteExpectedAbort() {
 	// Only the aborts before the first commit after the faults matter. Sessions without a share have no env.
 	if c.env != nil && c.env.Mode == Checked && c.env.Quiet() && c.AfterQuiet == 0 {
-		c.rollbacks = append(c.rollbacks, c.env.Recorder.Now())
+		c.expectedAborts = append(c.expectedAborts, c.env.Recorder.Now())
 	}
 }
 
-// RolledBack reports whether NoteRollback was called for one of the client's first operations after the faults.
-func (c *Client) RolledBack(op checkers.Op) bool {
-	return slices.ContainsFunc(c.rollbacks, func(at time.Duration) bool { return op.Start < at && at <= op.End })
+// IsExpectedAbort reports whether NoteExpectedAbort was called for one of the client's first operations after the faults.
+func (c *Client) IsExpectedAbort(op checkers.Op) bool {
+	return slices.ContainsFunc(c.expectedAborts, func(at time.Duration) bool { return op.Start < at && at <= op.End })
 }
 
 // ClientsPerBound is the number of clients for which the base bound of the check "progress" is enough.
@@ -110,13 +113,13 @@ const ClientsPerBound = 8
 // overloaded server can make every attempt time out. A client that fails after the faults have
 // ended therefore waits longer, in proportion to the number of clients.
 func (c *Client) Backoff(timeout time.Duration) time.Duration {
-	if timeout > 0 && timeout < c.MinTimeout { // 0 is no timeout
-		return c.MinTimeout
+	if timeout == 0 { // no timeout
+		return 0
 	}
-	if !c.failed || c.env.Settings.Clients <= ClientsPerBound {
-		return timeout
+	if c.failed && c.env.Settings.Clients > ClientsPerBound {
+		timeout = 2 * timeout * time.Duration(c.env.Settings.Clients) / ClientsPerBound
 	}
-	return 2 * timeout * time.Duration(c.env.Settings.Clients) / ClientsPerBound
+	return max(timeout, c.MinTimeout)
 }
 
 // Finish tells the runner that the client is done. Next calls it.

@@ -86,6 +86,8 @@ type Env struct {
 	tracked        bool // the latest call of Serve has led to one of SampleSessions
 
 	Forked *Fork // nil until the run has passed its fork.event
+
+	writes writeProgress
 }
 
 // Gauge reports the current value of a figure that demos and the playground show,

@@ -92,6 +92,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 			t.Slowdown *= 10
 		}
 	}
+	t.Slowdown = max(1, t.Slowdown) + int((4*d.cfg.Timeout+d.cfg.Offline)/time.Second) // retries, and the replacement of a node
 	if env.Mode == scenario.Measured && d.probeEvery > 0 {
 		d.prober = &prober{metrics: env.Metrics, every: d.probeEvery}
 		t.Nodes = append(t.Nodes, env.ComputeNode("probe", "a", d.bootProber))

@@ -6,6 +6,7 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/engine/objects"
+	"tornpage/engine/page"
 	"tornpage/engine/volume/lazy"
 	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/design/local"
@@ -52,6 +53,12 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		t.Slowdown = scenario.S3Slowdown
 	}
 	t.Slowdown = max(1, t.Slowdown) + int(in.stopped/time.Second)
+	if in.instanceIOPS > 0 { // the usual time limits are enough for a gp3 volume
+		t.Slowdown += int(3000 / in.instanceIOPS)
+	}
+	if in.instanceThroughput > 0 {
+		t.Slowdown += int(3000 * page.Size / in.instanceThroughput)
+	}
 	if env.Mode == scenario.Checked {
 		in.chunks = newChunkChecker(violation.NewFirst(env, "chunk-map"))
 		in.checker.onWritten, in.checker.onSynced = in.chunks.written, in.chunks.synced

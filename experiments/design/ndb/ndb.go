@@ -54,6 +54,10 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	for group := range slices.Chunk(d.cfg.DataNodes[:d.cfg.Groups*d.cfg.Replicas], d.cfg.Replicas) {
 		t.Dependencies = append(t.Dependencies, scenario.Dependency{Role: "node group member", Nodes: group, Needed: 1, Copies: len(group)})
 	}
+
+	// Recovery waits for missed heartbeats, the arbitrator, locks and a global checkpoint.
+	t.Slowdown = 1 + int((5*d.cfg.Heartbeat+d.cfg.ArbitrationTimeout+d.cfg.LockTimeout+d.cfg.GCPInterval)/time.Second)
+
 	if env.Mode != scenario.Served {
 		o := newObserver(env, &d.cfg)
 		d.cfg.Events, t.Verdicts, d.check = o.events(), o.verdicts, o.check

@@ -22,8 +22,10 @@ type checkedRun struct {
 	restless    error // storage that keeps repairing itself after the faults
 
 	finalCrashAt time.Duration
-	working      commitStreak
+	auditLimit   time.Duration // for each step of the final audit
+	working      workStreak
 	overload     string // describes a client that was slow, but not stuck
+	unfinished   string // why the clients had not finished before the final power cut
 	clientStall  *Stall // taken before the final power cut, if the clients did not finish
 
 	ioErrorsAtExit map[string]uint64 // by process: injected I/O errors when it last exited
@@ -65,13 +67,17 @@ func (x *checkedRun) drive() sim.Why {
 	x.revive()
 	x.quietAt, x.exitsBeforeQuiet = x.calmAt(), len(x.rec.History.Exits)
 	x.resetBackoff(x.quietAt + x.progressBound())
-	commits, remaining := len(x.rec.History.Commits), x.remainingOps()
-	x.working = commitStreak{commits, x.quietAt}
+	commits, remaining := len(x.rec.History.Commits), x.remainingWork()
+	x.working = workStreak{commits: commits, expires: x.quietAt + x.progressBound()}
 	for end := x.quietAt + x.limit(LoadBound); x.left > 0 && why == sim.TimeUp && x.w.Now() < end && !x.givesUp(); {
 		why = x.w.Run(min(x.w.Now()+50*time.Millisecond, end))
 		x.revive()
-		x.watchOverload()
-		if now := x.remainingOps(); x.w.Now() >= end && now < remaining && x.crashLoop() == nil {
+		x.extendStreak()
+		x.raiseTimeouts()
+		if load := x.slowLoadTime(); load > x.env.InitTime {
+			x.env.InitTime, end = load, x.working.lastCommit+x.limit(LoadBound)
+		}
+		if now := x.remainingWork(); x.w.Now() >= end && now < remaining && x.crashLoop() == nil {
 			end, remaining = end+x.limit(LoadBound)+x.s.Think, now
 		}
 	}
@@ -104,6 +110,8 @@ func (x *checkedRun) runFaults() sim.Why {
 }
 
 func (x *checkedRun) final() sim.Why {
+	// The power cut can free a stuck client, which then finishes during the audit.
+	x.unfinished = x.describeUnfinished()
 	if x.remainingOps() > 0 {
 		stall := x.diagnoseStall()
 		stall.At = x.w.Now()
@@ -117,9 +125,10 @@ func (x *checkedRun) final() sim.Why {
 
 func (x *checkedRun) crashAndAudit() sim.Why {
 	x.poweredOff, x.finalCrashAt = true, x.w.Now()
-	x.env.AuditExtension = x.limit(scenario.AuditTimeout) - scenario.AuditTimeout
-	x.resetBackoff(x.finalCrashAt + x.limit(scenario.AuditTimeout))
-	why, storageDown := x.powerCycle(x.limit(scenario.AuditTimeout), x.givesUp)
+	x.auditLimit = x.limit(scenario.AuditTimeout) * time.Duration(x.auditScale())
+	x.env.AuditExtension = x.auditLimit - scenario.AuditTimeout
+	x.resetBackoff(x.finalCrashAt + x.auditLimit)
+	why, storageDown := x.powerCycle(x.auditLimit, x.givesUp)
 	x.backoff = nil
 	if x.audited && storageDown {
 		x.awaitStorageStarts()
@@ -173,7 +182,7 @@ func (x *checkedRun) progress(why sim.Why) checkers.Verdict {
 	}
 	if v.Green() && !x.audited {
 		v.Result = checkers.Broken
-		v.What = fmt.Sprintf("the final audit did not finish, and made no progress for %v: %v", x.limit(scenario.AuditTimeout), why)
+		v.What = fmt.Sprintf("the final audit did not finish, and made no progress for %v: %v", x.auditLimit, why)
 		v.Details = x.exits()
 	}
 	if v.Green() && x.failedStart {
@@ -181,6 +190,9 @@ func (x *checkedRun) progress(why sim.Why) checkers.Verdict {
 	}
 	if n := x.remainingOps(); v.Green() && n > 0 {
 		v.Result, v.What = checkers.Broken, fmt.Sprintf("%d of %d operations did not run: the clients completed none for %v", n, x.s.Ops, x.limit(LoadBound))
+	}
+	if v.Green() && x.unfinished != "" {
+		v.Result, v.What = checkers.Broken, x.unfinished
 	}
 	if err := x.crashLoop(); err != nil && !v.Green() {
 		if x.poweredOff { // the count began anew there, so it can differ from that of the timeline
@@ -210,6 +222,20 @@ func (x *checkedRun) clientProgress(c *scenario.Client) checkers.Verdict {
 		return checkers.Verdict{Check: v.Check, Result: checkers.Holds}
 	}
 	return v
+}
+
+// describeUnfinished says what the clients are still waiting for, or returns "".
+func (x *checkedRun) describeUnfinished() string {
+	owesWrite := func(c *scenario.Client) bool { return !c.Finished && c.OwesWrite() }
+	switch {
+	case x.sc.custom != nil:
+		return ""
+	case slices.ContainsFunc(x.clients, owesWrite):
+		return fmt.Sprintf("all writes still fail %v after the faults", (x.w.Now() - x.quietAt).Round(time.Second))
+	case x.remainingWork() > 0:
+		return fmt.Sprintf("the clients did not finish: they committed nothing for %v", x.limit(LoadBound))
+	}
+	return ""
 }
 
 // progressBound is how long after the faults a client may take to commit.

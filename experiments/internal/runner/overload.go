@@ -7,16 +7,48 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/scenario"
+	"tornpage/faults"
 )
 
-// commitStreak is the time since the faults in which the server never paused its commits for a whole time limit.
-// They are counted at the server, because under overload their clients have often timed out.
-type commitStreak struct {
-	commits int // in the history when the streak was last extended
-	until   time.Duration
+// workStreak is the time since the faults in which the server has worked without a long pause.
+// Work is counted at the server, because under overload its clients have often timed out.
+type workStreak struct {
+	commits    int // countCommits, when last seen
+	pageBytes  int // in the page oracle, when last seen
+	lastCommit time.Duration
+	expires    time.Duration // unless the server does more work before
 }
 
-// slowdown is the factor by which slow hardware or long pauses extend the time limits.
+// extendStreak gives the server a whole time limit after each commit. Transactions can take longer than that,
+// so a changed page counts too, but only briefly: if commits are stuck, patient clients soon change no more pages.
+func (x *checkedRun) extendStreak() {
+	now, streak := x.w.Now(), &x.working
+	if now > streak.expires {
+		return
+	}
+
+	if commits := x.countCommits(); commits > streak.commits {
+		streak.commits, streak.lastCommit = commits, now
+		streak.expires = now + x.progressBound()
+	}
+	if oracle := x.env.Oracle; oracle != nil && oracle.Bytes() > streak.pageBytes {
+		streak.pageBytes = oracle.Bytes()
+		streak.expires = max(streak.expires, now+x.progressBound()/20)
+	}
+}
+
+// countCommits returns the number of the server's commits. A design that reports none has only those that clients saw after the faults.
+func (x *checkedRun) countCommits() int {
+	commits := len(x.rec.History.Commits)
+	if commits == 0 {
+		for _, c := range x.clients {
+			commits += c.AfterQuiet
+		}
+	}
+	return commits
+}
+
+// slowdown is the factor by which slow hardware, long pauses or long timeouts extend the time limits.
 // It is 1 for all values that hunts draw.
 func (x *checkedRun) slowdown() int {
 	if x.sc.custom != nil {
@@ -27,25 +59,74 @@ func (x *checkedRun) slowdown() int {
 	byDisk := int(max(disk.MeanSync(), disk.Read.Mean()) / (4 * time.Millisecond))
 	byNetwork := min(x.env.Hardware.NetworkSlowdown()-1, 31) // a real stall is simulated until the limit
 	byPauses := int(max(x.s.Think/time.Second, x.s.Schedule.Stall/(25*time.Millisecond)))
-	return 1 + max(byDisk, byNetwork, byPauses)
+	return 1 + max(byDisk, byNetwork, byPauses, x.retrySlowdown())
 }
 
-// watchOverload extends the streak, and lets the clients that have missed their time limit wait longer for each
-// answer. The same run goes on, because a rerun would take another schedule and could hide a real stall.
-func (x *checkedRun) watchOverload() {
-	now, commits := x.w.Now(), len(x.rec.History.Commits)
-	if commits > x.working.commits && now <= x.working.until+x.progressBound() {
-		x.working = commitStreak{commits, now}
+// retrySlowdown is the number of time limits that a client with a long timeout can spend on a request that the network has lost.
+func (x *checkedRun) retrySlowdown() int {
+	if x.s.Timeout <= x.sc.patience()*3/4 {
+		return 0
 	}
 
-	// On slow hardware, clients that give up early would bury the server in abandoned requests.
-	late := x.sc.custom == nil && now > x.quietAt+x.progressBound()
-	slow := x.slowdown() > 1 || x.topology.Slowdown > scenario.S3Slowdown
+	for _, step := range x.plan.Steps {
+		switch step.Action.(type) {
+		case faults.Cut, faults.Link:
+			return 1 + int(x.s.Timeout/x.sc.patience())
+		}
+	}
+	return 0
+}
+
+// auditScale is the factor by which the size of the database extends the time limit of the final audit.
+// One request checks a whole table, so the audit cannot report progress meanwhile.
+func (x *checkedRun) auditScale() int {
+	const pagesPerLimit = 500
+
+	if x.sc.custom != nil || x.env.Oracle == nil {
+		return 1
+	}
+	return 1 + len(x.env.Oracle.Pages())/pagesPerLimit
+}
+
+// slowLoadTime is how long a workload's initial load has kept committing, if that exceeds the clients' time limit.
+// No operation runs meanwhile, so only the server's commits show that it progresses.
+func (x *checkedRun) slowLoadTime() time.Duration {
+	loading := x.sc.custom == nil && len(x.rec.History.Ops) == 0
+	if took := x.working.lastCommit - x.quietAt; loading && took > x.limit(x.sc.patience()) {
+		return took
+	}
+	return 0
+}
+
+// remainingWork counts the clients' remaining operations, and the commits that they still owe after the faults.
+func (x *checkedRun) remainingWork() int {
+	work := x.remainingOps()
 	for _, c := range x.clients {
-		if late && c.AfterQuiet < max(1, x.s.After) {
-			c.MinTimeout = x.limit(LoadBound) / 2
-		} else if slow {
+		if !c.Finished && x.sc.custom == nil {
+			work += max(0, x.s.After-c.AfterQuiet)
+		}
+	}
+	return work
+}
+
+// raiseTimeouts lets the clients that have yet to commit wait longer for each
+// answer. The same run goes on, because a rerun would take another schedule and could hide a real stall.
+func (x *checkedRun) raiseTimeouts() {
+	// On slow hardware, clients that give up early would bury the server in abandoned requests.
+	slow := x.slowdown() > 1 || x.topology.Slowdown > scenario.S3Slowdown
+
+	waited := x.w.Now() - x.quietAt
+	for _, c := range x.clients {
+		owesCommits := x.sc.custom == nil && (c.AfterQuiet < max(1, x.s.After) || c.OwesWrite())
+		switch {
+		case owesCommits && waited > x.progressBound():
+			c.MinTimeout = max(x.limit(LoadBound)/2, waited)
+		case slow:
 			c.MinTimeout = max(c.MinTimeout, x.progressBound()/2)
+		case owesCommits:
+			// If every transaction outlasts the timeout, a healthy server commits nothing and looks stuck. So the
+			// timeout grows before the limit too, but slowly: a request to a dead server must leave time for another.
+			c.MinTimeout = waited / 8
 		}
 	}
 }
@@ -58,16 +139,17 @@ func (x *checkedRun) describeOverload(c *scenario.Client, e checkers.Expectation
 		return ""
 	}
 
-	// Until it committed, the client may only have waited, or rolled back on purpose. An error is no sign of a queue.
+	// Until it committed, the client must not have been refused. Such an error is no sign of a queue.
 	ops := x.rec.History.Ops
 	first := slices.IndexFunc(ops, func(o checkers.Op) bool {
-		refused := o.Outcome == checkers.Aborted && o.Start >= x.quietAt && !c.RolledBack(o)
+		sent := o.End > o.Start // a write that a savepoint will undo is recorded as an abort that takes no time
+		refused := o.Outcome == checkers.Aborted && o.Start >= x.quietAt && sent && !c.IsExpectedAbort(o)
 		return o.Worker == c.Worker && o.End >= x.quietAt && (o.Outcome == checkers.Committed || refused)
 	})
 	if first < 0 || ops[first].Outcome != checkers.Committed {
 		return ""
 	}
-	if serverPaused := ops[first].End > x.working.until+x.progressBound(); serverPaused {
+	if serverPaused := ops[first].End > x.working.expires; serverPaused {
 		return ""
 	}
 
@@ -75,6 +157,6 @@ func (x *checkedRun) describeOverload(c *scenario.Client, e checkers.Expectation
 	if !checkers.Progress(&x.rec.History, e).Green() {
 		return ""
 	}
-	return fmt.Sprintf("overload: client %d first committed %v after the faults, while the server kept committing; "+
+	return fmt.Sprintf("overload: client %d first committed %v after the faults, while the server kept working; "+
 		"lower clients or raise timeout", c.Worker, e.Bound.Round(time.Millisecond))
 }

@@ -79,6 +79,7 @@ func (d *driver) Client(share *scenario.Client) func(host.Machine) {
 			m.Go("replica reader", func() { c.readReplicas(share) })
 		}
 		for r := new(host.Rand); d.fatal == nil && !d.ending && share.Next(m, r); {
+			c.timeout = share.Backoff(d.env.Settings.Timeout)
 			if !c.connect() || c.auditRecovery() {
 				continue
 			}
@@ -91,8 +92,8 @@ func (d *driver) Client(share *scenario.Client) func(host.Machine) {
 				outcome = checkers.Committed
 			} else if t.InDoubt() {
 				outcome = checkers.Unknown
-			} else if t.Undisturbed() {
-				share.NoteRollback()
+			} else if c.session.timedOut || t.Undisturbed() {
+				share.NoteExpectedAbort()
 			}
 			recorder.End(pending, outcome, 0)
 			pending = none

@@ -2,6 +2,7 @@ package sqlgen
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"tornpage/engine/host"
 	"tornpage/engine/pgwire"
 	"tornpage/experiments/internal/sqlmodel"
 )
@@ -36,6 +38,7 @@ type session struct {
 	environment
 
 	closed   bool
+	timedOut bool // it was closed because a response took too long
 	key      pgproto3.BackendKeyData
 	prepared map[string]string // statement names by SQL text
 	unnamed  string            // the text of the unnamed statement, if it is known to exist
@@ -220,6 +223,7 @@ func (s *session) receive(r *response) bool {
 			return true
 		}
 		if err != nil || s.handle(frame, r) != nil {
+			s.timedOut = errors.Is(err, host.ErrTimeout)
 			s.Close()
 		}
 	}

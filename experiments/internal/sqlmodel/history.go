@@ -75,10 +75,14 @@ func (t *Transaction) InDoubt() bool {
 	return t.commit != nil && (t.commit.Return == 0 || Interrupted(t.commit.Code) && !strings.HasPrefix(t.commit.Code, "40"))
 }
 
-// Undisturbed reports whether every statement got an answer, and none of them an error that a fault or a conflict causes.
-// If such a transaction has not committed, it was generated to fail or to roll back.
+// Undisturbed reports whether every statement got an answer, and none of them an error that only a fault causes.
+// If such a transaction has not committed, it lost a conflict, or was generated to fail or to roll back.
 func (t *Transaction) Undisturbed() bool {
-	disturbed := func(s *Step) bool { return s.Return == 0 || Interrupted(s.Code) }
+	disturbed := func(s *Step) bool {
+		// 55P03 is a lock that was not available, and 57014 a statement that was canceled or timed out.
+		contention := strings.HasPrefix(s.Code, "40") || s.Code == "55P03" || s.Code == "57014"
+		return s.Return == 0 || Interrupted(s.Code) && !contention
+	}
 	return len(t.Steps) > 0 && !slices.ContainsFunc(t.Steps, disturbed)
 }
 

@@ -149,7 +149,7 @@ func (c *client) finish(conn *db.Conn, err error) checkers.Outcome {
 		_ = conn.Rollback()
 	}
 	if errors.Is(err, errChangedMind) {
-		c.NoteRollback()
+		c.NoteExpectedAbort()
 	}
 	c.end(o, token)
 	return o

@@ -14,8 +14,10 @@ import (
 	"tornpage/experiments/workload/session"
 )
 
-// Writes reports committed writes: read-only transactions end without an LSN.
-func (l *driver) Writes(op *checkers.Op) bool { return op.Token != 0 }
+// Writes reports committed writes, which alone end with an LSN, and failed transactions, which may have been about to write.
+func (l *driver) Writes(op *checkers.Op) bool {
+	return op.Token != 0 || op.Outcome != checkers.Committed && l.Env.Settings.Writes > 0
+}
 
 // AuditAsOf compares every row of a restored table with the commits up to at.
 func (l *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.LSN) error {

@@ -43,7 +43,7 @@ func (l *driver) Writes(op *checkers.Op) bool {
 
 // AuditAsOf checks a restored database as an audit whose snapshot is at the restore's LSN.
 func (l *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.LSN) error {
-	c := &client{Session: session.New(l.Env, nil), l: l}
+	c := &client{Session: session.NewAudit(l.Env), l: l}
 	c.Pin(server)
 	var a checkers.Audit
 	c.Retry(m, r, func(conn *db.Conn) error {

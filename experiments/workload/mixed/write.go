@@ -79,8 +79,8 @@ func (c *client) write(r *host.Rand, conn *db.Conn, w *mixedWrite) (o checkers.O
 		c.checkError(err)
 		o = c.Fail(err)
 	}
-	if w.rollback && err == nil && o == checkers.Aborted || errors.Is(err, errNothing) {
-		c.NoteRollback()
+	if w.rollback && err == nil && o == checkers.Aborted || errors.Is(err, errNothing) || errors.Is(err, errVanished) {
+		c.NoteExpectedAbort()
 	}
 	if wrote := &c.Recorder.History.Ops[i]; o == checkers.Committed && (w.kind != checkers.CAS || wrote.OK) {
 		for j, k := range wrote.Keys {
@@ -296,6 +296,7 @@ func (c *client) swap(conn *db.Conn, i int) (checkers.Outcome, db.Token, error) 
 		return 0, 0, err
 	}
 	if n == 0 {
+		c.NoteExpectedAbort()
 		return checkers.Aborted, 0, nil // it holds another value, nobody knows which
 	}
 	o, token := session.Outcome(conn.Outcome())

@@ -238,7 +238,7 @@ func (c *client) write(op checkers.Op, conn *db.Client, rollback bool) {
 	case o.Status == db.Aborted:
 		c.rejected = o.Why == db.WhyRequest
 		if o.Why == db.WhyRollback {
-			c.NoteRollback()
+			c.NoteExpectedAbort()
 		}
 		c.rec.End(i, checkers.Aborted, 0)
 	default:

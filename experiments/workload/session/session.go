@@ -126,6 +126,10 @@ func (s *Session) NewOp() checkers.Op {
 
 // Fail rolls back after an error and returns the transaction's outcome.
 func (s *Session) Fail(err error) checkers.Outcome {
+	if isContention(err) {
+		s.NoteExpectedAbort()
+	}
+
 	var lost *db.Lost
 	if errors.As(err, &lost) {
 		if lost.Outcome.Status == db.Unknown {
@@ -142,6 +146,15 @@ func (s *Session) Fail(err error) checkers.Outcome {
 	return checkers.Aborted
 }
 
+// isContention reports whether other clients alone can cause an error.
+func isContention(err error) bool {
+	switch Code(err) {
+	case db.CodeSerialization, db.CodeDeadlock, db.CodeUnique:
+		return true
+	}
+	return errors.Is(err, host.ErrTimeout)
+}
+
 // Send executes a transaction, at random as one batch or statement by statement.
 func (s *Session) Send(r *host.Rand, conn *db.Conn, b *db.Batch) (checkers.Outcome, db.Token) {
 	size := len(b.Stmts)
@@ -155,7 +168,7 @@ func (s *Session) Send(r *host.Rand, conn *db.Conn, b *db.Batch) (checkers.Outco
 	}
 
 	if n := len(b.Stmts); n > 0 && b.Stmts[n-1].Kind == db.Rollback {
-		s.NoteRollback()
+		s.NoteExpectedAbort()
 	}
 	return Outcome(conn.Outcome())
 }

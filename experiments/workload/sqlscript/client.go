@@ -58,6 +58,7 @@ type client struct {
 	router      *scenario.Router
 	interpreter *script.Interpreter
 	worker      int
+	timeout     time.Duration // of the next connection
 	nextProxy   int
 	server      string
 	conn        *pgwire.Client
@@ -65,7 +66,7 @@ type client struct {
 }
 
 func (w *workload) newClient(m host.Machine, router *scenario.Router, worker int) *client {
-	c := &client{workload: w, m: m, router: router, worker: worker, nextProxy: worker}
+	c := &client{workload: w, m: m, router: router, worker: worker, timeout: w.env.Settings.Timeout, nextProxy: worker}
 	c.interpreter = w.newInterpreter(m, worker-1, c.exec)
 	c.interpreter.Parameters = w.prepared
 	if w.env.Mode != scenario.Measured {
@@ -87,7 +88,7 @@ func (c *client) connect() bool {
 		c.server, err = c.router.Find(c.m, scenario.WriterName, cluster.Writes)
 	}
 	if err == nil {
-		c.conn, err = pgwire.Connect(c.m, c.server, pgwire.Port, pgwire.ClientConfig{Timeout: c.env.Settings.Timeout})
+		c.conn, err = pgwire.Connect(c.m, c.server, pgwire.Port, pgwire.ClientConfig{Timeout: c.timeout})
 	}
 	if err != nil {
 		c.m.Sleep(retryPause)

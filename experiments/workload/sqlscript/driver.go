@@ -71,11 +71,15 @@ func (d *driver) Client(share *scenario.Client) func(host.Machine) {
 		}
 		c, id := d.newClient(m, d.env.NewRouter(), share.Worker), recorder.NewClientID()
 		for r := new(host.Rand); len(d.findings) == 0 && share.Next(m, r); {
+			c.timeout = share.Backoff(d.env.Settings.Timeout)
 			if !c.connect() {
 				continue
 			}
 			pending = recorder.Begin(checkers.Op{Kind: checkers.Other, Client: id, Worker: share.Worker, Host: c.server})
 			outcome, err := c.run(r)
+			if outcome == checkers.Aborted { // only a conflict has this outcome
+				share.NoteExpectedAbort()
+			}
 			recorder.End(pending, outcome, 0)
 			pending = none
 			d.report(err)
@@ -89,6 +93,9 @@ func (d *driver) Client(share *scenario.Client) func(host.Machine) {
 		share.Finish()
 	}
 }
+
+// Writes takes every run of the script for a write, so that the clients do not finish while all runs fail.
+func (d *driver) Writes(*checkers.Op) bool { return true }
 
 // Audit implements scenario.Driver.
 func (d *driver) Audit(m host.Machine) {

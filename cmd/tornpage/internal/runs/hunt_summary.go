@@ -56,7 +56,7 @@ func printTotals(
 		a.Warn("no seed failed; if a --set value turns that code off, more seeds will not reach it")
 	}
 	if t.Overloaded > 0 {
-		a.Warn("overload in %s: a client missed its time limit, while the server kept committing", app.Plural(t.Overloaded, "seed"))
+		a.Warn("overload in %s: a client missed its time limit, while the server kept working", app.Plural(t.Overloaded, "seed"))
 	}
 	if never := t.NeverStruck(); len(never) > 0 {
 		a.Warn("planned faults that never took effect: %s", join(never))

@@ -126,7 +126,10 @@ func (c *client) transact(r *host.Rand, conn *db.Conn) bool {
 	}
 	outcome, token := session.Outcome(c.tx.outcome)
 	if c.tx.err == nil && outcome == checkers.Aborted {
-		c.writer.NoteRollback()
+		c.writer.NoteExpectedAbort()
+	}
+	if c.tx.sentWrite && outcome == checkers.Aborted { // it may not have reached recordCommit
+		c.writingOps[c.env.Recorder.History.Ops[c.openOp].ID] = true
 	}
 	c.endOp(outcome, token)
 	if outcome == checkers.Unknown {

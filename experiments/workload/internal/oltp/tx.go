@@ -20,6 +20,7 @@ type Tx struct {
 	results    db.Results    // by statement of the transaction
 	outcome    db.Outcome
 	err        error
+	sentWrite  bool
 
 	// onCommit is set in checked runs. It is called before a transaction that has
 	// effects sends its commit.
@@ -41,6 +42,7 @@ func (w WrongResult) Error() string { return string(w) }
 func (tx *Tx) begin(conn *db.Conn, id int64, level db.Level) {
 	tx.conn, tx.ID, tx.err, tx.effects = conn, id, nil, nil
 	tx.outcome = db.Outcome{Status: db.Aborted}
+	tx.sentWrite = false
 	tx.queue.Reset()
 	tx.wanted = tx.wanted[:0]
 	tx.results.Reset(0)
@@ -75,6 +77,10 @@ func (tx *Tx) flush() {
 }
 
 func (tx *Tx) send(stmts []db.Stmt, wanted []expectation) error {
+	for i := range stmts {
+		tx.sentWrite = tx.sentWrite || stmts[i].Kind.Writes()
+	}
+
 	results, err := tx.conn.Do(&db.Batch{Stmts: stmts})
 	if lost, ok := err.(*db.Lost); ok {
 		tx.outcome = lost.Outcome

@@ -138,7 +138,7 @@ func (d *driver) Verdicts() []checkers.Verdict {
 func (d *driver) Writes(op *checkers.Op) bool { return d.writingOps[op.ID] }
 
 func (d *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.LSN) error {
-	auditor := session.New(d.env, nil)
+	auditor := session.NewAudit(d.env)
 	auditor.Pin(server)
 	var s snapshot
 	auditor.Retry(m, r, func(conn *db.Conn) (err error) {
