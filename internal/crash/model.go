@@ -35,6 +35,7 @@ type effect struct {
 	sizeBefore  *effect   // of data: the last change of its file's size before it
 	previous    *effect   // of a rename: the change of its new name before it
 	skipped     *effect   // of a rename: see device.replaceRenamedFile
+	shortcuts   []*effect // of a rename: see device.shortcutRenames
 	zeroedUpTo  int64     // of a truncation: the end of the zeros that it writes in place
 	needs       []*effect // it can persist only if these do
 	position    int       // in device.pending
@@ -241,7 +242,7 @@ func (d *device) growPartly(f *dirtyInode, offset int64) {
 // growToDirectWrite handles an O_DIRECT write that ends before an unsynced extension of its file.
 // The write does not wait for that extension, so on ext4 the file can end where the write does.
 func (d *device) growToDirectWrite(o *Op) {
-	const part = math.MinInt32 + 2 // after those of resizeAlone
+	const part = math.MinInt32 + 2 // resizeAlone uses the numbers around it
 	if f := d.inode(o.Inode); o.Direct && o.end() > f.minSize && !d.BeforeFormat4 {
 		d.addPartialSize(f, part, o.Offset, o.end())
 	}
@@ -266,16 +267,24 @@ func (d *device) resizeAlone(f *dirtyInode, id InodeID, size int64) []*effect {
 	if d.model != POSIX || d.OldRules || size <= f.size || shrink == nil || shrink.settled {
 		return nil
 	}
-	var keepsLastBlock *effect
-	if f.lastResize == shrink && shrink.op.Offset < shrink.zeroedUpTo {
-		keepsLastBlock = d.optionalEffect(f, part+1)
-		keepsLastBlock.op = &Op{Kind: OpTruncate, Inode: id, Offset: size, firstTruncatesTo: shrink.zeroedUpTo}
-		keepsLastBlock.oldSize = f.size
+
+	var effects []*effect
+	add := func(part int, size, keptUpTo int64) {
+		e := d.optionalEffect(f, part)
+		e.op = &Op{Kind: OpTruncate, Inode: id, Offset: size, firstTruncatesTo: keptUpTo}
+		e.oldSize = f.size
+		effects = append(effects, e)
 	}
-	e := d.optionalEffect(f, part)
-	e.op = &Op{Kind: OpTruncate, Inode: id, Offset: size}
-	e.oldSize = f.size
-	return []*effect{e, keepsLastBlock}
+
+	if f.lastResize == shrink && shrink.op.Offset < shrink.zeroedUpTo {
+		// The first block of a write can be written back alone, and the file then ends with it.
+		if end := roundUp(d.Ops[d.point].Offset+1, d.blockSize()); shrink.zeroedUpTo < end && end < size && !d.BeforeFormat4 {
+			add(part+3, end, shrink.zeroedUpTo)
+		}
+		add(part+1, size, shrink.zeroedUpTo)
+	}
+	add(part, size, 0)
+	return effects
 }
 
 func (d *device) writePOSIX(o *Op) {

@@ -1,6 +1,9 @@
 package crash
 
-import "slices"
+import (
+	"math"
+	"slices"
+)
 
 // changeNames replays a creation, link, removal or rename.
 func (d *device) changeNames(o *Op) {
@@ -47,6 +50,7 @@ func (d *device) changeEntries(o *Op) *effect {
 func (d *device) renamePOSIX(o *Op) {
 	skipped := d.replaceRenamedFile(o)
 	previous := d.lastChange[o.To]
+	shortcut := d.shortcutRenames(o)
 	var first, last *effect
 	if o.From.Dir == o.To.Dir {
 		first = d.changeEntries(o)
@@ -62,7 +66,38 @@ func (d *device) renamePOSIX(o *Op) {
 		first.previous = previous
 	}
 	first.skipped = skipped
+	if shortcut != nil {
+		first.shortcuts = append(first.shortcuts, shortcut)
+	}
 	d.renames[o.Inode] = append(slices.DeleteFunc(d.renames[o.Inode], isSettled), last)
+}
+
+// shortcutRenames handles the rename of a file whose previous rename is pending. On btrfs the file can
+// go straight from its earlier name to its last one, so that the name between them keeps its old file.
+func (d *device) shortcutRenames(o *Op) *effect {
+	renames := d.renames[o.Inode]
+	if len(renames) == 0 || d.BeforeFormat4 {
+		return nil
+	}
+	earlier := renames[len(renames)-1]
+	if earlier.settled || d.Ops[earlier.Op].To != o.From || earlier.op.From == o.To {
+		return nil
+	}
+
+	// No sync of a directory forces the shortcut, because the two renames can persist instead.
+	e := d.optionalEffect(&dirtyInode{}, math.MinInt32).after(d.lastChange[o.To])
+	e.op = &Op{Kind: OpRename, Inode: o.Inode, From: earlier.op.From, To: o.To, ToTime: o.ToTime, ifStillThere: true, unlessNamed: o.From}
+	earlier.shortcuts = append(earlier.shortcuts, e)
+	return e
+}
+
+// retireShortcuts is called when a rename has become durable or was skipped. Its shortcuts
+// could otherwise undo later changes of its names.
+func (e *effect) retireShortcuts() {
+	for _, shortcut := range e.shortcuts {
+		shortcut.settled = true
+	}
+	e.shortcuts = nil
 }
 
 func isSettled(e *effect) bool { return e.settled }
@@ -113,6 +148,7 @@ func (d *device) dropName(file InodeID, name Entry, part int) *effect {
 func (e *effect) retireSkipped() {
 	for old := e.skipped; old != nil && !old.settled; old = old.skipped {
 		old.op = &Op{Kind: OpRemove, Inode: old.op.Inode, From: old.op.From}
+		old.retireShortcuts()
 	}
 	e.skipped, e.previous = nil, nil
 }

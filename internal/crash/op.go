@@ -80,7 +80,8 @@ type Op struct {
 	Stack   string `json:"stack,omitzero"`   // of a traced program with symbols: one frame per line, innermost first
 
 	firstTruncatesTo int64 // of a truncation that a model made up, if not 0
-	ifStillThere     bool  // of a removal that a model made up: it does nothing unless From is a name of Inode
+	ifStillThere     bool  // of a removal or rename that a model made up: it does nothing unless From is a name of Inode
+	unlessNamed      Entry // of such a rename: it also does nothing if this is a name of Inode
 }
 
 // Attributes holds the properties of an inode other than its content.

@@ -229,11 +229,25 @@ func TestExt4Excludes(t *testing.T) {
 	}
 }
 
+// A file can skip a name, but a rename within a directory stays atomic, and a synced name is final.
+func TestShortcutOfTwoRenames(t *testing.T) {
+	for script, excluded := range map[string]string{
+		"rename d/c a; rename a b":                                "{a=8192t b=8192t d/ e/}",
+		"rename d/c a; fsync .; rename a b":                       "{a=8192t b=8192t d/ e/}",
+		"rename d/c a; rename a e/c; remove e/c; fsync e":         "{a=4600o b=300q d/ e/ e/c=8192t}",
+		"rename d/c a; rename a b; create c; rename c b; fsync .": "{b=8192t d/ e/}",
+	} {
+		r, points := recordScript(realfs.ParseScript(script))
+		assert.False(t, newDevice(r, POSIX, points[len(points)-1]).allows(excluded), script)
+	}
+}
+
 // A saved crash lists what it has lost, so any effect that a later rule adds would persist and change its image.
 func TestFormat3KeepsItsRules(t *testing.T) {
 	for script, newState := range map[string]string{
 		"write b 4096 600; odirect b 0 1024":     "{a=4600o b=1024B d/ d/c=8192t e/}",
 		"rename d/c d/a; rename d/a b; fsync .":  "{a=4600o b=8192t d/ d/c=8192t e/}",
+		"rename d/c a; rename a e/c":             "{a=4600o b=300q d/ e/ e/c=8192t}",
 		"rename d/c b; rename a d/c; remove d/c": "{b=8192t d/ d/c=8192t e/}",
 	} {
 		for _, isFormat3 := range []bool{true, false} {

@@ -316,6 +316,9 @@ func (s *State) apply(o *Op) {
 		if o.ifStillThere && s.Lookup(o.From) != o.Inode {
 			return
 		}
+		if o.unlessNamed.Dir != 0 && s.Lookup(o.unlessNamed) == o.Inode {
+			return
+		}
 		s.bind(o.From, o.Exchanged)
 		s.bind(o.To, o.Inode)
 		s.noteDirectoryTimes(o)

@@ -101,8 +101,7 @@ func (d *device) covered(effects []*effect, sync *Op, began int) (selected []*ef
 		switch {
 		case e.storesData():
 			persists = e.isWithin(sync) && !e.abandoned || e.end > limit // truncated data must not come back
-		case e.op.Kind == OpTruncate && sync.Length > 0 && sync.Offset+sync.Length <= e.oldSize && !d.BeforeFormat4:
-			// This is a growth from resizeAlone, and the range does not need it.
+		case e.op.Kind == OpTruncate && d.isGrowthBeyond(e, sync):
 		case e.op.Kind == OpTruncate:
 			persists, truncatedTo[e.op.Inode] = true, min(limit, e.op.Offset)
 		case e.grows && d.OldRules:
@@ -125,6 +124,16 @@ func (d *device) covered(effects []*effect, sync *Op, began int) (selected []*ef
 	return selected
 }
 
+// isGrowthBeyond reports whether an effect is a growth from resizeAlone that a ranged sync does not need.
+func (d *device) isGrowthBeyond(e *effect, sync *Op) bool {
+	if sync.Length == 0 || d.BeforeFormat4 {
+		return false
+	}
+
+	end, cause := sync.Offset+sync.Length, &d.Ops[e.Op]
+	return end <= e.oldSize || cause.Kind == OpWrite && cause.Offset >= roundUp(end, d.blockSize())
+}
+
 // settle applies effects, and all that they need, to the durable state.
 func (d *device) settle(effects []*effect) {
 	for _, e := range effects {
@@ -140,6 +149,7 @@ func (d *device) settle(effects []*effect) {
 	}
 	for _, e := range effects {
 		e.retireSkipped()
+		e.retireShortcuts()
 	}
 	slices.SortFunc(effects, func(a, b *effect) int { return cmp.Compare(a.position, b.position) })
 	if !d.OldRules {
