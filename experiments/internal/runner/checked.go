@@ -22,7 +22,6 @@ type checkedRun struct {
 	restless    error // storage that keeps repairing itself after the faults
 
 	finalCrashAt time.Duration
-	auditLimit   time.Duration // for each step of the final audit
 	working      workStreak
 	overload     string // describes a client that was slow, but not stuck
 	unfinished   string // why the clients had not finished before the final power cut
@@ -68,7 +67,7 @@ func (x *checkedRun) drive() sim.Why {
 	x.quietAt, x.exitsBeforeQuiet = x.calmAt(), len(x.rec.History.Exits)
 	x.resetBackoff(x.quietAt + x.progressBound())
 	commits, remaining := len(x.rec.History.Commits), x.remainingWork()
-	x.working = workStreak{commits: commits, expires: x.quietAt + x.progressBound()}
+	x.working = workStreak{commits: commits, lastCommit: x.quietAt}
 	for end := x.quietAt + x.limit(LoadBound); x.left > 0 && why == sim.TimeUp && x.w.Now() < end && !x.givesUp(); {
 		why = x.w.Run(min(x.w.Now()+50*time.Millisecond, end))
 		x.revive()
@@ -125,10 +124,10 @@ func (x *checkedRun) final() sim.Why {
 
 func (x *checkedRun) crashAndAudit() sim.Why {
 	x.poweredOff, x.finalCrashAt = true, x.w.Now()
-	x.auditLimit = x.limit(scenario.AuditTimeout) * time.Duration(x.auditScale())
-	x.env.AuditExtension = x.auditLimit - scenario.AuditTimeout
-	x.resetBackoff(x.finalCrashAt + x.auditLimit)
-	why, storageDown := x.powerCycle(x.auditLimit, x.givesUp)
+	limit := x.limit(scenario.AuditTimeout) * time.Duration(x.auditScale())
+	x.env.AuditExtension = limit - scenario.AuditTimeout
+	x.resetBackoff(x.finalCrashAt + limit)
+	why, storageDown := x.powerCycle(limit, x.givesUp)
 	x.backoff = nil
 	if x.audited && storageDown {
 		x.awaitStorageStarts()
@@ -182,7 +181,8 @@ func (x *checkedRun) progress(why sim.Why) checkers.Verdict {
 	}
 	if v.Green() && !x.audited {
 		v.Result = checkers.Broken
-		v.What = fmt.Sprintf("the final audit did not finish, and made no progress for %v: %v", x.auditLimit, why)
+		limit := x.env.AuditExtension + scenario.AuditTimeout
+		v.What = fmt.Sprintf("the final audit did not finish, and made no progress for %v: %v", limit, why)
 		v.Details = x.exits()
 	}
 	if v.Green() && x.failedStart {

@@ -56,8 +56,10 @@
 // tables. With more than eight clients that time grows in proportion, provided that the
 // client does commit in the end and that some client commits within the base time. Such
 // clients also raise their timeout after a failure; see describeOverload for slower ones.
-// The final audit may take any time, but at most 30 s for one step. Topology.Slowdown
-// multiplies these limits, by ten if object storage has the latency of S3.
+// Every client must also finish, which can require a write: see scenario.Client.OwesWrite.
+// The final audit may take any time, but at most 30 s for one step, and 30 s more for
+// every 500 pages of the database. Topology.Slowdown multiplies these limits, by ten if
+// object storage has the latency of S3.
 //
 // synced needs no crash and does not trust the engine's flush LSN. It finds each record's
 // checksum in the bytes written to the simulated disks, and counts a machine once a later

@@ -16,24 +16,27 @@ type workStreak struct {
 	commits    int // countCommits, when last seen
 	pageBytes  int // in the page oracle, when last seen
 	lastCommit time.Duration
-	expires    time.Duration // unless the server does more work before
+	lastChange time.Duration // of a page
 }
 
-// extendStreak gives the server a whole time limit after each commit. Transactions can take longer than that,
+// streakEnd gives the server a whole time limit after each commit. Transactions can take longer than that,
 // so a changed page counts too, but only briefly: if commits are stuck, patient clients soon change no more pages.
+func (x *checkedRun) streakEnd() time.Duration {
+	bound := x.progressBound()
+	return max(x.working.lastCommit+bound, x.working.lastChange+bound/20)
+}
+
 func (x *checkedRun) extendStreak() {
 	now, streak := x.w.Now(), &x.working
-	if now > streak.expires {
+	if now > x.streakEnd() {
 		return
 	}
 
 	if commits := x.countCommits(); commits > streak.commits {
-		streak.commits, streak.lastCommit = commits, now
-		streak.expires = now + x.progressBound()
+		streak.commits, streak.lastCommit = commits, max(now, x.quietAt)
 	}
 	if oracle := x.env.Oracle; oracle != nil && oracle.Bytes() > streak.pageBytes {
-		streak.pageBytes = oracle.Bytes()
-		streak.expires = max(streak.expires, now+x.progressBound()/20)
+		streak.pageBytes, streak.lastChange = oracle.Bytes(), now
 	}
 }
 
@@ -149,7 +152,7 @@ func (x *checkedRun) describeOverload(c *scenario.Client, e checkers.Expectation
 	if first < 0 || ops[first].Outcome != checkers.Committed {
 		return ""
 	}
-	if serverPaused := ops[first].End > x.working.expires; serverPaused {
+	if serverPaused := ops[first].End > x.streakEnd(); serverPaused {
 		return ""
 	}
 
