@@ -141,3 +141,12 @@ func TestResumeKeepsTheStrategy(t *testing.T) {
 	require.Equal(t, hash("4", "--strategy", "swarm"), resumed)
 	require.NotEqual(t, hash("4"), resumed)
 }
+
+func TestHuntWithOneClient(t *testing.T) {
+	t.Chdir(t.TempDir())
+	stdout, stderr, code := call("hunt", testScenario, "--strategy", "correlated", "--seed", "556008000", "--seeds", "3",
+		"--set", "clients=1", "--set", "ops=10", "--out", "elsewhere")
+
+	require.Equal(t, app.ExitClean, code, stdout+stderr)
+	require.Contains(t, stderr, "--out elsewhere")
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/program"
 	"tornpage/internal/textin"
@@ -135,7 +137,15 @@ func (f *runFlags) change(p faults.Plan) (faults.Plan, error) {
 	if f.noFaults {
 		p = experiments.WithoutFaults(p)
 	}
+	if clients, _ := faults.Lookup(p.Params, "clients"); clients == "1" {
+		p = p.WithSteps(slices.DeleteFunc(slices.Clone(p.Steps), namesSecondClient))
+	}
 	return p, nil
+}
+
+// namesSecondClient reports whether a step needs the second client, which the plan generators take for granted.
+func namesSecondClient(step faults.Step) bool {
+	return slices.Contains(strings.Fields(step.String()), scenario.TargetedClients()[1])
 }
 
 // runOne runs one seed.
