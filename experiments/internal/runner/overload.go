@@ -23,7 +23,8 @@ type workStreak struct {
 // so a changed page counts too, but only briefly: if commits are stuck, patient clients soon change no more pages.
 func (x *checkedRun) streakEnd() time.Duration {
 	bound := x.progressBound()
-	return max(x.working.lastCommit+bound, x.working.lastChange+bound/20)
+	briefly := bound/20 + x.env.InitTime // InitTime also covers a script that sleeps while others wait for its locks
+	return max(x.working.lastCommit+bound, x.working.lastChange+briefly)
 }
 
 func (x *checkedRun) extendStreak() {

@@ -51,6 +51,21 @@ func TestScriptsThatSleep(t *testing.T) {
 	require.Contains(t, outcome(newPlan(t, t.TempDir(), "ops=4", schema, "\\sleep 60 s\n"+atomic)), `script.sql:1: \sleep`)
 }
 
+// Chains of lock waits and deadlocks leave long gaps between commits, although the server is healthy.
+func TestSleepingUnderLocksIsNoStall(t *testing.T) {
+	const table = "CREATE TABLE s (id int PRIMARY KEY, n int); INSERT INTO s SELECT id, 0 FROM generate_series(1, 10) AS id;"
+	const transfer = `\set a random(1, 10)
+\set b random(1, 10)
+BEGIN;
+UPDATE s SET n = n + 1 WHERE id = :a;
+\sleep 2 s
+UPDATE s SET n = n - 1 WHERE id = :b;
+COMMIT;`
+
+	plan := withCheck(t, newPlan(t, t.TempDir(), "clients=64", table, transfer), "SELECT sum(n) = 0 FROM s;")
+	require.Equal(t, "all checks passed", outcome(plan))
+}
+
 // findOutcome runs a script under the faults of generated plans until a run's outcome satisfies wanted.
 func findOutcome(t *testing.T, settings, script, check string, wanted func(*experiments.Result, error) bool) {
 	sc, err := experiments.Find("local/sql")
