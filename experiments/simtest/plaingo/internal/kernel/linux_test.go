@@ -140,3 +140,11 @@ func TestMapOrderIgnoresMappedAddresses(t *testing.T) {
 	require.NotEmpty(t, reused)
 	require.Equal(t, reused, distinct)
 }
+
+func TestSelectIgnoresTheAddressesOfTimers(t *testing.T) {
+	ascending := newWorld(t, 1, "timers\t0").finish(t).log
+	mixed := newWorld(t, 1, "timers\t5000").finish(t).log
+
+	require.NotEmpty(t, ascending)
+	require.Equal(t, ascending, mixed)
+}

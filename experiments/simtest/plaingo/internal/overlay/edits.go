@@ -92,7 +92,10 @@ var edits = []edit{
 	change("runtime/sema.go", "func sync_runtime_Semacquire(", "waitReasonSemacquire", "waitReasonSyncMutexLock"),
 	disable("runtime/synctest.go", "synctest_isInBubble(", "false"),
 	change("runtime/chan.go", "func makechan(", "b != nil", "b != nil && !simulated"),
-	change("runtime/time.go", "func newTimer(", "t.isFake = true", "${0}; if c != nil { c.bubble = bubble }"),
+	change("runtime/time.go", "func newTimer(", "t.isFake = true", "${0}; if c != nil { c.bubble = bubble }; simTimers++; t.simID = simTimers"),
+	change("runtime/time.go", "type timer struct {", "type timer struct {", "${0} simID int64"),
+	change("runtime/select.go", "func selectgo(", "\tblockTimerChan(c)", ""),
+	change("runtime/select.go", "func selectgo(", "gp.parkingOnChan.Store(true)", "simBlockTimers(scases); ${0}"),
 
 	// Preemption points.
 	prepend("runtime/chan.go", "chansend(", "SimPreempt()"),

@@ -25,6 +25,7 @@ var probes = map[string]func(){
 	"crash": crash, "serve": serve, "dial": dial, "hold": holdConnection, "await": awaitPeer,
 	"full": fullDisk, "eio": failingWrite, "identities": identities, "replace": replaceDirectory,
 	"storm": retryStorm, "busy": busyLoop, "leak": leak, "fill": fillDisk, "hang": sleepForReal, "sites": visitSites,
+	"timers": selectTimers,
 
 	"mapped-keys": func() { // looks up as many mapped addresses as its argument has bytes, and prints a map's order
 		memory, _ := unix.Mmap(-1, 0, 4096, unix.PROT_READ, unix.MAP_PRIVATE|unix.MAP_ANON)

@@ -142,7 +142,8 @@ func run(t *thread) {
 	}
 	for !t.retry || answer(t) {
 		if start.flags&FlagSteps != 0 {
-			output.Add(Header{Kind: Step, ID: int64(t.g.ID())}, callers(t.g))
+			// With the clock and the random stream, two runs differ at the step that caused it, and not much later.
+			output.Add(Header{Kind: Step, ID: int64(t.g.ID()), Args: [7]int64{*clock, int64(sim.Rand)}}, callers(t.g))
 		}
 		status.Resumed(t.g.ID())
 		sim.Args[0], sim.Args[1] = t.result, uintptr(t.errno)

@@ -48,6 +48,7 @@ var (
 	simWoken  gQueue
 	simLastID uint64 = 100 // above the runtime's own goroutines
 	simPinned []unsafe.Pointer
+	simTimers int64 // created so far
 )
 
 // simDrive is the driver. It never returns.
@@ -96,6 +97,25 @@ func simNow() (sec int64, nsec int32, mono int64) {
 func simNanotime() int64 {
 	simBubble.now += Sim.ClockCost
 	return simBubble.now
+}
+
+// simBlockTimers arms the timers of a select in the order of their creation. The runtime's order is that of their
+// addresses. It matters, because arming a timer draws a random number, and can remove another one from the heap.
+func simBlockTimers(cases []scase) {
+	const none = 1<<63 - 1
+	for id := int64(0); id != none; {
+		next := int64(none)
+		for _, s := range cases {
+			switch {
+			case s.c == nil || s.c.timer == nil:
+			case s.c.timer.simID == id:
+				blockTimerChan(s.c)
+			case s.c.timer.simID > id:
+				next = min(next, s.c.timer.simID)
+			}
+		}
+		id = next
+	}
 }
 
 // simNumber gives a new goroutine an ID that does not depend on the garbage collector's workers.
