@@ -13,6 +13,7 @@ type Options struct {
 	// porcupine one bit per operation and a map entry. A sweep may take as many,
 	// and 500 more for each operation of the group. Steps, not time: a verdict
 	// must not hang on the speed of the machine. With repeated values the default is 50 million.
+	// Unless Steps is below the default, a group that is still undecided gets a last sweep of 100 million.
 	Steps int
 	// SearchOnly uses porcupine alone, without the linear-time check.
 	SearchOnly bool
@@ -182,11 +183,32 @@ func (c *Checker) decide(g suspect) Verdict {
 	if !vague && !spent || accepts(false) || !vague && accepts(true) {
 		return holds("linear")
 	}
-	if len(ops) <= small {
-		return c.search(g)
-	}
-	return undecided("linear", nil, "keys %s: could not decide whether the %d operations are linearizable; try a shorter run or fewer clients",
+
+	v := undecided("linear", nil, "keys %s: could not decide whether the %d operations are linearizable; try a shorter run or fewer clients",
 		c.keyList(keys), len(ops))
+	if len(ops) <= small {
+		v = c.search(g)
+	}
+	if v.Result == Undecided && c.acceptsWide(ops) {
+		return holds("linear")
+	}
+	return v
+}
+
+// wideSteps bounds the wide pass. It can take seconds, but an undecided check fails a correct system.
+const wideSteps = 100_000_000
+
+// acceptsWide reports whether a strict pass that follows many configurations finds a legal order.
+func (c *Checker) acceptsWide(ops []int32) bool {
+	if c.Options.steps() < defaultSteps { // the caller wants a quick answer
+		return false
+	}
+
+	c.sweep.wide = true
+	at, spent := c.sweep.run(ops, true, false, wideSteps)
+	c.sweep.wide = false
+
+	return at == nobody && !spent
 }
 
 // describe names an operation in words.

@@ -36,6 +36,7 @@ type sweep struct {
 	c      *Checker
 	root   int32
 	strict bool
+	wide   bool
 	steps  int  // left
 	cells  int  // of all configurations
 	spent  bool // a bound was met
@@ -51,6 +52,8 @@ type sweep struct {
 	ends  []stamp
 	when  []int64         // by operation: see rank
 	until map[int32]int64 // idle writes: when the next boot ruled them out
+
+	expecting map[uint64]int // by value: the failed swaps that expected it and have not returned
 
 	front, next, tried, spare []*config
 
@@ -78,6 +81,16 @@ func (a stamp) compare(b stamp) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp
 // reach an answer.
 const few = 32
 
+// many replaces few in a wide pass, the last attempt before a group is undecided.
+const many = 512
+
+func (s *sweep) width() int {
+	if s.wide {
+		return many
+	}
+	return few
+}
+
 // maxCells bounds the memory of a sweep: so many keys in all configurations,
 // of twelve bytes each.
 const maxCells = 16 << 20
@@ -101,6 +114,9 @@ func (s *sweep) run(ops []int32, strict, ranked bool, steps int) (at int32, spen
 			continue // it need not take effect
 		}
 		ok := s.answer(e.i)
+		if s.c.s.of[e.i].verb == model.Keep {
+			s.expecting[s.c.x.h.Ops[e.i].Old]--
+		}
 		if s.spent {
 			return nobody, true
 		}
@@ -116,8 +132,13 @@ func (s *sweep) idle(i int32) bool {
 	if p := &s.c.s.of[i]; p.end != Open || !p.changes() {
 		return false
 	}
+	return !s.seen(i)
+}
+
+// seen reports whether an answer names a value that an operation wrote.
+func (s *sweep) seen(i int32) bool {
 	saw := func(n int32) bool { return n > 0 }
-	return !slices.ContainsFunc(s.sees[s.c.x.off[i]:s.c.x.off[i+1]], saw)
+	return slices.ContainsFunc(s.sees[s.c.x.off[i]:s.c.x.off[i+1]], saw)
 }
 
 // call adds an operation to what is under way.
@@ -148,6 +169,12 @@ func (s *sweep) answer(i int32) bool {
 	s.next = s.next[:0]
 	s.spent = s.steps < 0
 	for _, c := range s.front {
+		if slices.Contains(c.idle, i) { // it has been overwritten, or it takes effect now
+			s.drop(c, i)
+			s.keep(s.copy(c))
+			c.todo = append(c.todo, i)
+		}
+
 		switch {
 		case !slices.Contains(c.todo, i):
 			s.keep(c)
@@ -160,12 +187,12 @@ func (s *sweep) answer(i int32) bool {
 			s.orders(c, i)
 		}
 	}
-	if s.strict && len(s.next) > few { // the likeliest are those where little is late
+	if s.strict && len(s.next) > s.width() { // the likeliest are those where little is late
 		slices.SortStableFunc(s.next, func(a, b *config) int { return len(a.todo) - len(b.todo) })
-		for _, c := range s.next[few:] {
+		for _, c := range s.next[s.width():] {
 			s.recycle(c)
 		}
-		s.next = s.next[:few]
+		s.next = s.next[:s.width()]
 	}
 	s.front, s.next = s.next, s.front
 	s.bury(i)
@@ -180,7 +207,7 @@ func (s *sweep) bury(i int32) {
 	}
 	x := s.c.x
 	late := func(j int32) bool {
-		return s.until[j] < s.c.s.of[i].begin &&
+		return s.idle(j) && s.until[j] < s.c.s.of[i].begin &&
 			slices.ContainsFunc(x.keysOf(j), func(k int32) bool { return slices.Contains(x.keysOf(i), k) })
 	}
 	for _, c := range s.front {
@@ -190,11 +217,36 @@ func (s *sweep) bury(i int32) {
 
 // keep adds a configuration to the next front, unless it is there.
 func (s *sweep) keep(c *config) {
-	if slices.ContainsFunc(s.next, func(d *config) bool { return s.same(c, d) }) {
-		s.recycle(c)
+	n := slices.IndexFunc(s.next, func(d *config) bool { return s.same(c, d) && (s.covers(c, d) || s.covers(d, c)) })
+	if n < 0 {
+		s.next = append(s.next, c)
 		return
 	}
-	s.next = append(s.next, c)
+
+	// More idle writes can explain more of the later answers.
+	if d := s.next[n]; s.covers(c, d) && (!s.covers(d, c) || len(c.idle) > len(d.idle)) {
+		c, s.next[n] = d, c
+	}
+	s.recycle(c)
+}
+
+// markOverwritten makes idle the unseen writes that can be placed just before a write
+// that overwrites them, except the one that is returning. Each may still take effect
+// later instead, so one configuration stands for all subsets of them.
+func (s *sweep) markOverwritten(c *config, write, returning int32) {
+	if !s.strict || s.c.s.of[write].verb != model.Write {
+		return
+	}
+
+	x := &s.c.x
+	survives := func(k int32) bool { return !slices.Contains(x.keysOf(write), k) }
+	c.todo = slices.DeleteFunc(c.todo, func(j int32) bool {
+		if j == returning || s.c.s.of[j].verb != model.Write || s.seen(j) || slices.ContainsFunc(x.keysOf(j), survives) {
+			return false
+		}
+		c.idle = append(c.idle, j)
+		return true
+	})
 }
 
 // contested reports whether some write under way could be held up by write i
@@ -232,11 +284,13 @@ func (s *sweep) orders(c *config, i int32) {
 			e := s.copy(d)
 			s.do(e, j)
 			s.drop(e, j)
+			s.markOverwritten(e, j, i)
 			s.settle(e)
+			replaces := func(t *config) bool { return s.same(e, t) && s.covers(t, e) }
 			switch {
 			case !slices.Contains(e.todo, i):
 				s.keep(e)
-			case s.strict && len(s.tried) == few, slices.ContainsFunc(s.tried, func(t *config) bool { return s.same(e, t) }):
+			case s.strict && len(s.tried) == s.width(), slices.ContainsFunc(s.tried, replaces):
 				s.recycle(e)
 			default:
 				s.tried = append(s.tried, e)

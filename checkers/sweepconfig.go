@@ -1,6 +1,7 @@
 package checkers
 
 import (
+	"math"
 	"slices"
 
 	"tornpage/model"
@@ -33,7 +34,9 @@ func (s *sweep) gather(ops []int32) {
 	}
 	if s.until == nil {
 		s.until = make(map[int32]int64)
+		s.expecting = make(map[uint64]int)
 	}
+	clear(s.expecting)
 	clear(s.until)
 	if len(s.in) < len(s.c.s.of) {
 		s.in = make([]bool, len(s.c.s.of))
@@ -44,6 +47,9 @@ func (s *sweep) gather(ops []int32) {
 	for _, i := range ops {
 		p := &s.c.s.of[i]
 		s.in[i] = true
+		if p.verb == model.Keep {
+			s.expecting[x.h.Ops[i].Old]++
+		}
 		s.calls, s.ends = append(s.calls, stamp{p.begin, i}), append(s.ends, stamp{p.end, i})
 		for n, k := range x.keysOf(i) {
 			s.sees[x.off[i]+int32(n)], s.ahead[x.off[i]+int32(n)] = 0, 0
@@ -264,9 +270,28 @@ func (s *sweep) same(c, d *config) bool {
 		return false
 	}
 	for at := range s.keys {
-		if !s.single(int32(at)) && c.now[at] != d.now[at] {
+		if !s.single(int32(at)) && s.visible(c, at) != s.visible(d, at) {
 			return false
 		}
 	}
 	return true
+}
+
+// anyValue stands for the values that no remaining answer can tell apart.
+const anyValue = math.MaxUint64
+
+// visible returns what the remaining answers can learn about the value of a key.
+func (s *sweep) visible(c *config, at int) uint64 {
+	value := c.now[at]
+	if value == 0 || c.left[at] > 0 || s.expecting[value] > 0 {
+		return value
+	}
+	return anyValue
+}
+
+// covers reports whether c can still apply each overwritten write that d can. It ignores
+// writes of unknown outcome: they never return, so their subsets would fill the front.
+func (s *sweep) covers(c, d *config) bool {
+	used := func(i int32) bool { return s.c.s.of[i].end != Open && !slices.Contains(c.idle, i) }
+	return !slices.ContainsFunc(d.idle, used)
 }
