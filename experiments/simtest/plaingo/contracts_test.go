@@ -124,3 +124,10 @@ func TestHardHistory(t *testing.T) {
 	setFlag(t, "tornpage.plan", "testdata/hard-history.plan")
 	plaingo.Run(t, withFollowers(keyValue(""), ""))
 }
+
+// With 32 clients, many deletes overlap, and two restarts may have lost them.
+func TestHardPrefixHistory(t *testing.T) {
+	testtier.FullOnly(t)
+	setFlag(t, "tornpage.plan", "testdata/hard-prefix.plan")
+	plaingo.Run(t, withDurability(plaingo.DurabilityPrefix, keyValue("nosync")))
+}

@@ -66,7 +66,8 @@ func (d *Driver) narrate(m *runner.Measured, more story.More) (*story.Story, []s
 		}
 	}
 
-	if d.cfg.ExplainFailure != nil {
+	// An undecided check has shown no bug, so there is no cause to name.
+	if d.cfg.ExplainFailure != nil && m.Worst().Result != checkers.Undecided {
 		told.LostChanges = d.cfg.ExplainFailure(d.sc, m)
 	}
 	return told, told.Text(story.Full)
