@@ -64,6 +64,11 @@ func (d *driver) Client(c *scenario.Client) func(host.Machine) { return d.newCli
 // Verdicts adds nothing: every operation is in the key-value history.
 func (d *driver) Verdicts() []checkers.Verdict { return nil }
 
+// auditTimeout limits one request of an audit. Through a proxy, a request takes several round trips.
+func (d *driver) auditTimeout() time.Duration {
+	return time.Duration(d.env.Hardware.TimeoutFactor()) * time.Second
+}
+
 // Audit reads every key, those that clients write together in one snapshot. That is
 // as good as one by one: the checks hold an answer against the history key by key,
 // and views knows besides that its values are of one moment. What is not answered is
@@ -77,7 +82,7 @@ func (d *driver) Audit(m host.Machine) {
 		if err != nil {
 			continue
 		}
-		conn, err := db.Dial(m, name, scenario.Port, time.Second)
+		conn, err := db.Dial(m, name, scenario.Port, d.auditTimeout())
 		if err != nil {
 			m.Sleep(10 * time.Millisecond)
 			continue
@@ -104,7 +109,7 @@ func (d *driver) Writes(op *checkers.Op) bool { return op.Writes() }
 
 func (d *driver) AuditAsOf(m host.Machine, _ *host.Rand, server string, at wal.LSN) (wrong error) {
 	for k := int64(0); k < d.env.Settings.Keys; {
-		conn, err := db.Dial(m, server, scenario.Port, time.Second)
+		conn, err := db.Dial(m, server, scenario.Port, d.auditTimeout())
 		if err != nil {
 			m.Sleep(10 * time.Millisecond)
 			continue
