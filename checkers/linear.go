@@ -165,8 +165,12 @@ func (c *Checker) decide(g suspect) Verdict {
 	keys, ops := c.s.members(g.root)
 	s, steps := &c.sweep, c.Options.steps()+stepsPerOp*len(ops)
 	s.c, s.root = c, g.root
+	stuck := nobody // the latest operation at which a strict pass found no way on
 	accepts := func(ranked bool) bool {
 		at, spent := s.run(ops, true, ranked, steps)
+		if at != nobody && (stuck == nobody || c.s.of[stuck].end < c.s.of[at].end) {
+			stuck = at
+		}
 		return at == nobody && !spent
 	}
 	vague := slices.ContainsFunc(keys, func(k int32) bool { return c.s.gone[k] || c.s.blind[k] })
@@ -188,6 +192,10 @@ func (c *Checker) decide(g suspect) Verdict {
 		c.keyList(keys), len(ops))
 	if len(ops) <= small {
 		v = c.search(g)
+	}
+	if v.Result == Broken && len(v.Ops) == 0 && stuck != nobody {
+		v.Ops = c.identities(stuck)
+		v.Details = append(v.Details, "the longest legal order that was found ends at the return of "+c.describe(stuck), c.opText(stuck))
 	}
 	if v.Result == Undecided && c.acceptsWide(ops) {
 		return holds("linear")

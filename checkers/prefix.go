@@ -143,9 +143,12 @@ func (s *survival) explain(ids []int64, epoch int) (lines []string) {
 		if !ok || s.ops[i].latest >= epoch || s.ops[i].survives < epoch {
 			continue
 		}
-		if by := &s.h.Ops[s.ops[i].evidence]; by.Writes() {
+		switch by := &s.h.Ops[s.ops[i].evidence]; {
+		case s.h.Ops[i].Reads():
+			lines = append(lines, fmt.Sprintf("what op %d read must survive recovery, because the later write, op %d, did", id, by.ID))
+		case by.Writes():
 			lines = append(lines, fmt.Sprintf("op %d must survive recovery, because the later write, op %d, did", id, by.ID))
-		} else {
+		default:
 			lines = append(lines, fmt.Sprintf("op %d survived recovery: op %d read its value", id, by.ID))
 		}
 	}
