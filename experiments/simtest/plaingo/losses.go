@@ -73,7 +73,12 @@ func (x *simulation) explainLosses(sc runner.Scenario, failed *runner.Measured) 
 	if !complete {
 		summary += "; some of these calls may be harmless"
 	}
-	return append(lines, summary, s.tryExt4(losses))
+	lines = append(lines, summary, s.tryExt4(losses))
+
+	if x.Durability != DurabilityFull {
+		lines = append(lines, "note: this Durability allows lost writes, so a sync may only hide the bug; check how the server recovers")
+	}
+	return lines
 }
 
 func lostAnything(c sim.Crash) bool {

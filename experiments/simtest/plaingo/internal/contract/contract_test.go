@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/anishathalye/porcupine"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
@@ -86,6 +87,7 @@ func TestChecks(t *testing.T) {
 		{pop, Full, "receive 1", "no operation had written"},
 		{pop, None, "publish 1; publish 2; receive 1; restart; receive 1; receive 0", "holds"},
 		{pop, None, "restart; publish 1; receive 0", "never delivered"},
+		{pop, None, "publish 1; restart; publish 2; receive 2; receive 1", "delivered before"},
 		{pop, Prefix, "publish 1; publish 2; restart; receive 1; receive 0", "holds"},
 		{pop, Prefix, "publish 1; publish 2; restart; receive 2; receive 0", "never delivered"},
 		{Queue{AllowDuplicates: true}, Full, "publish 1; publish 2; receive 2; receive 1; receive 1", "holds"},
@@ -106,6 +108,14 @@ func TestChecks(t *testing.T) {
 		{Log{}, Prefix, "append 1; append 2; restart; read 2", "lacks it"},
 		{Log{}, None, "append 1; append 2; restart; read 2", "holds"},
 		{Log{}, None, "restart; append 1; read", "lacks it"},
+		{Log{}, None, "append 1; append 2; restart; read 2 1", "holds"},
+		{Log{}, None, "append 1; restart; read; read 1", "lacks it"},
+		{Log{}, None, "append 1; restart; append 2; read 2 1", "does not precede"},
+		{Log{}, None, "append 1?; restart; read; read 1", "holds"},
+		{Log{}, Prefix, "append 1; restart; append 2; restart; read 2", "holds"},
+		{Log{}, Prefix, "append 1; restart; read 1; append 2; restart; read", "holds"},
+		{Log{}, Prefix, "append 1; restart; append 2; read 1 2; restart; read 2", "lacks it"},
+		{Log{}, Prefix, "append 1; restart; read; restart; read 1", "lacks it"},
 
 		{Transactions{}, Full, "update 0 1; update 1 2; final 2", "holds"},
 		{Transactions{}, Full, "update 0 1; update 1 2; restart; final 1", "durable broken"},
@@ -113,6 +123,9 @@ func TestChecks(t *testing.T) {
 		{Transactions{}, Full, "update 0 1; update 0 2; final 2", "isolation broken"},
 		{Transactions{}, Full, "update 0 1; update 0 2; final 2", "both read key t0"},
 		{Transactions{}, Prefix, "update 0 1; update 1 2; restart; update 1 3; final 3", "holds"},
+		{Transactions{}, None, "update 0 1; update 1 2; restart; update 2 3; final 3", "holds"},
+		{Transactions{}, None, "update 0 1; restart; final 1; final 0", "durable broken"},
+		{Transactions{}, None, "update 0 1; restart; update 0 2; final 1", "durable broken"},
 
 		{Feed{}, Full, "put 1; put 2?; put 4; watch 0 1 2; watch 2 -3 4; watch 1 2", "holds"},
 		{Feed{}, Full, "put 1; put 2; watch 0 2", "skipped revision 1"},
@@ -123,7 +136,7 @@ func TestChecks(t *testing.T) {
 		{Feed{}, Full, "watch 0 1", "no operation had written"},
 	} {
 		got := checkers.Worst(c.contract.Check(parse(t, c.durability, c.history)))
-		require.Contains(t, got.String(), c.want, "%+v with durability %d: %s", c.contract, c.durability, c.history)
+		assert.Contains(t, got.String(), c.want, "%+v with durability %d: %s", c.contract, c.durability, c.history)
 		require.NotRegexp(t, `\bT\d|key \d`, got.String(), "the isolation checker's names mean nothing to the user")
 	}
 }

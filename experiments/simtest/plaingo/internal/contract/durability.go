@@ -24,8 +24,9 @@ func (run *Run) checkEpochs(name string, ops []*Op, check func([]*Op) checkers.V
 	histories := [][]*Op{ops}
 	if run.Durability != Full {
 		histories = nil
+		observed := run.observedWrites(ops)
 		for epoch := range len(run.Restarts) + 1 {
-			histories = append(histories, run.historyOf(ops, epoch))
+			histories = append(histories, run.historyOf(ops, observed, epoch))
 		}
 	}
 	for _, history := range histories {
@@ -41,8 +42,8 @@ func (run *Run) checkEpochs(name string, ops []*Op, check func([]*Op) checkers.V
 
 // historyOf returns the operations that can have shaped the state of an epoch. An earlier write
 // that may have been lost has an unknown outcome there, and earlier reads are left out.
-func (run *Run) historyOf(ops []*Op, epoch int) (history []*Op) {
-	newest := run.newestSurvivors(ops, epoch)
+func (run *Run) historyOf(ops []*Op, observed []map[*Op]bool, epoch int) (history []*Op) {
+	newest := run.newestSurvivors(ops, observed, epoch)
 	for _, o := range ops {
 		first, last := run.epochs(o.Call, o.Return)
 		writes := slices.ContainsFunc(o.In.Values, func(v string) bool { return v != "" })
@@ -54,6 +55,8 @@ func (run *Run) historyOf(ops []*Op, epoch int) (history []*Op) {
 		case !writes:
 		case run.Durability == Prefix && first == last && survivor != nil && (o == survivor || o.before(survivor)):
 			history = append(history, o)
+		case first < epoch && observed[epoch][o]:
+			history = append(history, recovered(*o, run.Restarts[epoch-1]))
 		default:
 			lost := *o
 			lost.Outcome, lost.Out = checkers.Unknown, call.Message{}
@@ -63,20 +66,58 @@ func (run *Run) historyOf(ops []*Op, epoch int) (history []*Op) {
 	return history
 }
 
-// newestSurvivors returns, for each earlier epoch, the last of its writes that was read in the given one.
-func (run *Run) newestSurvivors(ops []*Op, epoch int) map[int]*Op {
-	written, newest := writers(ops), map[int]*Op{}
+// recovered returns a write that has survived a restart. Recovery may reorder such writes,
+// but they do not take effect after it. A transaction loses its reads, because what it read may be lost.
+func recovered(o Op, restart int64) *Op {
+	o.Return, o.Out = max(o.Return, restart), call.Message{}
+	if o.Method != call.Execute {
+		return &o
+	}
+
+	var writes call.Message
+	for i, value := range o.In.Values {
+		if value != "" {
+			writes.Keys, writes.Values = append(writes.Keys, o.In.Keys[i]), append(writes.Values, value)
+		}
+	}
+	o.In = writes
+	return &o
+}
+
+// observedWrites returns, for each epoch, the acknowledged writes that were read within it.
+// It leaves out those of unknown outcome, which may have run in any later epoch.
+func (run *Run) observedWrites(ops []*Op) []map[*Op]bool {
+	observed := make([]map[*Op]bool, len(run.Restarts)+1)
+	for epoch := range observed {
+		observed[epoch] = map[*Op]bool{}
+	}
+
+	written := writers(ops)
 	for _, o := range ops {
-		if first, last := run.epochs(o.Call, o.Return); first != epoch || last != epoch {
+		first, last := run.epochs(o.Call, o.Return)
+		for _, value := range o.Out.Values {
+			if w := written[value]; first == last && w != nil && w.committed() {
+				observed[first][w] = true
+			}
+		}
+	}
+	return observed
+}
+
+// newestSurvivors returns, for each earlier epoch, the last of its writes that must be in effect in the given one under Prefix.
+func (run *Run) newestSurvivors(ops []*Op, observed []map[*Op]bool, epoch int) map[int]*Op {
+	newest := map[int]*Op{}
+	for reading, writes := range slices.Backward(observed) {
+		// Later reads count, because a lost write never returns. Earlier reads count if a
+		// write of their epoch has survived, because it follows all that the epoch began with.
+		if len(writes) == 0 || reading < epoch && newest[reading] == nil {
 			continue
 		}
-		for _, value := range o.Out.Values {
-			w := written[value]
-			if w == nil || !w.committed() { // an unknown write may have run in a later epoch
-				continue
-			}
+
+		for _, w := range ops {
 			first, last := run.epochs(w.Call, w.Return)
-			if first == last && (newest[first] == nil || newest[first].Call < w.Call) {
+			survived := first == last && last < min(reading, epoch) && writes[w]
+			if survived && (newest[first] == nil || newest[first].Call < w.Call) {
 				newest[first] = w
 			}
 		}

@@ -34,15 +34,21 @@ type modelRequest struct {
 	executed bool
 }
 
+// workloadSize bounds a generated workload.
+type workloadSize struct {
+	clients, epochs int
+	steps           []int // the choices for one epoch
+}
+
 // drawServer returns a server that has run a workload and has just restarted.
-func drawServer(t *rapid.T) *modelServer {
+func drawServer(t *rapid.T, size workloadSize) *modelServer {
 	s := &modelServer{
 		Run:     Run{Durability: rapid.SampledFrom([]Durability{Full, Prefix, None}).Draw(t, "durability")},
 		random:  rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)),
 		keys:    rapid.IntRange(1, batchKeys).Draw(t, "keys"),
-		clients: make([]modelRequest, rapid.IntRange(1, 16).Draw(t, "clients")),
+		clients: make([]modelRequest, rapid.IntRange(1, size.clients).Draw(t, "clients")),
 	}
-	for _, steps := range rapid.SliceOfN(rapid.SampledFrom([]int{10, 100, 1000}), 1, 12).Draw(t, "steps per epoch") {
+	for _, steps := range rapid.SliceOfN(rapid.SampledFrom(size.steps), 1, size.epochs).Draw(t, "steps per epoch") {
 		for range steps {
 			s.step(&s.clients[s.random.IntN(len(s.clients))])
 		}
@@ -148,7 +154,7 @@ func (s *modelServer) verdict() checkers.Verdict { return checkers.Worst(s.check
 // An undecided check fails a test too, so it counts as a false alarm here.
 func TestCorrectHistoriesPass(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		v := drawServer(t).verdict()
+		v := drawServer(t, workloadSize{clients: 16, epochs: 12, steps: []int{10, 100, 1000}}).verdict()
 		require.True(t, v.Green(), "%v", v)
 	})
 }
@@ -173,6 +179,7 @@ func TestWrongAnswerAfterRestartFails(t *testing.T) {
 			record(checkers.Op{Kind: checkers.Put, Values: []uint64{0}})
 			record(checkers.Op{Kind: checkers.Put, Values: []uint64{older}})
 			s.restart()
+			record(checkers.Op{Kind: checkers.CAS, Old: 999, Values: []uint64{1000}}) // refused, whatever has survived
 			record(checkers.Op{Kind: checkers.Put, Values: []uint64{newer}})
 			record(wrong)
 
