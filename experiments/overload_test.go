@@ -3,6 +3,8 @@ package experiments_test
 import (
 	"flag"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +19,7 @@ import (
 	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/ingest"
+	"tornpage/experiments/workload/sqlscript"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 	"tornpage/sim"
@@ -143,5 +146,27 @@ func TestReadsAreNoProofOfWrites(t *testing.T) {
 			})
 			require.Equal(t, checkers.Broken, v.Result, v.What)
 		})
+	}
+}
+
+// The runs of a script that only read must not hide that its other runs hang.
+func TestScriptReadsAreNoProofOfWrites(t *testing.T) {
+	const script = "\\set n random(1, 3)\n\\if :n = 1\nINSERT INTO t VALUES (1);\n\\else\nSELECT 1;\n\\endif\n"
+	params := "clients=2 ops=2 after=20"
+	for _, file := range [][2]string{{"init", "CREATE TABLE t (n int)"}, {"script", script}, {"check", "SELECT true"}} {
+		path := filepath.Join(t.TempDir(), file[0]+".sql")
+		require.NoError(t, os.WriteFile(path, []byte(file[1]), 0o600))
+
+		pinned, err := experiments.Set(faults.Plan{Scenario: "local/sql"}, "sql."+file[0], path)
+		require.NoError(t, err)
+		params += fmt.Sprintf(" %s=%s", pinned.Params[0].Key, pinned.Params[0].Value)
+	}
+
+	for until, want := range map[time.Duration]checkers.Result{5 * time.Second: checkers.Holds, time.Hour: checkers.Broken} {
+		v := progressUnder(t, sqlscript.Workload(), params+"\nconfig pool.pages=1000", func(w *sim.World) {
+			w.At(time.Second, func() { w.SetStall("db-m", "wal", true) })
+			w.At(until, func() { w.SetStall("db-m", "wal", false) })
+		})
+		require.Equal(t, want, v.Result, "until %v: %s", until, v.What)
 	}
 }

@@ -3,6 +3,7 @@ package sqlscript
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 
 	"tornpage/checkers"
@@ -18,6 +19,9 @@ type driver struct {
 	*workload
 	findings []string
 	audited  bool
+
+	writesInDoubt bool // a run of the user's script has failed after the faults, and no write is known to have committed since
+	probing       bool // a client is in probeWrites
 }
 
 func newDriver(env *scenario.Env) (scenario.Driver, error) {
@@ -76,6 +80,7 @@ func (d *driver) Client(share *scenario.Client) func(host.Machine) {
 				continue
 			}
 			pending = recorder.Begin(checkers.Op{Kind: checkers.Other, Client: id, Worker: share.Worker, Host: c.server})
+			afterFaults := d.env.Mode == scenario.Checked && d.env.Settings.After > 0 && d.env.Quiet()
 			outcome, err := c.run(r)
 			if outcome == checkers.Aborted { // only a conflict has this outcome
 				share.NoteExpectedAbort()
@@ -85,12 +90,41 @@ func (d *driver) Client(share *scenario.Client) func(host.Machine) {
 			d.report(err)
 			// The bound of the check "progress" must allow for the run in progress when the faults end, and for the next.
 			d.env.InitTime = max(d.env.InitTime, 2*c.interpreter.Slept)
+
+			if outcome == checkers.Unknown && afterFaults && d.hasOwnScript() {
+				d.writesInDoubt = true
+			} else if outcome == checkers.Committed && d.writesInDoubt && !d.probing {
+				d.probing = true
+				d.probeWrites(m, c.router, share)
+				d.probing, d.writesInDoubt = false, false
+			}
+
 			share.Count(outcome == checkers.Committed)
 			if outcome == checkers.Unknown {
 				id = recorder.NewClientID()
 			}
 		}
 		share.Finish()
+	}
+}
+
+// probeWrites returns once the server has committed a write. A completed run is no proof of that,
+// because it may have only read, and the script may never write again.
+func (d *driver) probeWrites(m host.Machine, router *scenario.Router, share *scenario.Client) {
+	for start := m.Now(); len(d.findings) == 0; m.Sleep(retryPause) {
+		c := d.newClient(m, router, share.Worker) // without the script's session settings
+		c.timeout = max(share.Backoff(d.env.Settings.Timeout), m.Now()-start)
+		if !c.connect() {
+			continue
+		}
+
+		// Each attempt has its own name, or it would wait for the locks of those that have timed out.
+		name := fmt.Sprintf("tornpage_probe_%d_%d", share.Worker, m.Now())
+		_, err := c.conn.Query("CREATE VIEW " + name + " AS SELECT 1; DROP VIEW " + name)
+		c.conn.Close()
+		if err == nil {
+			return
+		}
 	}
 }
 
