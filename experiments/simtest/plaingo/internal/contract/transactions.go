@@ -133,7 +133,7 @@ func (t Transactions) Check(run *Run) []checkers.Verdict {
 		run.checkEpochs("isolation", ops, func(ops []*Op) checkers.Verdict {
 			h := &isolation.History{}
 			for _, o := range ops {
-				h.Txns = append(h.Txns, transactionOf(o, statementsOf(o)))
+				h.Txns = append(h.Txns, transactionOf(o, t.deferWrites(statementsOf(o))))
 			}
 			return withContractNames(isolation.Check(h, t.Options))
 		}),
@@ -178,6 +178,24 @@ func statementsOf(o *Op) (statements []isolation.Op) {
 		}
 	}
 	return statements
+}
+
+// deferWrites moves the writes behind the reads of other keys. At read committed, package isolation
+// takes a write to lock its row at once, as in PostgreSQL, but a server may buffer it until the commit.
+func (t Transactions) deferWrites(statements []isolation.Op) []isolation.Op {
+	if t.Level != isolation.ReadCommitted {
+		return statements
+	}
+
+	var reads, deferred []isolation.Op
+	for _, s := range statements {
+		if s.Kind == isolation.Write || slices.ContainsFunc(deferred, func(w isolation.Op) bool { return w.Key == s.Key }) {
+			deferred = append(deferred, s)
+		} else {
+			reads = append(reads, s)
+		}
+	}
+	return append(reads, deferred...)
 }
 
 // checkFinalReads verifies that the audit saw no version that a committed transaction had replaced.

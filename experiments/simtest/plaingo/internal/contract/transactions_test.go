@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
+	"tornpage/checkers/isolation"
 	"tornpage/experiments/simtest/plaingo/internal/call"
 )
 
@@ -35,4 +36,27 @@ func TestAtomicityOfUnknownOutcome(t *testing.T) {
 		verdict := run.checkFinalReads([]*Op{write, read(10, c.first), read(20, c.second)})
 		require.Equal(t, c.holds, verdict.Green(), c.name)
 	}
+}
+
+// The second transaction writes t1, then misses the first one's write of t0, and commits last.
+// Row locks would prevent that, but read committed does not require them.
+func TestReadCommittedAllowsBufferedWrites(t *testing.T) {
+	run := &Run{}
+	execute := func(called, returned int64, keys, values, results []string) {
+		o := &Op{ID: called, Method: call.Execute, Outcome: checkers.Committed, Call: called, Return: returned}
+		o.In, o.Out = call.Message{Keys: keys, Values: values}, call.Message{Values: results}
+		run.ops = append(run.ops, o)
+	}
+	verdict := func() checkers.Verdict {
+		options := isolation.Options{Level: isolation.ReadCommitted, Order: isolation.RealTime}
+		return checkers.Worst(Transactions{options}.Check(run))
+	}
+
+	execute(1, 3, []string{"t0", "t1"}, []string{"1", "2"}, nil)
+	execute(2, 4, []string{"t1", "t1", "t0"}, []string{"", "3", ""}, []string{"", ""})
+	execute(5, 6, []string{"t1"}, []string{""}, []string{"3"})
+	require.True(t, verdict().Green(), "%v", verdict())
+
+	run.ops[1].Out.Values[0] = "2" // now it has seen a part of the first
+	require.Equal(t, checkers.Broken, verdict().Result)
 }
