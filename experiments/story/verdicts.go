@@ -40,7 +40,7 @@ var laws = map[string]law{
 	"results":     {"every SQL statement returns what PostgreSQL could have returned", "A SQL statement or commit contradicts the reference model."},
 	"constraints": {"rows satisfy their constraints, and indexes find the rows of their tables", "An audit found a violated constraint or an incomplete index."},
 	"history":     {"the recorded history is well formed", "The recorded history is malformed."},
-	"prefix":      {"a restart loses only the most recent writes", "Recovery kept a write and lost an earlier one, or returned a value that was never written."},
+	"prefix":      {"a restart loses only the most recent writes", "Recovery kept a write and lost an earlier one, or returned a value that was lost or never written."},
 	"balances":    {"every audit of a long run finds the exact balances", "An audit found a wrong account balance."},
 	"recovery":    {"the database opens after a power cut", "The database could not be read after the final power cut."},
 	"readable":    {"the server can read all of its data", "The server detected damage and refused to read its data."},

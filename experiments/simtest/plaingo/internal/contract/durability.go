@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"fmt"
 	"slices"
 
 	"tornpage/checkers"
@@ -29,15 +30,38 @@ func (run *Run) checkEpochs(name string, ops []*Op, check func([]*Op) checkers.V
 			histories = append(histories, run.historyOf(ops, observed, epoch))
 		}
 	}
-	for _, history := range histories {
+	for epoch, history := range histories {
 		if !slices.ContainsFunc(history, (*Op).committed) {
 			continue
 		}
 		if v := check(history); !v.Green() {
+			v.Details = append(v.Details, run.explainSurvivors(ops, v.Ops, epoch)...)
 			return v
 		}
 	}
 	return holds(name)
+}
+
+// explainSurvivors says why the blamed writes of earlier epochs count, although a restart may lose writes.
+func (run *Run) explainSurvivors(ops []*Op, blamed []int64, epoch int) (lines []string) {
+	observed := run.observedWrites(ops)
+	newest := run.newestSurvivors(ops, observed, epoch)
+
+	for _, o := range ops {
+		first, _ := run.epochs(o.Call, o.Return)
+		if first >= epoch || !slices.Contains(blamed, o.ID) {
+			continue
+		}
+
+		survivor := newest[first]
+		switch {
+		case observed[epoch][o], run.Durability == Prefix && o == survivor:
+			lines = append(lines, fmt.Sprintf("all of op %d must survive recovery, because a value of it was read after a restart", o.ID))
+		case run.Durability == Prefix && survivor != nil && o.before(survivor):
+			lines = append(lines, fmt.Sprintf("op %d must survive recovery, because the later write, op %d, did", o.ID, survivor.ID))
+		}
+	}
+	return lines
 }
 
 // historyOf returns the operations that can have shaped the state of an epoch. An earlier write
@@ -56,7 +80,7 @@ func (run *Run) historyOf(ops []*Op, observed []map[*Op]bool, epoch int) (histor
 		case run.Durability == Prefix && first == last && survivor != nil && (o == survivor || o.before(survivor)):
 			history = append(history, o)
 		case first < epoch && observed[epoch][o]:
-			history = append(history, recovered(*o, run.Restarts[epoch-1]))
+			history = append(history, withoutReads(*o))
 		default:
 			lost := *o
 			lost.Outcome, lost.Out = checkers.Unknown, call.Message{}
@@ -66,10 +90,9 @@ func (run *Run) historyOf(ops []*Op, observed []map[*Op]bool, epoch int) (histor
 	return history
 }
 
-// recovered returns a write that has survived a restart. Recovery may reorder such writes,
-// but they do not take effect after it. A transaction loses its reads, because what it read may be lost.
-func recovered(o Op, restart int64) *Op {
-	o.Return, o.Out = max(o.Return, restart), call.Message{}
+// withoutReads returns only the writes of an operation that has survived a restart, because what it read may be lost.
+func withoutReads(o Op) *Op {
+	o.Out = call.Message{}
 	if o.Method != call.Execute {
 		return &o
 	}

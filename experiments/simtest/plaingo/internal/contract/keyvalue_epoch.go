@@ -11,9 +11,9 @@ import (
 // keyValueHistoryOf is Run.historyOf for key-value operations without durability.
 //
 // An acknowledged write of an earlier epoch must not get an unknown outcome: it could then take
-// effect at any time, and excuse a wrong answer. Instead, all such writes return when the epoch
-// starts, and so does an added operation that deletes their keys. Those that the checker orders
-// before that operation are lost, and the others survive in any order.
+// effect at any time, and excuse a wrong answer. If the epoch reads it, it has survived, and keeps
+// its place. Otherwise its call moves to the start of the run, where an added operation deletes its
+// keys. The write is lost if the checker orders it before that operation.
 func (run *Run) keyValueHistoryOf(ops []checkers.Op, epoch int) *checkers.History {
 	h, redundant := &checkers.History{}, run.redundantWrites(ops, epoch)
 	read := run.valuesRead(ops, epoch)
@@ -30,10 +30,12 @@ func (run *Run) keyValueHistoryOf(ops []checkers.Op, epoch int) *checkers.Histor
 			continue
 		case run.appliedBefore(o, epoch):
 			o = blindWrite(o, -1-i)
-			o.Return = max(o.Return, run.Restarts[epoch-1])
+			if slices.ContainsFunc(o.Values, func(value uint64) bool { return read[value] }) {
+				break
+			}
 
-			// A write that was read has survived, and a delete that is ordered first is as good as lost.
-			if !slices.ContainsFunc(o.Values, func(value uint64) bool { return value == 0 || read[value] }) {
+			o.Call = 0
+			if o.Values[0] != 0 { // a delete that is ordered first is as good as lost
 				doubtfulKeys = append(doubtfulKeys, o.Keys...)
 			}
 		default:
@@ -43,9 +45,7 @@ func (run *Run) keyValueHistoryOf(ops []checkers.Op, epoch int) *checkers.Histor
 		h.Ops = append(h.Ops, o)
 	}
 
-	if len(doubtfulKeys) > 0 {
-		h.Ops = append(h.Ops, restartDeletes(ops, doubtfulKeys, run.Restarts[epoch-1])...)
-	}
+	h.Ops = append(h.Ops, initialDeletes(ops, doubtfulKeys)...)
 	return h
 }
 
@@ -58,9 +58,9 @@ func blindWrite(o checkers.Op, client int) checkers.Op {
 	return o
 }
 
-// restartDeletes returns operations that delete the given keys by the time of a restart.
+// initialDeletes returns operations that delete the given keys at the start of the run.
 // If ops has batches, each deletes a whole group of keys, so that no batch is lost in part.
-func restartDeletes(ops []checkers.Op, keys []int64, restart int64) (deletes []checkers.Op) {
+func initialDeletes(ops []checkers.Op, keys []int64) (deletes []checkers.Op) {
 	var lastID, width int64 = 0, 1
 	for _, o := range ops {
 		lastID = max(lastID, o.ID)
@@ -76,7 +76,7 @@ func restartDeletes(ops []checkers.Op, keys []int64, restart int64) (deletes []c
 
 	for i, group := range slices.Sorted(maps.Keys(groups)) {
 		o := checkers.Op{ID: lastID + 1 + int64(i), Client: -1 - len(ops) - i, Kind: checkers.MultiPut}
-		o.Outcome, o.Call, o.Return = checkers.Committed, restart-1, restart
+		o.Outcome, o.Call, o.Return = checkers.Committed, 0, 1
 		for offset := range width {
 			o.Keys, o.Values = append(o.Keys, group*width+offset), append(o.Values, 0)
 		}
@@ -154,8 +154,8 @@ func (run *Run) ambiguousKeys(ops []checkers.Op, epoch int) map[int64]bool {
 // redundantWrites marks the writes of earlier epochs that cannot explain anything in this one. Each
 // write that may have been lost doubles the checker's work, and a long run would end undecided.
 //
-// Those writes only decide how the epoch begins. If it never meets their values, one write
-// of some keys can stand for all writes of the same keys, and likewise one delete. Only ambiguous keys need it.
+// Those writes only decide how the epoch begins. If it never meets their values, the last write
+// of some keys can stand for all writes of the same keys, and likewise the last delete. Only ambiguous keys need it.
 func (run *Run) redundantWrites(ops []checkers.Op, epoch int) []bool {
 	met := map[uint64]bool{}
 	for _, o := range ops {
@@ -167,14 +167,22 @@ func (run *Run) redundantWrites(ops []checkers.Op, epoch int) []bool {
 	}
 
 	ambiguous := run.ambiguousKeys(ops, epoch)
-	redundant, kept := make([]bool, len(ops)), map[string]bool{}
+	redundant, latest := make([]bool, len(ops)), map[string]int{}
 	for i, o := range ops {
 		_, last := run.epochs(o.Call, o.Return)
-		if applied(o) && last < epoch && !slices.ContainsFunc(o.Values, func(value uint64) bool { return met[value] }) {
-			effect := fmt.Sprint(slices.Sorted(slices.Values(o.Keys)), o.Values[0] == 0)
-			redundant[i] = kept[effect] || !slices.ContainsFunc(o.Keys, func(key int64) bool { return ambiguous[key] })
-			kept[effect] = true
+		if !applied(o) || last >= epoch || slices.ContainsFunc(o.Values, func(value uint64) bool { return met[value] }) {
+			continue
 		}
+
+		redundant[i] = true
+		effect := fmt.Sprint(slices.Sorted(slices.Values(o.Keys)), o.Values[0] == 0)
+		if other, found := latest[effect]; !found || ops[other].Return < o.Return {
+			latest[effect] = i
+		}
+	}
+
+	for _, i := range slices.Sorted(maps.Values(latest)) {
+		redundant[i] = !slices.ContainsFunc(ops[i].Keys, func(key int64) bool { return ambiguous[key] })
 	}
 	return redundant
 }

@@ -62,10 +62,12 @@ func (q Queue) Settle(c *Client) {
 func (q Queue) Audit(c *Client) {
 	var last *Op
 	drained := false
-	progressed := c.eventually(c.deadline(), func() bool {
+	answers := func() bool {
 		last = q.receive(c)
 		return last.Err == nil
-	})
+	}
+
+	progressed := c.eventually(c.deadline(), answers)
 	for progressed && !drained {
 		progressed = c.eventually(c.deadline(), func() bool {
 			before := len(firstDeliveries(c.ops))
@@ -77,7 +79,13 @@ func (q Queue) Audit(c *Client) {
 			drained = last.Err == nil && len(missing(c.ops, delivered)) == 0
 			return drained || len(delivered) > before
 		})
+
+		// The time may have gone into waiting for a message that was allowed to be lost, so one error proves nothing.
+		if !progressed && last.Err != nil {
+			c.eventually(c.deadline(), answers)
+		}
 	}
+
 	if last.Err != nil {
 		c.Fail(broken("progress", nil, "%s still fails after %v without faults: %v", call.Receive, c.RecoveryTime, last.Err))
 		return
@@ -190,7 +198,7 @@ func (q Queue) Check(run *Run) []checkers.Verdict {
 			verdicts = append(verdicts, q.checkDuplicates(ops))
 		}
 		if q.Ordered {
-			verdicts = append(verdicts, q.checkOrder(ops, delivered))
+			verdicts = append(verdicts, q.checkOrder(run, ops, delivered))
 		}
 		return checkers.Worst(verdicts)
 	})}
@@ -236,23 +244,24 @@ func (q Queue) checkDuplicates(ops []*Op) checkers.Verdict {
 
 // checkOrder looks for a message that overtook another: it was published strictly later, and first
 // delivered strictly earlier. With Ack, each Receive of unknown outcome may have held one message back.
-func (q Queue) checkOrder(ops []*Op, delivered map[string]*Op) checkers.Verdict {
+// Without Ack, it may have removed one that returns when a restart undoes that call.
+func (q Queue) checkOrder(run *Run, ops []*Op, delivered map[string]*Op) checkers.Verdict {
 	published, publishes := writers(ops), filter(ops, call.Publish)
 	for _, early := range ops {
 		later := published[received(early)]
 		if later == nil {
 			continue
 		}
-		excuses := 0
-		if q.Acks {
-			excuses = unknownReceives(ops, early.Return)
-		}
+		excuses := unknownReceives(ops, early.Return)
 		for _, earlier := range publishes {
 			late := delivered[earlier.In.Values[0]]
 			if !earlier.before(later) || late == nil || !early.before(late) {
 				continue
 			}
-			if excuses == 0 {
+
+			first, last := run.epochs(early.Call, late.Return)
+			mayReturn := q.Acks || run.Durability != Full && first < last
+			if excuses == 0 || !mayReturn {
 				return broken(queueCheck, []*Op{early, late, earlier, later},
 					"message %s was delivered before message %s, which was published earlier",
 					short(received(early)), short(received(late)))

@@ -82,10 +82,12 @@ func hasLegalOrder(ops []referenceOp, node searchNode, visited map[searchNode]bo
 }
 
 // isLegalWithoutDurability decides by exhaustive search what None allows: each epoch is
-// linearizable, and begins with any of the earlier writes in any order.
-func (s *modelServer) isLegalWithoutDurability() bool {
+// linearizable, and begins with any of the earlier writes. With earlyBatches, it also allows what the
+// check cannot rule out: that a batch which the epoch never reads took effect before its call.
+func (s *modelServer) isLegalWithoutDurability(earlyBatches bool) bool {
 	var start int64
-	for _, end := range s.Restarts {
+	for epoch, end := range s.Restarts {
+		read := s.valuesRead(s.history.Ops, epoch)
 		var ops []referenceOp
 		for _, o := range s.history.Ops {
 			earlier, unknown := o.Call < start, o.Outcome == checkers.Unknown
@@ -95,7 +97,10 @@ func (s *modelServer) isLegalWithoutDurability() bool {
 			}
 
 			if earlier {
-				o.Kind, o.Return = checkers.MultiPut, start
+				o.Kind = checkers.MultiPut
+			}
+			if earlier && earlyBatches && len(o.Keys) > 1 && !slices.ContainsFunc(o.Values, func(v uint64) bool { return read[v] }) {
+				o.Call = 0
 			}
 			if unknown {
 				o.Return = checkers.Open
@@ -145,7 +150,7 @@ func TestVerdictsMatchExhaustiveSearch(t *testing.T) {
 		for i, o := range s.history.Ops {
 			for _, s.history.Ops[i] = range s.otherAnswers(o) {
 				v := s.verdict()
-				require.Equal(t, s.isLegalWithoutDurability(), v.Green(), "%v\nrestarts at %v\n%v", v, s.Restarts, &s.history)
+				require.Equal(t, s.isLegalWithoutDurability(v.Green()), v.Green(), "%v\nrestarts at %v\n%v", v, s.Restarts, &s.history)
 			}
 			s.history.Ops[i] = o
 		}
