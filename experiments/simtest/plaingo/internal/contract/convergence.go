@@ -83,21 +83,21 @@ func (c *Client) overwrite(r *host.Rand, old []string) {
 			break
 		}
 		key := old[len(keys)]
-		c.converge(call.ReplicaGet, []string{key}, func(_, agreed string) string {
+		c.converge(call.ReplicaGet, []string{key}, func(_, agreed string) (string, error) {
 			replaced[key] = agreed
-			return ""
+			return "", nil
 		})
 		if writes[key] = c.putTo(server, key, r.Chance(1, 2)); writes[key] != nil {
 			keys = append(keys, key)
 		}
 	}
 
-	c.converge(call.ReplicaGet, keys, func(key, agreed string) string {
+	c.converge(call.ReplicaGet, keys, func(key, agreed string) (string, error) {
 		// Under the rule that the last writer wins, a value from a clock that was ahead may rightly stay.
 		if agreed != replaced[key] || c.SkewedClocks || !c.mustSurvive(writes[key]) {
-			return ""
+			return "", nil
 		}
-		return acknowledged(writes[key]) + ", after all servers had agreed on the old value"
+		return acknowledged(writes[key]) + ", after all servers had agreed on the old value", nil
 	})
 }
 
@@ -127,8 +127,8 @@ func (c *Client) putTo(server, key string, longValue bool) *Op {
 	return o
 }
 
-// objectTo returns why the servers must not agree on a value, or "".
-func (c *Client) objectTo(key, agreed string) string {
+// objectTo is the expectation that the servers have the acknowledged writes of a key.
+func (c *Client) objectTo(key, agreed string) (string, error) {
 	var last *Op // acknowledged, and not followed by a restart that may have lost it
 	certain := true
 	for _, o := range c.opsOf(call.ReplicaPut) {
@@ -141,29 +141,40 @@ func (c *Client) objectTo(key, agreed string) string {
 		}
 	}
 	if last == nil || agreed == last.In.Values[0] || agreed != "" && !certain {
-		return ""
+		return "", nil
 	}
-	return acknowledged(last)
+	return acknowledged(last), nil
 }
+
+// expectation returns why the servers must not agree on a value, or "". After an error, it is called again.
+type expectation func(key, agreed string) (objection string, err error)
 
 // converge waits until all servers return the same value for each key, and expected has no
 // objection to it. It fails the run if that takes longer than RecoveryTime.
-func (c *Client) converge(method string, keys []string, expected func(key, agreed string) (objection string)) {
+func (c *Client) converge(method string, keys []string, expected expectation) {
 	deadline := c.deadline()
 	for _, key := range keys {
+		if c.Failed(convergenceCheck) {
+			return
+		}
+
+		// Reading many keys can outlast the deadline. A wrong value is then final, but a read that fails is still repeated.
 		var v checkers.Verdict
-		converged := c.Failed(convergenceCheck) || c.eventually(deadline, func() bool {
-			v = c.compareServers(method, key, expected)
-			return v.Green()
+		c.eventually(c.deadline(), func() bool {
+			overdue := c.Machine.Now() > deadline
+			var answered bool
+			v, answered = c.compareServers(method, key, expected)
+			return v.Green() || overdue && answered
 		})
-		if !converged {
+
+		if !v.Green() {
 			v.What += fmt.Sprintf(", even after %v without faults", c.RecoveryTime)
 			c.Fail(v)
 		}
 	}
 }
 
-func (c *Client) compareServers(method, key string, expected func(key, agreed string) string) checkers.Verdict {
+func (c *Client) compareServers(method, key string, expected expectation) (v checkers.Verdict, answered bool) {
 	var reads []*Op
 	var details, values []string
 	for _, server := range c.Servers() {
@@ -172,19 +183,23 @@ func (c *Client) compareServers(method, key string, expected func(key, agreed st
 			continue
 		}
 		if o.Err != nil {
-			v := broken(convergenceCheck, nil, "server %s does not answer %s", server, method)
+			v = broken(convergenceCheck, nil, "server %s does not answer %s", server, method)
 			v.Details = []string{o.Err.Error()}
-			return v
+			return v, false
 		}
 		reads, values = append(reads, o), append(values, o.Out.Values[0])
 		details = append(details, fmt.Sprintf("%s returns %s", server, short(o.Out.Values[0])))
 	}
-	v := holds(convergenceCheck)
+	v = holds(convergenceCheck)
 	switch values = slices.Compact(values); len(values) {
 	case 0:
 		v = broken(convergenceCheck, nil, "%s supports none of the running servers", method)
 	case 1:
-		if objection := expected(key, values[0]); objection != "" {
+		objection, err := expected(key, values[0])
+		if err != nil {
+			return broken(convergenceCheck, nil, "key %s cannot be read: %v", key, err), false
+		}
+		if objection != "" {
 			v = broken(convergenceCheck, reads, "the servers lack a write of key %s", key)
 			v.Details = append(details, objection)
 		}
@@ -192,7 +207,7 @@ func (c *Client) compareServers(method, key string, expected func(key, agreed st
 		v = broken(convergenceCheck, reads, "the servers disagree on key %s", key)
 		v.Details = details
 	}
-	return v
+	return v, true
 }
 
 // Check implements Contract.

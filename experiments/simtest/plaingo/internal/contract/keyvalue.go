@@ -172,15 +172,15 @@ func (c *Client) compareReplicas(numbers []int64) {
 	for _, key := range numbers {
 		keys = append(keys, c.keyName("k", key))
 	}
-	c.converge(call.GetFrom, keys, func(key, agreed string) string {
+	c.converge(call.GetFrom, keys, func(key, agreed string) (string, error) {
 		// Get is repeated each time, because a write of unknown outcome may still take effect.
 		switch value, err := c.get(keyNumber(key)); {
 		case err != nil:
-			return fmt.Sprint("Get fails: ", err)
+			return "", err
 		case value != agreed:
-			return "Get returns " + short(value)
+			return "Get returns " + short(value), nil
 		}
-		return ""
+		return "", nil
 	})
 }
 
