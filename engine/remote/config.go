@@ -22,6 +22,9 @@ type Config struct {
 	// kept without an acknowledgement before Admit holds callers back.
 	// Default 1 MiB.
 	Unacknowledged int
+	// Batch is how much log, in bytes, the writer gathers for one message while earlier
+	// log is unacknowledged and nobody waits for it. Default 0: it sends at once.
+	Batch int
 	// StreamWindow is how much log, in bytes, is on its way to one reader of
 	// the stream before the log host waits for it. Default 1 MiB.
 	StreamWindow uint64

@@ -69,7 +69,7 @@ func (w *Writer) runSender() {
 			w.reconnect()
 			continue
 		}
-		if n := int(w.sent - w.durable.LSN()); n < len(w.kept) {
+		if n := int(w.sent - w.durable.LSN()); n < len(w.kept) && !w.isGathering() {
 			b := batch(w.kept[n:])
 			w.gate.Flush()
 			w.sent += wal.LSN(len(b))
@@ -78,6 +78,20 @@ func (w *Writer) runSender() {
 			continue
 		}
 		w.unsent.Wait()
+	}
+}
+
+// isGathering reports whether the unsent log should wait for more. Otherwise a spare core would send
+// each record by itself, and since messages arrive in order, a commit would wait for the slowest of them.
+func (w *Writer) isGathering() bool {
+	inFlight := int(w.sent - w.durable.LSN())
+	return inFlight > 0 && w.awaited <= w.sent && len(w.kept)-inFlight < w.cfg.Batch
+}
+
+// releaseBatch wakes the sender if log that it has gathered is now due.
+func (w *Writer) releaseBatch() {
+	if w.cfg.Batch > 0 && w.sent < w.pos.End && !w.isGathering() {
+		w.unsent.Signal()
 	}
 }
 
@@ -133,6 +147,7 @@ func (w *Writer) acknowledged(to wal.LSN) error {
 	w.sent = max(w.sent, to)
 	w.durable.Advance(to)
 	w.gate.Open()
+	w.releaseBatch()
 	return nil
 }
 

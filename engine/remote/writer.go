@@ -29,6 +29,7 @@ type Writer struct {
 	epoch   uint64
 	kept    []byte     // from the durable point on
 	sent    wal.LSN    // how far it was sent on this connection
+	awaited wal.LSN    // the highest LSN that WaitDurable was called with
 	link    *link      // the connection, nil: none
 	ready   bool       // the log host has answered on it
 	unsent  *host.Cond // there is something to send, or the connection broke
@@ -95,7 +96,11 @@ func (w *Writer) Durable() wal.LSN { return w.durable.LSN() }
 
 // WaitDurable blocks until the log host has synced the log up to lsn, however
 // often the connection breaks meanwhile.
-func (w *Writer) WaitDurable(lsn wal.LSN) error { return w.durable.Wait(lsn) }
+func (w *Writer) WaitDurable(lsn wal.LSN) error {
+	w.awaited = max(w.awaited, lsn)
+	w.releaseBatch()
+	return w.durable.Wait(lsn)
+}
 
 // Append numbers the record and leaves it to the sender's task. The latch is
 // held over all of it, since each record's CRC starts from its predecessor's.

@@ -177,3 +177,18 @@ func TestLawMonotony(t *testing.T) {
 		t.Fatal(change)
 	})
 }
+
+// With a spare core, remote's sender must not send each record by itself: a commit would wait for the slowest message.
+func TestSpareCoresDoNotSlowRemote(t *testing.T) {
+	testtier.FullOnly(t)
+	sc, err := experiments.Find("remote/ingest")
+	require.NoError(t, err)
+
+	s := Study{Scenario: sc, Seeds: 1, Crashes: NoCrashes, Factors: []Factor{Vary("cores", "0.5", "4")}}
+	_, err = s.AddDefaults(Settings("warmup=100ms duration=2s clients=1 pool.pages=192 disk.sync=2ms net.zone=1ms net.cross=4ms"))
+	require.NoError(t, err)
+
+	r, err := s.Run(t.Context(), Options{Workers: 1})
+	require.NoError(t, err)
+	require.Greater(t, r.Arms[1].Metrics[Throughput].Median, r.Arms[0].Metrics[Throughput].Median)
+}

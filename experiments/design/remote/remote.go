@@ -45,6 +45,7 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	size := func(key, help string) scenario.Field { return v.Config(key, help).Measured("16MiB").Runtime() }
 	s.Remote = remote.Config{
 		Unacknowledged: int(size("remote.unacknowledged", "WAL that may await the log server's acknowledgement").Draw("4KiB", "64KiB", "1MiB").Bytes(64<<10, 1<<10, 1<<30)),
+		Batch:          int(v.Config("remote.batch", "WAL gathered for one message while no commit waits for it").Measured("8KiB").Sometimes("8KiB").Runtime().Bytes(0, 0, 1<<20)),
 		StreamWindow:   uint64(size("remote.window", "WAL in flight to each reader of the log").Draw("4KiB", "64KiB").Bytes(64<<10, 1<<10, 1<<30)),
 		Buffer:         int(size("remote.buffer", "durable WAL that the log server keeps in memory; it reads older WAL from disk").Sometimes("2KiB").Bytes(16<<20, 1<<10, 1<<30)),
 		History:        uint64(size("remote.history", "WAL distance for which old page versions stay readable").Draw("16KiB", "64KiB", "1MiB").Bytes(64<<10, 0, 1<<40)),
