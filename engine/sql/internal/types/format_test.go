@@ -14,7 +14,8 @@ import (
 // FuzzDecode checks that whatever decodes comes back unchanged through both formats.
 func FuzzDecode(f *testing.F) {
 	for _, seed := range []string{"-12", "0.00120", "1e-7", "10000", "yes", `\x00ff`, `a\\\001`, "1999-12-31 23:59:59.5+01", "\x00\x01\xff\xff\x40\x00\x00\x02\x13\x88",
-		"{a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11}", `{"bb": [1.50e1, null], "a": "\ud83d\ude00\n"}`, "\x01[]", "3.4e38", "\x7f\xc0\x00\x01"} {
+		"{a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11}", `{"bb": [1.50e1, null], "a": "\ud83d\ude00\n"}`, "\x01[]", "3.4e38", "\x7f\xc0\x00\x01",
+		"\x00\x00\x00\x00\x00\x00\x30\x30"} {
 		f.Add([]byte(seed), false)
 		f.Add([]byte(seed), true)
 	}

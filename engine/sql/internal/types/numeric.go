@@ -2,6 +2,7 @@ package types
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"math/big"
 	"regexp"
@@ -99,11 +100,19 @@ func parseNumeric(text []byte) (row.Value, error) {
 	case !numericPattern.Match(text):
 		return row.Value{}, invalidText(Numeric, text)
 	}
-	d, err := decimal.NewFromString(string(text))
-	if err != nil || d.Exponent() > MaxDigits || d.Exponent() < -MaxScale {
+
+	// decimal.NewFromString accepts fewer decimal places than MaxScale.
+	mantissa, exponentText, _ := strings.Cut(strings.ToLower(string(text)), "e")
+	whole, fraction, _ := strings.Cut(mantissa, ".")
+	exponent, err := strconv.ParseInt(cmp.Or(exponentText, "0"), 10, 32)
+	exponent -= int64(len(fraction))
+	if err != nil || exponent > MaxDigits || exponent < -MaxScale {
 		return row.Value{}, outOfRange(Numeric)
 	}
-	return NewNumeric(d, max(0, -d.Exponent()))
+
+	var digits big.Int
+	digits.SetString(whole+fraction, 10)
+	return NewNumeric(decimal.NewFromBigInt(&digits, int32(exponent)), int32(max(0, -exponent)))
 }
 
 // base10000 returns v's digits in PostgreSQL's base, and the power of the first.
