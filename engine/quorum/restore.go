@@ -103,7 +103,9 @@ func (r *restorer) run() error {
 	for _, name := range r.cfg.Node.Nodes {
 		r.nodes = append(r.nodes, r.m.Lookup(name))
 	}
-	draw := r.m.Rand("quorum.owner", 1)
+
+	// Replies to this process's earlier restores may still arrive, so each restore has its own owner.
+	draw := r.m.Rand("quorum.owner", 2*r.pin+1)
 	r.epoch, r.owner, r.promised = node.Epoch(r.at)+1, draw.N(1<<62)+1, make([]bool, len(r.nodes))
 	r.port = wire.NewPort(r.m, r.cfg.Node.Port, r.receive)
 	defer r.m.Handle(r.cfg.Node.Port, nil)
@@ -205,7 +207,7 @@ func (r *restorer) receive(from host.Addr, m *wire.Message) {
 			r.full = r.m.NameOf(from)
 		}
 		r.promised[n] = true
-	case m.Kind == wire.Ack && m.Group < uint32(len(r.groups)):
+	case m.Kind == wire.Ack && m.ID == r.pin && m.Group < uint32(len(r.groups)):
 		r.groups[m.Group].done[n] = true
 	}
 	r.answered.Signal()

@@ -18,7 +18,7 @@ func (n *node) restore(from host.Addr, m *wire.Message) {
 		return
 	}
 	if s := n.segment(m.Group); s != nil {
-		out := wire.Message{Kind: wire.Ack, Group: s.group, Member: s.member, Groups: s.groups, Epoch: m.Epoch, SCL: s.end()}
+		out := wire.Message{Kind: wire.Ack, ID: m.ID, Group: s.group, Member: s.member, Groups: s.groups, Epoch: m.Epoch, SCL: s.end()}
 		send := func() { n.port.Send(from, n.cfg.Port, &out) }
 		if end := n.log.End(); end > n.log.Durable() {
 			n.whenDurable(end, send)

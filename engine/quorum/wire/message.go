@@ -75,7 +75,7 @@ const (
 	Staged
 	// Restore, whoever restores a volume to a node that has promised itself: make
 	// Group from the backup whose keys begin with Body, its pages as of SCL and its
-	// log up to At. The pin ID holds it there. Answer: Ack, once that is durable.
+	// log up to At. The pin ID holds it there. Answer: Ack with that ID, once it is durable.
 	Restore
 	// Recall, node to node: to whom have you promised yourself? I have lost log.
 	Recall
