@@ -174,6 +174,9 @@ func (r *reader) ask(s source, k *call, m *wire.Message, at wal.LSN) error {
 		case r.stopped == nil:
 			r.m.Mark("quorum.read-again")
 			r.m.Sleep(r.cfg.Retry)
+			if k.done && k.status != wire.Failed { // the answer came during the pause
+				return nil
+			}
 		}
 	}
 	return r.stopped

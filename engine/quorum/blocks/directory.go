@@ -32,7 +32,8 @@ type directory struct {
 // An error that wraps ErrDamaged says that the directory is lost: Wipe the disk
 // and fetch the pages from peers.
 func Open(m host.Machine, disk host.Disk, cfg Config) (*Store, error) {
-	s := &Store{m: m, disk: disk, cfg: cfg.withDefaults(), index: newIndex(), flushing: host.NewLatch(m, host.WaitCheckpoint)}
+	s := &Store{m: m, disk: disk, cfg: cfg.withDefaults(), index: newIndex(), flushing: host.NewLatch(m, host.WaitCheckpoint),
+		reading: map[Key]*host.Cond{}}
 	var err error
 	if s.pages, err = disk.Open(pagesName, host.ClassData, true); err != nil {
 		return nil, fmt.Errorf("blocks: open %s: %w", pagesName, err)

@@ -34,7 +34,13 @@ func (s *Store) Get(k Key, p *page.Page) (exists bool, err error) {
 			*p = *s.cache.frames[f].page
 			return true, nil
 		}
-		same, err := s.read(k, id, p)
+
+		// Requests that time out are repeated. If each read the page again, a slow disk would never catch up.
+		if finished := s.reading[k]; finished != nil {
+			finished.Wait()
+			continue
+		}
+		same, err := s.readShared(k, id, p)
 		if !same {
 			continue // changed while it was read: look again
 		}
@@ -48,6 +54,16 @@ func (s *Store) Get(k Key, p *page.Page) (exists bool, err error) {
 		s.cache.enqueue(f)
 		return true, nil
 	}
+}
+
+// readShared is read, during which other calls of Get for the page wait.
+func (s *Store) readShared(k Key, id int32, p *page.Page) (same bool, err error) {
+	finished := s.m.NewCond(host.WaitBufferIO)
+	s.reading[k] = finished
+	same, err = s.read(k, id, p)
+	delete(s.reading, k)
+	finished.Broadcast()
+	return same, err
 }
 
 // read reads the version in the slot of an entry. If the entry does not name the

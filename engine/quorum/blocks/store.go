@@ -57,6 +57,7 @@ type Store struct {
 	pages    host.File
 	space    space
 	flushing *host.Latch
+	reading  map[Key]*host.Cond // pages that Get is reading from the disk
 	flight   flight
 	dir      directory
 	flushed  uint64 // the number of the last batch that is durable

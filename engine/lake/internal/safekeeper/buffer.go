@@ -114,14 +114,43 @@ func (b *walBuffer) span(from, to wal.LSN, limit int) span {
 	return parts
 }
 
-// withWAL calls use with a span's records: at once if they are in memory, and otherwise
+// startsWith reports whether the span begins with the same parts of the same journal records as prefix.
+func (parts span) startsWith(prefix span) bool {
+	same := func(a, b chunk) bool { return a.journalPos == b.journalPos && a.lsn == b.lsn && a.size == b.size }
+	return len(prefix) <= len(parts) && slices.EqualFunc(prefix, parts[:len(prefix)], same)
+}
+
+// journalRead is a read of evicted WAL that is in progress.
+type journalRead struct {
+	parts span
+	users []func([]byte, error)
+}
+
+// withWAL calls use with a span's records, or the first of them: at once if they are in memory, and otherwise
 // in a task that has read them.
 func (s *server) withWAL(parts span, use func([]byte, error)) {
-	if slices.ContainsFunc(parts, func(c chunk) bool { return c.records == nil }) {
-		s.m.Go("read journal", func() { use(s.load(parts)) })
-	} else {
+	if !slices.ContainsFunc(parts, func(c chunk) bool { return c.records == nil }) {
 		use(s.load(parts))
+		return
 	}
+
+	// A read that outlasts the client's timeout must not begin anew with every retry.
+	for _, read := range s.journalReads {
+		if parts.startsWith(read.parts) {
+			read.users = append(read.users, use)
+			return
+		}
+	}
+
+	read := &journalRead{parts: parts, users: []func([]byte, error){use}}
+	s.journalReads = append(s.journalReads, read)
+	s.m.Go("read journal", func() {
+		records, err := s.load(parts)
+		s.journalReads = slices.DeleteFunc(s.journalReads, func(other *journalRead) bool { return other == read })
+		for _, use := range read.users {
+			use(records, err)
+		}
+	})
 }
 
 // load returns a span's records, which must not be modified. It blocks if some are

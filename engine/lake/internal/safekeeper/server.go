@@ -27,9 +27,10 @@ type server struct {
 	trimmed hotlog.Pos // journal files below have been dropped
 	buf     []byte
 
-	unsynced    []heldReply // in journal order
-	readers     []waitingReader
-	lastArchive time.Duration // when partial segments were last offloaded
+	unsynced     []heldReply // in journal order
+	readers      []waitingReader
+	journalReads []*journalRead
+	lastArchive  time.Duration // when partial segments were last offloaded
 }
 
 // heldReply is sent once the journal is synced up to pos.
