@@ -54,6 +54,17 @@ func TestDrawnTimeoutsFitTheNetwork(t *testing.T) {
 	require.Greater(t, heartbeat("60ms"), 2*60*time.Millisecond)
 }
 
+func TestDrawnWindowsFitTheNetwork(t *testing.T) {
+	sc, err := experiments.Find("streaming/ingest")
+	require.NoError(t, err)
+	window := func(key, value string) int64 {
+		strategy := experiments.Correlated{Fixed: []string{key}, Values: []faults.KV{{Key: key, Value: value}}}
+		return faults.NewValues("", strategy.Plan(sc, 6).Config).Bytes("standby.window", 1, 1, 1<<30)
+	}
+
+	require.Equal(t, 200*window("net.cross", "1ms"), window("net.cross", "200ms"))
+}
+
 func TestHuntNeedsNoDisabledMarks(t *testing.T) {
 	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)

@@ -159,6 +159,7 @@ func (f *file) ReadAt(b []byte, off int64) (int, error) {
 	asked, met := f.disk.d.Asked(), f.disk.d.Met()
 	early := f.f.BeginRead(off, len(b))
 	done := f.f.ReadDone(f.w.now, off, len(b))
+	f.reportWait(asked, done)
 	woken := asked != f.disk.d.Asked()
 	if met != f.disk.d.Met() {
 		f.until(done, f.class.ReadEvent()) // WillRead has paid for it
@@ -209,6 +210,7 @@ func (f *file) WriteAt(b []byte, off int64) (int, error) {
 		done = f.w.now
 	}
 	f.w.scheduleWriteback(f.disk)
+	f.reportWait(asked, done)
 	f.answered(f.disk, asked, done, f.class.WriteEvent(), host.WorkWake)
 	if err != nil {
 		return 0, f.disk.wrap("write", f.f.Name(), err)

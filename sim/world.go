@@ -49,6 +49,7 @@ type World struct {
 
 	diskObserver DiskObserver
 	onSync       func(FileID, time.Duration)
+	onDiskWait   func(string, time.Duration)
 	onExit       func(host.Machine, error)
 	poll         func()
 	pollAt       uint64 // the event at which poll is next due

@@ -22,6 +22,7 @@ type Hardware struct {
 
 	reserved int64                   // of the writer's cores, as sim.Machine.Reserved
 	latency  time.Duration           // the higher of the two median network latencies
+	transfer time.Duration           // of one megabit, about a batch of pages; 0 in measured runs
 	disks    map[string][]diskLimits // by role; later ones override earlier ones
 	speeds   map[string]int64        // by role, as sim.Machine.Speed
 }
@@ -54,6 +55,9 @@ func ReadHardware(v *Values) (h Hardware) {
 	}
 	h.Net.Bandwidth = v.Config("net.mbit", "network bandwidth of each machine in Mbit/s").Sometimes("1000").Runtime().Int(10_000, 32, 1_000_000) * 1_000_000 / 8
 	net.scaleRates(&h.Net.Bandwidth)
+	if !v.measured {
+		h.transfer = 125_000 * time.Second / time.Duration(max(1, h.Net.Bandwidth))
+	}
 	h.Net.Fair = v.Config("net.sharing", "how connections share a network card; fair: equally; fifo: one whole message at a time").
 		Sometimes("fair").Measured("fair").Runtime().Choice("fifo", "fifo", "fair") == "fair"
 	if cpu := readCost(v, "cpu", "CPU time of all work"); cpu != unscaled {
@@ -64,17 +68,20 @@ func ReadHardware(v *Values) (h Hardware) {
 	return h
 }
 
-// NetworkSlowdown returns how many times slower the network is than the slowest that hunts draw, and at least 1.
+// NetworkSlowdown returns how many times slower the network is than the slowest that hunts draw, by latency or bandwidth, and at least 1.
 // A time limit that counts round trips should be multiplied by it.
 func (h Hardware) NetworkSlowdown() int {
-	return max(1, int((h.latency+time.Millisecond-1)/time.Millisecond))
+	return max(1, int((max(h.latency, h.transfer)+time.Millisecond-1)/time.Millisecond))
 }
 
 // TimeoutFactor returns the factor by which a timeout of 10 ms must grow to exceed a round trip.
 func (h Hardware) TimeoutFactor() int { return 1 + h.NetworkSlowdown()/4 }
 
 // Heartbeat returns the interval at which servers probe a connection: 50 ms, or a round trip if that is longer.
-func (h Hardware) Heartbeat() time.Duration { return max(50*time.Millisecond, 2*h.latency) }
+// A probe can also queue behind a megabyte of data.
+func (h Hardware) Heartbeat() time.Duration {
+	return max(50*time.Millisecond, 2*h.latency, 8*h.transfer)
+}
 
 // costPercent scales one group of costs, to show how much a result depends on them.
 type costPercent int64

@@ -35,7 +35,8 @@ type Setting struct {
 
 	Occasional []string // values that a few correlated plans take; see Field.Sometimes
 
-	NetworkTimeout bool // see Field.NetworkTimeout
+	NetworkTimeout   bool // see Field.NetworkTimeout
+	GrowsWithLatency bool // see Field.GrowsWithLatency
 
 	File bool // its value names a file; see PinFile
 
@@ -163,6 +164,10 @@ func (f Field) Runtime() Field { f.setting.Runtime = true; return f }
 // NetworkTimeout marks a duration that must be longer than a round trip.
 // A hunt that sets a slow network draws it correspondingly longer.
 func (f Field) NetworkTimeout() Field { f.setting.NetworkTimeout = true; return f }
+
+// GrowsWithLatency marks a limit that must be in proportion to the network's latency, such as a send window.
+// A hunt that sets a slow network multiplies the value that it draws by Hardware.NetworkSlowdown.
+func (f Field) GrowsWithLatency() Field { f.setting.GrowsWithLatency = true; return f }
 
 func (f Field) optional() Field { f.setting.optional = true; return f }
 

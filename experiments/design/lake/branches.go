@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/lake"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
+	"tornpage/experiments/design/internal/timing"
 )
 
 const (
@@ -154,7 +155,8 @@ func (b *brancher) audit(m host.Machine) {
 func (b *brancher) auditCopies(m host.Machine, lsn wal.LSN) {
 	admin, reached := lake.NewAdmin(m, b.cfg), b.check.log(lake.Main).safekeepers
 	var members []string
-	for deadline := m.Now() + copiesBound; m.Now() < deadline; m.Sleep(b.cfg.Timeout) {
+	bound := timing.CopyLimit(b.env, copiesBound)
+	for deadline := m.Now() + bound; m.Now() < deadline; m.Sleep(b.cfg.Timeout) {
 		if list, err := admin.Timelines(); err == nil {
 			members = list[0].Safekeepers
 		}
@@ -162,5 +164,5 @@ func (b *brancher) auditCopies(m host.Machine, lsn wal.LSN) {
 			return
 		}
 	}
-	b.check.fail(checkCopies, lake.Main, "after %v, safekeepers %v are not three members that have reached %v: %v", copiesBound, members, lsn, reached)
+	b.check.fail(checkCopies, lake.Main, "after %v, safekeepers %v are not three members that have reached %v: %v", bound, members, lsn, reached)
 }

@@ -11,8 +11,8 @@ import (
 	"tornpage/engine/lake/config"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
+	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/scenario"
-	"tornpage/faults"
 )
 
 // The design's own checks.
@@ -38,6 +38,7 @@ type checker struct {
 	starts       []replicaStart
 	logs         map[lake.TimelineID]*observedLog
 	journals     map[string]*journalModel // by safekeeper
+	diskWaits    timing.DiskWaits         // of the safekeepers
 	mapModel
 }
 
@@ -221,12 +222,11 @@ func (c *checker) commitWaited(lsn wal.LSN, began time.Duration) {
 	const roundTrips, leastIOPS = 30 * time.Millisecond, 10_000
 	disk, waited := &c.env.Settings.Disk.Profile, c.env.World.Now()-began
 	bound := roundTrips*time.Duration(c.env.Hardware.NetworkSlowdown()) + 2*(disk.Write.Longest()+disk.Barrier.Longest())
+	bound += c.diskWaits.Since(began, c.env.World.Now())
 	if waited <= bound || len(c.cfg.Safekeepers) > len(zones) || 0 < disk.WriteIOPS && disk.WriteIOPS < leastIOPS || c.env.ClientsDone() {
 		return
 	}
-	faulty := func(name string) bool {
-		return slices.ContainsFunc(c.env.Health.Spells(name), func(s faults.Spell) bool { return s.Until > began-4*c.cfg.Timeout })
-	}
+	faulty := func(name string) bool { return timing.FaultySince(c.env, name, began-4*c.cfg.Timeout) }
 	if healthy := slices.DeleteFunc(slices.Clone(c.cfg.Safekeepers), faulty); len(healthy) >= 2 && !faulty(scenario.WriterName) {
 		c.fail(checkService, lake.Main, "the commit of %v took %v, more than %v, although %v were healthy", lsn, waited, bound, healthy)
 	}

@@ -12,6 +12,7 @@ import (
 	"tornpage/engine/objects"
 	"tornpage/engine/quorum/hotlog"
 	"tornpage/engine/wal"
+	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/scenario"
 	"tornpage/sim"
 )
@@ -67,6 +68,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	d := &deployment{settings: readSettings(env.Values), env: env}
 	d.cfg.FullPageWrites = d.cfg.FullPageWrites && env.Settings.Local.FullPageWrites // a variant may have turned them off
 	useRealDefaults(&d.cfg, env)
+	timing.FitObjectTimeout(env, &d.cfg.Objects)
 	if env.Mode == scenario.Checked {
 		d.check = newChecker(env, d.cfg)
 		d.cfg.Events = d.check.events()
@@ -162,6 +164,10 @@ func (w mainWriter) WaitDurable(lsn wal.LSN) error {
 }
 
 func (d *deployment) bootWriter(m host.Machine) {
+	if d.check != nil {
+		d.check.diskWaits.Watch(d.env, d.cfg.Safekeepers)
+	}
+
 	cfg := d.cfg
 	cfg.Events.Committed = func(id lake.TimelineID, term uint64, from wal.LSN, records []byte) {
 		d.env.Recorder.Durable(from + wal.LSN(len(records)))

@@ -8,6 +8,7 @@ import (
 	"tornpage/engine/objects"
 	"tornpage/engine/page"
 	"tornpage/engine/volume/lazy"
+	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
@@ -44,6 +45,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		return scenario.Topology{}, errors.New("lazy.warmup=working-set needs an earlier boot to record it, and a benchmark run has none; " +
 			"see tornpage experiment lazy-restore")
 	}
+	timing.FitObjectTimeout(env, &in.objects)
 	writer := env.ComputeNode(scenario.WriterName, "a", in.boot, volumeDisk)
 	in.limit(&writer.Disks[0].Config.Profile)
 	store := env.StorageNode(storeName, "b", func(m host.Machine) { objects.Run(env.Server(m), in.objects) }, storeDisk)

@@ -10,6 +10,7 @@ import (
 	"tornpage/engine/local"
 	"tornpage/engine/volume"
 	"tornpage/experiments/design/internal/ha"
+	"tornpage/experiments/design/internal/timing"
 	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -60,11 +61,20 @@ func (p *pair) boot(m host.Machine) {
 	}), cfg)
 	member := p.members.Join(server)
 	// Replacing the standby cannot cure a stall: the other instance needs zone b too.
-	member.AwaitPromotion(func() bool { return !standby && disks.Stalled() })
+	member.AwaitPromotion(func() bool { return !standby && p.stalled(disks) })
 	p.env.Writer(attachedMachine{m, disks}, localdesign.RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
 		guard := func(eng *compute.Engine) db.Backend { return p.members.Checked(m.Name(), member.Guard(eng)) }
 		return leasedStorage{local.New(m, p.env.Settings.Local, eng.Pool()), guard, disks}
 	})
+}
+
+// stalled reports whether the writer's volume does not answer. A queue at a healthy hard disk can be enough for that.
+func (p *pair) stalled(disks volume.Attachment) bool {
+	stalled := disks.Stalled()
+	if stalled && timing.DiskFactor(p.env) > 1 {
+		p.members.OverloadedAt = p.env.Recorder.Now()
+	}
+	return stalled
 }
 
 func (p *pair) attached(epoch uint64, standby bool) {

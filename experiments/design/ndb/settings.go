@@ -89,7 +89,7 @@ func readTimers(v *scenario.Values, c *ndb.Config) {
 	c.EpochInterval = tuning(v, "ndb.epoch", "length of an epoch, or micro-GCP (TimeBetweenEpochs)", "100ms").
 		Draw("20ms", "5ms").Duration(20*millisecond, millisecond, 32*time.Second)
 	c.EpochTimeout = tuning(v, "ndb.epoch-timeout", "a node that delays an epoch this long is shut down; 0: never (TimeBetweenEpochsTimeout)", "").
-		NetworkTimeout().Duration(0, 0, 256*time.Second)
+		NetworkTimeout().GrowsWithLatency().Duration(0, 0, 256*time.Second)
 	c.GCPInterval = tuning(v, "ndb.gcp", "time between global checkpoints, which make epochs durable (TimeBetweenGlobalCheckpoints)", "2s").
 		Draw("100ms", "20ms", "400ms").Duration(100*millisecond, 20*millisecond, 32*time.Second)
 }
@@ -119,7 +119,8 @@ func readLimits(v *scenario.Values, c *ndb.Config) {
 	c.MaxTables = int(v.Config("ndb.max-tables", "tables; error 826 (MaxNoOfTables)").Int(128, 8, 20320))
 	c.MaxOrderedIndexes = int(v.Config("ndb.max-ordered-indexes", "ordered indexes; error 903 (MaxNoOfOrderedIndexes)").Int(128, 0, most))
 	c.MaxUniqueIndexes = int(v.Config("ndb.max-unique-indexes", "unique indexes; error 640 (MaxNoOfUniqueHashIndexes)").Int(64, 0, most))
-	c.MaxScans = int(tuning(v, "ndb.max-scans", "concurrent scans per data node; error 488 (MaxNoOfConcurrentScans)", "").Int(256, 2, 500))
+	c.MaxScans = int(tuning(v, "ndb.max-scans", "concurrent scans per data node; error 488 (MaxNoOfConcurrentScans)", "").
+		GrowsWithLatency().Int(256, 2, 500))
 	c.MaxTransactions = int(tuning(v, "ndb.max-transactions", "open transactions per data node; error 4006 (MaxNoOfConcurrentTransactions)", "").Sometimes("8").Int(4096, 1, most))
 	c.MaxOperations = int(tuning(v, "ndb.max-operations", "operations of open transactions per data node; error 233 (MaxNoOfConcurrentOperations)", "").Sometimes("256").Int(4<<20, 32, most))
 }

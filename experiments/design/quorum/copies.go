@@ -9,6 +9,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/engine/quorum"
 	"tornpage/engine/wal"
+	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/scenario"
 )
 
@@ -25,7 +26,7 @@ func (v *volume) auditCopies(m host.Machine) {
 	verdict := checkers.Verdict{Check: "copies", Result: checkers.Holds}
 	i := quorum.NewInspector(m, v.writer)
 	for _, id := range v.env.Oracle.Pages() {
-		err := i.Copies(id, copiesBound, func(node string, at wal.LSN, p *page.Page) {
+		err := i.Copies(id, timing.CopyLimit(v.env, copiesBound), func(node string, at wal.LSN, p *page.Page) {
 			if found := v.env.Oracle.Check(id, at, p); verdict.Green() && !found.Green() {
 				verdict = found
 				verdict.Check, verdict.What = "copies", fmt.Sprintf("on %s, %s", node, found.What)

@@ -13,6 +13,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/quorum"
 	"tornpage/engine/quorum/hotlog"
+	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -70,6 +71,11 @@ func newVolume(env *scenario.Env) *volume {
 		q.Node.CopyTimeout = 2 * interval
 		q.Alive = 5 * interval
 	}
+	if slowdown := timing.DiskFactor(env); slowdown > 1 && env.Mode != scenario.Served {
+		// A peer reads a whole batch of pages before it answers, and each read can queue.
+		env.Settings.Quorum.Node.CopyTimeout += slowdown * 100 * time.Millisecond
+	}
+	timing.FitObjectTimeout(env, &env.Settings.Quorum.Node.Backup.Service)
 	return &volume{env: env, service: newService(env), protocol: newProtocolChecker(env)}
 }
 

@@ -8,13 +8,17 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/cluster"
 	"tornpage/engine/host"
+	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/scenario"
 )
 
 // addReaderEndpoint routes read connections through a cluster.ReaderEndpoint.
 func (c *failoverCluster) addReaderEndpoint(t *scenario.Topology) {
 	newEndpoint := func(m host.Machine) cluster.Finder {
-		return cluster.NewReaderEndpoint(m, c.env.Settings.Cluster, c.members.Finder(m))
+		// The endpoint waits one beat for the slowest instance. On a slow network, a beat covers only a typical round trip.
+		cfg := c.env.Settings.Cluster
+		cfg.Beat *= time.Duration(min(c.env.Hardware.NetworkSlowdown(), 4))
+		return cluster.NewReaderEndpoint(m, cfg, c.members.Finder(m))
 	}
 	t.Endpoints.Finder = newEndpoint
 	if c.env.Mode != scenario.Checked {
@@ -24,15 +28,14 @@ func (c *failoverCluster) addReaderEndpoint(t *scenario.Topology) {
 	audit, verdicts := t.Audit, t.Verdicts
 	t.Audit = func(m host.Machine) {
 		audit(m)
-		balance = append(balance, auditBalance(m, newEndpoint(m), c.env.Settings.Cluster.Instances))
+		balance = append(balance, auditBalance(m, newEndpoint(m), c.env.Settings.Cluster.Instances, timing.Limit(c.env, 2*time.Second)))
 	}
 	t.Verdicts = func() []checkers.Verdict { return append(verdicts(), balance...) }
 }
 
 // auditBalance checks that, soon after the last recovery, consecutive read
 // connections go to every replica once and not to the writer.
-func auditBalance(m host.Machine, endpoint cluster.Finder, all []string) checkers.Verdict {
-	const patience = 2 * time.Second
+func auditBalance(m host.Machine, endpoint cluster.Finder, all []string, patience time.Duration) checkers.Verdict {
 	var writer string
 	var readers []string
 	for deadline := m.Now() + patience; m.Now() < deadline; m.Sleep(20 * time.Millisecond) {

@@ -56,7 +56,8 @@ func buildRestore(env *scenario.Env) (scenario.Topology, error) {
 	if s.Away {
 		n.Retain, n.Past = 40, 4<<10 // so that the WAL awaiting upload does not fit in memory
 	}
-	l, v := newRestorer(env), newVolume(env)
+	v := newVolume(env)
+	l := newRestorer(env) // it copies the timeouts that newVolume has fitted to the network
 	l.protocol = v.protocol
 	t := v.singleWriter()
 	t.Auxiliary = l.nodes()

@@ -15,6 +15,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/engine/quorum"
 	"tornpage/engine/wal"
+	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/scenario"
 	"tornpage/sim"
 )
@@ -115,7 +116,7 @@ func (l *restorer) patience() time.Duration {
 	if l.env.Settings.Region {
 		p *= 2
 	}
-	return p
+	return timing.CopyLimit(l.env, p)
 }
 
 // promised is the time since which every point can be restored.

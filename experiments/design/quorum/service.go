@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/engine/quorum/member"
 	"tornpage/engine/wal"
+	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -27,6 +28,7 @@ type service struct {
 
 	slowSyncs map[string][]checkers.Span // by machine: syncs in the tail of the disk's latency distribution
 	refills   map[string][]checkers.Span // by node: times at which it copied a peer's pages
+	diskWaits timing.DiskWaits
 }
 
 // newService returns nil outside checked runs, and on disks with a low IOPS
@@ -56,7 +58,12 @@ type stopwatch struct {
 	calls   []timedCall
 	free    []int
 	stopped bool
-	long    []checkers.Wait // those that took longer than serviceBound
+	long    []longCall // those that took longer than serviceBound
+}
+
+type longCall struct {
+	checkers.Wait
+	onDisks time.Duration // the part in which a healthy node waited for its disk
 }
 
 type timedCall struct {
@@ -101,6 +108,7 @@ func (s *service) follower(m host.Machine, f engine.Follower) engine.Follower {
 
 func (s *service) watch(m host.Machine) *stopwatch {
 	s.env.World.OnSync(s.recordSync)
+	s.diskWaits.Watch(s.env, s.env.Settings.Quorum.Node.Nodes)
 	w := &stopwatch{s: s, process: m.Name(), stopped: s.ended}
 	s.watches = append(s.watches, w)
 	return w
@@ -181,7 +189,8 @@ func (w *stopwatch) end(i int) {
 		if c.lsn != 0 {
 			what = fmt.Sprintf("%s's %s %v", w.process, c.what, c.lsn)
 		}
-		w.long = append(w.long, checkers.Wait{What: what, Event: c.event, From: c.from, Until: now})
+		wait := checkers.Wait{What: what, Event: c.event, From: c.from, Until: now}
+		w.long = append(w.long, longCall{wait, w.s.diskWaits.Since(c.from, now)})
 	}
 	c.from = faults.Never
 	w.free = append(w.free, i)
@@ -239,10 +248,20 @@ func (s *service) verdict(scheme member.Scheme, nodes []string, disk simdisk.Pro
 	slowest := disk.Write.Longest() + disk.Barrier.Longest()
 	for _, w := range s.watches {
 		if len(w.long) > 0 && v.Green() {
-			v = checkers.Service(w.long, s.owed(w.process, scheme.Spare()-1, nodes, s.slowSyncs), bound)
+			v = checkCalls(w.long, s.owed(w.process, scheme.Spare()-1, nodes, s.slowSyncs), bound)
 		}
 		if len(w.long) > 0 && v.Green() {
-			v = checkers.Service(w.long, s.owed(w.process, scheme.Spare(), nodes, nil), bound+slowest)
+			v = checkCalls(w.long, s.owed(w.process, scheme.Spare(), nodes, nil), bound+slowest)
+		}
+	}
+	return v
+}
+
+// checkCalls extends the bound of each call by the time that it may have spent on healthy disks.
+func checkCalls(calls []longCall, owed []checkers.Span, bound time.Duration) (v checkers.Verdict) {
+	for _, c := range calls {
+		if v = checkers.Service([]checkers.Wait{c.Wait}, owed, bound+c.onDisks); !v.Green() {
+			break
 		}
 	}
 	return v

@@ -42,9 +42,11 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	if v.Config("standby.sync", "commits wait for the standby's flush, which allows promotion").Draw("on", "off").Bool(true) {
 		c.Synchronous = 1
 	}
-	c.Window = int(v.Config("standby.window", "WAL in flight to the standby").Draw("4KiB", "64KiB", "1MiB").Measured("4MiB").Runtime().Bytes(64<<10, 1<<10, 1<<30))
+	c.Window = int(v.Config("standby.window", "WAL in flight to the standby").
+		GrowsWithLatency().Draw("4KiB", "64KiB", "1MiB").Measured("4MiB").Runtime().Bytes(64<<10, 1<<10, 1<<30))
 	c.Ahead = int(v.Config("standby.ahead", "WAL by which the standby's read view may lead its data files").Draw("1", "2KiB", "1MiB").Measured("1MiB").Runtime().Bytes(16<<10, 1, 1<<30))
-	c.Local.HeldLog = uint64(v.Config("wal.held", "WAL retained for a lagging standby").Draw("128KiB", "16KiB", "1MiB").Measured("1GiB").Runtime().Bytes(1<<20, 1<<10, 1<<40))
+	c.Local.HeldLog = uint64(v.Config("wal.held", "WAL retained for a lagging standby").
+		GrowsWithLatency().Draw("128KiB", "16KiB", "1MiB").Measured("1GiB").Runtime().Bytes(1<<20, 1<<10, 1<<40))
 }
 
 func build(env *scenario.Env) (scenario.Topology, error) {

@@ -106,7 +106,7 @@ func (x *checkedRun) awaitCatchUp(target wal.LSN, bound time.Duration, lagging f
 // awaitRepairs runs until storage has stopped repairing itself, and notes if it does not.
 func (x *checkedRun) awaitRepairs() sim.Why {
 	why := sim.TimeUp
-	for end := x.w.Now() + storageCatchUp; why == sim.TimeUp; x.revive() {
+	for end := x.w.Now() + x.limit(storageCatchUp); why == sim.TimeUp; x.revive() {
 		repair := x.topology.Repairing()
 		if repair == "" {
 			break

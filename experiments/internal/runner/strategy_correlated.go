@@ -3,6 +3,7 @@ package runner
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -42,13 +43,13 @@ func (c Correlated) draw(sc Scenario, seed uint64) (faults.Plan, faults.Space) {
 		return sc.Plan(seed), sc.Space
 	}
 	if r := draw.New(seed, "strategy", "correlated"); r.Chance(1, 12) {
-		return c.scaleTimeouts(sc, PCT{}.Plan(sc, seed)), sc.profiledSpace()
+		return c.fitToNetwork(sc, PCT{}.Plan(sc, seed)), sc.profiledSpace()
 	}
 	layout := c.drawLayout(&sc, seed)
 	space := sc.profiledSpace()
 	p := faults.Correlated(seed, space, c.Fixed...)
 	p.Config = faults.WithValues(p.Config, append(layout, c.drawEncryption(sc, seed)...)...)
-	p = c.scaleTimeouts(sc, c.drawOccasional(sc, p))
+	p = c.fitToNetwork(sc, c.drawOccasional(sc, p))
 	if _, stalls := faults.Lookup(p.Config, "sched.stall"); stalls && sc.custom == nil && !sc.ownEngine() {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "pool.preempt", Value: "on"}) // so that a stall can fall between any two pages
 	}
@@ -84,25 +85,42 @@ func (c Correlated) drawOccasional(sc Scenario, p faults.Plan) faults.Plan {
 	return p
 }
 
-// scaleTimeouts fits the design's timeouts to a slow network that the caller sets.
+// fitToNetwork fits the design's timeouts and windows to a slow network that the caller sets.
 // A lease that is shorter than a round trip would stall a correct design.
-func (c Correlated) scaleTimeouts(sc Scenario, p faults.Plan) faults.Plan {
+func (c Correlated) fitToNetwork(sc Scenario, p faults.Plan) faults.Plan {
 	hardware := scenario.ReadHardware(scenario.NewValues(faults.Plan{Config: c.Values}, nil))
 	if hardware.NetworkSlowdown() == 1 {
 		return p
 	}
 
 	for _, s := range sc.Settings() {
-		if !s.NetworkTimeout || slices.Contains(c.Fixed, s.Key) {
+		if !s.NetworkTimeout && !s.GrowsWithLatency || slices.Contains(c.Fixed, s.Key) {
 			continue
 		}
+
+		factor := hardware.TimeoutFactor()
+		if s.GrowsWithLatency {
+			factor = hardware.NetworkSlowdown()
+		}
 		drawn, _ := faults.Lookup(p.Config, s.Key)
-		if timeout, err := time.ParseDuration(cmp.Or(drawn, s.Default)); err == nil && timeout > 0 {
-			timeout = max(timeout, 10*time.Millisecond) * time.Duration(hardware.TimeoutFactor())
-			p.Config = faults.WithValues(p.Config, faults.KV{Key: s.Key, Value: faults.FormatDuration(timeout)})
+		if s.NetworkTimeout {
+			drawn = cmp.Or(drawn, s.Default)
+		}
+		if value, ok := multiply(drawn, factor); ok {
+			p.Config = faults.WithValues(p.Config, faults.KV{Key: s.Key, Value: value})
 		}
 	}
 	return p
+}
+
+// multiply scales a timeout, a size or a count. It reports false for no value and for zero, which turns a limit off.
+func multiply(value string, factor int) (string, bool) {
+	if timeout, err := time.ParseDuration(value); err == nil {
+		return faults.FormatDuration(max(timeout, 10*time.Millisecond) * time.Duration(factor)), timeout > 0
+	}
+
+	size, err := faults.ParseBytes(value)
+	return strconv.FormatInt(size*int64(factor), 10), err == nil && size > 0
 }
 
 // drawLayout draws the settings that add nodes, and extends the scenario's space to match.

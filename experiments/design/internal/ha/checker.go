@@ -1,10 +1,10 @@
 package ha
 
 import (
-	"slices"
 	"time"
 
 	"tornpage/engine/host"
+	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -87,17 +87,17 @@ const storageRecovery = time.Second
 // A lease that one late heartbeat can end is never owed.
 func (c *leaseChecker) leaseOwed() bool {
 	since := c.env.World.Now() - 3*c.cfg.Lease
-	if c.stableSince > since || c.cfg.Lease < 3*c.cfg.Beat || c.env.ClientsDone() {
+	if max(c.stableSince, c.OverloadedAt) > since || c.cfg.Lease < 3*c.cfg.Beat || c.env.ClientsDone() {
 		return false
 	}
 	unhealthy := func(processes []string, since time.Duration) (n int) {
 		for _, p := range processes {
-			if slices.ContainsFunc(c.env.Health.Spells(p), func(s faults.Spell) bool { return s.Until > since }) {
+			if timing.FaultySince(c.env, p, since) {
 				n++
 			}
 		}
 		return n
 	}
-	return unhealthy([]string{c.writer}, since) == 0 && unhealthy(c.Dependencies, since-storageRecovery) == 0 &&
+	return unhealthy([]string{c.writer}, since) == 0 && unhealthy(c.Dependencies, since-timing.Limit(c.env, storageRecovery)) == 0 &&
 		2*unhealthy(c.cfg.Monitors, since) < len(c.cfg.Monitors)
 }

@@ -18,6 +18,8 @@ import (
 type Cluster struct {
 	// Dependencies are the processes whose faults may justify replacing a live writer.
 	Dependencies []string
+	// OverloadedAt is when the writer last gave up on storage that may merely be slow. That justifies replacing it too.
+	OverloadedAt time.Duration
 
 	env     *scenario.Env
 	cfg     cluster.Config

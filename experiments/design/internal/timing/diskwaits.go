@@ -1,0 +1,50 @@
+package timing
+
+import (
+	"slices"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/experiments/scenario"
+)
+
+// DiskWaits records when healthy storage nodes wait for a read or write that misses the page cache.
+// A bound on latency can count the syncs of a request, but not these: their number depends on the cache.
+type DiskWaits struct {
+	spans []checkers.Span // disjoint, in order
+}
+
+// Watch starts recording for the given nodes. It needs the world, so call it when a process boots.
+func (d *DiskWaits) Watch(env *scenario.Env, nodes []string) {
+	// The bounds have room for the disks that hunts draw.
+	if DiskFactor(env) == 1 {
+		return
+	}
+
+	env.World.OnDiskWait(func(process string, latency time.Duration) {
+		// A faulty node's disk is no excuse, because the design should turn to another node.
+		if now := env.World.Now(); slices.Contains(nodes, process) && !FaultySince(env, process, now) {
+			d.add(now, now+latency)
+		}
+	})
+}
+
+func (d *DiskWaits) add(from, until time.Duration) {
+	if n := len(d.spans); n > 0 && from <= d.spans[n-1].Until {
+		d.spans[n-1].Until = max(d.spans[n-1].Until, until)
+		return
+	}
+	d.spans = append(d.spans, checkers.Span{From: from, Until: until})
+}
+
+// Since returns how much of the time from began to now some node has waited.
+func (d *DiskWaits) Since(began, now time.Duration) time.Duration {
+	var total time.Duration
+	for _, span := range slices.Backward(d.spans) {
+		if span.Until <= began {
+			break
+		}
+		total += min(span.Until, now) - max(span.From, began)
+	}
+	return total
+}

@@ -1,0 +1,51 @@
+// Package timing fits the time limits of the designs and their checks to slow hardware.
+package timing
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"tornpage/engine/objects"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// Limit extends a time limit for work that takes many round trips.
+// It changes nothing on the networks that hunts draw.
+func Limit(env *scenario.Env, limit time.Duration) time.Duration {
+	return limit * time.Duration(env.Hardware.TimeoutFactor())
+}
+
+// DiskFactor returns the factor by which the disks extend the time to read many pages. It is 1 for the disks that hunts draw.
+func DiskFactor(env *scenario.Env) time.Duration {
+	return 1 + env.Settings.Disk.Profile.Read.Mean()/time.Millisecond
+}
+
+// CopyLimit extends a time limit for copying data between the disks of two nodes.
+func CopyLimit(env *scenario.Env, limit time.Duration) time.Duration {
+	return max(Limit(env, limit), limit*DiskFactor(env))
+}
+
+// FitObjectTimeout lets a request to object storage outlast the round trips of a slow network.
+func FitObjectTimeout(env *scenario.Env, c *objects.Config) {
+	const aboveDefault = time.Second // also with the latency of S3
+
+	if env.Hardware.TimeoutFactor() > 1 {
+		c.Timeout = cmp.Or(c.Timeout, aboveDefault) + Limit(env, 20*time.Millisecond)
+	}
+}
+
+// FaultySince reports whether a fault has affected a process after the given time.
+// A slow disk finishes its queued requests at the old speed, possibly long after the fault has ended.
+func FaultySince(env *scenario.Env, process string, since time.Duration) bool {
+	if slices.ContainsFunc(env.Health.Spells(process), func(s faults.Spell) bool { return s.Until > since }) {
+		return true
+	}
+
+	machine := env.World.MachineOf(process)
+	return slices.ContainsFunc(env.World.Disks(machine), func(name string) bool {
+		disk, err := env.World.Disk(machine, name)
+		return err == nil && time.Duration(disk.Stats().SlowUntil) > max(0, since)
+	})
+}
