@@ -27,44 +27,104 @@ import (
 
 var overloadFlag = flag.Bool("overload", false, "run TestOverloadIsNoStall, which takes about a second for each case")
 
-// overloadedPlan draws a plan without faults, whose servers may be too slow for its clients.
-func overloadedPlan(t *rapid.T) faults.Plan {
-	pick := func(label string, values ...string) string { return rapid.SampledFrom(values).Draw(t, label) }
+// slowSettings are values beyond those that hunts draw. An empty value leaves the setting to the hunt.
+var slowSettings = []faults.Dim{
+	faults.Vary("clients", "", "24", "64"),
+	faults.Vary("timeout", "", "", "150ms", "20ms", "3ms"),
+	faults.Vary("cores", "", "", "0.5", "0.1"),
+	faults.Vary("pool.pages", "", "", "4"),
+	faults.Vary("disk.profile", "", "hdd", "gp3"),
+	faults.Vary("disk.cache", "", "", "1"),
+	faults.Vary("net.cross", "", "", "5ms", "40ms", "200ms"),
+	faults.Vary("net.zone", "", "", "", "3ms", "30ms"),
+	faults.Vary("net.mbit", "", "", "", "32"),
+}
 
-	var names []string
-	for _, sc := range experiments.Scenarios() {
-		if sc.Name != "demo/torn-page" {
-			names = append(names, sc.Name)
+// overloadedPlan draws a plan as a hunt does if the user makes the servers too slow for their clients.
+func overloadedPlan(t *rapid.T, sc experiments.Scenario) faults.Plan {
+	var strategy experiments.Correlated
+	for _, d := range slowSettings {
+		applies := slices.ContainsFunc(sc.Settings(), func(s scenario.Setting) bool { return s.Key == d.Key })
+		if value := rapid.SampledFrom(d.Values).Draw(t, d.Key); value != "" && applies {
+			strategy.Fixed = append(strategy.Fixed, d.Key)
+			strategy.Values = append(strategy.Values, faults.KV{Key: d.Key, Value: value})
 		}
 	}
 
-	text := fmt.Sprintf("tornpage plan 1\nscenario %s ops=16 clients=%s timeout=%s\nconfig cores=%s disk.profile=%s\nseed %d\n",
-		pick("scenario", names...),
-		pick("clients", "2", "8", "24"),
-		pick("timeout", "150ms", "20ms", "3ms"),
-		pick("cores", "2", "0.5", "0.1"),
-		pick("disk", "fast", "gp3", "hdd"),
-		rapid.Uint32Min(1).Draw(t, "seed"))
-	plan, err := faults.Parse("generated", text)
-	require.NoError(t, err)
+	plan := strategy.Plan(sc, rapid.Uint64Range(1, 1<<32).Draw(t, "seed"))
+	if !rapid.Bool().Draw(t, "faults") {
+		plan.Steps = nil
+	}
+
+	for _, kv := range strategy.Values {
+		var err error
+		plan, err = sc.Set(plan, kv.Key, kv.Value)
+		require.NoError(t, err)
+	}
 	return plan
 }
 
-// A correct design without faults passes every check, however slow it is and however early its clients time out.
+// A correct design breaks no check, however slow it is and however early its clients time out.
 func TestOverloadIsNoStall(t *testing.T) {
 	if !*overloadFlag {
 		t.Skip("needs -overload, which .ci/soak passes")
 	}
+	scenarios := slices.DeleteFunc(experiments.Scenarios(), func(sc experiments.Scenario) bool { return sc.Name == "demo/torn-page" })
 
 	rapid.Check(t, func(t *rapid.T) {
-		plan := overloadedPlan(t)
-		sc, err := experiments.Find(plan.Scenario)
-		require.NoError(t, err)
+		sc := scenarios[rapid.IntRange(0, len(scenarios)-1).Draw(t, "scenario")]
+		plan := overloadedPlan(t, sc)
 
 		r, err := sc.Run(plan, experiments.Options{})
 		require.NoError(t, err, "%v", plan)
-		require.True(t, r.Green(), "%v\n%v", checkers.Worst(r.Verdicts), plan)
+
+		worst := checkers.Worst(r.Verdicts)
+		if r.Why == sim.TooMany && worst.Result == checkers.Undecided {
+			t.Skip("the plan needs too many events")
+		}
+		require.True(t, r.Green(), "%v\n%v", worst, plan)
 	})
+}
+
+// Each plan says in a comment how slow hardware could make it fail.
+func TestSlowPlansPass(t *testing.T) {
+	testtier.FullOnly(t)
+	paths, err := filepath.Glob("testdata/slow/*.plan")
+	require.NoError(t, err)
+	require.NotEmpty(t, paths)
+
+	for _, path := range paths {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			text, err := os.ReadFile(path)
+			require.NoError(t, err)
+
+			m := measurePlan(t, string(text), experiments.Options{})
+			require.True(t, m.Green(), "%v", checkers.Worst(m.Verdicts))
+		})
+	}
+}
+
+func measurePlan(t *testing.T, text string, opt experiments.Options) *experiments.Measured {
+	plan, err := faults.Parse(t.Name(), text)
+	require.NoError(t, err)
+	sc, err := experiments.Find(plan.Scenario)
+	require.NoError(t, err)
+
+	m, err := sc.Measure(plan, opt)
+	require.NoError(t, err)
+	return m
+}
+
+// A slow run that is cut short, during the workload or the audit, says so first.
+func TestSlowRunOutOfEventsIsUndecided(t *testing.T) {
+	const plan = "tornpage plan 1\nscenario local/bank ops=20\nconfig disk.profile=hdd\nseed 1\n"
+	all := measurePlan(t, plan, experiments.Options{}).Events
+
+	for _, limit := range []uint64{all * 3 / 4, all - 50} {
+		first := measurePlan(t, plan, experiments.Options{MaxEvents: limit}).Checks()[0]
+		require.Equal(t, checkers.Undecided, first.Result, first.What)
+		require.Contains(t, first.What, "used up its events")
+	}
 }
 
 // progressUnder returns the verdict of "progress" for an outage that is not in the plan, and so looks like a bug of the design.
@@ -133,6 +193,30 @@ func TestStuckCommitsAreNoOverload(t *testing.T) {
 			w.At(until, func() { w.SetStall("db-m", "wal", false) })
 		})
 		require.Equal(t, want, v.Result, "until %v: %s", until, v.What)
+	}
+}
+
+// Page reads from a slow disk excuse neither commits that hang nor clients that are cut off, although both recover later.
+func TestPageReadsAreNoProofOfWork(t *testing.T) {
+	testtier.FullOnly(t)
+	const params = "clients=4 ops=8 after=2\nconfig disk.profile=hdd disk.cache=1 pool.pages=8 vacuum.nap=2ms vacuum.threshold=1"
+
+	for name, set := range map[string]func(*sim.World, bool){
+		"commits": func(w *sim.World, on bool) { w.SetStall("db-m", "wal", on) },
+		"clients": func(w *sim.World, on bool) { w.SetLink("c", "a", true, true, sim.LinkFaults{Cut: on}) },
+	} {
+		for _, workload := range localWorkloads() {
+			if name == "commits" && workload.Name == "sqlgen" {
+				continue // every client commits a read in time, so no excuse is needed
+			}
+			t.Run(name+"/"+workload.Name, func(t *testing.T) {
+				v := progressUnder(t, workload, params, func(w *sim.World) {
+					w.At(900*time.Millisecond, func() { set(w, true) })
+					w.At(50*time.Second, func() { set(w, false) })
+				})
+				require.Equal(t, checkers.Broken, v.Result, v.What)
+			})
+		}
 	}
 }
 

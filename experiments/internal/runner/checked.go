@@ -22,10 +22,13 @@ type checkedRun struct {
 	restless    error // storage that keeps repairing itself after the faults
 
 	finalCrashAt time.Duration
+	auditLimit   time.Duration // for each step of the final audit
 	working      workStreak
-	overload     string // describes a client that was slow, but not stuck
-	unfinished   string // why the clients had not finished before the final power cut
-	clientStall  *Stall // taken before the final power cut, if the clients did not finish
+	reads        readSample    // the latest
+	lastRead     time.Duration // when the writer was last busy reading pages
+	overload     string        // describes a client that was slow, but not stuck
+	unfinished   string        // why the clients had not finished before the final power cut
+	clientStall  *Stall        // taken before the final power cut, if the clients did not finish
 
 	ioErrorsAtExit map[string]uint64 // by process: injected I/O errors when it last exited
 }
@@ -68,6 +71,7 @@ func (x *checkedRun) drive() sim.Why {
 	x.resetBackoff(x.quietAt + x.progressBound())
 	commits, remaining := len(x.rec.History.Commits), x.remainingWork()
 	x.working = workStreak{commits: commits, lastCommit: x.quietAt}
+	lastProgress := x.quietAt
 	for end := x.quietAt + x.limit(LoadBound); x.left > 0 && why == sim.TimeUp && x.w.Now() < end && !x.givesUp(); {
 		why = x.w.Run(min(x.w.Now()+50*time.Millisecond, end))
 		x.revive()
@@ -76,8 +80,15 @@ func (x *checkedRun) drive() sim.Why {
 		if load := x.slowLoadTime(); load > x.env.InitTime {
 			x.env.InitTime, end = load, x.working.lastCommit+x.limit(LoadBound)
 		}
-		if now := x.remainingWork(); x.w.Now() >= end && now < remaining && x.crashLoop() == nil {
-			end, remaining = end+x.limit(LoadBound)+x.s.Think, now
+		if x.w.Now() < end || x.crashLoop() != nil {
+			continue
+		}
+
+		if left := x.remainingWork(); left < remaining {
+			remaining, lastProgress = left, end
+			end += x.limit(LoadBound) + x.s.Think
+		} else if x.stillReading(lastProgress) {
+			end += x.limit(LoadBound)
 		}
 	}
 	x.backoff = nil
@@ -124,10 +135,22 @@ func (x *checkedRun) final() sim.Why {
 
 func (x *checkedRun) crashAndAudit() sim.Why {
 	x.poweredOff, x.finalCrashAt = true, x.w.Now()
-	limit := x.limit(scenario.AuditTimeout) * time.Duration(x.auditScale())
-	x.env.AuditExtension = limit - scenario.AuditTimeout
-	x.resetBackoff(x.finalCrashAt + limit)
-	why, storageDown := x.powerCycle(limit, x.givesUp)
+	x.auditLimit = x.limit(scenario.AuditTimeout) * time.Duration(x.auditScale())
+	x.resetBackoff(x.finalCrashAt + x.auditLimit)
+
+	// With a small buffer pool, one request reads the same pages many times. On slow hardware that can exceed the limit.
+	var readingTime time.Duration
+	if x.slowdown() > 1 {
+		readingTime = maxReadingLimits * x.auditLimit
+	}
+	x.env.AuditExtension = x.auditLimit + readingTime - scenario.AuditTimeout
+
+	why, storageDown := x.powerCycle(x.auditLimit, func() bool {
+		if x.w.Now() < x.finalCrashAt+readingTime && x.busyReading() {
+			x.env.AuditSteps++
+		}
+		return x.givesUp()
+	})
 	x.backoff = nil
 	if x.audited && storageDown {
 		x.awaitStorageStarts()
@@ -156,6 +179,11 @@ func (x *checkedRun) report(r *Result, why sim.Why) {
 		all = append(all, verdictOf("quiet", x.restless))
 	}
 	progress := x.progress(why)
+	if !progress.Green() && why == sim.TooMany && x.neededMoreEvents() {
+		r.tooSlow = true
+		progress = checkers.Verdict{Check: progress.Check, Result: checkers.Undecided,
+			What: "the run used up its events before its time limit, so it may be slow or stuck; try fewer clients or faster hardware"}
+	}
 	if progress.Result == checkers.Broken {
 		r.stall = x.stallOf(progress)
 	} else if progress.Green() {
@@ -181,7 +209,7 @@ func (x *checkedRun) progress(why sim.Why) checkers.Verdict {
 	}
 	if v.Green() && !x.audited {
 		v.Result = checkers.Broken
-		limit := x.env.AuditExtension + scenario.AuditTimeout
+		limit := cmp.Or(x.auditLimit, scenario.AuditTimeout)
 		v.What = fmt.Sprintf("the final audit did not finish, and made no progress for %v: %v", limit, why)
 		v.Details = x.exits()
 	}
@@ -217,9 +245,14 @@ func (x *checkedRun) clientProgress(c *scenario.Client) checkers.Verdict {
 	if longer := checkers.Progress(&x.rec.History, e); othersCommitted && longer.Green() {
 		return longer
 	}
-	if text := x.describeOverload(c, e); text != "" {
+
+	text, excused := x.describeOverload(c, e)
+	if excused {
 		x.overload = text
 		return checkers.Verdict{Check: v.Check, Result: checkers.Holds}
+	}
+	if text != "" {
+		v.Details = append(v.Details, text)
 	}
 	return v
 }

@@ -109,9 +109,15 @@ func (m *Measured) Checks() []checkers.Verdict {
 	for i, v := range vs {
 		vs[i] = m.withContext(v)
 	}
+	rank := func(v checkers.Verdict) int {
+		if m.tooSlow && v.Check == "progress" { // it says why the other checks are undecided
+			return -1
+		}
+		return cause(v.Check)
+	}
 	badness := map[checkers.Result]int{checkers.Broken: 0, checkers.Undecided: 1, checkers.Holds: 2}
 	slices.SortStableFunc(vs, func(a, b checkers.Verdict) int {
-		return cmp.Or(cmp.Compare(badness[a.Result], badness[b.Result]), cmp.Compare(cause(a.Check), cause(b.Check)))
+		return cmp.Or(cmp.Compare(badness[a.Result], badness[b.Result]), cmp.Compare(rank(a), rank(b)))
 	})
 	if m.extension != nil {
 		return m.extension.Prioritize(vs, m.Failure == nil)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/engine/host"
 	"tornpage/experiments/scenario"
 )
 
@@ -15,19 +16,32 @@ type workStreak struct {
 	commits    int // countCommits, when last seen
 	pageBytes  int // in the page oracle, when last seen
 	lastCommit time.Duration
-	lastChange time.Duration // of a page
+	lastPage   time.Duration // when it last changed a page, or was busy reading pages
+}
+
+// readSample is how many pages the writer has requested from storage, and how long its tasks have waited for them.
+type readSample struct {
+	at     time.Duration
+	pages  uint64
+	waited time.Duration
 }
 
 // streakEnd gives the server a whole time limit after each commit. Transactions can take longer than that,
 // so a changed page counts too, but only briefly: if commits are stuck, patient clients soon change no more pages.
 func (x *checkedRun) streakEnd() time.Duration {
-	bound := x.progressBound()
-	briefly := bound/20 + x.env.InitTime // InitTime also covers a script that sleeps while others wait for its locks
-	return max(x.working.lastCommit+bound, x.working.lastChange+briefly)
+	return max(x.working.lastCommit+x.progressBound(), x.working.lastPage+x.briefPause())
+}
+
+func (x *checkedRun) briefPause() time.Duration {
+	return x.progressBound()/20 + x.env.InitTime // InitTime also covers a script that sleeps while others wait for its locks
 }
 
 func (x *checkedRun) extendStreak() {
 	now, streak := x.w.Now(), &x.working
+	reading := x.busyReading()
+	if reading {
+		x.lastRead = now
+	}
 	if now > x.streakEnd() {
 		return
 	}
@@ -36,8 +50,44 @@ func (x *checkedRun) extendStreak() {
 		streak.commits, streak.lastCommit = commits, max(now, x.quietAt)
 	}
 	if oracle := x.env.Oracle; oracle != nil && oracle.Bytes() > streak.pageBytes {
-		streak.pageBytes, streak.lastChange = oracle.Bytes(), now
+		streak.pageBytes, streak.lastPage = oracle.Bytes(), now
 	}
+	if reading {
+		streak.lastPage = now
+	}
+}
+
+// busyReading reports whether the writer has spent most of the time since the last call on reading pages.
+// Reads go on while commits hang, and vacuum reads a little on an idle server. Neither counts.
+func (x *checkedRun) busyReading() bool {
+	before, now := x.reads, x.sampleReads()
+	x.reads = now
+
+	commitPending := len(x.obs.Commits) > 0
+	return !commitPending && now.pages > before.pages && now.waited-before.waited > (now.at-before.at)*3/4
+}
+
+func (x *checkedRun) sampleReads() readSample {
+	sample := readSample{at: x.w.Now()}
+	writer, labelled := x.latestWriter()
+	if !labelled || x.eng == nil {
+		return sample
+	}
+
+	sample.pages = x.eng.Stats().Pool.Reads
+	for _, event := range []host.WaitEvent{host.WaitDataRead, host.WaitPageServer, host.WaitFetch} {
+		sample.waited += x.w.Waited(writer, event)
+	}
+	return sample
+}
+
+// maxReadingLimits is for how many time limits page reads alone keep a run going. An endless scan reads pages too.
+const maxReadingLimits = 10
+
+// stillReading reports whether the clients deserve more time, because the writer is busy reading pages for them.
+func (x *checkedRun) stillReading(lastProgress time.Duration) bool {
+	now := x.w.Now()
+	return x.lastRead > 0 && now <= x.lastRead+x.progressBound() && now < lastProgress+maxReadingLimits*x.limit(LoadBound)
 }
 
 // countCommits returns the number of the server's commits. A design that reports none has only those that clients saw after the faults.
@@ -85,31 +135,57 @@ func (x *checkedRun) raiseTimeouts() {
 }
 
 // describeOverload excuses a client that missed its time limit only because it queued behind others.
-// It returns "" if the system may have been stuck. A custom scenario's RecoveryTime is always binding.
-func (x *checkedRun) describeOverload(c *scenario.Client, e checkers.Expectation) string {
+// If the system may have been stuck, the text says why, or is empty. A custom scenario's RecoveryTime is always binding.
+func (x *checkedRun) describeOverload(c *scenario.Client, e checkers.Expectation) (text string, excused bool) {
 	allFinished := !slices.ContainsFunc(x.clients, func(c *scenario.Client) bool { return !c.Finished })
 	if x.sc.custom != nil || !allFinished {
-		return ""
+		return "", false
 	}
+
+	const noOverload = "all clients finished later, but this is not overload: the server "
 
 	// Until it committed, the client must not have been refused. Such an error is no sign of a queue.
 	ops := x.rec.History.Ops
 	first := slices.IndexFunc(ops, func(o checkers.Op) bool {
 		sent := o.End > o.Start // a write that a savepoint will undo is recorded as an abort that takes no time
-		refused := o.Outcome == checkers.Aborted && o.Start >= x.quietAt && sent && !c.IsExpectedAbort(o)
+		refused := o.Outcome == checkers.Aborted && o.Start >= x.quietAt && sent && !c.IsExpectedAbort(o) && !x.cutByExit(o)
 		return o.Worker == c.Worker && o.End >= x.quietAt && (o.Outcome == checkers.Committed || refused)
 	})
-	if first < 0 || ops[first].Outcome != checkers.Committed {
-		return ""
+	if first < 0 {
+		return "", false
+	}
+	if op := ops[first]; op.Outcome != checkers.Committed {
+		return fmt.Sprintf(noOverload+"refused operation %d at %v", op.ID, op.End.Round(time.Millisecond)), false
 	}
 	if serverPaused := ops[first].End > x.streakEnd(); serverPaused {
-		return ""
+		return fmt.Sprintf(noOverload+"had stopped working by %v", x.streakEnd().Round(time.Millisecond)), false
 	}
 
 	e.Bound = ops[first].End - x.quietAt
 	if !checkers.Progress(&x.rec.History, e).Green() {
-		return ""
+		return "", false
 	}
 	return fmt.Sprintf("overload: client %d first committed %v after the faults, while the server kept working; "+
-		"lower clients or raise timeout", c.Worker, e.Bound.Round(time.Millisecond))
+		"lower clients or raise timeout", c.Worker, e.Bound.Round(time.Millisecond)), true
+}
+
+// cutByExit reports whether the server exited during an operation in a run with slow settings.
+// Overload can then cause a failover. The checks "exits" and "leases" judge that exit.
+func (x *checkedRun) cutByExit(op checkers.Op) bool {
+	during := func(e checkers.Exit) bool { return e.Host == op.Host && op.Call <= e.Event && e.Event <= op.Return }
+	return slices.ContainsFunc(x.rec.History.Exits, during) && x.slowdown() > 1
+}
+
+// neededMoreEvents reports whether slow settings may be all that kept a run from finishing within its limit of events.
+// Idle servers keep their timers running, so a long simulated time alone uses up events.
+func (x *checkedRun) neededMoreEvents() bool {
+	if x.slowdown() == 1 || x.crashLoop() != nil {
+		return false
+	}
+	if !x.poweredOff {
+		return x.w.Now() <= x.streakEnd()
+	}
+
+	stalled := func(c *scenario.Client) bool { return c.AfterQuiet > 0 && !x.clientProgress(c).Green() }
+	return x.unfinished == "" && !slices.ContainsFunc(x.clients, stalled)
 }

@@ -106,7 +106,7 @@ func (x *checkedRun) diagnoseStall() Stall {
 		}
 	}
 	if x.sc.custom == nil && len(x.topology.Nodes) > 1 && x.env.Hardware.NetworkSlowdown() >= distantNetwork {
-		s.Unhealthy = "the network's latency (net.cross, net.zone) may exceed the design's timeouts"
+		s.Unhealthy = "the network's latency (net.cross, net.zone, net.mbit) may exceed the design's timeouts"
 		return s
 	}
 	var nodes []string
@@ -124,17 +124,23 @@ func describeDependency(d scenario.Dependency) string {
 	return fmt.Sprintf("%d of %d %ss", d.Needed, d.Copies, d.Role)
 }
 
-// writerWaits names the wait event on which the latest writer has spent most time since it
-// started. A stall lasts much longer than the work before it, so that is what it is stuck on.
-func (x *checkedRun) writerWaits() string {
-	writer := writerName
+// latestWriter returns the process that last opened as the writer, and whether it labels its waits, as the built-in engines do.
+func (x *checkedRun) latestWriter() (writer string, labelled bool) {
+	writer = writerName
 	for _, b := range x.rec.History.Boots {
 		if !b.Follower {
 			writer = b.Host
 		}
 	}
-	if x.sc.custom != nil || !slices.Contains(x.w.Processes(), writer) {
-		return "" // only the built-in engines label their waits
+	return writer, x.sc.custom == nil && slices.Contains(x.w.Processes(), writer)
+}
+
+// writerWaits names the wait event on which the latest writer has spent most time since it
+// started. A stall lasts much longer than the work before it, so that is what it is stuck on.
+func (x *checkedRun) writerWaits() string {
+	writer, labelled := x.latestWriter()
+	if !labelled {
+		return ""
 	}
 	longest, text := QuietTail, ""
 	for ev := range host.AllWaitEvents {

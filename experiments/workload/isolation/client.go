@@ -3,7 +3,6 @@ package isolation
 import (
 	"errors"
 	"slices"
-	"time"
 
 	"tornpage/checkers"
 	"tornpage/checkers/isolation"
@@ -39,7 +38,7 @@ func (c *client) boot(m host.Machine) {
 		case conn == nil:
 		case !ready:
 			if ready = c.l.prepare(conn); !ready {
-				m.Sleep(5 * time.Millisecond)
+				c.AwaitSetup(m)
 			}
 		default:
 			c.Count(c.operate(&r, conn))

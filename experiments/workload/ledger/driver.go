@@ -142,7 +142,7 @@ func (c *client) boot(m host.Machine) {
 			} else if c.First() {
 				_ = c.l.prepare(conn) // whatever failed is tried again
 			} else {
-				m.Sleep(5 * time.Millisecond)
+				c.AwaitSetup(m)
 			}
 			continue
 		}

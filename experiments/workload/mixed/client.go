@@ -41,7 +41,7 @@ func (c *client) boot(m host.Machine) {
 		}
 		if !ready {
 			if ready = session.EnsureTable(conn, c.l.table()) == nil; !ready {
-				m.Sleep(5 * time.Millisecond)
+				c.AwaitSetup(m)
 			}
 			c.l.main = c.l.main || ready
 			continue

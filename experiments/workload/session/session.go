@@ -105,6 +105,13 @@ func (s *Session) dial(m host.Machine) (*db.Conn, error) {
 	return conn, nil
 }
 
+// AwaitSetup pauses a client whose tables are not ready yet. The pause grows with the client's timeout and
+// with the number of clients, because their polling can leave a slow server no time to create the tables.
+func (s *Session) AwaitSetup(m host.Machine) {
+	pause := s.MinTimeout * time.Duration(min(s.Settings.Clients, 128)) / 512
+	m.Sleep(max(5*time.Millisecond, pause))
+}
+
 // Retry calls f until it succeeds, rolling back and reconnecting as necessary.
 func (s *Session) Retry(m host.Machine, r *host.Rand, f func(*db.Conn) error) {
 	for {
@@ -126,7 +133,7 @@ func (s *Session) NewOp() checkers.Op {
 
 // Fail rolls back after an error and returns the transaction's outcome.
 func (s *Session) Fail(err error) checkers.Outcome {
-	if isContention(err) {
+	if isContention(err) || s.OnReplica { // a replica that lags or cancels a read does not keep the client from the writer
 		s.NoteExpectedAbort()
 	}
 

@@ -48,7 +48,7 @@ func (c *client) awaitLoad(m host.Machine, conn *db.Conn) bool {
 			c.writer.Fail(err)
 		}
 	}
-	m.Sleep(5 * time.Millisecond)
+	c.writer.AwaitSetup(m)
 	return false
 }
 
