@@ -32,6 +32,8 @@ var slowSettings = []faults.Dim{
 	faults.Vary("clients", "", "24", "64"),
 	faults.Vary("timeout", "", "", "150ms", "20ms", "3ms"),
 	faults.Vary("cores", "", "", "0.5", "0.1"),
+	faults.Vary("sched.stall", "", "", "", "10ms", "100ms"),
+	faults.Vary("vacuum.delay", "", "", "", "20ms"),
 	faults.Vary("pool.pages", "", "", "4"),
 	faults.Vary("disk.profile", "", "hdd", "gp3"),
 	faults.Vary("disk.cache", "", "", "1"),
@@ -196,30 +198,6 @@ func TestStuckCommitsAreNoOverload(t *testing.T) {
 	}
 }
 
-// Page reads from a slow disk excuse neither commits that hang nor clients that are cut off, although both recover later.
-func TestPageReadsAreNoProofOfWork(t *testing.T) {
-	testtier.FullOnly(t)
-	const params = "clients=4 ops=8 after=2\nconfig disk.profile=hdd disk.cache=1 pool.pages=8 vacuum.nap=2ms vacuum.threshold=1"
-
-	for name, set := range map[string]func(*sim.World, bool){
-		"commits": func(w *sim.World, on bool) { w.SetStall("db-m", "wal", on) },
-		"clients": func(w *sim.World, on bool) { w.SetLink("c", "a", true, true, sim.LinkFaults{Cut: on}) },
-	} {
-		for _, workload := range localWorkloads() {
-			if name == "commits" && workload.Name == "sqlgen" {
-				continue // every client commits a read in time, so no excuse is needed
-			}
-			t.Run(name+"/"+workload.Name, func(t *testing.T) {
-				v := progressUnder(t, workload, params, func(w *sim.World) {
-					w.At(900*time.Millisecond, func() { set(w, true) })
-					w.At(50*time.Second, func() { set(w, false) })
-				})
-				require.Equal(t, checkers.Broken, v.Result, v.What)
-			})
-		}
-	}
-}
-
 // Reads keep committing while the WAL's disk hangs, which must not hide that no write does.
 func TestReadsAreNoProofOfWrites(t *testing.T) {
 	testtier.FullOnly(t)
@@ -236,15 +214,7 @@ func TestReadsAreNoProofOfWrites(t *testing.T) {
 // The runs of a script that only read must not hide that its other runs hang.
 func TestScriptReadsAreNoProofOfWrites(t *testing.T) {
 	const script = "\\set n random(1, 3)\n\\if :n = 1\nINSERT INTO t VALUES (1);\n\\else\nSELECT 1;\n\\endif\n"
-	params := "clients=2 ops=2 after=20"
-	for _, file := range [][2]string{{"init", "CREATE TABLE t (n int)"}, {"script", script}, {"check", "SELECT true"}} {
-		path := filepath.Join(t.TempDir(), file[0]+".sql")
-		require.NoError(t, os.WriteFile(path, []byte(file[1]), 0o600))
-
-		pinned, err := experiments.Set(faults.Plan{Scenario: "local/sql"}, "sql."+file[0], path)
-		require.NoError(t, err)
-		params += fmt.Sprintf(" %s=%s", pinned.Params[0].Key, pinned.Params[0].Value)
-	}
+	params := "clients=2 ops=2 after=20" + scriptParams(t, "CREATE TABLE t (n int)", script)
 
 	for until, want := range map[time.Duration]checkers.Result{5 * time.Second: checkers.Holds, time.Hour: checkers.Broken} {
 		v := progressUnder(t, sqlscript.Workload(), params+"\nconfig pool.pages=1000", func(w *sim.World) {
@@ -253,4 +223,46 @@ func TestScriptReadsAreNoProofOfWrites(t *testing.T) {
 		})
 		require.Equal(t, want, v.Result, "until %v: %s", until, v.What)
 	}
+}
+
+// Scans keep a hard disk busy, which must not excuse the one client whose commit hangs meanwhile.
+func TestPageReadsAreNoProofOfWrites(t *testing.T) {
+	testtier.FullOnly(t)
+	init := "CREATE TABLE t (n int); CREATE TABLE big (n int); INSERT INTO big VALUES (1)" + strings.Repeat(", (1)", 150)
+	const script = "\\if :client_id = 0\n\\sleep 5 s\nINSERT INTO t VALUES (1);\n\\else\nSELECT count(*) FROM big;\n\\endif\n"
+	params := "clients=8 ops=8 after=400" + scriptParams(t, init, script)
+	config := "\nconfig disk.profile=hdd disk.cache=1 pool.pages=24 heap.lines=4 hints=off"
+
+	v := progressUnder(t, sqlscript.Workload(), params+config, func(w *sim.World) {
+		w.At(4*time.Second, func() { w.SetStall("db-m", "wal", true) })
+		w.At(70*time.Second, func() { w.SetStall("db-m", "wal", false) })
+	})
+	require.Equal(t, checkers.Broken, v.Result, v.What)
+	require.Contains(t, strings.Join(v.Details, "\n"), "not overload")
+}
+
+func TestSleepingScriptIsNoStall(t *testing.T) {
+	params := "clients=1 ops=2 timeout=60s" + scriptParams(t, "CREATE TABLE t (n int)", "SELECT pg_sleep(45);")
+
+	v := progressUnder(t, sqlscript.Workload(), params, func(*sim.World) {})
+	require.Equal(t, checkers.Holds, v.Result, v.What)
+}
+
+func TestUntestedProgressWarns(t *testing.T) {
+	v := progressUnder(t, ingest.Workload(), "clients=1 ops=2 after=0", func(*sim.World) {})
+	require.Equal(t, checkers.Holds, v.Result)
+	require.Contains(t, v.What, "no client committed")
+}
+
+// scriptParams returns the settings that make the workload sql run a script.
+func scriptParams(t *testing.T, init, script string) (params string) {
+	for _, file := range [][2]string{{"init", init}, {"script", script}, {"check", "SELECT true"}} {
+		path := filepath.Join(t.TempDir(), file[0]+".sql")
+		require.NoError(t, os.WriteFile(path, []byte(file[1]), 0o600))
+
+		pinned, err := experiments.Set(faults.Plan{Scenario: "local/sql"}, "sql."+file[0], path)
+		require.NoError(t, err)
+		params += fmt.Sprintf(" %s=%s", pinned.Params[0].Key, pinned.Params[0].Value)
+	}
+	return params
 }

@@ -71,6 +71,9 @@ type Env struct {
 	// AuditSteps is incremented by a final audit for each page or group of keys that it has read.
 	// AuditTimeout counts from the last step, so a slow audit is not taken for a stuck one.
 	AuditSteps int
+	// WorkSteps is optionally incremented during long work that neither commits nor reads a page, such as
+	// restoring a snapshot. The check "progress" then takes the server for slow, not stuck.
+	WorkSteps int
 	// AuditExtension is added to AuditTimeout on slow storage or hardware.
 	AuditExtension time.Duration
 

@@ -12,7 +12,8 @@ import (
 
 // Hardware is the simulated processors and network of a run.
 type Hardware struct {
-	StorageCores  int // 0: as many as the writer has
+	Millicores    int64 // of the writer, in thousandths of a core
+	StorageCores  int   // 0: as many as the writer has
 	Costs         sim.Costs
 	Timeshare     bool
 	Net           sim.Net
@@ -35,7 +36,8 @@ func ReadHardware(v *Values) (h Hardware) {
 		h.Costs, h.Timeshare = costs.Costs(sessionsPerCore(v.undeclared())), true
 	}
 	h.readStatementCost(v)
-	_, h.reserved = readCores(v.undeclared())
+	cores, reserved := readCores(v.undeclared())
+	h.Millicores, h.reserved = int64(cores)*sim.WholeCore-reserved, reserved
 	h.RestartDelay = v.Config("restart.delay", "time after which a process that exited is restarted; 0: only once the faults have ended").
 		In(Checked).Duration(0, 0, time.Hour)
 	h.StopCrashLoop = v.Config("restart.stop-loop", "end the run once a server has exited on 12 consecutive starts, after the faults").

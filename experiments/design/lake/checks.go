@@ -222,7 +222,7 @@ func (c *checker) commitWaited(lsn wal.LSN, began time.Duration) {
 	const roundTrips, leastIOPS = 30 * time.Millisecond, 10_000
 	disk, waited := &c.env.Settings.Disk.Profile, c.env.World.Now()-began
 	bound := roundTrips*time.Duration(c.env.Hardware.NetworkSlowdown()) + 2*(disk.Write.Longest()+disk.Barrier.Longest())
-	bound += c.diskWaits.Since(began, c.env.World.Now())
+	bound += timing.CPUDelay(c.env) + c.diskWaits.Since(began, c.env.World.Now())
 	if waited <= bound || len(c.cfg.Safekeepers) > len(zones) || 0 < disk.WriteIOPS && disk.WriteIOPS < leastIOPS || c.env.ClientsDone() {
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/objects"
 	"tornpage/engine/page"
@@ -37,6 +38,7 @@ type instance struct {
 	checker  *volumeChecker
 	chunks   *chunkChecker // nil outside checked runs
 	previous *lazy.Volume  // of the last boot that ran the database; only its working set is used
+	starting bool          // the writer has booted, and does not serve yet
 }
 
 func build(env *scenario.Env) (scenario.Topology, error) {
@@ -48,7 +50,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	timing.FitObjectTimeout(env, &in.objects)
 	writer := env.ComputeNode(scenario.WriterName, "a", in.boot, volumeDisk)
 	in.limit(&writer.Disks[0].Config.Profile)
-	store := env.StorageNode(storeName, "b", func(m host.Machine) { objects.Run(env.Server(m), in.objects) }, storeDisk)
+	store := env.StorageNode(storeName, "b", in.bootStore, storeDisk)
 	store.Disks[0].Config = storeHardware(store.Disks[0].Config)
 	t := scenario.Topology{Nodes: []scenario.Node{store, writer}, Verdicts: in.checker.verdicts, ExpectedExits: []error{}}
 	if in.objects.Latency.Max > 0 {
@@ -65,6 +67,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		in.chunks = newChunkChecker(violation.NewFirst(env, "chunk-map"))
 		in.checker.onWritten, in.checker.onSynced = in.chunks.written, in.chunks.synced
 		in.chunks.AddTo(&t)
+		env.OnServe(func(host.Machine, db.Backend) { in.starting = false })
 	}
 	return t, nil
 }
@@ -77,12 +80,25 @@ type attachedMachine struct {
 
 func (m attachedMachine) Disk(string) host.Disk { return m.volume }
 
+func (in *instance) bootStore(m host.Machine) {
+	objects.Run(scenario.OnMark(in.env.Server(m), in.countTransfer), in.objects)
+}
+
+// countTransfer reports the chunks that a starting writer uploads or loads as work. That takes longer with more data.
+func (in *instance) countTransfer(mark string) {
+	if in.starting && (mark == "objects.put" || mark == "lazy.fetched" || mark == "lazy.filled") {
+		in.env.WorkSteps++
+	}
+}
+
 func (in *instance) boot(machine host.Machine) {
+	in.starting = true
 	var v *lazy.Volume
 	m := scenario.OnMark(in.env.Server(machine), func(mark string) {
 		if mark == "lazy.fetched" {
 			in.env.Metrics.Add("demand_fetches", 1)
 		}
+		in.countTransfer(mark)
 		in.reportProgress(v)
 	})
 	v, err := in.openVolume(m)

@@ -244,6 +244,7 @@ func (t timedFollower) Size(r page.Rel, at wal.LSN) (uint32, error) {
 func (s *service) verdict(scheme member.Scheme, nodes []string, disk simdisk.Profile) checkers.Verdict {
 	bound := serviceBound * time.Duration(s.env.Hardware.NetworkSlowdown())
 	bound = max(bound, 4*(disk.Write.Mean()+disk.Barrier.Mean())) // a write may wait for two syncs, and for seeks
+	bound += timing.CPUDelay(s.env)
 	v := checkers.Service(nil, nil, bound)
 	slowest := disk.Write.Longest() + disk.Barrier.Longest()
 	for _, w := range s.watches {

@@ -25,7 +25,7 @@ type checkedRun struct {
 	auditLimit   time.Duration // for each step of the final audit
 	working      workStreak
 	reads        readSample    // the latest
-	lastRead     time.Duration // when the writer was last busy reading pages
+	lastBusy     time.Duration // when wasBusy last held
 	overload     string        // describes a client that was slow, but not stuck
 	unfinished   string        // why the clients had not finished before the final power cut
 	clientStall  *Stall        // taken before the final power cut, if the clients did not finish
@@ -87,7 +87,7 @@ func (x *checkedRun) drive() sim.Why {
 		if left := x.remainingWork(); left < remaining {
 			remaining, lastProgress = left, end
 			end += x.limit(LoadBound) + x.s.Think
-		} else if x.stillReading(lastProgress) {
+		} else if x.stillBusy(lastProgress) {
 			end += x.limit(LoadBound)
 		}
 	}
@@ -139,14 +139,14 @@ func (x *checkedRun) crashAndAudit() sim.Why {
 	x.resetBackoff(x.finalCrashAt + x.auditLimit)
 
 	// With a small buffer pool, one request reads the same pages many times. On slow hardware that can exceed the limit.
-	var readingTime time.Duration
-	if x.slowdown() > 1 {
-		readingTime = maxReadingLimits * x.auditLimit
+	var busyTime time.Duration
+	if x.slowdown() > 1 || x.topology.Slowdown >= scenario.S3Slowdown {
+		busyTime = maxBusyLimits * x.auditLimit
 	}
-	x.env.AuditExtension = x.auditLimit + readingTime - scenario.AuditTimeout
+	x.env.AuditExtension = x.auditLimit + busyTime - scenario.AuditTimeout
 
 	why, storageDown := x.powerCycle(x.auditLimit, func() bool {
-		if x.w.Now() < x.finalCrashAt+readingTime && x.busyReading() {
+		if x.w.Now() < x.finalCrashAt+busyTime && x.wasBusy() {
 			x.env.AuditSteps++
 		}
 		return x.givesUp()
@@ -187,7 +187,7 @@ func (x *checkedRun) report(r *Result, why sim.Why) {
 	if progress.Result == checkers.Broken {
 		r.stall = x.stallOf(progress)
 	} else if progress.Green() {
-		progress.What = x.overload
+		progress.What = cmp.Or(x.overload, x.describeUntested())
 		r.overloaded = x.overload != ""
 	}
 	r.Verdicts = append(all, verdictOf("exits", x.unexplained), progress)
@@ -269,6 +269,14 @@ func (x *checkedRun) describeUnfinished() string {
 		return fmt.Sprintf("the clients did not finish: they committed nothing for %v", x.limit(LoadBound))
 	}
 	return ""
+}
+
+// describeUntested warns if the clients finished without showing that the server works, or returns "".
+func (x *checkedRun) describeUntested() string {
+	if x.sc.custom != nil || x.s.After > 0 || x.anyClientCommitted(x.quietAt, x.w.Now()) {
+		return ""
+	}
+	return "no client committed after the faults, and after=0 requires none; raise after to test progress"
 }
 
 // progressBound is how long after the faults a client may take to commit.

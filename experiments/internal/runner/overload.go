@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"tornpage/checkers"
-	"tornpage/engine/host"
 	"tornpage/experiments/scenario"
 )
 
@@ -16,20 +15,13 @@ type workStreak struct {
 	commits    int // countCommits, when last seen
 	pageBytes  int // in the page oracle, when last seen
 	lastCommit time.Duration
-	lastPage   time.Duration // when it last changed a page, or was busy reading pages
-}
-
-// readSample is how many pages the writer has requested from storage, and how long its tasks have waited for them.
-type readSample struct {
-	at     time.Duration
-	pages  uint64
-	waited time.Duration
+	lastWork   time.Duration // when it last changed a page, or wasBusy held
 }
 
 // streakEnd gives the server a whole time limit after each commit. Transactions can take longer than that,
 // so a changed page counts too, but only briefly: if commits are stuck, patient clients soon change no more pages.
 func (x *checkedRun) streakEnd() time.Duration {
-	return max(x.working.lastCommit+x.progressBound(), x.working.lastPage+x.briefPause())
+	return max(x.working.lastCommit+x.progressBound(), x.working.lastWork+x.briefPause())
 }
 
 func (x *checkedRun) briefPause() time.Duration {
@@ -38,9 +30,9 @@ func (x *checkedRun) briefPause() time.Duration {
 
 func (x *checkedRun) extendStreak() {
 	now, streak := x.w.Now(), &x.working
-	reading := x.busyReading()
-	if reading {
-		x.lastRead = now
+	busy := x.wasBusy()
+	if busy {
+		x.lastBusy = now
 	}
 	if now > x.streakEnd() {
 		return
@@ -50,44 +42,11 @@ func (x *checkedRun) extendStreak() {
 		streak.commits, streak.lastCommit = commits, max(now, x.quietAt)
 	}
 	if oracle := x.env.Oracle; oracle != nil && oracle.Bytes() > streak.pageBytes {
-		streak.pageBytes, streak.lastPage = oracle.Bytes(), now
+		streak.pageBytes, streak.lastWork = oracle.Bytes(), now
 	}
-	if reading {
-		streak.lastPage = now
+	if busy {
+		streak.lastWork = now
 	}
-}
-
-// busyReading reports whether the writer has spent most of the time since the last call on reading pages.
-// Reads go on while commits hang, and vacuum reads a little on an idle server. Neither counts.
-func (x *checkedRun) busyReading() bool {
-	before, now := x.reads, x.sampleReads()
-	x.reads = now
-
-	commitPending := len(x.obs.Commits) > 0
-	return !commitPending && now.pages > before.pages && now.waited-before.waited > (now.at-before.at)*3/4
-}
-
-func (x *checkedRun) sampleReads() readSample {
-	sample := readSample{at: x.w.Now()}
-	writer, labelled := x.latestWriter()
-	if !labelled || x.eng == nil {
-		return sample
-	}
-
-	sample.pages = x.eng.Stats().Pool.Reads
-	for _, event := range []host.WaitEvent{host.WaitDataRead, host.WaitPageServer, host.WaitFetch} {
-		sample.waited += x.w.Waited(writer, event)
-	}
-	return sample
-}
-
-// maxReadingLimits is for how many time limits page reads alone keep a run going. An endless scan reads pages too.
-const maxReadingLimits = 10
-
-// stillReading reports whether the clients deserve more time, because the writer is busy reading pages for them.
-func (x *checkedRun) stillReading(lastProgress time.Duration) bool {
-	now := x.w.Now()
-	return x.lastRead > 0 && now <= x.lastRead+x.progressBound() && now < lastProgress+maxReadingLimits*x.limit(LoadBound)
 }
 
 // countCommits returns the number of the server's commits. A design that reports none has only those that clients saw after the faults.

@@ -17,7 +17,14 @@ func (x *checkedRun) slowdown() int {
 	byDisk := int(max(disk.MeanSync(), disk.Read.Mean()) / (4 * time.Millisecond))
 	byNetwork := min(x.env.Hardware.NetworkSlowdown()-1, 31) // a real stall is simulated until the limit
 	byPauses := int(max(x.s.Think/time.Second, x.s.Schedule.Stall/(25*time.Millisecond)))
-	return 1 + max(byDisk, byNetwork, byPauses, x.retrySlowdown())
+	return 1 + max(byDisk, byNetwork, byPauses, x.vacuumSlowdown(), x.retrySlowdown())
+}
+
+// vacuumSlowdown allows for a client that runs a heavily throttled VACUUM, or waits for one.
+func (x *checkedRun) vacuumSlowdown() int {
+	vacuum := &x.s.Compute.Tables.Vacuum
+	delayPerCost := vacuum.CostDelay / time.Duration(max(1, vacuum.CostLimit))
+	return int(delayPerCost / (4 * time.Millisecond))
 }
 
 // retrySlowdown is the number of time limits that a client with a long timeout can spend on a request that the network has lost.

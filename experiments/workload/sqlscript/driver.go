@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/db"
@@ -58,10 +59,24 @@ func (d *driver) loadAndListen(m host.Machine, backend db.Backend) {
 				d.env.InitTime = max(d.env.InitTime, m.Now()-start)
 			}
 			d.report(d.refuseIfUnsupported(err, limitExceeded)) // the preflight does not know the design's limits
+			if d.callsSleep() {
+				m = sleepingMachine{m, d.env}
+			}
 			d.listen(m, backend)
 			return
 		}
 	}
+}
+
+// sleepingMachine reports pg_sleep, which sleeps in short steps, as work.
+type sleepingMachine struct {
+	host.Machine
+	env *scenario.Env
+}
+
+func (m sleepingMachine) Sleep(d time.Duration) {
+	m.env.WorkSteps++
+	m.Machine.Sleep(d)
 }
 
 // Client implements scenario.Driver. All clients stop at the first finding.

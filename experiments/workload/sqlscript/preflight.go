@@ -42,7 +42,7 @@ func (w *workload) preflight() error {
 		return nil
 	}
 	key := preflightKey{w.config, w.env.Mode == scenario.Measured, w.env.Offers, 0}
-	if slices.ContainsFunc(w.script.Statements(), func(text string) bool { return strings.Contains(strings.ToLower(text), "pg_sleep") }) {
+	if w.callsSleep() {
 		key.timeout = w.env.Settings.Timeout
 	}
 	result, _ := preflights.LoadOrStore(key, sync.OnceValue(func() error {
@@ -53,6 +53,10 @@ func (w *workload) preflight() error {
 		return cmp.Or(onScratchDatabase(r.surveyWithoutData), r.refusal())
 	}))
 	return result.(func() error)()
+}
+
+func (w *workload) callsSleep() bool {
+	return slices.ContainsFunc(w.script.Statements(), func(text string) bool { return strings.Contains(strings.ToLower(text), "pg_sleep") })
 }
 
 // refuseIfUnsupported refuses the run for a blocker that only its data revealed, such as

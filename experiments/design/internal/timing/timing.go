@@ -9,6 +9,7 @@ import (
 	"tornpage/engine/objects"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/sim"
 )
 
 // Limit extends a time limit for work that takes many round trips.
@@ -25,6 +26,17 @@ func DiskFactor(env *scenario.Env) time.Duration {
 // CopyLimit extends a time limit for copying data between the disks of two nodes.
 func CopyLimit(env *scenario.Env, limit time.Duration) time.Duration {
 	return max(Limit(env, limit), limit*DiskFactor(env))
+}
+
+// CPUDelay returns how long a request may wait for a core, on top of what the bounds allow for the plans that hunts draw.
+func CPUDelay(env *scenario.Env) time.Duration {
+	const drawnClientsPerCore, perClient = 32, 500 * time.Microsecond
+	const drawnStall, stallsPerRequest = 500 * time.Microsecond, 16
+
+	cores := env.Hardware.Millicores
+	queued := max(0, int64(env.Settings.Clients)*sim.WholeCore/cores-drawnClientsPerCore)
+	stall := max(0, env.Settings.Schedule.Stall-drawnStall)
+	return time.Duration(queued)*perClient + stallsPerRequest*stall
 }
 
 // FitObjectTimeout lets a request to object storage outlast the round trips of a slow network.
