@@ -28,12 +28,11 @@ func (x *checkedRun) wasBusy() bool {
 
 // writerIsOpen reports whether the latest writer has not restarted since it opened.
 func (x *checkedRun) writerIsOpen() bool {
-	for _, b := range slices.Backward(x.rec.History.Boots) {
-		if !b.Follower {
-			return !slices.Contains(x.w.Processes(), b.Host) || x.w.Boots(b.Host) == b.Boot
-		}
+	b, ok := x.latestWriterBoot()
+	if !ok {
+		return false
 	}
-	return false
+	return !slices.Contains(x.w.Processes(), b.Host) || x.w.Boots(b.Host) == b.Boot
 }
 
 func (x *checkedRun) sampleReads() readSample {

@@ -21,11 +21,9 @@ type workStreak struct {
 // streakEnd gives the server a whole time limit after each commit. Transactions can take longer than that,
 // so a changed page counts too, but only briefly: if commits are stuck, patient clients soon change no more pages.
 func (x *checkedRun) streakEnd() time.Duration {
-	return max(x.working.lastCommit+x.progressBound(), x.working.lastWork+x.briefPause())
-}
-
-func (x *checkedRun) briefPause() time.Duration {
-	return x.progressBound()/20 + x.env.InitTime // InitTime also covers a script that sleeps while others wait for its locks
+	bound := x.progressBound()
+	briefly := bound/20 + x.env.InitTime // InitTime also covers a script that sleeps while others wait for its locks
+	return max(x.working.lastCommit+bound, x.working.lastWork+briefly)
 }
 
 func (x *checkedRun) extendStreak() {

@@ -124,13 +124,21 @@ func describeDependency(d scenario.Dependency) string {
 	return fmt.Sprintf("%d of %d %ss", d.Needed, d.Copies, d.Role)
 }
 
+// latestWriterBoot returns the last boot that opened as the writer, if there is one.
+func (x *checkedRun) latestWriterBoot() (checkers.Boot, bool) {
+	for _, b := range slices.Backward(x.rec.History.Boots) {
+		if !b.Follower {
+			return b, true
+		}
+	}
+	return checkers.Boot{}, false
+}
+
 // latestWriter returns the process that last opened as the writer, and whether it labels its waits, as the built-in engines do.
 func (x *checkedRun) latestWriter() (writer string, labelled bool) {
 	writer = writerName
-	for _, b := range x.rec.History.Boots {
-		if !b.Follower {
-			writer = b.Host
-		}
+	if b, ok := x.latestWriterBoot(); ok {
+		writer = b.Host
 	}
 	return writer, x.sc.custom == nil && slices.Contains(x.w.Processes(), writer)
 }
