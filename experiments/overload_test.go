@@ -82,7 +82,10 @@ func TestOverloadIsNoStall(t *testing.T) {
 
 		worst := checkers.Worst(r.Verdicts)
 		if r.Why == sim.TooMany && worst.Result == checkers.Undecided {
-			t.Skip("the plan needs too many events")
+			// Only slow settings may explain this. Otherwise a process is looping.
+			blamesSettings := func(v checkers.Verdict) bool { return strings.Contains(v.What, "used up its events") }
+			require.True(t, slices.ContainsFunc(r.Verdicts, blamesSettings), "%v\n%v", worst, plan)
+			return
 		}
 		require.True(t, r.Green(), "%v\n%v", worst, plan)
 	})
