@@ -97,7 +97,8 @@ type machine struct {
 
 	sending, receiving fairShare // replace out and in under Net.Fair
 
-	logBytes, writebackHints, prefetchHints uint64 // see World.LogBytes and World.Hints
+	logBytes                      map[string]uint64 // by file name; see World.LogBytes
+	writebackHints, prefetchHints uint64            // see World.Hints
 }
 
 type disk struct {

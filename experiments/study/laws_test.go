@@ -80,7 +80,7 @@ func runStudy(t *rapid.T, s Study) *Result {
 }
 
 // variantOf returns a scenario whose design is built by the original's, through wrap.
-func variantOf(t *rapid.T, sc experiments.Scenario, wrap func(*scenario.Env, builder) (scenario.Topology, error)) experiments.Scenario {
+func variantOf(t require.TestingT, sc experiments.Scenario, wrap func(*scenario.Env, builder) (scenario.Topology, error)) experiments.Scenario {
 	design := sc.Design()
 	build := design.Build
 	design.Name = "variant"
@@ -154,6 +154,24 @@ func TestLawConservation(t *testing.T) {
 			require.GreaterOrEqual(t, sessions, arm.number("clients")*(1-edges), "Little's law")
 		}
 	})
+}
+
+// On a slow disk, much WAL is unflushed at both ends of the window. That must not be deducted from a second log.
+func TestSecondLogCountsOnSlowDisk(t *testing.T) {
+	testtier.FullOnly(t)
+	sc, err := experiments.Find("local/ingest")
+	require.NoError(t, err)
+
+	devices := &deviceCounter{ownLog: inOwnFile}
+	s := Study{Scenario: variantOf(t, sc, devices.build), Seeds: 1, FirstSeed: 3, Crashes: NoCrashes}
+	s.Metrics = []Metric{{Key: "logged", Value: func(m *experiments.Measurement) float64 { return float64(m.WALBytes) }}}
+	_, err = s.AddDefaults(Settings("warmup=100ms duration=400ms wal.segment=1MiB keys=5000 clients=16 pool.pages=1024 " +
+		"checkpoint.time=100ms fpw=off disk.layout=shared disk.sync=8ms disk.mbps=20"))
+	require.NoError(t, err)
+
+	r, err := s.Run(t.Context(), Options{Workers: 1})
+	require.NoError(t, err)
+	require.InEpsilon(t, devices.logged, r.Arms[0].Metrics["logged"].Median, 0.01)
 }
 
 // Better hardware never lowers throughput by more than noise.

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"math"
+	"regexp"
 
 	"tornpage/engine/wal"
 )
@@ -28,24 +29,43 @@ func (s *meteredStorage) notePosition(end wal.LSN, length uint32) {
 	s.lastLSN = max(s.lastLSN, end)
 }
 
-// logSnapshot is the state of the writer's WAL when the window opens.
+// segmentName matches the names that wal.Layout gives to WAL segments.
+var segmentName = regexp.MustCompile(`^[0-9A-F]{24}$`)
+
+// logSnapshot is the state of the writer's log files at one end of the window.
 type logSnapshot struct {
-	writers int    // boots so far
-	written uint64 // World.LogBytes of the writer's machine, and what it had yet to write
+	writers   int    // boots so far
+	written   uint64 // World.LogBytes of the writer's machine
+	segments  uint64 // the part of written that went to WAL segments
+	unflushed uint64 // WAL that is appended but not durable; some of it may be written
 }
 
 func (m *meter) snapshotLog() logSnapshot {
 	if len(m.writers) == 0 {
 		return logSnapshot{}
 	}
+
 	s := m.writers[len(m.writers)-1]
-	unflushed := s.latestLSN - min(s.Durable(), s.latestLSN)
-	return logSnapshot{len(m.writers), s.logBytes() + uint64(unflushed)}
+	machine := m.w.MachineOf(s.machine.Name())
+	return logSnapshot{
+		writers:   len(m.writers),
+		written:   m.w.LogBytes(machine),
+		segments:  m.w.LogBytesOf(machine, segmentName.MatchString),
+		unflushed: uint64(s.latestLSN - min(s.Durable(), s.latestLSN)),
+	}
 }
 
-func (s *meteredStorage) logBytes() uint64 {
-	w := s.meter.w
-	return w.LogBytes(w.MachineOf(s.machine.Name()))
+// loggedSince returns the bytes logged between two snapshots, while the LSN advanced by span.
+func (after logSnapshot) loggedSince(before logSnapshot, span uint64) uint64 {
+	written := after.written - before.written
+
+	// If the WAL is in segments, every other file is a second log. Otherwise it may be the WAL itself.
+	if after.segments > 0 {
+		span += written - (after.segments - before.segments)
+	}
+
+	// Files lag behind the LSN at both ends of the window, so their total is only a lower bound.
+	return max(span, written-min(before.unflushed, written))
 }
 
 // countStorageWAL adds the WAL that storage logged by itself during the window.
@@ -64,8 +84,7 @@ func (m *meter) countStorageWAL(before logSnapshot) {
 
 	// Recovery may rewrite old WAL, so the files say nothing about a window with a restart.
 	if before.writers > 0 && before.writers == len(m.writers) {
-		written := m.writers[before.writers-1].logBytes()
-		logged = max(logged, written-min(before.written, written))
+		logged = m.snapshotLog().loggedSince(before, logged)
 	}
 
 	const partialPages = 2 * wal.PageSize // at the two ends of the window
