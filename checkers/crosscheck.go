@@ -102,13 +102,18 @@ func (c *Checker) disagreement(keys []int32, ops int, fast Verdict) Verdict {
 	return v
 }
 
-// countAccepted counts the operations that porcupine accepted in every key group
-// they touch. A replica's read view can touch several.
+// countAccepted adds the operations that porcupine accepted to PorcupineOps.
 func (c *Checker) countAccepted() {
-	unchecked := func(k int32) bool { return !c.accepted[c.s.groups.find(k)] }
 	for i := range c.s.of {
-		if c.s.of[i].kept && !slices.ContainsFunc(c.x.keysOf(int32(i)), unchecked) {
+		if c.wasAccepted(i) {
 			c.porcupineOps++
 		}
 	}
+}
+
+// wasAccepted reports whether porcupine accepted an operation in every key group
+// that it touches. A replica's read view can touch several.
+func (c *Checker) wasAccepted(op int) bool {
+	unchecked := func(k int32) bool { return !c.accepted[c.s.groups.find(k)] }
+	return c.s.of[op].kept && !slices.ContainsFunc(c.x.keysOf(int32(op)), unchecked)
 }

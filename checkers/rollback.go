@@ -91,15 +91,36 @@ func (l *Ledger) CheckAcross(rs Rollbacks) Verdict {
 //
 // Tokens only place operations in epochs. A lost write must never be read afterwards.
 func (c *Checker) CheckRows(h *History, rs Rollbacks) []Verdict {
+	// An operation is checked per key, timeline and projection. It counts once, if porcupine accepted it every time.
+	before := c.porcupineOps
+	tally := porcupineTally{checked: map[int64]bool{}, skipped: map[int64]bool{}}
+	defer func() { c.porcupineOps = before + uint64(len(tally.checked)-len(tally.skipped)) }()
+
 	check := func(name string, project func([]Op, Op) []Op) Verdict {
-		v := rs.eachTimeline(func(absent Rollbacks) Verdict { return c.checkProjection(h, absent, project) })
+		v := rs.eachTimeline(func(absent Rollbacks) Verdict { return c.checkProjection(h, absent, project, tally) })
 		v.Check = name
 		return v
 	}
 	return []Verdict{check("linear", appendPerKey), check("atomic", appendLocking)}
 }
 
-func (c *Checker) checkProjection(h *History, absent Rollbacks, project func([]Op, Op) []Op) Verdict {
+// porcupineTally holds the IDs of the checked operations, and of those among them that porcupine did not accept.
+type porcupineTally struct{ checked, skipped map[int64]bool }
+
+// add records the history that c has just checked.
+func (t porcupineTally) add(c *Checker) {
+	for i, op := range c.x.h.Ops {
+		if !c.s.of[i].kept {
+			continue
+		}
+		t.checked[op.ID] = true
+		if !c.wasAccepted(i) {
+			t.skipped[op.ID] = true
+		}
+	}
+}
+
+func (c *Checker) checkProjection(h *History, absent Rollbacks, project func([]Op, Op) []Op, tally porcupineTally) Verdict {
 	timeline := History{Initial: h.Initial}
 	for _, op := range h.Ops {
 		if absent.Lost(op.Token) {
@@ -116,7 +137,9 @@ func (c *Checker) checkProjection(h *History, absent Rollbacks, project func([]O
 			return undecided("", nil, "malformed: %v", err).malformed()
 		}
 		c.s.build(&c.x)
-		if verdict = Worst([]Verdict{verdict, c.dirty(), c.linear()}); verdict.Result == Broken {
+		verdict = Worst([]Verdict{verdict, c.dirty(), c.linear()})
+		tally.add(c)
+		if verdict.Result == Broken {
 			break
 		}
 	}

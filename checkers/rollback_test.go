@@ -31,8 +31,12 @@ func TestCheckRows(t *testing.T) {
 			op, n := &c.ops[i], int64(i+1)
 			op.ID, op.Client, op.Call, op.Return = n, i+1, 2*n, 2*n+1
 		}
-		got := new(Checker).CheckRows(&History{Ops: c.ops}, Rollbacks{{From: 10, Until: 20}})
+		var checker Checker
+		got := checker.CheckRows(&History{Ops: c.ops}, Rollbacks{{From: 10, Until: 20}})
 		require.Equal(t, []Result{c.linear, c.atomic}, []Result{got[0].Result, got[1].Result}, "%s: %v", name, got)
+		if Worst(got).Green() {
+			require.EqualValues(t, len(c.ops), checker.PorcupineOps(), name)
+		}
 	}
 }
 
