@@ -106,6 +106,9 @@ func parseNumeric(text []byte) (row.Value, error) {
 	whole, fraction, _ := strings.Cut(mantissa, ".")
 	exponent, err := strconv.ParseInt(cmp.Or(exponentText, "0"), 10, 32)
 	exponent -= int64(len(fraction))
+	if strings.Trim(mantissa, "+-0.") == "" { // zero has no digits before the point, whatever its exponent
+		exponent = min(exponent, 0)
+	}
 	if err != nil || exponent > MaxDigits || exponent < -MaxScale {
 		return row.Value{}, outOfRange(Numeric)
 	}

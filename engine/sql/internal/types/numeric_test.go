@@ -16,6 +16,7 @@ func TestNumericInput(t *testing.T) {
 		{"010.", "10"},
 		{"1.50e-02", "0.0150"},
 		{"0e-12336", "0." + strings.Repeat("0", 12336)},
+		{"-0.0e2000", "0"},
 		{"1e-16383", smallest},
 		{smallest + "e16383", "1"},
 		{longest, longest},
