@@ -80,7 +80,7 @@ func runStudy(t *rapid.T, s Study) *Result {
 }
 
 // variantOf returns a scenario whose design is built by the original's, through wrap.
-func variantOf(t require.TestingT, sc experiments.Scenario, wrap func(*scenario.Env, builder) (scenario.Topology, error)) experiments.Scenario {
+func variantOf(t require.TestingT, sc experiments.Scenario, wrap buildWrapper) experiments.Scenario {
 	design := sc.Design()
 	build := design.Build
 	design.Name = "variant"
@@ -91,7 +91,10 @@ func variantOf(t require.TestingT, sc experiments.Scenario, wrap func(*scenario.
 	return variant
 }
 
-type builder = func(*scenario.Env) (scenario.Topology, error)
+type (
+	builder      = func(*scenario.Env) (scenario.Topology, error)
+	buildWrapper = func(*scenario.Env, builder) (scenario.Topology, error)
+)
 
 // A wrapper that changes nothing changes no figure. If it cannot pass a capability on, the study names that.
 func TestLawIdentity(t *testing.T) {
