@@ -114,6 +114,14 @@ func TestStallOnADistantNetworkNamesTheSetting(t *testing.T) {
 	assert.Contains(t, s.Verdict.What, "net.cross")
 }
 
+func TestRefusedWritesAreNotBlamedOnTheFinalPowerCut(t *testing.T) {
+	testtier.FullOnly(t)
+	s := tell(t, "tornpage plan 1\nscenario local/ingest\nconfig reserve=on disk.size=1200KiB\nseed 1\n")
+	assert.Contains(t, s.Verdict.What, "finds a disk full")
+	assert.Contains(t, s.Verdict.Want, "clients commit again")
+	assert.NotContains(t, timeline(s), "end of every run")
+}
+
 func TestRecoveredStorageNodeIsNotBlamed(t *testing.T) {
 	testtier.FullOnly(t)
 	s := tell(t, `tornpage plan 1

@@ -122,7 +122,7 @@ func (x *checkedRun) runFaults() sim.Why {
 func (x *checkedRun) final() sim.Why {
 	// The power cut can free a stuck client, which then finishes during the audit.
 	x.unfinished = x.describeUnfinished()
-	if x.remainingOps() > 0 {
+	if x.remainingOps() > 0 || x.unfinished != "" {
 		stall := x.diagnoseStall()
 		stall.At = x.w.Now()
 		x.clientStall = &stall

@@ -114,7 +114,16 @@ func (x *checkedRun) diagnoseStall() Stall {
 		nodes = append(nodes, n.Name)
 	}
 	_, s.Unhealthy = x.unhealthy(nodes)
+	if s.Unhealthy == "" && x.lacksReserve() {
+		s.Unhealthy = "the writer refuses writes because it finds a disk full"
+	}
 	return s
+}
+
+// lacksReserve reports whether the writer could not reserve disk space.
+func (x *checkedRun) lacksReserve() bool {
+	storage, ok := x.loc.(interface{ Full() bool })
+	return ok && storage.Full()
 }
 
 func describeDependency(d scenario.Dependency) string {
