@@ -3,6 +3,8 @@ package main
 import (
 	"encoding/json"
 	"os"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,7 +13,23 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/experiments"
+	"tornpage/internal/testtier"
 )
+
+// The default strategy gives some seeds an earlier seed's run with other faults.
+func TestSeedsWithoutFaultsDiffer(t *testing.T) {
+	testtier.FullOnly(t)
+	t.Chdir(t.TempDir())
+	args := []string{"run", "local/register", "--no-faults"}
+	_, stderr, code := call(append(args, "--seeds", "40", "--csv", "seeds.csv")...)
+	require.Equal(t, app.ExitClean, code, stderr)
+
+	rows, err := os.ReadFile("seeds.csv")
+	require.NoError(t, err)
+	hashes := regexp.MustCompile(`[0-9a-f]{16}`).FindAllString(string(rows), -1)
+	slices.Sort(hashes)
+	require.Len(t, slices.Compact(hashes), 40)
+}
 
 // A large set of runs that never used a log segment again is not clean, though
 // every run is; a small one is, with a warning.

@@ -119,8 +119,9 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 	h := experiments.Hunt{
 		Strategy: strategy,
 		Fixed:    f.setValues(sc),
-		Scenario: sc, From: f.seed, Jobs: f.jobs, Change: f.change, Before: before,
-		Each: func(r *experiments.Row) error { step(); return rows.write(r) },
+		Scenario: sc, From: f.seed, Jobs: f.jobs, Before: before,
+		Change: func(p faults.Plan) (faults.Plan, error) { return f.change(f.keepDistinct(p)) },
+		Each:   func(r *experiments.Row) error { step(); return rows.write(r) },
 	}
 	begin := a.Now()
 	t, err := f.run(ctx, h)

@@ -109,7 +109,15 @@ func (f *runFlags) draw(sc experiments.Scenario, seed uint64) (faults.Plan, erro
 	if err != nil {
 		return faults.Plan{}, err
 	}
-	return s.Plan(sc, seed), nil
+	return f.keepDistinct(s.Plan(sc, seed)), nil
+}
+
+// keepDistinct removes seed.offset from a drawn plan that will lose its faults. It would repeat an earlier seed's run.
+func (f *runFlags) keepDistinct(p faults.Plan) faults.Plan {
+	if f.noFaults {
+		p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return kv.Key == "seed.offset" })
+	}
+	return p
 }
 
 // drawn is that plan, changed as asked for.
