@@ -17,7 +17,10 @@ func (w *writeProgress) isInDoubt() bool {
 }
 
 // OwesWrite reports whether the client must go on until some client has committed a write.
-func (c *Client) OwesWrite() bool { return c.env.Settings.After > 0 && c.env.writes.isInDoubt() }
+// A finished client never does: its process restarts, but the runner no longer waits for it.
+func (c *Client) OwesWrite() bool {
+	return !c.Finished && c.env.Settings.After > 0 && c.env.writes.isInDoubt()
+}
 
 // countWrites records the outcomes of the client's writes since Next. It needs the method Writes of a PastAuditor.
 func (c *Client) countWrites() {

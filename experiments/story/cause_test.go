@@ -122,6 +122,12 @@ func TestRefusedWritesAreNotBlamedOnTheFinalPowerCut(t *testing.T) {
 	assert.NotContains(t, timeline(s), "end of every run")
 }
 
+func TestStallIsNotBlamedOnTheAudit(t *testing.T) {
+	testtier.FullOnly(t)
+	s := tell(t, "tornpage plan 1\nscenario lake/register\nseed 1\nat 300ms disk sk1-m/data lose\nat 300ms disk sk2-m/data lose\n")
+	assert.Contains(t, s.Verdict.Got, "all writes still fail")
+}
+
 func TestRecoveredStorageNodeIsNotBlamed(t *testing.T) {
 	testtier.FullOnly(t)
 	s := tell(t, `tornpage plan 1

@@ -212,6 +212,9 @@ func (x *checkedRun) progress(why sim.Why) checkers.Verdict {
 		limit := cmp.Or(x.auditLimit, scenario.AuditTimeout)
 		v.What = fmt.Sprintf("the final audit did not finish, and made no progress for %v: %v", limit, why)
 		v.Details = x.exits()
+		if x.unfinished != "" && x.crashLoop() == nil { // the clients had stalled first
+			v.What, v.Details = x.unfinished, append(v.Details, v.What)
+		}
 	}
 	if v.Green() && x.failedStart {
 		v.Result, v.What = checkers.Broken, "a server does not start after the final power cut"
@@ -259,11 +262,10 @@ func (x *checkedRun) clientProgress(c *scenario.Client) checkers.Verdict {
 
 // describeUnfinished says what the clients are still waiting for, or returns "".
 func (x *checkedRun) describeUnfinished() string {
-	owesWrite := func(c *scenario.Client) bool { return !c.Finished && c.OwesWrite() }
 	switch {
 	case x.sc.custom != nil:
 		return ""
-	case slices.ContainsFunc(x.clients, owesWrite):
+	case slices.ContainsFunc(x.clients, (*scenario.Client).OwesWrite):
 		return fmt.Sprintf("all writes still fail %v after the faults", (x.w.Now() - x.quietAt).Round(time.Second))
 	case x.remainingWork() > 0:
 		return fmt.Sprintf("the clients did not finish: they committed nothing for %v", x.limit(LoadBound))
