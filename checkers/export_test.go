@@ -21,6 +21,7 @@ func (c *Checker) Linearizable(h *History) Verdict {
 		panic(err)
 	}
 	c.s.build(&c.x)
+	defer c.countAccepted()
 	return c.linear()
 }
 

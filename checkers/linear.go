@@ -59,7 +59,9 @@ func (c *Checker) Check(h *History) []Verdict {
 		return []Verdict{undecided("history", nil, "malformed: %v", err).malformed()}
 	}
 	c.s.build(&c.x)
-	return []Verdict{c.dirty(), c.linear(), c.views(), c.durable()}
+	verdicts := []Verdict{c.dirty(), c.linear()}
+	c.countAccepted()
+	return append(verdicts, c.views(), c.durable())
 }
 
 // Linear checks that committed operations took effect one at a time, each
@@ -127,7 +129,6 @@ func (c *Checker) dirty() Verdict {
 func (c *Checker) linear() Verdict {
 	suspects := c.w.suspects(&c.s, c.Options.SearchOnly)
 	c.accepted = append(c.accepted[:0], make([]bool, len(c.x.name))...)
-	defer c.countAccepted()
 	open := holds("linear")
 	for root := range int32(len(c.x.name)) {
 		var v Verdict

@@ -92,16 +92,17 @@ func (l *Ledger) CheckAcross(rs Rollbacks) Verdict {
 // Tokens only place operations in epochs. A lost write must never be read afterwards.
 func (c *Checker) CheckRows(h *History, rs Rollbacks) []Verdict {
 	// An operation is checked per key, timeline and projection. It counts once, if porcupine accepted it every time.
-	before := c.porcupineOps
 	tally := porcupineTally{checked: map[int64]bool{}, skipped: map[int64]bool{}}
-	defer func() { c.porcupineOps = before + uint64(len(tally.checked)-len(tally.skipped)) }()
 
 	check := func(name string, project func([]Op, Op) []Op) Verdict {
 		v := rs.eachTimeline(func(absent Rollbacks) Verdict { return c.checkProjection(h, absent, project, tally) })
 		v.Check = name
 		return v
 	}
-	return []Verdict{check("linear", appendPerKey), check("atomic", appendLocking)}
+	verdicts := []Verdict{check("linear", appendPerKey), check("atomic", appendLocking)}
+
+	c.porcupineOps += uint64(len(tally.checked) - len(tally.skipped))
+	return verdicts
 }
 
 // porcupineTally holds the IDs of the checked operations, and of those among them that porcupine did not accept.
