@@ -180,7 +180,7 @@ func (m *checkedNode) receiveFromWriter(in *wire.Message, handle func()) {
 	case m.refused:
 	case m.obeying && (in.Epoch < promised.epoch || rival):
 		n.fail("obeyed a writer of epoch %d after it had promised epoch %d to another", in.Epoch, promised.epoch)
-	case in.Kind == wire.Install:
+	case in.Kind == wire.Install && (m.obeying || m.hasHistory(in)): // during a recall, it ignores writers without refusing them
 		unread := in.Status == wire.Unknown && lastEpoch(s.history) != in.Epoch
 		if m.obeying && unread && !survives(in.History, s.acked) && s.held[s.acked] != nil && !watch.Rotted(n.c.env, n.name, hotlogDisk) {
 			n.fail("let the writer of epoch %d annul %v in group %d, which that writer had not read", in.Epoch, s.acked, in.Group)
@@ -190,6 +190,13 @@ func (m *checkedNode) receiveFromWriter(in *wire.Message, handle func()) {
 			s.acked = n.c.volume.group(in.Group).entries[s.acked].prev
 		}
 	}
+}
+
+// hasHistory reports whether the segment's history is the one in a writer's message.
+func (m *checkedNode) hasHistory(install *wire.Message) bool {
+	return slices.ContainsFunc(m.observer.Segments(), func(s node.Segment) bool {
+		return s.Group == install.Group && slices.Equal(s.History, install.History)
+	})
 }
 
 // recalled notes when a read quorum of peers that have lost nothing has answered, or all
