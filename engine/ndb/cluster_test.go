@@ -39,17 +39,23 @@ type cluster struct {
 	t      require.TestingT
 	cfg    *ndb.Config
 	view   ndb.View
-	rows   map[ndb.NodeID][]ndb.RowDigest // at the last view change
+	rows   map[installation][]ndb.RowDigest
 	jobs   map[string][]func(ndb.Backend)
 	groups int // that the operator wants
 	log    []string
+}
+
+// installation is one node's change to a view. The nodes do not change at the same instant.
+type installation struct {
+	view ndb.ViewID
+	node ndb.NodeID
 }
 
 const pollInterval = 5 * time.Millisecond
 
 func startCluster(t require.TestingT, cfg *ndb.Config) *cluster {
 	require.NoError(t, cfg.Validate())
-	c := &cluster{t: t, cfg: cfg, jobs: map[string][]func(ndb.Backend){}, rows: map[ndb.NodeID][]ndb.RowDigest{}, groups: cfg.Groups}
+	c := &cluster{t: t, cfg: cfg, jobs: map[string][]func(ndb.Backend){}, rows: map[installation][]ndb.RowDigest{}, groups: cfg.Groups}
 	cfg.Events.Activated = func(v ndb.View, _ ndb.Epoch) {
 		if v.Active != c.view.Active || v.ID.Generation() != c.view.ID.Generation() {
 			c.logf("generation %d: %v", v.ID.Generation(), cfg.NamesOf(v.Active))
@@ -57,7 +63,9 @@ func startCluster(t require.TestingT, cfg *ndb.Config) *cluster {
 		c.view = v
 	}
 	cfg.Events.Decided = func(_ ndb.View, survivors ndb.NodeSet, rule ndb.Rule) { c.logf("%v: %v", cfg.NamesOf(survivors), rule) }
-	cfg.Events.Installed = func(id ndb.NodeID, _ ndb.View, rows iter.Seq[ndb.RowDigest]) { c.rows[id] = slices.Collect(rows) }
+	cfg.Events.Installed = func(id ndb.NodeID, v ndb.View, rows iter.Seq[ndb.RowDigest]) {
+		c.rows[installation{v.ID, id}] = slices.Collect(rows)
+	}
 	world := sim.Config{Seed: 1}
 	for _, name := range cfg.Names() {
 		world.Machines = append(world.Machines, sim.Machine{Name: name + "-m", Zone: "a", Disks: []sim.Disk{{Name: "disk"}}})
@@ -131,12 +139,14 @@ func (c *cluster) powerFailure() {
 	}
 }
 
-// requireEqualReplicas compares the nodes of each group as of the last view change.
+// requireEqualReplicas compares the nodes of each group as of the last view change that has finished.
 func (c *cluster) requireEqualReplicas() {
 	for g := range c.view.Groups {
 		group := c.view.Active & c.cfg.Group(g)
 		for id := range group.All {
-			require.Equal(c.t, c.rows[group.First()], c.rows[id])
+			rows, installed := c.rows[installation{c.view.ID, id}]
+			require.True(c.t, installed, "node %d has not installed the active view", id)
+			require.Equal(c.t, c.rows[installation{c.view.ID, group.First()}], rows)
 		}
 	}
 }

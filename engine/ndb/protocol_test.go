@@ -124,7 +124,7 @@ func (s *script) act(verb, node string) {
 	case "exit-of":
 		s.logf("%s exited: %v", node, s.LastExit(node))
 	case "rows-of":
-		s.logf("%s had %d rows at the last view change", node, len(s.rows[ndb.NodeID(slices.Index(s.cfg.DataNodes, node))]))
+		s.logf("%s had %d rows at the last view change", node, len(s.rows[installation{s.view.ID, ndb.NodeID(slices.Index(s.cfg.DataNodes, node))}]))
 	default:
 		require.Fail(s.t, "unknown step", verb)
 	}
