@@ -76,6 +76,8 @@ type Evidence struct {
 	Anomaly string `json:"anomaly,omitempty"`
 	// Malformed says that the check is undecided because no run can have produced the history.
 	Malformed bool `json:"malformed,omitempty"`
+	// TimedOut says that nothing wrong was seen, but that storage or a replica took too long after the faults.
+	TimedOut bool `json:"timeout,omitempty"`
 }
 
 // Difference locates the first byte in which a page differs from the page that was written.

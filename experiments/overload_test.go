@@ -25,7 +25,7 @@ import (
 	"tornpage/sim"
 )
 
-var overloadFlag = flag.Bool("overload", false, "run TestOverloadIsNoStall, which takes about a second for each case")
+var overloadFlag = flag.Bool("overload", false, "run the properties of stalls, which take up to a second for each case")
 
 // slowSettings are values beyond those that hunts draw. An empty value leaves the setting to the hunt.
 var slowSettings = []faults.Dim{

@@ -97,6 +97,14 @@ func (in *Injector) Unfired() []int {
 // Quiet reports whether a quiet step has ended the faults of the run.
 func (in *Injector) Quiet() bool { return in.quiet }
 
+// NextDue returns the next time at which a step is known to start or end, or false if there is none.
+func (in *Injector) NextDue() (time.Duration, bool) {
+	if len(in.agenda) == 0 {
+		return 0, false
+	}
+	return in.agenda[0].due, true
+}
+
 // EndFaults lifts all faults and lets no further step act, as a quiet step does. It also cancels
 // the failures of syncs that have not been called yet.
 func (in *Injector) EndFaults() {

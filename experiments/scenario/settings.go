@@ -132,7 +132,7 @@ func readClients(v *Values, s *Settings) {
 	s.Writes = v.Param("writes", "percentage of operations that write").optional().Int(50, 0, 100)
 	s.Deletes = v.Param("deletes", "deletes among every six row writes").optional().Int(1, 0, 6)
 	s.Groups = v.Param("mix", "all: every kind of write; groups: multi-key puts only").optional().Choice("all", "all", "groups") == "groups"
-	s.Horizon = v.Param("horizon", "when faults end if the plan has no quiet step").In(^Measured).Duration(time.Second, 0, longestRun)
+	s.Horizon = v.Param("horizon", "when recovery starts if the plan fixes no end of its faults").In(^Measured).Duration(time.Second, 0, longestRun)
 	s.Timeout = v.Param("timeout", "how long a client waits for a response").Measured("30s").Runtime().Duration(150*time.Millisecond, time.Millisecond, time.Minute)
 	s.Soak = v.Param("soak", "long run: paced until the horizon, without faults or history").optional().In(^Measured).Bool(false)
 	s.Rate = v.Param("rate", "transactions per second of all clients; 0: unlimited").optional().In(Long|Measured).Measured("0").Runtime().Int(50, 0, 1_000_000)

@@ -43,6 +43,12 @@ func TestStallNamesItsDependency(t *testing.T) {
 		tell(t, quorum).Verdict.What)
 }
 
+func TestStallNamesAnEndlessFault(t *testing.T) {
+	const plan = "tornpage plan 1\nscenario local/register ops=20\nseed 1\nat 10ms "
+	assert.Contains(t, tell(t, plan+"cut c1 <-> db").Verdict.What, "ran out of time, and step 1 (cut c1 <-> db) never ends")
+	assert.Regexp(t, `^db fails to start: .* Also, step 1 .* never ends`, tell(t, plan+"disk db-m/wal eio-write").Verdict.What)
+}
+
 func TestTimelineOfAStall(t *testing.T) {
 	s := tell(t, lakeStall)
 	text := timeline(s)

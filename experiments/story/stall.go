@@ -44,6 +44,19 @@ func (w *watch) explainStop(v *Verdict) {
 	}
 }
 
+// explainEndlessFault names a fault that was still active when a check ran out of time.
+// The fault may be harmless, so any other known cause comes first.
+func (w *watch) explainEndlessFault(v *Verdict, fault string) {
+	hasOtherCause := w.refusal() != nil || runner.StallOf(w.first).Unmet != ""
+	if w.verdict.Check == "progress" && hasOtherCause {
+		w.explainStop(v)
+		v.What += " Also, " + fault + "."
+		return
+	}
+	v.What = "The check ran out of time, and " + fault + "."
+	v.Details = slices.DeleteFunc(slices.Clone(v.Details), func(line string) bool { return line == fault })
+}
+
 // refusal returns the exit with which a server began to refuse to start, or nil. One that
 // begins only after the final power cut does not explain clients that stalled earlier.
 func (w *watch) refusal() *checkers.Exit {

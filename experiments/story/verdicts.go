@@ -81,6 +81,10 @@ func (w *watch) explain(v *Verdict) {
 	if w.verdict.Result == checkers.Undecided || w.hasOwnWords(w.verdict) {
 		return
 	}
+	if endless := runner.StallOf(w.first).Endless; endless != "" && slices.Contains(w.verdict.Details, endless) {
+		w.explainEndlessFault(v, endless)
+		return
+	}
 	switch w.verdict.Check {
 	case "durable":
 		w.explainLoss(v)

@@ -99,6 +99,7 @@ func (c *checker) fail(check string, id lake.TimelineID, format string, args ...
 	if v.Green() {
 		v.Result, v.What = checkers.Broken, fmt.Sprintf("at event %d, on timeline %d, %s", c.env.World.Event(), id, fmt.Sprintf(format, args...))
 		v.Evidence.Event = int64(c.env.World.Event())
+		v.Evidence.TimedOut = check == checkCopies
 	}
 }
 

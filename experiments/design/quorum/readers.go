@@ -49,6 +49,6 @@ func auditBalance(m host.Machine, endpoint cluster.Finder, all []string, patienc
 			return checkers.Verdict{Check: "balance", Result: checkers.Holds}
 		}
 	}
-	return checkers.Verdict{Check: "balance", Result: checkers.Broken,
+	return checkers.Verdict{Check: "balance", Result: checkers.Broken, Evidence: checkers.Evidence{TimedOut: true},
 		What: fmt.Sprintf("%v after the last recovery, consecutive read connections still go to %q; the writer is %q", patience, readers, writer)}
 }

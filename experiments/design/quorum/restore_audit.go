@@ -102,6 +102,7 @@ func (l *restorer) staged(m host.Machine, commits []commit) {
 			return
 		}
 		if m.Now() >= end {
+			l.state.Evidence.TimedOut = l.state.Green() // an earlier violation stays as it is
 			l.broken("everything up to %v was durable %v ago, and the backup ends at %v (%v)", last, patience, w.To, err)
 			return
 		}

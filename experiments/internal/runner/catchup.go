@@ -95,7 +95,7 @@ func (x *checkedRun) awaitCatchUp(target wal.LSN, bound time.Duration, lagging f
 			break
 		}
 		if x.w.Now() >= end {
-			x.lagging = x.violationNow("%s still lacks the commit at %v %v after the faults ended", who, target, x.w.Now()-x.quietAt)
+			x.lagging = x.timeoutNow("%s still lacks the commit at %v %v after the faults ended", who, target, x.w.Now()-x.quietAt)
 			break
 		}
 		why = x.w.Run(x.w.Now() + 20*time.Millisecond)
@@ -112,7 +112,7 @@ func (x *checkedRun) awaitRepairs() sim.Why {
 			break
 		}
 		if x.w.Now() >= end {
-			x.restless = x.violationNow("%v after the faults ended, and with no client running, %s", x.w.Now()-x.quietAt, repair)
+			x.restless = x.timeoutNow("%v after the faults ended, and with no client running, %s", x.w.Now()-x.quietAt, repair)
 			break
 		}
 		why = x.w.Run(x.w.Now() + 20*time.Millisecond)
@@ -120,7 +120,7 @@ func (x *checkedRun) awaitRepairs() sim.Why {
 	return why
 }
 
-// violationNow returns a violation that shows at the current event.
-func (x *checkedRun) violationNow(format string, args ...any) error {
-	return oracle.Violation{Err: fmt.Errorf(format, args...), Evidence: checkers.Evidence{Event: int64(x.w.Event())}}
+// timeoutNow returns the violation of a time limit that passes at the current event.
+func (x *checkedRun) timeoutNow(format string, args ...any) error {
+	return oracle.Violation{Err: fmt.Errorf(format, args...), Evidence: checkers.Evidence{Event: int64(x.w.Event()), TimedOut: true}}
 }

@@ -111,7 +111,7 @@ func (x *checkedRun) runFaults() sim.Why {
 			x.w.Stop()
 		}
 	}
-	why := x.w.Run(x.quietAt)
+	why := x.runToHorizon()
 	x.inj.OnQuiet = nil
 	if why == sim.Stopped && x.inj.Quiet() && !x.interrupted {
 		return sim.TimeUp
@@ -191,6 +191,7 @@ func (x *checkedRun) report(r *Result, why sim.Why) {
 		r.overloaded = x.overload != ""
 	}
 	r.Verdicts = append(all, verdictOf("exits", x.unexplained), progress)
+	x.blameLateFault(r)
 }
 
 // progress holds the run to what the scenario owes inside its budget.

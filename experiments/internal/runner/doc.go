@@ -106,7 +106,7 @@
 // most a million events.
 //
 // Reading route: scenario.go, topology.go, run.go, result.go, compute.go. Then mode.go and
-// its implementations: checked.go with exits.go and catchup.go, measure*.go, soak*.go (long
+// its implementations: checked.go with exits.go, catchup.go and horizon.go, measure*.go, soak*.go (long
 // runs) and deploy*.go (real processes). custom.go runs other engines, for package kvtest;
 // hunt.go and strategy.go (many seeds).
 package runner

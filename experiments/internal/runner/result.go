@@ -44,7 +44,7 @@ type Result struct {
 
 	stall        Stall         // if the check "progress" failed
 	overloaded   bool          // a client was slow, but not stuck
-	tooSlow      bool          // the run reached its limit of events, perhaps only because of slow settings
+	tooSlow      bool          // the run reached a limit, perhaps only because of slow settings or a late fault
 	beyond       string        // how the plan exceeds the faults that the design tolerates
 	clientErrors []clientError // of a custom scenario
 	extension    Extension     // likewise, or nil

@@ -1,0 +1,75 @@
+package experiments_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"tornpage/checkers"
+	"tornpage/experiments"
+	"tornpage/faults"
+)
+
+func TestFaultsBeyondTheHorizon(t *testing.T) {
+	for _, c := range []struct {
+		name, scenario, steps string
+		want                  checkers.Result
+		text                  string
+	}{
+		{"long", "local/register", "after 3 client.operation for 60s pause db", checkers.Holds, ""},
+		{"healed", "local/register", "after 3 client.operation cut c1 <-> db\nat 9s heal c1 <-> db", checkers.Holds, ""},
+		{"endless", "local/register", "at 10ms pause db", checkers.Broken, "step 1 (pause db) never ends"},
+		{"endless but harmless", "local/register", "at 10ms disk db-m/wal slow=2x", checkers.Holds, ""},
+		{"late", "local/bank", "after event 1 +1001ms for 90s pause db", checkers.Undecided, "step 1 (pause db) acted after the horizon"},
+		{"late on one copy", "quorum/register", "after 2 quorum.took-over for 20s pause s1", checkers.Undecided, "after the horizon"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			m := measurePlan(t, "tornpage plan 1\nscenario "+c.scenario+" ops=20\nseed 1\n"+c.steps, experiments.Options{})
+			require.Empty(t, m.Unfired)
+
+			first := m.Checks()[0]
+			require.Equal(t, c.want, first.Result, first.What)
+			require.Contains(t, first.What+strings.Join(first.Details, "\n"), c.text)
+		})
+	}
+}
+
+// A tolerated fault breaks no check, however late it starts or ends in a plan without a quiet step.
+func TestLateFaultIsNoStall(t *testing.T) {
+	if !*overloadFlag {
+		t.Skip("needs -overload, which .ci/soak passes")
+	}
+	scenarios := slices.DeleteFunc(experiments.Scenarios(), func(sc experiments.Scenario) bool { return sc.Name == "demo/torn-page" })
+
+	rapid.Check(t, func(t *rapid.T) {
+		sc := scenarios[rapid.IntRange(0, len(scenarios)-1).Draw(t, "scenario")]
+		plan := sc.Plan(rapid.Uint64Range(1, 1<<32).Draw(t, "seed"))
+		lasting := slices.DeleteFunc(plan.Steps, func(s faults.Step) bool { return s.For == 0 })
+		if len(lasting) == 0 {
+			t.Skip("the plan has no lasting fault")
+		}
+		step := rapid.SampledFrom(lasting).Draw(t, "fault")
+		step.For = rapid.SampledFrom([]time.Duration{step.For, 3 * time.Second, 40 * time.Second}).Draw(t, "duration")
+
+		runWithFaultAt := func(event uint64) *experiments.Result {
+			step.Trigger = faults.Trigger{Kind: faults.AfterEvent, Event: event}
+			plan.Steps = []faults.Step{step}
+			r, err := sc.Run(plan, experiments.Options{})
+			require.NoError(t, err, "%v", plan)
+			return r
+		}
+		const never = 1 << 40
+		events := runWithFaultAt(never).Events
+		r := runWithFaultAt(events * (100 - rapid.Uint64Range(1, 99).Draw(t, "percent of the run after the fault")) / 100)
+
+		worst := checkers.Worst(r.Verdicts)
+		blamesFault := func(v checkers.Verdict) bool { return strings.Contains(v.What, "acted after the horizon") }
+		startedLate := r.Effects[0].At >= time.Second
+		excused := startedLate && worst.Result == checkers.Undecided && slices.ContainsFunc(r.Verdicts, blamesFault)
+		require.True(t, r.Green() || excused, "%v\n%v", worst, plan)
+	})
+}
