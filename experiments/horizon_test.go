@@ -15,6 +15,7 @@ import (
 )
 
 func TestFaultsBeyondTheHorizon(t *testing.T) {
+	const lostWAL = "at 500ms disk db-m/wal lose\n"
 	for _, c := range []struct {
 		name, scenario, steps string
 		want                  checkers.Result
@@ -22,7 +23,12 @@ func TestFaultsBeyondTheHorizon(t *testing.T) {
 	}{
 		{"long", "local/register", "after 3 client.operation for 60s pause db", checkers.Holds, ""},
 		{"healed", "local/register", "after 3 client.operation cut c1 <-> db\nat 9s heal c1 <-> db", checkers.Holds, ""},
-		{"endless", "local/register", "at 10ms pause db", checkers.Broken, "step 1 (pause db) never ends"},
+		{"endless", "local/register", "at 10ms pause db", checkers.Broken, "never ends step 1 (pause db)"},
+		{"two endless", "local/register", "at 0s disk db-m/wal slow=2x\nat 10ms pause db", checkers.Broken, "and step 2 (pause db)"},
+		{"overlap", "local/register", "after 1 wal.flushed for 10s pause db\nat 0s for 1500ms link db -> c1 dup=1%", checkers.Holds, ""},
+		{"failed starts", "lake/register", "after 2 db.opened for 1s disk sk1-m/data eio-write", checkers.Holds, ""},
+		{"no effect", "local/register", lostWAL + "after event 1 +1500ms for 60s link c1 -> c2 dup=1%", checkers.Broken, ""},
+		{"over before the audit", "local/register", lostWAL + "after event 1 +1500ms for 3s pause db", checkers.Broken, ""},
 		{"endless but harmless", "local/register", "at 10ms disk db-m/wal slow=2x", checkers.Holds, ""},
 		{"late", "local/bank", "after event 1 +1001ms for 90s pause db", checkers.Undecided, "step 1 (pause db) acted after the horizon"},
 		{"late on one copy", "quorum/register", "after 2 quorum.took-over for 20s pause s1", checkers.Undecided, "after the horizon"},
@@ -35,6 +41,17 @@ func TestFaultsBeyondTheHorizon(t *testing.T) {
 			require.Equal(t, c.want, first.Result, first.What)
 			require.Contains(t, first.What+strings.Join(first.Details, "\n"), c.text)
 		})
+	}
+}
+
+func TestPlanCannotCrashTheAudit(t *testing.T) {
+	sc, err := experiments.Find("local/register")
+	require.NoError(t, err)
+
+	for _, action := range []string{"kill audit", "power-off audit-m", "zone audit down", "boot audit"} {
+		plan, err := faults.Parse(action, "tornpage plan 1\nscenario local/register\nseed 1\nat 50ms "+action)
+		require.NoError(t, err)
+		require.ErrorContains(t, sc.CheckPlan(plan), "the audit runs the final checks")
 	}
 }
 

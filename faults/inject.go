@@ -97,12 +97,12 @@ func (in *Injector) Unfired() []int {
 // Quiet reports whether a quiet step has ended the faults of the run.
 func (in *Injector) Quiet() bool { return in.quiet }
 
-// NextDue returns the next time at which a step is known to start or end, or false if there is none.
-func (in *Injector) NextDue() (time.Duration, bool) {
+// LastDue returns the latest time at which a step is known to start or end, or false if there is none.
+func (in *Injector) LastDue() (time.Duration, bool) {
 	if len(in.agenda) == 0 {
 		return 0, false
 	}
-	return in.agenda[0].due, true
+	return in.agenda[len(in.agenda)-1].due, true
 }
 
 // EndFaults lifts all faults and lets no further step act, as a quiet step does. It also cancels

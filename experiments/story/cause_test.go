@@ -45,8 +45,8 @@ func TestStallNamesItsDependency(t *testing.T) {
 
 func TestStallNamesAnEndlessFault(t *testing.T) {
 	const plan = "tornpage plan 1\nscenario local/register ops=20\nseed 1\nat 10ms "
-	assert.Contains(t, tell(t, plan+"cut c1 <-> db").Verdict.What, "ran out of time, and step 1 (cut c1 <-> db) never ends")
-	assert.Regexp(t, `^db fails to start: .* Also, step 1 .* never ends`, tell(t, plan+"disk db-m/wal eio-write").Verdict.What)
+	assert.Contains(t, tell(t, plan+"cut c1 <-> db").Verdict.What, "ran out of time, and the plan never ends step 1 (cut c1 <-> db)")
+	assert.Regexp(t, `^db fails to start: .* Also, the plan never ends step 1`, tell(t, plan+"disk db-m/wal eio-write").Verdict.What)
 }
 
 func TestTimelineOfAStall(t *testing.T) {
@@ -74,6 +74,12 @@ func TestFinalPowerCutIsOneStep(t *testing.T) {
 	assert.Contains(t, text, "Each of the disks s1-m/hotlog, s2-m/hotlog, s3-m/hotlog, s4-m/hotlog, s5-m/hotlog and s6-m/hotlog starts")
 	assert.Regexp(t, `^ignored fsyncs on s1-m/hotlog, .* and s6-m/hotlog, then the final power cut$`, s.Cause, "no single disk is decisive")
 	assert.Contains(t, s.Beyond, "quorum does not tolerate lost-sync")
+}
+
+func TestLostObjectStoreIsExcessive(t *testing.T) {
+	testtier.FullOnly(t)
+	s := tell(t, "tornpage plan 1\nscenario lake/register\nseed 1\nat 500ms disk store-m/objects lose")
+	assert.Equal(t, "lake assumes that the object store loses nothing", s.Beyond)
 }
 
 func TestToleratedFaultsAreNotCalledExcessive(t *testing.T) {

@@ -191,7 +191,7 @@ func (x *checkedRun) report(r *Result, why sim.Why) {
 		r.overloaded = x.overload != ""
 	}
 	r.Verdicts = append(all, verdictOf("exits", x.unexplained), progress)
-	x.blameLateFault(r)
+	x.blameLateFaults(r)
 }
 
 // progress holds the run to what the scenario owes inside its budget.

@@ -153,7 +153,21 @@ func beyondBudget(r *Result, budget faults.Budget) string {
 			reasons = append(reasons, why)
 		}
 	}
+
+	if len(reasons) == 0 && slices.ContainsFunc(effective, damagesObjectStore) {
+		return budget.Storage + " assumes that the object store loses nothing"
+	}
 	return strings.Join(reasons, "; ")
+}
+
+// damagesObjectStore reports whether a step destroys stored objects. A budget's "any one disk" does not include theirs.
+func damagesObjectStore(step faults.Step) bool {
+	switch step.Action.(type) {
+	case faults.Rot, faults.Lose:
+		disk, _ := diskOf(step.Action)
+		return disk.Disk == "objects" && strings.HasPrefix(disk.Machine, "store")
+	}
+	return false
 }
 
 // BeyondBudget says how a failed run's plan exceeds the faults that its design tolerates, or returns "".

@@ -59,6 +59,12 @@ func (x *checkedRun) awaitStorageStarts() {
 			return
 		}
 	}
+
+	// A fault that began after the horizon may be what keeps the server from starting.
+	if end, pending := x.pendingEnd(); pending && x.w.Run(end) == sim.TimeUp {
+		x.awaitStorageStarts()
+		return
+	}
 	x.failedStart = x.crashLoop() != nil
 }
 

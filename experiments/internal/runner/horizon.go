@@ -6,12 +6,15 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/sim"
 )
 
 // A plan without a quiet step may not fix when its faults end. The run then takes the setting
 // "horizon" for that time, and counts the checks' time limits from it. This file handles the
 // faults that act for longer.
+
+const quietHint = `a step "at TIME quiet" ends all faults`
 
 // actsUntilLifted reports whether a fault hinders the servers until the plan ends it.
 // Crashes do not, because the run restarts everything at the horizon.
@@ -38,65 +41,78 @@ func (c *effectCounter) anyActive() bool {
 	return false
 }
 
+// pendingEnd returns the time by which the plan will have ended those active faults that it is known to end.
+func (x *checkedRun) pendingEnd() (time.Duration, bool) {
+	last, scheduled := x.inj.LastDue()
+	return last, scheduled && last > x.w.Now() && x.effects.anyActive()
+}
+
 // runToHorizon postpones the horizon while a fault is active and the plan may still end it.
 func (x *checkedRun) runToHorizon() sim.Why {
+	_, fixed := x.sc.quietAt(x.plan)
 	for {
 		why := x.w.Run(x.quietAt)
-		next, scheduled := x.inj.NextDue()
-		if why != sim.TimeUp || !scheduled || next <= x.quietAt || !x.effects.anyActive() {
+		end, pending := x.pendingEnd()
+		if why != sim.TimeUp || fixed || !pending {
 			return why
 		}
-		x.quietAt = next
+		x.quietAt = end
 	}
 }
 
-// lateFault returns the step whose fault has acted for longest after the horizon,
-// and the sum of that time over all steps.
-func (x *checkedRun) lateFault() (step int, total time.Duration) {
-	var longest time.Duration
+// lateFaults names the steps whose faults may have used up a check's time after the horizon.
+func (x *checkedRun) lateFaults() (endless, temporary []string) {
+	// The audit has its own time limit, so a fault that ended before it does not explain its failure.
+	since := x.quietAt
+	if !x.audited {
+		since = max(since, x.finalCrashAt)
+	}
+
+	var total time.Duration
+	var cutShort bool // the run gave up during a temporary fault, as it does in a crash loop
 	for i, e := range x.effects.effects {
-		if x.effects.isActive(i) {
+		step, active := x.effects.steps[i], x.effects.isActive(i)
+		if active {
 			e.EndAt = x.w.Now()
 		}
-		late := e.EndAt - max(e.At, x.quietAt)
-		if late <= 0 || !actsUntilLifted(x.effects.steps[i].Action) {
+		late := e.EndAt - max(e.At, since)
+		if late <= 0 || e.Hits == 0 || !actsUntilLifted(step.Action) {
 			continue
 		}
 
-		total += late
-		if late > longest {
-			step, longest = i, late
+		name := fmt.Sprintf("step %d (%v)", i+1, step.Action)
+		if active && step.For == 0 {
+			endless = append(endless, name)
+			continue
 		}
+		temporary = append(temporary, name)
+		total += late
+		cutShort = cutShort || active
 	}
-	return step, total
+
+	if total < x.progressBound()/2 && !cutShort {
+		temporary = nil
+	}
+	return endless, temporary
 }
 
-// blameLateFault corrects the failed checks whose time a fault has used up.
+// blameLateFaults corrects the failed checks whose time a fault may have used up.
 // If the fault never ends, the plan asks the design to work in spite of it, so they stay broken.
-func (x *checkedRun) blameLateFault(r *Result) {
-	i, late := x.lateFault()
-	if late < x.progressBound()/2 {
-		return
-	}
-
-	step := x.effects.steps[i]
-	fault := fmt.Sprintf("step %d (%v)", i+1, step.Action)
-	endless := step.For == 0 && x.effects.isActive(i)
-	for n := range r.Verdicts {
-		v := &r.Verdicts[n]
+func (x *checkedRun) blameLateFaults(r *Result) {
+	endless, temporary := x.lateFaults()
+	for i := range r.Verdicts {
+		v := &r.Verdicts[i]
 		timedOut := v.Check == "progress" || v.Evidence.TimedOut
-		if v.Result != checkers.Broken || !timedOut {
-			continue
-		}
 
-		if endless {
-			r.stall.Endless = fault + ` never ends; give it a "for", or add a quiet step`
+		switch {
+		case v.Result != checkers.Broken || !timedOut:
+		case len(temporary) > 0:
+			r.tooSlow = r.tooSlow || v.Check == "progress"
+			what := fmt.Sprintf("time ran out, but %s acted after the horizon at %v; %s", format.List(temporary), x.quietAt, quietHint)
+			*v = checkers.Verdict{Check: v.Check, Result: checkers.Undecided, What: what, Details: []string{v.What}}
+		case len(endless) > 0:
+			r.stall.Endless = fmt.Sprintf("the plan never ends %s; %s", format.List(endless), quietHint)
 			v.Details = append(v.Details, r.stall.Endless)
-			continue
 		}
-
-		r.tooSlow = r.tooSlow || v.Check == "progress"
-		what := fmt.Sprintf("%s acted after the horizon at %v, and used up the check's time; add a quiet step", fault, x.quietAt)
-		*v = checkers.Verdict{Check: v.Check, Result: checkers.Undecided, What: what, Details: []string{v.What}}
 	}
 }

@@ -188,10 +188,29 @@ func (x *run) createWorld() (err error) {
 	if err := p.CheckOperators(nil); err != nil && x.extension() == nil {
 		return fmt.Errorf("plan for %s: %w", p.Scenario, err)
 	}
+	if err := refuseAuditCrashes(p); err != nil {
+		return fmt.Errorf("plan for %s: %w", p.Scenario, err)
+	}
 	if p.Steps, err = x.simulated().attach(); err != nil {
 		return err
 	}
 	return x.inject(p)
+}
+
+// refuseAuditCrashes rejects steps that would stop the final audit, or start it early.
+func refuseAuditCrashes(p faults.Plan) error {
+	const machine = auditName + "-m"
+	refused := []faults.Action{
+		faults.Kill{Host: auditName}, faults.PowerOff{Machine: machine}, faults.Zone{Zone: auditZone},
+		faults.Boot{Name: auditName}, faults.Boot{Name: machine},
+	}
+	for i, step := range p.Steps {
+		if slices.Contains(refused, step.Action) {
+			return fmt.Errorf("step %d (%v): the audit runs the final checks, so a plan cannot stop or start it; choose a server",
+				i+1, step.Action)
+		}
+	}
+	return nil
 }
 
 // CheckPlan says what would keep a plan from running, without running it.

@@ -22,6 +22,7 @@ type (
 const (
 	writerName = scenario.WriterName
 	auditName  = scenario.AuditName
+	auditZone  = "audit"
 	openedMark = scenario.OpenedMark
 )
 

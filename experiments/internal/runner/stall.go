@@ -25,7 +25,7 @@ type Stall struct {
 	Unhealthy string
 	// Waits says what the writer's tasks spent their time on, as in "db waits for Net:WAL".
 	Waits string
-	// Endless names a fault that the plan never ends, and says what to do. It is also set if another check has timed out.
+	// Endless names the faults that the plan never ends, and says what to do. It is also set if another check has timed out.
 	Endless string
 }
 

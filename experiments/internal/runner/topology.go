@@ -69,7 +69,7 @@ func (x *run) world() sim.Config {
 	if x.sc.custom != nil {
 		x.sc.custom.addServers(x, &cfg)
 	}
-	audit := scenario.Node{Name: auditName, Zone: "audit", Boot: x.audit}
+	audit := scenario.Node{Name: auditName, Zone: auditZone, Boot: x.audit}
 	cfg = withNodes(cfg, x.topology.Nodes)
 	if m, measured := x.mode.(*meter); measured && m.window.ClientsOnWriter {
 		for _, n := range x.clientNodes() {
