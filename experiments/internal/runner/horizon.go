@@ -26,6 +26,14 @@ func actsUntilLifted(action faults.Action) bool {
 	return false
 }
 
+func breaksConnections(action faults.Action) bool {
+	switch action.(type) {
+	case faults.Cut, faults.Link:
+		return true
+	}
+	return false
+}
+
 // isActive reports whether a step's fault hinders the servers now.
 func (c *effectCounter) isActive(step int) bool {
 	e := c.effects[step]
@@ -69,7 +77,7 @@ func (x *checkedRun) lateFaults() (endless, temporary []string) {
 	}
 
 	var total time.Duration
-	var cutShort bool // the run gave up during a temporary fault, as it does in a crash loop
+	var decisive bool // a temporary fault explains a timeout, however briefly it acted
 	for i, e := range x.effects.effects {
 		step, active := x.effects.steps[i], x.effects.isActive(i)
 		if active {
@@ -87,10 +95,13 @@ func (x *checkedRun) lateFaults() (endless, temporary []string) {
 		}
 		temporary = append(temporary, name)
 		total += late
-		cutShort = cutShort || active
+
+		// The run may give up during a fault, as it does in a crash loop. And if the network
+		// breaks the server's end of a connection, the audit waits for a reply until its time is up.
+		decisive = decisive || active || !x.audited && breaksConnections(step.Action)
 	}
 
-	if total < x.progressBound()/2 && !cutShort {
+	if total < x.progressBound()/2 && !decisive {
 		temporary = nil
 	}
 	return endless, temporary
