@@ -17,7 +17,7 @@
 //	E4  A file that ends inside a block is stored 16 bytes longer. Its last block is
 //	    then whole, whichever of its sizes survives a power cut. Ciphertext stealing
 //	    would make synced bytes depend on an unsynced size.
-//	E5  Before a file grows, whatever a lost append left in that padding is erased durably.
+//	E5  Before a file is resized, whatever a lost append left in that padding is erased durably.
 //
 // # Not promised
 //

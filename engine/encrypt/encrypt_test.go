@@ -85,6 +85,10 @@ func (m *fileModel) offset(t *rapid.T) int {
 
 func (m *fileModel) Write(t *rapid.T) {
 	off, b := m.offset(t), bytes.Repeat([]byte{rapid.Byte().Draw(t, "byte")}, rapid.IntRange(1, 700).Draw(t, "length"))
+	m.writeAt(t, b, off)
+}
+
+func (m *fileModel) writeAt(t *rapid.T, b []byte, off int) {
 	m.do(t, func(f host.File) error {
 		_, err := f.WriteAt(b, int64(off))
 		return err
@@ -94,8 +98,9 @@ func (m *fileModel) Write(t *rapid.T) {
 	m.versions = append(m.versions, next)
 }
 
-func (m *fileModel) Truncate(t *rapid.T) {
-	size := m.offset(t)
+func (m *fileModel) Truncate(t *rapid.T) { m.resize(t, m.offset(t)) }
+
+func (m *fileModel) resize(t *rapid.T, size int) {
 	m.do(t, func(f host.File) error { return f.Truncate(int64(size)) })
 	m.versions = append(m.versions, resized(m.current(), size))
 }
@@ -124,20 +129,46 @@ func (m *fileModel) Check(t *rapid.T) {
 	require.Equal(t, want[len(want)/3:][:len(want)/2], m.read(t, len(want)/3, len(want)/2))
 }
 
+// newFileModel returns an empty file. The caller closes its world.
+func newFileModel(t *rapid.T) *fileModel {
+	m := &fileModel{versions: [][]byte{{}}}
+	var err error
+	m.world, err = sim.New(sim.Config{Seed: rapid.Uint64().Draw(t, "seed"),
+		Machines: []sim.Machine{{Name: "m", Zone: "a", Disks: []sim.Disk{{Name: "d"}}}},
+		Hosts: []sim.Host{{Name: "p", Machine: "m", Boot: func(machine host.Machine) {
+			m.machine = encrypt.Attach(machine, encrypt.Config{})
+			machine.Sleep(24 * time.Hour)
+		}}}})
+	require.NoError(t, err)
+
+	m.boot()
+	m.do(t, func(host.File) error { return m.machine.Disk("d").SyncDir() })
+	return m
+}
+
 func TestFileUnderPowerCuts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := &fileModel{versions: [][]byte{{}}}
-		var err error
-		m.world, err = sim.New(sim.Config{Seed: rapid.Uint64().Draw(t, "seed"),
-			Machines: []sim.Machine{{Name: "m", Zone: "a", Disks: []sim.Disk{{Name: "d"}}}},
-			Hosts: []sim.Host{{Name: "p", Machine: "m", Boot: func(machine host.Machine) {
-				m.machine = encrypt.Attach(machine, encrypt.Config{})
-				machine.Sleep(24 * time.Hour)
-			}}}})
-		require.NoError(t, err)
+		m := newFileModel(t)
 		defer m.world.Close()
-		m.boot()
-		m.do(t, func(host.File) error { return m.machine.Disk("d").SyncDir() })
 		t.Repeat(rapid.StateMachineActions(m))
+	})
+}
+
+// A lost append must not reappear if the file shrinks and then grows, and only the last size survives.
+func TestLostAppendStaysLost(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		m := newFileModel(t)
+		defer m.world.Close()
+
+		for range 10 {
+			m.resize(t, 40)
+			m.Sync(t)
+			m.writeAt(t, []byte("an append"), 40)
+			m.PowerCut(t)
+
+			m.resize(t, 16)
+			m.resize(t, 100)
+			m.PowerCut(t)
+		}
 	})
 }

@@ -170,11 +170,13 @@ func (f *file) Truncate(size int64) error {
 	}
 	f.writing.Lock()
 	old, err := f.Size()
-	switch {
-	case err != nil:
-	case size > old:
+
+	// Shrinking does not get rid of the old padding: if the file grows again before a sync,
+	// a power cut can keep the new size with the old blocks.
+	if err == nil && size != old {
 		err = f.loadTail(old)
-	case size < old && padding(size) > 0:
+	}
+	if err == nil && size < old && padding(size) > 0 {
 		_, err = f.eraseAfter(size)
 	}
 	if f.tailSize = 0; err == nil {
