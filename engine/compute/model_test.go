@@ -33,6 +33,8 @@ const (
 type value struct {
 	n   int64
 	pad int
+
+	version int // the step that wrote it; a write conflicts even if it leaves the same values
 }
 
 // state is the table's rows by key.
@@ -285,7 +287,7 @@ func (m *model) insert(s *modelSession, p step) {
 		if own || there && !s.gone[p.key] {
 			return db.CodeUnique, 0
 		}
-		s.own[p.key] = value{p.n, p.pad}
+		s.own[p.key] = value{p.n, p.pad, len(m.log)}
 		s.held[p.key] = true
 		return 0, 1
 	})
@@ -300,11 +302,6 @@ func (m *model) changed(s *modelSession, k int64) (v value, code db.Code, there 
 	}
 	if _, own := s.own[k]; !own && s.open && s.rr && m.committed[k] != s.snap[k] {
 		return v, db.CodeSerialization, true
-	}
-	if _, still := m.committed[k]; !still && s.open && s.rr && s.own[k] == (value{}) {
-		if _, own := s.own[k]; !own {
-			return v, db.CodeSerialization, true
-		}
 	}
 	return v, 0, true
 }
@@ -324,6 +321,7 @@ func (m *model) update(s *modelSession, p step) {
 		} else {
 			v.n += p.n
 		}
+		v.version = len(m.log)
 		s.own[p.key], s.held[p.key] = v, true
 		delete(s.gone, p.key)
 		return 0, 1
