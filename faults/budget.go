@@ -16,6 +16,9 @@ import (
 type Budget struct {
 	Storage string // whose claims these are, for the sentences of Within
 	Claims  []Claim
+	// Reliable lists the disks that the storage assumes lose nothing, such as
+	// those of an object store. No claim covers damage to them.
+	Reliable []string
 }
 
 // Claim is one sentence of a budget. A fault falls under the first claim that
@@ -46,6 +49,9 @@ func Within(p Plan, b Budget) (ok bool, why string) {
 		for _, k := range s.Action.Kinds() {
 			c := b.claim(k, target(s.Action))
 			if c < 0 {
+				if disk := target(s.Action); b.rulesOut(k, disk) {
+					return false, fmt.Sprintf("step %d, %q: %s assumes that %s loses nothing", i+1, s.brief(), b.Storage, disk)
+				}
 				return false, fmt.Sprintf("step %d, %q: %s does not tolerate %s%s",
 					i+1, s.brief(), b.Storage, k, b.elsewhere(k))
 			}
@@ -74,9 +80,17 @@ func Within(p Plan, b Budget) (ok bool, why string) {
 
 // claim returns the index of the claim that a fault falls under, or -1.
 func (b Budget) claim(k Kind, target string) int {
+	if b.rulesOut(k, target) {
+		return -1
+	}
 	return slices.IndexFunc(b.Claims, func(c Claim) bool {
 		return slices.Contains(c.Kinds, k) && (len(c.On) == 0 || slices.Contains(c.On, target))
 	})
+}
+
+// rulesOut reports whether a fault damages a disk that the storage relies on.
+func (b Budget) rulesOut(k Kind, target string) bool {
+	return k.damages() && slices.Contains(b.Reliable, target)
 }
 
 // knows reports whether all that an action does falls under some claim.

@@ -79,7 +79,7 @@ func TestFinalPowerCutIsOneStep(t *testing.T) {
 func TestLostObjectStoreIsExcessive(t *testing.T) {
 	testtier.FullOnly(t)
 	s := tell(t, "tornpage plan 1\nscenario lake/register\nseed 1\nat 500ms disk store-m/objects lose")
-	assert.Equal(t, "lake assumes that the object store loses nothing", s.Beyond)
+	assert.Contains(t, s.Beyond, "lake assumes that store-m/objects loses nothing")
 }
 
 func TestToleratedFaultsAreNotCalledExcessive(t *testing.T) {

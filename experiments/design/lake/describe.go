@@ -28,7 +28,8 @@ var notes = []scenario.Note{{Metric: "hot_chain_length_p50", Text: "A chain is t
 // Lost and misdirected writes are left out for the reason given at faults.QuorumBudget.
 func budget() *faults.Budget {
 	transient := slices.DeleteFunc(faults.LocalBudget().Claims[0].Kinds, func(k faults.Kind) bool { return k == faults.KindZoneDown })
-	return &faults.Budget{Storage: "lake", Claims: []faults.Claim{
+	store := scenario.MachineOf(storeName) + "/" + storeDisk
+	return &faults.Budget{Storage: "lake", Reliable: []string{store}, Claims: []faults.Claim{
 		{Kinds: transient},
 		{Kinds: []faults.Kind{faults.KindZoneDown}, AtOnce: 1},
 		{Kinds: []faults.Kind{faults.KindRot, faults.KindMisdirectRead, faults.KindLose}, AtOnce: 1},

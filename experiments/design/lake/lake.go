@@ -22,6 +22,7 @@ const (
 	controllerName = "controller"
 	storeName      = "store"
 	dataDisk       = "data"
+	storeDisk      = "objects"
 	recoveredMark  = "lake.took-over"
 )
 
@@ -131,7 +132,7 @@ func (d *deployment) servers() []scenario.Node {
 		nodes = append(nodes, env.WithRole("pageserver", n))
 	}
 	store := env.StorageNode(storeName, "store", d.bootStore)
-	store.Disks = []sim.Disk{{Name: "objects"}}
+	store.Disks = []sim.Disk{{Name: storeDisk}}
 	return append(nodes, store, env.StorageNode(controllerName, "control", d.bootController))
 }
 

@@ -124,7 +124,7 @@ func (v *volume) singleWriter() scenario.Topology {
 // objectStore returns a node whose disk does not depend on the plan's settings.
 func objectStore(env *scenario.Env, name, zone string, boot func(host.Machine)) scenario.Node {
 	n := env.StorageNode(name, zone, boot)
-	n.Disks = []sim.Disk{{Name: "objects"}}
+	n.Disks = []sim.Disk{{Name: storeDisk}}
 	return n
 }
 
@@ -203,6 +203,9 @@ func singleWriterFaults(uses scenario.Features) scenario.Faults {
 // volumeFaults targets the given servers, the clients and six storage nodes.
 func volumeFaults(uses scenario.Features, servers ...string) (f scenario.Faults) {
 	budget := faults.QuorumBudget()
+	for _, store := range []string{storeName, farStoreName} {
+		budget.Reliable = append(budget.Reliable, scenario.MachineOf(store)+"/"+storeDisk)
+	}
 	f.Budget, f.Kinds, f.Hub = &budget, faults.Kinds(), scenario.WriterName
 	f.Zones, f.Markers = []string{"a", "b", "c", "app"}, slices.Clone(servers)
 	for _, name := range servers {

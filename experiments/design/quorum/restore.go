@@ -22,6 +22,7 @@ import (
 // of its own in another region.
 const (
 	storeName  = "store"
+	storeDisk  = "objects"
 	secondName = "db2"
 	// In the second region, if there is one: object storage and who copies to it.
 	farStoreName = "store2"

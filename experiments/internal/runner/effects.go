@@ -138,7 +138,8 @@ func beyondBudget(r *Result, budget faults.Budget) string {
 	// Within names only the first excess, so each claim's limit is checked by itself.
 	var reasons []string
 	for checked := range budget.Claims {
-		one := faults.Budget{Storage: budget.Storage, Claims: slices.Clone(budget.Claims)}
+		one := budget
+		one.Claims = slices.Clone(budget.Claims)
 		for i := range one.Claims {
 			one.Claims[i].Forever = true // the runner ends every fault
 			if i != checked {
@@ -153,21 +154,7 @@ func beyondBudget(r *Result, budget faults.Budget) string {
 			reasons = append(reasons, why)
 		}
 	}
-
-	if len(reasons) == 0 && slices.ContainsFunc(effective, damagesObjectStore) {
-		return budget.Storage + " assumes that the object store loses nothing"
-	}
 	return strings.Join(reasons, "; ")
-}
-
-// damagesObjectStore reports whether a step destroys stored objects. A budget's "any one disk" does not include theirs.
-func damagesObjectStore(step faults.Step) bool {
-	switch step.Action.(type) {
-	case faults.Rot, faults.Lose:
-		disk, _ := diskOf(step.Action)
-		return disk.Disk == "objects" && strings.HasPrefix(disk.Machine, "store")
-	}
-	return false
 }
 
 // BeyondBudget says how a failed run's plan exceeds the faults that its design tolerates, or returns "".
