@@ -23,6 +23,7 @@ func TestFaultsBeyondTheHorizon(t *testing.T) {
 	}{
 		{"long", "local/register", "after 3 client.operation for 60s pause db", checkers.Holds, ""},
 		{"healed", "local/register", "after 3 client.operation cut c1 <-> db\nat 9s heal c1 <-> db", checkers.Holds, ""},
+		{"half healed", "local/register", "after 3 client.operation for 60s cut c1 <-> db\nat 500ms heal c1 -> db", checkers.Holds, ""},
 		{"endless", "local/register", "at 10ms pause db", checkers.Broken, "never ends step 1 (pause db)"},
 		{"two endless", "local/register", "at 0s disk db-m/wal slow=2x\nat 10ms pause db", checkers.Broken, "and step 2 (pause db)"},
 		{"overlap", "local/register", "after 1 wal.flushed for 10s pause db\nat 0s for 1500ms link db -> c1 dup=1%", checkers.Holds, ""},
@@ -58,13 +59,7 @@ func TestPlanCannotCrashTheAudit(t *testing.T) {
 
 // A tolerated fault breaks no check, however late it starts or ends in a plan without a quiet step.
 func TestLateFaultIsNoStall(t *testing.T) {
-	if !*overloadFlag {
-		t.Skip("needs -overload, which .ci/soak passes")
-	}
-	scenarios := slices.DeleteFunc(experiments.Scenarios(), func(sc experiments.Scenario) bool { return sc.Name == "demo/torn-page" })
-
-	rapid.Check(t, func(t *rapid.T) {
-		sc := scenarios[rapid.IntRange(0, len(scenarios)-1).Draw(t, "scenario")]
+	checkCorrectScenarios(t, func(t *rapid.T, sc experiments.Scenario) {
 		plan := sc.Plan(rapid.Uint64Range(1, 1<<32).Draw(t, "seed"))
 		lasting := slices.DeleteFunc(plan.Steps, func(s faults.Step) bool { return s.For == 0 })
 		if len(lasting) == 0 {

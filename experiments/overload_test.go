@@ -66,8 +66,8 @@ func overloadedPlan(t *rapid.T, sc experiments.Scenario) faults.Plan {
 	return plan
 }
 
-// A correct design breaks no check, however slow it is and however early its clients time out.
-func TestOverloadIsNoStall(t *testing.T) {
+// checkCorrectScenarios checks a property of stalls on the scenarios that are not meant to fail.
+func checkCorrectScenarios(t *testing.T, property func(*rapid.T, experiments.Scenario)) {
 	if !*overloadFlag {
 		t.Skip("needs -overload, which .ci/soak passes")
 	}
@@ -75,6 +75,13 @@ func TestOverloadIsNoStall(t *testing.T) {
 
 	rapid.Check(t, func(t *rapid.T) {
 		sc := scenarios[rapid.IntRange(0, len(scenarios)-1).Draw(t, "scenario")]
+		property(t, sc)
+	})
+}
+
+// A correct design breaks no check, however slow it is and however early its clients time out.
+func TestOverloadIsNoStall(t *testing.T) {
+	checkCorrectScenarios(t, func(t *rapid.T, sc experiments.Scenario) {
 		plan := overloadedPlan(t, sc)
 
 		r, err := sc.Run(plan, experiments.Options{})

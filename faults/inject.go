@@ -18,7 +18,7 @@ type Injector struct {
 	// OnQuiet, if set, is called when a quiet step has ended the faults.
 	OnQuiet func()
 	// OnStart, if set, is called just before the step with this index acts. OnEnd is
-	// called, possibly more than once, when a lasting fault is lifted.
+	// called, possibly more than once, when a lasting fault is lifted in all its directions.
 	OnStart, OnEnd func(step int)
 
 	plan   Plan
@@ -261,8 +261,9 @@ func (in *Injector) drop(which func(effect) bool) []effect {
 		}
 	}
 	in.active = kept
-	if in.OnEnd != nil {
-		for _, x := range dropped {
+	for _, x := range dropped {
+		otherDirectionActs := slices.ContainsFunc(kept, func(y effect) bool { return y.step == x.step })
+		if in.OnEnd != nil && !otherDirectionActs {
 			in.OnEnd(x.step)
 		}
 	}

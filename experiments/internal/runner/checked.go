@@ -15,6 +15,7 @@ import (
 // checkedRun is the ordinary mode: a small run with faults, whose whole history is checked.
 type checkedRun struct {
 	baseMode
+	plannedEnd  bool  // the plan fixes when its faults end
 	poweredOff  bool  // the final power cut has happened
 	unexplained error // the first exit that no fault explains
 	lagging     error // a replica that did not catch up
@@ -37,7 +38,7 @@ func (x *checkedRun) prepare() error {
 	x.opt.MaxEvents = cmp.Or(x.opt.MaxEvents, max(20_000_000, uint64(x.s.Ops)*20_000))
 	x.rec.History.Ops = make([]checkers.Op, 0, x.s.Ops+min(x.s.Ops, int(x.s.Keys))+16) // with what the audit reads
 	if at, ok := x.sc.quietAt(x.plan); ok {
-		x.quietAt = at
+		x.quietAt, x.plannedEnd = at, true
 	}
 	return nil
 }

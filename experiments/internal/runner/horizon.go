@@ -57,11 +57,10 @@ func (x *checkedRun) pendingEnd() (time.Duration, bool) {
 
 // runToHorizon postpones the horizon while a fault is active and the plan may still end it.
 func (x *checkedRun) runToHorizon() sim.Why {
-	_, fixed := x.sc.quietAt(x.plan)
 	for {
 		why := x.w.Run(x.quietAt)
 		end, pending := x.pendingEnd()
-		if why != sim.TimeUp || fixed || !pending {
+		if why != sim.TimeUp || x.plannedEnd || !pending {
 			return why
 		}
 		x.quietAt = end
