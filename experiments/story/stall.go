@@ -25,12 +25,15 @@ func (w *watch) explainStop(v *Verdict) {
 		v.Want, v.Got = "recovery succeeds", w.reason(e.Reason)
 		return
 	}
+	stall := runner.StallOf(w.first)
 	if text, count := w.first.LastError(w.verdict.Evidence.Worker); count > 0 {
 		v.What = "Operations still fail after the faults have stopped."
+		if stall.Endless != "" {
+			v.What = "Operations still fail at the time limit."
+		}
 		v.Want, v.Got = "Do returns nil", fmt.Sprintf("Do returned this error %s: %s", format.Plural(count, "time"), truncate(text))
 		return
 	}
-	stall := runner.StallOf(w.first)
 	if text := stall.String(); text != "" {
 		v.What = "The database stalls: " + text + "."
 	}
@@ -47,7 +50,8 @@ func (w *watch) explainStop(v *Verdict) {
 // explainEndlessFault names a fault that was still active when a check ran out of time.
 // The fault may be harmless, so any other known cause comes first.
 func (w *watch) explainEndlessFault(v *Verdict, fault string) {
-	hasOtherCause := w.refusal() != nil || runner.StallOf(w.first).Unmet != ""
+	_, failedCalls := w.first.LastError(w.verdict.Evidence.Worker)
+	hasOtherCause := w.refusal() != nil || failedCalls > 0 || runner.StallOf(w.first).Unmet != ""
 	if w.verdict.Check == "progress" && hasOtherCause {
 		w.explainStop(v)
 		v.What += " Also, " + fault + "."

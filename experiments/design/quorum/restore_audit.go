@@ -183,7 +183,7 @@ func (l *restorer) open(m host.Machine, r *host.Rand, commits []commit) {
 	l.ready = true
 	if l.at >= commits[0].at { // else there need not be a table
 		if err := l.env.Driver.(scenario.PastAuditor).AuditAsOf(m, r, secondName, l.at); err != nil {
-			l.broken("as of %v: %v", l.at, err)
+			l.wrongCopy(fmt.Sprintf("as of %v: %v", l.at, err))
 		}
 	}
 }
@@ -263,6 +263,13 @@ func (l *restorer) broken(format string, args ...any) {
 	}
 }
 
+// wrongCopy records a restored volume with wrong contents. That replaces a timeout, which a late fault could excuse.
+func (l *restorer) wrongCopy(what string) {
+	if l.state.Green() || l.state.Evidence.TimedOut {
+		l.state = checkers.Verdict{Check: l.state.Check, Result: checkers.Broken, What: what}
+	}
+}
+
 // commits are the acknowledged writes, by LSN.
 func (l *restorer) commits() (list []commit) {
 	writes := l.env.Driver.(scenario.PastAuditor).Writes
@@ -296,7 +303,7 @@ func (l *restorer) second(m host.Machine) {
 		err = eng.Open(&restoredStorage{Storage: quorum.NewWriter(m, l.cfg), l: l})
 	}
 	if err != nil {
-		l.broken("the restored volume does not open: %v", err)
+		l.wrongCopy("the restored volume does not open: " + err.Error())
 		m.Exit(err)
 	}
 	db.Serve(m, scenario.Port, eng)

@@ -66,9 +66,12 @@ func TestReportShowsErrorOfDo(t *testing.T) {
 		_, err := c.Call("store", 9, nil)
 		return err
 	}
-	text, html := reportOf(t, s, "clients=1 ops=1 after=1\nseed 1")
-	for _, report := range []string{text, html} {
-		require.Regexp(t, `Do returned this error \d+ times: .*port 9: dial store: connection refused`, report)
+	for _, harmlessFault := range []string{"", "at 0s link c1 <-> store delay=1ms"} {
+		text, html := reportOf(t, s, "clients=1 ops=1 after=1\nseed 1\n"+harmlessFault)
+		for _, report := range []string{text, html} {
+			require.Contains(t, report, "Operations still fail")
+			require.Regexp(t, `Do returned this error \d+ times: .*port 9: dial store: connection refused`, report)
+		}
 	}
 }
 
