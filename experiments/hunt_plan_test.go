@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
 
 	"tornpage/experiments"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/sim"
 	"tornpage/internal/testtier"
 )
 
@@ -52,6 +54,25 @@ func TestDrawnTimeoutsFitTheNetwork(t *testing.T) {
 
 	require.LessOrEqual(t, heartbeat("1ms"), 20*time.Millisecond)
 	require.Greater(t, heartbeat("60ms"), 2*60*time.Millisecond)
+}
+
+func TestDrawnLeaseOutlastsJitter(t *testing.T) {
+	sc, err := experiments.Find("failover/bank")
+	require.NoError(t, err)
+
+	rapid.Check(t, func(t *rapid.T) {
+		median := time.Duration(rapid.IntRange(1, 2000).Draw(t, "latency")) * 100 * time.Microsecond
+		latency := faults.KV{Key: "net.cross", Value: faults.FormatDuration(median)}
+		strategy := experiments.Correlated{Fixed: []string{latency.Key}, Values: []faults.KV{latency}}
+
+		drawn := faults.NewValues("", strategy.Plan(sc, rapid.Uint64().Draw(t, "seed")).Config)
+		lease := drawn.Duration("cluster.lease", 50*time.Millisecond, 0, time.Hour)
+		beat := drawn.Duration("cluster.beat", 10*time.Millisecond, 0, time.Hour)
+
+		quantiles := sim.Latency(median)
+		jitter := time.Duration(quantiles[len(quantiles)-1].Value - quantiles[0].Value)
+		require.Greater(t, lease, beat+jitter)
+	})
 }
 
 func TestDrawnWindowsFitTheNetwork(t *testing.T) {

@@ -23,8 +23,9 @@ func ReadConfig(v *scenario.Values) cluster.Config {
 		Monitor: MonitorName, Monitors: []string{MonitorName}, Disk: monitorDisk, Clients: scenario.Port,
 		Beat: read(v.Config("cluster.beat", "heartbeat interval between monitor and instances").
 			NetworkTimeout().Draw("5ms", "20ms").Measured("100ms"), 10),
+		// The lease must outlast the jitter of a heartbeat, which is up to nine times the median latency.
 		Lease: read(v.Config("cluster.lease", "how long a writer may serve without a heartbeat").
-			NetworkTimeout().Draw("30ms", "100ms").Measured("1s"), 50),
+			NetworkTimeout().GrowsWithLatency().Draw("30ms", "100ms").Measured("1s"), 50),
 		Opening: read(v.Config("cluster.opening", "how long a promoted instance may take to open the volume").
 			NetworkTimeout().Draw("300ms", "100ms").Measured("5s"), 300),
 		TTL: read(v.Config("cluster.ttl", "how long clients cache the writer's address").Draw("20ms", "200ms").Measured("1s"), 50),
