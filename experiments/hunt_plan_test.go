@@ -11,8 +11,8 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
-	"tornpage/sim"
 	"tornpage/internal/testtier"
+	"tornpage/sim"
 )
 
 // huntPlan runs a hunt whose only seed has the given plan.

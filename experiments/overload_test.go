@@ -17,6 +17,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments"
 	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/ingest"
 	"tornpage/experiments/workload/sqlscript"
@@ -114,6 +115,24 @@ func TestSlowPlansPass(t *testing.T) {
 			require.True(t, m.Green(), "%v", checkers.Worst(m.Verdicts))
 		})
 	}
+}
+
+func TestLateHeartbeatsAreAStall(t *testing.T) {
+	testtier.FullOnly(t)
+	text, err := os.ReadFile("testdata/stalled/late-heartbeat.plan")
+	require.NoError(t, err)
+
+	m := measurePlan(t, string(text), experiments.Options{})
+	require.True(t, runner.StallOf(m).Flapping, "%v", checkers.Worst(m.Verdicts))
+}
+
+// Clients that the run stopped early were not idle for a whole time limit.
+func TestStoppedLoopIsNamed(t *testing.T) {
+	text, err := os.ReadFile("testdata/slow/short-lease.plan")
+	require.NoError(t, err)
+
+	m := measurePlan(t, strings.Replace(string(text), "config ", "config restart.stop-loop=on ", 1), experiments.Options{})
+	require.Regexp(t, `operations did not run: \w+ exited on 12 consecutive starts`, m.Checks()[0].What)
 }
 
 func measurePlan(t *testing.T, text string, opt experiments.Options) *experiments.Measured {

@@ -76,6 +76,11 @@ func TestFinalPowerCutIsOneStep(t *testing.T) {
 	assert.Contains(t, s.Beyond, "quorum does not tolerate lost-sync")
 }
 
+func TestRepeatedFailoverIsNoFailedRecovery(t *testing.T) {
+	s := tell(t, "tornpage plan 1\nscenario mirrored/register\nconfig mirrored.failover=on cluster.lease=1ms restart.stop-loop=on\nseed 1")
+	assert.Contains(t, s.Verdict.What, "keeps failing over")
+}
+
 func TestLostObjectStoreIsExcessive(t *testing.T) {
 	testtier.FullOnly(t)
 	s := tell(t, "tornpage plan 1\nscenario lake/register\nseed 1\nat 500ms disk store-m/objects lose")

@@ -16,7 +16,8 @@ import (
 
 // explainStop: the database does not work any more.
 func (w *watch) explainStop(v *Verdict) {
-	if e := w.refusal(); e != nil {
+	stall := runner.StallOf(w.first)
+	if e := w.refusal(); e != nil && !stall.Flapping {
 		problem := "fails to start"
 		if slices.ContainsFunc(w.first.History.Boots, func(b checkers.Boot) bool { return b.Host == e.Host && b.Boot == e.Boot }) {
 			problem = "exits after every start"
@@ -25,7 +26,6 @@ func (w *watch) explainStop(v *Verdict) {
 		v.Want, v.Got = "recovery succeeds", w.reason(e.Reason)
 		return
 	}
-	stall := runner.StallOf(w.first)
 	if text, count := w.first.LastError(w.verdict.Evidence.Worker); count > 0 {
 		v.What = "Operations still fail after the faults have stopped."
 		if stall.Endless != "" {

@@ -20,6 +20,7 @@ type checkedRun struct {
 	unexplained error // the first exit that no fault explains
 	lagging     error // a replica that did not catch up
 	failedStart bool  // a server keeps exiting after the final power cut
+	abandoned   error // the crash loop for which the clients were stopped early
 	restless    error // storage that keeps repairing itself after the faults
 
 	finalCrashAt time.Duration
@@ -81,7 +82,7 @@ func (x *checkedRun) drive() sim.Why {
 		if load := x.slowLoadTime(); load > x.env.InitTime {
 			x.env.InitTime, end = load, x.working.lastCommit+x.limit(LoadBound)
 		}
-		if x.w.Now() < end || x.crashLoop() != nil {
+		if x.w.Now() < end || x.stuckInCrashLoop() {
 			continue
 		}
 
@@ -94,6 +95,9 @@ func (x *checkedRun) drive() sim.Why {
 	}
 	x.backoff = nil
 	finished := x.left == 0
+	if !finished && (x.givesUp() || x.stuckInCrashLoop()) {
+		x.abandoned = x.crashLoop()
+	}
 	x.left = 0 // whoever goes on after the bound stops nothing any more
 	if finished && !x.interrupted && (why == sim.TimeUp || why == sim.Stopped) {
 		if why = x.awaitReplicas(commits); why == sim.TimeUp && x.topology.Repairing != nil {
@@ -223,6 +227,9 @@ func (x *checkedRun) progress(why sim.Why) checkers.Verdict {
 	}
 	if n := x.remainingOps(); v.Green() && n > 0 {
 		v.Result, v.What = checkers.Broken, fmt.Sprintf("%d of %d operations did not run: the clients completed none for %v", n, x.s.Ops, x.limit(LoadBound))
+		if x.abandoned != nil {
+			v.What = fmt.Sprintf("%d of %d operations did not run: %v", n, x.s.Ops, x.abandoned)
+		}
 	}
 	if v.Green() && x.unfinished != "" {
 		v.Result, v.What = checkers.Broken, x.unfinished
@@ -269,6 +276,8 @@ func (x *checkedRun) describeUnfinished() string {
 		return ""
 	case slices.ContainsFunc(x.clients, (*scenario.Client).OwesWrite):
 		return fmt.Sprintf("all writes still fail %v after the faults", (x.w.Now() - x.quietAt).Round(time.Second))
+	case x.remainingWork() > 0 && x.abandoned != nil:
+		return "the clients did not finish: " + x.abandoned.Error()
 	case x.remainingWork() > 0:
 		return fmt.Sprintf("the clients did not finish: they committed nothing for %v", x.limit(LoadBound))
 	}

@@ -23,24 +23,47 @@ const CrashLoopExits = 12
 
 // crashLoop returns an error if a process keeps exiting for the same reason.
 func (x *run) crashLoop() error {
-	exits := x.rec.History.Exits[x.exitsBeforeQuiet:]
-	if len(exits) < CrashLoopExits {
+	first, count := x.repeatedExit()
+	if count < CrashLoopExits {
 		return nil
 	}
-	last, count := exits[len(exits)-1], 0
+	return fmt.Errorf("%s exited on %d consecutive starts: %s", first.Host, count, first.Reason)
+}
+
+// repeatedExit counts how often in a row the process that exited last did so for one reason, and returns the first such exit.
+func (x *run) repeatedExit() (first checkers.Exit, count int) {
+	exits := x.rec.History.Exits[x.exitsBeforeQuiet:]
 	for _, e := range slices.Backward(exits) {
+		last := exits[len(exits)-1]
 		if e.Host != last.Host {
 			continue
 		}
 		if e.Reason != last.Reason {
 			break
 		}
+		first = e
 		count++
 	}
+	return first, count
+}
+
+// stuckInCrashLoop reports whether a server keeps exiting and no longer commits operations in between.
+// Those of an instance that replaces it count too: under a short lease, the instances take turns.
+func (x *checkedRun) stuckInCrashLoop() bool {
+	first, count := x.repeatedExit()
 	if count < CrashLoopExits {
-		return nil
+		return false
 	}
-	return fmt.Errorf("%s exited on %d consecutive starts: %s", last.Host, count, last.Reason)
+
+	replaceable := slices.Contains(x.topology.Instances, first.Host)
+	lately := x.w.Now() - x.limit(LoadBound)
+	for _, op := range slices.Backward(x.rec.History.Ops) {
+		inLoop := op.Call > first.Event && (op.Host == first.Host || replaceable)
+		if inLoop && op.Outcome == checkers.Committed && op.End >= lately {
+			return false
+		}
+	}
+	return true
 }
 
 // storageDown reports whether a server with disks has exited since the final power cut and is still down.
@@ -82,7 +105,7 @@ func (x *checkedRun) givesUp() bool {
 	} else if x.env.Hardware.StopCrashLoop {
 		return true
 	}
-	return int64(x.w.Event())-x.rec.History.Exits[x.exitsBeforeQuiet].Event > crashLoopEvents
+	return int64(x.w.Event())-x.rec.History.Exits[x.exitsBeforeQuiet].Event > crashLoopEvents && x.stuckInCrashLoop()
 }
 
 // recordExit records an exit of a server that did not go through Env.Server, such as
