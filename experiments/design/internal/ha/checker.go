@@ -83,11 +83,21 @@ func (c *leaseChecker) requireExpiredLease(monitor string) {
 // connections time out. Replacing the writer is correct then.
 const storageRecovery = time.Second
 
+// leaseIsFragile reports whether one late heartbeat, or the jitter of a slow network, can end a lease.
+func (c *leaseChecker) leaseIsFragile() bool {
+	const worstDrawnRoundTrip = 20 * time.Millisecond // a message takes up to ten times the median
+
+	// The lease counts from when the report left, so the next round trip must fit into it.
+	slowdown := time.Duration(c.env.Hardware.NetworkSlowdown())
+	endedByJitter := slowdown > 1 && c.cfg.Lease < c.cfg.Beat+slowdown*worstDrawnRoundTrip
+	return endedByJitter || c.cfg.Lease < 3*c.cfg.Beat
+}
+
 // leaseOwed reports whether the writer and a majority of monitors have been healthy lately.
-// A lease that one late heartbeat can end is never owed.
+// A fragile lease is never owed.
 func (c *leaseChecker) leaseOwed() bool {
 	since := c.env.World.Now() - 3*c.cfg.Lease
-	if max(c.stableSince, c.OverloadedAt) > since || c.cfg.Lease < 3*c.cfg.Beat || c.env.ClientsDone() {
+	if max(c.stableSince, c.OverloadedAt) > since || c.leaseIsFragile() || c.env.ClientsDone() {
 		return false
 	}
 	unhealthy := func(processes []string, since time.Duration) (n int) {
