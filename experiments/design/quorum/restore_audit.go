@@ -103,7 +103,11 @@ func (l *restorer) staged(m host.Machine, commits []commit) {
 		}
 		if m.Now() >= end {
 			l.state.Evidence.TimedOut = l.state.Green() // an earlier violation stays as it is
-			l.broken("everything up to %v was durable %v ago, and the backup ends at %v (%v)", last, patience, w.To, err)
+			problem := fmt.Sprintf("ends at %v", w.To)
+			if err != nil {
+				problem = "cannot be read: " + err.Error()
+			}
+			l.broken("everything up to %v was durable %v ago, and the backup %s", last, patience, problem)
 			return
 		}
 	}

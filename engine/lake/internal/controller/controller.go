@@ -152,7 +152,7 @@ func (c *controller) publish(next *proto.ClusterMap) error {
 		} else if bytes.Equal(found, content) {
 			break
 		} else if !bytes.Equal(found, c.stored) {
-			return objects.ErrPrecondition
+			return fmt.Errorf("%w (is a second controller running?)", objects.ErrPrecondition)
 		}
 	}
 	c.m.Mark("controller.map-stored")
@@ -178,7 +178,7 @@ func (c *controller) update(edit func(next *proto.ClusterMap)) bool {
 		return false
 	}
 	if err := c.publish(next); err != nil {
-		c.m.Exit(fmt.Errorf("controller: cannot replace object %q (is a second controller running?): %w", mapKey, err))
+		c.m.Exit(fmt.Errorf("controller: cannot replace object %q: %w", mapKey, err))
 	}
 	c.heartbeatNow()
 	return true
