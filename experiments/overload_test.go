@@ -123,7 +123,19 @@ func TestLateHeartbeatsAreAStall(t *testing.T) {
 	require.NoError(t, err)
 
 	m := measurePlan(t, string(text), experiments.Options{})
-	require.True(t, runner.StallOf(m).Flapping, "%v", checkers.Worst(m.Verdicts))
+	require.Contains(t, runner.StallOf(m).Mistuned, "keeps failing over", "%v", checkers.Worst(m.Verdicts))
+}
+
+func TestRepeatedFailoverWarns(t *testing.T) {
+	const plan = `tornpage plan 1
+scenario mirrored/register clients=2 ops=60 think=600ms
+config mirrored.failover=on cluster.beat=200ms cluster.lease=150ms
+seed 1`
+	m := measurePlan(t, plan, experiments.Options{})
+	require.True(t, m.Green(), "%v", checkers.Worst(m.Verdicts))
+
+	progress := slices.IndexFunc(m.Verdicts, func(v checkers.Verdict) bool { return v.Check == "progress" })
+	require.Contains(t, m.Verdicts[progress].What, "keeps failing over")
 }
 
 // Clients that the run stopped early were not idle for a whole time limit.

@@ -81,6 +81,13 @@ func TestRepeatedFailoverIsNoFailedRecovery(t *testing.T) {
 	assert.Contains(t, s.Verdict.What, "keeps failing over")
 }
 
+func TestShortBeatIsNamed(t *testing.T) {
+	testtier.FullOnly(t)
+	const plan = "tornpage plan 1\nscenario mirrored/register clients=2\nconfig mirrored.failover=on net.cross=8ms\nseed 1\n"
+	const harmlessFault = "at 0s link db -> c2 delay=1ms"
+	assert.Contains(t, tell(t, plan+harmlessFault).Verdict.What, "clients wait only cluster.beat=10ms")
+}
+
 func TestLostObjectStoreIsExcessive(t *testing.T) {
 	testtier.FullOnly(t)
 	s := tell(t, "tornpage plan 1\nscenario lake/register\nseed 1\nat 500ms disk store-m/objects lose")

@@ -17,7 +17,7 @@ import (
 // explainStop: the database does not work any more.
 func (w *watch) explainStop(v *Verdict) {
 	stall := runner.StallOf(w.first)
-	if e := w.refusal(); e != nil && !stall.Flapping {
+	if e := w.refusal(); e != nil && stall.Mistuned == "" {
 		problem := "fails to start"
 		if slices.ContainsFunc(w.first.History.Boots, func(b checkers.Boot) bool { return b.Host == e.Host && b.Boot == e.Boot }) {
 			problem = "exits after every start"
@@ -50,8 +50,9 @@ func (w *watch) explainStop(v *Verdict) {
 // explainEndlessFault names a fault that was still active when a check ran out of time.
 // The fault may be harmless, so any other known cause comes first.
 func (w *watch) explainEndlessFault(v *Verdict, fault string) {
+	stall := runner.StallOf(w.first)
 	_, failedCalls := w.first.LastError(w.verdict.Evidence.Worker)
-	hasOtherCause := w.refusal() != nil || failedCalls > 0 || runner.StallOf(w.first).Unmet != ""
+	hasOtherCause := w.refusal() != nil || failedCalls > 0 || stall.Unmet != "" || stall.Mistuned != ""
 	if w.verdict.Check == "progress" && hasOtherCause {
 		w.explainStop(v)
 		v.What += " Also, " + fault + "."

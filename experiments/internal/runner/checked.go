@@ -30,6 +30,7 @@ type checkedRun struct {
 	lastBusy     time.Duration // when wasBusy last held
 	overload     string        // describes a client that was slow, but not stuck
 	unfinished   string        // why the clients had not finished before the final power cut
+	flapping     string        // describes repeated failovers before the final power cut
 	clientStall  *Stall        // taken before the final power cut, if the clients did not finish
 
 	ioErrorsAtExit map[string]uint64 // by process: injected I/O errors when it last exited
@@ -127,6 +128,7 @@ func (x *checkedRun) runFaults() sim.Why {
 func (x *checkedRun) final() sim.Why {
 	// The power cut can free a stuck client, which then finishes during the audit.
 	x.unfinished = x.describeUnfinished()
+	x.flapping = x.describeFlapping()
 	if x.remainingOps() > 0 || x.unfinished != "" {
 		stall := x.diagnoseStall()
 		stall.At = x.w.Now()
@@ -192,7 +194,7 @@ func (x *checkedRun) report(r *Result, why sim.Why) {
 	if progress.Result == checkers.Broken {
 		r.stall = x.stallOf(progress)
 	} else if progress.Green() {
-		progress.What = cmp.Or(x.overload, x.describeUntested())
+		progress.What = cmp.Or(x.overload, x.describeUntested(), x.flapping, x.describeFlapping())
 		r.overloaded = x.overload != ""
 	}
 	r.Verdicts = append(all, verdictOf("exits", x.unexplained), progress)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"tornpage/checkers"
-	"tornpage/engine/cluster"
 	"tornpage/engine/host"
 	"tornpage/experiments/scenario"
 	"tornpage/internal/format"
@@ -28,8 +27,8 @@ type Stall struct {
 	Waits string
 	// Endless names the faults that the plan never ends, and says what to do. It is also set if another check has timed out.
 	Endless string
-	// Flapping is set if the monitors keep replacing the writer although no node is damaged.
-	Flapping bool
+	// Mistuned says which settings of a cluster may explain the stall.
+	Mistuned string
 }
 
 // String says what the database waits for, or returns "" if that is not known.
@@ -37,8 +36,8 @@ func (s Stall) String() string {
 	switch {
 	case s.Unmet != "":
 		return "it needs " + s.Unmet + "; " + s.Unhealthy
-	case s.Flapping:
-		return "it keeps failing over, so cluster.lease or cluster.opening may be too short"
+	case s.Mistuned != "":
+		return s.Mistuned
 	case s.Waits != "" && s.Unhealthy != "":
 		return s.Waits + "; " + s.Unhealthy
 	}
@@ -112,7 +111,7 @@ func (x *checkedRun) diagnoseStall() Stall {
 			return s
 		}
 	}
-	s.Flapping = x.isFlapping()
+	s.Mistuned = cmp.Or(x.describeShortBeat(), x.describeFlapping())
 	if x.sc.custom == nil && len(x.topology.Nodes) > 1 && x.env.Hardware.NetworkSlowdown() >= distantNetwork {
 		s.Unhealthy = "the network's latency (net.cross, net.zone, net.mbit) may exceed the design's timeouts"
 		return s
@@ -126,21 +125,6 @@ func (x *checkedRun) diagnoseStall() Stall {
 		s.Unhealthy = "the writer refuses writes because it finds a disk full"
 	}
 	return s
-}
-
-// isFlapping reports whether instances have lost their roles again and again since the faults.
-// A server that exits for another reason causes failovers too, so then that reason is the better explanation.
-func (x *checkedRun) isFlapping() bool {
-	exits := x.rec.History.Exits[x.exitsBeforeQuiet:]
-	roleChanges := 0
-	for _, e := range exits {
-		if strings.Contains(e.Reason, cluster.ErrAnotherRole.Error()) {
-			roleChanges++
-		}
-	}
-
-	damaged := countDiskFaults(x.disks()).damaged
-	return roleChanges >= CrashLoopExits && 2*roleChanges > len(exits) && x.unexplained == nil && !damaged
 }
 
 // lacksReserve reports whether the writer could not reserve disk space.

@@ -21,7 +21,7 @@ func ReadConfig(v *scenario.Values) cluster.Config {
 	}
 	cfg := cluster.Config{
 		Monitor: MonitorName, Monitors: []string{MonitorName}, Disk: monitorDisk, Clients: scenario.Port,
-		Beat: read(v.Config("cluster.beat", "heartbeat interval between monitor and instances").
+		Beat: read(v.Config("cluster.beat", "heartbeat interval, and how long a client waits for the address of an instance").
 			NetworkTimeout().Draw("5ms", "20ms").Measured("100ms"), 10),
 		// The lease must outlast the jitter of a heartbeat, which is up to nine times the median latency.
 		Lease: read(v.Config("cluster.lease", "how long a writer may serve without a heartbeat").
