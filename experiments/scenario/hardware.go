@@ -23,7 +23,8 @@ type Hardware struct {
 
 	reserved int64                   // of the writer's cores, as sim.Machine.Reserved
 	latency  time.Duration           // the higher of the two median network latencies
-	transfer time.Duration           // of one megabit, about a batch of pages; 0 in measured runs
+	megabit  time.Duration           // the time to send one, about a batch of pages
+	transfer time.Duration           // the same, but 0 in measured runs
 	disks    map[string][]diskLimits // by role; later ones override earlier ones
 	speeds   map[string]int64        // by role, as sim.Machine.Speed
 }
@@ -57,8 +58,9 @@ func ReadHardware(v *Values) (h Hardware) {
 	}
 	h.Net.Bandwidth = v.Config("net.mbit", "network bandwidth of each machine in Mbit/s").Sometimes("1000").Runtime().Int(10_000, 32, 1_000_000) * 1_000_000 / 8
 	net.scaleRates(&h.Net.Bandwidth)
-	if !v.measured {
-		h.transfer = 125_000 * time.Second / time.Duration(max(1, h.Net.Bandwidth))
+	h.megabit = 125_000 * time.Second / time.Duration(max(1, h.Net.Bandwidth))
+	if !v.measured { // a study of bandwidth must not also vary the delays of hedged reads and gossip
+		h.transfer = h.megabit
 	}
 	h.Net.Fair = v.Config("net.sharing", "how connections share a network card; fair: equally; fifo: one whole message at a time").
 		Sometimes("fair").Measured("fair").Runtime().Choice("fifo", "fifo", "fair") == "fair"
@@ -82,7 +84,7 @@ func (h Hardware) TimeoutFactor() int { return 1 + h.NetworkSlowdown()/4 }
 // Heartbeat returns the interval at which servers probe a connection: 50 ms, or a round trip if that is longer.
 // A probe can also queue behind a megabyte of data.
 func (h Hardware) Heartbeat() time.Duration {
-	return max(50*time.Millisecond, 2*h.latency, 8*h.transfer)
+	return max(50*time.Millisecond, 2*h.latency, 8*h.megabit)
 }
 
 // costPercent scales one group of costs, to show how much a result depends on them.

@@ -75,8 +75,25 @@ func newVolume(env *scenario.Env) *volume {
 		// A peer reads a whole batch of pages before it answers, and each read can queue.
 		env.Settings.Quorum.Node.CopyTimeout += slowdown * 100 * time.Millisecond
 	}
+	fitRetry(env)
 	timing.FitObjectTimeout(env, &env.Settings.Quorum.Node.Backup.Service)
 	return &volume{env: env, service: newService(env), protocol: newProtocolChecker(env)}
+}
+
+// fitRetry keeps a new writer from asking again for WAL that is still on its way, faster than the copies can drain.
+// If the nodes share its network card fairly, nothing arrives until each of them has sent a whole datagram.
+func fitRetry(env *scenario.Env) {
+	const datagram, defaultRetry = 64 << 10, 10 * time.Millisecond
+
+	net, q := env.Hardware.Net, &env.Settings.Quorum
+	if !net.Fair {
+		return
+	}
+
+	silence := time.Duration(len(q.Node.Nodes)) * datagram * time.Second / time.Duration(net.Bandwidth)
+	if retry := silence / 2; retry > max(q.Retry, defaultRetry) { // the writer asks again after a silence of 4*Retry
+		q.Retry = retry
+	}
 }
 
 // topology returns the writers followed by the storage nodes.

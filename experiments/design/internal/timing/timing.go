@@ -39,12 +39,20 @@ func CPUDelay(env *scenario.Env) time.Duration {
 	return time.Duration(queued)*perClient + stallsPerRequest*stall
 }
 
-// FitObjectTimeout lets a request to object storage outlast the round trips of a slow network.
+// FitObjectTimeout lets a request to object storage outlast the round trips and transfers of a slow network.
 func FitObjectTimeout(env *scenario.Env, c *objects.Config) {
 	const aboveDefault = time.Second // also with the latency of S3
 
 	if env.Hardware.TimeoutFactor() > 1 {
 		c.Timeout = cmp.Or(c.Timeout, aboveDefault) + Limit(env, 20*time.Millisecond)
+	}
+
+	// A study's objects have their real size, and all servers share the store's network card.
+	// A download that times out starts again from the beginning, so it might never finish.
+	const queuedBytes = 64 * objects.MaxObject
+	const ampleBandwidth = 5_000_000_000 / 8 // bytes per second
+	if bandwidth := env.Hardware.Net.Bandwidth; env.Mode == scenario.Measured && bandwidth < ampleBandwidth {
+		c.Timeout = cmp.Or(c.Timeout, aboveDefault) + queuedBytes*time.Second/time.Duration(bandwidth)
 	}
 }
 
