@@ -24,15 +24,18 @@ func spansOf(p Plan) []span {
 	cures := curesOf(p)
 	spans := make([]span, len(p.Steps))
 	for i, s := range p.Steps {
-		spans[i] = spanOf(s, i, cures, quiet)
+		directions := oneWay(s.Action)
+		if len(directions) != 2 {
+			spans[i] = spanOf(s, i, cures, quiet)
+			continue
+		}
 
 		// Two steps may heal one direction each.
-		if directions := oneWay(s.Action); len(directions) == 2 {
-			forward := spanOf(Step{Trigger: s.Trigger, For: s.For, Action: directions[0]}, i, cures, quiet)
-			backward := spanOf(Step{Trigger: s.Trigger, For: s.For, Action: directions[1]}, i, cures, quiet)
-			spans[i].cured = forward.cured && backward.cured
-			spans[i].ends = max(forward.ends, backward.ends)
-		}
+		forward := spanOf(Step{Trigger: s.Trigger, For: s.For, Action: directions[0]}, i, cures, quiet)
+		backward := spanOf(Step{Trigger: s.Trigger, For: s.For, Action: directions[1]}, i, cures, quiet)
+		spans[i] = forward
+		spans[i].cured = forward.cured && backward.cured
+		spans[i].ends = max(forward.ends, backward.ends)
 	}
 	return spans
 }
