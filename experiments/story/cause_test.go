@@ -91,7 +91,7 @@ func TestShortBeatIsNamed(t *testing.T) {
 func TestLostObjectStoreIsExcessive(t *testing.T) {
 	testtier.FullOnly(t)
 	s := tell(t, "tornpage plan 1\nscenario lake/register\nseed 1\nat 500ms disk store-m/objects lose")
-	assert.Contains(t, s.Beyond, "lake assumes that store-m/objects loses nothing")
+	assert.Equal(t, `step 1, "at 500ms disk store-m/objects lose": lake assumes that store-m/objects loses nothing`, s.Beyond)
 }
 
 func TestToleratedFaultsAreNotCalledExcessive(t *testing.T) {
