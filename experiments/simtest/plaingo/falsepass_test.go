@@ -179,3 +179,14 @@ func TestProbesDeleteAnExistingKey(t *testing.T) {
 	s := keyValue("volatile-delete")
 	replay(t, s, onlyReads+withProbes, `durable broken`)
 }
+
+// The workload writes nothing, so only a probe can replace the write that the server then applies again.
+func TestProbesReplaceANewKey(t *testing.T) {
+	for _, operation := range []string{"cas", "put-batch"} {
+		t.Run(operation, func(t *testing.T) {
+			s := keyValue("")
+			s.Servers[0].Args = append(s.Servers[0].Args, "-flaw", "repeat/"+operation+"/new/until-restart")
+			replay(t, s, onlyReads+withProbes, `(linear|durable) broken`)
+		})
+	}
+}

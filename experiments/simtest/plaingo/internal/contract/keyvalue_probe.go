@@ -26,6 +26,18 @@ func (kv KeyValue) probe(c *Client, r *host.Rand) (keys []int64) {
 		}
 	}
 
+	// A write that is applied twice shows only if another one has replaced it in between. The workload
+	// often replaces the first Put of a key, but seldom starts a key with one of these methods.
+	for _, method := range []string{call.CompareAndSet, call.PutBatch} {
+		if !kv.has(method) {
+			continue
+		}
+		key := c.unusedKey()
+		kv.probeWrite(c, r, method, probeTarget{key: key, age: "a new key"})
+		kv.probeWrite(c, r, call.Put, probeTarget{key: key, age: "an old key"})
+		keys = append(keys, key)
+	}
+
 	// The order varies, so that each kind of write is sometimes the last before the crash.
 	for _, method := range shuffled(r, []string{call.Put, call.Delete, call.CompareAndSet, call.PutBatch}) {
 		if method != call.Put && !kv.has(method) {
