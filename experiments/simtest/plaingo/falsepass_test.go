@@ -190,3 +190,16 @@ func TestProbesReplaceANewKey(t *testing.T) {
 		})
 	}
 }
+
+func TestProbesExpectAValueInAMissingKey(t *testing.T) {
+	s := keyValue("")
+	compareAndSet := s.CompareAndSet
+	s.Delete = nil
+	s.CompareAndSet = func(ctx context.Context, key, old, value string) (bool, error) {
+		if swapped, err := compareAndSet(ctx, key, "", value); swapped || err != nil {
+			return swapped, err
+		}
+		return compareAndSet(ctx, key, old, value)
+	}
+	replay(t, s, onlyReads+withProbes, `(linear|dirty) broken`)
+}

@@ -26,6 +26,10 @@ func (kv KeyValue) probe(c *Client, r *host.Rand) (keys []int64) {
 		}
 	}
 
+	if kv.has(call.CompareAndSet) {
+		c.probeRefusal()
+	}
+
 	// A write that is applied twice shows only if another one has replaced it in between. The workload
 	// often replaces the first Put of a key, but seldom starts a key with one of these methods.
 	for _, method := range []string{call.CompareAndSet, call.PutBatch} {
@@ -57,6 +61,16 @@ func (kv KeyValue) probe(c *Client, r *host.Rand) (keys []int64) {
 		}
 	}
 	return keys
+}
+
+// probeRefusal expects a value in a key that was never written. Without Delete, the workload
+// seldom does that, because its clients expect the value that they last saw.
+func (c *Client) probeRefusal() {
+	write := checkers.Op{Kind: checkers.CAS, Keys: []int64{c.unusedKey()}, Old: c.probeNumber(false)}
+	c.require(call.CompareAndSet+" of a new key", func() error {
+		write.Values = []uint64{c.probeNumber(false)}
+		return c.record(write, c.doKeyValue)
+	})
 }
 
 // probeWrite writes a key, which it may read first, and then reads it back.
