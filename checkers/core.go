@@ -158,7 +158,8 @@ func (s *sweep) operations(core []int32) (ops []porcupine.Operation, keys []int3
 func (s *sweep) fault(core []int32) suspect {
 	where := func(i int32) place { return s.c.w.where[i] }
 	order := slices.Clone(core)
-	if !slices.ContainsFunc(core, func(i int32) bool { return where(i).lsn == 0 }) {
+	hasLSNs := !slices.ContainsFunc(core, func(i int32) bool { return where(i).lsn == 0 })
+	if hasLSNs {
 		slices.SortFunc(order, func(a, b int32) int { return where(a).compare(where(b)) })
 	}
 	s.gather(core)
@@ -169,6 +170,11 @@ func (s *sweep) fault(core []int32) suspect {
 		for n, k := range op.Keys {
 			at, ref := s.place[k], s.sight[s.c.x.off[i]+int32(n)]
 			val, _ := s.c.s.saw(i, n)
+
+			// The core may lack the delete that explains an absence. The reader is then not to blame.
+			if !hasLSNs && ref == askAbsence && s.c.mayBeDeleted(k, now[at], i) {
+				now[at] = 0
+			}
 			if at >= 0 && ref != askNothing && (now[at] != val || op.Verb == model.Keep && val == op.Old) {
 				return suspect{at: i, why: illegal, n: n, want: now[at]}
 			}
@@ -184,6 +190,16 @@ func (s *sweep) fault(core []int32) suspect {
 		}
 	}
 	return suspect{at: nobody}
+}
+
+// mayBeDeleted reports whether a delete of a key may lie between the write of a value and operation i.
+func (c *Checker) mayBeDeleted(k int32, val uint64, i int32) bool {
+	writer := c.x.writerOf(k, val)
+	if writer < 0 {
+		return false
+	}
+	c.fin.study(c, k)
+	return c.deleted(writer, i)
 }
 
 // refuted puts into words that a group has no legal order, which showed at the

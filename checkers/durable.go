@@ -166,10 +166,46 @@ func (c *Checker) lost(k, r int32) Verdict {
 	if got == want {
 		return holds(durableCheck)
 	}
-	v := broken(durableCheck, c.identities(w, r, g), "%s was lost: key %d held %s, but %s saw %s from %s",
-		c.describe(w), c.x.name[k], value(want), c.describe(r), value(got), c.describe(g)).onKey(c.x.name[k])
+
+	when := ""
+	if early := c.missedBeforeRecovery(k, w, want); early != nobody {
+		r, when = early, " before any recovery"
+		got = c.x.h.Ops[r].Results[slices.Index(c.x.keysOf(r), k)]
+		g = c.x.writerOf(k, got)
+	}
+	if g == nobody {
+		g = c.refusedSwap(k, got)
+	}
+
+	v := broken(durableCheck, c.identities(w, r, g), "%s was lost%s: key %d held %s, but %s saw %s from %s",
+		c.describe(w), when, c.x.name[k], value(want), c.describe(r), value(got), c.describeSource(k, got)).onKey(c.x.name[k])
 	v.Details = c.blame(w, k, want)
 	return v
+}
+
+// missedBeforeRecovery returns the read from which on write w was missing from a key, if that read
+// returned before the next recovery. The crash is then not to blame. Otherwise it returns nobody.
+func (c *Checker) missedBeforeRecovery(k, w int32, want uint64) int32 {
+	acked := c.x.h.Ops[w].Return
+	recoveries := c.x.bootsBefore(acked + 1)
+
+	missed := nobody
+	for _, i := range c.x.calledAfter(k, acked) {
+		o := &c.x.h.Ops[i]
+		if !o.looked() {
+			continue
+		}
+		got := o.Results[slices.Index(c.x.keysOf(i), k)]
+		inSameBoot := c.x.bootsBefore(o.Return+1) == recoveries
+
+		switch {
+		case got == want: // an earlier miss was only a stale read
+			missed = nobody
+		case missed == nobody && inSameBoot && c.certainlyBefore(c.x.writerOf(k, got), w, i, got):
+			missed = i
+		}
+	}
+	return missed
 }
 
 // study lists the acknowledged writes and the deletes of a key.

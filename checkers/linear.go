@@ -112,6 +112,9 @@ func (c *Checker) dirty() Verdict {
 		for n, val := range saw {
 			k := c.x.keysOf(i)[n]
 			switch by := c.x.writerOf(k, val); {
+			case by == nobody && c.refusedSwap(k, val) != nobody:
+				return broken(check, c.identities(i, c.refusedSwap(k, val)), "%s read %d from key %d, the value of %s",
+					c.describe(i), val, c.x.name[k], c.describeSource(k, val)).onKey(c.x.name[k])
 			case by == nobody:
 				return broken(check, []int64{o.ID}, "%s read %d from key %d, but no operation wrote that value",
 					c.describe(i), val, c.x.name[k]).onKey(c.x.name[k])
@@ -229,7 +232,11 @@ func (c *Checker) describe(i int32) string {
 		return "no operation"
 	}
 	o := &c.x.h.Ops[i]
-	s := fmt.Sprintf("%v of client %d (op %d, events %s", o.Kind, o.Client, o.ID, interval(o.Call, o.Return))
+	kind := o.Kind.String()
+	if o.Kind == Put && o.Values[0] == 0 {
+		kind = "delete"
+	}
+	s := fmt.Sprintf("%s of client %d (op %d, events %s", kind, o.Client, o.ID, interval(o.Call, o.Return))
 	lsn := o.Token
 	if o.Writes() && c.x.lsnOf[i] != 0 {
 		lsn = c.x.lsnOf[i]
@@ -247,6 +254,29 @@ func (c *Checker) describe(i int32) string {
 		s += ", " + o.Outcome.String()
 	}
 	return s + ")"
+}
+
+// describeSource says in words where a key's value comes from.
+func (c *Checker) describeSource(k int32, val uint64) string {
+	writer := c.x.writerOf(k, val)
+	switch {
+	case val == 0 && c.s.gone[k]:
+		return "a delete or the initial state"
+	case writer == nobody && c.refusedSwap(k, val) != nobody:
+		return "the refused " + c.describe(c.refusedSwap(k, val))
+	}
+	return c.describe(writer)
+}
+
+// refusedSwap returns a compare-and-set that offered a value for a key and did not swap, or nobody.
+func (c *Checker) refusedSwap(k int32, val uint64) int32 {
+	for _, i := range c.x.touch.of(k) {
+		o := &c.x.h.Ops[i]
+		if o.Kind == CAS && o.Outcome == Committed && !o.OK && o.Values[0] == val {
+			return i
+		}
+	}
+	return nobody
 }
 
 // identities returns the numbers of operations, each once, in order given.

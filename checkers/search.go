@@ -53,8 +53,13 @@ func (c *Checker) reason(v *Verdict, g suspect) {
 		}
 		by, due := c.x.writerOf(k, got), c.x.writerOf(k, g.want)
 		v.Ops, v.Evidence.Key = c.identities(g.at, due, by), new(c.x.name[k])
-		v.What = fmt.Sprintf("%s read %s from key %d, set by %s; expected %s, set by %s", c.describe(g.at), value(got),
-			c.x.name[k], c.describe(by), value(g.want), c.describe(due))
+		v.What = fmt.Sprintf("%s read %s from key %d, set by %s", c.describe(g.at), value(got), c.x.name[k], c.describeSource(k, got))
+
+		// A dirty read is illegal alone, so its core lacks the writes that would say what to expect.
+		isDirty := by == nobody || by >= 0 && c.x.h.Ops[by].Outcome == Aborted
+		if !isDirty {
+			v.What += fmt.Sprintf("; expected %s, set by %s", value(g.want), c.describeSource(k, g.want))
+		}
 		if len(p.Keys) > 1 {
 			v.Details = append(v.Details, c.saw(g.at)...)
 		}
@@ -74,8 +79,7 @@ func (c *Checker) saw(i int32) []string {
 		case p.Verb != model.Swap:
 			val = p.Values[n]
 		}
-		lines = append(lines, fmt.Sprintf("it read %s from key %d, set by %s", value(val), c.x.name[k],
-			c.describe(c.x.writerOf(k, val))))
+		lines = append(lines, fmt.Sprintf("it read %s from key %d, set by %s", value(val), c.x.name[k], c.describeSource(k, val)))
 	}
 	return lines
 }

@@ -108,11 +108,22 @@ func (v Verdict) shownDetails(detail Detail) []string {
 		return v.Details[max(0, len(v.Details)-maxStatements):]
 	case detail == Full && (v.Want == "" || v.Check == "progress"): // the details of a stall have the servers' errors
 		details := slices.DeleteFunc(slices.Clone(v.Details), func(d string) bool { return d == v.Got })
-		return details[:min(len(details), 2*few)]
+		if v.Check == "linear" { // only all of its operations together are not linearizable
+			return firstLines(details, maxStatements)
+		}
+		return firstLines(details, 2*few)
 	case v.Want == "":
-		return v.Details[:min(len(v.Details), few)]
+		return firstLines(v.Details, few)
 	}
 	return nil
+}
+
+// firstLines returns at most limit lines, and then one that counts the others.
+func firstLines(lines []string, limit int) []string {
+	if len(lines) <= limit {
+		return lines
+	}
+	return append(lines[:limit:limit], "and "+format.Plural(len(lines)-limit, "more line"))
 }
 
 func describeSize(s Size) string {
