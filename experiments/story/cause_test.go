@@ -49,6 +49,12 @@ func TestStallNamesAnEndlessFault(t *testing.T) {
 	assert.Regexp(t, `^db fails to start: .* Also, the plan never ends step 1`, tell(t, plan+"disk db-m/wal eio-write").Verdict.What)
 }
 
+// The cut never ends, so the report must not count the time from the end of the faults.
+func TestLaggingNodeBehindAnEndlessCut(t *testing.T) {
+	s := tell(t, "tornpage plan 1\nscenario quorum/register ops=10\nseed 1\nat 100ms cut s1 -> db\n")
+	assert.Regexp(t, `s1, .* still lacks the commit at \S+ after 10s to catch up`, timeline(s))
+}
+
 func TestTimelineOfAStall(t *testing.T) {
 	s := tell(t, lakeStall)
 	text := timeline(s)

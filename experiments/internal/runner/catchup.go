@@ -95,7 +95,7 @@ func (x *checkedRun) awaitCatchUp(target wal.LSN, bound time.Duration, lagging f
 			break
 		}
 		if x.w.Now() >= end {
-			x.lagging = x.timeoutNow("%s still lacks the commit at %v %v after the faults ended", who, target, x.w.Now()-x.quietAt)
+			x.lagging = x.timeoutNow("%s still lacks the commit at %v after %v to catch up", who, target, x.limit(bound))
 			break
 		}
 		why = x.w.Run(x.w.Now() + 20*time.Millisecond)
@@ -112,7 +112,7 @@ func (x *checkedRun) awaitRepairs() sim.Why {
 			break
 		}
 		if x.w.Now() >= end {
-			x.restless = x.timeoutNow("%v after the faults ended, and with no client running, %s", x.w.Now()-x.quietAt, repair)
+			x.restless = x.timeoutNow("after %v with no client running, %s", x.limit(storageCatchUp), repair)
 			break
 		}
 		why = x.w.Run(x.w.Now() + 20*time.Millisecond)

@@ -129,7 +129,7 @@ func faultSummary(m *experiments.Measured) [][2]string {
 	var injected []string
 	for _, k := range kindsOf(m) {
 		if m.Kinds[k] > 0 {
-			injected = append(injected, fmt.Sprintf("%s %v", app.Count(m.Kinds[k]), k))
+			injected = append(injected, fmt.Sprintf("%v (%s)", k, app.Plural(m.Kinds[k], "hit")))
 		}
 	}
 	o := experiments.OutcomesOf(m.History)
