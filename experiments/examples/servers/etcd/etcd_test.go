@@ -105,6 +105,9 @@ const (
 	// The same hole leaves the bbolt file of a single member ahead of its WAL. The member elects itself,
 	// but skips new entries as already applied, including the one that it awaits before serving clients.
 	skippedEntries = `(?s)progress broken.*input/output error.*failed to publish local member.*first log lines.*became leader`
+	// If two of three members have that hole, they elect a leader whose log ends before the third member's commit
+	// index. It sends a snapshot that the third ignores, again and again, and no member serves clients.
+	truncatedMajority = `(?s)progress broken.*input/output error.*\[commit: \d+\] ignored snapshot`
 	// The response that creates a watch reads its revision after the watch has begun. A watch without a start
 	// revision can therefore deliver that revision, although the API reference promises only later ones.
 	earlyEvent = `^custom broken: etcd: a new watch delivered [^;]*$`
@@ -116,7 +119,7 @@ const (
 	corruptBackend = `freepages: failed to get all reachable pages`
 )
 
-var knownFailures = []string{tornFirstWrite, noMembership, nilWAL, truncatedWAL, corruptBackend}
+var knownFailures = []string{tornFirstWrite, noMembership, nilWAL, truncatedWAL, truncatedMajority, corruptBackend}
 
 func TestCluster(t *testing.T) {
 	s := cluster(3, nil)
