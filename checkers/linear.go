@@ -115,6 +115,9 @@ func (c *Checker) dirty() Verdict {
 			case by == nobody && c.refusedSwap(k, val) != nobody:
 				return broken(check, c.identities(i, c.refusedSwap(k, val)), "%s read %d from key %d, the value of %s",
 					c.describe(i), val, c.x.name[k], c.describeSource(k, val)).onKey(c.x.name[k])
+			case by == nobody && o.Kind == CAS && o.OK:
+				return broken(check, []int64{o.ID}, "%s succeeded, although no operation wrote the expected value %d to key %d",
+					c.describe(i), val, c.x.name[k]).onKey(c.x.name[k])
 			case by == nobody:
 				return broken(check, []int64{o.ID}, "%s read %d from key %d, but no operation wrote that value",
 					c.describe(i), val, c.x.name[k]).onKey(c.x.name[k])
