@@ -15,22 +15,33 @@ import (
 
 var (
 	budget     = flag.Duration("hunt", 0, "search for each mistake with generated plans, for at most this much CPU `time`")
+	mostPlans  = flag.Int("hunt.plans", 0, "count only what the first `N` plans find, so that the score is the same on every machine")
 	firstSeeds = flag.String("hunt.seeds", "1,1001,2001", "comma-separated first `seeds`; a mistake counts if most of them find it")
 	leastFound = flag.Int("hunt.min", 0, "fail unless this `many` mistakes count")
 )
 
-var effortLine = regexp.MustCompile(`ran \d+ plans in ([\d.]+) CPU-seconds.*`)
+var effortLine = regexp.MustCompile(`ran (\d+) plans in ([\d.]+) CPU-seconds.*`)
 
-// withinBudget reports whether a hunt ended in time. Its last plan may overrun the budget.
-func withinBudget(t *testing.T, o outcome) bool {
+// foundWithinBudget reports whether a hunt found its mistake soon enough. Its last plan may overrun the budget.
+func foundWithinBudget(t *testing.T, o outcome) bool {
 	effort := effortLine.FindStringSubmatch(o.output)
 	require.NotNil(t, effort, o.output)
-	seconds, err := strconv.ParseFloat(effort[1], 64)
+	plans, err := strconv.Atoi(effort[1])
 	require.NoError(t, err)
+	seconds, err := strconv.ParseFloat(effort[2], 64)
+	require.NoError(t, err)
+
+	if o.failure == "" {
+		require.GreaterOrEqual(t, plans, *mostPlans, "this machine ran too few plans to call the mistake missed; raise -hunt")
+		return false
+	}
+	if *mostPlans > 0 {
+		return plans <= *mostPlans
+	}
 	return seconds <= budget.Seconds()
 }
 
-// TestHunt measures how soon default plans expose each mistake. One counts if the median of its times is within the budget.
+// TestHunt measures how soon default plans expose each mistake. One counts if the median of its efforts is within the budget.
 func TestHunt(t *testing.T) {
 	if *budget == 0 {
 		t.Skip("a hunt takes minutes; run it with -hunt=60s")
@@ -43,7 +54,7 @@ func TestHunt(t *testing.T) {
 			for _, seed := range seeds {
 				o := test.run(t, writeSource(t, m), "-hunt="+budget.String(), "-tornpage.seed="+seed)
 				t.Logf("from seed %s: %s; %s", seed, effortLine.FindString(o.output), cmp.Or(o.failure, "NOT FOUND"))
-				if o.failure != "" && withinBudget(t, o) {
+				if foundWithinBudget(t, o) {
 					found++
 				} else {
 					missed++
