@@ -11,7 +11,7 @@ import (
 
 // Correlated turns a seed into a plan whose faults come in episodes: a few
 // steps that share a trigger and whose targets and lengths follow from the
-// space's Profile. A plan repeats a few kinds of episode (episode.go) under a
+// space's Profile. A plan repeats a few kinds of episode (episode_table.go) under a
 // load between idle and saturated (correlated_load.go).
 //
 // Every fault ends. The plan stays within the space's budget, extended by what
@@ -60,7 +60,7 @@ func newGenerator(p Plan, s Space) *generator {
 	return g
 }
 
-// generator holds the state of one call of Correlated or AddWindows.
+// generator holds the state of one call of Correlated, AddWindows or EpisodeSteps.
 type generator struct {
 	drawer
 	topology
@@ -81,6 +81,7 @@ type generator struct {
 	// The episode being drawn.
 	anchor  Trigger
 	subject string        // the host it is about
+	peer    string        // the host that the subject is talking to, if that is known
 	length  time.Duration // from the anchor to the end of its last step
 }
 
@@ -89,6 +90,8 @@ const (
 	maxCorrelatedSteps = 80
 	// maxFaultTime bounds the estimated busy time. Faults are drawn for twice that.
 	maxFaultTime = 1500 * time.Millisecond
+	// defaultLatency is the time of one operation if the profile does not say.
+	defaultLatency = 2 * time.Millisecond
 	// reconnectTime is about how long clients take to find a restarted server.
 	reconnectTime = 25 * time.Millisecond
 	// silenceTime is how long a connection takes to notice a peer without power.
@@ -106,7 +109,7 @@ func oneOf[T any](g *generator, values ...T) T { return pick(&g.drawer, values) 
 // Most plans count in client operations rather than time, because nobody can
 // tell beforehand for how long a fault will stall the clients.
 func (g *generator) drawEpisodes() time.Duration {
-	all := g.episodeKinds()
+	all := g.weightedEpisodes()
 	var kinds []func()
 	for range 1 + g.N(3) {
 		kinds = append(kinds, oneOf(g, all...))

@@ -50,7 +50,7 @@ func (g *generator) drawSizes() (speedup int64) {
 func (g *generator) drawLoad() {
 	speedup := g.drawSizes()
 	g.stream("load")
-	g.latency = cmp.Or(g.space.Profile.Latency, 2*time.Millisecond) / time.Duration(speedup)
+	g.latency = cmp.Or(g.space.Profile.Latency, defaultLatency) / time.Duration(speedup)
 	clients := oneOf(g, 2, 4, 4, 8, 8, 8, 8, 16, 16, 32)
 	think := oneOf[time.Duration](g, 0, 0, 1, 1, 2, 5, 5, 10, 10, 40) * time.Millisecond / time.Duration(speedup)
 	ops := speedup * NewValues("", g.plan.Params).Int("ops", defaultOps, 1, 1<<30)

@@ -126,17 +126,14 @@ func (d *descriptor[A]) editTarget(action Action) target {
 
 func (d *descriptor[A]) kindsOf(action Action) []Kind {
 	kinds := slices.Clone(d.borrows)
-	switch len(d.kinds) {
-	case 0:
-		return kinds
-	case 1:
+	if len(d.kinds) == 1 {
 		return append(kinds, d.kinds[0].kind)
 	}
 
-	// Of several kinds, the action has those of the fields that it sets.
+	// An action with several fields has the kinds of those that it sets.
 	a := action.(A)
-	for _, f := range d.fields(&a) {
-		if f.given() && !slices.Contains(kinds, f.kind) {
+	for _, f := range d.fieldsOf(&a) {
+		if !f.required && f.given() && !slices.Contains(kinds, f.kind) {
 			kinds = append(kinds, f.kind)
 		}
 	}

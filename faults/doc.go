@@ -41,6 +41,7 @@
 //	         | "disk" MACHINE "/" DISK ( once | disk { disk } )
 //	         | "nic" MACHINE "slow=" FACTOR
 //	         | "clock" ( HOST | MACHINE ) clock { clock }
+//	         | "call" HOST call { call }
 //	         | "switchover" HOST | "operator" NAME HOST
 //	         | "snapshot" ( MACHINE | DISK ) | "restore" MACHINE
 //	         | "quiet"
@@ -53,6 +54,7 @@
 //	         | "full" | "stall" | "slow=" FACTOR | "sync-delay=" TIME
 //	once     = ( "fail-sync" | "rot" ) [ "=" UINT32 ] | "lose"
 //	clock    = "skew=" [ "-" ] TIME | "drift=" [ "-" ] UINT "ppm"
+//	call     = "eio-read" | "eio-write" | "no-descriptor" | "stall" | "cut" | "delay" | "pause"
 //	TIME     = DECIMAL ( "ns" | "us" | "ms" | "s" | "m" | "h" )
 //	RATE     = DECIMAL "%" | UINT "/" UINT | DECIMAL "ppm"
 //	FACTOR   = UINT "x"
@@ -103,7 +105,8 @@
 //
 // # Episodes
 //
-// A plan of Correlated picks up to three kinds of episode and repeats them:
+// episode_table.go lists all episodes. Those without a weight are aimed at the calls and
+// elections of unmodified Go servers. A plan of Correlated picks up to three of the others and repeats them:
 //
 //   - Crash: a kill or power cut of one host, or of every host of a role.
 //   - Crash in recovery: a crash, and more while the host recovers; also during its first boot.

@@ -8,34 +8,6 @@ import (
 	"tornpage/sim"
 )
 
-// episodeKinds lists the episodes that the topology allows; one that is listed
-// twice is drawn twice as often.
-func (g *generator) episodeKinds() []func() {
-	kinds := []func(){g.crash, g.crash, g.crashInRecovery, g.backlogThenCrash, g.isolate, g.clientCrash}
-	if len(g.storage) > 0 {
-		kinds = append(kinds, g.diskError, g.diskError, g.diskFull)
-	}
-	if slices.ContainsFunc(g.names.Disks, g.damageable) {
-		kinds = append(kinds, g.damageDisk, g.damageDisk)
-	}
-	if len(g.servers) > 1 {
-		kinds = append(kinds, g.partition, g.blackout, g.fallBehind, g.partialBroadcast)
-	}
-	if len(g.groups) > 0 {
-		kinds = append(kinds, g.starveThenCrash, g.starveThenCrash, g.starveThenCrash, g.starveThenCrash, g.quorumLoss, g.rollingRestart, g.diverge)
-	}
-	if len(g.groups) > 0 && slices.ContainsFunc(g.names.Disks, g.damageable) {
-		kinds = append(kinds, g.damagedVoter, g.damagedVoter, g.damagedVoter)
-	}
-	if len(g.leaders) > 1 {
-		kinds = append(kinds, g.isolateLeader, g.isolateLeader, g.isolateLeader)
-	}
-	if g.space.Profile.Switchovers {
-		kinds = append(kinds, g.switchover, g.switchover, g.switchover, g.switchover)
-	}
-	return kinds
-}
-
 // crash restarts the subject, or each host of its role at the same point of its own work.
 func (g *generator) crash() {
 	for _, h := range g.alike(g.subject) {

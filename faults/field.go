@@ -13,7 +13,7 @@ import (
 // drawn. A field without a pointer is a bare keyword.
 type field struct {
 	key  string
-	kind Kind // needed only if the action's type defines several kinds
+	kind Kind // needed only if the action has several fields
 	// required marks the only field of an action. Of several fields, a step gives at least one.
 	required bool
 

@@ -63,7 +63,7 @@ func AddWindows(p Plan, s Space, windows []Window) (Plan, [][]int) {
 	if ok, _ := Within(p, g.budget); !ok || len(g.servers) == 0 {
 		return p, evidence
 	}
-	g.latency = cmp.Or(s.Profile.Latency, 2*time.Millisecond)
+	g.latency = cmp.Or(s.Profile.Latency, defaultLatency)
 	g.estimateTimes()
 	g.Stream = draw.New(p.Seed, "faults.windows")
 	end := len(p.Steps)

@@ -5,6 +5,8 @@
 // internal so that they can change with the reports that use them.
 package faultinfo
 
+import "time"
+
 // Kind describes one kind of fault.
 type Kind struct {
 	// Phrase begins a noun phrase that ends with the fault's targets: "bit rot on".
@@ -37,6 +39,8 @@ type Traits struct {
 	BreaksConnections bool
 	// FailsDiskCalls means that calls to the target disk may return errors.
 	FailsDiskCalls bool
+	// AffectsOneCall means that the counters of its kinds do not count it.
+	AffectsOneCall bool
 }
 
 // Target is what an action applies to.
@@ -73,6 +77,20 @@ const (
 	Disruption
 	DataLoss
 )
+
+// Episode asks faults.EpisodeSteps for the steps of one episode.
+type Episode struct {
+	Name    string
+	Seed    uint64
+	Subject string // the server that it is about
+	Peer    string // the host that the subject is talking to; may be empty
+
+	// Timeout is the time after which the servers or clients give up on a peer, and Workload
+	// that for which the clients work. Both are at the speed of the built-in designs.
+	Timeout, Workload time.Duration
+	// Stretch converts such a time to the speed of the servers.
+	Stretch func(time.Duration) time.Duration
+}
 
 // Source supplies the random choices of faults.Arbitrary. Ranges include both limits.
 type Source interface {

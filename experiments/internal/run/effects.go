@@ -55,7 +55,7 @@ func (c *effectCounter) start(step int) {
 		}
 	}
 	switch action.(type) {
-	case faults.Operator, faults.Snapshot:
+	case faults.Operator, faults.Snapshot, faults.Call:
 		e.Hits = 1
 	}
 

@@ -33,6 +33,13 @@ func (w switchingWorld) Operate(a faults.Operator) {
 	w.x.System.Operate(a)
 }
 
+// SetCallFaults carries out a faults.Call step, or ends it.
+func (w switchingWorld) SetCallFaults(c faults.Call) {
+	w.Observe(c, c.Faults != faults.CallFaults{})
+	w.x.World.NoteFault(c.String())
+	w.x.System.SetCallFaults(c)
+}
+
 // Apply implements faults.Applier. A witness may hide that interface, so the simulator is called directly.
 func (w switchingWorld) Apply(a faults.Action, active bool) {
 	w.Observe(a, active)
@@ -44,6 +51,11 @@ func (x *Run) checkSteps() error {
 	err := x.Plan.CheckSwitchovers(x.System.Instances)
 	if err == nil && x.System.Operate == nil {
 		err = x.Plan.CheckOperators(nil)
+	}
+	for i, step := range x.Plan.Steps {
+		if _, isCall := step.Action.(faults.Call); isCall && x.System.SetCallFaults == nil {
+			err = cmp.Or(err, fmt.Errorf("step %d (%v): %w", i+1, step.Action, faults.ErrNoCalls))
+		}
 	}
 	return cmp.Or(err, refuseAuditCrashes(x.Plan))
 }

@@ -78,6 +78,8 @@ type System struct {
 	Instances  []string // servers that can replace each other
 	Switchover func(instance string)
 	Operate    func(faults.Operator)
+
+	SetCallFaults func(faults.Call)
 }
 
 // Procedure is how a simulated run proceeds: Checked, or a measured or long run of package bench.

@@ -105,11 +105,12 @@ func kindsStruck(r *Result) map[faults.Kind]uint64 {
 		for _, k := range s.Action.Kinds() {
 			names := faults.DescribeKind(k).Counters
 			switch {
-			case names != nil:
-				out[k] = 0
+			case names != nil && !faults.Describe(s.Action).AffectsOneCall:
+				var counted uint64
 				for _, n := range names {
-					out[k] += r.Struck[n]
+					counted += r.Struck[n]
 				}
+				out[k] = max(out[k], counted)
 			case slices.Contains(r.Unfired, i):
 				out[k] += 0 // planned
 			default:

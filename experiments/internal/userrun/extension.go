@@ -10,6 +10,8 @@ import (
 // Package plaingo implements it.
 type Extension interface {
 	faults.Operable
+	// SetCallFaults receives the faults of a server's calls whenever they change.
+	SetCallFaults(faults.Call)
 
 	// Client is called at each boot of a client's process. The returned function
 	// runs one operation of the plan, and returns nil if that committed.

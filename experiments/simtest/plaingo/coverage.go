@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"tornpage/experiments/simtest/internal/driver"
 	"tornpage/experiments/simtest/plaingo/internal/assertion"
@@ -18,12 +19,8 @@ import (
 	"tornpage/internal/format"
 )
 
-const (
-	// trustedPlans is how many plans a test must run to pass without a warning.
-	trustedPlans = 100
-	// enoughAttempts is how many calls of a function, or how many plans, make it a failure that none had an effect.
-	enoughAttempts = 20
-)
+// enoughAttempts is how many calls of a function, or how many plans, make it a failure that none had an effect.
+const enoughAttempts = 20
 
 // coverage records what the runs of a test have exercised.
 type coverage struct {
@@ -81,10 +78,7 @@ func (c *coverage) addRestarts(run *contract.Run) {
 func (x *simulation) reportCoverage(t testing.TB, s driver.Summary) {
 	t.Helper()
 	failures, warnings := x.untested(s.Plans)
-	if left := s.Sweep.Points - s.Sweep.CoveredPoints; left > 0 {
-		warnings = append(warnings, fmt.Sprintf("the sweep has not disturbed %d of the %d syncs, renames and messages that it found; "+
-			"give it more time with -tornpage.for", left, s.Sweep.Points))
-	}
+	warnings = append(warnings, x.unsearched(s)...)
 	if s.KnownFailures > 0 {
 		warnings = append(warnings, fmt.Sprintf("KnownFailures excused %d of %d runs (%d%%)",
 			s.KnownFailures, s.Runs, 100*s.KnownFailures/s.Runs))
@@ -144,11 +138,29 @@ func (x *simulation) untested(plans uint64) (failures, warnings []string) {
 		warnings = append(warnings, "assertions were not checked, because this release of the Antithesis SDK needs cgo; "+
 			"require v0.9.0 or later of "+assertion.Module)
 	}
-	if plans < trustedPlans {
-		warnings = append(warnings, fmt.Sprintf("seeds generated only %s, too few to trust a pass; run more with -tornpage.seeds=%d",
-			format.Plural(int(plans), "plan"), trustedPlans))
-	}
 	return failures, warnings
+}
+
+// unsearched says what the search has left out for these servers.
+func (x *simulation) unsearched(s driver.Summary) (warnings []string) {
+	const advice = "give it more time with -tornpage.for=5m"
+	switch p := s.Sweep; {
+	case p.Plans == 0 && s.Plans < driver.TrustedPlans:
+		warnings = append(warnings, fmt.Sprintf("seeds generated only %s, too few to trust a pass; run more with -tornpage.seeds=%d",
+			format.Plural(int(s.Plans), "plan"), driver.TrustedPlans))
+	case p.Plans == 0 || p.Complete:
+	case p.CoveredPoints < p.Points:
+		warnings = append(warnings, fmt.Sprintf("the sweep has not disturbed %d of the %d calls and locks that it found; %s",
+			p.Points-p.CoveredPoints, p.Points, advice))
+	case len(x.members()) == 1:
+		warnings = append(warnings, fmt.Sprintf("the sweep has tried only %d of %d disturbances; %s", p.TriedCombinations, p.Combinations, advice))
+	}
+
+	if timer := s.Sweep.UnfiredTimer; timer > 0 {
+		warnings = append(warnings, fmt.Sprintf("a timer that is due after %v never fired; to test what it starts, shorten it with Scenario.Settings",
+			timer.Round(time.Second)))
+	}
+	return warnings
 }
 
 // readsValues reports whether a built-in contract runs. The values of the user's own contracts are opaque.

@@ -52,8 +52,12 @@
 //     user's functions. A killed client therefore leaves an unknown outcome, not a gap.
 //   - Weaker durability is one rule for all contracts: each time between two restarts is
 //     checked by itself, with the earlier writes that may be lost as unknown outcomes.
-//   - The sweep groups syncs and messages by call site, but its plans count them ("the 7th sync of
+//   - The sweep groups calls by their site, but its plans count them ("the 7th sync of
 //     n1"). A mark for each site would need a stack in every run, and would break with each edit.
+//   - A call is split, or waits for the simulator at a lock, only if a step starts at that very occurrence.
+//     Every other call keeps its timing, so a plan repeats its recording up to the disturbance.
+//   - Finalizers run only after a full collection that the plan asks for. When Go's own collections
+//     happen depends on the real machine.
 //   - Coverage counters and preemption between statements are separate builds of the servers,
 //     so that neither changes a saved schedule.
 //   - Whatever changes a schedule, such as the probes after the faults, is a setting that
@@ -95,7 +99,7 @@
 //   - Addresses, memory statistics, runtime.nanotime and CPU instructions for time or
 //     randomness differ between runs. Logging them is harmless. The order of a map whose keys
 //     point into memory mappings can differ too.
-//   - Finalizers and cleanups never run. Weak pointers, sync.Pool and pointers used as map
+//   - Finalizers and cleanups run only with the setting gc.period. Weak pointers, sync.Pool and pointers used as map
 //     keys keep their objects alive.
 //   - msync and O_SYNC sync the whole file. A kill can lose stores to a mapping since the
 //     program last blocked. SEEK_HOLE finds no holes.
@@ -107,8 +111,8 @@
 //     Nagle's algorithm is always off.
 //
 // Reading route: scenario.go and contracts.go (the API); run.go, plans.go, world.go, server.go,
-// client.go and operator.go (a run); heavy.go, heavy_faults.go and leader.go (heavy plans);
-// points.go, sweep.go, sweep_plans.go and sweep_series.go (the sweep);
+// client.go and operator.go (a run); builder.go, heavy.go and leader.go (heavy plans);
+// points.go, sweep.go, sweep_situations.go and sweep_disturbances.go (the sweep);
 // guest.go (inside a client). Then in internal: contract (workloads and checks), overlay (the edits),
 // kernel (the simulator's side of a process), vfs (files), and cover and instrument (the other builds).
 package plaingo

@@ -28,9 +28,7 @@ const unreachableAdvice = `Clients must dial a Server.Name. Servers must listen 
 // newDriver returns the driver that runs the simulation's plans.
 func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 	t.Helper()
-	custom := x.custom()
-	custom.Name = driver.PlainName(t.Name())
-	sc, err := custom.Scenario()
+	sc, err := x.newScenario(driver.PlainName(t.Name()))
 	if err != nil {
 		t.Fatalf("simtest: %v", err)
 	}
@@ -43,6 +41,7 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 			DefaultStrategies: defaultStrategies,
 			DefaultTime:       x.defaultTime(),
 			NewSweep:          x.newSweep,
+			CompletesSweep:    len(x.members()) == 1,
 			Adapt:             x.adaptPlan,
 			Vary:              x.varyPlan,
 		},
@@ -78,7 +77,7 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 const clusterTime = 30 * time.Second
 
 func (x *simulation) defaultTime() time.Duration {
-	if len(x.Servers) == 1 {
+	if len(x.members()) == 1 {
 		return 0
 	}
 	return clusterTime

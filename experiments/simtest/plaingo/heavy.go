@@ -3,12 +3,13 @@
 package plaingo
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"tornpage/experiments/simtest/plaingo/internal/contract"
+	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
+	"tornpage/sim"
 	"tornpage/sim/draw"
 )
 
@@ -18,29 +19,20 @@ const lightSeeds = 2
 // seedsPerRound is the length of a round of seeds. Only its second half has large workloads, so that a short test runs many plans.
 const seedsPerRound = 64
 
-// heavyPlan generates a plan with the weight of a real test: up to dozens of clients and thousands of
-// operations, under long sequences of faults. Its times are final, and are not stretched again.
-type heavyPlan struct {
-	*simulation
-	draw.Stream
-	plan faults.Plan
-
-	members []string      // the servers that run from the start
-	end     time.Duration // of the faults, after markServed
-	// timeout is a guess at the servers' election timeout. It differs between plans, because RecoveryTime tells it only roughly.
-	timeout time.Duration
-}
-
-// drawHeavy replaces half of the adapted plans with a heavy one, and returns the others unchanged.
+// drawHeavy replaces half of the adapted plans with a heavy one, and returns the others unchanged. A heavy plan has
+// the weight of a real test: up to dozens of clients and thousands of operations, under long series of episodes.
 func (x *simulation) drawHeavy(light faults.Plan) faults.Plan {
 	// Each strategy must get another heavy plan for the same seed.
-	g := heavyPlan{simulation: x, Stream: draw.New(light.Seed, "plaingo", "heavy", faults.Print(light)), plan: light}
+	g := &planBuilder{simulation: x, Stream: draw.New(light.Seed, "plaingo", "heavy", faults.Print(light)), plan: light}
 	if light.Seed <= lightSeeds || !g.Chance(1, 2) {
 		return light
 	}
+
+	// RecoveryTime tells the servers' election timeout only roughly, so plans differ in their guess.
 	g.members = x.members()
-	g.timeout = x.RecoveryTime / oneOf[time.Duration](&g, 10, 20, 20, 40)
-	g.end = min(g.timeout*oneOf[time.Duration](&g, 10, 20, 20, 40), 2*x.RecoveryTime)
+	g.timeout = x.RecoveryTime / oneOf[time.Duration](g, 5, 10, 10, 20, 20, 40)
+	g.end = min(g.timeout*oneOf[time.Duration](g, 10, 20, 20, 30), 2*x.RecoveryTime)
+
 	keepsFaults := g.Chance(1, 4)
 	g.plan.Steps = slices.DeleteFunc(slices.Clone(light.Steps), func(s faults.Step) bool {
 		_, isOperator := s.Action.(faults.Operator)
@@ -48,41 +40,20 @@ func (x *simulation) drawHeavy(light faults.Plan) faults.Plan {
 	})
 	g.drawSettings()
 	g.drawWorkload()
-	g.drawActions()
-	g.drawFaults()
-	g.plan.Steps = append(g.plan.Steps,
-		faults.Step{Trigger: afterServed(g.end), Action: faults.Quiet{}},
-		faults.Step{Trigger: faults.At(g.end + x.RecoveryTime/2), Action: faults.Quiet{}})
-	return g.plan
-}
+	g.addActions(g.end, 0, 0, 2, 6)
 
-// afterServed counts time from the first answer to a client, so that no fault is spent on a cluster that still starts.
-func afterServed(d time.Duration) faults.Trigger { return faults.OnMark(1, markServed, "").After(d) }
-
-func oneOf[T any](g *heavyPlan, choices ...T) T { return choices[g.N(uint64(len(choices)))] }
-
-// upTo returns a time below limit. All are equally likely.
-func (g *heavyPlan) upTo(limit time.Duration) time.Duration {
-	return time.Duration(g.N(uint64(limit) + 1)).Truncate(10 * time.Microsecond)
-}
-
-// between returns a time from low to high. Each doubling is equally likely.
-func (g *heavyPlan) between(low, high time.Duration) time.Duration {
-	var octaves []time.Duration
-	for ; low < high; low *= 2 {
-		octaves = append(octaves, low)
+	// Few kinds of episode in a plan, often repeated, reach deeper states than many kinds.
+	for range oneOf(g, 1, 1, 2) {
+		row := weighted(g, allSeries, func(s series) int { return s.weights[min(len(g.members), 2)-1] })
+		g.plan.Comment = append(slices.Clip(g.plan.Comment), "series: "+row.name)
+		row.add(g)
 	}
-	low = oneOf(g, octaves...)
-	return (low + g.upTo(min(low, high-low))).Round(10 * time.Microsecond)
-}
-
-func (g *heavyPlan) configure(key, value string) {
-	g.plan.Config = faults.WithValues(g.plan.Config, faults.KV{Key: key, Value: value})
+	return g.finish(x.RecoveryTime / 2)
 }
 
 // drawSettings draws the servers' settings and the holds. It keeps no setting of the light
 // plan, whose slow disks or stalls are bearable only under a light workload.
-func (g *heavyPlan) drawSettings() {
+func (g *planBuilder) drawSettings() {
 	g.plan.Config = nil
 	for _, d := range g.settings() {
 		g.configure(d.Key, oneOf(g, d.Values...))
@@ -97,7 +68,7 @@ func (g *heavyPlan) drawSettings() {
 }
 
 // drawWorkload spreads the operations over the time of the faults, evenly or in bursts.
-func (g *heavyPlan) drawWorkload() {
+func (g *planBuilder) drawWorkload() {
 	// Operations take most of the CPU time. Large plans are therefore rare, so that each size gets a similar share of it.
 	const fewestOps = 150
 	ops, mostOps := fewestOps, 4800
@@ -107,42 +78,141 @@ func (g *heavyPlan) drawWorkload() {
 	for ops < mostOps && g.Chance(2, 5) {
 		ops *= 2
 	}
-	clients := min(oneOf(g, 3, 4, 6, 16, 16, 32, 48), ops/8)
+
 	// With few keys, writes whose outcome is unknown could explain a lost one. They also make the check slow.
-	keys := oneOf(g, clients, 4*clients, ops/2, 2*ops)
+	w := workload{clients: min(oneOf(g, 3, 4, 6, 16, 16, 32, 48), ops/8)}
+	w.keys = oneOf(g, w.clients, 4*w.clients, ops/2, 2*ops)
+	w.writes, w.deletes = oneOf(g, 20, 50, 50, 80, 95), oneOf(g, 0, 0, 0, 60)
 	for _, c := range g.contracts {
 		if limiter, ok := c.(contract.Limiter); ok {
-			clients, ops = limiter.Limit(clients, ops)
+			w.clients, ops = limiter.Limit(w.clients, ops)
 		}
 	}
-	burst := oneOf(g, 1, 1, 4, 16)
-	bursts := max(ops/clients/burst, 4)
-	burst = max(ops/clients/bursts, 1)
-	g.configure(burstSetting, fmt.Sprint(burst))
-	g.configure(periodSetting, faults.FormatDuration((g.end / time.Duration(bursts)).Truncate(time.Microsecond)))
-	g.plan.Params = []faults.KV{
-		{Key: "clients", Value: fmt.Sprint(clients)},
-		{Key: "ops", Value: fmt.Sprint(clients * burst * bursts)},
-		{Key: "keys", Value: fmt.Sprint(keys)},
-		{Key: "writes", Value: oneOf(g, "50", "50", "80", "95")},
-		{Key: "think", Value: "0s"},
-		{Key: "timeout", Value: faults.FormatDuration(g.RecoveryTime / oneOf[time.Duration](g, 5, 10, 20))},
+
+	w.bursts = max(ops/w.clients/oneOf(g, 1, 1, 4, 16), 4)
+	w.burst = max(ops/w.clients/w.bursts, 1)
+	g.setWorkload(w, g.RecoveryTime/oneOf[time.Duration](g, 5, 10, 20))
+}
+
+// series repeats a few kinds of episode at one sort of anchor.
+type series struct {
+	name    string
+	weights [2]int // for a single server, and for several
+	add     func(*planBuilder)
+}
+
+var allSeries = []series{
+	{"none", [2]int{2, 1}, func(*planBuilder) {}},
+	{"crashes", [2]int{2, 1}, (*planBuilder).crashRepeatedly},
+	{"crashes-while-held", [2]int{2, 1}, (*planBuilder).crashWhileHeld},
+	{"stale-clients", [2]int{1, 1}, func(g *planBuilder) { g.inTurn("lagging-client", "split-clients") }},
+	{"partitions", [2]int{0, 2}, func(g *planBuilder) { g.inTurn("cut-off", "cut-off", "partition") }},
+	{"lagging-servers", [2]int{0, 2}, func(g *planBuilder) { g.inTurn("fall-behind") }},
+	{"deposed-leaders", [2]int{0, 4}, (*planBuilder).deposeLeaders},
+	{"restarted-voters", [2]int{0, 2}, (*planBuilder).restartVoters},
+	{"muted-candidates", [2]int{0, 1}, (*planBuilder).muteCandidates},
+	{"late-answers", [2]int{0, 1}, (*planBuilder).delayAnswers},
+}
+
+// inTurn adds one episode after the other, each about any server.
+func (g *planBuilder) inTurn(episodes ...string) {
+	const most = 24
+	at := g.upTo(4 * g.timeout)
+	for i := 0; i < most && at < g.end; i++ {
+		at += g.addEpisode(oneOf(g, episodes...), afterServed(at), oneOf(g, g.members...), "")
+		at += oneOf(g, 0, 0, g.upTo(g.timeout))
 	}
 }
 
-// drawActions repeats some of the user's operator actions.
-func (g *heavyPlan) drawActions() {
-	for _, a := range g.Actions {
-		for range oneOf(g, 0, 0, 2, 6) {
-			g.add(afterServed(g.upTo(g.end)), 0, faults.Operator{Name: a.Name, Host: oneOf(g, g.serversOf(a)...)})
+// atMarks calls add for a share of the first occurrences of a mark on some servers.
+func (g *planBuilder) atMarks(mark string, servers []string, occurrences, thirds uint64, add func(t faults.Trigger, server string)) {
+	for count := range occurrences {
+		for _, server := range servers {
+			if g.Chance(thirds, 3) {
+				add(faults.OnMark(count+1, mark, server), server)
+			}
 		}
 	}
 }
 
-// add adds a step, unless the scenario skips that fault or the step comes too late.
-func (g *heavyPlan) add(t faults.Trigger, length time.Duration, a faults.Action) {
-	skipped := slices.ContainsFunc(a.Kinds(), func(k faults.Kind) bool { return g.skips(k.String()) })
-	if !skipped && t.Delay < g.end {
-		g.plan.Steps = append(g.plan.Steps, faults.Step{Trigger: t, For: length, Action: a})
+// deposeLeaders takes out each leader soon after its election, which causes the next one.
+func (g *planBuilder) deposeLeaders() {
+	kinds := []string{
+		"cut-off-instead", "cut-off-instead", "cut-off-instead", "cut-off", "deafen", "mute", "pause", "long-crash",
+		"split-clients", "lagging-client",
 	}
+	kinds = []string{oneOf(g, kinds...), oneOf(g, kinds...)}[:1+g.N(2)]
+	longestTerm := g.timeout * oneOf[time.Duration](g, 1, 4)
+
+	g.atMarks(markLeader, g.members, oneOf[uint64](g, 3, 5, 8), 3, func(elected faults.Trigger, server string) {
+		term := oneOf(g, 0, g.between(longestTerm/64, longestTerm), g.between(longestTerm/8, longestTerm))
+		g.addEpisode(oneOf(g, kinds...), elected.After(term), server, "")
+	})
+}
+
+// restartVoters restarts servers at once after they have asked for a vote or given one.
+// Usually two of the others cannot reach each other, and so stand in the same election.
+func (g *planBuilder) restartVoters() {
+	voters := g.members
+	voter := oneOf(g, g.members...)
+	if others := g.others(voter); len(others) > 1 && g.Chance(3, 4) {
+		i := g.N(uint64(len(others)))
+		cut := faults.Cut{Ends: bothWays(others[i], others[(i+1)%uint64(len(others))])}
+		g.add(oneOf(g, faults.At(0), afterServed(g.upTo(g.end/2))), g.end, cut)
+		voters = []string{voter}
+	} else {
+		g.deposeLeaders()
+	}
+
+	episode := oneOf(g, "restart", "restart-and-miss-peer", "restart-and-miss-peer")
+	g.atMarks(markElectionMessage, voters, oneOf[uint64](g, 4, 8, 16), 2, func(sent faults.Trigger, server string) {
+		g.addEpisode(episode, sent, server, "")
+	})
+}
+
+// muteCandidates cuts servers off just after they have asked for votes. Some win, but reach nobody as the leader.
+func (g *planBuilder) muteCandidates() {
+	g.atMarks(markElectionMessage, g.members, oneOf[uint64](g, 6, 12), 1, func(sent faults.Trigger, server string) {
+		g.addEpisode("mute", sent.After(g.between(g.timeout/4096, g.timeout/64)), server, "")
+	})
+	g.deposeLeaders()
+}
+
+// delayAnswers makes some directions of the links so slow that answers arrive in a later election.
+func (g *planBuilder) delayAnswers() {
+	for range oneOf(g, 1, 2, 3) {
+		g.addEpisode("slow-link", oneOf(g, faults.At(0), afterServed(g.upTo(g.end/2))), oneOf(g, g.members...), "")
+	}
+	oneOf(g, g.deposeLeaders, func() { g.inTurn("cut-off", "cut-off", "partition") })()
+}
+
+// crashRepeatedly crashes one server or all of them, at any time or at the marks that the servers have.
+func (g *planBuilder) crashRepeatedly() {
+	marks := append(g.markNames(), sim.MarkIORename)
+	for range oneOf(g, 3, 6, 12) {
+		server, t := oneOf(g, g.members...), afterServed(g.upTo(g.end))
+		if g.Chance(1, 2) {
+			mark := oneOf(g, marks...)
+			t = faults.OnMark(1+g.N(8), mark, server).After(oneOf(g, 0, g.between(g.timeout/2048, g.timeout/4)))
+			if slices.Contains(g.assertionMarks, mark) {
+				t.Count = 1 // the SDK reports an assertion only once per process
+			}
+		}
+		g.addEpisode(oneOf(g, "restart", "restart", "restart-in-the-past", "long-crash", "total-crash", "total-crash"), t, server, "")
+	}
+}
+
+// crashWhileHeld crashes a server in which a goroutine or a sync has been held back for a while, and the rest has gone ahead.
+func (g *planBuilder) crashWhileHeld() {
+	mark := oneOf(g, kernel.MarkPaused, kernel.MarkPaused, kernel.MarkSyncHeld)
+	hold := holdSettings[slices.IndexFunc(holdSettings, func(h holdSetting) bool { return h.mark == mark })]
+	if g.skips(hold.fault.String()) {
+		return
+	}
+
+	longest := g.RecoveryTime / oneOf[time.Duration](g, 10, 40)
+	g.configure(hold.key, faults.FormatDuration(longest))
+	g.atMarks(mark, g.members, oneOf[uint64](g, 6, 18), 1, func(held faults.Trigger, server string) {
+		g.addEpisode("restart", held.After(g.between(longest/64, longest/2)), server, "")
+	})
 }

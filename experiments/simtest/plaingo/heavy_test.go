@@ -24,9 +24,7 @@ func generator(t require.TestingT, s Scenario, servers int) (run.Scenario, func(
 	}
 	x, err := newSimulation(s)
 	require.NoError(t, err)
-	custom := x.custom()
-	custom.Name = "Test"
-	sc, err := custom.Scenario()
+	sc, err := x.newScenario("Test")
 	require.NoError(t, err)
 	return sc, func(seed uint64) faults.Plan { return x.varyPlan(x.adaptPlan(sc.Plan(seed))) }
 }

@@ -29,7 +29,12 @@ const operatorCheck = "operator"
 
 // pollInterval is how often the operator and the servers look at each other's state. They are
 // separate simulated processes, which share no condition variable.
-func (w *world) pollInterval() time.Duration { return w.RecoveryTime / 400 }
+func (w *world) pollInterval() time.Duration {
+	if isIdle := w.period > time.Minute && !w.run.Env.Quiet(); isIdle {
+		return w.RecoveryTime / 10
+	}
+	return w.RecoveryTime / 400
+}
 
 // expectStep checks an operator step of the plan before the run begins. A server that
 // a step starts does not start by itself.
@@ -65,7 +70,7 @@ func (w *world) Operate(step faults.Operator) {
 }
 
 func (w *world) needsOperator() bool {
-	return w.operated || w.run.Probes || slices.ContainsFunc(w.contracts, func(c contract.Contract) bool {
+	return w.operated || w.shutsDown || w.run.Probes || slices.ContainsFunc(w.contracts, func(c contract.Contract) bool {
 		_, settles := c.(contract.Settler)
 		return settles
 	})
@@ -97,7 +102,24 @@ func (w *world) Operator() func(host.Machine, userrun.Session) {
 			m.Sleep(w.pollInterval())
 		}
 		c.Settle(w.contracts)
+		if w.shutsDown {
+			w.restartAll(m)
+		}
 		w.compared = true
+	}
+}
+
+// restartAll stops the running servers by SIGTERM, and starts them again once all have ended.
+func (w *world) restartAll(m host.Machine) {
+	running := w.runningServers()
+	for _, name := range running {
+		w.server(name).stopped = true
+	}
+	for _, name := range running {
+		w.stopServer(m, w.server(name))
+	}
+	for _, name := range running {
+		w.server(name).stopped = false
 	}
 }
 

@@ -19,9 +19,17 @@ const (
 	messageHoldSetting = "hold.messages"
 	periodSetting      = "load.period"
 	burstSetting       = "load.burst"
+	deleteSetting      = "load.deletes"
+	collectSetting     = "gc.period"
 )
 
-var heavySettings = []string{pauseSetting, syncHoldSetting, messageHoldSetting, periodSetting, burstSetting}
+var heavySettings = []string{pauseSetting, syncHoldSetting, messageHoldSetting, periodSetting, burstSetting, deleteSetting, collectSetting}
+
+// finalizerFault is the name of collectSetting in Scenario.SkipFaults.
+const finalizerFault = "finalizers"
+
+// shutdownSetting restarts every server by SIGTERM before the final reads. It takes the place of a final crash.
+const shutdownSetting = "recovery.shutdown"
 
 // probeSetting turns on contract.Contract.Probe. Every generated plan has it.
 const probeSetting = run.ProbeSetting
@@ -31,7 +39,7 @@ const probeSetting = run.ProbeSetting
 const shortSetting = "recovery.short"
 
 // optionSettings are the settings that readOptions reads, apart from tcpTimeoutSetting.
-var optionSettings = append([]string{probeSetting, shortSetting, ext4Setting, statementSetting}, heavySettings...)
+var optionSettings = append([]string{probeSetting, shortSetting, shutdownSetting, ext4Setting, statementSetting}, heavySettings...)
 
 func hasHeavySettings(p faults.Plan) bool {
 	return slices.ContainsFunc(p.Config, func(kv faults.KV) bool { return slices.Contains(heavySettings, kv.Key) })
@@ -59,6 +67,10 @@ type options struct {
 	probes     bool
 	ext4       bool
 	short      bool
+	shutsDown  bool
+
+	deletes      int           // percent of the puts
+	collectEvery time.Duration // 0: finalizers never run
 
 	statementDelay time.Duration // 0: goroutines are not preempted between statements
 }
@@ -72,8 +84,11 @@ func readOptions(p faults.Plan) (o options, err error) {
 	o.holds.Goroutine = v.Duration(pauseSetting, 0, 0, time.Minute)
 	o.holds.Sync = v.Duration(syncHoldSetting, 0, 0, time.Minute)
 	o.holds.Message = v.Duration(messageHoldSetting, 0, 0, time.Minute)
-	o.period = v.Duration(periodSetting, 0, 0, time.Minute)
+	o.period = v.Duration(periodSetting, 0, 0, 24*time.Hour)
 	o.burst = int(v.Int(burstSetting, 1, 1, 1_000_000))
+	o.deletes = int(v.Int(deleteSetting, 0, 0, 100))
+	o.collectEvery = v.Duration(collectSetting, 0, 0, time.Hour)
+	o.shutsDown = v.Bool(shutdownSetting, false)
 	o.probes = v.Bool(probeSetting, false)
 	o.ext4 = v.Bool(ext4Setting, false)
 	o.short = v.Bool(shortSetting, false)

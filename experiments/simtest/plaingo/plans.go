@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"tornpage/experiments/internal/userrun"
 	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/draw"
@@ -18,6 +19,11 @@ const mostClients = 6
 // scale stretches a time of kvtest's plans to fit RecoveryTime.
 func (x *simulation) scale(d time.Duration) time.Duration {
 	return d * (x.RecoveryTime / time.Millisecond) / (baseRecoveryTime / time.Millisecond)
+}
+
+// unscale is the inverse of scale.
+func (x *simulation) unscale(d time.Duration) time.Duration {
+	return (d * (baseRecoveryTime / time.Millisecond) / (x.RecoveryTime / time.Millisecond)).Truncate(time.Microsecond)
 }
 
 // adaptPlan adds operator actions to a generated plan and stretches its times, because
@@ -47,14 +53,16 @@ func (x *simulation) adaptPlan(p faults.Plan) faults.Plan {
 
 // varyPlan replaces some of the adapted plans with heavy ones.
 func (x *simulation) varyPlan(p faults.Plan) faults.Plan {
-	// The text of the light plan seeds the heavy one, and a seed keeps the faults that it had in earlier releases.
-	p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return kv.Key == probeSetting })
-	return withShortRecovery(withProbes(x.drawPreemption(x.limitKeys(x.drawHeavy(p)))))
+	return x.withEnding(x.drawPreemption(x.limitKeys(x.drawHeavy(p))))
 }
 
-func withShortRecovery(p faults.Plan) faults.Plan {
+// withEnding adds the settings for what happens after the faults of a generated plan.
+func (x *simulation) withEnding(p faults.Plan) faults.Plan {
 	p.Config = faults.WithValues(p.Config, faults.KV{Key: shortSetting, Value: "on"})
-	return p
+	if x.finalCrash() == userrun.NoFinalCrash && !x.skips(sigtermSetting) {
+		p.Config = faults.WithValues(p.Config, faults.KV{Key: shutdownSetting, Value: "on"})
+	}
+	return withProbes(p)
 }
 
 func withProbes(p faults.Plan) faults.Plan {

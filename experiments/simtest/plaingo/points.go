@@ -9,43 +9,68 @@ import (
 	"slices"
 	"time"
 
-	"tornpage/engine/host"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
 )
 
-var pointMarks = []string{kernel.MarkSyncBegins, kernel.MarkSyncEnds, kernel.MarkRenamed, kernel.MarkSent}
-
-// visit is one occasion on which a server synced, renamed or sent something.
+// visit is one occasion on which a server made one of kernel.Calls.
 type visit struct {
 	*kernel.Point
-	server string
-	count  uint64 // of this mark on this server, from 1
-	at     time.Duration
+	server    string
+	stage     string // " during recovery", " during shutdown" or ""
+	listening bool   // the process may have clients
+	at        time.Duration
+	anchors   map[string]anchor // by the marks that it reached
 }
 
-// trigger returns the trigger that fires at the visit, in a plan that runs the same way up to there.
-func (v visit) trigger() faults.Trigger { return faults.OnMark(v.count, v.Mark, v.server) }
+// anchor is an occurrence of a mark in a recorded run.
+type anchor struct {
+	trigger faults.Trigger // fires there in a plan that runs the same way up to there
+	at      time.Duration
+}
+
+func (v *visit) reached(mark string) bool {
+	_, ok := v.anchors[mark]
+	return ok
+}
 
 // recording holds the visits of a run up to the end of its faults.
 type recording struct {
-	visits   []visit
-	counts   map[[2]string]uint64 // by server and mark
-	servedAt time.Duration        // when a client first got an answer; 0: none did
-	stop     context.CancelFunc
+	visits    []*visit
+	byPoint   map[*kernel.Point]*visit
+	processes []*kernel.Process
+	servedAt  time.Duration // when a client first got an answer; 0: none did
+	endedAt   time.Duration
+	stop      context.CancelFunc
 }
 
-// countSyncs returns how many syncs each server has begun.
-func (r *recording) countSyncs() map[string]uint64 {
-	syncs := map[string]uint64{}
-	for _, v := range r.visits {
-		if v.Mark == kernel.MarkSyncBegins {
-			syncs[v.server]++
-		}
+// timers describes the timers that the servers had at the end of a recording.
+type timers struct {
+	last     time.Duration // when all are due
+	interval time.Duration // mean time between two that fired
+}
+
+func (r *recording) timers() (t timers) {
+	turns := 1
+	for _, p := range r.processes {
+		t.last = max(t.last, p.LastTimer)
+		turns += p.TimerTurns
 	}
-	return syncs
+	t.interval = r.endedAt / time.Duration(turns)
+	return t
+}
+
+// An idle plan lasts long enough for an hourly timer, unless the frequent ones would fire too often meanwhile.
+const (
+	longestIdleTime = 65 * time.Minute
+	mostIdleTurns   = 5000
+)
+
+// idleTime returns for how long a plan can afford to wait for the timers.
+func (t timers) idleTime() time.Duration {
+	return min(t.last, longestIdleTime, mostIdleTurns*t.interval)
 }
 
 // planKey identifies a plan as its run sees it, which is with the seed's offset subtracted.
@@ -58,7 +83,7 @@ func planKey(p faults.Plan) string {
 func (x *simulation) record(sc run.Scenario, p faults.Plan) *recording {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	r := &recording{counts: map[[2]string]uint64{}, stop: stop}
+	r := &recording{byPoint: map[*kernel.Point]*visit{}, stop: stop}
 
 	p.Comment = []string{"recording"} // another worker may be running the plan itself
 	x.recordings.Store(planKey(p), r)
@@ -67,53 +92,110 @@ func (x *simulation) record(sc run.Scenario, p faults.Plan) *recording {
 	return r
 }
 
-// observePoints returns the kernel's Config.OnPoint for a server, or nil if nothing needs the points.
-func (w *world) observePoints(m host.Machine) func(*kernel.Point) {
-	if w.recording == nil && !slices.ContainsFunc(pointMarks, func(mark string) bool { return w.awaited[mark] }) {
+// observePoints returns the kernel's Config.OnPoint for a process, or nil if nothing needs the points.
+func (w *world) observePoints(p *serverProcess) func(*kernel.Point, string) {
+	isAwaited := func(c *kernel.Call) bool { return w.awaited[c.Begins] || w.awaited[c.Midway] || w.awaited[c.Ends] }
+	if w.recording == nil && !slices.ContainsFunc(kernel.Calls, isAwaited) {
 		return nil
 	}
-	return func(point *kernel.Point) {
+
+	return func(point *kernel.Point, mark string) {
+		p.server.marks[mark]++
+		p.hasTalked = p.hasTalked || point.Peer != ""
+
 		switch r := w.recording; {
 		case r == nil:
 		case w.run.Env.Quiet():
 			r.stop()
 		default:
-			key := [2]string{m.Name(), point.Mark}
-			r.counts[key]++
-			r.visits = append(r.visits, visit{point, m.Name(), r.counts[key], m.Now()})
-			r.servedAt = w.servedAt
+			r.servedAt, r.endedAt = w.servedAt, p.Now()
+			r.note(p, point, mark)
 		}
-		w.reachIfAwaited(m, point.Mark)
+		w.reachIfAwaited(p, mark)
 	}
 }
+
+// note adds a mark to the visit of a point.
+func (r *recording) note(p *serverProcess, point *kernel.Point, mark string) {
+	v := r.byPoint[point]
+	if v == nil {
+		v = &visit{Point: point, server: p.Name(), listening: p.listening || p.hasTalked, at: p.Now(), anchors: map[string]anchor{}}
+		r.visits, r.byPoint[point] = append(r.visits, v), v
+
+		// The same code has more to lose then than during the first start, so it counts as another point.
+		if p.terminated {
+			v.stage = " during shutdown"
+		} else if p.server.boots > 1 && !p.hasTalked {
+			v.stage = " during recovery"
+		}
+	}
+	v.anchors[mark] = anchor{faults.OnMark(p.server.marks[mark], mark, v.server), p.Now()}
+}
+
+// awaitedBy returns the kernel's Config.Awaited for a server.
+func (w *world) awaitedBy(s *server) func(mark string) []uint64 {
+	return func(mark string) (remaining []uint64) {
+		if !w.awaited[mark] {
+			return nil
+		}
+		for _, step := range w.run.Env.Plan.Steps {
+			t := step.Trigger
+			if t.Mark == mark && (t.Host == s.name || t.Host == "") && t.Count > s.marks[mark] {
+				remaining = append(remaining, t.Count-s.marks[mark])
+			}
+		}
+		return remaining
+	}
+}
+
+// SetCallFaults implements userrun.Extension.
+func (w *world) SetCallFaults(c faults.Call) { w.server(c.Host).callFaults.Set(c.Faults) }
 
 // longMessage is the size in bytes above which a message's size tells more about its values than about its kind.
 const longMessage = 256
 
-// pointNames returns the name of the point of each visit, or "" if the process ended before it reported the site.
+// pointNames returns the name of the point of each visit, or "" if it is none. Only a name's first line is shown.
 //
-// Libraries send every kind of message from one site. A message is therefore also known by its
-// size, and by the sync that its sender did last, if it has sent nothing since.
-func (x *simulation) pointNames(visits []visit) (names []string) {
+// Libraries pass every kind of message through one site. A message is therefore also known by the sync that its sender
+// has done since its last message, by whether its receiver changes a file next, and between servers by its size.
+func (x *simulation) pointNames(visits []*visit) []string {
+	names := make([]string, len(visits))
 	lastSync := map[string]string{}
-	for _, v := range visits {
-		var name string
-		switch {
-		case v.Site == "":
-		case v.Mark == kernel.MarkRenamed:
-			name = "rename in " + v.Site
-		case v.Mark != kernel.MarkSent:
-			name = "sync in " + v.Site
-			lastSync[v.server] = v.Site
-		default:
-			receiver, size := "a client", min(v.Size, longMessage)
-			if slices.Contains(x.names, v.Receiver) {
-				receiver = "a server"
-			}
-			name = fmt.Sprintf("message to %s in %s\nsize class %d, after %s", receiver, v.Site, bits.Len(uint(size)), lastSync[v.server])
-			delete(lastSync, v.server)
+	unhandled := map[string][]int{} // by server: messages that it has received since its last file call or message
+	for i, v := range visits {
+		peer, sizeClass := "a client", 0
+		if slices.Contains(x.names, v.Peer) {
+			peer, sizeClass = "a server", bits.Len(uint(min(v.Size, longMessage)))
 		}
-		names = append(names, name)
+
+		switch v.Call {
+		case kernel.Receive:
+			names[i] = fmt.Sprintf("message from %s%s\nsize class %d", peer, v.stage, sizeClass)
+			unhandled[v.server] = append(unhandled[v.server], i)
+		case kernel.Accept:
+			names[i] = "connection from " + peer + v.stage
+		case kernel.Store, kernel.Close, kernel.ProcessExit:
+			names[i] = v.Call.Name + v.stage
+		case kernel.Send:
+			names[i] = fmt.Sprintf("message to %s%s in %s\nsize class %d, after %s", peer, v.stage, v.Site, sizeClass, lastSync[v.server])
+			delete(lastSync, v.server)
+			delete(unhandled, v.server)
+		default:
+			names[i] = v.Call.Name + v.stage + " in " + v.Site
+			if v.Site == "" || v.Ineffective { // the process may have ended before it reported the site
+				names[i] = ""
+			}
+		}
+
+		if v.Call == kernel.Sync {
+			lastSync[v.server] = v.Site
+		}
+		if v.Call.Faults&kernel.WriteError != 0 {
+			for _, received := range unhandled[v.server] {
+				names[received] += ", before a change"
+			}
+			delete(unhandled, v.server)
+		}
 	}
 	return names
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/userrun"
 	"tornpage/experiments/simtest/internal/driver"
 	"tornpage/experiments/simtest/plaingo/internal/contract"
@@ -28,6 +29,7 @@ type simulation struct {
 	monitor  kernel.Monitor
 	names    []string           // of the servers
 	programs map[string]program // by the names of Scenario.serverPrograms, and clientProgram
+	space    faults.Space       // of the scenario, once newScenario has made it
 
 	preemptible        func() (executables, error) // builds the servers with preemption points between statements
 	preemptsStatements bool                        // seeds draw statementSetting
@@ -114,11 +116,20 @@ func newSimulation(s Scenario) (*simulation, error) {
 
 func (x *simulation) skips(fault string) bool { return slices.Contains(x.SkipFaults, fault) }
 
+// newScenario returns the scenario that runs the simulation's plans.
+func (x *simulation) newScenario(name string) (run.Scenario, error) {
+	custom := x.custom()
+	custom.Name = name
+	sc, err := custom.Scenario()
+	x.space = sc.Space
+	return sc, err
+}
+
 // custom describes the scenario to the runner.
 func (x *simulation) custom() *userrun.Spec {
 	c := &userrun.Spec{
 		Budget: faults.LocalBudget(), Settings: x.settings(), RecoveryTime: x.RecoveryTime,
-		UnvariedSettings: append([]string{shortSetting, ext4Setting, statementSetting}, heavySettings...),
+		UnvariedSettings: append([]string{shortSetting, shutdownSetting, ext4Setting, statementSetting}, heavySettings...),
 		Next:             x.keyValue.Vary, Extend: x.newWorld, OptionalMarks: x.markNames(), FinalCrash: x.finalCrash(),
 		LastsUntilQuiet: hasHeavySettings,
 	}

@@ -56,7 +56,7 @@ type Scenario struct {
 	// SkipFaults names the faults that the servers do not claim to survive, such as
 	// "fail-sync". By default they must survive crashes, SIGTERM, pauses, network faults,
 	// clock skew and reported disk errors. Without "power-off" and "zone-down", every run
-	// ends with a kill instead of a power failure, and also without "kill" with neither.
+	// ends with a kill instead of a power failure, and also without "kill" with SIGTERM.
 	SkipFaults []string
 
 	// Settings are the servers' own options that seeds vary, such as how often they take a snapshot.
@@ -229,7 +229,7 @@ type SurveyResult struct {
 	Failures []Failure     // in the order of seeds
 	Untested []string      // promises that no plan has tested, for which Run would fail
 
-	// Points counts the syncs, renames and messages that the sweep has found, by call site.
+	// Points counts the system calls and locks that the sweep has found, by call site.
 	// CoveredPoints are those that it has disturbed.
 	Points, CoveredPoints int
 }

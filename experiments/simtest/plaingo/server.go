@@ -73,9 +73,13 @@ type server struct {
 
 	process   *serverProcess // nil while none runs
 	hasRun    bool
+	boots     int
 	listened  bool   // some process of it has listened
 	lastExit  string // how it last ended by itself
 	calmExits int    // how often it did so after the faults
+
+	marks      map[string]uint64 // how often it has reached those of kernel.Calls, if the run observes them
+	callFaults kernel.CallFaults
 
 	history *vfs.History // nil unless the run explains what a power failure has lost
 
@@ -92,6 +96,7 @@ type serverProcess struct {
 	server     *server
 	startedAt  time.Duration
 	listening  bool
+	hasTalked  bool // with another process; set only if the run observes points
 	terminated bool // it has been sent SIGTERM
 }
 
@@ -156,6 +161,7 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 		noteRestart()
 	}
 	s.process, s.hasRun = p, true
+	s.boots++
 	defer func() { // also runs when a fault kills the process
 		if s.process == p {
 			s.process = nil
@@ -170,14 +176,20 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 		Holds:      w.holdsOf(p),
 		OnSend:     w.observeTraffic(p),
 		OnPoint:    w.observePoints(p),
+		Awaited:    w.awaitedBy(s),
+		CallFaults: &s.callFaults,
 		FindSites:  w.recording != nil,
 		Inspection: w.inspection,
 		OnLine:     func(line string) { w.checkLogLine(p, line) },
 	}
+	config.CollectEvery = w.collectEvery
 	if w.countsCoverage {
 		config.OnEnd = w.counters.Add
 	}
 	return w.execute(p, program, config, nil, func(process *kernel.Process) {
+		if w.recording != nil {
+			w.recording.processes = append(w.recording.processes, process)
+		}
 		terminate := func() {
 			p.terminated = true
 			p.Logf("receives SIGTERM")
@@ -192,7 +204,7 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 			})
 			p.After(wait+w.RecoveryTime/5, kill)
 		}
-		if w.operated {
+		if w.operated || w.shutsDown {
 			w.whenStopped(p, func() {
 				terminate()
 				p.After(w.RecoveryTime/5, kill)

@@ -3,6 +3,7 @@
 package plaingo
 
 import (
+	"context"
 	"regexp"
 	"slices"
 	"syscall"
@@ -26,19 +27,40 @@ func survey(t testing.TB, s Scenario, budget time.Duration, until []string) (res
 	defer done()
 
 	start := cpuTime()
-	x.newDriver(t).Survey(func(r driver.SurveyedRun) bool {
+	used := func() time.Duration { return cpuTime() + x.monitor.RunningCPU() - start }
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+
+	x.newDriver(t).Survey(ctx, func(r driver.SurveyedRun) bool {
+		if result.Plans == 0 { // a survey runs at least one plan
+			go stopWhen(ctx, stop, func() bool { return used() >= budget })
+		}
 		result.Plans++
 		result.Points, result.CoveredPoints = r.Sweep.Points, r.Sweep.CoveredPoints
-		result.CPU = cpuTime() - start
 		if r.Message != "" {
-			failure := Failure{Seed: r.Plan.Seed, Strategy: r.Strategy, Plan: faults.Print(r.Plan), Message: r.Message, CPU: result.CPU}
+			failure := Failure{Seed: r.Plan.Seed, Strategy: r.Strategy, Plan: faults.Print(r.Plan), Message: r.Message, CPU: used()}
 			result.Failures = append(result.Failures, failure)
 			missing = slices.DeleteFunc(missing, func(pattern *regexp.Regexp) bool { return pattern.MatchString(r.Message) })
 		}
-		return result.CPU < budget && (len(until) == 0 || len(missing) > 0)
+		return used() < budget && (len(until) == 0 || len(missing) > 0)
 	})
+	result.CPU = used()
 	result.Untested, _ = x.untested(uint64(result.Plans))
 	return result
+}
+
+// stopWhen calls stop once a condition holds. One long plan, and those that other cores run meanwhile, could otherwise use any amount of CPU time.
+func stopWhen(ctx context.Context, stop func(), condition func() bool) {
+	ticker := time.NewTicker(50 * time.Millisecond)
+	defer ticker.Stop()
+	for !condition() {
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+	stop()
 }
 
 // cpuTime returns the CPU time of this process and of its children that have ended.

@@ -15,20 +15,18 @@ import (
 )
 
 const (
-	plansPerWorkload = 64 // after so many plans, the sweep records another workload
-	pairsPerParent   = 2  // a recording costs about as much as a plan, so each serves several
-	mostDisturbances = 3  // in one plan
-	visitsPerPoint   = 6  // that are kept of one recording
-	plansPerSeries   = 8  // one in so many plans is a series of crashes
+	plansPerSituation = 6 // once each situation has had a turn, one in so many plans is another
+	pairsPerParent    = 2 // a recording costs about as much as a plan, so each serves several
+	mostDisturbances  = 3 // in one plan
+	visitsPerPoint    = 4 // that are kept of one recording
 )
 
-// sweep is the strategy that disturbs each point of the servers in turn. A point is a sync, a rename
-// or a message at one call site. The sweep learns them from tiny plans without faults. Runs are
-// deterministic, so a plan that adds a step at the Nth sync of a recorded run meets exactly that sync.
+// sweep is the strategy that disturbs each point of the servers in turn. A point is one of kernel.Calls
+// at one call site. The sweep learns them from tiny plans of its situations. Runs are deterministic, so
+// a plan that adds a step at the Nth sync of a recorded run meets exactly that sync.
 //
-// Once each point has been disturbed, half of the plans are pairs. For those the sweep records a plan that
-// has a disturbance, and adds a second. That also reveals the points which only recovery reaches.
-// A few plans aim at no point; see drawCrashSeries and focusRound.
+// Later, half of the plans are pairs. For those the sweep records a plan that has a disturbance,
+// and adds a second. That also reveals the points which only the handling of a fault reaches.
 //
 // The sequence of plans is endless, and depends only on the programs and the first seed.
 type sweep struct {
@@ -37,22 +35,20 @@ type sweep struct {
 
 	mu       sync.Mutex
 	random   draw.Stream
-	plans    []*tinyPlan            // without the focused ones
-	sequence []faults.Plan          // all plans
-	progress []driver.SweepProgress // after each plan of the sequence
+	plans    []*tinyPlan
+	progress []driver.SweepProgress // after each plan
 	points   []*point               // in the order of discovery
 	byName   map[string]*point
 
-	syncsWithData map[string]uint64 // by server: how many it had begun by the end of the first workload
-
-	workloads int
-	pairs     []target // that are left of the latest parent
+	unseen []situation // that have not had their first turn
+	timers timers      // of the first recording
+	pairs  []target    // that are left of the latest parent
 }
 
 // point is a place in the servers' code, with the occasions on which recorded runs reached it.
 type point struct {
 	name     string
-	recovery bool // no run has reached it without a fault
+	recovery bool // only runs with a disturbance have reached it
 	targets  []target
 	visits   int // in all recordings
 
@@ -64,35 +60,30 @@ type point struct {
 // target is a visit of a point in the recording of a plan.
 type target struct {
 	*point
-	visit
+	*visit
 	parent *tinyPlan
 }
 
 func (x *simulation) newSweep(first uint64) driver.Sweep {
-	return &sweep{simulation: x, first: first, random: draw.New(first, "plaingo", "sweep"), byName: map[string]*point{}}
+	return &sweep{simulation: x, first: first, random: draw.New(first, "plaingo", "sweep"), byName: map[string]*point{}, unseen: situations}
 }
 
 // Name implements search.Strategy.
 func (*sweep) Name() string { return driver.SweepName }
 
 // About implements search.Strategy.
-func (*sweep) About() string { return "tiny plans that disturb each sync, rename and message in turn" }
+func (*sweep) About() string { return "tiny plans that disturb each system call and lock in turn" }
 
 // Plan implements search.Strategy.
 func (s *sweep) Plan(sc run.Scenario, seed uint64) faults.Plan {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for uint64(len(s.sequence)) <= seed-s.first {
-		if f, ok := s.focusAt(len(s.sequence)); ok {
-			s.sequence = append(s.sequence, s.drawFocused(sc, s.first+uint64(len(s.sequence)), f))
-		} else {
-			p := s.next(sc)
-			s.plans, s.sequence = append(s.plans, p), append(s.sequence, p.Plan)
-		}
+	for uint64(len(s.plans)) <= seed-s.first {
+		s.plans = append(s.plans, s.next(sc))
 		s.progress = append(s.progress, s.count())
 	}
 
-	p := s.sequence[seed-s.first]
+	p := s.plans[seed-s.first].Plan
 	if p.Seed != seed { // it repeats the start of an earlier seed's run
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "seed.offset", Value: strconv.FormatUint(seed-p.Seed, 10)})
 		p.Seed = seed
@@ -111,7 +102,7 @@ func (s *sweep) Progress(plans uint64) driver.SweepProgress {
 }
 
 func (s *sweep) count() (p driver.SweepProgress) {
-	p.Plans, p.Points = len(s.sequence), len(s.points)
+	p.Plans, p.Points, p.Complete = len(s.plans), len(s.points), s.isComplete()
 	for _, point := range s.points {
 		p.Pairs += point.pairTurns
 		p.Combinations += len(point.disturbances)
@@ -123,61 +114,82 @@ func (s *sweep) count() (p driver.SweepProgress) {
 			p.RecoveryPoints++
 		}
 	}
+	if s.hasSlowTimers() && s.timers.idleTime() < s.timers.last {
+		p.UnfiredTimer = s.timers.last
+	}
 	return p
+}
+
+// isComplete reports whether each situation has run, and each of their points has had every disturbance.
+func (s *sweep) isComplete() bool {
+	isLeft := func(p *point) bool { return !p.recovery && p.turns < len(p.disturbances) }
+	return len(s.unseen) == 0 && !slices.ContainsFunc(s.points, isLeft)
 }
 
 // next returns the plan that follows s.plans.
 func (s *sweep) next(sc run.Scenario) *tinyPlan {
-	if len(s.plans)%plansPerSeries == plansPerSeries-1 && s.crashesServers() {
-		return s.drawCrashSeries(sc, s.first+uint64(len(s.plans)))
+	// A cluster has so many points that it may never be complete. Its situations come later, and its pairs earlier.
+	n, isCluster := len(s.plans), len(s.members()) > 1
+	interval := plansPerSituation
+	switch {
+	case len(s.unseen) > 0 && isCluster:
+		interval = 4
+	case len(s.unseen) > 0:
+		interval = 2
+	}
+	if n%interval == 0 || len(s.points) == 0 {
+		return s.nextSituation(sc)
 	}
 
-	// The smallest workload comes first. The next one follows as soon as its points have had their turn.
-	due := len(s.plans) >= s.workloads*plansPerWorkload || s.workloads == 1 && s.hasCovered()
-	least := s.leastDisturbed()
-	if due || least == nil {
-		p := s.drawWorkload(sc, s.first+uint64(len(s.plans)), s.workloads)
-		s.workloads++
-		s.learn(sc, p)
-		return p
-	}
-
-	if s.hasCovered() && len(s.plans)%2 == 0 {
+	if n%2 == 1 && (s.isComplete() || isCluster && len(s.unseen) == 0) {
 		if t, ok := s.nextPair(sc); ok {
 			t.pairTurns++
-			return t.parent.disturbed(t, t.disturbances[s.random.N(uint64(len(t.disturbances)))], &s.random)
+			possible := slices.DeleteFunc(slices.Clone(t.disturbances), func(d disturbance) bool { return !t.reached(d.mark) })
+			return s.disturb(t, possible[s.random.N(uint64(len(possible)))])
 		}
 	}
 
+	// Each point gets the same share of its disturbances, so those with many get their first turn sooner.
+	least := slices.MinFunc(s.points, func(a, b *point) int {
+		return cmp.Compare((2*a.turns+1)*len(b.disturbances), (2*b.turns+1)*len(a.disturbances))
+	})
 	d := least.disturbances[least.turns%len(least.disturbances)]
-	t := s.drawTarget(least.targets, least.turns == 0)
 	least.turns++
-	return t.parent.disturbed(t, d, &s.random)
+	return s.disturb(s.drawTarget(least.targets, d), d)
 }
 
-// hasCovered reports whether every point has been disturbed, apart from those of recovery.
-func (s *sweep) hasCovered() bool {
-	return !slices.ContainsFunc(s.points, func(p *point) bool { return p.turns == 0 && !p.recovery })
-}
-
-// leastDisturbed returns the point whose turn it is, or nil if there is none.
-func (s *sweep) leastDisturbed() *point {
-	if len(s.points) == 0 {
-		return nil
+// nextSituation returns a plan of the first situation that has had no turn, or else of any, and learns its points.
+func (s *sweep) nextSituation(sc run.Scenario) *tinyPlan {
+	isOmitted := func(row situation) bool { return row.applies != nil && !row.applies(s) }
+	var row situation
+	if len(s.unseen) > 0 {
+		row, s.unseen = s.unseen[0], s.unseen[1:]
+	} else {
+		rows := slices.DeleteFunc(slices.Clone(situations), isOmitted)
+		row = weighted(s.newBuilder(faults.Plan{}, s.random.Uint64()), rows, func(row situation) int { return row.weight })
 	}
-	return slices.MinFunc(s.points, func(a, b *point) int { return cmp.Compare(a.turns, b.turns) })
+
+	p := s.drawSituation(sc, s.first+uint64(len(s.plans)), row)
+	if !p.recorded {
+		s.learn(sc, p)
+	}
+	s.unseen = slices.DeleteFunc(slices.Clone(s.unseen), isOmitted) // only now are the timers known
+	return p
 }
 
-// drawTarget prefers the targets with the fewest earlier faults.
-// The first plan of a point takes a late one, where there is data to lose.
-func (s *sweep) drawTarget(targets []target, late bool) target {
-	fewest := slices.MinFunc(targets, func(a, b target) int { return cmp.Compare(a.parent.depth, b.parent.depth) }).parent.depth
-	targets = slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return t.parent.depth > fewest })
-	i := s.random.N(uint64(len(targets)))
-	if late {
-		i = max(i, uint64(len(targets)/2))
+// drawTarget returns a visit at which a disturbance can show most: it has few earlier faults,
+// other clients that can overtake a call, and usually data to lose.
+func (s *sweep) drawTarget(targets []target, d disturbance) target {
+	targets = slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return !t.reached(d.mark) })
+	rank := func(t target) int { return 2*t.parent.depth - min(t.parent.clients-1, 1) }
+	best := rank(slices.MinFunc(targets, func(a, b target) int { return cmp.Compare(rank(a), rank(b)) }))
+	targets = slices.DeleteFunc(targets, func(t target) bool { return rank(t) > best })
+
+	one, other := targets[s.random.N(uint64(len(targets)))], targets[s.random.N(uint64(len(targets)))]
+	if other.at > one.at {
+		return other
 	}
-	return targets[i]
+	return one
 }
 
 // nextPair returns a target that follows a disturbance. It prefers the points that runs seldom reach and pairs have seldom had.
@@ -211,7 +223,9 @@ func (s *sweep) choosePairs(targets []target) (chosen []target) {
 			chosen = append(chosen, t)
 		}
 	}
-	weight := func(t target) int { return t.visits * (1 + t.pairTurns) * (1 + t.pairTurns) }
+	weight := func(t target) int {
+		return 100 * t.visits * (1 + t.pairTurns) * (1 + t.pairTurns) / len(t.disturbances)
+	}
 	slices.SortStableFunc(chosen, func(a, b target) int { return cmp.Compare(weight(a), weight(b)) })
 	return chosen[:min(len(chosen), pairsPerParent)]
 }
@@ -220,8 +234,8 @@ func (s *sweep) choosePairs(targets []target) (chosen []target) {
 func (s *sweep) learn(sc run.Scenario, p *tinyPlan) (found []target) {
 	r := s.record(sc, p.Plan)
 	p.recorded, p.servedAt = true, cmp.Or(r.servedAt, p.servedAt)
-	if s.syncsWithData == nil {
-		s.syncsWithData = r.countSyncs()
+	if len(s.plans) == 0 {
+		s.timers = r.timers()
 	}
 
 	byPoint := map[*point][]target{}
@@ -230,29 +244,59 @@ func (s *sweep) learn(sc run.Scenario, p *tinyPlan) (found []target) {
 		if name == "" || p.depth > 0 && v.at <= p.disturbedAt || p.depth == 0 && slices.Contains(p.absent, v.server) {
 			continue
 		}
-		if s.byName[name] == nil && !s.addPoint(name, v) {
+		point := s.byName[name]
+		if p.slow && point != nil && byPoint[point] == nil {
 			continue
 		}
-		t := target{s.byName[name], v, p}
-		t.visits++
-		t.recovery = t.recovery && p.depth > 0
-		found, byPoint[t.point] = append(found, t), append(byPoint[t.point], t)
+
+		point, allowsMore := s.addVisit(name, v)
+		if point == nil {
+			continue
+		}
+		t := target{point, v, p}
+		point.recovery = point.recovery && p.depth > 0
+		found, byPoint[point] = append(found, t), append(byPoint[point], t)
+		if allowsMore { // the sample below might leave it out
+			point.targets = append(point.targets, t)
+		}
 	}
 
 	for point, targets := range byPoint { // each point is independent of the others, so the order does not matter
-		for i := range min(len(targets), visitsPerPoint) {
-			point.targets = append(point.targets, targets[i*len(targets)/min(len(targets), visitsPerPoint)])
+		kept := min(len(targets), visitsPerPoint)
+		for i := range kept {
+			point.targets = append(point.targets, targets[(i+1)*len(targets)/kept-1])
 		}
 	}
 	return found
 }
 
-// addPoint adds a point, unless SkipFaults leaves no disturbance for it.
-func (s *sweep) addPoint(name string, v visit) bool {
-	p := &point{name: name, recovery: true, disturbances: s.disturbancesOf(v, &s.random)}
-	if len(p.disturbances) == 0 {
-		return false
+// addVisit returns the point of a visit, which gains the disturbances that the visit allows.
+// It returns nil if SkipFaults leaves none for this visit.
+func (s *sweep) addVisit(name string, v *visit) (_ *point, allowsMore bool) {
+	p := cmp.Or(s.byName[name], &point{name: name, recovery: true})
+	var added []disturbance
+	for _, d := range disturbancesOf(v) {
+		if !slices.Contains(p.disturbances, d) && s.allows(d.episode, v.server) {
+			added = append(added, d)
+		}
 	}
-	s.points, s.byName[name] = append(s.points, p), p
-	return true
+
+	// All but the first come in random order, so that a short test gives each episode to some points.
+	for i := 2; i < len(added); i++ {
+		j := 1 + s.random.N(uint64(i))
+		added[i], added[j] = added[j], added[i]
+	}
+	if len(added) > 0 {
+		p.turns = min(p.turns, len(p.disturbances))
+		p.disturbances = append(p.disturbances, added...)
+	}
+
+	if !slices.ContainsFunc(p.disturbances, func(d disturbance) bool { return v.reached(d.mark) }) {
+		return nil, false
+	}
+	if s.byName[name] == nil {
+		s.points, s.byName[name] = append(s.points, p), p
+	}
+	p.visits++
+	return p, len(added) > 0
 }

@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/faults"
+	"tornpage/internal/suggest"
 	"tornpage/sim/simdisk"
 )
 
@@ -76,13 +77,18 @@ func (x *simulation) newWorld(env *userrun.Env) (userrun.Extension, error) {
 	w.run = contract.Run{
 		Env: env, RecoveryTime: x.RecoveryTime, Durability: contract.Durability(x.Durability), Servers: w.runningServers,
 		Damaged: w.isDamaged, MaxValueSize: x.MaxValueSize, Probes: w.probes || x.MaxKeySize > 0, SkipsUnwritten: w.short,
-		SkewedClocks: slices.ContainsFunc(env.Plan.Steps, changesClock),
+		SkewedClocks: slices.ContainsFunc(env.Plan.Steps, changesClock), Deletes: w.deletes,
 	}
 	for i, s := range x.Servers {
-		w.servers = append(w.servers, &server{name: s.Name, index: i, program: s.Name, stopped: s.Start == StartByAction})
+		w.servers = append(w.servers, &server{name: s.Name, index: i, program: s.Name, stopped: s.Start == StartByAction, marks: map[string]uint64{}})
 	}
 	if err := env.Plan.CheckOperators(w.expectStep); err != nil {
 		return nil, fmt.Errorf("plan for %s: %w", env.Plan.Scenario, err)
+	}
+	for i, step := range env.Plan.Steps {
+		if c, ok := step.Action.(faults.Call); ok && w.server(c.Host) == nil {
+			return nil, fmt.Errorf("plan for %s: step %d (%v): %w", env.Plan.Scenario, i+1, c, suggest.Unknown("server", c.Host, w.names))
+		}
 	}
 	w.operatorDone, w.compared = !w.operated, !w.needsOperator()
 	if adopt, ok := x.reruns.Load(faults.Print(env.Plan)); ok {

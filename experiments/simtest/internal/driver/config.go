@@ -34,6 +34,8 @@ type Planning struct {
 	DefaultTime time.Duration
 	// NewSweep returns the strategy SweepName, whose plans are numbered from a first seed.
 	NewSweep func(first uint64) Sweep
+	// CompletesSweep says that the servers have few enough points for a plain "go test" to give each every disturbance.
+	CompletesSweep bool
 	// Adapt changes every generated plan before it runs.
 	Adapt func(faults.Plan) faults.Plan
 	// Vary may then replace the plan of a seed. Fixed plans and scripts stay as they are.

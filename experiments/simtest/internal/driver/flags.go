@@ -55,10 +55,11 @@ const automatic = -1
 // options is what the flags ask for.
 type options struct {
 	first, seeds uint64
-	events       uint64        // no further seed after so many; 0: no bound
-	atLeast      time.Duration // for all strategies together; until then, events bound nothing
-	chosen       bool          // a first seed was named: nothing else runs
-	limit        time.Duration // for all strategies together; 0: none
+	events       uint64                   // no further seed after so many; 0: no bound
+	atLeast      time.Duration            // for all strategies together; until then, events bound nothing
+	chosen       bool                     // a first seed was named: nothing else runs
+	limit        time.Duration            // for all strategies together; 0: none
+	isEnough     func(events uint64) bool // if set, it may end a hunt after any seed
 	plan, report string
 	strategies   []search.Strategy
 	sweeps       bool          // the strategies include SweepName, which is not in that list

@@ -35,11 +35,7 @@ type Driver struct {
 	progressed atomic.Bool // a seed has finished since the watchdog last looked
 }
 
-// Why a hunt ends before its last seed.
-var (
-	errRed     = errors.New("a check is not green")
-	errDiffers = errors.New("two runs of a plan differ")
-)
+var errDiffers = errors.New("two runs of a plan differ")
 
 // recheckEvery is the share of seeds that run twice in a long test. In a plain go
 // test all do.
@@ -106,22 +102,26 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(opt.limit, math.MaxInt64))
 	defer cancel()
 	var last *search.Row
-	var failed *outcome
+	var failed failures
 	events, began := uint64(0), time.Now()
 	each := func(r *search.Row) error {
 		d.countRun(strategy, r.Seed)
 		last = r
+		events += r.Events
 		if r.Verdict.Green() {
 			d.passedRuns++
-		} else if failed = d.triage(strategy, r); failed != nil {
-			return errRed
+		} else {
+			failed.add(d.triage(strategy, r), r.Seed, events)
 		}
-		if d.rechecks(r.Seed, events) {
+
+		if len(failed) == 0 && d.rechecks(r.Seed, events-r.Events) {
 			if again, err := d.sc.Run(strategy.Plan(d.sc, r.Seed), run.Options{}); err != nil || again.Hash != r.Hash {
 				return cmp.Or(err, errDiffers)
 			}
 		}
-		if events += r.Events; opt.events > 0 && events >= opt.events && time.Since(began) >= opt.atLeast {
+
+		spent := opt.events > 0 && events >= opt.events && time.Since(began) >= opt.atLeast
+		if spent || opt.isEnough != nil && opt.isEnough(events) || d.hasSeenEnough(failed, events) {
 			return search.ErrEnough
 		}
 		return nil
@@ -134,8 +134,9 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 		return nil
 	})
 	switch {
-	case errors.Is(err, errRed):
-		d.red(failed.plan, last.Seed, failed.hash)
+	case len(failed) > 0:
+		d.red(failed[0].plan, failed[0].seed, failed[0].hash)
+		d.listOtherFailures(failed[1:])
 	case errors.Is(err, errDiffers):
 		d.differs(strategy.Plan(d.sc, last.Seed))
 	case err != nil && !errors.Is(err, search.ErrEnough) && !errors.Is(err, context.DeadlineExceeded):
@@ -180,7 +181,7 @@ func (d *Driver) seeds() {
 	switch {
 	case first.Seeds == 0:
 		d.t.Fatalf("simtest: not one seed ended within %v: give -tornpage.for more time", d.opt.limit)
-	case d.cfg.Custom && !d.opt.chosen && !d.runFixedPlans():
+	case d.cfg.Custom && !d.opt.chosen && !d.sweepProgress().Complete && !d.runFixedPlans():
 	case d.passedRuns == 0:
 		d.t.Errorf("all %d runs ended in known failures, so nothing else was tested", d.knownFailures)
 	case first.Untested():
@@ -202,7 +203,7 @@ func (d *Driver) summary(all *search.Totals, wall time.Duration) string {
 	s := fmt.Sprintf("seeds %d to %d: %.0fs simulated in %.2fs (%.0fx), %d crash points, faults that struck: %s",
 		d.opt.first, d.opt.first+all.Seeds-1, all.Virtual.Seconds(), wall.Seconds(), all.Virtual.Seconds()/max(wall, 1).Seconds(),
 		all.Kills+all.PowerOffs, join(all.Struck))
-	if never := all.NeverStruck(); len(never) > 0 {
+	if never := all.NeverStruck(); len(never) > 0 && d.swept == 0 { // a sweep says itself what it has left out
 		s += "; WARNING, planned and never struck: " + join(never)
 	}
 	if disks := d.sc.Space.Names.Disks; d.cfg.Custom && !d.cfg.RealProcesses && len(disks) > 1 && !losesDisks(d.sc.Budget) {

@@ -65,7 +65,7 @@ func (d *Driver) Tally(seeds int) (totals Totals) {
 		d.opt.seeds = uint64(seeds)
 	}
 
-	d.survey(d.opt, func(strategy search.Strategy, seed uint64, r *search.Row) bool {
+	d.survey(context.Background(), d.opt, func(strategy search.Strategy, seed uint64, r *search.Row) bool {
 		totals.add(Failure{seed, strategy.Name(), r.Verdict})
 		return true
 	})
@@ -81,13 +81,13 @@ type SurveyedRun struct {
 	Sweep    SweepProgress // so far
 }
 
-// Survey runs seeds under each strategy until visit returns false. Failures do not fail the test.
-func (d *Driver) Survey(visit func(SurveyedRun) (more bool)) {
+// Survey runs seeds under each strategy until visit returns false or ctx ends. Failures do not fail the test.
+func (d *Driver) Survey(ctx context.Context, visit func(SurveyedRun) (more bool)) {
 	d.t.Helper()
 	d.prepareSurvey()
 	d.opt.seeds = math.MaxInt32
 
-	d.survey(d.opt, func(strategy search.Strategy, seed uint64, r *search.Row) bool {
+	d.survey(ctx, d.opt, func(strategy search.Strategy, seed uint64, r *search.Row) bool {
 		run := SurveyedRun{Strategy: strategy.Name(), Plan: strategy.Plan(d.sc, seed), Sweep: d.sweepProgress()}
 		if !r.Verdict.Green() {
 			run.Message = d.fullMessage(run.Plan, r.Verdict)
@@ -129,7 +129,7 @@ func (d *Driver) ExpectFailure(pattern string) Failure {
 		var found Failure
 		var plan faults.Plan
 		var row *search.Row
-		d.survey(opt, func(strategy search.Strategy, seed uint64, r *search.Row) bool {
+		d.survey(context.Background(), opt, func(strategy search.Strategy, seed uint64, r *search.Row) bool {
 			f := Failure{seed, strategy.Name(), r.Verdict}
 			if f.Verdict.Result == checkers.Broken && d.matches(want, strategy.Plan(d.sc, seed), f.Verdict) {
 				found, plan, row = f, strategy.Plan(d.sc, seed), r
@@ -167,7 +167,7 @@ func (d *Driver) prepareSurvey() {
 }
 
 // survey runs each seed under every strategy and calls visit for each run, until it returns false.
-func (d *Driver) survey(opt options, visit func(strategy search.Strategy, seed uint64, r *search.Row) bool) {
+func (d *Driver) survey(ctx context.Context, opt options, visit func(strategy search.Strategy, seed uint64, r *search.Row) bool) {
 	d.t.Helper()
 	plans := interleaved{strategies: opt.strategies, firstSeed: opt.first}
 	if opt.sweeps && d.sweepsAndSamples() {
@@ -187,7 +187,7 @@ func (d *Driver) survey(opt options, visit func(strategy search.Strategy, seed u
 
 	hunt := search.Hunt{Scenario: d.sc, Strategy: plans, Seeds: opt.seeds * plans.perSeed(), Jobs: runtime.GOMAXPROCS(0), Each: each}
 	d.guard(func() error {
-		if _, err := hunt.Run(context.Background()); !errors.Is(err, search.ErrEnough) {
+		if _, err := hunt.Run(ctx); !errors.Is(err, search.ErrEnough) && ctx.Err() == nil {
 			return err
 		}
 		return nil

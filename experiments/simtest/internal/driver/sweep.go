@@ -2,6 +2,8 @@ package driver
 
 import (
 	"fmt"
+	"testing"
+	"time"
 
 	"tornpage/experiments/internal/search"
 )
@@ -21,6 +23,9 @@ type SweepProgress struct {
 	Plans, Pairs                          int
 	Points, CoveredPoints, RecoveryPoints int
 	Combinations, TriedCombinations       int // of a point and a disturbance
+
+	Complete     bool          // each point of a run without disturbances has had all of its own
+	UnfiredTimer time.Duration // after which a timer is due that no plan waits for; 0: there is none
 }
 
 // sweptPerSeed is how many plans of Config.NewSweep take about as long as one seed's sampled plans.
@@ -37,8 +42,32 @@ func (d *Driver) sweepPoints(opt *options) bool {
 	opt.limit, opt.atLeast = (opt.limit+1)/2, opt.atLeast/2
 	own := *opt
 	own.events, opt.events = min(opt.events, sweptEvents), min(opt.events, sampledEvents)
+	if d.completesSweep() {
+		planned := uint64(0)
+		if own.seeds != anySeeds {
+			planned = own.seeds
+		}
+		own.seeds, own.events = anySeeds, 0
+		own.isEnough = func(events uint64) bool {
+			return d.swept >= planned && (d.sweepProgress().Complete || events+d.swept*eventsPerPlan >= completeSweepEvents)
+		}
+	}
 	_, ok := d.hunt(d.sweep, own)
 	return ok
+}
+
+// TrustedPlans is how many seeds count as a thorough test.
+const TrustedPlans = 100
+
+// A sweep that is meant to be complete has a budget in events, so that it ends at the same plan on every machine.
+const (
+	completeSweepEvents = 2_500_000
+	eventsPerPlan       = 8000 // take as long as starting a plan's processes
+)
+
+// completesSweep reports whether the sweep goes on until it is complete. No flag may ask for a shorter test.
+func (d *Driver) completesSweep() bool {
+	return d.cfg.CompletesSweep && !testing.Short() && *forFlag == "" && !d.opt.chosen && d.opt.seeds >= TrustedPlans
 }
 
 // sweepsAndSamples reports whether the sweep runs beside other strategies. Alone, it takes their place in the options.

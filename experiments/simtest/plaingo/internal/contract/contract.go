@@ -66,6 +66,8 @@ type Run struct {
 	SkipsUnwritten bool
 	// SkewedClocks says that a later write may have an earlier timestamp.
 	SkewedClocks bool
+	// Deletes is the percentage of a KeyValue's writes that are turned into deletes.
+	Deletes int
 	// Servers returns the servers that the operator has not stopped.
 	Servers func() []string
 	// Damaged reports whether a server has a corrupt file. It need not answer, but its answers must be right.

@@ -49,8 +49,11 @@ func (kv KeyValue) Vary(r *host.Rand, op *checkers.Op) {
 }
 
 // Step implements Contract.
-func (KeyValue) Step(c *Client, r *host.Rand) error {
+func (kv KeyValue) Step(c *Client, r *host.Rand) error {
 	op := c.Session.Draw(r)
+	if op.Writes() && c.Deletes > 0 && kv.has(call.Delete) && r.Chance(uint64(c.Deletes), 100) {
+		op.Kind, op.Keys, op.Values, op.Old = checkers.Put, op.Keys[:1], []uint64{0}, 0
+	}
 
 	// If all clients share one key, what a client last saw is nearly always outdated. A
 	// compare-and-set that expected it would seldom get as far as its write.

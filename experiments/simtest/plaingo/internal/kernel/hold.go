@@ -102,28 +102,17 @@ func (p *Process) holdMessages(from string, receive func([]byte, error)) func([]
 	if p.Holds.Message == 0 || !slices.Contains(p.Servers, from) {
 		return receive
 	}
-	var held []func()
-	release := func() {
-		for _, deliver := range held {
-			deliver()
-		}
-		held = nil
-	}
+	var held gate
 	return func(segment []byte, err error) {
-		if held == nil {
-			delay := time.Duration(0)
-			if err == nil && segment[0] == wire.SegmentData { // the size is all that tells kinds of message apart
-				delay = p.drawHold(&p.heldMessages, p.Holds.Message, fmt.Sprint(from, bits.Len(uint(len(segment)*len(segment)))))
+		if !held.closed && err == nil && segment[0] == wire.SegmentData {
+			class := fmt.Sprint(from, bits.Len(uint(len(segment)*len(segment)))) // the size is all that tells kinds of message apart
+			if delay := p.drawHold(&p.heldMessages, p.Holds.Message, class); delay > 0 {
+				p.m.Logf("a message of %d bytes from %s is held back for %v", len(segment)-1, from, roundDelay(delay))
+				held.closed = true
+				p.m.After(delay, held.open)
+				p.Holds.Began(MarkMessageHeld)
 			}
-			if delay == 0 {
-				receive(segment, err)
-				return
-			}
-			p.m.Logf("a message of %d bytes from %s is held back for %v", len(segment)-1, from, roundDelay(delay))
-			p.m.After(delay, release)
-			p.Holds.Began(MarkMessageHeld)
 		}
-		segment = slices.Clone(segment)
-		held = append(held, func() { receive(segment, err) })
+		held.pass(segment, func(segment []byte) { receive(segment, err) })
 	}
 }

@@ -46,6 +46,7 @@ type usage struct {
 	secondStart        time.Duration // simulated time at which the current second began
 	secondCPU          time.Duration // CPU time used before that
 	memoryCPU          time.Duration // CPU time at the last check of memory
+	notedCPU           time.Duration // its share of Monitor.RunningCPU
 }
 
 var historySeed = maphash.MakeSeed()
@@ -90,6 +91,7 @@ func (p *Process) exceededLimit() string {
 	}
 	u.sampled = time.Now()
 	cpu := p.child.cpuTime()
+	p.noteCPU(cpu)
 	if now := p.m.Now(); now-u.secondStart >= time.Second {
 		u.secondStart, u.secondCPU = now, cpu
 	}

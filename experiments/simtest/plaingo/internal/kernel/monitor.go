@@ -30,7 +30,8 @@ type Monitor struct {
 	// MemoryLimit, if set, replaces wire.MemoryLimit.
 	MemoryLimit int64
 
-	sawLoop atomic.Bool
+	sawLoop    atomic.Bool
+	runningCPU atomic.Int64
 
 	mu      sync.Mutex
 	err     error
@@ -68,6 +69,15 @@ func (o *Monitor) Err() error {
 // SawLoop reports whether a process has been stopped because it exceeded a limit on time or memory.
 // Each further plan that does so takes as long.
 func (o *Monitor) SawLoop() bool { return o.sawLoop.Load() }
+
+// RunningCPU returns the CPU time of the processes that have not ended, as of their latest check of the limits.
+func (o *Monitor) RunningCPU() time.Duration { return time.Duration(o.runningCPU.Load()) }
+
+// noteCPU replaces a process's share of RunningCPU.
+func (p *Process) noteCPU(cpu time.Duration) {
+	p.Monitor.runningCPU.Add(int64(cpu - p.usage.notedCPU))
+	p.usage.notedCPU = cpu
+}
 
 func (o *Monitor) flags() (flags int64) {
 	if o.steps != nil {

@@ -49,6 +49,7 @@ func (p *Process) sendDatagram(ip int64, datagram []byte) {
 	if to, ok := p.processAt(ip); ok {
 		p.m.Send(to, udpPort, append(binary.LittleEndian.AppendUint32(nil, crc32.ChecksumIEEE(datagram)), datagram...))
 		p.noteSent(to, len(datagram))
+		p.reachEnd(p.running, Point{Call: Send, Peer: p.m.NameOf(to), Size: len(datagram)})
 	}
 }
 
@@ -58,7 +59,6 @@ func (p *Process) noteSent(to host.Addr, size int) {
 	if p.OnSend != nil {
 		p.OnSend(p.m.NameOf(to), size)
 	}
-	p.reachPoint(p.running, Point{Mark: MarkSent, Receiver: p.m.NameOf(to), Size: size})
 }
 
 func (p *Process) receiveDatagram(_ host.Addr, message []byte) {

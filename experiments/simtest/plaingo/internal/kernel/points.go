@@ -8,42 +8,54 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"tornpage/experiments/simtest/plaingo/internal/wire"
 )
 
-// The marks of the points at which a sweep disturbs a server.
-const (
-	MarkSyncBegins = "sync.begins"
-	MarkSyncEnds   = "sync.ends"    // the program does not know yet
-	MarkRenamed    = "rename.ends"  // likewise
-	MarkSent       = "message.sent" // it is on its way
-)
-
-// Point is one sync, rename or message of a program.
+// Point is one call of a program at which a plan can disturb it.
 type Point struct {
-	Mark     string
-	Receiver string // of a message
-	Size     int    // of a message
+	Call *Call
+	Peer string // at the other end of a connection
+	Size int    // of a message
+	// Ineffective says that a file system call has failed, or was not about the disk.
+	Ineffective bool
 
-	// Site lists the innermost calls outside the standard library. With Config.FindSites, it
-	// is set when the goroutine resumes, because only then does the program report its stack.
+	// Site lists the innermost calls outside the standard library. With Config.FindSites, it is set when the
+	// goroutine resumes, because only then does the program report its stack. Arrivals and exits have no site.
 	Site string
 }
 
 // siteFrames is how many calls tell two sites apart. A sync is often several helpers deep.
 const siteFrames = 6
 
-// reachPoint passes a point to Config.OnPoint, which may end the process.
-func (p *Process) reachPoint(goroutine int64, point Point) {
+// noGoroutine stands for the caller of a point that no system call has reached.
+const noGoroutine = 0
+
+// newPoint returns a point that a goroutine is about to reach, or nil if nothing observes points.
+func (p *Process) newPoint(goroutine int64, point Point) *Point {
 	if p.OnPoint == nil {
-		return
+		return nil
 	}
-	if p.FindSites {
+	if p.FindSites && goroutine != noGoroutine {
 		p.unsited[goroutine] = append(p.unsited[goroutine], &point)
 	}
-	p.OnPoint(&point)
+	return &point
+}
+
+// reach passes one of a point's marks to Config.OnPoint, which may end the process.
+func (p *Process) reach(point *Point, mark string) {
+	if point != nil && mark != "" {
+		p.OnPoint(point, mark)
+	}
+}
+
+// reachEnd reaches a point that has only the mark Call.Ends.
+func (p *Process) reachEnd(goroutine int64, point Point) {
+	p.reach(p.newPoint(goroutine, point), point.Call.Ends)
+}
+
+// isNextAwaited reports whether a step starts at the next occurrence of a mark.
+func (p *Process) isNextAwaited(mark string) bool {
+	return p.OnPoint != nil && slices.Contains(p.Awaited(mark), 1)
 }
 
 // noteStep completes the points of a goroutine that resumes after its system call.
@@ -52,11 +64,15 @@ func (p *Process) noteStep(r wire.Record) {
 	if len(p.unsited[r.ID]) == 0 {
 		return
 	}
-	site := strings.Join(ownCalls(parseFrames(string(r.Data))), ", from ")
+	site := siteOf(r.Data)
 	for _, point := range p.unsited[r.ID] {
 		point.Site = site
 	}
 	delete(p.unsited, r.ID)
+}
+
+func siteOf(stack []byte) string {
+	return strings.Join(ownCalls(parseFrames(string(stack))), ", from ")
 }
 
 // OwnCalls lists the innermost calls of a stack that a reader would look for: not those that only wrap a system call.
@@ -79,26 +95,4 @@ func ownCalls(frames []frame) []string {
 	return calls
 }
 
-// standardRoots are the top folders of the standard library through which programs reach files and sockets.
-var standardRoots = []string{
-	"bufio", "bytes", "compress", "crypto", "encoding", "fmt", "io", "log", "net", "os", "reflect", "strings", "time",
-}
-
-func (f frame) isStandard() bool {
-	root, _, nested := strings.Cut(f.function, "/")
-	if !nested {
-		root, _, _ = strings.Cut(root, ".")
-	}
-	return slices.Contains(standardRoots, root)
-}
-
-// callMarks returns the marks that a file system call reaches before it runs and after it has returned, or "".
-func callMarks(number int64) (before, after string) {
-	switch number {
-	case unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC:
-		return MarkSyncBegins, MarkSyncEnds
-	case unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2:
-		return "", MarkRenamed
-	}
-	return "", ""
-}
+func (f frame) isStandard() bool { return wire.IsStandard(f.function) }

@@ -49,9 +49,15 @@ type Config struct {
 	OnRecovered func(message string)
 	// OnSend, if set, is called in that task too, after data has been sent to a process.
 	OnSend func(to string, size int)
-	// OnPoint, if set, is called at each sync, rename and message. It may end the process.
-	OnPoint func(*Point)
-	// FindSites fills in Point.Site. It slows the program down, but does not change what it does.
+	// OnPoint, if set, is called at each mark of each of Calls. It may end the process.
+	OnPoint func(point *Point, mark string)
+	// Awaited returns the occurrences of a mark at which steps start; 1 is the next. It must be set with OnPoint.
+	Awaited func(mark string) []uint64
+	// CallFaults may be nil.
+	CallFaults *CallFaults
+	// CollectEvery is the time between two collections that run finalizers; 0: none ever runs. It needs Holds.Allowed.
+	CollectEvery time.Duration
+	// FindSites fills in Point.Site and Process.LastTimer. It slows the program down, but does not change what it does.
 	FindSites bool
 	// OnEnd, if set, receives the shared memory file when the process has exited or is about to be killed.
 	OnEnd func(memory io.ReaderAt)
@@ -69,6 +75,10 @@ type Process struct {
 	Config
 	// BytesSent counts the data that the program has written to TCP connections.
 	BytesSent int
+	// TimerTurns counts the turns that only a timer has caused.
+	TimerTurns int
+	// LastTimer is the simulated time at which the last of the program's timers is due.
+	LastTimer time.Duration
 
 	m     host.Machine
 	child child
@@ -109,6 +119,7 @@ func Run(m host.Machine, c Config, started func(*Process)) Exit {
 		return Exit{Kind: Unsupported, Message: err.Error()}
 	}
 	defer p.child.close()
+	defer p.noteCPU(0)
 	if err := p.child.start(c.Executable, c.Args, c.Env); err != nil {
 		return Exit{Kind: Unsupported, Message: fmt.Sprintf("cannot start %s: %v", m.Name(), err)}
 	}
@@ -124,7 +135,13 @@ func Run(m host.Machine, c Config, started func(*Process)) Exit {
 	p.fs = vfs.Mount(m, c.FS)
 	m.Handle(udpPort, p.receiveDatagram)
 	started(p)
+	if p.CollectEvery > 0 {
+		p.collectPeriodically()
+	}
 	for p.exit == nil {
+		if p.child.input.Empty() {
+			p.TimerTurns++
+		}
 		next := p.turn()
 		for p.exit == nil && p.child.input.Empty() && (next == 0 || next > m.Now()+uptime) {
 			if next == 0 {
@@ -137,6 +154,9 @@ func Run(m host.Machine, c Config, started func(*Process)) Exit {
 	p.closeConnections()
 	for deadline := m.Now() + time.Minute; p.calls > 0 && m.Now() < deadline; { // a call may wait for a lock for ever
 		p.idle.WaitFor(int64(deadline - m.Now()))
+	}
+	if p.exit.Kind == Exited {
+		p.reachEnd(noGoroutine, Point{Call: ProcessExit})
 	}
 	return *p.exit
 }
@@ -152,10 +172,23 @@ func (p *Process) sendStart() {
 	if p.FS.History != nil {
 		flags |= wire.FlagCallers
 	}
+	if p.CollectEvery > 0 {
+		flags |= wire.FlagFinalizers
+	}
+	var awaitedSites []uint64
+	if p.OnPoint != nil {
+		awaitedSites = p.Awaited(Lock.Begins)
+	}
+	if p.FindSites || len(awaitedSites) > 0 {
+		flags |= wire.FlagSites
+	}
 	random, s := p.m.Rand("goroutines", uint64(p.m.Now())), p.Schedule
 	p.send(wire.Header{Kind: wire.Start, Args: [7]int64{
 		int64(random.Uint64()), ipOf(p.m.Lookup(p.m.Name())), int64(s.Order), int64(s.Preempt), int64(s.Stall), flags, int64(p.Holds.Goroutine),
 	}}, []byte(p.m.Name()))
+	for _, number := range awaitedSites {
+		p.send(wire.Header{Kind: wire.AwaitSite, Args: [7]int64{int64(number)}})
+	}
 	for _, name := range p.DisabledSyscalls {
 		if number, known := overlay.Syscalls()[name]; known {
 			p.send(wire.Header{Kind: wire.Disable, Args: [7]int64{number}})
@@ -201,6 +234,7 @@ func (p *Process) turn() (next time.Duration) {
 			stores = append(stores, r.Args[0])
 		case wire.Idle:
 			busyUntil, next, printed = time.Duration(r.Args[0]), time.Duration(r.Args[1]), r.Args[2] != 0
+			p.LastTimer = time.Duration(r.Args[3]) - uptime
 		}
 	}
 	if busyUntil > now {
@@ -209,6 +243,9 @@ func (p *Process) turn() (next time.Duration) {
 	if err := p.fs.Store(stores); err != nil { // first, because a message may acknowledge them
 		p.exit = p.newExit(Exited, "signal: bus error: %v", err)
 		return 0
+	}
+	if len(stores) > 0 {
+		p.reachEnd(noGoroutine, Point{Call: Store})
 	}
 	for r := range p.child.output.All {
 		p.apply(r)
@@ -234,8 +271,11 @@ func (p *Process) apply(r wire.Record) {
 		p.caller = string(r.Data)
 	case wire.Paused:
 		p.notePause(r)
+	case wire.Site:
+		p.reachSite(r)
 	case wire.Listening:
 		p.m.Listen(tcpPort, p.accept)
+		p.reachEnd(p.running, Point{Call: Listen})
 	case wire.Dial:
 		p.dial(r.ID, r.Args[0], slices.Clone(r.Data))
 	case wire.Segment:
@@ -244,6 +284,7 @@ func (p *Process) apply(r wire.Record) {
 		p.setUnread(r.ID, r.Args[0] != 0, r.Args[1])
 	case wire.Hangup:
 		p.hangUp(r.ID, r.Args[0] != 0)
+		p.reachEnd(noGoroutine, Point{Call: Close})
 	case wire.Datagram:
 		p.sendDatagram(r.Args[0], r.Data)
 	case wire.Unsupported, wire.Deadlock, wire.Terminated:
@@ -259,16 +300,9 @@ func (p *Process) call(h wire.Header, data []byte) {
 	}
 	p.calls++
 	goroutine, caller := p.running, p.caller
-	before, after := callMarks(h.Args[0])
 	p.m.Go("system call", func() {
 		p.holdSync(h.Args)
-		if before != "" {
-			p.reachPoint(goroutine, Point{Mark: before})
-		}
-		result, out := p.fs.CallFrom(caller, h.Args, data)
-		if after != "" {
-			p.reachPoint(goroutine, Point{Mark: after})
-		}
+		result, out := p.fileCall(goroutine, caller, h.Args, data)
 		if errno := syscall.Errno(-result); errno == syscall.EIO || errno == syscall.ENOSPC {
 			p.delayFailure()
 		}

@@ -31,6 +31,8 @@ type connection struct {
 	arrivals    int64         // segments that the program must accept or read
 	giveUpAt    time.Duration // 0: nothing is unacknowledged
 	timer       int           // counts the timers; only the latest is valid
+
+	incoming, outgoing gate
 }
 
 func (p *Process) dial(id, ip int64, firstSegment []byte) {
@@ -39,6 +41,13 @@ func (p *Process) dial(id, ip int64, firstSegment []byte) {
 		p.broke(id, syscall.ENETUNREACH)
 		return
 	}
+	p.reach(p.newPoint(p.running, Point{Call: Connect, Peer: p.m.NameOf(to)}), Connect.Begins)
+	if p.takeFault(Connect) == Reset {
+		p.m.Logf("its connection with %s is refused", p.m.NameOf(to))
+		p.broke(id, syscall.ECONNREFUSED)
+		return
+	}
+
 	p.connections[id] = &connection{}
 	giveUpAt := p.m.Now() + min(connectTimeout, cmp.Or(p.TCPTimeout, connectTimeout))
 	p.m.Go("connect", func() {
@@ -66,28 +75,45 @@ func (p *Process) accept(conn host.Conn) {
 		return
 	}
 	p.lastAccepted += 2 // the program gives odd IDs to the connections that it dials
-	p.attach(p.lastAccepted, conn)
+	id := p.lastAccepted
+	c := p.attach(id, conn)
+	p.reachEnd(noGoroutine, Point{Call: Accept, Peer: p.m.NameOf(c.Peer())})
+	p.disturbConnection(id, &c.incoming, Accept)
 }
 
-func (p *Process) attach(id int64, conn host.Conn) {
+func (p *Process) attach(id int64, conn host.Conn) *connection {
 	c := &connection{TCPConn: conn.(sim.TCPConn)}
 	p.connections[id] = c
 	c.KeepOpen()
-	c.OnRecv(p.holdMessages(p.m.NameOf(c.Peer()), func(segment []byte, err error) {
-		switch {
-		case p.connections[id] == nil:
-		case err != nil && c.PeerReset():
-			p.broke(id, syscall.ECONNRESET)
-		case err != nil:
-			p.broke(id, 0)
-		default:
-			if segment[0] == wire.SegmentOpen || segment[0] == wire.SegmentData {
-				c.arrivals++
-				c.SetReset(true) // until the program has read it
-			}
-			p.send(wire.Header{Kind: wire.Segment, ID: id}, segment)
+
+	peer := p.m.NameOf(c.Peer())
+	c.OnRecv(p.holdMessages(peer, func(segment []byte, err error) {
+		deliver := func(segment []byte) { p.receiveSegment(id, c, segment, err) }
+		if err != nil || segment[0] != wire.SegmentData {
+			c.incoming.pass(segment, deliver)
+			return
 		}
+		point := p.newPoint(noGoroutine, Point{Call: Receive, Peer: peer, Size: len(segment) - 1})
+		p.transfer(id, &c.incoming, point, Receive, segment, deliver)
 	}))
+	return c
+}
+
+// receiveSegment passes a segment or the end of a connection to the program.
+func (p *Process) receiveSegment(id int64, c *connection, segment []byte, err error) {
+	switch {
+	case p.connections[id] == nil:
+	case err != nil && c.PeerReset():
+		p.broke(id, syscall.ECONNRESET)
+	case err != nil:
+		p.broke(id, 0)
+	default:
+		if segment[0] == wire.SegmentOpen || segment[0] == wire.SegmentData {
+			c.arrivals++
+			c.SetReset(true) // until the program has read it
+		}
+		p.send(wire.Header{Kind: wire.Segment, ID: id}, segment)
+	}
 }
 
 // established returns a connection, or nil if it has ended or is still being dialled.
@@ -123,9 +149,24 @@ func (p *Process) sendSegment(id int64, segment []byte, timeout, interval time.D
 	if c == nil {
 		return
 	}
+	if !isData {
+		c.outgoing.pass(segment, func(segment []byte) { p.transmit(id, nil, segment, timeout, interval) })
+		return
+	}
+	point := p.newPoint(p.running, Point{Call: Send, Peer: p.m.NameOf(c.Peer()), Size: len(segment) - 1})
+	p.transfer(id, &c.outgoing, point, Send, segment, func(segment []byte) { p.transmit(id, point, segment, timeout, interval) })
+}
+
+// transmit hands a segment to the network, unless its connection has ended meanwhile.
+func (p *Process) transmit(id int64, point *Point, segment []byte, timeout, interval time.Duration) {
+	c := p.established(id)
+	if c == nil {
+		return
+	}
 	c.Send(segment)
-	if isData {
+	if segment[0] == wire.SegmentData {
 		p.noteSent(c.Peer(), len(segment)-1)
+		p.reach(point, Send.Ends)
 	}
 	if c.Acknowledged() || segment[0] == wire.SegmentWindow && interval == 0 { // TCP does not retransmit a window update
 		return
@@ -161,21 +202,21 @@ func (p *Process) retransmit(id int64, c *connection, delay time.Duration, backO
 }
 
 func (p *Process) hangUp(id int64, reset bool) {
-	c := p.established(id)
-	delete(p.connections, id)
-	if c != nil {
+	if c := p.established(id); c != nil {
+		c.outgoing.open()
 		c.SetReset(reset)
 		c.Close()
 	}
+	delete(p.connections, id)
 }
 
 // closeConnections is what Linux does when a process exits.
 func (p *Process) closeConnections() {
 	for _, id := range slices.Sorted(maps.Keys(p.connections)) {
-		c := p.established(id)
-		delete(p.connections, id)
-		if c != nil {
+		if c := p.established(id); c != nil {
+			c.outgoing.open()
 			c.Close()
 		}
+		delete(p.connections, id)
 	}
 }

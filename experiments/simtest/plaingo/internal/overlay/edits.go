@@ -130,10 +130,10 @@ var edits = []edit{
 	rename("internal/sync/hashtriemap.go", `mapType\.Hasher`, "func(p unsafe.Pointer, seed uintptr) uintptr { return simHash(mapType, p, seed) }", 1),
 
 	// What would let the program observe the garbage collector.
-	disable("runtime/mgc.go", "GC(", ""),
+	prepend("runtime/mgc.go", "GC(", "if getg().bubble != nil { return }"),
 	disable("runtime/mgc.go", "sync_runtime_registerPoolCleanup(", ""),
-	disable("runtime/mfinal.go", "SetFinalizer(", ""),
-	disable("runtime/mcleanup.go", "AddCleanup[", "Cleanup{}"),
+	prepend("runtime/mfinal.go", "SetFinalizer(", "if SimFinalizers.Defer == nil { return }; finalizer = simDeferFinalizer(finalizer)"),
+	prepend("runtime/mcleanup.go", "AddCleanup[", "if SimFinalizers.Defer == nil { return Cleanup{} }; cleanup = simDeferCleanup(cleanup)"),
 	prepend("runtime/mheap.go", "internal_weak_runtime_registerWeakPointer(", "simPinned = append(simPinned, p)"),
 
 	// Profiles and execution traces are empty, because samples would differ between runs. Goroutine profiles work.

@@ -78,6 +78,8 @@ const (
 	FileSize              // offset of a mapped file's region, its size
 	FileEvent             // Data is an event for inotify instance ID
 	Disable               // number of a system call that must fail with ENOSYS
+	AwaitSite             // number of a Site, from 1, at which the goroutine must wait for a Result
+	Collect               // collect garbage, and run the finalizers that are due. Only with FlagFinalizers.
 )
 
 // Records in both directions.
@@ -88,7 +90,7 @@ const (
 
 // Records from the program.
 const (
-	Idle        Kind = 32 + iota // monotonic time, time of the next timer or 0, whether runtime output is waiting; ends every turn
+	Idle        Kind = 32 + iota // monotonic time, time of the next timer or 0, whether runtime output is waiting, with FlagSteps the time of the last timer; ends every turn
 	Call                         // a file system call and its arguments; Data has its paths or input; ID 0: nobody waits
 	Store                        // offset in the shared memory file of a mapped page that was written
 	Listening                    // the program accepts connections
@@ -103,14 +105,17 @@ const (
 	Unread                       // whether closing connection ID would reset it, the number of segments that this takes into account
 	Paused                       // duration: goroutine ID is paused; Data as in Step
 	Caller                       // Data, as in Step, is the stack of the next Call. Only with FlagCallers.
+	Site                         // the program's own code is about to use a lock or channel; ID as in Call; with FlagSteps, Data as in Step. Only with FlagSites.
 )
 
 // Flags of Start.
 const (
-	FlagSteps    = 1 << iota // report every Step
-	FlagControl              // open ControlFD
-	FlagDebugger             // let any process of the user attach
-	FlagCallers              // report every Caller
+	FlagSteps      = 1 << iota // report every Step
+	FlagControl                // open ControlFD
+	FlagDebugger               // let any process of the user attach
+	FlagCallers                // report every Caller
+	FlagSites                  // report a Site at its first visit, its second, fourth, and so on up to its 64th
+	FlagFinalizers             // keep finalizers and cleanups, for Collect
 )
 
 // Orders in which runnable goroutines are resumed.
@@ -180,4 +185,38 @@ func (q Queue) All(yield func(Record) bool) {
 			return
 		}
 	}
+}
+
+// standardRoots are the top folders of the standard library through which programs reach files, sockets and locks.
+var standardRoots = [...]string{
+	"bufio", "bytes", "compress", "context", "crypto", "database", "encoding", "expvar", "fmt", "hash", "html", "io", "log",
+	"math", "mime", "net", "os", "reflect", "regexp", "strings", "syscall", "testing", "text", "time", "unique", "vendor",
+}
+
+// IsStandard reports whether a function, as a stack trace names it, is in one of standardRoots.
+func IsStandard(function string) bool {
+	for _, root := range standardRoots {
+		if InFolder(function, root) {
+			return true
+		}
+	}
+	return false
+}
+
+// InFolder reports whether a function is in a package or below it. The folder "log" does not contain "log.example.com/a".
+func InFolder(function, folder string) bool {
+	if len(function) <= len(folder) || function[:len(folder)] != folder {
+		return false
+	}
+
+	rest := function[len(folder):]
+	if rest[0] != '.' {
+		return rest[0] == '/'
+	}
+	for i := 0; i < len(rest) && rest[i] != '['; i++ { // type arguments may name other packages
+		if rest[i] == '/' {
+			return false
+		}
+	}
+	return true
 }

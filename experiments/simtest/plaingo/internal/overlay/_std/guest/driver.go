@@ -87,7 +87,11 @@ func signalTurn(trap, descriptor uintptr) {
 }
 
 func endTurn(next int64) {
-	output.Add(Header{Kind: Idle, Args: [7]int64{*clock, next, number(runtime.Sim.Printed)}})
+	var last int64
+	if start.flags&FlagSteps != 0 {
+		last = runtime.SimLastTimer()
+	}
+	output.Add(Header{Kind: Idle, Args: [7]int64{*clock, next, number(runtime.Sim.Printed), last}})
 	runtime.Sim.Printed = false
 	signalTurn(syscall.SYS_WRITE, EndFD)
 }
@@ -117,6 +121,10 @@ func beginTurn() {
 			receiveFileEvent(r.ID, r.Data)
 		case Disable:
 			disabledCalls = append(disabledCalls, uintptr(r.Args[0]))
+		case AwaitSite:
+			sites.awaited = append(sites.awaited, r.Args[0])
+		case Collect:
+			collect()
 		case Dump:
 			output.Add(Header{Kind: Stacks}, stacks())
 			endTurn(0)
@@ -131,6 +139,10 @@ func configure(r Record) {
 	start.ip, start.name, start.order, start.flags = uint32(r.Args[1]), string(r.Data), r.Args[2], r.Args[5]
 	start.preempt, start.stall = uint64(r.Args[3]), uint64(r.Args[4])
 	pauses.longest = uint64(r.Args[6])
+	runtime.Sim.ReportsSites = start.flags&FlagSites != 0
+	if start.flags&FlagFinalizers != 0 {
+		enableFinalizers()
+	}
 	calls, connections = map[int64]*thread{}, map[int64]*socket{}
 	fileSizes, unixBound, inotifyInstances = map[uintptr]uintptr{}, map[unixKey]*socket{}, map[int64]*socket{}
 	for range 3 {

@@ -161,6 +161,11 @@ func run(t *thread) {
 				return
 			}
 			continue
+		case runtime.SimSite:
+			if reportSite(t) {
+				return
+			}
+			continue
 		case runtime.SimSyscall:
 			t.args, t.retry, t.calledAt, t.transferred = sim.Args, true, *clock, 0
 			*clock += syscallCost

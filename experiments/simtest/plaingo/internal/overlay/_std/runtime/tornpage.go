@@ -23,6 +23,7 @@ const (
 	SimYielded
 	SimSyscall
 	SimRareSite
+	SimSite
 )
 
 // Sim is the state that the runtime shares with the driver.
@@ -32,6 +33,7 @@ var Sim struct {
 	ClockCost    int64  // nanoseconds that a reading of the clock takes
 	UntilPreempt int64  // synchronization points until the next preemption
 	Rarity       uint64 // visit N of a synchronization point is a SimRareSite once in N*Rarity times; 0: never
+	ReportsSites bool   // visit N of a synchronization point is a SimSite if N is a power of two
 	Printed      bool   // print or println has written to standard error
 
 	Why     int
@@ -166,8 +168,10 @@ func SimPreempt() {
 	if !simInside() {
 		return
 	}
-	if Sim.Rarity != 0 && simVisitSite() {
-		simStop(SimRareSite)
+	if Sim.Rarity != 0 || Sim.ReportsSites {
+		if why, stops := simVisitSite(); stops {
+			simStop(why)
+		}
 	}
 	if Sim.UntilPreempt--; Sim.UntilPreempt <= 0 {
 		simStop(SimPreempted)
@@ -195,8 +199,8 @@ func simSiteSlot(slots []simSite, key uint64) *simSite {
 	}
 }
 
-// simVisitSite counts a visit, and reports whether it is a SimRareSite.
-func simVisitSite() bool {
+// simVisitSite counts a visit, and reports whether it is a SimRareSite or a SimSite.
+func simVisitSite() (why int, stops bool) {
 	const frequent = 64
 	var callers [5]uintptr // the first ones are in the runtime or in package sync
 	fpTracebackPCs(unsafe.Pointer(getfp()), callers[:])
@@ -219,13 +223,16 @@ func simVisitSite() bool {
 	site := simSiteSlot(table.slots, key)
 	switch site.visits {
 	case frequent:
-		return false
+		return 0, false
 	case 0:
 		site.key = key
 		table.count++
 	}
 	site.visits++
-	return simRand()%(Sim.Rarity*site.visits) == 0
+	if Sim.Rarity != 0 && simRand()%(Sim.Rarity*site.visits) == 0 {
+		return SimRareSite, true
+	}
+	return SimSite, Sim.ReportsSites && site.visits&(site.visits-1) == 0
 }
 
 // SimCall hands a system call to the driver. Arguments may point into the stack,
@@ -247,18 +254,23 @@ func SimSignal(s uint32) (wanted, ignored bool) {
 	return sig.wanted[s/32]&(1<<(s&31)) != 0, signal_ignored(s)
 }
 
-// SimStart makes the caller the driver and creates the program's first goroutine. f must
-// call SimMain, and be outside this package, or stack dumps would omit the goroutine.
+// SimStart makes the caller the driver and creates the program's first goroutine. f must call SimMain.
 // heapTarget is the garbage collector's soft memory limit in bytes.
 func SimStart(f func(), heapTarget int64) {
 	setMemoryLimit(min(heapTarget, setMemoryLimit(-1)))
-	simBubble.running, simBubble.total, simBubble.id = 1<<30, 1, bubbleGen.Add(1)
-	driver := getg()
-	simDriver.set(driver)
+	simBubble.running, simBubble.id = 1<<30, bubbleGen.Add(1)
+	simDriver.set(getg())
 	overrideWrite = simWrite
+	SimGo(f)
+}
+
+// SimGo lets the driver create a goroutine of the program. f must be outside this package, or stack dumps would omit the goroutine.
+func SimGo(f func()) {
+	driver := getg()
 	systemstack(func() {
 		gp := newproc1(*(**funcval)(unsafe.Pointer(&f)), driver, 0, false, waitReasonZero)
 		gp.bubble = &simBubble
+		simBubble.total++
 		simNumber(gp)
 		simQueue(gp)
 	})
@@ -296,6 +308,14 @@ func SimRunTimers() int64 {
 		gp.m.curg = gp
 	})
 	return b.timers.wakeTime()
+}
+
+// SimLastTimer returns the time of the timer that is due last, or 0.
+func SimLastTimer() (last int64) {
+	for _, entry := range simBubble.timers.heap {
+		last = max(last, entry.timer.when) // 0 for a stopped one
+	}
+	return last
 }
 
 // SimNextWoken returns the goroutines that were created or woken, one at a time.
