@@ -48,18 +48,34 @@ func (b Breach) Same(o Breach) bool { return b.Check == o.Check && b.Result == o
 // String is "durable broken".
 func (b Breach) String() string { return strings.TrimSpace(b.Check + " " + b.Result.String()) }
 
-// What differs from seed to seed: asides, bytes, LSNs, counts and times.
+// What differs from seed to seed: asides, bytes, checksums, LSNs, counts and times.
 var (
 	aside  = regexp.MustCompile(` ?\([^()]*\)`)
 	unlike = regexp.MustCompile(`want [0-9a-f]+, got [0-9a-f]+`)
-	number = regexp.MustCompile(`[0-9A-Fa-f]+/[0-9A-Fa-f]+|[0-9]+(\.[0-9]+)?(ns|µs|us|ms|m|s)?`)
+	// A hexadecimal number without digits differs from a word such as "dead" only by its length or its label.
+	labelledHex = regexp.MustCompile(`(?i)\b(checksum|checksum is|crc\w*|want|got|flags|magic) [a-f]{4,}\b`)
+	word        = regexp.MustCompile(`^[A-Fa-f]{4,7}$`)
+	number      = longestMatch(`[0-9A-Fa-f]+/[0-9A-Fa-f]+|0x[0-9A-Fa-f]+|\b[0-9A-Fa-f]{4,}\b|[0-9]+(\.[0-9]+)?(ns|µs|us|ms|m|s)?`)
 )
+
+func longestMatch(pattern string) *regexp.Regexp {
+	r := regexp.MustCompile(pattern)
+	r.Longest()
+	return r
+}
 
 // causeOf is the first line of a sentence without that.
 func causeOf(sentence string) string {
 	sentence, _, _ = strings.Cut(sentence, "\n")
 	sentence = unlike.ReplaceAllString(aside.ReplaceAllString(sentence, ""), "want #, got #")
-	return number.ReplaceAllString(sentence, "#")
+	sentence = labelledHex.ReplaceAllString(sentence, "$1 #")
+
+	return number.ReplaceAllStringFunc(sentence, func(match string) string {
+		if word.MatchString(match) {
+			return match
+		}
+		return "#"
+	})
 }
 
 // Counterfactual is a run of almost the same plan: it shows what the difference

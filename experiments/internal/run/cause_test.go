@@ -1,0 +1,23 @@
+package run
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestCauseIgnoresHexadecimalNumbers(t *testing.T) {
+	for format, want := range map[string]string{
+		"block 7: checksum %04x, want %04x":   "block #: checksum #, want #",
+		"record has %08x instead of %08X":     "record has # instead of #",
+		"pointer %#x is not %#x":              "pointer # is not #",
+		"half-dead leaf at 0/%X, flags %04x":  "half-dead leaf at #, flags #",
+		"c3 waited %d.5ms for a feed of %d":   "c# waited # for a feed of #",
+		"segment-%016x-%016x has been added.": "segment-#-# has been added.",
+	} {
+		for _, n := range []int{0x0, 0x7, 0x1234, 0x1a2b, 0xa12b, 0xbeef, 0xfadedace} {
+			assert.Equal(t, want, causeOf(fmt.Sprintf(format, n, n)))
+		}
+	}
+}
