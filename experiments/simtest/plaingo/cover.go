@@ -3,12 +3,14 @@
 package plaingo
 
 import (
+	"bytes"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -68,14 +70,66 @@ func (c *codeCoverage) countStatements(t testing.TB) {
 	close(plans)
 	workers.Wait()
 
-	folder, err := coverageFolder()
-	if err == nil {
-		err = c.counters.Write(folder.dir, folder.testHash)
-	}
-	if err != nil {
+	if err := c.addToProfile(); err != nil {
 		t.Errorf("plaingo: the servers' coverage is not counted: %v", err)
 	}
 	t.Logf("%s", describeFunctions(c.counters.Functions()))
+}
+
+// addToProfile passes the counters to package testing. By default that reports only the test's
+// own package. If the servers have no code there, their code is passed as part of that package.
+func (c *codeCoverage) addToProfile() error {
+	folder, err := coverageFolder()
+	if err != nil {
+		return err
+	}
+	selected, err := c.isSelected(folder.testHash)
+	if err != nil {
+		return err
+	}
+
+	asPackage := ""
+	if info, ok := debug.ReadBuildInfo(); ok && !selected {
+		asPackage = strings.TrimSuffix(info.Path, ".test")
+	}
+	return c.counters.Write(folder.dir, folder.testHash, asPackage)
+}
+
+// isSelected reports whether "go test" covers any of the servers' code. A test cannot
+// ask which packages those are, so the test binary writes a profile of the counters.
+func (c *codeCoverage) isSelected(testHash string) (bool, error) {
+	scratch, err := os.MkdirTemp("", "tornpage-cover")
+	if err != nil {
+		return false, err
+	}
+	defer os.RemoveAll(scratch)
+
+	file := filepath.Join(scratch, "profile")
+	if err := c.counters.Write(scratch, testHash, ""); err != nil {
+		return false, err
+	}
+	if err := runWithoutTests("-test.gocoverdir="+scratch, "-test.coverprofile="+file); err != nil {
+		return false, err
+	}
+
+	profile, err := os.ReadFile(file)
+	inProfile := func(f cover.Function) bool { return bytes.Contains(profile, []byte("\n"+f.File+":")) }
+	return slices.ContainsFunc(c.counters.Functions(), inProfile), err
+}
+
+// runWithoutTests runs the test binary with some flags.
+func runWithoutTests(flags ...string) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+
+	command := exec.Command(self, append(flags, "-test.run=^$")...)
+	command.Dir = testDir
+	if output, err := command.CombinedOutput(); err != nil {
+		return fmt.Errorf("the test binary fails without tests: %w\n%s", err, output)
+	}
+	return nil
 }
 
 func describeFunctions(all []cover.Function) string {
@@ -99,16 +153,8 @@ var coverageFolder = sync.OnceValues(func() (testCoverage, error) {
 	if err != nil {
 		return testCoverage{}, err
 	}
-	self, err := os.Executable()
-	if err != nil {
+	if err := runWithoutTests("-test.gocoverdir=" + scratch); err != nil {
 		return testCoverage{}, err
-	}
-
-	command := exec.Command(self, "-test.run=^$", "-test.gocoverdir="+scratch)
-	command.Dir = testDir
-	output, err := command.CombinedOutput()
-	if err != nil {
-		return testCoverage{}, fmt.Errorf("the test binary fails without tests: %w\n%s", err, output)
 	}
 
 	// A package without statements writes no file. Its hash is all zeros.

@@ -69,7 +69,6 @@ func (c *Collector) add(memory io.ReaderAt) error {
 	if header.Meta == 0 { // the process ended before its main package was initialized
 		return nil
 	}
-	const hashOffset = 24 // in the meta-data file
 	if max(header.Skipped, header.Counters, header.Meta, header.Functions) > largestPart || header.Meta < hashOffset+16 {
 		return errors.New("the header of the coverage counters is damaged")
 	}
@@ -156,12 +155,22 @@ func (c *Collector) Functions() []Function {
 
 // Write adds the files of each program to a test's coverage folder. When the test ends, package
 // testing merges the files there whose names contain testHash, the hash of its own meta-data.
-func (c *Collector) Write(dir, testHash string) error {
+//
+// Package testing reports only the packages that "go test" has selected. If asPackage is
+// not empty, all code is written as part of the package with that import path.
+func (c *Collector) Write(dir, testHash, asPackage string) (err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for hash, p := range c.programs {
+		meta := p.meta
+		if asPackage != "" {
+			if meta, err = withPackagePath(meta, asPackage); err != nil {
+				return err
+			}
+		}
+
 		tag := fmt.Sprintf("%s%x", testHash, hash)
-		if err := os.WriteFile(filepath.Join(dir, "covmeta."+tag), p.meta, 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, "covmeta."+tag), meta, 0o644); err != nil {
 			return err
 		}
 
