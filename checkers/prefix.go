@@ -14,7 +14,11 @@ import (
 // operations must have survived into each epoch and checks that they are
 // linearizable. Broken is a proof. A gap goes unnoticed if the lost write was
 // concurrent with every later write that survived.
-func Prefix(h *History) Verdict {
+func Prefix(h *History) Verdict { return PrefixWithPowerFailures(h, nil) }
+
+// PrefixWithPowerFailures is Prefix for a server that has lost power at the given events, which
+// are in order. A write that has survived a power failure is on disk, so no later recovery may discard it.
+func PrefixWithPowerFailures(h *History, powerFailures []int64) Verdict {
 	const check = "prefix"
 	var c, epochChecker Checker
 	if err := c.x.build(h); err != nil {
@@ -23,7 +27,7 @@ func Prefix(h *History) Verdict {
 	if v := c.dirty(); !v.Green() {
 		return v
 	}
-	s := newSurvival(&c.x)
+	s := newSurvival(&c.x, powerFailures)
 	for s.propagate() {
 	}
 	for epoch := range len(c.x.boots) + 1 {
@@ -45,16 +49,22 @@ type lifetime struct {
 	earliest, latest int   // it ran in one of these epochs, if at all
 	survives         int   // it is known to be in effect up to this epoch; -1 if never
 	evidence         int32 // the operation from which that follows
+	onDisk           bool  // it has survived a power failure
 }
 
 // survival holds the lifetime of every operation of a history.
 type survival struct {
 	*index
-	ops []lifetime
+	ops      []lifetime
+	powerOff []int // the epochs that ended in a power failure, in order
 }
 
-func newSurvival(x *index) *survival {
+func newSurvival(x *index, powerFailures []int64) *survival {
 	s := &survival{index: x}
+	for _, event := range powerFailures {
+		s.powerOff = append(s.powerOff, x.bootsBefore(event))
+	}
+
 	for _, o := range x.h.Ops {
 		l := lifetime{earliest: x.bootsBefore(o.Call), latest: x.bootsBefore(o.Return), survives: -1}
 		if o.Outcome == Committed && l.earliest == l.latest {
@@ -67,10 +77,14 @@ func newSurvival(x *index) *survival {
 
 // propagate extends lifetimes and reports whether any changed. A write survives as
 // long as its readers, and what preceded a write survives as long as that write.
+// What has survived a power failure survives to the end.
 func (s *survival) propagate() (changed bool) {
 	extend := func(i, evidence int32) {
 		if l, epoch := &s.ops[i], s.ops[evidence].survives; l.survives < epoch {
 			l.survives, l.evidence, changed = epoch, evidence, true
+			if s.powerFailedBetween(l.latest, epoch) {
+				l.survives, l.onDisk = len(s.boots), true
+			}
 		}
 	}
 	for n, i := range slices.Backward(s.byCall) {
@@ -90,6 +104,12 @@ func (s *survival) propagate() (changed bool) {
 		}
 	}
 	return changed
+}
+
+// powerFailedBetween reports whether a power failure separates an epoch from a later one.
+func (s *survival) powerFailedBetween(earlier, later int) bool {
+	next, _ := slices.BinarySearch(s.powerOff, earlier)
+	return next < len(s.powerOff) && s.powerOff[next] < later
 }
 
 // failedBlindly reports whether o is a failed CAS that did not return the current value.
@@ -148,6 +168,8 @@ func (s *survival) explain(ids []int64, epoch int) (lines []string) {
 			lines = append(lines, fmt.Sprintf("what op %d read must survive recovery, because the later write, op %d, did", id, by.ID))
 		case by.Writes():
 			lines = append(lines, fmt.Sprintf("op %d must survive recovery, because the later write, op %d, did", id, by.ID))
+		case s.ops[i].onDisk:
+			lines = append(lines, fmt.Sprintf("op %d was on disk: op %d read its value after a power failure, at event %d", id, by.ID, by.Return))
 		default:
 			lines = append(lines, fmt.Sprintf("op %d survived recovery: op %d read its value", id, by.ID))
 		}

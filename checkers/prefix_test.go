@@ -21,9 +21,19 @@ func TestPrefix(t *testing.T) {
 		"put k1=1; boot; get k1=1; put k2=2; boot; get k2=2; get k1=0": Broken,
 		"mput k1=1 k2=2; boot; get k1=1; get k2=0":                     Broken,
 		"put k1=1; boot; get k1=7":                                     Broken,
+
+		"put k1=1; boot; get k1=1; power-off; get k1=0":                          Holds,
+		"put k1=1; power-off; put k1=2; get k1=2; power-off; get k1=0":           Holds, // nothing shows that the first was on disk
+		"put k1=1; power-off; get k1=1; put k1=2; get k1=2; power-off; get k1=1": Holds,
+		"put k1=1; power-off; get k1=1; boot; get k1=0":                          Broken,
+		"put k1=1; put k2=2; power-off; boot; get k2=2; power-off; get k1=0":     Broken,
 	} {
 		text := header + "\n"
+		var powerFailures []int64
 		for i, step := range strings.Split("boot; "+script, "; ") {
+			if step == "power-off" {
+				step, powerFailures = "boot", append(powerFailures, int64(2*i))
+			}
 			if step == "boot" {
 				text += fmt.Sprintf("boot db/%d %d end 0/0\n", i+1, 2*i)
 			} else {
@@ -32,6 +42,6 @@ func TestPrefix(t *testing.T) {
 		}
 		h, err := Parse(text)
 		require.NoError(t, err)
-		require.Equal(t, want, Prefix(h).Result, script)
+		require.Equal(t, want, PrefixWithPowerFailures(h, powerFailures).Result, script)
 	}
 }

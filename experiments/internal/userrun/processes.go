@@ -52,8 +52,14 @@ func (e *Env) addServers(cfg *sim.Config) {
 		cfg.Machines = append(cfg.Machines, m)
 	}
 	for _, h := range own.Hosts {
-		boot := h.Boot
+		boot, seenCrashes := h.Boot, 0
 		h.Boot = func(m host.Machine) {
+			crashes := e.World.Crashes()
+			if slices.ContainsFunc(crashes[seenCrashes:], func(c sim.Crash) bool { return c.Machine == h.Machine }) {
+				e.PowerFailures = append(e.PowerFailures, e.Recorder.Stamp())
+			}
+			seenCrashes = len(crashes)
+
 			boot(&served{Machine: run.RecordExits(m, e.Recorder), env: e})
 			e.Recorder.Exit(m, errors.New("its boot function returned, which ends a process"))
 		}

@@ -21,6 +21,8 @@ type Env struct {
 	Grace time.Duration
 	// AuditSteps is incremented for each step of the audit, whose time limit then begins anew.
 	AuditSteps int
+	// PowerFailures are the events at which a server started again after its machine had lost power, in order.
+	PowerFailures []int64
 
 	spec      *Spec
 	extension Extension // nil unless Spec.Extend is set
@@ -161,7 +163,16 @@ func (e *Env) Verdicts() []checkers.Verdict {
 	case e.extension != nil:
 		return slices.Clone(e.extension.Verdicts())
 	case e.spec.MayLoseSuffix:
-		return slices.Concat([]checkers.Verdict{checkers.Prefix(h.Keyed())}, e.workload.Verdicts())
+		return slices.Concat([]checkers.Verdict{e.checkPrefix(h.Keyed())}, e.workload.Verdicts())
 	}
 	return slices.Concat(e.Options.Checker.Check(h.Keyed()), e.workload.Verdicts())
+}
+
+// checkPrefix checks the history of a server that may lose its most recent writes.
+func (e *Env) checkPrefix(h *checkers.History) checkers.Verdict {
+	losesDisk := func(s faults.Step) bool { return slices.Contains(s.Action.Kinds(), faults.KindLose) }
+	if slices.ContainsFunc(e.Plan.Steps, losesDisk) { // a write may have survived a power failure on that disk alone
+		return checkers.Prefix(h)
+	}
+	return checkers.PrefixWithPowerFailures(h, e.PowerFailures)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/userrun"
 	"tornpage/experiments/simtest/plaingo/internal/call"
 )
 
@@ -18,7 +19,7 @@ import (
 // name and numbers, and ends in "?" if its outcome is unknown. "watch" has the revision that it
 // starts after, and then those that it delivers; a negative one is a progress notification.
 func parse(t *testing.T, d Durability, text string) *Run {
-	run := &Run{Durability: d, Audited: true}
+	run := &Run{Env: &userrun.Env{}, Durability: d, Audited: true}
 	for i, line := range strings.Split(text, ";") {
 		line, unknown := strings.CutSuffix(line, "?")
 		words := strings.Fields(line)
@@ -31,6 +32,9 @@ func parse(t *testing.T, d Durability, text string) *Run {
 			numbers, values = append(numbers, n), append(values, run.encode(uint64(n)))
 		}
 		switch words[0] {
+		case "power-off":
+			run.Env.PowerFailures = append(run.Env.PowerFailures, o.Call-1)
+			fallthrough
 		case "restart":
 			run.Restarts = append(run.Restarts, o.Call)
 			continue

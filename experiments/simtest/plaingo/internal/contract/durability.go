@@ -131,21 +131,32 @@ func (run *Run) observedWrites(ops []*Op) []map[*Op]bool {
 func (run *Run) newestSurvivors(ops []*Op, observed []map[*Op]bool, epoch int) map[int]*Op {
 	newest := map[int]*Op{}
 	for reading, writes := range slices.Backward(observed) {
-		// Later reads count, because a lost write never returns. Earlier reads count if a
-		// write of their epoch has survived, because it follows all that the epoch began with.
-		if len(writes) == 0 || reading < epoch && newest[reading] == nil {
+		if len(writes) == 0 {
 			continue
 		}
 
+		// Later reads count, because a lost write never returns. Earlier reads count if a
+		// write of their epoch has survived, because it follows all that the epoch began with.
+		// Any read counts for a write from before a power failure, because that was on disk.
+		readsCount := reading >= epoch || newest[reading] != nil
 		for _, w := range ops {
 			first, last := run.epochs(w.Call, w.Return)
-			survived := first == last && last < min(reading, epoch) && writes[w]
+			wasRead := first == last && last < min(reading, epoch) && writes[w]
+			survived := wasRead && (readsCount || run.powerFailedBetween(last, reading))
 			if survived && (newest[first] == nil || newest[first].Call < w.Call) {
 				newest[first] = w
 			}
 		}
 	}
 	return newest
+}
+
+// powerFailedBetween reports whether a power failure separates an epoch from a later one.
+func (run *Run) powerFailedBetween(earlier, later int) bool {
+	return slices.ContainsFunc(run.Env.PowerFailures, func(event int64) bool {
+		epoch, _ := run.epochs(event, event)
+		return earlier <= epoch && epoch < later
+	})
 }
 
 // WriteSurvived reports whether a client has read a value that was written before a restart.

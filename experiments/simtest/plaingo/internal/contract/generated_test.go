@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/userrun"
 	"tornpage/internal/testtier"
 )
 
@@ -25,6 +26,7 @@ type modelServer struct {
 	event   int64
 	keys    int
 	log     []checkers.Op // the writes that are in effect, in commit order
+	onDisk  int           // how many of them have survived a power failure
 	clients []modelRequest
 }
 
@@ -43,7 +45,7 @@ type workloadSize struct {
 // drawServer returns a server that has run a workload and has just restarted.
 func drawServer(t *rapid.T, size workloadSize) *modelServer {
 	s := &modelServer{
-		Run:     Run{Durability: rapid.SampledFrom([]Durability{Full, Prefix, None}).Draw(t, "durability")},
+		Run:     Run{Env: &userrun.Env{}, Durability: rapid.SampledFrom([]Durability{Full, Prefix, None}).Draw(t, "durability")},
 		random:  rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)),
 		keys:    rapid.IntRange(1, batchKeys).Draw(t, "keys"),
 		clients: make([]modelRequest, rapid.IntRange(1, size.clients).Draw(t, "clients")),
@@ -140,7 +142,11 @@ func (s *modelServer) restart() {
 
 	switch s.Durability {
 	case Prefix:
-		s.log = s.log[:s.random.IntN(len(s.log)+1)]
+		s.log = s.log[:s.onDisk+s.random.IntN(len(s.log)-s.onDisk+1)]
+		if s.random.IntN(2) == 0 {
+			s.event++
+			s.Env.PowerFailures, s.onDisk = append(s.Env.PowerFailures, s.event), len(s.log)
+		}
 	case None:
 		s.log = slices.DeleteFunc(s.log, func(checkers.Op) bool { return s.random.IntN(2) == 0 })
 	}
@@ -170,7 +176,7 @@ func TestWrongAnswerAfterRestartFails(t *testing.T) {
 
 	for name, wrong := range wrongAnswers {
 		for _, durability := range []Durability{Full, Prefix, None} {
-			s := &modelServer{Run: Run{Durability: durability}, random: rand.New(rand.NewPCG(1, 0))}
+			s := &modelServer{Run: Run{Env: &userrun.Env{}, Durability: durability}, random: rand.New(rand.NewPCG(1, 0))}
 			record := func(o checkers.Op) {
 				o.Keys = []int64{0}
 				s.finish(s.call(o), checkers.Committed)

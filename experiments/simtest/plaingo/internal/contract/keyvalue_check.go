@@ -28,11 +28,11 @@ func (run *Run) checkKeyValue(h checkers.History) []checkers.Verdict {
 		return []checkers.Verdict{holds("linear")}
 	}
 
-	h.Boots = nil // it lacks the restarts after SIGTERM, which can lose writes too
+	h.Boots = nil // it lacks the processes that never listened, and the ends of all
 	for i, event := range slices.Compact(slices.Clone(run.Restarts)) {
 		h.Boots = append(h.Boots, checkers.Boot{Host: "server", Boot: uint64(i + 1), OpenedAt: event})
 	}
-	return []checkers.Verdict{checkers.Prefix(&h)}
+	return []checkers.Verdict{checkers.PrefixWithPowerFailures(&h, run.Env.PowerFailures)}
 }
 
 // explainEpoch adds what a reader must know about the blamed operations that did not run within the epoch.
