@@ -5,6 +5,7 @@ package plaingo
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
@@ -25,8 +26,9 @@ const (
 type loss struct {
 	vfs.Loss
 	server  string
-	event   uint64 // of the power failure
-	repeats int    // further changes with this stack in that power failure
+	event   uint64        // of the power failure
+	at      time.Duration // of the power failure
+	repeats int           // further changes with this stack in that power failure
 }
 
 // lossSearch finds the calls whose lost changes a failure needs. It reruns the plan, and
@@ -38,6 +40,8 @@ type lossSearch struct {
 
 	harmless []string // stacks whose changes can all be lost without the failure
 	tries    int
+
+	histories map[string][]*vfs.History // of all reruns, by server
 }
 
 // explainLosses returns the lines of a report that name the lost changes, their stacks and the missing syncs.
@@ -47,7 +51,7 @@ func (x *simulation) explainLosses(sc run.Scenario, failed *run.Traced) (lines [
 		return nil
 	}
 
-	s := &lossSearch{simulation: x, scenario: sc, failed: failed}
+	s := &lossSearch{simulation: x, scenario: sc, failed: failed, histories: map[string][]*vfs.History{}}
 	again, losses := s.run(failed.Plan, func(*vfs.History, *simdisk.Disk) {})
 	if again == nil || again.Hash != failed.Hash || len(losses) == 0 || s.failsWhenLosing(nil) {
 		return nil
@@ -65,6 +69,7 @@ func (x *simulation) explainLosses(sc run.Scenario, failed *run.Traced) (lines [
 
 	for _, l := range losses[:min(len(losses), mostShownLosses)] {
 		lines = append(lines, l.describe()...)
+		lines = append(lines, "  "+s.advice(l))
 	}
 	if more := len(losses) - mostShownLosses; more > 0 {
 		lines = append(lines, "lost: the changes of "+format.Plural(more, "more call"))
@@ -160,6 +165,7 @@ func (s *lossSearch) run(p faults.Plan, beforePowerFailure func(*vfs.History, *s
 		w = started
 		for _, each := range w.servers {
 			each.history = &vfs.History{}
+			s.histories[each.name] = append(s.histories[each.name], each.history)
 			servers[machineOf(each.name)] = each
 		}
 	}
@@ -172,7 +178,7 @@ func (s *lossSearch) run(p faults.Plan, beforePowerFailure func(*vfs.History, *s
 			seen++
 			if victim := servers[crash.Machine]; victim != nil {
 				for _, l := range victim.history.TakeLosses(w.diskOf(victim), crash.Report) {
-					losses = append(losses, loss{Loss: l, server: victim.name, event: powerFailure})
+					losses = append(losses, loss{Loss: l, server: victim.name, event: powerFailure, at: crash.At})
 				}
 			}
 		}
@@ -208,19 +214,39 @@ func (l loss) describe() []string {
 	for _, call := range kernel.OwnCalls(l.Stack) {
 		lines = append(lines, "    in "+call)
 	}
-	return append(lines, "  "+l.advice())
+	return lines
+}
+
+// isEverSynced reports whether the server syncs the changes of a lost call in any rerun. If it has not so far, the power
+// may have failed just before its first such sync, so the plan runs once more without that failure and the later faults.
+func (s *lossSearch) isEverSynced(l loss) bool {
+	synced := func(h *vfs.History) bool { return h.WasSynced(l.Stack) }
+	if slices.ContainsFunc(s.histories[l.server], synced) {
+		return true
+	}
+
+	p := s.failed.Plan
+	for i, effect := range slices.Backward(s.failed.Effects[:len(p.Steps)]) {
+		if effect.At >= l.at && len(p.Steps[i].Action.Kinds()) > 0 {
+			p = p.Removed(i)
+		}
+	}
+	if len(p.Steps) < len(s.failed.Plan.Steps) {
+		s.run(p, func(*vfs.History, *simdisk.Disk) {})
+	}
+	return slices.ContainsFunc(s.histories[l.server], synced)
 }
 
 // advice names the missing sync, or says why adding one would not help.
-func (l loss) advice() string {
+func (s *lossSearch) advice(l loss) string {
 	const tooEarly = "Either the server relies on the change before then, or its recovery cannot handle the loss."
 	switch {
 	case l.State == vfs.SyncFailed:
 		return fmt.Sprintf("failed sync: the %s returned an error. The change stayed visible, but was not on disk.", l.Sync)
 	case l.State == vfs.SyncBegun:
 		return fmt.Sprintf("unfinished sync: the %s had not returned. %s", l.Sync, tooEarly)
-	case l.SyncedLater:
-		return fmt.Sprintf("late sync: the %s had not begun, although such changes were synced before. %s", l.Sync, tooEarly)
+	case s.isEverSynced(l):
+		return fmt.Sprintf("late sync: the %s had not begun, although the server syncs such changes at other times. %s", l.Sync, tooEarly)
 	case l.OvertakenBy != "":
 		return fmt.Sprintf("missing sync: %s, after this call and before the %s, which persisted", l.Sync, l.OvertakenBy)
 	case l.Answered:

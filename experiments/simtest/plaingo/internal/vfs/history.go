@@ -62,7 +62,6 @@ type Loss struct {
 	Change
 	OvertakenBy string // the What of the next rename or removal that persisted, or ""
 	Answered    bool   // the program has sent a message since
-	SyncedLater bool   // the program has synced other changes that have the same stack
 }
 
 // SharesBlock reports whether two changes touch one block of a file. A sync of either then persists part of the other.
@@ -142,6 +141,9 @@ func (h *History) endSync(covered []*Change, err error) {
 	}
 }
 
+// WasSynced reports whether the program has synced any change that has this stack.
+func (h *History) WasSynced(stack string) bool { return h.syncedLater[stack] }
+
 // NoteMessage records that the program has sent a message. It does nothing for a nil History.
 func (h *History) NoteMessage() {
 	if h != nil {
@@ -179,9 +181,7 @@ func (h *History) TakeLosses(d *simdisk.Disk, report simdisk.Report) (losses []L
 			}
 		}
 		if lost {
-			losses = append(losses, Loss{
-				Change: *c, OvertakenBy: overtakenBy, Answered: i < h.answered, SyncedLater: h.syncedLater[c.Stack],
-			})
+			losses = append(losses, Loss{Change: *c, OvertakenBy: overtakenBy, Answered: i < h.answered})
 		}
 	}
 	slices.Reverse(losses)
