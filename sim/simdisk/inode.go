@@ -16,6 +16,10 @@ type Inode struct {
 	Accessed, Modified, Changed int64  // nanoseconds since 1970
 	Target                      string // of a symbolic link, or the ID of a directory
 	Allocated                   []Extent
+
+	// LastChange is the DirPoint at the latest change of the file or its inode. LastResize is
+	// that at its creation, or at the latest change of its size or allocated blocks.
+	LastChange, LastResize uint64
 }
 
 // Extent is a range of file offsets, from Start up to End.

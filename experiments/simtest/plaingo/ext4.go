@@ -10,8 +10,27 @@ import (
 	"tornpage/sim/simdisk"
 )
 
-// ext4Setting makes directory changes persist in order, and with every sync for which ext4 commits its journal.
+// ext4Setting makes directory changes persist in order, and with every sync for which ext4 commits them.
 const ext4Setting = "fs.ext4"
+
+// commitSetting says which directory changes the sync of a changed file saves under Scenario.JournaledNames.
+// With "inode" it saves those up to the file's last change, as ext4 does. Plans of earlier releases lack it, and save "all".
+const commitSetting = "fs.commit"
+
+// withInodeCommits adds commitSetting to a generated plan.
+func (x *simulation) withInodeCommits(p faults.Plan) faults.Plan {
+	if x.JournaledNames {
+		p.Config = faults.WithValues(p.Config, faults.KV{Key: commitSetting, Value: "inode"})
+	}
+	return p
+}
+
+// withJournal returns the configuration of a file system with the rules that the scenario and the plan select.
+func (w *world) withJournal(c vfs.Config) vfs.Config {
+	c.Ext4, c.Ordered = w.JournaledNames, w.ext4
+	c.Journaled = w.JournaledNames && !w.inodeCommits
+	return c
+}
 
 // tryExt4 returns the line of a report that says whether the failure also happens with ext4Setting.
 func (s *lossSearch) tryExt4(losses []loss) string {

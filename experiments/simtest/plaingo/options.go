@@ -26,12 +26,15 @@ var heavySettings = []string{pauseSetting, syncHoldSetting, messageHoldSetting, 
 // probeSetting turns on contract.Contract.Probe. Every generated plan has it.
 const probeSetting = run.ProbeSetting
 
+// allProbes is the value of probeSetting in generated plans. Saved plans with "on" keep the probes of their release.
+const allProbes = "all"
+
 // shortSetting saves work after the faults. Clients with a periodSetting drop the operations that outages
 // have left over, and the final reads skip the keys that nothing has tried to write.
 const shortSetting = "recovery.short"
 
 // optionSettings are the settings that readOptions reads, apart from tcpTimeoutSetting.
-var optionSettings = append([]string{probeSetting, shortSetting, ext4Setting, statementSetting}, heavySettings...)
+var optionSettings = append([]string{probeSetting, shortSetting, ext4Setting, commitSetting, statementSetting}, heavySettings...)
 
 func hasHeavySettings(p faults.Plan) bool {
 	return slices.ContainsFunc(p.Config, func(kv faults.KV) bool { return slices.Contains(heavySettings, kv.Key) })
@@ -60,6 +63,9 @@ type options struct {
 	ext4       bool
 	short      bool
 
+	allProbes    bool // also those that plans of earlier releases lack
+	inodeCommits bool // see commitSetting
+
 	statementDelay time.Duration // 0: goroutines are not preempted between statements
 }
 
@@ -74,7 +80,9 @@ func readOptions(p faults.Plan) (o options, err error) {
 	o.holds.Message = v.Duration(messageHoldSetting, 0, 0, time.Minute)
 	o.period = v.Duration(periodSetting, 0, 0, time.Minute)
 	o.burst = int(v.Int(burstSetting, 1, 1, 1_000_000))
-	o.probes = v.Bool(probeSetting, false)
+	probes := v.Choice(probeSetting, "off", "off", "on", allProbes)
+	o.probes, o.allProbes = probes != "off", probes == allProbes
+	o.inodeCommits = v.Choice(commitSetting, "all", "all", "inode") == "inode"
 	o.ext4 = v.Bool(ext4Setting, false)
 	o.short = v.Bool(shortSetting, false)
 	o.statementDelay = v.Duration(statementSetting, 0, 0, time.Second)

@@ -118,7 +118,7 @@ func (x *simulation) skips(fault string) bool { return slices.Contains(x.SkipFau
 func (x *simulation) custom() *userrun.Spec {
 	c := &userrun.Spec{
 		Budget: faults.LocalBudget(), Settings: x.settings(), RecoveryTime: x.RecoveryTime,
-		UnvariedSettings: append([]string{shortSetting, ext4Setting, statementSetting}, heavySettings...),
+		UnvariedSettings: append([]string{shortSetting, ext4Setting, commitSetting, statementSetting}, heavySettings...),
 		Next:             x.keyValue.Vary, Extend: x.newWorld, OptionalMarks: x.markNames(), FinalCrash: x.finalCrash(),
 		LastsUntilQuiet: hasHeavySettings,
 	}

@@ -25,12 +25,31 @@ func (fs *FS) now() int64 { return fs.m.Wall().UnixNano() }
 // touch records a change of a file's contents.
 func (fs *FS) touch(n *node) {
 	n.Modified = fs.now()
-	n.Changed, n.inodeChanged = n.Modified, true
+	n.Changed = n.Modified
+	fs.journal(n)
+}
+
+// journal puts a change of an inode into ext4's journal, behind all changes of names so far.
+func (fs *FS) journal(n *node) {
+	n.inodeChanged = true
+	if !n.builtIn {
+		n.LastChange = fs.disk.Device().DirPoint()
+	}
+}
+
+// touchRange is touch for a write, which allocates the blocks of its range.
+func (fs *FS) touchRange(n *node, offset, length int64) {
+	fs.touch(n)
+	if offset+length > n.size() || n.allocatedFrom(offset) < length {
+		n.LastResize = n.LastChange
+	}
+	n.reserve(offset, offset+length)
 }
 
 // changedInode records a change of a file's attributes. inotify reports a new link count only to watches of the file itself.
 func (fs *FS) changedInode(n *node, reportToDirectory bool) {
-	n.Changed, n.inodeChanged = fs.now(), true
+	n.Changed = fs.now()
+	fs.journal(n)
 	if reportToDirectory {
 		fs.reportFile(n, unix.IN_ATTRIB)
 	} else {

@@ -112,7 +112,7 @@ func openable(e entry, flags int64) error {
 func (fs *FS) openFile(e entry) (err error) {
 	if e.file == nil && !e.builtIn && e.is(unix.S_IFREG) {
 		e.file, err = fs.Disk.Open(e.flatName(), host.ClassData, false)
-		if err == nil && (fs.Journaled || fs.Ordered) && !fs.unsynced {
+		if err == nil && fs.Journaled && !fs.unsynced {
 			e.committed = new(e.layout())
 		}
 	}
@@ -261,8 +261,7 @@ func (fs *FS) writeWhatFits(h *handle, offset int64, data []byte) (int64, error)
 		return 0, fs.disk.Device().RefuseSpace()
 	}
 	// The write takes effect before it blocks, and the process may be killed while it does.
-	h.reserve(offset, offset+length)
-	fs.touch(h.node)
+	fs.touchRange(h.node, offset, length)
 	err := fs.store(h.node, offset, data[:length])
 	if boundaries := (offset+length-1)/blockSize - offset/blockSize; errors.Is(err, host.ErrIO) && boundaries > 0 && fs.shortWrites.N(2) == 0 {
 		length = roundDown(offset) + (1+int64(fs.shortWrites.N(uint64(boundaries))))*blockSize - offset
@@ -316,6 +315,9 @@ func (fs *FS) truncate(n *node, size int64, stack string) error {
 		n.free(size, largestFile)
 	}
 	fs.modified(n)
+	if size != n.size() {
+		n.LastResize = n.LastChange
+	}
 	fs.recordData(n, "truncation of", stack, 0, 0)
 	err := n.file.Truncate(size)
 	if err == nil && n.region != 0 {

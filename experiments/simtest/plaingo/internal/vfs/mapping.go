@@ -106,8 +106,7 @@ func (fs *FS) Store(pages []int64) error {
 		unlock := fs.lockWrites(n)
 		if offset := pages[0] - n.region; offset < n.size() {
 			b := make([]byte, min(int64(count)*wire.PageSize, n.size()-offset))
-			n.reserve(offset, offset+int64(len(b)))
-			fs.touch(n)
+			fs.touchRange(n, offset, int64(len(b)))
 			fs.recordData(n, mappedStore, n.mappedBy, offset, int64(len(b)))
 			_, err := fs.Memory.ReadAt(b, pages[0])
 			if err == nil {

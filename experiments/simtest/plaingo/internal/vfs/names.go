@@ -51,6 +51,8 @@ func (fs *FS) create(e entry, mode uint32, target string) (_ *node, err error) {
 	n.Inode = fs.disk.Device().Inode(flat)
 	now := fs.now()
 	*n.Inode = simdisk.Inode{Number: n.Number, Mode: mode, Target: target, Accessed: now, Modified: now, Changed: now}
+	fs.journal(n)
+	n.LastResize = n.LastChange
 	fs.addName(e, n)
 	return n, nil
 }
@@ -216,7 +218,7 @@ func (fs *FS) rename(from, to entry, replace bool) error {
 	delete(from.dir.children, from.name)
 	to.dir.children[to.name] = n
 	n.parent, n.name, n.suffix, n.Changed = to.dir, to.name, model.suffix, fs.now()
-	n.inodeChanged = true
+	fs.journal(n)
 	fs.changedDirectory(from.dir)
 	fs.changedDirectory(to.dir)
 	return nil

@@ -102,14 +102,23 @@ func parts(files []realfs.File) (parts []string) {
 // missingParts fails the power after a script, again and again, until it has seen all parts of a state.
 func missingParts(t *testing.T, script realfs.Script, state string, c Config) []string {
 	const maxFailures = 300
-	missing, isFirst := parts(realfs.ParseState(state)), true
+	missing := parts(realfs.ParseState(state))
+	afterPowerFailures(t, script, c, maxFailures, func(files []realfs.File) bool {
+		seen := parts(files)
+		missing = slices.DeleteFunc(missing, func(part string) bool { return slices.Contains(seen, part) })
+		return len(missing) == 0
+	})
+	return missing
+}
+
+// afterPowerFailures passes the files that each power failure after a script leaves to found, until that returns true.
+func afterPowerFailures(t *testing.T, script realfs.Script, c Config, maxFailures int, found func([]realfs.File) bool) {
+	isFirst, done := true, false
 	boot := func(m host.Machine) {
 		c.Disk = m.Disk("disk")
 		f := Mount(m, c)
-		seen := parts(takeFiles(f, f.cwd, ""))
-		if !isFirst {
-			missing = slices.DeleteFunc(missing, func(part string) bool { return slices.Contains(seen, part) })
-		}
+		files := takeFiles(f, f.cwd, "")
+		done = !isFirst && found(files)
 		isFirst = false
 		for _, s := range slices.Concat(realfs.Setup, realfs.ParseScript("syncfs ."), script) {
 			assert.GreaterOrEqual(t, runStep(f, s), int64(0), "%v in %v", s, script)
@@ -121,14 +130,13 @@ func missingParts(t *testing.T, script realfs.Script, state string, c Config) []
 	require.NoError(t, err)
 	defer w.Close()
 	w.BootAll()
-	for n := 0; n < maxFailures && len(missing) > 0; n++ {
+	for n := 0; n < maxFailures && !done; n++ {
 		w.Run(w.Now() + time.Second)
 		require.Nil(t, w.Failure())
 		w.PowerOff("m")
 		w.PowerOn("m")
 		w.BootAll()
 	}
-	return missing
 }
 
 // knownGap returns the reason why the simulated disk lacks a part of a real state, or "".
@@ -171,7 +179,7 @@ func scriptUntil(script realfs.Script, o realfs.Observation) realfs.Script {
 	return append(done, next)
 }
 
-// The simulated disk gives the states that real file systems do, and with Journaled or Ordered those of ext4.
+// The simulated disk gives the states that real file systems do, and with Ext4, Ordered or Journaled those of ext4.
 func TestRealStates(t *testing.T) {
 	testtier.FullOnly(t)
 	cases, err := realfs.Known()
@@ -183,8 +191,8 @@ func TestRealStates(t *testing.T) {
 			latest[o.State] = o
 		}
 		for state, o := range latest {
-			for _, config := range []Config{{}, {Journaled: true}, {Ordered: true}} {
-				if (config.Journaled || config.Ordered) && c.FileSystem != "ext4" {
+			for _, config := range []Config{{}, {Ext4: true}, {Ordered: true}, {Journaled: true}} {
+				if (config.Ext4 || config.Ordered || config.Journaled) && c.FileSystem != "ext4" {
 					continue
 				}
 				script := scriptUntil(c.Script, o)

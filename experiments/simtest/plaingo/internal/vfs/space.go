@@ -124,6 +124,7 @@ func (fs *FS) allocate(h *handle, mode, offset, length int64, stack string) erro
 		return fs.disk.Device().RefuseSpace()
 	}
 	fs.modified(h.node)
+	h.LastResize = h.LastChange
 	fs.recordData(h.node, "fallocate of", stack, 0, 0)
 	for at, end := offset, min(offset+length, h.size()); mode&zeroing != 0 && at < end; at += chunkSize {
 		if err := fs.store(h.node, at, zeros[:min(chunkSize, end-at)]); err != nil {

@@ -36,8 +36,9 @@ const Home = "/data"
 type Config struct {
 	Disk      host.Disk         // nil: nothing can be created
 	Files     map[string]string // read-only files by path
-	Journaled bool              // a sync that ext4 would log also covers all names; see needsCommit
-	Ordered   bool              // as Journaled but in no extra time, and names also persist in order
+	Ext4      bool              // a sync also saves the names that ext4 would; see flushAndCommit
+	Ordered   bool              // as Ext4, and names also persist in order
+	Journaled bool              // for plans of earlier releases, in place of Ext4: a sync of a changed file saves all names
 	Memory    Memory
 	History   *History // may be nil
 
@@ -283,7 +284,7 @@ type layout struct{ size, allocated int64 }
 
 func (n *node) layout() layout { return layout{n.size(), n.allocatedBytes()} }
 
-// needsCommit reports whether ext4 commits its journal for a sync. So fdatasync after an overwrite
+// needsCommit reports whether a sync saves all names under Journaled. fdatasync after an overwrite
 // does not persist a rename, not even that of the same file.
 func (n *node) needsCommit(dataOnly bool) bool {
 	return n.isDir() || n.committed == nil || *n.committed != n.layout() || n.inodeChanged && !dataOnly
@@ -293,7 +294,7 @@ func (n *node) needsCommit(dataOnly bool) bool {
 func (fs *FS) syncFile(n *node, dataOnly bool) error {
 	covered := fs.History.beginSync(n)
 	flush := fs.flush
-	if fs.Ordered && !fs.Journaled && fs.Disk != nil {
+	if (fs.Ext4 || fs.Ordered) && !fs.Journaled && fs.Disk != nil {
 		flush = fs.flushAndCommit
 	}
 	err := flush(n, dataOnly)
@@ -303,17 +304,22 @@ func (fs *FS) syncFile(n *node, dataOnly bool) error {
 
 // flushAndCommit adds ext4's journal commit to flush. It makes no further call of
 // the disk, so that Ordered changes no schedule before the first power failure.
+//
+// For a file, ext4 waits only for the transaction that has its last change, or with dataOnly its last resize.
+// The journal can commit at any time, so a later change of a name may be in the next transaction.
 func (fs *FS) flushAndCommit(n *node, dataOnly bool) error {
-	device := fs.disk.Device()
-	commits, cut, current := n.needsCommit(dataOnly), device.DirPoint(), n.layout()
-	if err := fs.flush(n, dataOnly); err != nil || !commits {
-		return err
+	device, cut := fs.disk.Device(), n.LastChange
+	if n.isDir() {
+		cut = device.DirPoint()
+	} else if dataOnly {
+		cut = n.LastResize
 	}
 
-	device.CommitNames(cut)
-	fs.unsynced = device.DirPoint() != cut
-	n.committed, n.inodeChanged = &current, n.inodeChanged && fs.unsynced // a rename may have come between
-	return nil
+	err := fs.flush(n, dataOnly)
+	if err == nil {
+		device.CommitNames(cut)
+	}
+	return err
 }
 
 // flush makes the calls of the disk that a sync needs.
