@@ -27,6 +27,8 @@ type Evidence interface {
 	// Notes returns what the servers marked and logged up to an event, the most telling first.
 	// reached is Result.Marks.
 	Notes(reached map[string]uint64, until int64) (marks, logs []Note)
+	// Shutdowns returns the signals that servers got and their exits after those, in order. The trace has neither.
+	Shutdowns() []Note
 	// FileName returns the name by which a server knows a file of its disk.
 	FileName(stored string) string
 	// ListsFiles says that the reader knows those names, so that reports list the files that a crash damaged.
@@ -49,6 +51,7 @@ func (NoEvidence) Describe(*checkers.Op) (string, string, bool)              { r
 func (NoEvidence) ErrorOf(*checkers.Op) string                               { return "" }
 func (NoEvidence) LastError(int) ClientError                                 { return ClientError{} }
 func (NoEvidence) Notes(map[string]uint64, int64) (marks, logs []Note)       { return nil, nil }
+func (NoEvidence) Shutdowns() []Note                                         { return nil }
 func (NoEvidence) FileName(stored string) string                             { return stored }
 func (NoEvidence) ListsFiles() bool                                          { return false }
 func (NoEvidence) Picture(string) string                                     { return "" }

@@ -16,6 +16,7 @@ import (
 type evidence struct {
 	extension Extension     // may be nil
 	errors    []clientError // in order of their first occurrence
+	shutdowns []run.Note
 
 	// These are kept only in a run whose events somebody looks at.
 	names      []string  // of processes
@@ -158,7 +159,7 @@ func (m *evidence) Notes(reached map[string]uint64, until int64) (marks, logs []
 		same := run.Note{Process: n.Process, Mark: n.Mark, Log: n.Log, Disk: n.Disk, Fault: n.Fault}
 		exit := i > 0 && m.notes[i-1].Note == run.Note{Event: n.Event, Process: n.Process}
 		switch {
-		case n.Event > until || seen[same] || exit:
+		case n.Event > until || seen[same] || exit || slices.Contains(m.shutdowns, n.Note):
 			continue
 		case n.Mark != "" || n.Disk != "":
 			marks = append(marks, n.Note)
@@ -170,6 +171,8 @@ func (m *evidence) Notes(reached map[string]uint64, until int64) (marks, logs []
 	slices.SortStableFunc(marks, func(a, b run.Note) int { return cmp.Compare(reached[a.Mark], reached[b.Mark]) })
 	return marks, logs
 }
+
+func (m *evidence) Shutdowns() []run.Note { return m.shutdowns }
 
 func (m *evidence) Describe(o *checkers.Op) (call, result string, ok bool) {
 	if m.extension == nil || o.Kind != checkers.Other {

@@ -3,6 +3,7 @@ package userrun
 import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
+	"tornpage/experiments/internal/run"
 	"tornpage/faults"
 )
 
@@ -66,6 +67,17 @@ func (s Session) SkipRest() { s.a.Done = max(s.a.Done, s.a.Ops) }
 // Record records op around a call of do, whose error means what that of Spec.Client does.
 // The operation that do receives has its ID and the event of its call.
 func (s Session) Record(op checkers.Op, do func(*checkers.Op) error) error { return s.a.ask(do, op) }
+
+// NoteShutdown logs a step of a server's shutdown, such as "receives SIGTERM". Every timeline shows it.
+func (e *Env) NoteShutdown(m host.Machine, text string) {
+	m.Logf("%s", text)
+	note := run.Note{Event: int64(e.World.Event()), At: e.World.Now(), Process: m.Name(), Log: text}
+	e.evidence.shutdowns = append(e.evidence.shutdowns, note)
+}
+
+// NoteRestart says that a server's program starts again without a new boot of its machine m.
+// The history then has its next Listen as the end of a recovery.
+func NoteRestart(m host.Machine) { m.(*served).opened = false }
 
 // ExtensionOf returns the Extension of the run in which a server of a Spec boots.
 func ExtensionOf(m host.Machine) Extension { return m.(*served).env.extension }

@@ -2,13 +2,15 @@ package story
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"tornpage/experiments/internal/run"
+	"tornpage/internal/format"
 )
 
-// A story has so many events. Decisive faults, notes, the faults of a small plan and
-// the final power cut may add to them.
+// A story has so many events. Decisive faults, notes, the faults of a small plan, the final
+// power cut, and the signals, crashes and restarts of a user's servers may add to them.
 const (
 	fewest = 5
 	most   = 9
@@ -26,6 +28,8 @@ type telling struct {
 	fatal  bool // and the last one, in a run that passes with atomic page writes
 	step   int  // of the plan, from 1; 0 if it is none
 	final  bool // it is the final power cut
+
+	lifecycle bool // a server gets a signal, ends or restarts
 
 	plural, target string // as in act
 	losses         losses // of a power failure
@@ -79,12 +83,31 @@ func (w *watch) events(causes []run.Counterfactual) []telling {
 	for n < min(len(all), room) && (n+len(finalCut) < fewest || all[n].weight > least) {
 		n++
 	}
-	dropped := slices.DeleteFunc(slices.Clone(all[n:]), func(t telling) bool { return t.step == 0 || len(planned) > most })
-	all = slices.Concat(all[:n], dropped, finalCut, w.notes())
+	added := slices.DeleteFunc(slices.Clone(all[n:]), func(t telling) bool {
+		inSmallPlan := t.step > 0 && len(planned) <= most
+		return !inSmallPlan && !(t.lifecycle && w.isCustom())
+	})
+	all = slices.Concat(all[:n], latestOf(added), finalCut, w.notes())
 	slices.SortStableFunc(all, func(a, b telling) int {
 		return cmp.Or(cmp.Compare(a.Event.Event, b.Event.Event), cmp.Compare(a.weight, b.weight))
 	})
 	return all
+}
+
+// mostAdded bounds the events that are added to a story, because a plan that was not shrunk can have hundreds of restarts.
+const mostAdded = 40
+
+// latestOf returns the last mostAdded events, after a note that counts the others.
+func latestOf(added []telling) []telling {
+	omitted := len(added) - mostAdded
+	if omitted <= 0 {
+		return added
+	}
+
+	slices.SortStableFunc(added, func(a, b telling) int { return cmp.Compare(a.Event.Event, b.Event.Event) })
+	last := added[omitted-1]
+	text := fmt.Sprintf("Not shown up to here: %s, such as crashes and restarts.", format.Plural(omitted, "event"))
+	return append(added[omitted:], telling{Event: Event{Event: last.Event.Event, At: last.At, Kind: Note, Text: text}})
 }
 
 // unique drops what is told twice: of the same event and place the weightier.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/run"
 	"tornpage/internal/format"
 	"tornpage/sim/trace"
 )
@@ -68,6 +69,12 @@ func (w *watch) ends() (all []telling) {
 			} else if l.more > 1 {
 				t.More = fmt.Sprintf("The next %s starts fail the same way.", format.Count(l.more))
 			}
+		case trace.Boot:
+			// Other servers have restarted when they accept clients again.
+			listens := slices.ContainsFunc(w.run.History.Boots, func(b checkers.Boot) bool { return b.Host == l.who })
+			if w.isCustom() && run.IsServer(l.who) && l.boot > 1 && !listens {
+				t.weight, t.Kind, t.Text = ofRecovery, Boot, fmt.Sprintf("%s starts again.", l.who)
+			}
 		case trace.Mark:
 			t.weight, t.Kind = ofCrash, Refuse
 			t.Text = fmt.Sprintf("%s replaces a damaged page with zeros; its rows are lost.", l.who)
@@ -76,10 +83,21 @@ func (w *watch) ends() (all []telling) {
 			}
 		}
 		if t.Text != "" {
+			t.lifecycle = run.IsServer(l.who) && (l.kind != trace.PowerOff || w.hasDisks(l.who))
 			all = append(all, t)
 		}
 	}
-	return slices.Concat(all, w.finalCut(), w.boots())
+	return slices.Concat(all, w.shutdowns(), w.finalCut(), w.boots())
+}
+
+// shutdowns are the signals that a user's servers got, and their exits after those.
+func (w *watch) shutdowns() (all []telling) {
+	for _, n := range w.run.Evidence.Shutdowns() {
+		text := fmt.Sprintf("%s %s.", n.Process, strings.TrimSuffix(truncate(n.Log), "."))
+		e := Event{Event: uint64(n.Event), At: n.At, Lane: n.Process, Kind: Crash, Text: text}
+		all = append(all, telling{Event: e, weight: ofCrash, target: text, lifecycle: true})
+	}
+	return all
 }
 
 // powerOff describes a loss of power other than the final power cut.
@@ -115,11 +133,13 @@ func (w *watch) boots() (all []telling) {
 	lost := false // a boot before has lost the operation that the verdict names
 	for i, b := range w.run.History.Boots {
 		e := Event{Event: uint64(b.OpenedAt), At: w.timeOf(uint64(b.OpenedAt)), Lane: b.Host, Kind: Boot}
+		listenedBefore := slices.ContainsFunc(w.run.History.Boots[:i], func(earlier checkers.Boot) bool { return earlier.Host == b.Host })
+		isRestart := listenedBefore || i > 0 && b.Boot > 1
 		weight := ofRecovery
 		switch {
 		case b.Follower && !w.isCustom(): // the servers of a user's cluster all count as followers
 			continue
-		case i == 0 || b.Boot == 1:
+		case !isRestart:
 			weight = ofContext
 			e.Text = fmt.Sprintf("%s starts accepting clients.", b.Host)
 		case b.End == 0:
@@ -133,7 +153,7 @@ func (w *watch) boots() (all []telling) {
 				weight, lost = ofBreach, true
 			}
 		}
-		all = append(all, telling{Event: e, weight: weight})
+		all = append(all, telling{Event: e, weight: weight, lifecycle: b.Boot > 1 || listenedBefore})
 	}
 	return all
 }

@@ -39,7 +39,7 @@ var laws = map[string]law{
 	"results":     {"every SQL statement returns what PostgreSQL could have returned", "A SQL statement or commit contradicts the reference model."},
 	"constraints": {"rows satisfy their constraints, and indexes find the rows of their tables", "An audit found a violated constraint or an incomplete index."},
 	"history":     {"the recorded history is well formed", "The recorded history is malformed."},
-	"prefix":      {"a restart loses only the most recent writes", "Recovery kept a write and lost an earlier one, or returned a value that was lost or never written."},
+	"prefix":      {"a restart loses only the most recent writes", "Recovery lost more than the most recent writes, or returned a value that was lost or never written."},
 	"balances":    {"every audit of a long run finds the exact balances", "An audit found a wrong account balance."},
 	"recovery":    {"the database opens after a power cut", "The database could not be read after the final power cut."},
 	"readable":    {"the server can read all of its data", "The server detected damage and refused to read its data."},
@@ -239,6 +239,9 @@ func (w *watch) explainRead(v *Verdict) {
 		}
 	}
 	v.Got = fmt.Sprintf("%s %s and %s", whoAsks(r), w.asks(r), w.got(r))
+	if n := slices.Index(r.Results, corruptValue); n >= 0 && w.verdict.Check == "dirty" {
+		v.What = fmt.Sprintf("Damaged value of key %d: %s reads a value that no client wrote.", r.Keys[n], whoAsks(r))
+	}
 	if durable := w.verdict.Evidence.LSN; durable != nil && w.verdict.Check == "views" {
 		v.What = fmt.Sprintf("%s read data that was not yet durable.", upper(whoAsks(r)))
 		v.Want = fmt.Sprintf("a snapshot at or below the durable LSN, %v at event %s", *durable, format.Count(r.Return))

@@ -39,12 +39,15 @@ func upper(s string) string {
 	return strings.ToUpper(s[:1]) + s[1:]
 }
 
+// corruptValue is what a history has for a value that no client wrote.
+const corruptValue = ^uint64(0)
+
 // value is a value of a key; 0 stands for none.
 func value(v uint64) string {
 	switch v {
 	case 0:
 		return "nothing"
-	case ^uint64(0):
+	case corruptValue:
 		return "a corrupt value"
 	}
 	return fmt.Sprint(v)
@@ -126,6 +129,11 @@ func (w *watch) moves(o *checkers.Op) string {
 
 // got says how an operation ended, for whom it did.
 func (w *watch) got(o *checkers.Op) string {
+	failure := "no response"
+	if w.first.Evidence.ErrorOf(o) != "" { // the server may have sent it
+		failure = "an error"
+	}
+
 	_, result, described := w.first.Evidence.Describe(o)
 	switch {
 	case described && result != "":
@@ -133,9 +141,9 @@ func (w *watch) got(o *checkers.Op) string {
 	case o.Outcome == checkers.Aborted:
 		return "receives an abort"
 	case o.Outcome != checkers.Committed && o.Reads():
-		return "gets no response"
+		return "gets " + failure
 	case o.Outcome != checkers.Committed:
-		return "gets no response, so the outcome is unknown"
+		return "gets " + failure + ", so the outcome is unknown"
 	case described:
 		return "succeeds"
 	case o.Kind == checkers.CAS && !o.OK:
@@ -180,7 +188,7 @@ func brief(v uint64) string {
 	switch v {
 	case 0:
 		return "none"
-	case ^uint64(0):
+	case corruptValue:
 		return "damaged"
 	}
 	return fmt.Sprint(v)

@@ -29,6 +29,7 @@ type Client struct {
 	backoff  time.Duration // pause before the next operation; 0 after a success
 	answered bool          // a server has answered a key-value operation of this process
 	watch    watch
+	damage   any // the panic value for a damaged value that the operation in progress has read
 
 	auditing    bool   // the final crash is over
 	probePhase  string // when the probe in progress runs, for messages; "" outside a probe
@@ -41,7 +42,7 @@ func (c *Client) record(op checkers.Op, do func(*checkers.Op) error) error {
 	if c.Probes {
 		userrun.SeparateOperations(c.Machine)
 	}
-	return c.Session.Record(op, func(op *checkers.Op) error {
+	err := c.Session.Record(op, func(op *checkers.Op) error {
 		if c.backoff > 0 {
 			c.Machine.Sleep(c.backoff)
 		}
@@ -54,6 +55,12 @@ func (c *Client) record(op checkers.Op, do func(*checkers.Op) error) error {
 		c.keepAuditAlive()
 		return nil
 	})
+
+	// The run ends only now, or the history would say that the read got no response.
+	if c.damage != nil {
+		panic(c.damage)
+	}
+	return err
 }
 
 // keepAuditAlive restarts the runner's time limit for the final reads.

@@ -62,6 +62,8 @@ type Run struct {
 	MaxValueSize int // in bytes; 0: no limit
 	// Probes turns on Contract.Probe. Plans of earlier releases run without.
 	Probes bool
+	// AllProbes adds the probes that would change the schedules of plans that release a56e5360 has saved.
+	AllProbes bool
 	// SkipsUnwritten leaves the keys that no operation has tried to write out of the final reads of a KeyValue.
 	SkipsUnwritten bool
 	// SkewedClocks says that a later write may have an earlier timestamp.
@@ -153,37 +155,48 @@ func (run *Run) Describe(id int64) (called, result string) {
 		return "a function of the scenario", ""
 	}
 	o := run.ops[i]
-	arguments := describe(o.In)
+	arguments := run.describe(o.In)
 	if o.Method == call.Watch {
 		arguments = fmt.Sprint("after revision ", o.In.Revision)
 	}
 
-	result = describe(o.Out)
+	result = run.describe(o.Out)
 	if result == "" && o.committed() && (o.Method == call.LogRead || o.Method == call.Watch) {
 		result = "nothing"
 	}
 	return fmt.Sprintf("%s(%s)", o.Method, arguments), result
 }
 
-func describe(m call.Message) string {
+func (run *Run) describe(m call.Message) string {
+	name := func(value string) string {
+		if run.damaged(value) {
+			return "a damaged value"
+		}
+		return short(value)
+	}
+
 	var parts []string
 	if m.Server != "" {
 		parts = append(parts, m.Server)
 	}
 	for i, key := range m.Keys {
 		if i < len(m.Values) && m.Values[i] != "" {
-			key += "=" + short(m.Values[i])
+			key += "=" + name(m.Values[i])
 		}
 		parts = append(parts, key)
 	}
 	for _, value := range m.Values[min(len(m.Keys), len(m.Values)):] {
-		parts = append(parts, short(value))
+		parts = append(parts, name(value))
 	}
 	if m.Old != "" {
 		parts = append(parts, short(m.Old))
 	}
 	for _, c := range m.Changes {
-		parts = append(parts, describeChange(c))
+		if run.damaged(c.Value) {
+			parts = append(parts, fmt.Sprint("a damaged value at revision ", c.Revision))
+		} else {
+			parts = append(parts, describeChange(c))
+		}
 	}
 	if m.Revision != 0 {
 		parts = append(parts, fmt.Sprint("revision ", m.Revision))
@@ -226,6 +239,9 @@ func number(value string) uint64 {
 	n, _ := strconv.ParseUint(digits, 10, 64)
 	return n
 }
+
+// damagedNumber stands for a damaged value in a history. Reports call it "a corrupt value".
+const damagedNumber = ^uint64(0)
 
 // damaged reports whether encode cannot have returned a value.
 func (run *Run) damaged(value string) bool { return run.encode(number(value)) != value }

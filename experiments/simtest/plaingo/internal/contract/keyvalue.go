@@ -107,15 +107,19 @@ func (c *Client) doKeyValue(op *checkers.Op) error {
 		panic(fmt.Sprintf("%s returned %d values for %d keys", method, len(out.Values), len(op.Keys)))
 	}
 	for i, value := range out.Values {
-		if c.damaged(value) {
-			v := broken("dirty", []*Op{{ID: op.ID}}, "%s of key %s returned a value that no Put wrote: %d bytes, starting with %.60q",
-				method, in.Keys[i], len(value), value)
-			if !c.Probes { // plans of earlier releases keep their verdict
-				panic(v.What)
-			}
-			panic(run.Violation(v))
+		if !c.damaged(value) {
+			op.Results = append(op.Results, number(value))
+			continue
 		}
-		op.Results = append(op.Results, number(value))
+
+		op.Results = append(op.Results, damagedNumber)
+		v := broken("dirty", []*Op{{ID: op.ID}}, "%s of key %s returned a value that no Put wrote: %d bytes, starting with %.60q",
+			method, in.Keys[i], len(value), value)
+		if c.damage == nil && c.Probes {
+			c.damage = run.Violation(v)
+		} else if c.damage == nil { // plans of earlier releases keep their verdict
+			c.damage = v.What
+		}
 	}
 	return nil
 }
