@@ -1,6 +1,8 @@
 package contract
 
 import (
+	"slices"
+
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments/simtest/plaingo/internal/call"
@@ -42,6 +44,15 @@ func (kv KeyValue) probe(c *Client, r *host.Rand) (keys []int64) {
 		keys = append(keys, key)
 	}
 
+	if sequences := kv.writeSequences(); c.AllProbes && len(sequences) > 0 {
+		target := probeTarget{key: c.unusedKey(), age: "a new key"}
+		for _, method := range sequences[r.N(uint64(len(sequences)))] {
+			kv.probeWrite(c, r, method, target)
+			target.age = "an old key"
+		}
+		keys = append(keys, target.key)
+	}
+
 	// The order varies, so that each kind of write is sometimes the last before the crash.
 	for _, method := range shuffled(r, []string{call.Put, call.Delete, call.CompareAndSet, call.PutBatch}) {
 		if method != call.Put && !kv.has(method) {
@@ -61,6 +72,36 @@ func (kv KeyValue) probe(c *Client, r *host.Rand) (keys []int64) {
 		}
 	}
 	return keys
+}
+
+// refusedSwap is a method of probeWrite: a CompareAndSet that expects a value which was never written.
+const refusedSwap = "a refused " + call.CompareAndSet
+
+// writeSequences returns the writes to a new key that combine each prior state of the key with each method and each next write.
+// All of them would cost more than the rest of a run, so a probe draws one. A store that has only Put gets none.
+func (kv KeyValue) writeSequences() (sequences [][]string) {
+	methods, priorStates := []string{call.Put}, [][]string{{}, {call.Put}}
+	if kv.has(call.Delete) {
+		methods, priorStates = append(methods, call.Delete), append(priorStates, []string{call.Put, call.Delete})
+	}
+	if kv.has(call.CompareAndSet) {
+		methods = append(methods, call.CompareAndSet, refusedSwap)
+	}
+	if kv.has(call.PutBatch) {
+		methods = append(methods, call.PutBatch)
+	}
+	if len(methods) == 1 {
+		return nil
+	}
+
+	for _, prior := range priorStates {
+		for _, method := range methods {
+			for _, next := range methods {
+				sequences = append(sequences, slices.Concat(prior, []string{method, next}))
+			}
+		}
+	}
+	return sequences
 }
 
 // probeRefusal expects a value in a key that was never written. Without Delete, the workload
@@ -103,6 +144,8 @@ func (kv KeyValue) probeWrite(c *Client, r *host.Rand, method string, target pro
 	switch method {
 	case call.CompareAndSet:
 		write = checkers.Op{Kind: checkers.CAS, Old: old}
+	case refusedSwap:
+		write = checkers.Op{Kind: checkers.CAS, Old: c.probeNumber(false)}
 	case call.PutBatch:
 		write.Kind, keys = checkers.MultiPut, append(keys, neighbor)
 	}

@@ -3,6 +3,7 @@ package contract
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
@@ -13,6 +14,10 @@ const queueCheck = "queue"
 
 // longestBurst is how many messages are received in a row. It ends the audit of a queue that repeats messages for ever.
 const longestBurst = 1000
+
+// longestLock is how long a queue may hold back a message whose delivery was lost. It is longer
+// than RecoveryTime, because timeouts of 30 to 60 seconds are common, and so is waiting for a TCP keepalive.
+const longestLock = 2 * time.Minute
 
 // Queue is a message queue with competing consumers.
 type Queue struct{ Acks, Ordered, AllowDuplicates bool }
@@ -71,10 +76,7 @@ func (q Queue) Audit(c *Client) {
 	for progressed && !drained {
 		progressed = c.eventually(c.deadline(), func() bool {
 			before := len(firstDeliveries(c.ops))
-			last = q.receive(c)
-			for n := 0; received(last) != "" && n < longestBurst; n++ {
-				last = q.receive(c)
-			}
+			last = q.receiveBurst(c)
 			delivered := firstDeliveries(c.ops)
 			drained = last.Err == nil && len(missing(c.ops, delivered)) == 0
 			return drained || len(delivered) > before
@@ -118,10 +120,14 @@ func (q Queue) Probe(c *Client, r *host.Rand) {
 		q.probeAck(c, message)
 	}
 
-	if !c.auditing && c.Durability == Full && r.Chance(1, 3) {
+	drains := !c.auditing && c.Durability == Full && r.Chance(1, 3)
+	if drains {
 		q.probeBacklog(c)
 		c.require(call.Publish, func() error { return publish(false) })
 		q.probeBacklog(c) // a message must also arrive if nothing follows it
+	}
+	if q.Acks && c.AllProbes && !c.auditing && (drains || c.mayHaveLostDelivery()) {
+		q.probeRedelivery(c)
 	}
 	c.require(call.Publish, func() error { return publish(false) })
 }
@@ -142,7 +148,7 @@ func (Queue) probeAck(c *Client, message string) {
 	})
 }
 
-// probeBacklog receives the waiting messages. Each Receive of unknown outcome may keep one locked until a restart.
+// probeBacklog receives the waiting messages. Each Receive of unknown outcome may have removed or locked one.
 func (q Queue) probeBacklog(c *Client) {
 	waiting := func() []*Op { return missing(c.ops, firstDeliveries(c.ops)) }
 	for len(c.Failures) == 0 && len(waiting()) > unknownReceives(c.ops, checkers.Open) {
@@ -155,6 +161,46 @@ func (q Queue) probeBacklog(c *Client) {
 		if !progressed {
 			c.Fail(broken(queueCheck, waiting()[:1], "message %s was acknowledged, but never delivered before the final crash",
 				short(waiting()[0].In.Values[0])))
+		}
+	}
+}
+
+// receiveBurst receives until a call returns no message, and returns the last call.
+func (q Queue) receiveBurst(c *Client) *Op {
+	last := q.receive(c)
+	for n := 0; received(last) != "" && n < longestBurst; n++ {
+		last = q.receive(c)
+	}
+	return last
+}
+
+// mayHaveLostDelivery reports whether a Receive since the last restart has had an unknown outcome.
+func (run *Run) mayHaveLostDelivery() bool {
+	return slices.ContainsFunc(run.opsOf(call.Receive), func(o *Op) bool {
+		_, last := run.epochs(o.Call, o.Return)
+		return o.unknown() && last == len(run.Restarts)
+	})
+}
+
+// probeRedelivery waits for the messages that a Receive of unknown outcome may have locked.
+// Nobody has confirmed them, so they must return without the help of the final crash.
+func (q Queue) probeRedelivery(c *Client) {
+	deadline := c.Machine.Now() + longestLock
+	for pause := c.RecoveryTime / 20; len(c.Failures) == 0; pause = min(2*pause, longestLock/10) {
+		isLate := c.Machine.Now() > deadline
+		last := q.receiveBurst(c)
+
+		waiting := slices.DeleteFunc(missing(c.ops, firstDeliveries(c.ops)), func(o *Op) bool { return !c.mustSurvive(o) })
+		switch {
+		case len(waiting) == 0:
+			return
+		case isLate:
+			v := broken(queueCheck, []*Op{last, waiting[0]},
+				"message %s was acknowledged, but never delivered within %v without faults or a restart", short(waiting[0].In.Values[0]), longestLock)
+			v.Details = []string{"if the answer to a Receive is lost, its message must be delivered again, because no client has confirmed it"}
+			c.Fail(v)
+		default:
+			c.Machine.Sleep(pause)
 		}
 	}
 }
