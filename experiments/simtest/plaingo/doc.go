@@ -77,7 +77,7 @@
 //   - Files and network: As on Linux with ext4; the manual lists the calls. At a power failure
 //     each unsynced sector and name change may be lost. TCP has a window of 1 MiB.
 //   - Signals: os/signal receives SIGTERM. SIGKILL follows after a fifth of RecoveryTime,
-//     and then a restart.
+//     or later if SkipFaults has "kill" (see shutdown.go), and then a restart.
 //
 // Seeds vary these settings on a plan's config line:
 //

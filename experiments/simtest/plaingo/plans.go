@@ -42,14 +42,14 @@ func (x *simulation) adaptPlan(p faults.Plan) faults.Plan {
 	if delay := faults.NewValues("", p.Config).Duration("restart.delay", 0, 0, time.Hour); delay > 0 {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "restart.delay", Value: faults.FormatDuration(x.scale(delay))})
 	}
-	return withProbes(p)
+	return x.withInodeCommits(withProbes(p))
 }
 
 // varyPlan replaces some of the adapted plans with heavy ones.
 func (x *simulation) varyPlan(p faults.Plan) faults.Plan {
 	// The text of the light plan seeds the heavy one, and a seed keeps the faults that it had in earlier releases.
-	p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return kv.Key == probeSetting })
-	return withShortRecovery(withProbes(x.drawPreemption(x.limitKeys(x.drawHeavy(p)))))
+	p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return kv.Key == probeSetting || kv.Key == commitSetting })
+	return x.withInodeCommits(withShortRecovery(withProbes(x.drawPreemption(x.limitKeys(x.drawHeavy(p))))))
 }
 
 func withShortRecovery(p faults.Plan) faults.Plan {
@@ -58,7 +58,7 @@ func withShortRecovery(p faults.Plan) faults.Plan {
 }
 
 func withProbes(p faults.Plan) faults.Plan {
-	p.Config = faults.WithValues(p.Config, faults.KV{Key: probeSetting, Value: "on"})
+	p.Config = faults.WithValues(p.Config, faults.KV{Key: probeSetting, Value: allProbes})
 	return p
 }
 

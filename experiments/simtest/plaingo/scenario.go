@@ -86,9 +86,9 @@ type Scenario struct {
 	// runs again without the fault. It counts as a known failure only if that run passes.
 	KnownFailuresAfter map[string]string
 
-	// JournaledNames makes a sync also save all earlier creates, renames and removes if ext4
-	// would commit its journal for it: an fsync of a directory or a changed file, or an fdatasync
-	// of a new or resized one. By default only an fsync of their directory does.
+	// JournaledNames makes a sync also save the creates, renames and removes that ext4 would: all
+	// for an fsync of a directory, those up to a file's last change for its fsync, and those up to its
+	// creation or last resize for its fdatasync. By default only an fsync of their directory does.
 	JournaledNames bool
 }
 
@@ -166,6 +166,7 @@ const (
 	DurabilityFull Durability = iota
 	// DurabilityPrefix allows a single server to lose its most recent writes, as PostgreSQL
 	// does with synchronous_commit=off. If a write survives, all earlier ones do.
+	// One that has survived a power failure is on disk, and must not be lost later.
 	DurabilityPrefix
 	// DurabilityNone allows a restart to lose any writes, as in a store without a disk.
 	DurabilityNone
@@ -189,7 +190,7 @@ type Operator struct {
 	command func(call.Command, call.Message)
 }
 
-// Stop sends SIGTERM to a server, and SIGKILL after a fifth of RecoveryTime. The server stays
+// Stop sends SIGTERM to a server, and SIGKILL if it does not exit in time. The server stays
 // stopped until Start. While it is stopped it need not be up, and need not converge.
 func (o *Operator) Stop(server string) { o.command(call.Stop, call.Message{Server: server}) }
 

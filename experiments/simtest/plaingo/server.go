@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"tornpage/checkers"
@@ -134,6 +133,7 @@ func bootServer(m host.Machine) {
 		p.applyDamage()
 		exit := w.runServer(p, schedule, sigterm)
 		if p.terminated || s.stopped {
+			w.noteStopped(p, exit)
 			continue
 		}
 		s.lastExit = exit.Message
@@ -166,7 +166,7 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 	program := w.programOf(s)
 	config := kernel.Config{
 		Schedule:   schedule,
-		FS:         vfs.Config{Disk: p.Disk(diskName), Files: program.files, Journaled: w.JournaledNames, Ordered: w.ext4, History: s.history},
+		FS:         w.withJournal(vfs.Config{Disk: p.Disk(diskName), Files: program.files, History: s.history}),
 		Holds:      w.holdsOf(p),
 		OnSend:     w.observeTraffic(p),
 		OnPoint:    w.observePoints(p),
@@ -178,12 +178,8 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 		config.OnEnd = w.counters.Add
 	}
 	return w.execute(p, program, config, nil, func(process *kernel.Process) {
-		terminate := func() {
-			p.terminated = true
-			p.Logf("receives SIGTERM")
-			process.Signal(syscall.SIGTERM)
-		}
-		kill := func() { process.Signal(syscall.SIGKILL) }
+		terminate := func() { w.terminate(p, process) }
+		kill := func() { w.killIfRunning(p, process) }
 		if wait := sigterm - p.Now(); wait > 0 {
 			p.After(wait, func() {
 				if s.process == p {

@@ -73,7 +73,7 @@ func (s *sweep) drawWorkload(sc run.Scenario, seed uint64, number int) *tinyPlan
 func (g *heavyPlan) endAfter(span time.Duration) faults.Plan {
 	g.add(afterServed(span), 0, faults.Quiet{})
 	g.add(faults.At(span+g.RecoveryTime), 0, faults.Quiet{})
-	return withShortRecovery(withProbes(g.plan))
+	return g.withInodeCommits(withShortRecovery(withProbes(g.plan)))
 }
 
 // startPlan returns a generator whose plan has the workload of p and the servers' settings, but no steps yet.
