@@ -70,6 +70,12 @@ func recoverLog() {
 			if mode("gap") {
 				continue
 			}
+			if mode("wipe") {
+				changes = nil
+				must(file.Truncate(0))
+				_, err = file.Seek(0, 0)
+				must(err)
+			}
 			break
 		}
 		changes = append(changes, batch...)
@@ -214,6 +220,16 @@ func add(in message) message {
 	return message{Revision: n + 1}
 }
 
+func leaseTime() time.Duration {
+	switch {
+	case mode("endless-lease"):
+		return 24 * time.Hour
+	case mode("long-lease"):
+		return time.Minute
+	}
+	return 500 * time.Millisecond
+}
+
 // receive leases a message of the queue, or with Old "pop" removes it.
 func receive(in message) message {
 	waiting, done := history("queue"), history("done")
@@ -225,7 +241,7 @@ func receive(in message) message {
 			done[i] = "" // a second copy of the message is still waiting
 			continue
 		}
-		if in.Old != "pop" && time.Since(leases[m]) < 500*time.Millisecond {
+		if in.Old != "pop" && time.Since(leases[m]) < leaseTime() {
 			continue
 		}
 		leases[m] = time.Now()
