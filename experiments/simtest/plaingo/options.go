@@ -34,12 +34,18 @@ const shutdownSetting = "recovery.shutdown"
 // probeSetting turns on contract.Contract.Probe. Every generated plan has it.
 const probeSetting = run.ProbeSetting
 
+// allProbes is the value of probeSetting in generated plans. Saved plans with "on" keep the probes of their release.
+const allProbes = "all"
+
 // shortSetting saves work after the faults. Clients with a periodSetting drop the operations that outages
 // have left over, and the final reads skip the keys that nothing has tried to write.
 const shortSetting = "recovery.short"
 
 // optionSettings are the settings that readOptions reads, apart from tcpTimeoutSetting.
-var optionSettings = append([]string{probeSetting, shortSetting, shutdownSetting, ext4Setting, statementSetting}, heavySettings...)
+var optionSettings = append([]string{probeSetting}, unvariedSettings...)
+
+// unvariedSettings are those for which swarm draws no value.
+var unvariedSettings = append([]string{shortSetting, shutdownSetting, ext4Setting, commitSetting, statementSetting}, heavySettings...)
 
 func hasHeavySettings(p faults.Plan) bool {
 	return slices.ContainsFunc(p.Config, func(kv faults.KV) bool { return slices.Contains(heavySettings, kv.Key) })
@@ -72,6 +78,9 @@ type options struct {
 	deletes      int           // percent of the puts
 	collectEvery time.Duration // 0: finalizers never run
 
+	allProbes    bool // also those that plans of earlier releases lack
+	inodeCommits bool // see commitSetting
+
 	statementDelay time.Duration // 0: goroutines are not preempted between statements
 }
 
@@ -89,7 +98,9 @@ func readOptions(p faults.Plan) (o options, err error) {
 	o.deletes = int(v.Int(deleteSetting, 0, 0, 100))
 	o.collectEvery = v.Duration(collectSetting, 0, 0, time.Hour)
 	o.shutsDown = v.Bool(shutdownSetting, false)
-	o.probes = v.Bool(probeSetting, false)
+	probes := v.Choice(probeSetting, "off", "off", "on", allProbes)
+	o.probes, o.allProbes = probes != "off", probes == allProbes
+	o.inodeCommits = v.Choice(commitSetting, "all", "all", "inode") == "inode"
 	o.ext4 = v.Bool(ext4Setting, false)
 	o.short = v.Bool(shortSetting, false)
 	o.statementDelay = v.Duration(statementSetting, 0, 0, time.Second)

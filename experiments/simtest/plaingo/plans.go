@@ -48,7 +48,7 @@ func (x *simulation) adaptPlan(p faults.Plan) faults.Plan {
 	if delay := faults.NewValues("", p.Config).Duration("restart.delay", 0, 0, time.Hour); delay > 0 {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "restart.delay", Value: faults.FormatDuration(x.scale(delay))})
 	}
-	return withProbes(p)
+	return x.withInodeCommits(withProbes(p))
 }
 
 // varyPlan replaces some of the adapted plans with heavy ones.
@@ -62,11 +62,11 @@ func (x *simulation) withEnding(p faults.Plan) faults.Plan {
 	if x.finalCrash() == userrun.NoFinalCrash && !x.skips(sigtermSetting) {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: shutdownSetting, Value: "on"})
 	}
-	return withProbes(p)
+	return x.withInodeCommits(withProbes(p))
 }
 
 func withProbes(p faults.Plan) faults.Plan {
-	p.Config = faults.WithValues(p.Config, faults.KV{Key: probeSetting, Value: "on"})
+	p.Config = faults.WithValues(p.Config, faults.KV{Key: probeSetting, Value: allProbes})
 	return p
 }
 
