@@ -77,11 +77,10 @@ var ErrAborted = userrun.ErrAborted
 // Run runs seeds of a scenario and fails t with the first that breaks a check.
 func Run(t testing.TB, s Scenario) {
 	t.Helper()
-	s.NewDriver(t).Run()
+	newDriver(t, s).Run()
 }
 
-// NewDriver is called by Script.Plan and the functions of this package. Tests have no use for it.
-func (s Scenario) NewDriver(t testing.TB) *driver.Driver {
+func newDriver(t testing.TB, s Scenario) *driver.Driver {
 	t.Helper()
 	sc, err := s.Build(t.Name())
 	if err != nil {

@@ -34,7 +34,7 @@ func (t Totals) String() string {
 // -tornpage.seeds overrides the number.
 func Tally(t testing.TB, s Scenario, seeds int) Totals {
 	t.Helper()
-	all := s.NewDriver(t).Tally(seeds)
+	all := newDriver(t, s).Tally(seeds)
 
 	totals := Totals{Runs: all.Runs}
 	for _, f := range all.Failures {
@@ -49,5 +49,5 @@ func Tally(t testing.TB, s Scenario, seeds int) Totals {
 // fails the test and lists the other failures. It saves no plan.
 func ExpectFailure(t testing.TB, s Scenario, pattern string) Failure {
 	t.Helper()
-	return Failure(s.NewDriver(t).ExpectFailure(pattern))
+	return Failure(newDriver(t, s).ExpectFailure(pattern))
 }

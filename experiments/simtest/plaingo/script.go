@@ -11,7 +11,7 @@ import (
 // RunScript is Run with the faults and operator actions of a kvtest.Script. Seeds still vary the
 // operations, the order of goroutines and the sectors that survive. It also fails the test if a
 // step never happens. The script's times are not stretched to RecoveryTime.
-func RunScript(t testing.TB, s Scenario, script driver.Script) {
+func RunScript[Script driver.AnyScript](t testing.TB, s Scenario, script Script) {
 	t.Helper()
-	runScript(t, s, script)
+	runScript(t, s, driver.Script(script))
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"testing"
 	"time"
 
 	"tornpage/experiments/internal/run"
@@ -15,25 +14,22 @@ import (
 	"tornpage/faults"
 )
 
-// Script is a fault schedule written by hand. kvtest.Script is its public name.
-type Script struct {
+// Script is a fault schedule written by hand. kvtest.Script has its fields, and the methods that users call.
+type Script scriptFields
+
+// AnyScript is satisfied by kvtest.Script. Package plaingo cannot name that type without linking the database.
+type AnyScript interface{ ~scriptFields }
+
+type scriptFields = struct {
 	trigger  faults.Trigger
 	steps    []faults.Step
 	settings []faults.KV
 	err      error
 }
 
-// At makes the next actions happen at a time since the start of the run.
-func (s Script) At(t time.Duration) Script {
-	s.trigger = faults.At(t)
-	return s
-}
-
-// AtMark makes the next actions happen when a process first calls Machine.Mark with this
-// name, whatever the script has done by then. Every process also has the marks io.write,
-// io.sync and io.rename.
-func (s Script) AtMark(process, mark string) Script {
-	s.trigger = faults.OnMark(1, mark, process)
+// When sets the trigger of the next actions.
+func (s Script) When(t faults.Trigger) Script {
+	s.trigger = t
 	return s
 }
 
@@ -62,29 +58,6 @@ func (s Script) Do(a faults.Action) Script {
 	return s
 }
 
-// Cut partitions two processes from each other.
-func (s Script) Cut(a, b string) Script {
-	return s.Do(faults.Cut{Ends: faults.Ends{From: faults.End{Name: a}, To: faults.End{Name: b}, Both: true}})
-}
-
-// Crash cuts the power of a process's machine, which loses unsynced writes.
-func (s Script) Crash(process string) Script { return s.Do(faults.PowerOff{Machine: process}) }
-
-// Kill ends a process. Its unsynced writes survive in the operating system's cache.
-func (s Script) Kill(process string) Script { return s.Do(faults.Kill{Host: process}) }
-
-// Pause stops a process from running. Its messages wait.
-func (s Script) Pause(process string) Script { return s.Do(faults.Pause{Host: process}) }
-
-// Operate runs an operator action on a server. Only scenarios of package plaingo have these.
-func (s Script) Operate(action, server string) Script {
-	return s.Do(faults.Operator{Name: action, Host: server})
-}
-
-// Heal ends all faults and restarts what is down; no later action happens. A script
-// without it heals a second after the times and delays it names.
-func (s Script) Heal() Script { return s.Do(faults.Quiet{}) }
-
 // For undoes the preceding action after d. Otherwise it lasts until Heal.
 func (s Script) For(d time.Duration) Script {
 	if len(s.steps) == 0 {
@@ -102,18 +75,8 @@ func (s Script) Set(key, value string) Script {
 	return s
 }
 
-// Scenario is a kvtest.Scenario, which this package cannot name without linking the database.
-type Scenario interface {
-	NewDriver(testing.TB) *Driver
-}
-
-// Plan returns the plan that RunScript runs for a seed. faults.Print gives its text.
-func (s Script) Plan(t testing.TB, scenario Scenario, seed uint64) faults.Plan {
-	t.Helper()
-	return scenario.NewDriver(t).scriptPlan(s, seed)
-}
-
-func (d *Driver) scriptPlan(s Script, seed uint64) faults.Plan {
+// ScriptPlan returns the plan that RunScript runs for a seed.
+func (d *Driver) ScriptPlan(s Script, seed uint64) faults.Plan {
 	d.t.Helper()
 	p, err := s.plan(d.sc, d.adapt(search.Swarm{}).Plan(d.sc, seed))
 	if err != nil {
@@ -171,7 +134,7 @@ func (s scripted) Plan(sc run.Scenario, seed uint64) faults.Plan {
 // schedule and the sectors that survive. It also fails if a step never happens.
 func (d *Driver) RunScript(script Script) {
 	d.t.Helper()
-	if err := d.sc.CheckPlan(d.scriptPlan(script, 1)); err != nil {
+	if err := d.sc.CheckPlan(d.ScriptPlan(script, 1)); err != nil {
 		d.t.Fatalf("simtest: the script cannot run: %v", err)
 	}
 	d.prepare()
