@@ -2,87 +2,43 @@
 
 package mistakes
 
-import "tornpage/faults/zoo"
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
 
-// mistake is an edit of the store's source. testdata/NAME.plan is a plan under which it fails.
-type mistake struct {
-	name string
-	edit zoo.Edit
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments/examples/internal/mistake"
+)
+
+// TestReplay checks that each mistake in table.go fails under its plan, and that the correct store passes the same plan.
+func TestReplay(t *testing.T) {
+	runner := mistake.NewRunner(t, Program)
+	for _, m := range Program.Mistakes {
+		t.Run(m.Name, func(t *testing.T) {
+			t.Parallel()
+			runner.Replay(t, m)
+		})
+	}
 }
 
-var mistakes = []mistake{
-	{
-		// The leader answers a get from its own state. It may have been deposed, or not have applied all commits yet.
-		name: "local-reads",
-		edit: zoo.Edit{File: "store.go", Old: `
-	index, isLeader := s.raft.Propose(command)
-`, New: `
-	if !command.IsPut {
-		s.raft.mu.Lock()
-		*result = Result{OK: s.raft.role == leader, Value: s.state.Values[command.Key]}
-		s.raft.mu.Unlock()
-		s.mu.Unlock()
-		return nil
+// TestCoverage checks that a profile counts what the servers ran. Every plan elects a leader, and ends by killing it.
+func TestCoverage(t *testing.T) {
+	profile := filepath.Join(t.TempDir(), "cover.out")
+	command := exec.CommandContext(t.Context(), "go", "test", "-v", "-coverprofile="+profile, ".",
+		"-tornpage.plan=mistakes/testdata/longest-log.plan")
+	command.Dir = ".."
+	output, err := command.CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	if strings.Contains(string(output), "--- SKIP") {
+		t.Skip(string(output))
 	}
-	index, isLeader := s.raft.Propose(command)
-`},
-	},
-	{
-		// The election restriction compares only lengths, so a deposed leader's uncommitted entries win over committed ones.
-		name: "longest-log",
-		edit: zoo.Edit{File: "election.go", Old: `
-	if request.LastTerm != r.log.lastTerm() {
-		return request.LastTerm > r.log.lastTerm()
-	}
-`, New: "\n"},
-	},
-	{
-		// A vote is not saved, so a server that restarts can vote twice in one term.
-		name: "forgotten-vote",
-		edit: zoo.Edit{File: "disk.go", Old: "VotedFor: r.votedFor, ", New: ""},
-	},
-	{
-		// A follower truncates its log without a conflict, so a late request removes entries that it has acknowledged.
-		name: "unconditional-truncation",
-		edit: zoo.Edit{File: "replication.go", Old: `
-	for i, entry := range request.Entries {
-		if !r.log.contains(request.PrevIndex+i+1, entry.Term) {
-			r.log.replaceAfter(request.PrevIndex+i, request.Entries[i:])
-			r.persist()
-			break
-		}
-	}
-`, New: `
-	if len(request.Entries) > 0 || r.log.lastIndex() > request.PrevIndex {
-		r.log.replaceAfter(request.PrevIndex, request.Entries)
-		r.persist()
-	}
-`},
-	},
-	{
-		// A candidate counts a vote from its previous election, and leads a term that another server has won.
-		name: "stale-reply",
-		edit: zoo.Edit{File: "election.go", Old: "reply.Granted && r.term == request.Term", New: "reply.Granted"},
-	},
-	{
-		// A leader commits an entry of an earlier term by counting its copies.
-		name: "old-term-commit",
-		edit: zoo.Edit{File: "replication.go", Old: "r.isMajority(copies) && r.log.term(index) == r.term", New: "r.isMajority(copies)"},
-	},
-	{
-		// Snapshots omit the client sessions, so a server that loads one applies a repeated put again.
-		name: "snapshot-without-sessions",
-		edit: zoo.Edit{File: "store.go", Old: "Sessions map[uint64]int //", New: "Sessions map[uint64]int `json:\"-\"` //"},
-	},
-	{
-		// The shortened log is saved before the snapshot, so a crash between the two loses the entries.
-		name: "log-before-snapshot",
-		edit: zoo.Edit{File: "snapshot.go", Old: `
-	save(snapshotFile, s)
-	r.persist()
-`, New: `
-	r.persist()
-	save(snapshotFile, s)
-`},
-	},
+	require.Regexp(t, `the largest that never ran:\n(.*\n)* +\S*InstallSnapshot at \S+/snapshot.go:\d+`, string(output))
+
+	text, err := os.ReadFile(profile)
+	require.NoError(t, err)
+	require.Regexp(t, `(?m)election\.go:.* 1$`, string(text))
 }

@@ -1,0 +1,56 @@
+//go:build linux && (amd64 || arm64)
+
+package searchbench
+
+import (
+	"flag"
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments/examples/internal/mistake"
+)
+
+var replayAll = flag.Bool("all", false, "replay the plans of all mistakes, and not only the first of each program")
+
+// TestReplay checks that each mistake fails under its plan, and that the correct program passes the same plan.
+// Without -all it replays one plan of each program, and of the other mistakes checks only that their edits fit.
+func TestReplay(t *testing.T) {
+	for _, p := range selectedPrograms() {
+		t.Run(p.name(), func(t *testing.T) {
+			t.Parallel()
+			runner := mistake.NewRunner(t, p.describe())
+
+			for i, m := range p.mistakes {
+				t.Run(m.Name, func(t *testing.T) {
+					require.NotEmpty(t, m.Origin)
+					if i > 0 && !*replayAll {
+						runner.WriteSource(t, m.Edits...)
+						t.Skip("the edits fit; -all also replays the plan")
+					}
+					runner.Replay(t, m)
+				})
+			}
+		})
+	}
+}
+
+// TestCorrect runs generated plans on each program without a mistake. TORNPAGE_SEED and TORNPAGE_SEEDS choose other plans.
+func TestCorrect(t *testing.T) {
+	var flags []string
+	if os.Getenv("TORNPAGE_SEED") == "" {
+		flags = []string{"-tornpage.seed=1"} // which without TORNPAGE_SEEDS is the only one
+	}
+
+	for _, p := range selectedPrograms() {
+		t.Run(p.name(), func(t *testing.T) {
+			t.Parallel()
+			runner := mistake.NewRunner(t, p.describe())
+
+			outcome := runner.Run(t, runner.WriteSource(t), flags...)
+			t.Log(outcome.Output)
+			require.Empty(t, outcome.Check, "the correct program fails")
+		})
+	}
+}
