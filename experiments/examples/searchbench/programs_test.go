@@ -42,6 +42,8 @@ var programs = []program{
 	{dir: "logstore", scenario: logstoreScenario, mistakes: logstoreMistakes},
 	{dir: "quorumkv", scenario: quorumkvScenario, mistakes: quorumkvMistakes},
 	{dir: "failoverlog", scenario: failoverlogScenario, mistakes: failoverlogMistakes},
+	{dir: "heldout/single", scenario: singleScenario, mistakes: singleMistakes, heldOut: true},
+	{dir: "heldout/cluster", scenario: clusterScenario, mistakes: clusterMistakes, heldOut: true},
 }
 
 // selectedPrograms leaves out the held-out programs, unless the flag asks for them.
