@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/experiments/internal/run"
 	"tornpage/faults"
 	"tornpage/internal/faultinfo"
 	"tornpage/sim/draw"
@@ -87,7 +88,12 @@ func (g *planBuilder) setWorkload(w workload, timeout time.Duration) (period tim
 
 // addEpisode adds an episode about a server, as far as the scenario allows it. It returns the episode's length.
 func (g *planBuilder) addEpisode(name string, anchor faults.Trigger, server, peer string) time.Duration {
-	steps, length := faults.EpisodeSteps(g.space, anchor, faultinfo.Episode{
+	space := g.space
+	if clients, _ := faults.Lookup(g.plan.Params, "clients"); clients == "1" { // faults aim at the first two
+		space.Hosts = slices.DeleteFunc(slices.Clone(space.Hosts), func(host string) bool { return host == run.TargetedClients()[1] })
+	}
+
+	steps, length := faults.EpisodeSteps(space, anchor, faultinfo.Episode{
 		Name: name, Seed: g.Uint64(), Subject: server, Peer: peer,
 		Timeout: g.unscale(g.timeout), Workload: g.unscale(g.end), Stretch: g.scale,
 	})

@@ -12,12 +12,18 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/faults"
 )
 
 // generator returns the function from seeds to plans of a scenario with so many servers.
 func generator(t require.TestingT, s Scenario, servers int) (run.Scenario, func(seed uint64) faults.Plan) {
+	x, sc := simulationOf(t, s, servers)
+	return sc, func(seed uint64) faults.Plan { return x.varyPlan(x.adaptPlan(sc.Plan(seed))) }
+}
+
+func simulationOf(t require.TestingT, s Scenario, servers int) (*simulation, run.Scenario) {
 	s.Servers = nil
 	for i := range servers {
 		s.Servers = append(s.Servers, Server{Name: fmt.Sprint("n", i+1), Package: "."})
@@ -26,7 +32,7 @@ func generator(t require.TestingT, s Scenario, servers int) (run.Scenario, func(
 	require.NoError(t, err)
 	sc, err := x.newScenario("Test")
 	require.NoError(t, err)
-	return sc, func(seed uint64) faults.Plan { return x.varyPlan(x.adaptPlan(sc.Plan(seed))) }
+	return x, sc
 }
 
 func TestGeneratedPlansRespectTheScenario(t *testing.T) {
@@ -38,16 +44,42 @@ func TestGeneratedPlansRespectTheScenario(t *testing.T) {
 		sc, generate := generator(t, s, rapid.IntRange(1, 7).Draw(t, "servers"))
 		p := generate(rapid.Uint64().Draw(t, "seed"))
 
-		parsed, err := faults.Parse("plan", faults.Print(p))
-		require.NoError(t, err)
-		require.NoError(t, sc.CheckPlan(parsed))
-		within, why := faults.Within(p, sc.Budget)
-		require.True(t, within, why)
+		requireAccepted(t, sc, p)
 		for _, hold := range holdSettings {
 			_, held := faults.Lookup(p.Config, hold.key)
 			require.False(t, held && slices.Contains(s.SkipFaults, hold.fault.String()), hold.key)
 		}
 	})
+}
+
+// The sweep adds each episode to plans of any size, and must give only steps that the scenario accepts and claims to survive.
+func TestEveryDisturbanceRespectsTheScenario(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := validScenario()
+		s.RecoveryTime = time.Duration(rapid.IntRange(2000, 30000).Draw(t, "recovery")) * time.Millisecond
+		s.SkipFaults = rapid.SliceOfDistinct(rapid.SampledFrom(injectedFaults()), rapid.ID).Draw(t, "skipped")
+		x, sc := simulationOf(t, s, rapid.IntRange(1, 5).Draw(t, "servers"))
+		sw := x.newSweep(rapid.Uint64().Draw(t, "seed")).(*sweep)
+
+		v := &visit{Point: &kernel.Point{Call: rapid.SampledFrom(kernel.Calls).Draw(t, "call")}, server: "n1", listening: true}
+		v.anchors = map[string]anchor{}
+		for _, mark := range []string{v.Call.Begins, v.Call.Midway, v.Call.Ends} {
+			if mark != "" {
+				v.anchors[mark] = anchor{faults.OnMark(1, mark, v.server), time.Second}
+			}
+		}
+		parent := sw.drawSituation(sc, 1, rapid.SampledFrom(situations).Draw(t, "situation"))
+		d := rapid.SampledFrom(disturbancesOf(v)).Draw(t, "disturbance")
+		requireAccepted(t, sc, sw.disturb(target{&point{name: "point"}, v, parent}, d).Plan)
+	})
+}
+
+func requireAccepted(t require.TestingT, sc run.Scenario, p faults.Plan) {
+	parsed, err := faults.Parse("plan", faults.Print(p))
+	require.NoError(t, err)
+	require.NoError(t, sc.CheckPlan(parsed))
+	within, why := faults.Within(p, sc.Budget)
+	require.True(t, within, why)
 }
 
 func TestMostPlansAreSmallAndSomeAreLarge(t *testing.T) {

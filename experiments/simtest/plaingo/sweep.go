@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	plansPerSituation = 6 // once each situation has had a turn, one in so many plans is another
+	plansPerSituation = 5 // once each situation has had a turn, one in so many plans is another
 	pairsPerParent    = 2 // a recording costs about as much as a plan, so each serves several
 	mostDisturbances  = 3 // in one plan
 	visitsPerPoint    = 4 // that are kept of one recording

@@ -45,11 +45,11 @@ type situation struct {
 // situations are in the order of their first turn.
 var situations = []situation{
 	{"one-client", 0, workload{clients: 1, burst: 1, bursts: 8, keys: 8, writes: 70}, nil, nil},
-	{"contention", 4, workload{clients: 6, burst: 1, bursts: 25, keys: 1, writes: 50}, nil, (*sweep).contend},
-	{"crash-series", 6, workload{clients: 4, burst: 1, bursts: 32, keys: 4, writes: 50}, (*sweep).crashesServers, (*sweep).crashInSeries},
+	{"contention", 7, workload{clients: 6, burst: 1, bursts: 25, keys: 1, writes: 50}, nil, (*sweep).contend},
+	{"crash-series", 12, workload{clients: 4, burst: 1, bursts: 32, keys: 4, writes: 50}, (*sweep).crashesServers, (*sweep).crashInSeries},
 	{"restart", 2, workload{clients: 2, burst: 2, bursts: 8, keys: 16, writes: 80}, (*sweep).crashesServers, (*sweep).restartHalfway},
 	{"mixed", 2, workload{clients: 3, burst: 2, bursts: 6, keys: 16, writes: 70}, nil, (*sweep).operateOnBareMajority},
-	{"lost-answers", 2, workload{clients: 4, burst: 1, bursts: 24, keys: 4, writes: 50}, nil, (*sweep).loseAnswers},
+	{"lost-answers", 3, workload{clients: 4, burst: 1, bursts: 24, keys: 4, writes: 50}, nil, (*sweep).loseAnswers},
 	{"shutdown", 1, workload{clients: 2, burst: 2, bursts: 8, keys: 16, writes: 80}, (*sweep).terminatesServers, (*sweep).terminateHalfway},
 	{"idle", 1, workload{clients: 1, burst: 6, bursts: 2, keys: 8, writes: 80}, (*sweep).hasSlowTimers, (*sweep).idle},
 	{"finalizers", 1, workload{clients: 2, burst: 2, bursts: 8, keys: 8, writes: 70}, (*sweep).runsFinalizers, (*sweep).collectGarbage},

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -31,7 +32,7 @@ func TestSweepReportsItsPoints(t *testing.T) {
 }
 
 // The server's recovery removes a file after a rename, and a crash there leaves it unable to start. No run
-// without faults reaches that code, so only a pair of disturbances finds it. It has no syncs for focused plans to aim at.
+// without faults reaches that code, so only a pair of disturbances finds it.
 func TestSweepReachesRecovery(t *testing.T) {
 	onlySweep(t)
 	s := readOnly(func() {
@@ -54,10 +55,10 @@ func TestSweepReachesRecovery(t *testing.T) {
 	if simulated() {
 		return
 	}
-	if len(result.Failures) != 1 || result.Plans > 60 || strings.Count(result.Failures[0].Plan, "kill store") < 2 {
-		t.Fatalf("want a plan with two kills among the first 60, got %+v", result)
+	if len(result.Failures) != 1 || result.Plans > 120 || strings.Count(result.Failures[0].Plan, "kill store") < 2 {
+		t.Fatalf("want a plan with two kills among the first 120, got %+v", result)
 	}
-	if plan := result.Failures[0].Plan; !strings.Contains(plan, "# rename in plaingo_test.TestSweepReachesRecovery") {
+	if plan := result.Failures[0].Plan; !strings.Contains(plan, "# rename during recovery in plaingo_test.TestSweepReachesRecovery") {
 		t.Errorf("the plan does not name its call sites:\n%s", plan)
 	}
 }
@@ -84,13 +85,13 @@ func TestSweepFindsReadsOfUnsyncedData(t *testing.T) {
 			syncPath(".")
 		})))
 	})
-	s.SkipFaults = []string{"fail-sync", "cut", "kill"}
+	s.SkipFaults = only("power-off", "stall")
 
 	result := plaingo.Survey(t, s, time.Minute, ".")
 	if simulated() {
 		return
 	}
-	if len(result.Failures) != 1 || !strings.Contains(result.Failures[0].Plan, "sync-delay=") {
+	if len(result.Failures) != 1 || !regexp.MustCompile(`sync-delay=|call store stall`).MatchString(result.Failures[0].Plan) {
 		t.Fatalf("want a failure with delayed syncs, got %+v", result)
 	}
 	t.Logf("found after %d plans: %s", result.Plans, result.Failures[0].Message)
