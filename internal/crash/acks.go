@@ -22,7 +22,8 @@ type doubtfulAck struct {
 
 // BackdateAcks moves acknowledgements to the points at which they were given. times is keyed by their
 // indexes in Ops. The result is the recording of a run with faster clients. Acknowledgements keep their order.
-func (b *Builder) BackdateAcks(times map[int]AckTime) {
+// replies holds the points at which the program answered a request on a socket.
+func (b *Builder) BackdateAcks(times map[int]AckTime, replies []int) {
 	type move struct{ from, to int }
 	var acks []move
 	floor := b.SetupOps
@@ -40,7 +41,7 @@ func (b *Builder) BackdateAcks(times map[int]AckTime) {
 
 	// Merge the acknowledgements with the other operations. points[p] is the new number of the old point p.
 	old, ops := b.Ops, slices.Clone(b.Ops[:b.SetupOps])
-	points, indexes := make([]int, len(old)), make([]int, len(old))
+	points, indexes := make([]int, len(old)+1), make([]int, len(old))
 	for i := b.SetupOps; i < len(old); i++ {
 		points[i] = len(ops)
 		for ; len(acks) > 0 && acks[0].to <= i; acks = acks[1:] {
@@ -50,8 +51,13 @@ func (b *Builder) BackdateAcks(times map[int]AckTime) {
 			indexes[i], ops = len(ops), append(ops, old[i])
 		}
 	}
+	points[len(old)] = len(ops)
 
 	// Renumber all that refers to a position.
+	for _, point := range slices.Sorted(slices.Values(replies)) {
+		b.replies = append(b.replies, points[point])
+	}
+
 	earliest := b.SetupOps
 	for i := b.SetupOps; i < len(old); i++ {
 		o := &ops[indexes[i]]

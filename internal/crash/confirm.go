@@ -28,6 +28,9 @@ type AddedSyncs struct {
 	Calls      int    `json:"calls,omitzero"`
 	Files      int    `json:"files,omitzero"`
 	FirstFiles []Name `json:"first_files,omitempty"`
+
+	// OnlyLastReply means that a sync was added before acknowledgements which a client printed after several replies.
+	OnlyLastReply bool `json:"only_last_reply,omitzero"`
 }
 
 func (a AddedSyncs) describe() string {
@@ -35,6 +38,14 @@ func (a AddedSyncs) describe() string {
 }
 
 func (c Confirmation) String() string {
+	if c.Confirmed && c.OnlyLastReply {
+		return c.describeResult() + " The client printed several acknowledgements at once, so this tests only the last of their replies; " +
+			"the server needs the sync before each reply."
+	}
+	return c.describeResult()
+}
+
+func (c Confirmation) describeResult() string {
 	added := "with this sync added to the recording"
 	if c.Syncs > 1 {
 		added = fmt.Sprintf("with the %d suggested syncs added to the recording", c.Syncs)
@@ -97,13 +108,20 @@ func (r *Recording) withFixes(fixes []ordering) *Recording {
 // summarizeFixes describes the syncs that withFixes has added.
 func (r *Recording) summarizeFixes() (added AddedSyncs) {
 	const maxNames = 3
-	seen := map[InodeID]bool{}
+	seen, names := map[Name]bool{}, map[InodeID]Name{}
 	for _, op := range slices.Sorted(maps.Keys(r.addedSyncs)) {
+		added.OnlyLastReply = added.OnlyLastReply || r.original.followsSeveralReplies(op)
 		for _, id := range slices.Compact(slices.Sorted(slices.Values(r.addedSyncs[op]))) {
-			if !seen[id] && len(seen) < maxNames {
-				added.FirstFiles = append(added.FirstFiles, r.nameOf(id, op))
+			name, isKnown := names[id]
+			if !isKnown {
+				name = r.nameOf(id, op)
+				names[id] = name
 			}
-			seen[id] = true
+
+			if !seen[name] && len(seen) < maxNames {
+				added.FirstFiles = append(added.FirstFiles, name)
+			}
+			seen[name] = true
 			added.Calls++
 		}
 	}

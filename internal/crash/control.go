@@ -35,7 +35,7 @@ func (r *Recording) Controls(harshest Model, limit int, seed uint64, check func(
 	}
 
 	if slices.ContainsFunc(c.results, func(result Control) bool { return !result.IsGap }) {
-		c.tryLateAcks()
+		c.tryLateAcks(harshest, limit, seed)
 		c.tryDoubtfulAcks(harshest, limit)
 	} else {
 		c.tryEmptyDirectory()
@@ -54,7 +54,8 @@ type controller struct {
 	verdicts map[imageKey]bool // true if the check passed
 	images   int               // tried for the current control
 	results  []Control
-	replayer Replayer
+	replayer Replayer // for imageAt
+	crasher  Replayer // for durableAt
 
 	endsWithShutdown bool // the last acknowledgement promises nothing that the check asks for
 }
@@ -89,6 +90,19 @@ func (c *controller) accepts(img Image) bool {
 		c.verdicts[img.key()] = passed
 	}
 	return passed
+}
+
+// acceptsWith checks an image with other acknowledgements. It bypasses the verdicts, which tell only their number apart.
+func (c *controller) acceptsWith(img Image, acks []string) bool {
+	c.images++
+	img.Acked = slices.Clip(acks)
+	return c.check(img) == nil
+}
+
+// durableAt returns the files of a point without anything that the model can lose.
+func (c *controller) durableAt(model Model, point int) Image {
+	d := c.crasher.at(c.Recording, model, point)
+	return d.image(d.lose(func(*effect) bool { return model != Kill })).detach()
 }
 
 // imageAt returns the undamaged files of a point.
@@ -201,7 +215,7 @@ func (c *controller) tryEmptyDirectory() {
 
 // tryLateAcks examines the largest batch of acknowledgements. If some earlier files satisfy the
 // check for a part of the batch only, that part was due earlier than it was recorded.
-func (c *controller) tryLateAcks() {
+func (c *controller) tryLateAcks(model Model, limit int, seed uint64) {
 	batch, from := ackBatch{}, c.SetupOps
 	for i, b := range c.batches {
 		if b.end-b.start <= batch.end-batch.start {
@@ -231,25 +245,33 @@ func (c *controller) tryLateAcks() {
 		return
 	}
 	due := sort.Search(size, func(n int) bool { return !c.acceptsAt(points[complete-1], batch.before+n+1) })
-	if due > 0 && !c.acceptsAt(from, batch.before+due) {
-		c.report("late_acknowledgements", true, "acknowledgements %d to %d arrived at once, although their work ended at different times, "+
-			"so few images test them; if the output is buffered, flush it after each line or use stdbuf -oL",
-			batch.before+1, batch.before+size)
+	if due == 0 || c.acceptsAt(from, batch.before+due) {
+		return
 	}
+
+	advice := "if the output is buffered, flush it after each line or use stdbuf -oL"
+	if len(c.replies) > 0 {
+		if c.passesWithPromptClient(model, limit, seed) {
+			c.images = 0
+			return
+		}
+		advice = "the server may have replied to some before their work was durable; " +
+			"give each connection its own client process, which prints each line unbuffered before it sends the next request"
+	}
+	c.report("late_acknowledgements", true, "acknowledgements %d to %d arrived at once, although their work ended at different times, "+
+		"so few images test them; %s", batch.before+1, batch.before+size, advice)
 }
 
 // tryDoubtfulAcks examines up to limit acknowledgements that may have been given earlier than they are recorded.
 // That matters only if the check fails when everything unsynced is lost at the earlier point.
 func (c *controller) tryDoubtfulAcks(model Model, limit int) {
 	defer func() { c.images = 0 }()
-	var replayer Replayer
 	for i := range min(limit, len(c.doubtfulAcks)) {
 		ack := c.doubtfulAcks[i*len(c.doubtfulAcks)/min(limit, len(c.doubtfulAcks))]
 		batch := c.batches[sort.Search(len(c.batches), func(i int) bool { return c.batches[i].end > ack.op })]
 		number := batch.before + ack.op - batch.start + 1
 
-		d := replayer.at(c.Recording, model, ack.earliest)
-		img := d.image(d.lose(func(*effect) bool { return model != Kill })).detach()
+		img := c.durableAt(model, ack.earliest)
 		img.Acked = c.acks[:number:number]
 		if !c.accepts(img) {
 			c.report("late_acknowledgements", true, "acknowledgement %d may have been given before its work was durable: %s", number, ack.reason)

@@ -86,7 +86,7 @@ func TestBackdateAcksKeepsOverlaps(t *testing.T) {
 	b.Add(Op{Kind: OpSync, Inode: id, Overlap: 1})
 	b.Add(Op{Kind: OpAck})
 
-	b.BackdateAcks(map[int]AckTime{4: {Point: 3, Earliest: 3}})
+	b.BackdateAcks(map[int]AckTime{4: {Point: 3, Earliest: 3}}, nil)
 	require.Equal(t, OpAck, b.Ops[3].Kind)
 	require.Equal(t, 2, b.Ops[4].Overlap)
 }
@@ -103,7 +103,7 @@ func TestParallelClientsRaiseNoDoubt(t *testing.T) {
 	b.Add(Op{Kind: OpAck, Data: []byte("b")})
 	b.Add(Op{Kind: OpAck, Data: []byte("a")})
 
-	b.BackdateAcks(map[int]AckTime{5: {Point: 5, Earliest: 5}, 6: {Point: 3, Earliest: 3}})
+	b.BackdateAcks(map[int]AckTime{5: {Point: 5, Earliest: 5}, 6: {Point: 3, Earliest: 3}}, nil)
 	require.Empty(t, b.doubtfulAcks)
 }
 

@@ -36,7 +36,8 @@ type transcript struct {
 // them later, often after the sync that they really preceded.
 type relays struct {
 	ackLines    []line
-	transcribed int // bytes in all transcripts
+	replyPoints []int // see crash.Builder.BackdateAcks
+	transcribed int   // bytes in all transcripts
 }
 
 // transcribe adds the text of a write to a channel.
@@ -177,7 +178,8 @@ func (r *recorder) backdateAcks() {
 			"let that process print it, or wait for its exit", ack.name)
 		if ack.hasReply {
 			t.Point = ack.possible
-			t.Reason = fmt.Sprintf("%q prints it after a reply, but may also have waited for another process or for the connection to close; "+
+			t.Reason = fmt.Sprintf("%q prints it after a reply, but may also have waited for a later reply, such as that to QUIT, "+
+				"for the connection to close or for another process; "+
 				"print it from the client as soon as it gets the reply, and keep the server running until then", ack.name)
 		}
 		if points := copied[ack.sender]; points != nil {
@@ -191,7 +193,7 @@ func (r *recorder) backdateAcks() {
 		}
 		times[ack.op] = t
 	}
-	r.BackdateAcks(times)
+	r.BackdateAcks(times, r.replyPoints)
 }
 
 // isRelayFile reports whether a file outside the tested directory has carried the acknowledgements.

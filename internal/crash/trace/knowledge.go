@@ -53,6 +53,7 @@ type channel struct {
 	isSent, isClosed bool
 	isSpliced        bool // its data comes from calls that may still be waiting for it
 	transcript
+	exchange
 }
 
 // causality follows knowledge through the workload's processes, so that each acknowledgement can be

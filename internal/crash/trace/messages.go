@@ -102,9 +102,13 @@ func (r *recorder) send(c *call, fd uint64, t target) {
 	k := a.knowledge
 	k.hasReply = k.hasReply || isSocket(name) || r.writers[a.pid]
 	if isSocket(name) {
+		ends := r.socketEnds(a, fd, name)
 		k.certain = k.possible // a server's processes often wait for each other through shared memory
 		r.anySocket.send(k)
-		name = r.socketEnds(a, fd, name).outgoing
+		if isIncidental := r.noteReply(a, ends); isIncidental {
+			k.certain = 0
+		}
+		name = ends.outgoing
 	} else {
 		r.transcribe(c, a, r.channel(name))
 	}
@@ -126,6 +130,7 @@ func (r *recorder) read(c *call) *action {
 func (r *recorder) receive(c *call, fd uint64) (finish func(result int64)) {
 	a := r.actorOf(c.tid)
 	name, isStream := c.nameOf(fd)
+	var ends socketEnds
 	switch {
 	case strings.Contains(name, "notify") && !filepath.IsAbs(name): // inotify or fanotify
 		return func(int64) { a.addInput(r.everything()) }
@@ -136,10 +141,15 @@ func (r *recorder) receive(c *call, fd uint64) (finish func(result int64)) {
 		r.lookUp(c, name)
 		return nil
 	case isSocket(name):
-		name = r.socketEnds(a, fd, name).incoming
+		ends = r.socketEnds(a, fd, name)
+		name = ends.incoming
 	}
 
 	return func(result int64) {
+		if result > 0 {
+			r.noteRequest(ends)
+		}
+
 		ch := r.channel(name)
 		isEnd := result == 0 || result == -int64(unix.ECONNRESET)
 		if isUnidentified := name == "" || isSocket(name) && !ch.isSent && !isEnd; isUnidentified {

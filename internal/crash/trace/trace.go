@@ -9,7 +9,7 @@
 // A client or a filter prints an acknowledgement later than the program gave it. So the
 // recorder also stops the calls by which processes learn of each other, and tracks which
 // operations each process can have waited for. At the end it moves each acknowledgement back
-// to the last of those. See knowledge.go, messages.go, sockets.go and acks.go.
+// to the last of those. See knowledge.go, messages.go, sockets.go, replies.go and acks.go.
 //
 // A Supervisor runs check commands without tracing them, and ends what they leave
 // running.
