@@ -19,7 +19,11 @@ func runCheck(test *Test, img crash.Image) error {
 		return checkDir(test, img)
 	}
 	fsys, acked := &FS{state: img.State.Clone(), real: test.WorkloadDir != nil}, slices.Clone(img.Acked)
-	return callCheck(test, func() error { return test.Check(fsys, acked) })
+	err := callCheck(test, func() error { return test.Check(fsys, acked) })
+	if err == nil {
+		img.Watched.Observe(fsys.DirFS())
+	}
+	return err
 }
 
 // callCheck turns a panic or a hang into an error. A check that hangs cannot be

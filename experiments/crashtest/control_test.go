@@ -62,6 +62,18 @@ func TestRequireComplete(t *testing.T) {
 		require.Empty(t, observe(t, test).failure)
 	})
 
+	t.Run("rebuilt file", func(t *testing.T) {
+		test := saveConfig(safeSave)
+		save, check := test.Workload, test.Check
+		buildIndex := func(fsys *crashtest.FS) error { return fsys.WriteFile("index", []byte("1"), 0o644) }
+		test.RequireComplete = true
+		test.Workload = func(fsys *crashtest.FS) error { return errors.Join(buildIndex(fsys), save(fsys)) }
+		test.Check = func(fsys *crashtest.FS, acked []string) error {
+			return errors.Join(buildIndex(fsys), check(fsys, acked))
+		}
+		require.Empty(t, observe(t, test).failure)
+	})
+
 	t.Run("unread file", func(t *testing.T) {
 		test := saveConfig(safeSave)
 		save := test.Workload

@@ -169,7 +169,11 @@ func checkDir(test *Test, img crash.Image) error {
 		if err := crash.Export(img.State, dir, test.WorkloadDir == nil); err != nil {
 			return errors.Join(errCannotCheck, err)
 		}
-		return callCheck(test, func() error { return test.CheckDir(dir, slices.Clone(img.Acked)) })
+		err := callCheck(test, func() error { return test.CheckDir(dir, slices.Clone(img.Acked)) })
+		if err == nil {
+			img.Watched.Observe(os.DirFS(dir))
+		}
+		return err
 	})
 }
 

@@ -22,7 +22,7 @@ import (
 const (
 	childVariable = "CRASHTEST_CHILD"
 	replyMarker   = "\x00crashtest "
-	replyFormat   = "failed=%t hung=%t %q\n"
+	replyFormat   = "failed=%t hung=%t %q digest=%q\n"
 )
 
 // startDir is the working directory before any test changed it.
@@ -34,8 +34,9 @@ var subprocessTests sync.Map
 type checkRequest struct {
 	Crash crash.Crash
 	// A control can have other acknowledgements than its crash, or damaged files.
-	Acked  []string
-	Damage []crash.Damage
+	Acked   []string
+	Damage  []crash.Damage
+	Watched *crash.WatchedFile
 	// The recording. Ops is nil if it is that of the previous request.
 	Ops           []crash.Op
 	SetupOps      int
@@ -50,8 +51,9 @@ func serveChecks(check func(crash.Image) error) {
 	var replayer crash.Replayer
 	r := &crash.Recording{}
 	var result error
+	var digest crash.Digest
 	for requests := gob.NewDecoder(os.Stdin); ; {
-		fmt.Printf(replyMarker+replyFormat, result != nil, errors.Is(result, crash.ErrHang), fmt.Sprint(result))
+		fmt.Printf(replyMarker+replyFormat, result != nil, errors.Is(result, crash.ErrHang), fmt.Sprint(result), digest)
 		var req checkRequest
 		if requests.Decode(&req) != nil {
 			os.Exit(1) // the parent is gone
@@ -62,8 +64,11 @@ func serveChecks(check func(crash.Image) error) {
 		}
 
 		img := replayer.Image(r, req.Crash).Damaged(req.Damage)
-		img.Acked = req.Acked
+		img.Acked, img.Watched = req.Acked, req.Watched
 		result = check(img)
+		if img.Watched != nil {
+			digest = img.Watched.Digest
+		}
 	}
 }
 
@@ -80,6 +85,7 @@ type child struct {
 	requests *gob.Encoder
 	output   *bufio.Reader
 	sent     *crash.Recording
+	digest   crash.Digest // of the last watched file
 }
 
 func newChild(t testing.TB) *child {
@@ -138,14 +144,18 @@ func (c *child) check(img crash.Image) error {
 			return fmt.Errorf("%w: %w", errCannotStart, err)
 		}
 	}
-	req := checkRequest{Crash: img.Crash, Acked: img.Acked, Damage: img.Damage}
+	req := checkRequest{Crash: img.Crash, Acked: img.Acked, Damage: img.Damage, Watched: img.Watched}
 	if c.sent != img.Recording {
 		c.sent = img.Recording
 		req.Ops, req.SetupOps, req.SectorSize, req.OldRules = c.sent.Ops, c.sent.SetupOps, c.sent.SectorSize, c.sent.OldRules
 		req.BeforeFormat4, req.BeforeFormat5 = c.sent.BeforeFormat4, c.sent.BeforeFormat5
 	}
 	c.requests.Encode(req) // if the child is dead, readReply says why
-	return c.readReply()
+	err := c.readReply()
+	if img.Watched != nil {
+		img.Watched.Digest = c.digest
+	}
+	return err
 }
 
 const endedProcess = "the check ended its process"
@@ -175,7 +185,7 @@ func (c *child) readReply() error {
 func (c *child) parseReply(reply string) error {
 	var failed, hung bool
 	var message string
-	if _, err := fmt.Sscanf(reply, replyFormat, &failed, &hung, &message); err != nil {
+	if _, err := fmt.Sscanf(reply, replyFormat, &failed, &hung, &message, &c.digest); err != nil {
 		c.t.Fatalf("crashtest: bad reply %q from the subprocess: %v", reply, err)
 	}
 	switch {

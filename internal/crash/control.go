@@ -85,7 +85,7 @@ func (r *Recording) ackBatches() (batches []ackBatch) {
 func (c *controller) accepts(img Image) bool {
 	c.images++
 	passed, known := c.verdicts[img.key()]
-	if !known {
+	if !known || passed && img.Watched != nil {
 		passed = c.check(img) == nil
 		c.verdicts[img.key()] = passed
 	}
@@ -203,7 +203,7 @@ func (c *controller) tryEmptyDirectory() {
 	var everything []Damage
 	img := c.Final()
 	for name := range img.State.List(Root) {
-		everything = append(everything, Damage{Entry{Root, name}, Removed})
+		everything = append(everything, Damage{Entry: Entry{Root, name}, Kind: Removed})
 	}
 
 	img = img.Damaged(everything)

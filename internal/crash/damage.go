@@ -14,6 +14,7 @@ import (
 type Damage struct {
 	Entry Entry
 	Kind  DamageKind
+	Inode InodeID // of Restored: the file that had the name
 }
 
 // DamageKind says what happens to a damaged file.
@@ -24,6 +25,7 @@ const (
 	Removed
 	Zeroed
 	Emptied
+	Restored // its removal is undone
 )
 
 // Damaged returns a copy of an image with damaged files.
@@ -35,6 +37,11 @@ func (img Image) Damaged(damage []Damage) Image {
 	initial, _ := img.Recording.afterSetup()
 	s := img.State.Clone()
 	for _, d := range damage {
+		if d.Kind == Restored {
+			s.bind(d.Entry, d.Inode)
+			continue
+		}
+
 		id, old := s.Lookup(d.Entry), initial.Lookup(d.Entry)
 		if id == 0 || d.Kind == Removed || d.Kind == Reverted && old == 0 {
 			s.bind(d.Entry, 0)
@@ -60,9 +67,10 @@ func (img Image) Damaged(damage []Damage) Image {
 }
 
 var (
-	lockName       = regexp.MustCompile(`(?i)(^|[/._-])(pid|lock|lck|shm)$`)
+	lockName       = regexp.MustCompile(`(?i)(^|[/._-])(pid|lock|lck|shm|opts)$`) // postmaster.opts holds the command line of a running server
 	diagnosticName = regexp.MustCompile(`(^|/)LOG(\.old[^/]*)?$|/\.cache/|(?i:(^|[/._-])((std)?(out|err)|history|pyc|trace)$|\.log(\.\d+)?$)`)
 	dataLogName    = regexp.MustCompile(`(?i)(^|[/._-])(\d+|wal|data|db|journal|redo|undo|commits?|txn?|records?|events?)\.log$`)
+	diagnosticText = regexp.MustCompile(`(?i)\b(debug|info|notice|warn|warning|error|stdout|stderr)\b|^[^{"]{0,40}\d\d:\d\d:\d\d`)
 )
 
 // LooksDisposable reports whether a file seems to be a lock, or a diagnostic log or cache that its program never syncs.
@@ -87,47 +95,99 @@ func listFirstFiles(first []Name, total int) string {
 	return format.List(names)
 }
 
-// changedFile is a regular file that the workload has changed. A commit is the work between two
-// batches of acknowledgements.
+// changedFile is a regular file that the workload has changed, or a name that it has removed without a sync.
+// A commit is the work between two batches of acknowledgements.
 type changedFile struct {
 	path       Name
 	entry      Entry
-	commits    []int // that changed it; the work after the last acknowledgement counts as one more
-	point      int   // at the end of the last of them that was acknowledged, if any
-	isReplaced bool  // it is not the file that had its name before the workload
-	isSynced   bool
+	commits    []int   // that changed it; the work after the last acknowledgement counts as one more
+	start      int     // of the last of them that was acknowledged, if any
+	point      int     // at the end of that commit
+	removed    InodeID // of a removal: the file that this commit removed
+	isReplaced bool    // it is not the file that had its name before the workload
+	fileUsage
 
-	isTried  bool
-	accepted *Damage // by the check; nil if the check has rejected all
-	isNeeded bool    // see seemsNeeded
+	isTried    bool
+	accepted   *Damage // by the check; nil if the check has rejected all
+	isRepaired bool    // by the check, whenever that accepts its damage
+	isNeeded   bool    // see seemsNeeded
 }
 
-// changedFiles returns the files that exist at the end of a commit which has changed them.
+// fileUsage says how the workload has treated a file.
+type fileUsage struct {
+	isSynced    bool
+	isRewritten bool   // it was overwritten, truncated or renamed into place, and not only appended to
+	firstWrite  []byte // its beginning
+}
+
+// note adds an operation on a file, which had the given size before it.
+func (u fileUsage) note(o *Op, size int64) fileUsage {
+	const maxText = 200
+	u.isSynced = u.isSynced || o.Kind == OpSync
+	u.isRewritten = u.isRewritten || o.Kind == OpRename || (o.Kind == OpWrite || o.Kind == OpTruncate) && o.Offset < size
+	if u.firstWrite == nil {
+		u.firstWrite = o.Data[:min(len(o.Data), maxText)]
+	}
+	return u
+}
+
+// isDisposable reports whether a file is a lock or a diagnostic log. A name such as orders.log is not
+// enough: the workload must only append to it, and its name or first line must have a severity or a time.
+func (f *changedFile) isDisposable() bool {
+	name := string(f.path)
+	isDiagnostic := !f.isRewritten && (diagnosticText.MatchString(path.Base(name)) || diagnosticText.Match(f.firstWrite))
+	return lockName.MatchString(name) || isDiagnostic && LooksDisposable(name, f.isSynced)
+}
+
+// changedFiles returns the files that exist at the end of a commit which has changed them, and those
+// that a commit has removed without syncing their directory.
 func (c *controller) changedFiles(commits []ackBatch) []*changedFile {
+	type fileKey struct {
+		entry     Entry
+		isRemoval bool
+	}
 	initial, _ := c.afterSetup()
-	live := initial.Clone()
-	names, touched, synced := map[InodeID]Entry{}, map[InodeID]bool{}, map[InodeID]bool{}
-	files := map[Entry]*changedFile{}
+	live, before := initial.Clone(), initial // before the current commit
+	names, touched, usage := map[InodeID]Entry{}, map[InodeID]bool{}, map[InodeID]fileUsage{}
+	removals := map[InodeID][]Name{} // unsynced ones, by directory
+	files := map[fileKey]*changedFile{}
+	commit, start := 0, c.SetupOps
 
-	endCommit := func(commit, point int) {
-		for id := range touched {
-			entry := names[id]
-			if live.Lookup(entry) != id || !live.Inode(id).Mode.IsRegular() {
-				continue
-			}
-
-			f := cmp.Or(files[entry], &changedFile{path: Name(pathIn(names, id)), entry: entry})
-			if commit < len(commits) || f.commits == nil {
-				f.point = point
-			}
-			f.commits = append(f.commits, commit)
-			f.isReplaced, f.isSynced = f.isReplaced || initial.Lookup(entry) != id, f.isSynced || synced[id]
-			files[entry] = f
+	add := func(entry Entry, id, removed InodeID, point int) {
+		key := fileKey{entry, removed != 0}
+		f := cmp.Or(files[key], &changedFile{path: Name(path.Join(pathIn(names, entry.Dir), string(entry.Name))), entry: entry})
+		if commit < len(commits) || f.commits == nil {
+			f.start, f.point, f.removed = start, point, removed
 		}
-		clear(touched)
+
+		f.commits = append(f.commits, commit)
+		f.isReplaced = f.isReplaced || initial.Lookup(entry) != id
+		f.fileUsage = fileUsage{f.isSynced || usage[id].isSynced, f.isRewritten || usage[id].isRewritten, usage[id].firstWrite}
+		files[key] = f
 	}
 
-	commit := 0
+	endCommit := func(point int) {
+		for id := range touched {
+			if live.Lookup(names[id]) == id && live.Inode(id).Mode.IsRegular() {
+				add(names[id], id, 0, point)
+			}
+		}
+
+		for dir, removed := range removals {
+			for _, name := range removed {
+				entry := Entry{dir, name}
+				if id := before.Lookup(entry); id != 0 && live.Lookup(entry) == 0 && live.Inode(dir).Links > 0 {
+					add(entry, id, id, point)
+				}
+			}
+		}
+
+		clear(touched)
+		clear(removals)
+		before, start = live.Clone(), point
+		commit++
+	}
+
 	for i := range c.Ops {
 		o := &c.Ops[i]
 		if o.To.Dir != 0 {
@@ -137,19 +197,30 @@ func (c *controller) changedFiles(commits []ackBatch) []*changedFile {
 			continue
 		}
 
+		usage[o.Inode] = usage[o.Inode].note(o, live.Inode(o.Inode).Size)
 		live.Execute(o)
-		synced[o.Inode] = synced[o.Inode] || o.Kind == OpSync
-		if o.Kind == OpWrite || o.Kind == OpTruncate || o.To.Dir != 0 {
+		switch {
+		case o.Kind == OpWrite || o.Kind == OpTruncate || o.To.Dir != 0:
 			touched[o.Inode] = true
+		case o.Kind == OpRemove:
+			removals[o.From.Dir] = append(removals[o.From.Dir], o.From.Name)
+		case o.Kind == OpSync && o.Inode == 0:
+			clear(removals)
+		case o.Kind == OpSync:
+			delete(removals, o.Inode)
 		}
+
 		if commit < len(commits) && commits[commit].end == i+1 {
-			endCommit(commit, i+1)
-			commit++
+			endCommit(i + 1)
 		}
 	}
-	endCommit(commit, len(c.Ops))
 
-	return slices.SortedFunc(maps.Values(files), func(a, b *changedFile) int { return cmp.Compare(a.path, b.path) })
+	clear(removals) // no acknowledgement covers them
+	endCommit(len(c.Ops))
+
+	return slices.SortedFunc(maps.Values(files), func(a, b *changedFile) int {
+		return cmp.Or(cmp.Compare(a.path, b.path), cmp.Compare(a.removed, b.removed))
+	})
 }
 
 // pathIn returns the path of an inode, given the latest name of each.
@@ -171,17 +242,23 @@ type damageControl struct {
 	commits  int
 	files    []*changedFile
 	byCommit map[int][]*changedFile
-	// commitsOf holds the acknowledged commits that changed each series of files, whose names differ only in numbers.
-	commitsOf map[string]map[int]bool
+	// commitsOf holds the acknowledged commits that changed each series.
+	commitsOf map[series]map[int]bool
 }
 
-func (f *changedFile) series() string { return generalize(string(f.path)) }
+// series identifies the changes, or the removals, of files whose names differ only in numbers.
+type series struct {
+	pattern   string
+	isRemoval bool
+}
+
+func (f *changedFile) series() series { return series{generalize(string(f.path)), f.removed != 0} }
 
 // tryDamagedFiles damages up to limit files, each at the last acknowledgement that followed a change to it.
 func (c *controller) tryDamagedFiles(limit int) {
 	commits := c.commits()
 	d := &damageControl{controller: c, commits: len(commits), files: c.changedFiles(commits),
-		byCommit: map[int][]*changedFile{}, commitsOf: map[string]map[int]bool{}}
+		byCommit: map[int][]*changedFile{}, commitsOf: map[series]map[int]bool{}}
 	if len(commits) == 0 || len(d.files) == 0 {
 		return
 	}
@@ -206,14 +283,14 @@ func (c *controller) tryDamagedFiles(limit int) {
 		f.isNeeded = f.accepted != nil && d.seemsNeeded(f)
 	}
 
-	var needed, unneeded []Name
+	var needed, unneeded []*changedFile
 	for _, f := range chosen {
 		switch {
 		case f.accepted == nil:
-		case f.isNeeded && !d.hasBackup(f):
-			needed = append(needed, f.path)
+		case f.isNeeded && !f.isRepaired && !d.hasBackup(f):
+			needed = append(needed, f)
 		default:
-			unneeded = append(unneeded, f.path)
+			unneeded = append(unneeded, f)
 		}
 	}
 	d.reportFiles(len(chosen), needed, unneeded)
@@ -222,7 +299,7 @@ func (c *controller) tryDamagedFiles(limit int) {
 // choose returns up to limit files. Every series gets one before any gets a second, and the series
 // that most commits change come first.
 func (d *damageControl) choose(limit int) []*changedFile {
-	ranks, counts := map[*changedFile][]int{}, map[string]int{}
+	ranks, counts := map[*changedFile][]int{}, map[series]int{}
 	for _, f := range slices.Backward(d.files) {
 		ranks[f] = []int{counts[f.series()], -len(d.commitsOf[f.series()])}
 		counts[f.series()]++
@@ -240,6 +317,8 @@ func (d *damageControl) choose(limit int) []*changedFile {
 func (d *damageControl) tryFile(f *changedFile) {
 	kinds := []DamageKind{Reverted}
 	switch {
+	case f.removed != 0:
+		kinds = []DamageKind{Restored}
 	case d.isChangedByMostCommits(f) && f.isReplaced:
 		kinds = []DamageKind{Reverted, Removed, Zeroed, Emptied}
 	case d.isChangedByMostCommits(f):
@@ -248,15 +327,24 @@ func (d *damageControl) tryFile(f *changedFile) {
 
 	whole := d.imageAt(f.point)
 	for _, kind := range kinds {
-		damage := Damage{f.entry, kind}
+		damage := Damage{f.entry, kind, f.removed}
 		img := whole.Damaged([]Damage{damage})
 		if img.key() == whole.key() {
 			continue
 		}
 
 		f.isTried = true
-		if d.accepts(img) {
-			f.accepted = &damage
+		img.Watched = &WatchedFile{Path: f.path}
+		if !d.accepts(img) {
+			continue
+		}
+
+		// A check that rebuilds a missing file may still overlook zeros in it.
+		isRepaired := img.Watched.Digest == digestOfEntry(whole.State, f.entry)
+		if f.accepted == nil || !isRepaired {
+			f.accepted, f.isRepaired = &damage, isRepaired
+		}
+		if !isRepaired {
 			return
 		}
 	}
@@ -267,12 +355,12 @@ func (d *damageControl) isChangedByMostCommits(f *changedFile) bool {
 }
 
 // seemsNeeded reports whether acknowledged work seems to depend on a file whose damage the check accepts. It does
-// if most commits change the file, if a commit changes nothing that the check examines, or if the check never reads the file.
+// if most commits write the file, if a commit changes nothing that the check examines, or if the check never reads the file.
 func (d *damageControl) seemsNeeded(f *changedFile) bool {
-	if f.commits[0] == d.commits || LooksDisposable(string(f.path), f.isSynced) {
+	if f.commits[0] == d.commits || f.isDisposable() {
 		return false
 	}
-	if d.isChangedByMostCommits(f) {
+	if f.removed == 0 && d.isChangedByMostCommits(f) {
 		return true
 	}
 
@@ -284,19 +372,45 @@ func (d *damageControl) seemsNeeded(f *changedFile) bool {
 		return true
 	}
 
-	// The first commit includes the program's start, at which it writes caches and status files.
-	if len(commits) == 0 || slices.Max(commits) == 0 && !f.isSynced {
+	switch {
+	case len(commits) == 0:
 		return false
+	case slices.Max(commits) == 0 && !f.isSynced && d.isResetByCheck(f):
+		return false // the first commit includes the program's start, at which it writes caches and statistics
+	case f.removed != 0:
+		return !d.isObsolete(f)
 	}
 	return d.isNeverRead(f)
 }
+
+// isResetByCheck reports whether recovery replaces or removes a file that holds zeros, or that should be gone.
+func (d *damageControl) isResetByCheck(f *changedFile) bool {
+	damage := Damage{Entry: f.entry, Kind: Zeroed}
+	if f.removed != 0 {
+		damage = *f.accepted
+	}
+
+	img := d.imageAt(f.point).Damaged([]Damage{damage})
+	img.Watched = &WatchedFile{Path: f.path}
+	return d.accepts(img) && img.Watched.Digest != unknownDigest && img.Watched.Digest != digestOfEntry(img.State, f.entry)
+}
+
+// isObsolete reports whether the check has needed a removed file earlier, or needs a successor
+// with a similar name. An old log segment or snapshot does no harm if it comes back.
+func (d *damageControl) isObsolete(f *changedFile) bool {
+	successors := series{pattern: f.series().pattern}
+	isSuccessor := func(other *changedFile) bool { return other.isRejected() && other.series() == successors }
+	return slices.ContainsFunc(d.files, isSuccessor) || !d.accepts(d.imageAt(f.start).Damaged([]Damage{{Entry: f.entry, Kind: Removed}}))
+}
+
+func (f *changedFile) isRejected() bool { return f.isTried && f.accepted == nil }
 
 // isNeverRead reports whether the check accepts zeros in a file at all times. At one time alone, recovery
 // may rebuild the file from a log.
 func (d *damageControl) isNeverRead(f *changedFile) (isTried bool) {
 	for _, point := range []int{d.SetupOps, f.point, len(d.Ops)} {
 		whole := d.imageAt(point)
-		zeroed := whole.Damaged([]Damage{{f.entry, Zeroed}})
+		zeroed := whole.Damaged([]Damage{{Entry: f.entry, Kind: Zeroed}})
 		if zeroed.key() == whole.key() {
 			continue
 		} else if !d.accepts(zeroed) {
@@ -325,18 +439,18 @@ func (d *damageControl) hasBackup(f *changedFile) bool {
 	return false
 }
 
-func (d *damageControl) reportFiles(chosen int, needed, unneeded []Name) {
+func (d *damageControl) reportFiles(chosen int, needed, unneeded []*changedFile) {
 	const name = "damaged_files"
 	rejected := 0
 	for _, f := range d.files {
-		if f.isTried && f.accepted == nil {
+		if f.isRejected() {
 			rejected++
 		}
 	}
 
 	var rest string
 	if len(unneeded) > 0 {
-		rest = "; it passed with damage to " + ListFiles(unneeded) + ", which acknowledged work does not seem to need"
+		rest = "; it passed with damage to " + ListFiles(pathsOf(unneeded)) + ", which acknowledged work does not seem to need"
 	}
 	if chosen < len(d.files) {
 		rest += "; the budget left out " + format.Plural(len(d.files)-chosen, "more file")
@@ -344,12 +458,42 @@ func (d *damageControl) reportFiles(chosen int, needed, unneeded []Name) {
 
 	switch {
 	case len(needed) > 0:
-		d.report(name, true, "the check passes although acknowledged changes to %s are lost or damaged, "+
-			"so it cannot see a crash that does the same", ListFiles(needed))
+		d.report(name, true, "the check passes although %s, so it cannot see a crash that does the same", describeDamage(needed))
 	case rejected > 0 || rest != "":
 		d.report(name, false, "the check failed, as it should, on damage to %s of the workload%s", format.Plural(rejected, "file"), rest)
 	default:
 		return
 	}
-	d.results[len(d.results)-1].Files = append(needed, unneeded...)
+	d.results[len(d.results)-1].Files = pathsOf(append(needed, unneeded...))
+}
+
+// pathsOf lists each path once, although a file can be both changed and removed.
+func pathsOf(files []*changedFile) (paths []Name) {
+	for _, f := range files {
+		if !slices.Contains(paths, f.path) {
+			paths = append(paths, f.path)
+		}
+	}
+	return paths
+}
+
+// describeDamage returns a clause that says what the control has done to files.
+func describeDamage(files []*changedFile) string {
+	var changed, removed []Name
+	for _, f := range files {
+		if f.removed != 0 {
+			removed = append(removed, f.path)
+		} else {
+			changed = append(changed, f.path)
+		}
+	}
+
+	var clauses []string
+	if len(changed) > 0 {
+		clauses = append(clauses, "acknowledged changes to "+ListFiles(changed)+" are lost or damaged")
+	}
+	if len(removed) > 0 {
+		clauses = append(clauses, "the unsynced removal of "+ListFiles(removed)+" is undone")
+	}
+	return format.List(clauses)
 }

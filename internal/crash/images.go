@@ -25,6 +25,8 @@ type Image struct {
 	State     *State   // clone it before modifying it
 	Acked     []string // acknowledgements before the crash; shared between images
 	Damage    []Damage // that a control has done to State after the crash
+
+	Watched *WatchedFile // nil unless a control asks what the check does to a file
 }
 
 // Image builds the image of a crash.

@@ -48,6 +48,9 @@ func expect(t *testing.T, o shelltest.Options, script, want string) {
 		}
 		if want == "" {
 			require.Zero(t, r.Failed)
+			for _, c := range r.Controls {
+				require.False(t, c.IsGap && c.Name == "damaged_files", c.Text)
+			}
 		}
 		if found || want == "" {
 			return

@@ -303,6 +303,7 @@ func (w *workspace) check(ctx context.Context, job int, img crash.Image) (failur
 		w.slowest = max(w.slowest, time.Since(began))
 	}
 	if err != nil || !result.Failed() {
+		img.Watched.Observe(os.DirFS(filepath.Join(s.parent, "dir")))
 		return nil, err
 	}
 	output := strings.NewReplacer(s.dir(), "$TORNPAGE_DIR", s.acks(), "$TORNPAGE_ACKS").Replace(result.Output)
