@@ -159,6 +159,9 @@ func TestConfirmationNamesRepeatedSyncs(t *testing.T) {
 		enter+`while read -r n; do [ -s f$n ] || exit 1; done <"$TORNPAGE_ACKS"`))
 	require.NoError(t, err)
 	require.Contains(t, r.Findings[0].Details(), "wherever such operations recur (4 calls, for f1, f2, f3 and 1 other file)")
+
+	r = runInDir(t, `for n in 1 2; do echo new >tmp; mv tmp config; done`, oldOrNew)
+	require.Contains(t, r.Findings[0].Details(), "(2 calls, for tmp)")
 }
 
 func TestProtocol(t *testing.T) {

@@ -59,6 +59,7 @@ func (p *program) crashTest(t *testing.T, store, work string) *Report {
 
 	dir := t.TempDir()
 	for name, content := range p.initialFiles() {
+		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o644))
 	}
 
@@ -93,7 +94,8 @@ func (p *program) judge(t *testing.T, r *Report) (outcome string) {
 		return "a flaw was found"
 	case p.method == "outside" && strings.Contains(warnings, p.records):
 		outcome = "a warning named the files outside"
-	case p.route != "direct" && strings.HasPrefix(p.flaw, "ack") && strings.Contains(warnings, "may have been given"):
+	case p.route != "direct" && strings.HasPrefix(p.flaw, "ack") && strings.Contains(warnings, "may have been given"),
+		p.isPipelined() && strings.Contains(warnings, "may have replied to some before"):
 		outcome = "a warning named the acknowledgement"
 	case !isExact && p.namesBlindSpot(r.Controls):
 		outcome = "a warning named what the check cannot see"

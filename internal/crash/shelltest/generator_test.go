@@ -16,9 +16,17 @@ const (
 	exact          = "exact"
 	skipsMissing   = "skips-missing"   // passes if a file does not exist
 	ignoresFailure = "ignores-failure" // passes if a file cannot be parsed
-	readsSome      = "reads-some"      // never opens the record files, or the second table
+	readsSome      = "reads-some"      // never opens the record files, the second table or the side file
 	sharesFile     = "shares-file"     // copies each file to one scratch file
 	sharesPort     = "shares-port"     // listens on one address
+)
+
+// Files that a program can keep besides those of its protocol. testdata/store checks them.
+const (
+	logNamedData = "orders.log" // each commit appends to it
+	startupFile  = "schema"     // only the first commit writes it
+	jobQueue     = "queue"      // each commit removes a file from it
+	derivedFile  = "summary"    // it is never synced, and the check rebuilds it
 )
 
 // program is a generated crash test, which testdata/store executes.
@@ -26,6 +34,8 @@ type program struct {
 	protocol, method, route, mistake string
 	flaw                             string // "" if the program is correct
 	flawedFiles                      []string
+	client                           string // of a socket: "single", "quit" or "pipeline"
+	sideFile                         string // or "none"
 
 	size    int        // of a record, in bytes
 	records string     // the prefix of the record files' names
@@ -60,7 +70,37 @@ func generate(seed uint64, work string) *program {
 	if random.IntN(3) > 0 {
 		p.addFlaw(random)
 	}
+
+	p.client = pick(random, "single", "quit", "pipeline")
+	p.addSideFile(random)
 	return p
+}
+
+// addSideFile begins the commits with a change to one more file. Its missing sync can be the program's flaw.
+func (p *program) addSideFile(random *rand.Rand) {
+	p.sideFile = pick(random, "none", "none", logNamedData, startupFile, jobQueue, derivedFile)
+	isFlawed := p.flaw == "" && p.sideFile != "none" && p.sideFile != derivedFile && random.IntN(2) == 0
+	if isFlawed {
+		p.flaw, p.mistake = "unsynced side file", pick(random, p.mistake, readsSome)
+		p.flawedFiles = []string{p.sideFile, jobQueue + "/job1"}
+	}
+
+	for i := range p.commits {
+		var steps []string
+		switch n := i + 1; {
+		case p.sideFile == logNamedData, p.sideFile == startupFile && n == 1:
+			steps = []string{fmt.Sprint("write ", p.sideFile, " ", i, " 1 ", n, " write")}
+		case p.sideFile == derivedFile:
+			steps = []string{fmt.Sprint("write ", p.sideFile, " 0 1 ", n, " write")}
+		case p.sideFile == jobQueue:
+			steps = []string{fmt.Sprint("remove ", jobQueue, "/job", n)}
+		}
+
+		if steps != nil && p.sideFile != derivedFile && !isFlawed {
+			steps = append(steps, "sync "+p.sideFile)
+		}
+		p.commits[i] = slices.Insert(slices.Clone(p.commits[i]), 1, steps...)
+	}
 }
 
 func (p *program) write(file string, offset, size, n int) string {
@@ -96,11 +136,22 @@ func (p *program) commit(n int) []string {
 // initialFiles returns the names and contents of the files before the workload.
 func (p *program) initialFiles() map[string]string {
 	record := strings.Repeat("a", p.size)
-	return map[string]map[string]string{
+	files := map[string]map[string]string{
+		"append":  {},
 		"replace": {"accounts": record, "orders": record},
 		"index":   {"index": "a"},
 		"slots":   {"heap": "aaaaaaaa" + strings.Repeat("\x00", 4096+3*p.size)},
 	}[p.protocol]
+
+	switch p.sideFile {
+	case jobQueue:
+		for i := range p.commits {
+			files[fmt.Sprint(jobQueue, "/job", i+1)] = "job"
+		}
+	case logNamedData, startupFile, derivedFile:
+		files[p.sideFile] = ""
+	}
+	return files
 }
 
 // addFlaw changes one commit, or all of them, so that a crash can break the protocol.
@@ -149,8 +200,8 @@ func (p *program) addFlaw(random *rand.Rand) {
 }
 
 func (p *program) String() string {
-	return fmt.Sprintf("protocol %s, method %s, route %s, linger %s, check %s, flaw %q\n%s",
-		p.protocol, p.method, p.route, p.linger, p.mistake, p.flaw, p.steps())
+	return fmt.Sprintf("protocol %s, method %s, route %s, client %s, linger %s, side file %s, check %s, flaw %q\n%s",
+		p.protocol, p.method, p.route, p.client, p.linger, p.sideFile, p.mistake, p.flaw, p.steps())
 }
 
 func (p *program) steps() string { return strings.Join(slices.Concat(p.commits...), "\n") + "\n" }
@@ -167,12 +218,20 @@ func (p *program) runCommand() string {
 			exec 3<"$WORK/replies"; n=0
 			while [ $n != %d ]; do if read -r line <&3; then echo "$line"; n=$((n+1)); else sleep 0.01; fi; done; wait`, len(p.commits))
 	}
-	return fmt.Sprintf(`"$STORE" serve %[1]s & for n in $(seq %d); do LINGER=%s "$STORE" request %[1]s && echo $n; done; wait`,
-		p.route, len(p.commits), p.linger)
+
+	server := fmt.Sprintf(`export CLIENT=%s LINGER=%s; "$STORE" serve %s & `, p.client, p.linger, p.route)
+	if p.client == "pipeline" {
+		return server + fmt.Sprintf(`"$STORE" request %s %d && seq %[2]d; wait`, p.route, len(p.commits))
+	}
+	return server + fmt.Sprintf(`for n in $(seq %d); do "$STORE" request %s 1 && echo $n; done; wait`, len(p.commits), p.route)
+}
+
+func (p *program) isPipelined() bool {
+	return p.client == "pipeline" && (p.route == "unix" || p.route == "tcp")
 }
 
 func (p *program) checkCommand() string {
-	return fmt.Sprintf(`exec "$STORE" check %s %d %s %s`, p.protocol, p.size, p.mistake, p.records)
+	return fmt.Sprintf(`exec "$STORE" check %s %d %s %s %s`, p.protocol, p.size, p.mistake, p.records, p.sideFile)
 }
 
 var (
@@ -202,7 +261,7 @@ func (p *program) applyFix(fix string) (isApplied bool) {
 			prefix = "write " + inCommit(m[7])
 		}
 
-		target := inCommit(strings.Replace(m[1], "the top directory", ".", 1))
+		target := inCommit(strings.NewReplacer("the top directory", ".", "the directory ", "").Replace(m[1]))
 		if k := slices.IndexFunc(steps, func(step string) bool { return strings.HasPrefix(step, prefix) }); k >= 0 {
 			p.commits[i], isApplied = slices.Insert(steps, k, "sync "+target), true
 		}

@@ -62,12 +62,16 @@ func TestReplyBeforeSync(t *testing.T) {
 	require.Equal(t, crash.AckBeforeData, r.Findings[0].Mechanism)
 }
 
-// The client reads to the end of the connection, as curl does without a Content-Length.
-func TestReplyBeforeSyncAndClose(t *testing.T) {
+func requirePython(t *testing.T) {
 	testtier.FullOnly(t)
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("needs python3")
 	}
+}
+
+// The client reads to the end of the connection, as curl does without a Content-Length.
+func TestReplyBeforeSyncAndClose(t *testing.T) {
+	requirePython(t)
 	const program = `python3 -c '
 import os, socket
 client, server = socket.socketpair()
@@ -86,6 +90,61 @@ print("saved", flush=True)'`
 	r = runInDir(t, fmt.Sprintf(program, `os.fsync(file); server.send(b"OK")`), checkSave)
 	require.Zero(t, r.Failed)
 	require.Empty(t, r.Warnings)
+}
+
+// clientAndServer is a workload whose server appends each request to the log. Its arguments are
+// the Python code that then replies, and that of the client.
+const clientAndServer = `python3 -c '
+import os, socket
+client, server = socket.socketpair()
+if os.fork() == 0:
+    client.close()
+    log = os.open("log", os.O_WRONLY | os.O_CREAT)
+    os.fsync(os.open(".", 0))
+    sync, reply = lambda: os.fsync(log), lambda: server.send(b"OK\n")
+    for request in server.makefile("rb"):
+        if request == b"QUIT\n": reply()
+        elif request == b"SYNC\n": sync(); reply()
+        else: os.write(log, request); %s
+    os._exit(0)
+replies = client.makefile()
+def ask(*requests):
+    client.send("".join("%%s\n" %% r for r in requests).encode())
+    for _ in requests: replies.readline()
+%s'`
+
+func TestClientsThatAcknowledgeLate(t *testing.T) {
+	requirePython(t)
+	const (
+		correct    = `sync(); reply()`
+		early      = `reply(); sync()`
+		firstEarly = `[f() for f in ((reply, sync) if request == b"1\n" else (sync, reply))]`
+		pipeline   = `ask(1, 2, 3); print(1); print(2); print(3)`
+	)
+	for name, c := range map[string]struct{ server, client, warning string }{
+		"QUIT":                       {correct, `ask(1); ask("QUIT"); print(1)`, ""},
+		"QUIT after early reply":     {early, `ask(1); ask("QUIT"); print(1)`, "such as that to QUIT"},
+		"pipelined QUIT":             {early, `ask(1, "QUIT"); print(1)`, "such as that to QUIT"},
+		"requested sync":             {`reply()`, `ask(1); ask("SYNC"); print(1)`, ""},
+		"pipeline":                   {correct, pipeline, ""},
+		"pipeline in another order":  {correct, `ask(1, 2, 3); print(2); print(1); print(3)`, ""},
+		"pipeline with early reply":  {firstEarly, pipeline, "may have replied to some before"},
+		"early reply printed second": {firstEarly, `ask(1, 2, 3); print(2); print(1); print(3)`, "may have replied to some before"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := runInDir(t, fmt.Sprintf(clientAndServer, c.server, c.client), checkLines)
+			require.Zero(t, r.Failed)
+			if c.warning == "" {
+				require.Empty(t, r.Warnings)
+			}
+			require.Contains(t, strings.Join(r.Warnings, "\n"), c.warning)
+		})
+	}
+
+	t.Run("confirmation", func(t *testing.T) {
+		r := runInDir(t, fmt.Sprintf(clientAndServer, early, pipeline), checkLines)
+		require.Contains(t, describe(r.Findings), "tests only the last of their replies")
+	})
 }
 
 func TestKillCutsLargeWriteShort(t *testing.T) {
@@ -126,6 +185,43 @@ func TestWarningsNameWhatTheCheckCannotSee(t *testing.T) {
 		require.Zero(t, r.Failed)
 		require.Contains(t, strings.Join(r.Warnings, "\n"), want)
 		require.True(t, r.Incomplete)
+	}
+}
+
+// Each workload changes one more file without a sync, and the check ignores that file.
+func TestIgnoredFilesAreJudgedByTheirUse(t *testing.T) {
+	testtier.FullOnly(t)
+	for name, c := range map[string]struct{ start, commit, check, warning string }{
+		"appended data":             {commit: `echo $n >>orders.log`, warning: "changes to orders.log are lost"},
+		"replaced data":             {commit: `echo error $n >t; mv t orders.log`, warning: "changes to orders.log are lost"},
+		"diagnostic log":            {commit: `echo 12:00:0$n stored >>orders.log`},
+		"startup data":              {start: `echo x >schema`, warning: "changes to schema are lost"},
+		"startup cache":             {start: `echo x >cache`, check: `echo y >cache`},
+		"discarded cache":           {start: `echo x >cache`, check: `rm -f cache`},
+		"rebuilt file":              {commit: `cp log copy`, check: `[ ! -e log ] || cp log copy`},
+		"rebuilt only if missing":   {commit: `cp log copy`, check: `[ -e copy ] || [ ! -e log ] || cp log copy`, warning: "changes to copy are lost"},
+		"replaced by an empty file": {commit: `cp log copy`, check: `: >copy`, warning: "changes to copy are lost"},
+		"removal":                   {commit: `rm queue/$n`, warning: "removal of queue/1, queue/2 and queue/3 is undone"},
+		"removal of a tree":         {commit: `[ $n != 2 ] || rm -r queue`, warning: "removal of queue is undone"},
+		"synced removal":            {commit: `rm queue/$n; sync queue`},
+		"repeated removal":          {commit: `rm queue/$n`, check: `rm -f queue/*`},
+		"obsolete file": {commit: `echo $n >queue/1$n; sync queue/1$n queue; rm -f queue/1$((n-1))`,
+			check: `n=$(tail -1 "$TORNPAGE_ACKS"); [ -z "$n" ] || grep -qs "[$n-9]" queue/1? || exit 1`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run := c.start + "\nfor n in 1 2 3; do echo $n >>log; sync log .\n" + c.commit + "\necho $n; done"
+			r := runInDir(t, run, c.check+"\n"+checkLines, func(o *Options) {
+				setup := exec.Command("sh", "-c", "mkdir queue; touch queue/1 queue/2 queue/3")
+				setup.Dir = o.Dir
+				require.NoError(t, setup.Run())
+			})
+
+			require.Zero(t, r.Failed)
+			if c.warning == "" {
+				require.Empty(t, r.Warnings)
+			}
+			require.Contains(t, strings.Join(r.Warnings, "\n"), c.warning)
+		})
 	}
 }
 

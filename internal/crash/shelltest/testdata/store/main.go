@@ -3,16 +3,19 @@
 // Store is the program, the client and the check of the generated crash tests. It works in
 // $TORNPAGE_DIR, and keeps its sockets and scratch files in $WORK.
 //
-//	store run                 executes the steps in $WORK/steps, and prints each acknowledgement
-//	store serve unix|tcp      does the same, but replies to one connection for each acknowledgement
-//	store request unix|tcp    waits for one reply
-//	store step WORDS...       executes one step
-//	store check PROTOCOL SIZE MISTAKE RECORDS
+//	store run                   executes the steps in $WORK/steps, and prints each acknowledgement
+//	store serve unix|tcp        does the same, but replies to one request for each acknowledgement
+//	store request unix|tcp N    sends N requests, and waits for their replies
+//	store step WORDS...         executes one step
+//	store check PROTOCOL SIZE MISTAKE RECORDS SIDEFILE
+//
+// If $CLIENT is "quit", each connection ends with QUIT and BYE. If it is "pipeline", there is only one connection.
 package main
 
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"os"
 	"strconv"
 	"strings"
@@ -20,7 +23,7 @@ import (
 	"time"
 )
 
-var work = os.Getenv("WORK")
+var work, clientKind = os.Getenv("WORK"), os.Getenv("CLIENT")
 
 func must(err error) {
 	if err != nil {
@@ -47,12 +50,12 @@ func main() {
 	case "serve":
 		serve(args[0])
 	case "request":
-		request(args[0])
+		request(args[0], number(args[1]))
 	case "step":
 		step(args)
 	case "check":
 		c := checker{size: number(args[1]), mistake: args[2], records: args[3]}
-		c.check(args[0])
+		c.check(args[0], args[4])
 	}
 }
 
@@ -80,6 +83,8 @@ func step(words []string) {
 		}
 	case "rename":
 		must(os.Rename(name, words[2]))
+	case "remove":
+		must(os.Remove(name))
 	case "write":
 		write(words)
 	}
@@ -129,16 +134,29 @@ func serve(network string) {
 	must(os.Symlink(strconv.Itoa(port), work+"/port"))
 
 	var client *os.File
-	accept := func() {
-		fd, _, err := syscall.Accept4(listener, syscall.SOCK_CLOEXEC)
-		must(err)
-		client = os.NewFile(uintptr(fd), "client")
-		get(client.Read(make([]byte, 16)))
+	awaitQuit := func() {
+		if client != nil && clientKind == "quit" {
+			expectMessage(client, "QUIT")
+			get(client.WriteString("BYE"))
+		}
 	}
-	run(accept, func(string) { get(client.WriteString("OK")) })
+	awaitRequest := func() {
+		awaitQuit()
+		if client == nil || clientKind != "pipeline" {
+			fd, _, err := syscall.Accept4(listener, syscall.SOCK_CLOEXEC)
+			must(err)
+			client = os.NewFile(uintptr(fd), "client")
+		}
+		expectMessage(client, "COMMIT")
+	}
+
+	run(awaitRequest, func(string) { get(client.WriteString("OK")) })
+	awaitQuit()
 }
 
-func request(network string) {
+func expectMessage(peer *os.File, message string) { get(io.ReadFull(peer, make([]byte, len(message)))) }
+
+func request(network string, count int) {
 	port, err := os.Readlink(work + "/port")
 	for ; err != nil; port, err = os.Readlink(work + "/port") {
 		time.Sleep(time.Millisecond)
@@ -147,8 +165,12 @@ func request(network string) {
 	fd, address := socket(network, number(port))
 	must(syscall.Connect(fd, address))
 	server := os.NewFile(uintptr(fd), "server")
-	get(server.WriteString("COMMIT"))
-	get(server.Read(make([]byte, 2)))
+	get(server.WriteString(strings.Repeat("COMMIT", count)))
+	expectMessage(server, strings.Repeat("OK", count))
+	if clientKind == "quit" {
+		get(server.WriteString("QUIT"))
+		expectMessage(server, "BYE")
+	}
 	time.Sleep(get(time.ParseDuration(os.Getenv("LINGER"))))
 }
 
@@ -209,7 +231,7 @@ func (c checker) latest(name string, size, acked int) int {
 	return n
 }
 
-func (c checker) check(protocol string) {
+func (c checker) check(protocol, sideFile string) {
 	acked := bytes.Count(get(os.ReadFile(os.Getenv("TORNPAGE_ACKS"))), []byte("\n"))
 	if c.mistake == "shares-port" {
 		fd, _ := socket("unix", 0)
@@ -217,6 +239,7 @@ func (c checker) check(protocol string) {
 		time.Sleep(time.Millisecond)
 	}
 
+	c.checkSideFile(sideFile, acked)
 	switch protocol {
 	case "append":
 		for n := 1; n <= acked; n++ {
@@ -235,6 +258,23 @@ func (c checker) check(protocol string) {
 	case "slots":
 		for n := c.latest("heap", 8, acked); n > 0; n-- {
 			c.expect(n, "heap", 4096+(n-1)*c.size)
+		}
+	}
+}
+
+// checkSideFile verifies or rebuilds the file that the program keeps besides those of its protocol.
+func (c checker) checkSideFile(name string, acked int) {
+	if name == "summary" {
+		must(os.WriteFile(name, version(acked, 1), 0o644))
+	}
+
+	for n := 1; n <= acked && c.mistake != "reads-some"; n++ {
+		_, err := os.Stat(name + "/job" + strconv.Itoa(n))
+		switch {
+		case name == "queue" && err == nil:
+			fail("job %d is back", n)
+		case (name == "orders.log" || name == "schema" && n == 1) && c.parse(name, n-1, 1) != n:
+			fail("%s lacks commit %d", name, n)
 		}
 	}
 }
