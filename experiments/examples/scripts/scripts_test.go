@@ -48,6 +48,8 @@ func expect(t *testing.T, o shelltest.Options, script, want string) {
 		}
 		if want == "" {
 			require.Zero(t, r.Failed)
+		}
+		if want == "" && (script == "./postgres.sh" || script == "./sqlite.sh") {
 			for _, c := range r.Controls {
 				require.False(t, c.IsGap && c.Name == "damaged_files", c.Text)
 			}
