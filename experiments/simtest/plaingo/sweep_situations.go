@@ -52,6 +52,7 @@ var situations = []situation{
 	{"lost-answers", 3, workload{clients: 4, burst: 1, bursts: 24, keys: 4, writes: 50}, nil, (*sweep).loseAnswers},
 	{"shutdown", 1, workload{clients: 2, burst: 2, bursts: 8, keys: 16, writes: 80}, (*sweep).terminatesServers, (*sweep).terminateHalfway},
 	{"idle", 1, workload{clients: 1, burst: 6, bursts: 2, keys: 8, writes: 80}, (*sweep).hasSlowTimers, (*sweep).idle},
+	{"skewed-clocks", 2, workload{clients: 3, burst: 1, bursts: 12, keys: 2, writes: 50}, (*sweep).hasSeveralClocks, (*sweep).skewClocks},
 	{"finalizers", 1, workload{clients: 2, burst: 2, bursts: 8, keys: 8, writes: 70}, (*sweep).runsFinalizers, (*sweep).collectGarbage},
 
 	{"writes-of-one-key", 1, workload{clients: 3, burst: 2, bursts: 6, keys: 1, writes: 85}, nil, (*sweep).operateOnBareMajority},
@@ -69,6 +70,10 @@ func (s *sweep) crashesServers() bool {
 func (s *sweep) terminatesServers() bool { return !s.skips(sigtermSetting) }
 func (s *sweep) runsFinalizers() bool    { return !s.skips(finalizerFault) }
 func (s *sweep) deletesKeys() bool       { return s.Delete != nil }
+
+func (s *sweep) hasSeveralClocks() bool {
+	return len(s.members()) > 1 && !s.skips(faults.KindSkew.String())
+}
 
 // hasSlowTimers reports whether a server has a timer that may not fire within an ordinary plan.
 func (s *sweep) hasSlowTimers() bool { return s.timers.last > s.RecoveryTime }
@@ -184,6 +189,15 @@ func (s *sweep) idle(g *planBuilder, p *tinyPlan) {
 	g.end = 2 * (s.timers.idleTime() + s.RecoveryTime/10).Round(time.Millisecond)
 	p.period = g.setWorkload(p.workload, s.RecoveryTime/5)
 	g.end = p.period + s.RecoveryTime/5
+}
+
+// skewClocks gives each server another wall clock, which may be ahead or behind.
+func (s *sweep) skewClocks(g *planBuilder, p *tinyPlan) {
+	p.recorded = true
+	for _, server := range g.members {
+		skew := g.between(s.RecoveryTime/16, s.RecoveryTime) * oneOf[time.Duration](g, -1, 1)
+		g.add(faults.At(0), 0, faults.Clock{Name: machineOf(server), Skew: skew})
+	}
 }
 
 // collectGarbage runs finalizers, which close the files and connections that the servers no longer refer to.
