@@ -97,7 +97,7 @@ func (r *Result) atomicAssumption() string {
 	if len(arms) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Assumed%s: the device keeps an aligned 8 KiB write whole, the file system aligns pages to it, "+
+	return fmt.Sprintf("Assumed%s: the device keeps an aligned 8 KiB write whole, no file system, LVM or RAID splits or misaligns it, "+
 		"and the server uses direct I/O, which PostgreSQL offers only as debug_io_direct.", r.nameArms(arms))
 }
 
@@ -107,7 +107,8 @@ func (r *Result) copyOnWriteAssumption() string {
 		return ""
 	}
 
-	text := fmt.Sprintf("Modelled only%s: ZFS never tears a record here, and its costs were not compared with a real pool.",
+	text := fmt.Sprintf("Modelled only%s: ZFS never tears a record here, which real ZFS is widely relied on for but does not guarantee. "+
+		"Its costs were not compared with a real pool.",
 		r.nameArms(arms))
 	const twoTransactionGroups = 10 // seconds
 	if r.Estimate == nil && arms[0].Metrics[WindowSeconds].Median < twoTransactionGroups {
@@ -175,7 +176,7 @@ func (r *Result) rewindCost() string {
 	const exampleBytes = 100e9
 	rate := arms[0].copyRate()
 	copyTime := time.Duration(exampleBytes / rate * float64(time.Second)).Round(time.Second)
-	return fmt.Sprintf("Full-page writes off rules out pg_rewind, so a former writer can rejoin only by a full copy. "+
+	return fmt.Sprintf("PostgreSQL's manual requires full-page writes for pg_rewind, so plan for a full copy of a former writer. "+
 		"That takes at least %v for each 100 GB, at the %s MB/s of the slowest disk or link.", copyTime, FormatNumber(rate/1e6))
 }
 

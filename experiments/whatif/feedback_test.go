@@ -105,5 +105,5 @@ func TestAdviceFitsTheVersion(t *testing.T) {
 	r := analyzeFile(t, "testdata/pg14-rows.tar.gz")
 	require.NotRegexp(t, "lz4|zstd|pglz", fmt.Sprint(r.Tables(1)[0]))
 	require.Equal(t, r.WALBytes, findPrediction(t, r, "wal_compression=on").WALBytes)
-	require.Contains(t, strings.Join(r.Notes(), " "), "pg_rewind and base backups from a standby stop working")
+	require.Contains(t, strings.Join(r.Notes(), " "), "base backups from a standby stop working")
 }

@@ -14,11 +14,12 @@ import (
 
 var safety = []string{
 	"full_page_writes=off is safe only if recovery can never read a half-written page: on storage that rebuilds pages from WAL " +
-		"(Neon, Lakebase, Aurora), or that writes 8 KiB atomically (such as ZFS with a recordsize of at least 8 KiB). Every standby needs the same guarantee.",
+		"(Neon, Lakebase, Aurora), or that writes 8 KiB atomically. Every standby needs the same guarantee. " +
+		"ZFS with a recordsize of at least 8 KiB is widely relied on for this, but does not guarantee it.",
 	"On ext4, XFS or NTFS over ordinary disks or cloud volumes, full_page_writes=off can corrupt data: a power failure or kernel crash can tear a page, " +
 		"and redo cannot repair it. Checksums only detect the damage. Compression and longer checkpoint intervals are safe everywhere; they cost CPU and recovery time.",
-	"With full_page_writes=off, pg_rewind and base backups from a standby stop working, even on such storage. " +
-		"After a failover, the old primary then needs a new base backup.",
+	"With full_page_writes=off, base backups from a standby stop working, even on such storage. " +
+		"PostgreSQL's manual also requires full-page writes for pg_rewind, so after a failover plan for a new base backup of the old primary.",
 }
 
 func size(n int64) string  { return humanize.IBytes(uint64(max(0, n))) }
@@ -102,7 +103,7 @@ func (r *Result) Page(command string, top int) report.Page {
 	tables := r.Tables(top)
 	return report.Page{
 		Title: "What if: WAL volume under other settings", Lead: r.Headline(), Good: true, Summary: tables[0],
-		Verdict: fmt.Sprintf("With full_page_writes=off this workload would write %.1f%% less WAL. That is safe only on storage that cannot tear a page, and it disables pg_rewind and backups from a standby.",
+		Verdict: fmt.Sprintf("With full_page_writes=off this workload would write %.1f%% less WAL. That is safe only on storage that cannot tear a page, and it rules out backups from a standby and the supported use of pg_rewind.",
 			100-r.percent(r.WALBytesFPWOff)),
 		Parts: []report.Part{{
 			Study:   compare.Study{Name: "whatif", Title: "Details", Asks: "Where does the WAL go, and what would reads cost without full-page images?"},

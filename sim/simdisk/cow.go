@@ -3,7 +3,8 @@ package simdisk
 import "time"
 
 // CopyOnWrite describes a file system that writes each changed record to a new place, and then
-// points to it. A record therefore never tears. It pays in three ways: a change to part of a
+// points to it. A record therefore never tears in this model, although the intent log of real ZFS can split one.
+// It pays in three ways: a change to part of a
 // record reads and rewrites all of it, the pointers are written too, and a sync writes a log.
 type CopyOnWrite struct {
 	Record int64 // bytes, a power of two from 4 KiB to 1 MiB
