@@ -152,7 +152,7 @@ func (s *server) checkStatistics(ctx context.Context) error {
 
 // parameters are the settings that a study uses, in the order of the output.
 var parameters = []string{
-	"full_page_writes", "wal_compression", "data_checksums", "synchronous_commit", "shared_buffers",
+	"full_page_writes", "wal_compression", "data_checksums", "wal_log_hints", "synchronous_commit", "shared_buffers",
 	"wal_buffers", "wal_writer_delay", "wal_segment_size", "max_wal_size", "min_wal_size",
 	"checkpoint_timeout", "checkpoint_completion_target", "checkpoint_flush_after",
 	"bgwriter_delay", "bgwriter_lru_maxpages", "bgwriter_flush_after", "autovacuum", "autovacuum_naptime", "fsync",
