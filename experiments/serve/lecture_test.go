@@ -47,6 +47,7 @@ func TestWALFunctions(t *testing.T) {
 	require.Greater(t, logged, int64(30_000))
 	require.InEpsilon(t, logged, advanced, 0.15)
 	require.GreaterOrEqual(t, advanced, logged)
+	require.GreaterOrEqual(t, queryInt(t, conn, "SELECT (pg_current_wal_flush_lsn() - lsn)::bigint FROM t WHERE lsn IS NOT NULL"), advanced)
 
 	mustExec(t, conn, "SET ROLE student")
 	_, err := conn.Exec(testContext(t), "CHECKPOINT")

@@ -30,7 +30,7 @@ func psql(t testing.TB, url, script string) string {
 // awaitReplay waits until the replica of a session has all that the writer has committed.
 func awaitReplay(t *testing.T, writer, replica *pgx.Conn) {
 	var lsn string
-	require.NoError(t, writer.QueryRow(testContext(t), "SELECT pg_current_wal_lsn()::text").Scan(&lsn))
+	require.NoError(t, writer.QueryRow(testContext(t), "SELECT pg_current_wal_insert_lsn()::text").Scan(&lsn))
 	for end := time.Now().Add(patience); queryInt(t, replica, "SELECT pg_wal_lsn_diff(pg_last_wal_replay_lsn(), '"+lsn+"')::bigint") < 0; {
 		require.True(t, time.Now().Before(end), "the replica does not reach %s", lsn)
 		time.Sleep(10 * time.Millisecond)

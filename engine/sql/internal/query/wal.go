@@ -24,7 +24,7 @@ func walFunction(name string) []overload {
 	}
 
 	switch name {
-	case "pg_current_wal_lsn":
+	case "pg_current_wal_lsn", "pg_current_wal_flush_lsn":
 		return onWriter(func(s db.WALState) db.Token { return s.Durable })
 	case "pg_current_wal_insert_lsn":
 		return onWriter(func(s db.WALState) db.Token { return s.Inserted })
