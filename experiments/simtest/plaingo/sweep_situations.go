@@ -49,10 +49,11 @@ var situations = []situation{
 	{"crash-series", 12, workload{clients: 4, burst: 1, bursts: 32, keys: 4, writes: 50}, (*sweep).crashesServers, (*sweep).crashInSeries},
 	{"restart", 2, workload{clients: 2, burst: 2, bursts: 8, keys: 16, writes: 80}, (*sweep).crashesServers, (*sweep).restartHalfway},
 	{"mixed", 2, workload{clients: 3, burst: 2, bursts: 6, keys: 16, writes: 70}, nil, (*sweep).operateOnBareMajority},
+	{"uneven-links", 12, workload{clients: 4, burst: 3, bursts: 5, keys: 1, writes: 50}, (*sweep).hasSeveralLinks, (*sweep).slowLinksDown},
+	{"skewed-clocks", 2, workload{clients: 3, burst: 1, bursts: 12, keys: 2, writes: 50}, (*sweep).hasSeveralClocks, (*sweep).skewClocks},
 	{"lost-answers", 3, workload{clients: 4, burst: 1, bursts: 24, keys: 4, writes: 50}, nil, (*sweep).loseAnswers},
 	{"shutdown", 1, workload{clients: 2, burst: 2, bursts: 8, keys: 16, writes: 80}, (*sweep).terminatesServers, (*sweep).terminateHalfway},
 	{"idle", 1, workload{clients: 1, burst: 6, bursts: 2, keys: 8, writes: 80}, (*sweep).hasSlowTimers, (*sweep).idle},
-	{"skewed-clocks", 2, workload{clients: 3, burst: 1, bursts: 12, keys: 2, writes: 50}, (*sweep).hasSeveralClocks, (*sweep).skewClocks},
 	{"finalizers", 1, workload{clients: 2, burst: 2, bursts: 8, keys: 8, writes: 70}, (*sweep).runsFinalizers, (*sweep).collectGarbage},
 
 	{"writes-of-one-key", 1, workload{clients: 3, burst: 2, bursts: 6, keys: 1, writes: 85}, nil, (*sweep).operateOnBareMajority},
@@ -70,6 +71,10 @@ func (s *sweep) crashesServers() bool {
 func (s *sweep) terminatesServers() bool { return !s.skips(sigtermSetting) }
 func (s *sweep) runsFinalizers() bool    { return !s.skips(finalizerFault) }
 func (s *sweep) deletesKeys() bool       { return s.Delete != nil }
+
+func (s *sweep) hasSeveralLinks() bool {
+	return len(s.members()) > 1 && !s.skips(faults.KindDelay.String())
+}
 
 func (s *sweep) hasSeveralClocks() bool {
 	return len(s.members()) > 1 && !s.skips(faults.KindSkew.String())
@@ -189,6 +194,19 @@ func (s *sweep) idle(g *planBuilder, p *tinyPlan) {
 	g.end = 2 * (s.timers.idleTime() + s.RecoveryTime/10).Round(time.Millisecond)
 	p.period = g.setWorkload(p.workload, s.RecoveryTime/5)
 	g.end = p.period + s.RecoveryTime/5
+}
+
+// slowLinksDown delays some links between the servers, though less than a timeout. Their messages
+// then arrive after later ones from other servers, and after the answers to clients.
+func (s *sweep) slowLinksDown(g *planBuilder, _ *tinyPlan) {
+	for _, from := range g.members {
+		for _, to := range g.others(from) {
+			if delay := g.between(s.RecoveryTime/2048, s.RecoveryTime/64); g.Chance(1, 2) {
+				ends := faults.Ends{From: faults.HostEnd(from), To: faults.HostEnd(to)}
+				g.add(faults.At(0), 0, faults.Link{Ends: ends, Faults: faults.LinkFaults{Delay: delay}})
+			}
+		}
+	}
 }
 
 // skewClocks gives each server another wall clock, which may be ahead or behind.
