@@ -36,6 +36,12 @@ func (v *visit) reached(mark string) bool {
 	return ok
 }
 
+// isContinuedBy reports whether the next visit of a run sends or receives more of the same message.
+func (v *visit) isContinuedBy(next *visit) bool {
+	isMessage := v.Call == kernel.Send || v.Call == kernel.Receive
+	return isMessage && next.Call == v.Call && next.server == v.server && next.Peer == v.Peer && next.Site == v.Site
+}
+
 // recording holds the visits of a run up to the end of its faults.
 type recording struct {
 	visits    []*visit
@@ -162,10 +168,18 @@ func (x *simulation) pointNames(visits []*visit) []string {
 	names := make([]string, len(visits))
 	lastSync := map[string]string{}
 	unhandled := map[string][]int{} // by server: messages that it has received since its last file call or message
+	earlierBytes := 0
 	for i, v := range visits {
+		// The simulator sometimes splits a message. Only its last part is a point, with the size of the whole.
+		size := earlierBytes + v.Size
+		if earlierBytes = 0; i+1 < len(visits) && v.isContinuedBy(visits[i+1]) {
+			earlierBytes = size
+			continue
+		}
+
 		peer, sizeClass := "a client", 0
 		if slices.Contains(x.names, v.Peer) {
-			peer, sizeClass = "a server", bits.Len(uint(min(v.Size, longMessage)))
+			peer, sizeClass = "a server", bits.Len(uint(min(size, longMessage)))
 		}
 
 		switch v.Call {

@@ -10,6 +10,7 @@ import (
 
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/simtest/internal/driver"
+	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
 	"tornpage/sim/draw"
 )
@@ -55,6 +56,15 @@ type point struct {
 	disturbances []disturbance // in the order in which it gets them
 	turns        int           // plans that have disturbed it, without pairs
 	pairTurns    int
+}
+
+// weight returns how many turns the point gets, relative to others. Syncs and renames decide what is durable.
+// They count double, because a cluster has so many kinds of message that those would use up a short test.
+func (p *point) weight() int {
+	if call := p.targets[0].Call; call == kernel.Sync || call == kernel.Rename {
+		return 2 * len(p.disturbances)
+	}
+	return len(p.disturbances)
 }
 
 // target is a visit of a point in the recording of a plan.
@@ -149,9 +159,17 @@ func (s *sweep) next(sc run.Scenario) *tinyPlan {
 		}
 	}
 
-	// Each point gets the same share of its disturbances, so those with many get their first turn sooner.
-	least := slices.MinFunc(s.points, func(a, b *point) int {
-		return cmp.Compare((2*a.turns+1)*len(b.disturbances), (2*b.turns+1)*len(a.disturbances))
+	candidates := s.points
+	if !isCluster && !s.isComplete() {
+		candidates = slices.DeleteFunc(slices.Clone(s.points), func(p *point) bool { return p.turns >= len(p.disturbances) })
+	}
+	if len(candidates) == 0 {
+		return s.nextSituation(sc)
+	}
+
+	// Each point's turns are in proportion to its weight, and the first comes after half of their interval.
+	least := slices.MinFunc(candidates, func(a, b *point) int {
+		return cmp.Compare((2*a.turns+1)*b.weight(), (2*b.turns+1)*a.weight())
 	})
 	d := least.disturbances[least.turns%len(least.disturbances)]
 	least.turns++
