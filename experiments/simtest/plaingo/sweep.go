@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	plansPerSituation = 5 // once each situation has had a turn, one in so many plans is another
+	plansPerSituation = 4 // one in so many plans aims at no point
 	pairsPerParent    = 2 // a recording costs about as much as a plan, so each serves several
 	mostDisturbances  = 3 // in one plan
 	visitsPerPoint    = 4 // that are kept of one recording
@@ -26,7 +26,7 @@ const (
 // at one call site. The sweep learns them from tiny plans of its situations. Runs are deterministic, so
 // a plan that adds a step at the Nth sync of a recorded run meets exactly that sync.
 //
-// Later, half of the plans are pairs. For those the sweep records a plan that has a disturbance,
+// Later, a quarter of the plans are pairs. For those the sweep records a plan that has a disturbance,
 // and adds a second. That also reveals the points which only the handling of a fault reaches.
 //
 // The sequence of plans is endless, and depends only on the programs and the first seed.
@@ -138,32 +138,18 @@ func (s *sweep) isComplete() bool {
 
 // next returns the plan that follows s.plans.
 func (s *sweep) next(sc run.Scenario) *tinyPlan {
-	// A cluster has so many points that it may never be complete. Its situations come later, and its pairs earlier.
 	n, isCluster := len(s.plans), len(s.members()) > 1
 	interval := plansPerSituation
-	switch {
-	case len(s.unseen) > 0 && isCluster:
-		interval = 4
-	case len(s.unseen) > 0:
+	if len(s.unseen) > 0 && !isCluster {
 		interval = 2
 	}
-	if n%interval == 0 || len(s.points) == 0 {
-		return s.nextSituation(sc)
-	}
 
-	if n%2 == 1 && (s.isComplete() || isCluster && len(s.unseen) == 0) {
-		if t, ok := s.nextPair(sc); ok {
-			t.pairTurns++
-			possible := slices.DeleteFunc(slices.Clone(t.disturbances), func(d disturbance) bool { return !t.reached(d.mark) })
-			return s.disturb(t, possible[s.random.N(uint64(len(possible)))])
-		}
-	}
-
+	// A single server gets every disturbance once before it gets any twice. A cluster has too many points for that.
 	candidates := s.points
 	if !isCluster && !s.isComplete() {
 		candidates = slices.DeleteFunc(slices.Clone(s.points), func(p *point) bool { return p.turns >= len(p.disturbances) })
 	}
-	if len(candidates) == 0 {
+	if n%interval == 0 || len(candidates) == 0 {
 		return s.nextSituation(sc)
 	}
 
@@ -171,9 +157,18 @@ func (s *sweep) next(sc run.Scenario) *tinyPlan {
 	least := slices.MinFunc(candidates, func(a, b *point) int {
 		return cmp.Compare((2*a.turns+1)*b.weight(), (2*b.turns+1)*a.weight())
 	})
+	if n%3 == 0 && (s.isComplete() || isCluster && len(s.unseen) == 0) {
+		if t, ok := s.nextPair(sc); ok {
+			t.pairTurns++
+			possible := slices.DeleteFunc(slices.Clone(t.disturbances), func(d disturbance) bool { return !t.reached(d.mark) })
+			return s.disturb(t, possible[s.random.N(uint64(len(possible)))])
+		}
+	}
+
 	d := least.disturbances[least.turns%len(least.disturbances)]
+	t := s.drawTarget(least, d)
 	least.turns++
-	return s.disturb(s.drawTarget(least.targets, d), d)
+	return s.disturb(t, d)
 }
 
 // nextSituation returns a plan of the first situation that has had no turn, or else of any, and learns its points.
@@ -195,11 +190,20 @@ func (s *sweep) nextSituation(sc run.Scenario) *tinyPlan {
 	return p
 }
 
-// drawTarget returns a visit at which a disturbance can show most: it has few earlier faults,
-// other clients that can overtake a call, and usually data to lose.
-func (s *sweep) drawTarget(targets []target, d disturbance) target {
-	targets = slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return !t.reached(d.mark) })
-	rank := func(t target) int { return 2*t.parent.depth - min(t.parent.clients-1, 1) }
+// drawTarget returns a visit at which a disturbance can show most: it has few earlier faults, other clients that can
+// overtake a call, and usually data to lose. At every second turn, no healthy peer hides the loss.
+func (s *sweep) drawTarget(p *point, d disturbance) target {
+	targets := slices.DeleteFunc(slices.Clone(p.targets), func(t target) bool { return !t.reached(d.mark) })
+	rank := func(t target) int {
+		rank := 4 * t.parent.depth
+		if t.parent.clients == 1 {
+			rank += 2
+		}
+		if len(t.parent.absent) == 0 && p.turns%2 == 0 {
+			rank++
+		}
+		return rank
+	}
 	best := rank(slices.MinFunc(targets, func(a, b target) int { return cmp.Compare(rank(a), rank(b)) }))
 	targets = slices.DeleteFunc(targets, func(t target) bool { return rank(t) > best })
 

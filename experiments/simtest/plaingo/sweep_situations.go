@@ -46,7 +46,7 @@ type situation struct {
 var situations = []situation{
 	{"one-client", 0, workload{clients: 1, burst: 1, bursts: 8, keys: 8, writes: 70}, nil, nil},
 	{"contention", 7, workload{clients: 6, burst: 1, bursts: 25, keys: 1, writes: 50}, nil, (*sweep).contend},
-	{"crash-series", 12, workload{clients: 4, burst: 1, bursts: 32, keys: 4, writes: 50}, (*sweep).crashesServers, (*sweep).crashInSeries},
+	{"crash-series", 16, workload{clients: 4, burst: 1, bursts: 32, keys: 4, writes: 50}, (*sweep).crashesServers, (*sweep).crashInSeries},
 	{"restart", 2, workload{clients: 2, burst: 2, bursts: 8, keys: 16, writes: 80}, (*sweep).crashesServers, (*sweep).restartHalfway},
 	{"mixed", 2, workload{clients: 3, burst: 2, bursts: 6, keys: 16, writes: 70}, nil, (*sweep).operateOnBareMajority},
 	{"uneven-links", 12, workload{clients: 4, burst: 3, bursts: 5, keys: 1, writes: 50}, (*sweep).hasSeveralLinks, (*sweep).slowLinksDown},
