@@ -16,7 +16,7 @@ func TestCauseIgnoresHexadecimalNumbers(t *testing.T) {
 		"c3 waited %d.5ms for a feed of %d":   "c# waited # for a feed of #",
 		"segment-%016x-%016x has been added.": "segment-#-# has been added.",
 	} {
-		for _, n := range []int{0x0, 0x7, 0x1234, 0x1a2b, 0xa12b, 0xbeef, 0xfadedac} {
+		for _, n := range []uint32{0x0, 0x7, 0x1234, 0x1a2b, 0xa12b, 0xbeef, 0xfadedace} {
 			assert.Equal(t, want, causeOf(fmt.Sprintf(format, n, n)))
 		}
 	}
