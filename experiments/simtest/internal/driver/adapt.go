@@ -12,7 +12,7 @@ import (
 // slowEvents replaces enoughEvents if every event costs a switch between real processes.
 const slowEvents = 40_000
 
-// With a sweep, each strategy gets fewer events. The sweep gets enough for its first round of focused plans.
+// With a sweep, each strategy gets fewer events. The sweep gets enough for most of its situations.
 const (
 	sweptEvents   = 50_000
 	sampledEvents = 25_000
