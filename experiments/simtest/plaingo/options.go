@@ -20,10 +20,11 @@ const (
 	periodSetting      = "load.period"
 	burstSetting       = "load.burst"
 	deleteSetting      = "load.deletes"
+	verifySetting      = "load.verify"
 	collectSetting     = "gc.period"
 )
 
-var heavySettings = []string{pauseSetting, syncHoldSetting, messageHoldSetting, periodSetting, burstSetting, deleteSetting, collectSetting}
+var heavySettings = []string{pauseSetting, syncHoldSetting, messageHoldSetting, periodSetting, burstSetting, deleteSetting, verifySetting, collectSetting}
 
 // finalizerFault is the name of collectSetting in Scenario.SkipFaults.
 const finalizerFault = "finalizers"
@@ -73,6 +74,7 @@ type options struct {
 	probes     bool
 	ext4       bool
 	short      bool
+	verifies   bool
 	shutsDown  bool
 
 	deletes      int           // percent of the puts
@@ -97,6 +99,7 @@ func readOptions(p faults.Plan) (o options, err error) {
 	o.burst = int(v.Int(burstSetting, 1, 1, 1_000_000))
 	o.deletes = int(v.Int(deleteSetting, 0, 0, 100))
 	o.collectEvery = v.Duration(collectSetting, 0, 0, time.Hour)
+	o.verifies = v.Bool(verifySetting, false)
 	o.shutsDown = v.Bool(shutdownSetting, false)
 	probes := v.Choice(probeSetting, "off", "off", "on", allProbes)
 	o.probes, o.allProbes = probes != "off", probes == allProbes

@@ -106,6 +106,9 @@ func (s *sweep) drawSituation(sc run.Scenario, seed uint64, row situation) *tiny
 	if row.setUp != nil {
 		row.setUp(s, g, p)
 	}
+	if !p.recorded { // each disturbance may get only one try
+		g.configure(verifySetting, "on")
+	}
 	p.Plan = s.withEnding(g.finish(s.RecoveryTime))
 	return p
 }

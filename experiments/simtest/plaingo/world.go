@@ -77,7 +77,7 @@ func (x *simulation) newWorld(env *userrun.Env) (userrun.Extension, error) {
 	w.run = contract.Run{
 		Env: env, RecoveryTime: x.RecoveryTime, Durability: contract.Durability(x.Durability), Servers: w.runningServers,
 		Damaged: w.isDamaged, MaxValueSize: x.MaxValueSize, Probes: w.probes || x.MaxKeySize > 0, SkipsUnwritten: w.short,
-		SkewedClocks: slices.ContainsFunc(env.Plan.Steps, changesClock), AllProbes: w.allProbes, Deletes: w.deletes,
+		SkewedClocks: slices.ContainsFunc(env.Plan.Steps, changesClock), AllProbes: w.allProbes, Deletes: w.deletes, Verifies: w.verifies,
 	}
 	for i, s := range x.Servers {
 		w.servers = append(w.servers, &server{name: s.Name, index: i, program: s.Name, stopped: s.Start == StartByAction, marks: map[string]uint64{}})

@@ -70,6 +70,8 @@ type Run struct {
 	SkewedClocks bool
 	// Deletes is the percentage of a KeyValue's writes that are turned into deletes.
 	Deletes int
+	// Verifies makes a KeyValue read a key after a write with an unknown outcome, before it writes that key again.
+	Verifies bool
 	// Servers returns the servers that the operator has not stopped.
 	Servers func() []string
 	// Damaged reports whether a server has a corrupt file. It need not answer, but its answers must be right.

@@ -60,7 +60,29 @@ func (kv KeyValue) Step(c *Client, r *host.Rand) error {
 	if op.Kind == checkers.CAS && c.Probes && c.Env.Settings.Keys == 1 && r.Chance(3, 4) {
 		op.Old = c.latestWrite(op.Keys[0])
 	}
+
+	// A write would replace what a fault has left of an interrupted one, before anyone has seen it.
+	if i := slices.IndexFunc(op.Keys, c.isInDoubt); op.Writes() && i >= 0 {
+		op = checkers.Op{Kind: checkers.Get, Keys: op.Keys[i : i+1]}
+	}
 	return c.record(op, c.doKeyValue)
+}
+
+// isInDoubt reports whether a write of a key has ended with an unknown outcome, and no read has succeeded since.
+func (run *Run) isInDoubt(key int64) bool {
+	if !run.Verifies {
+		return false
+	}
+	for _, o := range slices.Backward(run.Env.Recorder.History.Ops) {
+		switch {
+		case o.Kind == checkers.Other || !slices.Contains(o.Keys, key):
+		case o.Reads() && o.Outcome == checkers.Committed:
+			return false
+		case o.Writes() && o.Outcome == checkers.Unknown:
+			return true
+		}
+	}
+	return false
 }
 
 // latestWrite returns the value that any client has last tried to write to a key.
