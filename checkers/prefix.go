@@ -89,7 +89,10 @@ func (s *survival) propagate() (changed bool) {
 	}
 	for n, i := range slices.Backward(s.byCall) {
 		o, l := &s.h.Ops[i], s.ops[i]
-		for _, writer := range s.from[s.off[i]:s.off[i+1]] {
+		for j, writer := range s.from[s.off[i]:s.off[i+1]] {
+			if o.Reads() && o.Outcome == Committed && o.Results[j] == 0 {
+				writer = s.onlyDelete(i, o.Keys[j])
+			}
 			if writer >= 0 && !o.failedBlindly() {
 				extend(writer, i)
 			}
@@ -104,6 +107,32 @@ func (s *survival) propagate() (changed bool) {
 		}
 	}
 	return changed
+}
+
+// onlyDelete returns the delete that a reader must have seen when it found a key missing, or -1.
+// There is one if a value of the key was still in effect, and only one delete can have followed that value.
+func (s *survival) onlyDelete(reader int32, key int64) int32 {
+	read, epoch := &s.h.Ops[reader], s.ops[reader].latest
+	var storedAt int64 // the last call of a write that was in effect
+	var deletes []int32
+	for _, i := range s.byCall {
+		o := &s.h.Ops[i]
+		j := slices.Index(o.Keys, key)
+		refused := o.Outcome == Aborted || o.Kind == CAS && o.Outcome == Committed && !o.OK
+		switch {
+		case i == reader || j < 0 || !o.Writes() || refused || o.Call > read.Return:
+		case o.Values[j] == 0:
+			deletes = append(deletes, i)
+		case s.ops[i].survives >= epoch && s.deadline(i) < read.Call:
+			storedAt = o.Call
+		}
+	}
+
+	deletes = slices.DeleteFunc(deletes, func(i int32) bool { return s.deadline(i) < storedAt })
+	if storedAt == 0 || len(deletes) != 1 {
+		return -1
+	}
+	return deletes[0]
 }
 
 // powerFailedBetween reports whether a power failure separates an epoch from a later one.
@@ -169,9 +198,9 @@ func (s *survival) explain(ids []int64, epoch int) (lines []string) {
 		case by.Writes():
 			lines = append(lines, fmt.Sprintf("op %d must survive recovery, because the later write, op %d, did", id, by.ID))
 		case s.ops[i].onDisk:
-			lines = append(lines, fmt.Sprintf("op %d was on disk: op %d read its value after a power failure, at event %d", id, by.ID, by.Return))
+			lines = append(lines, fmt.Sprintf("op %d was on disk: op %d saw its effect after a power failure, at event %d", id, by.ID, by.Return))
 		default:
-			lines = append(lines, fmt.Sprintf("op %d survived recovery: op %d read its value", id, by.ID))
+			lines = append(lines, fmt.Sprintf("op %d survived recovery: op %d saw its effect", id, by.ID))
 		}
 	}
 	return lines
