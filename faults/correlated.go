@@ -81,7 +81,6 @@ type generator struct {
 	// The episode being drawn.
 	anchor  Trigger
 	subject string        // the host it is about
-	peer    string        // the host that the subject is talking to, if that is known
 	length  time.Duration // from the anchor to the end of its last step
 }
 

@@ -1,7 +1,7 @@
 package faults
 
 import (
-	"slices"
+	"cmp"
 	"time"
 )
 
@@ -12,7 +12,7 @@ func (g *generator) long() time.Duration { return g.octave(g.timeouts[0], 4*g.ti
 
 // worstCrash returns a power failure of a host, or a kill if the space has no power failures.
 func (g *generator) worstCrash(host string) Action {
-	if off := (PowerOff{g.machineOf(host)}); g.allows(off) {
+	if off := (PowerOff{g.machineOf(host)}); g.machineOf(host) != "" && g.allows(off) {
 		return off
 	}
 	return Kill{host}
@@ -26,22 +26,13 @@ func (g *generator) anyCrash(host string) Action {
 	return g.worstCrash(host)
 }
 
-// anyPeer returns the server that the subject is talking to, or else draws another one.
-func (g *generator) anyPeer() string {
-	others := except(g.servers, g.subject)
-	if slices.Contains(others, g.peer) {
-		return g.peer
-	}
-	return oneOf(g, others...)
-}
-
 // subjectDisk returns the subject's first disk, or that of a host that has one.
 func (g *generator) subjectDisk() DiskName { return g.disksOf(g.storageHost())[0] }
 
 // restartInThePast restarts the subject with a wall clock that is behind the time of its previous start.
 func (g *generator) restartInThePast() {
 	const stepBack = 10 * time.Second // longer than the faults of a plan last
-	g.add(0, g.long(), Clock{Name: g.machineOf(g.subject), Skew: -stepBack})
+	g.add(0, g.long(), Clock{Name: cmp.Or(g.machineOf(g.subject), g.subject), Skew: -stepBack})
 	g.add(0, g.brief(), g.anyCrash(g.subject))
 }
 
@@ -53,25 +44,33 @@ func (g *generator) totalCrash() {
 	}
 }
 
-// crashInBacklog crashes all servers after one timeout, usually while their syncs are delayed or
-// their answers are lost. Other clients may by then have read what was not synced, or will repeat a request.
+// crashInBacklog crashes all servers after one timeout, while their syncs are delayed, their
+// answers are lost, or both. Other clients may by then have read what was not synced, or will repeat a request.
 func (g *generator) crashInBacklog() {
 	round := g.timeouts[0]
 	at := round - g.upTo(round/8)
 
-	if length := round/8 + g.upTo(round/4); g.Chance(2, 3) {
+	backlog := oneOf(g, "syncs", "answers", "both")
+	if length := round/8 + g.upTo(round/4); backlog != "answers" {
 		delay := DiskFaults{SyncDelay: g.octave(length/4, length)} // a short one lets a write reach its second sync
 		for _, disk := range g.names.Disks {
 			g.add(at-length, length, Disk{disk, delay})
 		}
 	}
-	if length := round/4 + g.upTo(round/2); g.Chance(1, 2) {
+	if length := round/4 + g.upTo(round/2); backlog != "syncs" {
 		g.loseAnswers(at-length, length, g.servers...)
 	}
 
 	for _, h := range g.servers {
 		g.add(at, g.brief(), g.worstCrash(h))
 	}
+}
+
+// failSyncThenCrash cuts the power a few operations after a failed sync. Until then the page
+// cache hides what the disk lacks, and much later the subject may have rewritten it.
+func (g *generator) failSyncThenCrash() {
+	g.add(0, 0, FailSync{g.subjectDisk(), 1})
+	g.add(g.octave(g.timeouts[0]/4, g.timeouts[0]), g.brief(), g.worstCrash(g.subject))
 }
 
 // callFault returns the episode in which a call of the subject has a fault for a drawn time.
@@ -114,7 +113,7 @@ func (g *generator) laggingClient() {
 	} else {
 		direction := oneOf(g, towards, awayFrom)
 		for _, server := range g.servers {
-			g.add(0, away, Link{direction(server, client), LinkFaults{Delay: away}})
+			g.add(0, away, Link{direction(server, client), LinkFaults{Delay: min(away, maxFaultTime/2)}})
 		}
 	}
 
@@ -154,26 +153,6 @@ func (g *generator) cutOffInstead() {
 		}
 	}
 	g.cutOff(g.long(), bothWays)
-}
-
-// cutLink cuts one of the subject's links, briefly or beyond the timeout.
-func (g *generator) cutLink() {
-	length := oneOf(g, g.octave(g.timeouts[0]/16, g.timeouts[0]), g.long())
-	g.add(0, length, Cut{oneOf(g, bothWays, towards, awayFrom)(g.subject, g.anyPeer())})
-}
-
-// slowLink delays one direction of a link for much of the workload, so that answers arrive after their timeout.
-func (g *generator) slowLink() {
-	delay := LinkFaults{Delay: g.octave(g.timeouts[0]/4, 4*g.timeouts[0])}
-	g.add(0, g.octave(g.busy/4, g.busy), Link{towards(g.subject, g.anyPeer()), delay})
-}
-
-// restartAndMissPeer restarts the subject at once. It then hears nothing from one peer, whose
-// next message could otherwise tell it what it has forgotten.
-func (g *generator) restartAndMissPeer() {
-	timeout := g.timeouts[0]
-	g.add(0, g.octave(timeout/2, 4*timeout), Cut{awayFrom(g.subject, g.anyPeer())})
-	g.add(g.octave(max(timeout/2048, time.Microsecond), timeout/16), 200*time.Microsecond, g.anyCrash(g.subject))
 }
 
 func towards(a, b string) Ends  { return Ends{From: HostEnd(a), To: HostEnd(b)} }

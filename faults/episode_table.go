@@ -45,28 +45,24 @@ var episodes = slices.Concat([]episode{
 	{"power-off", 0, always, func(g *generator) { g.add(0, g.brief(), PowerOff{g.machineOf(g.subject)}) }},
 	{"kill", 0, always, func(g *generator) { g.add(0, g.brief(), Kill{g.subject}) }},
 	{"restart", 0, always, func(g *generator) { g.add(0, g.brief(), g.anyCrash(g.subject)) }},
-	{"restart-in-the-past", 0, allowing(KindSkew), (*generator).restartInThePast},
+	{"restart-in-the-past", 1, allowing(KindSkew), (*generator).restartInThePast},
 	{"crash-in-backlog", 0, always, (*generator).crashInBacklog},
 	{"fail-sync", 0, hasStorage, func(g *generator) { g.add(0, 0, FailSync{g.subjectDisk(), 1}) }},
+	{"fail-sync-then-crash", 0, allowing(KindFailSync), (*generator).failSyncThenCrash},
 	{"read-error", 0, always, callFault(CallFaults{EIORead: true}, (*generator).window)},
 	{"write-error", 0, always, callFault(CallFaults{EIOWrite: true}, (*generator).window)},
 	{"no-space", 0, hasStorage, func(g *generator) { g.add(0, g.window(), Disk{g.subjectDisk(), DiskFaults{Full: true}}) }},
 	{"no-descriptor", 0, allowing(KindEIOWrite, KindFull), callFault(CallFaults{NoDescriptor: true}, (*generator).window)},
 	{"reset", 0, always, callFault(CallFaults{Cut: true}, (*generator).brief)},
-	{"lose-answers", 0, always, func(g *generator) { g.loseAnswers(0, g.long(), g.subject) }},
-	{"lagging-client", 0, hasClients, (*generator).laggingClient},
+	{"lose-answers", 1, hasClients, func(g *generator) { g.loseAnswers(0, g.long(), g.subject) }},
+	{"lagging-client", 1, hasClients, (*generator).laggingClient},
 	{"long-crash", 0, hasPeers, func(g *generator) { g.add(0, g.long(), g.anyCrash(g.subject)) }},
-	{"peer-crash", 0, hasPeers, func(g *generator) { g.add(0, oneOf(g, g.brief(), g.long()), g.anyCrash(g.anyPeer())) }},
 	{"total-crash", 0, hasPeers, (*generator).totalCrash},
-	{"restart-and-miss-peer", 0, hasPeers, (*generator).restartAndMissPeer},
 	{"pause", 0, hasPeers, func(g *generator) { g.add(time.Microsecond, g.long(), Pause{g.subject}) }},
 	{"cut-off", 0, hasPeers, func(g *generator) { g.cutOff(g.long(), bothWays) }},
 	{"cut-off-instead", 0, hasPeers, (*generator).cutOffInstead},
 	{"mute", 0, hasPeers, func(g *generator) { g.cutOff(g.long(), towards) }},
-	{"deafen", 0, hasPeers, func(g *generator) { g.cutOff(g.long(), awayFrom) }},
-	{"cut-link", 0, hasPeers, (*generator).cutLink},
-	{"slow-link", 0, hasPeers, (*generator).slowLink},
-	{"split-clients", 0, func(g *generator) bool { return hasPeers(g) && hasClients(g) }, (*generator).splitClients},
+	{"split-clients", 1, func(g *generator) bool { return hasPeers(g) && hasClients(g) }, (*generator).splitClients},
 },
 	holdEpisodes("stall", KindStall, CallFaults{Stall: true}),
 	holdEpisodes("delay", KindDelay, CallFaults{Delay: true}),
@@ -108,7 +104,7 @@ func EpisodeSteps(s Space, anchor Trigger, e faultinfo.Episode) (steps []Step, l
 
 	g := newGenerator(Plan{}, s)
 	g.Stream = draw.New(e.Seed, "faults.episode")
-	g.subject, g.peer = e.Subject, e.Peer
+	g.subject = e.Subject
 	g.latency, g.timeouts, g.busy = defaultLatency, []time.Duration{e.Timeout}, e.Workload
 	if !episodes[i].applies(g) {
 		return nil, 0

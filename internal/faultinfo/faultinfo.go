@@ -83,7 +83,6 @@ type Episode struct {
 	Name    string
 	Seed    uint64
 	Subject string // the server that it is about
-	Peer    string // the host that the subject is talking to; may be empty
 
 	// Timeout is the time after which the servers or clients give up on a peer, and Workload
 	// that for which the clients work. Both are at the speed of the built-in designs.

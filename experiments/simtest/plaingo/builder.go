@@ -26,6 +26,14 @@ type planBuilder struct {
 	timeout time.Duration
 }
 
+// newBuilder returns a builder that adds to a plan. Its long outages outlast the timeouts of TCP, clients and servers.
+func (x *simulation) newBuilder(p faults.Plan, seed uint64) *planBuilder {
+	return &planBuilder{
+		simulation: x, Stream: draw.New(seed, "builder"), plan: p,
+		members: x.members(), end: x.RecoveryTime / 2, timeout: x.RecoveryTime / 4,
+	}
+}
+
 // afterServed counts time from the first answer to a client, so that no fault is spent on a cluster that still starts.
 func afterServed(d time.Duration) faults.Trigger { return faults.OnMark(1, markServed, "").After(d) }
 
@@ -66,6 +74,10 @@ type workload struct {
 	writes, deletes        int // percent of the operations, and of the writes
 }
 
+func (w workload) ops() faults.KV {
+	return faults.KV{Key: "ops", Value: fmt.Sprint(w.clients * w.burst * w.bursts)}
+}
+
 // setWorkload spreads a workload over the time up to g.end, and returns its period.
 func (g *planBuilder) setWorkload(w workload, timeout time.Duration) (period time.Duration) {
 	period = (g.end / time.Duration(w.bursts)).Truncate(time.Microsecond)
@@ -77,7 +89,7 @@ func (g *planBuilder) setWorkload(w workload, timeout time.Duration) (period tim
 
 	g.plan.Params = []faults.KV{
 		{Key: "clients", Value: fmt.Sprint(w.clients)},
-		{Key: "ops", Value: fmt.Sprint(w.clients * w.burst * w.bursts)},
+		w.ops(),
 		{Key: "keys", Value: fmt.Sprint(min(int64(w.keys), g.mostKeys()))},
 		{Key: "writes", Value: fmt.Sprint(w.writes)},
 		{Key: "think", Value: "0s"},
@@ -87,14 +99,14 @@ func (g *planBuilder) setWorkload(w workload, timeout time.Duration) (period tim
 }
 
 // addEpisode adds an episode about a server, as far as the scenario allows it. It returns the episode's length.
-func (g *planBuilder) addEpisode(name string, anchor faults.Trigger, server, peer string) time.Duration {
+func (g *planBuilder) addEpisode(name string, anchor faults.Trigger, server string) time.Duration {
 	space := g.space
 	if clients, _ := faults.Lookup(g.plan.Params, "clients"); clients == "1" { // faults aim at the first two
 		space.Hosts = slices.DeleteFunc(slices.Clone(space.Hosts), func(host string) bool { return host == run.TargetedClients()[1] })
 	}
 
 	steps, length := faults.EpisodeSteps(space, anchor, faultinfo.Episode{
-		Name: name, Seed: g.Uint64(), Subject: server, Peer: peer,
+		Name: name, Seed: g.Uint64(), Subject: server,
 		Timeout: g.unscale(g.timeout), Workload: g.unscale(g.end), Stretch: g.scale,
 	})
 	g.plan.Steps = append(g.plan.Steps, steps...)

@@ -111,7 +111,7 @@
 //     Nagle's algorithm is always off.
 //
 // Reading route: scenario.go and contracts.go (the API); run.go, plans.go, world.go, server.go,
-// client.go and operator.go (a run); builder.go, heavy.go and leader.go (heavy plans);
+// client.go and operator.go (a run); builder.go, heavy.go, series.go and leader.go (heavy plans);
 // points.go, sweep.go, sweep_situations.go and sweep_disturbances.go (the sweep);
 // guest.go (inside a client). Then in internal: contract (workloads and checks), overlay (the edits),
 // kernel (the simulator's side of a process), vfs (files), and cover and instrument (the other builds).

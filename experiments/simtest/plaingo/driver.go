@@ -20,7 +20,8 @@ import (
 var stopFlag = flag.Uint64("tornpage.stop", 0, "with -tornpage.plan: stop at this `event` and wait for a debugger")
 
 // defaultStrategies has the sweep in place of "windows", which needs the types of message that TCP does not show.
-const defaultStrategies = driver.SweepName + ",swarm,correlated"
+// It leaves out "swarm", whose faults are mostly too short for servers with real timeouts.
+const defaultStrategies = driver.SweepName + ",correlated"
 
 const unreachableAdvice = `Clients must dial a Server.Name. Servers must listen on all addresses (such as ":8080"), not on localhost, ` +
 	`and be ready within RecoveryTime. Get must return "" and no error for a missing key.`

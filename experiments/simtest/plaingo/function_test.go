@@ -166,6 +166,7 @@ func TestServerThatCannotRestartGetsAReport(t *testing.T) {
 
 func TestKnownFailures(t *testing.T) {
 	onlySeed1(t)
+	setFlag(t, "tornpage.strategy", "swarm,correlated")
 	s := readOnly(func() { panic(net.ErrClosed) })
 	s.KnownFailures = []string{"another bug", "panic broken.*closed network"}
 	requireOutput(t, s, `(?s)^known failure at seed 1 \(swarm\): panic.*known failure at seed 1 \(correlated\).*all 2 runs ended in known failures`)

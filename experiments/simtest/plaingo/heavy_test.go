@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/search"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/faults"
@@ -20,7 +21,9 @@ import (
 // generator returns the function from seeds to plans of a scenario with so many servers.
 func generator(t require.TestingT, s Scenario, servers int) (run.Scenario, func(seed uint64) faults.Plan) {
 	x, sc := simulationOf(t, s, servers)
-	return sc, func(seed uint64) faults.Plan { return x.varyPlan(x.adaptPlan(sc.Plan(seed))) }
+	return sc, func(seed uint64) faults.Plan {
+		return x.varyPlan(search.Correlated{}.Name(), x.adaptPlan(search.Correlated{}.Plan(sc, seed)))
+	}
 }
 
 func simulationOf(t require.TestingT, s Scenario, servers int) (*simulation, run.Scenario) {
@@ -95,7 +98,7 @@ func TestMostPlansAreSmallAndSomeAreLarge(t *testing.T) {
 		mostOps = max(mostOps, ops)
 		mostClients = max(mostClients, v.Int("clients", 0, 0, 1<<20))
 	}
-	require.Greater(t, small, int64(plans*2/3))
+	require.Greater(t, small, int64(plans/2))
 	require.Greater(t, mostOps, int64(2000))
 	require.Greater(t, mostClients, int64(24))
 }

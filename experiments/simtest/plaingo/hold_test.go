@@ -27,7 +27,7 @@ func TestPauseWidensARareRace(t *testing.T) {
 		}
 	})
 	s.LogFailures = []string{"lease has expired"}
-	s.SkipFaults = []string{"power-off", "fail-sync", "eio-write"} // which leaves out the fixed plans
+	s.SkipFaults = []string{"power-off", "fail-sync", "eio-write"}
 	plaingo.ExpectFailure(t, s, "lease has expired")
 }
 

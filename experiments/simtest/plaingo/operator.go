@@ -64,7 +64,7 @@ func (w *world) Operate(step faults.Operator) {
 	s := w.server(step.Host)
 	if step.Name != startAction {
 		w.pending = append(w.pending, step)
-	} else if !s.hasRun {
+	} else if s.boots == 0 {
 		s.stopped, s.late = false, false
 	}
 }
@@ -150,7 +150,7 @@ func (w *world) carryOut(c *client, step faults.Operator) {
 		default:
 			s.pendingDamage = append(s.pendingDamage, step.Name)
 		}
-		s.stopped, s.late = stopped, late && !s.hasRun
+		s.stopped, s.late = stopped, late && s.boots == 0
 		w.awaitStart(m, s)
 	default:
 		w.runAction(c, step)

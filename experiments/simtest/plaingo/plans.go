@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"tornpage/experiments/internal/search"
 	"tornpage/experiments/internal/userrun"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -51,9 +52,12 @@ func (x *simulation) adaptPlan(p faults.Plan) faults.Plan {
 	return x.withInodeCommits(withProbes(p))
 }
 
-// varyPlan replaces some of the adapted plans with heavy ones.
-func (x *simulation) varyPlan(p faults.Plan) faults.Plan {
-	return x.withEnding(x.drawPreemption(x.limitKeys(x.drawHeavy(p))))
+// varyPlan completes an adapted plan of a strategy.
+func (x *simulation) varyPlan(strategy string, p faults.Plan) faults.Plan {
+	if strategy == (search.Correlated{}).Name() {
+		p = x.drawHeavy(p)
+	}
+	return x.withEnding(x.drawPreemption(x.limitKeys(p)))
 }
 
 // withEnding adds the settings for what happens after the faults of a generated plan.

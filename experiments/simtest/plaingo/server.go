@@ -71,7 +71,6 @@ type server struct {
 	extraArgs []string // from Operator.Start
 
 	process   *serverProcess // nil while none runs
-	hasRun    bool
 	boots     int
 	listened  bool   // some process of it has listened
 	lastExit  string // how it last ended by itself
@@ -157,10 +156,10 @@ func bootServer(m host.Machine) {
 func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm time.Duration) kernel.Exit {
 	s := p.server
 	noteRestart := func() { w.run.Restarts = append(w.run.Restarts, w.run.Env.Recorder.Stamp()) }
-	if s.hasRun {
+	if s.boots > 0 {
 		noteRestart()
 	}
-	s.process, s.hasRun = p, true
+	s.process = p
 	s.boots++
 	defer func() { // also runs when a fault kills the process
 		if s.process == p {

@@ -140,7 +140,7 @@ func (s *sweep) isComplete() bool {
 func (s *sweep) next(sc run.Scenario) *tinyPlan {
 	n, isCluster := len(s.plans), len(s.members()) > 1
 	interval := plansPerSituation
-	if len(s.unseen) > 0 && !isCluster {
+	if len(s.unseen) > 0 {
 		interval = 2
 	}
 
@@ -298,15 +298,21 @@ func (s *sweep) addVisit(name string, v *visit) (_ *point, allowsMore bool) {
 	p := cmp.Or(s.byName[name], &point{name: name, recovery: true})
 	var added []disturbance
 	for _, d := range disturbancesOf(v) {
-		if !slices.Contains(p.disturbances, d) && s.allows(d.episode, v.server) {
+		if !slices.Contains(p.disturbances, d) && s.allows(d.episode) {
 			added = append(added, d)
 		}
 	}
 
-	// All but the first come in random order, so that a short test gives each episode to some points.
-	for i := 2; i < len(added); i++ {
-		j := 1 + s.random.N(uint64(i))
-		added[i], added[j] = added[j], added[i]
+	// A crash and a disk error come first. The rest come in random order, so that a short test gives each episode to some points.
+	if len(added) > 1 {
+		rest := added[1:]
+		for i := range rest {
+			j := s.random.N(uint64(i + 1))
+			rest[i], rest[j] = rest[j], rest[i]
+		}
+		if i := slices.IndexFunc(rest, disturbance.isDiskError); i > 0 {
+			rest[0], rest[i] = rest[i], rest[0]
+		}
 	}
 	if len(added) > 0 {
 		p.turns = min(p.turns, len(p.disturbances))

@@ -15,6 +15,10 @@ import (
 // disturbance is an episode at one of the marks of a point.
 type disturbance struct{ mark, episode string }
 
+func (d disturbance) isDiskError() bool {
+	return d.episode == "fail-sync" || d.episode == "write-error"
+}
+
 // disturbancesOf derives what can happen at a visit from the marks and faults of its call. The first finds the most common mistakes.
 func disturbancesOf(v *visit) (all []disturbance) {
 	add := func(applies bool, marks []string, episodes ...string) {
@@ -44,7 +48,7 @@ func disturbancesOf(v *visit) (all []disturbance) {
 	add(has(kernel.WriteError), partly, "write-error")
 	add(has(kernel.NoDescriptor), first, "no-descriptor")
 	add(slices.Contains([]*kernel.Call{kernel.Create, kernel.Write, kernel.Allocate, kernel.Link}, call), partly, "no-space")
-	add(call == kernel.Sync, first, "fail-sync")
+	add(call == kernel.Sync, first, "fail-sync", "fail-sync-then-crash")
 	add(has(kernel.Pause), first, "short-goroutine-pause", "long-goroutine-pause", "goroutine-pause-then-crash")
 
 	// Until a server listens, no request can overtake a call, and no other machine can tell its calls apart.
@@ -56,14 +60,14 @@ func disturbancesOf(v *visit) (all []disturbance) {
 	add(has(kernel.Stall) && call.Ends != "", first, "stall-then-crash")
 	add(call == kernel.Sync || call == kernel.Rename || call == kernel.Send, last,
 		"restart-in-the-past", "lose-answers", "lagging-client", "split-clients",
-		"long-crash", "peer-crash", "total-crash", "cut-off", "cut-link", "pause")
+		"long-crash", "total-crash", "cut-off")
 	return all
 }
 
 // allows reports whether an episode has any step in this scenario.
-func (s *sweep) allows(episode, server string) bool {
-	g := s.newBuilder(faults.Plan{}, 0)
-	g.addEpisode(episode, faults.At(0), server, "")
+func (x *simulation) allows(episode string) bool {
+	g := x.newBuilder(faults.Plan{}, 0)
+	g.addEpisode(episode, faults.At(0), g.members[0])
 	return len(g.plan.Steps) > 0
 }
 
@@ -75,7 +79,7 @@ func (s *sweep) disturb(t target, d disturbance) *tinyPlan {
 	g.plan.Comment = append(slices.Clip(parent.Comment), "episode: "+d.episode)
 
 	first := len(g.plan.Steps)
-	length := g.addEpisode(d.episode, anchor.trigger, t.server, t.Peer)
+	length := g.addEpisode(d.episode, anchor.trigger, t.server)
 	if parent.depth == 0 && len(parent.absent) > 0 && anchor.at > parent.servedAt {
 		length = max(length, g.swapMajority(anchor.trigger, t.server, parent.absent))
 	}

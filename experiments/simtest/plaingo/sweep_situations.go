@@ -3,13 +3,11 @@
 package plaingo
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"tornpage/experiments/internal/run"
 	"tornpage/faults"
-	"tornpage/sim/draw"
 )
 
 // tinyPlan is a plan of the sweep. Its clients work at a steady pace until the faults end.
@@ -28,10 +26,6 @@ type tinyPlan struct {
 	recorded    bool          // or too long to be
 }
 
-func (w workload) ops() faults.KV {
-	return faults.KV{Key: "ops", Value: fmt.Sprint(w.clients * w.burst * w.bursts)}
-}
-
 // situation is a kind of plan that aims at no point. The sweep learns its points from most of them.
 // None has more than six clients and 150 operations, which is the limit of a contract with a Model.
 type situation struct {
@@ -46,10 +40,10 @@ type situation struct {
 var situations = []situation{
 	{"one-client", 0, workload{clients: 1, burst: 1, bursts: 8, keys: 8, writes: 70}, nil, nil},
 	{"contention", 7, workload{clients: 6, burst: 1, bursts: 25, keys: 1, writes: 50}, nil, (*sweep).contend},
-	{"crash-series", 16, workload{clients: 4, burst: 1, bursts: 32, keys: 4, writes: 50}, (*sweep).crashesServers, (*sweep).crashInSeries},
+	{"crash-series", 26, workload{clients: 4, burst: 1, bursts: 32, keys: 4, writes: 50}, (*sweep).crashesServers, (*sweep).crashInSeries},
 	{"restart", 2, workload{clients: 2, burst: 2, bursts: 8, keys: 16, writes: 80}, (*sweep).crashesServers, (*sweep).restartHalfway},
 	{"mixed", 2, workload{clients: 3, burst: 2, bursts: 6, keys: 16, writes: 70}, nil, (*sweep).operateOnBareMajority},
-	{"uneven-links", 12, workload{clients: 4, burst: 3, bursts: 5, keys: 1, writes: 50}, (*sweep).hasSeveralLinks, (*sweep).slowLinksDown},
+	{"uneven-links", 6, workload{clients: 4, burst: 3, bursts: 5, keys: 1, writes: 50}, (*sweep).hasSeveralLinks, (*sweep).slowLinksDown},
 	{"skewed-clocks", 2, workload{clients: 3, burst: 1, bursts: 12, keys: 2, writes: 50}, (*sweep).hasSeveralClocks, (*sweep).skewClocks},
 	{"lost-answers", 3, workload{clients: 4, burst: 1, bursts: 24, keys: 4, writes: 50}, nil, (*sweep).loseAnswers},
 	{"shutdown", 1, workload{clients: 2, burst: 2, bursts: 8, keys: 16, writes: 80}, (*sweep).terminatesServers, (*sweep).terminateHalfway},
@@ -82,14 +76,6 @@ func (s *sweep) hasSeveralClocks() bool {
 
 // hasSlowTimers reports whether a server has a timer that may not fire within an ordinary plan.
 func (s *sweep) hasSlowTimers() bool { return s.timers.last > s.RecoveryTime }
-
-// newBuilder returns a builder that adds to a plan. Its long outages outlast the timeouts of TCP, clients and servers.
-func (s *sweep) newBuilder(p faults.Plan, seed uint64) *planBuilder {
-	return &planBuilder{
-		simulation: s.simulation, Stream: draw.New(seed, "builder"), plan: p,
-		members: s.members(), end: s.RecoveryTime / 2, timeout: s.RecoveryTime / 4,
-	}
-}
 
 // drawSituation returns a plan of a situation.
 func (s *sweep) drawSituation(sc run.Scenario, seed uint64, row situation) *tinyPlan {
@@ -141,7 +127,7 @@ func (s *sweep) crashInSeries(g *planBuilder, p *tinyPlan) {
 	g.setWorkload(p.workload, s.RecoveryTime/2) // a client that repeats a request then does so after the restart
 
 	for i := range time.Duration(crashes) {
-		g.addEpisode("crash-in-backlog", afterServed(i*g.timeout), g.members[0], "")
+		g.addEpisode("crash-in-backlog", afterServed(i*g.timeout), g.members[0])
 	}
 	g.end += s.RecoveryTime / 3 // by then, the timeouts of the interrupted operations have nearly run out
 }
@@ -152,7 +138,7 @@ func (s *sweep) restartHalfway(g *planBuilder, _ *tinyPlan) {
 	if s.skips(faults.KindPowerOff.String()) {
 		crash = "kill"
 	}
-	g.addEpisode(crash, afterServed(g.end/2+g.upTo(g.end/8)), oneOf(g, g.members...), "")
+	g.addEpisode(crash, afterServed(g.end/2+g.upTo(g.end/8)), oneOf(g, g.members...))
 }
 
 // terminateHalfway reveals the points of a shutdown.
@@ -186,7 +172,7 @@ func (s *sweep) loseAnswers(g *planBuilder, p *tinyPlan) {
 
 	for i := range time.Duration(outages) {
 		for _, server := range g.members {
-			g.addEpisode("lose-answers", afterServed(g.end/12+i*g.end/outages), server, "")
+			g.addEpisode("lose-answers", afterServed(g.end/12+i*g.end/outages), server)
 		}
 	}
 }

@@ -79,7 +79,7 @@ func TestFewPlansAndUnreachedMarksAreReported(t *testing.T) {
 	setFlag(t, "test.v", "true")
 	s := keyValue("")
 	s.LogMarks = map[string]string{"recovery": "recovered [1-9]", "snapshot": "installed a snapshot"}
-	requireOutput(t, s, `warning: no plan reached 1 of 2 marks: snapshot\nwarning: seeds generated only 2 plans.* -tornpage.seeds=100`)
+	requireOutput(t, s, `warning: no plan reached 1 of 2 marks: snapshot\nwarning: seeds generated only 1 plan.* -tornpage.seeds=100`)
 }
 
 func TestUntestedFunctionFails(t *testing.T) {

@@ -12,12 +12,6 @@ import (
 // slowEvents replaces enoughEvents if every event costs a switch between real processes.
 const slowEvents = 40_000
 
-// With a sweep, each strategy gets fewer events. The sweep gets enough for most of its situations.
-const (
-	sweptEvents   = 50_000
-	sampledEvents = 25_000
-)
-
 // slowShrinkTime bounds the shrinking of a plan of real processes, whose runs can take seconds.
 const slowShrinkTime = 2 * time.Minute
 
@@ -46,7 +40,7 @@ func (d *Driver) adaptOptions() {
 	for i, s := range d.opt.strategies {
 		d.opt.strategies[i] = d.adapt(s)
 		if d.cfg.Vary != nil {
-			d.opt.strategies[i] = adapted{d.opt.strategies[i], d.cfg.Vary}
+			d.opt.strategies[i] = adapted{d.opt.strategies[i], func(p faults.Plan) faults.Plan { return d.cfg.Vary(s.Name(), p) }}
 		}
 	}
 	if d.opt.sweeps {

@@ -38,8 +38,8 @@ type Planning struct {
 	CompletesSweep bool
 	// Adapt changes every generated plan before it runs.
 	Adapt func(faults.Plan) faults.Plan
-	// Vary may then replace the plan of a seed. Fixed plans and scripts stay as they are.
-	Vary func(faults.Plan) faults.Plan
+	// Vary may then replace the plan that a strategy gave a seed. Fixed plans and scripts stay as they are.
+	Vary func(strategy string, p faults.Plan) faults.Plan
 }
 
 // Observers are called while a test runs.

@@ -35,11 +35,13 @@ func shortPlan(sc run.Scenario, seed, ops int, steps string) (faults.Plan, error
 }
 
 // newFixedPlans returns those of the plans that lie within the scenario's fault budget.
-func newFixedPlans(sc run.Scenario, few bool) (s fixedPlans, err error) {
-	tears := firstBootTears
-	if few {
-		tears = 1
+// A scenario with a Config.NewSweep gets none, because that disturbs the same calls.
+func (d *Driver) newFixedPlans() (s fixedPlans, err error) {
+	sc := d.sc
+	if d.cfg.NewSweep != nil {
+		return nil, nil
 	}
+
 	add := func(ops int, steps string) {
 		p, parseErr := shortPlan(sc, len(s)+1, ops, steps)
 		if parseErr != nil {
@@ -50,14 +52,14 @@ func newFixedPlans(sc run.Scenario, few bool) (s fixedPlans, err error) {
 	}
 	disks := sc.Space.Names.Disks
 	for i, d := range disks {
-		for n := range tears {
+		for n := range firstBootTears {
 			add(80, fmt.Sprintf("at %dms disk %s/%s fail-sync", 20+15*n, d.Machine, d.Disk))
 			add(80, fmt.Sprintf("at %dms for 20ms disk %s/%s eio-write=100%%", 20+15*n, d.Machine, d.Disk))
 		}
 		if i > 0 && disks[i-1].Machine == d.Machine {
 			continue
 		}
-		for n := range firstBootDepth * tears {
+		for n := range firstBootDepth * firstBootTears {
 			for _, mark := range []string{"io.write", "io.sync"} {
 				add(4, fmt.Sprintf("after %d %s for 1ms power-off %s", 1+n%firstBootDepth, mark, d.Machine))
 			}
@@ -79,7 +81,7 @@ func newFixedPlans(sc run.Scenario, few bool) (s fixedPlans, err error) {
 // runFixedPlans runs the fixed plans, and reports whether all pass.
 func (d *Driver) runFixedPlans() bool {
 	d.t.Helper()
-	plans, err := newFixedPlans(d.sc, d.cfg.RealProcesses)
+	plans, err := d.newFixedPlans()
 	if err != nil {
 		d.t.Fatalf("simtest: %v", err)
 	}

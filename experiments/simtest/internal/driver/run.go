@@ -181,7 +181,7 @@ func (d *Driver) seeds() {
 	switch {
 	case first.Seeds == 0:
 		d.t.Fatalf("simtest: not one seed ended within %v: give -tornpage.for more time", d.opt.limit)
-	case d.cfg.Custom && !d.opt.chosen && !d.sweepProgress().Complete && !d.runFixedPlans():
+	case d.cfg.Custom && !d.opt.chosen && !d.runFixedPlans():
 	case d.passedRuns == 0:
 		d.t.Errorf("all %d runs ended in known failures, so nothing else was tested", d.knownFailures)
 	case first.Untested():

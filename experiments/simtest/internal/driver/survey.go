@@ -99,9 +99,6 @@ func (d *Driver) Survey(ctx context.Context, visit func(SurveyedRun) (more bool)
 // expectSeeds is how many seeds ExpectFailure tries unless a flag asks for more.
 const expectSeeds = 1000
 
-// earlySeeds is how many of them precede the fixed plans if servers are real processes.
-const earlySeeds = 10
-
 // ExpectFailure returns the first failure that matches a pattern, and fails the test if there is none.
 func (d *Driver) ExpectFailure(pattern string) Failure {
 	d.t.Helper()
@@ -113,18 +110,12 @@ func (d *Driver) ExpectFailure(pattern string) Failure {
 	if d.opt.seeds == anySeeds || d.opt.seeds < expectSeeds {
 		d.opt.seeds = expectSeeds
 	}
-	fixed, err := newFixedPlans(d.sc, d.cfg.RealProcesses)
+	fixed, err := d.newFixedPlans()
 	if err != nil {
 		d.t.Fatalf("simtest: %v", err)
 	}
 	var others Totals
 	rounds := []options{d.opt, {first: 1, seeds: uint64(len(fixed)), strategies: []search.Strategy{d.adapt(fixed)}}}
-	if d.cfg.RealProcesses { // all seeds would take long, so the fixed plans come early, and then the sweep joins in
-		rest := d.opt
-		rounds[0].seeds, rest.first, rest.seeds = earlySeeds, rest.first+earlySeeds, rest.seeds-earlySeeds
-		rounds[0].sweeps = false
-		rounds = append(rounds, rest)
-	}
 	for _, opt := range rounds {
 		var found Failure
 		var plan faults.Plan
@@ -170,8 +161,8 @@ func (d *Driver) prepareSurvey() {
 func (d *Driver) survey(ctx context.Context, opt options, visit func(strategy search.Strategy, seed uint64, r *search.Row) bool) {
 	d.t.Helper()
 	plans := interleaved{strategies: opt.strategies, firstSeed: opt.first}
-	if opt.sweeps && d.sweepsAndSamples() {
-		plans.sweep, plans.swept, plans.firstSwept = d.sweep, sweptPerSeed, d.opt.first
+	if d.sweepsAndSamples() {
+		plans.sweep, plans.swept = d.sweep, sweptPerSeed
 	}
 
 	runs := uint64(0)
@@ -200,8 +191,8 @@ type interleaved struct {
 	firstSeed  uint64
 
 	// Before each seed come the next few plans of the sweep, if there is one.
-	sweep             search.Strategy
-	swept, firstSwept uint64
+	sweep search.Strategy
+	swept uint64
 }
 
 func (s interleaved) perSeed() uint64 { return s.swept + uint64(len(s.strategies)) }
@@ -212,7 +203,7 @@ func (interleaved) About() string { return "each seed under several strategies" 
 func (s interleaved) at(run uint64) (search.Strategy, uint64) {
 	round, position := run/s.perSeed(), run%s.perSeed()
 	if position < s.swept {
-		return s.sweep, s.firstSwept + round*s.swept + position
+		return s.sweep, s.firstSeed + round*s.swept + position
 	}
 	return s.strategies[position-s.swept], s.firstSeed + round
 }

@@ -28,8 +28,8 @@ type SweepProgress struct {
 	UnfiredTimer time.Duration // after which a timer is due that no plan waits for; 0: there is none
 }
 
-// sweptPerSeed is how many plans of Config.NewSweep take about as long as one seed's sampled plans.
-const sweptPerSeed = 6
+// sweptPerSeed is how many plans of Config.NewSweep take about as long as the plan of one seed.
+const sweptPerSeed = 3
 
 // sweepPoints runs Config.NewSweep for half of the time of opt, and leaves the rest there. It reports whether all plans passed.
 func (d *Driver) sweepPoints(opt *options) bool {
@@ -41,7 +41,7 @@ func (d *Driver) sweepPoints(opt *options) bool {
 
 	opt.limit, opt.atLeast = (opt.limit+1)/2, opt.atLeast/2
 	own := *opt
-	own.events, opt.events = min(opt.events, sweptEvents), min(opt.events, sampledEvents)
+	own.events *= 2 // enough for most of its situations
 	if d.completesSweep() {
 		planned := uint64(0)
 		if own.seeds != anySeeds {
