@@ -45,7 +45,7 @@ var episodes = slices.Concat([]episode{
 	{"power-off", 0, always, func(g *generator) { g.add(0, g.brief(), PowerOff{g.machineOf(g.subject)}) }},
 	{"kill", 0, always, func(g *generator) { g.add(0, g.brief(), Kill{g.subject}) }},
 	{"restart", 0, always, func(g *generator) { g.add(0, g.brief(), g.anyCrash(g.subject)) }},
-	{"restart-in-the-past", 1, allowing(KindSkew), (*generator).restartInThePast},
+	{"restart-in-the-past", 1, func(g *generator) bool { return g.space.Profile.StaleViews && allowing(KindSkew)(g) }, (*generator).restartInThePast},
 	{"crash-in-backlog", 0, always, (*generator).crashInBacklog},
 	{"fail-sync", 0, hasStorage, func(g *generator) { g.add(0, 0, FailSync{g.subjectDisk(), 1}) }},
 	{"fail-sync-then-crash", 0, allowing(KindFailSync), (*generator).failSyncThenCrash},
@@ -54,15 +54,15 @@ var episodes = slices.Concat([]episode{
 	{"no-space", 0, hasStorage, func(g *generator) { g.add(0, g.window(), Disk{g.subjectDisk(), DiskFaults{Full: true}}) }},
 	{"no-descriptor", 0, allowing(KindEIOWrite, KindFull), callFault(CallFaults{NoDescriptor: true}, (*generator).window)},
 	{"reset", 0, always, callFault(CallFaults{Cut: true}, (*generator).brief)},
-	{"lose-answers", 1, hasClients, func(g *generator) { g.loseAnswers(0, g.long(), g.subject) }},
-	{"lagging-client", 1, hasClients, (*generator).laggingClient},
+	{"lose-answers", 1, hasStaleClients, func(g *generator) { g.loseAnswers(0, g.long(), g.subject) }},
+	{"lagging-client", 1, hasStaleClients, (*generator).laggingClient},
 	{"long-crash", 0, hasPeers, func(g *generator) { g.add(0, g.long(), g.anyCrash(g.subject)) }},
 	{"total-crash", 0, hasPeers, (*generator).totalCrash},
 	{"pause", 0, hasPeers, func(g *generator) { g.add(time.Microsecond, g.long(), Pause{g.subject}) }},
 	{"cut-off", 0, hasPeers, func(g *generator) { g.cutOff(g.long(), bothWays) }},
 	{"cut-off-instead", 0, hasPeers, (*generator).cutOffInstead},
 	{"mute", 0, hasPeers, func(g *generator) { g.cutOff(g.long(), towards) }},
-	{"split-clients", 1, func(g *generator) bool { return hasPeers(g) && hasClients(g) }, (*generator).splitClients},
+	{"split-clients", 1, func(g *generator) bool { return hasPeers(g) && hasStaleClients(g) }, (*generator).splitClients},
 },
 	holdEpisodes("stall", KindStall, CallFaults{Stall: true}),
 	holdEpisodes("delay", KindDelay, CallFaults{Delay: true}),
@@ -73,7 +73,7 @@ func always(*generator) bool              { return true }
 func hasStorage(g *generator) bool        { return len(g.storage) > 0 }
 func hasPeers(g *generator) bool          { return len(g.servers) > 1 }
 func hasGroups(g *generator) bool         { return len(g.groups) > 0 }
-func hasClients(g *generator) bool        { return len(g.clients) > 0 }
+func hasStaleClients(g *generator) bool   { return g.space.Profile.StaleViews && len(g.clients) > 0 }
 func hasDamageableDisk(g *generator) bool { return slices.ContainsFunc(g.names.Disks, g.damageable) }
 
 // allowing returns the condition that the space has all of some kinds of fault.
