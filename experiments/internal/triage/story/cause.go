@@ -13,11 +13,15 @@ import (
 // faultGroup is the steps of a plan that inject the same kinds of fault.
 type faultGroup struct {
 	kinds   []faults.Kind
+	ofCalls bool  // they affect single calls, which the phrases of their kinds would misdescribe
 	steps   []int // indexes in the plan
 	targets []string
 }
 
 func (g faultGroup) String() string {
+	if g.ofCalls {
+		return "a failed or delayed call (" + list(g.kinds, faults.Kind.String) + ") in " + format.List(g.targets)
+	}
 	if len(g.kinds) > 1 {
 		return "faults (" + list(g.kinds, faults.Kind.String) + ") on " + format.List(g.targets)
 	}
@@ -35,11 +39,11 @@ func (w *watch) groupFaults(include func(step int) bool) (groups []faultGroup) {
 		if !w.tookEffect(i) || !include(i) {
 			continue
 		}
-		kinds := step.Action.Kinds()
-		n := slices.IndexFunc(groups, func(g faultGroup) bool { return slices.Equal(g.kinds, kinds) })
+		kinds, ofCalls := step.Action.Kinds(), faults.Describe(step.Action).AffectsOneCall
+		n := slices.IndexFunc(groups, func(g faultGroup) bool { return slices.Equal(g.kinds, kinds) && g.ofCalls == ofCalls })
 		if n < 0 {
 			n = len(groups)
-			groups = append(groups, faultGroup{kinds: kinds})
+			groups = append(groups, faultGroup{kinds: kinds, ofCalls: ofCalls})
 		}
 		g := &groups[n]
 		g.steps = append(g.steps, i)
