@@ -48,6 +48,9 @@ type crashDraw struct {
 func (d *Disk) drawMode(site, id uint64, first, last uint64) crashDraw {
 	r := d.stream(site, d.crashes, id, 0)
 	k := crashDraw{d: d, id: id, mode: modeOf[r.N(uint64(len(modeOf)))]}
+	if d.losesUnsynced {
+		k.mode = KeepNothing
+	}
 	k.cut = first - 1 + r.N(last-first+2)
 	return k
 }
@@ -76,6 +79,9 @@ func (k *crashDraw) pick(site, a, b uint64, n uint64) uint64 {
 	}
 	return r.N(n)
 }
+
+// LoseUnsynced gives all later power-offs the mode KeepNothing.
+func (d *Disk) LoseUnsynced() { d.losesUnsynced = true }
 
 // PowerOff cuts the power: what was not synced becomes one of the states that
 // the disk allows, and the cache is cold. All handles are void: open the files

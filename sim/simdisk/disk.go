@@ -28,7 +28,8 @@ type Disk struct {
 	crashes uint64
 	used    int64 // bytes of files, each rounded up to 4 KiB
 
-	orderedNames bool // see OrderNames
+	orderedNames  bool // see OrderNames
+	losesUnsynced bool // see LoseUnsynced
 
 	pool   pool
 	spill  *Spill // nil: all bytes stay in memory

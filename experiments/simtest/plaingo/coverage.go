@@ -149,11 +149,12 @@ func (x *simulation) unsearched(s driver.Summary) (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("seeds generated only %s, too few to trust a pass; run more with -tornpage.seeds=%d",
 			format.Plural(int(s.Plans), "plan"), driver.TrustedPlans))
 	case p.Plans == 0 || p.Complete:
+	case len(x.members()) == 1:
+		warnings = append(warnings, fmt.Sprintf("the sweep has tried only %d of %d disturbances, at %d of %d points; %s",
+			p.TriedCombinations, p.Combinations, p.CoveredPoints, p.Points, advice))
 	case p.CoveredPoints < p.Points:
 		warnings = append(warnings, fmt.Sprintf("the sweep has not disturbed %d of the %d calls and locks that it found; %s",
 			p.Points-p.CoveredPoints, p.Points, advice))
-	case len(x.members()) == 1:
-		warnings = append(warnings, fmt.Sprintf("the sweep has tried only %d of %d disturbances; %s", p.TriedCombinations, p.Combinations, advice))
 	}
 
 	if timer := s.Sweep.UnfiredTimer; timer > 0 {

@@ -32,6 +32,9 @@ const finalizerFault = "finalizers"
 // shutdownSetting restarts every server by SIGTERM before the final reads. It takes the place of a final crash.
 const shutdownSetting = "recovery.shutdown"
 
+// unsyncedSetting with the value "lost" makes every power failure lose all that was not synced. Otherwise it loses a random part.
+const unsyncedSetting = "fs.unsynced"
+
 // probeSetting turns on contract.Contract.Probe. Every generated plan has it.
 const probeSetting = run.ProbeSetting
 
@@ -46,7 +49,7 @@ const shortSetting = "recovery.short"
 var optionSettings = append([]string{probeSetting}, unvariedSettings...)
 
 // unvariedSettings are those for which swarm draws no value.
-var unvariedSettings = append([]string{shortSetting, shutdownSetting, ext4Setting, commitSetting, statementSetting}, heavySettings...)
+var unvariedSettings = append([]string{shortSetting, shutdownSetting, ext4Setting, commitSetting, unsyncedSetting, statementSetting}, heavySettings...)
 
 func hasHeavySettings(p faults.Plan) bool {
 	return slices.ContainsFunc(p.Config, func(kv faults.KV) bool { return slices.Contains(heavySettings, kv.Key) })
@@ -80,8 +83,9 @@ type options struct {
 	deletes      int           // percent of the puts
 	collectEvery time.Duration // 0: finalizers never run
 
-	allProbes    bool // also those that plans of earlier releases lack
-	inodeCommits bool // see commitSetting
+	allProbes     bool // also those that plans of earlier releases lack
+	inodeCommits  bool // see commitSetting
+	losesUnsynced bool
 
 	statementDelay time.Duration // 0: goroutines are not preempted between statements
 }
@@ -104,6 +108,7 @@ func readOptions(p faults.Plan) (o options, err error) {
 	probes := v.Choice(probeSetting, "off", "off", "on", allProbes)
 	o.probes, o.allProbes = probes != "off", probes == allProbes
 	o.inodeCommits = v.Choice(commitSetting, "all", "all", "inode") == "inode"
+	o.losesUnsynced = v.Choice(unsyncedSetting, "random", "random", "lost") == "lost"
 	o.ext4 = v.Bool(ext4Setting, false)
 	o.short = v.Bool(shortSetting, false)
 	o.statementDelay = v.Duration(statementSetting, 0, 0, time.Second)

@@ -25,6 +25,8 @@ type visit struct {
 	anchors   map[string]anchor // by the marks that it reached
 }
 
+const recoveryStage = " during recovery"
+
 // anchor is an occurrence of a mark in a recorded run.
 type anchor struct {
 	trigger faults.Trigger // fires there in a plan that runs the same way up to there
@@ -132,7 +134,7 @@ func (r *recording) note(p *serverProcess, point *kernel.Point, mark string) {
 		if p.terminated {
 			v.stage = " during shutdown"
 		} else if p.server.boots > 1 && !p.hasTalked {
-			v.stage = " during recovery"
+			v.stage = recoveryStage
 		}
 	}
 	v.anchors[mark] = anchor{faults.OnMark(p.server.marks[mark], mark, v.server), p.Now()}

@@ -161,6 +161,9 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 	}
 	s.process = p
 	s.boots++
+	if w.losesUnsynced {
+		w.diskOf(s).LoseUnsynced()
+	}
 	defer func() { // also runs when a fault kills the process
 		if s.process == p {
 			s.process = nil

@@ -67,6 +67,22 @@ func (p *point) weight() int {
 	return len(p.disturbances)
 }
 
+// byShare orders points so that their turns are in proportion to their weights. The first comes after half of their interval.
+func byShare(a, b *point) int {
+	return cmp.Compare((2*a.turns+1)*b.weight(), (2*b.turns+1)*a.weight())
+}
+
+// byUrgency orders points that have disturbances left by their turns, but puts those last that have had all basic ones.
+func byUrgency(a, b *point) int {
+	phase := func(p *point) int {
+		if p.turns == 0 || slices.ContainsFunc(p.disturbances[p.turns:], disturbance.isBasic) {
+			return 0
+		}
+		return 1
+	}
+	return cmp.Or(phase(a)-phase(b), a.turns-b.turns)
+}
+
 // target is a visit of a point in the recording of a plan.
 type target struct {
 	*point
@@ -120,7 +136,7 @@ func (s *sweep) count() (p driver.SweepProgress) {
 		if point.turns > 0 {
 			p.CoveredPoints++
 		}
-		if point.recovery {
+		if point.targets[0].stage == recoveryStage {
 			p.RecoveryPoints++
 		}
 	}
@@ -144,19 +160,16 @@ func (s *sweep) next(sc run.Scenario) *tinyPlan {
 		interval = 2
 	}
 
-	// A single server gets every disturbance once before it gets any twice. A cluster has too many points for that.
-	candidates := s.points
+	// A single server gets every basic disturbance, then every other one, and only then any twice.
+	// A cluster has too many points for that.
+	candidates, order := s.points, byShare
 	if !isCluster && !s.isComplete() {
-		candidates = slices.DeleteFunc(slices.Clone(s.points), func(p *point) bool { return p.turns >= len(p.disturbances) })
+		candidates, order = slices.DeleteFunc(slices.Clone(s.points), func(p *point) bool { return p.turns >= len(p.disturbances) }), byUrgency
 	}
 	if n%interval == 0 || len(candidates) == 0 {
 		return s.nextSituation(sc)
 	}
 
-	// Each point's turns are in proportion to its weight, and the first comes after half of their interval.
-	least := slices.MinFunc(candidates, func(a, b *point) int {
-		return cmp.Compare((2*a.turns+1)*b.weight(), (2*b.turns+1)*a.weight())
-	})
 	if n%3 == 0 && (s.isComplete() || isCluster && len(s.unseen) == 0) {
 		if t, ok := s.nextPair(sc); ok {
 			t.pairTurns++
@@ -165,6 +178,7 @@ func (s *sweep) next(sc run.Scenario) *tinyPlan {
 		}
 	}
 
+	least := slices.MinFunc(candidates, order)
 	d := least.disturbances[least.turns%len(least.disturbances)]
 	t := s.drawTarget(least, d)
 	least.turns++
@@ -206,6 +220,14 @@ func (s *sweep) drawTarget(p *point, d disturbance) target {
 	}
 	best := rank(slices.MinFunc(targets, func(a, b target) int { return cmp.Compare(rank(a), rank(b)) }))
 	targets = slices.DeleteFunc(targets, func(t target) bool { return rank(t) > best })
+
+	// The first try takes the visit that leaves most undone: the longest request, or the first read of a recovery.
+	switch isFirstTry := p.turns < len(p.disturbances); {
+	case isFirstTry && d.mark == kernel.Receive.Midway:
+		return slices.MaxFunc(targets, func(a, b target) int { return cmp.Compare(a.Size, b.Size) })
+	case isFirstTry && d.mark == kernel.Read.Begins && targets[0].stage == recoveryStage:
+		return slices.MinFunc(targets, func(a, b target) int { return cmp.Compare(a.at, b.at) })
+	}
 
 	one, other := targets[s.random.N(uint64(len(targets)))], targets[s.random.N(uint64(len(targets)))]
 	if other.at > one.at {
@@ -303,16 +325,15 @@ func (s *sweep) addVisit(name string, v *visit) (_ *point, allowsMore bool) {
 		}
 	}
 
-	// A crash and a disk error come first. The rest come in random order, so that a short test gives each episode to some points.
+	// Within the basic ones and within the rest, the order is random, so that a short test gives each episode to some points.
 	if len(added) > 1 {
 		rest := added[1:]
 		for i := range rest {
 			j := s.random.N(uint64(i + 1))
 			rest[i], rest[j] = rest[j], rest[i]
 		}
-		if i := slices.IndexFunc(rest, disturbance.isDiskError); i > 0 {
-			rest[0], rest[i] = rest[i], rest[0]
-		}
+		basic := slices.DeleteFunc(slices.Clone(rest), func(d disturbance) bool { return !d.isBasic() })
+		added = slices.Concat(added[:1], basic, slices.DeleteFunc(rest, disturbance.isBasic))
 	}
 	if len(added) > 0 {
 		p.turns = min(p.turns, len(p.disturbances))

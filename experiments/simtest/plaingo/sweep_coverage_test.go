@@ -252,6 +252,26 @@ func TestCallFaults(t *testing.T) {
 	}
 }
 
+func TestUnsyncedDataCanAllBeLost(t *testing.T) {
+	s := readOnly(func() {
+		entries, _ := os.ReadDir(".")
+		log.Printf("found %d files", len(entries))
+		for i := range 32 {
+			os.WriteFile(fmt.Sprint(i), nil, 0o600)
+		}
+		log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})))
+	})
+	s.LogFailures = []string{"found [1-9]"}
+	const crashes = "\nat 100ms for 1ms power-off store-m\nat 200ms for 1ms power-off store-m\nat 300ms for 1ms power-off store-m"
+	replay(t, s, onlyReads+"\nconfig fs.unsynced=lost"+crashes, "is green")
+	replay(t, s, onlyReads+crashes, "found [1-9]")
+}
+
+func TestCauseNamesTheFaultOfOneCall(t *testing.T) {
+	const reset = "clients=1 ops=6 keys=1 writes=100\nconfig load.verify=on\nafter 2 receive.midway on store for 10ms call store cut"
+	replay(t, bodyErrorStore(), reset, `cause: +a failed or delayed call \(cut\) in store`)
+}
+
 // fullTierFlags sets pairs of a flag and a value for one test of the full tier.
 func fullTierFlags(t *testing.T, pairs ...string) {
 	testtier.FullOnly(t)

@@ -15,8 +15,10 @@ import (
 // disturbance is an episode at one of the marks of a point.
 type disturbance struct{ mark, episode string }
 
-func (d disturbance) isDiskError() bool {
-	return d.episode == "fail-sync" || d.episode == "write-error"
+// isBasic reports whether a disturbance is a crash or an error. Those find the most mistakes, and so come first.
+func (d disturbance) isBasic() bool {
+	basic := []string{"power-off", "kill", "restart-in-the-past", "reset", "read-error", "write-error", "no-space", "fail-sync"}
+	return slices.Contains(basic, d.episode)
 }
 
 // disturbancesOf derives what can happen at a visit from the marks and faults of its call. The first finds the most common mistakes.
@@ -77,6 +79,13 @@ func (s *sweep) disturb(t target, d disturbance) *tinyPlan {
 	g := s.newBuilder(parent.Plan, s.random.Uint64())
 	g.plan.Steps = slices.DeleteFunc(slices.Clone(parent.Steps), func(s faults.Step) bool { return s.Action == faults.Quiet{} })
 	g.plan.Comment = append(slices.Clip(parent.Comment), "episode: "+d.episode)
+
+	// A random loss would spare what a missing sync has left in half of the plans, and a point may get only one.
+	// An earlier power failure must stay as it was, or the run would not reach the anchor.
+	isPowerFailure := func(s faults.Step) bool { return slices.Contains(s.Action.Kinds(), faults.KindPowerOff) }
+	if (d.mark == kernel.Sync.Ends || d.mark == kernel.Send.Ends) && d.episode == "power-off" && !slices.ContainsFunc(parent.Steps, isPowerFailure) {
+		g.configure(unsyncedSetting, "lost")
+	}
 
 	first := len(g.plan.Steps)
 	length := g.addEpisode(d.episode, anchor.trigger, t.server)

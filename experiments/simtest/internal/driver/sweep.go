@@ -61,7 +61,7 @@ const TrustedPlans = 100
 
 // A sweep that is meant to be complete has a budget in events, so that it ends at the same plan on every machine.
 const (
-	completeSweepEvents = 2_500_000
+	completeSweepEvents = 4_000_000
 	eventsPerPlan       = 8000 // take as long as starting a plan's processes
 )
 
@@ -88,7 +88,7 @@ func (d *Driver) describeSweep() string {
 		return ""
 	}
 	p := d.sweepProgress()
-	return fmt.Sprintf("; %d plans of the sweep disturbed %d of %d points (%d reached only in recovery), "+
-		"in %d of %d ways and %d pairs",
+	return fmt.Sprintf("; %d plans of the sweep disturbed %d of %d points (%d of them in recovery), "+
+		"with %d of their %d disturbances and %d pairs",
 		p.Plans, p.CoveredPoints, p.Points, p.RecoveryPoints, p.TriedCombinations, p.Combinations, p.Pairs)
 }

@@ -28,6 +28,16 @@ func (kv KeyValue) probe(c *Client, r *host.Rand) (keys []int64) {
 		}
 	}
 
+	// The final crash could repair what a failed recovery has left in memory.
+	if c.Verifies && len(c.Restarts) > 0 {
+		for _, key := range slices.Compact(slices.Sorted(slices.Values(written))) {
+			c.require(call.Get+" of an old key", func() error {
+				_, err := c.get(key)
+				return err
+			})
+		}
+	}
+
 	if kv.has(call.CompareAndSet) {
 		c.probeRefusal()
 	}
