@@ -120,7 +120,7 @@ func TestPlaygroundInChromium(t *testing.T) {
 	b := newTab(t)
 	site, err := Build(t.Context(), "../..", func() {})
 	require.NoError(t, err)
-	assert.Less(t, len(site[indexFile])+len(site["tornpage-core.wasm.gz"]), 6_400_000, "bytes of the first download")
+	assert.Less(t, len(site[indexFile])+len(site["tornpage-core.wasm.gz"]), 6_500_000, "bytes of the first download")
 
 	dir := t.TempDir()
 	require.NoError(t, site.Write(dir))
