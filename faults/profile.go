@@ -15,7 +15,7 @@ type Profile struct {
 	// Switchovers says that each host of the leader's role accepts a Switchover.
 	Switchovers bool
 	// StaleViews adds the episodes in which clients fall behind, lose answers or reach only some
-	// servers, and in which a server restarts with an earlier clock. Users' scenarios always have it.
+	// servers, and in which a server restarts with an earlier clock. Package plaingo always sets it.
 	StaleViews bool
 
 	// Marks are reached by most runs, RareMarks by few. Both trigger faults, in

@@ -103,7 +103,6 @@ func (c Spec) Scenario() (run.Scenario, error) {
 			Profile: c.Profile,
 		},
 	}
-	sc.Space.Profile.StaleViews = true
 	if c.Probes {
 		sc.Space.Config = append(sc.Space.Config, faults.Vary(run.ProbeSetting, "on"))
 	}

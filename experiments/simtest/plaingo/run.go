@@ -131,7 +131,7 @@ func (x *simulation) custom() *userrun.Spec {
 		Budget: faults.LocalBudget(), Settings: x.settings(), RecoveryTime: x.RecoveryTime,
 		UnvariedSettings: unvariedSettings,
 		Next:             x.keyValue.Vary, Extend: x.newWorld, OptionalMarks: x.markNames(), FinalCrash: x.finalCrash(),
-		LastsUntilQuiet: hasHeavySettings,
+		LastsUntilQuiet: hasHeavySettings, Profile: faults.Profile{StaleViews: true},
 	}
 	c.Budget.Claims[0].Kinds = slices.DeleteFunc(c.Budget.Claims[0].Kinds, func(k faults.Kind) bool { return x.skips(k.String()) })
 	c.World.Net.BreakAfter = x.scale(400 * time.Millisecond)

@@ -268,8 +268,14 @@ func TestUnsyncedDataCanAllBeLost(t *testing.T) {
 }
 
 func TestCauseNamesTheFaultOfOneCall(t *testing.T) {
-	const reset = "clients=1 ops=6 keys=1 writes=100\nconfig load.verify=on\nafter 2 receive.midway on store for 10ms call store cut"
-	replay(t, bodyErrorStore(), reset, `cause: +a failed or delayed call \(cut\) in store`)
+	s := readOnly(func() {
+		if err := os.WriteFile("file", []byte("x"), 0o600); err != nil {
+			log.Print("ignored: ", err)
+		}
+		log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})))
+	})
+	s.LogFailures = []string{"ignored"}
+	replay(t, s, onlyReads+"\nafter 1 write.begins on store for 1ms call store eio-write", `cause: +a failed or delayed call \(eio-write\) in store`)
 }
 
 // fullTierFlags sets pairs of a flag and a value for one test of the full tier.
