@@ -268,14 +268,9 @@ func TestUnsyncedDataCanAllBeLost(t *testing.T) {
 }
 
 func TestCauseNamesTheFaultOfOneCall(t *testing.T) {
-	s := readOnly(func() {
-		if err := os.WriteFile("file", []byte("x"), 0o600); err != nil {
-			log.Print("ignored: ", err)
-		}
-		log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})))
-	})
-	s.LogFailures = []string{"ignored"}
-	replay(t, s, onlyReads+"\nafter 1 write.begins on store for 1ms call store eio-write", `cause: +a failed or delayed call \(eio-write\) in store`)
+	fullTierFlags(t, "tornpage.strategy", "sweep", "tornpage.seeds", "40", "tornpage.shrink", "10")
+	removeSavedPlans(t)
+	requireOutput(t, bodyErrorStore(), `cause: +a failed or delayed call \(cut\) in store`)
 }
 
 // fullTierFlags sets pairs of a flag and a value for one test of the full tier.
