@@ -37,7 +37,7 @@ type Custom struct {
 
 	// Client is called at each boot of a client's process. What it gives asks the
 	// engine for one operation and waits for the answer.
-	Client func(m host.Machine, s *Settings) func(op *checkers.Op) error
+	Client func(m host.Machine, s *scenario.Settings) func(op *checkers.Op) error
 }
 
 // customServers is the part of a Scenario that Custom has made.
