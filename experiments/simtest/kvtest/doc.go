@@ -30,6 +30,30 @@
 // Cleanup, RandReader and Scenario.SeedCryptoRand help to run libraries that were
 // not written for the simulator. For code with goroutines see packages plaingo and crashtest.
 //
+// The manual is docs/kvtest.md.
+//
+// # After the faults
+//
+// Generated plans have the setting recovery.probes=on. After the faults, and again after the
+// final power failure, a client then runs each kind of operation on a written key. It also uses
+// an unwritten key if it draws one. An operation that keeps failing for 5 seconds is reported as
+// "recovery broken". Operations of kind Other are left out.
+//
+// A server that exits after the faults is restarted every 50 ms. The pauses double once 12 starts
+// in a row have ended with the same error, without a commit or a change in the number or size of
+// the files. They become shorter again towards the time limit, so that a server which only waits
+// for something still starts in time.
+//
+// The fixed plans that follow the generated ones cut the power at each of the first eight writes
+// and syncs. With Scenario.DiskLosses, they also replace each disk with an empty one.
+//
+// # Detecting code that bypasses the simulator
+//
+//   - With the default number of seeds, every plan runs twice. With more seeds, every eighth does.
+//   - A task that blocks on a mutex or a channel for two seconds is reported with its stack.
+//   - A plain goroutine that uses the machine is reported with the line of its go statement. Only
+//     the first 5,000 events of one run without faults are checked for that. Later, such a call panics.
+//
 // # Promises
 //
 //	U1  What clients were told is linearizable, nothing that was acknowledged is

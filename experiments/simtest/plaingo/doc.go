@@ -14,7 +14,8 @@
 // Put and Get test a linearizable key-value store. Scenario.Contracts adds transactions, logs,
 // queues, change feeds, convergence and contracts of your own, and Scenario.Actions what an
 // operator does meanwhile. Faults, shrinking, saved plans, reports and flags are those of
-// package kvtest. The manual is docs/plaingo.md and docs/contracts.md.
+// package kvtest. The manual is docs/plaingo.md and docs/contracts.md. README.md in this folder
+// describes the search, the simulated system calls and the rarer options.
 //
 // # How it works
 //
@@ -78,7 +79,7 @@
 //     start fresh. Standard output and standard error go to the log.
 //   - Clocks: The date starts on 2030-01-01. Skew and drift change the wall clock, not the
 //     monotonic one. A goroutine switch takes 0.5 µs and computing takes no time.
-//   - Files and network: As on Linux with ext4; the manual lists the calls. At a power failure
+//   - Files and network: As on Linux with ext4; README.md lists the calls. At a power failure
 //     each unsynced sector and name change may be lost. TCP has a window of 1 MiB.
 //   - Signals: os/signal receives SIGTERM. SIGKILL follows after a fifth of RecoveryTime,
 //     or later if SkipFaults has "kill" (see shutdown.go), and then a restart.
@@ -92,7 +93,7 @@
 //	sigterm             When a rolling restart by SIGTERM begins; 0s: never
 //	tcp.timeout         How long TCP retransmits before ETIMEDOUT; 0s: Linux's 15 minutes
 //
-// Heavy plans have more settings, which the manual lists.
+// docs/settings.md lists all settings of plans.
 //
 // Further differences from Linux:
 //

@@ -26,7 +26,7 @@ type flawedContract struct {
 	scenario   func() plaingo.Scenario
 	operations []misbehave.Operation
 	replicated bool // the flaws are those of one replica
-	// allows reports whether docs/contracts.md lists a flaw as allowed. It may be nil.
+	// allows reports whether internal/contract/README.md lists a flaw as allowed. It may be nil.
 	allows func(misbehave.Flaw) bool
 }
 
