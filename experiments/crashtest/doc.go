@@ -13,8 +13,23 @@
 // of the one before, so a failure is reported under the mildest model in which it
 // was found. It is reduced to the earliest crash and the fewest lost operations,
 // explained with their call sites and the missing sync, and saved in
-// testdata/crashtest/TEST/. docs/crash-models.md has the models' rules, and
-// docs/crash.md lists the system calls that are recorded.
+// testdata/crashtest/TEST/. The manual is docs/crash.md. internal/crash/README.md has the
+// models' rules, the controls and the system calls that are recorded.
+//
+// # Failures
+//
+// Run checks up to 1,000 more images to reduce a failure. If a sync is missing, Run adds it to
+// the recording, and checks up to 38 more images to see whether that is enough.
+//
+// Saved images are checked first. A new sync prevents an image without making it recoverable, so
+// a saved image fails the test only while the workload makes the same calls. Otherwise it is logged.
+//
+// # Controls
+//
+// After a pass, Run gives the check images that it must reject. They are checked in a copy of the
+// test process, so the check may also reject them with t.Error or log.Fatal. If the check fails
+// there on the undamaged files, for example because the workload is random, a warning says that
+// the controls did not run.
 //
 // # Flags
 //

@@ -12,6 +12,8 @@
 // operation and the last one before that point name the missing order, and a search of the
 // recording with that sync added confirms it.
 //
+// README.md in this folder has the rules of the models, the search and the controls.
+//
 // Reading order: op.go, recording.go and state.go; model.go, kill.go, ext4.go, names.go, mtime.go, sync.go,
 // loss.go, images.go, likely.go and overtaken.go; search.go, control.go, damage.go, acks.go, reduce.go, earliest.go,
 // cause.go, group.go, confirm.go and explain.go; load.go, mirror.go, saved.go and decode.go. Package trace records real
