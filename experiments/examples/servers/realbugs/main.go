@@ -4,7 +4,7 @@
 //	go run ./realbugs [flags] [PROGRAM | PROGRAM@RELEASE]...
 //
 // It hunts in the named releases, or in all, and prints the CPU time to each bug's first failure.
-// docs/realbugs.md explains the method.
+// README.md explains the method.
 package main
 
 import (
