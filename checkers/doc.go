@@ -1,5 +1,7 @@
 // Package checkers says what must hold of a run, and in words what did not.
 //
+// README.md in this folder lists every check, including those of other packages.
+//
 // # Model
 //
 // A History is what clients were told, stamped with event numbers from one

@@ -103,6 +103,31 @@
 //	skew             TIME        the wall clock is off; monotonic is right   clock    for              A
 //	drift            PPM         the wall clock runs fast or slow            clock    for              A
 //
+// # Steps
+//
+// The trigger "after event N" fires after the scheduler step that contains event N. Besides its own
+// marks, every engine has these:
+//
+//   - io.write and io.rename, just after such a call, and io.sync, just before one.
+//   - client.operation, when a client has ended an operation.
+//   - send.PORT.TYPE and reply.PORT.TYPE, just before a message with that port and type byte.
+//   - sync.DISK/FILE, just before a sync of that file.
+//
+// If a kill and a power-off wait for the same mark, the power-off wins. The first quiet step that
+// fires ends all faults. "for" cannot undo fail-sync, rot or lose. "heal" ends the cuts and link
+// faults that name the same ends. A partition holds the messages of a connection, and eventually
+// breaks only the sender's end; the peer finds out when it next sends.
+//
+// "snapshot MACHINE" takes all of the machine's disks at one instant, and "snapshot MACHINE/DISK"
+// takes one. "restore" cuts the power, returns each disk to its latest snapshot, and boots.
+//
+// "call" affects one call of a plaingo server. With eio-read, eio-write or no-descriptor, the call
+// fails. With stall (files), delay (connections) or pause (locks), it waits until the step ends.
+// With cut, its connection is reset.
+//
+// Shrinking writes a setting such as only=1:3,2:0-4 on the scenario line. That example runs only
+// operation 3 of client 1, and operations 0 to 4 of client 2.
+//
 // # Episodes
 //
 // episode_table.go lists all episodes. Those without a weight are aimed at the calls and

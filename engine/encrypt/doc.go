@@ -6,6 +6,9 @@
 // outside the disks, so that no disk fault can destroy it. Each disk of each process
 // has its own key, derived with HKDF.
 //
+// Simulated runs and "run --real" use a fixed, public data key, so that they replay. Failure
+// reports and page views that read raw disks see ciphertext.
+//
 // # Format
 //
 // Files are encrypted in place with XTS-AES-256, tweaked by the offset.
@@ -24,6 +27,7 @@
 //   - Integrity. Damage decrypts to garbage, for the engine's checksums to find.
 //   - Hiding file names, sizes, holes, or that two blocks at the same offset of files
 //     on one disk are equal.
+//   - Encrypting memory, logs, memcached or the traffic between nodes.
 //   - That a truncation inside a block is atomic. A crash may leave the old size, with
 //     the first bytes after the new one zeroed.
 //
@@ -31,4 +35,6 @@
 //
 //   - The wrapped data key is stored outside the encrypted disks. With a header in each
 //     file, one bad sector would destroy the whole file.
+//   - The cipher is not authenticated, because that would need a tag that is written
+//     atomically with each sector.
 package encrypt

@@ -15,5 +15,8 @@
 //     and replays its plans.
 //
 // A demo can instead run the reference solution of a lab, as undo.go does. The playground
-// leaves it out, because the browser's simulator has no labs.
+// leaves it out, because the browser's simulator has no labs. The demo shows none of the solution's
+// code, and its plan replays on a student's solution with "go test -plan".
+//
+// With --seed, a demo tries another schedule. It exits with 1 if that run does not show the effect.
 package demo

@@ -1,5 +1,5 @@
 // Package history reads the histories that other tools record, checks them and draws
-// counterexamples. It implements "tornpage check"; docs/histories.md is the manual.
+// counterexamples. It implements "tornpage check"; docs/plans.md has an example.
 //
 // formats.go turns a file into events, whose fields value.go parses. times.go orders them
 // and operations.go pairs them. registers.go builds the input of package checkers,
@@ -47,10 +47,27 @@
 //   - time, or else index: Events are in real-time order. If this field disagrees with the
 //     order of the lines, events are sorted by it, with a warning.
 //
+// Only the type decides an operation's outcome. If another field reports a failure, such as
+// "ok": false or "status": 503, and the type is not fail or info, the file is refused. An error or
+// status beside an explicit type ok only gets a warning. Other unknown fields are named in a
+// warning, unless their event has the type fail or info. A record that gives one field twice is refused.
+//
 // Transactions may be given as completions only, as in Elle's examples, for levels without
 // real-time order.
 //
 // # Levels
+//
+// Each level forbids the anomalies below, by Adya's names. Four of the names mean something else
+// in Elle. To get Elle's meaning, use the level in the last column.
+//
+//	Level                   Forbids                                       Order      Elle's
+//	read-uncommitted, pl-1  G0 (write cycles)                             none
+//	pl-2                    also G1a, G1b and G1c                         none
+//	read-committed          also reads that go back in time               session    pl-2
+//	snapshot-isolation      also G-single, G-nonadjacent, lost updates    session    pl-si
+//	repeatable-read         the same; write skew is allowed               session    pl-2.99
+//	serializable            also G2-item (write skew)                     session    pl-3
+//	strict-serializable     the same                                      real time
 //
 // read-uncommitted, read-committed, snapshot-isolation and serializable take Elle's
 // prefixes, with Elle's meaning: strong-session- adds session order and strong- adds
@@ -65,6 +82,15 @@
 // with timed-out writes. They find stale reads and most other anomalies of a few operations.
 // The tests compare the verdicts on the 102 Jepsen etcd logs in the porcupine module with
 // that module's own.
+//
+// # Limits
+//
+//   - Registers may repeat values. In transactions, each value must be written to a key only once.
+//   - Histories of banks, sets, queues, counters and locks are refused, as are string appends and predicates.
+//   - Both checks are NP-complete, so a search can end undecided. For registers with repeated
+//     values, it does so after 50 million steps or about 1.5 GB for one key. For transactions,
+//     it can do so when many registers are written without being read first.
+//   - A file has at most 128 MiB, and one event at most 8 MiB.
 //
 // # Speed
 //

@@ -1,5 +1,6 @@
 // Package serve runs a storage design as a PostgreSQL-compatible server, with one
-// operating system process for each of its nodes.
+// operating system process for each of its nodes. README.md in this folder describes replicas,
+// branches and passwords for users.
 //
 // The supervisor locks the data directory, opens the clients' socket and passes both
 // to its children. Whichever child is the writer accepts connections, so the address
@@ -31,7 +32,7 @@
 //   - Sessions: 100; --max-connections allows up to 8,192. 53300.
 //   - Message or result row: 16 MiB. 54000.
 //   - Decoded parameters of one Bind: 64 MiB. 54000.
-//   - Memory of a statement, a session and all sessions: See docs/sql.md. 53200.
+//   - Memory of a statement, a session and all sessions: See package engine/sql. 53200.
 //   - Startup or password message: 10,000 bytes. 54000.
 //   - Parameters and rows held by a session's portals: 256 MiB. 54000.
 //   - With --cache, messages and rows above 64 KiB that all sessions relay at once: 128 MiB.

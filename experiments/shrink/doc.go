@@ -38,6 +38,31 @@
 //	    semicolon counts, without quoted strings and KEY=VALUE pairs. It keeps the
 //	    settings of Options.Keep and every safeguard that the plan turns off (keep.go).
 //
+// # What the failure needs
+//
+// After shrinking, the small plan is rerun with each safeguard turned back on, and without each
+// remaining fault, setting and client. The safeguards are fpw, checksums, trust-cache and
+// zero-damaged. If such a run passes, up to ten more seeds are tried. If one of them fails again,
+// the removed part only shifted the timing, and the report lists it last.
+//
+// File names and headlines keep the seed that found the failure, even if the small plan has another.
+//
+// # When the failure became certain
+//
+// A fork repeats a run up to an event, and continues with another seed and no faults. Latencies, the
+// order of tasks, the clients' pauses and what a power failure loses then follow the new seed. To
+// make one fork yourself, add "config fork.event=410 fork.seed=2" to a plan.
+//
+// The shrinker forks 4 to 12 times at each of several events, and bisects for the event at which the
+// share of failing forks jumps. That is the line "chance" of a report. The jump is an estimate:
+//
+//   - The clients keep their operations, and a fork still ends with a crash. If that alone often
+//     shows the bug, the chance is "high from the start".
+//   - A running process keeps its own random numbers until it restarts. In plaingo they also choose
+//     among its goroutines.
+//   - Forks come out of the budget for shrinking, and a narrow jump takes up to about 200 of them.
+//     With fewer, the jump is a wide range of events, or the report has none.
+//
 // # Not promised
 //
 //   - The smallest plan that there is.

@@ -46,6 +46,20 @@
 // The cause lists the decisive faults. It also lists several faults of one kind, none of
 // them decisive, if the plan passes without all of them.
 //
+// # The timeline
+//
+// The timeline leaves out faults that affected no disk call or message, and shows equal faults at
+// the same time as one step. It leaves out the final power cut if that follows the violation.
+// For a user's own servers it has every signal, crash and restart, up to 40. It also has the three
+// rarest marks before the failure, and the last three different log lines. The last disk error of
+// each kind counts as a rare mark.
+//
+// "Client 1" is the process c1 of the plan. "The final check" is the client that reads everything
+// after the last recovery; a checker's own message calls it client 0.
+//
+// The line "cause" is absent if the failure needs no fault, or if the plan is too large to rerun
+// without each of its faults. In that case, shrink the plan first.
+//
 // # Design decisions
 //
 //   - Going back in time reruns the plan. Inspection reads copies of the disks, since

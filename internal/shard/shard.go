@@ -1,4 +1,9 @@
 // Package shard divides a job among machines. A shard is written I/N, and numbered from 1.
+//
+// Each shard of a command saves its results in its own --resume file, which only one process at a
+// time may write. A hunt saves after every 50 seeds of each worker; study and claims save after
+// every run. Shards may differ in --jobs. A hunt's shard reports its own failures and then exits with 1.
+// It cannot use --for, and its --csv file is not merged.
 package shard
 
 import (

@@ -8,7 +8,7 @@
 // its files in the working directory.
 //
 // cluster_test.go tests it under faults. The folder mistakes has classic mistakes as edits of
-// this source, which its tests apply. See docs/raft.md.
+// this source, which its tests apply. See README.md.
 package main
 
 import (

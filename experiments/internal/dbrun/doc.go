@@ -27,6 +27,34 @@
 // every 500 pages of the database. Topology.Slowdown multiplies these limits, by ten if
 // object storage has the latency of S3.
 //
+// The limits of progress also grow with settings beyond those that hunts draw: a slower disk or
+// network, a smaller cache in front of S3, a heavily throttled vacuum, or longer pauses, leases
+// and timeouts. A server's own lease or timeout does not grow, so a round trip that exceeds it can
+// cause a real stall. Likewise, a standby never passes catch-up if the writer produces more than
+// wal.held during each base backup.
+//
+// After the faults, each client must make as many commits as the setting "after" says. Reads count
+// as commits. So if all writes since the faults have failed, or the last 20, the clients also go
+// on until a write commits. The check fails if they get no further for 30 s, as they do when a disk
+// stays full. With after=0 nothing is required, and the run warns if no client committed. If a
+// user's SQL script gets no result after the faults, one client tests writes by creating and
+// dropping a view.
+//
+// A client that misses its time limit stays in the run, with a longer timeout. The run then passes
+// with a warning of overload, if all of these hold:
+//
+//   - Every client finishes.
+//   - The server never refused that client. A timeout, a conflict, a deliberate rollback and a
+//     replica's error are not refusals. With slow settings, a failover is not one either.
+//   - The server kept working. It may pause for one time limit after a commit, and for a twentieth
+//     of it after other work, or longer if the user's script sleeps. Changing a page counts as
+//     work. While no commit waits, so do mostly reading pages, restoring a snapshot, and pg_sleep.
+//     Such work also extends the 30 s up to tenfold.
+//
+// No such allowance applies to the RecoveryTime of a user's own scenario. A run may take 20 million
+// events, or 20,000 for each operation if that is more. If slow settings use them up first,
+// progress is undecided.
+//
 // synced needs no crash and does not trust the engine's flush LSN. It finds each record's
 // checksum in the bytes written to the simulated disks, and counts a machine once a later
 // fsync of that file succeeds. It counts machines, not the members of a particular quorum,

@@ -11,6 +11,21 @@
 //
 // Scenario.Trace also looks at every event, so that its result can explain a failure.
 //
+// # Plans without a quiet step
+//
+// The time limits of the checks begin when the faults end. Without a quiet step, that is when the
+// last fault ends. If a fault has an "after" trigger or no end, that time is not known in advance.
+// The run then uses the setting "horizon", which is 1 s by default.
+//
+//   - A pause, a network fault or a disk fault that is active at the horizon postpones it until
+//     the plan's scheduled steps are over. A crash does not, so a later "at" step may never fire.
+//   - If such a fault has no end, it stays. A check that runs out of time then fails, and names the
+//     step. One unreachable storage node is enough for that, because every node must catch up.
+//   - A step can still trigger after the horizon, also during the final audit. If its fault may
+//     have used up a check's time, that check is undecided.
+//
+// A process that exits by itself stays down until the faults end, unless restart.delay is set.
+//
 // Reading route: scenario.go, run.go, checked.go with progress.go, exits.go and horizon.go;
 // result.go, traced.go, evidence.go, explain.go. client.go and recorder.go serve workloads.
 package run

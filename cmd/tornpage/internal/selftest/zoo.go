@@ -82,7 +82,7 @@ or write a bug file:
   	s.syncLogNames()
   >>>>
 
-with the old text above ==== and the new text below. See docs/hunting.md.`,
+with the old text above ==== and the new text below. See faults/zoo/README.md.`,
 		Example: `  tornpage zoo ack-before-sync
   tornpage zoo engine/btree --trials 3
   tornpage zoo --blind --resume zoo.journal --csv zoo.csv

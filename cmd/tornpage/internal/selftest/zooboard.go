@@ -109,7 +109,7 @@ func reportScores(a *app.App, f *zooFlags, scores []zoo.Score) error {
 	if len(escaped) == 0 {
 		return nil
 	}
-	return &app.ExitError{Code: app.ExitViolation, Err: fmt.Errorf("%s escaped: %s\ntry: a larger budget (--cpu, --seeds); docs/hunting.md says what to do about an escape",
+	return &app.ExitError{Code: app.ExitViolation, Err: fmt.Errorf("%s escaped: %s\ntry: a larger budget (--cpu, --seeds); faults/zoo/README.md says what to do about an escape",
 		app.Plural(len(escaped), "bug"), strings.Join(escaped, ", "))}
 }
 
