@@ -11,8 +11,21 @@
 // Give a Writer to compute.Open and a Follower to replica.Run. Admin creates
 // branches and moves shards and safekeepers.
 //
-// docs/designs/lake.md lists the tolerated faults and the limits. The
-// scripts in testdata show each rule at work.
+// The scripts in testdata show each rule at work.
+//
+// # Tolerated faults
+//
+// The design tolerates any crashes, partitions and I/O errors that end, plus the loss or decay of
+// one safekeeper's or pageserver's disk. It assumes that the object store loses nothing, and that no
+// disk acknowledges a sync that it did not do.
+//
+// # Image pushdown
+//
+// A read replays a page's deltas on its last image. Full-page writes supply an image after each
+// checkpoint. Without them, a chain of deltas grows until the next image layer. With an image
+// threshold of K, a background task in the pageserver replaces a page's K-th delta with an image.
+// Ingest waits only if the same page is due another image first, so a read replays fewer than 2K
+// deltas. The default of 32 is a choice, since Lakebase has not published its value.
 //
 // # Rules
 //
@@ -84,6 +97,11 @@
 //
 // # Limits
 //
+//   - There is one database and one controller, and at most 256 timelines. The shard count is fixed
+//     at creation. A new timeline needs a safekeeper in each of the three zones.
+//   - No proxy wakes a suspended compute, and no monitor promotes a replica. A fenced compute can
+//     serve stale reads until it reaches a safekeeper.
+//   - Branches and reads in the past take an LSN, not a timestamp.
 //   - Uncommitted WAL of a crashed compute keeps the safekeepers' journal files until that
 //     timeline is opened again or deleted.
 //   - A restarted controller holds the GC cutoff for one whole PITR window.

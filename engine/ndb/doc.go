@@ -3,7 +3,7 @@
 // Data nodes hold hash-partitioned rows, replicated within node groups. SQL nodes
 // implement db.Backend and db.Sessions on top of them. Management nodes arbitrate.
 // A commit is acknowledged once it is in the memory of every replica, and reaches
-// disk with the next global checkpoint. docs/designs/ndb.md is the manual.
+// disk with the next global checkpoint.
 //
 // # Rules
 //
@@ -36,6 +36,27 @@
 //
 // Reads go to the primary and take no lock. Deadlocks end by ndb.lock-timeout. DDL and
 // VACUUM wait for a global checkpoint, so VACUUM makes all earlier commits durable.
+//
+// # Node failures
+//
+// Consecutive data nodes form a node group, whose members hold the same rows. A node has failed when
+// its connection breaks, or when four heartbeat intervals pass in silence. The president, which is the
+// most senior data node, then collects the open transactions of the survivors. A transaction commits
+// if any replica has committed it, and aborts otherwise.
+//
+// The first rule that applies decides whether the survivors continue:
+//
+//	The survivors                                Result
+//	lack a node group                            They shut down.
+//	include a whole node group                   They continue.
+//	are fewer than half of the previous members  They shut down.
+//	are more than half                           They continue.
+//	are exactly half                             The first half to ask the arbitrator continues.
+//	                                             Without an answer, they shut down.
+//
+// # Tables on disk
+//
+// With ndb.storage=disk, keys and indexes stay in memory, and rows live in pages behind ndb.page-buffer.
 //
 // # Durability and restarts
 //

@@ -1,6 +1,6 @@
 // Package querycache is a proxy that caches query results, modelled on pgpool-II's
 // in-memory query cache. Each proxy process calls ServeProxy, and the writer serves
-// the backend that Attach returns. docs/designs/cache.md is the manual.
+// the backend that Attach returns.
 //
 // # Safe mode
 //
@@ -25,6 +25,26 @@
 // That holds whatever the store loses or delays, and whichever process crashes. It
 // assumes that a proxy's monotonic clock is at most 10% slower than the writer's, and
 // that all commits pass through one writer at a time.
+//
+// Safe mode costs one round trip for the first hit after a write, and one for the first write after
+// a hit. An unreachable proxy delays commits by up to 1.125 times the lease, and a writer waits that
+// long when it starts.
+//
+// # pgpool mode
+//
+// pgpool mode deletes a table's results after a commit that names the table, as pgpool-II does.
+// It returns wrong rows in these situations, and safe mode in none of them:
+//
+//   - A slow SELECT ends after a write. Its result is stale until the next write.
+//   - A trigger or cascade writes a table, a view's table changes, or a table is renamed.
+//   - A write or REVOKE goes through another proxy, or through none.
+//   - A session has another search_path, or a temporary table of the same name. It gets another
+//     table's rows.
+//   - A transaction reads at repeatable read. It may see rows that are newer than its snapshot.
+//   - A proxy that uses memcached crashes during a commit, or memcached is unreachable for a while.
+//   - The writer restarts or fails over, and leaves a commit unanswered.
+//
+// In both modes, the proxy trusts what memcached returns, and "SHOW pool_cache" gives its hits and misses.
 //
 // # What is cached
 //

@@ -56,6 +56,11 @@
 //   - A version that a follower holds, if the page host boots and the hold comes
 //     too late: ErrOld.
 //
+// # Torn writes
+//
+// No table page is on a disk. The torn pages that a run counts are in the log host's files, and
+// recovery truncates a torn end of the log.
+//
 // # Messages
 //
 // One codec for all of them (message.go): magic, version, kind, CRC-32C, then

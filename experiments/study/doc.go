@@ -32,8 +32,64 @@
 // n transactions log P * (1 - exp(-t*n/P)) images of a group of P pages that each changes t times.
 // An index on scattered keys has the size that it reaches after two cycles, as in a scaled-down run.
 //
-// choices.go repeats one seed with other values of the inputs that the study chose. An effect
-// must move by a quarter, leave its interval, and exceed 5 points (10 for a simulated throughput).
+// The final power cut follows half a cycle after the window. A checkpoint that cannot finish in time
+// delays the next one, and the study says so if the achieved distance is over 10% from the setting.
+//
+// With faults, the window ends a second after the last one. A writer that restarts in that window has
+// less WAL to replay than the real server, so the transaction latency is then withheld.
+//
+// A bulk load packs its pages, so the first change of a page costs more than later ones. The warm-up
+// lasts until 98% of the changes go to pages that have changed before. If that is too much to simulate,
+// the server is described with "tables just loaded". Unless disk.cache is given, the machine has 4 GiB
+// of memory per core, and at least four times its shared_buffers.
+//
+// Three inputs have no single right value: the scale factor, the age of the tables, and memory that the
+// user did not state. choices.go repeats one seed with half the factor, with a longer warm-up, and with
+// half and twice the memory. The answer becomes a range that names the input if an effect moves by a
+// quarter, leaves its interval, and exceeds 5 points (10 for a simulated throughput).
+//
+// # Differences and intervals
+//
+// A difference between two arms is the median of their differences seed by seed. It is reported if it
+// is at least 2% and its interval excludes zero. With one seed it must be at least 10%, or 50% for a p99
+// latency. Arms that keep up with the same rate never differ in throughput.
+//
+// Intervals are Student's t, widened for the median. They assume roughly normal variation between seeds,
+// and are not corrected for multiple comparisons. A withheld figure has empty columns in CSV.
+//
+// # Bottlenecks
+//
+// A run samples the writer's sessions about 100 times, and follows each lock wait to the session at the
+// head of its chain. bottleneck.go names the resource behind the most common wait:
+//
+//   - WAL flushes: Commits wait for a local fsync. The utilization is the share of the time in which
+//     a WAL write or fsync was in progress.
+//   - CPU: The writer's cores. If their utilization is low, one lock holder at a time is running.
+//   - A disk or network, such as "data disk IOPS": That device is at least 80% utilized.
+//   - commit latency, page read latency, page write latency: Sessions wait for round trips.
+//   - WAL rate limit, backpressure from storage: The design throttles the writer.
+//   - client round trips: Lock holders are idle in a transaction.
+//   - number of clients, offered load: The server could do more than it is asked to.
+//   - "a stall in" another name: Commits stopped.
+//
+// "While row locks are held" means that at least half of the active sessions were queued for locks.
+//
+// The flag --load of run and replay shows the waits of one run. Its times of wait events are exact,
+// and its statements and blockers are sampled (--load-every). Its keys in JSON are load, statements and
+// blocking. It samples no replica, and shows no blockers for key-value workloads. Behind the query cache,
+// a SQL statement appears as the table operations that it runs. Neither --load nor a study sees lock
+// waits inside the data nodes of ndb.
+//
+// # Steadiness and replay lag
+//
+// Page images come in a burst after each checkpoint. A study divides the checkpoint cycle into tenths,
+// and reports the throughput of the slowest and the fastest. The variation is the standard deviation of
+// the tenths, relative to their mean. Noise adds a few percent in short cycles. These figures need
+// clients without a fixed rate, and a window of at most ten cycles.
+//
+// Lag is the age of the oldest commit that a replica has not replayed. A study reports it for every
+// design with a replica, and says when it grows without bound. The settings standby.protection,
+// standby.pool.pages and disk.standby.* make a standby differ from its writer.
 //
 // # Crash trials
 //
@@ -42,6 +98,16 @@
 // other than 4/6. A count of zero is printed with the upper end of its exact 95% interval.
 // The last column of the risk table counts the power cuts that end the measured runs, at the
 // arm's real size and checkpoint distance.
+//
+// A study of a user's own design also has trials by default. A trial has the arm's settings, but the
+// small sizes and frequent checkpoints of a hunt, and none of the study's faults. Every server loses power
+// directly after a randomly chosen operation. If that tears no page, the trial is repeated with a further
+// power cut just before a server syncs its pages. A torn write to the WAL or to a double-write buffer
+// does not count as a torn page.
+//
+// If a fault of the study stops a writer that has a standby, the standby is promoted at once, and the
+// study counts the commits that it lacked. standby.promote=off restarts the writer instead. As in
+// PostgreSQL, a promoted synchronous standby commits nothing until the former writer follows it.
 //
 // # Temporary files and the load cache
 //
@@ -56,8 +122,14 @@
 // by its checksum before use, and repeated if it is damaged. It is removed when a new one
 // needs the room, or finds it unused for a week. While a load is being cached it takes its
 // disk space twice; one that would leave less than 2 GiB free is not cached.
+// Set TORNPAGE_LOAD_CACHE=off if a workload of your own loads data that no setting names.
 //
 // # Estimates
+//
+// Estimates cover the designs local, doublewrite, mirrored, quorum and lake, and any design that sets
+// scenario.Design.Estimate. They cover the workloads tpcb, tpcc, sysbench, bank, ingest and observed.
+// They have no latency percentiles, recovery time or network bytes, and leave out autovacuum, deadlocks
+// and compaction in storage.
 //
 // An estimate is computed in four steps:
 //
@@ -80,7 +152,18 @@
 //
 // A table that only gets inserts grows, and with it the groups of an index on random keys.
 // A self-check predicts a small simulation from inputs at a half, a quarter or an eighth of
-// its size, and --plans saves those simulations.
+// its size, and --plans saves those simulations. It is one short run, so a single stall can
+// move its result a lot. Small data often has another bottleneck than large data, and the summary
+// then says which bottleneck was not checked.
+//
+// The model is weakest in three cases:
+//
+//   - When page writes saturate a disk, throughput is too high, most of all behind a full
+//     double-write buffer.
+//   - When checkpoints overrun their distance, a small error in their speed is a large error in
+//     WAL volume.
+//   - With 16 or more busy cores, throughput is too high, because waits for the WAL insertion lock
+//     are only approximated.
 //
 // # Studies of a real server
 //
@@ -90,6 +173,33 @@
 // and advice.go turn them into the summary. The JSON then has "baseline", and each arm has
 // "capacity" for a range or a fixed rate. JSON and CSV also have the metrics that
 // are not predictions; baseline.withheld lists them.
+//
+// If the WAL device was less than 80% busy, its flush times do not reveal its throughput. The answer is
+// then a range between a disk whose flush time is all latency and one where it is all transfer time.
+//
+// The check of the scale repeats one seed at half of the factor, and also at full size if the factor is 4.
+// If a ratio between two arms moves by more than 10% and leaves its interval, the study gives an estimate
+// instead, and says so.
+//
+// Advice takes a setting of --set for a fact about the server, and one of --vary for a question. It
+// therefore never recommends an arm that needs other hardware or more shared_buffers.
+//
+// # Laws
+//
+// The tests named TestLaw* check these rules on generated designs, workloads and servers, and
+// ".ci/soak laws" runs fresh cases of each.
+//
+//   - Identity: A wrapper that changes nothing changes no figure, or the study names the capability
+//     that the wrapper lost.
+//   - Conservation: WAL, disk and network bytes agree with what the servers wrote and sent. Sessions,
+//     throughput and latency obey Little's law.
+//   - Scale: A scaled-down study of a calibrated server has the ratios of a larger one within 10%,
+//     or says that it does not.
+//   - Choices: If a longer warm-up, another plausible memory or the cycle at full size changes an
+//     effect by a third, the study gives a range that includes it.
+//   - Monotony: A faster disk or link, or more cores, never lowers throughput beyond the interval.
+//   - Advice: Advice needs no hardware that the user did not state, and agrees with the tables and
+//     the risk.
 //
 // # Output
 //
@@ -113,12 +223,18 @@
 //
 // # Limits
 //
+//   - A study has at most 256 arms and 100,000 runs, and keys is at most 400 million after scaling.
 //   - A setting that applies to no arm is refused. One that applies to only some designs
 //     gets a warning, as do values with identical measurements.
 //   - Concurrent runs share an estimated 1.5 GiB of memory per job, and a run that needs
 //     more than three quarters of the machine is refused. --memory replaces both limits.
 //
 // # PostgreSQL parameters in configuration files
+//
+// A file may use include, include_if_exists and include_dir. As in PostgreSQL, postgresql.auto.conf
+// follows the main file. It is read from data_directory, or else from the main file's folder. The last
+// assignment wins, and --set and --vary act as the last line of the last file. --vary refuses what has
+// no setting of its own, such as autovacuum; use --set for that.
 //
 // Each parameter is followed by the setting that it becomes:
 //
@@ -128,6 +244,8 @@
 //   - shared_buffers: pool.pages, and wal.buffer unless wal_buffers is set.
 //   - autovacuum = off: vacuum.nap=1h.
 //   - synchronous_commit: synchronous-commit; the value local also sets standby.sync=off.
+//   - synchronous_standby_names, if it is empty: standby.sync=off.
+//   - wal_recycle = off: wal.kept=0 and wal.init-zero=on.
 //   - commit_delay: Nothing, with a warning.
 //   - fsync = off, ignore_checksum_failure, ignore_invalid_pages: Nothing; see Study.VoidedBy.
 //

@@ -3,7 +3,7 @@
 // fewer checkpoints, and how long its delta chains would be on a page server.
 //
 // Analyze makes one pass over the log, with memory proportional to the number of
-// distinct pages, plus a bounded sample of their changes. docs/whatif.md is the manual.
+// distinct pages, plus a bounded sample of their changes. docs/your-server.md is the manual.
 //
 // # Input
 //
@@ -20,6 +20,9 @@
 // Files may be compressed with gzip, bzip2, xz, lzma, zstd, lz4, Brotli or Snappy. Encrypted
 // and lzop files are refused. A warning names any other file that may hold WAL and was not
 // read. Only little-endian servers with 8 KiB pages are supported.
+//
+// A compressed input may expand to 1 GiB plus 200 times its size, not counting its valid segments.
+// A line of pg_waldump output may have 32 MiB, or 256 MiB for a logical message.
 //
 // --start and --end select an LSN range. whatif follows the newest timeline that has WAL in
 // that range, back through its .history file, and warns about WAL on other timelines.
@@ -109,7 +112,7 @@
 // # Speed
 //
 // On 980 MB of segments with 2.8 million records and 31,000 pages, whatif took 0.44 s (0.67
-// CPU-seconds, 38 MiB), and pg_waldump --stats 0.54 s (medians of 7 runs on an idle 2-core
+// CPU-seconds, 38 MiB), and pg_waldump --stats 0.54 s (medians of 7 runs on a 2-core
 // AMD EPYC virtual machine). whatif reads and verifies checksums on a second core if one is
 // free. To compare elapsed times, with pg_waldump in PATH:
 //

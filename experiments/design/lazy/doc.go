@@ -11,6 +11,14 @@
 // every byte read with a record of all writes, and reads the whole volume at the end. A
 // missing or corrupt chunk is an I/O error that names it.
 //
+// # Measured runs
+//
+// A measured run restores its bulk-loaded tables once, with S3's latency. Time spent waiting for
+// chunks is the wait event IO:SnapshotFetch. The WAL is on the restored volume too, and the prewarm
+// reads only tables. Commits therefore stall when a WAL segment of the snapshot is first recycled,
+// while its chunks are fetched. A real volume would fetch the same chunks one at a time, as each is
+// first written.
+//
 // # Departures from EBS
 //
 //   - Chunks belong to files, not to a block device. Renaming a file loads it first.

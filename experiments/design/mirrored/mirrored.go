@@ -1,5 +1,22 @@
 // Package mirrored is the design of engine/local on a network volume: a server
 // and its mirror in the writer's zone, and the same behind a standby in another.
+//
+// # Automatic failover
+//
+// mirrored.failover=on adds the monitors and leases of package cluster, so this design and the design
+// failover detect a failure in the same way. The standby attaches zone b's volume, which fences the old
+// writer, and runs crash recovery with a cold cache. A demoted writer restarts, so even a planned
+// switchover breaks its connections.
+//
+//   - If the writer or zone a fails, or zone a's volume stalls for cluster.opening, the standby is
+//     promoted and writes two copies.
+//   - After "switchover db", or if the promoted standby fails, zone a is resynchronized within
+//     cluster.opening, and db writes four copies again.
+//   - If the idle standby is down, the writer sends to zone b's volume directly.
+//   - If zone b's volume fails, commits stop until it returns.
+//
+// Unlike in RDS, a promoted standby does not mirror back to zone a. Zone a cannot take over again while
+// a deposed standby still writes to zone b, so the new writer restarts until that standby has stopped.
 package mirrored
 
 import (

@@ -1,6 +1,10 @@
 // Package ndb is the MySQL NDB Cluster design of engine/ndb: data nodes d1, d2, ...,
 // SQL nodes db, sql2, ..., and management nodes mgm1, mgm2, ....
 //
+// Settings also have MySQL's names and units, such as DataMemory=20G. A run prints the commits that
+// each system restart lost, and a study has them in the column "lost at power cut". The wait event
+// Net:DataNode includes row locks; JSON and CSV call it Net:PageServer.
+//
 // # Checks of the storage protocol
 //
 //   - partition: Nodes serve only with leases, and continue only under the survival rules.

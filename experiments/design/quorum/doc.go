@@ -2,6 +2,31 @@
 // a single writer (Design), a cluster with automatic failover (Failover), and
 // continuous backup with point-in-time restore (Restore).
 //
+// # Slow nodes
+//
+// Reads go to the segment that has answered fastest, so a slow node in the writer's zone sends them
+// to another zone. With quorum.rebalance, the writer moves one segment at a time off a node whose
+// reads or appends take over twice as long as those of the other zones. The segment goes to a spare
+// in the same zone. quorum.move moves segments at random, to test that protocol. This study congests
+// both nodes of the writer's zone:
+//
+//	tornpage study quorum/sysbench --vary quorum.rebalance=0s,100ms --set quorum.spares=3 \
+//		--set keys=20000 --set pool.pages=256 --set clients=4 --duration 3s \
+//		--fault 'at 0s nic s1-m slow=500x' --fault 'at 0s nic s4-m slow=500x'
+//
+// # Replicas and failover
+//
+// A replica's feedback (feedback.every) does not protect reads that are older than the writer's last
+// restart.
+//
+// With three or more instances, the check "promotion" fails if a monitor passes over an instance that
+// it has heard steadily. Plans default to one monitor, and while it is down the writer stops when its
+// lease ends. Studies and serve default to three, of which any one may fail.
+//
+// cluster.beat must exceed a round trip, because clients wait only that long for the writer's address.
+// cluster.lease must exceed cluster.beat by more than the network's jitter, which is up to nine times
+// net.cross. Otherwise one late heartbeat causes a failover, and long transactions may never commit.
+//
 // # Checks of the storage protocol
 //
 //   - quorums: WAL counts as durable only on a write quorum. A new writer reads a read

@@ -18,6 +18,7 @@
 //     refused with exit code 64. Otherwise it fails consistency, with the file and line.
 //     The same repetition follows 100 aborts or timeouts in a row (1,000 in a study
 //     once the script has committed).
+//     A race in the script that is too rare to recur in the repetition is reported as a failure.
 //   - Pauses: Outside studies, one run of the script may \sleep for 10 seconds in all.
 //   - Refused files: Before the run, the files are tried on a scratch database. Syntax
 //     errors, unsupported features and unknown names are listed by line, and the exit code
@@ -27,12 +28,37 @@
 //   - Saved plans and --resume: A plan holds each file's path and a digest, as in
 //     txn.sql@sha256:…, and refuses other contents. A study runs again if a file has
 //     changed. Share the files with the plan.
-//   - Size: A file may have 64 MiB. A study loads at most a 24th of the available memory.
-//     run and hunt load at most 512 KiB and 256 tables, counting each key or index that is
-//     added later as a table, in one transaction that skips the file's BEGIN, COMMIT and
-//     VACUUM.
+//   - Size: A file may have 64 MiB, and a line or statement 16 MiB. A study loads at most a
+//     24th of the available memory. run and hunt load at most 512 KiB and 256 tables, counting
+//     each key or index that is added later as a table, in one transaction that skips the
+//     file's BEGIN, COMMIT and VACUUM.
 //   - Without files: A built-in script updates 20 × sql.scale accounts and checks their sum.
 //     A script that names one of pgbench's tables gets those of "pgbench -i" if there is no sql.init.
+//
+// The workload does not run on the design restore.
+//
+// # Counting transactions
+//
+// As in pgbench, a run of the script succeeds if it has no error, so one that ends with ROLLBACK counts
+// as committed. In sql.check, :started and :completed count the runs that began and that were
+// acknowledged. Lost asynchronous commits are subtracted from :completed. With --real the counts are
+// unknown, so :started is unbounded and :completed is 0. On ndb, which can lose its last acknowledged
+// commits, :completed is also 0.
+//
+// # WAL volume
+//
+// Package sqlwal compares the WAL of generated scripts with PostgreSQL's. A study withholds the figure,
+// and a run with measure=on prints a warning, if the script does one of these things:
+//
+//   - It writes or locks rows of a table that has a row of over 2 kB. PostgreSQL compresses such rows
+//     or moves them to TOAST.
+//   - It does so in a table with an indexed value of over 510 bytes, which PostgreSQL compresses.
+//   - It writes an UNLOGGED or temporary table, for which PostgreSQL logs nothing.
+//   - It runs DDL, TRUNCATE or ANALYZE, for which PostgreSQL writes its system catalogs.
+//
+// PostgreSQL also writes more while an automatic ANALYZE runs, which the engine lacks.
+//
+// # Design decisions
 //
 // A plan names SQL files instead of embedding them, so that it stays readable and small.
 package sqlscript

@@ -11,5 +11,6 @@
 // The read part of a transaction is ten point selects and four range scans. The write part
 // updates an indexed column, updates a plain column, and deletes and reinserts a row.
 // Deadlocks and unique violations count as aborts. In the distribution "special", 75% of
-// accesses go to under 1% of the rows.
+// accesses go to under 1% of the rows. It is the default, as in sysbench 1.0, so hundreds of
+// clients contend for locks unless sysbench.dist is uniform or the tables are large.
 package sysbench

@@ -15,4 +15,7 @@
 //
 // Studies report new orders per minute, which includes the 1% that roll back by design. A
 // warehouse of the standard size takes about 100 MiB.
+//
+// Every Payment locks its warehouse's row, which limits throughput when clients far outnumber
+// warehouses. For more warehouses in the same memory, lower tpcc.customers and tpcc.items.
 package tpcc

@@ -13,7 +13,10 @@
 // numbers of clients.
 //
 // A separate probe, with direct system calls as PostgreSQL makes them, gives the
-// settings disk.wal.* and disk.data.* that describe the disk to a study.
+// settings disk.wal.* and disk.data.* that describe the disk to a study. It measures
+// only writes. If the WAL and the data are on different disks, it measures both and
+// writes disk.layout=separate. On Linux, partitions and logical volumes of one disk
+// count as shared.
 //
 // # Not promised
 //
