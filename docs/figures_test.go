@@ -1,11 +1,8 @@
 package docs_test
 
 import (
-	"cmp"
 	"encoding/json"
 	"flag"
-	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -47,7 +44,6 @@ func figureTemplates(t *testing.T) *template.Template {
 	templates, err := template.New("figures.tmpl").Option("missingkey=error").Funcs(template.FuncMap{
 		"number":  formatNumber,
 		"columns": selectColumns,
-		"largest": largestError,
 		"idle":    idleSeconds,
 		"seconds": func(ms float64) float64 { return ms / 1000 },
 		"reached": func(o output, goal int) string {
@@ -74,7 +70,7 @@ func TestFigureMarks(t *testing.T) {
 }
 
 // TestFigures runs the commands of each figure and compares the result with the page.
-// Its subtests are named PAGE/FIGURE, such as designs-lake.md/thresholds.
+// Its subtests are named PAGE/FIGURE, such as designs.md/failures.
 func TestFigures(t *testing.T) {
 	if !*rewrite && !*slow {
 		testtier.FullOnly(t)
@@ -186,19 +182,4 @@ func idleSeconds(series []any) (seconds float64) {
 		}
 	}
 	return seconds
-}
-
-// largestError returns the largest error of a metric among the self-checks of an estimated arm.
-func largestError(o output, arm, metric string) (string, error) {
-	var errors []float64
-	for _, c := range o.JSON["estimate"].(map[string]any)["checks"].([]any) {
-		if check := c.(map[string]any); check["arm"] == arm {
-			errors = append(errors, check[metric].(map[string]any)["error_percent"].(float64))
-		}
-	}
-	if len(errors) == 0 {
-		return "", fmt.Errorf("%s did not check the arm %s", o.Command, arm)
-	}
-	largest := slices.MaxFunc(errors, func(a, b float64) int { return cmp.Compare(math.Abs(a), math.Abs(b)) })
-	return fmt.Sprintf("%+.1f%%", largest), nil
 }
