@@ -128,8 +128,8 @@ func TestValidationComesFromTheComparisons(t *testing.T) {
 		similar(100, 0.9, func(c *validated.Comparison) { c.Standby = true }),
 		similar(5000, 0.9, func(*validated.Comparison) {}),
 	}
-	require.Equal(t, "Validation: throughput was off by -12% to +3% from PostgreSQL's in the 2 nearest setups (1 predicted blind).", r.validation(all))
-	require.Equal(t, "Validation: throughput was off by +80% from PostgreSQL's in the nearest setup (0 predicted blind). "+
+	require.Equal(t, "Validation: throughput was off by -12% to +3% from PostgreSQL's in the 2 nearest setups (1 of them in a blind test).", r.validation(all))
+	require.Equal(t, "Validation: throughput was off by +80% from PostgreSQL's in the nearest setup (not a blind test). "+
 		"This study differs in clients.", r.validation(all[2:6]))
 	require.Equal(t, "p99 latency is rough: in all 2 compared setups it was off by -20% to +308%.", r.tailErrors(all))
 }

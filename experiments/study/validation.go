@@ -118,8 +118,15 @@ func describeComparisons(cases []validated.Comparison) string {
 	if len(cases) > 1 {
 		setups = report.Plural(len(cases), setups)
 	}
-	return fmt.Sprintf("%s was off by %s from %s in the %s (%d predicted blind)", figure, formatRange(errors, formatError),
-		strings.Join(slices.Compact(servers), " or "), setups, blind)
+	method := "not a blind test"
+	if blind > 0 {
+		method = fmt.Sprintf("%d of them in a blind test", blind)
+	}
+	if blind == len(cases) {
+		method = "a blind test"
+	}
+	return fmt.Sprintf("%s was off by %s from %s in the %s (%s)", figure, formatRange(errors, formatError),
+		strings.Join(slices.Compact(servers), " or "), setups, method)
 }
 
 // tailErrors gives the errors of p99 latency in all setups, because similar ones are too few to bound them.
