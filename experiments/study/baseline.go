@@ -228,10 +228,15 @@ func (r *Result) baselineCaveats() (sentences []string) {
 		sentences = append(sentences, "The answer is a range, because your WAL device "+why+". "+
 			"The ends of the range take the observed flush time to be all latency or all transfer time.")
 	}
-	if r.study.Server.commitMS == 0 {
-		sentences = append(sentences, "Commit latency was not observed, so no figure was held back to check the fit.")
-	}
 	return sentences
+}
+
+// uncheckedFit says that a study predicts speed although nothing has tested its fit.
+func (r *Result) uncheckedFit() string {
+	if r.Baseline == nil || !r.predictsSpeed() || r.study.Server.commitMS != 0 {
+		return ""
+	}
+	return "Commit latency was not observed, so no figure was held back to check the fit."
 }
 
 func (r *Result) hasRange() bool { return len(r.fullLoad) > 1 }

@@ -42,6 +42,15 @@ func studyServer(t *testing.T, file, figures, set string, factors ...study.Facto
 	return r, strings.Join(r.Summary, "\n")
 }
 
+func TestBriefNamesAMissingCheckOfTheFit(t *testing.T) {
+	const missing = "no figure was held back"
+	r, _ := studyServer(t, "", "commit-ms=0", "")
+	require.Contains(t, fmt.Sprint(r.Brief(10, 1000)), missing)
+
+	r, _ = studyServer(t, "", "", "")
+	require.NotContains(t, fmt.Sprint(r.Brief(10, 1000)), missing)
+}
+
 func TestServerAdviceKeepsPageImages(t *testing.T) {
 	protections := study.Vary("protection", "none", "compressed-fpw")
 	r, summary := studyServer(t, "", "", "", protections)

@@ -32,7 +32,7 @@ func (r *Result) findings() []string {
 }
 
 func (r *Result) caveats() []string {
-	return withoutEmpty(r.baselineCaveats(), []string{r.assumptions(), r.accuracy(), r.validation(validated.All()), r.tailErrors(validated.All()), r.scaling()},
+	return withoutEmpty(r.baselineCaveats(), []string{r.uncheckedFit(), r.assumptions(), r.accuracy(), r.validation(validated.All()), r.tailErrors(validated.All()), r.scaling()},
 		r.checkpointSentences(), []string{r.wideIntervals(), r.prototypeAdvice()})
 }
 
