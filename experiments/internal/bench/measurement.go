@@ -27,7 +27,7 @@ type Measurement struct {
 	ImageBytes, Images   uint64 // full-page images within them
 	StorageWALBytes      uint64 // the part of WALBytes that storage logged by itself, without compute
 	// WALDiffers says why PostgreSQL would write another volume of WAL, and is empty if it would not.
-	// The reasons are sorted and distinct, and each completes "WAL volume is withheld, because ...".
+	// The reasons are sorted and distinct, and each reads well after "because".
 	WALDiffers []string
 	// NetworkBytes and Messages count traffic between servers, WriterBytes and
 	// WriterMessages the part that writers sent, and ClientBytes traffic to and

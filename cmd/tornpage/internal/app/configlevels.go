@@ -86,6 +86,5 @@ func (v variedParameters) derive(baseline []pgconf.Parameter) (map[string][]stri
 }
 
 func translateConfig(parameters []pgconf.Parameter) (pgconf.Config, error) {
-	params, config := experiments.Keys("")
-	return pgconf.Translate(parameters, slices.Concat(params, config), experiments.Scenario{}.Aliases())
+	return pgconf.Translate(parameters, knownKeys(), experiments.Scenario{}.Aliases())
 }

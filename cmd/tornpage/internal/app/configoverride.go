@@ -48,7 +48,8 @@ func needsTranslation(set []faults.KV, factors []study.Factor) bool {
 		_, ok := unsimulated(kv)
 		return ok
 	}
-	needs := func(kv faults.KV) bool { return pgconf.NeedsTranslation(kv, knownKeys()) }
+	known := knownKeys()
+	needs := func(kv faults.KV) bool { return pgconf.NeedsTranslation(kv, known) }
 	return slices.ContainsFunc(set, isUnsimulated) || slices.ContainsFunc(slices.Concat(append(levelSettings(factors), set)...), needs)
 }
 
