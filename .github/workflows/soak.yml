@@ -35,6 +35,17 @@ jobs:
           go-version-file: go.mod
       - run: sudo apt-get update && sudo apt-get install -y postgresql mariadb-server sqlite3 sysbench fuse3 xfsprogs btrfs-progs
       # Some steps mount loop devices. Each has a machine to itself, so the budgets are larger than the defaults.
-      - run: sudo env "PATH=$PATH" SOAK_TIME=30s SOAK_CASES=1000 SOAK_CONTRACT_SEEDS=100 .ci/soak "$STEP"
+      - run: sudo env "PATH=$PATH" SOAK_TIME=30s SOAK_CASES=1000 SOAK_CONTRACT_SEEDS=100 .ci/soak "$STEP" | tee soak.log
+        shell: bash # which sets pipefail
+        timeout-minutes: 280 # less than the job's limit, so that the next steps still run
         env:
           STEP: ${{ matrix.step }}
+      # Fuzz inputs, rapid's draws, plans and bundles are all files that git does not track.
+      - name: Collect the log and the failing inputs
+        if: failure()
+        run: sudo git -c safe.directory="$PWD" ls-files -z --others | sudo tar -cz --null -T - -f "$RUNNER_TEMP/failures.tar.gz"
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: soak-${{ matrix.step }}
+          path: ${{ runner.temp }}/failures.tar.gz
