@@ -36,7 +36,7 @@ type Spec struct {
 
 	// Probes gives every generated plan the ProbeSetting.
 	Probes bool
-	// UnvariedSettings are further keys that plans may have on their config line. Seeds draw no values for them.
+	// UnvariedSettings are further keys that plans may have on their config line. Seeds draw values only for those in Settings.
 	UnvariedSettings []string
 	// OptionalMarks are marks at which faults aim, and that the runs need not reach.
 	OptionalMarks []string

@@ -27,8 +27,8 @@ func (x *simulation) withInodeCommits(p faults.Plan) faults.Plan {
 
 // withJournal returns the configuration of a file system with the rules that the scenario and the plan select.
 func (w *world) withJournal(c vfs.Config) vfs.Config {
-	c.Ext4, c.Ordered = w.JournaledNames, w.ext4
-	c.Journaled = w.JournaledNames && !w.inodeCommits
+	c.Ext4, c.Ordered = w.JournaledNames, w.options.Ext4
+	c.Journaled = w.JournaledNames && !w.options.InodeCommits
 	return c
 }
 

@@ -30,7 +30,7 @@ const operatorCheck = "operator"
 // pollInterval is how often the operator and the servers look at each other's state. They are
 // separate simulated processes, which share no condition variable.
 func (w *world) pollInterval() time.Duration {
-	if isIdle := w.period > time.Minute && !w.run.Env.Quiet(); isIdle {
+	if isIdle := w.options.Period > time.Minute && !w.run.Env.Quiet(); isIdle {
 		return w.RecoveryTime / 10
 	}
 	return w.RecoveryTime / 400
@@ -70,7 +70,7 @@ func (w *world) Operate(step faults.Operator) {
 }
 
 func (w *world) needsOperator() bool {
-	return w.operated || w.shutsDown || w.run.Probes || slices.ContainsFunc(w.contracts, func(c contract.Contract) bool {
+	return w.operated || w.options.ShutsDown || w.run.Probes || slices.ContainsFunc(w.contracts, func(c contract.Contract) bool {
 		_, settles := c.(contract.Settler)
 		return settles
 	})
@@ -102,7 +102,7 @@ func (w *world) Operator() func(host.Machine, userrun.Session) {
 			m.Sleep(w.pollInterval())
 		}
 		c.Settle(w.contracts)
-		if w.shutsDown {
+		if w.options.ShutsDown {
 			w.restartAll(m)
 		}
 		w.compared = true

@@ -129,7 +129,7 @@ func (x *simulation) newScenario(name string) (run.Scenario, error) {
 func (x *simulation) custom() *userrun.Spec {
 	c := &userrun.Spec{
 		Budget: faults.LocalBudget(), Settings: x.settings(), RecoveryTime: x.RecoveryTime,
-		UnvariedSettings: unvariedSettings,
+		UnvariedSettings: ownSettings(),
 		Next:             x.keyValue.Vary, Extend: x.newWorld, OptionalMarks: x.markNames(), FinalCrash: x.finalCrash(),
 		LastsUntilQuiet: hasHeavySettings, Profile: faults.Profile{StaleViews: true},
 	}

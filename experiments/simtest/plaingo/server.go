@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
@@ -46,18 +45,6 @@ func (x *simulation) settings() []faults.Dim {
 		sigterm,
 		faults.Vary(tcpTimeoutSetting, "0s", faults.FormatDuration(x.RecoveryTime/5)),
 	}, x.userSettings()...)
-}
-
-func readSettings(m host.Machine) (s kernel.Schedule, sigterm time.Duration, err error) {
-	order, known := orders[userrun.Setting(m, orderSetting)]
-	preempt, preemptErr := strconv.ParseUint(userrun.Setting(m, preemptSetting), 10, 10)
-	stall, stallErr := time.ParseDuration(userrun.Setting(m, stallSetting))
-	sigterm, sigtermErr := time.ParseDuration(userrun.Setting(m, sigtermSetting))
-	if !known || errors.Join(preemptErr, stallErr, sigtermErr) != nil || stall < 0 || sigterm < 0 {
-		err = fmt.Errorf("the plan has an invalid setting: %s is fifo, random or priority, %s is a number up to 1000, and %s and %s are times such as 20ms",
-			orderSetting, preemptSetting, stallSetting, sigtermSetting)
-	}
-	return kernel.Schedule{Order: order, Preempt: int(preempt), Stall: stall}, sigterm, err
 }
 
 // server is the state of a server that outlasts its processes within one run.
@@ -114,10 +101,8 @@ func (p *serverProcess) Listen(port host.Port, accept func(host.Conn)) {
 func bootServer(m host.Machine) {
 	w := userrun.ExtensionOf(m).(*world)
 	s := w.server(m.Name())
-	schedule, sigterm, err := readSettings(m)
-	if err != nil {
-		w.stop(err)
-	}
+	schedule := kernel.Schedule{Order: orders[w.options.Order], Preempt: w.options.Preempt, Stall: w.options.Stall}
+	sigterm := w.options.Sigterm
 	// One server after the other gets SIGTERM, as in a rolling restart.
 	sigterm += sigterm * time.Duration(s.index) / time.Duration(len(w.Servers))
 	// The machine's memory counts exits in a row. Like a service manager, it slows a crash loop down.
@@ -161,7 +146,7 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 	}
 	s.process = p
 	s.boots++
-	if w.losesUnsynced {
+	if w.options.LosesUnsynced {
 		w.diskOf(s).LoseUnsynced()
 	}
 	defer func() { // also runs when a fault kills the process
@@ -184,7 +169,7 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 		Inspection: w.inspection,
 		OnLine:     func(line string) { w.checkLogLine(p, line) },
 	}
-	config.CollectEvery = w.collectEvery
+	config.CollectEvery = w.options.CollectEvery
 	if w.countsCoverage {
 		config.OnEnd = w.counters.Add
 	}
@@ -202,7 +187,7 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 			})
 			p.After(wait+w.RecoveryTime/5, kill)
 		}
-		if w.operated || w.shutsDown {
+		if w.operated || w.options.ShutsDown {
 			w.whenStopped(p, func() {
 				terminate()
 				p.After(w.RecoveryTime/5, kill)
@@ -214,9 +199,9 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 // execute runs a program until it exits. Any other end fails the run. answer receives the lines that a client writes.
 func (w *world) execute(m host.Machine, p program, c kernel.Config, answer func([]byte), started func(*kernel.Process)) kernel.Exit {
 	c.Executable, c.Args, c.Env, c.Servers, c.Monitor = p.executable, p.args, p.environment(), w.names, &w.monitor
-	c.DisabledSyscalls, c.TCPTimeout = p.disabledSyscalls, w.tcpTimeout
+	c.DisabledSyscalls, c.TCPTimeout = p.disabledSyscalls, w.options.TCPTimeout
 	c.FS.Sinks = map[string]func([]byte){assertionFile: byLine(func(line []byte) { w.checkAssertion(m, line) })}
-	if w.statementDelay > 0 {
+	if w.options.StatementDelay > 0 {
 		c.FS.Sinks[instrument.LogFile] = byLine(func(line []byte) { m.Logf("%s", bytes.TrimSpace(line)) })
 	}
 	c.OnRecovered = func(message string) {

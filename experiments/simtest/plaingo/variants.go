@@ -68,7 +68,7 @@ func (w *world) chooseVariant(p faults.Plan) (err error) {
 	switch {
 	case slices.Contains(p.Comment, coverageComment):
 		w.variant, w.countsCoverage = w.covered, true
-	case w.statementDelay > 0:
+	case w.options.StatementDelay > 0:
 		w.variant, err = w.preemptible()
 	}
 	return err
@@ -82,7 +82,7 @@ func (w *world) programOf(s *server) program {
 	}
 	if executable := w.variant[s.program]; executable != nil {
 		p.executable = executable
-		p.env = append(p.env, instrument.Variable+"="+w.statementDelay.String())
+		p.env = append(p.env, instrument.Variable+"="+w.options.StatementDelay.String())
 	}
 	return p
 }

@@ -10,6 +10,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/internal/userrun"
 	"tornpage/experiments/simtest/plaingo/internal/contract"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
@@ -25,7 +26,7 @@ type world struct {
 	run     contract.Run
 	servers []*server
 
-	options
+	options    setting.GoServers
 	awaited    map[string]bool // the marks that the plan waits for
 	servedAt   time.Duration   // when a client first got an answer
 	held       bool            // a goroutine, a sync or a message has been held back
@@ -76,8 +77,8 @@ func (x *simulation) newWorld(env *userrun.Env) (userrun.Extension, error) {
 	}
 	w.run = contract.Run{
 		Env: env, RecoveryTime: x.RecoveryTime, Durability: contract.Durability(x.Durability), Servers: w.runningServers,
-		Damaged: w.isDamaged, MaxValueSize: x.MaxValueSize, Probes: w.probes || x.MaxKeySize > 0, SkipsUnwritten: w.short,
-		SkewedClocks: slices.ContainsFunc(env.Plan.Steps, changesClock), AllProbes: w.allProbes, Deletes: w.deletes, Verifies: w.verifies,
+		Damaged: w.isDamaged, MaxValueSize: x.MaxValueSize, Probes: w.options.Probes || x.MaxKeySize > 0, SkipsUnwritten: w.options.Short,
+		SkewedClocks: slices.ContainsFunc(env.Plan.Steps, changesClock), AllProbes: w.options.AllProbes, Deletes: w.options.Deletes, Verifies: w.options.Verifies,
 	}
 	for i, s := range x.Servers {
 		w.servers = append(w.servers, &server{name: s.Name, index: i, program: s.Name, stopped: s.Start == StartByAction, marks: map[string]uint64{}})
@@ -146,7 +147,7 @@ func (w *world) Client(m host.Machine, s userrun.Session) func(*host.Rand) error
 	_, c := w.newClient(m, s, false)
 	return func(r *host.Rand) error {
 		w.awaitTurn(m, s.Completed(), r)
-		if w.short && w.period > 0 && w.run.Env.Quiet() {
+		if w.options.Short && w.options.Period > 0 && w.run.Env.Quiet() {
 			s.SkipRest()
 		}
 
