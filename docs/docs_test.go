@@ -27,6 +27,7 @@ var (
 	codeBlock   = regexp.MustCompile("(?ms)^```([^\n]*)\n(.*?)^```$")
 	link        = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	heading     = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	pageName    = regexp.MustCompile(`\bdocs/([a-z/-]+\.md)`)
 	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
 	exitOption  = regexp.MustCompile(`\bexit (\d+)`)
 	quickOption = regexp.MustCompile(`\bquick:([^;]*)`)
@@ -58,8 +59,31 @@ func readPages(t *testing.T) map[string]string {
 	return pages
 }
 
+// readTree returns the files of the module that have one of the suffixes, by their paths from its root.
+func readTree(t *testing.T, suffixes ...string) map[string]string {
+	files := map[string]string{}
+	root := os.DirFS("..")
+	require.NoError(t, fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if entry.IsDir() && slices.Contains([]string{".git", "out", "testdata"}, entry.Name()) {
+			return fs.SkipDir
+		}
+		if !slices.Contains(suffixes, filepath.Ext(name)) {
+			return nil
+		}
+
+		text, err := fs.ReadFile(root, name)
+		files[filepath.FromSlash(name)] = strings.ReplaceAll(string(text), "\r\n", "\n")
+		return err
+	}))
+	return files
+}
+
+// TestLinks checks the links of the manual, and of the READMEs beside the code.
 func TestLinks(t *testing.T) {
-	pages := readPages(t)
+	pages := readTree(t, ".md")
 	linked := map[string]bool{"README.md": true}
 	for name, text := range pages {
 		for _, m := range link.FindAllStringSubmatch(codeBlock.ReplaceAllString(text, ""), -1) {
@@ -79,8 +103,17 @@ func TestLinks(t *testing.T) {
 			}
 		}
 	}
-	for name := range pages {
+	for name := range readPages(t) {
 		assert.True(t, linked[name], "nothing links to %s; add it to the table in README.md", name)
+	}
+}
+
+// TestNamedPages finds messages, comments and scripts that name a page which does not exist.
+func TestNamedPages(t *testing.T) {
+	for name, text := range readTree(t, ".go", ".sh") {
+		for _, m := range pageName.FindAllStringSubmatch(text, -1) {
+			assert.FileExists(t, m[1], "%s names %s", name, m[0])
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package docs_test
 import (
 	"encoding/json"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -29,7 +30,6 @@ var (
 	//	<!-- end -->
 	figureBlock = regexp.MustCompile(`(?ms)^<!-- (slow )?figure ([a-z-]+):\s(.*?) -->\n(.*?)^<!-- end -->$`)
 	figureMark  = regexp.MustCompile(`(?m)^<!-- *(slow|figure)`)
-	tableBlock  = regexp.MustCompile(`(?m)(^\|.*\n)+`)
 	worstCase   = regexp.MustCompile(`worst ratio \(.*\):`)
 )
 
@@ -43,14 +43,14 @@ type output struct {
 func figureTemplates(t *testing.T) *template.Template {
 	templates, err := template.New("figures.tmpl").Option("missingkey=error").Funcs(template.FuncMap{
 		"number":  formatNumber,
-		"columns": selectColumns,
+		"part":    validationPart,
+		"errors":  errorRange,
 		"idle":    idleSeconds,
 		"seconds": func(ms float64) float64 { return ms / 1000 },
 		"reached": func(o output, goal int) string {
 			text := o.JSON["goals"].([]any)[goal].(map[string]any)["reached"].(string)
 			return worstCase.ReplaceAllString(strings.ReplaceAll(text, " %", "%"), "worst ratio")
 		},
-		"chunks": func(size int, list []any) [][]any { return slices.Collect(slices.Chunk(list, size)) },
 		"before": func(separator, text string) string { return strings.Split(text, separator)[0] },
 	}).ParseFiles("figures.tmpl")
 	require.NoError(t, err)
@@ -120,7 +120,7 @@ func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 		}
 		stdout, stderr, code := e.execute(t.Context(), t, binary, dir)
 		// An experiment with a large error, and a hunt or replay with a failed check, exit with 1. Those are results too.
-		mayFail := slices.Contains([]string{"experiment", "hunt", "replay"}, e.args[0])
+		mayFail := slices.Contains([]string{"experiment", "validate", "hunt", "replay"}, e.args[0])
 		require.True(t, code == 0 || code == 1 && mayFail, "%s exited with %d\n%s", o.Command, code, stderr)
 		if o.Text = stdout; !markdown {
 			require.NoError(t, json.Unmarshal([]byte(stdout), &o.JSON), o.Command)
@@ -154,23 +154,30 @@ func formatNumber(decimals int, value float64) string {
 	return text
 }
 
-// selectColumns joins the Markdown tables of a text, from the first given one on, and keeps some columns.
-func selectColumns(text string, first int, columns ...int) string {
-	var b strings.Builder
-	for i, table := range tableBlock.FindAllString(text, -1)[first:] {
-		rows := strings.Split(strings.TrimSpace(table), "\n")
-		if i > 0 {
-			rows = rows[2:]
-		}
-		for _, row := range rows {
-			cells := strings.Split(row, "|")[1:]
-			for _, column := range columns {
-				b.WriteString("|" + cells[column])
-			}
-			b.WriteString("|\n")
+// validationPart returns one experiment from the output of "tornpage validate".
+func validationPart(o output, name string) (output, error) {
+	for _, part := range o.JSON["parts"].([]any) {
+		if fields := part.(map[string]any); fields["name"] == name {
+			return output{Command: o.Command, JSON: fields}, nil
 		}
 	}
-	return b.String()
+	return output{}, fmt.Errorf("%s has no part %s", o.Command, name)
+}
+
+// errorRange returns the lowest and the highest error of one quantity in an experiment.
+func errorRange(o output, quantity string) (string, error) {
+	var percents []float64
+	for _, point := range o.JSON["points"].([]any) {
+		if fields := point.(map[string]any); fields["what"] == quantity {
+			percents = append(percents, 100*(fields["ratio"].(float64)-1))
+		}
+	}
+	if len(percents) == 0 {
+		return "", fmt.Errorf("%s has no points of %q", o.JSON["name"], quantity)
+	}
+
+	ends := []string{fmt.Sprintf("%+.0f%%", slices.Min(percents)), fmt.Sprintf("%+.0f%%", slices.Max(percents))}
+	return strings.Join(slices.Compact(ends), " to "), nil
 }
 
 // idleSeconds returns for how long a study's time series shows no commits.

@@ -90,8 +90,8 @@ func TestSave(t *testing.T) { lib.Save(); t.Log(crashtest.POSIX) }`
 	const consumer = "cd app; go mod tidy; go list -m all; go build -o /dev/null .; go mod vendor; rm -r vendor; cat go.mod"
 	libraryBefore, consumerBefore := s.run(library), s.run(consumer)
 
-	commands := regexp.MustCompile("(?s)```console\n(mkdir simtest.*?)```").FindStringSubmatch(fileText(t, "../../docs/installing.md"))
-	require.NotNil(t, commands, "docs/installing.md has no commands for a nested module")
+	commands := regexp.MustCompile("(?s)```console\n(mkdir simtest.*?)```").FindStringSubmatch(fileText(t, "../../docs/start.md"))
+	require.NotNil(t, commands, "docs/start.md has no commands for a nested module")
 	s.write("save_test.go", test)
 	script := strings.NewReplacer("PATH/TO/tornpage", "'"+checkoutRoot(t)+"'", "# write your test here", "cp ../../save_test.go .")
 	require.Contains(t, s.run("cd lib\n"+script.Replace(commands[1])), "PASS")

@@ -1,6 +1,6 @@
 // Command rig measures real PostgreSQL and MariaDB servers on emulated disks and links,
 // so that "tornpage experiment rig" can compare studies with them. It needs Linux, root,
-// FUSE and loop devices; see docs/fidelity.md.
+// FUSE and loop devices; see README.md.
 //
 //	rig 'full_page_writes=on' 'full_page_writes=off' >>results.jsonl
 //

@@ -20,7 +20,7 @@ const BaselinePrefix = "baseline."
 
 // Server is a real server that "tornpage calibrate" has watched. A study with one first
 // compares a simulation of that server with what was observed, and scales long checkpoint
-// cycles and large data down. See docs/calibrate.md.
+// cycles and large data down. See docs/your-server.md.
 type Server struct {
 	settings []faults.KV
 	assumed  []string // keys of settings and figures

@@ -25,7 +25,7 @@ type knownMiss struct {
 	errors   []float64 // the largest relative errors, in descending order and without their signs
 }
 
-// knownMisses lists the misses of each experiment. docs/fidelity.md discusses them.
+// knownMisses lists the misses of each experiment. README.md discusses them.
 // The list is not generated, so that regenerating the figures cannot accept a worse model.
 var knownMisses = map[string][]knownMiss{
 	"torn-page": {

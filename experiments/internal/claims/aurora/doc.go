@@ -15,7 +15,7 @@
 // # Reading the results of Aurora
 //
 // The throughput and checkpoint claims use the analytic model at the published sizes, all on
-// one machine; docs/claims.md lists its published, assumed and fitted inputs. PostgreSQL's
+// one machine; ../README.md lists its published, assumed and fitted inputs. PostgreSQL's
 // checkpoints are held to their distance (estimate.Checkpoint.Hold). As a setting, the distance
 // would be overrun: thousands of runnable sessions leave the checkpointer little CPU.
 //
