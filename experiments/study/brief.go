@@ -118,7 +118,8 @@ func (r *Result) briefTable(width int) compare.Table {
 		add("headroom", func(a *Arm) string { return fmt.Sprintf("%.1fx", a.Capacity.Headroom) })
 	}
 	addMetrics(costMetrics[0])
-	if len(r.Arms) > 2 {
+	hasCost := func(a *Arm) bool { return r.describeLargestCost(a) != "-" }
+	if len(r.Arms) > 2 && slices.ContainsFunc(r.Arms, hasCost) {
 		add("largest cost", r.describeLargestCost)
 	}
 	addMetrics(slices.Concat(r.ownMetrics(), []Metric{latencyMetrics[2], costMetrics[4], dataWrites})...)
