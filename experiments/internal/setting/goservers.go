@@ -33,7 +33,9 @@ type GoServers struct {
 
 // ReadGoServers reads the settings of a plaingo run.
 func ReadGoServers(v *Values) (s GoServers) {
-	duration := func(key, help string, most time.Duration) time.Duration { return v.Config(key, help).Duration(0, 0, most) }
+	duration := func(key, help string, most time.Duration) time.Duration {
+		return v.Config(key, help).Duration(0, 0, most)
+	}
 
 	s.Order = v.Config("goroutines.order", "which runnable goroutine runs next; priority: by random priorities that change at preemptions (PCT)").
 		Choice("fifo", "fifo", "random", "priority")
