@@ -57,7 +57,7 @@ type place struct {
 type peer struct {
 	scl       wal.LSN // the highest that it has acknowledged
 	now       wal.LSN // what it said last: it may have lost its disk
-	member    uint32  // the epoch of the membership that it has stored
+	member    uint32  // the epoch of the membership that it last said it has stored
 	groups    uint32  // the number of groups that it knows of
 	installed bool    // it has this writer's history
 	joins     bool    // it takes another's place, and begins with nothing

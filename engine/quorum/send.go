@@ -183,7 +183,9 @@ func (w *Writer) acknowledged(from host.Addr, m *wire.Message) {
 	p.asked, p.heard, p.now, p.votes = false, w.m.Now(), m.SCL, m.Status != wire.Behind
 	w.heard[n] = p.heard
 	p.filled = m.Status == wire.OK && m.Member >= g.epochOf() // an older answer may be a tail's
-	p.groups, p.member = max(p.groups, m.Groups), max(p.member, m.Member)
+	// These can go back: a node that has lost log may have lost its latest state too, and must be introduced
+	// again. If the answer is merely late, that costs one more introduction.
+	p.groups, p.member = m.Groups, m.Member
 	if m.ID != 0 {
 		// The segment may have acknowledged whatever was sent, to this writer or, of what
 		// this one has found and not yet sent again, to an older one (rule G4).
