@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -41,21 +42,13 @@ var (
 	visibleOption = regexp.MustCompile(`(?m)^.* # *(slow|exit \d+|quick:.*)(;.*)?$`)
 )
 
-// readPages returns the text of every page by its path from the module root.
+// readPages returns the text of every page of the manual by its path from the module root.
 func readPages(t *testing.T) map[string]string {
-	names := []string{"README.md", "NOTES.md"}
-	require.NoError(t, filepath.WalkDir(".", func(name string, _ fs.DirEntry, err error) error {
-		if filepath.Ext(name) == ".md" {
-			names = append(names, filepath.Join("docs", name))
-		}
-		return err
-	}))
-	pages := map[string]string{}
-	for _, name := range names {
-		text, err := os.ReadFile(filepath.Join("..", name))
-		require.NoError(t, err)
-		pages[name] = strings.ReplaceAll(string(text), "\r\n", "\n")
-	}
+	pages := readTree(t, ".md")
+	maps.DeleteFunc(pages, func(name, _ string) bool {
+		inDocs := strings.HasPrefix(filepath.ToSlash(name), "docs/")
+		return !inDocs && name != "README.md" && name != "NOTES.md"
+	})
 	return pages
 }
 
