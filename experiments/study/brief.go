@@ -35,9 +35,9 @@ func (r *Result) Brief(lines, width int) Brief {
 
 	b := Brief{Setup: fold([]string{r.title(), r.DescribeServer(), r.scaling()}), Table: r.briefTable(width)}
 	room := lines - blankLines - height(b.Setup) - 1 // the table's header
-	knownError := []string{r.baselineSentence(), r.uncheckedFit(), r.accuracy(), r.validation(validated.All())}
-	if r.Baseline != nil {
-		knownError = knownError[:3]
+	knownError := []string{r.baselineSentence(), r.uncheckedFit(), r.accuracy()}
+	if r.Baseline == nil {
+		knownError = append(knownError, r.validation(validated.All()))
 	}
 
 	// With many arms, the leaders stand in for each comparison, and then the worst risk for each arm's.
