@@ -30,6 +30,7 @@
 // overruns makes their times unpredictable. If a cycle still costs over 320,000 statements, or
 // the arm has faults, the window is a part of a cycle, and the page images are extrapolated:
 // n transactions log P * (1 - exp(-t*n/P)) images of a group of P pages that each changes t times.
+// Each seed finds these groups, and the size of their images, in another survey after the warm-up.
 // An index on scattered keys has the size that it reaches after two cycles, as in a scaled-down run.
 //
 // The final power cut follows half a cycle after the window. A checkpoint that cannot finish in time

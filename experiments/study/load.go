@@ -32,7 +32,6 @@ type load struct {
 	rate                 float64 // per second; 0 if it is not known
 	shortestCycle        float64 // seconds to which a checkpoint cycle may be scaled down
 	cyclesOfGrowth       float64 // that growing indexes have behind them when they are measured
-	aged                 bool    // it was surveyed after the arm's warm-up
 }
 
 // loadFromFile describes a calibrated server's load under the arm's settings.
@@ -176,7 +175,7 @@ func (r *scheduler) surveyArms(ctx context.Context) error {
 		// Nothing says how fast the server is, so the run starts short.
 		const shortest, longest = 5 * time.Millisecond, time.Minute
 		for window := shortest; ; {
-			s, err := r.survey(ctx, small, window, 0)
+			s, err := r.survey(ctx, small, r.result.study.FirstSeed, window, 0)
 			done := max(s.CPUSeconds/secondsPerStatement/enoughStatements, s.Transactions/enoughTransactions)
 			if err != nil || done > 0.5 || window == longest {
 				a.load = loadFromSurvey(s, small.Scale)
@@ -187,19 +186,21 @@ func (r *scheduler) surveyArms(ctx context.Context) error {
 	})
 }
 
-// surveyAgedArms repeats the survey after the warm-up, for the arms whose page images are extrapolated from it.
-func (r *scheduler) surveyAgedArms(ctx context.Context) error {
-	return r.forEachArm(ctx, func(ctx context.Context, a *Arm) error {
-		if !a.extrapolated || a.load.aged || a.load.imageBytes(1) == 0 {
-			return nil
-		}
+// agedLoad returns an arm's load after its warm-up, from which a point's page images are extrapolated.
+//
+// A part of a cycle shows only roughly how many pages seldom change. Each seed therefore has a survey
+// of its own. The error of a shared one would be in every point, where no interval could reveal it.
+func (r *scheduler) agedLoad(ctx context.Context, a *Arm, seed uint64) (load, error) {
+	l := a.load
+	if !r.result.surveyed || l.imageBytes(1) == 0 {
+		return l, nil
+	}
 
-		s, err := r.survey(ctx, a, a.timeFor(mostCycleStatements/a.load.statements), a.number(ageKey))
-		if s.Writes > 0 {
-			a.load.changed, a.load.aged = loadFromSurvey(s, a.Scale).changed, true
-		}
-		return err
-	})
+	s, err := r.survey(ctx, a, seed, a.timeFor(mostCycleStatements/l.statements), a.number(ageKey))
+	if s.Writes > 0 {
+		l.changed = loadFromSurvey(s, a.Scale).changed
+	}
+	return l, err
 }
 
 func (r *scheduler) forEachArm(ctx context.Context, f func(context.Context, *Arm) error) error {
@@ -214,9 +215,10 @@ func (r *scheduler) forEachArm(ctx context.Context, f func(context.Context, *Arm
 
 // survey runs an arm without checkpoints and faults. A run that fails gives an empty
 // survey, because the arm's own runs will explain the failure better.
-func (r *scheduler) survey(ctx context.Context, a *Arm, window time.Duration, warmupTransactions float64) (pilot.Survey, error) {
-	run := *a
-	run.plan.Steps, run.plan.Seed = nil, r.result.study.FirstSeed
+func (r *scheduler) survey(ctx context.Context, a *Arm, seed uint64, window time.Duration, warmupTransactions float64) (pilot.Survey, error) {
+	// This is no copy of the whole arm, to which other workers may be adding points.
+	run := &Arm{scenario: a.scenario, declared: a.declared, plan: a.plan}
+	run.plan.Steps, run.plan.Seed = nil, seed
 	for _, kv := range Settings("checkpoint.time=0s checkpoint.bytes=0 checkpoint.records=0 window=fixed warmup=0s") {
 		run.set(kv.Key, kv.Value)
 	}

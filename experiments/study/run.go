@@ -166,10 +166,7 @@ func (r *scheduler) surveyAndPlan(ctx context.Context, opt Options) error {
 	}
 
 	r.Workers, r.Memory = opt.Workers, opt.Memory
-	if err := cmp.Or(r.fitMemory(), r.fitDisk()); err != nil {
-		return err
-	}
-	return r.surveyAgedArms(ctx)
+	return cmp.Or(r.fitMemory(), r.fitDisk())
 }
 
 // task is a point or a crash trial that waits to run.
@@ -251,13 +248,22 @@ func (r *scheduler) runPoint(ctx context.Context, a *Arm, seed uint64) error {
 		}
 		return NewPoint(result, extra...)
 	})
-	if err == nil {
-		a.scaleUp(&point)
-		a.discountSmallTables(&point)
-		a.extrapolate(&point)
-		r.record(a, func() { a.Points = append(a.Points, &point) })
+	if err != nil {
+		return err
 	}
-	return err
+
+	a.scaleUp(&point)
+	a.discountSmallTables(&point)
+	if a.needsExtrapolation(&point) {
+		aged, err := r.agedLoad(ctx, a, seed)
+		if err != nil {
+			return err
+		}
+		a.extrapolate(&point, aged)
+	}
+
+	r.record(a, func() { a.Points = append(a.Points, &point) })
+	return nil
 }
 
 func (r *scheduler) runTrial(ctx context.Context, a *Arm, seed uint64) error {

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/faults"
+	"tornpage/internal/testtier"
 	"tornpage/model/estimate"
 )
 
@@ -65,7 +66,8 @@ func TestScaleAndWindow(t *testing.T) {
 func TestImagesAreExtrapolatedToTheWholeCycle(t *testing.T) {
 	a := planFor(t, "keys=2000", "", 3000, 1000).Arms[0]
 	p := &Point{Metrics: map[string]float64{Throughput: 1000, WALBytes: 1450, ImageBytes: 1000}}
-	a.extrapolate(p)
+	require.True(t, a.needsExtrapolation(p))
+	a.extrapolate(p, a.load)
 	require.InDelta(t, 450+80, p.Metrics[WALBytes], 1)
 }
 
@@ -90,4 +92,22 @@ func TestMemoryIsFiniteForLargeData(t *testing.T) {
 	require.Contains(t, describe("keys=400000000 cores=4 shared_buffers=4GB"), "4GiB of shared_buffers, 12GiB of page cache*, 4 cores,")
 	require.Contains(t, describe("keys=400000000 disk.cache=24GB"), "24GiB of page cache,")
 	require.Contains(t, describe("keys=400000000 disk.cache=0"), "memory for all data,")
+}
+
+// With skewed keys, the arms' surveys can disagree on the number of changed pages. That must not hide what compression saves.
+func TestExtrapolationKeepsTheGainOfCompression(t *testing.T) {
+	testtier.FullOnly(t)
+	compressedShare := func(window string, seeds int) float64 {
+		s := Study{Factors: []Factor{Vary("wal.compression", "off", "lz4")}, Seeds: seeds, FirstSeed: 1, Crashes: NoCrashes, SkipBaseline: true}
+		s.Settings = Settings("design=local workload=sysbench sysbench.mode=write-only keys=30000 clients=8 rate=300 " +
+			"checkpoint.time=16s cpu.statement=300us cores=8 " + window)
+
+		r, err := s.Run(t.Context(), Options{})
+		require.NoError(t, err)
+		require.Equal(t, window == "", r.Arms[0].isExtrapolated())
+		return r.Arms[1].Ratio(r.Arms[0], ImageBytes).Median
+	}
+
+	wholeCycle := compressedShare("window=cycles duration=1s warmup=0s warmup.transactions=2000", 1)
+	require.InDelta(t, wholeCycle, compressedShare("", 3), 0.04)
 }

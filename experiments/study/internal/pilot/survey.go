@@ -31,6 +31,7 @@ type Survey struct {
 // RunSurvey runs a plan that has no checkpoints, up to the end of its window.
 func RunSurvey(c Config, opt runner.Options) (Survey, error) {
 	r := &changeRecorder{pages: map[page.ID]pageState{}, relations: map[page.Rel]*relationChanges{}, inserting: map[uint32]*relationChanges{}}
+	r.images = newImageSizer(c)
 	u, err := runner.Probe(bench.Probe{Wrap: r.attach}, c.Scenario, c.Plan, opt)
 	if err != nil {
 		return Survey{}, err
@@ -61,6 +62,7 @@ func RunSurvey(c Config, opt runner.Options) (Survey, error) {
 type changeRecorder struct {
 	engine.Storage
 	commits func() (uint64, bool)
+	images  *imageSizer
 
 	pages      map[page.ID]pageState
 	relations  map[page.Rel]*relationChanges
@@ -69,10 +71,9 @@ type changeRecorder struct {
 }
 
 type pageState struct {
-	changedIn  int  // the transaction of the window that last changed it, from 1
-	imageBytes int  // of the image that its first change logged
-	isNew      bool // it was created in the window
-	gotNewRow  bool
+	changedIn int  // the transaction of the window that last changed it, from 1
+	isNew     bool // it was created in the window
+	gotNewRow bool
 }
 
 // relationChanges is what happened to a table or an index in the window.
@@ -80,6 +81,9 @@ type relationChanges struct {
 	touches          []touch // of the pages that existed before
 	size, oldSize    uint32  // with and without the new pages, as far as changes show them
 	inserts, deletes float64 // of a table
+
+	logsImages         bool
+	images, imageBytes float64 // one image of each page in touches, at its first change in the window
 
 	// Of an index: its table, the entries of new rows, their bytes, and the leaves that got them, apart from the last ones.
 	table                       *relationChanges
@@ -92,7 +96,6 @@ func (r *changeRecorder) attach(_ host.Machine, st engine.Storage, commits func(
 }
 
 func (r *changeRecorder) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
-	// Images have their compressed size only afterwards.
 	lsn, err := r.Storage.Append(record, builtFor)
 	if err != nil {
 		return lsn, err
@@ -111,13 +114,19 @@ func (r *changeRecorder) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 		rel, state := r.relations[id.Rel], r.pages[id]
 		state.isNew = state.isNew || active && flags&wal.WillInit != 0 && id.Block >= rel.size
 		if image {
-			state.imageBytes, r.logsImages = record.ImageLen(i), true
+			rel.logsImages, r.logsImages = true, true
 		}
 		if rel.size = max(rel.size, id.Block+1); !state.isNew {
 			rel.oldSize = max(rel.oldSize, id.Block+1)
 		}
 
 		if active && !state.isNew {
+			// The run has no checkpoints, so the image that it logged shows the page as it was loaded.
+			// Splits, pruning and new row versions have since changed its size and how well it compresses.
+			if state.changedIn == 0 && rel.logsImages {
+				rel.images++
+				rel.imageBytes += float64(r.images.size(id, p, flags))
+			}
 			rel.addTouch(&state, int(txn)+1)
 		}
 		if active && i == 0 {
@@ -162,7 +171,7 @@ func (rel *relationChanges) addTouch(state *pageState, txn int) {
 		return
 	}
 
-	t := touch{txn: txn - 1, image: state.imageBytes}
+	t := touch{txn: txn - 1}
 	if state.changedIn > 0 {
 		t.gap = txn - state.changedIn
 	}
@@ -174,14 +183,7 @@ func (rel *relationChanges) addTouch(state *pageState, txn int) {
 func (rel *relationChanges) groups(loaded uint32, logsImages bool, s Survey) []estimate.PageGroup {
 	const leafBytes = math.Ln2 * page.Size // that random inserts leave in a B-tree leaf in the long run
 
-	// A page that the warm-up created has logged no image. It is taken to resemble the others.
-	var images, bytes float64
-	for _, t := range rel.touches {
-		if t.image > 0 {
-			images, bytes = images+1, bytes+float64(t.image)
-		}
-	}
-	imageBytes, pages := bytes/max(images, 1), float64(max(loaded, rel.oldSize, 1))
+	imageBytes, pages := rel.imageBytes/max(rel.images, 1), float64(max(loaded, rel.oldSize, 1))
 
 	if scattered := rel.leaves > min(float64(rel.size), rel.entries)/4; scattered && rel.table.deletes < rel.table.inserts/2 {
 		if logsImages && pages < 32 { // its first pages were nearly empty

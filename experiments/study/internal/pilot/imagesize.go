@@ -1,0 +1,34 @@
+package pilot
+
+import (
+	"tornpage/engine/page"
+	"tornpage/engine/wal"
+)
+
+// imageSizer measures the full-page image that a page would log if a checkpoint had just begun.
+type imageSizer struct {
+	record     wal.MTR
+	compressor *wal.Compressor // nil: images are not compressed
+}
+
+func newImageSizer(c Config) *imageSizer {
+	const key = "wal.compression"
+	for _, codec := range []wal.Codec{wal.PGLZ, wal.LZ4, wal.Zstd} {
+		if c.setting(key).Key != "" && c.text(key) == codec.String() {
+			return &imageSizer{compressor: &wal.Compressor{Codec: codec}}
+		}
+	}
+	return &imageSizer{}
+}
+
+// size returns the bytes of the image. flags are those with which a record has changed the page.
+func (s *imageSizer) size(id page.ID, p *page.Page, flags wal.TouchFlags) int {
+	s.record.Reset(0, 0, 0)
+	s.record.Touch(0, id, p, flags&wal.Standard|wal.ForceImage)
+	s.record.Build(0)
+
+	if s.compressor != nil {
+		s.record.Compress(s.compressor)
+	}
+	return s.record.ImageLen(0)
+}
