@@ -43,6 +43,8 @@ type descriptor[A Action] struct {
 	cancel func(World, A)
 
 	traits faultinfo.Traits
+	// phrase names the action as the cause of a failure, if the kinds that it borrows do not.
+	phrase string
 	// endless says what a lasting action leaves behind if it is never undone. %s is the target.
 	endless string
 	// wording tells the action's start or end in a failure report.
@@ -205,7 +207,7 @@ func (d *descriptor[A]) cureOf(a Action) Action {
 
 func (d *descriptor[A]) describe(action Action) faultinfo.Action {
 	a := action.(A)
-	info := faultinfo.Action{Traits: d.traits, Target: d.targetOf(&a).describe()}
+	info := faultinfo.Action{Traits: d.traits, Target: d.targetOf(&a).describe(), Phrase: d.phrase}
 
 	if d.lasting {
 		info.Slot = d.verb + " " + info.Text

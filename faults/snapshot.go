@@ -46,6 +46,7 @@ func (Snapshot) descriptor() actionType { return snapshotDescriptor }
 
 var restoreDescriptor = &descriptor[Restore]{
 	borrows: []Kind{KindPowerOff, KindLostWrite}, // the writes since the snapshots are lost
+	phrase:  "a restore from snapshots of",
 	verb:    "restore",
 	target:  func(r *Restore) target { return nameTarget{machineName, &r.Machine} },
 	needs:   needsSnapshotter,

@@ -21,6 +21,8 @@ type Action struct {
 	Traits
 	Target
 
+	// Phrase replaces the phrases of the action's kinds, where those would misdescribe it. It is usually empty.
+	Phrase string
 	// Slot names the state that a lasting action sets, such as "disk db-m/data".
 	// The world holds one state for each slot. It is empty for other actions.
 	Slot string

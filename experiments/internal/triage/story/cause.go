@@ -12,20 +12,25 @@ import (
 
 // faultGroup is the steps of a plan that inject the same kinds of fault.
 type faultGroup struct {
-	kinds   []faults.Kind
-	ofCalls bool  // they affect single calls, which the phrases of their kinds would misdescribe
+	phrase  string
 	steps   []int // indexes in the plan
 	targets []string
 }
 
-func (g faultGroup) String() string {
-	if g.ofCalls {
-		return "a failed or delayed call (" + list(g.kinds, faults.Kind.String) + ") in " + format.List(g.targets)
+func (g faultGroup) String() string { return g.phrase + " " + format.List(g.targets) }
+
+// phraseOf returns the start of a noun phrase for a fault, which its targets complete.
+func phraseOf(fault faults.Action) string {
+	info, kinds := faults.Describe(fault), fault.Kinds()
+	switch {
+	case info.Phrase != "":
+		return info.Phrase
+	case info.AffectsOneCall:
+		return "a failed or delayed call (" + list(kinds, faults.Kind.String) + ") in"
+	case len(kinds) > 1:
+		return "faults (" + list(kinds, faults.Kind.String) + ") on"
 	}
-	if len(g.kinds) > 1 {
-		return "faults (" + list(g.kinds, faults.Kind.String) + ") on " + format.List(g.targets)
-	}
-	return faults.DescribeKind(g.kinds[0]).Phrase + " " + format.List(g.targets)
+	return faults.DescribeKind(kinds[0]).Phrase
 }
 
 // tookEffect reports whether a step of the plan is a fault that affected the run.
@@ -39,11 +44,11 @@ func (w *watch) groupFaults(include func(step int) bool) (groups []faultGroup) {
 		if !w.tookEffect(i) || !include(i) {
 			continue
 		}
-		kinds, ofCalls := step.Action.Kinds(), faults.Describe(step.Action).AffectsOneCall
-		n := slices.IndexFunc(groups, func(g faultGroup) bool { return slices.Equal(g.kinds, kinds) && g.ofCalls == ofCalls })
+		phrase := phraseOf(step.Action)
+		n := slices.IndexFunc(groups, func(g faultGroup) bool { return g.phrase == phrase })
 		if n < 0 {
 			n = len(groups)
-			groups = append(groups, faultGroup{kinds: kinds, ofCalls: ofCalls})
+			groups = append(groups, faultGroup{phrase: phrase})
 		}
 		g := &groups[n]
 		g.steps = append(g.steps, i)
