@@ -61,7 +61,7 @@ func (c *Checker) Check(h *History) []Verdict {
 	c.s.build(&c.x)
 	verdicts := []Verdict{c.dirty(), c.linear()}
 	c.countAccepted()
-	return append(verdicts, c.views(), c.durable())
+	return markVacuous(h, append(verdicts, c.views(), c.durable()))
 }
 
 // Linear checks that committed operations took effect one at a time, each

@@ -25,7 +25,7 @@ type repeatedValueError struct{ error }
 // checkRepeated is Check for a history with repeated values.
 func (c *Checker) checkRepeated(why error) []Verdict {
 	h, all := c.x.h, []Verdict{c.linearRepeated()}
-	if slices.ContainsFunc(h.Ops, func(o Op) bool { return o.Kind == View || o.Reads() && o.Token+o.AtLeast != 0 }) {
+	if h.hasSnapshotReads() {
 		all = append(all, undecided("views", nil, "%v", why))
 	}
 	if len(h.Boots)+len(h.Durable) > 0 {

@@ -102,7 +102,7 @@ func (c *Checker) CheckRows(h *History, rs Rollbacks) []Verdict {
 	verdicts := []Verdict{check("linear", appendPerKey), check("atomic", appendLocking)}
 
 	c.porcupineOps += uint64(len(tally.checked) - len(tally.skipped))
-	return verdicts
+	return markVacuous(h, verdicts)
 }
 
 // porcupineTally holds the IDs of the checked operations, and of those among them that porcupine did not accept.

@@ -148,7 +148,7 @@ func (r *recorder) finish(m *experiments.Measured) {
 	for _, span := range r.faults.Spans(r.End) {
 		r.Faults = append(r.Faults, r.describeFault(span))
 	}
-	for _, v := range m.Checks() {
+	for _, v := range slices.DeleteFunc(m.Checks(), checkers.Verdict.Vacuous) {
 		r.Verdicts = append(r.Verdicts, Verdict{v.Check, v.Result.String(), story.Rule(v.Check), v.What, v.Details})
 	}
 	r.Porcupine = porcupineTimeline(m)

@@ -42,7 +42,7 @@ type Recording struct {
 	Durable      Series      `json:"durable"`      // as the writer reports it
 	Acknowledged Series      `json:"acknowledged"` // to a client
 
-	Verdicts []Verdict `json:"verdicts"` // worst first
+	Verdicts []Verdict `json:"verdicts"` // worst first; without the checks that had nothing to check
 	// Porcupine is the HTML of porcupine's timeline for one group of keys, if the workload has keys.
 	Porcupine string   `json:"porcupine"`
 	Notes     []string `json:"notes"` // warnings about the plan, and what was left out

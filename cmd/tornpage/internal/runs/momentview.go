@@ -104,15 +104,18 @@ func (v *view) show(now *moment.Moment, q query) error {
 	}
 	v.a.Print(table)
 	fmt.Fprintf(out, "active faults: %s\n", app.Indent(app.Wrap(j.Faults), 2))
+	label := "WAL positions"
 	var places []string
 	for _, p := range j.Log {
 		value := p.LSN.String()
 		if p.Name == "epoch" {
 			value = app.Number(uint64(p.LSN))
+			// Until a restarted writer has opened, these are the positions of its previous boot.
+			label += fmt.Sprintf(" in the writer's boot %d", p.Boot)
 		}
 		places = append(places, fmt.Sprintf("%s %s", p.Name, value))
 	}
-	fmt.Fprintf(out, "WAL positions: %s\n", app.Indent(app.Wrap(places), 2))
+	fmt.Fprintf(out, "%s:\n  %s\n", label, app.Indent(app.Wrap(places), 2))
 	for _, o := range j.Ended {
 		fmt.Fprintf(out, "  finished  %s\n", o)
 	}

@@ -141,13 +141,7 @@ func shown(g *given, all bool) explanation {
 func others(vs []checkers.Verdict) string {
 	var groups []string
 	for _, result := range []checkers.Result{checkers.Broken, checkers.Undecided, checkers.Holds} {
-		var names []string
-		for _, v := range vs {
-			if v.Result == result {
-				names = append(names, v.Check)
-			}
-		}
-		if names != nil {
+		if names := checksWith(vs, result); names != nil {
 			groups = append(groups, resultLabels[result]+": "+strings.Join(names, ", "))
 		}
 	}

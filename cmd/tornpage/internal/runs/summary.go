@@ -14,8 +14,9 @@ import (
 
 // headline is a run's verdict in one line.
 func headline(a *app.App, m *experiments.Measured) string {
-	worst, total := m.Worst().Result, app.Plural(len(m.Checks()), "check")
-	switch n := len(checksWith(m, worst)); worst {
+	checks := slices.DeleteFunc(m.Checks(), checkers.Verdict.Vacuous)
+	worst, total := m.Worst().Result, app.Plural(len(checks), "check")
+	switch n := len(checksWith(checks, worst)); worst {
 	case checkers.Holds:
 		return a.Paint(app.Green, "PASSED") + ": all " + total + " hold"
 	case checkers.Broken:
@@ -25,10 +26,10 @@ func headline(a *app.App, m *experiments.Measured) string {
 	}
 }
 
-// checksWith returns the names of the checks that had a given result.
-func checksWith(m *experiments.Measured, r checkers.Result) (names []string) {
-	for _, v := range m.Checks() {
-		if v.Result == r {
+// checksWith returns the names of the checks that had a given result. It leaves out those that had nothing to check.
+func checksWith(verdicts []checkers.Verdict, r checkers.Result) (names []string) {
+	for _, v := range verdicts {
+		if v.Result == r && !v.Vacuous() {
 			names = append(names, v.Check)
 		}
 	}
@@ -91,7 +92,7 @@ func summaryRows(m *experiments.Measured, wall time.Duration, w *watchFlags) [][
 		rows[0][1] += fmt.Sprintf(" (shrinking changed the plan's seed to %d)", m.Plan.Seed)
 	}
 	addChecks := func(label string, r checkers.Result) {
-		if names := checksWith(m, r); len(names) > 0 {
+		if names := checksWith(m.Checks(), r); len(names) > 0 {
 			rows = append(rows, [2]string{label, app.Wrap(names)})
 		}
 	}

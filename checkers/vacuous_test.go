@@ -1,0 +1,36 @@
+package checkers_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/checkers"
+)
+
+func TestVacuousVerdicts(t *testing.T) {
+	vacuous := func(verdicts []checkers.Verdict) (checks []string) {
+		for _, v := range verdicts {
+			require.True(t, v.Green(), v)
+			if v.Vacuous() {
+				checks = append(checks, v.Check)
+			}
+		}
+		return checks
+	}
+
+	var checker checkers.Checker
+	h := new(checkers.History)
+	require.Equal(t, []string{"dirty", "linear", "views", "durable"}, vacuous(checker.Check(h)))
+	require.Equal(t, []string{"linear", "atomic"}, vacuous(checker.CheckRows(h, nil)))
+
+	h.Ops = []checkers.Op{
+		{ID: 1, Client: 1, Kind: checkers.Put, Outcome: checkers.Committed, Keys: []int64{4}, Values: []uint64{1}, Call: 10, Return: 11},
+		{ID: 2, Client: 1, Kind: checkers.Get, Outcome: checkers.Committed, Keys: []int64{4}, Results: []uint64{1}, Call: 20, Return: 21},
+	}
+	require.Equal(t, []string{"views"}, vacuous(checker.Check(h)), "no read has an LSN")
+	require.Empty(t, vacuous(checker.CheckRows(h, nil)))
+
+	h.Ops[0].Token, h.Ops[1].Token = 100, 100
+	require.Empty(t, vacuous(checker.Check(h)))
+}

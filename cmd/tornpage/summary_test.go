@@ -1,0 +1,42 @@
+package main
+
+import (
+	"encoding/json"
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/cmd/tornpage/internal/app"
+	"tornpage/cmd/tornpage/internal/runs"
+)
+
+func TestVacuousChecksAreNotListedAsPassed(t *testing.T) {
+	args := []string{"run", "local/bank", "--seed", "1", "--set", "ops=20", "--no-faults"}
+	stdout, stderr, code := call(args...)
+	require.Equal(t, app.ExitClean, code, stderr)
+	require.Contains(t, stdout, "PASSED: all 8 checks hold")
+	require.Contains(t, stdout, "ledger")
+	require.NotRegexp(t, "durable|linear|dirty|views", stdout)
+
+	stdout, _, _ = call(append(args, "--json")...)
+	require.Regexp(t, `"check": "durable",\s+"result": "holds",\s+"what": "nothing to check"`, stdout)
+}
+
+func TestRestoreIsNamedAsCause(t *testing.T) {
+	stdout, _, _ := call("replay", "../../docs/full-page-writes/snapshot-data-first.plan")
+	require.Regexp(t, `cause: +a restore from snapshots of db-m\n`, stdout)
+}
+
+func TestUntilNamesTheBootOfWALPositions(t *testing.T) {
+	const plan = "../../docs/full-page-writes/snapshot-together.plan"
+	stdout, _, _ := call("replay", plan, "--json")
+	var run runs.RunJSON
+	require.NoError(t, json.Unmarshal([]byte(stdout), &run))
+
+	// The restore and the final power cut each start another boot.
+	for boot, event := range map[string]uint64{"1": run.Events / 4, "3": run.Events} {
+		stdout, stderr, _ := call("replay", plan, "--until", strconv.FormatUint(event, 10))
+		require.Contains(t, stdout, "WAL positions in the writer's boot "+boot+":", stderr)
+	}
+}
