@@ -89,6 +89,6 @@ func (d *Driver) describeSweep() string {
 	}
 	p := d.sweepProgress()
 	return fmt.Sprintf("; %d plans of the sweep disturbed %d of %d points (%d of them in recovery), "+
-		"with %d of their %d disturbances and %d pairs",
+		"with %d of their %d disturbances; %d of these plans combined several",
 		p.Plans, p.CoveredPoints, p.Points, p.RecoveryPoints, p.TriedCombinations, p.Combinations, p.Pairs)
 }
