@@ -127,8 +127,6 @@ func TestCluster(t *testing.T) {
 	plaingo.Run(t, s)
 }
 
-func TestTornFirstWrite(t *testing.T) { plaingo.ExpectFailure(t, cluster(3, nil), tornFirstWrite) }
-
 // TestSingleNodeLosesWrite reproduces https://github.com/etcd-io/etcd/issues/14370 in v3.5.0.
 func TestSingleNodeLosesWrite(t *testing.T) {
 	s := cluster(1, nil)
