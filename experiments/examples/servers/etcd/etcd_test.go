@@ -134,9 +134,10 @@ func TestSingleNodeLosesWrite(t *testing.T) {
 	plaingo.ExpectFailure(t, s, "durable broken")
 }
 
-// TestNoFsync loses an acknowledged write, which with several servers counts as not linearizable.
+// TestNoFsync loses an acknowledged write. It has one member, because a cluster nearly always
+// fails in another way first: some member cannot start on its damaged files.
 func TestNoFsync(t *testing.T) {
-	plaingo.ExpectFailure(t, cluster(3, nil, "--unsafe-no-fsync"), "linear broken")
+	plaingo.ExpectFailure(t, cluster(1, nil, "--unsafe-no-fsync"), "durable broken")
 }
 
 func TestSerializableReads(t *testing.T) {
