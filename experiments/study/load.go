@@ -160,30 +160,38 @@ func (l load) ageingWrites() float64 {
 
 // surveyArms gives each arm that will be scaled down its load, from a short run.
 func (r *scheduler) surveyArms(ctx context.Context) error {
-	return r.forEachArm(ctx, func(ctx context.Context, a *Arm) error {
-		const mostPages, enoughStatements, enoughTransactions = 2048, 40_000, 4000
-		if a.ownDuration {
-			return nil
-		}
+	group, ctx := errgroup.WithContext(ctx)
+	largest := slices.MaxFunc(r.result.Arms, byMemory).footprint.Memory
+	group.SetLimit(int(min(int64(r.Workers), max(r.Memory/max(largest, 1), 1))))
+	for _, a := range r.result.Arms {
+		group.Go(func() error { return r.surveyArm(ctx, a) })
+	}
+	return group.Wait()
+}
 
-		small := a.atFullSize()
-		for small.Scale = 1; a.load.pages/small.Scale > mostPages && a.toleratesScale(2*small.Scale); {
-			small.Scale *= 2
-		}
-		small.divideSettings()
+func (r *scheduler) surveyArm(ctx context.Context, a *Arm) error {
+	const mostPages, enoughStatements, enoughTransactions = 2048, 40_000, 4000
+	if a.ownDuration {
+		return nil
+	}
 
-		// Nothing says how fast the server is, so the run starts short.
-		const shortest, longest = 5 * time.Millisecond, time.Minute
-		for window := shortest; ; {
-			s, err := r.survey(ctx, small, r.result.study.FirstSeed, window, 0)
-			done := max(s.CPUSeconds/secondsPerStatement/enoughStatements, s.Transactions/enoughTransactions)
-			if err != nil || done > 0.5 || window == longest {
-				a.load = loadFromSurvey(s, small.Scale)
-				return err
-			}
-			window = min(time.Duration(float64(window)/max(done, 0.02)).Round(time.Millisecond), longest)
+	small := a.atFullSize()
+	for small.Scale = 1; a.load.pages/small.Scale > mostPages && a.toleratesScale(2*small.Scale); {
+		small.Scale *= 2
+	}
+	small.divideSettings()
+
+	// Nothing says how fast the server is, so the run starts short.
+	const shortest, longest = 5 * time.Millisecond, time.Minute
+	for window := shortest; ; {
+		s, err := r.survey(ctx, small, r.result.study.FirstSeed, window, 0)
+		done := max(s.CPUSeconds/secondsPerStatement/enoughStatements, s.Transactions/enoughTransactions)
+		if err != nil || done > 0.5 || window == longest {
+			a.load = loadFromSurvey(s, small.Scale)
+			return err
 		}
-	})
+		window = min(time.Duration(float64(window)/max(done, 0.02)).Round(time.Millisecond), longest)
+	}
 }
 
 // agedLoad returns an arm's load after its warm-up, from which a point's page images are extrapolated.
@@ -201,16 +209,6 @@ func (r *scheduler) agedLoad(ctx context.Context, a *Arm, seed uint64) (load, er
 		l.changed = loadFromSurvey(s, a.Scale).changed
 	}
 	return l, err
-}
-
-func (r *scheduler) forEachArm(ctx context.Context, f func(context.Context, *Arm) error) error {
-	group, ctx := errgroup.WithContext(ctx)
-	largest := slices.MaxFunc(r.result.Arms, byMemory).footprint.Memory
-	group.SetLimit(int(min(int64(r.Workers), max(r.Memory/max(largest, 1), 1))))
-	for _, a := range r.result.Arms {
-		group.Go(func() error { return f(ctx, a) })
-	}
-	return group.Wait()
 }
 
 // survey runs an arm without checkpoints and faults. A run that fails gives an empty

@@ -1,6 +1,9 @@
 package pilot
 
 import (
+	"slices"
+
+	"tornpage/engine/local"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
 )
@@ -13,12 +16,11 @@ type imageSizer struct {
 
 func newImageSizer(c Config) *imageSizer {
 	const key = "wal.compression"
-	for _, codec := range []wal.Codec{wal.PGLZ, wal.LZ4, wal.Zstd} {
-		if c.setting(key).Key != "" && c.text(key) == codec.String() {
-			return &imageSizer{compressor: &wal.Compressor{Codec: codec}}
-		}
+	compression := local.Compression(max(slices.Index(local.Compressions(), c.text(key)), 0))
+	if c.setting(key).Key == "" || compression == local.Plain {
+		return &imageSizer{}
 	}
-	return &imageSizer{}
+	return &imageSizer{compressor: &wal.Compressor{Codec: compression.Codec()}}
 }
 
 // size returns the bytes of the image. flags are those with which a record has changed the page.
