@@ -32,6 +32,8 @@
 // n transactions log P * (1 - exp(-t*n/P)) images of a group of P pages that each changes t times.
 // Each seed finds these groups, and the size of their images, in another survey after the warm-up.
 // An index on scattered keys has the size that it reaches after two cycles, as in a scaled-down run.
+// A table in steady state also has the pages that it gains in one vacuum.nap. That is too few if
+// autovacuum's thresholds make it wait for longer.
 //
 // The final power cut follows half a cycle after the window. A checkpoint that cannot finish in time
 // delays the next one, and the study says so if the achieved distance is over 10% from the setting.

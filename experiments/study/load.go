@@ -105,6 +105,9 @@ func loadFromSurvey(s pilot.Survey, scale float64) load {
 func (l load) imageBytes(writes float64) (bytes float64) {
 	for _, g := range l.changed {
 		g.Pages += g.Growth * l.cyclesOfGrowth * writes
+		if g.MostPages > 0 {
+			g.Pages = min(g.Pages, g.MostPages)
+		}
 		bytes += g.ImageBytes * g.Distinct(writes)
 	}
 	return bytes
@@ -208,7 +211,30 @@ func (r *scheduler) agedLoad(ctx context.Context, a *Arm, seed uint64) (load, er
 	if s.Writes > 0 {
 		l.changed = loadFromSurvey(s, a.Scale).changed
 	}
+	if r.result.steady {
+		l.changed = slices.Concat(l.changed, a.unvacuumedPages(s))
+	}
 	return l, err
+}
+
+// unvacuumedPages returns the pages that the tables gain between two runs of autovacuum. A survey
+// usually ends before the first run, when a table with many dead rows has a fraction of its later size.
+func (a *Arm) unvacuumedPages(s pilot.Survey) (groups []estimate.PageGroup) {
+	nap, _ := a.atFullSize().duration("vacuum.nap")
+	logsHints := a.isOn("checksums") || a.isOn("wal.log-hints")
+
+	for _, table := range s.Growing {
+		g := estimate.PageGroup{Growth: table.Pages, Touches: table.Changes, ImageBytes: table.ImageBytes}
+		if logsHints { // vacuum sets the hint bits of each new page, even if no transaction returns to it
+			g.Touches += table.Pages
+		}
+
+		g.MostPages = table.Pages*a.load.rate*nap.Seconds() - table.Counted*a.Scale
+		if g.MostPages > 0 {
+			groups = append(groups, g)
+		}
+	}
+	return groups
 }
 
 // survey runs an arm without checkpoints and faults. A run that fails gives an empty

@@ -26,6 +26,7 @@ type Survey struct {
 	// Changed are the pages that transactions change, with their touches per writing transaction.
 	// A group has Growth if it is an index that gets new rows at scattered keys.
 	Changed []estimate.PageGroup
+	Growing []TableGrowth
 }
 
 // RunSurvey runs a plan that has no checkpoints, up to the end of its window.
@@ -50,9 +51,14 @@ func RunSurvey(c Config, opt runner.Options) (Survey, error) {
 		}
 	}
 
-	for _, rel := range slices.Sorted(maps.Keys(r.relations)) {
-		if s.Writes > 0 {
-			s.Changed = append(s.Changed, r.relations[rel].groups(u.Pages[rel], r.logsImages, s)...)
+	if s.Writes == 0 {
+		return s, nil
+	}
+	for _, id := range slices.Sorted(maps.Keys(r.relations)) {
+		rel := r.relations[id]
+		s.Changed = append(s.Changed, rel.groups(u.Pages[id], r.logsImages, s)...)
+		if len(rel.added) > 0 {
+			s.Growing = append(s.Growing, rel.growth(u.Pages[id], r.images, s))
 		}
 	}
 	return s, nil
@@ -81,6 +87,7 @@ type relationChanges struct {
 	touches          []touch // of the pages that existed before
 	size, oldSize    uint32  // with and without the new pages, as far as changes show them
 	inserts, deletes float64 // of a table
+	added            map[page.ID]*addedPage
 
 	logsImages         bool
 	images, imageBytes float64 // one image of each page in touches, at its first change in the window
@@ -108,7 +115,7 @@ func (r *changeRecorder) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 			continue
 		}
 		if r.relations[id.Rel] == nil {
-			r.relations[id.Rel] = &relationChanges{}
+			r.relations[id.Rel] = &relationChanges{added: map[page.ID]*addedPage{}}
 		}
 
 		rel, state := r.relations[id.Rel], r.pages[id]
@@ -128,6 +135,9 @@ func (r *changeRecorder) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 				rel.imageBytes += float64(r.images.size(id, p, flags))
 			}
 			rel.addTouch(&state, int(txn)+1)
+		}
+		if active && state.isNew {
+			rel.noteAddedPage(record, id, p, txn)
 		}
 		if active && i == 0 {
 			r.noteRowChange(record, rel, id.Block, &state)

@@ -1,0 +1,43 @@
+package study
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/internal/testtier"
+)
+
+// runOneSeed measures the design local with full-page writes.
+func runOneSeed(t *testing.T, settings string) *Result {
+	s := Study{Settings: Settings("design=local " + settings), Seeds: 1, FirstSeed: 1, Crashes: NoCrashes, SkipBaseline: true}
+	r, err := s.Run(t.Context(), Options{})
+	require.NoError(t, err)
+	require.False(t, r.Failed(), r.Warnings)
+	return r
+}
+
+// This table grows to several times its size before the first vacuum, which no survey lasts long enough to see.
+func TestExtrapolationCountsUnvacuumedPages(t *testing.T) {
+	testtier.FullOnly(t)
+	const server = "workload=sysbench sysbench.mode=write-only sysbench.dist=uniform keys=1500 clients=16 rate=300 " +
+		"checkpoint.time=20s vacuum.nap=20s cpu.statement=300us cores=8 "
+
+	extrapolated := runOneSeed(t, server).Arms[0]
+	require.True(t, extrapolated.isExtrapolated())
+
+	whole := runOneSeed(t, server+"window=cycles warmup=30s duration=30s").Arms[0]
+	require.InEpsilon(t, whole.Metrics[ImageBytes].Median, extrapolated.Metrics[ImageBytes].Median, 0.3)
+}
+
+// Only vacuum returns to the pages of pgbench_history, and it needs their images only for hint bits.
+// A row takes about 50 bytes, and a third of a cycle's rows are still unvacuumed at its checkpoint.
+func TestExtrapolationCountsAppendedPagesOnlyWithChecksums(t *testing.T) {
+	testtier.FullOnly(t)
+	imageBytes := func(checksums string) float64 {
+		a := runOneSeed(t, "workload=tpcb keys=1000 clients=8 rate=500 checkpoint.time=3m checksums="+checksums).Arms[0]
+		require.True(t, a.isExtrapolated())
+		return a.Metrics[ImageBytes].Median
+	}
+	require.InDelta(t, 50.0/3, imageBytes("on")-imageBytes("off"), 5)
+}
