@@ -41,3 +41,19 @@ func TestExtrapolationCountsAppendedPagesOnlyWithChecksums(t *testing.T) {
 	}
 	require.InDelta(t, 50.0/3, imageBytes("on")-imageBytes("off"), 5)
 }
+
+func TestImagesOfAllVisiblePagesWithholdWAL(t *testing.T) {
+	testtier.FullOnly(t)
+	const server = " rate=500 checkpoint.time=1s vacuum.nap=3s vacuum.inserts=100 warmup=0s duration=7s"
+
+	for settings, withheld := range map[string]bool{
+		"workload=ingest ingest.rows=2 checksums=off":                  true,
+		"workload=ingest ingest.rows=2 checksums=off fpw=off":          false,
+		"workload=ingest ingest.rows=2 checksums=off wal.log-hints=on": false,
+		"workload=ingest ingest.rows=2 checksums=on":                   false,
+		"workload=tpcb keys=2000 checksums=off":                        false,
+	} {
+		r := runOneSeed(t, settings+server)
+		require.Equal(t, withheld, r.withholds(WALBytes), "%s: %v", settings, r.Summary)
+	}
+}

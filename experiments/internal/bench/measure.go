@@ -40,6 +40,7 @@ type meter struct {
 	waits    *dbrun.Sampler
 	cycles   cycleTracker
 	lag      lagTracker
+	visible  visibleImages
 	interval *hdrhistogram.Histogram // transaction latency in the current step of the series
 	sizes    map[page.Rel]uint32     // blocks per relation, during a bulk load
 	loading  *loadProgress           // during a bulk load
@@ -70,6 +71,7 @@ func Measure(x *dbrun.Run, opt Options) error {
 	m.TransactionLatency, m.CommitLatency, m.PageReadLatency = scenario.NewHistogram(), scenario.NewHistogram(), scenario.NewHistogram()
 	m.ByType, m.Counters, m.Histograms = map[string]uint64{}, map[string]uint64{}, map[string]*hdrhistogram.Histogram{}
 	m.RootWaits = map[string]time.Duration{}
+	m.visible.byPage = map[page.ID]int{}
 	m.metrics = scenario.Metrics{Counters: m.Counters, Histograms: m.Histograms, Committed: m.committed, Logged: m.logged, WALDiffers: m.walDiffers}
 	x.Env.Metrics, x.EndsByClock = &m.metrics, true
 	x.Recorder.OnEnd = func(op *checkers.Op) { m.record(op.Kind.String(), op.Outcome, op.End-op.Start) }
@@ -119,6 +121,7 @@ func (m *meter) Report(r *run.Result, _ sim.Why) {
 		stats := r.Stats.(*dbrun.Stats)
 		m.Rollbacks = stats.Rollbacks
 		m.findLostHints(r.Marks, stats.Local)
+		m.checkVisibleImages()
 		r.Stats, r.Verdicts = Stats{Stats: stats, Measurement: &m.Measurement}, m.verdicts()
 	}
 }

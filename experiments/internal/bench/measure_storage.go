@@ -79,6 +79,9 @@ func (s *meteredStorage) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 			m.Images++
 			m.ImageBytes += uint64(record.ImageLen(i))
 		}
+		if m.metrics.Active {
+			m.visible.add(record, i)
+		}
 	}
 	return lsn, nil
 }
