@@ -203,7 +203,10 @@ func (r *scheduler) surveyArm(ctx context.Context, a *Arm) error {
 // of its own. The error of a shared one would be in every point, where no interval could reveal it.
 func (r *scheduler) agedLoad(ctx context.Context, a *Arm, seed uint64) (load, error) {
 	l := a.load
-	if !r.result.surveyed || l.imageBytes(1) == 0 {
+
+	// Tables that start empty log no image in a survey, because all their pages are new.
+	logsImages := l.imageBytes(1) > 0 || l.pages < fewestScaledPages && a.isOn("fpw")
+	if !r.result.surveyed || !logsImages {
 		return l, nil
 	}
 

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -40,6 +41,18 @@ func TestExtrapolationCountsAppendedPagesOnlyWithChecksums(t *testing.T) {
 		return a.Metrics[ImageBytes].Median
 	}
 	require.InDelta(t, 50.0/3, imageBytes("on")-imageBytes("off"), 5)
+}
+
+func TestExtrapolationCountsPagesOfATableThatStartsEmpty(t *testing.T) {
+	testtier.FullOnly(t)
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("schema.sql", []byte("CREATE TABLE events (body text);"), 0o644))
+	require.NoError(t, os.WriteFile("txn.sql", []byte("INSERT INTO events VALUES (repeat('x', 1800));"), 0o644))
+
+	// Four rows fill a page, and a fifth of a cycle's pages are unvacuumed at its checkpoint.
+	a := runOneSeed(t, "workload=sql sql.init=schema.sql sql.script=txn.sql rate=500").Arms[0]
+	require.True(t, a.isExtrapolated())
+	require.InEpsilon(t, 1840.0/5, a.Metrics[ImageBytes].Median, 0.1)
 }
 
 func TestImagesOfAllVisiblePagesWithholdWAL(t *testing.T) {

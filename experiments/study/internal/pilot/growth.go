@@ -14,6 +14,9 @@ type TableGrowth struct {
 	Counted    float64 // pages that the table gained before the window, and that Survey.Changed includes
 }
 
+// mostAddedPages bounds the memory for one table's added pages. The first ones stand for the rest.
+const mostAddedPages = 4096
+
 // addedPage is a page that a table gained in the window.
 type addedPage struct {
 	contents  page.Page
@@ -27,6 +30,9 @@ func (rel *relationChanges) noteAddedPage(record *wal.MTR, id page.ID, p *page.P
 		return
 	}
 	if rel.added[id] == nil {
+		if len(rel.added) == mostAddedPages {
+			return
+		}
 		rel.added[id] = &addedPage{}
 	}
 
@@ -51,12 +57,12 @@ func (rel *relationChanges) growth(loaded uint32, images *imageSizer, s Survey) 
 		}
 	}
 
-	pages := float64(len(rel.added))
+	sampled, pages := float64(len(rel.added)), float64(rel.addedPages)
 	gainedBefore := float64(max(rel.oldSize, loaded) - loaded)
 	return TableGrowth{
 		Pages:      pages / s.Writes,
-		Changes:    float64(lateChanges) / (oldShare * s.Writes),
-		ImageBytes: float64(imageBytes) / pages,
+		Changes:    float64(lateChanges) * pages / sampled / (oldShare * s.Writes),
+		ImageBytes: float64(imageBytes) / sampled,
 		Counted:    min(gainedBefore, rel.images),
 	}
 }

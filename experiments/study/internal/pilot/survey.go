@@ -87,7 +87,9 @@ type relationChanges struct {
 	touches          []touch // of the pages that existed before
 	size, oldSize    uint32  // with and without the new pages, as far as changes show them
 	inserts, deletes float64 // of a table
-	added            map[page.ID]*addedPage
+
+	addedPages int
+	added      map[page.ID]*addedPage // a sample of them, if it is a table
 
 	logsImages         bool
 	images, imageBytes float64 // one image of each page in touches, at its first change in the window
@@ -119,7 +121,10 @@ func (r *changeRecorder) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 		}
 
 		rel, state := r.relations[id.Rel], r.pages[id]
-		state.isNew = state.isNew || active && flags&wal.WillInit != 0 && id.Block >= rel.size
+		if active && flags&wal.WillInit != 0 && id.Block >= rel.size {
+			state.isNew = true
+			rel.addedPages++
+		}
 		if image {
 			rel.logsImages, r.logsImages = true, true
 		}
