@@ -224,11 +224,10 @@ func (r *scheduler) agedLoad(ctx context.Context, a *Arm, seed uint64) (load, er
 // usually ends before the first run, when a table with many dead rows has a fraction of its later size.
 func (a *Arm) unvacuumedPages(s pilot.Survey) (groups []estimate.PageGroup) {
 	nap, _ := a.atFullSize().duration("vacuum.nap")
-	logsHints := a.isOn("checksums") || a.isOn("wal.log-hints")
 
 	for _, table := range s.Growing {
 		g := estimate.PageGroup{Growth: table.Pages, Touches: table.Changes, ImageBytes: table.ImageBytes}
-		if logsHints { // vacuum sets the hint bits of each new page, even if no transaction returns to it
+		if a.logsHints() { // vacuum sets the hint bits of each new page, even if no transaction returns to it
 			g.Touches += table.Pages
 		}
 

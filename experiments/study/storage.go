@@ -77,6 +77,9 @@ func (a *Arm) omitsImages() bool {
 	return a.setting("checkpoint.flush-after").Key != "" && a.setting("fpw").Key != "" && !a.isOn("fpw")
 }
 
+// logsHints reports whether setting hint bits can log a page image.
+func (a *Arm) logsHints() bool { return a.isOn("checksums") || a.isOn("wal.log-hints") }
+
 func (r *Result) sectorAssumption() string {
 	arms := r.armsWhere(func(a *Arm) bool { return a.omitsImages() && a.size("disk.sector") >= page.Size })
 	if len(arms) == 0 {
@@ -152,7 +155,7 @@ func (r *Result) restoreLoss() string {
 // rewindNeedsHints names the arms that have images, and still cannot use pg_rewind.
 func (r *Result) rewindNeedsHints() string {
 	arms := r.armsWhere(func(a *Arm) bool {
-		return a.hasStandby() && !a.omitsImages() && !a.isOn("checksums") && !a.isOn("wal.log-hints")
+		return a.hasStandby() && !a.omitsImages() && !a.logsHints()
 	})
 	if len(arms) == 0 {
 		return ""

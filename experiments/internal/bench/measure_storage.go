@@ -79,7 +79,7 @@ func (s *meteredStorage) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 			m.Images++
 			m.ImageBytes += uint64(record.ImageLen(i))
 		}
-		if m.metrics.Active {
+		if m.metrics.Active && !m.logsHints() {
 			m.visible.add(record, i)
 		}
 	}

@@ -32,12 +32,16 @@ func (v *visibleImages) add(record *wal.MTR, block int) {
 	}
 }
 
+// logsHints reports whether PostgreSQL would log those images too, so that they need no counting.
+func (m *meter) logsHints() bool {
+	return m.Settings.Local.Checksums || m.Settings.Compute.Tables.Hints == heap.LoggedHints
+}
+
 // checkVisibleImages notes that the WAL volume is not PostgreSQL's if such images are much of it.
 func (m *meter) checkVisibleImages() {
 	const tolerance = 0.15
 
-	logsHints := m.Settings.Local.Checksums || m.Settings.Compute.Tables.Hints == heap.LoggedHints
-	if !logsHints && float64(m.visible.bytes) > tolerance*float64(m.WALBytes) {
+	if float64(m.visible.bytes) > tolerance*float64(m.WALBytes) {
 		m.walDiffers("vacuum logs page images here that PostgreSQL logs only with data_checksums or wal_log_hints")
 	}
 }
