@@ -139,7 +139,9 @@ func (r *Result) briefCell(a *Arm, m Metric) string {
 	}
 
 	text := strings.NewReplacer(" txn/s", "/s", "bytes/txn", "B/txn").Replace(formatQuantity(s.Estimate, m.Unit))
-	if s.Change != nil && a.differs(r.Arms[0], m.Key) {
+	if ranged := r.rangeOfChange(a, m.Key); ranged != "" {
+		text += " " + ranged
+	} else if s.Change != nil && a.differs(r.Arms[0], m.Key) {
 		text += " " + formatChange(*s.Change)
 	}
 	return text

@@ -148,6 +148,16 @@ func (r *Result) findRanges() (ranges []Range) {
 	return ranges
 }
 
+// rangeOfChange prints an arm's change from the first arm if that is a range, and otherwise returns "".
+func (r *Result) rangeOfChange(a *Arm, key string) string {
+	for _, found := range r.Ranges {
+		if found.Arm == a.Name && found.Metric == key && a != r.Arms[0] {
+			return formatError(found.Low/100) + " to " + formatError(found.High/100)
+		}
+	}
+	return ""
+}
+
 // describeRange returns the clause that replaces an effect within pairs of arms if it depends on some inputs, or "".
 func (r *Result) describeRange(m Metric, pairs [][2]*Arm) (clause string, inputs []string) {
 	low, high := math.Inf(1), math.Inf(-1)

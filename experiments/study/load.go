@@ -25,6 +25,7 @@ var pageClasses = []string{"observed.hot", "observed.warm", "observed.cold"}
 // and for how long it runs. Its figures are per writing transaction, or per transaction if none writes.
 type load struct {
 	changed              []estimate.PageGroup
+	growth               pilot.Growth
 	pages                float64 // of tables and indexes
 	statements           float64 // the cost of simulating it, in statements
 	records, recordBytes float64
@@ -86,7 +87,7 @@ func loadFromSurvey(s pilot.Survey, scale float64) load {
 	n := cmp.Or(s.Writes, s.Transactions)
 	l := load{
 		pages: scale * s.DataPages, statements: max(s.CPUSeconds/secondsPerStatement/n, 1),
-		writeShare: n / s.Transactions, rate: n / s.Seconds, cyclesOfGrowth: 2,
+		writeShare: n / s.Transactions, rate: n / s.Seconds, growth: s.Growth, cyclesOfGrowth: 2,
 		shortestCycle: fewestSurveyedCycleFlushes * s.CommitSeconds / 2, // a commit waits for up to two flushes
 	}
 	if s.Writes > 0 {
@@ -105,9 +106,6 @@ func loadFromSurvey(s pilot.Survey, scale float64) load {
 func (l load) imageBytes(writes float64) (bytes float64) {
 	for _, g := range l.changed {
 		g.Pages += g.Growth * l.cyclesOfGrowth * writes
-		if g.MostPages > 0 {
-			g.Pages = min(g.Pages, g.MostPages)
-		}
 		bytes += g.ImageBytes * g.Distinct(writes)
 	}
 	return bytes
@@ -195,48 +193,6 @@ func (r *scheduler) surveyArm(ctx context.Context, a *Arm) error {
 		}
 		window = min(time.Duration(float64(window)/max(done, 0.02)).Round(time.Millisecond), longest)
 	}
-}
-
-// agedLoad returns an arm's load after its warm-up, from which a point's page images are extrapolated.
-//
-// A part of a cycle shows only roughly how many pages seldom change. Each seed therefore has a survey
-// of its own. The error of a shared one would be in every point, where no interval could reveal it.
-func (r *scheduler) agedLoad(ctx context.Context, a *Arm, seed uint64) (load, error) {
-	l := a.load
-
-	// Tables that start empty log no image in a survey, because all their pages are new.
-	logsImages := l.imageBytes(1) > 0 || l.pages < fewestScaledPages && a.isOn("fpw")
-	if !r.result.surveyed || !logsImages {
-		return l, nil
-	}
-
-	s, err := r.survey(ctx, a, seed, a.timeFor(mostCycleStatements/l.statements), a.number(ageKey))
-	if s.Writes > 0 {
-		l.changed = loadFromSurvey(s, a.Scale).changed
-	}
-	if r.result.steady {
-		l.changed = slices.Concat(l.changed, a.unvacuumedPages(s))
-	}
-	return l, err
-}
-
-// unvacuumedPages returns the pages that the tables gain between two runs of autovacuum. A survey
-// usually ends before the first run, when a table with many dead rows has a fraction of its later size.
-func (a *Arm) unvacuumedPages(s pilot.Survey) (groups []estimate.PageGroup) {
-	nap, _ := a.atFullSize().duration("vacuum.nap")
-
-	for _, table := range s.Growing {
-		g := estimate.PageGroup{Growth: table.Pages, Touches: table.Changes, ImageBytes: table.ImageBytes}
-		if a.logsHints() { // vacuum sets the hint bits of each new page, even if no transaction returns to it
-			g.Touches += table.Pages
-		}
-
-		g.MostPages = table.Pages*a.load.rate*nap.Seconds() - table.Counted*a.Scale
-		if g.MostPages > 0 {
-			groups = append(groups, g)
-		}
-	}
-	return groups
 }
 
 // survey runs an arm without checkpoints and faults. A run that fails gives an empty

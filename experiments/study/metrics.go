@@ -124,6 +124,8 @@ type Point struct {
 	Counters   []string `json:"counters,omitempty"`
 	Histograms []string `json:"histograms,omitempty"`
 	Lost       []string `json:"lost_capabilities,omitempty"`
+
+	fewerImageBytes, moreImageBytes float64 // how far extrapolated page images are from their bounds
 }
 
 // Sample is one interval of a point's time series.

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -86,8 +87,8 @@ func (r *Result) leaders() string {
 			clauses = append(clauses, noArm+" "+more)
 			return
 		}
-		change := *best.Metrics[m.Key].Change
-		clauses = append(clauses, fmt.Sprintf("%s %s (%s)", best.Name, most, formatChange(change)))
+		change := cmp.Or(r.rangeOfChange(best, m.Key), formatChange(*best.Metrics[m.Key].Change))
+		clauses = append(clauses, fmt.Sprintf("%s %s (%s)", best.Name, most, change))
 	}
 	if r.comparesThroughput() {
 		lead(throughputMetrics[0], 1, "is fastest", "is clearly faster")
@@ -161,19 +162,20 @@ func (r *Result) tradeOffMetrics(arms []*Arm) []Metric {
 // tradeOff compares an arm with the first.
 func (r *Result) tradeOff(a *Arm, metrics []Metric) report.TradeOff {
 	t := report.TradeOff{Name: a.Name, LosesData: a.harm() != ""}
-	add := func(name string, change stats.Estimate, higherIsBetter, detectable bool) {
-		bar := report.Change{Name: name, Text: formatChange(change), Percent: math.Abs(change.Median)}
+	add := func(m Metric, change stats.Estimate, higherIsBetter, detectable bool) {
+		text := cmp.Or(r.rangeOfChange(a, m.Key), formatChange(change))
+		bar := report.Change{Name: m.Name, Text: text, Percent: math.Abs(change.Median)}
 		bar.Gain, bar.Uncertain = higherIsBetter == (change.Median > 0), !detectable
 		t.Changes = append(t.Changes, bar)
 	}
 
 	if first := r.Arms[0].Capacity; first != nil && first.Headroom > 0 && !r.withholds(Throughput) {
 		change := a.Capacity.Headroom/first.Headroom - 1
-		add("headroom", stats.Estimate{Median: 100 * change, N: 1}, true, math.Abs(change) >= leastSpeedGain)
+		add(Metric{Name: "headroom"}, stats.Estimate{Median: 100 * change, N: 1}, true, math.Abs(change) >= leastSpeedGain)
 	}
 	for _, m := range metrics {
 		if change := a.Metrics[m.Key].Change; change != nil {
-			add(m.Name, *change, m.Key == Throughput, a.differs(r.Arms[0], m.Key))
+			add(m, *change, m.Key == Throughput, a.differs(r.Arms[0], m.Key))
 		}
 	}
 	return t

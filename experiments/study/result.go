@@ -175,6 +175,7 @@ func (r *Result) summarize() {
 	}
 	r.withheldSentences = r.findWithheld()
 	r.compareWithServer()
+	r.alternatives = append(r.alternatives, r.growthAlternatives()...)
 	r.Server, r.Ranges = r.serverFacts(), r.findRanges()
 	r.addWarnings()
 	r.Summary = r.writeSummary()

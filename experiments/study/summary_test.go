@@ -162,6 +162,12 @@ func TestEffectThatDependsOnAChoiceIsARange(t *testing.T) {
 	r.summarize()
 	require.Contains(t, r.Summary[0], "changes throughput by +2% to +55% and changes WAL by -34% to -2%, depending on the memory.")
 	require.Contains(t, r.Summary, "fill=80 runs 500 to 1,000 txn/s and writes 10,500 to 20,500 bytes of WAL per transaction, depending on the memory.")
+
+	// No other view shows one end of the range as the result.
+	require.Contains(t, fmt.Sprint(r.Tables()), "+2% to +55%")
+	require.Contains(t, fmt.Sprint(r.Brief(25, 80).Table), "+2% to +55%")
+	require.Contains(t, fmt.Sprint(r.overview().TradeOffs), "+2% to +55%")
+	require.Contains(t, r.leaders(), "is fastest (+2% to +55%)")
 }
 
 func TestWALThatIsNotPostgreSQLsIsWithheld(t *testing.T) {

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -122,7 +123,7 @@ func (r *Result) Table(title string, metrics ...Metric) compare.Table {
 				if s.Difference.N == 1 && difference != "same" && !a.differs(r.Arms[0], m.Key) {
 					difference = "~" + difference
 				}
-				cell += "\n" + difference
+				cell += "\n" + cmp.Or(r.rangeOfChange(a, m.Key), difference)
 			}
 			return cell
 		})

@@ -9,26 +9,53 @@ import (
 	"tornpage/internal/testtier"
 )
 
-// runOneSeed measures the design local with full-page writes.
-func runOneSeed(t *testing.T, settings string) *Result {
-	s := Study{Settings: Settings("design=local " + settings), Seeds: 1, FirstSeed: 1, Crashes: NoCrashes, SkipBaseline: true}
+// runOneSeed measures the design local.
+func runOneSeed(t *testing.T, settings string, factors ...Factor) *Result {
+	s := Study{Settings: Settings("design=local " + settings), Factors: factors, Seeds: 1, FirstSeed: 1, Crashes: NoCrashes, SkipBaseline: true}
 	r, err := s.Run(t.Context(), Options{})
 	require.NoError(t, err)
 	require.False(t, r.Failed(), r.Warnings)
 	return r
 }
 
-// This table grows to several times its size before the first vacuum, which no survey lasts long enough to see.
+// These tables grow to several times their size before the first vacuum, which no survey lasts long enough to see.
+// The share of the WAL that page images have in whole cycles must be in the range that a study gives.
 func TestExtrapolationCountsUnvacuumedPages(t *testing.T) {
 	testtier.FullOnly(t)
-	const server = "workload=sysbench sysbench.mode=write-only sysbench.dist=uniform keys=1500 clients=16 rate=300 " +
-		"checkpoint.time=20s vacuum.nap=20s cpu.statement=300us cores=8 "
+	const (
+		server   = " checkpoint.time=20s cpu.statement=300us cores=8 "
+		sysbench = "workload=sysbench sysbench.mode=write-only sysbench.dist=uniform keys=1500 clients=16 rate=300 vacuum.nap=20s"
+		tpcc     = "workload=tpcc tpcc.warehouses=1 tpcc.items=300 tpcc.customers=30 clients=4 rate=60 vacuum.nap=10s"
+	)
 
-	extrapolated := runOneSeed(t, server).Arms[0]
-	require.True(t, extrapolated.isExtrapolated())
+	for _, workload := range []string{sysbench, sysbench + " checksums=off", tpcc} {
+		r := runOneSeed(t, workload+server, Vary("fpw", "on", "off"))
+		require.True(t, r.Arms[0].isExtrapolated(), workload)
+		require.True(t, r.withholds(ImageBytes), workload)
+		require.Contains(t, r.Summary[0], "depending on "+growthInput)
 
-	whole := runOneSeed(t, server+"window=cycles warmup=30s duration=30s").Arms[0]
-	require.InEpsilon(t, whole.Metrics[ImageBytes].Median, extrapolated.Metrics[ImageBytes].Median, 0.3)
+		whole := runOneSeed(t, workload+server+"window=cycles warmup=30s duration=30s").Arms[0]
+		change := -100 * whole.Metrics[ImageBytes].Median / whole.Metrics[WALBytes].Median
+		stated := r.rangeOf(WALBytes, r.Arms[1], r.Arms[0])
+		require.Greater(t, change, stated.Low, workload)
+		require.Less(t, change, stated.High, workload)
+	}
+}
+
+// No page of such an index logs an image in a survey, but all of them do after a checkpoint.
+func TestExtrapolationCountsARandomIndexThatStartsEmpty(t *testing.T) {
+	testtier.FullOnly(t)
+	const server = "workload=ingest ingest.rows=4 ingest.bytes=0 ingest.order=random ingest.key=uuid rate=500 " +
+		"checkpoint.time=20s checksums=off vacuum.nap=1h "
+
+	for _, compression := range []string{"wal.compression=off", "wal.compression=zstd"} {
+		r := runOneSeed(t, server+compression+" window=fixed")
+		require.True(t, r.Arms[0].isExtrapolated())
+		require.False(t, r.withholds(ImageBytes))
+
+		whole := runOneSeed(t, server+compression+" window=cycles warmup=30s duration=1s").Arms[0]
+		require.InEpsilon(t, whole.Metrics[ImageBytes].Median, r.Arms[0].Metrics[ImageBytes].Median, 0.25, compression)
+	}
 }
 
 // Only vacuum returns to the pages of pgbench_history, and it needs their images only for hint bits.

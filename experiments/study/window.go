@@ -155,26 +155,3 @@ func (a *Arm) checkFaultTimes() error {
 
 // followsCycles reports whether the arm's window starts and ends with a checkpoint.
 func (a *Arm) followsCycles() bool { return a.value("window") == "cycles" }
-
-// needsExtrapolation reports whether a point has figures per transaction that cover too little of a checkpoint cycle.
-func (a *Arm) needsExtrapolation(p *Point) bool {
-	_, committed := p.Metrics[WALBytes]
-	return a.extrapolated && committed && p.Metrics[Checkpoints] < manyCycles
-}
-
-// extrapolate replaces the page images of a point that covered only a part of a checkpoint
-// cycle with their average over a whole one, which follows from the survey's groups of pages.
-func (a *Arm) extrapolate(p *Point, l load) {
-	records := p.Metrics[WALBytes] - p.Metrics[ImageBytes]
-	l.recordBytes = records / l.writeShare
-	if len(a.plan.Steps) == 0 { // a fault is only a moment of a real cycle
-		l.rate = p.Metrics[Throughput] * l.writeShare
-	}
-	if cycle := l.cycleWrites(a); cycle > 0 {
-		images := l.imageBytes(cycle) / cycle * l.writeShare
-		p.ExtrapolatedBytes = images - p.Metrics[ImageBytes]
-		p.Metrics[ImageBytes], p.Metrics[WALBytes] = images, records+images
-	}
-}
-
-func (a *Arm) isExtrapolated() bool { return a.extrapolated && len(a.Points) > 0 && !a.WholeCycles }

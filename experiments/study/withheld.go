@@ -43,6 +43,9 @@ func (r *Result) findWithheld() (sentences []string) {
 	if partial := r.armsWhere((*Arm).isExtrapolated); len(partial) > 0 {
 		const reason = "the run covered only a part of a checkpoint cycle"
 		withhold(reason, Recovery, DiskSpace)
+		if slices.ContainsFunc(partial, (*Arm).hasUncertainImages) {
+			withhold("it depends on "+growthInput, ImageBytes)
+		}
 		for _, key := range walCarriers {
 			if slices.ContainsFunc(partial, func(a *Arm) bool { return a.misstates(key) }) {
 				withhold(reason, key)

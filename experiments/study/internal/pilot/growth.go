@@ -5,64 +5,54 @@ import (
 	"tornpage/engine/wal"
 )
 
-// TableGrowth describes the pages that a table gained in a survey's window.
-// They logged no images there, but they will if they change after a checkpoint.
-type TableGrowth struct {
-	Pages      float64 // per writing transaction
-	Changes    float64 // of those pages once they are old, per writing transaction
-	ImageBytes float64 // of one of them, on average
-	Counted    float64 // pages that the table gained before the window, and that Survey.Changed includes
+// Growth is what one image of each page that was added in a survey's window would take, in bytes per
+// writing transaction. New pages log no images at first, but they do if they change after a checkpoint.
+type Growth struct {
+	Updated  float64 // of tables whose rows are updated or deleted
+	Indexes  float64 // apart from those whose group in Survey.Changed grows
+	Appended float64 // of tables that only get inserts
 }
 
-// mostAddedPages bounds the memory for one table's added pages. The first ones stand for the rest.
-const mostAddedPages = 4096
+// mostSampledPages bounds the memory for one relation's added pages. The first ones stand for the rest.
+const mostSampledPages = 256
 
-// addedPage is a page that a table gained in the window.
-type addedPage struct {
-	contents  page.Page
-	changedIn []uint64 // transactions, the first of which created it
+// sampleAddedPage keeps the latest contents of a page that was created in the window.
+func (rel *relationChanges) sampleAddedPage(id page.ID, p *page.Page) {
+	if rel.sample[id] == nil && len(rel.sample) < mostSampledPages {
+		rel.sample[id] = new(page.Page)
+	}
+	if contents := rel.sample[id]; contents != nil {
+		*contents = *p
+	}
 }
 
-// noteAddedPage records a change of a page that was created in the window. It leaves out indexes,
-// whose growth after a bulk load is a burst of splits that soon ends.
-func (rel *relationChanges) noteAddedPage(record *wal.MTR, id page.ID, p *page.Page, txn uint64) {
-	if record.Rmgr() != wal.RmgrHeap {
-		return
+// meanAddedImage returns the bytes of an added page's image, or 0 if no page was added.
+func (rel *relationChanges) meanAddedImage(images *imageSizer) float64 {
+	var bytes int
+	for id, contents := range rel.sample {
+		bytes += images.size(id, contents, wal.Standard)
 	}
-	if rel.added[id] == nil {
-		if len(rel.added) == mostAddedPages {
-			return
-		}
-		rel.added[id] = &addedPage{}
-	}
-
-	added := rel.added[id]
-	added.contents = *p
-	added.changedIn = append(added.changedIn, txn)
+	return float64(bytes) / float64(max(len(rel.sample), 1))
 }
 
-// growth summarizes the added pages of a table that has some. loaded is its size after the bulk load.
-func (rel *relationChanges) growth(loaded uint32, images *imageSizer, s Survey) TableGrowth {
-	// The pages of a log or a queue change only while they are young, so a change counts only if its page is
-	// half a window old. Pages that are added evenly are that old for an eighth of the window, on average.
-	const oldShare = 1.0 / 8
-
-	var imageBytes, lateChanges int
-	for id, added := range rel.added {
-		imageBytes += images.size(id, &added.contents, wal.Standard)
-		for _, txn := range added.changedIn {
-			if age := txn - added.changedIn[0]; float64(age) > s.Transactions/2 {
-				lateChanges++
-			}
-		}
+// meanImage returns the bytes of an image in the relation's groups of pages. The group of a
+// growing index includes the added pages, without which a new index would seem nearly empty.
+func (rel *relationChanges) meanImage(addedImageBytes float64) float64 {
+	var added float64
+	if rel.isScattered() {
+		added = float64(rel.addedPages)
 	}
+	return (rel.imageBytes + added*addedImageBytes) / max(rel.images+added, 1)
+}
 
-	sampled, pages := float64(len(rel.added)), float64(rel.addedPages)
-	gainedBefore := float64(max(rel.oldSize, loaded) - loaded)
-	return TableGrowth{
-		Pages:      pages / s.Writes,
-		Changes:    float64(lateChanges) * pages / sampled / (oldShare * s.Writes),
-		ImageBytes: float64(imageBytes) / sampled,
-		Counted:    min(gainedBefore, rel.images),
+// add counts the bytes of a relation's added pages.
+func (g *Growth) add(rel *relationChanges, bytes float64) {
+	switch {
+	case rel.updated:
+		g.Updated += bytes
+	case rel.inserts > 0:
+		g.Appended += bytes
+	case !rel.isScattered():
+		g.Indexes += bytes
 	}
 }

@@ -34,3 +34,13 @@ func (s *imageSizer) size(id page.ID, p *page.Page, flags wal.TouchFlags) int {
 	}
 	return s.record.ImageLen(0)
 }
+
+// imageLogging is what the first changes of loaded pages have shown about full-page writes.
+type imageLogging struct{ known, logged bool }
+
+func (l *imageLogging) note(image bool) {
+	l.known = true
+	l.logged = l.logged || image
+}
+
+func (l imageLogging) logsImages(ifUnknown bool) bool { return l.logged || !l.known && ifUnknown }

@@ -26,7 +26,7 @@ type Survey struct {
 	// Changed are the pages that transactions change, with their touches per writing transaction.
 	// A group has Growth if it is an index that gets new rows at scattered keys.
 	Changed []estimate.PageGroup
-	Growing []TableGrowth
+	Growth  Growth
 }
 
 // RunSurvey runs a plan that has no checkpoints, up to the end of its window.
@@ -54,12 +54,20 @@ func RunSurvey(c Config, opt runner.Options) (Survey, error) {
 	if s.Writes == 0 {
 		return s, nil
 	}
+
+	// Without checkpoints, only the pages of the bulk load show whether a relation logs images.
+	// One that started empty is taken to be like the others.
+	byDefault := r.logging.logsImages(c.on("fpw"))
 	for _, id := range slices.Sorted(maps.Keys(r.relations)) {
 		rel := r.relations[id]
-		s.Changed = append(s.Changed, rel.groups(u.Pages[id], r.logsImages, s)...)
-		if len(rel.added) > 0 {
-			s.Growing = append(s.Growing, rel.growth(u.Pages[id], r.images, s))
+
+		var imageBytes float64
+		if rel.logging.logsImages(byDefault) {
+			addedImageBytes := rel.meanAddedImage(r.images)
+			imageBytes = rel.meanImage(addedImageBytes)
+			s.Growth.add(rel, addedImageBytes*float64(rel.addedPages)/s.Writes)
 		}
+		s.Changed = append(s.Changed, rel.groups(u.Pages[id], imageBytes, s)...)
 	}
 	return s, nil
 }
@@ -70,10 +78,10 @@ type changeRecorder struct {
 	commits func() (uint64, bool)
 	images  *imageSizer
 
-	pages      map[page.ID]pageState
-	relations  map[page.Rel]*relationChanges
-	inserting  map[uint32]*relationChanges // by XID: the table, if the last change of a row was an insert
-	logsImages bool
+	pages     map[page.ID]pageState
+	relations map[page.Rel]*relationChanges
+	inserting map[uint32]*relationChanges // by XID: the table, if the last change of a row was an insert
+	logging   imageLogging
 }
 
 type pageState struct {
@@ -87,11 +95,12 @@ type relationChanges struct {
 	touches          []touch // of the pages that existed before
 	size, oldSize    uint32  // with and without the new pages, as far as changes show them
 	inserts, deletes float64 // of a table
+	updated          bool    // it is a table, and a row changed after its insert
 
 	addedPages int
-	added      map[page.ID]*addedPage // a sample of them, if it is a table
+	sample     map[page.ID]*page.Page // of the added pages
 
-	logsImages         bool
+	logging            imageLogging
 	images, imageBytes float64 // one image of each page in touches, at its first change in the window
 
 	// Of an index: its table, the entries of new rows, their bytes, and the leaves that got them, apart from the last ones.
@@ -117,16 +126,19 @@ func (r *changeRecorder) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 			continue
 		}
 		if r.relations[id.Rel] == nil {
-			r.relations[id.Rel] = &relationChanges{added: map[page.ID]*addedPage{}}
+			r.relations[id.Rel] = &relationChanges{sample: map[page.ID]*page.Page{}}
 		}
 
-		rel, state := r.relations[id.Rel], r.pages[id]
+		rel := r.relations[id.Rel]
+		state, seen := r.pages[id]
 		if active && flags&wal.WillInit != 0 && id.Block >= rel.size {
 			state.isNew = true
 			rel.addedPages++
 		}
-		if image {
-			rel.logsImages, r.logsImages = true, true
+		mayLogImage := flags&(wal.WillInit|wal.NoImage|wal.Implied) == 0 && !id.Rel.HasParts()
+		if image || mayLogImage && !seen {
+			rel.logging.note(image)
+			r.logging.note(image)
 		}
 		if rel.size = max(rel.size, id.Block+1); !state.isNew {
 			rel.oldSize = max(rel.oldSize, id.Block+1)
@@ -135,14 +147,14 @@ func (r *changeRecorder) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 		if active && !state.isNew {
 			// The run has no checkpoints, so the image that it logged shows the page as it was loaded.
 			// Splits, pruning and new row versions have since changed its size and how well it compresses.
-			if state.changedIn == 0 && rel.logsImages {
+			if state.changedIn == 0 {
 				rel.images++
 				rel.imageBytes += float64(r.images.size(id, p, flags))
 			}
 			rel.addTouch(&state, int(txn)+1)
 		}
 		if active && state.isNew {
-			rel.noteAddedPage(record, id, p, txn)
+			rel.sampleAddedPage(id, p)
 		}
 		if active && i == 0 {
 			r.noteRowChange(record, rel, id.Block, &state)
@@ -165,6 +177,7 @@ func (r *changeRecorder) noteRowChange(record *wal.MTR, rel *relationChanges, bl
 	case heap && op == wal.InfoHeapInsert:
 		rel.inserts, r.inserting[record.XID()] = rel.inserts+1, rel
 	case heap:
+		rel.updated = true
 		delete(r.inserting, record.XID())
 		if op == wal.InfoHeapDelete {
 			rel.deletes++
@@ -194,16 +207,18 @@ func (rel *relationChanges) addTouch(state *pageState, txn int) {
 	rel.touches = append(rel.touches, t)
 }
 
+// isScattered reports whether the relation is an index that grows by new rows at scattered keys.
+func (rel *relationChanges) isScattered() bool {
+	return rel.leaves > min(float64(rel.size), rel.entries)/4 && rel.table.deletes < rel.table.inserts/2
+}
+
 // groups divides the changed pages of a relation by their popularity.
-func (rel *relationChanges) groups(loaded uint32, logsImages bool, s Survey) []estimate.PageGroup {
+func (rel *relationChanges) groups(loaded uint32, imageBytes float64, s Survey) []estimate.PageGroup {
 	const leafBytes = math.Ln2 * page.Size // that random inserts leave in a B-tree leaf in the long run
 
-	imageBytes, pages := rel.imageBytes/max(rel.images, 1), float64(max(loaded, rel.oldSize, 1))
+	pages := float64(max(loaded, rel.oldSize, 1))
 
-	if scattered := rel.leaves > min(float64(rel.size), rel.entries)/4; scattered && rel.table.deletes < rel.table.inserts/2 {
-		if logsImages && pages < 32 { // its first pages were nearly empty
-			imageBytes = leafBytes
-		}
+	if rel.isScattered() {
 		perWrite, kept := rel.entries/s.Writes, 1-rel.table.deletes/rel.table.inserts
 		return []estimate.PageGroup{{Pages: pages, Touches: perWrite, ImageBytes: imageBytes, Growth: kept * perWrite * rel.entryBytes / leafBytes}}
 	}
