@@ -46,7 +46,7 @@ func (r *Result) choiceChecks(s Study) (checks []companion) {
 		const older = 3
 		mayDrift := func(a *Arm) bool {
 			warmedUp := a.number(ageKey) * a.load.writeShare * a.Scale
-			return a.grows() || older*a.load.ageingWrites() > 1.5*warmedUp
+			return a.grows() || max(older*a.load.ageingWrites(), a.driftWrites()) > 1.5*warmedUp
 		}
 		scale, affordable := r.scaleForAgeing()
 		add("the age of the tables (set --warmup)", affordable && slices.ContainsFunc(r.Arms, mayDrift), func(s *Study) {

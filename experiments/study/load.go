@@ -27,6 +27,7 @@ type load struct {
 	changed              []estimate.PageGroup
 	growth               pilot.Growth
 	pages                float64 // of tables and indexes
+	addedPages           float64 // to tables whose rows are updated or deleted
 	statements           float64 // the cost of simulating it, in statements
 	records, recordBytes float64
 	writeShare           float64 // of all transactions
@@ -92,6 +93,7 @@ func loadFromSurvey(s pilot.Survey, scale float64) load {
 	}
 	if s.Writes > 0 {
 		l.records, l.recordBytes = s.Records/n, s.RecordBytes/n
+		l.addedPages = s.AddedPages / n
 	}
 	for _, g := range s.Changed {
 		if g.Pages >= fewestScaledPages {
@@ -155,6 +157,16 @@ func (l load) ageingWrites() float64 {
 	writes := 1.0
 	for firstChanges(writes) > steadyShare*firstChanges(0) {
 		writes *= 1.1
+	}
+	return writes
+}
+
+// driftWrites returns the longest affordable warm-up if the data would grow by a third in it, and otherwise 0.
+// Rows that get longer, or upserts that fill a table, alter the WAL records long after each page has changed once.
+func (a *Arm) driftWrites() float64 {
+	writes := mostWholeCycleStatements / max(a.load.statements, 1)
+	if a.Scale > 1 || a.load.addedPages*writes <= a.load.pages/3 {
+		return 0
 	}
 	return writes
 }

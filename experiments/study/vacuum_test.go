@@ -82,6 +82,27 @@ func TestExtrapolationCountsPagesOfATableThatStartsEmpty(t *testing.T) {
 	require.InEpsilon(t, 1840.0/5, a.Metrics[ImageBytes].Median, 0.1)
 }
 
+// Each page changes within a few hundred transactions. Rows get longer for much longer, and only then do updates log little.
+func TestRowsThatGrowMakeTheAgeARange(t *testing.T) {
+	testtier.FullOnly(t)
+	t.Chdir(t.TempDir())
+	const (
+		schema = "CREATE TABLE docs (id int PRIMARY KEY, body text); INSERT INTO docs SELECT id, '' FROM generate_series(1, 5000) AS id;"
+		script = "\\set id random(1, 5000)\nUPDATE docs SET body = repeat('d', 400) WHERE id = :id;"
+		server = "workload=sql sql.init=schema.sql sql.script=txn.sql rate=1000 fpw=off cpu.statement=300us "
+	)
+	require.NoError(t, os.WriteFile("schema.sql", []byte(schema), 0o644))
+	require.NoError(t, os.WriteFile("txn.sql", []byte(script), 0o644))
+
+	s := Study{Settings: Settings("design=local " + server), Seeds: 1, FirstSeed: 1, Crashes: NoCrashes}
+	r, err := s.Run(t.Context(), Options{})
+	require.NoError(t, err)
+	require.Contains(t, r.Summary[0], "depending on the age of the tables")
+
+	old := runOneSeed(t, server+"warmup=40s duration=5s").Arms[0]
+	require.InEpsilon(t, old.Metrics[WALBytes].Median, r.rangeOf(WALBytes, r.Arms[0], r.Arms[0]).Low, 0.15)
+}
+
 func TestImagesOfAllVisiblePagesWithholdWAL(t *testing.T) {
 	testtier.FullOnly(t)
 	const server = " rate=500 checkpoint.time=1s vacuum.nap=3s vacuum.inserts=100 warmup=0s duration=7s"

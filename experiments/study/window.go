@@ -84,6 +84,11 @@ func (r *Result) chooseWarmup(a *Arm) {
 	if r.steady {
 		writes = max(writes, max(r.study.ageFactor, 1)*r.commonAge(a)/a.Scale)
 	}
+	if r.study.ageFactor > 0 {
+		for _, other := range r.Arms { // all arms must reach the same age
+			writes = max(writes, min(other.driftWrites(), mostAgeingStatements/a.load.statements))
+		}
+	}
 	if r.study.ageFactor > 0 && a.followsCycles() && a.grows() {
 		writes = max(writes, (a.load.cyclesOfGrowth-1.2)*a.load.cycleWrites(a)/a.Scale) // the window has the rest
 	}

@@ -22,6 +22,7 @@ type Survey struct {
 	Records, RecordBytes float64 // of the WAL, without page images
 	CommitSeconds        float64 // mean latency
 	DataPages            float64 // after the bulk load
+	AddedPages           float64 // to tables whose rows are updated or deleted
 
 	// Changed are the pages that transactions change, with their touches per writing transaction.
 	// A group has Growth if it is an index that gets new rows at scattered keys.
@@ -60,6 +61,9 @@ func RunSurvey(c Config, opt runner.Options) (Survey, error) {
 	byDefault := r.logging.logsImages(c.on("fpw"))
 	for _, id := range slices.Sorted(maps.Keys(r.relations)) {
 		rel := r.relations[id]
+		if rel.updated {
+			s.AddedPages += float64(rel.addedPages)
+		}
 
 		var imageBytes float64
 		if rel.logging.logsImages(byDefault) {
