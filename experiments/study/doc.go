@@ -32,8 +32,11 @@
 // n transactions log P * (1 - exp(-t*n/P)) images of a group of P pages that each changes t times.
 // Each seed finds these groups, and the size of their images, in another survey after the warm-up.
 // An index on scattered keys has the size that it reaches after two cycles, as in a scaled-down run.
-// A table in steady state also has the pages that it gains in one vacuum.nap. That is too few if
-// autovacuum's thresholds make it wait for longer.
+//
+// The pages that tables gain later can only be bounded (extrapolate.go). At least, they log no image.
+// At most, an appended page logs one, and the pages that indexes and updated tables gain in two cycles
+// log one in each cycle. A point's own figure counts the pages that tables gain in one vacuum.nap.
+// If a bound is over a quarter away from it, image_bytes_per_txn is withheld.
 //
 // The final power cut follows half a cycle after the window. A checkpoint that cannot finish in time
 // delays the next one, and the study says so if the achieved distance is over 10% from the setting.
@@ -49,7 +52,9 @@
 // Three inputs have no single right value: the scale factor, the age of the tables, and memory that the
 // user did not state. choices.go repeats one seed with half the factor, with a longer warm-up, and with
 // half and twice the memory. The answer becomes a range that names the input if an effect moves by a
-// quarter, leaves its interval, and exceeds 5 points (10 for a simulated throughput).
+// quarter, leaves its interval, and exceeds 5 points (10 for a simulated throughput). The bounds of
+// extrapolated images make a range by the same rule. In a study that is not scaled down, the longer warm-up
+// has at least 320,000 statements if updates would grow the data by a third in that time.
 //
 // # Differences and intervals
 //
