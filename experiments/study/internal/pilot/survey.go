@@ -151,7 +151,7 @@ func (r *changeRecorder) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 		if active && !state.isNew {
 			// The run has no checkpoints, so the image that it logged shows the page as it was loaded.
 			// Splits, pruning and new row versions have since changed its size and how well it compresses.
-			if state.changedIn == 0 {
+			if state.changedIn == 0 && mayLogImage {
 				rel.images++
 				rel.imageBytes += float64(r.images.size(id, p, flags))
 			}
