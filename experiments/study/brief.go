@@ -1,6 +1,7 @@
 package study
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -160,7 +161,7 @@ func (r *Result) describeLargestCost(a *Arm) string {
 	pairs := [][2]*Arm{{a, r.Arms[0]}}
 	effects := r.largestEffects(slices.Concat(headlineMetrics, r.secondaryMetrics(pairs)), pairs)
 	if i := slices.IndexFunc(effects, effect.isCost); i >= 0 {
-		return effects[i].Name + " " + formatChange(effects[i].highest)
+		return effects[i].Name + " " + cmp.Or(r.rangeOfChange(a, effects[i].Key), formatChange(effects[i].highest))
 	}
 	return "-"
 }

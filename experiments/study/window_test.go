@@ -71,6 +71,13 @@ func TestImagesAreExtrapolatedToTheWholeCycle(t *testing.T) {
 	require.InDelta(t, 450+80, p.Metrics[WALBytes], 1)
 }
 
+func TestUpperBoundOfImagesWithholdsWhatCarriesThem(t *testing.T) {
+	p := &Point{Metrics: map[string]float64{NetworkBytes: 1000, DiskBytes: 9000}, ExtrapolatedBytes: 100, moreImageBytes: 400}
+	a := &Arm{Points: []*Point{p}}
+	require.True(t, a.misstates(NetworkBytes))
+	require.False(t, a.misstates(DiskBytes))
+}
+
 // Ten hot pages cost 800 bytes per transaction in a cycle of 100, but only 100 bytes in the real one of 800.
 func TestSmallTablesDoNotCountForEachShortCycle(t *testing.T) {
 	a := &Arm{Scale: 8, load: load{writeShare: 1, changed: []estimate.PageGroup{{Pages: 10, Touches: 2, ImageBytes: 8000}}}}

@@ -82,11 +82,12 @@ func (a *Arm) hasShortOutage() bool {
 	return shortened && a.writesPages() && a.Metrics[Restarts].N > 0 && a.Metrics[Promotions].N == 0
 }
 
-// misstates reports whether the page images that extrapolation added or removed are much of a metric.
+// misstates reports whether the page images that extrapolation added or removed are much of a metric, or would be at their upper bound.
 func (a *Arm) misstates(key string) bool {
 	const tolerance = 0.15
 	return slices.ContainsFunc(a.Points, func(p *Point) bool {
-		return p.Metrics[key] > 0 && math.Abs(p.ExtrapolatedBytes) > tolerance*p.Metrics[key]
+		value, mostAdded := p.Metrics[key], p.ExtrapolatedBytes+p.moreImageBytes
+		return value > 0 && (math.Abs(p.ExtrapolatedBytes) > tolerance*value || mostAdded > leastMove*(value+mostAdded))
 	})
 }
 
