@@ -155,6 +155,24 @@ func (s *session) complete(r *response, steps []*sqlmodel.Step) bool {
 			delete(s.prepared, step.Parameterized)
 		}
 	}
+
+	if r.extended && r.copyData != nil && steps[0].Code == sqlmodel.QueryCanceled {
+		return s.resynchronize()
+	}
+	return true
+}
+
+// resynchronize discards a spare ReadyForQuery, by reading up to the response to an empty query.
+// An extended COPY has two Sync messages, and PostgreSQL answers both if it is canceled before it reads the first.
+func (s *session) resynchronize() bool {
+	s.Send(&pgproto3.Query{})
+
+	var r response
+	for len(r.results) == 0 {
+		if !s.receive(&r) {
+			return false
+		}
+	}
 	return true
 }
 

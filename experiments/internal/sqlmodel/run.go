@@ -104,13 +104,13 @@ func (t *Transaction) Run(conn Conn) (committed bool) {
 	return false
 }
 
-// queryCanceled is the SQLSTATE of a cancel request and of statement_timeout.
-const queryCanceled = "57014"
+// QueryCanceled is the SQLSTATE of a cancel request and of statement_timeout.
+const QueryCanceled = "57014"
 
 // abort ends the block with a statement that rolls it back.
 func (t *Transaction) abort(conn Conn, text string) {
 	step := t.send(conn, &Statement{Text: text, recovers: true, run: rolledBack})
-	if step != nil && step.Code == queryCanceled {
+	if step != nil && step.Code == QueryCanceled {
 		leaveBlock(conn)
 	}
 }
@@ -119,7 +119,7 @@ func (t *Transaction) abort(conn Conn, text string) {
 func leaveBlock(conn Conn) {
 	for {
 		steps := newSteps(unchecked("ROLLBACK"))
-		if !conn.Exchange(steps) || steps[0].Code != queryCanceled {
+		if !conn.Exchange(steps) || steps[0].Code != QueryCanceled {
 			return
 		}
 	}
@@ -193,7 +193,7 @@ func (t *Transaction) finish(conn Conn, last []*Statement) (committed bool) {
 	} else if t.writes {
 		t.commit = nil
 	}
-	if failure >= 0 && !t.implicit && (failure < len(steps)-1 || steps[failure].Code == queryCanceled) {
+	if failure >= 0 && !t.implicit && (failure < len(steps)-1 || steps[failure].Code == QueryCanceled) {
 		leaveBlock(conn)
 	}
 	return failure < 0
