@@ -13,10 +13,11 @@ export GOFLAGS
 releases=(18c3870 d489e40 e4f8b569 386a62ad a56e5360) # programs written for these commits must keep working
 
 # .ci/run skips these tests of the full tier, and .ci/soak runs them. Those of the first line compile
-# large programs, and the others repeat runs or simulate for long.
+# large programs, and those of the next two repeat runs or simulate for long.
 slow_tests='Zoo|Edit|StopWithDelve|PlaygroundInChromium'
 slow_tests+='|RunsAreRepeatable|HashesDoNotDependOnTheRuntime|StrategiesDrawGoodPlans'
 slow_tests+='|SlowPlansPass|CorrectServers|Figures|ShortFormsAgreeWithPostgreSQL'
+slow_tests+='|RacesAgreeWithPostgres' # a real server's schedule differs from run to run
 slow_tests="^Test($slow_tests)\$"
 
 # tornpage runs the command line, building it on first use. The timeout only guards against a hang.

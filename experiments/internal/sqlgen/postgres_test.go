@@ -24,8 +24,8 @@ import (
 )
 
 var (
-	firstSeed = flag.Uint64("sqlgen.seed", 1, "first seed of TestModelAgreesWithPostgres")
-	seedCount = flag.Uint64("sqlgen.seeds", 10, "number of seeds of TestModelAgreesWithPostgres")
+	firstSeed = flag.Uint64("sqlgen.seed", 1, "first seed of the comparisons with PostgreSQL")
+	seedCount = flag.Uint64("sqlgen.seeds", 10, "number of seeds of each comparison with PostgreSQL")
 )
 
 // socket is a transport to a real server.
@@ -117,14 +117,26 @@ func (p *postgres) run(t *testing.T, h *sqlmodel.History, seed uint64, clients i
 }
 
 // TestModelAgreesWithPostgres shows that the model has PostgreSQL's semantics, and not those
-// of the engine. Odd seeds have one client. Even seeds have four, but no DDL, because
+// of the engine. It has one client and no cancellations, so its results do not depend on timing.
+func TestModelAgreesWithPostgres(t *testing.T) { compareWithPostgres(t, false) }
+
+// TestRacesAgreeWithPostgres adds cancellations. Even seeds have four clients, but no DDL, because
 // PostgreSQL lets an older snapshot see TRUNCATE and new columns.
-func TestModelAgreesWithPostgres(t *testing.T) {
+func TestRacesAgreeWithPostgres(t *testing.T) { compareWithPostgres(t, true) }
+
+func compareWithPostgres(t *testing.T, races bool) {
 	p := startPostgres(t)
 	statements := 0
 	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
-		clients := []int{4, 1}[seed%2]
-		h := &sqlmodel.History{Schema: sqlmodel.NewSchema(sqlmodel.Config{Seed: seed, Keys: []int{4, 6, 16}[seed%3], WritePercent: 60, FeaturePercent: 75, NoDDL: clients > 1, NoScripts: true})}
+		clients := 1
+		if races && seed%2 == 0 {
+			clients = 4
+		}
+
+		h := &sqlmodel.History{Schema: sqlmodel.NewSchema(sqlmodel.Config{
+			Seed: seed, Keys: []int{4, 6, 16}[seed%3], WritePercent: 60, FeaturePercent: 75,
+			NoDDL: clients > 1, NoScripts: true, NoCancellations: !races, RechecksKeys: true,
+		})}
 		summary, v := h.Check(p.run(t, h, seed, clients))
 		if v == nil {
 			v = h.CheckAudits()

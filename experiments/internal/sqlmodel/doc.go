@@ -57,7 +57,8 @@
 //	TORNPAGE_TESTS=full go test ./experiments/internal/sqlgen -sqlgen.seeds 200
 //
 // That command checks the model itself: it runs the same transactions on PostgreSQL, with
-// one client, or with four clients and no DDL.
+// one client, or with four clients and no DDL. Races and cancellations on a real server
+// differ from run to run, so .ci/run leaves them to .ci/soak.
 //
 // # Blind spots
 //

@@ -98,6 +98,26 @@ func TestHistories(t *testing.T) {
 			r.read(reader, n)
 		}
 	}
+	// Two rows refer to each other, and the last update of their keys reports a foreign key violation.
+	cascadeFails := func(rechecks bool, updates int) func(*recording) {
+		return func(r *recording) {
+			t1, initial := r.tables[0], r.initial[0]
+			r.cfg.RechecksKeys = rechecks
+			initial.options = t1.add(&option{kind: foreignKeyOption, parent: t1, columns: []int{refColumn}, onUpdate: cascade}).bit
+			initial.rows[0].values[refColumn] = integer(2)
+			initial.rows[1].values[refColumn] = integer(1)
+
+			txn := r.begin(false)
+			for i := range updates {
+				r.change(txn, "UPDATE", func(x *execution) []event {
+					all := func([]value) bool { return true }
+					return x.modify(t1, x.newSnapshot(), all, func(values []value) { values[idColumn].n += 10 })
+				})
+				txn.Steps[i].Tag = "UPDATE 2"
+			}
+			txn.Steps[updates-1].Code = "23503"
+		}
+	}
 	for name, c := range map[string]struct {
 		record func(*recording)
 		want   string
@@ -109,6 +129,9 @@ func TestHistories(t *testing.T) {
 		"stale read":                        {rereads(false, "0"), "expected (1,1) (2,0)"},
 		"repeatable read":                   {rereads(true, "0"), agrees},
 		"snapshot moves":                    {rereads(true, "1"), "expected (1,0) (2,0)"},
+		"recheck precedes the cascade":      {cascadeFails(true, 2), agrees},
+		"recheck of a committed row":        {cascadeFails(true, 1), "expected UPDATE 2"},
+		"recheck outside PostgreSQL":        {cascadeFails(false, 2), "expected UPDATE 2"},
 		"dirty read": {func(r *recording) {
 			writer := r.increment(r.begin(false))
 			r.read(r.begin(false), "1")

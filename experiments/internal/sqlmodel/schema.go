@@ -19,6 +19,11 @@ type Config struct {
 	Cached bool
 	// NoDDL leaves out schema changes, and NoScripts the fixed scripts.
 	NoDDL, NoScripts bool
+	// NoCancellations leaves out cancel requests and statement timeouts.
+	NoCancellations bool
+	// RechecksKeys is for PostgreSQL, which checks even an unchanged foreign key when a transaction
+	// updates a row that it wrote. That check can fail before a cascade has repaired the row.
+	RechecksKeys bool
 }
 
 // Schema is a generated schema with its first rows.
@@ -126,6 +131,7 @@ func (g *generator) drawFeatures() {
 	}
 	g.features[schemaChanges] = g.has(schemaChanges) && !g.cfg.NoDDL
 	g.features[scripts] = g.has(scripts) && !g.cfg.NoScripts
+	g.features[cancellations] = g.has(cancellations) && !g.cfg.NoCancellations
 	if g.contended = g.oneIn(2); g.contended {
 		g.cfg.Keys, g.features[scripts] = min(g.cfg.Keys, 3), false
 	}

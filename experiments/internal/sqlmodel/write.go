@@ -11,6 +11,7 @@ import (
 type event struct {
 	id        int64
 	old, next []value
+	rewritten bool // the same transaction wrote old
 }
 
 // returned gives the rows of RETURNING.
@@ -80,7 +81,7 @@ func (x *execution) rewrite(t *table, r *row, assign func([]value)) event {
 		}
 	}
 	x.store(t, r, next)
-	return event{r.id, r.values, next}
+	return event{id: r.id, old: r.values, next: next, rewritten: r.writer == x.txn.ID}
 }
 
 // modify runs an UPDATE, or a DELETE if assign is nil. A row that another transaction
@@ -158,7 +159,7 @@ func (x *execution) add(t *table, values []value, checked [][]int) event {
 	}
 	x.nextRowID++
 	x.changes = append(x.changes, change{t, x.nextRowID, nil, &row{x.nextRowID, x.txn.ID, values}})
-	return event{x.nextRowID, nil, values}
+	return event{id: x.nextRowID, next: values}
 }
 
 // resolve runs DO UPDATE on a conflicting row.
@@ -201,7 +202,7 @@ func (x *execution) finish(t *table, events []event) {
 			x.removeParent(o, removed, e.next)
 		}
 		if o := x.option(t, foreignKeyOption); o != nil {
-			if key := changedKey(e.next, e.old, o.columns); key != nil {
+			if key := x.keyToCheck(o, e); key != nil {
 				x.checkOrDefer(keyCheck{o, key, e.id})
 			}
 		}
@@ -209,6 +210,15 @@ func (x *execution) finish(t *table, events []event) {
 			o.fire(x, e.old, e.next)
 		}
 	}
+}
+
+// keyToCheck returns the foreign key of a written row, or nil if it needs no check.
+func (x *execution) keyToCheck(o *option, e event) []value {
+	// The model does not know whether a recheck precedes the cascade, so it tries both to explain an error.
+	if x.schema.cfg.RechecksKeys && e.rewritten && x.mustFail && x.choose(2) == 1 {
+		return changedKey(e.next, nil, o.columns)
+	}
+	return changedKey(e.next, e.old, o.columns)
 }
 
 // removeParent runs the action of a foreign key whose parent row was deleted, or updated to next.
