@@ -84,6 +84,20 @@ func (p *postgres) exec(t *testing.T, s *session, statements ...string) {
 	}
 }
 
+// confirmedBegin is a session that waits for BEGIN before it sends the rest of a pipeline.
+// PostgreSQL can cancel BEGIN, and would then commit each later statement on its own.
+type confirmedBegin struct{ *session }
+
+func (s confirmedBegin) Pipeline(steps []*sqlmodel.Step) bool {
+	for s.Exchange(steps[:1]) {
+		if steps[0].Code != sqlmodel.QueryCanceled {
+			return s.session.Pipeline(steps[1:])
+		}
+		sqlmodel.LeaveBlock(s)
+	}
+	return false
+}
+
 // run executes generated transactions on a new schema, and returns the final audit.
 func (p *postgres) run(t *testing.T, h *sqlmodel.History, seed uint64, clients int) *sqlmodel.Transaction {
 	s := p.connect()
@@ -103,7 +117,7 @@ func (p *postgres) run(t *testing.T, h *sqlmodel.History, seed uint64, clients i
 		group.Go(func() {
 			s := p.connect()
 			for _, txn := range transactions {
-				if txn.Run(s); s.closed {
+				if txn.Run(confirmedBegin{s}); s.closed {
 					s = p.connect()
 				}
 			}

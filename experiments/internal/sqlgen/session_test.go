@@ -38,3 +38,20 @@ func TestSessionContinuesAfterCanceledCopy(t *testing.T) {
 		}
 	}
 }
+
+func TestPipelineRollsBackAfterCanceledBegin(t *testing.T) {
+	p := startPostgres(t)
+	s := p.connect()
+	defer s.Close()
+	p.exec(t, s, "CREATE TABLE t (n int)", "CREATE SEQUENCE attempts")
+
+	const cancelOnce = "SELECT pg_cancel_backend(pg_backend_pid()), pg_sleep(60) WHERE nextval('attempts') = 1; "
+	var steps []*sqlmodel.Step
+	for _, text := range []string{cancelOnce + "BEGIN", "INSERT INTO t VALUES (1)", "ROLLBACK", "SELECT count(*), currval('attempts') FROM t"} {
+		steps = append(steps, &sqlmodel.Step{Statement: &sqlmodel.Statement{Text: text}})
+	}
+
+	require.True(t, confirmedBegin{s}.Pipeline(steps))
+	require.Equal(t, "INSERT 0 1", steps[1].Tag)
+	require.Equal(t, [][]string{{"0", "2"}}, steps[3].Rows)
+}

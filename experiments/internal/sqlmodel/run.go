@@ -111,12 +111,12 @@ const QueryCanceled = "57014"
 func (t *Transaction) abort(conn Conn, text string) {
 	step := t.send(conn, &Statement{Text: text, recovers: true, run: rolledBack})
 	if step != nil && step.Code == QueryCanceled {
-		leaveBlock(conn)
+		LeaveBlock(conn)
 	}
 }
 
-// leaveBlock rolls back. A cancellation can hit COMMIT or ROLLBACK before it starts, which leaves the block open.
-func leaveBlock(conn Conn) {
+// LeaveBlock rolls back. A cancellation can hit COMMIT or ROLLBACK before it starts, which leaves the block open.
+func LeaveBlock(conn Conn) {
 	for {
 		steps := newSteps(unchecked("ROLLBACK"))
 		if !conn.Exchange(steps) || steps[0].Code != QueryCanceled {
@@ -194,7 +194,7 @@ func (t *Transaction) finish(conn Conn, last []*Statement) (committed bool) {
 		t.commit = nil
 	}
 	if failure >= 0 && !t.implicit && (failure < len(steps)-1 || steps[failure].Code == QueryCanceled) {
-		leaveBlock(conn)
+		LeaveBlock(conn)
 	}
 	return failure < 0
 }
