@@ -34,3 +34,16 @@ func TestVacuousVerdicts(t *testing.T) {
 	h.Ops[0].Token, h.Ops[1].Token = 100, 100
 	require.Empty(t, vacuous(checker.Check(h)))
 }
+
+func TestWithCount(t *testing.T) {
+	passed := checkers.Verdict{Check: "mine", Result: checkers.Holds}
+	require.False(t, passed.Vacuous(), "a check need not count")
+	require.True(t, passed.WithCount(0, "read").Vacuous())
+
+	recounted := passed.WithCount(0, "read").WithCount(1204, "read")
+	require.False(t, recounted.Vacuous())
+	require.Equal(t, "1,204 reads", recounted.Evidence.Judged.String())
+
+	failed := checkers.Verdict{Check: "mine", Result: checkers.Broken, What: "a row is missing"}
+	require.Equal(t, failed.What, failed.WithCount(0, "read").What)
+}

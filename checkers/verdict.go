@@ -54,9 +54,11 @@ type Verdict struct {
 	Evidence Evidence `json:",omitzero"`
 }
 
-// Evidence says where a check found a violation. A check sets the fields that apply.
-// The operations are in Verdict.Ops.
+// Evidence says how much a check judged, and where it found a violation. A check sets the
+// fields that apply. The operations are in Verdict.Ops.
 type Evidence struct {
+	// Judged is nil if the check does not count. Verdict.WithCount sets it.
+	Judged *Judged `json:"judged,omitempty"`
 	// Event is when the violation showed. If it is 0, that was when the last of
 	// Verdict.Ops returned.
 	Event int64 `json:"event,omitempty"`

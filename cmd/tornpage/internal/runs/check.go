@@ -135,7 +135,7 @@ func printHistoryReport(a *app.App, name string, r *history.Report) error {
 	v, unit := r.Verdict, "operation"
 	if a.JSON {
 		return a.PrintJSON(historyJSON{
-			verdictJSON{v.Check, v.Result.String(), v.What, v.Details, v.Ops}, r.Format, r.Operations, r.Property, r.Counterexample, r.Dependencies, r.Warnings,
+			jsonOfVerdict(v), r.Format, r.Operations, r.Property, r.Counterexample, r.Dependencies, r.Warnings,
 		})
 	}
 	for _, warning := range r.Warnings {

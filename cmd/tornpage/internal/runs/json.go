@@ -15,11 +15,16 @@ import (
 // keep; times are nanoseconds; wall_ns alone differs from run to run.
 
 type verdictJSON struct {
-	Check   string   `json:"check"`
-	Result  string   `json:"result"`
-	What    string   `json:"what,omitempty"`
-	Details []string `json:"details,omitempty"`
-	Ops     []int64  `json:"ops,omitempty"`
+	Check   string           `json:"check"`
+	Result  string           `json:"result"`
+	What    string           `json:"what,omitempty"`
+	Details []string         `json:"details,omitempty"`
+	Ops     []int64          `json:"ops,omitempty"`
+	Judged  *checkers.Judged `json:"judged,omitempty"`
+}
+
+func jsonOfVerdict(v checkers.Verdict) verdictJSON {
+	return verdictJSON{v.Check, v.Result.String(), v.What, v.Details, v.Ops, v.Evidence.Judged}
 }
 
 type outcomesJSON struct {
@@ -105,7 +110,7 @@ func jsonOf(m *experiments.Measured, wall time.Duration, file string) *RunJSON {
 		j.Struck[k.String()] = n
 	}
 	for _, v := range m.Checks() {
-		j.Verdicts = append(j.Verdicts, verdictJSON{v.Check, v.Result.String(), v.What, v.Details, v.Ops})
+		j.Verdicts = append(j.Verdicts, jsonOfVerdict(v))
 	}
 	return j
 }

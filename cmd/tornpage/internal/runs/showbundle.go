@@ -65,7 +65,7 @@ func show(a *app.App, g *given, all bool) error {
 		j := ShownJSON{Scenario: b.Plan.Scenario, Seed: b.Plan.Seed, Replay: g.again(), Real: b.Real(), Plan: faults.Print(b.Plan), Env: b.Env,
 			Edit: b.Edit, Story: b.Told(), Log: b.Log}
 		for _, v := range b.Verdicts {
-			j.Verdicts = append(j.Verdicts, verdictJSON{v.Check, v.Result.String(), v.What, v.Details, v.Ops})
+			j.Verdicts = append(j.Verdicts, jsonOfVerdict(v))
 		}
 		if b.First != nil {
 			j.First = faults.Print(*b.First)

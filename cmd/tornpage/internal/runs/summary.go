@@ -99,6 +99,9 @@ func summaryRows(m *experiments.Measured, wall time.Duration, w *watchFlags) [][
 	addChecks("failed", checkers.Broken)
 	addChecks("undecided", checkers.Undecided)
 	addChecks("passed", checkers.Holds)
+	if w.verbose {
+		rows = append(rows, [2]string{"judged", judgedLines(m.Checks())})
+	}
 	if m.Long != nil {
 		rows = append(rows, longSummary(m.Long, w.meter, wall)...)
 	} else {

@@ -15,17 +15,19 @@ import (
 
 // watchFlags say what of a run is shown while it goes.
 type watchFlags struct {
-	log   bool
-	marks bool
-	trace string
-	load  LoadFlags
-	meter *Meter // of a long run
+	log     bool
+	marks   bool
+	verbose bool
+	trace   string
+	load    LoadFlags
+	meter   *Meter // of a long run
 }
 
 func (w *watchFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&w.log, "log", false, "print the processes' log lines to standard error")
 	c.Flags().StringVar(&w.trace, "trace", "", "write every event to `FILE`")
 	c.Flags().BoolVar(&w.marks, "marks", false, "print how often each mark (a named point in the engine's code) was reached")
+	c.Flags().BoolVarP(&w.verbose, "verbose", "v", false, "print how much each check judged")
 	w.load.add(c)
 }
 
