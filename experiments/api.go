@@ -21,22 +21,23 @@ import (
 
 // Scenarios and their runs. "go doc -all" on the internal package that an alias names has its fields and methods.
 type (
-	Scenario       = runner.Scenario    // a storage design with a workload
-	Custom         = runner.Custom      // a scenario of another engine; see package kvtest
-	Options        = runner.Options     // of one run; they change nothing in it
-	Witness        = oracle.Witness     // callbacks for what the trace does not show
-	Result         = runner.Result      // the verdicts, statistics, history and hash of a run
-	Measured       = runner.Measured    // a Result with what only the trace shows
-	StepEffect     = run.StepEffect     // what one step of a plan did
-	Note           = run.Note           // a mark or log line of a user's engine
-	Outcomes       = run.Outcomes       // operations by how they ended
-	Breach         = run.Breach         // a failure without what differs between seeds
-	Counterfactual = run.Counterfactual // a run of almost the same plan
-	Expected       = runner.Expected    // the result that a plan's comment records
-	Answer         = run.Answer         // how a replay compares with Expected
-	Settings       = scenario.Settings  // the common settings of a plan
-	Recorder       = scenario.Recorder  // collects the history of a run
-	Selection      = scenario.Selection // which operations clients run: the setting "only"
+	Scenario       = runner.Scenario     // a storage design with a workload
+	Custom         = runner.Custom       // a scenario of another engine; see package kvtest
+	Options        = runner.Options      // of one run; they change nothing in it
+	Witness        = oracle.Witness      // callbacks for what the trace does not show
+	Result         = runner.Result       // the verdicts, statistics, history and hash of a run
+	Measured       = runner.Measured     // a Result with what only the trace shows
+	MachineNames   = runner.MachineNames // what a plan can name on one machine
+	StepEffect     = run.StepEffect      // what one step of a plan did
+	Note           = run.Note            // a mark or log line of a user's engine
+	Outcomes       = run.Outcomes        // operations by how they ended
+	Breach         = run.Breach          // a failure without what differs between seeds
+	Counterfactual = run.Counterfactual  // a run of almost the same plan
+	Expected       = runner.Expected     // the result that a plan's comment records
+	Answer         = run.Answer          // how a replay compares with Expected
+	Settings       = scenario.Settings   // the common settings of a plan
+	Recorder       = scenario.Recorder   // collects the history of a run
+	Selection      = scenario.Selection  // which operations clients run: the setting "only"
 )
 
 // Measured, long and real runs, and database load.

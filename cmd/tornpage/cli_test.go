@@ -104,7 +104,7 @@ func TestRunOneSeed(t *testing.T) {
 	require.NotContains(t, stdout, "wal.flushed")
 	withMarks, _, _ := call(append(args, "--marks")...)
 	require.Regexp(t, `wal.flushed \d+`, withMarks)
-	require.Contains(t, stderr, "next: tornpage run local/register --seeds 1000")
+	require.Contains(t, stderr, "next: tornpage run local/register --seeds 1000 --set ops=40 --no-faults\n")
 	again, _, _ := call(args...)
 	require.Equal(t, stdout, again)
 	_, err := os.Stat("failures")
@@ -242,7 +242,7 @@ func TestListIsComplete(t *testing.T) {
 		params, config := experiments.Keys(sc.Name)
 		require.NotEmpty(t, params)
 		require.NotEmpty(t, config)
-		stdout, _, code := call("list", sc.Name)
+		stdout, _, code := call("list", sc.Name, "--all")
 		require.Equal(t, app.ExitClean, code)
 		require.Contains(t, stdout, sc.About)
 		for _, set := range sc.Settings() {

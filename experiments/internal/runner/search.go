@@ -21,6 +21,8 @@ type Hunt struct {
 	Change func(faults.Plan) (faults.Plan, error)
 	// Fixed lists the settings that Change gives every plan. Marks that they turn off are not required.
 	Fixed []faults.KV
+	// MarksOptional requires no mark at all. It suits seeds that share one plan, which reaches only some of them.
+	MarksOptional bool
 	// Each, if set, is called with every row in the order of seeds, from one goroutine. An error ends the hunt.
 	Each      func(*search.Row) error
 	MaxEvents uint64 // as in Options
@@ -31,7 +33,7 @@ type Hunt struct {
 func (h Hunt) core() search.Hunt {
 	core := search.Hunt{
 		Scenario: Core(h.Scenario), From: h.From, Seeds: h.Seeds, Jobs: h.Jobs, Change: h.Change, Fixed: h.Fixed,
-		Each: h.Each, MaxEvents: h.MaxEvents, Before: h.Before,
+		Each: h.Each, MaxEvents: h.MaxEvents, Before: h.Before, MarksOptional: h.MarksOptional,
 	}
 	if windows, ok := h.Strategy.(*Windows); ok {
 		core.Strategy = windows.core()

@@ -30,6 +30,8 @@ type Hunt struct {
 	Change func(faults.Plan) (faults.Plan, error)
 	// Fixed lists the settings that Change gives every plan. Marks that they turn off are not required.
 	Fixed []faults.KV
+	// MarksOptional requires no mark at all. It suits seeds that share one plan, which reaches only some of them.
+	MarksOptional bool
 	// Each, if set, is called with every row in the order of seeds, from one
 	// goroutine. An error ends the hunt.
 	Each      func(*Row) error
@@ -197,6 +199,10 @@ func (h Hunt) draw(ctx context.Context, seed uint64) aimedPlan {
 
 // requiredMarks leaves out the marks that a fixed setting of the hunt turns off.
 func (h Hunt) requiredMarks() []string {
+	if h.MarksOptional {
+		return nil
+	}
+
 	marks := slices.Clone(h.Scenario.RequiredMarks)
 	for _, setting := range h.Fixed {
 		marks = slices.DeleteFunc(marks, func(m string) bool { return slices.Contains(h.Scenario.DisabledMarks[setting], m) })

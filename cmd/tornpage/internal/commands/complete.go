@@ -1,11 +1,14 @@
 package commands
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/experiments"
 	"tornpage/experiments/demo"
 	"tornpage/experiments/labs"
@@ -52,6 +55,9 @@ func completeArgument(usage string, names func() []string) cobra.CompletionFunc 
 		if len(args) == 0 || strings.Contains(usage, "...") {
 			matches = withPrefix(names(), typed)
 		}
+		if len(matches) > 0 && strings.Contains(usage, "FILE") { // a shell offers files only if nothing else matches
+			matches = append(matches, planFiles(typed)...)
+		}
 		switch {
 		case len(matches) == 0 && strings.Contains(usage, "FILE"):
 			return nil, cobra.ShellCompDirectiveDefault
@@ -60,6 +66,15 @@ func completeArgument(usage string, names func() []string) cobra.CompletionFunc 
 		}
 		return matches, cobra.ShellCompDirectiveNoFileComp
 	}
+}
+
+// planFiles returns the plans and bundles whose names start with prefix.
+func planFiles(prefix string) (files []string) {
+	for _, extension := range []string{".plan", ".bundle"} {
+		matches, _ := filepath.Glob(prefix + "*" + extension) // a malformed pattern matches nothing
+		files = append(files, matches...)
+	}
+	return files
 }
 
 func withPrefix(candidates []string, prefix string) []string {
@@ -141,7 +156,7 @@ func completeSetting(c *cobra.Command, args []string, typed string) ([]string, c
 	return candidates, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 }
 
-// settingsOf returns the settings of the named scenario or design. Without one it uses local/register.
+// settingsOf returns the settings of the named scenario, plan or design. Without one it uses local/register.
 func settingsOf(c *cobra.Command, args []string) []scenario.Setting {
 	name := "local/register"
 	if len(args) > 0 {
@@ -149,6 +164,11 @@ func settingsOf(c *cobra.Command, args []string) []scenario.Setting {
 	}
 	if c.Name() == "serve" && len(args) > 0 {
 		name += "/sql"
+	}
+	if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() { // reading a pipe would block the shell
+		if p, err := runs.ReadPlan(name); err == nil {
+			name = p.Scenario
+		}
 	}
 	sc, err := experiments.Find(name)
 	if err != nil {

@@ -56,6 +56,9 @@ type coverageJSON struct {
 // huntCoverage hunts each scenario in an instrumented program, and reports their combined coverage.
 func huntCoverage(a *app.App, c *cobra.Command, f *huntFlags, patterns []string) error {
 	ctx := c.Context()
+	if i := slices.IndexFunc(patterns, isPlanFile); i >= 0 {
+		return app.Usage(fmt.Errorf("--coverage hunts scenarios, and %s is a file", patterns[i]), "omit --coverage, or give a scenario")
+	}
 	scenarios, err := matchScenarios(patterns)
 	if err != nil {
 		return app.Usage(err, "try: tornpage list")

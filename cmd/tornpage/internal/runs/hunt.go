@@ -45,7 +45,7 @@ type huntFlags struct {
 func HuntCommand(a *app.App) *cobra.Command {
 	var f huntFlags
 	c := &cobra.Command{
-		Use:   "hunt SCENARIO",
+		Use:   "hunt SCENARIO|FILE",
 		Short: "Search many seeds for runs that fail a check",
 		Long: `Runs seeds on all cores, up to a count or a time limit, and groups the failures
 by check and cause. For each of the first three causes it shrinks one failing
@@ -53,33 +53,37 @@ plan and writes an HTML report. Shrinking keeps the settings given with --set.
 With --resume an interrupted hunt continues where it stopped. The default strategy
 may run 16 earlier seeds to plan the first one; --for does not count that time.
 
+Given a plan or a bundle, varies only the seed, starting at the plan's own.
+Shrinking then keeps the plan's settings too, and no mark is required.
+
 --coverage reports which code of the engine never ran. It takes any number of
 scenarios or patterns such as 'lake/*', by default every design and workload,
 and hunts each in turn: if there are several, for 2s unless --for or --seeds is given.`,
 		Example: `  tornpage hunt local/register --seeds 10000
   tornpage hunt local/bank --for 5m -j 2 --resume bank.hunt
   tornpage hunt local/register --seeds 500 --set fpw=off --set checksums=off
+  tornpage hunt mine.plan --seeds 500
   tornpage hunt --coverage --for 2s --coverprofile cover.out`,
 		Args: func(c *cobra.Command, args []string) error {
 			if f.coverage.requested() {
 				return nil
 			}
-			return app.Exactly(1, "a scenario")(c, args)
+			return app.Exactly(1, scenarioOrPlan)(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
 			if f.limit < 0 {
 				return app.Usage(fmt.Errorf("--for %v: want a time above 0", f.limit), "try: --for 5m")
 			}
 			f.timeOnly = f.limit > 0 && !c.Flags().Changed("seeds")
-			if f.timeOnly {
-				f.seeds = math.MaxUint64 - f.seed
-			}
 			if f.coverage.requested() {
 				return huntCoverage(a, c, &f, args)
 			}
-			sc, err := experiments.Find(args[0])
+			sc, err := f.readArgument(a, c, args[0])
 			if err != nil {
-				return app.Usage(err, "try: tornpage list")
+				return err
+			}
+			if f.timeOnly {
+				f.seeds = math.MaxUint64 - f.seed
 			}
 			f.strategyGiven = c.Flags().Changed("strategy")
 			if f.shard.Count > 0 || a.Merged != nil {
@@ -119,7 +123,7 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 	h := experiments.Hunt{
 		Strategy: strategy,
 		Fixed:    f.setValues(sc),
-		Scenario: sc, From: f.seed, Jobs: f.jobs, Before: before,
+		Scenario: sc, From: f.seed, Jobs: f.jobs, Before: before, MarksOptional: f.given != nil,
 		Change: func(p faults.Plan) (faults.Plan, error) { return f.change(f.keepDistinct(p)) },
 		Each:   func(r *experiments.Row) error { step(); return rows.write(r) },
 	}
@@ -148,8 +152,11 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 	return app.Ended(app.CodeOf(t.Worst()))
 }
 
-// chosenStrategy returns the strategy that --strategy names.
+// chosenStrategy returns the strategy that --strategy names, or that of the given plan.
 func (f *runFlags) chosenStrategy(sc experiments.Scenario) (experiments.Strategy, error) {
+	if f.given != nil {
+		return reseeded{f.given.plan}, nil
+	}
 	if f.chosen != nil && f.chosen.Name() == f.strategy {
 		return f.chosen, nil
 	}
@@ -222,7 +229,7 @@ func halted(ctx context.Context, err error, sc experiments.Scenario, f *huntFlag
 		err = fmt.Errorf("interrupted after %s", finished)
 	}
 
-	on := fmt.Sprintf("tornpage hunt %s --seed %d %s%s", sc.Name, f.seed+t.Seeds, budget, f.again())
+	on := fmt.Sprintf("tornpage hunt %s --seed %d %s%s", f.argument(sc), f.seed+t.Seeds, budget, f.again())
 	if f.resume != "" {
 		on = "the same command: " + f.resume + " has the results so far"
 	}
@@ -265,13 +272,13 @@ func explain(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFl
 		return err
 	}
 	if ctx.Err() != nil {
-		x.file, p.Comment = planFile(f.out, sc.Name, p.Seed), program.Stamp(p.Comment)
+		x.file, p.Comment = planFile(f.out, f.outputName(sc), p.Seed), program.Stamp(p.Comment)
 		savePlan(a, x.file, faults.Print(p))
 		x.lines = []string{"  " + x.Cause, "  replay: " + program.Command() + " replay " + app.QuoteFile(x.file)}
 		return nil
 	}
 	if f.tries > 0 {
-		l, err := smallest(ctx, a, sc, p, shrinkFlags{tries: f.tries, out: f.out, keep: f.setKeys(sc)})
+		l, err := smallest(ctx, a, sc, p, shrinkFlags{tries: f.tries, out: f.out, keep: f.keptKeys(sc), name: f.outputName(sc)})
 		if err != nil && ctx.Err() != nil {
 			return explain(ctx, a, sc, f, x)
 		}
@@ -285,7 +292,7 @@ func explain(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFl
 		return explain(ctx, a, sc, f, x)
 	}
 	if err == nil {
-		x.file = saveFailure(a, f.out, m)
+		x.file = f.saveFailure(a, sc, m)
 		x.lines = explainRun(m, tell(ctx, a, sc, m), x.file)
 	}
 	return err
@@ -294,9 +301,7 @@ func explain(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFl
 // again are the flags that make a seed's plan what it was, and save its failure in the same place.
 func (f *runFlags) again() string {
 	var b strings.Builder
-	for _, kv := range f.set {
-		b.WriteString(" --set " + app.Quote(kv))
-	}
+	b.WriteString(f.setAgain())
 	if f.strategy != experiments.Strategies()[0].Name() {
 		b.WriteString(" --strategy " + f.strategy)
 	}
@@ -309,19 +314,27 @@ func (f *runFlags) again() string {
 	return b.String()
 }
 
+// setAgain repeats the --set flags.
+func (f *runFlags) setAgain() (flags string) {
+	for _, kv := range f.set {
+		flags += " --set " + app.Quote(kv)
+	}
+	return flags
+}
+
 func hintAfter(a *app.App, sc experiments.Scenario, f *huntFlags, t *experiments.Totals) {
 	if len(t.Failures) > 0 && f.tries > 0 {
 		a.Next("open the first failure's report in a browser, or: tornpage show %s",
-			app.QuoteFile(strings.TrimSuffix(planFile(f.out, sc.Name, t.Failures[0].Seeds[0]), ".plan")+".bundle"))
+			app.QuoteFile(strings.TrimSuffix(planFile(f.out, f.outputName(sc), t.Failures[0].Seeds[0]), ".plan")+".bundle"))
 		return
 	}
 	if len(t.Failures) > 0 {
-		a.Next("tornpage replay %s --log", app.QuoteFile(planFile(f.out, sc.Name, t.Failures[0].Seeds[0])))
+		a.Next("tornpage replay %s --log", app.QuoteFile(planFile(f.out, f.outputName(sc), t.Failures[0].Seeds[0])))
 		return
 	}
 	if f.resume != "" && t.Seeds < f.seeds {
 		a.Next("the same command continues from %s", app.QuoteFile(f.resume))
 		return
 	}
-	a.Next("tornpage hunt %s --seed %d --seeds %d%s", sc.Name, f.seed+t.Seeds, t.Seeds, f.again())
+	a.Next("tornpage hunt %s --seed %d --seeds %d%s", f.argument(sc), f.seed+t.Seeds, t.Seeds, f.again())
 }

@@ -75,7 +75,7 @@ func printOtherCauses(a *app.App, sc experiments.Scenario, f *huntFlags, groups 
 		return
 	}
 	fmt.Fprintf(a.Out, "\n%s more; see one with: %s run %s%s --seed SEED\n",
-		app.Plural(len(groups), "cause"), program.Command(), sc.Name, f.again())
+		app.Plural(len(groups), "cause"), program.Command(), f.argument(sc), f.again())
 	for _, g := range groups[:min(causesTold, len(groups))] {
 		fmt.Fprintf(a.Out, "  %s in %s: %s\n", g, some(g.Seeds), g.Cause)
 	}

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,35 +32,84 @@ type ScenarioJSON struct {
 	Config []settingJSON `json:"config"`
 	Budget []string      `json:"budget"`
 	Must   []string      `json:"marks"`
+	Names  *namesJSON    `json:"names,omitempty"` // only if one scenario is listed
 }
 
 func ListCommand(a *app.App) *cobra.Command {
-	return &cobra.Command{
-		Use:   "list [SCENARIO]",
-		Short: "List designs, workloads and faults, or the settings of one scenario",
-		Args:  cobra.MaximumNArgs(1),
-		RunE: func(_ *cobra.Command, args []string) error {
-			all := experiments.Scenarios()
-			if len(args) == 1 {
-				sc, err := experiments.Find(args[0])
-				if err != nil {
-					return app.Usage(err, "try: tornpage list")
-				}
-				all = []experiments.Scenario{sc}
+	var f runFlags
+	var all bool
+	c := &cobra.Command{
+		Use:   "list [SCENARIO|FILE]",
+		Short: "List designs, workloads and faults, or the names and settings of one scenario",
+		Example: `  tornpage list quorum/bank --set quorum.replicas=3
+  tornpage list quorum/bank --all`,
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return listAll(a, &f)
 			}
-			if a.JSON {
-				return listJSON(a, all)
+			sc, err := f.readArgument(a, c, args[0])
+			if err != nil {
+				return err
 			}
-			if len(args) == 1 {
-				printScenario(a, describe(all[0]))
-				a.Next("tornpage run %s --seed 1", all[0].Name)
-				return nil
-			}
-			printOverview(a)
-			a.Next("tornpage list %s", all[0].Name)
-			return nil
+			return listOne(a, sc, &f, all)
 		},
 	}
+	c.Flags().BoolVar(&all, "all", false, "show every setting, not only the common ones")
+	c.Flags().StringArrayVar(&f.set, "set", nil, "list the names that exist with the setting `KEY=VALUE`; repeatable")
+	return c
+}
+
+func listAll(a *app.App, f *runFlags) error {
+	scenarios := experiments.Scenarios()
+	if len(f.set) > 0 {
+		return app.Usage(errors.New("--set needs a scenario"), "try: tornpage list "+scenarios[0].Name+f.setAgain())
+	}
+
+	if a.JSON {
+		var described []ScenarioJSON
+		for _, sc := range scenarios {
+			described = append(described, describe(sc))
+		}
+		return listJSON(a, described...)
+	}
+	printOverview(a)
+	a.Next("tornpage list %s", scenarios[0].Name)
+	return nil
+}
+
+// listOne describes one scenario. Without all, the text has only its common settings.
+func listOne(a *app.App, sc experiments.Scenario, f *runFlags, all bool) error {
+	p := faults.Plan{Scenario: sc.Name}
+	if f.given != nil {
+		p = f.given.plan
+	}
+	p, err := f.change(p)
+	if err != nil {
+		return err
+	}
+	if _, err := checkMemory(sc, p); err != nil {
+		return err
+	}
+
+	j := describe(sc)
+	if j.Names, err = namesOf(sc, p); err != nil {
+		return err
+	}
+	if a.JSON {
+		return listJSON(a, j)
+	}
+
+	fmt.Fprintf(a.Out, "%s\n  %s\n\n", a.Paint(app.Green, j.Name), j.About)
+	j.Names.print(a, j.Must)
+	printTolerated(a, j.Budget)
+	if all {
+		printSettings(a, j)
+	} else {
+		printCommonSettings(a, j, commonKeys(sc))
+	}
+	a.Next("tornpage run %s --seed %d%s", f.argument(sc), max(1, p.Seed), f.setAgain())
+	return nil
 }
 
 // printOverview prints the designs and the workloads, whose pairs are the scenarios.
@@ -81,14 +131,11 @@ func printOverview(a *app.App) {
 	fmt.Fprintf(a.Out, "\nKinds of fault\n  %s\n", app.Indent(app.Wrap(names(faults.Kinds())), 2))
 }
 
-func listJSON(a *app.App, all []experiments.Scenario) error {
+func listJSON(a *app.App, scenarios ...ScenarioJSON) error {
 	j := struct {
 		Scenarios []ScenarioJSON `json:"scenarios"`
 		Kinds     []string       `json:"fault_kinds"`
-	}{Kinds: names(faults.Kinds())}
-	for _, sc := range all {
-		j.Scenarios = append(j.Scenarios, describe(sc))
-	}
+	}{scenarios, names(faults.Kinds())}
 	return a.PrintJSON(j)
 }
 
@@ -122,9 +169,15 @@ func settings(sc experiments.Scenario, line scenario.Line) (all []settingJSON) {
 	return all
 }
 
-// printScenario prints one scenario.
-func printScenario(a *app.App, j ScenarioJSON) {
-	fmt.Fprintf(a.Out, "%s\n  %s\n\n", a.Paint(app.Green, j.Name), j.About)
+func printTolerated(a *app.App, budget []string) {
+	fmt.Fprintf(a.Out, "  Tolerated faults\n")
+	for _, b := range budget {
+		fmt.Fprintf(a.Out, "    %s\n", app.Indent(app.Wrap(strings.Split(b, ", ")), 4))
+	}
+	fmt.Fprintln(a.Out)
+}
+
+func printSettings(a *app.App, j ScenarioJSON) {
 	t := app.NewTable("  setting", "line", "default", "in studies", "drawn by seeds", "meaning")
 	for _, part := range []struct {
 		line string
@@ -135,11 +188,18 @@ func printScenario(a *app.App, j ScenarioJSON) {
 		}
 	}
 	a.Print(t)
-	fmt.Fprintf(a.Out, "\n  Tolerated faults\n")
-	for _, b := range j.Budget {
-		fmt.Fprintf(a.Out, "    %s\n", app.Indent(app.Wrap(strings.Split(b, ", ")), 4))
+}
+
+// printCommonSettings prints the settings with these keys, and counts the others.
+func printCommonSettings(a *app.App, j ScenarioJSON, keys []string) {
+	total := len(j.Params) + len(j.Config)
+	isRare := func(s settingJSON) bool { return !slices.Contains(keys, s.Key) }
+	j.Params, j.Config = slices.DeleteFunc(j.Params, isRare), slices.DeleteFunc(j.Config, isRare)
+	printSettings(a, j)
+
+	if more := total - len(j.Params) - len(j.Config); more > 0 {
+		fmt.Fprintf(a.Out, "  %s: add --all\n", app.Plural(more, "more setting"))
 	}
-	fmt.Fprintf(a.Out, "  Marks that a hunt must reach\n    %s\n\n", app.Indent(app.Wrap(j.Must), 4))
 }
 
 // printTests prints the scenarios that come from Go tests.

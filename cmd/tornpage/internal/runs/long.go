@@ -15,8 +15,11 @@ import (
 	"tornpage/faults"
 )
 
-// planOf is the plan of the seed: the swarm's, or that of a long run.
+// planOf is the plan of the seed: the strategy's, the given one, or that of a long run.
 func (f *runFlags) planOf(sc experiments.Scenario) (faults.Plan, error) {
+	if f.given != nil && f.seed == f.given.plan.Seed {
+		return f.given.plan, nil // with its comment
+	}
 	if f.length == 0 {
 		return f.draw(sc, f.seed)
 	}

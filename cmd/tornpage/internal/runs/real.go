@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -12,6 +13,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/bundle"
 	"tornpage/experiments/scenario"
+	"tornpage/faults"
 )
 
 // realFlags are the flags of a run on real machines.
@@ -55,7 +57,7 @@ func deploy(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	}
 	fmt.Fprintln(a.Out, d)
 	if d.Green() {
-		a.Next("tornpage run %s --seed %d", sc.Name, f.seed)
+		a.Next("tornpage run %s --seed %d%s", sc.Name, f.seed, f.again())
 		return nil
 	}
 	b := bundle.OfDeployed(d)
@@ -63,4 +65,13 @@ func deploy(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	savePlan(a, file, string(b.Text()))
 	a.Next("tornpage show %s", app.QuoteFile(file))
 	return app.Ended(app.ExitViolation)
+}
+
+// setFlags returns the flags that give a real run the settings of a plan.
+func setFlags(p faults.Plan) string {
+	var f runFlags
+	for _, kv := range slices.Concat(p.Params, p.Config) {
+		f.set = append(f.set, kv.Key+"="+kv.Value)
+	}
+	return f.setAgain()
 }

@@ -313,9 +313,9 @@ func afterReplay(a *app.App, r *replayed, w *watchFlags) {
 	case r.nearbyFile != "":
 		a.Next("tornpage replay %s", app.QuoteFile(r.nearbyFile))
 	case r.m.Worst().Result == checkers.Holds && r.b != nil && r.b.Real():
-		a.Next("tornpage run %s --seed %d --real, until it fails again", r.plan.Scenario, r.plan.Seed)
+		a.Next("tornpage run %s --seed %d --real%s, until it fails again", r.plan.Scenario, r.plan.Seed, setFlags(r.plan))
 	case r.m.Worst().Result == checkers.Holds:
-		a.Next("tornpage run %s --seed %d --seeds 1000", r.m.Plan.Scenario, r.m.Plan.Seed)
+		hintMoreSeeds(a, r.m, app.QuoteFile(r.file), "")
 	case r.b != nil || w.any():
 		event := ShownAt(r.m.Worst(), r.m.History, r.m.Events)
 		if r.story != nil && len(r.story.Told) > 0 {

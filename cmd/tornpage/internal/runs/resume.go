@@ -12,6 +12,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/faults"
 	"tornpage/internal/outfile"
 	"tornpage/internal/textin"
 )
@@ -28,12 +29,16 @@ type huntFile struct {
 	Set      []string            `json:"set,omitempty"`
 	NoFaults bool                `json:"no_faults,omitempty"`
 	Strategy string              `json:"strategy"`
+	Plan     string              `json:"plan,omitempty"` // of a hunt that varies only the seed
 	Found    *experiments.Totals `json:"found"`
 }
 
 // describe lists everything in which a hunt must agree with the file to resume from it.
 func (h huntFile) describe() string {
 	text := fmt.Sprintf("%s from seed %d, strategy %s, settings %v", h.Scenario, h.From, h.Strategy, h.Set)
+	if h.Plan != "" {
+		text = fmt.Sprintf("the plan of %s that is stored in it, from seed %d, settings %v", h.Scenario, h.From, h.Set)
+	}
 	if h.NoFaults {
 		return text + ", with --no-faults"
 	}
@@ -57,7 +62,11 @@ func build() string {
 }
 
 func (f *huntFlags) file(sc experiments.Scenario, t *experiments.Totals) huntFile {
-	return huntFile{resumeFormat, build(), sc.Name, f.seed, f.set, f.noFaults, f.strategy, t}
+	plan := ""
+	if f.given != nil {
+		plan = faults.Print(reseeded{f.given.plan}.Plan(sc, f.seed))
+	}
+	return huntFile{resumeFormat, build(), sc.Name, f.seed, f.set, f.noFaults, f.strategy, plan, t}
 }
 
 // before is what an earlier hunt left in the file of --resume; nil: nothing.
@@ -84,7 +93,8 @@ func (f *huntFlags) before(a *app.App, sc experiments.Scenario) (*experiments.To
 	switch {
 	case old.Format != now.Format || old.Found == nil || old.Found.Marks == nil:
 		return nil, app.Usage(fmt.Errorf("%s is incomplete or has an unsupported format (%d; expected %d)", f.resume, old.Format, now.Format), again)
-	case old.Scenario != now.Scenario || old.From != now.From || old.NoFaults != now.NoFaults || old.Strategy != now.Strategy || !slices.Equal(old.Set, now.Set):
+	case old.Scenario != now.Scenario || old.From != now.From || old.NoFaults != now.NoFaults || old.Strategy != now.Strategy || !slices.Equal(old.Set, now.Set),
+		old.Plan != now.Plan:
 		return nil, app.Usage(fmt.Errorf("%s belongs to a different hunt: %s", f.resume, old.describe()), again)
 	case old.Build != now.Build:
 		a.Warn("%s was written by a different build (%s; this is %s): its %s will not be run again", f.resume, old.Build, now.Build, app.Plural(old.Found.Seeds, "seed"))

@@ -31,32 +31,37 @@ type runFlags struct {
 	out         string
 	watch       watchFlags
 	chosen      experiments.Strategy // made once, since it may remember runs
+	given       *given               // the plan file that stands in for a scenario, or nil
 	realFlags
 }
 
 func RunCommand(a *app.App) *cobra.Command {
 	var f runFlags
 	c := &cobra.Command{
-		Use:   "run SCENARIO",
-		Short: "Run one seed of a scenario, or many",
+		Use:   "run SCENARIO|FILE",
+		Short: "Run one seed of a scenario or a plan, or many",
 		Long: `Runs the plan that one seed generates and prints the verdict. With --seeds, runs
 many seeds on all cores and prints one summary. A failure is explained, and its
 plan is saved for tornpage replay.
+
+Given a plan or a bundle, keeps its steps and settings and varies only the seed,
+starting at the plan's own. --set applies on top.
 
 With --for, runs a soak test for that much simulated time: a paced workload on
 a server of realistic size, without faults, with autovacuum and regular balance
 audits. Memory use stays constant. See the settings rate and history.keep.`,
 		Example: `  tornpage run local/register --seed 7
   tornpage run local/register --seeds 1000 --csv seeds.csv
+  tornpage run mine.plan --seeds 1000
   tornpage run remote/register --seed 7 --real --kills 5
   tornpage run local/register --seeds 200 --set fpw=off --set checksums=off
   tornpage run local/register --seed 7 --load --html load.html
   tornpage run local/tpcb --for 24h --set rate=20`,
-		Args: app.Exactly(1, "a scenario"),
+		Args: app.Exactly(1, scenarioOrPlan),
 		RunE: func(c *cobra.Command, args []string) error {
-			sc, err := experiments.Find(args[0])
+			sc, err := f.readArgument(a, c, args[0])
 			if err != nil {
-				return app.Usage(err, "try: tornpage list")
+				return err
 			}
 			if err := f.checkLong(c); err != nil {
 				return err
@@ -165,7 +170,7 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	if err != nil {
 		return err
 	}
-	f.watch.load.again = fmt.Sprintf("%s run %s --seed %d%s", program.Command(), sc.Name, f.seed, f.again())
+	f.watch.load.again = fmt.Sprintf("%s run %s --seed %d%s", program.Command(), f.argument(sc), f.seed, f.again())
 	if f.length > 0 {
 		f.watch.load.again += fmt.Sprintf(" --for %v", f.length)
 	}
@@ -181,7 +186,7 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	}
 	m, file := s.m, ""
 	if !m.Worst().Green() {
-		file = saveFailure(a, f.out, m)
+		file = f.saveFailure(a, sc, m)
 		s.story = tell(ctx, a, sc, m)
 	}
 	if !a.JSON {
@@ -195,25 +200,25 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 		a.Next("tornpage replay %s --log", app.QuoteFile(file))
 	case f.watch.load.html != "":
 		a.Next("open %s", app.QuoteFile(f.watch.load.html))
-	case m.Long != nil:
-		a.Next("tornpage run %s --for %v --seed %d", sc.Name, f.length, f.seed+1)
+	case f.length > 0:
+		a.Next("tornpage run %s --for %v --seed %d%s", sc.Name, f.length, f.seed+1, f.again())
 	default:
-		a.Next("tornpage run %s --seeds 1000", sc.Name)
+		hintMoreSeeds(a, m, f.argument(sc), f.again())
 	}
 	return app.Ended(app.CodeOf(m.Worst().Result))
 }
 
 // saveFailure writes a failing run's plan and gives the file's name, also where it
 // could not be written: then a warning says so.
-func saveFailure(a *app.App, dir string, m *experiments.Measured) string {
+func (f *runFlags) saveFailure(a *app.App, sc experiments.Scenario, m *experiments.Measured) string {
 	p := m.Expecting()
-	file := planFile(dir, p.Scenario, p.Seed)
+	file := planFile(f.out, f.outputName(sc), p.Seed)
 	savePlan(a, file, faults.Print(p))
 	return file
 }
 
 // planFile is where a failing run's plan goes.
-func planFile(dir, scenario string, seed uint64) string {
-	name := fmt.Sprintf("%s-%d.plan", strings.ReplaceAll(scenario, "/", "-"), seed)
-	return filepath.ToSlash(filepath.Join(dir, name))
+func planFile(dir, name string, seed uint64) string {
+	file := fmt.Sprintf("%s-%d.plan", strings.ReplaceAll(name, "/", "-"), seed)
+	return filepath.ToSlash(filepath.Join(dir, file))
 }

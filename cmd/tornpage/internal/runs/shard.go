@@ -17,7 +17,8 @@ import (
 func (f *huntFlags) checkRange(sc experiments.Scenario) error {
 	switch {
 	case f.watch.any():
-		return app.Usage(errors.New("--log, --trace and --load are for one seed"), "try: tornpage run "+sc.Name+" --seed N without --seeds and --csv")
+		return app.Usage(errors.New("--log, --trace, --html and --load are for one seed"),
+			"try: tornpage run "+f.argument(sc)+f.again()+" --seed N without --seeds and --csv")
 	case f.seeds == 0 || f.seed+f.seeds < f.seed:
 		return app.Usage(fmt.Errorf("--seed %d --seeds %d: want at least one seed, and none above 2^64-1", f.seed, f.seeds), "try: --seeds 100")
 	case f.jobs < 1:

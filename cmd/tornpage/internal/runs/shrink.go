@@ -26,6 +26,7 @@ type shrinkFlags struct {
 	out   string
 	keep  []string
 	input string // a file that must not be overwritten
+	name  string // what the files are named after; "": the scenario
 }
 
 func ShrinkCommand(a *app.App) *cobra.Command {
@@ -74,10 +75,7 @@ const ShrinkTries = 3000
 // check validates the flags against the input.
 func (f *shrinkFlags) check(g *given) error {
 	f.input = g.file
-	var keys []string
-	for _, kv := range slices.Concat(g.plan.Params, g.plan.Config) {
-		keys = append(keys, kv.Key)
-	}
+	keys := keysOf(g.plan)
 	for _, key := range f.keep {
 		if !slices.Contains(keys, key) {
 			return app.Usage(suggest.Unknown("setting", key, keys), "--keep takes names of settings that the plan has")
@@ -100,7 +98,7 @@ func smallest(ctx context.Context, a *app.App, sc experiments.Scenario, p faults
 	if err != nil {
 		return nil, err
 	}
-	name := strings.TrimSuffix(planFile(f.out, sc.Name, experiments.OriginalSeed(p)), ".plan")
+	name := strings.TrimSuffix(planFile(f.out, cmp.Or(f.name, sc.Name), experiments.OriginalSeed(p)), ".plan")
 	if f.input != "" && slices.ContainsFunc([]string{".plan", ".bundle", ".html"}, func(ext string) bool { return outfile.Same(f.input, name+ext) }) {
 		name += "-shrunk"
 	}

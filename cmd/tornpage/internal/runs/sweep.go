@@ -186,7 +186,7 @@ func swept(a *app.App, p faults.Plan, f *sweepFlags, all []cuts) error {
 	case len(j.Checks) > 0:
 		a.Next("tornpage replay %s", app.QuoteFile(j.Checks[0].Plan))
 	default:
-		a.Next("tornpage run %s --seeds 1000", p.Scenario)
+		a.Next("tornpage run %s --seeds 1000%s", app.QuoteFile(f.input), f.again())
 	}
 	return app.Ended(code)
 }
