@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments/internal/bench"
 	"tornpage/experiments/internal/dbrun"
 	"tornpage/experiments/internal/deploy"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/oracle"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/runner"
@@ -38,6 +39,12 @@ type (
 	Settings       = scenario.Settings   // the common settings of a plan
 	Recorder       = scenario.Recorder   // collects the history of a run
 	Selection      = scenario.Selection  // which operations clients run: the setting "only"
+)
+
+// What happened in a run, as Measured.Statements returns it.
+type (
+	Statement  = narrative.Statement  // one sentence, with its times, faults and numbers
+	Statements = narrative.Statements // at most eight
 )
 
 // Measured, long and real runs, and database load.

@@ -34,6 +34,26 @@ func (w *World) Disk(machine, name string) (*simdisk.Disk, error) {
 	return m.disks[i].d, nil
 }
 
+// TracedFile returns the number by which the trace's reads and writes name a file, or 0 if there is no such file.
+func (w *World) TracedFile(machine, disk, name string) uint64 {
+	d, err := w.Disk(machine, disk)
+	if err != nil {
+		return 0
+	}
+	f, err := d.Open(name, false)
+	if err != nil {
+		return 0
+	}
+	defer f.Close()
+
+	for _, owner := range w.machine(machine).disks {
+		if owner.d == d {
+			return (&file{disk: owner, f: f}).id()
+		}
+	}
+	return 0
+}
+
 // NoteFault puts a change of faults that was made outside of the world's own
 // methods into the trace.
 func (w *World) NoteFault(text string) {

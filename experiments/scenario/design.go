@@ -10,6 +10,7 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/wal"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
 	"tornpage/faults"
 )
@@ -39,6 +40,8 @@ type Design struct {
 
 	// Checks describes the design's own checks, those of Topology.Verdicts, for failure reports.
 	Checks []Check
+	// Marks says what the design's marks mean, so that a run can tell how pages and logs were repaired.
+	Marks MarkMeanings
 	// Aliases are other names for Settings, such as those of the system that it models.
 	Aliases faults.Aliases
 	// Notes are printed below the tables of a study.
@@ -51,6 +54,22 @@ type Design struct {
 	// Wrap, if set, puts this design in front of another, under the name THIS-OTHER.
 	Wrap func(inner Design) Design
 }
+
+// The meanings of marks. "go doc -all tornpage/experiments/internal/narrative" has the details.
+type (
+	MarkMeanings = narrative.MarkMeanings // by the mark's name
+	MarkMeaning  = narrative.MarkMeaning  // an Event, and for a repair its Source, such as "a peer"
+)
+
+// The values of MarkMeaning.Event.
+const (
+	PageDamaged   = narrative.PageDamaged   // the page just read failed its verification
+	PagesRedone   = narrative.PagesRedone   // the pages overwritten so far without a read came from WAL records
+	PagesRestored = narrative.PagesRestored // such pages came from Source
+	LogGapFound   = narrative.LogGapFound   // the server has received WAL, but lacks earlier records
+	LogGapFilled  = narrative.LogGapFilled  // the server has caught up from Source
+	LogResent     = narrative.LogResent     // the server has sent unacknowledged WAL again
+)
 
 // WaitLabels maps the name of a wait event to the label that suits a design. JSON and CSV keep the name.
 type WaitLabels map[string]string

@@ -85,6 +85,11 @@ var arrows = []arrow{
 		why: "every run has a recorder, which can write a journal",
 	},
 	{
+		from: "experiments/internal/narrative",
+		may:  belowRun(), testsToo: true,
+		why: "every run has statements, also that of a user's servers",
+	},
+	{
 		from: "experiments/internal/run",
 		may:  belowRun("experiments/internal/setting", "experiments/internal/journal"), testsToo: true,
 		why: "a run knows a world, a plan, clients and verdicts, but not what it tests",
@@ -321,7 +326,7 @@ var arrows = []arrow{
 func belowRun(more ...string) []string {
 	return append([]string{
 		"sim/...", "faults", "checkers", "checkers/isolation", "engine/host", "engine/errkind", "engine/invariant", "engine/page",
-		"internal/...", "experiments/internal/costs",
+		"internal/...", "experiments/internal/costs", "experiments/internal/narrative",
 	}, more...)
 }
 

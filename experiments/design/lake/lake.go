@@ -42,6 +42,7 @@ func Design() scenario.Design {
 	return scenario.Design{
 		Name: "lake", About: "a stateless writer over three safekeepers, sharded pageservers and an object store (Neon, Lakebase)",
 		Checks: checkDescriptions, Notes: notes,
+		Marks:  scenario.MarkMeanings{"safekeeper.recovered": {Event: scenario.LogGapFilled, Source: "a peer"}},
 		Offers: scenario.ComputeFeatures,
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage", "fpw.toggle"),
 			scenario.RoleSettings("storage", "safekeeper", "pageserver")),

@@ -19,6 +19,7 @@ func Design() scenario.Design {
 	return scenario.Design{
 		Name: "local", About: "one writer on its own disks (PostgreSQL)",
 		Checks: []scenario.Check{{Name: "checkpoints", Rule: "a completed checkpoint has synced every earlier page change, and each page write has an image", Violation: "A checkpoint or a page write broke a rule that recovery depends on."}},
+		Marks:  Marks(),
 		Offers: scenario.ComputeFeatures, Settings: append(Settings(), protection.Settings()...), Faults: targets,
 		Estimate: scenario.EstimateTerms{Design: "local", Commit: scenario.LocalFlush},
 		Build: func(env *scenario.Env) (scenario.Topology, error) {

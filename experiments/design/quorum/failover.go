@@ -29,6 +29,7 @@ func Failover() scenario.Design {
 		Checks: append([]scenario.Check{ha.LeaseCheck, ha.PromotionCheck,
 			{Name: "balance", Rule: "reads spread over the replicas", Violation: "The reader endpoint does not balance."},
 		}, volumeChecks...),
+		Marks:  volumeMarks(),
 		Offers: scenario.ComputeFeatures, Settings: append(settings, scenario.Declare(readBalanced)...), Faults: failoverFaults, Build: buildFailover,
 	}
 }

@@ -35,7 +35,7 @@ func nodeName(i int) string { return fmt.Sprintf("s%d", i) }
 func Design() scenario.Design {
 	return scenario.Design{
 		Name: "quorum", About: "a writer that sends its WAL to six segments in three zones, with 4/6 writes (Aurora)",
-		Checks: volumeChecks,
+		Checks: volumeChecks, Marks: volumeMarks(),
 		Offers: scenario.ComputeFeatures, Settings: volumeSettings(readBackup), Faults: singleWriterFaults,
 		Build: func(env *scenario.Env) (scenario.Topology, error) { return newVolume(env).singleWriter(), nil },
 		Estimate: scenario.EstimateTerms{

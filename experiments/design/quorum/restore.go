@@ -41,6 +41,7 @@ func Restore() scenario.Design {
 			{Name: "restore", Rule: "a restore equals the database at the chosen point", Violation: "The restore did not reproduce the database at the chosen point."},
 			{Name: "restored pages", Rule: "a restored volume has every page as it was at the chosen point", Violation: "The restored volume has a wrong page."},
 		}, volumeChecks...),
+		Marks:  volumeMarks(),
 		Offers: scenario.ComputeFeatures, Restores: true, Settings: volumeSettings(readBackup, readRestore),
 		Faults: restoreFaults, Build: buildRestore,
 	}

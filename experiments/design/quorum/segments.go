@@ -73,6 +73,7 @@ type checkedNode struct {
 	observer    *node.Observer
 	storagePort host.Port
 	in, out     wire.Message
+	fetched     []wal.LSN // the records that the latest answer of a peer adds
 
 	recall   *recall                 // nil unless the node may have lost a promise
 	obeying  bool                    // it is known to answer writers
@@ -88,10 +89,13 @@ type recall struct {
 	complete          bool
 }
 
-// Mark checks the disk of pages after a flush.
+// Mark checks the disk of pages after a flush, and counts the records that gossip has fetched.
 func (m *checkedNode) Mark(name string) {
 	if name == "blocks.flushed" {
 		m.n.checkFlushed()
+	}
+	if name == gossipMark {
+		m.n.c.env.Recorder.Narrative.RecordsFetched(m.Name(), m.fetched)
 	}
 	m.Machine.Mark(name)
 }
@@ -104,7 +108,11 @@ func (m *checkedNode) Handle(port host.Port, f func(host.Addr, []byte)) {
 	}
 	m.recovered()
 	m.Machine.Handle(port, func(from host.Addr, b []byte) {
-		if kind := wire.KindOf(b); kind == wire.Fill || kind == wire.Copied || wire.Decode(b, &m.in) != nil {
+		kind := wire.KindOf(b)
+		if kind == wire.Fill && m.n.c.env.Recorder.Narrative != nil {
+			m.fetched = missingRecords(m.observer, b)
+		}
+		if kind == wire.Fill || kind == wire.Copied || wire.Decode(b, &m.in) != nil {
 			f(from, b)
 			return
 		}

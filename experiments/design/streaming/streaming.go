@@ -31,7 +31,7 @@ func Design() scenario.Design {
 		Offers: scenario.ComputeFeatures,
 		Settings: slices.Concat(localdesign.Settings(), scenario.DeclareFields(ReadSettings), scenario.ReplicaSettings(),
 			protection.Settings(), scenario.Declare(readSecondServer), scenario.RoleSettings("standby")),
-		Faults: targets, Build: build,
+		Faults: targets, Build: build, Marks: localdesign.Marks(),
 	}
 }
 

@@ -176,7 +176,11 @@ func (w *watched) Append(m *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 	w.o.witness.logged(m, lsn)
 	w.o.needs.logged(m, lsn)
 	for i := range m.Blocks() {
-		if id, p, _, _ := m.Block(i); p != nil {
+		id, p, flags, image := m.Block(i)
+		if image || flags&wal.WillInit != 0 {
+			w.o.rec.Narrative.PageLogged(id, lsn, image)
+		}
+		if p != nil {
 			w.page(w.o.redo.appended(encoded, lsn, id, p))
 			if w.o.witness != nil || w.o.rec.Journal != nil {
 				p = w.o.canonical(id, p)

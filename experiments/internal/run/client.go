@@ -26,6 +26,9 @@ type Client struct {
 
 	expectedAborts []time.Duration // the times of NoteExpectedAbort
 
+	triedAt  time.Duration // since when the client has tried to begin its current operation
+	retrying bool          // it has found the writer unreachable since
+
 	firstOp  int  // the length of the history when the current operation began
 	calm     bool // the current operation began after the faults
 	failed   bool // the last operation did so too, and did not commit
@@ -73,6 +76,9 @@ func (c *Client) Next(m host.Machine, r *host.Rand) bool {
 		case c.Done < c.Ops && !s.Only.Has(c.Worker, c.Done):
 			c.Done++
 		case c.Done < c.Ops, c.all.Quiet() && !c.over(): // the faults may have ended during the pause
+			if !c.retrying {
+				c.triedAt = c.all.Recorder.Now()
+			}
 			c.calm = c.all.Quiet()
 			c.firstOp = len(c.all.Recorder.History.Ops)
 			return true
@@ -100,11 +106,21 @@ func (c *Client) over() bool {
 // Count records the end of an operation.
 func (c *Client) Count(committed bool) {
 	c.Done++
+	c.retrying = false
 	if committed && c.all.Quiet() {
 		c.AfterQuiet++
 	}
 	c.failed = c.calm && !committed
 	c.countWrites()
+}
+
+// NoteWriterUnreachable records that the current operation cannot begin, because the client has failed to connect
+// to the writer. The history has no such attempts, so without them a run's statements take the client for idle.
+func (c *Client) NoteWriterUnreachable() {
+	if c.all != nil && c.all.Recorder.Narrative != nil {
+		c.all.Recorder.Narrative.WriterUnreachable(c.Name, c.triedAt)
+		c.triedAt, c.retrying = c.all.Recorder.Now(), true
+	}
 }
 
 // NoteExpectedAbort records that the current operation aborts as it can on a healthy server: on purpose, in a conflict,

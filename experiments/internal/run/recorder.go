@@ -10,6 +10,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/experiments/internal/journal"
+	"tornpage/experiments/internal/narrative"
 )
 
 // Recorder collects the history of a run. A simulated run has one for all
@@ -28,6 +29,7 @@ type Recorder struct {
 
 	SkipDurable bool                 // do not keep the history of durable LSNs
 	Journal     *journal.Writer      // nil in simulated runs
+	Narrative   *narrative.Log       // nil unless the run will have statements; its methods accept nil
 	OnExit      func(process string) // optional
 	OnEnd       func(*checkers.Op)   // optional
 
@@ -35,6 +37,8 @@ type Recorder struct {
 	values   uint64
 	clients  int
 	lastExit error
+
+	rollbackEvents map[page.LSN]int64 // by Until: when Rollback was first called
 }
 
 // Begin records the call of an operation and returns its index in History.Ops.
@@ -158,6 +162,13 @@ const rollbackNote = "rollback"
 
 // Rollback records a restart that discarded the newest epochs.
 func (r *Recorder) Rollback(b checkers.Rollback) {
+	if r.rollbackEvents == nil {
+		r.rollbackEvents = map[page.LSN]int64{}
+	}
+	if _, known := r.rollbackEvents[b.Until]; !known && r.Stamp != nil {
+		r.rollbackEvents[b.Until] = r.Stamp()
+	}
+
 	r.Rollbacks = r.Rollbacks.With(b)
 	r.Note(rollbackNote, func() string {
 		text, _ := json.Marshal(b) // numbers always marshal

@@ -56,6 +56,7 @@ func (r *Result) Green() bool {
 // result runs the checks.
 func (x *Run) result(why sim.Why) *Result {
 	NameBoots(&x.Recorder.History)
+	x.Recorder.Narrative.Close()
 	r := &Result{
 		Plan: x.Plan, Why: why, Failure: x.World.Failure(), History: &x.Recorder.History,
 		Hash: x.World.Hash(), Events: x.World.Event(), Virtual: x.World.Now(),

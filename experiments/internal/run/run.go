@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/setting"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -46,11 +47,15 @@ type Run struct {
 	protocol []sim.ProtocolEvent // with Options.RecordProtocol
 	syncs    []sim.ProtocolEvent // with Options.RecordSyncs
 
+	narrates bool // CreateWorld sets Recorder.Narrative
+
 	fork     setting.Fork
 	forkedAt uint64 // the last event before the fork; 0: none has happened
 
-	exitsBeforeQuiet int             // exits in the history when the faults had ended, or at the final crash
-	finalEvent       uint64          // the last event before the final crash
+	exitsBeforeQuiet int           // exits in the history when the faults had ended, or at the final crash
+	finalEvent       uint64        // the last event before the final crash
+	finalAt          time.Duration // the time of that crash
+	finalCrash       FinalCrash
 	backoff          *restartBackoff // nil while faults go on
 }
 
@@ -73,6 +78,8 @@ type System struct {
 	WorkloadEnded func()        // is called just before the final crash
 	AddStats      func(*Result) // sets its Stats and Ledger
 	Err           func() error  // is called after the world is closed; an error replaces the result
+
+	Narrative narrative.System // what the system adds to the statements of a run
 
 	Leader     string   // Health counts a fault on the link to it against a server
 	Instances  []string // servers that can replace each other
@@ -154,6 +161,9 @@ func (x *Run) CreateWorld() (err error) {
 	}
 	if look := x.Options.Trace; look != nil {
 		x.World.Trace().Full = func(e *trace.Event) { look(x.World, e) }
+	}
+	if x.narrates {
+		x.attachNarrative()
 	}
 	if x.Options.Context != nil {
 		x.World.SetPoll(x.PollContext)
@@ -253,13 +263,12 @@ func (x *Run) PowerCycle(bound time.Duration, givesUp func() bool) (why sim.Why,
 		x.System.WorkloadEnded()
 	}
 	x.finalEvent = x.World.Event()
+	x.finalAt = x.World.Now()
 	if x.Options.RecordSyncs {
 		x.syncs = slices.DeleteFunc(x.World.ProtocolEvents(), func(e sim.ProtocolEvent) bool { return e.Disk == "" })
 	}
 
-	for _, m := range x.World.Machines() {
-		x.System.Crash(m)
-	}
+	x.crashAll()
 	x.Revive()
 	x.World.Boot(AuditName)
 	x.exitsBeforeQuiet = len(x.Recorder.History.Exits)
@@ -274,4 +283,24 @@ func (x *Run) PowerCycle(bound time.Duration, givesUp func() bool) (why sim.Why,
 		x.Revive()
 	}
 	return why, storageDown
+}
+
+// crashAll applies the final crash to each machine, and counts what it did.
+func (x *Run) crashAll() {
+	w, earlier := x.World, len(x.World.Crashes())
+	for _, machine := range w.Machines() {
+		wasOn := w.On(machine)
+		running := slices.DeleteFunc(w.Processes(), func(p string) bool { return w.MachineOf(p) != machine || !w.Up(p) })
+		x.System.Crash(machine)
+
+		if w.On(machine) {
+			x.finalCrash.Kills += uint64(len(slices.DeleteFunc(running, w.Up)))
+		} else if wasOn {
+			x.finalCrash.PowerOffs++
+		}
+	}
+
+	for _, crash := range w.Crashes()[earlier:] {
+		x.finalCrash.Torn += uint64(crash.Torn())
+	}
 }

@@ -33,6 +33,12 @@ func OutcomesOf(h *checkers.History) (o Outcomes) {
 	return o
 }
 
+// FinalCrash counts the part of a run's crashes that belongs to the crash with which every run ends.
+type FinalCrash struct {
+	Kills, PowerOffs, Torn uint64
+	Exits                  uint64 // since then; they are the last ones in Result.Refusals
+}
+
 // Traced is a Result with what only the trace shows.
 type Traced struct {
 	*Result
@@ -40,8 +46,11 @@ type Traced struct {
 	PowerOffs uint64
 	Torn      uint64                 // pages that power-offs left as a mixture
 	Kinds     map[faults.Kind]uint64 // of the plan: how often each really struck
+	Final     FinalCrash
 	// Beyond says how the plan of a failed run exceeds the faults that the system tolerates, or is "".
 	Beyond string
+
+	narration narration
 
 	tail     []told   // the last events that tell a story
 	names    []string // of processes
@@ -70,8 +79,16 @@ func (s Scenario) Trace(p faults.Plan, opt Options) (m *Traced, err error) {
 	if x, err = s.Start(p, opt); err != nil {
 		return nil, err
 	}
+	_, checked := x.Procedure.(*Checked) // other runs have no history
+	x.narrates = checked && !opt.SkipStatements
 	if m.Result, err = x.Execute(); err != nil {
 		return nil, err
+	}
+	m.narration, m.Final = x.narration(), x.finalCrash
+	for _, e := range m.Refusals {
+		if m.inFinalCut(uint64(e.Event)) {
+			m.Final.Exits++
+		}
 	}
 
 	for i := range m.Crashes {

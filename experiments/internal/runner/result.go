@@ -8,6 +8,7 @@ import (
 	"tornpage/engine/local"
 	"tornpage/experiments/internal/bench"
 	"tornpage/experiments/internal/dbrun"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -130,6 +131,12 @@ func (m *Measured) Breach() run.Breach { return TracedOf(m).Breach() }
 func (m *Measured) Explain(file string, more ...string) []string {
 	return TracedOf(m).Explain(file, more...)
 }
+
+// FinalCrash returns the part of the crashes that belongs to the end of every run.
+func (m *Measured) FinalCrash() run.FinalCrash { return m.traced.Final }
+
+// Statements says what happened in the run, in at most eight sentences.
+func (m *Measured) Statements() narrative.Statements { return TracedOf(m).Statements() }
 
 // Expecting is the run's plan, with comments that say what it gave.
 func (m *Measured) Expecting() faults.Plan { return TracedOf(m).Expecting() }

@@ -228,7 +228,9 @@ func (h Hunt) one(ctx context.Context, seed uint64, c *checkers.Checker, reuse *
 	windows, _ := h.Strategy.(*Windows)
 	surveys := windows != nil && windows.Surveys(seed) && faults.Print(p) == faults.Print(windows.withValues(h.Scenario, drawn.plan))
 	checked := c.PorcupineOps()
-	m, err := h.Scenario.Trace(p, run.Options{Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents, Context: ctx, RecordProtocol: surveys})
+	m, err := h.Scenario.Trace(p, run.Options{
+		Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents, Context: ctx, RecordProtocol: surveys, SkipStatements: true,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("%s seed %d: %w", h.Scenario.Name, seed, err)
 	}

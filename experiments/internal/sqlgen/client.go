@@ -80,7 +80,11 @@ func (d *driver) Client(share *scenario.Client) func(host.Machine) {
 		}
 		for r := new(host.Rand); d.fatal == nil && !d.ending && share.Next(m, r); {
 			c.timeout = share.Backoff(d.env.Settings.Timeout)
-			if !c.connect() || c.auditRecovery() {
+			if !c.connect() {
+				share.NoteWriterUnreachable()
+				continue
+			}
+			if c.auditRecovery() {
 				continue
 			}
 			c.awaitRound(share, share.Done)

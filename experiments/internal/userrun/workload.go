@@ -103,6 +103,7 @@ func (a *asker) boot(m host.Machine) {
 	for a.Next(m, &r) {
 		err := step(&r)
 		if errors.Is(err, ErrNotSent) {
+			a.NoteWriterUnreachable()
 			m.Sleep(5*time.Millisecond + time.Duration(r.N(uint64(5*time.Millisecond))))
 			continue
 		}

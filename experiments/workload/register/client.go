@@ -54,6 +54,9 @@ func (c *client) boot(m host.Machine) {
 		if conns[side] == nil || conns[side].Broken() != nil {
 			conn, err := c.dial(m, name, side == 1)
 			if err != nil {
+				if side == 0 {
+					c.NoteWriterUnreachable()
+				}
 				m.Sleep(5*time.Millisecond + time.Duration(r.N(uint64(5*time.Millisecond))))
 				continue
 			}

@@ -92,6 +92,7 @@ func (d *driver) Client(share *scenario.Client) func(host.Machine) {
 		for r := new(host.Rand); len(d.findings) == 0 && share.Next(m, r); {
 			c.timeout = share.Backoff(d.env.Settings.Timeout)
 			if !c.connect() {
+				share.NoteWriterUnreachable()
 				continue
 			}
 			pending = recorder.Begin(checkers.Op{Kind: checkers.Other, Client: id, Worker: share.Worker, Host: c.server})

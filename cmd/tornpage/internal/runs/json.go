@@ -73,6 +73,17 @@ type RunJSON struct {
 	Interrupted bool               `json:"interrupted,omitempty"`
 	Long        *longJSON          `json:"long,omitempty"`
 	Rollbacks   checkers.Rollbacks `json:"rollbacks,omitempty"`
+
+	Narrative  experiments.Statements `json:"narrative,omitempty"`
+	FinalCrash finalCrashJSON         `json:"final_crash"`
+}
+
+// finalCrashJSON is the part of a run's totals that belongs to the crash with which every run ends.
+type finalCrashJSON struct {
+	Kills     uint64 `json:"kills"`
+	PowerOffs uint64 `json:"power_offs"`
+	Torn      uint64 `json:"torn_pages"`
+	Exits     uint64 `json:"refusals"`
 }
 
 // nearbyJSON counts the schedules near a saved failure that now passes.
@@ -99,6 +110,7 @@ func jsonOf(m *experiments.Measured, wall time.Duration, file string) *RunJSON {
 		Steps: len(m.Plan.Steps), Unfired: []int{}, Operations: outcomes(experiments.OutcomesOf(m.History)),
 		Struck: map[string]uint64{}, Kills: m.Kills, PowerOffs: m.PowerOffs, Torn: m.Torn, Refusals: len(m.Refusals),
 		Marks: m.Marks, Warnings: warnings(m), Interrupted: m.Interrupted, Rollbacks: m.Rollbacks,
+		Narrative: m.Statements(), FinalCrash: finalCrashJSON(m.FinalCrash()),
 	}
 	if point := measuredPoint(m.Result); point != nil {
 		j.Performance, j.WALDiffers = point.Metrics, m.Measurement.WALDiffers

@@ -64,6 +64,7 @@ func printRun(a *app.App, s simulation, file string, w *watchFlags) error {
 	if !m.Interrupted || m.Worst().Result == checkers.Broken {
 		explainRun(m, s.story, file).print(a)
 	}
+	printStatements(a, m.Statements())
 	t := app.NewTable()
 	for _, row := range summaryRows(m, wall, w) {
 		t.AppendRow([]any{row[0], row[1]})
@@ -107,9 +108,6 @@ func summaryRows(m *experiments.Measured, wall time.Duration, w *watchFlags) [][
 	} else {
 		rows = append(rows, faultSummary(m)...)
 	}
-	for _, r := range m.Rollbacks {
-		rows = append(rows, [2]string{"restart", r.String()})
-	}
 	if w.marks {
 		var marks []string
 		for _, name := range sortedKeys(m.Marks) {
@@ -142,12 +140,8 @@ func faultSummary(m *experiments.Measured) [][2]string {
 	if point := measuredPoint(m.Result); point != nil {
 		rows = measurementSummary(m.Measurement, point)
 	}
-	return append(rows, [][2]string{
-		{"plan", steps},
-		{"faults", app.Wrap(injected)},
-		{"crashes", fmt.Sprintf("%s, %s, %s, %s", app.Plural(m.Kills, "kill"), app.Plural(m.PowerOffs, "power cut"),
-			app.Plural(m.Torn, "torn page"), app.Plural(len(m.Refusals), "exit"))},
-	}...)
+	rows = append(rows, [2]string{"plan", steps}, [2]string{"faults", app.Wrap(injected)})
+	return append(rows, crashSummary(m)...)
 }
 
 // warnings say what a green run did not test.

@@ -135,6 +135,13 @@ func (d *driver) Verdicts() []checkers.Verdict {
 	return append(d.judge(&e), d.integrity.Verdict())
 }
 
+// Journal returns the transactions that asked to commit, and the audits that list those which did.
+func (d *driver) Journal() *checkers.Ledger {
+	var e evidence
+	e.add(&d.env.Recorder.History, d.commits, d.snapshots)
+	return &e.ledger
+}
+
 func (d *driver) Writes(op *checkers.Op) bool { return d.writingOps[op.ID] }
 
 func (d *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.LSN) error {

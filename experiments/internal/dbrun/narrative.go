@@ -1,0 +1,48 @@
+package dbrun
+
+import (
+	"strconv"
+	"strings"
+
+	"tornpage/checkers"
+	"tornpage/engine/page"
+	"tornpage/experiments/internal/narrative"
+)
+
+// narrativeSystem collects what the design and the workload add to the statements of a checked run.
+func (x *Run) narrativeSystem() narrative.System {
+	s := narrative.System{Marks: x.Spec.Design.Marks, Roles: map[string]string{}}
+	for _, d := range x.Topology.Dependencies {
+		for _, node := range d.Nodes {
+			s.Roles[node] = d.Role
+		}
+	}
+	if !x.Spec.OwnEngine() {
+		s.OneWriter, s.PageAt = true, pageAt
+		s.CommitsAreOperations = !x.Spec.Relational // the key-value table has no DDL
+	}
+
+	if d, ok := x.Driver.(interface{ Writes(*checkers.Op) bool }); ok {
+		s.Writes = d.Writes
+	}
+	switch d := x.Driver.(type) {
+	case interface{ Ledger() *checkers.Ledger }:
+		s.Ledger = d.Ledger
+	case interface{ Journal() *checkers.Ledger }:
+		s.Ledger = d.Journal
+	}
+	return s
+}
+
+// pageAt knows the data files of package local: "rel-N", and "rel-N_vm" for a visibility map.
+func pageAt(file string, block int64) (page.ID, bool) {
+	name, isRelation := strings.CutPrefix(file, "rel-")
+	digits, isMap := strings.CutSuffix(name, "_vm")
+	n, err := strconv.ParseUint(digits, 10, 31)
+
+	id := page.ID{Rel: page.Rel(n), Block: uint32(block)}
+	if isMap {
+		id.Rel = id.Rel.VM()
+	}
+	return id, isRelation && err == nil
+}

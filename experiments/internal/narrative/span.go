@@ -1,0 +1,36 @@
+package narrative
+
+import (
+	"math"
+	"time"
+
+	"tornpage/internal/format"
+)
+
+// forever is the end of a span that has not ended.
+const forever time.Duration = math.MaxInt64
+
+// span is an interval of simulated time.
+type span struct{ from, to time.Duration }
+
+func (s span) length() time.Duration { return s.to - s.from }
+
+func (s span) overlaps(o span) bool { return s.from <= o.to && o.from <= s.to }
+
+// hull returns the shortest span that contains some spans.
+func hull(spans []span) span {
+	whole := spans[0]
+	for _, s := range spans {
+		whole = span{min(whole.from, s.from), max(whole.to, s.to)}
+	}
+	return whole
+}
+
+// describeSpan returns "at 1s" or "between 1s and 2s".
+func describeSpan(s span) string {
+	from, to := format.Duration(s.from), format.Duration(s.to)
+	if from == to {
+		return "at " + from
+	}
+	return "between " + from + " and " + to
+}

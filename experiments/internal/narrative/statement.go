@@ -1,0 +1,59 @@
+package narrative
+
+import "time"
+
+// Kind says what a Statement is about.
+type Kind string
+
+// The kinds, in the order in which Tell returns them.
+const (
+	Stall         Kind = "stall"
+	Failover      Kind = "failover"
+	TornPages     Kind = "torn-pages"
+	LogGap        Kind = "log-gap"
+	LostCommits   Kind = "lost-commits"
+	UnknownWrites Kind = "unknown-writes"
+	StaleReads    Kind = "stale-reads"
+	SlowestCommit Kind = "slowest-commit"
+)
+
+// Statement is one line about what happened in a run.
+type Statement struct {
+	Kind Kind   `json:"kind"`
+	Text string `json:"text"` // one sentence, which includes the faults
+
+	// From and To are the simulated times of the events that Text describes.
+	From time.Duration `json:"from_ns"`
+	To   time.Duration `json:"to_ns"`
+	// Faults are the plan's actions that were active then. If none was, they are those that had just ended.
+	Faults []string `json:"faults,omitempty"`
+	// Numbers are the figures of Text. The package comment lists them by kind.
+	Numbers Numbers `json:"numbers"`
+}
+
+// Numbers are figures by name. A name that ends in "_ns" is that of a duration.
+type Numbers map[string]int64
+
+// Duration returns the figure name+"_ns".
+func (n Numbers) Duration(name string) time.Duration { return time.Duration(n[name+"_ns"]) }
+
+// Statements are those of one run, at most one of each Kind.
+type Statements []Statement
+
+// Find returns the statement of a kind. It reports false if no such thing happened.
+func (all Statements) Find(kind Kind) (Statement, bool) {
+	for _, s := range all {
+		if s.Kind == kind {
+			return s, true
+		}
+	}
+	return Statement{}, false
+}
+
+// Lines returns the text of each statement.
+func (all Statements) Lines() (lines []string) {
+	for _, s := range all {
+		lines = append(lines, s.Text)
+	}
+	return lines
+}

@@ -1,0 +1,54 @@
+package narrative
+
+import (
+	"tornpage/checkers"
+	"tornpage/engine/page"
+)
+
+// System is what the design and the workload of a run contribute. All its fields are optional,
+// and a statement that needs a missing one is withheld.
+type System struct {
+	Marks MarkMeanings
+	// Roles says what a server is called in "3 of 6 storage nodes". Other servers appear by name.
+	Roles map[string]string
+	// OneWriter says that a server which opens as the writer replaces the previous one.
+	OneWriter bool
+	// PageAt returns the database page in an 8 KiB block of a file, or false if that is no data file.
+	PageAt func(file string, block int64) (page.ID, bool)
+
+	// Writes reports whether an operation of kind checkers.Other changes data.
+	Writes func(*checkers.Op) bool
+	// Ledger returns the workload's transactions and the audits that list them, or nil.
+	Ledger func() *checkers.Ledger
+	// CommitsAreOperations says that each entry of History.Commits belongs to one operation of the history.
+	CommitsAreOperations bool
+}
+
+// MarkMeanings says, by a mark's name, what it means when a server reaches that mark.
+type MarkMeanings map[string]MarkMeaning
+
+// MarkMeaning is what one mark means.
+type MarkMeaning struct {
+	Event MarkEvent
+	// Source completes "restored from" or "caught up from": "the double-write buffer", "a peer".
+	Source string
+}
+
+// MarkEvent is something that statements tell of.
+type MarkEvent uint8
+
+// The events that a mark can stand for.
+const (
+	// PageDamaged says that the page which the server has just read failed its verification.
+	PageDamaged MarkEvent = iota + 1
+	// PagesRedone says that the pages which the server has overwritten without reading them came from WAL records.
+	PagesRedone
+	// PagesRestored says that such pages came from Source.
+	PagesRestored
+	// LogGapFound says that the server has received WAL, but lacks earlier records.
+	LogGapFound
+	// LogGapFilled says that the server has caught up from Source.
+	LogGapFilled
+	// LogResent says that the server has sent WAL again, because it was not acknowledged.
+	LogResent
+)

@@ -1,0 +1,137 @@
+package narrative
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"tornpage/checkers"
+	"tornpage/internal/format"
+)
+
+// fate is what became of a torn page.
+type fate struct {
+	number       string // its name in Statement.Numbers
+	one, several string // they complete "was torn, and"
+}
+
+// tearGroup is torn pages with one fate, either all from the plan's power cuts or all from the final one.
+type tearGroup struct {
+	fate
+	final bool
+	tears []*tear
+}
+
+// tornPages states what the power cuts tore.
+func (t *teller) tornPages() (Statement, bool) {
+	all := t.Log.tears.all
+	if len(all) == 0 {
+		return Statement{}, false
+	}
+	s := Statement{Kind: TornPages, From: all[0].at, To: all[len(all)-1].at, Numbers: Numbers{"torn": int64(len(all)), "by_final_power_cut": 0}}
+
+	var groups []tearGroup
+	var planned []span
+	for _, torn := range all {
+		f, final := t.fateOf(torn), t.afterFinalCut(torn.event) && torn.at == t.cutAt
+		s.Numbers[f.number]++
+		if final {
+			s.Numbers["by_final_power_cut"]++
+		} else {
+			planned = append(planned, span{torn.at, torn.at})
+		}
+
+		i := slices.IndexFunc(groups, func(g tearGroup) bool { return g.fate == f && g.final == final })
+		if i < 0 {
+			i, groups = len(groups), append(groups, tearGroup{fate: f, final: final})
+		}
+		groups[i].tears = append(groups[i].tears, torn)
+	}
+
+	var clauses []string
+	for _, g := range groups {
+		clauses = append(clauses, t.describeTears(g))
+	}
+	s.Text = strings.Join(clauses, "; ")
+	s.Text = strings.ToUpper(s.Text[:1]) + s.Text[1:]
+	s.Faults, _ = t.faultsIn(planned...)
+	return s, true
+}
+
+// otherBlock is the fate of a block of a log, or of a file whose format only the design knows.
+var otherBlock = fate{number: "other_blocks"}
+
+func (t *teller) fateOf(torn *tear) fate {
+	same := func(number, text string) fate { return fate{number, text, text} }
+	switch {
+	case !torn.isPage:
+		return otherBlock
+	case torn.state == untouched:
+		return same("not_read", "not read again")
+	case torn.state == overwritten:
+		return same("overwritten", "overwritten without being read")
+	case torn.state == damaged:
+		return fate{"not_repaired", "not repaired: it failed verification when it was read", "not repaired: they failed verification when they were read"}
+	case torn.state == readBack && t.verifiesPages():
+		return same("read_back", "read again without an error")
+	case torn.state == readBack:
+		return same("read_back", "read again")
+	case torn.repair.Event == PagesRestored:
+		return same("restored", "restored from "+torn.repair.Source)
+	case t.hasImage(torn):
+		return fate{"restored_from_image", "restored from its image in the WAL", "restored from their images in the WAL"}
+	}
+	return same("rebuilt", "rebuilt from WAL records")
+}
+
+// verifiesPages reports whether the design says when a page is damaged.
+func (t *teller) verifiesPages() bool {
+	for _, meaning := range t.Marks {
+		if meaning.Event == PageDamaged {
+			return true
+		}
+	}
+	return false
+}
+
+// hasImage reports whether redo last made a torn page from a full-page image, and not from a record that initializes it.
+func (t *teller) hasImage(torn *tear) bool {
+	next := slices.IndexFunc(t.History.Boots, func(b checkers.Boot) bool { return b.OpenedAt > torn.event && b.End != 0 })
+	for _, record := range slices.Backward(t.Log.tears.logged) {
+		survived := next < 0 || record.end <= t.History.Boots[next].End
+		if record.id == torn.page && record.event < torn.event && survived {
+			return record.image
+		}
+	}
+	return false
+}
+
+// describeTears returns a clause such as "page 9 of rel-1 on db-m was torn by the power cut at 1s, and not read again".
+func (t *teller) describeTears(g tearGroup) string {
+	var files, times []string
+	for _, torn := range g.tears {
+		if file := t.FileName(torn.file) + " on " + torn.machine; !slices.Contains(files, file) {
+			files = append(files, file)
+		}
+		times = append(times, format.Duration(torn.at))
+	}
+
+	cause := "the power cut at " + times[0]
+	if times = slices.Compact(times); g.final {
+		cause = "the final power cut"
+	} else if len(times) > 1 {
+		cause = fmt.Sprintf("%d power cuts from %s to %s", len(times), times[0], times[len(times)-1])
+	}
+
+	n, place := len(g.tears), files[0]
+	if len(files) > 1 {
+		place = format.Plural(len(files), "file")
+	}
+	switch {
+	case g.fate == otherBlock:
+		return fmt.Sprintf("%s of %s %s torn by %s", format.Plural(n, "block"), place, wasOrWere(n), cause)
+	case n == 1:
+		return fmt.Sprintf("page %d of %s was torn by %s, and %s", g.tears[0].block, place, cause, g.one)
+	}
+	return fmt.Sprintf("%d pages of %s were torn by %s, and %s", n, place, cause, g.several)
+}
