@@ -56,6 +56,10 @@ func TestFilesOfFifthRelease(t *testing.T) {
 	checkReleasedFiles(t, "a56e5360", "snapshot-together.plan", "streaming-bank.plan", "failover-register.plan")
 }
 
+func TestFilesOfSixthRelease(t *testing.T) {
+	checkReleasedFiles(t, "df87e29a", "ndb-register.plan", "lake-register.plan", "quorum-bank.plan")
+}
+
 // checkReleasedFiles requires that the plans of a release still pass, and that its bundle still fails.
 func checkReleasedFiles(t *testing.T, release string, plans ...string) {
 	inCopyOf(t, "testdata/"+release)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestReleasedCrashFinding(t *testing.T) {
-	for _, release := range []string{"e4f8b569", "386a62ad", "a56e5360"} {
+	for _, release := range []string{"e4f8b569", "386a62ad", "a56e5360", "df87e29a"} {
 		t.Run(release, func(t *testing.T) {
 			inCopyOf(t, "testdata/"+release)
 			stdout, stderr, code := call("crash", "--replay", "rename.crash", "--check", `grep -qE "old|new" "$TORNPAGE_DIR/config"`)

@@ -88,6 +88,10 @@ func TestDataDirectoryOfFifthReleaseOpens(t *testing.T) {
 	checkArchives(t, "branches", "lake-killed")
 }
 
+func TestDataDirectoryOfSixthReleaseOpens(t *testing.T) {
+	checkArchives(t, "quorum-bills", "quorum-killed")
+}
+
 // checkArchives serves each archive of a folder, and compares the output of its check.sql with expected.txt.
 func checkArchives(t *testing.T, folder string, names ...string) {
 	testtier.FullOnly(t)
