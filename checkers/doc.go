@@ -21,6 +21,9 @@
 //	pages       storage returns the bytes that were appended
 //	needs       a writer keeps what its replicas have said that they read, and no more
 //
+// A check also counts what it judged (Verdict.WithCount, Evidence.Judged). One that holds
+// with a count of 0 is Vacuous: it fails no run, but is not listed as passed.
+//
 // # Rules
 //
 //	C1   Values written to a key should be unique. If they repeat, porcupine alone
@@ -67,7 +70,7 @@
 //
 // # Reading route
 //
-// history.go, verdict.go; index.go (what is malformed); tighten.go (C2 to C6);
+// history.go, verdict.go, vacuous.go (counts); index.go (what is malformed); tighten.go (C2 to C6);
 // linear.go, witness.go, sweep.go, core.go, zones.go, search.go, crosscheck.go (C7, C8);
 // repeated.go; views.go; durable.go, prefix.go; watermarks.go, progress.go; pages.go, pagediff.go; needs.go.
 // Package audit breaks good runs on purpose and counts what each check misses.
@@ -78,6 +81,10 @@
 //     budget. It tries commit-LSN order, then a sweep over calls and returns (Lowe, 2017)
 //     that relies on unique values. Rejected: splitting at quiescent points, since busy
 //     clients leave none.
+//
+//   - A vacuous verdict is Holds with a fixed message, not a fourth Result, so exit codes and
+//     stored files keep their meaning. The count is a pointer, so a check that does not
+//     count is not taken for one that judged nothing.
 //
 //   - Each record is checked against the full-page image rule. Otherwise a missing image
 //     shows only if that page later tears.

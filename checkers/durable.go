@@ -38,6 +38,33 @@ type during struct{ begin, end int64 }
 // write which a later boot did not show never comes back.
 func (c *Checker) durable() Verdict {
 	c.fin.build(c)
+	return c.findLoss().WithCount(c.countRecovered(), "write")
+}
+
+// countRecovered counts the acknowledged writes that were checked after a recovery: against
+// the end of the recovered WAL, or by a read of one of their keys.
+func (c *Checker) countRecovered() (writes int) {
+	var lastLogEnd int64
+	for _, b := range c.x.boots {
+		if b.End != 0 {
+			lastLogEnd = b.OpenedAt
+		}
+	}
+
+	for _, w := range c.fin.byReturn {
+		acked := c.x.h.Ops[w].Return
+		readBack := func(k int32) bool {
+			r := c.fin.read[k]
+			return r != nobody && c.x.h.Ops[r].Call > acked && c.x.bootsBefore(c.x.h.Ops[r].Return+1) > c.x.bootsBefore(acked+1)
+		}
+		if c.x.lsnOf[w] != 0 && acked < lastLogEnd || slices.ContainsFunc(c.x.keysOf(w), readBack) {
+			writes++
+		}
+	}
+	return writes
+}
+
+func (c *Checker) findLoss() Verdict {
 	if v := c.logEnds(); v.Result == Broken {
 		return v
 	}

@@ -97,10 +97,10 @@ func (l *Ledger) Check() Verdict {
 	})
 	for _, i := range audits {
 		if v := c.audit(i); v.Result != Holds {
-			return v
+			return v.WithCount(len(audits), "audit")
 		}
 	}
-	return holds(ledgerCheck)
+	return holds(ledgerCheck).WithCount(len(audits), "audit")
 }
 
 // balanced reports a transfer that leaves the sum of all accounts as it was.

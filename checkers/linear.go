@@ -61,7 +61,7 @@ func (c *Checker) Check(h *History) []Verdict {
 	c.s.build(&c.x)
 	verdicts := []Verdict{c.dirty(), c.linear()}
 	c.countAccepted()
-	return markVacuous(h, append(verdicts, c.views(), c.durable()))
+	return withCounts(h, append(verdicts, c.views(), c.durable())...)
 }
 
 // Linear checks that committed operations took effect one at a time, each
@@ -88,12 +88,12 @@ func Durable(h *History) Verdict {
 func one(h *History, opt Options, name string, f func(*Checker) Verdict) Verdict {
 	c := Checker{Options: opt}
 	if err := c.x.build(h); name == "linear" && errors.As(err, new(repeatedValueError)) {
-		return c.linearRepeated()
+		return withCounts(h, c.linearRepeated())[0]
 	} else if err != nil {
 		return undecided(name, nil, "malformed history: %v", err).malformed()
 	}
 	c.s.build(&c.x)
-	return f(&c)
+	return withCounts(h, f(&c))[0]
 }
 
 // dirty checks that what was read had been written, by an operation that did

@@ -34,6 +34,7 @@ type Needs struct {
 	removed []removal
 	wrong   time.Duration // since when too much is kept; 0: it is not
 	verdict Verdict
+	judged  int // records that removed row versions while some feedback was current
 }
 
 // spoken is what one replica has said.
@@ -68,7 +69,7 @@ func NewNeeds(expiry time.Duration) *Needs {
 }
 
 // Verdict is the first breach.
-func (n *Needs) Verdict() Verdict { return n.verdict }
+func (n *Needs) Verdict() Verdict { return n.verdict.WithCount(n.judged, "cleanup record") }
 
 func (n *Needs) broken(format string, args ...any) {
 	if n.verdict.Green() {
@@ -108,6 +109,10 @@ func recent[T any](list []T, one T) []T {
 // Removed is a record of the writer's that takes from reads what rests on XIDs up to
 // one; 0: an index page that is used again.
 func (n *Needs) Removed(lsn page.LSN, at time.Duration, xid uint32) {
+	if slices.ContainsFunc(n.words, func(s spoken) bool { return at-s.At < n.expiry }) {
+		n.judged++
+	}
+
 	r := removal{lsn: lsn}
 	for _, s := range n.words {
 		if at-s.At >= n.expiry {

@@ -39,9 +39,9 @@ func PrefixWithPowerFailures(h *History, powerFailures []int64) Verdict {
 			continue
 		}
 		v.Check, v.Details = check, append(s.explain(v.Ops, epoch), v.Details...)
-		return v
+		return withCounts(h, v)[0]
 	}
-	return holds(check)
+	return withCounts(h, holds(check))[0]
 }
 
 // lifetime bounds the epochs in which an operation is part of the server's state.

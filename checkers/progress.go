@@ -2,6 +2,7 @@ package checkers
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -20,6 +21,16 @@ type Expectation struct {
 // within the bound, and that no operation called since then stays open for
 // longer. Aborts and unknown outcomes are answers, but no progress.
 func Progress(h *History, e Expectation) Verdict {
+	committed := 0
+	for i := range h.Ops {
+		if o := &h.Ops[i]; o.Outcome == Committed && o.End >= e.From && slices.Contains(e.Workers, o.Worker) {
+			committed++
+		}
+	}
+	return e.workers(h).WithCount(committed, "operation")
+}
+
+func (e Expectation) workers(h *History) Verdict {
 	open := holds(progressCheck)
 	for _, w := range e.Workers {
 		v := e.worker(h, w)
@@ -79,10 +90,11 @@ type Limit struct {
 
 // Gauges holds a stream of gauge readings against limits.
 type Gauges struct {
-	limits  []Limit
-	peaks   []int64
-	seen    []bool
-	verdict Verdict
+	limits   []Limit
+	peaks    []int64
+	seen     []bool
+	readings int // of gauges that have a limit
+	verdict  Verdict
 }
 
 // NewGauges returns a checker of the given limits.
@@ -97,6 +109,7 @@ func (g *Gauges) Observe(event int64, host, name string, value int64) bool {
 		if l.Name != name {
 			continue
 		}
+		g.readings++
 		g.peaks[i], g.seen[i] = max(g.peaks[i], value), true
 		if value > l.Max && g.verdict.Result == Holds {
 			g.verdict = broken("gauges", nil, "%s on %s is %d at event %d, above its limit of %d",
@@ -126,5 +139,5 @@ func (g *Gauges) Verdict() Verdict {
 			}
 		}
 	}
-	return g.verdict
+	return g.verdict.WithCount(g.readings, "reading")
 }

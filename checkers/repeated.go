@@ -24,7 +24,7 @@ type repeatedValueError struct{ error }
 
 // checkRepeated is Check for a history with repeated values.
 func (c *Checker) checkRepeated(why error) []Verdict {
-	h, all := c.x.h, []Verdict{c.linearRepeated()}
+	h, all := c.x.h, withCounts(c.x.h, c.linearRepeated())
 	if h.hasSnapshotReads() {
 		all = append(all, undecided("views", nil, "%v", why))
 	}

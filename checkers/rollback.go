@@ -81,7 +81,7 @@ func (l *Ledger) CheckAcross(rs Rollbacks) Verdict {
 		}
 		timeline.Audits = slices.DeleteFunc(slices.Clone(l.Audits), func(a Audit) bool { return absent.Lost(a.LSN) })
 		return timeline.Check()
-	})
+	}).WithCount(len(l.Audits), "audit")
 }
 
 // CheckRows checks a database with several writers, rollbacks and no snapshots:
@@ -102,7 +102,7 @@ func (c *Checker) CheckRows(h *History, rs Rollbacks) []Verdict {
 	verdicts := []Verdict{check("linear", appendPerKey), check("atomic", appendLocking)}
 
 	c.porcupineOps += uint64(len(tally.checked) - len(tally.skipped))
-	return markVacuous(h, verdicts)
+	return withCounts(h, verdicts...)
 }
 
 // porcupineTally holds the IDs of the checked operations, and of those among them that porcupine did not accept.

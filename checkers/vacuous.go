@@ -21,16 +21,21 @@ type Judged struct {
 func (j Judged) String() string { return format.Plural(j.Count, j.Unit) }
 
 // WithCount returns the verdict with the number of things that its check judged, in place of
-// any earlier count. A verdict that holds with a count of 0 is Vacuous.
+// any earlier count. A verdict that holds with a count of 0 is Vacuous, and its message becomes a detail.
 func (v Verdict) WithCount(n int, unit string) Verdict {
 	v.Evidence.Judged = &Judged{Count: uint64(n), Unit: unit}
 
-	switch {
-	case v.Result == Holds && n == 0:
-		v.What = nothingToCheck
-	case v.Vacuous():
+	if v.Vacuous() {
 		v.What = ""
 	}
+	if v.Result != Holds || n > 0 {
+		return v
+	}
+
+	if v.What != "" {
+		v.Details = append([]string{v.What}, v.Details...)
+	}
+	v.What = nothingToCheck
 	return v
 }
 
@@ -38,16 +43,43 @@ func (v Verdict) WithCount(n int, unit string) Verdict {
 // Such a verdict does not fail a run, but a summary should not list it as passed.
 func (v Verdict) Vacuous() bool { return v.Result == Holds && v.What == nothingToCheck }
 
-// markVacuous marks those verdicts of a key-value history whose checks had no operation to judge.
-func markVacuous(h *History, verdicts []Verdict) []Verdict {
-	for i, v := range verdicts {
-		hasInput := len(h.Ops) > 0
-		if v.Check == viewsCheck {
-			hasInput = h.hasSnapshotReads()
+// withCounts adds to the verdicts of a key-value history how many operations each check judged.
+// Only committed operations count: no result of the others can be wrong.
+func withCounts(h *History, verdicts ...Verdict) []Verdict {
+	var operations, reads, snapshots, multiKey int
+	observed := false
+	for i := range h.Ops {
+		o := &h.Ops[i]
+		if o.Outcome != Committed {
+			continue
 		}
 
-		if v.Result == Holds && !hasInput {
-			verdicts[i].What = nothingToCheck
+		operations++
+		observed = observed || o.Reads() || o.Kind == CAS
+		if len(o.Results) > 0 || o.Kind == CAS && o.OK {
+			reads++
+		}
+		if o.Kind == View || o.Reads() && o.Token != 0 {
+			snapshots++
+		}
+		if len(o.Keys) > 1 {
+			multiKey++
+		}
+	}
+	if !observed { // writes that nobody reads are legal in any order
+		operations, multiKey = 0, 0
+	}
+
+	for i, v := range verdicts {
+		switch v.Check {
+		case "dirty":
+			verdicts[i] = v.WithCount(reads, "read")
+		case "linear", "prefix":
+			verdicts[i] = v.WithCount(operations, "operation")
+		case "atomic":
+			verdicts[i] = v.WithCount(multiKey, "multi-key transaction")
+		case viewsCheck:
+			verdicts[i] = v.WithCount(snapshots, "snapshot")
 		}
 	}
 	return verdicts

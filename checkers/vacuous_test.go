@@ -28,11 +28,19 @@ func TestVacuousVerdicts(t *testing.T) {
 		{ID: 1, Client: 1, Kind: checkers.Put, Outcome: checkers.Committed, Keys: []int64{4}, Values: []uint64{1}, Call: 10, Return: 11},
 		{ID: 2, Client: 1, Kind: checkers.Get, Outcome: checkers.Committed, Keys: []int64{4}, Results: []uint64{1}, Call: 20, Return: 21},
 	}
-	require.Equal(t, []string{"views"}, vacuous(checker.Check(h)), "no read has an LSN")
-	require.Empty(t, vacuous(checker.CheckRows(h, nil)))
+	require.Equal(t, []string{"views", "durable"}, vacuous(checker.Check(h)), "no read has an LSN, and nothing recovered")
+	require.Equal(t, []string{"atomic"}, vacuous(checker.CheckRows(h, nil)), "no transaction has several keys")
 
+	h.Boots = []checkers.Boot{{Host: "db", Boot: 2, OpenedAt: 15}}
 	h.Ops[0].Token, h.Ops[1].Token = 100, 100
 	require.Empty(t, vacuous(checker.Check(h)))
+
+	h.Ops[1].Outcome, h.Ops[1].Results = checkers.Aborted, nil
+	require.Equal(t, []string{"dirty", "linear", "views"}, vacuous(checker.Check(h)[:3]), "an aborted read is no evidence")
+	require.Zero(t, checkers.Durable(h).Evidence.Judged.Count)
+
+	h.Boots[0].End = 100
+	require.EqualValues(t, 1, checkers.Durable(h).Evidence.Judged.Count, "the recovered WAL includes the commit")
 }
 
 func TestWithCount(t *testing.T) {

@@ -226,7 +226,7 @@ func (w *Watermarks) Verdict() Verdict {
 	if w.verdict.Result == Holds && w.seen == 0 {
 		return undecided(watermarksCheck, nil, "none of the declared watermarks was observed")
 	}
-	return w.verdict
+	return w.verdict.WithCount(w.seen, "observation")
 }
 
 // Observe takes the next observation, in order of events. It returns false

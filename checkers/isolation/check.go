@@ -27,6 +27,18 @@ type Dependency struct {
 
 // Explain is Check, and also returns the edges of the cycles that the verdict describes.
 func Explain(h *History, opt Options) (checkers.Verdict, []Dependency) {
+	committed := 0
+	for i := range h.Txns {
+		if h.Txns[i].Outcome == checkers.Committed {
+			committed++
+		}
+	}
+
+	v, dependencies := findAnomaly(h, opt)
+	return v.WithCount(committed, "transaction"), dependencies
+}
+
+func findAnomaly(h *History, opt Options) (checkers.Verdict, []Dependency) {
 	x := &index{}
 	if err := x.build(h, opt); err != nil {
 		return checkers.Verdict{Check: name, What: "malformed history: " + err.Error(), Evidence: checkers.Evidence{Malformed: true}}, nil

@@ -91,7 +91,7 @@ func (c *tier) addTo(t *scenario.Topology) {
 		return &finder{tier: c, m: m, router: c.innerRouter(), random: m.Rand("cache.proxy", 0)}
 	}
 	if env.Mode == scenario.Checked {
-		c.leases = &leaseChecker{First: violation.NewFirst(env, "revoked"), env: env, duration: c.Lease, epochs: map[uint64]*checkedWriter{}}
+		c.leases = &leaseChecker{First: violation.NewFirst(env, "revoked", "commit"), env: env, duration: c.Lease, epochs: map[uint64]*checkedWriter{}}
 		c.leases.AddTo(t)
 	}
 	next := env.WrapWriter

@@ -122,6 +122,9 @@ func (w *checkedWriter) commit(tables []querycache.Table, run func() db.Status) 
 		w.committing[table]++
 	}
 	status := run()
+	if status == db.Committed && len(tables) > 0 {
+		w.checker.Count(1)
+	}
 	if status == db.Committed && proxy != "" {
 		w.checker.Fail("%s committed a write to tables %v, although the lease of %s had been neither released nor waited out", w.name, tables, proxy)
 	}

@@ -161,6 +161,7 @@ func (b *brancher) auditCopies(m host.Machine, lsn wal.LSN) {
 			members = list[0].Safekeepers
 		}
 		if len(members) == len(zones) && !slices.ContainsFunc(members, func(node string) bool { return reached[node] < lsn }) {
+			b.check.checks[checkCopies].Count(len(members))
 			return
 		}
 	}

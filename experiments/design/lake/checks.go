@@ -12,6 +12,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
 	"tornpage/experiments/design/internal/timing"
+	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/scenario"
 )
 
@@ -27,11 +28,17 @@ const (
 	checkCopies    = "wal-copies"   // every member catches up once the faults end
 )
 
+// checkUnits lists the checks in the order of their verdicts, with what each counts.
+var checkUnits = []struct{ check, unit string }{
+	{checkElections, "election"}, {checkMap, "map"}, {checkLogs, "WAL record"}, {checkBranches, "page read"},
+	{checkRetention, "page read"}, {checkChains, "page read"}, {checkService, "commit"}, {checkCopies, "safekeeper"},
+}
+
 // checker verifies the events of a deployment as they happen.
 type checker struct {
 	env          *scenario.Env
 	cfg          lake.Config
-	verdicts     []checkers.Verdict
+	checks       map[string]*violation.First
 	objects      map[string]bool          // layer objects in the store
 	indexes      map[uint32]observedIndex // by shard, of its newest generation
 	transactions map[uint32]lsnRange      // on the main timeline
@@ -76,9 +83,10 @@ func newChecker(env *scenario.Env, cfg lake.Config) *checker {
 	c := &checker{
 		env: env, cfg: cfg, logs: map[lake.TimelineID]*observedLog{}, journals: map[string]*journalModel{},
 		objects: map[string]bool{}, indexes: map[uint32]observedIndex{}, transactions: map[uint32]lsnRange{},
+		checks: map[string]*violation.First{},
 	}
-	for _, name := range []string{checkElections, checkMap, checkLogs, checkBranches, checkRetention, checkChains, checkService, checkCopies} {
-		c.verdicts = append(c.verdicts, checkers.Verdict{Check: name, Result: checkers.Holds})
+	for _, each := range checkUnits {
+		c.checks[each.check] = violation.NewFirst(env, each.check, each.unit)
 	}
 	return c
 }
@@ -95,22 +103,13 @@ func (c *checker) events() config.Events {
 
 // fail records the first violation of a check.
 func (c *checker) fail(check string, id lake.TimelineID, format string, args ...any) {
-	v := &c.verdicts[slices.IndexFunc(c.verdicts, func(v checkers.Verdict) bool { return v.Check == check })]
-	if v.Green() {
-		v.Result, v.What = checkers.Broken, fmt.Sprintf("at event %d, on timeline %d, %s", c.env.World.Event(), id, fmt.Sprintf(format, args...))
-		v.Evidence.Event = int64(c.env.World.Event())
-		v.Evidence.TimedOut = check == checkCopies
-	}
+	c.checks[check].FailWith(checkers.Evidence{TimedOut: check == checkCopies}, "on timeline %d, %s", id, fmt.Sprintf(format, args...))
 }
 
 // failPage is like fail for a page that differs from the page oracle's, and keeps
 // the evidence of the oracle's verdict.
 func (c *checker) failPage(check string, id lake.TimelineID, prefix string, found checkers.Verdict) {
-	v := &c.verdicts[slices.IndexFunc(c.verdicts, func(v checkers.Verdict) bool { return v.Check == check })]
-	if v.Green() {
-		v.Evidence = found.Evidence
-		c.fail(check, id, "%s%s", prefix, found.What)
-	}
+	c.checks[check].FailWith(found.Evidence, "on timeline %d, %s%s", id, prefix, found.What)
 }
 
 func (c *checker) log(id lake.TimelineID) *observedLog {
@@ -125,6 +124,7 @@ func (c *checker) log(id lake.TimelineID) *observedLog {
 }
 
 func (c *checker) elected(id lake.TimelineID, term uint64, start wal.LSN) {
+	c.checks[checkElections].Count(1)
 	l := c.log(id)
 	for _, other := range l.terms {
 		if other.term == term {
@@ -163,13 +163,14 @@ func (c *checker) safekeeperCommitted(node string, id lake.TimelineID, from wal.
 
 // matchRecords compares committed records with those first reported at their LSNs.
 func (c *checker) matchRecords(who string, id lake.TimelineID, lsn wal.LSN, records []byte) {
-	checksums := c.log(id).checksums
+	checksums, matching := c.log(id).checksums, c.checks[checkLogs]
 	for len(records) >= wal.RecordHeader {
 		length, sum := wal.HeaderSum(records)
 		padded := (uint64(length) + 7) &^ 7
 		if length < wal.RecordHeader || padded > uint64(len(records)) {
 			break
 		}
+		matching.Count(1)
 		if first, ok := checksums[lsn]; !ok {
 			checksums[lsn] = sum
 			if id == lake.Main {
@@ -189,7 +190,13 @@ func (c *checker) pageServed(id lake.TimelineID, p page.ID, deltas int) {
 	if !p.Rel.HasParts() { // transaction status pages never get full-page images
 		c.env.Gauge("", "deltas replayed by the last data page read", int64(deltas))
 	}
-	if k := c.cfg.ImageThreshold; k > 0 && deltas >= 2*k {
+	k := c.cfg.ImageThreshold
+	if k <= 0 {
+		return
+	}
+
+	c.checks[checkChains].Count(1)
+	if deltas >= 2*k {
 		c.fail(checkChains, id, "reading %v replayed %d deltas; image threshold %d allows %d", p, deltas, k, 2*k-1)
 	}
 }
@@ -222,13 +229,19 @@ func (c *checker) cutoffChosen(id lake.TimelineID, cutoff wal.LSN) {
 func (c *checker) commitWaited(lsn wal.LSN, began time.Duration) {
 	const roundTrips, leastIOPS = 30 * time.Millisecond, 10_000
 	disk, waited := &c.env.Settings.Disk.Profile, c.env.World.Now()-began
-	bound := roundTrips*time.Duration(c.env.Hardware.NetworkSlowdown()) + 2*(disk.Write.Longest()+disk.Barrier.Longest())
-	bound += timing.CPUDelay(c.env) + c.diskWaits.Since(began, c.env.World.Now())
-	if waited <= bound || len(c.cfg.Safekeepers) > len(zones) || 0 < disk.WriteIOPS && disk.WriteIOPS < leastIOPS || c.env.ClientsDone() {
+	if len(c.cfg.Safekeepers) > len(zones) || 0 < disk.WriteIOPS && disk.WriteIOPS < leastIOPS || c.env.ClientsDone() {
 		return
 	}
 	faulty := func(name string) bool { return timing.FaultySince(c.env, name, began-4*c.cfg.Timeout) }
-	if healthy := slices.DeleteFunc(slices.Clone(c.cfg.Safekeepers), faulty); len(healthy) >= 2 && !faulty(scenario.WriterName) {
+	healthy := slices.DeleteFunc(slices.Clone(c.cfg.Safekeepers), faulty)
+	if len(healthy) < 2 || faulty(scenario.WriterName) {
+		return
+	}
+
+	c.checks[checkService].Count(1)
+	bound := roundTrips*time.Duration(c.env.Hardware.NetworkSlowdown()) + 2*(disk.Write.Longest()+disk.Barrier.Longest())
+	bound += timing.CPUDelay(c.env) + c.diskWaits.Since(began, c.env.World.Now())
+	if waited > bound {
 		c.fail(checkService, lake.Main, "the commit of %v took %v, more than %v, although %v were healthy", lsn, waited, bound, healthy)
 	}
 }

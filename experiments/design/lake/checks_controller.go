@@ -77,6 +77,7 @@ func sameMembership(a, b lake.Membership) bool {
 // mapPublished verifies that a map is stored before it is published, and that each
 // attachment has a higher generation, also across restarts of the controller (rule L9).
 func (c *checker) mapPublished(m *lake.ClusterMap) {
+	c.checks[checkMap].Count(1)
 	if m.Version > c.stored {
 		c.fail(checkMap, lake.Main, "the controller published version %d of its map, but has stored only version %d", m.Version, c.stored)
 	}

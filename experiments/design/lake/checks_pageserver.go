@@ -84,5 +84,10 @@ func (c *checker) finish() []checkers.Verdict {
 			}
 		}
 	}
-	return c.verdicts
+
+	var verdicts []checkers.Verdict
+	for _, each := range checkUnits {
+		verdicts = append(verdicts, c.checks[each.check].Verdict())
+	}
+	return verdicts
 }

@@ -55,6 +55,13 @@ func (c *checker) checkRead(t *timeline, id page.ID, at wal.LSN, got *page.Page,
 		c.checkError(t, at, err)
 		return false
 	}
+
+	if t.parent == nil {
+		c.checks[checkRetention].Count(1)
+	} else {
+		c.checks[checkBranches].Count(1)
+	}
+
 	lsn := at
 	for source := t; source.parent != nil; source, lsn = source.parent, min(lsn, source.start) {
 		for _, want := range slices.Backward(source.changes) {

@@ -60,10 +60,11 @@ func (c *volumeChecker) fail(format string, args ...any) {
 }
 
 func (c *volumeChecker) verdicts() []checkers.Verdict {
+	v := checkers.Verdict{Check: "volume", Result: checkers.Holds}
 	if c.violation != "" {
-		return []checkers.Verdict{{Check: "volume", Result: checkers.Broken, What: c.violation}}
+		v.Result, v.What = checkers.Broken, c.violation
 	}
-	return []checkers.Verdict{{Check: "volume", Result: checkers.Holds}}
+	return []checkers.Verdict{v.WithCount(int(c.checkedBytes), "byte")}
 }
 
 // attach returns the disk under the checker. Every call but the first follows a crash.

@@ -142,6 +142,8 @@ func (c *chunkChecker) writingBits(b []byte, off int64) (durable func()) {
 			c.Fail("the chunk at byte %d of %s was recorded as loaded before its data was synced", chunk.start, chunk.file)
 		}
 	}
+	c.Count(len(set))
+
 	return func() {
 		for _, chunk := range set {
 			chunk.recorded = true

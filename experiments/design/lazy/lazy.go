@@ -65,7 +65,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		t.Slowdown += int(3000 * page.Size / in.instanceThroughput)
 	}
 	if env.Mode == scenario.Checked {
-		in.chunks = newChunkChecker(violation.NewFirst(env, "chunk-map"))
+		in.chunks = newChunkChecker(violation.NewFirst(env, "chunk-map", "chunk"))
 		in.checker.onWritten, in.checker.onSynced = in.chunks.written, in.chunks.synced
 		in.chunks.AddTo(&t)
 		env.OnServe(func(host.Machine, db.Backend) { in.starting = false })

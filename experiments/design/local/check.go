@@ -21,10 +21,11 @@ import (
 // could repair each page write if it were torn. It needs no crash.
 type checkedStorage struct {
 	*local.Storage
-	check    *violation.First
-	unsynced map[page.ID][]pageChange // oldest first
-	toggled  bool                     // full-page writes are switched on and off during the run
-	writes   uint64                   // of pages, so far
+	check     *violation.First
+	unsynced  map[page.ID][]pageChange // oldest first
+	uncounted []wal.LSN                // the ends of the page changes that no checkpoint has covered yet
+	toggled   bool                     // full-page writes are switched on and off during the run
+	writes    uint64                   // of pages, so far
 }
 
 type pageChange struct {
@@ -34,7 +35,7 @@ type pageChange struct {
 
 // addCheckpointCheck puts every storage that is opened with env.Settings.Local under the check.
 func addCheckpointCheck(env *scenario.Env, t *scenario.Topology) {
-	check := violation.NewFirst(env, "checkpoints")
+	check := violation.NewFirst(env, "checkpoints", "page change")
 	observed := false
 	t.InheritedVerdicts = func() []checkers.Verdict {
 		if !observed { // the design has another storage, so nothing was checked
@@ -65,6 +66,7 @@ func (s *checkedStorage) Appended(m *wal.MTR, end wal.LSN) {
 	for i := range m.Blocks() {
 		if id, p, _, _ := m.Block(i); p != nil {
 			s.unsynced[id] = append(s.unsynced[id], pageChange{end: end})
+			s.uncounted = append(s.uncounted, end)
 		}
 	}
 	if rel, size, ok := m.Truncation(); ok {
@@ -75,6 +77,10 @@ func (s *checkedStorage) Appended(m *wal.MTR, end wal.LSN) {
 // Checkpointed implements local.Observer.
 func (s *checkedStorage) Checkpointed() {
 	redo := s.Control().Redo
+	covered, _ := slices.BinarySearch(s.uncounted, redo+1)
+	s.check.Count(covered)
+	s.uncounted = slices.Delete(s.uncounted, 0, covered)
+
 	var missed []page.ID
 	for id, changes := range s.unsynced {
 		if changes[0].end <= redo {

@@ -8,9 +8,9 @@ import (
 	"maps"
 	"slices"
 
-	"tornpage/checkers"
 	"tornpage/engine/db"
 	"tornpage/engine/ndb"
+	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/scenario"
 )
 
@@ -26,9 +26,9 @@ const (
 // checker compares every data node with a model at each view change, when no transaction
 // is open. The model replays the committed transactions, whole and in token order.
 type checker struct {
-	env      *scenario.Env
-	cfg      *ndb.Config
-	verdicts [checks]checkers.Verdict
+	env     *scenario.Env
+	cfg     *ndb.Config
+	results [checks]*violation.First
 
 	view      ndb.View    // the newest activated one
 	heirs     ndb.NodeSet // its active nodes, and those that an installed view has added since
@@ -76,20 +76,21 @@ func (v version) String() string {
 
 func newChecker(env *scenario.Env, cfg *ndb.Config) *checker {
 	c := &checker{env: env, cfg: cfg, protocol: newProtocol(cfg), open: map[ndb.TxnID]*transaction{}, snapshots: map[snapshotID]rows{}}
-	for i, name := range [checks]string{"replicas", "failover", "epochs", "partition"} {
-		c.verdicts[i] = checkers.Verdict{Check: name, Result: checkers.Holds}
+	c.results = [checks]*violation.First{
+		checkReplicas:  violation.NewFirst(env, "replicas", "row"),
+		checkFailover:  violation.NewFirst(env, "failover", "row"),
+		checkEpochs:    violation.NewFirst(env, "epochs", "row"),
+		checkPartition: violation.NewFirst(env, "partition", "request"),
 	}
 	return c
 }
 
 func (c *checker) report(check int, format string, args ...any) {
-	if v := &c.verdicts[check]; v.Green() {
-		v.Result, v.What = checkers.Broken, fmt.Sprintf("at event %d, ", c.env.Recorder.Stamp())+fmt.Sprintf(format, args...)
-		v.Evidence.Event = c.env.Recorder.Stamp()
-	}
+	c.results[check].Fail(format, args...)
 }
 
 func (c *checker) served(node ndb.NodeID, view ndb.ViewID) {
+	c.results[checkPartition].Count(1)
 	if view != c.view.ID || !c.view.Active.Has(node) {
 		c.report(checkPartition, "%s served rows in a view of its own while %v were the cluster", c.cfg.DataNodes[node], c.cfg.NamesOf(c.view.Active))
 	}
@@ -211,6 +212,11 @@ func (c *checker) compare(check int, occasion string) {
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(all), func(a, b rowID) int { return cmp.Or(cmp.Compare(a.table, b.table), cmp.Compare(a.key, b.key)) }) {
 		replicas := c.locate(id.table, []byte(id.key))
+		c.results[check].Count(1)
+		if slices.ContainsFunc(replicas, func(node ndb.NodeID) bool { return node != replicas[0] && c.view.Active.Has(node) }) {
+			c.results[checkReplicas].Count(1)
+		}
+
 		for _, node := range replicas {
 			got, primary := c.snapshots[snapshotID{node, c.view.ID}][id], c.snapshots[snapshotID{replicas[0], c.view.ID}][id]
 			const format = "after a %s, for key %x of table %x, %s has %v, but %s %v"

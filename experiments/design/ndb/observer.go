@@ -56,7 +56,12 @@ func (o *observer) events() ndb.Events {
 	return e
 }
 
-func (o *observer) verdicts() []checkers.Verdict { return o.check.verdicts[:] }
+func (o *observer) verdicts() (all []checkers.Verdict) {
+	for _, result := range o.check.results {
+		all = append(all, result.Verdict())
+	}
+	return all
+}
 
 func (o *observer) acknowledged(txn ndb.TxnID, token db.Token, latency time.Duration) {
 	rec := o.env.Recorder

@@ -96,6 +96,8 @@ func (b *backupChecker) changing(by string, change objects.Change) (done func())
 	if len(path) != 4 || path[0] != backupOf {
 		return nil
 	}
+	b.Count(1)
+
 	group, _ := strconv.ParseUint(path[2], 16, 32)
 	c := backupChange{Change: change, by: by, group: uint32(group)}
 	for i, word := range strings.SplitN(path[3], "-", len(c.numbers)) {

@@ -28,8 +28,10 @@ func (v *volume) auditCopies(m host.Machine) {
 	writer := v.awaitWriter(m)
 	i := quorum.NewInspector(m, writer)
 	limit := timing.CopyLimit(v.env, copiesBound)
+	compared := 0
 	for _, id := range v.env.Oracle.Pages() {
 		compare := func(node string, at wal.LSN, p *page.Page) {
+			compared++
 			if found := v.env.Oracle.Check(id, at, p); verdict.Green() && !found.Green() {
 				verdict = found
 				verdict.Check, verdict.What = "copies", fmt.Sprintf("on %s, %s", node, found.What)
@@ -53,7 +55,7 @@ func (v *volume) auditCopies(m host.Machine) {
 			break
 		}
 	}
-	v.copies = &verdict
+	v.copies = new(verdict.WithCount(compared, "page read"))
 }
 
 // awaitWriter returns the latest writer once it knows where all pages are, which it does before its first record is durable.

@@ -39,14 +39,14 @@ func newProtocolChecker(env *scenario.Env) *protocolChecker {
 	if env.Mode != scenario.Checked {
 		return nil
 	}
-	c := &protocolChecker{First: violation.NewFirst(env, "quorums"), env: env, numbers: map[host.Addr]member.Node{}}
+	c := &protocolChecker{First: violation.NewFirst(env, "quorums", "WAL record"), env: env, numbers: map[host.Addr]member.Node{}}
 	c.volume = newVolumeModel(c.First, &env.Settings.Quorum)
-	c.segments = violation.NewFirst(env, "segments")
+	c.segments = violation.NewFirst(env, "segments", "acknowledgement")
 	for i, name := range env.Settings.Quorum.Node.Nodes {
 		c.nodes = append(c.nodes, newNodeChecker(c, member.Node(i), name))
 	}
 	if env.Settings.Quorum.Node.Backup.Prefix != "" {
-		c.backup = newBackupChecker(violation.NewFirst(env, "backup"), c.volume, nil)
+		c.backup = newBackupChecker(violation.NewFirst(env, "backup", "object change"), c.volume, nil)
 	}
 	return c
 }

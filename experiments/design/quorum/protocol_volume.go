@@ -170,6 +170,7 @@ func (v *volumeModel) confirm(writer string, history []wire.Span, vdl wal.LSN) {
 }
 
 func (v *volumeModel) confirmEntry(writer string, e *entry) {
+	v.Count(1)
 	g := v.group(e.group)
 	if got, want := e.syncedOn.count(), smallestWriteQuorum(v.cfg.Scheme); got < want {
 		v.Fail("%s counts %v as durable, but in group %d the record ending at %v is synced on %d of the %d required nodes", writer, v.vdl, e.group, e.end, got, want)

@@ -46,9 +46,9 @@ func auditBalance(m host.Machine, endpoint cluster.Finder, all []string, patienc
 			readers = append(readers, name)
 		}
 		if !slices.ContainsFunc(all, func(name string) bool { return name != writer && !slices.Contains(readers, name) }) {
-			return checkers.Verdict{Check: "balance", Result: checkers.Holds}
+			return checkers.Verdict{Check: "balance", Result: checkers.Holds}.WithCount(len(readers), "replica")
 		}
 	}
 	return checkers.Verdict{Check: "balance", Result: checkers.Broken, Evidence: checkers.Evidence{TimedOut: true},
-		What: fmt.Sprintf("%v after the last recovery, consecutive read connections still go to %q; the writer is %q", patience, readers, writer)}
+		What: fmt.Sprintf("%v after the last recovery, consecutive read connections still go to %q; the writer is %q", patience, readers, writer)}.WithCount(len(readers), "replica")
 }

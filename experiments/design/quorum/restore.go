@@ -67,7 +67,10 @@ func buildRestore(env *scenario.Env) (scenario.Topology, error) {
 		l.audit(m)
 		v.auditCopies(m)
 	}
-	t.Verdicts = func() []checkers.Verdict { return append([]checkers.Verdict{l.pages, l.state}, v.verdicts()...) }
+	t.Verdicts = func() []checkers.Verdict {
+		own := []checkers.Verdict{l.pages.WithCount(l.pagesRead, "page read"), l.state.WithCount(l.restores, "restore")}
+		return append(own, v.verdicts()...)
+	}
 	return t, nil
 }
 
@@ -153,6 +156,7 @@ func (s *restoredStorage) ReadPage(id page.ID, changedBy, at wal.LSN, p *page.Pa
 	if s.l.fresh[id] || s.l.fresh[page.ID{Rel: id.Rel, Block: ^uint32(0)}] || !s.l.pages.Green() {
 		return err
 	}
+	s.l.pagesRead++
 	if v := s.l.env.Oracle.Check(id, s.l.at, got); v.Result == checkers.Broken {
 		s.l.pages.Result, s.l.pages.What = v.Result, v.What
 		s.l.pages.Details, s.l.pages.Evidence = v.Details, v.Evidence

@@ -34,6 +34,9 @@ type restorer struct {
 
 	protocol   *protocolChecker
 	wrongClock bool // at some time: the window is as exact as clocks are
+
+	restores  int // whose rows were compared
+	pagesRead int // from restored volumes, and compared
 }
 
 // A restore under the load, if there is one.
@@ -189,6 +192,7 @@ func (l *restorer) open(m host.Machine, r *host.Rand, commits []commit) {
 		if err := l.env.Driver.(scenario.PastAuditor).AuditAsOf(m, r, secondName, l.at); err != nil {
 			l.wrongCopy(fmt.Sprintf("as of %v: %v", l.at, err))
 		}
+		l.restores++
 	}
 }
 

@@ -293,6 +293,10 @@ func (m *checkedNode) checkAnswer(out *wire.Message) {
 // checkAck verifies that all an acknowledgement reports is synced and has no gap (rule G2),
 // and that a segment votes only with everything that it has acknowledged before (G4).
 func (n *nodeChecker) checkAck(ack *wire.Message) {
+	if !n.diskGone {
+		n.c.segments.Count(1)
+	}
+
 	s := n.segment(ack.Group)
 	if state := &s.state; state.epoch < ack.Epoch || state.epoch == ack.Epoch && (state.members.Epoch < ack.Member || state.groups < ack.Groups) {
 		n.fail("acknowledged epoch %d, membership %d and %d groups for group %d, but has synced only epoch %d, membership %d and %d groups",

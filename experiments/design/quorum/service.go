@@ -58,7 +58,8 @@ type stopwatch struct {
 	calls   []timedCall
 	free    []int
 	stopped bool
-	long    []longCall // those that took longer than serviceBound
+	started []time.Duration // of each call that was timed
+	long    []longCall      // those that took longer than serviceBound
 }
 
 type longCall struct {
@@ -184,6 +185,9 @@ func (w *stopwatch) end(i int) {
 	if c.from == faults.Never {
 		return
 	}
+	if !w.stopped {
+		w.started = append(w.started, c.from)
+	}
 	if now := w.s.env.Recorder.Now(); now-c.from > serviceBound && !w.stopped {
 		what := fmt.Sprintf("%s's %s %v", w.process, c.what, c.id)
 		if c.lsn != 0 {
@@ -247,15 +251,23 @@ func (s *service) verdict(scheme member.Scheme, nodes []string, disk simdisk.Pro
 	bound += timing.CPUDelay(s.env)
 	v := checkers.Service(nil, nil, bound)
 	slowest := disk.Write.Longest() + disk.Barrier.Longest()
+	calls := 0
 	for _, w := range s.watches {
+		owed := s.owed(w.process, scheme.Spare(), nodes, nil)
+		for _, at := range w.started {
+			if slices.ContainsFunc(owed, func(o checkers.Span) bool { return o.From <= at && at < o.Until }) {
+				calls++
+			}
+		}
+
 		if len(w.long) > 0 && v.Green() {
 			v = checkCalls(w.long, s.owed(w.process, scheme.Spare()-1, nodes, s.slowSyncs), bound)
 		}
 		if len(w.long) > 0 && v.Green() {
-			v = checkCalls(w.long, s.owed(w.process, scheme.Spare(), nodes, nil), bound+slowest)
+			v = checkCalls(w.long, owed, bound+slowest)
 		}
 	}
-	return v
+	return v.WithCount(calls, "call")
 }
 
 // checkCalls extends the bound of each call by the time that it may have spent on healthy disks.

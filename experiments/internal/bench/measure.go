@@ -341,7 +341,7 @@ func (m *meter) verdicts() []checkers.Verdict {
 		v.Result, v.What = checkers.Broken, "the database could not be read after the final power cut: "+m.failure().Error()
 		return []checkers.Verdict{v}
 	}
-	return append(x.Driver.Verdicts(), v)
+	return append(x.Driver.Verdicts(), v.WithCount(1, "restart"))
 }
 
 // failure says why the run could not continue.

@@ -28,6 +28,7 @@ type benchmarkDriver struct {
 	// wrong is the first wrong result, and refused the first error with which the
 	// server declined to read its data after the final power cut.
 	wrong, refused error
+	audits         int // that had something to verify
 }
 
 func (d *benchmarkDriver) machines() (count, cores int) {
@@ -131,6 +132,10 @@ func (d *benchmarkDriver) classify(err error) checkers.Outcome {
 
 // Audit verifies the recovered database.
 func (d *benchmarkDriver) Audit(m host.Machine) {
+	if d.Benchmark.Audit != nil || d.Verify != nil || d.meter.Window.Verify {
+		d.audits++
+	}
+
 	if d.Benchmark.Audit != nil {
 		wrong, refused := d.Benchmark.Audit(m)
 		d.wrong, d.refused = cmp.Or(d.wrong, wrong), refused
@@ -174,5 +179,8 @@ func (d *benchmarkDriver) verify(conn *db.Conn) error {
 // Verdicts separates damage that the server detected ("readable") from wrong
 // results that it returned without an error ("consistency").
 func (d *benchmarkDriver) Verdicts() []checkers.Verdict {
-	return []checkers.Verdict{dbrun.VerdictOf("consistency", d.wrong), dbrun.VerdictOf("readable", d.refused)}
+	return []checkers.Verdict{
+		dbrun.VerdictOf("consistency", d.wrong).WithCount(d.audits, "audit"),
+		dbrun.VerdictOf("readable", d.refused).WithCount(d.audits, "audit"),
+	}
 }

@@ -231,7 +231,7 @@ func (t *longTable) bounded() checkers.Verdict {
 			}
 		}
 	}
-	return v
+	return v.WithCount(len(t.names), "relation")
 }
 
 // kept holds the load to its pace, the journal to its length, and vacuum to
@@ -245,10 +245,10 @@ func (t *longTable) kept(s *scenario.Settings) checkers.Verdict {
 	for i, r := range t.rows {
 		if v.What = r.behind(s, t.trimBatch, i == 0); v.What != "" {
 			v.Result = checkers.Broken
-			return v
+			break
 		}
 	}
-	return v
+	return v.WithCount(len(t.rows), "interval")
 }
 
 // behind says what an interval owes, "" if nothing. In the first one the tables
@@ -294,7 +294,7 @@ func (x *longRun) lasted(why sim.Why) checkers.Verdict {
 	}):
 		v.What = "a process exited in a run without faults"
 	default:
-		return v
+		return v.WithCount(len(x.Clients), "client")
 	}
 	v.Result, v.Details = checkers.Broken, x.ExitReasons()
 	return v

@@ -82,10 +82,15 @@ func (x *checkedRun) awaitReplicas(commitsBeforeQuiet int) sim.Why {
 	if len(commits) == 0 {
 		return sim.TimeUp
 	}
-	target := commits[min(commitsBeforeQuiet, len(commits)-1)].LSN
+	owed := min(commitsBeforeQuiet+1, len(commits))
+	target := commits[owed-1].LSN
 	why := x.awaitCatchUp(target, x.Spec.Patience(), x.laggingReplica)
 	if why == sim.TimeUp && x.lagging == nil && x.Topology.LaggingCopy != nil {
 		why = x.awaitCatchUp(target, storageCatchUp, x.Topology.LaggingCopy)
+	}
+
+	if why == sim.TimeUp && (len(x.Replicas) > 0 || x.Topology.LaggingCopy != nil) {
+		x.commitsCaughtUp = owed
 	}
 	return why
 }
@@ -129,6 +134,10 @@ func (x *checkedRun) awaitRepairs() sim.Why {
 			break
 		}
 		why = x.World.Run(x.World.Now() + 20*time.Millisecond)
+	}
+
+	if why == sim.TimeUp {
+		x.idlePeriods++
 	}
 	return why
 }

@@ -16,9 +16,11 @@ type checkedRun struct {
 	*Run
 	check *run.Checked
 
-	lagging        error             // a replica that did not catch up
-	restless       error             // storage that keeps repairing itself after the faults
-	ioErrorsAtExit map[string]uint64 // by process: injected I/O errors when it last exited
+	lagging         error             // a replica that did not catch up
+	restless        error             // storage that keeps repairing itself after the faults
+	commitsCaughtUp int               // that every replica and storage node had to get
+	idlePeriods     int               // in which storage had to stop repairing itself
+	ioErrorsAtExit  map[string]uint64 // by process: injected I/O errors when it last exited
 
 	commitsBeforeQuiet int
 	working            workStreak
@@ -67,13 +69,13 @@ func (x *checkedRun) Verdicts() []checkers.Verdict {
 		all = append(all, x.Topology.Verdicts()...)
 	}
 	if x.Observer.ChecksSyncs() {
-		all = append(all, VerdictOf("synced", x.Observer.SyncError()))
+		all = append(all, VerdictOf("synced", x.Observer.SyncError()).WithCount(x.Observer.SyncedCommits(), "commit"))
 	}
 	if x.Replicas != nil {
-		all = append(all, VerdictOf("catch-up", x.lagging))
+		all = append(all, VerdictOf("catch-up", x.lagging).WithCount(x.commitsCaughtUp, "commit"))
 	}
 	if x.Topology.Repairing != nil {
-		all = append(all, VerdictOf("quiet", x.restless))
+		all = append(all, VerdictOf("quiet", x.restless).WithCount(x.idlePeriods, "idle period"))
 	}
 	return all
 }

@@ -277,13 +277,15 @@ func watermarks(accounts []*account) checkers.Verdict {
 
 // pagesVerdict is the first page that some boot found wrong.
 func pagesVerdict(accounts []*account) checkers.Verdict {
+	v, reads := checkers.Verdict{Check: "pages", Result: checkers.Holds}, 0
 	for _, a := range accounts {
-		for _, v := range a.broken {
+		reads += len(a.notes[oracle.PageReadNote])
+		if v.Green() && len(a.broken) > 0 {
+			v = a.broken[0]
 			v.What = a.host + ": " + v.What
-			return v
 		}
 	}
-	return checkers.Verdict{Check: "pages", Result: checkers.Holds}
+	return v.WithCount(reads, "page read")
 }
 
 // mergedVerdicts returns the workload's own checks of a deployment.

@@ -158,10 +158,12 @@ func (w *lean) ReadPage(id page.ID, changedBy, at wal.LSN, p *page.Page) error {
 	}
 	switch {
 	case want == nil && w.s.crashed: // it may be one of those that were forgotten
+		return err
 	case want != nil && got != nil && !id.Rel.HasParts() && sameBytes(want, got):
 	default:
 		w.compare(id, want, got)
 	}
+	w.o.countRead()
 	return err
 }
 

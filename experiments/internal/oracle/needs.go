@@ -53,10 +53,9 @@ func (o *Observer) CheckFeedback(m host.Machine, expiry time.Duration) host.Mach
 
 // all is the verdict over all boots so far.
 func (n *needs) all() checkers.Verdict {
-	if !n.verdict.Green() {
-		return n.verdict
-	}
-	return n.Needs.Verdict()
+	now := n.Needs.Verdict()
+	earlier, latest := n.verdict.Evidence.Judged, now.Evidence.Judged
+	return checkers.Worst([]checkers.Verdict{n.verdict, now}).WithCount(int(earlier.Count+latest.Count), latest.Unit)
 }
 
 func (n *needs) told(replica string, oldest wal.LSN) {

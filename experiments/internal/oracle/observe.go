@@ -17,18 +17,19 @@ import (
 // the watermarks, the durable points and the commits of the history. It is a
 // decorator of engine.Storage, so the engine does not know of it.
 type Observer struct {
-	rec     *scenario.Recorder
-	Oracle  *checkers.Oracle
-	Marks   *checkers.Watermarks
-	pages   checkers.Verdict // the first page that was wrong
-	Commits []wal.LSN        // appended, and not yet seen by readers
-	Found   []wal.LSN        // of them, what recovery kept
-	copy    page.Page
-	images  images
-	redo    redoChecker
-	witness *Witness // may be nil
-	needs   *needs
-	synced  *syncChecker // may be nil
+	rec       *scenario.Recorder
+	Oracle    *checkers.Oracle
+	Marks     *checkers.Watermarks
+	pages     checkers.Verdict // the first page that was wrong
+	pagesRead int              // that were compared with the oracle
+	Commits   []wal.LSN        // appended, and not yet seen by readers
+	Found     []wal.LSN        // of them, what recovery kept
+	copy      page.Page
+	images    images
+	redo      redoChecker
+	witness   *Witness // may be nil
+	needs     *needs
+	synced    *syncChecker // may be nil
 
 	// Where several writers may live at a time: who owns the volume, and since which
 	// epoch. What others still do is not the volume's.
@@ -115,6 +116,15 @@ func (w *watched) page(v checkers.Verdict) {
 	if !w.past() {
 		w.o.page(v)
 	}
+}
+
+// PageReadNote is the kind of the journal's note for each page that a real process has read and compared.
+const PageReadNote = "page-read"
+
+// countRead counts a page that storage returned, and that is compared with the oracle.
+func (o *Observer) countRead() {
+	o.pagesRead++
+	o.rec.Note(PageReadNote, func() string { return "" })
 }
 
 // page keeps the first page that was wrong.
@@ -237,6 +247,9 @@ func (w *watched) ReadPage(id page.ID, changedBy, at wal.LSN, p *page.Page) erro
 			w.o.redo.disabled = true
 		}
 		return err
+	}
+	if !w.past() {
+		w.o.countRead()
 	}
 	if at == 0 {
 		at = w.o.Oracle.Latest(id)

@@ -24,6 +24,7 @@ type syncChecker struct {
 	pending []*unsyncedRecord
 	decoded []byte
 	err     error
+	commits int  // that were checked
 	found   bool // some write contained a record
 
 	plaintexts map[*byte][]byte // of encrypted writes in progress, by their buffer
@@ -125,6 +126,10 @@ func (c *syncChecker) acknowledged(w *watched, commit wal.LSN) {
 	if c == nil || c.err != nil {
 		return
 	}
+	if c.rule.Required(c.world.Now()) > 0 {
+		c.commits++
+	}
+
 	for _, r := range c.pending {
 		if want := c.rule.Required(r.appended); r.writer == w && r.building == nil && r.end <= commit && len(r.syncedOn) < want {
 			c.err = fmt.Errorf("at event %d, the commit at %v was acknowledged while the WAL record ending at %v was synced on %d of the %d required machines (%s)",

@@ -80,6 +80,7 @@ func (o *Observer) CheckPool(w Writer, pool *buffer.Pool) {
 
 // CheckReplicaPage verifies a page that a replica read as of an LSN; nil if it found none.
 func (o *Observer) CheckReplicaPage(id page.ID, at wal.LSN, p *page.Page) {
+	o.countRead()
 	if v := o.Oracle.Check(id, at, p); !v.Green() {
 		v.What = "on a replica, " + v.What
 		o.page(v)
@@ -101,7 +102,7 @@ func (o *Observer) Encrypted(plaintext, ciphertext []byte) { o.synced.encrypted(
 
 // Verdicts returns the checks of pages and watermarks.
 func (o *Observer) Verdicts() []checkers.Verdict {
-	return []checkers.Verdict{o.pages, o.Marks.Verdict()}
+	return []checkers.Verdict{o.pages.WithCount(o.pagesRead, "page read"), o.Marks.Verdict()}
 }
 
 // FeedbackVerdicts returns the result of CheckFeedback, if it was called.
@@ -119,3 +120,6 @@ func (o *Observer) ChecksSyncs() bool {
 
 // SyncError returns the first commit that was acknowledged before it was synced.
 func (o *Observer) SyncError() error { return o.synced.err }
+
+// SyncedCommits returns how many acknowledged commits were checked for their synced copies.
+func (o *Observer) SyncedCommits() int { return o.synced.commits }

@@ -189,10 +189,13 @@ func (x *Checked) Report(r *Result, why sim.Why) {
 		return
 	}
 
-	progress := x.Allowance.Qualify(r, x.progress(why))
+	progress := x.Allowance.Qualify(r, x.progress(why)).WithCount(x.committedAfterFaults(), "operation")
 	if progress.Result == checkers.Broken {
 		r.Stall = x.stallOf(progress)
 	}
-	r.Verdicts = append(r.Verdicts, x.exitVerdict, progress)
+	r.Verdicts = append(r.Verdicts, x.exitVerdict.WithCount(x.serverStarts(), "server start"), progress)
 	x.blameLateFaults(r)
+	if x.PoweredOff && !x.Audited {
+		withholdUnaudited(r)
+	}
 }

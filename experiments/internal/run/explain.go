@@ -103,6 +103,9 @@ func (m *Traced) Checks() []checkers.Verdict {
 		if m.TooSlow && v.Check == "progress" { // it says why the other checks are undecided
 			return -1
 		}
+		if IsUnaudited(v) { // it follows from another failure
+			return len(causes) + 1
+		}
 		return cause(v.Check)
 	}
 	badness := map[checkers.Result]int{checkers.Broken: 0, checkers.Undecided: 1, checkers.Holds: 2}

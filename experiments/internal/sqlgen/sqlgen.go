@@ -155,7 +155,8 @@ func (discard) CopyIn(bool, int) io.Reader { return strings.NewReader("") }
 
 // Verdicts implements scenario.Driver.
 func (d *driver) Verdicts() []checkers.Verdict {
-	results, constraints := d.verdict("results", nil), d.verdict("constraints", d.history.CheckAudits())
+	results, statements := d.verdict("results", nil), 0
+	constraints := d.verdict("constraints", d.history.CheckAudits()).WithCount(d.history.CountAudits(), "audit")
 	if d.history.MayLose = d.env.Recorder.Rollbacks.Commits(); d.env.Offers.Has(scenario.EpochCommits) {
 		d.history.MayLose = math.MaxInt
 	}
@@ -167,12 +168,12 @@ func (d *driver) Verdicts() []checkers.Verdict {
 		results.Result, results.What = checkers.Undecided, "the final audit did not finish"
 	default:
 		summary, v := d.history.Check(d.final)
-		results = d.verdict("results", v)
+		results, statements = d.verdict("results", v), summary.Statements
 		if v == nil {
 			results.What = summary.String()
 		}
 	}
-	return []checkers.Verdict{results, constraints, d.integrity.Verdict()}
+	return []checkers.Verdict{results.WithCount(statements, "statement"), constraints, d.integrity.Verdict()}
 }
 
 func (d *driver) verdict(check string, v *sqlmodel.Violation) checkers.Verdict {

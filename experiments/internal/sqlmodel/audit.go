@@ -88,7 +88,7 @@ func (h *History) CheckAudits() *Violation {
 		}
 	}
 	for _, t := range h.transactions {
-		if !t.audit || !t.completed() || h.Schema.cfg.NoSnapshots && !t.final && h.overlapsCommit(t) {
+		if !h.isConsistentAudit(t) {
 			continue
 		}
 		observed, v := h.Schema.observe(t)
@@ -107,6 +107,21 @@ func (h *History) CheckAudits() *Violation {
 		}
 	}
 	return nil
+}
+
+// CountAudits returns how many audits CheckAudits judges.
+func (h *History) CountAudits() (audits int) {
+	for _, t := range h.transactions {
+		if h.isConsistentAudit(t) {
+			audits++
+		}
+	}
+	return audits
+}
+
+// isConsistentAudit reports whether t is an audit that has read one state of all tables.
+func (h *History) isConsistentAudit(t *Transaction) bool {
+	return t.audit && t.completed() && (!h.Schema.cfg.NoSnapshots || t.final || !h.overlapsCommit(t))
 }
 
 // completed reports whether all statements have succeeded.

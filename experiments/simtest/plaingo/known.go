@@ -109,7 +109,7 @@ func (w *world) Prioritize(verdicts []checkers.Verdict, complete bool) []checker
 		switch {
 		case w.isKnown(v):
 			explained = append(explained, consequences[v.Check]...)
-		case i > 0 && (v.Green() || cutShort || slices.Contains(explained, v.Check)):
+		case i > 0 && (v.Green() || cutShort || run.IsUnaudited(v) || slices.Contains(explained, v.Check)):
 		default:
 			return slices.Concat(verdicts[i:i+1], verdicts[:i], verdicts[i+1:])
 		}

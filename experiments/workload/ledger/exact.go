@@ -118,5 +118,5 @@ func (e *exact) verdict() checkers.Verdict {
 	case e.audits == 0:
 		v.Result, v.What = checkers.Undecided, "no audit was made"
 	}
-	return v
+	return v.WithCount(int(e.audits), "audit")
 }

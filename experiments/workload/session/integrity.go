@@ -86,5 +86,5 @@ func verdict(findings []string, checked int) checkers.Verdict {
 	} else if checked == 0 {
 		v.Result, v.What = checkers.Undecided, "no table was checked"
 	}
-	return v
+	return v.WithCount(checked, "table")
 }

@@ -162,7 +162,12 @@ func (d *driver) Verdicts() []checkers.Verdict {
 	} else if !d.audited {
 		v.Result, v.What = checkers.Undecided, "the final audit did not finish"
 	}
-	return []checkers.Verdict{v}
+
+	audits := 0
+	if d.audited {
+		audits = 1
+	}
+	return []checkers.Verdict{v.WithCount(audits, "audit")}
 }
 
 // Merge implements scenario.Merger.

@@ -162,7 +162,9 @@ func warnings(m *experiments.Measured) (lines []string) {
 		lines = append(lines, "planned faults that had no effect: "+strings.Join(never, ", "))
 	}
 	for _, v := range m.Verdicts {
-		if v.Check == "progress" && v.Green() && v.What != "" {
+		if v.Check == "progress" && v.Vacuous() {
+			lines = append(lines, v.Details...)
+		} else if v.Check == "progress" && v.Green() && v.What != "" {
 			lines = append(lines, v.What)
 		}
 	}

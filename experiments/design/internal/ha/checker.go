@@ -39,6 +39,7 @@ func (c *leaseChecker) observe(m host.Machine) host.Machine {
 func (c *leaseChecker) onMark(process, mark string) {
 	switch mark {
 	case "cluster.opened":
+		c.Count(1)
 		c.writer, c.stableSince = process, c.env.World.Now()
 		if !c.instances[process].holdsLease() { // rule F3
 			c.Fail("%s began to serve as the writer without a lease", process)

@@ -36,9 +36,9 @@ type member struct {
 func New(env *scenario.Env, instances ...string) *Cluster {
 	c := &Cluster{env: env, cfg: env.Settings.Cluster, members: map[string]member{}}
 	c.cfg.Instances = instances
-	c.checker = leaseChecker{First: violation.NewFirst(env, "leases"), Cluster: c, stableSince: faults.Never, leasedSince: map[string]time.Duration{},
+	c.checker = leaseChecker{First: violation.NewFirst(env, "leases", "writer start"), Cluster: c, stableSince: faults.Never, leasedSince: map[string]time.Duration{},
 		instances: map[string]*observedInstance{}, monitors: map[string]*monitorModel{}, writers: map[uint64]string{},
-		promotion: violation.NewFirst(env, PromotionCheck.Name)}
+		promotion: violation.NewFirst(env, PromotionCheck.Name, "promotion")}
 	return c
 }
 

@@ -49,7 +49,15 @@ func (o *observedMonitor) noteCandidate(term uint64) {
 // checkPromotion verifies that the writer of a term does not come after the candidate.
 func (o *observedMonitor) checkPromotion(term uint64, writer string) {
 	c, order := o.checker, o.checker.cfg.Instances
-	if candidate, known := o.candidates[term]; known && !c.forgetful && slices.Index(order, candidate) < slices.Index(order, writer) {
+	candidate, known := o.candidates[term]
+	if !known || c.forgetful {
+		return
+	}
+
+	if _, announced := c.writers[term]; !announced {
+		c.promotion.Count(1)
+	}
+	if slices.Index(order, candidate) < slices.Index(order, writer) {
 		c.promotion.Fail("%s promoted %s in term %d, although it had heard %s steadily, and the order is %v",
 			o.Name(), writer, term, candidate, order)
 	}

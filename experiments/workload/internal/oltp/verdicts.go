@@ -81,14 +81,14 @@ func (e *evidence) addAudit(s snapshot, called, returned int64) {
 // eachSnapshot returns the verdict of a check on all snapshots.
 func (e *evidence) eachSnapshot(name string, check func(*snapshot) error) checkers.Verdict {
 	if len(e.snapshots) == 0 {
-		return checkers.Verdict{Check: name, What: "no audit completed"}
+		return checkers.Verdict{Check: name, What: "no audit completed"}.WithCount(0, "audit")
 	}
 	for i, a := range e.ledger.Audits {
 		if err := check(&e.snapshots[i]); err != nil {
-			return checkers.Verdict{Check: name, Result: checkers.Broken, What: fmt.Sprintf("audit %d (snapshot %v): %v", a.ID, a.LSN, err)}
+			return checkers.Verdict{Check: name, Result: checkers.Broken, What: fmt.Sprintf("audit %d (snapshot %v): %v", a.ID, a.LSN, err)}.WithCount(i+1, "audit")
 		}
 	}
-	return checkers.Verdict{Check: name, Result: checkers.Holds}
+	return checkers.Verdict{Check: name, Result: checkers.Holds}.WithCount(len(e.snapshots), "audit")
 }
 
 func (d *driver) judge(e *evidence) []checkers.Verdict {

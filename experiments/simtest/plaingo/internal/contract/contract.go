@@ -118,6 +118,16 @@ func filter(ops []*Op, methods ...string) []*Op {
 	return slices.DeleteFunc(slices.Clone(ops), func(o *Op) bool { return !slices.Contains(methods, o.Method) })
 }
 
+// countCommitted returns how many of the operations succeeded.
+func countCommitted(ops []*Op) (n int) {
+	for _, o := range ops {
+		if o.committed() {
+			n++
+		}
+	}
+	return n
+}
+
 // Fail records a violation, unless the same check has already failed.
 func (run *Run) Fail(v checkers.Verdict) {
 	if !run.Failed(v.Check) {
@@ -289,16 +299,19 @@ func writers(ops []*Op) map[string]*Op {
 // checkSources verifies that each value that was read had been written, to the same key, by an
 // operation that did not abort. Each operation must have at most one key.
 func checkSources(ops []*Op) checkers.Verdict {
-	written := writers(ops)
+	written, reads := writers(ops), 0
 	for _, o := range ops {
 		for _, value := range o.Out.Values {
+			if value != "" {
+				reads++
+			}
 			v := checkSource(o, o.In.Keys, value, written[value])
 			if !v.Green() {
-				return v
+				return v.WithCount(reads, "read")
 			}
 		}
 	}
-	return holds("dirty")
+	return holds("dirty").WithCount(reads, "read")
 }
 
 func checkSource(reader *Op, keys []string, value string, writer *Op) checkers.Verdict {

@@ -110,7 +110,8 @@ func unlessAborted(err error) error {
 func (x Custom[In, Out]) Check(run *Run) (verdicts []checkers.Verdict) {
 	var history []Operation[In, Out]
 	model := linearization{name: x.Name, model: x.Model}
-	for _, o := range run.opsOf(x.Methods()...) {
+	ops := run.opsOf(x.Methods()...)
+	for _, o := range ops {
 		typed := Operation[In, Out]{Client: o.Client, Err: o.Err, Call: o.Call, Return: o.Return, Final: o.Final}
 		err := json.Unmarshal(o.In.Data, &typed.Input)
 		if o.committed() {
@@ -132,7 +133,7 @@ func (x Custom[In, Out]) Check(run *Run) (verdicts []checkers.Verdict) {
 		history = append(history, typed)
 	}
 	if x.Model.Init != nil {
-		verdicts = append(verdicts, model.check(run))
+		verdicts = append(verdicts, model.check(run).WithCount(countCommitted(ops), "operation"))
 	}
 	if x.Judge != nil && run.Audited { // Judge may rely on the final operations
 		v := holds(customCheck)

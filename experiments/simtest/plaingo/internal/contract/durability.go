@@ -36,10 +36,10 @@ func (run *Run) checkEpochs(name string, ops []*Op, check func([]*Op) checkers.V
 		}
 		if v := check(history); !v.Green() {
 			v.Details = append(v.Details, run.explainSurvivors(ops, v.Ops, epoch)...)
-			return v
+			return v.WithCount(countCommitted(ops), "operation")
 		}
 	}
-	return holds(name)
+	return holds(name).WithCount(countCommitted(ops), "operation")
 }
 
 // explainSurvivors says why the blamed writes of earlier epochs count, although a restart may lose writes.

@@ -146,14 +146,15 @@ func (f Feed) Probe(c *Client, r *host.Rand) {
 func (f Feed) Check(run *Run) []checkers.Verdict {
 	ops := run.opsOf(f.Methods()...)
 	h := feedHistory{writes: filter(ops, call.FeedPut, call.FeedDelete), watches: filter(ops, call.Watch), changes: map[int64]sighting{}}
+	watches := countCommitted(h.watches)
 	for _, check := range []func() checkers.Verdict{
 		h.checkOrder, h.checkSources, h.collectChanges, h.checkRevisions, h.checkComplete, h.checkDeletes, h.checkDeletions,
 	} {
 		if v := check(); !v.Green() {
-			return []checkers.Verdict{v}
+			return []checkers.Verdict{v.WithCount(watches, "watch call")}
 		}
 	}
-	return []checkers.Verdict{holds(feedCheck)}
+	return []checkers.Verdict{holds(feedCheck).WithCount(watches, "watch call")}
 }
 
 // feedHistory holds the operations of a Feed. The argument of each watch is the client's position before it.

@@ -25,7 +25,8 @@ func (run *Run) checkKeyValue(h checkers.History) []checkers.Verdict {
 		}
 	}
 	if run.Durability == None {
-		return []checkers.Verdict{holds("linear")}
+		committed := slices.DeleteFunc(slices.Clone(h.Ops), func(o checkers.Op) bool { return o.Outcome != checkers.Committed })
+		return []checkers.Verdict{holds("linear").WithCount(len(committed), "operation")}
 	}
 
 	h.Boots = nil // it lacks the processes that never listened, and the ends of all

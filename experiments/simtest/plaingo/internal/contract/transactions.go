@@ -129,7 +129,7 @@ func (Transactions) readBack(c *Client, write *Op, target probeTarget) {
 func (t Transactions) Check(run *Run) []checkers.Verdict {
 	ops := run.opsOf(call.Execute)
 	return []checkers.Verdict{
-		run.checkEpochs("durable", ops, run.checkFinalReads),
+		run.checkEpochs("durable", ops, run.checkFinalReads).WithCount(run.countAuditedWrites(ops), "write"),
 		run.checkEpochs("isolation", ops, func(ops []*Op) checkers.Verdict {
 			h := &isolation.History{}
 			for _, o := range ops {
@@ -208,6 +208,23 @@ func (run *Run) checkFinalReads(ops []*Op) checkers.Verdict {
 		}
 	}
 	return checkers.Worst(verdicts)
+}
+
+// countAuditedWrites counts the committed transactions that wrote a key which the audit read afterwards.
+// With less than Full durability, a restart in between excuses a loss.
+func (run *Run) countAuditedWrites(ops []*Op) (writes int) {
+	finals := slices.DeleteFunc(slices.Clone(ops), func(o *Op) bool { return !o.Final || !o.committed() })
+	for _, o := range ops {
+		audits := func(final *Op) bool {
+			first, last := run.epochs(o.Call, final.Return)
+			mustSurvive := run.Durability == Full || first == last
+			return o.before(final) && mustSurvive && slices.ContainsFunc(final.In.Keys, func(key string) bool { return writesKey(o, key) })
+		}
+		if slices.ContainsFunc(finals, audits) {
+			writes++
+		}
+	}
+	return writes
 }
 
 func (run *Run) checkFinalRead(final *Op, ops []*Op) checkers.Verdict {

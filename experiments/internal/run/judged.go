@@ -1,0 +1,47 @@
+package run
+
+import (
+	"slices"
+
+	"tornpage/checkers"
+)
+
+// serverStarts counts what the check "exits" judges: each start can end in an exit that no fault explains.
+func (x *Checked) serverStarts() (starts int) {
+	for _, process := range x.World.Processes() {
+		if IsServer(process) {
+			starts += int(x.World.Boots(process))
+		}
+	}
+	return starts
+}
+
+// committedAfterFaults counts the clients' operations that are evidence for the check "progress".
+func (x *Checked) committedAfterFaults() (operations int) {
+	for i := range x.Recorder.History.Ops {
+		if o := &x.Recorder.History.Ops[i]; o.Worker > 0 && o.Outcome == checkers.Committed && o.End >= x.QuietAt {
+			operations++
+		}
+	}
+	return operations
+}
+
+const unaudited = "the final audit did not finish, so the data was not read back after the last crash"
+
+// IsUnaudited reports whether a check is undecided only because the final audit did not finish.
+// Another check then says why it did not.
+func IsUnaudited(v checkers.Verdict) bool {
+	return v.Result == checkers.Undecided && v.What == unaudited
+}
+
+// withholdUnaudited makes the checks of stored data undecided, whatever earlier recoveries have shown.
+func withholdUnaudited(r *Result) {
+	acknowledged := slices.ContainsFunc(r.History.Ops, func(o checkers.Op) bool { return o.Writes() && o.Outcome == checkers.Committed })
+	for i := range r.Verdicts {
+		v := &r.Verdicts[i]
+		needsAudit := v.Check == "pages" || acknowledged && (v.Check == "durable" || v.Check == "prefix")
+		if needsAudit && v.Green() {
+			v.Result, v.What = checkers.Undecided, unaudited
+		}
+	}
+}
