@@ -69,6 +69,7 @@ type (
 	Hunt       = runner.Hunt       // runs many seeds of one scenario
 	Row        = search.Row        // one seed of a hunt
 	Totals     = search.Totals     // what a hunt found
+	CheckTotal = search.CheckTotal // how much one check judged in a hunt
 	Group      = search.Group      // seeds that failed alike
 	Strategy   = runner.Strategy   // draws the plans of a hunt
 	Correlated = runner.Correlated // faults derived from the design's roles

@@ -22,7 +22,11 @@ const (
 func Markdown(w io.Writer, b *bundle.Bundle, file string) error {
 	var s strings.Builder
 	v := b.Worst()
-	fmt.Fprintf(&s, "# %s: %s %v\n\n", b.Plan.Scenario, v.Check, v.Result)
+	outcome := fmt.Sprintf("%s %v", v.Check, v.Result)
+	if v.Green() {
+		outcome, v.Details = "all checks hold", nil
+	}
+	fmt.Fprintf(&s, "# %s: %s\n\n", b.Plan.Scenario, outcome)
 	told := b.Told()
 	if told != nil {
 		fmt.Fprintf(&s, "**%s**\n\n", plain(told.Verdict.What))
@@ -33,9 +37,7 @@ func Markdown(w io.Writer, b *bundle.Bundle, file string) error {
 			fmt.Fprintf(&s, "The plan exceeds what the design tolerates: %s.\n\n", plain(told.Beyond))
 		}
 	}
-	if v.Green() {
-		s.WriteString("Every check holds.\n\n")
-	} else {
+	if !v.Green() {
 		fmt.Fprintf(&s, "%s\n\n", plain(v.What))
 	}
 	items(&s, v.Details)
@@ -50,9 +52,13 @@ func Markdown(w io.Writer, b *bundle.Bundle, file string) error {
 		s.WriteString("## Operations that show it\n\n")
 		block(&s, "", strings.Join(ops, "\n"))
 	}
-	s.WriteString("| check | result | |\n|---|---|---|\n")
+	s.WriteString("| check | result | judged | |\n|---|---|---|---|\n")
 	for _, v := range b.Verdicts {
-		fmt.Fprintf(&s, "| %s | %v | %s |\n", v.Check, v.Result, strings.ReplaceAll(plain(v.What), "|", `\|`))
+		judged := ""
+		if j := v.Evidence.Judged; j != nil {
+			judged = plain(j.String())
+		}
+		fmt.Fprintf(&s, "| %s | %v | %s | %s |\n", v.Check, v.Result, judged, strings.ReplaceAll(plain(v.What), "|", `\|`))
 	}
 	if len(b.Log) > 0 {
 		s.WriteString("\n<details><summary>The end of the log</summary>\n\n")

@@ -10,6 +10,7 @@ import (
 type (
 	Story   = story.Story   // a failing run as plain data
 	Verdict = story.Verdict // a check's answer in plain words
+	Count   = story.Count   // how much one check judged
 	Event   = story.Event   // one of the key events
 	Kind    = story.Kind    // of an Event
 	Lane    = story.Lane    // a client, process or disk in the diagram

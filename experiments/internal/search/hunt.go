@@ -62,6 +62,10 @@ type Totals struct {
 	Overloaded uint64 `json:",omitempty"`
 	// Windows is nil unless some plan had windows.
 	Windows *WindowCoverage `json:",omitempty"`
+	// Checks has what each check judged, by name, in CountedSeeds of the seeds.
+	// Those are fewer than Seeds if the hunt was resumed from a file without counts.
+	Checks       map[string]CheckTotal `json:",omitempty"`
+	CountedSeeds uint64                `json:",omitempty"`
 }
 
 // Group is the seeds that failed the same check for the same cause.
@@ -261,7 +265,7 @@ func tallyOf(before *Totals) tally {
 		return tally{Totals: Totals{Marks: map[string]uint64{}}}
 	}
 	t := tally{Totals: *before, planned: setOf(before.Planned), struck: setOf(before.Struck)}
-	t.Marks = maps.Clone(before.Marks)
+	t.Marks, t.Checks = maps.Clone(before.Marks), maps.Clone(before.Checks)
 	t.Failures, t.Windows = nil, mergeCoverage(nil, before.Windows)
 	for _, g := range before.Failures {
 		t.Failures = append(t.Failures, Group{g.Breach, slices.Clone(g.Seeds)})
@@ -275,6 +279,7 @@ func (t *tally) add(r *Row) {
 	t.Virtual += r.Virtual
 	addOutcomes(&t.Outcomes, r.Outcomes)
 	t.PorcupineOps += r.PorcupineOps
+	t.addChecks(1, r.checks)
 	if r.Overloaded {
 		t.Overloaded++
 	}

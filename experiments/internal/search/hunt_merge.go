@@ -16,6 +16,7 @@ func (h Hunt) Merge(first, second *Totals, hashes []uint64) *Totals {
 	addOutcomes(&t.Outcomes, second.Outcomes)
 	t.Overloaded += second.Overloaded
 	t.PorcupineOps += second.PorcupineOps
+	t.addChecks(second.CountedSeeds, second.Checks)
 	t.Kills += second.Kills
 	t.PowerOffs += second.PowerOffs
 	t.Torn += second.Torn

@@ -36,6 +36,7 @@ type Row struct {
 
 	planned kindSet
 	marks   map[string]uint64
+	checks  map[string]CheckTotal
 	windows *WindowCoverage
 }
 
@@ -45,7 +46,7 @@ func RowOf(m *run.Traced) *Row {
 		Scenario: m.Plan.Scenario, Seed: m.Plan.Seed, Verdict: m.Worst(), Hash: m.Hash, Events: m.Events,
 		Virtual: m.Virtual, Steps: len(m.Plan.Steps), Unfired: len(m.Unfired), Outcomes: run.OutcomesOf(m.History),
 		Kills: m.Kills, PowerOffs: m.PowerOffs, Torn: m.Torn, Refusals: len(m.Refusals),
-		Struck: make([]uint64, len(faults.Kinds())), marks: m.Marks, Overloaded: m.Overloaded,
+		Struck: make([]uint64, len(faults.Kinds())), marks: m.Marks, Overloaded: m.Overloaded, checks: checkTotalsOf(m),
 	}
 	if m.Stats != nil {
 		r.Engine = m.Stats.Counters()

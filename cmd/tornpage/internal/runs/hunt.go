@@ -29,9 +29,10 @@ const (
 // huntFlags are the flags of a hunt, beside those that decide on plans.
 type huntFlags struct {
 	runFlags
-	limit  time.Duration // real time; 0: none
-	resume string
-	tries  int // to make a failing plan smaller; 0: it stays
+	limit   time.Duration // real time; 0: none
+	resume  string
+	verbose bool
+	tries   int // to make a failing plan smaller; 0: it stays
 
 	coverage coverageFlags
 
@@ -96,6 +97,7 @@ and hunts each in turn: if there are several, for 2s unless --for or --seeds is 
 	f.addHuntFlags(c, 1000)
 	c.Flags().DurationVar(&f.limit, "for", 0, "stop after this much real time")
 	c.Flags().StringVar(&f.resume, "resume", "", "save progress in this file and continue from it")
+	c.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "print how much each check judged")
 	f.shard.Add(c)
 	f.coverage.add(c)
 	c.Flags().IntVar(&f.tries, "shrink", ShrinkTries, "maximum runs spent on shrinking a failing plan; 0: do not shrink")

@@ -45,6 +45,12 @@ func printTotals(
 			100*w.Covered/w.Pairs, app.Count(w.Covered), app.Count(w.Pairs),
 			app.Plural(len(w.Types), "type"), app.Plural(len(w.Disturbances), "disturbance"))
 	}
+	if f.verbose {
+		printCheckTotals(a, t)
+	}
+	if idle := t.Unexercised(); len(idle) > 0 && len(t.Failures) == 0 {
+		a.Warn("checks that no seed exercised: %s", strings.Join(idle, ", "))
+	}
 	for _, m := range t.Missed {
 		if len(t.Failures) > 0 { // untested code weakens only a clean result
 			break
@@ -67,6 +73,16 @@ func printTotals(
 	}
 	printOtherCauses(a, sc, f, t.Failures[min(explained, len(t.Failures)):])
 	return nil
+}
+
+// printCheckTotals prints how much each check judged, and in how many seeds.
+func printCheckTotals(a *app.App, t *experiments.Totals) {
+	table := app.NewTable()
+	for _, name := range sortedKeys(t.Checks) {
+		total := t.Checks[name]
+		table.AppendRow([]any{name, fmt.Sprintf("%v in %s of %s", total.Judged, app.Count(total.Seeds), app.Plural(t.CountedSeeds, "seed"))})
+	}
+	a.Print(table)
 }
 
 // printOtherCauses names the causes that are not explained, a line each.

@@ -157,6 +157,10 @@ type HuntJSON struct {
 	Overloaded  uint64            `json:"overloaded_seeds,omitempty"`
 	Windows     *WindowsJSON      `json:"windows,omitempty"`
 	Interrupted bool              `json:"interrupted,omitempty"` // Result covers only the seeds that had finished
+
+	Checks       map[string]experiments.CheckTotal `json:"checks,omitempty"`
+	CountedSeeds uint64                            `json:"counted_seeds"` // that Checks covers
+	Unexercised  []string                          `json:"checks_never_exercised"`
 }
 
 func totalsJSON(sc experiments.Scenario, f *runFlags, t *experiments.Totals, wall time.Duration, failures []failure) *HuntJSON {
@@ -166,7 +170,7 @@ func totalsJSON(sc experiments.Scenario, f *runFlags, t *experiments.Totals, wal
 		Operations: outcomes(t.Outcomes), CrashPoints: t.Kills + t.PowerOffs, Torn: t.Torn,
 		Struck: names(t.Struck), NeverStruck: names(t.NeverStruck()), Marks: t.Marks,
 		Missed: append([]string{}, t.Missed...), Failures: []groupJSON{}, Porcupine: t.PorcupineOps, Windows: windowsJSON(t),
-		Overloaded: t.Overloaded,
+		Overloaded: t.Overloaded, Checks: t.Checks, CountedSeeds: t.CountedSeeds, Unexercised: append([]string{}, t.Unexercised()...),
 	}
 	for _, x := range failures {
 		j.Failures = append(j.Failures, groupJSON{x.Check, x.Result.String(), x.Cause, x.Seeds, x.lines, x.file})

@@ -70,7 +70,7 @@ audits. Memory use stays constant. See the settings rate and history.keep.`,
 				return deploy(c.Context(), a, sc, &f)
 			}
 			if c.Flags().Changed("seeds") || f.csv != "" {
-				return hunt(c.Context(), a, sc, &huntFlags{runFlags: f})
+				return hunt(c.Context(), a, sc, &huntFlags{runFlags: f, verbose: f.watch.verbose})
 			}
 			return runOne(c.Context(), a, sc, &f)
 		},

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -91,6 +92,11 @@ const maxPlanLines = 12
 func shown(g *given, all bool) explanation {
 	b := g.b
 	v, s := b.Worst(), b.Told()
+	rest := b.Verdicts[1:]
+	if v.Green() { // the headline names no check
+		v, rest = checkers.Verdict{}, b.Verdicts
+	}
+
 	lines := explanation{b.Title()}
 	if s != nil {
 		lines = s.Text(story.Brief)
@@ -123,13 +129,16 @@ func shown(g *given, all bool) explanation {
 	}
 	lines = append(lines, plan...)
 	if !all {
-		return append(lines, "checks  "+others(b.Verdicts[1:]))
+		return append(lines, "checks  "+others(rest))
 	}
 	if b.First != nil {
 		lines = append(lines, indented("plan before shrinking", faults.Print(*b.First))...)
 	}
-	for _, v := range b.Verdicts[1:] {
+	for _, v := range rest {
 		lines = append(lines, strings.Split(v.String(), "\n")...)
+	}
+	if slices.ContainsFunc(b.Verdicts, func(v checkers.Verdict) bool { return v.Evidence.Judged != nil }) {
+		lines = append(lines, indented("judged", judgedLines(b.Verdicts))...)
 	}
 	if b.Edit != "" {
 		lines = append(lines, indented("planted bug", b.Edit)...)

@@ -64,6 +64,10 @@ func (b *Bundle) Expected() run.Expected {
 // in the check's.
 func (b *Bundle) Title() string {
 	v := b.Worst()
+	if v.Green() {
+		return fmt.Sprintf("%s seed %d: all checks hold", b.Plan.Scenario, b.originalSeed())
+	}
+
 	what := v.What
 	if s := b.Told(); s != nil && s.Verdict.Check == v.Check {
 		what = s.Verdict.What

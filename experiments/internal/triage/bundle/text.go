@@ -35,8 +35,12 @@ func (b *Bundle) Text() []byte {
 	if b.Real() {
 		again = "a run on real processes cannot be replayed exactly; simulate its plan: " + b.Replay("FILE")
 	}
-	out := fmt.Appendf(nil, "%s%d: a failed run (%v)\n%s\n%s; summary: tornpage show FILE\n\n",
-		header, Format, b.Env, cut(oneLine(b.Title()), titleWidth), again)
+	outcome := "failed"
+	if b.Worst().Green() {
+		outcome = "passing"
+	}
+	out := fmt.Appendf(nil, "%s%d: a %s run (%v)\n%s\n%s; summary: tornpage show FILE\n\n",
+		header, Format, outcome, b.Env, cut(oneLine(b.Title()), titleWidth), again)
 	add := func(name, text string, there bool) {
 		if there {
 			out = append(fmt.Appendf(out, "-- %s --\n", name), escape(text)...)

@@ -2,6 +2,7 @@ package bundle
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -11,9 +12,14 @@ import (
 // opsKey stands before the operations that show a breach.
 const opsKey = "ops="
 
-// verdictText writes a line for each check, and an indented one for each detail:
+// countLine matches the count of a check. It has the form of a first detail, so that
+// releases that know no counts can read the bundle.
+var countLine = regexp.MustCompile(`^judged=(0|[1-9][0-9]{0,17}) unit=(\S.*)$`)
+
+// verdictText writes a line for each check, and an indented one for its count and for each detail:
 //
 //	durable broken ops=17,4: op 17 wrote k3=41, which is gone
+//	  judged=12 unit=write
 //	  db opened boot 2 at event 3012
 //	pages holds
 func verdictText(vs []checkers.Verdict) string {
@@ -31,6 +37,9 @@ func verdictText(vs []checkers.Verdict) string {
 			b.WriteString(": " + what)
 		}
 		b.WriteByte('\n')
+		if j := v.Evidence.Judged; j != nil && oneLine(j.Unit) != "" {
+			fmt.Fprintf(&b, "  judged=%d unit=%s\n", j.Count, oneLine(j.Unit))
+		}
 		for _, d := range v.Details {
 			if d = oneLine(d); d != "" {
 				b.WriteString("  " + d + "\n")
@@ -53,8 +62,7 @@ func parseVerdicts(s *section) ([]checkers.Verdict, error) {
 	var vs []checkers.Verdict
 	for number, line := range s.lines() {
 		if detail, ok := strings.CutPrefix(line, "  "); ok && len(vs) > 0 {
-			v := &vs[len(vs)-1]
-			v.Details = append(v.Details, detail)
+			addDetail(&vs[len(vs)-1], detail)
 			continue
 		}
 		v, err := parseVerdict(line)
@@ -67,6 +75,18 @@ func parseVerdicts(s *section) ([]checkers.Verdict, error) {
 		return nil, s.errorf(0, "expected at least one verdict")
 	}
 	return vs, nil
+}
+
+// addDetail adds an indented line to its verdict, as the count or as a detail.
+func addDetail(v *checkers.Verdict, line string) {
+	match := countLine.FindStringSubmatch(line)
+	if match == nil || v.Evidence.Judged != nil || len(v.Details) > 0 {
+		v.Details = append(v.Details, line)
+		return
+	}
+
+	count, _ := strconv.ParseUint(match[1], 10, 64) // 18 digits always fit
+	v.Evidence.Judged = &checkers.Judged{Count: count, Unit: match[2]}
 }
 
 func parseVerdict(line string) (v checkers.Verdict, err error) {

@@ -283,6 +283,7 @@ func (w *watch) tell(more More, causes []run.Counterfactual) (*Story, error) {
 		Hash: fmt.Sprintf("%016x", r.Hash), Events: r.Events, Virtual: r.Virtual, Same: r.Hash == w.first.Hash,
 		Replay: cmp.Or(more.Replay, "tornpage replay failing.plan"), First: more.First, Last: cmp.Or(more.Last, w.size()),
 		Neighbour: more.Neighbour, Chance: more.Chance, Verdict: w.words(w.verdict), Settings: w.settings(), Marks: w.marks(),
+		Counts: countsOf(w.first.Checks()),
 	}
 	for _, v := range w.first.Checks()[1:] {
 		if !v.Green() {
