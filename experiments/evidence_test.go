@@ -109,13 +109,13 @@ func lastClientEvent(r *Result) (event uint64) {
 	return event
 }
 
-// lastEventWithoutReads returns the last event of the workload at which no read has returned.
+// lastEventWithoutReads returns the event at which the workload calls its first read, or else its last operation.
 // Some clients read whatever the share of writes, such as those of replicas.
 func lastEventWithoutReads(r *Result) uint64 {
 	event := lastClientEvent(r)
 	for _, o := range r.History.Ops {
 		if o.Reads() || o.Kind == checkers.CAS {
-			event = min(event, uint64(o.Return-1))
+			event = min(event, uint64(o.Call))
 		}
 	}
 	return event

@@ -291,8 +291,8 @@ func TestSleepingScriptIsNoStall(t *testing.T) {
 
 func TestUntestedProgressWarns(t *testing.T) {
 	v := progressUnder(t, ingest.Workload(), "clients=1 ops=2 after=0", func(*sim.World) {})
-	require.Equal(t, checkers.Holds, v.Result)
-	require.Contains(t, v.What, "no client committed")
+	require.True(t, v.Vacuous())
+	require.Contains(t, v.String(), "no client committed")
 }
 
 // scriptParams returns the settings that make the workload sql run a script.

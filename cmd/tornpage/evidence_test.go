@@ -52,7 +52,7 @@ func TestHuntNamesOnlyChecksThatApply(t *testing.T) {
 }
 
 func TestPassingBundleNamesNoCheck(t *testing.T) {
-	writeRegisterPlan(t, "seed 1\nconfig ops=20\n")
+	writeRegisterPlan(t, "seed 1\n")
 	expectExit(t, app.ExitClean, "export run.plan --to bundle --out run.bundle")
 
 	stdout, _ := expectExit(t, app.ExitClean, "show run.bundle")

@@ -72,7 +72,7 @@ func TestHuntShrinksAPlanAndKeepsItsSettings(t *testing.T) {
 func TestHuntOfAPlanRequiresNoMarks(t *testing.T) {
 	withPlan(t, killPlan)
 	_, stderr := expectExit(t, app.ExitClean, "hunt mine.plan --seeds 60")
-	require.Equal(t, "next: tornpage hunt mine.plan --seed 65 --seeds 60\n", stderr)
+	require.Equal(t, "warning: checks that no seed exercised: checkpoints\nnext: tornpage hunt mine.plan --seed 65 --seeds 60\n", stderr)
 }
 
 func TestHuntOfAPlanResumesAndMerges(t *testing.T) {
