@@ -18,6 +18,8 @@
 //	story.json*  the run told, as package story has it, without porcupine's picture
 //	hashes*      a Course: the running hash after each event, shortened
 //
+// The comment has a line "happened: JSON" for each of the run's experiments.Statements.
+//
 // A run on real machines has no hashes: nothing can repeat it to the byte, and
 // its plan runs as a simulated twin.
 //

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"tornpage/checkers"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/recording"
 )
 
@@ -37,7 +37,7 @@ func explainDelayedAck(runs []*recording.Recording) (Figure, []Step, error) {
 	if withTwo == 0 || withTwo > 2*healthy || withThree < 3*withTwo {
 		return Figure{}, nil, fmt.Errorf("median latencies were %s, %s and %s", formatTime(healthy), formatTime(withTwo), formatTime(withThree))
 	}
-	write, read := findTimedOutCommit(r.Result.History.Ops)
+	write, read := exampleOps(r, narrative.UnknownWrites)
 	if write == nil {
 		return Figure{}, nil, errors.New("no client read a write that had timed out")
 	}
@@ -77,17 +77,4 @@ func explainDelayedAck(runs []*recording.Recording) (Figure, []Step, error) {
 		stepf(0, read.End, operationsView(read.End, timedOut, operationLane(*read, read.End, Good, "a later read of key %d returns %d", write.Keys[0], write.Values[0])),
 			"This write did commit: a later read returns %d. A lost request would have caused the same timeout.", write.Values[0]),
 	}, nil
-}
-
-// findTimedOutCommit returns a write with an unknown outcome and a read that saw it.
-func findTimedOutCommit(ops []checkers.Op) (write, read *checkers.Op) {
-	for i, op := range ops {
-		if !op.Writes() || op.Outcome != checkers.Unknown {
-			continue
-		}
-		if j := slices.IndexFunc(ops, func(o checkers.Op) bool { return slices.Contains(o.Results, op.Values[0]) }); j >= 0 {
-			return &ops[i], &ops[j]
-		}
-	}
-	return nil, nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"tornpage/experiments/design/ndb"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/recording"
 )
 
@@ -41,9 +42,11 @@ func explainGCPLoss(runs []*recording.Recording) (Figure, []Step, error) {
 	f.Legend = []State{{"down", Bad}, {"up", Good}}
 	f.addStates("d1", r.Node("d1").Up.At)
 	f.addStates("d2", r.Node("d2").Up.At)
-	lost, fewer := r.Result.Rollbacks[0], runs[frequent].Result.Rollbacks[0]
-	if lost.Commits <= fewer.Commits {
-		return f, nil, fmt.Errorf("the runs lost %d and %d commits", lost.Commits, fewer.Commits)
+	loss, _ := r.Statements.Find(narrative.LostCommits)
+	smallerLoss, _ := runs[frequent].Statements.Find(narrative.LostCommits)
+	lost, fewer := loss.Numbers["before_final_power_cut"], smallerLoss.Numbers["before_final_power_cut"]
+	if lost <= fewer {
+		return f, nil, fmt.Errorf("the runs lost %d and %d commits", lost, fewer)
 	}
 	unsaved := r.Gauge("", ndb.UnsavedCommits)
 	syncs := func(run int) int { return len(runs[run].Marks("d1", "hotlog.synced").Between(0, power.From)) }
@@ -61,11 +64,11 @@ func explainGCPLoss(runs []*recording.Recording) (Figure, []Step, error) {
 		stepf(rare, power.From, chartView(inMemory), "Node d1 has them too. Each drop in the chart is a global checkpoint (GCP), which writes the commits to disk."),
 		stepf(rare, power.From, clusterView(nodes...), "Both zones lose power while %d commits are newer than the last GCP.", unsaved.At(power.From)).
 			ask("Both data nodes restart from disk. Which acknowledged commits are lost?", 1, "None", "Those since the last GCP", "All"),
-		stepf(rare, restored, barsView("Commits before the power failure", Bar{"acknowledged", count(r.Commits.Between(0, power.To)), "commits"}, Bar{"lost", float64(lost.Commits), "commits"}),
-			"The cluster restarts from the last GCP. It loses %d commits: %d whole epochs (batches of commits), or %s of work.", lost.Commits, lost.Epochs, formatTime(lost.Span)),
+		stepf(rare, restored, barsView("Commits before the power failure", Bar{"acknowledged", count(r.Commits.Between(0, power.To)), "commits"}, Bar{"lost", float64(lost), "commits"}),
+			"The cluster restarts from the last GCP. It loses %d commits: %d whole epochs (batches of commits), or %s of work.", lost, loss.Numbers["epochs"], formatTime(loss.Numbers.Duration("span"))),
 		stepf(frequent, runs[frequent].Marks("d1", "ndb.restored").Next(power.To),
-			barsView("Acknowledged commits lost", Bar{rareLabel, float64(lost.Commits), "commits"}, Bar{frequentLabel, float64(fewer.Commits), "commits"}),
-			"With a %s, the same failure loses %d commits.", frequentLabel, fewer.Commits),
+			barsView("Acknowledged commits lost", Bar{rareLabel, float64(lost), "commits"}, Bar{frequentLabel, float64(fewer), "commits"}),
+			"With a %s, the same failure loses %d commits.", frequentLabel, fewer),
 		stepf(frequent, power.From, barsView("Disk syncs on d1 before the power failure", Bar{rareLabel, float64(syncs(rare)), "syncs"}, Bar{frequentLabel, float64(syncs(frequent)), "syncs"}),
 			"The price is disk work: %d syncs instead of %d.", syncs(frequent), syncs(rare)),
 	}, nil

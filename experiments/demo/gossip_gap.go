@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/recording"
 )
 
@@ -29,13 +30,12 @@ func explainGossipGap(runs []*recording.Recording) (Figure, []Step, error) {
 	const node = "s6"
 	r := runs[0]
 	cut := r.Faults[0]
-	fetched := r.Marks(node, "quorum.gossip-filled").Next(cut.To)
-	stored := r.Stored(node, fetched)
-	first := slices.Index(stored, false)
-	if first < 1 || !slices.Contains(stored[first:], true) {
+	gap, _ := r.Statements.Find(narrative.LogGap)
+	fetched, missing := gap.To, int(gap.Numbers["records"])
+	first, repaired := slices.Index(r.Stored(node, fetched), false), fetched+settleTime/2
+	if missing == 0 || first < 1 {
 		return Figure{}, nil, errors.New("gossip filled no gap")
 	}
-	missing, repaired := slices.Index(stored[first:], true), fetched+settleTime/2
 	if slices.Contains(r.Stored(node, repaired)[:first+missing], false) {
 		return Figure{}, nil, errors.New("the gap remained after gossip")
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/recording"
 )
 
@@ -39,10 +40,10 @@ var (
 func explainQuorumLoss(runs []*recording.Recording) (Figure, []Step, error) {
 	r := runs[0]
 	zone, node := r.Faults[0], r.Faults[1]
-	withFour := r.Commits.Between(zone.From+settleTime, node.From)
-	resumed := r.Commits.Next(node.From + settleTime)
+	stall, stalled := r.Statements.Find(narrative.Stall)
+	resumed := stall.To
 	switch {
-	case len(withFour) == 0:
+	case stalled && stall.From < (zone.From+node.From)/2:
 		return Figure{}, nil, errors.New("commits stopped when the zone failed")
 	case resumed < node.To:
 		return Figure{}, nil, errors.New("commits continued on three nodes")

@@ -3,11 +3,11 @@ package demo
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/recording"
 )
 
@@ -30,13 +30,12 @@ var replicaView = Demo{
 
 func explainReplicaView(runs []*recording.Recording) (Figure, []Step, error) {
 	r := runs[0]
-	delay, ops := r.Faults[0], r.Result.History.Ops
+	delay := r.Faults[0]
 	lag := func(at time.Duration) int64 { return max(0, r.Durable.At(at)-r.Node("replica").Applied.At(at)) }
-	stale := slices.IndexFunc(ops, func(op checkers.Op) bool { return op.Start > delay.From && missedWrite(ops, op) != nil })
-	if stale < 0 {
+	write, read := exampleOps(r, narrative.StaleReads)
+	if write == nil || write.Worker != read.Worker {
 		return Figure{}, nil, errors.New("no replica read missed the client's own write")
 	}
-	read, write := ops[stale], missedWrite(ops, ops[stale])
 	plain := r.Latencies(func(op *checkers.Op) bool { return op.Kind == checkers.View && op.AtLeast == 0 })
 	withLSN := r.Latencies(func(op *checkers.Op) bool { return op.Kind == checkers.View && op.AtLeast != 0 })
 	fast, slow := plain.Between(delay.From, delay.To).Median(), withLSN.Between(delay.From, delay.To).Peak()
@@ -57,7 +56,7 @@ func explainReplicaView(runs []*recording.Recording) (Figure, []Step, error) {
 		stepf(0, read.Start, operationsView(read.Start, written), "Client c%d writes %d keys in one transaction, which commits at LSN %v. The replica has applied the WAL up to %s.",
 			write.Worker, len(write.Keys), write.Token, applied).
 			ask("The client now reads the same keys on the replica. What does it get?", 0, "All old values", "All new values", "Some old, some new"),
-		stepf(0, read.End, operationsView(read.End, written, operationLane(read, read.End, Bad, "c%d reads %s at LSN %v", read.Worker, formatValues(read.Results), read.Token)),
+		stepf(0, read.End, operationsView(read.End, written, operationLane(*read, read.End, Bad, "c%d reads %s at LSN %v", read.Worker, formatValues(read.Results), read.Token)),
 			"The replica reads every key at its own LSN, %v, so the client gets only older values.", read.Token),
 		stepf(0, delay.To, barsView("Latency of replica reads during the delay", millisBar("plain read, median", fast), millisBar("read with an LSN, slowest", slow.Value)),
 			"To see its own writes, a client sends its last LSN. Such a read waits for the replica, for up to %s.", formatTime(slow.Value)),
@@ -68,17 +67,4 @@ func explainReplicaView(runs []*recording.Recording) (Figure, []Step, error) {
 // formatValues lists the values of an operation's keys, separated by commas.
 func formatValues[T any](values []T) string {
 	return strings.ReplaceAll(strings.Trim(fmt.Sprint(values), "[]"), " ", ", ")
-}
-
-// missedWrite returns an earlier commit of the same client and keys that a replica read did not see, or nil.
-func missedWrite(ops []checkers.Op, read checkers.Op) *checkers.Op {
-	if read.Kind != checkers.View || read.Outcome != checkers.Committed {
-		return nil
-	}
-	for i, op := range ops {
-		if op.Writes() && op.Worker == read.Worker && op.Return <= read.Call && op.Token > read.Token && slices.Equal(op.Keys, read.Keys) {
-			return &ops[i]
-		}
-	}
-	return nil
 }

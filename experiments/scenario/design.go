@@ -64,10 +64,12 @@ type (
 // The values of MarkMeaning.Event.
 const (
 	PageDamaged   = narrative.PageDamaged   // the page just read failed its verification
+	RedoBegun     = narrative.RedoBegun     // the server begins to replay its WAL
 	PagesRedone   = narrative.PagesRedone   // the pages overwritten so far without a read came from WAL records
 	PagesRestored = narrative.PagesRestored // such pages came from Source
 	LogGapFound   = narrative.LogGapFound   // the server has received WAL, but lacks earlier records
 	LogGapFilled  = narrative.LogGapFilled  // the server has caught up from Source
+	LogGapClosed  = narrative.LogGapClosed  // its log has no gap any more
 	LogResent     = narrative.LogResent     // the server has sent unacknowledged WAL again
 )
 

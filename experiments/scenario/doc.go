@@ -26,6 +26,8 @@
 //
 //   - Checks: For each check that Topology.Verdicts returns, the rule and the sentence that
 //     a failure report shows.
+//   - Marks: What its marks mean, such as "the pages just written came from the double-write buffer".
+//     A run then says how torn pages were repaired, and who filled a gap in a log.
 //   - Aliases: Other names for its settings, such as the parameters of the system that it
 //     models. They work in plans, --set and --vary.
 //   - Notes: Text that a study prints below its tables.

@@ -26,7 +26,6 @@ func Design() scenario.Design {
 			{Name: "volume", Rule: "a restored volume reads as its snapshot plus the later writes", Violation: "A restored volume returned wrong data."},
 			{Name: "chunk-map", Rule: "the chunk map records exactly the chunks that are synced", Violation: "A crash now could have left the restored volume with wrong data."},
 		},
-		Marks:  local.Marks(),
 		Offers: scenario.ComputeFeatures, Settings: append(local.Settings(), scenario.Declare(readSettings)...),
 		Faults: targets, Build: build,
 	}

@@ -6,19 +6,57 @@ import (
 	"tornpage/engine/quorum/node"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/scenario"
 )
 
-// gossipMark is reached when a storage node has received WAL that it lacked from a peer.
-const gossipMark = "quorum.gossip-filled"
+const (
+	gapMark    = "quorum.gap"           // a storage node has stored WAL that follows a gap
+	gossipMark = "quorum.gossip-filled" // it has received WAL that it lacked from a peer
+)
 
 // volumeMarks returns the meanings of the marks that the three designs share.
 func volumeMarks() scenario.MarkMeanings {
 	return scenario.MarkMeanings{
-		"quorum.gap":    {Event: scenario.LogGapFound},
+		gapMark:         {Event: scenario.LogGapFound},
 		gossipMark:      {Event: scenario.LogGapFilled, Source: "a peer"},
 		"quorum.filled": {Event: scenario.LogGapFilled, Source: "a copy of a peer's pages"},
 		"quorum.resent": {Event: scenario.LogResent},
+	}
+}
+
+// gapWatcher tells a run's statements what the marks of one boot of a storage node do not:
+// how many records gossip has fetched, and when a gap has closed.
+type gapWatcher struct {
+	log      *narrative.Log // nil: the run has no statements
+	node     string
+	observer *node.Observer
+
+	open    bool      // the node has a gap
+	offered []wal.LSN // the missing records in the latest answer of a peer
+}
+
+// receive is called before the node handles a message.
+func (w *gapWatcher) receive(message []byte) {
+	if w.log != nil && wire.KindOf(message) == wire.Fill {
+		w.offered = missingRecords(w.observer, message)
+	}
+}
+
+func (w *gapWatcher) mark(name string) {
+	switch name {
+	case gapMark:
+		w.open = w.log != nil
+	case gossipMark:
+		w.log.RecordsFetched(w.node, w.offered)
+	}
+}
+
+// handled is called after the node has handled a message.
+func (w *gapWatcher) handled() {
+	if w.open && !slices.ContainsFunc(w.observer.Segments(), func(s node.Segment) bool { return len(s.Loose) > 0 }) {
+		w.open = false
+		w.log.GapClosed(w.node)
 	}
 }
 

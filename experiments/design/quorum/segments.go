@@ -61,7 +61,8 @@ func (c *protocolChecker) runNode(m host.Machine, cfg node.Config) {
 		c.lookUpNodes(m)
 		n := c.nodes[slices.Index(cfg.Nodes, m.Name())]
 		cfg.Observer = new(node.Observer)
-		m = &checkedNode{Machine: n.attach(m), n: n, observer: cfg.Observer, storagePort: c.port(), doubtful: map[uint64]wire.Message{}}
+		gaps := gapWatcher{log: c.env.Recorder.Narrative, node: m.Name(), observer: cfg.Observer}
+		m = &checkedNode{Machine: n.attach(m), n: n, gaps: gaps, observer: cfg.Observer, storagePort: c.port(), doubtful: map[uint64]wire.Message{}}
 	}
 	node.Run(m, cfg)
 }
@@ -73,7 +74,7 @@ type checkedNode struct {
 	observer    *node.Observer
 	storagePort host.Port
 	in, out     wire.Message
-	fetched     []wal.LSN // the records that the latest answer of a peer adds
+	gaps        gapWatcher
 
 	recall   *recall                 // nil unless the node may have lost a promise
 	obeying  bool                    // it is known to answer writers
@@ -89,14 +90,12 @@ type recall struct {
 	complete          bool
 }
 
-// Mark checks the disk of pages after a flush, and counts the records that gossip has fetched.
+// Mark checks the disk of pages after a flush.
 func (m *checkedNode) Mark(name string) {
 	if name == "blocks.flushed" {
 		m.n.checkFlushed()
 	}
-	if name == gossipMark {
-		m.n.c.env.Recorder.Narrative.RecordsFetched(m.Name(), m.fetched)
-	}
+	m.gaps.mark(name)
 	m.Machine.Mark(name)
 }
 
@@ -108,11 +107,10 @@ func (m *checkedNode) Handle(port host.Port, f func(host.Addr, []byte)) {
 	}
 	m.recovered()
 	m.Machine.Handle(port, func(from host.Addr, b []byte) {
-		kind := wire.KindOf(b)
-		if kind == wire.Fill && m.n.c.env.Recorder.Narrative != nil {
-			m.fetched = missingRecords(m.observer, b)
-		}
-		if kind == wire.Fill || kind == wire.Copied || wire.Decode(b, &m.in) != nil {
+		m.gaps.receive(b)
+		defer m.gaps.handled()
+
+		if kind := wire.KindOf(b); kind == wire.Fill || kind == wire.Copied || wire.Decode(b, &m.in) != nil {
 			f(from, b)
 			return
 		}

@@ -1,22 +1,19 @@
 package dbrun
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
 	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/scenario"
 )
 
 // narrativeSystem collects what the design and the workload add to the statements of a checked run.
 func (x *Run) narrativeSystem() narrative.System {
-	s := narrative.System{Marks: x.Spec.Design.Marks, Roles: map[string]string{}}
-	for _, d := range x.Topology.Dependencies {
-		for _, node := range d.Nodes {
-			s.Roles[node] = d.Role
-		}
-	}
+	s := narrative.System{Marks: x.Spec.Design.Marks, Roles: rolesOf(x.Topology.Dependencies), LossesAreKnown: true, Timeout: x.Settings.Timeout}
 	if !x.Spec.OwnEngine() {
 		s.OneWriter, s.PageAt = true, pageAt
 		s.CommitsAreOperations = !x.Spec.Relational // the key-value table has no DDL
@@ -32,6 +29,19 @@ func (x *Run) narrativeSystem() narrative.System {
 		s.Ledger = d.Journal
 	}
 	return s
+}
+
+// rolesOf merges the dependencies on servers of one role, such as several node groups.
+func rolesOf(dependencies []scenario.Dependency) (roles []narrative.Role) {
+	for _, d := range dependencies {
+		i := slices.IndexFunc(roles, func(r narrative.Role) bool { return r.Name == d.Role })
+		if i < 0 {
+			i, roles = len(roles), append(roles, narrative.Role{Name: d.Role})
+		}
+		roles[i].Servers = append(roles[i].Servers, d.Nodes...)
+		roles[i].Spares = roles[i].Spares || len(d.Nodes) > d.Copies
+	}
+	return roles
 }
 
 // pageAt knows the data files of package local: "rel-N", and "rel-N_vm" for a visibility map.

@@ -1,5 +1,51 @@
-// Package narrative says what happened in a run, in at most eight sentences.
+// Package narrative says what happened in a run, in at most eight sentences. It links no database.
 //
-// A Log watches the run. Afterwards Tell derives a Statement of each Kind from it and from the history.
-// What did not happen is left out, and so is what the run does not prove.
+// A Log watches the run. Afterwards Tell derives at most one Statement of each Kind from the log, the
+// history and the design's MarkMeanings. What did not happen is left out, and so is what the run does
+// not prove. The final power cut, which ends every run, is named apart or left out.
+//
+// # Writes
+//
+// A write is a put, a compare-and-set, or a transaction that its workload reports as changing data. It is
+// acknowledged when its client learns that it has committed; a compare-and-set must also have swapped. If the
+// workload cannot tell writes from reads, all its operations count, and the text calls them so.
+//
+// # The statements
+//
+// Each paragraph ends with the names of the statement's Numbers.
+//
+// Stall: a time without an acknowledged write, in which clients waited for the writer. A client waits while its write or its
+// unanswered read is in flight, and while it fails to connect to the writer; not while it thinks, has finished, is down or
+// is paused. Pauses of up to 50 ms between waits belong to the stall. Clients must have waited for 100 ms, and for five times
+// the median latency of the commits that met no fault; or ten writes must have failed over that time. The longest stall is
+// described, with the servers that were down together for most of it (stalls, longest_ns, total_ns, servers_down, down_ns).
+//
+// Failover: a server opens as the writer, and the previous writer was another (failovers).
+//
+// TornPages: 8 KiB blocks that a power cut left as a mixture of versions. A page of a data file is followed through the
+// trace. If it is overwritten before it is read, the server's next repair mark says with what. If it is read first, a
+// PageDamaged mark says that it was not repaired. Of other blocks, such as those of the WAL, only the tear is stated
+// (torn, by_final_power_cut, and those of restored_from_image, rebuilt, restored, overwritten, not_repaired, read_back,
+// not_read, undetermined and other_blocks that are not 0).
+//
+// LogGap: a server's marks from LogGapFound or LogGapFilled to LogGapClosed. A gap that closes by itself within 10 ms is only
+// reordering, and is left out. The gap with the most records is described (filled, not_fetched, resent, and records if known).
+//
+// LostCommits: the commits in the run's rollbacks, which its design reports as the price of its settings
+// (before_final_power_cut with its epochs and span_ns, and by_final_power_cut).
+//
+// UnknownWrites: writes whose outcome their clients never learned. One has committed if a read or an audit shows it, and had no
+// effect if the audit after the final power cut shows what it would have replaced. Where every commit in the WAL belongs to
+// one operation, the commits that nobody acknowledged give the exact number. Ops are a write and a read that saw it
+// (unknown, committed, no_effect, undetermined).
+//
+// StaleReads: a replica read is stale if its snapshot LSN precedes a write to one of its keys that was acknowledged before the
+// read began. A transaction without keys reads everything. Its age is the time from the earliest such acknowledgement to the
+// start of the read. Ops are a write and a read that missed it, of one client if possible
+// (replica_reads, stale, oldest_ns, missed_own_write).
+//
+// SlowestCommit: the acknowledged write with the longest time from its call to its return. Ops is that write
+// (commits, slowest_ns, median_ns).
+//
+// Reading route: statement.go, system.go, log.go, tell.go; then one file for each kind.
 package narrative

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"tornpage/checkers"
-	"tornpage/internal/format"
 )
 
 // failover states the changes of the writer before the final power cut.
@@ -24,7 +23,7 @@ func (t *teller) failover() (Statement, bool) {
 	for i := 1; i < len(writers); i++ {
 		if old, next := writers[i-1], writers[i]; old.Host != next.Host {
 			opened := t.Log.timeOf(next.OpenedAt)
-			changes = append(changes, fmt.Sprintf("from %s to %s at %s", old.Host, next.Host, format.Duration(opened)))
+			changes = append(changes, fmt.Sprintf("from %s to %s at %s", old.Host, next.Host, formatTime(opened)))
 			handovers = append(handovers, span{t.Log.timeOf(max(old.OpenedAt, t.lastCommitBefore(next.OpenedAt))), opened})
 		}
 	}

@@ -17,20 +17,20 @@ func (t *teller) slowestCommit() (Statement, bool) {
 		return Statement{}, false
 	}
 	sorted := slices.SortedStableFunc(slices.Values(t.commits), byLatency)
-	slowest, median := t.duration(sorted[len(sorted)-1]), t.duration(sorted[len(sorted)/2]).length()
+	op := sorted[len(sorted)-1]
+	slowest, median := t.duration(op), t.duration(sorted[len(sorted)/2]).length()
 
 	subject := "commit"
-	if t.noun == "operation" {
+	if t.noun == anyOperation {
 		subject = "successful operation"
 	}
 	actions, during := t.faultsIn(slowest)
-	text := fmt.Sprintf("The slowest %s took %s, from %s to %s%s",
-		subject, format.Duration(slowest.length()), format.Duration(slowest.from), format.Duration(slowest.to), during)
+	text := fmt.Sprintf("The slowest %s took %s, starting at %s%s", subject, format.Duration(slowest.length()), formatTime(slowest.from), during)
 	if len(sorted) > 1 {
 		text += fmt.Sprintf("; the median of %s was %s", format.Plural(len(sorted), "acknowledged "+t.noun), format.Duration(median))
 	}
 
-	return Statement{Kind: SlowestCommit, Text: text, From: slowest.from, To: slowest.to, Faults: actions, Numbers: Numbers{
+	return Statement{Kind: SlowestCommit, Text: text, From: slowest.from, To: slowest.to, Faults: actions, Ops: []int64{op.ID}, Numbers: Numbers{
 		"commits": int64(len(sorted)), "slowest_ns": int64(slowest.length()), "median_ns": int64(median),
 	}}, true
 }

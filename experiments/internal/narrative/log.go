@@ -112,6 +112,13 @@ func (l *Log) WriterUnreachable(client string, since time.Duration) {
 	}
 }
 
+// GapClosed stands for a LogGapClosed mark, where a design observes that from outside of its server.
+func (l *Log) GapClosed(process string) {
+	if l != nil {
+		l.reach(reachedMark{MarkMeaning{Event: LogGapClosed}, l.now(), process})
+	}
+}
+
 // RecordsFetched is optionally called at a LogGapFilled mark, with the end of each WAL record that the server had lacked.
 func (l *Log) RecordsFetched(process string, ends []page.LSN) {
 	if l != nil {
@@ -140,8 +147,8 @@ func (l *Log) timeOf(event int64) time.Duration {
 
 func (l *Log) reach(m reachedMark) {
 	switch m.Event {
-	case PageDamaged, PagesRedone, PagesRestored:
-		l.tears.reach(m)
+	case PageDamaged, RedoBegun, PagesRedone, PagesRestored:
+		l.tears.reach(l.world, m)
 	default:
 		l.marks = append(l.marks, m)
 	}

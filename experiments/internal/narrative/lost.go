@@ -42,8 +42,12 @@ func (t *teller) lostCommits() (Statement, bool) {
 		return Statement{}, false
 	}
 	s := Statement{Kind: LostCommits, From: t.cutAt, To: t.cutAt, Numbers: Numbers{
-		"lost": int64(t.Rollbacks.Commits()), "by_final_power_cut": int64(final.Commits()),
+		"before_final_power_cut": int64(planned.Commits()), "by_final_power_cut": int64(final.Commits()),
 	}}
+	for _, r := range planned {
+		s.Numbers["epochs"] += int64(r.Epochs)
+		s.Numbers["span_ns"] += int64(r.Span)
+	}
 
 	var clauses []string
 	if planned != nil {
@@ -109,7 +113,10 @@ func (t *teller) describeRecoveries(rs Losses, s *Statement) string {
 		outages = append(outages, span{t.Log.timeOf(t.lastCommitBefore(r.Event)), at})
 	}
 	whole := hull(found)
-	actions, during := t.faultsIn(outages...)
-	s.From, s.To, s.Faults = whole.from, whole.to, actions
-	return text + " " + describeSpan(whole) + strings.Replace(during, "during", "after", 1)
+	s.From, s.To = whole.from, whole.to
+	text += " " + describeSpan(whole)
+	if s.Faults, _ = t.activeIn(outages, 0); s.Faults != nil {
+		text += ", after " + listFaults(s.Faults)
+	}
+	return text
 }

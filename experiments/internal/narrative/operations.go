@@ -7,6 +7,9 @@ import (
 	"tornpage/checkers"
 )
 
+// anyOperation is the noun of a workload whose writes cannot be told from its reads.
+const anyOperation = "operation"
+
 // findWrites sets writes, commits and noun. If the workload does not tell its writes from its
 // reads, all the clients' operations count, and the noun says so.
 func (t *teller) findWrites() {
@@ -25,7 +28,7 @@ func (t *teller) findWrites() {
 	}
 	switch {
 	case t.Writes == nil && others > 0:
-		t.noun, isWrite = "operation", func(op *checkers.Op) bool { return op.Worker != 0 }
+		t.noun, isWrite = anyOperation, func(op *checkers.Op) bool { return op.Worker != 0 }
 	case others > 0 && writingOthers == others: // a user's script may only read
 		t.noun = "transaction"
 	default:
@@ -38,7 +41,7 @@ func (t *teller) findWrites() {
 			continue
 		}
 		t.writes = append(t.writes, op)
-		if op.Outcome == checkers.Committed && (!isFailedCAS(op) || t.noun == "operation") {
+		if op.Outcome == checkers.Committed && (!isFailedCAS(op) || t.noun == anyOperation) {
 			t.commits = append(t.commits, op)
 		}
 	}

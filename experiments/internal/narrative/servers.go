@@ -3,6 +3,7 @@ package narrative
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -39,24 +40,27 @@ func (t *teller) serversDown(s span) (servers []string, longest time.Duration) {
 
 // describeServers returns the subject and verb of a clause: "3 of 6 storage nodes and replica were".
 func (t *teller) describeServers(servers []string) string {
-	members, affected := map[string]int{}, map[string]int{}
-	for _, role := range t.Roles {
-		members[role]++
-	}
-
-	var roles, names []string
-	for _, server := range servers {
-		role := t.Roles[server]
-		if members[role] < 2 {
-			names = append(names, server)
-		} else if affected[role]++; affected[role] == 1 {
-			roles = append(roles, role)
-		}
-	}
-
 	var subjects []string
-	for _, role := range roles {
-		subjects = append(subjects, fmt.Sprintf("%d of %d %ss", affected[role], members[role], role))
+	others := slices.Clone(servers)
+	for _, role := range t.Roles {
+		inRole := func(server string) bool { return slices.Contains(role.Servers, server) }
+		first := slices.IndexFunc(others, inRole)
+		if first < 0 || len(role.Servers) == 1 {
+			continue
+		}
+
+		name, before := others[first], len(others)
+		others = slices.DeleteFunc(others, inRole)
+		subject := fmt.Sprintf("%d of %d %ss", before-len(others), len(role.Servers), role.Name)
+		if role.Spares {
+			subject += " (counting spares)"
+		} else if before-len(others) == 1 {
+			subject += " (" + name + ")"
+		}
+		subjects = append(subjects, subject)
 	}
-	return shortList(append(subjects, names...), "other") + " " + wasOrWere(len(servers))
+	if len(others) > 0 {
+		subjects = append(subjects, shortList(others, "other server"))
+	}
+	return strings.Join(subjects, " and ") + " " + wasOrWere(len(servers))
 }

@@ -3,8 +3,6 @@ package narrative
 import (
 	"math"
 	"time"
-
-	"tornpage/internal/format"
 )
 
 // forever is the end of a span that has not ended.
@@ -15,6 +13,8 @@ type span struct{ from, to time.Duration }
 
 func (s span) length() time.Duration { return s.to - s.from }
 
+func (s span) contains(at time.Duration) bool { return s.from <= at && at <= s.to }
+
 func (s span) overlaps(o span) bool { return s.from <= o.to && o.from <= s.to }
 
 // hull returns the shortest span that contains some spans.
@@ -24,13 +24,4 @@ func hull(spans []span) span {
 		whole = span{min(whole.from, s.from), max(whole.to, s.to)}
 	}
 	return whole
-}
-
-// describeSpan returns "at 1s" or "between 1s and 2s".
-func describeSpan(s span) string {
-	from, to := format.Duration(s.from), format.Duration(s.to)
-	if from == to {
-		return "at " + from
-	}
-	return "between " + from + " and " + to
 }

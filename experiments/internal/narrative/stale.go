@@ -1,26 +1,59 @@
 package narrative
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sort"
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/engine/page"
 	"tornpage/internal/format"
 )
 
+// staleRead is a replica read with a write that it missed.
+type staleRead struct{ read, write *checkers.Op }
+
+// age returns for how long the write had been acknowledged when the read began.
+func (s staleRead) age() time.Duration { return s.read.Start - s.write.End }
+
+func byAge(a, b staleRead) int { return cmp.Compare(a.age(), b.age()) }
+
 // staleReads states the replica reads that missed an acknowledged write.
 func (t *teller) staleReads() (Statement, bool) {
-	// highest[i] is the highest commit LSN up to commits[i]. A read has missed nothing before that exceeds its own.
-	highest := make([]uint64, len(t.commits))
+	reads, stale, ownWrites := t.findStaleReads()
+	if stale == nil {
+		return Statement{}, false
+	}
+	var spans []span
+	for _, s := range stale {
+		spans = append(spans, t.duration(s.read))
+	}
+	stalest := slices.MaxFunc(stale, byAge)
+
+	s := Statement{Kind: StaleReads, Numbers: Numbers{
+		"replica_reads": int64(reads), "stale": int64(len(stale)), "oldest_ns": int64(stalest.age()), "missed_own_write": int64(len(ownWrites)),
+	}}
+	s.Text = fmt.Sprintf("%s of %s %s stale, by up to %s, %s",
+		format.Count(len(stale)), format.Plural(reads, "replica read"), wasOrWere(len(stale)), format.Duration(stalest.age()), t.locate(&s, spans))
+	if ownWrites != nil {
+		s.Text += fmt.Sprintf("; %s missed a write of the same client", format.Count(len(ownWrites)))
+		stalest = slices.MaxFunc(ownWrites, byAge)
+	}
+	s.Ops = []int64{stalest.write.ID, stalest.read.ID}
+	return s, true
+}
+
+// findStaleReads counts the replica reads whose snapshots are known. It returns those that missed
+// any write, and those that missed one of their own client, each with the earliest such write.
+func (t *teller) findStaleReads() (reads int, stale, ownWrites []staleRead) {
+	// highest[i] is the highest LSN up to commits[i], so that a read can skip the commits that it surely has.
+	highest := make([]page.LSN, len(t.commits))
 	for i, op := range t.commits {
-		highest[i] = max(uint64(op.Token), highest[max(0, i-1)])
+		highest[i] = max(op.Token, highest[max(0, i-1)])
 	}
 
-	var reads int
-	var stale []span
-	var oldest time.Duration
 	for i := range t.History.Ops {
 		read := &t.History.Ops[i]
 		if read.Outcome != checkers.Committed || read.Token == 0 || !t.onReplica(read) || t.isOtherWrite(read) {
@@ -28,28 +61,17 @@ func (t *teller) staleReads() (Statement, bool) {
 		}
 		reads++
 
-		first := sort.Search(len(highest), func(i int) bool { return highest[i] > uint64(read.Token) })
-		for _, write := range t.commits[first:] {
-			if write.Return >= read.Call {
-				break
-			}
-			if t.misses(read, write) {
-				stale, oldest = append(stale, t.duration(read)), max(oldest, read.Start-write.End)
-				break
-			}
+		from := sort.Search(len(highest), func(i int) bool { return highest[i] > read.Token })
+		to := sort.Search(len(t.commits), func(i int) bool { return t.commits[i].Return >= read.Call })
+		missed := slices.DeleteFunc(slices.Clone(t.commits[min(from, to):to]), func(w *checkers.Op) bool { return !t.misses(read, w) })
+		if len(missed) > 0 {
+			stale = append(stale, staleRead{read, missed[0]})
+		}
+		if own := slices.IndexFunc(missed, func(w *checkers.Op) bool { return w.Worker == read.Worker }); own >= 0 {
+			ownWrites = append(ownWrites, staleRead{read, missed[own]})
 		}
 	}
-	if stale == nil {
-		return Statement{}, false
-	}
-
-	whole := hull(stale)
-	actions, during := t.faultsIn(stale...)
-	text := fmt.Sprintf("%s of %s %s stale, %s%s; the oldest write that one missed had been acknowledged %s earlier",
-		format.Count(len(stale)), format.Plural(reads, "replica read"), wasOrWere(len(stale)), describeSpan(whole), during, format.Duration(oldest))
-	return Statement{Kind: StaleReads, Text: text, From: whole.from, To: whole.to, Faults: actions, Numbers: Numbers{
-		"replica_reads": int64(reads), "stale": int64(len(stale)), "oldest_ns": int64(oldest),
-	}}, true
+	return reads, stale, ownWrites
 }
 
 // isOtherWrite reports whether a transaction may have changed data. Its server was then promoted while it ran.

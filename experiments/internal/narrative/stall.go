@@ -14,7 +14,7 @@ import (
 // The limits in the package comment's definition of a stall.
 const (
 	shortestStall  = 100 * time.Millisecond
-	stallLatencies = 5 // times the fastest commit
+	stallLatencies = 5 // times the usual latency
 	longestPause   = 50 * time.Millisecond
 	refusedWrites  = 10
 )
@@ -37,18 +37,23 @@ func (t *teller) stall() (Statement, bool) {
 		total += s.length()
 	}
 
-	text := "Commits stalled for " + format.Duration(longest.length())
+	text := "Commits stalled "
+	if t.noun == anyOperation {
+		text = "Clients stalled "
+	}
 	if len(stalls) > 1 {
-		text = fmt.Sprintf("Commits stalled %d times, for at most %s", len(stalls), format.Duration(longest.length()))
+		text += fmt.Sprintf("%d times, for at most %s", len(stalls), format.Duration(longest.length()))
+	} else {
+		text += "for " + format.Duration(longest.length())
 	}
 	actions, during := t.faultsIn(longest)
-	text += fmt.Sprintf(": no %s was acknowledged from %s to %s%s", t.noun, format.Duration(longest.from), format.Duration(longest.to), during)
+	text += fmt.Sprintf(": no %s was acknowledged from %s to %s%s", t.noun, formatTime(longest.from), formatTime(longest.to), during)
 
 	down, downFor := t.serversDown(longest)
-	if len(down) > 0 {
+	if downFor >= longest.length()/10 { // a restart in a moment explains nothing
 		text += fmt.Sprintf("; %s down for %s of that time", t.describeServers(down), format.Duration(downFor))
 	}
-	if t.Durable && t.Rollbacks.Commits() == 0 {
+	if t.Durable && t.lostNothing() {
 		text += "; no acknowledged commit was lost"
 	}
 
@@ -64,11 +69,7 @@ func (t *teller) stalls() (all []span) {
 		return nil
 	}
 
-	least, from := shortestStall, t.writes[0].Start
-	if len(t.commits) > 0 {
-		least = max(least, stallLatencies*t.duration(slices.MinFunc(t.commits, byLatency)).length())
-	}
-
+	least, from := max(shortestStall, stallLatencies*t.usualLatency()), t.writes[0].Start
 	waits := t.waits()
 	for _, op := range t.commits {
 		if t.afterFinalCut(op.Return) {
@@ -78,6 +79,21 @@ func (t *teller) stalls() (all []span) {
 		from = op.End
 	}
 	return append(all, stallsIn(span{from, t.cutAt}, waits, least, false)...)
+}
+
+// usualLatency returns the median latency of the commits that met no fault, or 0.
+func (t *teller) usualLatency() time.Duration {
+	calm := slices.Clone(t.commits)
+	for _, f := range t.Faults {
+		active := t.activeSpan(f)
+		calm = slices.DeleteFunc(calm, func(op *checkers.Op) bool { return active.overlaps(t.duration(op)) })
+	}
+	if len(calm) == 0 {
+		return 0
+	}
+
+	slices.SortFunc(calm, byLatency)
+	return t.duration(calm[len(calm)/2]).length()
 }
 
 // stallsIn returns the stalls in a gap between acknowledgements. Unless the gap ends with one, clients may simply have finished.

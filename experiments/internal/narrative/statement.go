@@ -27,7 +27,9 @@ type Statement struct {
 	To   time.Duration `json:"to_ns"`
 	// Faults are the plan's actions that were active then. If none was, they are those that had just ended.
 	Faults []string `json:"faults,omitempty"`
-	// Numbers are the figures of Text. The package comment lists them by kind.
+	// Ops are the IDs of operations that show it, if Text is about operations.
+	Ops []int64 `json:"ops,omitempty"`
+	// Numbers are the figures of Text. The package comment lists them and Ops by kind.
 	Numbers Numbers `json:"numbers"`
 }
 

@@ -1,6 +1,8 @@
 package narrative
 
 import (
+	"time"
+
 	"tornpage/checkers"
 	"tornpage/engine/page"
 )
@@ -9,8 +11,8 @@ import (
 // and a statement that needs a missing one is withheld.
 type System struct {
 	Marks MarkMeanings
-	// Roles says what a server is called in "3 of 6 storage nodes". Other servers appear by name.
-	Roles map[string]string
+	// Roles groups servers, as in "3 of 6 storage nodes". Other servers appear by name.
+	Roles []Role
 	// OneWriter says that a server which opens as the writer replaces the previous one.
 	OneWriter bool
 	// PageAt returns the database page in an 8 KiB block of a file, or false if that is no data file.
@@ -22,6 +24,17 @@ type System struct {
 	Ledger func() *checkers.Ledger
 	// CommitsAreOperations says that each entry of History.Commits belongs to one operation of the history.
 	CommitsAreOperations bool
+	// LossesAreKnown says that a run which passes has lost no acknowledged commit, except in its rollbacks.
+	LossesAreKnown bool
+	// Timeout is how long clients wait for an answer.
+	Timeout time.Duration
+}
+
+// Role is servers that do the same work.
+type Role struct {
+	Name    string // of one: "storage node"
+	Servers []string
+	Spares  bool // some of them only stand by
 }
 
 // MarkMeanings says, by a mark's name, what it means when a server reaches that mark.
@@ -41,6 +54,8 @@ type MarkEvent uint8
 const (
 	// PageDamaged says that the page which the server has just read failed its verification.
 	PageDamaged MarkEvent = iota + 1
+	// RedoBegun says that the server begins to replay its WAL, so the pages that it has overwritten so far came from elsewhere.
+	RedoBegun
 	// PagesRedone says that the pages which the server has overwritten without reading them came from WAL records.
 	PagesRedone
 	// PagesRestored says that such pages came from Source.
@@ -49,6 +64,8 @@ const (
 	LogGapFound
 	// LogGapFilled says that the server has caught up from Source.
 	LogGapFilled
+	// LogGapClosed says that its log has no gap any more.
+	LogGapClosed
 	// LogResent says that the server has sent WAL again, because it was not acknowledged.
 	LogResent
 )

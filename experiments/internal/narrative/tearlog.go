@@ -16,7 +16,7 @@ const (
 	overwritten           // before anything read it; a later mark may say with what
 	readBack              // and no mark has called it damaged
 	damaged
-	repaired
+	replaced // with what, its repair says
 )
 
 // tear is one 8 KiB block that a power cut left as a mixture of versions.
@@ -28,12 +28,14 @@ type tear struct {
 	isPage              bool   // the file is a data file
 	fileID              uint64 // as the trace names the file; 0: the file is gone
 
-	state   tearState
-	process string      // whose read or write the next mark may explain
-	repair  MarkMeaning // if repaired
+	state    tearState
+	reader   string      // the process that read it first
+	verifier uint64      // the task that did, until its next disk call
+	writer   string      // the process that has overwritten it, during that boot
+	repair   MarkMeaning // of the first mark after that write
 }
 
-// loggedPage is an argument list of Log.PageLogged.
+// loggedPage is a WAL record from which redo can make a page without reading it.
 type loggedPage struct {
 	id    page.ID
 	event int64
@@ -66,60 +68,65 @@ func (l *tearLog) collect(w *sim.World, system System) {
 				l.all = append(l.all, t)
 				if t.isPage {
 					t.fileID = w.TracedFile(crash.Machine, crash.Disk, file.Name)
-					l.watch(t)
+					l.watched = append(l.watched, t)
 				}
 			}
 		}
 	}
 }
 
-// watch follows a page. If it was torn before, later accesses say nothing about that earlier tear,
-// unless both are still waiting for the same repair.
-func (l *tearLog) watch(t *tear) {
-	l.watched = slices.DeleteFunc(l.watched, func(earlier *tear) bool {
-		return earlier.fileID == t.fileID && earlier.block == t.block && earlier.state == readBack
-	})
-	l.watched = append(l.watched, t)
-}
-
 // access looks at a read or a write of a file.
 func (l *tearLog) access(w *sim.World, e *trace.Event) {
 	for _, t := range l.watched {
-		start, process := uint64(t.block)*page.Size, w.ProcessOf(e.Who)
-		inFile := e.A == t.fileID
+		if t.verifier == currentTask(w) { // a task verifies a page before its next disk call
+			t.verifier = 0
+		}
+		if e.A != t.fileID {
+			continue
+		}
+
+		start := uint64(t.block) * page.Size
 		switch {
-		case inFile && e.Kind == trace.Write && e.B == start && t.state != readBack:
-			t.process = process
+		case e.Kind == trace.Write && e.B == start:
+			t.writer = w.ProcessOf(e.Who)
 			if t.state == untouched {
 				t.state = overwritten
 			}
-		case inFile && e.Kind == trace.Read && e.B <= start && start+page.Size <= e.B+e.Data && t.state == untouched:
-			t.state, t.process = readBack, process
-		case t.state == readBack && t.process == process: // a server verifies a page before its next disk call
-			t.process = ""
+		case e.Kind == trace.Read && e.B <= start && start+page.Size <= e.B+e.Data && t.state == untouched:
+			t.state, t.reader, t.verifier = readBack, w.ProcessOf(e.Who), currentTask(w)
 		}
 	}
 }
 
-// reach applies a mark to the pages that its process has just read or overwritten.
-func (l *tearLog) reach(m reachedMark) {
+// reach applies a mark to the page that its task has just read, or to those that its process has overwritten.
+func (l *tearLog) reach(w *sim.World, m reachedMark) {
 	for _, t := range l.watched {
 		switch {
-		case t.process != m.process:
-		case m.Event == PageDamaged && t.state == readBack:
-			t.state, t.process = damaged, ""
-		case m.Event != PageDamaged && t.state != readBack:
-			t.state, t.repair = repaired, m.MarkMeaning
+		case m.Event == PageDamaged:
+			if t.verifier != 0 && t.verifier == currentTask(w) {
+				t.state, t.verifier = damaged, 0
+			}
+		case t.writer == m.process && (m.Event != PagesRedone || t.state != readBack):
+			t.state, t.repair = replaced, m.MarkMeaning
 		}
 	}
-	l.watched = slices.DeleteFunc(l.watched, func(t *tear) bool { return t.state == repaired })
+	l.watched = slices.DeleteFunc(l.watched, func(t *tear) bool { return t.state == replaced })
 }
 
 // stopped keeps the marks of a process's next boot from explaining what this one did.
 func (l *tearLog) stopped(process string) {
+	l.watched = slices.DeleteFunc(l.watched, func(t *tear) bool { return t.state == readBack && t.reader == process })
 	for _, t := range l.watched {
-		if t.process == process {
-			t.process = ""
+		if t.writer == process {
+			t.writer = ""
 		}
 	}
+}
+
+// currentTask returns the number of the running task plus one, or 0 in a handler.
+func currentTask(w *sim.World) uint64 {
+	if task := w.CurrentTask(); task != nil {
+		return uint64(task.ID()) + 1
+	}
+	return 0
 }

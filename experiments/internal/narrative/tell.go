@@ -16,10 +16,9 @@ type Run struct {
 	FinalEvent int64         // the last event before the final power cut; 0: the run ended earlier
 	FinalAt    time.Duration // the time of that power cut
 	End        time.Duration // of the run
-	Timeout    time.Duration // of the clients
 
 	Passed  bool // the final audit has finished, and every check holds
-	Durable bool // so does a check that no acknowledged commit was lost
+	Durable bool // one of those checks looked for lost commits
 
 	ClientName func(worker int) string
 	IsServer   func(process string) bool
@@ -59,6 +58,11 @@ func Tell(r Run) (all Statements) {
 		}
 	}
 	return all
+}
+
+// lostNothing reports whether the run has passed, and every acknowledged commit is then known to have survived.
+func (t *teller) lostNothing() bool {
+	return t.Passed && t.LossesAreKnown && t.Rollbacks.Commits() == 0
 }
 
 // afterFinalCut reports whether an event follows the start of the final power cut.

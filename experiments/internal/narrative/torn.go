@@ -12,7 +12,7 @@ import (
 // fate is what became of a torn page.
 type fate struct {
 	number       string // its name in Statement.Numbers
-	one, several string // they complete "was torn, and"
+	one, several string // they complete "was torn, and", unless nothing is known
 }
 
 // tearGroup is torn pages with one fate, either all from the plan's power cuts or all from the final one.
@@ -66,16 +66,18 @@ func (t *teller) fateOf(torn *tear) fate {
 	switch {
 	case !torn.isPage:
 		return otherBlock
+	case torn.fileID == 0, torn.state == readBack && !t.verifiesPages():
+		return fate{number: "undetermined"}
 	case torn.state == untouched:
 		return same("not_read", "not read again")
 	case torn.state == overwritten:
 		return same("overwritten", "overwritten without being read")
 	case torn.state == damaged:
 		return fate{"not_repaired", "not repaired: it failed verification when it was read", "not repaired: they failed verification when they were read"}
-	case torn.state == readBack && t.verifiesPages():
-		return same("read_back", "read again without an error")
 	case torn.state == readBack:
-		return same("read_back", "read again")
+		return same("read_back", "read again without an error")
+	case torn.repair.Event == RedoBegun:
+		return same("overwritten", "overwritten before redo began")
 	case torn.repair.Event == PagesRestored:
 		return same("restored", "restored from "+torn.repair.Source)
 	case t.hasImage(torn):
@@ -106,14 +108,14 @@ func (t *teller) hasImage(torn *tear) bool {
 	return false
 }
 
-// describeTears returns a clause such as "page 9 of rel-1 on db-m was torn by the power cut at 1s, and not read again".
+// describeTears returns a clause such as "page 9 of db-m/data/rel-1 was torn by the power cut at 1s, and not read again".
 func (t *teller) describeTears(g tearGroup) string {
 	var files, times []string
 	for _, torn := range g.tears {
-		if file := t.FileName(torn.file) + " on " + torn.machine; !slices.Contains(files, file) {
+		if file := torn.machine + "/" + torn.disk + "/" + t.FileName(torn.file); !slices.Contains(files, file) {
 			files = append(files, file)
 		}
-		times = append(times, format.Duration(torn.at))
+		times = append(times, formatTime(torn.at))
 	}
 
 	cause := "the power cut at " + times[0]
@@ -127,11 +129,16 @@ func (t *teller) describeTears(g tearGroup) string {
 	if len(files) > 1 {
 		place = format.Plural(len(files), "file")
 	}
-	switch {
-	case g.fate == otherBlock:
-		return fmt.Sprintf("%s of %s %s torn by %s", format.Plural(n, "block"), place, wasOrWere(n), cause)
-	case n == 1:
-		return fmt.Sprintf("page %d of %s was torn by %s, and %s", g.tears[0].block, place, cause, g.one)
+	subject, fate := format.Plural(n, "page"), g.several
+	if g.fate == otherBlock {
+		subject = format.Plural(n, "block")
+	} else if n == 1 {
+		subject, fate = fmt.Sprintf("page %d", g.tears[0].block), g.one
 	}
-	return fmt.Sprintf("%d pages of %s were torn by %s, and %s", n, place, cause, g.several)
+
+	text := fmt.Sprintf("%s of %s %s torn by %s", subject, place, wasOrWere(n), cause)
+	if fate != "" {
+		text += ", and " + fate
+	}
+	return text
 }

@@ -31,73 +31,85 @@ func (t *teller) unknownWrites() (Statement, bool) {
 	if timedOut == len(ops) {
 		verb = "timed out"
 	}
-	whole := hull(spans)
-	actions, during := t.faultsIn(spans...)
-	text := fmt.Sprintf("%s %s %s%s", format.Plural(len(ops), t.noun), verb, describeSpan(whole), during)
+	committed, absent, example := t.findEffects(ops)
+	if n, known := t.unacknowledgedCommits(ops); known {
+		committed, absent = n, len(ops)-n
+	}
 
-	committed, absent := t.resolve(ops)
-	undetermined := len(ops) - committed - absent
+	s := Statement{Kind: UnknownWrites, Ops: example, Numbers: Numbers{
+		"unknown": int64(len(ops)), "committed": int64(committed), "no_effect": int64(absent), "undetermined": int64(len(ops) - committed - absent),
+	}}
+	s.Text = fmt.Sprintf("%s %s %s; %s", format.Plural(len(ops), t.noun), verb, t.locate(&s, spans), t.describeOutcomes(len(ops), committed, absent))
+	return s, true
+}
+
+// describeOutcomes returns a clause such as "3 of them had committed and 1 had no effect".
+func (t *teller) describeOutcomes(all, committed, absent int) string {
+	visible := "had committed"
+	if !t.Passed { // a broken database can show a write that did not commit
+		visible = "became visible"
+	}
+
 	var parts []string
-	if committed > 0 {
-		parts = append(parts, format.Count(committed)+" had committed")
+	add := func(n int, predicate string) {
+		switch {
+		case n == 0:
+		case all == 1:
+			parts = append(parts, "it "+predicate)
+		case parts == nil:
+			parts = append(parts, format.Count(n)+" of them "+predicate)
+		default:
+			parts = append(parts, format.Count(n)+" "+predicate)
+		}
 	}
-	if absent > 0 {
-		parts = append(parts, format.Count(absent)+" had no effect")
-	}
-	if undetermined > 0 && parts != nil {
-		parts = append(parts, "the history does not show the outcome of "+format.Count(undetermined))
-	}
-	if parts != nil {
-		text += "; of these, " + format.List(parts)
-	} else {
-		text += "; the history does not show whether any committed"
-	}
-
-	return Statement{Kind: UnknownWrites, Text: text, From: whole.from, To: whole.to, Faults: actions, Numbers: Numbers{
-		"unknown": int64(len(ops)), "committed": int64(committed), "no_effect": int64(absent), "undetermined": int64(undetermined),
-	}}, true
+	add(committed, visible)
+	add(absent, "had no effect")
+	add(all-committed-absent, "may or may not have committed")
+	return format.List(parts)
 }
 
 // timedOut reports whether a client waited for its whole timeout, and no crash ended the wait.
 func (t *teller) timedOut(op *checkers.Op) bool {
 	waited := t.duration(op)
 	crashed := slices.ContainsFunc(t.Log.outages, func(o processSpan) bool {
-		return (o.process == op.Host || o.process == t.ClientName(op.Worker)) && waited.from <= o.from && o.from <= waited.to
+		isOwn := o.process == t.ClientName(op.Worker) && waited.contains(o.from)
+		return isOwn || span{waited.to - longestPause, waited.to}.contains(o.from) && t.IsServer(o.process)
 	})
 	return t.Timeout > 0 && waited.length() >= t.Timeout && !crashed
 }
 
-// resolve counts the writes that are known to have committed, and those that are known to have had no effect.
-func (t *teller) resolve(ops []*checkers.Op) (committed, absent int) {
-	if n, known := t.unacknowledgedCommits(ops); known {
-		return n, len(ops) - n
-	}
-
+// findEffects counts the writes that somebody has seen, and those that the final audit shows to have had no effect.
+// The example is the IDs of a write and of its reader, or nil.
+func (t *teller) findEffects(ops []*checkers.Op) (seen, absent int, example []int64) {
 	var ledger *checkers.Ledger
 	if t.Ledger != nil {
 		ledger = t.Ledger()
 	}
-	values := indexValues(t.History)
+	values := indexValues(t.History, t.FinalEvent)
+
 	for _, op := range ops {
-		seen, missing := values.trace(op)
-		if op.Kind == checkers.Other {
-			seen, missing = t.traceTransfer(ledger, op)
+		reader, missing := values.trace(op)
+		if reader != nil && example == nil {
+			example = []int64{op.ID, reader.ID}
 		}
+		listed, unlisted := t.traceTransfer(ledger, op)
 
 		// A broken database can lack a write that committed, and so can one that may lose commits.
-		if seen {
-			committed++
-		} else if missing && t.Passed && t.Rollbacks.Commits() == 0 {
+		if reader != nil || listed {
+			seen++
+		} else if (missing || unlisted) && t.lostNothing() {
 			absent++
 		}
 	}
-	return committed, absent
+	return seen, absent, example
 }
 
 // unacknowledgedCommits counts the commits in the WAL that no client has heard of. Each belongs to one of the given writes.
 func (t *teller) unacknowledgedCommits(unknown []*checkers.Op) (n int, known bool) {
-	pending := slices.ContainsFunc(t.writes, func(op *checkers.Op) bool { return op.Outcome == checkers.Pending })
-	if !t.CommitsAreOperations || !t.Passed || pending || len(t.Rollbacks) > 0 {
+	mayHideCommit := func(op checkers.Op) bool {
+		return op.Kind == checkers.Other || op.Writes() && op.Outcome == checkers.Pending
+	}
+	if !t.CommitsAreOperations || !t.Passed || len(t.Rollbacks) > 0 || slices.ContainsFunc(t.History.Ops, mayHideCommit) {
 		return 0, false
 	}
 

@@ -1,6 +1,7 @@
 package narrative
 
 import (
+	"cmp"
 	"slices"
 
 	"tornpage/checkers"
@@ -9,7 +10,7 @@ import (
 // valueIndex says who wrote and who read each value of a key.
 type valueIndex struct {
 	writers   map[checkers.KeyValue][]*checkers.Op
-	read      map[checkers.KeyValue]bool
+	readers   map[checkers.KeyValue]*checkers.Op // the first
 	initial   map[int64]uint64
 	lastReads map[int64]auditRead // by key
 }
@@ -20,8 +21,9 @@ type auditRead struct {
 	value uint64
 }
 
-func indexValues(h *checkers.History) valueIndex {
-	x := valueIndex{map[checkers.KeyValue][]*checkers.Op{}, map[checkers.KeyValue]bool{}, map[int64]uint64{}, map[int64]auditRead{}}
+// indexValues indexes a history whose final power cut followed the given event.
+func indexValues(h *checkers.History, finalEvent int64) valueIndex {
+	x := valueIndex{map[checkers.KeyValue][]*checkers.Op{}, map[checkers.KeyValue]*checkers.Op{}, map[int64]uint64{}, map[int64]auditRead{}}
 	for _, kv := range h.Initial {
 		x.initial[kv.Key] = kv.Value
 	}
@@ -38,11 +40,11 @@ func indexValues(h *checkers.History) valueIndex {
 			}
 
 			if op.Kind == checkers.CAS && op.OK {
-				x.read[checkers.KeyValue{Key: key, Value: op.Old}] = true
+				x.addReader(key, op.Old, op)
 			} else if n < len(op.Results) {
-				x.read[checkers.KeyValue{Key: key, Value: op.Results[n]}] = true
+				x.addReader(key, op.Results[n], op)
 			}
-			if op.Worker == 0 && op.Reads() && op.Kind != checkers.View && n < len(op.Results) {
+			if op.Call > finalEvent && op.Reads() && op.Kind != checkers.View && n < len(op.Results) {
 				x.lastReads[key] = auditRead{op.Call, op.Results[n]}
 			}
 		}
@@ -50,21 +52,28 @@ func indexValues(h *checkers.History) valueIndex {
 	return x
 }
 
-// trace reports whether anybody read a value that only this write wrote, and
+func (x valueIndex) addReader(key int64, value uint64, op *checkers.Op) {
+	kv := checkers.KeyValue{Key: key, Value: value}
+	x.readers[kv] = cmp.Or(x.readers[kv], op)
+}
+
+// trace returns an operation that read a value which only this write wrote, or nil. It also reports
 // whether the final audit read an older value, which the write would have replaced.
-func (x valueIndex) trace(write *checkers.Op) (seen, missing bool) {
+func (x valueIndex) trace(write *checkers.Op) (reader *checkers.Op, missing bool) {
 	if !write.Writes() {
-		return false, false
+		return nil, false
 	}
 
 	for n, key := range write.Keys[:min(len(write.Keys), len(write.Values))] {
 		own := checkers.KeyValue{Key: key, Value: write.Values[n]}
-		seen = seen || x.read[own] && len(x.writers[own]) == 1 && own.Value != x.initial[key]
+		if len(x.writers[own]) == 1 && own.Value != x.initial[key] {
+			reader = cmp.Or(reader, x.readers[own])
+		}
 
 		last, audited := x.lastReads[key]
 		mayFollow := func(w *checkers.Op) bool { return w.Outcome != checkers.Committed || w.Return >= write.Call }
 		isOlder := !slices.ContainsFunc(x.writers[checkers.KeyValue{Key: key, Value: last.value}], mayFollow)
 		missing = missing || audited && last.call > write.Return && isOlder
 	}
-	return seen, missing
+	return reader, missing
 }

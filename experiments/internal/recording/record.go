@@ -151,7 +151,7 @@ func (r *recorder) finish(m *experiments.Measured) {
 	for _, v := range slices.DeleteFunc(m.Checks(), checkers.Verdict.Vacuous) {
 		r.Verdicts = append(r.Verdicts, Verdict{v.Check, v.Result.String(), story.Rule(v.Check), v.What, v.Details})
 	}
-	r.Porcupine = porcupineTimeline(m)
+	r.Porcupine, r.Statements = porcupineTimeline(m), m.Statements()
 	var unfired []string
 	for _, i := range m.Unfired {
 		unfired = append(unfired, m.Plan.Steps[i].Action.String())

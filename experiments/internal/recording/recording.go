@@ -48,7 +48,9 @@ type Recording struct {
 	Notes     []string `json:"notes"` // warnings about the plan, and what was left out
 
 	Result *experiments.Result `json:"-"`
-	marks  map[markID]Series
+	// Statements says what happened, as "tornpage run" does.
+	Statements experiments.Statements `json:"-"`
+	marks      map[markID]Series
 }
 
 // Node is a server or a client.

@@ -16,7 +16,6 @@ type narration struct {
 	rollbacks narrative.Losses
 	clients   []*Client
 	finalAt   time.Duration
-	timeout   time.Duration
 	audited   bool
 }
 
@@ -44,7 +43,7 @@ func (x *Run) narration() narration {
 
 	return narration{
 		log: x.Recorder.Narrative, rollbacks: losses, clients: x.Clients,
-		finalAt: x.finalAt, timeout: x.Settings.Timeout, audited: x.Audited,
+		finalAt: x.finalAt, audited: x.Audited,
 	}
 }
 
@@ -53,11 +52,11 @@ func (x *Run) narration() narration {
 func (m *Traced) Statements() narrative.Statements {
 	n := &m.narration
 	passed := n.audited && m.Green()
-	provesDurable := func(v checkers.Verdict) bool { return v.Check == "durable" && !v.Vacuous() }
+	provesDurable := func(v checkers.Verdict) bool { return (v.Check == "durable" || v.Check == "ledger") && !v.Vacuous() }
 
 	return narrative.Tell(narrative.Run{
 		History: m.History, Rollbacks: n.rollbacks, Log: n.log, Faults: m.effectiveFaults(),
-		FinalEvent: int64(m.FinalEvent), FinalAt: n.finalAt, End: m.Virtual, Timeout: n.timeout,
+		FinalEvent: int64(m.FinalEvent), FinalAt: n.finalAt, End: m.Virtual,
 		Passed: passed, Durable: passed && slices.ContainsFunc(m.Verdicts, provesDurable),
 		ClientName: n.clientName, IsServer: n.isServer, FileName: m.Evidence.FileName,
 	})

@@ -58,6 +58,7 @@ func (c *Spec) Install(x *run.Run) (_ *Workload, err error) {
 	e.workload = &Workload{env: e, c: c}
 	e.evidence = newEvidence(x)
 	x.System.Processes, x.System.Crash, x.System.Evidence = e.processes, e.crash, e.evidence
+	x.System.Narrative.LossesAreKnown = !c.MayLoseSuffix && c.Extend == nil
 	x.System.AuditSteps = func() int { return e.AuditSteps }
 
 	if c.LastsUntilQuiet != nil && c.LastsUntilQuiet(x.Plan) {

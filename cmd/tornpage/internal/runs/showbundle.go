@@ -9,6 +9,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
+	"tornpage/experiments"
 	"tornpage/experiments/bundle"
 	"tornpage/experiments/story"
 	"tornpage/faults"
@@ -58,13 +59,15 @@ type ShownJSON struct {
 	Edit     string             `json:"planted_bug,omitempty"`
 	Story    *story.Story       `json:"story,omitempty"`
 	Log      []string           `json:"log,omitempty"`
+
+	Narrative experiments.Statements `json:"narrative,omitempty"`
 }
 
 func show(a *app.App, g *given, all bool) error {
 	b := g.b
 	if a.JSON {
 		j := ShownJSON{Scenario: b.Plan.Scenario, Seed: b.Plan.Seed, Replay: g.again(), Real: b.Real(), Plan: faults.Print(b.Plan), Env: b.Env,
-			Edit: b.Edit, Story: b.Told(), Log: b.Log}
+			Edit: b.Edit, Story: b.Told(), Log: b.Log, Narrative: b.Narrative}
 		for _, v := range b.Verdicts {
 			j.Verdicts = append(j.Verdicts, jsonOfVerdict(v))
 		}
@@ -117,6 +120,9 @@ func shown(g *given, all bool) explanation {
 	lines = append(lines, "  replay: "+g.again())
 	if b.Real() {
 		lines = append(lines, "  recorded on real processes; replay can only simulate the same plan")
+	}
+	for _, text := range b.Narrative.Lines() {
+		lines = append(lines, "  "+text)
 	}
 	lines = append(lines, fmt.Sprintf("build   %v", b.Env))
 	if b.Edit != "" {

@@ -24,35 +24,36 @@ func printStatements(a *app.App, all experiments.Statements) {
 func crashSummary(m *experiments.Measured) (rows [][2]string) {
 	final := m.FinalCrash()
 	earlyExits := len(m.Refusals) - int(final.Exits)
+	add := func(label string, kills, powerOffs, torn uint64, exits []checkers.Exit) {
+		text := describeCrashes(kills, powerOffs, torn, len(exits))
+		if len(exits) > 0 && m.Green() { // a failure's explanation has the reason that matters
+			text += "\n" + app.Fold(fmt.Sprintf("%s exited: %s", exits[0].Host, exits[0].Reason), exitWidth)
+		}
+		if text != "" {
+			rows = append(rows, [2]string{label, text})
+		}
+	}
 
-	if text := describeCrashes(m.Kills-final.Kills, m.PowerOffs-final.PowerOffs, m.Torn-final.Torn, m.Refusals[:earlyExits]); text != "" {
-		rows = append(rows, [2]string{"crashes", text})
-	}
-	if text := describeCrashes(final.Kills, final.PowerOffs, final.Torn, m.Refusals[earlyExits:]); text != "" {
-		rows = append(rows, [2]string{"final crash", text})
-	}
+	add("crashes", m.Kills-final.Kills, m.PowerOffs-final.PowerOffs, m.Torn-final.Torn, m.Refusals[:earlyExits])
+	add("final crash", final.Kills, final.PowerOffs, final.Torn, m.Refusals[earlyExits:])
 	return rows
 }
 
-// describeCrashes leaves out what did not happen, and gives the reason of the first exit.
-func describeCrashes(kills, powerOffs, torn uint64, exits []checkers.Exit) string {
+// exitWidth fits an error into the second column of the summary.
+const exitWidth = 66
+
+// describeCrashes leaves out what did not happen.
+func describeCrashes(kills, powerOffs, torn uint64, exits int) string {
 	var parts []string
 	add := func(n uint64, noun, predicate string) {
 		if n > 0 {
 			parts = append(parts, app.Plural(n, noun)+predicate)
 		}
 	}
+
 	add(kills, "kill", "")
 	add(powerOffs, "machine", " lost power")
 	add(torn, "torn page", "")
-	add(uint64(len(exits)), "exit", " with an error")
-
-	text := strings.Join(parts, ", ")
-	if len(exits) > 0 {
-		text += "\n" + app.Fold(fmt.Sprintf("first exit: %s: %s", exits[0].Host, exits[0].Reason), exitWidth)
-	}
-	return text
+	add(uint64(exits), "exit", " with an error")
+	return strings.Join(parts, ", ")
 }
-
-// exitWidth fits an error into the second column of the summary.
-const exitWidth = 66

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
 	"tornpage/faults"
 	"tornpage/internal/program"
@@ -18,15 +19,16 @@ const Format = 1
 
 // Bundle is one run with all that is needed to show, replay and explain it.
 type Bundle struct {
-	Plan     faults.Plan        // replays it; the comment says what to expect
-	First    *faults.Plan       // as it was found; nil if it was never made smaller
-	Verdicts []checkers.Verdict // of every check, the worst first; never empty
-	Story    json.RawMessage    // of package story; nil: none
-	History  *checkers.History
-	Course   *Course // nil: a run on real machines
-	Log      []string
-	Env      Environment
-	Edit     string // the file of the planted bug that was on; "": none
+	Plan      faults.Plan          // replays it; the comment says what to expect
+	First     *faults.Plan         // as it was found; nil if it was never made smaller
+	Verdicts  []checkers.Verdict   // of every check, the worst first; never empty
+	Story     json.RawMessage      // of package story; nil: none
+	Narrative narrative.Statements // what happened in the run; nil in a bundle of an earlier release
+	History   *checkers.History
+	Course    *Course // nil: a run on real machines
+	Log       []string
+	Env       Environment
+	Edit      string // the file of the planted bug that was on; "": none
 }
 
 // Worst is the verdict that the bundle is about.

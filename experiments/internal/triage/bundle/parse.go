@@ -76,8 +76,8 @@ var sectionMarker = regexp.MustCompile(`^-- (.*) --$`)
 
 // sectionsOf splits text at its markers and removes trailing whitespace. In the edit section,
 // which is a patch, it removes only the padding that was also added to the section's marker.
-func sectionsOf(file, text string) (all []*section, err error) {
-	var bodies [][]byte
+func sectionsOf(file, text string) ([]*section, error) {
+	all, bodies := []*section{{file: file, name: commentSection}}, [][]byte{nil}
 	var padding string
 	seen, number := map[string]bool{}, 0
 	for line := range strings.Lines(text) {
@@ -90,7 +90,7 @@ func sectionsOf(file, text string) (all []*section, err error) {
 				return nil, s.errorf(-1, "duplicate section")
 			}
 			seen[s.name], all, bodies, padding = true, append(all, s), append(bodies, nil), line[len(bare):]
-		} else if last >= 0 {
+		} else {
 			if all[last].name == editSection {
 				bare = strings.TrimSuffix(line, padding)
 			}
@@ -139,6 +139,8 @@ func checkHeader(text string) error {
 // read takes one section in.
 func (b *Bundle) read(s *section) (err error) {
 	switch s.name {
+	case commentSection:
+		b.Narrative = parseNarrative(s)
 	case planSection:
 		if b.Plan, err = parsePlan(s); err == nil {
 			_, _, err = run.ExpectedOf(b.Plan)

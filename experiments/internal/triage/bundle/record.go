@@ -55,7 +55,7 @@ func (r *Recorder) Course() *Course { return &r.course }
 // add.
 func (r *Recorder) Bundle(m *run.Traced) *Bundle {
 	return &Bundle{
-		Plan: m.Expecting(), Verdicts: m.Checks(), History: m.History, Course: &r.course,
+		Plan: m.Expecting(), Verdicts: m.Checks(), Narrative: m.Statements(), History: m.History, Course: &r.course,
 		Log: tidy(r.log, logLines), Env: Here(),
 	}
 }

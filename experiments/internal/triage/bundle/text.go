@@ -15,6 +15,7 @@ const header = "tornpage bundle "
 
 // The sections, in their order: what people read first.
 const (
+	commentSection  = "" // what precedes the first marker
 	planSection     = "plan"
 	firstSection    = "first"
 	verdictSection  = "verdicts"
@@ -39,8 +40,8 @@ func (b *Bundle) Text() []byte {
 	if b.Worst().Green() {
 		outcome = "passing"
 	}
-	out := fmt.Appendf(nil, "%s%d: a %s run (%v)\n%s\n%s; summary: tornpage show FILE\n\n",
-		header, Format, outcome, b.Env, cut(oneLine(b.Title()), titleWidth), again)
+	out := fmt.Appendf(nil, "%s%d: a %s run (%v)\n%s\n%s; summary: tornpage show FILE\n%s\n",
+		header, Format, outcome, b.Env, cut(oneLine(b.Title()), titleWidth), again, narrativeText(b.Narrative))
 	add := func(name, text string, there bool) {
 		if there {
 			out = append(fmt.Appendf(out, "-- %s --\n", name), escape(text)...)
