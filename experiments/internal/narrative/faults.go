@@ -43,6 +43,10 @@ func (t *teller) activeSpan(f Fault) span {
 // activeIn returns the actions that were active in any of the spans or up to lead before, and how many spans had one.
 // Those that began nearest to the first span come first, because they are its most likely cause.
 func (t *teller) activeIn(spans []span, lead time.Duration) (actions []string, affected int) {
+	if len(spans) == 0 {
+		return nil, 0
+	}
+
 	nearest := slices.SortedStableFunc(slices.Values(t.Faults), func(a, b Fault) int {
 		return cmp.Compare((a.From - spans[0].from).Abs(), (b.From - spans[0].from).Abs())
 	})

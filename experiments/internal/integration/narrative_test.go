@@ -1,0 +1,60 @@
+package integration_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments"
+	"tornpage/experiments/bundle"
+	"tornpage/experiments/design/local"
+	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// TestStatements prints the statements of plans. They must survive in a bundle, and watching must not change the run.
+func TestStatements(t *testing.T) {
+	datadriven.RunTest(t, "testdata/statements", func(t *testing.T, d *datadriven.TestData) string {
+		plan, err := faults.Parse(d.Pos, "tornpage plan 1\n"+d.Input+"\n")
+		require.NoError(t, err)
+		recorder, opt := bundle.NewRecorder(experiments.Options{})
+		m, err := experiments.Measure(plan, opt)
+		require.NoError(t, err)
+
+		unwatched, err := experiments.Run(plan, experiments.Options{})
+		require.NoError(t, err)
+		require.Equal(t, unwatched.Hash, m.Hash)
+
+		saved, err := bundle.Parse(d.Pos, recorder.Bundle(m).Text())
+		require.NoError(t, err)
+		require.Equal(t, m.Statements(), saved.Narrative)
+
+		return strings.Join(m.Statements().Lines(), "\n")
+	})
+}
+
+// A design's marks alone say how a page was repaired. Without them the repair is not guessed.
+func TestStatementsFollowTheMeaningsOfMarks(t *testing.T) {
+	builtin, err := experiments.Find("local/register")
+	require.NoError(t, err)
+
+	for want, marks := range map[string]scenario.MarkMeanings{
+		"restored from its image in the WAL": local.Marks(),
+		"restored from a spare copy":         {"recovery.done": {Event: scenario.PagesRestored, Source: "a spare copy"}},
+		"overwritten before redo began":      {"recovery.done": {Event: scenario.RedoBegun}},
+		"overwritten without being read":     nil,
+	} {
+		design := builtin.Design()
+		design.Marks = marks
+		sc, err := experiments.Compose(design, builtin.Workload())
+		require.NoError(t, err)
+		m, err := sc.Measure(faults.Plan{Scenario: sc.Name, Seed: 2}, experiments.Options{})
+		require.NoError(t, err)
+
+		s, _ := m.Statements().Find(narrative.TornPages)
+		require.Contains(t, s.Text, "torn by the final power cut, and "+want)
+	}
+}
