@@ -257,12 +257,18 @@ func (r *DemoRow) why() string {
 
 // checks says what the checkers found, and for one of them why.
 func (d *DemoRun) checks(b *demoText) {
-	var hold, fail []string
+	var hold, fail, undecided []string
 	var tell *DemoVerdict
 	for i := range d.Verdicts {
 		v := &d.Verdicts[i]
-		if v.Result == checkers.Holds.String() {
-			hold = append(hold, v.Check)
+		switch v.Result {
+		case checkers.Holds.String():
+			if !(checkers.Verdict{Result: checkers.Holds, What: v.What}).Vacuous() {
+				hold = append(hold, v.Check)
+			}
+			continue
+		case checkers.Undecided.String():
+			undecided = append(undecided, v.Check)
 			continue
 		}
 		fail = append(fail, v.Check)
@@ -271,11 +277,16 @@ func (d *DemoRun) checks(b *demoText) {
 			tell = v
 		}
 	}
+
+	results := "Passed: " + strings.Join(hold, ", ")
+	if len(undecided) > 0 {
+		results = "Undecided: " + strings.Join(undecided, ", ") + ". " + results
+	}
 	if tell == nil {
-		b.field("checks", "Passed: %s", strings.Join(hold, ", "))
+		b.field("checks", "%s", results)
 		return
 	}
-	b.field("checks", "FAILED: %s. Passed: %s", strings.Join(fail, ", "), strings.Join(hold, ", "))
+	b.field("checks", "FAILED: %s. %s", strings.Join(fail, ", "), results)
 	b.field("", "%s: %s", tell.Check, tell.What)
 }
 
