@@ -25,7 +25,7 @@ func TestDatabaseThatNeverStartsIsNotDurable(t *testing.T) {
 
 	expectExit(t, app.ExitClean, "export run.plan --to bundle --out run.bundle")
 	expectExit(t, app.ExitClean, "show run.bundle --html report.html")
-	require.Contains(t, fileText(t, "report.html"), `<th scope="row">durable</th><td>undecided</td><td>0 writes</td>`)
+	require.Contains(t, fileText(t, "report.html"), `durable</th><td><span class="flaky">? undecided</span></td><td>0 writes</td>`)
 }
 
 func TestRunWithoutWritesIsNotDurable(t *testing.T) {

@@ -71,7 +71,7 @@ func openFile(t *testing.T, tab context.Context, file string) *complaints {
 	require.NoError(t, err)
 	_, err = chromedp.Call(tab, log.Enable, cdp.Empty{})
 	require.NoError(t, err)
-	do(t, tab, chromedp.EmulateViewport(1280, 900), chromedp.Navigate("file://"+file), chromedp.WaitVisible(chromedp.CSS("#state")))
+	do(t, tab, chromedp.EmulateViewport(1280, 900), chromedp.Navigate("file://"+file), chromedp.WaitVisible(chromedp.CSS("footer")))
 	return c
 }
 
@@ -135,6 +135,32 @@ func TestInChromium(t *testing.T) {
 			require.Empty(t, c.all)
 		})
 	}
+}
+
+func TestPassingReportInChromium(t *testing.T) {
+	tab := browsertest.Start(t)
+	s := summarize(t, outage)
+	c := open(t, tab, s)
+
+	// The stall covers the time for which the server is down, and no commit is drawn in it.
+	const measure = `(() => {
+		const box = (selector) => document.querySelector(selector).getBoundingClientRect();
+		const stall = box("#whole .stall"), down = box("#whole .off");
+		const inside = [...document.querySelectorAll("#whole .rate")].map((bar) => bar.getBoundingClientRect())
+			.filter((bar) => bar.left > down.left + 20 && bar.right < down.right);
+		return [down.width, stall.width, inside.length];
+	})()`
+	got := script[[]float64](t, tab, measure)
+	require.Greater(t, got[0], 100.0)
+	require.InEpsilon(t, got[0], got[1], 0.2)
+	require.Zero(t, got[2])
+
+	require.NotEmpty(t, script[string](t, tab, `document.querySelector("#orders iframe").srcdoc`), "the picture loads by itself")
+	requirePicture(t, tab, s)
+	requireReadable(t, tab)
+	c.Lock()
+	defer c.Unlock()
+	require.Empty(t, c.all)
 }
 
 // pagesEnv names a folder whose pages are opened, those that a hunt or the zoo

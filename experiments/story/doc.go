@@ -9,6 +9,9 @@
 // diagram, the changes of the machines' state, the bytes of pages that went
 // wrong. HTML makes one page of it, and Text the lines that commands and tests print.
 //
+// Every Story also has an overview of the whole run: its statements, checks, faults,
+// servers and operations. Summarize makes only that part, also for a run that passes.
+//
 // # Promises
 //
 //	T1  A Story depends on the plan and on More alone; equal Stories give equal

@@ -8,9 +8,8 @@ import (
 
 // "go doc -all tornpage/experiments/internal/triage/story" has the fields and methods of these types.
 type (
-	Story   = story.Story   // a failing run as plain data
+	Story   = story.Story   // a run as plain data
 	Verdict = story.Verdict // a check's answer in plain words
-	Count   = story.Count   // how much one check judged
 	Event   = story.Event   // one of the key events
 	Kind    = story.Kind    // of an Event
 	Lane    = story.Lane    // a client, process or disk in the diagram
@@ -56,6 +55,12 @@ var ErrGreen = story.ErrGreen
 // Tell runs a plan of a scenario and tells what failed. The error is about the plan, or is ErrGreen.
 func Tell(sc runner.Scenario, p faults.Plan, more More) (*Story, error) {
 	return story.Tell(runner.Core(sc), p, more)
+}
+
+// Summarize runs a plan, and returns the story from which HTML makes the report of a passing run. It has no key events.
+// replay is the command that the report shows.
+func Summarize(sc runner.Scenario, p faults.Plan, replay string) (*Story, error) {
+	return story.Summarize(runner.Core(sc), p, replay)
 }
 
 // Rule returns what a check requires, in plain words, or "" for an unknown check.

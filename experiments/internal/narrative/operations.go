@@ -85,3 +85,11 @@ func (t *teller) lastCommitBefore(event int64) (last int64) {
 	}
 	return last
 }
+
+// IsRead reports whether an operation is known to have changed nothing, although it may have committed. l may be nil.
+func (l *Log) IsRead(op *checkers.Op) bool {
+	if op.Kind == checkers.Other {
+		return l != nil && l.system.Writes != nil && !l.system.Writes(op)
+	}
+	return op.Reads() || isFailedCAS(op)
+}

@@ -84,3 +84,6 @@ func (n *narration) clientName(worker int) string {
 func (n *narration) isServer(process string) bool {
 	return IsServer(process) && !slices.ContainsFunc(n.clients, func(c *Client) bool { return c.Name == process })
 }
+
+// IsRead reports whether an operation is known to have changed nothing, so that Statements counts no commit for it.
+func (m *Traced) IsRead(op *checkers.Op) bool { return m.narration.log.IsRead(op) }

@@ -69,7 +69,7 @@
 //	    edit has shifted its own. The report names every fault that took effect
 //	    and that the failure needs.
 //	U4  A pass is one line (go test -v), which names the faults that struck and
-//	    warns of those that never did.
+//	    warns of those that never did. What happened in the first seed follows it.
 //
 // # Flags
 //
@@ -83,7 +83,7 @@
 //	-tornpage.plan=FILE   run a plan or a bundle; with -v the processes' log is shown
 //	-tornpage.shrink=0    leave a failing plan as it is; else the runs to spend on it
 //	-tornpage.nearby=200  run so many schedules near each saved plan; 0: none
-//	-tornpage.report=DIR  of a failure, write a page to read and a bundle to hand on
+//	-tornpage.report=DIR  write a failure's HTML report and bundle, or the report of a pass
 //
 // # Not promised
 //

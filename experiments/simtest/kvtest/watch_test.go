@@ -11,11 +11,12 @@ import (
 // watched is a test that may fail without failing the test that watches it.
 type watched struct {
 	testing.TB
-	name    string
-	logs    []string
-	errors  []string // of Fatalf too
-	skipped bool
-	attrs   map[string]string
+	name       string
+	logs       []string
+	statements []string // what only -v logs
+	errors     []string // of Fatalf too
+	skipped    bool
+	attrs      map[string]string
 }
 
 // watch runs a test under a name, with flags of this package.
@@ -42,7 +43,6 @@ func watch(t *testing.T, name string, f func(t testing.TB), flags ...string) *wa
 func (w *watched) Name() string                 { return w.name }
 func (w *watched) Helper()                      {}
 func (w *watched) Attr(key, value string)       { w.attrs[key] = value }
-func (w *watched) Log(args ...any)              { w.logs = append(w.logs, fmt.Sprint(args...)) }
 func (w *watched) Logf(format string, a ...any) { w.Log(fmt.Sprintf(format, a...)) }
 func (w *watched) Error(args ...any)            { w.errors = append(w.errors, fmt.Sprint(args...)) }
 func (w *watched) Errorf(f string, args ...any) { w.Error(fmt.Sprintf(f, args...)) }
@@ -52,4 +52,12 @@ func (w *watched) Skipf(f string, args ...any) {
 	w.skipped = true
 	w.Logf(f, args...)
 	runtime.Goexit()
+}
+
+func (w *watched) Log(args ...any) {
+	if text := fmt.Sprint(args...); strings.HasPrefix(text, "what happened in seed") {
+		w.statements = append(w.statements, text)
+	} else {
+		w.logs = append(w.logs, text)
+	}
 }

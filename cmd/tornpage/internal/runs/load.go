@@ -2,7 +2,6 @@ package runs
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,15 +29,7 @@ type LoadFlags struct {
 func (l *LoadFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&l.load, "load", false, "show database load by wait event and statement, with plans and lock conflicts")
 	c.Flags().DurationVar(&l.every, "load-every", 0, "length of each row of --load (default: 1/20 of the run)")
-	c.Flags().StringVar(&l.html, "html", "", "with --load: also write an offline HTML report to `FILE`")
-}
-
-// check refuses, before a run, a page that could not be made after it.
-func (l *LoadFlags) check() error {
-	if l.html != "" && !l.load {
-		return app.Usage(errors.New("--html writes the database load report, which needs --load"), "add --load")
-	}
-	return nil
+	c.Flags().StringVar(&l.html, "html", "", "write an offline HTML report of the run to `FILE`; with --load, of its database load")
 }
 
 // interval is how often to look: finer than what is shown if the length of the

@@ -33,6 +33,9 @@ func deploy(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	if f.kills < 0 {
 		return app.Usage(fmt.Errorf("--kills %d: expected 0 or more", f.kills), "try: tornpage run "+sc.Name+" --real")
 	}
+	if f.watch.reportFile() != "" {
+		return app.Usage(errors.New("--html reports a simulated run, and cannot be combined with --real"), "omit one of the two flags")
+	}
 	if isTest(sc) {
 		return app.Usage(fmt.Errorf("%s is the scenario of a Go test, which runs only in the simulator", sc.Name), "leave --real out")
 	}

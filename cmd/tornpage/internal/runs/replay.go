@@ -50,6 +50,7 @@ For a bundle, replay also reports the first event that differs from the recordin
 With --until N, the run stops after event N and shows the processes, active
 faults and WAL positions.`,
 		Example: `  tornpage replay local-register-7.bundle
+  tornpage replay mine.plan --html report.html
   tornpage replay local-register-7.bundle --until 812 --page 16384/3 --log-records 0/86E0
   tornpage replay local-register-7.bundle --until 812 --shell`,
 		Args: app.Exactly(1, "a bundle or a plan file"),
@@ -142,6 +143,9 @@ func replay(ctx context.Context, a *app.App, g *given, f *replayFlags) error {
 	if err := printReplayed(a, r, w); err != nil {
 		return err
 	}
+	if err := w.writeReport(ctx, a, sc, r.simulation, g.again()); err != nil {
+		return err
+	}
 	afterReplay(a, r, w)
 	return app.Ended(code)
 }
@@ -220,7 +224,7 @@ func (r *replayed) saveNearby(ctx context.Context, a *app.App, sc experiments.Sc
 // explain sets the story of a failed replay. If the run is the recorded one, that is the bundle's own.
 func (r *replayed) explain(ctx context.Context, a *app.App, sc experiments.Scenario) {
 	if r.b != nil && !r.b.Real() && !r.moved && r.b.Worst().Check == r.m.Worst().Check && !r.m.Worst().Green() {
-		r.story = r.b.Told()
+		r.story = r.b.Page(r.again())
 	}
 	if r.story == nil {
 		r.story = tell(ctx, a, sc, r.m)
@@ -312,6 +316,8 @@ func afterReplay(a *app.App, r *replayed, w *watchFlags) {
 	switch {
 	case r.nearbyFile != "":
 		a.Next("tornpage replay %s", app.QuoteFile(r.nearbyFile))
+	case w.reportFile() != "":
+		a.Next("open %s in a browser", app.QuoteFile(w.reportFile()))
 	case r.m.Worst().Result == checkers.Holds && r.b != nil && r.b.Real():
 		a.Next("tornpage run %s --seed %d --real%s, until it fails again", r.plan.Scenario, r.plan.Seed, setFlags(r.plan))
 	case r.m.Worst().Result == checkers.Holds:

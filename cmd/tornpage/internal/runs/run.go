@@ -50,7 +50,7 @@ starting at the plan's own. --set applies on top.
 With --for, runs a soak test for that much simulated time: a paced workload on
 a server of realistic size, without faults, with autovacuum and regular balance
 audits. Memory use stays constant. See the settings rate and history.keep.`,
-		Example: `  tornpage run local/register --seed 7
+		Example: `  tornpage run local/register --seed 7 --html report.html
   tornpage run local/register --seeds 1000 --csv seeds.csv
   tornpage run mine.plan --seeds 1000
   tornpage run remote/register --seed 7 --real --kills 5
@@ -195,7 +195,12 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	if err := printRun(a, s, file, &f.watch); err != nil {
 		return err
 	}
+	if err := f.watch.writeReport(ctx, a, sc, s, f.watch.load.again); err != nil {
+		return err
+	}
 	switch {
+	case f.watch.reportFile() != "":
+		a.Next("open %s in a browser", app.QuoteFile(f.watch.reportFile()))
 	case file != "":
 		a.Next("tornpage replay %s --log", app.QuoteFile(file))
 	case f.watch.load.html != "":

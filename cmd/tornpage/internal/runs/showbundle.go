@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,7 +14,6 @@ import (
 	"tornpage/experiments/bundle"
 	"tornpage/experiments/story"
 	"tornpage/faults"
-	"tornpage/internal/outfile"
 )
 
 func ShowCommand(a *app.App) *cobra.Command {
@@ -25,17 +25,17 @@ func ShowCommand(a *app.App) *cobra.Command {
 		Example: `  tornpage show local-register-7.bundle
   tornpage show local-register-7.bundle --html report.html`,
 		Args: app.Exactly(1, "a bundle"),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) error {
 			g, err := readGiven(args[0])
 			if err != nil {
 				return err
 			}
 			if g.b == nil {
 				return app.Usage(fmt.Errorf("%s is a plan, so it has no recorded results to show", g.file),
-					fmt.Sprintf("try: tornpage replay %[1]s, or tornpage export %[1]s --to bundle --out FILE", app.QuoteFile(g.file)))
+					fmt.Sprintf("try: tornpage replay %[1]s --html report.html, or tornpage export %[1]s --to bundle --out FILE", app.QuoteFile(g.file)))
 			}
 			if html != "" {
-				return showHTML(a, g, html)
+				return showHTML(c.Context(), a, g, html)
 			}
 			return show(a, g, all)
 		},
@@ -80,7 +80,7 @@ func show(a *app.App, g *given, all bool) error {
 		return a.PrintJSON(j)
 	}
 	shown(g, all).print(a)
-	if b.Story != nil {
+	if b.Story != nil || b.Worst().Green() {
 		a.Next("tornpage show %s --html report.html", app.QuoteFile(g.file))
 	} else {
 		a.Next("%s", g.again())
@@ -173,25 +173,42 @@ func indented(title, text string) []string {
 	return lines
 }
 
-// showHTML writes the report of the bundle's story. Without one the plan is run,
-// to tell it.
-func showHTML(a *app.App, g *given, file string) error {
+// showHTML writes the report of a bundle.
+func showHTML(ctx context.Context, a *app.App, g *given, file string) error {
+	s, err := g.report(ctx, a)
+	if err == nil {
+		err = saveReport(file, s)
+	}
+	if err != nil {
+		return err
+	}
+
+	if recorded := g.b.Expected().Hash; recorded != "" && recorded != s.Hash {
+		a.Warn("the report shows another run than %s recorded, because the code or the plan has changed", g.file)
+	}
+	a.Next("open %s in a browser", app.QuoteFile(file))
+	return nil
+}
+
+// report returns the bundle's story. If it has none, as after a pass, the plan is run.
+func (g *given) report(ctx context.Context, a *app.App) (*story.Story, error) {
 	if g.b.Story == nil {
 		sc, err := g.scenario()
 		if err == nil {
 			err = g.b.Tell(sc, story.More{})
 		}
 		if err != nil {
-			return app.Unknown(err, "try: "+g.again())
+			return nil, app.Unknown(err, "try: "+g.again())
+		}
+		if g.b.Story == nil && g.b.Worst().Green() {
+			return summarize(ctx, a, sc, g.plan, g.again())
 		}
 	}
+
 	s := g.b.Page(g.again())
 	if s == nil {
-		return app.Unknown(fmt.Errorf("%s has no readable timeline and its plan passes now, so there is no failure to report", g.file), "try: "+g.again())
+		err := fmt.Errorf("%s has no readable timeline and its plan passes now, so there is no failure to report", g.file)
+		return nil, app.Unknown(err, "try: "+g.again())
 	}
-	if err := outfile.Write(file, s.HTML); err != nil {
-		return app.Unknown(err, "choose another file with --html")
-	}
-	a.Next("open %s in a browser", app.QuoteFile(file))
-	return nil
+	return s, nil
 }

@@ -26,6 +26,9 @@ type simulation struct {
 // simulate runs a plan with progress and the output that w asks for. After Ctrl-C
 // it returns the partial run, or errInterrupted if there is none.
 func simulate(ctx context.Context, a *app.App, sc experiments.Scenario, p faults.Plan, w *watchFlags, record bool) (s simulation, err error) {
+	if err := w.checkReport(p); err != nil {
+		return s, err
+	}
 	opt, closeTrace, err := w.options(a)
 	if err != nil {
 		return s, err

@@ -35,9 +35,6 @@ func (w *watchFlags) any() bool { return w.log || w.trace != "" || w.load.load |
 
 // options are the options of the run; finish, called after it, ends the trace.
 func (w *watchFlags) options(a *app.App) (opt experiments.Options, finish func() error, err error) {
-	if err := w.load.check(); err != nil {
-		return opt, nil, err
-	}
 	if opt.Load = w.load.interval(); opt.Load > 0 {
 		opt.Witness = &experiments.Witness{Faults: w.load.faults.Watch}
 	}

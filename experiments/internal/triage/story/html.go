@@ -19,7 +19,7 @@ import (
 // MaxBytes is what a page stays below (T4).
 const MaxBytes = 1_000_000
 
-//go:embed page.html page.css page.js
+//go:embed page.html overview.html page.css page.js
 var files embed.FS
 
 // content is page.html's data.
@@ -38,15 +38,15 @@ var functions = template.FuncMap{
 	"shape": shape, "portrait": portrait, "thousands": format.Count[uint64], "plural": format.Plural[int],
 	"time":  format.Duration,
 	"title": func(role string) string { return versionTitles[role] },
-	"chart": chanceChart,
-	"list":  format.List,
-	"inc":   func(i int) int { return i + 1 },
+	"chart": chanceChart, "timeline": drawTimeline,
+	"list": format.List,
+	"inc":  func(i int) int { return i + 1 },
 }
 
 // HTML writes the page. Where it would be larger than MaxBytes, the raw log and
 // porcupine's picture are cut.
 func (s *Story) HTML(w io.Writer) error {
-	t, err := template.New("page.html").Funcs(functions).ParseFS(files, "page.html")
+	t, err := template.New("page.html").Funcs(functions).ParseFS(files, "page.html", "overview.html")
 	if err != nil {
 		return err
 	}

@@ -130,8 +130,10 @@ if ($("find")) {
 
 // porcupine measures its texts, which needs a frame that can be seen.
 if ($("orders")) {
-  $("orders").addEventListener("toggle", () => {
+  const load = () => {
     const frame = $("orders").querySelector("iframe");
-    if (!frame.srcdoc) frame.srcdoc = frame.dataset.page;
-  });
+    if ($("orders").open && !frame.srcdoc) frame.srcdoc = frame.dataset.page;
+  };
+  $("orders").addEventListener("toggle", load);
+  load();
 }

@@ -22,6 +22,10 @@ func (w *watch) picture(s *Story) {
 	if named := w.verdict.Evidence.Key; named != nil {
 		key = *named
 	}
+	w.drawPicture(s, key)
+}
+
+func (w *watch) drawPicture(s *Story, key int64) {
 	var b strings.Builder
 	var c checkers.Checker
 	if err := c.Picture(&b, w.first.History.Keyed(), key); err != nil {
@@ -32,4 +36,33 @@ func (w *watch) picture(s *Story) {
 		return
 	}
 	s.Picture = b.String()
+}
+
+// pictureOfRun is porcupine's page of one key of a run that porcupine has judged.
+func (w *watch) pictureOfRun(s *Story) {
+	linearizable := func(v checkers.Verdict) bool { return v.Check == "linear" && v.Green() && !v.Vacuous() }
+	if !slices.ContainsFunc(w.first.Verdicts, linearizable) {
+		return
+	}
+	if key, ok := mostEventfulKey(w.first.History.Keyed()); ok {
+		w.drawPicture(s, key)
+	}
+}
+
+// mostEventfulKey returns the key with the most operations. One with an unknown outcome counts as many.
+func mostEventfulKey(h *checkers.History) (best int64, ok bool) {
+	const unknownWeight = 100
+	weights := map[int64]int{}
+	for i := range h.Ops {
+		for _, key := range h.Ops[i].Keys {
+			weights[key]++
+			if h.Ops[i].Outcome == checkers.Unknown && h.Ops[i].Writes() {
+				weights[key] += unknownWeight
+			}
+			if !ok || weights[key] > weights[best] {
+				best, ok = key, true
+			}
+		}
+	}
+	return best, ok
 }

@@ -14,7 +14,7 @@ import (
 // Format is the version of a Story's JSON.
 const Format = 1
 
-// Story is a failing run, told. What may be beyond 2^53 is a text in JSON.
+// Story is a run, told. That of a passing run has no key events. What may be beyond 2^53 is a text in JSON.
 type Story struct {
 	Format   int           `json:"format"`
 	Scenario string        `json:"scenario"`
@@ -27,11 +27,13 @@ type Story struct {
 	Replay   string        `json:"replay"`        // a line for a shell
 	Verdict  Verdict       `json:"verdict"`
 	Others   []Verdict     `json:"others,omitempty"` // other checks that did not hold
-	Counts   []Count       `json:"counts,omitempty"` // of every check that counts
 	// Cause names the faults that reruns have shown to cause the failure, if any.
 	Cause string `json:"cause,omitempty"`
 	// Beyond says how the plan exceeds the faults that the design tolerates, if it does.
 	Beyond string `json:"beyond_tolerance,omitempty"`
+
+	// Overview is nil in the bundles of older releases.
+	Overview *Overview `json:"overview,omitempty"`
 
 	First Size `json:"first"` // before the plan was made smaller
 	Last  Size `json:"last"`  // of this plan
@@ -76,27 +78,6 @@ type Verdict struct {
 	Details []string `json:"details,omitempty"` // the same
 
 	Evidence checkers.Evidence `json:"evidence,omitzero"`
-}
-
-// Count is how much one check judged.
-type Count struct {
-	Check  string          `json:"check"`
-	Result string          `json:"result"` // holds, broken, undecided, or "nothing to check"
-	Judged checkers.Judged `json:"judged"`
-}
-
-// countsOf returns the counts of the verdicts that have one.
-func countsOf(verdicts []checkers.Verdict) (counts []Count) {
-	for _, v := range verdicts {
-		result := v.Result.String()
-		if v.Vacuous() {
-			result = v.What
-		}
-		if j := v.Evidence.Judged; j != nil {
-			counts = append(counts, Count{v.Check, result, *j})
-		}
-	}
-	return counts
 }
 
 // HasSQL reports whether Details are a schema and the statements that led to the failure.

@@ -49,6 +49,7 @@ type watch struct {
 	pages     pageWatch
 	traffic   traffic
 	log       rawLog
+	uptime    uptimeWatch
 }
 
 // life is a beginning or an end of a process, a loss of power, or a mark that
@@ -68,15 +69,9 @@ type life struct {
 // observe runs a plan twice: to know what to look at, and to look.
 func observe(sc run.Scenario, p faults.Plan, events uint64) (w *watch, err error) {
 	w = &watch{sc: sc, plan: p, acts: &acts{}, risks: map[int64]string{}}
-	w.first, err = sc.Trace(p, run.Options{MaxEvents: events, Trace: func(_ *sim.World, e *trace.Event) {
-		if len(w.times) < mostTimes {
-			w.times = append(w.times, e.At)
-		}
-	}})
-	if err != nil {
+	if err := w.runFirst(events); err != nil {
 		return nil, err
 	}
-	w.verdict = w.first.Worst()
 	if w.verdict.Green() {
 		return nil, ErrGreen
 	}
@@ -102,6 +97,20 @@ func observe(sc run.Scenario, p faults.Plan, events uint64) (w *watch, err error
 		},
 	})
 	return w, err
+}
+
+// runFirst makes the first run, which gives the verdict and the Overview.
+func (w *watch) runFirst(maxEvents uint64) (err error) {
+	w.first, err = w.sc.Trace(w.plan, run.Options{MaxEvents: maxEvents, Trace: func(world *sim.World, e *trace.Event) {
+		w.uptime.hear(world, e)
+		if len(w.times) < mostTimes {
+			w.times = append(w.times, e.At)
+		}
+	}})
+	if err == nil {
+		w.verdict = w.first.Worst()
+	}
+	return err
 }
 
 // Limits of the reruns that show which faults a failure needs.
@@ -275,21 +284,26 @@ func (w *watch) suspect() (id page.ID, at page.LSN, ok bool) {
 	return id, 0, false
 }
 
-// tell makes the story of what was seen.
-func (w *watch) tell(more More, causes []run.Counterfactual) (*Story, error) {
+// outline returns the parts of a story that every run has.
+func (w *watch) outline(replay string) *Story {
 	r := w.run
 	s := &Story{
 		Format: Format, Scenario: r.Plan.Scenario, Seed: run.OriginalSeed(r.Plan), Plan: faults.Print(r.Plan),
 		Hash: fmt.Sprintf("%016x", r.Hash), Events: r.Events, Virtual: r.Virtual, Same: r.Hash == w.first.Hash,
-		Replay: cmp.Or(more.Replay, "tornpage replay failing.plan"), First: more.First, Last: cmp.Or(more.Last, w.size()),
-		Neighbour: more.Neighbour, Chance: more.Chance, Verdict: w.words(w.verdict), Settings: w.settings(), Marks: w.marks(),
-		Counts: countsOf(w.first.Checks()),
+		Replay: replay, Last: w.size(), Verdict: w.words(w.verdict), Overview: w.overview(), Settings: w.settings(), Marks: w.marks(),
 	}
 	for _, v := range w.first.Checks()[1:] {
 		if !v.Green() {
 			s.Others = append(s.Others, w.words(v))
 		}
 	}
+	return s
+}
+
+// tell makes the story of what was seen.
+func (w *watch) tell(more More, causes []run.Counterfactual) (*Story, error) {
+	s := w.outline(cmp.Or(more.Replay, "tornpage replay failing.plan"))
+	s.First, s.Last, s.Neighbour, s.Chance = more.First, cmp.Or(more.Last, s.Last), more.Neighbour, more.Chance
 	for _, c := range more.Without {
 		gave := c.Breach.String()
 		if c.Breach.Result == checkers.Holds {

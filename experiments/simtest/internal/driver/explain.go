@@ -52,6 +52,7 @@ func (d *Driver) explain(f failedRun) {
 	}
 	stall, _ := d.describeStall(f.Plan, f.Worst())
 	d.t.Error(text + stall)
+	d.logStatements(f.Traced)
 	d.t.Attr("tornpage.verdict", f.Breach().String())
 	d.t.Attr("tornpage.plan", f.file)
 }
@@ -90,9 +91,14 @@ func (d *Driver) shrinkAdvice(more story.More) []string {
 
 // replayLine is the command that runs a file of this test again.
 func (d *Driver) replayLine(file string) string {
+	return d.testCommand() + " -tornpage.plan=" + shell.QuoteFile(file)
+}
+
+// testCommand is the command that runs only this test.
+func (d *Driver) testCommand() string {
 	// go test matches each level of a subtest's name by itself.
 	pattern := strings.ReplaceAll(regexp.QuoteMeta(d.t.Name()), "/", "$/^")
-	return fmt.Sprintf("go test -run '^%s$' -tornpage.plan=%s", pattern, shell.QuoteFile(file))
+	return fmt.Sprintf("go test -run '^%s$'", pattern)
 }
 
 // reportUnreachable fails the test and returns true if the clients of a failed run reach no

@@ -25,7 +25,7 @@ var (
 	shrinkFlag   = define("shrink", "shrink a failing plan for so many `runs`, or a time such as 5m; 0: leave it; default: 1000")
 	strategyFlag = define("strategy", "draw plans with these `strategies`; default: "+defaultStrategies)
 	nearbyFlag   = define("nearby", "run so `many` schedules near a saved plan; 0: none; default: enough to find its bug again")
-	reportFlag   = define("report", "write a page and a bundle of a failure to this `folder`")
+	reportFlag   = define("report", "write an HTML report to this `folder`: of a failure, with its bundle, or else of the first seed")
 )
 
 func define(name, usage string) *string {

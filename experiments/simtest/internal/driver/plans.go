@@ -97,6 +97,7 @@ func (d *Driver) replay(file string, opt run.Options) bool {
 		passed := d.confirmPass(m, file)
 		if passed && d.opt.plan != "" {
 			d.t.Attr("tornpage.hash", hashOf(m))
+			d.showPass(m, d.replayLine(file))
 		}
 		return passed
 	}

@@ -195,6 +195,7 @@ func (d *Driver) seeds() {
 		d.t.Attr("tornpage.seeds", fmt.Sprint(first.Seeds))
 		d.t.Attr("tornpage.hash", fmt.Sprintf("%016x", first.Hash))
 		d.reportPass(plans)
+		d.showFirstSeed(opt.strategies[0])
 	}
 }
 

@@ -1,0 +1,120 @@
+package story
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/internal/run"
+	"tornpage/faults"
+	"tornpage/internal/format"
+)
+
+// Overview describes a whole run, whatever its verdict.
+type Overview struct {
+	Statements narrative.Statements `json:"statements,omitempty"`
+	Checks     []CheckResult        `json:"checks"`
+	Steps      []StepSpan           `json:"steps,omitempty"`
+	Servers    []ServerLife         `json:"servers,omitempty"`
+	Operations Operations           `json:"operations"`
+	// FinalAt is the time of the crash that ends every run; 0: the run ended earlier.
+	FinalAt time.Duration `json:"final_ns,omitempty"`
+}
+
+// CheckResult is one check's verdict, with what it judged.
+type CheckResult struct {
+	Name    string           `json:"name"`
+	Result  string           `json:"result"`
+	Vacuous bool             `json:"vacuous,omitempty"` // it holds only because it judged nothing
+	Judged  *checkers.Judged `json:"judged,omitempty"`  // nil: the check does not count
+	Rule    string           `json:"rule,omitempty"`
+	Said    string           `json:"said,omitempty"`
+}
+
+// StepSpan is a step of the plan, and when it acted.
+type StepSpan struct {
+	Action   string        `json:"action"`
+	From     time.Duration `json:"from_ns"`
+	To       time.Duration `json:"to_ns"` // equals From for an action that takes an instant
+	IsFault  bool          `json:"fault,omitempty"`
+	NoEffect bool          `json:"no_effect,omitempty"` // it affected no message or disk call
+}
+
+// Summarize runs a plan twice, and returns a story that has only its verdict, its Overview and
+// porcupine's picture. Unlike Tell, it accepts a run that passes. replay is a line for a shell.
+func Summarize(sc run.Scenario, p faults.Plan, replay string) (*Story, error) {
+	w := &watch{sc: sc, plan: p}
+	if err := w.runFirst(0); err != nil {
+		return nil, err
+	}
+	second, err := sc.Trace(p, run.Options{})
+	if err != nil {
+		return nil, err
+	}
+	w.run = second
+
+	s := w.outline(replay)
+	if w.verdict.Green() {
+		s.Verdict = Verdict{Result: checkers.Holds.String(), What: s.Overview.passedHeadline()}
+	}
+	w.pictureOfRun(s)
+	return s, nil
+}
+
+// Passed reports whether every check holds.
+func (s *Story) Passed() bool { return s.Verdict.Result == checkers.Holds.String() }
+
+func (o *Overview) passedHeadline() string {
+	vacuous := 0
+	for _, c := range o.Checks {
+		if c.Vacuous {
+			vacuous++
+		}
+	}
+
+	text := format.Plural(len(o.Checks)-vacuous, "check") + " passed, and none failed."
+	if vacuous > 0 {
+		text += fmt.Sprintf(" %d more had nothing to judge.", vacuous)
+	}
+	return text
+}
+
+func (w *watch) overview() *Overview {
+	m := w.first
+	o := &Overview{Statements: m.Statements(), Steps: stepSpans(m), Servers: w.uptime.lives(m, w.timeOf), Operations: operationsOf(m)}
+	if m.FinalEvent > 0 && m.FinalEvent < m.Events {
+		o.FinalAt = w.timeOf(m.FinalEvent + 1)
+	}
+
+	for _, v := range m.Checks() {
+		c := CheckResult{Name: v.Check, Result: v.Result.String(), Vacuous: v.Vacuous(), Judged: v.Evidence.Judged, Rule: w.words(v).Rule, Said: v.What}
+		if c.Vacuous { // its message says only that
+			c.Said = strings.Join(v.Details, "; ")
+		}
+		o.Checks = append(o.Checks, c)
+	}
+	return o
+}
+
+// stepSpans returns the steps that were triggered.
+func stepSpans(m *run.Traced) (spans []StepSpan) {
+	for i, e := range m.Effects[:min(len(m.Effects), len(m.Plan.Steps))] {
+		if e.Event == 0 {
+			continue
+		}
+
+		action := m.Plan.Steps[i].Action
+		span := StepSpan{Action: action.String(), From: e.At, To: e.At, IsFault: len(action.Kinds()) > 0}
+		span.NoEffect = span.IsFault && e.Hits == 0
+		switch {
+		case e.EndEvent != 0:
+			span.To = e.EndAt
+		case span.IsFault && faults.Lasting(action) && !faults.Describe(action).Crashes: // the server's own row shows how long it is down
+			span.To = m.Virtual
+		}
+		spans = append(spans, span)
+	}
+	return spans
+}
