@@ -101,7 +101,7 @@ func (t *teller) describeRecoveries(rs Losses, s *Statement) string {
 	case failovers:
 		text = "a failover"
 	}
-	if t.Log == nil {
+	if timeUnknown := t.Log == nil || events[0]; timeUnknown {
 		s.From, s.To = 0, t.End
 		return text
 	}
