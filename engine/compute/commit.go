@@ -32,11 +32,19 @@ func (e *Engine) commit(w *work, xid uint32) db.Outcome {
 		return unknown(err)
 	}
 	lsn := c.LSN
-	if err := e.queue.Wait(c); err != nil {
+	if err := e.awaitCommit(c, e.cfg.AsyncCommit); err != nil {
 		e.fail(err)
 		return unknown(err)
 	}
 	return db.Outcome{Status: db.Committed, Token: lsn}
+}
+
+// awaitCommit blocks until a commit is visible. Unless it is asynchronous, it is then durable too.
+func (e *Engine) awaitCommit(c *txn.Commit, async bool) error {
+	if async {
+		return e.queue.WaitVisible(c)
+	}
+	return e.queue.Wait(c)
 }
 
 func unknown(err error) db.Outcome {

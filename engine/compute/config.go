@@ -56,6 +56,9 @@ type Config struct {
 	// PublishedEarly, if set, is called when an asynchronous commit becomes visible
 	// before it is durable. Published follows, unless a crash comes first. It must not block.
 	PublishedEarly func(xid uint32, lsn wal.LSN)
+	// AsyncCommit makes writes of the key-value table return before their WAL is durable,
+	// as synchronous_commit = off does. Sessions ask for that with db.Stmt.Async instead.
+	AsyncCommit bool
 	// WALWriterDelay is the pause between flushes of asynchronous commits; 0: 200 ms.
 	// The storage may flush them sooner.
 	WALWriterDelay time.Duration

@@ -55,12 +55,7 @@ func (e *Engine) commitXact(x *txn.Xact, async bool, done func(lsn db.Token)) db
 		return unknown(err)
 	}
 	lsn := c.LSN
-	if async {
-		err = e.queue.WaitVisible(c)
-	} else {
-		err = e.queue.Wait(c)
-	}
-	if err != nil {
+	if err := e.awaitCommit(c, async); err != nil {
 		e.fail(err)
 		x.Abandon()
 		return unknown(err)
