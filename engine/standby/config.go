@@ -26,6 +26,9 @@ type Config struct {
 	// acknowledged, or read by others (synchronous_standby_names = ANY n). 0: none,
 	// as with synchronous_commit = local; a failover then loses what was on its way.
 	Synchronous int
+	// Apply makes a commit also wait until those standbys show it to their readers,
+	// as synchronous_commit = remote_apply does. Both sides must have the same value.
+	Apply bool
 
 	// Window is how much, in bytes, is on its way to a standby before the writer
 	// waits for it. Default 1 MiB.

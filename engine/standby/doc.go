@@ -33,6 +33,10 @@
 //	                has the longest log of n standbys or more. While fewer than n can be
 //	                reached nothing commits. As synchronous_commit = on.
 //
+// With Config.Apply a commit also waits until those standbys show it to new reads, as with
+// synchronous_commit = remote_apply. A client then reads its own writes there. Such reads are
+// still not linearizable, because a standby shows a commit before the writer does.
+//
 // # Rules
 //
 //	Y1  A standby's log is the writer's, byte for byte. It is sent only what is durable on

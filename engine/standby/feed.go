@@ -59,6 +59,7 @@ func (w *Writer) receive(s *slot, l *link, m *message) error {
 		s.taken = m.taken
 		if s.follows {
 			s.flushed, s.need = max(s.flushed, m.end), m.prev
+			s.applied = m.applied
 			w.hold()
 			w.agree()
 		}

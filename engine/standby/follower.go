@@ -48,6 +48,7 @@ type Follower struct {
 	looked   int     // how many of them the prefetcher has seen
 	hold     wal.LSN // nobody reads anything older
 	replayed wal.LSN
+	visible  wal.LSN // new reads see the log up to here
 	redo     wal.Redo
 }
 
@@ -81,7 +82,7 @@ func (f *Follower) Start() (wal.LSN, engine.Running, error) {
 		}
 		f.copy = c
 		at, running := c.End().End, c.Running()
-		f.replayed, f.hold = at, at
+		f.replayed, f.hold, f.visible = at, at, at
 		st := f.cfg.Stats
 		st.Written, st.Flushed, st.Replayed = at, at, at
 		f.reader = wal.NewReader(c.Layout(), c.Log().Read, c.End())
@@ -141,6 +142,10 @@ func (f *Follower) Next() (engine.Batch, error) {
 	f.busy++
 	defer f.idle()
 	b := &f.batch
+	if len(b.Records) > 0 { // the replica asks for a batch once it has applied the one before
+		f.noteApplied(b.Durable)
+	}
+
 	b.Records, b.Commits = b.Records[:0], b.Commits[:0]
 	for f.failed == nil {
 		if f.bytes < f.cfg.Ahead {
@@ -161,6 +166,17 @@ func (f *Follower) Next() (engine.Batch, error) {
 	}
 	return engine.Batch{}, f.failed
 }
+
+// noteApplied records how far readers see the log, and reports that to a writer that waits for it.
+func (f *Follower) noteApplied(lsn wal.LSN) {
+	f.visible = lsn
+	if f.cfg.Apply && f.fine && f.line != nil && !f.line.Over {
+		f.report(f.line)
+	}
+}
+
+// Joined reports whether the writer has accepted this copy's log as a prefix of its own, on the latest connection.
+func (f *Follower) Joined() bool { return f.fine && f.failed == nil }
 
 // read adds what there is of the own log.
 func (f *Follower) read(b *engine.Batch) error {

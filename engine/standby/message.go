@@ -16,7 +16,7 @@ type kind uint8
 const (
 	msgFollow  kind = iota + 1 // standby: my log ends at at, with the record at prev that has crc
 	msgCopy                    // standby: I have nothing
-	msgReport                  // standby: written to at, synced to end, replayed to applied; taken; log from prev on may be asked for
+	msgReport                  // standby: written to at, synced to end, replayed (Config.Apply: visible) to applied; taken; log from prev on may be asked for
 	msgStarted                 // writer: yes; body: its control state
 	msgRefused                 // writer: my log does not lead on from there; why; body: its control state
 	msgBase                    // writer: body: the control state that the copy begins with

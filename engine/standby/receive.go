@@ -146,8 +146,11 @@ func (f *Follower) log(l *line, in *inlet, m *message) error {
 
 // report tells the writer how far this standby is.
 func (f *Follower) report(l *line) {
-	end := f.copy.End()
-	l.send(&message{kind: msgReport, at: max(f.cfg.Stats.Written, end.End), end: end.End, prev: end.Prev, applied: f.replayed, taken: l.taken})
+	end, applied := f.copy.End(), f.replayed
+	if f.cfg.Apply {
+		applied = f.visible
+	}
+	l.send(&message{kind: msgReport, at: max(f.cfg.Stats.Written, end.End), end: end.End, prev: end.Prev, applied: applied, taken: l.taken})
 }
 
 // fetch blocks until the disks have a complete copy, from as many attempts as it takes.

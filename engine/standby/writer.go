@@ -29,6 +29,7 @@ type slot struct {
 	link    *link      // the present connection; nil: none
 	follows bool       // on it, and so has a copy
 	flushed wal.LSN    // it has the log up to here on its disk
+	applied wal.LSN    // with Config.Apply: its new reads see the log up to here
 	need    wal.LSN    // it may ask for the log from here on; 0: not known
 	sent    uint64     // bytes of bodies, on this connection
 	taken   uint64     // of these, what it has dealt with
@@ -107,7 +108,11 @@ func (w *Writer) agree() {
 	}
 	var all []wal.LSN
 	for _, s := range w.slots {
-		all = append(all, s.flushed)
+		if w.cfg.Apply {
+			all = append(all, min(s.flushed, s.applied))
+		} else {
+			all = append(all, s.flushed)
+		}
 	}
 	slices.Sort(all)
 	if to := all[len(all)-w.cfg.Synchronous]; to > w.agreed.LSN() {
