@@ -126,6 +126,9 @@ type History struct {
 	Durable []Point
 	Commits []Commit
 	Initial []KeyValue // what keys held before the first operation; others were absent
+
+	// Contract says what the operations are checked against. Only Checker.Check and Checker.Picture apply all of it.
+	Contract Contract `json:",omitzero"`
 }
 
 // Keyed is the history without operations of kind Other, which have no place

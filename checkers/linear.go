@@ -49,10 +49,8 @@ type Checker struct {
 	porcupineOps uint64
 }
 
-// Check runs all checks that a history alone can answer: reads of aborted
-// values, linearizability, read views, durability. A malformed history gives
-// one Undecided verdict. With repeated values, only linearizability is decided.
-func (c *Checker) Check(h *History) []Verdict {
+// checkTimeline is Check for a history in which no commit may be lost.
+func (c *Checker) checkTimeline(h *History) []Verdict {
 	if err := c.x.build(h); errors.As(err, new(repeatedValueError)) {
 		return c.checkRepeated(err)
 	} else if err != nil {
@@ -61,7 +59,11 @@ func (c *Checker) Check(h *History) []Verdict {
 	c.s.build(&c.x)
 	verdicts := []Verdict{c.dirty(), c.linear()}
 	c.countAccepted()
-	return withCounts(h, append(verdicts, c.views(), c.durable())...)
+	verdicts = append(verdicts, c.views(), c.durable())
+	if h.Contract.ReadYourWrites {
+		verdicts = append(verdicts, c.ownWrites())
+	}
+	return withCounts(h, verdicts...)
 }
 
 // Linear checks that committed operations took effect one at a time, each

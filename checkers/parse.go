@@ -46,6 +46,10 @@ func Parse(text string) (*History, error) {
 
 func (h *History) line(c *cursor) {
 	switch word := c.next(); word {
+	case "contract":
+		h.Contract.parseFlag(c)
+	case "lost":
+		h.Contract.parseLoss(c)
 	case "initial":
 		h.Initial = append(h.Initial, c.keyValue())
 	case "boot":
@@ -76,7 +80,7 @@ func (h *History) line(c *cursor) {
 	case "op":
 		h.Ops = append(h.Ops, c.op())
 	default:
-		c.err = fmt.Errorf("%.60q, want initial, boot, exit, durable, commit or op", word)
+		c.err = fmt.Errorf("%.60q, want contract, lost, initial, boot, exit, durable, commit or op", word)
 	}
 }
 

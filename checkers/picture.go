@@ -17,8 +17,11 @@ const legible = 64
 // order, and what happened around them; if there are none, the last ones. The
 // page is best effort: within the bound on steps it shows the longest legal
 // orders found. The same history gives the same bytes.
+//
+// It draws what Check judges under the history's contract. A read on a replica that may lag is drawn
+// while its snapshot was current, and its label says so if that is outside its call and return.
 func (c *Checker) Picture(w io.Writer, h *History, key int64) error {
-	if err := c.x.build(h); err != nil {
+	if err := c.x.build(c.pictured(h, key)); err != nil {
 		return fmt.Errorf("picture: malformed history: %w", err)
 	}
 	k, ok := c.x.keys[key]
@@ -26,6 +29,7 @@ func (c *Checker) Picture(w io.Writer, h *History, key int64) error {
 		return fmt.Errorf("picture: no operation of the history has key %d", key)
 	}
 	c.s.build(&c.x)
+	c.narrowViews()
 	root := c.s.groups.find(k)
 	c.sweep.c, c.sweep.root = c, root
 	_, all := c.s.members(root)
@@ -37,12 +41,71 @@ func (c *Checker) Picture(w io.Writer, h *History, key int64) error {
 	}
 	limit := &budget{left: c.Options.steps()}
 	m := c.porcupine(keys, limit)
+	m.DescribeOperation = func(input, _ any) string { return c.label(input.(step).i) }
 	_, info := porcupine.CheckOperationsVerbose(m, ops, 0)
 	for _, orders := range info.PartialLinearizations() { // found in no fixed order
 		slices.SortFunc(orders, func(a, b []int) int { return cmp.Or(len(b)-len(a), slices.Compare(a, b)) })
 	}
 	limit.left = len(ops) * (len(ops) + 1) // the page replays orders found
 	return porcupine.Visualize(m, info, w)
+}
+
+// pictured returns the timeline of a history that a picture shows: one that is not linearizable, or else the final one.
+func (c *Checker) pictured(h *History, key int64) *History {
+	candidates := h.timelines(key)
+	if len(candidates) > 1 {
+		for _, timeline := range candidates {
+			hasKey := slices.ContainsFunc(timeline.Ops, func(o Op) bool { return slices.Contains(o.Keys, key) })
+			if hasKey && Linear(timeline, c.Options).Result == Broken {
+				return timeline
+			}
+		}
+	}
+	return candidates[0]
+}
+
+// timelines returns each version of a history that must be linearizable at a key, the final one first.
+func (h *History) timelines(key int64) (all []*History) {
+	lost := h.Contract.Lost
+	for n := len(lost); n >= 0; n-- {
+		if !h.Contract.Epochs {
+			all = append(all, h.timeline(n))
+			continue
+		}
+
+		for _, p := range h.Contract.projections() {
+			timeline := h.projection(lost.absentBefore(n), p.project)
+			for _, ops := range splitIndependent(timeline.Ops) {
+				if slices.ContainsFunc(ops, func(o Op) bool { return slices.Contains(o.Keys, key) }) {
+					timeline.Ops = ops
+				}
+			}
+			all = append(all, timeline)
+		}
+	}
+	return all
+}
+
+// narrowViews keeps each read on a replica between its call and its return, if its snapshot was current at some time in between.
+func (c *Checker) narrowViews() {
+	for i := range c.s.of {
+		o, p := &c.x.h.Ops[i], &c.s.of[i]
+		if o.Kind == View && p.begin <= o.Return && o.Call <= p.end {
+			p.begin, p.end = max(p.begin, o.Call), min(p.end, o.Return)
+		}
+	}
+}
+
+// label describes an operation in a picture.
+func (c *Checker) label(i int32) string {
+	switch o, p := &c.x.h.Ops[i], &c.s.of[i]; {
+	case o.Kind != View:
+	case p.end < o.Call:
+		return "STALE, drawn before its call, while its snapshot was current: " + c.opText(i)
+	case p.begin > o.Return:
+		return "EARLY, drawn after its return, when the writer showed its snapshot: " + c.opText(i)
+	}
+	return c.opText(i)
 }
 
 // window chooses what a picture shows of a long group: its core and, as far as

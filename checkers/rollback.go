@@ -11,11 +11,16 @@ import (
 )
 
 // Rollback is a restart of a database that acknowledges commits before they are durable.
-// Exactly the commits with tokens from From up to Until were lost, and later commits have
-// tokens from Until on.
+// Exactly the commits with tokens from From up to Until were lost. Unless Event is set, later
+// commits have tokens from Until on.
 type Rollback struct {
 	From  page.LSN `json:"from_token"`
 	Until page.LSN `json:"until_token"`
+	// Event is when a recovery truncated the WAL. Later commits reuse the LSNs from From on,
+	// so a token alone does not say whether its commit was lost.
+	Event int64 `json:"event,omitempty"`
+	// Failover says that another server took over as the writer.
+	Failover bool `json:"failover,omitempty"`
 	// What clients lost. These are for reports, and 0 in a run of real processes.
 	Commits int           `json:"lost_commits"` // acknowledged ones
 	Epochs  int           `json:"lost_epochs"`  // that had such commits
@@ -63,10 +68,18 @@ func (r Rollback) String() string {
 // in its timeline, because they were lost earlier or come later.
 func (rs Rollbacks) eachTimeline(check func(absent Rollbacks) Verdict) Verdict {
 	var verdicts []Verdict
-	for i, r := range rs {
-		verdicts = append(verdicts, check(append(rs[:i:i], Rollback{From: r.Until, Until: math.MaxUint64})))
+	for n := range len(rs) + 1 {
+		verdicts = append(verdicts, check(rs.absentBefore(n)))
 	}
-	return Worst(append(verdicts, check(rs)))
+	return Worst(verdicts)
+}
+
+// absentBefore returns the tokens that do not exist just before rollback n, or at the end if n is their number.
+func (rs Rollbacks) absentBefore(n int) Rollbacks {
+	if n == len(rs) {
+		return rs
+	}
+	return append(rs[:n:n], Rollback{From: rs[n].Until, Until: math.MaxUint64})
 }
 
 // CheckAcross is Check for a run with rollbacks. A lost transfer must be missing afterwards.
@@ -91,15 +104,40 @@ func (l *Ledger) CheckAcross(rs Rollbacks) Verdict {
 //
 // Tokens only place operations in epochs. A lost write must never be read afterwards.
 func (c *Checker) CheckRows(h *History, rs Rollbacks) []Verdict {
+	return c.checkProjections(h, rs, rowProjections)
+}
+
+// projection is the part of a history that one check requires to be linearizable.
+type projection struct {
+	check   string
+	project func([]Op, Op) []Op
+}
+
+var rowProjections = []projection{{"linear", appendPerKey}, {"atomic", appendLocking}}
+
+// projections returns what must be linearizable under a contract with Epochs.
+func (c *Contract) projections() []projection {
+	if c.PerRow {
+		return rowProjections
+	}
+	return []projection{{"linear", appendWhole}}
+}
+
+// checkEpochs is Check for a contract with Epochs.
+func (c *Checker) checkEpochs(h *History) []Verdict {
+	verdicts := c.checkProjections(h, h.Contract.Lost, h.Contract.projections())
+	return append(verdicts, Durable(h.Surviving()))
+}
+
+func (c *Checker) checkProjections(h *History, rs Rollbacks, projections []projection) (verdicts []Verdict) {
 	// An operation is checked per key, timeline and projection. It counts once, if porcupine accepted it every time.
 	tally := porcupineTally{checked: map[int64]bool{}, skipped: map[int64]bool{}}
 
-	check := func(name string, project func([]Op, Op) []Op) Verdict {
-		v := rs.eachTimeline(func(absent Rollbacks) Verdict { return c.checkProjection(h, absent, project, tally) })
-		v.Check = name
-		return v
+	for _, p := range projections {
+		v := rs.eachTimeline(func(absent Rollbacks) Verdict { return c.checkProjection(h, absent, p.project, tally) })
+		v.Check = p.check
+		verdicts = append(verdicts, v)
 	}
-	verdicts := []Verdict{check("linear", appendPerKey), check("atomic", appendLocking)}
 
 	c.porcupineOps += uint64(len(tally.checked) - len(tally.skipped))
 	return withCounts(h, verdicts...)
@@ -121,20 +159,26 @@ func (t porcupineTally) add(c *Checker) {
 	}
 }
 
-func (c *Checker) checkProjection(h *History, absent Rollbacks, project func([]Op, Op) []Op, tally porcupineTally) Verdict {
-	timeline := History{Initial: h.Initial}
+// projection returns a history without tokens, in which the operations of absent epochs count as aborted.
+func (h *History) projection(absent Rollbacks, project func([]Op, Op) []Op) *History {
+	timeline := &History{Initial: h.Initial, Boots: h.Boots}
 	for _, op := range h.Ops {
 		if absent.Lost(op.Token) {
-			op.Outcome, op.Results, op.OK = Aborted, nil, false
+			op.abort()
 		}
 		op.Token, op.Boot = 0, 0
 		timeline.Ops = project(timeline.Ops, op)
 	}
+	return timeline
+}
+
+func (c *Checker) checkProjection(h *History, absent Rollbacks, project func([]Op, Op) []Op, tally porcupineTally) Verdict {
+	timeline := h.projection(absent, project)
 	// Keys are checked apart, so that the parts of an operation can keep its ID.
 	verdict := holds("")
 	for _, ops := range splitIndependent(timeline.Ops) {
 		timeline.Ops = ops
-		if err := c.x.build(&timeline); err != nil {
+		if err := c.x.build(timeline); err != nil {
 			return undecided("", nil, "malformed: %v", err).malformed()
 		}
 		c.s.build(&c.x)
@@ -178,6 +222,8 @@ func appendPerKey(ops []Op, op Op) []Op {
 	}
 	return ops
 }
+
+func appendWhole(ops []Op, op Op) []Op { return append(ops, op) }
 
 func appendLocking(ops []Op, op Op) []Op {
 	if op.Reads() && len(op.Keys) == 1 {

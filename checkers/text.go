@@ -33,6 +33,7 @@ func (o Outcome) String() string {
 func (h *History) String() string {
 	var b strings.Builder
 	b.WriteString(header + "\n")
+	h.Contract.print(&b)
 	for _, v := range h.Initial {
 		fmt.Fprintf(&b, "initial k%d=%d\n", v.Key, v.Value)
 	}

@@ -69,7 +69,7 @@ func (s *spans) first(i int32) span {
 	switch {
 	case o.Outcome == Committed:
 		p.kept = true
-		if o.Kind == View {
+		if o.Kind == View && !s.x.h.Contract.LinearizableViews {
 			p.begin, p.end = s.x.prefix(o.Token)
 		}
 		// If the key may have held Old, something unseen may have replaced it.

@@ -10,6 +10,9 @@ import (
 
 const viewsCheck = "views"
 
+// NonMonotonicRead is the Evidence.Anomaly of a session that goes back in time on one replica.
+const NonMonotonicRead = "non-monotonic read"
+
 // session is where read views must not go backwards.
 type session struct {
 	client int
@@ -48,6 +51,9 @@ func (c *Checker) views() Verdict {
 	for _, i := range c.x.byCall {
 		o := &c.x.h.Ops[i]
 		if o.Outcome != Committed || o.Kind != View {
+			continue
+		}
+		if _, onWriter := c.x.opened[hostBootKey{o.Host, o.Boot}]; onWriter && c.x.h.Contract.AsyncCommit {
 			continue
 		}
 		if len(c.x.h.Durable) == 0 {
@@ -99,8 +105,10 @@ func (c *Checker) sessions() Verdict {
 		}
 		key := session{o.Client, o.Host, o.Boot}
 		if last, ok := p.sessions[key]; ok && c.x.h.Ops[last].Token > o.Token {
-			return broken(viewsCheck, c.identities(i, last), "%s went back in time on %s/%d: it followed %s",
+			v := broken(viewsCheck, c.identities(i, last), "%s went back in time on %s/%d: it followed %s",
 				c.describe(i), o.Host, o.Boot, c.describe(last))
+			v.Evidence.Anomaly = NonMonotonicRead
+			return v
 		}
 		p.sessions[key] = i
 	}

@@ -175,7 +175,7 @@ func (c *Checker) returned(i int32) string {
 	}
 	o := &c.x.h.Ops[i]
 	switch {
-	case o.Kind == View:
+	case o.Kind == View && !c.x.h.Contract.LinearizableViews:
 		return "the next commit became visible (op " + numeral(o.ID) + ")"
 	case c.s.of[i].end != o.Return:
 		return "op " + numeral(o.ID) + " must have finished (it was first read, or the writer recovered)"

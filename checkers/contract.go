@@ -1,0 +1,166 @@
+package checkers
+
+import (
+	"fmt"
+	"io"
+	"slices"
+)
+
+// Contract says what a history is checked against. Under the zero Contract, the writer is
+// linearizable, every acknowledged commit is durable, and replicas may lag by any amount.
+type Contract struct {
+	// ReadYourWrites adds the check "read-your-writes": a replica shows each session its own commits.
+	ReadYourWrites bool
+	// LinearizableViews makes "linear" place each read on a replica between its call and its return.
+	LinearizableViews bool
+
+	// AsyncCommit says that the writer shows commits before they are durable, also in a read that was meant for a replica.
+	AsyncCommit bool
+	// Epochs says that tokens identify epochs and not snapshots, so there is no check "views".
+	Epochs bool
+	// PerRow, with Epochs, lets a read see part of a concurrent commit. See CheckRows.
+	PerRow bool
+
+	// Lost has the rollbacks that the system is allowed. The history is then checked as it was just before
+	// each of them, and once more without the lost operations. Any other loss is a violation.
+	Lost Rollbacks
+}
+
+// contractFlag is a field of a Contract with its word in a history's text.
+type contractFlag struct {
+	word  string
+	value *bool
+}
+
+func (c *Contract) flags() []contractFlag {
+	return []contractFlag{
+		{"read-your-writes", &c.ReadYourWrites}, {"linearizable-views", &c.LinearizableViews},
+		{"async-commit", &c.AsyncCommit}, {"epochs", &c.Epochs}, {"per-row", &c.PerRow},
+	}
+}
+
+// print writes the lines of a history's text that Parse reads back. The zero Contract has none.
+func (c *Contract) print(w io.Writer) {
+	for _, flag := range c.flags() {
+		if *flag.value {
+			fmt.Fprintln(w, "contract", flag.word)
+		}
+	}
+	for _, r := range c.Lost {
+		fmt.Fprintf(w, "lost %v until %v event %d\n", r.From, r.Until, r.Event)
+	}
+}
+
+func (c *Contract) parseFlag(line *cursor) {
+	for _, flag := range c.flags() {
+		if line.maybe(flag.word) {
+			*flag.value = true
+			return
+		}
+	}
+	line.fail("read-your-writes, linearizable-views, async-commit, epochs or per-row")
+}
+
+func (c *Contract) parseLoss(line *cursor) {
+	r := Rollback{From: line.lsn("")}
+	line.word("until")
+	r.Until = line.lsn("")
+	line.word("event")
+	r.Event = line.event()
+	c.Lost = append(c.Lost, r)
+}
+
+// Check runs all checks that a history alone can answer, under its Contract: reads of aborted
+// values, linearizability, read views, durability. A malformed history gives
+// one Undecided verdict. With repeated values, only linearizability is decided.
+func (c *Checker) Check(h *History) []Verdict {
+	if h.Contract.Epochs {
+		return c.checkEpochs(h)
+	}
+
+	lost := h.Contract.Lost
+	verdicts := c.checkTimeline(h.timeline(len(lost)))
+
+	// The earlier timelines repeat most operations, which must count only once.
+	accepted := c.porcupineOps
+	for n := range lost {
+		for _, v := range c.checkTimeline(h.timeline(n)) {
+			verdicts = withViolation(verdicts, v)
+		}
+	}
+	c.porcupineOps = accepted
+	return verdicts
+}
+
+// withViolation adds a failed verdict of an earlier timeline to those of the final one.
+func withViolation(verdicts []Verdict, v Verdict) []Verdict {
+	// An earlier timeline ends before the recovery and the reads that decide durability.
+	if v.Green() || v.Check == durableCheck {
+		return verdicts
+	}
+
+	i := slices.IndexFunc(verdicts, func(other Verdict) bool { return other.Check == v.Check })
+	if i < 0 {
+		return append(verdicts, v)
+	}
+	verdicts[i] = Worst([]Verdict{verdicts[i], v})
+	return verdicts
+}
+
+// timeline returns the history that the database had just before rollback n of its contract, or
+// at the end if n is their number. The operations that earlier rollbacks lost count as aborted.
+func (h *History) timeline(n int) *History {
+	lost := h.Contract.Lost
+	if len(lost) == 0 {
+		return h
+	}
+
+	t := *h
+	t.Ops = make([]Op, 0, len(h.Ops))
+	lastClient := 0
+	for i := range h.Ops {
+		lastClient = max(lastClient, h.Ops[i].Client)
+	}
+
+	for _, op := range h.Ops {
+		if n < len(lost) && op.Call > lost[n].Event {
+			continue
+		}
+
+		isLost, inDoubt := false, n < len(lost) && op.Return >= lost[n].Event
+		for _, r := range lost[:n] {
+			if op.Token >= r.From && op.Call <= r.Event {
+				isLost = isLost || op.Return < r.Event
+				inDoubt = inDoubt || op.Return >= r.Event
+			}
+		}
+
+		switch {
+		case op.Outcome != Committed:
+		case isLost, inDoubt && !op.changesKeys():
+			op.abort()
+		case inDoubt:
+			// The write spans the recovery. Through a proxy, either writer may have committed it.
+			lastClient++
+			op.abort()
+			op.Outcome, op.Client = Unknown, lastClient
+		}
+		t.Ops = append(t.Ops, op)
+	}
+	return &t
+}
+
+// Surviving returns the history without the effects of the commits that its contract's rollbacks lost.
+// A token then identifies one commit, even if a recovery has reused it.
+func (h *History) Surviving() *History {
+	if h.Contract.Epochs {
+		return h.projection(h.Contract.Lost, appendWhole)
+	}
+	return h.timeline(len(h.Contract.Lost))
+}
+
+// changesKeys reports whether a committed operation wrote something.
+func (o *Op) changesKeys() bool { return o.Writes() && (o.Kind != CAS || o.OK) }
+
+// abort turns an operation into one that had no effect and no result.
+func (o *Op) abort() { o.Outcome, o.Results, o.OK, o.Token = Aborted, nil, false, 0 }
