@@ -36,6 +36,7 @@ type (
 	Counterfactual = run.Counterfactual  // a run of almost the same plan
 	Expected       = runner.Expected     // the result that a plan's comment records
 	Answer         = run.Answer          // how a replay compares with Expected
+	Promise        = runner.Promise      // what a design guarantees under a plan's settings
 	Settings       = scenario.Settings   // the common settings of a plan
 	Recorder       = scenario.Recorder   // collects the history of a run
 	Selection      = scenario.Selection  // which operations clients run: the setting "only"

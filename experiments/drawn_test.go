@@ -40,6 +40,9 @@ var neverDrawn = map[string]string{
 	"ndb.data-memory": refusesLoad, "ndb.index-memory": refusesLoad, "ndb.max-tables": refusesLoad,
 	"ndb.max-ordered-indexes": refusesLoad, "ndb.max-unique-indexes": refusesLoad,
 
+	"demand":          "it asks for guarantees that a correct design does not give",
+	"standby.promote": "most workloads cannot check the losses that it allows; TestGuaranteesOfAllDesigns hunts it",
+
 	"restart.stop-loop": "it only ends a failed run earlier; the crash trials of studies set it",
 
 	"recovery.prefetch": "it switches redo.prefetch, which hunts draw",

@@ -51,6 +51,12 @@ type Design struct {
 	// Estimate lets "study --estimate" cover the design.
 	Estimate EstimateTerms
 
+	// Variants lists the settings under which the design's guarantees differ. "tornpage guarantees"
+	// gives each a row of its own, after the row of the default settings.
+	Variants [][]faults.KV
+	// RealSystem says where the system that the design models guarantees less, or more.
+	RealSystem string
+
 	// Wrap, if set, puts this design in front of another, under the name THIS-OTHER.
 	Wrap func(inner Design) Design
 }
@@ -133,6 +139,11 @@ type Topology struct {
 	// are left out of measured runs.
 	Auxiliary []Node
 	Endpoints Endpoints
+	// Guarantees is what the design promises under the plan's settings; 0: StandardGuarantees.
+	// The runner takes away those that asynchronous commits or EpochCommits rule out.
+	Guarantees Guarantees
+	// Primary optionally names the server whose work another one takes over if it fails first.
+	Primary string
 	// DataCopies is how often each row is stored, for memory estimates; 0: once per node with disks.
 	DataCopies int
 	// WAL optionally enables the check that acknowledged commits are synced.

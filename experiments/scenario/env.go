@@ -31,7 +31,7 @@ type Env struct {
 	// SetsAsyncCommit is set by a workload whose statements may turn synchronous_commit off.
 	// Without it or Settings.AsyncCommit, a commit that is visible before it is durable fails the run.
 	SetsAsyncCommit bool
-	// LossyFailover is set by a design that promotes an asynchronous standby in a measured run.
+	// LossyFailover is set by a design that promotes an asynchronous standby.
 	// Recorder.Rollbacks then has the commits that a promotion lost.
 	LossyFailover bool
 	// TypedErrors says that the servers wrap their errors with %w and classify damage with package errkind,

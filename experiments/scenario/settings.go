@@ -67,7 +67,7 @@ type Settings struct {
 
 var commonSettings = sync.OnceValue(func() []Setting {
 	return slices.Concat(DeclareFields(ReadSettings), Declare(ReadWindow), Declare(ReadHardware), Declare(ReadSeedOffset),
-		Declare(ReadFork))
+		Declare(ReadFork), Declare(ReadDemand))
 })
 
 // DeclareFields is Declare for functions that fill fields of Settings.
@@ -146,6 +146,23 @@ func readCompute(v *Values, s *Settings) {
 	}
 }
 
+// CommitLevel is what a commit waits for: a value of PostgreSQL's synchronous_commit.
+type CommitLevel string
+
+// The values of the setting "synchronous-commit".
+const (
+	CommitFlushed CommitLevel = "on"
+	CommitAsync   CommitLevel = "off"
+	CommitApplied CommitLevel = "remote_apply" // without a synchronous standby, it means on
+)
+
+// ReadCommitLevel returns the commit level of a plan.
+func ReadCommitLevel(v *Values) CommitLevel {
+	field := v.Config("synchronous-commit", "wait for the WAL flush at commit; off lets a crash lose the newest commits; "+
+		"remote_apply also waits until a synchronous standby shows the commit")
+	return CommitLevel(field.Runtime().Choice(string(CommitFlushed), string(CommitFlushed), string(CommitAsync), string(CommitApplied)))
+}
+
 // readTables reads the settings of tables with indexes. The defaults for measured
 // runs are those of PostgreSQL 15.
 func readTables(v *Values, s *Settings) {
@@ -154,7 +171,7 @@ func readTables(v *Values, s *Settings) {
 	}
 	s.Tree = int(v.Config("tree.items", "entries per index page; 0: as many as fit").Needs(Tables).Measured("0").Int(4, 0, 400))
 	s.Fill = int(v.Config("fill", "fill factor in percent; 0: 100 for tables, 90 for indexes").Needs(Tables).Int(0, 0, 100))
-	s.AsyncCommit = !tuning("synchronous-commit", "wait for the WAL flush at commit; off lets a crash lose the newest commits", "").Bool(true)
+	s.AsyncCommit = ReadCommitLevel(v) == CommitAsync
 	c := &s.Compute
 	c.Tables = table.Config{LinesPerPage: c.Lines, ItemsPerPage: s.Tree, Vacuum: vacuum.Config{
 		DeadTIDs:  int(tuning("vacuum.dead", "dead rows that vacuum collects per pass; 0: 8 million", "0").Int(8, 0, 1<<23)),

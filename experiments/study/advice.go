@@ -159,7 +159,7 @@ func (r *Result) bestArm(current *Arm, candidates []*Arm) (best *Arm) {
 
 // losesMoreThan reports whether power cuts did harm to the arm that the server does not accept today.
 func (a *Arm) losesMoreThan(current *Arm) bool {
-	acceptsRollbacks := !current.isOn("synchronous-commit")
+	acceptsRollbacks := current.commitsAsynchronously()
 	return slices.ContainsFunc(a.powerCuts(), func(t Trial) bool {
 		return t.Outcome.harms() && (t.Outcome != RolledBack || !acceptsRollbacks)
 	})

@@ -252,7 +252,8 @@ func (r *Result) applySettings(a *Arm, known []string) error {
 // Without a standby they all mean on, as in PostgreSQL.
 func (r *Result) resolveCommitLevel(a *Arm) {
 	level, _ := faults.Lookup(a.plan.Config, "synchronous-commit")
-	if level != "local" && level != "remote_write" && level != "remote_apply" {
+	isUnsupported := level == "local" || level == "remote_write"
+	if !isUnsupported && (level != "remote_apply" || a.hasStandby()) {
 		return
 	}
 
@@ -264,6 +265,11 @@ func (r *Result) resolveCommitLevel(a *Arm) {
 	default:
 		r.warn("synchronous_commit=%s is not supported, and runs as on", level)
 	}
+}
+
+// commitsAsynchronously reports whether commits return before their WAL is flushed.
+func (a *Arm) commitsAsynchronously() bool {
+	return scenario.ReadCommitLevel(scenario.NewValues(a.plan, nil)) == scenario.CommitAsync
 }
 
 func (a *Arm) hasStandby() bool { return a.setting("standby.sync").Key != "" }

@@ -50,7 +50,7 @@ func addFailoverMetrics(values map[string]float64, r *experiments.Result) {
 
 // losesCommitsAtFailover reports whether the arm acknowledges commits that its standby may lack.
 func (a *Arm) losesCommitsAtFailover() bool {
-	return a.hasStandby() && !(a.isOn("standby.sync") && a.isOn("synchronous-commit"))
+	return a.hasStandby() && (!a.isOn("standby.sync") || a.commitsAsynchronously())
 }
 
 // failovers describes what a promotion of the standby did to each group of arms, or would do.

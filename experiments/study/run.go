@@ -287,7 +287,7 @@ func (r *scheduler) runTrial(ctx context.Context, a *Arm, seed uint64) error {
 	switch {
 	case errors.Is(err, scenario.ErrAsyncUnchecked):
 		r.record(a, func() {
-			r.result.warn("%s: no crash trials, because only the workload sql can check asynchronous commits", a.Name)
+			r.result.warn("%s: no crash trials, because only the workloads register and sql can check asynchronous commits", a.Name)
 		})
 	case errors.Is(err, scenario.ErrTooLargeToCheck):
 		r.record(a, func() {

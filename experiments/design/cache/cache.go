@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
+	"tornpage/faults"
 )
 
 // MemcachedName is the process that stores results under memqcache_method=memcached.
@@ -30,7 +32,7 @@ func proxyName(i int) string { return fmt.Sprint("proxy", i+1) }
 func Design() scenario.Design {
 	d := Wrap(local.Design())
 	d.Name, d.About = "cache", "query cache proxies in front of local, or as cache-DESIGN in front of any design (pgpool-II)"
-	d.Wrap = Wrap
+	d.Wrap, d.Variants = Wrap, d.Variants[:1] // local has the rows of its own variants
 	return d
 }
 
@@ -43,6 +45,8 @@ func Wrap(inner scenario.Design) scenario.Design {
 	d.Checks = append([]scenario.Check{
 		{Name: "revoked", Rule: "a commit waits until no query cache holds a lease on its keys", Violation: "A commit began while a query cache could still serve the old value."},
 	}, inner.Checks...)
+	d.Variants = append([][]faults.KV{{{Key: "cache.mode", Value: "pgpool"}}}, inner.Variants...)
+	d.RealSystem = "pgpool-II behaves as cache.mode=pgpool does; the default mode is tornpage's own. " + inner.RealSystem
 	if inner.Faults != nil {
 		d.Faults = func(uses scenario.Features) scenario.Faults { return addFaults(inner.Faults(uses), uses) }
 	}
@@ -68,6 +72,10 @@ type tier struct {
 
 func (c *tier) addTo(t *scenario.Topology) {
 	t.Slowdown = max(1, t.Slowdown) + int(c.Lease/time.Second) // a writer waits for one lease when it starts
+
+	if c.Pgpool && !c.Disabled {
+		t.Guarantees = cmp.Or(t.Guarantees, scenario.StandardGuarantees) &^ (scenario.Linearizable | scenario.LinearizableReplicas)
+	}
 
 	env, nodes := c.env, c.proxies
 	drawsFaults := env.Mode == scenario.Checked || env.Mode == scenario.Real

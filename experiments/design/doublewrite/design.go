@@ -19,7 +19,7 @@ func Design() scenario.Design {
 	d.Settings = slices.DeleteFunc(local.Settings(), func(s scenario.Setting) bool { return configuresImages(s.Key) })
 	d.Settings = append(d.Settings, scenario.Declare(readRing)...)
 	d.Build, d.Faults = build, drawnFaults
-	d.Estimate.Design = d.Name
+	d.Estimate.Design, d.Variants = d.Name, nil
 	return d
 }
 
@@ -42,7 +42,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		}
 		local.Boot(env, protectedMachine{m, data})
 	})
-	t.WAL.IfRecognized = false
+	t.WAL.IfRecognized, t.Guarantees = false, scenario.StandardGuarantees
 	t.ExpectedExits = []error{} // only faults may stop the server
 	return t, nil
 }

@@ -47,6 +47,7 @@ func Design() scenario.Design {
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage", "fpw.toggle"),
 			scenario.RoleSettings("storage", "safekeeper", "pageserver")),
 		Faults: targets, Build: build,
+		RealSystem: "Neon's replicas replay WAL as PostgreSQL's standbys do, so they can probably show a long fork too.",
 		Estimate: scenario.EstimateTerms{
 			Design: "lake", Commit: scenario.PipelinedFlush,
 			Roles: map[string]string{"sk": "safekeeper", "ps": "pageserver", "store": "object store"},
@@ -85,6 +86,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	t := scenario.Topology{Nodes: d.servers(), Endpoints: scenario.Endpoints{Replica: replicaName, ClientZone: "app", ReplicaErrors: []error{lake.ErrTooOld}}}
 	t.Endpoints.Branches = d.newServedBranches
 	t.WAL, t.FaultExits = scenario.SyncedOn(2, dataDisk), []error{lake.ErrTooOld} // a replica whose lease expired
+	t.Guarantees = scenario.StandardGuarantees | scenario.DurableAfterDiskLoss
 	t.WAL.Decode = hotlog.AppendBodies
 	t.Dependencies = []scenario.Dependency{
 		{Role: "safekeeper", Nodes: d.cfg.Safekeepers, Needed: 2, Copies: 3},

@@ -12,6 +12,7 @@ import (
 	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/design/local"
+	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -53,6 +54,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	store := env.StorageNode(storeName, "b", in.bootStore, storeDisk)
 	store.Disks[0].Config = storeHardware(store.Disks[0].Config)
 	t := scenario.Topology{Nodes: []scenario.Node{store, writer}, Verdicts: in.checker.verdicts, ExpectedExits: []error{}}
+	t.Guarantees = protection.Guarantees(env)
 	if in.objects.Latency.Max > 0 {
 		t.Slowdown = scenario.S3Slowdown
 	}

@@ -22,6 +22,10 @@ func Design() scenario.Design {
 		Marks:  Marks(),
 		Offers: scenario.ComputeFeatures, Settings: append(Settings(), protection.Settings()...), Faults: targets,
 		Estimate: scenario.EstimateTerms{Design: "local", Commit: scenario.LocalFlush},
+		Variants: [][]faults.KV{
+			{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}},
+			{{Key: "fpw", Value: "off"}, {Key: "checksums", Value: "on"}},
+		},
 		Build: func(env *scenario.Env) (scenario.Topology, error) {
 			t := Topology(env, func(m host.Machine) { Boot(env, m) })
 			t.WAL.IfRecognized = false
@@ -41,7 +45,7 @@ func Design() scenario.Design {
 func Topology(env *scenario.Env, boot func(host.Machine)) scenario.Topology {
 	t := scenario.Topology{
 		Nodes: []scenario.Node{env.ComputeNode(scenario.WriterName, "a", boot, "wal", "data")},
-		WAL:   scenario.SyncedOn(1, "wal"),
+		WAL:   scenario.SyncedOn(1, "wal"), Guarantees: protection.Guarantees(env),
 	}
 	t.WAL.IfRecognized = true // a variant may encode its WAL, or keep it elsewhere
 

@@ -30,6 +30,7 @@ import (
 	"tornpage/engine/volume"
 	"tornpage/experiments/design/internal/ha"
 	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -53,6 +54,7 @@ func Design() scenario.Design {
 		Settings: slices.Concat(localdesign.Settings(), scenario.Common("cores.storage"),
 			scenario.RoleSettings("storage", volumeDisk), scenario.Declare(readFailover), scenario.Declare(ha.ReadConfig)),
 		Faults: targets, Build: build,
+		Variants: [][]faults.KV{{{Key: "mirrored.failover", Value: "on"}}},
 		Estimate: scenario.EstimateTerms{
 			Design: "mirrored", Commit: scenario.VolumeFlush, Roles: map[string]string{"vol": "volume", "mir": "volume"},
 		},
@@ -79,6 +81,10 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		server(farMirrorName, "b", ""), server(farVolumeName, "b", farMirrorName),
 		env.ComputeNode(standbyName, "b", func(m host.Machine) { volume.RunStandby(m, far) }),
 	}}
+	t.Guarantees = protection.Guarantees(env)
+	if t.Guarantees.Has(scenario.DurableAfterCrash) {
+		t.Guarantees |= scenario.DurableAfterDiskLoss
+	}
 	t.Dependencies = []scenario.Dependency{
 		{Role: "zone b volume server", Nodes: []string{farVolumeName, farMirrorName}, Needed: 1, Copies: 2},
 		{Role: "zone a volume server", Nodes: []string{volumeName, mirrorName}, Needed: 1, Copies: 2},

@@ -50,6 +50,9 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		env.Settings.Timeout = d.cfg.Lease() // a client may wait for real syncs on every data node
 	}
 	t := scenario.Topology{Nodes: d.nodes(), FaultExits: ndb.FaultExits(), DataCopies: 2 * d.cfg.Replicas} // in memory and in the log
+	if d.cfg.Replicas > 1 {
+		t.Guarantees, t.Primary = scenario.DurableAfterFailover|scenario.DurableAfterDiskLoss, d.cfg.DataNodes[0]
+	}
 	t.Endpoints = scenario.Endpoints{ClientZone: "app", Finder: d.newFinder, SharedCatalog: len(d.cfg.SQLNodes) > 1}
 	for group := range slices.Chunk(d.cfg.DataNodes[:d.cfg.Groups*d.cfg.Replicas], d.cfg.Replicas) {
 		t.Dependencies = append(t.Dependencies, scenario.Dependency{Role: "node group member", Nodes: group, Needed: 1, Copies: len(group)})

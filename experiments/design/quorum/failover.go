@@ -31,6 +31,7 @@ func Failover() scenario.Design {
 		}, volumeChecks...),
 		Marks:  volumeMarks(),
 		Offers: scenario.ComputeFeatures, Settings: append(settings, scenario.Declare(readBalanced)...), Faults: failoverFaults, Build: buildFailover,
+		Variants: [][]faults.KV{{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}}},
 	}
 }
 

@@ -37,7 +37,8 @@ func Design() scenario.Design {
 		Name: "quorum", About: "a writer that sends its WAL to six segments in three zones, with 4/6 writes (Aurora)",
 		Checks: volumeChecks, Marks: volumeMarks(),
 		Offers: scenario.ComputeFeatures, Settings: volumeSettings(readBackup), Faults: singleWriterFaults,
-		Build: func(env *scenario.Env) (scenario.Topology, error) { return newVolume(env).singleWriter(), nil },
+		RealSystem: "Aurora's papers give replicas the commit order of the writer, as here. Aurora PostgreSQL may show a long fork, as PostgreSQL does.",
+		Build:      func(env *scenario.Env) (scenario.Topology, error) { return newVolume(env).singleWriter(), nil },
 		Estimate: scenario.EstimateTerms{
 			Design: "quorum", Commit: scenario.PipelinedFlush, Roles: map[string]string{"s": "storage node", "store": "object store"},
 		},
@@ -104,6 +105,7 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 		Endpoints: scenario.Endpoints{Replica: replica, ClientZone: "app",
 			ReplicaErrors: []error{quorum.ErrOld, quorum.ErrCutOff, cluster.ErrAnotherRole}},
 	}
+	t.Guarantees = scenario.StandardGuarantees | scenario.DurableAfterDiskLoss
 	if v.protocol != nil {
 		t.LaggingCopy = v.protocol.laggingMember
 		if env.Settings.Nodes > env.Settings.Quorum.Scheme.Size() {

@@ -26,6 +26,9 @@ type pair struct {
 	roles    uint64        // roles taken so far
 	copiedAt time.Duration // when the last base backup finished
 
+	// followerBoot is the boot in which follower runs, or 0 after a promotion.
+	followerBoot uint64
+
 	finalStarts int // of a writer, after the window of a measured run
 }
 
@@ -39,6 +42,7 @@ func peerOf(name string) string {
 func (p *pair) promote(name string) {
 	p.writer = name
 	p.timeline++
+	p.followerBoot = 0
 }
 
 // Find implements cluster.Finder.
@@ -76,21 +80,26 @@ func (p *pair) boot(m host.Machine) {
 
 // mayPromote reports whether the standby has every acknowledged commit, which is
 // so once a synchronous writer has opened. Real processes share no operator, and
-// measured runs leave nothing to chance; see failOver.
+// standby.promote leaves nothing to chance; see failOver.
 func (p *pair) mayPromote() bool {
-	return p.env.Mode&(scenario.Real|scenario.Served|scenario.Measured) == 0 && p.env.Settings.Standby.Synchronous > 0 &&
+	return p.env.Mode&(scenario.Real|scenario.Served|scenario.Measured) == 0 && !p.second.promote && p.env.Settings.Standby.Synchronous > 0 &&
 		p.env.World.Marks()[scenario.OpenedMark] > p.opened
 }
 
-// failOver promotes the standby of a measured run, whose writer has failed, as a cluster manager would.
-// The power cut after the window times a crash recovery, so the writer then gets one start of its own.
+// failOver promotes the standby of a writer that has failed, as a cluster manager would.
 func (p *pair) failOver(standby string) {
 	env := p.env
-	if !p.second.promote || env.Mode != scenario.Measured || !env.World.Up(standby) {
+	if !p.second.promote || !env.World.Up(standby) {
 		return
 	}
 
-	if env.Metrics.Active || env.Quiet() && p.finalStarts == 1 && env.World.LastExit(p.writer) != nil {
+	// A former writer that has not rejoined is on an older timeline. Promoting it would bring lost commits back.
+	isDue := p.followerBoot == env.World.Boots(standby) && p.follower.Joined()
+	if env.Mode == scenario.Measured {
+		// The power cut after the window times a crash recovery, so the writer then gets one start of its own.
+		isDue = env.Metrics.Active || env.Quiet() && p.finalStarts == 1 && env.World.LastExit(p.writer) != nil
+	}
+	if isDue {
 		p.promote(standby)
 	}
 }
@@ -146,7 +155,7 @@ func (p *pair) follow(m host.Machine) error {
 			p.copiedAt = p.env.Recorder.Now()
 		}
 	}), p.followerConfig(m))
-	p.follower = f
+	p.follower, p.followerBoot = f, m.Boot()
 	stopped := false
 	m.Go("operator", func() {
 		for !stopped && p.writer != m.Name() {

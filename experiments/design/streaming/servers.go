@@ -22,7 +22,7 @@ type secondServer struct {
 	sector, cachePages int
 	readLatency        time.Duration
 	poolPages          int  // of replay, on whichever server is the standby
-	promote            bool // whichever server is the standby takes over when the writer of a measured run fails
+	promote            bool // whichever server is the standby takes over when the writer fails
 }
 
 func readSecondServer(v *scenario.Values) secondServer {
@@ -38,8 +38,8 @@ func readSecondServer(v *scenario.Values) secondServer {
 		poolPages: int(field("standby.pool.pages",
 			"buffer pool of the standby's replay; 0: pool.pages in a benchmark run, else redo.pages").
 			Sometimes("3", "64").Int(0, 0, 1<<27)),
-		promote: field("standby.promote", "promote the standby when the writer fails; on in a study with faults").
-			In(scenario.Measured).Bool(false),
+		promote: field("standby.promote", "always promote the standby when the writer fails, also an asynchronous one; on in a study with faults").
+			In(scenario.Measured | scenario.Checked).Bool(false),
 	}
 }
 

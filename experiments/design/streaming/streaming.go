@@ -32,6 +32,13 @@ func Design() scenario.Design {
 		Settings: slices.Concat(localdesign.Settings(), scenario.DeclareFields(ReadSettings), scenario.ReplicaSettings(),
 			protection.Settings(), scenario.Declare(readSecondServer), scenario.RoleSettings("standby")),
 		Faults: targets, Build: build, Marks: localdesign.Marks(),
+		Variants: [][]faults.KV{
+			{{Key: "synchronous-commit", Value: string(scenario.CommitApplied)}},
+			{{Key: "standby.sync", Value: "off"}, {Key: "standby.promote", Value: "on"}},
+		},
+		RealSystem: "PostgreSQL is weaker: a standby can show commits in another order than the primary (a long fork), " +
+			"and a commit whose wait for the standby is cancelled is acknowledged anyway. " +
+			"It is stronger after a disk loss if an operator rebuilds the server from its peer, which no plan does.",
 	}
 }
 
@@ -54,13 +61,24 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, env.Hardware.Heartbeat())
 
 	p := &pair{env: env, writer: firstName, second: readSecondServer(env.Values)}
-	env.LossyFailover = env.Mode == scenario.Measured && p.second.promote && cfg.Synchronous == 0
+	p.second.promote = p.second.promote && env.Mode&(scenario.Measured|scenario.Checked) != 0
+	env.LossyFailover = p.second.promote && cfg.Synchronous == 0
+	cfg.Apply = cfg.Synchronous > 0 && scenario.ReadCommitLevel(env.Values) == scenario.CommitApplied
 	nodes, err := p.nodes()
 	if err != nil {
 		return scenario.Topology{}, err
 	}
 
+	guarantees, primary := protection.Guarantees(env), ""
+	if cfg.Apply {
+		guarantees |= scenario.ReadYourWrites
+	}
+	if cfg.Synchronous > 0 || p.second.promote {
+		primary = firstName
+	}
+
 	return scenario.Topology{
+		Guarantees: guarantees, Primary: primary,
 		Nodes: nodes, Ready: p.standbyReady, Slowdown: slowdown(nodes),
 		WAL: &scenario.WALCopies{Disk: "wal", Required: p.requiredCopies}, ExpectedExits: []error{},
 		Dependencies: []scenario.Dependency{{Role: "server", Nodes: servers(), Needed: 1, Copies: 2}},

@@ -39,6 +39,7 @@ func (f *TrackedFollower) Next() (engine.Batch, error) {
 	}
 	b, err := f.Follower.Next()
 	f.received = max(f.received, b.Durable)
+	f.x.Observer.PollDurable()
 	return b, err
 }
 

@@ -7,7 +7,6 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments/internal/oracle"
 	"tornpage/experiments/internal/run"
-	"tornpage/experiments/scenario"
 	"tornpage/sim"
 )
 
@@ -61,7 +60,7 @@ func (x *checkedRun) Verdicts() []checkers.Verdict {
 		return pages
 	}
 
-	all := slices.Concat(x.CheckHistory(x.Recorder.History.Keyed()), x.Driver.Verdicts(), pages, x.Observer.FeedbackVerdicts())
+	all := slices.Concat(x.CheckHistory(&x.Recorder.History), x.Driver.Verdicts(), pages, x.Observer.FeedbackVerdicts())
 	if x.Topology.InheritedVerdicts != nil {
 		all = append(all, x.Topology.InheritedVerdicts()...)
 	}
@@ -78,14 +77,6 @@ func (x *checkedRun) Verdicts() []checkers.Verdict {
 		all = append(all, VerdictOf("quiet", x.restless).WithCount(x.idlePeriods, "idle period"))
 	}
 	return all
-}
-
-// CheckHistory checks key-value operations against what the design promises.
-func (x *Run) CheckHistory(h *checkers.History) []checkers.Verdict {
-	if x.Env.Offers.Has(scenario.EpochCommits) {
-		return x.Options.Checker.CheckRows(h, x.Recorder.Rollbacks)
-	}
-	return x.Options.Checker.Check(h)
 }
 
 // PageVerdicts returns the oracle's checks. Other engines have neither these pages nor LSNs.

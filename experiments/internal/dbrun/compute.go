@@ -87,13 +87,7 @@ func (x *Run) Observe(m host.Machine, cfg *compute.Config, st engine.Storage) sc
 // hook makes an engine report to the watcher that w points to when it opens.
 func (x *Run) hook(cfg *compute.Config, w *oracle.Writer) {
 	cfg.Troubled = x.troubled
-	cfg.Published = func(xid uint32, lsn db.Token) {
-		if x.Env.LossyFailover {
-			x.Observer.PublishedUnreplicated(*w, xid, lsn)
-			return
-		}
-		x.Observer.Published(*w, xid, lsn)
-	}
+	cfg.Published = func(xid uint32, lsn db.Token) { x.Observer.Published(*w, xid, lsn) }
 	cfg.PublishedEarly = func(xid uint32, lsn db.Token) {
 		if !x.Settings.AsyncCommit && !x.Env.SetsAsyncCommit { // nobody asked for it, so the rules of synchronous commits apply
 			cfg.Published(xid, lsn)

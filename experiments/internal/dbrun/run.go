@@ -72,6 +72,7 @@ type Run struct {
 	Env      *scenario.Env
 	Observer *oracle.Observer
 	Mode     Mode
+	Demanded scenario.Guarantees // by the plan
 
 	// These are set by Build.
 	Topology  scenario.Topology
@@ -105,7 +106,8 @@ func New(s *Spec, p faults.Plan, opt Options, mode scenario.Mode) (*Run, error) 
 	}
 
 	x := &Run{Run: run.New(p, v, opt.Options), Spec: s, Settings: set, Window: scenario.ReadWindow(v), loadInterval: opt.Load}
-	x.Settings.Compute.Relational = s.Relational
+	x.Demanded = scenario.ReadDemand(v)
+	x.Settings.Compute.Relational, x.Settings.Compute.AsyncCommit = s.Relational, set.AsyncCommit
 	x.Window.Measure = x.Window.Measure && mode != scenario.Served
 	x.Mode = BaseMode{x}
 	x.witness = cmp.Or(opt.Oracle, witnessOf(opt.Witness))
@@ -117,10 +119,8 @@ func New(s *Spec, p faults.Plan, opt Options, mode scenario.Mode) (*Run, error) 
 		Recorder: x.Recorder, Oracle: x.Observer.Oracle, Offers: s.Design.Offers, Opened: x.ownWriterOpened,
 		Restores: s.Design.Restores, BulkLoad: x.Plan.Seed == LoadSeed, TypedErrors: s.TypedErrors,
 	}
-
-	faultlessBenchmark := x.Window.Measure && s.Workload.Benchmark != nil && len(p.Steps) == 0
-	if set.AsyncCommit && mode != scenario.Served && !s.Workload.ChecksAsyncCommits && !faultlessBenchmark {
-		return nil, fmt.Errorf("%s: %w", s.Name, scenario.ErrAsyncUnchecked)
+	if x.Env.Mode != scenario.Checked { // the setting has no effect, and the caller warns of that
+		x.Demanded = 0
 	}
 	return x, nil
 }
@@ -141,6 +141,11 @@ func (x *Run) Build() (err error) {
 	if x.Env.Hardware.Encrypted {
 		x.encryptDisks()
 	}
+
+	if err := x.checkDemand(); err != nil {
+		return err
+	}
+	x.Observer.LossyFailover = x.Env.LossyFailover
 
 	x.Env.Endpoints = x.Topology.Endpoints
 	x.Clientele.Zone = cmp.Or(x.Env.Endpoints.ClientZone, run.ClientZone)

@@ -261,7 +261,7 @@ func (d *deployment) result(runErr error) (*Deployed, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Verdicts = append(d.x.CheckHistory(r.History.Keyed()), own...)
+	r.Verdicts = append(d.x.CheckHistory(r.History), own...)
 	if !d.x.Spec.OwnEngine() {
 		r.Verdicts = append(r.Verdicts, pagesVerdict(accounts), watermarks(accounts))
 	}

@@ -15,6 +15,7 @@ import (
 type asyncLog struct {
 	writer    Writer
 	unflushed []asyncCommit
+	durable   wal.LSN // every recovery must find the log up to here
 	used      bool    // the writer has published a commit early
 	replaced  bool    // another writer has recovered since
 	survived  wal.LSN // the end of the shortest log that a recovery has found
@@ -24,8 +25,9 @@ type asyncLog struct {
 }
 
 type asyncCommit struct {
-	lsn wal.LSN
-	at  time.Duration
+	lsn   wal.LSN
+	at    time.Duration
+	event int64 // at which it became visible
 }
 
 func (o *Observer) asyncLogOf(w Writer) *asyncLog {
@@ -39,28 +41,67 @@ func (o *Observer) asyncLogOf(w Writer) *asyncLog {
 
 // Opened is called when w's engine has opened it, before its first commit.
 func (o *Observer) Opened(w Writer) {
+	opened := &asyncLog{writer: w, durable: o.logEnd}
+	if o.LossyFailover { // the standby may still lack commits of earlier writers
+		opened.durable, opened.used = 0, true
+	}
 	for _, log := range o.asyncLogs {
 		log.final = log.replaced
+		if o.LossyFailover {
+			opened.unflushed, log.unflushed = append(opened.unflushed, log.unflushed...), nil
+		}
 	}
+
 	const kept = 8 // a writer that was replaced this many times ago has no clients
-	o.asyncLogs = append(o.asyncLogs[max(0, len(o.asyncLogs)-kept):], &asyncLog{writer: w})
+	o.asyncLogs = append(o.asyncLogs[max(0, len(o.asyncLogs)-kept):], opened)
+}
+
+// noteWriter marks the losses since the last writer opened as those of a failover, if the new one is another process.
+func (o *Observer) noteWriter(process string) {
+	for i := o.oldRollbacks; i < len(o.rec.Rollbacks); i++ {
+		o.rec.Rollbacks[i].Failover = process != o.lastWriter
+	}
+	o.lastWriter, o.oldRollbacks = process, len(o.rec.Rollbacks)
+}
+
+// recordCommit adds a durable commit to the history, with the event at which it first became visible.
+func (o *Observer) recordCommit(lsn wal.LSN) {
+	for _, log := range o.asyncLogs {
+		if i := log.upTo(lsn) - 1; i >= 0 && log.unflushed[i].lsn == lsn {
+			o.rec.VisibleSince(lsn, log.unflushed[i].event)
+			return
+		}
+	}
+	o.rec.Visible(lsn)
+}
+
+// PollDurable records how far the logs of the latest writers are durable. A writer whose commits are
+// asynchronous rarely asks its storage, so a replica can learn of a durable LSN before the history does.
+func (o *Observer) PollDurable() {
+	for _, log := range o.asyncLogs {
+		if w, ok := log.writer.(*watched); ok && len(log.unflushed) > 0 && !log.replaced {
+			o.rec.Durable(w.Storage.Durable())
+		}
+	}
+}
+
+// upTo returns the number of unflushed commits at or below an LSN.
+func (log *asyncLog) upTo(lsn wal.LSN) int {
+	return sort.Search(len(log.unflushed), func(i int) bool { return log.unflushed[i].lsn > lsn })
 }
 
 // PublishedEarly is called for each asynchronous commit of w that readers can see before it is durable.
 func (o *Observer) PublishedEarly(w Writer, xid uint32, lsn wal.LSN) {
 	o.needs.committed(xid, lsn)
 	log := o.asyncLogOf(w)
-	log.unflushed, log.used = append(log.unflushed, asyncCommit{lsn, o.rec.Now()}), true
+	log.unflushed, log.used = append(log.unflushed, asyncCommit{lsn, o.rec.Now(), o.rec.Stamp()}), true
 	if log.replaced {
 		o.recordLoss(log)
 	}
 }
 
-// PublishedUnreplicated replaces Published for a writer whose asynchronous standby may be promoted.
-// A commit that is durable on the writer alone can still be lost.
-func (o *Observer) PublishedUnreplicated(w Writer, xid uint32, lsn wal.LSN) {
-	w.Published(xid, lsn)
-
+// publishedUnreplicated tracks a commit that is durable on the writer alone, and that a failover can therefore lose.
+func (o *Observer) publishedUnreplicated(w Writer, xid uint32, lsn wal.LSN) {
 	early := o.asyncLogOf(w).unflushed
 	if len(early) == 0 || early[len(early)-1].lsn < lsn {
 		o.PublishedEarly(w, xid, lsn)
@@ -69,6 +110,7 @@ func (o *Observer) PublishedUnreplicated(w Writer, xid uint32, lsn wal.LSN) {
 
 // flushed reports whether a commit that has become durable was published early.
 func (log *asyncLog) flushed(lsn wal.LSN) bool {
+	log.durable = max(log.durable, lsn)
 	if len(log.unflushed) == 0 || log.unflushed[0].lsn != lsn {
 		return false
 	}
@@ -78,6 +120,12 @@ func (log *asyncLog) flushed(lsn wal.LSN) bool {
 
 // LogEnded records which asynchronous commits of earlier writers a recovery has lost.
 func (o *Observer) LogEnded(end wal.LSN) {
+	o.logEnd = end
+	if o.LossyFailover { // the next writer reuses these LSNs
+		history := &o.rec.History
+		history.Commits = slices.DeleteFunc(history.Commits, func(c checkers.Commit) bool { return c.LSN > end })
+	}
+
 	for _, log := range o.asyncLogs {
 		if log.final || log.replaced && end >= log.survived {
 			continue
@@ -89,9 +137,12 @@ func (o *Observer) LogEnded(end wal.LSN) {
 }
 
 func (o *Observer) recordLoss(log *asyncLog) {
-	kept := sort.Search(len(log.unflushed), func(i int) bool { return log.unflushed[i].lsn > log.survived })
+	kept := log.upTo(log.survived)
 	lost := log.unflushed[kept:]
-	r := checkers.Rollback{From: log.survived + 1, Until: log.survived + 1, Commits: len(lost)}
+
+	// A commit that was reported durable is never excused, wherever the log ends.
+	from := max(log.survived, log.durable) + 1
+	r := checkers.Rollback{From: from, Until: from, Commits: len(lost), Event: o.rec.Stamp()}
 	if last := len(lost) - 1; last >= 0 {
 		r.Until, r.Span = lost[last].lsn+1, lost[last].at-lost[0].at
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 func TestLostAsynchronousCommits(t *testing.T) {
-	o := &Observer{rec: &scenario.Recorder{Now: func() time.Duration { return 0 }}}
+	o := &Observer{rec: &scenario.Recorder{Now: func() time.Duration { return 0 }, Stamp: func() int64 { return 1 }}}
 	first, second := &lean{}, &lean{}
 	o.Opened(first)
 	for _, lsn := range []wal.LSN{10, 20, 30, 40} {

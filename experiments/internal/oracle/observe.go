@@ -36,7 +36,12 @@ type Observer struct {
 	owner *watched
 	epoch uint64
 
-	asyncLogs []*asyncLog // of the latest writers
+	// LossyFailover says that an asynchronous standby may be promoted, so that durable commits can be lost too.
+	LossyFailover bool
+	asyncLogs     []*asyncLog // of the latest writers
+	logEnd        wal.LSN     // as the latest recovery found it
+	lastWriter    string      // the process that opened last
+	oldRollbacks  int         // how many had been recorded by then
 }
 
 // New watches with an oracle that has seen no page, in c's memory.
@@ -146,12 +151,13 @@ func (w *watched) Open() (engine.State, error) {
 	o := w.o
 	o.images = images{redo: w.Storage.Floor(), on: w.Storage.Floor() != 0}
 	o.Survived(st.Survived)
+	o.noteWriter(w.process)
 	o.rec.Boot(checkers.Boot{Host: w.m.Name(), Boot: w.m.Boot(), End: st.Survived})
 	w.note("epoch", wal.LSN(st.Epoch))
 	w.note("durable", st.End)
 	o.rec.Durable(st.End)
 	for _, lsn := range o.Found {
-		o.rec.Visible(lsn)
+		o.recordCommit(lsn)
 	}
 	o.Found = o.Found[:0]
 	return st, nil
@@ -280,7 +286,7 @@ func (w *watched) Published(_ uint32, lsn wal.LSN) {
 	}
 	w.point(w.Storage.Durable())
 	w.note("visible", lsn)
-	w.o.rec.Visible(lsn)
+	w.o.recordCommit(lsn)
 	w.o.Commits = slices.DeleteFunc(w.o.Commits, func(c wal.LSN) bool { return c <= lsn })
 }
 
@@ -289,7 +295,7 @@ func (w *watched) Published(_ uint32, lsn wal.LSN) {
 func (o *Observer) shown(lsn wal.LSN) {
 	if i := slices.Index(o.Found, lsn); i >= 0 {
 		o.Found = slices.Delete(o.Found, i, i+1)
-		o.rec.Visible(lsn)
+		o.recordCommit(lsn)
 	}
 }
 

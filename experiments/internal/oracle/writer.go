@@ -61,7 +61,9 @@ func (o *Observer) Opening(eng *compute.Engine) {
 // Published is called for each commit of w that is durable and that readers can see.
 func (o *Observer) Published(w Writer, xid uint32, lsn wal.LSN) {
 	w.Published(xid, lsn)
-	if !o.asyncLogOf(w).flushed(lsn) {
+	if o.LossyFailover {
+		o.publishedUnreplicated(w, xid, lsn)
+	} else if !o.asyncLogOf(w).flushed(lsn) {
 		o.needs.committed(xid, lsn)
 	}
 }

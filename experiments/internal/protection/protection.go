@@ -92,6 +92,21 @@ func ImagesOff(config []faults.KV) (by faults.KV, off bool) {
 	return faults.KV{Key: Key, Value: name}, given && !UsesImages(name)
 }
 
+// Guarantees returns the standard guarantees, less those that a torn page breaks if the plan leaves pages unprotected.
+func Guarantees(env *scenario.Env) scenario.Guarantees {
+	_, lacksImages := ImagesOff(env.Plan.Config)
+	chosen := Read(env.Values).Name
+	hasOtherProtection := !UsesImages(chosen) && chosen != None || env.Settings.Disk.Sector >= page.Size
+
+	switch {
+	case !lacksImages && env.Settings.Toggle == 0, hasOtherProtection:
+		return scenario.StandardGuarantees
+	case env.Settings.Local.Checksums: // the server then refuses a torn page instead of returning its rows
+		return scenario.StandardGuarantees &^ (scenario.DurableAfterCrash | scenario.DurableAfterFailover)
+	}
+	return scenario.MonotonicReads
+}
+
 // SetImages decides what the writers of a run put into their WAL.
 func (c Config) SetImages(env *scenario.Env) {
 	for _, storage := range []*local.Config{&env.Settings.Local, &env.Settings.Standby.Local} {

@@ -72,7 +72,7 @@ func (m *Traced) look(w *sim.World) {
 var causes = []string{
 	"panic", "assertion", "pages", "durable", "watermarks", "integrity", "dirty", "ledger",
 	"contents", "consistency", "results", "constraints",
-	"views", "isolation", "linear", "prefix", "log", "queue", "feed", "model", "custom", "service", "progress", "uptime",
+	"views", "read-your-writes", "isolation", "linear", "prefix", "log", "queue", "feed", "model", "custom", "service", "progress", "uptime",
 }
 
 func cause(check string) int {

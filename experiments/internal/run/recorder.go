@@ -110,8 +110,11 @@ func (r *Recorder) Durable(lsn page.LSN) {
 }
 
 // Visible records that reads can see the commit at lsn from now on.
-func (r *Recorder) Visible(lsn page.LSN) {
-	c := checkers.Commit{LSN: lsn, Visible: r.Stamp()}
+func (r *Recorder) Visible(lsn page.LSN) { r.VisibleSince(lsn, r.Stamp()) }
+
+// VisibleSince records a durable commit that reads could see from an event on.
+func (r *Recorder) VisibleSince(lsn page.LSN, event int64) {
+	c := checkers.Commit{LSN: lsn, Visible: event}
 	r.History.Commits = append(r.History.Commits, c)
 	r.Journal.Commit(c)
 }
@@ -138,8 +141,10 @@ func (r *Recorder) Note(kind string, text func() string) {
 func (r *Recorder) CheckValueAsOf(key int64, got uint64, at page.LSN) error {
 	var want uint64
 	var last page.LSN
-	for i := range r.History.Ops {
-		o := &r.History.Ops[i]
+	history := checkers.History{Ops: r.History.Ops, Contract: checkers.Contract{Lost: r.Rollbacks}}
+	ops := history.Surviving().Ops
+	for i := range ops {
+		o := &ops[i]
 		j := slices.Index(o.Keys, key)
 		if j < 0 || !o.Writes() || o.Outcome == checkers.Aborted || o.Kind == checkers.CAS && o.Outcome == checkers.Committed && !o.OK {
 			continue

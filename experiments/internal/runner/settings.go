@@ -50,11 +50,14 @@ func (s Scenario) Warnings(p faults.Plan) (warnings []string) {
 	}
 	mode, own := dbrun.ModeOf(&set, scenario.ReadWindow(v), scenario.Checked), s.Settings()
 	kind := map[scenario.Mode]string{scenario.Checked: "an ordinary run", scenario.Long: "a long run", scenario.Measured: "a benchmark run"}[mode]
+	waitsForStandby := setting.Index(own, "standby.sync") >= 0 && set.Standby.Synchronous > 0
 	for _, kv := range slices.Concat(p.Params, p.Config) {
 		drawn := slices.ContainsFunc(s.Space.Config, func(d faults.Dim) bool { return d.Key == kv.Key && slices.Contains(d.Values, kv.Value) })
 		switch i := setting.Index(own, kv.Key); {
 		case mode == scenario.Checked && drawn, mode == scenario.Long && slices.Contains(longConfig, kv): // not the user's choice
 		case kv.Key == "synchronous-commit" && set.AsyncCommit && !s.workload.ChecksAsyncCommits: // the run uses or refuses it
+		case kv.Key == "synchronous-commit" && scenario.ReadCommitLevel(v) == scenario.CommitApplied && !waitsForStandby:
+			warnings = append(warnings, "synchronous-commit=remote_apply acts as on, because commits wait for no standby here")
 		case i < 0:
 			warnings = append(warnings, fmt.Sprintf("setting %s has no effect on %s", kv.Key, s.Name))
 		case !own[i].AppliesIn(mode):

@@ -2,6 +2,7 @@ package setting
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -232,6 +233,12 @@ func (f Field) Bool(def bool) bool {
 func (f Field) Text(def, accepted string) string {
 	return readField(f, func(v *faults.Values, key string) string { return v.String(key, def) },
 		func() (string, string) { return def, accepted })
+}
+
+// Parsed reads a value with a form of its own. accepted describes the valid ones, for people.
+func Parsed[T fmt.Stringer](f Field, def T, accepted string, parse func(string) (T, error)) T {
+	return readField(f, func(v *faults.Values, key string) T { return faults.Parsed(v, key, def, parse) },
+		func() (string, string) { return def.String(), accepted })
 }
 
 // Choice reads one of the options.

@@ -14,7 +14,7 @@ import (
 // DatabaseSettings returns the settings of the built-in database. Released versions accept them
 // in any plan, so they are accepted and ignored. Package runner replaces the list with its catalog.
 var DatabaseSettings = func() []setting.Setting {
-	return setting.OnConfigLine(strings.Fields(`checksums feedback.every feedback.expiry fill fpw.toggle heap.lines hints
+	return setting.OnConfigLine(strings.Fields(`checksums demand feedback.every feedback.expiry fill fpw.toggle heap.lines hints
 		pool.lasting pool.pages pool.preempt rows.per-page status.cache synchronous-commit tree.items vacuum.dead vacuum.delay
 		vacuum.inserts vacuum.limit vacuum.manual-delay vacuum.nap vacuum.numbers vacuum.threshold value.bytes value.fixed
 		wal.log-hints writer.delay writer.pages xid.batch`)...)

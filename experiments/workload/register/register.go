@@ -19,7 +19,7 @@ import (
 func Workload() scenario.Workload {
 	return scenario.Workload{
 		Name: "register", About: "gets, puts, compare-and-sets and multi-key transactions, with read views on a replica",
-		Requires: scenario.Keys, AuditsPast: true,
+		Requires: scenario.Keys, AuditsPast: true, ChecksAsyncCommits: true,
 		Settings:     scenario.Common("keys", "group", "writes", "mix", "value.bytes", "value.fixed"),
 		SearchWeight: 32,
 		Profile: faults.Profile{Variants: []faults.Variant{{ // commits, not page reads, are the bottleneck

@@ -120,8 +120,12 @@ func (t *translator) resolveSpecialValue(p Parameter) (kv faults.KV, used bool) 
 	switch p.Name + "=" + strings.ToLower(p.Value) {
 	case "synchronous_commit=local":
 		kv.Value = "on"
-	case "synchronous_commit=remote_write", "synchronous_commit=remote_apply":
-		if t.last["synchronous_standby_names"].Value != "" { // without a standby they mean on
+	case "synchronous_commit=remote_apply":
+		if t.last["synchronous_standby_names"].Value == "" {
+			kv.Value = "on"
+		}
+	case "synchronous_commit=remote_write":
+		if t.last["synchronous_standby_names"].Value != "" { // without a standby it means on
 			t.note(p, "a commit waits for the standby's flush, as with on")
 		}
 		kv.Value = "on"

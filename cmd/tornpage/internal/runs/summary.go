@@ -100,6 +100,9 @@ func summaryRows(m *experiments.Measured, wall time.Duration, w *watchFlags) [][
 	addChecks("failed", checkers.Broken)
 	addChecks("undecided", checkers.Undecided)
 	addChecks("passed", checkers.Holds)
+	for _, d := range demandsOf(m) {
+		rows = append(rows, [2]string{"demanded", d.String()})
+	}
 	if w.verbose {
 		rows = append(rows, [2]string{"judged", judgedLines(m.Checks())})
 	}
@@ -160,6 +163,11 @@ func warnings(m *experiments.Measured) (lines []string) {
 	}
 	if len(never) > 0 {
 		lines = append(lines, "planned faults that had no effect: "+strings.Join(never, ", "))
+	}
+	for _, d := range demandsOf(m) {
+		if d.verdict.Vacuous() {
+			lines = append(lines, fmt.Sprintf("the run did not test demand=%v; it needs %s", d.guarantee, d.subject()))
+		}
 	}
 	for _, v := range m.Verdicts {
 		if v.Check == "progress" && v.Vacuous() {

@@ -54,6 +54,9 @@ func (c *Cluster) AddTo(t *scenario.Topology) {
 		t.Nodes = append(t.Nodes, c.env.StorageNode(name, zones[i], boot, monitorDisk))
 	}
 	t.Endpoints.Finder, t.Switchover, t.Instances = c.Finder, c.switchover, c.cfg.Instances
+	if len(c.cfg.Instances) > 1 {
+		t.Primary = c.cfg.Instances[0]
+	}
 	t.ExpectedExits = append(slices.Clip(t.ExpectedExits), cluster.ErrAnotherRole)
 	c.checker.First.AddTo(t)
 	if len(c.cfg.Instances) > 2 { // otherwise there is only one successor

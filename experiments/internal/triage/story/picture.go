@@ -11,7 +11,7 @@ import (
 const maxPicture = 300_000
 
 // keyed are the checks of keys and values, which porcupine has a picture of.
-var keyed = []string{"durable", "linear", "dirty", "views"}
+var keyed = []string{"durable", "linear", "dirty", "views", "read-your-writes", "atomic"}
 
 // picture is porcupine's page of the keys that the verdict is about.
 func (w *watch) picture(s *Story) {

@@ -1,0 +1,150 @@
+package dbrun
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"tornpage/checkers"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+	"tornpage/internal/format"
+)
+
+// Declared returns what the design guarantees under the plan's settings. It is valid once the topology is built.
+func (x *Run) Declared() scenario.Guarantees {
+	declared := cmp.Or(x.Topology.Guarantees, scenario.StandardGuarantees)
+	switch {
+	case x.Env.Offers.Has(scenario.EpochCommits):
+		declared &^= scenario.DurableAfterCrash | scenario.Linearizable
+	case x.Settings.AsyncCommit || x.Env.SetsAsyncCommit:
+		declared &^= scenario.DurableAfterCrash | scenario.DurableAfterFailover | scenario.Linearizable | scenario.ReadYourWrites | scenario.LinearizableReplicas
+	}
+	if x.Env.LossyFailover {
+		declared &^= scenario.DurableAfterFailover | scenario.Linearizable
+	}
+	return declared
+}
+
+// Inapplicable says why a guarantee has no meaning for the run's topology, or returns "".
+func (x *Run) Inapplicable(g scenario.Guarantees) string {
+	switch {
+	case g.Has(scenario.ReplicaGuarantees) && x.Topology.Endpoints.Replica == "":
+		return "no replica serves reads"
+	case g.Has(scenario.DurableAfterFailover) && x.Topology.Primary == "":
+		return "no server takes over from another"
+	case g.Has(scenario.DurableAfterDiskLoss) && len(x.LosableDisks()) == 0:
+		return "no server has a disk"
+	}
+	return ""
+}
+
+// objectDisk is the disk of a simulated object store, which is assumed never to lose data.
+const objectDisk = "objects"
+
+// LosableDisks returns the disks whose loss scenario.DurableAfterDiskLoss covers.
+func (x *Run) LosableDisks() (disks []faults.DiskName) {
+	for _, n := range x.Topology.Nodes {
+		for _, d := range n.Disks {
+			if d.Name != objectDisk {
+				disks = append(disks, faults.DiskName{Machine: scenario.MachineOf(n.Name), Disk: d.Name})
+			}
+		}
+	}
+	return disks
+}
+
+// required returns the guarantees that the run is checked against.
+func (x *Run) required() scenario.Guarantees { return x.Declared() | x.Demanded }
+
+// checkDemand refuses a plan whose demand the run cannot check, and one that may lose commits
+// under a workload that would report each such loss as a failure.
+func (x *Run) checkDemand() error {
+	for _, g := range x.Demanded.List() {
+		if why := x.Inapplicable(g); why != "" {
+			return scenario.InputError{Err: fmt.Errorf("%s: demand=%v does not apply, because %s under these settings", x.Spec.Name, g, why)}
+		}
+	}
+
+	workload := &x.Spec.Workload
+	async := x.Settings.AsyncCommit && x.allows(checkers.Rollback{})
+	faultlessBenchmark := x.Window.Measure && workload.Benchmark != nil && len(x.Plan.Steps) == 0
+	switch mode := x.Env.Mode; {
+	case mode == scenario.Served:
+	case async && !workload.ChecksAsyncCommits && !faultlessBenchmark:
+		return fmt.Errorf("%s: %w", x.Spec.Name, scenario.ErrAsyncUnchecked)
+	case async && mode == scenario.Real && !x.Spec.Relational:
+		return scenario.InputError{Err: errors.New("real processes cannot tell which asynchronous commits a crash may lose; leave out --real or synchronous-commit=off")}
+	case mode == scenario.Checked && x.Env.LossyFailover && x.allows(checkers.Rollback{Failover: true}) && x.Spec.Relational:
+		return scenario.InputError{Err: fmt.Errorf("%s: this workload expects every commit to survive the promotion of an asynchronous standby; "+
+			"use the workload register, or add demand=%v to see it fail", x.Spec.Name, scenario.DurableAfterFailover)}
+	}
+	return nil
+}
+
+// allows reports whether a rollback breaks no guarantee that the run requires.
+func (x *Run) allows(r checkers.Rollback) bool {
+	broken := scenario.Linearizable
+	if r.Failover {
+		broken |= scenario.DurableAfterFailover
+	}
+
+	// A commit that only the standby lacked would have survived a crash of its writer, but not the loss of the writer's disk.
+	wasUnreplicated := r.Failover && x.Env.LossyFailover
+	if !wasUnreplicated || x.Settings.AsyncCommit {
+		broken |= scenario.DurableAfterCrash
+	}
+	if wasUnreplicated && slices.ContainsFunc(x.Plan.Steps, losesDisk) {
+		broken |= scenario.DurableAfterDiskLoss
+	}
+	return !x.required().Has(broken)
+}
+
+func losesDisk(step faults.Step) bool { return slices.Contains(step.Action.Kinds(), faults.KindLose) }
+
+// allowedRollbacks returns the losses so far that are within the design's promise.
+func (x *Run) allowedRollbacks() checkers.Rollbacks {
+	return slices.DeleteFunc(slices.Clone(x.Recorder.Rollbacks), func(r checkers.Rollback) bool { return !x.allows(r) })
+}
+
+// contract returns what the run's key-value operations are checked against.
+func (x *Run) contract() checkers.Contract {
+	required := x.required()
+	c := checkers.Contract{Epochs: x.Env.Offers.Has(scenario.EpochCommits), Lost: x.allowedRollbacks()}
+	if c.Epochs {
+		c.PerRow = !required.Has(scenario.Linearizable)
+		return c
+	}
+
+	// A standby can also lack commits that a recovery found and that no writer had acknowledged.
+	c.Lost = slices.DeleteFunc(c.Lost, func(r checkers.Rollback) bool { return r.Commits == 0 && !r.Failover })
+	c.AsyncCommit = x.Settings.AsyncCommit && !x.Spec.Relational
+	if x.Topology.Endpoints.Replica != "" {
+		c.LinearizableViews = required.Has(scenario.LinearizableReplicas)
+		c.ReadYourWrites = required.Has(scenario.ReadYourWrites)
+	}
+	return c
+}
+
+// CheckHistory checks key-value operations against what the design promises and the plan demands.
+// It stores that contract in h, so that a report or an exported history is judged alike.
+func (x *Run) CheckHistory(h *checkers.History) []checkers.Verdict {
+	h.Contract = x.contract()
+	keyed := h.Keyed()
+	verdicts := x.Options.Checker.Check(keyed)
+	if len(keyed.Ops) > 0 {
+		return verdicts
+	}
+
+	// Other workloads accept every rollback, so those that break a guarantee are reported here.
+	for _, r := range x.Recorder.Rollbacks {
+		if r.Commits > 0 && !x.allows(r) {
+			loss := checkers.Verdict{Check: "durable", Result: checkers.Broken, Evidence: checkers.Evidence{Event: r.Event},
+				What: "a recovery lost " + format.Plural(r.Commits, "acknowledged commit")}
+			verdicts = slices.DeleteFunc(verdicts, func(v checkers.Verdict) bool { return v.Check == loss.Check })
+			return append(verdicts, loss.WithCount(r.Commits, "commit"))
+		}
+	}
+	return verdicts
+}

@@ -1,0 +1,140 @@
+package dbrun
+
+import (
+	"slices"
+
+	"tornpage/checkers"
+	"tornpage/experiments/internal/run"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// Judge says what a checked run shows about one guarantee, which the design must declare or the plan demand.
+//
+// A broken verdict is that of the check that found the violation. Otherwise the verdict counts the
+// operations that tested the guarantee. That count is 0 if the run lacks the guarantee's subject, such as a failover.
+func Judge(m *run.Traced, g scenario.Guarantees) checkers.Verdict {
+	j := judge{Traced: m, checks: m.Checks()}
+	stats, _ := m.Stats.(*Stats)
+
+	switch g {
+	case scenario.DurableAfterCrash:
+		return j.durability(true) // every run ends with a power failure
+	case scenario.DurableAfterFailover:
+		return j.durability(stats != nil && stats.FailedOver)
+	case scenario.DurableAfterDiskLoss:
+		return j.durability(m.Kinds[faults.KindLose] > 0)
+	case scenario.Linearizable:
+		return j.worstOf("linear", "dirty")
+	case scenario.ReadYourWrites:
+		return j.worstOf("read-your-writes")
+	}
+	return j.replicaReads(g)
+}
+
+// judge has the verdicts of one run.
+type judge struct {
+	*run.Traced
+	checks []checkers.Verdict
+}
+
+func nothingJudged(unit string) checkers.Verdict {
+	return checkers.Verdict{Result: checkers.Holds}.WithCount(0, unit)
+}
+
+// worstOf returns the first of the named checks that is broken, or else the first one named.
+func (j judge) worstOf(names ...string) checkers.Verdict {
+	result := nothingJudged("operation")
+	for _, v := range j.checks {
+		switch {
+		case v.Result == checkers.Broken && slices.Contains(names, v.Check):
+			return v
+		case v.Check == names[0]:
+			result = v
+		}
+	}
+	return result
+}
+
+// durability judges whether acknowledged commits survived, in a run that had the fault in question.
+func (j judge) durability(hadFault bool) checkers.Verdict {
+	if !hadFault {
+		return nothingJudged("commit")
+	}
+
+	v := j.worstOf("durable", "synced", "pages", "ledger")
+	isUnread := v.Result == checkers.Undecided
+	if progress := j.worstOf("progress"); isUnread && progress.Result == checkers.Broken {
+		return progress // commits that nobody can read again are as good as lost
+	}
+
+	// Other workloads check durability with a check of their own.
+	if v.Result == checkers.Holds && len(j.History.Keyed().Ops) == 0 {
+		return v.WithCount(int(run.OutcomesOf(j.History).Committed), "operation")
+	}
+	return v
+}
+
+// replicaReads judges the guarantees that the checks "views" and "linear" cover beside others.
+func (j judge) replicaReads(g scenario.Guarantees) checkers.Verdict {
+	all, repeated := countViews(j.History)
+	if all == 0 {
+		return nothingJudged("read")
+	}
+
+	v := j.worstOf("views")
+	wentBack := v.Evidence.Anomaly == checkers.NonMonotonicRead
+	switch {
+	case g == scenario.LinearizableReplicas:
+		return j.worstOf("linear").WithCount(all, "read")
+	case v.Result == checkers.Broken && wentBack != (g == scenario.MonotonicReads):
+		return nothingJudged("read") // the check stopped at the other kind of violation
+	case g == scenario.MonotonicReads:
+		return v.WithCount(repeated, "read")
+	}
+	return v.WithCount(all, "read")
+}
+
+// countViews counts the answered reads on replicas, and those that follow another of their session on the same running replica.
+func countViews(h *checkers.History) (all, repeated int) {
+	type session struct {
+		client int
+		host   string
+		boot   uint64
+	}
+
+	seen := map[session]bool{}
+	for i := range h.Ops {
+		if op := &h.Ops[i]; op.Kind == checkers.View && op.Outcome == checkers.Committed {
+			seen[session{op.Client, op.Host, op.Boot}] = true
+			all++
+		}
+	}
+	return all, all - len(seen)
+}
+
+// failedOver reports whether another server has done the work of Topology.Primary.
+func (x *Run) failedOver(r *run.Result) bool {
+	primary := x.Topology.Primary
+	if primary == "" {
+		return false
+	}
+
+	// An engine of its own may have several writers at all times.
+	isSuccessor := func(b checkers.Boot) bool { return !b.Follower && b.Host != primary }
+	if !x.Spec.OwnEngine() && slices.ContainsFunc(r.History.Boots, isSuccessor) {
+		return true
+	}
+
+	for i, effect := range r.Effects {
+		action := r.Plan.Steps[i].Action
+		stopsPrimary := action == faults.Kill{Host: primary} || action == faults.PowerOff{Machine: scenario.MachineOf(primary)}
+		committedMeanwhile := func(op checkers.Op) bool {
+			return op.Outcome == checkers.Committed && !op.Reads() && effect.At < op.Start && op.End < effect.EndAt
+		}
+		if stopsPrimary && slices.ContainsFunc(r.History.Ops, committedMeanwhile) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,47 @@
+package runner
+
+import (
+	"tornpage/checkers"
+	"tornpage/experiments/internal/dbrun"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// Promise is what a design guarantees under the settings of one plan.
+type Promise struct {
+	Declared scenario.Guarantees
+	// Inapplicable says, for each guarantee that has no meaning under these settings, why.
+	Inapplicable map[scenario.Guarantees]string
+
+	Primary string            // as in scenario.Topology
+	Replica string            // as in scenario.Endpoints
+	Servers []string          // in the order of the topology
+	Disks   []faults.DiskName // whose loss scenario.DurableAfterDiskLoss covers
+}
+
+// Promise returns what the scenario's design guarantees under a plan's settings.
+func (s Scenario) Promise(p faults.Plan) (Promise, error) {
+	x, err := s.build(p, scenario.Checked)
+	if err != nil {
+		return Promise{}, err
+	}
+
+	promise := Promise{
+		Declared: x.Declared(), Inapplicable: map[scenario.Guarantees]string{},
+		Primary: x.Topology.Primary, Replica: x.Topology.Endpoints.Replica, Disks: x.LosableDisks(),
+	}
+	for _, n := range x.Topology.Nodes {
+		promise.Servers = append(promise.Servers, n.Name)
+	}
+	for _, g := range scenario.AllGuarantees.List() {
+		if why := x.Inapplicable(g); why != "" {
+			promise.Inapplicable[g] = why
+			promise.Declared &^= g
+		}
+	}
+	return promise, nil
+}
+
+// Judge says what the run shows about one guarantee, which the design must declare or the plan demand. The
+// verdict is that of a check that found a violation. Otherwise it counts what tested the guarantee, which may be nothing.
+func (m *Measured) Judge(g scenario.Guarantees) checkers.Verdict { return dbrun.Judge(TracedOf(m), g) }
