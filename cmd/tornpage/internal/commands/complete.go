@@ -30,7 +30,7 @@ func addCompletion(c *cobra.Command) {
 		c.ValidArgsFunction = completeArgument(arguments, studyNames)
 	case strings.Contains(arguments, "SCENARIO"):
 		c.ValidArgsFunction = completeArgument(arguments, scenarioNames)
-	case arguments == "DESIGN":
+	case strings.Trim(arguments, "[].") == "DESIGN":
 		c.ValidArgsFunction = completeArgument(arguments, designNames)
 	case c.Name() == "demo":
 		c.ValidArgsFunction = completeArgument(arguments, demoNames)

@@ -14,6 +14,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/calibrate"
 	"tornpage/cmd/tornpage/internal/crashcmd"
+	"tornpage/cmd/tornpage/internal/guarantees"
 	"tornpage/cmd/tornpage/internal/measure"
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/cmd/tornpage/internal/selftest"
@@ -104,7 +105,7 @@ func addCommands(a *app.App, root *cobra.Command) {
 		commands []*cobra.Command
 	}{
 		{"Getting started:", []*cobra.Command{teach.DemoCommand(a), teach.PlayCommand(a), teach.LabCommand(a), runs.ListCommand(a)}},
-		{"Finding failures:", []*cobra.Command{runs.RunCommand(a), runs.HuntCommand(a), runs.SweepCommand(a), runs.CheckCommand(a), crashcmd.Command(a)}},
+		{"Finding failures:", []*cobra.Command{runs.RunCommand(a), runs.HuntCommand(a), runs.SweepCommand(a), guarantees.Command(a), runs.CheckCommand(a), crashcmd.Command(a)}},
 		{"Debugging a failure:", []*cobra.Command{runs.ShowCommand(a), runs.ReplayCommand(a), runs.ShrinkCommand(a), runs.DiffCommand(a), runs.ExportCommand(a), runs.PlanCommand(a)}},
 		{"Measuring trade-offs:", []*cobra.Command{measure.StudyCommand(a), calibrate.Command(a),
 			measure.WhatifCommand(a), measure.ClaimsCommand(a), mergeCommand(a)}},

@@ -1,0 +1,15 @@
+// Package guarantees is the command that tabulates what each design promises, and tests every cell.
+//
+// A row is a design under some settings: its defaults, and each of scenario.Design.Variants.
+// All runs use the workload register, whose history porcupine judges.
+//
+//   - The guarantees that a row declares share one hunt. Each run counts for those that it tested,
+//     so a run without a failover says nothing about durable-failover.
+//   - Each other guarantee has a hunt of its own, whose plans demand it. That hunt may try more
+//     seeds, and stops at the first violation.
+//   - The first violation of a cell is shrunk, and saved as a plan.
+//
+// The table depends on the seeds alone, and not on the number of jobs.
+//
+// Reading route: command.go, table.go, plans.go, hunt.go; text.go, html.go.
+package guarantees

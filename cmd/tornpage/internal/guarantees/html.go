@@ -1,0 +1,52 @@
+package guarantees
+
+import (
+	_ "embed"
+	"html/template"
+	"io"
+	"net/url"
+	"path/filepath"
+
+	"tornpage/checkers"
+	"tornpage/experiments/report/style"
+)
+
+//go:embed table.html
+var tableTemplate string
+
+// htmlTable is the data of the template.
+type htmlTable struct {
+	*table
+	Columns         []column
+	Verdict, Reason string
+	Passed          bool
+	CSS             template.CSS
+}
+
+// writeHTML writes the table as a file of the directory dir, from which its links lead to the reports.
+func (t *table) writeHTML(w io.Writer, dir string) error {
+	link := func(file string) (string, error) { return relativeURL(dir, file) }
+	page, err := template.New("table").Funcs(template.FuncMap{"link": link}).Parse(tableTemplate)
+	if err != nil {
+		return err
+	}
+
+	data := htmlTable{table: t, Columns: columns, Passed: t.Result == checkers.Holds, CSS: template.CSS(style.CSS)}
+	data.Verdict, data.Reason = t.Headline()
+	return page.Execute(w, data)
+}
+
+// relativeURL returns the link from a directory to a file.
+func relativeURL(dir, file string) (string, error) {
+	from, err := filepath.Abs(dir)
+	if err != nil {
+		return "", err
+	}
+	to, err := filepath.Abs(file)
+	if err != nil {
+		return "", err
+	}
+
+	path, err := filepath.Rel(from, to)
+	return (&url.URL{Path: filepath.ToSlash(path)}).String(), err
+}

@@ -1,0 +1,149 @@
+package guarantees
+
+import (
+	"slices"
+	"time"
+
+	"tornpage/engine/host"
+	"tornpage/experiments"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+const demandKey = "demand"
+
+// planKind is a way to choose the faults of a seed.
+type planKind int
+
+const (
+	crashPlan    planKind = iota // all servers lose power together
+	lagPlan                      // the messages to the replica, or from it, are delayed
+	failoverPlan                 // the primary loses power
+	diskLossPlan                 // one disk is replaced by an empty one
+	drawnPlan                    // the correlated strategy's, as in any hunt
+)
+
+// aimedKinds returns the simple kinds of plan that test some guarantees.
+func aimedKinds(target scenario.Guarantees, promise experiments.Promise) (kinds []planKind) {
+	if target == scenario.Linearizable && promise.Primary != "" { // a failover may lose what a crash does not
+		target |= scenario.DurableAfterFailover
+	}
+
+	for kind, tested := range [...]scenario.Guarantees{
+		crashPlan:    scenario.DurableAfterCrash | scenario.Linearizable,
+		lagPlan:      scenario.ReplicaGuarantees,
+		failoverPlan: scenario.DurableAfterFailover,
+		diskLossPlan: scenario.DurableAfterDiskLoss,
+	} {
+		if target.Has(tested) {
+			kinds = append(kinds, planKind(kind))
+		}
+	}
+	return kinds
+}
+
+// plan returns the plan of one seed of a hunt. The first h.aimedSeeds take only the aimed kinds
+// in turn, because those shrink much faster. Of the later ones, every second is drawn.
+func (h *hunt) plan(seed uint64) (faults.Plan, error) {
+	sc, kinds := h.row.scenario, aimedKinds(h.target, h.row.promise)
+	if seed-h.firstSeed >= h.aimedSeeds {
+		kinds = append(kinds, slices.Repeat([]planKind{drawnPlan}, len(kinds))...)
+	}
+	round, turn := (seed-h.firstSeed)/uint64(len(kinds)), (seed-h.firstSeed)%uint64(len(kinds))
+	kind := kinds[turn]
+
+	p := faults.Plan{Scenario: sc.Name, Seed: seed}
+	if kind == drawnPlan {
+		p = h.draw(seed)
+	} else {
+		p.Steps = aimedSteps(kind, h.row.promise, seed, h.firstSeed+round)
+	}
+	if kind == lagPlan { // a read then often follows a write of its key
+		p.Params = []faults.KV{{Key: "keys", Value: "6"}}
+	}
+	return withSettings(sc, p, h.settings)
+}
+
+// draw returns the correlated strategy's plan. The settings of the design's variants keep their
+// defaults in it, or a violation could be one of another row.
+func (h *hunt) draw(seed uint64) faults.Plan {
+	sc := h.row.scenario
+	fixed := keysOf(slices.Concat(h.settings, slices.Concat(sc.Design().Variants...)))
+
+	p := experiments.Correlated{Fixed: fixed, Values: h.settings}.Plan(sc, seed)
+	p.Config = slices.DeleteFunc(p.Config, func(kv faults.KV) bool { return slices.Contains(fixed, kv.Key) })
+	return p
+}
+
+// aimedSteps returns the faults of a kind of plan. Successive values of round lose each disk in turn.
+func aimedSteps(kind planKind, promise experiments.Promise, seed, round uint64) (steps []faults.Step) {
+	r := host.NewRand(host.RandKey(seed, "guarantees", 0, "steps", 0))
+	between := func(least, most time.Duration) time.Duration {
+		return (least + time.Duration(r.N(uint64(most-least)))).Round(time.Millisecond)
+	}
+	at := between(100*time.Millisecond, 300*time.Millisecond)
+	powerOff := func(machine string, length time.Duration) {
+		steps = append(steps, faults.Step{Trigger: faults.At(at), For: length, Action: faults.PowerOff{Machine: machine}})
+	}
+
+	// isolate keeps a server's last messages from most of the others, so that it fails with data that they lack.
+	isolate := func(server string) {
+		lag := between(time.Millisecond, 20*time.Millisecond)
+		for _, other := range promise.Servers {
+			if other != server && r.Chance(3, 4) {
+				ends := faults.Ends{From: faults.HostEnd(server), To: faults.HostEnd(other)}
+				steps = append(steps, faults.Step{Trigger: faults.At(at - lag), For: 2 * lag, Action: faults.Cut{Ends: ends}})
+			}
+		}
+	}
+
+	outage := between(5*time.Millisecond, 50*time.Millisecond)
+	switch kind {
+	case crashPlan:
+		for _, server := range promise.Servers {
+			powerOff(scenario.MachineOf(server), outage)
+		}
+
+	case lagPlan:
+		delay := faults.LinkFaults{Delay: between(5*time.Millisecond, 30*time.Millisecond)}
+		outage = 200 * time.Millisecond
+		for _, other := range promise.Servers {
+			ends := faults.Ends{From: faults.HostEnd(other), To: faults.HostEnd(promise.Replica)}
+			if round%2 == 0 {
+				ends.From, ends.To = ends.To, ends.From
+			}
+			if other != promise.Replica {
+				steps = append(steps, faults.Step{Trigger: faults.At(at), For: outage, Action: faults.Link{Ends: ends, Faults: delay}})
+			}
+		}
+
+	case failoverPlan:
+		isolate(promise.Primary)
+		outage = 600 * time.Millisecond // longer than leases and heartbeat timeouts
+		powerOff(scenario.MachineOf(promise.Primary), outage)
+
+	case diskLossPlan:
+		disk := promise.Disks[round%uint64(len(promise.Disks))]
+		owns := func(server string) bool { return scenario.MachineOf(server) == disk.Machine }
+		isolate(promise.Servers[slices.IndexFunc(promise.Servers, owns)])
+		powerOff(disk.Machine, outage)
+		steps = append(steps, faults.Step{Trigger: faults.At(at + time.Millisecond), Action: faults.Lose{Disk: disk}})
+	}
+	return append(steps, faults.Step{Trigger: faults.At(at + outage + 100*time.Millisecond), Action: faults.Quiet{}})
+}
+
+func withSettings(sc experiments.Scenario, p faults.Plan, settings []faults.KV) (_ faults.Plan, err error) {
+	for _, kv := range settings {
+		if p, err = sc.Set(p, kv.Key, kv.Value); err != nil {
+			break
+		}
+	}
+	return p, err
+}
+
+func keysOf(settings []faults.KV) (keys []string) {
+	for _, kv := range settings {
+		keys = append(keys, kv.Key)
+	}
+	return keys
+}
