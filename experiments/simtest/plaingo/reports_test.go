@@ -192,3 +192,21 @@ func TestExt4SavesNoLaterRename(t *testing.T) {
 	replay(t, s, plan+" fs.commit=inode", `lost: the rename of /data/h.new`)
 	replay(t, s, plan, `is green`)
 }
+
+func TestPassHasStatementsAndAReport(t *testing.T) {
+	testtier.FullOnly(t)
+	dir := ""
+	if !simulated() {
+		dir = t.TempDir()
+	}
+	setFlag(t, "tornpage.report", dir)
+	replay(t, keyValue(""), "ops=40\nat 100ms for 400ms kill db", `(?s)what happened in seed 1:.*stalled.*-passed.html`)
+
+	html, err := os.ReadFile(filepath.Join(dir, t.Name()+"-1-passed.html"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := "db is down, 100ms to 500ms"; !strings.Contains(string(html), want) {
+		t.Errorf("the report lacks %q", want)
+	}
+}
