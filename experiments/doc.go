@@ -38,6 +38,7 @@
 //
 //	internal/setting   declares and reads settings
 //	internal/run       a plan in a world: faults, clients, the final crash, verdicts
+//	internal/narrative what happened in a run, in a few sentences
 //	internal/search    plans from seeds: strategies, hunts, nearby schedules
 //	internal/triage    from a failure to its report
 //	internal/userrun   what a user's servers add to a run
