@@ -8,27 +8,9 @@ import (
 	"tornpage/internal/format"
 )
 
-// Loss is a rollback, with the event of the recovery that found it.
-type Loss struct {
-	checkers.Rollback
-	Event    int64
-	Failover bool
-}
-
-// Losses are those of one run.
-type Losses []Loss
-
-// Commits returns the number of commits that were lost.
-func (all Losses) Commits() (n int) {
-	for _, l := range all {
-		n += l.Commits
-	}
-	return n
-}
-
 // lostCommits states the commits that recoveries discarded, as the design's settings allow.
 func (t *teller) lostCommits() (Statement, bool) {
-	var planned, final Losses
+	var planned, final checkers.Rollbacks
 	for _, r := range t.Rollbacks {
 		switch {
 		case r.Commits == 0:
@@ -64,7 +46,7 @@ func (t *teller) lostCommits() (Statement, bool) {
 }
 
 // describeLoss returns "3 acknowledged commits (2 epochs, spanning 20ms) were lost".
-func describeLoss(rs Losses) string {
+func describeLoss(rs checkers.Rollbacks) string {
 	epochs := 0
 	for _, r := range rs {
 		epochs += r.Epochs
@@ -86,7 +68,7 @@ func describeLoss(rs Losses) string {
 }
 
 // describeRecoveries returns "the recovery at 1s" with the faults, and adds those and the times to s.
-func (t *teller) describeRecoveries(rs Losses, s *Statement) string {
+func (t *teller) describeRecoveries(rs checkers.Rollbacks, s *Statement) string {
 	events, failovers := map[int64]bool{}, true
 	for _, r := range rs {
 		events[r.Event], failovers = true, failovers && r.Failover

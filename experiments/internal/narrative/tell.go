@@ -9,8 +9,8 @@ import (
 // Run is a finished run, as Tell needs it.
 type Run struct {
 	History   *checkers.History
-	Rollbacks Losses
-	Log       *Log // nil if the run kept none; Tell then states only the lost commits
+	Rollbacks checkers.Rollbacks // each with the Event of its recovery, if known
+	Log       *Log               // nil if the run kept none; Tell then states only the lost commits
 	Faults    []Fault
 
 	FinalEvent int64         // the last event before the final power cut; 0: the run ended earlier

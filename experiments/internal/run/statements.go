@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -13,7 +14,7 @@ import (
 // narration is what Statements needs beyond the Result.
 type narration struct {
 	log       *narrative.Log
-	rollbacks narrative.Losses
+	rollbacks checkers.Rollbacks
 	clients   []*Client
 	finalAt   time.Duration
 	audited   bool
@@ -36,9 +37,10 @@ func (x *Run) attachNarrative() {
 }
 
 func (x *Run) narration() narration {
-	var losses narrative.Losses
-	for _, r := range x.Recorder.Rollbacks {
-		losses = append(losses, narrative.Loss{Rollback: r, Event: x.Recorder.rollbackEvents[r.Until]})
+	// The checks must not see an Event in the rollback of a design whose tokens are never reused.
+	losses := slices.Clone(x.Recorder.Rollbacks)
+	for i, r := range losses {
+		losses[i].Event = cmp.Or(r.Event, x.Recorder.rollbackEvents[r.Until])
 	}
 
 	return narration{
