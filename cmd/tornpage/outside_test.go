@@ -56,6 +56,10 @@ func testOutsideDesign(t *testing.T) {
 	require.Contains(t, mine(t, app.ExitUsage, "list spares/bank"), `did you mean "sparse/bank"?`)
 	require.Contains(t, mine(t, app.ExitClean, "hunt sparse/mykeys --seeds 2 --set ops=40 --set full_page_write_interval=1"), "2 seeds from 1, clean")
 
+	const guarantees = "guarantees sparse --seeds 6 --shrink 0 --set full_page_write_interval="
+	require.Regexp(t, `durable-crash +held`, mine(t, app.ExitClean, guarantees+"1"))
+	require.Regexp(t, `durable-crash +BROKEN`, mine(t, app.ExitViolation, guarantees+"2"))
+
 	const plan = "tornpage plan 1\nscenario sparse/mykeys ops=10\nconfig full_page_write_interval=2\nseed 5\n"
 	require.NoError(t, os.WriteFile("skips.plan", []byte(plan), 0o600))
 	require.Contains(t, mine(t, app.ExitViolation, "replay skips.plan"), "skips")

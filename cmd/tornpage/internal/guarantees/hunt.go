@@ -136,7 +136,7 @@ func (h *hunt) record(ctx context.Context, c *cell, m *experiments.Measured) (er
 func (h *hunt) shrink(ctx context.Context, failed *experiments.Measured, judge func(*experiments.Measured) checkers.Verdict) (*violation, error) {
 	// The shrinker preserves the run's worst check, which need not be the one that judge looks at.
 	sc, smallest := h.row.scenario, failed.Plan
-	opt := shrink.Options{Tries: h.shrinkTries, Keep: keysOf(h.settings), Context: ctx}
+	opt := shrink.Options{Tries: max(1, h.shrinkTries), Keep: keysOf(h.settings), Context: ctx}
 	opt.Found = func(m *experiments.Measured) {
 		if !judge(m).Green() {
 			smallest = m.Plan

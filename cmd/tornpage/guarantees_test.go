@@ -1,0 +1,151 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"tornpage/cmd/tornpage/internal/app"
+	"tornpage/faults/zoo"
+	"tornpage/internal/testtier"
+)
+
+// guaranteeTable is the JSON of the command guarantees.
+type guaranteeTable struct {
+	Rows []struct {
+		Design, Settings string
+		Cells            []struct {
+			Guarantee, Result, Reason string
+			Declared                  bool
+			Runs, Judged              int
+			Violation                 struct {
+				Check    string
+				PlanFile string `json:"plan_file"`
+			}
+		}
+	}
+}
+
+// checkGuarantees requires evidence for each declared guarantee, and a plan that breaks each of the others.
+func checkGuarantees(t *testing.T, args string) {
+	t.Chdir(t.TempDir())
+	stdout, _ := expectExit(t, app.ExitClean, "guarantees --json "+args)
+	var table guaranteeTable
+	require.NoError(t, json.Unmarshal([]byte(stdout), &table))
+	require.NotEmpty(t, table.Rows)
+
+	for _, row := range table.Rows {
+		for _, c := range row.Cells {
+			name := strings.Join([]string{row.Design, row.Settings, c.Guarantee}, " ")
+			switch {
+			case c.Result == "n/a":
+				assert.NotEmpty(t, c.Reason, name)
+			case c.Declared:
+				assert.Equal(t, "held", c.Result, name)
+				assert.Positive(t, c.Runs*c.Judged, name)
+			case assert.Equal(t, "broken", c.Result, name):
+				replayed, _ := expectExit(t, app.ExitViolation, "replay "+c.Violation.PlanFile)
+				assert.Contains(t, replayed, "(hash equal)", name)
+				assert.Contains(t, replayed, c.Guarantee+": broken, see the check "+c.Violation.Check, name)
+			}
+		}
+	}
+}
+
+func TestGuaranteesOfOneDesign(t *testing.T) {
+	checkGuarantees(t, "streaming --set standby.sync=off --set standby.promote=on --seeds 4 --shrink 0")
+}
+
+func TestGuaranteesOfAllDesigns(t *testing.T) {
+	testtier.FullOnly(t)
+	checkGuarantees(t, "--seeds 8 --shrink 0")
+}
+
+func TestGuaranteesLinkToReports(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.Mkdir("site", 0o755))
+	expectExit(t, app.ExitClean, "guarantees local --set synchronous_commit=off --seeds 2 --shrink 0 --html site/table.html --out a#b")
+
+	links := regexp.MustCompile(`<a href="([^"]+)"><b>broken`).FindAllStringSubmatch(fileText(t, "site/table.html"), -1)
+	require.Len(t, links, 3)
+	for _, link := range links {
+		report := fileText(t, filepath.Join("site", strings.ReplaceAll(link[1], "%23", "#")))
+		require.Contains(t, report, `<header class="broken">`)
+	}
+}
+
+func TestDemandsThatCannotBeChecked(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for line, message := range map[string]string{
+		"run local/register --set demand=linearisable":                       `did you mean "linearizable"`,
+		"run local/register --set demand=read-your-writes":                   "no replica serves reads",
+		"run local/bank --set synchronous-commit=off":                        "demand=durable-crash",
+		"run streaming/bank --set standby.sync=off --set standby.promote=on": "demand=durable-failover",
+		"run local/register --set synchronous-commit=off --real":             "leave out --real",
+		"guarantees quorom":                          `did you mean "quorum"`,
+		"guarantees local --set demand=linearizable": "leave that setting out",
+	} {
+		_, stderr := expectExit(t, app.ExitUsage, line)
+		assert.Contains(t, stderr, message, line)
+	}
+
+	_, stderr := expectExit(t, app.ExitClean, "run local/bank --no-faults --set ops=8 --set demand=linearizable")
+	assert.Contains(t, stderr, "the run did not test demand=linearizable")
+}
+
+func TestDemandedDurabilityOfOtherWorkloads(t *testing.T) {
+	withPlan(t, "tornpage plan 1\nscenario ndb/bank ops=60 think=0s\nseed 1\nat 1ms quiet\n")
+	allowed, _ := expectExit(t, app.ExitClean, "run mine.plan")
+	require.Regexp(t, `lost \d+ acknowledged commit`, allowed)
+
+	demanded, _ := expectExit(t, app.ExitViolation, "run mine.plan --set demand=durable-crash")
+	require.Contains(t, demanded, "durable-crash: broken")
+}
+
+// TestPlantedBugsBreakGuarantees compiles the program once for each bug.
+func TestPlantedBugsBreakGuarantees(t *testing.T) {
+	testtier.FullOnly(t)
+	root, err := filepath.Abs("../..")
+	require.NoError(t, err)
+
+	for name, bug := range map[string]struct {
+		file           string
+		edits          []string // pairs of old and new text
+		design, broken string
+	}{
+		"a commit behind another is acknowledged without a flush": {
+			"engine/txn/queue.go",
+			[]string{"\tif c.done || q.failed != nil {\n", "\tif q.head != c {\n\t\tq.publish(c.LSN)\n\t}\n\tif c.done || q.failed != nil {\n"},
+			"local --set fpw=on", "durable-crash",
+		},
+		"a replica's read view moves before the WAL is applied": {
+			"engine/replica/apply.go",
+			[]string{
+				"\t\ts.Lag += uint64(b.Records[i].Len)\n\t}\n", "\t\ts.Lag += uint64(b.Records[i].Len)\n\t\t_ = r.eng.Applied(&b.Records[i])\n\t}\n\tr.m.Sleep(time.Millisecond)\n",
+				"\t\terr = r.eng.Applied(rec)\n", "",
+			},
+			"remote", "consistent-prefix",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			source := fileText(t, filepath.Join(root, bug.file))
+			for i := 0; i < len(bug.edits); i += 2 {
+				require.Contains(t, source, bug.edits[i])
+			}
+
+			dir := t.TempDir()
+			overlay := map[string]string{bug.file: strings.NewReplacer(bug.edits...).Replace(source)}
+			require.NoError(t, zoo.Go(t.Context(), root, dir, overlay, "build", "-o", filepath.Join(dir, "planted.exe"), "./cmd/tornpage"))
+
+			t.Chdir(dir)
+			out := runProgram(t, app.ExitViolation, "./planted.exe guarantees --shrink 0 "+bug.design)
+			require.Regexp(t, bug.broken+` +BROKEN`, out)
+		})
+	}
+}
