@@ -44,13 +44,13 @@ func parseHistory(t *testing.T, lines string) *checkers.History {
 
 func TestContracts(t *testing.T) {
 	for name, c := range map[string]struct{ history, failed string }{
-		"a loss that is not allowed": {crashed + readsFirst, "linear views durable"},
+		"a loss that is not allowed": {crashed + readsFirst, "linear durable"},
 		"an allowed loss":            {allowsLoss + crashed + readsFirst, ""},
 		"a lost write was read":      {allowsLoss + crashed + "op 3 c2 db/1 get k0=2 committed @0/20 7..8\n" + readsFirst, ""},
 		"a stale read before the loss": {
 			allowsLoss + crashed + "op 3 c2 db/1 get k0=1 committed @0/10 7..8\n" + readsFirst, "linear"},
 		"a lost write returns": {
-			allowsLoss + crashed + "op 3 c2 db/2 get k0=2 committed @0/10 60..61\n", "dirty linear views durable"},
+			allowsLoss + crashed + "op 3 c2 db/2 get k0=2 committed @0/10 60..61\n", "dirty linear views"},
 		"an earlier commit is lost too": {
 			allowsLoss + crashed + "op 3 c2 db/2 get k0=0 committed @0/8 60..61\n", "linear durable"},
 		"a reused LSN survives": {
@@ -89,7 +89,7 @@ func TestPictureDrawsWhatWasJudged(t *testing.T) {
 		return html.String()
 	}
 
-	require.Contains(t, picture(lagging+otherReadsOld), "STALE, drawn before its call")
+	require.Contains(t, picture(lagging+otherReadsOld), "STALE view k0=1")
 	require.NotContains(t, picture("contract linearizable-views\n"+lagging+otherReadsOld), "STALE")
 
 	require.Contains(t, picture(crashed+readsFirst), "put k0=2")

@@ -13,6 +13,7 @@
 //	dirty       what was read had been written, and its writer did not abort
 //	linear      each group of keys written together is linearizable
 //	views       each read view is the state after one prefix of commits
+//	read-your-writes  under that Contract, a replica shows a session its own commits
 //	durable     recovery kept what was acknowledged; nothing lost came back
 //	prefix      in place of linear and durable: recovery lost only the latest writes
 //	watermarks  declared orders of positions; one record per place; one writer
@@ -57,8 +58,8 @@
 //
 //   - A search for every anomaly in a malformed history, or more than one
 //     breach per check: the first in event or LSN order is reported.
-//   - Linearizability of replica views: they are held to C6, tokens and
-//     sessions, not to their own call and return.
+//   - Linearizability of replica views, unless the history's Contract asks for it:
+//     they are held to C6, tokens and sessions, not to their own call and return.
 //   - That an unknown delete which was lost stays lost (C1).
 //   - That a long group with deletes, or with failed swaps that did not say
 //     what they met, is accepted. If the commit order leaves it open, a legal
@@ -70,7 +71,7 @@
 //
 // # Reading route
 //
-// history.go, verdict.go, vacuous.go (counts); index.go (what is malformed); tighten.go (C2 to C6);
+// history.go, contract.go, verdict.go, vacuous.go (counts); index.go (what is malformed); tighten.go (C2 to C6);
 // linear.go, witness.go, sweep.go, core.go, zones.go, search.go, crosscheck.go (C7, C8);
 // repeated.go; views.go; durable.go, prefix.go; watermarks.go, progress.go; pages.go, pagediff.go; needs.go.
 // Package audit breaks good runs on purpose and counts what each check misses.

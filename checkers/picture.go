@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/anishathalye/porcupine"
 )
@@ -42,6 +43,10 @@ func (c *Checker) Picture(w io.Writer, h *History, key int64) error {
 	limit := &budget{left: c.Options.steps()}
 	m := c.porcupine(keys, limit)
 	m.DescribeOperation = func(input, _ any) string { return c.label(input.(step).i) }
+	m.DescribeOperationMetadata = func(text any) string { return text.(string) }
+	for n := range ops {
+		ops[n].Metadata = c.tooltip(ops[n].Input.(step).i)
+	}
 	_, info := porcupine.CheckOperationsVerbose(m, ops, 0)
 	for _, orders := range info.PartialLinearizations() { // found in no fixed order
 		slices.SortFunc(orders, func(a, b []int) int { return cmp.Or(len(b)-len(a), slices.Compare(a, b)) })
@@ -96,16 +101,41 @@ func (c *Checker) narrowViews() {
 	}
 }
 
-// label describes an operation in a picture.
+// label is the short text on an operation's bar. Porcupine widens each bar to fit it.
 func (c *Checker) label(i int32) string {
+	var text strings.Builder
+	o := &c.x.h.Ops[i]
+	displaced, _ := c.displacement(i)
+	if displaced != "" {
+		text.WriteString(displaced + " ")
+	}
+
+	printRequest(&text, o)
+	if o.Outcome != Committed {
+		text.WriteString(", " + o.Outcome.String())
+	}
+	if displaced != "" {
+		fmt.Fprintf(&text, " (events %s in reality)", interval(o.Call, o.Return))
+	}
+	return text.String()
+}
+
+// tooltip has an operation's whole line, and says why it is not drawn at its own time.
+func (c *Checker) tooltip(i int32) string {
+	_, reason := c.displacement(i)
+	return strings.TrimSpace(c.opText(i) + " " + reason)
+}
+
+// displacement describes a read on a replica that is drawn outside its call and return.
+func (c *Checker) displacement(i int32) (word, reason string) {
 	switch o, p := &c.x.h.Ops[i], &c.s.of[i]; {
 	case o.Kind != View:
 	case p.end < o.Call:
-		return "STALE, drawn before its call, while its snapshot was current: " + c.opText(i)
+		return "STALE", "(drawn before its call, while its snapshot was current)"
 	case p.begin > o.Return:
-		return "EARLY, drawn after its return, when the writer showed its snapshot: " + c.opText(i)
+		return "EARLY", "(drawn after its return, when the writer showed its snapshot)"
 	}
-	return c.opText(i)
+	return "", ""
 }
 
 // window chooses what a picture shows of a long group: its core and, as far as

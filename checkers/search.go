@@ -206,9 +206,6 @@ func (c *Checker) porcupine(keys []int32, b *budget) porcupine.Model {
 			return true
 		},
 		Hash: func(s any) uint64 { return model.Hash(s.(model.State)) },
-		DescribeOperation: func(input, _ any) string {
-			return c.opText(input.(step).i)
-		},
 		DescribeState: func(s any) string {
 			var parts []string
 			for n, v := range s.(model.State) {

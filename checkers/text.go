@@ -72,7 +72,25 @@ func printOp(b io.Writer, o *Op) {
 	if o.Worker != 0 {
 		fmt.Fprintf(b, " n%d", o.Worker)
 	}
-	fmt.Fprintf(b, " %s %v", hostBoot(o.Host, o.Boot), o.Kind)
+	fmt.Fprintf(b, " %s ", hostBoot(o.Host, o.Boot))
+	printRequest(b, o)
+	fmt.Fprintf(b, " %v", o.Outcome)
+	if o.Token != 0 {
+		fmt.Fprintf(b, " @%v", o.Token)
+	}
+	if o.AtLeast != 0 {
+		fmt.Fprintf(b, " >=%v", o.AtLeast)
+	}
+	fmt.Fprintf(b, " %s", interval(o.Call, o.Return))
+	if o.Start != 0 || o.End != 0 {
+		fmt.Fprintf(b, " t%v..%v", o.Start, o.End)
+	}
+	fmt.Fprintln(b)
+}
+
+// printRequest writes what an operation asked for, and what it got: "cas k3=17>19 no=18".
+func printRequest(b io.Writer, o *Op) {
+	fmt.Fprint(b, o.Kind)
 	for n, k := range o.Keys {
 		switch {
 		case o.Kind == CAS && n < len(o.Values):
@@ -95,18 +113,6 @@ func printOp(b io.Writer, o *Op) {
 			fmt.Fprint(b, " no")
 		}
 	}
-	fmt.Fprintf(b, " %v", o.Outcome)
-	if o.Token != 0 {
-		fmt.Fprintf(b, " @%v", o.Token)
-	}
-	if o.AtLeast != 0 {
-		fmt.Fprintf(b, " >=%v", o.AtLeast)
-	}
-	fmt.Fprintf(b, " %s", interval(o.Call, o.Return))
-	if o.Start != 0 || o.End != 0 {
-		fmt.Fprintf(b, " t%v..%v", o.Start, o.End)
-	}
-	fmt.Fprintln(b)
 }
 
 // hostBoot prints a host and its boot; a host without a name is a dash.

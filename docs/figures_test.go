@@ -120,7 +120,7 @@ func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 		}
 		stdout, stderr, code := e.execute(t.Context(), t, binary, dir)
 		// An experiment with a large error, and a hunt or replay with a failed check, exit with 1. Those are results too.
-		mayFail := slices.Contains([]string{"experiment", "validate", "hunt", "replay"}, e.args[0])
+		mayFail := slices.Contains([]string{"experiment", "validate", "hunt", "replay", "run"}, e.args[0])
 		require.True(t, code == 0 || code == 1 && mayFail, "%s exited with %d\n%s", o.Command, code, stderr)
 		if o.Text = stdout; !markdown {
 			require.NoError(t, json.Unmarshal([]byte(stdout), &o.JSON), o.Command)

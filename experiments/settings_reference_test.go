@@ -24,7 +24,7 @@ const (
 )
 
 const referenceIntroduction = "# Settings reference\n\n<!-- Generated; do not edit. To update: " + rewriteReference + " -->\n\n" +
-	"Give a setting as `--set KEY=VALUE`, or in a [plan](plans.md) on the line that the column \"Line\" names. `tornpage list SCENARIO` prints the\n" +
+	"Give a setting as `--set KEY=VALUE`, or in a [plan](plans.md) on the line that the column \"Line\" names. `tornpage list SCENARIO --all` prints the\n" +
 	"settings of one scenario, with the values that seeds draw and its workload's own defaults for studies. A setting that does not\n" +
 	"apply to the scenario gives a warning.\n\n" +
 	"Defaults are tiny, so that short runs reach evictions, page splits and checkpoints. Benchmark runs use the realistic value in parentheses,\n" +
@@ -40,7 +40,7 @@ type topic struct {
 
 var topics = []topic{
 	{title: "Clients and their operations",
-		prefixes: "clients ops only after think horizon timeout keys group writes mix deletes value. rate soak history."},
+		prefixes: "clients ops only after think horizon timeout demand keys group writes mix deletes value. rate soak history."},
 	{title: "Scheduling and replay", prefixes: "sched seed. fork."},
 	{title: "Go servers", prefixes: "goroutines. gc. hold. sigterm tcp. load. recovery.probes recovery.short recovery.shutdown fs.",
 		note: "Plans that [`plaingo`](plaingo.md) saves have these settings, beside those for clients, scheduling, disks and the network.\n" +

@@ -161,7 +161,7 @@ var arrows = []arrow{
 	},
 	{
 		from: "checkers/...",
-		may:  []string{"checkers/...", "model/...", "engine/page", "engine/wal", "engine/invariant", "internal/binomial"},
+		may:  []string{"checkers/...", "model/...", "engine/page", "engine/wal", "engine/invariant", "internal/binomial", "internal/format"},
 		why:  "a checker judges a history by the model alone; engine code that it shared would hide the engine's bugs",
 	},
 	{
