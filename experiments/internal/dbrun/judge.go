@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -15,13 +16,11 @@ import (
 // operations that tested the guarantee. That count is 0 if the run lacks the guarantee's subject, such as a failover.
 func Judge(m *run.Traced, g scenario.Guarantees) checkers.Verdict {
 	j := judge{Traced: m, checks: m.Checks()}
-	stats, _ := m.Stats.(*Stats)
-
 	switch g {
 	case scenario.DurableAfterCrash:
 		return j.durability(true) // every run ends with a power failure
 	case scenario.DurableAfterFailover:
-		return j.durability(stats != nil && stats.FailedOver)
+		return j.durability(j.failedOver())
 	case scenario.DurableAfterDiskLoss:
 		return j.durability(m.Kinds[faults.KindLose] > 0)
 	case scenario.Linearizable:
@@ -113,28 +112,17 @@ func countViews(h *checkers.History) (all, repeated int) {
 	return all, all - len(seen)
 }
 
-// failedOver reports whether another server has done the work of Topology.Primary.
-func (x *Run) failedOver(r *run.Result) bool {
-	primary := x.Topology.Primary
-	if primary == "" {
-		return false
+// failedOver reports whether one server has taken over from another, also after the final power cut.
+func (j judge) failedOver() bool {
+	if j.History.Contract.Epochs { // several servers write at all times
+		return slices.ContainsFunc(j.Statements(), func(s narrative.Statement) bool { return s.Kind == narrative.Failover })
 	}
 
-	// An engine of its own may have several writers at all times.
-	isSuccessor := func(b checkers.Boot) bool { return !b.Follower && b.Host != primary }
-	if !x.Spec.OwnEngine() && slices.ContainsFunc(r.History.Boots, isSuccessor) {
-		return true
-	}
-
-	for i, effect := range r.Effects {
-		action := r.Plan.Steps[i].Action
-		stopsPrimary := action == faults.Kill{Host: primary} || action == faults.PowerOff{Machine: scenario.MachineOf(primary)}
-		committedMeanwhile := func(op checkers.Op) bool {
-			return op.Outcome == checkers.Committed && !op.Reads() && effect.At < op.Start && op.End < effect.EndAt
-		}
-		if stopsPrimary && slices.ContainsFunc(r.History.Ops, committedMeanwhile) {
-			return true
+	writers := map[string]bool{}
+	for _, boot := range j.History.Boots {
+		if !boot.Follower {
+			writers[boot.Host] = true
 		}
 	}
-	return false
+	return len(writers) > 1
 }

@@ -11,11 +11,10 @@ import (
 
 // Stats are the database's own figures of a run.
 type Stats struct {
-	Compute    compute.Stats // of the writer, over all its boots
-	Local      local.Stats
-	Load       *Load              // with Options.Load
-	Rollbacks  checkers.Rollbacks // what restarts lost within the design's promise
-	FailedOver bool               // another server did the work of scenario.Topology.Primary
+	Compute   compute.Stats // of the writer, over all its boots
+	Local     local.Stats
+	Load      *Load              // with Options.Load
+	Rollbacks checkers.Rollbacks // what restarts lost within the design's promise
 }
 
 // Counters implements run.Stats.
@@ -26,7 +25,7 @@ func (s *Stats) Counters() [5]uint64 {
 func (x *Run) addStats(r *run.Result) {
 	x.collect()
 	s := x.total
-	s.Rollbacks, s.FailedOver = x.allowedRollbacks(), x.failedOver(r)
+	s.Rollbacks = x.allowedRollbacks()
 	if x.sampler != nil {
 		s.Load = x.sampler.End()
 	}

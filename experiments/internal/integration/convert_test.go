@@ -162,7 +162,7 @@ func TestMarkdown(t *testing.T) {
 	require.Regexp(t, `(?m)^1\. event \d+, .*: `, s)
 	require.Contains(t, s, "\n- without step\\_1: ")
 	require.Contains(t, s, "\nat 400ms          power-off db-m\n")
-	require.Contains(t, s, `| durable | broken | key\_1 is &lt;gone> \| \#3 |`)
+	require.Contains(t, s, "| durable | broken | "+b.Verdicts[0].Evidence.Judged.String()+` | key\_1 is &lt;gone> \| \#3 |`)
 	require.Contains(t, s, "````\n```\nlast\n````")
 	require.Contains(t, s, "\nop "+id+" c")
 }

@@ -20,7 +20,8 @@
 // the median latency of the commits that met no fault; or ten writes must have failed over that time. The longest stall is
 // described, with the servers that were down together for most of it (stalls, longest_ns, total_ns, servers_down, down_ns).
 //
-// Failover: a server opens as the writer, and the previous writer was another (failovers).
+// Failover: a server opens as the writer, and the previous writer was another. Without a single writer, it is
+// the outage of a server with peers in its role, during which a new write was acknowledged (failovers).
 //
 // TornPages: 8 KiB blocks that a power cut left as a mixture of versions. A page of a data file is followed through the
 // trace. If it is overwritten before it is read, the server's next repair mark says with what. If it is read first, a

@@ -11,7 +11,7 @@ import (
 // failover states the changes of the writer before the final power cut.
 func (t *teller) failover() (Statement, bool) {
 	if !t.OneWriter {
-		return Statement{}, false
+		return t.takeover()
 	}
 	writers := slices.DeleteFunc(slices.Clone(t.History.Boots), func(b checkers.Boot) bool {
 		return b.Follower || t.afterFinalCut(b.OpenedAt)
@@ -27,13 +27,36 @@ func (t *teller) failover() (Statement, bool) {
 			handovers = append(handovers, span{t.Log.timeOf(max(old.OpenedAt, t.lastCommitBefore(next.OpenedAt))), opened})
 		}
 	}
+	return t.describeFailovers("The writer failed over ", changes, handovers)
+}
+
+// takeover is the failover of a system without a single writer: a server with peers in its role
+// stopped, and a write that began afterwards was acknowledged while it was still down.
+func (t *teller) takeover() (Statement, bool) {
+	var changes []string
+	var handovers []span
+	for _, outage := range t.Log.outages {
+		hasPeers := func(role Role) bool { return len(role.Servers) > 1 && slices.Contains(role.Servers, outage.process) }
+		during := func(op *checkers.Op) bool { return outage.from < op.Start && op.End < min(outage.to, t.cutAt) }
+
+		if first := slices.IndexFunc(t.commits, during); first >= 0 && slices.ContainsFunc(t.Roles, hasPeers) {
+			resumed := t.commits[first].End
+			changes = append(changes, fmt.Sprintf("from %s between %s and %s", outage.process, formatTime(outage.from), formatTime(resumed)))
+			handovers = append(handovers, span{outage.from, resumed})
+		}
+	}
+	return t.describeFailovers("The other servers took over ", changes, handovers)
+}
+
+func (t *teller) describeFailovers(subject string, changes []string, handovers []span) (Statement, bool) {
 	if len(changes) == 0 {
 		return Statement{}, false
 	}
 
+	byEnd := func(a, b span) int { return cmp.Compare(a.to, b.to) }
 	actions, during := t.faultsIn(handovers...)
 	return Statement{
-		Kind: Failover, Text: "The writer failed over " + shortList(changes, "more time") + during,
-		From: handovers[0].to, To: handovers[len(handovers)-1].to, Faults: actions, Numbers: Numbers{"failovers": int64(len(changes))},
+		Kind: Failover, Text: subject + shortList(changes, "more time") + during,
+		From: slices.MinFunc(handovers, byEnd).to, To: slices.MaxFunc(handovers, byEnd).to, Faults: actions, Numbers: Numbers{"failovers": int64(len(changes))},
 	}, true
 }
