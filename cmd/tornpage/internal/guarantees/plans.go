@@ -2,6 +2,7 @@ package guarantees
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	"tornpage/engine/host"
@@ -11,6 +12,9 @@ import (
 )
 
 const demandKey = "demand"
+
+// The range of the number of operations in an aimed plan.
+const fewestOps, mostOps = 24, 300
 
 // planKind is a way to choose the faults of a seed.
 type planKind int
@@ -52,14 +56,20 @@ func (h *hunt) plan(seed uint64) (faults.Plan, error) {
 	round, turn := (seed-h.firstSeed)/uint64(len(kinds)), (seed-h.firstSeed)%uint64(len(kinds))
 	kind := kinds[turn]
 
-	p := faults.Plan{Scenario: sc.Name, Seed: seed}
 	if kind == drawnPlan {
-		p = h.draw(seed)
-	} else {
-		p.Steps = aimedSteps(kind, h.row.promise, seed, h.firstSeed+round)
+		return withSettings(sc, h.draw(seed), h.settings)
 	}
+
+	// A hunt that expects a violation starts with short runs, which leave little to shrink.
+	ops := uint64(mostOps)
+	if h.aimedSeeds > 0 {
+		ops = min(ops, fewestOps*(1+round/2))
+	}
+
+	p := faults.Plan{Scenario: sc.Name, Seed: seed, Params: []faults.KV{{Key: "ops", Value: strconv.FormatUint(ops, 10)}}}
+	p.Steps = aimedSteps(kind, h.row.promise, seed, h.firstSeed+round, ops)
 	if kind == lagPlan { // a read then often follows a write of its key
-		p.Params = []faults.KV{{Key: "keys", Value: "6"}}
+		p.Params = append(p.Params, faults.KV{Key: "keys", Value: "3"})
 	}
 	return withSettings(sc, p, h.settings)
 }
@@ -76,23 +86,27 @@ func (h *hunt) draw(seed uint64) faults.Plan {
 }
 
 // aimedSteps returns the faults of a kind of plan. Successive values of round lose each disk in turn.
-func aimedSteps(kind planKind, promise experiments.Promise, seed, round uint64) (steps []faults.Step) {
+func aimedSteps(kind planKind, promise experiments.Promise, seed, round, ops uint64) (steps []faults.Step) {
 	r := host.NewRand(host.RandKey(seed, "guarantees", 0, "steps", 0))
 	between := func(least, most time.Duration) time.Duration {
 		return (least + time.Duration(r.N(uint64(most-least)))).Round(time.Millisecond)
 	}
-	at := between(100*time.Millisecond, 300*time.Millisecond)
-	powerOff := func(machine string, length time.Duration) {
-		steps = append(steps, faults.Step{Trigger: faults.At(at), For: length, Action: faults.PowerOff{Machine: machine}})
+
+	// Faults are timed by the clients' progress, since designs differ in how long they take to start.
+	const lead = 10 * time.Millisecond // from the trigger to the failure
+	start := faults.OnMark(1+ops/4+r.N(ops/3), "client.operation", "")
+	add := func(after, length time.Duration, action faults.Action) {
+		steps = append(steps, faults.Step{Trigger: start.After(after), For: length, Action: action})
 	}
+	powerOff := func(machine string, length time.Duration) { add(lead, length, faults.PowerOff{Machine: machine}) }
 
 	// isolate keeps a server's last messages from most of the others, so that it fails with data that they lack.
 	isolate := func(server string) {
-		lag := between(time.Millisecond, 20*time.Millisecond)
+		lag := between(time.Millisecond, lead)
 		for _, other := range promise.Servers {
 			if other != server && r.Chance(3, 4) {
 				ends := faults.Ends{From: faults.HostEnd(server), To: faults.HostEnd(other)}
-				steps = append(steps, faults.Step{Trigger: faults.At(at - lag), For: 2 * lag, Action: faults.Cut{Ends: ends}})
+				add(lead-lag, 2*lag, faults.Cut{Ends: ends})
 			}
 		}
 	}
@@ -113,7 +127,7 @@ func aimedSteps(kind planKind, promise experiments.Promise, seed, round uint64) 
 				ends.From, ends.To = ends.To, ends.From
 			}
 			if other != promise.Replica {
-				steps = append(steps, faults.Step{Trigger: faults.At(at), For: outage, Action: faults.Link{Ends: ends, Faults: delay}})
+				add(0, outage, faults.Link{Ends: ends, Faults: delay})
 			}
 		}
 
@@ -127,9 +141,11 @@ func aimedSteps(kind planKind, promise experiments.Promise, seed, round uint64) 
 		owns := func(server string) bool { return scenario.MachineOf(server) == disk.Machine }
 		isolate(promise.Servers[slices.IndexFunc(promise.Servers, owns)])
 		powerOff(disk.Machine, outage)
-		steps = append(steps, faults.Step{Trigger: faults.At(at + time.Millisecond), Action: faults.Lose{Disk: disk}})
+		add(lead+time.Millisecond, 0, faults.Lose{Disk: disk})
 	}
-	return append(steps, faults.Step{Trigger: faults.At(at + outage + 100*time.Millisecond), Action: faults.Quiet{}})
+
+	add(2*lead+outage, 0, faults.Quiet{})
+	return steps
 }
 
 func withSettings(sc experiments.Scenario, p faults.Plan, settings []faults.KV) (_ faults.Plan, err error) {
