@@ -126,13 +126,33 @@ func (z *zones) add(c *Checker, k, i int32, val uint64) {
 	}
 }
 
-// explain says which of two stays is the stale one: the later begin is the
-// operation that came too late for what it saw.
+// older reports whether the value of stay a is known to have been written before that of b, which an operation wrote.
+func (c *Checker) older(a, b *zone) bool {
+	switch {
+	case a.by < 0:
+		return a.by == fromStart
+	case a.firstEnd < c.s.of[b.by].begin:
+		return true
+	case b.firstEnd < c.s.of[a.by].begin: // time overrules LSNs, which a recovery can reuse
+		return false
+	}
+	return c.x.lsnOf[a.by] != 0 && c.x.lsnOf[a.by] < c.x.lsnOf[b.by]
+}
+
+// explain blames the last operation that saw the older of two values. If
+// their order is not known, it blames the operation that began last.
 func (z *zones) explain(c *Checker, k int32, a, b *zone) Verdict {
 	old, now := a, b
 	if b.lastBegin > a.lastBegin {
 		old, now = b, a
 	}
+
+	// If the newer write was never acknowledged, the read that shows it so late is as much to blame.
+	acknowledged := old.by >= 0 && c.x.h.Ops[old.by].Outcome == Committed
+	if acknowledged && now.begins != now.by && c.older(now, old) {
+		old, now = now, old
+	}
+
 	v := broken("linear", c.identities(old.begins, now.by, old.by, now.ends, old.ends, now.begins),
 		"%s saw %s at key %d, want %s from %s",
 		c.describe(old.begins), value(old.val), c.x.name[k], value(now.val), c.describe(now.by)).onKey(c.x.name[k])
