@@ -89,6 +89,8 @@ type Counterfactual struct {
 	Step int
 	// Idle says that this step affected no disk call or message in the failing run.
 	Idle bool
+	// Unsafe is the setting that the change corrected, if that turned off a safeguard or a guarantee.
+	Unsafe faults.KV
 }
 
 // Decisive reports whether the change left out a fault that took effect and that

@@ -71,6 +71,8 @@ type Wording struct {
 	Checks, OtherChecks []Check
 	// ExplainTear says which settings left a torn page unprotected, as clauses that end a sentence.
 	ExplainTear func(config []faults.KV) string
+	// Guarantees names what the design promises under a plan's settings, and what the plan demands.
+	Guarantees func(faults.Plan) (promised, demanded []string)
 	// SameSettings reports whether two plans configure the system alike.
 	SameSettings func(a, b faults.Plan) bool
 }

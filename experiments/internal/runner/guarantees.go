@@ -42,6 +42,22 @@ func (s Scenario) Promise(p faults.Plan) (Promise, error) {
 	return promise, nil
 }
 
+// guaranteeNames is the database's run.Wording.Guarantees. An invalid plan has none.
+func (s Scenario) guaranteeNames(p faults.Plan) (promised, demanded []string) {
+	x, err := s.build(p, scenario.Checked)
+	if err != nil {
+		return nil, nil
+	}
+
+	for _, g := range x.Declared().List() {
+		promised = append(promised, g.String())
+	}
+	for _, g := range x.Demanded.List() {
+		demanded = append(demanded, g.String())
+	}
+	return promised, demanded
+}
+
 // Judge says what the run shows about one guarantee, which the design must declare or the plan demand. The
 // verdict is that of a check that found a violation. Otherwise it counts what tested the guarantee, which may be nothing.
 func (m *Measured) Judge(g scenario.Guarantees) checkers.Verdict { return dbrun.Judge(TracedOf(m), g) }

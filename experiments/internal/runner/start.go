@@ -83,6 +83,7 @@ func (s Scenario) core(opt Options) run.Scenario {
 		return sc
 	}
 	sc.Patience, sc.Tuner, sc.HasPages, sc.ExplainTear = s.spec().Patience(), tuner{s}, true, explainTear
+	sc.Guarantees = s.guaranteeNames
 	if s.relational {
 		sc.RunLength = 100_000
 	}

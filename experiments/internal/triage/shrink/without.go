@@ -94,35 +94,26 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 // as it should be, and without what each of several clients does.
 func (s *search) without() (all []run.Counterfactual) {
 	ofFaults := s.withoutFaults()
-	add := func(p faults.Plan, format string, args ...any) {
-		if s.left <= 0 {
-			return
-		}
-		if m, err := s.carry(p); err == nil {
-			all = append(all, run.Counterfactual{Change: fmt.Sprintf(format, args...), Plan: p, Breach: m.Breach()})
-		}
-	}
-	for _, safe := range safeguards {
-		if value, ok := faults.Lookup(s.plan.Config, safe.Key); ok && value != safe.Value {
-			add(with(s.plan, []faults.KV{safe}), "with %s=%s", safe.Key, safe.Value)
-		}
-	}
-	all = append(all, ofFaults...)
+	unsafe := corrections(s.sc, s.plan)
+	all = append(s.rerun(unsafe), ofFaults...)
+
+	var others []run.Counterfactual
 	for _, kv := range s.plan.Config {
-		if _, safeguard := faults.Lookup(safeguards, kv.Key); !safeguard && !slices.Contains(sizing, kv.Key) {
-			p := s.plan
-			p.Config = changed(p.Config, kv.Key, "")
-			add(p, "without %s=%s", kv.Key, kv.Value)
+		_, safeguard := faults.Lookup(safeguards, kv.Key)
+		tried := slices.ContainsFunc(unsafe, func(c run.Counterfactual) bool { return c.Unsafe == kv })
+		if !safeguard && !tried && kv.Key != demandKey && !slices.Contains(sizing, kv.Key) {
+			others = append(others, withoutSetting(s.plan, kv))
 		}
 	}
+
 	l := loadOf(s.plan)
 	for client := 1; client <= l.clients && s.size().Clients > 1 && s.size().Clients <= fewClients; client++ {
-		others := slices.DeleteFunc(slices.Clone(l.ops), func(o op) bool { return o.client == client })
-		if len(others) < len(l.ops) {
-			add(s.only(others), "without the operations of client %d", client)
+		rest := slices.DeleteFunc(slices.Clone(l.ops), func(o op) bool { return o.client == client })
+		if len(rest) < len(l.ops) {
+			others = append(others, run.Counterfactual{Change: fmt.Sprintf("without the operations of client %d", client), Plan: s.only(rest)})
 		}
 	}
-	return all
+	return append(all, s.rerun(others)...)
 }
 
 // fewestRolls is how many other seeds must pass before a search says that a change saves the run.

@@ -106,8 +106,27 @@ func (w *watch) passesWithout(steps []int) bool {
 	return true
 }
 
-// cause names the faults that reruns have shown to cause the failure, or returns "".
-func (w *watch) cause(told []telling, causes []run.Counterfactual) string {
+// neededSettings returns the unsafe settings whose correction made the plan pass.
+func neededSettings(reruns []run.Counterfactual) (needed []faults.KV) {
+	for _, c := range reruns {
+		if c.Unsafe.Key != "" && c.Breach.Result == checkers.Holds {
+			needed = append(needed, c.Unsafe)
+		}
+	}
+	return needed
+}
+
+// unpromised lists the guarantees that the plan demands and the design does not promise.
+func (w *watch) unpromised() string {
+	if w.sc.Guarantees == nil {
+		return ""
+	}
+	promised, demanded := w.sc.Guarantees(w.plan)
+	return format.List(slices.DeleteFunc(demanded, func(g string) bool { return slices.Contains(promised, g) }))
+}
+
+// cause names the faults and settings that reruns have shown to cause the failure, or returns "".
+func (w *watch) cause(told []telling, causes []run.Counterfactual, settings []faults.KV) string {
 	var parts, afterFinalCut []string
 	groups := w.neededFaults(causes)
 	for _, g := range groups {
@@ -130,14 +149,32 @@ func (w *watch) cause(told []telling, causes []run.Counterfactual) string {
 		torn = torn || tearing
 	}
 	text := strings.Join(append(parts, afterFinalCut...), ", then ")
-	if !torn {
+	if torn {
+		text += "; a page was torn"
+		if w.sc.ExplainTear != nil {
+			text += w.sc.ExplainTear(settings)
+		}
+	}
+	return withSettingNames(text, settings)
+}
+
+// withSettingNames adds to a cause the settings that it does not mention yet.
+func withSettingNames(cause string, settings []faults.KV) string {
+	var names []string
+	for _, kv := range settings {
+		if name := kv.Key + "=" + kv.Value; !strings.Contains(cause, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		return cause
+	}
+
+	text := verb(len(names), "the setting ", "the settings ") + format.List(names)
+	if cause == "" {
 		return text
 	}
-	text += "; a page was torn"
-	if w.sc.ExplainTear != nil {
-		text += w.sc.ExplainTear(w.plan.Config)
-	}
-	return text
+	return cause + "; " + text
 }
 
 // atomicPagesHelp reports whether the plan passes on a disk that cannot tear a page.

@@ -27,10 +27,12 @@ type Story struct {
 	Replay   string        `json:"replay"`        // a line for a shell
 	Verdict  Verdict       `json:"verdict"`
 	Others   []Verdict     `json:"others,omitempty"` // other checks that did not hold
-	// Cause names the faults that reruns have shown to cause the failure, if any.
+	// Cause names the faults and settings that reruns have shown to cause the failure, if any.
 	Cause string `json:"cause,omitempty"`
 	// Beyond says how the plan exceeds the faults that the design tolerates, if it does.
 	Beyond string `json:"beyond_tolerance,omitempty"`
+	// Unpromised lists the guarantees that the plan demands and the design does not promise under its settings.
+	Unpromised string `json:"unpromised,omitempty"`
 
 	// Overview is nil in the bundles of older releases.
 	Overview *Overview `json:"overview,omitempty"`
@@ -223,6 +225,9 @@ func Tell(sc run.Scenario, p faults.Plan, more More) (*Story, error) {
 	}
 	if len(more.Without) == 0 {
 		more.Without = causes
+	}
+	if more.Without, err = w.withSettings(more.Without); err != nil {
+		return nil, err
 	}
 	return w.tell(more, causes)
 }

@@ -194,13 +194,9 @@ func (w *watch) breach() []telling {
 			e.Text = fmt.Sprintf("%s reads %s: it %s.", w.seenOn, w.pages.name(b.id), w.pages.judge(b).what)
 		}
 	case "durable":
-		if len(w.guilty) == 0 || !w.guilty[0].Writes() {
-			break
-		}
-		key, want := w.written(w.guilty[0])
-		if r, n := w.reader(key, want); r != nil {
-			e.Event, e.At, e.Lane, e.More = uint64(r.Return), r.End, clientOf(r), w.answer(r)
-			e.Text = fmt.Sprintf("%s reads key %d and sees %s, not %s.", upper(whoAsks(r)), r.Keys[n], value(r.Results[n]), value(want))
+		if a := w.anomaly; a != nil && a.kind == lostWrite && a.read != nil {
+			e.Event, e.At, e.Lane, e.More = uint64(a.read.Return), a.read.End, clientOf(a.read), w.answer(a.read)
+			e.Text = fmt.Sprintf("%s reads key %d and sees %s, not %s.", upper(whoAsks(a.read)), a.key, value(a.got), value(a.want))
 		}
 	case "panic":
 		if f := w.first.Failure; f != nil {

@@ -37,6 +37,9 @@ func (s *Story) Text(detail Detail) []string {
 	if s.Beyond != "" {
 		field("note", "The plan exceeds what the design tolerates, so this need not be a bug: "+s.Beyond)
 	}
+	if s.Unpromised != "" {
+		field("note", "The plan demands "+s.Unpromised+", which the design does not promise under these settings.")
+	}
 	field("expected", v.Want)
 	field("found", v.Got)
 	var others []string

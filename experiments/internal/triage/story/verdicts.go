@@ -16,7 +16,7 @@ import (
 type law struct{ rule, broken string }
 
 var laws = map[string]law{
-	"durable":          {"acknowledged commits survive crashes", "An acknowledged write was lost in a crash."},
+	"durable":          {"acknowledged commits survive crashes", "An acknowledged write was lost."},
 	"linear":           {"reads and writes are linearizable", "The history is not linearizable: no order of the operations explains the results."},
 	"dirty":            {"reads return only committed values", "A client read an aborted or unwritten value."},
 	"views":            {"every read view is a consistent snapshot", "A read returned a state that the database never had."},
@@ -85,6 +85,10 @@ func (w *watch) explain(v *Verdict) {
 		w.explainEndlessFault(v, endless)
 		return
 	}
+	if w.anomaly != nil {
+		w.explainAnomaly(w.anomaly, v)
+		return
+	}
 	switch w.verdict.Check {
 	case "durable":
 		w.explainLoss(v)
@@ -132,58 +136,23 @@ func (w *watch) explainFinding(v *Verdict) {
 	v.What = strings.TrimSuffix(v.What, ".") + ": " + finding + "."
 }
 
-// explainLoss: an acknowledged write is gone.
+// explainLoss explains a violation of durability in which no read saw an older value.
 func (w *watch) explainLoss(v *Verdict) {
-	if len(w.guilty) == 0 || !w.guilty[0].Writes() {
+	if len(w.guilty) < 2 {
 		return
 	}
-	o := w.guilty[0]
-	key, want := w.written(o)
-	v.What = fmt.Sprintf("Key %d lost a write that was acknowledged to %s.", key, whoAsks(o))
-	v.Want = fmt.Sprintf("%s, acknowledged at event %s", value(want), format.Count(o.Return))
-	if r, n := w.reader(key, want); r != nil {
-		v.Got = fmt.Sprintf("%s, read by %s at event %s", value(r.Results[n]), whoAsks(r), format.Count(r.Return))
-	} else if b := w.boot(w.seen); b != nil && b.End < o.Token {
-		v.Got = fmt.Sprintf("WAL ends at %v, before the commit at %v", b.End, o.Token)
-	}
-}
+	write, read := w.guilty[0], w.guilty[1]
+	key := w.verdict.Evidence.Key
 
-// written returns the key that the verdict is about, or else the first key of a write,
-// and the value that the write gave it.
-func (w *watch) written(o *checkers.Op) (key int64, value uint64) {
-	n := 0
-	if named := w.verdict.Evidence.Key; named != nil {
-		n = max(0, slices.Index(o.Keys, *named))
+	switch {
+	case key == nil:
+	case write.Reads(): // the check names the read first if a write came back
+		v.What = fmt.Sprintf("A write to key %d reappeared: %s sees it, although it was missing after a recovery.", *key, whoAsks(write))
+	case read.Reads():
+		want, _ := stored(write, *key)
+		got, _ := observed(read, *key)
+		w.explainAnomaly(&anomaly{kind: lostWrite, key: *key, want: want, got: got, read: read, write: write, recovery: w.boot(w.seen)}, v)
 	}
-	return o.Keys[n], o.Values[n]
-}
-
-// reader is who sees something else than a key's last value: an operation that the
-// verdict names, or the next that reads the key; and the key's place in it.
-func (w *watch) reader(key int64, want uint64) (*checkers.Op, int) {
-	for _, o := range w.guilty {
-		if n := slices.Index(o.Keys, key); n >= 0 && n < len(o.Results) && o.Reads() && o.Results[n] != want {
-			return o, n
-		}
-	}
-	if r, n := w.nextRead(key, w.seen); r != nil && r.Results[n] != want {
-		return r, n
-	}
-	return nil, 0
-}
-
-// nextRead is the first read of a key that began at an event or later, and the
-// key's place in it.
-func (w *watch) nextRead(key int64, event uint64) (first *checkers.Op, place int) {
-	ops := w.first.History.Ops
-	for i := range ops {
-		o := &ops[i]
-		n := slices.Index(o.Keys, key)
-		if n >= 0 && n < len(o.Results) && o.Reads() && o.Call >= int64(event) && (first == nil || o.Return < first.Return) {
-			first, place = o, n
-		}
-	}
-	return first, place
 }
 
 // boot is the last boot that had opened at an event.
@@ -221,22 +190,6 @@ func (w *watch) explainRead(v *Verdict) {
 				v.Got = fmt.Sprintf("%s, read at event %s", value(r.Results[n]), format.Count(r.Return))
 				return
 			}
-			if first := w.earlierReader(k, o.Values[i]); first != nil && o.Outcome != checkers.Committed && r.Results[n] != o.Values[i] {
-				v.What = fmt.Sprintf("Dirty read of key %d: %s sees an unacknowledged write, which is later lost.", k, whoAsks(first))
-				v.Want = fmt.Sprintf("%s, which %s read at event %s", value(o.Values[i]), whoAsks(first), format.Count(first.Return))
-				v.Got = fmt.Sprintf("%s, read by %s at event %s", value(r.Results[n]), whoAsks(r), format.Count(r.Return))
-				return
-			}
-			if r.Results[n] == o.Values[i] || o.Outcome != checkers.Committed || o.Return > r.Call {
-				continue
-			}
-			v.What = fmt.Sprintf("Stale read of key %d: %s sees an overwritten value.", k, whoAsks(r))
-			if r.Results[n] == 0 {
-				v.What = fmt.Sprintf("Stale read of key %d: %s finds it empty after an acknowledged write.", k, whoAsks(r))
-			}
-			v.Want = fmt.Sprintf("%s, committed at event %s", value(o.Values[i]), format.Count(o.Return))
-			v.Got = fmt.Sprintf("%s, read at event %s", value(r.Results[n]), format.Count(r.Return))
-			return
 		}
 	}
 	v.Got = fmt.Sprintf("%s %s and %s", whoAsks(r), w.asks(r), w.got(r))
@@ -250,24 +203,13 @@ func (w *watch) explainRead(v *Verdict) {
 	}
 }
 
-// earlierReader returns a read that the verdict names and that saw a value before the
-// failing operation began, or nil.
-func (w *watch) earlierReader(key int64, value uint64) *checkers.Op {
-	for _, o := range w.guilty[1:] {
-		if n := slices.Index(o.Keys, key); o.Reads() && n >= 0 && n < len(o.Results) && o.Results[n] == value && o.Return < w.guilty[0].Call {
-			return o
-		}
-	}
-	return nil
-}
-
 // explainSwap: a compare-and-set found a value that was no longer there.
 func (w *watch) explainSwap(v *Verdict) {
 	s := w.guilty[0]
 	for _, o := range w.guilty[1:] {
 		n := slices.Index(o.Keys, s.Keys[0])
 		if s.OK && o.Writes() && n >= 0 && o.Values[n] != s.Old && o.Outcome == checkers.Committed {
-			v.What = fmt.Sprintf("Lost update on key %d: a compare-and-set that expected %s overwrote %s, written by %s.", s.Keys[0], value(s.Old), value(o.Values[n]), whoAsks(o))
+			v.What = lostUpdate(s, o, o.Values[n])
 			v.Want = fmt.Sprintf("the compare-and-set by %s fails", whoAsks(s))
 			v.Got = fmt.Sprintf("it committed, and the write by %s was lost", whoAsks(o))
 			return

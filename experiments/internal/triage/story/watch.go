@@ -29,9 +29,12 @@ type watch struct {
 	run     *run.Traced
 	verdict checkers.Verdict // the worst
 	guilty  []*checkers.Op   // operations that it names, as the first run had them
+	anomaly *anomaly         // behind the verdict, if it is about keys and values
 	seen    uint64           // event at which the failure showed
 	seenOn  string           // the process that ran then
 	running string           // the process of the latest event that had one
+
+	proxyMachines map[string]bool
 
 	mayRerun bool // the plan may be run without its faults, to find the cause
 
@@ -68,7 +71,7 @@ type life struct {
 
 // observe runs a plan twice: to know what to look at, and to look.
 func observe(sc run.Scenario, p faults.Plan, events uint64) (w *watch, err error) {
-	w = &watch{sc: sc, plan: p, acts: &acts{}, risks: map[int64]string{}}
+	w = &watch{sc: sc, plan: p, acts: &acts{}, risks: map[int64]string{}, proxyMachines: map[string]bool{}}
 	if err := w.runFirst(events); err != nil {
 		return nil, err
 	}
@@ -79,6 +82,13 @@ func observe(sc run.Scenario, p faults.Plan, events uint64) (w *watch, err error
 	if a := w.audit(); a != nil {
 		w.guilty = append(w.guilty[:min(2, len(w.guilty))], a)
 	}
+
+	// The story of a lost write starts from that write, and any other from the read that was wrong.
+	w.anomaly = w.classify(w.verdict)
+	if a := w.anomaly; a != nil && (a.kind != lostWrite || w.verdict.Check != "durable") {
+		w.guilty = a.operations(w.guilty)
+	}
+
 	w.seen = w.showedAt()
 	w.pages.seen, w.log.seen = w.seen, w.seen
 	w.traffic.look(w.guilty)
@@ -129,6 +139,19 @@ func (w *watch) causes(more More) ([]run.Counterfactual, error) {
 		return more.Without, nil
 	}
 	return shrink.NeededFaults(w.sc, w.plan, shrink.Options{Tries: rerunTries})
+}
+
+// withSettings adds the missing reruns in which an unsafe setting is corrected. They come first, because they name the remedy.
+func (w *watch) withSettings(known []run.Counterfactual) ([]run.Counterfactual, error) {
+	if w.first.Events > rerunEvents || !w.mayRerun {
+		return known, nil
+	}
+
+	added, err := shrink.NeededSettings(w.sc, w.plan, known, shrink.Options{Tries: rerunTries})
+	isReplaced := func(c run.Counterfactual) bool {
+		return slices.ContainsFunc(added, func(a run.Counterfactual) bool { return a.Unsafe == c.Unsafe })
+	}
+	return slices.Concat(added, slices.DeleteFunc(slices.Clone(known), isReplaced)), err
 }
 
 // hear is called for each event of the second run.
@@ -191,6 +214,9 @@ func (w *watch) look(world *sim.World) {
 	w.machineOf, w.disks = map[string]string{}, map[string][]string{}
 	for _, p := range w.names {
 		w.machineOf[p] = world.MachineOf(p)
+		if w.isProxy(p) {
+			w.proxyMachines[w.machineOf[p]] = true
+		}
 	}
 	for _, m := range w.machines {
 		w.disks[m] = world.Disks(m)
@@ -208,6 +234,9 @@ func (w *watch) position(o checkers.Observation) {
 		return
 	}
 	for _, m := range w.machines {
+		if w.proxyMachines[m] { // they store no WAL
+			continue
+		}
 		for _, name := range w.disks[m] {
 			if n := unstored(w.world, m, name); n > 0 {
 				w.risks[o.Event] = fmt.Sprintf("In fact %s of %s/%s %s not on disk.", format.Plural(n, "sector"), m, name, verb(n, "was", "were"))
@@ -294,7 +323,11 @@ func (w *watch) outline(replay string) *Story {
 	}
 	for _, v := range w.first.Checks()[1:] {
 		if !v.Green() {
-			s.Others = append(s.Others, w.words(v))
+			other := w.words(v)
+			if a := w.classify(v); a != nil {
+				w.explainAnomaly(a, &other)
+			}
+			s.Others = append(s.Others, other)
 		}
 	}
 	return s
@@ -316,7 +349,8 @@ func (w *watch) tell(more More, causes []run.Counterfactual) (*Story, error) {
 	for _, t := range told {
 		s.Told = append(s.Told, t.Event)
 	}
-	s.Cause, s.Beyond = w.cause(told, causes), w.first.Beyond
+	s.Cause, s.Beyond = w.cause(told, causes, neededSettings(more.Without)), w.first.Beyond
+	s.Unpromised = w.unpromised()
 	w.draw(s, told)
 	w.changes(s)
 	w.picture(s)
