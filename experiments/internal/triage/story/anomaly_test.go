@@ -1,0 +1,65 @@
+package story
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/checkers"
+	"tornpage/experiments/internal/run"
+)
+
+// TestHeadlines covers the anomalies that no correct design shows. Package experiments/story hunts the others.
+func TestHeadlines(t *testing.T) {
+	const first = "tornpage history 1\nboot w/1 0 end 0/8\nop 1 c1 w/1 put k1=5 committed @0/10 10..14\n"
+	for _, c := range []struct{ name, check, history, headline string }{
+		{"stale on the writer", "linear", `
+op 2 c1 w/1 put k1=6 committed 20..24
+op 3 c2 w/1 get k1=5 committed 30..31
+op 4 c2 w/1 get k1=6 committed 40..41`,
+			"Stale read of key 1: client 2 sees an overwritten value."},
+		{"stale copy after a crash", "durable", `
+op 2 c1 proxy/1 put k1=6 committed @0/20 20..24
+boot w/2 40 end 0/20
+op 3 c2 proxy/1 get k1=5 committed @0/10 50..51`,
+			"Stale read of key 1 through proxy: client 2 sees an overwritten value."},
+		{"lost although the WAL has it", "durable", `
+op 2 c1 w/1 put k1=6 committed @0/20 20..24
+boot w/2 40 end 0/20
+op 3 c2 w/2 get k1=5 committed @0/20 50..51`,
+			"Key 1 lost a write that was acknowledged to client 1."},
+		{"read and then lost", "linear", `
+op 2 c1 w/1 put k1=6 unknown 20..30
+op 3 c2 w/1 get k1=6 committed 22..23
+boot w/2 40 end 0/10
+op 4 c3 w/2 get k1=5 committed 50..51`,
+			"Dirty read of key 1: client 2 sees an unacknowledged write, which is lost after a crash."},
+		{"backward", "linear", `
+op 2 c1 w/1 put k1=6 committed 20..40
+op 3 c2 w/1 get k1=6 committed 22..23
+op 4 c3 w/1 get k1=5 committed 25..26`,
+			"Non-monotonic read of key 1: client 3 sees an older value than client 2 saw before."},
+		{"partial", "linear", `
+op 2 c1 w/1 mput k1=6 k2=7 committed 20..40
+op 3 c2 w/1 mget k1=5 k2=7 committed 22..23`,
+			"Partial read of key 1: client 2 sees only part of a transaction by client 1."},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			h, err := checkers.Parse(first + c.history + "\n")
+			require.NoError(t, err)
+			for i := range h.Ops {
+				h.Ops[i].Worker = h.Ops[i].Client
+			}
+			w := &watch{first: &run.Traced{Result: &run.Result{History: h}}}
+			w.sc.HasPages = true
+
+			verdict := checkers.Linear(h, checkers.Options{})
+			if c.check == "durable" {
+				verdict = checkers.Durable(h)
+			}
+			a := w.classify(verdict)
+			require.NotNil(t, a, "%v", verdict)
+			require.Equal(t, c.headline, w.headline(a))
+		})
+	}
+}
