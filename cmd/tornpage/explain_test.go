@@ -68,7 +68,7 @@ func TestSmallUsageErrors(t *testing.T) {
 		"tornpage crash --replay failure.crash": "replay failure.crash",
 		`did you mean "hunt"`:                   "help hnut",
 		"try: tornpage merge --help":            "merge",
-		"expects every commit to survive":       "hunt quorum/register --set synchronous-commit=off --seeds 1",
+		"expects every commit to survive":       "hunt quorum/bank --set synchronous-commit=off --seeds 1",
 	} {
 		_, stderr, code := call(strings.Fields(command)...)
 		assert.Equal(t, app.ExitUsage, code, command)

@@ -88,6 +88,7 @@ func TestDemandsThatCannotBeChecked(t *testing.T) {
 		"run local/bank --set synchronous-commit=off":                        "demand=durable-crash",
 		"run streaming/bank --set standby.sync=off --set standby.promote=on": "demand=durable-failover",
 		"run local/register --set synchronous-commit=off --real":             "leave out --real",
+		"run quorum/mixed --set demand=read-your-writes":                     "use the workload register",
 		"guarantees quorom":                          `did you mean "quorum"`,
 		"guarantees local --set demand=linearizable": "leave that setting out",
 	} {
@@ -97,6 +98,24 @@ func TestDemandsThatCannotBeChecked(t *testing.T) {
 
 	_, stderr := expectExit(t, app.ExitClean, "run local/bank --no-faults --set ops=8 --set demand=linearizable")
 	assert.Contains(t, stderr, "the run did not test demand=linearizable")
+}
+
+func TestHuntsDrawNoSettingsThatContradictADemand(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, hunt := range []string{
+		"streaming/register --set synchronous-commit=remote_apply --set demand=read-your-writes",
+		"streaming/register --set demand=durable-failover",
+		"streaming/bank --set standby.promote=on",
+		"ndb/register --set demand=durable-failover",
+	} {
+		expectExit(t, app.ExitClean, "hunt "+hunt+" --strategy correlated --seeds 5 --set ops=20")
+	}
+}
+
+func TestFailoverBeforeAnyCommitTestsNothing(t *testing.T) {
+	withPlan(t, "tornpage plan 1\nscenario failover/register\nconfig demand=durable-failover\nseed 1\nat 1ms for 300ms kill db\n")
+	stdout, _ := expectExit(t, app.ExitClean, "run mine.plan")
+	require.Contains(t, stdout, "durable-failover: not tested")
 }
 
 func TestDemandedDurabilityOfOtherWorkloads(t *testing.T) {

@@ -82,8 +82,11 @@ func parseGuarantees(text string) (g Guarantees, err error) {
 	return g, nil
 }
 
+// DemandKey is the setting with which a plan asks for guarantees.
+const DemandKey = "demand"
+
 // ReadDemand returns the guarantees that a plan asks for.
 func ReadDemand(v *Values) Guarantees {
-	field := v.Config("demand", "also check guarantees that the design does not promise, such as linearizable; separate several with commas")
+	field := v.Config(DemandKey, "also check guarantees that the design does not promise, such as linearizable; separate several with commas")
 	return setting.Parsed(field.In(Checked), 0, noGuarantees+", "+strings.Join(guaranteeNames, ", "), parseGuarantees)
 }

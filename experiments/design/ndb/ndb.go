@@ -30,6 +30,7 @@ func Design() scenario.Design {
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.Common("cores.storage"),
 			scenario.RoleSettings("storage", redoDisk, tablespaceDisk)),
 		Faults: targets, Build: build,
+		Variants: [][]faults.KV{{{Key: "ndb.replicas", Value: "1"}}},
 	}
 }
 

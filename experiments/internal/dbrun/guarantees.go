@@ -61,13 +61,16 @@ func (x *Run) required() scenario.Guarantees { return x.Declared() | x.Demanded 
 // checkDemand refuses a plan whose demand the run cannot check, and one that may lose commits
 // under a workload that would report each such loss as a failure.
 func (x *Run) checkDemand() error {
+	workload := &x.Spec.Workload
 	for _, g := range x.Demanded.List() {
+		if needsKeys := g.Has(scenario.Linearizable|scenario.ReplicaGuarantees) && !x.Declared().Has(g); needsKeys && !workload.Requires.Has(scenario.Keys) {
+			return scenario.InputError{Err: fmt.Errorf("%s: demand=%v is checked only on the key-value table; use the workload register", x.Spec.Name, g)}
+		}
 		if why := x.Inapplicable(g); why != "" {
 			return scenario.InputError{Err: fmt.Errorf("%s: demand=%v does not apply, because %s under these settings", x.Spec.Name, g, why)}
 		}
 	}
 
-	workload := &x.Spec.Workload
 	async := x.Settings.AsyncCommit && x.allows(checkers.Rollback{})
 	faultlessBenchmark := x.Window.Measure && workload.Benchmark != nil && len(x.Plan.Steps) == 0
 	switch mode := x.Env.Mode; {

@@ -2,12 +2,12 @@ package dbrun
 
 import (
 	"slices"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/scenario"
-	"tornpage/faults"
 )
 
 // Judge says what a checked run shows about one guarantee, which the design must declare or the plan demand.
@@ -18,11 +18,11 @@ func Judge(m *run.Traced, g scenario.Guarantees) checkers.Verdict {
 	j := judge{Traced: m, checks: m.Checks()}
 	switch g {
 	case scenario.DurableAfterCrash:
-		return j.durability(true) // every run ends with a power failure
+		return j.durability(checkers.Open) // every run ends with a power failure
 	case scenario.DurableAfterFailover:
-		return j.durability(j.failedOver())
+		return j.durability(j.lastFailover())
 	case scenario.DurableAfterDiskLoss:
-		return j.durability(m.Kinds[faults.KindLose] > 0)
+		return j.durability(j.lastDiskLoss())
 	case scenario.Linearizable:
 		return j.worstOf("linear", "dirty")
 	case scenario.ReadYourWrites:
@@ -55,10 +55,10 @@ func (j judge) worstOf(names ...string) checkers.Verdict {
 	return result
 }
 
-// durability judges whether acknowledged commits survived, in a run that had the fault in question.
-func (j judge) durability(hadFault bool) checkers.Verdict {
-	if !hadFault {
-		return nothingJudged("commit")
+// durability judges whether the commits that were acknowledged before a fault survived. faultEvent is 0 if there was no such fault.
+func (j judge) durability(faultEvent int64) checkers.Verdict {
+	if faultEvent == 0 {
+		return nothingJudged("write")
 	}
 
 	v := j.worstOf("durable", "synced", "pages", "ledger")
@@ -67,11 +67,22 @@ func (j judge) durability(hadFault bool) checkers.Verdict {
 		return progress // commits that nobody can read again are as good as lost
 	}
 
-	// Other workloads check durability with a check of their own.
-	if v.Result == checkers.Holds && len(j.History.Keyed().Ops) == 0 {
-		return v.WithCount(int(run.OutcomesOf(j.History).Committed), "operation")
+	keyed := len(j.History.Keyed().Ops) > 0 // other workloads check durability with a check of their own
+	if v.Result != checkers.Holds || keyed && v.Vacuous() {
+		return v
 	}
-	return v
+
+	atRisk, unit := 0, "operation"
+	for _, op := range j.History.Surviving().Ops {
+		wrote := op.Writes() && (op.Kind != checkers.CAS || op.OK)
+		if op.Outcome == checkers.Committed && op.Return < faultEvent && (wrote || !keyed) {
+			atRisk++
+		}
+	}
+	if keyed {
+		atRisk, unit = min(atRisk, int(v.Evidence.Judged.Count)), v.Evidence.Judged.Unit
+	}
+	return v.WithCount(atRisk, unit)
 }
 
 // replicaReads judges the guarantees that the checks "views" and "linear" cover beside others.
@@ -112,17 +123,46 @@ func countViews(h *checkers.History) (all, repeated int) {
 	return all, all - len(seen)
 }
 
-// failedOver reports whether one server has taken over from another, also after the final power cut.
-func (j judge) failedOver() bool {
+// lastFailover returns the last event at which one server took over from another, or 0.
+func (j judge) lastFailover() (event int64) {
 	if j.History.Contract.Epochs { // several servers write at all times
-		return slices.ContainsFunc(j.Statements(), func(s narrative.Statement) bool { return s.Kind == narrative.Failover })
+		for _, s := range j.Statements() {
+			if s.Kind == narrative.Failover {
+				event = j.lastReturnBefore(s.To)
+			}
+		}
+		return event
 	}
 
-	writers := map[string]bool{}
+	writer := ""
 	for _, boot := range j.History.Boots {
-		if !boot.Follower {
-			writers[boot.Host] = true
+		if boot.Follower {
+			continue
+		}
+		if writer != "" && boot.Host != writer {
+			event = boot.OpenedAt
+		}
+		writer = boot.Host
+	}
+	return event
+}
+
+// lastReturnBefore returns the event just after the last operation that ended before a time.
+func (j judge) lastReturnBefore(t time.Duration) (event int64) {
+	for _, op := range j.History.Ops {
+		if op.Outcome == checkers.Committed && op.End < t {
+			event = max(event, op.Return)
 		}
 	}
-	return len(writers) > 1
+	return event + 1
+}
+
+// lastDiskLoss returns the last event at which a disk was replaced by an empty one, or 0.
+func (j judge) lastDiskLoss() (event int64) {
+	for i, effect := range j.Effects {
+		if losesDisk(j.Plan.Steps[i]) && effect.Hits > 0 {
+			event = max(event, int64(effect.Event))
+		}
+	}
+	return event
 }

@@ -92,16 +92,17 @@ func ImagesOff(config []faults.KV) (by faults.KV, off bool) {
 	return faults.KV{Key: Key, Value: name}, given && !UsesImages(name)
 }
 
-// Guarantees returns the standard guarantees, less those that a torn page breaks if the plan leaves pages unprotected.
+// Guarantees returns the standard guarantees, less those that a damaged page breaks if the plan turns a safeguard off.
 func Guarantees(env *scenario.Env) scenario.Guarantees {
 	_, lacksImages := ImagesOff(env.Plan.Config)
 	chosen := Read(env.Values).Name
 	hasOtherProtection := !UsesImages(chosen) && chosen != None || env.Settings.Disk.Sector >= page.Size
 
-	switch {
+	switch storage := &env.Settings.Local; {
+	case storage.TrustCache: // any page can then lose changes, and nothing detects that
 	case !lacksImages && env.Settings.Toggle == 0, hasOtherProtection:
 		return scenario.StandardGuarantees
-	case env.Settings.Local.Checksums: // the server then refuses a torn page instead of returning its rows
+	case storage.Checksums && !storage.ZeroDamaged: // the server then refuses a torn page instead of returning its rows
 		return scenario.StandardGuarantees &^ (scenario.DurableAfterCrash | scenario.DurableAfterFailover)
 	}
 	return scenario.MonotonicReads

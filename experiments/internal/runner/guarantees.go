@@ -1,8 +1,11 @@
 package runner
 
 import (
+	"slices"
+
 	"tornpage/checkers"
 	"tornpage/experiments/internal/dbrun"
+	"tornpage/experiments/internal/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -61,3 +64,30 @@ func (s Scenario) guaranteeNames(p faults.Plan) (promised, demanded []string) {
 // Judge says what the run shows about one guarantee, which the design must declare or the plan demand. The
 // verdict is that of a check that found a violation. Otherwise it counts what tested the guarantee, which may be nothing.
 func (m *Measured) Judge(g scenario.Guarantees) checkers.Verdict { return dbrun.Judge(TracedOf(m), g) }
+
+// variantKeys returns the settings on which the design's guarantees depend.
+func (s Scenario) variantKeys() (keys []string) {
+	for _, kv := range slices.Concat(s.design.Variants...) {
+		keys = append(keys, kv.Key)
+	}
+	return keys
+}
+
+// withoutVariants removes the drawn values of variantKeys if the caller demands a guarantee, since a
+// violation would otherwise be one of other settings. It also does so if they contradict the caller's settings.
+func (s Scenario) withoutVariants(p faults.Plan, c run.Overrides) faults.Plan {
+	keys := s.variantKeys()
+	isVariant := func(kv faults.KV) bool { return slices.Contains(keys, kv.Key) }
+
+	remove := slices.Contains(c.Fixed, scenario.DemandKey)
+	if given := slices.DeleteFunc(slices.Clone(c.Values), func(kv faults.KV) bool { return !isVariant(kv) }); !remove && len(given) > 0 {
+		combined := faults.Plan{Scenario: p.Scenario, Config: faults.WithValues(p.Config, given...)}
+		_, refusal := s.Promise(combined)
+		remove = refusal != nil
+	}
+
+	if remove {
+		p.Config = slices.DeleteFunc(slices.Clone(p.Config), isVariant)
+	}
+	return p
+}

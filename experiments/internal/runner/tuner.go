@@ -22,6 +22,10 @@ func (sc tuner) Space() faults.Space {
 }
 
 func (sc tuner) DrawLayout(seed uint64, c run.Overrides) ([]faults.KV, faults.Space) {
+	if slices.Contains(c.Fixed, scenario.DemandKey) { // as in withoutVariants
+		c.Fixed = slices.Concat(c.Fixed, sc.variantKeys())
+	}
+
 	layout := drawLayout(c, &sc.Scenario, seed)
 	return append(layout, drawEncryption(c, sc.Scenario, seed)...), sc.Space()
 }
@@ -58,6 +62,8 @@ func drawOccasional(c run.Overrides, sc Scenario, p faults.Plan) faults.Plan {
 // Fit fits the design's timeouts and windows to a slow network that the caller sets.
 // A lease that is shorter than a round trip would stall a correct design.
 func (sc tuner) Fit(p faults.Plan, c run.Overrides) faults.Plan {
+	p = sc.withoutVariants(p, c)
+
 	hardware := scenario.ReadHardware(scenario.NewValues(faults.Plan{Config: c.Values}, nil))
 	if hardware.NetworkSlowdown() == 1 {
 		return p

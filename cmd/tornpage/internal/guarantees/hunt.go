@@ -40,7 +40,7 @@ func huntsOf(r *row, f *flags) (hunts []*hunt) {
 		case c.Declared:
 			shared.cells, shared.target = append(shared.cells, c), shared.target|c.guarantee
 		default:
-			settings := faults.WithValues(r.settings, faults.KV{Key: demandKey, Value: c.Guarantee})
+			settings := faults.WithValues(r.settings, faults.KV{Key: scenario.DemandKey, Value: c.Guarantee})
 			hunts = append(hunts, &hunt{row: r, cells: []*cell{c}, target: c.guarantee, settings: settings,
 				firstSeed: f.seed, seeds: f.seeds * undeclaredEffort, aimedSeeds: f.seeds, shrinkTries: f.tries})
 		}

@@ -11,8 +11,6 @@ import (
 	"tornpage/faults"
 )
 
-const demandKey = "demand"
-
 // The range of the number of operations in an aimed plan.
 const fewestOps, mostOps = 24, 300
 
@@ -57,7 +55,9 @@ func (h *hunt) plan(seed uint64) (faults.Plan, error) {
 	kind := kinds[turn]
 
 	if kind == drawnPlan {
-		return withSettings(sc, h.draw(seed), h.settings)
+		// With a demand, the strategy does not draw the settings of other rows.
+		strategy := experiments.Correlated{Fixed: append(keysOf(h.settings), scenario.DemandKey), Values: h.settings}
+		return withSettings(sc, strategy.Plan(sc, seed), h.settings)
 	}
 
 	// A hunt that expects a violation starts with short runs, which leave little to shrink.
@@ -72,17 +72,6 @@ func (h *hunt) plan(seed uint64) (faults.Plan, error) {
 		p.Params = append(p.Params, faults.KV{Key: "keys", Value: "3"})
 	}
 	return withSettings(sc, p, h.settings)
-}
-
-// draw returns the correlated strategy's plan. The settings of the design's variants keep their
-// defaults in it, or a violation could be one of another row.
-func (h *hunt) draw(seed uint64) faults.Plan {
-	sc := h.row.scenario
-	fixed := keysOf(slices.Concat(h.settings, slices.Concat(sc.Design().Variants...)))
-
-	p := experiments.Correlated{Fixed: fixed, Values: h.settings}.Plan(sc, seed)
-	p.Config = slices.DeleteFunc(p.Config, func(kv faults.KV) bool { return slices.Contains(fixed, kv.Key) })
-	return p
 }
 
 // aimedSteps returns the faults of a kind of plan. Successive values of round lose each disk in turn.

@@ -157,7 +157,7 @@ func parseSettings(sc experiments.Scenario, typed []string) (settings []faults.K
 		if err != nil {
 			return nil, fmt.Errorf("--set %s: %w", text, err)
 		}
-		if kv.Key == demandKey {
+		if kv.Key == scenario.DemandKey {
 			return nil, fmt.Errorf("--set %s: this command demands each guarantee in turn; leave that setting out", text)
 		}
 		settings = faults.WithValues(settings, kv)
