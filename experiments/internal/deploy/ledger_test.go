@@ -74,7 +74,7 @@ func TestFindingsThroughJournals(t *testing.T) {
 	i := session.Integrity{Env: &scenario.Env{Recorder: &scenario.Recorder{Journal: j}}}
 	i.Report("block 3 is %q", "odd")
 	i.Env.Recorder.BackgroundError(errors.New("and 4"))
-	require.Equal(t, checkers.Verdict{Check: "integrity", Result: checkers.Broken, What: `block 3 is "odd"`, Details: []string{"and 4"}}, integrity())
+	require.Equal(t, checkers.Verdict{Check: "integrity", Result: checkers.Broken, What: `block 3 is "odd"`, Details: []string{"and 4"}}.WithCount(1, "table"), integrity())
 }
 
 func TestDeployRefusesLongRuns(t *testing.T) {
