@@ -29,7 +29,7 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	c.SegmentSize = uint32(v.Config("wal.segment", "WAL segment size, a power of two").Draw("16KiB", "32KiB", "64KiB").Measured("16MiB").Bytes(32<<10, 16<<10, 1<<30))
 	c.SegmentsKept = int(v.Config("wal.kept", "old WAL segments kept for recycling").Draw("2", "0", "4").Measured("5").Int(2, 0, 1<<20))
 	c.ZeroSegments = v.Config("wal.init-zero", "fill new WAL segments with zeros; on by default under serve").Sometimes("on").Bool(false)
-	c.WriterDelay = tuning("wal.writer-delay", "how long WAL that no commit waits for stays unflushed").Measured("200ms").Duration(0, 0, 10*time.Second)
+	c.WriterDelay = tuning("wal.writer-delay", "how long WAL that no commit waits for stays unflushed; 200ms for register with synchronous-commit=off").Measured("200ms").Duration(0, 0, 10*time.Second)
 	s.Compute.WALWriterDelay = c.WriterDelay
 	c.CheckpointRecords = uint64(tuning("checkpoint.records", "WAL records between checkpoints; 0: no limit").Draw("40", "120", "400").Measured("0").Int(120, 0, 1<<40))
 	c.CheckpointBytes = uint64(tuning("checkpoint.bytes", "WAL volume between checkpoints; 0: no limit").Sometimes("32KiB", "256KiB").Measured("528MiB").Bytes(0, 0, 1<<40))

@@ -107,6 +107,12 @@ func New(s *Spec, p faults.Plan, opt Options, mode scenario.Mode) (*Run, error) 
 
 	x := &Run{Run: run.New(p, v, opt.Options), Spec: s, Settings: set, Window: scenario.ReadWindow(v), loadInterval: opt.Load}
 	x.Demanded = scenario.ReadDemand(v)
+	if set.AsyncCommit && !s.Relational && !v.Given("wal.writer-delay") {
+		// By default storage flushes at once, and a crash would then rarely find a commit to lose. Plans
+		// with tables keep that default, because saved ones depend on it.
+		const postgresDelay = 200 * time.Millisecond
+		x.Settings.Local.WriterDelay, x.Settings.Standby.Local.WriterDelay = postgresDelay, postgresDelay
+	}
 	x.Settings.Compute.Relational, x.Settings.Compute.AsyncCommit = s.Relational, set.AsyncCommit
 	x.Window.Measure = x.Window.Measure && mode != scenario.Served
 	x.Mode = BaseMode{x}
