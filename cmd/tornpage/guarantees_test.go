@@ -62,6 +62,12 @@ func TestGuaranteesOfOneDesign(t *testing.T) {
 	checkGuarantees(t, "streaming --set standby.sync=off --set standby.promote=on --seeds 4 --shrink 0")
 }
 
+// In seed 900030, a torn page stops the server before it has acknowledged a write.
+func TestUnprotectedPagesAreNoOtherFailure(t *testing.T) {
+	t.Chdir(t.TempDir())
+	expectExit(t, app.ExitClean, "guarantees local --set fpw=off --set checksums=on --seed 900029 --seeds 2 --shrink 0")
+}
+
 func TestGuaranteesOfAllDesigns(t *testing.T) {
 	testtier.FullOnly(t)
 	checkGuarantees(t, "--seeds 8 --shrink 0")

@@ -111,8 +111,8 @@ func (h *hunt) explains(m *experiments.Measured) bool {
 		return true
 	}
 
-	// Runs accept the lost commits of a design that promises no durability, but never its unreadable pages.
-	return !h.target.Has(scenario.DurableAfterCrash) && m.Torn > 0 && m.Judge(scenario.DurableAfterCrash).Check == "progress"
+	// A design that promises no durability may refuse a torn page. Runs accept its lost commits, but still fail for that.
+	return !h.target.Has(scenario.DurableAfterCrash) && m.Torn > 0 && m.Worst().Check == "progress"
 }
 
 // record adds what one run shows about a cell.
