@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -198,7 +199,7 @@ func (i *instance) lead() error {
 	}
 	if err := eng.Open(st); err != nil {
 		st.Stop(err)
-		return errors.Join(told, err)
+		return exitReason(told, err)
 	}
 	// A newer writer than this one begins after this lease. So, if there is one
 	// now, none has begun before (rule F3).
@@ -218,7 +219,7 @@ func (i *instance) lead() error {
 	i.report()
 	err = eng.Wait()
 	st.Stop(err)
-	return errors.Join(told, err)
+	return exitReason(told, err)
 }
 
 // follow is one time as a replica.
@@ -242,5 +243,17 @@ func (i *instance) follow() error {
 	if told != nil {
 		i.kept = keep(r, f)
 	}
-	return errors.Join(told, err)
+	return exitReason(told, err)
+}
+
+// exitReason combines the reason for which a role was stopped with the error that it ended with.
+// Either may be nil. The error usually repeats the reason, which then appears only once.
+func exitReason(stopped, err error) error {
+	switch {
+	case stopped == nil || errors.Is(err, stopped):
+		return err
+	case err == nil:
+		return stopped
+	}
+	return fmt.Errorf("%w; %w", stopped, err)
 }

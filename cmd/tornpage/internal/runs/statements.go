@@ -27,7 +27,7 @@ func crashSummary(m *experiments.Measured) (rows [][2]string) {
 	add := func(label string, kills, powerOffs, torn uint64, exits []checkers.Exit) {
 		text := describeCrashes(kills, powerOffs, torn, len(exits))
 		if len(exits) > 0 && m.Green() { // a failure's explanation has the reason that matters
-			text += "\n" + app.Fold(fmt.Sprintf("%s exited: %s", exits[0].Host, exits[0].Reason), exitWidth)
+			text += "\n" + app.FoldLines(fmt.Sprintf("%s exited: %s", exits[0].Host, exits[0].Reason), exitWidth)
 		}
 		if text != "" {
 			rows = append(rows, [2]string{label, text})
