@@ -15,7 +15,7 @@ import (
 func (x *Run) narrativeSystem() narrative.System {
 	s := narrative.System{Marks: x.Spec.Design.Marks, Roles: rolesOf(x.Topology.Dependencies), LossesAreKnown: true, Timeout: x.Settings.Timeout}
 	if !x.Spec.OwnEngine() {
-		s.OneWriter, s.PageAt = true, pageAt
+		s.FirstWriter, s.PageAt = scenario.WriterName, pageAt
 		s.CommitsAreOperations = !x.Spec.Relational // the key-value table has no DDL
 	}
 

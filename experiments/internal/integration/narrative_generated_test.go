@@ -2,6 +2,7 @@ package integration_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/convert"
 	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/internal/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -41,6 +43,8 @@ type exportedRun struct {
 	ops     []exportedOp
 	commits []exportedOp // in order of their return
 	finalAt time.Duration
+
+	clientZone string
 }
 
 // TestStatementsAgreeWithTheExportedHistory recomputes the figures of generated plans from the CSV export.
@@ -67,42 +71,13 @@ func TestStatementsAgreeWithTheExportedHistory(t *testing.T) {
 			r.checkSlowestCommit(t, all)
 			r.checkUnknownWrites(t, all)
 			r.checkStaleReads(t, all)
-			r.checkStallHasNoCommit(t, all)
+			r.checkStall(t, all)
 			r.checkCrashes(t, all)
 		})
 	}
 
 	t.Log(stated)
 	require.GreaterOrEqual(t, len(stated), testtier.Pick(4, 8), "the plans must reach the kinds of statement")
-}
-
-// TestStallsEqualThoseOfTheExportedHistory uses plans in which clients keep their connections.
-// A history has no failed attempts to connect, so only then does it show every wait.
-func TestStallsEqualThoseOfTheExportedHistory(t *testing.T) {
-	designs := []struct{ scenario, fault string }{
-		{"quorum/register", "link db -> zone b delay=%[1]dms\nat %[2]dms for %[3]dms  link db -> zone c delay=%[1]dms"},
-		{"local/register", "link db -> zone c delay=%[1]dms"},
-		{"remote/register", "link log -> db delay=%[1]dms"},
-		{"lake/register", "pause sk1\nat %[2]dms for %[1]dms  pause sk2"},
-		{"streaming/register", "link db2 -> zone c delay=%[1]dms"},
-	}
-	stalled := 0
-	for n := range testtier.Pick(5, 200) {
-		d, delay, from, length := designs[n%len(designs)], 150+n*37%300-n%3*60, 50+n*13%200, 100+n*53%500
-		steps := fmt.Sprintf("at %[2]dms for %[3]dms  "+d.fault, delay, from, length)
-		plan, err := faults.Parse("generated", fmt.Sprintf("tornpage plan 1\nscenario %s clients=%d think=%dms ops=100 timeout=20s\nseed %d\n%s\n",
-			d.scenario, 1+n%4, []int{20, 0, 5, 120}[n/4%4], n, steps))
-		require.NoError(t, err)
-		sc, err := experiments.Find(d.scenario)
-		require.NoError(t, err)
-
-		r := export(t, sc, plan)
-		count, longest, total := r.stalls()
-		s, _ := r.Statements().Find(narrative.Stall)
-		require.Equal(t, []int64{count, int64(longest), int64(total)}, []int64{s.Numbers["stalls"], s.Numbers["longest_ns"], s.Numbers["total_ns"]}, plan.String())
-		stalled += min(1, int(count))
-	}
-	require.Greater(t, stalled, testtier.Pick(1, 50))
 }
 
 func export(t *testing.T, sc experiments.Scenario, plan faults.Plan) *exportedRun {
@@ -112,6 +87,7 @@ func export(t *testing.T, sc experiments.Scenario, plan faults.Plan) *exportedRu
 	m, err := sc.Measure(plan, experiments.Options{
 		Trace: func(w *sim.World, _ *trace.Event) { world = w },
 		Witness: &experiments.Witness{Built: func(e *scenario.Env, topology *scenario.Topology) error {
+			r.clientZone = cmp.Or(topology.Endpoints.ClientZone, run.ClientZone)
 			ended := topology.WorkloadEnded
 			env, topology.WorkloadEnded = e, func() {
 				if r.finalAt = world.Now(); ended != nil {
@@ -249,17 +225,94 @@ func (r *exportedRun) checkStaleReads(t *testing.T, all experiments.Statements) 
 	}
 }
 
-func (r *exportedRun) checkStallHasNoCommit(t *testing.T, all experiments.Statements) {
+// exportedGap is the time between two successive acknowledged writes.
+type exportedGap struct {
+	from, to time.Duration
+	resumed  bool
+}
+
+// checkStall requires that the stated stall equals the longest gap in which clients waited.
+func (r *exportedRun) checkStall(t *testing.T, all experiments.Statements) {
+	var gaps []exportedGap
+	var from time.Duration
+	for _, op := range r.commits {
+		gaps = append(gaps, exportedGap{from, op.end, true})
+		from = op.end
+	}
+	gaps = append(gaps, exportedGap{from, cmp.Or(r.finalAt, r.Virtual), false})
+
+	// A history has no failed attempts to connect, so the stated gap may be a stall without showing a wait.
 	s, stated := all.Find(narrative.Stall)
-	if !stated {
-		return
+	least := r.shortestStall()
+	var longest exportedGap
+	var count int64
+	for _, gap := range gaps {
+		if r.showsWait(gap, least) || stated && gap.from == s.From && gap.to-gap.from >= least {
+			count++
+			if gap.to-gap.from > longest.to-longest.from {
+				longest = gap
+			}
+		}
 	}
 
-	require.Equal(t, s.To-s.From, s.Numbers.Duration("longest"))
-	require.LessOrEqual(t, s.To, r.finalAt)
-	for _, op := range r.commits {
-		require.False(t, s.From < op.end && op.end < s.To, "%s, but operation %d returned at %v", s.Text, op.id, op.end)
+	require.Equal(t, count > 0, stated, "stall %v: %s", longest, s.Text)
+	if stated {
+		resumed := !strings.Contains(s.Text, "and did not resume")
+		require.Equal(t, longest, exportedGap{s.From, s.To, resumed}, s.Text)
+		require.Equal(t, longest.to-longest.from, s.Numbers.Duration("longest"), s.Text)
+		require.GreaterOrEqual(t, s.Numbers["stalls"], count, s.Text)
 	}
+}
+
+// shortestStall returns how long clients must wait, by the definition in package narrative's comment.
+func (r *exportedRun) shortestStall() time.Duration {
+	least := 100 * time.Millisecond
+	calm := slices.DeleteFunc(slices.Clone(r.commits), func(op exportedOp) bool {
+		return slices.ContainsFunc(r.Effects, func(e experiments.StepEffect) bool { return e.Hits > 0 && e.At <= op.end && op.start <= e.EndAt })
+	})
+	if len(calm) > 0 {
+		least = max(least, 5*sortedLatencies(calm)[len(calm)/2])
+	}
+	return least
+}
+
+// showsWait reports whether writes were in flight for some time in a gap, with pauses of at most 50 ms.
+func (r *exportedRun) showsWait(gap exportedGap, least time.Duration) bool {
+	if gap.to-gap.from < least {
+		return false
+	}
+
+	var waited, until time.Duration
+	for _, op := range r.ops { // in order of their calls
+		from, to := max(op.start, gap.from, until), min(op.end, gap.to)
+		if !op.isWrite || from >= to || r.clientMayHaveStopped(op) {
+			continue
+		}
+
+		if from-until > 50*time.Millisecond {
+			waited = 0
+		}
+		waited += to - from
+		until = to
+		if waited >= least {
+			return true
+		}
+	}
+	return false
+}
+
+// clientMayHaveStopped reports whether a step that names an operation's client, or its machine or zone, began during the operation.
+func (r *exportedRun) clientMayHaveStopped(op exportedOp) bool {
+	client := fmt.Sprint("c", op.worker)
+	namesClient := func(word string) bool { return word == client || word == client+"-m" || word == r.clientZone }
+
+	for i, e := range r.Effects[:len(r.Plan.Steps)] {
+		words := strings.Fields(r.Plan.Steps[i].Action.String())
+		if op.start <= e.At && e.At <= op.end && slices.ContainsFunc(words, namesClient) {
+			return true
+		}
+	}
+	return false
 }
 
 // checkCrashes compares with the counts of the simulator and of the design.
@@ -269,54 +322,6 @@ func (r *exportedRun) checkCrashes(t *testing.T, all experiments.Statements) {
 	require.EqualValues(t, r.FinalCrash().Torn, torn.Numbers["by_final_power_cut"])
 
 	lost, _ := all.Find(narrative.LostCommits)
+	require.Zero(t, lost.Numbers["beyond_recovered_wal"], "tolerated faults lose nothing else: %s", lost.Text)
 	require.EqualValues(t, r.Rollbacks.Commits(), lost.Numbers["before_final_power_cut"]+lost.Numbers["by_final_power_cut"])
-}
-
-// stalls applies the definition in package narrative's comment to a history in which every operation was answered.
-func (r *exportedRun) stalls() (count int64, longest, total time.Duration) {
-	const pause = 50 * time.Millisecond
-	least := 100 * time.Millisecond
-	calm := slices.DeleteFunc(slices.Clone(r.commits), func(op exportedOp) bool {
-		return slices.ContainsFunc(r.Effects, func(e experiments.StepEffect) bool { return e.Hits > 0 && e.At <= op.end && op.start <= e.EndAt })
-	})
-	if len(calm) > 0 {
-		least = max(least, 5*sortedLatencies(calm)[len(calm)/2])
-	}
-
-	// Sweep over the calls and returns of writes. Between two of them, the number in flight is constant.
-	type change struct {
-		at       time.Duration
-		inFlight int
-		commit   bool
-	}
-	var changes []change
-	for _, op := range r.ops {
-		if op.isWrite {
-			changes = append(changes, change{op.start, 1, false}, change{op.end, -1, op.changed})
-		}
-	}
-	slices.SortStableFunc(changes, func(a, b change) int { return int(a.at - b.at) })
-
-	var inFlight int
-	var from, lastBusy, waited time.Duration
-	end := func(to time.Duration) {
-		if waited >= least {
-			count, longest, total = count+1, max(longest, to-from), total+to-from
-		}
-	}
-	for i, c := range changes {
-		if inFlight > 0 {
-			waited += c.at - lastBusy
-		} else if i == 0 || c.at-lastBusy > pause {
-			end(lastBusy)
-			from, waited = c.at, 0
-		}
-		lastBusy, inFlight = c.at, inFlight+c.inFlight
-		if c.commit {
-			end(c.at)
-			from, waited = c.at, 0
-		}
-	}
-	end(lastBusy)
-	return count, longest, total
 }

@@ -14,14 +14,19 @@
 //
 // Each paragraph ends with the names of the statement's Numbers.
 //
-// Stall: a time without an acknowledged write, in which clients waited for the writer. A client waits while its write or its
-// unanswered read is in flight, and while it fails to connect to the writer; not while it thinks, has finished, is down or
-// is paused. Pauses of up to 50 ms between waits belong to the stall. Clients must have waited for 100 ms, and for five times
-// the median latency of the commits that met no fault; or ten writes must have failed over that time. The longest stall is
-// described, with the servers that were down together for most of it (stalls, longest_ns, total_ns, servers_down, down_ns).
+// Stall: the whole gap between two successive acknowledged writes, if clients waited for the writer in it. The first gap
+// begins with the run. The last one ends with the workload, and its text says that commits did not resume. The longest
+// stall is described, with the servers that were down together for most of it, and with the time for which clients waited
+// if that is less than three quarters of it (stalls, longest_ns, total_ns, waited_ns, servers_down, down_ns).
 //
-// Failover: a server opens as the writer, and the previous writer was another. Without a single writer, it is
-// the outage of a server with peers in its role, during which a new write was acknowledged (failovers).
+// Waiting decides only whether a gap is a stall. A client waits while its write or its unanswered read is in flight, and
+// while it fails to connect to the writer; not while it thinks, has finished, is down or is paused, nor before the run's
+// first write or fault. In one series of waits, with pauses of up to 50 ms, clients must have waited for 100 ms, and for
+// five times the median latency of the commits that met no fault; or ten writes must have failed over that time.
+//
+// Failover: a server opens as the writer, and the previous writer was another. The first one is System.FirstWriter, even if
+// it never opened. Without a single writer, a failover is the outage of a server with peers in its role, during which a
+// new write was acknowledged (failovers).
 //
 // TornPages: 8 KiB blocks that a power cut left as a mixture of versions. A page of a data file is followed through the
 // trace. If it is overwritten before it is read, the server's next repair mark says with what. If it is read first, a
@@ -33,7 +38,9 @@
 // reordering, and is left out. The gap with the most records is described (filled, not_fetched, resent, and records if known).
 //
 // LostCommits: the commits in the run's rollbacks, which its design reports as the price of its settings
-// (before_final_power_cut with its epochs and span_ns, and by_final_power_cut).
+// (before_final_power_cut with its epochs and span_ns, and by_final_power_cut). Any other acknowledged write is lost if its
+// commit LSN lies beyond the end of the WAL that a later writer recovered. The text never says that the design allows
+// that, and a loss that LSNs do not prove is left out (beyond_recovered_wal, if not 0).
 //
 // UnknownWrites: writes whose outcome their clients never learned. One has committed if a read or an audit shows it, and had no
 // effect if the audit after the final power cut shows what it would have replaced. Where every commit in the WAL belongs to

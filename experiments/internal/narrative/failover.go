@@ -10,14 +10,11 @@ import (
 
 // failover states the changes of the writer before the final power cut.
 func (t *teller) failover() (Statement, bool) {
-	if !t.OneWriter {
+	if t.FirstWriter == "" {
 		return t.takeover()
 	}
-	writers := slices.DeleteFunc(slices.Clone(t.History.Boots), func(b checkers.Boot) bool {
-		return b.Follower || t.afterFinalCut(b.OpenedAt)
-	})
-	slices.SortStableFunc(writers, func(a, b checkers.Boot) int { return cmp.Compare(a.OpenedAt, b.OpenedAt) })
 
+	writers := slices.DeleteFunc(t.writerBoots(), func(b checkers.Boot) bool { return t.afterFinalCut(b.OpenedAt) })
 	var changes []string
 	var handovers []span
 	for i := 1; i < len(writers); i++ {
@@ -28,6 +25,15 @@ func (t *teller) failover() (Statement, bool) {
 		}
 	}
 	return t.describeFailovers("The writer failed over ", changes, handovers)
+}
+
+// writerBoots returns the boots that opened as the writer, in order. An entry for FirstWriter
+// precedes them, because that server has the role even if it fails before it opens.
+func (t *teller) writerBoots() []checkers.Boot {
+	boots := append([]checkers.Boot{{Host: t.FirstWriter}}, t.History.Boots...)
+	boots = slices.DeleteFunc(boots, func(b checkers.Boot) bool { return b.Follower })
+	slices.SortStableFunc(boots, func(a, b checkers.Boot) int { return cmp.Compare(a.OpenedAt, b.OpenedAt) })
+	return boots
 }
 
 // takeover is the failover of a system without a single writer: a server with peers in its role

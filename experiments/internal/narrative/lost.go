@@ -2,27 +2,21 @@ package narrative
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"tornpage/checkers"
 	"tornpage/internal/format"
 )
 
-// lostCommits states the commits that recoveries discarded, as the design's settings allow.
+// lostCommits states the commits that recoveries discarded: first as the design reports them, then those that it does not report.
 func (t *teller) lostCommits() (Statement, bool) {
-	var planned, final checkers.Rollbacks
-	for _, r := range t.Rollbacks {
-		switch {
-		case r.Commits == 0:
-		case t.afterFinalCut(r.Event):
-			final = append(final, r)
-		default:
-			planned = append(planned, r)
-		}
-	}
-	if planned == nil && final == nil {
+	planned, final := t.splitAtFinalCut(t.Rollbacks)
+	unreported := t.unreportedLosses()
+	if planned == nil && final == nil && unreported == nil {
 		return Statement{}, false
 	}
+
 	s := Statement{Kind: LostCommits, From: t.cutAt, To: t.cutAt, Numbers: Numbers{
 		"before_final_power_cut": int64(planned.Commits()), "by_final_power_cut": int64(final.Commits()),
 	}}
@@ -31,30 +25,91 @@ func (t *teller) lostCommits() (Statement, bool) {
 		s.Numbers["span_ns"] += int64(r.Span)
 	}
 
-	var clauses []string
-	if planned != nil {
-		clauses = append(clauses, describeLoss(planned)+" in "+t.describeRecoveries(planned, &s))
+	noun := "asynchronous commit"
+	if slices.ContainsFunc(t.Rollbacks, func(r checkers.Rollback) bool { return r.Epochs > 0 }) {
+		noun = "acknowledged commit"
 	}
-	if final != nil {
-		clauses = append(clauses, describeLoss(final)+" in the final power cut")
-	}
-	if t.Passed {
+	clauses := t.describeLosses(t.Rollbacks, noun, &s)
+	if t.Passed && unreported == nil {
 		clauses = append(clauses, "the design allows this with these settings")
 	}
+
+	if unreported != nil {
+		s.Numbers["beyond_recovered_wal"] = int64(unreported.Commits())
+		clauses = append(clauses, t.describeLosses(unreported, "acknowledged commit", &s)...)
+	}
+
 	s.Text = strings.Join(clauses, "; ")
 	return s, true
 }
 
+// unreportedLosses returns, by recovery, the acknowledged writes that are in none of the run's
+// rollbacks, although their commit LSN lies beyond the end of the WAL that a later writer recovered.
+func (t *teller) unreportedLosses() (all checkers.Rollbacks) {
+	surviving := slices.DeleteFunc(slices.Clone(t.commits), t.rolledBack)
+	if len(surviving) == 0 {
+		return nil
+	}
+
+	writers := t.writerBoots()
+	for i, boot := range writers[1:] {
+		// Later commits reuse the LSNs of lost ones, so each write counts only at the first recovery that lacks it.
+		before := len(surviving)
+		surviving = slices.DeleteFunc(surviving, func(op *checkers.Op) bool {
+			return boot.End != 0 && op.Return < boot.OpenedAt && op.Token > boot.End
+		})
+
+		if lost := before - len(surviving); lost > 0 {
+			previous := writers[i]
+			all = append(all, checkers.Rollback{Event: boot.OpenedAt, Failover: boot.Host != previous.Host, Commits: lost})
+		}
+	}
+	return all
+}
+
+// rolledBack reports whether one of the run's rollbacks includes a commit.
+func (t *teller) rolledBack(op *checkers.Op) bool {
+	return slices.ContainsFunc(t.Rollbacks, func(r checkers.Rollback) bool {
+		return r.From <= op.Token && op.Token < r.Until && (r.Event == 0 || op.Call < r.Event)
+	})
+}
+
+// splitAtFinalCut returns the rollbacks that lost commits before the final power cut, and those that did so in it.
+func (t *teller) splitAtFinalCut(rs checkers.Rollbacks) (planned, final checkers.Rollbacks) {
+	for _, r := range rs {
+		switch {
+		case r.Commits == 0:
+		case t.afterFinalCut(r.Event):
+			final = append(final, r)
+		default:
+			planned = append(planned, r)
+		}
+	}
+	return planned, final
+}
+
+// describeLosses returns a clause for the losses before the final power cut, and one for those in it.
+func (t *teller) describeLosses(rs checkers.Rollbacks, noun string, s *Statement) (clauses []string) {
+	planned, final := t.splitAtFinalCut(rs)
+	if planned != nil {
+		clauses = append(clauses, describeLoss(planned, noun)+" in "+t.describeRecoveries(planned, s))
+	}
+	if final != nil {
+		clauses = append(clauses, describeLoss(final, noun)+" in the final power cut")
+	}
+	return clauses
+}
+
 // describeLoss returns "3 acknowledged commits (2 epochs, spanning 20ms) were lost".
-func describeLoss(rs checkers.Rollbacks) string {
+func describeLoss(rs checkers.Rollbacks, noun string) string {
 	epochs := 0
 	for _, r := range rs {
 		epochs += r.Epochs
 	}
 
-	noun, details := "asynchronous commit", []string(nil)
+	var details []string
 	if epochs > 0 {
-		noun, details = "acknowledged commit", []string{format.Plural(epochs, "epoch")}
+		details = append(details, format.Plural(epochs, "epoch"))
 	}
 	if len(rs) == 1 && rs[0].Span > 0 {
 		details = append(details, "spanning "+format.Duration(rs[0].Span))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"tornpage/checkers"
@@ -25,60 +26,111 @@ type wait struct {
 	failed bool // it is that of a write, which did not commit
 }
 
+// commitGap is the time between two successive acknowledged writes. The first gap
+// begins with the run, and the last one ends with the workload.
+type commitGap struct {
+	span
+	resumed bool          // an acknowledgement ends it
+	waited  time.Duration // how long clients waited for the writer in it
+}
+
 // stall states the longest stall.
 func (t *teller) stall() (Statement, bool) {
 	stalls := t.stalls()
 	if len(stalls) == 0 {
 		return Statement{}, false
 	}
-	longest := slices.MaxFunc(stalls, func(a, b span) int { return cmp.Compare(a.length(), b.length()) })
+
+	longest := slices.MaxFunc(stalls, func(a, b commitGap) int { return cmp.Compare(a.length(), b.length()) })
 	var total time.Duration
 	for _, s := range stalls {
 		total += s.length()
 	}
 
-	text := "Commits stalled "
-	if t.noun == anyOperation {
-		text = "Clients stalled "
+	actions, during := t.faultsIn(longest.span)
+	clauses := []string{t.describeStalls(len(stalls), longest) + during}
+	if longest.waited < longest.length()*3/4 {
+		clauses = append(clauses, fmt.Sprintf("clients waited for the writer for only %s of that time", format.Duration(longest.waited)))
 	}
-	if len(stalls) > 1 {
-		text += fmt.Sprintf("%d times, for at most %s", len(stalls), format.Duration(longest.length()))
-	} else {
-		text += "for " + format.Duration(longest.length())
-	}
-	actions, during := t.faultsIn(longest)
-	text += fmt.Sprintf(": no %s was acknowledged from %s to %s%s", t.noun, formatTime(longest.from), formatTime(longest.to), during)
-
-	down, downFor := t.serversDown(longest)
+	down, downFor := t.serversDown(longest.span)
 	if downFor >= longest.length()/10 { // a restart in a moment explains nothing
-		text += fmt.Sprintf("; %s down for %s of that time", t.describeServers(down), format.Duration(downFor))
+		clauses = append(clauses, fmt.Sprintf("%s down for %s of that time", t.describeServers(down), format.Duration(downFor)))
+	}
+	if last := stalls[len(stalls)-1]; longest.resumed && !last.resumed {
+		clauses = append(clauses, fmt.Sprintf("the last stall began at %s, and commits did not resume", formatTime(last.from)))
 	}
 	if t.Durable && t.lostNothing() {
-		text += "; no acknowledged commit was lost"
+		clauses = append(clauses, "no acknowledged commit was lost")
 	}
 
-	return Statement{Kind: Stall, Text: text, From: longest.from, To: longest.to, Faults: actions, Numbers: Numbers{
-		"stalls": int64(len(stalls)), "longest_ns": int64(longest.length()), "total_ns": int64(total),
+	return Statement{Kind: Stall, Text: strings.Join(clauses, "; "), From: longest.from, To: longest.to, Faults: actions, Numbers: Numbers{
+		"stalls": int64(len(stalls)), "longest_ns": int64(longest.length()), "total_ns": int64(total), "waited_ns": int64(longest.waited),
 		"servers_down": int64(len(down)), "down_ns": int64(downFor),
 	}}, true
 }
 
-// stalls returns all stalls before the final power cut, in order.
-func (t *teller) stalls() (all []span) {
-	if len(t.writes) == 0 {
+// describeStalls returns "Commits stalled for 1s: no write was acknowledged from 1s to 2s".
+func (t *teller) describeStalls(count int, longest commitGap) string {
+	subject := "Commits"
+	if t.noun == anyOperation {
+		subject = "Clients"
+	}
+
+	length := "for " + format.Duration(longest.length())
+	if count > 1 {
+		length = fmt.Sprintf("%d times, for at most %s", count, format.Duration(longest.length()))
+	}
+
+	from, to := formatTime(longest.from), formatTime(longest.to)
+	if longest.from == 0 {
+		from = "the start of the run"
+	}
+	if !longest.resumed {
+		length += ", and did not resume"
+		to = "the end of the workload at " + to
+	}
+
+	return fmt.Sprintf("%s stalled %s: no %s was acknowledged from %s to %s", subject, length, t.noun, from, to)
+}
+
+// stalls returns the gaps between acknowledgements in which clients waited for the writer, in order.
+func (t *teller) stalls() (all []commitGap) {
+	if onlyReads := len(t.writes) == 0 && len(t.History.Ops) > 0; onlyReads {
 		return nil
 	}
 
-	least, from := max(shortestStall, stallLatencies*t.usualLatency()), t.writes[0].Start
-	waits := t.waits()
-	for _, op := range t.commits {
-		if t.afterFinalCut(op.Return) {
-			break
+	least := max(shortestStall, stallLatencies*t.usualLatency())
+	waits, begin := t.waits(), t.startupEnd()
+	for _, gap := range t.commitGaps() {
+		waited, stalled := waitingIn(span{max(gap.from, begin), min(gap.to, t.cutAt)}, waits, least)
+		if stalled {
+			gap.waited = waited
+			all = append(all, gap)
 		}
-		all = append(all, stallsIn(span{from, op.End}, waits, least, true)...)
+	}
+	return all
+}
+
+// commitGaps divides the run at each acknowledgement of a write.
+func (t *teller) commitGaps() (all []commitGap) {
+	var from time.Duration
+	for _, op := range t.commits {
+		all = append(all, commitGap{span: span{from, op.End}, resumed: true})
 		from = op.End
 	}
-	return append(all, stallsIn(span{from, t.cutAt}, waits, least, false)...)
+	return append(all, commitGap{span: span{from, max(from, t.cutAt)}})
+}
+
+// startupEnd returns the time of the first write or fault. Until then, clients wait only for servers that start as usual.
+func (t *teller) startupEnd() time.Duration {
+	first := forever
+	for _, op := range t.writes {
+		first = min(first, op.Start)
+	}
+	for _, f := range t.Faults {
+		first = min(first, f.From)
+	}
+	return first
 }
 
 // usualLatency returns the median latency of the commits that met no fault, or 0.
@@ -96,10 +148,10 @@ func (t *teller) usualLatency() time.Duration {
 	return t.duration(calm[len(calm)/2]).length()
 }
 
-// stallsIn returns the stalls in a gap between acknowledgements. Unless the gap ends with one, clients may simply have finished.
-func stallsIn(gap span, waits []wait, least time.Duration, endsInCommit bool) (all []span) {
+// waitingIn returns how long clients waited in a span, including short pauses, and whether that makes it a stall.
+func waitingIn(gap span, waits []wait, least time.Duration) (waited time.Duration, stalled bool) {
 	if gap.length() < least {
-		return nil
+		return 0, false
 	}
 
 	// A period is a series of waits with only short pauses between them.
@@ -127,17 +179,11 @@ func stallsIn(gap span, waits []wait, least time.Duration, endsInCommit bool) (a
 	}
 
 	for _, p := range periods {
-		if p.from-gap.from <= longestPause {
-			p.from = gap.from
-		}
-		if gap.to-p.to <= longestPause && endsInCommit {
-			p.to = gap.to
-		}
-		if p.waited >= least || p.failed >= refusedWrites && p.length() >= least {
-			all = append(all, p.span)
-		}
+		waited += p.length()
+		refused := p.failed >= refusedWrites && p.length() >= least
+		stalled = stalled || p.waited >= least || refused
 	}
-	return all
+	return waited, stalled
 }
 
 // waits returns the times during which a client waited for the writer, in order of their start.

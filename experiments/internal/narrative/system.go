@@ -13,8 +13,9 @@ type System struct {
 	Marks MarkMeanings
 	// Roles groups servers, as in "3 of 6 storage nodes". Other servers appear by name.
 	Roles []Role
-	// OneWriter says that a server which opens as the writer replaces the previous one.
-	OneWriter bool
+	// FirstWriter is the server that starts as the only writer. A server which opens as the writer
+	// replaces the previous one. It is empty if the system has no single writer.
+	FirstWriter string
 	// PageAt returns the database page in an 8 KiB block of a file, or false if that is no data file.
 	PageAt func(file string, block int64) (page.ID, bool)
 

@@ -62,7 +62,7 @@ func Tell(r Run) (all Statements) {
 
 // lostNothing reports whether the run has passed, and every acknowledged commit is then known to have survived.
 func (t *teller) lostNothing() bool {
-	return t.Passed && t.LossesAreKnown && t.Rollbacks.Commits() == 0
+	return t.Passed && t.LossesAreKnown && t.Rollbacks.Commits() == 0 && t.unreportedLosses() == nil
 }
 
 // afterFinalCut reports whether an event follows the start of the final power cut.
