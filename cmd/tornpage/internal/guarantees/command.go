@@ -47,7 +47,7 @@ plan to replay. Exits with 1 if a guarantee that the design declares is broken.
 	c.Flags().Uint64Var(&f.seed, "seed", 1, "the first random seed")
 	c.Flags().Uint64Var(&f.seeds, "seeds", 36, fmt.Sprintf("runs for each row; a guarantee that it does not declare gets up to %d times as many", undeclaredEffort))
 	c.Flags().StringArrayVar(&f.set, "set", nil, "test one row for each design, with the setting `KEY=VALUE`; repeatable")
-	c.Flags().IntVar(&f.tries, "shrink", 200, "maximum runs spent on shrinking each failing plan")
+	c.Flags().IntVar(&f.tries, "shrink", 100, "maximum runs spent on shrinking each failing plan")
 	c.Flags().IntVarP(&f.jobs, "jobs", "j", runtime.GOMAXPROCS(0), "simulations to run in parallel; does not affect results")
 	c.Flags().StringVar(&f.out, "out", "guarantees", "`DIR` for the plans and reports of broken cells")
 	c.Flags().StringVar(&f.html, "html", "", "write the table to `FILE`, with a link to the report of each broken cell")
