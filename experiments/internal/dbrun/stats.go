@@ -7,6 +7,7 @@ import (
 	"tornpage/engine/compute"
 	"tornpage/engine/local"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/scenario"
 )
 
 // Stats are the database's own figures of a run.
@@ -25,7 +26,10 @@ func (s *Stats) Counters() [5]uint64 {
 func (x *Run) addStats(r *run.Result) {
 	x.collect()
 	s := x.total
-	s.Rollbacks = x.allowedRollbacks()
+	s.Rollbacks = x.Recorder.Rollbacks
+	if x.Env.Mode == scenario.Checked { // the other losses are violations there, and a measured run only counts them
+		s.Rollbacks = x.allowedRollbacks()
+	}
 	if x.sampler != nil {
 		s.Load = x.sampler.End()
 	}
