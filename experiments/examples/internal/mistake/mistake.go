@@ -39,6 +39,9 @@ type Mistake struct {
 	Origin string     // the address of a public report of such a bug, or the operator of package zoo that makes the edit
 	Check  string     // that the mistake's plan breaks, such as "linear"
 	Edits  []zoo.Edit // of files relative to Program.Dir
+
+	// Race marks a bug between concurrent requests or background work of a single server, which needs no fault.
+	Race bool
 }
 
 // The copies get another module path, because plaingo preempts no statements in packages below "tornpage/".
