@@ -1,5 +1,8 @@
-// Package instrument adds preemption points to Go source: before each statement, and after each
-// atomic operation whose result the same statement uses. It adds no lines, so stack traces stay right.
+// Package instrument adds points to Go source at which a goroutine can be held: before each statement, and after
+// each atomic operation whose result the same statement uses. It adds no lines, so stack traces stay right.
+//
+// Generated plans use the points of DelaySource. Those of Source serve the setting goroutines.statements,
+// and must not change, because saved plans would lose their schedules.
 package instrument
 
 import (
@@ -36,24 +39,51 @@ type insertion struct {
 }
 
 type editor struct {
+	imported      string // the package that the points call
+	points        points
+	inExpressions bool
+
 	file       *token.File
+	pkg        string
 	insertions []insertion
+}
+
+// points is a kind of point.
+type points interface {
+	// arguments returns those of the next point, after any result. pkg is the name of the file's package.
+	arguments(pkg string, at token.Position) string
+	// declarations returns what the points so far need at the end of their file.
+	declarations() string
 }
 
 // Source returns a file with the points, or nil if it has no place for one.
 func Source(name string, source []byte) ([]byte, error) {
+	return edit(name, source, editor{imported: Package, points: preemptPoints{}, inExpressions: true})
+}
+
+type preemptPoints struct{}
+
+// arguments returns the number and the name of a point. Neither depends on the folder, so a plan replays in any checkout.
+func (preemptPoints) arguments(_ string, at token.Position) string {
+	place := fmt.Sprintf("%s:%d", filepath.Base(at.Filename), at.Line)
+	return fmt.Sprintf("%d, %q", uint16(crc32.ChecksumIEEE(fmt.Append(nil, place, ":", at.Column))), place)
+}
+
+func (preemptPoints) declarations() string { return "" }
+
+func edit(name string, source []byte, e editor) ([]byte, error) {
 	files := token.NewFileSet()
 	parsed, err := parser.ParseFile(files, name, source, parser.ParseComments|parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}
 
-	e := editor{file: files.File(parsed.Pos())}
+	e.file, e.pkg = files.File(parsed.Pos()), parsed.Name.Name
 	ast.Inspect(parsed, e.visit)
 	if len(e.insertions) == 0 {
 		return nil, nil
 	}
-	e.insert(parsed.Name.End(), fmt.Sprintf("; import %s %q", alias, Package))
+	e.insert(parsed.Name.End(), fmt.Sprintf("; import %s %q", alias, e.imported))
 
 	slices.SortStableFunc(e.insertions, func(a, b insertion) int { return cmp.Compare(a.offset, b.offset) })
 	var edited []byte
@@ -62,18 +92,15 @@ func Source(name string, source []byte) ([]byte, error) {
 		edited = append(append(edited, source[copied:in.offset]...), in.text...)
 		copied = in.offset
 	}
-	return append(edited, source[copied:]...), nil
+	return slices.Concat(edited, source[copied:], []byte(e.points.declarations())), nil
 }
 
 func (e *editor) insert(at token.Pos, text string) {
 	e.insertions = append(e.insertions, insertion{e.file.Offset(at), text})
 }
 
-// arguments returns the number and the name of a point. Neither depends on the folder, so a plan replays in any checkout.
 func (e *editor) arguments(at token.Pos) string {
-	position := e.file.Position(at)
-	place := fmt.Sprintf("%s:%d", filepath.Base(position.Filename), position.Line)
-	return fmt.Sprintf("%d, %q", uint16(crc32.ChecksumIEEE(fmt.Append(nil, place, ":", position.Column))), place)
+	return e.points.arguments(e.pkg, e.file.Position(at))
 }
 
 func (e *editor) visit(node ast.Node) bool {
@@ -113,7 +140,7 @@ func (e *editor) precede(statements []ast.Stmt) {
 // follow adds a point after an expression that has one value, if it looks like an atomic operation.
 func (e *editor) follow(x ast.Expr) {
 	call, ok := ast.Unparen(x).(*ast.CallExpr)
-	if !ok {
+	if !ok || !e.inExpressions {
 		return
 	}
 	if selector, ok := call.Fun.(*ast.SelectorExpr); ok && atomicName.MatchString(selector.Sel.Name) {

@@ -1,6 +1,7 @@
 package instrument
 
 import (
+	"fmt"
 	"go/parser"
 	"go/token"
 	"regexp"
@@ -51,6 +52,22 @@ func TestSource(t *testing.T) {
 	require.Nil(t, edited)
 }
 
+func TestDelaySource(t *testing.T) {
+	const source = "package raft\n\nfunc f() {\n\tn.Store(n.Load() + 1)\n\tif ok { return }\n}"
+	places := func(source string, hasGenerics bool) (all []string) {
+		edited, err := DelaySource("/any/folder/my node.go", []byte(source), hasGenerics)
+		require.NoError(t, err)
+		for _, match := range regexp.MustCompile(`\[\d+\], "(.*?)"`).FindAllSubmatch(edited, -1) {
+			all = append(all, string(match[1]))
+		}
+		require.Contains(t, string(edited), fmt.Sprintf(" [%d]_tornpagePreempt.Site", len(all)))
+		return all
+	}
+
+	require.Equal(t, []string{"raft/my_node.go:4", "raft/my_node.go:4:17", "raft/my_node.go:5", "raft/my_node.go:5:10"}, places(source, true))
+	require.Equal(t, []string{"my_node.go:4", "my_node.go:5", "my_node.go:5:10"}, places(strings.Replace(source, "raft", "main", 1), false))
+}
+
 func FuzzSource(f *testing.F) {
 	f.Add(unmarked)
 	f.Fuzz(func(t *testing.T, source string) {
@@ -59,6 +76,10 @@ func FuzzSource(f *testing.F) {
 			_, err := parser.ParseFile(token.NewFileSet(), "p.go", edited, 0)
 			require.NoError(t, err)
 			require.Equal(t, strings.Count(source, "\n"), strings.Count(string(edited), "\n"))
+
+			edited, _ = DelaySource("p.go", []byte(source), true)
+			_, err = parser.ParseFile(token.NewFileSet(), "p.go", edited, 0)
+			require.NoError(t, err)
 		}
 	})
 }

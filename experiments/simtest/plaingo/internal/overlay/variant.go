@@ -22,7 +22,8 @@ import (
 // byte: pauses of goroutines depend on the addresses of code, and saved plans must keep their schedules.
 type Variant struct {
 	CoverMode string // as for go build -covermode; "": no coverage
-	Preempt   bool   // with the points of package instrument
+	Preempt   bool   // with the points of instrument.Source
+	Delay     bool   // with those of instrument.DelaySource
 }
 
 // ErrNoOwnPackages says that a Variant would not differ, because all of a program comes from the module cache.
@@ -75,8 +76,12 @@ func (t *Toolchain) variantFlags(ctx context.Context, target Target, file string
 	if err != nil {
 		return nil, err
 	}
-	if target.Variant.Preempt {
-		overlayFile, err := t.writePreemptOverlay(own, file+".src")
+	if target.Variant.Preempt || target.Variant.Delay {
+		edit := instrument.Source
+		if target.Variant.Delay {
+			edit = func(name string, source []byte) ([]byte, error) { return instrument.DelaySource(name, source, true) }
+		}
+		overlayFile, err := t.writePreemptOverlay(own, file+".src", edit)
 		return []string{"-overlay", overlayFile}, err
 	}
 
@@ -89,7 +94,7 @@ func (t *Toolchain) variantFlags(ctx context.Context, target Target, file string
 }
 
 // writePreemptOverlay writes instrumented copies of the packages to a folder, and returns an overlay that has them too.
-func (t *Toolchain) writePreemptOverlay(own []ownPackage, dir string) (string, error) {
+func (t *Toolchain) writePreemptOverlay(own []ownPackage, dir string, edit func(name string, source []byte) ([]byte, error)) (string, error) {
 	var overlay struct{ Replace map[string]string }
 	text, err := os.ReadFile(t.overlayFile())
 	if err == nil {
@@ -104,7 +109,7 @@ func (t *Toolchain) writePreemptOverlay(own []ownPackage, dir string) (string, e
 			original := filepath.Join(p.Dir, name)
 			source, err := os.ReadFile(original)
 			if err == nil {
-				source, err = instrument.Source(original, source)
+				source, err = edit(original, source)
 			}
 			if err == nil && source != nil {
 				overlay.Replace[original] = filepath.Join(dir, digest(original)+".go")
