@@ -48,11 +48,16 @@ var built struct {
 	toolchain   *overlay.Toolchain
 	executables map[buildKey]*os.File
 	oldSDK      map[*os.File]bool // built without assertions, because its Antithesis SDK needs cgo
+	packages    map[buildKey][]overlay.Package
 }
 
 type buildKey struct {
 	dir, name string
 	variant   overlay.Variant
+}
+
+func (k buildKey) target() overlay.Target {
+	return overlay.Target{Dir: k.dir, Package: cmp.Or(k.name, "."), Test: k.name == "", Tags: buildTags(), Variant: k.variant}
 }
 
 // buildProgram builds a main package, or for "" the test binary itself.
@@ -68,7 +73,7 @@ func buildProgram(t testing.TB, dir, name string, v overlay.Variant) (*os.File, 
 			return nil, err
 		}
 		built.toolchain, built.executables = toolchain, map[buildKey]*os.File{}
-		built.oldSDK = map[*os.File]bool{}
+		built.oldSDK, built.packages = map[*os.File]bool{}, map[buildKey][]overlay.Package{}
 	}
 	dir = absoluteDir(dir)
 	if f, known := built.executables[buildKey{dir, name, v}]; f != nil {
@@ -76,7 +81,7 @@ func buildProgram(t testing.TB, dir, name string, v overlay.Variant) (*os.File, 
 	} else if known {
 		return nil, overlay.ErrNoOwnPackages
 	}
-	target := overlay.Target{Dir: dir, Package: cmp.Or(name, "."), Test: name == "", Tags: buildTags(), Variant: v}
+	target := buildKey{dir, name, v}.target()
 	f, err := built.toolchain.Build(t.Context(), target)
 	if err != nil && strings.Contains(err.Error(), "# "+assertion.Module) { // the compiler's heading for a package
 		target.Tags = slices.DeleteFunc(target.Tags, func(tag string) bool { return tag == assertion.BuildTag })
@@ -90,6 +95,42 @@ func buildProgram(t testing.TB, dir, name string, v overlay.Variant) (*os.File, 
 		built.executables[buildKey{dir, name, v}] = f
 	}
 	return f, err
+}
+
+// buildDelayed builds the servers with delay points, also in the libraries that the scenario names.
+func (x *simulation) buildDelayed(t testing.TB) (executables, error) {
+	all, err := x.buildVariant(t, overlay.Variant{Delay: true, DelayPackages: strings.Join(x.DelayPackages, " ")})
+	if err != nil && len(x.DelayPackages) > 0 {
+		err = fmt.Errorf("cannot add delays to the servers; if the error is in a library, leave it out of DelayPackages: %w", err)
+	}
+	return all, err
+}
+
+// checkDelayPackages verifies that each of DelayPackages matches a package of a server. It needs the servers to be built.
+func (x *simulation) checkDelayPackages(t testing.TB) (err error) {
+	if len(x.DelayPackages) == 0 {
+		return nil
+	}
+	built.Lock()
+	defer built.Unlock()
+
+	var packages []overlay.Package
+	for _, server := range x.serverPrograms() {
+		key := buildKey{dir: absoluteDir(server.Dir), name: server.Package}
+		if built.packages[key] == nil {
+			if built.packages[key], err = built.toolchain.Packages(t.Context(), key.target()); err != nil {
+				return err
+			}
+		}
+		packages = append(packages, built.packages[key]...)
+	}
+
+	for _, pattern := range x.DelayPackages {
+		if err := built.toolchain.CheckDelayPattern(pattern, packages); err != nil {
+			return fmt.Errorf("DelayPackages: %w", err)
+		}
+	}
+	return nil
 }
 
 func hasOldSDK(executable *os.File) bool {
@@ -141,6 +182,10 @@ func (x *simulation) build(t testing.TB) error {
 			}
 		}
 		x.programs[server.Name] = p
+	}
+
+	if err := x.checkDelayPackages(t); err != nil {
+		return err
 	}
 	return x.buildVariants(t)
 }

@@ -59,6 +59,12 @@ type Scenario struct {
 	// ends with a kill instead of a power failure, and also without "kill" with SIGTERM.
 	SkipFaults []string
 
+	// DelayPackages names libraries between whose statements goroutines are delayed, to find races there.
+	// Your own packages and the module of each server's main package always are. An entry is an import path,
+	// a module's path for all of its packages, or a path followed by "/..." for everything below it,
+	// including other modules. Each must match a package of some server, outside the standard library.
+	DelayPackages []string
+
 	// Settings are the servers' own options that seeds vary, such as how often they take a snapshot.
 	Settings []Setting
 

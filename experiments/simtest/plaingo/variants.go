@@ -46,6 +46,11 @@ func (x *simulation) buildVariants(t testing.TB) (err error) {
 		if err != nil { // for example, the module's Go version has no generics
 			fmt.Fprintf(os.Stderr, "%s: warning: goroutines will not be preempted between statements: %v\n", t.Name(), err)
 		}
+		if len(x.DelayPackages) > 0 { // the user relies on these delays, so a warning is not enough
+			if _, err := x.buildDelayed(t); err != nil {
+				return err
+			}
+		}
 	}
 
 	if mode := testing.CoverMode(); mode != "" {

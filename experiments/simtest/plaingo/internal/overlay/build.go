@@ -53,7 +53,7 @@ func (t *Toolchain) Build(ctx context.Context, target Target) (*os.File, error) 
 		args = []string{"test", "-c", "-vet=off"}
 	}
 	if target.Variant != (Variant{}) {
-		flags, err := t.variantFlags(ctx, target, file)
+		flags, err := t.variantFlags(ctx, &target, file+".src")
 		if err != nil {
 			return nil, err
 		}
@@ -72,8 +72,12 @@ func (t *Toolchain) command(ctx context.Context, target Target, args ...string) 
 	}
 	args = append(args, "-tags", tags, "-asmflags", renameRawCalls,
 		"-race=false", "-buildvcs=false", "-buildmode=exe", target.Package)
+	return t.goCommand(ctx, target.Dir, args...)
+}
+
+func (t *Toolchain) goCommand(ctx context.Context, dir string, args ...string) *exec.Cmd {
 	c := exec.CommandContext(ctx, filepath.Join(t.root, "bin", "go"), args...)
-	c.Dir = target.Dir
+	c.Dir = dir
 	c.Env = append(c.Environ(), "GOROOT="+t.root, "GOTOOLCHAIN=local", "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+runtime.GOARCH)
 	return c
 }

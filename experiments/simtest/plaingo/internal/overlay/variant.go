@@ -23,41 +23,63 @@ import (
 type Variant struct {
 	CoverMode string // as for go build -covermode; "": no coverage
 	Preempt   bool   // with the points of instrument.Source
-	Delay     bool   // with those of instrument.DelaySource
+	Delay     bool   // with the points of instrument.DelaySource, also in the whole module of the main package
+
+	// DelayPackages are the patterns of further packages for Delay. Spaces separate them, so that a Variant is comparable.
+	DelayPackages string
 }
 
-// ErrNoOwnPackages says that a Variant would not differ, because all of a program comes from the module cache.
+// ErrNoOwnPackages says that a Variant would not differ, because it applies to none of a program's packages.
 var ErrNoOwnPackages = errors.New("the program has no packages outside the module cache")
 
-// ownPackage is the part of the output of "go list" that a Variant needs.
-type ownPackage struct {
-	ImportPath, Dir string
-	Standard        bool
-	GoFiles         []string
+// Package is the part of the output of "go list" that a Variant needs.
+type Package struct {
+	ImportPath, Dir   string
+	Standard, DepOnly bool
+	GoFiles           []string
+	Module            module
+
+	isDependency bool // the user does not edit its source
+	inTarget     bool // it is in or below the folder of the target
 }
 
 // simulatorModule is the import path of this module, followed by a slash.
 var simulatorModule, _, _ = strings.Cut(reflect.TypeFor[Variant]().PkgPath(), "experiments/simtest/")
 
-// ownPackages lists the packages of a program whose source the user edits. Those of the simulator count only as the target itself.
-func (t *Toolchain) ownPackages(ctx context.Context, target Target) (own []ownPackage, err error) {
-	text, err := output(t.command(ctx, target, "list", "-deps", fmt.Sprint("-test=", target.Test), "-json=ImportPath,Dir,Standard,GoFiles"))
+// Packages lists all packages of a program. The target's Dir must be absolute.
+func (t *Toolchain) Packages(ctx context.Context, target Target) (all []Package, err error) {
+	const fields = "-json=ImportPath,Dir,Standard,DepOnly,GoFiles,Module"
+	text, err := output(t.command(ctx, target, "list", "-deps", fmt.Sprint("-test=", target.Test), fields))
 	if err != nil {
 		return nil, err
 	}
 
 	for decoder := json.NewDecoder(bytes.NewReader(text)); decoder.More(); {
-		var p ownPackage
+		var p Package
 		if err := decoder.Decode(&p); err != nil {
 			return nil, err
 		}
 		p.ImportPath, _, _ = strings.Cut(p.ImportPath, " ") // a test's copy of a package
-		isDependency := p.Standard || t.inModuleCache(p.Dir) || strings.Contains(p.Dir, "/vendor/")
-		isSimulator := strings.HasPrefix(p.ImportPath, simulatorModule) && !isWithin(p.Dir, filepath.Join(target.Dir, target.Package))
-		if !isDependency && !isSimulator && !strings.HasSuffix(p.ImportPath, ".test") {
-			own = append(own, p)
+		p.isDependency = p.Standard || t.inModuleCache(p.Dir) || strings.Contains(p.Dir, "/vendor/")
+		p.inTarget = isWithin(p.Dir, filepath.Join(target.Dir, target.Package))
+		if !strings.HasSuffix(p.ImportPath, ".test") { // the generated main package of a test
+			all = append(all, p)
 		}
 	}
+	return all, nil
+}
+
+// ownPackages lists the packages of a program whose source the user edits. Those of the simulator count only as the target itself.
+func (t *Toolchain) ownPackages(ctx context.Context, target Target) ([]Package, error) {
+	all, err := t.Packages(ctx, target)
+	if err != nil {
+		return nil, err
+	}
+
+	own := slices.DeleteFunc(all, func(p Package) bool {
+		isSimulator := strings.HasPrefix(p.ImportPath, simulatorModule) && !p.inTarget
+		return p.isDependency || isSimulator
+	})
 	if len(own) == 0 {
 		return nil, ErrNoOwnPackages
 	}
@@ -70,18 +92,18 @@ func isWithin(dir, root string) bool {
 	return ok && !strings.HasPrefix(rest, "internal/")
 }
 
-// variantFlags returns the flags of "go build" for a variant of the program in file.
-func (t *Toolchain) variantFlags(ctx context.Context, target Target, file string) ([]string, error) {
-	own, err := t.ownPackages(ctx, target)
+// variantFlags returns the flags of "go build" for a variant of a program, and writes the files that they name to dir.
+func (t *Toolchain) variantFlags(ctx context.Context, target *Target, dir string) ([]string, error) {
+	if target.Variant.Delay {
+		return t.delayFlags(ctx, target, dir)
+	}
+
+	own, err := t.ownPackages(ctx, *target)
 	if err != nil {
 		return nil, err
 	}
-	if target.Variant.Preempt || target.Variant.Delay {
-		edit := instrument.Source
-		if target.Variant.Delay {
-			edit = func(name string, source []byte) ([]byte, error) { return instrument.DelaySource(name, source, true) }
-		}
-		overlayFile, err := t.writePreemptOverlay(own, file+".src", edit)
+	if target.Variant.Preempt {
+		overlayFile, err := t.writePreemptOverlay(own, dir)
 		return []string{"-overlay", overlayFile}, err
 	}
 
@@ -94,36 +116,60 @@ func (t *Toolchain) variantFlags(ctx context.Context, target Target, file string
 }
 
 // writePreemptOverlay writes instrumented copies of the packages to a folder, and returns an overlay that has them too.
-func (t *Toolchain) writePreemptOverlay(own []ownPackage, dir string, edit func(name string, source []byte) ([]byte, error)) (string, error) {
-	var overlay struct{ Replace map[string]string }
-	text, err := os.ReadFile(t.overlayFile())
-	if err == nil {
-		err = errors.Join(json.Unmarshal(text, &overlay), os.MkdirAll(dir, 0o755))
-	}
+func (t *Toolchain) writePreemptOverlay(own []Package, dir string) (string, error) {
+	overlay, err := t.newSourceOverlay(dir)
 	if err != nil {
 		return "", err
 	}
 
 	for _, p := range own {
 		for _, name := range p.GoFiles {
-			original := filepath.Join(p.Dir, name)
-			source, err := os.ReadFile(original)
-			if err == nil {
-				source, err = edit(original, source)
-			}
-			if err == nil && source != nil {
-				overlay.Replace[original] = filepath.Join(dir, digest(original)+".go")
-				err = os.WriteFile(overlay.Replace[original], source, 0o644)
-			}
-			if err != nil {
+			if err := overlay.edit(filepath.Join(p.Dir, name), instrument.Source); err != nil {
 				return "", err
 			}
 		}
 	}
+	return overlay.write()
+}
 
-	file := filepath.Join(dir, "overlay.json")
-	if text, err = json.Marshal(overlay); err != nil {
+// sourceOverlay is the overlay of the standard library, extended by edited files of one program.
+type sourceOverlay struct {
+	Replace map[string]string
+	dir     string // holds the edited files
+}
+
+func (t *Toolchain) newSourceOverlay(dir string) (*sourceOverlay, error) {
+	text, err := os.ReadFile(t.overlayFile())
+	if err != nil {
+		return nil, err
+	}
+	overlay := &sourceOverlay{dir: dir}
+	return overlay, errors.Join(json.Unmarshal(text, overlay), os.MkdirAll(dir, 0o755))
+}
+
+// edit replaces a file with what change makes of it, unless that is nil.
+func (o *sourceOverlay) edit(file string, change func(file string, source []byte) ([]byte, error)) error {
+	source, err := os.ReadFile(file)
+	if err == nil {
+		source, err = change(file, source)
+	}
+	if err != nil || source == nil {
+		return err
+	}
+	return o.replace(file, source)
+}
+
+func (o *sourceOverlay) replace(file string, text []byte) error {
+	o.Replace[file] = filepath.Join(o.dir, digest(file)+filepath.Ext(file))
+	return os.WriteFile(o.Replace[file], text, 0o644)
+}
+
+// write returns the file for the flag -overlay.
+func (o *sourceOverlay) write() (string, error) {
+	text, err := json.Marshal(o)
+	if err != nil {
 		return "", err
 	}
+	file := filepath.Join(o.dir, "overlay.json")
 	return file, outfile.WriteBytes(file, text)
 }
