@@ -32,9 +32,12 @@ func TestRaftStore(t *testing.T) {
 		return
 	}
 	result := plaingo.Survey(t, cluster(), *budget, ".")
-	t.Logf("ran %d plans in %.1f CPU-seconds, which disturbed %d of %d points",
+	if len(result.Failures) > 0 {
+		result.CPU = result.Failures[0].CPU
+	}
+	t.Logf("ran %d plans in %.2f CPU-seconds, which disturbed %d of %d points",
 		result.Plans, result.CPU.Seconds(), result.CoveredPoints, result.Points)
 	for _, f := range result.Failures {
-		t.Errorf("%s seed %d: %s", f.Strategy, f.Seed, f.Message)
+		t.Errorf("%s seed %d: %s\n%s", f.Strategy, f.Seed, f.Message, f.Plan)
 	}
 }

@@ -1,83 +1,216 @@
-//go:build linux && (amd64 || arm64)
+//go:build linux && (amd64 || arm64) && !tornpage_guest
 
 package searchbench
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"flag"
 	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"tornpage/experiments/examples/internal/mistake"
 	raftkv "tornpage/experiments/examples/raftkv/mistakes"
+	"tornpage/experiments/examples/searchbench/internal/score"
+	"tornpage/internal/seedtext"
 )
 
 var (
 	runBenchmark = flag.Bool("benchmark", false, "run TestBenchmark")
-	budget       = flag.Duration("budget", 40*time.Second, "the CPU `time` for each mistake")
-	leastFound   = flag.Int("min", 0, "fail unless the benchmark finds this `many` mistakes")
+	budget       = flag.Duration("budget", 40*time.Second, "the CPU `time` for each trial")
+	seedCount    = flag.Uint64("seeds", 5, "search for each mistake from this `many` first seeds, each in its own block")
+	firstBlock   = flag.Uint64("block", 0, "the `number` of the first block of seeds")
+	against      = flag.String("against", "", "also score the plaingo of this git `revision`, or of the checkout in this folder")
+	resultsFile  = flag.String("results", "", "append each trial to this `file`, and reuse the trials that it has")
+	jobs         = flag.Int("jobs", 1, "run this `many` trials at once")
+	leastFound   = flag.Int("min", 0, "fail unless the working tree finds this `many` mistakes from an average first seed")
 )
 
-const rowFormat = "%-12s %-26s %11s %6s  %-10s %s\n"
+const (
+	// seedsPerBlock is more than any search uses. It is 13 modulo 64, so that five first seeds spread evenly over a round of 64 seeds.
+	seedsPerBlock = 1_000_013
 
-// score sums up the searches of a group of programs.
-type score struct {
-	group           string
-	found, searched int
-	cpu             time.Duration // a missed mistake counts as the whole budget
-}
+	savedComments = 3 // lines of a failing plan
+)
 
-// TestBenchmark prints how much CPU time generated plans need to expose each mistake.
+// TestBenchmark prints how often generated plans expose the mistakes within some amounts of CPU time.
 func TestBenchmark(t *testing.T) {
 	if !*runBenchmark {
 		t.Skip("takes many minutes; run it with -benchmark")
 	}
-	open, raft, heldOut := &score{group: "open programs"}, &score{group: "raftkv"}, &score{group: "held-out programs"}
+	require.True(t, *budget > 0 && *seedCount > 0 && *jobs > 0, "-budget, -seeds and -jobs must be above 0")
 
-	fmt.Printf(rowFormat, "program", "mistake", "CPU-seconds", "plans", "check", "source of the plan")
+	b := benchmark{Benchmark: score.Benchmark{FirstSeeds: firstSeeds(t), Budget: budget.Seconds(), Results: openResults(t)}}
 	for _, p := range selectedPrograms() {
-		if p.heldOut {
-			heldOut.search(t, p.describe())
-		} else {
-			open.search(t, p.describe())
-		}
+		b.addProgram(t, p.describe(), p.heldOut)
 	}
-	raft.search(t, raftkv.Program)
+	b.addProgram(t, raftkv.Program, false)
+	require.NotEmpty(t, b.Mistakes, "-run selects no mistake")
 
-	fmt.Printf("\nWith a budget of %.0f CPU-seconds for each mistake:\n", budget.Seconds())
-	found := 0
-	for _, s := range []*score{open, raft, heldOut} {
-		if s.searched > 0 {
-			fmt.Printf("%s: found %d of %d mistakes, and used %.0f CPU-seconds\n", s.group, s.found, s.searched, s.cpu.Seconds())
-		}
-		found += s.found
+	sides := newSides(t, *against)
+	for _, s := range sides {
+		b.Sides = append(b.Sides, s.Side)
+		fmt.Printf("%s: code %s\n", s.Name, s.Code)
 	}
 
-	if found < *leastFound {
-		t.Errorf("found %d mistakes, want at least %d", found, *leastFound)
+	b.run(t, b.pendingTrials(t, sides))
+	require.NoError(t, b.Print(os.Stdout))
+
+	if found := b.FoundPerSeed(); found < float64(*leastFound) {
+		t.Errorf("found %.1f mistakes from an average first seed, want at least %d", found, *leastFound)
 	}
 }
 
-// search looks for each mistake of a program, prints its row and adds it to the score.
-func (s *score) search(t *testing.T, p mistake.Program) {
+func firstSeeds(t *testing.T) (seeds []uint64) {
+	base, err := seedtext.Parse(cmp.Or(flag.Lookup("tornpage.seed").Value.String(), "1"))
+	require.NoError(t, err, "TORNPAGE_SEED")
+
+	for i := range *seedCount {
+		seeds = append(seeds, base+(*firstBlock+i)*seedsPerBlock)
+	}
+	return seeds
+}
+
+func openResults(t *testing.T) *score.Results {
+	if *resultsFile == "" {
+		return &score.Results{}
+	}
+
+	results, err := score.Open(*resultsFile)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, results.Close()) })
+	return results
+}
+
+// benchmark runs the trials of a score.Benchmark.
+type benchmark struct {
+	score.Benchmark
+	targets []target // for each of the Mistakes
+}
+
+// target is the copy of a program with one mistake.
+type target struct {
+	program mistake.Program
+	dir     string // of the main package
+}
+
+// addProgram adds a program's mistakes. Its subtests run no trials, and serve to let -run select among them.
+func (b *benchmark) addProgram(t *testing.T, p mistake.Program, heldOut bool) {
 	t.Run(p.Name, func(t *testing.T) {
-		runner := mistake.NewRunner(t, p)
+		source := mistake.ReadSource(t, p)
 
 		for _, m := range p.Mistakes {
 			t.Run(m.Name, func(t *testing.T) {
-				result := runner.Search(t, m, *budget)
-				t.Log(result.Output)
-				s.searched++
-				s.cpu += min(result.CPU, *budget)
-
-				plans := fmt.Sprint(result.Plans)
-				if !result.Found {
-					fmt.Printf(rowFormat, p.Name, m.Name, "missed", plans, "-", "-")
-					return
-				}
-				s.found++
-				fmt.Printf(rowFormat, p.Name, m.Name, fmt.Sprintf("%.1f", result.CPU.Seconds()), plans, result.Check, result.Origin)
+				module := source.WriteModule(t, m.Edits...)
+				b.targets = append(b.targets, target{program: p, dir: filepath.Join(module, p.Dir)})
+				b.Mistakes = append(b.Mistakes, score.Mistake{
+					Program: p.Name, Name: m.Name, Source: filepath.Base(module), HeldOut: heldOut, Race: m.Race,
+				})
 			})
 		}
 	})
+}
+
+// pendingTrial is a search that has no result yet.
+type pendingTrial struct {
+	score.Key
+	side   string
+	test   mistake.Test
+	source string
+}
+
+// pendingTrials orders the missing trials seed by seed, so that an interrupted run treats all mistakes alike.
+// The sides take turns to go first, so that a change in the machine's load affects both.
+func (b *benchmark) pendingTrials(t *testing.T, sides []*side) (pending []pendingTrial) {
+	for i, seed := range b.FirstSeeds {
+		for j, target := range b.targets {
+			for k := range sides {
+				s := sides[(i+j+k)%len(sides)]
+				key := score.NewKey(s.Side, b.Mistakes[j], seed)
+				if _, isDone := b.Results.Lookup(key, b.Budget); !isDone {
+					pending = append(pending, pendingTrial{Key: key, side: s.Name, test: s.buildTest(t, target.program), source: target.dir})
+				}
+			}
+		}
+	}
+	return pending
+}
+
+// run runs trials until all are done or the user interrupts. A trial that ends with an error fails t, and counts for neither side.
+func (b *benchmark) run(t *testing.T, pending []pendingTrial) {
+	ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+
+	queue := make(chan pendingTrial, len(pending))
+	for _, p := range pending {
+		queue <- p
+	}
+	close(queue)
+
+	var workers sync.WaitGroup
+	var finished atomic.Int64
+	var isUnsupported atomic.Bool
+	for range *jobs {
+		workers.Go(func() {
+			for p := range queue {
+				summary, err := b.runTrial(ctx, t, p)
+				switch {
+				case ctx.Err() != nil:
+					return
+				case errors.Is(err, mistake.ErrUnsupported):
+					isUnsupported.Store(true)
+					t.Log(err)
+					return
+				case err != nil:
+					summary = "error"
+					t.Errorf("%s: %v", p, err)
+				}
+				fmt.Printf("[%d/%d] %s: %s\n", finished.Add(1), len(pending), p, summary)
+			}
+		})
+	}
+	workers.Wait()
+
+	if isUnsupported.Load() {
+		t.SkipNow()
+	}
+	if ctx.Err() != nil {
+		t.Errorf("interrupted after %d of %d trials", finished.Load(), len(pending))
+	}
+}
+
+func (p pendingTrial) String() string {
+	return fmt.Sprintf("%s/%s, %s, first seed %d", p.Program, p.Mistake, p.side, p.FirstSeed)
+}
+
+// runTrial runs one search, and saves and summarizes its result.
+func (b *benchmark) runTrial(ctx context.Context, t *testing.T, p pendingTrial) (summary string, err error) {
+	result, err := p.test.Search(ctx, p.source, p.FirstSeed, *budget)
+	if err = cmp.Or(ctx.Err(), err); err != nil {
+		return "", err
+	}
+	if testing.Verbose() {
+		t.Log(result.Output)
+	}
+
+	trial := score.Trial{
+		Side: p.side, Key: p.Key, Budget: b.Budget,
+		Found: result.Check != "" && result.CPU <= *budget, CPU: float64(result.CPU.Milliseconds()) / 1000, Plans: result.Plans,
+		Check: result.Check, Strategy: result.Strategy, Comments: result.Comments[:min(len(result.Comments), savedComments)],
+	}
+	summary = fmt.Sprintf("missed in %d plans", trial.Plans)
+	if trial.Found {
+		summary = fmt.Sprintf("%s broke %s after %.1f CPU-seconds and %d plans", trial.Strategy, trial.Check, trial.CPU, trial.Plans)
+	}
+	return summary, b.Results.Add(trial)
 }

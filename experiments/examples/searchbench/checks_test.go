@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/examples/internal/mistake"
+	raftkv "tornpage/experiments/examples/raftkv/mistakes"
 )
 
 var replayAll = flag.Bool("all", false, "replay the plans of all mistakes, and not only the first of each program")
@@ -36,17 +37,23 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// TestCorrect runs generated plans on each program without a mistake. TORNPAGE_SEED and TORNPAGE_SEEDS choose other plans.
+// TestCorrect runs generated plans on each program without a mistake.
+// TORNPAGE_SEED, TORNPAGE_SEEDS and TORNPAGE_STRATEGY choose other plans.
 func TestCorrect(t *testing.T) {
 	var flags []string
 	if os.Getenv("TORNPAGE_SEED") == "" {
 		flags = []string{"-tornpage.seed=1"} // which without TORNPAGE_SEEDS is the only one
 	}
 
+	correct := []mistake.Program{raftkv.Program}
 	for _, p := range selectedPrograms() {
-		t.Run(p.name(), func(t *testing.T) {
+		correct = append(correct, p.describe())
+	}
+
+	for _, p := range correct {
+		t.Run(p.Name, func(t *testing.T) {
 			t.Parallel()
-			runner := mistake.NewRunner(t, p.describe())
+			runner := mistake.NewRunner(t, p)
 
 			outcome := runner.Run(t, runner.WriteSource(t), flags...)
 			t.Log(outcome.Output)

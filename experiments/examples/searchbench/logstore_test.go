@@ -80,6 +80,7 @@ var logstoreMistakes = []mistake.Mistake{
 		Name:   "compaction-race",
 		Origin: string(zoo.DropRecheck),
 		Check:  "linear",
+		Race:   true,
 		Edits:  []zoo.Edit{{File: "store.go", Old: "if hasChanged {", New: "if hasChanged && false {"}},
 	},
 }

@@ -5,16 +5,18 @@
 //
 //	-source=FOLDER   build the servers from this folder
 //	-hunt=TIME       call plaingo.Survey up to the first failure, log "ran N plans in S CPU-seconds",
-//	                 and report the failure as "STRATEGY seed N: MESSAGE"
+//	                 and report the failure as "STRATEGY seed N: MESSAGE", followed by its plan
 package mistake
 
 import (
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,13 +38,16 @@ type Program struct {
 // Mistake is a bug that edits add to a Program.
 type Mistake struct {
 	Name   string
-	Origin string     // the address of a public report of such a bug, or the operator of package zoo that makes the edit
+	Origin string     // the address of a public report of such a bug, the operator of package zoo that makes the edit, or OwnCase
 	Check  string     // that the mistake's plan breaks, such as "linear"
 	Edits  []zoo.Edit // of files relative to Program.Dir
 
 	// Race marks a bug between concurrent requests or background work of a single server, which needs no fault.
 	Race bool
 }
+
+// OwnCase is the Origin of a mistake that was written for this project, without a public report as its model.
+const OwnCase = "this project's own case"
 
 // The copies get another module path, because plaingo preempts no statements in packages below "tornpage/".
 const (
@@ -60,20 +65,55 @@ func goList(t *testing.T, template string, args ...string) []string {
 	return strings.Split(strings.TrimSpace(string(output)), "\n")
 }
 
-// readSource returns the files that a program is built from, by their paths below the module's root.
-func readSource(t *testing.T, root string, p Program) map[string]string {
+// Source holds the files that a correct Program is built from.
+type Source struct {
+	program Program
+	root    string            // of this module
+	files   map[string]string // by their paths below root
+}
+
+// ReadSource reads the files of a program's main package and of the packages that it imports.
+func ReadSource(t *testing.T, p Program) *Source {
 	const template = `{{if not .Standard}}{{range .GoFiles}}{{$.ImportPath}}/{{.}}{{"\n"}}{{end}}{{end}}`
 
-	files := map[string]string{}
+	s := &Source{program: p, root: goList(t, "{{.Dir}}", "-m")[0], files: map[string]string{}}
 	for _, name := range goList(t, template, "-deps", path.Join(modulePath, p.Dir)) {
 		name, isOwn := strings.CutPrefix(name, modulePath+"/")
 		require.True(t, isOwn, "%s must use only this module and the standard library", p.Name)
 
-		text, err := os.ReadFile(filepath.Join(root, name))
+		text, err := os.ReadFile(s.path(name))
 		require.NoError(t, err)
-		files[name] = string(text)
+		s.files[name] = string(text)
 	}
-	return files
+	return s
+}
+
+func (s *Source) path(names ...string) string {
+	return filepath.Join(s.root, path.Join(names...))
+}
+
+// WriteSource copies the program with these edits, and returns the folder of its main package.
+func (s *Source) WriteSource(t *testing.T, edits ...zoo.Edit) string {
+	return filepath.Join(s.WriteModule(t, edits...), s.program.Dir)
+}
+
+// WriteModule copies the program with these edits, and returns the root of the copy. Its name has a hash of its content.
+func (s *Source) WriteModule(t *testing.T, edits ...zoo.Edit) string {
+	edits = slices.Clone(edits)
+	for i := range edits {
+		edits[i].File = path.Join(s.program.Dir, edits[i].File)
+	}
+	edited, original, err := zoo.Sources(s.root, zoo.Bug{Name: t.Name(), Edits: edits})
+	require.NoError(t, err)
+
+	// If an edit does not fit, package zoo tries it in reverse.
+	for name, text := range original {
+		require.True(t, text == s.files[name], "the edit of %s no longer fits the program", name)
+	}
+
+	files := maps.Clone(s.files)
+	maps.Copy(files, edited)
+	return writeModule(t, s.program.Name, files)
 }
 
 // writeModule writes files as a module of their own, and returns its folder.
