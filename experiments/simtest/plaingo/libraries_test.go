@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"tornpage/experiments/simtest/plaingo"
+	"tornpage/internal/testtier"
 )
 
 func TestDelayPackagesMustMatchAServer(t *testing.T) {
@@ -18,4 +19,11 @@ func TestDelayPackagesMustMatchAServer(t *testing.T) {
 	s.Servers[0].Upgrade = &plaingo.Server{Main: func() {}}
 	s.DelayPackages = []string{library, "net/http"}
 	replay(t, s, "ops=2", `DelayPackages: "net/http" cannot be delayed`)
+}
+
+func TestDelayPackagesMustCompile(t *testing.T) {
+	testtier.FullOnly(t)
+	s := scenario(plaingo.Server{Package: "./testdata/nameclash"})
+	s.DelayPackages = []string{"tornpage/experiments/simtest/plaingo/testdata/nameclash"}
+	requireOutput(t, s, `(?s)cannot add delays to the servers.*already declared`)
 }

@@ -194,6 +194,16 @@ func TestDelaysInLibraries(t *testing.T) {
 		})
 	}
 
+	t.Run("test binary", func(t *testing.T) {
+		target := Target{Dir: t.TempDir(), Package: ".", Test: true}
+		writeFiles(t, target.Dir, map[string]string{
+			"go.mod":       "module user\n\ngo 1.24\n\nrequire a.test/library v1.0.0\n",
+			"user_test.go": "package user_test\n\nimport \"a.test/library\"\n\nvar _ = library.Text()\n",
+		})
+		runGo(t, target.Dir, "mod tidy")
+		require.Equal(t, []string{libraryPoint}, delayPoints(t, toolchain, target, "a.test/..."))
+	})
+
 	t.Run("inside the module cache", func(t *testing.T) {
 		publish(t, proxy, "a.test/alone", map[string]string{
 			"go.mod":  "module a.test/alone\n\ngo 1.22\n",
