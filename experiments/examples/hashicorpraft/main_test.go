@@ -44,6 +44,7 @@ func cluster(flags ...string) plaingo.Scenario {
 	s := plaingo.Scenario{
 		RecoveryTime:   6 * time.Second,
 		JournaledNames: true,
+		DelayPackages:  []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt"},
 		Put:            func(ctx context.Context, key, value string) error { return put(ctx, anyServer(), key, value) },
 		Get:            func(ctx context.Context, key string) (string, error) { return call(ctx, "GET", anyServer(), key) },
 	}

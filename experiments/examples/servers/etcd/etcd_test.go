@@ -82,6 +82,7 @@ func cluster(size int, read []clientv3.OpOption, flags ...string) plaingo.Scenar
 		return get(ctx, connect(names...), key, read...)
 	}
 	s.JournaledNames = true
+	s.DelayPackages = []string{"go.etcd.io/..."} // raft, bbolt and etcd's other modules, whose paths differ between releases
 	return s
 }
 

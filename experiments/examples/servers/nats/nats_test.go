@@ -70,7 +70,7 @@ func (c *client) get(ctx context.Context, key string) (string, error) {
 
 func cluster(size int, jetStream string) plaingo.Scenario {
 	c := &client{}
-	// NATS asserts that its disk returns no errors.
+	// NATS asserts that its disk returns no errors. It needs no DelayPackages: its Raft and its store are in the server's module.
 	s := plaingo.Scenario{Put: c.put, Get: c.get, JournaledNames: true, SkipFaults: []string{"eio-read", "eio-write", "fail-sync", "full"}}
 	var routes []string
 	for i := range size {
