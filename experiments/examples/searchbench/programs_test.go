@@ -40,6 +40,8 @@ type program struct {
 
 var programs = []program{
 	{dir: "logstore", scenario: logstoreScenario, mistakes: logstoreMistakes},
+	{dir: "lsmstore", scenario: putGetScenario, mistakes: lsmstoreMistakes},
+	{dir: "blobstore", scenario: putGetScenario, mistakes: blobstoreMistakes},
 	{dir: "quorumkv", scenario: quorumkvScenario, mistakes: quorumkvMistakes},
 	{dir: "failoverlog", scenario: failoverlogScenario, mistakes: failoverlogMistakes},
 	{dir: "heldout/single", scenario: singleScenario, mistakes: singleMistakes, heldOut: true},
