@@ -46,6 +46,9 @@ var programs = []program{
 	{dir: "failoverlog", scenario: failoverlogScenario, mistakes: failoverlogMistakes},
 	{dir: "heldout/single", scenario: singleScenario, mistakes: singleMistakes, heldOut: true},
 	{dir: "heldout/cluster", scenario: clusterScenario, mistakes: clusterMistakes, heldOut: true},
+	{dir: "heldout/races1", scenario: races1Scenario, mistakes: races1Mistakes, heldOut: true},
+	{dir: "heldout/races2", scenario: races2Scenario, mistakes: races2Mistakes, heldOut: true},
+	{dir: "heldout/cluster2", scenario: cluster2Scenario, mistakes: cluster2Mistakes, heldOut: true},
 }
 
 // selectedPrograms leaves out the held-out programs, unless the flag asks for them.
