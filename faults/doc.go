@@ -41,7 +41,7 @@
 //	         | "disk" MACHINE "/" DISK ( once | disk { disk } )
 //	         | "nic" MACHINE "slow=" FACTOR
 //	         | "clock" ( HOST | MACHINE ) clock { clock }
-//	         | "call" HOST call { call }
+//	         | "call" HOST call { call } | "delay" HOST PLACE TIME
 //	         | "switchover" HOST | "operator" NAME HOST
 //	         | "snapshot" ( MACHINE | DISK ) | "restore" MACHINE
 //	         | "quiet"
@@ -123,7 +123,8 @@
 //
 // "call" affects one call of a plaingo server. With eio-read, eio-write or no-descriptor, the call
 // fails. With stall (files), delay (connections) or pause (locks), it waits until the step ends.
-// With cut, its connection is reset.
+// With cut, its connection is reset. "delay" holds the next goroutine of such a server that reaches
+// a statement, whose PLACE is FILE:LINE in package main, and PACKAGE/FILE:LINE in any other.
 //
 // Shrinking writes a setting such as only=1:3,2:0-4 on the scenario line. That example runs only
 // operation 3 of client 1, and operations 0 to 4 of client 2.

@@ -46,7 +46,7 @@ var descriptors = []actionType{
 	killDescriptor, powerOffDescriptor, bootDescriptor, pauseDescriptor, zoneDownDescriptor, zoneUpDescriptor,
 	cutDescriptor, healDescriptor, linkDescriptor,
 	diskDescriptor, failSyncDescriptor, rotDescriptor, loseDescriptor,
-	nicDescriptor, clockDescriptor, callDescriptor,
+	nicDescriptor, clockDescriptor, callDescriptor, statementDelayDescriptor,
 	switchoverDescriptor, operatorDescriptor, snapshotDescriptor, restoreDescriptor, quietDescriptor,
 }
 

@@ -56,10 +56,13 @@ func (p Plan) CheckOperators(check func(Operator) error) error {
 	})
 }
 
-// Disturbs reports whether an action is a fault or an operator action, and not a cure.
+// Disturbs reports whether an action is a fault, a delay or an operator action, and not a cure.
 func Disturbs(a Action) bool {
-	_, isOperator := a.(Operator)
-	return isOperator || len(a.Kinds()) > 0
+	switch a.(type) {
+	case Operator, StatementDelay:
+		return true
+	}
+	return len(a.Kinds()) > 0
 }
 
 func (p *parser) operator() (Action, error) {

@@ -7,6 +7,7 @@
 // in one way; each is run, and becomes the smallest if the same check fails.
 // Passes take turns until none of them finds anything.
 //
+//	delays       of a Go server's statements: those of a few statements are repeated, and the rest go
 //	jump         the faults go that follow the event at which the failure became certain (Chance)
 //	operations   the last ones go first, since they move nothing that came before; then any
 //	choices      what is due together happens first come, first served (sched=order)

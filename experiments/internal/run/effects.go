@@ -55,7 +55,7 @@ func (c *effectCounter) start(step int) {
 		}
 	}
 	switch action.(type) {
-	case faults.Operator, faults.Snapshot, faults.Call:
+	case faults.Operator, faults.Snapshot, faults.Call, faults.StatementDelay:
 		e.Hits = 1
 	}
 

@@ -140,7 +140,9 @@ func (x *Checked) FaultStruck() bool {
 	}
 	unfired := x.inj.Unfired()
 	for i, step := range x.Plan.Steps {
-		if _, quiet := step.Action.(faults.Quiet); !quiet && !slices.Contains(unfired, i) {
+		_, isQuiet := step.Action.(faults.Quiet)
+		_, isDelay := step.Action.(faults.StatementDelay) // package plaingo knows which of them are long enough to count
+		if !isQuiet && !isDelay && !slices.Contains(unfired, i) {
 			return true
 		}
 	}

@@ -65,7 +65,7 @@ func (s *Story) Text(detail Detail) []string {
 		field("shrunk", fmt.Sprintf("from %s to %s", describeSize(s.First), describeSize(s.Last)))
 	}
 	field("passes", passingChanges(s))
-	for _, line := range s.LostChanges {
+	for _, line := range slices.Concat(s.Delays, s.LostChanges) {
 		lines = append(lines, "  "+line)
 	}
 
