@@ -42,7 +42,7 @@ var topics = []topic{
 	{title: "Clients and their operations",
 		prefixes: "clients ops only after think horizon timeout demand keys group writes mix deletes value. rate soak history."},
 	{title: "Scheduling and replay", prefixes: "sched seed. fork."},
-	{title: "Go servers", prefixes: "goroutines. gc. hold. sigterm tcp. load. recovery.probes recovery.short recovery.shutdown fs.",
+	{title: "Go servers", prefixes: "goroutines. statements. gc. hold. sigterm tcp. load. recovery.probes recovery.short recovery.shutdown fs.",
 		note: "Plans that [`plaingo`](plaingo.md) saves have these settings, beside those for clients, scheduling, disks and the network.\n" +
 			"A key such as `app.NAME` holds the value of one of the test's own `Scenario.Settings`."},
 	{title: "Protection against torn pages",

@@ -30,6 +30,8 @@ type Nearby struct {
 	Each func(faults.Plan, *Row) bool
 	// TooSlow reports whether runs cost so much that the first failure must end the search.
 	TooSlow func() bool
+	// Generalize replaces the steps of the plan that an edit of the program could leave without effect.
+	Generalize func(faults.Plan) faults.Plan
 }
 
 // NearbyResult sums up the schedules near a plan.
@@ -81,6 +83,9 @@ func (n Nearby) search(ctx context.Context, m *run.Traced, check string, enough 
 	}
 
 	strategy, seen := nearby{m.Plan}, map[uint64]bool{m.Hash: true}
+	if n.Generalize != nil {
+		strategy.saved = n.Generalize(m.Plan)
+	}
 	var attempts, events uint64
 	each := func(r *Row) error {
 		attempts++

@@ -11,16 +11,18 @@ type GoServers struct {
 	Preempt        int
 	Stall          time.Duration
 	StatementDelay time.Duration
+	Delay          time.Duration
+	DelayRate      int
 	CollectEvery   time.Duration
 
 	Pause, HoldSyncs, HoldMessages time.Duration
 	Sigterm                        time.Duration
 	TCPTimeout                     time.Duration
 
-	Period   time.Duration
-	Burst    int
-	Deletes  int
-	Verifies bool
+	Start, Period time.Duration
+	Burst         int
+	Deletes       int
+	Verifies      bool
 
 	Probes, AllProbes bool
 	Short             bool
@@ -42,8 +44,10 @@ func ReadGoServers(v *Values) (s GoServers) {
 	s.Preempt = int(v.Config("goroutines.preempt", "mean number of locks, channel operations and system calls between two preemptions; 0: only after 2,000").
 		Int(0, 0, 1023))
 	s.Stall = duration("goroutines.stall", "longest time for which a preempted goroutine is occasionally delayed", longestRun)
+	s.Delay = duration("statements.delay", "longest delay of a goroutine between two statements, from load.start until the faults end; 0: none", time.Minute)
+	s.DelayRate = int(v.Config("statements.rate", "about how many of those delays begin in a server within each statements.delay").Int(1, 1, 100))
 	s.StatementDelay = duration("goroutines.statements",
-		"longest delay of a goroutine between two statements of your own packages, which exposes missing locks; 0: none", time.Second)
+		"like statements.delay, but one goroutine at a time, only in your own packages and only in the first 255 passes of a statement", time.Second)
 	s.Pause = duration("goroutines.pause", "longest pause of one goroutine, at a lock or channel operation that is seldom reached; 0: none", time.Minute)
 	s.CollectEvery = duration("gc.period", "interval between garbage collections that run finalizers and cleanups; 0: none of them ever runs", time.Hour)
 
@@ -53,6 +57,7 @@ func ReadGoServers(v *Values) (s GoServers) {
 	s.Sigterm = duration("sigterm", "time at which a rolling restart by SIGTERM begins; 0: never", longestRun)
 	s.TCPTimeout = duration("tcp.timeout", "time for which TCP retransmits before the connection fails; 0: 15 minutes, as on Linux", time.Hour)
 
+	s.Start = duration("load.start", "time at which the first load.period begins; 0: at the first answer to a client", longestRun)
 	s.Period = duration("load.period", "each client starts load.burst operations in each period of this length; 0: it does not wait", 24*time.Hour)
 	s.Burst = int(v.Config("load.burst", "operations that a client starts in each load.period").Int(1, 1, 1_000_000))
 	s.Deletes = int(v.Config("load.deletes", "percentage of the writes that are deletes, if the scenario has Delete").Int(0, 0, 100))

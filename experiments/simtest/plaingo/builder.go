@@ -37,7 +37,10 @@ func (x *simulation) newBuilder(p faults.Plan, seed uint64) *planBuilder {
 // afterServed counts time from the first answer to a client, so that no fault is spent on a cluster that still starts.
 func afterServed(d time.Duration) faults.Trigger { return faults.OnMark(1, markServed, "").After(d) }
 
-func oneOf[T any](g *planBuilder, choices ...T) T { return choices[g.N(uint64(len(choices)))] }
+// chooser is the source of a builder's draws.
+type chooser interface{ N(uint64) uint64 }
+
+func oneOf[T any](g chooser, choices ...T) T { return choices[g.N(uint64(len(choices)))] }
 
 // weighted draws one of some rows, each with a chance in proportion to its weight.
 func weighted[Row any](g *planBuilder, rows []Row, weight func(Row) int) Row {
@@ -144,6 +147,10 @@ func (g *planBuilder) others(server string) []string {
 // bothWays returns both directions of a link. It orders the ends, so that one link has one name in a plan.
 func bothWays(a, b string) faults.Ends {
 	return faults.Ends{From: faults.HostEnd(min(a, b)), To: faults.HostEnd(max(a, b)), Both: true}
+}
+
+func oneWay(from, to string) faults.Ends {
+	return faults.Ends{From: faults.HostEnd(from), To: faults.HostEnd(to)}
 }
 
 func diskOf(server string) faults.DiskName {

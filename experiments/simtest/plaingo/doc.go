@@ -59,8 +59,10 @@
 //     Every other call keeps its timing, so a plan repeats its recording up to the disturbance.
 //   - Finalizers run only after a full collection that the plan asks for. When Go's own collections
 //     happen depends on the real machine.
-//   - Coverage counters and preemption between statements are separate builds of the servers,
+//   - Coverage counters and delays between statements are separate builds of the servers,
 //     so that neither changes a saved schedule.
+//   - A generated plan has random delays, because the statements that will run are not known in
+//     advance. Once it has failed, each delay becomes a step, which shrinking and reports can treat as any fault.
 //   - Whatever changes a schedule, such as the probes after the faults, is a setting that
 //     generated plans have. A saved plan of an earlier release lacks it, and runs as it did.
 //   - Turns pass through a pipe and a socket, and runs are not pinned to a core. Pinning and GOGC=400
@@ -74,7 +76,7 @@
 //   - Goroutines: One runs at a time. The seed decides their order, select, timers that are
 //     due together, map order, math/rand and crypto/rand.
 //   - Preemption: At channel operations, select, Lock, RLock and system calls. With the setting
-//     goroutines.statements, also between the statements of the user's own packages.
+//     statements.delay, also between the statements of the server's module and of Scenario.DelayPackages.
 //   - Processes: Each boot is a new OS process, so a kill is real and package variables
 //     start fresh. Standard output and standard error go to the log.
 //   - Clocks: The date starts on 2030-01-01. Skew and drift change the wall clock, not the
@@ -112,7 +114,8 @@
 //     Nagle's algorithm is always off.
 //
 // Reading route: scenario.go and contracts.go (the API); run.go, plans.go, world.go, server.go,
-// client.go and operator.go (a run); builder.go, heavy.go, series.go and leader.go (heavy plans);
+// client.go and operator.go (a run); builder.go, dense.go, dense_faults.go, observe.go and leader.go
+// (dense plans); delays.go and delays_report.go (delays between statements);
 // points.go, sweep.go, sweep_situations.go and sweep_disturbances.go (the sweep);
 // guest.go (inside a client). Then in internal: contract (workloads and checks), overlay (the edits),
 // kernel (the simulator's side of a process), vfs (files), and cover and instrument (the other builds).

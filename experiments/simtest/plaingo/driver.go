@@ -8,9 +8,9 @@ import (
 	"os"
 	"regexp"
 	"testing"
-	"time"
 
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/search"
 	"tornpage/experiments/simtest/internal/driver"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
@@ -21,7 +21,7 @@ var stopFlag = flag.Uint64("tornpage.stop", 0, "with -tornpage.plan: stop at thi
 
 // defaultStrategies has the sweep in place of "windows", which needs the types of message that TCP does not show.
 // It leaves out "swarm", whose faults are mostly too short for servers with real timeouts.
-const defaultStrategies = driver.SweepName + ",correlated"
+const defaultStrategies = driver.SweepName + "," + denseName
 
 const unreachableAdvice = `Clients must dial a Server.Name. Servers must listen on all addresses (such as ":8080"), not on localhost, ` +
 	`and be ready within RecoveryTime. Get must return "" and no error for a missing key.`
@@ -34,15 +34,22 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 		t.Fatalf("simtest: %v", err)
 	}
 
+	// A single server's sweep can be complete, which is worth most of the work. A cluster has too many points.
+	sweepEvents, seedEvents := uint64(4_000_000), uint64(150_000)
+	if len(x.members()) > 1 {
+		sweepEvents, seedEvents = 2_000_000, 1_000_000
+	}
+
 	return driver.New(t, driver.Config{
 		Scenario:      sc,
 		Custom:        true,
 		RealProcesses: true,
 		Planning: driver.Planning{
 			DefaultStrategies: defaultStrategies,
-			DefaultTime:       x.defaultTime(),
+			Strategies:        []search.Strategy{&dense{simulation: x}},
 			NewSweep:          x.newSweep,
-			CompletesSweep:    len(x.members()) == 1,
+			SweepEvents:       sweepEvents,
+			SeedEvents:        seedEvents,
 			Adapt:             x.adaptPlan,
 			Vary:              x.varyPlan,
 		},
@@ -50,6 +57,7 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 			Ran: func(sc run.Scenario, plan func() faults.Plan) {
 				t.Helper()
 				x.notePlan(sc, plan)
+				x.warnOfUnmetDelays(t, plan)
 				x.exportIfAsked(t, sc, plan)
 			},
 			Passed: func(s driver.Summary) {
@@ -61,27 +69,20 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 			},
 		},
 		Diagnosis: driver.Diagnosis{
+			Itemize:           x.withDelaysAsSteps,
+			Generalize:        withRandomDelays,
 			Err:               x.monitor.Err,
 			KnownFailures:     x.knownFailures,
 			KnownCauses:       x.knownCauses,
 			ReportedLines:     append([]*regexp.Regexp{kernel.RecoveredPanic}, x.logFailures...),
 			TooSlowToShrink:   x.monitor.SawLoop,
 			UnreachableAdvice: unreachableAdvice,
-			ExplainFailure:    x.explainLosses,
+			ExplainDelays:     x.explainDelays,
+			ExplainLosses:     x.explainLosses,
 			ExplainStall:      x.explainStall,
 			ExplainDifference: x.explainDifference,
 		},
 	})
-}
-
-// clusterTime is for how long a plain "go test" runs seeds of several servers. A fixed number of events would be one seed.
-const clusterTime = 30 * time.Second
-
-func (x *simulation) defaultTime() time.Duration {
-	if len(x.members()) == 1 {
-		return 0
-	}
-	return clusterTime
 }
 
 // explainStall runs a plan again, and says what each server was doing.

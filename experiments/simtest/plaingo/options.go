@@ -3,6 +3,7 @@
 package plaingo
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -14,11 +15,12 @@ import (
 	"tornpage/faults"
 )
 
-// The settings that only heavy plans use. They are off by default.
+// The settings that act until a plan's quiet step. They are off by default.
 const (
 	pauseSetting       = "goroutines.pause"
 	syncHoldSetting    = "hold.syncs"
 	messageHoldSetting = "hold.messages"
+	startSetting       = "load.start"
 	periodSetting      = "load.period"
 	burstSetting       = "load.burst"
 	deleteSetting      = "load.deletes"
@@ -26,7 +28,9 @@ const (
 	collectSetting     = "gc.period"
 )
 
-var heavySettings = []string{pauseSetting, syncHoldSetting, messageHoldSetting, periodSetting, burstSetting, deleteSetting, verifySetting, collectSetting}
+var lastingSettings = []string{
+	pauseSetting, syncHoldSetting, messageHoldSetting, periodSetting, burstSetting, deleteSetting, verifySetting, collectSetting, delaySetting,
+}
 
 // finalizerFault is the name of collectSetting in Scenario.SkipFaults.
 const finalizerFault = "finalizers"
@@ -55,21 +59,10 @@ var ownSettings = sync.OnceValue(func() (keys []string) {
 	return keys
 })
 
-func hasHeavySettings(p faults.Plan) bool {
-	return slices.ContainsFunc(p.Config, func(kv faults.KV) bool { return slices.Contains(heavySettings, kv.Key) })
-}
-
-// holdSetting describes one of kernel.Holds.
-type holdSetting struct {
-	key   string
-	fault faults.Kind // SkipFaults turns both off
-	mark  string
-}
-
-var holdSettings = []holdSetting{
-	{pauseSetting, faults.KindPause, kernel.MarkPaused},
-	{syncHoldSetting, faults.KindStall, kernel.MarkSyncHeld},
-	{messageHoldSetting, faults.KindDelay, kernel.MarkMessageHeld},
+// lastsUntilQuiet reports whether a plan has lastingSettings, or a delay, which waits for a goroutine.
+func lastsUntilQuiet(p faults.Plan) bool {
+	isLasting := func(kv faults.KV) bool { return slices.Contains(lastingSettings, kv.Key) }
+	return slices.ContainsFunc(p.Config, isLasting) || slices.ContainsFunc(p.Steps, isDelay)
 }
 
 // readOptions reads the settings of a plan that apply to the whole run.
@@ -100,7 +93,7 @@ func (w *world) awaitTurn(m host.Machine, operation int, r *host.Rand) {
 	if w.options.Period == 0 {
 		return
 	}
-	due := w.servedAt + time.Duration(operation/w.options.Burst)*w.options.Period
+	due := cmp.Or(w.options.Start, w.servedAt) + time.Duration(operation/w.options.Burst)*w.options.Period
 	if w.options.Burst == 1 { // bursts begin together, but single operations are spread out
 		due += time.Duration(r.N(uint64(w.options.Period)))
 	}

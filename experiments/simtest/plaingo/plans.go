@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"time"
 
-	"tornpage/experiments/internal/search"
 	"tornpage/experiments/internal/userrun"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -52,12 +51,12 @@ func (x *simulation) adaptPlan(p faults.Plan) faults.Plan {
 	return x.withInodeCommits(withProbes(p))
 }
 
-// varyPlan completes an adapted plan of a strategy.
-func (x *simulation) varyPlan(strategy string, p faults.Plan) faults.Plan {
-	if strategy == (search.Correlated{}).Name() {
-		p = x.drawHeavy(p)
+// varyPlan completes an adapted plan of a strategy. Half of them get short delays between statements.
+func (x *simulation) varyPlan(p faults.Plan) faults.Plan {
+	if r := draw.New(p.Seed, "plaingo", "statements"); x.delaysStatements && r.Chance(1, 2) {
+		p.Config = faults.WithValues(p.Config, faults.KV{Key: delaySetting, Value: faults.FormatDuration(ordinaryDelay)})
 	}
-	return x.withEnding(x.drawPreemption(x.limitKeys(p)))
+	return x.withEnding(x.limitKeys(p))
 }
 
 // withEnding adds the settings for what happens after the faults of a generated plan.

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -31,8 +32,10 @@ type simulation struct {
 	programs map[string]program // by the names of Scenario.serverPrograms, and clientProgram
 	space    faults.Space       // of the scenario, once newScenario has made it
 
-	preemptible        func() (executables, error) // builds the servers with preemption points between statements
-	preemptsStatements bool                        // seeds draw statementSetting
+	preemptible      func() (executables, error)    // builds the servers for statementSetting
+	delayable        func() (executables, error)    // builds them with delay points
+	delaysStatements bool                           // generated plans have delaySetting
+	unmetDelays      atomic.Pointer[[]plannedDelay] // of the latest run that had any
 	codeCoverage
 
 	keyValue  contract.KeyValue
@@ -131,7 +134,7 @@ func (x *simulation) custom() *userrun.Spec {
 		Budget: faults.LocalBudget(), Settings: x.settings(), RecoveryTime: x.RecoveryTime,
 		UnvariedSettings: ownSettings(),
 		Next:             x.keyValue.Vary, Extend: x.newWorld, OptionalMarks: x.markNames(), FinalCrash: x.finalCrash(),
-		LastsUntilQuiet: hasHeavySettings, Profile: faults.Profile{StaleViews: true},
+		LastsUntilQuiet: lastsUntilQuiet, Profile: faults.Profile{StaleViews: true},
 	}
 	c.Budget.Claims[0].Kinds = slices.DeleteFunc(c.Budget.Claims[0].Kinds, func(k faults.Kind) bool { return x.skips(k.String()) })
 	c.World.Net.BreakAfter = x.scale(400 * time.Millisecond)

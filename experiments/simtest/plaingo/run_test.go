@@ -161,7 +161,7 @@ func TestUnsupportedGoSkipsUnlessRequired(t *testing.T) {
 func TestSeedsCorruptOnlyAMinority(t *testing.T) {
 	s := validScenario()
 	s.Corruptions = 2
-	_, generate := generator(t, s, 5)
+	_, generate := generator(t, s, 5, observation{timeout: time.Second})
 	most := 0
 	for seed := range uint64(50) {
 		damaged := map[string]bool{}

@@ -57,6 +57,8 @@ type Scenario struct {
 	// "fail-sync". By default they must survive crashes, SIGTERM, pauses, network faults,
 	// clock skew and reported disk errors. Without "power-off" and "zone-down", every run
 	// ends with a kill instead of a power failure, and also without "kill" with SIGTERM.
+	// Without "pause", a goroutine is delayed between two statements for at most 20 ms at a
+	// time. "statement-delay" turns those delays off, and with them most of the search for races.
 	SkipFaults []string
 
 	// DelayPackages names libraries between whose statements goroutines are delayed, to find races there.

@@ -161,6 +161,7 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 		Schedule:   schedule,
 		FS:         w.withJournal(vfs.Config{Disk: p.Disk(diskName), Files: program.files, History: s.history}),
 		Holds:      w.holdsOf(p),
+		Delays:     w.delaysOf(p),
 		OnSend:     w.observeTraffic(p),
 		OnPoint:    w.observePoints(p),
 		Awaited:    w.awaitedBy(s),

@@ -176,8 +176,6 @@ func TestSweepFindsMistakes(t *testing.T) {
 		{"unlocked-fill", unlockingStore(), "linear broken", ""},
 		{"interrupted-recovery", keyValue("unsynced-recovery"), "durable broken", ""},
 		{"failed-recovery", keyValue("ignore-read-error"), "durable broken", ""},
-		{"lost-answers", toy("cumulative-ack", queue("ack")), "queue broken", ""},
-		{"contention", racyCounter(), "two clients got", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			onlySweep(t)

@@ -39,13 +39,10 @@ type situation struct {
 // situations are in the order of their first turn.
 var situations = []situation{
 	{"one-client", 0, workload{clients: 1, burst: 1, bursts: 8, keys: 8, writes: 70}, nil, nil},
-	{"contention", 7, workload{clients: 6, burst: 1, bursts: 25, keys: 1, writes: 50}, nil, (*sweep).contend},
-	{"crash-series", 26, workload{clients: 4, burst: 1, bursts: 32, keys: 4, writes: 50}, (*sweep).crashesServers, (*sweep).crashInSeries},
+	{"crash-series", 13, workload{clients: 4, burst: 1, bursts: 32, keys: 4, writes: 50}, (*sweep).crashesServers, (*sweep).crashInSeries},
 	{"restart", 2, workload{clients: 2, burst: 2, bursts: 8, keys: 16, writes: 80}, (*sweep).crashesServers, (*sweep).restartHalfway},
 	{"mixed", 2, workload{clients: 3, burst: 2, bursts: 6, keys: 16, writes: 70}, nil, (*sweep).operateOnBareMajority},
-	{"uneven-links", 6, workload{clients: 4, burst: 3, bursts: 5, keys: 1, writes: 50}, (*sweep).hasSeveralLinks, (*sweep).slowLinksDown},
-	{"skewed-clocks", 2, workload{clients: 3, burst: 1, bursts: 12, keys: 2, writes: 50}, (*sweep).hasSeveralClocks, (*sweep).skewClocks},
-	{"lost-answers", 3, workload{clients: 4, burst: 1, bursts: 24, keys: 4, writes: 50}, nil, (*sweep).loseAnswers},
+	{"uneven-links", 3, workload{clients: 4, burst: 3, bursts: 5, keys: 1, writes: 50}, (*sweep).hasSeveralLinks, func(_ *sweep, g *planBuilder, _ *tinyPlan) { g.slowLinksDown() }},
 	{"shutdown", 1, workload{clients: 2, burst: 2, bursts: 8, keys: 16, writes: 80}, (*sweep).terminatesServers, (*sweep).terminateHalfway},
 	{"idle", 1, workload{clients: 1, burst: 6, bursts: 2, keys: 8, writes: 80}, (*sweep).hasSlowTimers, (*sweep).idle},
 	{"finalizers", 1, workload{clients: 2, burst: 2, bursts: 8, keys: 8, writes: 70}, (*sweep).runsFinalizers, (*sweep).collectGarbage},
@@ -68,10 +65,6 @@ func (s *sweep) deletesKeys() bool       { return s.Delete != nil }
 
 func (s *sweep) hasSeveralLinks() bool {
 	return len(s.members()) > 1 && !s.skips(faults.KindDelay.String())
-}
-
-func (s *sweep) hasSeveralClocks() bool {
-	return len(s.members()) > 1 && !s.skips(faults.KindSkew.String())
 }
 
 // hasSlowTimers reports whether a server has a timer that may not fire within an ordinary plan.
@@ -97,21 +90,6 @@ func (s *sweep) drawSituation(sc run.Scenario, seed uint64, row situation) *tiny
 	}
 	p.Plan = s.withEnding(g.finish(s.RecoveryTime))
 	return p
-}
-
-// contend lets clients meet inside the servers. It adds no fault, because an operation
-// of unknown outcome could explain a wrong answer.
-func (s *sweep) contend(g *planBuilder, p *tinyPlan) {
-	p.recorded, p.keys = true, oneOf(g, 1, 1, 2)
-	g.end = s.RecoveryTime
-	g.setWorkload(p.workload, s.RecoveryTime/5)
-
-	g.configure(periodSetting, "0s")
-	g.configure("disk.profile", "gp3") // requests queue up behind its syncs
-	g.configure(preemptSetting, "3")
-	if s.preemptsStatements {
-		g.configure(statementSetting, "4ms")
-	}
 }
 
 // crashInSeries crashes all servers together, several times, while work is unfinished.
@@ -163,20 +141,6 @@ func (s *sweep) operateOnBareMajority(g *planBuilder, p *tinyPlan) {
 	}
 }
 
-// loseAnswers makes some clients time out on operations that took effect, while the other clients go on.
-func (s *sweep) loseAnswers(g *planBuilder, p *tinyPlan) {
-	const outages = 3
-	p.recorded = true
-	g.end, g.timeout = s.RecoveryTime, s.RecoveryTime/5
-	g.setWorkload(p.workload, s.RecoveryTime/8)
-
-	for i := range time.Duration(outages) {
-		for _, server := range g.members {
-			g.addEpisode("lose-answers", afterServed(g.end/12+i*g.end/outages), server)
-		}
-	}
-}
-
 // idle lets the clients rest between two bursts until the servers' timers have fired.
 func (s *sweep) idle(g *planBuilder, p *tinyPlan) {
 	p.slow = true
@@ -187,23 +151,13 @@ func (s *sweep) idle(g *planBuilder, p *tinyPlan) {
 
 // slowLinksDown delays some links between the servers, though less than a timeout. Their messages
 // then arrive after later ones from other servers, and after the answers to clients.
-func (s *sweep) slowLinksDown(g *planBuilder, _ *tinyPlan) {
+func (g *planBuilder) slowLinksDown() {
 	for _, from := range g.members {
 		for _, to := range g.others(from) {
-			if delay := g.between(s.RecoveryTime/2048, s.RecoveryTime/64); g.Chance(1, 2) {
-				ends := faults.Ends{From: faults.HostEnd(from), To: faults.HostEnd(to)}
-				g.add(faults.At(0), 0, faults.Link{Ends: ends, Faults: faults.LinkFaults{Delay: delay}})
+			if delay := g.between(g.RecoveryTime/2048, g.RecoveryTime/64); g.Chance(1, 2) {
+				g.add(faults.At(0), 0, faults.Link{Ends: oneWay(from, to), Faults: faults.LinkFaults{Delay: delay}})
 			}
 		}
-	}
-}
-
-// skewClocks gives each server another wall clock, which may be ahead or behind.
-func (s *sweep) skewClocks(g *planBuilder, p *tinyPlan) {
-	p.recorded = true
-	for _, server := range g.members {
-		skew := g.between(s.RecoveryTime/16, s.RecoveryTime) * oneOf[time.Duration](g, -1, 1)
-		g.add(faults.At(0), 0, faults.Clock{Name: machineOf(server), Skew: skew})
 	}
 }
 

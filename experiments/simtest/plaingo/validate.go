@@ -44,7 +44,7 @@ func (x *simulation) checkOptions() error {
 	case x.monitor.Debug && flag.Lookup("tornpage.plan").Value.String() == "":
 		return errors.New("-tornpage.stop needs -tornpage.plan")
 	}
-	known := append([]string{sigtermSetting, finalizerFault}, injectedFaults()...)
+	known := append([]string{sigtermSetting, finalizerFault, delayFault}, injectedFaults()...)
 	for _, name := range x.SkipFaults {
 		if !slices.Contains(known, name) {
 			return fmt.Errorf("SkipFaults: %w", suggest.Unknown("fault", name, known))

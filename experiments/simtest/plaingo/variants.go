@@ -14,7 +14,6 @@ import (
 	"tornpage/experiments/simtest/plaingo/internal/instrument"
 	"tornpage/experiments/simtest/plaingo/internal/overlay"
 	"tornpage/faults"
-	"tornpage/sim/draw"
 )
 
 // statementSetting is the longest time for which a goroutine is preempted between two statements of the user's own packages.
@@ -37,19 +36,17 @@ func (x *simulation) buildVariant(t testing.TB, v overlay.Variant) (executables,
 	return all, nil
 }
 
-// buildVariants builds what the plans of this test may need. A saved plan waits until it turns out to need the preemption points.
+// buildVariants builds what the plans of this test may need. A saved plan waits until it turns out to need delays.
 func (x *simulation) buildVariants(t testing.TB) (err error) {
 	x.preemptible = sync.OnceValues(func() (executables, error) { return x.buildVariant(t, overlay.Variant{Preempt: true}) })
-	if flag.Lookup("tornpage.plan").Value.String() == "" && !x.scripted {
-		all, err := x.preemptible()
-		x.preemptsStatements = len(all) > 0
-		if err != nil { // for example, the module's Go version has no generics
-			fmt.Fprintf(os.Stderr, "%s: warning: goroutines will not be preempted between statements: %v\n", t.Name(), err)
-		}
-		if len(x.DelayPackages) > 0 { // the user relies on these delays, so a warning is not enough
-			if _, err := x.buildDelayed(t); err != nil {
-				return err
-			}
+	x.delayable = sync.OnceValues(func() (executables, error) { return x.buildDelayed(t) })
+	if flag.Lookup("tornpage.plan").Value.String() == "" && !x.scripted && !x.skips(delayFault) {
+		all, err := x.delayable()
+		x.delaysStatements = len(all) > 0
+		if err != nil && len(x.DelayPackages) > 0 { // the user relies on these delays, so a warning is not enough
+			return err
+		} else if err != nil {
+			fmt.Fprintf(os.Stderr, "%s: warning: goroutines will not be delayed between statements: %v\n", t.Name(), err)
 		}
 	}
 
@@ -59,20 +56,13 @@ func (x *simulation) buildVariants(t testing.TB) (err error) {
 	return err
 }
 
-// drawPreemption lets half of the plans preempt between statements.
-func (x *simulation) drawPreemption(p faults.Plan) faults.Plan {
-	r := draw.New(p.Seed, "plaingo", "statements", faults.Print(p))
-	if x.preemptsStatements && r.Chance(1, 2) {
-		p.Config = faults.WithValues(p.Config, faults.KV{Key: statementSetting, Value: "20ms"})
-	}
-	return p
-}
-
 // chooseVariant selects the executables of a run.
 func (w *world) chooseVariant(p faults.Plan) (err error) {
 	switch {
 	case slices.Contains(p.Comment, coverageComment):
 		w.variant, w.countsCoverage = w.covered, true
+	case w.options.Delay > 0 || len(w.plannedDelays) > 0:
+		w.variant, err = w.delayable()
 	case w.options.StatementDelay > 0:
 		w.variant, err = w.preemptible()
 	}

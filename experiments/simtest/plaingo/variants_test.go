@@ -46,6 +46,11 @@ func TestPreemptionBetweenStatements(t *testing.T) {
 		`(?s)a goroutine is preempted for \S+ at main.go:\d+.*custom broken: counter: two clients got`)
 }
 
+func TestSeedsLoseAnswers(t *testing.T) {
+	fullTierFlags(t, "tornpage.strategy", "dense", "tornpage.seed", "1")
+	plaingo.ExpectFailure(t, toy("cumulative-ack", queue("ack")), "queue broken")
+}
+
 func TestSeedsPreemptBetweenStatements(t *testing.T) {
 	onlySeed1(t)
 	plaingo.ExpectFailure(t, racyCounter(), "two clients got")

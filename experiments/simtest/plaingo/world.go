@@ -35,6 +35,10 @@ type world struct {
 	known      []checkers.Verdict // a known failure after which the run went on
 	inspection *kernel.Inspection // nil unless the run explains a stall
 
+	plannedDelays  []plannedDelay // in order of time
+	heldStatements []*heldStatement
+	watchesDelays  bool // to explain them
+
 	variant        executables // that replace the servers' ordinary ones
 	countsCoverage bool
 	recording      *recording // nil unless the sweep learns from the run
@@ -69,9 +73,6 @@ func (x *simulation) newWorld(env *userrun.Env) (userrun.Extension, error) {
 	if r, ok := x.recordings.Load(faults.Print(env.Plan)); ok {
 		w.recording = r.(*recording)
 	}
-	if err := w.chooseVariant(env.Plan); err != nil {
-		return nil, err
-	}
 	if env.Settings.Keys > x.mostKeys() {
 		return nil, fmt.Errorf("plan for %s: MaxKeySize allows at most keys=%d", env.Plan.Scenario, x.mostKeys())
 	}
@@ -90,6 +91,12 @@ func (x *simulation) newWorld(env *userrun.Env) (userrun.Extension, error) {
 		if c, ok := step.Action.(faults.Call); ok && w.server(c.Host) == nil {
 			return nil, fmt.Errorf("plan for %s: step %d (%v): %w", env.Plan.Scenario, i+1, c, suggest.Unknown("server", c.Host, w.names))
 		}
+	}
+	if err := w.planDelays(env.Plan); err != nil {
+		return nil, err
+	}
+	if err := w.chooseVariant(env.Plan); err != nil {
+		return nil, err
 	}
 	w.operatorDone, w.compared = !w.operated, !w.needsOperator()
 	if adopt, ok := x.reruns.Load(faults.Print(env.Plan)); ok {
@@ -239,6 +246,9 @@ func (w *world) describeDowntime(s *server, since string, deadline time.Duration
 func (w *world) Verdicts() (all []checkers.Verdict) {
 	for _, each := range w.contracts {
 		all = append(all, each.Check(&w.run)...)
+	}
+	if len(w.plannedDelays) > 0 {
+		w.unmetDelays.Store(&w.plannedDelays)
 	}
 	if w.Durability == DurabilityPrefix {
 		w.coverage.addRestarts(&w.run)

@@ -1,7 +1,7 @@
 package driver
 
 import (
-	"testing"
+	"slices"
 	"time"
 
 	"tornpage/experiments/internal/run"
@@ -38,9 +38,12 @@ func (d *Driver) adapt(s search.Strategy) search.Strategy {
 // adaptOptions applies the Config to what the flags ask for.
 func (d *Driver) adaptOptions() {
 	for i, s := range d.opt.strategies {
+		if isOwn := func(own search.Strategy) bool { return own.Name() == s.Name() }; slices.ContainsFunc(d.cfg.Strategies, isOwn) {
+			continue
+		}
 		d.opt.strategies[i] = d.adapt(s)
 		if d.cfg.Vary != nil {
-			d.opt.strategies[i] = adapted{d.opt.strategies[i], func(p faults.Plan) faults.Plan { return d.cfg.Vary(s.Name(), p) }}
+			d.opt.strategies[i] = adapted{d.opt.strategies[i], d.cfg.Vary}
 		}
 	}
 	if d.opt.sweeps {
@@ -51,9 +54,6 @@ func (d *Driver) adaptOptions() {
 	}
 	if d.cfg.RealProcesses {
 		d.opt.events = min(d.opt.events, slowEvents)
-		if *forFlag == "" && !testing.Short() {
-			d.opt.atLeast = d.cfg.DefaultTime
-		}
 		if *shrinkFlag == "" {
 			d.opt.shrinkTime = slowShrinkTime
 		}

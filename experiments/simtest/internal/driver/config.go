@@ -3,9 +3,9 @@ package driver
 import (
 	"regexp"
 	"strings"
-	"time"
 
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/search"
 	"tornpage/faults"
 )
 
@@ -30,16 +30,17 @@ type Config struct {
 type Planning struct {
 	// DefaultStrategies applies without the flag -tornpage.strategy.
 	DefaultStrategies string
-	// DefaultTime is for how long seeds run if no flag says how many.
-	DefaultTime time.Duration
+	// Strategies are the scenario's own. Their plans pass through neither Adapt nor Vary.
+	Strategies []search.Strategy
 	// NewSweep returns the strategy SweepName, whose plans are numbered from a first seed.
 	NewSweep func(first uint64) Sweep
-	// CompletesSweep says that the servers have few enough points for a plain "go test" to give each every disturbance.
-	CompletesSweep bool
+	// SweepEvents and SeedEvents are the work of a plain "go test" with a sweep, which may be complete sooner.
+	// Unlike a time, they end the test at the same plans on every machine and under any load.
+	SweepEvents, SeedEvents uint64
 	// Adapt changes every generated plan before it runs.
 	Adapt func(faults.Plan) faults.Plan
 	// Vary may then replace the plan that a strategy gave a seed. Fixed plans and scripts stay as they are.
-	Vary func(strategy string, p faults.Plan) faults.Plan
+	Vary func(faults.Plan) faults.Plan
 }
 
 // Observers are called while a test runs.
@@ -67,9 +68,14 @@ type Diagnosis struct {
 	// UnreachableAdvice is shown if clients reach no server even without faults.
 	UnreachableAdvice string
 
-	// ExplainFailure returns lines to print below the timeline of a failure. It is called once,
-	// after shrinking, and may run failed.Plan or other plans.
-	ExplainFailure func(sc run.Scenario, failed *run.Traced) []string
+	// Itemize returns a plan that runs as p does, but has steps for what the settings of p leave to chance. Shrinking starts from it.
+	Itemize func(sc run.Scenario, p faults.Plan) faults.Plan
+	// Generalize undoes Itemize for the schedules near a saved plan.
+	Generalize func(faults.Plan) faults.Plan
+
+	// ExplainDelays and ExplainLosses return lines to print below the timeline of a failure. Set both or neither.
+	// They are called once, after shrinking, and may run failed.Plan or other plans.
+	ExplainDelays, ExplainLosses func(sc run.Scenario, failed *run.Traced) []string
 	// ExplainStall adds to the message about clients that made no progress, or a server that is not up.
 	// Other plans may run meanwhile. Patterns can also match startupLogs, which are too long to print.
 	ExplainStall func(p faults.Plan, rerun func()) (shown, startupLogs string)

@@ -69,8 +69,8 @@ func (d *Driver) narrate(m *run.Traced, more story.More) (*story.Story, []string
 	}
 
 	// An undecided check has shown no bug, so there is no cause to name.
-	if d.cfg.ExplainFailure != nil && m.Worst().Result != checkers.Undecided {
-		told.LostChanges = d.cfg.ExplainFailure(d.sc, m)
+	if d.cfg.ExplainLosses != nil && m.Worst().Result != checkers.Undecided {
+		told.Delays, told.LostChanges = d.cfg.ExplainDelays(d.sc, m), d.cfg.ExplainLosses(d.sc, m)
 	}
 	return told, told.Text(story.Full)
 }

@@ -20,7 +20,7 @@ var (
 	seedFlag     = define("seed", "the first `seed`, and the only one without seeds or for; a number or a commit hash")
 	shardFlag    = define("shard", "run only part `I/N` of the seeds, for N parallel jobs")
 	seedsFlag    = define("seeds", "run so `many` seeds; default: as many as a second has room for")
-	forFlag      = define("for", "run as many seeds as fit into this `time`, such as 5m; 0: the same few seeds on every machine")
+	forFlag      = define("for", "run as many seeds as fit into this `time`, such as 5m; 0: only a few")
 	planFlag     = define("plan", "run this plan or bundle `file` and no seed")
 	shrinkFlag   = define("shrink", "shrink a failing plan for so many `runs`, or a time such as 5m; 0: leave it; default: 1000")
 	strategyFlag = define("strategy", "draw plans with these `strategies`; default: "+defaultStrategies)
@@ -56,7 +56,7 @@ const automatic = -1
 type options struct {
 	first, seeds uint64
 	events       uint64                   // no further seed after so many; 0: no bound
-	atLeast      time.Duration            // for all strategies together; until then, events bound nothing
+	before       *search.Totals           // of the seeds that have already run; may be nil
 	chosen       bool                     // a first seed was named: nothing else runs
 	limit        time.Duration            // for all strategies together; 0: none
 	isEnough     func(events uint64) bool // if set, it may end a hunt after any seed
@@ -76,7 +76,7 @@ func parseFlags(cfg Config) (o options, err error) {
 			o.sweeps = true
 			continue
 		}
-		s, err := search.Find(search.Strategies(), name)
+		s, err := search.Find(append(search.Strategies(), cfg.Strategies...), name)
 		if err != nil {
 			return o, fmt.Errorf("-tornpage.strategy: %w", err)
 		}

@@ -151,7 +151,7 @@ func (d *Driver) shrinkAndExplain(p faults.Plan, file string) {
 	d.t.Helper()
 	var small *shrink.Result
 	d.guard(func() (err error) {
-		small, err = shrink.Shrink(d.sc, p, shrink.Options{Tries: d.opt.tries, Time: d.opt.shrinkTime})
+		small, err = shrink.Shrink(d.sc, d.itemized(p), shrink.Options{Tries: d.opt.tries, Time: d.opt.shrinkTime})
 		return err
 	})
 	small.Traced.Plan = run.ShrunkFrom(small.Traced.Plan, p)
@@ -164,6 +164,23 @@ func (d *Driver) shrinkAndExplain(p faults.Plan, file string) {
 		failed.nearby = rate.String() + " similar schedules"
 	}
 	d.explain(failed)
+}
+
+// itemized returns the result of Config.Itemize, if that fails as p does.
+func (d *Driver) itemized(p faults.Plan) faults.Plan {
+	if d.cfg.Itemize == nil {
+		return p
+	}
+	steps := d.cfg.Itemize(d.sc, p)
+	if len(steps.Steps) == len(p.Steps) {
+		return p
+	}
+
+	want, err := d.sc.Trace(p, run.Options{})
+	if got, stepsErr := d.sc.Trace(steps, run.Options{}); err != nil || stepsErr != nil || !got.Breach().Same(want.Breach()) {
+		return p
+	}
+	return steps
 }
 
 // planFile names the plan of a failing seed. Different strategies fail with the same

@@ -17,7 +17,7 @@ const slowNearbyEvents = 200_000
 
 // nearby returns the search around a plan, in which known failures do not count. -tornpage.nearby replaces its limits.
 func (d *Driver) nearby() search.Nearby {
-	n := search.Nearby{Scenario: d.sc, Runs: max(0, d.opt.nearby), TooSlow: d.tooSlowToRerun}
+	n := search.Nearby{Scenario: d.sc, Runs: max(0, d.opt.nearby), TooSlow: d.tooSlowToRerun, Generalize: d.cfg.Generalize}
 	if d.cfg.RealProcesses {
 		n.Events = slowNearbyEvents
 	}

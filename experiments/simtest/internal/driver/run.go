@@ -103,7 +103,14 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 	defer cancel()
 	var last *search.Row
 	var failed failures
-	events, began := uint64(0), time.Now()
+	events := uint64(0)
+	if opt.before != nil {
+		events = opt.before.Events
+	}
+	if opt.events > 0 && events >= opt.events {
+		return opt.before, true
+	}
+
 	each := func(r *search.Row) error {
 		d.countRun(strategy, r.Seed)
 		last = r
@@ -120,7 +127,7 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 			}
 		}
 
-		spent := opt.events > 0 && events >= opt.events && time.Since(began) >= opt.atLeast
+		spent := opt.events > 0 && events >= opt.events
 		if spent || opt.isEnough != nil && opt.isEnough(events) || d.hasSeenEnough(failed, events) {
 			return search.ErrEnough
 		}
@@ -130,6 +137,7 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 	d.guard(func() error {
 		all, err = search.Hunt{
 			Scenario: d.sc, Strategy: strategy, From: opt.first, Seeds: opt.seeds, Jobs: runtime.GOMAXPROCS(0), Each: each,
+			Before: opt.before,
 		}.Run(ctx)
 		return nil
 	})
@@ -151,19 +159,23 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 func (d *Driver) seeds() {
 	d.t.Helper()
 	opt := d.opt
-	if !d.sweepPoints(&opt) {
+	opening, ok := d.openAndSweep(&opt)
+	if !ok {
 		return
 	}
 	if opt.limit > 0 {
 		opt.limit = max(1, opt.limit/time.Duration(len(opt.strategies)))
 	}
-	opt.atLeast /= time.Duration(len(opt.strategies))
 	var first *search.Totals
 	var wall time.Duration
 	others, plans := "", uint64(0)
 	for _, strategy := range opt.strategies {
 		begin := time.Now()
+		if first == nil {
+			opt.before, begin = opening.totals, begin.Add(-opening.wall)
+		}
 		all, ok := d.hunt(strategy, opt)
+		opt.before = nil
 		switch {
 		case !ok:
 			return

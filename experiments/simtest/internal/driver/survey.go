@@ -176,7 +176,7 @@ func (d *Driver) survey(ctx context.Context, opt options, visit func(strategy se
 		return nil
 	}
 
-	hunt := search.Hunt{Scenario: d.sc, Strategy: plans, Seeds: opt.seeds * plans.perSeed(), Jobs: runtime.GOMAXPROCS(0), Each: each}
+	hunt := search.Hunt{Scenario: d.sc, Strategy: plans, Seeds: plans.runsOf(opt.seeds), Jobs: runtime.GOMAXPROCS(0), Each: each}
 	d.guard(func() error {
 		if _, err := hunt.Run(ctx); !errors.Is(err, search.ErrEnough) && ctx.Err() == nil {
 			return err
@@ -190,22 +190,31 @@ type interleaved struct {
 	strategies []search.Strategy
 	firstSeed  uint64
 
-	// Before each seed come the next few plans of the sweep, if there is one.
+	// After the opening seeds, the next few plans of the sweep come before each seed, if there is a sweep.
 	sweep search.Strategy
 	swept uint64
 }
 
 func (s interleaved) perSeed() uint64 { return s.swept + uint64(len(s.strategies)) }
 
+// runsOf returns the number of runs up to the end of so many seeds.
+func (s interleaved) runsOf(seeds uint64) uint64 {
+	return seeds*s.perSeed() - min(seeds, openingSeeds)*s.swept
+}
+
 func (interleaved) Name() string  { return "interleaved" }
 func (interleaved) About() string { return "each seed under several strategies" }
 
 func (s interleaved) at(run uint64) (search.Strategy, uint64) {
-	round, position := run/s.perSeed(), run%s.perSeed()
-	if position < s.swept {
-		return s.sweep, s.firstSeed + round*s.swept + position
+	strategies, seeds := uint64(len(s.strategies)), run
+	if opening := openingSeeds * strategies; run >= opening {
+		round, position := (run-opening)/s.perSeed(), (run-opening)%s.perSeed()
+		if position < s.swept {
+			return s.sweep, s.firstSeed + round*s.swept + position
+		}
+		seeds = run - (round+1)*s.swept
 	}
-	return s.strategies[position-s.swept], s.firstSeed + round
+	return s.strategies[seeds%strategies], s.firstSeed + seeds/strategies
 }
 
 func (s interleaved) Plan(sc run.Scenario, run uint64) faults.Plan {

@@ -29,45 +29,67 @@ type SweepProgress struct {
 }
 
 // sweptPerSeed is how many plans of Config.NewSweep take about as long as the plan of one seed.
-const sweptPerSeed = 3
+const sweptPerSeed = 4
 
-// sweepPoints runs Config.NewSweep for half of the time of opt, and leaves the rest there. It reports whether all plans passed.
-func (d *Driver) sweepPoints(opt *options) bool {
+// openingSeeds run before the sweep, which finds few races and takes a while.
+const openingSeeds = 5
+
+// opening is what the seeds before the sweep have done.
+type opening struct {
+	totals *search.Totals // nil: none ran
+	wall   time.Duration
+}
+
+// openAndSweep runs a few seeds, and then Config.NewSweep for half of the time of opt. It leaves
+// the rest of the work in opt, and reports whether all plans passed.
+func (d *Driver) openAndSweep(opt *options) (o opening, ok bool) {
 	d.t.Helper()
 	isOneSeed := opt.chosen && opt.seeds == 1
 	if !d.sweepsAndSamples() || isOneSeed {
-		return true
+		return o, true
+	}
+	opt.limit = (opt.limit + 1) / 2
+	sweep := *opt
+	sweep.events *= 2 // enough for most of its situations
+
+	if d.isThorough() {
+		planned := uint64(0)
+		if sweep.seeds == anySeeds {
+			opt.events = d.cfg.SeedEvents
+		} else {
+			planned = sweep.seeds
+		}
+		sweep.seeds, sweep.events = anySeeds, 0
+		sweep.isEnough = func(events uint64) bool {
+			return d.swept >= planned && (d.sweepProgress().Complete || events+d.swept*eventsPerPlan >= d.cfg.SweepEvents)
+		}
 	}
 
-	opt.limit, opt.atLeast = (opt.limit+1)/2, opt.atLeast/2
-	own := *opt
-	own.events *= 2 // enough for most of its situations
-	if d.completesSweep() {
-		planned := uint64(0)
-		if own.seeds != anySeeds {
-			planned = own.seeds
-		}
-		own.seeds, own.events = anySeeds, 0
-		own.isEnough = func(events uint64) bool {
-			return d.swept >= planned && (d.sweepProgress().Complete || events+d.swept*eventsPerPlan >= completeSweepEvents)
-		}
+	// The first seed runs to its end however short the time is, because a pass needs one.
+	first, began := *opt, time.Now()
+	first.seeds, first.limit = min(first.seeds, openingSeeds), 0
+	first.isEnough = func(uint64) bool { return opt.limit > 0 && time.Since(began) >= opt.limit }
+	if o.totals, ok = d.hunt(opt.strategies[0], first); !ok {
+		return o, false
 	}
-	_, ok := d.hunt(d.sweep, own)
-	return ok
+	o.wall = time.Since(began)
+	if opt.limit > 0 {
+		opt.limit = max(1, opt.limit-o.wall)
+	}
+
+	_, ok = d.hunt(d.sweep, sweep)
+	return o, ok
 }
 
 // TrustedPlans is how many seeds count as a thorough test.
 const TrustedPlans = 100
 
-// A sweep that is meant to be complete has a budget in events, so that it ends at the same plan on every machine.
-const (
-	completeSweepEvents = 4_000_000
-	eventsPerPlan       = 8000 // take as long as starting a plan's processes
-)
+// eventsPerPlan take as long as starting a plan's processes.
+const eventsPerPlan = 8000
 
-// completesSweep reports whether the sweep goes on until it is complete. No flag may ask for a shorter test.
-func (d *Driver) completesSweep() bool {
-	return d.cfg.CompletesSweep && !testing.Short() && *forFlag == "" && !d.opt.chosen && d.opt.seeds >= TrustedPlans
+// isThorough reports whether no flag asks for a shorter test than the default, or for a time.
+func (d *Driver) isThorough() bool {
+	return !testing.Short() && *forFlag == "" && !d.opt.chosen && d.opt.seeds >= TrustedPlans
 }
 
 // sweepsAndSamples reports whether the sweep runs beside other strategies. Alone, it takes their place in the options.

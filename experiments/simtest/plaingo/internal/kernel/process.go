@@ -32,6 +32,7 @@ type Config struct {
 	FS         vfs.Config
 	Schedule   Schedule
 	Holds      Holds
+	Delays     Delays
 	Monitor    *Monitor
 	Inspection *Inspection // may be nil
 
@@ -95,10 +96,11 @@ type Process struct {
 	delaysFailures bool
 
 	heldSyncs, heldMessages holder
+	watchedDelays           []*HeldGoroutine
 
 	running int64              // with FindSites: the goroutine that has made the latest system call
 	unsited map[int64][]*Point // by goroutine
-	caller  string             // with FS.History: the stack of the next file system call
+	caller  string             // with wire.FlagCallers: the stack of the next file system call
 
 	partialLine string
 	firstLines  []string // kept only for an Inspection
@@ -120,7 +122,7 @@ func Run(m host.Machine, c Config, started func(*Process)) Exit {
 	}
 	defer p.child.close()
 	defer p.noteCPU(0)
-	if err := p.child.start(c.Executable, c.Args, c.Env); err != nil {
+	if err := p.child.start(c.Executable, c.Args, slices.Concat(c.Env, p.delayVariables())); err != nil {
 		return Exit{Kind: Unsupported, Message: fmt.Sprintf("cannot start %s: %v", m.Name(), err)}
 	}
 	if c.OnEnd != nil {
@@ -169,7 +171,7 @@ func (p *Process) sendStart() {
 	if p.FindSites {
 		flags |= wire.FlagSteps
 	}
-	if p.FS.History != nil {
+	if p.FS.History != nil || p.Delays.Watched {
 		flags |= wire.FlagCallers
 	}
 	if p.CollectEvery > 0 {
@@ -298,8 +300,15 @@ func (p *Process) call(h wire.Header, data []byte) {
 		p.fs.Call(h.Args, nil)
 		return
 	}
-	p.calls++
 	goroutine, caller := p.running, p.caller
+	if request, ok := p.delayRequest(h.Args, data); ok {
+		p.m.Go("delay", func() {
+			p.send(wire.Header{Kind: wire.Result, ID: h.ID, Args: [7]int64{p.answerDelay(request, caller)}})
+		})
+		return
+	}
+
+	p.calls++
 	p.m.Go("system call", func() {
 		p.holdSync(h.Args)
 		result, out := p.fileCall(goroutine, caller, h.Args, data)

@@ -18,7 +18,7 @@ import (
 	"syscall"
 )
 
-// These repeat the constants of kernel.Delays, which describes them.
+// These repeat the constants of package kernel, which describes them.
 const (
 	randomVariable  = "TORNPAGE_DELAYS="
 	plannedVariable = "TORNPAGE_DELAY_AT_"
@@ -48,20 +48,20 @@ type watchedSite struct {
 }
 
 var (
-	seed, longest, rate int64 // of random delays; longest is 0 without them
-	planned             []*plannedDelays
-	watching, stopped   bool
+	seed, start, longest, rate int64 // of random delays; longest is 0 without them
+	planned                    []*plannedDelays
+	watching, stopped          bool
 
 	sites   int64 // that the program has reached
 	watched []*watchedSite
-	busy    int64 // until when the delays so far use up the rate
+	began   = *runtime.SimClock()
 )
 
 func init() {
 	for _, variable := range syscall.Environ() {
 		if text, ok := strings.CutPrefix(variable, randomVariable); ok {
 			n := numbers(text)
-			seed, longest, rate = n[0], n[1], n[2]
+			seed, start, longest, rate = n[0], n[1], n[2], n[3]
 		}
 		if text, ok := strings.CutPrefix(variable, plannedVariable); ok {
 			place, times, _ := strings.Cut(text, "=")
@@ -90,10 +90,10 @@ func At(s *Site, place string) {
 		return
 	}
 
-	if previous == 0 {
+	if previous == 0 { // the clock never is
 		s.register(place)
 	}
-	if s.isChosen(now) {
+	if runtime.SimMayBlock() && s.isChosen(now) {
 		hold(place, now, previous)
 	}
 }
@@ -134,18 +134,19 @@ func (s *Site) isChosen(now int64) bool {
 	return false
 }
 
-// isDrawn gives each site one try and then a rest, so that rare statements get about as many delays
-// as frequent ones. The rests grow with the program, such that all sites together keep to the rate.
+// isDrawn delays the first pass after a random time. Rare statements thus get about as many delays as frequent ones.
 func (s *Site) isDrawn(now int64) bool {
-	const burst = 8 // delays that may begin at once
-	interval, triesPerDelay := longest/rate, 4+sites/64
-	s.due = now + 1 + below(1+2*sites*interval/triesPerDelay)
+	// The rests grow with the program, such that all sites together keep to the rate.
+	const fewestSites = 32 // or the first statements of a program would get all delays of its start
+	rest := func() int64 { return 1 + below(2*(fewestSites+sites)*longest/rate+1) }
 
-	// While a program starts, every site is new. Delaying their usual share would keep it from ever serving.
-	if below(triesPerDelay) != 0 || busy > now+burst*interval {
-		return false
+	if s.due == 0 {
+		// A new site has rested since a little before the process began, so that a recovery gets a few delays too.
+		if s.due = max(start, began-longest) + rest(); now < s.due {
+			return false
+		}
 	}
-	busy = max(busy, now) + interval
+	s.due = now + rest()
 	return true
 }
 
@@ -160,12 +161,12 @@ func below(n int64) int64 {
 
 // hold blocks until the simulator lets the goroutine go on. An error says that the faults have ended.
 func hold(place string, now, previous int64) {
-	began := strconv.FormatInt(now, 10)
-	if syscall.Access(device+" hold "+place+" "+began+" "+strconv.FormatInt(previous, 10), 0) != nil {
+	reached := strconv.FormatInt(now, 10)
+	if syscall.Access(device+" hold "+place+" "+reached+" "+strconv.FormatInt(previous, 10), 0) != nil {
 		stopped = true
 	}
 	if watching {
-		_ = syscall.Access(device+" ran "+place+" "+began+passesAfter(now), 0)
+		_ = syscall.Access(device+" ran "+place+" "+reached+passesAfter(now), 0)
 	}
 }
 

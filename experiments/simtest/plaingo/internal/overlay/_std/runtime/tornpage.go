@@ -71,6 +71,9 @@ func simInside() bool {
 	return gp.bubble != nil && gp == gp.m.curg && gp.m.locks == 0
 }
 
+// SimMayBlock is false while a library has pinned the calling goroutine to its processor.
+func SimMayBlock() bool { return simInside() }
+
 func simMix(x uint64) uint64 {
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb

@@ -12,18 +12,19 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/search"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/faults"
 )
 
-// generator returns the function from seeds to plans of a scenario with so many servers.
-func generator(t require.TestingT, s Scenario, servers int) (run.Scenario, func(seed uint64) faults.Plan) {
+// generator returns the function from seeds to dense plans of a scenario with so many servers. It runs no program.
+func generator(t require.TestingT, s Scenario, servers int, observed observation) (run.Scenario, func(seed uint64) faults.Plan) {
 	x, sc := simulationOf(t, s, servers)
-	return sc, func(seed uint64) faults.Plan {
-		return x.varyPlan(search.Correlated{}.Name(), x.adaptPlan(search.Correlated{}.Plan(sc, seed)))
-	}
+	x.delaysStatements = !x.skips(delayFault)
+	x.delayable = func() (executables, error) { return nil, nil }
+	d := &dense{simulation: x}
+	d.observe.Do(func() { d.observed = observed })
+	return sc, func(seed uint64) faults.Plan { return d.Plan(sc, seed) }
 }
 
 func simulationOf(t require.TestingT, s Scenario, servers int) (*simulation, run.Scenario) {
@@ -42,15 +43,23 @@ func TestGeneratedPlansRespectTheScenario(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := validScenario()
 		s.RecoveryTime = time.Duration(rapid.IntRange(2000, 30000).Draw(t, "recovery")) * time.Millisecond
-		skippable := rapid.SampledFrom([]string{"kill", "power-off", "pause", "cut", "delay", "stall"})
+		skippable := rapid.SampledFrom(append(injectedFaults(), sigtermSetting, delayFault))
 		s.SkipFaults = rapid.SliceOfDistinct(skippable, rapid.ID).Draw(t, "skipped")
-		sc, generate := generator(t, s, rapid.IntRange(1, 7).Draw(t, "servers"))
+		observed := observation{timeout: s.RecoveryTime / time.Duration(rapid.IntRange(1, 200).Draw(t, "timeouts")), calls: map[*kernel.Call]int{}}
+		for _, call := range kernel.Calls {
+			observed.calls[call] = rapid.IntRange(0, 1000).Draw(t, call.Name)
+		}
+		sc, generate := generator(t, s, rapid.IntRange(1, 7).Draw(t, "servers"), observed)
 		p := generate(rapid.Uint64().Draw(t, "seed"))
 
 		requireAccepted(t, sc, p)
-		for _, hold := range holdSettings {
-			_, held := faults.Lookup(p.Config, hold.key)
-			require.False(t, held && slices.Contains(s.SkipFaults, hold.fault.String()), hold.key)
+		options, err := readOptions(p)
+		require.NoError(t, err)
+		for fault, length := range map[string]time.Duration{
+			"pause": max(options.Pause, options.Delay-ordinaryDelay), "stall": options.HoldSyncs, "delay": options.HoldMessages,
+			sigtermSetting: options.Sigterm, delayFault: options.Delay,
+		} {
+			require.False(t, length > 0 && slices.Contains(s.SkipFaults, fault), fault)
 		}
 	})
 }
@@ -85,22 +94,19 @@ func requireAccepted(t require.TestingT, sc run.Scenario, p faults.Plan) {
 	require.True(t, within, why)
 }
 
-func TestMostPlansAreSmallAndSomeAreLarge(t *testing.T) {
-	const plans = 500
-	_, generate := generator(t, validScenario(), 3)
-	var small, mostOps, mostClients int64
-	for seed := range uint64(plans) {
-		v := faults.NewValues("", generate(seed).Params)
-		ops := v.Int("ops", 0, 0, 1<<20)
-		if ops <= 160 {
-			small++
-		}
-		mostOps = max(mostOps, ops)
-		mostClients = max(mostClients, v.Int("clients", 0, 0, 1<<20))
+func TestSilenceAfter(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		times []time.Duration
+		want  time.Duration
+	}{
+		"a follower calls an election":   {[]time.Duration{0, 100 * ms, 200 * ms, 650 * ms, 660 * ms}, 450 * ms},
+		"a leader sends heartbeats":      {[]time.Duration{0, 100 * ms, 200 * ms, 300 * ms, 900 * ms}, 0},
+		"a replica only ever answers":    {[]time.Duration{0, 100 * ms, 200 * ms}, 0},
+		"nothing shows its usual rhythm": {[]time.Duration{200 * ms, 650 * ms}, 0},
+	} {
+		require.Equal(t, c.want, silenceAfter(250*ms, c.times), name)
 	}
-	require.Greater(t, small, int64(plans/2))
-	require.Greater(t, mostOps, int64(2000))
-	require.Greater(t, mostClients, int64(24))
 }
 
 func TestLeaderDetector(t *testing.T) {

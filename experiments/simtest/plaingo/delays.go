@@ -1,0 +1,199 @@
+//go:build linux && (amd64 || arm64) && !tornpage_guest
+
+package plaingo
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"tornpage/experiments/internal/run"
+	"tornpage/experiments/simtest/plaingo/internal/kernel"
+	"tornpage/faults"
+	"tornpage/internal/suggest"
+)
+
+// The settings of random delays between statements. A faults.StatementDelay is a single one.
+const (
+	delaySetting     = "statements.delay"
+	delayRateSetting = "statements.rate"
+)
+
+// delayFault is the name of delaySetting in Scenario.SkipFaults.
+const delayFault = "statement-delay"
+
+// markDelayed is reached by a server in which a delay begins.
+const markDelayed = "statement.delayed"
+
+// ordinaryDelay is the longest delay that is mere scheduling. A longer one is
+// a pause: SkipFaults can rule it out, and a server may exit because of it.
+const ordinaryDelay = 20 * time.Millisecond
+
+// heldStatement is a delay that has begun in a run.
+type heldStatement struct {
+	*kernel.HeldGoroutine
+	server string
+	length time.Duration
+	step   int // that asked for it; -1 if it was random
+
+	event, endEvent uint64
+}
+
+// plannedDelay is a StatementDelay step that no goroutine has met yet.
+type plannedDelay struct {
+	faults.StatementDelay
+	step int
+	from time.Duration
+}
+
+// planDelays reads the StatementDelay steps of the run's plan.
+func (w *world) planDelays(p faults.Plan) error {
+	for i, step := range p.Steps {
+		d, ok := step.Action.(faults.StatementDelay)
+		var err error
+		switch {
+		case !ok:
+			continue
+		case w.server(d.Host) == nil:
+			err = suggest.Unknown("server", d.Host, w.names)
+		case step.Trigger.Kind != faults.AtTime:
+			err = errors.New(`a delay needs a fixed time, such as "at 120ms"`)
+		}
+		if err != nil {
+			return fmt.Errorf("plan for %s: step %d (%v): %w", p.Scenario, i+1, d, err)
+		}
+		w.plannedDelays = append(w.plannedDelays, plannedDelay{d, i, step.Trigger.Time})
+	}
+
+	slices.SortStableFunc(w.plannedDelays, func(a, b plannedDelay) int { return cmp.Compare(a.from, b.from) })
+	return nil
+}
+
+// delaysOf returns the delays of a server's new process.
+func (w *world) delaysOf(p *serverProcess) kernel.Delays {
+	planned := map[string][]time.Duration{}
+	for _, d := range w.plannedDelays {
+		if d.Host == p.Name() {
+			planned[d.Place] = append(planned[d.Place], d.from)
+		}
+	}
+	return kernel.Delays{
+		Start: w.options.Start, Longest: w.options.Delay, Rate: w.options.DelayRate, Planned: planned,
+		Hold: func(d *kernel.HeldGoroutine) bool { return w.hold(p, d) }, Watched: w.watchesDelays,
+	}
+}
+
+// hold keeps a goroutine waiting for the length of its delay, or until the faults end. It reports whether they go on.
+func (w *world) hold(p *serverProcess, d *kernel.HeldGoroutine) bool {
+	env := w.run.Env
+	h := &heldStatement{HeldGoroutine: d, server: p.Name(), event: env.World.Event()}
+	if env.Quiet() {
+		if w.options.Delay > 0 { // even a refused request takes time, so a plan that is to run the same way needs a step for it
+			h.step, h.length = -1, time.Microsecond
+			w.heldStatements = append(w.heldStatements, h)
+		}
+		return false
+	}
+
+	h.step, h.length = w.chooseLength(p, d)
+	w.heldStatements = append(w.heldStatements, h)
+	w.held = w.held || h.length > ordinaryDelay
+	p.Logf("a goroutine waits for %v before %s", h.length, d.Place)
+	w.reachIfAwaited(p, markDelayed)
+	for end := p.Now() + h.length; p.Now() < end && !env.Quiet(); {
+		p.Sleep(min(end-p.Now(), w.RecoveryTime/20))
+	}
+	h.endEvent = env.World.Event()
+	return !env.Quiet()
+}
+
+// chooseLength takes the step that has asked for a delay, or else draws a length. Each of four halvings is equally likely.
+func (w *world) chooseLength(p *serverProcess, d *kernel.HeldGoroutine) (step int, length time.Duration) {
+	isDue := func(s plannedDelay) bool { return s.Host == p.Name() && s.Place == d.Place && s.from <= d.Reached }
+	if i := slices.IndexFunc(w.plannedDelays, isDue); i >= 0 {
+		due := w.plannedDelays[i]
+		w.plannedDelays = slices.Delete(w.plannedDelays, i, i+1)
+		return due.step, due.Length
+	}
+
+	random := p.Rand("statement delay", uint64(d.Reached))
+	length = time.Duration(random.N(1 + uint64(w.options.Delay)>>random.N(4)))
+	return -1, max(length.Truncate(10*time.Microsecond), time.Microsecond)
+}
+
+// warnOfUnmetDelays is called after a plan has run, and names its delays that held no goroutine.
+// A plan that was saved for a failure gets no warning, because its nearby schedules have other delays.
+func (x *simulation) warnOfUnmetDelays(t testing.TB, plan func() faults.Plan) {
+	t.Helper()
+	unmet := x.unmetDelays.Swap(nil)
+	if unmet == nil {
+		return
+	}
+	if expected, _, _ := run.ExpectedOf(plan()); expected.Check != "" {
+		return
+	}
+	for _, d := range *unmet {
+		warn(t, fmt.Sprintf("step %d (%v) had no effect: no goroutine reached a statement that starts on this line between %v and the plan's quiet step",
+			d.step+1, d.StatementDelay, d.from))
+	}
+}
+
+// withDelaysAsSteps returns a plan that runs exactly as p does up to its failure, but has a step for each random delay.
+// Shrinking can then remove them one by one. Operations keep their times, so the others stay where they were.
+func (x *simulation) withDelaysAsSteps(sc run.Scenario, p faults.Plan) faults.Plan {
+	if _, ok := faults.Lookup(p.Config, delaySetting); !ok {
+		return p
+	}
+	var w *world
+	failed, err := x.rerun(sc, p, run.Options{}, func(started *world) { w = started })
+	if err != nil {
+		return p
+	}
+
+	p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return kv.Key == delaySetting || kv.Key == delayRateSetting })
+	p.Steps = slices.Clone(p.Steps)
+	for _, h := range w.heldStatements {
+		if h.step < 0 && h.event <= run.ShownAt(failed) {
+			delay := faults.StatementDelay{Host: h.server, Place: h.Place, Length: h.length}
+			p.Steps = append(p.Steps, faults.Step{Trigger: faults.At(h.stepTime()), Action: delay})
+		}
+	}
+	return p
+}
+
+// stepTime returns a round time from which the held goroutine was the first to reach its statement.
+// It is early, because without other delays and operations the goroutine may get there a little sooner.
+func (h *heldStatement) stepTime() time.Duration {
+	margin := min((h.Reached-max(h.Previous, 0))/2, h.length)
+	for unit := time.Millisecond; ; unit /= 10 {
+		if unit <= margin || unit == time.Nanosecond {
+			return (h.Reached - margin/2).Truncate(unit)
+		}
+	}
+}
+
+// withRandomDelays replaces the StatementDelay steps of a plan by random delays of about their length.
+// Almost any edit of a program moves its lines, and the steps would then test nothing.
+func withRandomDelays(p faults.Plan) faults.Plan {
+	var longest time.Duration
+	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s faults.Step) bool {
+		d, ok := s.Action.(faults.StatementDelay)
+		longest = max(longest, d.Length)
+		return ok
+	})
+	if longest == 0 {
+		return p
+	}
+
+	limit := time.Minute
+	if longest <= ordinaryDelay {
+		limit = ordinaryDelay
+	}
+	p.Config = faults.WithValues(p.Config,
+		faults.KV{Key: delaySetting, Value: faults.FormatDuration(min(4*longest, limit))},
+		faults.KV{Key: delayRateSetting, Value: "6"})
+	return p
+}
