@@ -26,7 +26,7 @@ var statementDelayDescriptor = &descriptor[StatementDelay]{
 	simulate: func(w OnSim, d StatementDelay, _ bool) { w.NoteFault(d.String()) },
 	phrase:   "a delayed goroutine in",
 	wording: func(d StatementDelay, _ bool) faultinfo.Wording {
-		text := fmt.Sprintf("In %s, the next goroutine that reaches %s will wait for %s.", d.Host, d.Place, FormatDuration(d.Length))
+		text := fmt.Sprintf("In %s, the next goroutine that reaches %s will wait for %v.", d.Host, d.Place, d.Length)
 		return faultinfo.Wording{Text: text, Lane: d.Host, Harm: faultinfo.Disruption}
 	},
 	parse: (*parser).statementDelay,

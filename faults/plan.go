@@ -50,6 +50,9 @@ func (p Plan) QuietAt() (time.Duration, bool) {
 		if !s.idle && Disturbs(p.Steps[i].Action) {
 			last = max(last, s.ends)
 		}
+		if _, waits := p.Steps[i].Action.(StatementDelay); waits { // for a goroutine, which may come at any time
+			last = never
+		}
 	}
 	last = min(last, quietTime(p))
 	return last, last != never

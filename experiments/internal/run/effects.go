@@ -118,6 +118,16 @@ func diskOf(action faults.Action) faults.DiskName {
 	return faults.DiskName{Machine: info.On.Name, Disk: info.Disk}
 }
 
+// unfired returns the steps that have not acted, in order. A delay acts only once it holds a goroutine.
+func (x *Run) unfired() []int {
+	steps := x.inj.Unfired()
+	if x.System.UnmetDelays != nil {
+		steps = append(steps, x.System.UnmetDelays()...)
+		slices.Sort(steps)
+	}
+	return slices.Compact(steps)
+}
+
 // beyondBudget says how the faults that took effect exceed a budget, or returns "".
 func beyondBudget(r *Result, budget faults.Budget) string {
 	var effective []faults.Step

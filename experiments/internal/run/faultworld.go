@@ -56,7 +56,7 @@ func (x *Run) checkSteps() error {
 		if _, isCall := step.Action.(faults.Call); isCall && x.System.SetCallFaults == nil {
 			err = cmp.Or(err, fmt.Errorf("step %d (%v): %w", i+1, step.Action, faults.ErrNoCalls))
 		}
-		if _, isDelay := step.Action.(faults.StatementDelay); isDelay && x.System.SetCallFaults == nil {
+		if _, isDelay := step.Action.(faults.StatementDelay); isDelay && x.System.UnmetDelays == nil {
 			err = cmp.Or(err, fmt.Errorf("step %d (%v): %w", i+1, step.Action, faults.ErrNoStatements))
 		}
 	}

@@ -60,7 +60,7 @@ func (x *Run) result(why sim.Why) *Result {
 	r := &Result{
 		Plan: x.Plan, Why: why, Failure: x.World.Failure(), History: &x.Recorder.History,
 		Hash: x.World.Hash(), Events: x.World.Event(), Virtual: x.World.Now(),
-		Marks: x.World.Marks(), Struck: x.struck(), Unfired: x.inj.Unfired(), Effects: x.effects.finish(), Crashes: x.World.Crashes(),
+		Marks: x.World.Marks(), Struck: x.struck(), Unfired: x.unfired(), Effects: x.effects.finish(), Crashes: x.World.Crashes(),
 		Protocol: x.protocol, Syncs: x.syncs, Interrupted: x.Interrupted, FinalEvent: x.finalEvent, forkedAt: x.forkedAt,
 		Refusals: x.Recorder.History.Exits, Evidence: x.System.Evidence,
 	}

@@ -87,6 +87,8 @@ type System struct {
 	Operate    func(faults.Operator)
 
 	SetCallFaults func(faults.Call)
+	// UnmetDelays returns the faults.StatementDelay steps that have held no goroutine. If it is nil, such steps are refused.
+	UnmetDelays func() []int
 }
 
 // Procedure is how a simulated run proceeds: Checked, or a measured or long run of package bench.

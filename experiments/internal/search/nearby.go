@@ -82,10 +82,7 @@ func (n Nearby) search(ctx context.Context, m *run.Traced, check string, enough 
 		limit, budget, enough = n.Runs, math.MaxUint64, func(*NearbyResult) bool { return false }
 	}
 
-	strategy, seen := nearby{m.Plan}, map[uint64]bool{m.Hash: true}
-	if n.Generalize != nil {
-		strategy.saved = n.Generalize(m.Plan)
-	}
+	strategy, seen := nearby{saved: m.Plan, generalize: n.Generalize}, map[uint64]bool{m.Hash: true}
 	var attempts, events uint64
 	each := func(r *Row) error {
 		attempts++

@@ -48,7 +48,7 @@ func TestNearbyPlansAreValid(t *testing.T) {
 		saved := sc.Plan(seed)
 		before := faults.Print(saved)
 		for n := uint64(1); n <= usualRuns; n++ {
-			p, err := faults.Parse("nearby", faults.Print(nearby{saved}.Plan(sc, n)))
+			p, err := faults.Parse("nearby", faults.Print(nearby{saved: saved}.Plan(sc, n)))
 			require.NoError(t, err)
 			require.NoError(t, sc.CheckPlan(p))
 			require.Len(t, p.Steps, len(saved.Steps))

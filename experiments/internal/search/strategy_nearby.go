@@ -14,7 +14,10 @@ import (
 //
 // Other seeds alone would not do. A shrunk plan has no operation to spare, and its faults
 // count writes or events, of which an edited program makes more or fewer.
-type nearby struct{ saved faults.Plan }
+type nearby struct {
+	saved      faults.Plan
+	generalize func(faults.Plan) faults.Plan // may be nil
+}
 
 func (nearby) Name() string { return "nearby" }
 func (nearby) About() string {
@@ -36,6 +39,9 @@ func (s nearby) Plan(sc run.Scenario, n uint64) faults.Plan {
 	}
 	if r.Chance(1, 2) {
 		p = addOperations(sc, p)
+	}
+	if s.generalize != nil {
+		p = s.generalize(p)
 	}
 	return run.ShrunkFrom(p, s.saved)
 }

@@ -13,6 +13,8 @@ type Extension interface {
 	faults.Operable
 	// SetCallFaults receives the faults of a server's calls whenever they change.
 	SetCallFaults(faults.Call)
+	// UnmetDelays returns the indexes of the faults.StatementDelay steps that have held no goroutine.
+	UnmetDelays() []int
 
 	// Client is called at each boot of a client's process. The returned function
 	// runs one operation of the plan, and returns nil if that committed.

@@ -74,7 +74,7 @@ func (c *Spec) Install(x *run.Run) (_ *Workload, err error) {
 			return nil, err
 		}
 		e.evidence.extension, x.System.Operate = e.extension, e.extension.Operate
-		x.System.SetCallFaults = e.extension.SetCallFaults
+		x.System.SetCallFaults, x.System.UnmetDelays = e.extension.SetCallFaults, e.extension.UnmetDelays
 		e.NoBackoff = true
 	}
 	return e.workload, nil

@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"testing"
 	"time"
 
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
 	"tornpage/internal/suggest"
+	"tornpage/sim/draw"
 )
 
 // The settings of random delays between statements. A faults.StatementDelay is a single one.
@@ -39,7 +39,8 @@ type heldStatement struct {
 	length time.Duration
 	step   int // that asked for it; -1 if it was random
 
-	event, endEvent uint64
+	event   uint64
+	resumed bool // its process has outlived it
 }
 
 // plannedDelay is a StatementDelay step that no goroutine has met yet.
@@ -106,7 +107,7 @@ func (w *world) hold(p *serverProcess, d *kernel.HeldGoroutine) bool {
 	for end := p.Now() + h.length; p.Now() < end && !env.Quiet(); {
 		p.Sleep(min(end-p.Now(), w.RecoveryTime/20))
 	}
-	h.endEvent = env.World.Event()
+	h.resumed = p.server.process == p
 	return !env.Quiet()
 }
 
@@ -124,21 +125,12 @@ func (w *world) chooseLength(p *serverProcess, d *kernel.HeldGoroutine) (step in
 	return -1, max(length.Truncate(10*time.Microsecond), time.Microsecond)
 }
 
-// warnOfUnmetDelays is called after a plan has run, and names its delays that held no goroutine.
-// A plan that was saved for a failure gets no warning, because its nearby schedules have other delays.
-func (x *simulation) warnOfUnmetDelays(t testing.TB, plan func() faults.Plan) {
-	t.Helper()
-	unmet := x.unmetDelays.Swap(nil)
-	if unmet == nil {
-		return
+// UnmetDelays implements userrun.Extension.
+func (w *world) UnmetDelays() (steps []int) {
+	for _, d := range w.plannedDelays {
+		steps = append(steps, d.step)
 	}
-	if expected, _, _ := run.ExpectedOf(plan()); expected.Check != "" {
-		return
-	}
-	for _, d := range *unmet {
-		warn(t, fmt.Sprintf("step %d (%v) had no effect: no goroutine reached a statement that starts on this line between %v and the plan's quiet step",
-			d.step+1, d.StatementDelay, d.from))
-	}
+	return steps
 }
 
 // withDelaysAsSteps returns a plan that runs exactly as p does up to its failure, but has a step for each random delay.
@@ -188,12 +180,14 @@ func withRandomDelays(p faults.Plan) faults.Plan {
 		return p
 	}
 
+	// The race may need long delays or many, and too many hide it. So the seeds differ in both.
+	r := draw.New(p.Seed, "plaingo", "nearby delays")
 	limit := time.Minute
 	if longest <= ordinaryDelay {
 		limit = ordinaryDelay
 	}
 	p.Config = faults.WithValues(p.Config,
-		faults.KV{Key: delaySetting, Value: faults.FormatDuration(min(4*longest, limit))},
-		faults.KV{Key: delayRateSetting, Value: "6"})
+		faults.KV{Key: delaySetting, Value: faults.FormatDuration(min(oneOf[time.Duration](&r, 1, 2, 4)*longest, limit))},
+		faults.KV{Key: delayRateSetting, Value: oneOf(&r, "8", "24", "64")})
 	return p
 }

@@ -18,12 +18,15 @@ import (
 
 const (
 	mostDelayReruns    = 8 // to find the delays on which a failure depends
-	mostUnprovenDelays = 3 // that are shown if more than that are left
+	mostUnprovenDelays = 3 // that are shown if no single one is known to matter
 	mostShownFunctions = 6 // that ran during one delay
 )
 
 // explainDelays returns the lines of a report that name each delay without which the plan passes, and what ran meanwhile.
 func (x *simulation) explainDelays(sc run.Scenario, failed *run.Traced) (lines []string) {
+	if _, ok := faults.Lookup(failed.Plan.Config, delaySetting); ok {
+		return []string{"delay: goroutines are delayed at random in this plan; shrinking shows whether the failure needs that, and where"}
+	}
 	if !slices.ContainsFunc(failed.Plan.Steps, isDelay) || x.monitor.SawLoop() {
 		return nil
 	}
@@ -40,22 +43,24 @@ func (x *simulation) explainDelays(sc run.Scenario, failed *run.Traced) (lines [
 
 	isCandidate := func(h *heldStatement) bool { return h.step >= 0 && h.event <= run.ShownAt(failed) }
 	candidates := slices.DeleteFunc(exact.heldStatements, func(h *heldStatement) bool { return !isCandidate(h) })
-	left := len(candidates)
-	if left > mostDelayReruns { // a rerun without one of them would pass merely because it has another schedule
-		candidates = candidates[left-mostUnprovenDelays:]
-		lines = append(lines, fmt.Sprintf("delay: %d delays are too many to tell which matter; these are the last", left))
+	passes := func(p faults.Plan) bool {
+		m, err := sc.Trace(p, run.Options{})
+		return err == nil && m.Worst().Green()
 	}
 
-	for _, h := range candidates {
-		text := fmt.Sprintf("delay: a goroutine of %s waits for %v before %s, from event %d", h.server, h.length, h.Place, h.event)
-		if left <= mostDelayReruns {
-			if without, err := sc.Trace(failed.Plan.Removed(h.step), run.Options{}); err != nil || !without.Worst().Green() {
-				continue
-			}
-			text += "; the plan passes without that"
-		}
+	// Among many delays, a rerun without one would pass merely because it has another schedule.
+	shown, proof := []*heldStatement(nil), "; the plan passes without that"
+	if len(candidates) <= mostDelayReruns {
+		shown = slices.DeleteFunc(slices.Clone(candidates), func(h *heldStatement) bool { return !passes(failed.Plan.Removed(h.step)) })
+	}
+	if len(shown) == 0 && passes(failed.Plan.WithSteps(slices.DeleteFunc(slices.Clone(failed.Plan.Steps), isDelay))) {
+		shown, proof = candidates[max(0, len(candidates)-mostUnprovenDelays):], ""
+		lines = append(lines, fmt.Sprintf("delay: the plan passes without its %s; the last ones follow, and more shrinking may show which matter",
+			format.Plural(len(candidates), "delay")))
+	}
 
-		lines = append(lines, text)
+	for _, h := range shown {
+		lines = append(lines, fmt.Sprintf("delay: a goroutine of %s waits for %v before %s, from event %d%s", h.server, h.length, h.Place, h.event, proof))
 		if i := slices.IndexFunc(watched.heldStatements, func(w *heldStatement) bool { return w.step == h.step }); i >= 0 {
 			lines = append(lines, describeHeld(watched.heldStatements[i])...)
 		}
@@ -74,7 +79,7 @@ func describeHeld(h *heldStatement) (lines []string) {
 		lines = append(lines, "    in "+call)
 	}
 	switch {
-	case h.endEvent == 0:
+	case !h.resumed:
 		return append(lines, "  meanwhile: the process ended")
 	case len(h.Meanwhile) == 0:
 		return append(lines, "  meanwhile: "+h.server+" ran no other statement that can be delayed")

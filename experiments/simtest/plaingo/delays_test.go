@@ -5,6 +5,7 @@ package plaingo_test
 import (
 	"log"
 	"net/http"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -52,7 +53,19 @@ func TestOnlyLongDelaysExcuseAnExit(t *testing.T) {
 			}
 		})))
 	})
-	const step = onlyReads + "\nat 100ms delay store plaingo_test/delays_test.go:50 "
+	const step = onlyReads + "\nat 100ms delay store plaingo_test/delays_test.go:51 "
 	replay(t, s, step+"20ms", `exits broken.*too slow`)
 	replay(t, s, step+"21ms", `(?s)too slow.*is green`)
+}
+
+func TestSpinLockOutlastsADelay(t *testing.T) {
+	var locked atomic.Bool
+	s := readOnly(func() {
+		log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+			for !locked.CompareAndSwap(false, true) {
+			}
+			locked.Store(false)
+		})))
+	})
+	replay(t, s, "ops=40 writes=0 think=20ms\nat 20ms delay store plaingo_test/delays_test.go:67 200ms", `(?s)waits for 200ms.*is green`)
 }

@@ -57,7 +57,6 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 			Ran: func(sc run.Scenario, plan func() faults.Plan) {
 				t.Helper()
 				x.notePlan(sc, plan)
-				x.warnOfUnmetDelays(t, plan)
 				x.exportIfAsked(t, sc, plan)
 			},
 			Passed: func(s driver.Summary) {

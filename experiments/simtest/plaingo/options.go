@@ -59,10 +59,8 @@ var ownSettings = sync.OnceValue(func() (keys []string) {
 	return keys
 })
 
-// lastsUntilQuiet reports whether a plan has lastingSettings, or a delay, which waits for a goroutine.
-func lastsUntilQuiet(p faults.Plan) bool {
-	isLasting := func(kv faults.KV) bool { return slices.Contains(lastingSettings, kv.Key) }
-	return slices.ContainsFunc(p.Config, isLasting) || slices.ContainsFunc(p.Steps, isDelay)
+func hasLastingSettings(p faults.Plan) bool {
+	return slices.ContainsFunc(p.Config, func(kv faults.KV) bool { return slices.Contains(lastingSettings, kv.Key) })
 }
 
 // readOptions reads the settings of a plan that apply to the whole run.

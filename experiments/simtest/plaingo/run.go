@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -32,10 +31,9 @@ type simulation struct {
 	programs map[string]program // by the names of Scenario.serverPrograms, and clientProgram
 	space    faults.Space       // of the scenario, once newScenario has made it
 
-	preemptible      func() (executables, error)    // builds the servers for statementSetting
-	delayable        func() (executables, error)    // builds them with delay points
-	delaysStatements bool                           // generated plans have delaySetting
-	unmetDelays      atomic.Pointer[[]plannedDelay] // of the latest run that had any
+	preemptible      func() (executables, error) // builds the servers for statementSetting
+	delayable        func() (executables, error) // builds them with delay points
+	delaysStatements bool                        // generated plans have delaySetting
 	codeCoverage
 
 	keyValue  contract.KeyValue
@@ -134,7 +132,7 @@ func (x *simulation) custom() *userrun.Spec {
 		Budget: faults.LocalBudget(), Settings: x.settings(), RecoveryTime: x.RecoveryTime,
 		UnvariedSettings: ownSettings(),
 		Next:             x.keyValue.Vary, Extend: x.newWorld, OptionalMarks: x.markNames(), FinalCrash: x.finalCrash(),
-		LastsUntilQuiet: lastsUntilQuiet, Profile: faults.Profile{StaleViews: true},
+		LastsUntilQuiet: hasLastingSettings, Profile: faults.Profile{StaleViews: true},
 	}
 	c.Budget.Claims[0].Kinds = slices.DeleteFunc(c.Budget.Claims[0].Kinds, func(k faults.Kind) bool { return x.skips(k.String()) })
 	c.World.Net.BreakAfter = x.scale(400 * time.Millisecond)

@@ -247,9 +247,6 @@ func (w *world) Verdicts() (all []checkers.Verdict) {
 	for _, each := range w.contracts {
 		all = append(all, each.Check(&w.run)...)
 	}
-	if len(w.plannedDelays) > 0 {
-		w.unmetDelays.Store(&w.plannedDelays)
-	}
 	if w.Durability == DurabilityPrefix {
 		w.coverage.addRestarts(&w.run)
 	}

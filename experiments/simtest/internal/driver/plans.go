@@ -94,6 +94,7 @@ func (d *Driver) replay(file string, opt run.Options) bool {
 		b.ReportMetric(m.Virtual.Seconds(), "simulated-s/op")
 	}
 	if m.Worst().Green() {
+		d.warnOfUnmetDelays(m)
 		passed := d.confirmPass(m, file)
 		if passed && d.opt.plan != "" {
 			d.t.Attr("tornpage.hash", hashOf(m))

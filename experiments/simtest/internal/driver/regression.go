@@ -69,6 +69,20 @@ func (d *Driver) confirmPass(m *run.Traced, file string) bool {
 	return true
 }
 
+// warnOfUnmetDelays names the delays of a passing plan that held no goroutine. A plan that
+// was saved for a failure gets no warning, because its nearby schedules have other delays.
+func (d *Driver) warnOfUnmetDelays(m *run.Traced) {
+	d.t.Helper()
+	if search.IsInconclusive(m) {
+		return
+	}
+	for _, i := range m.Unfired {
+		if delay, ok := m.Plan.Steps[i].Action.(faults.StatementDelay); ok {
+			d.t.Logf("warning: step %d (%v) had no effect: no statement starts at that place, or no goroutine reached it before the faults ended", i+1, delay)
+		}
+	}
+}
+
 func (d *Driver) needsNearby(m *run.Traced) bool {
 	if d.opt.nearby != automatic {
 		return d.opt.nearby > 0

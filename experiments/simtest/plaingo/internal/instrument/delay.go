@@ -11,31 +11,29 @@ import (
 // DelayPackage is the import path of what the points of DelaySource call. Its source is in overlay/_std/delay.
 const DelayPackage = "testing/simdelay"
 
-// DelaySource returns a file with delay points, or nil if it has no place for one.
+// DelaySource returns a file with delay points, or nil if it has no place for one. Their places begin with the prefix.
 // The points inside expressions are generic functions, so a file for Go before 1.18 gets none of those.
-func DelaySource(name string, source []byte, hasGenerics bool) ([]byte, error) {
+func DelaySource(prefix, name string, source []byte, hasGenerics bool) ([]byte, error) {
 	sites := fmt.Sprintf("_tornpageSites%08x", crc32.ChecksumIEEE([]byte(filepath.Base(name))))
-	points := &delayPoints{array: sites, taken: map[string]bool{}}
-	return edit(name, source, editor{imported: DelayPackage, points: points, inExpressions: hasGenerics})
+	points := &delayPoints{prefix: prefix, array: sites, taken: map[string]bool{}}
+	return edit(name, source, editor{imported: DelayPackage, points: points, inEmptyLoops: true, inExpressions: hasGenerics})
 }
 
 // delayPoints gives each point of a file its own element of an array, so that no two share their state.
 type delayPoints struct {
-	array string
-	count int
-	taken map[string]bool // places
+	prefix string
+	array  string
+	count  int
+	taken  map[string]bool // places
 }
 
 // notInPlans matches the characters that a word of a plan cannot safely have.
 var notInPlans = regexp.MustCompile(`[^\w./:-]`)
 
-// arguments returns the state and the place of a point, such as "raft/node.go:42". Package main is left out, and only
+// arguments returns the state and the place of a point, such as "raft/node.go:42". Only
 // the further points of a line have a column. A place does not depend on the folder, so a plan replays in any checkout.
-func (p *delayPoints) arguments(pkg string, at token.Position) string {
-	place := fmt.Sprintf("%s:%d", filepath.Base(at.Filename), at.Line)
-	if pkg != "main" {
-		place = pkg + "/" + place
-	}
+func (p *delayPoints) arguments(at token.Position) string {
+	place := fmt.Sprintf("%s%s:%d", p.prefix, filepath.Base(at.Filename), at.Line)
 	if p.taken[place] {
 		place += fmt.Sprint(":", at.Column)
 	}

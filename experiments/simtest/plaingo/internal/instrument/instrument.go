@@ -42,16 +42,16 @@ type editor struct {
 	imported      string // the package that the points call
 	points        points
 	inExpressions bool
+	inEmptyLoops  bool
 
 	file       *token.File
-	pkg        string
 	insertions []insertion
 }
 
 // points is a kind of point.
 type points interface {
-	// arguments returns those of the next point, after any result. pkg is the name of the file's package.
-	arguments(pkg string, at token.Position) string
+	// arguments returns those of the next point, after any result.
+	arguments(at token.Position) string
 	// declarations returns what the points so far need at the end of their file.
 	declarations() string
 }
@@ -64,7 +64,7 @@ func Source(name string, source []byte) ([]byte, error) {
 type preemptPoints struct{}
 
 // arguments returns the number and the name of a point. Neither depends on the folder, so a plan replays in any checkout.
-func (preemptPoints) arguments(_ string, at token.Position) string {
+func (preemptPoints) arguments(at token.Position) string {
 	place := fmt.Sprintf("%s:%d", filepath.Base(at.Filename), at.Line)
 	return fmt.Sprintf("%d, %q", uint16(crc32.ChecksumIEEE(fmt.Append(nil, place, ":", at.Column))), place)
 }
@@ -78,7 +78,7 @@ func edit(name string, source []byte, e editor) ([]byte, error) {
 		return nil, err
 	}
 
-	e.file, e.pkg = files.File(parsed.Pos()), parsed.Name.Name
+	e.file = files.File(parsed.Pos())
 	ast.Inspect(parsed, e.visit)
 	if len(e.insertions) == 0 {
 		return nil, nil
@@ -100,7 +100,7 @@ func (e *editor) insert(at token.Pos, text string) {
 }
 
 func (e *editor) arguments(at token.Pos) string {
-	return e.points.arguments(e.pkg, e.file.Position(at))
+	return e.points.arguments(e.file.Position(at))
 }
 
 func (e *editor) visit(node ast.Node) bool {
@@ -108,6 +108,10 @@ func (e *editor) visit(node ast.Node) bool {
 	case *ast.FuncDecl: // the stack of such a function must not grow
 		isNosplit := func(c *ast.Comment) bool { return strings.HasPrefix(c.Text, "//go:nosplit") }
 		return n.Doc == nil || !slices.ContainsFunc(n.Doc.List, isNosplit)
+	case *ast.ForStmt: // it may spin until a delayed goroutine goes on
+		if e.inEmptyLoops && !slices.ContainsFunc(n.Body.List, getsPoint) {
+			e.insert(n.Body.Lbrace+1, e.point(n.Body.Lbrace))
+		}
 	case *ast.BlockStmt:
 		e.precede(n.List)
 	case *ast.CaseClause:
@@ -129,12 +133,22 @@ func (e *editor) visit(node ast.Node) bool {
 
 func (e *editor) precede(statements []ast.Stmt) {
 	for _, s := range statements {
-		switch s.(type) {
-		case *ast.CaseClause, *ast.CommClause, *ast.EmptyStmt, *ast.BranchStmt:
-		default:
-			e.insert(s.Pos(), fmt.Sprintf("%s.At(%s); ", alias, e.arguments(s.Pos())))
+		if getsPoint(s) {
+			e.insert(s.Pos(), e.point(s.Pos()))
 		}
 	}
+}
+
+func getsPoint(s ast.Stmt) bool {
+	switch s.(type) {
+	case *ast.CaseClause, *ast.CommClause, *ast.EmptyStmt, *ast.BranchStmt:
+		return false
+	}
+	return true
+}
+
+func (e *editor) point(at token.Pos) string {
+	return fmt.Sprintf("%s.At(%s); ", alias, e.arguments(at))
 }
 
 // follow adds a point after an expression that has one value, if it looks like an atomic operation.

@@ -54,8 +54,8 @@ func TestSource(t *testing.T) {
 
 func TestDelaySource(t *testing.T) {
 	const source = "package raft\n\nfunc f() {\n\tn.Store(n.Load() + 1)\n\tif ok { return }\n}"
-	places := func(source string, hasGenerics bool) (all []string) {
-		edited, err := DelaySource("/any/folder/my node.go", []byte(source), hasGenerics)
+	places := func(prefix string, hasGenerics bool) (all []string) {
+		edited, err := DelaySource(prefix, "/any/folder/my node.go", []byte(source), hasGenerics)
 		require.NoError(t, err)
 		for _, match := range regexp.MustCompile(`\[\d+\], "(.*?)"`).FindAllSubmatch(edited, -1) {
 			all = append(all, string(match[1]))
@@ -64,8 +64,8 @@ func TestDelaySource(t *testing.T) {
 		return all
 	}
 
-	require.Equal(t, []string{"raft/my_node.go:4", "raft/my_node.go:4:17", "raft/my_node.go:5", "raft/my_node.go:5:10"}, places(source, true))
-	require.Equal(t, []string{"my_node.go:4", "my_node.go:5", "my_node.go:5:10"}, places(strings.Replace(source, "raft", "main", 1), false))
+	require.Equal(t, []string{"raft/my_node.go:4", "raft/my_node.go:4:17", "raft/my_node.go:5", "raft/my_node.go:5:10"}, places("raft/", true))
+	require.Equal(t, []string{"my_node.go:4", "my_node.go:5", "my_node.go:5:10"}, places("", false))
 }
 
 func FuzzSource(f *testing.F) {
@@ -77,7 +77,7 @@ func FuzzSource(f *testing.F) {
 			require.NoError(t, err)
 			require.Equal(t, strings.Count(source, "\n"), strings.Count(string(edited), "\n"))
 
-			edited, _ = DelaySource("p.go", []byte(source), true)
+			edited, _ = DelaySource("", "p.go", []byte(source), true)
 			_, err = parser.ParseFile(token.NewFileSet(), "p.go", edited, 0)
 			require.NoError(t, err)
 		}

@@ -79,6 +79,28 @@ func mainPackage(all []Package) Package {
 	return all[slices.IndexFunc(all, func(p Package) bool { return !p.DepOnly })]
 }
 
+// placePrefix returns what stands before a file's name in the places of a package: nothing for
+// package main, and otherwise its name. If another package has that name and
+// one of its files too, it is as much of the import path as tells them apart.
+func placePrefix(p Package, all []Package) string {
+	rivals := slices.DeleteFunc(slices.Clone(all), func(other Package) bool {
+		sharesFile := slices.ContainsFunc(other.GoFiles, func(name string) bool { return slices.Contains(p.GoFiles, name) })
+		return other.ImportPath == p.ImportPath || other.Name != p.Name || !sharesFile
+	})
+	if len(rivals) == 0 {
+		return strings.TrimPrefix(p.Name+"/", "main/")
+	}
+
+	folders := strings.Split(p.ImportPath, "/")
+	for i := len(folders) - 2; i > 0; i-- {
+		suffix := strings.Join(folders[i:], "/")
+		if !slices.ContainsFunc(rivals, func(other Package) bool { return strings.HasSuffix("/"+other.ImportPath, "/"+suffix) }) {
+			return suffix + "/"
+		}
+	}
+	return p.ImportPath + "/"
+}
+
 // delayFlags writes instrumented copies of source files to dir, and returns the flags of "go build" that use them.
 // If the go command would run inside the module cache, it moves the target to a copy of that module.
 func (t *Toolchain) delayFlags(ctx context.Context, target *Target, dir string) ([]string, error) {
@@ -101,8 +123,9 @@ func (t *Toolchain) delayFlags(ctx context.Context, target *Target, dir string) 
 
 	for _, p := range delayed {
 		hasGenerics := version.Compare("go"+p.Module.GoVersion, "go1.18") >= 0
+		prefix := placePrefix(p, delayed)
 		addPoints := func(file string, source []byte) ([]byte, error) {
-			return instrument.DelaySource(file, source, hasGenerics)
+			return instrument.DelaySource(prefix, file, source, hasGenerics)
 		}
 		for _, name := range p.GoFiles {
 			if p.isDependency && strings.Contains(name, ".pb.") { // generated for protocol buffers: much code, and no shared state

@@ -214,3 +214,19 @@ func TestDelaysInLibraries(t *testing.T) {
 		require.Equal(t, []string{serverPoint}, delayPoints(t, toolchain, target, ""))
 	})
 }
+
+func TestPlacePrefixesDiffer(t *testing.T) {
+	all := []Package{
+		{ImportPath: "example.com/store", Name: "main", GoFiles: []string{"main.go"}},
+		{ImportPath: "example.com/raft/v3", Name: "raft", GoFiles: []string{"node.go"}},
+		{ImportPath: "example.com/store/raft", Name: "raft", GoFiles: []string{"glue.go"}},
+		{ImportPath: "example.com/store/a/util", Name: "util", GoFiles: []string{"util.go"}},
+		{ImportPath: "example.com/store/b/util", Name: "util", GoFiles: []string{"util.go"}},
+		{ImportPath: "example.com/other/b/util", Name: "util", GoFiles: []string{"util.go"}},
+	}
+	var prefixes []string
+	for _, p := range all {
+		prefixes = append(prefixes, placePrefix(p, all))
+	}
+	require.Equal(t, []string{"", "raft/", "raft/", "a/util/", "store/b/util/", "other/b/util/"}, prefixes)
+}

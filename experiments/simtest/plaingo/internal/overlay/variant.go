@@ -34,10 +34,10 @@ var ErrNoOwnPackages = errors.New("the program has no packages outside the modul
 
 // Package is the part of the output of "go list" that a Variant needs.
 type Package struct {
-	ImportPath, Dir   string
-	Standard, DepOnly bool
-	GoFiles           []string
-	Module            module
+	ImportPath, Name, Dir string
+	Standard, DepOnly     bool
+	GoFiles               []string
+	Module                module
 
 	isDependency bool // the user does not edit its source
 	inTarget     bool // it is in or below the folder of the target
@@ -48,7 +48,7 @@ var simulatorModule, _, _ = strings.Cut(reflect.TypeFor[Variant]().PkgPath(), "e
 
 // Packages lists all packages of a program. The target's Dir must be absolute.
 func (t *Toolchain) Packages(ctx context.Context, target Target) (all []Package, err error) {
-	const fields = "-json=ImportPath,Dir,Standard,DepOnly,GoFiles,Module"
+	const fields = "-json=ImportPath,Name,Dir,Standard,DepOnly,GoFiles,Module"
 	text, err := output(t.command(ctx, target, "list", "-deps", fmt.Sprint("-test=", target.Test), fields))
 	if err != nil {
 		return nil, err

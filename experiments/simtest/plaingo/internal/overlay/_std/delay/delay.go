@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // These repeat the constants of package kernel, which describes them.
@@ -54,6 +55,8 @@ var (
 
 	sites   int64 // that the program has reached
 	watched []*watchedSite
+	waiting int // goroutines
+	spins   int // since the last delay began
 	began   = *runtime.SimClock()
 )
 
@@ -86,6 +89,9 @@ func numbers(text string) (all []int64) {
 func At(s *Site, place string) {
 	now, previous := *runtime.SimClock(), s.last
 	s.last = now
+	if waiting > 0 && now-previous < int64(time.Microsecond) {
+		spin()
+	}
 	if now < s.due {
 		return
 	}
@@ -95,6 +101,15 @@ func At(s *Site, place string) {
 	}
 	if runtime.SimMayBlock() && s.isChosen(now) {
 		hold(place, now, previous)
+	}
+}
+
+// spin is called in tight loops while a goroutine waits. Computing takes no simulated
+// time, so a loop that spins on a lock of that goroutine would keep its delay from ever ending.
+func spin() {
+	const passesPerSleep, longestSleep = 20_000, 10 * time.Millisecond
+	if spins++; spins%passesPerSleep == 0 && runtime.SimMayBlock() {
+		time.Sleep(min(time.Duration(spins/passesPerSleep)*time.Millisecond, longestSleep))
 	}
 }
 
@@ -162,9 +177,12 @@ func below(n int64) int64 {
 // hold blocks until the simulator lets the goroutine go on. An error says that the faults have ended.
 func hold(place string, now, previous int64) {
 	reached := strconv.FormatInt(now, 10)
+	waiting, spins = waiting+1, 0
 	if syscall.Access(device+" hold "+place+" "+reached+" "+strconv.FormatInt(previous, 10), 0) != nil {
 		stopped = true
 	}
+	waiting--
+
 	if watching {
 		_ = syscall.Access(device+" ran "+place+" "+reached+passesAfter(now), 0)
 	}
