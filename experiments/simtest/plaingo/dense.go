@@ -64,7 +64,7 @@ func (d *dense) Plan(sc run.Scenario, seed uint64) faults.Plan {
 	g := &denseBuilder{planBuilder: d.newBuilder(faults.Plan{Scenario: sc.Name, Seed: seed, Comment: []string{"dense: " + kind}}, seed)}
 	g.start, g.timeout, g.calls = d.observed.ready, d.observed.timeout, d.observed.calls
 	size := 1
-	if g.Chance(1, 20) && seed > uint64(2*len(kinds)) { // a plain "go test" has no room for it
+	if g.Chance(1, 32) && seed > uint64(2*len(kinds)) { // a plain "go test" has no room for it
 		size = 8
 	}
 	g.drawSettings()
@@ -103,6 +103,10 @@ func (g *denseBuilder) drawSettings() {
 	g.configure("restart.delay", faults.FormatDuration(g.timeout/8))
 	g.configure(startSetting, faults.FormatDuration(g.start))
 }
+
+// drawClients returns a number of clients. Many meet most often. But some mistakes need
+// several operations of one client in a row, which only a few clients leave undisturbed.
+func (g *denseBuilder) drawClients() int { return oneOf(g, 2, 4, 8, 8) }
 
 // addWorkload spreads operations over g.end, as far as the contracts can check them. It returns each client's period.
 func (g *denseBuilder) addWorkload(w workload, ops int, timeout time.Duration) time.Duration {
@@ -144,7 +148,7 @@ func (g *denseBuilder) addDelays(period time.Duration) {
 
 // addRaces lets clients meet inside the servers. It adds no crash, because an operation of unknown outcome could explain a wrong answer.
 func (g *denseBuilder) addRaces(ops int) {
-	const clients = 8
+	clients := g.drawClients()
 
 	// A slow pace lets the servers' timers fire among the operations. At a fast one, no delay excuses an exit.
 	period := oneOf(g, ordinaryDelay/2, g.timeout/8, g.timeout/2)
