@@ -220,7 +220,7 @@ func (l loss) describe() []string {
 // isEverSynced reports whether the server syncs the changes of a lost call in any rerun. If it has not so far, the power
 // may have failed just before its first such sync, so the plan runs once more without that failure and the later faults.
 func (s *lossSearch) isEverSynced(l loss) bool {
-	synced := func(h *vfs.History) bool { return h.WasSynced(l.Stack) }
+	synced := func(h *vfs.History) bool { return h.WasSynced(&l.Change) }
 	if slices.ContainsFunc(s.histories[l.server], synced) {
 		return true
 	}

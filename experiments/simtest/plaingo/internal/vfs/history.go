@@ -15,9 +15,18 @@ import (
 type History struct {
 	changes     []*Change
 	unsynced    map[syncTarget][]*Change
-	syncedLater map[string]bool // the stacks of the changes that a sync has covered
+	syncedLater map[origin]bool // of the changes that a sync has covered
 	answered    int             // how many of the changes a message has followed
 }
+
+// origin identifies the changes of one sort from one call. An open can both create
+// and truncate a file, and a sync of the file says nothing about its name.
+type origin struct {
+	stack  string
+	isName bool
+}
+
+func (c *Change) origin() origin { return origin{c.Stack, c.target.file == nil} }
 
 // syncTarget is the file or directory whose sync makes a change durable.
 type syncTarget struct {
@@ -107,7 +116,7 @@ func (fs *FS) recordName(stored simdisk.NameChange, action string, entries ...en
 
 func (h *History) add(c *Change) {
 	if h.unsynced == nil {
-		h.unsynced, h.syncedLater = map[syncTarget][]*Change{}, map[string]bool{}
+		h.unsynced, h.syncedLater = map[syncTarget][]*Change{}, map[origin]bool{}
 	}
 	h.changes = append(h.changes, c)
 	h.unsynced[c.target] = append(h.unsynced[c.target], c)
@@ -136,13 +145,13 @@ func (h *History) endSync(covered []*Change, err error) {
 		case err != nil:
 			c.State = SyncFailed
 		default:
-			c.State, h.syncedLater[c.Stack] = Synced, true
+			c.State, h.syncedLater[c.origin()] = Synced, true
 		}
 	}
 }
 
-// WasSynced reports whether the program has synced any change that has this stack.
-func (h *History) WasSynced(stack string) bool { return h.syncedLater[stack] }
+// WasSynced reports whether the program has synced any change of this sort from the same call.
+func (h *History) WasSynced(c *Change) bool { return h.syncedLater[c.origin()] }
 
 // NoteMessage records that the program has sent a message. It does nothing for a nil History.
 func (h *History) NoteMessage() {
