@@ -108,8 +108,8 @@ func (g *denseBuilder) drawSettings() {
 // several operations of one client in a row, which only a few clients leave undisturbed.
 func (g *denseBuilder) drawClients() int { return oneOf(g, 2, 4, 8, 8) }
 
-// addWorkload spreads operations over g.end, as far as the contracts can check them. It returns each client's period.
-func (g *denseBuilder) addWorkload(w workload, ops int, timeout time.Duration) time.Duration {
+// addWorkload spreads operations over g.end, as far as the contracts can check them.
+func (g *denseBuilder) addWorkload(w workload, ops int, timeout time.Duration) {
 	for _, c := range g.contracts {
 		if limiter, ok := c.(contract.Limiter); ok {
 			w.clients, ops = limiter.Limit(w.clients, ops)
@@ -119,13 +119,16 @@ func (g *denseBuilder) addWorkload(w workload, ops int, timeout time.Duration) t
 	w.burst, w.bursts = 1, ops/w.clients
 	w.writes, w.deletes = cmp.Or(w.writes, oneOf(g, 20, 50, 50, 80)), oneOf(g, 0, 0, 30)
 	g.ops = ops
-	return g.setWorkload(w, timeout)
+	g.setWorkload(w, timeout)
 }
+
+// longestDelayOps is how many operations begin during the longest delay of any plan.
+const longestDelayOps = 16
 
 // addDelays delays statements throughout the plan, each for as long as several operations of the other clients take.
 // A cluster may also get slow links and clocks that differ. None of these leaves the outcome of an operation unknown.
-func (g *denseBuilder) addDelays(period time.Duration) {
-	longest, rate := period*oneOf[time.Duration](g, 1, 2, 4)/2, oneOf(g, 2, 4, 6)
+func (g *denseBuilder) addDelays() {
+	longest, rate := g.end/time.Duration(g.ops)*oneOf[time.Duration](g, 4, 8, longestDelayOps), oneOf(g, 2, 4, 6)
 	if g.skips(faults.KindPause.String()) && longest > ordinaryDelay {
 		longest, rate = ordinaryDelay, 1
 	}
@@ -148,13 +151,14 @@ func (g *denseBuilder) addDelays(period time.Duration) {
 
 // addRaces lets clients meet inside the servers. It adds no crash, because an operation of unknown outcome could explain a wrong answer.
 func (g *denseBuilder) addRaces(ops int) {
-	clients := g.drawClients()
-
 	// A slow pace lets the servers' timers fire among the operations. At a fast one, no delay excuses an exit.
-	period := oneOf(g, ordinaryDelay/2, g.timeout/8, g.timeout/2)
+	const fast = ordinaryDelay / longestDelayOps
+	interval := oneOf(g, fast, g.timeout/64, g.timeout/16)
 	if g.skips(faults.KindPause.String()) {
-		period = ordinaryDelay / 2
+		interval = fast
 	}
-	g.end = period * time.Duration(ops/clients)
-	g.addDelays(g.addWorkload(workload{clients: clients, keys: oneOf(g, 1, 2, 2, 4)}, ops, g.RecoveryTime/2))
+	g.end = interval * time.Duration(ops)
+
+	g.addWorkload(workload{clients: g.drawClients(), keys: oneOf(g, 1, 2, 2, 4)}, ops, g.RecoveryTime/2)
+	g.addDelays()
 }

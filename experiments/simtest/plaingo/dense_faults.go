@@ -29,7 +29,8 @@ func (g *denseBuilder) addFaults(ops, size int) {
 	g.end = time.Duration(32*size) * g.timeout
 
 	// With few keys, the next write often hides a lost one. With many, operations seldom conflict.
-	g.addDelays(g.addWorkload(workload{clients: g.drawClients(), keys: oneOf(g, 2, 8, 32, 128)}, ops, oneOf[time.Duration](g, 1, 2, 4)*g.timeout))
+	g.addWorkload(workload{clients: g.drawClients(), keys: oneOf(g, 2, 8, 32, 128)}, ops, oneOf[time.Duration](g, 1, 2, 4)*g.timeout)
+	g.addDelays()
 	g.configure(verifySetting, "on")
 	if !g.skips(sigtermSetting) && g.Chance(1, 3) {
 		g.configure(sigtermSetting, faults.FormatDuration(g.start+g.upTo(g.end/2)))

@@ -35,7 +35,7 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 	}
 
 	// A single server's sweep can be complete, which is worth most of the work. A cluster has too many points.
-	sweepEvents, seedEvents := uint64(4_000_000), uint64(150_000)
+	sweepEvents, seedEvents := uint64(4_000_000), uint64(250_000)
 	if len(x.members()) > 1 {
 		sweepEvents, seedEvents = 2_000_000, 1_000_000
 	}

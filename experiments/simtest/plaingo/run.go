@@ -31,7 +31,7 @@ type simulation struct {
 	programs map[string]program // by the names of Scenario.serverPrograms, and clientProgram
 	space    faults.Space       // of the scenario, once newScenario has made it
 
-	preemptible      func() (executables, error) // builds the servers for statementSetting
+	preemptible      func() (executables, error) // builds the servers for the setting goroutines.statements
 	delayable        func() (executables, error) // builds them with delay points
 	delaysStatements bool                        // generated plans have delaySetting
 	codeCoverage

@@ -16,9 +16,6 @@ import (
 	"tornpage/faults"
 )
 
-// statementSetting is the longest time for which a goroutine is preempted between two statements of the user's own packages.
-const statementSetting = "goroutines.statements"
-
 // executables are the servers' programs in one overlay.Variant, by the names of Scenario.serverPrograms.
 // A program without packages of the user's own is missing.
 type executables map[string]*os.File
