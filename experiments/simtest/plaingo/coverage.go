@@ -90,16 +90,11 @@ func (x *simulation) reportCoverage(t testing.TB, s driver.Summary) {
 		return
 	}
 	for _, warning := range warnings {
-		warn(t, warning)
-	}
-}
-
-func warn(t testing.TB, warning string) {
-	t.Helper()
-	if testing.Verbose() {
-		t.Logf("warning: %s", warning)
-	} else { // go test shows the log of a passing test only with -v
-		fmt.Fprintf(os.Stderr, "%s: warning: %s\n", t.Name(), warning)
+		if testing.Verbose() {
+			t.Logf("warning: %s", warning)
+		} else { // go test shows the log of a passing test only with -v
+			fmt.Fprintf(os.Stderr, "%s: warning: %s\n", t.Name(), warning)
+		}
 	}
 }
 
