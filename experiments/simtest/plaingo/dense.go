@@ -129,6 +129,7 @@ const longestDelayOps = 16
 // A cluster may also get slow links and clocks that differ. None of these leaves the outcome of an operation unknown.
 func (g *denseBuilder) addDelays() {
 	longest, rate := g.end/time.Duration(g.ops)*oneOf[time.Duration](g, 4, 8, longestDelayOps), oneOf(g, 2, 4, 6)
+	longest = min(longest, time.Minute) // the most that delaySetting accepts
 	if g.skips(faults.KindPause.String()) && longest > ordinaryDelay {
 		longest, rate = ordinaryDelay, 1
 	}

@@ -3,6 +3,7 @@
 package plaingo
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -92,6 +93,21 @@ func requireAccepted(t require.TestingT, sc run.Scenario, p faults.Plan) {
 	require.NoError(t, sc.CheckPlan(parsed))
 	within, why := faults.Within(p, sc.Budget)
 	require.True(t, within, why)
+}
+
+// A contract that allows few operations spreads them thinly, and the delays grow with the time between them.
+func TestDelaysOfSparseWorkloadsStayValid(t *testing.T) {
+	s := validScenario()
+	s.RecoveryTime = longestRecoveryTime
+	s.Contracts = []Contract{Log{
+		Append: func(context.Context, string) error { return nil },
+		Read:   func(context.Context) ([]string, error) { return nil, nil },
+	}}
+	_, generate := generator(t, s, 1, observation{timeout: s.RecoveryTime / 2})
+	for seed := range uint64(500) {
+		_, err := readOptions(generate(seed))
+		require.NoError(t, err, "seed %d", seed)
+	}
 }
 
 func TestSilenceAfter(t *testing.T) {
