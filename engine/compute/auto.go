@@ -57,6 +57,20 @@ func (e *Engine) autovacuum() {
 				e.autoFailed(name, err)
 			}
 		}
+		e.autoAnalyze()
+	}
+}
+
+// autoAnalyze runs ANALYZE on the tables that have changed enough.
+func (e *Engine) autoAnalyze() {
+	for _, t := range e.allTables() {
+		if e.failed != nil {
+			return
+		}
+		err := t.AutoAnalyze(e.cfg.Auto.Policy)
+		if err != nil && !errors.Is(err, table.ErrVacuumCancelled) && e.failed == nil {
+			e.autoFailed(t.Def().Name, err)
+		}
 	}
 }
 

@@ -72,32 +72,50 @@ func (t *Table) interruptVacuum() error {
 	return nil
 }
 
-func (t *Table) runVacuum(automatic bool) (vacuum.Stats, error) {
+// AutoAnalyze runs an automatic ANALYZE if one is due. It may end early with ErrVacuumCancelled.
+func (t *Table) AutoAnalyze(p vacuum.Policy) error {
+	if p.AnalyzePages == 0 || t.Counters.Changed == 0 {
+		return nil
+	}
+	return t.withVacuumLock(true, func(view *txn.View) error { return t.vacuumer.vac.Analyze(view, p, &t.Counters) })
+}
+
+func (t *Table) runVacuum(automatic bool) (s vacuum.Stats, err error) {
+	err = t.withVacuumLock(automatic, func(view *txn.View) error {
+		var indexes []vacuum.Index
+		for _, ix := range t.indexes {
+			indexes = append(indexes, treeVacuum{ix})
+		}
+		if s, err = t.vacuumer.vac.Run(view, indexes); err != nil {
+			return err
+		}
+
+		t.Counters.Vacuumed(s)
+		t.reclaimed = t.heap.Stats.Reclaimed
+		t.heap.Forget()
+		return nil
+	})
+	return s, err
+}
+
+// withVacuumLock calls work while no other vacuum or change of the table's definition can run.
+func (t *Table) withVacuumLock(automatic bool, work func(*txn.View) error) error {
 	v := &t.vacuumer
 	v.turn.Lock()
 	defer v.turn.Unlock()
 	v.automatic, v.cancelAt = automatic, 0
 	if err := t.env.Locks.Acquire(v.owner, txn.TableLock(t.rel), txn.ShareUpdateExclusive); err != nil {
-		return vacuum.Stats{}, err
+		return err
 	}
 	defer t.env.Locks.ReleaseAll(v.owner)
 	if t.gone {
-		return vacuum.Stats{}, ErrGone
+		return ErrGone
 	}
+
 	var view txn.View
 	view.Begin(t.env.Txns)
-	var indexes []vacuum.Index
-	for _, ix := range t.indexes {
-		indexes = append(indexes, treeVacuum{ix})
-	}
 	v.vac.SetThrottled(automatic || !t.cfg.FastManualVacuum)
-	s, err := v.vac.Run(&view, indexes)
-	if err == nil {
-		t.Counters.Vacuumed(s)
-		t.reclaimed = t.heap.Stats.Reclaimed
-		t.heap.Forget()
-	}
-	return s, err
+	return work(&view)
 }
 
 // treeVacuum is an index as vacuum knows it.

@@ -72,6 +72,7 @@
 // survive a boot, a table that is only read after it gets no vacuum, and the
 // free-space map of one that is only deleted from a little fills with its next.
 // An autovacuum that blocks a statement for a second is cancelled (Table.Interrupt).
+// With Policy.AnalyzePages it also runs Analyze, for the hint bits that ANALYZE sets.
 //
 // # Not promised
 //
@@ -101,5 +102,5 @@
 // autovacuum.c (relation_needs_vacanalyze), pgstat_relation.c.
 //
 // Reading route: vacuum.go, scan.go, visit.go, sight.go, cut.go, dead.go,
-// config.go, policy.go.
+// analyze.go, config.go, policy.go.
 package vacuum

@@ -8,6 +8,7 @@ type Counters struct {
 	Dead     uint64 // versions that vacuum could remove, now or soon
 	Inserted uint64 // rows inserted since the last vacuum, those of aborted transactions included
 	Pages    uint32 // blocks of the table at the last vacuum
+	Changed  uint64 // rows inserted, updated or deleted since the last ANALYZE
 }
 
 // Ended counts what a transaction that has ended did to the table
@@ -18,6 +19,7 @@ func (c *Counters) Ended(inserted, updated, deleted uint64, committed bool) {
 		c.Live += inserted
 		c.Live -= min(c.Live, deleted)
 		c.Dead += updated + deleted
+		c.Changed += inserted + updated + deleted
 		return
 	}
 	c.Dead += inserted + updated
@@ -34,10 +36,10 @@ func (c *Counters) Vacuumed(s Stats) {
 	if skipped := s.Blocks - min(s.Blocks, s.Scanned); skipped > 0 && c.Pages > 0 {
 		live += c.Live * uint64(skipped) / uint64(c.Pages)
 	}
-	*c = Counters{Live: live, Dead: s.Recent + s.LeftDead, Pages: s.Blocks - s.Truncated}
+	*c = Counters{Live: live, Dead: s.Recent + s.LeftDead, Pages: s.Blocks - s.Truncated, Changed: c.Changed}
 }
 
-// Policy says when autovacuum is due. The zero value has PostgreSQL's numbers.
+// Policy says when autovacuum is due. The zero value has PostgreSQL's numbers, but no ANALYZE.
 type Policy struct {
 	// CountsPruned keeps versions that pruning has reclaimed in Counters.Dead, which
 	// makes vacuums more frequent than PostgreSQL's.
@@ -54,6 +56,13 @@ type Policy struct {
 	// negative: inserts alone are no reason.
 	InsertThreshold int64
 	InsertPercent   int64
+
+	// AnalyzePages is the size of an automatic ANALYZE's sample, which is 30,000 pages
+	// in PostgreSQL; 0: there is no ANALYZE.
+	AnalyzePages uint32
+	// SpreadAnalyze samples a part of the table in each round of autovacuum, in proportion
+	// to the rows changed. A short measurement then contains ANALYZE's average cost.
+	SpreadAnalyze bool
 }
 
 // Due reports that a table with these counters wants a vacuum. More than the
@@ -67,6 +76,19 @@ func (p Policy) Due(c Counters) bool {
 		return false
 	}
 	return c.Inserted > uint64(orDefault(p.InsertThreshold, 1000))+share(c.Live, p.InsertPercent)
+}
+
+// BlocksToAnalyze returns how many of a table's blocks ANALYZE should now sample from. All
+// are due once 50 rows and a tenth of the table have changed (autovacuum_analyze_threshold
+// and _scale_factor).
+func (p Policy) BlocksToAnalyze(c Counters, blocks uint32) uint32 {
+	switch threshold := 50 + share(c.Live, 10); {
+	case c.Changed > threshold:
+		return blocks
+	case p.SpreadAnalyze:
+		return uint32(uint64(blocks) * c.Changed / threshold)
+	}
+	return 0
 }
 
 // share is so many hundredths of rows.

@@ -38,15 +38,25 @@ func TestDue(t *testing.T) {
 	}
 }
 
+func TestBlocksToAnalyze(t *testing.T) {
+	blocks := func(p Policy, changed uint64) int {
+		return int(p.BlocksToAnalyze(Counters{Live: 1000, Changed: changed}, 30))
+	}
+	require.Zero(t, blocks(Policy{}, 150))
+	require.Equal(t, 30, blocks(Policy{}, 151))
+	require.Equal(t, 10, blocks(Policy{SpreadAnalyze: true}, 50))
+	require.Equal(t, 30, blocks(Policy{SpreadAnalyze: true}, 1000))
+}
+
 // TestCounters: what transactions and vacuums do to the counters.
 func TestCounters(t *testing.T) {
 	var c Counters
 	c.Ended(10, 0, 0, true)
-	require.Equal(t, Counters{Live: 10, Inserted: 10}, c)
+	require.Equal(t, Counters{Live: 10, Inserted: 10, Changed: 10}, c)
 	c.Ended(2, 3, 4, true)
-	require.Equal(t, Counters{Live: 8, Inserted: 12, Dead: 7}, c)
+	require.Equal(t, Counters{Live: 8, Inserted: 12, Dead: 7, Changed: 19}, c)
 	c.Ended(5, 1, 1, false) // what it inserted is dead, what it deleted lives
-	require.Equal(t, Counters{Live: 8, Inserted: 17, Dead: 13}, c)
+	require.Equal(t, Counters{Live: 8, Inserted: 17, Dead: 13, Changed: 19}, c)
 	c.Ended(0, 0, 100, true)
 	require.Zero(t, c.Live)
 	c.Pruned(3)
@@ -55,9 +65,9 @@ func TestCounters(t *testing.T) {
 	require.Zero(t, c.Dead)
 
 	c.Vacuumed(Stats{Blocks: 10, Scanned: 10, Live: 100, Recent: 2, LeftDead: 1, Truncated: 2})
-	require.Equal(t, Counters{Live: 100, Dead: 3, Pages: 8}, c)
+	require.Equal(t, Counters{Live: 100, Dead: 3, Pages: 8, Changed: 119}, c)
 	c.Vacuumed(Stats{Blocks: 8, Scanned: 6, Live: 60})
-	require.Equal(t, Counters{Live: 85, Pages: 8}, c, "two skipped blocks hold a quarter of the 100")
+	require.Equal(t, Counters{Live: 85, Pages: 8, Changed: 119}, c, "two skipped blocks hold a quarter of the 100")
 }
 
 // TestPause: rest in proportion to the cost, at most four times the delay.

@@ -86,6 +86,10 @@ type Vacuum struct {
 
 	unthrottled bool
 
+	analyzing     bool      // visits only set hint bits
+	analyzedBlock uint32    // where the last ANALYZE stopped
+	sampler       host.Rand // chooses the blocks that ANALYZE reads
+
 	// Of the vacuum that runs.
 	h        Horizon
 	indexes  []Index
@@ -109,7 +113,8 @@ func New(pg *pager.Pager, t Table, cfg Config) *Vacuum {
 	if t.Interrupt == nil {
 		t.Interrupt = func() error { return nil }
 	}
-	return &Vacuum{pg: pg, m: pg.Machine(), table: t, cfg: cfg.withDefaults()}
+	m := pg.Machine()
+	return &Vacuum{pg: pg, m: m, table: t, cfg: cfg.withDefaults(), sampler: m.Rand("analyze", uint64(t.Rel))}
 }
 
 // SkipFullScan lets the first vacuum of this boot skip all-visible blocks, which it

@@ -88,6 +88,8 @@ func (v *Vacuum) step(f, vf *buffer.Frame, second bool) (again bool, err error) 
 		if did, err := v.hint(f); did || err != nil {
 			return true, err
 		}
+	}
+	if !second && !v.analyzing {
 		if did, err := v.prune(f); did || err != nil {
 			return true, err
 		}
@@ -96,6 +98,9 @@ func (v *Vacuum) step(f, vf *buffer.Frame, second bool) (again bool, err error) 
 	if len(v.sight.ask) > 0 {
 		v.xids = append(v.xids, v.sight.ask...)
 		return true, nil
+	}
+	if v.analyzing {
+		return false, nil
 	}
 	if len(v.indexes) == 0 && len(v.sight.dead) > 0 { // no entry can lead there
 		v.stats.Dead += uint64(len(v.sight.dead))
@@ -120,6 +125,9 @@ func (v *Vacuum) hint(f *buffer.Frame) (did bool, err error) {
 		return false, nil
 	}
 	f.MarkHint()
+	if v.analyzing { // a vacuum pays when it prunes or marks the page
+		v.balance += v.cfg.CostDirty
+	}
 	if !due {
 		return false, nil
 	}
