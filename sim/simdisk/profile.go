@@ -175,9 +175,9 @@ var nvme = Profile{
 
 // gp3 is a network volume. Amazon EBS user guide: 3,000 IOPS and 125 MiB/s
 // without extra charge, an operation is up to 256 KiB, latency in single-digit
-// milliseconds. A synchronous 8 KiB write to a virtual disk measured 0.36 ms,
-// taken as the lower half of Write plus Barrier; medians and tails are the
-// class's, with the single-digit promise put at the 99.9th percentile.
+// milliseconds. All latencies are assumptions, since no gp3 volume was measured:
+// the median flush, Write plus Barrier, is 0.55 ms because another virtual disk
+// took 0.36 ms, and the single-digit promise is put at the 99.9th percentile.
 var gp3 = Profile{
 	Name: "gp3", Depth: 64,
 	ReadIOPS: 3000, WriteIOPS: 3000, ReadBytes: 125 << 20, WriteBytes: 125 << 20, MaxIO: 256 << 10,

@@ -38,6 +38,16 @@ func TestDiskRolesInherit(t *testing.T) {
 	assert.EqualValues(t, 5_000_000, scaled.WriteBytes)
 }
 
+// The profile's flush time is an assumption, so it must be possible to replace only that.
+func TestSyncReplacesTheFlushTimeOfGP3(t *testing.T) {
+	assumed := ReadRole(measuredValues(t, "", "disk.profile=gp3"), "wal").Disk
+	stated := ReadRole(measuredValues(t, "", "disk.profile=gp3 disk.sync=2ms"), "wal").Disk
+
+	assert.EqualValues(t, 550*time.Microsecond, assumed.Write[1]+assumed.Barrier[1])
+	assert.Equal(t, 2*time.Millisecond, stated.MeanSync())
+	assert.Equal(t, assumed.WriteIOPS, stated.WriteIOPS)
+}
+
 func TestBadFractionsAreRefused(t *testing.T) {
 	for _, setting := range []string{"disk.wal.mbps=fast", "disk.wal.mbps=-1", "disk.mbps=0.0001", "cpu.compute.speed=0", "disk.sync-tail=0.5"} {
 		key, _, _ := strings.Cut(setting, "=")
