@@ -17,6 +17,7 @@ const (
 	namesFile     = "it names the user's file"
 	statesStorage = "a drawn value would hide what the user's storage can do to a page; TestProtections hunts each"
 	sizesRing     = "it matters only with a double-write buffer, and the design doublewrite draws it"
+	likeVacuum    = "ANALYZE sets hint bits with the code of vacuum, which hunts reach"
 	refusesLoad   = "a low limit refuses the workload's schema or rows for good, and a high one changes nothing"
 )
 
@@ -47,6 +48,7 @@ var neverDrawn = map[string]string{
 
 	"recovery.prefetch": "it switches redo.prefetch, which hunts draw",
 	"wal.log-hints":     "it logs what checksums=on logs",
+	"analyze.pages":     likeVacuum, "analyze.spread": likeVacuum,
 
 	"protection": statesStorage, "standby.protection": statesStorage, "disk.atomic": statesStorage,
 	"cow.fs": statesStorage, "cow.record": statesStorage,

@@ -137,6 +137,46 @@ func TestAutovacuumIgnoresPrunedVersions(t *testing.T) {
 	require.Zero(t, runMeasured(t, p, nil).Marks["vacuum.automatic"])
 }
 
+// With autovacuum off, not even a run of hours has a vacuum.
+func TestNoNapMeansNoAutovacuum(t *testing.T) {
+	vacuums := func(nap string) uint64 {
+		p := measuredPlan(t, "local/tpcb", "keys=2000 clients=1 think=1m warmup=0s duration=62m",
+			smallBuffers+" writer.delay=1h wal.writer-delay=10s vacuum.inserts=1 vacuum.nap="+nap)
+		return runMeasured(t, p, nil).Marks["vacuum.automatic"]
+	}
+	require.NotZero(t, vacuums("1h"))
+	require.Zero(t, vacuums("0s"))
+}
+
+// ANALYZE logs an image of each sampled page that was changed before the last checkpoint, and not since.
+func TestAutomaticAnalyzeLogsHintBits(t *testing.T) {
+	cache := new(DatasetCache)
+	images := func(duration, config string) float64 {
+		p := measuredPlan(t, "local/tpcb", "keys=20000 clients=1 rate=1000 warmup=0s verify=on duration="+duration,
+			"config wal.segment=1MiB checkpoint.time=40ms vacuum.nap=70ms vacuum.inserts=100000 vacuum.threshold=100000 "+config)
+		return float64(runMeasured(t, p, cache).Marks["vacuum.hint-logged"])
+	}
+	const pages = 20000 / 61 // of the accounts, which are due after 2,050 transactions
+
+	require.Less(t, images("1500ms", "analyze.pages=30000"), 0.1*pages, "only the small tables are due")
+	require.InEpsilon(t, pages, images("2300ms", "analyze.pages=30000"), 0.15)
+	require.InEpsilon(t, 100, images("2300ms", "analyze.pages=100"), 0.25)
+	require.Greater(t, images("1500ms", "analyze.pages=30000 analyze.spread=on"), 0.4*pages)
+	require.Zero(t, images("2300ms", "analyze.pages=30000 checksums=off"))
+}
+
+// The first read of a page that was not vacuumed after its load sets hint bits.
+func TestReadsAfterALoadWithoutVacuumLogImages(t *testing.T) {
+	cache := new(DatasetCache)
+	images := func(vacuum string) uint64 {
+		p := measuredPlan(t, "local/sysbench", "keys=3700 clients=1 sysbench.mode=point-select sysbench.dist=uniform "+
+			"warmup=0s duration=100ms load.vacuum="+vacuum, smallBuffers)
+		return runMeasured(t, p, cache).Measurement.Images
+	}
+	require.Zero(t, images("on"))
+	require.InDelta(t, 3700/37, images("off"), 5)
+}
+
 // A checkpoint that waits for slow WAL flushes still ends before the next is due.
 func TestTimedCheckpointsKeepTheirSchedule(t *testing.T) {
 	p := measuredPlan(t, "local/sysbench", "keys=5000 clients=4 warmup=0s duration=10500ms sysbench.mode=write-only sysbench.dist=uniform",

@@ -46,7 +46,7 @@ func TestSetTakesWhatAFileTakes(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--set max_wal_size=4GB":           "checkpoint.bytes=2144MiB",
 		"--vary max_wal_size=96MB,4GB":     "checkpoint.bytes=48MiB",
-		"--set autovacuum=off":             "vacuum.nap=1h",
+		"--set autovacuum=off":             "vacuum.nap=0s",
 		"--set synchronous_standby_names=": "standby.sync=off",
 		"--set disk.cache=24GB":            "disk.cache=3145728",
 		"--config cloud-gp3":               "disk.iops=12000",

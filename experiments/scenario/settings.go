@@ -179,7 +179,14 @@ func readTables(v *Values, s *Settings) {
 		CostLimit: int(tuning("vacuum.limit", "cost after which vacuum pauses", "200").Int(20, 1, 10_000)),
 	}}
 	c.Tables.FastManualVacuum = !tuning("vacuum.manual-delay", "apply vacuum.delay to VACUUM statements as well as autovacuum; off by default under serve", "").Sometimes("off").Bool(true)
-	c.Auto.Naptime = tuning("vacuum.nap", "interval between autovacuum checks of a table", "1m").Duration(100*time.Millisecond, time.Millisecond, time.Hour)
+	c.Auto.Naptime = tuning("vacuum.nap", "interval between autovacuum checks of a table; 0: no autovacuum", "1m").Duration(100*time.Millisecond, 0, time.Hour)
+	if c.Auto.Naptime == 0 {
+		c.Auto.Naptime = -1
+	}
+	c.Auto.Policy.AnalyzePages = uint32(tuning("analyze.pages", "pages that an automatic ANALYZE samples, setting their hint bits; "+
+		"30000 in PostgreSQL; 0: no ANALYZE", "").Int(0, 0, 1<<30))
+	c.Auto.Policy.SpreadAnalyze = tuning("analyze.spread", "sample a part of the pages after each vacuum.nap, "+
+		"so that a short window contains ANALYZE's average cost", "").Bool(false)
 	c.Auto.Policy.Threshold = uint64(tuning("vacuum.threshold", "dead rows, beyond the scale factor, that trigger autovacuum", "50").Int(10, 1, 1<<30))
 	c.Auto.Policy.InsertThreshold = tuning("vacuum.inserts", "inserted rows, beyond the scale factor, that trigger autovacuum", "1000").Int(20, 1, 1<<30)
 	if tuning("vacuum.numbers", "tiny: scale factor 5% and eager truncation; postgres: PostgreSQL's defaults", "postgres").Choice("tiny", "tiny", "postgres") == "tiny" {

@@ -23,7 +23,7 @@ type benchmarkDriver struct {
 	*scenario.Benchmark
 	env   *scenario.Env
 	meter *meter
-	// statistics are those of the vacuum that ends a bulk load.
+	// statistics are those at the end of a bulk load.
 	statistics compute.Statistics
 	// wrong is the first wrong result, and refused the first error with which the
 	// server declined to read its data after the final power cut.

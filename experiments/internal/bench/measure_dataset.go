@@ -152,7 +152,12 @@ func (m *meter) loadPlan() faults.Plan {
 			return i < 0 || own[i].Runtime && !slices.Contains(loadReads, kv.Key)
 		})
 	}
-	return faults.Plan{Scenario: m.Spec.Name, Seed: dbrun.LoadSeed, Params: stored(m.Plan.Params), Config: stored(m.Plan.Config)}
+	p := faults.Plan{Scenario: m.Spec.Name, Seed: dbrun.LoadSeed, Params: stored(m.Plan.Params), Config: stored(m.Plan.Config)}
+
+	if !m.Window.Vacuumed { // a long load would otherwise be vacuumed while it runs
+		p.Config = append(p.Config, faults.KV{Key: "vacuum.nap", Value: "0s"})
+	}
+	return p
 }
 
 // settleTime lets storage nodes and standbys apply a bulk load before their disks are copied.
@@ -203,11 +208,20 @@ func (d *benchmarkDriver) loadTables(m host.Machine, w dbrun.OpenedWriter) error
 	if w.Engine == nil {
 		return d.insertTables(m, w.Sessions)
 	}
-	for _, t := range d.Tables {
+	load := func(t scenario.Table) error {
 		if t.Rows == nil {
 			t.Rows = func(func([]row.Value) error) error { return nil }
 		}
-		if _, err := w.Engine.LoadTable(t.Def, t.Rows); err != nil {
+		_, err := w.Engine.LoadTable(t.Def, t.Rows)
+		return err
+	}
+	vacuumed := d.meter.Window.Vacuumed
+	if !vacuumed { // LoadTable freezes its rows, which then need no hint bits
+		load = (&inserter{m: m, session: w.Engine.NewSession()}).load
+	}
+
+	for _, t := range d.Tables {
+		if err := load(t); err != nil {
 			return fmt.Errorf("table %s: %w", t.Def.Name, err)
 		}
 	}
@@ -216,8 +230,11 @@ func (d *benchmarkDriver) loadTables(m host.Machine, w dbrun.OpenedWriter) error
 			return err
 		}
 	}
+
 	var err error
-	if d.statistics, err = w.Engine.VacuumAll(); err != nil {
+	if !vacuumed {
+		d.statistics = w.Engine.Statistics()
+	} else if d.statistics, err = w.Engine.VacuumAll(); err != nil {
 		return err
 	}
 	if c, ok := embedded.As[dbrun.Checkpointer](w.Storage); ok {

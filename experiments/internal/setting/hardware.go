@@ -119,7 +119,7 @@ func ReadDisk(v *Values) simdisk.Config {
 		Sector: int(v.Config("disk.sector", "bytes that device, file system and page cache together write atomically").
 			Draw("512", "4096").Measured("4096").Runtime().Bytes(512, 512, 64<<10)),
 		Size:       v.Config("disk.size", "disk capacity; 0: unlimited").Sometimes("1GiB").Bytes(0, 0, 1<<50),
-		CachePages: int(v.Config("disk.cache", "operating system page cache in pages; 0: unlimited").Sometimes("32").Draw("0", "32").Runtime().Int(0, 0, 1<<30)),
+		CachePages: int(v.Config("disk.cache", "operating system page cache of each disk, in pages; 0: unlimited").Sometimes("32").Draw("0", "32").Runtime().Int(0, 0, 1<<30)),
 		Profile:    costs.Profile(),
 		WholePages: v.measured,
 	}
@@ -171,6 +171,7 @@ type Window struct {
 	ClientsOnWriter  bool   // clients run on the writer's machine and use its cores
 	// WarmupTransactions run before Warmup begins, so that tables have the same age at any throughput.
 	WarmupTransactions uint64
+	Vacuumed           bool // the bulk load ends with a vacuum of every table
 }
 
 func readMeasure(v *Values) bool {
@@ -194,5 +195,7 @@ func ReadWindow(v *Values) Window {
 		ClientsOnWriter: param("client.machine", "where the clients run; own: on machines of their own; writer: on the writer's cores").
 			Choice("own", "own", "writer") == "writer",
 		WarmupTransactions: uint64(param("warmup.transactions", "transactions that run before the time of warmup begins").Int(0, 0, 1<<40)),
+		Vacuumed: v.Param("load.vacuum", "vacuum the tables after their load; off: rows are as INSERT or sql.init left them, "+
+			"so their first reads set hint bits").In(Measured).Bool(true),
 	}
 }

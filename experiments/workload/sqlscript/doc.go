@@ -56,7 +56,8 @@
 //   - It writes an UNLOGGED or temporary table, for which PostgreSQL logs nothing.
 //   - It runs DDL, TRUNCATE or ANALYZE, for which PostgreSQL writes its system catalogs.
 //
-// PostgreSQL also writes more while an automatic ANALYZE runs, which the engine lacks.
+// The tables are vacuumed after sql.init, as autovacuum would do within a minute. With load.vacuum=off
+// they stay as the file leaves them, so that the first reads set hint bits unless it has a VACUUM.
 //
 // # Design decisions
 //

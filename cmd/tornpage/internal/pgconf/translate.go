@@ -157,7 +157,7 @@ func (t *translator) resolveSpecialValue(p Parameter) (kv faults.KV, used bool) 
 			kv.Value = strconv.FormatFloat(target, 'f', 2, 64)
 		}
 	case "autovacuum":
-		return faults.KV{Key: "autovacuum_naptime", Value: never}, isOff(p.Value)
+		return faults.KV{Key: "autovacuum_naptime", Value: "0s"}, isOff(p.Value)
 	case "autovacuum_naptime":
 		return kv, !isOff(t.last["autovacuum"].Value)
 	case "wal_init_zero":
