@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tornpage/engine/page"
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 )
 
@@ -57,8 +58,8 @@ func (r *Result) advice() (sentences []string) {
 func (r *Result) isStated(key string) bool {
 	var values []string
 	for _, a := range r.Arms {
-		if a.setting(key).Key != "" {
-			values = append(values, a.givenValue(key))
+		if a.run.Has(key) {
+			values = append(values, a.server.Given.Lookup(key))
 		}
 	}
 
@@ -73,9 +74,9 @@ func (r *Result) isStated(key string) bool {
 // statedConditions names the stated settings in which the recommended arm differs from the calibration file.
 func (r *Result) statedConditions() string {
 	var conditions []string
-	for _, key := range r.recommended.differences {
-		if _, ok := r.recommended.postgresLine(key, r.study.Server); !ok {
-			conditions = append(conditions, key+"="+r.recommended.givenValue(key))
+	for _, key := range r.recommended.server.Differences {
+		if _, ok := r.recommended.postgresLine(key); !ok {
+			conditions = append(conditions, key+"="+r.recommended.server.Given.Lookup(key))
 		}
 	}
 	if len(conditions) == 0 {
@@ -88,15 +89,15 @@ func (r *Result) statedConditions() string {
 // whatever disk the arm has.
 func (r *Result) risksTornPages(a *Arm) bool {
 	const key = "disk.sector"
-	size, _ := faults.Lookup(r.study.Server.settings, key)
+	size, _ := faults.Lookup(r.study.Server.file().Settings, key)
 	if r.isStated(key) {
 		for _, arm := range r.Arms { // the baseline runs without the stated value
-			size = cmp.Or(arm.givenValue(key), size)
+			size = cmp.Or(arm.server.Given.Lookup(key), size)
 		}
 	}
 
 	sector, _ := faults.ParseBytes(size)
-	return a.scenario.Design().Name == "local" && !a.isOn("fpw") && sector < page.Size
+	return a.run.Scenario.Design().Name == "local" && !a.run.IsOn("fpw") && sector < page.Size
 }
 
 // currentArm returns the arm with the server's postgresql.conf on the stated hardware. If the
@@ -109,8 +110,8 @@ func (r *Result) currentArm() *Arm {
 	}
 
 	onlyPostgresConf := func(a *Arm) bool {
-		return !slices.ContainsFunc(a.differences, func(key string) bool {
-			_, ok := a.postgresLine(key, r.study.Server)
+		return !slices.ContainsFunc(a.server.Differences, func(key string) bool {
+			_, ok := a.postgresLine(key)
 			return !ok && key != "disk.sector" // it changes no figure
 		})
 	}
@@ -133,11 +134,11 @@ func (r *Result) candidates(current *Arm) (arms []*Arm) {
 
 // hasSameLoad reports whether two arms run the same workload under the same faults.
 func (a *Arm) hasSameLoad(other *Arm) bool {
-	differentParam := slices.ContainsFunc(slices.Concat(a.givenParams, other.givenParams), func(kv faults.KV) bool {
-		return !sameValue(a.givenValue(kv.Key), other.givenValue(kv.Key))
+	differentParam := slices.ContainsFunc(slices.Concat(a.server.Given.Plan.Params, other.server.Given.Plan.Params), func(kv faults.KV) bool {
+		return !describe.SameValue(a.server.Given.Lookup(kv.Key), other.server.Given.Lookup(kv.Key))
 	})
-	sameFaults := fmt.Sprint(a.plan.Steps) == fmt.Sprint(other.plan.Steps)
-	return a.scenario.Name == other.scenario.Name && sameFaults && !differentParam
+	sameFaults := fmt.Sprint(a.run.Plan.Steps) == fmt.Sprint(other.run.Plan.Steps)
+	return a.run.Scenario.Name == other.run.Scenario.Name && sameFaults && !differentParam
 }
 
 // bestArm returns the safe candidate that improves most on current, or nil.
@@ -182,8 +183,8 @@ func (a *Arm) improves(other *Arm) bool {
 // postgresLines returns the lines of postgresql.conf that turn the server into the arm. complete is
 // false if that also takes another design, or hardware or settings that the user has not stated.
 func (r *Result) postgresLines(a *Arm) (lines []string, complete bool) {
-	for _, key := range a.differences {
-		line, ok := a.postgresLine(key, r.study.Server)
+	for _, key := range a.server.Differences {
+		line, ok := a.postgresLine(key)
 		switch {
 		case line != "":
 			lines = append(lines, line)
@@ -191,14 +192,14 @@ func (r *Result) postgresLines(a *Arm) (lines []string, complete bool) {
 			return nil, false
 		}
 	}
-	return lines, a.scenario.Design().Name == "local"
+	return lines, a.run.Scenario.Design().Name == "local"
 }
 
 // postgresLine returns the line of postgresql.conf that gives a setting the arm's value, or "" if it
 // follows from another line. ok is false for hardware, for a value that the server would
 // refuse, and for a setting that gives up a guarantee, such as synchronous_commit.
-func (a *Arm) postgresLine(key string, s *Server) (line string, ok bool) {
-	given := a.givenValue(key)
+func (a *Arm) postgresLine(key string) (line string, ok bool) {
+	s, given := a.server.File, a.server.Given.Lookup(key)
 	size, _ := faults.ParseBytes(given)
 	name := strings.Join(faults.PostgresNames(key), "")
 
@@ -206,15 +207,15 @@ func (a *Arm) postgresLine(key string, s *Server) (line string, ok bool) {
 	case "wal.kept":
 		return "", true
 	case "fpw":
-		given = map[bool]string{true: "on", false: "off"}[a.isOn(key)]
+		given = map[bool]string{true: "on", false: "off"}[a.run.IsOn(key)]
 	case "wal.compression":
-		if s.version == 14 && given == "pglz" { // a boolean in that version
+		if s.Version == 14 && given == "pglz" { // a boolean in that version
 			given = "on"
-		} else if s.version == 14 && given != "off" {
+		} else if s.Version == 14 && given != "off" {
 			return "", false
 		}
 	case "checkpoint.time":
-		timeout := faults.NewValues("", a.givenConfig).Duration(key, 0, 0, faults.Never)
+		timeout := a.server.StatedCycle()
 		if timeout < 30*time.Second { // PostgreSQL's minimum
 			return "", false
 		}
@@ -224,12 +225,12 @@ func (a *Arm) postgresLine(key string, s *Server) (line string, ok bool) {
 			return "", false
 		}
 		name = "max_wal_size"
-		given = cmp.Or(a.Settings[name], fmt.Sprintf("%.0fMB", math.Ceil(float64(size)/mebibyte*(1+a.number("checkpoint.target")/100))))
+		given = cmp.Or(a.Settings[name], fmt.Sprintf("%.0fMB", math.Ceil(float64(size)/mebibyte*(1+a.run.Number("checkpoint.target")/100))))
 	case "checkpoint.target":
-		given = fmt.Sprintf("%.2f", a.number(key)/100)
+		given = fmt.Sprintf("%.2f", a.run.Number(key)/100)
 	case "pool.pages":
 		// More shared_buffers may need memory that the machine does not have.
-		inFile, _ := faults.Lookup(s.settings, key)
+		inFile, _ := faults.Lookup(s.Settings, key)
 		if present, _ := faults.ParseBytes(inFile); size > present {
 			return "", false
 		}

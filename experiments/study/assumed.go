@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/faults"
+	"tornpage/experiments/study/internal/describe"
 )
 
 // The inputs on which each kind of figure rests.
@@ -15,22 +15,13 @@ var (
 	recoveryInputs = []string{"disk.mbps", "disk.iops", "disk.profile"}
 )
 
-// Assume marks settings and figures as assumed, as opposed to observed on the server or fitted to it.
-func (s *Server) Assume(keys ...string) { s.assumed = append(s.assumed, keys...) }
-
-// knows reports whether the server's file has a value for a setting that is not assumed.
-func (s *Server) knows(key string) bool {
-	_, inFile := faults.Lookup(s.settings, key)
-	return inFile && !slices.Contains(s.assumed, key)
-}
-
 // assumedAmong returns the inputs that some arm takes from an assumption.
 func (r *Result) assumedAmong(inputs []string) []string {
-	s := r.study.Server
+	s := r.study.Server.file()
 	return slices.DeleteFunc(slices.Clone(inputs), func(key string) bool {
 		// A file leaves out the page classes that are empty, but every disk has a speed.
-		assumed := slices.Contains(s.assumed, key) || describesDisk(key) && !s.knows(key)
-		usesFile := func(a *Arm) bool { return a.setting(key).Key != "" && !slices.Contains(a.differences, key) }
+		assumed := slices.Contains(s.Assumed, key) || describe.IsDiskSpeed(key) && !s.Knows(key)
+		usesFile := func(a *Arm) bool { return a.run.Has(key) && !slices.Contains(a.server.Differences, key) }
 		return !assumed || !slices.ContainsFunc(r.Arms, usesFile)
 	})
 }
@@ -43,9 +34,9 @@ func (r *Result) assumptions() string {
 
 	wal := r.assumedAmong(walInputs)
 	for _, a := range r.Arms {
-		method := a.value("wal.compression")
-		share, compresses := r.study.Server.compressedShare(method)
-		unknown := share == 0 || slices.Contains(r.study.Server.assumed, BaselinePrefix+method)
+		method := a.run.Value("wal.compression")
+		share, compresses := r.study.Server.file().CompressedShare(method)
+		unknown := share == 0 || slices.Contains(r.study.Server.file().Assumed, BaselinePrefix+method)
 		if input := "how well pages compress with " + method; compresses && unknown && !slices.Contains(wal, input) {
 			wal = append(wal, input)
 		}

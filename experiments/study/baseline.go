@@ -49,7 +49,7 @@ func (r *Result) compareWithServer() {
 	if r.baseline == nil || !r.Complete {
 		return
 	}
-	s := r.study.Server
+	s := r.study.Server.file()
 	r.Baseline = &Baseline{Matches: true, PostgresConf: []string{}, predictsWAL: true}
 	add := func(a *Arm, key, name string, observed float64) {
 		if a == nil || observed == 0 {
@@ -63,13 +63,13 @@ func (r *Result) compareWithServer() {
 			r.Baseline.predictsWAL = r.Baseline.predictsWAL && key != WALBytes
 		}
 	}
-	add(r.baseline, Throughput, "throughput, txn/s", s.throughput)
-	add(r.baseline, WALBytes, "WAL, bytes/txn", s.walBytes)
-	if s.hasKnownDisk() { // otherwise this would compare the real disk with a default
-		add(r.baseline, CommitMean, "mean commit latency, ms", s.commitMS)
+	add(r.baseline, Throughput, "throughput, txn/s", s.Throughput)
+	add(r.baseline, WALBytes, "WAL, bytes/txn", s.WALBytes)
+	if s.HasKnownDisk() { // otherwise this would compare the real disk with a default
+		add(r.baseline, CommitMean, "mean commit latency, ms", s.CommitMS)
 	}
-	add(r.estimatedBaseline, Throughput, "estimated throughput, txn/s", s.throughput)
-	add(r.estimatedBaseline, WALBytes, "estimated WAL, bytes/txn", s.walBytes)
+	add(r.estimatedBaseline, Throughput, "estimated throughput, txn/s", s.Throughput)
+	add(r.estimatedBaseline, WALBytes, "estimated WAL, bytes/txn", s.WALBytes)
 
 	if !r.isUnreliable() && !r.predictsSpeed() {
 		for _, m := range speedMetrics {
@@ -83,7 +83,7 @@ func (r *Result) compareWithServer() {
 			all := r.capacities(i)
 			a.Capacity = &Capacity{Throughput: all[len(all)-1], Low: slices.Min(all), High: slices.Max(all)}
 			if r.hasFixedRate() {
-				a.Capacity.Headroom = a.Capacity.Throughput / a.number("rate")
+				a.Capacity.Headroom = a.Capacity.Throughput / a.run.Number("rate")
 			}
 		}
 	}
@@ -96,7 +96,7 @@ func (r *Result) isUnreliable() bool {
 
 // predictsSpeed reports whether throughput and latency are predictions for the study's Server.
 func (r *Result) predictsSpeed() bool {
-	return !r.isUnreliable() && r.Baseline.Matches && r.study.Server.hasKnownDisk()
+	return !r.isUnreliable() && r.Baseline.Matches && r.study.Server.file().HasKnownDisk()
 }
 
 // capacities returns an arm's throughput at full load on each disk. The last is the fitted disk.
@@ -180,7 +180,7 @@ func (r *Result) misses() string {
 // speedWithheld says why the study predicts only volumes.
 func (r *Result) speedWithheld() string {
 	const withheld = "Throughput, latency and recovery time are withheld, because "
-	if !r.study.Server.hasKnownDisk() {
+	if !r.study.Server.file().HasKnownDisk() {
 		return withheld + "your disk was not timed. " + timeDiskRemedy
 	}
 	return fmt.Sprintf(withheld+"the baseline misses your server's %s, and the limit is %d%%. %s",
@@ -191,7 +191,7 @@ const timeDiskRemedy = "Calibrate again with fsync and track_wal_io_timing on, o
 
 // remedy says what to do about a baseline that misses the server.
 func (r *Result) remedy() string {
-	workload := r.baseline.scenario.Workload().Name
+	workload := r.baseline.run.Scenario.Workload().Name
 	assumed := r.assumedAmong(speedInputs)
 	if !r.Baseline.predictsWAL {
 		assumed = r.assumedAmong(walInputs)
@@ -203,7 +203,7 @@ func (r *Result) remedy() string {
 		return "Adjust the workload " + workload + " and its data size, or study the workload observed."
 	case r.estimatedBaseline != nil && !slices.ContainsFunc(r.Baseline.Figures, simulationMisses):
 		return "Only the estimate is off, so leave out --estimate; large data is then scaled down."
-	case missesThroughput && !r.study.Server.hasKnownDisk():
+	case missesThroughput && !r.study.Server.file().HasKnownDisk():
 		return timeDiskRemedy
 	case len(assumed) > 0:
 		return "Correct the assumed values of " + list(assumed) + " in the calibration file; its notes say how to observe them."
@@ -220,9 +220,9 @@ func (r *Result) baselineCaveats() (sentences []string) {
 		return nil
 	}
 	if r.hasRange() {
-		s := r.study.Server
-		why := "was never saturated (" + wholePercent(s.diskBusy) + " busy)"
-		if s.diskBusy >= saturated {
+		s := r.study.Server.file()
+		why := "was never saturated (" + wholePercent(s.DiskBusy) + " busy)"
+		if s.DiskBusy >= saturated {
 			why = "did not reveal its throughput"
 		}
 		sentences = append(sentences, "The answer is a range, because your WAL device "+why+". "+
@@ -233,7 +233,7 @@ func (r *Result) baselineCaveats() (sentences []string) {
 
 // uncheckedFit says that a study predicts speed although nothing has tested its fit.
 func (r *Result) uncheckedFit() string {
-	if r.Baseline == nil || !r.predictsSpeed() || r.study.Server.commitMS != 0 {
+	if r.Baseline == nil || !r.predictsSpeed() || r.study.Server.file().CommitMS != 0 {
 		return ""
 	}
 	return "Commit latency was not observed, so no figure was held back to check the fit."
@@ -259,7 +259,7 @@ func (r *Result) ranges() (sentences []string) {
 
 // headroom gives each arm's latency at the fixed rate, and how far the rate could grow.
 func (r *Result) headroom() []string {
-	rate := r.Arms[0].number("rate")
+	rate := r.Arms[0].run.Number("rate")
 	sentences := []string{fmt.Sprintf("Your clients offer a fixed %s txn/s, so settings change latency and headroom, not throughput.",
 		FormatNumber(rate))}
 	for _, a := range r.Arms {

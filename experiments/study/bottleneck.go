@@ -11,6 +11,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/compare"
 	"tornpage/experiments/internal/bench"
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/model/estimate"
 )
 
@@ -37,7 +38,7 @@ const (
 )
 
 // saturated is the utilization from which a resource counts as the limit.
-const saturated = 0.8
+const saturated = describe.Saturated
 
 // newResources names the devices of a run that were noticeably busy, busiest first.
 // waits are the average active sessions by wait event.
@@ -140,13 +141,13 @@ func (a *Arm) bottleneck(p *Point) (name string, r Resource) {
 	cause, sessions := p.rootCause()
 	cpu := p.busiest(func(r Resource) bool { return r.Name == estimate.CPU })
 	overall := p.busiest(func(r Resource) bool { return r.Name != walFlushes })
-	rate, _ := strconv.ParseFloat(a.value("rate"), 64)
-	clients, _ := strconv.ParseFloat(a.value("clients"), 64)
-	limit := float64(a.size("lake.wal-rate"))
+	rate, _ := strconv.ParseFloat(a.run.Value("rate"), 64)
+	clients, _ := strconv.ParseFloat(a.run.Value("clients"), 64)
+	limit := float64(a.run.Size("lake.wal-rate"))
 	walRate := p.Metrics[Throughput] * p.Metrics[WALBytes]
 
 	switch {
-	case p.Metrics[Throughput] == 0 || len(a.plan.Steps) > 0 && p.stalledSeconds() > 0:
+	case p.Metrics[Throughput] == 0 || a.run.HasFaults() && p.stalledSeconds() > 0:
 		name, r = p.resourceBehind(cmp.Or(cause, "the clients"))
 		return stall + name, r
 	case rate > 0 && p.Metrics[Throughput] > 0.9*rate:
@@ -263,7 +264,7 @@ func (r *Result) bottleneckTable() compare.Table {
 		if a.namesResource() {
 			limit += " " + wholePercent(a.Busiest.Utilization)
 		}
-		t.Rows[i] = append(t.Rows[i], limit, formatWait(a.scenario.Design().WaitLabels.Label(a.TopWait), a.TopWaitShare))
+		t.Rows[i] = append(t.Rows[i], limit, formatWait(a.run.Scenario.Design().WaitLabels.Label(a.TopWait), a.TopWaitShare))
 	}
 	r.addColumn(&t, "waiting for\nrow locks", func(a *Arm) string { return wholePercent(a.LockWaitShare) })
 	return t

@@ -84,7 +84,7 @@ func (r *Result) qualifications() []string {
 func (r *Result) briefTable(width int) compare.Table {
 	t := r.newTable("")
 	if len(t.Header) == 0 {
-		t = compare.Table{Header: []string{"scenario"}, Rows: [][]string{{r.Arms[0].scenario.Name}}}
+		t = compare.Table{Header: []string{"scenario"}, Rows: [][]string{{r.Arms[0].run.Scenario.Name}}}
 	}
 	fits := func() bool {
 		const gap = 2

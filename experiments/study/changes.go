@@ -68,9 +68,9 @@ func (r *Result) peaks(factor int) string {
 	var phrases []string
 	for _, ends := range r.pairs(factor, len(f.Levels)-1) {
 		last, first := ends[0], ends[1]
-		peak, others := first, r.study.describe(first, factor)
+		peak, others := first, r.study.nameLevels(first.levels, factor)
 		for _, a := range r.Arms {
-			if r.study.describe(a, factor) == others && a.Metrics[Throughput].Median > peak.Metrics[Throughput].Median {
+			if r.study.nameLevels(a.levels, factor) == others && a.Metrics[Throughput].Median > peak.Metrics[Throughput].Median {
 				peak = a
 			}
 		}
@@ -253,8 +253,8 @@ func (e effect) isCost() bool {
 
 // servesSameLoad reports whether two arms keep up with the same offered load. Only random arrivals then set their throughputs apart.
 func (a *Arm) servesSameLoad(other *Arm) bool {
-	faultless := len(a.plan.Steps) == 0 && len(other.plan.Steps) == 0
-	return a.Bottleneck == estimate.Offered && other.Bottleneck == estimate.Offered && a.number("rate") == other.number("rate") && faultless
+	faultless := !a.run.HasFaults() && !other.run.HasFaults()
+	return a.Bottleneck == estimate.Offered && other.Bottleneck == estimate.Offered && a.run.Number("rate") == other.run.Number("rate") && faultless
 }
 
 // differs reports whether a metric differs between two arms by more than noise.
@@ -289,7 +289,7 @@ func countingError(key string, arms ...*Arm) (share float64) {
 		if window := a.Metrics[WindowSeconds].Median; window > 0 {
 			seconds := a.Metrics[TxnP50].Median / 1000
 			if a.isOverloaded() { // its latency is mostly backlog
-				seconds = a.number("clients") / a.Metrics[Throughput].Median
+				seconds = a.run.Number("clients") / a.Metrics[Throughput].Median
 			}
 			share = max(share, seconds/window)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"tornpage/experiments/compare"
 	"tornpage/experiments/stats"
+	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
 )
 
@@ -115,7 +116,7 @@ func (r *Result) armChart(title, unit string, estimate func(*Arm) stats.Estimate
 		}
 	}
 	for _, a := range r.Arms {
-		name := cmp.Or(r.study.describe(a, factor), "median and 95% interval")
+		name := cmp.Or(r.study.nameLevels(a.levels, factor), "median and 95% interval")
 		c.AddEstimate(name, float64(max(slices.Index(c.Categories, a.Settings[c.X]), 0)), estimate(a))
 	}
 	for i := range c.Series {
@@ -153,15 +154,15 @@ func (r *Result) timeChart(title, unit string, log bool, value func(Sample) floa
 	for _, a := range r.Arms[:min(len(r.Arms), maxTimeSeries)] {
 		series := compare.Series{Name: a.Name, Line: !log} // a latency line would bridge outages
 		for _, p := range a.Points[:min(len(a.Points), 1)] {
-			for _, s := range smooth(p.Series, !log && len(a.plan.Steps) == 0) {
+			for _, s := range smooth(p.Series, !log && !a.run.HasFaults()) {
 				if !log || value(s) > 0 {
 					series.Points = append(series.Points, [2]float64{s.Time, value(s)})
 				}
 			}
 		}
 		c.Series = append(c.Series, series)
-		for _, step := range a.plan.Steps {
-			e := compare.Event{Label: faultText(step), From: step.Trigger.Time.Seconds(), To: (step.Trigger.Time + step.For).Seconds()}
+		for _, step := range a.run.Plan.Steps {
+			e := compare.Event{Label: plan.FaultText(step), From: step.Trigger.Time.Seconds(), To: (step.Trigger.Time + step.For).Seconds()}
 			if step.Trigger.Kind == faults.AtTime && !slices.Contains(c.Events, e) {
 				c.Events = append(c.Events, e)
 			}

@@ -1,11 +1,14 @@
 package study
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
 
 	"tornpage/experiments/stats"
+	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/internal/plan"
 )
 
 // Range is a result that depends on an input which the study had to choose.
@@ -29,57 +32,47 @@ type alternative struct {
 func (r *Result) choiceChecks(s Study) (checks []companion) {
 	add := func(input string, needed bool, change func(*Study)) {
 		c := companion{Study: s, role: choiceRole, input: input, skipped: !needed}
-		c.scale = r.scale
+		c.scale = r.plan.Scale
 		for _, a := range r.Arms {
-			c.loads = append(c.loads, a.load)
+			c.loads = append(c.loads, a.server.Load)
 		}
 		change(&c.Study)
 		checks = append(checks, c)
 	}
 
-	if r.needsSurveys() && len(r.Arms) > 1 {
-		add("the scale of the simulation (--duration runs at full size)", r.scale > 1, func(s *Study) { s.scale /= 2 })
+	allOwn := !slices.ContainsFunc(r.Arms, func(a *Arm) bool { return !a.server.HasOwnDuration() })
+	if !r.study.Estimate && !r.Arms[0].server.Load.Exact && !allOwn && len(r.Arms) > 1 {
+		add("the scale of the simulation (--duration runs at full size)", r.plan.Scale > 1, func(s *Study) { s.scale /= 2 })
 	}
 
-	if r.mayAge() {
+	if r.plan.ChoseAge {
 		// Tables in which every page has changed can still drift, as dead rows collect and indexes split.
 		const older = 3
 		mayDrift := func(a *Arm) bool {
-			warmedUp := a.number(ageKey) * a.load.writeShare * a.Scale
-			return a.grows() || max(older*a.load.ageingWrites(), a.driftWrites()) > 1.5*warmedUp
+			warmedUp := a.run.Number(describe.AgeKey) * a.server.Load.WriteShare * a.Scale
+			return a.server.Grows() || max(older*a.server.Load.AgeingWrites(), plan.DriftWrites(a.server.Load, a.Scale)) > 1.5*warmedUp
 		}
-		scale, affordable := r.scaleForAgeing()
+		scale, affordable := r.plan.ScaleForAgeing()
 		add("the age of the tables (set --warmup)", affordable && slices.ContainsFunc(r.Arms, mayDrift), func(s *Study) {
 			s.scale, s.ageFactor = scale, 1
-			if r.steady {
+			if r.plan.Steady {
 				s.ageFactor = older
 			}
 			for i := range s.loads {
-				s.loads[i].cyclesOfGrowth *= older
+				s.loads[i].CyclesOfGrowth *= older
 			}
 		})
 	}
 
-	if r.memory > 0 {
+	if memory := slices.MaxFunc(r.Arms, func(a, b *Arm) int { return cmp.Compare(a.server.Memory, b.server.Memory) }).server.Memory; memory > 0 {
 		input := fmt.Sprintf("the memory, from %s to %s (set disk.cache)",
-			formatMemory(r.memory/plausibleRange), formatMemory(r.memory*plausibleRange))
-		for _, factor := range []float64{1.0 / plausibleRange, plausibleRange} {
+			formatMemory(memory/describe.PlausibleFactor), formatMemory(memory*describe.PlausibleFactor))
+		for _, factor := range []float64{1.0 / describe.PlausibleFactor, describe.PlausibleFactor} {
 			// Memory matters even if the data fits, because it also limits the dirty pages.
 			add(input, true, func(s *Study) { s.memoryFactor = factor })
 		}
 	}
 	return checks
-}
-
-// scaleForAgeing returns the smallest factor, from the study's own on, at which the tables can be aged.
-func (r *Result) scaleForAgeing() (scale float64, ok bool) {
-	tooOld := func(a *Arm) bool { return a.ageingStatements(scale) > mostAgeingStatements }
-	for scale = max(r.scale, 1); slices.ContainsFunc(r.Arms, tooOld); scale *= 2 {
-		if !r.toleratesScale(2 * scale) {
-			return scale, false
-		}
-	}
-	return scale, true
 }
 
 // effectOn returns the change of a metric from one arm to another in percent or, if they are the same arm, the metric.

@@ -10,6 +10,17 @@ import (
 	"tornpage/faults"
 )
 
+const (
+	manyCycles = 5 // in a window of so many, a partial one matters little
+	mebibyte   = 1 << 20
+)
+
+// checkpointBytes returns the checkpoint.bytes that the user gave the arm, or 0.
+func (a *Arm) checkpointBytes() int64 {
+	bytes, _ := faults.ParseBytes(a.server.Given.Lookup("checkpoint.bytes"))
+	return bytes
+}
+
 // checkpointSentences says where the checkpoints were not what the user may assume.
 func (r *Result) checkpointSentences() []string {
 	return []string{r.missedDistances(), r.partialCycles(), r.distortedImages()}
@@ -24,7 +35,7 @@ func distortsImages(pairs [][2]*Arm) bool {
 		a, b := p[0], p[1]
 		short := a.missesCycles() || b.missesCycles()
 		images := a.Metrics[ImageBytes].Median > 0 && b.Metrics[ImageBytes].Median > 0
-		sameImages := a.dataset() == b.dataset() && a.value("wal.compression") == b.value("wal.compression")
+		sameImages := a.run.Dataset() == b.run.Dataset() && a.run.Value("wal.compression") == b.run.Value("wal.compression")
 		factor := a.Metrics[Throughput].Median / b.Metrics[Throughput].Median
 		return !short || !images || !sameImages || max(factor, 1/factor) < leastFactor
 	})
@@ -39,7 +50,7 @@ func (r *Result) distortedImages() string {
 }
 
 // missesCycles reports whether the arm's figures are those of a part of a checkpoint cycle.
-func (a *Arm) missesCycles() bool { return !a.WholeCycles && !a.extrapolated && len(a.Points) > 0 }
+func (a *Arm) missesCycles() bool { return !a.WholeCycles && !a.run.Partial && len(a.Points) > 0 }
 
 // missesDistance reports whether the arm's checkpoints were not as far apart as it asked.
 // An arm that sets both a time and a size asks for whichever comes first.
@@ -47,7 +58,7 @@ func (a *Arm) missesDistance() bool {
 	const tolerance = 0.1
 	misses := false
 	for key, limit := range map[string]float64{
-		CheckpointInterval: a.checkpointCycle().Seconds(),
+		CheckpointInterval: a.server.StatedCycle().Seconds(),
 		CheckpointDistance: float64(a.checkpointBytes()) / mebibyte,
 	} {
 		if achieved := a.Metrics[key]; limit > 0 && achieved.N > 0 {
@@ -63,7 +74,7 @@ func (a *Arm) missesDistance() bool {
 func (r *Result) missedDistances() string {
 	const mostPhrases = 4
 	phrases := r.groupArms(func(a *Arm) string {
-		if !a.missesDistance() || a.extrapolated {
+		if !a.missesDistance() || a.run.Partial {
 			return ""
 		}
 		return fmt.Sprintf("%s MiB of WAL and %s s",
@@ -81,28 +92,28 @@ func (r *Result) missedDistances() string {
 func (r *Result) showsCheckpoints() bool {
 	first := r.Arms[0]
 	return r.has(CheckpointDistance) && slices.ContainsFunc(r.Arms, func(a *Arm) bool {
-		varied := a.checkpointCycle() != first.checkpointCycle() || a.checkpointBytes() != first.checkpointBytes()
-		return a.missesDistance() || varied && a.hasCheckpoints() && first.hasCheckpoints()
+		varied := a.server.StatedCycle() != first.server.StatedCycle() || a.checkpointBytes() != first.checkpointBytes()
+		return a.missesDistance() || varied && a.run.Has("checkpoint.time") && first.run.Has("checkpoint.time")
 	})
 }
 
 // coversCycles reports whether the window was a whole number of checkpoint cycles, or so
 // many that a partial one matters little. Checkpoints can take longer than checkpoint.time.
 func (a *Arm) coversCycles(estimated bool) bool {
-	window, _ := a.duration("duration")
+	window := a.run.Duration("duration")
 	cycles := a.Metrics[Checkpoints].Median
 	if estimated && a.cycle > 0 {
 		cycles = math.Round(window.Seconds() / a.cycle)
 	}
-	hasNoCycles := !a.ownDuration && a.load.rate > 0 && a.load.cycleWrites(a) == 0
-	if !a.hasCheckpoints() || hasNoCycles || estimated && a.window.Duration == 0 || cycles >= manyCycles {
+	hasNoCycles := !a.server.HasOwnDuration() && a.server.Load.Rate > 0 && a.server.CycleWrites() == 0
+	if !a.run.Has("checkpoint.time") || hasNoCycles || estimated && a.run.Window.Duration == 0 || cycles >= manyCycles {
 		return true
 	}
-	if !estimated && a.followsCycles() {
+	if !estimated && a.run.FollowsCycles() {
 		return !slices.ContainsFunc(a.Points, func(p *Point) bool { return !p.WholeCycles })
 	}
-	cycle := a.checkpointCycle()
-	if a.extrapolated || cycle == 0 || window%cycle != 0 || a.missesDistance() {
+	cycle := a.server.StatedCycle()
+	if a.run.Partial || cycle == 0 || window%cycle != 0 || a.missesDistance() {
 		return false
 	}
 	// The last checkpoint that began may still be spreading its writes.
@@ -118,7 +129,7 @@ func (r *Result) partialCycles() string {
 	switch a := partial[0]; {
 	case r.Estimate != nil:
 		advice = "Leave out --duration to cover them."
-	case a.followsCycles():
+	case a.run.FollowsCycles():
 		advice = "No checkpoint began in time; set window.limit=0 to wait longer, or add --estimate."
 	default:
 		advice = "Leave out --duration, or add --estimate."
@@ -133,8 +144,8 @@ func (r *Result) partialCycles() string {
 
 // measuredTime returns the length of the arm's window, which with window=cycles is known only afterwards.
 func (a *Arm) measuredTime() string {
-	window, _ := a.duration("duration")
-	if achieved := a.Metrics[WindowSeconds]; a.followsCycles() && achieved.N > 0 {
+	window := a.run.Duration("duration")
+	if achieved := a.Metrics[WindowSeconds]; a.run.FollowsCycles() && achieved.N > 0 {
 		window = time.Duration(achieved.Median * float64(time.Second)).Round(100 * time.Millisecond)
 		return window.String()
 	}

@@ -3,7 +3,7 @@ package study
 import (
 	"slices"
 
-	"tornpage/experiments/scenario"
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 )
 
@@ -12,30 +12,17 @@ import (
 // normalized keys, each once. A default that only some levels of a factor replace is appended
 // to the settings of its other levels.
 func (s *Study) AddDefaults(defaults []faults.KV) (inapplicable []string, err error) {
-	if err := s.checkShape(); err != nil {
+	inputs, arms, err := s.inputs()
+	if err != nil {
 		return nil, err
 	}
-	var known []string
-	var arms []*Arm
-	var aliases faults.Aliases
-	for _, levels := range combinations(s.Factors) {
-		a, err := s.newArm(levels)
-		if err != nil {
-			return nil, err
-		}
-		arms, aliases = append(arms, a), append(aliases, a.scenario.Aliases()...)
-		for _, setting := range a.declared {
-			if setting.AppliesIn(scenario.Measured) && setting.Key != "measure" && !slices.Contains(known, setting.Key) {
-				known = append(known, setting.Key)
-			}
-		}
-	}
+	known, aliases := describe.Keys(inputs)
 
-	overriders := map[string][]*Arm{} // by key
-	for _, a := range arms {
-		for _, kv := range a.given {
+	overriders := map[string][][]int{} // the levels of arms, by key
+	for i, in := range inputs {
+		for _, kv := range in.Typed {
 			key, _ := aliases.Key(kv.Key, known)
-			overriders[key] = append(overriders[key], a)
+			overriders[key] = append(overriders[key], arms[i])
 		}
 	}
 
@@ -46,20 +33,25 @@ func (s *Study) AddDefaults(defaults []faults.KV) (inapplicable []string, err er
 		case len(overriders[kv.Key]) == 0:
 			s.Settings = append(s.Settings, kv)
 		default:
-			s.addToOtherLevels(kv, arms, overriders[kv.Key])
+			s.addToOtherLevels(kv, inputs, arms, overriders[kv.Key])
 		}
 	}
 	return inapplicable, nil
 }
 
 // addToOtherLevels gives a default to the levels that have a use for it, and none of whose arms overrides it.
-func (s *Study) addToOtherLevels(kv faults.KV, arms, overriders []*Arm) {
+func (s *Study) addToOtherLevels(kv faults.KV, inputs []describe.Input, arms, overriders [][]int) {
 	for i, f := range s.Factors {
 		for level := range f.Levels {
-			own := slices.DeleteFunc(slices.Clone(arms), func(a *Arm) bool { return a.levels[i] != level })
-			overridden := slices.ContainsFunc(overriders, func(a *Arm) bool { return a.levels[i] == level })
-			applies := slices.ContainsFunc(own, func(a *Arm) bool { return a.setting(kv.Key).Key != "" })
-			if applies && !overridden {
+			var own [][]int
+			applies := false
+			for j, arm := range arms {
+				if arm[i] == level {
+					own, applies = append(own, arm), applies || inputs[j].Has(kv.Key)
+				}
+			}
+
+			if applies && !slices.ContainsFunc(overriders, func(arm []int) bool { return arm[i] == level }) {
 				f.Levels[level].Settings = append(slices.Clip(f.Levels[level].Settings), kv)
 				overriders = append(overriders, own...) // no other factor may add it again
 			}

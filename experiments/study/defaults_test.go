@@ -17,6 +17,6 @@ func TestTrialsLeaveOutProductionHardware(t *testing.T) {
 	require.Equal(t, []string{"lake.shards"}, inapplicable)
 	r, err := s.prepare()
 	require.NoError(t, err)
-	require.Contains(t, r.Arms[0].plan.String(), "pool.pages=4194304")
+	require.Contains(t, r.Arms[0].run.Plan.String(), "pool.pages=4194304")
 	require.Equal(t, Settings("fpw=off restart.stop-loop=on"), r.Arms[0].trialPlan(1).Config)
 }

@@ -7,12 +7,11 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"tornpage/experiments/compare"
 	"tornpage/experiments/report"
 	"tornpage/experiments/study/internal/pilot"
-	"tornpage/faults"
+	"tornpage/experiments/study/internal/plan"
 	"tornpage/model/estimate"
 )
 
@@ -100,51 +99,17 @@ func (r *Result) untestedBottlenecks() string {
 		strings.Join(tested, "; "), list(untested))
 }
 
-func (a *Arm) config() pilot.Config { return pilot.Config{Scenario: a.scenario, Plan: a.plan} }
-
-// prepareEstimate checks the arms and chooses their window. It is a fixed time if the checkpoint
-// cycles are short, and otherwise any whole cycles.
-func (r *Result) prepareEstimate() error {
+// prepareEstimate warns about the settings that an estimate ignores.
+func (r *Result) prepareEstimate() {
 	r.Seeds, r.Estimate = 1, &Accuracy{Checks: []Check{}}
 	for _, a := range r.Arms {
-		if err := a.config().Validate(); err != nil {
-			return fmt.Errorf("%s: %w", a.Name, err)
-		}
-		if keys := a.config().Ignored(); len(keys) > 0 {
+		if keys := plan.Pilot(a.server.Config).Ignored(); len(keys) > 0 {
 			r.warn("an estimate ignores %s", list(keys))
 		}
-	}
-	const longestFixedCycle = 5 * time.Second
-	tooLong := slices.ContainsFunc(r.Arms, func(a *Arm) bool {
-		return a.hasCheckpoints() && (a.checkpointCycle() == 0 || a.checkpointCycle() > longestFixedCycle)
-	})
-	for _, a := range r.Arms {
-		if tooLong && !a.sets("duration") {
-			if a.sets("warmup") {
-				r.warn("an estimate of whole checkpoint cycles ignores warmup; set duration too")
-			}
-			continue
-		}
-		if !a.ownDuration {
-			a.coverShortCycles()
-		}
-		warmup, _ := a.duration("warmup")
-		duration, _ := a.duration("duration")
-		a.window = estimate.Window{Warmup: warmup.Seconds(), Duration: duration.Seconds()}
-	}
-	return nil
-}
-
-// coverShortCycles gives the arm a window that is a multiple of its checkpoint.time.
-func (a *Arm) coverShortCycles() {
-	window := shortestWindow
-	if cycle := a.checkpointCycle(); cycle > 0 {
-		window = (window + cycle - 1) / cycle * cycle
-		if warmup, _ := a.duration("warmup"); warmup < cycle*3/2 { // the first cycle writes no pages
-			a.setDefault("warmup", faults.FormatDuration(cycle*3/2))
+		if !a.run.Sets("duration") && a.run.Sets("warmup") {
+			r.warn("an estimate of whole checkpoint cycles ignores warmup; set duration too")
 		}
 	}
-	a.set("duration", faults.FormatDuration(window))
 }
 
 // plannedCheck is a check that waits to run.
@@ -157,9 +122,9 @@ type plannedCheck struct {
 // time does not grow with their number: the first and the last, then one between them.
 func (r *Result) plannedChecks() (checks []plannedCheck) {
 	for rest := slices.Clone(r.Arms); len(rest) > 0 && !r.study.SkipChecks; {
-		name := rest[0].scenario.Name
-		arms := slices.DeleteFunc(slices.Clone(rest), func(a *Arm) bool { return a.scenario.Name != name })
-		rest = slices.DeleteFunc(rest, func(a *Arm) bool { return a.scenario.Name == name })
+		name := rest[0].run.Scenario.Name
+		arms := slices.DeleteFunc(slices.Clone(rest), func(a *Arm) bool { return a.run.Scenario.Name != name })
+		rest = slices.DeleteFunc(rest, func(a *Arm) bool { return a.run.Scenario.Name == name })
 		for size, i := range [pilot.CheckedSizes]int{(len(arms) - 1) / 2, len(arms) - 1, 0} {
 			checks = append(checks, plannedCheck{arms[i], size})
 		}
@@ -175,8 +140,8 @@ func (r *scheduler) estimateAll(ctx context.Context) error {
 	seed := r.result.study.FirstSeed
 	estimator, estimates := &pilot.Estimator{Context: ctx, Seed: seed}, map[*Arm]pilot.Estimate{}
 	for _, a := range r.result.Arms {
-		e, err := compare.Once(r.Journal, fmt.Sprint("estimate ", seed, a.plan), func() (pilot.Estimate, error) {
-			return estimator.Predict(a.config(), a.window)
+		e, err := compare.Once(r.Journal, fmt.Sprint("estimate ", seed, a.run.Plan), func() (pilot.Estimate, error) {
+			return estimator.Predict(plan.Pilot(a.run.Config), a.run.Window)
 		})
 		if err != nil {
 			return fmt.Errorf("%s: %w", a.Name, err)
@@ -185,8 +150,8 @@ func (r *scheduler) estimateAll(ctx context.Context) error {
 		r.record(a, func() { a.setEstimate(e, seed) })
 	}
 	for _, p := range r.result.plannedChecks() {
-		c, err := compare.Once(r.Journal, fmt.Sprint("check ", seed, p.size, p.arm.plan), func() (pilot.Check, error) {
-			return estimator.Check(p.arm.config(), estimates[p.arm], p.size)
+		c, err := compare.Once(r.Journal, fmt.Sprint("check ", seed, p.size, p.arm.run.Plan), func() (pilot.Check, error) {
+			return estimator.Check(plan.Pilot(p.arm.run.Config), estimates[p.arm], p.size)
 		})
 		if err != nil {
 			return fmt.Errorf("%s: %w", p.arm.Name, err)
@@ -205,7 +170,7 @@ var dataWrites = Metric{Key: "data_write_bytes_per_txn", Name: "data writes", Un
 // setEstimate gives the arm its only point, which has no plan and no power cut.
 func (a *Arm) setEstimate(e pilot.Estimate, seed uint64) {
 	metrics := map[string]float64{Throughput: e.Throughput, WALBytes: e.WALBytes, ImageBytes: 0}
-	if a.value("fpw") == "on" {
+	if a.run.Value("fpw") == "on" {
 		metrics[ImageBytes] = e.ImageBytes
 	}
 	if e.DataWriteBytes > 0 {
@@ -264,7 +229,7 @@ func (r *Result) estimateNotes() []string {
 		notes = append(notes, "Each check scales the buffer pool and the checkpoint distance down with the data, and takes its inputs from a still smaller size. "+
 			"The error at full size cannot be measured and may be larger.")
 	}
-	if slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Bottleneck == estimate.ReadLatency && !a.sets("pool.pages") }) {
+	if slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Bottleneck == estimate.ReadLatency && !a.run.Sets("pool.pages") }) {
 		notes = append(notes, "Page reads limit throughput with the default buffer pool. Set pool.pages (shared_buffers) and clients to match your server.")
 	}
 	return notes
@@ -282,7 +247,7 @@ func (r *Result) describeEstimate(windows []string) string {
 		size += ", growing to " + gigabytes(grown)
 	}
 	window := strings.Join(windows, " / ")
-	if r.Arms[0].window.Duration == 0 {
+	if r.Arms[0].run.Window.Duration == 0 {
 		window = "whole checkpoint cycles soon after the bulk load"
 	}
 	return fmt.Sprintf("%s: %s with up to %s, estimated for %s", r.Scenario, report.Plural(len(r.Arms), "arm"), size, window)

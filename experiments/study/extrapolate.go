@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"tornpage/experiments/study/internal/pilot"
+	"tornpage/experiments/study/internal/describe"
 )
 
 // growthInput names the input on which an extrapolated WAL volume can depend.
@@ -14,43 +14,42 @@ const growthInput = "how far the tables grow between vacuums"
 // needsExtrapolation reports whether a point has figures per transaction that cover too little of a checkpoint cycle.
 func (a *Arm) needsExtrapolation(p *Point) bool {
 	_, committed := p.Metrics[WALBytes]
-	return a.extrapolated && committed && p.Metrics[Checkpoints] < manyCycles
+	return a.run.Partial && committed && p.Metrics[Checkpoints] < manyCycles
 }
 
-func (a *Arm) isExtrapolated() bool { return a.extrapolated && len(a.Points) > 0 && !a.WholeCycles }
+func (a *Arm) isExtrapolated() bool { return a.run.Partial && len(a.Points) > 0 && !a.WholeCycles }
 
 // agedLoad returns an arm's load after its warm-up, from which a point's page images are extrapolated.
-//
-// A part of a cycle shows only roughly how many pages seldom change. Each seed therefore has a survey
-// of its own. The error of a shared one would be in every point, where no interval could reveal it.
-func (r *scheduler) agedLoad(ctx context.Context, a *Arm, seed uint64) (load, error) {
-	l := a.load
-	logsImages := l.imageBytes(1) > 0 || l.growth != pilot.Growth{}
-	if !r.result.surveyed || !logsImages {
+func (r *scheduler) agedLoad(ctx context.Context, a *Arm, seed uint64) (describe.Load, error) {
+	l := a.server.Load
+	s, needed := a.run.AgedSurvey()
+	if !needed {
 		return l, nil
 	}
 
-	s, err := r.survey(ctx, a, seed, a.timeFor(mostCycleStatements/l.statements), a.number(ageKey))
-	if s.Writes > 0 {
-		l.changed, l.growth = loadFromSurvey(s, a.Scale).changed, s.Growth
+	seen, err := r.survey(ctx, s, seed)
+	if seen.Writes > 0 {
+		l.Changed, l.Growth = describe.SurveyedLoad(seen, s.Scale).Changed, seen.Growth
 	}
 	return l, err
 }
 
 // extrapolate replaces the page images of a point that covered only a part of a checkpoint
 // cycle with their average over a whole one, which follows from the survey's groups of pages.
-func (a *Arm) extrapolate(p *Point, l load) {
+func (a *Arm) extrapolate(p *Point, l describe.Load) {
 	records := p.Metrics[WALBytes] - p.Metrics[ImageBytes]
-	l.recordBytes = records / l.writeShare
-	if len(a.plan.Steps) == 0 { // a fault is only a moment of a real cycle
-		l.rate = p.Metrics[Throughput] * l.writeShare
+	l.RecordBytes = records / l.WriteShare
+	if !a.run.HasFaults() { // a fault is only a moment of a real cycle
+		l.Rate = p.Metrics[Throughput] * l.WriteShare
 	}
-	cycle := l.cycleWrites(a)
+	server := a.server
+	server.Load = l
+	cycle := server.CycleWrites()
 	if cycle == 0 {
 		return
 	}
 
-	surveyed := l.imageBytes(cycle) / cycle * l.writeShare
+	surveyed := l.ImageBytes(cycle) / cycle * l.WriteShare
 	likely, most := a.imagesOfAddedPages(l, cycle)
 	images := surveyed + likely
 
@@ -61,20 +60,20 @@ func (a *Arm) extrapolate(p *Point, l load) {
 
 // imagesOfAddedPages returns the image bytes per transaction of the pages that tables gain after the survey.
 // They depend on when vacuum runs and on what it frees, which a part of a cycle does not show.
-func (a *Arm) imagesOfAddedPages(l load, cycleWrites float64) (likely, most float64) {
-	g := l.growth
-	if !a.logsHints() { // only vacuum returns to an appended page, to set its hint bits
+func (a *Arm) imagesOfAddedPages(l describe.Load, cycleWrites float64) (likely, most float64) {
+	g := l.Growth
+	if !a.run.LogsHints() { // only vacuum returns to an appended page, to set its hint bits
 		g.Appended = 0
 	}
 
 	// If vacuum runs after every nap, only the pages of the last nap change again after a checkpoint.
-	nap, _ := a.atFullSize().duration("vacuum.nap")
-	likely = (g.Updated + g.Appended) * min(nap.Seconds()*l.rate/cycleWrites, 1)
+	nap := a.server.Duration("vacuum.nap")
+	likely = (g.Updated + g.Appended) * min(nap.Seconds()*l.Rate/cycleWrites, 1)
 
 	// At worst, nothing slows the growth, and each page of an index or an updated table changes in every cycle.
-	most = (g.Updated+g.Indexes)*l.cyclesOfGrowth + g.Appended
+	most = (g.Updated+g.Indexes)*l.CyclesOfGrowth + g.Appended
 
-	return likely * l.writeShare, most * l.writeShare
+	return likely * l.WriteShare, most * l.WriteShare
 }
 
 // growthAlternatives returns the study at both bounds of its extrapolated page images. They need no further runs.

@@ -22,9 +22,6 @@ const (
 // Restarts is the key of the number of times that a writer opened again during the window.
 const Restarts = "restarts"
 
-// promoteKey makes the standby take over when the writer fails.
-const promoteKey = "standby.promote"
-
 // addFailoverMetrics adds what a promotion of the standby would lose, and how often a writer was promoted or restarted.
 func addFailoverMetrics(values map[string]float64, r *experiments.Result) {
 	if n := r.Marks["copy.promoted"]; n > 0 {
@@ -50,7 +47,12 @@ func addFailoverMetrics(values map[string]float64, r *experiments.Result) {
 
 // losesCommitsAtFailover reports whether the arm acknowledges commits that its standby may lack.
 func (a *Arm) losesCommitsAtFailover() bool {
-	return a.hasStandby() && (!a.isOn("standby.sync") || a.commitsAsynchronously())
+	return a.run.HasStandby() && (!a.run.IsOn("standby.sync") || a.commitsAsynchronously())
+}
+
+// commitsAsynchronously reports whether commits return before their WAL is flushed.
+func (a *Arm) commitsAsynchronously() bool {
+	return scenario.ReadCommitLevel(scenario.NewValues(a.run.Plan, nil)) == scenario.CommitAsync
 }
 
 // failovers describes what a promotion of the standby did to each group of arms, or would do.
@@ -75,7 +77,7 @@ func (r *Result) failovers() []string {
 		switch lost := commits(LostCommits); {
 		case arms[0].Metrics[Promotions].N == 0:
 			count := "up to " + report.Number(max(slices.Max(commits(FailoverLossMax)), 1))
-			if len(arms[0].plan.Steps) == 0 {
+			if !arms[0].run.HasFaults() {
 				count = "typically " + formatRange(commits(FailoverLoss), report.Number) + " and " + count
 			}
 			return "a failover loses the acknowledged commits that the standby has not received, " + count

@@ -25,7 +25,7 @@ func (r *scheduler) fitMemory() (err error) {
 		if r.result.study.Estimate {
 			break
 		}
-		a.footprint, err = a.scenario.EstimateFootprint(a.plan, experiments.Options{Datasets: r.Datasets, DiskMemory: r.DiskMemory})
+		a.footprint, err = a.run.Scenario.EstimateFootprint(a.run.Plan, experiments.Options{Datasets: r.Datasets, DiskMemory: r.DiskMemory})
 		if err != nil {
 			return fmt.Errorf("%s: %w", a.Name, err)
 		}
@@ -46,7 +46,7 @@ func (r *scheduler) fitDisk() error {
 	byDataset, perRun, runs := map[string]int64{}, int64(0), 0
 	for i, t := range r.tasks() {
 		if t.memory > 0 && r.Shard.Owns(i) {
-			byDataset[t.arm.dataset()] = t.arm.footprint.LoadDisk
+			byDataset[t.arm.run.Dataset()] = t.arm.footprint.LoadDisk
 			perRun, runs = max(perRun, t.arm.footprint.RunDisk), runs+1
 		}
 	}

@@ -72,7 +72,7 @@ func (r *Result) lagSentences() (sentences []string) {
 	for _, a := range r.Arms {
 		switch lag := a.Metrics[LagMax]; {
 		case a.Metrics[Promotions].N > 0 || a.endsStalled(): // there was no replica to follow
-		case len(a.plan.Steps) > 0 && a.lagRise() > leastLag: // the faults decide its growth
+		case a.run.HasFaults() && a.lagRise() > leastLag: // the faults decide its growth
 			const format = "Replay lag reached %s%s, and the replica had not caught up when the window ended."
 			sentences = append(sentences, fmt.Sprintf(format, formatMillis(lag.Median), r.nameArms([]*Arm{a})))
 		case a.fallsBehind():
@@ -92,7 +92,7 @@ func (r *Result) lagSentences() (sentences []string) {
 	if len(keptUp) > 0 {
 		// A backlog grows with the checkpoint cycle, so the lag of a scaled-down run is no bound.
 		bound := ": its replay lag stayed below " + formatMillis(math.Floor(largest)+1)
-		if r.scale > 1 && len(r.study.Faults) == 0 {
+		if r.plan.Scale > 1 && len(r.study.Faults) == 0 {
 			bound = " over a checkpoint cycle"
 		}
 		sentences = append(sentences, "The replica keeps up"+r.nameArms(keptUp)+bound+".")

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/experiments"
+	"tornpage/experiments/study/internal/describe"
 )
 
 // drawSettings draws one value from each "key=value,value".
@@ -26,14 +27,14 @@ func drawSettings(t *rapid.T, choices ...string) (settings string) {
 // returns further settings, which give that input another plausible value.
 func drawChoice(t *rapid.T) (settings string, factor Factor, other func(*Result) string) {
 	fpw := Vary("fpw", "on", "off")
-	age := func(r *Result) float64 { return r.Arms[0].number(ageKey) * r.scale }
+	age := func(r *Result) float64 { return r.Arms[0].run.Number(describe.AgeKey) * r.plan.Scale }
 
 	switch drawOne(t, "input", "warm-up", "memory", "cycle") {
 	case "warm-up":
 		settings = drawSettings(t, "workload=tpcb,bank,sysbench", "keys=20000,40000", "rate=200,500", "clients=4,8",
 			"checkpoint.time=1s,3s", "sysbench.mode=update-non-index,update-index", "sysbench.dist=uniform")
 		factor = drawOne(t, "factor", Vary("fill", "100", "90"), fpw, Vary("checksums", "on", "off"), Vary("wal.compression", "off", "lz4"))
-		return settings, factor, func(r *Result) string { return fmt.Sprintf("%s=%.0f", ageKey, 3*age(r)/r.scale) }
+		return settings, factor, func(r *Result) string { return fmt.Sprintf("%s=%.0f", describe.AgeKey, 3*age(r)/r.plan.Scale) }
 
 	case "memory":
 		settings = drawSettings(t, "workload=tpcb,bank", "keys=20000000,36000000", "clients=4,8", "disk.profile=gp3", "cores=1",
@@ -41,7 +42,7 @@ func drawChoice(t *rapid.T) (settings string, factor Factor, other func(*Result)
 		factor = drawOne(t, "factor", fpw, Vary("disk.data.iops", "1500", "3000"), Vary("wal.compression", "off", "lz4"))
 		share := drawOne(t, "share of the assumed memory", 0.5, 2)
 		return settings, factor, func(r *Result) string {
-			return fmt.Sprintf("disk.cache=%.0f", share*memoryPerCore/8192-r.Arms[0].atFullSize().number("pool.pages"))
+			return fmt.Sprintf("disk.cache=%.0f", share*describe.MemoryPerCore/8192-r.Arms[0].server.Number("pool.pages"))
 		}
 	}
 
@@ -51,7 +52,7 @@ func drawChoice(t *rapid.T) (settings string, factor Factor, other func(*Result)
 		drawSettings(t, "keys=12000,30000", "clients=8,12", "rate=300", "checkpoint.time=16s,20s", "cpu.statement=300us", "cores=8")
 	factor = drawOne(t, "factor", fpw, Vary("wal.compression", "off", "lz4"))
 	return settings, factor, func(r *Result) string {
-		return fmt.Sprintf("window=cycles duration=1s warmup=0s %s=%.0f", ageKey, max(age(r), 2000))
+		return fmt.Sprintf("window=cycles duration=1s warmup=0s %s=%.0f", describe.AgeKey, max(age(r), 2000))
 	}
 }
 

@@ -22,10 +22,10 @@ func serverStudy(t require.TestingT, file, figures, set string, factors ...Facto
 	require.NoError(t, err)
 
 	s := Study{Server: server, Settings: Settings("design=local " + set), Factors: factors, Seeds: 1, Crashes: NoCrashes}
-	if _, ok := faults.Lookup(s.Settings, workloadKey); !ok {
-		s.Settings = append(s.Settings, faults.KV{Key: workloadKey, Value: "observed"})
+	if _, ok := faults.Lookup(s.Settings, "workload"); !ok {
+		s.Settings = append(s.Settings, faults.KV{Key: "workload", Value: "observed"})
 	}
-	_, err = s.AddDefaults(server.settings)
+	_, err = s.AddDefaults(Settings(file))
 	require.NoError(t, err)
 	return s
 }
@@ -33,8 +33,8 @@ func serverStudy(t require.TestingT, file, figures, set string, factors ...Facto
 // drawLargeServer returns a study whose checkpoint cycles are scale times as long as the shortest that a study would choose.
 func drawLargeServer(t *rapid.T, scale int) Study {
 	clients, flushMS := drawOne(t, "clients", 8, 32, 64), drawOne(t, "flush latency", 2, 10)
-	throughput := clients * 1000 / (2*flushMS + 2) // each commit waits for about two flushes
-	cycleMS := max(fewestCycleWrites*1000/throughput, fewestCycleFlushes*flushMS)
+	throughput := clients * 1000 / (2*flushMS + 2)   // each commit waits for about two flushes
+	cycleMS := max(1000*1000/throughput, 64*flushMS) // 1,000 commits and 64 flushes
 	mbps := throughput*drawOne(t, "disk bytes per transaction", 100_000, 20_000)/1e6 + 1
 	hotPages := scale * drawOne(t, "hot pages", 10, 100)
 
@@ -86,7 +86,7 @@ func TestLawScale(t *testing.T) {
 			reference := at(smaller)
 			dependence := scaled.scaleDependence(reference)
 			if dependence != "" && slices.Contains(referenceScales(float64(scale)), float64(smaller)) {
-				noticed = append(noticed, fmt.Sprint(dependence, ", seed ", s.FirstSeed, ", on ", s.Server.settings))
+				noticed = append(noticed, fmt.Sprint(dependence, ", seed ", s.FirstSeed, ", on ", s.Server.file().Settings))
 				return
 			}
 
@@ -163,11 +163,11 @@ func checkAdvice(t *rapid.T, r *Result, atomicDisk, asynchronous bool) {
 	}
 	isOption := func(a *Arm) bool {
 		outcome := a.trials[0].Outcome
-		return onServer(a) && (a.isOn("fpw") || atomicDisk) && outcome != Refused && (outcome != RolledBack || asynchronous)
+		return onServer(a) && (a.run.IsOn("fpw") || atomicDisk) && outcome != Refused && (outcome != RolledBack || asynchronous)
 	}
-	serverFPW := r.baseline.isOn("fpw")
+	serverFPW := r.baseline.run.IsOn("fpw")
 	i := slices.IndexFunc(r.Arms, func(a *Arm) bool {
-		return onServer(a) && a.isOn("fpw") == serverFPW && a.value("wal.compression") == "off"
+		return onServer(a) && a.run.IsOn("fpw") == serverFPW && a.run.Value("wal.compression") == "off"
 	})
 
 	if r.recommended != nil {

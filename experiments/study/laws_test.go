@@ -152,9 +152,9 @@ func TestLawConservation(t *testing.T) {
 		// Sessions never pause, so each is always in a transaction. Those that abort have no latency.
 		sessions := arm.Metrics[Throughput].Median * m.TransactionLatency.Mean() / 1e9
 		edges := 0.01 + 2*float64(m.TransactionLatency.Max())/float64(m.Duration)
-		require.LessOrEqual(t, sessions, arm.number("clients")*(1+edges), "Little's law")
+		require.LessOrEqual(t, sessions, arm.run.Number("clients")*(1+edges), "Little's law")
 		if m.Aborts == 0 && m.Series[len(m.Series)-1].Commits > 0 {
-			require.GreaterOrEqual(t, sessions, arm.number("clients")*(1-edges), "Little's law")
+			require.GreaterOrEqual(t, sessions, arm.run.Number("clients")*(1-edges), "Little's law")
 		}
 	})
 }

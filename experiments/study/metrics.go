@@ -12,6 +12,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments"
 	"tornpage/experiments/stats"
+	"tornpage/experiments/study/internal/plan"
 )
 
 // Keys of the standard metrics. A point also has TYPE_per_min for each transaction
@@ -168,7 +169,7 @@ func NewPoint(r *experiments.Result, extra ...Metric) (Point, error) {
 		}
 	}
 	for _, step := range r.Unfired {
-		p.Unfired = append(p.Unfired, faultText(r.Plan.Steps[step]))
+		p.Unfired = append(p.Unfired, plan.FaultText(r.Plan.Steps[step]))
 	}
 	p.describePrototype(r)
 	return p, nil

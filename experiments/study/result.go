@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"tornpage/experiments"
-	"tornpage/experiments/scenario"
 	"tornpage/experiments/stats"
-	"tornpage/faults"
+	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/internal/plan"
 	"tornpage/model/estimate"
 )
 
@@ -41,10 +41,7 @@ type Result struct {
 	imagesDistorted   bool // the summary left out a comparison of bytes; see distortsImages
 	withheldSentences []string
 
-	scale        float64 // of the arms without a duration
-	surveyed     bool    // the plans are no longer provisional
-	steady       bool    // the warm-up brings the tables to their steady state
-	memory       float64 // bytes that were assumed; 0 if they were stated or make no difference
+	plan         plan.Plan
 	alternatives []alternative
 
 	// From the companions of a study with a Server.
@@ -81,26 +78,14 @@ type Arm struct {
 	// Inputs are what the model was given for an estimate.
 	Inputs estimate.Inputs `json:"-"`
 
-	levels       []int // by factor
-	scenario     experiments.Scenario
-	origin       *experiments.Scenario // the Level.Scenario that it came from, if any
-	declared     []scenario.Setting
-	given        []faults.KV           // settings as the user typed them
-	plan         faults.Plan           // without a seed
-	footprint    experiments.Footprint // of one point
-	trials       []Trial
-	load         load
-	extrapolated bool // its window covers a part of a checkpoint cycle; see extrapolate
-	ownDuration  bool // the user chose its duration
-	estimated    bool
-	window       estimate.Window // of an estimate
-	cycle        float64         // of an estimate: seconds between checkpoints
-	growth       float64         // of an estimate: bytes that an insert workload adds
-
-	givenParams, givenConfig      []faults.KV // the user's part of the plan
-	fullPlan                      faults.Plan // with what the study assumed, before scaling
-	declaredBytes, declaredGrowth float64     // see declaredSize
-	differences                   []string    // with a Server: the keys of the settings that are not the server's
+	levels    []int // by factor
+	server    describe.Server
+	run       plan.Run
+	footprint experiments.Footprint // of one point
+	trials    []Trial
+	estimated bool
+	cycle     float64 // of an estimate: seconds between checkpoints
+	growth    float64 // of an estimate: bytes that an insert workload adds
 }
 
 // Summary is one metric of an arm over all seeds.

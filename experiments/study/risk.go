@@ -117,20 +117,20 @@ var safeguards = Settings("fpw=on fpw.toggle=0s checksums=on zero-damaged=off tr
 
 // weakened reports whether the arm lowers a safeguard.
 func (a *Arm) weakened() bool {
-	return a.value("ndb.replicas") == "1" || slices.ContainsFunc(safeguards, func(full faults.KV) bool {
-		if !a.sets(full.Key) {
+	return a.run.Value("ndb.replicas") == "1" || slices.ContainsFunc(safeguards, func(full faults.KV) bool {
+		if !a.run.Sets(full.Key) {
 			return false
 		}
-		v := faults.NewValues("", []faults.KV{{Key: full.Key, Value: a.value(full.Key)}})
+		v := faults.NewValues("", []faults.KV{{Key: full.Key, Value: a.run.Value(full.Key)}})
 		if full.Value == "on" || full.Value == "off" { // these have several spellings
 			return v.Bool(full.Key, false) != (full.Value == "on")
 		}
-		return a.value(full.Key) != full.Value
+		return a.run.Value(full.Key) != full.Value
 	})
 }
 
 // outside reports whether the arm's design is not built in.
-func (a *Arm) outside() bool { return !runner.DefaultCatalog().HasDesign(a.scenario.Design().Name) }
+func (a *Arm) outside() bool { return !runner.DefaultCatalog().HasDesign(a.run.Scenario.Design().Name) }
 
 // chooseCrashes returns the number of crash trials per arm.
 func (r *Result) chooseCrashes() int {
@@ -146,11 +146,11 @@ func (r *Result) chooseCrashes() int {
 func (a *Arm) trialPlan(seed uint64) faults.Plan {
 	const fewestOps, mostOps = 40, 200
 	r := host.NewRand(host.RandKey(seed, "study", 0, "power cut", 0))
-	p := faults.Plan{Scenario: a.plan.Scenario, Seed: seed, Config: slices.Clone(a.givenConfig),
+	p := faults.Plan{Scenario: a.run.Plan.Scenario, Seed: seed, Config: slices.Clone(a.server.Given.Plan.Config),
 		Params: Settings(fmt.Sprintf("horizon=0s ops=%d", fewestOps+r.N(mostOps-fewestOps)))}
-	for _, kv := range a.givenParams {
+	for _, kv := range a.server.Given.Plan.Params {
 		// Of the workload's settings a trial keeps the choices, but not the sizes.
-		if !isQuantity(kv.Value) && kv.Key != "measure" && a.setting(kv.Key).AppliesIn(scenario.Checked) {
+		if !isQuantity(kv.Value) && kv.Key != "measure" && a.run.Setting(kv.Key).AppliesIn(scenario.Checked) {
 			p.Params = append(p.Params, kv)
 		}
 	}
@@ -164,7 +164,7 @@ func (a *Arm) trialPlan(seed uint64) faults.Plan {
 	const largestPool = 1024
 	pool := faults.NewValues("", p.Config).Int("pool.pages", 0, 0, math.MaxInt64)
 	p.Config = slices.DeleteFunc(p.Config, func(kv faults.KV) bool {
-		return kv.Key == "pool.pages" && pool > largestPool || !a.setting(kv.Key).AppliesIn(scenario.Checked)
+		return kv.Key == "pool.pages" && pool > largestPool || !a.run.Setting(kv.Key).AppliesIn(scenario.Checked)
 	})
 	// A database that does not start would otherwise repeat its recovery hundreds of times.
 	p.Config = faults.WithValues(p.Config, faults.KV{Key: "restart.stop-loop", Value: "on"})

@@ -14,6 +14,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/compare"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -53,7 +54,7 @@ func (e *MemoryError) Error() string {
 // Runs returns the number of points, crash trials and checks of an estimate, for progress bars.
 func (s Study) Runs() int {
 	var companionRuns int
-	if r, err := s.newResult(); err == nil {
+	if r, err := s.prepare(); err == nil {
 		for _, c := range r.companions() {
 			companionRuns += c.Runs()
 		}
@@ -155,13 +156,11 @@ func (r *scheduler) surveyAndPlan(ctx context.Context, opt Options) error {
 		return nil
 	}
 
-	if r.result.study.loads == nil {
-		if err := r.surveyArms(ctx); err != nil {
-			return err
-		}
+	servers, err := r.surveyArms(ctx)
+	if err != nil {
+		return err
 	}
-	r.result.surveyed = true
-	if err := r.result.makePlans(); err != nil {
+	if err := r.result.makePlans(servers); err != nil {
 		return err
 	}
 
@@ -183,9 +182,9 @@ type task struct {
 func (r *scheduler) tasks() (tasks []task) {
 	s, arms := r.result.study, r.result.Arms
 	for rest := slices.Clone(arms); len(rest) > 0 && !s.Estimate; {
-		dataset := rest[0].dataset()
-		sharing := slices.DeleteFunc(slices.Clone(rest), func(a *Arm) bool { return a.dataset() != dataset })
-		rest = slices.DeleteFunc(rest, func(a *Arm) bool { return a.dataset() == dataset })
+		dataset := rest[0].run.Dataset()
+		sharing := slices.DeleteFunc(slices.Clone(rest), func(a *Arm) bool { return a.run.Dataset() != dataset })
+		rest = slices.DeleteFunc(rest, func(a *Arm) bool { return a.run.Dataset() == dataset })
 		for i := range uint64(s.Seeds) {
 			for _, a := range sharing {
 				tasks = append(tasks, task{r.runPoint, a, s.FirstSeed + i, a.footprint.Memory})
@@ -200,10 +199,8 @@ func (r *scheduler) tasks() (tasks []task) {
 	return tasks
 }
 
-// dataset identifies the data that an arm starts from.
-func (a *Arm) dataset() string {
-	stored := slices.DeleteFunc(slices.Concat(a.plan.Params, a.plan.Config), func(kv faults.KV) bool { return a.setting(kv.Key).Runtime })
-	return fmt.Sprint(a.plan.Scenario, stored)
+func (r *Result) needsSurveys() bool {
+	return !r.study.Estimate && slices.ContainsFunc(r.plan.Servers(), describe.Server.NeedsSurvey)
 }
 
 func (r *scheduler) runAll(ctx context.Context) error {
@@ -235,14 +232,14 @@ func (r *scheduler) runAll(ctx context.Context) error {
 }
 
 func (r *scheduler) runPoint(ctx context.Context, a *Arm, seed uint64) error {
-	plan, extra := a.plan, r.result.study.Metrics
+	plan, extra := a.run.Plan, r.result.study.Metrics
 	plan.Seed = seed
 	key := plan.String()
 	for _, m := range extra {
 		key += " " + m.Key
 	}
 	point, err := compare.Once(r.Journal, key, func() (Point, error) {
-		result, err := a.scenario.Run(plan, experiments.Options{Context: ctx, Datasets: r.Datasets, DiskMemory: r.DiskMemory})
+		result, err := a.run.Scenario.Run(plan, experiments.Options{Context: ctx, Datasets: r.Datasets, DiskMemory: r.DiskMemory})
 		if err = cmp.Or(ctx.Err(), err); err != nil {
 			return Point{}, err
 		}

@@ -1,7 +1,6 @@
 package study
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -26,12 +25,12 @@ func referenceScales(scale float64) []float64 {
 // scaleChecks returns the study s of a calibrated server again at each reference scale. It returns
 // none if s is not scaled down, or has no ratios.
 func scaleChecks(s Study) (checks []companion) {
-	r, err := s.newResult()
-	if err != nil || s.Estimate || len(r.Arms) < 2 || !r.calibrated() {
+	r, err := s.prepare()
+	if err != nil || s.Estimate || len(r.Arms) < 2 || !r.Arms[0].server.Load.Exact {
 		return nil
 	}
 
-	for _, s.scale = range referenceScales(cmp.Or(s.scale, r.chooseScale())) {
+	for _, s.scale = range referenceScales(r.plan.Scale) {
 		checks = append(checks, companion{Study: s, role: scaleCheckRole})
 	}
 	return checks

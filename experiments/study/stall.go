@@ -30,13 +30,13 @@ func (p *Point) stalledSeconds() float64 {
 
 // endsStalled reports whether a fault stopped the commits of every run for good.
 func (a *Arm) endsStalled() bool {
-	return len(a.plan.Steps) > 0 && len(a.Points) > 0 && !slices.ContainsFunc(a.Points, func(p *Point) bool { return p.stalledSeconds() == 0 })
+	return a.run.HasFaults() && len(a.Points) > 0 && !slices.ContainsFunc(a.Points, func(p *Point) bool { return p.stalledSeconds() == 0 })
 }
 
 // isOverloaded reports whether the clients offer more than the server can do.
 func (a *Arm) isOverloaded() bool {
-	rate := a.number("rate")
-	return rate > 0 && len(a.plan.Steps) == 0 && len(a.Points) > 0 && a.Metrics[Throughput].Median < 0.9*rate &&
+	rate := a.run.Number("rate")
+	return rate > 0 && !a.run.HasFaults() && len(a.Points) > 0 && a.Metrics[Throughput].Median < 0.9*rate &&
 		a.Metrics[TxnP50].Median/1000 > 0.1*a.Metrics[WindowSeconds].Median
 }
 
@@ -53,7 +53,7 @@ func (r *Result) stallSentences() (sentences []string) {
 		after := formatQuantity(stats.Estimate{Median: roundToDigits(1000*(p.Metrics[WindowSeconds]-p.stalledSeconds()), 2)}, "ms")
 		text := fmt.Sprintf("Commits stopped after %s%s and did not resume, so throughput depends on the length of the window.",
 			after, r.nameArms(arms))
-		if arms[0].Metrics[Promotions].N > 0 && arms[0].isOn("standby.sync") {
+		if arms[0].Metrics[Promotions].N > 0 && arms[0].run.IsOn("standby.sync") {
 			text += " A promoted synchronous standby waits for a standby of its own."
 		}
 		sentences = append(sentences, text)

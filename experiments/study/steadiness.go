@@ -80,7 +80,7 @@ func commitsBetween(m *experiments.Measurement, from, to time.Duration) (commits
 // showsSteadiness reports whether the variation says something about the storage. The throughput
 // of paced clients varies with their random arrivals.
 func (r *Result) showsSteadiness() bool {
-	paced := slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.number("rate") > 0 })
+	paced := slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.run.Number("rate") > 0 })
 	return r.has(ThroughputVariation) && r.has(CheckpointInterval) && !paced
 }
 

@@ -11,6 +11,7 @@ import (
 	"tornpage/experiments/compare"
 	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 )
 
@@ -60,7 +61,7 @@ func (r *Result) imagelessSentences() []string {
 
 // hasPlainStorage reports whether the arm has none of the features that the validated setups lack.
 func (a *Arm) hasPlainStorage() bool {
-	return !a.sets(protectionKey) && !a.sets("standby.protection") && a.number(backupKey) == 0
+	return !a.run.Sets(protection.Key) && !a.run.Sets("standby.protection") && a.run.Number(describe.BackupKey) == 0
 }
 
 func (r *Result) armsWhere(holds func(*Arm) bool) []*Arm {
@@ -69,25 +70,22 @@ func (r *Result) armsWhere(holds func(*Arm) bool) []*Arm {
 
 // armsWith returns the arms in which some server has a protection.
 func (r *Result) armsWith(name string) []*Arm {
-	return r.armsWhere(func(a *Arm) bool { return a.value(protectionKey) == name || a.value("standby.protection") == name })
+	return r.armsWhere(func(a *Arm) bool { return a.run.HasProtection(name) })
 }
 
 // omitsImages reports whether the arm overwrites pages in place, and has full-page writes off.
 func (a *Arm) omitsImages() bool {
-	return a.setting("checkpoint.flush-after").Key != "" && a.setting("fpw").Key != "" && !a.isOn("fpw")
+	return a.run.Has("checkpoint.flush-after") && a.run.Has("fpw") && !a.run.IsOn("fpw")
 }
 
-// logsHints reports whether setting hint bits can log a page image.
-func (a *Arm) logsHints() bool { return a.isOn("checksums") || a.isOn("wal.log-hints") }
-
 func (r *Result) sectorAssumption() string {
-	arms := r.armsWhere(func(a *Arm) bool { return a.omitsImages() && a.size("disk.sector") >= page.Size })
+	arms := r.armsWhere(func(a *Arm) bool { return a.omitsImages() && a.run.Size("disk.sector") >= page.Size })
 	if len(arms) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("Assumed%s: disk.sector=%s says that no layer splits a page, not even the page cache. "+
 		"A cloud volume's atomic writes cover only direct I/O, which PostgreSQL does not use; "+
-		"protection=atomic-write has that cost.", r.nameArms(arms), arms[0].value("disk.sector"))
+		"protection=atomic-write has that cost.", r.nameArms(arms), arms[0].run.Value("disk.sector"))
 }
 
 func (r *Result) atomicAssumption() string {
@@ -100,7 +98,7 @@ func (r *Result) atomicAssumption() string {
 }
 
 func (r *Result) copyOnWriteAssumption() string {
-	arms := slices.DeleteFunc(r.armsWith(protection.CopyOnWrite), func(a *Arm) bool { return a.value("cow.fs") != "zfs" })
+	arms := slices.DeleteFunc(r.armsWith(protection.CopyOnWrite), func(a *Arm) bool { return a.run.Value("cow.fs") != "zfs" })
 	if len(arms) == 0 {
 		return ""
 	}
@@ -108,7 +106,7 @@ func (r *Result) copyOnWriteAssumption() string {
 	text := fmt.Sprintf("Modelled only%s: ZFS never tears a record here, which real ZFS is widely relied on for but does not guarantee. "+
 		"Its costs were not compared with a real pool.",
 		r.nameArms(arms))
-	if interval, _ := arms[0].duration("cow.interval"); r.Estimate == nil && arms[0].Metrics[WindowSeconds].Median < 2*interval.Seconds() {
+	if interval := arms[0].run.Duration("cow.interval"); r.Estimate == nil && arms[0].Metrics[WindowSeconds].Median < 2*interval.Seconds() {
 		text += fmt.Sprintf(" ZFS writes its records every %g s, so a window under %g s misses much of that cost.", interval.Seconds(), 2*interval.Seconds())
 	}
 	return text
@@ -116,14 +114,14 @@ func (r *Result) copyOnWriteAssumption() string {
 
 func (r *Result) btrfsAssumption() string {
 	arms := slices.DeleteFunc(r.armsWith(protection.CopyOnWrite), func(a *Arm) bool {
-		return a.value("cow.fs") != "btrfs" || a.size("cow.record") < page.Size
+		return a.run.Value("cow.fs") != "btrfs" || a.run.Size("cow.record") < page.Size
 	})
 	if len(arms) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("Assumed%s: btrfs and the page cache keep data in blocks of %s, so no page tears. "+
 		"On x86-64 they use 4 KiB, whatever the node size of the metadata, and full-page writes off is unsafe.",
-		r.nameArms(arms), arms[0].value("cow.record"))
+		r.nameArms(arms), arms[0].run.Value("cow.record"))
 }
 
 func (r *Result) backupCost() string {
@@ -145,7 +143,7 @@ func (r *Result) restoreLoss() string {
 		_, ok := s.Action.(faults.Restore)
 		return ok
 	}
-	if !slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.FailedPoints() > 0 && slices.ContainsFunc(a.plan.Steps, restores) }) {
+	if !slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.FailedPoints() > 0 && slices.ContainsFunc(a.run.Plan.Steps, restores) }) {
 		return ""
 	}
 	return "A restore loses the commits after its snapshot, which counts as wrong data. " +
@@ -155,7 +153,7 @@ func (r *Result) restoreLoss() string {
 // rewindNeedsHints names the arms that have images, and still cannot use pg_rewind.
 func (r *Result) rewindNeedsHints() string {
 	arms := r.armsWhere(func(a *Arm) bool {
-		return a.hasStandby() && !a.omitsImages() && !a.logsHints()
+		return a.run.HasStandby() && !a.omitsImages() && !a.run.LogsHints()
 	})
 	if len(arms) == 0 {
 		return ""
@@ -165,7 +163,7 @@ func (r *Result) rewindNeedsHints() string {
 
 // rewindCost says what a failover costs without images.
 func (r *Result) rewindCost() string {
-	arms := r.armsWhere(func(a *Arm) bool { return a.omitsImages() && a.hasStandby() })
+	arms := r.armsWhere(func(a *Arm) bool { return a.omitsImages() && a.run.HasStandby() })
 	if len(arms) == 0 {
 		return ""
 	}
@@ -180,9 +178,9 @@ func (r *Result) rewindCost() string {
 // copyRate returns the bytes per second at which the second server's files can be copied to the first.
 func (a *Arm) copyRate() float64 {
 	const requestBytes = 128 << 10 // of a base backup
-	v := scenario.NewValues(a.plan, nil)
+	v := scenario.NewValues(a.run.Plan, nil)
 	to := scenario.ReadRole(v, "data").Disk
-	standby := faults.NewValues("", a.plan.Config)
+	standby := faults.NewValues("", a.run.Plan.Config)
 
 	rate := scenario.ReadHardware(v).Net.Bandwidth
 	for _, limit := range []int64{
@@ -200,8 +198,8 @@ func (a *Arm) copyRate() float64 {
 // unestimatedCosts names what the analytic model leaves out.
 func (r *Result) unestimatedCosts() string {
 	arms := r.armsWhere(func(a *Arm) bool {
-		name := a.value(protectionKey)
-		return name == protection.AtomicWrite || name == protection.CopyOnWrite || a.number(backupKey) > 0
+		name := a.run.Value(protection.Key)
+		return name == protection.AtomicWrite || name == protection.CopyOnWrite || a.run.Number(describe.BackupKey) > 0
 	})
 	if r.Estimate == nil || len(arms) == 0 {
 		return ""

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strings"
 
 	"tornpage/experiments"
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 )
 
@@ -65,10 +65,10 @@ type Study struct {
 	VoidedBy []string
 
 	// These make a companion differ from the study that it checks.
-	scale        float64 // by which the server is scaled down; 0: the study chooses
-	memoryFactor float64 // multiplies the assumed memory; 0: 1
-	ageFactor    float64 // multiplies the warm-up that ages the tables, which then has no limit; 0: the study chooses
-	loads        []load  // by arm; they spare the surveys
+	scale        float64         // by which the server is scaled down; 0: the study chooses
+	memoryFactor float64         // multiplies the assumed memory; 0: 1
+	ageFactor    float64         // multiplies the warm-up that ages the tables, which then has no limit; 0: the study chooses
+	loads        []describe.Load // by arm; they spare the surveys
 }
 
 // Factor is one dimension of a study.
@@ -95,13 +95,7 @@ func Vary(key string, values ...string) Factor {
 }
 
 // Settings splits "key=value key=value". Study.Run checks keys and values.
-func Settings(text string) (settings []faults.KV) {
-	for word := range strings.FieldsSeq(text) {
-		key, value, _ := strings.Cut(word, "=")
-		settings = append(settings, faults.KV{Key: key, Value: value})
-	}
-	return settings
-}
+func Settings(text string) (settings []faults.KV) { return describe.Settings(text) }
 
 // ParseFaults reads fault steps as a plan has them: "at 2s for 1s zone a down".
 func ParseFaults(lines ...string) (steps []faults.Step, err error) {

@@ -182,7 +182,7 @@ func (a *Arm) harmedInTrials() bool {
 func (a *Arm) harm() string {
 	trials := a.powerCuts()
 	total := report.Plural(len(trials), "power cut")
-	if len(a.plan.Steps) > 0 && !a.harmedInTrials() { // either may have done the damage
+	if a.run.HasFaults() && !a.harmedInTrials() { // either may have done the damage
 		total = report.Plural(len(trials), "run") + " with the injected faults and a final power cut"
 	}
 

@@ -11,10 +11,9 @@ import (
 	"tornpage/experiments/compare"
 	"tornpage/experiments/report"
 	"tornpage/experiments/stats"
+	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
 )
-
-func faultText(step faults.Step) string { return strings.Join(strings.Fields(step.String()), " ") }
 
 func formatWait(event string, share float64) string {
 	if event == "" {
@@ -203,10 +202,10 @@ func (r *Result) simulationNotes() []string {
 		notes = append(notes, "There is no page read latency because no read missed the buffer pool; lower pool.pages to measure it.")
 	}
 	notes = append(notes, r.designNotes(r.Arms)...)
-	if slices.ContainsFunc(r.study.Faults, func(s faults.Step) bool { return strings.HasSuffix(faultText(s), "zone a down") }) {
+	if slices.ContainsFunc(r.study.Faults, func(s faults.Step) bool { return strings.HasSuffix(plan.FaultText(s), "zone a down") }) {
 		notes = append(notes, "Zone a holds the first writer and, unless client.zone says otherwise, the clients. To lose only storage, take zone b or c down.")
 	}
-	if r.scale > 1 {
+	if r.plan.Scale > 1 {
 		notes = append(notes, "Recovery times and checkpoint cycles are multiplied back by the scale factor. Replay lag and the times in charts are not.")
 	}
 	return notes
@@ -215,7 +214,7 @@ func (r *Result) simulationNotes() []string {
 // designNotes returns what the designs of some arms say about their own figures.
 func (r *Result) designNotes(arms []*Arm) (notes []string) {
 	for _, a := range arms {
-		for _, n := range a.scenario.Design().Notes {
+		for _, n := range a.run.Scenario.Design().Notes {
 			if (n.Metric == "" || r.has(n.Metric)) && !slices.Contains(notes, n.Text) {
 				notes = append(notes, n.Text)
 			}
@@ -238,7 +237,7 @@ func (r *Result) Describe() string {
 		text = r.describeEstimate(windows)
 	}
 	for _, kv := range r.study.Settings {
-		if kv.Key != "duration" && !r.study.Server.has(kv) {
+		if kv.Key != "duration" && !r.study.Server.file().Has(kv) {
 			text += ", " + kv.Key + "=" + kv.Value
 		}
 	}
@@ -256,7 +255,7 @@ func (r *Result) title() string {
 
 func (r *Result) describeFaults() (text string) {
 	for _, step := range r.study.Faults {
-		text += "; " + faultText(step)
+		text += "; " + plan.FaultText(step)
 	}
 	return text
 }

@@ -21,7 +21,7 @@ const relationPrefix = "rel"
 // crashTrial runs a plan of trialPlan. If the power cut at its end tears no page, the trial
 // has not tested the protection, and is repeated with a further power cut that is aimed.
 func (a *Arm) crashTrial(ctx context.Context, plan faults.Plan, reuse *sim.Reuse) (Trial, error) {
-	survey, err := a.scenario.Run(plan, experiments.Options{Context: ctx, Reuse: reuse, RecordSyncs: true})
+	survey, err := a.run.Scenario.Run(plan, experiments.Options{Context: ctx, Reuse: reuse, RecordSyncs: true})
 	if err = cmp.Or(ctx.Err(), err); err != nil {
 		return Trial{}, fmt.Errorf("crash trial: %w", err)
 	}
@@ -32,7 +32,7 @@ func (a *Arm) crashTrial(ctx context.Context, plan faults.Plan, reuse *sim.Reuse
 		if !ok {
 			break
 		}
-		result, err := a.scenario.Run(aimed, experiments.Options{Context: ctx, Reuse: reuse})
+		result, err := a.run.Scenario.Run(aimed, experiments.Options{Context: ctx, Reuse: reuse})
 		if err = cmp.Or(ctx.Err(), err); err != nil {
 			return Trial{}, fmt.Errorf("aimed crash trial: %w", err)
 		}

@@ -28,23 +28,23 @@ var likenesses = []struct {
 	name  string
 	holds func(*Arm, validated.Comparison) bool
 }{
-	{"design", func(a *Arm, c validated.Comparison) bool { return c.Design == a.scenario.Design().Name }},
+	{"design", func(a *Arm, c validated.Comparison) bool { return c.Design == a.run.Scenario.Design().Name }},
 	{"engine", func(_ *Arm, c validated.Comparison) bool { return !c.RatioOnly }},
 	{"bottleneck", func(a *Arm, c validated.Comparison) bool { return regime(a.Bottleneck) == regime(c.Bottleneck) }},
 	{"commit mode", func(a *Arm, c validated.Comparison) bool {
-		return a.isOn("synchronous-commit") && a.isOn("standby.sync") == c.Standby
+		return a.run.IsOn("synchronous-commit") && a.run.IsOn("standby.sync") == c.Standby
 	}},
-	{"workload", func(a *Arm, c validated.Comparison) bool { return c.Workload == a.scenario.Workload().Name }},
+	{"workload", func(a *Arm, c validated.Comparison) bool { return c.Workload == a.run.Scenario.Workload().Name }},
 	{"clients", func(a *Arm, c validated.Comparison) bool {
-		return withinFactor(a.number("clients"), float64(c.Clients), 2)
+		return withinFactor(a.run.Number("clients"), float64(c.Clients), 2)
 	}},
 	{"speed", func(a *Arm, c validated.Comparison) bool {
 		return withinFactor(a.Metrics[Throughput].Median, c.Throughput, 4)
 	}},
 	{"storage", func(a *Arm, c validated.Comparison) bool {
-		return cmp.Or(a.value("wal.compression"), "off") == c.Compression && a.hasPlainStorage()
+		return cmp.Or(a.run.Value("wal.compression"), "off") == c.Compression && a.hasPlainStorage()
 	}},
-	{"faults", func(a *Arm, _ validated.Comparison) bool { return len(a.plan.Steps) == 0 }},
+	{"faults", func(a *Arm, _ validated.Comparison) bool { return !a.run.HasFaults() }},
 }
 
 // nearest returns the comparisons that resemble the arm most, and the respects in which they do not.

@@ -24,14 +24,14 @@ func (r *Result) addWarnings() {
 	for _, a := range r.Arms {
 		finished += len(a.Points) + len(a.trials)
 		r.warnAboutPoints(a)
-		for _, text := range a.scenario.InputWarnings(a.plan) {
+		for _, text := range a.run.Scenario.InputWarnings(a.run.Plan) {
 			r.warn("%s", text)
 		}
 		if i := slices.IndexFunc(a.trials, Trial.unexplained); i >= 0 {
 			r.warn("%s: the crash trial with seed %d failed without a torn page: %s", a.Name, a.trials[i].Seed, a.trials[i].Problem)
 		}
 	}
-	if r.study.Server == nil && r.Arms[0].scenario.Workload().Name == "observed" {
+	if r.study.Server == nil && r.Arms[0].run.Scenario.Workload().Name == "observed" {
 		r.warn("the workload observed imitates no real server here; give --config a file from tornpage calibrate")
 	}
 	if !r.Complete {
@@ -61,7 +61,7 @@ func (r *Result) warnAboutPoints(a *Arm) {
 		if p.Metrics[Throughput] == 0 {
 			r.warn("%s: no transaction committed in at least one run", a.Name)
 		}
-		if p.Metrics[Errors] > 0 && len(a.plan.Steps) == 0 {
+		if p.Metrics[Errors] > 0 && !a.run.HasFaults() {
 			r.warn("%s: clients saw timeouts or errors although no fault was injected; see %s", a.Name, Errors)
 		}
 	}
@@ -69,7 +69,7 @@ func (r *Result) warnAboutPoints(a *Arm) {
 		inRiskTable := a.Risk != nil && a.Risk.Outcomes[o].Count > 0
 		switch {
 		case torn[o] == 0 || inRiskTable:
-		case len(a.plan.Steps) > 0:
+		case a.run.HasFaults():
 			r.warn("%s: %d of %d runs ended %s after the injected faults and the final power cut",
 				a.Name, torn[o], len(a.Points), o.label())
 		default:
@@ -81,8 +81,8 @@ func (r *Result) warnAboutPoints(a *Arm) {
 		r.warn("%s: a transaction takes %s of the window, so throughput and bytes per transaction may be off by that much; "+
 			"give a longer --duration", a.Name, wholePercent(share))
 	}
-	window, _ := a.duration("duration")
-	if cycle := a.checkpointCycle(); cycle > window && a.ownDuration && !a.followsCycles() {
+	window := a.run.Duration("duration")
+	if cycle := a.server.StatedCycle(); cycle > window && a.server.HasOwnDuration() && !a.run.FollowsCycles() {
 		r.warn("the measurement window of %v covers only part of a checkpoint cycle of %v, which overstates full-page images "+
 			"and understates recovery time; set duration=%[2]v to cover it", faults.FormatDuration(window), faults.FormatDuration(cycle))
 	}

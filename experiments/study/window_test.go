@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 	"tornpage/model/estimate"
@@ -21,14 +22,12 @@ func planFor(t *testing.T, settings, fault string, pages, rate float64) *Result 
 		require.NoError(t, err)
 	}
 
-	s.loads = []load{{
-		changed: []estimate.PageGroup{{Pages: pages, Touches: 1, ImageBytes: 8000}},
-		pages:   pages, statements: 8, records: 6, recordBytes: 450, writeShare: 1, rate: rate,
+	s.loads = []describe.Load{{
+		Changed: []estimate.PageGroup{{Pages: pages, Touches: 1, ImageBytes: 8000}},
+		Pages:   pages, Statements: 8, Records: 6, RecordBytes: 450, WriteShare: 1, Rate: rate, Known: true, Ages: true,
 	}}
 	r, err := s.prepare()
 	require.NoError(t, err)
-	r.surveyed = true
-	require.NoError(t, r.makePlans())
 	return r
 }
 
@@ -55,10 +54,10 @@ func TestScaleAndWindow(t *testing.T) {
 		r := planFor(t, c.settings, c.fault, c.pages, c.rate)
 		a := r.Arms[0]
 		for _, kv := range Settings(c.want) {
-			require.Equal(t, kv.Value, a.value(kv.Key), "%s: %s", c.settings, a.plan)
+			require.Equal(t, kv.Value, a.run.Value(kv.Key), "%s: %s", c.settings, a.run.Plan)
 		}
-		require.Equal(t, c.steady, r.steady, c.settings)
-		require.Equal(t, c.extrapolated, a.extrapolated, c.settings)
+		require.Equal(t, c.steady, r.plan.Steady, c.settings)
+		require.Equal(t, c.extrapolated, a.run.Partial, c.settings)
 	}
 }
 
@@ -67,7 +66,7 @@ func TestImagesAreExtrapolatedToTheWholeCycle(t *testing.T) {
 	a := planFor(t, "keys=2000", "", 3000, 1000).Arms[0]
 	p := &Point{Metrics: map[string]float64{Throughput: 1000, WALBytes: 1450, ImageBytes: 1000}}
 	require.True(t, a.needsExtrapolation(p))
-	a.extrapolate(p, a.load)
+	a.extrapolate(p, a.server.Load)
 	require.InDelta(t, 450+80, p.Metrics[WALBytes], 1)
 }
 
@@ -80,7 +79,7 @@ func TestUpperBoundOfImagesWithholdsWhatCarriesThem(t *testing.T) {
 
 // Ten hot pages cost 800 bytes per transaction in a cycle of 100, but only 100 bytes in the real one of 800.
 func TestSmallTablesDoNotCountForEachShortCycle(t *testing.T) {
-	a := &Arm{Scale: 8, load: load{writeShare: 1, changed: []estimate.PageGroup{{Pages: 10, Touches: 2, ImageBytes: 8000}}}}
+	a := &Arm{Scale: 8, server: describe.Server{Load: describe.Load{WriteShare: 1, Unscaled: []estimate.PageGroup{{Pages: 10, Touches: 2, ImageBytes: 8000}}}}}
 	p := &Point{Metrics: map[string]float64{Throughput: 80, CheckpointInterval: 10, WALBytes: 9000, ImageBytes: 8500}}
 	a.discountSmallTables(p)
 	require.InDelta(t, 9000-700, p.Metrics[WALBytes], 1)

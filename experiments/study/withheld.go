@@ -56,7 +56,7 @@ func (r *Result) findWithheld() (sentences []string) {
 		}
 	}
 
-	if r.scale > 1 {
+	if r.plan.Scale > 1 {
 		withhold("WAL segments and other files of a fixed size were not scaled down", DiskSpace)
 	}
 	return sentences
@@ -79,7 +79,7 @@ func (r *Result) walDifferences() (reasons []string) {
 // hasShortOutage reports whether a crash recovery in the window replayed only a part of a real checkpoint cycle.
 func (a *Arm) hasShortOutage() bool {
 	shortened := a.Scale > 1 || a.isExtrapolated()
-	return shortened && a.writesPages() && a.Metrics[Restarts].N > 0 && a.Metrics[Promotions].N == 0
+	return shortened && a.run.WritesPages() && a.Metrics[Restarts].N > 0 && a.Metrics[Promotions].N == 0
 }
 
 // misstates reports whether the page images that extrapolation added or removed are much of a metric, or would be at their upper bound.

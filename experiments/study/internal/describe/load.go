@@ -1,0 +1,125 @@
+package describe
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"tornpage/experiments/study/internal/pilot"
+	"tornpage/model/estimate"
+)
+
+// Load is what a workload does on a server at full size. It decides how far the server is scaled down,
+// and for how long it runs. Its figures are per writing transaction, or per transaction if none writes.
+type Load struct {
+	Pages float64 // of tables and indexes
+	Known bool    // if not, there are no further figures
+
+	Changed              []estimate.PageGroup
+	Unscaled             []estimate.PageGroup // those of Changed that keep their size in a scaled-down run
+	Growth               pilot.Growth
+	AddedPages           float64 // to tables whose rows are updated or deleted
+	Statements           float64 // the cost of simulating it, in statements
+	Records, RecordBytes float64
+	WriteShare           float64 // of all transactions
+	Rate                 float64 // per second; 0 if nothing committed
+	CyclesOfGrowth       float64 // that growing indexes have behind them when they are measured
+
+	// The limits within which the load can be simulated.
+	ShortestCycle float64 // seconds to which a checkpoint cycle may be scaled down
+	Ages          bool    // it costs more on tables that were just loaded
+	Exact         bool    // Changed defines the workload, which therefore keeps its proportions at any scale
+}
+
+// SecondsPerStatement converts simulated CPU time into statements.
+const SecondsPerStatement = 25e-6
+
+// fewestScaledPages is the size below which a group of pages is taken to be the same at any
+// size of the data, like a table's last page or the root of an index.
+const fewestScaledPages = 32
+
+// SurveyedLoad returns the load of a server that is scale times as large as the surveyed one.
+func SurveyedLoad(s pilot.Survey, scale float64) Load {
+	// A checkpoint costs a few flushes whatever its size, so a cycle must last for many.
+	const fewestCycleFlushes = 256
+
+	l := Load{Pages: scale * s.DataPages, Known: true, Ages: true}
+	if s.Transactions == 0 {
+		return l
+	}
+
+	n := cmp.Or(s.Writes, s.Transactions)
+	l.Statements, l.WriteShare, l.Rate = max(s.CPUSeconds/SecondsPerStatement/n, 1), n/s.Transactions, n/s.Seconds
+	l.Growth, l.CyclesOfGrowth = s.Growth, 2
+	l.ShortestCycle = fewestCycleFlushes * s.CommitSeconds / 2 // a commit waits for up to two flushes
+	if s.Writes > 0 {
+		l.Records, l.RecordBytes, l.AddedPages = s.Records/n, s.RecordBytes/n, s.AddedPages/n
+	}
+
+	for _, g := range s.Changed {
+		if g.Pages >= fewestScaledPages {
+			g.Pages *= scale
+		} else if g.Growth == 0 {
+			l.Unscaled = append(l.Unscaled, g)
+		}
+		l.Changed = append(l.Changed, g)
+	}
+	return l
+}
+
+// ImageBytes returns the page images that so many writing transactions log after a checkpoint.
+func (l Load) ImageBytes(writes float64) (bytes float64) {
+	for _, g := range l.Changed {
+		g.Pages += g.Growth * l.CyclesOfGrowth * writes
+		bytes += g.ImageBytes * g.Distinct(writes)
+	}
+	return bytes
+}
+
+// AgeingWrites returns after how many writing transactions the tables are in their steady state.
+// A bulk load packs the pages, so the first change of each costs more than later ones.
+func (l Load) AgeingWrites() float64 {
+	const steadyShare = 0.02
+	firstChanges := func(writes float64) (perWrite float64) {
+		for _, g := range l.Changed {
+			if g.Pages >= fewestScaledPages {
+				perWrite += g.Touches * math.Exp(-g.Touches*writes/g.Pages)
+			}
+		}
+		return perWrite
+	}
+
+	writes := 1.0
+	for l.Ages && firstChanges(writes) > steadyShare*firstChanges(0) {
+		writes *= 1.1
+	}
+	return writes
+}
+
+// CycleWrites predicts the writing transactions between two checkpoints.
+// It returns 0 if there are no checkpoints, or if they cause neither page writes nor page images.
+func (s Server) CycleWrites() float64 {
+	const endless = 1e12
+	l := s.Load
+	if !s.Has("checkpoint.time") || l.RecordBytes == 0 || !s.WritesPages() && l.ImageBytes(1) == 0 {
+		return 0
+	}
+
+	writes := endless
+	if timeout := s.Duration("checkpoint.time"); timeout > 0 {
+		writes = timeout.Seconds() * l.Rate
+	}
+	if records := s.Number("checkpoint.records"); records > 0 && l.Records > 0 {
+		writes = min(writes, records/l.Records)
+	}
+	for distance := float64(s.Size("checkpoint.bytes")); distance > 0 && writes*l.RecordBytes+l.ImageBytes(writes) > distance; {
+		writes *= 0.98
+	}
+	return writes
+}
+
+// Grows reports whether indexes grow so fast that their page images depend on how long the workload has run.
+func (s Server) Grows() bool {
+	writes := s.Load.CyclesOfGrowth * s.CycleWrites()
+	return slices.ContainsFunc(s.Load.Changed, func(g estimate.PageGroup) bool { return g.Growth*writes > g.Pages/3 })
+}

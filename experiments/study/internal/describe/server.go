@@ -1,0 +1,146 @@
+// Package describe is the first stage of a study: it turns what the user said into a Server for each arm.
+// Only this stage knows the workloads by name, and whether a load comes from a survey or a calibration file.
+package describe
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"tornpage/engine/page"
+	"tornpage/experiments/internal/protection"
+	"tornpage/faults"
+)
+
+// AgeKey is the setting for the number of transactions before the window.
+const AgeKey = "warmup.transactions"
+
+// Server is the full-size server that one arm is about.
+type Server struct {
+	Config        // with what the study assumed
+	Given  Config // only what the user stated
+	Name   string // of the arm
+	Load   Load
+
+	DataBytes float64 // the workload's own estimate of its tables and indexes
+	Memory    float64 // bytes that were assumed; 0 if they were stated or make no difference
+
+	File        *Calibration // nil unless the study is about an observed server
+	Differences []string     // the keys of the settings that are not File's
+}
+
+// Servers checks the arms' settings, and adds what a study assumes. file may be nil.
+// Without one, the loads have only their size until a survey has run.
+func Servers(inputs []Input, file *Calibration, estimate bool) (servers []Server, warnings []string, err error) {
+	// The same comparison of fpw runs on every design. Those without page images warn.
+	known, aliases := Keys(inputs)
+	known = append(known, "fpw", designKey, workloadKey, protection.Key)
+
+	imitated := file != nil && !slices.ContainsFunc(inputs, func(in Input) bool { return !in.IsImitation() })
+	var largest float64
+	for _, in := range inputs {
+		given, more, err := in.apply(known, aliases, file)
+		if err != nil {
+			return nil, nil, err
+		}
+		s := Server{Config: given, Given: given, Name: in.Name, File: file}
+		s.compareWithFile()
+		if s.HasFaults() {
+			s.SetDefault("standby.promote", "on")
+		}
+
+		var growth float64
+		s.DataBytes, growth = s.declaredSize()
+		if !estimate { // a simulation cannot add enough to fill a real machine's memory
+			growth = 0
+		}
+		if s.choosesMemory() {
+			largest = max(largest, s.DataBytes+growth)
+		}
+
+		s.Load = Load{Pages: s.DataBytes / page.Size, Ages: true}
+		if imitated {
+			s.Load = file.load(s)
+		}
+		servers, warnings = append(servers, s), append(warnings, more...)
+	}
+
+	assumeMemory(servers, largest)
+	return servers, warnings, nil
+}
+
+// HasOwnDuration reports whether the user chose the window. Such an arm runs exactly as it was given.
+func (s Server) HasOwnDuration() bool { return s.Given.Sets("duration") }
+
+// HasOwnWarmup reports whether the user chose the warm-up.
+func (s Server) HasOwnWarmup() bool { return s.Given.Sets("warmup") || s.Given.Sets(AgeKey) }
+
+// StatedCycle returns the checkpoint.time that the user gave, or 0.
+func (s Server) StatedCycle() time.Duration {
+	return parse(s.Given.Lookup("checkpoint.time")).Duration("", 0, 0, faults.Never)
+}
+
+// NeedsSurvey reports whether planning needs a load that only a run can show.
+func (s Server) NeedsSurvey() bool { return !s.Load.Known && !s.HasOwnDuration() }
+
+// Knows reports whether a setting comes from the user, and not from an assumption in a calibration file.
+func (s Server) Knows(key string) bool {
+	return s.Given.Sets(key) && (s.File == nil || !slices.Contains(s.File.Assumed, key) || slices.Contains(s.Differences, key))
+}
+
+// With returns the server as if the user had stated further settings. It keeps a surveyed load.
+func (s Server) With(settings ...faults.KV) Server {
+	for _, kv := range settings {
+		s.Set(kv.Key, kv.Value)
+		s.Given.Set(kv.Key, kv.Value)
+	}
+
+	s.compareWithFile()
+	if s.Load.Exact {
+		s.Load = s.File.load(s)
+	}
+	return s
+}
+
+// A machine whose memory is not stated has that of a general-purpose cloud instance, and at least
+// four times its shared_buffers. Instances for computing have half of it, and those for databases twice.
+const (
+	MemoryPerCore   = 4 << 30
+	PlausibleFactor = 2
+	memoryPerPool   = 4
+)
+
+// DirtyShare is the part of its page cache from which Linux writes dirty pages back.
+const DirtyShare = 0.1
+
+func (s Server) choosesMemory() bool {
+	return s.File == nil && s.Has("disk.cache") && !s.Given.Sets("disk.cache")
+}
+
+// assumeMemory gives a finite page cache to the servers that have none stated, unless their data is so small
+// that it makes no difference. All get one machine, or memory would vary unseen with their cores.
+func assumeMemory(servers []Server, dataBytes float64) {
+	var memory float64
+	for _, s := range servers {
+		if s.choosesMemory() {
+			memory = max(memory, MemoryPerCore*math.Ceil(s.Number("cores")), memoryPerPool*s.Number("pool.pages")*page.Size)
+		}
+	}
+	if dataBytes <= DirtyShare*memory/PlausibleFactor {
+		return
+	}
+
+	for i, s := range servers {
+		servers[i] = s.WithMemory(memory)
+	}
+}
+
+// WithMemory returns the server on a machine with so many bytes, unless the user stated its page cache.
+func (s Server) WithMemory(bytes float64) Server {
+	if s.choosesMemory() {
+		s.Memory = bytes
+		s.Set("disk.cache", fmt.Sprintf("%.0f", min(bytes/page.Size-s.Number("pool.pages"), 1<<30)))
+	}
+	return s
+}
