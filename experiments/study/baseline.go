@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"tornpage/experiments/compare"
+	"tornpage/experiments/study/internal/describe"
 )
 
 // baselineTolerance is the error, in percent, beyond which a simulation does not resemble its server.
@@ -222,7 +223,7 @@ func (r *Result) baselineCaveats() (sentences []string) {
 	if r.hasRange() {
 		s := r.study.Server.file()
 		why := "was never saturated (" + wholePercent(s.DiskBusy) + " busy)"
-		if s.DiskBusy >= saturated {
+		if s.DiskBusy >= describe.Saturated {
 			why = "did not reveal its throughput"
 		}
 		sentences = append(sentences, "The answer is a range, because your WAL device "+why+". "+

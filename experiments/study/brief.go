@@ -45,7 +45,7 @@ func (r *Result) Brief(lines, width int) Brief {
 	shortAnswer := []string{r.answer(), r.rangesSentence()}
 	var head, tail []string
 	for _, version := range [][2][]string{{r.headline(), r.risks()}, {shortAnswer, r.risks()}, {shortAnswer, r.worstRisks()}} {
-		head, tail = fold(version[0], r.stallSentences(), r.withheldSentences), fold(version[1], r.advice(), knownError)
+		head, tail = fold(version[0], r.stallSentences(), r.withheldSentences()), fold(version[1], r.advice(), knownError)
 		if height(head)+height(tail)+len(b.Table.Rows) <= room {
 			break
 		}

@@ -8,6 +8,7 @@ import (
 
 	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/internal/plan"
 )
 
@@ -75,20 +76,37 @@ func (r *Result) choiceChecks(s Study) (checks []companion) {
 	return checks
 }
 
+// imageBounds returns the arms at both bounds of their extrapolated page images. They need no further runs.
+func (r *Result) imageBounds() (bounds []alternative) {
+	input := figures.GrowthInput
+	if len(r.study.Faults) == 0 {
+		input += " (--set window=cycles simulates that)"
+	}
+
+	for bound := range 2 {
+		other := new(Result)
+		for _, a := range r.Arms {
+			arm := &Arm{run: a.run, Bottleneck: a.Bottleneck}
+			for _, p := range a.Points {
+				arm.Points = append(arm.Points, &Point{Trial: p.Trial, Metrics: p.figures().AtBounds()[bound]})
+			}
+			other.Arms = append(other.Arms, arm)
+		}
+		bounds = append(bounds, alternative{input, other})
+	}
+	return bounds
+}
+
 // effectOn returns the change of a metric from one arm to another in percent or, if they are the same arm, the metric.
 func effectOn(key string, a, from *Arm) stats.Estimate {
 	switch {
 	case a == from:
-		return a.Metrics[key].Estimate
+		return stats.Median(a.Samples(key))
 	case key == Throughput && a.servesSameLoad(from):
 		return stats.Estimate{N: 1}
 	}
 	return stats.PercentChange(a.paired(from, key))
 }
-
-// leastMove is the share by which an input must move an effect to make it a range. No effect may be
-// off by a third, and an alternative with one seed can understate the move.
-const leastMove = 0.25
 
 // rangeOf returns the values of an effect under all choices, and the inputs that move it.
 func (r *Result) rangeOf(key string, a, from *Arm) Range {
@@ -113,7 +131,7 @@ func (r *Result) rangeOf(key string, a, from *Arm) Range {
 		low, high = min(low, other.Median), max(high, other.Median)
 
 		moved := math.Abs(other.Median - own.Median)
-		matters := moved > leastMove*max(math.Abs(own.Median), math.Abs(other.Median))
+		matters := moved > figures.LeastMove*max(math.Abs(own.Median), math.Abs(other.Median))
 		beyondNoise := moved > noise && (own.N == 1 || own.Excludes(other.Median))
 		if matters && beyondNoise && !slices.Contains(found.Inputs, alt.input) {
 			found.Inputs = append(found.Inputs, alt.input)

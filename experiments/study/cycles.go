@@ -7,13 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"tornpage/experiments/study/internal/figures"
 	"tornpage/faults"
 )
 
-const (
-	manyCycles = 5 // in a window of so many, a partial one matters little
-	mebibyte   = 1 << 20
-)
+const mebibyte = 1 << 20
 
 // checkpointBytes returns the checkpoint.bytes that the user gave the arm, or 0.
 func (a *Arm) checkpointBytes() int64 {
@@ -99,17 +97,17 @@ func (r *Result) showsCheckpoints() bool {
 
 // coversCycles reports whether the window was a whole number of checkpoint cycles, or so
 // many that a partial one matters little. Checkpoints can take longer than checkpoint.time.
-func (a *Arm) coversCycles(estimated bool) bool {
+func (a *Arm) coversCycles() bool {
 	window := a.run.Duration("duration")
 	cycles := a.Metrics[Checkpoints].Median
-	if estimated && a.cycle > 0 {
+	if a.estimated && a.cycle > 0 {
 		cycles = math.Round(window.Seconds() / a.cycle)
 	}
 	hasNoCycles := !a.server.HasOwnDuration() && a.server.Load.Rate > 0 && a.server.CycleWrites() == 0
-	if !a.run.Has("checkpoint.time") || hasNoCycles || estimated && a.run.Window.Duration == 0 || cycles >= manyCycles {
+	if !a.run.Has("checkpoint.time") || hasNoCycles || a.estimated && a.run.Window.Duration == 0 || cycles >= figures.ManyCycles {
 		return true
 	}
-	if !estimated && a.run.FollowsCycles() {
+	if !a.estimated && a.run.FollowsCycles() {
 		return !slices.ContainsFunc(a.Points, func(p *Point) bool { return !p.WholeCycles })
 	}
 	cycle := a.server.StatedCycle()
@@ -150,4 +148,25 @@ func (a *Arm) measuredTime() string {
 		return window.String()
 	}
 	return faults.FormatDuration(window)
+}
+
+func (a *Arm) isExtrapolated() bool { return a.run.Partial && len(a.Points) > 0 && !a.WholeCycles }
+
+// scaling is the sentence of the summary that says how the simulation differs from the server.
+func (r *Result) scaling() string {
+	var clauses []string
+	if r.plan.Scale > 1 {
+		clauses = append(clauses, fmt.Sprintf("data, caches and checkpoint distance were divided by %.0f", r.plan.Scale))
+	}
+	if arms := r.armsWhere((*Arm).isExtrapolated); len(arms) > 0 {
+		where := ""
+		if len(arms) < len(r.Arms) {
+			where = r.nameArms(arms)
+		}
+		clauses = append(clauses, "page images were extrapolated from a part of the checkpoint cycle"+where)
+	}
+	if len(clauses) == 0 {
+		return ""
+	}
+	return "Scaled down: " + strings.Join(clauses, "; ") + "."
 }

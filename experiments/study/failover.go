@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/report"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/study/internal/figures"
 )
 
 // Keys of the metrics of a design with a standby. The first two are the median and the maximum,
@@ -16,11 +17,11 @@ import (
 const (
 	FailoverLoss    = "failover_lost_commits"
 	FailoverLossMax = "failover_lost_commits_max"
-	Promotions      = "promotions"
+	Promotions      = figures.Promotions
 )
 
 // Restarts is the key of the number of times that a writer opened again during the window.
-const Restarts = "restarts"
+const Restarts = figures.Restarts
 
 // addFailoverMetrics adds what a promotion of the standby would lose, and how often a writer was promoted or restarted.
 func addFailoverMetrics(values map[string]float64, r *experiments.Result) {

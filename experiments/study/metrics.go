@@ -12,6 +12,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments"
 	"tornpage/experiments/stats"
+	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/internal/plan"
 )
 
@@ -19,23 +20,23 @@ import (
 // type, NAME_per_txn for each counter of its design and workload, and NAME_p50 and
 // NAME_p99 for each of their histograms.
 const (
-	Throughput   = "txn_per_s"
-	CommitP50    = "commit_p50_ms"
-	CommitP99    = "commit_p99_ms"
+	Throughput   = figures.Throughput
+	CommitP50    = figures.CommitP50
+	CommitP99    = figures.CommitP99
 	PageReadP50  = "page_read_p50_ms"
 	PageReadP99  = "page_read_p99_ms"
-	TxnP50       = "txn_p50_ms"
-	TxnP99       = "txn_p99_ms"
-	WALBytes     = "wal_bytes_per_txn"
-	ImageBytes   = "image_bytes_per_txn"
-	NetworkBytes = "network_bytes_per_txn"
+	TxnP50       = figures.TxnP50
+	TxnP99       = figures.TxnP99
+	WALBytes     = figures.WALBytes
+	ImageBytes   = figures.ImageBytes
+	NetworkBytes = figures.NetworkBytes
 	Messages     = "messages_per_txn"
-	DiskBytes    = "disk_bytes_per_txn"
-	DiskSpace    = "disk_space_bytes" // of all servers, at the end of the window
-	Recovery     = "recovery_ms"
+	DiskBytes    = figures.DiskBytes
+	DiskSpace    = figures.DiskSpace // of all servers, at the end of the window
+	Recovery     = figures.Recovery
 	Aborts       = "aborts_per_s"
 	Errors       = "errors_per_s"
-	Checkpoints  = "checkpoints"
+	Checkpoints  = figures.Checkpoints
 	NewOrders    = "new_order_per_min" // TPC-C only
 	LostCommits  = "lost_commits"      // by power cuts, with scenario.EpochCommits or asynchronous commits
 )
@@ -43,9 +44,9 @@ const (
 // Keys of the metrics that describe the window. The first two are means over the checkpoint
 // cycles that ended in it.
 const (
-	CheckpointDistance = "checkpoint_distance_mib" // WAL between the starts of two checkpoints
-	CheckpointInterval = "checkpoint_interval_s"
-	WindowSeconds      = "window_s"
+	CheckpointDistance = figures.CheckpointDistance // WAL between the starts of two checkpoints
+	CheckpointInterval = figures.CheckpointInterval
+	WindowSeconds      = figures.WindowSeconds
 )
 
 const hotChainP50 = "hot_chain_length_p50"
@@ -126,15 +127,23 @@ type Point struct {
 	Histograms []string `json:"histograms,omitempty"`
 	Lost       []string `json:"lost_capabilities,omitempty"`
 
-	fewerImageBytes, moreImageBytes float64 // how far extrapolated page images are from their bounds
+	images figures.Correction
 }
 
-// Sample is one interval of a point's time series.
-type Sample struct {
-	Time       float64 `json:"time_s"` // its middle, since the start of the window
-	Throughput float64 `json:"txn_per_s"`
-	TxnP99     float64 `json:"txn_p99_ms"`
-	WALRate    float64 `json:"wal_bytes_per_s"`
+// Sample is one interval of a point's time series: its Time in seconds, Throughput, TxnP99 and WALRate.
+type Sample = figures.Sample
+
+// Resource is a part of the system that can be fully busy: its Name, its Utilization from 0 to 1, and what it Serves.
+type Resource = figures.Resource
+
+// figures returns the point as the third stage takes it.
+func (p *Point) figures() figures.Point {
+	waits := p.RootWaits
+	if len(waits) == 0 {
+		waits = p.Waits
+	}
+	return figures.Point{Metrics: p.Metrics, Images: p.images, WALDiffers: p.WALDiffers, Series: p.Series,
+		Waits: waits, LockWaits: p.LockWaits, Backpressure: p.Backpressure, Resources: p.Resources}
 }
 
 // NewPoint derives the standard metrics and any extra ones from a measured run.
@@ -157,7 +166,7 @@ func NewPoint(r *experiments.Result, extra ...Metric) (Point, error) {
 	p.addStorageFigures(m)
 	addFailoverMetrics(p.Metrics, r)
 	p.DataBytes, p.WALDiffers = float64(m.DataBytes), m.WALDiffers
-	p.Resources, p.WholeCycles = newResources(m, p.Waits), m.WholeCycles
+	p.Resources, p.WholeCycles = figures.Resources(m, p.Waits), m.WholeCycles
 	p.LockWaits, p.Backpressure = float64(m.LockWaits)/float64(m.Duration), float64(m.Backpressure)/float64(m.Duration)
 	p.RootWaits = map[string]float64{}
 	for event, waited := range m.RootWaits {
@@ -165,7 +174,8 @@ func NewPoint(r *experiments.Result, extra ...Metric) (Point, error) {
 	}
 	for _, in := range m.Series {
 		if seconds := (in.To - in.From).Seconds(); seconds > 0 {
-			p.Series = append(p.Series, Sample{((in.From + in.To) / 2).Seconds(), float64(in.Commits) / seconds, millis(in.P99), float64(in.WALBytes) / seconds})
+			p.Series = append(p.Series, Sample{Time: ((in.From + in.To) / 2).Seconds(),
+				Throughput: float64(in.Commits) / seconds, TxnP99: millis(in.P99), WALRate: float64(in.WALBytes) / seconds})
 		}
 	}
 	for _, step := range r.Unfired {
@@ -192,7 +202,7 @@ func standardMetrics(m *experiments.Measurement) map[string]float64 {
 	}
 	totals := map[string]uint64{
 		WALBytes: m.WALBytes, ImageBytes: m.ImageBytes, NetworkBytes: m.NetworkBytes, Messages: m.Messages, DiskBytes: m.DiskWriteBytes,
-		"wal_records_per_txn": m.WALRecords, "writer_bytes_per_txn": m.WriterBytes, "client_bytes_per_txn": m.ClientBytes,
+		figures.WALRecords: m.WALRecords, figures.WriterBytes: m.WriterBytes, "client_bytes_per_txn": m.ClientBytes,
 		"disk_read_bytes_per_txn": m.DiskReadBytes, "syncs_per_txn": m.DiskSyncs,
 	}
 	for name, n := range m.Counters {

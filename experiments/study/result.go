@@ -8,6 +8,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/model/estimate"
 )
@@ -36,10 +37,9 @@ type Result struct {
 	Withheld map[string]string `json:"withheld,omitempty"`
 	VoidedBy []string          `json:"risk_voided_by,omitempty"` // see Study.VoidedBy
 
-	given             Study // as the caller passed it
-	study             Study
-	imagesDistorted   bool // the summary left out a comparison of bytes; see distortsImages
-	withheldSentences []string
+	given           Study // as the caller passed it
+	study           Study
+	imagesDistorted bool // the summary left out a comparison of bytes; see distortsImages
 
 	plan         plan.Plan
 	alternatives []alternative
@@ -149,21 +149,33 @@ func (r *Result) Failed() bool {
 }
 
 func (r *Result) summarize() {
+	var arms []figures.Arm
 	for _, a := range r.Arms {
-		slices.SortFunc(a.Points, func(p, q *Point) int { return cmp.Compare(p.Seed, q.Seed) })
-		a.summarizeMetrics(r.Arms[0])
-		a.TopWait, a.TopWaitShare = topWait(a.Points...)
-		a.Risk, a.WholeCycles = newRisk(a.trials), a.coversCycles(r.Estimate != nil)
-		if r.Estimate == nil {
-			a.findBottleneck()
-		}
+		arms = append(arms, a.summarize(r.Arms[0]))
 	}
-	r.withheldSentences = r.findWithheld()
+	r.Withheld = figures.Withheld(arms)
 	r.compareWithServer()
-	r.alternatives = append(r.alternatives, r.growthAlternatives()...)
+	r.alternatives = append(r.alternatives, r.imageBounds()...)
 	r.Server, r.Ranges = r.serverFacts(), r.findRanges()
 	r.addWarnings()
 	r.Summary = r.writeSummary()
+}
+
+// summarize combines the arm's points and trials, and compares it with the first arm.
+func (a *Arm) summarize(first *Arm) figures.Arm {
+	slices.SortFunc(a.Points, func(p, q *Point) int { return cmp.Compare(p.Seed, q.Seed) })
+	a.summarizeMetrics(first)
+	a.TopWait, a.TopWaitShare = topWait(a.Points...)
+	a.Risk, a.WholeCycles = newRisk(a.trials), a.coversCycles()
+
+	var points []figures.Point
+	for _, p := range a.Points {
+		points = append(points, p.figures())
+	}
+	if !a.estimated {
+		a.Bottleneck, a.Busiest, a.LockWaitShare = figures.Bottleneck(a.run, points)
+	}
+	return figures.Arm{Run: a.run, Points: points, Bottleneck: a.Bottleneck, Extrapolated: a.isExtrapolated()}
 }
 
 func (a *Arm) summarizeMetrics(baseline *Arm) {

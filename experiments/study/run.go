@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments/compare"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/internal/figures"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -249,15 +250,14 @@ func (r *scheduler) runPoint(ctx context.Context, a *Arm, seed uint64) error {
 		return err
 	}
 
-	a.scaleUp(&point)
-	a.discountSmallTables(&point)
-	if a.needsExtrapolation(&point) {
-		aged, err := r.agedLoad(ctx, a, seed)
-		if err != nil {
+	aged := a.server.Load
+	if figures.NeedsExtrapolation(a.run, point.figures()) {
+		if aged, err = r.agedLoad(ctx, a, seed); err != nil {
 			return err
 		}
-		a.extrapolate(&point, aged)
 	}
+	corrected := figures.ForServer(a.run, point.figures(), aged)
+	point.Metrics, point.images, point.ExtrapolatedBytes = corrected.Metrics, corrected.Images, corrected.Images.Bytes
 
 	r.record(a, func() { a.Points = append(a.Points, &point) })
 	return nil

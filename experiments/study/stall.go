@@ -8,29 +8,9 @@ import (
 	"tornpage/experiments/stats"
 )
 
-// stalledSeconds returns for how long nothing had committed when the window ended, if that is
-// far longer than the pauses between the earlier commits. It returns 0 otherwise.
-func (p *Point) stalledSeconds() float64 {
-	const leastShare, leastMissing = 0.2, 20 // of the window, and commits at the earlier rate
-	window := p.Metrics[WindowSeconds]
-
-	var lastCommit float64
-	for _, s := range p.Series {
-		if s.Throughput > 0 {
-			lastCommit = s.Time
-		}
-	}
-
-	stalled := window - lastCommit
-	if lastCommit == 0 || stalled < leastShare*window || stalled*p.Metrics[Throughput]*window/lastCommit < leastMissing {
-		return 0
-	}
-	return stalled
-}
-
 // endsStalled reports whether a fault stopped the commits of every run for good.
 func (a *Arm) endsStalled() bool {
-	return a.run.HasFaults() && len(a.Points) > 0 && !slices.ContainsFunc(a.Points, func(p *Point) bool { return p.stalledSeconds() == 0 })
+	return a.run.HasFaults() && len(a.Points) > 0 && !slices.ContainsFunc(a.Points, func(p *Point) bool { return p.figures().StalledSeconds() == 0 })
 }
 
 // isOverloaded reports whether the clients offer more than the server can do.
@@ -50,7 +30,7 @@ func (a *Arm) isUnbounded(key string) bool {
 func (r *Result) stallSentences() (sentences []string) {
 	if arms := r.armsWhere((*Arm).endsStalled); len(arms) > 0 {
 		p := arms[0].Points[0]
-		after := formatQuantity(stats.Estimate{Median: roundToDigits(1000*(p.Metrics[WindowSeconds]-p.stalledSeconds()), 2)}, "ms")
+		after := formatQuantity(stats.Estimate{Median: roundToDigits(1000*(p.Metrics[WindowSeconds]-p.figures().StalledSeconds()), 2)}, "ms")
 		text := fmt.Sprintf("Commits stopped after %s%s and did not resume, so throughput depends on the length of the window.",
 			after, r.nameArms(arms))
 		if arms[0].Metrics[Promotions].N > 0 && arms[0].run.IsOn("standby.sync") {

@@ -12,12 +12,13 @@ import (
 	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/internal/figures"
 	"tornpage/faults"
 )
 
 // Keys of the metrics that show what a file system or a backup adds to the database's own I/O.
 const (
-	DeviceBytes = "device_bytes_per_txn" // written to the devices; DiskBytes counts the database's calls
+	DeviceBytes = figures.DeviceBytes // written to the devices; DiskBytes counts the database's calls
 	BackupBytes = "basebackup_bytes_per_txn"
 )
 

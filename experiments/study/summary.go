@@ -10,6 +10,7 @@ import (
 	"tornpage/experiments/internal/validated"
 	"tornpage/experiments/report"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/study/internal/figures"
 )
 
 // leastChange is the smallest relative difference that a summary or a chart reports.
@@ -27,7 +28,7 @@ func (r *Result) findings() []string {
 	if !r.withholds(Throughput) {
 		speed = append([]string{r.bottlenecks()}, r.lagSentences()...)
 	}
-	return withoutEmpty(r.headline(), r.stallSentences(), r.withheldSentences, speed, r.risks(), []string{r.restoreLoss()},
+	return withoutEmpty(r.headline(), r.stallSentences(), r.withheldSentences(), speed, r.risks(), []string{r.restoreLoss()},
 		r.imagelessSentences(), []string{r.recoveryTimes()}, r.advice())
 }
 
@@ -239,4 +240,27 @@ func (r *Result) wideIntervals() string {
 		return ""
 	}
 	return fmt.Sprintf("More seeds are needed for %s, where an interval is wider than its value; try --seeds %d.", list(names), max(10, 2*r.Seeds))
+}
+
+// withheldSentences say which of the main figures are withheld, and why.
+func (r *Result) withheldSentences() (sentences []string) {
+	if reason := r.Withheld[WALBytes]; reason != "" {
+		names := "WAL volume and latency"
+		if r.Withheld[Throughput] != "" {
+			names = "WAL volume, throughput and latency"
+		}
+		sentences = append(sentences, names+" are withheld, because "+reason+".")
+	}
+	if r.Withheld[TxnP50] == figures.ShortOutage {
+		sentences = append(sentences, "The outage is too short, and transaction latency is withheld, because "+figures.ShortOutage+
+			". A study without --fault gives the recovery time.")
+	}
+	if r.Withheld[Recovery] == figures.PartialCycle && len(r.study.Faults) == 0 { // a study of faults is not about the final power cut
+		sentences = append(sentences, "Recovery time is withheld, because "+figures.PartialCycle+".")
+	}
+	return sentences
+}
+
+func (r *Result) withholds(key string) bool {
+	return r.Withheld[key] != "" || r.Baseline != nil && slices.Contains(r.Baseline.Withheld, key)
 }

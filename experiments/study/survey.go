@@ -42,3 +42,18 @@ func (r *scheduler) survey(ctx context.Context, s plan.Survey, seed uint64) (pil
 		return seen, ctx.Err()
 	})
 }
+
+// agedLoad returns an arm's load after its warm-up, from which a point's page images are extrapolated.
+func (r *scheduler) agedLoad(ctx context.Context, a *Arm, seed uint64) (describe.Load, error) {
+	l := a.server.Load
+	s, needed := a.run.AgedSurvey()
+	if !needed {
+		return l, nil
+	}
+
+	seen, err := r.survey(ctx, s, seed)
+	if seen.Writes > 0 {
+		l.Changed, l.Growth = describe.SurveyedLoad(seen, s.Scale).Changed, seen.Growth
+	}
+	return l, err
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/experiments/study/internal/figures"
 	"tornpage/internal/testtier"
 )
 
@@ -32,7 +33,7 @@ func TestExtrapolationCountsUnvacuumedPages(t *testing.T) {
 		r := runOneSeed(t, workload+server, Vary("fpw", "on", "off"))
 		require.True(t, r.Arms[0].isExtrapolated(), workload)
 		require.True(t, r.withholds(ImageBytes), workload)
-		require.Contains(t, r.Summary[0], "depending on "+growthInput)
+		require.Contains(t, r.Summary[0], "depending on "+figures.GrowthInput)
 
 		whole := runOneSeed(t, workload+server+"window=cycles warmup=30s duration=30s").Arms[0]
 		change := -100 * whole.Metrics[ImageBytes].Median / whole.Metrics[WALBytes].Median

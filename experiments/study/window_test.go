@@ -61,30 +61,6 @@ func TestScaleAndWindow(t *testing.T) {
 	}
 }
 
-// A cycle of 300 s has 300,000 transactions, which change each of 3,000 pages: 80 bytes of images per transaction.
-func TestImagesAreExtrapolatedToTheWholeCycle(t *testing.T) {
-	a := planFor(t, "keys=2000", "", 3000, 1000).Arms[0]
-	p := &Point{Metrics: map[string]float64{Throughput: 1000, WALBytes: 1450, ImageBytes: 1000}}
-	require.True(t, a.needsExtrapolation(p))
-	a.extrapolate(p, a.server.Load)
-	require.InDelta(t, 450+80, p.Metrics[WALBytes], 1)
-}
-
-func TestUpperBoundOfImagesWithholdsWhatCarriesThem(t *testing.T) {
-	p := &Point{Metrics: map[string]float64{NetworkBytes: 1000, DiskBytes: 9000}, ExtrapolatedBytes: 100, moreImageBytes: 400}
-	a := &Arm{Points: []*Point{p}}
-	require.True(t, a.misstates(NetworkBytes))
-	require.False(t, a.misstates(DiskBytes))
-}
-
-// Ten hot pages cost 800 bytes per transaction in a cycle of 100, but only 100 bytes in the real one of 800.
-func TestSmallTablesDoNotCountForEachShortCycle(t *testing.T) {
-	a := &Arm{Scale: 8, server: describe.Server{Load: describe.Load{WriteShare: 1, Unscaled: []estimate.PageGroup{{Pages: 10, Touches: 2, ImageBytes: 8000}}}}}
-	p := &Point{Metrics: map[string]float64{Throughput: 80, CheckpointInterval: 10, WALBytes: 9000, ImageBytes: 8500}}
-	a.discountSmallTables(p)
-	require.InDelta(t, 9000-700, p.Metrics[WALBytes], 1)
-}
-
 func TestMemoryIsFiniteForLargeData(t *testing.T) {
 	describe := func(settings string) string {
 		r, err := Study{Settings: Settings("design=local workload=tpcb " + settings)}.prepare()

@@ -1,0 +1,206 @@
+package figures
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"tornpage/experiments"
+	"tornpage/experiments/internal/bench"
+	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/internal/plan"
+	"tornpage/model/estimate"
+)
+
+// Resource is a part of the system that can be fully busy.
+type Resource struct {
+	Name        string  `json:"name"`
+	Utilization float64 `json:"utilization"` // the share of the window for which it was busy, from 0 to 1
+	// Serves says what can wait for it: "commits", "pages" or, if it is empty, both.
+	Serves string `json:"serves,omitempty"`
+}
+
+const servesCommits, servesPages = "commits", "pages"
+
+// The bottlenecks that only simulations name.
+const (
+	walFlushes      = "WAL flushes"
+	snapshotFetches = "snapshot fetches"
+	walRateLimit    = "WAL rate limit"
+	backpressure    = "backpressure from storage"
+	pageWrites      = "page write latency"
+	storageWaits    = "waits for storage servers"
+	Stall           = "a stall in " // precedes another name if nothing committed
+	clientLatency   = "client round trips"
+)
+
+// Resources names the devices of a run that were noticeably busy, busiest first.
+// waits are the average active sessions by wait event.
+func Resources(m *experiments.Measurement, waits map[string]float64) (resources []Resource) {
+	const negligible = 0.01
+	// One task at a time writes and syncs the WAL, so its waits are the utilization.
+	if busy := min(waits["IO:WALWrite"]+waits["IO:WALSync"], 1); busy >= negligible {
+		resources = append(resources, Resource{walFlushes, busy, servesCommits})
+	}
+	if busy := min(waits["IO:SnapshotFetch"], 1); busy >= negligible { // the WAL can be on a restored volume too
+		resources = append(resources, Resource{Name: snapshotFetches, Utilization: busy})
+	}
+	for _, d := range m.Devices {
+		r := newResource(d, d.Server == m.Writer)
+		if d.Utilization >= negligible && !slices.Contains(resources, r) { // each disk of a shared device reports its total
+			resources = append(resources, r)
+		}
+	}
+	slices.SortStableFunc(resources, func(a, b Resource) int { return cmp.Compare(b.Utilization, a.Utilization) })
+	return resources
+}
+
+func newResource(d bench.DeviceUse, onWriter bool) Resource {
+	disk := strings.Replace(d.Disk, "wal", "WAL", 1) + " disk"
+	if d.Shared {
+		disk = "disk"
+	}
+	r := Resource{Utilization: d.Utilization, Name: map[bench.DeviceKind]string{
+		bench.Cores: estimate.CPU, bench.NetworkOut: "outgoing network", bench.NetworkIn: "incoming network",
+		bench.DiskRequests: disk + " IOPS", bench.DiskTransfer: disk + " throughput", bench.DiskOccupied: disk,
+	}[d.Kind]}
+	switch {
+	case !onWriter:
+		r.Name += " of " + d.Server
+	case d.Shared:
+	case d.Disk == "wal":
+		r.Serves = servesCommits
+	case d.Disk == "data":
+		r.Serves = servesPages
+	}
+	return r
+}
+
+// waitCauses says what a wait event stands for, by its prefix. Events that it lacks are
+// locks and latches whose holder is unknown.
+var waitCauses = [][2]string{
+	{"CPU", estimate.CPU}, {"Net:Client", clientLatency}, {"Timeout:Sleep", walRateLimit},
+	{"IPC:Durable", estimate.CommitLatency}, {"IPC:CommitQueue", estimate.CommitLatency}, {"IO:WAL", estimate.CommitLatency},
+	{"LWLock:WALBuffer", estimate.CommitLatency}, {"Net:LogServer", estimate.CommitLatency},
+	{"IO:DataRead", estimate.ReadLatency}, {"IPC:BufferIO", estimate.ReadLatency},
+	{"IO:SnapshotFetch", snapshotFetches}, {"Net:PageServer", storageWaits}, {"IO:Data", pageWrites},
+}
+
+// rootCause returns what most sessions waited for. A session that queued for a row lock
+// counts for what the lock's holder waited for. The holder of a latch is unknown, but it
+// is usually a session too, so latches count only if sessions waited for little else.
+func (p Point) rootCause() (cause string, sessions float64) {
+	const leastShare = 0.02
+	waits, byCause, latch := p.Waits, map[string]float64{}, ""
+	for _, event := range slices.Sorted(maps.Keys(waits)) {
+		sessions += waits[event]
+		if i := slices.IndexFunc(waitCauses, func(c [2]string) bool { return strings.HasPrefix(event, c[0]) }); i >= 0 {
+			byCause[waitCauses[i][1]] += waits[event]
+		} else if waits[event] > waits[latch] {
+			latch = event
+		}
+	}
+	for _, c := range waitCauses {
+		if byCause[c[1]] > byCause[cause] {
+			cause = c[1]
+		}
+	}
+	throttled := p.Backpressure > (sessions-p.LockWaits)/4
+	switch {
+	case latch != "" && byCause[cause] < leastShare*sessions:
+		return "waits for " + latch, sessions
+	case cause == storageWaits && throttled:
+		return backpressure, sessions
+	case cause == walRateLimit && !throttled:
+		return "sleeps in statements", sessions
+	}
+	return cause, sessions
+}
+
+// busiest returns the busiest of the resources that satisfy a condition, or the zero Resource.
+func (p Point) busiest(wanted func(Resource) bool) Resource {
+	if i := slices.IndexFunc(p.Resources, wanted); i >= 0 {
+		return p.Resources[i]
+	}
+	return Resource{}
+}
+
+// bottleneck names what limits a run. If that is a latency and not a
+// resource, the resource returned is the busiest one that adds to the latency.
+func (p Point) bottleneck(run plan.Run) (name string, r Resource) {
+	cause, sessions := p.rootCause()
+	cpu := p.busiest(func(r Resource) bool { return r.Name == estimate.CPU })
+	overall := p.busiest(func(r Resource) bool { return r.Name != walFlushes })
+	rate, clients, limit := run.Number("rate"), run.Number("clients"), float64(run.Size("lake.wal-rate"))
+	walRate := p.Metrics[Throughput] * p.Metrics[WALBytes]
+
+	switch {
+	case p.Metrics[Throughput] == 0 || run.HasFaults() && p.StalledSeconds() > 0:
+		name, r = p.resourceBehind(cmp.Or(cause, "the clients"))
+		return Stall + name, r
+	case rate > 0 && p.Metrics[Throughput] > 0.9*rate:
+		return estimate.Offered, overall
+	case limit > 0 && (cause == walRateLimit || walRate >= describe.Saturated*limit):
+		return walRateLimit, Resource{Name: walRateLimit, Utilization: min(1, walRate/limit)}
+	case cause == walRateLimit: // a limit of the user's own design
+		return cause, overall
+	case cpu.Utilization > 0.9, cause == estimate.CPU && (cpu.Utilization > describe.Saturated || p.LockWaits > sessions/2):
+		return estimate.CPU, cpu
+	case cause == estimate.CPU, sessions < clients/2 && overall.Utilization < describe.Saturated:
+		return estimate.Clients, overall
+	}
+	return p.resourceBehind(cause)
+}
+
+// resourceBehind returns the saturated resource that explains a wait, or else the wait itself.
+func (p Point) resourceBehind(cause string) (name string, r Resource) {
+	unrelated := servesCommits
+	if cause == estimate.CommitLatency {
+		unrelated = servesPages
+	}
+	device := p.busiest(func(r Resource) bool { return r.Serves != unrelated && r.Name != walFlushes && r.Name != estimate.CPU })
+	flushes := p.busiest(func(r Resource) bool { return r.Name == walFlushes })
+	cpu := p.busiest(func(r Resource) bool { return r.Name == estimate.CPU })
+	switch {
+	case device.Utilization >= describe.Saturated, device.Name == snapshotFetches && device.Utilization > flushes.Utilization:
+		return device.Name, device
+	case cause != estimate.CommitLatency:
+		return cause, device
+	case flushes.Utilization < describe.Saturated/2 && cpu.Utilization > 2*flushes.Utilization && cpu.Utilization > device.Utilization:
+		return cause, cpu // a commit also waits for a core, before and after its flush
+	case flushes.Name != "" && p.Metrics[NetworkBytes] == 0: // a commit has nothing else to wait for
+		return walFlushes, flushes
+	case flushes.Utilization > device.Utilization:
+		return cause, flushes
+	}
+	return cause, device
+}
+
+// Bottleneck returns the bottleneck that most of a run's points have, the mean utilization
+// of the resource behind it, and the share of the active sessions that waited for row locks.
+func Bottleneck(run plan.Run, points []Point) (name string, busiest Resource, lockWaitShare float64) {
+	type finding struct{ name, resource string }
+	var best finding
+	utilizations := map[finding][]float64{}
+	var locked, active float64
+	for _, p := range points {
+		name, r := p.bottleneck(run)
+		f := finding{name, r.Name}
+		utilizations[f] = append(utilizations[f], r.Utilization)
+		if len(utilizations[f]) > len(utilizations[best]) {
+			best = f
+		}
+		_, sessions := p.rootCause()
+		locked, active = locked+p.LockWaits, active+sessions
+	}
+
+	busiest.Name = best.resource
+	for _, u := range utilizations[best] {
+		busiest.Utilization += u / float64(len(utilizations[best]))
+	}
+	if active > 0 {
+		lockWaitShare = locked / active
+	}
+	return best.name, busiest, lockWaitShare
+}
