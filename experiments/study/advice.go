@@ -16,7 +16,16 @@ import (
 // The gains for which a change of postgresql.conf is recommended.
 const leastSpeedGain, leastWALSaving = 0.05, 0.1
 
-// advice returns the sentences on postgresql.conf, and sets Baseline.PostgresConf.
+// recommend chooses the best safe arm, and the lines of postgresql.conf that the server should get.
+func (r *Result) recommend() {
+	if r.recommended = r.bestArm(); r.recommended != nil {
+		r.Baseline.PostgresConf, _ = r.postgresLines(r.recommended)
+	} else if r.risksTornPages(r.baseline) {
+		r.Baseline.PostgresConf = []string{"full_page_writes = on"}
+	}
+}
+
+// advice returns the sentences on postgresql.conf.
 func (r *Result) advice() (sentences []string) {
 	if r.Baseline == nil {
 		return nil
@@ -27,30 +36,21 @@ func (r *Result) advice() (sentences []string) {
 			"If your whole storage stack guarantees 8 KiB, add --set disk.sector=8KiB.")
 	}
 
-	var lines []string
-	current := r.currentArm()
-	candidates := r.candidates(current)
-	r.recommended = r.bestArm(current, candidates)
-
 	switch {
 	case r.recommended != nil:
-		lines, _ = r.postgresLines(r.recommended)
 		sentences = append(sentences, "The best safe arm is "+r.recommended.Name+r.statedConditions()+". Put this in postgresql.conf:")
 	case r.risksTornPages(r.baseline):
-		lines = []string{"full_page_writes = on"}
 		sentences = append(sentences, "Put this in postgresql.conf:")
 	case r.isUnreliable(): // the headline says why
 	case !r.predictsSpeed():
 		sentences = append(sentences, "No change to postgresql.conf is recommended, because its effect on speed is not predicted.")
-	case len(candidates) > 0:
+	case len(r.candidates(r.currentArm())) > 0:
 		sentences = append(sentences, "Leave postgresql.conf as it is: no safe change to it that was tried is clearly better.")
 	case len(r.Arms) > 1:
 		sentences = append(sentences,
 			"No change to postgresql.conf is recommended, because no arm differs from your server in that file alone.")
 	}
-
-	r.Baseline.PostgresConf = append([]string{}, lines...)
-	return append(sentences, lines...)
+	return append(sentences, r.Baseline.PostgresConf...)
 }
 
 // isStated reports whether the user has declared a setting to be a fact about the server: all
@@ -141,12 +141,13 @@ func (a *Arm) hasSameLoad(other *Arm) bool {
 	return a.run.Scenario.Name == other.run.Scenario.Name && sameFaults && !differentParam
 }
 
-// bestArm returns the safe candidate that improves most on current, or nil.
-func (r *Result) bestArm(current *Arm, candidates []*Arm) (best *Arm) {
+// bestArm returns the safe candidate that improves most on the current arm, or nil.
+func (r *Result) bestArm() (best *Arm) {
 	if !r.predictsSpeed() {
 		return nil
 	}
-	for _, a := range candidates {
+	current := r.currentArm()
+	for _, a := range r.candidates(current) {
 		if r.risksTornPages(a) || a.losesMoreThan(current) {
 			continue
 		}

@@ -8,7 +8,6 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/study/internal/describe"
-	"tornpage/experiments/study/internal/plan"
 )
 
 // checkShape refuses a study with malformed factors, or one beyond the limits.
@@ -66,8 +65,8 @@ func (s Study) inputs() (inputs []describe.Input, levels [][]int, err error) {
 	return inputs, levels, nil
 }
 
-// describe is the first stage. It returns a server for each arm, and warnings about their settings.
-func (s Study) describe() ([]describe.Server, []string, error) {
+// servers returns a server for each arm, and warnings about their settings.
+func (s Study) servers() ([]describe.Server, []string, error) {
 	inputs, levels, err := s.inputs()
 	if err != nil {
 		return nil, nil, err
@@ -83,57 +82,6 @@ func (s Study) describe() ([]describe.Server, []string, error) {
 		}
 	}
 	return servers, warnings, err
-}
-
-// prepare checks the study and returns a result whose arms have not run yet.
-func (s Study) prepare() (*Result, error) {
-	s.Seeds = cmp.Or(s.Seeds, DefaultSeeds)
-	servers, warnings, err := s.describe()
-	if err != nil {
-		return nil, err
-	}
-
-	r := &Result{Scenario: s.Scenario.Name, Seeds: s.Seeds, Warnings: []string{}, VoidedBy: s.VoidedBy, given: s, study: s}
-	for _, text := range warnings {
-		r.warn("%s", text)
-	}
-	for i, levels := range combinations(s.Factors) {
-		a := &Arm{Name: servers[i].Name, Settings: map[string]string{}, Points: []*Point{}, levels: levels}
-		for factor, l := range s.levelsOf(levels) {
-			a.Settings[s.Factors[factor].Name] = l.Label
-		}
-		if s.memoryFactor > 0 {
-			servers[i] = servers[i].WithMemory(servers[i].Memory * s.memoryFactor)
-		}
-		if s.loads != nil {
-			servers[i].Load = s.loads[i]
-		}
-		r.Arms = append(r.Arms, a)
-	}
-	if err := r.makePlans(servers); err != nil {
-		return nil, err
-	}
-
-	if s.Server != nil {
-		r.study.Metrics = append(slices.Clip(s.Metrics), commitMean)
-	}
-	if s.Estimate {
-		r.prepareEstimate()
-	}
-	r.study.Crashes = r.chooseCrashes()
-	return r, nil
-}
-
-func (r *Result) makePlans(servers []describe.Server) (err error) {
-	if r.study.Estimate {
-		r.plan, err = plan.ForEstimate(servers)
-	} else {
-		r.plan, err = plan.Make(servers, plan.Choices{Scale: r.study.scale, Age: r.study.ageFactor})
-	}
-	for i, run := range r.plan.Runs {
-		r.Arms[i].run, r.Arms[i].server, r.Arms[i].Scale = run, run.Server, run.Scale
-	}
-	return err
 }
 
 // combinations returns, for each arm, the index of its level of each factor.

@@ -47,7 +47,7 @@ type Capacity struct {
 
 // compareWithServer fills in the baseline and each arm's capacity.
 func (r *Result) compareWithServer() {
-	if r.baseline == nil || !r.Complete {
+	if r.baseline == nil {
 		return
 	}
 	s := r.study.Server.file()
@@ -83,11 +83,12 @@ func (r *Result) compareWithServer() {
 		if len(r.fullLoad) > 0 {
 			all := r.capacities(i)
 			a.Capacity = &Capacity{Throughput: all[len(all)-1], Low: slices.Min(all), High: slices.Max(all)}
-			if r.hasFixedRate() {
+			if r.fixedRate {
 				a.Capacity.Headroom = a.Capacity.Throughput / a.run.Number("rate")
 			}
 		}
 	}
+	r.recommend()
 }
 
 // isUnreliable reports whether the study has a Server, but predicts nothing for it.
@@ -103,9 +104,9 @@ func (r *Result) predictsSpeed() bool {
 // capacities returns an arm's throughput at full load on each disk. The last is the fitted disk.
 func (r *Result) capacities(arm int) (all []float64) {
 	for _, other := range r.fullLoad {
-		all = append(all, other.Arms[arm].Metrics[Throughput].Median)
+		all = append(all, other[arm].Metrics[Throughput].Median)
 	}
-	if !r.hasFixedRate() {
+	if !r.fixedRate {
 		all = append(all, r.Arms[arm].Metrics[Throughput].Median)
 	}
 	return all
@@ -156,7 +157,7 @@ func (r *Result) headline() []string {
 	switch {
 	case !r.predictsSpeed():
 		sentences = append(r.changes(), r.speedWithheld())
-	case r.hasFixedRate():
+	case r.fixedRate:
 		sentences = r.headroom()
 	case len(r.fullLoad) > 0 && len(r.Arms) > 1:
 		sentences = r.ranges()
@@ -290,7 +291,7 @@ func (r *Result) capacityTable() compare.Table {
 			return formatSingle(a.Capacity.Low) + " to " + formatSingle(a.Capacity.High)
 		})
 	}
-	if r.hasFixedRate() {
+	if r.fixedRate {
 		r.addColumn(&t, "headroom", func(a *Arm) string { return fmt.Sprintf("%.1fx", a.Capacity.Headroom) })
 	}
 	return t

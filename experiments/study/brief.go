@@ -113,7 +113,7 @@ func (r *Result) briefTable(width int) compare.Table {
 		}
 	}
 
-	if !r.hasFixedRate() {
+	if !r.fixedRate {
 		addMetrics(throughputMetrics[0])
 	} else if len(r.fullLoad) > 0 && !r.withholds(Throughput) {
 		add("headroom", func(a *Arm) string { return fmt.Sprintf("%.1fx", a.Capacity.Headroom) })

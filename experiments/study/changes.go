@@ -12,21 +12,17 @@ import (
 	"tornpage/model/estimate"
 )
 
-// changes compares the levels of each factor with its first. Of many levels, it takes only the last.
+// changes compares the levels of each factor with its first.
 func (r *Result) changes() (sentences []string) {
 	if a := r.Arms[0]; len(r.Arms) == 1 && len(a.Points) > 0 {
 		return []string{r.describeAlone(a)}
 	}
 	for i, f := range r.study.Factors {
-		mostLevels := 6
-		if isQuantity(f.Levels[0].Label) { // the peak and the ends of a range say enough
-			mostLevels = 2
+		if isQuantity(f.Levels[0].Label) {
 			sentences = append(sentences, r.peaks(i))
 		}
-		for level := 1; level < len(f.Levels); level++ {
-			if len(f.Levels) <= mostLevels || level == len(f.Levels)-1 {
-				sentences = append(sentences, r.change(i, level))
-			}
+		for _, level := range f.comparedLevels() {
+			sentences = append(sentences, r.change(i, level))
 		}
 	}
 
@@ -34,6 +30,20 @@ func (r *Result) changes() (sentences []string) {
 		sentences = append(sentences, r.describeAlone(r.Arms[0]))
 	}
 	return sentences
+}
+
+// comparedLevels returns the levels that the summary compares with the first. Of many, it takes only the last.
+func (f Factor) comparedLevels() (levels []int) {
+	mostLevels := 6
+	if isQuantity(f.Levels[0].Label) { // the peak and the ends of a range say enough
+		mostLevels = 2
+	}
+	for level := 1; level < len(f.Levels); level++ {
+		if len(f.Levels) <= mostLevels || level == len(f.Levels)-1 {
+			levels = append(levels, level)
+		}
+	}
+	return levels
 }
 
 // describeAlone gives the throughput and WAL volume of one arm.
@@ -144,7 +154,7 @@ func (r *Result) describePairs(pairs [][2]*Arm) string {
 	}
 	main := headlineMetrics
 	if distortsImages(pairs) {
-		main, r.imagesDistorted = main[:1], true
+		main = main[:1]
 	}
 
 	var clauses, rangeClauses, inputs, undecidedClauses, unchanged []string
@@ -192,7 +202,7 @@ func undecided(m Metric, pairs [][2]*Arm) string {
 	var largest stats.Estimate
 	var edges float64
 	for _, p := range pairs {
-		if change := effectOn(m.Key, p[0], p[1]); math.Abs(change.Median) > math.Abs(largest.Median) {
+		if change := effectOn(m.Key, p[0], p[1]).Estimate; math.Abs(change.Median) > math.Abs(largest.Median) {
 			largest, edges = change, countingError(m.Key, p[:]...)
 		}
 	}
@@ -267,7 +277,7 @@ func (a *Arm) differs(other *Arm, key string) bool {
 	d := stats.Difference(own, others)
 	if change := stats.PercentChange(own, others); change.N > 0 {
 		least := max(leastChange, countingError(key, a, other))
-		if change.N == 1 && !a.estimated {
+		if change.N == 1 && a.estimate == nil {
 			least = max(least, leastChangeOfOneSeed)
 		}
 		if change.N == 1 && strings.Contains(key, "p99") {

@@ -39,8 +39,20 @@ func distortsImages(pairs [][2]*Arm) bool {
 	})
 }
 
+// distortsImages reports whether the summary leaves out the bytes of some comparison.
+func (r *Result) distortsImages() bool {
+	for i, f := range r.study.Factors {
+		for _, level := range f.comparedLevels() {
+			if pairs := r.pairs(i, level); len(pairs) > 0 && distortsImages(pairs) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func (r *Result) distortedImages() string {
-	if !r.imagesDistorted {
+	if !r.distortsImages() {
 		return ""
 	}
 	return "Do not compare bytes per transaction across arms of different throughput here: in so short a time, " +
@@ -100,14 +112,14 @@ func (r *Result) showsCheckpoints() bool {
 func (a *Arm) coversCycles() bool {
 	window := a.run.Duration("duration")
 	cycles := a.Metrics[Checkpoints].Median
-	if a.estimated && a.cycle > 0 {
-		cycles = math.Round(window.Seconds() / a.cycle)
+	if a.estimate != nil && a.estimate.Cycle > 0 {
+		cycles = math.Round(window.Seconds() / a.estimate.Cycle)
 	}
 	hasNoCycles := !a.server.HasOwnDuration() && a.server.Load.Rate > 0 && a.server.CycleWrites() == 0
-	if !a.run.Has("checkpoint.time") || hasNoCycles || a.estimated && a.run.Window.Duration == 0 || cycles >= figures.ManyCycles {
+	if !a.run.Has("checkpoint.time") || hasNoCycles || a.estimate != nil && a.run.Window.Duration == 0 || cycles >= figures.ManyCycles {
 		return true
 	}
-	if !a.estimated && a.run.FollowsCycles() {
+	if a.estimate == nil && a.run.FollowsCycles() {
 		return !slices.ContainsFunc(a.Points, func(p *Point) bool { return !p.WholeCycles })
 	}
 	cycle := a.server.StatedCycle()

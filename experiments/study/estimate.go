@@ -1,8 +1,6 @@
 package study
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -11,7 +9,6 @@ import (
 	"tornpage/experiments/compare"
 	"tornpage/experiments/report"
 	"tornpage/experiments/study/internal/pilot"
-	"tornpage/experiments/study/internal/plan"
 	"tornpage/model/estimate"
 )
 
@@ -73,7 +70,7 @@ func (r *Result) accuracy() string {
 	text := fmt.Sprintf("These figures are estimates. Against the simulator, in %s on less data, they were off by at most %.1f%% on throughput "+
 		"and %.1f%% on WAL. The simulator's own error against a real server comes on top.",
 		report.Plural(len(r.Estimate.Checks), "run"), throughput, wal)
-	if r.hasFixedRate() {
+	if r.fixedRate {
 		text += " Those runs had the fixed rate, so they do not test the headroom."
 	}
 	return text + r.untestedBottlenecks()
@@ -99,71 +96,6 @@ func (r *Result) untestedBottlenecks() string {
 		strings.Join(tested, "; "), list(untested))
 }
 
-// prepareEstimate warns about the settings that an estimate ignores.
-func (r *Result) prepareEstimate() {
-	r.Seeds, r.Estimate = 1, &Accuracy{Checks: []Check{}}
-	for _, a := range r.Arms {
-		if keys := plan.Pilot(a.server.Config).Ignored(); len(keys) > 0 {
-			r.warn("an estimate ignores %s", list(keys))
-		}
-		if !a.run.Sets("duration") && a.run.Sets("warmup") {
-			r.warn("an estimate of whole checkpoint cycles ignores warmup; set duration too")
-		}
-	}
-}
-
-// plannedCheck is a check that waits to run.
-type plannedCheck struct {
-	arm  *Arm
-	size int
-}
-
-// plannedChecks compares each scenario at every size. Its arms take turns, so that the
-// time does not grow with their number: the first and the last, then one between them.
-func (r *Result) plannedChecks() (checks []plannedCheck) {
-	for rest := slices.Clone(r.Arms); len(rest) > 0 && !r.study.SkipChecks; {
-		name := rest[0].run.Scenario.Name
-		arms := slices.DeleteFunc(slices.Clone(rest), func(a *Arm) bool { return a.run.Scenario.Name != name })
-		rest = slices.DeleteFunc(rest, func(a *Arm) bool { return a.run.Scenario.Name == name })
-		for size, i := range [pilot.CheckedSizes]int{(len(arms) - 1) / 2, len(arms) - 1, 0} {
-			checks = append(checks, plannedCheck{arms[i], size})
-		}
-	}
-	return checks
-}
-
-// estimateAll predicts each arm, and then checks the model.
-func (r *scheduler) estimateAll(ctx context.Context) error {
-	if r.Shard.Count > 1 {
-		return errors.New("an estimate cannot be divided into shards")
-	}
-	seed := r.result.study.FirstSeed
-	estimator, estimates := &pilot.Estimator{Context: ctx, Seed: seed}, map[*Arm]pilot.Estimate{}
-	for _, a := range r.result.Arms {
-		e, err := compare.Once(r.Journal, fmt.Sprint("estimate ", seed, a.run.Plan), func() (pilot.Estimate, error) {
-			return estimator.Predict(plan.Pilot(a.run.Config), a.run.Window)
-		})
-		if err != nil {
-			return fmt.Errorf("%s: %w", a.Name, err)
-		}
-		estimates[a] = e
-		r.record(a, func() { a.setEstimate(e, seed) })
-	}
-	for _, p := range r.result.plannedChecks() {
-		c, err := compare.Once(r.Journal, fmt.Sprint("check ", seed, p.size, p.arm.run.Plan), func() (pilot.Check, error) {
-			return estimator.Check(plan.Pilot(p.arm.run.Config), estimates[p.arm], p.size)
-		})
-		if err != nil {
-			return fmt.Errorf("%s: %w", p.arm.Name, err)
-		}
-		r.record(p.arm, func() {
-			r.result.Estimate.Checks = append(r.result.Estimate.Checks, Check{p.arm.Name, c.Size, c.Predicted.DataBytes, c.Plan,
-				newComparison(c.Predicted.Throughput, c.Throughput), newComparison(c.Predicted.WALBytes, c.WALBytes), c.Predicted.Bottleneck})
-		})
-	}
-	return nil
-}
-
 // dataWrites counts the pages that reach the writer's data disk, with their copies in a double-write buffer.
 var dataWrites = Metric{Key: "data_write_bytes_per_txn", Name: "data writes", Unit: "bytes/txn"}
 
@@ -183,8 +115,7 @@ func (a *Arm) setEstimate(e pilot.Estimate, seed uint64) {
 		metrics[snakeCase.Replace(name)+perMinute] = 60 * share * e.Throughput
 	}
 	a.Points = []*Point{{Trial: Trial{Seed: seed}, Metrics: metrics, Waits: map[string]float64{}, Series: []Sample{}}}
-	a.Bottleneck, a.DataBytes, a.cycle, a.Inputs = e.Bottleneck, e.DataBytes, e.Cycle, e.Inputs
-	a.growth, a.estimated = e.GrowthBytes, true
+	a.Bottleneck, a.DataBytes, a.Inputs, a.estimate = e.Bottleneck, e.DataBytes, e.Inputs, &e
 	for _, l := range e.Limits {
 		a.Limits = append(a.Limits, Limit(l))
 	}
@@ -239,7 +170,9 @@ func (r *Result) estimateNotes() []string {
 func (r *Result) describeEstimate(windows []string) string {
 	var largest, grown float64
 	for _, a := range r.Arms {
-		largest, grown = max(largest, a.DataBytes), max(grown, a.DataBytes+a.growth)
+		if a.estimate != nil {
+			largest, grown = max(largest, a.DataBytes), max(grown, a.DataBytes+a.estimate.GrowthBytes)
+		}
 	}
 	gigabytes := func(bytes float64) string { return FormatNumber(math.Round(bytes/1e6)/1e3) + " GB" }
 	size := gigabytes(largest) + " of data"

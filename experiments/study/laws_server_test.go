@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
 )
 
@@ -67,8 +68,10 @@ func TestLawScale(t *testing.T) {
 
 		// The factor that a study would choose leaves larger runs than a test can afford.
 		at := func(scale int) *Result {
-			s.scale = float64(scale)
-			return runStudy(t, s)
+			r, err := s.run(t.Context(), Options{Workers: 1}, plan.Choices{Scale: float64(scale)})
+			require.NoError(t, err)
+			require.False(t, r.Failed(), r.Warnings)
+			return r
 		}
 		scaled := at(scale)
 		if scale > 4 {
@@ -84,8 +87,8 @@ func TestLawScale(t *testing.T) {
 		}
 		for _, smaller := range references {
 			reference := at(smaller)
-			dependence := scaled.scaleDependence(reference)
-			if dependence != "" && slices.Contains(referenceScales(float64(scale)), float64(smaller)) {
+			dependence := scaleDependence(scaled.Arms, reference.Arms)
+			if dependence != "" {
 				noticed = append(noticed, fmt.Sprint(dependence, ", seed ", s.FirstSeed, ", on ", s.Server.file().Settings))
 				return
 			}
@@ -127,11 +130,12 @@ func TestLawAdvice(t *testing.T) {
 
 		file := "wal.compression=off checkpoint.time=30s clients=4 rate=0 cores=2 pool.pages=1024 disk.sector=4KiB disk.mbps=100 " +
 			"fpw=" + fpw + " synchronous-commit=" + commits
-		s := serverStudy(t, file, "version=15 throughput=100 wal-bytes=5000 flush-ms=1", stated, factors...)
+		const figures = "version=15 throughput=100 wal-bytes=5000 flush-ms=1"
+		s := serverStudy(t, file, figures, stated, factors...)
 		s.Seeds = drawOne(t, "seeds", 1, 3)
 		r, err := s.prepare()
 		require.NoError(t, err)
-		baseline, err := r.baselineStudy(s).prepare()
+		baseline, err := serverStudy(t, file, figures, "").prepare()
 		require.NoError(t, err)
 
 		for _, a := range r.Arms {

@@ -110,7 +110,7 @@ func (r *Result) leaders() string {
 
 // comparesThroughput reports whether throughput is a result, and not the load that the clients offer.
 func (r *Result) comparesThroughput() bool {
-	return !r.servesOneLoad() && !r.hasFixedRate() && !r.withholds(Throughput)
+	return !r.servesOneLoad() && !r.fixedRate && !r.withholds(Throughput)
 }
 
 // servesOneLoad reports whether there are several arms, and all keep up with the same offered load.
@@ -118,7 +118,7 @@ func (r *Result) servesOneLoad() bool {
 	return len(r.Arms) > 1 && !slices.ContainsFunc(r.Arms, func(a *Arm) bool { return !a.servesSameLoad(r.Arms[0]) })
 }
 
-func (r *Result) comparesWAL() bool { return !r.imagesDistorted && !r.withholds(WALBytes) }
+func (r *Result) comparesWAL() bool { return !r.distortsImages() && !r.withholds(WALBytes) }
 
 // dataLoss says what power cuts did to the data.
 func (r *Result) dataLoss() (string, report.RiskLevel) {

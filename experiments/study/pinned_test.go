@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/compare"
+	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
 )
 
@@ -83,11 +84,13 @@ func runOnStoredRuns(t *testing.T, d *datadriven.TestData, stored string) (*Resu
 	journal, err := compare.OpenJournal(path, "pinned")
 	require.NoError(t, err)
 
-	s, runs := parseStudy(t, d), 0
-	d.MaybeScanArgs(t, "scale", &s.scale)
-	r, err := s.Run(t.Context(), Options{Workers: 1, Journal: journal, Done: func(string) { runs++ }})
+	s, runs, choices := parseStudy(t, d), 0, plan.Choices{}
+	d.MaybeScanArgs(t, "scale", &choices.Scale)
+	r, err := s.run(t.Context(), Options{Workers: 1, Journal: journal, Done: func(string) { runs++ }}, choices)
 	require.NoError(t, errors.Join(err, journal.Close()))
-	require.Equal(t, s.Runs(), runs)
+	if choices.Scale == 0 {
+		require.Equal(t, s.Runs(), runs)
+	}
 
 	after, err := os.ReadFile(path)
 	require.NoError(t, err)

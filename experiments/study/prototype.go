@@ -7,18 +7,21 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/internal/runner"
+	"tornpage/faults"
 )
 
-// isOutside reports whether a run's design is not built in.
-func isOutside(r *experiments.Result) bool {
-	design, _, _ := strings.Cut(r.Plan.Scenario, "/")
+// isOutside reports whether a plan's design is not built in.
+func isOutside(p faults.Plan) bool {
+	design, _, _ := strings.Cut(p.Scenario, "/")
 	return !runner.DefaultCatalog().HasDesign(design)
 }
+
+func (a *Arm) outside() bool { return isOutside(a.run.Plan) }
 
 // describePrototype adds what only a run of the user's own design has: the names of its
 // counters and histograms, and the capabilities that its wrappers lost.
 func (p *Point) describePrototype(r *experiments.Result) {
-	if !isOutside(r) {
+	if !isOutside(r.Plan) {
 		return
 	}
 	p.Counters = slices.Sorted(maps.Keys(r.Measurement.Counters))

@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
+	"tornpage/experiments/study/internal/pilot"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/model/estimate"
 )
@@ -37,16 +38,14 @@ type Result struct {
 	Withheld map[string]string `json:"withheld,omitempty"`
 	VoidedBy []string          `json:"risk_voided_by,omitempty"` // see Study.VoidedBy
 
-	given           Study // as the caller passed it
-	study           Study
-	imagesDistorted bool // the summary left out a comparison of bytes; see distortsImages
-
+	study        Study
 	plan         plan.Plan
-	alternatives []alternative
+	alternatives []*batch
 
-	// From the companions of a study with a Server.
+	// Of a study with a Server.
+	fixedRate                   bool // its clients, and so all arms, offer one load
 	baseline, estimatedBaseline *Arm
-	fullLoad                    []*Result
+	fullLoad                    [][]*Arm
 	recommended                 *Arm
 }
 
@@ -83,9 +82,8 @@ type Arm struct {
 	run       plan.Run
 	footprint experiments.Footprint // of one point
 	trials    []Trial
-	estimated bool
-	cycle     float64 // of an estimate: seconds between checkpoints
-	growth    float64 // of an estimate: bytes that an insert workload adds
+	noTrials  string // the warning that says why there are none
+	estimate  *pilot.Estimate
 }
 
 // Summary is one metric of an arm over all seeds.
@@ -154,8 +152,9 @@ func (r *Result) summarize() {
 		arms = append(arms, a.summarize(r.Arms[0]))
 	}
 	r.Withheld = figures.Withheld(arms)
-	r.compareWithServer()
 	r.alternatives = append(r.alternatives, r.imageBounds()...)
+	r.ScaleDependence = cmp.Or(r.ScaleDependence, r.findScaleDependence())
+	r.compareWithServer()
 	r.Server, r.Ranges = r.serverFacts(), r.findRanges()
 	r.addWarnings()
 	r.Summary = r.writeSummary()
@@ -172,7 +171,7 @@ func (a *Arm) summarize(first *Arm) figures.Arm {
 	for _, p := range a.Points {
 		points = append(points, p.figures())
 	}
-	if !a.estimated {
+	if a.estimate == nil {
 		a.Bottleneck, a.Busiest, a.LockWaitShare = figures.Bottleneck(a.run, points)
 	}
 	return figures.Arm{Run: a.run, Points: points, Bottleneck: a.Bottleneck, Extrapolated: a.isExtrapolated()}

@@ -14,6 +14,7 @@ import (
 	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/stats"
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 )
 
@@ -115,30 +116,23 @@ func newRisk(trials []Trial) *Risk {
 // safeguards are the settings that protect data, with the values that do so fully.
 var safeguards = Settings("fpw=on fpw.toggle=0s checksums=on zero-damaged=off trust-cache=off standby.sync=on quorum.scheme=4/6")
 
-// weakened reports whether the arm lowers a safeguard.
-func (a *Arm) weakened() bool {
-	return a.run.Value("ndb.replicas") == "1" || slices.ContainsFunc(safeguards, func(full faults.KV) bool {
-		if !a.run.Sets(full.Key) {
-			return false
-		}
-		v := faults.NewValues("", []faults.KV{{Key: full.Key, Value: a.run.Value(full.Key)}})
+// weakened reports whether a server lowers a safeguard.
+func weakened(s describe.Server) bool {
+	return s.Value("ndb.replicas") == "1" || slices.ContainsFunc(safeguards, func(full faults.KV) bool {
 		if full.Value == "on" || full.Value == "off" { // these have several spellings
-			return v.Bool(full.Key, false) != (full.Value == "on")
+			return s.Sets(full.Key) && s.IsOn(full.Key) != (full.Value == "on")
 		}
-		return a.run.Value(full.Key) != full.Value
+		return s.Sets(full.Key) && s.Value(full.Key) != full.Value
 	})
 }
 
-// outside reports whether the arm's design is not built in.
-func (a *Arm) outside() bool { return !runner.DefaultCatalog().HasDesign(a.run.Scenario.Design().Name) }
-
 // chooseCrashes returns the number of crash trials per arm.
-func (r *Result) chooseCrashes() int {
-	n := r.study.Crashes
-	if (n == 0 || n == AutoCrashes) && slices.ContainsFunc(r.Arms, (*Arm).outside) || n == AutoCrashes && slices.ContainsFunc(r.Arms, (*Arm).weakened) {
+func (s Study) chooseCrashes(servers []describe.Server) int {
+	prototype := slices.ContainsFunc(servers, func(s describe.Server) bool { return isOutside(s.Plan) })
+	if s.Crashes == 0 && prototype || s.Crashes == AutoCrashes && (prototype || slices.ContainsFunc(servers, weakened)) {
 		return DefaultCrashes
 	}
-	return max(n, 0)
+	return max(s.Crashes, 0)
 }
 
 // trialPlan returns a crash trial. It has no fault steps: the power cut is the one

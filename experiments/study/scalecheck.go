@@ -1,48 +1,38 @@
 package study
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
 	"slices"
+
+	"tornpage/experiments/study/internal/alternatives"
 )
 
 // scaleTolerance is how far a ratio between two arms may move at a smaller scale factor.
 const scaleTolerance = 0.1
 
-// referenceScales returns the factors against which a factor is checked: its half and, if
-// that is affordable too, the full size. Errors below the tolerance can add up beyond it.
-func referenceScales(scale float64) []float64 {
-	switch {
-	case scale < 2:
-		return nil
-	case scale == 4:
-		return []float64{2, 1}
+// findScaleDependence describes the first ratio that a smaller scale factor changed, or returns "".
+func (r *Result) findScaleDependence() (text string) {
+	for _, b := range r.alternatives {
+		switch b.Role {
+		case alternatives.Scale:
+			text = cmp.Or(text, scaleDependence(r.Arms, b.arms))
+		case alternatives.FullLoadScale:
+			text = cmp.Or(text, scaleDependence(r.fullLoad[len(r.fullLoad)-1], b.arms))
+		}
 	}
-	return []float64{scale / 2}
-}
-
-// scaleChecks returns the study s of a calibrated server again at each reference scale. It returns
-// none if s is not scaled down, or has no ratios.
-func scaleChecks(s Study) (checks []companion) {
-	r, err := s.prepare()
-	if err != nil || s.Estimate || len(r.Arms) < 2 || !r.Arms[0].server.Load.Exact {
-		return nil
-	}
-
-	for _, s.scale = range referenceScales(r.plan.Scale) {
-		checks = append(checks, companion{Study: s, role: scaleCheckRole})
-	}
-	return checks
+	return text
 }
 
 // scaleDependence describes the first ratio between arms that differs at a smaller scale
 // factor by more than the tolerance and its own interval. It returns "" if there is none.
-func (r *Result) scaleDependence(reference *Result) string {
-	for i, a := range r.Arms[1:] {
-		larger := reference.Arms[i+1]
+func scaleDependence(arms, reference []*Arm) string {
+	for i, a := range arms[1:] {
+		larger := reference[i+1]
 		for _, m := range []Metric{throughputMetrics[0], costMetrics[0]} {
-			ratio, other := a.Ratio(r.Arms[0], m.Key), larger.Ratio(reference.Arms[0], m.Key)
+			ratio, other := a.Ratio(arms[0], m.Key), larger.Ratio(reference[0], m.Key)
 			withinInterval := ratio.N > 1 && !ratio.Excludes(other.Median)
 			if ratio.N == 0 || other.N == 0 || withinInterval || math.Abs(ratio.Median/other.Median-1) <= scaleTolerance {
 				continue
@@ -61,8 +51,7 @@ func (r *Result) scaleDependence(reference *Result) string {
 
 // estimateInstead returns an estimate of a study whose answer depends on its scale factor, or nil
 // if the model does not cover the study or misses the server.
-func (r *Result) estimateInstead(ctx context.Context, opt Options) (*Result, error) {
-	s := r.given
+func (r *Result) estimateInstead(ctx context.Context, s Study, opt Options) (*Result, error) {
 	s.Estimate, s.Crashes = true, NoCrashes
 
 	// Shards and progress bars know only the planned runs.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/experiments/study/internal/plan"
 	"tornpage/internal/testtier"
 )
 
@@ -16,9 +17,8 @@ func TestScaleDependentStudyGivesAnEstimate(t *testing.T) {
 		"fpw=on wal.compression=off checksums=off wal.segment=1MiB pool.pages=16384 checkpoint.time=8s checkpoint.bytes=1GiB " +
 		"observed.record-bytes=600 observed.image-bytes=7000 observed.cold.pages=4000 observed.cold.changes=1"
 	s := serverStudy(t, file, "version=15 throughput=950 wal-bytes=3700 flush-ms=2 disk-busy=1 disk-fitted=1", "", Vary("fpw", "on", "off"))
-	s.scale = 1024
 
-	r, err := s.Run(t.Context(), Options{})
+	r, err := s.run(t.Context(), Options{}, plan.Choices{Scale: 1024})
 	require.NoError(t, err)
 	require.NotNil(t, r.Estimate, r.Summary)
 	require.Contains(t, strings.Join(r.Summary, "\n"), "These figures are estimates, because scaling the simulation down")

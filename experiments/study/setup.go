@@ -10,7 +10,6 @@ import (
 	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
-	"tornpage/internal/format"
 )
 
 // Fact is one property of the server that a study is about.
@@ -151,15 +150,7 @@ func describePages(s describe.Server, key, name string) string {
 	if s.Size(key) == 0 {
 		return ""
 	}
-	return formatMemory(s.Number(key)*page.Size) + " of " + name
-}
-
-// formatMemory prints a size as postgresql.conf does, in powers of 1024.
-func formatMemory(bytes float64) string {
-	if bytes >= 1<<30 {
-		return FormatNumber(bytes/(1<<30)) + "GiB"
-	}
-	return format.Bytes(int64(bytes))
+	return describe.FormatMemory(s.Number(key)*page.Size) + " of " + name
 }
 
 func describePageCache(a *Arm) string {
@@ -204,5 +195,5 @@ func describeCheckpointDistance(a *Arm) string {
 	if a.server.Size("checkpoint.bytes") == 0 {
 		return ""
 	}
-	return checkpointsEvery + formatMemory(float64(a.server.Size("checkpoint.bytes"))) + " of WAL"
+	return checkpointsEvery + describe.FormatMemory(float64(a.server.Size("checkpoint.bytes"))) + " of WAL"
 }

@@ -63,12 +63,6 @@ type Study struct {
 	// VoidedBy lists settings of the real server, such as "fsync = off", that are not
 	// simulated and under which no verdict on risk holds. Every output then says so.
 	VoidedBy []string
-
-	// These make a companion differ from the study that it checks.
-	scale        float64         // by which the server is scaled down; 0: the study chooses
-	memoryFactor float64         // multiplies the assumed memory; 0: 1
-	ageFactor    float64         // multiplies the warm-up that ages the tables, which then has no limit; 0: the study chooses
-	loads        []describe.Load // by arm; they spare the surveys
 }
 
 // Factor is one dimension of a study.

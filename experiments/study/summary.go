@@ -111,7 +111,7 @@ func (r *Result) risks() (sentences []string) {
 		return fmt.Sprint(a.Risk.PowerCuts, a.Risk.Tested)
 	}, describeUnharmed)
 	powerCuts := append(r.harms(), safe...)
-	if len(powerCuts) == 0 && slices.ContainsFunc(r.Arms, (*Arm).weakened) {
+	if len(powerCuts) == 0 && slices.ContainsFunc(r.plan.Servers(), weakened) {
 		remedy := "--crashes 20 runs crash trials"
 		if r.study.Crashes > 0 {
 			remedy = "the warnings say why"

@@ -12,8 +12,19 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/internal/validated"
 	"tornpage/experiments/stats"
+	"tornpage/experiments/study/internal/alternatives"
+	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
 )
+
+// prepare returns the result of a study before any run, for a test to fill in.
+func (s Study) prepare() (*Result, error) {
+	d, err := s.describe(plan.Choices{})
+	if err != nil {
+		return nil, err
+	}
+	return d.newResult(false), nil
+}
 
 func TestOnlyWrongDataIsCorrupt(t *testing.T) {
 	for _, c := range []struct {
@@ -155,9 +166,12 @@ func TestAnswerNamesTheLargestCost(t *testing.T) {
 func TestEffectThatDependsOnAChoiceIsARange(t *testing.T) {
 	fill := Vary("fill", "80", "90")
 	r := summarizeRuns(t, fill, []float64{1000}, []float64{1550})
-	r.alternatives = []alternative{
-		{"the age", summarizeRuns(t, fill, []float64{1000}, []float64{1450})},
-		{"the memory", summarizeRuns(t, fill, []float64{500}, []float64{510})},
+	choice := func(input string, other *Result) *batch {
+		return &batch{Alternative: alternatives.Alternative{Role: alternatives.Choice, Input: input}, arms: other.Arms}
+	}
+	r.alternatives = []*batch{
+		choice("the age", summarizeRuns(t, fill, []float64{1000}, []float64{1450})),
+		choice("the memory", summarizeRuns(t, fill, []float64{500}, []float64{510})),
 	}
 	r.summarize()
 	require.Contains(t, r.Summary[0], "changes throughput by +2% to +55% and changes WAL by -34% to -2%, depending on the memory.")

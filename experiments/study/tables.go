@@ -63,7 +63,7 @@ func (r *Result) armTables() []compare.Table {
 		return (m.Key == LostCommits || m.Key == DiskSpace) && !r.has(m.Key) || r.withholds(m.Key)
 	})...)
 	speed := r.Table("Throughput and latency", r.measured(speedMetrics)...)
-	if r.hasFixedRate() {
+	if r.fixedRate {
 		speed = r.Table("Latency", r.measured(latencyMetrics)...)
 	}
 	tables := []compare.Table{speed, cost, r.bottleneckTable()}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
 )
 
@@ -17,12 +18,16 @@ func (r *Result) warn(format string, args ...any) {
 
 // addWarnings notes everything that makes the result weaker than it looks.
 func (r *Result) addWarnings() {
-	finished := 0
-	if r.Estimate != nil {
-		finished = len(r.Estimate.Checks)
-	}
 	for _, a := range r.Arms {
-		finished += len(a.Points) + len(a.trials)
+		if keys := plan.Pilot(a.server.Config).Ignored(); len(keys) > 0 && r.Estimate != nil {
+			r.warn("an estimate ignores %s", list(keys))
+		}
+		if a.run.Sets("warmup") && !a.run.Sets("duration") {
+			r.warn("an estimate of whole checkpoint cycles ignores warmup; set duration too")
+		}
+		if a.noTrials != "" {
+			r.warn("%s", a.noTrials)
+		}
 		r.warnAboutPoints(a)
 		for _, text := range a.run.Scenario.InputWarnings(a.run.Plan) {
 			r.warn("%s", text)
@@ -31,15 +36,13 @@ func (r *Result) addWarnings() {
 			r.warn("%s: the crash trial with seed %d failed without a torn page: %s", a.Name, a.trials[i].Seed, a.trials[i].Problem)
 		}
 	}
-	if r.study.Server == nil && r.Arms[0].run.Scenario.Workload().Name == "observed" {
+	if r.study.Server == nil && r.Arms[0].server.IsImitation() {
 		r.warn("the workload observed imitates no real server here; give --config a file from tornpage calibrate")
 	}
-	if !r.Complete {
-		r.warn("the study is incomplete: %d of %d runs finished", finished, r.study.Runs())
-		return
-	}
 	for i := range r.study.Factors {
-		r.warnAboutEqualLevels(i)
+		if r.Complete {
+			r.warnAboutEqualLevels(i)
+		}
 	}
 }
 

@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"time"
 
 	"tornpage/engine/page"
 	"tornpage/experiments/internal/protection"
+	"tornpage/experiments/report"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // AgeKey is the setting for the number of transactions before the window.
@@ -143,4 +146,13 @@ func (s Server) WithMemory(bytes float64) Server {
 		s.Set("disk.cache", fmt.Sprintf("%.0f", min(bytes/page.Size-s.Number("pool.pages"), 1<<30)))
 	}
 	return s
+}
+
+// FormatMemory prints a size as postgresql.conf does, in powers of 1024.
+func FormatMemory(bytes float64) string {
+	if bytes >= 1<<30 {
+		digits, _ := strconv.ParseFloat(strconv.FormatFloat(bytes/(1<<30), 'g', 3, 64), 64)
+		return report.Number(digits) + "GiB"
+	}
+	return format.Bytes(int64(bytes))
 }

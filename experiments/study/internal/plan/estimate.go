@@ -11,15 +11,15 @@ import (
 	"tornpage/model/estimate"
 )
 
-// ForEstimate returns full-size runs for the analytic model. Their window is a fixed time
+// forEstimate returns full-size runs for the analytic model. Their window is a fixed time
 // if the checkpoint cycles are short, and otherwise any whole cycles.
-func ForEstimate(servers []describe.Server) (Plan, error) {
+func forEstimate(servers []describe.Server) (Plan, error) {
 	const longestFixedCycle = 5 * time.Second
 	tooLong := slices.ContainsFunc(servers, func(s describe.Server) bool {
 		return s.Has("checkpoint.time") && (s.StatedCycle() == 0 || s.StatedCycle() > longestFixedCycle)
 	})
 
-	p := Plan{Estimated: true}
+	p := Plan{Choices: Choices{Estimate: true}}
 	for _, s := range servers {
 		r := Run{Config: s.Config, Server: s}
 		if err := Pilot(r.Config).Validate(); err != nil {

@@ -15,15 +15,17 @@ import (
 type Choices struct {
 	Scale float64 // by which the servers are divided
 	Age   float64 // multiplies the warm-up that ages the tables, which then has no limit
+
+	Estimate bool // the runs are inputs of the analytic model
 }
 
 // Plan has a run for each server.
 type Plan struct {
-	Runs      []Run
-	Scale     float64 // of the servers without a duration
-	Steady    bool    // the warm-up brings the tables to their steady state
-	ChoseAge  bool    // the warm-up is the study's choice
-	Estimated bool    // the runs are inputs of the analytic model
+	Runs     []Run
+	Scale    float64 // of the servers without a duration
+	Steady   bool    // the warm-up brings the tables to their steady state
+	ChoseAge bool    // the warm-up is the study's choice
+	Choices  Choices
 }
 
 // Run is what a study simulates, once for each seed, in place of a server.
@@ -38,8 +40,12 @@ type Run struct {
 // Make scales the servers down by one factor, and chooses their warm-ups and windows.
 // For servers that still need a survey, the plan shows only whether their data fits.
 func Make(servers []describe.Server, c Choices) (Plan, error) {
+	if c.Estimate {
+		return forEstimate(servers)
+	}
+
 	scalable := slices.DeleteFunc(slices.Clone(servers), describe.Server.HasOwnDuration)
-	p := Plan{Scale: cmp.Or(c.Scale, chooseScale(scalable)), ChoseAge: all(servers, choosesAge)}
+	p := Plan{Scale: cmp.Or(c.Scale, chooseScale(scalable)), ChoseAge: all(servers, choosesAge), Choices: c}
 	p.Steady = c.Age > 0 || p.ChoseAge && reachSteadyState(servers, p.Scale)
 
 	for _, s := range servers {

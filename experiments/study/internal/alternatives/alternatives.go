@@ -1,0 +1,153 @@
+// Package alternatives is the fourth stage of a study: it lists other plausible values of what the study
+// chose, and decides from their figures whether the answer depends on them. It simulates nothing.
+package alternatives
+
+import (
+	"fmt"
+	"slices"
+
+	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/internal/plan"
+	"tornpage/faults"
+)
+
+// Alternative is the arms of a study with one input changed. It passes through the same stages, with one seed.
+type Alternative struct {
+	Role    Role
+	Input   string // as the summary names it
+	Servers []describe.Server
+	Choices plan.Choices
+	Skipped bool // it could not change the answer
+}
+
+// Role says what the result does with an alternative's figures.
+type Role int
+
+// The roles.
+const (
+	Own           Role = iota // the study's own arms
+	Baseline                  // the settings of the observed server
+	FullLoad                  // the observed server without its fixed rate, or on another disk
+	Choice                    // an effect that it moves becomes a range
+	Scale                     // a smaller scale factor
+	FullLoadScale             // the same for the last alternative at full load
+)
+
+// For returns the alternatives to the choices in a plan. Their number does
+// not depend on the surveys, so that a progress bar can know it beforehand.
+func For(p plan.Plan) (all []Alternative) {
+	if len(p.Runs) > 1 && !p.Choices.Estimate {
+		all = SmallerScales(p, Scale)
+	}
+	if p.ChoseAge {
+		all = append(all, olderTables(p))
+	}
+	return append(all, otherMemories(p)...)
+}
+
+// like returns an alternative that is the plan itself, for the caller to change.
+func like(p plan.Plan, role Role, input string) Alternative {
+	return Alternative{Role: role, Input: input, Servers: p.Servers(), Choices: plan.Choices{Scale: p.Scale, Estimate: p.Choices.Estimate}}
+}
+
+// SmallerScales returns the plan at half of its factor.
+func SmallerScales(p plan.Plan, role Role) []Alternative {
+	half := like(p, role, "the scale of the simulation (--duration runs at full size)")
+	half.Choices.Scale, half.Skipped = p.Scale/2, p.Scale < 2
+	if !p.Runs[0].Server.Load.Exact {
+		half.Role = Choice
+	} else if p.Scale == 4 {
+		full := half
+		full.Choices.Scale = 1
+		return []Alternative{half, full}
+	}
+	if !slices.ContainsFunc(p.Runs, func(r plan.Run) bool { return r.Scale > 0 }) {
+		return nil
+	}
+	return []Alternative{half}
+}
+
+// olderTables returns the plan with a longer warm-up. Tables in which every page
+// has changed can still drift, as dead rows collect and indexes split.
+func olderTables(p plan.Plan) Alternative {
+	const older = 3
+	mayDrift := func(r plan.Run) bool {
+		l := r.Server.Load
+		warmedUp := r.Number(describe.AgeKey) * l.WriteShare * r.Scale
+		return r.Server.Grows() || max(older*l.AgeingWrites(), plan.DriftWrites(l, r.Scale)) > 1.5*warmedUp
+	}
+
+	a := like(p, Choice, "the age of the tables (set --warmup)")
+	scale, affordable := p.ScaleForAgeing()
+	a.Choices, a.Skipped = plan.Choices{Scale: scale, Age: 1}, !affordable || !slices.ContainsFunc(p.Runs, mayDrift)
+	if p.Steady {
+		a.Choices.Age = older
+	}
+	for i := range a.Servers {
+		a.Servers[i].Load.CyclesOfGrowth *= older
+	}
+	return a
+}
+
+// otherMemories returns the plan with half and twice the memory that the study assumed.
+// Memory matters even if the data fits, because it also limits the dirty pages.
+func otherMemories(p plan.Plan) (all []Alternative) {
+	var memory float64
+	for _, r := range p.Runs {
+		memory = max(memory, r.Server.Memory)
+	}
+	if memory == 0 {
+		return nil
+	}
+
+	least, most := memory/describe.PlausibleFactor, memory*describe.PlausibleFactor
+	input := fmt.Sprintf("the memory, from %s to %s (set disk.cache)", describe.FormatMemory(least), describe.FormatMemory(most))
+	for _, bytes := range []float64{least, most} {
+		a := like(p, Choice, input)
+		for i, s := range a.Servers {
+			a.Servers[i] = s.WithMemory(bytes)
+		}
+		all = append(all, a)
+	}
+	return all
+}
+
+// HasFixedRate reports whether the clients of an observed server, and so all arms, offer one fixed load.
+func HasFixedRate(servers []describe.Server) bool {
+	return !slices.ContainsFunc(servers, func(s describe.Server) bool {
+		return s.File == nil || s.Number("rate") == 0 || s.Number("rate") != servers[0].Number("rate")
+	})
+}
+
+// AtFullLoad returns an observed server's arms on the disks that bound its own, and at a fixed
+// rate also on the fitted disk, which comes last. They give each arm's range or headroom.
+func AtFullLoad(own Alternative) (all []Alternative) {
+	file, fixedRate := own.Servers[0].File, HasFixedRate(own.Servers)
+	if !file.HasKnownDisk() {
+		return nil
+	}
+
+	disks := file.DiskBounds()
+	statesDisk := func(s describe.Server) bool {
+		return slices.ContainsFunc(s.Differences, describe.IsDiskSpeed) || s.Sets("disk.wal.sync") || s.Sets("disk.wal.mbps")
+	}
+	if slices.ContainsFunc(own.Servers, statesDisk) {
+		disks = nil
+	}
+	if fixedRate {
+		disks = append(disks, nil)
+	}
+
+	for _, settings := range disks {
+		if fixedRate {
+			settings = append(settings, faults.KV{Key: "rate", Value: "0"})
+		}
+		a := Alternative{Role: FullLoad, Input: "full load", Choices: own.Choices}
+		for _, s := range own.Servers {
+			s.Plan.Steps = nil
+			a.Servers = append(a.Servers, s.With(settings...))
+		}
+		all = append(all, a)
+	}
+	return all
+}

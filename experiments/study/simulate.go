@@ -1,0 +1,154 @@
+package study
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"tornpage/experiments"
+	"tornpage/experiments/compare"
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/study/internal/alternatives"
+	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/internal/figures"
+	"tornpage/experiments/study/internal/pilot"
+	"tornpage/experiments/study/internal/plan"
+	"tornpage/faults"
+)
+
+func (q *queue) simulatorOptions(ctx context.Context) experiments.Options {
+	return experiments.Options{Context: ctx, Datasets: q.Datasets, DiskMemory: q.DiskMemory}
+}
+
+// surveyServer gives a server the load that short runs show.
+func (q *queue) surveyServer(ctx context.Context, server *describe.Server, seed uint64) error {
+	for s := plan.FirstSurvey(*server); ; {
+		seen, err := q.survey(ctx, s, seed)
+		if err != nil {
+			return err
+		}
+
+		longer, needed := s.Longer(seen)
+		if !needed {
+			server.Load = describe.SurveyedLoad(seen, s.Scale)
+			return nil
+		}
+		s = longer
+	}
+}
+
+// survey is empty if its run fails, because the arm's own runs will explain the failure better.
+func (q *queue) survey(ctx context.Context, s plan.Survey, seed uint64) (pilot.Survey, error) {
+	s.Plan.Seed = seed
+	return q.surveys.once(q.Journal, "survey "+s.Plan.String(), func() (pilot.Survey, error) {
+		seen, _ := pilot.RunSurvey(plan.Pilot(s.Config), q.simulatorOptions(ctx))
+		return seen, ctx.Err()
+	})
+}
+
+// runPoint measures an arm with one seed, and turns the run into figures.
+func (q *queue) runPoint(ctx context.Context, a *Arm, seed uint64) error {
+	point, err := q.measure(ctx, a.run, seed)
+	if err != nil {
+		return err
+	}
+
+	aged := a.server.Load
+	if s, needed := a.run.AgedSurvey(); needed && figures.NeedsExtrapolation(a.run, point.figures()) {
+		seen, err := q.survey(ctx, s, seed)
+		if err != nil {
+			return err
+		}
+		if seen.Writes > 0 {
+			aged.Changed, aged.Growth = describe.SurveyedLoad(seen, s.Scale).Changed, seen.Growth
+		}
+	}
+	corrected := figures.ForServer(a.run, point.figures(), aged)
+	point.Metrics, point.images, point.ExtrapolatedBytes = corrected.Metrics, corrected.Images, corrected.Images.Bytes
+
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	a.Points = append(a.Points, &point)
+	return nil
+}
+
+// measure returns a point as it was simulated.
+func (q *queue) measure(ctx context.Context, run plan.Run, seed uint64) (Point, error) {
+	run.Plan.Seed = seed
+	key := run.Plan.String()
+	for _, m := range q.study.Metrics {
+		key += " " + m.Key
+	}
+
+	return q.points.once(q.Journal, key, func() (Point, error) {
+		result, err := run.Scenario.Run(run.Plan, q.simulatorOptions(ctx))
+		if err = cmp.Or(ctx.Err(), err); err != nil {
+			return Point{}, err
+		}
+		return NewPoint(result, q.study.Metrics...)
+	})
+}
+
+func (q *queue) runTrial(ctx context.Context, a *Arm, seed uint64) error {
+	p := a.trialPlan(seed)
+	if q.study.Estimate { // these may be beyond any simulation
+		p.Config = slices.DeleteFunc(p.Config, func(kv faults.KV) bool { return kv.Key == "cores" || kv.Key == "pool.pages" || kv.Key == "disk.cache" })
+	}
+	trial, err := q.trials.once(q.Journal, p.String(), func() (Trial, error) {
+		reuse := <-q.reusable
+		defer func() { q.reusable <- reuse }()
+		return a.crashTrial(ctx, p, reuse)
+	})
+
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	switch {
+	case errors.Is(err, scenario.ErrAsyncUnchecked):
+		a.noTrials = a.Name + ": no crash trials, because only the workloads register and sql can check asynchronous commits"
+	case errors.Is(err, scenario.ErrTooLargeToCheck):
+		a.noTrials = "no crash trials, because the data is too large for them; to measure the risk, repeat the study with a smaller sql.init"
+	case err == nil:
+		a.trials = append(a.trials, trial)
+	default:
+		return err
+	}
+	return nil
+}
+
+// checkTasks compares each scenario of an estimate at every size. Its arms take turns, so that
+// the time does not grow with their number: the first and the last, then one between them.
+func (q *queue) checkTasks(b *batch) (tasks []task) {
+	if q.study.SkipChecks || b.Role != alternatives.Own {
+		return nil
+	}
+	for _, arms := range groupBy(b.Servers, func(s describe.Server) string { return s.Scenario.Name }) {
+		for size, i := range [pilot.CheckedSizes]int{(len(arms) - 1) / 2, len(arms) - 1, 0} {
+			tasks = append(tasks, task{kind: checkTask, batch: b, arm: arms[i], seed: q.study.FirstSeed, size: size})
+		}
+	}
+	return tasks
+}
+
+func (q *queue) runEstimate(estimator *pilot.Estimator, a *Arm) error {
+	e, err := compare.Once(q.Journal, fmt.Sprint("estimate ", estimator.Seed, a.run.Plan), func() (pilot.Estimate, error) {
+		return estimator.Predict(plan.Pilot(a.run.Config), a.run.Window)
+	})
+	if err == nil {
+		a.setEstimate(e, estimator.Seed)
+	}
+	return err
+}
+
+func (q *queue) runCheck(estimator *pilot.Estimator, t task) error {
+	a := t.batch.arms[t.arm]
+	c, err := compare.Once(q.Journal, fmt.Sprint("check ", t.seed, t.size, a.run.Plan), func() (pilot.Check, error) {
+		return estimator.Check(plan.Pilot(a.run.Config), *a.estimate, t.size)
+	})
+	if err == nil {
+		t.batch.checks = append(t.batch.checks, Check{a.Name, c.Size, c.Predicted.DataBytes, c.Plan,
+			newComparison(c.Predicted.Throughput, c.Throughput), newComparison(c.Predicted.WALBytes, c.WALBytes), c.Predicted.Bottleneck})
+	}
+	return err
+}

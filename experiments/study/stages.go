@@ -1,0 +1,247 @@
+package study
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"tornpage/experiments/compare"
+	"tornpage/experiments/study/internal/alternatives"
+	"tornpage/experiments/study/internal/plan"
+)
+
+// Runs returns the number of calls of Options.Done, for progress bars. It needs no simulation.
+func (s Study) Runs() int {
+	if d, err := s.describe(plan.Choices{}); err == nil {
+		return d.runs()
+	}
+
+	runs := cmp.Or(s.Seeds, DefaultSeeds) + max(s.Crashes, 0)
+	for _, f := range s.Factors {
+		runs *= len(f.Levels)
+	}
+	return runs
+}
+
+// Check returns the error for which Run would refuse to start.
+func (s Study) Check(opt Options) error {
+	_, err := s.DiskSpace(opt)
+	return err
+}
+
+// DiskSpace is Check, and also estimates the most bytes that the study's temporary files take.
+func (s Study) DiskSpace(opt Options) (int64, error) {
+	d, err := s.describe(plan.Choices{})
+	if err != nil {
+		return 0, err
+	}
+	return newQueue(d, opt).fit(opt)
+}
+
+// Run measures every arm. If ctx is cancelled or a run fails, it returns the runs
+// that had finished along with the error. A study that is refused, or cancelled before its first run, has no result.
+func (s Study) Run(ctx context.Context, opt Options) (*Result, error) {
+	return s.run(ctx, opt, plan.Choices{})
+}
+
+func (s Study) run(ctx context.Context, opt Options, choices plan.Choices) (*Result, error) {
+	d, err := s.describe(choices)
+	if err != nil {
+		return nil, err
+	}
+	q, runs := newQueue(d, opt), d.runs()
+	if _, err := q.fit(opt); err != nil {
+		return nil, err
+	}
+
+	// Surveys are deterministic, so every shard and every resumed study makes the same plans.
+	if surveys := q.surveyTasks(); len(surveys) > 0 {
+		if err = q.runTasks(ctx, surveys); err != nil && q.finished == 0 {
+			return nil, err
+		}
+		if err := d.plan(); err != nil {
+			return nil, err
+		}
+		if _, err := q.fit(opt); err != nil {
+			return nil, err
+		}
+	}
+	if err == nil {
+		err = q.runTasks(ctx, q.tasks())
+	}
+
+	r := d.newResult(err == nil && opt.Shard.Count <= 1)
+	r.summarize()
+	if !r.Complete {
+		r.warn("the study is incomplete: %d of %d runs finished", q.finished, runs)
+	}
+	if r.Complete && r.ScaleDependence != "" {
+		estimate, err := r.estimateInstead(ctx, s, opt)
+		return cmp.Or(estimate, r), err
+	}
+	return r, err
+}
+
+// RunJob is Run for an experiment: the job supplies the first seed, the journal and
+// the progress callbacks. An experiment made of several studies first calls job.Plan
+// with the sum of their Runs, and then sets job.Planned to nil.
+func (s Study) RunJob(ctx context.Context, job compare.Job) (*Result, error) {
+	s.FirstSeed = job.Seed
+	s.SkipBaseline = s.SkipBaseline || s.Server == nil // an experiment reports no ranges
+	if c := job.Costs; c != nil {
+		if s.Seeds = 1; c.Group != "" {
+			s.Settings = slices.Concat(s.Settings, Settings(fmt.Sprintf("cost.%s=%d", c.Group, c.Percent)))
+		}
+	}
+	job.Plan(s.Runs())
+	return s.Run(ctx, Options{Workers: job.Workers, Journal: job.Journal, Done: job.Done})
+}
+
+// description is a study whose servers are known, with the batches that it runs.
+type description struct {
+	Study    // with its defaults
+	warnings []string
+	stated   []*batch // its own arms, and then those that an observed server needs; each has its own surveys
+	derived  []*batch // the alternatives to what planning chose for those
+}
+
+// batch is one set of arms: the study's own, or those of an alternative.
+type batch struct {
+	alternatives.Alternative
+	plan   plan.Plan
+	arms   []*Arm
+	checks []Check // of an estimate
+}
+
+// describe checks the study, and plans it on the declared sizes of its data.
+func (s Study) describe(choices plan.Choices) (*description, error) {
+	s.Seeds, choices.Estimate = cmp.Or(s.Seeds, DefaultSeeds), s.Estimate
+	servers, warnings, err := s.servers()
+	if err != nil {
+		return nil, err
+	}
+
+	all := []alternatives.Alternative{{Servers: servers, Choices: choices}}
+	if s.Server != nil && !s.SkipBaseline {
+		baselines, err := s.baselines(servers)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", baselineInput, err)
+		}
+		all = slices.Concat(all, baselines, alternatives.AtFullLoad(all[0]))
+	}
+	if s.Server != nil {
+		s.Metrics = append(slices.Clip(s.Metrics), commitMean)
+	}
+	s.Crashes = s.chooseCrashes(servers)
+
+	d := &description{Study: s, warnings: warnings}
+	for _, a := range all {
+		d.stated = append(d.stated, &batch{Alternative: a})
+	}
+	return d, d.plan()
+}
+
+// plan chooses the runs for the loads that are known so far.
+func (d *description) plan() error {
+	for _, b := range d.stated {
+		if err := b.makeArms(); err != nil {
+			return err
+		}
+	}
+	if d.SkipBaseline {
+		return nil
+	}
+
+	// At a fixed rate, the last batch decides the headroom and the advice, so its scale is checked too.
+	own, last := d.stated[0], d.stated[len(d.stated)-1]
+	all := alternatives.For(own.plan)
+	if last.Role == alternatives.FullLoad && alternatives.HasFixedRate(own.Servers) && len(own.arms) > 1 && !d.Estimate {
+		all = append(all, alternatives.SmallerScales(last.plan, alternatives.FullLoadScale)...)
+	}
+
+	d.derived = nil
+	for _, a := range all {
+		b := &batch{Alternative: a}
+		if err := b.makeArms(); err != nil {
+			return err
+		}
+		d.derived = append(d.derived, b)
+	}
+	return nil
+}
+
+// makeArms plans the batch, unless it is skipped.
+func (b *batch) makeArms() (err error) {
+	if b.Skipped {
+		return nil
+	}
+	if b.plan, err = plan.Make(b.Servers, b.Choices); err != nil {
+		return b.explain(err)
+	}
+
+	b.arms = nil
+	for _, run := range b.plan.Runs {
+		b.arms = append(b.arms, &Arm{Name: run.Server.Name, Scale: run.Scale, Points: []*Point{}, server: run.Server, run: run})
+	}
+	return nil
+}
+
+// explain adds to an error in which alternative it happened.
+func (b *batch) explain(err error) error {
+	if b.Input == "" {
+		return err
+	}
+	return fmt.Errorf("%s: %w", b.Input, err)
+}
+
+func (d *description) batches() []*batch { return slices.Concat(d.stated, d.derived) }
+
+func (d *description) runs() int {
+	q := newQueue(d, Options{})
+	return len(q.surveyTasks()) + len(q.tasks())
+}
+
+// newResult collects the finished runs. An incomplete result leaves out the alternatives.
+func (d *description) newResult(complete bool) *Result {
+	own := d.stated[0]
+	r := &Result{Scenario: d.Scenario.Name, Seeds: d.Seeds, Complete: complete, Arms: own.arms, Warnings: []string{}, VoidedBy: d.VoidedBy,
+		study: d.Study, plan: own.plan, fixedRate: alternatives.HasFixedRate(own.Servers)}
+	for _, text := range d.warnings {
+		r.warn("%s", text)
+	}
+	if d.Estimate {
+		r.Seeds, r.Estimate = 1, &Accuracy{Checks: append([]Check{}, own.checks...)}
+	}
+	for i, levels := range combinations(d.Factors) {
+		a := r.Arms[i]
+		a.levels, a.Settings = levels, map[string]string{}
+		for factor, l := range d.levelsOf(levels) {
+			a.Settings[d.Factors[factor].Name] = l.Label
+		}
+	}
+	if !complete || d.SkipBaseline {
+		return r
+	}
+
+	if i := slices.IndexFunc(own.Servers, isObserved); i >= 0 {
+		r.baseline = r.Arms[i]
+	}
+	for _, b := range d.batches()[1:] {
+		for _, a := range b.arms {
+			a.summarize(b.arms[0])
+		}
+		switch {
+		case b.Skipped:
+		case b.Role == alternatives.Baseline && b.Choices.Estimate:
+			r.estimatedBaseline = b.arms[0]
+		case b.Role == alternatives.Baseline:
+			r.baseline = b.arms[0]
+		case b.Role == alternatives.FullLoad:
+			r.fullLoad = append(r.fullLoad, b.arms)
+		default:
+			r.alternatives = append(r.alternatives, b)
+		}
+	}
+	return r
+}
