@@ -40,6 +40,7 @@ const (
 	CPUWaits       = "postgres-cpu-waits.csv"
 	RealDisk       = "postgres-real-disk.csv"
 	RealDiskBlind  = "postgres-real-disk-blind.csv" // on another machine, and predicted first
+	Paced          = "postgres-paced.csv"
 	CacheSpeed     = "pgpool-cache.csv"
 	CacheBehaviour = "pgpool-cache-behaviour.csv"
 	ServerName     = "PostgreSQL 15.18"

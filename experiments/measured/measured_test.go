@@ -27,6 +27,7 @@ func TestFiles(t *testing.T) {
 		measured.CPUWaits:       {66, []string{"server_user_us", "client_user_us", "syncs_per_txn"}},
 		measured.RealDiskBlind:  {2, []string{"txn_per_s", "p99_ms"}},
 		measured.RealDisk:       {4, []string{"txn_per_s", "p99_ms", "wal_bytes_per_txn"}},
+		measured.Paced:          {45, []string{"seconds", "txns", "wal_bytes", "fpi_bytes", "hint_records", "hint_bytes", "analyzes"}},
 		measured.CacheSpeed:     {178, []string{"tps"}},
 		measured.CacheBehaviour: {159, nil},
 		measured.GroupCommit:    {28, []string{"clients", "commits_per_sync"}},

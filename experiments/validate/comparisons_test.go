@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/compare"
+	"tornpage/experiments/internal/fidelity/paced"
 	"tornpage/experiments/internal/fidelity/realdisk"
 	"tornpage/experiments/internal/fidelity/rig"
 	"tornpage/experiments/internal/fidelity/rig/rigcase"
@@ -35,7 +36,7 @@ var (
 func TestComparisons(t *testing.T) {
 	require.NotNil(t, validated.All())
 	sources := []func(context.Context, compare.Job) ([]validated.Comparison, error){
-		rig.Comparisons, waldevice.Comparisons, realdisk.Comparisons, calibratedComparisons,
+		rig.Comparisons, waldevice.Comparisons, realdisk.Comparisons, calibratedComparisons, paced.Comparisons,
 	}
 	job, all := compare.Job{Seed: 1}, *rewrite || *slow
 	if !all {
