@@ -38,6 +38,9 @@ const (
 	CompressionCPU = "postgres-compression-cpu.csv"
 	CPUTime        = "postgres-cpu.csv"
 	CPUWaits       = "postgres-cpu-waits.csv"
+	ImageCPU       = "postgres-image-cpu.csv"
+	WALInsertCPU   = "postgres-wal-insert-cpu.csv"
+	WALWriteCPU    = "wal-write-cpu.csv"
 	RealDisk       = "postgres-real-disk.csv"
 	RealDiskBlind  = "postgres-real-disk-blind.csv" // on another machine, and predicted first
 	Paced          = "postgres-paced.csv"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests a study against PostgreSQL on your own disk: measures the disk, writes down
 # the predictions for pgbench with full-page writes on and off, and only then runs
-# PostgreSQL. It takes about four minutes and needs an otherwise idle machine.
+# PostgreSQL. It takes about six minutes and needs an otherwise idle machine.
 #
 #   predict-pgbench.sh TORNPAGE BINDIR DIR     (not as root)
 #
@@ -12,7 +12,8 @@ set -euo pipefail
 if [ $# != 3 ]; then sed -n '2,10s/^# \?//p' "$0" >&2 && exit 64; fi
 tornpage=$(realpath "$(command -v "$1")")
 PATH=$(realpath "$2"):$PATH
-scale=${SCALE:-10} seconds=${SECONDS_PER_RUN:-30} clients=${CLIENTS:-1,8} speed=${CPU_SPEED:-1}
+scale=${SCALE:-10} seconds=${SECONDS_PER_RUN:-30} clients=${CLIENTS:-1,8} speed=${CPU_SPEED:-1} rounds=${ROUNDS:-2}
+script=$(dirname "$(realpath "$0")")/tpcb.sql
 mkdir -p "$3" && cd "$3"
 socket=$(mktemp -d)
 trap 'pg_ctl -s -D run -m immediate stop 2>/dev/null || true; rm -rf "$socket" base run latency.*' EXIT
@@ -23,22 +24,6 @@ cat >postgresql.conf <<END
 shared_buffers = 512MB
 checkpoint_timeout = 30s
 max_wal_size = 8GB
-END
-# The transaction of the workload tpcb: one round trip, and the teller's own branch.
-cat >tpcb.sql <<'END'
-\set aid random(1, 100000 * :scale)
-\set tid random(1, 10 * :scale)
-\set bid (:tid - 1) / 10 + 1
-\set delta random(-5000, 5000)
-\startpipeline
-BEGIN;
-UPDATE pgbench_accounts SET abalance = abalance + :delta WHERE aid = :aid;
-SELECT abalance FROM pgbench_accounts WHERE aid = :aid;
-UPDATE pgbench_tellers SET tbalance = tbalance + :delta WHERE tid = :tid;
-UPDATE pgbench_branches SET bbalance = bbalance + :delta WHERE bid = :bid;
-INSERT INTO pgbench_history (tid, bid, aid, delta, mtime) VALUES (:tid, :bid, :aid, :delta, CURRENT_TIMESTAMP);
-END;
-\endpipeline
 END
 
 if [ ! -e hardware.conf ]; then
@@ -69,6 +54,10 @@ start
 pgbench -i -q -s "$scale" 2>/dev/null
 pg_ctl -s -D run stop
 mv run base
+# Every second round runs backwards, so that a drift in the machine's speed favours no case.
+for round in $(seq "$rounds"); do
+	if ((round % 2)); then cat predicted.txt; else tac predicted.txt; fi
+done >order.txt
 while read -r n fpw _ <&3; do
 	cp -a base run && sync
 	start -c full_page_writes="$fpw"
@@ -76,13 +65,15 @@ while read -r n fpw _ <&3; do
 	sql "SET enable_seqscan = off; SET enable_indexonlyscan = off; SELECT sum(abalance) FROM pgbench_accounts WHERE aid > 0" >/dev/null
 	sql CHECKPOINT
 	from=$(sql "SELECT pg_current_wal_insert_lsn()")
-	pgbench -n -M prepared -s "$scale" -c "$n" -T "$seconds" -f tpcb.sql -l --log-prefix=latency >/dev/null
+	pgbench -n -M prepared -s "$scale" -c "$n" -T "$seconds" -f "$script" -l --log-prefix=latency >/dev/null
 	wal=$(sql "SELECT pg_current_wal_insert_lsn() - '$from'")
 	pg_ctl -s -D run -m immediate stop
 	cut -d' ' -f3 latency.* | sort -n | awk -v n="$n" -v fpw="$fpw" -v s="$seconds" -v wal="$wal" \
 		'{ us[NR] = $1 } END { print n, fpw, NR / s, us[int(NR * 0.99) + 1] / 1000, wal / NR }'
 	rm -rf run latency.*
-done 3<predicted.txt >measured.txt
+done 3<order.txt >runs.txt
+awk -v rounds="$rounds" 'NR == FNR { for (i = 3; i <= 5; i++) mean[$1, $2, i] += $i / rounds; next }
+	{ print $1, $2, mean[$1, $2, 3], mean[$1, $2, 4], mean[$1, $2, 5] }' runs.txt predicted.txt >measured.txt
 
 paste -d' ' measured.txt predicted.txt | awk '
 	function row(fpw, what, format, real, predicted) {
