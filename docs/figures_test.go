@@ -43,6 +43,8 @@ type output struct {
 func figureTemplates(t *testing.T) *template.Template {
 	templates, err := template.New("figures.tmpl").Option("missingkey=error").Funcs(template.FuncMap{
 		"number":  formatNumber,
+		"rounded": twoDigits,
+		"margin":  func(median, high float64) string { return fmt.Sprintf("%.0f%%", 100*(high/median-1)) },
 		"part":    validationPart,
 		"errors":  errorRange,
 		"idle":    idleSeconds,
@@ -152,6 +154,12 @@ func formatNumber(decimals int, value float64) string {
 		text = text[:i] + "," + text[i:]
 	}
 	return text
+}
+
+// twoDigits prints as many digits as three seeds support.
+func twoDigits(value float64) string {
+	value, _ = strconv.ParseFloat(strconv.FormatFloat(value, 'g', 2, 64), 64)
+	return formatNumber(0, value)
 }
 
 // validationPart returns one experiment from the output of "tornpage validate".

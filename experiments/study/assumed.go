@@ -26,8 +26,8 @@ func (r *Result) assumedAmong(inputs []string) []string {
 	})
 }
 
-// assumptions is the sentence of the summary that says which figures rest on assumed inputs.
-func (r *Result) assumptions() string {
+// assumedInputs is the sentence of the summary that says which figures rest on assumed inputs.
+func (r *Result) assumedInputs() string {
 	if r.Baseline == nil || !r.Baseline.predictsWAL {
 		return ""
 	}

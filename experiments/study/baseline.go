@@ -93,7 +93,7 @@ func (r *Result) compareWithServer() {
 
 // isUnreliable reports whether the study has a Server, but predicts nothing for it.
 func (r *Result) isUnreliable() bool {
-	return r.Baseline != nil && (!r.Baseline.predictsWAL || r.ScaleDependence != "" && r.Estimate == nil)
+	return r.Baseline != nil && (!r.Baseline.predictsWAL || r.ScaleDependence != "")
 }
 
 // predictsSpeed reports whether throughput and latency are predictions for the study's Server.
@@ -150,21 +150,16 @@ func (r *Result) headline() []string {
 		return []string{fmt.Sprintf("The baseline does not resemble your server: it misses %s, and the limit is %d%%. "+
 			"The figures below are not predictions for it. %s", r.misses(), baselineTolerance, r.remedy())}
 	case r.isUnreliable():
-		return []string{r.scaleWarning()}
-	}
-
-	var sentences []string
-	switch {
+		return []string{"The figures below are not predictions, because scaling the simulation down changed its answer: " + r.ScaleDependence +
+			". Add --estimate, or give a --duration of several checkpoint cycles to run at full size."}
 	case !r.predictsSpeed():
-		sentences = append(r.changes(), r.speedWithheld())
+		return append(r.changes(), r.speedWithheld())
 	case r.fixedRate:
-		sentences = r.headroom()
+		return r.headroom()
 	case len(r.fullLoad) > 0 && len(r.Arms) > 1:
-		sentences = r.ranges()
-	default:
-		sentences = r.changes()
+		return r.ranges()
 	}
-	return append(sentences, r.scaleWarning())
+	return r.changes()
 }
 
 // misses names the figures of the baseline that are beyond the tolerance.

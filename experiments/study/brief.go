@@ -10,6 +10,7 @@ import (
 	"tornpage/experiments/internal/validated"
 	"tornpage/experiments/report"
 	"tornpage/experiments/stats"
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/internal/format"
 )
 
@@ -45,7 +46,7 @@ func (r *Result) Brief(lines, width int) Brief {
 	shortAnswer := []string{r.answer(), r.rangesSentence()}
 	var head, tail []string
 	for _, version := range [][2][]string{{r.headline(), r.risks()}, {shortAnswer, r.risks()}, {shortAnswer, r.worstRisks()}} {
-		head, tail = fold(version[0], r.stallSentences(), r.withheldSentences()), fold(version[1], r.advice(), knownError)
+		head, tail = fold(version[0], r.assumptionSentences(true), r.stallSentences(), r.withheldSentences()), fold(version[1], r.advice(), knownError)
 		if height(head)+height(tail)+len(b.Table.Rows) <= room {
 			break
 		}
@@ -76,8 +77,8 @@ func (r *Result) qualifications() []string {
 		speed = []string{r.bottlenecks()}
 		lag = r.lagSentences()
 	}
-	return withoutEmpty(r.designNotes(r.armsWhere((*Arm).outside)), r.checkpointSentences(), []string{r.restoreLoss(), r.assumptions()},
-		lag, r.imagelessSentences(), speed, r.baselineCaveats(), []string{r.recoveryTimes(), r.prototypeAdvice()})
+	return withoutEmpty(r.designNotes(r.armsWhere((*Arm).outside)), r.checkpointSentences(), []string{r.restoreLoss(), r.assumedInputs()},
+		lag, r.imagelessSentences(), speed, r.assumptionSentences(false), r.baselineCaveats(), []string{r.recoveryTimes(), r.prototypeAdvice()})
 }
 
 // briefTable has a line for each arm, with as many of the main figures as fit.
@@ -151,7 +152,7 @@ func (r *Result) briefCell(a *Arm, m Metric) string {
 // formatChange prints a change in percent or, if it is very large, as a factor.
 func formatChange(change stats.Estimate) string {
 	if change.Median >= 900 {
-		return "×" + report.Number(roundToDigits(1+change.Median/100, 2))
+		return "×" + report.Number(describe.Round(1+change.Median/100, 2))
 	}
 	return withSign(change.Median, formatPercent(change))
 }

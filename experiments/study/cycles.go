@@ -13,12 +13,6 @@ import (
 
 const mebibyte = 1 << 20
 
-// checkpointBytes returns the checkpoint.bytes that the user gave the arm, or 0.
-func (a *Arm) checkpointBytes() int64 {
-	bytes, _ := faults.ParseBytes(a.server.Given.Lookup("checkpoint.bytes"))
-	return bytes
-}
-
 // checkpointSentences says where the checkpoints were not what the user may assume.
 func (r *Result) checkpointSentences() []string {
 	return []string{r.missedDistances(), r.partialCycles(), r.distortedImages()}
@@ -62,23 +56,18 @@ func (r *Result) distortedImages() string {
 // missesCycles reports whether the arm's figures are those of a part of a checkpoint cycle.
 func (a *Arm) missesCycles() bool { return !a.WholeCycles && !a.run.Partial && len(a.Points) > 0 }
 
-// missesDistance reports whether the arm's checkpoints were not as far apart as it asked.
-// An arm that sets both a time and a size asks for whichever comes first.
+// missesDistance reports whether the arm's checkpoints were not as far apart as the user asked.
+// Whichever of the time and the size comes first starts one, also if it is a default.
 func (a *Arm) missesDistance() bool {
 	const tolerance = 0.1
-	misses := false
-	for key, limit := range map[string]float64{
-		CheckpointInterval: a.server.StatedCycle().Seconds(),
-		CheckpointDistance: float64(a.checkpointBytes()) / mebibyte,
-	} {
-		if achieved := a.Metrics[key]; limit > 0 && achieved.N > 0 {
-			if math.Abs(achieved.Median/limit-1) <= tolerance {
-				return false
-			}
-			misses = true
-		}
+	meets := func(key string, limit float64) bool {
+		return limit > 0 && math.Abs(a.Metrics[key].Median/limit-1) <= tolerance
 	}
-	return misses
+
+	s := a.server
+	asked := s.StatedCycle() > 0 || s.Given.Sets("checkpoint.bytes") && s.Size("checkpoint.bytes") > 0
+	return asked && a.Metrics[CheckpointInterval].N > 0 &&
+		!meets(CheckpointInterval, s.Duration("checkpoint.time").Seconds()) && !meets(CheckpointDistance, float64(s.Size("checkpoint.bytes"))/mebibyte)
 }
 
 func (r *Result) missedDistances() string {
@@ -102,7 +91,7 @@ func (r *Result) missedDistances() string {
 func (r *Result) showsCheckpoints() bool {
 	first := r.Arms[0]
 	return r.has(CheckpointDistance) && slices.ContainsFunc(r.Arms, func(a *Arm) bool {
-		varied := a.server.StatedCycle() != first.server.StatedCycle() || a.checkpointBytes() != first.checkpointBytes()
+		varied := a.server.StatedCycle() != first.server.StatedCycle() || a.server.Size("checkpoint.bytes") != first.server.Size("checkpoint.bytes")
 		return a.missesDistance() || varied && a.run.Has("checkpoint.time") && first.run.Has("checkpoint.time")
 	})
 }

@@ -13,48 +13,29 @@
 //
 // Results do not depend on the number of workers or on resuming. See docs/studies.md.
 //
-// # From a server to a plan
+// # From a flag to a table
 //
-// An arm with a duration runs as it was given. For any other, Run first makes a survey (load.go):
-// one short run without checkpoints, which shows the throughput, the cost of simulating a
-// transaction, and how often each page changes. A calibration file takes the survey's place.
+// A study has four stages, which are packages in internal and pass plain values. None of them simulates.
+// This package calls them (stages.go), does the runs (queue.go, simulate.go), and prints a finished Result.
+// Take the WAL volume in "tornpage study local/tpcb --vary fpw=on,off":
 //
-// scale.go then chooses one factor for all arms, so that a checkpoint cycle costs about 80,000
-// statements. It keeps 1,000 transactions and 256 WAL flushes in a cycle, 100 rows for each
-// client, and the share of the data in each cache. It divides the data, the caches, the
-// checkpoint settings, disk.writeback, vacuum.nap and cow.interval. Fault times, lake's layer
-// sizes and the small tables of a workload stay as they are.
+//  1. The flag becomes a Factor, and arms.go makes an input for each of its levels. Package describe turns
+//     that into a full-size Server, and adds what the user did not state. A short run without checkpoints,
+//     the survey, gives the server its Load: the throughput, and how often each page changes.
+//     A calibration file takes the survey's place.
+//  2. Package plan divides all servers by one factor, so that a checkpoint cycle is cheap to simulate. It
+//     chooses a warm-up that ages the tables, and a window of whole cycles. The result is a Run for each arm.
+//  3. The queue simulates that with each seed, and NewPoint divides the window's WAL by its commits. Package
+//     figures corrects the page images for what the run could not show, in all metrics that contain WAL.
+//     It withholds those that would still be wrong. Arm.summarize then takes the median of the seeds.
+//  4. Package alternatives lists the same servers with other assumptions, such as more data. They pass
+//     through stages 2 and 3 with one seed, and end with their window. If one moves the answer,
+//     ranges.go makes it a range or adds a sentence.
 //
-// window.go chooses the warm-up, in transactions, and a window of two or more whole cycles. The
-// runner finds the starts of checkpoints itself (window=cycles), because a checkpoint that
-// overruns makes their times unpredictable. If a cycle still costs over 320,000 statements, or
-// the arm has faults, the window is a part of a cycle, and the page images are extrapolated:
-// n transactions log P * (1 - exp(-t*n/P)) images of a group of P pages that each changes t times.
-// Each seed finds these groups, and the size of their images, in another survey after the warm-up.
-// An index on scattered keys has the size that it reaches after two cycles, as in a scaled-down run.
+// Result.Table finally prints Arm.Metrics. The folder testdata/pinned has the plans and results of twelve studies.
 //
-// The pages that tables gain later can only be bounded (extrapolate.go). At least, they log no image.
-// At most, an appended page logs one, and the pages that indexes and updated tables gain in two cycles
-// log one in each cycle. A point's own figure counts the pages that tables gain in one vacuum.nap.
-// If a bound is over a quarter away from it, image_bytes_per_txn is withheld.
-//
-// The final power cut follows half a cycle after the window. A checkpoint that cannot finish in time
-// delays the next one, and the study says so if the achieved distance is over 10% from the setting.
-//
-// With faults, the window ends a second after the last one. A writer that restarts in that window has
-// less WAL to replay than the real server, so the transaction latency is then withheld.
-//
-// A bulk load packs its pages, so the first change of a page costs more than later ones. The warm-up
-// lasts until 98% of the changes go to pages that have changed before. If that is too much to simulate,
-// the server is described with "tables just loaded". Unless disk.cache is given, the machine has 4 GiB
-// of memory per core, and at least four times its shared_buffers.
-//
-// Three inputs have no single right value: the scale factor, the age of the tables, and memory that the
-// user did not state. choices.go repeats one seed with half the factor, with a longer warm-up, and with
-// half and twice the memory. The answer becomes a range that names the input if an effect moves by a
-// quarter, leaves its interval, and exceeds 5 points (10 for a simulated throughput). The bounds of
-// extrapolated images make a range by the same rule. In a study that is not scaled down, the longer warm-up
-// has at least 320,000 statements if updates would grow the data by a third in that time.
+// An arm with a duration skips the survey, and runs as it was given. With faults, the window ends a second
+// after the last one. The final power cut follows half a checkpoint cycle after a window of whole cycles.
 //
 // # Differences and intervals
 //
@@ -68,7 +49,7 @@
 // # Bottlenecks
 //
 // A run samples the writer's sessions about 100 times, and follows each lock wait to the session at the
-// head of its chain. bottleneck.go names the resource behind the most common wait:
+// head of its chain. A study names the resource behind the most common wait:
 //
 //   - WAL flushes: Commits wait for a local fsync. The utilization is the share of the time in which
 //     a WAL write or fsync was in progress.
@@ -175,19 +156,10 @@
 //
 // # Studies of a real server
 //
-// With a Server (server.go), further companion studies
-// run afterwards: the same arms at half of the scale factor (scalecheck.go), the server's own
-// settings, and all arms at full load on the disks that bound a range. baseline.go, assumed.go
-// and advice.go turn them into the summary. The JSON then has "baseline", and each arm has
-// "capacity" for a range or a fixed rate. JSON and CSV also have the metrics that
-// are not predictions; baseline.withheld lists them.
-//
-// If the WAL device was less than 80% busy, its flush times do not reveal its throughput. The answer is
-// then a range between a disk whose flush time is all latency and one where it is all transfer time.
-//
-// The check of the scale repeats one seed at half of the factor, and also at full size if the factor is 4.
-// If a ratio between two arms moves by more than 10% and leaves its interval, the study gives an estimate
-// instead, and says so.
+// With a Server (server.go), a study also runs the server's own settings, and all arms at full load on the
+// disks that bound a range. baseline.go, assumed.go and advice.go turn them into the summary. The JSON
+// then has "baseline", and each arm has "capacity" for a range or a fixed rate. JSON and CSV also have
+// the metrics that are not predictions; baseline.withheld lists them.
 //
 // Advice takes a setting of --set for a fact about the server, and one of --vary for a question. It
 // therefore never recommends an arm that needs other hardware or more shared_buffers.
@@ -214,7 +186,7 @@
 //   - --csv FILE: One row per arm. Each metric has KEY, KEY_low, KEY_high, and the same for
 //     KEY_diff.
 //   - --benchstat FILE: One line per run, for benchstat -col /fpw FILE.
-//   - --json: server, summary, ranges, withheld, risk_voided_by, arms[].scale,
+//   - --json: server, summary, ranges, withheld, runs, risk_voided_by, arms[].scale,
 //     arms[].settings, arms[].bottleneck, arms[].busiest_resource,
 //     arms[].lock_wait_share, arms[].whole_checkpoint_cycles,
 //     arms[].metrics.KEY.{median,low,high,n,difference,change_percent}, arms[].crashes,
@@ -250,7 +222,7 @@
 //     segments.
 //   - min_wal_size: wal.kept, in segments.
 //   - shared_buffers: pool.pages, and wal.buffer unless wal_buffers is set.
-//   - autovacuum = off: vacuum.nap=1h.
+//   - autovacuum = off: vacuum.nap=0s.
 //   - synchronous_commit: synchronous-commit; the value local also sets standby.sync=off.
 //   - synchronous_standby_names, if it is empty: standby.sync=off.
 //   - wal_recycle = off: wal.kept=0 and wal.init-zero=on.

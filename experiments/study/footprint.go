@@ -18,31 +18,60 @@ const memoryPerWorker = 3 << 29
 // ErrDiskSpace is wrapped by the refusal of a study whose temporary files do not fit.
 var ErrDiskSpace = errors.New("not enough disk space")
 
-// fit estimates what each run needs, and limits the workers and their memory so that all fit.
-// It returns the most bytes that temporary files take.
+// fit estimates what each run needs, and limits the workers and their memory so that all fit. It returns the most bytes
+// that temporary files take. Only the surveys show how large the alternatives are; one that does not fit is skipped.
 func (q *queue) fit(asked Options) (diskBytes int64, err error) {
-	limit, largest := cmp.Or(asked.Memory, sysmem.Available()/4*3), &Arm{}
-	for _, b := range q.study.batches() {
-		for _, a := range b.arms {
-			if b.Choices.Estimate {
-				break
-			}
-			a.footprint, err = a.run.Scenario.EstimateFootprint(a.run.Plan, experiments.Options{Datasets: q.Datasets, DiskMemory: q.DiskMemory})
-			if err != nil {
-				return 0, b.explain(fmt.Errorf("%s: %w", a.Name, err))
-			}
-			if a.footprint.Memory > largest.footprint.Memory {
-				largest = a
-			}
+	limit, largest := cmp.Or(asked.Memory, sysmem.Available()/4*3), int64(0)
+	for _, b := range q.study.stated {
+		need, err := q.estimateFootprints(b, limit)
+		if err != nil {
+			return 0, b.explain(err)
 		}
-		if largest.footprint.Memory > limit {
-			return 0, b.explain(&MemoryError{largest.Name, largest.footprint.Memory, limit})
+		largest = max(largest, need.Memory)
+	}
+
+	for _, b := range q.study.derived {
+		if len(q.surveyTasks()) > 0 {
+			break
 		}
+		need, err := q.estimateFootprints(b, limit)
+		if disk := need.LoadDisk + need.RunDisk; err == nil && disk > 0 {
+			err = tempfile.Check(disk)
+		}
+		if err != nil {
+			b.Skipped, b.arms, need = true, nil, experiments.Footprint{}
+			q.study.warnings = append(q.study.warnings, fmt.Sprintf("the study was not repeated with %s: %v", b.Change, err))
+		}
+		largest = max(largest, need.Memory)
 	}
 
 	q.Workers = cmp.Or(max(asked.Workers, 0), runtime.GOMAXPROCS(0))
-	q.Memory = cmp.Or(asked.Memory, min(limit, max(largest.footprint.Memory, int64(q.Workers)*memoryPerWorker)))
+	q.Memory = cmp.Or(asked.Memory, min(limit, max(largest, int64(q.Workers)*memoryPerWorker)))
 	return q.fitDisk()
+}
+
+// estimateFootprints gives each arm of a batch its footprint, and returns that with the most memory.
+func (q *queue) estimateFootprints(b *batch, limit int64) (experiments.Footprint, error) {
+	largest := &Arm{}
+	for _, a := range b.arms {
+		if b.Choices.Estimate {
+			break
+		}
+
+		var err error
+		a.footprint, err = a.run.Scenario.EstimateFootprint(a.run.Plan, experiments.Options{Datasets: q.Datasets, DiskMemory: q.DiskMemory})
+		if err != nil {
+			return a.footprint, fmt.Errorf("%s: %w", a.Name, err)
+		}
+		if a.footprint.Memory > largest.footprint.Memory {
+			largest = a
+		}
+	}
+
+	if largest.footprint.Memory > limit {
+		return largest.footprint, &MemoryError{largest.Name, largest.footprint.Memory, limit}
+	}
+	return largest.footprint, nil
 }
 
 // fitDisk estimates the temporary files, and lowers Workers until they fit.
@@ -51,7 +80,7 @@ func (q *queue) fitDisk() (bytes int64, err error) {
 	for _, t := range q.tasks() {
 		if t.kind == pointTask {
 			a := t.batch.arms[t.arm]
-			byDataset[a.run.Dataset()] = a.footprint.LoadDisk
+			byDataset[a.run.Dataset()] = max(byDataset[a.run.Dataset()], a.footprint.LoadDisk)
 			perRun, runs = max(perRun, a.footprint.RunDisk), runs+1
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
 )
@@ -81,26 +82,24 @@ func TestLawScale(t *testing.T) {
 		}
 
 		cases++
-		references := []int{scale / 2}
+		smaller := scale / 2
 		if scale == 4 {
-			references = append(references, 1)
+			smaller = 1
 		}
-		for _, smaller := range references {
-			reference := at(smaller)
-			dependence := scaleDependence(scaled.Arms, reference.Arms)
-			if dependence != "" {
-				noticed = append(noticed, fmt.Sprint(dependence, ", seed ", s.FirstSeed, ", on ", s.Server.file().Settings))
-				return
-			}
+		reference := at(smaller)
+		scaled.alternatives = []*batch{{Alternative: alternatives.Alternative{Role: alternatives.Scale}, plan: reference.plan, arms: reference.Arms}}
+		if dependence := scaled.findScaleDependence(); dependence != "" {
+			noticed = append(noticed, fmt.Sprint(dependence, ", seed ", s.FirstSeed, ", on ", s.Server.file().Settings))
+			return
+		}
 
-			for _, key := range []string{Throughput, WALBytes} {
-				want := reference.Arms[1].Ratio(reference.Arms[0], key).Median
-				require.InEpsilon(t, want, scaled.Arms[1].Ratio(scaled.Arms[0], key).Median, scaleTolerance, key)
-			}
+		for _, key := range []string{Throughput, WALBytes} {
+			want := reference.Arms[1].Ratio(reference.Arms[0], key).Median
+			require.InEpsilon(t, want, scaled.Arms[1].Ratio(scaled.Arms[0], key).Median, alternatives.ScaleTolerance, key)
 		}
 	})
 
-	t.Logf("%d of %d studies would give an estimate instead:\n%s", len(noticed), cases, strings.Join(noticed, "\n"))
+	t.Logf("%d of %d studies would say that their scale matters:\n%s", len(noticed), cases, strings.Join(noticed, "\n"))
 	require.LessOrEqual(t, len(noticed), 1+cases/4, "a check that rejects most studies would satisfy the law too")
 }
 

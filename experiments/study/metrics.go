@@ -119,8 +119,10 @@ type Point struct {
 	DataBytes float64 `json:"data_bytes,omitempty"` // of tables and indexes after the bulk load
 	// ExtrapolatedBytes is what the study added to the run's page images per transaction,
 	// to give their average over a whole checkpoint cycle. It can be negative.
-	ExtrapolatedBytes float64  `json:"extrapolated_image_bytes_per_txn,omitempty"`
-	WALDiffers        []string `json:"wal_differs,omitempty"` // see Measurement.WALDiffers
+	ExtrapolatedBytes float64 `json:"extrapolated_image_bytes_per_txn,omitempty"`
+	// WALCopies is how often that counts in each other metric that contains WAL.
+	WALCopies  map[string]float64 `json:"wal_copies,omitempty"`
+	WALDiffers []string           `json:"wal_differs,omitempty"` // see Measurement.WALDiffers
 
 	// Of a design that is not built in: the names of its own metrics, and what its wrappers do not pass on.
 	Counters   []string `json:"counters,omitempty"`
@@ -142,7 +144,7 @@ func (p *Point) figures() figures.Point {
 	if len(waits) == 0 {
 		waits = p.Waits
 	}
-	return figures.Point{Metrics: p.Metrics, Images: p.images, WALDiffers: p.WALDiffers, Series: p.Series,
+	return figures.Point{Metrics: p.Metrics, WALCopies: p.WALCopies, Images: p.images, WALDiffers: p.WALDiffers, Series: p.Series,
 		Waits: waits, LockWaits: p.LockWaits, Backpressure: p.Backpressure, Resources: p.Resources}
 }
 
@@ -152,7 +154,19 @@ func NewPoint(r *experiments.Result, extra ...Metric) (Point, error) {
 	if m == nil || m.Duration <= 0 {
 		return Point{}, fmt.Errorf("the run ended before its measurement window: %s\n%s", trial.Problem, trial.Plan)
 	}
-	p := Point{Trial: trial, Metrics: standardMetrics(m), Waits: map[string]float64{}}
+
+	p := windowPoint(trial, m, extra)
+	addFailoverMetrics(p.Metrics, r)
+	for _, step := range r.Unfired {
+		p.Unfired = append(p.Unfired, plan.FaultText(r.Plan.Steps[step]))
+	}
+	p.describePrototype(r)
+	return p, nil
+}
+
+// windowPoint is the part of NewPoint that needs nothing of a run but its window.
+func windowPoint(trial Trial, m *experiments.Measurement, extra []Metric) Point {
+	p := Point{Trial: trial, Metrics: standardMetrics(m), Waits: map[string]float64{}, WALCopies: figures.Copies(m)}
 	for _, metric := range extra {
 		if v := metric.Value(m); !math.IsNaN(v) && !math.IsInf(v, 0) {
 			p.Metrics[metric.Key] = v
@@ -164,7 +178,6 @@ func NewPoint(r *experiments.Result, extra ...Metric) (Point, error) {
 		}
 	}
 	p.addStorageFigures(m)
-	addFailoverMetrics(p.Metrics, r)
 	p.DataBytes, p.WALDiffers = float64(m.DataBytes), m.WALDiffers
 	p.Resources, p.WholeCycles = figures.Resources(m, p.Waits), m.WholeCycles
 	p.LockWaits, p.Backpressure = float64(m.LockWaits)/float64(m.Duration), float64(m.Backpressure)/float64(m.Duration)
@@ -178,11 +191,7 @@ func NewPoint(r *experiments.Result, extra ...Metric) (Point, error) {
 				Throughput: float64(in.Commits) / seconds, TxnP99: millis(in.P99), WALRate: float64(in.WALBytes) / seconds})
 		}
 	}
-	for _, step := range r.Unfired {
-		p.Unfired = append(p.Unfired, plan.FaultText(r.Plan.Steps[step]))
-	}
-	p.describePrototype(r)
-	return p, nil
+	return p
 }
 
 // Suffixes of the keys of metrics that come from counters.

@@ -9,19 +9,15 @@ import (
 
 	"tornpage/experiments/report"
 	"tornpage/experiments/stats"
+	"tornpage/experiments/study/internal/describe"
 )
 
 // FormatNumber prints three significant digits, or all digits before the point.
 func FormatNumber(v float64) string {
 	if math.Abs(v) < 1000 {
-		v = roundToDigits(v, 3)
+		v = describe.Round(v, 3)
 	}
 	return report.Number(v)
-}
-
-func roundToDigits(v float64, digits int) float64 {
-	v, _ = strconv.ParseFloat(strconv.FormatFloat(v, 'g', digits, 64), 64)
-	return v
 }
 
 // FormatEstimate prints a median with the half-width of its interval: "1,250 ±2.1%".
@@ -74,11 +70,11 @@ func formatMedian(e stats.Estimate) string {
 	if e.Median != 0 && e.High-e.Median >= secondDigit {
 		digits = 2
 	}
-	return report.Number(roundToDigits(e.Median, digits))
+	return report.Number(describe.Round(e.Median, digits))
 }
 
 // formatSingle prints a figure that has no interval.
-func formatSingle(v float64) string { return report.Number(roundToDigits(v, 3)) }
+func formatSingle(v float64) string { return report.Number(describe.Round(v, 3)) }
 
 // formatQuantity prints a median with its unit: "2.6 min".
 func formatQuantity(e stats.Estimate, unit string) string {
@@ -105,7 +101,7 @@ func formatCell(e stats.Estimate, unit string) string {
 	case e.High == e.Median:
 		return text
 	case e.Median == 0:
-		return "0 ±" + formatQuantity(stats.Estimate{Median: roundToDigits(e.High, 2)}, unit)
+		return "0 ±" + formatQuantity(stats.Estimate{Median: describe.Round(e.High, 2)}, unit)
 	}
 	margin := 100 * (e.High - e.Median) / math.Abs(e.Median)
 	return text + " ±" + formatMargin(margin) + "%"
@@ -116,7 +112,7 @@ func formatMargin(margin float64) string {
 	if margin < 0.95 {
 		return strconv.FormatFloat(max(margin, 0.1), 'f', 1, 64)
 	}
-	return report.Number(math.Round(roundToDigits(margin, 2)))
+	return report.Number(math.Round(describe.Round(margin, 2)))
 }
 
 // formatPercent prints the magnitude of a change in percent, with a decimal only if its interval supports one.
@@ -130,7 +126,7 @@ func formatPercent(change stats.Estimate) string {
 	case precise && size < 10:
 		size = math.Round(10*size) / 10
 	default:
-		size = math.Round(roundToDigits(size, 3))
+		size = math.Round(describe.Round(size, 3))
 	}
 	return report.Number(size) + "%"
 }
@@ -153,7 +149,7 @@ func formatDifference(s Summary, unit string) string {
 	size, margin := formatPercent(d), formatMargin(d.High-d.Median)
 	if s.Change == nil {
 		size = formatQuantity(stats.Estimate{Median: math.Abs(d.Median)}, unit)
-		margin = formatQuantity(stats.Estimate{Median: roundToDigits(d.High-d.Median, 2)}, unit)
+		margin = formatQuantity(stats.Estimate{Median: describe.Round(d.High-d.Median, 2)}, unit)
 	}
 
 	if s.Change != nil && !strings.Contains(size, ".") && size != "0%" { // the rounding of size may exceed a small margin
@@ -182,5 +178,5 @@ func formatDifference(s Summary, unit string) string {
 
 // formatBound prints an end of an interval with its sign, and never rounds it to zero.
 func formatBound(v float64) string {
-	return withSign(v, report.Number(roundToDigits(math.Abs(v), 2)))
+	return withSign(v, report.Number(describe.Round(math.Abs(v), 2)))
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -146,13 +147,25 @@ func (q *queue) tasks() (tasks []task) {
 			add(estimateTask, all, 1)
 			tasks = append(tasks, q.checkTasks(b)...)
 		default:
-			for _, sharing := range groupBy(b.plan.Runs, plan.Run.Dataset) {
+			for _, sharing := range groupBy(b.plan.Runs, datasetUnlessRepeated()) {
 				add(pointTask, sharing, seeds)
 			}
 		}
 		add(trialTask, all, trials)
 	}
 	return tasks
+}
+
+// datasetUnlessRepeated sets the arms that repeat a plan apart. Beside the first, each would keep a worker waiting.
+func datasetUnlessRepeated() func(plan.Run) string {
+	seen := map[string]bool{}
+	return func(r plan.Run) string {
+		if seen[r.Plan.String()] {
+			return ""
+		}
+		seen[r.Plan.String()] = true
+		return r.Dataset()
+	}
 }
 
 // groupBy returns the indexes of the items with each key, in the order of their first ones.
@@ -166,6 +179,29 @@ func groupBy[T any](items []T, key func(T) string) (groups [][]int) {
 		groups[position[k]] = append(groups[position[k]], i)
 	}
 	return groups
+}
+
+// countRuns says what the tasks are for. Arms that have the same plan count once.
+func countRuns(tasks []task) (counts []RunCount) {
+	purposes := map[taskKind]string{
+		surveyTask: "to survey the load", pointTask: "to measure the arms", estimateTask: "to estimate the arms",
+		trialTask: "as crash trials", checkTask: "to check the estimate",
+	}
+	tasks = slices.DeleteFunc(tasks, func(t task) bool { return t.kind == skippedTask })
+	same := groupBy(tasks, func(t task) string { return fmt.Sprint(t.kind, t.seed, t.size, t.batch.arms[t.arm].run.Plan) })
+
+	for _, group := range same {
+		t := tasks[group[0]]
+		purpose := purposes[t.kind]
+		if t.batch.Change != "" && t.kind != surveyTask {
+			purpose = "with " + t.batch.Change
+		}
+		if last := len(counts) - 1; last < 0 || counts[last].Purpose != purpose {
+			counts = append(counts, RunCount{Purpose: purpose})
+		}
+		counts[len(counts)-1].Runs++
+	}
+	return counts
 }
 
 // memory returns the estimated bytes that a task needs. Those of trials and estimates are small.
@@ -232,7 +268,7 @@ func (q *queue) runTask(ctx context.Context, t task, estimator *pilot.Estimator)
 	case surveyTask:
 		return q.surveyServer(ctx, &t.batch.Servers[t.arm], t.seed)
 	case pointTask:
-		return q.runPoint(ctx, t.batch.arms[t.arm], t.seed)
+		return q.runPoint(ctx, t)
 	case trialTask:
 		return q.runTrial(ctx, t.batch.arms[t.arm], t.seed)
 	case estimateTask:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/alternatives"
@@ -61,12 +62,12 @@ func (r *Result) rangeOf(key string, a, from *Arm) Range {
 	found := Range{Arm: a.Name, Metric: key, Low: own.Median, High: own.Median}
 	for _, b := range r.alternatives {
 		other := effectOn(key, b.arms[slices.Index(r.Arms, a)], b.arms[slices.Index(r.Arms, from)]).Estimate
-		if b.Role != alternatives.Choice || own.N == 0 || other.N == 0 {
+		if b.Role == alternatives.FullLoadScale || own.N == 0 || other.N == 0 {
 			continue
 		}
 
 		found.Low, found.High = min(found.Low, other.Median), max(found.High, other.Median)
-		if own.MovesTo(other) && !slices.Contains(found.Inputs, b.Input) {
+		if own.MovesTo(other, b.Role) && !slices.Contains(found.Inputs, b.Input) {
 			found.Inputs = append(found.Inputs, b.Input)
 		}
 	}
@@ -138,4 +139,84 @@ func (r *Result) rangesSentence() string {
 	}
 
 	return "Some figures change by a quarter or more" + dependingOn(inputs) + "."
+}
+
+// mostMoved returns the index of the arm, and the metric, whose effect an alternative moves furthest. The index is -1 if it moves none.
+// One arm has only its figures, but the answer for several is how they differ from the first.
+func (r *Result) mostMoved(arms []*Arm, b *batch) (arm int, metric Metric) {
+	arm, furthest := -1, 0.0
+	for i := min(1, len(arms)-1); i < len(arms); i++ {
+		for _, m := range r.measured(headlineMetrics) {
+			own, other := effectOn(m.Key, arms[i], arms[0]), effectOn(m.Key, b.arms[i], b.arms[0]).Estimate
+			if moved := math.Abs(other.Median - own.Median); moved > furthest && own.MovesTo(other, b.Role) {
+				arm, metric, furthest = i, m, moved
+			}
+		}
+	}
+	return arm, metric
+}
+
+// findScaleDependence describes an effect that a smaller scale factor moved, or returns "".
+func (r *Result) findScaleDependence() string {
+	for _, b := range r.alternatives {
+		arms := r.Arms
+		if b.Role == alternatives.FullLoadScale {
+			arms = r.fullLoad[len(r.fullLoad)-1]
+		} else if b.Role != alternatives.Scale {
+			continue
+		}
+
+		if i, m := r.mostMoved(arms, b); i >= 0 {
+			ratio := func(arms []*Arm) string { return formatSingle(arms[i].Ratio(arms[0], m.Key).Median) }
+			size := fmt.Sprintf("with it divided by %.0f", b.plan.Scale)
+			if b.plan.Scale <= 1 {
+				size = "at full size"
+			}
+			return fmt.Sprintf("%s multiplied %s by %s with the server divided by %.0f, but by %s %s",
+				arms[i].Name, m.Name, ratio(arms), arms[i].Scale, ratio(b.arms), size)
+		}
+	}
+	return ""
+}
+
+// assumptionSentences give the answer under other assumptions: those on which it depends, or the rest.
+func (r *Result) assumptionSentences(dependent bool) (sentences []string) {
+	for _, b := range r.assumptions {
+		i, _ := r.mostMoved(r.Arms, b)
+		if i >= 0 != dependent || len(r.measured(headlineMetrics)) == 0 {
+			continue
+		}
+
+		opening := "The answer depends on " + b.Input
+		if !dependent {
+			opening, i = "The answer depends little on "+b.Input, len(b.arms)-1
+		}
+		var flags []string
+		for _, kv := range b.Settings {
+			flags = append(flags, "--set "+kv.Key+"="+kv.Value)
+		}
+		sentences = append(sentences, fmt.Sprintf("%s, which was assumed. With %s (%s), %s.",
+			opening, b.Change, strings.Join(flags, " "), r.describeBriefly(b.arms[i], b.arms[0])))
+	}
+	return sentences
+}
+
+// describeBriefly gives the main figures of an alternative's first arm, and how another one differs from it.
+func (r *Result) describeBriefly(a, first *Arm) string {
+	var values, changes []string
+	for _, m := range r.measured(headlineMetrics) {
+		values = append(values, formatQuantity(first.Metrics[m.Key].Estimate, m.Unit))
+		if change := a.Metrics[m.Key].Change; change != nil && a.differs(first, m.Key) {
+			changes = append(changes, m.Name+" by "+formatChange(*change))
+		}
+	}
+
+	text := first.Name + " has " + strings.Replace(list(values), "/txn", "/txn of WAL", 1)
+	switch {
+	case a == first:
+		return text
+	case changes == nil:
+		return text + ", and " + a.Name + " makes no detectable difference"
+	}
+	return text + ", and " + a.Name + " changes " + list(changes)
 }

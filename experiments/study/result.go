@@ -29,7 +29,7 @@ type Result struct {
 	Arms     []*Arm    `json:"arms"`
 	Warnings []string  `json:"warnings"`
 	// ScaleDependence is set if a scaled-down study gave another answer at a smaller factor.
-	// The figures are then estimates if Estimate is set, and otherwise unreliable.
+	// The effects that moved are in Ranges, and a study with a Server gives no advice.
 	ScaleDependence string `json:"scale_dependence,omitempty"`
 	// Ranges are the effects that depend on an input which the study had to choose.
 	Ranges []Range `json:"ranges,omitempty"`
@@ -37,16 +37,23 @@ type Result struct {
 	// reason. Only JSON has their values. Baseline.Withheld has further ones.
 	Withheld map[string]string `json:"withheld,omitempty"`
 	VoidedBy []string          `json:"risk_voided_by,omitempty"` // see Study.VoidedBy
+	Runs     []RunCount        `json:"runs"`                     // all that the study planned
 
-	study        Study
-	plan         plan.Plan
-	alternatives []*batch
+	study                     Study
+	plan                      plan.Plan
+	alternatives, assumptions []*batch // those that can make a range, and those with a sentence of their own
 
 	// Of a study with a Server.
 	fixedRate                   bool // its clients, and so all arms, offer one load
 	baseline, estimatedBaseline *Arm
 	fullLoad                    [][]*Arm
 	recommended                 *Arm
+}
+
+// RunCount is the number of a study's runs with one purpose.
+type RunCount struct {
+	Purpose string `json:"purpose"`
+	Runs    int    `json:"runs"`
 }
 
 // Arm is one combination of levels, and its measurements.
@@ -153,7 +160,7 @@ func (r *Result) summarize() {
 	}
 	r.Withheld = figures.Withheld(arms)
 	r.alternatives = append(r.alternatives, r.imageBounds()...)
-	r.ScaleDependence = cmp.Or(r.ScaleDependence, r.findScaleDependence())
+	r.ScaleDependence = r.findScaleDependence()
 	r.compareWithServer()
 	r.Server, r.Ranges = r.serverFacts(), r.findRanges()
 	r.addWarnings()

@@ -72,7 +72,7 @@ func (s Study) baselines(own []describe.Server) (all []alternatives.Alternative,
 	}
 
 	servers, _, err := b.servers()
-	baseline := alternatives.Alternative{Role: alternatives.Baseline, Input: baselineInput, Servers: servers}
+	baseline := alternatives.Alternative{Role: alternatives.Baseline, Input: baselineInput, Change: "the observed server's settings", Servers: servers}
 	if s.Estimate || !slices.ContainsFunc(own, isObserved) {
 		all = append(all, baseline)
 	}

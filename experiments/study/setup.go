@@ -7,7 +7,6 @@ import (
 
 	"tornpage/engine/page"
 	"tornpage/experiments/report"
-	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 )
@@ -35,12 +34,14 @@ func (r *Result) serverFacts() (facts []Fact) {
 		}
 	}
 
-	add("data", describeData, dataKeys...)
+	add("data", describeData, describe.SizeKeys...)
 	add("tables", r.describeAge, "warmup", describe.AgeKey)
+	add("vacuum", describeVacuum, "load.vacuum")
 	add("shared_buffers", func(a *Arm) string { return describePages(a.server, "pool.pages", "shared_buffers") }, "pool.pages")
 	add("page_cache", describePageCache, "disk.cache")
 	add("cores", func(a *Arm) string { return plural(a.server.Number("cores"), "core") }, "cores")
 	add("disk", describeDisk, diskKeys...)
+	add("flush_time", describeFlushTime)
 	add("clients", func(a *Arm) string { return plural(a.server.Number("clients"), "client") }, "clients")
 	add("load", describeLoad, "rate", "think")
 	add("checkpoint_interval", describeCheckpointInterval, "checkpoint.time")
@@ -48,11 +49,8 @@ func (r *Result) serverFacts() (facts []Fact) {
 	return facts
 }
 
-var (
-	dataKeys = []string{"keys", "tpcc.warehouses", "ingest.preload", "sql.init", "sql.scale", "observed.cold.pages"}
-	diskKeys = []string{"disk.profile", "disk.sync", "disk.mbps", "disk.iops", "disk.wal.sync", "disk.wal.mbps", "disk.wal.iops",
-		"disk.data.sync", "disk.data.mbps", "disk.data.iops"}
-)
+var diskKeys = []string{"disk.profile", "disk.sync", "disk.mbps", "disk.iops", "disk.wal.sync", "disk.wal.mbps", "disk.wal.iops",
+	"disk.data.sync", "disk.data.mbps", "disk.data.iops"}
 
 // DescribeServer says in one sentence what the study simulated.
 func (r *Result) DescribeServer() string {
@@ -117,33 +115,60 @@ func plural(n float64, noun string) string {
 	return report.Number(n) + " " + noun
 }
 
-func describeData(a *Arm) string {
-	// The declared size is the same in all designs and at any scale, but for a user's SQL it is a guess.
-	bytes := a.server.DataBytes
-	if len(a.Points) > 0 && a.Scale <= 1 && a.Points[0].DataBytes > 0 && !withinFactor(a.Points[0].DataBytes, bytes, 1.1) {
-		bytes = a.Points[0].DataBytes
-	}
+// nearlyEmpty is the size in bytes below which tables have too few pages to stand for real ones.
+const nearlyEmpty = 100e3
 
-	if bytes < 100e3 {
+// loadedBytes prefers the declared size, which is the same in all designs and at any scale. For a user's SQL that is a guess.
+func (a *Arm) loadedBytes() float64 {
+	if len(a.Points) > 0 && a.Scale <= 1 && a.Points[0].DataBytes > 0 && !withinFactor(a.Points[0].DataBytes, a.server.DataBytes, 1.1) {
+		return a.Points[0].DataBytes
+	}
+	return a.server.DataBytes
+}
+
+func describeData(a *Arm) string {
+	if a.loadedBytes() < nearlyEmpty {
 		return "under 100 kB of data"
 	}
-	return formatQuantity(stats.Estimate{Median: roundToDigits(bytes, 2)}, "bytes") + " of data"
+	return describe.FormatData(a.loadedBytes()) + " of data"
 }
 
 func (r *Result) describeAge(a *Arm) string {
-	switch {
-	case !a.server.Load.Ages:
-		return ""
-	case a.server.Given.Sets(describe.AgeKey):
-		return "tables after a warm-up of " + plural(a.run.Number(describe.AgeKey), "transaction")
-	case a.server.Given.Sets("warmup"):
-		return "tables after a warm-up of " + a.run.Value("warmup")
-	case !a.server.HasOwnDuration() && a.server.Grows():
-		return "tables that still grow"
-	case r.plan.Steady:
-		return "tables in steady state"
+	s, tables := a.server, "tables"
+	if a.loadedBytes() < nearlyEmpty {
+		tables = "nearly empty tables"
 	}
-	return "tables just loaded"
+
+	switch {
+	case !s.Load.Ages:
+		return ""
+	case s.Given.Sets(describe.AgeKey):
+		return tables + " after a warm-up of " + plural(s.Number(describe.AgeKey), "transaction")
+	case s.Given.Sets("warmup"):
+		return tables + " after a warm-up of " + s.Value("warmup")
+	case s.Grows() || s.Load.Inserts() && a.loadedBytes() < nearlyEmpty:
+		return tables + " that still grow"
+	case r.plan.Steady:
+		return tables + " in steady state"
+	}
+	return tables + " just loaded"
+}
+
+func describeVacuum(a *Arm) string {
+	switch {
+	case !a.server.Load.Ages || !a.server.Has("load.vacuum"):
+		return ""
+	case a.server.IsOn("load.vacuum"):
+		return "vacuumed after loading"
+	}
+	return "not vacuumed after loading"
+}
+
+func describeFlushTime(a *Arm) string {
+	if a.server.AssumesFlushTime() {
+		return "flushes under 1 ms"
+	}
+	return ""
 }
 
 func describePages(s describe.Server, key, name string) string {

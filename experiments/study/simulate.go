@@ -9,6 +9,8 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/compare"
+	"tornpage/experiments/internal/bench"
+	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
@@ -49,8 +51,10 @@ func (q *queue) survey(ctx context.Context, s plan.Survey, seed uint64) (pilot.S
 }
 
 // runPoint measures an arm with one seed, and turns the run into figures.
-func (q *queue) runPoint(ctx context.Context, a *Arm, seed uint64) error {
-	point, err := q.measure(ctx, a.run, seed)
+func (q *queue) runPoint(ctx context.Context, t task) error {
+	a, own, seed := t.batch.arms[t.arm], q.study.stated[0], t.seed
+	isOwn := t.arm < len(own.arms) && own.arms[t.arm].run.Plan.String() == a.run.Plan.String()
+	point, err := q.measure(ctx, a.run, seed, !isOwn)
 	if err != nil {
 		return err
 	}
@@ -74,15 +78,24 @@ func (q *queue) runPoint(ctx context.Context, a *Arm, seed uint64) error {
 	return nil
 }
 
-// measure returns a point as it was simulated.
-func (q *queue) measure(ctx context.Context, run plan.Run, seed uint64) (Point, error) {
+// measure returns a point as it was simulated. An alternative needs no power cut, recovery and audit after its window.
+func (q *queue) measure(ctx context.Context, run plan.Run, seed uint64, windowOnly bool) (Point, error) {
 	run.Plan.Seed = seed
 	key := run.Plan.String()
 	for _, m := range q.study.Metrics {
 		key += " " + m.Key
 	}
+	if windowOnly {
+		key = "window " + key
+	}
 
 	return q.points.once(q.Journal, key, func() (Point, error) {
+		if windowOnly { // if that fails, the whole run says why
+			if u, err := runner.Probe(bench.Probe{}, run.Scenario, run.Plan, q.simulatorOptions(ctx)); err == nil {
+				return windowPoint(Trial{Seed: seed}, &u.Measurement, q.study.Metrics), nil
+			}
+		}
+
 		result, err := run.Scenario.Run(run.Plan, q.simulatorOptions(ctx))
 		if err = cmp.Or(ctx.Err(), err); err != nil {
 			return Point{}, err

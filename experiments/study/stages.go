@@ -56,7 +56,8 @@ func (s Study) run(ctx context.Context, opt Options, choices plan.Choices) (*Res
 	}
 
 	// Surveys are deterministic, so every shard and every resumed study makes the same plans.
-	if surveys := q.surveyTasks(); len(surveys) > 0 {
+	surveys := q.surveyTasks()
+	if len(surveys) > 0 {
 		if err = q.runTasks(ctx, surveys); err != nil && q.finished == 0 {
 			return nil, err
 		}
@@ -72,13 +73,10 @@ func (s Study) run(ctx context.Context, opt Options, choices plan.Choices) (*Res
 	}
 
 	r := d.newResult(err == nil && opt.Shard.Count <= 1)
+	r.Runs = countRuns(append(surveys, q.tasks()...))
 	r.summarize()
 	if !r.Complete {
 		r.warn("the study is incomplete: %d of %d runs finished", q.finished, runs)
-	}
-	if r.Complete && r.ScaleDependence != "" {
-		estimate, err := r.estimateInstead(ctx, s, opt)
-		return cmp.Or(estimate, r), err
 	}
 	return r, err
 }
@@ -149,7 +147,7 @@ func (d *description) plan() error {
 			return err
 		}
 	}
-	if d.SkipBaseline {
+	if d.SkipBaseline || d.SkipAlternatives {
 		return nil
 	}
 
@@ -157,7 +155,7 @@ func (d *description) plan() error {
 	own, last := d.stated[0], d.stated[len(d.stated)-1]
 	all := alternatives.For(own.plan)
 	if last.Role == alternatives.FullLoad && alternatives.HasFixedRate(own.Servers) && len(own.arms) > 1 && !d.Estimate {
-		all = append(all, alternatives.SmallerScales(last.plan, alternatives.FullLoadScale)...)
+		all = append(all, alternatives.SmallerScale(last.plan, alternatives.FullLoadScale))
 	}
 
 	d.derived = nil
@@ -239,6 +237,8 @@ func (d *description) newResult(complete bool) *Result {
 			r.baseline = b.arms[0]
 		case b.Role == alternatives.FullLoad:
 			r.fullLoad = append(r.fullLoad, b.arms)
+		case b.Role == alternatives.Assumption:
+			r.assumptions = append(r.assumptions, b)
 		default:
 			r.alternatives = append(r.alternatives, b)
 		}

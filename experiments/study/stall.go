@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"tornpage/experiments/stats"
+	"tornpage/experiments/study/internal/describe"
 )
 
 // endsStalled reports whether a fault stopped the commits of every run for good.
@@ -30,7 +31,7 @@ func (a *Arm) isUnbounded(key string) bool {
 func (r *Result) stallSentences() (sentences []string) {
 	if arms := r.armsWhere((*Arm).endsStalled); len(arms) > 0 {
 		p := arms[0].Points[0]
-		after := formatQuantity(stats.Estimate{Median: roundToDigits(1000*(p.Metrics[WindowSeconds]-p.figures().StalledSeconds()), 2)}, "ms")
+		after := formatQuantity(stats.Estimate{Median: describe.Round(1000*(p.Metrics[WindowSeconds]-p.figures().StalledSeconds()), 2)}, "ms")
 		text := fmt.Sprintf("Commits stopped after %s%s and did not resume, so throughput depends on the length of the window.",
 			after, r.nameArms(arms))
 		if arms[0].Metrics[Promotions].N > 0 && arms[0].run.IsOn("standby.sync") {

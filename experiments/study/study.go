@@ -60,6 +60,8 @@ type Study struct {
 	Server *Server
 	// SkipBaseline leaves out the runs that compare the study with its Server, and those for ranges and headroom.
 	SkipBaseline bool
+	// SkipAlternatives leaves out the runs that show whether the answer depends on what the study assumed.
+	SkipAlternatives bool
 	// VoidedBy lists settings of the real server, such as "fsync = off", that are not
 	// simulated and under which no verdict on risk holds. Every output then says so.
 	VoidedBy []string

@@ -28,12 +28,12 @@ func (r *Result) findings() []string {
 	if !r.withholds(Throughput) {
 		speed = append([]string{r.bottlenecks()}, r.lagSentences()...)
 	}
-	return withoutEmpty(r.headline(), r.stallSentences(), r.withheldSentences(), speed, r.risks(), []string{r.restoreLoss()},
+	return withoutEmpty(r.headline(), r.assumptionSentences(true), r.stallSentences(), r.withheldSentences(), speed, r.risks(), []string{r.restoreLoss()},
 		r.imagelessSentences(), []string{r.recoveryTimes()}, r.advice())
 }
 
 func (r *Result) caveats() []string {
-	return withoutEmpty(r.baselineCaveats(), []string{r.uncheckedFit(), r.assumptions(), r.accuracy(), r.validation(validated.All()), r.tailErrors(validated.All()), r.scaling()},
+	return withoutEmpty(r.baselineCaveats(), r.assumptionSentences(false), []string{r.uncheckedFit(), r.assumedInputs(), r.accuracy(), r.validation(validated.All()), r.tailErrors(validated.All()), r.scaling()},
 		r.checkpointSentences(), []string{r.wideIntervals(), r.prototypeAdvice()})
 }
 

@@ -143,6 +143,13 @@ func TestValidationComesFromTheComparisons(t *testing.T) {
 	require.Equal(t, "Validation: throughput was off by +80% from PostgreSQL's in the nearest setup (not a blind test). "+
 		"This study differs in clients.", r.validation(all[2:6]))
 	require.Equal(t, "p99 latency is rough: in all 2 compared setups it was off by -20% to +308%.", r.tailErrors(all))
+
+	paced := similar(300, 0, func(c *validated.Comparison) { c.Scale, c.WALError = 16, -0.08 })
+	require.Equal(t, r.validation(all), r.validation(append(all, paced)))
+	r.plan.Scale, r.Arms[0].Scale, r.Arms[1].Scale = 4, 4, 4
+	require.Equal(t, "Validation: WAL was off by -8% from PostgreSQL's in the nearest scaled-down setup (not a blind test); "+
+		"throughput was off by +3% from PostgreSQL's in the nearest setup (not a blind test). This study differs in scale.",
+		r.validation([]validated.Comparison{all[1], paced}))
 }
 
 func TestOneSeedShowsNoSmallDifference(t *testing.T) {

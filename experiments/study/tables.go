@@ -244,6 +244,15 @@ func (r *Result) Describe() string {
 	return text + r.describeFaults()
 }
 
+// DescribeRuns says in one sentence what the study's runs were for.
+func (r *Result) DescribeRuns() string {
+	var phrases []string
+	for _, c := range r.Runs {
+		phrases = append(phrases, fmt.Sprint(c.Runs, " ", c.Purpose))
+	}
+	return "Runs: " + list(phrases) + "."
+}
+
 // title is Describe without the windows and settings.
 func (r *Result) title() string {
 	runs := report.Plural(r.Seeds, "seed") + " each"

@@ -23,14 +23,18 @@ func regime(bottleneck string) string {
 
 func withinFactor(a, b, factor float64) bool { return a <= factor*b && b <= factor*a }
 
-// likenesses are the respects in which a comparison with a real server can resemble an arm, the most important first.
-var likenesses = []struct {
+// likeness is a respect in which a comparison with a real server can resemble an arm.
+type likeness struct {
 	name  string
 	holds func(*Arm, validated.Comparison) bool
-}{
+}
+
+// likenesses has the most important first.
+var likenesses = []likeness{
 	{"design", func(a *Arm, c validated.Comparison) bool { return c.Design == a.run.Scenario.Design().Name }},
 	{"engine", func(_ *Arm, c validated.Comparison) bool { return !c.RatioOnly }},
 	{"bottleneck", func(a *Arm, c validated.Comparison) bool { return regime(a.Bottleneck) == regime(c.Bottleneck) }},
+	{"scale", func(a *Arm, c validated.Comparison) bool { return a.Scale > 1 == (c.Scale > 1) }},
 	{"commit mode", func(a *Arm, c validated.Comparison) bool {
 		return a.run.IsOn("synchronous-commit") && a.run.IsOn("standby.sync") == c.Standby
 	}},
@@ -47,74 +51,66 @@ var likenesses = []struct {
 	{"faults", func(a *Arm, _ validated.Comparison) bool { return !a.run.HasFaults() }},
 }
 
-// nearest returns the comparisons that resemble the arm most, and the respects in which they do not.
-func (a *Arm) nearest(all []validated.Comparison) (cases []validated.Comparison, differences []string) {
-	cases = all
-	for _, l := range likenesses {
-		alike := slices.DeleteFunc(slices.Clone(cases), func(c validated.Comparison) bool { return !l.holds(a, c) })
-		if len(alike) > 0 {
-			cases = alike
-		} else {
-			differences = append(differences, l.name)
-		}
-	}
-	return cases, differences
-}
-
-// validation gives the error of the setups that are nearest to the arms, among those that
-// were compared with a real server. An estimate has its own sentence; see accuracy.
-func (r *Result) validation(all []validated.Comparison) string {
-	if r.Estimate != nil || r.withholds(Throughput) || len(all) == 0 {
-		return ""
-	}
-
-	var cases []validated.Comparison
-	differs := map[string]bool{}
-	for _, a := range r.armsWhere(func(a *Arm) bool { return len(a.Points) > 0 }) {
-		nearest, differences := a.nearest(all)
-		for _, c := range nearest {
-			if !slices.Contains(cases, c) {
-				cases = append(cases, c)
+// nearest returns the comparisons that resemble some arm most, and the respects in which they do not.
+func nearest(arms []*Arm, all []validated.Comparison, respects []likeness) (cases []validated.Comparison, differences []string) {
+	byArm := slices.Repeat([][]validated.Comparison{all}, len(arms))
+	for _, l := range respects {
+		for i, a := range arms {
+			alike := slices.DeleteFunc(slices.Clone(byArm[i]), func(c validated.Comparison) bool { return !l.holds(a, c) })
+			if len(alike) > 0 {
+				byArm[i] = alike
+			} else if !slices.Contains(differences, l.name) {
+				differences = append(differences, l.name)
 			}
 		}
-		for _, name := range differences {
-			differs[name] = true
-		}
 	}
-	if len(cases) == 0 {
+
+	near := slices.Concat(byArm...)
+	return slices.DeleteFunc(slices.Clone(all), func(c validated.Comparison) bool { return !slices.Contains(near, c) }), differences
+}
+
+// validation gives the error of the setups that are nearest to the arms, among those that were compared with a
+// real server. A scaled-down study begins with those that were scaled down too. An estimate has its own sentence.
+func (r *Result) validation(all []validated.Comparison) string {
+	arms := r.armsWhere(func(a *Arm) bool { return len(a.Points) > 0 })
+	if r.Estimate != nil || r.withholds(Throughput) || len(all) == 0 || len(arms) == 0 {
 		return ""
 	}
 
-	var differences []string
-	for _, l := range likenesses {
-		if differs[l.name] {
-			differences = append(differences, l.name)
-		}
+	// The clients of the scaled-down comparisons were paced, so those have no error of throughput.
+	paced := func(c validated.Comparison) bool { return c.Scale > 0 && c.ThroughputError == 0 }
+	scaled := slices.DeleteFunc(slices.Clone(all), func(c validated.Comparison) bool { return c.Scale <= 1 })
+	decideVolume := slices.DeleteFunc(slices.Clone(likenesses), func(l likeness) bool { return l.name != "workload" && l.name != "storage" })
+
+	text := "Validation: "
+	if cases, _ := nearest(arms, scaled, decideVolume); r.plan.Scale > 1 && len(cases) > 0 && !r.withholds(WALBytes) {
+		text += describeComparisons(cases, "WAL", "nearest scaled-down setup", func(c validated.Comparison) float64 { return c.WALError }) + "; "
 	}
-	text := "Validation: " + describeComparisons(cases)
+
+	cases, differences := nearest(arms, slices.DeleteFunc(slices.Clone(all), paced), likenesses)
+	figure := "throughput"
+	if !slices.ContainsFunc(cases, func(c validated.Comparison) bool { return !c.RatioOnly }) {
+		figure = "the throughput relative to no double-write buffer"
+	}
+	text += describeComparisons(cases, figure, "nearest setup", func(c validated.Comparison) float64 { return c.ThroughputError })
 	if len(differences) > 0 {
 		return text + ". This study differs in " + list(differences) + "."
 	}
 	return text + "."
 }
 
-func describeComparisons(cases []validated.Comparison) string {
+func describeComparisons(cases []validated.Comparison, figure, setups string, errorOf func(validated.Comparison) float64) string {
 	var errors []float64
 	var servers []string
 	blind := 0
 	for _, c := range cases {
-		errors, servers = append(errors, c.ThroughputError), append(servers, c.Server+"'s")
+		errors, servers = append(errors, errorOf(c)), append(servers, c.Server+"'s")
 		if c.Blind {
 			blind++
 		}
 	}
 
-	figure := "throughput"
-	if !slices.ContainsFunc(cases, func(c validated.Comparison) bool { return !c.RatioOnly }) {
-		figure = "the throughput relative to no double-write buffer"
-	}
 	slices.Sort(servers)
-	setups := "nearest setup"
 	if len(cases) > 1 {
 		setups = report.Plural(len(cases), setups)
 	}

@@ -17,7 +17,7 @@ func TestMemoryIsFiniteForLargeData(t *testing.T) {
 		return strings.TrimPrefix(r.DescribeServer(), "Server (* assumed): ")
 	}
 
-	require.Equal(t, "64 MB of data*, tables just loaded*, 128MiB of shared_buffers*, memory for all data*, 2 cores*, a local SSD*, "+
+	require.Equal(t, "64 MB of data*, tables just loaded*, vacuumed after loading*, 128MiB of shared_buffers*, memory for all data*, 2 cores*, a local SSD*, "+
 		"16 clients*, full load*, checkpoints every 5 min* or 528MiB of WAL*.", describe("duration=1s"))
 	require.Contains(t, describe("keys=400000000 cores=4 shared_buffers=4GB"), "4GiB of shared_buffers, 12GiB of page cache*, 4 cores,")
 	require.Contains(t, describe("keys=400000000 disk.cache=24GB"), "24GiB of page cache,")

@@ -109,9 +109,9 @@ func (m *meter) measureCycles() bool {
 		return ok
 	})
 	// The final power cut comes in the middle of a cycle, where pages are being written
-	// and recovery has its average amount of WAL to replay.
+	// and recovery has its average amount of WAL to replay. A probe has no recovery.
 	m.QuietAt = m.World.Now()
-	if m.cycles.begunAt == m.QuietAt {
+	if m.cycles.begunAt == m.QuietAt && m.probe == nil {
 		m.QuietAt += m.cycles.lastCycle / 2
 	}
 	return ok

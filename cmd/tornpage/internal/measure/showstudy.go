@@ -61,7 +61,7 @@ func printStudy(a *app.App, r *study.Result) {
 			}
 		}
 	}
-	printFolded(r.Notes()...)
+	printFolded(append(r.Notes(), r.DescribeRuns())...)
 }
 
 // splitColumns divides a table into tables that fit studyWidth. Each repeats the columns

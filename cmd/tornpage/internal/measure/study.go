@@ -51,6 +51,7 @@ bottlenecks, each with a 95% confidence interval.
 
 Without --duration, the server's data, memory and checkpoint cycle are scaled down
 together, and whole cycles are measured once the tables are in their steady state.
+Further runs show whether the answer depends on what the study had to assume.
 
 With a --config file from "tornpage calibrate", the study first compares a
 simulation of that server with what was observed.
@@ -128,6 +129,7 @@ func (o *studyOptions) addFlags(c *cobra.Command) {
 	f.Uint64Var(&o.FirstSeed, "seed", 1, "first seed")
 	f.StringVar(&o.crashes, "crashes", "", "cut the power `N` times per arm and count the outcomes; 0 skips this (default: 20 if an arm weakens a safeguard)")
 	f.BoolVar(&o.Estimate, "estimate", false, "predict throughput and WAL volume with an analytic model, at any data size")
+	f.BoolVar(&o.SkipAlternatives, "no-alternatives", false, "skip the runs that show whether the answer depends on what the study assumed")
 	f.StringVar(&o.duration, "duration", "", "simulated `TIME` to measure in each run, at full size (default: all faults, or whole checkpoint cycles)")
 	f.StringVar(&o.warmup, "warmup", "", "simulated `TIME` to run before measuring (default: until the tables are in their steady state)")
 	f.IntVarP(&o.jobs, "jobs", "j", runtime.GOMAXPROCS(0), "concurrent runs; changes no result")
@@ -275,7 +277,7 @@ func runStudy(ctx context.Context, a *app.App, o *studyOptions, opt study.Option
 	if result == nil && ctx.Err() == nil { // only the surveys showed how far the server can be scaled down
 		return o.refuse(err, opt)
 	}
-	if finished > 0 {
+	if finished > 0 && result != nil {
 		if err := errors.Join(o.writeFiles(result, command), showStudyResult(a, result, o.verbose)); err != nil {
 			return err
 		}

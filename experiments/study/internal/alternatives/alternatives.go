@@ -14,10 +14,13 @@ import (
 // Alternative is the arms of a study with one input changed. It passes through the same stages, with one seed.
 type Alternative struct {
 	Role    Role
-	Input   string // as the summary names it
+	Input   string // as in "depending on the memory"
+	Change  string // as in "with 4GiB of memory"
 	Servers []describe.Server
 	Choices plan.Choices
 	Skipped bool // it could not change the answer
+
+	Settings []faults.KV // with which a user can make an Assumption the study's own
 }
 
 // Role says what the result does with an alternative's figures.
@@ -29,42 +32,55 @@ const (
 	Baseline                  // the settings of the observed server
 	FullLoad                  // the observed server without its fixed rate, or on another disk
 	Choice                    // an effect that it moves becomes a range
-	Scale                     // a smaller scale factor
+	Scale                     // a Choice that may not move a ratio either; see Effect.MovesTo
 	FullLoadScale             // the same for the last alternative at full load
+	Assumption                // the summary gives its answer beside the study's own
 )
 
 // For returns the alternatives to the choices in a plan. Their number does
 // not depend on the surveys, so that a progress bar can know it beforehand.
 func For(p plan.Plan) (all []Alternative) {
-	if len(p.Runs) > 1 && !p.Choices.Estimate {
-		all = SmallerScales(p, Scale)
+	servers := p.Servers()
+	choosesWindows := !p.Choices.Estimate && !slices.ContainsFunc(servers, describe.Server.HasOwnDuration)
+
+	if len(servers) > 1 && slices.ContainsFunc(p.Runs, func(r plan.Run) bool { return r.Scale > 0 }) {
+		all = append(all, SmallerScale(p, Scale))
 	}
 	if p.ChoseAge {
 		all = append(all, olderTables(p))
 	}
-	return append(all, otherMemories(p)...)
+	all = append(all, otherMemories(p)...)
+	if choosesWindows && !slices.ContainsFunc(servers, describe.Server.HasOwnSize) {
+		all = append(all, realisticData(p))
+	}
+	if choosesWindows && !slices.ContainsFunc(servers, func(s describe.Server) bool { return !s.AssumesFlushTime() }) {
+		all = append(all, slowerFlushes(p))
+	}
+	return all
 }
 
 // like returns an alternative that is the plan itself, for the caller to change.
-func like(p plan.Plan, role Role, input string) Alternative {
-	return Alternative{Role: role, Input: input, Servers: p.Servers(), Choices: plan.Choices{Scale: p.Scale, Estimate: p.Choices.Estimate}}
+func like(p plan.Plan, role Role, input, change string) Alternative {
+	return Alternative{Role: role, Input: input, Change: change, Servers: p.Servers(), Choices: plan.Choices{Scale: p.Scale, Estimate: p.Choices.Estimate}}
 }
 
-// SmallerScales returns the plan at half of its factor.
-func SmallerScales(p plan.Plan, role Role) []Alternative {
-	half := like(p, role, "the scale of the simulation (--duration runs at full size)")
-	half.Choices.Scale, half.Skipped = p.Scale/2, p.Scale < 2
-	if !p.Runs[0].Server.Load.Exact {
-		half.Role = Choice
-	} else if p.Scale == 4 {
-		full := half
-		full.Choices.Scale = 1
-		return []Alternative{half, full}
+// isOneRunRepeated reports whether several arms have the same plan, so that no input can make them differ.
+func isOneRunRepeated(p plan.Plan) bool {
+	return len(p.Runs) > 1 && !slices.ContainsFunc(p.Runs, func(r plan.Run) bool { return r.Plan.String() != p.Runs[0].Plan.String() })
+}
+
+// SmallerScale returns the plan at half of its factor, or at full size if that is near and
+// affordable. Two steps that are each within the tolerance could add up to more.
+func SmallerScale(p plan.Plan, role Role) Alternative {
+	a := like(p, role, "the scale of the simulation (--duration runs at full size)", "a smaller scale factor")
+	a.Choices.Scale, a.Skipped = p.Scale/2, p.Scale < 2 || isOneRunRepeated(p)
+	if p.Scale == 4 {
+		full, err := plan.Make(a.Servers, plan.Choices{Scale: 1})
+		if err == nil && full.LoadsQuickly() && full.Steady == p.Steady {
+			a.Choices.Scale = 1
+		}
 	}
-	if !slices.ContainsFunc(p.Runs, func(r plan.Run) bool { return r.Scale > 0 }) {
-		return nil
-	}
-	return []Alternative{half}
+	return a
 }
 
 // olderTables returns the plan with a longer warm-up. Tables in which every page
@@ -77,7 +93,7 @@ func olderTables(p plan.Plan) Alternative {
 		return r.Server.Grows() || max(older*l.AgeingWrites(), plan.DriftWrites(l, r.Scale)) > 1.5*warmedUp
 	}
 
-	a := like(p, Choice, "the age of the tables (set --warmup)")
+	a := like(p, Choice, "the age of the tables (set --warmup)", "older tables")
 	scale, affordable := p.ScaleForAgeing()
 	a.Choices, a.Skipped = plan.Choices{Scale: scale, Age: 1}, !affordable || !slices.ContainsFunc(p.Runs, mayDrift)
 	if p.Steady {
@@ -92,9 +108,9 @@ func olderTables(p plan.Plan) Alternative {
 // otherMemories returns the plan with half and twice the memory that the study assumed.
 // Memory matters even if the data fits, because it also limits the dirty pages.
 func otherMemories(p plan.Plan) (all []Alternative) {
-	var memory float64
+	var memory, data float64
 	for _, r := range p.Runs {
-		memory = max(memory, r.Server.Memory)
+		memory, data = max(memory, r.Server.Memory), max(data, r.Server.DataBytes)
 	}
 	if memory == 0 {
 		return nil
@@ -103,7 +119,8 @@ func otherMemories(p plan.Plan) (all []Alternative) {
 	least, most := memory/describe.PlausibleFactor, memory*describe.PlausibleFactor
 	input := fmt.Sprintf("the memory, from %s to %s (set disk.cache)", describe.FormatMemory(least), describe.FormatMemory(most))
 	for _, bytes := range []float64{least, most} {
-		a := like(p, Choice, input)
+		a := like(p, Choice, input, describe.FormatMemory(bytes)+" of memory")
+		a.Skipped = !p.Choices.Estimate && data <= describe.DirtyShare*min(bytes, memory)
 		for i, s := range a.Servers {
 			a.Servers[i] = s.WithMemory(bytes)
 		}
@@ -142,7 +159,7 @@ func AtFullLoad(own Alternative) (all []Alternative) {
 		if fixedRate {
 			settings = append(settings, faults.KV{Key: "rate", Value: "0"})
 		}
-		a := Alternative{Role: FullLoad, Input: "full load", Choices: own.Choices}
+		a := Alternative{Role: FullLoad, Input: "full load", Change: "full load", Choices: own.Choices}
 		for _, s := range own.Servers {
 			s.Plan.Steps = nil
 			a.Servers = append(a.Servers, s.With(settings...))

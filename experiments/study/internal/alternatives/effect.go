@@ -13,13 +13,19 @@ type Effect struct {
 	Noise float64 // by which one seed can move a change; 0 for a value
 }
 
-// MovesTo reports whether the effect in an alternative is another answer.
-func (e Effect) MovesTo(other stats.Estimate) bool {
-	if e.N == 0 || other.N == 0 {
+// ScaleTolerance is how far a ratio between two arms may move at a smaller scale factor.
+const ScaleTolerance = 0.1
+
+// MovesTo reports whether the effect in an alternative is another answer: it is outside the interval, and a quarter
+// away. The scale factor is the study's own device and no property of the server, so it may not move a ratio either.
+func (e Effect) MovesTo(other stats.Estimate, role Role) bool {
+	if e.N == 0 || other.N == 0 || e.N > 1 && !e.Excludes(other.Median) {
 		return false
 	}
 
 	moved := math.Abs(other.Median - e.Median)
-	matters := moved > figures.LeastMove*max(math.Abs(e.Median), math.Abs(other.Median))
-	return matters && moved > e.Noise && (e.N == 1 || e.Excludes(other.Median))
+	if isChange := e.Noise > 0; isChange && (role == Scale || role == FullLoadScale) && moved > ScaleTolerance*(100+other.Median) {
+		return true
+	}
+	return moved > e.Noise && moved > figures.LeastMove*max(math.Abs(e.Median), math.Abs(other.Median))
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"tornpage/engine/page"
 	"tornpage/experiments/study/internal/pilot"
 	"tornpage/model/estimate"
 )
@@ -66,6 +67,25 @@ func SurveyedLoad(s pilot.Survey, scale float64) Load {
 	}
 	return l
 }
+
+// grownTo predicts the load on more data. That is good enough to choose a scale factor and a window.
+func (l Load) grownTo(pages float64) Load {
+	writes := (pages - l.Pages) * page.Size / max(l.RecordBytes, 1) // that would add so much
+	l.Changed = slices.Clone(l.Changed)
+	for i, g := range l.Changed {
+		if g.Growth > 0 {
+			l.Changed[i].Pages += g.Growth * writes
+		} else if g.Pages >= fewestScaledPages {
+			l.Changed[i].Pages *= pages / max(l.Pages, g.Pages)
+		}
+	}
+
+	l.Pages = pages
+	return l
+}
+
+// Inserts reports whether some table gains pages by new rows alone.
+func (l Load) Inserts() bool { return l.Growth.Appended > 0 }
 
 // ImageBytes returns the page images that so many writing transactions log after a checkpoint.
 func (l Load) ImageBytes(writes float64) (bytes float64) {

@@ -6,14 +6,12 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
+	"strings"
 	"time"
 
 	"tornpage/engine/page"
 	"tornpage/experiments/internal/protection"
-	"tornpage/experiments/report"
 	"tornpage/faults"
-	"tornpage/internal/format"
 )
 
 // AgeKey is the setting for the number of transactions before the window.
@@ -52,6 +50,11 @@ func Servers(inputs []Input, file *Calibration, estimate bool) (servers []Server
 		if s.HasFaults() {
 			s.SetDefault("standby.promote", "on")
 		}
+		if !estimate && !s.HasOwnDuration() && !s.IsImitation() {
+			// ANALYZE comes once in many checkpoint cycles, so a window gets its share of it.
+			s.SetDefault("analyze.pages", "30000")
+			s.SetDefault("analyze.spread", "on")
+		}
 
 		var growth float64
 		s.DataBytes, growth = s.declaredSize()
@@ -79,6 +82,19 @@ func (s Server) HasOwnDuration() bool { return s.Given.Sets("duration") }
 // HasOwnWarmup reports whether the user chose the warm-up.
 func (s Server) HasOwnWarmup() bool { return s.Given.Sets("warmup") || s.Given.Sets(AgeKey) }
 
+// SizeKeys are the settings that say how much data the workloads have.
+var SizeKeys = strings.Fields("keys sysbench.tables tpcc.warehouses tpcc.items tpcc.customers ingest.preload sql.init sql.scale observed.cold.pages")
+
+// HasOwnSize reports whether the size of the data is the user's.
+func (s Server) HasOwnSize() bool {
+	return s.File != nil || slices.ContainsFunc(SizeKeys, s.Given.Sets)
+}
+
+// AssumesFlushTime reports whether the disk is one whose flush time was neither measured nor stated.
+func (s Server) AssumesFlushTime() bool {
+	return s.File == nil && s.Value("disk.profile") == "gp3" && !s.Sets("disk.sync") && !s.Sets("disk.wal.sync")
+}
+
 // StatedCycle returns the checkpoint.time that the user gave, or 0.
 func (s Server) StatedCycle() time.Duration {
 	return parse(s.Given.Lookup("checkpoint.time")).Duration("", 0, 0, faults.Never)
@@ -92,7 +108,7 @@ func (s Server) Knows(key string) bool {
 	return s.Given.Sets(key) && (s.File == nil || !slices.Contains(s.File.Assumed, key) || slices.Contains(s.Differences, key))
 }
 
-// With returns the server as if the user had stated further settings. It keeps a surveyed load.
+// With returns the server as if the user had stated further settings. It needs no new survey.
 func (s Server) With(settings ...faults.KV) Server {
 	for _, kv := range settings {
 		s.Set(kv.Key, kv.Value)
@@ -102,6 +118,8 @@ func (s Server) With(settings ...faults.KV) Server {
 	s.compareWithFile()
 	if s.Load.Exact {
 		s.Load = s.File.load(s)
+	} else if bytes, _ := s.declaredSize(); bytes > s.DataBytes {
+		s.Load, s.DataBytes = s.Load.grownTo(bytes/page.Size), bytes
 	}
 	return s
 }
@@ -146,13 +164,4 @@ func (s Server) WithMemory(bytes float64) Server {
 		s.Set("disk.cache", fmt.Sprintf("%.0f", min(bytes/page.Size-s.Number("pool.pages"), 1<<30)))
 	}
 	return s
-}
-
-// FormatMemory prints a size as postgresql.conf does, in powers of 1024.
-func FormatMemory(bytes float64) string {
-	if bytes >= 1<<30 {
-		digits, _ := strconv.ParseFloat(strconv.FormatFloat(bytes/(1<<30), 'g', 3, 64), 64)
-		return report.Number(digits) + "GiB"
-	}
-	return format.Bytes(int64(bytes))
 }

@@ -5,12 +5,15 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"time"
 
 	"tornpage/engine/page"
 	"tornpage/experiments"
 	"tornpage/experiments/internal/protection"
+	"tornpage/experiments/report"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // cache is a setting that says how much of the data stays near.
@@ -48,6 +51,7 @@ func (s Server) Divided(factor float64) Config {
 	}
 	c.divide("checkpoint.bytes", factor, 1)
 	c.divide("checkpoint.records", factor, 1)
+	c.divide("analyze.pages", factor, 1)
 
 	c.divideData(factor)
 	for _, cache := range caches {
@@ -156,4 +160,47 @@ func (c Config) declaredSize() (data, growth float64) {
 		}
 	}
 	return 0, 0 // the scenario's CheckPlan reports what is invalid
+}
+
+// SettingsForData returns the round setting that gives the workload about so many bytes of data, if there is one.
+func (c Config) SettingsForData(bytes float64) []faults.KV {
+	keys := []string{"tpcc.warehouses", "ingest.preload", "keys"}
+	key := keys[max(slices.IndexFunc(keys, c.Has), 0)]
+
+	// The size is not quite proportional to the setting.
+	n, size := max(c.Number(key), 1), 0.0
+	for range 4 {
+		c.Set(key, fmt.Sprintf("%.0f", n))
+		size, _ = c.declaredSize()
+		n = max(Round(n*bytes/max(size, 1), 1), 1)
+	}
+
+	if size < bytes/2 || size > 2*bytes {
+		return nil
+	}
+	return []faults.KV{{Key: key, Value: c.Value(key)}}
+}
+
+// FormatData prints the size of tables and indexes, which is known to about two digits.
+func FormatData(bytes float64) string {
+	value, unit := Round(bytes, 2)/1000, 0
+	units := []string{"kB", "MB", "GB", "TB"}
+	for ; value >= 1000 && unit < len(units)-1; unit++ {
+		value /= 1000
+	}
+	return report.Number(Round(value, 2)) + " " + units[unit]
+}
+
+// FormatMemory prints a size as postgresql.conf does, in powers of 1024.
+func FormatMemory(bytes float64) string {
+	if bytes >= 1<<30 {
+		return report.Number(Round(bytes/(1<<30), 3)) + "GiB"
+	}
+	return format.Bytes(int64(bytes))
+}
+
+// Round keeps so many significant digits.
+func Round(v float64, digits int) float64 {
+	v, _ = strconv.ParseFloat(strconv.FormatFloat(v, 'g', digits, 64), 64)
+	return v
 }

@@ -35,8 +35,9 @@ const (
 // Point is the part of one run's results that this stage needs.
 type Point struct {
 	Metrics    map[string]float64
-	Images     Correction // that Metrics include
-	WALDiffers []string   // why PostgreSQL would write another volume of WAL
+	WALCopies  map[string]float64 // see Copies
+	Images     Correction         // that Metrics include
+	WALDiffers []string           // why PostgreSQL would write another volume of WAL
 	Series     []Sample
 
 	// Average active sessions by wait event. One that queued for a row lock counts for what its holder waited for.
@@ -56,11 +57,7 @@ type Sample struct {
 // ForServer returns the figures of the server that a run stands for. aged is the server's
 // load after the warm-up, and is read only if NeedsExtrapolation.
 func ForServer(r plan.Run, p Point, aged describe.Load) Point {
-	if NeedsExtrapolation(r, p) {
-		p.Images = extrapolate(r, p, aged)
-	} else {
-		p.Images = discountSmallTables(r, p)
-	}
+	p.Images = correctImages(r, p, aged)
 	p.Metrics = p.withImages(p.Images.Bytes)
 
 	// These grow with the checkpoint distance. Storage that applies WAL itself recovers as fast at any size.
@@ -69,8 +66,18 @@ func ForServer(r plan.Run, p Point, aged describe.Load) Point {
 		scaled = append(scaled, Recovery)
 	}
 	for _, key := range scaled {
-		if _, ok := p.Metrics[key]; ok {
+		if p.has(key) {
 			p.Metrics[key] *= max(r.Scale, 1)
+		}
+	}
+
+	// Less WAL makes a cycle that ends at a size last longer, and any other one smaller.
+	if wal := p.Metrics[WALBytes]; p.has(CheckpointDistance) && p.Images.Bytes != 0 && !r.Partial {
+		share, limit := wal/(wal-p.Images.Bytes), float64(r.Server.Size("checkpoint.bytes"))/(1<<20)
+		if limit > 0 && p.Metrics[CheckpointDistance] >= 0.9*limit {
+			p.Metrics[CheckpointInterval] /= share
+		} else {
+			p.Metrics[CheckpointDistance] *= share
 		}
 	}
 	return p

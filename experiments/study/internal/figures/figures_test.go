@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/model/estimate"
+	"tornpage/sim"
 )
 
 func runOf(t *testing.T, settings string, l describe.Load) plan.Run {
@@ -34,7 +35,9 @@ func TestImagesAreExtrapolatedToTheWholeCycle(t *testing.T) {
 
 func TestUpperBoundOfImagesWithholdsWhatCarriesThem(t *testing.T) {
 	p := Point{Metrics: map[string]float64{NetworkBytes: 1000, DiskBytes: 9000}, Images: Correction{Bytes: 100, More: 400}}
-	require.Equal(t, map[string]string{NetworkBytes: PartialCycle}, Withheld([]Arm{{Points: []Point{p}, Extrapolated: true}}))
+	withheld := Withheld([]Arm{{Points: []Point{p}}})
+	require.Contains(t, withheld, NetworkBytes)
+	require.NotContains(t, withheld, DiskBytes)
 }
 
 // Ten hot pages cost 800 bytes per transaction in a cycle of 100, but only 100 bytes in the real one of 800.
@@ -43,6 +46,13 @@ func TestSmallTablesDoNotCountForEachShortCycle(t *testing.T) {
 	r := runOf(t, "", l)
 	r.Scale = 8
 
-	raw := Point{Metrics: map[string]float64{Throughput: 80, CheckpointInterval: 1.25, WALBytes: 9000, ImageBytes: 8500}}
-	require.InDelta(t, 9000-700, ForServer(r, raw, l).Metrics[WALBytes], 1)
+	// A writer and its standby each store the WAL, and one link carries it.
+	copies := Copies(&experiments.Measurement{WALBytes: 9000, ImageBytes: 8500, DiskWrites: map[string]uint64{"db": 15_000, "standby": 15_000},
+		Traffic: []sim.Traffic{{From: "db", To: "standby", Bytes: 9100}, {From: "standby", To: "db", Bytes: 200}}})
+	raw := Point{WALCopies: copies, Metrics: map[string]float64{Throughput: 80, CheckpointInterval: 1.25, CheckpointDistance: 0.9,
+		WALBytes: 9000, ImageBytes: 8500, DiskBytes: 30_000, DeviceBytes: 31_000, NetworkBytes: 9300, WriterBytes: 9100}}
+
+	require.InDeltaMapValues(t, map[string]float64{Throughput: 80, CheckpointInterval: 10, CheckpointDistance: 6.64,
+		WALBytes: 8300, ImageBytes: 7800, DiskBytes: 28_600, DeviceBytes: 29_600, NetworkBytes: 8600, WriterBytes: 8400},
+		ForServer(r, raw, l).Metrics, 0.01)
 }

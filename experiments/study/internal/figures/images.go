@@ -3,6 +3,8 @@ package figures
 import (
 	"maps"
 
+	"tornpage/experiments"
+	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"
 )
@@ -22,12 +24,40 @@ func NeedsExtrapolation(r plan.Run, p Point) bool {
 	return r.Partial && committed && p.Metrics[Checkpoints] < ManyCycles
 }
 
-// withImages returns the metrics with so many more bytes of page images per transaction.
+// Copies returns how often a byte of WAL counts in each metric that carries it. A server
+// or a link is taken to have one copy if it wrote or sent at least about as much as the WAL.
+func Copies(m *experiments.Measurement) map[string]float64 {
+	copies := map[string]float64{}
+	count := func(bytes uint64, keys ...string) {
+		for _, key := range keys {
+			if m.ImageBytes > 0 && float64(bytes) >= 0.9*float64(m.WALBytes) {
+				copies[key]++
+			}
+		}
+	}
+
+	for _, written := range m.DiskWrites {
+		count(written, DiskBytes, DeviceBytes)
+	}
+	for _, link := range m.Traffic {
+		if count(link.Bytes, NetworkBytes); link.From == scenario.WriterName {
+			count(link.Bytes, WriterBytes)
+		}
+	}
+	return copies
+}
+
+// withImages returns the metrics with so many more bytes of page images per transaction in the WAL, and in all that carry it.
 func (p Point) withImages(bytes float64) map[string]float64 {
 	metrics := maps.Clone(p.Metrics)
-	if bytes != 0 {
-		metrics[ImageBytes] += bytes
-		metrics[WALBytes] += bytes
+	if bytes == 0 {
+		return metrics
+	}
+
+	metrics[ImageBytes] += bytes
+	metrics[WALBytes] += bytes
+	for key, copies := range p.WALCopies {
+		metrics[key] = max(metrics[key]+copies*bytes, 0)
 	}
 	return metrics
 }
@@ -37,12 +67,25 @@ func (p Point) AtBounds() [2]map[string]float64 {
 	return [2]map[string]float64{p.withImages(-p.Images.Fewer), p.withImages(p.Images.More)}
 }
 
-// extrapolate replaces the images of a part of a checkpoint cycle with their average over a whole one:
+// correctImages returns how the images of a real checkpoint cycle differ from those of a run:
 // n transactions log P * (1 - exp(-t*n/P)) images of a group of P pages that each changes t times.
 //
-// The pages that tables gain after the survey can only be bounded. Their images depend
+// A run of whole cycles differs only in the tables that were not scaled down. Each of its short cycles logs
+// as many images of those as a real one does. After a part of a cycle, the formula replaces all images.
+//
+// The pages that tables gain after a survey can only be bounded. Their images depend
 // on when vacuum runs and on what it frees, which a part of a cycle does not show.
-func extrapolate(r plan.Run, p Point, l describe.Load) Correction {
+func correctImages(r plan.Run, p Point, l describe.Load) Correction {
+	if !NeedsExtrapolation(r, p) {
+		writes := p.Metrics[Throughput] * l.WriteShare * p.Metrics[CheckpointInterval]
+		if r.Scale <= 1 || writes == 0 {
+			return Correction{}
+		}
+		l.Changed = l.Unscaled
+		surplus := (l.ImageBytes(writes) - l.ImageBytes(writes*r.Scale)/r.Scale) / writes * l.WriteShare
+		return Correction{Bytes: -min(surplus, p.Metrics[ImageBytes])}
+	}
+
 	l.RecordBytes = (p.Metrics[WALBytes] - p.Metrics[ImageBytes]) / l.WriteShare
 	if !r.HasFaults() { // a fault is only a moment of a real cycle
 		l.Rate = p.Metrics[Throughput] * l.WriteShare
@@ -54,33 +97,20 @@ func extrapolate(r plan.Run, p Point, l describe.Load) Correction {
 		return Correction{}
 	}
 
-	added := l.Growth
-	if !s.LogsHints() { // only vacuum returns to an appended page, to set its hint bits
+	added, nap := l.Growth, s.Duration("vacuum.nap")
+	if !s.LogsHints() || nap == 0 { // only vacuum returns to an appended page, to set its hint bits
 		added.Appended = 0
 	}
 
 	// If vacuum runs after every nap, only the pages of the last nap change again after a checkpoint.
-	likely := (added.Updated + added.Appended) * min(s.Duration("vacuum.nap").Seconds()*l.Rate/cycle, 1)
+	likely := added.Updated + added.Appended
+	if nap > 0 {
+		likely *= min(nap.Seconds()*l.Rate/cycle, 1)
+	}
 
 	// At worst, nothing slows the growth, and each page of an index or an updated table changes in every cycle.
 	most := (added.Updated+added.Indexes)*l.CyclesOfGrowth + added.Appended
 
 	images := (l.ImageBytes(cycle)/cycle + likely) * l.WriteShare
 	return Correction{Bytes: images - p.Metrics[ImageBytes], Fewer: likely * l.WriteShare, More: (most - likely) * l.WriteShare}
-}
-
-// discountSmallTables removes the surplus images of tables that were not scaled down.
-// Each short cycle logs as many images of them as a real one does.
-func discountSmallTables(r plan.Run, p Point) Correction {
-	l := r.Server.Load
-	writes := p.Metrics[Throughput] * l.WriteShare * p.Metrics[CheckpointInterval]
-	if r.Scale <= 1 || r.Partial || writes == 0 || writes >= 1000 {
-		return Correction{}
-	}
-
-	var surplus float64
-	for _, g := range l.Unscaled {
-		surplus += g.ImageBytes * (g.Distinct(writes) - g.Distinct(writes*r.Scale)/r.Scale)
-	}
-	return Correction{Bytes: -min(surplus/writes*l.WriteShare, p.Metrics[ImageBytes])}
 }

@@ -23,7 +23,7 @@ const GrowthInput = "how far the tables grow between vacuums"
 const LeastMove = 0.25
 
 // walCarriers are the keys of the metrics that include the WAL.
-var walCarriers = []string{NetworkBytes, DiskBytes, DeviceBytes}
+var walCarriers = []string{NetworkBytes, WriterBytes, DiskBytes, DeviceBytes}
 
 // Arm is the points of one run, with all seeds.
 type Arm struct {
@@ -53,7 +53,7 @@ func Withheld(arms []Arm) map[string]string {
 	withhold(PartialCycle, func(a Arm, _ Point) bool { return a.Extrapolated }, Recovery, DiskSpace)
 	withhold("it depends on "+GrowthInput, hasUncertainImages, ImageBytes)
 	for _, key := range walCarriers {
-		withhold(PartialCycle, func(a Arm, p Point) bool { return a.Extrapolated && p.misstates(key) }, key)
+		withhold("too much of it is page images that the study had to correct", func(_ Arm, p Point) bool { return p.restsOnCorrection(key) }, key)
 	}
 	withhold("WAL segments and other files of a fixed size were not scaled down", func(a Arm, _ Point) bool { return a.Run.Scale > 1 }, DiskSpace)
 	return reasons
@@ -94,9 +94,11 @@ func hasUncertainImages(_ Arm, p Point) bool {
 	return max(p.Images.Fewer, p.Images.More) > LeastMove*p.Metrics[ImageBytes]
 }
 
-// misstates reports whether the correction of page images is much of a metric, or would be at its upper bound.
-func (p Point) misstates(key string) bool {
+// restsOnCorrection reports whether the correction of page images is much of a metric that carries them, or would be
+// at its upper bound. The number of copies is only an estimate, and images also change what else is written.
+func (p Point) restsOnCorrection(key string) bool {
 	const tolerance = 0.15
-	value, mostAdded := p.Metrics[key], p.Images.Bytes+p.Images.More
-	return value > 0 && (math.Abs(p.Images.Bytes) > tolerance*value || mostAdded > LeastMove*(value+mostAdded))
+	copies := max(p.WALCopies[key], 1)
+	measured, mostAdded := p.Metrics[key]-p.WALCopies[key]*p.Images.Bytes, copies*(p.Images.Bytes+p.Images.More)
+	return measured > 0 && (copies*math.Abs(p.Images.Bytes) > tolerance*measured || mostAdded > LeastMove*(measured+mostAdded))
 }

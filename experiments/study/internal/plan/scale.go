@@ -60,6 +60,11 @@ func raiseScale(servers []describe.Server, tooLarge func(s describe.Server, scal
 	return scale
 }
 
+// LoadsQuickly reports whether the data of all runs is within its limit.
+func (p Plan) LoadsQuickly() bool {
+	return all(p.Servers(), func(s describe.Server) bool { return s.Load.Pages/p.Scale <= mostScaledPages })
+}
+
 // ScaleForAgeing returns the smallest factor, from the plan's own on, at which the tables can be aged.
 func (p Plan) ScaleForAgeing() (scale float64, ok bool) {
 	servers := p.Servers()
