@@ -17,9 +17,6 @@ import (
 	"tornpage/faults"
 )
 
-// knownCases is the number of cases, at the start of the file, whose result was known before they were predicted.
-const knownCases = 2
-
 // settingColumns are the columns that a study accepts as settings.
 var settingColumns = []string{"keys", "rate", "shared_buffers", "checkpoint_timeout", "fpw", "wal_compression", "checksums"}
 
@@ -79,8 +76,9 @@ func (s server) simulate(ctx context.Context, job compare.Job) (*study.Arm, erro
 }
 
 // Comparisons simulates the cases that the job selects, and returns their errors.
+// None counts as blind, because the model has changed since the servers were measured.
 func Comparisons(ctx context.Context, job compare.Job) (list []validated.Comparison, err error) {
-	for i, s := range readServers() {
+	for _, s := range readServers() {
 		r := s.config
 		name := fmt.Sprintf("%s %s max_wal_size=%s", r.Text("workload"), s.settings(), r.Text("max_wal_size"))
 		if !job.Selects(name) {
@@ -92,7 +90,7 @@ func Comparisons(ctx context.Context, job compare.Job) (list []validated.Compari
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		list = append(list, validated.Comparison{
-			Experiment: "paced", Case: name, Server: "PostgreSQL", Blind: i >= knownCases,
+			Experiment: "paced", Case: name, Server: "PostgreSQL",
 			Design: "local", Workload: r.Text("workload"), Layout: "shared", Clients: 1,
 			FullPageWrites: r.On("fpw"), Compression: r.Text("wal_compression"),
 			Bottleneck: arm.Bottleneck, Throughput: r.Float("rate"), Scale: arm.Scale,
