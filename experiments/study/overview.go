@@ -21,6 +21,11 @@ func (r *Result) overview() *report.Overview {
 	o.Findings = slices.DeleteFunc(o.Findings, func(s string) bool { return s == o.Sentence || strings.EqualFold(s, "Risk: "+o.Risk) })
 	o.Findings = withoutEmpty([]string{r.DescribeServer()}, o.Findings)
 	o.Warnings = r.Warnings
+	for _, b := range r.assumptions {
+		if i, _ := r.mostMoved(r.Arms, b); i >= 0 {
+			o.Sentence += " That depends on " + b.Input + "."
+		}
+	}
 
 	if len(r.Arms) > 1 && !r.isUnreliable() {
 		o.ChartTitle = "What each arm gains and pays, compared with " + r.Arms[0].Name
