@@ -27,8 +27,8 @@
 // of Run. The code before that call, including TestMain, thus also runs inside the simulator,
 // where it has no real files or network.
 //
-// It needs Linux on amd64 or arm64, and a supported series of Go. Elsewhere the test is skipped,
-// or fails if the environment variable TORNPAGE_REQUIRE is 1.
+// It needs Linux on amd64 or arm64; elsewhere the test is skipped. With an unsupported series of Go it fails.
+// The environment variable TORNPAGE_REQUIRE makes it fail (1) or skip (0) in both cases.
 //
 // # Design decisions
 //

@@ -88,8 +88,8 @@ func prepare(t testing.TB, s Scenario, scripted bool) (x *simulation, done func(
 	if err = x.build(t); err == nil {
 		err = x.findAssertionMarks(t.Context())
 	}
-	if _, ok := errors.AsType[overlay.UnsupportedError](err); ok {
-		skipUnsupported(t, err)
+	if unsupported, ok := errors.AsType[overlay.UnsupportedError](err); ok {
+		skipUnsupported(t, err, unsupported.Kernel)
 	} else if err != nil {
 		t.Fatalf("plaingo: %v", err)
 	}

@@ -148,7 +148,11 @@ func TestUnsupportedGoSkipsUnlessRequired(t *testing.T) {
 	built.Unlock()
 	t.Cleanup(func() { built.toolchain, built.executables = toolchain, executables })
 	t.Setenv("GOEXPERIMENT", "arenas")
-	for required, want := range map[string]string{"": "^plaingo: skipped .*GOEXPERIMENT=arenas", "1": "^failed: .*GOEXPERIMENT=arenas"} {
+	for required, want := range map[string]string{
+		"0": "^plaingo: skipped .*GOEXPERIMENT=arenas",
+		"":  "^failed: .*GOEXPERIMENT=arenas.*\nSet TORNPAGE_REQUIRE=0 to skip",
+		"1": "^failed: .*GOEXPERIMENT=arenas",
+	} {
 		t.Setenv(requireVariable, required)
 		e := &ending{TB: t}
 		var wg sync.WaitGroup

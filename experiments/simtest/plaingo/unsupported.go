@@ -25,5 +25,5 @@ func survey(t testing.TB, s Scenario, _ time.Duration, _ []string) SurveyResult 
 func runTest(t testing.TB, _ Scenario, _ *string) {
 	t.Helper()
 	skipUnsupported(t, fmt.Errorf("the simulator needs linux/amd64 or linux/arm64, and this is %s/%s. Run the test in a Linux container",
-		runtime.GOOS, runtime.GOARCH))
+		runtime.GOOS, runtime.GOARCH), true)
 }

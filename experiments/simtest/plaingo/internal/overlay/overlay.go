@@ -42,7 +42,10 @@ type Toolchain struct {
 }
 
 // UnsupportedError says why the simulator cannot work with this Go release or this kernel.
-type UnsupportedError struct{ error }
+type UnsupportedError struct {
+	error
+	Kernel bool // no other Go release would help
+}
 
 // portingVariable names a release to accept although it is not verified.
 const portingVariable = "TORNPAGE_PORTING"
@@ -58,13 +61,13 @@ func Open(ctx context.Context) (*Toolchain, error) {
 		return nil, fmt.Errorf("the go command is needed to build the servers: %w", err)
 	}
 	if err := checkRelease(env.GOVERSION, env.GOEXPERIMENT); err != nil {
-		return nil, UnsupportedError{err}
+		return nil, UnsupportedError{error: err}
 	} else if size := os.Getpagesize(); size != wire.PageSize {
-		return nil, UnsupportedError{fmt.Errorf("the simulator needs memory pages of %d bytes, but this kernel's have %d", wire.PageSize, size)}
+		return nil, UnsupportedError{fmt.Errorf("the simulator needs memory pages of %d bytes, but this kernel's have %d", wire.PageSize, size), true}
 	}
 	files, err := editedFiles(os.DirFS(filepath.Join(env.GOROOT, "src")), env.GOVERSION)
 	if err != nil {
-		return nil, UnsupportedError{fmt.Errorf("the edits of the Go runtime do not fit %s in %s:\n%w\n%s",
+		return nil, UnsupportedError{error: fmt.Errorf("the edits of the Go runtime do not fit %s in %s:\n%w\n%s",
 			env.GOVERSION, env.GOROOT, err, Advice(env.GOVERSION))}
 	}
 	cache, err := os.UserCacheDir()
