@@ -14,7 +14,7 @@ jobs:
     outputs:
       steps: ${{ steps.list.outputs.steps }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - id: list
         run: echo "steps=$(.ci/soak --list-all | jq -cnR '[inputs]')" >>"$GITHUB_OUTPUT"
 
@@ -27,13 +27,13 @@ jobs:
       matrix:
         step: ${{ fromJSON(needs.list.outputs.steps) }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the examples of earlier releases are run
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: sudo apt-get update && sudo apt-get install -y postgresql mariadb-server sqlite3 sysbench fuse3 xfsprogs btrfs-progs
+      - run: sudo apt-get update && sudo apt-get install -y postgresql mariadb-server redis-server sqlite3 sysbench fuse3 xfsprogs btrfs-progs
       # Some steps mount loop devices. Each has a machine to itself, so the budgets are larger than the defaults.
       - run: sudo env "PATH=$PATH" SOAK_TIME=30s SOAK_CASES=1000 SOAK_CONTRACT_SEEDS=100 .ci/soak "$STEP" | tee soak.log
         shell: bash # which sets pipefail
@@ -44,7 +44,7 @@ jobs:
       - name: Collect the log and the failing inputs
         if: failure()
         run: sudo git -c safe.directory="$PWD" ls-files -z --others | sudo tar -cz --null -T - -f "$RUNNER_TEMP/failures.tar.gz"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: failure()
         with:
           name: soak-${{ matrix.step }}
