@@ -141,7 +141,7 @@ func (e *ending) Fatalf(format string, a ...any) {
 	runtime.Goexit()
 }
 
-func TestUnsupportedGoSkipsUnlessRequired(t *testing.T) {
+func TestUnsupportedGoFailsUnlessAskedToSkip(t *testing.T) {
 	built.Lock()
 	toolchain, executables := built.toolchain, built.executables
 	built.toolchain = nil
