@@ -19,7 +19,7 @@ import (
 
 type gradeFlags struct {
 	labs.Options
-	lab, results, plans string
+	lab, results, plans, csv string
 }
 
 const (
@@ -31,19 +31,28 @@ func labGradeCommand(a *app.App) *cobra.Command {
 	var f gradeFlags
 	c := &cobra.Command{
 		Use:   "grade DIR",
-		Short: "Grade a submission on hidden seeds and write Gradescope JSON",
+		Short: "Grade a submission or a whole class on hidden seeds",
 		Long: `Grades the Go files in DIR with the checkout's tests, on seeds derived from the
 secret. The submission's tests and go.mod are ignored. The exit code is 0
 whenever a grade was produced, whatever the score.
 
+If DIR has no Go files but several subfolders, each subfolder is one student's
+submission, and the result is a table. --csv always gives that table. Without
+--csv, --results always grades DIR as one submission, as an autograder needs.
+For a class, --results holds every student's results, --plans gets a folder for
+each student, and --lab defaults to the lab that most submissions name. Ctrl-C
+keeps the finished rows.
+
 Grading runs student code: use a sandbox.`,
-		Example: "  tornpage lab grade submission --lab durable-log --secret S --results results.json",
-		Args:    app.Exactly(1, "a submission's directory"),
-		RunE:    func(c *cobra.Command, args []string) error { return gradeLab(a, c, args[0], f) },
+		Example: `  tornpage lab grade submission --lab durable-log --secret S --results results.json
+  tornpage lab grade submissions --lab durable-log --secret S --csv grades.csv`,
+		Args: app.Exactly(1, "a submission's directory"),
+		RunE: func(c *cobra.Command, args []string) error { return gradeLab(a, c, args[0], f) },
 	}
 	c.Flags().StringVar(&f.Secret, "secret", "", "text from which the seeds are derived (default: $TORNPAGE_LAB_SECRET)")
 	c.Flags().StringVar(&f.lab, "lab", "", "the lab that was assigned (default: the one that the submission names)")
 	c.Flags().StringVar(&f.results, "results", "", "write Gradescope JSON to this `file`; --json prints it")
+	c.Flags().StringVar(&f.csv, "csv", "", "write a table with a row for each student to this `file`")
 	c.Flags().StringVar(&f.plans, "plans", "", "write the plans of failing runs to this `directory`")
 	c.Flags().StringVar(&f.PrivateTests, "private", "", privateUsage)
 	c.Flags().DurationVar(&f.Timeout, "timeout", labs.DefaultTimeout, "time limit of each part")
@@ -57,11 +66,20 @@ func gradeLab(a *app.App, c *cobra.Command, dir string, f gradeFlags) error {
 	if f.Timeout <= 0 {
 		return app.Usage(errors.New("--timeout must be positive"), "try: --timeout 30s")
 	}
-	if _, err := os.ReadDir(dir); err != nil {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
 		return app.Usage(err, "name the directory that holds the submission's Go files")
 	}
+
+	class, ambiguous := readRoster(dir, entries, f)
+	if ambiguous {
+		a.Warn("grading %s as one submission; to grade its subfolders as a class, add --csv FILE", displayName(dir))
+	}
+
 	lab, err := labs.Find(f.lab)
-	if f.lab == "" {
+	if f.lab == "" && class != nil {
+		lab, err = class.assignedLab()
+	} else if f.lab == "" {
 		lab, err = labs.Identify(dir)
 	}
 	if err != nil {
@@ -74,6 +92,10 @@ func gradeLab(a *app.App, c *cobra.Command, dir string, f gradeFlags) error {
 	if err != nil {
 		return err
 	}
+	if class != nil {
+		return gradeClass(a, c, course, lab, class, f)
+	}
+
 	step, done := a.Progress(uint64(len(lab.Parts)), "parts")
 	f.Progress = step
 	grade, err := course.Grade(c.Context(), lab, dir, f.Options)
@@ -99,25 +121,38 @@ func gradeLab(a *app.App, c *cobra.Command, dir string, f gradeFlags) error {
 }
 
 func (f gradeFlags) save(grade *labs.Grade) error {
+	if err := savePlans(f.plans, grade); err != nil {
+		return err
+	}
+	return saveJSON(f.results, grade)
+}
+
+// savePlans writes the plans of failing runs into dir, unless that is "".
+func savePlans(dir string, grade *labs.Grade) error {
 	for _, part := range grade.Tests {
-		if f.plans == "" || part.Plan == "" {
+		if dir == "" || part.Plan == "" {
 			continue
 		}
-		if err := os.MkdirAll(f.plans, 0o755); err != nil {
+		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err
 		}
-		if err := outfile.WriteBytes(filepath.Join(f.plans, part.Name+".plan"), []byte(part.Plan)); err != nil {
+		if err := outfile.WriteBytes(filepath.Join(dir, part.Name+".plan"), []byte(part.Plan)); err != nil {
 			return err
 		}
 	}
-	if f.results == "" {
+	return nil
+}
+
+// saveJSON writes results to file, unless that is "".
+func saveJSON(file string, results any) error {
+	if file == "" {
 		return nil
 	}
-	text, err := json.MarshalIndent(grade, "", "  ")
+	text, err := json.MarshalIndent(results, "", "  ")
 	if err != nil {
 		return err
 	}
-	return outfile.WriteBytes(f.results, append(text, '\n'))
+	return outfile.WriteBytes(file, append(text, '\n'))
 }
 
 func labVerifyCommand(a *app.App) *cobra.Command {
