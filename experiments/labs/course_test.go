@@ -107,10 +107,12 @@ func TestStartGivesNoSolutionAway(t *testing.T) {
 		require.Equal(t, skeleton, sources)
 		_, err = os.Stat(filepath.Join(dir, tornpageCopy, "experiments/labs/recordlog"))
 		require.Equal(t, hasLog, err == nil)
+		answers := modelAnswers(t, course)
 		require.NoError(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
 			if err == nil && !entry.IsDir() {
 				data, err := os.ReadFile(filepath.Join(dir, name))
 				require.NoError(t, err)
+				requireNoAnswers(t, answers, name, string(data))
 				require.False(t, bytes.Contains(data, []byte("testdata/solutions")), name)
 				require.False(t, strings.Contains(name, "/") && bytes.Contains(data, []byte("package lab\n")), name)
 			}

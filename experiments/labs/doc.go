@@ -21,8 +21,8 @@
 //	- return l.file.Sync()
 //	+ return nil
 //
-// Then write docs/labs/NAME.md and three hints. Run go test ./experiments/labs, rebuild, and
-// run lab verify NAME with several secrets.
+// Then write docs/labs/NAME.md, three hints, and model answers in testdata/solutions/RUBRIC.md.
+// Run go test ./experiments/labs, rebuild, and run lab verify NAME with several secrets.
 //
 // # Design decisions
 //
