@@ -30,10 +30,11 @@ func (q *queue) fit(asked Options) (diskBytes int64, err error) {
 		largest = max(largest, need.Memory)
 	}
 
-	for _, b := range q.study.derived {
-		if len(q.surveyTasks()) > 0 {
-			break
-		}
+	derived := q.study.derived
+	if len(q.surveyTasks()) > 0 {
+		derived = nil
+	}
+	for _, b := range derived {
 		need, err := q.estimateFootprints(b, limit)
 		if disk := need.LoadDisk + need.RunDisk; err == nil && disk > 0 {
 			err = tempfile.Check(disk)
@@ -52,12 +53,12 @@ func (q *queue) fit(asked Options) (diskBytes int64, err error) {
 
 // estimateFootprints gives each arm of a batch its footprint, and returns that with the most memory.
 func (q *queue) estimateFootprints(b *batch, limit int64) (experiments.Footprint, error) {
+	if b.Choices.Estimate {
+		return experiments.Footprint{}, nil
+	}
+
 	largest := &Arm{}
 	for _, a := range b.arms {
-		if b.Choices.Estimate {
-			break
-		}
-
 		var err error
 		a.footprint, err = a.run.Scenario.EstimateFootprint(a.run.Plan, experiments.Options{Datasets: q.Datasets, DiskMemory: q.DiskMemory})
 		if err != nil {
