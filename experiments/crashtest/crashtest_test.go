@@ -230,6 +230,25 @@ func TestRetriedSync(t *testing.T) {
 	require.Contains(t, crashtest.ExpectFailure(t, test, "config holds").String(), "a sync of tmp failed with EIO")
 }
 
+// The failure of one sync reaches each File that was open, once.
+func TestSyncErrorReachesEachOpenFile(t *testing.T) {
+	var failed []bool
+	test := saveConfig(safeSave)
+	test.Fail = "sync:EIO:1"
+	workload := test.Workload
+	test.Workload = func(fsys *crashtest.FS) error {
+		first, _ := fsys.Open("config")
+		second, _ := fsys.Open("config")
+		if first.Sync() != nil {
+			failed = []bool{first.Sync() != nil, fsys.Sync("config") != nil, second.Sync() != nil, second.Sync() != nil}
+		}
+		return workload(fsys)
+	}
+
+	crashtest.Run(t, test)
+	require.Equal(t, []bool{false, false, true, false}, failed)
+}
+
 func TestCrashedRecoveryIsSavedAndReplayed(t *testing.T) {
 	t.Chdir(t.TempDir())
 	test := saveConfig(safeSave)

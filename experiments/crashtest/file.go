@@ -21,6 +21,8 @@ type File struct {
 	offset     int64
 	lastListed string // the last name that ReadDir returned
 	closed     bool
+
+	seenSyncErrors int // the part of FS.syncErrors that this File has reported, or that came before it
 }
 
 // withLock calls do unless the file is closed, and wraps its error.
@@ -128,7 +130,7 @@ func (f *File) write(b []byte, offset int64) (int, error) {
 		return 0, err
 	}
 	if f.flag&os.O_SYNC != 0 {
-		return len(b), f.fs.attempt(crash.Op{Kind: crash.OpSync, Path: crash.Name(f.name), Inode: f.id, Offset: offset, Length: int64(len(b))})
+		return len(b), f.syncRange(offset, int64(len(b)))
 	}
 	return len(b), nil
 }
@@ -167,8 +169,24 @@ func (f *File) Truncate(size int64) error {
 // Sync makes a file's data and size durable, or a directory's entries.
 func (f *File) Sync() error { return f.withLock("sync", f.sync) }
 
-func (f *File) sync() error {
-	return f.fs.attempt(crash.Op{Kind: crash.OpSync, Path: crash.Name(f.name), Inode: f.id})
+func (f *File) sync() error { return f.syncRange(0, 0) }
+
+// syncRange syncs the whole file if length is 0. As on Linux, each File that is open when a sync
+// of a regular file fails reports that error once.
+func (f *File) syncRange(offset, length int64) error {
+	o := crash.Op{Kind: crash.OpSync, Path: crash.Name(f.name), Inode: f.id, Offset: offset, Length: length}
+	if r := f.fs.recorder; r != nil && f.seenSyncErrors < f.fs.syncErrors[f.id] {
+		f.seenSyncErrors, o.Failed = f.fs.syncErrors[f.id], true
+		f.fs.execute(o)
+		return r.injector.Errno
+	}
+
+	err := f.fs.attempt(o)
+	if err != nil && !f.fs.state.IsDir(f.id) {
+		f.fs.syncErrors[f.id]++
+		f.seenSyncErrors++
+	}
+	return err
 }
 
 // Stat describes the file.

@@ -26,6 +26,8 @@ type FS struct {
 	recorder *recorder // nil in a crash image
 	real     bool      // its permissions come from real files
 	locked   sync.Map  // from an inode to the *File that holds its lock
+
+	syncErrors map[crash.InodeID]int // the number of failed syncs of each file; nil in a crash image
 }
 
 // Ack records a promise to the user, such as a commit that has returned. The check
@@ -130,7 +132,7 @@ func (f *FS) OpenFile(name string, flag int, perm fs.FileMode) (file *File, err 
 		case flag&os.O_TRUNC != 0 && f.state.Inode(id).Size > 0:
 			f.execute(crash.Op{Kind: crash.OpTruncate, Path: crash.Name(name), Inode: id})
 		}
-		file = &File{fs: f, name: name, id: id, flag: flag}
+		file = &File{fs: f, name: name, id: id, flag: flag, seenSyncErrors: f.syncErrors[id]}
 		return nil
 	})
 	return file, err

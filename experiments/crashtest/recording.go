@@ -103,7 +103,7 @@ type recorder struct {
 }
 
 func newRecordingFS(b *crash.Builder) *FS {
-	return &FS{state: b.State, recorder: &recorder{Builder: b, sites: map[callStack]string{}}}
+	return &FS{state: b.State, syncErrors: map[crash.InodeID]int{}, recorder: &recorder{Builder: b, sites: map[callStack]string{}}}
 }
 
 // recordCall calls a function and ends the recording.

@@ -212,10 +212,11 @@ func (r *recorder) wrote(c *call, fd uint64, source offsetSource, f *os.File, o 
 	}
 	o.Kind, o.Data, o.Length, o.Direct, o.Atomic, o.Failed = crash.OpSync, nil, n, false, false, false
 	o.DataOnly = flags&unix.O_SYNC != unix.O_SYNC
-	if !r.Injector.Fails(r.Builder, o) {
-		r.Add(o)
-	} else {
+	if r.Injector.Fails(r.Builder, o) {
 		_ = setResult(c.tid, r.Injector.Errno)
+		r.spreadSyncError(c, fd)
+	} else if !r.reportSyncError(c, fd, o) {
+		r.Add(o)
 	}
 }
 
@@ -302,11 +303,21 @@ func (r *recorder) sync(c *call, ops ...crash.Op) *action {
 		ops[i].Site, ops[i].Process, ops[i].Stack = c.site, c.process, c.stack
 		ops[i].DataOnly = c.number == unix.SYS_FDATASYNC || c.number == unix.SYS_MSYNC
 	}
+
+	hasDescriptor := c.number == unix.SYS_FSYNC || c.number == unix.SYS_FDATASYNC
 	if ops[0].Inode != 0 && r.Injector.Fails(r.Builder, ops[0]) {
+		if hasDescriptor {
+			r.spreadSyncError(c, c.args[0])
+		}
 		return &action{errno: r.Injector.Errno}
 	}
+
 	began := len(r.Ops)
 	return &action{concurrent: true, finish: func(result int64) {
+		// Linux looks for an error at the end of the call, so one from a concurrent sync counts.
+		if result == 0 && hasDescriptor && r.reportSyncError(c, c.args[0], ops[0]) {
+			return
+		}
 		for _, o := range ops {
 			if o.Overlap = len(r.Ops) - began; result == 0 {
 				r.Add(o)
@@ -339,6 +350,10 @@ func (r *recorder) syncFileRange(c *call) *action {
 	o.Starts = flags&unix.SYNC_FILE_RANGE_WRITE != 0
 	o.Waits = flags&unix.SYNC_FILE_RANGE_WAIT_AFTER != 0 || !o.Starts && flags&unix.SYNC_FILE_RANGE_WAIT_BEFORE != 0
 	return &action{finish: func(result int64) {
+		waits := flags&^unix.SYNC_FILE_RANGE_WRITE != 0
+		if result == 0 && waits && r.reportSyncError(c, c.args[0], o) {
+			return
+		}
 		if result == 0 && (o.Starts || o.Waits) {
 			r.Add(o)
 		}

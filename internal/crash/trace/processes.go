@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"golang.org/x/sys/unix"
+
 	"tornpage/internal/crash"
 )
 
@@ -120,4 +122,14 @@ func (r *recorder) threadStarted(tid int) {
 func (r *recorder) threadEnded(tid int) {
 	delete(r.byThread, tid)
 	r.actorEnded(tid)
+}
+
+// copyDescriptor returns a descriptor of this process for an open file description of another. It needs Linux 5.6.
+func copyDescriptor(pid, fd int) (int, error) {
+	process, err := unix.PidfdOpen(pid, 0)
+	if err != nil {
+		return -1, err
+	}
+	defer unix.Close(process)
+	return unix.PidfdGetfd(process, fd, 0)
 }

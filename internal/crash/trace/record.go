@@ -30,6 +30,8 @@ type recorder struct {
 	readers map[crash.InodeID]*os.File // a cache
 	splices int                        // calls in progress that use a reader
 
+	failedFile crash.FileKey // see spreadSyncError
+
 	acks      *os.File
 	acksKey   crash.FileKey
 	stderrKey crash.FileKey

@@ -128,6 +128,20 @@ var programs = map[string]func(a int){
 		n, _ := unix.Pwritev(a, [][]byte{nil, []byte("ab"), []byte("cdefgh")}, 0)
 		fmt.Println(n)
 	},
+	"descriptions": func(a int) {
+		duplicate, _ := unix.Dup(a)
+		second, closed, synchronous, ranged := open("a", 0), open("a", 0), open("a", unix.O_DSYNC), open("a", 0)
+		secondDuplicate, _ := unix.Dup(second)
+		otherFile := open("b", unix.O_CREAT)
+
+		results := []error{unix.Fsync(a), unix.Fsync(duplicate), unix.Fsync(otherFile), unix.Fdatasync(second), unix.Fsync(secondDuplicate)}
+		unix.Close(closed)
+		_, writeErr := unix.Write(synchronous, []byte("x"))
+		results = append(results, unix.Fsync(open("a", 0)), writeErr, unix.SyncFileRange(ranged, 0, 0, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT))
+		for _, err := range results {
+			fmt.Println(err)
+		}
+	},
 	"flags": func(a int) { unix.IoctlSetPointerInt(a, unix.FS_IOC_SETFLAGS, 0) },
 	"unnamed": func(int) {
 		fd := open(".", unix.O_TMPFILE)

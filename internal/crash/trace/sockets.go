@@ -26,13 +26,7 @@ func (r *recorder) socketEnds(a *actor, fd uint64, name string) socketEnds {
 
 // identifySocket needs Linux 5.6, for pidfd_getfd.
 func identifySocket(pid, fd int, name string) (ends socketEnds) {
-	process, err := unix.PidfdOpen(pid, 0)
-	if err != nil {
-		return ends
-	}
-	defer unix.Close(process)
-
-	socket, err := unix.PidfdGetfd(process, fd, 0)
+	socket, err := copyDescriptor(pid, fd)
 	if err != nil {
 		return ends
 	}

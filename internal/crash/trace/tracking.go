@@ -108,12 +108,7 @@ func callFirst(c *call, number, argument uint64, succeeded func(result uint64)) 
 }
 
 func (s *addressSpace) startTracking(theirs int) error {
-	process, err := unix.PidfdOpen(s.pid, 0)
-	if err != nil {
-		return err
-	}
-	defer unix.Close(process)
-	ours, err := unix.PidfdGetfd(process, theirs, 0)
+	ours, err := copyDescriptor(s.pid, theirs)
 	if err != nil {
 		return err
 	}
