@@ -11,8 +11,8 @@ type Model string
 
 const (
 	// Kill is the death of the process. The operating system keeps its cache, so every
-	// completed call persists. A write of more than 4 KiB can end early, at a page
-	// boundary. Source: write(2), and generic_perform_write in Linux.
+	// completed call persists. A write can end early at any multiple of 4 KiB in
+	// the file. Source: write(2), and generic_perform_write in Linux.
 	Kill Model = "kill"
 
 	// Ext4 is a power failure on ext4 with its default options. Directory operations

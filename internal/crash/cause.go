@@ -24,6 +24,7 @@ const (
 	TornWrite        Mechanism = "torn_write"
 	TornRename       Mechanism = "torn_rename"
 	TimeBeforeData   Mechanism = "time_before_data"
+	DataBeforeTime   Mechanism = "data_before_time"
 	IgnoredSyncError Mechanism = "ignored_sync_error"
 
 	// A sync is missing between the two operations in the name.
@@ -49,6 +50,8 @@ var mechanisms = map[Mechanism]struct{ title, advice string }{
 		"let recovery detect the torn write and then discard or repair it, or write a new file and rename it"},
 	TornRename: {"recovery does not handle a half-finished rename", "let recovery accept a file under both of its names"},
 	TimeBeforeData: {"recovery trusts a modification time that persisted before its data",
+		"compare contents or checksums instead of times, or write a new file, fsync it, and rename it"},
+	DataBeforeTime: {"recovery trusts a modification time that did not persist with its data",
 		"compare contents or checksums instead of times, or write a new file, fsync it, and rename it"},
 	IgnoredSyncError: {"the program goes on after a failed sync",
 		"stop after a failed sync, or write the data again; a second sync does not write it"},
@@ -115,13 +118,15 @@ func (img candidate) diagnose() diagnosis {
 		d.mechanism, d.target = TornRename, noSync
 	case d.decisive == d.culprit && img.keptOnlyTime(d.culprit):
 		d.mechanism, d.target = TimeBeforeData, noSync
+	case d.decisive == d.culprit && img.lostOnlyTime(d.culprit):
+		d.mechanism, d.target = DataBeforeTime, noSync
 	case d.decisive == d.culprit:
 		d.mechanism, d.target = TornWrite, noSync
 	case e.abandoned || img.hasFailedSync(e, d):
 		d.mechanism, d.target = IgnoredSyncError, noSync
 	case culprit.Kind == OpChmod:
 		d.mechanism = UnsyncedMode
-	case culprit.changesAttributes():
+	case culprit.changesAttributes() || img.lostOnlyTime(d.culprit):
 		d.mechanism = UnsyncedAttribute
 	case culprit.changesNames() && decisive.Kind == OpAck:
 		d.mechanism = AckBeforeName
@@ -223,7 +228,9 @@ func (img candidate) cause(d diagnosis) string {
 	culprit, decisive := &img.Ops[d.culprit], &img.Ops[d.decisive]
 	step, outcome := img.step(d.culprit), "did not persist"
 	lostAllData := len(step.LostBytes) > 0 && step.LostBytes[0] == Range{culprit.Offset, culprit.end()}
-	if step.Fate == "torn" && !lostAllData {
+	if img.lostOnlyTime(d.culprit) {
+		outcome = "persisted without its modification time"
+	} else if step.Fate == "torn" && !lostAllData {
 		outcome = "persisted only in part"
 	}
 	switch {

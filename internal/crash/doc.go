@@ -15,7 +15,7 @@
 // README.md in this folder has the rules of the models, the search and the controls.
 //
 // Reading order: op.go, recording.go and state.go; model.go, kill.go, ext4.go, names.go, mtime.go, sync.go,
-// loss.go, images.go, likely.go and overtaken.go; search.go, control.go, damage.go, acks.go, reduce.go, earliest.go,
+// loss.go, images.go, likely.go, overtaken.go and representatives.go; search.go, control.go, damage.go, acks.go, reduce.go, earliest.go,
 // cause.go, group.go, confirm.go and explain.go; load.go, mirror.go, saved.go and decode.go. Package trace records real
 // programs, and package realfs has the evidence for the models.
 package crash

@@ -162,6 +162,8 @@ func (img candidate) step(index int) Step {
 		s.Fate = "done"
 	case !anyLost:
 		s.Fate = "persisted"
+	case img.lostOnlyTime(index):
+		s.Detail = "the file has its new content, but an old modification time"
 	case !anyKept && !grew && lostBytes == int64(s.Length):
 		s.Fate = "lost"
 	case img.keptOnlyTime(index):

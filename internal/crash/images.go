@@ -11,6 +11,8 @@ type Crash struct {
 	Model Model      `json:"model"`
 	Point int        `json:"point"` // number of operations before the crash, setup included
 	Lost  []EffectID `json:"lost"`
+	// SeparateTimes means that each modification time is an effect of its own; see device.setTimeSeparately.
+	SeparateTimes bool `json:"separate_times,omitzero"`
 	// Decisive, if set, is the point after the operation that made the loss matter. It is needed
 	// only if another failure keeps the crash from being moved there.
 	Decisive int `json:"decisive,omitzero"`
@@ -49,8 +51,19 @@ func (p *Replayer) at(r *Recording, model Model, point int) *device {
 	return p.device
 }
 
-// at advances d to the crash.
+// replay returns a device that has the effects to which the crash refers, at the end of the setup.
+func (c Crash) replay(r *Recording) *device {
+	d := newDevice(r, c.Model, 0)
+	d.durable.separateTimes = c.SeparateTimes
+	return d
+}
+
+// at advances d to the crash. It uses a new device instead if d has other effects.
 func (c Crash) at(d *device) candidate {
+	if c.SeparateTimes != d.durable.separateTimes {
+		d = c.replay(d.Recording)
+	}
+
 	lost := make(map[EffectID]bool, len(c.Lost))
 	for _, id := range c.Lost {
 		lost[id] = true
@@ -76,7 +89,7 @@ func (d *device) image(lost loss) candidate {
 }
 
 func (img candidate) crash() Crash {
-	c := Crash{Model: img.model, Point: img.point, Decisive: img.decisive}
+	c := Crash{Model: img.model, Point: img.point, SeparateTimes: img.durable.separateTimes, Decisive: img.decisive}
 	for i, e := range img.pending {
 		if img.lost[i] && !e.barrier {
 			c.Lost = append(c.Lost, e.EffectID)
@@ -108,22 +121,30 @@ func (s imageSet) add(img candidate) bool {
 	return !known
 }
 
-// Images yields at most limit distinct crash images. If exhaustive is true these are
-// all that the model allows; otherwise they are a sample drawn by seed.
+// Images yields at most limit distinct crash images. If exhaustive is true these have all the
+// contents and names that the model allows; otherwise they are a sample drawn by seed.
 func (r *Recording) Images(model Model, limit int, seed uint64) (images iter.Seq[Image], exhaustive bool) {
 	exhaustive = r.enumerable(model, limit)
 	if !exhaustive {
 		return r.likelyThenSample(model, limit, seed), false
 	}
-	return func(yield func(Image) bool) { r.enumerateNew(model, imageSet{})(yield) }, true
+	return func(yield func(Image) bool) {
+		seen := imageSet{}
+		for img := range r.enumerateNew(model, seen) {
+			if !yield(img) {
+				return
+			}
+		}
+		r.wrongTimes(model, limit-len(seen), seed, seen)(yield)
+	}, true
 }
 
-// likelyThenSample yields at most limit images: the likely ones, overtakings, and a sample. Each of
-// the first two gets at most a third of what is left.
+// likelyThenSample yields at most limit images: the likely ones, overtakings, wrong times and a sample.
+// Each of the first three gets at most a third of what is left.
 func (r *Recording) likelyThenSample(model Model, limit int, seed uint64) iter.Seq[Image] {
 	return func(yield func(Image) bool) {
 		seen := imageSet{}
-		for _, source := range []imageSource{r.likely, r.overtaken} {
+		for _, source := range []imageSource{r.likely, r.overtaken, r.wrongTimes} {
 			for img := range source(model, (limit-len(seen)+2)/3, seed, seen) {
 				if !yield(img) {
 					return

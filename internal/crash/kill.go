@@ -1,33 +1,40 @@
 package crash
 
-import "strings"
+import (
+	"iter"
+	"strings"
+)
 
 // replayUntilKill replays an operation under Kill. Every completed call persists, so only the
 // current one can have pending effects.
 //
 // Linux copies a write into the page cache in order, and stops at a page boundary if the process
-// has been killed. A write of up to one page is taken to be whole.
+// has been killed.
 func (d *device) replayUntilKill(o *Op) {
-	if !d.canBeCutShort(o) {
+	var previous *effect
+	if len(d.interrupted.effects) > 0 {
+		previous = d.interrupted.effects[0] // from setTimeSeparately
+	} else if !d.canBeCutShort(o) {
 		d.durable.apply(o)
 		return
 	}
 
-	var previous *effect
 	for start, end := range split(o.Offset, o.end(), d.blockSize()) {
 		previous = d.newEffect(&d.interrupted, start, end).after(previous)
 		previous.grows = true // if it ends beyond the file
 	}
 }
 
+// canBeCutShort reports whether an operation is a buffered write that crosses a page boundary.
 func (d *device) canBeCutShort(o *Op) bool {
-	if o.Kind != OpWrite || int64(len(o.Data)) <= d.blockSize() || d.BeforeFormat5 {
-		return false
-	}
+	return isBufferedWrite(o) && o.end() > roundUp(o.Offset+1, d.blockSize()) && !d.BeforeFormat5
+}
 
+// isBufferedWrite reports whether an operation is one call that copies data into the page cache.
+func isBufferedWrite(o *Op) bool {
 	// The recorder has found these changes by comparing the file, so they were not made by one write.
 	isCompared := o.Joined || o.Call == "mmap" || o.Call == "fallocate" || strings.HasPrefix(o.Call, "ioctl")
-	return !isCompared && !o.Direct && !o.Atomic
+	return o.Kind == OpWrite && !isCompared && !o.Direct && !o.Atomic
 }
 
 // finishWrite completes the write that a kill could have cut short, before the next operation.
@@ -36,4 +43,15 @@ func (d *device) finishWrite() {
 		d.settle(d.interrupted.effects)
 		d.interrupted.effects = nil
 	}
+}
+
+// cutWrites yields a few new images in which a kill stops a write at its first page boundary. Few
+// small writes cross one, so a sample could miss them all, and then blame a power failure for a torn record.
+func (r *Recording) cutWrites(_ Model, limit int, seed uint64, seen imageSet) iter.Seq[Image] {
+	return r.representatives(Crash{Model: Kill}, limit, seed, seen, func(d *device) func(*effect) bool {
+		if len(d.interrupted.effects) == 0 {
+			return nil
+		}
+		return func(e *effect) bool { return e.Part > 0 }
+	})
 }

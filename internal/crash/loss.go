@@ -56,6 +56,11 @@ func (d *device) build(lost loss) *State {
 		}
 	}
 	applyAll(s, content)
+
+	// The hash ignores a time that a write has set, so without this an image with an old time could pass for one with the new.
+	if s.separateTimes {
+		s.hash++
+	}
 	return s
 }
 

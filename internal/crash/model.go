@@ -105,6 +105,8 @@ type device struct {
 	lastJournal *effect       // ext4's last directory operation, truncation, chmod or barrier
 	cached      []cachedWrite // in the order in which they reached the disk
 	interrupted dirtyInode    // under Kill: the effects of the current write
+
+	laggingTimes []*effect // see noteLaggingTime
 }
 
 // newDevice returns a device that has replayed the setup and the operations before point.
@@ -139,8 +141,8 @@ func (d *device) step() {
 	if o.Kind == OpCreate {
 		d.durable.allocate(o.Attributes)
 	}
-	if setsTime := o.Kind == OpWrite && len(o.Data) > 0 || o.Kind == OpTruncate || o.Kind == OpSetTime; setsTime && d.model != Kill && !o.Durable {
-		d.touch(o)
+	if o.Kind == OpWrite && len(o.Data) > 0 || o.Kind == OpTruncate || o.Kind == OpSetTime {
+		d.changeTime(o)
 	}
 	switch {
 	case o.Kind == OpAck:

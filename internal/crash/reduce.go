@@ -59,6 +59,7 @@ func (r *reducer) reduceQuickly() {
 			r.moveEarlier()
 		}
 	}
+	r.tryKillAfterTime()
 }
 
 // tryKill adopts the image of a kill between two calls, if it fails.
@@ -68,6 +69,7 @@ func (r *reducer) tryKill(point int) bool {
 }
 
 func (r *reducer) minimize() {
+	r.tryWithoutSeparateTimes()
 	r.restoreGroups(func(e *effect) int { return e.Op })
 	r.restoreGroups(func(e *effect) int { return e.position })
 	r.untear()

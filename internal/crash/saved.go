@@ -13,12 +13,15 @@ import (
 // Format 1 was written before the Ext4 model let a size persist without its data. It
 // numbers the effects of a write differently. Formats 1 and 2 need Recording.OldRules,
 // formats 1 to 3 need Recording.BeforeFormat4, and formats 1 to 4 need Recording.BeforeFormat5.
+// Format 6 can lose the end of a small write in a kill, and has Crash.SeparateTimes. A file of
+// format 5 names neither, so it needs no rules of its own.
 const (
 	savedFormat1 = "tornpage crashtest 1"
 	savedFormat2 = "tornpage crashtest 2"
 	savedFormat3 = "tornpage crashtest 3"
 	savedFormat4 = "tornpage crashtest 4"
-	savedFormat  = "tornpage crashtest 5"
+	savedFormat5 = "tornpage crashtest 5"
+	savedFormat  = "tornpage crashtest 6"
 )
 
 // dataPerLine is the most data that Encode puts on one line, so that neither it nor Decode

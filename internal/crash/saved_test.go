@@ -17,9 +17,9 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// Each file in testdata/d489e40 was saved by that release, with a list of its image.
+// Each file in testdata was saved by the release that its folder names, with a list of its image.
 func TestReleasedRecordings(t *testing.T) {
-	files, err := filepath.Glob("testdata/d489e40/*.jsonl")
+	files, err := filepath.Glob("testdata/*/*.jsonl")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
 	for _, file := range files {
@@ -32,7 +32,11 @@ func TestReleasedRecordings(t *testing.T) {
 		require.NoError(t, Export(img.State, dir, true))
 		require.NoError(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
 			if content, _ := os.ReadFile(filepath.Join(dir, name)); !e.IsDir() {
-				got += fmt.Sprintf("%s %d %.4x\n", name, len(content), sha256.Sum256(content))
+				got += fmt.Sprintf("%s %d %.4x", name, len(content), sha256.Sum256(content))
+				if modTime := img.State.Inode(inodeOf(img.State, name)).ModTime; modTime != 0 {
+					got += fmt.Sprint(" at ", modTime/1e9)
+				}
+				got += "\n"
 			}
 			return err
 		}))

@@ -346,7 +346,7 @@ func (x *exploration) submit(images iter.Seq[Image]) (n int, all bool) {
 	return n, true
 }
 
-// imageSource is Recording.likely or Recording.overtaken.
+// imageSource is a method such as Recording.likely, which chooses images.
 type imageSource func(model Model, limit int, seed uint64, seen imageSet) iter.Seq[Image]
 
 // submitChosen checks images that were chosen rather than sampled. They get at most a third of the
@@ -383,7 +383,9 @@ func (x *exploration) run(models []Model) (exhausted []bool) {
 	done, counted := make([]bool, len(models)), make([]bool, len(models))
 	limit, began := x.left, time.Now()
 	x.submitChosen(x.recording.likely, models)
+	x.submitChosen(x.recording.cutWrites, models[:1])
 	x.submitChosen(x.recording.overtaken, models)
+	x.submitChosen(x.recording.wrongTimes, models)
 	for round, size := uint64(0), 28; !x.isOver(); round, size = round+1, min(8*size, 1<<20) {
 		weightLeft, roundLeft := 0, min(size, x.left)
 		for i, model := range models {

@@ -76,6 +76,8 @@ type State struct {
 	lastInode InodeID
 	hash      uint64 // sum of the digests of all entries and linked inodes
 	owner     *byte  // identifies the chunks that no clone shares
+
+	separateTimes bool // only an OpSetTime changes the time of a file; see device.setTimeSeparately
 }
 
 var hashSeed = maphash.MakeSeed()
@@ -122,7 +124,7 @@ func NewState() *State {
 // Clone returns an independent copy.
 func (s *State) Clone() *State {
 	s.owner = new(byte)
-	return &State{s.entries.Copy(), s.inodes.Copy(), s.chunks.Copy(), s.lastInode, s.hash, new(byte)}
+	return &State{s.entries.Copy(), s.inodes.Copy(), s.chunks.Copy(), s.lastInode, s.hash, new(byte), s.separateTimes}
 }
 
 func (s *State) allocate(a Attributes) InodeID {
@@ -332,6 +334,9 @@ func (s *State) noteDirectoryTimes(o *Op) {
 
 // noteModified sets the time at which a file's content or a directory's entries changed.
 func (s *State) noteModified(id InodeID, modTime int64) {
+	if s.separateTimes && !s.IsDir(id) {
+		return
+	}
 	if n, ok := s.inodes.Get(id); ok && (n.ModTime != modTime || n.chosenTime != 0) {
 		n.ModTime, n.chosenTime = modTime, 0
 		s.setInode(id, n)

@@ -31,6 +31,7 @@ func (d *device) sync(o *Op) {
 		}
 	}
 	if f := d.dirty[o.Inode]; f != nil {
+		d.noteLaggingTime(f, began)
 		if f.effects = slices.DeleteFunc(f.effects, func(e *effect) bool { return e.settled }); len(f.effects) == 0 {
 			delete(d.dirty, o.Inode)
 		}
