@@ -14,12 +14,17 @@ func (d *device) replayUntilKill(o *Op) {
 	var previous *effect
 	if len(d.interrupted.effects) > 0 {
 		previous = d.interrupted.effects[0] // from setTimeSeparately
-	} else if !d.canBeCutShort(o) {
+	}
+
+	unit := int64(MaxFileSize)
+	if d.canBeCutShort(o) {
+		unit = d.blockSize()
+	} else if previous == nil {
 		d.durable.apply(o)
 		return
 	}
 
-	for start, end := range split(o.Offset, o.end(), d.blockSize()) {
+	for start, end := range split(o.Offset, o.end(), unit) {
 		previous = d.newEffect(&d.interrupted, start, end).after(previous)
 		previous.grows = true // if it ends beyond the file
 	}
@@ -27,14 +32,15 @@ func (d *device) replayUntilKill(o *Op) {
 
 // canBeCutShort reports whether an operation is a buffered write that crosses a page boundary.
 func (d *device) canBeCutShort(o *Op) bool {
-	return isBufferedWrite(o) && o.end() > roundUp(o.Offset+1, d.blockSize()) && !d.BeforeFormat5
+	crossesPage := o.end() > roundUp(o.Offset+1, d.blockSize())
+	return isWriteCall(o) && crossesPage && !o.Direct && !o.Atomic && !d.BeforeFormat5
 }
 
-// isBufferedWrite reports whether an operation is one call that copies data into the page cache.
-func isBufferedWrite(o *Op) bool {
+// isWriteCall reports whether an operation is one call of write, or of a relative such as pwritev.
+func isWriteCall(o *Op) bool {
 	// The recorder has found these changes by comparing the file, so they were not made by one write.
 	isCompared := o.Joined || o.Call == "mmap" || o.Call == "fallocate" || strings.HasPrefix(o.Call, "ioctl")
-	return o.Kind == OpWrite && !isCompared && !o.Direct && !o.Atomic
+	return o.Kind == OpWrite && !isCompared
 }
 
 // finishWrite completes the write that a kill could have cut short, before the next operation.

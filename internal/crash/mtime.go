@@ -33,7 +33,7 @@ func (d *device) setTimeSeparately(o *Op) {
 
 	setTime := &Op{Kind: OpSetTime, Inode: o.Inode, Attributes: Attributes{ModTime: o.ModTime}}
 	switch {
-	case d.model == Kill && isBufferedWrite(o): // a kill can come between the time and the first page
+	case d.model == Kill && isWriteCall(o): // a kill can come between the time and the first page
 		d.optionalEffect(&d.interrupted, separateTimePart).op = setTime
 	case d.model == Kill || o.Durable:
 		d.durable.apply(setTime)

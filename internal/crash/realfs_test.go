@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -27,8 +28,11 @@ func inodeOf(s *State, name string) InodeID {
 }
 
 // addStep records what package trace would record for a step.
-func addStep(b *Builder, s realfs.Step) {
+func addStep(b *Builder, s realfs.Step, withTime bool) {
 	o := Op{Path: Name(s.Path), Inode: inodeOf(b.State, s.Path), Offset: s.Offset}
+	if withTime {
+		o.ModTime = int64(min(s.Fill, realfs.SetupTime))
+	}
 	switch s.Verb {
 	case "commit", "flusher":
 		return
@@ -66,14 +70,19 @@ func addStep(b *Builder, s realfs.Step) {
 
 // recordScript also returns the crash point after each number of steps.
 func recordScript(script realfs.Script) (r *Recording, points []int) {
+	return recordSteps(script, false)
+}
+
+// recordSteps is recordScript. With times, each step has its Fill as its modification time.
+func recordSteps(script realfs.Script, withTimes bool) (r *Recording, points []int) {
 	b := NewBuilder()
 	for _, s := range realfs.Setup {
-		addStep(b, s)
+		addStep(b, s, withTimes)
 	}
 	b.EndSetup()
 	for _, s := range script {
 		points = append(points, len(b.Ops))
-		addStep(b, s)
+		addStep(b, s, withTimes)
 	}
 	return b.Recording, append(points, len(b.Ops))
 }
@@ -82,6 +91,9 @@ func filesOf(s *State, dir InodeID, prefix string) (files []realfs.File) {
 	for name, id := range s.List(dir) {
 		f := realfs.File{Path: prefix + string(name), Mode: s.Inode(id).Mode, Data: make([]byte, s.Inode(id).Size)}
 		s.Read(id, 0, f.Data)
+		if s.separateTimes {
+			f.Time = byte(s.Inode(id).ModTime)
+		}
 		files = append(files, f)
 		if strings.Count(prefix, "/") < 10 { // lost renames can put a directory inside itself
 			files = append(files, filesOf(s, id, f.Path+"/")...)
@@ -93,11 +105,14 @@ func filesOf(s *State, dir InodeID, prefix string) (files []realfs.File) {
 func describe(s *State) string { return realfs.Describe(filesOf(s, Root, "")) }
 
 // allows reports whether a state is an image at the device's point. Each write has its own
-// byte, so the state says which data persisted, and only the other effects are searched.
+// byte and time, so the state says which of those persisted, and only the other effects are searched.
 func (d *device) allows(state string) bool {
 	files := realfs.ParseState(state)
 	isVisible := func(e *effect) bool {
 		return slices.ContainsFunc(files, func(f realfs.File) bool {
+			if e.isSeparateTime() {
+				return int64(f.Time) == e.op.ModTime
+			}
 			size := int64(len(f.Data))
 			return bytes.Contains(f.Data[min(e.start, size):min(e.end, size)], e.op.Data[:1])
 		})
@@ -108,8 +123,9 @@ func (d *device) allows(state string) bool {
 			return describe(d.build(lost)) == state
 		}
 		e := d.pending[i]
-		mustPersist := !lost[i] || e.pinned || e.storesData() && e.op.Data[0] != 0 && isVisible(e)
-		if mustPersist || !e.storesData() || isVisible(e) {
+		mustPersist := !lost[i] || e.pinned || (e.isSeparateTime() || e.storesData() && e.op.Data[0] != 0) && isVisible(e)
+		mayPersist := !e.storesData() && !e.isSeparateTime() || isVisible(e)
+		if mustPersist || mayPersist {
 			kept := slices.Clone(lost)
 			kept[i] = false
 			for _, needed := range e.needs {
@@ -126,28 +142,45 @@ func (d *device) allows(state string) bool {
 	return try(len(d.pending)-1, slices.Repeat(loss{true}, len(d.pending)))
 }
 
+var observedTime = regexp.MustCompile(`@.`)
+
+// withoutTimes removes the modification times from a state.
+func withoutTimes(state string) string { return observedTime.ReplaceAllString(state, "") }
+
 // missingStates returns the observations of a case that a model lacks.
 func missingStates(c realfs.Case, model Model) (missing []realfs.Observation) {
-	r, points := recordScript(c.Script)
+	plain, points := recordScript(c.Script)
+	timed, _ := recordSteps(c.Script, true)
 	type question struct {
 		point int
 		state string
 	}
 	answers := map[question]bool{}
-	for _, o := range c.Observations {
+	isImage := func(o realfs.Observation, state string) bool {
 		first, last := points[o.Done], points[o.Done]
 		if o.Running {
 			last = points[o.Done+1]
 		}
-		found := false
-		for point := last; point >= first && !found; point-- {
-			q := question{point, o.State}
+		for point := last; point >= first; point-- {
+			q := question{point, state}
 			if _, known := answers[q]; !known {
-				answers[q] = newDevice(r, model, point).allows(o.State)
+				d := newDevice(plain, model, 0)
+				if observedTime.MatchString(state) {
+					d = Crash{Model: model, SeparateTimes: true}.replay(timed)
+				}
+				d.advance(point)
+				answers[q] = d.allows(state)
 			}
-			found = answers[q]
+			if answers[q] {
+				return true
+			}
 		}
-		if !found {
+		return false
+	}
+
+	// The search takes most images from the replay without separate times, so the content must be in that too.
+	for _, o := range c.Observations {
+		if !isImage(o, withoutTimes(o.State)) || !isImage(o, o.State) {
 			missing = append(missing, o)
 		}
 	}
@@ -165,7 +198,7 @@ func unseenImages(c realfs.Case) (unseen []string, all int) {
 	for img := range images {
 		all++
 		state := describe(img.State)
-		if !slices.ContainsFunc(c.Observations, func(o realfs.Observation) bool { return o.State == state }) {
+		if !slices.ContainsFunc(c.Observations, func(o realfs.Observation) bool { return withoutTimes(o.State) == state }) {
 			unseen = append(unseen, state)
 		}
 	}
@@ -173,24 +206,31 @@ func unseenImages(c realfs.Case) (unseen []string, all int) {
 }
 
 // Every state of a real file system is an image of POSIX, and every state of ext4 one of Ext4.
+// Every state after a kill is an image of all three models.
 func TestModelsAllowRealStates(t *testing.T) {
 	cases, err := realfs.Known()
 	require.NoError(t, err)
 	require.NotEmpty(t, cases)
-	scripts, states := map[string]int{}, map[string]int{}
+	scripts, states, kills := map[string]int{}, map[string]int{}, map[string]int{}
 	var unseen, images int
 	for _, c := range cases {
 		models := []Model{POSIX}
-		if c.FileSystem == "ext4" {
+		if c.IsKill {
+			models = Models
+		} else if c.FileSystem == "ext4" {
 			models = append(models, Ext4)
 			list, all := unseenImages(c)
 			unseen, images = unseen+len(list), images+all
 		}
 		for _, model := range models {
-			missing := realfs.Case{FileSystem: c.FileSystem, Script: c.Script, Observations: missingStates(c, model)}
+			missing := realfs.Case{FileSystem: c.FileSystem, IsKill: c.IsKill, Script: c.Script, Observations: missingStates(c, model)}
 			if len(missing.Observations) > 0 {
 				t.Errorf("model %s lacks these states; fix it, and add them to realfs/known.txt:\n%v", model, missing)
 			}
+		}
+		if c.IsKill {
+			kills[c.FileSystem] += len(c.Observations)
+			continue
 		}
 		distinct := map[string]bool{}
 		for _, o := range c.Observations {
@@ -199,7 +239,7 @@ func TestModelsAllowRealStates(t *testing.T) {
 		scripts[c.FileSystem]++
 		states[c.FileSystem] += len(distinct)
 	}
-	t.Logf("scripts: %v; distinct states: %v", scripts, states)
+	t.Logf("scripts: %v; distinct states: %v; kills: %v", scripts, states, kills)
 	t.Logf("ext4 never showed %d of the model's %d images, in the scripts with at most 100", unseen, images)
 }
 

@@ -3,10 +3,12 @@ package realfs
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"math/rand/v2"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -28,15 +30,16 @@ type capturer struct {
 	mountPoint string
 	random     *rand.Rand
 	mounts     int
-	initial    string // the state after Setup
+	initial    map[bool]string // the state after Setup, with and without times
 }
 
 // Capture runs scripts on a new file system with default mount options, and returns what
-// power failures left of them, and the number of those failures. It needs root, and should
+// power failures and kills left of them, and the number of power failures. It needs root, and should
 // run in a mount namespace of its own. scratch is an empty directory.
 func Capture(fileSystem, scratch string, scripts []Script, seed uint64) (cases []Case, failures int, err error) {
 	const scriptsPerMount = 20
 	c := &capturer{fileSystem: fileSystem, mountPoint: filepath.Join(scratch, "mount"), random: rand.New(rand.NewPCG(seed, 0))}
+	c.initial = map[bool]string{}
 	if err := os.Mkdir(c.mountPoint, 0o755); err != nil {
 		return nil, 0, err
 	}
@@ -54,6 +57,12 @@ func Capture(fileSystem, scratch string, scripts []Script, seed uint64) (cases [
 	c.mu.Unlock()
 	for batch := range slices.Chunk(scripts, scriptsPerMount) {
 		captured, err := c.captureBatch(empty, batch)
+		cases = append(cases, captured...)
+		if err != nil {
+			return cases, c.mounts, err
+		}
+
+		captured, err = c.captureKills(empty, batch)
 		cases = append(cases, captured...)
 		if err != nil {
 			return cases, c.mounts, err
@@ -79,11 +88,19 @@ func (c *capturer) captureBatch(empty blocks, scripts []Script) (cases []Case, e
 	}
 	var log []event
 	var starts, ends []int // of each script in the log
+	times := make([]*timeline, len(scripts))
 	err = c.whileMounted(0, func() error {
 		for i, script := range scripts {
 			if err := c.setUp(c.dir(i)); err != nil {
 				return err
 			}
+
+			// A write in the same tick of the clock as the last one leaves the inode clean, which
+			// changes what a sync commits. So only every other script waits between its steps.
+			if i%2 == 0 {
+				times[i] = startTimeline()
+			}
+
 			log = c.record(event{moment: &Observation{}})
 			starts = append(starts, len(log)-1)
 			for done, step := range script {
@@ -92,6 +109,7 @@ func (c *capturer) captureBatch(empty blocks, scripts []Script) (cases []Case, e
 					return fmt.Errorf("%v: %v: %w", script, step, err)
 				}
 				log = c.record(event{moment: &Observation{Done: done + 1}})
+				times[i].endStep(step.Fill)
 			}
 			ends = append(ends, len(log))
 		}
@@ -102,8 +120,8 @@ func (c *capturer) captureBatch(empty blocks, scripts []Script) (cases []Case, e
 		c.persist(durable, log[applied:starts[i]])
 		applied = ends[i]
 		var observations []Observation
-		observations, err = c.observe(durable, log[starts[i]:ends[i]], c.dir(i))
-		cases = append(cases, Case{c.fileSystem, scripts[i], observations})
+		observations, err = c.observe(durable, log[starts[i]:ends[i]], c.dir(i), times[i])
+		cases = append(cases, Case{FileSystem: c.fileSystem, Script: scripts[i], Observations: observations})
 		if err != nil {
 			err = fmt.Errorf("after %v: %w", scripts[i], err)
 		}
@@ -131,7 +149,7 @@ func (c *capturer) persist(durable blocks, log []event) {
 // durable. A power failure keeps every write before the last flush, and any part of those
 // after it. So between two flushes observe tries none of the writes, and a random part
 // if there is file data among them.
-func (c *capturer) observe(durable blocks, log []event, dir string) (seen []Observation, err error) {
+func (c *capturer) observe(durable blocks, log []event, dir string, times *timeline) (seen []Observation, err error) {
 	var now Observation
 	var possible []string // states that a power failure could leave now
 	var cached []event    // writes since the last flush
@@ -144,15 +162,16 @@ func (c *capturer) observe(durable blocks, log []event, dir string) (seen []Obse
 		}
 	}
 	try := func(writes []event) {
-		state, stateErr := c.stateAfter(durable, writes, dir)
+		state, stateErr := c.stateAfter(durable, writes, dir, times)
 		possible, err = append(possible, state), errors.Join(err, stateErr)
 		note()
 	}
 	// Mounts take most of the time, and every script starts from the same synced files.
-	if c.initial == "" {
-		c.initial, err = c.stateAfter(durable, nil, dir)
+	hasTimes := times != nil
+	if c.initial[hasTimes] == "" {
+		c.initial[hasTimes], err = c.stateAfter(durable, nil, dir, times)
 	}
-	possible = []string{c.initial}
+	possible = []string{c.initial[hasTimes]}
 	hasNewData := false
 	for _, e := range log {
 		if e.data != nil {
@@ -198,13 +217,13 @@ func (c *capturer) somePart(writes []event) (kept []event) {
 }
 
 // stateAfter lets the file system recover from a power failure, and describes a directory.
-func (c *capturer) stateAfter(durable blocks, writes []event, dir string) (state string, err error) {
+func (c *capturer) stateAfter(durable blocks, writes []event, dir string, times *timeline) (state string, err error) {
 	if err := c.show(durable, writes, false); err != nil {
 		return "", err
 	}
 	c.mounts++
 	err = c.whileMounted(unix.MS_RDONLY, func() error { // a read-only mount replays the journal too
-		files, err := readFiles(os.DirFS(dir), ".")
+		files, err := readFiles(os.DirFS(dir), ".", times)
 		state = Describe(files)
 		return err
 	})
@@ -227,15 +246,20 @@ func runStep(dir string, s Step) error {
 	case "commit":
 		return commit(filepath.Dir(dir))
 	}
-	flags := map[string]int{
-		"create": unix.O_CREAT | unix.O_EXCL, "write": unix.O_RDWR, "truncate": unix.O_RDWR, "fallocate": unix.O_RDWR,
-		"osync": unix.O_RDWR | unix.O_SYNC, "odsync": unix.O_RDWR | unix.O_DSYNC, "odirect": unix.O_RDWR | unix.O_DIRECT,
-	}
-	fd, err := unix.Open(name, flags[s.Verb]|unix.O_CLOEXEC, 0o644)
+	fd, err := openFor(dir, s)
 	if err != nil {
 		return err
 	}
 	return errors.Join(runOnDescriptor(fd, s), unix.Close(fd))
+}
+
+// openFor opens the file of a step with the flags that its verb needs.
+func openFor(dir string, s Step) (fd int, err error) {
+	flags := map[string]int{
+		"create": unix.O_CREAT | unix.O_EXCL, "write": unix.O_RDWR, "truncate": unix.O_RDWR, "fallocate": unix.O_RDWR,
+		"osync": unix.O_RDWR | unix.O_SYNC, "odsync": unix.O_RDWR | unix.O_DSYNC, "odirect": unix.O_RDWR | unix.O_DIRECT,
+	}
+	return unix.Open(filepath.Join(dir, s.Path), flags[s.Verb]|unix.O_CLOEXEC, 0o644)
 }
 
 // commit makes the file system commit its metadata without writing back file data. btrfs
@@ -272,11 +296,43 @@ func runOnDescriptor(fd int, s Step) error {
 	if !s.IsWrite() {
 		return errors.New("unknown verb")
 	}
-	aligned, err := unix.Mmap(-1, 0, int(s.Length), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS) // for O_DIRECT
+	aligned, err := mapData(s)
 	if err != nil {
 		return err
 	}
-	copy(aligned, s.Data())
 	_, err = unix.Pwrite(fd, aligned, s.Offset)
 	return errors.Join(err, unix.Munmap(aligned))
+}
+
+// mapData returns the data of a write in a new mapping, which is aligned for O_DIRECT.
+func mapData(s Step) ([]byte, error) {
+	aligned, err := unix.Mmap(-1, 0, int(s.Length), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
+	copy(aligned, s.Data())
+	return aligned, err
+}
+
+// readFiles returns everything below a directory.
+func readFiles(fsys fs.FS, dir string, times *timeline) (files []File, err error) {
+	entries, err := fs.ReadDir(fsys, dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, entry := range entries {
+		info, err := entry.Info()
+		if err != nil {
+			return nil, err
+		}
+		f := File{Path: path.Join(dir, entry.Name()), Mode: info.Mode(), Time: times.stepAt(info.ModTime())}
+		var below []File
+		if entry.IsDir() {
+			below, err = readFiles(fsys, f.Path, times)
+		} else {
+			f.Data, err = fs.ReadFile(fsys, f.Path)
+		}
+		if err != nil {
+			return nil, err
+		}
+		files = append(append(files, f), below...)
+	}
+	return files, nil
 }

@@ -36,7 +36,7 @@ func TestCapture(t *testing.T) {
 				fmt.Fprint(&text, c)
 			}
 			require.NoError(t, os.WriteFile(filepath.Join(*outFlag, fileSystem+".cases"), []byte(text.String()), 0o644))
-			t.Logf("%d scripts, %d power failures", len(cases), failures)
+			t.Logf("%d scripts, %d power failures, %d kills", len(scripts), failures, len(cases)-len(scripts))
 		})
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -17,20 +16,28 @@ import (
 // Case is a script and the states that it left on one file system.
 type Case struct {
 	FileSystem   string // ext4, xfs or btrfs
+	IsKill       bool   // the process was killed, and the power stayed on
 	Script       Script
 	Observations []Observation
 }
 
-// Observation is the state of the files after one power failure.
+// Observation is the state of the files after one power failure or kill.
 type Observation struct {
 	Done    int    // number of steps that had returned
 	Running bool   // the next step had begun
 	State   string // see Describe
 }
 
+const killSuffix = ", kill"
+
 // String returns the case in the form that ParseCases reads.
 func (c Case) String() string {
-	text := fmt.Sprintf("%s: %v\n", c.FileSystem, c.Script)
+	text := c.FileSystem
+	if c.IsKill {
+		text += killSuffix
+	}
+
+	text += fmt.Sprintf(": %v\n", c.Script)
 	for _, o := range c.Observations {
 		if o.Running {
 			text += fmt.Sprintf("\tduring %d %s\n", o.Done+1, o.State)
@@ -49,7 +56,8 @@ func ParseCases(text string) (cases []Case, err error) {
 			continue
 		}
 		if fileSystem, script, ok := strings.Cut(line, ": "); ok {
-			cases = append(cases, Case{FileSystem: fileSystem, Script: ParseScript(script)})
+			fileSystem, isKill := strings.CutSuffix(fileSystem, killSuffix)
+			cases = append(cases, Case{FileSystem: fileSystem, IsKill: isKill, Script: ParseScript(script)})
 			continue
 		}
 		var when string
@@ -95,10 +103,12 @@ type File struct {
 	Path string
 	Mode fs.FileMode
 	Data []byte
+	Time byte // the Fill of the step that set a file's modification time, or 0 if that was not observed
 }
 
 // Describe returns a state as text, such as "{a=512A88o d/ d/c*=100_}". Content is
-// run-length encoded, "_" is a zero byte, and "*" marks a file with ChangedMode.
+// run-length encoded, "_" is a zero byte, and "*" marks a file with ChangedMode. "@B" after
+// the content means that the second step set the file's modification time.
 func Describe(files []File) string {
 	slices.SortFunc(files, func(a, b File) int { return strings.Compare(a.Path, b.Path) })
 	var words []string
@@ -110,6 +120,9 @@ func Describe(files []File) string {
 			words = append(words, f.Path+"*="+runLengths(f.Data))
 		default:
 			words = append(words, f.Path+"="+runLengths(f.Data))
+		}
+		if f.Time != 0 && !f.Mode.IsDir() {
+			words[len(words)-1] += "@" + string(f.Time)
 		}
 	}
 	return "{" + strings.Join(words, " ") + "}"
@@ -140,6 +153,9 @@ func ParseState(state string) (files []File) {
 		} else if strings.HasSuffix(name, "*") {
 			f.Mode = ChangedMode
 		}
+		if _, step, hasTime := strings.Cut(runs, "@"); hasTime {
+			f.Time = step[0]
+		}
 		for _, run := range runSyntax.FindAllStringSubmatch(runs, -1) {
 			length, _ := strconv.Atoi(run[1]) // digits
 			f.Data = append(f.Data, bytes.Repeat([]byte(strings.ReplaceAll(run[2], "_", "\x00")), length)...)
@@ -147,30 +163,4 @@ func ParseState(state string) (files []File) {
 		files = append(files, f)
 	}
 	return files
-}
-
-// readFiles returns everything below a directory.
-func readFiles(fsys fs.FS, dir string) (files []File, err error) {
-	entries, err := fs.ReadDir(fsys, dir)
-	if err != nil {
-		return nil, err
-	}
-	for _, entry := range entries {
-		info, err := entry.Info()
-		if err != nil {
-			return nil, err
-		}
-		f := File{Path: path.Join(dir, entry.Name()), Mode: info.Mode()}
-		var below []File
-		if entry.IsDir() {
-			below, err = readFiles(fsys, f.Path)
-		} else {
-			f.Data, err = fs.ReadFile(fsys, f.Path)
-		}
-		if err != nil {
-			return nil, err
-		}
-		files = append(append(files, f), below...)
-	}
-	return files, nil
 }

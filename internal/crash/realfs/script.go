@@ -1,11 +1,11 @@
-// Package realfs collects the states that real file systems show after a power failure,
+// Package realfs collects the states that real file systems show after a power failure or a kill,
 // so that tests can check crash models against them.
 //
 // A Script is a short sequence of file operations. Capture runs scripts on ext4, XFS or
 // btrfs, on a loop device that logs every write and cache flush. It then mounts the
 // device as a power failure could have left it at many points of that log, and returns
-// each script with its Observations. Known returns cases that were captured earlier and
-// need no root.
+// each script with its Observations. It also kills a process during each write.
+// Known returns cases that were captured earlier and need no root.
 package realfs
 
 import (
@@ -39,6 +39,9 @@ type Step struct {
 // ChangedMode is the mode that the verb chmod sets. Other files have mode 0644.
 const ChangedMode = 0o600
 
+// SetupTime is File.Time for a file that no step of a script has changed.
+const SetupTime = 'n'
+
 // IsWrite reports whether the step writes data.
 func (s Step) IsWrite() bool {
 	return s.Verb == "write" || s.Verb == "osync" || s.Verb == "odsync" || s.Verb == "odirect"
@@ -63,7 +66,7 @@ func (s Step) String() string {
 type Script []Step
 
 // Setup creates the files with which every script starts. They are durable.
-var Setup = parseScript("create a; write a 0 4600; create b; write b 0 300; mkdir d; create d/c; write d/c 0 8192; mkdir e", 'n')
+var Setup = parseScript("create a; write a 0 4600; create b; write b 0 300; mkdir d; create d/c; write d/c 0 8192; mkdir e", SetupTime)
 
 // ParseScript reads steps that are separated by semicolons. The first step writes the
 // byte 'A', the second 'B', and so on.
