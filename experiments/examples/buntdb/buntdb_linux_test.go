@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"github.com/tidwall/buntdb"
 
 	"tornpage/experiments/crashtest"
@@ -90,15 +91,17 @@ func transactions(keys int) crashtest.Test {
 	}
 }
 
+// Open discards a command that a kill has cut short, so a transaction with one key is safe.
 func TestSurvivesKill(t *testing.T) {
-	test := transactions(2)
+	test := transactions(1)
 	test.Model = crashtest.Kill
 	crashtest.Run(t, test)
 }
 
 // The file has no commit records, so Open keeps the complete commands of a torn transaction.
 func TestHalfTransaction(t *testing.T) {
-	crashtest.ExpectFailure(t, transactions(2), "has 1 of its 2 keys")
+	finding := crashtest.ExpectFailure(t, transactions(2), "has 1 of its 2 keys")
+	require.Contains(t, finding.Models, crashtest.Kill)
 }
 
 // Open skips zeros between commands, but not within the last one.

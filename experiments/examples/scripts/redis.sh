@@ -30,6 +30,7 @@ run)
 	cli -r 4 incr counter
 	cli bgrewriteaof >/dev/null
 	while cli info persistence | grep -Eq 'aof_rewrite_(in_progress|scheduled):1'; do sleep 0.05; done
+	cli set padding "$(printf %04050d 0)" >/dev/null # crosses a page boundary, where a kill can cut it
 	cli -r 4 incr counter
 	;;
 check)

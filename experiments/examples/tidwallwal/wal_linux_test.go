@@ -59,16 +59,11 @@ var appends = crashtest.Test{
 	Timeout:    time.Minute,
 }
 
-func TestSurvivesKill(t *testing.T) {
-	test := appends
-	test.Model = crashtest.Kill
-	crashtest.Run(t, test)
-}
-
 // Open refuses a log whose last entry is incomplete.
 // https://github.com/tidwall/wal/issues/21
 func TestTornTail(t *testing.T) {
 	finding := crashtest.ExpectFailure(t, appends, "^log corrupt$")
+	require.Contains(t, finding.Models, crashtest.Kill)
 	segment, err := finding.Image().ReadFile("00000000000000000001")
 	require.NoError(t, err)
 	require.Len(t, segment, 4096) // in the middle of the third entry
