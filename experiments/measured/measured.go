@@ -43,6 +43,7 @@ const (
 	WALWriteCPU    = "wal-write-cpu.csv"
 	RealDisk       = "postgres-real-disk.csv"
 	RealDiskBlind  = "postgres-real-disk-blind.csv" // on another machine, and predicted first
+	CPUBound       = "postgres-cpu-bound.csv"       // likewise, with more rounds
 	Paced          = "postgres-paced.csv"
 	CacheSpeed     = "pgpool-cache.csv"
 	CacheBehaviour = "pgpool-cache-behaviour.csv"

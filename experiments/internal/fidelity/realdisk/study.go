@@ -33,10 +33,13 @@ type machine struct {
 	blind    bool // its cases were predicted before they were measured
 }
 
+// xeon describes the machine of both blind tests.
+const xeon = "cpu.compute.speed=0.78 disk.sync=93us disk.mbps=469 disk.data.iops=35691 disk.sync-tail=1.68 "
+
 var (
 	reference = machine{measured.RealDisk, "keys=1000000 disk.wal.sync=118us disk.wal.mbps=560", 30 * time.Second, false}
-	blindTest = machine{measured.RealDiskBlind,
-		"keys=2000000 cpu.compute.speed=0.78 disk.sync=93us disk.mbps=469 disk.data.iops=35691 disk.sync-tail=1.68", 15 * time.Second, true}
+	blindTest = machine{measured.RealDiskBlind, xeon + "keys=2000000", 15 * time.Second, true}
+	cpuBound  = machine{measured.CPUBound, xeon + "keys=1500000", 10 * time.Second, true}
 )
 
 // Study returns the comparison.
@@ -104,9 +107,9 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	return report, nil
 }
 
-// Comparisons simulates the cases, those of the blind test included, and returns their errors.
+// Comparisons simulates the cases, those of the blind tests included, and returns their errors.
 func Comparisons(ctx context.Context, job compare.Job) (list []validated.Comparison, err error) {
-	for _, m := range []machine{reference, blindTest} {
+	for _, m := range []machine{reference, blindTest, cpuBound} {
 		rows, arms, err := m.simulate(ctx, job)
 		if err != nil {
 			return nil, err
