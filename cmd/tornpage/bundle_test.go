@@ -334,3 +334,11 @@ func TestSweep(t *testing.T) {
 	_, _, code = call("sweep", testScenario, "--from", "5", "--to", "4")
 	require.Equal(t, app.ExitUsage, code)
 }
+
+func TestSweepOfUndecidedRuns(t *testing.T) {
+	testtier.FullOnly(t)
+	writeRegisterPlan(t, "seed 1\nafter 2 db.opened +1001ms for 90s pause db\n") // only after a power cut, and past the horizon
+
+	stdout, _ := expectExit(t, app.ExitUnknown, "sweep run.plan --from 200 --to 200")
+	require.Contains(t, stdout, "checks were undecided after 1 event\n")
+}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
 	"tornpage/faults"
@@ -154,6 +155,17 @@ type sweepJSON struct {
 	Checks   []weakness `json:"checks"`
 }
 
+// result is the worst one of all runs.
+func (j *sweepJSON) result() checkers.Result {
+	switch {
+	case slices.ContainsFunc(j.Checks, func(w weakness) bool { return w.Result == checkers.Broken.String() }):
+		return checkers.Broken
+	case len(j.Checks) > 0:
+		return checkers.Undecided
+	}
+	return checkers.Holds
+}
+
 // swept says what came of a sweep.
 func swept(a *app.App, p faults.Plan, f *sweepFlags, all []cuts) error {
 	j := sweepJSON{Scenario: p.Scenario, Seed: p.Seed, Machine: f.machine, Broken: []uint64{}, Checks: []weakness{}}
@@ -176,10 +188,7 @@ func swept(a *app.App, p faults.Plan, f *sweepFlags, all []cuts) error {
 	if err := printSwept(a, &j, f); err != nil {
 		return err
 	}
-	code := app.ExitClean
-	if len(j.Checks) > 0 {
-		code = app.ExitViolation
-	}
+	code := app.CodeOf(j.result())
 	switch {
 	case missed > 0:
 		return &app.ExitError{Code: app.CodeAfter(code), Err: fmt.Errorf("interrupted after %s; continue with the same command and --from %d", app.Plural(j.Events, "event"), missed)}
@@ -236,8 +245,11 @@ func printSwept(a *app.App, j *sweepJSON, f *sweepFlags) error {
 		return a.PrintJSON(j)
 	}
 	word := a.Paint(app.Green, "all checks passed")
-	if n := len(j.Broken); n > 0 {
-		word = a.Paint(app.Red, fmt.Sprintf("checks failed after %s", app.Plural(n, "event")))
+	switch events := app.Plural(len(j.Broken), "event"); j.result() {
+	case checkers.Broken:
+		word = a.Paint(app.Red, "checks failed after "+events)
+	case checkers.Undecided:
+		word = a.Paint(app.Yellow, "checks were undecided after "+events)
 	}
 	fmt.Fprintf(a.Out, "%s seed %d: power of %s cut after each of %s, in %s: %s\n", j.Scenario, j.Seed, j.Machine, app.Plural(j.Events, "event"), app.Plural(j.Runs, "run"), word)
 	if len(j.Broken) == 0 {
