@@ -23,7 +23,7 @@ var (
 	rewrite = flag.Bool("rewrite", false, "write the figures into their pages instead of comparing them")
 	slow    = flag.Bool("slow", false, "include the figures that are marked slow")
 
-	// figureBlock matches a figure's opening comment, which has one command per line, and its text:
+	// figureBlock matches a figure's opening comment, which has one command or page per line, and its text:
 	//
 	//	<!-- [slow] figure NAME: tornpage ARGUMENTS -->
 	//	TEXT
@@ -53,7 +53,12 @@ func figureTemplates(t *testing.T) *template.Template {
 			text := o.JSON["goals"].([]any)[goal].(map[string]any)["reached"].(string)
 			return worstCase.ReplaceAllString(strings.ReplaceAll(text, " %", "%"), "worst ratio")
 		},
-		"before": func(separator, text string) string { return strings.Split(text, separator)[0] },
+		"section":  section,
+		"cell":     cell,
+		"recorded": recordedErrors,
+		"span":     span,
+		"worst":    worst,
+		"before":   func(separator, text string) string { return strings.Split(text, separator)[0] },
 	}).ParseFiles("figures.tmpl")
 	require.NoError(t, err)
 	return templates
@@ -108,6 +113,13 @@ func TestFigures(t *testing.T) {
 func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 	for line := range strings.Lines(commands) {
 		o := output{Command: strings.TrimSpace(line)}
+		if strings.HasSuffix(o.Command, ".md") {
+			page, err := os.ReadFile(filepath.Join("..", o.Command))
+			require.NoError(t, err)
+			outputs = append(outputs, output{Text: strings.ReplaceAll(string(page), "\r\n", "\n")})
+			continue
+		}
+
 		e := parseExample(t, o.Command, "")
 		for i, arg := range e.args {
 			if strings.HasPrefix(arg, "docs/") { // a file of the checkout

@@ -15,9 +15,13 @@
 // # Reading the results of Aurora
 //
 // The throughput and checkpoint claims use the analytic model at the published sizes, all on
-// one machine; ../README.md lists its published, assumed and fitted inputs. PostgreSQL's
-// checkpoints are held to their distance (estimate.Checkpoint.Hold). As a setting, the distance
-// would be overrun: thousands of runnable sessions leave the checkpointer little CPU.
+// one machine; aurora_estimates.go has its published, assumed and fitted inputs. The fitted time of
+// a statement is about ten times the calibrated one, and stands for parsing and contention.
+//
+// PostgreSQL's checkpoints are held to their distance (estimate.Checkpoint.Hold). As a setting, the
+// distance would be overrun: thousands of runnable sessions leave the checkpointer little CPU.
+// PostgreSQL would then log few page images, and be almost as fast as Aurora. Other readings of
+// the slides also match fewer ratios.
 //
 // The other benchmarks are simulated on two cores with the calibrated CPU costs. Each core has
 // 1/4,096 of the data (recovery: 1/1,024), 1/32 of the clients and 1/8 of the instance's EBS

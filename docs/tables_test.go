@@ -1,0 +1,103 @@
+package docs_test
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// The functions of this file let a figure summarize the tables of another page.
+
+// section returns the text between a heading and the next one.
+func section(page, heading string) (string, error) {
+	_, rest, found := strings.Cut(page, "# "+heading+"\n")
+	if !found {
+		return "", fmt.Errorf("no section is named %q", heading)
+	}
+	text, _, _ := strings.Cut(rest, "\n#")
+	return text, nil
+}
+
+// tableRow is a row of a Markdown table, with the header of that table.
+type tableRow struct{ header, cells []string }
+
+func tableRows(text string) (rows []tableRow) {
+	var header []string
+	for line := range strings.Lines(text) {
+		cells := strings.Split(strings.Trim(line, "|\n"), "|")
+		for i := range cells {
+			cells[i] = strings.TrimSpace(cells[i])
+		}
+
+		switch {
+		case !strings.HasPrefix(line, "|"):
+			header = nil
+		case header == nil:
+			header = cells
+		case !strings.HasPrefix(line, "|--"):
+			rows = append(rows, tableRow{header, cells})
+		}
+	}
+	return rows
+}
+
+// cell returns a column of the first row that begins with a text.
+func cell(text, beginning, column string) (string, error) {
+	for _, row := range tableRows(text) {
+		if i := slices.Index(row.header, column); i >= 0 && strings.HasPrefix(row.cells[0], beginning) {
+			return row.cells[i], nil
+		}
+	}
+	return "", fmt.Errorf("no row that begins with %q has a column %q", beginning, column)
+}
+
+// recordedErrors returns the percentages in each column "Error" that follows "Measured QUANTITY" and "Predicted".
+func recordedErrors(text, quantity string) (percents []int, err error) {
+	for _, row := range tableRows(text) {
+		i := slices.IndexFunc(row.header, func(name string) bool { return strings.HasPrefix(name, "Measured "+quantity) })
+		if i < 0 {
+			continue
+		}
+
+		percent, err := strconv.Atoi(strings.NewReplacer("−", "-", "%", "").Replace(row.cells[i+2]))
+		if err != nil {
+			return nil, err
+		}
+		percents = append(percents, percent)
+	}
+	if percents == nil {
+		return nil, fmt.Errorf("no table has a column %q", "Measured "+quantity)
+	}
+	return percents, nil
+}
+
+func span(percents []int) string {
+	return fmt.Sprintf("%+d%% to %+d%%", slices.Min(percents), slices.Max(percents))
+}
+
+func worst(percents []int) string {
+	return fmt.Sprintf("%d%%", max(-slices.Min(percents), slices.Max(percents)))
+}
+
+func TestTablesOfOtherPages(t *testing.T) {
+	const table = "| Case | Measured txn/s | Predicted | Error |\n|---|--:|--:|--:|\n"
+	page := "## One\n\n" + table + "| a | 10 | 7 | −30% |\n| b | 10 | 11 | +10% |\n\n## Two\n\n" + table + "| c | 10 | 20 | +100% |\n"
+
+	text, err := section(page, "One")
+	require.NoError(t, err)
+	percents, err := recordedErrors(text, "txn/s")
+	require.NoError(t, err)
+	require.Equal(t, "-30% to +10%", span(percents))
+	require.Equal(t, "30%", worst(percents))
+
+	predicted, err := cell(page, "c", "Predicted")
+	require.NoError(t, err)
+	require.Equal(t, "20", predicted)
+
+	_, err = recordedErrors(text, "p99")
+	require.ErrorContains(t, err, `no table has a column "Measured p99"`)
+}
