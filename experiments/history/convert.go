@@ -41,7 +41,9 @@ func (s *symbols) intern(v value) uint64 {
 	return number
 }
 
-func (s *symbols) text(number uint64) string { return shorten(s.texts[number-firstSymbol], 60) }
+func (s *symbols) full(number uint64) string { return s.texts[number-firstSymbol] }
+
+func (s *symbols) text(number uint64) string { return shorten(s.full(number), 60) }
 
 // expand replaces the numbers in a message by the file's own words.
 func (s *symbols) expand(message string) string {

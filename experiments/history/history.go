@@ -90,6 +90,8 @@ func Check(text string, opt Options) (*Report, error) {
 		f.checkTransactions(opt)
 	} else {
 		f.checkRegisters()
+	}
+	if !f.suggestInitial(opt) && !f.Transactions {
 		f.explainSurprisingRead()
 	}
 	v := &f.Verdict

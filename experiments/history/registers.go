@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 
 	"tornpage/checkers"
@@ -107,12 +108,15 @@ func splitKeyTuples(ops []*operation) error {
 // can have stored, such as the balances of a bank test.
 func rejectCollectionReads(ops []*operation, initial value) error {
 	var read *operation
+	hint := "; if registers start with that value, pass it with --initial"
 	for _, o := range ops {
 		written := o.value
 		switch registerKinds[o.f] {
 		case checkers.Get:
-			if read == nil && o.outcome == checkers.Committed && o.value.isCollection() && o.value.String() != initial.String() {
-				read = o
+			if o.outcome == checkers.Committed && o.value.isCollection() && o.value.String() != initial.String() {
+				if read = cmp.Or(read, o); hint != "" && o.value.String() != read.value.String() {
+					hint = ""
+				}
 			}
 			continue
 		case checkers.CAS:
@@ -125,8 +129,8 @@ func rejectCollectionReads(ops []*operation, initial value) error {
 	if read == nil {
 		return nil
 	}
-	return lineError(read.line, "this read returns %s, but no operation writes a collection, so this looks like a bank or set test; %s",
-		shorten(read.value.String(), 60), supportedWorkloads)
+	return lineError(read.line, "this read returns %s, but no operation writes a collection, so this looks like a bank or set test; %s%s",
+		shorten(read.value.String(), 60), supportedWorkloads, hint)
 }
 
 func (f *file) convertRegisters(ops []*operation, initial value, opt Options) error {
