@@ -43,7 +43,7 @@ func (s *session) runControls(r *crash.Recording, searchTime time.Duration) {
 	var controls []crash.Control
 	err := check(r.Final())
 	if err == nil {
-		controls = r.Controls(crash.Model(s.Model), min(s.MaxImages, maxImages), s.Seed, check)
+		controls = r.Controls(crash.Promises{AtomicOnly: s.AtomicOnly}, crash.Model(s.Model), min(s.MaxImages, maxImages), s.Seed, check)
 	} else if startErr == nil {
 		err = fmt.Errorf("in a copy of the test process, the check fails on the undamaged files: %w", err)
 	}
@@ -53,7 +53,9 @@ func (s *session) runControls(r *crash.Recording, searchTime time.Duration) {
 	}
 
 	for _, c := range controls {
-		if c.IsGap {
+		if c.IsGap && c.Name == "lost_work" {
+			s.warnBlind("coverage is incomplete: " + c.Text + "; if the code promises no durability, set AtomicOnly")
+		} else if c.IsGap {
 			s.warnBlind("coverage is incomplete: " + c.Text)
 		} else {
 			s.t.Logf("control: %s", c.Text)

@@ -74,6 +74,14 @@ func TestRequireComplete(t *testing.T) {
 		require.Empty(t, observe(t, test).failure)
 	})
 
+	t.Run("atomic only", func(t *testing.T) {
+		test := saveConfig("write tmp 0 1 n; sync tmp; rename tmp config")
+		check := test.Check
+		test.RequireComplete, test.AtomicOnly = true, true
+		test.Check = func(fsys *crashtest.FS, _ []string) error { return check(fsys, nil) }
+		require.Empty(t, observe(t, test).failure)
+	})
+
 	t.Run("unread file", func(t *testing.T) {
 		test := saveConfig(safeSave)
 		save := test.Workload

@@ -72,6 +72,9 @@ type Test struct {
 	// control, the controls cannot run, or the recording misses something. The flag
 	// -crashtest.complete sets it for every test that does not skip the controls.
 	RequireComplete bool
+	// AtomicOnly is for code that promises the old or the new state after a crash, but no durability.
+	// The controls then expect the check to reject damaged files, but not lost work.
+	AtomicOnly bool
 }
 
 // Run fails t if the check fails on a crash image of the workload. It saves the

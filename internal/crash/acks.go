@@ -12,6 +12,8 @@ type AckTime struct {
 	Point    int    // it cannot depend on any later operation
 	Earliest int    // it may have been given as early as this
 	Reason   string // why Earliest is uncertain, and what the user can do about it
+	// MayBeHeld means that a buffer or a client may have held the line back, to print it with later ones.
+	MayBeHeld bool
 }
 
 // doubtfulAck is an acknowledgement that may have been given earlier than the recording says.
@@ -76,6 +78,9 @@ func (b *Builder) BackdateAcks(times map[int]AckTime, replies []int) {
 			continue
 		}
 		t, isKnown := times[i]
+		if t.MayBeHeld {
+			b.heldAcks = append(b.heldAcks, indexes[i])
+		}
 		if !isKnown || t.Earliest >= i {
 			earliest = indexes[i]
 			continue

@@ -2,6 +2,7 @@ package crash
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"sort"
 
@@ -18,15 +19,28 @@ type Control struct {
 	Files  []Name `json:"files,omitempty"` // of damaged_files: those whose damage the check accepts
 }
 
+// Promises holds what the user has said about a program, because no recording shows it.
+type Promises struct {
+	// AtomicOnly means that a crash may undo any update, but must not leave one half done.
+	AtomicOnly bool
+	// BatchedAcks means that acknowledgements which arrive at once were also given at once.
+	BatchedAcks bool
+}
+
 // Controls tests a check that has passed a search of the recording. It samples up to limit
 // images for a control that needs a search of its own.
-func (r *Recording) Controls(harshest Model, limit int, seed uint64, check func(Image) error) []Control {
-	c := &controller{Recording: r, check: check, verdicts: map[imageKey]bool{}, batches: r.ackBatches()}
+func (r *Recording) Controls(promises Promises, harshest Model, limit int, seed uint64, check func(Image) error) []Control {
+	c := &controller{Recording: r, Promises: promises, check: check, verdicts: map[imageKey]bool{}, batches: r.ackBatches()}
 	_, c.acks = r.afterSetup()
 	for _, o := range r.Ops[r.SetupOps:] {
 		if o.Kind == OpAck {
 			c.acks = append(c.acks, string(o.Data))
 		}
+	}
+
+	if c.AtomicOnly {
+		c.tryBrokenFiles(limit)
+		return c.results
 	}
 
 	c.tryLostWork()
@@ -48,6 +62,7 @@ func (r *Recording) Controls(harshest Model, limit int, seed uint64, check func(
 // controller is one call of Controls.
 type controller struct {
 	*Recording
+	Promises
 	check    func(Image) error
 	acks     []string // of the whole recording
 	batches  []ackBatch
@@ -111,7 +126,11 @@ func (c *controller) imageAt(point int) Image {
 }
 
 // commits returns the batches that follow a file operation. An earlier line, such as a banner, acknowledges nothing.
+// If the program promises only atomicity, its whole run counts as one commit.
 func (c *controller) commits() []ackBatch {
+	if c.AtomicOnly {
+		return []ackBatch{{start: len(c.Ops), end: len(c.Ops)}}
+	}
 	return slices.DeleteFunc(slices.Clone(c.batches), func(b ackBatch) bool { return b.start == c.SetupOps })
 }
 
@@ -198,27 +217,52 @@ func (c *controller) tryWithoutSyncs(model Model, limit int, seed uint64) {
 		format.Plural(c.images, "crash image"))
 }
 
-// tryEmptyDirectory looks for the reason why a check has accepted everything so far.
-func (c *controller) tryEmptyDirectory() {
+// emptyDirectory returns the final image without its files.
+func (c *controller) emptyDirectory() Image {
 	var everything []Damage
 	img := c.Final()
 	for name := range img.State.List(Root) {
 		everything = append(everything, Damage{Entry: Entry{Root, name}, Kind: Removed})
 	}
+	return img.Damaged(everything)
+}
 
-	img = img.Damaged(everything)
-	if img.State.hash != c.Initial().State.hash && c.accepts(img) {
+// tryEmptyDirectory looks for the reason why a check has accepted everything so far.
+func (c *controller) tryEmptyDirectory() {
+	if img := c.emptyDirectory(); img.State.hash != c.Initial().State.hash && c.accepts(img) {
 		c.report("empty_directory", true, "the check also passes on an empty directory; make sure that it reads the crash image")
 	}
 	c.images = 0
 }
 
-// tryLateAcks examines the largest batch of acknowledgements. If some earlier files satisfy the
+// tryBrokenFiles is the control for a program that promises only atomicity. Lost work is
+// allowed then, and its syncs may serve only durability. But the check must still reject something.
+func (c *controller) tryBrokenFiles(limit int) {
+	c.tryDamagedFiles(limit)
+	if slices.Contains(slices.Collect(maps.Values(c.verdicts)), false) {
+		return
+	}
+
+	if c.accepts(c.emptyDirectory()) {
+		c.report("empty_directory", true, "the check rejects no damage, not even an empty directory; make sure that it reads the crash image")
+	} else {
+		c.report("empty_directory", false, "the check failed, as it should, on an empty directory")
+	}
+}
+
+// mayBeLate reports whether some acknowledgements of a batch may have been given before the others.
+func (c *controller) mayBeLate(b ackBatch) bool {
+	held := sort.SearchInts(c.heldAcks, b.start)
+	isHeld := held < len(c.heldAcks) && c.heldAcks[held] < b.end
+	return isHeld && !c.BatchedAcks && !c.isAnsweredAtOnce(b)
+}
+
+// tryLateAcks examines the largest batch of acknowledgements that may be late. If some earlier files satisfy the
 // check for a part of the batch only, that part was due earlier than it was recorded.
 func (c *controller) tryLateAcks(model Model, limit int, seed uint64) {
 	batch, from := ackBatch{}, c.SetupOps
 	for i, b := range c.batches {
-		if b.end-b.start <= batch.end-batch.start {
+		if b.end-b.start <= batch.end-batch.start || !c.mayBeLate(b) {
 			continue
 		}
 		batch = b
@@ -251,7 +295,7 @@ func (c *controller) tryLateAcks(model Model, limit int, seed uint64) {
 
 	advice := "if the output is buffered, flush it after each line or use stdbuf -oL"
 	if len(c.replies) > 0 {
-		if c.passesWithPromptClient(model, limit, seed) {
+		if c.followsOnlyGreetings(batch) || c.passesWithPromptClient(model, limit, seed) {
 			c.images = 0
 			return
 		}
@@ -259,7 +303,7 @@ func (c *controller) tryLateAcks(model Model, limit int, seed uint64) {
 			"give each connection its own client process, which prints each line unbuffered before it sends the next request"
 	}
 	c.report("late_acknowledgements", true, "acknowledgements %d to %d arrived at once, although their work ended at different times, "+
-		"so few images test them; %s", batch.before+1, batch.before+size, advice)
+		"so few images test them; %s; if they are meant as one batch, pass --batched-acks", batch.before+1, batch.before+size, advice)
 }
 
 // tryDoubtfulAcks examines up to limit acknowledgements that may have been given earlier than they are recorded.

@@ -236,7 +236,8 @@ func pathIn(names map[InodeID]Entry, id InodeID) string {
 //
 // A correct check accepts some of them, because programs also write statistics, caches and pages
 // that recovery rebuilds from a log. Accepted damage is a gap only if acknowledged work seems
-// to need the file; see seemsNeeded.
+// to need the file, and if recovery does not repair it; see seemsNeeded and hasBackup. These rules
+// are heuristics, so the report lists the files that they have excused.
 type damageControl struct {
 	*controller
 	commits  int
@@ -317,6 +318,8 @@ func (d *damageControl) choose(limit int) []*changedFile {
 func (d *damageControl) tryFile(f *changedFile) {
 	kinds := []DamageKind{Reverted}
 	switch {
+	case d.AtomicOnly:
+		kinds = d.halfDoneUpdates(f)
 	case f.removed != 0:
 		kinds = []DamageKind{Restored}
 	case d.isChangedByMostCommits(f) && f.isReplaced:
@@ -329,7 +332,8 @@ func (d *damageControl) tryFile(f *changedFile) {
 	for _, kind := range kinds {
 		damage := Damage{f.entry, kind, f.removed}
 		img := whole.Damaged([]Damage{damage})
-		if img.key() == whole.key() {
+		isOldVersion := d.AtomicOnly && img.key() == whole.Damaged([]Damage{{Entry: f.entry, Kind: Reverted}}).key()
+		if img.key() == whole.key() || isOldVersion {
 			continue
 		}
 
@@ -350,6 +354,20 @@ func (d *damageControl) tryFile(f *changedFile) {
 	}
 }
 
+// halfDoneUpdates returns the damage that breaks atomicity. A file that is only appended to may be empty.
+func (d *damageControl) halfDoneUpdates(f *changedFile) []DamageKind {
+	createsFiles := slices.ContainsFunc(d.files, func(other *changedFile) bool { return other.isReplaced })
+	switch {
+	case f.removed != 0:
+		return nil
+	case f.isRewritten && createsFiles: // so the check must not skip a missing file
+		return []DamageKind{Removed, Zeroed, Emptied}
+	case f.isRewritten:
+		return []DamageKind{Zeroed, Emptied}
+	}
+	return []DamageKind{Zeroed}
+}
+
 func (d *damageControl) isChangedByMostCommits(f *changedFile) bool {
 	return 2*len(d.commitsOf[f.series()]) > d.commits
 }
@@ -359,6 +377,9 @@ func (d *damageControl) isChangedByMostCommits(f *changedFile) bool {
 func (d *damageControl) seemsNeeded(f *changedFile) bool {
 	if f.commits[0] == d.commits || f.isDisposable() {
 		return false
+	}
+	if d.AtomicOnly {
+		return !d.hasNeededSuccessor(f) && (f.isSynced || !d.isResetByCheck(f))
 	}
 	if f.removed == 0 && d.isChangedByMostCommits(f) {
 		return true
@@ -398,9 +419,13 @@ func (d *damageControl) isResetByCheck(f *changedFile) bool {
 // isObsolete reports whether the check has needed a removed file earlier, or needs a successor
 // with a similar name. An old log segment or snapshot does no harm if it comes back.
 func (d *damageControl) isObsolete(f *changedFile) bool {
+	return d.hasNeededSuccessor(f) || !d.accepts(d.imageAt(f.start).Damaged([]Damage{{Entry: f.entry, Kind: Removed}}))
+}
+
+// hasNeededSuccessor reports whether the check rejects damage to a file whose name differs only in numbers.
+func (d *damageControl) hasNeededSuccessor(f *changedFile) bool {
 	successors := series{pattern: f.series().pattern}
-	isSuccessor := func(other *changedFile) bool { return other.isRejected() && other.series() == successors }
-	return slices.ContainsFunc(d.files, isSuccessor) || !d.accepts(d.imageAt(f.start).Damaged([]Damage{{Entry: f.entry, Kind: Removed}}))
+	return slices.ContainsFunc(d.files, func(other *changedFile) bool { return other.isRejected() && other.series() == successors })
 }
 
 func (f *changedFile) isRejected() bool { return f.isTried && f.accepted == nil }
@@ -448,15 +473,20 @@ func (d *damageControl) reportFiles(chosen int, needed, unneeded []*changedFile)
 		}
 	}
 
-	var rest string
+	rest, user := "", "acknowledged work"
+	if d.AtomicOnly {
+		user = "the program"
+	}
 	if len(unneeded) > 0 {
-		rest = "; it passed with damage to " + ListFiles(pathsOf(unneeded)) + ", which acknowledged work does not seem to need"
+		rest = "; it passed with damage to " + ListFiles(pathsOf(unneeded)) + ", which " + user + " does not seem to need"
 	}
 	if chosen < len(d.files) {
 		rest += "; the budget left out " + format.Plural(len(d.files)-chosen, "more file")
 	}
 
 	switch {
+	case len(needed) > 0 && d.AtomicOnly:
+		d.report(name, true, "the check passes with damage to %s, so it cannot see a crash that leaves an update half done", ListFiles(pathsOf(needed)))
 	case len(needed) > 0:
 		d.report(name, true, "the check passes although %s, so it cannot see a crash that does the same", describeDamage(needed))
 	case rejected > 0 || rest != "":

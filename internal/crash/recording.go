@@ -53,6 +53,7 @@ type Recording struct {
 	// endsInRewrite is isRewritten for the last operation of a saved recording, which lacks the later ones.
 	endsInRewrite bool
 	doubtfulAcks  []doubtfulAck // see BackdateAcks
+	heldAcks      []int         // ascending indexes; see AckTime.MayBeHeld
 	replies       []int         // the points of the program's replies to its clients, ascending
 
 	mu        sync.Mutex

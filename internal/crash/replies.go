@@ -13,12 +13,34 @@ func (r *Recording) followsSeveralReplies(index int) bool {
 		return false
 	}
 
+	replies := r.repliesBefore(index)
+	return len(replies) > 1 && replies[0] != replies[len(replies)-1]
+}
+
+// repliesBefore returns the points of the replies between an index and the last acknowledgement before it.
+func (r *Recording) repliesBefore(index int) []int {
 	start := index
 	for start > r.SetupOps && r.Ops[start-1].Kind != OpAck {
 		start--
 	}
-	replies := r.replies[sort.SearchInts(r.replies, start):sort.SearchInts(r.replies, index+1)]
-	return len(replies) > 1 && replies[0] != replies[len(replies)-1]
+	return r.replies[sort.SearchInts(r.replies, start):sort.SearchInts(r.replies, index+1)]
+}
+
+// isAnsweredAtOnce reports whether all of a server's replies for a batch of acknowledgements came at its end.
+func (r *Recording) isAnsweredAtOnce(b ackBatch) bool {
+	replies := r.repliesBefore(b.start)
+	return len(replies) > 0 && replies[0] == b.start
+}
+
+// followsOnlyGreetings reports whether the earlier replies for a batch came before any of its work, as that to BEGIN does.
+// If there are enough replies for each line to have its own, those may instead be acknowledgements that came too early.
+func (c *controller) followsOnlyGreetings(b ackBatch) bool {
+	replies := c.repliesBefore(b.start)
+	earlier := sort.SearchInts(replies, b.start)
+	if earlier == 0 || earlier == len(replies) || len(replies) >= b.end-b.start {
+		return false
+	}
+	return !c.acceptsAt(replies[earlier-1], b.before+1)
 }
 
 // passesWithPromptClient reports whether the check would also pass if the client printed each

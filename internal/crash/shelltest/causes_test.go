@@ -188,8 +188,6 @@ func TestNoSilentPass(t *testing.T) {
 		"with its syncs removed":                   {safeSave, enter + "test -e config"},
 		"sees only some losses": {enter + `for n in 1 2 3 4; do : >f$n; sync .; echo $n; done`,
 			enter + `[ -e f1 ] || [ ! -s "$TORNPAGE_ACKS" ]`},
-		"arrived at once": {enter + `for n in 1 2 3; do : >f$n; sync .; done; printf 'banner\nok\nok\nok\nbye\n'; : >clean`,
-			enter + `[ "$(ls | grep -c ^f)" -ge "$(grep -c ok "$TORNPAGE_ACKS")" ]`},
 	} {
 		r, err := Run(t.Context(), saveConfig(t, commands[0], commands[1]))
 		require.NoError(t, err)

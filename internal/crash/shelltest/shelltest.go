@@ -24,6 +24,8 @@ type Options struct {
 	Check   string // may be "" if Protocol is set
 	Recover string // if set, this command is recorded on crash images and crashed in turn
 
+	crash.Promises // with AtomicOnly, what the workload prints is not an acknowledgement
+
 	Model      crash.Model // the harshest one to try
 	SectorSize int64
 	Fault      crash.Fault
@@ -140,6 +142,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		return nil, err
 	}
 	defer s.close()
+	s.ignoresOutput = o.AtomicOnly
 	s.report.SeenAt = s.slots[0].dir()
 	var abort context.CancelCauseFunc
 	s.ctx, abort = context.WithCancelCause(ctx)
@@ -287,6 +290,9 @@ func (s *session) recordWorkload(initial *crash.Recording, counter *crash.Inject
 		return nil, result, fmt.Errorf("%w changed no file in $TORNPAGE_DIR before it exited%s", ErrWorkload, output)
 	}
 	s.report.Remarks = result.Notes
+	if s.AtomicOnly {
+		s.report.Remarks = append(s.report.Remarks, "Durability was not tested, because --atomic-only is set.")
+	}
 	s.warnAboutRecording(result)
 	return r, result, nil
 }

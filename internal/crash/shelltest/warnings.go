@@ -59,14 +59,15 @@ func (s *session) notePaths(r *crash.Recording) {
 func (s *session) runControls(r *crash.Recording) {
 	_, done := s.Stage("checking the controls", -1)
 	limit := min(100, max(20, s.report.Images/12)) // keeps the cost below a tenth of a long search
-	controls := r.Controls(s.Model, limit, s.Seed, func(img crash.Image) error { return s.survey.Check(0, img) })
+	controls := r.Controls(s.Promises, s.Model, limit, s.Seed, func(img crash.Image) error { return s.survey.Check(0, img) })
 	done()
 	if s.ctx.Err() != nil {
 		return // an interrupted check has no verdict
 	}
 
 	hints := map[string]string{
-		"lost_work":       "; print a line to standard output after each commit, and let the check compare the files with $TORNPAGE_ACKS",
+		"lost_work": "; print a line to standard output after each commit, and let the check compare the files with $TORNPAGE_ACKS; " +
+			"if the program promises no durability, pass --atomic-only",
 		"damaged_files":   "; let the check read every file, and fail if one is missing, if a removed one is back or if a command fails",
 		"empty_directory": " in $TORNPAGE_DIR, and not --dir",
 	}

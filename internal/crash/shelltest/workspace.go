@@ -31,6 +31,8 @@ const (
 // Programs store absolute paths, so every command sees its copy at the same path: that of slot 0.
 // The workload runs there too, and the other slots mount their directory over it.
 type workspace struct {
+	ignoresOutput bool // what the workload prints is not an acknowledgement
+
 	scratch  string
 	original string // the user's directory, or ""
 	command  string // the check
@@ -239,7 +241,7 @@ func (w *workspace) record(ctx context.Context, initial *crash.Recording, comman
 		Args: shell(command), Env: recordingEnvironment(s.dir(), s.acks()), Unwinder: &w.unwinder,
 		Dir: s.dir(), Protected: w.original, Scratch: scratch, Injector: injector, Timeout: timeout,
 	}
-	if injector != nil {
+	if injector != nil && !w.ignoresOutput {
 		workload.AckDescriptor = 1
 	}
 	result, err := trace.Record(ctx, b, workload)

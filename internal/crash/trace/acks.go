@@ -20,6 +20,8 @@ type line struct {
 	sender *actor
 	name   string // of the sender's program
 	knowledge
+	printing
+	isPrompt bool // see markPrompt
 
 	op        int  // of an acknowledgement: its index in the recording
 	isFromFD0 bool // of an acknowledgement: the sender's input is its standard input
@@ -53,28 +55,29 @@ func (r *recorder) transcribe(c *call, a *actor, ch *channel) {
 
 		text, _ := c.memory(b.address, int(min(b.length, maxPerBuffer)))
 		r.transcribed += len(text)
+		p := r.describePrinting(c, text)
 		for part := range bytes.Lines(text) {
 			ch.partial = append(ch.partial, part...)
 			if part[len(part)-1] == '\n' {
-				ch.lines = append(ch.lines, r.newLine(c, a, ch.partial))
+				ch.lines = append(ch.lines, r.newLine(c, a, ch.partial, p))
 				ch.partial, r.transcribed = ch.partial[:0], r.transcribed+bytesPerLine
 			}
 		}
 	}
 }
 
-func (r *recorder) newLine(c *call, a *actor, text []byte) line {
-	return line{text: string(bytes.TrimSpace(text)), sender: a, name: r.processOf(c.tid).name, knowledge: a.knowledge}
+func (r *recorder) newLine(c *call, a *actor, text []byte, p printing) line {
+	return line{text: string(bytes.TrimSpace(text)), sender: a, name: r.processOf(c.tid).name, knowledge: a.knowledge, printing: p}
 }
 
 // notePrinted is called before an acknowledgement is added to the recording.
-func (r *recorder) notePrinted(c *call, text []byte) {
+func (r *recorder) notePrinted(c *call, text []byte, p printing) {
 	if !r.followsAcks() || c.tid == 0 {
 		return
 	}
 
 	a := r.actorOf(c.tid)
-	l := r.newLine(c, a, text)
+	l := r.newLine(c, a, text, p)
 	l.op = len(r.Ops)
 	if a.input != nil {
 		name, _ := c.nameOf(0)
@@ -157,6 +160,11 @@ func (r *recorder) findSource(ack line, nth int, output map[string][]line) (sour
 
 // backdateAcks moves each acknowledgement to the earliest point at which it could have been printed.
 func (r *recorder) backdateAcks() {
+	markPrompt(r.ackLines)
+	for _, ch := range r.channels {
+		markPrompt(ch.lines)
+	}
+
 	byPrinter := map[*actor][]line{}
 	for _, ack := range r.ackLines {
 		byPrinter[ack.sender] = append(byPrinter[ack.sender], ack)
@@ -186,7 +194,9 @@ func (r *recorder) backdateAcks() {
 			t.Point = points[nth]
 		}
 
-		if source, found := r.findSource(ack, nth, output); found && source.certain < min(t.Point, t.Earliest) {
+		source, found := r.findSource(ack, nth, output)
+		t.MayBeHeld = !ack.isPrompt && !source.isPrompt
+		if found && source.certain < min(t.Point, t.Earliest) {
 			t.Earliest = source.certain
 			t.Reason = fmt.Sprintf("%q relays the output of %q; let the program print straight to the standard output of --run",
 				ack.name, source.name)

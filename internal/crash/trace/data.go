@@ -234,7 +234,7 @@ func (r *recorder) printed(c *call, fd uint64, source offsetSource, n int64) {
 }
 
 func (r *recorder) acknowledge(c *call, text []byte) {
-	first := len(r.Ops)
+	first, p := len(r.Ops), r.describePrinting(c, text)
 	for {
 		part, rest, complete := bytes.Cut(text, []byte("\n"))
 		r.noteLinePart(c, part, complete)
@@ -244,7 +244,7 @@ func (r *recorder) acknowledge(c *call, text []byte) {
 		if r.DecodeAck != nil {
 			r.acksLine = []byte(r.DecodeAck(string(r.acksLine)))
 		}
-		r.notePrinted(c, r.acksLine)
+		r.notePrinted(c, r.acksLine, p)
 		r.Add(crash.Op{Kind: crash.OpAck, Data: r.acksLine, Process: c.process, Stack: c.stack})
 		r.acksLine = nil
 	}

@@ -39,6 +39,8 @@ func (k *knowledge) addInput(other knowledge) {
 type actor struct {
 	knowledge
 	pid          int
+	startedAt    int // the number of operations before its current program began
+	syncedAt     int // and up to its last sync
 	lastChild    *actor
 	input        *channel       // the first channel with lines of text that it has read
 	output       *channel       // the last one to which it has written text
@@ -97,7 +99,7 @@ func (r *recorder) actorOf(tid int) *actor {
 		return r.actors[tid]
 	}
 
-	a := &actor{pid: tid, lookups: map[int]string{}}
+	a := &actor{pid: tid, startedAt: len(r.Ops), lookups: map[int]string{}}
 	if parent := r.actors[s.parent]; parent != nil {
 		r.finishLookups(parent)
 		a.add(parent.knowledge)
@@ -186,8 +188,12 @@ func (r *recorder) follow(c *call, handle handler) *action {
 	if next != nil && next.finish != nil {
 		record := next.finish
 		next.finish = func(result int64) {
+			before := len(r.Ops)
 			record(result)
 			a.add(r.everything())
+			if end := len(r.Ops); end > before && r.Ops[end-1].Kind == crash.OpSync {
+				a.syncedAt = end
+			}
 		}
 	}
 	return next
@@ -200,7 +206,9 @@ func (r *recorder) actorStarted(tid int) {
 
 // actorReplaced is called after an exec, which ends all mappings.
 func (r *recorder) actorReplaced(pid int) {
-	if a := r.actorOf(pid); a.sharesMemory && !r.writers[pid] {
+	a := r.actorOf(pid)
+	a.startedAt = len(r.Ops)
+	if a.sharesMemory && !r.writers[pid] {
 		a.add(knowledge{possible: len(r.Ops)})
 		a.sharesMemory = false
 	}

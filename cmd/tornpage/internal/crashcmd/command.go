@@ -37,9 +37,10 @@ acknowledgement; $TORNPAGE_ACKS names a file with those printed before the
 crash. A check fails by a non-zero exit, a signal or a timeout. Its last line is
 the message, or its error if it ends with a stack trace.
 
-Failures are grouped by mechanism. Each cause names the missing sync, which is
-then tried on the recording, and is saved as failure.crash, failure-2.crash and
-so on. Such a file holds all the data, so --replay needs no workload.
+Failures are grouped by mechanism. Each cause names the missing or misplaced
+sync, which is then tried on the recording, and is saved as failure.crash,
+failure-2.crash and so on. Such a file holds all the data, so --replay needs no
+workload.
 
 After a pass, the check gets controls: images that it must reject. If it accepts
 them, a warning says what it cannot see, and the coverage is incomplete.
@@ -85,6 +86,8 @@ func Command(a *app.App) *cobra.Command {
 		"time after which the workload is killed; 0 is never (default 10m, or with --for and --timeout twice their sum)")
 	set.BoolVar(&f.Protocol, "protocol", false,
 		"list the recorded operations, and what was unsynced at each acknowledgement; needs no --check")
+	set.BoolVar(&f.AtomicOnly, "atomic-only", false, "the program promises atomicity but no durability, so its lines are not acknowledgements")
+	set.BoolVar(&f.BatchedAcks, "batched-acks", false, "acknowledgements that arrive at once are one batch, and were not held in a buffer")
 	set.BoolVar(&f.requireComplete, "require-complete", false, "exit with 2 if no image fails but the coverage is incomplete")
 	set.IntVarP(&f.Jobs, "jobs", "j", 0, "checks to run in parallel (default one per core)")
 	set.Uint64Var(&f.Seed, "seed", 1, "seed of the sample of images")
@@ -113,6 +116,8 @@ func (f *flags) validate(c *cobra.Command) (err error) {
 	switch {
 	case !slices.Contains(crash.Models, f.Model):
 		return fmt.Errorf("--model %q is not one of kill, ext4 and posix", f.model)
+	case f.AtomicOnly && f.BatchedAcks:
+		return errors.New("--batched-acks has no effect with --atomic-only, which ignores acknowledgements")
 	case f.Images < 1:
 		return fmt.Errorf("--images must be at least 1, got %d", f.Images)
 	case f.Jobs < 1 || f.Jobs > maxJobs:
@@ -128,7 +133,7 @@ func (f *flags) validate(c *cobra.Command) (err error) {
 	}
 	if f.replay != "" {
 		for _, name := range []string{"dir", "run", "model", "sector-size", "fail", "recover",
-			"images", "for", "seed", "out", "run-timeout", "require-complete"} {
+			"images", "for", "seed", "out", "run-timeout", "require-complete", "atomic-only", "batched-acks"} {
 			if c.Flags().Changed(name) {
 				return fmt.Errorf("--%s has no effect with --replay: the file holds the directory and the crash", name)
 			}
