@@ -83,6 +83,16 @@ func TestFindings(t *testing.T) {
 	}
 }
 
+func TestErrorWithoutCrash(t *testing.T) {
+	test := saveConfig(safeSave)
+	test.Fail = "write:ENOSPC"
+	test.Workload = func(fsys *crashtest.FS) error {
+		_ = fsys.WriteFile("tmp", []byte("n"), 0o644)
+		return runScript(fsys, "sync tmp; rename tmp config")
+	}
+	require.Contains(t, crashtest.ExpectFailure(t, test, "config holds").String(), "No crash is needed")
+}
+
 func TestSaveReplayExport(t *testing.T) {
 	t.Chdir(t.TempDir())
 	broken := saveConfig(unsyncedSave)

@@ -18,6 +18,7 @@ const (
 	EmptiedEarly      Mechanism = "emptied_early"
 	NotAtomic         Mechanism = "not_atomic"
 	AckBeforeWrite    Mechanism = "ack_before_write"
+	NameBeforeWrite   Mechanism = "name_before_write"
 	IgnoredWriteError Mechanism = "ignored_write_error"
 
 	// No sync prevents these.
@@ -44,7 +45,9 @@ var mechanisms = map[Mechanism]struct{ title, advice string }{
 		"first make durable whatever replaces its contents, and only then truncate it"},
 	NotAtomic: {"recovery does not handle a half-finished update",
 		"let recovery finish or undo the update, or publish it with a single rename"},
-	AckBeforeWrite:    {"a change is acknowledged before it is written", "write and fsync the change before acknowledging it"},
+	AckBeforeWrite: {"a change is acknowledged before it is written",
+		"the acknowledgement comes too early; move it after the calls that write, flush and sync its change"},
+	NameBeforeWrite:   {"a file is renamed before it is written", "move the rename after the file's last write and a sync of it"},
 	IgnoredWriteError: {"the program goes on after a failed or short write", "check the result of the write; write the rest, or stop"},
 	TornWrite: {"recovery does not handle a torn write",
 		"let recovery detect the torn write and then discard or repair it, or write a new file and rename it"},
@@ -104,7 +107,15 @@ func (img candidate) diagnose() diagnosis {
 	if first < 0 {
 		return img.diagnoseKill()
 	}
+
+	// A rename can begin with effects on the file that it replaces. They do not say which of its directories needs a sync.
 	e := img.pending[first]
+	for i := first; i < len(roots) && img.pending[i].Op == e.Op && e.op.ifStillThere; i++ {
+		if roots[i] {
+			e = img.pending[i]
+		}
+	}
+
 	d := diagnosis{culprit: e.Op, decisive: img.findDecisive(e.Op), target: syncFile}
 	culprit, decisive := &img.Ops[d.culprit], &img.Ops[d.decisive]
 	if culprit.changesNames() {
@@ -211,6 +222,8 @@ func (img candidate) diagnoseKill() diagnosis {
 		d.mechanism = TornWrite
 	case last.Kind == OpAck:
 		d.mechanism = AckBeforeWrite
+	case img.publishesUnwrittenFile(d.decisive):
+		d.mechanism = NameBeforeWrite
 	}
 	return d
 }
@@ -248,26 +261,6 @@ func (img candidate) cause(d diagnosis) string {
 		outcome = "was torn"
 	}
 	return fmt.Sprintf("The %v %s.", culprit, outcome)
-}
-
-// advice returns the sync that supplies the missing order, or else what the mechanism calls for.
-func (img candidate) advice(d diagnosis) string {
-	if d.target == noSync {
-		return mechanisms[d.mechanism].advice
-	}
-	culprit := &img.Ops[d.culprit]
-	id := d.target.of(culprit)
-	name := cmp.Or(img.pathOf(id, d.decisive), culprit.Path).String()
-	if id == Root {
-		name = "the top directory"
-	} else if img.durable.IsDir(id) {
-		name = "the directory " + name
-	}
-	advice := fmt.Sprintf("fsync %s before the %v", name, &img.Ops[d.decisive])
-	if slices.ContainsFunc(img.Ops[d.culprit:d.decisive], func(o Op) bool { return o.Kind == OpSync && o.Inode == 0 && o.Overlap == 0 }) {
-		advice += "; on XFS, sync and syncfs can leave an overwrite in the disk's cache"
-	}
-	return advice
 }
 
 // pathOf returns the path that a file was last given before an operation, or "".

@@ -77,13 +77,13 @@ func DecodeWithin(file io.Reader, checkMemory func(need int64) error) (label Lab
 	d.BeforeFormat5 = header.Format != savedFormat && header.Format != savedFormat5
 	d.BeforeFormat4 = d.BeforeFormat5 && header.Format != savedFormat4
 	d.OldRules = header.OldRules || d.BeforeFormat4 && header.Format != savedFormat3
-	d.endsInRewrite = !header.NotRewritten
+	d.endsInRewrite, d.savedCorrection = !header.NotRewritten, header.Correction.printable()
 	device := newDevice(d.Recording, header.Model, header.Point)
 	if header.Format == savedFormat1 {
 		header.Lost = migrateLost(device, header.Lost)
 	}
 	img = header.at(device).detach()
-	img.MilderUntested = header.MilderUntested
+	img.MilderUntested, img.WithoutCrash = header.MilderUntested, Printable(header.WithoutCrash)
 	return header.Label, img, nil
 }
 

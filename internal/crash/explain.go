@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"tornpage/internal/format"
 )
@@ -18,13 +20,15 @@ type Explanation struct {
 	Acked        int           `json:"acknowledgements"`
 	Mechanism    Mechanism     `json:"mechanism"`
 	Cause        string        `json:"cause"`                 // one sentence
-	Fix          string        `json:"fix,omitzero"`          // the call that is missing, or other advice
+	Fix          string        `json:"fix,omitzero"`          // the call that is missing or misplaced, or other advice
 	Confirmation *Confirmation `json:"confirmation,omitzero"` // nil if the fix was not tried
 	Context      string        `json:"context,omitzero"`      // see Recording.Context
-	Steps        []Step        `json:"operations"`            // the first lost operations and what overtook them
+	Steps        []Step        `json:"operations"`            // the first lost operations, what overtook them, and a misplaced call
 	MoreLost     int           `json:"more_lost,omitzero"`
 	// MilderUntested is Crash.MilderUntested.
 	MilderUntested bool `json:"milder_untested,omitzero"`
+	// WithoutCrash is Crash.WithoutCrash.
+	WithoutCrash string `json:"without_crash,omitzero"`
 	// Culprit and Decisive are the numbers of the operation whose loss or failure matters, and
 	// of the one that made it matter. Either can be 0.
 	Culprit  int      `json:"culprit,omitzero"`
@@ -35,7 +39,7 @@ type Explanation struct {
 // Step is an operation and its fate in a crash.
 type Step struct {
 	Number    int      `json:"number"` // counts the workload's operations from 1
-	Fate      string   `json:"fate"`   // lost, torn, persisted or done
+	Fate      string   `json:"fate"`   // lost, torn, persisted, done, or later if it comes after the crash
 	Operation string   `json:"operation"`
 	Detail    string   `json:"detail,omitzero"` // how a write was torn
 	File      string   `json:"file,omitzero"`
@@ -57,7 +61,7 @@ type Range struct {
 // Explain replays the recording to describe the image.
 func (img Image) Explain() Explanation {
 	x := img.at(newDevice(img.Recording, img.Model, 0)).explain()
-	x.MilderUntested = img.MilderUntested
+	x.MilderUntested, x.WithoutCrash = img.MilderUntested, img.WithoutCrash
 	return x
 }
 
@@ -75,6 +79,12 @@ func (img candidate) explain() Explanation {
 	for _, i := range slices.Compact(shown) {
 		if i >= img.SetupOps {
 			x.Steps = append(x.Steps, img.step(i))
+		}
+	}
+	if c := img.findCorrection(d); c != nil {
+		x.Fix = c.Fix
+		if i, isShown := slices.BinarySearchFunc(x.Steps, c.Call.Number, func(s Step, number int) int { return s.Number - number }); !isShown {
+			x.Steps = slices.Insert(x.Steps, i, c.Call)
 		}
 	}
 	for _, i := range lost {
@@ -118,6 +128,10 @@ func (x Explanation) String() string {
 
 // Summary says when the crash happened and which models allow it.
 func (x Explanation) Summary() string {
+	if x.WithoutCrash != "" && x.WithoutCrash == x.Context {
+		return "No crash is needed: the injected error alone does this damage. " + x.Context
+	}
+
 	models := map[Model]string{
 		Kill:  "Killing the process is enough (models kill, ext4, posix).",
 		Ext4:  "Needs a power failure (models ext4, posix).",
@@ -126,7 +140,11 @@ func (x Explanation) Summary() string {
 	if x.MilderUntested {
 		models = fmt.Sprintf("Found under model %s; the budget ended before milder models were ruled out.", x.Model)
 	}
-	return strings.TrimSpace(fmt.Sprintf("Crash after operation %d, with %d acknowledged. %s %s", x.Point, x.Acked, models, x.Context))
+	summary := strings.TrimSpace(fmt.Sprintf("Crash after operation %d, with %d acknowledged. %s %s", x.Point, x.Acked, models, x.Context))
+	if x.WithoutCrash != "" {
+		summary += " In another run, an injected error alone did this damage, without a crash. " + x.WithoutCrash
+	}
+	return summary
 }
 
 // step says what the crash did to an operation.
@@ -158,6 +176,8 @@ func (img candidate) step(index int) Step {
 	}
 	grew := o.end() <= img.state.Inode(o.Inode).Size && img.grewBy(index)
 	switch {
+	case index >= img.point:
+		s.Fate = "later"
 	case o.Kind == OpAck || o.onlyPersists():
 		s.Fate = "done"
 	case !anyLost:
@@ -200,17 +220,31 @@ func (img candidate) grewBy(index int) bool {
 	return write.Kind == OpWrite && write.end() > size
 }
 
-var terminalColour = regexp.MustCompile("\x1b\\[[0-9;]*m")
+var (
+	terminalColour = regexp.MustCompile("\x1b\\[[0-9;]*m")
+	manyZeros      = regexp.MustCompile("\x00{4,}")
+)
 
-// Printable removes colour codes from a program's output, and replaces other control
-// characters except tabs and newlines.
+// Printable removes colour codes from a program's output. It escapes other control characters except
+// tabs and newlines, and bytes that are not UTF-8. It counts runs of zeros, which are the usual sign of lost data.
 func Printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if r == '\r' {
-			return -1
-		} else if unicode.IsControl(r) && r != '\n' && r != '\t' {
-			return unicode.ReplacementChar
+	text = terminalColour.ReplaceAllString(text, "")
+	text = manyZeros.ReplaceAllStringFunc(text, func(zeros string) string { return fmt.Sprintf("[%d NUL bytes]", len(zeros)) })
+
+	var b strings.Builder
+	for len(text) > 0 {
+		r, size := utf8.DecodeRuneInString(text)
+		isInvalid := r == utf8.RuneError && size == 1
+		switch {
+		case r == '\r':
+		case r == 0:
+			b.WriteString(`\0`)
+		case isInvalid || unicode.IsControl(r) && r != '\n' && r != '\t':
+			b.WriteString(strings.Trim(strconv.Quote(text[:size]), `"`))
+		default:
+			b.WriteRune(r)
 		}
-		return r
-	}, terminalColour.ReplaceAllString(text, ""))
+		text = text[size:]
+	}
+	return b.String()
 }

@@ -102,3 +102,22 @@ func (in *Injector) Shortens(b *Builder, o Op) bool {
 	b.Context = fmt.Sprintf("After operation %d, a write of %v was short (write:short:%d).", b.Len(), o.Path, in.Nth)
 	return true
 }
+
+// endsAfterError reports whether the workload got an injected error, and then ended by itself.
+// Its final image needs no crash.
+func (r *Recording) endsAfterError() bool {
+	return !r.TimedOut && r.original == nil && slices.ContainsFunc(r.Ops[r.SetupOps:], func(o Op) bool { return o.Failed })
+}
+
+// needsNoCrash reports whether a failing image is what the workload has left after an injected error.
+func (f *failed) needsNoCrash() bool {
+	return f.Point == len(f.recording.Ops) && len(f.Lost) == 0 && f.recording.endsAfterError()
+}
+
+// blameErrors notes the contexts of the runs that had a failure without a crash. It prefers that of the example.
+func (f *Failure) blameErrors(contexts ...string) {
+	if len(contexts) > 0 {
+		f.WithoutCrash = contexts[max(0, slices.Index(contexts, f.Context))]
+		f.Image.WithoutCrash = f.WithoutCrash
+	}
+}

@@ -16,6 +16,8 @@ type Finding struct {
 	Places     []*Place  // that of the example first
 	Reduced    bool      // false if the time ran out before the example was minimal
 	Repeatable bool      // false if the check passed when it ran on the example again
+
+	errorsAlone []string // the contexts of the failures that needed no crash
 }
 
 // Place is a part of the program that has a finding's mechanism.
@@ -95,6 +97,7 @@ func (s *Survey) Group(ctx context.Context, deadline time.Time) (findings []*Fin
 		slices.SortStableFunc(f.Symptoms, func(a, b Symptom) int { return b.Images - a.Images })
 		s.countUnderOwnModel(f)
 		f.limitClaim(f.Reduced || !f.Repeatable, s.Coverage)
+		f.blameErrors(f.errorsAlone...)
 		if f.needsSync() && f.Confirmation == nil {
 			f.Confirmation = &Confirmation{}
 		}
@@ -263,8 +266,10 @@ func (g *grouping) reduce(f *failed) *Finding {
 		repeatable = again != nil || g.ctx.Err() != nil
 		r.keepsSymptom = again != nil && symptomOf(again) == f.symptom // otherwise the text varies by itself
 	}
+	killSuffices := f.Model == Kill
 	if repeatable {
 		r.reduceQuickly()
+		killSuffices = r.blameLateWrite() || killSuffices
 	}
 	finding := &Finding{Failure: r.failure(), Reduced: repeatable && r.budget >= 0, Repeatable: repeatable}
 	place := &Place{Cause: finding.Cause, Fix: finding.Fix, ordering: r.ordering(r.diagnose()), isKill: !slices.Contains(r.lost, true),
@@ -275,7 +280,7 @@ func (g *grouping) reduce(f *failed) *Finding {
 	if place.isKill {
 		place.classes[place.later] = true
 	}
-	for point := r.point; place.isKill && f.Model == Kill && point <= f.Point; point++ {
+	for point := r.point; place.isKill && killSuffices && point <= f.Point; point++ {
 		place.classes[f.recording.classOf(point-1)] = true
 	}
 	if !repeatable {
@@ -306,6 +311,9 @@ func (p *Place) explains(other *failed) bool {
 
 func (f *Finding) add(other *failed) {
 	f.Images++
+	if other.needsNoCrash() {
+		f.errorsAlone = append(f.errorsAlone, other.recording.Context)
+	}
 	i := slices.IndexFunc(f.Symptoms, func(s Symptom) bool { return s.pattern == other.symptom })
 	if i < 0 {
 		i, f.Symptoms = len(f.Symptoms), append(f.Symptoms, Symptom{Example: other.err.Error(), pattern: other.symptom,

@@ -18,6 +18,8 @@ type Crash struct {
 	Decisive int `json:"decisive,omitzero"`
 	// MilderUntested means that the budget ended the search for this failure under milder models.
 	MilderUntested bool `json:"milder_untested,omitzero"`
+	// WithoutCrash is the Context of a run in which an injected error alone has caused this failure, or "".
+	WithoutCrash string `json:"without_crash,omitzero"`
 }
 
 // Image is the state of the files after a crash.

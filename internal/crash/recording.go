@@ -43,6 +43,8 @@ type Recording struct {
 	BeforeFormat4 bool
 	// BeforeFormat5 leaves out writes that a kill cuts short, and new modification times with old content.
 	BeforeFormat5 bool
+	// TimedOut means that the workload was killed, and did not end by itself.
+	TimedOut bool
 	// DroppedXattrs lists the extended attributes of imported files that images lack, each with one such file.
 	DroppedXattrs map[string]Name
 
@@ -52,9 +54,11 @@ type Recording struct {
 	original   *Recording // without addedSyncs, or nil
 	// endsInRewrite is isRewritten for the last operation of a saved recording, which lacks the later ones.
 	endsInRewrite bool
-	doubtfulAcks  []doubtfulAck // see BackdateAcks
-	heldAcks      []int         // ascending indexes; see AckTime.MayBeHeld
-	replies       []int         // the points of the program's replies to its clients, ascending
+	// savedCorrection is what findCorrection returned before the recording was saved.
+	savedCorrection *correction
+	doubtfulAcks    []doubtfulAck // see BackdateAcks
+	heldAcks        []int         // ascending indexes; see AckTime.MayBeHeld
+	replies         []int         // the points of the program's replies to its clients, ascending
 
 	mu        sync.Mutex
 	base      *State   // after the setup

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"slices"
+	"sort"
 )
 
 // ErrHang is wrapped by the error of a check that did not return in time.
@@ -60,6 +61,30 @@ func (r *reducer) reduceQuickly() {
 		}
 	}
 	r.tryKillAfterTime()
+}
+
+// blameLateWrite handles a torn write that matters only because it comes after its acknowledgement or
+// its rename. It adopts the kill at that earlier operation, whatever the check's message is, and reports whether it did.
+func (r *reducer) blameLateWrite() bool {
+	d := r.diagnose()
+	if d.mechanism != TornWrite || d.culprit < 0 {
+		return false
+	}
+
+	points := r.crashPoints()
+	before := points[sort.SearchInts(points, d.culprit+1)-1]
+	earlier := *r
+	earlier.keepsSymptom = false
+	if !earlier.tryKill(before) {
+		return false
+	}
+
+	earlier.findFirstFailingPoint()
+	if m := earlier.diagnose().mechanism; m != AckBeforeWrite && m != NameBeforeWrite || earlier.budget < 0 {
+		return false
+	}
+	*r = earlier
+	return true
 }
 
 // tryKill adopts the image of a kill between two calls, if it fails.

@@ -46,7 +46,8 @@ type savedHeader struct {
 	Context    string `json:"context,omitzero"`
 	OldRules   bool   `json:"old_rules,omitzero"`
 	// NotRewritten says that the last operation empties a file which the workload did not go on to rewrite.
-	NotRewritten bool `json:"not_rewritten,omitzero"`
+	NotRewritten bool        `json:"not_rewritten,omitzero"`
+	Correction   *correction `json:"correction,omitzero"`
 	Crash
 }
 
@@ -81,7 +82,7 @@ func Encode(w io.Writer, label Label, img Image) error {
 	} else if r.BeforeFormat5 {
 		format = savedFormat4
 	}
-	err := flush(encoder.Encode(savedHeader{format, label, r.SetupOps, r.SectorSize, r.Context, r.OldRules, notRewritten, img.Crash}))
+	err := flush(encoder.Encode(savedHeader{format, label, r.SetupOps, r.SectorSize, r.Context, r.OldRules, notRewritten, img.correction(), img.Crash}))
 	for i := 0; i < img.Point && err == nil; i++ {
 		o := savedOp{Op: r.Ops[i]}
 		var more []byte

@@ -45,24 +45,42 @@ type Coverage struct {
 func (r *Recording) First(harshest Model, limit int, seed uint64, check func(Image) error) (*Failure, []Coverage) {
 	var coverage []Coverage
 	results := map[imageKey]error{} // the models and the reduction share many images
-	for i, model := range harshest.UpTo() {
+	try := func(img Image) *Failure {
+		c := &coverage[len(coverage)-1]
+		c.Checked++
+		if _, known := results[img.key()]; known {
+			return nil
+		}
+		err := check(img)
+		if results[img.key()] = err; err == nil {
+			return nil
+		}
+
+		c.Failed++
+		reducer := newReducer(context.Background(), r, img.Crash, err, check)
+		reducer.results = results
+		reducer.reduceThoroughly()
+		failure := reducer.failure()
+		failure.limitClaim(true, coverage)
+		failure.Confirmation = reducer.confirmAlone(min(limit, 30), seed)
+		return &failure
+	}
+
+	if r.endsAfterError() {
+		coverage = []Coverage{{Model: Kill}}
+		if failure := try(r.Final()); failure != nil {
+			failure.blameErrors(r.Context)
+			return failure, coverage
+		}
+		coverage = nil
+	}
+
+	for _, model := range harshest.UpTo() {
 		images, exhaustive := r.Images(model, limit, seed)
 		coverage = append(coverage, Coverage{Model: model, Exhaustive: exhaustive})
 		for img := range images {
-			coverage[i].Checked++
-			if _, known := results[img.key()]; known {
-				continue
-			}
-			err := check(img)
-			if results[img.key()] = err; err != nil {
-				coverage[i].Failed++
-				reducer := newReducer(context.Background(), r, img.Crash, err, check)
-				reducer.results = results
-				reducer.reduceThoroughly()
-				failure := reducer.failure()
-				failure.limitClaim(true, coverage)
-				failure.Confirmation = reducer.confirmAlone(min(limit, 30), seed)
-				return &failure, coverage
+			if failure := try(img); failure != nil {
+				return failure, coverage
 			}
 		}
 	}
@@ -382,6 +400,11 @@ func (x *exploration) run(models []Model) (exhausted []bool) {
 	exhausted = make([]bool, len(models))
 	done, counted := make([]bool, len(models)), make([]bool, len(models))
 	limit, began := x.left, time.Now()
+	if r := x.recording; r.endsAfterError() {
+		if final := newDevice(r, Kill, len(r.Ops)).intact(); x.seen.add(final) {
+			x.submit(slices.Values([]Image{final.detach()}))
+		}
+	}
 	x.submitChosen(x.recording.likely, models)
 	x.submitChosen(x.recording.cutWrites, models[:1])
 	x.submitChosen(x.recording.overtaken, models)

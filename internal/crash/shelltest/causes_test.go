@@ -49,11 +49,18 @@ func TestCauses(t *testing.T) {
 		"rename from outside": {`echo new >../tmp; mv ../tmp config`, oldOrNew,
 			[]cause{{crash.NameBeforeData, "/tmp before the rename of /"}}},
 		"mode from outside": {`echo new >../t; sync ../t; chmod 600 ../t; mv ../t f`, `[ ! -e f ] || [ "$(stat -c %a f)" = 600 ]`,
-			[]cause{{crash.UnsyncedMode, "/t before the rename of /"}}},
+			[]cause{{crash.UnsyncedMode, "/t to mode 0600; move it to just before the rename of /"}}},
 		"entry from outside": {`mkdir ../s; sync ../s; echo new >../s/f; sync ../s/f; mv ../s s`, `[ ! -e s ] || [ -s s/f ]`,
-			[]cause{{crash.ChangeBeforeName, "/s before the rename of /"}}},
+			[]cause{{crash.ChangeBeforeName, "/s/f; move it to just before the rename of /"}}},
 		"range sync outside": {`printf %0600d 0 >../t; echo x | dd of=../t bs=4096 seek=1 oflag=sync status=none; mv ../t f`,
 			`[ ! -e f ] || grep -q ^000 f`, []cause{{crash.NameBeforeData, "/t before the rename of /"}}},
+		"early sync outside": {`: >../t; sync ../t; echo new >>../t; mv ../t config`, oldOrNew,
+			[]cause{{crash.NameBeforeData, "flush any buffered data before that sync"}}},
+		"torn write after its rename": {`: >tmp; mv tmp config; printf 'new\n%05000d\n' 0 >../t; cat ../t >>config`,
+			`[ -s config ] || { echo empty; exit 1; }; grep -q old config || [ "$(tr -d '\0' <config | wc -c)" = 5005 ]`,
+			[]cause{{crash.NameBeforeWrite, "move the rename of tmp to config after"}}},
+		"fdatasync skips the time": {`stat -c %y config >time; sync time .; sleep 0.02; echo new 1<>config; sync -d config; echo saved`,
+			`[ ! -s "$TORNPAGE_ACKS" ] || ! stat -c %y config | cmp -s - time`, []cause{{crash.UnsyncedAttribute, "use fsync there"}}},
 		"time without data": {`echo new >copy; touch -d @1000 copy`, `[ "$(stat -c %Y copy)" != 1000 ] || grep -q new copy`,
 			[]cause{{crash.WriteBeforeData, "fsync copy before the change of the modification time"}}},
 		"parent directory": {`mkdir d; echo x >d/f; sync d/f d; ln -s d/f link`, `[ ! -L link ] || [ -s link ]`,
@@ -96,6 +103,25 @@ func TestIgnoredDirectorySync(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, r.Findings, 1)
 	require.Equal(t, crash.IgnoredSyncError, r.Findings[0].Mechanism)
+}
+
+func TestErrorWithoutCrash(t *testing.T) {
+	for name, c := range map[string]struct{ run, fault, want string }{
+		"same place as a kill": {`echo new >config`, "write:ENOSPC", "alone did this damage, without a crash. After operation 1"},
+		"ignored error":        {`echo new >tmp; sync tmp; mv tmp config`, "write:ENOSPC", "No crash is needed"},
+		"handled error":        {`echo new >tmp && mv tmp config`, "write:ENOSPC", ""},
+		"needs a crash too":    {`echo new >tmp; sync tmp; mv tmp config`, "sync:EIO", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := runInDir(t, c.run, oldOrNew, func(o *Options) { o.Fault, _ = crash.ParseFault(c.fault) })
+			require.Len(t, r.Findings, 1)
+
+			f := r.Findings[0]
+			require.Contains(t, f.Details(), c.want)
+			require.Equal(t, c.want != "", strings.Contains(f.WithoutCrash, "ENOSPC"), f.Details())
+			require.Equal(t, f.Summary(), saveAndLoad(t, f.Image).Explain().Summary())
+		})
+	}
 }
 
 // A banner, a closing line and a group commit are no gaps.

@@ -74,7 +74,7 @@ func drawProtocol(f *Finding) *diagram {
 	}
 	var numbers []int
 	for _, s := range append(slices.Clone(f.Steps), crash.Step{Number: f.Point}) {
-		if s.Fate != "" {
+		if s.Fate != "" && s.Number <= r.Len() { // a saved recording ends at the crash
 			fates[s.Number] = s.Fate
 			d.laneOf(r, s.Number, lanes)
 		}
@@ -89,7 +89,7 @@ func drawProtocol(f *Finding) *diagram {
 			d.Rows = append(d.Rows, row{Class: "gap", Text: "… " + format.Plural(number-previous-1, "operation")})
 		}
 		if number == f.Decisive && f.Mechanism.NeedsSync() {
-			d.Rows = append(d.Rows, row{Class: "missing", Text: "Missing here: " + f.Fix})
+			d.Rows = append(d.Rows, row{Class: "missing", Text: "A sync belongs here: " + f.Fix})
 		}
 		op := row{Event: r.Event(number), Lane: d.laneOf(r, number, lanes), Fate: fates[number], Style: fates[number]}
 		switch {

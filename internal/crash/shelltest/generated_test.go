@@ -3,13 +3,16 @@
 package shelltest
 
 import (
+	"cmp"
 	"flag"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -23,14 +26,27 @@ var (
 	programSeed  = flag.Uint64("programs.seed", 1, "seed of the first program")
 )
 
-// TestGeneratedPrograms tests the whole path from a real process to the advice. A flaw must get a
-// finding or, if the check cannot see it, a warning that names what it cannot see. A correct
-// program must get no finding. A program must pass once its confirmed fixes are applied.
+// TestGeneratedPrograms tests the whole path from a real process to the advice. Each program combines a protocol and
+// a promise with at most one flaw, a way to write, a route for its acknowledgements, a side file, and an exact or careless check.
+//
+// A flaw must get a finding or, if the test cannot see it, a warning that names what it cannot see. A correct
+// program must get no finding, and no warning unless the test has such a blind spot. A flawed program is then edited as the
+// printed advice says, and must pass.
+//
+// The generator was written together with the recorder, so it shares the recorder's assumptions.
 func TestGeneratedPrograms(t *testing.T) {
 	testtier.FullOnly(t)
 	store := filepath.Join(t.TempDir(), "store")
 	output, err := exec.Command("go", "build", "-o", store, "./testdata/store").CombinedOutput()
 	require.NoError(t, err, "%s", output)
+
+	var mu sync.Mutex
+	outcomes := map[string]int{}
+	t.Cleanup(func() {
+		for _, outcome := range slices.Sorted(maps.Keys(outcomes)) {
+			t.Logf("%4d times, %s", outcomes[outcome], outcome)
+		}
+	})
 
 	for seed := *programSeed; seed < *programSeed+*programCount; seed++ {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
@@ -42,12 +58,13 @@ func TestGeneratedPrograms(t *testing.T) {
 			p := generate(seed, work)
 			r := p.crashTest(t, store, work)
 			outcome := p.judge(t, r)
-			if confirmed := p.applyConfirmedFixes(t, r); confirmed > 0 {
-				remaining := slices.DeleteFunc(p.crashTest(t, store, work).Findings, r.hasUnconfirmed)
-				require.Empty(t, describe(remaining), "false confirmation: %v\n%s", p, describe(r.Findings))
-				outcome += ", and its confirmed fix passed"
+			if len(r.Findings) > 0 {
+				outcome += p.tryAdvice(t, r, func() *Report { return p.crashTest(t, store, work) })
 			}
-			t.Log("outcome:", outcome)
+
+			mu.Lock()
+			defer mu.Unlock()
+			outcomes[outcome]++
 		})
 	}
 }
@@ -65,7 +82,7 @@ func (p *program) crashTest(t *testing.T, store, work string) *Report {
 
 	variables := "export STORE='" + store + "' WORK='" + work + "'; "
 	o := options(dir, variables+p.runCommand(), variables+p.checkCommand())
-	o.Images, o.Timeout = 60, 10*FirstTimeout
+	o.Images, o.Timeout, o.Promises = 60, 10*FirstTimeout, p.promises()
 	r, err := Run(t.Context(), o)
 	require.NoError(t, err, "%v", p)
 	return r
@@ -83,21 +100,20 @@ func (p *program) judge(t *testing.T, r *Report) (outcome string) {
 	warnings := strings.Join(r.Warnings, "\n")
 	requireConsistentTable(t, r)
 
-	switch isExact := p.mistake == exact || p.mistake == sharesFile || p.mistake == sharesPort; {
+	switch {
 	case p.flaw == "":
 		require.Empty(t, describe(r.Findings), "false alarm: %v", p)
-		if p.mistake == exact && p.method != "mapping" && p.method != "outside" {
-			require.Empty(t, warnings, "needless warning: %v", p)
-		}
-		return "a correct program passed"
+		return p.judgeWarnings(t, r)
+	case slices.ContainsFunc(r.Findings, (*Finding).isConfirmed):
+		return "a flaw was found with a confirmed fix"
 	case len(r.Findings) > 0:
-		return "a flaw was found"
+		return "a flaw was found without a confirmed fix"
 	case p.method == "outside" && strings.Contains(warnings, p.records):
 		outcome = "a warning named the files outside"
-	case p.route != "direct" && strings.HasPrefix(p.flaw, "ack") && strings.Contains(warnings, "may have been given"),
+	case p.route != "direct" && (p.flaw == lateSync || p.flaw == ackBeforeWrite) && strings.Contains(warnings, "may have been given"),
 		p.isPipelined() && strings.Contains(warnings, "may have replied to some before"):
 		outcome = "a warning named the acknowledgement"
-	case !isExact && p.namesBlindSpot(r.Controls):
+	case !p.hasExactCheck() && p.namesBlindSpot(r.Controls):
 		outcome = "a warning named what the check cannot see"
 	default:
 		require.Fail(t, "silent pass", "%v\nwarnings: %s", p, warnings)
@@ -105,6 +121,24 @@ func (p *program) judge(t *testing.T, r *Report) (outcome string) {
 
 	require.True(t, r.Incomplete)
 	return outcome
+}
+
+// judgeWarnings fails the test if a correct program has a warning about anything but a real blind spot of its test.
+func (p *program) judgeWarnings(t *testing.T, r *Report) (outcome string) {
+	for _, warning := range r.Warnings {
+		isAboutCheck := p.mistake != exact && strings.Contains(warning, "they run one at a time") ||
+			!p.hasExactCheck() && strings.HasPrefix(warning, "the check ")
+		switch {
+		case p.method == "mapping" && strings.Contains(warning, "stores to a mapping"),
+			p.method == "outside" && strings.Contains(warning, p.records):
+			outcome = cmp.Or(outcome, "a correct program passed, with a warning about its mapping or its files outside")
+		case isAboutCheck:
+			outcome = "a correct program passed, with a warning about its careless check"
+		default:
+			require.Fail(t, "needless warning", "%s\n%v", warning, p)
+		}
+	}
+	return cmp.Or(outcome, "a correct program passed without a warning")
 }
 
 // namesBlindSpot reports whether a control has named a file that the flaw damages.
@@ -132,23 +166,25 @@ func requireConsistentTable(t *testing.T, r *Report) {
 
 func (f *Finding) isConfirmed() bool { return f.Confirmation != nil && f.Confirmation.Confirmed }
 
-// hasUnconfirmed reports whether the report has named a cause like this one, and promised no fix for it.
-func (r *Report) hasUnconfirmed(like *Finding) bool {
-	return slices.ContainsFunc(r.Findings, func(f *Finding) bool { return f.Mechanism == like.Mechanism && !f.isConfirmed() })
-}
+// tryAdvice edits the program as a report says, and fails the test unless the program then passes.
+func (p *program) tryAdvice(t *testing.T, r *Report, crashTest func() *Report) (outcome string) {
+	report := p.String() + describe(r.Findings)
+	hasEveryCall := slices.Contains([]string{earlySync, lateSync, ackBeforeWrite, renameBeforeWrite}, p.flaw)
 
-// applyConfirmedFixes adds the confirmed syncs to the program, and returns the number of their causes.
-func (p *program) applyConfirmedFixes(t *testing.T, r *Report) (causes int) {
+	isFollowed := map[string]bool{}
 	for _, f := range r.Findings {
-		if !f.isConfirmed() {
-			continue
-		}
-
-		causes++
-		require.True(t, p.applyFix(f.Fix), "%s\n%v", f.Details(), p)
-		for _, place := range f.OtherPlaces {
-			require.True(t, p.applyFix(place.Fix), "%s\n%v", f.Details(), p)
+		for _, place := range append([]*crash.Place{{Fix: f.Fix}}, f.OtherPlaces...) {
+			require.False(t, hasEveryCall && strings.HasPrefix(place.Fix, "fsync "), "the program already makes that call: %s", report)
+			isFollowed[place.Fix] = isFollowed[place.Fix] || p.follow(place.Fix)
 		}
 	}
-	return causes
+
+	// A check that overlooks the first sign of a flaw can lead to general advice about a later one.
+	isGeneral := func(f *Finding) bool { return !isFollowed[f.Fix] && !f.isConfirmed() }
+	if !p.hasExactCheck() && slices.ContainsFunc(r.Findings, isGeneral) {
+		return ", but a careless check hid its cause"
+	}
+
+	require.Empty(t, describe(crashTest().Findings), "%s\nThe program fails after that advice:\n%s", report, p.steps())
+	return ", and the program passed with the advice"
 }

@@ -5,10 +5,11 @@ package shelltest
 import (
 	"fmt"
 	"math/rand/v2"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"tornpage/internal/crash"
 )
 
 // Common mistakes of a check. testdata/store implements them.
@@ -29,6 +30,21 @@ const (
 	derivedFile  = "summary"    // it is never synced, and the check rebuilds it
 )
 
+// What a program promises.
+const (
+	eachCommit = "each commit" // it acknowledges every commit before it begins the next
+	batches    = "batches"     // it acknowledges several commits at once
+	atomicity  = "atomicity"   // it acknowledges nothing
+)
+
+// Flaws that leave every call in the program, but one in the wrong place.
+const (
+	earlySync         = "sync before its change"
+	lateSync          = "sync after what depends on it"
+	ackBeforeWrite    = "ack before write"
+	renameBeforeWrite = "rename before write"
+)
+
 // program is a generated crash test, which testdata/store executes.
 type program struct {
 	protocol, method, route, mistake string
@@ -36,6 +52,11 @@ type program struct {
 	flawedFiles                      []string
 	client                           string // of a socket: "single", "quit" or "pipeline"
 	sideFile                         string // or "none"
+
+	promise   string
+	batchSize int  // commits per acknowledgement
+	joinsAcks bool // it prints a batch with one call
+	hasBuffer bool // the cause of an early sync is a write that waits in a buffer
 
 	size    int        // of a record, in bytes
 	records string     // the prefix of the record files' names
@@ -50,9 +71,9 @@ func generate(seed uint64, work string) *program {
 	random := rand.New(rand.NewPCG(seed, 0))
 	p := &program{
 		protocol: pick(random, "append", "replace", "index", "slots"),
-		method:   pick(random, "write", "large", "mapping", "child", "outside"),
+		method:   pick(random, "write", "write", "large", "large", "mapping", "child", "outside"),
 		route:    pick(random, "direct", "pipe", "file", "unix", "tcp"),
-		mistake:  pick(random, exact, exact, exact, skipsMissing, ignoresFailure, readsSome, sharesFile, sharesPort),
+		mistake:  pick(random, exact, exact, exact, exact, exact, exact, exact, skipsMissing, ignoresFailure, readsSome, sharesFile, sharesPort),
 		linger:   pick(random, "0s", "30ms"),
 		size:     pick(random, 40, 700),
 		records:  "record",
@@ -64,21 +85,59 @@ func generate(seed uint64, work string) *program {
 		p.protocol, p.records = "index", work+"/records/record"
 	}
 
-	for n := range 1 + random.IntN(3) {
+	commits := p.choosePromise(random)
+	for n := range commits {
 		p.commits = append(p.commits, p.commit(n+1))
 	}
 	if random.IntN(3) > 0 {
 		p.addFlaw(random)
+	} else if p.promise == atomicity && random.IntN(2) == 0 {
+		for i, steps := range p.commits { // the last sync serves only durability
+			p.commits[i] = slices.Delete(steps, len(steps)-2, len(steps)-1)
+		}
 	}
 
 	p.client = pick(random, "single", "quit", "pipeline")
+	if p.client == "pipeline" && p.promise == batches { // nothing could show which lines each reply stands for
+		p.client = "single"
+	}
 	p.addSideFile(random)
 	return p
+}
+
+// choosePromise returns the number of commits.
+func (p *program) choosePromise(random *rand.Rand) int {
+	p.promise, p.batchSize = pick(random, eachCommit, eachCommit, batches, atomicity), 1
+	switch p.promise {
+	case batches:
+		p.batchSize = 2 + random.IntN(2)
+		p.joinsAcks = p.isServer() || random.IntN(2) == 0
+		return 2 + random.IntN(3)
+	case atomicity:
+		p.route = "direct"
+		if p.protocol == "append" { // only acknowledgements tell its check what to expect
+			p.protocol = "replace"
+		}
+	}
+	return 1 + random.IntN(3)
+}
+
+// endsBatch reports whether the commit at an index is the last of its batch.
+func (p *program) endsBatch(i int) bool { return (i+1)%p.batchSize == 0 || i == len(p.commits)-1 }
+
+// promises returns what the user has to declare. A single write just before the exit looks like a buffer.
+func (p *program) promises() crash.Promises {
+	looksBuffered := p.joinsAcks && !p.isServer() && p.batchSize >= len(p.commits)
+	return crash.Promises{AtomicOnly: p.promise == atomicity, BatchedAcks: looksBuffered}
 }
 
 // addSideFile begins the commits with a change to one more file. Its missing sync can be the program's flaw.
 func (p *program) addSideFile(random *rand.Rand) {
 	p.sideFile = pick(random, "none", "none", logNamedData, startupFile, jobQueue, derivedFile)
+	if p.promise == atomicity {
+		p.sideFile = pick(random, "none", derivedFile)
+	}
+
 	isFlawed := p.flaw == "" && p.sideFile != "none" && p.sideFile != derivedFile && random.IntN(2) == 0
 	if isFlawed {
 		p.flaw, p.mistake = "unsynced side file", pick(random, p.mistake, readsSome)
@@ -140,7 +199,7 @@ func (p *program) initialFiles() map[string]string {
 		"append":  {},
 		"replace": {"accounts": record, "orders": record},
 		"index":   {"index": "a"},
-		"slots":   {"heap": "aaaaaaaa" + strings.Repeat("\x00", 4096+3*p.size)},
+		"slots":   {"heap": "aaaaaaaa" + strings.Repeat("\x00", 4096+4*p.size)},
 	}[p.protocol]
 
 	switch p.sideFile {
@@ -156,55 +215,121 @@ func (p *program) initialFiles() map[string]string {
 
 // addFlaw changes one commit, or all of them, so that a crash can break the protocol.
 func (p *program) addFlaw(random *rand.Rand) {
-	flawed := p.commits
+	var flawed []int
+	for i := range p.commits {
+		if p.endsBatch(i) { // otherwise a sync of the next commit could stand in
+			flawed = append(flawed, i)
+		}
+	}
 	if random.IntN(2) == 0 {
-		flawed = flawed[random.IntN(len(flawed)):][:1]
+		flawed = []int{pick(random, flawed...)}
 	}
 
-	p.flaw = pick(random, "missing sync", "missing sync", "ack before sync", "ack before write", "in place")
-	if p.flaw == "in place" && p.protocol != "replace" {
-		p.flaw = "ack before sync"
+	flaws := []string{"missing sync", earlySync, lateSync}
+	if p.promise != atomicity {
+		flaws = append(flaws, "missing sync", ackBeforeWrite)
 	}
-
+	if p.protocol == "replace" {
+		flaws = append(flaws, "in place", renameBeforeWrite)
+	}
+	p.flaw = pick(random, flaws...)
+	p.hasBuffer = p.flaw == earlySync && random.IntN(2) == 0
 	if p.flaw == "in place" && p.size > 512 && random.IntN(2) == 0 {
 		p.flaw = "overwrite" // without a truncation, so that only a torn write breaks it
 	}
 
-	choice := random.IntN(6)
-	for i, steps := range flawed {
-		last := len(steps) - 1
-		switch p.flaw {
-		case "missing sync":
-			var syncs []int
-			for k, step := range steps {
-				if strings.HasPrefix(step, "sync") {
-					syncs = append(syncs, k)
-				}
-			}
-			k := syncs[choice%len(syncs)]
-			p.flawedFiles = append(p.flawedFiles, strings.TrimSuffix(strings.Fields(steps[k])[1], ".new"))
-			flawed[i] = slices.Delete(steps, k, k+1)
-		case "ack before sync":
-			steps[last-1], steps[last] = steps[last], steps[last-1]
-		case "ack before write":
-			flawed[i] = slices.Insert(slices.Clone(steps[:last]), 1, steps[last])
-		case "overwrite":
-			p.flawedFiles = []string{"orders"}
-			flawed[i] = slices.Replace(steps, 5, 9, strings.Replace(steps[6], ".new", "", 1), "sync orders")
-		case "in place":
-			steps[5], steps[6], steps[7] = "create orders", strings.Replace(steps[6], ".new", "", 1), "sync orders"
-			p.flawedFiles = []string{"orders"}
-			flawed[i] = slices.Delete(steps, 8, 9)
-		}
+	choice := random.IntN(12)
+	for _, i := range flawed {
+		p.commits[i] = p.withFlaw(p.commits[i], choice)
 	}
 }
 
-func (p *program) String() string {
-	return fmt.Sprintf("protocol %s, method %s, route %s, client %s, linger %s, side file %s, check %s, flaw %q\n%s",
-		p.protocol, p.method, p.route, p.client, p.linger, p.sideFile, p.mistake, p.flaw, p.steps())
+// withFlaw returns the steps of a commit with the program's flaw. choice selects a sync.
+func (p *program) withFlaw(steps []string, choice int) []string {
+	var syncs []int
+	for k, step := range steps {
+		if strings.HasPrefix(step, "sync") && (p.promise != atomicity || dependentStep(steps, k) < len(steps)-1) {
+			syncs = append(syncs, k)
+		}
+	}
+	sync := syncs[choice%len(syncs)]
+
+	// These are the steps of the second table of protocol "replace".
+	const create, write, rename = 5, 6, 8
+	switch p.flaw {
+	case "missing sync", earlySync, lateSync:
+		p.flawedFiles = append(p.flawedFiles, strings.TrimSuffix(strings.Fields(steps[sync])[1], ".new"))
+	case "overwrite", "in place", renameBeforeWrite:
+		p.flawedFiles = []string{"orders"}
+	}
+
+	switch p.flaw {
+	case "missing sync":
+		return slices.Delete(steps, sync, sync+1)
+	case earlySync:
+		return moveStep(steps, sync, persistedStep(steps, sync))
+	case lateSync:
+		return moveStep(steps, sync, dependentStep(steps, sync))
+	case ackBeforeWrite:
+		return moveStep(steps, len(steps)-1, 1)
+	case renameBeforeWrite:
+		return moveStep(steps, rename, write)
+	case "overwrite":
+		return slices.Replace(steps, create, rename+1, withFile(steps[write], "orders.new", "orders"), "sync orders")
+	}
+	return slices.Replace(steps, create, rename+1, "create orders", withFile(steps[write], "orders.new", "orders"), "sync orders")
 }
 
-func (p *program) steps() string { return strings.Join(slices.Concat(p.commits...), "\n") + "\n" }
+// persistedStep returns the last change that a sync of a correct commit persists.
+func persistedStep(steps []string, sync int) int {
+	isOfDirectory := strings.HasSuffix(steps[sync], ".")
+	for sync--; isOfDirectory && !hasAnyPrefix(steps[sync], "create", "rename"); {
+		sync--
+	}
+	return sync
+}
+
+// dependentStep returns the first step that must wait for a sync of a correct commit.
+func dependentStep(steps []string, sync int) int {
+	return sync + slices.IndexFunc(steps[sync:], func(step string) bool { return hasAnyPrefix(step, "rename", "write index", "write heap 0 ", "ack") })
+}
+
+func hasAnyPrefix(step string, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(step, prefix) })
+}
+
+func (p *program) String() string {
+	return fmt.Sprintf("protocol %s, promise %s, method %s, route %s, client %s, linger %s, side file %s, check %s, flaw %q\n%s",
+		p.protocol, p.promise, p.method, p.route, p.client, p.linger, p.sideFile, p.mistake, p.flaw, p.steps())
+}
+
+// steps returns the program's text. A batch has the "begin" of its first commit, and the "ack" of its last.
+func (p *program) steps() (text string) {
+	separator := "\nack "
+	if p.joinsAcks {
+		separator = " "
+	}
+
+	for i, steps := range p.commits {
+		for _, step := range steps {
+			switch isAck := strings.HasPrefix(step, "ack"); {
+			case isAck && p.promise != atomicity && p.endsBatch(i):
+				text += "ack " + strings.Join(p.batchOf(i), separator) + "\n"
+			case !isAck && (step != "begin" || i%p.batchSize == 0):
+				text += step + "\n"
+			}
+		}
+	}
+	return text
+}
+
+// batchOf returns the numbers of the commits in the batch that ends at an index.
+func (p *program) batchOf(last int) (numbers []string) {
+	for i := last - last%p.batchSize; i <= last; i++ {
+		numbers = append(numbers, strconv.Itoa(i+1))
+	}
+	return numbers
+}
 
 // runCommand returns the workload. $STORE is the executable.
 func (p *program) runCommand() string {
@@ -223,48 +348,25 @@ func (p *program) runCommand() string {
 	if p.client == "pipeline" {
 		return server + fmt.Sprintf(`"$STORE" request %s %d && seq %[2]d; wait`, p.route, len(p.commits))
 	}
-	return server + fmt.Sprintf(`for n in $(seq %d); do "$STORE" request %s 1 && echo $n; done; wait`, len(p.commits), p.route)
+
+	var requests string
+	for i := range p.commits {
+		if p.endsBatch(i) {
+			requests += fmt.Sprintf(`"$STORE" request %s 1 && printf '%%s\n' %s; `, p.route, strings.Join(p.batchOf(i), " "))
+		}
+	}
+	return server + requests + "wait"
 }
 
-func (p *program) isPipelined() bool {
-	return p.client == "pipeline" && (p.route == "unix" || p.route == "tcp")
+// hasExactCheck reports whether the check sees every damage, at least when it runs alone.
+func (p *program) hasExactCheck() bool {
+	return p.mistake == exact || p.mistake == sharesFile || p.mistake == sharesPort
 }
+
+func (p *program) isServer() bool { return p.route == "unix" || p.route == "tcp" }
+
+func (p *program) isPipelined() bool { return p.client == "pipeline" && p.isServer() }
 
 func (p *program) checkCommand() string {
 	return fmt.Sprintf(`exec "$STORE" check %s %d %s %s %s`, p.protocol, p.size, p.mistake, p.records, p.sideFile)
-}
-
-var (
-	fixSyntax = regexp.MustCompile(`^fsync (.*) before the (?:(acknowledgement) .*|(rename) of (\S+) to \S+|` +
-		`(write) of .* at offset (\d+) of (\S+)|(?:creation|truncation) of (\S+).*)$`)
-	digits = regexp.MustCompile(`\d+$`)
-)
-
-// applyFix adds the sync that a report suggests to every commit. It returns false if it finds no such place.
-func (p *program) applyFix(fix string) (isApplied bool) {
-	m := fixSyntax.FindStringSubmatch(fix)
-	if m == nil {
-		return false
-	}
-
-	for i, steps := range p.commits {
-		inCommit := func(file string) string { return digits.ReplaceAllString(file, strconv.Itoa(i+1)) }
-		prefix := "create " + inCommit(m[8])
-		switch {
-		case m[2] != "":
-			prefix = "ack"
-		case m[3] != "":
-			prefix = "rename " + m[4]
-		case m[5] != "" && m[6] == "0":
-			prefix = "write " + inCommit(m[7]) + " 0"
-		case m[5] != "":
-			prefix = "write " + inCommit(m[7])
-		}
-
-		target := inCommit(strings.NewReplacer("the top directory", ".", "the directory ", "").Replace(m[1]))
-		if k := slices.IndexFunc(steps, func(step string) bool { return strings.HasPrefix(step, prefix) }); k >= 0 {
-			p.commits[i], isApplied = slices.Insert(steps, k, "sync "+target), true
-		}
-	}
-	return isApplied
 }

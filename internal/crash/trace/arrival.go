@@ -100,8 +100,9 @@ func (a *arrival) importStaged(path, origin string, to crash.Entry) (crash.Inode
 	if !isDir || f.attributesChanged { // otherwise a directory has the time of its entries
 		a.setTime(o, attributes.ModTime)
 	}
-	if len(a.Ops) > first {
-		a.Add(crash.Op{Kind: crash.OpSync, Path: o.Path, Inode: o.Inode})
+	// Advice must know of a real sync that came before the last changes.
+	if call := a.lastSyncs[key]; len(a.Ops) > first || call != "" && f.log != nil {
+		a.Add(crash.Op{Kind: crash.OpSync, Path: o.Path, Inode: o.Inode, Call: call})
 	}
 	for i := first; i < len(a.Ops); i++ {
 		a.Ops[i].Durable = true

@@ -182,6 +182,7 @@ func (r *recorder) releaseInode(key crash.FileKey) {
 	delete(r.copiedBytes, key)
 	delete(r.untrackedMappings, key)
 	delete(r.inDiskCache, key)
+	delete(r.lastSyncs, key)
 	delete(r.departed, key)
 	delete(r.Files, key)
 }

@@ -80,6 +80,7 @@ func Record(ctx context.Context, b *crash.Builder, w Workload) (Result, error) {
 	if err = cmp.Or(ctx.Err(), err); err != nil {
 		return result, err
 	}
+	b.TimedOut = result.TimedOut
 	r.scanMappings()
 	if len(r.acksLine) > 0 && !result.Failed() {
 		r.acknowledge(&call{}, []byte("\n"))

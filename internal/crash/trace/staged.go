@@ -30,6 +30,7 @@ type staging struct {
 
 	inDiskCache map[crash.FileKey]bool          // files with an overwrite that only sync or syncfs has covered
 	departed    map[crash.FileKey]crash.InodeID // files that have left the directory, and were not synced since
+	lastSyncs   map[crash.FileKey]string        // the system call that last synced each file
 	stagingGaps []string                        // for Result.BlindSpots
 }
 
@@ -41,6 +42,7 @@ func newStaging() staging {
 		untrackedMappings: map[crash.FileKey]bool{},
 		inDiskCache:       map[crash.FileKey]bool{},
 		departed:          map[crash.FileKey]crash.InodeID{},
+		lastSyncs:         map[crash.FileKey]string{},
 	}
 }
 
@@ -236,6 +238,7 @@ func (f *stagedFile) logSync(o crash.Op) {
 // syncOutside handles fsync and fdatasync of an outside file. No other call runs meanwhile.
 func (r *recorder) syncOutside(c *call, t target) *action {
 	r.noteOutsideSync(t)
+	r.lastSyncs[t.key] = c.name
 	if r.staged[t.key] == nil && r.departed[t.key] == 0 && r.Files[t.key] == 0 {
 		return nil
 	}

@@ -16,7 +16,7 @@ const width = 80
 
 // hanging matches the start of a line that its continuations are indented past: the number and
 // fate of an operation, a count of images, a list item, or plain indentation.
-var hanging = regexp.MustCompile(`^ *([0-9]+ (lost|torn|persisted|done) +|[0-9,]+ images?: |- |in |at )?`)
+var hanging = regexp.MustCompile(`^ *([0-9]+ (lost|torn|persisted|done|later) +|[0-9,]+ images?: |- |in |at )?`)
 
 // wrap breaks lines at spaces. used is the number of columns that precede the first line.
 func wrap(text string, used int) string {

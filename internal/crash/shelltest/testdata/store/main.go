@@ -3,8 +3,8 @@
 // Store is the program, the client and the check of the generated crash tests. It works in
 // $TORNPAGE_DIR, and keeps its sockets and scratch files in $WORK.
 //
-//	store run                   executes the steps in $WORK/steps, and prints each acknowledgement
-//	store serve unix|tcp        does the same, but replies to one request for each acknowledgement
+//	store run                   executes the steps in $WORK/steps, and prints the lines of each "ack" with one call
+//	store serve unix|tcp        does the same, but replies to one request for each "ack"
 //	store request unix|tcp N    sends N requests, and waits for their replies
 //	store step WORDS...         executes one step
 //	store check PROTOCOL SIZE MISTAKE RECORDS SIDEFILE
@@ -65,7 +65,7 @@ func run(begin func(), acknowledge func(n string)) {
 		case "begin":
 			begin()
 		case "ack":
-			acknowledge(words[1])
+			acknowledge(strings.Join(words[1:], "\n"))
 		default:
 			step(words)
 		}
@@ -199,11 +199,11 @@ func (c checker) read(name string) []byte {
 	return data
 }
 
-// parse returns the version of the record at an offset, or 0 if the file ends before it.
+// parse returns the version of the record at an offset, or -1 if the file ends before it.
 func (c checker) parse(name string, offset, size int) int {
 	data := c.read(name)
 	if len(data) <= offset {
-		return 0
+		return -1
 	}
 
 	n := int(data[offset] - 'a')
