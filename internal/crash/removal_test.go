@@ -19,7 +19,8 @@ var (
 	removalLarge    = flag.Int("removal.large", 20_000, "size of the search that it is compared with")
 )
 
-// removalScore counts the outcomes of dropping one sync at a time.
+// removalScore counts the outcomes of dropping one sync at a time. The search was tuned on SQLite, git
+// and the generated programs, so expect it to miss more elsewhere.
 type removalScore struct{ removed, harmful, found, repaired int }
 
 // add drops up to limit syncs of a recording, chosen at random.
