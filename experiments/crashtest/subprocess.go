@@ -44,6 +44,7 @@ type checkRequest struct {
 	OldRules      bool
 	BeforeFormat4 bool
 	BeforeFormat5 bool
+	BeforeFormat6 bool
 }
 
 // serveChecks is the main function of a child process. It does not return.
@@ -60,7 +61,7 @@ func serveChecks(check func(crash.Image) error) {
 		}
 		if req.Ops != nil {
 			r = &crash.Recording{Ops: req.Ops, SetupOps: req.SetupOps, SectorSize: req.SectorSize,
-				OldRules: req.OldRules, BeforeFormat4: req.BeforeFormat4, BeforeFormat5: req.BeforeFormat5}
+				OldRules: req.OldRules, BeforeFormat4: req.BeforeFormat4, BeforeFormat5: req.BeforeFormat5, BeforeFormat6: req.BeforeFormat6}
 		}
 
 		img := replayer.Image(r, req.Crash).Damaged(req.Damage)
@@ -148,7 +149,7 @@ func (c *child) check(img crash.Image) error {
 	if c.sent != img.Recording {
 		c.sent = img.Recording
 		req.Ops, req.SetupOps, req.SectorSize, req.OldRules = c.sent.Ops, c.sent.SetupOps, c.sent.SectorSize, c.sent.OldRules
-		req.BeforeFormat4, req.BeforeFormat5 = c.sent.BeforeFormat4, c.sent.BeforeFormat5
+		req.BeforeFormat4, req.BeforeFormat5, req.BeforeFormat6 = c.sent.BeforeFormat4, c.sent.BeforeFormat5, c.sent.BeforeFormat6
 	}
 	c.requests.Encode(req) // if the child is dead, readReply says why
 	err := c.readReply()

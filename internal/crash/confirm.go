@@ -85,7 +85,7 @@ func (r *Recording) withFixes(fixes []ordering) *Recording {
 	r = cmp.Or(r.original, r)
 	state, acked := r.afterSetup()
 	fixed := &Recording{Ops: r.Ops, SetupOps: r.SetupOps, SectorSize: r.SectorSize, Context: r.Context, OldRules: r.OldRules,
-		BeforeFormat4: r.BeforeFormat4, BeforeFormat5: r.BeforeFormat5,
+		BeforeFormat4: r.BeforeFormat4, BeforeFormat5: r.BeforeFormat5, BeforeFormat6: r.BeforeFormat6,
 		addedSyncs: map[int][]InodeID{}, original: r, base: state, baseAcked: acked}
 	for _, fix := range fixes {
 		var unsynced []InodeID

@@ -199,7 +199,8 @@ func (r *Recording) withoutSyncs(chosen func(index int) bool) *Recording {
 
 	state, acked := r.afterSetup()
 	return &Recording{Ops: ops, SetupOps: r.SetupOps, SectorSize: r.SectorSize,
-		OldRules: r.OldRules, BeforeFormat4: r.BeforeFormat4, BeforeFormat5: r.BeforeFormat5, base: state, baseAcked: acked}
+		OldRules: r.OldRules, BeforeFormat4: r.BeforeFormat4, BeforeFormat5: r.BeforeFormat5, BeforeFormat6: r.BeforeFormat6,
+		base: state, baseAcked: acked}
 }
 
 // tryWithoutSyncs searches the recording as if the workload never synced.

@@ -74,7 +74,8 @@ func DecodeWithin(file io.Reader, checkMemory func(need int64) error) (label Lab
 			header.Point, header.SetupOps, len(d.Ops))
 	}
 	d.SetupOps, d.SectorSize, d.Context = header.SetupOps, header.SectorSize, Printable(header.Context)
-	d.BeforeFormat5 = header.Format != savedFormat && header.Format != savedFormat5
+	d.BeforeFormat6 = header.Format != savedFormat
+	d.BeforeFormat5 = d.BeforeFormat6 && header.Format != savedFormat5
 	d.BeforeFormat4 = d.BeforeFormat5 && header.Format != savedFormat4
 	d.OldRules = header.OldRules || d.BeforeFormat4 && header.Format != savedFormat3
 	d.endsInRewrite, d.savedCorrection = !header.NotRewritten, header.Correction.printable()

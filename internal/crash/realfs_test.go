@@ -311,3 +311,15 @@ func TestFormat3KeepsItsRules(t *testing.T) {
 		}
 	}
 }
+
+func TestFormat5KeepsItsRules(t *testing.T) {
+	for _, isFormat5 := range []bool{true, false} {
+		r, _ := recordScript(realfs.ParseScript("truncate b 0; write b 4000 600; osync b 0 100"))
+		r.BeforeFormat6 = isFormat5
+
+		_, decoded, err := Decode(bytes.NewReader(encode(t, r.Final())))
+		require.NoError(t, err)
+		d := newDevice(decoded.Recording, POSIX, len(r.Ops))
+		assert.Equal(t, !isFormat5, d.allows("{a=4600o b=100C3996_ d/ d/c=8192t e/}"))
+	}
+}

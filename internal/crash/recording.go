@@ -43,6 +43,8 @@ type Recording struct {
 	BeforeFormat4 bool
 	// BeforeFormat5 leaves out writes that a kill cuts short, and new modification times with old content.
 	BeforeFormat5 bool
+	// BeforeFormat6 lets a ranged sync after a truncation persist the whole size of a write that it overlaps.
+	BeforeFormat6 bool
 	// TimedOut means that the workload was killed, and did not end by itself.
 	TimedOut bool
 	// DroppedXattrs lists the extended attributes of imported files that images lack, each with one such file.

@@ -12,9 +12,8 @@ import (
 
 // Format 1 was written before the Ext4 model let a size persist without its data. It
 // numbers the effects of a write differently. Formats 1 and 2 need Recording.OldRules,
-// formats 1 to 3 need Recording.BeforeFormat4, and formats 1 to 4 need Recording.BeforeFormat5.
-// Format 6 can lose the end of a small write in a kill, and has Crash.SeparateTimes. A file of
-// format 5 names neither, so it needs no rules of its own.
+// and all formats before N need Recording.BeforeFormatN, for N from 4 to 6. Format 6 can also lose
+// the end of a small write in a kill, and has Crash.SeparateTimes. Older files name neither.
 const (
 	savedFormat1 = "tornpage crashtest 1"
 	savedFormat2 = "tornpage crashtest 2"
@@ -81,6 +80,8 @@ func Encode(w io.Writer, label Label, img Image) error {
 		format = savedFormat3
 	} else if r.BeforeFormat5 {
 		format = savedFormat4
+	} else if r.BeforeFormat6 {
+		format = savedFormat5
 	}
 	err := flush(encoder.Encode(savedHeader{format, label, r.SetupOps, r.SectorSize, r.Context, r.OldRules, notRewritten, img.correction(), img.Crash}))
 	for i := 0; i < img.Point && err == nil; i++ {

@@ -134,7 +134,13 @@ func (d *device) isGrowthBeyond(e *effect, sync *Op) bool {
 	}
 
 	end, cause := sync.Offset+sync.Length, &d.Ops[e.Op]
-	return end <= e.oldSize || cause.Kind == OpWrite && cause.Offset >= roundUp(end, d.blockSize())
+	blocksEnd := roundUp(end, d.blockSize())
+	if end <= e.oldSize || cause.Kind == OpWrite && cause.Offset >= blocksEnd {
+		return true
+	}
+
+	// If the write goes on beyond the synced blocks, the file can end with those.
+	return cause.Kind == OpWrite && e.op.Offset > blocksEnd && e.op.firstTruncatesTo == 0 && !d.BeforeFormat6
 }
 
 // settle applies effects, and all that they need, to the durable state.
