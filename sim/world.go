@@ -243,11 +243,15 @@ func (w *World) addMachine(mc Machine) error {
 
 func sharesDevice(d Disk) bool { return d.Config.SharesDevice }
 
-func (w *World) newDisk(dc Disk, key uint64) (*simdisk.Disk, error) {
-	if dc.Start != nil {
-		return dc.Start.Start(dc.Config, key)
+func (w *World) newDisk(dc Disk, key uint64) (d *simdisk.Disk, err error) {
+	if dc.Start == nil {
+		d = simdisk.NewIn(w.memory(), dc.Config, key)
+	} else if d, err = dc.Start.Start(dc.Config, key); err != nil {
+		return nil, err
 	}
-	return simdisk.NewIn(w.memory(), dc.Config, key), nil
+
+	d.CheckHandles()
+	return d, nil
 }
 
 func (w *World) addHost(h Host) error {

@@ -2,6 +2,8 @@ package simdisk
 
 import (
 	"slices"
+
+	"tornpage/engine/invariant"
 )
 
 // Mode is how much of what was at risk a power-off keeps. It is drawn for each
@@ -92,7 +94,7 @@ func (d *Disk) PowerOff() Report {
 	d.stats.PowerOffs++
 	d.crashNames(&rep)
 	for _, f := range d.files {
-		f.open = 0
+		f.open, f.void, f.crashedAt = 0, true, f.version
 		f.forgetUnwritten()
 		if f.dirty.n+f.ghosts.n > 0 || len(f.sizes) > 0 {
 			f.crash(&rep)
@@ -187,6 +189,9 @@ func (f *File) crash(rep *Report) {
 	}
 	f.cut, f.points = false, f.points[:0]
 	f.cutImage(max(before, int64(len(f.chunks))<<chunkShift))
+	if len(choices) != fr.AtRisk+fr.Lost {
+		invariant.Broken("D11", "%q lists %d sectors at risk, but counts %d dirty ones and %d ghosts", f.name, len(choices), fr.AtRisk, fr.Lost)
+	}
 	fr.Torn = d.geo.torn(choices)
 	rep.Digest = h
 	rep.Files = append(rep.Files, fr)

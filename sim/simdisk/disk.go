@@ -30,6 +30,7 @@ type Disk struct {
 
 	orderedNames  bool // see OrderNames
 	losesUnsynced bool // see LoseUnsynced
+	checksHandles bool // see CheckHandles
 
 	pool   pool
 	spill  *Spill // nil: all bytes stay in memory
@@ -147,6 +148,9 @@ func (d *Disk) empty() {
 
 // drop forgets a file that no name, no pending operation and no handle has.
 func (d *Disk) drop(f *File) {
+	if f.open > 0 || f.linked {
+		invariant.Broken("D12", "%q is freed with %d handles (linked: %v)", f.name, f.open, f.linked)
+	}
 	f.discard()
 	f.gone = true
 	i := slices.Index(d.files, f)

@@ -41,6 +41,22 @@
 //	    a removed file stay until its removal is durable and its handles closed.
 //	D8  The same calls give the same bytes, digests and times on any machine.
 //
+// # Rules
+//
+// Every verdict rests on the disk, so a broken rule panics (package invariant). What a program can
+// get wrong, such as an offset, a name or a closed descriptor, is an error instead.
+//
+//	D9   A handle is closed once. After a power-off, a file is opened again before it
+//	     is read, changed or synced. A call that is under way may outlast its handle.
+//	     This is checked only after CheckHandles.
+//	D10  A sync ends at a cut that the disk has given out, for a file since the last
+//	     power-off.
+//	D11  A sector at risk is either dirty or a ghost (visible, but never to be stored).
+//	     Its versions, and a file's sizes, are in the order of their writes.
+//	D12  A file is freed only when no name, pending name operation or handle has it.
+//	     Its blocks count against the capacity once.
+//	D13  A misdirected call lands whole pages away, inside its file.
+//
 // # Not promised
 //
 //   - Order between unsynced writes, even to one file: the model is weaker than

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"tornpage/engine/host"
+	"tornpage/engine/invariant"
 )
 
 // File is an open file, or one that was opened: all handles of a file are the
@@ -18,6 +19,7 @@ type File struct {
 	open   int32  // handles
 	linked bool   // has a visible name, so that it counts against the capacity
 	gone   bool   // lost with its disk, or forgotten
+	void   bool   // not opened since the last power-off
 
 	inode      *Inode // nil unless a file system has asked for it
 	extraLinks int32  // visible names besides the first
@@ -39,7 +41,8 @@ type File struct {
 	// On a copy-on-write file system: bytes written since the last sync, and bytes that the last write has to read first.
 	unlogged, mustRead int64
 
-	points []Version // cuts of syncs that have not ended
+	points    []Version // cuts of syncs that have not ended
+	crashedAt Version   // the version at the last power-off
 
 	reads, writes, syncs uint64 // key the draws of faults
 	names                uint64 // name operations, key theirs
@@ -64,9 +67,24 @@ func (f *File) AtRisk() (dirty, lost int) { return int(f.dirty.n), int(f.ghosts.
 
 // Close gives a handle back. It does not sync.
 func (f *File) Close() {
-	if f.open > 0 && !f.gone {
+	switch {
+	case f.gone || f.void:
+	case f.open > 0:
 		f.open--
 		f.d.unref(f)
+	case f.d.checksHandles:
+		invariant.Broken("D9", "%q is closed more often than it was opened", f.name)
+	}
+}
+
+// CheckHandles makes it panic to close a file twice, or to use it across a power-off (rule D9). Every
+// disk of a simulated machine has this. A test that drives a disk by itself may keep its handles.
+func (d *Disk) CheckHandles() { d.checksHandles = true }
+
+// checkHandle asserts that no power-off has voided the caller's handle (rule D9).
+func (f *File) checkHandle(op string) {
+	if f.void && f.d.checksHandles {
+		invariant.Broken("D9", "%s of %q through a handle from before power-off %d", op, f.name, f.d.crashes)
 	}
 }
 
@@ -86,6 +104,7 @@ func (f *File) ReadAt(b []byte, off int64) (int, error) {
 	if f.gone || off < 0 {
 		return 0, f.fail("read", off, host.ErrIO)
 	}
+	f.checkHandle("read")
 	d := f.d
 	d.stats.Reads++
 	from := off
@@ -133,8 +152,12 @@ func (f *File) WriteAt(b []byte, off int64) (digest uint64, err error) {
 	if f.gone || off < 0 {
 		return 0, f.fail("write", off, host.ErrIO)
 	}
+	f.checkHandle("write")
 	d := f.d
 	end := off + int64(len(b))
+	if end < off { // it has overflowed
+		return 0, f.fail("write", off, host.ErrNoSpace)
+	}
 	if end > f.size {
 		if err := f.room(end); err != nil {
 			return 0, f.fail("write", off, err)
@@ -227,6 +250,7 @@ func (f *File) Truncate(size int64) (digest uint64, err error) {
 	if f.gone || size < 0 {
 		return 0, f.fail("truncate", size, host.ErrIO)
 	}
+	f.checkHandle("truncation")
 	if size > f.size {
 		if err := f.room(size); err != nil {
 			return 0, f.fail("truncate", size, err)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"tornpage/engine/host"
+	"tornpage/engine/invariant"
 )
 
 // entry is a name in a directory.
@@ -74,6 +75,9 @@ func (d *Disk) unref(f *File) {
 	if f == nil {
 		return
 	}
+	if f.refs <= 0 {
+		invariant.Broken("D12", "%q loses a reference, but has %d", f.name, f.refs)
+	}
 	f.refs--
 	if f.refs == 0 {
 		d.drop(f)
@@ -108,6 +112,7 @@ func (d *Disk) Open(name string, create bool) (*File, error) {
 		link(&d.names, name, f)
 		d.record(nameOp{kind: opCreate, name: name, file: f})
 	}
+	f.void = false
 	f.open++
 	f.refs++
 	return f, nil
@@ -142,6 +147,9 @@ func (d *Disk) vacate(f *File) {
 	if f.extraLinks > 0 {
 		f.extraLinks--
 		return
+	}
+	if !f.linked || d.used < blocks(f.size) {
+		invariant.Broken("D12", "%q (linked: %v) gives back %d bytes of the %d that are used", f.name, f.linked, blocks(f.size), d.used)
 	}
 	f.linked = false
 	d.used -= blocks(f.size)
@@ -206,6 +214,7 @@ func (d *Disk) SyncDirTo(cut uint64) error {
 
 // CommitNames persists the name operations up to a cut (DirPoint), as a journal commit does. No fault affects it.
 func (d *Disk) CommitNames(cut uint64) {
+	d.checkDirCut(cut)
 	k := 0
 	for k < len(d.ops) && d.ops[k].number <= cut {
 		d.applyOp(&d.ops[k])
@@ -213,6 +222,13 @@ func (d *Disk) CommitNames(cut uint64) {
 		k++
 	}
 	d.ops = slices.Delete(d.ops, 0, k)
+}
+
+// checkDirCut asserts that a cut of the name operations does not lie in the future (rule D10).
+func (d *Disk) checkDirCut(cut uint64) {
+	if cut > d.opCount {
+		invariant.Broken("D10", "sync of the directory to operation %d of %d", cut, d.opCount)
+	}
 }
 
 // applyOp does a name operation to the kept directory, if it still applies: to

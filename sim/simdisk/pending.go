@@ -1,5 +1,7 @@
 package simdisk
 
+import "tornpage/engine/invariant"
+
 // list is a chain of pending sectors, oldest change first.
 type list struct {
 	head, tail int32
@@ -59,6 +61,9 @@ func (f *File) mark(c *chunk, sector uint32, ver Version, zero bool) {
 	if q.cur == ver {
 		return
 	}
+	if q.cur > ver {
+		invariant.Broken("D11", "write %d changes sector %d of %q after write %d", ver, sector, f.name, q.cur)
+	}
 	if q.count >= MaxVersions {
 		f.dropVersion(q)
 	}
@@ -116,14 +121,23 @@ func (f *File) dropVersion(q *pending) {
 
 // setDirty puts a pending sector on the dirty list.
 func (f *File) setDirty(c *chunk, s uint32, i int32) {
+	f.checkState(c, s, false, false)
 	c.dirty.set(s)
 	f.dirty.push(&f.d.pool, i)
 }
 
 // unsetDirty takes a sector off the dirty list.
 func (f *File) unsetDirty(c *chunk, s uint32, i int32) {
+	f.checkState(c, s, true, false)
 	f.dirty.remove(&f.d.pool, i)
 	c.dirty.unset(s)
+}
+
+// checkState asserts the state of a sector that is about to enter or leave one of the file's lists (rule D11).
+func (f *File) checkState(c *chunk, s uint32, dirty, ghost bool) {
+	if c.dirty.has(s) != dirty || c.ghost.has(s) != ghost {
+		invariant.Broken("D11", "sector %d of a chunk of %q: dirty %v and ghost %v, want %v and %v", s, f.name, c.dirty.has(s), c.ghost.has(s), dirty, ghost)
+	}
 }
 
 // settle makes a dirty sector's visible bytes the persisted ones.
@@ -157,6 +171,7 @@ func (f *File) lose(c *chunk, s uint32) {
 // revert brings a ghost's persisted bytes back.
 func (f *File) revert(c *chunk, s uint32) {
 	p := &f.d.pool
+	f.checkState(c, s, false, true)
 	i := c.pend[s]
 	f.put(c, i, p.pendings[i].base)
 	f.ghosts.remove(p, i)

@@ -1,6 +1,9 @@
 package simdisk
 
-import "tornpage/engine/host"
+import (
+	"tornpage/engine/host"
+	"tornpage/engine/invariant"
+)
 
 // sizeChange is a size that a file has had since its last sync.
 type sizeChange struct {
@@ -27,6 +30,9 @@ func (f *File) room(size int64) error {
 // setSize makes a size the visible one, under the present version. Like a
 // sector's, the sizes in between are thinned by draws.
 func (f *File) setSize(size int64) {
+	if n := len(f.sizes); n > 0 && f.sizes[n-1].version >= f.version {
+		invariant.Broken("D11", "write %d resizes %q after write %d", f.version, f.name, f.sizes[n-1].version)
+	}
 	if f.linked {
 		f.d.used += blocks(size) - blocks(f.size)
 	}

@@ -1,6 +1,9 @@
 package simdisk
 
-import "tornpage/engine/host"
+import (
+	"tornpage/engine/host"
+	"tornpage/engine/invariant"
+)
 
 // readFaults decides what meets a read: an error, or from where it is served.
 func (f *File) readFaults(off int64, n int) (int64, error) {
@@ -57,7 +60,11 @@ func (f *File) victim(off int64, n int, count uint64) (int64, bool) {
 	if page <= last && v >= page {
 		v++
 	}
-	return v*PageSize + in, true
+	victim := v*PageSize + in
+	if victim == off || victim+int64(n) > f.size {
+		invariant.Broken("D13", "%d bytes at %d of %q are misdirected to %d, and the file has %d", n, off, f.name, victim, f.size)
+	}
+	return victim, true
 }
 
 // strikeWrite takes back from the device what a write has just changed: the
@@ -65,6 +72,9 @@ func (f *File) victim(off int64, n int, count uint64) (int64, bool) {
 // was misplaced, the device's sectors at the victim are these bytes now.
 func (f *File) strikeWrite(off int64, n int, w writeStrike) {
 	g := &f.d.geo
+	if w.misplaced && (w.victim-off)%PageSize != 0 {
+		invariant.Broken("D13", "a write at %d of %q is misdirected to %d, which is not whole pages away", off, f.name, w.victim)
+	}
 	shift := (w.victim - off) / int64(g.sector)
 	first, last := off>>g.shift, (off+int64(n)-1)>>g.shift
 	for sec := first; sec <= last; sec++ {

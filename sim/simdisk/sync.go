@@ -1,6 +1,9 @@
 package simdisk
 
-import "tornpage/engine/host"
+import (
+	"tornpage/engine/host"
+	"tornpage/engine/invariant"
+)
 
 // SyncPoint is the cut of a sync that begins now: writes up to here are covered
 // by it, later ones are not. What the file holds now is kept until a sync has
@@ -48,6 +51,10 @@ func (f *File) SyncTo(cut Version) error {
 	if f.gone {
 		return f.fail("sync", -1, host.ErrIO)
 	}
+	f.checkHandle("sync")
+	if cut < f.crashedAt || cut > f.version {
+		invariant.Broken("D10", "sync of %q to version %d, but its versions since the last power-off are %d to %d", f.name, cut, f.crashedAt, f.version)
+	}
 	d := f.d
 	d.stats.Syncs++
 	if cut == f.version && !d.cfg.CopyOnWrite.IntentLog {
@@ -69,6 +76,9 @@ func (f *File) SyncTo(cut Version) error {
 	if f.cut {
 		f.cut = len(f.sizes) > 0
 		f.trim()
+	}
+	if cut == f.version && f.synced != f.size {
+		invariant.Broken("D3", "%q has %d bytes, but a sync of all its writes has persisted %d", f.name, f.size, f.synced)
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import "slices"
 // one directory of a tree that is stored under flat names. Earlier operations that these
 // depend on persist too: a renamed file must have been created, and its new name vacated.
 func (d *Disk) SyncNamesTo(cut uint64, match func(name string) bool) error {
+	d.checkDirCut(cut)
 	if d.orderedNames {
 		return d.SyncDirTo(cut)
 	}

@@ -211,7 +211,8 @@ func (h *History) Persist(d *simdisk.Disk, selected func(stack string) bool) {
 		case c.target.file != nil:
 			byFile[c.target.file] = append(byFile[c.target.file], c)
 		default:
-			_ = d.SyncNamesTo(c.number, func(flat string) bool { return flat == c.name.Name })
+			cut := min(c.number, d.DirPoint()) // a call that failed or was interrupted has taken no number
+			_ = d.SyncNamesTo(cut, func(flat string) bool { return flat == c.name.Name })
 		}
 	}
 
