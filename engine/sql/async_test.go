@@ -57,6 +57,27 @@ func TestCrashLosesOnlyTheLastAsynchronousCommits(t *testing.T) {
 	}
 }
 
+func TestRemoteApplyInASessionGetsAWarning(t *testing.T) {
+	const warning = "synchronous_commit = remote_apply acts as on when a session sets it"
+	simulate(t, func(m host.Machine, database *compute.Engine) {
+		e := singleNode(m, database)
+		s := connect(t, e)
+		for _, query := range []string{
+			"set synchronous_commit = 'Remote_Apply'",
+			"begin; set local synchronous_commit = remote_apply; commit",
+			"select set_config('synchronous_commit', 'remote_apply', false)",
+		} {
+			require.Equal(t, []string{"WARNING: " + warning}, run(s, query).notices, query)
+		}
+		require.Equal(t, "(remote_apply)", mustRun(t, s, "show synchronous_commit"))
+		require.Empty(t, run(s, "set synchronous_commit = on").notices)
+
+		s, err := e.NewSession("postgres", map[string]string{"synchronous_commit": "remote_apply", "TimeZone": "Asia/Tokyo"})
+		require.NoError(t, err)
+		require.Regexp(t, warning+"; time zone", s.StartupWarning().Message)
+	})
+}
+
 func TestClosingASessionFlushesItsCommits(t *testing.T) {
 	simulate(t, func(m host.Machine, _ *compute.Engine) {
 		var storage computetest.Mem

@@ -108,7 +108,7 @@
 //     synchronous_commit, no commit may be visible before it is durable.
 //   - Differences from PostgreSQL: DDL always commits synchronously. Commits become visible
 //     in WAL order, so an asynchronous one waits for synchronous ones ahead of it. local,
-//     remote_write and remote_apply act as on.
+//     remote_write and remote_apply act as on when a session sets them, the last with a warning.
 //
 // Reading order, below internal: syntax (guarded parser), types (values and
 // formats), memory (limits), store (calls to package db), catalog, query (planner and executor),

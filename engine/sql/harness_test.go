@@ -60,6 +60,7 @@ func connect(t testing.TB, e *sql.Engine) *sql.Session {
 type result struct {
 	columns []sql.Column
 	rows    []string
+	notices []string
 	tag     string
 	err     *sql.Error
 	binary  bool
@@ -68,7 +69,7 @@ type result struct {
 
 func (r *result) Columns(columns []sql.Column) { r.columns, r.rows = columns, nil }
 func (r *result) Complete(tag string)          { r.tag = tag }
-func (r *result) Notice(*sql.Error)            {}
+func (r *result) Notice(n *sql.Error)          { r.notices = append(r.notices, n.Severity+": "+n.Message) }
 func (r *result) CopyIn(bool, int) io.Reader   { return strings.NewReader(r.input) }
 
 func (r *result) Row(values []sql.Value) error {

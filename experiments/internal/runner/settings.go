@@ -42,6 +42,9 @@ func (s Scenario) AcceptedSettings() []scenario.Setting {
 	return setting.Merge(slices.Clone(CatalogOf(s).Settings), slices.Concat(s.design.Settings, s.workload.Settings))
 }
 
+// RemoteApplyWarning is for the setting synchronous-commit=remote_apply in a system without a synchronous standby.
+const RemoteApplyWarning = "synchronous-commit=remote_apply acts as on, because commits wait for no standby here"
+
 // Warnings describes the settings of a plan that have no effect on it.
 func (s Scenario) Warnings(p faults.Plan) (warnings []string) {
 	set, v, err := s.readSettings(p)
@@ -57,7 +60,7 @@ func (s Scenario) Warnings(p faults.Plan) (warnings []string) {
 		case mode == scenario.Checked && drawn, mode == scenario.Long && slices.Contains(longConfig, kv): // not the user's choice
 		case kv.Key == "synchronous-commit" && set.AsyncCommit && !s.workload.ChecksAsyncCommits: // the run uses or refuses it
 		case kv.Key == "synchronous-commit" && scenario.ReadCommitLevel(v) == scenario.CommitApplied && !waitsForStandby:
-			warnings = append(warnings, "synchronous-commit=remote_apply acts as on, because commits wait for no standby here")
+			warnings = append(warnings, RemoteApplyWarning)
 		case i < 0:
 			warnings = append(warnings, fmt.Sprintf("setting %s has no effect on %s", kv.Key, s.Name))
 		case !own[i].AppliesIn(mode):

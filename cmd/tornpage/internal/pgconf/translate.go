@@ -121,7 +121,8 @@ func (t *translator) resolveSpecialValue(p Parameter) (kv faults.KV, used bool) 
 	case "synchronous_commit=local":
 		kv.Value = "on"
 	case "synchronous_commit=remote_apply":
-		if t.last["synchronous_standby_names"].Value == "" {
+		// Without this line, a design's standby stays synchronous.
+		if names, ok := t.last["synchronous_standby_names"]; ok && names.Value == "" {
 			kv.Value = "on"
 		}
 	case "synchronous_commit=remote_write":

@@ -110,6 +110,13 @@ func (s *Session) open(user string, parameters map[string]string) error {
 			return err
 		}
 	}
+	if s.current[synchronousCommit] == remoteApply {
+		warning := remoteApplyWarning()
+		if s.startupWarning != nil {
+			warning.Message += "; " + s.startupWarning.Message
+		}
+		s.startupWarning = warning
+	}
 	s.startup = s.current
 	return s.commit()
 }

@@ -117,6 +117,10 @@ func (s *Session) set(name, value string, local bool) error {
 		if value != "none" {
 			err = s.mayBecome(s.current[sessionUser], value)
 		}
+	case synchronousCommit:
+		if value == remoteApply {
+			s.ctx.Notice(remoteApplyWarning())
+		}
 	}
 	if err != nil {
 		return err

@@ -27,7 +27,14 @@ const (
 	readOnly    = "transaction_read_only"
 
 	synchronousCommit = "synchronous_commit"
+	remoteApply       = "remote_apply"
 )
+
+// remoteApplyWarning is for a session that sets remote_apply. The storage decides for all commits whether they wait for a standby's replay.
+func remoteApplyWarning() *pgerr.Error {
+	return pgerr.New(pgerr.Warning, "synchronous_commit = remote_apply acts as on when a session sets it").WithSeverity("WARNING").
+		WithHint("A replica may not show this session's commits yet, unless the design streaming runs with the setting synchronous-commit=remote_apply.")
+}
 
 // parameter defines a setting.
 type parameter struct {

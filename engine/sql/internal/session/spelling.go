@@ -23,7 +23,7 @@ func spellBool(value string) (string, bool) {
 }
 
 func spellCommitLevel(value string) (string, bool) {
-	if lower := strings.ToLower(value); lower == "local" || lower == "remote_write" || lower == "remote_apply" {
+	if lower := strings.ToLower(value); lower == "local" || lower == "remote_write" || lower == remoteApply {
 		return lower, true
 	}
 	return spellBool(value)
