@@ -5,7 +5,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -24,4 +26,32 @@ func TestWorkflows(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, workflow[1], 0o644))
 	output, err := exec.Command("actionlint", file, "../.github/workflows/ci.yml", "../.github/workflows/soak.yml").CombinedOutput()
 	require.NoError(t, err, "%s", output)
+}
+
+// A test that hangs must reach its own timeout, which prints its stacks, before the workflow ends its step.
+func TestSoakTimeoutsFitTheWorkflow(t *testing.T) {
+	matches := func(file, pattern string) [][]string {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		found := regexp.MustCompile(pattern).FindAllStringSubmatch(string(text), -1)
+		require.NotEmpty(t, found, "%s in %s", pattern, file)
+		return found
+	}
+	minutes := func(file, pattern string) time.Duration {
+		n, err := strconv.Atoi(matches(file, pattern)[0][1])
+		require.NoError(t, err)
+		return time.Duration(n) * time.Minute
+	}
+	limit := minutes("../.github/workflows/soak.yml", `(?s)\.ci/soak "\$STEP".*?timeout-minutes: (\d+)`)
+	require.Less(t, minutes("../.ci/soak", `step_minutes=(\d+)`), limit)
+
+	for _, step := range matches("../.ci/soak", `(?m)^(step_\w+)\(\) \{(.*\}$|(?s:.*?)^\})`) {
+		var sum time.Duration
+		for _, flag := range regexp.MustCompile(`-timeout (\w+)`).FindAllStringSubmatch(step[2], -1) {
+			timeout, err := time.ParseDuration(flag[1])
+			require.NoError(t, err)
+			sum += timeout
+		}
+		require.Less(t, sum, limit, step[1])
+	}
 }
