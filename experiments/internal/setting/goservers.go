@@ -28,9 +28,10 @@ type GoServers struct {
 	Short             bool
 	ShutsDown         bool
 
-	Ext4          bool
-	InodeCommits  bool
-	LosesUnsynced bool
+	Ext4             bool
+	InodeCommits     bool
+	LosesUnsynced    bool
+	SharedSyncErrors bool
 }
 
 // ReadGoServers reads the settings of a plaingo run.
@@ -76,6 +77,8 @@ func ReadGoServers(v *Values) (s GoServers) {
 		"all: every earlier one; inode: those up to the file's last change, as on ext4").Choice("all", "all", "inode") == "inode"
 	s.LosesUnsynced = v.Config("fs.unsynced", "what a power failure does to unsynced data; random: it loses a random part; lost: it loses all").
 		Choice("random", "random", "lost") == "lost"
+	s.SharedSyncErrors = v.Config("fs.sync-errors", "who learns of a failed fsync; call: only its caller; "+
+		"file: every open description of the file, once, as on Linux").Choice("call", "call", "file") == "file"
 
 	return s
 }

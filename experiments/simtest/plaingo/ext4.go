@@ -5,6 +5,7 @@ package plaingo
 import (
 	"slices"
 
+	"tornpage/experiments/internal/run"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/faults"
 	"tornpage/sim/simdisk"
@@ -17,8 +18,9 @@ const ext4Setting = "fs.ext4"
 // With "inode" it saves those up to the file's last change, as ext4 does. Plans of earlier releases lack it, and save "all".
 const commitSetting = "fs.commit"
 
-// withInodeCommits adds commitSetting to a generated plan.
-func (x *simulation) withInodeCommits(p faults.Plan) faults.Plan {
+// withSyncRules gives a generated plan the rules for syncs that plans of earlier releases lack.
+func (x *simulation) withSyncRules(p faults.Plan) faults.Plan {
+	p.Config = faults.WithValues(p.Config, faults.KV{Key: run.SyncErrorsSetting, Value: "file"})
 	if x.JournaledNames {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: commitSetting, Value: "inode"})
 	}
@@ -29,6 +31,7 @@ func (x *simulation) withInodeCommits(p faults.Plan) faults.Plan {
 func (w *world) withJournal(c vfs.Config) vfs.Config {
 	c.Ext4, c.Ordered = w.JournaledNames, w.options.Ext4
 	c.Journaled = w.JournaledNames && !w.options.InodeCommits
+	c.SharedSyncErrors = w.options.SharedSyncErrors
 	return c
 }
 

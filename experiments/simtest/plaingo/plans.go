@@ -48,7 +48,7 @@ func (x *simulation) adaptPlan(p faults.Plan) faults.Plan {
 	if delay := faults.NewValues("", p.Config).Duration("restart.delay", 0, 0, time.Hour); delay > 0 {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "restart.delay", Value: faults.FormatDuration(x.scale(delay))})
 	}
-	return x.withInodeCommits(withProbes(p))
+	return x.withSyncRules(withProbes(p))
 }
 
 // varyPlan completes an adapted plan of a strategy. Half of them get short delays between statements.
@@ -65,7 +65,7 @@ func (x *simulation) withEnding(p faults.Plan) faults.Plan {
 	if x.finalCrash() == userrun.NoFinalCrash && !x.skips(sigtermSetting) {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: shutdownSetting, Value: "on"})
 	}
-	return x.withInodeCommits(withProbes(p))
+	return x.withSyncRules(withProbes(p))
 }
 
 func withProbes(p faults.Plan) faults.Plan {

@@ -82,7 +82,7 @@ func TestPlansAreStretched(t *testing.T) {
 		return p
 	}
 	require.Equal(t,
-		faults.Print(parse("clients=6 think=10ms timeout=2s", "config recovery.probes=all\nat 500ms for 100ms kill db\nat 5s quiet\n")),
+		faults.Print(parse("clients=6 think=10ms timeout=2s", "config recovery.probes=all fs.sync-errors=file\nat 500ms for 100ms kill db\nat 5s quiet\n")),
 		faults.Print(x.adaptPlan(parse("clients=32 think=2ms timeout=1s", "at 100ms for 20ms kill db\nat 1s quiet\n"))))
 }
 

@@ -20,7 +20,7 @@ var safeguards = []faults.KV{
 // keptOf returns the settings of p that every smaller plan must have too.
 func keptOf(p faults.Plan, keys []string) (kept faults.Plan) {
 	free := func(kv faults.KV) bool {
-		if safe, ok := faults.Lookup(safeguards, kv.Key); ok && kv.Value != safe {
+		if safe, ok := faults.Lookup(safeguards, kv.Key); ok && kv.Value != safe || kv.Key == run.SyncErrorsSetting {
 			return false
 		}
 		return !slices.Contains(keys, kv.Key) || slices.Contains([]string{"clients", "ops", "only", "after"}, kv.Key)

@@ -39,7 +39,7 @@ func (fs *FS) CallFrom(stack string, args [7]int64, data []byte) (result int64, 
 	case unix.SYS_SYNC, unix.SYS_SYNCFS:
 		err = fs.syncAll(entry{node: fs.root})
 	case unix.SYS_MSYNC:
-		err = fs.syncFile(fs.regionOwner(args[1]), true)
+		err = fs.syncHandle(fs.regionOwner(args[1]).mappedFrom, true)
 	case unix.SYS_MMAP:
 		result, err = fs.mapFile(fs.handles[args[5]], args[3], args[4], args[6], stack)
 	default:
@@ -170,7 +170,7 @@ func (fs *FS) openFileCall(h *handle, args [7]int64, data []byte, stack string) 
 	case unix.SYS_LSEEK:
 		result, err = h.seek(args[2], args[3])
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC:
-		err = fs.syncFile(h.node, args[0] == unix.SYS_FDATASYNC)
+		err = fs.syncHandle(h, args[0] == unix.SYS_FDATASYNC)
 	case unix.SYS_FTRUNCATE:
 		if !h.writable() {
 			return 0, nil, unix.EINVAL

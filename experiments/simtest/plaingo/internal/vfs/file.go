@@ -14,13 +14,15 @@ import (
 	"tornpage/experiments/simtest/plaingo/internal/wire"
 )
 
-// handle is an open file or directory.
+// handle is an open file description of a file or directory. Descriptors from dup share one.
 type handle struct {
 	*node
 	flags    int64
 	offset   int64
 	listing  []string // the names that getdents has yet to return
 	writeErr error    // cut the last write short; the next write reports it
+
+	seenSyncErrors int // how many of node.syncErrors it need not report
 }
 
 func (h *handle) writable() bool { return h.flags&unix.O_ACCMODE != unix.O_RDONLY }
@@ -38,7 +40,7 @@ func (fs *FS) open(from int64, name string, flags int64, mode uint32) (int64, er
 	}
 	n.opens++
 	fs.lastHandle++
-	fs.handles[fs.lastHandle] = &handle{node: n, flags: flags}
+	fs.handles[fs.lastHandle] = &handle{node: n, flags: flags, seenSyncErrors: n.syncErrors.reported}
 	return fs.lastHandle, nil
 }
 
@@ -239,7 +241,7 @@ func (fs *FS) write(h *handle, x transfer, data []byte) (int64, error) {
 	}
 	unlock()
 	if err == nil && x.flags&unix.O_DSYNC != 0 {
-		err = fs.syncFile(h.node, x.flags&unix.O_SYNC != unix.O_SYNC)
+		err = fs.syncHandle(h, x.flags&unix.O_SYNC != unix.O_SYNC)
 	}
 	return written, err
 }

@@ -39,8 +39,8 @@ func (fs *FS) mapFile(h *handle, protection, flags, offset int64, stack string) 
 		return 0, unix.EINVAL
 	}
 	defer fs.lockWrites(h.node)()
-	if protection&unix.PROT_WRITE != 0 || h.mappedBy == "" {
-		h.mappedBy = stack
+	if protection&unix.PROT_WRITE != 0 || h.mappedFrom == nil {
+		h.mappedBy, h.mappedFrom = stack, h
 	}
 	if h.region != 0 {
 		return h.region + offset, nil

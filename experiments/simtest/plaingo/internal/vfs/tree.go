@@ -42,6 +42,10 @@ type Config struct {
 	Memory    Memory
 	History   *History // may be nil
 
+	// SharedSyncErrors reports a failed sync through every open description of the file.
+	// Plans of earlier releases lack it, and fail only the one call.
+	SharedSyncErrors bool
+
 	Executable string                             // the path that os.Executable returns
 	FileEvent  func(instance int64, event []byte) // passes an inotify event to the process
 
@@ -97,10 +101,13 @@ type node struct {
 	writing *host.Latch // orders writes, so that appends do not overlap
 	locks   []lock
 
-	region     int64  // offset of its copy in Memory; 0: never mapped
-	mappedSize int64  // the size that the process was last told
-	mappedBy   string // the stack of its mmap
-	storeErr   error  // of writing a mapped page; the next sync reports it
+	syncErrors syncErrors
+
+	region     int64   // offset of its copy in Memory; 0: never mapped
+	mappedSize int64   // the size that the process was last told
+	mappedBy   string  // the stack of its mmap
+	mappedFrom *handle // the description of that mmap, which msync uses
+	storeErr   error   // of writing a mapped page; the next sync reports it
 }
 
 func (n *node) isDir() bool { return n.children != nil }
@@ -276,9 +283,6 @@ func (fs *FS) releaseIfUnused(n *node) {
 	}
 }
 
-// sync is fsync of a file or directory.
-func (fs *FS) sync(n *node) error { return fs.syncFile(n, false) }
-
 // layout is the metadata that is needed to read a file's data.
 type layout struct{ size, allocated int64 }
 
@@ -290,7 +294,7 @@ func (n *node) needsCommit(dataOnly bool) bool {
 	return n.isDir() || n.committed == nil || *n.committed != n.layout() || n.inodeChanged && !dataOnly
 }
 
-// syncFile is fsync, or with dataOnly fdatasync.
+// syncFile saves what an fsync does, or with dataOnly an fdatasync. It returns only its own error.
 func (fs *FS) syncFile(n *node, dataOnly bool) error {
 	covered := fs.History.beginSync(n)
 	flush := fs.flush
@@ -331,6 +335,7 @@ func (fs *FS) flush(n *node, dataOnly bool) (err error) {
 		return fs.disk.SyncNames(func(flat string) bool { return directoryOf(flat) == n.Target })
 	case !n.isDir() && n.file != nil:
 		err, n.storeErr = cmp.Or(n.file.Sync(), n.storeErr), nil
+		n.syncErrors.add(err)
 	}
 	if err == nil && fs.Journaled && n.needsCommit(dataOnly) {
 		current := n.layout()
@@ -360,7 +365,7 @@ func (fs *FS) syncAll(e entry) error {
 		failures = append(failures, fs.openFile(e))
 	}
 	fs.names.Unlock()
-	return errors.Join(append(failures, fs.sync(e.node))...)
+	return errors.Join(append(failures, fs.syncFile(e.node, false))...)
 }
 
 // errno returns the error number for an error of this package or of the disk.
