@@ -25,6 +25,7 @@ type CallFaults struct {
 	Cut          bool // a TCP connection is reset
 	Delay        bool // one direction of a TCP connection waits
 	Pause        bool // a goroutine waits before a lock or channel operation
+	AcceptError  bool // the accept of a TCP connection fails with EMFILE, and the connection stays in the backlog
 }
 
 // callInterceptor is a World that can carry out a Call step.
@@ -46,6 +47,7 @@ var callDescriptor = &descriptor[Call]{
 			{kind: KindCut, key: "cut", flag: &c.Faults.Cut},
 			{kind: KindDelay, key: "delay", flag: &c.Faults.Delay},
 			{kind: KindPause, key: "pause", flag: &c.Faults.Pause},
+			{kind: KindEIORead, key: "accept-error", flag: &c.Faults.AcceptError},
 		}
 	},
 	lasting: true,
@@ -77,6 +79,7 @@ func callWords(f CallFaults) (words []string) {
 	add(f.Cut, "one connection will be reset")
 	add(f.Delay, "the data of one connection will wait")
 	add(f.Pause, "one goroutine will wait at a lock or channel")
+	add(f.AcceptError, "one accept of a connection will fail with EMFILE")
 	return words
 }
 

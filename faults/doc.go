@@ -54,7 +54,7 @@
 //	         | "full" | "stall" | "slow=" FACTOR | "sync-delay=" TIME
 //	once     = ( "fail-sync" | "rot" ) [ "=" UINT32 ] | "lose"
 //	clock    = "skew=" [ "-" ] TIME | "drift=" [ "-" ] UINT "ppm"
-//	call     = "eio-read" | "eio-write" | "no-descriptor" | "stall" | "cut" | "delay" | "pause"
+//	call     = "eio-read" | "eio-write" | "no-descriptor" | "accept-error" | "stall" | "cut" | "delay" | "pause"
 //	TIME     = DECIMAL ( "ns" | "us" | "ms" | "s" | "m" | "h" )
 //	RATE     = DECIMAL "%" | UINT "/" UINT | DECIMAL "ppm"
 //	FACTOR   = UINT "x"
@@ -121,8 +121,8 @@
 // "snapshot MACHINE" takes all of the machine's disks at one instant, and "snapshot MACHINE/DISK"
 // takes one. "restore" cuts the power, returns each disk to its latest snapshot, and boots.
 //
-// "call" affects one call of a plaingo server. With eio-read, eio-write or no-descriptor, the call
-// fails. With stall (files), delay (connections) or pause (locks), it waits until the step ends.
+// "call" affects one call of a plaingo server. With eio-read, eio-write, no-descriptor or accept-error,
+// the call fails. With stall (files), delay (connections) or pause (locks), it waits until the step ends.
 // With cut, its connection is reset. "delay" holds the next goroutine of such a server that reaches
 // a statement, whose PLACE is FILE:LINE in package main, and PACKAGE/FILE:LINE in any other.
 //

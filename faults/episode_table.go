@@ -53,6 +53,8 @@ var episodes = slices.Concat([]episode{
 	{"write-error", 0, always, callFault(CallFaults{EIOWrite: true}, (*generator).window)},
 	{"no-space", 0, hasStorage, func(g *generator) { g.add(0, g.window(), Disk{g.subjectDisk(), DiskFaults{Full: true}}) }},
 	{"no-descriptor", 0, allowing(KindEIOWrite, KindFull), callFault(CallFaults{NoDescriptor: true}, (*generator).window)},
+	// A server may exit after this error, so it is only for those that claim to survive a kill.
+	{"accept-error", 0, allowing(KindEIOWrite, KindFull, KindKill), callFault(CallFaults{AcceptError: true}, (*generator).window)},
 	{"reset", 0, always, callFault(CallFaults{Cut: true}, (*generator).brief)},
 	{"lose-answers", 1, hasStaleClients, func(g *generator) { g.loseAnswers(0, g.long(), g.subject) }},
 	{"lagging-client", 1, hasStaleClients, (*generator).laggingClient},

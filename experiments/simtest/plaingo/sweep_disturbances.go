@@ -17,7 +17,7 @@ type disturbance struct{ mark, episode string }
 
 // isBasic reports whether a disturbance is a crash or an error. Those find the most mistakes, and so come first.
 func (d disturbance) isBasic() bool {
-	basic := []string{"power-off", "kill", "restart-in-the-past", "reset", "read-error", "write-error", "no-space", "fail-sync"}
+	basic := []string{"power-off", "kill", "restart-in-the-past", "reset", "read-error", "write-error", "no-space", "fail-sync", "accept-error"}
 	return slices.Contains(basic, d.episode)
 }
 
@@ -49,6 +49,7 @@ func disturbancesOf(v *visit) (all []disturbance) {
 	add(has(kernel.ReadError), first, "read-error")
 	add(has(kernel.WriteError), partly, "write-error")
 	add(has(kernel.NoDescriptor), first, "no-descriptor")
+	add(has(kernel.AcceptError), first, "accept-error")
 	add(slices.Contains([]*kernel.Call{kernel.Create, kernel.Write, kernel.Allocate, kernel.Link}, call), partly, "no-space")
 	add(call == kernel.Sync, first, "fail-sync", "fail-sync-then-crash")
 	add(has(kernel.Pause), first, "short-goroutine-pause", "long-goroutine-pause", "goroutine-pause-then-crash")

@@ -33,7 +33,7 @@ var (
 
 	Listen  = &Call{Name: "listen", Ends: "listen.ends"}
 	Connect = &Call{Name: "connect", Begins: "connect.begins", Faults: Reset}
-	Accept  = &Call{Name: "accept", Ends: "accept.ends", Faults: Reset | Delay}
+	Accept  = &Call{Name: "accept", Ends: "accept.ends", Faults: Reset | Delay | AcceptError}
 	Send    = &Call{Name: "message", Begins: "send.begins", Midway: "send.midway", Ends: "message.sent", Faults: Reset | Delay}
 	Receive = &Call{Name: "receive", Begins: "receive.begins", Midway: "receive.midway", Faults: Reset | Delay}
 	Close   = &Call{Name: "close", Ends: "close.ends"}

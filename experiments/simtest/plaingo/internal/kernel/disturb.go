@@ -24,6 +24,7 @@ const (
 	Reset
 	Delay
 	Pause
+	AcceptError
 )
 
 // CallFaults holds the faults that a plan has set for the calls of one server.
@@ -35,7 +36,7 @@ type CallFaults struct {
 // Set replaces the faults.
 func (f *CallFaults) Set(to faults.CallFaults) {
 	var active Fault
-	for i, isSet := range []bool{to.EIORead, to.EIOWrite, to.NoDescriptor, to.Stall, to.Cut, to.Delay, to.Pause} {
+	for i, isSet := range []bool{to.EIORead, to.EIOWrite, to.NoDescriptor, to.Stall, to.Cut, to.Delay, to.Pause, to.AcceptError} {
 		if isSet {
 			active |= 1 << i
 		}
@@ -208,8 +209,19 @@ func (p *Process) disturbConnection(id int64, g *gate, call *Call) bool {
 		p.m.Logf("data waits on its connection with %s", p.m.NameOf(c.Peer()))
 		g.closed = true
 		p.afterFault(Delay, g.open)
+	case AcceptError:
+		p.failNextAccept()
 	}
 	return true
+}
+
+// failNextAccept makes the program's next accept of a TCP connection fail, unless the fault ends first.
+func (p *Process) failNextAccept() {
+	setError := func(errno syscall.Errno) { p.send(wire.Header{Kind: wire.FailAccept, Args: [7]int64{int64(errno)}}) }
+	p.m.Logf("its next accept call fails: %v", syscall.EMFILE)
+	p.fs.Failed = true // as after EMFILE from an open, a panic counts as an exit
+	setError(syscall.EMFILE)
+	p.afterFault(AcceptError, func() { setError(0) })
 }
 
 // collectPeriodically runs the finalizers of unreachable objects for as long as faults are injected.

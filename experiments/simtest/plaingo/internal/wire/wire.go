@@ -69,17 +69,18 @@ type Kind uint32
 
 // Records from the simulator.
 const (
-	Start     Kind = iota // seed, IP address, Order, preemption interval, longest stall, flags, longest pause; Data is the host name
-	Clock                 // monotonic time, wall clock time, whether goroutines may be paused; starts every turn
-	Result                // result or negative error number of Call ID; Data fills its buffer
-	Broken                // error number, or 0 if the peer has closed it normally: connection ID has ended
-	Interrupt             // signal number
-	Dump                  // asks for Stacks instead of a turn
-	FileSize              // offset of a mapped file's region, its size
-	FileEvent             // Data is an event for inotify instance ID
-	Disable               // number of a system call that must fail with ENOSYS
-	AwaitSite             // number of a Site, from 1, at which the goroutine must wait for a Result
-	Collect               // collect garbage, and run the finalizers that are due. Only with FlagFinalizers.
+	Start      Kind = iota // seed, IP address, Order, preemption interval, longest stall, flags, longest pause; Data is the host name
+	Clock                  // monotonic time, wall clock time, whether goroutines may be paused; starts every turn
+	Result                 // result or negative error number of Call ID; Data fills its buffer
+	Broken                 // error number, or 0 if the peer has closed it normally: connection ID has ended
+	Interrupt              // signal number
+	Dump                   // asks for Stacks instead of a turn
+	FileSize               // offset of a mapped file's region, its size
+	FileEvent              // Data is an event for inotify instance ID
+	Disable                // number of a system call that must fail with ENOSYS
+	AwaitSite              // number of a Site, from 1, at which the goroutine must wait for a Result
+	Collect                // collect garbage, and run the finalizers that are due. Only with FlagFinalizers.
+	FailAccept             // error number of the next accept of a TCP connection, or 0
 )
 
 // Records in both directions.

@@ -125,6 +125,8 @@ func beginTurn() {
 			sites.awaited = append(sites.awaited, r.Args[0])
 		case Collect:
 			collect()
+		case FailAccept:
+			acceptError = syscall.Errno(r.Args[0])
 		case Dump:
 			output.Add(Header{Kind: Stacks}, stacks())
 			endTurn(0)

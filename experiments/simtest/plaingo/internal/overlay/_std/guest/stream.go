@@ -20,6 +20,9 @@ var (
 	lastDialed  int64 = -1
 )
 
+// acceptError, unless it is 0, fails the next accept of a TCP connection. The connection stays in the backlog.
+var acceptError Errno
+
 func openPipe(fds *[2]int32, flags uintptr) (int, Errno) {
 	r, w := &socket{state: connected, shut: true}, &socket{state: connected, window: pipeSize}
 	r.pipe, w.pipe = w, r
@@ -177,6 +180,10 @@ func (s *socket) accept(name uintptr, nameLength *uint32, flags uintptr) (int, E
 		return 0, EINVAL
 	case len(s.backlog) == 0:
 		return 0, EAGAIN
+	case acceptError != 0 && s.isTCP():
+		errno := acceptError
+		acceptError = 0
+		return 0, errno
 	}
 	accepted := s.backlog[0]
 	s.backlog = s.backlog[1:]
