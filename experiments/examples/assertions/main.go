@@ -56,7 +56,9 @@ func main() {
 		defer mu.Unlock()
 		n++
 		if n == 1_000_000 {
-			assert.Reachable("counted to a million", nil) // no plan gets here, and the test says so
+			// No plan gets here, and the test says so.
+			assert.Reachable("counted to a million", nil)
+			assert.Always(load() == n-1, "no increment was lost", nil)
 		}
 		save(n)
 	})))

@@ -6,6 +6,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,6 +37,17 @@ func scenario(flags ...string) plaingo.Scenario {
 }
 
 func TestCounter(t *testing.T) { plaingo.Run(t, scenario()) }
+
+func TestUnreachedAssertions(t *testing.T) {
+	s := scenario()
+	s.FailUnreachedAssertions = true
+	untested := strings.Join(plaingo.Survey(t, s, time.Second).Untested, "\n")
+	for _, want := range []string{"counted-to-a-million", `1 of 2 Always assertions: "no increment was lost"`} {
+		if !strings.Contains(untested, want) {
+			t.Errorf("want %s in:\n%s", want, untested)
+		}
+	}
+}
 
 func TestOverwriteInPlace(t *testing.T) {
 	plaingo.ExpectFailure(t, scenario("-inplace"), `assertion broken: Always\("the counter's file is intact"\) at main.go:\d+`)

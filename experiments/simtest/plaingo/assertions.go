@@ -47,6 +47,9 @@ func (w *world) checkAssertion(m host.Machine, line []byte) {
 	case e.Type == "sometimes" || e.Function == "Reachable":
 		w.coverage.addMark(assertion.MarkName(e.Message), false)
 	}
+	if e.Hit && e.Type == "always" {
+		w.coverage.addEvaluated(e.Message)
+	}
 }
 
 // checkLogLine applies LogFailures and LogMarks to a line of a server's output.
@@ -71,7 +74,7 @@ func (x *simulation) reach(m host.Machine, mark string) {
 
 // markNames returns the marks at which faults aim.
 func (x *simulation) markNames() []string {
-	names := slices.Clone(x.assertionMarks)
+	names := slices.Clone(x.assertions.Marks)
 	for _, mark := range x.logMarks {
 		names = append(names, mark.name)
 	}
@@ -79,33 +82,33 @@ func (x *simulation) markNames() []string {
 	return slices.Compact(names)
 }
 
-// scanned caches the marks in the source of each program that this test binary has built.
+// scanned caches the assertions in the source of each program that this test binary has built.
 var scanned struct {
 	sync.Mutex
-	marks map[*os.File][]string
+	catalogs map[*os.File]assertion.Catalog
 }
 
-// findAssertionMarks lists the Sometimes and Reachable assertions of the servers, which must have been built.
-func (x *simulation) findAssertionMarks(ctx context.Context) error {
+// findAssertions lists the assertions of the servers, which must have been built.
+func (x *simulation) findAssertions(ctx context.Context) error {
 	scanned.Lock()
 	defer scanned.Unlock()
-	if scanned.marks == nil {
-		scanned.marks = map[*os.File][]string{}
+	if scanned.catalogs == nil {
+		scanned.catalogs = map[*os.File]assertion.Catalog{}
 	}
 	for _, server := range x.serverPrograms() {
 		executable := x.programs[server.Name].executable
-		marks, known := scanned.marks[executable]
+		catalog, known := scanned.catalogs[executable]
 		if !known && !hasOldSDK(executable) {
 			code, err := io.ReadAll(io.NewSectionReader(executable, 0, math.MaxInt64))
 			if err == nil && bytes.Contains(code, []byte("antithesis-sdk-go/assert")) { // listing the packages takes seconds
-				marks, err = assertion.Marks(ctx, absoluteDir(server.Dir), cmp.Or(server.Package, "."), server.Package == "", buildTags())
+				catalog, err = assertion.Scan(ctx, absoluteDir(server.Dir), cmp.Or(server.Package, "."), server.Package == "", buildTags())
 			}
 			if err != nil {
 				return err
 			}
-			scanned.marks[executable] = marks
+			scanned.catalogs[executable] = catalog
 		}
-		x.assertionMarks = append(x.assertionMarks, marks...)
+		x.assertions.Merge(catalog)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -27,6 +28,7 @@ type coverage struct {
 	mu      sync.Mutex
 	methods map[string]methodCoverage
 	marks   map[string]bool // whether each was reached
+	always  map[string]bool // the messages of the Always assertions that have run
 
 	// Under DurabilityPrefix:
 	restarts int  // in runs that are long enough for a periodic flush
@@ -59,6 +61,16 @@ func (c *coverage) addMark(name string, reached bool) {
 		c.marks = map[string]bool{}
 	}
 	c.marks[name] = c.marks[name] || reached
+}
+
+// addEvaluated notes that the Always assertion with this message has run.
+func (c *coverage) addEvaluated(message string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.always == nil {
+		c.always = map[string]bool{}
+	}
+	c.always[message] = true
 }
 
 // addRestarts notes whether a run has shown that the server keeps any writes.
@@ -126,19 +138,43 @@ func (x *simulation) untested(plans uint64) (failures, warnings []string) {
 			warnings = append(warnings, text)
 		}
 	}
+
+	unreached, hasAssertion := x.unreached()
+	if hasAssertion && x.FailUnreachedAssertions {
+		return append(failures, unreached...), warnings
+	}
+	return failures, append(warnings, unreached...)
+}
+
+// unreached describes the marks and assertions that no plan has reached. hasAssertion is false if all are LogMarks.
+func (x *simulation) unreached() (texts []string, hasAssertion bool) {
 	for _, name := range x.markNames() {
 		x.coverage.addMark(name, false)
 	}
-	unreached := slices.DeleteFunc(slices.Sorted(maps.Keys(x.coverage.marks)), func(name string) bool { return x.coverage.marks[name] })
-	if len(unreached) > 0 {
-		warnings = append(warnings, fmt.Sprintf("no plan reached %d of %s: %s",
-			len(unreached), format.Plural(len(x.coverage.marks), "mark"), strings.Join(unreached, ", ")))
+	marks := slices.DeleteFunc(slices.Sorted(maps.Keys(x.coverage.marks)), func(name string) bool { return x.coverage.marks[name] })
+	if len(marks) > 0 {
+		texts = append(texts, fmt.Sprintf("no plan reached %d of %s: %s",
+			len(marks), format.Plural(len(x.coverage.marks), "mark"), strings.Join(marks, ", ")))
 	}
-	if slices.ContainsFunc(slices.Collect(maps.Values(x.programs)), func(p program) bool { return hasOldSDK(p.executable) }) {
-		warnings = append(warnings, "assertions were not checked, because this release of the Antithesis SDK needs cgo; "+
+	hasAssertion = slices.ContainsFunc(marks, func(name string) bool { return x.LogMarks[name] == "" })
+
+	var always []string
+	for _, message := range x.assertions.Always {
+		if !x.coverage.always[message] {
+			always = append(always, strconv.Quote(message))
+		}
+	}
+	if len(always) > 0 {
+		texts = append(texts, fmt.Sprintf("no plan ran %d of %s: %s",
+			len(always), format.Plural(len(x.assertions.Always), "Always assertion"), strings.Join(always, ", ")))
+	}
+
+	isUnchecked := slices.ContainsFunc(slices.Collect(maps.Values(x.programs)), func(p program) bool { return hasOldSDK(p.executable) })
+	if isUnchecked {
+		texts = append(texts, "assertions were not checked, because this release of the Antithesis SDK needs cgo; "+
 			"require v0.9.0 or later of "+assertion.Module)
 	}
-	return failures, warnings
+	return texts, hasAssertion || len(always) > 0 || isUnchecked
 }
 
 // unsearched says what the search has left out for these servers.

@@ -128,7 +128,7 @@ func (g *denseBuilder) moments() []moment {
 	}
 	for _, mark := range g.markNames() {
 		own := moment{mark, rareMarks, oneOf(g, 0, g.timeout/4)}
-		if slices.Contains(g.assertionMarks, mark) {
+		if slices.Contains(g.assertions.Marks, mark) {
 			own.count = 0 // the SDK reports an assertion only once per process
 		}
 		all = append(all, own)

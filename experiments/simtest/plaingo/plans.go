@@ -33,7 +33,7 @@ func (x *simulation) adaptPlan(p faults.Plan) faults.Plan {
 	for i := range p.Steps {
 		s := &p.Steps[i]
 		s.Trigger.Time, s.Trigger.Delay, s.For = x.scale(s.Trigger.Time), x.scale(s.Trigger.Delay), x.scale(s.For)
-		if s.Trigger.Kind == faults.AfterMark && slices.Contains(x.assertionMarks, s.Trigger.Mark) {
+		if s.Trigger.Kind == faults.AfterMark && slices.Contains(x.assertions.Marks, s.Trigger.Mark) {
 			s.Trigger.Count = 1 // the SDK reports an assertion only once per process
 		}
 	}

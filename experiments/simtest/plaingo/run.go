@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/userrun"
 	"tornpage/experiments/simtest/internal/driver"
+	"tornpage/experiments/simtest/plaingo/internal/assertion"
 	"tornpage/experiments/simtest/plaingo/internal/contract"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/overlay"
@@ -42,7 +43,7 @@ type simulation struct {
 	knownFailures, logFailures []*regexp.Regexp
 	knownCauses                []driver.KnownCause
 	logMarks                   []logMark
-	assertionMarks             []string
+	assertions                 assertion.Catalog
 	coverage                   coverage
 	progress                   progress
 	reruns                     sync.Map // func(*world) by the planKey of a plan that rerun is running
@@ -86,7 +87,7 @@ func prepare(t testing.TB, s Scenario, scripted bool) (x *simulation, done func(
 	stopProgress := sync.OnceFunc(x.progress.report(os.Stderr, t.Name(), progressInterval))
 	t.Cleanup(stopProgress)
 	if err = x.build(t); err == nil {
-		err = x.findAssertionMarks(t.Context())
+		err = x.findAssertions(t.Context())
 	}
 	if unsupported, ok := errors.AsType[overlay.UnsupportedError](err); ok {
 		skipUnsupported(t, err, unsupported.Kernel)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/experiments/simtest/plaingo/internal/assertion"
 	"tornpage/faults"
 )
 
@@ -84,6 +85,34 @@ func TestPlansAreStretched(t *testing.T) {
 	require.Equal(t,
 		faults.Print(parse("clients=6 think=10ms timeout=2s", "config recovery.probes=all fs.sync-errors=file\nat 500ms for 100ms kill db\nat 5s quiet\n")),
 		faults.Print(x.adaptPlan(parse("clients=32 think=2ms timeout=1s", "at 100ms for 20ms kill db\nat 1s quiet\n"))))
+}
+
+func TestUnreachedAssertionsWarnOrFail(t *testing.T) {
+	s := validScenario()
+	s.LogMarks = map[string]string{"elected": "became leader"}
+	x, err := newSimulation(s)
+	require.NoError(t, err)
+	x.contracts = nil
+	x.assertions = assertion.Catalog{Marks: []string{"snapshot"}, Always: []string{"checksum matches", "log is sorted"}}
+	expect := func(wantFailures, wantWarnings []string) {
+		t.Helper()
+		failures, warnings := x.untested(1)
+		require.Equal(t, wantFailures, failures)
+		require.Equal(t, wantWarnings, warnings)
+	}
+
+	x.coverage.addEvaluated("log is sorted")
+	unreached := []string{"no plan reached 2 of 2 marks: elected, snapshot", `no plan ran 1 of 2 Always assertions: "checksum matches"`}
+	expect(nil, unreached)
+	x.FailUnreachedAssertions = true
+	expect(unreached, nil)
+
+	x.coverage.addEvaluated("checksum matches")
+	expect(unreached[:1], nil)
+
+	// A mark of the log is no assertion.
+	x.coverage.addMark("snapshot", true)
+	expect(nil, []string{"no plan reached 1 of 2 marks: elected"})
 }
 
 func TestSeedsScheduleOperatorActions(t *testing.T) {

@@ -98,6 +98,10 @@ type Scenario struct {
 	// for an fsync of a directory, those up to a file's last change for its fsync, and those up to its
 	// creation or last resize for its fdatasync. By default only an fsync of their directory does.
 	JournaledNames bool
+
+	// FailUnreachedAssertions fails the test, as Antithesis does, if no plan has run an Always or a
+	// Reachable of the servers, or has made a Sometimes true. By default that is a warning.
+	FailUnreachedAssertions bool
 }
 
 // Server is a program on a machine of its own. Set either Package or Main. The program

@@ -33,11 +33,14 @@ func TestParse(t *testing.T) {
 	require.False(t, e.Failed() || e.Reached())
 }
 
-func TestMarksInSource(t *testing.T) {
+func TestAssertionsInSource(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "main.go", `package main
 		import check "`+assertPackage+`"
 		func main() {
 			check.Always(true, "no mark", nil)
+			check.AlwaysLessThan(1, 2, "Queue is short", nil)
+			check.AlwaysOrUnreachable(true, "need not run", nil)
+			check.Unreachable("must not run", nil)
 			check.Sometimes(true, "Leader changed!", nil)
 			check.SometimesGreaterThan(2, 1, "long queue", nil)
 			check.Reachable("snapshot", nil)
@@ -45,7 +48,10 @@ func TestMarksInSource(t *testing.T) {
 			assert.Reachable("another package", nil)
 		}`, 0)
 	require.NoError(t, err)
-	require.Equal(t, []string{"leader-changed", "long-queue", "snapshot"}, marksIn(file))
+	require.Equal(t, Catalog{
+		Marks:  []string{"leader-changed", "long-queue", "snapshot"},
+		Always: []string{"no mark", "Queue is short"},
+	}, scanFile(file))
 }
 
 // FuzzParse requires that a plan can name the mark of any assertion.
