@@ -27,8 +27,8 @@ type dense struct {
 	observed observation
 }
 
-// The seeds take the kinds of plan in turn. A light plan is one of the strategy
-// "correlated", which has the rarer kinds of fault, and the slow disks and networks.
+// The seeds take the kinds of plan in turn; see addRaces, addFaults and addElections. A light plan
+// is one of the strategy "correlated", which has the rarer kinds of fault, and the slow disks and networks.
 var (
 	singleKinds  = []string{"races", "faults", "races", "faults", "races", "light", "faults"}
 	clusterKinds = []string{"faults", "races", "elections", "light", "faults", "elections", "light"}

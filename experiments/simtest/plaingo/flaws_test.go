@@ -136,7 +136,10 @@ func (c flawedContract) with(f misbehave.Flaw) plaingo.Scenario {
 	return s
 }
 
-// TestGeneratedFlaws requires that default plans find every flaw that a contract does not allow.
+// TestGeneratedFlaws requires that default plans find every flaw of package misbehave that a contract does not allow.
+// The full tier tries one flaw for each contract, and ".ci/soak flaws" all of them. To try some:
+//
+//	TORNPAGE_TESTS=full go test -v -run GeneratedFlaws/queue -flaws=drop/
 func TestGeneratedFlaws(t *testing.T) {
 	testtier.FullOnly(t)
 	pattern := regexp.MustCompile(*flawPattern)

@@ -36,7 +36,7 @@ type situation struct {
 	setUp   func(*sweep, *planBuilder, *tinyPlan) // adds settings and steps; may be nil
 }
 
-// situations are in the order of their first turn.
+// situations are in the order of their first turn. Those that only vary the operations and the keys reach rare points, such as a snapshot.
 var situations = []situation{
 	{"one-client", 0, workload{clients: 1, burst: 1, bursts: 8, keys: 8, writes: 70}, nil, nil},
 	{"crash-series", 13, workload{clients: 4, burst: 1, bursts: 32, keys: 4, writes: 50}, (*sweep).crashesServers, (*sweep).crashInSeries},
