@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/compare"
 	"tornpage/experiments/report"
 	"tornpage/experiments/stats"
+	"tornpage/internal/format"
 )
 
 // Report returns the result in the form that experiments use. Its points compare
@@ -75,9 +76,7 @@ func (r *Result) WriteCSV(w io.Writer) error {
 	t := r.newTable("")
 	for _, row := range append(t.Rows, t.Header) {
 		for i, label := range row {
-			if strings.IndexAny(label, "=+-@\t\r") == 0 {
-				row[i] = "'" + label // or a spreadsheet would run it as a formula
-			}
+			row[i] = format.CSVText(label)
 		}
 	}
 	addEstimate := func(name string, of func(*Arm) *stats.Estimate) {

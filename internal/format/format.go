@@ -58,3 +58,11 @@ func List(words []string) string {
 	last := len(words) - 1
 	return strings.Join(words[:last], ", ") + " and " + words[last]
 }
+
+// CSVText puts an apostrophe before text that a spreadsheet would run as a formula.
+func CSVText(s string) string {
+	if strings.IndexAny(s, "\t\r") == 0 || strings.IndexAny(strings.TrimSpace(s), "=+-@") == 0 {
+		return "'" + s
+	}
+	return s
+}

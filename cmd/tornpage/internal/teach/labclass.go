@@ -197,16 +197,15 @@ func (g *classGrades) saveCSV(file string, lab labs.Lab) error {
 }
 
 var (
-	formula      = regexp.MustCompile(`^\s*[=+@-]`)
 	numberOrDate = regexp.MustCompile(`^\s*\d[\d\s.,:/%eE+-]*$`)
 	plainInteger = regexp.MustCompile(`^[1-9]\d{0,10}$`) // longer ones are shown with an exponent
 )
 
-// textCell puts an apostrophe before text that a spreadsheet would evaluate or reformat,
-// as a study's CSV does. An ordinary student number stays as it is, for a gradebook's import.
+// textCell is format.CSVText, and also puts an apostrophe before text that a spreadsheet would reformat.
+// An ordinary student number stays as it is, for a gradebook's import.
 func textCell(s string) string {
-	if formula.MatchString(s) || numberOrDate.MatchString(s) && !plainInteger.MatchString(s) {
+	if numberOrDate.MatchString(s) && !plainInteger.MatchString(s) {
 		return "'" + s
 	}
-	return s
+	return format.CSVText(s)
 }
