@@ -2,6 +2,8 @@ package study
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -42,6 +44,75 @@ func TestAlternativesRunOnlyWhereTheyCouldMatter(t *testing.T) {
 	}
 	for workload, key := range map[string]string{"ingest": "ingest.preload", "tpcc": "tpcc.warehouses", "sysbench": "keys", "bank": "keys"} {
 		assert.Contains(t, fmt.Sprint(alternativesOf(t, Study{}, "design=local workload="+workload)), " of data[{"+key)
+	}
+
+	// A built-in server states the size of other workloads.
+	s := Study{Settings: Settings("design=local workload=ingest")}
+	_, err := s.AddDefaults(Settings("keys=10000000"))
+	require.NoError(t, err)
+	d, err := s.describe(plan.Choices{})
+	require.NoError(t, err)
+	assert.False(t, d.stated[0].Servers[0].HasOwnSize())
+}
+
+// describeWithoutRuns returns the description of a study whose tables have no warm-up.
+func describeWithoutRuns(t *testing.T, settings string, f Factor) *description {
+	d, err := Study{Settings: Settings("design=local warmup=0s " + settings), Factors: []Factor{f}}.describe(plan.Choices{})
+	require.NoError(t, err)
+	return d
+}
+
+func TestOnlyArmsOnGP3GetSlowerFlushes(t *testing.T) {
+	d := describeWithoutRuns(t, "workload=tpcb keys=1000", Vary("disk.profile", "gp3", "nvme"))
+	b := d.derived[len(d.derived)-1]
+
+	assert.Equal(t, "flushes of 2 ms on gp3", b.Change)
+	assert.Equal(t, "2ms", b.Servers[0].Lookup("disk.sync"))
+	assert.Empty(t, b.Servers[1].Lookup("disk.sync"))
+}
+
+func TestLargerDataHasTheSizeOfEachWorkload(t *testing.T) {
+	d := describeWithoutRuns(t, "rate=500", Vary("workload", "tpcb", "sysbench"))
+	assert.Regexp(t, `^\S+ .B to \S+ .B of data$`, d.derived[len(d.derived)-1].Change)
+}
+
+func TestSentenceOnAnAssumption(t *testing.T) {
+	// Each point has a throughput and a WAL volume. The first two are the study's own, and the others are on 2 ms flushes.
+	sentence := func(walDiffers []string, points ...[2]float64) string {
+		d := describeWithoutRuns(t, "workload=tpcb keys=1000 disk.profile=gp3", Vary("fpw", "on", "off"))
+		arms := slices.Concat(d.stated[0].arms, d.derived[len(d.derived)-1].arms)
+		for i, a := range arms {
+			a.Points = []*Point{{Metrics: map[string]float64{Throughput: points[i][0], WALBytes: points[i][1]}}}
+		}
+		arms[3].Points[0].WALDiffers = walDiffers
+
+		r := d.newResult(true)
+		r.summarize()
+		return strings.Join(append(r.assumptionSentences(true), r.assumptionSentences(false)...), "")
+	}
+	on, off := [2]float64{2000, 1000}, [2]float64{2000, 500}
+
+	assert.Contains(t, sentence(nil, on, off, on, off), "The answer depends little on the disk's flush time")
+	assert.Contains(t, sentence(nil, on, off, [2]float64{1000, 1000}, [2]float64{1000, 500}), "The figures, but hardly their ratios, depend on")
+	assert.Regexp(t, `^The answer depends on .* WAL by -90%`, sentence(nil, on, off, on, [2]float64{2000, 100}))
+
+	noise := sentence(nil, on, [2]float64{2160, 1000}, on, [2]float64{1840, 1000})
+	assert.Regexp(t, `depends little .* no detectable difference to throughput or WAL`, noise)
+
+	withheld := sentence([]string{"it is wrong"}, on, off, on, [2]float64{2000, 100})
+	assert.Contains(t, withheld, "WAL volume is withheld, because it is wrong")
+	assert.NotContains(t, withheld, "-90%")
+}
+
+func TestFailedRecoveryIsNoGain(t *testing.T) {
+	for outcome, want := range map[Outcome]string{Repaired: "500 ms -50%", Refused: "refused", Corrupt: "corrupt"} {
+		r := describeWithoutRuns(t, "workload=tpcb duration=1s", Vary("fpw", "on", "off")).newResult(false)
+		r.Arms[0].Points = []*Point{{Trial: Trial{Outcome: Intact}, Metrics: map[string]float64{Recovery: 1000}}}
+		r.Arms[1].Points = []*Point{{Trial: Trial{Outcome: outcome}, Metrics: map[string]float64{Recovery: 500}}}
+		r.summarize()
+
+		assert.Equal(t, want, r.briefCell(r.Arms[1], Metric{Key: Recovery, Unit: "ms"}))
+		assert.Equal(t, outcome == Repaired, strings.Contains(r.Summary[0], "lowers recovery"), r.Summary[0])
 	}
 }
 

@@ -287,7 +287,15 @@ func (r *Result) capacityTable() compare.Table {
 		})
 	}
 	if r.fixedRate {
-		r.addColumn(&t, "headroom", func(a *Arm) string { return fmt.Sprintf("%.1fx", a.Capacity.Headroom) })
+		r.addColumn(&t, "headroom", r.headroomCell)
 	}
 	return t
+}
+
+func (r *Result) headroomCell(a *Arm) string {
+	if !r.hasRange() {
+		return fmt.Sprintf("%.1fx", a.Capacity.Headroom)
+	}
+	rate := a.run.Number("rate")
+	return formatRange([]float64{a.Capacity.Low / rate, a.Capacity.High / rate}, func(v float64) string { return fmt.Sprintf("%.1fx", v) })
 }

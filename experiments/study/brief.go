@@ -37,7 +37,7 @@ func (r *Result) Brief(lines, width int) Brief {
 
 	b := Brief{Setup: fold([]string{r.title(), r.DescribeServer(), r.scaling()}), Table: r.briefTable(width)}
 	room := lines - blankLines - height(b.Setup) - 1 // the table's header
-	knownError := []string{r.baselineSentence(), r.uncheckedFit(), r.accuracy()}
+	knownError := []string{r.baselineSentence(), r.uncheckedFit(), r.assumedInputs(), r.accuracy()}
 	if r.Baseline == nil {
 		knownError = append(knownError, r.validation(validated.All()))
 	}
@@ -77,7 +77,7 @@ func (r *Result) qualifications() []string {
 		speed = []string{r.bottlenecks()}
 		lag = r.lagSentences()
 	}
-	return withoutEmpty(r.designNotes(r.armsWhere((*Arm).outside)), r.checkpointSentences(), []string{r.restoreLoss(), r.assumedInputs()},
+	return withoutEmpty(r.designNotes(r.armsWhere((*Arm).outside)), r.checkpointSentences(), []string{r.restoreLoss()},
 		lag, r.imagelessSentences(), speed, r.assumptionSentences(false), r.baselineCaveats(), []string{r.recoveryTimes(), r.prototypeAdvice()})
 }
 
@@ -117,7 +117,7 @@ func (r *Result) briefTable(width int) compare.Table {
 	if !r.fixedRate {
 		addMetrics(throughputMetrics[0])
 	} else if len(r.fullLoad) > 0 && !r.withholds(Throughput) {
-		add("headroom", func(a *Arm) string { return fmt.Sprintf("%.1fx", a.Capacity.Headroom) })
+		add("headroom", r.headroomCell)
 	}
 	addMetrics(costMetrics[0])
 	hasCost := func(a *Arm) bool { return r.describeLargestCost(a) != "-" }
@@ -132,8 +132,8 @@ func (r *Result) briefTable(width int) compare.Table {
 func (r *Result) briefCell(a *Arm, m Metric) string {
 	s := a.Metrics[m.Key]
 	switch {
-	case s.N == 0 && m.Key == Recovery && len(a.Points) > 0:
-		return "refused"
+	case m.Key == Recovery && (a.failedRecovery() != "" || s.N == 0 && len(a.Points) > 0):
+		return cmp.Or(a.failedRecovery(), "refused")
 	case s.N == 0:
 		return "-"
 	case a.isUnbounded(m.Key):

@@ -273,6 +273,10 @@ func (a *Arm) differs(other *Arm, key string) bool {
 		return false
 	}
 
+	if key == Recovery && (a.failedRecovery() != "" || other.failedRecovery() != "") {
+		return false
+	}
+
 	own, others := a.paired(other, key)
 	d := stats.Difference(own, others)
 	if change := stats.PercentChange(own, others); change.N > 0 {
@@ -286,6 +290,17 @@ func (a *Arm) differs(other *Arm, key string) bool {
 		return math.Abs(change.Median) >= 100*least && (change.N == 1 || change.Excludes(0))
 	}
 	return d.N > 0 && d.Median != 0 && (d.N == 1 || d.Excludes(0))
+}
+
+// failedRecovery returns "refused" or "corrupt" if no measured run got its data back, however quickly it restarted.
+func (a *Arm) failedRecovery() string {
+	switch {
+	case len(a.Points) == 0, slices.ContainsFunc(a.Points, func(p *Point) bool { return p.Outcome != Refused && p.Outcome != Corrupt }):
+		return ""
+	case slices.ContainsFunc(a.Points, func(p *Point) bool { return p.Outcome == Corrupt }):
+		return "corrupt"
+	}
+	return "refused"
 }
 
 // countingError returns the share by which the transactions that are under way at the ends of the

@@ -15,7 +15,16 @@ const mebibyte = 1 << 20
 
 // checkpointSentences says where the checkpoints were not what the user may assume.
 func (r *Result) checkpointSentences() []string {
-	return []string{r.missedDistances(), r.partialCycles(), r.distortedImages()}
+	return []string{r.hintBitBurst(), r.missedDistances(), r.partialCycles(), r.distortedImages()}
+}
+
+// hintBitBurst says that the WAL of a workload without writes is no long-run average.
+func (r *Result) hintBitBurst() string {
+	arms := r.armsWhere(func(a *Arm) bool { return a.readsUnvacuumedTables() && a.Metrics[WALBytes].Median > 0 })
+	if len(arms) == 0 || r.withholds(WALBytes) {
+		return ""
+	}
+	return "Reads log WAL only until each page has its hint bits. The figures are means over " + arms[0].measuredTime() + ", and fall with a longer --duration."
 }
 
 // distortsImages reports whether pairs of arms differ in bytes per transaction mainly because

@@ -62,7 +62,7 @@ func (r *Result) rangeOf(key string, a, from *Arm) Range {
 	found := Range{Arm: a.Name, Metric: key, Low: own.Median, High: own.Median}
 	for _, b := range r.alternatives {
 		other := effectOn(key, b.arms[slices.Index(r.Arms, a)], b.arms[slices.Index(r.Arms, from)]).Estimate
-		if b.Role == alternatives.FullLoadScale || own.N == 0 || other.N == 0 {
+		if b.Role == alternatives.FullLoadScale || b.withheld[key] != "" || own.N == 0 || other.N == 0 {
 			continue
 		}
 
@@ -141,12 +141,22 @@ func (r *Result) rangesSentence() string {
 	return "Some figures change by a quarter or more" + dependingOn(inputs) + "."
 }
 
+// sharedMetrics returns the headline metrics that both the study and an alternative give.
+func (r *Result) sharedMetrics(b *batch) []Metric {
+	return slices.DeleteFunc(r.measured(headlineMetrics), func(m Metric) bool { return b.withheld[m.Key] != "" })
+}
+
 // mostMoved returns the index of the arm, and the metric, whose effect an alternative moves furthest. The index is -1 if it moves none.
 // One arm has only its figures, but the answer for several is how they differ from the first.
 func (r *Result) mostMoved(arms []*Arm, b *batch) (arm int, metric Metric) {
 	arm, furthest := -1, 0.0
 	for i := min(1, len(arms)-1); i < len(arms); i++ {
-		for _, m := range r.measured(headlineMetrics) {
+		for _, m := range r.sharedMetrics(b) {
+			neitherDiffers := i > 0 && !arms[i].differs(arms[0], m.Key) && !b.arms[i].differs(b.arms[0], m.Key)
+			if b.Role == alternatives.Assumption && neitherDiffers {
+				continue
+			}
+
 			own, other := effectOn(m.Key, arms[i], arms[0]), effectOn(m.Key, b.arms[i], b.arms[0]).Estimate
 			if moved := math.Abs(other.Median - own.Median); moved > furthest && own.MovesTo(other, b.Role) {
 				arm, metric, furthest = i, m, moved
@@ -179,44 +189,63 @@ func (r *Result) findScaleDependence() string {
 	return ""
 }
 
-// assumptionSentences give the answer under other assumptions: those on which it depends, or the rest.
+// assumptionSentences give the answer under other assumptions: those on which some figure depends, or the rest.
 func (r *Result) assumptionSentences(dependent bool) (sentences []string) {
 	for _, b := range r.assumptions {
-		i, _ := r.mostMoved(r.Arms, b)
-		if i >= 0 != dependent || len(r.measured(headlineMetrics)) == 0 {
+		opening, arm, matters := r.dependenceOn(b)
+		if matters != dependent || len(r.measured(headlineMetrics)) == 0 {
 			continue
 		}
 
-		opening := "The answer depends on " + b.Input
-		if !dependent {
-			opening, i = "The answer depends little on "+b.Input, len(b.arms)-1
+		change := b.Change
+		if len(b.Settings) > 0 {
+			var flags []string
+			for _, kv := range b.Settings {
+				flags = append(flags, "--set "+kv.Key+"="+kv.Value)
+			}
+			change += " (" + strings.Join(flags, " ") + ")"
 		}
-		var flags []string
-		for _, kv := range b.Settings {
-			flags = append(flags, "--set "+kv.Key+"="+kv.Value)
-		}
-		sentences = append(sentences, fmt.Sprintf("%s, which was assumed. With %s (%s), %s.",
-			opening, b.Change, strings.Join(flags, " "), r.describeBriefly(b.arms[i], b.arms[0])))
+		sentences = append(sentences, fmt.Sprintf("%s %s, which was assumed. With %s, %s.", opening, b.Input, change, r.describeBriefly(b, b.arms[arm])))
 	}
 	return sentences
 }
 
+// dependenceOn says what depends on an assumption, and returns the index of the arm that shows it best.
+func (r *Result) dependenceOn(b *batch) (opening string, arm int, matters bool) {
+	last := len(b.arms) - 1
+	if arm, _ := r.mostMoved(r.Arms, b); arm >= 0 {
+		return "The answer depends on", arm, true
+	}
+	if len(r.sharedMetrics(b)) < len(r.measured(headlineMetrics)) {
+		return "The answer may depend on", last, true
+	}
+	if first, _ := r.mostMoved(r.Arms[:1], b); first >= 0 {
+		return "The figures, but hardly their ratios, depend on", last, true
+	}
+	return "The answer depends little on", last, false
+}
+
 // describeBriefly gives the main figures of an alternative's first arm, and how another one differs from it.
-func (r *Result) describeBriefly(a, first *Arm) string {
-	var values, changes []string
-	for _, m := range r.measured(headlineMetrics) {
-		values = append(values, formatQuantity(first.Metrics[m.Key].Estimate, m.Unit))
+func (r *Result) describeBriefly(b *batch, a *Arm) string {
+	first := b.arms[0]
+	var names, values, changes, clauses []string
+	for _, m := range r.sharedMetrics(b) {
+		names, values = append(names, m.Name), append(values, formatQuantity(first.Metrics[m.Key].Estimate, m.Unit))
 		if change := a.Metrics[m.Key].Change; change != nil && a.differs(first, m.Key) {
 			changes = append(changes, m.Name+" by "+formatChange(*change))
 		}
 	}
 
-	text := first.Name + " has " + strings.Replace(list(values), "/txn", "/txn of WAL", 1)
-	switch {
-	case a == first:
-		return text
-	case changes == nil:
-		return text + ", and " + a.Name + " makes no detectable difference"
+	if values != nil {
+		clauses = append(clauses, first.Name+" has about "+strings.Replace(list(values), "/txn", "/txn of WAL", 1))
 	}
-	return text + ", and " + a.Name + " changes " + list(changes)
+	if changes != nil {
+		clauses = append(clauses, a.Name+" changes "+list(changes))
+	} else if values != nil && a != first {
+		clauses = append(clauses, a.Name+" makes no detectable difference to "+strings.Join(names, " or "))
+	}
+	if reason := b.withheld[WALBytes]; reason != "" {
+		clauses = append(clauses, "WAL volume is withheld, because "+reason)
+	}
+	return strings.Join(clauses, ", and ")
 }

@@ -154,17 +154,22 @@ func (r *Result) Failed() bool {
 }
 
 func (r *Result) summarize() {
-	var arms []figures.Arm
-	for _, a := range r.Arms {
-		arms = append(arms, a.summarize(r.Arms[0]))
-	}
-	r.Withheld = figures.Withheld(arms)
+	r.Withheld = summarizeArms(r.Arms)
 	r.alternatives = append(r.alternatives, r.imageBounds()...)
 	r.ScaleDependence = r.findScaleDependence()
 	r.compareWithServer()
 	r.Server, r.Ranges = r.serverFacts(), r.findRanges()
 	r.addWarnings()
 	r.Summary = r.writeSummary()
+}
+
+// summarizeArms summarizes each arm, and returns the reasons for which their figures are withheld.
+func summarizeArms(arms []*Arm) (withheld map[string]string) {
+	var summaries []figures.Arm
+	for _, a := range arms {
+		summaries = append(summaries, a.summarize(arms[0]))
+	}
+	return figures.Withheld(summaries)
 }
 
 // summarize combines the arm's points and trials, and compares it with the first arm.

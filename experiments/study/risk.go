@@ -116,20 +116,31 @@ func newRisk(trials []Trial) *Risk {
 // safeguards are the settings that protect data, with the values that do so fully.
 var safeguards = Settings("fpw=on fpw.toggle=0s checksums=on zero-damaged=off trust-cache=off standby.sync=on quorum.scheme=4/6")
 
-// weakened reports whether a server lowers a safeguard.
-func weakened(s describe.Server) bool {
-	return s.Value("ndb.replicas") == "1" || slices.ContainsFunc(safeguards, func(full faults.KV) bool {
-		if full.Value == "on" || full.Value == "off" { // these have several spellings
-			return s.Sets(full.Key) && s.IsOn(full.Key) != (full.Value == "on")
+// weakenedSafeguards returns the settings with which some server lowers a safeguard.
+func weakenedSafeguards(servers []describe.Server) (settings []string) {
+	for _, s := range servers {
+		if s.Value("ndb.replicas") == "1" {
+			settings = append(settings, "ndb.replicas=1")
 		}
-		return s.Sets(full.Key) && s.Value(full.Key) != full.Value
-	})
+		for _, full := range safeguards {
+			differs := s.Value(full.Key) != full.Value
+			if full.Value == "on" || full.Value == "off" { // these have several spellings
+				differs = s.IsOn(full.Key) != (full.Value == "on")
+			}
+			if s.Sets(full.Key) && differs {
+				settings = append(settings, full.Key+"="+s.Value(full.Key))
+			}
+		}
+	}
+
+	slices.Sort(settings)
+	return slices.Compact(settings)
 }
 
 // chooseCrashes returns the number of crash trials per arm.
 func (s Study) chooseCrashes(servers []describe.Server) int {
 	prototype := slices.ContainsFunc(servers, func(s describe.Server) bool { return isOutside(s.Plan) })
-	if s.Crashes == 0 && prototype || s.Crashes == AutoCrashes && (prototype || slices.ContainsFunc(servers, weakened)) {
+	if s.Crashes == 0 && prototype || s.Crashes == AutoCrashes && (prototype || len(weakenedSafeguards(servers)) > 0) {
 		return DefaultCrashes
 	}
 	return max(s.Crashes, 0)

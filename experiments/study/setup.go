@@ -146,12 +146,26 @@ func (r *Result) describeAge(a *Arm) string {
 		return tables + " after a warm-up of " + plural(s.Number(describe.AgeKey), "transaction")
 	case s.Given.Sets("warmup"):
 		return tables + " after a warm-up of " + s.Value("warmup")
-	case s.Grows() || s.Load.Inserts() && a.loadedBytes() < nearlyEmpty:
+	case slices.ContainsFunc(r.Arms, func(other *Arm) bool { return other.growsLike(a) }):
 		return tables + " that still grow"
-	case r.plan.Steady:
+	case r.plan.Steady && !a.readsUnvacuumedTables():
 		return tables + " in steady state"
 	}
 	return tables + " just loaded"
+}
+
+// growsLike reports whether the arm's tables grow, and another arm has the same. Only
+// page images show growth, so an arm without them relies on the others.
+func (a *Arm) growsLike(other *Arm) bool {
+	grows := a.server.Grows() || a.server.Load.Inserts() && a.loadedBytes() < nearlyEmpty
+	sameWorkload := a.run.Scenario.Workload().Name == other.run.Scenario.Workload().Name
+	return grows && sameWorkload && a.server.DataBytes == other.server.DataBytes
+}
+
+// readsUnvacuumedTables reports whether the arm only reads, and so sets each hint bit once and has no checkpoint cycles.
+func (a *Arm) readsUnvacuumedTables() bool {
+	s := a.server
+	return s.Load.Rate > 0 && s.Load.RecordBytes == 0 && s.Has("load.vacuum") && !s.IsOn("load.vacuum")
 }
 
 func describeVacuum(a *Arm) string {

@@ -110,6 +110,8 @@ type batch struct {
 	plan   plan.Plan
 	arms   []*Arm
 	checks []Check // of an estimate
+
+	withheld map[string]string // as in Result
 }
 
 // describe checks the study, and plans it on the declared sizes of its data.
@@ -226,9 +228,7 @@ func (d *description) newResult(complete bool) *Result {
 		r.baseline = r.Arms[i]
 	}
 	for _, b := range d.batches()[1:] {
-		for _, a := range b.arms {
-			a.summarize(b.arms[0])
-		}
+		b.withheld = summarizeArms(b.arms)
 		switch {
 		case b.Skipped:
 		case b.Role == alternatives.Baseline && b.Choices.Estimate:

@@ -111,12 +111,12 @@ func (r *Result) risks() (sentences []string) {
 		return fmt.Sprint(a.Risk.PowerCuts, a.Risk.Tested)
 	}, describeUnharmed)
 	powerCuts := append(r.harms(), safe...)
-	if len(powerCuts) == 0 && slices.ContainsFunc(r.plan.Servers(), weakened) {
+	if weakened := weakenedSafeguards(r.plan.Servers()); len(powerCuts) == 0 && len(weakened) > 0 {
 		remedy := "--crashes 20 runs crash trials"
 		if r.study.Crashes > 0 {
 			remedy = "the warnings say why"
 		}
-		powerCuts = []string{"not measured, although a safeguard is weakened; " + remedy}
+		powerCuts = []string{"not measured, despite " + list(weakened) + "; " + remedy}
 		if len(r.failovers()) > 0 {
 			powerCuts[0] = "the effect of power cuts was " + powerCuts[0]
 		}

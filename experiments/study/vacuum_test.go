@@ -2,6 +2,7 @@ package study
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -81,6 +82,29 @@ func TestExtrapolationCountsPagesOfATableThatStartsEmpty(t *testing.T) {
 	a := runOneSeed(t, "workload=sql sql.init=schema.sql sql.script=txn.sql rate=500").Arms[0]
 	require.True(t, a.isExtrapolated())
 	require.InEpsilon(t, 1840.0/5, a.Metrics[ImageBytes].Median, 0.1)
+}
+
+// The survey is too short to give this index more than a few leaves.
+func TestSmallIndexWithRandomKeysStillGrows(t *testing.T) {
+	testtier.FullOnly(t)
+	t.Chdir(t.TempDir())
+	const schema = "CREATE TABLE events (id bigint PRIMARY KEY); CREATE SEQUENCE ids; " +
+		"CREATE TABLE accounts (id int PRIMARY KEY, n int); INSERT INTO accounts SELECT id, 0 FROM generate_series(1, 5000) AS id;"
+	require.NoError(t, os.WriteFile("schema.sql", []byte(schema), 0o644))
+
+	for key, grows := range map[string]bool{":key": true, "nextval('ids')": false} {
+		script := "\\set key random(1, 4000000000000000)\nINSERT INTO events VALUES (" + key + ");"
+		require.NoError(t, os.WriteFile("txn.sql", []byte(script), 0o644))
+
+		r := runOneSeed(t, "workload=sql sql.init=schema.sql sql.script=txn.sql rate=300 clients=4 checkpoint.time=10s")
+		require.Equal(t, grows, strings.Contains(r.DescribeServer(), "tables that still grow"), r.DescribeServer())
+	}
+}
+
+func TestHintBitsOfReadsAreNoSteadyState(t *testing.T) {
+	testtier.FullOnly(t)
+	r := runOneSeed(t, "workload=sysbench sysbench.mode=point-select keys=20000 rate=2000 load.vacuum=off warmup=0s")
+	require.Contains(t, strings.Join(r.Summary, " "), "Reads log WAL only until each page has its hint bits")
 }
 
 // Each page changes within a few hundred transactions. Rows get longer for much longer, and only then do updates log little.

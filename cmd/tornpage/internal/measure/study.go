@@ -284,7 +284,7 @@ func runStudy(ctx context.Context, a *app.App, o *studyOptions, opt study.Option
 	}
 	switch {
 	case err != nil && ctx.Err() != nil:
-		return studyInterrupted(o, finished, command)
+		return studyInterrupted(o, finished)
 	case err != nil:
 		return cmp.Or[error](app.TempFileFailure(err), app.Unknown(err, "to reproduce: "+command))
 	case result.Failed():
@@ -300,12 +300,12 @@ func runStudy(ctx context.Context, a *app.App, o *studyOptions, opt study.Option
 	return nil
 }
 
-func studyInterrupted(o *studyOptions, finished int, command string) error {
+func studyInterrupted(o *studyOptions, finished int) error {
 	err := fmt.Errorf("interrupted after %d of %s", finished, app.Plural(o.Runs(), "run"))
 	if o.resume == "" {
 		return app.Unknown(err, "to be able to continue next time, add --resume FILE")
 	}
-	return app.Unknown(err, "finished runs are kept; continue with: "+command+" --resume "+app.QuoteFile(o.resume))
+	return app.Unknown(err, "finished runs are kept in "+app.QuoteFile(o.resume)+"; run the same command again to continue")
 }
 
 func (o *studyOptions) writeFiles(r *study.Result, command string) (err error) {

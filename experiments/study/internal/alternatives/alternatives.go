@@ -53,7 +53,7 @@ func For(p plan.Plan) (all []Alternative) {
 	if choosesWindows && !slices.ContainsFunc(servers, describe.Server.HasOwnSize) {
 		all = append(all, realisticData(p))
 	}
-	if choosesWindows && !slices.ContainsFunc(servers, func(s describe.Server) bool { return !s.AssumesFlushTime() }) {
+	if choosesWindows && slices.ContainsFunc(servers, describe.Server.AssumesFlushTime) {
 		all = append(all, slowerFlushes(p))
 	}
 	return all

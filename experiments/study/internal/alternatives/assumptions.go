@@ -1,7 +1,9 @@
 package alternatives
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"
@@ -32,7 +34,7 @@ func realisticData(p plan.Plan) Alternative {
 			continue
 		}
 
-		larger.Change, larger.Skipped = describe.FormatData(larger.Servers[0].DataBytes)+" of data", false
+		larger.Change, larger.Skipped = describeSizes(larger.Servers), false
 		if p.Steady && !q.Steady {
 			larger.Change += " that was just loaded"
 		}
@@ -41,10 +43,26 @@ func realisticData(p plan.Plan) Alternative {
 	return a
 }
 
+// describeSizes gives the size of the servers' data, which one setting can make differ between workloads.
+func describeSizes(servers []describe.Server) string {
+	bySize := func(a, b describe.Server) int { return cmp.Compare(a.DataBytes, b.DataBytes) }
+	least, most := slices.MinFunc(servers, bySize), slices.MaxFunc(servers, bySize)
+	sizes := []string{describe.FormatData(least.DataBytes), describe.FormatData(most.DataBytes)}
+	return strings.Join(slices.Compact(sizes), " to ") + " of data"
+}
+
 // slowerFlushes returns the plan with another flush time that fits what is published about its disk.
 func slowerFlushes(p plan.Plan) Alternative {
 	a := like(p, Assumption, "the disk's flush time", "flushes of 2 ms")
-	return a.with(describe.Settings("disk.sync=2ms"))
+	a = a.with(describe.Settings("disk.sync=2ms"))
+
+	// Arms on other disks stay as they are, which no flag can say.
+	for i, s := range p.Servers() {
+		if !s.AssumesFlushTime() {
+			a.Servers[i], a.Settings, a.Change = s, nil, "flushes of 2 ms on gp3"
+		}
+	}
+	return a
 }
 
 func (a Alternative) with(settings []faults.KV) Alternative {

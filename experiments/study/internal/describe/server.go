@@ -87,7 +87,7 @@ var SizeKeys = strings.Fields("keys sysbench.tables tpcc.warehouses tpcc.items t
 
 // HasOwnSize reports whether the size of the data is the user's.
 func (s Server) HasOwnSize() bool {
-	return s.File != nil || slices.ContainsFunc(SizeKeys, s.Given.Sets)
+	return s.File != nil || slices.ContainsFunc(SizeKeys, func(key string) bool { return s.Has(key) && s.Given.Sets(key) })
 }
 
 // AssumesFlushTime reports whether the disk is one whose flush time was neither measured nor stated.

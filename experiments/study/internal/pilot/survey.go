@@ -171,7 +171,7 @@ func (r *changeRecorder) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 // noteRowChange follows a new row from its table into the indexes. The entries of an updated row do not count, because vacuum removes as many.
 func (r *changeRecorder) noteRowChange(record *wal.MTR, rel *relationChanges, block uint32, state *pageState) {
 	const (
-		lastPages      = 32 // of an index, where concurrent sessions insert ascending keys
+		lastPages      = 32 // of an index, where concurrent sessions insert ascending keys; at most a quarter of it
 		recordOverhead = 44 // bytes of an insert's record besides the entry and its line pointer
 	)
 	heap, op := record.Rmgr() == wal.RmgrHeap, record.Info()&wal.HeapOpMask
@@ -191,7 +191,7 @@ func (r *changeRecorder) noteRowChange(record *wal.MTR, rel *relationChanges, bl
 		if _, _, _, image := record.Block(0); !image {
 			rel.entryBytes = float64(record.Len() - recordOverhead)
 		}
-		if !state.gotNewRow && block+lastPages < rel.size {
+		if !state.gotNewRow && block+min(lastPages, rel.size/4+1) < rel.size {
 			state.gotNewRow, rel.leaves = true, rel.leaves+1
 		}
 	}
