@@ -24,7 +24,8 @@ func (r *Result) hintBitBurst() string {
 	if len(arms) == 0 || r.withholds(WALBytes) {
 		return ""
 	}
-	return "Reads log WAL only until each page has its hint bits. The figures are means over " + arms[0].measuredTime() + ", and fall with a longer --duration."
+	return "Reads log WAL only until each page has its hint bits. The figures are means over " +
+		formatMillis(1000*arms[0].Metrics[WindowSeconds].Median) + ", and fall with a longer --duration."
 }
 
 // distortsImages reports whether pairs of arms differ in bytes per transaction mainly because

@@ -141,5 +141,11 @@ func TestImagesOfAllVisiblePagesWithholdWAL(t *testing.T) {
 	} {
 		r := runOneSeed(t, settings+server)
 		require.Equal(t, withheld, r.withholds(WALBytes), "%s: %v", settings, r.Summary)
+
+		if withheld { // an alternative ends with its window
+			point, err := newQueue(&description{}, Options{}).measure(t.Context(), r.Arms[0].run, 1, true)
+			require.NoError(t, err)
+			require.NotEmpty(t, point.WALDiffers)
+		}
 	}
 }

@@ -121,7 +121,6 @@ func (m *meter) Report(r *run.Result, _ sim.Why) {
 		stats := r.Stats.(*dbrun.Stats)
 		m.Rollbacks = stats.Rollbacks
 		m.findLostHints(r.Marks, stats.Local)
-		m.checkVisibleImages()
 		r.Stats, r.Verdicts = Stats{Stats: stats, Measurement: &m.Measurement}, m.verdicts()
 	}
 }
@@ -260,6 +259,7 @@ func (m *meter) measureWindow(advance func() bool) bool {
 	m.metrics.Active, m.ended = false, true
 	m.countSince(before)
 	m.countStorageWAL(log)
+	m.checkVisibleImages()
 	m.Writer, m.Devices = m.waits.Process(), m.utilizationSince(busy)
 	return true
 }
