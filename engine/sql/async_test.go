@@ -78,6 +78,22 @@ func TestRemoteApplyInASessionGetsAWarning(t *testing.T) {
 	})
 }
 
+func TestCommitLevelWarnsUnlessItIsTheServers(t *testing.T) {
+	for level, ineffective := range map[string][]string{"on": {"local", "remote_apply"}, "remote_apply": {"local", "on"}} {
+		simulate(t, func(m host.Machine, database *compute.Engine) {
+			s := connect(t, sql.NewEngine(m, sql.Config{Connect: sql.Local(database), RemoteApply: level == "remote_apply"}))
+			require.Nil(t, s.StartupWarning())
+			require.Equal(t, "("+level+")", mustRun(t, s, "show synchronous_commit"))
+
+			for _, other := range ineffective {
+				want := "WARNING: synchronous_commit = " + other + " acts as " + level + " when a session sets it"
+				require.Equal(t, []string{want}, run(s, "set synchronous_commit = "+other).notices)
+			}
+			require.Empty(t, run(s, "set synchronous_commit = off; reset synchronous_commit; set synchronous_commit = "+level).notices)
+		})
+	}
+}
+
 func TestClosingASessionFlushesItsCommits(t *testing.T) {
 	simulate(t, func(m host.Machine, _ *compute.Engine) {
 		var storage computetest.Mem

@@ -107,8 +107,8 @@
 //     as lost. Every other commit must survive. Unless the setting or a SQL file names
 //     synchronous_commit, no commit may be visible before it is durable.
 //   - Differences from PostgreSQL: DDL always commits synchronously. Commits become visible
-//     in WAL order, so an asynchronous one waits for synchronous ones ahead of it. local,
-//     remote_write and remote_apply act as on when a session sets them, the last with a warning.
+//     in WAL order, so an asynchronous one waits for synchronous ones ahead of it. A session
+//     chooses only between off and the server's level; local and remote_apply warn if they differ from that.
 //
 // Reading order, below internal: syntax (guarded parser), types (values and
 // formats), memory (limits), store (calls to package db), catalog, query (planner and executor),

@@ -26,6 +26,8 @@ type Config struct {
 	FillRandom func([]byte)
 	// AsyncCommit makes off the default of synchronous_commit.
 	AsyncCommit bool
+	// RemoteApply says that the storage makes commits wait until a standby shows them. It makes remote_apply the default.
+	RemoteApply bool
 	// MemoryLimit bounds the statements, prepared statements and portals of all sessions, in bytes. 0: 1 GiB.
 	MemoryLimit int
 

@@ -79,6 +79,8 @@ func (s *Session) open(user string, parameters map[string]string) error {
 	s.startup = settings{sessionUser: user}
 	if s.engine.cfg.AsyncCommit {
 		s.startup[synchronousCommit] = "off"
+	} else if s.engine.cfg.RemoteApply {
+		s.startup[synchronousCommit] = remoteApply
 	}
 	if s.engine.replica {
 		s.startup["in_hot_standby"] = "on"
@@ -110,8 +112,7 @@ func (s *Session) open(user string, parameters map[string]string) error {
 			return err
 		}
 	}
-	if s.current[synchronousCommit] == remoteApply {
-		warning := remoteApplyWarning()
+	if warning := s.engine.commitLevelWarning(s.Setting(synchronousCommit)); warning != nil {
 		if s.startupWarning != nil {
 			warning.Message += "; " + s.startupWarning.Message
 		}

@@ -118,8 +118,8 @@ func (s *Session) set(name, value string, local bool) error {
 			err = s.mayBecome(s.current[sessionUser], value)
 		}
 	case synchronousCommit:
-		if value == remoteApply {
-			s.ctx.Notice(remoteApplyWarning())
+		if warning := s.engine.commitLevelWarning(value); warning != nil {
+			s.ctx.Notice(warning)
 		}
 	}
 	if err != nil {

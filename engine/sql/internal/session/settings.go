@@ -30,10 +30,22 @@ const (
 	remoteApply       = "remote_apply"
 )
 
-// remoteApplyWarning is for a session that sets remote_apply. The storage decides for all commits whether they wait for a standby's replay.
-func remoteApplyWarning() *pgerr.Error {
-	return pgerr.New(pgerr.Warning, "synchronous_commit = remote_apply acts as on when a session sets it").WithSeverity("WARNING").
-		WithHint("A replica may not show this session's commits yet, unless the design streaming runs with the setting synchronous-commit=remote_apply.")
+// commitLevelWarning returns the warning for a session that sets a level of synchronous_commit which has no effect, or nil.
+// The storage decides for all synchronous commits what they wait for.
+func (e *Engine) commitLevelWarning(level string) *pgerr.Error {
+	actual := "on"
+	if e.cfg.RemoteApply {
+		actual = remoteApply
+	}
+	if level == "off" || level == actual || level == "remote_write" && actual == "on" {
+		return nil
+	}
+
+	hint := "Its commits still wait for any synchronous standby. Only off makes them wait less."
+	if level == remoteApply {
+		hint = "A replica may not show this session's commits yet, unless the design streaming runs with the setting synchronous-commit=remote_apply."
+	}
+	return pgerr.New(pgerr.Warning, "synchronous_commit = %s acts as %s when a session sets it", level, actual).WithSeverity("WARNING").WithHint(hint)
 }
 
 // parameter defines a setting.
