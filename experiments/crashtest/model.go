@@ -28,8 +28,8 @@ const (
 	// Unsynced sectors, file sizes and directory operations persist independently,
 	// except that changes to the same sector, size or name stay in order. A name is
 	// durable once its directory is synced. After a rename a file has its old
-	// name or its new one, or both if the directories differ. Source: fsync(2), and the
-	// states of ext4, XFS and btrfs on a loop device.
+	// name or its new one, or both if the directories differ, so the sync of either saves
+	// the new name. Source: fsync(2), and the states of ext4, XFS and btrfs on a loop device.
 	POSIX Model = "posix"
 )
 

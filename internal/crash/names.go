@@ -47,6 +47,9 @@ func (d *device) changeEntries(o *Op) *effect {
 
 // renamePOSIX divides the rename of a file as the log tree of btrfs does. Between directories, the
 // new name can persist while the old one stays, and even without the change that made the old one.
+//
+// The old name never goes without the new one, because a rename is atomic. A sync of the old directory
+// has to persist that removal, so it persists the new name too. realfs/known.txt has such a run on btrfs.
 func (d *device) renamePOSIX(o *Op) {
 	skipped := d.replaceRenamedFile(o)
 	previous := d.lastChange[o.To]
