@@ -70,8 +70,8 @@ func (b *Builder) BackdateAcks(times map[int]AckTime, replies []int) {
 			o.Joined = indexes[i+1] == indexes[i]+1
 		}
 		if o.Failed {
-			const place = "After operation %d,"
-			b.Context = strings.Replace(b.Context, fmt.Sprintf(place, i-b.SetupOps), fmt.Sprintf(place, indexes[i]-b.SetupOps), 1)
+			const place = "At operation %d,"
+			b.Context = strings.Replace(b.Context, fmt.Sprintf(place, i+1-b.SetupOps), fmt.Sprintf(place, indexes[i]+1-b.SetupOps), 1)
 		}
 
 		if o.Kind != OpAck {

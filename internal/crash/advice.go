@@ -34,7 +34,18 @@ func (img candidate) advice(d diagnosis) string {
 	if d.target == noSync {
 		return mechanisms[d.mechanism].advice
 	}
-	return fmt.Sprintf("fsync %s before the %v", img.targetName(d), &img.Ops[d.decisive])
+	return fmt.Sprintf("fsync %s before the %v", img.targetName(d), &img.Ops[img.syncPlace(d)])
+}
+
+// syncPlace returns the operation before which a Confirmation adds the sync of the culprit: the first after it that
+// is like the decisive one. In a batch of acknowledgements that is the first, whichever of them the example needs.
+func (r *Recording) syncPlace(d diagnosis) int {
+	for i := d.culprit + 1; i < d.decisive && d.target != noSync; i++ {
+		if r.classOf(i) == r.classOf(d.decisive) {
+			return i
+		}
+	}
+	return d.decisive
 }
 
 // targetName names the file or directory that needs a sync.
@@ -58,19 +69,25 @@ func (img Image) correction() *correction {
 
 // findCorrection looks for a call that the workload makes where advice would ask for one. It returns nil if there is none.
 //
-// Each correction of a sync has the effect of an fsync just before the decisive operation, which is what a Confirmation tests.
+// Each correction of a sync has the effect of an fsync at syncPlace, which is what a Confirmation tests.
 func (img candidate) findCorrection(d diagnosis) *correction {
 	switch {
 	case img.savedCorrection != nil:
 		return img.savedCorrection
 	case d.mechanism == AckBeforeWrite || d.mechanism == NameBeforeWrite:
 		return img.correctLateWrite(d)
+	case d.mechanism == ChangeBeforeWrite && img.neededWrite <= len(img.Ops):
+		return img.correctWriteOrder(d)
+	case d.mechanism == UnorderedStores:
+		return img.newCorrection(d.culprit, "has to persist first; store that data first, and msync or fsync %s before the %v",
+			img.targetName(diagnosis{culprit: d.culprit, decisive: d.culprit, target: syncFile}), &img.Ops[d.decisive])
 	case d.target == noSync:
 		return nil
 	}
 
-	if weak := img.correctWeakSync(d); weak != nil {
-		return weak
+	d.decisive = img.syncPlace(d)
+	if useless := cmp.Or(img.correctWeakSync(d), img.correctStaleSync(d)); useless != nil {
+		return useless
 	}
 
 	id := d.target.of(&img.Ops[d.culprit])
@@ -114,6 +131,30 @@ func (img candidate) correctWeakSync(d diagnosis) *correction {
 			return img.newCorrection(i, "persists data, but no mode, time or attribute; use fsync there")
 		case o.Length > 0:
 			return img.newCorrection(i, "does not cover the %v; %s", culprit, img.advice(d))
+		}
+	}
+	return nil
+}
+
+// correctStaleSync looks for a sync, between the culprit and the decisive operation, through
+// a descriptor that was opened before the file's name went to another file.
+func (img candidate) correctStaleSync(d diagnosis) *correction {
+	id := d.target.of(&img.Ops[d.culprit])
+	var name Entry
+	for i := range d.decisive {
+		if o := &img.Ops[i]; o.Inode == id && o.To.Dir != 0 {
+			name = o.To
+		}
+	}
+
+	hadName := map[InodeID]bool{}
+	for i := 0; i < d.decisive && name.Dir != 0; i++ {
+		switch o := &img.Ops[i]; {
+		case o.To == name && o.Inode != id:
+			hadName[o.Inode] = true
+		case i < d.culprit || !hadName[o.Inode] || !o.syncs(o.Inode):
+		case o.unlinked != "" || !img.hasUnsyncedChange(o.Inode, i):
+			return img.newCorrection(i, "goes to the previous %v; use a descriptor of the current one to %s", img.pathOf(id, d.decisive), img.advice(d))
 		}
 	}
 	return nil
@@ -165,6 +206,18 @@ func (img candidate) correctLateWrite(d diagnosis) *correction {
 		}
 	}
 	return nil
+}
+
+// correctWriteOrder handles a change that precedes the write that it depends on. If a sync of
+// the written file precedes it too, the data was probably in a buffer of the program.
+func (img candidate) correctWriteOrder(d diagnosis) *correction {
+	index := img.neededWrite - 1
+	write := &img.Ops[index]
+	remedy := fmt.Sprintf("move it and a sync of %v before %s", write.Path, img.refer(d.decisive))
+	if sync := img.findEarlySync(write.Inode, d.decisive, d.decisive); sync >= 0 {
+		remedy = fmt.Sprintf("flush any buffered data before %s, or else %s", img.refer(sync), remedy)
+	}
+	return img.newCorrection(index, "comes too late; %s", remedy)
 }
 
 // maxDistance is the number of operations within which a call counts as misplaced rather than unrelated.

@@ -14,7 +14,9 @@ import (
 
 // recordOutline records steps such as "write d/f; sync d/f". The initial files are "config", "log" and the
 // directory "d". A write appends one byte. It skips a step that would fail.
-func recordOutline(script string) *Recording {
+func recordOutline(script string) *Recording { return buildOutline(script).Recording }
+
+func buildOutline(script string) *Builder {
 	b := NewBuilder()
 	addFile(b, "config", []byte("o"))
 	addFile(b, "log", nil)
@@ -66,7 +68,7 @@ func recordOutline(script string) *Recording {
 		}
 		b.Add(o)
 	}
-	return b.Recording
+	return b
 }
 
 func addFileAt(b *Builder, path Name, entry Entry) {

@@ -19,6 +19,7 @@ const (
 	NotAtomic         Mechanism = "not_atomic"
 	AckBeforeWrite    Mechanism = "ack_before_write"
 	NameBeforeWrite   Mechanism = "name_before_write"
+	ChangeBeforeWrite Mechanism = "change_before_write"
 	IgnoredWriteError Mechanism = "ignored_write_error"
 
 	// No sync prevents these.
@@ -27,6 +28,9 @@ const (
 	TimeBeforeData   Mechanism = "time_before_data"
 	DataBeforeTime   Mechanism = "data_before_time"
 	IgnoredSyncError Mechanism = "ignored_sync_error"
+
+	// The order of two stores to a mapping is unknown, so a sync between them cannot be tried.
+	UnorderedStores Mechanism = "unordered_stores"
 
 	// A sync is missing between the two operations in the name.
 	NameBeforeData    Mechanism = "name_before_data"
@@ -48,6 +52,8 @@ var mechanisms = map[Mechanism]struct{ title, advice string }{
 	AckBeforeWrite: {"a change is acknowledged before it is written",
 		"the acknowledgement comes too early; move it after the calls that write, flush and sync its change"},
 	NameBeforeWrite:   {"a file is renamed before it is written", "move the rename after the file's last write and a sync of it"},
+	ChangeBeforeWrite: {"a change is made before the write that it depends on", "make that write first, and sync it"},
+	UnorderedStores:   {"a store to a mapping overtakes unsynced data that it depends on", "store the data first, and sync it"},
 	IgnoredWriteError: {"the program goes on after a failed or short write", "check the result of the write; write the rest, or stop"},
 	TornWrite: {"recovery does not handle a torn write",
 		"let recovery detect the torn write and then discard or repair it, or write a new file and rename it"},
@@ -125,6 +131,8 @@ func (img candidate) diagnose() diagnosis {
 		}
 	}
 	switch {
+	case img.neededWrite == d.culprit+1 && img.decisive > 0:
+		d.mechanism, d.target, d.decisive = UnorderedStores, noSync, img.decisive-1
 	case d.decisive == d.culprit && culprit.changesNames():
 		d.mechanism, d.target = TornRename, noSync
 	case d.decisive == d.culprit && img.keptOnlyTime(d.culprit):
@@ -212,6 +220,8 @@ func (img candidate) diagnoseKill() diagnosis {
 	last := &img.Ops[d.decisive]
 	failed := slices.IndexFunc(img.Ops[:d.decisive], func(o Op) bool { return o.Kind == OpWrite && o.Failed })
 	switch {
+	case img.neededWrite > img.point:
+		d.mechanism = ChangeBeforeWrite
 	case last.empties() && img.isRewritten(d.decisive):
 		d.mechanism = RewriteInPlace
 	case last.empties() && failed < 0:
@@ -249,6 +259,8 @@ func (img candidate) cause(d diagnosis) string {
 	switch {
 	case decisive.Kind == OpAck:
 		return fmt.Sprintf("%.40q was acknowledged, but the %v before it %s.", decisive.Data, culprit, outcome)
+	case d.mechanism == UnorderedStores:
+		return fmt.Sprintf("The %v persisted, but the %v %s. No sync came between them.", decisive, culprit, outcome)
 	case decisive != culprit:
 		return fmt.Sprintf("The %v persisted, but the %v before it %s.", decisive, culprit, strings.TrimSuffix(outcome, " persist"))
 	case step.Fate == "torn" && culprit.Kind == OpTruncate:

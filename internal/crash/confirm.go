@@ -82,11 +82,7 @@ func (img candidate) ordering(d diagnosis) ordering {
 // withFixes returns the recording that the workload would make if it had these syncs. The
 // operations keep their numbers.
 func (r *Recording) withFixes(fixes []ordering) *Recording {
-	r = cmp.Or(r.original, r)
-	state, acked := r.afterSetup()
-	fixed := &Recording{Ops: r.Ops, SetupOps: r.SetupOps, SectorSize: r.SectorSize, Context: r.Context, OldRules: r.OldRules,
-		BeforeFormat4: r.BeforeFormat4, BeforeFormat5: r.BeforeFormat5, BeforeFormat6: r.BeforeFormat6,
-		addedSyncs: map[int][]InodeID{}, original: r, base: state, baseAcked: acked}
+	fixed := r.withOps(r.Ops)
 	for _, fix := range fixes {
 		var unsynced []InodeID
 		for i := r.SetupOps; i < len(r.Ops); i++ {
@@ -161,7 +157,7 @@ func (img candidate) withoutFixes() candidate {
 		lost, exists := isLost[e.EffectID]
 		return lost || !exists && e.Part < 0 && slices.Contains(lostOps, e.Op)
 	}))
-	same.decisive = img.decisive
+	same.decisive, same.neededWrite = img.decisive, img.neededWrite
 	return same
 }
 

@@ -197,10 +197,9 @@ func (r *Recording) withoutSyncs(chosen func(index int) bool) *Recording {
 		}
 	}
 
-	state, acked := r.afterSetup()
-	return &Recording{Ops: ops, SetupOps: r.SetupOps, SectorSize: r.SectorSize,
-		OldRules: r.OldRules, BeforeFormat4: r.BeforeFormat4, BeforeFormat5: r.BeforeFormat5, BeforeFormat6: r.BeforeFormat6,
-		base: state, baseAcked: acked}
+	unsynced := r.withOps(ops)
+	unsynced.Context, unsynced.original = "", nil // its operations have other classes
+	return unsynced
 }
 
 // tryWithoutSyncs searches the recording as if the workload never synced.

@@ -74,7 +74,7 @@ func (img candidate) explain() Explanation {
 	x := Explanation{Model: img.model, SectorSize: img.sectorSize(), Point: img.point - img.SetupOps, Acked: len(img.acked),
 		Mechanism: d.mechanism, Cause: img.cause(d), Fix: img.advice(d), Context: img.Context, MoreLost: len(lost) - len(roots),
 		Culprit: max(0, d.culprit+1-img.SetupOps), Decisive: max(0, d.decisive+1-img.SetupOps)}
-	shown := append(roots, d.culprit, d.decisive)
+	shown := append(roots, d.culprit, img.syncPlace(d), d.decisive)
 	slices.Sort(shown)
 	for _, i := range slices.Compact(shown) {
 		if i >= img.SetupOps {

@@ -81,7 +81,7 @@ func (in *Injector) Fails(b *Builder, o Op) bool {
 		return false
 	}
 	name := map[syscall.Errno]string{syscall.EIO: "EIO", syscall.ENOSPC: "ENOSPC"}[in.Errno]
-	b.Context = fmt.Sprintf("After operation %d, a %s of %v failed with %s (%s:%s:%d).", b.Len(), o.Kind, o.Path, name, o.Kind, name, in.Nth)
+	b.Context = fmt.Sprintf("At operation %d, a %s of %v failed with %s (%s:%s:%d).", b.Len()+1, o.Kind, o.Path, name, o.Kind, name, in.Nth)
 	o.Failed = true
 	if o.Kind == OpWrite {
 		o.Offset, o.Data = 0, nil
@@ -99,7 +99,7 @@ func (in *Injector) Shortens(b *Builder, o Op) bool {
 	if !in.WantsShortWrite() || !in.hits(o) {
 		return false
 	}
-	b.Context = fmt.Sprintf("After operation %d, a write of %v was short (write:short:%d).", b.Len(), o.Path, in.Nth)
+	b.Context = fmt.Sprintf("At operation %d, a write of %v was short (write:short:%d).", b.Len()+1, o.Path, in.Nth)
 	return true
 }
 

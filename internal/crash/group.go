@@ -18,6 +18,7 @@ type Finding struct {
 	Repeatable bool      // false if the check passed when it ran on the example again
 
 	errorsAlone []string // the contexts of the failures that needed no crash
+	failures    []*failed
 }
 
 // Place is a part of the program that has a finding's mechanism.
@@ -94,6 +95,7 @@ func (s *Survey) Group(ctx context.Context, deadline time.Time) (findings []*Fin
 	defer cancel()
 	g.confirm()
 	for _, f := range g.findings {
+		g.reduceEarliest(f)
 		slices.SortStableFunc(f.Symptoms, func(a, b Symptom) int { return b.Images - a.Images })
 		s.countUnderOwnModel(f)
 		f.limitClaim(f.Reduced || !f.Repeatable, s.Coverage)
@@ -104,6 +106,25 @@ func (s *Survey) Group(ctx context.Context, deadline time.Time) (findings []*Fin
 	}
 	slices.SortStableFunc(g.findings, func(a, b *Finding) int { return cmp.Or(a.severity()-b.severity(), b.Images-a.Images) })
 	return g.findings, ungrouped
+}
+
+// reduceEarliest makes the earliest failure of a finding its example. The first reductions prefer
+// small losses, because they need fewer checks, so this one gets only the time that is left.
+func (g *grouping) reduceEarliest(f *Finding) {
+	earlier := slices.DeleteFunc(slices.Clone(f.failures), func(other *failed) bool {
+		return other.recording != f.Image.Recording || other.Point >= f.Image.Point || len(other.Model.UpTo()) > f.severity()
+	})
+	if len(earlier) == 0 || !f.Repeatable || g.reduceCtx.Err() != nil {
+		return
+	}
+
+	first := g.reduce(slices.MinFunc(earlier, func(a, b *failed) int { return cmp.Or(a.Point-b.Point, len(a.Lost)-len(b.Lost)) }))
+	place := slices.IndexFunc(f.Places, func(p *Place) bool { return p.ordering == first.Places[0].ordering })
+	if place >= 0 && first.Mechanism == f.Mechanism {
+		first.Confirmation = f.Confirmation // it has tried the syncs of all places
+		f.preferExample(first, place)
+		f.adoptReduced(first)
+	}
 }
 
 // countUnderOwnModel makes the coverage agree with a finding. A failure is first counted under the model
@@ -214,9 +235,11 @@ func (g *grouping) merge(f *Finding) *Finding {
 }
 
 // preferExample takes the example of another finding, which has the given place, if it needs
-// a milder model.
+// a milder model, or the same model and an earlier crash.
 func (f *Finding) preferExample(other *Finding, place int) {
-	if other.Reduced && other.severity() < f.severity() && len(other.Context) <= len(f.Context) {
+	isMilder := other.severity() < f.severity() && len(other.Context) <= len(f.Context)
+	isEarlier := other.Model == f.Model && other.Context == f.Context && other.Mechanism == f.Mechanism && other.Point < f.Point
+	if other.Reduced && (isMilder || isEarlier) {
 		f.Failure, f.Reduced = other.Failure, true
 		f.Places[0], f.Places[place] = f.Places[place], f.Places[0]
 	}
@@ -310,7 +333,7 @@ func (p *Place) explains(other *failed) bool {
 }
 
 func (f *Finding) add(other *failed) {
-	f.Images++
+	f.Images, f.failures = f.Images+1, append(f.failures, other)
 	if other.needsNoCrash() {
 		f.errorsAlone = append(f.errorsAlone, other.recording.Context)
 	}

@@ -16,6 +16,9 @@ type Crash struct {
 	// Decisive, if set, is the point after the operation that made the loss matter. It is needed
 	// only if another failure keeps the crash from being moved there.
 	Decisive int `json:"decisive,omitzero"`
+	// NeededWrite, if set, is the point after a write that the recording has after the decisive operation,
+	// but that has to persist before it. It can be beyond the crash.
+	NeededWrite int `json:"needed_write,omitzero"`
 	// MilderUntested means that the budget ended the search for this failure under milder models.
 	MilderUntested bool `json:"milder_untested,omitzero"`
 	// WithoutCrash is the Context of a run in which an injected error alone has caused this failure, or "".
@@ -75,15 +78,17 @@ func (c Crash) at(d *device) candidate {
 	if d.SetupOps < c.Decisive && c.Decisive < c.Point {
 		img.decisive = c.Decisive
 	}
+	img.neededWrite = c.NeededWrite
 	return img
 }
 
 // candidate is an image at a device's current point. It is valid until the device advances.
 type candidate struct {
 	*device
-	lost     loss
-	state    *State
-	decisive int // see Crash.Decisive
+	lost        loss
+	state       *State
+	decisive    int // see Crash.Decisive
+	neededWrite int // see Crash.NeededWrite
 }
 
 func (d *device) image(lost loss) candidate {
@@ -91,7 +96,7 @@ func (d *device) image(lost loss) candidate {
 }
 
 func (img candidate) crash() Crash {
-	c := Crash{Model: img.model, Point: img.point, SeparateTimes: img.durable.separateTimes, Decisive: img.decisive}
+	c := Crash{Model: img.model, Point: img.point, SeparateTimes: img.durable.separateTimes, Decisive: img.decisive, NeededWrite: img.neededWrite}
 	for i, e := range img.pending {
 		if img.lost[i] && !e.barrier {
 			c.Lost = append(c.Lost, e.EffectID)

@@ -21,6 +21,7 @@ func onlyFinding(t *testing.T, r *Recording, model Model, check func(Image) erro
 	require.NoError(t, err)
 	require.Error(t, check(replayed))
 	require.Equal(t, findings[0].Cause, replayed.Explain().Cause)
+	require.Equal(t, findings[0].Fix, replayed.Explain().Fix)
 	return findings[0]
 }
 

@@ -82,6 +82,8 @@ type Op struct {
 	firstTruncatesTo int64 // of a truncation that a model made up, if not 0
 	ifStillThere     bool  // of a removal or rename that a model made up: it does nothing unless From is a name of Inode
 	unlessNamed      Entry // of such a rename: it also does nothing if this is a name of Inode
+
+	unlinked string // "replaced" or "removed", if the file had lost its last name before the operation
 }
 
 // Attributes holds the properties of an inode other than its content.
@@ -163,6 +165,10 @@ func countBytes(n int64) string {
 
 func (o *Op) String() string {
 	path := o.Path.String()
+	if o.unlinked != "" {
+		path = fmt.Sprintf("the %s file that used to be %s", o.unlinked, path)
+	}
+
 	switch {
 	case o.Kind == OpWrite && o.Failed && len(o.Data) == 0:
 		return "failed write of " + path

@@ -53,7 +53,7 @@ type Recording struct {
 	// addedSyncs holds, by operation, the files to sync before it. It stands for a change to the
 	// workload; see withFixes.
 	addedSyncs map[int][]InodeID
-	original   *Recording // without addedSyncs, or nil
+	original   *Recording // that withOps made it from, or nil
 	// endsInRewrite is isRewritten for the last operation of a saved recording, which lacks the later ones.
 	endsInRewrite bool
 	// savedCorrection is what findCorrection returned before the recording was saved.
@@ -177,6 +177,8 @@ type Builder struct {
 	*Recording
 	State *State
 	bytes int64 // of data added since the start or the end of the setup
+
+	lostNames map[InodeID]string // how each file last lost a name; see Op.unlinked
 }
 
 // NewBuilder starts a recording with an empty directory.
@@ -193,9 +195,30 @@ func (r *Recording) Restart() *Builder {
 
 // Add applies and records an operation, and returns its inode. It keeps o.Data.
 func (b *Builder) Add(o Op) InodeID {
+	b.noteLostName(&o)
 	b.State.Execute(&o)
 	b.Ops, b.bytes = append(b.Ops, o), b.bytes+int64(len(o.Data))
 	return o.Inode
+}
+
+// noteLostName sets o.unlinked, so that messages do not confuse its file with one that has the same path now.
+func (b *Builder) noteLostName(o *Op) {
+	if b.lostNames == nil {
+		b.lostNames = map[InodeID]string{}
+	}
+
+	switch {
+	case o.Kind == OpRemove && strings.HasPrefix(o.Call, "rename"): // the file lives on outside the directory
+		delete(b.lostNames, o.Inode)
+	case o.Kind == OpRemove:
+		b.lostNames[o.Inode] = "removed"
+	case o.changesNames():
+		if replaced := b.State.Lookup(o.To); replaced != 0 {
+			b.lostNames[replaced] = "replaced"
+		}
+	case b.lostNames[o.Inode] != "" && b.State.Inode(o.Inode).Links == 0:
+		o.unlinked = b.lostNames[o.Inode]
+	}
 }
 
 // restoreModTime sets the time of a copied file, if filling the copy has changed it. o names the file.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math/rand/v2"
 	"slices"
-	"sort"
 )
 
 // ErrHang is wrapped by the error of a check that did not return in time.
@@ -43,6 +42,7 @@ func (r *reducer) reduceThoroughly() {
 		r.tryOperations(nil, 0, size)
 	}
 	r.moveEarlier()
+	r.findNeededWrite()
 }
 
 // reduceQuickly is reduceThoroughly for slow checks: it needs a number of them that is
@@ -61,26 +61,27 @@ func (r *reducer) reduceQuickly() {
 		}
 	}
 	r.tryKillAfterTime()
+	r.findNeededWrite()
 }
 
-// blameLateWrite handles a torn write that matters only because it comes after its acknowledgement or
-// its rename. It adopts the kill at that earlier operation, whatever the check's message is, and reports whether it did.
+// blameLateWrite handles a torn or half-finished write that matters only because it comes after its acknowledgement, or after
+// a change that needs it. It adopts the kill at that earlier operation, whatever the check's message is, and reports whether it did.
 func (r *reducer) blameLateWrite() bool {
 	d := r.diagnose()
-	if d.mechanism != TornWrite || d.culprit < 0 {
+	if isTorn := d.mechanism == TornWrite && d.culprit >= 0; !isTorn && d.mechanism != NotAtomic {
 		return false
 	}
 
-	points := r.crashPoints()
-	before := points[sort.SearchInts(points, d.culprit+1)-1]
 	earlier := *r
 	earlier.keepsSymptom = false
-	if !earlier.tryKill(before) {
+	if !earlier.tryKill(r.stepStart(d.decisive)) {
 		return false
 	}
 
 	earlier.findFirstFailingPoint()
-	if m := earlier.diagnose().mechanism; m != AckBeforeWrite && m != NameBeforeWrite || earlier.budget < 0 {
+	earlier.findNeededWrite()
+	isLate := slices.Contains([]Mechanism{AckBeforeWrite, NameBeforeWrite, ChangeBeforeWrite}, earlier.diagnose().mechanism)
+	if !isLate || earlier.budget < 0 {
 		return false
 	}
 	*r = earlier

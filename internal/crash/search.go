@@ -166,6 +166,7 @@ type failed struct {
 	err     error
 	symptom string         // the error's text without numbers
 	classes map[string]int // of the lost operations, with the first of each
+	key     imageKey
 }
 
 // HasFailures reports whether any check has failed. It is safe to call during Explore.
@@ -193,7 +194,8 @@ func (s *Survey) Explore(ctx context.Context, r *Recording, limit int, deadline 
 func (s *Survey) explore(ctx context.Context, r *Recording, limit int, deadline func() time.Time, seen imageSet) {
 	s.prepare()
 	coverage, failures, hangs := slices.Clone(s.Coverage), len(s.failures), s.hangs
-	x := &exploration{Survey: s, ctx: ctx, recording: r, deadline: deadline, left: limit, seen: maps.Clone(seen), queue: make(chan Image)}
+	x := &exploration{Survey: s, ctx: ctx, recording: r, deadline: deadline, left: limit, seen: maps.Clone(seen),
+		countedUnder: map[imageKey]Model{}, queue: make(chan Image)}
 	if isFirstSearch := s.checked() == 0 && r.original == nil; isFirstSearch && s.Jobs > 1 {
 		x.maxProbes = 16 // the first images are the likeliest to fail
 	}
@@ -223,6 +225,36 @@ func (s *Survey) explore(ctx context.Context, r *Recording, limit int, deadline 
 	s.isCutShort = s.isCutShort || ctx.Err() != nil || x.left > 0 && x.wasStopped && slices.Contains(exhausted, false)
 	for i := range s.Coverage {
 		s.Coverage[i].Exhaustive = s.Coverage[i].Exhaustive && exhausted[i] && ctx.Err() == nil
+		if exhausted[i] && ctx.Err() == nil {
+			x.recount(s.Coverage[i].Model, limit, s.failures[failures:])
+		}
+	}
+}
+
+// recount gives a model whose images have all been checked those that a harsher model yielded first.
+// It also gives each of those failures the earliest crash that has its image.
+func (x *exploration) recount(model Model, limit int, failures []*failed) {
+	failureOf := map[imageKey]*failed{}
+	for _, f := range failures {
+		failureOf[f.key] = f
+	}
+
+	row := len(model.UpTo()) - 1
+	images, _ := x.recording.Images(model, limit, x.Seed)
+	for img := range images {
+		oldRow := slices.Index(Models, x.countedUnder[img.key()])
+		if oldRow < row {
+			continue
+		}
+
+		x.countedUnder[img.key()] = model
+		x.Coverage[oldRow].Checked--
+		x.Coverage[row].Checked++
+		if f := failureOf[img.key()]; f != nil && !f.needsNoCrash() {
+			x.Coverage[oldRow].Failed--
+			x.Coverage[row].Failed++
+			f.Crash, f.classes = img.Crash, x.recording.lostClasses(img.Crash)
+		}
 	}
 }
 
@@ -253,7 +285,7 @@ func (s *Survey) note(img Image, err error) {
 		if c.Failed++; errors.Is(err, ErrHang) {
 			s.hangs++
 		}
-		s.failures = append(s.failures, &failed{img.Recording, img.Crash, err, symptomOf(err), img.Recording.lostClasses(img.Crash)})
+		s.failures = append(s.failures, &failed{img.Recording, img.Crash, err, symptomOf(err), img.Recording.lostClasses(img.Crash), img.key()})
 	}
 	if s.Progress != nil {
 		s.Progress()
@@ -270,6 +302,8 @@ type exploration struct {
 	seen       imageSet
 	queue      chan Image
 	wasStopped bool // isOver has returned true
+
+	countedUnder map[imageKey]Model // the row of Coverage that has each submitted image
 
 	inFlight sync.WaitGroup // the images that the jobs are checking
 	// suspects have failed, and probes have passed, while other checks were running. Survey.mu guards both.
@@ -357,6 +391,7 @@ func (x *exploration) submit(images iter.Seq[Image]) (n int, all bool) {
 		if x.isOver() {
 			return n, false
 		}
+		x.countedUnder[img.key()] = img.Model
 		x.inFlight.Add(1)
 		x.queue <- img
 		n, x.left = n+1, x.left-1

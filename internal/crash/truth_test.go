@@ -24,6 +24,9 @@ func TestTornStoreIsNoMissingSync(t *testing.T) {
 			addWrite(b, "f", secondSector, []byte{1})
 		}
 		addWrite(b, "f", 4096, []byte{1})
+		for i := b.SetupOps; i < len(b.Ops); i++ {
+			b.Ops[i].Call = "mmap"
+		}
 		b.Join(b.SetupOps)
 		b.Add(Op{Kind: OpSync, Inode: id})
 

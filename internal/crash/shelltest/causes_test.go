@@ -63,6 +63,14 @@ func TestCauses(t *testing.T) {
 			`[ ! -s "$TORNPAGE_ACKS" ] || ! stat -c %y config | cmp -s - time`, []cause{{crash.UnsyncedAttribute, "use fsync there"}}},
 		"time without data": {`echo new >copy; touch -d @1000 copy`, `[ "$(stat -c %Y copy)" != 1000 ] || grep -q new copy`,
 			[]cause{{crash.WriteBeforeData, "fsync copy before the change of the modification time"}}},
+		"batch of acknowledgements": {`echo new 1<>config; echo 1; echo 2; echo 3; sync config`, `! grep -q 3 "$TORNPAGE_ACKS" || grep -q new config`,
+			[]cause{{crash.AckBeforeData, `comes too late; move it before the acknowledgement "1"`}}},
+		"index before data": {`echo new 1<>config; sync config; echo x >data; sync data .`, `grep -q old config || grep -qs x data`,
+			[]cause{{crash.ChangeBeforeWrite, "(operation 4) comes too late; move it and a sync of data before the write of 4 bytes"}}},
+		"index before a buffer": {`: >data; sync data .; echo new >tmp; sync tmp; mv tmp config; sync .; echo x >>data`, `grep -q old config || grep -q x data`,
+			[]cause{{crash.ChangeBeforeWrite, "flush any buffered data before the sync of data (operation 2), or else move it"}}},
+		"no order is atomic": {`: >data; sync .; echo new 1<>config; sync config; echo x >>data; sync data`,
+			`if grep -q old config; then ! grep -qs x data; else grep -q x data; fi`, []cause{{crash.NotAtomic, "let recovery"}}},
 		"parent directory": {`mkdir d; echo x >d/f; sync d/f d; ln -s d/f link`, `[ ! -L link ] || [ -s link ]`,
 			[]cause{{crash.ChangeBeforeName, "fsync the top directory before the creation of link"}}},
 	} {
@@ -107,7 +115,7 @@ func TestIgnoredDirectorySync(t *testing.T) {
 
 func TestErrorWithoutCrash(t *testing.T) {
 	for name, c := range map[string]struct{ run, fault, want string }{
-		"same place as a kill": {`echo new >config`, "write:ENOSPC", "alone did this damage, without a crash. After operation 1"},
+		"same place as a kill": {`echo new >config`, "write:ENOSPC", "alone did this damage, without a crash. At operation 2, a write of config"},
 		"ignored error":        {`echo new >tmp; sync tmp; mv tmp config`, "write:ENOSPC", "No crash is needed"},
 		"handled error":        {`echo new >tmp && mv tmp config`, "write:ENOSPC", ""},
 		"needs a crash too":    {`echo new >tmp; sync tmp; mv tmp config`, "sync:EIO", ""},

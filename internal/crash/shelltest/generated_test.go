@@ -169,12 +169,13 @@ func (f *Finding) isConfirmed() bool { return f.Confirmation != nil && f.Confirm
 // tryAdvice edits the program as a report says, and fails the test unless the program then passes.
 func (p *program) tryAdvice(t *testing.T, r *Report, crashTest func() *Report) (outcome string) {
 	report := p.String() + describe(r.Findings)
-	hasEveryCall := slices.Contains([]string{earlySync, lateSync, ackBeforeWrite, renameBeforeWrite}, p.flaw)
+	hasEveryCall := slices.Contains([]string{earlySync, lateSync, ackBeforeWrite, renameBeforeWrite, swappedWrites, staleSync}, p.flaw)
 
 	isFollowed := map[string]bool{}
 	for _, f := range r.Findings {
 		for _, place := range append([]*crash.Place{{Fix: f.Fix}}, f.OtherPlaces...) {
 			require.False(t, hasEveryCall && strings.HasPrefix(place.Fix, "fsync "), "the program already makes that call: %s", report)
+			require.False(t, p.splitsBatch(place.Fix), "the sync would miss the batch's first acknowledgement: %s", report)
 			isFollowed[place.Fix] = isFollowed[place.Fix] || p.follow(place.Fix)
 		}
 	}

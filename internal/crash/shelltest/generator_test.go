@@ -37,12 +37,14 @@ const (
 	atomicity  = "atomicity"   // it acknowledges nothing
 )
 
-// Flaws that leave every call in the program, but one in the wrong place.
+// Flaws that leave every call in the program, but one in the wrong place or on the wrong file.
 const (
 	earlySync         = "sync before its change"
 	lateSync          = "sync after what depends on it"
 	ackBeforeWrite    = "ack before write"
 	renameBeforeWrite = "rename before write"
+	swappedWrites     = "index before data"
+	staleSync         = "sync of a replaced file"
 )
 
 // program is a generated crash test, which testdata/store executes.
@@ -229,11 +231,16 @@ func (p *program) addFlaw(random *rand.Rand) {
 	if p.promise != atomicity {
 		flaws = append(flaws, "missing sync", ackBeforeWrite)
 	}
-	if p.protocol == "replace" {
+	switch p.protocol {
+	case "replace":
 		flaws = append(flaws, "in place", renameBeforeWrite)
+	case "append":
+		flaws = append(flaws, staleSync, staleSync)
+	default:
+		flaws = append(flaws, swappedWrites, swappedWrites)
 	}
 	p.flaw = pick(random, flaws...)
-	p.hasBuffer = p.flaw == earlySync && random.IntN(2) == 0
+	p.hasBuffer = (p.flaw == earlySync || p.flaw == swappedWrites) && random.IntN(2) == 0
 	if p.flaw == "in place" && p.size > 512 && random.IntN(2) == 0 {
 		p.flaw = "overwrite" // without a truncation, so that only a torn write breaks it
 	}
@@ -261,6 +268,8 @@ func (p *program) withFlaw(steps []string, choice int) []string {
 		p.flawedFiles = append(p.flawedFiles, strings.TrimSuffix(strings.Fields(steps[sync])[1], ".new"))
 	case "overwrite", "in place", renameBeforeWrite:
 		p.flawedFiles = []string{"orders"}
+	case staleSync:
+		p.flawedFiles = []string{"journal"}
 	}
 
 	switch p.flaw {
@@ -274,10 +283,26 @@ func (p *program) withFlaw(steps []string, choice int) []string {
 		return moveStep(steps, len(steps)-1, 1)
 	case renameBeforeWrite:
 		return moveStep(steps, rename, write)
+	case swappedWrites:
+		return p.withLateData(steps)
+	case staleSync:
+		last := len(steps) - 1
+		return slices.Replace(steps, last-2, last, "compact journal", steps[last-2], "sync-replaced journal")
 	case "overwrite":
 		return slices.Replace(steps, create, rename+1, withFile(steps[write], "orders.new", "orders"), "sync orders")
 	}
 	return slices.Replace(steps, create, rename+1, "create orders", withFile(steps[write], "orders.new", "orders"), "sync orders")
+}
+
+// withLateData moves the first write of a commit, and its sync, to just before the acknowledgement.
+// If the write is late because of a buffer, the sync also stays where it was.
+func (p *program) withLateData(steps []string) []string {
+	write := slices.IndexFunc(steps, func(step string) bool { return strings.HasPrefix(step, "write") })
+	steps = slices.Insert(slices.Clone(steps), len(steps)-1, steps[write], steps[write+1])
+	if p.hasBuffer {
+		return slices.Delete(steps, write, write+1)
+	}
+	return slices.Delete(steps, write, write+2)
 }
 
 // persistedStep returns the last change that a sync of a correct commit persists.

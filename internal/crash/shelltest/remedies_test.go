@@ -17,6 +17,8 @@ var remedies = []struct {
 	{regexp.MustCompile(`^the sync of (\S+) .* flush any buffered data before that sync, or else .* before the (.*)$`), (*commitEditor).flush},
 	{regexp.MustCompile(`^the sync of (\S+) .* move it to just before the (.*)$`), (*commitEditor).moveEarlySync},
 	{regexp.MustCompile(`^the sync of (\S+) .* comes too late; move it before the (.*)$`), (*commitEditor).moveLateSync},
+	{regexp.MustCompile(`^the sync of .* goes to the previous (\S+); use a descriptor of the current one`), (*commitEditor).syncCurrentFile},
+	{regexp.MustCompile(`^the write .* comes too late; (flush any buffered data)?.*move it and a sync of (\S+) before the (.*)$`), (*commitEditor).moveLateWrite},
 	{regexp.MustCompile(`fsync (.*?) (?:again )?before the (.*)$`), (*commitEditor).addSync},
 	{regexp.MustCompile(`^the acknowledgement comes too early; move it|move the acknowledgement .* after`), (*commitEditor).moveAck},
 	{regexp.MustCompile(`move the (rename of \S+ to \S+) after the file's last write and a sync of it$`), (*commitEditor).moveRename},
@@ -37,6 +39,18 @@ func (p *program) follow(fix string) (isApplied bool) {
 		}
 	}
 	return false
+}
+
+var ackSyntax = regexp.MustCompile(`before the acknowledgement "(\d+)"$`)
+
+// splitsBatch reports whether a fix puts a sync between the acknowledgements of a batch, which are one step of the program.
+func (p *program) splitsBatch(fix string) bool {
+	words := ackSyntax.FindStringSubmatch(fix)
+	if words == nil {
+		return false
+	}
+	commit, _ := strconv.Atoi(words[1])
+	return (commit-1)%p.batchSize != 0
 }
 
 // commitEditor changes the steps of one commit.
@@ -114,6 +128,30 @@ func (c *commitEditor) moveLateSync(words []string) bool {
 		return false
 	}
 	c.steps = moveStep(c.steps, at+distance, at)
+	return true
+}
+
+func (c *commitEditor) syncCurrentFile(words []string) bool {
+	stale := slices.Index(c.steps, "sync-replaced "+words[0])
+	if stale >= 0 {
+		c.steps[stale] = "sync " + words[0]
+	}
+	return stale >= 0
+}
+
+// moveLateWrite moves a write and its sync. A program with a buffer can only flush that before the sync that it has.
+func (c *commitEditor) moveLateWrite(words []string) bool {
+	suggestsFlush, file, at := words[0] != "", words[1], c.find(words[2])
+	distance := slices.IndexFunc(c.steps[at+1:], func(step string) bool { return strings.HasPrefix(step, "write "+c.file(file)) })
+	write := at + 1 + distance
+	switch {
+	case at < 0 || distance < 0 || c.hasBuffer && !suggestsFlush:
+		return false
+	case c.hasBuffer:
+		c.steps = moveStep(c.steps, write, c.lastSync(file, at))
+	default:
+		c.steps = moveStep(moveStep(c.steps, write, at), write+1, at+1)
+	}
 	return true
 }
 

@@ -70,7 +70,7 @@ func (r *recorder) blindSpots() (spots []string) {
 			files += " and " + format.Plural(len(r.storedTo)-1, "other file")
 		}
 		spots = append(spots, fmt.Sprintf("the workload maps %s for writing; stores to a mapping are seen only at the next "+
-			"system call, so no image has a crash between two of them", files))
+			"file operation or acknowledgement, so no image has a crash between two of them", files))
 	}
 	if kind := UnusualFileSystem(r.Dir); kind != "" {
 		spots = append(spots, fmt.Sprintf("the workload ran on %s, where programs can skip syncs or use other calls than on a "+

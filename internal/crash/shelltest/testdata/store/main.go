@@ -81,6 +81,10 @@ func step(words []string) {
 		if f, err := os.Open(name); err == nil { // a suggested sync also runs in commits that lack its file
 			must(f.Sync())
 		}
+	case "compact":
+		compact(name)
+	case "sync-replaced":
+		must(replaced.Sync())
 	case "rename":
 		must(os.Rename(name, words[2]))
 	case "remove":
@@ -88,6 +92,19 @@ func step(words []string) {
 	case "write":
 		write(words)
 	}
+}
+
+// replaced is the file that compact has last replaced.
+var replaced *os.File
+
+// compact safely replaces a file by a copy, and keeps the old one open.
+func compact(name string) {
+	replaced = get(os.Open(name))
+	must(os.WriteFile(name+".new", get(io.ReadAll(replaced)), 0o644))
+
+	step([]string{"sync", name + ".new"})
+	step([]string{"rename", name + ".new", name})
+	step([]string{"sync", "."})
 }
 
 // write executes "write FILE OFFSET SIZE VERSION METHOD".
