@@ -84,18 +84,18 @@ func TestExtrapolationCountsPagesOfATableThatStartsEmpty(t *testing.T) {
 	require.InEpsilon(t, 1840.0/5, a.Metrics[ImageBytes].Median, 0.1)
 }
 
-// The survey is too short to give this index more than a few leaves.
-func TestSmallIndexWithRandomKeysStillGrows(t *testing.T) {
+// Only an index makes the age of a table with inserts matter.
+func TestEmptyTableWithAnIndexStillGrows(t *testing.T) {
 	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
-	const schema = "CREATE TABLE events (id bigint PRIMARY KEY); CREATE SEQUENCE ids; " +
-		"CREATE TABLE accounts (id int PRIMARY KEY, n int); INSERT INTO accounts SELECT id, 0 FROM generate_series(1, 5000) AS id;"
-	require.NoError(t, os.WriteFile("schema.sql", []byte(schema), 0o644))
+	const (
+		accounts = "CREATE TABLE accounts (id int PRIMARY KEY, n int); INSERT INTO accounts SELECT id, 0 FROM generate_series(1, 5000) AS id;"
+		script   = "\\set key random(1, 4000000000000000)\nINSERT INTO events VALUES (:key);"
+	)
+	require.NoError(t, os.WriteFile("txn.sql", []byte(script), 0o644))
 
-	for key, grows := range map[string]bool{":key": true, "nextval('ids')": false} {
-		script := "\\set key random(1, 4000000000000000)\nINSERT INTO events VALUES (" + key + ");"
-		require.NoError(t, os.WriteFile("txn.sql", []byte(script), 0o644))
-
+	for constraint, grows := range map[string]bool{"PRIMARY KEY": true, "NOT NULL": false} {
+		require.NoError(t, os.WriteFile("schema.sql", []byte(accounts+"CREATE TABLE events (id bigint "+constraint+");"), 0o644))
 		r := runOneSeed(t, "workload=sql sql.init=schema.sql sql.script=txn.sql rate=300 clients=4 checkpoint.time=10s")
 		require.Equal(t, grows, strings.Contains(r.DescribeServer(), "tables that still grow"), r.DescribeServer())
 	}

@@ -19,6 +19,7 @@ type Load struct {
 	Changed              []estimate.PageGroup
 	Unscaled             []estimate.PageGroup // those of Changed that keep their size in a scaled-down run
 	Growth               pilot.Growth
+	FillsEmptyIndex      bool
 	AddedPages           float64 // to tables whose rows are updated or deleted
 	Statements           float64 // the cost of simulating it, in statements
 	Records, RecordBytes float64
@@ -51,7 +52,7 @@ func SurveyedLoad(s pilot.Survey, scale float64) Load {
 
 	n := cmp.Or(s.Writes, s.Transactions)
 	l.Statements, l.WriteShare, l.Rate = max(s.CPUSeconds/SecondsPerStatement/n, 1), n/s.Transactions, n/s.Seconds
-	l.Growth, l.CyclesOfGrowth = s.Growth, 2
+	l.Growth, l.FillsEmptyIndex, l.CyclesOfGrowth = s.Growth, s.FillsEmptyIndex, 2
 	l.ShortestCycle = fewestCycleFlushes * s.CommitSeconds / 2 // a commit waits for up to two flushes
 	if s.Writes > 0 {
 		l.Records, l.RecordBytes, l.AddedPages = s.Records/n, s.RecordBytes/n, s.AddedPages/n

@@ -28,6 +28,9 @@ type Survey struct {
 	// A group has Growth if it is an index that gets new rows at scattered keys.
 	Changed []estimate.PageGroup
 	Growth  Growth
+
+	// FillsEmptyIndex is set if an index of at most one leaf gains pages. It stays too small to show whether its keys are scattered.
+	FillsEmptyIndex bool
 }
 
 // RunSurvey runs a plan that has no checkpoints, up to the end of its window.
@@ -63,6 +66,11 @@ func RunSurvey(c Config, opt runner.Options) (Survey, error) {
 		rel := r.relations[id]
 		if rel.updated {
 			s.AddedPages += float64(rel.addedPages)
+		}
+
+		const metaAndRoot = 2
+		if rel.table != nil && u.Pages[id] <= metaAndRoot && rel.addedPages > metaAndRoot {
+			s.FillsEmptyIndex = true
 		}
 
 		var imageBytes float64
@@ -171,7 +179,7 @@ func (r *changeRecorder) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 // noteRowChange follows a new row from its table into the indexes. The entries of an updated row do not count, because vacuum removes as many.
 func (r *changeRecorder) noteRowChange(record *wal.MTR, rel *relationChanges, block uint32, state *pageState) {
 	const (
-		lastPages      = 32 // of an index, where concurrent sessions insert ascending keys; at most a quarter of it
+		lastPages      = 32 // of an index, where concurrent sessions insert ascending keys
 		recordOverhead = 44 // bytes of an insert's record besides the entry and its line pointer
 	)
 	heap, op := record.Rmgr() == wal.RmgrHeap, record.Info()&wal.HeapOpMask
@@ -191,7 +199,7 @@ func (r *changeRecorder) noteRowChange(record *wal.MTR, rel *relationChanges, bl
 		if _, _, _, image := record.Block(0); !image {
 			rel.entryBytes = float64(record.Len() - recordOverhead)
 		}
-		if !state.gotNewRow && block+min(lastPages, rel.size/4+1) < rel.size {
+		if !state.gotNewRow && block+lastPages < rel.size {
 			state.gotNewRow, rel.leaves = true, rel.leaves+1
 		}
 	}
