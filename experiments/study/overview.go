@@ -21,10 +21,15 @@ func (r *Result) overview() *report.Overview {
 	o.Findings = slices.DeleteFunc(o.Findings, func(s string) bool { return s == o.Sentence || strings.EqualFold(s, "Risk: "+o.Risk) })
 	o.Findings = withoutEmpty([]string{r.DescribeServer()}, o.Findings)
 	o.Warnings = r.Warnings
+
+	var inputs []string
 	for _, b := range r.assumptions {
 		if i, _ := r.mostMoved(r.Arms, b); i >= 0 {
-			o.Sentence += " That depends on " + b.Input + "."
+			inputs = append(inputs, b.Input)
 		}
+	}
+	if len(inputs) > 0 {
+		o.Sentence += " That depends on " + list(inputs) + "."
 	}
 
 	if len(r.Arms) > 1 && !r.isUnreliable() {
