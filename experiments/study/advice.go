@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // The gains for which a change of postgresql.conf is recommended.
@@ -82,7 +83,7 @@ func (r *Result) statedConditions() string {
 	if len(conditions) == 0 {
 		return ""
 	}
-	return ", given " + list(conditions)
+	return ", given " + format.List(conditions)
 }
 
 // risksTornPages reports whether an arm's settings could tear pages on the server's own disk,

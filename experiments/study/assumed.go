@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/internal/format"
 )
 
 // The inputs on which each kind of figure rests.
@@ -44,10 +45,10 @@ func (r *Result) assumedInputs() string {
 
 	var clauses []string
 	if len(wal) > 0 {
-		clauses = append(clauses, "all figures rest on "+list(wal))
+		clauses = append(clauses, "all figures rest on "+format.List(wal))
 	}
 	if speed := r.assumedAmong(speedInputs); len(speed) > 0 && r.predictsSpeed() {
-		clauses = append(clauses, "throughput and latency rest on "+list(speed))
+		clauses = append(clauses, "throughput and latency rest on "+format.List(speed))
 	}
 	if len(clauses) == 0 {
 		return ""
@@ -72,7 +73,7 @@ func (r *Result) recoveryTimes() string {
 
 	text := "Recovery time after a power cut in the middle of a checkpoint cycle: " + strings.Join(phrases, "; ") + "."
 	if assumed := r.assumedAmong(recoveryInputs); len(assumed) > 0 {
-		text += " That can be off by a factor of two or more, because the speed of the data disk is assumed (" + list(assumed) + ")."
+		text += " That can be off by a factor of two or more, because the speed of the data disk is assumed (" + format.List(assumed) + ")."
 	}
 	return text
 }

@@ -8,6 +8,7 @@ import (
 
 	"tornpage/experiments/compare"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/internal/format"
 )
 
 // baselineTolerance is the error, in percent, beyond which a simulation does not resemble its server.
@@ -137,7 +138,7 @@ func (r *Result) baselineSentence() string {
 		name, _, _ := strings.Cut(f.Name, ",")
 		errors = append(errors, formatError(f.Error/100)+" in "+name)
 	}
-	return "Baseline: with your server's own settings, the simulation is off by " + list(errors) + "."
+	return "Baseline: with your server's own settings, the simulation is off by " + format.List(errors) + "."
 }
 
 // headline says what changed. With a Server, a baseline that misses it, a fixed rate or
@@ -171,7 +172,7 @@ func (r *Result) misses() string {
 			errors = append(errors, fmt.Sprintf("%s by %+.0f%%", name, f.Error))
 		}
 	}
-	return list(errors)
+	return format.List(errors)
 }
 
 // speedWithheld says why the study predicts only volumes.
@@ -203,7 +204,7 @@ func (r *Result) remedy() string {
 	case missesThroughput && !r.study.Server.file().HasKnownDisk():
 		return timeDiskRemedy
 	case len(assumed) > 0:
-		return "Correct the assumed values of " + list(assumed) + " in the calibration file; its notes say how to observe them."
+		return "Correct the assumed values of " + format.List(assumed) + " in the calibration file; its notes say how to observe them."
 	}
 	return "Read the notes in the calibration file, and calibrate again for longer, under a steady load."
 }

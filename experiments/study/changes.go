@@ -9,6 +9,7 @@ import (
 
 	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/stats"
+	"tornpage/internal/format"
 	"tornpage/model/estimate"
 )
 
@@ -65,7 +66,7 @@ func (r *Result) describeAlone(a *Arm) string {
 	if len(clauses) == 0 {
 		return ""
 	}
-	return a.Name + " " + list(clauses) + dependingOn(inputs) + "."
+	return a.Name + " " + format.List(clauses) + dependingOn(inputs) + "."
 }
 
 // peaks names the levels of a factor at which throughput is higher than at both ends of its range.
@@ -181,7 +182,7 @@ func (r *Result) describePairs(pairs [][2]*Arm) string {
 	if len(unchanged) > 0 {
 		clauses = append(clauses, "makes no detectable difference to "+strings.Join(unchanged, " or "))
 	}
-	return list(append(clauses, rangeClauses...)) + dependingOn(inputs)
+	return format.List(append(clauses, rangeClauses...)) + dependingOn(inputs)
 }
 
 // largestEffects returns the metrics that differ within some pair, the largest difference first.

@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments/compare"
 	"tornpage/experiments/report"
 	"tornpage/experiments/study/internal/pilot"
+	"tornpage/internal/format"
 	"tornpage/model/estimate"
 )
 
@@ -93,7 +94,7 @@ func (r *Result) untestedBottlenecks() string {
 		return ""
 	}
 	return fmt.Sprintf(" Those runs had another bottleneck (%s), so they do not test the estimate where it is limited by %s.",
-		strings.Join(tested, "; "), list(untested))
+		strings.Join(tested, "; "), format.List(untested))
 }
 
 // dataWrites counts the pages that reach the writer's data disk, with their copies in a double-write buffer.

@@ -9,6 +9,7 @@ import (
 
 	"tornpage/experiments/report"
 	"tornpage/experiments/stats"
+	"tornpage/internal/format"
 )
 
 // Limits of the chart of gains and costs, which must fit on the first screen.
@@ -29,7 +30,7 @@ func (r *Result) overview() *report.Overview {
 		}
 	}
 	if len(inputs) > 0 {
-		o.Sentence += " That depends on " + list(inputs) + "."
+		o.Sentence += " That depends on " + format.List(inputs) + "."
 	}
 
 	if len(r.Arms) > 1 && !r.isUnreliable() {
@@ -54,7 +55,7 @@ func (r *Result) answer() string {
 	}
 
 	if best := r.recommended; best != nil {
-		sentence := "The best safe change is " + list(r.Baseline.PostgresConf)
+		sentence := "The best safe change is " + format.List(r.Baseline.PostgresConf)
 		if current := r.currentArm(); slices.Contains(r.Arms, current) {
 			if effects := r.describePairs([][2]*Arm{{best, current}}); effects != "" {
 				sentence += ", which " + effects

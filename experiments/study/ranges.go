@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/figures"
+	"tornpage/internal/format"
 )
 
 // Range is a result that depends on an input which the study had to choose.
@@ -125,7 +126,7 @@ func dependingOn(inputs []string) string {
 	if len(inputs) == 0 {
 		return ""
 	}
-	return ", depending on " + list(slices.Compact(slices.Sorted(slices.Values(inputs))))
+	return ", depending on " + format.List(slices.Compact(slices.Sorted(slices.Values(inputs))))
 }
 
 // rangesSentence stands in for the clauses of describeRange where there is no room for each comparison.
@@ -237,10 +238,10 @@ func (r *Result) describeBriefly(b *batch, a *Arm) string {
 	}
 
 	if values != nil {
-		clauses = append(clauses, first.Name+" has about "+strings.Replace(list(values), "/txn", "/txn of WAL", 1))
+		clauses = append(clauses, first.Name+" has about "+strings.Replace(format.List(values), "/txn", "/txn of WAL", 1))
 	}
 	if changes != nil {
-		clauses = append(clauses, a.Name+" changes "+list(changes))
+		clauses = append(clauses, a.Name+" changes "+format.List(changes))
 	} else if values != nil && a != first {
 		clauses = append(clauses, a.Name+" makes no detectable difference to "+strings.Join(names, " or "))
 	}

@@ -123,11 +123,15 @@ func weakenedSafeguards(servers []describe.Server) (settings []string) {
 			settings = append(settings, "ndb.replicas=1")
 		}
 		for _, full := range safeguards {
+			if !s.Sets(full.Key) {
+				continue
+			}
+
 			differs := s.Value(full.Key) != full.Value
 			if full.Value == "on" || full.Value == "off" { // these have several spellings
 				differs = s.IsOn(full.Key) != (full.Value == "on")
 			}
-			if s.Sets(full.Key) && differs {
+			if differs {
 				settings = append(settings, full.Key+"="+s.Value(full.Key))
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"tornpage/experiments/report"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/figures"
+	"tornpage/internal/format"
 )
 
 // leastChange is the smallest relative difference that a summary or a chart reports.
@@ -40,14 +41,6 @@ func (r *Result) caveats() []string {
 // withoutEmpty joins lists of sentences, and leaves out those that are "".
 func withoutEmpty(lists ...[]string) []string {
 	return slices.DeleteFunc(slices.Concat(lists...), func(s string) bool { return s == "" })
-}
-
-// list joins phrases as a sentence does.
-func list(phrases []string) string {
-	if last := len(phrases) - 1; last > 0 {
-		return strings.Join(phrases[:last], ", ") + " and " + phrases[last]
-	}
-	return strings.Join(phrases, "")
 }
 
 // groupArms returns the different descriptions of the arms, each after the arms that it
@@ -99,7 +92,7 @@ func (r *Result) nameArms(arms []*Arm) string {
 	if len(arms) > mostNames {
 		names = append(names, report.Plural(len(arms)-mostNames, "more arm"))
 	}
-	return " with " + list(names)
+	return " with " + format.List(names)
 }
 
 // risks says what the power cuts did, or that nobody looked.
@@ -116,7 +109,7 @@ func (r *Result) risks() (sentences []string) {
 		if r.study.Crashes > 0 {
 			remedy = "the warnings say why"
 		}
-		powerCuts = []string{"not measured, despite " + list(weakened) + "; " + remedy}
+		powerCuts = []string{"not measured, despite " + format.List(weakened) + "; " + remedy}
 		if len(r.failovers()) > 0 {
 			powerCuts[0] = "the effect of power cuts was " + powerCuts[0]
 		}
@@ -197,7 +190,7 @@ func (a *Arm) harm() string {
 			clauses = append(clauses, fmt.Sprintf("%d %s", n, consequence))
 		}
 	}
-	return list(clauses)
+	return format.List(clauses)
 }
 
 // nameServers says which servers refused to start, unless that was only the writer.
@@ -239,7 +232,7 @@ func (r *Result) wideIntervals() string {
 	if len(names) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("More seeds are needed for %s, where an interval is wider than its value; try --seeds %d.", list(names), max(10, 2*r.Seeds))
+	return fmt.Sprintf("More seeds are needed for %s, where an interval is wider than its value; try --seeds %d.", format.List(names), max(10, 2*r.Seeds))
 }
 
 // withheldSentences say which of the main figures are withheld, and why.

@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 func formatWait(event string, share float64) string {
@@ -250,7 +251,7 @@ func (r *Result) DescribeRuns() string {
 	for _, c := range r.Runs {
 		phrases = append(phrases, fmt.Sprint(c.Runs, " ", c.Purpose))
 	}
-	return "Runs: " + list(phrases) + "."
+	return "Runs: " + format.List(phrases) + "."
 }
 
 // title is Describe without the windows and settings.

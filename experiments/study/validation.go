@@ -9,6 +9,7 @@ import (
 
 	"tornpage/experiments/internal/validated"
 	"tornpage/experiments/report"
+	"tornpage/internal/format"
 	"tornpage/model/estimate"
 )
 
@@ -94,7 +95,7 @@ func (r *Result) validation(all []validated.Comparison) string {
 	}
 	text += describeComparisons(cases, figure, "nearest setup", func(c validated.Comparison) float64 { return c.ThroughputError })
 	if len(differences) > 0 {
-		return text + ". This study differs in " + list(differences) + "."
+		return text + ". This study differs in " + format.List(differences) + "."
 	}
 	return text + "."
 }

@@ -8,6 +8,7 @@ import (
 
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 func (r *Result) warn(format string, args ...any) {
@@ -20,7 +21,7 @@ func (r *Result) warn(format string, args ...any) {
 func (r *Result) addWarnings() {
 	for _, a := range r.Arms {
 		if keys := plan.Pilot(a.server.Config).Ignored(); len(keys) > 0 && r.Estimate != nil {
-			r.warn("an estimate ignores %s", list(keys))
+			r.warn("an estimate ignores %s", format.List(keys))
 		}
 		if a.run.Sets("warmup") && !a.run.Sets("duration") {
 			r.warn("an estimate of whole checkpoint cycles ignores warmup; set duration too")
@@ -110,7 +111,7 @@ func (r *Result) warnAboutEqualLevels(factor int) {
 			r.warn("varying %s changed nothing: %s gave identical measurements; it has no effect at this workload, size and duration",
 				f.Name, strings.Join(labels, " and "))
 		default:
-			r.warn("the values %s of %s gave identical measurements at this workload, size and duration", list(labels), f.Name)
+			r.warn("the values %s of %s gave identical measurements at this workload, size and duration", format.List(labels), f.Name)
 		}
 	}
 }
