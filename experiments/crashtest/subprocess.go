@@ -41,10 +41,7 @@ type checkRequest struct {
 	Ops           []crash.Op
 	SetupOps      int
 	SectorSize    int64
-	OldRules      bool
-	BeforeFormat4 bool
-	BeforeFormat5 bool
-	BeforeFormat6 bool
+	Compatibility crash.Compatibility
 }
 
 // serveChecks is the main function of a child process. It does not return.
@@ -60,8 +57,7 @@ func serveChecks(check func(crash.Image) error) {
 			os.Exit(1) // the parent is gone
 		}
 		if req.Ops != nil {
-			r = &crash.Recording{Ops: req.Ops, SetupOps: req.SetupOps, SectorSize: req.SectorSize,
-				OldRules: req.OldRules, BeforeFormat4: req.BeforeFormat4, BeforeFormat5: req.BeforeFormat5, BeforeFormat6: req.BeforeFormat6}
+			r = &crash.Recording{Ops: req.Ops, SetupOps: req.SetupOps, SectorSize: req.SectorSize, Compatibility: req.Compatibility}
 		}
 
 		img := replayer.Image(r, req.Crash).Damaged(req.Damage)
@@ -148,8 +144,7 @@ func (c *child) check(img crash.Image) error {
 	req := checkRequest{Crash: img.Crash, Acked: img.Acked, Damage: img.Damage, Watched: img.Watched}
 	if c.sent != img.Recording {
 		c.sent = img.Recording
-		req.Ops, req.SetupOps, req.SectorSize, req.OldRules = c.sent.Ops, c.sent.SetupOps, c.sent.SectorSize, c.sent.OldRules
-		req.BeforeFormat4, req.BeforeFormat5, req.BeforeFormat6 = c.sent.BeforeFormat4, c.sent.BeforeFormat5, c.sent.BeforeFormat6
+		req.Ops, req.SetupOps, req.SectorSize, req.Compatibility = c.sent.Ops, c.sent.SetupOps, c.sent.SectorSize, c.sent.Compatibility
 	}
 	c.requests.Encode(req) // if the child is dead, readReply says why
 	err := c.readReply()

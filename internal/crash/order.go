@@ -96,7 +96,6 @@ func (r *reducer) findDependentStore(culprit int) int {
 func (r *Recording) withOps(ops []Op) *Recording {
 	r = cmp.Or(r.original, r)
 	state, acked := r.afterSetup()
-	return &Recording{Ops: ops, SetupOps: r.SetupOps, SectorSize: r.SectorSize, Context: r.Context, OldRules: r.OldRules,
-		BeforeFormat4: r.BeforeFormat4, BeforeFormat5: r.BeforeFormat5, BeforeFormat6: r.BeforeFormat6,
+	return &Recording{Ops: ops, SetupOps: r.SetupOps, SectorSize: r.SectorSize, Context: r.Context, Compatibility: r.Compatibility,
 		addedSyncs: map[int][]InodeID{}, original: r, base: state, baseAcked: acked}
 }

@@ -29,6 +29,19 @@ func CheckSectorSize(size int64) error {
 	return nil
 }
 
+// Compatibility selects the crash models of the release that saved a recording, under which its
+// crash gives the same image as it did then. The zero value selects the current models.
+type Compatibility struct {
+	// OldRules leaves out the rules that were added after format 2 of saved files.
+	OldRules bool
+	// BeforeFormat4 leaves out those that were added after format 3.
+	BeforeFormat4 bool
+	// BeforeFormat5 leaves out writes that a kill cuts short, and new modification times with old content.
+	BeforeFormat5 bool
+	// BeforeFormat6 lets a ranged sync after a truncation persist the whole size of a write that it overlaps.
+	BeforeFormat6 bool
+}
+
 // Recording is the sequence of file operations and acknowledgements of one workload.
 // Once complete it is safe for concurrent use.
 type Recording struct {
@@ -36,15 +49,7 @@ type Recording struct {
 	SetupOps   int    // the first operations, which are durable before any crash
 	SectorSize int64  // 0 means DefaultSectorSize
 	Context    string // a sentence about an injected error or an earlier crash, or ""
-	// OldRules selects the models of the release that saved the recording, under which its
-	// crash gives the same image as it did then.
-	OldRules bool
-	// BeforeFormat4 likewise leaves out the rules that were added after format 3 of saved files.
-	BeforeFormat4 bool
-	// BeforeFormat5 leaves out writes that a kill cuts short, and new modification times with old content.
-	BeforeFormat5 bool
-	// BeforeFormat6 lets a ranged sync after a truncation persist the whole size of a write that it overlaps.
-	BeforeFormat6 bool
+	Compatibility
 	// TimedOut means that the workload was killed, and did not end by itself.
 	TimedOut bool
 	// DroppedXattrs lists the extended attributes of imported files that images lack, each with one such file.
