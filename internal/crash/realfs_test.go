@@ -282,6 +282,23 @@ func TestShortcutOfTwoRenames(t *testing.T) {
 	}
 }
 
+// A rename over a synced name leaves the old or the new file there. On Linux 7.3, btrfs left no b after each of these
+// scripts, once another file was synced. POSIX excludes that on purpose: the last two scripts have no fsync left to add.
+func TestRenameKeepsASyncedTarget(t *testing.T) {
+	for script, oldTarget := range map[string]string{
+		"rename a b; fdatasync .; fsync b; rename d/c b; remove d":                                         "{b=4600o d/ d/c=8192t e/}",
+		"rename a b; fsync b; fsync .; fsync d/c; fsync d; rename d/c b":                                   "{b=4600o d/ d/c=8192t e/}",
+		"create c; write c 0 100; fsync c; rename c b; fsync .; fsync b; fsync d/c; fsync d; rename d/c b": "{a=4600o b=100B d/ d/c=8192t e/}",
+	} {
+		r, _ := recordScript(realfs.ParseScript(script))
+		d := newDevice(r, POSIX, len(r.Ops))
+		noTarget := slices.DeleteFunc(realfs.ParseState(oldTarget), func(f realfs.File) bool { return f.Path == "b" })
+
+		assert.True(t, d.allows(oldTarget), script)
+		assert.False(t, d.allows(realfs.Describe(noTarget)), script)
+	}
+}
+
 // A saved crash lists what it has lost, so any effect that a later rule adds would persist and change its image.
 func TestFormat3KeepsItsRules(t *testing.T) {
 	for script, newState := range map[string]string{
