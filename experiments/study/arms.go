@@ -65,23 +65,23 @@ func (s Study) inputs() (inputs []describe.Input, levels [][]int, err error) {
 	return inputs, levels, nil
 }
 
-// servers returns a server for each arm, and warnings about their settings.
-func (s Study) servers() ([]describe.Server, []string, error) {
+// newSetup returns a server for each arm.
+func (s Study) newSetup() (describe.Setup, error) {
 	inputs, levels, err := s.inputs()
 	if err != nil {
-		return nil, nil, err
+		return describe.Setup{}, err
 	}
-	servers, warnings, err := describe.Servers(inputs, s.Server.file(), s.Estimate)
+	setup, err := describe.NewSetup(inputs, s.Server.file(), s.Estimate)
 
 	// Plans identify bulk loads and stored results.
-	for i, a := range servers {
-		for j, b := range servers[:i] {
+	for i, a := range setup.Servers {
+		for j, b := range setup.Servers[:i] {
 			if s.ownScenario(levels[i]) != s.ownScenario(levels[j]) && a.Plan.String() == b.Plan.String() {
-				return nil, nil, fmt.Errorf("%s and %s have different scenarios named %s; give each design its own Name", b.Name, a.Name, a.Plan.Scenario)
+				return setup, fmt.Errorf("%s and %s have different scenarios named %s; give each design its own Name", b.Name, a.Name, a.Plan.Scenario)
 			}
 		}
 	}
-	return servers, warnings, err
+	return setup, err
 }
 
 // combinations returns, for each arm, the index of its level of each factor.

@@ -8,22 +8,16 @@ import (
 	"tornpage/internal/format"
 )
 
-// The inputs on which each kind of figure rests.
+// The inputs on which speed and recovery time rest, besides describe.WALKeys.
 var (
-	walInputs = []string{"observed.writes", "observed.record-bytes", "observed.image-bytes",
-		"observed.hot.pages", "observed.warm.pages", "observed.cold.pages"}
 	speedInputs    = []string{"rate", "cores", "cpu.statement", "disk.layout", "disk.sync", "disk.mbps", "disk.iops"}
 	recoveryInputs = []string{"disk.mbps", "disk.iops", "disk.profile"}
 )
 
 // assumedAmong returns the inputs that some arm takes from an assumption.
 func (r *Result) assumedAmong(inputs []string) []string {
-	s := r.study.Server.file()
 	return slices.DeleteFunc(slices.Clone(inputs), func(key string) bool {
-		// A file leaves out the page classes that are empty, but every disk has a speed.
-		assumed := slices.Contains(s.Assumed, key) || describe.IsDiskSpeed(key) && !s.Knows(key)
-		usesFile := func(a *Arm) bool { return a.run.Has(key) && !slices.Contains(a.server.Differences, key) }
-		return !assumed || !slices.ContainsFunc(r.Arms, usesFile)
+		return !slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.server.TakesAssumption(key) })
 	})
 }
 
@@ -33,7 +27,7 @@ func (r *Result) assumedInputs() string {
 		return ""
 	}
 
-	wal := r.assumedAmong(walInputs)
+	wal := r.assumedAmong(describe.WALKeys)
 	for _, a := range r.Arms {
 		method := a.run.Value("wal.compression")
 		share, compresses := r.study.Server.file().CompressedShare(method)

@@ -192,12 +192,12 @@ func (r *Result) remedy() string {
 	workload := r.baseline.run.Scenario.Workload().Name
 	assumed := r.assumedAmong(speedInputs)
 	if !r.Baseline.predictsWAL {
-		assumed = r.assumedAmong(walInputs)
+		assumed = r.assumedAmong(describe.WALKeys)
 	}
 	missesThroughput := math.Abs(r.Baseline.Figures[0].Error) > baselineTolerance
 
 	switch {
-	case workload != "observed":
+	case !r.baseline.server.IsImitation():
 		return "Adjust the workload " + workload + " and its data size, or study the workload observed."
 	case r.estimatedBaseline != nil && !slices.ContainsFunc(r.Baseline.Figures, simulationMisses):
 		return "Only the estimate is off, so leave out --estimate; large data is then scaled down."

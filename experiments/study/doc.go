@@ -22,7 +22,7 @@
 //  1. The flag becomes a Factor, and arms.go makes an input for each of its levels. Package describe turns
 //     that into a full-size Server, and adds what the user did not state. A short run without checkpoints,
 //     the survey, gives the server its Load: the throughput, and how often each page changes.
-//     A calibration file takes the survey's place.
+//     A calibration file takes the survey's place, and the Setup then lists the further runs that it needs.
 //  2. Package plan divides all servers by one factor, so that a checkpoint cycle is cheap to simulate. It
 //     chooses a warm-up that ages the tables, and a window of whole cycles. The result is a Run for each arm.
 //  3. The queue simulates that with each seed, and NewPoint divides the window's WAL by its commits. Package

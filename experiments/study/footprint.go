@@ -41,7 +41,7 @@ func (q *queue) fit(asked Options) (diskBytes int64, err error) {
 		}
 		if err != nil {
 			b.Skipped, b.arms, need = true, nil, experiments.Footprint{}
-			q.study.warnings = append(q.study.warnings, fmt.Sprintf("the study was not repeated with %s: %v", b.Change, err))
+			q.study.setup.Warnings = append(q.study.setup.Warnings, fmt.Sprintf("the study was not repeated with %s: %v", b.Change, err))
 		}
 		largest = max(largest, need.Memory)
 	}

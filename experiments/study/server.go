@@ -2,10 +2,8 @@ package study
 
 import (
 	"math"
-	"slices"
 
 	"tornpage/experiments"
-	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 )
@@ -44,41 +42,17 @@ func (s *Server) file() *describe.Calibration {
 // CommitMean is the key of the mean commit latency in milliseconds, which studies with a Server measure.
 const CommitMean = "commit_mean_ms"
 
-var commitMean = Metric{Key: CommitMean, Value: func(m *experiments.Measurement) float64 {
+// metrics returns what a study measures only to compare it with the server, which may be nil.
+func (s *Server) metrics() []Metric {
+	if s == nil {
+		return nil
+	}
+	return []Metric{{Key: CommitMean, Value: meanCommitLatency}}
+}
+
+func meanCommitLatency(m *experiments.Measurement) float64 {
 	if m.CommitLatency.TotalCount() == 0 {
 		return math.NaN()
 	}
 	return m.CommitLatency.Mean() / 1e6
-}}
-
-const baselineInput = "simulating the observed server"
-
-// isObserved reports whether a server has exactly the settings of its calibration file.
-func isObserved(s describe.Server) bool {
-	return s.File != nil && s.Scenario.Design().Name == "local" && len(s.Differences) == 0 && !s.HasFaults()
-}
-
-// baselines returns the observed server on the design local, unless an arm simulates it. An estimate also estimates it.
-// It keeps those settings of the first arm that describe the workload and that the server's file lacks.
-func (s Study) baselines(own []describe.Server) (all []alternatives.Alternative, err error) {
-	first, file := own[0], s.Server.file()
-	b := Study{Server: s.Server, Settings: slices.DeleteFunc(slices.Clone(first.Given.Plan.Params), func(kv faults.KV) bool {
-		_, inFile := faults.Lookup(file.Settings, kv.Key)
-		return inFile || kv.Key == "measure"
-	})}
-	b.Settings = append(b.Settings, Settings("design=local workload="+first.Scenario.Workload().Name)...)
-	if _, err := b.AddDefaults(file.Settings); err != nil {
-		return nil, err
-	}
-
-	servers, _, err := b.servers()
-	baseline := alternatives.Alternative{Role: alternatives.Baseline, Input: baselineInput, Change: "the observed server's settings", Servers: servers}
-	if s.Estimate || !slices.ContainsFunc(own, isObserved) {
-		all = append(all, baseline)
-	}
-	if s.Estimate {
-		baseline.Servers, baseline.Choices.Estimate = slices.Clone(servers), true
-		all = append(all, baseline)
-	}
-	return all, err
 }

@@ -8,6 +8,7 @@ import (
 
 	"tornpage/experiments/compare"
 	"tornpage/experiments/study/internal/alternatives"
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"
 )
 
@@ -86,7 +87,7 @@ func (s Study) run(ctx context.Context, opt Options, choices plan.Choices) (*Res
 // with the sum of their Runs, and then sets job.Planned to nil.
 func (s Study) RunJob(ctx context.Context, job compare.Job) (*Result, error) {
 	s.FirstSeed = job.Seed
-	s.SkipBaseline = s.SkipBaseline || s.Server == nil // an experiment reports no ranges
+	s.SkipAlternatives = true // an experiment reports no ranges
 	if c := job.Costs; c != nil {
 		if s.Seeds = 1; c.Group != "" {
 			s.Settings = slices.Concat(s.Settings, Settings(fmt.Sprintf("cost.%s=%d", c.Group, c.Percent)))
@@ -98,10 +99,10 @@ func (s Study) RunJob(ctx context.Context, job compare.Job) (*Result, error) {
 
 // description is a study whose servers are known, with the batches that it runs.
 type description struct {
-	Study    // with its defaults
-	warnings []string
-	stated   []*batch // its own arms, and then those that an observed server needs; each has its own surveys
-	derived  []*batch // the alternatives to what planning chose for those
+	Study   // with its defaults
+	setup   describe.Setup
+	stated  []*batch // its own arms, and then those that an observed server needs; each has its own surveys
+	derived []*batch // the alternatives to what planning chose for those
 }
 
 // batch is one set of arms: the study's own, or those of an alternative.
@@ -117,25 +118,23 @@ type batch struct {
 // describe checks the study, and plans it on the declared sizes of its data.
 func (s Study) describe(choices plan.Choices) (*description, error) {
 	s.Seeds, choices.Estimate = cmp.Or(s.Seeds, DefaultSeeds), s.Estimate
-	servers, warnings, err := s.servers()
+	setup, err := s.newSetup()
 	if err != nil {
 		return nil, err
 	}
+	s.Metrics, s.Crashes = slices.Concat(s.Metrics, s.Server.metrics()), s.chooseCrashes(setup.Servers)
 
-	all := []alternatives.Alternative{{Servers: servers, Choices: choices}}
-	if s.Server != nil && !s.SkipBaseline {
-		baselines, err := s.baselines(servers)
+	own := alternatives.Alternative{Servers: setup.Servers, Choices: choices}
+	all := []alternatives.Alternative{own}
+	if !s.SkipBaseline {
+		baseline, err := setup.Baseline()
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", baselineInput, err)
+			return nil, fmt.Errorf("%s: %w", alternatives.BaselineInput, err)
 		}
-		all = slices.Concat(all, baselines, alternatives.AtFullLoad(all[0]))
+		all = slices.Concat(all, alternatives.Baselines(own, baseline), alternatives.AtFullLoad(own, setup.FullLoad))
 	}
-	if s.Server != nil {
-		s.Metrics = append(slices.Clip(s.Metrics), commitMean)
-	}
-	s.Crashes = s.chooseCrashes(servers)
 
-	d := &description{Study: s, warnings: warnings}
+	d := &description{Study: s, setup: setup}
 	for _, a := range all {
 		d.stated = append(d.stated, &batch{Alternative: a})
 	}
@@ -156,7 +155,7 @@ func (d *description) plan() error {
 	// At a fixed rate, the last batch decides the headroom and the advice, so its scale is checked too.
 	own, last := d.stated[0], d.stated[len(d.stated)-1]
 	all := alternatives.For(own.plan)
-	if last.Role == alternatives.FullLoad && alternatives.HasFixedRate(own.Servers) && len(own.arms) > 1 && !d.Estimate {
+	if last.Role == alternatives.FullLoad && d.setup.FixedRate && len(own.arms) > 1 && !d.Estimate {
 		all = append(all, alternatives.SmallerScale(last.plan, alternatives.FullLoadScale))
 	}
 
@@ -206,8 +205,8 @@ func (d *description) runs() int {
 func (d *description) newResult(complete bool) *Result {
 	own := d.stated[0]
 	r := &Result{Scenario: d.Scenario.Name, Seeds: d.Seeds, Complete: complete, Arms: own.arms, Warnings: []string{}, VoidedBy: d.VoidedBy,
-		study: d.Study, plan: own.plan, fixedRate: alternatives.HasFixedRate(own.Servers)}
-	for _, text := range d.warnings {
+		study: d.Study, plan: own.plan, fixedRate: d.setup.FixedRate}
+	for _, text := range d.setup.Warnings {
 		r.warn("%s", text)
 	}
 	if d.Estimate {
@@ -224,7 +223,7 @@ func (d *description) newResult(complete bool) *Result {
 		return r
 	}
 
-	if i := slices.IndexFunc(own.Servers, isObserved); i >= 0 {
+	if i := slices.IndexFunc(own.Servers, func(s describe.Server) bool { return s.IsBaseline }); i >= 0 {
 		r.baseline = r.Arms[i]
 	}
 	for _, b := range d.batches()[1:] {

@@ -37,9 +37,6 @@ func (r *Result) addWarnings() {
 			r.warn("%s: the crash trial with seed %d failed without a torn page: %s", a.Name, a.trials[i].Seed, a.trials[i].Problem)
 		}
 	}
-	if r.study.Server == nil && r.Arms[0].server.IsImitation() {
-		r.warn("the workload observed imitates no real server here; give --config a file from tornpage calibrate")
-	}
 	for i := range r.study.Factors {
 		if r.Complete {
 			r.warnAboutEqualLevels(i)

@@ -129,36 +129,29 @@ func otherMemories(p plan.Plan) (all []Alternative) {
 	return all
 }
 
-// HasFixedRate reports whether the clients of an observed server, and so all arms, offer one fixed load.
-func HasFixedRate(servers []describe.Server) bool {
-	return !slices.ContainsFunc(servers, func(s describe.Server) bool {
-		return s.File == nil || s.Number("rate") == 0 || s.Number("rate") != servers[0].Number("rate")
-	})
-}
+// BaselineInput is the Input of the alternatives with the role Baseline.
+const BaselineInput = "simulating the observed server"
 
-// AtFullLoad returns an observed server's arms on the disks that bound its own, and at a fixed
-// rate also on the fitted disk, which comes last. They give each arm's range or headroom.
-func AtFullLoad(own Alternative) (all []Alternative) {
-	file, fixedRate := own.Servers[0].File, HasFixedRate(own.Servers)
-	if !file.HasKnownDisk() {
+// Baselines returns the server that a study is compared with, unless an arm simulates it. An estimate also estimates it.
+func Baselines(own Alternative, baseline []describe.Server) (all []Alternative) {
+	if len(baseline) == 0 {
 		return nil
 	}
 
-	disks := file.DiskBounds()
-	statesDisk := func(s describe.Server) bool {
-		return slices.ContainsFunc(s.Differences, describe.IsDiskSpeed) || s.Sets("disk.wal.sync") || s.Sets("disk.wal.mbps")
+	a := Alternative{Role: Baseline, Input: BaselineInput, Change: "the observed server's settings", Servers: baseline}
+	if own.Choices.Estimate || !slices.ContainsFunc(own.Servers, func(s describe.Server) bool { return s.IsBaseline }) {
+		all = append(all, a)
 	}
-	if slices.ContainsFunc(own.Servers, statesDisk) {
-		disks = nil
+	if own.Choices.Estimate {
+		a.Servers, a.Choices.Estimate = slices.Clone(baseline), true
+		all = append(all, a)
 	}
-	if fixedRate {
-		disks = append(disks, nil)
-	}
+	return all
+}
 
-	for _, settings := range disks {
-		if fixedRate {
-			settings = append(settings, faults.KV{Key: "rate", Value: "0"})
-		}
+// AtFullLoad returns the arms without their faults, once for each list of settings in describe.Setup.FullLoad.
+func AtFullLoad(own Alternative, fullLoad [][]faults.KV) (all []Alternative) {
+	for _, settings := range fullLoad {
 		a := Alternative{Role: FullLoad, Input: "full load", Change: "full load", Choices: own.Choices}
 		for _, s := range own.Servers {
 			s.Plan.Steps = nil

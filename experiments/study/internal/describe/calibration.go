@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"tornpage/experiments"
 	"tornpage/faults"
 	"tornpage/internal/suggest"
 	"tornpage/model/estimate"
@@ -74,8 +75,8 @@ func (c *Calibration) Has(kv faults.KV) bool {
 	})
 }
 
-// Knows reports whether the file has a value for a setting that is not assumed.
-func (c *Calibration) Knows(key string) bool {
+// knows reports whether the file has a value for a setting that is not assumed.
+func (c *Calibration) knows(key string) bool {
 	_, inFile := faults.Lookup(c.Settings, key)
 	return inFile && !slices.Contains(c.Assumed, key)
 }
@@ -89,18 +90,46 @@ func (c *Calibration) CompressedShare(method string) (share float64, compresses 
 }
 
 // HasKnownDisk reports whether the speed of the server's WAL device was timed, or given by the user.
-func (c *Calibration) HasKnownDisk() bool { return c.flushMS > 0 || c.Knows("disk.sync") }
+func (c *Calibration) HasKnownDisk() bool { return c.flushMS > 0 || c.knows("disk.sync") }
 
-// IsDiskSpeed reports whether a setting describes the speed of a disk.
-func IsDiskSpeed(key string) bool {
+// isDiskSpeed reports whether a setting describes the speed of a disk.
+func isDiskSpeed(key string) bool {
 	return key == "disk.profile" || strings.HasPrefix(key, "disk.") &&
 		(strings.HasSuffix(key, ".sync") || strings.HasSuffix(key, ".mbps") || strings.HasSuffix(key, ".iops"))
 }
 
-// DiskBounds returns the two extreme disks that have the observed mean flush time: one on which
+func haveOneRate(servers []Server) bool {
+	rate := servers[0].Number("rate")
+	return rate != 0 && !slices.ContainsFunc(servers, func(s Server) bool { return s.Number("rate") != rate })
+}
+
+// fullLoadSettings returns the disks that bound the observed one, unless an arm has its own.
+// A fixed rate is lifted on each of them, and on the fitted disk, which comes last.
+func (c *Calibration) fullLoadSettings(servers []Server, fixedRate bool) (all [][]faults.KV) {
+	if !c.HasKnownDisk() {
+		return nil
+	}
+
+	statesDisk := func(s Server) bool {
+		return slices.ContainsFunc(s.Differences, isDiskSpeed) || s.Sets("disk.wal.sync") || s.Sets("disk.wal.mbps")
+	}
+	if !slices.ContainsFunc(servers, statesDisk) {
+		all = c.diskBounds()
+	}
+
+	if fixedRate {
+		all = append(all, nil)
+		for i := range all {
+			all[i] = append(all[i], faults.KV{Key: "rate", Value: "0"})
+		}
+	}
+	return all
+}
+
+// diskBounds returns the two extreme disks that have the observed mean flush time: one on which
 // all of it is transfer time, and one on which all of it is latency. Fewer bytes gain the most
 // on the first, and nothing on the second. It returns nil if the disk was seen at its limit.
-func (c *Calibration) DiskBounds() [][]faults.KV {
+func (c *Calibration) diskBounds() [][]faults.KV {
 	if c.DiskBusy >= Saturated && c.diskFitted > 0 || c.flushMS == 0 {
 		return nil
 	}
@@ -125,6 +154,44 @@ func (c Config) IsImitation() bool { return c.Has("observed.scale") }
 // pageClasses are the classes of the workload observed.
 var pageClasses = []string{"observed.hot", "observed.warm", "observed.cold"}
 
+// WALKeys are the settings in a calibration file on which the WAL volume rests.
+var WALKeys = strings.Fields("observed.writes observed.record-bytes observed.image-bytes observed.hot.pages observed.warm.pages observed.cold.pages")
+
+// TakesAssumption reports whether the server has a setting for which its calibration file has only an assumption.
+func (s Server) TakesAssumption(key string) bool {
+	// A file leaves out the page classes that are empty, but every disk has a speed.
+	assumed := slices.Contains(s.File.Assumed, key) || isDiskSpeed(key) && !s.File.knows(key)
+	return assumed && s.Has(key) && !slices.Contains(s.Differences, key)
+}
+
+// Baseline returns the observed server on the design local, or nothing if there is no calibration file.
+// It keeps those settings of the first arm that describe the workload and that the file lacks.
+func (setup Setup) Baseline() ([]Server, error) {
+	first := setup.Servers[0]
+	if first.File == nil {
+		return nil, nil
+	}
+
+	settings := slices.DeleteFunc(slices.Clone(first.Given.Plan.Params), func(kv faults.KV) bool {
+		_, inFile := faults.Lookup(first.File.Settings, kv.Key)
+		return inFile || kv.Key == "measure"
+	})
+	settings = append(settings, Settings("design=local workload="+first.Scenario.Workload().Name)...)
+	in, err := NewInput("", experiments.Scenario{}, settings, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	known, _ := Keys([]Input{in})
+	for _, kv := range first.File.Settings {
+		if slices.Contains(known, kv.Key) {
+			in.Typed = append(in.Typed, kv)
+		}
+	}
+	baseline, err := NewSetup([]Input{in}, first.File, false)
+	return baseline.Servers, err
+}
+
 // compareWithFile notes in which settings the server differs from its calibration file, and gives the
 // workload observed the page compression of the server's method.
 func (s *Server) compareWithFile() {
@@ -139,6 +206,7 @@ func (s *Server) compareWithFile() {
 			s.Differences = append(s.Differences, kv.Key)
 		}
 	}
+	s.IsBaseline = s.Scenario.Design().Name == "local" && len(s.Differences) == 0 && !s.HasFaults()
 
 	if share, _ := s.File.CompressedShare(s.Value("wal.compression")); share > 0 {
 		s.SetDefault("observed.compressed", fmt.Sprintf("%.3f", min(max(share, 0.001), 1)))

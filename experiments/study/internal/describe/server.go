@@ -29,11 +29,23 @@ type Server struct {
 
 	File        *Calibration // nil unless the study is about an observed server
 	Differences []string     // the keys of the settings that are not File's
+	IsBaseline  bool         // it is the observed server, without any change
 }
 
-// Servers checks the arms' settings, and adds what a study assumes. file may be nil.
+// Setup is the servers of all arms, and what holds for them together.
+type Setup struct {
+	Servers  []Server
+	Warnings []string // about their settings
+
+	// FixedRate is set if the clients of a real server offer one load to all arms. The answer is then their headroom.
+	FixedRate bool
+	// FullLoad has the settings for each further measurement of the arms' throughput, which give its range or their headroom.
+	FullLoad [][]faults.KV
+}
+
+// NewSetup checks the arms' settings, and adds what a study assumes. file may be nil.
 // Without one, the loads have only their size until a survey has run.
-func Servers(inputs []Input, file *Calibration, estimate bool) (servers []Server, warnings []string, err error) {
+func NewSetup(inputs []Input, file *Calibration, estimate bool) (setup Setup, err error) {
 	// The same comparison of fpw runs on every design. Those without page images warn.
 	known, aliases := Keys(inputs)
 	known = append(known, "fpw", designKey, workloadKey, protection.Key)
@@ -43,7 +55,7 @@ func Servers(inputs []Input, file *Calibration, estimate bool) (servers []Server
 	for _, in := range inputs {
 		given, more, err := in.apply(known, aliases, file)
 		if err != nil {
-			return nil, nil, err
+			return Setup{}, err
 		}
 		s := Server{Config: given, Given: given, Name: in.Name, File: file}
 		s.compareWithFile()
@@ -69,11 +81,17 @@ func Servers(inputs []Input, file *Calibration, estimate bool) (servers []Server
 		if imitated {
 			s.Load = file.load(s)
 		}
-		servers, warnings = append(servers, s), append(warnings, more...)
+		setup.Servers, setup.Warnings = append(setup.Servers, s), append(setup.Warnings, more...)
 	}
 
-	assumeMemory(servers, largest)
-	return servers, warnings, nil
+	assumeMemory(setup.Servers, largest)
+	if file != nil {
+		setup.FixedRate = haveOneRate(setup.Servers)
+		setup.FullLoad = file.fullLoadSettings(setup.Servers, setup.FixedRate)
+	} else if inputs[0].IsImitation() {
+		setup.Warnings = append(setup.Warnings, "the workload observed imitates no real server here; give --config a file from tornpage calibrate")
+	}
+	return setup, nil
 }
 
 // HasOwnDuration reports whether the user chose the window. Such an arm runs exactly as it was given.

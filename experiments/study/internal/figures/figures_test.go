@@ -15,9 +15,10 @@ import (
 func runOf(t *testing.T, settings string, l describe.Load) plan.Run {
 	in, err := describe.NewInput("", experiments.Scenario{}, describe.Settings("design=local workload=tpcb "+settings), nil)
 	require.NoError(t, err)
-	servers, _, err := describe.Servers([]describe.Input{in}, nil, false)
+	setup, err := describe.NewSetup([]describe.Input{in}, nil, false)
 	require.NoError(t, err)
 
+	servers := setup.Servers
 	servers[0].Load = l
 	return plan.Run{Config: servers[0].Config, Server: servers[0], Scale: 1}
 }

@@ -18,9 +18,10 @@ func planFor(t *testing.T, settings, fault string, pages, rate float64) Plan {
 	typed := faults.WithValues(describe.Settings("design=local workload=tpcb"), describe.Settings(settings)...)
 	in, err := describe.NewInput("", experiments.Scenario{}, typed, faulty.Steps)
 	require.NoError(t, err)
-	servers, _, err := describe.Servers([]describe.Input{in}, nil, false)
+	setup, err := describe.NewSetup([]describe.Input{in}, nil, false)
 	require.NoError(t, err)
 
+	servers := setup.Servers
 	servers[0].Load = describe.Load{
 		Changed: []estimate.PageGroup{{Pages: pages, Touches: 1, ImageBytes: 8000}},
 		Pages:   pages, Statements: 8, Records: 6, RecordBytes: 450, WriteShare: 1, Rate: rate, Known: true, Ages: true,
