@@ -298,5 +298,5 @@ func (r *Result) headroomCell(a *Arm) string {
 		return fmt.Sprintf("%.1fx", a.Capacity.Headroom)
 	}
 	rate := a.run.Number("rate")
-	return formatRange([]float64{a.Capacity.Low / rate, a.Capacity.High / rate}, func(v float64) string { return fmt.Sprintf("%.1fx", v) })
+	return describe.FormatRange([]float64{a.Capacity.Low / rate, a.Capacity.High / rate}, func(v float64) string { return fmt.Sprintf("%.1fx", v) })
 }

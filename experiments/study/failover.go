@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/report"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
 )
 
@@ -79,11 +80,11 @@ func (r *Result) failovers() []string {
 		case arms[0].Metrics[Promotions].N == 0:
 			count := "up to " + report.Number(max(slices.Max(commits(FailoverLossMax)), 1))
 			if !arms[0].run.HasFaults() {
-				count = "typically " + formatRange(commits(FailoverLoss), report.Number) + " and " + count
+				count = "typically " + describe.FormatRange(commits(FailoverLoss), report.Number) + " and " + count
 			}
 			return "a failover loses the acknowledged commits that the standby has not received, " + count
 		case slices.Max(lost) > 0:
-			return "the standby was promoted, and lacked " + formatRange(lost, report.Number) + " of the acknowledged commits"
+			return "the standby was promoted, and lacked " + describe.FormatRange(lost, report.Number) + " of the acknowledged commits"
 		case arms[0].losesCommitsAtFailover():
 			return "the standby was promoted, and only by chance had every acknowledged commit"
 		}

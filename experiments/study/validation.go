@@ -9,6 +9,7 @@ import (
 
 	"tornpage/experiments/internal/validated"
 	"tornpage/experiments/report"
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/internal/format"
 	"tornpage/model/estimate"
 )
@@ -122,7 +123,7 @@ func describeComparisons(cases []validated.Comparison, figure, setups string, er
 	if blind == len(cases) {
 		method = "a blind test"
 	}
-	return fmt.Sprintf("%s was off by %s from %s in the %s (%s)", figure, formatRange(errors, formatError),
+	return fmt.Sprintf("%s was off by %s from %s in the %s (%s)", figure, describe.FormatRange(errors, formatError),
 		strings.Join(slices.Compact(servers), " or "), setups, method)
 }
 
@@ -137,18 +138,9 @@ func (r *Result) tailErrors(all []validated.Comparison) string {
 	if len(errors) == 0 || r.Estimate != nil || r.withholds(Throughput) {
 		return ""
 	}
-	return fmt.Sprintf("p99 latency is rough: in all %d compared setups it was off by %s.", len(errors), formatRange(errors, formatError))
+	return fmt.Sprintf("p99 latency is rough: in all %d compared setups it was off by %s.", len(errors), describe.FormatRange(errors, formatError))
 }
 
 func formatError(fraction float64) string {
 	return withSign(fraction, fmt.Sprintf("%.0f%%", math.Abs(100*fraction)))
-}
-
-// formatRange prints the lowest and the highest of some values, or one if they look the same.
-func formatRange(values []float64, format func(float64) string) string {
-	low, high := format(slices.Min(values)), format(slices.Max(values))
-	if low == high {
-		return low
-	}
-	return low + " to " + high
 }

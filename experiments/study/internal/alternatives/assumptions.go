@@ -1,9 +1,7 @@
 package alternatives
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"
@@ -34,21 +32,17 @@ func realisticData(p plan.Plan) Alternative {
 			continue
 		}
 
-		larger.Change, larger.Skipped = describeSizes(larger.Servers), false
+		var sizes []float64 // one setting can give the workloads different ones
+		for _, s := range larger.Servers {
+			sizes = append(sizes, s.DataBytes)
+		}
+		larger.Change, larger.Skipped = describe.FormatRange(sizes, describe.FormatData)+" of data", false
 		if p.Steady && !q.Steady {
 			larger.Change += " that was just loaded"
 		}
 		return larger
 	}
 	return a
-}
-
-// describeSizes gives the size of the servers' data, which one setting can make differ between workloads.
-func describeSizes(servers []describe.Server) string {
-	bySize := func(a, b describe.Server) int { return cmp.Compare(a.DataBytes, b.DataBytes) }
-	least, most := slices.MinFunc(servers, bySize), slices.MaxFunc(servers, bySize)
-	sizes := []string{describe.FormatData(least.DataBytes), describe.FormatData(most.DataBytes)}
-	return strings.Join(slices.Compact(sizes), " to ") + " of data"
 }
 
 // slowerFlushes returns the plan with another flush time that fits what is published about its disk.

@@ -199,6 +199,15 @@ func FormatMemory(bytes float64) string {
 	return format.Bytes(int64(bytes))
 }
 
+// FormatRange prints the lowest and the highest of some values, or one if they look the same.
+func FormatRange(values []float64, format func(float64) string) string {
+	low, high := format(slices.Min(values)), format(slices.Max(values))
+	if low == high {
+		return low
+	}
+	return low + " to " + high
+}
+
 // Round keeps so many significant digits.
 func Round(v float64, digits int) float64 {
 	v, _ = strconv.ParseFloat(strconv.FormatFloat(v, 'g', digits, 64), 64)
