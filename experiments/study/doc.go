@@ -30,7 +30,7 @@
 //     It withholds those that would still be wrong. Arm.summarize then takes the median of the seeds.
 //  4. Package alternatives lists the same servers with other assumptions, such as more data. They pass
 //     through stages 2 and 3 with one seed, and end with their window. If one moves the answer,
-//     ranges.go makes it a range or adds a sentence.
+//     ranges.go makes it a range or adds a sentence. So do the bounds of the page images, which need no run.
 //
 // Result.Table finally prints Arm.Metrics. The folder testdata/pinned has the plans and results of twelve studies.
 //

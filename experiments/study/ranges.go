@@ -22,25 +22,31 @@ type Range struct {
 	High float64 `json:"high"`
 }
 
-// imageBounds returns the arms at both bounds of their extrapolated page images. They need no further runs.
-func (r *Result) imageBounds() (bounds []*batch) {
+// imageBounds returns the arms at both bounds of their extrapolated page images, and at the
+// limit that growing indexes approach, which no warm-up is long enough to reach. They need no further runs.
+func (r *Result) imageBounds() []*batch {
 	input := figures.GrowthInput
 	if len(r.study.Faults) == 0 {
 		input += " (--set window=cycles simulates that)"
 	}
 
-	for bound := range 2 {
-		b := &batch{Alternative: alternatives.Alternative{Role: alternatives.Choice, Input: input}}
-		for _, a := range r.Arms {
-			arm := &Arm{run: a.run, Bottleneck: a.Bottleneck}
-			for _, p := range a.Points {
-				arm.Points = append(arm.Points, &Point{Trial: p.Trial, Metrics: p.figures().AtBounds()[bound]})
-			}
-			b.arms = append(b.arms, arm)
-		}
-		bounds = append(bounds, b)
+	bounds := []*batch{r.atBound(figures.FewestImages, input), r.atBound(figures.MostImages, input)}
+	if r.plan.ChoseAge && !r.study.SkipBaseline {
+		bounds = append(bounds, r.atBound(figures.OldestTables, alternatives.AgeInput))
 	}
 	return bounds
+}
+
+func (r *Result) atBound(bound figures.Bound, input string) *batch {
+	b := &batch{Alternative: alternatives.Alternative{Role: alternatives.Choice, Input: input}}
+	for _, a := range r.Arms {
+		arm := &Arm{run: a.run, Bottleneck: a.Bottleneck}
+		for _, p := range a.Points {
+			arm.Points = append(arm.Points, &Point{Trial: p.Trial, Metrics: p.figures().AtBound(a.run, bound)})
+		}
+		b.arms = append(b.arms, arm)
+	}
+	return b
 }
 
 // effectOn returns the change of a metric from one arm to another in percent or, if they are the same arm, the metric.

@@ -157,7 +157,7 @@ func (r *Result) describeAge(a *Arm) string {
 // growsLike reports whether the arm's tables grow, and another arm has the same. Only
 // page images show growth, so an arm without them relies on the others.
 func (a *Arm) growsLike(other *Arm) bool {
-	grows := a.server.Grows() || a.server.Load.FillsEmptyIndex || a.server.Load.Inserts() && a.loadedBytes() < nearlyEmpty
+	grows := a.server.Grows() || a.server.Load.Inserts() && a.loadedBytes() < nearlyEmpty
 	sameWorkload := a.run.Scenario.Workload().Name == other.run.Scenario.Workload().Name
 	return grows && sameWorkload && a.server.DataBytes == other.server.DataBytes
 }

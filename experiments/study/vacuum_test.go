@@ -84,21 +84,43 @@ func TestExtrapolationCountsPagesOfATableThatStartsEmpty(t *testing.T) {
 	require.InEpsilon(t, 1840.0/5, a.Metrics[ImageBytes].Median, 0.1)
 }
 
-// Only an index makes the age of a table with inserts matter.
-func TestEmptyTableWithAnIndexStillGrows(t *testing.T) {
+// Each checkpoint makes the leaves of an index on random keys log an image, and there are ever more of them.
+func TestEmptyIndexWithRandomKeysMakesTheAgeARange(t *testing.T) {
 	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	const (
-		accounts = "CREATE TABLE accounts (id int PRIMARY KEY, n int); INSERT INTO accounts SELECT id, 0 FROM generate_series(1, 5000) AS id;"
-		script   = "\\set key random(1, 4000000000000000)\nINSERT INTO events VALUES (:key);"
+		schema = "CREATE TABLE events (id bigint PRIMARY KEY); CREATE SEQUENCE ids; " +
+			"CREATE TABLE accounts (id int PRIMARY KEY, n int); INSERT INTO accounts SELECT id, 0 FROM generate_series(1, 5000) AS id;"
+		server = "workload=sql sql.init=schema.sql sql.script=txn.sql rate=100 clients=4 checkpoint.time=1s "
 	)
-	require.NoError(t, os.WriteFile("txn.sql", []byte(script), 0o644))
+	require.NoError(t, os.WriteFile("schema.sql", []byte(schema), 0o644))
+	insert := func(key string) *Result {
+		script := "\\set key random(1, 4000000000000000)\nINSERT INTO events VALUES (" + key + ");"
+		require.NoError(t, os.WriteFile("txn.sql", []byte(script), 0o644))
 
-	for constraint, grows := range map[string]bool{"PRIMARY KEY": true, "NOT NULL": false} {
-		require.NoError(t, os.WriteFile("schema.sql", []byte(accounts+"CREATE TABLE events (id bigint "+constraint+");"), 0o644))
-		r := runOneSeed(t, "workload=sql sql.init=schema.sql sql.script=txn.sql rate=300 clients=4 checkpoint.time=10s")
-		require.Equal(t, grows, strings.Contains(r.DescribeServer(), "tables that still grow"), r.DescribeServer())
+		s := Study{Settings: Settings("design=local " + server), Seeds: 1, FirstSeed: 1, Crashes: NoCrashes, SkipAlternatives: true}
+		r, err := s.Run(t.Context(), Options{})
+		require.NoError(t, err)
+		return r
 	}
+
+	for _, ordered := range []string{"nextval('ids')", "-nextval('ids')", ":key % 10 * 1000000 + nextval('ids')"} {
+		r := insert(ordered)
+		require.Contains(t, r.DescribeServer(), "tables in steady state", ordered)
+		require.Empty(t, r.Ranges, ordered)
+	}
+
+	r := insert(":key")
+	require.Contains(t, r.DescribeServer(), "tables that still grow")
+	require.Contains(t, r.Summary[0], "depending on the age of the tables")
+
+	// With 700 leaves, nearly each of the 100 inserts in a cycle logs an image.
+	const load = "INSERT INTO events SELECT random() * 4e15 FROM generate_series(1, 200000);"
+	stated := r.rangeOf(WALBytes, r.Arms[0], r.Arms[0])
+	require.NoError(t, os.WriteFile("schema.sql", []byte(schema+load), 0o644))
+	old := runOneSeed(t, server+"warmup=2s duration=3s").Arms[0].Metrics[WALBytes].Median
+	require.Less(t, old, stated.High)
+	require.Greater(t, old, stated.High*2/3)
 }
 
 func TestHintBitsOfReadsAreNoSteadyState(t *testing.T) {

@@ -83,6 +83,9 @@ func SmallerScale(p plan.Plan, role Role) Alternative {
 	return a
 }
 
+// AgeInput names the input on which the figures of tables that still change depend.
+const AgeInput = "the age of the tables (set --warmup)"
+
 // olderTables returns the plan with a longer warm-up. Tables in which every page
 // has changed can still drift, as dead rows collect and indexes split.
 func olderTables(p plan.Plan) Alternative {
@@ -93,7 +96,7 @@ func olderTables(p plan.Plan) Alternative {
 		return r.Server.Grows() || max(older*l.AgeingWrites(), plan.DriftWrites(l, r.Scale)) > 1.5*warmedUp
 	}
 
-	a := like(p, Choice, "the age of the tables (set --warmup)", "older tables")
+	a := like(p, Choice, AgeInput, "older tables")
 	scale, affordable := p.ScaleForAgeing()
 	a.Choices, a.Skipped = plan.Choices{Scale: scale, Age: 1}, !affordable || !slices.ContainsFunc(p.Runs, mayDrift)
 	if p.Steady {

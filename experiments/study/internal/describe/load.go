@@ -19,7 +19,6 @@ type Load struct {
 	Changed              []estimate.PageGroup
 	Unscaled             []estimate.PageGroup // those of Changed that keep their size in a scaled-down run
 	Growth               pilot.Growth
-	FillsEmptyIndex      bool
 	AddedPages           float64 // to tables whose rows are updated or deleted
 	Statements           float64 // the cost of simulating it, in statements
 	Records, RecordBytes float64
@@ -52,16 +51,16 @@ func SurveyedLoad(s pilot.Survey, scale float64) Load {
 
 	n := cmp.Or(s.Writes, s.Transactions)
 	l.Statements, l.WriteShare, l.Rate = max(s.CPUSeconds/SecondsPerStatement/n, 1), n/s.Transactions, n/s.Seconds
-	l.Growth, l.FillsEmptyIndex, l.CyclesOfGrowth = s.Growth, s.FillsEmptyIndex, 2
+	l.Growth, l.CyclesOfGrowth = s.Growth, 2
 	l.ShortestCycle = fewestCycleFlushes * s.CommitSeconds / 2 // a commit waits for up to two flushes
 	if s.Writes > 0 {
 		l.Records, l.RecordBytes, l.AddedPages = s.Records/n, s.RecordBytes/n, s.AddedPages/n
 	}
 
 	for _, g := range s.Changed {
-		if g.Pages >= fewestScaledPages {
+		if g.Pages >= fewestScaledPages || g.Growth > 0 {
 			g.Pages *= scale
-		} else if g.Growth == 0 {
+		} else {
 			l.Unscaled = append(l.Unscaled, g)
 		}
 		l.Changed = append(l.Changed, g)
@@ -143,4 +142,23 @@ func (s Server) CycleWrites() float64 {
 func (s Server) Grows() bool {
 	writes := s.Load.CyclesOfGrowth * s.CycleWrites()
 	return slices.ContainsFunc(s.Load.Changed, func(g estimate.PageGroup) bool { return g.Growth*writes > g.Pages/3 })
+}
+
+// FutureImageBytes returns by how much the page images of a transaction can still rise on a server that Grows.
+// At their limit, the indexes are so large that each insert logs the image of a full leaf.
+func (s Server) FutureImageBytes() float64 {
+	perTransaction := func(s Server) float64 {
+		writes := s.CycleWrites()
+		return s.Load.ImageBytes(writes) / writes * s.Load.WriteShare
+	}
+
+	// On average a leaf is filled to ln 2, but the leaves of one index fill up and split in waves.
+	oldest := s
+	oldest.Load.CyclesOfGrowth, oldest.Load.Changed = 1e9, slices.Clone(s.Load.Changed)
+	for i, g := range s.Load.Changed {
+		if g.Growth > 0 {
+			oldest.Load.Changed[i].ImageBytes = min(g.ImageBytes/math.Ln2, page.Size)
+		}
+	}
+	return perTransaction(oldest) - perTransaction(s)
 }

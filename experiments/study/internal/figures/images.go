@@ -62,9 +62,27 @@ func (p Point) withImages(bytes float64) map[string]float64 {
 	return metrics
 }
 
-// AtBounds returns the metrics at the lower and the upper bound of their page images.
-func (p Point) AtBounds() [2]map[string]float64 {
-	return [2]map[string]float64{p.withImages(-p.Images.Fewer), p.withImages(p.Images.More)}
+// Bound is a limit of a point's page images.
+type Bound int
+
+// The bounds.
+const (
+	FewestImages Bound = iota
+	MostImages
+	OldestTables // MostImages, at any later time
+)
+
+// AtBound returns the metrics of a run's point at a limit of their page images.
+func (p Point) AtBound(r plan.Run, bound Bound) map[string]float64 {
+	switch {
+	case bound == FewestImages:
+		return p.withImages(-p.Images.Fewer)
+	case bound == MostImages:
+		return p.withImages(p.Images.More)
+	case r.Server.Grows():
+		return p.withImages(p.Images.More + r.Server.FutureImageBytes())
+	}
+	return p.Metrics
 }
 
 // correctImages returns how the images of a real checkpoint cycle differ from those of a run:

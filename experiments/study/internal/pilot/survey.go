@@ -2,7 +2,6 @@ package pilot
 
 import (
 	"maps"
-	"math"
 	"slices"
 
 	"tornpage/engine"
@@ -28,9 +27,6 @@ type Survey struct {
 	// A group has Growth if it is an index that gets new rows at scattered keys.
 	Changed []estimate.PageGroup
 	Growth  Growth
-
-	// FillsEmptyIndex is set if an index of at most one leaf gains pages. It stays too small to show whether its keys are scattered.
-	FillsEmptyIndex bool
 }
 
 // RunSurvey runs a plan that has no checkpoints, up to the end of its window.
@@ -66,11 +62,6 @@ func RunSurvey(c Config, opt runner.Options) (Survey, error) {
 		rel := r.relations[id]
 		if rel.updated {
 			s.AddedPages += float64(rel.addedPages)
-		}
-
-		const metaAndRoot = 2
-		if rel.table != nil && u.Pages[id] <= metaAndRoot && rel.addedPages > metaAndRoot {
-			s.FillsEmptyIndex = true
 		}
 
 		var imageBytes float64
@@ -115,9 +106,10 @@ type relationChanges struct {
 	logging            imageLogging
 	images, imageBytes float64 // one image of each page in touches, at its first change in the window
 
-	// Of an index: its table, the entries of new rows, their bytes, and the leaves that got them, apart from the last ones.
+	// Of an index: its table, the entries of new rows, their bytes, and the leaves that got them.
 	table                       *relationChanges
 	entries, entryBytes, leaves float64
+	order                       keyOrder
 }
 
 func (r *changeRecorder) attach(_ host.Machine, st engine.Storage, commits func() (uint64, bool)) engine.Storage {
@@ -169,7 +161,7 @@ func (r *changeRecorder) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 			rel.sampleAddedPage(id, p)
 		}
 		if active && i == 0 {
-			r.noteRowChange(record, rel, id.Block, &state)
+			r.noteRowChange(record, rel, p, &state)
 		}
 		r.pages[id] = state
 	}
@@ -177,12 +169,10 @@ func (r *changeRecorder) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, err
 }
 
 // noteRowChange follows a new row from its table into the indexes. The entries of an updated row do not count, because vacuum removes as many.
-func (r *changeRecorder) noteRowChange(record *wal.MTR, rel *relationChanges, block uint32, state *pageState) {
-	const (
-		lastPages      = 32 // of an index, where concurrent sessions insert ascending keys
-		recordOverhead = 44 // bytes of an insert's record besides the entry and its line pointer
-	)
+func (r *changeRecorder) noteRowChange(record *wal.MTR, rel *relationChanges, p *page.Page, state *pageState) {
+	const recordOverhead = 44 // bytes of an insert's record besides the entry and its line pointer
 	heap, op := record.Rmgr() == wal.RmgrHeap, record.Info()&wal.HeapOpMask
+	addsEntry := record.Rmgr() == wal.RmgrBtree && (record.Info() == wal.InfoBtreeInsertLeaf || record.Info() == wal.InfoBtreeInsertPost)
 	table := r.inserting[record.XID()]
 
 	switch {
@@ -194,12 +184,15 @@ func (r *changeRecorder) noteRowChange(record *wal.MTR, rel *relationChanges, bl
 		if op == wal.InfoHeapDelete {
 			rel.deletes++
 		}
-	case record.Rmgr() == wal.RmgrBtree && record.Blocks() == 1 && table != nil:
+	case addsEntry && table == nil:
+		rel.order.add(p, record.XID())
+	case addsEntry:
+		rel.order.addNewRow(p, record.XID())
 		rel.table, rel.entries = table, rel.entries+1
 		if _, _, _, image := record.Block(0); !image {
 			rel.entryBytes = float64(record.Len() - recordOverhead)
 		}
-		if !state.gotNewRow && block+lastPages < rel.size {
+		if !state.gotNewRow {
 			state.gotNewRow, rel.leaves = true, rel.leaves+1
 		}
 	}
@@ -221,18 +214,18 @@ func (rel *relationChanges) addTouch(state *pageState, txn int) {
 
 // isScattered reports whether the relation is an index that grows by new rows at scattered keys.
 func (rel *relationChanges) isScattered() bool {
-	return rel.leaves > min(float64(rel.size), rel.entries)/4 && rel.table.deletes < rel.table.inserts/2
+	reachesManyLeaves := rel.leaves > min(float64(rel.size), rel.order.runs)/4
+	return rel.order.isRandom() && reachesManyLeaves && rel.table.deletes < rel.table.inserts/2
 }
 
 // groups divides the changed pages of a relation by their popularity.
 func (rel *relationChanges) groups(loaded uint32, imageBytes float64, s Survey) []estimate.PageGroup {
-	const leafBytes = math.Ln2 * page.Size // that random inserts leave in a B-tree leaf in the long run
-
 	pages := float64(max(loaded, rel.oldSize, 1))
 
 	if rel.isScattered() {
-		perWrite, kept := rel.entries/s.Writes, 1-rel.table.deletes/rel.table.inserts
-		return []estimate.PageGroup{{Pages: pages, Touches: perWrite, ImageBytes: imageBytes, Growth: kept * perWrite * rel.entryBytes / leafBytes}}
+		kept := 1 - rel.table.deletes/rel.table.inserts
+		growth := kept * rel.entries / s.Writes * rel.entryBytes / leafBytes
+		return []estimate.PageGroup{{Pages: pages, Touches: rel.order.runs / s.Writes, ImageBytes: imageBytes, Growth: growth}}
 	}
 
 	groups := fitGroups(rel.touches, s.Transactions, pages, func(touch) float64 { return imageBytes })
