@@ -13,6 +13,11 @@ type Contention struct {
 	// Wait is the nanoseconds of work that it takes to sleep until a lock is free or WAL is
 	// flushed, and to be woken.
 	Wait int64
+	// InsertAtOnce lets a task that has waited to insert WAL do so without queueing for a core, and
+	// adds that work to the next job. A latch passes to its first waiter even if that has no core.
+	// Otherwise all sessions would stop behind it, and advance in step, one record at a time.
+	// PostgreSQL has no such convoy, because only a running process takes a lightweight lock.
+	InsertAtOnce bool
 }
 
 // contended reports whether Contention applies now.
@@ -28,7 +33,7 @@ func (m *incarnation) addContention(debt int64) int64 {
 	return debt + m.group.TakeDebt()
 }
 
-// chargeWait charges a task that is about to resume for the wait that it ends.
+// chargeWait applies Contention to a task that is about to resume, by the wait that it ends.
 func chargeWait(t *coop.Task) {
 	switch t.Event() {
 	case host.WaitDurable, host.WaitCommitQueue, host.WaitTuple, host.WaitTransaction, host.WaitKey:
@@ -36,5 +41,26 @@ func chargeWait(t *coop.Task) {
 		if cpu := &m.p.m.cpu; cpu.contended() {
 			m.group.Charge(cpu.contention.Wait)
 		}
+	case host.WaitWALInsert:
+		if cpu := &t.Group().Driver().(*incarnation).p.m.cpu; cpu.contention.InsertAtOnce && cpu.free == 0 {
+			cpu.inserter = t
+		}
 	}
+}
+
+// deferInsert returns the time for which a task must have a core now, to do so much work.
+// See Contention.InsertAtOnce.
+func (c *cores) deferInsert(t *coop.Task, work int64) int64 {
+	if work == 0 {
+		return 0
+	}
+	if t == c.inserter {
+		c.inserter = nil
+		c.deferred += work
+		return 0
+	}
+
+	work += c.deferred
+	c.deferred = 0
+	return work
 }

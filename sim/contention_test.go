@@ -56,3 +56,45 @@ func TestContentionChargesWaits(t *testing.T) {
 		require.Equal(t, c.want, l.CPUTime("a"), c)
 	}
 }
+
+// Sixteen sessions share two cores, and each holds one latch for a tenth of its work.
+func TestInsertAtOnceEndsConvoys(t *testing.T) {
+	const sessions, records = 16, 200
+	run := func(contention sim.Contention) (waits int) {
+		var end time.Duration
+		cfg := configOf(1, node{"a", "z", func(m host.Machine) {
+			insertion := host.NewLatch(m, host.WaitWALInsert)
+			for session := range sessions {
+				m.Go("session", func() {
+					for record := range records {
+						m.Charge(host.WorkTuple, 50+(31*session+17*record)%80)
+						m.Pay()
+
+						if !insertion.TryLock() {
+							waits++
+							insertion.Lock()
+						}
+						m.Charge(host.WorkTuple, 10)
+						m.Pay()
+						insertion.Unlock()
+					}
+					end = m.Now()
+				})
+			}
+			idle(m)
+		}})
+		cfg.Costs[host.WorkTuple], cfg.Timeshare = 100, true
+		cfg.Machines[0].Cores, cfg.Machines[0].Contention = 2, contention
+
+		l := newLab(t, cfg)
+		l.BootAll()
+		l.must(t, time.Second)
+		require.GreaterOrEqual(t, 2*end, l.CPUTime("a"), "all work takes the time of a core")
+		return waits
+	}
+
+	inConvoy := run(sim.Contention{})
+	atOnce := run(sim.Contention{InsertAtOnce: true})
+	require.Greater(t, inConvoy, sessions*records/2)
+	require.Less(t, atOnce, inConvoy/2)
+}

@@ -25,6 +25,8 @@ type cores struct {
 	holds  uint32
 
 	contention Contention
+	inserter   *coop.Task // has just got the latch for inserting WAL, and no core
+	deferred   int64      // work of such tasks that the next job takes on
 }
 
 // timeFor returns how long these cores need for work that takes debt at normal speed.
@@ -61,7 +63,7 @@ func (j *job) void() bool { return j.task != nil && j.task.Gen() != j.gen }
 // Compute implements coop.Driver: t has parked until its debt is served.
 func (m *incarnation) Compute(t *coop.Task, gen uint32, debt int64) {
 	w, on := m.w, m.p.m
-	debt = on.cpu.timeFor(m.addContention(debt))
+	debt = on.cpu.deferInsert(t, on.cpu.timeFor(m.addContention(debt)))
 	if stall := w.chooser.stalls.pending; stall > 0 {
 		w.chooser.stalls.pending = 0
 		w.delayJob(on, job{task: t, gen: gen, left: max(debt, 1), epoch: on.epoch}, stall)

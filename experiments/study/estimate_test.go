@@ -29,7 +29,7 @@ func TestEstimateOfATerabyte(t *testing.T) {
 
 	require.Len(t, r.Estimate.Checks, 3)
 	for _, c := range r.Estimate.Checks {
-		require.InDelta(t, 0, c.Throughput.Error, 18, c.Size)
+		require.InDelta(t, 0, c.Throughput.Error, 15, c.Size)
 		require.InDelta(t, 0, c.WALBytes.Error, 8, c.Size)
 	}
 	var decoded study.Result
