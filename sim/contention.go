@@ -5,14 +5,17 @@ import (
 	"tornpage/engine/host/coop"
 )
 
-// Contention is the CPU time that processes lose when they take turns on a machine's cores.
-// It is charged only while some task waits for a core. The zero value charges nothing.
+// Contention is the CPU time that processes lose when they take turns on a machine's cores or on a row.
+// Percent and Wait are charged only while some task waits for a core. The zero value charges nothing.
 type Contention struct {
 	// Percent is added to all work, since each process finds the CPU's caches filled by others.
 	Percent int64
 	// Wait is the nanoseconds of work that it takes to sleep until a lock is free or WAL is
 	// flushed, and to be woken.
 	Wait int64
+	// Recheck is the nanoseconds of work that follow each wait for a row lock, even if cores are idle.
+	// The row has changed meanwhile, so the statement must find its newest version and evaluate it again.
+	Recheck int64
 	// InsertAtOnce lets a task that has waited to insert WAL do so without queueing for a core, and
 	// adds that work to the next job. A latch passes to its first waiter even if that has no core.
 	// Otherwise all sessions would stop behind it, and advance in step, one record at a time.
@@ -36,7 +39,11 @@ func (m *incarnation) addContention(debt int64) int64 {
 // chargeWait applies Contention to a task that is about to resume, by the wait that it ends.
 func chargeWait(t *coop.Task) {
 	switch t.Event() {
-	case host.WaitDurable, host.WaitCommitQueue, host.WaitTuple, host.WaitTransaction, host.WaitKey:
+	case host.WaitTuple:
+		m := t.Group().Driver().(*incarnation)
+		m.group.Charge(m.p.m.cpu.contention.Recheck)
+		fallthrough
+	case host.WaitDurable, host.WaitCommitQueue, host.WaitTransaction, host.WaitKey:
 		m := t.Group().Driver().(*incarnation)
 		if cpu := &m.p.m.cpu; cpu.contended() {
 			m.group.Charge(cpu.contention.Wait)

@@ -23,7 +23,7 @@ func TestContentionSlowsWorkWhileOthersQueue(t *testing.T) {
 }
 
 func TestContentionChargesWaits(t *testing.T) {
-	const work, wait = 100 * time.Microsecond, 30 * time.Microsecond
+	const work, wait, recheck = 100 * time.Microsecond, 30 * time.Microsecond, 7 * time.Microsecond
 	for _, c := range []struct {
 		event   host.WaitEvent
 		waiters int
@@ -31,7 +31,8 @@ func TestContentionChargesWaits(t *testing.T) {
 	}{
 		{host.WaitDurable, 2, 2 * work}, // the second is the first to queue
 		{host.WaitDurable, 4, 4*work + 2*wait},
-		{host.WaitTuple, 4, 4*work + 2*wait},
+		{host.WaitTuple, 1, work + recheck},
+		{host.WaitTuple, 4, 4*(work+recheck) + 2*wait},
 		{host.WaitClient, 4, 4 * work},
 	} {
 		cfg := configOf(1, node{"a", "z", func(m host.Machine) {
@@ -48,7 +49,7 @@ func TestContentionChargesWaits(t *testing.T) {
 			idle(m)
 		}})
 		cfg.Costs[host.WorkTuple] = int64(work)
-		cfg.Machines[0].Cores, cfg.Machines[0].Contention = 1, sim.Contention{Wait: int64(wait)}
+		cfg.Machines[0].Cores, cfg.Machines[0].Contention = 1, sim.Contention{Wait: int64(wait), Recheck: int64(recheck)}
 
 		l := newLab(t, cfg)
 		l.BootAll()

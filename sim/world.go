@@ -218,8 +218,8 @@ func (w *World) addMachine(mc Machine) error {
 	if mc.Reserved < 0 || mc.Reserved >= WholeCore {
 		return fmt.Errorf("sim: machine %s has %d thousandths of a core reserved; want 0 to %d", mc.Name, mc.Reserved, WholeCore-1)
 	}
-	if mc.Contention.Percent < 0 || mc.Contention.Wait < 0 {
-		return fmt.Errorf("sim: machine %s has a contention of %+v; neither part may be negative", mc.Name, mc.Contention)
+	if min(mc.Contention.Percent, mc.Contention.Wait, mc.Contention.Recheck) < 0 {
+		return fmt.Errorf("sim: machine %s has a contention of %+v; no part may be negative", mc.Name, mc.Contention)
 	}
 	m.cpu.free, m.cpu.speed, m.cpu.lacks = m.cpu.total, mc.Speed, mc.Reserved
 	m.cpu.contention = mc.Contention

@@ -19,6 +19,7 @@
 //	WorkStatement                its rows with synchronous_commit=off            FitStatement
 //	parsing and planning         postgres-cpu.csv, simple less prepared          FitPlan
 //	contention for cores         postgres-cpu-waits.csv, update and own-branch   fitContention
+//	recheck of a locked row      the same file, one-row                          fitContention
 //
 // # Rules
 //

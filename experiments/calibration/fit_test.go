@@ -49,9 +49,10 @@ func TestConstants(t *testing.T) {
 
 	requireFit(t, costs.Plan, 1000*FitPlan(), 500, "parsing and planning")
 
-	percent, wait := fitContention()
+	percent, wait, recheck := fitContention()
 	requireFit(t, costs.ContentionPercent, percent, 0.5, "contention, percent")
 	requireFit(t, costs.ContentionWait, wait, 500, "contention, a wait")
+	requireFit(t, costs.Recheck, recheck, 500, "the recheck of a row")
 
 	require.Equal(t, int64(costs.Statement+3*costs.StatementProcess), Costs(3)[host.WorkStatement])
 	require.NoError(t, Disk().Check())

@@ -28,6 +28,7 @@ const (
 
 	ContentionPercent = 21     // more time for all work while processes queue for the cores
 	ContentionWait    = 35_600 // a sleep for a lock or a WAL flush meanwhile, before that increase
+	Recheck           = 27_900 // a row evaluated again after a wait for its lock
 
 	command = 39_000 // a random write into the device's cache: taken to be about a read
 	Near    = 5_000  // a read or write where the last one ended: the system reads ahead, the device caches

@@ -41,7 +41,7 @@ func (h *Hardware) readStatementCost(v *Values) {
 
 	// An explicit time is that of a server under load, and so includes contention.
 	if isCalibrated := h.Costs != (sim.Costs{}); isCalibrated && prepared == 0 {
-		h.contention = sim.Contention{Percent: costs.ContentionPercent, Wait: costs.ContentionWait, InsertAtOnce: true}
+		h.contention = sim.Contention{Percent: costs.ContentionPercent, Wait: costs.ContentionWait, Recheck: costs.Recheck, InsertAtOnce: true}
 	}
 
 	h.Costs = cmp.Or(h.Costs, sim.DefaultCosts())

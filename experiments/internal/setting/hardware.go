@@ -69,6 +69,7 @@ func ReadHardware(v *Values) (h Hardware) {
 		h.Costs = cmp.Or(h.Costs, sim.DefaultCosts())
 		cpu.scaleTimes(h.Costs[:])
 		h.contention.Wait = h.contention.Wait * int64(cpu) / 100
+		h.contention.Recheck = h.contention.Recheck * int64(cpu) / 100
 	}
 	h.readRoles(v)
 	return h

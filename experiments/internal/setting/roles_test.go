@@ -86,7 +86,7 @@ func TestContentionIsCalibratedOrAbsent(t *testing.T) {
 	contention := func(config string) sim.Contention { return Contention(ReadHardware(measuredValues(t, "", config))) }
 	calibrated := contention("cores=2")
 	assert.Positive(t, calibrated.Percent)
-	assert.Equal(t, sim.Contention{Percent: calibrated.Percent, Wait: 2 * calibrated.Wait, InsertAtOnce: true}, contention("cost.cpu=200"))
+	assert.Equal(t, sim.Contention{Percent: calibrated.Percent, Wait: 2 * calibrated.Wait, Recheck: 2 * calibrated.Recheck, InsertAtOnce: true}, contention("cost.cpu=200"))
 	assert.Zero(t, contention("cpu.statement=40us"))
 	assert.Zero(t, contention("costs=nominal"))
 
