@@ -20,8 +20,6 @@ type pageCache struct {
 	cgroup    string // directory
 	limitFile string // in it
 	device    string // directory of the device's writeback settings
-
-	pinned [][]byte // mappings of the files that stay in memory
 }
 
 // newPageCache creates the cgroup for the file system that holds dir. It limits nothing yet.
@@ -77,16 +75,25 @@ func (c *pageCache) limit(pids []string) error {
 	return err
 }
 
-// pin keeps a clean file in memory, outside the limit, even if a virtual machine trims its page cache.
-func (c *pageCache) pin(name string) error {
+// pinFiles keeps the clean files that match a pattern in memory, outside the limit of any pageCache,
+// even if a virtual machine trims its page cache.
+func pinFiles(pattern string, undo *cleanup) error {
+	names, err := filepath.Glob(pattern)
+	for _, name := range names {
+		err = errors.Join(err, pinFile(name, undo))
+	}
+	return err
+}
+
+func pinFile(name string, undo *cleanup) error {
 	if err := evictFile(name); err != nil {
 		return err
 	}
 	mapped, err := mapFile(name)
-	if err != nil {
+	if mapped == nil {
 		return err
 	}
-	c.pinned = append(c.pinned, mapped)
+	undo.push(func() error { return unix.Munmap(mapped) })
 
 	// Read-ahead would make large folios, all of which count as dirty after a write of a few bytes.
 	const window = 128 << 10
@@ -97,12 +104,8 @@ func (c *pageCache) pin(name string) error {
 }
 
 // remove also resets the loop device, which keeps its settings after it is detached.
-func (c *pageCache) remove() (err error) {
-	for _, mapped := range c.pinned {
-		err = errors.Join(err, unix.Munmap(mapped))
-	}
+func (c *pageCache) remove() error {
 	return errors.Join(
-		err,
 		writeValue(c.device, "strict_limit", 0),
 		writeValue(c.device, "min_ratio", 0),
 		writeValue(c.device, "max_ratio", 100),

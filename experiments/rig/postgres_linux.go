@@ -41,8 +41,21 @@ func (p *postgres) start(ctx context.Context) error {
 		func() error { return p.loadTables(ctx) },
 		func() error { return p.startStandby(ctx) },
 		func() error { return p.recycleSegments(ctx) },
+		p.pinTables,
 	)
 }
+
+// pinTables keeps the primary's tables in the page cache, as studies assume. After a virtual machine has
+// trimmed it, the checkpointer's writes wait for reads. They then fill the disk's queue less, and delay commits less.
+func (p *postgres) pinTables() error {
+	if p.Crash {
+		return nil // its recovery must start from an empty cache
+	}
+	return pinFiles(filepath.Join(p.data, "base", "*", userRelations), p.undo)
+}
+
+// userRelations matches the files of the workload's tables and indexes, whose numbers begin at 16384.
+const userRelations = "1[6-9][0-9][0-9][0-9]*"
 
 func (p *postgres) findOwner() error {
 	owner, err := user.Lookup("postgres")
@@ -157,7 +170,6 @@ func (p *postgres) loadTables(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	// A virtual machine may trim its page cache. With every page in the buffer pool, that causes few reads.
 	return p.execute(ctx, "vacuum analyze", "create extension pg_prewarm",
 		"select sum(pg_prewarm(oid)) from pg_class where relkind in ('r', 'i')", "checkpoint")
 }

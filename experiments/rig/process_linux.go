@@ -12,21 +12,29 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"sync"
 	"syscall"
 	"time"
 )
 
 // cleanup is a stack of steps that undo the setup.
-type cleanup []func() error
+type cleanup struct {
+	mu    sync.Mutex // cases that are measured at once may push
+	steps []func() error
+}
 
-func (c *cleanup) push(step func() error) { *c = append(*c, step) }
+func (c *cleanup) push(step func() error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.steps = append(c.steps, step)
+}
 
 // unwind runs every step, the last one first, even if some fail.
 func (c *cleanup) unwind() (err error) {
-	for _, step := range slices.Backward(*c) {
+	for _, step := range slices.Backward(c.steps) {
 		err = errors.Join(err, step())
 	}
-	*c = nil
+	c.steps = nil
 	return err
 }
 

@@ -91,11 +91,8 @@ func (p *postgres) limitStandbyCache(ctx context.Context) error {
 	postmaster, _, _ := strings.Cut(string(pidFile), "\n")
 
 	// The receiver's writes end within blocks, each of which it would otherwise have to read first.
-	segments, _ := filepath.Glob(filepath.Join(s.data, "pg_wal", "0*"))
-	for _, name := range segments {
-		if err := s.cache.pin(name); err != nil {
-			return err
-		}
+	if err := pinFiles(filepath.Join(s.data, "pg_wal", "0*"), p.undo); err != nil {
+		return err
 	}
 
 	for _, name := range s.tableFiles() {
@@ -110,9 +107,9 @@ func (p *postgres) limitStandbyCache(ctx context.Context) error {
 	return err
 }
 
-// tableFiles returns the files of the standby's own tables and indexes, whose numbers begin at 16384.
+// tableFiles returns the files of the standby's own tables and indexes.
 func (s *replayingStandby) tableFiles() []string {
-	files, _ := filepath.Glob(filepath.Join(s.data, "base", "*", "1[6-9][0-9][0-9][0-9]*"))
+	files, _ := filepath.Glob(filepath.Join(s.data, "base", "*", userRelations))
 	return files
 }
 
