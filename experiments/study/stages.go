@@ -87,7 +87,7 @@ func (s Study) run(ctx context.Context, opt Options, choices plan.Choices) (*Res
 // with the sum of their Runs, and then sets job.Planned to nil.
 func (s Study) RunJob(ctx context.Context, job compare.Job) (*Result, error) {
 	s.FirstSeed = job.Seed
-	s.SkipAlternatives = true // an experiment reports no ranges
+	s.SkipBaseline = s.SkipBaseline || s.Server == nil // an experiment reports no ranges
 	if c := job.Costs; c != nil {
 		if s.Seeds = 1; c.Group != "" {
 			s.Settings = slices.Concat(s.Settings, Settings(fmt.Sprintf("cost.%s=%d", c.Group, c.Percent)))
