@@ -12,7 +12,7 @@ import (
 // and the reports know actions only through their descriptors.
 //
 // A descriptor stands next to its type, and is listed in descriptors (kind.go).
-// docs/contributing.md shows how to add one.
+// README.md shows how to add one.
 type descriptor[A Action] struct {
 	// kinds are the kinds of fault that this type defines. Cures and operator actions define none.
 	kinds []kindDescriptor
