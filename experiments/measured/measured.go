@@ -45,6 +45,7 @@ const (
 	RealDiskBlind  = "postgres-real-disk-blind.csv" // on another machine, and predicted first
 	CPUBound       = "postgres-cpu-bound.csv"       // likewise, with more rounds
 	Paced          = "postgres-paced.csv"
+	RigFlush       = "rig-flush.csv"
 	CacheSpeed     = "pgpool-cache.csv"
 	CacheBehaviour = "pgpool-cache-behaviour.csv"
 	ServerName     = "PostgreSQL 15.18"

@@ -32,6 +32,7 @@ func TestFiles(t *testing.T) {
 		measured.CPUBound:       {6, []string{"txn_per_s", "p99_ms", "wal_bytes_per_txn"}},
 		measured.RealDisk:       {4, []string{"txn_per_s", "p99_ms", "wal_bytes_per_txn"}},
 		measured.Paced:          {45, []string{"seconds", "txns", "wal_bytes", "fpi_bytes", "hint_records", "hint_bytes", "analyzes"}},
+		measured.RigFlush:       {9, []string{"sync_ms", "iops", "write_and_flush_ms"}},
 		measured.CacheSpeed:     {178, []string{"tps"}},
 		measured.CacheBehaviour: {159, nil},
 		measured.GroupCommit:    {28, []string{"clients", "commits_per_sync"}},

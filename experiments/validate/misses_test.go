@@ -35,13 +35,11 @@ var knownMisses = map[string][]knownMiss{
 		{"every redo time within 25 % of PostgreSQL's, with one calibration", 2, "redo, s", []float64{0.429}},
 	},
 	"rig": {
-		{"throughput, txn/s within 15%", 2, "throughput, txn/s", []float64{0.196, 0.152}},
-		{"p99 latency, ms within 40%", 1, "p99 latency, ms", []float64{0.925}},
-		{"MariaDB's throughput ratio within 25%", 1, "MariaDB's throughput ratio", []float64{0.646}},
+		{"MariaDB's throughput ratio within 25%", 1, "MariaDB's throughput ratio", []float64{0.640}},
 	},
 	"real-disk": {
-		{"throughput, txn/s within 15%", 2, "throughput, txn/s", []float64{0.346, 0.291}},
-		{"p99 latency, ms within 40%", 2, "p99 latency, ms", []float64{0.582, 0.551}},
+		{"throughput, txn/s within 15%", 2, "throughput, txn/s", []float64{0.308, 0.256}},
+		{"p99 latency, ms within 40%", 2, "p99 latency, ms", []float64{0.567, 0.533}},
 	},
 }
 

@@ -8,18 +8,32 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/exp/stats"
+
 	"tornpage/engine/page"
 	"tornpage/experiments"
 	"tornpage/experiments/internal/fidelity/rig/rigcase"
+	"tornpage/experiments/measured"
 	"tornpage/experiments/study"
 	"tornpage/faults"
 )
 
 // machine describes what all cases have in common. Each run begins right after a checkpoint,
-// and the measured machine had vm.dirty_expire_centisecs=60000.
-const machine = "cores=2 client.machine=writer checksums=off disk.profile=fast disk.writeback=10m warmup=0s"
+// the measured machine had vm.dirty_expire_centisecs=60000, and a loop device queues 128 requests.
+const machine = "cores=2 client.machine=writer checksums=off disk.profile=fast disk.queue=128 disk.writeback=10m warmup=0s"
 
 const walSegment = 16 << 20
+
+// flushDelayMS returns how much longer a write and its flush take than the emulated disk is set to take.
+// The loop device, FUSE and the emulator's timers add that time.
+func flushDelayMS() float64 {
+	var delays []float64
+	for _, r := range measured.Read(measured.RigFlush) {
+		emulated := r.Float("sync_ms") + 1000/r.Float("iops")
+		delays = append(delays, r.Float("write_and_flush_ms")-emulated)
+	}
+	return stats.Median(delays)
+}
 
 func (s *setup) design() string {
 	switch {
@@ -55,7 +69,7 @@ func (s *setup) study() (study.Study, error) {
 		limited = "disk.standby"
 		text += fmt.Sprintf(" standby.sync=off disk.standby.cache=%d disk.standby.read=%.0fus", s.CacheMB<<20/page.Size, s.ReadMS*1000)
 	}
-	text += fmt.Sprintf(" %[1]s.sync=%.0[2]fus %[1]s.mbps=%.3[3]f %[1]s.iops=%[4]d", limited, s.SyncMS*1000, mbps, s.IOPS)
+	text += fmt.Sprintf(" %[1]s.sync=%.0[2]fus %[1]s.mbps=%.3[3]f %[1]s.iops=%[4]d", limited, (s.SyncMS+flushDelayMS())*1000, mbps, s.IOPS)
 	if s.FileSystem == rigcase.Btrfs {
 		text += " protection=copy-on-write cow.fs=btrfs"
 	}
