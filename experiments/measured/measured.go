@@ -44,6 +44,7 @@ const (
 	RealDisk       = "postgres-real-disk.csv"
 	RealDiskBlind  = "postgres-real-disk-blind.csv" // on another machine, and predicted first
 	CPUBound       = "postgres-cpu-bound.csv"       // likewise, with more rounds
+	CPUBound12     = "postgres-cpu-bound-scale12.csv"
 	Paced          = "postgres-paced.csv"
 	RigFlush       = "rig-flush.csv"
 	CacheSpeed     = "pgpool-cache.csv"

@@ -29,6 +29,7 @@ func TestFiles(t *testing.T) {
 		measured.WALInsertCPU:   {10, []string{"user_us_per_record"}},
 		measured.WALWriteCPU:    {55, []string{"write_cpu_us", "sync_cpu_us"}},
 		measured.RealDiskBlind:  {2, []string{"txn_per_s", "p99_ms"}},
+		measured.CPUBound12:     {6, []string{"txn_per_s", "p99_ms", "wal_bytes_per_txn"}},
 		measured.CPUBound:       {6, []string{"txn_per_s", "p99_ms", "wal_bytes_per_txn"}},
 		measured.RealDisk:       {4, []string{"txn_per_s", "p99_ms", "wal_bytes_per_txn"}},
 		measured.Paced:          {45, []string{"seconds", "txns", "wal_bytes", "fpi_bytes", "hint_records", "hint_bytes", "analyzes"}},

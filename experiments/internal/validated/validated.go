@@ -26,8 +26,10 @@ type Comparison struct {
 	Compression    string `json:"compression"` // a value of wal.compression
 	Clients        int    `json:"clients"`
 	EmulatedDisk   bool   `json:"emulated_disk"`
-	Bottleneck     string `json:"bottleneck"`      // as the matching study names it
-	Blind          bool   `json:"blind,omitempty"` // it was predicted before it was measured
+	Bottleneck     string `json:"bottleneck"` // as the matching study names it
+	// Blind is set if the errors are those of a prediction that was made before the measurement.
+	// A case stops being blind when the model is changed with its result in view.
+	Blind bool `json:"blind,omitempty"`
 	// Scale is the factor by which the study divided data, caches and checkpoint distance.
 	// It is 0 for a study with a duration. A server that is compared with a scaled study
 	// ran at a fixed rate, so only WALError applies.

@@ -30,16 +30,23 @@ type machine struct {
 	file     string // of package measured
 	settings string
 	duration time.Duration
-	blind    bool // its cases were predicted before they were measured
+	blind    bool // as in validated.Comparison
 }
 
-// xeon describes the machine of both blind tests.
-const xeon = "cpu.compute.speed=0.78 disk.sync=93us disk.mbps=469 disk.data.iops=35691 disk.sync-tail=1.68 "
+// Two virtual machines, as they were described before pgbench ran on them.
+const (
+	slowXeon = "cpu.compute.speed=0.78 disk.sync=93us disk.mbps=469 disk.data.iops=35691 disk.sync-tail=1.68 "
+	fastXeon = "disk.sync=72us disk.mbps=572 disk.data.iops=43060 disk.sync-tail=1.58 "
+)
 
 var (
 	reference = machine{measured.RealDisk, "keys=1000000 disk.wal.sync=118us disk.wal.mbps=560", 30 * time.Second, false}
-	blindTest = machine{measured.RealDiskBlind, xeon + "keys=2000000", 15 * time.Second, true}
-	cpuBound  = machine{measured.CPUBound, xeon + "keys=1500000", 10 * time.Second, true}
+	machines  = []machine{
+		reference,
+		{measured.RealDiskBlind, slowXeon + "keys=2000000", 15 * time.Second, false},
+		{measured.CPUBound, slowXeon + "keys=1500000", 10 * time.Second, false},
+		{measured.CPUBound12, fastXeon + "keys=1200000", 10 * time.Second, true},
+	}
 )
 
 // Study returns the comparison.
@@ -109,7 +116,7 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 
 // Comparisons simulates the cases, those of the blind tests included, and returns their errors.
 func Comparisons(ctx context.Context, job compare.Job) (list []validated.Comparison, err error) {
-	for _, m := range []machine{reference, blindTest, cpuBound} {
+	for _, m := range machines {
 		rows, arms, err := m.simulate(ctx, job)
 		if err != nil {
 			return nil, err

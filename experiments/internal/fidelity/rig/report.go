@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"tornpage/experiments/compare"
@@ -212,7 +211,6 @@ func cell(format string, measured samples, simulated float64, counts bool) strin
 func Comparisons(ctx context.Context, job compare.Job) (list []validated.Comparison, err error) {
 	var all setups
 	err = all.addResults("recorded results", measured.RigResults)
-	seen := slices.Clone(all)
 	err = errors.Join(err, all.addResults("blind results", measured.RigBlindResults))
 	if err == nil {
 		all, err = all.simulate(ctx, job)
@@ -224,7 +222,6 @@ func Comparisons(ctx context.Context, job compare.Job) (list []validated.Compari
 		if s.Server == rigcase.Postgres && s.throughput.agree(throughputSpread) {
 			c := s.describe()
 			c.FullPageWrites, c.Compression = !isOff(s.Value("full_page_writes")), s.Value("wal_compression")
-			c.Blind = !slices.Contains(seen, s)
 			c.ThroughputError = validated.Error(s.throughput.mean(), s.simulated(study.Throughput))
 			c.P99Error = validated.Error(s.p99.mean(), s.simulated(study.TxnP99))
 			list = append(list, c)
