@@ -32,7 +32,11 @@ func (r *Result) imageBounds() []*batch {
 
 	bounds := []*batch{r.atBound(figures.FewestImages, input), r.atBound(figures.MostImages, input)}
 	if r.plan.ChoseAge && !r.study.SkipBaseline {
-		bounds = append(bounds, r.atBound(figures.OldestTables, alternatives.AgeInput))
+		// Age alone does not reach the limit. In a cycle, an index logs only about one image
+		// for each distinct key, and a survey cannot tell a thousand keys from a million.
+		for _, input := range []string{alternatives.AgeInput, "whether their index keys repeat"} {
+			bounds = append(bounds, r.atBound(figures.OldestTables, input))
+		}
 	}
 	return bounds
 }

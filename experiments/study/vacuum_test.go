@@ -112,7 +112,7 @@ func TestEmptyIndexWithRandomKeysMakesTheAgeARange(t *testing.T) {
 
 	r := insert(":key")
 	require.Contains(t, r.DescribeServer(), "tables that still grow")
-	require.Contains(t, r.Summary[0], "depending on the age of the tables")
+	require.Contains(t, r.Summary[0], "depending on the age of the tables (set --warmup) and whether their index keys repeat")
 
 	// With 700 leaves, nearly each of the 100 inserts in a cycle logs an image.
 	const load = "INSERT INTO events SELECT random() * 4e15 FROM generate_series(1, 200000);"
