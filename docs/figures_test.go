@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -196,7 +197,8 @@ func errorRange(o output, quantity string) (string, error) {
 		return "", fmt.Errorf("%s has no points of %q", o.JSON["name"], quantity)
 	}
 
-	ends := []string{fmt.Sprintf("%+.0f%%", slices.Min(percents)), fmt.Sprintf("%+.0f%%", slices.Max(percents))}
+	signed := func(percent float64) string { return fmt.Sprintf("%+d%%", int(math.Round(percent))) } // an int has no -0
+	ends := []string{signed(slices.Min(percents)), signed(slices.Max(percents))}
 	return strings.Join(slices.Compact(ends), " to "), nil
 }
 
