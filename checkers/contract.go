@@ -130,7 +130,9 @@ func (h *History) timeline(n int) *History {
 		isLost, inDoubt := false, n < len(lost) && op.Return >= lost[n].Event
 		for _, r := range lost[:n] {
 			if op.Token >= r.From && op.Call <= r.Event {
-				isLost = isLost || op.Return < r.Event
+				// A deposed writer can lose a commit after its successor has made others, which survive.
+				survives := op.changesKeys() && op.Token >= r.Until
+				isLost = isLost || op.Return < r.Event && !survives
 				inDoubt = inDoubt || op.Return >= r.Event
 			}
 		}

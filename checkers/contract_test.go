@@ -22,6 +22,12 @@ boot db/2 51 end 0/10
 	allowsLoss = "lost 0/11 until 0/21 event 50\n"
 	readsFirst = "op 9 c9 db/2 get k0=1 committed @0/10 60..61\n"
 
+	// Another writer has committed before the first one, which is still running, loses a commit at event 50.
+	deposed = firstCommit + `boot db2/1 20 end 0/10
+op 2 c2 db2/1 put k0=3 committed @1/10 30..31
+op 3 c1 db/1 put k0=2 committed @0/20 40..52
+`
+
 	lagging = firstCommit + `boot r/1 1 end 0/0 follower
 durable 3 0/10
 durable 6 0/20
@@ -59,6 +65,10 @@ func TestContracts(t *testing.T) {
 			allowsLoss + crashed + "op 3 c2 db/2 put k0=3 committed @0/20 55..56\n" + readsFirst, "linear"},
 		"a write through a proxy spans the recovery": {
 			allowsLoss + crashed + "op 3 c2 proxy/0 put k0=3 committed @0/18 40..56\nop 4 c2 db/2 get k0=3 committed @0/18 60..61\n", ""},
+		"a successor's commit survives a late loss": {
+			allowsLoss + deposed + "op 4 c2 db2/1 get k0=3 committed @1/10 60..61\n", ""},
+		"a late loss does not excuse the successor": {
+			allowsLoss + deposed + "op 4 c2 db2/1 get k0=1 committed @1/10 60..61\n", "linear views"},
 
 		"a replica may lag":           {lagging + writerReadsOld, ""},
 		"another client's write":      {"contract read-your-writes\n" + lagging + otherReadsOld, ""},

@@ -59,7 +59,8 @@ func (o *Observer) Opened(w Writer) {
 // noteWriter marks the losses since the last writer opened as those of a failover, if the new one is another process.
 func (o *Observer) noteWriter(process string) {
 	for i := o.oldRollbacks; i < len(o.rec.Rollbacks); i++ {
-		o.rec.Rollbacks[i].Failover = process != o.lastWriter
+		r := &o.rec.Rollbacks[i]
+		r.Failover = r.Failover || process != o.lastWriter
 	}
 	o.lastWriter, o.oldRollbacks = process, len(o.rec.Rollbacks)
 }
@@ -143,6 +144,7 @@ func (o *Observer) recordLoss(log *asyncLog) {
 	// A commit that was reported durable is never excused, wherever the log ends.
 	from := max(log.survived, log.durable) + 1
 	r := checkers.Rollback{From: from, Until: from, Commits: len(lost), Event: o.rec.Stamp()}
+	r.Failover = log.final // the writer still commits although another one has opened
 	if last := len(lost) - 1; last >= 0 {
 		r.Until, r.Span = lost[last].lsn+1, lost[last].at-lost[0].at
 	}
