@@ -1,6 +1,9 @@
 package narrative
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // Kind says what a Statement is about.
 type Kind string
@@ -16,6 +19,37 @@ const (
 	StaleReads    Kind = "stale-reads"
 	SlowestCommit Kind = "slowest-commit"
 )
+
+// Figure is the main figure of a Kind, by which the runs of many seeds are compared. A larger value is worse.
+type Figure struct {
+	Kind    Kind
+	Label   string
+	Numbers []string // names in Statement.Numbers, which are added up
+}
+
+// Figures has a row for every Kind, in the same order.
+var Figures = []Figure{
+	{Stall, "longest commit stall", []string{"longest_ns"}},
+	{Failover, "failovers", []string{"failovers"}},
+	{TornPages, "torn pages", []string{"torn"}},
+	{LogGap, "WAL gaps and resends", []string{"filled", "not_fetched", "resent"}},
+	{LostCommits, "lost commits", []string{"before_final_power_cut", "by_final_power_cut", "beyond_recovered_wal"}},
+	{UnknownWrites, "writes with an unknown outcome", []string{"unknown"}},
+	{StaleReads, "stale replica reads", []string{"stale"}},
+	{SlowestCommit, "slowest commit", []string{"slowest_ns"}},
+}
+
+// IsDuration reports whether the figure is a time in nanoseconds, and not a count.
+func (f Figure) IsDuration() bool { return strings.HasSuffix(f.Numbers[0], "_ns") }
+
+// Value returns the figure of one run. It reports false if the run has no statement of the figure's kind.
+func (f Figure) Value(all Statements) (sum int64, happened bool) {
+	s, happened := all.Find(f.Kind)
+	for _, name := range f.Numbers {
+		sum += s.Numbers[name]
+	}
+	return sum, happened
+}
 
 // Statement is one line about what happened in a run.
 type Statement struct {
