@@ -49,6 +49,25 @@ func words(s *story.Story) string {
 	return eventNumbers.ReplaceAllString(b.String(), "event #")
 }
 
+// uptime is what a story draws of its processes, without the times and event numbers.
+func uptime(s *story.Story) string {
+	var b strings.Builder
+	for _, bar := range s.Bars {
+		if bar.Kind == "down" || bar.Kind == "recovery" {
+			fmt.Fprintf(&b, "\ndiagram: %s %s", bar.Lane, bar.Text)
+		}
+	}
+	for _, change := range s.Changes {
+		if change.Group == "process" && change.Name == "db" && !strings.HasPrefix(change.Value, "boot") {
+			fmt.Fprintf(&b, "\nstate: db %s", change.Value)
+		}
+	}
+	for _, server := range s.Overview.Servers {
+		fmt.Fprintf(&b, "\noverview: %s has %d spans", server.Name, len(server.Boots))
+	}
+	return b.String() + "\n"
+}
+
 // TestWords: the words are chosen for readers, and so kept for reviewers.
 func TestWords(t *testing.T) {
 	compared := testtier.Pick(plans[:2], plans)
@@ -63,11 +82,11 @@ func TestWords(t *testing.T) {
 			require.GreaterOrEqual(t, len(s.Told), 4)
 			file := "testdata/" + one.name + ".txt"
 			if *rewrite {
-				require.NoError(t, os.WriteFile(file, []byte(words(s)), 0o644))
+				require.NoError(t, os.WriteFile(file, []byte(words(s)+uptime(s)), 0o644))
 			}
 			want, err := os.ReadFile(file)
 			require.NoError(t, err)
-			require.Equal(t, string(want), words(s), "go test ./experiments/story -run Words -rewrite writes it anew")
+			require.Equal(t, string(want), words(s)+uptime(s), "go test ./experiments/story -run Words -rewrite writes it anew")
 		})
 	}
 }
