@@ -34,7 +34,6 @@ type checkedRun struct {
 func (x *Run) Check() {
 	c := &checkedRun{Run: x, ioErrorsAtExit: map[string]uint64{}}
 	c.check = run.NewChecked(x.Run, c)
-	x.System.Narrative = x.narrativeSystem()
 	c.check.Allowance, c.check.Patience = c, x.Spec.Patience()
 	c.check.Slowdown = max(1, x.Topology.Slowdown) * c.slowdown()
 }

@@ -2,10 +2,8 @@ package dbrun
 
 import (
 	"slices"
-	"time"
 
 	"tornpage/checkers"
-	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/scenario"
 )
@@ -72,10 +70,9 @@ func (j judge) durability(faultEvent int64) checkers.Verdict {
 		return v
 	}
 
-	atRisk, unit := 0, "operation"
+	atRisk, unit := 0, "write"
 	for _, op := range j.History.Surviving().Ops {
-		wrote := op.Writes() && (op.Kind != checkers.CAS || op.OK)
-		if op.Outcome == checkers.Committed && op.Return < faultEvent && (wrote || !keyed) {
+		if j.Record().IsCommit(&op) && op.Return < faultEvent {
 			atRisk++
 		}
 	}
@@ -125,43 +122,17 @@ func countViews(h *checkers.History) (all, repeated int) {
 
 // lastFailover returns the last event at which one server took over from another, or 0.
 func (j judge) lastFailover() (event int64) {
-	if j.History.Contract.Epochs { // several servers write at all times
-		for _, s := range j.Statements() {
-			if s.Kind == narrative.Failover {
-				event = j.lastReturnBefore(s.To)
-			}
-		}
-		return event
-	}
-
-	writer := ""
-	for _, boot := range j.History.Boots {
-		if boot.Follower {
-			continue
-		}
-		if writer != "" && boot.Host != writer {
-			event = boot.OpenedAt
-		}
-		writer = boot.Host
+	for _, failover := range j.Record().Failovers() {
+		event = max(event, failover.Event)
 	}
 	return event
 }
 
-// lastReturnBefore returns the event just after the last operation that ended before a time.
-func (j judge) lastReturnBefore(t time.Duration) (event int64) {
-	for _, op := range j.History.Ops {
-		if op.Outcome == checkers.Committed && op.End < t {
-			event = max(event, op.Return)
-		}
-	}
-	return event + 1
-}
-
 // lastDiskLoss returns the last event at which a disk was replaced by an empty one, or 0.
 func (j judge) lastDiskLoss() (event int64) {
-	for i, effect := range j.Effects {
-		if losesDisk(j.Plan.Steps[i]) && effect.Hits > 0 {
-			event = max(event, int64(effect.Event))
+	for _, s := range j.Record().Steps {
+		if s.Hits > 0 && losesDisk(j.Plan.Steps[s.Number-1]) {
+			event = max(event, s.Event)
 		}
 	}
 	return event

@@ -11,7 +11,7 @@ import (
 	"tornpage/experiments/scenario"
 )
 
-// narrativeSystem collects what the design and the workload add to the statements of a checked run.
+// narrativeSystem collects what the design and the workload add to the record and the statements of a run.
 func (x *Run) narrativeSystem() narrative.System {
 	s := narrative.System{Marks: x.Spec.Design.Marks, Roles: rolesOf(x.Topology.Dependencies), LossesAreKnown: true, Timeout: x.Settings.Timeout}
 	if !x.Spec.OwnEngine() {

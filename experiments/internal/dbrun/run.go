@@ -174,7 +174,7 @@ func (x *Run) Build() (err error) {
 		OnFork:     func() { x.Env.Forked = x.Forked },
 		Err:        func() error { return x.Env.Refusal },
 		Leader:     scenario.WriterName, Instances: x.Topology.Instances, Switchover: x.Topology.Switchover,
-		WorkloadEnded: x.Topology.WorkloadEnded,
+		WorkloadEnded: x.Topology.WorkloadEnded, Narrative: x.narrativeSystem(),
 	}
 	return nil
 }

@@ -8,53 +8,60 @@ import (
 	"tornpage/checkers"
 )
 
-// failover states the changes of the writer before the final power cut.
+// Handover is a failover: one server has taken over from another.
+type Handover struct {
+	From string
+	To   string // "" in a system without a single writer
+	// Event is when To opened, or when the other servers acknowledged their first write.
+	Event int64
+
+	oldOpenedAt int64 // when From had opened as the writer
+	outage      span  // without a single writer: from the crash of From to Event
+}
+
+// Failovers returns the changes of the writer, in order. Without a single writer, a failover is the outage of a
+// server with peers in its role, during which a write began and was acknowledged.
+func (r *Record) Failovers() (all []Handover) {
+	if r.FirstWriter != "" {
+		writers := r.writerBoots()
+		for i, next := range writers[1:] {
+			if old := writers[i]; old.Host != next.Host {
+				all = append(all, Handover{From: old.Host, To: next.Host, Event: next.OpenedAt, oldOpenedAt: old.OpenedAt})
+			}
+		}
+		return all
+	}
+
+	commits := r.Commits()
+	for _, o := range r.outages() {
+		hasPeers := func(role Role) bool { return len(role.Servers) > 1 && slices.Contains(role.Servers, o.Process) }
+		during := func(op *checkers.Op) bool { return o.from < op.Start && op.End < o.to && !r.AfterFinalCrash(op.Return) }
+
+		if first := slices.IndexFunc(commits, during); first >= 0 && slices.ContainsFunc(r.Roles, hasPeers) {
+			all = append(all, Handover{From: o.Process, Event: commits[first].Return, outage: span{o.from, commits[first].End}})
+		}
+	}
+	return all
+}
+
+// failover states the failovers before the final power cut.
 func (t *teller) failover() (Statement, bool) {
-	if t.FirstWriter == "" {
-		return t.takeover()
-	}
-
-	writers := slices.DeleteFunc(t.writerBoots(), func(b checkers.Boot) bool { return t.afterFinalCut(b.OpenedAt) })
+	subject := "The writer failed over "
 	var changes []string
 	var handovers []span
-	for i := 1; i < len(writers); i++ {
-		if old, next := writers[i-1], writers[i]; old.Host != next.Host {
-			opened := t.Log.timeOf(next.OpenedAt)
-			changes = append(changes, fmt.Sprintf("from %s to %s at %s", old.Host, next.Host, formatTime(opened)))
-			handovers = append(handovers, span{t.Log.timeOf(max(old.OpenedAt, t.lastCommitBefore(next.OpenedAt))), opened})
+	for _, h := range t.Failovers() {
+		switch {
+		case t.AfterFinalCrash(h.Event):
+		case h.To == "":
+			subject = "The other servers took over "
+			changes = append(changes, fmt.Sprintf("from %s between %s and %s", h.From, formatTime(h.outage.from), formatTime(h.outage.to)))
+			handovers = append(handovers, h.outage)
+		default:
+			opened := t.Log.TimeOf(h.Event)
+			changes = append(changes, fmt.Sprintf("from %s to %s at %s", h.From, h.To, formatTime(opened)))
+			handovers = append(handovers, span{t.Log.TimeOf(max(h.oldOpenedAt, t.lastCommitBefore(h.Event))), opened})
 		}
 	}
-	return t.describeFailovers("The writer failed over ", changes, handovers)
-}
-
-// writerBoots returns the boots that opened as the writer, in order. An entry for FirstWriter
-// precedes them, because that server has the role even if it fails before it opens.
-func (t *teller) writerBoots() []checkers.Boot {
-	boots := append([]checkers.Boot{{Host: t.FirstWriter}}, t.History.Boots...)
-	boots = slices.DeleteFunc(boots, func(b checkers.Boot) bool { return b.Follower })
-	slices.SortStableFunc(boots, func(a, b checkers.Boot) int { return cmp.Compare(a.OpenedAt, b.OpenedAt) })
-	return boots
-}
-
-// takeover is the failover of a system without a single writer: a server with peers in its role
-// stopped, and a write that began afterwards was acknowledged while it was still down.
-func (t *teller) takeover() (Statement, bool) {
-	var changes []string
-	var handovers []span
-	for _, outage := range t.Log.outages {
-		hasPeers := func(role Role) bool { return len(role.Servers) > 1 && slices.Contains(role.Servers, outage.process) }
-		during := func(op *checkers.Op) bool { return outage.from < op.Start && op.End < min(outage.to, t.cutAt) }
-
-		if first := slices.IndexFunc(t.commits, during); first >= 0 && slices.ContainsFunc(t.Roles, hasPeers) {
-			resumed := t.commits[first].End
-			changes = append(changes, fmt.Sprintf("from %s between %s and %s", outage.process, formatTime(outage.from), formatTime(resumed)))
-			handovers = append(handovers, span{outage.from, resumed})
-		}
-	}
-	return t.describeFailovers("The other servers took over ", changes, handovers)
-}
-
-func (t *teller) describeFailovers(subject string, changes []string, handovers []span) (Statement, bool) {
 	if len(changes) == 0 {
 		return Statement{}, false
 	}
@@ -65,4 +72,13 @@ func (t *teller) describeFailovers(subject string, changes []string, handovers [
 		Kind: Failover, Text: subject + shortList(changes, "more time") + during,
 		From: slices.MinFunc(handovers, byEnd).to, To: slices.MaxFunc(handovers, byEnd).to, Faults: actions, Numbers: Numbers{"failovers": int64(len(changes))},
 	}, true
+}
+
+// writerBoots returns the boots that opened as the writer, in order. An entry for FirstWriter
+// precedes them, because that server has the role even if it fails before it opens.
+func (r *Record) writerBoots() []checkers.Boot {
+	boots := append([]checkers.Boot{{Host: r.FirstWriter}}, r.History.Boots...)
+	boots = slices.DeleteFunc(boots, func(b checkers.Boot) bool { return b.Follower })
+	slices.SortStableFunc(boots, func(a, b checkers.Boot) int { return cmp.Compare(a.OpenedAt, b.OpenedAt) })
+	return boots
 }

@@ -9,36 +9,51 @@ import (
 	"tornpage/faults"
 )
 
-// Fault is a step of the plan that had an effect.
-type Fault struct {
-	Action   faults.Action
-	From, To time.Duration
-	Ended    bool // the plan ended it, at To
+// Step is a step of the plan that was triggered.
+type Step struct {
+	Number int // in the plan, from 1
+	Action faults.Action
+	Hits   uint64 // disk calls, sectors or messages that it affected
+
+	// From and To are when it was active. To is beyond the end of the run if it never ended.
+	From, To        time.Duration
+	Event, EndEvent int64 // EndEvent is 0 unless the plan ended it
+}
+
+func (s Step) span() span { return span{s.From, s.To} }
+
+// IsFault reports whether the step is a fault, and not a cure or an operator's action.
+func (s Step) IsFault() bool { return len(s.Action.Kinds()) > 0 }
+
+// endOf returns when a step ceased to be active. A crash that the plan does not end lasts until its victims restart.
+func (r *Record) endOf(s Step) time.Duration {
+	switch {
+	case s.EndEvent != 0:
+		return s.To
+	case faults.Describe(s.Action).Crashes:
+		end := s.From
+		for _, o := range r.outages() {
+			if o.from == s.From {
+				end = max(end, o.to)
+			}
+		}
+		return end
+	case s.IsFault() && faults.Lasting(s.Action):
+		return forever
+	}
+	return s.From
+}
+
+// effectiveFaults returns the faults that affected anything, and the switchovers.
+func (r *Record) effectiveFaults() []Step {
+	return slices.DeleteFunc(slices.Clone(r.Steps), func(s Step) bool {
+		_, isSwitchover := s.Action.(faults.Switchover)
+		return !isSwitchover && (s.Hits == 0 || !s.IsFault())
+	})
 }
 
 // aftermath is how long after its end a fault is still named. A gap, for example, shows only once WAL arrives again.
 const aftermath = 100 * time.Millisecond
-
-// activeSpan returns when a fault was active. A crash that the plan does not end lasts until its victims restart.
-func (t *teller) activeSpan(f Fault) span {
-	s := span{f.From, f.From}
-	switch {
-	case faults.Describe(f.Action).Crashes:
-		for _, o := range t.Log.outages {
-			if o.from == f.From {
-				s.to = max(s.to, o.to)
-			}
-		}
-		if f.Ended {
-			s.to = f.To
-		}
-	case f.Ended:
-		s.to = f.To
-	case faults.Lasting(f.Action):
-		s.to = forever
-	}
-	return s
-}
 
 // activeIn returns the actions that were active in any of the spans or up to lead before, and how many spans had one.
 // Those that began nearest to the first span come first, because they are its most likely cause.
@@ -47,13 +62,13 @@ func (t *teller) activeIn(spans []span, lead time.Duration) (actions []string, a
 		return nil, 0
 	}
 
-	nearest := slices.SortedStableFunc(slices.Values(t.Faults), func(a, b Fault) int {
+	nearest := slices.SortedStableFunc(slices.Values(t.faults), func(a, b Step) int {
 		return cmp.Compare((a.From - spans[0].from).Abs(), (b.From - spans[0].from).Abs())
 	})
 
 	hit := map[int]bool{}
 	for _, f := range nearest {
-		active, text := t.activeSpan(f), f.Action.String()
+		active, text := f.span(), f.Action.String()
 		for i, s := range spans {
 			if !active.overlaps(span{s.from - lead, s.to}) {
 				continue

@@ -37,7 +37,7 @@ func (t *teller) logGap() (Statement, bool) {
 	}
 	var resends []catchUp
 	for _, m := range t.Log.marks {
-		if m.Event == LogResent && !t.afterFinalCut(m.event) {
+		if m.Event == LogResent && !t.AfterFinalCrash(m.event) {
 			resends = append(resends, catchUp{span: span{m.at, m.at}, process: m.process})
 		}
 	}
@@ -68,7 +68,7 @@ func (t *teller) logGap() (Statement, bool) {
 func (t *teller) catchUps() (all []catchUp) {
 	latest := map[string]int{} // by process: an index in all
 	for _, m := range t.Log.marks {
-		if m.Event == LogResent || t.afterFinalCut(m.event) {
+		if m.Event == LogResent || t.AfterFinalCrash(m.event) {
 			continue
 		}
 		i, known := latest[m.process]
@@ -95,7 +95,7 @@ func (t *teller) catchUps() (all []catchUp) {
 
 // hasEnded reports whether a mark at the given time belongs to a new gap.
 func (t *teller) hasEnded(c catchUp, at time.Duration) bool {
-	crashed := slices.ContainsFunc(t.Log.outages, func(o processSpan) bool { return o.process == c.process && c.to <= o.from && o.from < at })
+	crashed := slices.ContainsFunc(t.outages, func(o outage) bool { return o.Process == c.process && c.to <= o.from && o.from < at })
 	return c.closed || crashed || c.sources != nil && at-c.to > aftermath
 }
 

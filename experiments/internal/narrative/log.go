@@ -9,35 +9,28 @@ import (
 	"tornpage/sim/trace"
 )
 
-// processSpan is a time during which a process was down, or a client could not connect.
+// processSpan is a time during which a client could not connect.
 type processSpan struct {
 	process string
 	span
 }
 
-// instant is an event number with its time.
-type instant struct {
-	event int64
-	at    time.Duration
-}
-
 // reachedMark is one visit of a mark that has a meaning.
 type reachedMark struct {
 	MarkMeaning
-	instant
+	event   int64
+	at      time.Duration
 	process string
 }
 
-// Log collects what the history lacks while a run goes on. It changes nothing in the run.
-// The runner calls See for every event and Close at the end. The other methods accept a nil Log.
+// Log adds to a Record the details that only statements need, and that hunts do without. It changes nothing in the run.
+// The runner calls See for every event, and Close before Record.Finish. The other methods accept a nil Log.
 type Log struct {
-	system   System
+	record   *Record
 	world    *sim.World
 	meanings map[uint64]MarkMeaning // by sim.MarkKey
 
-	clock       []instant
-	up          map[string]bool
-	outages     []processSpan
+	clock       []Instant
 	unreachable []processSpan
 	marks       []reachedMark
 	fetched     []fetchedRecords
@@ -52,9 +45,9 @@ type fetchedRecords struct {
 }
 
 // NewLog returns the log of a world that has not run yet.
-func NewLog(w *sim.World, system System) *Log {
-	l := &Log{system: system, world: w, meanings: map[uint64]MarkMeaning{}, up: map[string]bool{}}
-	for name, meaning := range system.Marks {
+func NewLog(r *Record) *Log {
+	l := &Log{record: r, world: r.world, meanings: map[uint64]MarkMeaning{}}
+	for name, meaning := range r.Marks {
 		l.meanings[sim.MarkKey(name)] = meaning
 	}
 	return l
@@ -65,43 +58,27 @@ func (l *Log) See(e *trace.Event) {
 	switch e.Kind {
 	case trace.Mark:
 		if meaning, ok := l.meanings[e.Data]; ok {
-			l.reach(reachedMark{meaning, l.now(), l.world.ProcessOf(e.Who)})
+			l.reach(reachedMark{meaning, int64(e.N), l.world.Now(), l.world.ProcessOf(e.Who)})
 		}
 	case trace.Read, trace.Write:
 		l.tears.access(l.world, e)
-	case trace.Crash:
-		l.tears.crashed(e)
 	case trace.Boot:
-		l.tears.collect(l.world, l.system)
-		l.start(l.world.ProcessOf(e.Who))
-	case trace.Kill, trace.Panic:
-		l.stop(l.world.ProcessOf(e.Who))
-	case trace.Exit:
-		if returned := e.B == 1; returned { // its work is done, which is no outage
-			l.up[l.world.ProcessOf(e.Who)] = false
-		}
-		l.stop(l.world.ProcessOf(e.Who))
-	case trace.PowerOff:
-		machine := l.world.Machines()[e.A]
-		for _, process := range l.world.Processes() {
-			if l.world.MachineOf(process) == machine {
-				l.stop(process)
-			}
-		}
+		l.tears.collect(l.record)
+		l.tears.restarted(l.world.ProcessOf(e.Who))
 	}
 }
 
 // Close is called before the world is closed.
 func (l *Log) Close() {
 	if l != nil {
-		l.tears.collect(l.world, l.system)
+		l.tears.collect(l.record)
 	}
 }
 
 // Stamp keeps the time of the current event, to which the history may refer by its number alone.
 func (l *Log) Stamp() {
-	if l != nil && (len(l.clock) == 0 || l.clock[len(l.clock)-1].at != l.world.Now()) {
-		l.clock = append(l.clock, l.now())
+	if l != nil && (len(l.clock) == 0 || l.clock[len(l.clock)-1].At != l.world.Now()) {
+		l.clock = append(l.clock, l.record.now())
 	}
 }
 
@@ -115,7 +92,7 @@ func (l *Log) WriterUnreachable(client string, since time.Duration) {
 // GapClosed stands for a LogGapClosed mark, where a design observes that from outside of its server.
 func (l *Log) GapClosed(process string) {
 	if l != nil {
-		l.reach(reachedMark{MarkMeaning{Event: LogGapClosed}, l.now(), process})
+		l.reach(reachedMark{MarkMeaning{Event: LogGapClosed}, int64(l.world.Event()), l.world.Now(), process})
 	}
 }
 
@@ -134,15 +111,22 @@ func (l *Log) PageLogged(id page.ID, end page.LSN, image bool) {
 	}
 }
 
-func (l *Log) now() instant { return instant{int64(l.world.Event()), l.world.Now()} }
-
-// timeOf returns the time of an event for which Stamp was called.
-func (l *Log) timeOf(event int64) time.Duration {
-	later := sort.Search(len(l.clock), func(i int) bool { return l.clock[i].event > event })
+// TimeOf returns the time of an event for which Stamp was called.
+func (l *Log) TimeOf(event int64) time.Duration {
+	later := sort.Search(len(l.clock), func(i int) bool { return l.clock[i].Event > event })
 	if later == 0 {
 		return 0
 	}
-	return l.clock[later-1].at
+	return l.clock[later-1].At
+}
+
+// LastEventAt returns the last event up to a time, if Stamp was called for every event.
+func (l *Log) LastEventAt(at time.Duration) int64 {
+	later := sort.Search(len(l.clock), func(i int) bool { return l.clock[i].At > at })
+	if later == len(l.clock) {
+		return l.record.End.Event
+	}
+	return l.clock[later].Event - 1
 }
 
 func (l *Log) reach(m reachedMark) {
@@ -151,23 +135,5 @@ func (l *Log) reach(m reachedMark) {
 		l.tears.reach(l.world, m)
 	default:
 		l.marks = append(l.marks, m)
-	}
-}
-
-func (l *Log) start(process string) {
-	l.up[process] = true
-	for i := len(l.outages) - 1; i >= 0; i-- {
-		if o := &l.outages[i]; o.process == process {
-			o.to = min(o.to, l.world.Now())
-			break
-		}
-	}
-}
-
-func (l *Log) stop(process string) {
-	l.tears.stopped(process)
-	if l.up[process] {
-		l.up[process] = false
-		l.outages = append(l.outages, processSpan{process, span{l.world.Now(), forever}})
 	}
 }

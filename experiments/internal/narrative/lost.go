@@ -79,7 +79,7 @@ func (t *teller) splitAtFinalCut(rs checkers.Rollbacks) (planned, final checkers
 	for _, r := range rs {
 		switch {
 		case r.Commits == 0:
-		case t.afterFinalCut(r.Event):
+		case t.AfterFinalCrash(r.Event):
 			final = append(final, r)
 		default:
 			planned = append(planned, r)
@@ -139,15 +139,15 @@ func (t *teller) describeRecoveries(rs checkers.Rollbacks, s *Statement) string 
 		text = "a failover"
 	}
 	if timeUnknown := t.Log == nil || events[0]; timeUnknown {
-		s.From, s.To = 0, t.End
+		s.From, s.To = 0, t.End.At
 		return text
 	}
 
 	var found, outages []span
 	for _, r := range rs {
-		at := t.Log.timeOf(r.Event)
+		at := t.Log.TimeOf(r.Event)
 		found = append(found, span{at, at})
-		outages = append(outages, span{t.Log.timeOf(t.lastCommitBefore(r.Event)), at})
+		outages = append(outages, span{t.Log.TimeOf(t.lastCommitBefore(r.Event)), at})
 	}
 	whole := hull(found)
 	s.From, s.To = whole.from, whole.to

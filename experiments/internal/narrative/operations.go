@@ -10,42 +10,48 @@ import (
 // anyOperation is the noun of a workload whose writes cannot be told from its reads.
 const anyOperation = "operation"
 
-// findWrites sets writes, commits and noun. If the workload does not tell its writes from its
-// reads, all the clients' operations count, and the noun says so.
-func (t *teller) findWrites() {
-	var others, writingOthers int
-	for i := range t.History.Ops {
-		if op := &t.History.Ops[i]; op.Kind == checkers.Other && op.Worker != 0 {
-			others++
-			if t.Writes != nil && t.Writes(op) {
-				writingOthers++
-			}
+// IsWrite reports whether a client's operation may have changed data. If the
+// workload does not tell its writes from its reads, all its transactions count.
+func (s System) IsWrite(op *checkers.Op) bool {
+	if op.Kind == checkers.Other {
+		return op.Worker != 0 && (s.Writes == nil || s.Writes(op))
+	}
+	return op.Writes()
+}
+
+// IsCommit reports whether an operation is an acknowledged write.
+func (s System) IsCommit(op *checkers.Op) bool {
+	return op.Outcome == checkers.Committed && s.IsWrite(op) && !isFailedCAS(op)
+}
+
+// Commits returns the acknowledged writes, in order of their return.
+func (r *Record) Commits() []*checkers.Op { return byReturn(r.operations(r.IsCommit)) }
+
+// operations selects from the history, in its order.
+func (r *Record) operations(selects func(*checkers.Op) bool) (ops []*checkers.Op) {
+	for i := range r.History.Ops {
+		if op := &r.History.Ops[i]; selects(op) {
+			ops = append(ops, op)
 		}
 	}
+	return ops
+}
 
-	isWrite := func(op *checkers.Op) bool {
-		return op.Writes() || op.Kind == checkers.Other && op.Worker != 0 && t.Writes(op)
-	}
+func byReturn(ops []*checkers.Op) []*checkers.Op {
+	slices.SortStableFunc(ops, func(a, b *checkers.Op) int { return cmp.Compare(a.Return, b.Return) })
+	return ops
+}
+
+// writeNoun returns what statements call a write.
+func (r *Record) writeNoun() string {
+	others := r.operations(func(op *checkers.Op) bool { return op.Kind == checkers.Other && op.Worker != 0 })
 	switch {
-	case t.Writes == nil && others > 0:
-		t.noun, isWrite = anyOperation, func(op *checkers.Op) bool { return op.Worker != 0 }
-	case others > 0 && writingOthers == others: // a user's script may only read
-		t.noun = "transaction"
-	default:
-		t.noun = "write"
+	case others == nil, slices.ContainsFunc(others, func(op *checkers.Op) bool { return !r.IsWrite(op) }):
+		return "write"
+	case r.Writes == nil:
+		return anyOperation
 	}
-
-	for i := range t.History.Ops {
-		op := &t.History.Ops[i]
-		if !isWrite(op) {
-			continue
-		}
-		t.writes = append(t.writes, op)
-		if op.Outcome == checkers.Committed && (!isFailedCAS(op) || t.noun == anyOperation) {
-			t.commits = append(t.commits, op)
-		}
-	}
-	slices.SortStableFunc(t.commits, func(a, b *checkers.Op) int { return cmp.Compare(a.Return, b.Return) })
+	return "transaction" // a user's script may only read
 }
 
 // isFailedCAS reports whether an operation was answered, but changed nothing because the key had another value.
@@ -71,7 +77,7 @@ func (t *teller) onReplica(op *checkers.Op) bool {
 // duration returns the time from an operation's call to its return, or to the end of the run.
 func (t *teller) duration(op *checkers.Op) span {
 	if op.Outcome == checkers.Pending {
-		return span{op.Start, t.End}
+		return span{op.Start, t.End.At}
 	}
 	return span{op.Start, op.End}
 }
@@ -84,12 +90,4 @@ func (t *teller) lastCommitBefore(event int64) (last int64) {
 		}
 	}
 	return last
-}
-
-// IsRead reports whether an operation is known to have changed nothing, although it may have committed. l may be nil.
-func (l *Log) IsRead(op *checkers.Op) bool {
-	if op.Kind == checkers.Other {
-		return l != nil && l.system.Writes != nil && !l.system.Writes(op)
-	}
-	return op.Reads() || isFailedCAS(op)
 }

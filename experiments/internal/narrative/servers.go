@@ -9,10 +9,10 @@ import (
 
 // serversDown returns the servers that were down together for the longest part of a span, and the length of that part.
 func (t *teller) serversDown(s span) (servers []string, longest time.Duration) {
-	var outages []processSpan
+	var outages []outage
 	changes := []time.Duration{s.from, s.to}
-	for _, o := range t.Log.outages {
-		if t.IsServer(o.process) && o.overlaps(s) {
+	for _, o := range t.outages {
+		if t.IsServer(o.Process) && o.overlaps(s) {
 			outages = append(outages, o)
 			changes = append(changes, max(o.from, s.from), min(o.to, s.to))
 		}
@@ -24,7 +24,7 @@ func (t *teller) serversDown(s span) (servers []string, longest time.Duration) {
 		var down []string
 		for _, o := range outages {
 			if o.from <= from && from < o.to {
-				down = append(down, o.process)
+				down = append(down, o.Process)
 			}
 		}
 		slices.Sort(down)

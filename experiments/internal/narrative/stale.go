@@ -56,7 +56,7 @@ func (t *teller) findStaleReads() (reads int, stale, ownWrites []staleRead) {
 
 	for i := range t.History.Ops {
 		read := &t.History.Ops[i]
-		if read.Outcome != checkers.Committed || read.Token == 0 || !t.onReplica(read) || t.isOtherWrite(read) {
+		if read.Outcome != checkers.Committed || read.Token == 0 || !t.onReplica(read) || t.IsWrite(read) { // a transaction can write if its server is promoted while it runs
 			continue
 		}
 		reads++
@@ -72,11 +72,6 @@ func (t *teller) findStaleReads() (reads int, stale, ownWrites []staleRead) {
 		}
 	}
 	return reads, stale, ownWrites
-}
-
-// isOtherWrite reports whether a transaction may have changed data. Its server was then promoted while it ran.
-func (t *teller) isOtherWrite(op *checkers.Op) bool {
-	return op.Kind == checkers.Other && (t.Writes == nil || t.Writes(op))
 }
 
 // misses reports whether a read's snapshot lacks a write that concerns it, and that no recovery had discarded.

@@ -127,7 +127,7 @@ func (t *teller) startupEnd() time.Duration {
 	for _, op := range t.writes {
 		first = min(first, op.Start)
 	}
-	for _, f := range t.Faults {
+	for _, f := range t.faults {
 		first = min(first, f.From)
 	}
 	return first
@@ -136,9 +136,8 @@ func (t *teller) startupEnd() time.Duration {
 // usualLatency returns the median latency of the commits that met no fault, or 0.
 func (t *teller) usualLatency() time.Duration {
 	calm := slices.Clone(t.commits)
-	for _, f := range t.Faults {
-		active := t.activeSpan(f)
-		calm = slices.DeleteFunc(calm, func(op *checkers.Op) bool { return active.overlaps(t.duration(op)) })
+	for _, f := range t.faults {
+		calm = slices.DeleteFunc(calm, func(op *checkers.Op) bool { return f.span().overlaps(t.duration(op)) })
 	}
 	if len(calm) == 0 {
 		return 0
@@ -211,12 +210,12 @@ func (t *teller) waits() (all []wait) {
 
 // whileRunning ends a span when its client is killed or paused. The history ends such an operation only when the client runs again.
 func (t *teller) whileRunning(client string, s span) span {
-	for _, o := range t.Log.outages {
-		if o.process == client && o.from >= s.from {
+	for _, o := range t.outages {
+		if o.Process == client && o.from >= s.from {
 			s.to = min(s.to, o.from)
 		}
 	}
-	for _, f := range t.Faults {
+	for _, f := range t.faults {
 		if f.Action == (faults.Pause{Host: client}) && f.From >= s.from {
 			s.to = min(s.to, f.From)
 		}

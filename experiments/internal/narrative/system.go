@@ -31,6 +31,14 @@ type System struct {
 	Timeout time.Duration
 }
 
+// pageAt is PageAt, for a system that may have none.
+func (s System) pageAt(file string, block int64) (page.ID, bool) {
+	if s.PageAt == nil {
+		return page.ID{}, false
+	}
+	return s.PageAt(file, block)
+}
+
 // Role is servers that do the same work.
 type Role struct {
 	Name    string // of one: "storage node"

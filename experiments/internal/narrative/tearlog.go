@@ -21,7 +21,8 @@ const (
 
 // tear is one 8 KiB block that a power cut left as a mixture of versions.
 type tear struct {
-	instant
+	Instant                  // of the power cut
+	final               bool // that was the final one
 	machine, disk, file string
 	block               int64
 	page                page.ID
@@ -48,30 +49,28 @@ type tearLog struct {
 	all       []*tear
 	watched   []*tear // pages whose state can still change
 	logged    []loggedPage
-	crashes   []trace.Event // parallel to World.Crashes
-	collected int           // crashes whose tears are in all
+	collected int // power cuts whose tears are in all
 }
 
-func (l *tearLog) crashed(e *trace.Event) { l.crashes = append(l.crashes, *e) }
-
 // collect adds the tears of recent power cuts. The world reports them only after their events.
-func (l *tearLog) collect(w *sim.World, system System) {
-	for ; l.collected < len(l.crashes); l.collected++ {
-		crash, event := w.Crashes()[l.collected], l.crashes[l.collected]
-		for _, file := range crash.Files {
-			for _, block := range file.Torn {
-				t := &tear{instant: instant{int64(event.N), crash.At}, machine: crash.Machine, disk: crash.Disk, file: file.Name, block: block}
-				if system.PageAt != nil {
-					t.page, t.isPage = system.PageAt(file.Name, block)
-				}
-
-				l.all = append(l.all, t)
-				if t.isPage {
-					t.fileID = w.TracedFile(crash.Machine, crash.Disk, file.Name)
-					l.watched = append(l.watched, t)
+func (l *tearLog) collect(r *Record) {
+	for _, cut := range r.PowerCuts[l.collected:] {
+		for _, crash := range r.disksOf(cut) {
+			for _, file := range crash.Files {
+				for _, block := range file.Torn {
+					l.add(r, &tear{Instant: cut.Instant, final: cut.Final, machine: cut.Machine, disk: crash.Disk, file: file.Name, block: block})
 				}
 			}
 		}
+	}
+	l.collected = len(r.PowerCuts)
+}
+
+func (l *tearLog) add(r *Record, t *tear) {
+	l.all = append(l.all, t)
+	if t.page, t.isPage = r.pageAt(t.file, t.block); t.isPage {
+		t.fileID = r.world.TracedFile(t.machine, t.disk, t.file)
+		l.watched = append(l.watched, t)
 	}
 }
 
@@ -113,8 +112,8 @@ func (l *tearLog) reach(w *sim.World, m reachedMark) {
 	l.watched = slices.DeleteFunc(l.watched, func(t *tear) bool { return t.state == replaced })
 }
 
-// stopped keeps the marks of a process's next boot from explaining what this one did.
-func (l *tearLog) stopped(process string) {
+// restarted keeps the marks of a process's new boot from explaining what the previous one did.
+func (l *tearLog) restarted(process string) {
 	l.watched = slices.DeleteFunc(l.watched, func(t *tear) bool { return t.state == readBack && t.reader == process })
 	for _, t := range l.watched {
 		if t.writer == process {

@@ -28,17 +28,17 @@ func (t *teller) tornPages() (Statement, bool) {
 	if len(all) == 0 {
 		return Statement{}, false
 	}
-	s := Statement{Kind: TornPages, From: all[0].at, To: all[len(all)-1].at, Numbers: Numbers{"torn": int64(len(all)), "by_final_power_cut": 0}}
+	s := Statement{Kind: TornPages, From: all[0].At, To: all[len(all)-1].At, Numbers: Numbers{"torn": int64(len(all)), "by_final_power_cut": 0}}
 
 	var groups []tearGroup
 	var planned []span
 	for _, torn := range all {
-		f, final := t.fateOf(torn), t.afterFinalCut(torn.event) && torn.at == t.cutAt
+		f, final := t.fateOf(torn), torn.final
 		s.Numbers[f.number]++
 		if final {
 			s.Numbers["by_final_power_cut"]++
 		} else {
-			planned = append(planned, span{torn.at, torn.at})
+			planned = append(planned, span{torn.At, torn.At})
 		}
 
 		i := slices.IndexFunc(groups, func(g tearGroup) bool { return g.fate == f && g.final == final })
@@ -98,10 +98,10 @@ func (t *teller) verifiesPages() bool {
 
 // hasImage reports whether redo last made a torn page from a full-page image, and not from a record that initializes it.
 func (t *teller) hasImage(torn *tear) bool {
-	next := slices.IndexFunc(t.History.Boots, func(b checkers.Boot) bool { return b.OpenedAt > torn.event && b.End != 0 })
+	next := slices.IndexFunc(t.History.Boots, func(b checkers.Boot) bool { return b.OpenedAt > torn.Event && b.End != 0 })
 	for _, record := range slices.Backward(t.Log.tears.logged) {
 		survived := next < 0 || record.end <= t.History.Boots[next].End
-		if record.id == torn.page && record.event < torn.event && survived {
+		if record.id == torn.page && record.event < torn.Event && survived {
 			return record.image
 		}
 	}
@@ -112,10 +112,10 @@ func (t *teller) hasImage(torn *tear) bool {
 func (t *teller) describeTears(g tearGroup) string {
 	var files, times []string
 	for _, torn := range g.tears {
-		if file := torn.machine + "/" + torn.disk + "/" + t.FileName(torn.file); !slices.Contains(files, file) {
+		if file := torn.machine + "/" + torn.disk + "/" + t.Evidence.FileName(torn.file); !slices.Contains(files, file) {
 			files = append(files, file)
 		}
-		times = append(times, formatTime(torn.at))
+		times = append(times, formatTime(torn.At))
 	}
 
 	cause := "the power cut at " + times[0]

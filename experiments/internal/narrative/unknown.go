@@ -71,9 +71,9 @@ func (t *teller) describeOutcomes(all, committed, absent int) string {
 // timedOut reports whether a client waited for its whole timeout, and no crash ended the wait.
 func (t *teller) timedOut(op *checkers.Op) bool {
 	waited := t.duration(op)
-	crashed := slices.ContainsFunc(t.Log.outages, func(o processSpan) bool {
-		isOwn := o.process == t.ClientName(op.Worker) && waited.contains(o.from)
-		return isOwn || span{waited.to - longestPause, waited.to}.contains(o.from) && t.IsServer(o.process)
+	crashed := slices.ContainsFunc(t.outages, func(o outage) bool {
+		isOwn := o.Process == t.ClientName(op.Worker) && waited.contains(o.from)
+		return isOwn || span{waited.to - longestPause, waited.to}.contains(o.from) && t.IsServer(o.Process)
 	})
 	return t.Timeout > 0 && waited.length() >= t.Timeout && !crashed
 }
@@ -85,7 +85,7 @@ func (t *teller) findEffects(ops []*checkers.Op) (seen, absent int, example []in
 	if t.Ledger != nil {
 		ledger = t.Ledger()
 	}
-	values := indexValues(t.History, t.FinalEvent)
+	values := indexValues(t.History, t.Final.Event)
 
 	for _, op := range ops {
 		reader, missing := values.trace(op)
@@ -138,7 +138,7 @@ func (t *teller) traceTransfer(ledger *checkers.Ledger, op *checkers.Op) (seen, 
 	for _, audit := range ledger.Audits {
 		listed := slices.Contains(audit.Journal, ledger.Transfers[i].ID)
 		seen = seen || listed
-		missing = missing || !listed && audit.Whole && t.afterFinalCut(audit.Call) && audit.Call > op.Return
+		missing = missing || !listed && audit.Whole && t.AfterFinalCrash(audit.Call) && audit.Call > op.Return
 	}
 	return seen, missing
 }

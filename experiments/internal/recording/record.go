@@ -9,6 +9,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/moment"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/story"
@@ -100,14 +101,8 @@ func (r *recorder) observeEvent(w *sim.World, e *trace.Event) {
 	}
 	at, node := time.Duration(e.At), int(e.Who)-1
 	switch e.Kind {
-	case trace.Boot:
-		r.Nodes[node].Up.set(at, 1)
-	case trace.Kill, trace.Exit, trace.Panic:
-		r.Nodes[node].Up.set(at, 0)
 	case trace.PowerOff:
-		machine := w.Machines()[e.A]
-		r.wal.nodeOn(machine).Up.set(at, 0)
-		r.wal.powerOff(machine)
+		r.wal.powerOff(w.Machines()[e.A])
 	case trace.Mark:
 		id := markID{r.Nodes[node].Name, e.Data}
 		r.marks[id] = append(r.marks[id], Sample{at, int64(e.A)})
@@ -135,13 +130,23 @@ func (r *recorder) observeGauge(node, name string, value int64) {
 func (r *recorder) finish(m *experiments.Measured) {
 	r.Result, r.Hash, r.Events, r.End = m.Result, fmt.Sprintf("%016x", m.Hash), m.Events, m.Virtual
 	r.WorkloadEnd = min(r.WorkloadEnd, r.End)
+
+	record := runner.TracedOf(m).Record()
+	for _, b := range record.Boots {
+		up := &r.Node(b.Process).Up
+		up.set(b.Start.At, 1)
+		if b.End.Event != 0 {
+			up.set(b.End.At, 0)
+		}
+	}
+
 	for i := range r.Messages {
 		message := &r.Messages[i]
 		message.Kind = kindOf(r.Nodes[message.From], r.Nodes[message.To], message.Sent)
 	}
-	r.Commits = r.Latencies(r.isWrite)
+	r.Commits = r.Latencies(record.IsCommit)
 	for _, op := range r.completed() {
-		if r.isWrite(op) {
+		if record.IsCommit(op) {
 			r.Acknowledged.set(op.End, max(r.position[op.ID], r.Acknowledged.At(op.End)))
 		}
 	}
@@ -162,16 +167,6 @@ func (r *recorder) finish(m *experiments.Measured) {
 	if n := len(r.Messages); n == maxMessages {
 		r.Notes = append(r.Notes, fmt.Sprintf("Only the first %d messages, up to %v, are shown.", n, r.Messages[n-1].Sent))
 	}
-}
-
-// isWrite reports whether a successful operation changed the database. If the
-// workload cannot tell, its transactions count as writes.
-func (r *recorder) isWrite(op *checkers.Op) bool {
-	if op.Kind != checkers.Other {
-		return op.Writes() && (op.Kind != checkers.CAS || op.OK)
-	}
-	auditor, ok := r.env.Driver.(scenario.PastAuditor)
-	return !ok || auditor.Writes(op)
 }
 
 func (r *recorder) describeFault(span moment.FaultSpan) Fault {

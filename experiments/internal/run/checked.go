@@ -196,6 +196,6 @@ func (x *Checked) Report(r *Result, why sim.Why) {
 	r.Verdicts = append(r.Verdicts, x.exitVerdict.WithCount(x.serverStarts(), "server start"), progress)
 	x.blameLateFaults(r)
 	if x.PoweredOff && !x.Audited {
-		withholdUnaudited(r)
+		x.withholdUnaudited(r)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"tornpage/experiments/internal/narrative"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -37,6 +38,7 @@ func (x *Run) Inject(p faults.Plan) error {
 	c := &effectCounter{world: x.World, steps: p.Steps, effects: make([]StepEffect, len(p.Steps)), open: map[int]uint64{}}
 	inj.OnStart = func(step int) {
 		c.start(step)
+		x.record.StepBegins(step, p.Steps[step].Action)
 		if w := x.Options.Witness; w != nil && w.Step != nil {
 			w.Step(step)
 		}
@@ -91,6 +93,18 @@ func (c *effectCounter) finish() []StepEffect {
 		c.stopCounting(step)
 	}
 	return c.effects
+}
+
+// triggered returns the steps that have acted, for the run's record.
+func (c *effectCounter) triggered() (all []narrative.Step) {
+	for i, e := range c.effects {
+		if e.Event != 0 {
+			all = append(all, narrative.Step{
+				Number: i + 1, Action: c.steps[i].Action, Hits: e.Hits, From: e.At, To: e.EndAt, Event: int64(e.Event), EndEvent: int64(e.EndEvent),
+			})
+		}
+	}
+	return all
 }
 
 // count sums the counters of an action's kinds. Of the disks it takes only the action's own.

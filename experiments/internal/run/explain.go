@@ -11,61 +11,7 @@ import (
 	"tornpage/internal/program"
 	"tornpage/internal/shell"
 	"tornpage/sim"
-	"tornpage/sim/trace"
 )
-
-// told is an event of a story.
-type told struct {
-	trace.Event
-	reason string // of an exit
-	more   uint64 // boots after this one that ended for the same reason
-}
-
-// tailLength is how many telling events are kept, far above what is shown.
-const tailLength = 64
-
-// saw keeps what happens to servers and to machines with disks.
-func (m *Traced) saw(w *sim.World, e *trace.Event) {
-	if m.names == nil {
-		m.look(w)
-	}
-	switch e.Kind {
-	case trace.Kill:
-		m.Kills++
-	case trace.PowerOff:
-		m.PowerOffs++
-	case trace.Boot, trace.Exit, trace.Panic:
-	default:
-		return
-	}
-	if e.Who > 0 && !m.server[e.Who-1] || e.Kind == trace.PowerOff && len(w.Disks(m.machines[e.A])) == 0 {
-		return
-	}
-	now := told{Event: *e}
-	if e.Kind == trace.Exit {
-		if reason := w.LastExit(m.names[e.Who-1]); reason != nil {
-			now.reason = reason.Error()
-		}
-		if n := len(m.tail); n >= 2 && m.tail[n-1].Kind == trace.Boot && m.tail[n-2].Kind == trace.Exit &&
-			m.tail[n-2].Who == e.Who && m.tail[n-2].reason == now.reason {
-			m.tail = m.tail[:n-1] // it boots and ends for the same reason again and again
-			m.tail[n-2].more++
-			return
-		}
-	}
-	if len(m.tail) == tailLength {
-		m.tail = slices.Delete(m.tail, 0, 1)
-	}
-	m.tail = append(m.tail, now)
-}
-
-// look learns the names of a world.
-func (m *Traced) look(w *sim.World) {
-	m.names, m.machines = w.Processes(), w.Machines()
-	for _, p := range m.names {
-		m.server = append(m.server, IsServer(p))
-	}
-}
 
 // causes orders checks from what goes wrong first to what only shows it: a torn
 // page may lose a commit, and a lost commit breaks the order of reads.

@@ -35,8 +35,8 @@ func IsUnaudited(v checkers.Verdict) bool {
 }
 
 // withholdUnaudited makes the checks of stored data undecided, whatever earlier recoveries have shown.
-func withholdUnaudited(r *Result) {
-	acknowledged := slices.ContainsFunc(r.History.Ops, func(o checkers.Op) bool { return o.Writes() && o.Outcome == checkers.Committed })
+func (x *Checked) withholdUnaudited(r *Result) {
+	acknowledged := slices.ContainsFunc(r.History.Ops, func(o checkers.Op) bool { return x.System.Narrative.IsCommit(&o) })
 	for i := range r.Verdicts {
 		v := &r.Verdicts[i]
 		needsAudit := v.Check == "pages" || acknowledged && (v.Check == "durable" || v.Check == "prefix")

@@ -26,6 +26,7 @@ type Options struct {
 	RecordProtocol bool // fills Result.Protocol
 	RecordSyncs    bool // fills Result.Syncs
 	SkipStatements bool // saves the work behind Traced.Statements, in a run that nobody will look at
+	TimeEveryEvent bool // lets Traced.TimeOf know every event, and not only those of the history
 }
 
 // Witness has optional callbacks for what the trace does not show.

@@ -56,7 +56,6 @@ func (r *Result) Green() bool {
 // result runs the checks.
 func (x *Run) result(why sim.Why) *Result {
 	NameBoots(&x.Recorder.History)
-	x.Recorder.Narrative.Close()
 	r := &Result{
 		Plan: x.Plan, Why: why, Failure: x.World.Failure(), History: &x.Recorder.History,
 		Hash: x.World.Hash(), Events: x.World.Event(), Virtual: x.World.Now(),
@@ -64,6 +63,7 @@ func (x *Run) result(why sim.Why) *Result {
 		Protocol: x.protocol, Syncs: x.syncs, Interrupted: x.Interrupted, FinalEvent: x.finalEvent, forkedAt: x.forkedAt,
 		Refusals: x.Recorder.History.Exits, Evidence: x.System.Evidence,
 	}
+	x.finishRecord()
 	if x.System.AddStats != nil {
 		x.System.AddStats(r)
 	}

@@ -47,15 +47,15 @@ type Run struct {
 	protocol []sim.ProtocolEvent // with Options.RecordProtocol
 	syncs    []sim.ProtocolEvent // with Options.RecordSyncs
 
-	narrates bool // CreateWorld sets Recorder.Narrative
+	traced   bool // CreateWorld sets record
+	narrates bool // it also sets Recorder.Narrative
+	record   *narrative.Record
 
 	fork     setting.Fork
 	forkedAt uint64 // the last event before the fork; 0: none has happened
 
-	exitsBeforeQuiet int           // exits in the history when the faults had ended, or at the final crash
-	finalEvent       uint64        // the last event before the final crash
-	finalAt          time.Duration // the time of that crash
-	finalCrash       FinalCrash
+	exitsBeforeQuiet int             // exits in the history when the faults had ended, or at the final crash
+	finalEvent       uint64          // the last event before the final crash
 	backoff          *restartBackoff // nil while faults go on
 }
 
@@ -161,11 +161,10 @@ func (x *Run) CreateWorld() (err error) {
 	if x.Options.RecordSyncs {
 		x.World.RecordProtocol()
 	}
-	if look := x.Options.Trace; look != nil {
+	if x.traced {
+		x.attachRecord()
+	} else if look := x.Options.Trace; look != nil {
 		x.World.Trace().Full = func(e *trace.Event) { look(x.World, e) }
-	}
-	if x.narrates {
-		x.attachNarrative()
 	}
 	if x.Options.Context != nil {
 		x.World.SetPoll(x.PollContext)
@@ -265,12 +264,14 @@ func (x *Run) PowerCycle(bound time.Duration, givesUp func() bool) (why sim.Why,
 		x.System.WorkloadEnded()
 	}
 	x.finalEvent = x.World.Event()
-	x.finalAt = x.World.Now()
+	x.record.FinalCrashBegins()
 	if x.Options.RecordSyncs {
 		x.syncs = slices.DeleteFunc(x.World.ProtocolEvents(), func(e sim.ProtocolEvent) bool { return e.Disk == "" })
 	}
 
-	x.crashAll()
+	for _, machine := range x.World.Machines() {
+		x.System.Crash(machine)
+	}
 	x.Revive()
 	x.World.Boot(AuditName)
 	x.exitsBeforeQuiet = len(x.Recorder.History.Exits)
@@ -285,24 +286,4 @@ func (x *Run) PowerCycle(bound time.Duration, givesUp func() bool) (why sim.Why,
 		x.Revive()
 	}
 	return why, storageDown
-}
-
-// crashAll applies the final crash to each machine, and counts what it did.
-func (x *Run) crashAll() {
-	w, earlier := x.World, len(x.World.Crashes())
-	for _, machine := range w.Machines() {
-		wasOn := w.On(machine)
-		running := slices.DeleteFunc(w.Processes(), func(p string) bool { return w.MachineOf(p) != machine || !w.Up(p) })
-		x.System.Crash(machine)
-
-		if w.On(machine) {
-			x.finalCrash.Kills += uint64(len(slices.DeleteFunc(running, w.Up)))
-		} else if wasOn {
-			x.finalCrash.PowerOffs++
-		}
-	}
-
-	for _, crash := range w.Crashes()[earlier:] {
-		x.finalCrash.Torn += uint64(crash.Torn())
-	}
 }

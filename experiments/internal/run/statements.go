@@ -3,12 +3,9 @@ package run
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/narrative"
-	"tornpage/faults"
-	"tornpage/sim/trace"
 )
 
 // narration is what Statements needs beyond the Result.
@@ -16,24 +13,7 @@ type narration struct {
 	log       *narrative.Log
 	rollbacks checkers.Rollbacks
 	clients   []*Client
-	finalAt   time.Duration
 	audited   bool
-}
-
-// attachNarrative shows the new world's events and the history's stamps to a narrative.Log.
-func (x *Run) attachNarrative() {
-	log := narrative.NewLog(x.World, x.System.Narrative)
-	x.Recorder.Narrative = log
-
-	stamp, look := x.Recorder.Stamp, x.World.Trace().Full
-	x.Recorder.Stamp = func() int64 {
-		log.Stamp()
-		return stamp()
-	}
-	x.World.Trace().Full = func(e *trace.Event) {
-		log.See(e)
-		look(e)
-	}
 }
 
 func (x *Run) narration() narration {
@@ -45,7 +25,7 @@ func (x *Run) narration() narration {
 
 	return narration{
 		log: x.Recorder.Narrative, rollbacks: losses, clients: x.Clients,
-		finalAt: x.finalAt, audited: x.Audited,
+		audited: x.Audited,
 	}
 }
 
@@ -57,23 +37,10 @@ func (m *Traced) Statements() narrative.Statements {
 	provesDurable := func(v checkers.Verdict) bool { return (v.Check == "durable" || v.Check == "ledger") && !v.Vacuous() }
 
 	return narrative.Tell(narrative.Run{
-		History: m.History, Rollbacks: n.rollbacks, Log: n.log, Faults: m.effectiveFaults(),
-		FinalEvent: int64(m.FinalEvent), FinalAt: n.finalAt, End: m.Virtual,
+		Record: m.Record(), Rollbacks: n.rollbacks, Log: n.log,
 		Passed: passed, Durable: passed && slices.ContainsFunc(m.Verdicts, provesDurable),
-		ClientName: n.clientName, IsServer: n.isServer, FileName: m.Evidence.FileName,
+		ClientName: n.clientName, IsServer: n.isServer,
 	})
-}
-
-// effectiveFaults returns the steps that affected anything, without cures and operators' actions.
-func (m *Traced) effectiveFaults() (all []narrative.Fault) {
-	for i, e := range m.Effects[:min(len(m.Effects), len(m.Plan.Steps))] {
-		action := m.Plan.Steps[i].Action
-		_, switchover := action.(faults.Switchover)
-		if e.Event != 0 && (switchover || e.Hits > 0 && len(action.Kinds()) > 0) {
-			all = append(all, narrative.Fault{Action: action, From: e.At, To: e.EndAt, Ended: e.EndEvent != 0})
-		}
-	}
-	return all
 }
 
 func (n *narration) clientName(worker int) string {
@@ -86,6 +53,3 @@ func (n *narration) clientName(worker int) string {
 func (n *narration) isServer(process string) bool {
 	return IsServer(process) && !slices.ContainsFunc(n.clients, func(c *Client) bool { return c.Name == process })
 }
-
-// IsRead reports whether an operation is known to have changed nothing, so that Statements counts no commit for it.
-func (m *Traced) IsRead(op *checkers.Op) bool { return m.narration.log.IsRead(op) }

@@ -56,7 +56,7 @@ func (m *Traced) timeline(v checkers.Verdict, room int) []string {
 		until = int64(m.FinalEvent) // the clients stalled before the final power cut
 	}
 	until = cmp.Or(until, math.MaxInt64)
-	others := slices.DeleteFunc(slices.Concat(m.steps(), m.world(), m.finalCut()), func(x moment) bool { return x.event > until })
+	others := slices.DeleteFunc(slices.Concat(m.steps(), m.crashes()), func(x moment) bool { return x.event > until })
 	slices.SortStableFunc(others, func(a, b moment) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.event, a.event))
 	})
@@ -73,111 +73,53 @@ func (m *Traced) timeline(v checkers.Verdict, room int) []string {
 	return lines
 }
 
-// steps returns the start and end of each fault that took effect, except for kills of
-// servers, which world describes.
+// steps returns the start and end of each fault that took effect, except for crashes.
 func (m *Traced) steps() (all []moment) {
-	for i, e := range m.Effects[:min(len(m.Effects), len(m.Plan.Steps))] {
-		action := m.Plan.Steps[i].Action
-		kill, _ := action.(faults.Kill)
-		victim := slices.Index(m.names, kill.Host)
-		if e.Hits == 0 || victim >= 0 && m.server[victim] {
+	for _, s := range m.Record().Steps {
+		if s.Hits == 0 || faults.Describe(s.Action).Crashes {
 			continue
 		}
-		if off, ok := action.(faults.PowerOff); ok {
-			all = append(all, moment{int64(e.Event), e.At, off.Machine + " loses power" + m.losses(off.Machine, e.At), rankFault})
-			continue
-		}
-		text := action.String()
-		if len(action.Kinds()) > 0 {
+
+		text := s.Action.String()
+		if s.IsFault() {
 			text = "fault: " + text
 		}
-		all = append(all, moment{int64(e.Event), e.At, text, rankFault})
-		if e.EndEvent != 0 {
-			all = append(all, moment{int64(e.EndEvent), e.EndAt, "fault ends: " + action.String(), rankRecovery})
+		all = append(all, moment{s.Event, s.From, text, rankFault})
+		if s.EndEvent != 0 {
+			all = append(all, moment{s.EndEvent, s.To, "fault ends: " + s.Action.String(), rankRecovery})
 		}
 	}
 	return all
 }
 
-// world is what happened to processes and machines, in order of events.
-func (m *Traced) world() (all []moment) {
-	for _, e := range m.tail {
-		who := ""
-		if e.Who > 0 {
-			who = m.names[e.Who-1]
-		}
-		at := time.Duration(e.At)
-		text, rank := "", rankCrash
-		switch e.Kind {
-		case trace.Kill:
-			text, rank = fmt.Sprintf("%s (boot %d) is killed", who, e.A), rankFault
-		case trace.PowerOff:
-			if m.inFinalCut(e.N) || m.plannedPowerOff(m.machines[e.A], at) {
-				continue
-			}
-			text = m.machines[e.A] + " loses power" + m.losses(m.machines[e.A], at)
-		case trace.Boot:
-			if m.inFinalCut(e.N) { // every server starts again then
-				continue
-			}
-			text, rank = fmt.Sprintf("%s starts (boot %d)", who, e.A), rankRecovery
-		case trace.Exit:
-			text = fmt.Sprintf("%s (boot %d) exits", who, e.A)
-			if e.more > 0 {
-				text = fmt.Sprintf("%s exits on %d consecutive starts", who, e.more+1)
-			}
-			if e.reason != "" {
-				text += ": " + e.reason
-			}
-		case trace.Panic:
-			text = fmt.Sprintf("%s (boot %d) panics", who, e.A)
-			if v, ok := m.violation(); ok {
-				text = fmt.Sprintf("%s (boot %d) fails the check %q", who, e.A, v.Check)
-			}
-		}
-		all = append(all, moment{int64(e.N), at, text, rank})
-	}
-	return all
-}
-
-// inFinalCut reports whether an event follows the start of the final power cut.
-func (m *Traced) inFinalCut(event uint64) bool { return m.FinalEvent != 0 && event > m.FinalEvent }
-
-// plannedPowerOff reports whether a power-off step explains a machine's loss of power.
-func (m *Traced) plannedPowerOff(machine string, at time.Duration) bool {
-	for i, e := range m.Effects[:min(len(m.Effects), len(m.Plan.Steps))] {
-		off, ok := m.Plan.Steps[i].Action.(faults.PowerOff)
-		if ok && off.Machine == machine && e.At == at && e.Hits > 0 {
-			return true
-		}
-	}
-	return false
-}
-
-// finalCut returns the power cut that ends every run as one moment, which names only
-// the machines that lost data.
-func (m *Traced) finalCut() []moment {
-	var machines, losses []string
-	cut := moment{rank: rankCrash}
-	for _, e := range m.tail {
-		if e.Kind != trace.PowerOff || !m.inFinalCut(e.N) {
+// crashes returns the plan's crashes, the starts and ends of servers, and the final power cut as one moment.
+func (m *Traced) crashes() (all []moment) {
+	r := m.Record()
+	for _, t := range r.Transitions(IsServer) {
+		rank := rankCrash
+		switch {
+		case t.Step > 0 && faults.Describe(m.Plan.Steps[t.Step-1].Action).Crashes: // the outage of a zone has a moment of its own
+			rank = rankFault
+		case t.Cut != nil && (t.Cut.Final || len(t.Cut.Disks) == 0), !IsServer(t.Name):
 			continue
+		case t.Kind == trace.Boot && r.AfterFinalCrash(t.Event): // every server starts again then
+			continue
+		case t.Kind == trace.Boot:
+			rank = rankRecovery
 		}
-		if machines == nil {
-			cut.event, cut.at = int64(e.N), time.Duration(e.At)
+
+		text, more := r.Describe(t, strings.TrimSpace)
+		if v, ok := m.violation(); ok && t.Kind == trace.Panic {
+			text = fmt.Sprintf("%s fails the check %q.", t.Name, v.Check)
 		}
-		machines = append(machines, m.machines[e.A])
-		if text := m.losses(m.machines[e.A], cut.at); text != "" {
-			losses = append(losses, "; "+m.machines[e.A]+text)
+		if t.Repeats > 0 { // in front, because a long reason is truncated
+			text, more = fmt.Sprintf("On %d consecutive starts, %s", t.Repeats+1, text), ""
 		}
+		all = append(all, moment{t.Event, t.At, strings.TrimSpace(text + " " + more), rank})
 	}
-	switch len(machines) {
-	case 0:
-		return nil
-	case 1:
-		cut.text = machines[0] + " loses power, as at the end of every run" + m.losses(machines[0], cut.at)
-	default:
-		cut.text = "all servers with disks lose power, as at the end of every run" + strings.Join(losses, "")
+
+	if cuts, text, more := r.FinalPowerCuts(); len(cuts) > 0 {
+		all = append(all, moment{cuts[0].Event, cuts[0].At, text + " " + more, rankCrash})
 	}
-	return []moment{cut}
+	return all
 }

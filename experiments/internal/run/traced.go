@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/faults"
 	"tornpage/sim"
-	"tornpage/sim/trace"
 )
 
 // Outcomes counts operations by how they ended, as their clients know it.
@@ -50,50 +50,35 @@ type Traced struct {
 	// Beyond says how the plan of a failed run exceeds the faults that the system tolerates, or is "".
 	Beyond string
 
+	record    *narrative.Record
 	narration narration
-
-	tail     []told   // the last events that tell a story
-	names    []string // of processes
-	machines []string
-	server   []bool // by process: what clients do with themselves is no part of a story
 }
 
 // Trace is Run, with a look at every event. A panic outside of every process,
 // in the world itself or in a scenario, is a failure of the run like others.
 func (s Scenario) Trace(p faults.Plan, opt Options) (m *Traced, err error) {
 	m = &Traced{}
-	also := opt.Trace
-	opt.Trace = func(w *sim.World, e *trace.Event) {
-		m.saw(w, e)
-		if also != nil {
-			also(w, e)
-		}
-	}
-
 	var x *Run
 	defer func() {
 		if v := recover(); v != nil {
 			m.Result = fell(p, x, v)
+			if x != nil && x.effects != nil {
+				x.finishRecord()
+				m.record, m.narration = x.record, x.narration()
+			}
 		}
 	}()
 	if x, err = s.Start(p, opt); err != nil {
 		return nil, err
 	}
 	_, checked := x.Procedure.(*Checked) // other runs have no history
-	x.narrates = checked && !opt.SkipStatements
+	x.traced, x.narrates = true, checked && !opt.SkipStatements || opt.TimeEveryEvent
 	if m.Result, err = x.Execute(); err != nil {
 		return nil, err
 	}
-	m.narration, m.Final = x.narration(), x.finalCrash
-	for _, e := range m.Refusals {
-		if m.inFinalCut(uint64(e.Event)) {
-			m.Final.Exits++
-		}
-	}
+	m.record, m.narration = x.record, x.narration()
 
-	for i := range m.Crashes {
-		m.Torn += uint64(m.Crashes[i].Torn())
-	}
+	m.countCrashes()
 	m.Kinds = kindsStruck(m.Result)
 	if !m.Green() {
 		m.Beyond = beyondBudget(m.Result, s.Budget)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/setting"
 	"tornpage/faults"
@@ -58,7 +59,7 @@ func (c *Spec) Install(x *run.Run) (_ *Workload, err error) {
 	e.workload = &Workload{env: e, c: c}
 	e.evidence = newEvidence(x)
 	x.System.Processes, x.System.Crash, x.System.Evidence = e.processes, e.crash, e.evidence
-	x.System.Narrative.LossesAreKnown = !c.MayLoseSuffix && c.Extend == nil
+	x.System.Narrative = narrative.System{LossesAreKnown: !c.MayLoseSuffix && c.Extend == nil}
 	x.System.AuditSteps = func() int { return e.AuditSteps }
 
 	if c.LastsUntilQuiet != nil && c.LastsUntilQuiet(x.Plan) {

@@ -31,19 +31,11 @@ type acts struct {
 	faultwatch.World
 	sim  *sim.World
 	all  []act
-	step int          // that started last, from 1
-	down map[blow]int // the step that took a process or a machine down
-}
-
-// blow is when the plan takes something down. The world may do it a few events
-// later, yet at the same time.
-type blow struct {
-	name string
-	at   time.Duration
+	step int // that started last, from 1
 }
 
 func newActs(world faults.World) *acts {
-	a := &acts{sim: world.(faults.OnSim).World, down: map[blow]int{}}
+	a := &acts{sim: world.(faults.OnSim).World}
 	a.World = faultwatch.World{World: world, Notify: a.note}
 	return a
 }
@@ -67,17 +59,7 @@ var ranks = [...]int{faultinfo.Slowness: rankSlow, faultinfo.Disruption: rankNet
 func (a *acts) note(action faults.Action, active bool) {
 	info := faults.Describe(action)
 
-	// Crashes have no wording, because the trace tells them. It lacks only the step that caused them.
-	if info.Wording == nil {
-		names := []string{info.On.Name}
-		if info.On.Zone {
-			names = a.sim.MachinesIn(info.On.Name)
-		}
-		for _, name := range names {
-			if active {
-				a.down[blow{name, a.Now()}] = a.step
-			}
-		}
+	if info.Wording == nil { // the run's record has the crashes
 		return
 	}
 

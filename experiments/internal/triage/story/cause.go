@@ -132,7 +132,7 @@ func (w *watch) cause(told []telling, causes []run.Counterfactual, settings []fa
 	var parts, afterFinalCut []string
 	groups := w.neededFaults(causes)
 	for _, g := range groups {
-		if w.inFinalCut(w.first.Effects[g.steps[0]].Event) {
+		if w.first.Record().AfterFinalCrash(int64(w.first.Effects[g.steps[0]].Event)) {
 			afterFinalCut = append(afterFinalCut, g.String())
 		} else {
 			parts = append(parts, g.String())

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
 	"tornpage/internal/format"
 )
@@ -31,8 +32,8 @@ type telling struct {
 
 	lifecycle bool // a server gets a signal, ends or restarts
 
-	plural, target string // as in act
-	losses         losses // of a power failure
+	plural, target string           // as in act
+	losses         narrative.Losses // of a power failure
 }
 
 // The weights: what is told if there is room for some only.

@@ -1,11 +1,9 @@
 package story
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
@@ -41,51 +39,56 @@ func (w *watch) harm() (all []telling) {
 
 // ends are how processes died, and how they came back.
 func (w *watch) ends() (all []telling) {
+	record := w.first.Record()
 	refused, refusal := 0, w.refusal()
-	for i := range w.lives {
-		l := &w.lives[i]
-		t := telling{Event: Event{Event: l.event, At: l.at, Lane: l.who, Kind: Crash}}
-		switch l.kind {
+	for _, l := range w.lives {
+		t := telling{Event: Event{Event: uint64(l.Event), At: l.At, Lane: l.Name, Kind: Crash}}
+		t.Text, t.More = record.Describe(l, w.reason)
+		t.lifecycle = run.IsServer(l.Name) && (l.Cut == nil || len(l.Cut.Disks) > 0)
+
+		switch l.Kind {
 		case trace.PowerOff:
-			w.powerOff(l, &t)
+			if l.Cut.Final {
+				continue
+			}
+			t.weight, t.rank, t.step = ofIdle, rankIdle, l.Step
+			t.plural, t.target = "TARGETS lose power.", l.Name
+			if t.losses = record.LossesOf(*l.Cut); t.losses.String() != "" {
+				t.weight, t.rank, t.tore = ofCrash, rankPower, t.losses.TornPages > 0
+			}
 		case trace.Kill:
-			t.weight, t.rank, t.step = ofCrash, rankKill, l.step
-			if isClient(l.who) {
+			t.weight, t.rank, t.step = ofCrash, rankKill, l.Step
+			if isClient(l.Name) {
 				t.weight = ofIdle
 			}
-			t.Text = fmt.Sprintf("%s is killed; its files and the OS page cache survive.", l.who)
-			t.plural, t.target = "TARGETS are killed; their files and the OS page cache survive.", l.who
+			t.plural, t.target = "TARGETS are killed; their files and the OS page cache survive.", l.Name
 		case trace.Exit:
 			t.weight, t.Kind = ofRecovery, Refuse
 			if refused++; refused > 1 {
 				t.weight = ofRepeat
 			}
-			if refusal != nil && w.verdict.Check == "progress" && l.who == refusal.Host && l.boot == refusal.Boot {
+			if refusal != nil && w.verdict.Check == "progress" && l.Name == refusal.Host && l.Boot.Number == refusal.Boot {
 				t.weight = ofBreach // the headline names it
-			}
-			t.Text = fmt.Sprintf("%s exits: %s.", l.who, strings.TrimSuffix(cmp.Or(w.reason(l.reason), "its boot function returned"), "."))
-			if l.more == 1 {
-				t.More = "The next start fails the same way."
-			} else if l.more > 1 {
-				t.More = fmt.Sprintf("The next %s starts fail the same way.", format.Count(l.more))
 			}
 		case trace.Boot:
 			// Other servers have restarted when they accept clients again.
-			listens := slices.ContainsFunc(w.run.History.Boots, func(b checkers.Boot) bool { return b.Host == l.who })
-			if w.isCustom() && run.IsServer(l.who) && l.boot > 1 && !listens {
-				t.weight, t.Kind, t.Text = ofRecovery, Boot, fmt.Sprintf("%s starts again.", l.who)
+			listens := slices.ContainsFunc(w.run.History.Boots, func(b checkers.Boot) bool { return b.Host == l.Name })
+			if !w.isCustom() || !run.IsServer(l.Name) || l.Boot.Number == 1 || listens {
+				continue
 			}
-		case trace.Mark:
-			t.weight, t.Kind = ofCrash, Refuse
-			t.Text = fmt.Sprintf("%s replaces a damaged page with zeros; its rows are lost.", l.who)
-			if l.more > 0 {
-				t.More = fmt.Sprintf("This repeats %s.", format.Plural(l.more, "time"))
-			}
+			t.weight, t.Kind = ofRecovery, Boot
+		default:
+			continue
 		}
-		if t.Text != "" {
-			t.lifecycle = run.IsServer(l.who) && (l.kind != trace.PowerOff || w.hasDisks(l.who))
-			all = append(all, t)
+		all = append(all, t)
+	}
+
+	for _, z := range w.zeroed {
+		e := Event{Event: z.event, At: z.at, Lane: z.process, Kind: Refuse, Text: z.process + " replaces a damaged page with zeros; its rows are lost."}
+		if z.repeats > 0 {
+			e.More = fmt.Sprintf("This repeats %s.", format.Plural(z.repeats, "time"))
 		}
+		all = append(all, telling{Event: e, weight: ofCrash, lifecycle: true})
 	}
 	return slices.Concat(all, w.shutdowns(), w.finalCut(), w.boots())
 }
@@ -100,39 +103,11 @@ func (w *watch) shutdowns() (all []telling) {
 	return all
 }
 
-// powerOff describes a loss of power other than the final power cut.
-func (w *watch) powerOff(l *life, t *telling) {
-	if w.isFinalCut(l) {
-		return
-	}
-	t.weight, t.rank, t.step = ofIdle, rankIdle, l.step
-	t.Text = fmt.Sprintf("%s loses power.", l.who)
-	t.plural, t.target = "TARGETS lose power.", l.who
-	t.losses = w.lossesOf(l.who, l.at)
-	if t.losses.String() != "" {
-		t.weight, t.rank, t.tore = ofCrash, rankPower, t.losses.tornPages > 0
-	} else if w.hasDisks(l.who) {
-		t.More = "No writes were lost."
-	}
-}
-
-// isFinalCut reports whether a loss of power is part of the final power cut. A step of the plan
-// can still cut the power later, at a mark that only the recovery reaches.
-func (w *watch) isFinalCut(l *life) bool {
-	return w.inFinalCut(l.event) && (l.step == 0 || !w.inFinalCut(w.first.Effects[l.step-1].Event))
-}
-
-// inFinalCut reports whether an event follows the start of the final power cut.
-func (w *watch) inFinalCut(event uint64) bool {
-	cut := w.first.FinalEvent
-	return cut != 0 && event > cut
-}
-
 // boots are recoveries that came to an end.
 func (w *watch) boots() (all []telling) {
 	lost := false // a boot before has lost the operation that the verdict names
 	for i, b := range w.run.History.Boots {
-		e := Event{Event: uint64(b.OpenedAt), At: w.timeOf(uint64(b.OpenedAt)), Lane: b.Host, Kind: Boot}
+		e := Event{Event: uint64(b.OpenedAt), At: w.first.TimeOf(uint64(b.OpenedAt)), Lane: b.Host, Kind: Boot}
 		listenedBefore := slices.ContainsFunc(w.run.History.Boots[:i], func(earlier checkers.Boot) bool { return earlier.Host == b.Host })
 		isRestart := listenedBefore || i > 0 && b.Boot > 1
 		weight := ofRecovery
@@ -169,72 +144,6 @@ func (w *watch) lostBy(b checkers.Boot) *checkers.Op {
 		return nil
 	}
 	return o
-}
-
-// losses is what a power failure did to some disks.
-type losses struct {
-	sectors, tornPages, directoryChanges int
-	disks                                []string // that lost sectors
-	files, changes                       []string // the names, of a user's engine only
-}
-
-func (a losses) plus(b losses) losses {
-	return losses{
-		a.sectors + b.sectors, a.tornPages + b.tornPages, a.directoryChanges + b.directoryChanges,
-		slices.Concat(a.disks, b.disks), slices.Concat(a.files, b.files), slices.Concat(a.changes, b.changes),
-	}
-}
-
-// lossesOf returns what a machine lost in the power failure at a time.
-func (w *watch) lossesOf(machine string, at time.Duration) (l losses) {
-	for i := range w.run.Crashes {
-		c := &w.run.Crashes[i]
-		if c.Machine != machine || c.At != at {
-			continue
-		}
-		l.directoryChanges += c.NamesAtRisk - c.NamesKept
-		before := l.sectors
-		for _, f := range c.Files {
-			l.sectors += f.Old + f.Between
-			if isRelation.MatchString(f.Name) {
-				l.tornPages += len(f.Torn)
-			}
-		}
-		if l.sectors > before {
-			l.disks = append(l.disks, machine+"/"+c.Disk)
-		}
-	}
-	files, changes := w.run.UndoneFiles(machine, at)
-	if files != "" {
-		l.files = []string{files}
-	}
-	if changes != "" {
-		l.changes = []string{changes}
-	}
-	return l
-}
-
-// String describes the losses in sentences, or returns "" if there are none.
-func (l losses) String() (text string) {
-	if l.sectors > 0 {
-		text = fmt.Sprintf("%s on %s %s lost",
-			format.Plural(l.sectors, "unsynced sector"), format.List(l.disks), verb(l.sectors, "was", "were"))
-		if l.tornPages > 0 {
-			text += fmt.Sprintf(", and %s %s torn", format.Plural(l.tornPages, "data page"), verb(l.tornPages, "is", "are"))
-		}
-		text += "."
-	}
-	if len(l.files) > 0 {
-		text += " Files that lost writes: " + strings.Join(l.files, "; ") + "."
-	}
-	if l.directoryChanges > 0 {
-		text += fmt.Sprintf(" %s (create, rename or remove) %s undone, because the directory was not synced.",
-			format.Plural(l.directoryChanges, "directory change"), verb(l.directoryChanges, "was", "were"))
-	}
-	if len(l.changes) > 0 {
-		text += " Undone: " + strings.Join(l.changes, "; ") + "."
-	}
-	return strings.TrimSpace(text)
 }
 
 func verb(n int, one, many string) string {

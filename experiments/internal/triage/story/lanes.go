@@ -3,9 +3,9 @@ package story
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/internal/format"
 	"tornpage/sim/trace"
 )
@@ -72,7 +72,7 @@ func (w *watch) draw(s *Story, told []telling) {
 func (s *Story) foldIdleLanes(told []telling) {
 	active := map[string]bool{}
 	for _, t := range told {
-		for _, name := range append(t.lanes(), t.losses.disks...) {
+		for _, name := range append(t.lanes(), t.losses.Disks...) {
 			active[name] = true
 		}
 	}
@@ -180,37 +180,33 @@ func (w *watch) faultBars(x window) (bars []Bar) {
 // downBars are the times at which processes did not run.
 func (w *watch) downBars(x window) (bars []Bar) {
 	open := map[string]int{}
-	for i := range w.lives {
-		l := &w.lives[i]
+	for _, l := range w.lives {
 		for _, p := range w.names {
-			if p != l.who && w.machineOf[p] != l.who {
+			if p != l.Name && w.machineOf[p] != l.Name {
 				continue
 			}
 			at, down := open[p]
 			switch {
-			case l.kind == trace.Boot && down:
-				bars[at].To = l.event
+			case l.Kind == trace.Boot && down:
+				bars[at].To = uint64(l.Event)
 				delete(open, p)
-			case l.kind != trace.Boot && !down:
+			case l.Kind != trace.Boot && !down:
 				open[p] = len(bars)
-				bars = append(bars, Bar{Lane: p, Kind: "down", From: l.event, Text: l.word()})
+				bars = append(bars, Bar{Lane: p, Kind: "down", From: uint64(l.Event), Text: downReason(l)})
 			}
 		}
 	}
-	for _, b := range w.run.History.Boots {
-		for i := len(w.lives) - 1; i >= 0; i-- {
-			if l := &w.lives[i]; l.kind == trace.Boot && l.who == b.Host && l.boot == b.Boot {
-				bars = append(bars, Bar{Lane: b.Host, Kind: "recovery", From: l.event, To: uint64(b.OpenedAt), Text: "recovers"})
-				break
-			}
+	for _, l := range w.lives {
+		if l.Kind == trace.Boot && l.Boot.OpenedAt != 0 {
+			bars = append(bars, Bar{Lane: l.Name, Kind: "recovery", From: uint64(l.Event), To: uint64(l.Boot.OpenedAt), Text: "recovers"})
 		}
 	}
 	return slices.DeleteFunc(bars, func(b Bar) bool { return !x.has(b.From, b.To) || isClient(b.Lane) && b.To == 0 })
 }
 
-// word says how a process came to its end.
-func (l *life) word() string {
-	switch l.kind {
+// downReason says how a process came to its end.
+func downReason(l narrative.Transition) string {
+	switch l.Kind {
 	case trace.PowerOff:
 		return "no power"
 	case trace.Kill:
@@ -218,7 +214,7 @@ func (l *life) word() string {
 	case trace.Panic:
 		return "panic"
 	}
-	if l.more > 0 {
+	if l.Repeats > 0 {
 		return "refuses to start"
 	}
 	return "exited"
@@ -259,14 +255,6 @@ func (w *watch) reached(x window) []Reach {
 		kept = append(kept, r)
 	}
 	return kept
-}
-
-// timeOf is when an event happened.
-func (w *watch) timeOf(event uint64) time.Duration {
-	if event == 0 || len(w.times) == 0 {
-		return 0
-	}
-	return time.Duration(w.times[min(event, uint64(len(w.times)))-1])
 }
 
 // firstWriter returns the first server that opened the database for writing, or "".

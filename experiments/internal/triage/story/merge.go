@@ -1,12 +1,10 @@
 package story
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"tornpage/internal/format"
-	"tornpage/sim/trace"
 )
 
 // mergeSimultaneous makes one step of the same fault on several targets at the same time.
@@ -29,7 +27,7 @@ func mergeSimultaneous(all []telling) (merged []telling) {
 		}
 		m.weight, m.rank, m.tore = max(m.weight, t.weight), max(m.rank, t.rank), m.tore || t.tore
 		m.fatal = m.fatal || t.fatal
-		m.losses = m.losses.plus(t.losses)
+		m.losses = m.losses.Plus(t.losses)
 	}
 	for i := range merged {
 		if text := merged[i].losses.String(); text != "" {
@@ -42,30 +40,26 @@ func mergeSimultaneous(all []telling) (merged []telling) {
 // finalCut is the power cut that ends every run, as one step on the lanes of the machines
 // that lost data. Like any other step, it is left out if it follows the violation.
 func (w *watch) finalCut() []telling {
-	t := telling{weight: ofIdle, rank: rankIdle, final: true, Event: Event{Kind: Crash}}
-	var machines, hurt []string
-	for _, l := range w.lives {
-		if l.kind != trace.PowerOff || !w.isFinalCut(&l) || !w.hasDisks(l.who) {
-			continue
-		}
-		if machines == nil {
-			t.Event.Event, t.At = l.event, l.at
-		}
-		machines = append(machines, l.who)
-		if lost := w.lossesOf(l.who, l.at); lost.String() != "" {
-			hurt = append(hurt, l.who)
-			t.losses = t.losses.plus(lost)
-		}
-	}
-	if machines == nil {
+	record := w.first.Record()
+	cuts, text, more := record.FinalPowerCuts()
+	if len(cuts) == 0 {
 		return nil
 	}
-	t.Text, t.More = "All servers with disks lose power, as at the end of every run.", "No writes were lost."
-	if len(machines) == 1 {
-		t.Text, t.Lane = fmt.Sprintf("%s loses power, as at the end of every run.", machines[0]), machines[0]
+
+	t := telling{weight: ofIdle, rank: rankIdle, final: true, losses: record.LossesOf(cuts...)}
+	t.Event = Event{Event: uint64(cuts[0].Event), At: cuts[0].At, Kind: Crash, Text: text, More: more}
+	if len(cuts) == 1 {
+		t.Lane = cuts[0].Machine
+	}
+
+	var hurt []string
+	for _, cut := range cuts {
+		if record.LossesOf(cut).String() != "" {
+			hurt = append(hurt, cut.Machine)
+		}
 	}
 	if hurt != nil {
-		t.weight, t.rank, t.tore = ofCrash, rankPower, t.losses.tornPages > 0
+		t.weight, t.rank, t.tore = ofCrash, rankPower, t.losses.TornPages > 0
 		t.Lane, t.OtherLanes = hurt[0], strings.Join(hurt[1:], " ")
 	}
 	return []telling{t}

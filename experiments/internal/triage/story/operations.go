@@ -56,7 +56,7 @@ func operationsOf(m *run.Traced) (all Operations) {
 			all.Unknown = append(all.Unknown, in)
 		case o.Outcome == checkers.Aborted:
 			all.Aborted = append(all.Aborted, in)
-		case m.IsRead(o):
+		case !m.Record().IsCommit(o):
 			all.Reads = append(all.Reads, in)
 		default:
 			all.Commits = append(all.Commits, in)

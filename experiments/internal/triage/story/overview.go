@@ -83,9 +83,9 @@ func (o *Overview) passedHeadline() string {
 
 func (w *watch) overview() *Overview {
 	m := w.first
-	o := &Overview{Statements: m.Statements(), Steps: stepSpans(m), Servers: w.uptime.lives(m, w.timeOf), Operations: operationsOf(m)}
+	o := &Overview{Statements: m.Statements(), Steps: stepSpans(m), Servers: serverLives(m), Operations: operationsOf(m)}
 	if m.FinalEvent > 0 && m.FinalEvent < m.Events {
-		o.FinalAt = w.timeOf(m.FinalEvent + 1)
+		o.FinalAt = m.Record().Final.At
 	}
 
 	for _, v := range m.Checks() {
@@ -100,19 +100,10 @@ func (w *watch) overview() *Overview {
 
 // stepSpans returns the steps that were triggered.
 func stepSpans(m *run.Traced) (spans []StepSpan) {
-	for i, e := range m.Effects[:min(len(m.Effects), len(m.Plan.Steps))] {
-		if e.Event == 0 {
-			continue
-		}
-
-		action := m.Plan.Steps[i].Action
-		span := StepSpan{Action: action.String(), From: e.At, To: e.At, IsFault: len(action.Kinds()) > 0}
-		span.NoEffect = span.IsFault && e.Hits == 0
-		switch {
-		case e.EndEvent != 0:
-			span.To = e.EndAt
-		case span.IsFault && faults.Lasting(action) && !faults.Describe(action).Crashes: // the server's own row shows how long it is down
-			span.To = m.Virtual
+	for _, s := range m.Record().Steps {
+		span := StepSpan{Action: s.Action.String(), From: s.From, To: min(s.To, m.Virtual), IsFault: s.IsFault(), NoEffect: s.IsFault() && s.Hits == 0}
+		if s.EndEvent == 0 && faults.Describe(s.Action).Crashes { // the server's own row shows how long it is down
+			span.To = s.From
 		}
 		spans = append(spans, span)
 	}

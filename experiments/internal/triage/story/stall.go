@@ -9,6 +9,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/internal/format"
 	"tornpage/sim/trace"
 )
@@ -83,28 +84,28 @@ func (w *watch) refusal() *checkers.Exit {
 // recovered reports whether a server left a crash loop before the event end. A server may listen
 // and then exit, so it must also have stayed up for longer than two rounds of the loop.
 func (w *watch) recovered(first, last checkers.Exit, end uint64) bool {
-	loop := w.timeOf(uint64(last.Event)) - w.timeOf(uint64(first.Event))
+	loop := w.first.TimeOf(uint64(last.Event)) - w.first.TimeOf(uint64(first.Event))
 	round := loop / time.Duration(max(1, last.Boot-first.Boot))
 
 	// A storage node accepts no clients, so only its start is known.
 	if !slices.ContainsFunc(w.first.History.Boots, func(b checkers.Boot) bool { return b.Host == last.Host }) {
-		return slices.ContainsFunc(w.lives, func(l life) bool {
-			restarted := l.kind == trace.Boot && l.who == last.Host && l.boot > last.Boot
-			return restarted && w.timeOf(end)-l.at > max(2*round, time.Second)
+		return slices.ContainsFunc(w.lives, func(l narrative.Transition) bool {
+			restarted := l.Kind == trace.Boot && l.Name == last.Host && l.Boot.Number > last.Boot
+			return restarted && w.first.TimeOf(end)-l.At > max(2*round, time.Second)
 		})
 	}
 
 	return slices.ContainsFunc(w.first.History.Boots, func(b checkers.Boot) bool {
-		return b.Host == last.Host && b.OpenedAt > last.Event && w.timeOf(end)-w.timeOf(uint64(b.OpenedAt)) > 2*round
+		return b.Host == last.Host && b.OpenedAt > last.Event && w.first.TimeOf(end)-w.first.TimeOf(uint64(b.OpenedAt)) > 2*round
 	})
 }
 
 // startError says briefly why a server refuses to start.
 func (w *watch) startError(e *checkers.Exit) string {
-	for _, l := range w.lives {
-		corrupt, ok := errors.AsType[*page.Corrupt](l.err)
+	for _, b := range w.first.Record().Boots {
+		corrupt, ok := errors.AsType[*page.Corrupt](b.Reason)
 		switch {
-		case !ok || l.who != e.Host || l.reason != e.Reason:
+		case !ok || b.Process != e.Host || b.ExitReason() != e.Reason:
 		case corrupt.Want != corrupt.Got:
 			return "checksum mismatch in " + w.pages.name(corrupt.ID)
 		default:

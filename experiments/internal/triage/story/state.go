@@ -7,6 +7,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/internal/format"
 	"tornpage/sim/trace"
 )
@@ -54,26 +55,25 @@ func (w *watch) changes(s *Story) {
 }
 
 func (w *watch) processChanges() (all []Change) {
-	set := func(l *life, p, value string, bad bool) {
-		all = append(all, Change{l.event, ofProcess, p, value, bad})
+	set := func(l narrative.Transition, p, value string, bad bool) {
+		all = append(all, Change{uint64(l.Event), ofProcess, p, value, bad})
 	}
-	for i := range w.lives {
-		l := &w.lives[i]
-		switch l.kind {
+	for _, l := range w.lives {
+		switch l.Kind {
 		case trace.Boot:
-			value := fmt.Sprintf("boot %d", l.boot)
-			if slices.ContainsFunc(w.run.History.Boots, func(b checkers.Boot) bool { return b.Host == l.who }) {
+			value := fmt.Sprintf("boot %d", l.Boot.Number)
+			if slices.ContainsFunc(w.run.History.Boots, func(b checkers.Boot) bool { return b.Host == l.Name }) {
 				value += ", starting" // it says when it serves
 			}
-			set(l, l.who, value, false)
+			set(l, l.Name, value, false)
 		case trace.PowerOff:
 			for _, p := range w.names {
-				if w.machineOf[p] == l.who {
-					set(l, p, "down: "+l.word(), true)
+				if w.machineOf[p] == l.Name {
+					set(l, p, "down: "+downReason(l), true)
 				}
 			}
 		default:
-			set(l, l.who, "down: "+l.word(), true)
+			set(l, l.Name, "down: "+downReason(l), true)
 		}
 	}
 	for _, b := range w.run.History.Boots {
@@ -84,7 +84,9 @@ func (w *watch) processChanges() (all []Change) {
 
 // killed reports whether a client ever was.
 func (w *watch) killed(client string) bool {
-	return slices.ContainsFunc(w.lives, func(l life) bool { return l.who == client && l.kind != trace.Boot && l.kind != trace.Exit })
+	return slices.ContainsFunc(w.lives, func(l narrative.Transition) bool {
+		return l.Name == client && l.Kind != trace.Boot && l.Kind != trace.Exit
+	})
 }
 
 func (w *watch) faultChanges() (all []Change) {

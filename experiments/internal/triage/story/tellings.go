@@ -108,7 +108,7 @@ func (w *watch) belief(o *checkers.Op) []telling {
 	for _, p := range w.positions {
 		if p.Name == "durable" && p.Event >= o.Call && p.Event <= o.Return && p.LSN >= o.Token {
 			t := telling{weight: ofBelief, Event: Event{
-				Event: uint64(p.Event), At: w.timeOf(uint64(p.Event)), Lane: p.Host, Kind: Ack,
+				Event: uint64(p.Event), At: w.first.TimeOf(uint64(p.Event)), Lane: p.Host, Kind: Ack,
 				Text: fmt.Sprintf("%s reports its WAL flushed up to %v.", p.Host, p.LSN),
 				More: w.risks[p.Event],
 			}}
@@ -134,7 +134,7 @@ func (w *watch) pageHistory() (all []telling) {
 		if r.end > at || r.event > w.seen || !slices.Contains(r.ids, id) {
 			continue
 		}
-		e := Event{Event: r.event, At: w.timeOf(r.event), Lane: r.host, Kind: Write,
+		e := Event{Event: r.event, At: w.first.TimeOf(r.event), Lane: r.host, Kind: Write,
 			Text: fmt.Sprintf("%s changes %s (%s, LSN %v).", r.host, w.pages.name(id), r.name, r.end)}
 		if o := w.during(r.event); o != nil {
 			e.More = fmt.Sprintf("%s %s.", upper(whoAsks(o)), w.asks(o))
@@ -187,7 +187,7 @@ func (w *watch) meanwhile() (all []telling) {
 
 // breach is where the failure shows, unless an operation or a boot does.
 func (w *watch) breach() []telling {
-	e := Event{Event: w.seen, At: w.timeOf(w.seen), Kind: Wrong}
+	e := Event{Event: w.seen, At: w.first.TimeOf(w.seen), Kind: Wrong}
 	switch w.verdict.Check {
 	case "pages":
 		if b := w.pages.bad; b != nil {

@@ -1,13 +1,12 @@
 package story
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
-	"tornpage/sim"
-	"tornpage/sim/trace"
 )
 
 // ServerLife lists the boots of one server process. It is down between them.
@@ -26,72 +25,27 @@ type BootSpan struct {
 	Retries int `json:"retries,omitempty"`
 }
 
-// uptimeWatch records when processes start and end. Call hear for every event, and lives after the run.
-type uptimeWatch struct {
-	processes []string
-	machineOf []string // by process
-	machines  []string
-	boots     [][]boot // by process
-}
-
-type boot struct {
-	firstEvent, lastEvent uint64 // lastEvent is 0 while it runs
-	from, to              time.Duration
-}
-
-func (u *uptimeWatch) hear(world *sim.World, e *trace.Event) {
-	if u.processes == nil {
-		u.processes, u.machines = world.Processes(), world.Machines()
-		u.boots = make([][]boot, len(u.processes))
-		for _, name := range u.processes {
-			u.machineOf = append(u.machineOf, world.MachineOf(name))
-		}
-	}
-
-	switch {
-	case e.Kind == trace.PowerOff:
-		for process, machine := range u.machineOf {
-			if machine == u.machines[e.A] {
-				u.end(process, e)
-			}
-		}
-	case e.Who == 0:
-	case e.Kind == trace.Boot:
-		u.boots[e.Who-1] = append(u.boots[e.Who-1], boot{firstEvent: e.N, from: time.Duration(e.At)})
-	case e.Kind == trace.Kill, e.Kind == trace.Exit, e.Kind == trace.Panic:
-		u.end(int(e.Who-1), e)
-	}
-}
-
-func (u *uptimeWatch) end(process int, e *trace.Event) {
-	if boots := u.boots[process]; len(boots) > 0 && boots[len(boots)-1].lastEvent == 0 {
-		boots[len(boots)-1].lastEvent, boots[len(boots)-1].to = e.N, time.Duration(e.At)
-	}
-}
-
-// lives returns the boots of every server of a finished run.
-func (u *uptimeWatch) lives(m *run.Traced, timeOf func(event uint64) time.Duration) (all []ServerLife) {
-	for process, name := range u.processes {
+// serverLives returns the boots of every server of a finished run.
+func serverLives(m *run.Traced) (all []ServerLife) {
+	r := m.Record()
+	for _, name := range r.Processes {
 		if !run.IsServer(name) {
 			continue
 		}
 
-		openings := slices.DeleteFunc(slices.Clone(m.History.Boots), func(b checkers.Boot) bool { return b.Host != name })
+		reportsOpening := slices.ContainsFunc(m.History.Boots, func(b checkers.Boot) bool { return b.Host == name })
 		life, lastFailed := ServerLife{Name: name}, false
-		for _, b := range u.boots[process] {
-			if b.lastEvent == 0 {
-				b.lastEvent, b.to = m.Events, m.Virtual
+		for _, b := range r.Boots {
+			if b.Process != name {
+				continue
 			}
 
-			span := BootSpan{From: b.from, Opened: b.from, To: b.to}
-			opening := slices.IndexFunc(openings, func(o checkers.Boot) bool {
-				return b.firstEvent <= uint64(o.OpenedAt) && uint64(o.OpenedAt) <= b.lastEvent
-			})
-			failed := opening < 0 && len(openings) > 0
+			span := BootSpan{From: b.Start.At, Opened: b.Start.At, To: cmp.Or(b.End, r.End).At}
+			failed := b.OpenedAt == 0 && reportsOpening
 			if failed {
 				span.Opened = span.To
-			} else if opening >= 0 {
-				span.Opened = timeOf(uint64(openings[opening].OpenedAt))
+			} else if b.OpenedAt != 0 {
+				span.Opened = m.TimeOf(uint64(b.OpenedAt))
 			}
 
 			// A crash loop has hundreds of boots, which would fill a bundle.

@@ -300,8 +300,7 @@ func (w *watch) showedAt() uint64 {
 			return uint64(e.Event) + 1 // it says so, and ends
 		}
 		if at := r.Stall.At; at > 0 {
-			before, _ := slices.BinarySearch(w.times, int64(at)+1)
-			return min(uint64(before), cmp.Or(r.FinalEvent, r.Events))
+			return min(r.LastEventAt(at), cmp.Or(r.FinalEvent, r.Events))
 		}
 		return r.Events
 	}

@@ -10,6 +10,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/triage/shrink"
 	"tornpage/faults"
@@ -42,9 +43,9 @@ type watch struct {
 	machines  []string
 	machineOf map[string]string
 	disks     map[string][]string // of machines
-	times     []int64             // by event
 	acts      *acts
-	lives     []life
+	lives     []narrative.Transition
+	zeroed    []zeroedPages
 	positions []checkers.Observation
 	risks     map[int64]string // what was not stored when a position was reached
 	world     *sim.World       // while it runs
@@ -52,21 +53,15 @@ type watch struct {
 	pages     pageWatch
 	traffic   traffic
 	log       rawLog
-	uptime    uptimeWatch
 }
 
-// life is a beginning or an end of a process, a loss of power, or a mark that
-// tells of a page given up.
-type life struct {
-	event  uint64
-	at     time.Duration
-	kind   trace.Kind
-	who    string // process, or machine for a loss of power
-	boot   uint64
-	reason string // of an exit
-	err    error  // the same, with its type
-	more   uint64 // boots after this one that ended for the same reason; marks after this one
-	step   int    // of the plan, from 1; 0 at the end of every run
+// zeroedPages are the damaged pages that one boot of a process replaced with zeros.
+type zeroedPages struct {
+	event   uint64 // of the first one
+	at      time.Duration
+	process string
+	boot    uint64
+	repeats int
 }
 
 // observe runs a plan twice: to know what to look at, and to look.
@@ -111,14 +106,9 @@ func observe(sc run.Scenario, p faults.Plan, events uint64) (w *watch, err error
 
 // runFirst makes the first run, which gives the verdict and the Overview.
 func (w *watch) runFirst(maxEvents uint64) (err error) {
-	w.first, err = w.sc.Trace(w.plan, run.Options{MaxEvents: maxEvents, Trace: func(world *sim.World, e *trace.Event) {
-		w.uptime.hear(world, e)
-		if len(w.times) < mostTimes {
-			w.times = append(w.times, e.At)
-		}
-	}})
+	w.first, err = w.sc.Trace(w.plan, run.Options{MaxEvents: maxEvents, TimeEveryEvent: true})
 	if err == nil {
-		w.verdict = w.first.Worst()
+		w.verdict, w.lives = w.first.Worst(), w.first.Record().Transitions(run.IsServer)
 	}
 	return err
 }
@@ -170,23 +160,14 @@ func (w *watch) hear(world *sim.World, e *trace.Event) {
 	}
 	w.traffic.hear(world, &w.log, who, e)
 	w.log.hear(world, who, e)
-	at := time.Duration(e.At)
 	switch e.Kind {
 	case trace.PowerOff:
-		m := w.machines[e.A]
-		w.lives = append(w.lives, life{event: e.N, at: at, kind: e.Kind, who: m, step: w.acts.down[blow{m, at}]})
-		w.pages.before(world, m, e)
+		w.pages.before(world, w.machines[e.A], e)
 	case trace.Crash:
 		w.pages.after(world, w.machines, e)
-	case trace.Kill, trace.Boot, trace.Panic:
-		w.lives = append(w.lives, life{event: e.N, at: at, kind: e.Kind, who: who, boot: e.A, step: w.acts.down[blow{who, at}]})
-	case trace.Exit:
-		if !isClient(who) && who != run.OperatorName { // those exit when their work is done
-			w.exit(world, who, e)
-		}
 	case trace.Mark:
 		if e.Data == givenUp {
-			w.givesUp(who, e)
+			w.givesUp(who, world.Boots(who), e)
 		}
 	}
 }
@@ -195,18 +176,13 @@ func (w *watch) hear(world *sim.World, e *trace.Event) {
 var givenUp = sim.MarkKey("page.zeroed")
 
 // givesUp notes such a reading: one for each boot, with how many there were.
-func (w *watch) givesUp(who string, e *trace.Event) {
-	for i := len(w.lives) - 1; i >= 0 && w.lives[i].kind != trace.Boot; i-- {
-		if l := &w.lives[i]; l.kind == trace.Mark && l.who == who {
-			l.more++
-			return
-		}
+func (w *watch) givesUp(who string, boot uint64, e *trace.Event) {
+	if i := slices.IndexFunc(w.zeroed, func(z zeroedPages) bool { return z.process == who && z.boot == boot }); i >= 0 {
+		w.zeroed[i].repeats++
+		return
 	}
-	w.lives = append(w.lives, life{event: e.N, at: time.Duration(e.At), kind: e.Kind, who: who})
+	w.zeroed = append(w.zeroed, zeroedPages{event: e.N, at: time.Duration(e.At), process: who, boot: boot})
 }
-
-// mostTimes bounds memory for a run that goes on for ever.
-const mostTimes = 1 << 22
 
 // look learns what there is.
 func (w *watch) look(world *sim.World) {
@@ -264,41 +240,6 @@ func unstored(world *sim.World, machine, disk string) (n int) {
 		f.Close()
 	}
 	return n
-}
-
-// exit notes that a process ends itself. One that boots and ends for the same
-// reason again and again is noted once.
-func (w *watch) exit(world *sim.World, who string, e *trace.Event) {
-	x := life{event: e.N, at: time.Duration(e.At), kind: e.Kind, who: who, boot: e.A}
-	if reason := world.LastExit(who); reason != nil {
-		x.reason, x.err = reason.Error(), reason
-	}
-	machine := world.MachineOf(who)
-	for i := len(w.lives) - 1; i >= 0; i-- { // how it ended before
-		l := &w.lives[i]
-		if l.who != who && l.who != machine || l.kind == trace.Boot {
-			continue
-		}
-		if l.kind == trace.Exit && l.reason == x.reason && !w.servedBetween(who, l.event, x.event) {
-			l.more++
-			rest := slices.DeleteFunc(w.lives[i+1:], func(l life) bool { return l.who == who })
-			w.lives = w.lives[:i+1+len(rest)]
-			return
-		}
-		break
-	}
-	w.lives = append(w.lives, x)
-}
-
-// servedBetween reports whether a server has committed an operation between two events.
-func (w *watch) servedBetween(server string, from, to uint64) bool {
-	return slices.ContainsFunc(w.first.History.Ops, func(o checkers.Op) bool {
-		if o.Outcome != checkers.Committed || uint64(o.Call) < from || uint64(o.Return) > to {
-			return false
-		}
-		answeredBy, _ := w.first.Evidence.ServerOf(&o)
-		return answeredBy == server
-	})
 }
 
 // suspect is the page that the verdict is about, and the LSN of the version that

@@ -1,0 +1,119 @@
+package narrative
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"tornpage/checkers"
+	"tornpage/internal/format"
+	"tornpage/sim/trace"
+)
+
+// Transition is one entry of a timeline: a process starts or ends, or a machine loses power.
+type Transition struct {
+	Instant
+	Kind    trace.Kind // Boot, Kill, Exit, Panic or PowerOff
+	Name    string     // of the process or the machine
+	Step    int        // that caused it, from 1; 0: none
+	Boot    *Boot      // nil for a power cut
+	Cut     *PowerCut  // nil for a process
+	Repeats int        // further starts that ended with the same exit, and have no transitions
+}
+
+// Transitions returns the run's timeline in order, with each crash loop as a single exit.
+// Only servers' exits are listed, because the other processes exit when their work is done.
+func (r *Record) Transitions(isServer func(process string) bool) (all []Transition) {
+	lastExit := map[string]int{} // by process: the index in all, if its latest boot has exited
+	for i := range r.Boots {
+		b := &r.Boots[i]
+		if exit, exited := lastExit[b.Process]; exited && r.repeatsExit(all[exit].Boot, b) {
+			all[exit].Repeats++
+			continue
+		}
+		delete(lastExit, b.Process)
+
+		all = append(all, Transition{Instant: b.Start, Kind: trace.Boot, Name: b.Process, Boot: b})
+		if b.EndedBy == trace.Exit && isServer(b.Process) {
+			lastExit[b.Process] = len(all)
+		} else if b.EndedBy != trace.Kill && b.EndedBy != trace.Panic {
+			continue
+		}
+		all = append(all, Transition{Instant: b.End, Kind: b.EndedBy, Name: b.Process, Step: b.Step, Boot: b})
+	}
+
+	for i := range r.PowerCuts {
+		cut := &r.PowerCuts[i]
+		all = append(all, Transition{Instant: cut.Instant, Kind: trace.PowerOff, Name: cut.Machine, Step: cut.Step, Cut: cut})
+	}
+	slices.SortFunc(all, func(a, b Transition) int { return cmp.Compare(a.Event, b.Event) })
+	return all
+}
+
+// repeatsExit reports whether a later boot exited as the first one did, with no power cut and no commit of the server in between.
+func (r *Record) repeatsExit(first, later *Boot) bool {
+	from, to := first.End.Event, later.End.Event
+	lostPower := func(cut PowerCut) bool { return cut.Machine == first.Machine && from < cut.Event && cut.Event < to }
+	served := func(op checkers.Op) bool {
+		if op.Outcome != checkers.Committed || op.Call < from || op.Return > to {
+			return false
+		}
+		server, _ := r.Evidence.ServerOf(&op)
+		return server == first.Process
+	}
+
+	return later.EndedBy == trace.Exit && later.ExitReason() == first.ExitReason() &&
+		!slices.ContainsFunc(r.PowerCuts, lostPower) && !slices.ContainsFunc(r.History.Ops, served)
+}
+
+// ExitReason returns the text of Reason, or "".
+func (b *Boot) ExitReason() string {
+	if b.Reason == nil {
+		return ""
+	}
+	return b.Reason.Error()
+}
+
+// Describe returns a sentence for a transition, and optionally further ones. shorten prepares the reason of an exit.
+func (r *Record) Describe(t Transition, shorten func(reason string) string) (text, more string) {
+	switch t.Kind {
+	case trace.Boot:
+		if t.Boot.Number == 1 {
+			return t.Name + " starts.", ""
+		}
+		return t.Name + " starts again.", ""
+	case trace.Kill:
+		return t.Name + " is killed; its files and the OS page cache survive.", ""
+	case trace.Panic:
+		return t.Name + " panics.", ""
+	case trace.PowerOff:
+		return t.Name + " loses power.", r.describePowerCuts(*t.Cut)
+	}
+
+	reason := cmp.Or(shorten(t.Boot.ExitReason()), "its boot function returned")
+	if t.Repeats == 1 {
+		more = "The next start fails the same way."
+	} else if t.Repeats > 1 {
+		more = fmt.Sprintf("The next %s starts fail the same way.", format.Count(t.Repeats))
+	}
+	return fmt.Sprintf("%s exits: %s.", t.Name, strings.TrimSuffix(reason, ".")), more
+}
+
+// FinalPowerCuts returns the final crash's power cuts of machines with disks, and sentences for them as Describe does.
+func (r *Record) FinalPowerCuts() (cuts []PowerCut, text, more string) {
+	cuts = slices.DeleteFunc(slices.Clone(r.PowerCuts), func(cut PowerCut) bool { return !cut.Final || len(cut.Disks) == 0 })
+
+	text = "All servers with disks lose power, as at the end of every run."
+	if len(cuts) == 1 {
+		text = cuts[0].Machine + " loses power, as at the end of every run."
+	}
+	return cuts, text, r.describePowerCuts(cuts...)
+}
+
+func (r *Record) describePowerCuts(cuts ...PowerCut) string {
+	if len(cuts) == 0 || len(cuts[0].Disks) == 0 {
+		return ""
+	}
+	return cmp.Or(r.LossesOf(cuts...).String(), "No writes were lost.")
+}

@@ -1,0 +1,97 @@
+package run
+
+import (
+	"slices"
+	"time"
+
+	"tornpage/experiments/internal/narrative"
+	"tornpage/sim"
+	"tornpage/sim/trace"
+)
+
+// attachRecord shows the new world's events to the run's record, and to a narrative.Log if it will have statements.
+func (x *Run) attachRecord() {
+	x.record = narrative.NewRecord(x.World, x.System.Narrative, &x.Recorder.History, x.System.Evidence)
+	if x.narrates {
+		x.Recorder.Narrative = narrative.NewLog(x.record)
+	}
+
+	log, stamp := x.Recorder.Narrative, x.Recorder.Stamp
+	x.Recorder.Stamp = func() int64 {
+		log.Stamp()
+		return stamp()
+	}
+	x.World.Trace().Full = func(e *trace.Event) {
+		x.record.See(e)
+		if log != nil {
+			log.See(e)
+		}
+		if x.Options.TimeEveryEvent {
+			log.Stamp()
+		}
+		if x.Options.Trace != nil {
+			x.Options.Trace(x.World, e)
+		}
+	}
+}
+
+func (x *Run) finishRecord() {
+	if x.record != nil {
+		x.Recorder.Narrative.Close()
+		x.record.Finish(x.effects.triggered())
+	}
+}
+
+// Record returns the facts of the run. They are empty if the caller has put the result together.
+func (m *Traced) Record() *narrative.Record {
+	if m.record == nil {
+		return &narrative.Record{History: m.History, Evidence: m.Evidence}
+	}
+	return m.record
+}
+
+// TimeOf returns the time of an event, in a run with Options.TimeEveryEvent.
+func (m *Traced) TimeOf(event uint64) time.Duration { return m.narration.log.TimeOf(int64(event)) }
+
+// LastEventAt returns the last event up to a time, in a run with Options.TimeEveryEvent.
+func (m *Traced) LastEventAt(at time.Duration) uint64 { return uint64(m.narration.log.LastEventAt(at)) }
+
+// UndoneFiles names what a machine's power failure undid, as narrative.UndoneFiles does.
+func (m *Traced) UndoneFiles(machine string, at time.Duration) (files, directoryChanges string) {
+	disks := slices.DeleteFunc(slices.Clone(m.Crashes), func(c sim.Crash) bool { return c.Machine != machine || c.At != at })
+	return narrative.UndoneFiles(disks, m.Evidence)
+}
+
+// countCrashes sets the totals of the run, and those of its final crash.
+func (m *Traced) countCrashes() {
+	r := m.record
+	for _, b := range r.Boots {
+		if b.EndedBy != trace.Kill {
+			continue
+		}
+		m.Kills++
+		if r.AfterFinalCrash(b.End.Event) && b.End.At == r.Final.At && b.Step == 0 {
+			m.Final.Kills++
+		}
+	}
+
+	for _, cut := range r.PowerCuts {
+		var torn uint64
+		for _, disk := range cut.Disks {
+			torn += uint64(disk.Torn())
+		}
+
+		m.PowerOffs++
+		m.Torn += torn
+		if cut.Final {
+			m.Final.PowerOffs++
+			m.Final.Torn += torn
+		}
+	}
+
+	for _, exit := range m.Refusals {
+		if r.AfterFinalCrash(exit.Event) {
+			m.Final.Exits++
+		}
+	}
+}
