@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/run"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -73,6 +74,9 @@ func TestChecksPassOnlyOnEvidence(t *testing.T) {
 			hasKeys := sc.Workload().Name == "register"
 			whole := runWithoutFaults(t, sc, "", 0)
 			requireGreen(t, whole)
+			for _, v := range whole.Verdicts {
+				require.NotZero(t, run.LookUpCheck(v.Check).Class, "the check %s needs a row in the table of checks", v.Check)
+			}
 			require.Subset(t, passedChecks(t, whole), []string{"progress", "exits"})
 			requireNotPassed(t, whole, "promotion") // no writer failed
 

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
+	"tornpage/experiments/internal/run"
 	"tornpage/experiments/story"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -60,6 +61,7 @@ func pinnedRun(t *testing.T, p faults.Plan) string {
 	var verdicts []string
 	for _, v := range r.Verdicts {
 		require.NotEmpty(t, story.Rule(v.Check), "check %s needs a description, in its design's Checks", v.Check)
+		require.NotZero(t, run.LookUpCheck(v.Check).Class, "check %s needs a row in the table of checks", v.Check)
 		if !v.Green() {
 			v.Check += "=" + v.Result.String()
 		}

@@ -11,6 +11,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments"
+	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/stats"
@@ -180,26 +181,15 @@ func (a *Arm) trialPlan(seed uint64) faults.Plan {
 	return p
 }
 
-// The checks that decide an outcome. Any other is a rule of the storage design.
-var (
-	// dataChecks fail when a client got a wrong answer, or an acknowledged commit was lost.
-	dataChecks = []string{"dirty", "linear", "views", "durable", "ledger", "balances", "contents", "consistency", "isolation", "restore", "atomic"}
-	// availabilityChecks fail when the database gives errors or no answer.
-	availabilityChecks = []string{"progress", "service", "recovery", "readable", "exits", "catch-up", "quiet", "leases", "balance", "panic", "events"}
-	// ruleChecks are the rules that can fail under a workload that is not built in, whose
-	// own checks count as data checks.
-	ruleChecks = []string{"synced", "checkpoints", "quorums", "segments", "backup", "pages", "copies", "watermarks", "needs", "integrity", "volume", "chunk-map"}
-)
-
 // outcomeOf returns what the failure of a check means in a scenario.
 func outcomeOf(check, scenarioName string) Outcome {
 	_, workload, _ := strings.Cut(scenarioName, "/")
 	sc, err := experiments.Find("local/" + workload)
 	builtIn := err == nil && !runner.DefaultCatalog().IsRegistered(sc)
-	switch {
-	case slices.Contains(availabilityChecks, check):
+	switch class := run.LookUpCheck(check).Class; {
+	case class == run.Availability:
 		return Refused
-	case slices.Contains(dataChecks, check), !builtIn && !slices.Contains(ruleChecks, check):
+	case class == run.Data, class == 0 && !builtIn: // the checks of a user's workload judge data
 		return Corrupt
 	}
 	return RuleBroken

@@ -59,7 +59,10 @@ func (j judge) durability(faultEvent int64) checkers.Verdict {
 		return nothingJudged("write")
 	}
 
-	v := j.worstOf("durable", "synced", "pages", "ledger")
+	v := j.worstOf("durable")
+	if failed := slices.IndexFunc(j.checks, showsLoss); failed >= 0 {
+		v = j.checks[failed] // the broken checks precede the undecided ones
+	}
 	isUnread := v.Result == checkers.Undecided
 	if progress := j.worstOf("progress"); isUnread && progress.Result == checkers.Broken {
 		return progress // commits that nobody can read again are as good as lost
@@ -81,6 +84,8 @@ func (j judge) durability(faultEvent int64) checkers.Verdict {
 	}
 	return v.WithCount(atRisk, unit)
 }
+
+func showsLoss(v checkers.Verdict) bool { return !v.Green() && run.LookUpCheck(v.Check).Is(run.ShowsLoss) }
 
 // replicaReads judges the guarantees that the checks "views" and "linear" cover beside others.
 func (j judge) replicaReads(g scenario.Guarantees) checkers.Verdict {

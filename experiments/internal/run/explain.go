@@ -13,21 +13,6 @@ import (
 	"tornpage/sim"
 )
 
-// causes orders checks from what goes wrong first to what only shows it: a torn
-// page may lose a commit, and a lost commit breaks the order of reads.
-var causes = []string{
-	"panic", "assertion", "pages", "durable", "watermarks", "integrity", "dirty", "ledger",
-	"contents", "consistency", "results", "constraints",
-	"views", "read-your-writes", "isolation", "linear", "prefix", "log", "queue", "feed", "model", "custom", "service", "progress", "uptime",
-}
-
-func cause(check string) int {
-	if i := slices.Index(causes, check); i >= 0 {
-		return i
-	}
-	return len(causes)
-}
-
 // Checks are the run's verdicts, a panic and a run without an end among them,
 // the worst first and of equally bad ones the one nearest to the cause.
 func (m *Traced) Checks() []checkers.Verdict {
@@ -50,9 +35,9 @@ func (m *Traced) Checks() []checkers.Verdict {
 			return -1
 		}
 		if IsUnaudited(v) { // it follows from another failure
-			return len(causes) + 1
+			return len(rankedChecks) + 1
 		}
-		return cause(v.Check)
+		return rankOf(v.Check)
 	}
 	badness := map[checkers.Result]int{checkers.Broken: 0, checkers.Undecided: 1, checkers.Holds: 2}
 	slices.SortStableFunc(vs, func(a, b checkers.Verdict) int {
@@ -76,7 +61,7 @@ const (
 )
 
 // HasSQLDetails reports whether the details of a check are a schema and the statements that led to the failure.
-func HasSQLDetails(check string) bool { return check == "results" || check == "constraints" }
+func HasSQLDetails(check string) bool { return LookUpCheck(check).Is(hasSQL) }
 
 // Explain says in at most MaxLines lines, or more for SQL statements, what broke:
 // the check and operation in words, the last faults before it, and how to see it again. file is where the

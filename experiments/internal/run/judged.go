@@ -39,8 +39,9 @@ func (x *Checked) withholdUnaudited(r *Result) {
 	acknowledged := slices.ContainsFunc(r.History.Ops, func(o checkers.Op) bool { return x.System.Narrative.IsCommit(&o) })
 	for i := range r.Verdicts {
 		v := &r.Verdicts[i]
-		needsAudit := v.Check == "pages" || acknowledged && (v.Check == "durable" || v.Check == "prefix")
-		if needsAudit && v.Green() {
+		check := LookUpCheck(v.Check)
+		hasNothingToFind := check.Class == Data && !acknowledged
+		if check.Is(needsAudit) && v.Green() && !hasNothingToFind {
 			v.Result, v.What = checkers.Undecided, unaudited
 		}
 	}

@@ -34,11 +34,11 @@ func (x *Run) narration() narration {
 func (m *Traced) Statements() narrative.Statements {
 	n := &m.narration
 	passed := n.audited && m.Green()
-	provesDurable := func(v checkers.Verdict) bool { return (v.Check == "durable" || v.Check == "ledger") && !v.Vacuous() }
+	foundCommits := func(v checkers.Verdict) bool { return LookUpCheck(v.Check).Is(provesDurable) && !v.Vacuous() }
 
 	return narrative.Tell(narrative.Run{
 		Record: m.Record(), Rollbacks: n.rollbacks, Log: n.log,
-		Passed: passed, Durable: passed && slices.ContainsFunc(m.Verdicts, provesDurable),
+		Passed: passed, Durable: passed && slices.ContainsFunc(m.Verdicts, foundCommits),
 		ClientName: n.clientName, IsServer: n.isServer,
 	})
 }

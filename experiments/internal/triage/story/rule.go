@@ -15,8 +15,8 @@ func Rule(sc run.Scenario, check string) string {
 // describe finds a check among the design's own, the common ones and those of other designs.
 func describe(sc run.Scenario, name string) (run.Check, bool) {
 	all := slices.Clone(sc.Checks)
-	if l, ok := laws[name]; ok {
-		all = append(all, run.Check{Name: name, Rule: l.rule, Violation: l.broken})
+	if common := run.LookUpCheck(name); common.Rule != "" {
+		all = append(all, run.Check{Name: name, Rule: common.Rule, Violation: common.Violation})
 	}
 	for _, c := range append(all, sc.OtherChecks...) {
 		if c.Name == name {

@@ -11,44 +11,6 @@ import (
 	"tornpage/sim"
 )
 
-// law is what a check holds a run to, and a breach of it where nothing more
-// exact can be said.
-type law struct{ rule, broken string }
-
-var laws = map[string]law{
-	"durable":          {"acknowledged commits survive crashes", "An acknowledged write was lost."},
-	"linear":           {"reads and writes are linearizable", "The history is not linearizable: no order of the operations explains the results."},
-	"dirty":            {"reads return only committed values", "A client read an aborted or unwritten value."},
-	"views":            {"every read view is a consistent snapshot", "A read returned a state that the database never had."},
-	"read-your-writes": {"a replica shows each session its own commits", "A client did not see its own write on a replica."},
-	"isolation":        {"transactions respect their isolation level", "Transactions show an anomaly that their isolation level forbids."},
-	"pages":            {"storage returns every page as it was written", "Storage returned a page that differs from what was written."},
-	"watermarks":       {"LSNs keep their required order, and the durable LSN never decreases", "An LSN ordering rule was violated."},
-	"integrity":        {"tables and their indexes are consistent", "A table or index is corrupt."},
-	"ledger":           {"account balances match the journal", "Account balances do not match the journal."},
-	"synced":           {"acknowledged commits are synced on a write quorum", "A commit was acknowledged before enough disks had synced it."},
-	"catch-up":         {"replicas catch up once faults end", "A replica did not catch up."},
-	"quiet":            {"repairs end once faults end", "Storage kept repairing itself without any fault."},
-	"exits":            {"every process exit is explained by a fault", "A process exited for a reason that no fault explains."},
-	"service":          {"storage responds promptly during tolerated faults", "Storage did not respond in time, although enough nodes were healthy."},
-	"progress":         {"clients can commit again after faults stop", "The database did not recover after the faults stopped."},
-	"panic":            {"no process panics or fails an assertion", "A process panicked."},
-	"events":           {"the run finishes within its event limit", "The run exceeded its event limit."},
-	"needs":            {"vacuum keeps exactly the row versions that replicas need", "Vacuum did not follow the replicas' feedback."},
-	"contents":         {"tables contain the effects of exactly the committed transactions", "Table contents differ from the committed transactions."},
-	"consistency":      {"the workload's consistency conditions hold", "A consistency condition of the workload is violated."},
-	"results":          {"every SQL statement returns what PostgreSQL could have returned", "A SQL statement or commit contradicts the reference model."},
-	"constraints":      {"rows satisfy their constraints, and indexes find the rows of their tables", "An audit found a violated constraint or an incomplete index."},
-	"history":          {"the recorded history is well formed", "The recorded history is malformed."},
-	"prefix":           {"a restart loses only the most recent writes", "Recovery lost more than the most recent writes, or returned a value that was lost or never written."},
-	"balances":         {"every audit of a long run finds the exact balances", "An audit found a wrong account balance."},
-	"recovery":         {"the database opens after a power cut", "The database could not be read after the final power cut."},
-	"readable":         {"the server can read all of its data", "The server detected damage and refused to read its data."},
-	"growth":           {"tables stop growing under a steady workload", "A table or index kept growing."},
-	"pace":             {"commits, cleanup and vacuum keep up with the workload", "The workload or vacuum fell behind."},
-	"atomic":           {"multi-key transactions take effect whole", "A locking read saw part of a transaction, or one that should not exist."},
-}
-
 // words is a check's answer for somebody who does not know the check.
 func (w *watch) words(v checkers.Verdict) Verdict {
 	said := Verdict{Check: v.Check, Result: v.Result.String(), Said: v.What, Details: v.Details, What: v.What, Evidence: v.Evidence}

@@ -15,7 +15,7 @@ import (
 // IsStall reports whether clients made no progress, a kind of operation does not work, or a server is
 // not up. Such a verdict reads the same whatever the cause.
 func IsStall(v checkers.Verdict) bool {
-	return v.Check == "progress" || v.Check == "recovery" || v.Check == "uptime"
+	return run.LookUpCheck(v.Check).Is(run.Stalls)
 }
 
 // describeStall returns what the servers were doing in a plan that stalls, or "" for any other failure.

@@ -1,0 +1,57 @@
+package integration_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments/internal/dbrun"
+	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/scenario"
+)
+
+// TestDemands prints what plans show about their demands. The runs keep no log for statements, on which no verdict may depend.
+func TestDemands(t *testing.T) {
+	datadriven.RunTest(t, "testdata/demands", func(t *testing.T, d *datadriven.TestData) string {
+		sc, plan := parsePlan(t, d.Input+"\n")
+		m, err := runner.Core(sc).Trace(plan, run.Options{SkipStatements: true})
+		require.NoError(t, err)
+
+		var out strings.Builder
+		for _, g := range scenario.ReadDemand(scenario.NewValues(plan, nil)).List() {
+			switch v := dbrun.Judge(m, g); {
+			case v.Vacuous():
+				fmt.Fprintf(&out, "%v: not tested\n", g)
+			case v.Green():
+				fmt.Fprintf(&out, "%v: held for %ss\n", g, v.Evidence.Judged.Unit)
+			default:
+				fmt.Fprintf(&out, "%v: %s %v\n", g, v.Check, v.Result)
+			}
+		}
+		return out.String()
+	})
+}
+
+// A step can cut the power during the final recovery. That is not the power cut which ends every run.
+func TestExplainTellsPowerCutsApart(t *testing.T) {
+	sc, plan := parsePlan(t, `scenario local/register clients=2 keys=24 ops=60 writes=100
+config synchronous-commit=off demand=durable-crash
+seed 15
+after 1 recovery.begun on db +50us for 1ms  power-off db-m
+`)
+	m, err := runner.Core(sc).Trace(plan, run.Options{})
+	require.NoError(t, err)
+
+	cuts := m.Record().PowerCuts
+	require.Len(t, cuts, 2)
+	require.True(t, cuts[0].Final)
+	require.False(t, cuts[1].Final)
+
+	text := strings.Join(m.Explain("x"), "\n")
+	require.Contains(t, text, "db-m loses power, as at the end of every run.")
+	require.Contains(t, text, "db-m loses power. ")
+}
