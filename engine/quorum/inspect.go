@@ -47,10 +47,14 @@ func (i *Inspector) Copies(id page.ID, bound time.Duration, f func(node string, 
 	return nil
 }
 
-// copyOn asks one segment until it answers, or is no member any more.
+// copyOn asks one segment until it answers, or is no full member any more.
 func (i *Inspector) copyOn(n member.Node, number uint32, id page.ID, bound time.Duration, f func(node string, at wal.LSN, p *page.Page)) error {
 	s := i.w.source(number)
 	s.scl, s.only, s.bound = nil, []member.Node{n}, bound/16
+
+	// Between two attempts the node can leave the group and return as a tail, which has no pages.
+	isFullSegment := func(m member.Member) bool { return m.Node == n && !m.Tail }
+
 	for begun := i.reads.m.Now(); ; {
 		at, _ := s.point()
 		switch err := i.reads.page(s, id, at, &i.read); {
@@ -60,7 +64,7 @@ func (i *Inspector) copyOn(n member.Node, number uint32, id page.ID, bound time.
 		case err == nil:
 			f(i.w.cfg.Node.Nodes[n], at, &i.read)
 			return nil
-		case !slices.ContainsFunc(i.w.groups[number].members.Members(), func(m member.Member) bool { return m.Node == n }):
+		case !slices.ContainsFunc(i.w.groups[number].members.Members(), isFullSegment):
 			return nil
 		case i.reads.m.Now()-begun > bound:
 			return err
