@@ -62,6 +62,12 @@ func (b *budget) result(accepted bool) Result {
 // group commit; this one never backtracks. Porcupine still verifies real-time
 // order and every result, so what it accepts is linearizable.
 func (c *Checker) runPorcupineInCommitOrder(keys []int32, ops []porcupine.Operation) Result {
+	b := &budget{left: c.Options.steps()}
+	return b.result(porcupine.CheckOperations(c.inCommitOrder(c.porcupine(keys, b), ops), ops))
+}
+
+// inCommitOrder restricts a model to the commit order of ops.
+func (c *Checker) inCommitOrder(plain porcupine.Model, ops []porcupine.Operation) porcupine.Model {
 	order := make([]place, len(ops))
 	for n, o := range ops {
 		order[n] = c.w.where[o.Input.(step).i]
@@ -71,9 +77,7 @@ func (c *Checker) runPorcupineInCommitOrder(keys []int32, ops []porcupine.Operat
 		applied int
 		values  any // state of the plain model
 	}
-	b := &budget{left: c.Options.steps()}
-	plain := c.porcupine(keys, b)
-	return b.result(porcupine.CheckOperations(porcupine.Model{
+	return porcupine.Model{
 		Init: func() any { return prefix{values: plain.Init()} },
 		Step: func(state, input, output any) (bool, any) {
 			p := state.(prefix)
@@ -85,7 +89,7 @@ func (c *Checker) runPorcupineInCommitOrder(keys []int32, ops []porcupine.Operat
 		},
 		Equal: func(a, b any) bool { return a.(prefix).applied == b.(prefix).applied },
 		Hash:  func(s any) uint64 { return uint64(s.(prefix).applied) << 32 },
-	}, ops))
+	}
 }
 
 // disagreement fails a run on which porcupine contradicts the linear-time check.

@@ -2,22 +2,30 @@ package checkers
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"math"
 	"slices"
 	"strings"
 
 	"github.com/anishathalye/porcupine"
 )
 
-// legible is the number of operations that a picture shows at most.
-const legible = 64
+// A picture shows at most legible operations. That of a linearizable group is not cut below fewestShown.
+const legible, fewestShown = 64, 8
+
+// ErrNoPicture is the error of Picture if porcupine's drawing would not agree with the check "linear".
+var ErrNoPicture = errors.New("porcupine's search did not confirm a verdict on these keys within its limit of steps")
 
 // Picture writes porcupine's interactive page, HTML, for the key group that
 // key belongs to. Of a long group it shows the operations that have no legal
 // order, and what happened around them; if there are none, the last ones. The
-// page is best effort: within the bound on steps it shows the longest legal
-// orders found. The same history gives the same bytes.
+// same history gives the same bytes.
+//
+// The page orders all its operations if and only if the group is linearizable. Where
+// porcupine needs too many steps for that, it gets fewer operations, and at last none: see ErrNoPicture.
 //
 // It draws what Check judges under the history's contract. A read on a replica that may lag is drawn
 // while its snapshot was current, and its label says so if that is outside its call and return.
@@ -30,29 +38,78 @@ func (c *Checker) Picture(w io.Writer, h *History, key int64) error {
 		return fmt.Errorf("picture: no operation of the history has key %d", key)
 	}
 	c.s.build(&c.x)
-	c.narrowViews()
 	root := c.s.groups.find(k)
+	verdict := c.decideGroup(root)
+	if verdict == Undecided {
+		return ErrNoPicture
+	}
+
+	c.narrowViews()
+	c.w.arrange() // the commit order breaks ties by the intervals, which have just changed
 	c.sweep.c, c.sweep.root = c, root
 	_, all := c.s.members(root)
-	ops, keys := []porcupine.Operation(nil), []int32(nil)
-	if len(all) <= legible {
-		ops, keys = c.group(root)
-	} else {
-		ops, keys, _ = c.sweep.operations(c.sweep.window(all))
+
+	for _, shown := range c.sweep.windows(all, verdict) {
+		ops, keys, _ := c.sweep.operations(shown)
+		if len(shown) == len(all) {
+			ops, keys = c.group(root)
+		}
+		c.annotate(ops)
+		if info, agrees := c.findOrders(keys, ops, verdict); agrees {
+			return porcupine.Visualize(c.labelledModel(keys), info, w)
+		}
 	}
+	return ErrNoPicture
+}
+
+// decideGroup returns whether one key group is linearizable.
+func (c *Checker) decideGroup(root int32) Result {
+	c.accepted = make([]bool, len(c.x.name))
+	for _, g := range c.w.suspects(&c.s, false) {
+		if g.root == root {
+			return c.decide(g).Result
+		}
+	}
+	return Holds
+}
+
+// annotate gives operations their tooltips, and their clients consecutive numbers.
+// Porcupine draws a row for every number up to the highest.
+func (c *Checker) annotate(ops []porcupine.Operation) {
+	clients := map[int]bool{}
+	for _, o := range ops {
+		clients[o.ClientId] = true
+	}
+
+	rows := slices.Sorted(maps.Keys(clients))
+	for n, o := range ops {
+		ops[n].ClientId, ops[n].Metadata = slices.Index(rows, o.ClientId), c.tooltip(o.Input.(step).i)
+	}
+}
+
+// findOrders returns the longest legal orders of ops, and whether they show the verdict. A search
+// that ran out of steps shows nothing, because porcupine would draw the remaining operations as illegal.
+func (c *Checker) findOrders(keys []int32, ops []porcupine.Operation, verdict Result) (info porcupine.LinearizationInfo, agrees bool) {
 	limit := &budget{left: c.Options.steps()}
-	m := c.porcupine(keys, limit)
-	m.DescribeOperation = func(input, _ any) string { return c.label(input.(step).i) }
-	m.DescribeOperationMetadata = func(text any) string { return text.(string) }
-	for n := range ops {
-		ops[n].Metadata = c.tooltip(ops[n].Input.(step).i)
+	plain := c.porcupine(keys, limit)
+	answer, info := porcupine.CheckOperationsVerbose(plain, ops, 0)
+	if limit.spent() && verdict == Holds {
+		limit.left = c.Options.steps()
+		answer, info = porcupine.CheckOperationsVerbose(c.inCommitOrder(plain, ops), ops, 0)
 	}
-	_, info := porcupine.CheckOperationsVerbose(m, ops, 0)
+
 	for _, orders := range info.PartialLinearizations() { // found in no fixed order
 		slices.SortFunc(orders, func(a, b []int) int { return cmp.Or(len(b)-len(a), slices.Compare(a, b)) })
 	}
-	limit.left = len(ops) * (len(ops) + 1) // the page replays orders found
-	return porcupine.Visualize(m, info, w)
+	return info, limit.result(answer == porcupine.Ok) == verdict
+}
+
+// labelledModel is the model with which the page replays the orders that were found.
+func (c *Checker) labelledModel(keys []int32) porcupine.Model {
+	m := c.porcupine(keys, &budget{left: math.MaxInt})
+	m.DescribeOperation = func(input, _ any) string { return c.label(input.(step).i) }
+	m.DescribeOperationMetadata = func(text any) string { return text.(string) }
+	return m
 }
 
 // pictured returns the timeline of a history that a picture shows: one that is not linearizable, or else the final one.
@@ -138,21 +195,35 @@ func (c *Checker) displacement(i int32) (word, reason string) {
 	return "", ""
 }
 
-// window chooses what a picture shows of a long group: its core and, as far as
-// there is room, what happened to the same keys before.
-func (s *sweep) window(all []int32) []int32 {
-	at, _ := s.run(all, false, false, s.c.Options.steps()+stepsPerOp*len(all))
-	if at == nobody {
-		return all[len(all)-legible:]
+// windows lists what a picture may show of a group, the largest choice first. If the group is linearizable,
+// those are its last operations. Otherwise they are its core and, as far as there is room, what happened to the same keys before.
+func (s *sweep) windows(all []int32, verdict Result) (choices [][]int32) {
+	if len(all) <= legible {
+		choices = append(choices, all)
 	}
-	shown := s.core(at)
+	if verdict == Holds {
+		for n := legible; n >= fewestShown; n /= 2 {
+			if n < len(all) {
+				choices = append(choices, all[len(all)-n:])
+			}
+		}
+		return choices
+	}
+
+	at, _ := s.run(all, false, false, s.c.Options.steps()+stepsPerOp*len(all))
+	if at == nobody { // only porcupine's search of the whole group has refuted it
+		return choices
+	}
+
+	growing := [][]int32{s.core(at)}
 	for reach := 1; reach <= farthest; reach++ {
-		more := slices.Concat(shown, s.near(at, reach))
+		more := slices.Concat(growing[reach-1], s.near(at, reach))
 		slices.SortFunc(more, s.c.x.earlier)
 		if more = slices.Compact(more); len(more) > legible {
 			break
 		}
-		shown = more
+		growing = append(growing, more)
 	}
-	return shown
+	slices.Reverse(growing)
+	return append(choices, slices.CompactFunc(growing, slices.Equal)...)
 }

@@ -146,7 +146,12 @@ func (x *exported) porcupine(w io.Writer) error {
 	if key < 0 {
 		key, _ = x.b.Key()
 	}
-	if err := (&checkers.Checker{}).Picture(w, x.b.History.Keyed(), key); err != nil {
+
+	err := (&checkers.Checker{}).Picture(w, x.b.History.Keyed(), key)
+	if errors.Is(err, checkers.ErrNoPicture) {
+		return app.Unknown(fmt.Errorf("no picture of key %d: %w", key, err), "choose another key with --key N, or shrink the plan first")
+	}
+	if err != nil {
 		return app.Usage(err, "choose a key with --key N; only key-value workloads have keys")
 	}
 	return nil

@@ -29,7 +29,8 @@ func (w *watch) drawPicture(s *Story, key int64) {
 	var b strings.Builder
 	var c checkers.Checker
 	if err := c.Picture(&b, w.first.History.Keyed(), key); err != nil {
-		return // of a malformed history there is none
+		s.Cut = append(s.Cut, "There is no linearizability diagram: "+strings.TrimPrefix(err.Error(), "picture: ")+".")
+		return
 	}
 	if b.Len() > maxPicture {
 		s.Cut = append(s.Cut, "The linearizability diagram is too large for this report.")
