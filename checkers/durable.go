@@ -170,7 +170,7 @@ func (c *Checker) kept(k int32) Verdict {
 
 // lost checks one read of a key against the last write that was acknowledged
 // before the last recovery that the read can have seen, and before its call. A
-// stale read without a crash is no loss: see linear.
+// read that is only stale shows no loss, and is left to linear.
 func (c *Checker) lost(k, r int32) Verdict {
 	boots := c.x.bootsBefore(c.x.h.Ops[r].Return + 1)
 	if boots == 0 {
@@ -190,7 +190,7 @@ func (c *Checker) lost(k, r int32) Verdict {
 		}
 	}
 	want := c.x.h.Ops[w].Values[slices.Index(c.x.keysOf(w), k)]
-	if got == want {
+	if got == want || c.isFromOlderCopy(r, w) || c.seenLaterInBoot(k, r, want) {
 		return holds(durableCheck)
 	}
 
@@ -208,6 +208,30 @@ func (c *Checker) lost(k, r int32) Verdict {
 		c.describe(w), when, c.x.name[k], value(want), c.describe(r), value(got), c.describeSource(k, got)).onKey(c.x.name[k])
 	v.Details = c.blame(w, k, want)
 	return v
+}
+
+// isFromOlderCopy reports whether read r missed write w because a cache answered it. The last
+// recovery found the commit in the WAL, and another host answered from a snapshot before the commit.
+func (c *Checker) isFromOlderCopy(r, w int32) bool {
+	read, commit := &c.x.h.Ops[r], c.x.lsnOf[w]
+	recovery := c.x.boots[c.x.bootsBefore(read.Return+1)-1]
+	return c.isFromProxy(read) && read.Token != 0 && read.Token < commit && commit <= recovery.End
+}
+
+// isFromProxy reports whether an operation went to a host that never opened as the writer.
+func (c *Checker) isFromProxy(o *Op) bool {
+	return !slices.ContainsFunc(c.x.boots, func(b Boot) bool { return b.Host == o.Host })
+}
+
+// seenLaterInBoot reports whether the writer showed a value after read r had missed it, with no recovery in between.
+// A proxy is no witness, because its cache can outlive a write that the writer has lost.
+func (c *Checker) seenLaterInBoot(k, r int32, want uint64) bool {
+	missed := &c.x.h.Ops[r]
+	return want != 0 && slices.ContainsFunc(c.x.calledAfter(k, missed.Return), func(i int32) bool { // absence has many causes
+		o := &c.x.h.Ops[i]
+		inSameBoot := c.x.bootsBefore(o.Return) == c.x.bootsBefore(missed.Call)
+		return o.looked() && inSameBoot && o.Results[slices.Index(c.x.keysOf(i), k)] == want && !c.isFromProxy(o)
+	})
 }
 
 // missedBeforeRecovery returns the read from which on write w was missing from a key, if that read

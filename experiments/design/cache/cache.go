@@ -181,5 +181,10 @@ func (f *finder) Find(role cluster.Role) (string, error) {
 	if role == cluster.Reads {
 		return f.router.Find(f.m, f.inner.Replica, role)
 	}
+
+	// Memcached survives the final power cut. In this mode its old results would answer the audit, and could hide a lost commit.
+	if f.Pgpool && f.Memcached != "" && f.m.Name() == scenario.AuditName {
+		return f.router.Find(f.m, scenario.WriterName, role)
+	}
 	return proxyName(int(f.random.N(uint64(f.proxies)))), nil
 }

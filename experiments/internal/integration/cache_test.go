@@ -41,3 +41,15 @@ func TestPgpoolRaceIsFoundAndShrunk(t *testing.T) {
 	require.NoError(t, err)
 	runGreen(t, p, experiments.Options{})
 }
+
+// Memcached keeps its results through the final power cut. If they answered the audit, they could feign or hide a loss.
+func TestPgpoolAuditReadsFromWriter(t *testing.T) {
+	sc, p := parsePlan(t, "scenario cache/register clients=8 keys=8 ops=200\nconfig cache.mode=pgpool memqcache_method=memcached\nseed 1\n")
+	result, err := sc.Run(p, experiments.Options{})
+	require.NoError(t, err)
+
+	recovery := result.History.Boots[len(result.History.Boots)-1]
+	audit := result.History.Ops[len(result.History.Ops)-1]
+	require.Equal(t, recovery.Host, audit.Host)
+	require.GreaterOrEqual(t, audit.Token, recovery.End)
+}

@@ -18,7 +18,7 @@ op 2 c1 w/1 put k1=6 committed 20..24
 op 3 c2 w/1 get k1=5 committed 30..31
 op 4 c2 w/1 get k1=6 committed 40..41`,
 			"Stale read of key 1: client 2 sees an overwritten value."},
-		{"stale copy after a crash", "durable", `
+		{"stale copy after a crash", "linear", `
 op 2 c1 proxy/1 put k1=6 committed @0/20 20..24
 boot w/2 40 end 0/20
 op 3 c2 proxy/1 get k1=5 committed @0/10 50..51`,
