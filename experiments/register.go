@@ -54,11 +54,26 @@ func Register(designs []scenario.Design, workloads []scenario.Workload, scenario
 			return fmt.Errorf("scenario name %q is empty or already taken; give it another name", sc.Name)
 		}
 	}
-	registered.designs = append(registered.designs, designs...)
+	for _, d := range designs {
+		registered.designs = append(registered.designs, withOwnDescription(d))
+	}
 	registered.workloads = append(registered.workloads, workloads...)
 	registered.scenarios = append(registered.scenarios, scenarios...)
 	registry = sync.OnceValue(newCatalog)
 	return nil
+}
+
+// withOwnDescription removes what a copy of another design still says about the original.
+func withOwnDescription(d scenario.Design) scenario.Design {
+	for _, original := range builtinDesigns() {
+		if d.About == original.About {
+			d.About = "the design " + d.Name + ", which this program adds"
+		}
+		if d.RealSystem == original.RealSystem {
+			d.RealSystem = ""
+		}
+	}
+	return d
 }
 
 // claimName checks the name of a design or a workload, and adds it to taken.

@@ -40,3 +40,16 @@ func TestRegisterRefusesBadNames(t *testing.T) {
 	require.ErrorContains(t, Register(nil, nil, Scenario{Name: "TestA"}, Scenario{Name: "testa"}), "already taken")
 	require.Empty(t, registered)
 }
+
+func TestCopiedDesignIsNamedAsItsOwn(t *testing.T) {
+	d := local.Design()
+	d.Name = "mine"
+	sc, err := Compose(withOwnDescription(d), Workloads()[0])
+	require.NoError(t, err)
+	require.Equal(t, "mine", sc.Budget.Storage)
+	require.Contains(t, sc.About, "mine")
+	require.NotContains(t, sc.About, "PostgreSQL")
+
+	d.About = "two slots for each page"
+	require.Equal(t, d.About, withOwnDescription(d).About)
+}

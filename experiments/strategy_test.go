@@ -2,12 +2,10 @@ package experiments
 
 import (
 	"context"
-	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/internal/torndemo"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -36,13 +34,7 @@ func TestStrategiesDrawGoodPlans(t *testing.T) {
 					require.Empty(t, sc.Warnings(p))
 				}
 				if b := sc.Space.Budget; b != nil {
-					b := *b
-					for _, v := range runner.ProfileOf(sc).Variants {
-						if slices.Equal(p.Config, faults.WithValues(p.Config, v.Config...)) {
-							b.Claims = slices.Concat(b.Claims, v.Detects)
-						}
-					}
-					ok, why := faults.Within(p, b)
+					ok, why := faults.Within(p, b.ForPlan(p, sc.Space.Profile))
 					require.True(t, ok, "%s\n%s", why, text)
 				}
 				again, err := faults.Parse("plan", text)

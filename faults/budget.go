@@ -37,6 +37,17 @@ type Claim struct {
 	Forever bool
 }
 
+// ForPlan returns the budget under a plan's settings. If the plan has all of the Config of one of
+// the profile's variants, the faults that this variant detects are tolerated too.
+func (b Budget) ForPlan(p Plan, profile Profile) Budget {
+	for _, v := range profile.Variants {
+		if slices.Equal(p.Config, WithValues(p.Config, v.Config...)) {
+			b.Claims = slices.Concat(b.Claims, v.Detects)
+		}
+	}
+	return b
+}
+
 // Within reports whether a plan stays within a budget; if not, why says in
 // words which step goes beyond it, and how.
 func Within(p Plan, b Budget) (ok bool, why string) {

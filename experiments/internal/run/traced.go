@@ -81,7 +81,7 @@ func (s Scenario) Trace(p faults.Plan, opt Options) (m *Traced, err error) {
 	m.countCrashes()
 	m.Kinds = kindsStruck(m.Result)
 	if !m.Green() {
-		m.Beyond = beyondBudget(m.Result, s.Budget)
+		m.Beyond = beyondBudget(m.Result, s.Budget.ForPlan(p, s.Space.Profile))
 	}
 	return m, nil
 }

@@ -73,11 +73,14 @@ func (c *Catalog) Compose(name string, d scenario.Design, w scenario.Workload) (
 	if err != nil {
 		return Scenario{}, err
 	}
-	if f.Budget == nil {
-		budget := faults.LocalBudget()
-		f.Budget = &budget
-		f.Budget.Storage = d.Name
+
+	budget := faults.LocalBudget()
+	if f.Budget != nil {
+		budget = *f.Budget
 	}
+	budget.Storage = d.Name // a design that was copied from another has that one's budget
+	f.Budget = &budget
+
 	s.Budget, s.Space, s.aimed, s.alwaysAimed = *f.Budget, f.Space, f.Aimed, f.AlwaysAimed && f.Aimed != nil
 	s.layouts, s.extend = f.Layouts, f.Extend
 	s.Space.Scenario, s.Space.Horizon, s.Space.Quiet = name, time.Second+run.QuietTail, run.QuietTail

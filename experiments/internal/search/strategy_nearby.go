@@ -72,7 +72,7 @@ func shiftFaults(sc run.Scenario, p faults.Plan, r *draw.Stream) (faults.Plan, b
 	}
 
 	shifted := p.WithSteps(steps)
-	if tolerated, _ := faults.Within(shifted, sc.Budget); !moved || !tolerated || sc.CheckPlan(shifted) != nil {
+	if tolerated, _ := faults.Within(shifted, sc.Budget.ForPlan(shifted, sc.Space.Profile)); !moved || !tolerated || sc.CheckPlan(shifted) != nil {
 		return p, false
 	}
 	return shifted, true

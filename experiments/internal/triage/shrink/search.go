@@ -130,7 +130,7 @@ func (s *search) admit(p faults.Plan) bool {
 	if s.budget == nil {
 		return true
 	}
-	ok, _ := faults.Within(p, *s.budget)
+	ok, _ := faults.Within(p, s.budget.ForPlan(p, s.sc.Space.Profile))
 	return ok
 }
 

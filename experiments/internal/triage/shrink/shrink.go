@@ -126,7 +126,7 @@ func (s *search) begin(p faults.Plan) error {
 	if s.want.Result == checkers.Holds {
 		return fmt.Errorf("%s seed %d: all checks pass, so there is nothing to shrink", p.Scenario, p.Seed)
 	}
-	s.budget = budgetOf(p, s.sc.Budget)
+	s.budget = budgetOf(p, s.sc.Budget, s.sc.Space.Profile)
 	s.tried[textOf(p)] = true
 	s.take(p, m)
 	return nil
@@ -134,10 +134,10 @@ func (s *search) begin(p faults.Plan) error {
 
 // budgetOf is what all plans keep to if p does: the scenario's budget, or else
 // that every fault ends. What fails outside may be nobody's fault.
-func budgetOf(p faults.Plan, own faults.Budget) *faults.Budget {
+func budgetOf(p faults.Plan, own faults.Budget, profile faults.Profile) *faults.Budget {
 	ends := faults.Budget{Claims: []faults.Claim{{Kinds: faults.Kinds()}}}
 	for _, b := range []faults.Budget{own, ends} {
-		if ok, _ := faults.Within(p, b); ok {
+		if ok, _ := faults.Within(p, b.ForPlan(p, profile)); ok {
 			return &b
 		}
 	}
