@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -60,6 +61,10 @@ func TestFilesOfSixthRelease(t *testing.T) {
 	checkReleasedFiles(t, "df87e29a", "ndb-register.plan", "lake-register.plan", "quorum-bank.plan")
 }
 
+func TestFilesOfSeventhRelease(t *testing.T) {
+	checkReleasedFiles(t, "64fb1ad4", "streaming-demand.plan", "failover-register.plan")
+}
+
 // checkReleasedFiles requires that the plans of a release still pass, and that its bundle still fails.
 func checkReleasedFiles(t *testing.T, release string, plans ...string) {
 	inCopyOf(t, "testdata/"+release)
@@ -70,8 +75,10 @@ func checkReleasedFiles(t *testing.T, release string, plans ...string) {
 		expectExit(t, app.ExitClean, "replay "+file)
 	}
 
-	expectExit(t, app.ExitClean, "show --html report.html torn-page.bundle")
-	stdout, _ := expectExit(t, app.ExitViolation, "replay torn-page.bundle")
+	bundles, _ := filepath.Glob("*.bundle")
+	require.Len(t, bundles, 1)
+	expectExit(t, app.ExitClean, "show --html report.html "+bundles[0])
+	stdout, _ := expectExit(t, app.ExitViolation, "replay "+bundles[0])
 	require.Regexp(t, "^(REPRODUCED|DIVERGED)", stdout)
 }
 

@@ -92,6 +92,10 @@ func TestDataDirectoryOfSixthReleaseOpens(t *testing.T) {
 	checkArchives(t, "quorum-bills", "quorum-killed")
 }
 
+func TestDataDirectoryOfSeventhReleaseOpens(t *testing.T) {
+	checkArchives(t, "lake-bills", "lake-killed")
+}
+
 // checkArchives serves each archive of a folder, and compares the output of its check.sql with expected.txt.
 func checkArchives(t *testing.T, folder string, names ...string) {
 	testtier.FullOnly(t)
@@ -107,6 +111,9 @@ func checkArchives(t *testing.T, folder string, names ...string) {
 			design, _, _ := strings.Cut(name, "-")
 			data := t.TempDir()
 			unpack(t, filepath.Join(dir, name+".tar.gz"), data)
+			if _, err := os.Stat(filepath.Join(data, name)); err == nil { // the archive has the directory, not only its contents
+				data = filepath.Join(data, name)
+			}
 			url := startServer(t, Options{Design: design, Data: data}).url
 			client := exec.CommandContext(testContext(t), psql, "-XAtq", "-v", "VERBOSITY=sqlstate", "-f", "-", url)
 			client.Stdin = bytes.NewReader(check)
