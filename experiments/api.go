@@ -3,6 +3,7 @@ package experiments
 import (
 	"context"
 	"io"
+	"slices"
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
@@ -46,7 +47,11 @@ type (
 type (
 	Statement  = narrative.Statement  // one sentence, with its times, faults and numbers
 	Statements = narrative.Statements // at most eight
+	Figure     = narrative.Figure     // the number by which seeds are compared, for one kind of statement
 )
+
+// Figures returns the main figure of each kind of statement.
+func Figures() []Figure { return slices.Clone(narrative.Figures) }
 
 // Measured, long and real runs, and database load.
 type (
@@ -76,6 +81,7 @@ type (
 	Correlated = runner.Correlated // faults derived from the design's roles
 	Windows    = runner.Windows    // the default strategy: Correlated, and rare messages and syncs held back
 
+	DemandTotal    = search.DemandTotal    // what the seeds of a hunt showed about a demanded guarantee
 	NearbyResult   = search.NearbyResult   // what ConfirmFix found
 	WindowCoverage = search.WindowCoverage // which windows a hunt has tried
 	Swarm          = runner.Swarm          // independent random faults

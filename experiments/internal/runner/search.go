@@ -3,8 +3,10 @@ package runner
 import (
 	"context"
 
+	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/search"
+	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -28,12 +30,15 @@ type Hunt struct {
 	MaxEvents uint64 // as in Options
 	// Before is what an interrupted hunt had found. This one goes on behind it, to Seeds in all.
 	Before *search.Totals
+	// KeepStatements fills Row.Statements, which costs a log of each run.
+	KeepStatements bool
 }
 
 func (h Hunt) core() search.Hunt {
 	core := search.Hunt{
 		Scenario: Core(h.Scenario), From: h.From, Seeds: h.Seeds, Jobs: h.Jobs, Change: h.Change, Fixed: h.Fixed,
 		Each: h.Each, MaxEvents: h.MaxEvents, Before: h.Before, MarksOptional: h.MarksOptional,
+		Demands: demandsOf, KeepStatements: h.KeepStatements,
 	}
 	if windows, ok := h.Strategy.(*Windows); ok {
 		core.Strategy = windows.core()
@@ -41,6 +46,14 @@ func (h Hunt) core() search.Hunt {
 		core.Strategy = boundStrategy{h.Strategy, h.Scenario}
 	}
 	return core
+}
+
+// demandsOf is the database's search.Hunt.Demands.
+func demandsOf(p faults.Plan) (all []search.Demand) {
+	for _, g := range scenario.ReadDemand(scenario.NewValues(p, nil)).List() {
+		all = append(all, search.Demand{Name: g.String(), Judge: func(t *run.Traced) checkers.Verdict { return MeasuredOf(t).Judge(g) }})
+	}
+	return all
 }
 
 // Run hunts until all seeds are done, one of them cannot run, or ctx ends;

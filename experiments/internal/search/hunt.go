@@ -39,6 +39,11 @@ type Hunt struct {
 	// Before is what a hunt that was interrupted had found from From on: this one
 	// goes on behind it, to Seeds in all.
 	Before *Totals
+
+	// Demands, if set, returns the guarantees that a plan demands. Rows and totals then have their results.
+	Demands func(faults.Plan) []Demand
+	// KeepStatements fills Row.Statements, which costs a log of each run.
+	KeepStatements bool
 }
 
 // Totals is what a hunt found.
@@ -66,6 +71,8 @@ type Totals struct {
 	// Those are fewer than Seeds if the hunt was resumed from a file without counts.
 	Checks       map[string]CheckTotal `json:",omitempty"`
 	CountedSeeds uint64                `json:",omitempty"`
+	// Demands has the results of each demanded guarantee, by name. It lacks the seeds of a resume file without them.
+	Demands map[string]DemandTotal `json:",omitempty"`
 }
 
 // Group is the seeds that failed the same check for the same cause.
@@ -231,9 +238,16 @@ func (h Hunt) one(ctx context.Context, seed uint64, c *checkers.Checker, reuse *
 	// A run can stand in for the strategy's own only if Change did nothing that the strategy does not know.
 	windows, _ := h.Strategy.(*Windows)
 	surveys := windows != nil && windows.Surveys(seed) && faults.Print(p) == faults.Print(windows.withValues(h.Scenario, drawn.plan))
+
+	var demands []Demand
+	if h.Demands != nil {
+		demands = h.Demands(p)
+	}
+	needsLog := h.KeepStatements || len(demands) > 0 // the log shows whether a run has tested a demand
+
 	checked := c.PorcupineOps()
 	m, err := h.Scenario.Trace(p, run.Options{
-		Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents, Context: ctx, RecordProtocol: surveys, SkipStatements: true,
+		Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents, Context: ctx, RecordProtocol: surveys, SkipStatements: !needsLog,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%s seed %d: %w", h.Scenario.Name, seed, err)
@@ -245,6 +259,10 @@ func (h Hunt) one(ctx context.Context, seed uint64, c *checkers.Checker, reuse *
 		windows.Observe(h.Scenario, seed, m.Protocol)
 	}
 	r := RowOf(m)
+	r.Demands = judgeDemands(m, demands)
+	if h.KeepStatements {
+		r.Statements = m.Statements()
+	}
 	r.windows = drawn.coverage(m.Result)
 	r.PorcupineOps = c.PorcupineOps() - checked
 	if text := faults.Print(p); !r.Verdict.Green() && text != faults.Print(h.Scenario.Plan(seed)) {
@@ -265,7 +283,7 @@ func tallyOf(before *Totals) tally {
 		return tally{Totals: Totals{Marks: map[string]uint64{}}}
 	}
 	t := tally{Totals: *before, planned: setOf(before.Planned), struck: setOf(before.Struck)}
-	t.Marks, t.Checks = maps.Clone(before.Marks), maps.Clone(before.Checks)
+	t.Marks, t.Checks, t.Demands = maps.Clone(before.Marks), maps.Clone(before.Checks), maps.Clone(before.Demands)
 	t.Failures, t.Windows = nil, mergeCoverage(nil, before.Windows)
 	for _, g := range before.Failures {
 		t.Failures = append(t.Failures, Group{g.Breach, slices.Clone(g.Seeds)})
@@ -280,6 +298,7 @@ func (t *tally) add(r *Row) {
 	addOutcomes(&t.Outcomes, r.Outcomes)
 	t.PorcupineOps += r.PorcupineOps
 	t.addChecks(1, r.checks)
+	t.addDemands(r.Demands)
 	if r.Overloaded {
 		t.Overloaded++
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
 	"tornpage/faults"
 )
@@ -33,6 +34,10 @@ type Row struct {
 	PorcupineOps uint64
 	// Overloaded reports that a client missed its time limit only because it queued behind others.
 	Overloaded bool
+	// Demands has the result of each demanded guarantee, by name, as the total of this one seed.
+	Demands map[string]DemandTotal
+	// Statements is nil without Hunt.KeepStatements.
+	Statements narrative.Statements
 
 	planned kindSet
 	marks   map[string]uint64

@@ -2,10 +2,13 @@ package runs
 
 import (
 	"fmt"
+	"strings"
 
 	"tornpage/checkers"
+	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
 	"tornpage/experiments/scenario"
+	"tornpage/faults"
 )
 
 // demand is what a run shows about one guarantee that its plan asks for.
@@ -19,10 +22,40 @@ func demandsOf(m *experiments.Measured) (all []demand) {
 	if m.Measurement != nil || m.Long != nil || m.Interrupted {
 		return nil
 	}
-	for _, g := range scenario.ReadDemand(scenario.NewValues(m.Plan, nil)).List() {
+	for _, g := range demandedBy(m.Plan) {
 		all = append(all, demand{g, m.Judge(g)})
 	}
 	return all
+}
+
+func demandedBy(p faults.Plan) []scenario.Guarantees {
+	return scenario.ReadDemand(scenario.NewValues(p, nil)).List()
+}
+
+// printDemandTotals prints a line for each demand, with the number of seeds for each result.
+func printDemandTotals(a *app.App, t *experiments.Totals) {
+	for _, g := range scenario.AllGuarantees.List() {
+		total, isDemanded := t.Demands[g.String()]
+		if !isDemanded {
+			continue
+		}
+
+		var parts []string
+		add := func(result string, seeds uint64) {
+			if seeds > 0 {
+				parts = append(parts, result+" in "+app.Count(seeds))
+			}
+		}
+		add("broken", total.Broken)
+		add("undecided", total.Undecided)
+		add("held", total.Held)
+		add("not tested", total.NotTested)
+		fmt.Fprintf(a.Out, "demanded %v: %s of %s\n", g, strings.Join(parts, ", "), app.Plural(total.Seeds(), "seed"))
+
+		if total.NotTested == total.Seeds() {
+			a.Warn("no seed tested demand=%v; it needs %s", g, demand{guarantee: g}.subject())
+		}
+	}
 }
 
 func (d demand) String() string {

@@ -39,6 +39,8 @@ type huntFlags struct {
 	shard   app.ShardFlag
 	journal *compare.Journal // of a shard or a merge, instead of the resume file
 
+	statements statementTally // of "run PLAN --seeds N"
+
 	strategyGiven bool // otherwise a resumed hunt keeps the strategy of its file
 	timeOnly      bool // --for was given without --seeds, so the number of seeds has no limit
 }
@@ -106,14 +108,15 @@ and hunts each in turn: if there are several, for 2s unless --for or --seeds is 
 
 // hunt runs many seeds.
 func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags) error {
-	if err := checkHunt(ctx, a, sc, f); err != nil {
+	first, err := checkHunt(ctx, a, sc, f)
+	if err != nil {
 		return err
 	}
 	before, err := f.before(a, sc)
 	if err != nil {
 		return err
 	}
-	rows, err := f.openCSV(sc)
+	rows, err := f.openCSV(sc, first)
 	if err != nil {
 		return err
 	}
@@ -127,7 +130,12 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 		Fixed:    f.setValues(sc),
 		Scenario: sc, From: f.seed, Jobs: f.jobs, Before: before, MarksOptional: f.given != nil,
 		Change: func(p faults.Plan) (faults.Plan, error) { return f.change(f.keepDistinct(p)) },
-		Each:   func(r *experiments.Row) error { step(); return rows.write(r) },
+		Each: func(r *experiments.Row) error {
+			step()
+			f.statements.add(r)
+			return rows.write(r)
+		},
+		KeepStatements: f.statements != nil,
 	}
 	begin := a.Now()
 	t, err := f.run(ctx, h)
@@ -195,16 +203,16 @@ func (f *runFlags) setValues(sc experiments.Scenario) (values []faults.KV) {
 	return values
 }
 
-// checkHunt refuses what a worker would only meet later.
-func checkHunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags) error {
+// checkHunt refuses what a worker would only meet later. It returns the plan of the first seed.
+func checkHunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags) (faults.Plan, error) {
 	if err := f.checkRange(sc); err != nil {
-		return err
+		return faults.Plan{}, err
 	}
 	p, err := f.firstPlan(ctx, sc)
 	if err == nil {
 		f.jobs, err = preflight(a, sc, p, f.jobs)
 	}
-	return err
+	return p, err
 }
 
 // firstPlan returns the plan of the first seed. It can be interrupted, because the strategy may first run the seeds of its survey.

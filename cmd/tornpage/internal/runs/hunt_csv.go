@@ -9,6 +9,8 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
 	"tornpage/internal/outfile"
 )
 
@@ -21,10 +23,14 @@ type seedCSV struct {
 	firstSeed uint64
 	rows      uint64     // written so far
 	earlier   [][]string // rows of consecutive seeds from firstSeed, until they are copied
+
+	// Each of these has a column after experiments.Columns.
+	demands []scenario.Guarantees
+	figures []experiments.Figure
 }
 
 // openCSV starts the file that --csv names. The old one stays in place until close.
-func (f *huntFlags) openCSV(sc experiments.Scenario) (*seedCSV, error) {
+func (f *huntFlags) openCSV(sc experiments.Scenario, first faults.Plan) (*seedCSV, error) {
 	if f.csv == "" {
 		return nil, nil
 	}
@@ -34,16 +40,50 @@ func (f *huntFlags) openCSV(sc experiments.Scenario) (*seedCSV, error) {
 		return nil, app.Unknown(err, "give another file with --csv")
 	}
 
-	c := &seedCSV{name: f.csv, file: file, writer: csv.NewWriter(file), firstSeed: f.seed}
-	if f.resume != "" {
-		c.earlier = readSeedRows(f.csv, sc.Name, f.seed)
+	c := &seedCSV{name: f.csv, file: file, writer: csv.NewWriter(file), firstSeed: f.seed, demands: demandedBy(first)}
+	if f.statements != nil {
+		c.figures = experiments.Figures()
 	}
-	return c, c.writer.Write(experiments.Columns())
+	if f.resume != "" {
+		c.earlier = readSeedRows(f.csv, sc.Name, f.seed, c.columns())
+	}
+	return c, c.writer.Write(c.columns())
+}
+
+func (c *seedCSV) columns() []string {
+	columns := experiments.Columns()
+	for _, g := range c.demands {
+		columns = append(columns, "demand_"+g.String())
+	}
+	for _, f := range c.figures {
+		name := "statement_" + string(f.Kind)
+		if f.IsDuration() {
+			name += "_ns"
+		}
+		columns = append(columns, name)
+	}
+	return columns
+}
+
+// cells returns a seed's values in the order of columns. That of a statement is empty if the run had none.
+func (c *seedCSV) cells(r *experiments.Row) []string {
+	cells := r.Cells()
+	for _, g := range c.demands {
+		cells = append(cells, r.Demands[g.String()].Result())
+	}
+	for _, f := range c.figures {
+		cell := ""
+		if value, happened := f.Value(r.Statements); happened {
+			cell = strconv.FormatInt(value, 10)
+		}
+		cells = append(cells, cell)
+	}
+	return cells
 }
 
 // readSeedRows returns the rows of a file for as long as they are those of a scenario's consecutive seeds.
 // It reports no errors, because close warns about all rows that are missing.
-func readSeedRows(name, scenario string, firstSeed uint64) (rows [][]string) {
+func readSeedRows(name, scenarioName string, firstSeed uint64, columns []string) (rows [][]string) {
 	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() { // reading a pipe would block
 		return nil
 	}
@@ -54,16 +94,18 @@ func readSeedRows(name, scenario string, firstSeed uint64) (rows [][]string) {
 	defer file.Close()
 
 	reader := csv.NewReader(file)
-	if header, _ := reader.Read(); !slices.Equal(header, experiments.Columns()) {
+	header, _ := reader.Read()
+	isOlderHeader := slices.Equal(header, experiments.Columns()) // earlier releases had no columns for demands
+	if !isOlderHeader && !slices.Equal(header, columns) {
 		return nil
 	}
 
 	for seed := firstSeed; ; seed++ {
 		row, err := reader.Read()
-		if err != nil || row[0] != scenario || row[1] != strconv.FormatUint(seed, 10) {
+		if err != nil || row[0] != scenarioName || row[1] != strconv.FormatUint(seed, 10) {
 			return rows
 		}
-		rows = append(rows, row)
+		rows = append(rows, append(row, make([]string, len(columns)-len(row))...))
 	}
 }
 
@@ -89,7 +131,7 @@ func (c *seedCSV) write(r *experiments.Row) error {
 	}
 
 	c.rows++
-	return c.writer.Write(r.Cells())
+	return c.writer.Write(c.cells(r))
 }
 
 // close replaces the old file, and warns if the new one lacks some of the seeds that the hunt has finished.

@@ -19,7 +19,7 @@ func printTotals(
 	failures := explainFailures(ctx, a, sc, f, t)
 	if a.JSON {
 		j := totalsJSON(sc, &f.runFlags, t, wall, failures)
-		j.Interrupted = ctx.Err() != nil
+		j.Interrupted, j.Narrative = ctx.Err() != nil, f.statements.totals()
 		return a.PrintJSON(j)
 	}
 	word := a.Paint(app.Green, "clean")
@@ -45,6 +45,8 @@ func printTotals(
 			100*w.Covered/w.Pairs, app.Count(w.Covered), app.Count(w.Pairs),
 			app.Plural(len(w.Types), "type"), app.Plural(len(w.Disturbances), "disturbance"))
 	}
+	printDemandTotals(a, t)
+	f.statements.print(a, t.Seeds)
 	if f.verbose {
 		printCheckTotals(a, t)
 	}

@@ -161,6 +161,16 @@ type HuntJSON struct {
 	Checks       map[string]experiments.CheckTotal `json:"checks,omitempty"`
 	CountedSeeds uint64                            `json:"counted_seeds"` // that Checks covers
 	Unexercised  []string                          `json:"checks_never_exercised"`
+
+	Demands   []demandJSON     `json:"demands,omitempty"`
+	Narrative []statementTotal `json:"narrative,omitempty"`
+}
+
+// demandJSON is the result of one demanded guarantee, with the number of seeds for each result.
+type demandJSON struct {
+	Guarantee string                  `json:"guarantee"`
+	Result    string                  `json:"result"`
+	Seeds     experiments.DemandTotal `json:"seeds"`
 }
 
 func totalsJSON(sc experiments.Scenario, f *runFlags, t *experiments.Totals, wall time.Duration, failures []failure) *HuntJSON {
@@ -171,6 +181,9 @@ func totalsJSON(sc experiments.Scenario, f *runFlags, t *experiments.Totals, wal
 		Struck: names(t.Struck), NeverStruck: names(t.NeverStruck()), Marks: t.Marks,
 		Missed: append([]string{}, t.Missed...), Failures: []groupJSON{}, Porcupine: t.PorcupineOps, Windows: windowsJSON(t),
 		Overloaded: t.Overloaded, Checks: t.Checks, CountedSeeds: t.CountedSeeds, Unexercised: append([]string{}, t.Unexercised()...),
+	}
+	for _, name := range sortedKeys(t.Demands) {
+		j.Demands = append(j.Demands, demandJSON{name, t.Demands[name].Result(), t.Demands[name]})
 	}
 	for _, x := range failures {
 		j.Failures = append(j.Failures, groupJSON{x.Check, x.Result.String(), x.Cause, x.Seeds, x.lines, x.file})

@@ -45,7 +45,8 @@ many seeds on all cores and prints one summary. A failure is explained, and its
 plan is saved for tornpage replay.
 
 Given a plan or a bundle, keeps its steps and settings and varies only the seed,
-starting at the plan's own. --set applies on top.
+starting at the plan's own. --set applies on top. With --seeds, a table then
+shows in how many seeds each thing happened, with its median and worst value.
 
 With --for, runs a soak test for that much simulated time: a paced workload on
 a server of realistic size, without faults, with autovacuum and regular balance
@@ -70,7 +71,11 @@ audits. Memory use stays constant. See the settings rate and history.keep.`,
 				return deploy(c.Context(), a, sc, &f)
 			}
 			if c.Flags().Changed("seeds") || f.csv != "" {
-				return hunt(c.Context(), a, sc, &huntFlags{runFlags: f, verbose: f.watch.verbose})
+				many := &huntFlags{runFlags: f, verbose: f.watch.verbose}
+				if f.given != nil { // the seeds of a scenario have different faults, so their figures do not compare
+					many.statements = statementTally{}
+				}
+				return hunt(c.Context(), a, sc, many)
 			}
 			return runOne(c.Context(), a, sc, &f)
 		},
