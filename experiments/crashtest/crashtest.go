@@ -52,7 +52,8 @@ type Test struct {
 	WorkloadDir func(dir string, ack func(note string)) error
 	CheckDir    func(dir string, acked []string) error
 
-	// SectorSize is the number of bytes that the disk writes atomically; default 512.
+	// SectorSize is the number of bytes that the disk writes atomically; default 512. A kill can
+	// end a write at any 4 KiB boundary, whatever this is.
 	SectorSize int
 	// Fail also runs the workload with one call that returns an error: "write:EIO",
 	// "write:ENOSPC", "sync:EIO" or "sync:ENOSPC". "write:short" stores half of one write

@@ -222,8 +222,21 @@ func TestSectorSize(t *testing.T) {
 		SectorSize: 4096,
 	}
 	crashtest.ExpectFailure(t, test, "torn page")
+
+	// No sector keeps a kill from ending a write in the page cache.
 	test.SectorSize = 8192
+	crashtest.ExpectFailure(t, test, "torn page")
+
+	test.Workload = func(fsys *crashtest.FS) error { return runScript(fsys, "write page 0 4096 n") }
+	test.Check = func(fsys *crashtest.FS, _ []string) error {
+		if data, _ := fsys.ReadFile("page"); data[0] != data[4095] {
+			return errors.New("torn block")
+		}
+		return nil
+	}
 	crashtest.Run(t, test)
+	test.SectorSize = 512
+	crashtest.ExpectFailure(t, test, "torn block")
 }
 
 // A second fsync succeeds without writing what the failed one dropped.

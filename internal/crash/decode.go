@@ -74,7 +74,8 @@ func DecodeWithin(file io.Reader, checkMemory func(need int64) error) (label Lab
 			header.Point, header.SetupOps, len(d.Ops))
 	}
 	d.SetupOps, d.SectorSize, d.Context = header.SetupOps, header.SectorSize, Printable(header.Context)
-	d.BeforeFormat6 = header.Format != savedFormat
+	d.BeforeFormat7 = header.Format != savedFormat
+	d.BeforeFormat6 = d.BeforeFormat7 && header.Format != savedFormat6
 	d.BeforeFormat5 = d.BeforeFormat6 && header.Format != savedFormat5
 	d.BeforeFormat4 = d.BeforeFormat5 && header.Format != savedFormat4
 	d.OldRules = header.OldRules || d.BeforeFormat4 && header.Format != savedFormat3
@@ -153,7 +154,7 @@ func (d *decoder) checkLength(length int) error {
 	switch d.header.Format {
 	case "":
 		limit = maxHeaderBytes
-	case savedFormat, savedFormat5, savedFormat4, savedFormat3:
+	case savedFormat, savedFormat6, savedFormat5, savedFormat4, savedFormat3:
 		limit = maxLineBytes
 	}
 	if length > limit {
@@ -256,7 +257,7 @@ func (d *decoder) decodeHeader(line []byte) error {
 		return err
 	}
 
-	formats := []string{savedFormat, savedFormat5, savedFormat4, savedFormat3, savedFormat2, savedFormat1}
+	formats := []string{savedFormat, savedFormat6, savedFormat5, savedFormat4, savedFormat3, savedFormat2, savedFormat1}
 	if json.Unmarshal(line, &d.header) != nil || !slices.Contains(formats, d.header.Format) || !slices.Contains(Models, d.header.Model) {
 		return errNoHeader
 	} else if err := checkTexts(d.header.Test, d.header.Check, d.header.Message, string(d.header.Dir), d.header.Context); err != nil {

@@ -18,7 +18,7 @@ func (d *device) replayUntilKill(o *Op) {
 
 	unit := int64(MaxFileSize)
 	if d.canBeCutShort(o) {
-		unit = d.blockSize()
+		unit = d.killUnit()
 	} else if previous == nil {
 		d.durable.apply(o)
 		return
@@ -30,9 +30,19 @@ func (d *device) replayUntilKill(o *Op) {
 	}
 }
 
+// killUnit returns the distance between the offsets at which a kill can end a write. The page cache
+// decides it, so the disk's sectors do not matter.
+func (d *device) killUnit() int64 {
+	const kernelPageSize = 4096
+	if d.BeforeFormat7 {
+		return d.blockSize()
+	}
+	return kernelPageSize
+}
+
 // canBeCutShort reports whether an operation is a buffered write that crosses a page boundary.
 func (d *device) canBeCutShort(o *Op) bool {
-	crossesPage := o.end() > roundUp(o.Offset+1, d.blockSize())
+	crossesPage := o.end() > roundUp(o.Offset+1, d.killUnit())
 	return isWriteCall(o) && crossesPage && !o.Direct && !o.Atomic && !d.BeforeFormat5
 }
 

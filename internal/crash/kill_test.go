@@ -74,3 +74,24 @@ func TestTornSmallRecordNeedsOnlyAKill(t *testing.T) {
 		require.Contains(t, f.Summary(), "Killing the process is enough")
 	}
 }
+
+func TestKillIgnoresSectorSize(t *testing.T) {
+	for _, isFormat6 := range []bool{false, true} {
+		b := NewBuilder()
+		id := addFile(b, "page", bytes.Repeat([]byte("o"), 8192))
+		b.EndSetup()
+		addWrite(b, "page", 0, bytes.Repeat([]byte("n"), 8192))
+		b.SectorSize, b.BeforeFormat7 = 16<<10, isFormat6
+
+		_, saved, err := Decode(bytes.NewReader(encode(t, b.Final())))
+		require.NoError(t, err)
+		require.EqualValues(t, 8192, saved.State.Inode(id).Size)
+
+		torn := false
+		images, _ := saved.Recording.Images(Kill, 100, 1)
+		for img := range images {
+			torn = torn || bytes.Contains(content(img.State, "page"), []byte("no"))
+		}
+		require.Equal(t, !isFormat6, torn, "a finding of format 6 keeps its rules")
+	}
+}

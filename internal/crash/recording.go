@@ -40,6 +40,8 @@ type Compatibility struct {
 	BeforeFormat5 bool
 	// BeforeFormat6 lets a ranged sync after a truncation persist the whole size of a write that it overlaps.
 	BeforeFormat6 bool
+	// BeforeFormat7 lets a kill end a write only between two sectors, if those are larger than 4 KiB.
+	BeforeFormat7 bool
 }
 
 // Recording is the sequence of file operations and acknowledgements of one workload.

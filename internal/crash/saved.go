@@ -12,7 +12,7 @@ import (
 
 // Format 1 was written before the Ext4 model let a size persist without its data. It
 // numbers the effects of a write differently. Formats 1 and 2 need Recording.OldRules,
-// and all formats before N need Recording.BeforeFormatN, for N from 4 to 6. Format 6 can also lose
+// and all formats before N need Recording.BeforeFormatN, for N from 4 to 7. Format 6 can also lose
 // the end of a small write in a kill, and has Crash.SeparateTimes. Older files name neither.
 const (
 	savedFormat1 = "tornpage crashtest 1"
@@ -20,7 +20,8 @@ const (
 	savedFormat3 = "tornpage crashtest 3"
 	savedFormat4 = "tornpage crashtest 4"
 	savedFormat5 = "tornpage crashtest 5"
-	savedFormat  = "tornpage crashtest 6"
+	savedFormat6 = "tornpage crashtest 6"
+	savedFormat  = "tornpage crashtest 7"
 )
 
 // dataPerLine is the most data that Encode puts on one line, so that neither it nor Decode
@@ -82,6 +83,8 @@ func Encode(w io.Writer, label Label, img Image) error {
 		format = savedFormat4
 	} else if r.BeforeFormat6 {
 		format = savedFormat5
+	} else if r.BeforeFormat7 {
+		format = savedFormat6
 	}
 	err := flush(encoder.Encode(savedHeader{format, label, r.SetupOps, r.SectorSize, r.Context, r.OldRules, notRewritten, img.correction(), img.Crash}))
 	for i := 0; i < img.Point && err == nil; i++ {

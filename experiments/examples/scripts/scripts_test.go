@@ -75,7 +75,7 @@ func TestPostgres(t *testing.T) {
 			want       string
 		}{
 			{"fpw=off,sector=4KiB", "off", 4096, 80, checksums.tornPage},
-			{"fpw=off,sector=8KiB", "off", 8192, 20, ""},
+			{"fpw=off,sector=8KiB", "off", 8192, 80, checksums.tornPage}, // torn by a kill
 			{"fpw=on,sector=4KiB", "on", 4096, 20, ""},
 			{"fpw=on,sector=8KiB", "on", 8192, 10, ""},
 		} {
