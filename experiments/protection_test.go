@@ -1,6 +1,8 @@
 package experiments
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -51,6 +53,32 @@ func TestProtections(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestWhichProtectionsAKillDefeats(t *testing.T) {
+	for config, defeated := range map[string]bool{
+		"protection=none disk.sector=8KiB":                      true,
+		"protection=copy-on-write cow.fs=btrfs cow.record=8KiB": true,
+		"protection=none disk.sector=8KiB kill.torn-writes=off": false,
+		"protection=fpw":           false,
+		"protection=double-write":  false,
+		"protection=atomic-write":  false,
+		"protection=copy-on-write": false,
+	} {
+		if !strings.Contains(config, "kill.torn-writes") {
+			config += " kill.torn-writes=on"
+		}
+		text := "tornpage plan 1\nscenario local/register\nconfig pool.pages=4 rows.per-page=1 " + config + "\nseed 1\n"
+		for write := 60; write < 500; write += 31 {
+			text += fmt.Sprintf("after %d io.write on db for 1ms kill db\n", write)
+		}
+		p, err := faults.Parse("plan", text+"at 1s quiet\n")
+		require.NoError(t, err)
+
+		r, err := Run(p, Options{Context: t.Context()})
+		require.NoError(t, err)
+		require.Equal(t, defeated, !r.Green(), config)
 	}
 }
 

@@ -46,7 +46,7 @@ var topics = []topic{
 		note: "Plans that [`plaingo`](plaingo.md) saves have these settings, beside those for clients, scheduling, disks and the network.\n" +
 			"A key such as `app.NAME` holds the value of one of the test's own `Scenario.Settings`."},
 	{title: "Protection against torn pages",
-		prefixes: "fpw protection checksums disk.sector disk.atomic cow. doublewrite. wal.compression wal.log-hints basebackup. zero-damaged"},
+		prefixes: "fpw protection checksums disk.sector disk.atomic kill. cow. doublewrite. wal.compression wal.log-hints basebackup. zero-damaged"},
 	{title: "WAL and checkpoints", prefixes: "wal. checkpoint. synchronous-commit xid. reserve"},
 	{title: "Recovery and restarts", prefixes: "redo. recovery. restart. trust-cache"},
 	{title: "Buffer pool", prefixes: "pool. writer. status."},

@@ -57,11 +57,12 @@ func (w *World) BootAll() {
 }
 
 // Kill ends a process: its memory is gone, files are as last written, and its
-// peers see their connections break.
+// peers see their connections break. A write that has not returned may be torn; see TornWrite.
 func (w *World) Kill(name string) {
 	p := w.proc(name)
 	if p.inc != nil && !w.postponed(p.inc, false, func() { w.Kill(name) }) {
 		w.log.Add(w.now, trace.Kill, p.inc.who(), p.inc.boot, 0, 0)
+		p.inc.tearWrites()
 		p.inc.end()
 	}
 }

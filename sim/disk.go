@@ -202,6 +202,9 @@ func (f *file) WriteAt(b []byte, off int64) (int, error) {
 	if err == nil && f.class == host.ClassWAL {
 		f.countLogWrite(b, off)
 	}
+	if err == nil {
+		f.beginWrite(off, len(b))
+	}
 	f.markIO(f.w.io.write)
 	asked := f.disk.d.Asked()
 	done := f.f.WriteDone(f.w.now, len(b))
@@ -212,6 +215,7 @@ func (f *file) WriteAt(b []byte, off int64) (int, error) {
 	f.w.scheduleWriteback(f.disk)
 	f.reportWait(asked, done)
 	f.answered(f.disk, asked, done, f.class.WriteEvent(), host.WorkWake)
+	f.endWrite(off)
 	if err != nil {
 		return 0, f.disk.wrap("write", f.f.Name(), err)
 	}

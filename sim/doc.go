@@ -49,5 +49,5 @@
 //     8% for a CPU-minute per build), prefetching pages before redo on storage nodes.
 //
 // Reading route: config.go, world.go, loop.go, process.go (host.Machine),
-// crash.go, cores.go, contention.go, schedule.go, net.go, conn.go, disk.go, faults.go.
+// crash.go, cores.go, contention.go, schedule.go, net.go, conn.go, disk.go, tornwrite.go, faults.go.
 package sim

@@ -29,6 +29,7 @@ type incarnation struct {
 	conns    []*endpoint
 	held     []sched.Item
 	room     room
+	writing  []pendingWrite
 }
 
 type listener struct {

@@ -54,26 +54,27 @@ type World struct {
 	poll         func()
 	pollAt       uint64 // the event at which poll is next due
 
-	lately    [64]namedMarks // of marks, by a hash of the name
-	faulty    bool           // some link has faults or is cut
-	links     map[[2]uint32]*LinkFaults
-	paused    int
-	handling  *incarnation   // whose handler runs
-	marking   *incarnation   // in whose mark a trigger's function runs
-	afterMark func()         // its crash
-	doomed    []*incarnation // killed while another process's task ran
-	triggers  []trigger      // by event number
-	strikes   map[string]uint64
-	crashes   []Crash
-	forced    int // one more than the index in the ready set that was drawn already
-	stops     uint32
-	stopItems int // ends of this and of earlier runs in the queue
-	stopped   bool
-	quietTo   uint64 // the event up to which between finds nothing to do
-	woken     parked // whom the present event resumes
-	sendEvent uint64 // of the message delivered last
-	failure   *Failure
-	own       rooms // without Config.Reuse
+	lately     [64]namedMarks // of marks, by a hash of the name
+	faulty     bool           // some link has faults or is cut
+	links      map[[2]uint32]*LinkFaults
+	paused     int
+	handling   *incarnation   // whose handler runs
+	marking    *incarnation   // in whose mark a trigger's function runs
+	afterMark  func()         // its crash
+	doomed     []*incarnation // killed while another process's task ran
+	triggers   []trigger      // by event number
+	strikes    map[string]uint64
+	crashes    []Crash
+	tornWrites []TornWrite
+	forced     int // one more than the index in the ready set that was drawn already
+	stops      uint32
+	stopItems  int // ends of this and of earlier runs in the queue
+	stopped    bool
+	quietTo    uint64 // the event up to which between finds nothing to do
+	woken      parked // whom the present event resumes
+	sendEvent  uint64 // of the message delivered last
+	failure    *Failure
+	own        rooms // without Config.Reuse
 }
 
 // machine begins with what every message needs: in a large world a message costs

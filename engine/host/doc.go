@@ -17,7 +17,8 @@
 //	H2  A killed task unwinds by a panic out of the call in which it blocks,
 //	    and cannot do anything more to the world, whatever it defers. Engine
 //	    code must not recover.
-//	H3  kill takes the memory of a process; files stay as last written.
+//	H3  kill takes the memory of a process; files stay as last written, but a
+//	    write that has not returned may end at any 4 KiB boundary.
 //	    power-off takes every process of a machine, and its disks go to one of
 //	    the states that their unsynced writes allow: each sector as of its last
 //	    sync or of any write since, in any combination; each name operation

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tornpage/engine/page"
+	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 	"tornpage/internal/format"
@@ -34,7 +35,7 @@ func (r *Result) advice() (sentences []string) {
 	if slices.ContainsFunc(r.Arms, r.risksTornPages) || r.risksTornPages(r.baseline) {
 		sentences = append(sentences, "Do not run with full_page_writes = off: "+
 			"a disk that writes less than 8 KiB atomically can tear pages in a power cut. "+
-			"If your whole storage stack guarantees 8 KiB, add --set disk.sector=8KiB.")
+			"On Linux, so can kill -9. If your whole storage stack guarantees 8 KiB in both cases, add --set disk.sector=8KiB.")
 	}
 
 	switch {
@@ -98,7 +99,7 @@ func (r *Result) risksTornPages(a *Arm) bool {
 	}
 
 	sector, _ := faults.ParseBytes(size)
-	return a.run.Scenario.Design().Name == "local" && !a.run.IsOn("fpw") && sector < page.Size
+	return a.run.Scenario.Design().Name == "local" && !a.run.IsOn("fpw") && (sector < page.Size || a.run.IsOn(setting.TornWritesKey))
 }
 
 // currentArm returns the arm with the server's postgresql.conf on the stated hardware. If the

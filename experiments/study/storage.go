@@ -85,6 +85,7 @@ func (r *Result) sectorAssumption() string {
 		return ""
 	}
 	return fmt.Sprintf("Assumed%s: disk.sector=%s says that no layer splits a page, not even the page cache. "+
+		"On Linux, kill -9 can split a buffered write on any disk. "+
 		"A cloud volume's atomic writes cover only direct I/O, which PostgreSQL does not use; "+
 		"protection=atomic-write has that cost.", r.nameArms(arms), arms[0].run.Value("disk.sector"))
 }

@@ -43,6 +43,9 @@ type Config struct {
 	// TornReads lets a read of several pages mix old and new halves of a page that is written
 	// meanwhile, as on ext4, where reads take no lock.
 	TornReads bool
+	// KillTearsWrites lets a kill end a buffered write at a 4 KiB boundary of its file, as on
+	// Linux, whatever Sector and AtomicUnit are. Otherwise only a power failure tears a write.
+	KillTearsWrites bool
 
 	// ReadAheadPages is how many pages sequential reads fetch ahead, merged into one request; 0: none.
 	ReadAheadPages int

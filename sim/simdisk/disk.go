@@ -102,6 +102,8 @@ const (
 	siteRot
 	siteVictim
 	siteFault // + the Fault
+
+	siteKill uint64 = 0x52_0001
 )
 
 // Reseed changes the disk's later random choices. Its Key stays the same.

@@ -40,6 +40,9 @@
 //	    to the file it was meant for is skipped. A rename is atomic. The bytes of
 //	    a removed file stay until its removal is durable and its handles closed.
 //	D8  The same calls give the same bytes, digests and times on any machine.
+//	D14 With Config.KillTearsWrites, a kill ends a buffered write that has not
+//	    returned at a 4 KiB boundary. The bytes behind it were never written, so no
+//	    power-off shows them. A write that anyone may have read or synced stays whole.
 //
 // # Rules
 //
@@ -113,10 +116,10 @@
 //
 // Read: ReadDone, wait, ReadAt. Write: WriteAt, WriteDone, wait. Sync: SyncPoint
 // and SyncDone, wait, SyncTo. Directory sync: DirPoint and SyncDirDone, wait,
-// SyncDirTo. A killed process needs only its handles closed.
+// SyncDirTo. A killed process needs its handles closed, and its PendingWrites torn.
 //
 // Reading route: file.go (read, write, truncate), pending.go (versions), sync.go,
-// crash.go; names.go; cache.go, writeback.go, flusher.go, device.go and profile.go for time;
+// crash.go, kill.go; names.go; cache.go, writeback.go, flusher.go, device.go and profile.go for time;
 // strike.go for what faults do; memory.go for what an ended disk leaves to later ones; spill.go
 // and stored.go for bytes that are kept in a real file.
 package simdisk

@@ -37,6 +37,9 @@ type File struct {
 
 	readEnd, aheadEnd    int64 // where the last read and the last read-ahead ended
 	writeStart, writeEnd int64 // of the last write
+	sizeBeforeWrite      int64
+	changedSectors       int  // by the last write
+	hadGhosts            bool // before the last write
 
 	// On a copy-on-write file system: bytes written since the last sync, and bytes that the last write has to read first.
 	unlogged, mustRead int64
@@ -173,6 +176,7 @@ func (f *File) WriteAt(b []byte, off int64) (digest uint64, err error) {
 	d.stats.WrittenBytes += uint64(len(b))
 	f.version++
 	f.writeStart, f.writeEnd = off, end
+	f.sizeBeforeWrite, f.changedSectors, f.hadGhosts = f.size, 0, f.ghosts.n > 0
 	if d.cfg.CopyOnWrite.Record > 0 {
 		f.beginRecordWrite(off, end)
 	}
@@ -231,6 +235,7 @@ func (f *File) writeChunk(c *chunk, index, at uint32, b []byte, h uint64) uint64
 			same = bytes.Equal(old, b[:n]) && !(ghosts && c.ghost.has(s))
 			if !same {
 				found = true
+				f.changedSectors++
 				sector := index<<g.chunkShift | s
 				f.mark(c, sector, f.version, int64(sector)<<g.shift >= f.size)
 				copy(old, b)

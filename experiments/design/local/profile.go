@@ -1,13 +1,15 @@
 package local
 
 import (
+	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
 
 // storageProfile is the search profile of every design that runs engine/local.
 func storageProfile() faults.Profile {
-	atomicPages := faults.KV{Key: "disk.sector", Value: "8192"}
+	// Without images, neither a power failure nor a kill may tear a page.
+	atomicPages := []faults.KV{{Key: "disk.sector", Value: "8192"}, {Key: setting.TornWritesKey, Value: "off"}}
 	return faults.Profile{
 		Transitions: []string{"recovery.begun", "recovery.redone", "recovery.done", "control.written"},
 		Config: []faults.Dim{
@@ -21,8 +23,8 @@ func storageProfile() faults.Profile {
 		},
 		Variants: []faults.Variant{
 			{Config: []faults.KV{{Key: "checkpoint.records", Value: "2000"}, {Key: "pool.pages", Value: "64"}}}, // the WAL alone holds the changes for long
-			{Config: []faults.KV{atomicPages, {Key: "fpw.toggle", Value: "10ms"}}},
-			{Config: []faults.KV{atomicPages, {Key: "fpw", Value: "off"}}},
+			{Config: faults.WithValues(atomicPages, faults.KV{Key: "fpw.toggle", Value: "10ms"})},
+			{Config: faults.WithValues(atomicPages, faults.KV{Key: "fpw", Value: "off"})},
 		},
 	}
 }

@@ -43,12 +43,13 @@ func (x *checkedRun) ExplainsExit(process string, reason error) bool {
 	newErrors := struck.ioErrors > x.ioErrorsAtExit[scope]
 	x.ioErrorsAtExit[scope] = struck.ioErrors
 	torn := func(c sim.Crash) bool { return c.Machine == machine && c.Torn() > 0 }
+	tornByKill := func(t sim.TornWrite) bool { return t.Machine == machine }
 	switch {
 	case among(host.ErrIO) && newErrors, among(host.ErrNoSpace, engine.ErrFull) && struck.full:
 		return true
 	case among(errkind.ErrBadPage):
 		unprotected := !x.Settings.Local.FullPageWrites || x.Settings.Toggle > 0 // nothing can repair a torn page
-		return struck.damaged || unprotected && slices.ContainsFunc(x.World.Crashes(), torn)
+		return struck.damaged || unprotected && (slices.ContainsFunc(x.World.Crashes(), torn) || slices.ContainsFunc(x.World.TornWrites(), tornByKill))
 	}
 	return struck.damaged && among(errkind.ErrDamaged, host.ErrNotExist)
 }

@@ -95,8 +95,10 @@ func ImagesOff(config []faults.KV) (by faults.KV, off bool) {
 // Guarantees returns the standard guarantees, less those that a damaged page breaks if the plan turns a safeguard off.
 func Guarantees(env *scenario.Env) scenario.Guarantees {
 	_, lacksImages := ImagesOff(env.Plan.Config)
-	chosen := Read(env.Values).Name
-	hasOtherProtection := !UsesImages(chosen) && chosen != None || env.Settings.Disk.Sector >= page.Size
+	chosen := Read(env.Values)
+	disk, _ := chosen.Disk("data", env.Settings.Disk) // Protect reports the error
+	hasAtomicPages := disk.TearUnit() >= page.Size && !disk.KillTearsPages()
+	hasOtherProtection := chosen.Name == DoubleWrite || hasAtomicPages
 
 	switch storage := &env.Settings.Local; {
 	case storage.TrustCache: // any page can then lose changes, and nothing detects that

@@ -8,6 +8,7 @@ import (
 	"tornpage/engine"
 	"tornpage/engine/host"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -84,7 +85,7 @@ func (c *Catalog) Compose(name string, d scenario.Design, w scenario.Workload) (
 	s.Budget, s.Space, s.aimed, s.alwaysAimed = *f.Budget, f.Space, f.Aimed, f.AlwaysAimed && f.Aimed != nil
 	s.layouts, s.extend = f.Layouts, f.Extend
 	s.Space.Scenario, s.Space.Horizon, s.Space.Quiet = name, time.Second+run.QuietTail, run.QuietTail
-	s.Space.Profile = f.Profile.With(w.Profile)
+	s.Space.Profile = f.Profile.With(w.Profile).With(setting.TornWrites())
 	s.Space.Params = slices.Clone(w.Params)
 	s.Space.Config = append(computeDims(w.Requires), f.Config...)
 	if s.ownEngine() {

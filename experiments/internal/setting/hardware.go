@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tornpage/experiments/internal/costs"
+	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/draw"
 	"tornpage/sim/simdisk"
@@ -114,10 +115,19 @@ func (c costPercent) scaleRates(rates ...*int64) {
 	}
 }
 
+// TornWritesKey is the setting with which a kill can tear a write. It is off by default, because
+// plans that were saved without it must keep their results.
+const TornWritesKey = "kill.torn-writes"
+
+// TornWrites returns the search profile that turns TornWritesKey on in some generated plans.
+func TornWrites() faults.Profile {
+	return faults.Profile{Config: []faults.Dim{faults.Vary(TornWritesKey, "on")}}
+}
+
 // ReadDisk reads the settings of all disks.
 func ReadDisk(v *Values) simdisk.Config {
 	c := simdisk.Config{
-		Sector: int(v.Config("disk.sector", "bytes that device, file system and page cache together write atomically").
+		Sector: int(v.Config("disk.sector", "bytes of a write that a power failure cannot split, in the device, the file system or the page cache").
 			Draw("512", "4096").Measured("4096").Runtime().Bytes(512, 512, 64<<10)),
 		Size:       v.Config("disk.size", "disk capacity; 0: unlimited").Sometimes("1GiB").Bytes(0, 0, 1<<50),
 		CachePages: int(v.Config("disk.cache", "operating system page cache of each disk, in pages; 0: unlimited").Sometimes("32").Draw("0", "32").Runtime().Int(0, 0, 1<<30)),
@@ -125,6 +135,8 @@ func ReadDisk(v *Values) simdisk.Config {
 		WholePages: v.measured,
 	}
 	c.ReadAheadPages = int(v.Config("disk.readahead", "read-ahead of sequential reads, merged into one request; 0: none").Sometimes("32KiB").Runtime().Bytes(0, 0, 64<<20)+simdisk.PageSize-1) / simdisk.PageSize
+	c.KillTearsWrites = v.Config(TornWritesKey, "a kill can end a buffered write at a 4 KiB boundary, as on Linux, whatever disk.sector is").
+		Runtime().Bool(false)
 	readBlockLayer(v, &c)
 	rot := v.Config("disk.rot", "where a rot fault strikes; disk: any sectors; file: sectors of one file; last-write: those that one file wrote last").
 		Runtime().Choice("disk", "disk", "file", "last-write")

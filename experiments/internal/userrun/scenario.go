@@ -10,6 +10,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/setting"
 	"tornpage/faults"
 	"tornpage/internal/format"
 	"tornpage/sim"
@@ -100,7 +101,7 @@ func (c Spec) Scenario() (run.Scenario, error) {
 			}, c.Settings...),
 			Horizon: time.Second + run.QuietTail,
 			Quiet:   run.QuietTail,
-			Profile: c.Profile,
+			Profile: c.Profile.With(setting.TornWrites()),
 		},
 	}
 	if c.Probes {

@@ -76,7 +76,7 @@ func TestAgainstRecordedPostgres(t *testing.T) {
 // compareCrashes requires that both systems fail only if pages tear without full-page
 // writes: with an error if checksums are on, and silently otherwise.
 func compareCrashes(t *testing.T, dir string, s setting, sectorSize int) {
-	tears, limit := !s.images && sectorSize < pageSize, 10
+	tears, limit := !s.images, 10 // a kill tears a page with any sector size
 	if tears {
 		limit = 200
 	}
@@ -142,7 +142,7 @@ type simulatedCluster struct{ server.Config }
 
 func newSimulatedCluster(t *testing.T, s setting, sectorSize int) simulatedCluster {
 	c := simulatedCluster{s.config(1, nil)}
-	c.Disk.Sector = sectorSize
+	c.Disk.Sector, c.Disk.KillTearsWrites = sectorSize, true
 	srv, err := server.New(c.Config)
 	require.NoError(t, err)
 	defer srv.Close()
@@ -181,7 +181,7 @@ type diskCalls func()
 func (f diskCalls) Wrote(sim.FileID, []byte)  { f() }
 func (f diskCalls) Synced(sim.FileID, uint64) { f() }
 
-// crashes runs the workload up to n times, and cuts the power after a random write or sync of each run.
+// crashes runs the workload up to n times, and kills the server and cuts the power at a random write or sync of each run.
 func (c simulatedCluster) crashes(t *testing.T, n int) (counts crashCounts) {
 	srv, calls, r := c.boot(t, 1), 0, rand.New(rand.NewPCG(1, 1))
 	srv.World().ObserveDisks(diskCalls(func() { calls++ }))
@@ -193,7 +193,7 @@ func (c simulatedCluster) crashes(t *testing.T, n int) (counts crashCounts) {
 		w, left := srv.World(), 1+r.IntN(calls)
 		w.ObserveDisks(diskCalls(func() {
 			if left--; left == 0 {
-				w.At(w.Now(), func() { srv.PowerOff(); w.Stop() })
+				w.At(w.Now(), func() { srv.Kill(); srv.PowerOff(); w.Stop() })
 			}
 		}))
 		commits, err := runUpdates(srv)

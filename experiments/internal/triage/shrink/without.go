@@ -6,6 +6,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/setting"
 	"tornpage/faults"
 )
 
@@ -85,6 +86,7 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 		p := s.plan
 		p.Config = changed(p.Config, "disk.sector", "8192")
 		p.Config = changed(p.Config, "disk.standby.sector", "")
+		p.Config = changed(p.Config, setting.TornWritesKey, "")
 		add(run.Counterfactual{Change: "with disk.sector=8192, so that no page tears", Plan: p})
 	}
 	return all
