@@ -11,7 +11,7 @@ import (
 // TornWrite is a buffered write that a kill ended early; see simdisk.Config.KillTearsWrites.
 type TornWrite struct {
 	At                     time.Duration
-	Event                  uint64
+	Event, Boot            uint64
 	Process, Machine, Disk string
 	File                   string
 	Offset, Length         int64 // of the call
@@ -55,7 +55,7 @@ func (m *incarnation) tearWrites() {
 
 		disk := p.file.disk
 		w.log.Add(w.now, trace.Fault, m.who(), p.file.id(), uint64(end), 0)
-		w.tornWrites = append(w.tornWrites, TornWrite{At: w.Now(), Event: w.Event(), Process: m.p.name, Machine: disk.m.name,
+		w.tornWrites = append(w.tornWrites, TornWrite{At: w.Now(), Event: w.Event(), Process: m.p.name, Boot: m.boot, Machine: disk.m.name,
 			Disk: disk.name, File: p.file.f.Name(), Offset: p.offset, Length: p.length, End: end})
 	}
 }

@@ -84,7 +84,8 @@ func (r *Record) Describe(t Transition, shorten func(reason string) string) (tex
 		}
 		return t.Name + " starts again.", ""
 	case trace.Kill:
-		return t.Name + " is killed; its files and the OS page cache survive.", ""
+		more, _ = r.TornByKill(t.Boot)
+		return t.Name + " is killed; its files and the OS page cache survive.", more
 	case trace.Panic:
 		return t.Name + " panics.", ""
 	case trace.PowerOff:

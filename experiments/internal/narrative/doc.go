@@ -28,7 +28,7 @@
 // it never opened. Without a single writer, a failover is the outage of a server with peers in its role, during which a
 // new write was acknowledged (failovers).
 //
-// TornPages: 8 KiB blocks that a power cut left as a mixture of versions. A page of a data file is followed through the
+// TornPages: 8 KiB blocks that a power cut or a kill left as a mixture of versions. A page of a data file is followed through the
 // trace. If it is overwritten before it is read, the server's next repair mark says with what. If it is read first, a
 // PageDamaged mark says that it was not repaired. Of other blocks, such as those of the WAL, only the tear is stated
 // (torn, by_final_power_cut, and those of restored_from_image, rebuilt, restored, overwritten, not_repaired, read_back,

@@ -1,7 +1,9 @@
 package narrative
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"tornpage/checkers"
@@ -19,12 +21,13 @@ type Record struct {
 	History  *checkers.History
 	Evidence Evidence
 
-	Processes []string   // in the order of the world
-	Boots     []Boot     // in order of their start
-	PowerCuts []PowerCut // in order
-	Steps     []Step     // that were triggered, in the plan's order
-	Final     Instant    // the last event before the final crash; zero if the run ended earlier
-	End       Instant
+	Processes  []string        // in the order of the world
+	Boots      []Boot          // in order of their start
+	PowerCuts  []PowerCut      // in order
+	TornWrites []sim.TornWrite // that kills ended within an 8 KiB block, in order
+	Steps      []Step          // that were triggered, in the plan's order
+	Final      Instant         // the last event before the final crash; zero if the run ended earlier
+	End        Instant
 
 	world    *sim.World
 	machines []string
@@ -181,6 +184,8 @@ func (r *Record) Finish(steps []Step) {
 		r.PowerCuts[i].Disks = r.disksOf(cut)
 	}
 
+	r.TornWrites = r.writesTornInBlock()
+
 	for _, opening := range r.History.Boots {
 		i := slices.IndexFunc(r.Boots, func(b Boot) bool {
 			return b.Process == opening.Host && b.Start.Event <= opening.OpenedAt && (b.End.Event == 0 || opening.OpenedAt <= b.End.Event)
@@ -201,6 +206,32 @@ func (r *Record) Finish(steps []Step) {
 func (r *Record) disksOf(cut PowerCut) []sim.Crash {
 	since := r.world.Crashes()[cut.firstDisk:]
 	return since[:min(cut.diskCount, len(since))]
+}
+
+// writesTornInBlock leaves out the writes that ended between two blocks, which tear no page.
+func (r *Record) writesTornInBlock() []sim.TornWrite {
+	return slices.DeleteFunc(slices.Clone(r.world.TornWrites()), func(w sim.TornWrite) bool {
+		_, isInBlock := w.Page()
+		return !isInBlock
+	})
+}
+
+// TornByKill returns a sentence for each write that the kill of a boot tore, and reports whether one was of a data page.
+func (r *Record) TornByKill(b *Boot) (text string, torePage bool) {
+	var sentences []string
+	for _, w := range r.TornWrites {
+		if w.Process != b.Process || w.Boot != b.Number {
+			continue
+		}
+
+		block, _ := w.Page()
+		unit := "block"
+		if _, isPage := r.pageAt(w.File, block); isPage {
+			unit, torePage = "page", true
+		}
+		sentences = append(sentences, fmt.Sprintf("Its write to %s/%s ends in the middle of %s %d.", w.Disk, r.Evidence.FileName(w.File), unit, block))
+	}
+	return strings.Join(sentences, " "), torePage
 }
 
 // outage is a time during which a process was down, with the boot whose end began it.

@@ -1,6 +1,7 @@
 package narrative
 
 import (
+	"cmp"
 	"slices"
 
 	"tornpage/engine/page"
@@ -19,10 +20,11 @@ const (
 	replaced // with what, its repair says
 )
 
-// tear is one 8 KiB block that a power cut left as a mixture of versions.
+// tear is one 8 KiB block that a power cut or a kill left as a mixture of versions.
 type tear struct {
 	Instant                  // of the power cut
 	final               bool // that was the final one
+	byKill              bool
 	machine, disk, file string
 	block               int64
 	page                page.ID
@@ -46,13 +48,14 @@ type loggedPage struct {
 
 // tearLog follows each torn page through the reads, writes and marks after its power cut.
 type tearLog struct {
-	all       []*tear
-	watched   []*tear // pages whose state can still change
-	logged    []loggedPage
-	collected int // power cuts whose tears are in all
+	all             []*tear
+	watched         []*tear // pages whose state can still change
+	logged          []loggedPage
+	collected       int // power cuts whose tears are in all
+	collectedWrites int // the same for torn writes
 }
 
-// collect adds the tears of recent power cuts. The world reports them only after their events.
+// collect adds the tears of recent power cuts and kills. The world reports them only after their events.
 func (l *tearLog) collect(r *Record) {
 	for _, cut := range r.PowerCuts[l.collected:] {
 		for _, crash := range r.disksOf(cut) {
@@ -64,6 +67,14 @@ func (l *tearLog) collect(r *Record) {
 		}
 	}
 	l.collected = len(r.PowerCuts)
+
+	writes := r.writesTornInBlock()
+	for _, w := range writes[l.collectedWrites:] {
+		block, _ := w.Page()
+		l.add(r, &tear{Instant: Instant{int64(w.Event), w.At}, byKill: true, machine: w.Machine, disk: w.Disk, file: w.File, block: block})
+	}
+	l.collectedWrites = len(writes)
+	slices.SortStableFunc(l.all, func(a, b *tear) int { return cmp.Compare(a.Event, b.Event) })
 }
 
 func (l *tearLog) add(r *Record, t *tear) {
@@ -114,6 +125,8 @@ func (l *tearLog) reach(w *sim.World, m reachedMark) {
 
 // restarted keeps the marks of a process's new boot from explaining what the previous one did.
 func (l *tearLog) restarted(process string) {
+	// A page that a kill tore is not synced. A later power cut may undo its write, which is no repair.
+	l.watched = slices.DeleteFunc(l.watched, func(t *tear) bool { return t.state == damaged && t.byKill })
 	l.watched = slices.DeleteFunc(l.watched, func(t *tear) bool { return t.state == readBack && t.reader == process })
 	for _, t := range l.watched {
 		if t.writer == process {

@@ -15,14 +15,14 @@ type fate struct {
 	one, several string // they complete "was torn, and", unless nothing is known
 }
 
-// tearGroup is torn pages with one fate, either all from the plan's power cuts or all from the final one.
+// tearGroup is torn pages with one fate, all from the plan's power cuts, from its kills, or from the final power cut.
 type tearGroup struct {
 	fate
-	final bool
-	tears []*tear
+	final, byKill bool
+	tears         []*tear
 }
 
-// tornPages states what the power cuts tore.
+// tornPages states what power cuts and kills tore.
 func (t *teller) tornPages() (Statement, bool) {
 	all := t.Log.tears.all
 	if len(all) == 0 {
@@ -41,9 +41,9 @@ func (t *teller) tornPages() (Statement, bool) {
 			planned = append(planned, span{torn.At, torn.At})
 		}
 
-		i := slices.IndexFunc(groups, func(g tearGroup) bool { return g.fate == f && g.final == final })
+		i := slices.IndexFunc(groups, func(g tearGroup) bool { return g.fate == f && g.final == final && g.byKill == torn.byKill })
 		if i < 0 {
-			i, groups = len(groups), append(groups, tearGroup{fate: f, final: final})
+			i, groups = len(groups), append(groups, tearGroup{fate: f, final: final, byKill: torn.byKill})
 		}
 		groups[i].tears = append(groups[i].tears, torn)
 	}
@@ -118,11 +118,15 @@ func (t *teller) describeTears(g tearGroup) string {
 		times = append(times, formatTime(torn.At))
 	}
 
-	cause := "the power cut at " + times[0]
+	crash := "power cut"
+	if g.byKill {
+		crash = "kill"
+	}
+	cause := "the " + crash + " at " + times[0]
 	if times = slices.Compact(times); g.final {
 		cause = "the final power cut"
 	} else if len(times) > 1 {
-		cause = fmt.Sprintf("%d power cuts from %s to %s", len(times), times[0], times[len(times)-1])
+		cause = fmt.Sprintf("%d %ss from %s to %s", len(times), crash, times[0], times[len(times)-1])
 	}
 
 	n, place := len(g.tears), files[0]

@@ -44,6 +44,11 @@ func (x *Run) struck() map[string]uint64 {
 		out["power-off"]++
 		out["torn-page"] += uint64(c.Torn())
 	}
+	for _, write := range x.World.TornWrites() {
+		if _, isInPage := write.Page(); isInPage {
+			out["torn-page"]++
+		}
+	}
 	return out
 }
 

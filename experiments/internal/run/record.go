@@ -75,6 +75,7 @@ func (m *Traced) countCrashes() {
 		}
 	}
 
+	m.Torn += uint64(len(r.TornWrites))
 	for _, cut := range r.PowerCuts {
 		var torn uint64
 		for _, disk := range cut.Disks {

@@ -86,8 +86,13 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 		p := s.plan
 		p.Config = changed(p.Config, "disk.sector", "8192")
 		p.Config = changed(p.Config, "disk.standby.sector", "")
-		p.Config = changed(p.Config, setting.TornWritesKey, "")
-		add(run.Counterfactual{Change: "with disk.sector=8192, so that no page tears", Plan: p})
+
+		change := "with disk.sector=8192"
+		if faults.NewValues("", p.Config).Bool(setting.TornWritesKey, false) {
+			p.Config = changed(p.Config, setting.TornWritesKey, "")
+			change += " " + setting.TornWritesKey + "=off"
+		}
+		add(run.Counterfactual{Change: change + ", so that no page tears", Plan: p})
 	}
 	return all
 }

@@ -145,6 +145,8 @@ func (w *watch) cause(told []telling, causes []run.Counterfactual, settings []fa
 		switch {
 		case t.final && t.rank == rankPower && (tearing || len(parts)+len(afterFinalCut) > 0):
 			parts = append(parts, "the final power cut")
+		case tearing && !listed && t.rank == rankKill:
+			parts = append(parts, "a kill of "+format.List(t.lanes()))
 		case tearing && !listed: // without it, the final power cut would tear a page
 			parts = append(parts, "a power failure of "+format.List(t.lanes()))
 		}

@@ -61,7 +61,9 @@ func (w *watch) ends() (all []telling) {
 			if isClient(l.Name) {
 				t.weight = ofIdle
 			}
-			t.plural, t.target = "TARGETS are killed; their files and the OS page cache survive.", l.Name
+			if _, t.tore = record.TornByKill(l.Boot); t.More == "" {
+				t.plural, t.target = "TARGETS are killed; their files and the OS page cache survive.", l.Name
+			}
 		case trace.Exit:
 			t.weight, t.Kind = ofRecovery, Refuse
 			if refused++; refused > 1 {
