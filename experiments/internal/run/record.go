@@ -29,9 +29,7 @@ func (x *Run) attachRecord() {
 		if x.Options.TimeEveryEvent {
 			log.Stamp()
 		}
-		if x.Options.Trace != nil {
-			x.Options.Trace(x.World, e)
-		}
+		x.Options.Trace(x.World, e)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"tornpage/experiments/internal/narrative"
 	"tornpage/faults"
 	"tornpage/sim"
+	"tornpage/sim/trace"
 )
 
 // Outcomes counts operations by how they ended, as their clients know it.
@@ -58,6 +59,10 @@ type Traced struct {
 // in the world itself or in a scenario, is a failure of the run like others.
 func (s Scenario) Trace(p faults.Plan, opt Options) (m *Traced, err error) {
 	m = &Traced{}
+	if opt.Trace == nil { // a system collects its Evidence only for a run that somebody watches
+		opt.Trace = func(*sim.World, *trace.Event) {}
+	}
+
 	var x *Run
 	defer func() {
 		if v := recover(); v != nil {

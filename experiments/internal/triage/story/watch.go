@@ -200,8 +200,6 @@ func (w *watch) look(world *sim.World) {
 	w.log.look(world)
 }
 
-func (w *watch) hasDisks(machine string) bool { return len(w.disks[machine]) > 0 }
-
 // position notes one, and whether the writer is right to think so: a sync may
 // have lied, or there was none.
 func (w *watch) position(o checkers.Observation) {
