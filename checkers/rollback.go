@@ -25,6 +25,14 @@ type Rollback struct {
 	Commits int           `json:"lost_commits"` // acknowledged ones
 	Epochs  int           `json:"lost_epochs"`  // that had such commits
 	Span    time.Duration `json:"lost_span_ns"` // from the first of those commits to the last
+	// Standby says why a synchronous standby lacked commits when it was promoted.
+	Standby StandbyLoss `json:"standby,omitzero"`
+}
+
+// StandbyLoss counts, by cause, the commits that a writer showed and that its synchronous standby lacked.
+type StandbyLoss struct {
+	// Recovered commits were never acknowledged. A restarted writer found them in its WAL, and showed them.
+	Recovered int `json:"recovered,omitempty"`
 }
 
 // Rollbacks is a run's rollbacks in order.

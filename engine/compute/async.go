@@ -26,7 +26,7 @@ type asyncCommits struct {
 func (e *Engine) publishedEarly(xid uint32, lsn wal.LSN) {
 	a := &e.async
 	e.m.Mark("commit.async")
-	e.settleAsync(e.st.Durable())
+	e.settleAsync(e.commits.Durable())
 	a.unflushed = append(a.unflushed, engine.Commit{XID: xid, LSN: lsn})
 	e.pg.HintLimit = min(e.pg.HintLimit, xid) // its subtransactions have larger XIDs
 	if e.cfg.PublishedEarly != nil {
@@ -82,7 +82,7 @@ func (e *Engine) flushAsync(lsn wal.LSN) {
 	if a := &e.async; len(a.unflushed) == 0 || a.unflushed[0].LSN > lsn || e.failed != nil {
 		return
 	}
-	if err := e.st.WaitDurable(lsn); err != nil {
+	if err := e.commits.WaitDurable(lsn); err != nil {
 		e.fail(err)
 		return
 	}

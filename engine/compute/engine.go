@@ -35,6 +35,9 @@ type Engine struct {
 	endings *ending
 	ended   *host.Cond // Wait's
 
+	standbys Standbys // nil unless commits wait for them outside storage
+	commits  txn.Log  // what commits wait for
+
 	lockTable *txn.LockTable
 	catalog   catalog
 	ddl       *host.Latch // of changes of the catalog
@@ -95,7 +98,8 @@ func (e *Engine) Open(st engine.Storage) error {
 	}
 	e.status = txn.NewStatus(e.m, e.pool, e.cfg.StatusCache)
 	e.txns = txn.NewManager(e.m, e.status, state.NextXID, state.End, e.cfg.XIDBatch, e.logHorizon)
-	e.queue = txn.NewQueue(e.m, e.txns, st, e.publishedDurably)
+	e.commits = e.commitLog()
+	e.queue = txn.NewQueue(e.m, e.txns, e.commits, e.publishedDurably)
 	e.queue.PublishedEarly, e.async.onDurable = e.publishedEarly, e.published()
 	e.lockTable = txn.NewLockTable(e.m, e.txns, e.cfg.Locks)
 	feedback.Listen(e.m, e.cfg.Feedback, e.txns)

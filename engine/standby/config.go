@@ -29,6 +29,9 @@ type Config struct {
 	// Apply makes a commit also wait until those standbys show it to their readers,
 	// as synchronous_commit = remote_apply does. Both sides must have the same value.
 	Apply bool
+	// LikePostgres chooses PostgreSQL's behaviour where the default is stricter; see the package comment.
+	// Only commits then wait for the standbys, so pass the Writer to compute.Engine.WaitForStandbys.
+	LikePostgres bool
 
 	// Window is how much, in bytes, is on its way to a standby before the writer
 	// waits for it. Default 1 MiB.

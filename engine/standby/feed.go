@@ -139,7 +139,7 @@ type fileReader func(func(rel page.Rel, block uint32, b []byte) error) error
 func (w *Writer) beginBackup() (base wal.Control, files fileReader, end func()) {
 	// A synchronous writer writes no page whose WAL its standby lacks, so the checkpoint
 	// of a backup could wait for the very standby that waits for the backup.
-	if w.cfg.Synchronous > 0 {
+	if w.waitsInStorage() {
 		return w.Control(), w.Files, func() {}
 	}
 

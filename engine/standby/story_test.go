@@ -31,7 +31,7 @@ var servers = []string{"one", "two", "three"}
 // TestStories runs the conversations of testdata/stories, which explain the rules one by one.
 // "pair" makes the world: one writes, two follows (with three=on also three); sync=N
 // standbys must have a commit; held=BYTES of log are kept; records=N between two
-// checkpoints. Verbs of "run", a line each:
+// checkpoints; postgres sets Config.LikePostgres. Verbs of "run", a line each:
 //
 //	put K V...         commits, one for each value of key K, on the writer
 //	start K V          the same without waiting; "ended" tells how it ended
@@ -97,7 +97,7 @@ type put struct {
 func (s *story) begin(d *datadriven.TestData) {
 	number := func(key string, value int) int { d.MaybeScanArgs(s.t, key, &value); return value }
 	s.cfg = standby.Config{
-		Synchronous: number("sync", 0), Heartbeat: 2 * time.Millisecond, Retry: time.Millisecond,
+		Synchronous: number("sync", 0), LikePostgres: d.HasArg("postgres"), Heartbeat: 2 * time.Millisecond, Retry: time.Millisecond,
 		Local: local.Config{SegmentSize: 16384, FullPageWrites: true, Checksums: true, RedoPages: 4,
 			CheckpointRecords: uint64(number("records", 1000)), HeldLog: uint64(number("held", 1<<20))},
 	}
@@ -155,7 +155,11 @@ func (s *story) serve(m host.Machine) {
 	}
 	e, err := compute.New(m, s.compute())
 	if err == nil {
-		err = e.Open(standby.NewWriter(m, cfg, e.Pool()))
+		w := standby.NewWriter(m, cfg, e.Pool())
+		if cfg.LikePostgres && cfg.Synchronous > 0 {
+			e.WaitForStandbys(w)
+		}
+		err = e.Open(w)
 	}
 	if err != nil {
 		s.end(m, err)

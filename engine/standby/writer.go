@@ -17,8 +17,8 @@ type Writer struct {
 	m      host.Machine
 	cfg    Config
 	slots  []*slot
-	agreed *lsnwait.Point // the log that enough standbys have, too
-	opened bool
+	agreed *lsnwait.Point // commits up to here need not wait for the standbys any more
+	gated  bool           // Durable and WaitDurable include the standbys
 }
 
 var _ engine.Storage = (*Writer)(nil)
@@ -50,7 +50,8 @@ func NewWriter(m host.Machine, cfg Config, pages local.Pages) *Writer {
 }
 
 // Open recovers as storage local does. With Synchronous it then waits until the
-// standbys have all that was found: readers will see it (rule Y6).
+// standbys have all that was found, because readers will see it (rule Y6). With
+// LikePostgres it does not wait: the sessions that were waiting died with the old process.
 func (w *Writer) Open() (engine.State, error) {
 	if n := len(w.slots); w.cfg.Synchronous > n {
 		return engine.State{}, fmt.Errorf("standby: Synchronous is %d, and there are %d Standbys: no commit would ever end", w.cfg.Synchronous, n)
@@ -60,17 +61,23 @@ func (w *Writer) Open() (engine.State, error) {
 		return st, err
 	}
 	w.m.Listen(w.cfg.Port, w.accept)
-	if w.cfg.Synchronous > 0 {
+	if w.waitsInStorage() {
 		err = w.agreed.Wait(st.End)
+	} else {
+		w.agreed.Advance(st.End)
 	}
-	w.opened = true
+	w.gated = w.waitsInStorage()
 	return st, err
 }
 
+// waitsInStorage reports whether everything that needs durable WAL waits for the standbys, such as
+// a page write. With LikePostgres only commits do.
+func (w *Writer) waitsInStorage() bool { return w.cfg.Synchronous > 0 && !w.cfg.LikePostgres }
+
 // Durable is the end of the log that survives: on this disk, and with Synchronous on
-// those of so many standbys.
+// those of so many standbys. With LikePostgres it is about this disk only.
 func (w *Writer) Durable() wal.LSN {
-	if w.cfg.Synchronous > 0 && w.opened {
+	if w.gated {
 		return w.agreed.LSN()
 	}
 	return w.Storage.Durable()
@@ -79,10 +86,18 @@ func (w *Writer) Durable() wal.LSN {
 // WaitDurable blocks until Durable has reached lsn.
 func (w *Writer) WaitDurable(lsn wal.LSN) error {
 	err := w.Storage.WaitDurable(lsn)
-	if err == nil && w.cfg.Synchronous > 0 && w.opened {
-		err = w.agreed.Wait(lsn)
+	if err == nil && w.gated {
+		err = w.WaitReleased(lsn)
 	}
 	return err
+}
+
+// Released returns the LSN up to which commits need not wait for the synchronous standbys any more.
+func (w *Writer) Released() wal.LSN { return w.agreed.LSN() }
+
+// WaitReleased blocks until Released has reached lsn. It requires Config.Synchronous.
+func (w *Writer) WaitReleased(lsn wal.LSN) error {
+	return w.agreed.Wait(lsn)
 }
 
 // Close is storage local's.

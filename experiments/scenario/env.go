@@ -34,6 +34,13 @@ type Env struct {
 	// LossyFailover is set by a design that promotes an asynchronous standby.
 	// Recorder.Rollbacks then has the commits that a promotion lost.
 	LossyFailover bool
+	// LikePostgres is set by a design whose writer and standby have the anomalies of PostgreSQL's
+	// streaming replication. Package engine/standby lists them, and the checks excuse only those.
+	LikePostgres bool
+	// ExcuseLoss is set by a design whose synchronous standby can lack commits that the writer has shown.
+	// It is called for each such commit that a failover loses, and adds it to loss if the design explains that.
+	// recovered says that the commit was first shown after a restart of the writer.
+	ExcuseLoss func(commit wal.LSN, recovered bool, loss *checkers.StandbyLoss) bool
 	// TypedErrors says that the servers wrap their errors with %w and classify damage with package errkind,
 	// so that checks ignore the errors' text. It is set for the built-in designs, and Design.Build may set it.
 	TypedErrors bool

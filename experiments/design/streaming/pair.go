@@ -29,6 +29,8 @@ type pair struct {
 	// followerBoot is the boot in which follower runs, or 0 after a promotion.
 	followerBoot uint64
 
+	lag standbyLag
+
 	finalStarts int // of a writer, after the window of a measured run
 }
 
@@ -72,7 +74,7 @@ func (p *pair) boot(m host.Machine) {
 		p.finalStarts++
 	}
 	p.env.Writer(p.nextRole(m), localdesign.RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
-		writer := standby.NewWriter(m, p.config(m), eng.Pool())
+		writer := p.newWriter(m, eng)
 		protection.StartBackup(p.env, m, eng, writer.Storage)
 		return writer
 	})
@@ -83,7 +85,7 @@ func (p *pair) boot(m host.Machine) {
 // standby.promote leaves nothing to chance; see failOver.
 func (p *pair) mayPromote() bool {
 	return p.env.Mode&(scenario.Real|scenario.Served|scenario.Measured) == 0 && !p.second.promote && p.env.Settings.Standby.Synchronous > 0 &&
-		p.env.World.Marks()[scenario.OpenedMark] > p.opened
+		p.env.World.Marks()[scenario.OpenedMark] > p.opened && p.standbyIsEligible()
 }
 
 // failOver promotes the standby of a writer that has failed, as a cluster manager would.
@@ -94,7 +96,7 @@ func (p *pair) failOver(standby string) {
 	}
 
 	// A former writer that has not rejoined is on an older timeline. Promoting it would bring lost commits back.
-	isDue := p.followerBoot == env.World.Boots(standby) && p.follower.Joined()
+	isDue := p.followerBoot == env.World.Boots(standby) && p.follower.Joined() && p.standbyIsEligible()
 	if env.Mode == scenario.Measured {
 		// The power cut after the window times a crash recovery, so the writer then gets one start of its own.
 		isDue = env.Metrics.Active || env.Quiet() && p.finalStarts == 1 && env.World.LastExit(p.writer) != nil

@@ -49,6 +49,7 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	if v.Config("standby.sync", "commits wait for the standby's flush, which allows promotion").Draw("on", "off").Bool(true) {
 		c.Synchronous = 1
 	}
+	c.LikePostgres = readLikePostgres(v)
 	c.Window = int(v.Config("standby.window", "WAL in flight to the standby").
 		GrowsWithLatency().Draw("4KiB", "64KiB", "1MiB").Measured("4MiB").Runtime().Bytes(64<<10, 1<<10, 1<<30))
 	c.Ahead = int(v.Config("standby.ahead", "WAL by which the standby's read view may lead its data files").Draw("1", "2KiB", "1MiB").Measured("1MiB").Runtime().Bytes(16<<10, 1, 1<<30))
@@ -78,7 +79,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	}
 
 	return scenario.Topology{
-		Guarantees: guarantees, Primary: primary,
+		Guarantees: p.weakenGuarantees(guarantees), Primary: primary,
 		Nodes: nodes, Ready: p.standbyReady, Slowdown: slowdown(nodes),
 		WAL: &scenario.WALCopies{Disk: "wal", Required: p.requiredCopies}, ExpectedExits: []error{},
 		Dependencies: []scenario.Dependency{{Role: "server", Nodes: servers(), Needed: 1, Copies: 2}},

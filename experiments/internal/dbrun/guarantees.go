@@ -62,8 +62,13 @@ func (x *Run) required() scenario.Guarantees { return x.Declared() | x.Demanded 
 // under a workload that would report each such loss as a failure.
 func (x *Run) checkDemand() error {
 	workload := &x.Spec.Workload
+	onlyOnKeys := scenario.Linearizable | scenario.ReplicaGuarantees
+	if x.Env.ExcuseLoss != nil { // under other workloads, the design avoids the failovers that lose commits
+		onlyOnKeys |= scenario.DurableAfterFailover
+	}
+
 	for _, g := range x.Demanded.List() {
-		if needsKeys := g.Has(scenario.Linearizable|scenario.ReplicaGuarantees) && !x.Declared().Has(g); needsKeys && !workload.Requires.Has(scenario.Keys) {
+		if needsKeys := g.Has(onlyOnKeys) && !x.Declared().Has(g); needsKeys && !workload.Requires.Has(scenario.Keys) {
 			return scenario.InputError{Err: fmt.Errorf("%s: demand=%v is checked only on the key-value table; use the workload register", x.Spec.Name, g)}
 		}
 		if why := x.Inapplicable(g); why != "" {
@@ -88,6 +93,10 @@ func (x *Run) checkDemand() error {
 
 // allows reports whether a rollback breaks no guarantee that the run requires.
 func (x *Run) allows(r checkers.Rollback) bool {
+	if x.losesOnlyUnacknowledged(r) {
+		return r.Standby.Recovered == 0 || !x.required().Has(scenario.Linearizable)
+	}
+
 	broken := scenario.Linearizable
 	if r.Failover {
 		broken |= scenario.DurableAfterFailover
@@ -102,6 +111,30 @@ func (x *Run) allows(r checkers.Rollback) bool {
 		broken |= scenario.DurableAfterDiskLoss
 	}
 	return !x.required().Has(broken)
+}
+
+// losesOnlyUnacknowledged reports whether a rollback is the promotion of a synchronous standby that had every acknowledged commit.
+func (x *Run) losesOnlyUnacknowledged(r checkers.Rollback) bool {
+	return x.Env.ExcuseLoss != nil && r.Failover && r.Commits == 0
+}
+
+// clearLostSnapshots removes from reads the LSNs that a failover has lost, where a demand forbids that failover's rollback.
+// The next writer reuses those LSNs, so "views" would blame even a read that saw nothing lost. "linear" still judges the reads.
+func (x *Run) clearLostSnapshots(h *checkers.History) {
+	for _, r := range x.Recorder.Rollbacks {
+		if !x.losesOnlyUnacknowledged(r) || x.allows(r) {
+			continue
+		}
+		for i := range h.Ops {
+			switch op := &h.Ops[i]; {
+			case op.Return >= r.Event || op.Token < r.From:
+			case op.Kind == checkers.View: // it reached the writer, and must have an LSN
+				op.Token, op.AtLeast = r.From-1, 0
+			default:
+				op.Token = 0
+			}
+		}
+	}
 }
 
 func losesDisk(step faults.Step) bool { return slices.Contains(step.Action.Kinds(), faults.KindLose) }
@@ -134,6 +167,7 @@ func (x *Run) contract() checkers.Contract {
 // It stores that contract in h, so that a report or an exported history is judged alike.
 func (x *Run) CheckHistory(h *checkers.History) []checkers.Verdict {
 	h.Contract = x.contract()
+	x.clearLostSnapshots(h)
 	keyed := h.Keyed()
 	verdicts := x.Options.Checker.Check(keyed)
 	if len(keyed.Ops) > 0 {

@@ -151,7 +151,7 @@ func (x *Run) Build() (err error) {
 	if err := x.checkDemand(); err != nil {
 		return err
 	}
-	x.Observer.LossyFailover = x.Env.LossyFailover
+	x.Observer.LossyFailover, x.Observer.ExcuseLoss = x.Env.LossyFailover, x.Env.ExcuseLoss
 
 	x.Env.Endpoints = x.Topology.Endpoints
 	x.Clientele.Zone = cmp.Or(x.Env.Endpoints.ClientZone, run.ClientZone)

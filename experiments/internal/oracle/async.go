@@ -67,13 +67,21 @@ func (o *Observer) noteWriter(process string) {
 
 // recordCommit adds a durable commit to the history, with the event at which it first became visible.
 func (o *Observer) recordCommit(lsn wal.LSN) {
-	for _, log := range o.asyncLogs {
-		if i := log.upTo(lsn) - 1; i >= 0 && log.unflushed[i].lsn == lsn {
-			o.rec.VisibleSince(lsn, log.unflushed[i].event)
-			return
-		}
+	if event, early := o.shownEarly(lsn); early {
+		o.rec.VisibleSince(lsn, event)
+		return
 	}
 	o.rec.Visible(lsn)
+}
+
+// shownEarly returns the event at which a commit became visible, if that was before it was durable.
+func (o *Observer) shownEarly(lsn wal.LSN) (event int64, early bool) {
+	for _, log := range o.asyncLogs {
+		if i := log.upTo(lsn) - 1; i >= 0 && log.unflushed[i].lsn == lsn {
+			return log.unflushed[i].event, true
+		}
+	}
+	return 0, false
 }
 
 // PollDurable records how far the logs of the latest writers are durable. A writer whose commits are
@@ -135,6 +143,7 @@ func (o *Observer) LogEnded(end wal.LSN) {
 			o.recordLoss(log)
 		}
 	}
+	o.recordStandbyLoss(end)
 }
 
 func (o *Observer) recordLoss(log *asyncLog) {

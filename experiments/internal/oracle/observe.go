@@ -42,6 +42,10 @@ type Observer struct {
 	logEnd        wal.LSN     // as the latest recovery found it
 	lastWriter    string      // the process that opened last
 	oldRollbacks  int         // how many had been recorded by then
+
+	// ExcuseLoss is as in scenario.Env.
+	ExcuseLoss func(commit wal.LSN, recovered bool, loss *checkers.StandbyLoss) bool
+	shownLog   shownLog
 }
 
 // New watches with an oracle that has seen no page, in c's memory.
@@ -156,6 +160,7 @@ func (w *watched) Open() (engine.State, error) {
 	w.note("epoch", wal.LSN(st.Epoch))
 	w.note("durable", st.End)
 	o.rec.Durable(st.End)
+	o.noteOpened(st.End)
 	for _, lsn := range o.Found {
 		o.recordCommit(lsn)
 	}

@@ -1,0 +1,98 @@
+package streaming
+
+import (
+	"tornpage/checkers"
+	"tornpage/engine/compute"
+	"tornpage/engine/db"
+	"tornpage/engine/host"
+	"tornpage/engine/standby"
+	"tornpage/engine/wal"
+	"tornpage/experiments/scenario"
+)
+
+// The setting that chooses between the two behaviours of package standby.
+const (
+	likeKey      = "streaming.like"
+	likeStrict   = "strict"
+	likePostgres = "postgres"
+)
+
+func readLikePostgres(v *scenario.Values) bool {
+	field := v.Config(likeKey, "postgres has the anomalies of PostgreSQL's streaming replication; strict rules them out")
+	return field.Runtime().Choice(likeStrict, likeStrict, likePostgres) == likePostgres
+}
+
+// standbyLag records how far a synchronous standby is behind what clients have seen, on one timeline.
+// The pair uses it to explain a failover's losses to the checks.
+type standbyLag struct {
+	timeline   uint64
+	writer     *standby.Writer // the latest boot's
+	shownLSN   wal.LSN         // the highest LSN that earlier boots of the writer have shown
+	flushedLSN wal.LSN         // of the standby; 0 until it has joined this timeline
+}
+
+// weakenGuarantees returns what is left of the strict design's guarantees, and tells the checks what to excuse.
+func (p *pair) weakenGuarantees(g scenario.Guarantees) scenario.Guarantees {
+	env, cfg := p.env, &p.env.Settings.Standby
+	env.LikePostgres = cfg.LikePostgres
+	if cfg.Synchronous == 0 || !cfg.LikePostgres {
+		return g
+	}
+
+	if env.Mode == scenario.Checked {
+		env.ExcuseLoss = p.excuseLoss
+		env.OnServe(func(host.Machine, db.Backend) { p.beginTimeline() })
+	}
+	return g &^ scenario.Linearizable
+}
+
+// newWriter returns the storage of one boot of a writer, and prepares its engine.
+func (p *pair) newWriter(m host.Machine, eng *compute.Engine) *standby.Writer {
+	cfg := p.config(m)
+	writer := standby.NewWriter(m, cfg, eng.Pool())
+	p.lag.shownLSN, p.lag.writer = p.lag.shown(), writer
+
+	if cfg.LikePostgres && cfg.Synchronous > 0 {
+		eng.WaitForStandbys(writer)
+	}
+	return writer
+}
+
+// beginTimeline forgets the old standby once a promoted one serves. Until then its losses must be explained.
+func (p *pair) beginTimeline() {
+	if p.lag.timeline != p.timeline {
+		p.lag = standbyLag{timeline: p.timeline, writer: p.lag.writer}
+	}
+}
+
+// shown returns the highest LSN that the writer has shown to clients.
+func (l *standbyLag) shown() wal.LSN {
+	if l.writer == nil {
+		return 0
+	}
+	return max(l.shownLSN, l.writer.Released())
+}
+
+// standbyIsEligible reports whether the operator may promote a synchronous standby that can lag behind what
+// clients have seen. It must have joined the writer's timeline, or else it would bring lost commits back.
+// The checks of workloads with tables cannot follow a loss, so under those the standby must have everything.
+func (p *pair) standbyIsEligible() bool {
+	if p.env.ExcuseLoss == nil {
+		return true
+	}
+	hasJoined := p.lag.timeline == p.timeline && p.lag.flushedLSN > 0
+	return hasJoined && (!p.env.Settings.Compute.Relational || p.lag.flushedLSN >= p.lag.shown())
+}
+
+// excuseLoss implements scenario.Env.ExcuseLoss.
+func (p *pair) excuseLoss(commit wal.LSN, recovered bool, loss *checkers.StandbyLoss) bool {
+	switch {
+	case commit <= p.lag.flushedLSN: // the standby had it
+		return false
+	case recovered && p.env.LikePostgres:
+		loss.Recovered++
+	default:
+		return false
+	}
+	return true
+}
