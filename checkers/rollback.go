@@ -33,6 +33,8 @@ type Rollback struct {
 type StandbyLoss struct {
 	// Recovered commits were never acknowledged. A restarted writer found them in its WAL, and showed them.
 	Recovered int `json:"recovered,omitempty"`
+	// Unsynced commits were acknowledged under remote_write, and the standby lost its page cache before it synced them.
+	Unsynced int `json:"unsynced,omitempty"`
 }
 
 // Rollbacks is a run's rollbacks in order.

@@ -29,6 +29,9 @@ type Config struct {
 	// Apply makes a commit also wait until those standbys show it to their readers,
 	// as synchronous_commit = remote_apply does. Both sides must have the same value.
 	Apply bool
+	// Write lets a commit end once those standbys have written it, before they sync it, as
+	// synchronous_commit = remote_write does. Both sides must have the same value.
+	Write bool
 	// LikePostgres chooses PostgreSQL's behaviour where the default is stricter; see the package comment.
 	// Only commits then wait for the standbys, so pass the Writer to compute.Engine.WaitForStandbys.
 	LikePostgres bool

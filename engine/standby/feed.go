@@ -52,14 +52,14 @@ func (w *Writer) receive(s *slot, l *link, m *message) error {
 	case msgCopy:
 		w.m.Go("copier", func() { w.copy(s, l) })
 	case msgReport:
-		if m.end > w.Storage.Durable() || m.taken > s.sent || m.taken < s.taken {
+		if max(m.at, m.end) > w.Storage.Durable() || m.taken > s.sent || m.taken < s.taken {
 			return fmt.Errorf("a standby with log to %v, %d bytes taken; there is log to %v, and %d bytes were sent",
-				m.end, m.taken, w.Storage.Durable(), s.sent)
+				max(m.at, m.end), m.taken, w.Storage.Durable(), s.sent)
 		}
 		s.taken = m.taken
 		if s.follows {
 			s.flushed, s.need = max(s.flushed, m.end), m.prev
-			s.applied = m.applied
+			s.written, s.applied = m.at, m.applied
 			w.hold()
 			w.agree()
 		}
@@ -105,7 +105,7 @@ func (w *Writer) copy(s *slot, l *link) {
 	}
 
 	from := wal.PageStart(base.Redo)
-	s.flushed, s.need = 0, from
+	s.written, s.flushed, s.need = 0, 0, from
 	w.hold()
 	w.m.Mark("standby.copy-sent")
 	s.send(l, &message{kind: msgBase, body: encoded(base)})

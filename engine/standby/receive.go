@@ -137,6 +137,10 @@ func (f *Follower) log(l *line, in *inlet, m *message) error {
 		}
 		*m, _ = l.next()
 	}
+	if f.cfg.Write {
+		f.report(l)
+	}
+
 	f.copy.Sync(in.reader.Position())
 	f.cfg.Stats.Flushed, f.cfg.Stats.Local = f.copy.End().End, f.copy.Stats()
 	f.report(l)

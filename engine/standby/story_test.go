@@ -31,7 +31,7 @@ var servers = []string{"one", "two", "three"}
 // TestStories runs the conversations of testdata/stories, which explain the rules one by one.
 // "pair" makes the world: one writes, two follows (with three=on also three); sync=N
 // standbys must have a commit; held=BYTES of log are kept; records=N between two
-// checkpoints; postgres sets Config.LikePostgres. Verbs of "run", a line each:
+// checkpoints; postgres and write set Config.LikePostgres and Write. Verbs of "run", a line each:
 //
 //	put K V...         commits, one for each value of key K, on the writer
 //	start K V          the same without waiting; "ended" tells how it ended
@@ -44,6 +44,7 @@ var servers = []string{"one", "two", "three"}
 //	promote P          an operator decides: P writes from now on, others follow it
 //	cut A B, heal      cut the links between two; end all cuts
 //	fill N             N commits of large rows, on the writer
+//	slow P MS          its log disk delays each sync
 //	wipe P             its disks are empty
 //	rot P N            bits flip in the Nth sector of its newest log segment
 //	let MS             time passes
@@ -97,10 +98,15 @@ type put struct {
 func (s *story) begin(d *datadriven.TestData) {
 	number := func(key string, value int) int { d.MaybeScanArgs(s.t, key, &value); return value }
 	s.cfg = standby.Config{
-		Synchronous: number("sync", 0), LikePostgres: d.HasArg("postgres"), Heartbeat: 2 * time.Millisecond, Retry: time.Millisecond,
+		Synchronous: number("sync", 0), LikePostgres: d.HasArg("postgres"), Write: d.HasArg("write"),
+		Heartbeat: 2 * time.Millisecond, Retry: time.Millisecond,
 		Local: local.Config{SegmentSize: 16384, FullPageWrites: true, Checksums: true, RedoPages: 4,
 			CheckpointRecords: uint64(number("records", 1000)), HeldLog: uint64(number("held", 1<<20))},
 	}
+	if s.cfg.Write { // a commit's records then arrive together, and none waits behind the sync of another
+		s.cfg.Local.WriterDelay = time.Second
+	}
+	s.timeline, s.puts = 0, nil
 	s.writer, s.stats, s.whys = servers[0], map[string]*standby.Stats{}, map[string]error{}
 	sc := sim.Config{Seed: 1, MaxEvents: 5_000_000, Net: sim.Net{Retransmit: time.Millisecond, BreakAfter: 10 * time.Millisecond}}
 	add := func(name string, boot func(host.Machine)) {
@@ -295,6 +301,10 @@ var verbs = map[string]func(*story, []string) string{
 		sector, err := strconv.Atoi(a[1])
 		require.NoError(s.t, err)
 		require.NoError(s.t, d.RotSector(names[len(names)-1], int64(sector), 1))
+		return ""
+	},
+	"slow": func(s *story, a []string) string {
+		s.w.SetSyncDelay(a[0], "wal", millis(a[1]))
 		return ""
 	},
 	"let":  func(s *story, a []string) string { s.let(millis(a[0])); return "" },

@@ -28,6 +28,7 @@ type slot struct {
 	name    string
 	link    *link      // the present connection; nil: none
 	follows bool       // on it, and so has a copy
+	written wal.LSN    // it has the log up to here at least in its page cache
 	flushed wal.LSN    // it has the log up to here on its disk
 	applied wal.LSN    // with Config.Apply: its new reads see the log up to here
 	need    wal.LSN    // it may ask for the log from here on; 0: not known
@@ -123,9 +124,12 @@ func (w *Writer) agree() {
 	}
 	var all []wal.LSN
 	for _, s := range w.slots {
-		if w.cfg.Apply {
+		switch {
+		case w.cfg.Apply:
 			all = append(all, min(s.flushed, s.applied))
-		} else {
+		case w.cfg.Write:
+			all = append(all, s.written)
+		default:
 			all = append(all, s.flushed)
 		}
 	}

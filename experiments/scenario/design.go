@@ -203,6 +203,8 @@ type WALCopies struct {
 	Disk string // the name of the disks that hold WAL
 	// Required returns the number of machines for a record appended at the given time.
 	Required func(appended time.Duration) int
+	// LastUnsynced says that one of several required machines only has to have written the record.
+	LastUnsynced bool
 	// Decode optionally appends the plain content of a write to dst, for logs that
 	// do not store records verbatim.
 	Decode func(dst, written []byte) []byte

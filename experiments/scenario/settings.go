@@ -153,14 +153,18 @@ type CommitLevel string
 const (
 	CommitFlushed CommitLevel = "on"
 	CommitAsync   CommitLevel = "off"
-	CommitApplied CommitLevel = "remote_apply" // without a synchronous standby, it means on
+	// Without a synchronous standby, the remaining values mean on.
+	CommitLocal   CommitLevel = "local"
+	CommitWritten CommitLevel = "remote_write"
+	CommitApplied CommitLevel = "remote_apply"
 )
 
 // ReadCommitLevel returns the commit level of a plan.
 func ReadCommitLevel(v *Values) CommitLevel {
 	field := v.Config("synchronous-commit", "wait for the WAL flush at commit; off lets a crash lose the newest commits; "+
-		"remote_apply also waits until a synchronous standby shows the commit")
-	return CommitLevel(field.Runtime().Choice(string(CommitFlushed), string(CommitFlushed), string(CommitAsync), string(CommitApplied)))
+		"for a synchronous standby, local does not wait, remote_write waits for its write, on for its flush, and remote_apply until it shows the commit")
+	return CommitLevel(field.Runtime().Choice(string(CommitFlushed),
+		string(CommitFlushed), string(CommitAsync), string(CommitLocal), string(CommitWritten), string(CommitApplied)))
 }
 
 // readTables reads the settings of tables with indexes. The defaults for measured

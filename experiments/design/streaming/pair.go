@@ -29,7 +29,9 @@ type pair struct {
 	// followerBoot is the boot in which follower runs, or 0 after a promotion.
 	followerBoot uint64
 
-	lag standbyLag
+	// These are kept only if a synchronous standby can lack what clients have seen.
+	lag   standbyLag
+	boots map[string]*serverBoot
 
 	finalStarts int // of a writer, after the window of a measured run
 }
@@ -58,6 +60,7 @@ func (p *pair) Find(r cluster.Role) (string, error) {
 // boot runs either server. A restarted writer may find that its synchronous
 // standby was promoted, and then follows it.
 func (p *pair) boot(m host.Machine) {
+	p.noteBoot(m.Name())
 	if p.writer == m.Name() { // it restarted before the standby noticed
 		p.failOver(peerOf(m.Name()))
 	}

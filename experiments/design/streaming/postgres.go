@@ -1,6 +1,11 @@
 package streaming
 
 import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
 	"tornpage/checkers"
 	"tornpage/engine/compute"
 	"tornpage/engine/db"
@@ -8,6 +13,7 @@ import (
 	"tornpage/engine/standby"
 	"tornpage/engine/wal"
 	"tornpage/experiments/scenario"
+	"tornpage/sim"
 )
 
 // The setting that chooses between the two behaviours of package standby.
@@ -25,23 +31,32 @@ func readLikePostgres(v *scenario.Values) bool {
 // standbyLag records how far a synchronous standby is behind what clients have seen, on one timeline.
 // The pair uses it to explain a failover's losses to the checks.
 type standbyLag struct {
+	writerName string
 	timeline   uint64
 	writer     *standby.Writer // the latest boot's
 	shownLSN   wal.LSN         // the highest LSN that earlier boots of the writer have shown
 	flushedLSN wal.LSN         // of the standby; 0 until it has joined this timeline
+
+	// These matter under remote_write.
+	writtenLSN wal.LSN // the highest LSN that earlier boots of the standby have written
+	droppedLSN wal.LSN // writtenLSN when the standby last lost its page cache
 }
 
 // weakenGuarantees returns what is left of the strict design's guarantees, and tells the checks what to excuse.
 func (p *pair) weakenGuarantees(g scenario.Guarantees) scenario.Guarantees {
 	env, cfg := p.env, &p.env.Settings.Standby
 	env.LikePostgres = cfg.LikePostgres
-	if cfg.Synchronous == 0 || !cfg.LikePostgres {
+	if cfg.Synchronous == 0 || !cfg.LikePostgres && !cfg.Write {
 		return g
 	}
 
 	if env.Mode == scenario.Checked {
+		p.lag.writerName, p.boots = p.writer, map[string]*serverBoot{}
 		env.ExcuseLoss = p.excuseLoss
 		env.OnServe(func(host.Machine, db.Backend) { p.beginTimeline() })
+	}
+	if cfg.Write {
+		g &^= scenario.DurableAfterFailover
 	}
 	return g &^ scenario.Linearizable
 }
@@ -61,7 +76,44 @@ func (p *pair) newWriter(m host.Machine, eng *compute.Engine) *standby.Writer {
 // beginTimeline forgets the old standby once a promoted one serves. Until then its losses must be explained.
 func (p *pair) beginTimeline() {
 	if p.lag.timeline != p.timeline {
-		p.lag = standbyLag{timeline: p.timeline, writer: p.lag.writer}
+		p.lag = standbyLag{writerName: p.writer, timeline: p.timeline, writer: p.lag.writer}
+	}
+}
+
+// serverBoot is what the pair remembers of a server's latest boot.
+type serverBoot struct {
+	at       time.Duration
+	received standby.Stats // while it was the standby
+}
+
+// noteBoot records whether a server may have lost unsynced WAL since its last boot.
+func (p *pair) noteBoot(server string) {
+	if p.env.ExcuseLoss == nil {
+		return
+	}
+	world, lag := p.env.World, &p.lag
+	last := cmp.Or(p.boots[server], &serverBoot{})
+	p.boots[server] = &serverBoot{at: world.Now()}
+	lag.writtenLSN = max(lag.writtenLSN, last.received.Written)
+
+	// A kill leaves the page cache intact. A server exits when a sync fails, which drops dirty data.
+	lostPower := slices.ContainsFunc(world.Crashes(), func(c sim.Crash) bool {
+		return c.Machine == scenario.MachineOf(server) && c.At >= last.at
+	})
+	if server != lag.writerName && (lostPower || errors.Is(world.LastExit(server), host.ErrIO)) {
+		lag.droppedLSN = lag.writtenLSN
+	}
+}
+
+// watchStandby makes a standby keep p.lag up to date.
+func (p *pair) watchStandby(server string, c *standby.Config) {
+	if p.env.ExcuseLoss == nil {
+		return
+	}
+	c.Stats = &p.boots[server].received
+	c.Synced = func(lsn wal.LSN) {
+		p.env.Recorder.Durable(lsn)
+		p.lag.flushedLSN = lsn
 	}
 }
 
@@ -91,6 +143,8 @@ func (p *pair) excuseLoss(commit wal.LSN, recovered bool, loss *checkers.Standby
 		return false
 	case recovered && p.env.LikePostgres:
 		loss.Recovered++
+	case commit <= p.lag.droppedLSN && p.env.Settings.Standby.Write:
+		loss.Unsynced++
 	default:
 		return false
 	}

@@ -7,7 +7,6 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/engine/standby"
-	"tornpage/engine/wal"
 	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/scenario"
 	"tornpage/sim"
@@ -81,11 +80,7 @@ func (p *pair) followerConfig(m host.Machine) standby.Config {
 	const fewestPages = 2
 	env, c := p.env, p.config(m)
 	measured := env.Mode == scenario.Measured && !env.BulkLoad
-
-	c.Synced = func(lsn wal.LSN) {
-		env.Recorder.Durable(lsn)
-		p.lag.flushedLSN = lsn
-	}
+	p.watchStandby(m.Name(), &c)
 
 	if measured {
 		c.Local.RedoPages = env.Settings.Compute.Pool.Frames

@@ -57,14 +57,23 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 		GrowsWithLatency().Draw("128KiB", "16KiB", "1MiB").Measured("1GiB").Runtime().Bytes(1<<20, 1<<10, 1<<40))
 }
 
+// setCommitLevel makes commits wait for the standby as synchronous_commit says.
+func setCommitLevel(c *standby.Config, level scenario.CommitLevel) {
+	if level == scenario.CommitLocal {
+		c.Synchronous = 0
+	}
+	c.Write = c.Synchronous > 0 && level == scenario.CommitWritten
+	c.Apply = c.Synchronous > 0 && level == scenario.CommitApplied
+}
+
 func build(env *scenario.Env) (scenario.Topology, error) {
 	cfg := &env.Settings.Standby
 	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, env.Hardware.Heartbeat())
 
 	p := &pair{env: env, writer: firstName, second: readSecondServer(env.Values)}
 	p.second.promote = p.second.promote && env.Mode&(scenario.Measured|scenario.Checked) != 0
+	setCommitLevel(cfg, scenario.ReadCommitLevel(env.Values))
 	env.LossyFailover = p.second.promote && cfg.Synchronous == 0
-	cfg.Apply = cfg.Synchronous > 0 && scenario.ReadCommitLevel(env.Values) == scenario.CommitApplied
 	nodes, err := p.nodes()
 	if err != nil {
 		return scenario.Topology{}, err
@@ -81,7 +90,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	return scenario.Topology{
 		Guarantees: p.weakenGuarantees(guarantees), Primary: primary,
 		Nodes: nodes, Ready: p.standbyReady, Slowdown: slowdown(nodes),
-		WAL: &scenario.WALCopies{Disk: "wal", Required: p.requiredCopies}, ExpectedExits: []error{},
+		WAL: &scenario.WALCopies{Disk: "wal", Required: p.requiredCopies, LastUnsynced: cfg.Write}, ExpectedExits: []error{},
 		Dependencies: []scenario.Dependency{{Role: "server", Nodes: servers(), Needed: 1, Copies: 2}},
 		Endpoints: scenario.Endpoints{
 			Replica: secondName, Finder: func(host.Machine) cluster.Finder { return p },
@@ -107,7 +116,9 @@ func targets(uses scenario.Features) scenario.Faults {
 		"copy.finished", "copy.log-flushed", "copy.promoted", "copy.restartpoint", "replica.applied", "standby.anew",
 		"standby.copy-sent", "standby.followed", "standby.joined", "standby.refused",
 	)
-	f.DisabledMarks[faults.KV{Key: "standby.sync", Value: "off"}] = []string{"copy.promoted", "standby.joined", "standby.refused"}
+	afterPromotion := []string{"copy.promoted", "standby.joined", "standby.refused"}
+	f.DisabledMarks[faults.KV{Key: "standby.sync", Value: "off"}] = afterPromotion
+	f.DisabledMarks[faults.KV{Key: "synchronous-commit", Value: string(scenario.CommitLocal)}] = afterPromotion
 	return f
 }
 

@@ -103,7 +103,7 @@ func (x *Run) allows(r checkers.Rollback) bool {
 	}
 
 	// A commit that only the standby lacked would have survived a crash of its writer, but not the loss of the writer's disk.
-	wasUnreplicated := r.Failover && x.Env.LossyFailover
+	wasUnreplicated := r.Failover && (x.Env.LossyFailover || r.Standby != checkers.StandbyLoss{})
 	if !wasUnreplicated || x.Settings.AsyncCommit {
 		broken |= scenario.DurableAfterCrash
 	}

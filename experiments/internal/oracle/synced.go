@@ -121,6 +121,15 @@ func (c *syncChecker) Synced(f sim.FileID, upTo uint64) {
 	})
 }
 
+// copies returns the number of machines that count as having a record.
+func (c *syncChecker) copies(r *unsyncedRecord) int {
+	isUnsynced := func(w recordWrite) bool { return !slices.Contains(r.syncedOn, w.file.Machine) }
+	if c.rule.LastUnsynced && slices.Contains(r.syncedOn, scenario.MachineOf(r.writer.process)) && slices.ContainsFunc(r.writes, isUnsynced) {
+		return len(r.syncedOn) + 1
+	}
+	return len(r.syncedOn)
+}
+
 // acknowledged checks a writer's commit. c may be nil.
 func (c *syncChecker) acknowledged(w *watched, commit wal.LSN) {
 	if c == nil || c.err != nil {
@@ -131,7 +140,7 @@ func (c *syncChecker) acknowledged(w *watched, commit wal.LSN) {
 	}
 
 	for _, r := range c.pending {
-		if want := c.rule.Required(r.appended); r.writer == w && r.building == nil && r.end <= commit && len(r.syncedOn) < want {
+		if want := c.rule.Required(r.appended); r.writer == w && r.building == nil && r.end <= commit && c.copies(r) < want {
 			c.err = fmt.Errorf("at event %d, the commit at %v was acknowledged while the WAL record ending at %v was synced on %d of the %d required machines (%s)",
 				c.world.Event(), commit, r.end, len(r.syncedOn), want, cmp.Or(strings.Join(r.syncedOn, ", "), "none"))
 			c.err = Violation{c.err, checkers.Evidence{Event: int64(c.world.Event()), LSN: new(commit)}}

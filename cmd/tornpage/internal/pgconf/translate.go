@@ -120,16 +120,11 @@ func (t *translator) resolveSpecialValue(p Parameter) (kv faults.KV, used bool) 
 	switch p.Name + "=" + strings.ToLower(p.Value) {
 	case "synchronous_commit=local":
 		kv.Value = "on"
-	case "synchronous_commit=remote_apply":
+	case "synchronous_commit=remote_write", "synchronous_commit=remote_apply":
 		// Without this line, a design's standby stays synchronous.
 		if names, ok := t.last["synchronous_standby_names"]; ok && names.Value == "" {
 			kv.Value = "on"
 		}
-	case "synchronous_commit=remote_write":
-		if t.last["synchronous_standby_names"].Value != "" { // without a standby it means on
-			t.note(p, "a commit waits for the standby's flush, as with on")
-		}
-		kv.Value = "on"
 	case "synchronous_standby_names=":
 		kv = faults.KV{Key: "standby.sync", Value: "off"}
 	case "wal_buffers=0", "wal_buffers=1", "wal_buffers=2", "wal_buffers=3":

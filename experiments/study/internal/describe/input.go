@@ -136,14 +136,11 @@ func (in Input) apply(known []string, aliases faults.Aliases, file *Calibration)
 
 	// Without a standby, the values of synchronous_commit that concern one all mean on, as in PostgreSQL.
 	level := c.Lookup("synchronous-commit")
-	if level == "local" || level == "remote_write" || level == "remote_apply" && !c.HasStandby() {
+	if level == "local" || (level == "remote_write" || level == "remote_apply") && !c.HasStandby() {
 		c.Set("synchronous-commit", "on")
 	}
 	if level == "local" {
 		c.Set("standby.sync", "off")
-	}
-	if level == "remote_write" && c.HasStandby() {
-		warnings = append(warnings, "synchronous_commit=remote_write is not supported, and runs as on")
 	}
 	return c, warnings, nil
 }
