@@ -21,6 +21,9 @@ type Contract struct {
 	// PerRow, with Epochs, lets a read see part of a concurrent commit. See CheckRows.
 	PerRow bool
 
+	// Cancels has the events at which waits for a standby were cancelled. ReadYourWrites does not cover a commit that was then in progress.
+	Cancels []int64 `json:",omitempty"`
+
 	// Lost has the rollbacks that the system is allowed. The history is then checked as it was just before
 	// each of them, and once more without the lost operations. Any other loss is a violation.
 	Lost Rollbacks
@@ -45,6 +48,9 @@ func (c *Contract) print(w io.Writer) {
 		if *flag.value {
 			fmt.Fprintln(w, "contract", flag.word)
 		}
+	}
+	for _, event := range c.Cancels {
+		fmt.Fprintln(w, "cancel", event)
 	}
 	for _, r := range c.Lost {
 		fmt.Fprintf(w, "lost %v until %v event %d\n", r.From, r.Until, r.Event)

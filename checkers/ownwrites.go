@@ -1,5 +1,14 @@
 package checkers
 
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"tornpage/internal/format"
+)
+
 const ownWritesCheck = "read-your-writes"
 
 // sessionKey is a key, by its number in the index, as one client sees it.
@@ -12,19 +21,22 @@ type sessionKey struct {
 func (c *Checker) ownWrites() Verdict {
 	latest := map[sessionKey]int32{}
 	judged := 0
+	excused := map[string]int{} // reads, by the reason
 	for _, i := range c.x.byCall {
 		o := &c.x.h.Ops[i]
 		if o.Outcome != Committed {
 			continue
 		}
 
-		followsWrite := false
+		followsWrite, excuse := false, ""
 		for n, k := range c.x.keysOf(i) {
 			write, wrote := latest[sessionKey{o.Client, k}]
 			switch {
 			case o.changesKeys():
 				latest[sessionKey{o.Client, k}] = i
 			case o.Kind != View || !wrote:
+			case o.Token < c.x.lsnOf[write] && c.excuseMiss(i, write) != "":
+				excuse = c.excuseMiss(i, write)
 			case o.Token < c.x.lsnOf[write]:
 				got := o.Results[n]
 				return broken(ownWritesCheck, c.identities(i, write, c.x.writerOf(k, got)), "%s read %s from key %d on %s, and missed its own %s",
@@ -33,9 +45,26 @@ func (c *Checker) ownWrites() Verdict {
 				followsWrite = true
 			}
 		}
-		if followsWrite {
+		if excuse != "" {
+			excused[excuse]++
+		}
+		if followsWrite || excuse != "" {
 			judged++
 		}
 	}
-	return holds(ownWritesCheck).WithCount(judged, "read")
+
+	var clauses []string
+	for _, excuse := range slices.Sorted(maps.Keys(excused)) {
+		clauses = append(clauses, fmt.Sprintf("excused %s that missed the client's own write %s", format.Plural(excused[excuse], "read"), excuse))
+	}
+	return Verdict{Check: ownWritesCheck, Result: Holds, What: strings.Join(clauses, "; ")}.WithCount(judged, "read")
+}
+
+// excuseMiss returns why the contract lets a read on a replica miss a write of its own client, or "".
+func (c *Checker) excuseMiss(read, write int32) string {
+	contract, w := &c.x.h.Contract, &c.x.h.Ops[write]
+	if slices.ContainsFunc(contract.Cancels, func(event int64) bool { return w.Call <= event && event <= w.Return }) {
+		return "after a cancelled wait for the standby"
+	}
+	return ""
 }

@@ -50,6 +50,8 @@ func (h *History) line(c *cursor) {
 		h.Contract.parseFlag(c)
 	case "lost":
 		h.Contract.parseLoss(c)
+	case "cancel":
+		h.Contract.Cancels = append(h.Contract.Cancels, c.event())
 	case "initial":
 		h.Initial = append(h.Initial, c.keyValue())
 	case "boot":
@@ -80,7 +82,7 @@ func (h *History) line(c *cursor) {
 	case "op":
 		h.Ops = append(h.Ops, c.op())
 	default:
-		c.err = fmt.Errorf("%.60q, want contract, lost, initial, boot, exit, durable, commit or op", word)
+		c.err = fmt.Errorf("%.60q, want contract, lost, cancel, initial, boot, exit, durable, commit or op", word)
 	}
 }
 

@@ -33,7 +33,9 @@ type Rollback struct {
 type StandbyLoss struct {
 	// Recovered commits were never acknowledged. A restarted writer found them in its WAL, and showed them.
 	Recovered int `json:"recovered,omitempty"`
-	// Unsynced commits were acknowledged under remote_write, and the standby lost its page cache before it synced them.
+	// Cancelled commits ended with a warning, because their wait for the standby was cancelled.
+	Cancelled int `json:"cancelled,omitempty"`
+	// Unsynced commits ended under remote_write, and the standby lost its page cache before it synced them.
 	Unsynced int `json:"unsynced,omitempty"`
 }
 

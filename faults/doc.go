@@ -42,7 +42,7 @@
 //	         | "nic" MACHINE "slow=" FACTOR
 //	         | "clock" ( HOST | MACHINE ) clock { clock }
 //	         | "call" HOST call { call } | "delay" HOST PLACE TIME
-//	         | "switchover" HOST | "operator" NAME HOST
+//	         | "switchover" HOST | "cancel" HOST | "operator" NAME HOST
 //	         | "snapshot" ( MACHINE | DISK ) | "restore" MACHINE
 //	         | "quiet"
 //	ends     = end ( "->" | "<->" ) end

@@ -40,6 +40,7 @@ var episodes = slices.Concat([]episode{
 	{"damaged-voter", 3, func(g *generator) bool { return hasGroups(g) && hasDamageableDisk(g) }, (*generator).damagedVoter},
 	{"isolate-leader", 3, func(g *generator) bool { return len(g.leaders) > 1 }, (*generator).isolateLeader},
 	{"switchover", 4, func(g *generator) bool { return g.space.Profile.Switchovers }, (*generator).switchover},
+	{"cancel-waits", 4, func(g *generator) bool { return g.space.Profile.Cancels }, (*generator).cancelWaits},
 
 	// These start exactly at the anchor, which may be a point within a call.
 	{"power-off", 0, always, func(g *generator) { g.add(0, g.brief(), PowerOff{g.machineOf(g.subject)}) }},

@@ -47,7 +47,7 @@ var descriptors = []actionType{
 	cutDescriptor, healDescriptor, linkDescriptor,
 	diskDescriptor, failSyncDescriptor, rotDescriptor, loseDescriptor,
 	nicDescriptor, clockDescriptor, callDescriptor, statementDelayDescriptor,
-	switchoverDescriptor, operatorDescriptor, snapshotDescriptor, restoreDescriptor, quietDescriptor,
+	switchoverDescriptor, cancelDescriptor, operatorDescriptor, snapshotDescriptor, restoreDescriptor, quietDescriptor,
 }
 
 // kindDescriptor is the part of a descriptor that is about one kind of fault.

@@ -59,7 +59,7 @@ func (p Plan) CheckOperators(check func(Operator) error) error {
 // Disturbs reports whether an action is a fault, a delay or an operator action, and not a cure.
 func Disturbs(a Action) bool {
 	switch a.(type) {
-	case Operator, StatementDelay:
+	case Operator, StatementDelay, Cancel:
 		return true
 	}
 	return len(a.Kinds()) > 0

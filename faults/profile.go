@@ -14,6 +14,8 @@ type Profile struct {
 	Timeouts []Timeout
 	// Switchovers says that each host of the leader's role accepts a Switchover.
 	Switchovers bool
+	// Cancels says that each host of the leader's role accepts a Cancel.
+	Cancels bool
 	// StaleViews adds the episodes in which clients fall behind, lose answers or reach only some
 	// servers, and in which a server restarts with an earlier clock. Package plaingo always sets it.
 	StaleViews bool
@@ -80,7 +82,8 @@ func (p Profile) With(o Profile) Profile {
 		Roles: slices.Concat(p.Roles, o.Roles), Timeouts: slices.Concat(p.Timeouts, o.Timeouts),
 		Marks: slices.Concat(p.Marks, o.Marks), RareMarks: slices.Concat(p.RareMarks, o.RareMarks),
 		Transitions: slices.Concat(p.Transitions, o.Transitions), Switchovers: p.Switchovers || o.Switchovers, StaleViews: p.StaleViews || o.StaleViews,
-		Params: slices.Concat(p.Params, o.Params), Config: slices.Concat(p.Config, o.Config),
+		Cancels: p.Cancels || o.Cancels,
+		Params:  slices.Concat(p.Params, o.Params), Config: slices.Concat(p.Config, o.Config),
 		Variants: slices.Concat(p.Variants, o.Variants), LargeSizes: slices.Concat(p.LargeSizes, o.LargeSizes), Latency: p.Latency + o.Latency,
 	}
 }

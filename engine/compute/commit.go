@@ -36,7 +36,7 @@ func (e *Engine) commit(w *work, xid uint32) db.Outcome {
 		e.fail(err)
 		return unknown(err)
 	}
-	return db.Outcome{Status: db.Committed, Token: lsn}
+	return e.committed(lsn, e.cfg.AsyncCommit)
 }
 
 // awaitCommit blocks until a commit is visible. Unless it is asynchronous, it is then durable too.

@@ -1,6 +1,7 @@
 package compute
 
 import (
+	"tornpage/engine/db"
 	"tornpage/engine/txn"
 	"tornpage/engine/wal"
 )
@@ -12,6 +13,21 @@ type Standbys interface {
 	Released() wal.LSN
 	// WaitReleased blocks until Released has reached lsn.
 	WaitReleased(lsn wal.LSN) error
+	// Confirmed returns the LSN up to which the standbys have the log. It is below Released if waits were cancelled.
+	Confirmed() wal.LSN
+}
+
+// warningUnconfirmed is the db.Outcome.Text of a commit whose wait for the standbys was cancelled.
+const warningUnconfirmed = "the wait for the synchronous standby was cancelled: the transaction is committed on this server, but a failover may lose it"
+
+// committed returns the outcome of a commit that has been published.
+func (e *Engine) committed(lsn wal.LSN, async bool) db.Outcome {
+	o := db.Outcome{Status: db.Committed, Token: lsn}
+	if e.standbys != nil && !async && e.standbys.Confirmed() < lsn {
+		e.m.Mark("commit.unconfirmed")
+		o.Text = warningUnconfirmed
+	}
+	return o
 }
 
 // WaitForStandbys makes each commit wait for the standbys after its own WAL flush, as PostgreSQL's

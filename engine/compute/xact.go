@@ -64,7 +64,7 @@ func (e *Engine) commitXact(x *txn.Xact, async bool, done func(lsn db.Token)) db
 		done(lsn)
 	}
 	x.End()
-	return db.Outcome{Status: db.Committed, Token: lsn}
+	return e.committed(lsn, async)
 }
 
 // abortXact rolls a transaction back. Nobody waits for its record: a crash

@@ -87,7 +87,7 @@ type Outcome struct {
 	Status Status
 	Why    Why    // WhyNone if committed
 	Token  Token  // Committed: D4
-	Text   string // of errors, for people
+	Text   string // of an error, or of a commit's warning, for people
 }
 
 // String gives "committed at 0/1FD8", "aborted: mismatch".

@@ -45,6 +45,7 @@ var servers = []string{"one", "two", "three"}
 //	cut A B, heal      cut the links between two; end all cuts
 //	fill N             N commits of large rows, on the writer
 //	slow P MS          its log disk delays each sync
+//	cancel             the writer's waits for the standbys are cancelled
 //	wipe P             its disks are empty
 //	rot P N            bits flip in the Nth sector of its newest log segment
 //	let MS             time passes
@@ -81,6 +82,7 @@ type story struct {
 	client   host.Machine
 	cfg      standby.Config
 	writer   string
+	storage  *standby.Writer // the latest
 	timeline uint64
 	stats    map[string]*standby.Stats
 	whys     map[string]error
@@ -165,6 +167,7 @@ func (s *story) serve(m host.Machine) {
 		if cfg.LikePostgres && cfg.Synchronous > 0 {
 			e.WaitForStandbys(w)
 		}
+		s.storage = w
 		err = e.Open(w)
 	}
 	if err != nil {
@@ -307,6 +310,11 @@ var verbs = map[string]func(*story, []string) string{
 		s.w.SetSyncDelay(a[0], "wal", millis(a[1]))
 		return ""
 	},
+	"cancel": func(s *story, _ []string) string {
+		s.storage.CancelWaits()
+		s.let(5 * time.Millisecond)
+		return ""
+	},
 	"let":  func(s *story, a []string) string { s.let(millis(a[0])); return "" },
 	"seen": func(s *story, a []string) string { return s.seen(a) },
 	"why": func(s *story, a []string) string {
@@ -346,6 +354,9 @@ func (s *story) put(key, value string) string {
 	}
 	if len(value) < 9 {
 		s.puts = append(s.puts, put{value, o.Token})
+	}
+	if o.Text != "" {
+		return "committed, but " + o.Text
 	}
 	return "committed"
 }

@@ -19,6 +19,8 @@ type Writer struct {
 	slots  []*slot
 	agreed *lsnwait.Point // commits up to here need not wait for the standbys any more
 	gated  bool           // Durable and WaitDurable include the standbys
+
+	confirmedLSN wal.LSN // what enough standbys have reported; below agreed after CancelWaits
 }
 
 var _ engine.Storage = (*Writer)(nil)
@@ -101,6 +103,17 @@ func (w *Writer) WaitReleased(lsn wal.LSN) error {
 	return w.agreed.Wait(lsn)
 }
 
+// Confirmed returns the LSN up to which enough standbys have reported the log.
+func (w *Writer) Confirmed() wal.LSN { return w.confirmedLSN }
+
+// CancelWaits releases the commits that wait for the standbys. They are durable here and cannot be
+// undone, so they succeed. It requires Config.LikePostgres and an open writer. It does not block.
+func (w *Writer) CancelWaits() {
+	if flushed := w.Storage.Durable(); flushed > w.agreed.LSN() {
+		w.agreed.Advance(flushed)
+	}
+}
+
 // Close is storage local's.
 func (w *Writer) Close() {
 	w.Storage.Close()
@@ -134,8 +147,9 @@ func (w *Writer) agree() {
 		}
 	}
 	slices.Sort(all)
-	if to := all[len(all)-w.cfg.Synchronous]; to > w.agreed.LSN() {
-		w.agreed.Advance(to)
+	w.confirmedLSN = max(w.confirmedLSN, all[len(all)-w.cfg.Synchronous])
+	if w.confirmedLSN > w.agreed.LSN() {
+		w.agreed.Advance(w.confirmedLSN)
 	}
 }
 

@@ -106,6 +106,7 @@ type Faults struct {
 	AlwaysAimed bool
 	// Layouts are config settings that decide which nodes exist. The correlated strategy
 	// chooses their values first, and passes them to Extend to add targets and roles.
+	// One without values is never drawn, so Extend gets it only from the user.
 	Layouts []faults.Dim
 	Extend  func(layout *Values, f *Faults)
 }
@@ -163,6 +164,8 @@ type Topology struct {
 	// Switchover optionally begins a planned handover to one of Instances. It does not block.
 	Switchover func(instance string)
 	Instances  []string
+	// Cancel optionally ends the waits of a server's commits for a synchronous standby. It does not block.
+	Cancel func(faults.Cancel)
 	// LaggingCopy optionally names a storage node that should have the WAL up to lsn and
 	// lacks it, or returns "". It is polled before the final power cut, which would
 	// revive a node that is stuck.

@@ -30,8 +30,10 @@ type pair struct {
 	followerBoot uint64
 
 	// These are kept only if a synchronous standby can lack what clients have seen.
-	lag   standbyLag
-	boots map[string]*serverBoot
+	lag         standbyLag
+	boots       map[string]*serverBoot
+	servingBoot uint64        // of the writer that opened last
+	cancelledAt time.Duration // when waits for the standby were last cancelled
 
 	finalStarts int // of a writer, after the window of a measured run
 }
@@ -127,9 +129,9 @@ func (p *pair) promoteDisks(m host.Machine) bool {
 }
 
 // requiredCopies counts a synchronous standby, unless a base backup may have brought
-// it the record's effect in place of the record.
+// it the record's effect in place of the record, or the wait for it may have been cancelled.
 func (p *pair) requiredCopies(appended time.Duration) int {
-	if appended <= p.copiedAt {
+	if appended <= max(p.copiedAt, p.cancelledAt) {
 		return 1
 	}
 	return 1 + p.env.Settings.Standby.Synchronous

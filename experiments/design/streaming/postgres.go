@@ -13,6 +13,7 @@ import (
 	"tornpage/engine/standby"
 	"tornpage/engine/wal"
 	"tornpage/experiments/scenario"
+	"tornpage/faults"
 	"tornpage/sim"
 )
 
@@ -28,6 +29,11 @@ func readLikePostgres(v *scenario.Values) bool {
 	return field.Runtime().Choice(likeStrict, likeStrict, likePostgres) == likePostgres
 }
 
+// extendForPostgres adds to a hunt what only PostgreSQL's behaviour has. Other hunts keep their plans.
+func extendForPostgres(layout *scenario.Values, f *scenario.Faults) {
+	f.Profile.Cancels = readLikePostgres(layout)
+}
+
 // standbyLag records how far a synchronous standby is behind what clients have seen, on one timeline.
 // The pair uses it to explain a failover's losses to the checks.
 type standbyLag struct {
@@ -36,6 +42,8 @@ type standbyLag struct {
 	writer     *standby.Writer // the latest boot's
 	shownLSN   wal.LSN         // the highest LSN that earlier boots of the writer have shown
 	flushedLSN wal.LSN         // of the standby; 0 until it has joined this timeline
+
+	cancelledLSN wal.LSN // the commits up to here had their waits cancelled, or had ended before
 
 	// These matter under remote_write.
 	writtenLSN wal.LSN // the highest LSN that earlier boots of the standby have written
@@ -53,12 +61,9 @@ func (p *pair) weakenGuarantees(g scenario.Guarantees) scenario.Guarantees {
 	if env.Mode == scenario.Checked {
 		p.lag.writerName, p.boots = p.writer, map[string]*serverBoot{}
 		env.ExcuseLoss = p.excuseLoss
-		env.OnServe(func(host.Machine, db.Backend) { p.beginTimeline() })
+		env.OnServe(p.beginServing)
 	}
-	if cfg.Write {
-		g &^= scenario.DurableAfterFailover
-	}
-	return g &^ scenario.Linearizable
+	return g &^ (scenario.DurableAfterFailover | scenario.Linearizable | scenario.ReadYourWrites)
 }
 
 // newWriter returns the storage of one boot of a writer, and prepares its engine.
@@ -73,8 +78,21 @@ func (p *pair) newWriter(m host.Machine, eng *compute.Engine) *standby.Writer {
 	return writer
 }
 
-// beginTimeline forgets the old standby once a promoted one serves. Until then its losses must be explained.
-func (p *pair) beginTimeline() {
+// cancel implements scenario.Topology.Cancel. It does nothing on a server that is not serving as the writer.
+func (p *pair) cancel(c faults.Cancel) {
+	world := p.env.World
+	isServing := c.Host == p.writer && c.Host == p.lag.writerName && world.Up(c.Host) && world.Boots(c.Host) == p.servingBoot
+	if !isServing {
+		return
+	}
+
+	p.lag.writer.CancelWaits()
+	p.lag.cancelledLSN, p.cancelledAt = p.lag.writer.Released(), p.env.Recorder.Now()
+}
+
+// beginServing is called when a writer has opened. If it was promoted, the old standby's losses are explained by now.
+func (p *pair) beginServing(m host.Machine, _ db.Backend) {
+	p.servingBoot = p.env.World.Boots(m.Name())
 	if p.lag.timeline != p.timeline {
 		p.lag = standbyLag{writerName: p.writer, timeline: p.timeline, writer: p.lag.writer}
 	}
@@ -143,6 +161,8 @@ func (p *pair) excuseLoss(commit wal.LSN, recovered bool, loss *checkers.Standby
 		return false
 	case recovered && p.env.LikePostgres:
 		loss.Recovered++
+	case commit <= p.lag.cancelledLSN:
+		loss.Cancelled++
 	case commit <= p.lag.droppedLSN && p.env.Settings.Standby.Write:
 		loss.Unsynced++
 	default:

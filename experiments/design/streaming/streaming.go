@@ -87,8 +87,13 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		primary = firstName
 	}
 
+	var cancel func(faults.Cancel)
+	if cfg.LikePostgres && env.Mode == scenario.Checked {
+		cancel = p.cancel
+	}
+
 	return scenario.Topology{
-		Guarantees: p.weakenGuarantees(guarantees), Primary: primary,
+		Guarantees: p.weakenGuarantees(guarantees), Primary: primary, Cancel: cancel,
 		Nodes: nodes, Ready: p.standbyReady, Slowdown: slowdown(nodes),
 		WAL: &scenario.WALCopies{Disk: "wal", Required: p.requiredCopies, LastUnsynced: cfg.Write}, ExpectedExits: []error{},
 		Dependencies: []scenario.Dependency{{Role: "server", Nodes: servers(), Needed: 1, Copies: 2}},
@@ -107,6 +112,7 @@ func targets(uses scenario.Features) scenario.Faults {
 	f.Target(secondName, "wal", "data")
 	f.TargetClients()
 	f.Zones, f.Markers, f.Aimed = []string{"a", "b", "c"}, servers(), divergeLogs
+	f.Layouts, f.Extend = []faults.Dim{faults.Vary(likeKey)}, extendForPostgres
 	f.Config = append(f.Config, scenario.Dims(scenario.DeclareFields(ReadSettings))...)
 	f.Marks = append(f.Marks,
 		"copy.begun", "copy.finished", "copy.opened", "copy.log-flushed", "copy.restartpoint", "copy.promoted",

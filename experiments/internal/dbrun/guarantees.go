@@ -94,7 +94,7 @@ func (x *Run) checkDemand() error {
 // allows reports whether a rollback breaks no guarantee that the run requires.
 func (x *Run) allows(r checkers.Rollback) bool {
 	if x.losesOnlyUnacknowledged(r) {
-		return r.Standby.Recovered == 0 || !x.required().Has(scenario.Linearizable)
+		return r.Standby == checkers.StandbyLoss{} || !x.required().Has(scenario.Linearizable)
 	}
 
 	broken := scenario.Linearizable
@@ -116,6 +116,32 @@ func (x *Run) allows(r checkers.Rollback) bool {
 // losesOnlyUnacknowledged reports whether a rollback is the promotion of a synchronous standby that had every acknowledged commit.
 func (x *Run) losesOnlyUnacknowledged(r checkers.Rollback) bool {
 	return x.Env.ExcuseLoss != nil && r.Failover && r.Commits == 0
+}
+
+// countAcknowledged corrects the rollbacks of a synchronous standby to the commits whose acknowledgement reached a client.
+func (x *Run) countAcknowledged(h *checkers.History) {
+	if x.Env.ExcuseLoss == nil {
+		return
+	}
+
+	rollbacks := x.Recorder.Rollbacks
+	counts := make([]int, len(rollbacks))
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if op.Outcome != checkers.Committed || !op.Writes() || op.Kind == checkers.CAS && !op.OK {
+			continue
+		}
+		lostIt := func(r checkers.Rollback) bool { return op.Call < r.Event && r.From <= op.Token && op.Token < r.Until }
+		if n := slices.IndexFunc(rollbacks, lostIt); n >= 0 {
+			counts[n]++
+		}
+	}
+
+	for n := range rollbacks {
+		if rollbacks[n].Standby != (checkers.StandbyLoss{}) {
+			rollbacks[n].Commits = counts[n]
+		}
+	}
 }
 
 // clearLostSnapshots removes from reads the LSNs that a failover has lost, where a demand forbids that failover's rollback.
@@ -160,12 +186,30 @@ func (x *Run) contract() checkers.Contract {
 		c.LinearizableViews = required.Has(scenario.LinearizableReplicas)
 		c.ReadYourWrites = required.Has(scenario.ReadYourWrites)
 	}
+	if x.Env.LikePostgres {
+		x.excusePostgres(&c)
+	}
 	return c
+}
+
+// excusePostgres adds to a contract those anomalies of PostgreSQL that the plan does not demand to be absent.
+func (x *Run) excusePostgres(c *checkers.Contract) {
+	// remote_apply does not promise read-your-writes there, but it must fail only for the known reasons.
+	if x.Settings.Standby.Apply && !c.ReadYourWrites && !x.Env.SetsAsyncCommit {
+		c.ReadYourWrites, c.Cancels = true, x.cancels
+	}
+}
+
+// cancel carries out a faults.Cancel step.
+func (x *Run) cancel(c faults.Cancel) {
+	x.cancels = append(x.cancels, x.Recorder.Stamp())
+	x.Topology.Cancel(c)
 }
 
 // CheckHistory checks key-value operations against what the design promises and the plan demands.
 // It stores that contract in h, so that a report or an exported history is judged alike.
 func (x *Run) CheckHistory(h *checkers.History) []checkers.Verdict {
+	x.countAcknowledged(h)
 	h.Contract = x.contract()
 	x.clearLostSnapshots(h)
 	keyed := h.Keyed()

@@ -84,6 +84,7 @@ type Run struct {
 	Replicas map[string]*TrackedFollower  // by process
 	Sessions map[string]*activity.Backend // by process, after TrackSessions
 
+	cancels      []int64 // the events at which waits for a standby were cancelled
 	witness      *oracle.Witness
 	loadInterval time.Duration
 	sampler      *Sampler
@@ -175,6 +176,9 @@ func (x *Run) Build() (err error) {
 		Err:        func() error { return x.Env.Refusal },
 		Leader:     scenario.WriterName, Instances: x.Topology.Instances, Switchover: x.Topology.Switchover,
 		WorkloadEnded: x.Topology.WorkloadEnded, Narrative: x.narrativeSystem(),
+	}
+	if x.Topology.Cancel != nil {
+		x.System.Cancel = x.cancel
 	}
 	return nil
 }

@@ -57,7 +57,7 @@ func (c *effectCounter) start(step int) {
 		}
 	}
 	switch action.(type) {
-	case faults.Operator, faults.Snapshot, faults.Call, faults.StatementDelay:
+	case faults.Operator, faults.Snapshot, faults.Call, faults.StatementDelay, faults.Cancel:
 		e.Hits = 1
 	}
 

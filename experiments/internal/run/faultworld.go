@@ -44,6 +44,9 @@ func (w switchingWorld) SetCallFaults(c faults.Call) {
 func (w switchingWorld) Apply(a faults.Action, active bool) {
 	w.Observe(a, active)
 	faults.OnSim{World: w.x.World}.Apply(a, active)
+	if cancel, ok := a.(faults.Cancel); ok {
+		w.At(w.Now(), func() { w.x.System.Cancel(cancel) }) // outside the task that reached a mark
+	}
 }
 
 // checkSteps rejects the steps that the system cannot carry out.
@@ -55,6 +58,9 @@ func (x *Run) checkSteps() error {
 	for i, step := range x.Plan.Steps {
 		if _, isCall := step.Action.(faults.Call); isCall && x.System.SetCallFaults == nil {
 			err = cmp.Or(err, fmt.Errorf("step %d (%v): %w", i+1, step.Action, faults.ErrNoCalls))
+		}
+		if _, isCancel := step.Action.(faults.Cancel); isCancel && x.System.Cancel == nil {
+			err = cmp.Or(err, fmt.Errorf("step %d (%v): %w", i+1, step.Action, faults.ErrNoCancel))
 		}
 		if _, isDelay := step.Action.(faults.StatementDelay); isDelay && x.System.UnmetDelays == nil {
 			err = cmp.Or(err, fmt.Errorf("step %d (%v): %w", i+1, step.Action, faults.ErrNoStatements))

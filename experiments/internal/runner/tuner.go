@@ -108,7 +108,7 @@ func drawLayout(c run.Overrides, sc *Scenario, seed uint64) (layout []faults.KV)
 		r := draw.New(seed, "layout", sc.Name, d.Key)
 		if value, ok := faults.Lookup(c.Values, d.Key); ok {
 			layout = append(layout, faults.KV{Key: d.Key, Value: value})
-		} else if !slices.Contains(c.Fixed, d.Key) {
+		} else if len(d.Values) > 0 && !slices.Contains(c.Fixed, d.Key) {
 			layout = append(layout, faults.KV{Key: d.Key, Value: d.Values[r.N(uint64(len(d.Values)))]})
 		}
 	}
