@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 )
 
 // Contract says what a history is checked against. Under the zero Contract, the writer is
@@ -21,6 +22,11 @@ type Contract struct {
 	// PerRow, with Epochs, lets a read see part of a concurrent commit. See CheckRows.
 	PerRow bool
 
+	// ReplicaRewinds says that a restarted replica serves reads before it has replayed what it showed earlier.
+	// A session may then go back in time there.
+	ReplicaRewinds bool `json:",omitempty"`
+	// RewindsMissWrites, with ReplicaRewinds, takes commits from before a replica's restart out of ReadYourWrites.
+	RewindsMissWrites bool `json:",omitempty"`
 	// Cancels has the events at which waits for a standby were cancelled. ReadYourWrites does not cover a commit that was then in progress.
 	Cancels []int64 `json:",omitempty"`
 
@@ -39,6 +45,7 @@ func (c *Contract) flags() []contractFlag {
 	return []contractFlag{
 		{"read-your-writes", &c.ReadYourWrites}, {"linearizable-views", &c.LinearizableViews},
 		{"async-commit", &c.AsyncCommit}, {"epochs", &c.Epochs}, {"per-row", &c.PerRow},
+		{"replica-rewinds", &c.ReplicaRewinds}, {"rewinds-miss-writes", &c.RewindsMissWrites},
 	}
 }
 
@@ -58,13 +65,15 @@ func (c *Contract) print(w io.Writer) {
 }
 
 func (c *Contract) parseFlag(line *cursor) {
+	var words []string
 	for _, flag := range c.flags() {
 		if line.maybe(flag.word) {
 			*flag.value = true
 			return
 		}
+		words = append(words, flag.word)
 	}
-	line.fail("read-your-writes, linearizable-views, async-commit, epochs or per-row")
+	line.fail("one of " + strings.Join(words, ", "))
 }
 
 func (c *Contract) parseLoss(line *cursor) {

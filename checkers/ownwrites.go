@@ -13,8 +13,17 @@ const ownWritesCheck = "read-your-writes"
 
 // sessionKey is a key, by its number in the index, as one client sees it.
 type sessionKey struct {
-	client int
-	key    int32
+	worker, client int // only one is set
+	key            int32
+}
+
+// sessionKeyOf follows a client over its reconnections, where the history names its worker. A
+// client learns of a replica's restart from a read that fails, and then takes a new number.
+func sessionKeyOf(o *Op, key int32) sessionKey {
+	if o.Worker != 0 {
+		return sessionKey{worker: o.Worker, key: key}
+	}
+	return sessionKey{client: o.Client, key: key}
 }
 
 // ownWrites checks that each read on a replica includes the latest commit that its own client has made to its keys.
@@ -30,10 +39,10 @@ func (c *Checker) ownWrites() Verdict {
 
 		followsWrite, excuse := false, ""
 		for n, k := range c.x.keysOf(i) {
-			write, wrote := latest[sessionKey{o.Client, k}]
+			write, wrote := latest[sessionKeyOf(o, k)]
 			switch {
 			case o.changesKeys():
-				latest[sessionKey{o.Client, k}] = i
+				latest[sessionKeyOf(o, k)] = i
 			case o.Kind != View || !wrote:
 			case o.Token < c.x.lsnOf[write] && c.excuseMiss(i, write) != "":
 				excuse = c.excuseMiss(i, write)
@@ -66,5 +75,16 @@ func (c *Checker) excuseMiss(read, write int32) string {
 	if slices.ContainsFunc(contract.Cancels, func(event int64) bool { return w.Call <= event && event <= w.Return }) {
 		return "after a cancelled wait for the standby"
 	}
+	if contract.RewindsMissWrites && c.x.replicaRestarted(write, read) {
+		return "after a restart of the standby"
+	}
 	return ""
+}
+
+// replicaRestarted reports whether the replica of a read started after the call of an earlier operation.
+func (x *index) replicaRestarted(earlier, read int32) bool {
+	from, o := x.h.Ops[earlier].Call, &x.h.Ops[read]
+	return slices.ContainsFunc(x.h.Boots, func(b Boot) bool {
+		return b.Follower && b.Host == o.Host && from <= b.OpenedAt && b.OpenedAt <= o.Return
+	})
 }

@@ -104,7 +104,9 @@ func (c *Checker) sessions() Verdict {
 			continue
 		}
 		key := session{o.Client, o.Host, o.Boot}
-		if last, ok := p.sessions[key]; ok && c.x.h.Ops[last].Token > o.Token {
+		last, ok := p.sessions[key]
+		wentBack := ok && c.x.h.Ops[last].Token > o.Token
+		if wentBack && !(c.x.h.Contract.ReplicaRewinds && c.x.replicaRestarted(last, i)) {
 			v := broken(viewsCheck, c.identities(i, last), "%s went back in time on %s/%d: it followed %s",
 				c.describe(i), o.Host, o.Boot, c.describe(last))
 			v.Evidence.Anomaly = NonMonotonicRead

@@ -58,7 +58,7 @@ var topics = []topic{
 	{title: "Built-in workloads", prefixes: "tpcb. tpcc. sysbench. ingest. mixed. isolation. sqlgen."},
 	{title: "Your own SQL", prefixes: "sql."},
 	{title: "The workload of a calibration", prefixes: "observed."},
-	{title: "Standbys and failover", prefixes: "standby. disk.standby. wal.held feedback. cluster. mirrored. disk.volume."},
+	{title: "Standbys and failover", prefixes: "standby. streaming. disk.standby. wal.held feedback. cluster. mirrored. disk.volume."},
 	{title: "Log server", prefixes: "remote. disk.log."},
 	{title: "Quorum storage and its backups", prefixes: "quorum. disk.hotlog. disk.pages. backup restore."},
 	{title: "Lazy loading from a snapshot", prefixes: "lazy."},

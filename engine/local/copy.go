@@ -21,13 +21,16 @@ type Copy struct {
 	s       *Storage
 	r       *redo
 	running wal.Running
-	latch   *host.Latch // of the control file
-	ahead   ahead       // see Prefetch
+	latch   *host.Latch  // of the control file
+	ahead   ahead        // see Prefetch
+	opened  wal.Position // see Opened
 }
 
 // OpenCopy opens the copy that is on the disks, or what a writer has left there: it
 // repeats the log that is there. Errors: ErrNoCopy.
-func OpenCopy(m host.Machine, cfg Config) (*Copy, error) {
+func OpenCopy(m host.Machine, cfg Config) (*Copy, error) { return openCopy(m, cfg, false) }
+
+func openCopy(m host.Machine, cfg Config, keepsMinRecovery bool) (*Copy, error) {
 	c, err := newCopy(m, cfg)
 	if err != nil {
 		return nil, err
@@ -40,6 +43,11 @@ func OpenCopy(m host.Machine, cfg Config) (*Copy, error) {
 	if !ok {
 		return nil, ErrNoCopy
 	}
+	if !keepsMinRecovery && s.control.MinRecovery != 0 { // this boot will write pages beyond it
+		to := s.control
+		to.MinRecovery = 0
+		s.writeControl(to)
+	}
 	s.layout = s.control.Layout()
 	if err := s.openFiles(); err != nil {
 		return nil, err
@@ -47,8 +55,12 @@ func OpenCopy(m host.Machine, cfg Config) (*Copy, error) {
 	s.nextXID = s.control.NextXID
 	c.r = newRedo(s)
 	c.r.running = &c.running
-	if err := c.r.run(); err != nil {
+	if err := c.replayToConsistency(); err != nil {
 		return nil, err
+	}
+	if keepsMinRecovery {
+		c.r.beforeWrite = c.advanceMinRecovery
+		c.advanceMinRecovery(c.opened.End)
 	}
 	s.leaveSegment()
 	s.ins = c.r.reader.Position()
@@ -310,6 +322,7 @@ func Promote(m host.Machine, cfg Config, timeline uint64) error {
 		return nil
 	}
 	to.State, to.Epoch = wal.InProduction, timeline<<timelineShift
+	to.MinRecovery = 0 // a writer does not keep it
 	c.s.writeControl(to)
 	m.Mark("copy.promoted")
 	return nil

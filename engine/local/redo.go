@@ -26,6 +26,10 @@ type redo struct {
 	ahead   *ahead       // nil: the log is not read ahead
 	refs    []wal.PageRef
 	doubts  map[page.Rel]doubt
+
+	until       wal.LSN       // run stops at the first record that ends here or later; 0: at the end of the log
+	replayedLSN wal.LSN       // the end of the latest record that repeat was given
+	beforeWrite func(wal.LSN) // if set, it is called before a data file gets a change of the log up to there
 }
 
 // doubt is a change that could not be repeated, of the smallest block of its
@@ -53,10 +57,10 @@ func newRedo(s *Storage) *redo {
 	return r
 }
 
-// run reads the log to its end.
+// run reads the log to its end, or to r.until.
 func (r *redo) run() error {
 	s := r.s
-	for {
+	for r.until == 0 || r.replayedLSN < r.until {
 		rec, err := r.reader.Next()
 		if err != nil {
 			var end *wal.EndOfLog
@@ -72,11 +76,13 @@ func (r *redo) run() error {
 			return err
 		}
 	}
+	return r.doubtful()
 }
 
 // repeat repeats all that a record does.
 func (r *redo) repeat(rec *wal.Record) error {
 	s := r.s
+	r.replayedLSN = rec.End
 	s.stats.RedoRecords++
 	s.m.Charge(host.WorkRecordBytes, int(rec.Len+63)/64)
 	err := r.horizon(rec)
@@ -123,6 +129,9 @@ func (r *redo) cut(rec *wal.Record) error {
 	rel, blocks, ok, err := rec.Truncate()
 	if err != nil || !ok {
 		return err
+	}
+	if r.beforeWrite != nil {
+		r.beforeWrite(rec.End)
 	}
 	r.s.cutOff(rel, blocks, 0)
 	r.pool.Drop(rel, blocks)
@@ -250,6 +259,14 @@ func (r *redo) ReadPage(id page.ID, changedBy, _ wal.LSN, p *page.Page) error {
 
 // Evict writes the page. There is no going on without it: it waits for space.
 func (r *redo) Evict(id page.ID, p *page.Page) error {
+	if r.beforeWrite != nil {
+		newest := page.LSNOf(id, p)
+		if id.Rel.HasParts() { // redo ignores the LSN of such a page, so it may have newer changes
+			newest = r.replayedLSN
+		}
+		r.beforeWrite(newest)
+	}
+
 	err := r.s.writeBlock(id, p)
 	if errors.Is(err, engine.ErrFull) {
 		r.s.m.Mark("recovery.waits-for-space")

@@ -70,8 +70,13 @@ func NewFollower(m host.Machine, cfg Config) *Follower {
 func (f *Follower) Start() (wal.LSN, engine.Running, error) {
 	f.busy++
 	defer f.idle()
+
+	open := local.OpenCopy
+	if f.cfg.LikePostgres {
+		open = local.OpenConsistentCopy
+	}
 	for f.failed == nil {
-		c, err := local.OpenCopy(f.m, f.cfg.Local)
+		c, err := open(f.m, f.cfg.Local)
 		if errors.Is(err, local.ErrNoCopy) {
 			if err = f.fetch(); err == nil {
 				continue
@@ -81,11 +86,11 @@ func (f *Follower) Start() (wal.LSN, engine.Running, error) {
 			return 0, engine.Running{}, fmt.Errorf("standby: %w", err)
 		}
 		f.copy = c
-		at, running := c.End().End, c.Running()
+		at, running := c.Opened().End, c.Running()
 		f.replayed, f.hold, f.visible = at, at, at
 		st := f.cfg.Stats
-		st.Written, st.Flushed, st.Replayed = at, at, at
-		f.reader = wal.NewReader(c.Layout(), c.Log().Read, c.End())
+		st.Written, st.Flushed, st.Replayed = c.End().End, c.End().End, at
+		f.reader = wal.NewReader(c.Layout(), c.Log().Read, c.Opened())
 		f.receiving = true
 		f.m.Go("receiver", f.run)
 		for c.Control().State != wal.Following && f.failed == nil {

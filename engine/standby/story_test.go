@@ -46,6 +46,7 @@ var servers = []string{"one", "two", "three"}
 //	fill N             N commits of large rows, on the writer
 //	slow P MS          its log disk delays each sync
 //	cancel             the writer's waits for the standbys are cancelled
+//	restart S          kills and boots a standby, and says where its reads begin
 //	wipe P             its disks are empty
 //	rot P N            bits flip in the Nth sector of its newest log segment
 //	let MS             time passes
@@ -83,6 +84,7 @@ type story struct {
 	cfg      standby.Config
 	writer   string
 	storage  *standby.Writer // the latest
+	begunAt  db.Token        // of the standby that opened last
 	timeline uint64
 	stats    map[string]*standby.Stats
 	whys     map[string]error
@@ -194,7 +196,8 @@ func (s *story) follow(m host.Machine, cfg standby.Config) error {
 		}
 		f.Stop(standby.ErrPromoted)
 	})
-	err := replica.Run(m, replica.Config{Compute: s.compute(), Port: dbPort, Reach: -1}, f)
+	opened := func(db.Backend) { s.begunAt = f.Replayed() }
+	err := replica.Run(m, replica.Config{Compute: s.compute(), Port: dbPort, Reach: -1, Opened: opened}, f)
 	f.Stop(err)
 	f.Wait()
 	return err
@@ -314,6 +317,20 @@ var verbs = map[string]func(*story, []string) string{
 		s.storage.CancelWaits()
 		s.let(5 * time.Millisecond)
 		return ""
+	},
+	"restart": func(s *story, a []string) string {
+		s.w.Kill(a[0])
+		s.w.Boot(a[0])
+		s.let(20 * time.Millisecond)
+
+		first, last := s.puts[0], s.puts[len(s.puts)-1]
+		switch {
+		case s.begunAt < first.at:
+			return "begins before " + first.value
+		case s.begunAt >= last.at:
+			return "begins after " + last.value
+		}
+		return "begins in between"
 	},
 	"let":  func(s *story, a []string) string { s.let(millis(a[0])); return "" },
 	"seen": func(s *story, a []string) string { return s.seen(a) },

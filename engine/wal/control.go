@@ -17,7 +17,7 @@ const (
 
 	controlMagic   = 0x7470676374726c31 // "tpgctrl1"
 	controlVersion = 1
-	lenControl     = 100 // bytes under the CRC; those from 88 on are zero, for fields to come
+	lenControl     = 100 // bytes under the CRC; those from 96 on are zero, for fields to come
 )
 
 // ControlState says how the system was last left.
@@ -59,6 +59,9 @@ type Control struct {
 	Checksums      bool // of data pages
 	SegSize        uint32
 	Time           int64 // microseconds since 2000-01-01 UTC
+	// MinRecovery is how far a copy must replay before its data files are consistent, as
+	// PostgreSQL's minRecoveryPoint. 0: unknown, so the whole log must be replayed.
+	MinRecovery LSN
 }
 
 // RedoPosition is where a Reader starts.
@@ -93,6 +96,7 @@ func (c *Control) Encode(dst []byte) []byte {
 	le.PutUint32(b[68:], c.SegSize)
 	le.PutUint64(b[72:], c.Epoch)
 	le.PutUint64(b[80:], uint64(c.Time))
+	le.PutUint64(b[88:], uint64(c.MinRecovery))
 	le.PutUint32(b[lenControl:], crc32.Checksum(b[:lenControl], castagnoli))
 	return dst
 }
@@ -124,6 +128,7 @@ func DecodeControl(b []byte) (c Control, err error) {
 		Redo: LSN(le.Uint64(b[32:])), RedoPrev: LSN(le.Uint64(b[40:])), Checkpoint: LSN(le.Uint64(b[48:])),
 		RedoCRC: le.Uint32(b[56:]), NextXID: le.Uint32(b[60:]), OldestXID: le.Uint32(b[64:]),
 		SegSize: le.Uint32(b[68:]), Epoch: le.Uint64(b[72:]), Time: int64(le.Uint64(b[80:])),
+		MinRecovery: LSN(le.Uint64(b[88:])),
 	}
 	if c.State < InProduction || c.State > Following {
 		return c, fmt.Errorf("%v, want %d to %d", c.State, InProduction, Following)

@@ -21,7 +21,7 @@ const (
 	Linearizable                                // operations on the writer are linearizable, also across crashes
 	ConsistentPrefix                            // a replica shows a prefix of the commit order
 	MonotonicReads                              // a session never goes back in time on one running replica
-	ReadYourWrites                              // a replica shows a session its own commits, without a session token
+	ReadYourWrites                              // a replica shows a client its own commits, without a session token, also after a reconnection
 	LinearizableReplicas                        // reads on replicas are linearizable together with the writer's operations
 )
 

@@ -31,7 +31,16 @@ func readLikePostgres(v *scenario.Values) bool {
 
 // extendForPostgres adds to a hunt what only PostgreSQL's behaviour has. Other hunts keep their plans.
 func extendForPostgres(layout *scenario.Values, f *scenario.Faults) {
-	f.Profile.Cancels = readLikePostgres(layout)
+	if !readLikePostgres(layout) {
+		return
+	}
+
+	// A standby that rarely writes a page keeps an old minimum recovery point, and after a restart
+	// it has much WAL to replay, which it reads from a slow disk.
+	f.Profile = f.Profile.With(faults.Profile{Cancels: true, Variants: []faults.Variant{{Config: []faults.KV{
+		{Key: "standby.pool.pages", Value: "256"}, {Key: "checkpoint.records", Value: "2000"}, {Key: "wal.segment", Value: "16KiB"},
+		{Key: "disk.cache", Value: "1"}, {Key: "disk.profile", Value: "gp3"}, {Key: "value.bytes", Value: "900"},
+	}}}})
 }
 
 // standbyLag records how far a synchronous standby is behind what clients have seen, on one timeline.

@@ -194,9 +194,11 @@ func (x *Run) contract() checkers.Contract {
 
 // excusePostgres adds to a contract those anomalies of PostgreSQL that the plan does not demand to be absent.
 func (x *Run) excusePostgres(c *checkers.Contract) {
+	c.ReplicaRewinds = true
+
 	// remote_apply does not promise read-your-writes there, but it must fail only for the known reasons.
 	if x.Settings.Standby.Apply && !c.ReadYourWrites && !x.Env.SetsAsyncCommit {
-		c.ReadYourWrites, c.Cancels = true, x.cancels
+		c.ReadYourWrites, c.RewindsMissWrites, c.Cancels = true, true, x.cancels
 	}
 }
 
