@@ -204,3 +204,6 @@ func ConfirmFix(ctx context.Context, sc Scenario, passed *Measured) (NearbyResul
 	const events, fewestRuns = 10_000_000, 40
 	return search.Nearby{Scenario: runner.Core(sc), Events: max(events, fewestRuns*passed.Events)}.Confirm(ctx, traced)
 }
+
+// Exceptions returns a line for each thing that checks excused in order to hold, such as commits that the settings allow to be lost.
+func Exceptions(verdicts []checkers.Verdict) []string { return run.Exceptions(verdicts) }

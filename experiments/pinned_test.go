@@ -46,10 +46,17 @@ func TestPinned(t *testing.T) {
 	})
 }
 
+// printReleased prints a plan without the two settings that only spell out how all plans ran in earlier releases.
+func printReleased(p faults.Plan) string {
+	implied := []faults.KV{{Key: "ops", Value: "300"}, {Key: "reroute", Value: "off"}}
+	p.Params = slices.DeleteFunc(p.Params, func(kv faults.KV) bool { return slices.Contains(implied, kv) })
+	return faults.Print(p)
+}
+
 func pinnedPlans(sc Scenario) string {
 	sum := sha256.New()
 	for seed := range uint64(40) {
-		fmt.Fprint(sum, faults.Print(Swarm{}.Plan(sc, seed)), faults.Print(PCT{}.Plan(sc, seed)))
+		fmt.Fprint(sum, printReleased(Swarm{}.Plan(sc, seed)), printReleased(PCT{}.Plan(sc, seed)))
 	}
 	marks := sha256.Sum256([]byte(strings.Join(slices.Sorted(slices.Values(sc.Must())), " ")))
 	return fmt.Sprintf("plan text %.8x, required marks %.8x", sum.Sum(nil), marks)

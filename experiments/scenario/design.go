@@ -77,6 +77,8 @@ const (
 	LogGapFilled  = narrative.LogGapFilled  // the server has caught up from Source
 	LogGapClosed  = narrative.LogGapClosed  // its log has no gap any more
 	LogResent     = narrative.LogResent     // the server has sent unacknowledged WAL again
+	Waited        = narrative.Waited        // the server's work has had to wait for Source
+	LogFlushed    = narrative.LogFlushed    // the writer has synced WAL locally, and Source may have to confirm it
 )
 
 // WaitLabels maps the name of a wait event to the label that suits a design. JSON and CSV keep the name.

@@ -105,7 +105,7 @@ func ComputeSettings() []Setting {
 }
 
 // ReplicaSettings returns the common settings of designs with read replicas.
-func ReplicaSettings() []Setting { return Common("feedback.every", "feedback.expiry") }
+func ReplicaSettings() []Setting { return Common("reroute", "feedback.every", "feedback.expiry") }
 
 // ReadSettings fills the fields of s that do not belong to one design.
 func ReadSettings(v *Values, s *Settings) {

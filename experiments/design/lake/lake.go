@@ -42,7 +42,11 @@ func Design() scenario.Design {
 	return scenario.Design{
 		Name: "lake", About: "a stateless writer over three safekeepers, sharded pageservers and an object store (Neon, Lakebase)",
 		Checks: checkDescriptions, Notes: notes,
-		Marks:  scenario.MarkMeanings{"safekeeper.recovered": {Event: scenario.LogGapFilled, Source: "a peer"}},
+		Marks: scenario.MarkMeanings{
+			"safekeeper.recovered":   {Event: scenario.LogGapFilled, Source: "a peer"},
+			"lake.backpressure":      {Event: scenario.Waited, Source: "a lagging pageserver (back-pressure)"},
+			"pageserver.read-waited": {Event: scenario.Waited, Source: "WAL before it could serve a page"},
+		},
 		Offers: scenario.ComputeFeatures,
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage", "fpw.toggle"),
 			scenario.RoleSettings("storage", "safekeeper", "pageserver")),

@@ -29,6 +29,7 @@ func Design() scenario.Design {
 		},
 		Offers: scenario.ComputeFeatures, Settings: append(local.Settings(), scenario.Declare(readSettings)...),
 		Faults: targets, Build: build,
+		Marks: scenario.MarkMeanings{"lazy.fetched": {Event: scenario.Waited, Source: "fetches of chunks from the snapshot"}},
 	}
 }
 

@@ -10,5 +10,8 @@ func Marks() scenario.MarkMeanings {
 		"recovery.done":        {Event: scenario.PagesRedone},
 		"copy.restartpoint":    {Event: scenario.PagesRedone}, // a standby writes the pages that it has replayed
 		"doublewrite.restored": {Event: scenario.PagesRestored, Source: "the double-write buffer"},
+
+		"doublewrite.stalled":   {Event: scenario.Waited, Source: "room in the double-write buffer"},
+		"local.waits-for-space": {Event: scenario.Waited, Source: "disk space"},
 	}
 }

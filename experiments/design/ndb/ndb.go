@@ -26,6 +26,10 @@ func Design() scenario.Design {
 	return scenario.Design{
 		Name: "ndb", About: "a shared-nothing in-memory cluster whose commits reach disk later (MySQL NDB Cluster)",
 		Checks: checkDescriptions, Aliases: aliases, WaitLabels: scenario.WaitLabels{"Net:PageServer": "Net:DataNode"},
+		Marks: scenario.MarkMeanings{
+			"ndb.lock-timeout": {Event: scenario.Waited, Source: "a row lock until its timeout"},
+			"ndb.redo-full":    {Event: scenario.Waited, Source: "room in its redo log"},
+		},
 		Offers: scenario.Keys | scenario.Tables | scenario.OwnEngine | scenario.EpochCommits,
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.Common("cores.storage"),
 			scenario.RoleSettings("storage", redoDisk, tablespaceDisk)),

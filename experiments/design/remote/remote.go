@@ -37,6 +37,7 @@ func design(withReplica bool) scenario.Design {
 			scenario.RoleSettings("storage", logName)),
 		Faults: func(uses scenario.Features) scenario.Faults { return targets(uses, withReplica) },
 		Build:  func(env *scenario.Env) (scenario.Topology, error) { return build(env, withReplica), nil },
+		Marks:  scenario.MarkMeanings{"remote.page-waited": {Event: scenario.Waited, Source: "WAL before it could serve a page"}},
 	}
 }
 

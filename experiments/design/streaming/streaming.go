@@ -31,7 +31,7 @@ func Design() scenario.Design {
 		Offers: scenario.ComputeFeatures,
 		Settings: slices.Concat(localdesign.Settings(), scenario.DeclareFields(ReadSettings), scenario.ReplicaSettings(),
 			protection.Settings(), scenario.Declare(readSecondServer), scenario.RoleSettings("standby")),
-		Faults: targets, Build: build, Marks: localdesign.Marks(),
+		Faults: targets, Build: build, Marks: marks(),
 		Variants: [][]faults.KV{
 			{{Key: "synchronous-commit", Value: string(scenario.CommitApplied)}},
 			{{Key: "standby.sync", Value: "off"}, {Key: "standby.promote", Value: "on"}},
@@ -40,6 +40,12 @@ func Design() scenario.Design {
 			"and a commit whose wait for the standby is cancelled is acknowledged anyway. " +
 			"It is stronger after a disk loss if an operator rebuilds the server from its peer, which no plan does.",
 	}
+}
+
+func marks() scenario.MarkMeanings {
+	all := localdesign.Marks()
+	all["wal.flushed"] = scenario.MarkMeaning{Event: scenario.LogFlushed, Source: "its synchronous standby"}
+	return all
 }
 
 // ReadSettings fills s.Standby, once s.Local is filled.

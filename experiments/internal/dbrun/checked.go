@@ -7,6 +7,8 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments/internal/oracle"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/scenario"
 	"tornpage/sim"
 )
 
@@ -31,11 +33,30 @@ type checkedRun struct {
 }
 
 // Check makes a run that has been built a checked one.
-func (x *Run) Check() {
+func (x *Run) Check() error {
 	c := &checkedRun{Run: x, ioErrorsAtExit: map[string]uint64{}}
 	c.check = run.NewChecked(x.Run, c)
 	c.check.Allowance, c.check.Patience = c, x.Spec.Patience()
 	c.check.Slowdown = max(1, x.Topology.Slowdown) * c.slowdown()
+	return c.check.AdaptLoad(x.load())
+}
+
+// load keeps the clients working for as long as the plan lasts, unless the plan says which operations they run.
+func (x *Run) load() run.Load {
+	v := x.Env.Values
+	load := run.Load{
+		Reroute: setting.ReadClients(v).Reroute,
+		Refuse:  func(err error) { x.Env.Refusal = scenario.InputError{Err: err} },
+	}
+
+	switch {
+	case v.GivenParam("ops"), v.GivenParam("only"), x.Env.Mode != scenario.Checked:
+	case x.Spec.Relational: // audits read whole tables, so the cost grows faster than the operations
+		load.MaxOps = 20_000
+	default:
+		load.MaxOps = 250_000
+	}
+	return load
 }
 
 func (x *checkedRun) InitTime() time.Duration { return x.Env.InitTime }
@@ -75,6 +96,8 @@ func (x *checkedRun) Verdicts() []checkers.Verdict {
 	if x.Topology.Repairing != nil {
 		all = append(all, VerdictOf("quiet", x.restless).WithCount(x.idlePeriods, "idle period"))
 	}
+
+	x.noteExceptions(all)
 	return all
 }
 

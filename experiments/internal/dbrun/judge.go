@@ -12,8 +12,16 @@ import (
 //
 // A broken verdict is that of the check that found the violation. Otherwise the verdict counts the
 // operations that tested the guarantee. That count is 0 if the run lacks the guarantee's subject, such as a failover.
+// It is also 0 if a step of the plan met no client, because the guarantee may not hold under that step.
 func Judge(m *run.Traced, g scenario.Guarantees) checkers.Verdict {
-	j := judge{Traced: m, checks: m.Checks()}
+	v := judge{Traced: m, checks: m.Checks()}.guarantee(g)
+	if v.Green() && m.HasUntestedStep() {
+		return nothingJudged("operation")
+	}
+	return v
+}
+
+func (j judge) guarantee(g scenario.Guarantees) checkers.Verdict {
 	switch g {
 	case scenario.DurableAfterCrash:
 		return j.durability(checkers.Open) // every run ends with a power failure
@@ -85,7 +93,9 @@ func (j judge) durability(faultEvent int64) checkers.Verdict {
 	return v.WithCount(atRisk, unit)
 }
 
-func showsLoss(v checkers.Verdict) bool { return !v.Green() && run.LookUpCheck(v.Check).Is(run.ShowsLoss) }
+func showsLoss(v checkers.Verdict) bool {
+	return !v.Green() && run.LookUpCheck(v.Check).Is(run.ShowsLoss)
+}
 
 // replicaReads judges the guarantees that the checks "views" and "linear" cover beside others.
 func (j judge) replicaReads(g scenario.Guarantees) checkers.Verdict {

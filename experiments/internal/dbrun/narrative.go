@@ -1,6 +1,7 @@
 package dbrun
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,7 +14,7 @@ import (
 
 // narrativeSystem collects what the design and the workload add to the record and the statements of a run.
 func (x *Run) narrativeSystem() narrative.System {
-	s := narrative.System{Marks: x.Spec.Design.Marks, Roles: rolesOf(x.Topology.Dependencies), LossesAreKnown: true, Timeout: x.Settings.Timeout}
+	s := narrative.System{Marks: x.markMeanings(), Roles: rolesOf(x.Topology.Dependencies), LossesAreKnown: true, Timeout: x.Settings.Timeout}
 	if !x.Spec.OwnEngine() {
 		s.FirstWriter, s.PageAt = scenario.WriterName, pageAt
 		s.CommitsAreOperations = !x.Spec.Relational // the key-value table has no DDL
@@ -29,6 +30,13 @@ func (x *Run) narrativeSystem() narrative.System {
 		s.Ledger = d.Journal
 	}
 	return s
+}
+
+// markMeanings adds the design's marks to the one that every design with package compute has.
+func (x *Run) markMeanings() narrative.MarkMeanings {
+	all := narrative.MarkMeanings{"txn.deadlock": {Event: narrative.Waited, Source: "the detection of a deadlock"}}
+	maps.Copy(all, x.Spec.Design.Marks)
+	return all
 }
 
 // rolesOf merges the dependencies on servers of one role, such as several node groups.

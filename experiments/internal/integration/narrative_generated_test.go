@@ -19,6 +19,7 @@ import (
 	"tornpage/experiments/convert"
 	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -61,8 +62,8 @@ func TestStatementsAgreeWithTheExportedHistory(t *testing.T) {
 
 		t.Run(fmt.Sprint(sc.Name, "-", n+1), func(t *testing.T) {
 			r := export(t, sc, plan)
-			all := r.Statements()
-			require.LessOrEqual(t, len(all), 8)
+			require.LessOrEqual(t, len(r.Statements()), 8)
+			all := runner.TracedOf(r.Measured).AllStatements()
 			for _, s := range all {
 				stated[s.Kind]++
 				require.LessOrEqual(t, s.From, s.To, s.Text)

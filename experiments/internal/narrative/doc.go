@@ -1,6 +1,7 @@
-// Package narrative says what happened in a run, in at most eight sentences. It links no database.
+// Package narrative records the facts of a run, and says what happened in at most eight sentences. It links no database.
 //
-// A Log watches the run. Afterwards Tell derives at most one Statement of each Kind from the log, the
+// Every traced run keeps a Record, which verdicts and all reports read. A Log adds what only statements need.
+// Afterwards Tell derives at most one Statement of each Kind from those two, the
 // history and the design's MarkMeanings. What did not happen is left out, and so is what the run does
 // not prove. The final power cut, which ends every run, is named apart or left out.
 //
@@ -14,15 +15,23 @@
 //
 // Each paragraph ends with the names of the statement's Numbers.
 //
+// UntestedSteps: steps that began before the workload's first operation, or while no client had operations left
+// (during_setup, without_clients).
+//
 // Stall: the whole gap between two successive acknowledged writes, if clients waited for the writer in it. The first gap
 // begins with the run. The last one ends with the workload, and its text says that commits did not resume. The longest
 // stall is described, with the servers that were down together for most of it, and with the time for which clients waited
 // if that is less than three quarters of it (stalls, longest_ns, total_ns, waited_ns, servers_down, down_ns).
+// The text also names the other servers that were down or restarting for a tenth of it, and what the design's marks show a server to have waited for.
 //
 // Waiting decides only whether a gap is a stall. A client waits while its write or its unanswered read is in flight, and
 // while it fails to connect to the writer; not while it thinks, has finished, is down or is paused, nor before the run's
 // first write or fault. In one series of waits, with pauses of up to 50 ms, clients must have waited for 100 ms, and for
 // five times the median latency of the commits that met no fault; or ten writes must have failed over that time.
+//
+// ReadOutage: the same for reads on replicas, or on the writer if there is no replica or no write. If clients waited for less than
+// three quarters of the gap, it lasts only from their first wait to their last. Without a stall, failed reads are
+// stated if a fault was active (failed, and the numbers of Stall).
 //
 // Failover: a server opens as the writer, and the previous writer was another. The first one is System.FirstWriter, even if
 // it never opened. Without a single writer, a failover is the outage of a server with peers in its role, during which a
@@ -55,5 +64,5 @@
 // SlowestCommit: the acknowledged write with the longest time from its call to its return. Ops is that write
 // (commits, slowest_ns, median_ns).
 //
-// Reading route: statement.go, system.go, log.go, tell.go; then one file for each kind.
+// Reading route: record.go, system.go, statement.go, log.go, tell.go; then one file for each kind.
 package narrative

@@ -7,13 +7,16 @@ import (
 	"time"
 
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // Step is a step of the plan that was triggered.
 type Step struct {
-	Number int // in the plan, from 1
-	Action faults.Action
-	Hits   uint64 // disk calls, sectors or messages that it affected
+	Number  int // in the plan, from 1
+	Action  faults.Action
+	IsTimed bool    // its trigger is a time, and not a mark or an event
+	Hits    uint64  // disk calls, sectors or messages that it affected
+	Clients Clients // when it began
 
 	// From and To are when it was active. To is beyond the end of the run if it never ended.
 	From, To        time.Duration
@@ -46,18 +49,20 @@ func (r *Record) endOf(s Step) time.Duration {
 
 // effectiveFaults returns the faults that affected anything, and the switchovers.
 func (r *Record) effectiveFaults() []Step {
-	return slices.DeleteFunc(slices.Clone(r.Steps), func(s Step) bool {
-		_, isSwitchover := s.Action.(faults.Switchover)
-		return !isSwitchover && (s.Hits == 0 || !s.IsFault())
-	})
+	return slices.DeleteFunc(slices.Clone(r.Steps), func(s Step) bool { return !isSwitchover(s.Action) && (s.Hits == 0 || !s.IsFault()) })
+}
+
+func isSwitchover(action faults.Action) bool {
+	_, ok := action.(faults.Switchover)
+	return ok
 }
 
 // aftermath is how long after its end a fault is still named. A gap, for example, shows only once WAL arrives again.
 const aftermath = 100 * time.Millisecond
 
-// activeIn returns the actions that were active in any of the spans or up to lead before, and how many spans had one.
+// activeIn returns the steps that were active in any of the spans or up to lead before, and how many spans had one.
 // Those that began nearest to the first span come first, because they are its most likely cause.
-func (t *teller) activeIn(spans []span, lead time.Duration) (actions []string, affected int) {
+func (t *teller) activeIn(spans []span, lead time.Duration) (steps []Step, affected int) {
 	if len(spans) == 0 {
 		return nil, 0
 	}
@@ -68,37 +73,36 @@ func (t *teller) activeIn(spans []span, lead time.Duration) (actions []string, a
 
 	hit := map[int]bool{}
 	for _, f := range nearest {
-		active, text := f.span(), f.Action.String()
 		for i, s := range spans {
-			if !active.overlaps(span{s.from - lead, s.to}) {
+			if !f.span().overlaps(span{s.from - lead, s.to}) {
 				continue
 			}
 			hit[i] = true
-			if !slices.Contains(actions, text) {
-				actions = append(actions, text)
+			if !slices.ContainsFunc(steps, func(other Step) bool { return other.Action.String() == f.Action.String() }) {
+				steps = append(steps, f)
 			}
 		}
 	}
-	return actions, len(hit)
+	return steps, len(hit)
 }
 
 // faultsIn returns the actions that were active in some spans, and a clause that names them.
 // Both are empty if no fault was active, or had just ended.
 func (t *teller) faultsIn(spans ...span) (actions []string, clause string) {
 	preposition := "during "
-	actions, affected := t.activeIn(spans, 0)
-	if actions == nil {
+	steps, affected := t.activeIn(spans, 0)
+	if steps == nil {
 		preposition = "after "
-		actions, affected = t.activeIn(spans, aftermath)
+		steps, affected = t.activeIn(spans, aftermath)
 	}
 
 	switch affected {
 	case 0:
 		return nil, ""
 	case len(spans):
-		return actions, ", " + preposition + listFaults(actions)
+		return actionsOf(steps), ", " + preposition + t.listSteps(steps)
 	}
-	return actions, ", partly " + preposition + listFaults(actions)
+	return actionsOf(steps), ", partly " + preposition + t.listSteps(steps)
 }
 
 // locate sets a statement's times and faults to those of some spans, and returns them in words.
@@ -109,10 +113,35 @@ func (t *teller) locate(s *Statement, spans []span) string {
 	return describeSpan(whole) + clause
 }
 
-func listFaults(actions []string) string {
-	var quoted []string
-	for _, text := range actions {
-		quoted = append(quoted, strconv.Quote(text))
+func actionsOf(steps []Step) (actions []string) {
+	for _, s := range steps {
+		actions = append(actions, s.Action.String())
 	}
-	return shortList(quoted, "other fault")
+	return actions
+}
+
+// listSteps names some steps. It quotes each only once in a run's statements, and refers back to it afterwards.
+func (t *teller) listSteps(steps []Step) string {
+	actions := slices.Sorted(slices.Values(actionsOf(steps)))
+	if slices.Equal(actions, t.lastListed) && len(steps) == 1 {
+		return "the same step"
+	} else if slices.Equal(actions, t.lastListed) {
+		return "the same steps"
+	}
+	t.lastListed = actions
+
+	// A written plan rarely has more active steps, and each may be a cause. A generated one can have dozens.
+	const most, named = 6, 2
+	var names []string
+	for i, s := range steps {
+		switch text := s.Action.String(); {
+		case len(steps) > most && i == named:
+			return format.List(append(names, format.Plural(len(steps)-named, "other fault")))
+		case t.quoted[text]:
+			names = append(names, "step "+strconv.Itoa(s.Number))
+		default:
+			names, t.quoted[text] = append(names, strconv.Quote(text)), true
+		}
+	}
+	return format.List(names)
 }

@@ -145,7 +145,7 @@ func (t *teller) describeCatchUps(all []catchUp, s *Statement) (clauses []string
 func (t *teller) keptCommitting(gap span) bool {
 	around := span{gap.from - aftermath, gap.to}
 	acknowledged := slices.ContainsFunc(t.commits, func(op *checkers.Op) bool { return around.contains(op.End) })
-	stalled := slices.ContainsFunc(t.stalls(), func(s commitGap) bool { return s.overlaps(around) })
+	stalled := slices.ContainsFunc(t.stalls(), func(s answerGap) bool { return s.overlaps(around) })
 	return acknowledged && !stalled
 }
 

@@ -26,6 +26,11 @@ func (t *teller) slowestCommit() (Statement, bool) {
 	}
 	actions, during := t.faultsIn(slowest)
 	text := fmt.Sprintf("The slowest %s took %s, starting at %s%s", subject, format.Duration(slowest.length()), formatTime(slowest.from), during)
+	if isOutlier := slowest.length() >= stallLatencies*median; isOutlier {
+		for _, clause := range t.unsaid(t.mechanisms(slowest)) {
+			text += "; " + clause
+		}
+	}
 	if len(sorted) > 1 {
 		text += fmt.Sprintf("; the median of %s was %s", format.Plural(len(sorted), "acknowledged "+t.noun), format.Duration(median))
 	}

@@ -9,9 +9,10 @@ import (
 	"tornpage/sim/trace"
 )
 
-// processSpan is a time during which a client could not connect.
-type processSpan struct {
-	process string
+// attempt is a time during which a client could not connect.
+type attempt struct {
+	client    string
+	toReplica bool
 	span
 }
 
@@ -31,8 +32,9 @@ type Log struct {
 	meanings map[uint64]MarkMeaning // by sim.MarkKey
 
 	clock       []Instant
-	unreachable []processSpan
-	marks       []reachedMark
+	unreachable []attempt
+	marks       []reachedMark // about gaps in logs
+	waits       []reachedMark
 	fetched     []fetchedRecords
 	tears       tearLog
 }
@@ -84,8 +86,13 @@ func (l *Log) Stamp() {
 
 // WriterUnreachable records that a client has tried in vain to reach the writer, from the given time until now.
 func (l *Log) WriterUnreachable(client string, since time.Duration) {
+	l.Unreachable(client, false, since)
+}
+
+// Unreachable is WriterUnreachable for the writer or a replica.
+func (l *Log) Unreachable(client string, isReplica bool, since time.Duration) {
 	if l != nil {
-		l.unreachable = append(l.unreachable, processSpan{client, span{since, l.world.Now()}})
+		l.unreachable = append(l.unreachable, attempt{client, isReplica, span{since, l.world.Now()}})
 	}
 }
 
@@ -133,6 +140,8 @@ func (l *Log) reach(m reachedMark) {
 	switch m.Event {
 	case PageDamaged, RedoBegun, PagesRedone, PagesRestored:
 		l.tears.reach(l.world, m)
+	case Waited, LogFlushed:
+		l.waits = append(l.waits, m)
 	default:
 		l.marks = append(l.marks, m)
 	}

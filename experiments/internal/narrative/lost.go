@@ -152,8 +152,9 @@ func (t *teller) describeRecoveries(rs checkers.Rollbacks, s *Statement) string 
 	whole := hull(found)
 	s.From, s.To = whole.from, whole.to
 	text += " " + describeSpan(whole)
-	if s.Faults, _ = t.activeIn(outages, 0); s.Faults != nil {
-		text += ", after " + listFaults(s.Faults)
+	if steps, _ := t.activeIn(outages, 0); steps != nil {
+		s.Faults = actionsOf(steps)
+		text += ", after " + t.listSteps(steps)
 	}
 	return text
 }

@@ -2,6 +2,7 @@ package narrative
 
 import (
 	"fmt"
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -255,6 +256,6 @@ func (r *Record) outages() (all []outage) {
 		restarts[b.Process] = b.Start.At
 	}
 
-	slices.SortFunc(all, func(a, b outage) int { return int(a.End.Event - b.End.Event) })
+	slices.SortFunc(all, func(a, b outage) int { return cmp.Compare(a.End.Event, b.End.Event) })
 	return all
 }

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"tornpage/internal/format"
+	"tornpage/sim/trace"
 )
 
 // serversDown returns the servers that were down together for the longest part of a span, and the length of that part.
@@ -19,6 +22,7 @@ func (t *teller) serversDown(s span) (servers []string, longest time.Duration) {
 	}
 	slices.Sort(changes)
 
+	var sets [][]string                 // by change
 	total := map[string]time.Duration{} // by set of servers
 	for i, from := range changes[:len(changes)-1] {
 		var down []string
@@ -34,33 +38,67 @@ func (t *teller) serversDown(s span) (servers []string, longest time.Duration) {
 		if len(down) > 0 && total[key] > longest {
 			servers, longest = down, total[key]
 		}
+		sets = append(sets, down)
+	}
+
+	// They also count as down while others were too.
+	longest = 0
+	for i, down := range sets {
+		if servers != nil && !slices.ContainsFunc(servers, func(server string) bool { return !slices.Contains(down, server) }) {
+			longest += changes[i+1] - changes[i]
+		}
 	}
 	return servers, longest
 }
 
-// describeServers returns the subject and verb of a clause: "3 of 6 storage nodes and replica were".
+// describeOutages returns clauses about the servers that were down in a span. down and downFor are as serversDown returns them.
+func (t *teller) describeOutages(s span, down []string, downFor time.Duration) (clauses []string) {
+	least := s.length() / 10 // a restart in a moment explains nothing
+	if downFor >= least {
+		clauses = append(clauses, fmt.Sprintf("%s down for %s of that time", t.describeServers(down), format.Duration(downFor)))
+	}
+
+	var others []string
+	for _, o := range t.outages {
+		if !t.IsServer(o.Process) || o.overlap(s) < least {
+			continue
+		}
+		if isNamed := downFor >= least && slices.Contains(down, o.Process); !isNamed && !slices.Contains(others, o.Process) {
+			others = append(others, o.Process)
+		}
+
+		// No active step accounts for a server that exited earlier.
+		if o.EndedBy == trace.Exit && o.from < s.from {
+			_, cause := t.faultsIn(span{o.from, o.from})
+			clauses = append(clauses, fmt.Sprintf("%s had exited at %s%s, and was not restarted in time (see restart.delay)", o.Process, formatTime(o.from), cause))
+		}
+	}
+	if others != nil {
+		clauses = append(clauses, t.describeServers(others)+" down for a part of it")
+	}
+	return clauses
+}
+
+// describeServers returns the subject and verb of a clause: "2 of 6 storage nodes (s1 and s2) and replica were".
 func (t *teller) describeServers(servers []string) string {
 	var subjects []string
 	others := slices.Clone(servers)
 	for _, role := range t.Roles {
 		inRole := func(server string) bool { return slices.Contains(role.Servers, server) }
-		first := slices.IndexFunc(others, inRole)
-		if first < 0 || len(role.Servers) == 1 {
+		members := slices.DeleteFunc(slices.Clone(others), func(server string) bool { return !inRole(server) })
+		if len(members) == 0 || len(role.Servers) == 1 {
 			continue
 		}
-
-		name, before := others[first], len(others)
 		others = slices.DeleteFunc(others, inRole)
-		subject := fmt.Sprintf("%d of %d %ss", before-len(others), len(role.Servers), role.Name)
+
+		names := format.List(members)
 		if role.Spares {
-			subject += " (counting spares)"
-		} else if before-len(others) == 1 {
-			subject += " (" + name + ")"
+			names += "; counting spares"
 		}
-		subjects = append(subjects, subject)
+		subjects = append(subjects, fmt.Sprintf("%d of %d %ss (%s)", len(members), len(role.Servers), role.Name, names))
 	}
 	if len(others) > 0 {
-		subjects = append(subjects, shortList(others, "other server"))
+		subjects = append(subjects, format.List(others))
 	}
 	return strings.Join(subjects, " and ") + " " + wasOrWere(len(servers))
 }

@@ -17,6 +17,9 @@ func (s span) contains(at time.Duration) bool { return s.from <= at && at <= s.t
 
 func (s span) overlaps(o span) bool { return s.from <= o.to && o.from <= s.to }
 
+// overlap returns how long two spans have in common.
+func (s span) overlap(o span) time.Duration { return max(0, min(s.to, o.to)-max(s.from, o.from)) }
+
 // hull returns the shortest span that contains some spans.
 func hull(spans []span) span {
 	whole := spans[0]

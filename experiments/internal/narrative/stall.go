@@ -3,6 +3,7 @@ package narrative
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -20,65 +21,51 @@ const (
 	refusedWrites  = 10
 )
 
-// wait is a time during which a client waited for the writer.
+// wait is a time during which a client waited for a server.
 type wait struct {
 	span
-	failed bool // it is that of a write, which did not commit
+	failed bool // it is that of an operation, which did not commit
 }
 
-// commitGap is the time between two successive acknowledged writes. The first gap
+// answerGap is the time between two successive acknowledged writes, or answered reads. The first gap
 // begins with the run, and the last one ends with the workload.
-type commitGap struct {
+type answerGap struct {
 	span
-	resumed bool          // an acknowledgement ends it
-	waited  time.Duration // how long clients waited for the writer in it
+	resumed bool          // an answer ends it
+	waited  time.Duration // how long clients waited for the server in it
+	waiting span          // from the first of those waits to the last
 }
 
-// stall states the longest stall.
+func (g answerGap) mostlyIdle() bool { return g.waited < g.length()*3/4 }
+
+// stall states the longest stall of commits.
 func (t *teller) stall() (Statement, bool) {
 	stalls := t.stalls()
 	if len(stalls) == 0 {
 		return Statement{}, false
 	}
 
-	longest := slices.MaxFunc(stalls, func(a, b commitGap) int { return cmp.Compare(a.length(), b.length()) })
-	var total time.Duration
-	for _, s := range stalls {
-		total += s.length()
-	}
-
-	actions, during := t.faultsIn(longest.span)
-	clauses := []string{t.describeStalls(len(stalls), longest) + during}
-	if longest.waited < longest.length()*3/4 {
-		clauses = append(clauses, fmt.Sprintf("clients waited for the writer for only %s of that time", format.Duration(longest.waited)))
-	}
-	down, downFor := t.serversDown(longest.span)
-	if downFor >= longest.length()/10 { // a restart in a moment explains nothing
-		clauses = append(clauses, fmt.Sprintf("%s down for %s of that time", t.describeServers(down), format.Duration(downFor)))
-	}
-	if last := stalls[len(stalls)-1]; longest.resumed && !last.resumed {
-		clauses = append(clauses, fmt.Sprintf("the last stall began at %s, and commits did not resume", formatTime(last.from)))
-	}
-	if t.Durable && t.lostNothing() {
-		clauses = append(clauses, "no acknowledged commit was lost")
-	}
-
-	return Statement{Kind: Stall, Text: strings.Join(clauses, "; "), From: longest.from, To: longest.to, Faults: actions, Numbers: Numbers{
-		"stalls": int64(len(stalls)), "longest_ns": int64(longest.length()), "total_ns": int64(total), "waited_ns": int64(longest.waited),
-		"servers_down": int64(len(down)), "down_ns": int64(downFor),
-	}}, true
-}
-
-// describeStalls returns "Commits stalled for 1s: no write was acknowledged from 1s to 2s".
-func (t *teller) describeStalls(count int, longest commitGap) string {
 	subject := "Commits"
 	if t.noun == anyOperation {
 		subject = "Clients"
 	}
+	s := Statement{Kind: Stall, Numbers: Numbers{}}
+	clauses := t.describeStalls(&s, stalls, subject, "no "+t.noun+" was acknowledged")
+	if t.Durable && t.lostNothing() {
+		clauses = append(clauses, "no acknowledged commit was lost")
+	}
 
+	s.Text = strings.Join(clauses, "; ")
+	return s, true
+}
+
+// describeStalls returns clauses about the longest stall, and adds its figures to s.
+// The first one reads "Commits stalled for 1s: no write was acknowledged from 1s to 2s".
+func (t *teller) describeStalls(s *Statement, stalls []answerGap, subject, symptom string) (clauses []string) {
+	longest := slices.MaxFunc(stalls, func(a, b answerGap) int { return cmp.Compare(a.length(), b.length()) })
 	length := "for " + format.Duration(longest.length())
-	if count > 1 {
-		length = fmt.Sprintf("%d times, for at most %s", count, format.Duration(longest.length()))
+	if len(stalls) > 1 {
+		length = fmt.Sprintf("%d times, for at most %s", len(stalls), format.Duration(longest.length()))
 	}
 
 	from, to := formatTime(longest.from), formatTime(longest.to)
@@ -90,42 +77,76 @@ func (t *teller) describeStalls(count int, longest commitGap) string {
 		to = "the end of the workload at " + to
 	}
 
-	return fmt.Sprintf("%s stalled %s: no %s was acknowledged from %s to %s", subject, length, t.noun, from, to)
+	actions, during := t.faultsIn(longest.span)
+	clauses = append(clauses, fmt.Sprintf("%s stalled %s: %s from %s to %s%s", subject, length, symptom, from, to, during))
+	if longest.mostlyIdle() {
+		clauses = append(clauses, fmt.Sprintf("clients waited for the server for only %s of that time", format.Duration(longest.waited)))
+	}
+
+	down, downFor := t.serversDown(longest.span)
+	clauses = append(clauses, t.unsaid(t.describeOutages(longest.span, down, downFor))...)
+	clauses = append(clauses, t.unsaid(t.recoveries(longest.span))...)
+	if subject != replicaReads { // the marks are about the writer's work
+		clauses = append(clauses, t.unsaid(t.mechanisms(longest.span))...)
+	}
+	if last := stalls[len(stalls)-1]; longest.resumed && !last.resumed {
+		clauses = append(clauses, fmt.Sprintf("the last stall began at %s, and %s did not resume", formatTime(last.from), strings.ToLower(subject)))
+	}
+
+	s.From, s.To, s.Faults = longest.from, longest.to, actions
+	maps.Copy(s.Numbers, Numbers{
+		"stalls": int64(len(stalls)), "longest_ns": int64(longest.length()), "waited_ns": int64(longest.waited),
+		"servers_down": int64(len(down)), "down_ns": int64(downFor),
+	})
+	for _, stall := range stalls {
+		s.Numbers["total_ns"] += int64(stall.length())
+	}
+	return clauses
 }
 
 // stalls returns the gaps between acknowledgements in which clients waited for the writer, in order.
-func (t *teller) stalls() (all []commitGap) {
+func (t *teller) stalls() []answerGap {
 	if onlyReads := len(t.writes) == 0 && len(t.History.Ops) > 0; onlyReads {
 		return nil
 	}
 
-	least := max(shortestStall, stallLatencies*t.usualLatency())
-	waits, begin := t.waits(), t.startupEnd()
-	for _, gap := range t.commitGaps() {
-		waited, stalled := waitingIn(span{max(gap.from, begin), min(gap.to, t.cutAt)}, waits, least)
-		if stalled {
-			gap.waited = waited
-			all = append(all, gap)
+	waits := t.connectionAttempts(false)
+	for i := range t.History.Ops {
+		op := &t.History.Ops[i]
+		unanswered := op.Outcome == checkers.Unknown || op.Outcome == checkers.Pending
+		if t.IsWrite(op) {
+			waits = append(waits, t.waitFor(op))
+		} else if unanswered && !t.onReplica(op) { // a client that is stuck in a read cannot write either
+			waits = append(waits, wait{span: t.waitFor(op).span})
 		}
 	}
-	return all
+	return t.stallsBetween(t.commits, waits)
 }
 
-// commitGaps divides the run at each acknowledgement of a write.
-func (t *teller) commitGaps() (all []commitGap) {
+// stallsBetween returns the gaps between some answers in which clients waited for long enough. The answers are in order.
+func (t *teller) stallsBetween(answers []*checkers.Op, waits []wait) (all []answerGap) {
+	slices.SortStableFunc(waits, func(a, b wait) int { return cmp.Compare(a.from, b.from) })
+	least, begin := max(shortestStall, stallLatencies*t.usualLatency(answers)), t.startupEnd()
+
 	var from time.Duration
-	for _, op := range t.commits {
-		all = append(all, commitGap{span: span{from, op.End}, resumed: true})
-		from = op.End
+	for i := range len(answers) + 1 {
+		gap := answerGap{span: span{from, max(from, t.cutAt)}}
+		if i < len(answers) {
+			gap.to, gap.resumed = answers[i].End, true
+		}
+		if gap.measure(span{max(gap.from, begin), min(gap.to, t.cutAt)}, waits, least) {
+			all = append(all, gap)
+		}
+		from = gap.to
 	}
-	return append(all, commitGap{span: span{from, max(from, t.cutAt)}})
+	return all
 }
 
 // startupEnd returns the time of the first write or fault. Until then, clients wait only for servers that start as usual.
 func (t *teller) startupEnd() time.Duration {
 	first := forever
-	for _, op := range t.writes {
-		first = min(first, op.Start)
+	if len(t.writes) > 0 {
+		first = t.writes[0].Start
 	}
 	for _, f := range t.faults {
 		first = min(first, f.From)
@@ -133,9 +154,9 @@ func (t *teller) startupEnd() time.Duration {
 	return first
 }
 
-// usualLatency returns the median latency of the commits that met no fault, or 0.
-func (t *teller) usualLatency() time.Duration {
-	calm := slices.Clone(t.commits)
+// usualLatency returns the median latency of those operations that met no fault, or 0.
+func (t *teller) usualLatency(ops []*checkers.Op) time.Duration {
+	calm := slices.Clone(ops)
 	for _, f := range t.faults {
 		calm = slices.DeleteFunc(calm, func(op *checkers.Op) bool { return f.span().overlaps(t.duration(op)) })
 	}
@@ -147,10 +168,10 @@ func (t *teller) usualLatency() time.Duration {
 	return t.duration(calm[len(calm)/2]).length()
 }
 
-// waitingIn returns how long clients waited in a span, including short pauses, and whether that makes it a stall.
-func waitingIn(gap span, waits []wait, least time.Duration) (waited time.Duration, stalled bool) {
+// measure sets how long clients waited in a part of the gap, including short pauses, and reports whether that makes it a stall.
+func (g *answerGap) measure(gap span, waits []wait, least time.Duration) (stalled bool) {
 	if gap.length() < least {
-		return 0, false
+		return false
 	}
 
 	// A period is a series of waits with only short pauses between them.
@@ -178,33 +199,26 @@ func waitingIn(gap span, waits []wait, least time.Duration) (waited time.Duratio
 	}
 
 	for _, p := range periods {
-		waited += p.length()
+		g.waited += p.length()
+		g.waiting = span{periods[0].from, p.to}
 		refused := p.failed >= refusedWrites && p.length() >= least
 		stalled = stalled || p.waited >= least || refused
 	}
-	return waited, stalled
+	return stalled
 }
 
-// waits returns the times during which a client waited for the writer, in order of their start.
-func (t *teller) waits() (all []wait) {
-	add := func(client string, s span, failed bool) {
-		all = append(all, wait{t.whileRunning(client, s), failed})
-	}
+// waitFor returns the wait of an operation's client.
+func (t *teller) waitFor(op *checkers.Op) wait {
+	return wait{t.whileRunning(t.ClientName(op.Worker), t.duration(op)), op.Outcome != checkers.Committed}
+}
 
-	for _, op := range t.writes {
-		add(t.ClientName(op.Worker), t.duration(op), op.Outcome != checkers.Committed)
-	}
-	for i := range t.History.Ops { // a client that is stuck in a read cannot write either
-		op := &t.History.Ops[i]
-		if unanswered := op.Outcome == checkers.Unknown || op.Outcome == checkers.Pending; unanswered && !t.onReplica(op) {
-			add(t.ClientName(op.Worker), t.duration(op), false)
+// connectionAttempts returns the times during which a client could not connect to the writer, or to a replica.
+func (t *teller) connectionAttempts(toReplica bool) (all []wait) {
+	for _, a := range t.Log.unreachable {
+		if a.toReplica == toReplica {
+			all = append(all, wait{span: t.whileRunning(a.client, a.span)})
 		}
 	}
-	for _, attempt := range t.Log.unreachable {
-		add(attempt.process, attempt.span, false)
-	}
-
-	slices.SortStableFunc(all, func(a, b wait) int { return cmp.Compare(a.from, b.from) })
 	return all
 }
 

@@ -10,7 +10,9 @@ type Kind string
 
 // The kinds, in the order in which Tell returns them.
 const (
+	UntestedSteps Kind = "untested-steps"
 	Stall         Kind = "stall"
+	ReadOutage    Kind = "read-outage"
 	Failover      Kind = "failover"
 	TornPages     Kind = "torn-pages"
 	LogGap        Kind = "log-gap"
@@ -29,7 +31,9 @@ type Figure struct {
 
 // Figures has a row for every Kind, in the same order.
 var Figures = []Figure{
+	{UntestedSteps, "steps that missed the workload", []string{"during_setup", "without_clients"}},
 	{Stall, "longest commit stall", []string{"longest_ns"}},
+	{ReadOutage, "longest read stall", []string{"longest_ns"}},
 	{Failover, "failovers", []string{"failovers"}},
 	{TornPages, "torn pages", []string{"torn"}},
 	{LogGap, "WAL gaps and resends", []string{"filled", "not_fetched", "resent"}},

@@ -52,7 +52,7 @@ type MarkMeanings map[string]MarkMeaning
 // MarkMeaning is what one mark means.
 type MarkMeaning struct {
 	Event MarkEvent
-	// Source completes "restored from" or "caught up from": "the double-write buffer", "a peer".
+	// Source completes "restored from", "caught up from" or "waited for": "the double-write buffer", "a peer".
 	Source string
 }
 
@@ -77,4 +77,8 @@ const (
 	LogGapClosed
 	// LogResent says that the server has sent WAL again, because it was not acknowledged.
 	LogResent
+	// Waited says that the server's work has had to wait for Source.
+	Waited
+	// LogFlushed says that the writer has synced WAL on its own disk. If the durable LSN then stands still, it waits for Source.
+	LogFlushed
 )

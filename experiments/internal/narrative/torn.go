@@ -54,7 +54,8 @@ func (t *teller) tornPages() (Statement, bool) {
 	}
 	s.Text = strings.Join(clauses, "; ")
 	s.Text = strings.ToUpper(s.Text[:1]) + s.Text[1:]
-	s.Faults, _ = t.faultsIn(planned...)
+	steps, _ := t.activeIn(planned, 0)
+	s.Faults = actionsOf(steps)
 	return s, true
 }
 

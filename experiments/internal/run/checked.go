@@ -26,7 +26,8 @@ type Checked struct {
 	Unfinished   string // why the clients had not finished before the final crash
 	ClientStall  *Stall // taken before the final crash, if the clients did not finish
 
-	plannedEnd  bool // the plan fixes when its faults end
+	plannedEnd  bool       // the plan fixes when its faults end
+	load        *loadState // nil unless AdaptLoad was called
 	exitVerdict checkers.Verdict
 	failedStart bool          // a server keeps exiting after the final crash
 	auditLimit  time.Duration // for each step of the final audit
@@ -55,11 +56,13 @@ func NewChecked(x *Run, s Subject) *Checked {
 	c.EndFaultsWith(x.Plan)
 
 	ops := x.Settings.Ops
-	x.Options.MaxEvents = cmp.Or(x.Options.MaxEvents, max(20_000_000, uint64(ops)*20_000))
+	x.Options.MaxEvents = cmp.Or(x.Options.MaxEvents, defaultMaxEvents(ops))
 	x.Recorder.History.Ops = make([]checkers.Op, 0, ops+min(ops, int(x.Settings.Keys))+16) // with what the audit reads
 	x.Procedure = c
 	return c
 }
+
+func defaultMaxEvents(ops int) uint64 { return max(20_000_000, uint64(ops)*20_000) }
 
 // EndFaultsWith lets the faults end when those of a plan do, or at the horizon if it fixes no such time.
 func (x *Checked) EndFaultsWith(p faults.Plan) {
@@ -76,6 +79,12 @@ func (x *Checked) Limit(d time.Duration) time.Duration { return d * time.Duratio
 func (x *Checked) Attach() ([]faults.Step, error) {
 	x.Recorder.OnExit = x.checkExit
 	x.scheduleFork()
+	if x.load != nil {
+		x.clientState = x.describeClients
+		for _, c := range x.Clients {
+			c.all.run = x
+		}
+	}
 	return x.Plan.Steps, nil
 }
 
@@ -184,7 +193,7 @@ func (x *Checked) Final() sim.Why {
 
 // Report implements Procedure.
 func (x *Checked) Report(r *Result, why sim.Why) {
-	r.Verdicts = x.Subject.Verdicts()
+	r.Verdicts, r.ExplicitLoad = x.Subject.Verdicts(), x.explicitLoad()
 	if x.Interrupted {
 		return
 	}

@@ -1,6 +1,11 @@
 package run
 
-import "slices"
+import (
+	"slices"
+	"strings"
+
+	"tornpage/checkers"
+)
 
 // CheckClass says what the failure of a check means for the users of a database.
 type CheckClass uint8
@@ -13,13 +18,15 @@ const (
 )
 
 // CheckTraits are what verdicts and reports need to know about a check.
-type CheckTraits uint8
+type CheckTraits uint16
 
 // The traits.
 const (
 	ShowsLoss     CheckTraits = 1 << iota // if it does not hold, no guarantee of durability does
 	Keyed                                 // it judges keys and values, of which porcupine can draw a picture
 	Stalls                                // it fails when something does not work again, whatever the cause
+	ExcusesLosses                         // it accepts the loss of commits that the design does not promise to keep
+	remarks                               // its message when it holds is a remark, unless it begins with "except"
 	provesDurable                         // it looks for every acknowledged commit
 	needsAudit                            // it can hold only if the final audit has finished
 	hasSQL                                // its details are a schema and the statements that led to the failure
@@ -43,6 +50,33 @@ func LookUpCheck(name string) CheckInfo {
 		return allChecks[i]
 	}
 	return CheckInfo{}
+}
+
+// Exception returns what a check excused in order to hold, or "". Whatever shows the check as passed must show this too.
+func Exception(v checkers.Verdict) string {
+	isRemark := LookUpCheck(v.Check).Is(remarks) && !strings.HasPrefix(v.What, "except")
+	if !v.Green() || v.Vacuous() || isRemark {
+		return ""
+	}
+	return v.What
+}
+
+// Exceptions returns a line for each exception, with the checks that made it.
+func Exceptions(verdicts []checkers.Verdict) (lines []string) {
+	var texts []string
+	checks := map[string][]string{} // by text
+	for _, v := range verdicts {
+		text := Exception(v)
+		if text != "" && checks[text] == nil {
+			texts = append(texts, text)
+		}
+		checks[text] = append(checks[text], v.Check)
+	}
+
+	for _, text := range texts {
+		lines = append(lines, strings.Join(checks[text], ", ")+": "+text)
+	}
+	return lines
 }
 
 // rankOf orders failed checks. Those that are not ranked come last, and keep their order.
@@ -72,19 +106,19 @@ var rankedChecks = []CheckInfo{
 	{"panic", Availability, 0, "no process panics or fails an assertion", "A process panicked."},
 	{"assertion", Data, 0, "", ""},
 	{"pages", DesignRule, ShowsLoss | needsAudit, "storage returns every page as it was written", "Storage returned a page that differs from what was written."},
-	{"durable", Data, ShowsLoss | provesDurable | needsAudit | Keyed, "acknowledged commits survive crashes", "An acknowledged write was lost."},
+	{"durable", Data, ShowsLoss | provesDurable | needsAudit | Keyed | ExcusesLosses, "acknowledged commits survive crashes", "An acknowledged write was lost."},
 	{"watermarks", DesignRule, 0, "LSNs keep their required order, and the durable LSN never decreases", "An LSN ordering rule was violated."},
 	{"integrity", DesignRule, 0, "tables and their indexes are consistent", "A table or index is corrupt."},
 	{"dirty", Data, Keyed, "reads return only committed values", "A client read an aborted or unwritten value."},
-	{"ledger", Data, ShowsLoss | provesDurable | needsAudit, "account balances match the journal", "Account balances do not match the journal."},
-	{"contents", Data, ShowsLoss | needsAudit, "tables contain the effects of exactly the committed transactions", "Table contents differ from the committed transactions."},
-	{"consistency", Data, ShowsLoss, "the workload's consistency conditions hold", "A consistency condition of the workload is violated."},
-	{"results", Data, ShowsLoss | hasSQL, "every SQL statement returns what PostgreSQL could have returned", "A SQL statement or commit contradicts the reference model."},
+	{"ledger", Data, ShowsLoss | provesDurable | needsAudit | ExcusesLosses, "account balances match the journal", "Account balances do not match the journal."},
+	{"contents", Data, ShowsLoss | needsAudit | ExcusesLosses, "tables contain the effects of exactly the committed transactions", "Table contents differ from the committed transactions."},
+	{"consistency", Data, ShowsLoss | ExcusesLosses, "the workload's consistency conditions hold", "A consistency condition of the workload is violated."},
+	{"results", Data, ShowsLoss | hasSQL | ExcusesLosses | remarks, "every SQL statement returns what PostgreSQL could have returned", "A SQL statement or commit contradicts the reference model."},
 	{"constraints", Data, hasSQL, "rows satisfy their constraints, and indexes find the rows of their tables", "An audit found a violated constraint or an incomplete index."},
-	{"views", Data, Keyed, "every read view is a consistent snapshot", "A read returned a state that the database never had."},
-	{"read-your-writes", Data, Keyed, "a replica shows each session its own commits", "A client did not see its own write on a replica."},
-	{"isolation", Data, 0, "transactions respect their isolation level", "Transactions show an anomaly that their isolation level forbids."},
-	{"linear", Data, Keyed, "reads and writes are linearizable", "The history is not linearizable: no order of the operations explains the results."},
+	{"views", Data, Keyed | ExcusesLosses, "every read view is a consistent snapshot", "A read returned a state that the database never had."},
+	{"read-your-writes", Data, Keyed | ExcusesLosses, "a replica shows each session its own commits", "A client did not see its own write on a replica."},
+	{"isolation", Data, ExcusesLosses, "transactions respect their isolation level", "Transactions show an anomaly that their isolation level forbids."},
+	{"linear", Data, Keyed | ExcusesLosses, "reads and writes are linearizable", "The history is not linearizable: no order of the operations explains the results."},
 	{"prefix", Data, needsAudit, "a restart loses only the most recent writes", "Recovery lost more than the most recent writes, or returned a value that was lost or never written."},
 	{"log", Data, 0, "", ""},
 	{"queue", Data, 0, "", ""},
@@ -92,7 +126,7 @@ var rankedChecks = []CheckInfo{
 	{"model", Data, 0, "", ""},
 	{"custom", Data, 0, "", ""},
 	{"service", Availability, 0, "storage responds promptly during tolerated faults", "Storage did not respond in time, although enough nodes were healthy."},
-	{"progress", Availability, Stalls, "clients can commit again after faults stop", "The database did not recover after the faults stopped."},
+	{"progress", Availability, Stalls | remarks, "clients can commit again after faults stop", "The database did not recover after the faults stopped."},
 	{"uptime", Availability, Stalls, "", ""},
 }
 

@@ -15,7 +15,7 @@ import (
 type Client struct {
 	Worker int    // from 1
 	Name   string // of its process
-	Ops    int    // its share of the plan's operations
+	Ops    int    // its share of the plan's operations; it can grow in a plan without ops
 	marked int    // operations reported to the simulator
 
 	Done       int // operations so far
@@ -27,7 +27,11 @@ type Client struct {
 	expectedAborts []time.Duration // the times of NoteExpectedAbort
 
 	triedAt  time.Duration // since when the client has tried to begin its current operation
-	retrying bool          // it has found the writer unreachable since
+	retrying bool          // it has found its server unreachable since
+
+	onReplica     bool             // its current operation goes there
+	awaitsReplica bool             // it has found the replica unreachable, and done nothing since
+	unreachableAt [2]time.Duration // by side: when it last failed to connect
 
 	firstOp  int  // the length of the history when the current operation began
 	calm     bool // the current operation began after the faults
@@ -47,7 +51,9 @@ type Clients struct {
 	Quiet  func() bool          // reports whether the faults have ended
 	Forked func() *setting.Fork // returns nil until the run has passed its fork.event
 
-	writes writeProgress
+	writes    writeProgress
+	run       *Checked    // nil unless it has a Load
+	endpoints [2]endpoint // by side
 }
 
 // New returns a client that calls onFinish when it has done its share.
@@ -61,7 +67,7 @@ func (all *Clients) New(worker int, name string, onFinish func()) *Client {
 // operation's number, so shrinking can drop an operation and leave the others.
 func (c *Client) Next(m host.Machine, r *host.Rand) bool {
 	s := &c.all.Settings
-	for !c.over() {
+	for c.extendShare(); !c.over(); c.extendShare() {
 		for c.marked < c.Done { // skipped ones too, so that shrinking does not move faults
 			c.marked++
 			sim.CountOperation(m)
@@ -79,7 +85,7 @@ func (c *Client) Next(m host.Machine, r *host.Rand) bool {
 			if !c.retrying {
 				c.triedAt = c.all.Recorder.Now()
 			}
-			c.calm = c.all.Quiet()
+			c.calm, c.onReplica = c.all.Quiet(), false
 			c.firstOp = len(c.all.Recorder.History.Ops)
 			return true
 		default:
@@ -88,6 +94,12 @@ func (c *Client) Next(m host.Machine, r *host.Rand) bool {
 	}
 	c.Finish()
 	return false
+}
+
+func (c *Client) extendShare() {
+	if c.all.run != nil {
+		c.all.run.extendShare(c)
+	}
 }
 
 // drawPause returns a think time. A fork changes it, but not the operation that r yields next.
@@ -106,21 +118,13 @@ func (c *Client) over() bool {
 // Count records the end of an operation.
 func (c *Client) Count(committed bool) {
 	c.Done++
-	c.retrying = false
+	c.retrying, c.awaitsReplica = false, false
 	if committed && c.all.Quiet() {
 		c.AfterQuiet++
 	}
 	c.failed = c.calm && !committed
 	c.countWrites()
-}
-
-// NoteWriterUnreachable records that the current operation cannot begin, because the client has failed to connect
-// to the writer. The history has no such attempts, so without them a run's statements take the client for idle.
-func (c *Client) NoteWriterUnreachable() {
-	if c.all != nil && c.all.Recorder.Narrative != nil {
-		c.all.Recorder.Narrative.WriterUnreachable(c.Name, c.triedAt)
-		c.triedAt, c.retrying = c.all.Recorder.Now(), true
-	}
+	c.noteAnswer()
 }
 
 // NoteExpectedAbort records that the current operation aborts as it can on a healthy server: on purpose, in a conflict,

@@ -9,13 +9,15 @@
 //  3. The servers crash once more and recover, and the audit reads everything.
 //  4. The Subject checks the history. The run adds the checks "exits" and "progress".
 //
-// Scenario.Trace also looks at every event, so that its result can explain a failure.
+// Scenario.Trace also keeps a narrative.Record, so that its result can explain a failure.
+// A Load makes the clients work for as long as the plan lasts.
 //
 // # Plans without a quiet step
 //
 // The time limits of the checks begin when the faults end. Without a quiet step, that is when the
 // last fault ends. If a fault has an "after" trigger or no end, that time is not known in advance.
-// The run then uses the setting "horizon", which is 1 s by default.
+// The run then uses the setting "horizon", which is 1 s by default. In a plan without
+// the setting "ops", an "at" step beyond the horizon moves it to that long after the step.
 //
 //   - A pause, a network fault or a disk fault that is active at the horizon postpones it until
 //     the plan's scheduled steps are over. A crash does not, so a later "at" step may never fire.
@@ -27,5 +29,5 @@
 // A process that exits by itself stays down until the faults end, unless restart.delay is set.
 //
 // Reading route: scenario.go, run.go, checked.go with progress.go, exits.go and horizon.go;
-// result.go, traced.go, evidence.go, explain.go. client.go and recorder.go serve workloads.
+// result.go, traced.go, record.go, checks.go, evidence.go, explain.go. client.go, load.go, reroute.go and recorder.go serve workloads.
 package run

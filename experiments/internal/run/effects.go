@@ -26,7 +26,8 @@ type effectCounter struct {
 	world   *sim.World
 	steps   []faults.Step
 	effects []StepEffect
-	open    map[int]uint64 // by step that is still counting: its counters at the start
+	clients []narrative.Clients // by step: what they were doing when it began
+	open    map[int]uint64      // by step that is still counting: its counters at the start
 }
 
 // Inject schedules the steps of p and counts their effects.
@@ -35,9 +36,12 @@ func (x *Run) Inject(p faults.Plan) error {
 	if err != nil {
 		return err
 	}
-	c := &effectCounter{world: x.World, steps: p.Steps, effects: make([]StepEffect, len(p.Steps)), open: map[int]uint64{}}
+	c := &effectCounter{world: x.World, steps: p.Steps, effects: make([]StepEffect, len(p.Steps)), clients: make([]narrative.Clients, len(p.Steps)), open: map[int]uint64{}}
 	inj.OnStart = func(step int) {
 		c.start(step)
+		if x.clientState != nil {
+			c.clients[step] = x.clientState()
+		}
 		x.record.StepBegins(step, p.Steps[step].Action)
 		if w := x.Options.Witness; w != nil && w.Step != nil {
 			w.Step(step)
@@ -100,7 +104,8 @@ func (c *effectCounter) triggered() (all []narrative.Step) {
 	for i, e := range c.effects {
 		if e.Event != 0 {
 			all = append(all, narrative.Step{
-				Number: i + 1, Action: c.steps[i].Action, Hits: e.Hits, From: e.At, To: e.EndAt, Event: int64(e.Event), EndEvent: int64(e.EndEvent),
+				Number: i + 1, Action: c.steps[i].Action, IsTimed: c.steps[i].Trigger.Kind == faults.AtTime,
+				Hits: e.Hits, Clients: c.clients[i], From: e.At, To: e.EndAt, Event: int64(e.Event), EndEvent: int64(e.EndEvent),
 			})
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tornpage/experiments/internal/narrative"
+	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/trace"
 )
@@ -46,6 +47,15 @@ func (m *Traced) Record() *narrative.Record {
 		return &narrative.Record{History: m.History, Evidence: m.Evidence}
 	}
 	return m.record
+}
+
+// HasUntestedStep reports whether a step of the plan met no client, or its time came only after the end of the run.
+func (m *Traced) HasUntestedStep() bool {
+	isLate := func(i int) bool {
+		step := m.Plan.Steps[i]
+		return step.Trigger.Kind == faults.AtTime && faults.Disturbs(step.Action)
+	}
+	return m.Record().HasUntestedStep() || slices.ContainsFunc(m.Unfired, isLate)
 }
 
 // TimeOf returns the time of an event, in a run with Options.TimeEveryEvent.

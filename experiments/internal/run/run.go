@@ -51,6 +51,8 @@ type Run struct {
 	narrates bool // it also sets Recorder.Narrative
 	record   *narrative.Record
 
+	clientState func() narrative.Clients // optional; it is asked when a step begins
+
 	fork     setting.Fork
 	forkedAt uint64 // the last event before the fork; 0: none has happened
 

@@ -34,6 +34,8 @@ type Plans struct {
 	// With AlwaysAimed, they also stand beside those of a strategy that aims its own.
 	Aimed       func(seed uint64) []faults.Step
 	AlwaysAimed bool
+	// FixLoad, if set, adds to a drawn plan the settings that keep its clients from adapting to its faults.
+	FixLoad func(faults.Plan) faults.Plan
 	// Tuner, if set, draws further settings for correlated plans.
 	Tuner Tuner
 
@@ -92,6 +94,9 @@ func (s Plans) Plan(seed uint64) faults.Plan {
 	}
 	if s.Aimed != nil {
 		p.Steps = slices.Insert(p.Steps, 0, s.Aimed(seed)...)
+	}
+	if s.FixLoad != nil {
+		return s.FixLoad(p)
 	}
 	return p
 }

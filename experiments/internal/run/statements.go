@@ -31,16 +31,21 @@ func (x *Run) narration() narration {
 
 // Statements says what happened in the run, in at most eight sentences. Each call derives them anew.
 // A long or measured run has no history, so only its lost commits are stated.
-func (m *Traced) Statements() narrative.Statements {
+func (m *Traced) Statements() narrative.Statements { return narrative.Tell(m.narrated()) }
+
+// AllStatements is Statements with those that it has no room for.
+func (m *Traced) AllStatements() narrative.Statements { return narrative.TellAll(m.narrated()) }
+
+func (m *Traced) narrated() narrative.Run {
 	n := &m.narration
 	passed := n.audited && m.Green()
 	foundCommits := func(v checkers.Verdict) bool { return LookUpCheck(v.Check).Is(provesDurable) && !v.Vacuous() }
 
-	return narrative.Tell(narrative.Run{
+	return narrative.Run{
 		Record: m.Record(), Rollbacks: n.rollbacks, Log: n.log,
 		Passed: passed, Durable: passed && slices.ContainsFunc(m.Verdicts, foundCommits),
 		ClientName: n.clientName, IsServer: n.isServer,
-	})
+	}
 }
 
 func (n *narration) clientName(worker int) string {

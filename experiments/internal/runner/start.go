@@ -83,7 +83,7 @@ func (s Scenario) core(opt Options) run.Scenario {
 		return sc
 	}
 	sc.Patience, sc.Tuner, sc.HasPages, sc.ExplainTear = s.spec().Patience(), tuner{s}, true, explainTear
-	sc.Guarantees = s.guaranteeNames
+	sc.Guarantees, sc.FixLoad = s.guaranteeNames, s.fixLoad
 	if s.relational {
 		sc.RunLength = 100_000
 	}
@@ -152,7 +152,9 @@ func (s Scenario) buildChecked(x *dbrun.Run) error {
 	if s.custom != nil {
 		return s.custom.install(x)
 	}
-	x.Check()
+	if err := x.Check(); err != nil {
+		return scenario.InputError{Err: err}
+	}
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim/draw"
@@ -31,9 +32,21 @@ func (sc tuner) DrawLayout(seed uint64, c run.Overrides) ([]faults.KV, faults.Sp
 }
 
 func (sc tuner) Vary(p faults.Plan, c run.Overrides) faults.Plan {
-	p = sc.Fit(drawOccasional(c, sc.Scenario, p), c)
+	p = sc.fixLoad(sc.Fit(drawOccasional(c, sc.Scenario, p), c))
 	if _, stalls := faults.Lookup(p.Config, "sched.stall"); stalls && !sc.ownEngine() {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "pool.preempt", Value: "on"}) // so that a stall can fall between any two pages
+	}
+	return p
+}
+
+// fixLoad makes a drawn plan run a fixed number of operations, each of which waits for its server. The generators
+// place faults among those operations, and clients that used the other server would spend them all on the first outage.
+func (s Scenario) fixLoad(p faults.Plan) faults.Plan {
+	if _, isSet := faults.Lookup(p.Params, "ops"); !isSet {
+		p.Params = faults.WithValues(p.Params, faults.KV{Key: "ops", Value: strconv.Itoa(setting.DefaultOps)})
+	}
+	if setting.Index(s.design.Settings, "reroute") >= 0 {
+		p.Params = faults.WithValues(p.Params, faults.KV{Key: "reroute", Value: "off"})
 	}
 	return p
 }

@@ -243,11 +243,10 @@ func (h Hunt) one(ctx context.Context, seed uint64, c *checkers.Checker, reuse *
 	if h.Demands != nil {
 		demands = h.Demands(p)
 	}
-	needsLog := h.KeepStatements || len(demands) > 0 // the log shows whether a run has tested a demand
 
 	checked := c.PorcupineOps()
 	m, err := h.Scenario.Trace(p, run.Options{
-		Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents, Context: ctx, RecordProtocol: surveys, SkipStatements: !needsLog,
+		Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents, Context: ctx, RecordProtocol: surveys, SkipStatements: !h.KeepStatements,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%s seed %d: %w", h.Scenario.Name, seed, err)
@@ -261,7 +260,7 @@ func (h Hunt) one(ctx context.Context, seed uint64, c *checkers.Checker, reuse *
 	r := RowOf(m)
 	r.Demands = judgeDemands(m, demands)
 	if h.KeepStatements {
-		r.Statements = m.Statements()
+		r.Statements = m.AllStatements()
 	}
 	r.windows = drawn.coverage(m.Result)
 	r.PorcupineOps = c.PorcupineOps() - checked

@@ -15,6 +15,7 @@ type Basics struct {
 	Clients int           // each is a process on a machine of its own
 	Ops     int           // of all clients together
 	Only    Selection     // those of them that are run
+	Reroute bool          // some clients avoid an unreachable writer or replica
 	After   int           // operations that each client commits once the faults have ended
 	Keys    int64         // of the store, or rows of the main table
 	Group   int64         // consecutive keys that are read and written together
@@ -47,6 +48,9 @@ var Common = sync.OnceValue(func() []Setting {
 	return slices.Concat(Declare(ReadBasics), Declare(ReadWindow), Declare(ReadHardware), Declare(ReadSeedOffset), Declare(ReadFork))
 })
 
+// DefaultOps is the default of the setting ops.
+const DefaultOps = 300
+
 // Limits of a plan.
 const (
 	MaxClients = 4096
@@ -61,12 +65,14 @@ func readClientCount(v *Values) int {
 func ReadClients(v *Values) (s Basics) {
 	const counted = Checked | Real
 	s.Clients = readClientCount(v)
-	s.Ops = int(v.Param("ops", "operations of all clients together").In(counted).Int(300, 1, 1_000_000))
+	s.Ops = int(v.Param("ops", "operations of all clients together; if unset, they go on until the plan's faults have ended").In(counted).Int(DefaultOps, 1, 1_000_000))
 	s.Only = readField(v.Param("only", "the operations to run; shrinking sets it").In(counted),
 		func(v *faults.Values, key string) Selection {
 			return faults.Parsed(v, key, Selection{}, ParseSelection)
 		},
 		func() (string, string) { return "all", "all, none, CLIENT:FROM-TO,..." })
+	s.Reroute = Optional(v.Param("reroute", "while the writer or the replica is unreachable, half of the clients use the other one; off if the plan sets only")).
+		In(Checked).Bool(!v.GivenParam("only"))
 	s.After = int(v.Param("after", "operations each client must commit after the faults end").In(counted).Int(3, 0, 1000))
 	s.Keys = Optional(v.Param("keys", "rows in the main table")).Int(48, 1, 400_000_000)
 	s.Group = Optional(v.Param("group", "consecutive keys read and written together")).Int(3, 1, 64)

@@ -86,6 +86,12 @@ func (v *Values) Given(key string) bool {
 	return given
 }
 
+// GivenParam reports whether the plan's scenario line sets a key.
+func (v *Values) GivenParam(key string) bool {
+	_, given := faults.Lookup(v.plan.Params, key)
+	return given
+}
+
 // Err returns the first invalid value, or a key that was neither read nor is in known.
 func (v *Values) Err(known []Setting) error {
 	for _, s := range known {

@@ -112,6 +112,7 @@ class Player {
       const mark = html("span", { class: "mark" }, { holds: "✓", broken: "✗" }[result] ?? "?");
       const item = html("li", { class: result === "holds" ? "good" : "bad" }, mark, html("b", {}, check), rule && `: ${rule}`);
       if (result !== "holds") item.append(html("span", { class: "reached" }, [`${result}: ${what}`, ...details.slice(0, 3)].join("\n")));
+      else if (what) item.append(` (${what})`);
       return item;
     }));
   }

@@ -126,7 +126,7 @@ func (c *client) boot(m host.Machine) {
 	}
 	ready := false
 	for c.Next(m, &r) {
-		if c.view != nil && ready && r.Chance(1, 5) {
+		if c.view != nil && ready && c.UsesReplica(r.Chance(1, 5)) {
 			if conn := c.view.Connect(m, &r); conn != nil {
 				c.Count(c.view.readReplica(&r, conn))
 			}

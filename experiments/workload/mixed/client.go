@@ -29,7 +29,7 @@ func (c *client) boot(m host.Machine) {
 	}
 	ready := false
 	for c.Next(m, &r) {
-		if c.view != nil && ready && r.Chance(1, 4) {
+		if c.view != nil && ready && c.UsesReplica(r.Chance(1, 4)) {
 			if conn := c.view.Connect(m, &r); conn != nil {
 				c.Count(c.view.readReplica(&r, conn))
 			}

@@ -48,7 +48,7 @@ func (c *client) boot(m host.Machine) {
 	var conns [2]*db.Client
 	for c.Next(m, &r) {
 		side, name := 0, c.writer
-		if c.replica != "" && r.Chance(1, 4) {
+		if c.replica != "" && c.UsesReplica(r.Chance(1, 4)) {
 			side, name = 1, c.replica
 		}
 		if conns[side] == nil || conns[side].Broken() != nil {
@@ -56,6 +56,8 @@ func (c *client) boot(m host.Machine) {
 			if err != nil {
 				if side == 0 {
 					c.NoteWriterUnreachable()
+				} else {
+					c.NoteReplicaUnreachable()
 				}
 				m.Sleep(5*time.Millisecond + time.Duration(r.N(uint64(5*time.Millisecond))))
 				continue

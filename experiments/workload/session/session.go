@@ -73,7 +73,9 @@ func (s *Session) Connect(m host.Machine, r *host.Rand) *db.Conn {
 	}
 	conn, err := s.dial(m)
 	if err != nil {
-		if !s.OnReplica {
+		if s.OnReplica {
+			s.NoteReplicaUnreachable()
+		} else {
 			s.NoteWriterUnreachable()
 		}
 		m.Sleep(5*time.Millisecond + time.Duration(r.N(uint64(5*time.Millisecond))))

@@ -53,7 +53,7 @@ func printDemandTotals(a *app.App, t *experiments.Totals) {
 		fmt.Fprintf(a.Out, "demanded %v: %s of %s\n", g, strings.Join(parts, ", "), app.Plural(total.Seeds(), "seed"))
 
 		if total.NotTested == total.Seeds() {
-			a.Warn("no seed tested demand=%v; it needs %s", g, demand{guarantee: g}.subject())
+			a.Warn("no seed tested demand=%v; it needs %s", g, demand{guarantee: g}.needs())
 		}
 	}
 }
@@ -62,13 +62,18 @@ func (d demand) String() string {
 	switch v := d.verdict; {
 	case v.Vacuous():
 		return fmt.Sprintf("%v: not tested", d.guarantee)
+	case v.Green() && v.Evidence.Judged != nil && v.What != "":
+		return fmt.Sprintf("%v: held, %v judged, %s", d.guarantee, v.Evidence.Judged, v.What)
 	case v.Green() && v.Evidence.Judged != nil:
 		return fmt.Sprintf("%v: held, %v judged", d.guarantee, v.Evidence.Judged)
 	}
 	return fmt.Sprintf("%v: %v, see the check %s", d.guarantee, d.verdict.Result, d.verdict.Check)
 }
 
-// subject names what a run must have to test the guarantee.
+// needs says what a run must have to test the guarantee.
+func (d demand) needs() string { return d.subject() + ", and clients at work during every step" }
+
+// subject names what the guarantee is about.
 func (d demand) subject() string {
 	switch d.guarantee {
 	case scenario.DurableAfterCrash:

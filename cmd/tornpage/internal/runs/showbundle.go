@@ -135,7 +135,11 @@ func shown(g *given, all bool) explanation {
 	}
 	lines = append(lines, plan...)
 	if !all {
-		return append(lines, "checks  "+others(rest))
+		lines = append(lines, "checks  "+others(rest))
+		for _, line := range experiments.Exceptions(b.Verdicts) {
+			lines = append(lines, "excused "+line)
+		}
+		return lines
 	}
 	if b.First != nil {
 		lines = append(lines, indented("plan before shrinking", faults.Print(*b.First))...)

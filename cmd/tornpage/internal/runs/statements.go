@@ -34,8 +34,13 @@ func crashSummary(m *experiments.Measured) (rows [][2]string) {
 		}
 	}
 
+	finalExits := m.Refusals[earlyExits:]
+	if m.Green() { // a replica, for example, restarts itself when its writer does
+		finalExits = nil
+	}
+
 	add("crashes", m.Kills-final.Kills, m.PowerOffs-final.PowerOffs, m.Torn-final.Torn, m.Refusals[:earlyExits])
-	add("final crash", final.Kills, final.PowerOffs, final.Torn, m.Refusals[earlyExits:])
+	add("final crash", final.Kills, final.PowerOffs, final.Torn, finalExits)
 	return rows
 }
 

@@ -100,6 +100,9 @@ func summaryRows(m *experiments.Measured, wall time.Duration, w *watchFlags) [][
 	addChecks("failed", checkers.Broken)
 	addChecks("undecided", checkers.Undecided)
 	addChecks("passed", checkers.Holds)
+	for _, line := range experiments.Exceptions(m.Checks()) {
+		rows = append(rows, [2]string{"excused", app.FoldLines(line, exitWidth)})
+	}
 	for _, d := range demandsOf(m) {
 		rows = append(rows, [2]string{"demanded", d.String()})
 	}
@@ -153,7 +156,9 @@ func warnings(m *experiments.Measured) (lines []string) {
 		return nil
 	}
 	for _, i := range m.Unfired {
-		lines = append(lines, fmt.Sprintf("step %d never triggered: %s", i+1, stepLine(m.Plan.Steps[i])))
+		if step := m.Plan.Steps[i]; step.Action != (faults.Quiet{}) { // a run that ends before that step has missed nothing
+			lines = append(lines, fmt.Sprintf("step %d never triggered: %s", i+1, stepLine(step)))
+		}
 	}
 	var never []string
 	for _, k := range kindsOf(m) {
@@ -166,7 +171,7 @@ func warnings(m *experiments.Measured) (lines []string) {
 	}
 	for _, d := range demandsOf(m) {
 		if d.verdict.Vacuous() {
-			lines = append(lines, fmt.Sprintf("the run did not test demand=%v; it needs %s", d.guarantee, d.subject()))
+			lines = append(lines, fmt.Sprintf("the run did not test demand=%v; it needs %s", d.guarantee, d.needs()))
 		}
 	}
 	for _, v := range m.Verdicts {

@@ -38,6 +38,7 @@ const (
 // shrink runs the passes. Tries are counted in events, so the passes that shorten a run most
 // come first: they make all later tries cheaper. doc.go describes each pass.
 func (s *search) shrink() {
+	s.fixLoad()
 	s.spend(half, s.delays)
 
 	// Faults that start after the failure is certain can all go at once. A bisection

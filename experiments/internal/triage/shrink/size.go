@@ -25,7 +25,7 @@ func (z Size) weight() int { return 4*z.Faults + 2*z.Operations + z.Clients + z.
 
 func (s *search) size() Size {
 	z := Size{Events: s.best.Events}
-	l := loadOf(s.plan)
+	l := loadOf(s.explicit())
 	busy := map[int]bool{}
 	for _, o := range l.ops {
 		busy[o.client] = true

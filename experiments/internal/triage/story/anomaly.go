@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/run"
 )
 
 // anomalyKind is what went wrong when a read missed a write.
@@ -36,7 +37,7 @@ type anomaly struct {
 // only a hint: a check knows that some operations contradict each other, not which one is wrong.
 func (w *watch) classify(v checkers.Verdict) *anomaly {
 	isAheadOfDurable := v.Check == "views" && v.Evidence.LSN != nil
-	if v.Result != checkers.Broken || !slices.Contains(keyed, v.Check) || v.Check == "dirty" || isAheadOfDurable || w.hasOwnWords(v) {
+	if v.Result != checkers.Broken || !run.LookUpCheck(v.Check).Is(run.Keyed) || v.Check == "dirty" || isAheadOfDurable || w.hasOwnWords(v) {
 		return nil
 	}
 

@@ -31,6 +31,7 @@ type CheckResult struct {
 	Judged  *checkers.Judged `json:"judged,omitempty"`  // nil: the check does not count
 	Rule    string           `json:"rule,omitempty"`
 	Said    string           `json:"said,omitempty"`
+	Excused bool             `json:"excused,omitempty"` // it holds only with the exception in Said
 }
 
 // StepSpan is a step of the plan, and when it acted.
@@ -67,14 +68,19 @@ func Summarize(sc run.Scenario, p faults.Plan, replay string) (*Story, error) {
 func (s *Story) Passed() bool { return s.Verdict.Result == checkers.Holds.String() }
 
 func (o *Overview) passedHeadline() string {
-	vacuous := 0
+	vacuous, excused := 0, 0
 	for _, c := range o.Checks {
 		if c.Vacuous {
 			vacuous++
+		} else if c.Excused {
+			excused++
 		}
 	}
 
 	text := format.Plural(len(o.Checks)-vacuous, "check") + " passed, and none failed."
+	if excused > 0 {
+		text += fmt.Sprintf(" %d of them made an exception.", excused)
+	}
 	if vacuous > 0 {
 		text += fmt.Sprintf(" %d more had nothing to judge.", vacuous)
 	}
@@ -90,6 +96,7 @@ func (w *watch) overview() *Overview {
 
 	for _, v := range m.Checks() {
 		c := CheckResult{Name: v.Check, Result: v.Result.String(), Vacuous: v.Vacuous(), Judged: v.Evidence.Judged, Rule: w.words(v).Rule, Said: v.What}
+		c.Excused = run.Exception(v) != ""
 		if c.Vacuous { // its message says only that
 			c.Said = strings.Join(v.Details, "; ")
 		}

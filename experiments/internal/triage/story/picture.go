@@ -5,17 +5,15 @@ import (
 	"strings"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/run"
 )
 
 // maxPicture is the size of porcupine's page beyond which it is left out, bytes.
 const maxPicture = 300_000
 
-// keyed are the checks of keys and values, which porcupine has a picture of.
-var keyed = []string{"durable", "linear", "dirty", "views", "read-your-writes", "atomic"}
-
 // picture is porcupine's page of the keys that the verdict is about.
 func (w *watch) picture(s *Story) {
-	if !slices.Contains(keyed, w.verdict.Check) || len(w.guilty) == 0 || len(w.guilty[0].Keys) == 0 {
+	if !run.LookUpCheck(w.verdict.Check).Is(run.Keyed) || len(w.guilty) == 0 || len(w.guilty[0].Keys) == 0 {
 		return
 	}
 	key := w.guilty[0].Keys[0]

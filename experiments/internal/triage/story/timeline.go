@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"tornpage/experiments/internal/narrative"
 	"tornpage/internal/format"
 )
 
@@ -119,8 +118,10 @@ func (t *timeline) drawAxis() {
 		t.text("tick", (finalLeft+plotRight)/2, top-16, "final crash and audit")
 		t.text("tick", (finalLeft+plotRight)/2, top-4, briefTime(t.end-t.FinalAt)+", own scale")
 	}
-	if stall, ok := t.Statements.Find(narrative.Stall); ok {
-		t.box("stall", stall.From, stall.To, top, t.y-top, stall.Text)
+	for _, s := range t.Statements {
+		if s.Numbers["stalls"] > 0 { // of commits or of reads
+			t.box("stall", s.From, s.To, top, t.y-top, s.Text)
+		}
 	}
 
 	step := roundStep(t.workloadEnd(), 13)

@@ -30,6 +30,12 @@ func (c *client) run(m host.Machine) {
 	c.replica.Reset()
 	var r host.Rand
 	for c.writer.Next(m, &r) {
+		if c.loaded && c.env.Endpoints.Replica != "" && c.writer.UsesReplica(false) {
+			c.auditReplica(m, &r)
+			c.writer.Count(false)
+			continue
+		}
+
 		conn := c.writer.Connect(m, &r)
 		if conn != nil && c.awaitLoad(m, conn) && c.auditRecovery(m, r, conn) {
 			c.writer.Count(c.operate(m, &r, conn))
@@ -84,21 +90,26 @@ func (c *client) auditRecovery(m host.Machine, r host.Rand, conn *db.Conn) bool 
 // the same number of audits however long it is, because each reads everything.
 func (c *client) operate(m host.Machine, r *host.Rand, conn *db.Conn) bool {
 	table := c.tables[r.N(uint64(len(c.tables)))].Name
-	switch n := r.N(uint64(max(c.env.Settings.Ops, 100))); {
+	extended := (c.writer.Ops - 1) * c.env.Settings.Clients // it exceeds Ops once the client's share has grown
+	switch n := r.N(uint64(max(c.env.Settings.Ops, extended, 100))); {
 	case n < 2:
 		return c.audit(r, &c.writer, conn) == nil
 	case n < 4:
 		_ = conn.Vacuum(table) // faults may interrupt it
 	case n < 6:
 		_ = c.integrity.CheckTable(conn, table) // the final audit repeats it
-	case n < 12 && c.env.Endpoints.Replica != "":
-		if conn := c.replica.Connect(m, r); conn != nil {
-			c.integrity.CheckReplicaError(c.audit(r, &c.replica, conn))
-		}
+	case n < 12 && c.env.Endpoints.Replica != "" && c.writer.UsesReplica(true):
+		c.auditReplica(m, r)
 	default:
 		return c.transact(r, conn)
 	}
 	return false
+}
+
+func (c *client) auditReplica(m host.Machine, r *host.Rand) {
+	if conn := c.replica.Connect(m, r); conn != nil {
+		c.integrity.CheckReplicaError(c.audit(r, &c.replica, conn))
+	}
 }
 
 func (c *client) beginOp(s *session.Session) (id int64) {

@@ -1,0 +1,184 @@
+package integration_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/checkers"
+	"tornpage/experiments"
+	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/internal/triage/shrink"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+	"tornpage/internal/testtier"
+)
+
+func traceText(t *testing.T, text string) *experiments.Measured {
+	t.Helper()
+	sc, plan := parsePlan(t, text+"\n")
+	m, err := sc.Measure(plan, experiments.Options{})
+	require.NoError(t, err)
+	return m
+}
+
+// drawSteps returns one to three steps against a design's servers, which begin at the given time or up to 200 ms later.
+func drawSteps(r *rand.Rand, promise runner.Promise, start time.Duration) (steps []faults.Step) {
+	for i := range 1 + r.IntN(3) {
+		first := r.IntN(len(promise.Servers))
+		server, other := promise.Servers[first], promise.Servers[(first+1)%len(promise.Servers)]
+		actions := []faults.Action{
+			faults.Kill{Host: server}, faults.PowerOff{Machine: scenario.MachineOf(server)}, faults.Pause{Host: server},
+			faults.PowerOff{Machine: scenario.MachineOf(scenario.WriterName)},
+		}
+		if other != server {
+			actions = append(actions, faults.Cut{Ends: faults.Ends{From: faults.HostEnd(server), To: faults.HostEnd(other), Both: true}})
+		}
+		steps = append(steps, faults.Step{
+			Trigger: faults.At(start + time.Duration(i)*100*time.Millisecond), For: 300 * time.Millisecond, Action: actions[r.IntN(len(actions))],
+		})
+	}
+	return steps
+}
+
+// TestStepsMeetClientsAtAnyTime moves generated plans of every design from 400 ms to 10 s.
+func TestStepsMeetClientsAtAnyTime(t *testing.T) {
+	const seeds = 4
+	designs := slices.DeleteFunc(experiments.Scenarios(), func(sc experiments.Scenario) bool { return sc.Workload().Name != "register" })
+	compared := 0
+
+	for n, sc := range testtier.Pick(designs[:1], designs) {
+		// Asynchronous commits give most designs a demand that can break.
+		base := faults.Plan{Scenario: sc.Name, Config: []faults.KV{{Key: "synchronous-commit", Value: "off"}, {Key: "demand", Value: "linearizable"}}}
+		if sc.CheckPlan(base) != nil {
+			base.Config = base.Config[1:]
+		}
+		promise, err := sc.Promise(base)
+		require.NoError(t, err)
+
+		var broken []int // by time
+		for _, start := range []time.Duration{400 * time.Millisecond, 10 * time.Second} {
+			plan := base.WithSteps(drawSteps(rand.New(rand.NewPCG(uint64(n), 1)), promise, start))
+			broken = append(broken, 0)
+
+			for plan.Seed = 1; plan.Seed <= seeds; plan.Seed++ {
+				m, err := sc.Measure(plan, experiments.Options{})
+				require.NoError(t, err)
+				requireStepsMetClients(t, m)
+				if m.Judge(scenario.Linearizable).Result == checkers.Broken {
+					broken[len(broken)-1]++
+				}
+			}
+		}
+
+		if slices.Max(broken) > seeds/2 {
+			require.NotZero(t, slices.Min(broken), "%s: broken seeds at both times: %v", sc.Name, broken)
+			compared++
+		}
+	}
+	require.NotZero(t, compared, "no plan broke its demand")
+}
+
+// requireStepsMetClients requires, from the history alone, operations shortly before the first step and after the last one.
+func requireStepsMetClients(t *testing.T, m *experiments.Measured) {
+	t.Helper()
+	require.False(t, runner.TracedOf(m).HasUntestedStep(), "%v", m.Plan)
+
+	first, last := m.Effects[0].At, m.Effects[len(m.Effects)-1].EndAt
+	before, after := 0, 0
+	for _, op := range m.History.Ops {
+		if op.Worker > 0 && first-100*time.Millisecond <= op.End && op.Start <= first {
+			before++
+		} else if op.Worker > 0 && op.Start >= last {
+			after++
+		}
+	}
+	require.NotZero(t, before, "%v", m.Plan)
+	require.Greater(t, after, 50, "%v", m.Plan)
+}
+
+func TestEveryWorkloadLastsAsLongAsItsPlan(t *testing.T) {
+	all := slices.DeleteFunc(experiments.Scenarios(), func(sc experiments.Scenario) bool { return sc.Design().Name != "local" })
+	for _, sc := range testtier.Pick(all[:2], all) {
+		m := traceText(t, fmt.Sprintf("scenario %s\nseed 1\nat 5s for 50ms kill db", sc.Name))
+		require.True(t, m.Green(), "%s: %v", sc.Name, m.Worst())
+		requireStepsMetClients(t, m)
+	}
+}
+
+// Steps without an end, and steps that are no faults, do not say when the faults end.
+func TestLateStepsAct(t *testing.T) {
+	for _, text := range []string{"scenario local/register\nseed 1\nat 3s kill db", "scenario failover/register\nseed 1\nat 3s switchover db2"} {
+		m := traceText(t, text)
+		require.True(t, m.Green(), "%v", m.Worst())
+		require.Empty(t, m.Unfired)
+		require.False(t, runner.TracedOf(m).HasUntestedStep())
+	}
+}
+
+func TestEarlyFaultsKeepTheHash(t *testing.T) {
+	for _, steps := range []string{"", "at 200ms for 100ms cut db -> s6\nat 5s quiet", "after 30 client.operation for 10ms kill s1"} {
+		open := traceText(t, "scenario quorum/register\nseed 1\n"+steps)
+		fixed := traceText(t, "scenario quorum/register ops=300 reroute=off\nseed 1\n"+steps)
+		require.Equal(t, fixed.Hash, open.Hash, steps)
+	}
+}
+
+func TestTooLongPlansAreRefused(t *testing.T) {
+	sc, plan := parsePlan(t, "scenario quorum/register\nseed 1\nat 100ms for 10h kill db\n")
+	require.ErrorContains(t, sc.CheckPlan(plan), "too long")
+
+	// Only the clients' pace shows that this one is.
+	sc, plan = parsePlan(t, "scenario local/register think=0s\nseed 1\nat 10m for 1s kill db\n")
+	require.NoError(t, sc.CheckPlan(plan))
+	_, err := sc.Run(plan, experiments.Options{})
+	require.ErrorContains(t, err, "shorten its times, raise think")
+}
+
+func TestClientsDoNotWaitForEachOthersServer(t *testing.T) {
+	for _, c := range []struct{ name, step string }{
+		{"quorum/register", "power-off replica-m"}, {"quorum/register", "kill db"}, {"remote/bank", "power-off replica-m"},
+		{"remote/register clients=1", "kill replica"},
+	} {
+		m := traceText(t, fmt.Sprintf("scenario %s\nseed 1\nat 2s for 2s %s", c.name, c.step))
+		require.True(t, m.Green(), "%v", m.Worst())
+
+		// The other server commits something in every part of the outage.
+		for from := 2 * time.Second; from < 4*time.Second; from += 500 * time.Millisecond {
+			committed := func(op checkers.Op) bool {
+				return op.Outcome == checkers.Committed && from <= op.Start && op.End < from+500*time.Millisecond
+			}
+			require.True(t, slices.ContainsFunc(m.History.Ops, committed), "%v at %v", c, from)
+		}
+
+		stall, _ := m.Statements().Find(narrative.Stall)
+		require.Equal(t, c.step == "kill db", stall.Faults != nil, "%v: %s", c, stall.Text)
+	}
+}
+
+func TestLateFailureShrinks(t *testing.T) {
+	sc, plan := parsePlan(t, "scenario streaming/register\nconfig standby.sync=off standby.promote=on demand=durable-failover\nseed 1\n"+
+		"at 2s for 500ms cut db <-> db2\nat 2200ms for 500ms power-off db-m\n")
+	r, err := shrink.Shrink(runner.Core(sc), plan, shrink.Options{Tries: 150})
+	require.NoError(t, err)
+	require.Less(t, r.Last.Operations, 100, "%v", r.Plan)
+}
+
+func TestPassedChecksNameTheirExceptions(t *testing.T) {
+	m := traceText(t, "scenario streaming/register\nconfig standby.sync=off standby.promote=on\nseed 1\n"+
+		"at 200ms for 400ms cut db <-> db2\nat 400ms for 600ms power-off db-m")
+	require.True(t, m.Green())
+	require.Contains(t, experiments.Exceptions(m.Checks()),
+		fmt.Sprintf("durable, views: except for %d lost commits, which the settings allow", m.Rollbacks.Commits()))
+
+	m = traceText(t, "scenario local/sql ops=40\nconfig synchronous-commit=off\nseed 1")
+	require.Contains(t, strings.Join(experiments.Exceptions(m.Checks()), "\n"), "synced: except for asynchronous commits")
+
+	require.Empty(t, experiments.Exceptions(traceText(t, "scenario local/register\nseed 1").Checks()))
+}
