@@ -96,6 +96,8 @@ func TestCommentsSelectNearbySchedules(t *testing.T) {
 		"frequent failure":   {correct, failed + "# nearby: failed 9 of 20\n", "", `failed 9 of 20 when saved; 0 of 20 now\n`, false},
 		"rare failure":       {correct, failed + "# nearby: failed 5 of 50\n", "", `; 0 of 90 now\n`, false},
 		"too few runs":       {correct, failed + "# nearby: failed 5 of 50\n", "3", `0 of 3 now; WARNING`, false},
+		"never failed":       {correct, failed + "# nearby: failed 0 of 50\n", "", `0 of 50 when saved, so they cannot confirm a fix and did not run`, false},
+		"never failed, run":  {correct, failed + "# nearby: failed 0 of 50\n", "3", `0 of 3 now$`, false},
 		"another check":      {broken, "# expect: panic broken\n", "", `failed 0 of 20 now .*, and \d+ failed another check`, true},
 		"impossible rate":    {correct, failed + "# nearby: failed 9 of 2\n", "", `x.plan: comment .* fix the plan`, true},
 		"impossible request": {correct, failed, "-1", `is no number of runs`, true},

@@ -49,6 +49,7 @@ var built struct {
 	executables map[buildKey]*os.File
 	oldSDK      map[*os.File]bool // built without assertions, because its Antithesis SDK needs cgo
 	packages    map[buildKey][]overlay.Package
+	statements  map[buildKey]statements
 }
 
 type buildKey struct {
@@ -73,7 +74,7 @@ func buildProgram(t testing.TB, dir, name string, v overlay.Variant) (*os.File, 
 			return nil, err
 		}
 		built.toolchain, built.executables = toolchain, map[buildKey]*os.File{}
-		built.oldSDK, built.packages = map[*os.File]bool{}, map[buildKey][]overlay.Package{}
+		built.oldSDK, built.packages, built.statements = map[*os.File]bool{}, map[buildKey][]overlay.Package{}, map[buildKey]statements{}
 	}
 	dir = absoluteDir(dir)
 	if f, known := built.executables[buildKey{dir, name, v}]; f != nil {

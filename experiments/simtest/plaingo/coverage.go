@@ -5,7 +5,6 @@ package plaingo
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -102,11 +101,7 @@ func (x *simulation) reportCoverage(t testing.TB, s driver.Summary) {
 		return
 	}
 	for _, warning := range warnings {
-		if testing.Verbose() {
-			t.Logf("warning: %s", warning)
-		} else { // go test shows the log of a passing test only with -v
-			fmt.Fprintf(os.Stderr, "%s: warning: %s\n", t.Name(), warning)
-		}
+		driver.Notify(t, "warning: "+warning)
 	}
 }
 

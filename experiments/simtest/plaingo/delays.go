@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/triage/shrink"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
 	"tornpage/internal/suggest"
@@ -146,13 +147,16 @@ func (x *simulation) withDelaysAsSteps(sc run.Scenario, p faults.Plan) faults.Pl
 	}
 
 	p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return kv.Key == delaySetting || kv.Key == delayRateSetting })
-	p.Steps = slices.Clone(p.Steps)
+	var delays []faults.Step
 	for _, h := range w.heldStatements {
 		if h.step < 0 && h.event <= run.ShownAt(failed) {
 			delay := faults.StatementDelay{Host: h.server, Place: h.Place, Length: h.length}
-			p.Steps = append(p.Steps, faults.Step{Trigger: faults.At(h.stepTime()), Action: delay})
+			delays = append(delays, faults.Step{Trigger: faults.At(h.stepTime()), Action: delay})
 		}
 	}
+
+	// A long plan has no room for all. Those just before the failure most likely cause it.
+	p.Steps = slices.Concat(p.Steps, delays[max(0, len(p.Steps)+len(delays)-faults.MaxSteps):])
 	return p
 }
 
@@ -167,27 +171,39 @@ func (h *heldStatement) stepTime() time.Duration {
 	}
 }
 
-// withRandomDelays replaces the StatementDelay steps of a plan by random delays of about their length.
-// Almost any edit of a program moves its lines, and the steps would then test nothing.
-func withRandomDelays(p faults.Plan) faults.Plan {
-	var longest time.Duration
-	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s faults.Step) bool {
-		d, ok := s.Action.(faults.StatementDelay)
-		longest = max(longest, d.Length)
-		return ok
-	})
+// varyDelays completes a schedule near a saved race. Under another seed a single delay seldom meets the race, so
+// most schedules repeat the delays throughout. The others delay all statements at random, in case an edit has moved the race.
+func (x *simulation) varyDelays(p faults.Plan) faults.Plan {
+	var longest, end time.Duration
+	for _, step := range p.Steps {
+		d, _ := step.Action.(faults.StatementDelay)
+		longest, end = max(longest, d.Length), max(end, step.Trigger.Time)
+	}
 	if longest == 0 {
 		return p
 	}
 
-	// The race may need long delays or many, and too many hide it. So the seeds differ in both.
-	r := draw.New(p.Seed, "plaingo", "nearby delays")
+	// The race may need long delays or many, and too many hide it. So the schedules differ in both.
+	r := draw.New(p.Seed, "plaingo", "nearby delays", faults.Print(p))
 	limit := time.Minute
 	if longest <= ordinaryDelay {
 		limit = ordinaryDelay
 	}
-	p.Config = faults.WithValues(p.Config,
-		faults.KV{Key: delaySetting, Value: faults.FormatDuration(min(oneOf[time.Duration](&r, 1, 2, 4)*longest, limit))},
-		faults.KV{Key: delayRateSetting, Value: oneOf(&r, "8", "24", "64")})
-	return p
+	length := min(oneOf[time.Duration](&r, 1, 2, 4)*longest, limit)
+
+	if r.Chance(1, 5) {
+		p.Config = faults.WithValues(p.Config,
+			faults.KV{Key: delaySetting, Value: faults.FormatDuration(length)},
+			faults.KV{Key: delayRateSetting, Value: oneOf(&r, "8", "24", "64")})
+		return p.WithSteps(slices.DeleteFunc(slices.Clone(p.Steps), isDelay))
+	}
+
+	delayed := shrink.DelayedStatements(p.Steps)
+	for _, d := range delayed {
+		for _, s := range x.statementsOf(d.Host).within(d.Place, "") { // none, unless the statement is gone
+			delayed = append(delayed, faults.StatementDelay{Host: d.Host, Place: s.Place})
+		}
+	}
+	steps := slices.Concat(p.Steps, shrink.RepeatDelays(delayed, 0, end, length))
+	return p.WithSteps(steps[:min(len(steps), faults.MaxSteps)])
 }

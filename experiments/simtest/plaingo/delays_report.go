@@ -22,6 +22,16 @@ const (
 	mostShownFunctions = 6 // that ran during one delay
 )
 
+// explainSteps returns the lines of a report that say where in the source the faults and delays of a plan struck.
+func (x *simulation) explainSteps(sc run.Scenario, failed *run.Traced) (lines []string) {
+	for _, t := range x.callTriggers(failed.Plan) {
+		if visits, i := x.visitsOf(sc, failed.Plan, t); i >= 0 && visits[i].Site != "" {
+			lines = append(lines, fmt.Sprintf("call: the fault %q strikes in %s", t, visits[i].Site))
+		}
+	}
+	return append(lines, x.explainDelays(sc, failed)...)
+}
+
 // explainDelays returns the lines of a report that name each delay without which the plan passes, and what ran meanwhile.
 func (x *simulation) explainDelays(sc run.Scenario, failed *run.Traced) (lines []string) {
 	if _, ok := faults.Lookup(failed.Plan.Config, delaySetting); ok {

@@ -35,10 +35,10 @@ func (s *search) delays() {
 
 	from, until := delays[0].Trigger.Time, delays[len(delays)-1].Trigger.Time
 	repeat := func(statements []faults.StatementDelay) bool {
-		return len(statements) > 0 && s.try(s.plan.WithSteps(slices.Concat(others, repeated(statements, from, until, delayOf(longest).Length))))
+		return len(statements) > 0 && s.try(s.plan.WithSteps(slices.Concat(others, RepeatDelays(statements, from, until, delayOf(longest).Length))))
 	}
 	s.spend(half, func() {
-		statements := latestStatements(delays)
+		statements := DelayedStatements(delays)
 		for n := 1; n < 2*len(statements); n *= 2 {
 			if latest := statements[:min(n, len(statements))]; repeat(latest) {
 				reduce(latest, 1, repeat)
@@ -95,19 +95,19 @@ func splitDelays(steps []faults.Step) (delays, others []faults.Step) {
 
 func delayOf(s faults.Step) faults.StatementDelay { return s.Action.(faults.StatementDelay) }
 
-// latestStatements returns each delayed statement once, without a length. That of the last delay comes first.
-func latestStatements(delays []faults.Step) (statements []faults.StatementDelay) {
-	for _, step := range slices.Backward(delays) {
-		d := delayOf(step)
-		if d.Length = 0; !slices.Contains(statements, d) {
+// DelayedStatements returns each delayed statement once, without a length. That of the last delay comes first.
+func DelayedStatements(steps []faults.Step) (statements []faults.StatementDelay) {
+	for _, step := range slices.Backward(steps) {
+		d, ok := step.Action.(faults.StatementDelay)
+		if d.Length = 0; ok && !slices.Contains(statements, d) {
 			statements = append(statements, d)
 		}
 	}
 	return statements
 }
 
-// repeated returns steps that delay some statements in turn, such that about one goroutine waits at any time.
-func repeated(statements []faults.StatementDelay, from, until, length time.Duration) (steps []faults.Step) {
+// RepeatDelays returns steps that delay some statements in turn, such that about one goroutine waits at any time.
+func RepeatDelays(statements []faults.StatementDelay, from, until, length time.Duration) (steps []faults.Step) {
 	interval := max(length, (until-from)/mostRepeats)
 	for i := 0; i < len(statements) || from+time.Duration(i)*interval <= until; i++ {
 		d := statements[i%len(statements)]

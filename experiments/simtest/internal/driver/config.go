@@ -70,8 +70,12 @@ type Diagnosis struct {
 
 	// Itemize returns a plan that runs as p does, but has steps for what the settings of p leave to chance. Shrinking starts from it.
 	Itemize func(sc run.Scenario, p faults.Plan) faults.Plan
-	// Generalize undoes Itemize for the schedules near a saved plan.
+	// Generalize varies the steps of Itemize in each schedule near a saved plan.
 	Generalize func(faults.Plan) faults.Plan
+	// NameStatements adds comments to a plan that is about to be saved. From those, LocateStatements
+	// adapts its steps to the edited servers, and describes each statement that it cannot find.
+	NameStatements   func(sc run.Scenario, p faults.Plan) faults.Plan
+	LocateStatements func(sc run.Scenario, p faults.Plan) (located faults.Plan, lost []string)
 
 	// ExplainDelays and ExplainLosses return lines to print below the timeline of a failure. Set both or neither.
 	// They are called once, after shrinking, and may run failed.Plan or other plans.

@@ -36,7 +36,7 @@ func (d *Driver) kept() bool {
 		}
 	}
 	d.passed = files
-	if len(files) > 0 {
+	if len(files) > 0 && !d.lostStatement {
 		d.t.Logf("kept plans, all green now: %d", len(files))
 	}
 	return true
@@ -55,7 +55,7 @@ func (d *Driver) only(file string) {
 	if testing.Verbose() {
 		opt.Log = func(at time.Duration, process, line string) { d.t.Logf("%12v %-8s %s", at, process, line) }
 	}
-	if d.replay(file, opt) {
+	if d.replay(file, opt) && !d.lostStatement {
 		d.t.Logf("%s is green", file)
 	}
 	if err := stops.err(); err != nil {
@@ -76,10 +76,28 @@ func (d *Driver) read(file string) faults.Plan {
 	return in.Plan
 }
 
+// Notify prints a line at once. Without -v, go test shows the log only at the end, and only of a test that has failed.
+func Notify(t testing.TB, line string) {
+	t.Helper()
+	if testing.Verbose() {
+		t.Logf("%s", line)
+	} else {
+		fmt.Fprintf(os.Stderr, "%s: %s\n", t.Name(), line)
+	}
+}
+
 // replay runs a plan and reports whether every check holds, also in nearby schedules if it needs those.
 func (d *Driver) replay(file string, opt run.Options) bool {
 	d.t.Helper()
-	p := d.read(file)
+	p, lost := d.read(file), []string(nil)
+	if d.cfg.LocateStatements != nil {
+		p, lost = d.cfg.LocateStatements(d.sc, p)
+	}
+	for _, statement := range lost {
+		Notify(d.t, "warning: "+file+" has lost its statement: cannot find "+statement)
+		d.lostStatement = true
+	}
+
 	var m *run.Traced
 	d.guard(func() (err error) {
 		if m, err = d.sc.Trace(p, opt); err != nil {
@@ -95,7 +113,7 @@ func (d *Driver) replay(file string, opt run.Options) bool {
 	}
 	if m.Worst().Green() {
 		d.warnOfUnmetDelays(m)
-		passed := d.confirmPass(m, file)
+		passed := d.confirmPass(m, file, len(lost) > 0)
 		if passed && d.opt.plan != "" {
 			d.t.Attr("tornpage.hash", hashOf(m))
 			d.showPass(m, d.replayLine(file))
@@ -179,6 +197,7 @@ func (d *Driver) itemized(p faults.Plan) faults.Plan {
 
 	want, err := d.sc.Trace(p, run.Options{})
 	if got, stepsErr := d.sc.Trace(steps, run.Options{}); err != nil || stepsErr != nil || !got.Breach().Same(want.Breach()) {
+		d.t.Logf("the plan keeps its random delays, because it does not fail in the same way with %d steps in their place", len(steps.Steps))
 		return p
 	}
 	return steps
@@ -204,6 +223,9 @@ func (d *Driver) shrunkFile(original string, seed uint64) string {
 // save writes the run's plan, with what fails in its comment.
 func (d *Driver) save(m *run.Traced, file string, comment ...string) {
 	d.t.Helper()
+	if d.cfg.NameStatements != nil {
+		m.Plan = d.cfg.NameStatements(d.sc, m.Plan) // a bundle gets them too
+	}
 	p := m.Expecting()
 	p.Comment = slices.DeleteFunc(p.Comment, search.IsRateComment) // that of the plan from which this one was made
 	p.Comment = slices.Concat([]string{strings.TrimSpace(m.Explain(file)[0])}, comment, p.Comment)

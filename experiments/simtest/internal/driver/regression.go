@@ -42,12 +42,19 @@ func (d *Driver) measureRate(m *run.Traced) (rate search.FailureRate) {
 }
 
 // confirmPass is called when the plan in a file has passed. It reports whether nearby schedules pass too, if it needs those.
-func (d *Driver) confirmPass(m *run.Traced, file string) bool {
+func (d *Driver) confirmPass(m *run.Traced, file string, isLost bool) bool {
 	d.t.Helper()
-	if _, err := search.SavedRate(m.Plan.Comment); err != nil {
+	saved, err := search.SavedRate(m.Plan.Comment)
+	if err != nil {
 		d.t.Fatalf("simtest: %s: %v; fix the plan or delete it", file, err)
 	}
 	if !d.needsNearby(m) {
+		return true
+	}
+
+	neverFailed := saved.Runs > 0 && saved.Failed == 0
+	if neverFailed && !isLost && d.opt.nearby == automatic {
+		d.t.Logf("%s passes; nearby schedules %v when saved, so they cannot confirm a fix and did not run", file, saved)
 		return true
 	}
 
@@ -62,7 +69,11 @@ func (d *Driver) confirmPass(m *run.Traced, file string) bool {
 		return false
 	}
 
-	if now.TooFew() {
+	if isLost {
+		Notify(d.t, "warning: "+summary+"; if a fix has removed its statement, you can delete the plan")
+		return true
+	}
+	if now.TooFew() && !neverFailed {
 		summary += "; WARNING, that is too few to show that the bug is fixed: run more with -tornpage.nearby"
 	}
 	d.t.Logf("%s", summary)
@@ -70,7 +81,7 @@ func (d *Driver) confirmPass(m *run.Traced, file string) bool {
 }
 
 // warnOfUnmetDelays names the delays of a passing plan that held no goroutine. A plan that
-// was saved for a failure gets no warning, because its nearby schedules have other delays.
+// was saved for a failure gets no warning, because its nearby schedules repeat the delays.
 func (d *Driver) warnOfUnmetDelays(m *run.Traced) {
 	d.t.Helper()
 	if search.IsInconclusive(m) {

@@ -31,8 +31,9 @@ type Driver struct {
 
 	runs, passedRuns, knownFailures int // of generated plans
 
-	passed     []string    // kept plans
-	progressed atomic.Bool // a seed has finished since the watchdog last looked
+	passed        []string    // kept plans
+	lostStatement bool        // some kept plan has
+	progressed    atomic.Bool // a seed has finished since the watchdog last looked
 }
 
 var errDiffers = errors.New("two runs of a plan differ")

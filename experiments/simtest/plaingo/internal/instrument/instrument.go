@@ -43,8 +43,10 @@ type editor struct {
 	points        points
 	inExpressions bool
 	inEmptyLoops  bool
+	onPoint       func(function string, node ast.Node) // may be nil
 
 	file       *token.File
+	function   string // that is being edited
 	insertions []insertion
 }
 
@@ -79,7 +81,10 @@ func edit(name string, source []byte, e editor) ([]byte, error) {
 	}
 
 	e.file = files.File(parsed.Pos())
-	ast.Inspect(parsed, e.visit)
+	for _, declaration := range parsed.Decls {
+		e.function = parsed.Name.Name + functionName(declaration)
+		ast.Inspect(declaration, e.visit)
+	}
 	if len(e.insertions) == 0 {
 		return nil, nil
 	}
@@ -99,8 +104,12 @@ func (e *editor) insert(at token.Pos, text string) {
 	e.insertions = append(e.insertions, insertion{e.file.Offset(at), text})
 }
 
-func (e *editor) arguments(at token.Pos) string {
-	return e.points.arguments(e.file.Position(at))
+func (e *editor) arguments(at token.Pos, node ast.Node) string {
+	arguments := e.points.arguments(e.file.Position(at))
+	if e.onPoint != nil {
+		e.onPoint(e.function, node)
+	}
+	return arguments
 }
 
 func (e *editor) visit(node ast.Node) bool {
@@ -110,7 +119,7 @@ func (e *editor) visit(node ast.Node) bool {
 		return n.Doc == nil || !slices.ContainsFunc(n.Doc.List, isNosplit)
 	case *ast.ForStmt: // it may spin until a delayed goroutine goes on
 		if e.inEmptyLoops && !slices.ContainsFunc(n.Body.List, getsPoint) {
-			e.insert(n.Body.Lbrace+1, e.point(n.Body.Lbrace))
+			e.insert(n.Body.Lbrace+1, e.point(n.Body.Lbrace, n))
 		}
 	case *ast.BlockStmt:
 		e.precede(n.List)
@@ -134,7 +143,7 @@ func (e *editor) visit(node ast.Node) bool {
 func (e *editor) precede(statements []ast.Stmt) {
 	for _, s := range statements {
 		if getsPoint(s) {
-			e.insert(s.Pos(), e.point(s.Pos()))
+			e.insert(s.Pos(), e.point(s.Pos(), s))
 		}
 	}
 }
@@ -147,8 +156,8 @@ func getsPoint(s ast.Stmt) bool {
 	return true
 }
 
-func (e *editor) point(at token.Pos) string {
-	return fmt.Sprintf("%s.At(%s); ", alias, e.arguments(at))
+func (e *editor) point(at token.Pos, node ast.Node) string {
+	return fmt.Sprintf("%s.At(%s); ", alias, e.arguments(at, node))
 }
 
 // follow adds a point after an expression that has one value, if it looks like an atomic operation.
@@ -159,6 +168,6 @@ func (e *editor) follow(x ast.Expr) {
 	}
 	if selector, ok := call.Fun.(*ast.SelectorExpr); ok && atomicName.MatchString(selector.Sel.Name) {
 		e.insert(call.Pos(), alias+".After(")
-		e.insert(call.End(), ", "+e.arguments(call.Rparen)+")")
+		e.insert(call.End(), ", "+e.arguments(call.Rparen, call)+")")
 	}
 }

@@ -68,6 +68,20 @@ func TestDelaySource(t *testing.T) {
 	require.Equal(t, []string{"my_node.go:4", "my_node.go:5", "my_node.go:5:10"}, places("", false))
 }
 
+func TestStatementsIgnoreLayout(t *testing.T) {
+	describe := func(body string) (all []string) {
+		for _, s := range Statements("raft/", "node.go", []byte("package raft\n\nfunc (n *Node[T]) step() {"+body+"}")) {
+			require.Equal(t, "raft.Node.step", s.Function)
+			all = append(all, s.Text)
+		}
+		return all
+	}
+
+	want := []string{"if send(a, T{b: 1})", "go func()", "x = n.Load() + 1", "n.Load()"}
+	require.Equal(t, want, describe("if send(a,T{b:1}) { go func() { x = n.Load()+1 }() }"))
+	require.Equal(t, want, describe("\n// why\nif send(\na, /* first */\nT{\nb: 1,\n},\n) {\ngo func() {\nx = n.Load() +\n1\n}()\n}\n"))
+}
+
 func FuzzSource(f *testing.F) {
 	f.Add(unmarked)
 	f.Fuzz(func(t *testing.T, source string) {

@@ -140,3 +140,20 @@ func (t *Toolchain) delayFlags(ctx context.Context, target *Target, dir string) 
 	file, err := overlay.write()
 	return []string{"-overlay", file}, err
 }
+
+// Statements describes the delay points of a program. It leaves out what it cannot read, because the build reports that.
+func (t *Toolchain) Statements(ctx context.Context, target Target) (all []instrument.Statement) {
+	packages, err := t.Packages(ctx, target)
+	if err != nil {
+		return nil
+	}
+
+	delayed := delayedPackages(packages, strings.Fields(target.Variant.DelayPackages))
+	for _, p := range delayed {
+		for _, name := range p.GoFiles {
+			source, _ := os.ReadFile(filepath.Join(p.Dir, name))
+			all = append(all, instrument.Statements(placePrefix(p, delayed), name, source)...)
+		}
+	}
+	return all
+}

@@ -1,0 +1,60 @@
+//go:build linux && (amd64 || arm64)
+
+package plaingo_test
+
+import (
+	"os"
+	"regexp"
+	"testing"
+
+	"tornpage/experiments/simtest/plaingo"
+)
+
+// Each plan was saved when the race of testdata/racy was at line 16, where a delay is now harmless.
+func TestDelayFollowsItsStatement(t *testing.T) {
+	const lost = `has lost its statement: cannot find .*`
+	for statement, want := range map[string]string{
+		`1 of 1 for "last.Store(n)" in main.main`:  `waits for 100ms before main.go:15.*custom broken`,
+		`2 of 3 for "last.Store(n)" in main.main`:  `waits for 100ms before main.go:15.*custom broken`,
+		`1 of 1 for "last.Store(n)" in main.serve`: lost + `delays move to main.go:15.*custom broken`,
+		`1 of 1 for "last.Store(m)" in main.main`:  lost + `delays move to main.main.*custom broken.*nearby schedules failed [1-9]`,
+		`1 of 1 for "last.Store(m)" in main.T.f`:   lost + `delays move to main\n.*custom broken.*nearby schedules failed [1-9]`,
+	} {
+		removeSavedPlans(t)
+		comments := "# expect: custom broken\n# statement: store main.go:16 is match " + statement
+		replay(t, racyCounter(), "ops=40 think=4ms timeout=1s\n"+comments+"\nconfig disk.profile=fast\nat 10ms delay store main.go:16 100ms", "(?s)"+want)
+	}
+}
+
+func TestPlanWithoutItsStatementIsNotGreen(t *testing.T) {
+	setFlag(t, "tornpage.nearby", "2")
+	for comment, want := range map[string]string{
+		`# statement: store main.go:1 is match 1 of 1 for "mu.RLock()" in main.get`: `"mu.RLock\(\)" in main.get \(it was at main.go:1\)`,
+		"# saved by an earlier release":                                             `one at main.go:1,`,
+	} {
+		plan := "ops=4\n# expect: linear broken\n" + comment + "\nconfig disk.profile=fast\nat 1ms delay store main.go:1 1ms"
+		replay(t, scenario(plaingo.Server{Package: "./testdata/store"}), plan,
+			`(?s)cannot find `+want+`.*warning: \S+ passes, and nearby schedules failed 0 of 2 now[^\n]*\n(what happened[^\n]*\n(  [^\n]*\n)*)?$`)
+	}
+}
+
+// The count of the step is outdated, and the comment says which call is meant.
+func TestFaultFollowsItsCall(t *testing.T) {
+	const comment = `# statement: 1 rename.ends on store is call 3 of "must(os.Rename(\"new\", r.PathValue(\"key\")))" in main.put`
+	s := scenario(plaingo.Server{Package: "./testdata/store", Args: []string{"-syncdir=false"}})
+	replay(t, s, "ops=20 writes=100\n"+comment+"\nconfig fs.unsynced=lost\nafter 1 rename.ends on store for 1ms power-off store-m",
+		`call: the fault "after 3 rename.ends on store" strikes in main.put at main.go:41`)
+}
+
+func TestSavedPlanNamesItsStatements(t *testing.T) {
+	onlySeed1(t)
+	setFlag(t, "tornpage.shrink", "150")
+	setFlag(t, "test.v", "true")
+	removeSavedPlans(t)
+	requireOutput(t, racyCounter(), `(?s)^seed 1 has failed: custom broken: [^\n]*two clients got.*nearby: +failed [1-9]\d* of 20 .*the test took`)
+
+	plan, _ := os.ReadFile("testdata/tornpage/" + t.Name() + "/1.plan")
+	if want := `# statement: store main.go:1\S+ is match 1 of 1 for "last.(Store|Load)\(n?\)" in main.main\n`; !regexp.MustCompile(want).Match(plan) {
+		t.Errorf("want a match of %s in\n%s", want, plan)
+	}
+}
