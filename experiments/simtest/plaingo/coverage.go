@@ -188,6 +188,9 @@ func (x *simulation) unsearched(s driver.Summary) (warnings []string) {
 			p.Points-p.CoveredPoints, p.Points, advice))
 	}
 
+	if len(x.members()) > 1 && x.Get != nil && x.GetFrom == nil {
+		warnings = append(warnings, "the scenario has no GetFrom, so replicas that have diverged go unseen; set it to read one server's own copy of a key")
+	}
 	if timer := s.Sweep.UnfiredTimer; timer > 0 {
 		warnings = append(warnings, fmt.Sprintf("a timer that is due after %v never fired; to test what it starts, shorten it with Scenario.Settings",
 			timer.Round(time.Second)))

@@ -83,13 +83,26 @@ func (d *dense) Plan(sc run.Scenario, seed uint64) faults.Plan {
 	g.plan.Steps = g.plan.Steps[:min(len(g.plan.Steps), faults.MaxSteps/2)]
 
 	// The light plan also has the upgrades, the late starts and the damaged disks.
-	isOther := func(s faults.Step) bool { _, ok := s.Action.(faults.Operator); return !ok }
-	g.plan.Steps = append(g.plan.Steps, slices.DeleteFunc(light.Steps, isOther)...)
+	g.addOperatorSteps(light)
 	g.addActions(g.end, 0, 2, 6)
 
 	g.plan.Steps = slices.DeleteFunc(g.plan.Steps, func(s faults.Step) bool { return s.Trigger.Time >= g.start+g.end })
 	g.add(faults.At(g.start+g.end), 0, faults.Quiet{})
 	return d.withEnding(g.plan)
+}
+
+// addOperatorSteps copies the operator steps of another plan, and scales their times so that all fall within the workload.
+func (g *denseBuilder) addOperatorSteps(other faults.Plan) {
+	quiet, _ := other.QuietAt()
+	scale := func(d time.Duration) time.Duration { return g.end * (1000 * d / (quiet + 1)) / 1000 }
+	for _, s := range other.Steps {
+		if s.Trigger.Delay = scale(s.Trigger.Delay); s.Trigger.Kind == faults.AtTime {
+			s.Trigger.Time = g.start + scale(s.Trigger.Time)
+		}
+		if _, ok := s.Action.(faults.Operator); ok {
+			g.plan.Steps = append(g.plan.Steps, s)
+		}
+	}
 }
 
 func (g *denseBuilder) drawSettings() {

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/simtest/internal/driver"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/faults"
@@ -176,4 +177,30 @@ func TestDisplayName(t *testing.T) {
 	} {
 		require.Equal(t, want, vfs.DisplayName(stored))
 	}
+}
+
+// A fast race plan lasts a second, and the light plan from which it takes its upgrades several.
+func TestShortDensePlansKeepTheirOperatorSteps(t *testing.T) {
+	x, _ := simulationOf(t, validScenario(), 1)
+	light, err := faults.Parse("light", "tornpage plan 1\nscenario Test\nseed 1\nat 4s operator upgrade n1\nat 5s kill n1\nat 8s quiet\n")
+	require.NoError(t, err)
+	light.Steps[1].For = 3 * time.Second
+
+	g := &denseBuilder{planBuilder: x.newBuilder(faults.Plan{}, 1), start: 2 * time.Second}
+	g.end = time.Second
+	g.addOperatorSteps(light)
+	require.Equal(t, []faults.Step{{Trigger: faults.At(2499 * time.Millisecond), Action: light.Steps[0].Action}}, g.plan.Steps)
+}
+
+func TestClusterWithoutGetFromGetsAWarning(t *testing.T) {
+	warnings := func(s Scenario, servers int) []string {
+		x, _ := simulationOf(t, s, servers)
+		return x.unsearched(driver.Summary{Plans: driver.TrustedPlans})
+	}
+	s := validScenario()
+	require.Empty(t, warnings(s, 1))
+	require.Contains(t, fmt.Sprint(warnings(s, 3)), "no GetFrom")
+
+	s.GetFrom = func(context.Context, string, string) (string, error) { return "", nil }
+	require.Empty(t, warnings(s, 3))
 }
