@@ -18,15 +18,13 @@ const progressInterval = 30 * time.Second
 type progress struct {
 	mu   sync.Mutex
 	runs int
-	seed uint64 // of the latest run
 }
 
 // startRun counts a run of a plan. Repeating a plan and shrinking it are runs too.
-func (p *progress) startRun(seed uint64) {
+func (p *progress) startRun() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.runs++
-	p.seed = seed
 }
 
 func (p *progress) String() string {
@@ -35,7 +33,7 @@ func (p *progress) String() string {
 	if p.runs == 0 {
 		return "building the programs"
 	}
-	return fmt.Sprintf("%s started, now at seed %d", format.Plural(p.runs, "run"), p.seed)
+	return format.Plural(p.runs, "run") + " started"
 }
 
 // report writes a line at each interval until stop is called. It does not use t.Log, which prints nothing without -v.

@@ -60,13 +60,17 @@ const (
 
 func runTest(t testing.TB, s Scenario, expected *string) {
 	t.Helper()
+	began := time.Now()
 	x, done := prepare(t, s, false)
 	defer done()
+	building := time.Since(began)
 	if expected == nil {
 		x.newDriver(t).Run()
 	} else {
 		x.newDriver(t).ExpectFailure(*expected)
 	}
+	t.Logf("the test took %.0fs: %.0fs to build the programs, and %.0fs for all runs, including any sweep and shrinking (%v)",
+		time.Since(began).Seconds(), building.Seconds(), (time.Since(began) - building).Seconds(), &x.progress)
 }
 
 func runScript(t testing.TB, s Scenario, script driver.Script) {

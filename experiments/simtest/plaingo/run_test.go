@@ -147,15 +147,15 @@ func TestSeedsScheduleOperatorActions(t *testing.T) {
 func TestProgress(t *testing.T) {
 	var p progress
 	require.Equal(t, "building the programs", p.String())
-	p.startRun(4)
-	p.startRun(7)
+	p.startRun()
+	p.startRun()
 	r, w := io.Pipe()
 	stop := p.report(w, "TestStore", time.Millisecond)
 	line, err := bufio.NewReader(r).ReadString('\n')
 	require.NoError(t, err)
 	require.NoError(t, r.Close())
 	stop()
-	require.Regexp(t, `^TestStore after \w+: 2 runs started, now at seed 7\n$`, line)
+	require.Regexp(t, `^TestStore after \w+: 2 runs started\n$`, line)
 }
 
 // ending records how a test ends.

@@ -34,7 +34,7 @@ func TestPlanWithoutItsStatementIsNotGreen(t *testing.T) {
 	} {
 		plan := "ops=4\n# expect: linear broken\n" + comment + "\nconfig disk.profile=fast\nat 1ms delay store main.go:1 1ms"
 		replay(t, scenario(plaingo.Server{Package: "./testdata/store"}), plan,
-			`(?s)cannot find `+want+`.*warning: \S+ passes, and nearby schedules failed 0 of 2 now[^\n]*\n(what happened[^\n]*\n(  [^\n]*\n)*)?$`)
+			`(?s)cannot find `+want+`.*warning: \S+ passes, and nearby schedules failed 0 of 2 now[^\n]*\n(what happened[^\n]*\n(  [^\n]*\n)*)?the test took`)
 	}
 }
 

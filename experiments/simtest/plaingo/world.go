@@ -55,7 +55,7 @@ type world struct {
 }
 
 func (x *simulation) newWorld(env *userrun.Env) (userrun.Extension, error) {
-	x.progress.startRun(env.Plan.Seed)
+	x.progress.startRun()
 	options, err := readOptions(env.Plan)
 	if err != nil {
 		return nil, fmt.Errorf("plan for %s: %w", env.Plan.Scenario, err)

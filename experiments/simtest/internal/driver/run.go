@@ -119,7 +119,12 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 		if r.Verdict.Green() {
 			d.passedRuns++
 		} else {
-			failed.add(d.triage(strategy, r), r.Seed, events)
+			o := d.triage(strategy, r)
+			if o != nil && len(failed) == 0 && d.shrinkTries() > 0 { // the report may be minutes away
+				message, _, _ := strings.Cut(o.verdict.String(), "\n")
+				Notify(d.t, fmt.Sprintf("seed %d has failed: %.300s; shrinking its plan", r.Seed, message))
+			}
+			failed.add(o, r.Seed, events)
 		}
 
 		if len(failed) == 0 && d.rechecks(r.Seed, events-r.Events) {
