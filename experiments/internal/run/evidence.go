@@ -139,7 +139,7 @@ func (m *Traced) withContext(v checkers.Verdict) checkers.Verdict {
 	}
 
 	if e := m.Evidence.LastError(v.Evidence.Worker); v.Check == "progress" && v.Result == checkers.Broken && e.Count > 0 {
-		v.Details = append(v.Details, fmt.Sprintf("Do returned this error %s: %s", format.Plural(e.Count, "time"), e.Text))
+		v.Details = append(v.Details, fmt.Sprintf("the client got this error %s: %s", format.Plural(e.Count, "time"), e.Text))
 	}
 	if text := m.Stall.String(); v.Check == "progress" && text != "" {
 		v.Details = append([]string{"the database stalls: " + text}, v.Details...)

@@ -70,7 +70,7 @@ func TestReportShowsErrorOfDo(t *testing.T) {
 		text, html := reportOf(t, s, "clients=1 ops=1 after=1\nseed 1\n"+harmlessFault)
 		for _, report := range []string{text, html} {
 			require.Contains(t, report, "Operations still fail")
-			require.Regexp(t, `Do returned this error \d+ times: .*port 9: dial store: connection refused`, report)
+			require.Regexp(t, `the client got this error \d+ times: .*port 9: dial store: connection refused`, report)
 		}
 	}
 }
@@ -116,7 +116,7 @@ func TestReportShowsDirtyRead(t *testing.T) {
 		op.Kind = map[int]checkers.Kind{1: checkers.Put, 2: checkers.Get}[op.Worker]
 	}
 	text, html := reportOf(t, s, "clients=2 keys=1 ops=4 after=0 only=1:0,2:1\nseed 1")
-	require.Regexp(t, `the outcome is unknown. Operation \d, sent to store. Do returned: no answer from store within`, text)
+	require.Regexp(t, `the outcome is unknown. Operation \d, sent to store. Error: no answer from store within`, text)
 	require.Regexp(t, `Client 2 reads key 0 and sees 1. Called at event \d+. Operation \d, answered by store`, text)
 	require.Contains(t, text, "store reaches mark store.empty. It has reached this mark 2 times.")
 	require.Contains(t, text, "store logs: starting without data")

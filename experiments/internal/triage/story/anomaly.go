@@ -45,13 +45,16 @@ func (w *watch) classify(v checkers.Verdict) *anomaly {
 	if v.Check == "durable" && v.Evidence.LSN != nil && len(c.named) > 0 {
 		return c.truncated(c.named[0])
 	}
-	if a := c.find(c.named, func(int64) []*checkers.Op { return c.named }); a != nil {
-		return a
-	}
+	named := c.find(c.named, func(int64) []*checkers.Op { return c.named })
 
-	// The check may have named too few operations. The writes that the contract allows to be lost explain nothing.
+	// The check may have named too few operations, or a write that a later delete has replaced.
+	// The writes that the contract allows to be lost explain nothing.
 	c.history, c.keys = c.history.Surviving(), map[int64]*keyHistory{}
-	return c.find(c.named, func(key int64) []*checkers.Op { return c.of(key).latestFirst() })
+	latest := c.find(c.named, func(key int64) []*checkers.Op { return c.of(key).latestFirst() })
+	if named == nil || latest != nil && latest.want == 0 {
+		return latest
+	}
+	return named
 }
 
 // isProxy reports whether clients of a design send requests to a host that is no database server.

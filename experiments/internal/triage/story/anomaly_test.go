@@ -1,6 +1,7 @@
 package story
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -28,6 +29,17 @@ op 2 c1 w/1 put k1=6 committed @0/20 20..24
 boot w/2 40 end 0/20
 op 3 c2 w/2 get k1=5 committed @0/20 50..51`,
 			"Key 1 lost a write that was acknowledged to client 1."},
+		{"deleted key returns", "linear", `
+op 2 c1 w/1 put k1=6 committed 20..24
+op 3 c1 w/1 put k1=0 committed 25..26
+op 4 c2 w/1 get k1=5 committed 30..31`,
+			"Stale read of key 1: client 2 sees a value after an acknowledged delete."},
+		{"deleted key returns after a crash", "durable", `
+op 2 c1 w/1 put k1=6 committed 20..24
+op 3 c3 w/1 put k1=0 committed 25..26
+boot w/2 40 end 0/20
+op 4 c2 w/2 get k1=5 committed 50..51`,
+			"Key 1 lost a delete that was acknowledged to client 3."},
 		{"read and then lost", "linear", `
 op 2 c1 w/1 put k1=6 unknown 20..30
 op 3 c2 w/1 get k1=6 committed 22..23
@@ -62,4 +74,9 @@ op 3 c2 w/1 mget k1=5 k2=7 committed 22..23`,
 			require.Equal(t, c.headline, w.headline(a))
 		})
 	}
+}
+
+func TestErrorAfterALongValueIsShown(t *testing.T) {
+	value := strings.Repeat("8x", 2500)
+	require.Equal(t, "parsing "+value[:40]+"...: invalid syntax", truncate("parsing "+value+": invalid syntax"))
 }

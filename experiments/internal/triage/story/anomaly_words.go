@@ -30,8 +30,12 @@ func (w *watch) explainAnomaly(a *anomaly, v *Verdict) {
 }
 
 func (w *watch) headline(a *anomaly) string {
+	change := "write"
+	if a.want == 0 {
+		change = "delete"
+	}
 	if a.kind == lostWrite {
-		text := fmt.Sprintf("Key %d lost a write that was acknowledged to %s", a.key, whoAsks(a.write))
+		text := fmt.Sprintf("Key %d lost a %s that was acknowledged to %s", a.key, change, whoAsks(a.write))
 		if losses := w.failoverAndDiskLosses(a); len(losses) > 0 {
 			text += ", after " + format.List(losses)
 		}
@@ -57,6 +61,8 @@ func (w *watch) headline(a *anomaly) string {
 		return lostUpdate(a.read, a.write, a.want)
 	case a.kind == backwardRead:
 		return fmt.Sprintf("Non-monotonic read of %s: %s sees an older value than %s saw before.", subject, reader, whoAsks(a.shownBy))
+	case a.want == 0:
+		return fmt.Sprintf("Stale read of %s: %s sees a value after an acknowledged delete.", subject, reader)
 	case a.got == 0:
 		return fmt.Sprintf("Stale read of %s: %s finds it empty after an acknowledged write.", subject, reader)
 	}

@@ -31,7 +31,7 @@ func (w *watch) explainStop(v *Verdict) {
 		if stall.Endless != "" {
 			v.What = "Operations still fail at the time limit."
 		}
-		v.Want, v.Got = "Do returns nil", fmt.Sprintf("Do returned this error %s: %s", format.Plural(last.Count, "time"), truncate(last.Text))
+		v.Want, v.Got = "operations succeed again", fmt.Sprintf("the client got this error %s: %s", format.Plural(last.Count, "time"), truncate(last.Text))
 		return
 	}
 	if text := stall.String(); text != "" {

@@ -68,7 +68,7 @@ func (w *watch) answer(o *checkers.Op) string {
 		parts = append(parts, fmt.Sprintf("Operation %d, sent to %s.", o.ID, server))
 	}
 	if text := w.run.Evidence.ErrorOf(o); text != "" {
-		parts = append(parts, "Do returned: "+text)
+		parts = append(parts, "Error: "+text)
 	}
 	return strings.Join(parts, " ")
 }

@@ -3,6 +3,7 @@ package story
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -241,7 +242,13 @@ func (w *watch) isCustom() bool { return !w.sc.HasPages }
 // truncate limits a text to reasonLength.
 func truncate(text string) string { return truncateTo(text, reasonLength) }
 
+// longWord matches a value that would crowd out the rest of a message, and captures its start and its final punctuation.
+var longWord = regexp.MustCompile(`(\S{40})\S{60,}?(["':,]*(?:\s|$))`)
+
 func truncateTo(text string, letters int) string {
+	if len(text) > letters {
+		text = longWord.ReplaceAllString(text, "$1...$2")
+	}
 	if r := []rune(text); len(r) > letters {
 		return string(r[:letters]) + "..."
 	}

@@ -82,6 +82,8 @@ func observe(sc run.Scenario, p faults.Plan, events uint64) (w *watch, err error
 	w.anomaly = w.classify(w.verdict)
 	if a := w.anomaly; a != nil && (a.kind != lostWrite || w.verdict.Check != "durable") {
 		w.guilty = a.operations(w.guilty)
+	} else if a != nil && a.want == 0 { // the check may have named a write before the delete
+		w.guilty = append([]*checkers.Op{a.write}, w.guilty[1:]...)
 	}
 
 	w.seen = w.showedAt()

@@ -140,10 +140,8 @@ func (c *Client) doKeyValue(op *checkers.Op) error {
 		op.Results = append(op.Results, damagedNumber)
 		v := broken("dirty", []*Op{{ID: op.ID}}, "%s of key %s returned a value that no Put wrote: %d bytes, starting with %.60q",
 			method, in.Keys[i], len(value), value)
-		if c.damage == nil && c.Probes {
+		if c.damage == nil {
 			c.damage = run.Violation(v)
-		} else if c.damage == nil { // plans of earlier releases keep their verdict
-			c.damage = v.What
 		}
 	}
 	return nil
