@@ -45,8 +45,8 @@ func (x *Run) Check() error {
 func (x *Run) load() run.Load {
 	v := x.Env.Values
 	load := run.Load{
-		Reroute: setting.ReadClients(v).Reroute,
-		Refuse:  func(err error) { x.Env.Refusal = scenario.InputError{Err: err} },
+		Reroute: setting.ReadClients(v).Reroute, Writer: scenario.WriterName, Replica: x.Topology.Endpoints.Replica,
+		Refuse: func(err error) { x.Env.Refusal = scenario.InputError{Err: err} },
 	}
 
 	switch {

@@ -144,7 +144,7 @@ func TestTooLongPlansAreRefused(t *testing.T) {
 func TestClientsDoNotWaitForEachOthersServer(t *testing.T) {
 	for _, c := range []struct{ name, step string }{
 		{"quorum/register", "power-off replica-m"}, {"quorum/register", "kill db"}, {"remote/bank", "power-off replica-m"},
-		{"remote/register clients=1", "kill replica"},
+		{"remote/register clients=1", "kill replica"}, {"quorum/register", "cut zone app <-> replica"}, {"lake/register", "pause replica"},
 	} {
 		m := traceText(t, fmt.Sprintf("scenario %s\nseed 1\nat 2s for 2s %s", c.name, c.step))
 		require.True(t, m.Green(), "%v", m.Worst())
@@ -181,4 +181,19 @@ func TestPassedChecksNameTheirExceptions(t *testing.T) {
 	require.Contains(t, strings.Join(experiments.Exceptions(m.Checks()), "\n"), "synced: except for asynchronous commits")
 
 	require.Empty(t, experiments.Exceptions(traceText(t, "scenario local/register\nseed 1").Checks()))
+}
+
+// BenchmarkFiveMinutePlan compares a load that lasts as long as its plan with a fixed one of about the same size.
+func BenchmarkFiveMinutePlan(b *testing.B) {
+	for name, params := range map[string]string{"open": "", "fixed": "ops=100000"} {
+		b.Run(name, func(b *testing.B) {
+			sc, plan := parsePlan(b, "scenario quorum/register "+params+"\nseed 1\nat 299s for 1s zone a down\n")
+			b.ReportAllocs()
+			for b.Loop() {
+				m, err := sc.Measure(plan, experiments.Options{})
+				require.NoError(b, err)
+				require.NotEmpty(b, m.Statements())
+			}
+		})
+	}
 }

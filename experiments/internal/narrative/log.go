@@ -86,13 +86,15 @@ func (l *Log) Stamp() {
 
 // WriterUnreachable records that a client has tried in vain to reach the writer, from the given time until now.
 func (l *Log) WriterUnreachable(client string, since time.Duration) {
-	l.Unreachable(client, false, since)
+	if l != nil {
+		l.Unreachable(client, false, since, l.world.Now())
+	}
 }
 
-// Unreachable is WriterUnreachable for the writer or a replica.
-func (l *Log) Unreachable(client string, isReplica bool, since time.Duration) {
+// Unreachable records that a client could not reach the writer or a replica between two times.
+func (l *Log) Unreachable(client string, isReplica bool, from, to time.Duration) {
 	if l != nil {
-		l.unreachable = append(l.unreachable, attempt{client, isReplica, span{since, l.world.Now()}})
+		l.unreachable = append(l.unreachable, attempt{client, isReplica, span{from, to}})
 	}
 }
 

@@ -1,8 +1,8 @@
 package narrative
 
 import (
-	"fmt"
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"

@@ -51,9 +51,8 @@ type Clients struct {
 	Quiet  func() bool          // reports whether the faults have ended
 	Forked func() *setting.Fork // returns nil until the run has passed its fork.event
 
-	writes    writeProgress
-	run       *Checked    // nil unless it has a Load
-	endpoints [2]endpoint // by side
+	writes writeProgress
+	run    *Checked // nil unless it has a Load
 }
 
 // New returns a client that calls onFinish when it has done its share.
@@ -124,7 +123,7 @@ func (c *Client) Count(committed bool) {
 	}
 	c.failed = c.calm && !committed
 	c.countWrites()
-	c.noteAnswer()
+	c.noteOperation()
 }
 
 // NoteExpectedAbort records that the current operation aborts as it can on a healthy server: on purpose, in a conflict,

@@ -18,6 +18,8 @@ type Load struct {
 	MaxOps int
 	// Reroute lets some clients use the writer while the replica is unreachable, and the reverse.
 	Reroute bool
+	// Writer and Replica are the servers that have those roles at the start.
+	Writer, Replica string
 	// Refuse is called if the run turns out to need more than MaxOps. The run then stops.
 	Refuse func(error)
 }
@@ -29,11 +31,12 @@ type loadState struct {
 	lastEnd   time.Duration // of their faults, as far as the plan fixes it
 	extended  bool          // a client has used up its share too early
 	rerouted  bool          // some operation has gone to the other server
+	endpoints [2]endpoint   // by side
 }
 
 // AdaptLoad is called before the world is created. It refuses a plan that is too long even for slow clients.
 func (x *Checked) AdaptLoad(load Load) error {
-	x.load = &loadState{Load: load}
+	x.load = &loadState{Load: load, endpoints: [2]endpoint{{server: load.Writer}, {server: load.Replica}}}
 	if load.MaxOps == 0 {
 		return nil
 	}

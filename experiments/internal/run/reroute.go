@@ -6,6 +6,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/setting"
+	"tornpage/faults"
 )
 
 // A client runs one operation at a time. If all clients waited for an unreachable replica, nobody would notice
@@ -50,11 +51,34 @@ func (c *Client) UsesReplica(drawn bool) bool {
 	return c.onReplica
 }
 
-// isUnreachable reports whether the client has failed to connect since the server's last answer. A server
-// that is down counts at once, as it would at a load balancer. Otherwise all clients would first time out together.
+// isUnreachable reports whether the client has failed to connect since the server's last answer. A server that is down or
+// cut off counts at once, as it would at a load balancer. Otherwise all clients would first get stuck connecting to it.
 func (c *Client) isUnreachable(isReplica bool) bool {
-	to := &c.all.endpoints[side(isReplica)]
-	return c.unreachableAt[side(isReplica)] > to.answeredAt || to.server != "" && !c.all.run.World.Up(to.server)
+	endpoints := &c.all.run.load.endpoints
+	to := endpoints[side(isReplica)]
+	wasPromoted := isReplica && to.server == endpoints[side(false)].server // nobody knows yet which server has its place
+
+	return wasPromoted || c.unreachableAt[side(isReplica)] > to.answeredAt || c.all.run.separates(c.Name, to.server)
+}
+
+// separates reports whether a server is down, paused or cut off from a client.
+func (x *Checked) separates(client, server string) bool {
+	includes := func(end faults.End, process string) bool {
+		return slices.Contains(faults.OnSim{World: x.World}.Under(end), process)
+	}
+
+	for i, step := range x.effects.steps {
+		if e := x.effects.effects[i]; e.Event == 0 || e.EndEvent != 0 {
+			continue
+		}
+		cut, isCut := step.Action.(faults.Cut)
+		from, to := cut.Ends.From, cut.Ends.To
+		isBetween := isCut && (includes(from, client) && includes(to, server) || includes(from, server) && includes(to, client))
+		if isBetween || step.Action == (faults.Pause{Host: server}) {
+			return true
+		}
+	}
+	return !x.World.Up(server)
 }
 
 // stepHasActed is false while servers are unreachable only because they are starting.
@@ -62,19 +86,30 @@ func (x *Checked) stepHasActed() bool {
 	return slices.ContainsFunc(x.effects.effects, func(e StepEffect) bool { return e.Event != 0 })
 }
 
-// noteAnswer records which server has answered, if the client's last operation since Next has committed.
-func (c *Client) noteAnswer() {
+// noteOperation looks at the client's operations since Next, for the server that answered and for a long wait before them.
+func (c *Client) noteOperation() {
 	if c.all.run == nil {
 		return
 	}
-	for _, op := range slices.Backward(c.all.Recorder.History.Ops[c.firstOp:]) {
-		if op.Worker != c.Worker {
-			continue
+
+	var first, last checkers.Op
+	for _, op := range c.all.Recorder.History.Ops[c.firstOp:] {
+		if op.Worker == c.Worker && first.ID == 0 {
+			first = op
 		}
-		if op.Outcome == checkers.Committed {
-			c.all.endpoints[side(c.onReplica)] = endpoint{op.Host, op.End}
+		if op.Worker == c.Worker {
+			last = op
 		}
-		return
+	}
+
+	if last.Outcome == checkers.Committed && last.Host != "" {
+		c.all.run.load.endpoints[side(c.onReplica)] = endpoint{last.Host, last.End}
+	}
+
+	// An attempt to connect to a machine without power blocks until that is back, and then succeeds.
+	const slowConnect = 100 * time.Millisecond
+	if first.Start-c.triedAt >= slowConnect {
+		c.all.Recorder.Narrative.Unreachable(c.Name, c.onReplica, c.triedAt, first.Start)
 	}
 }
 
@@ -91,7 +126,7 @@ func (c *Client) noteUnreachable(isReplica bool) {
 	}
 
 	now := c.all.Recorder.Now()
-	c.all.Recorder.Narrative.Unreachable(c.Name, isReplica, c.triedAt)
+	c.all.Recorder.Narrative.Unreachable(c.Name, isReplica, c.triedAt, now)
 	c.unreachableAt[side(isReplica)], c.awaitsReplica = now, isReplica
 	c.triedAt, c.retrying = now, true
 }
