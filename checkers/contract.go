@@ -22,6 +22,11 @@ type Contract struct {
 	// PerRow, with Epochs, lets a read see part of a concurrent commit. See CheckRows.
 	PerRow bool
 
+	// VisibleOnWake says that the writer shows each commit when its session wakes, and so not always in LSN
+	// order. Its snapshot LSNs are then as page.LSN.SplitSnapshot describes. The writer must still be linearizable.
+	VisibleOnWake bool `json:",omitempty"`
+	// LongForks, with VisibleOnWake, lets a replica and the writer show two commits in opposite orders.
+	LongForks bool `json:",omitempty"`
 	// ReplicaRewinds says that a restarted replica serves reads before it has replayed what it showed earlier.
 	// A session may then go back in time there.
 	ReplicaRewinds bool `json:",omitempty"`
@@ -45,6 +50,7 @@ func (c *Contract) flags() []contractFlag {
 	return []contractFlag{
 		{"read-your-writes", &c.ReadYourWrites}, {"linearizable-views", &c.LinearizableViews},
 		{"async-commit", &c.AsyncCommit}, {"epochs", &c.Epochs}, {"per-row", &c.PerRow},
+		{"visible-on-wake", &c.VisibleOnWake}, {"long-forks", &c.LongForks},
 		{"replica-rewinds", &c.ReplicaRewinds}, {"rewinds-miss-writes", &c.RewindsMissWrites},
 	}
 }
@@ -60,7 +66,11 @@ func (c *Contract) print(w io.Writer) {
 		fmt.Fprintln(w, "cancel", event)
 	}
 	for _, r := range c.Lost {
-		fmt.Fprintf(w, "lost %v until %v event %d\n", r.From, r.Until, r.Event)
+		fmt.Fprintf(w, "lost %v until %v event %d", r.From, r.Until, r.Event)
+		if r.FirstShown != 0 {
+			fmt.Fprint(w, " shown ", r.FirstShown)
+		}
+		fmt.Fprintln(w)
 	}
 }
 
@@ -82,6 +92,9 @@ func (c *Contract) parseLoss(line *cursor) {
 	r.Until = line.lsn("")
 	line.word("event")
 	r.Event = line.event()
+	if line.maybe("shown") {
+		r.FirstShown = line.event()
+	}
 	c.Lost = append(c.Lost, r)
 }
 
@@ -110,11 +123,18 @@ func (c *Checker) Check(h *History) []Verdict {
 // withViolation adds a failed verdict of an earlier timeline to those of the final one.
 func withViolation(verdicts []Verdict, v Verdict) []Verdict {
 	// An earlier timeline ends before the recovery and the reads that decide durability.
-	if v.Green() || v.Check == durableCheck {
+	if v.Check == durableCheck {
 		return verdicts
 	}
 
 	i := slices.IndexFunc(verdicts, func(other Verdict) bool { return other.Check == v.Check })
+	if v.Green() {
+		if excused := v.What != "" && !v.Vacuous(); excused && i >= 0 && verdicts[i].Green() && verdicts[i].What == "" {
+			v.Evidence.Judged = verdicts[i].Evidence.Judged
+			verdicts[i] = v
+		}
+		return verdicts
+	}
 	if i < 0 {
 		return append(verdicts, v)
 	}
@@ -131,6 +151,10 @@ func (h *History) timeline(n int) *History {
 	}
 
 	t := *h
+	if h.Contract.VisibleOnWake && n < len(lost) {
+		t.Commits = h.commitsBefore(n)
+	}
+
 	t.Ops = make([]Op, 0, len(h.Ops))
 	lastClient := 0
 	for i := range h.Ops {

@@ -36,6 +36,21 @@ op 2 c1 db/1 put k0=2 committed @0/20 5..7
 `
 	otherReadsOld  = "op 3 c2 r/1 view k0=1 committed @0/10 10..11\n"
 	writerReadsOld = "op 3 c1 r/1 view k0=1 committed @0/10 10..11\n"
+
+	allowsRewinds = "contract replica-rewinds\ncontract rewinds-miss-writes\n"
+	rewound       = "contract read-your-writes\n" + lagging + `op 3 c1 r/0 view k0=2 committed @0/20 8..8
+op 4 c1 r/0 view k0=1 committed @0/10 10..11
+`
+
+	// The commit at 0/30 overtakes the one at 0/20, and is lost later. The replica reads between the two.
+	overtaken = "contract visible-on-wake\n" + firstCommit + `durable 9 0/30
+commit 0/20 visible 20
+op 2 c2 db/1 put k1=7 committed @0/20 5..21
+op 3 c1 db/1 put k0=2 committed @0/30 10..13
+op 4 c3 r/1 view k0=1 k1=7 committed @0/20 14..15
+boot db2/1 51 end 0/20
+op 5 c4 db2/1 mget k0=1 k1=7 committed @0/20 60..61
+`
 )
 
 func parseHistory(t *testing.T, lines string) *checkers.History {
@@ -50,6 +65,15 @@ func parseHistory(t *testing.T, lines string) *checkers.History {
 
 func TestContracts(t *testing.T) {
 	for name, c := range map[string]struct{ history, failed string }{
+		"a replica shows a commit that a lost one overtook": {overtaken + "lost 0/21 until 0/31 event 50 shown 12\n", ""},
+		"the same without the lost commit's event":          {overtaken + "lost 0/21 until 0/31 event 50\n", "linear"},
+
+		"a restarted replica goes back": {rewound + "boot r/2 9 end 0/0 follower\n", "views read-your-writes"},
+		"the contract allows that":      {allowsRewinds + rewound + "boot r/2 9 end 0/0 follower\n", ""},
+		"a running replica may not":     {allowsRewinds + rewound, "views read-your-writes"},
+		"a cancelled commit is missed":  {"contract read-your-writes\ncancel 6\n" + lagging + writerReadsOld, ""},
+		"another commit was cancelled":  {"contract read-your-writes\ncancel 3\n" + lagging + writerReadsOld, "read-your-writes"},
+
 		"a loss that is not allowed": {crashed + readsFirst, "linear durable"},
 		"an allowed loss":            {allowsLoss + crashed + readsFirst, ""},
 		"a lost write was read":      {allowsLoss + crashed + "op 3 c2 db/1 get k0=2 committed @0/20 7..8\n" + readsFirst, ""},

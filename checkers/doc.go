@@ -39,7 +39,8 @@
 //	     fenced requests: an older boot can do nothing once a newer one opened.
 //	C5   A client takes a new number after an unknown outcome.
 //	C6   A read at view V has the interval from "V visible on the writer" to
-//	     "next commit visible" in the model of the writer.
+//	     "next commit visible" in the model of the writer. Under Contract.VisibleOnWake
+//	     the writer may never have had that state; only views then judges the read.
 //	C7   The order of commit LSNs is tried first, in linear time: if it is
 //	     legal and respects real time, the history is linearizable. Where it
 //	     fails, a sweep over calls and returns decides the group, in linear
@@ -73,7 +74,7 @@
 //
 // history.go, contract.go, verdict.go, vacuous.go (counts); index.go (what is malformed); tighten.go (C2 to C6);
 // linear.go, witness.go, sweep.go, core.go, zones.go, search.go, crosscheck.go (C7, C8);
-// repeated.go; views.go; durable.go, prefix.go; watermarks.go, progress.go; pages.go, pagediff.go; needs.go.
+// repeated.go; views.go, longfork.go; durable.go, prefix.go; watermarks.go, progress.go; pages.go, pagediff.go; needs.go.
 // Package audit breaks good runs on purpose and counts what each check misses.
 //
 // # Design decisions

@@ -36,6 +36,7 @@ type index struct {
 	writer  map[kv]int32 // who writes a value; fromStart if it was there
 	lastOp  map[int]int32
 	commits []Commit // by LSN
+	states  []during // see findStates
 	boots   []Boot   // writers', by OpenedAt
 
 	opened map[hostBootKey]int64 // when a writer's boot opened
@@ -232,6 +233,9 @@ func (x *index) clients() error {
 func (x *index) order() error {
 	x.commits = append(x.commits, x.h.Commits...)
 	slices.SortStableFunc(x.commits, func(a, b Commit) int { return cmp.Compare(a.LSN, b.LSN) })
+	if x.h.Contract.VisibleOnWake {
+		x.findStates()
+	}
 	for _, c := range x.commits {
 		if c.Op == 0 {
 			continue

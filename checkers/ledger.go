@@ -50,6 +50,8 @@ type Ledger struct {
 	Transfers []Transfer
 	Audits    []Audit
 	Boots     []int64 // events at which a boot of the writer opened
+	// VisibleOnWake is as in Contract: an audit may lack a few commits that had not been acknowledged when it began.
+	VisibleOnWake bool `json:",omitempty"`
 }
 
 // Check holds every audit against the transfers:
@@ -118,6 +120,10 @@ type ledgerWork struct {
 	byID      map[int64]int
 	firstSeen []int // the audit, in LSN order, that first showed the transfer; -1: none
 	drifts    bool  // some transfer changes the sum of all accounts
+
+	// Of the present audit:
+	newest    page.LSN // the newest commit in its snapshot
+	overtaken int      // how many more commits below that it may lack
 }
 
 func (c *ledgerWork) audit(i int) Verdict {
@@ -125,6 +131,11 @@ func (c *ledgerWork) audit(i int) Verdict {
 	if !a.Whole {
 		return c.sum(a)
 	}
+	c.newest, c.overtaken = a.LSN, 0
+	if c.l.VisibleOnWake {
+		c.newest, c.overtaken = a.LSN.SplitSnapshot()
+	}
+
 	present := make([]bool, len(c.l.Transfers))
 	for _, id := range a.Journal {
 		k, known := c.byID[id]
@@ -152,7 +163,7 @@ func (c *ledgerWork) transfer(i, k int, present bool) Verdict {
 		switch {
 		case t.Outcome == Aborted:
 			return a.broken(ops, "shows %s, which was aborted", c.describe(k))
-		case t.Token > a.LSN && t.Outcome == Committed:
+		case t.Token > c.newest && t.Outcome == Committed:
 			return a.broken(ops, "shows %s, which committed after the snapshot", c.describe(k))
 		case t.Call > a.Return:
 			return a.broken(ops, "shows %s, which began later", c.describe(k))
@@ -162,12 +173,18 @@ func (c *ledgerWork) transfer(i, k int, present bool) Verdict {
 		}
 		return holds(ledgerCheck)
 	}
-	if t.Outcome == Committed && t.Token != 0 && t.Token <= a.LSN {
+	isDue := t.Outcome == Committed && t.Token != 0 && t.Token <= c.newest
+	wasAcknowledged := t.Outcome == Committed && t.Return < a.Call
+	if (isDue || c.firstSeen[k] >= 0) && !wasAcknowledged && c.overtaken > 0 {
+		c.overtaken--
+		return holds(ledgerCheck)
+	}
+	if isDue {
 		v := a.broken(ops, "is missing %s", c.describe(k))
 		v.Details = c.boots(t.Return, a.Return)
 		return v
 	}
-	if t.Outcome == Committed && t.Return < a.Call {
+	if wasAcknowledged {
 		v := a.broken(ops, "is missing %s, which was already acknowledged", c.describe(k))
 		v.Details = c.boots(t.Return, a.Return)
 		return v

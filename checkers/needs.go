@@ -97,7 +97,12 @@ func (n *Needs) Told(w Word) {
 }
 
 // Committed is a commit that the writer's snapshots see from now on.
-func (n *Needs) Committed(xid uint32, lsn page.LSN) { n.commits = recent(n.commits, ended{xid, lsn}) }
+func (n *Needs) Committed(xid uint32, lsn page.LSN) {
+	n.commits = recent(n.commits, ended{xid, lsn})
+	for i := len(n.commits) - 1; i > 0 && n.commits[i-1].lsn > lsn; i-- { // it was overtaken
+		n.commits[i-1], n.commits[i] = n.commits[i], n.commits[i-1]
+	}
+}
 
 func recent[T any](list []T, one T) []T {
 	if len(list) >= maxNeeds {

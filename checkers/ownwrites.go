@@ -38,15 +38,16 @@ func (c *Checker) ownWrites() Verdict {
 		}
 
 		followsWrite, excuse := false, ""
+		newest, _ := c.x.snapshot(o)
 		for n, k := range c.x.keysOf(i) {
 			write, wrote := latest[sessionKeyOf(o, k)]
 			switch {
 			case o.changesKeys():
 				latest[sessionKeyOf(o, k)] = i
 			case o.Kind != View || !wrote:
-			case o.Token < c.x.lsnOf[write] && c.excuseMiss(i, write) != "":
+			case newest < c.x.lsnOf[write] && c.excuseMiss(i, write) != "":
 				excuse = c.excuseMiss(i, write)
-			case o.Token < c.x.lsnOf[write]:
+			case newest < c.x.lsnOf[write]:
 				got := o.Results[n]
 				return broken(ownWritesCheck, c.identities(i, write, c.x.writerOf(k, got)), "%s read %s from key %d on %s, and missed its own %s",
 					c.describe(i), value(got), c.x.name[k], o.Host, c.describe(write)).onKey(c.x.name[k]).WithCount(judged+1, "read")
@@ -62,11 +63,14 @@ func (c *Checker) ownWrites() Verdict {
 		}
 	}
 
+	v := holds(ownWritesCheck)
 	var clauses []string
 	for _, excuse := range slices.Sorted(maps.Keys(excused)) {
+		v.Evidence.Excused += excused[excuse]
 		clauses = append(clauses, fmt.Sprintf("excused %s that missed the client's own write %s", format.Plural(excused[excuse], "read"), excuse))
 	}
-	return Verdict{Check: ownWritesCheck, Result: Holds, What: strings.Join(clauses, "; ")}.WithCount(judged, "read")
+	v.What = strings.Join(clauses, "; ")
+	return v.WithCount(judged, "read")
 }
 
 // excuseMiss returns why the contract lets a read on a replica miss a write of its own client, or "".

@@ -25,6 +25,8 @@ type Rollback struct {
 	Commits int           `json:"lost_commits"` // acknowledged ones
 	Epochs  int           `json:"lost_epochs"`  // that had such commits
 	Span    time.Duration `json:"lost_span_ns"` // from the first of those commits to the last
+	// FirstShown is the event at which the writer first showed one of the lost commits. It is set only for Contract.VisibleOnWake.
+	FirstShown int64 `json:"first_shown,omitempty"`
 	// Standby says why a synchronous standby lacked commits when it was promoted.
 	Standby StandbyLoss `json:"standby,omitzero"`
 }

@@ -71,6 +71,9 @@ func (s *spans) first(i int32) span {
 		p.kept = true
 		if o.Kind == View && !s.x.h.Contract.LinearizableViews {
 			p.begin, p.end = s.x.prefix(o.Token)
+			if s.x.h.Contract.VisibleOnWake {
+				p.begin, p.end, p.kept = s.x.viewSpan(o)
+			}
 		}
 		// If the key may have held Old, something unseen may have replaced it.
 		if p.verb == model.Keep && len(o.Results) == 0 && s.x.from[s.x.off[i]] != nobody {

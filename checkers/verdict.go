@@ -76,6 +76,8 @@ type Evidence struct {
 	Finding string `json:"finding,omitempty"`
 	// Anomaly is the class of an isolation anomaly, such as "G-single" or "lost update".
 	Anomaly string `json:"anomaly,omitempty"`
+	// Excused counts the anomalies that a passing check has accepted, because the contract allows them.
+	Excused int `json:"excused,omitempty"`
 	// Malformed says that the check is undecided because no run can have produced the history.
 	Malformed bool `json:"malformed,omitempty"`
 	// TimedOut says that nothing wrong was seen, but that storage or a replica took too long after the faults.

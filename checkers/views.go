@@ -37,6 +37,7 @@ type prefixes struct {
 	floor    map[int32]page.LSN // unknown write: an LSN that it lies above
 	shown    map[kv]bool        // values of unknown writes that a snapshot has shown
 	sessions map[session]int32
+	forks    []longFork
 }
 
 // views checks each read that carries a snapshot LSN, on replicas and on the
@@ -72,7 +73,7 @@ func (c *Checker) views() Verdict {
 		return undecided(viewsCheck, c.identities(blind),
 			"no durable LSNs were recorded to check %s against", c.describe(blind))
 	}
-	return holds(viewsCheck)
+	return c.judgeForks()
 }
 
 // durableAt returns the writer's durable point at an event.
@@ -127,7 +128,8 @@ func (c *Checker) prefixes() Verdict {
 		case o.Writes() && c.x.lsnOf[i] != 0:
 			at.lsn, at.class = c.x.lsnOf[i], classCommit
 		case o.Reads() && o.Outcome == Committed && (o.Kind == View || o.Token != 0):
-			at.lsn, at.class = o.Token, classRead
+			at.class = classRead
+			at.lsn, _ = c.x.snapshot(o)
 		default:
 			continue
 		}
@@ -141,9 +143,16 @@ func (c *Checker) prefixes() Verdict {
 	}
 	clear(p.floor)
 	clear(p.shown)
+	p.forks = p.forks[:0]
 	for _, at := range p.order {
 		if at.class == classCommit {
 			p.commit(c, at)
+			continue
+		}
+		if _, overtaken := c.x.snapshot(&c.x.h.Ops[at.i]); overtaken > 0 {
+			if v := p.readOvertaken(c, at, overtaken); v.Result == Broken {
+				return v
+			}
 			continue
 		}
 		for n, k := range c.x.keysOf(at.i) {

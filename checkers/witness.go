@@ -199,6 +199,9 @@ func (s *spans) place(i int32) place {
 	if !p.changes() {
 		at.class, at.lsn = classRead, s.x.h.Ops[i].Token
 	}
+	if s.x.h.Contract.VisibleOnWake && at.lsn != 0 {
+		at.lsn = s.x.visibleRank(at.lsn, p.changes())
+	}
 	return at
 }
 

@@ -3,6 +3,8 @@ package compute
 import (
 	"cmp"
 	"math"
+	"slices"
+	"sort"
 	"time"
 
 	"tornpage/engine"
@@ -27,7 +29,8 @@ func (e *Engine) publishedEarly(xid uint32, lsn wal.LSN) {
 	a := &e.async
 	e.m.Mark("commit.async")
 	e.settleAsync(e.commits.Durable())
-	a.unflushed = append(a.unflushed, engine.Commit{XID: xid, LSN: lsn})
+	at := sort.Search(len(a.unflushed), func(i int) bool { return a.unflushed[i].LSN > lsn }) // the end, unless it was overtaken
+	a.unflushed = slices.Insert(a.unflushed, at, engine.Commit{XID: xid, LSN: lsn})
 	e.pg.HintLimit = min(e.pg.HintLimit, xid) // its subtransactions have larger XIDs
 	if e.cfg.PublishedEarly != nil {
 		e.cfg.PublishedEarly(xid, lsn)

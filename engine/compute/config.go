@@ -50,8 +50,8 @@ type Config struct {
 	// else: an autovacuum that met a damaged page. It must not block.
 	Troubled func(err error)
 
-	// Published, if set, is called for every commit, in LSN order, once it is both
-	// visible and durable. It must not block.
+	// Published, if set, is called for every commit once it is both visible and durable. That
+	// is in LSN order, except after Engine.PublishOnWake. It must not block.
 	Published func(xid uint32, lsn wal.LSN)
 	// PublishedEarly, if set, is called when an asynchronous commit becomes visible
 	// before it is durable. Published follows, unless a crash comes first. It must not block.

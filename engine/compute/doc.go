@@ -140,5 +140,5 @@
 // Reading route: config.go, engine.go, log.go; read.go, write.go, commit.go,
 // serve.go for the thin table; session.go, statement.go, xact.go, catalog.go,
 // ddl.go, auto.go, errors.go for tables; follow.go for replicas;
-// keep.go for a pool that outlives the process.
+// standbys.go for commits as in PostgreSQL's replication; keep.go for a pool that outlives the process.
 package compute

@@ -36,6 +36,7 @@ type Engine struct {
 	ended   *host.Cond // Wait's
 
 	standbys Standbys // nil unless commits wait for them outside storage
+	onWake   func()   // see PublishOnWake
 	commits  txn.Log  // what commits wait for
 
 	lockTable *txn.LockTable
@@ -101,6 +102,7 @@ func (e *Engine) Open(st engine.Storage) error {
 	e.commits = e.commitLog()
 	e.queue = txn.NewQueue(e.m, e.txns, e.commits, e.publishedDurably)
 	e.queue.PublishedEarly, e.async.onDurable = e.publishedEarly, e.published()
+	e.queue.OnWake = e.onWake
 	e.lockTable = txn.NewLockTable(e.m, e.txns, e.cfg.Locks)
 	feedback.Listen(e.m, e.cfg.Feedback, e.txns)
 	e.open = true

@@ -34,6 +34,10 @@ func (e *Engine) committed(lsn wal.LSN, async bool) db.Outcome {
 // SyncRepWaitForLSN does. Nothing else waits for them. Call it before Open.
 func (e *Engine) WaitForStandbys(s Standbys) { e.standbys = s }
 
+// PublishOnWake makes each commit visible when its own session runs again, as in PostgreSQL, and
+// not in LSN order. The session calls onWake just before, which may block. Call it before Open.
+func (e *Engine) PublishOnWake(onWake func()) { e.onWake = onWake }
+
 // commitLog returns what commits wait for.
 func (e *Engine) commitLog() txn.Log {
 	if e.standbys == nil {

@@ -30,7 +30,7 @@ func (e *Engine) takeEnding() *ending {
 }
 
 // commitXact commits and ends a transaction: published if it wrote, and durably unless async.
-// done, which may be nil, is called before its locks are given up.
+// done, which may be nil, is called with the first snapshot LSN that sees it, before its locks are given up.
 func (e *Engine) commitXact(x *txn.Xact, async bool, done func(lsn db.Token)) db.Outcome {
 	xid, subs := x.Tree()
 	if xid == 0 {
@@ -61,7 +61,7 @@ func (e *Engine) commitXact(x *txn.Xact, async bool, done func(lsn db.Token)) db
 		return unknown(err)
 	}
 	if done != nil {
-		done(lsn)
+		done(c.SeenFrom)
 	}
 	x.End()
 	return e.committed(lsn, async)

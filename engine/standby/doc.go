@@ -37,6 +37,37 @@
 // synchronous_commit = remote_apply. A client then reads its own writes there. Such reads are
 // still not linearizable, because a standby shows a commit before the writer does.
 //
+// With Config.Write a commit waits only until those standbys have written it, as with
+// synchronous_commit = remote_write. A failover then loses it if the standby lost power
+// before it synced the commit. Killing the standby's process loses nothing.
+//
+// # Two behaviours
+//
+// The default is stricter than PostgreSQL. Config.LikePostgres, together with the methods
+// WaitForStandbys and PublishOnWake of compute.Engine, behaves as PostgreSQL does. The setting
+// streaming.like=postgres turns all three on. The two behaviours differ in four places.
+//
+// The order of commits. By default, the first session that wakes makes all durable commits
+// visible, in WAL order. The standby replays them in the same order, so it shows only states
+// that the writer shows too. In PostgreSQL each session makes its own commit visible when the
+// operating system next runs it. If A commits before B and B's session wakes first, the writer
+// shows B without A, while the standby may have shown A without B. No single order explains
+// both reads. This is a long fork, and it needs no fault.
+//
+// A restarted writer. By default, it serves only once its synchronous standbys have all the WAL
+// that recovery found. In PostgreSQL only the committing session waits for the standby, and
+// a crash ends that session. The restarted writer therefore serves at once, and shows commits
+// that no standby has. They were never acknowledged, but a failover can lose what was read.
+//
+// A cancelled wait. By default, nothing but the standby ends a commit's wait. In PostgreSQL
+// the wait can be cancelled (Writer.CancelWaits). The commit is already durable on the writer and
+// cannot be undone, so it succeeds with a warning. A failover can then lose an acknowledged commit.
+//
+// A restarted standby. By default, it replays all the WAL on its disk before it serves, so it
+// never goes back in time. PostgreSQL serves from the minimum recovery point, which is as far as
+// replay had come when it last wrote a newer page. Until it has caught up, it shows an older
+// state than before the restart, and misses commits that remote_apply has acknowledged.
+//
 // # Rules
 //
 //	Y1  A standby's log is the writer's, byte for byte. It is sent only what is durable on
@@ -53,6 +84,7 @@
 //	    has agreed to it. A standby's disks are opened by no writer before Promote.
 //	Y6  With Synchronous, what Durable says is on so many standbys. Open waits for them,
 //	    too: what a boot finds in its log may not have been seen by anybody yet.
+//	    With LikePostgres only commits wait for them (WaitReleased).
 //	Y7  Pages on a standby's disks are never newer than the oldest point that is read at.
 //	Y8  A copy is all files as they are, each block of another moment, and log from the
 //	    redo point before. It counts once its log reaches beyond every page.
@@ -78,18 +110,17 @@
 //
 // # Departures from PostgreSQL
 //
-//   - Synchronous commits wait in storage: pages with changes that a standby lacks are not
-//     written back either. PostgreSQL shows such changes after a restart, and so can lose
-//     what was read (Y6).
+//   - By default, those under "Two behaviours". Page writes then also wait for the standbys,
+//     and no minimum recovery point is kept.
+//   - With LikePostgres, a commit overtakes at most seven others, and CancelWaits cancels all
+//     waits at once.
 //   - One connection brings copy and log. A copy begins at the last checkpoint, unless it has to
-//     force full-page images. With Synchronous it locks what it reads instead.
+//     force full-page images. If page writes wait for the standbys, it locks what it reads instead.
 //   - Slots are not stored: after a boot the writer keeps what its files have.
 //   - The CRC is checked when log arrives, by PostgreSQL when it is replayed.
 //   - A standby that cannot go on fetches a new copy by itself where Y4 allows it; there is no
 //     pg_rewind.
 //   - Replay writes the pages that it evicts itself. PostgreSQL also runs its background writer.
-//   - No minRecoveryPoint is kept. PostgreSQL writes and syncs pg_control before it evicts a page
-//     that is newer, about once for each turnover of its buffers.
 //   - Every checkpoint record starts a restartpoint. PostgreSQL waits for the standby's own
 //     checkpoint_timeout or max_wal_size.
 //
@@ -97,5 +128,6 @@
 // backup/basebackup.c, access/transam/xlogrecovery.c, xlog.c (CreateRestartPoint).
 //
 // Reading route: config.go, message.go; writer.go, feed.go; follower.go, line.go, receive.go,
-// replay.go, restartpoint.go; testdata: each rule as a story; local/copy.go, local/log.go.
+// replay.go, restartpoint.go; testdata: each rule as a story; local/copy.go, local/log.go,
+// local/minrecovery.go.
 package standby

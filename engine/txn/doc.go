@@ -31,6 +31,7 @@
 //	    asynchronous (WaitVisible).
 //	T3  Commits are published in LSN order. Their records are appended under
 //	    the queue's latch, because Append may switch after it has taken an LSN.
+//	    With Queue.OnWake, each is published by its own session instead.
 //	T4  What has left the running set has its final status: no commit in the
 //	    status pages means aborted (S7).
 //	T5  A lock is held until the transaction is published, or the savepoint is
@@ -91,6 +92,7 @@
 //
 //   - PostgreSQL publishes a commit when its own backend wakes from the flush,
 //     so that visibility on a primary and on replicas may differ in order.
+//     Queue.OnWake does the same, but a commit overtakes at most seven others.
 //   - A snapshot is an LSN, not a list of running XIDs: nothing is copied when
 //     one is taken or a commit published, and subtransactions cost a snapshot
 //     nothing (PostgreSQL caches 64 a backend and then asks pg_subtrans).
@@ -110,7 +112,7 @@
 // xact.c, snapmgr.c, varsup.c, and chapter 13 of its documentation.
 //
 // Reading route: manager.go, window.go, snapshot.go, memo.go, xact.go,
-// savepoint.go, queue.go, lockid.go, owner.go, locktable.go, lockwait.go,
+// savepoint.go, queue.go, onwake.go, lockid.go, owner.go, locktable.go, lockwait.go,
 // deadlock.go, status.go; follow.go serves replicas, keep.go is what they hold
 // back, locks.go the thin table alone.
 package txn

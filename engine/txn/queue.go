@@ -35,6 +35,9 @@ type Queue struct {
 	// PublishedEarly is called, instead of the queue's function published, for a commit
 	// that WaitVisible publishes before it is durable. It must not block.
 	PublishedEarly func(xid uint32, lsn wal.LSN)
+	// OnWake, if set, makes each session publish its own commit when it runs again, as in PostgreSQL.
+	// Commits can then become visible out of LSN order. It is called just before that, and may block.
+	OnWake func()
 }
 
 // QueueStats counts what went through a queue.
@@ -47,8 +50,11 @@ type QueueStats struct {
 
 // Commit is a commit record in the log that is not published yet.
 type Commit struct {
-	LSN   wal.LSN
-	XID   uint32
+	LSN wal.LSN
+	XID uint32
+	// SeenFrom is the lowest snapshot LSN that sees the commit, once it is published. It is LSN unless Queue.OnWake is set.
+	SeenFrom wal.LSN
+
 	subs  []uint32 // its live subtransactions
 	cond  *host.Cond
 	done  bool
@@ -85,7 +91,7 @@ func (q *Queue) Enter(xid uint32, lsn wal.LSN, subs ...uint32) *Commit {
 		q.spare = c.next
 	}
 	c.LSN, c.XID, c.done, c.async, c.next = lsn, xid, false, false, nil
-	c.subs = append(c.subs[:0], subs...)
+	c.SeenFrom, c.subs = lsn, append(c.subs[:0], subs...)
 	if q.tail == nil {
 		q.head = c
 	} else {
@@ -99,6 +105,9 @@ func (q *Queue) Enter(xid uint32, lsn wal.LSN, subs ...uint32) *Commit {
 // for synchronous commits ahead of it, since commits are published in LSN order (rule T3).
 func (q *Queue) WaitVisible(c *Commit) error {
 	c.async = true
+	if q.OnWake != nil {
+		return q.publishOwn(c)
+	}
 	if q.head == c && q.failed == nil {
 		q.publish(q.log.Durable())
 	}
@@ -118,6 +127,9 @@ func (q *Queue) Wait(c *Commit) error {
 	if err := q.log.WaitDurable(c.LSN); err != nil {
 		q.Fail(err)
 		return q.release(c)
+	}
+	if q.OnWake != nil {
+		return q.publishOwn(c)
 	}
 	if !c.done {
 		q.publish(q.log.Durable())
@@ -154,11 +166,7 @@ func (q *Queue) publish(durable wal.LSN) {
 		n++
 		c.done = true
 		c.cond.Signal()
-		if c.async && c.LSN > durable {
-			q.PublishedEarly(c.XID, c.LSN)
-		} else if q.published != nil {
-			q.published(c.XID, c.LSN)
-		}
+		q.announce(c, durable)
 	}
 	if q.head == nil {
 		q.tail = nil
@@ -172,6 +180,15 @@ func (q *Queue) publish(durable wal.LSN) {
 	if n > 1 {
 		q.Stats.Grouped += n - 1
 		q.m.Mark("commit.grouped")
+	}
+}
+
+// announce reports a commit that has become visible.
+func (q *Queue) announce(c *Commit, durable wal.LSN) {
+	if c.async && c.LSN > durable {
+		q.PublishedEarly(c.XID, c.LSN)
+	} else if q.published != nil {
+		q.published(c.XID, c.LSN)
 	}
 }
 

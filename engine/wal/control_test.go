@@ -19,7 +19,7 @@ func drawControl(t *rapid.T) wal.Control {
 		OldestXID: rapid.Uint32().Draw(t, "oldest"), Epoch: rapid.Uint64().Draw(t, "epoch"),
 		FullPageWrites: rapid.Bool().Draw(t, "fpw"), Checksums: rapid.Bool().Draw(t, "checksums"),
 		SegSize: rapid.SampledFrom([]uint32{0, 16384, 32768, 16 << 20}).Draw(t, "segment"),
-		Time:    rapid.Int64().Draw(t, "time"),
+		Time:    rapid.Int64().Draw(t, "time"), MinRecovery: lsn("minimum recovery point"),
 	}
 }
 

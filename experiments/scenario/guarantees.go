@@ -19,7 +19,7 @@ const (
 	DurableAfterFailover                        // they survive when another server takes over
 	DurableAfterDiskLoss                        // they survive the loss of any one disk
 	Linearizable                                // operations on the writer are linearizable, also across crashes
-	ConsistentPrefix                            // a replica shows a prefix of the commit order
+	ConsistentPrefix                            // a replica shows only states that fit the order in which the writer shows commits
 	MonotonicReads                              // a session never goes back in time on one running replica
 	ReadYourWrites                              // a replica shows a client its own commits, without a session token, also after a reconnection
 	LinearizableReplicas                        // reads on replicas are linearizable together with the writer's operations

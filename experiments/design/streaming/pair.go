@@ -78,8 +78,9 @@ func (p *pair) boot(m host.Machine) {
 	if p.second.promote && p.env.Quiet() {
 		p.finalStarts++
 	}
-	p.env.Writer(p.nextRole(m), localdesign.RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
-		writer := p.newWriter(m, eng)
+	scheduled, onWake := p.withWakeDelays(p.nextRole(m))
+	p.env.Writer(scheduled, localdesign.RecoveredMark, func(m host.Machine, eng *compute.Engine) engine.Storage {
+		writer := p.newWriter(m, eng, onWake)
 		protection.StartBackup(p.env, m, eng, writer.Storage)
 		return writer
 	})

@@ -62,7 +62,9 @@ type standbyLag struct {
 // weakenGuarantees returns what is left of the strict design's guarantees, and tells the checks what to excuse.
 func (p *pair) weakenGuarantees(g scenario.Guarantees) scenario.Guarantees {
 	env, cfg := p.env, &p.env.Settings.Standby
-	env.LikePostgres = cfg.LikePostgres
+	if env.LikePostgres = cfg.LikePostgres; env.LikePostgres {
+		g &^= scenario.ConsistentPrefix
+	}
 	if cfg.Synchronous == 0 || !cfg.LikePostgres && !cfg.Write {
 		return g
 	}
@@ -76,11 +78,14 @@ func (p *pair) weakenGuarantees(g scenario.Guarantees) scenario.Guarantees {
 }
 
 // newWriter returns the storage of one boot of a writer, and prepares its engine.
-func (p *pair) newWriter(m host.Machine, eng *compute.Engine) *standby.Writer {
+func (p *pair) newWriter(m host.Machine, eng *compute.Engine, onWake func()) *standby.Writer {
 	cfg := p.config(m)
 	writer := standby.NewWriter(m, cfg, eng.Pool())
 	p.lag.shownLSN, p.lag.writer = p.lag.shown(), writer
 
+	if cfg.LikePostgres {
+		eng.PublishOnWake(onWake)
+	}
 	if cfg.LikePostgres && cfg.Synchronous > 0 {
 		eng.WaitForStandbys(writer)
 	}

@@ -30,14 +30,14 @@ func Design() scenario.Design {
 		Name: "streaming", About: "a writer and a standby that is promoted when the writer dies (PostgreSQL streaming replication)",
 		Offers: scenario.ComputeFeatures,
 		Settings: slices.Concat(localdesign.Settings(), scenario.DeclareFields(ReadSettings), scenario.ReplicaSettings(),
-			protection.Settings(), scenario.Declare(readSecondServer), scenario.RoleSettings("standby")),
+			protection.Settings(), scenario.Declare(readSecondServer), scenario.Declare(readWakeDelay), scenario.RoleSettings("standby")),
 		Faults: targets, Build: build, Marks: marks(),
 		Variants: [][]faults.KV{
 			{{Key: "synchronous-commit", Value: string(scenario.CommitApplied)}},
 			{{Key: "standby.sync", Value: "off"}, {Key: "standby.promote", Value: "on"}},
 		},
 		RealSystem: "PostgreSQL is weaker: a standby can show commits in another order than the primary (a long fork), " +
-			"and a commit whose wait for the standby is cancelled is acknowledged anyway. " +
+			"and a commit whose wait for the standby is cancelled is acknowledged anyway. streaming.like=postgres has these anomalies. " +
 			"It is stronger after a disk loss if an operator rebuilds the server from its peer, which no plan does.",
 	}
 }

@@ -194,7 +194,8 @@ func (x *Run) contract() checkers.Contract {
 
 // excusePostgres adds to a contract those anomalies of PostgreSQL that the plan does not demand to be absent.
 func (x *Run) excusePostgres(c *checkers.Contract) {
-	c.ReplicaRewinds = true
+	c.VisibleOnWake, c.ReplicaRewinds = true, true
+	c.LongForks = !x.required().Has(scenario.ConsistentPrefix)
 
 	// remote_apply does not promise read-your-writes there, but it must fail only for the known reasons.
 	if x.Settings.Standby.Apply && !c.ReadYourWrites && !x.Env.SetsAsyncCommit {

@@ -153,6 +153,7 @@ func (x *Run) Build() (err error) {
 		return err
 	}
 	x.Observer.LossyFailover, x.Observer.ExcuseLoss = x.Env.LossyFailover, x.Env.ExcuseLoss
+	x.Observer.VisibleOnWake = x.Env.LikePostgres
 
 	x.Env.Endpoints = x.Topology.Endpoints
 	x.Clientele.Zone = cmp.Or(x.Env.Endpoints.ClientZone, run.ClientZone)

@@ -103,7 +103,7 @@ func (log *asyncLog) upTo(lsn wal.LSN) int {
 func (o *Observer) PublishedEarly(w Writer, xid uint32, lsn wal.LSN) {
 	o.needs.committed(xid, lsn)
 	log := o.asyncLogOf(w)
-	log.unflushed, log.used = append(log.unflushed, asyncCommit{lsn, o.rec.Now(), o.rec.Stamp()}), true
+	log.unflushed, log.used = slices.Insert(log.unflushed, log.upTo(lsn), asyncCommit{lsn, o.rec.Now(), o.rec.Stamp()}), true
 	if log.replaced {
 		o.recordLoss(log)
 	}
@@ -111,8 +111,8 @@ func (o *Observer) PublishedEarly(w Writer, xid uint32, lsn wal.LSN) {
 
 // publishedUnreplicated tracks a commit that is durable on the writer alone, and that a failover can therefore lose.
 func (o *Observer) publishedUnreplicated(w Writer, xid uint32, lsn wal.LSN) {
-	early := o.asyncLogOf(w).unflushed
-	if len(early) == 0 || early[len(early)-1].lsn < lsn {
+	log := o.asyncLogOf(w)
+	if n := log.upTo(lsn); n == 0 || log.unflushed[n-1].lsn < lsn {
 		o.PublishedEarly(w, xid, lsn)
 	}
 }
@@ -155,7 +155,10 @@ func (o *Observer) recordLoss(log *asyncLog) {
 	r := checkers.Rollback{From: from, Until: from, Commits: len(lost), Event: o.rec.Stamp()}
 	r.Failover = log.final // the writer still commits although another one has opened
 	if last := len(lost) - 1; last >= 0 {
-		r.Until, r.Span = lost[last].lsn+1, lost[last].at-lost[0].at
+		r.Until, r.Span = lost[last].lsn+1, (lost[last].at - lost[0].at).Abs()
+	}
+	for _, c := range lost {
+		o.noteShown(&r, c.event)
 	}
 	o.rec.Rollbacks, log.unflushed = append(o.rec.Rollbacks, r), log.unflushed[:kept]
 }

@@ -23,6 +23,7 @@ type lean struct {
 	o       *Observer
 	s       *Sight
 	durable wal.LSN // the last one noted
+	visible wal.LSN // the same
 }
 
 // Sight is what is remembered from boot to boot.
@@ -199,7 +200,8 @@ func (w *lean) Evict(id page.ID, p *page.Page) error {
 // Published is told by the engine of each commit that readers can see.
 func (w *lean) Published(_ uint32, lsn wal.LSN) {
 	w.point(w.Storage.Durable())
-	w.note("visible", lsn)
+	w.visible = w.o.visibleMark(w.visible, lsn)
+	w.note("visible", w.visible)
 }
 
 // Sizes are the pages of the load's relations, which are made one after the

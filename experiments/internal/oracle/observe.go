@@ -43,6 +43,8 @@ type Observer struct {
 	lastWriter    string      // the process that opened last
 	oldRollbacks  int         // how many had been recorded by then
 
+	// VisibleOnWake says that commits may become visible out of LSN order.
+	VisibleOnWake bool
 	// ExcuseLoss is as in scenario.Env.
 	ExcuseLoss func(commit wal.LSN, recovered bool, loss *checkers.StandbyLoss) bool
 	shownLog   shownLog
@@ -86,6 +88,7 @@ type watched struct {
 	o       *Observer
 	durable wal.LSN // the last one noted
 	redo    wal.LSN // the same
+	visible wal.LSN // the same
 }
 
 // Watch puts a boot's storage under observation.
@@ -290,9 +293,23 @@ func (w *watched) Published(_ uint32, lsn wal.LSN) {
 		return
 	}
 	w.point(w.Storage.Durable())
-	w.note("visible", lsn)
+	w.visible = w.o.visibleMark(w.visible, lsn)
+	w.note("visible", w.visible)
 	w.o.recordCommit(lsn)
-	w.o.Commits = slices.DeleteFunc(w.o.Commits, func(c wal.LSN) bool { return c <= lsn })
+	w.o.Commits = slices.DeleteFunc(w.o.Commits, w.o.shownWith(lsn))
+}
+
+// visibleMark returns the watermark "visible" after a commit has become visible.
+func (o *Observer) visibleMark(last, commit wal.LSN) wal.LSN {
+	if o.VisibleOnWake {
+		return max(last, commit)
+	}
+	return commit
+}
+
+// shownWith returns a test for the commits that must be visible if the one at lsn is.
+func (o *Observer) shownWith(lsn wal.LSN) func(wal.LSN) bool {
+	return func(c wal.LSN) bool { return c == lsn || c < lsn && !o.VisibleOnWake }
 }
 
 // shown takes in that a writer shows a commit which the next one has found and not
@@ -306,7 +323,6 @@ func (o *Observer) shown(lsn wal.LSN) {
 
 // Recall takes in that an earlier boot showed a commit.
 func (o *Observer) Recall(lsn wal.LSN) {
-	upTo := func(c wal.LSN) bool { return c <= lsn }
-	o.Commits = slices.DeleteFunc(o.Commits, upTo)
-	o.Found = slices.DeleteFunc(o.Found, upTo)
+	o.Commits = slices.DeleteFunc(o.Commits, o.shownWith(lsn))
+	o.Found = slices.DeleteFunc(o.Found, o.shownWith(lsn))
 }

@@ -53,6 +53,7 @@ func (o *Observer) recordStandbyLoss(end wal.LSN) {
 			r.Commits++
 		}
 		r.Until = max(r.Until, c.LSN+1)
+		o.noteShown(&r, c.Visible)
 		delete(shown.recovered, c.LSN)
 	}
 
@@ -62,5 +63,12 @@ func (o *Observer) recordStandbyLoss(end wal.LSN) {
 		o.rec.Rollbacks = append(o.rec.Rollbacks, r)
 		history.Commits = slices.DeleteFunc(history.Commits, isLost)
 		shown.openedAt = 0
+	}
+}
+
+// noteShown adds to a rollback the event at which one of its commits became visible.
+func (o *Observer) noteShown(r *checkers.Rollback, event int64) {
+	if o.VisibleOnWake && (r.FirstShown == 0 || event < r.FirstShown) {
+		r.FirstShown = event
 	}
 }

@@ -60,6 +60,7 @@ func (l *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.L
 }
 
 func (l *driver) Verdicts() []checkers.Verdict {
+	l.ledger.VisibleOnWake = l.Env.LikePostgres
 	return []checkers.Verdict{l.recorder.verdict(), l.Verdict()}
 }
 

@@ -291,7 +291,7 @@ func (l *longDriver) auditNow(m host.Machine, r *host.Rand, conn *db.Conn) {
 		_ = conn.Rollback() // its table locks timed out; the next audit will do
 	} else if err != nil {
 		l.found("an audit failed: %v", err)
-	} else {
+	} else if _, overtaken := a.LSN.SplitSnapshot(); overtaken == 0 || !l.Env.LikePostgres { // else the LSN does not say which commits it has
 		l.settle(m)
 		l.compare(&a)
 	}

@@ -42,6 +42,7 @@ func (l *driver) Merge(logs []scenario.ProcessLog) ([]checkers.Verdict, error) {
 	for i := range l.ledger.Audits {
 		l.ledger.Audits[i].ID = int64(i + 1)
 	}
+	l.ledger.VisibleOnWake = l.Env.LikePostgres
 	return []checkers.Verdict{l.ledger.CheckAcross(l.rec.Rollbacks), session.MergeIntegrity(logs)}, nil
 }
 

@@ -23,7 +23,7 @@ var columns = []column{
 	{scenario.DurableAfterFailover, "\nfailover", "they survive when another server takes over"},
 	{scenario.DurableAfterDiskLoss, "\ndisk", "they stay readable when any one disk is lost"},
 	{scenario.Linearizable, "Writer:\nlinear", "the writer is linearizable, also across crashes"},
-	{scenario.ConsistentPrefix, "Replica:\nprefix", "a replica shows a prefix of the commit order"},
+	{scenario.ConsistentPrefix, "Replica:\nprefix", "a replica shows only states that fit the order in which the writer shows commits"},
 	{scenario.MonotonicReads, "\nmonotonic", "a session never goes back on a running replica"},
 	{scenario.ReadYourWrites, "\nown writes", "a replica shows a session its own commits"},
 	{scenario.LinearizableReplicas, "\nlinear", "a replica is never behind or ahead of the writer"},

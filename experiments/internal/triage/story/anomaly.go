@@ -41,6 +41,10 @@ func (w *watch) classify(v checkers.Verdict) *anomaly {
 		return nil
 	}
 
+	if v.Evidence.Anomaly == checkers.LongFork { // neither read had to see a write
+		return nil
+	}
+
 	c := classifier{history: w.first.History, verdict: v, named: w.first.OpsOf(v), keys: map[int64]*keyHistory{}, isProxy: w.isProxy}
 	if v.Check == "durable" && v.Evidence.LSN != nil && len(c.named) > 0 {
 		return c.truncated(c.named[0])
@@ -160,7 +164,7 @@ func (c *classifier) mayLag(read, write *checkers.Op) bool {
 	case read.Kind != checkers.View:
 		return false
 	case c.verdict.Check == "read-your-writes":
-		return read.Client != write.Client
+		return read.Client != write.Client && (read.Worker == 0 || read.Worker != write.Worker)
 	case c.verdict.Check == "linear" && c.history.Contract.LinearizableViews:
 		return false
 	}

@@ -52,6 +52,8 @@ type Story struct {
 	Without []Without `json:"without,omitempty"`
 	// Chance shows when the failure became certain, if the plan was shrunk.
 	Chance *shrink.Chance `json:"chance,omitempty"`
+	// Fork is set if the failure is a long fork.
+	Fork *Fork `json:"long_fork,omitempty"`
 	// Delays has lines of text about the delayed goroutines that the failure needs, and what ran meanwhile.
 	Delays []string `json:"delays,omitempty"`
 	// LostChanges has lines of text about the lost writes and renames that the failure needs, with their stacks.

@@ -48,6 +48,10 @@ func (w *watch) explain(v *Verdict) {
 		w.explainEndlessFault(v, endless)
 		return
 	}
+	if fork := w.longFork(); fork != nil {
+		fork.explain(v)
+		return
+	}
 	if w.anomaly != nil {
 		w.explainAnomaly(w.anomaly, v)
 		return

@@ -278,6 +278,7 @@ func (w *watch) outline(replay string) *Story {
 func (w *watch) tell(more More, causes []run.Counterfactual) (*Story, error) {
 	s := w.outline(cmp.Or(more.Replay, "tornpage replay failing.plan"))
 	s.First, s.Last, s.Neighbour, s.Chance = more.First, cmp.Or(more.Last, s.Last), more.Neighbour, more.Chance
+	s.Fork = w.longFork()
 	for _, c := range more.Without {
 		gave := c.Breach.String()
 		if c.Breach.Result == checkers.Holds {
