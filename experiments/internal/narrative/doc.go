@@ -51,6 +51,10 @@
 // commit LSN lies beyond the end of the WAL that a later writer recovered. The text never says that the design allows
 // that, and a loss that LSNs do not prove is left out (beyond_recovered_wal, if not 0).
 //
+// Anomalies: what PostgreSQL's streaming replication allows and the strict design rules out. Long forks and missed own writes
+// are those that the checks excused (those of long_forks, missed_own_write, rewound_reads, lost_recovered, lost_cancelled and
+// lost_unsynced that are not 0).
+//
 // UnknownWrites: writes whose outcome their clients never learned. One has committed if a read or an audit shows it, and had no
 // effect if the audit after the final power cut shows what it would have replaced. Where every commit in the WAL belongs to
 // one operation, the commits that nobody acknowledged give the exact number. Ops are a write and a read that saw it

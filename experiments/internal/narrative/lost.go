@@ -26,7 +26,7 @@ func (t *teller) lostCommits() (Statement, bool) {
 	}
 
 	noun := "asynchronous commit"
-	if slices.ContainsFunc(t.Rollbacks, func(r checkers.Rollback) bool { return r.Epochs > 0 }) {
+	if slices.ContainsFunc(t.Rollbacks, func(r checkers.Rollback) bool { return r.Epochs > 0 || r.Standby != checkers.StandbyLoss{} }) {
 		noun = "acknowledged commit"
 	}
 	clauses := t.describeLosses(t.Rollbacks, noun, &s)

@@ -17,6 +17,7 @@ const (
 	TornPages     Kind = "torn-pages"
 	LogGap        Kind = "log-gap"
 	LostCommits   Kind = "lost-commits"
+	Anomalies     Kind = "anomalies"
 	UnknownWrites Kind = "unknown-writes"
 	StaleReads    Kind = "stale-reads"
 	SlowestCommit Kind = "slowest-commit"
@@ -38,6 +39,7 @@ var Figures = []Figure{
 	{TornPages, "torn pages", []string{"torn"}},
 	{LogGap, "WAL gaps and resends", []string{"filled", "not_fetched", "resent"}},
 	{LostCommits, "lost commits", []string{"before_final_power_cut", "by_final_power_cut", "beyond_recovered_wal"}},
+	{Anomalies, "anomalies as in PostgreSQL", []string{"long_forks", "missed_own_write", "rewound_reads", "lost_recovered", "lost_cancelled", "lost_unsynced"}},
 	{UnknownWrites, "writes with an unknown outcome", []string{"unknown"}},
 	{StaleReads, "stale replica reads", []string{"stale"}},
 	{SlowestCommit, "slowest commit", []string{"slowest_ns"}},

@@ -14,8 +14,9 @@ type Run struct {
 	Rollbacks checkers.Rollbacks // each with the Event of its recovery, if known
 	Log       *Log               // nil if the run kept none; Tell then states only the lost commits
 
-	Passed  bool // the final audit has finished, and every check holds
-	Durable bool // one of those checks looked for lost commits
+	Verdicts []checkers.Verdict
+	Passed   bool // the final audit has finished, and every check holds
+	Durable  bool // one of those checks looked for lost commits
 
 	ClientName func(worker int) string
 	IsServer   func(process string) bool
@@ -73,6 +74,7 @@ func tellWithout(r Run, omitted []Kind) (all Statements) {
 		maps.Copy(observers, map[Kind]func() (Statement, bool){
 			UntestedSteps: t.untestedSteps, Stall: t.stall, ReadOutage: t.readOutage, Failover: t.failover, TornPages: t.tornPages,
 			LogGap: t.logGap, UnknownWrites: t.unknownWrites, StaleReads: t.staleReads, SlowestCommit: t.slowestCommit,
+			Anomalies: t.anomalies,
 		})
 	}
 

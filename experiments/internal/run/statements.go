@@ -42,7 +42,7 @@ func (m *Traced) narrated() narrative.Run {
 	foundCommits := func(v checkers.Verdict) bool { return LookUpCheck(v.Check).Is(provesDurable) && !v.Vacuous() }
 
 	return narrative.Run{
-		Record: m.Record(), Rollbacks: n.rollbacks, Log: n.log,
+		Record: m.Record(), Rollbacks: n.rollbacks, Log: n.log, Verdicts: m.Verdicts,
 		Passed: passed, Durable: passed && slices.ContainsFunc(m.Verdicts, foundCommits),
 		ClientName: n.clientName, IsServer: n.isServer,
 	}
