@@ -28,8 +28,8 @@ type Config struct {
 	SharedCatalog bool
 	// AsyncCommit makes off the default of synchronous_commit.
 	AsyncCommit bool
-	// RemoteApply is as in sql.Config.
-	RemoteApply bool
+	// RemoteApply and RemoteWrite are as in sql.Config.
+	RemoteApply, RemoteWrite bool
 	// MemoryLimit bounds the messages, statements and portals of all sessions, in bytes. 0: 1 GiB.
 	MemoryLimit int
 	// Authenticate, if set, starts the SCRAM-SHA-256 exchange that a user must pass.
@@ -84,7 +84,7 @@ type Server struct {
 func Serve(m host.Machine, port host.Port, backend db.Backend, cfg Config) *Server {
 	cfg.MaxConnections = cmp.Or(cfg.MaxConnections, MaxConnections)
 	sqlConfig := sql.Config{SingleNode: !cfg.SharedCatalog, FillRandom: cfg.FillSecret,
-		AsyncCommit: cfg.AsyncCommit, RemoteApply: cfg.RemoteApply, MemoryLimit: cfg.MemoryLimit, WALDiffers: cfg.WALDiffers}
+		AsyncCommit: cfg.AsyncCommit, RemoteApply: cfg.RemoteApply, RemoteWrite: cfg.RemoteWrite, MemoryLimit: cfg.MemoryLimit, WALDiffers: cfg.WALDiffers}
 	if cfg.FillSecret == nil {
 		r := m.Rand("pgwire.secret", 0)
 		cfg.FillSecret = func(key []byte) {

@@ -1,6 +1,7 @@
 package sql_test
 
 import (
+	"math"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/engine/sql"
 	"tornpage/engine/table"
+	"tornpage/engine/wal"
 )
 
 // boot opens a storage. Doing so again discards what the last boot had not flushed.
@@ -79,9 +81,9 @@ func TestRemoteApplyInASessionGetsAWarning(t *testing.T) {
 }
 
 func TestCommitLevelWarnsUnlessItIsTheServers(t *testing.T) {
-	for level, ineffective := range map[string][]string{"on": {"local", "remote_apply"}, "remote_apply": {"local", "on"}} {
+	for level, ineffective := range map[string][]string{"on": {"local", "remote_apply"}, "remote_apply": {"local", "on"}, "remote_write": {"on", "remote_apply"}} {
 		simulate(t, func(m host.Machine, database *compute.Engine) {
-			s := connect(t, sql.NewEngine(m, sql.Config{Connect: sql.Local(database), RemoteApply: level == "remote_apply"}))
+			s := connect(t, sql.NewEngine(m, sql.Config{Connect: sql.Local(database), RemoteApply: level == "remote_apply", RemoteWrite: level == "remote_write"}))
 			require.Nil(t, s.StartupWarning())
 			require.Equal(t, "("+level+")", mustRun(t, s, "show synchronous_commit"))
 
@@ -92,6 +94,29 @@ func TestCommitLevelWarnsUnlessItIsTheServers(t *testing.T) {
 			require.Empty(t, run(s, "set synchronous_commit = off; reset synchronous_commit; set synchronous_commit = "+level).notices)
 		})
 	}
+}
+
+// silentStandby never confirms a commit, as if every wait for it were cancelled.
+type silentStandby struct{}
+
+func (silentStandby) Released() wal.LSN          { return math.MaxUint64 }
+func (silentStandby) WaitReleased(wal.LSN) error { return nil }
+func (silentStandby) Confirmed() wal.LSN         { return 0 }
+
+func TestACancelledWaitForTheStandbyWarns(t *testing.T) {
+	simulate(t, func(m host.Machine, _ *compute.Engine) {
+		database, err := compute.New(m, compute.Config{Relational: true})
+		require.NoError(t, err)
+		database.WaitForStandbys(silentStandby{})
+		require.NoError(t, database.Open(new(computetest.Mem).Boot(m)))
+
+		s := connect(t, sql.NewEngine(m, sql.Config{Connect: sql.Local(database)}))
+		mustRun(t, s, "create table t (k int)")
+		notices := run(s, "insert into t values (1)").notices
+		require.Len(t, notices, 1)
+		require.Contains(t, notices[0], "WARNING: the wait for the synchronous standby was cancelled")
+		require.Equal(t, "(1)", mustRun(t, s, "select k from t"))
+	})
 }
 
 func TestClosingASessionFlushesItsCommits(t *testing.T) {

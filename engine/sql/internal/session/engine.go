@@ -28,6 +28,8 @@ type Config struct {
 	AsyncCommit bool
 	// RemoteApply says that the storage makes commits wait until a standby shows them. It makes remote_apply the default.
 	RemoteApply bool
+	// RemoteWrite says that commits do not wait for the standby's sync. It makes remote_write the default.
+	RemoteWrite bool
 	// MemoryLimit bounds the statements, prepared statements and portals of all sessions, in bytes. 0: 1 GiB.
 	MemoryLimit int
 

@@ -79,8 +79,8 @@ func (s *Session) open(user string, parameters map[string]string) error {
 	s.startup = settings{sessionUser: user}
 	if s.engine.cfg.AsyncCommit {
 		s.startup[synchronousCommit] = "off"
-	} else if s.engine.cfg.RemoteApply {
-		s.startup[synchronousCommit] = remoteApply
+	} else if level := s.engine.commitLevel(); level != "on" {
+		s.startup[synchronousCommit] = level
 	}
 	if s.engine.replica {
 		s.startup["in_hot_standby"] = "on"
@@ -163,7 +163,11 @@ func (s *Session) Query(text string, out Output) error {
 			return err
 		}
 	}
-	if err = s.Sync(); err == nil {
+
+	s.out = out // for a warning of the commit
+	err = s.Sync()
+	s.out = nil
+	if err == nil {
 		out.Complete(tag)
 	}
 	return err

@@ -28,21 +28,32 @@ const (
 
 	synchronousCommit = "synchronous_commit"
 	remoteApply       = "remote_apply"
+	remoteWrite       = "remote_write"
 )
+
+// commitLevel returns what the storage makes synchronous commits wait for.
+func (e *Engine) commitLevel() string {
+	switch {
+	case e.cfg.RemoteApply:
+		return remoteApply
+	case e.cfg.RemoteWrite:
+		return remoteWrite
+	}
+	return "on"
+}
 
 // commitLevelWarning returns the warning for a session that sets a level of synchronous_commit which has no effect, or nil.
 // The storage decides for all synchronous commits what they wait for.
 func (e *Engine) commitLevelWarning(level string) *pgerr.Error {
-	actual := "on"
-	if e.cfg.RemoteApply {
-		actual = remoteApply
-	}
-	if level == "off" || level == actual || level == "remote_write" && actual == "on" {
+	actual := e.commitLevel()
+	if level == "off" || level == actual || level == remoteWrite && actual == "on" {
 		return nil
 	}
 
 	hint := "Its commits still wait for any synchronous standby. Only off makes them wait less."
-	if level == remoteApply {
+	if level == "on" && actual == remoteWrite {
+		hint = "Its commits do not wait for the standby's sync, because the server runs with the setting synchronous-commit=remote_write."
+	} else if level == remoteApply {
 		hint = "A replica may not show this session's commits yet, unless the design streaming runs with the setting synchronous-commit=remote_apply."
 	}
 	return pgerr.New(pgerr.Warning, "synchronous_commit = %s acts as %s when a session sets it", level, actual).WithSeverity("WARNING").WithHint(hint)

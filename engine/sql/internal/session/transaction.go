@@ -158,6 +158,9 @@ func (s *Session) commit() error {
 		s.end(nil) // which resources are garbage may be unknown
 		return err
 	}
+	if warning := s.ctx.Conn.TakeCommitWarning(); warning != "" {
+		s.warn(pgerr.Warning, warning)
+	}
 	if s.tx.lasting != nil {
 		s.committed = s.tx.lasting
 	}

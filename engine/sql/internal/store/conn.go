@@ -18,6 +18,8 @@ type Conn struct {
 	fatal   error
 
 	partBytes int
+
+	commitWarning string
 }
 
 // NewConn returns a Conn that owns backend.
@@ -85,6 +87,9 @@ func (c *Conn) lastResult(results *db.Results, err error) (*db.Result, error) {
 	if err == nil {
 		c.inBlock = results.State != db.Idle
 		if err = resultError(results.Last()); err == nil {
+			if o := results.Last().Outcome; o.Status == db.Committed && o.Text != "" {
+				c.commitWarning = o.Text
+			}
 			return results.Last(), nil
 		}
 	}
@@ -149,6 +154,12 @@ func (c *Conn) Commit() error { return c.commit(false) }
 
 // CommitAsync is Commit without waiting for the commit to be durable.
 func (c *Conn) CommitAsync() error { return c.commit(true) }
+
+// TakeCommitWarning returns the warning that came with a commit since the last call, or "".
+func (c *Conn) TakeCommitWarning() (warning string) {
+	warning, c.commitWarning = c.commitWarning, ""
+	return warning
+}
 
 func (c *Conn) commit(async bool) error {
 	if !c.inBlock || c.onlyBeginQueued() {
