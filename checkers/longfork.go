@@ -170,7 +170,7 @@ func (c *Checker) judgeForks() Verdict {
 
 	if c.x.h.Contract.LongForks {
 		v.Result, v.Evidence.Excused = Holds, len(forks)
-		v.What = fmt.Sprintf("excused %s between the writer and a replica", format.Plural(len(forks), "long fork"))
+		v.What = fmt.Sprintf("except for %s between the writer and a replica", format.Plural(len(forks), "long fork"))
 	}
 	return v
 }

@@ -67,7 +67,7 @@ func (c *Checker) ownWrites() Verdict {
 	var clauses []string
 	for _, excuse := range slices.Sorted(maps.Keys(excused)) {
 		v.Evidence.Excused += excused[excuse]
-		clauses = append(clauses, fmt.Sprintf("excused %s that missed the client's own write %s", format.Plural(excused[excuse], "read"), excuse))
+		clauses = append(clauses, fmt.Sprintf("except for %s that missed the client's own write %s", format.Plural(excused[excuse], "read"), excuse))
 	}
 	v.What = strings.Join(clauses, "; ")
 	return v.WithCount(judged, "read")

@@ -47,6 +47,7 @@ var servers = []string{"one", "two", "three"}
 //	slow P MS          its log disk delays each sync
 //	cancel             the writer's waits for the standbys are cancelled
 //	restart S          kills and boots a standby, and says where its reads begin
+//	like postgres      later boots have Config.LikePostgres; any other word turns it off
 //	wipe P             its disks are empty
 //	rot P N            bits flip in the Nth sector of its newest log segment
 //	let MS             time passes
@@ -316,6 +317,10 @@ var verbs = map[string]func(*story, []string) string{
 	"cancel": func(s *story, _ []string) string {
 		s.storage.CancelWaits()
 		s.let(5 * time.Millisecond)
+		return ""
+	},
+	"like": func(s *story, a []string) string {
+		s.cfg.LikePostgres = a[0] == "postgres"
 		return ""
 	},
 	"restart": func(s *story, a []string) string {
