@@ -186,10 +186,10 @@ func (x *simulation) varyDelays(p faults.Plan) faults.Plan {
 	// The race may need long delays or many, and too many hide it. So the schedules differ in both.
 	r := draw.New(p.Seed, "plaingo", "nearby delays", faults.Print(p))
 	limit := time.Minute
-	if longest <= ordinaryDelay {
+	if x.skips(faults.KindPause.String()) {
 		limit = ordinaryDelay
 	}
-	length := min(oneOf[time.Duration](&r, 1, 2, 4)*longest, limit)
+	length := min(oneOf[time.Duration](&r, 1, 4, 16)*longest, limit)
 
 	if r.Chance(1, 5) {
 		p.Config = faults.WithValues(p.Config,
