@@ -125,6 +125,7 @@ func main() {
 	node, err := raft.NewRaft(config, state, db, db, snapshots, transport)
 	check(err)
 
+	http.HandleFunc("GET /local/{key}", func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, state.get(r.PathValue("key"))) })
 	http.HandleFunc("/{key}", func(w http.ResponseWriter, r *http.Request) {
 		if leader, id := node.LeaderWithID(); leader == "" {
 			http.Error(w, "no leader", http.StatusServiceUnavailable)

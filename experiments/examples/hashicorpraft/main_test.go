@@ -47,6 +47,9 @@ func cluster(flags ...string) plaingo.Scenario {
 		DelayPackages:  []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt"},
 		Put:            func(ctx context.Context, key, value string) error { return put(ctx, anyServer(), key, value) },
 		Get:            func(ctx context.Context, key string) (string, error) { return call(ctx, "GET", anyServer(), key) },
+		GetFrom: func(ctx context.Context, server, key string) (string, error) {
+			return call(ctx, "GET", server, "local/"+key)
+		},
 	}
 	for _, name := range names {
 		s.Servers = append(s.Servers, plaingo.Server{Name: name, Package: ".", Args: append(flags, "-peers", strings.Join(names, ","))})

@@ -116,5 +116,9 @@ var bugs = []bug{
 	}, {
 		program: "raft", link: "https://github.com/hashicorp/raft/issues/697", notRun: "no release has a fix",
 		title: "A follower installs snapshots for ever",
+	}, {
+		// It was known beforehand. The plan ../../hashicorpraft/testdata/stale-leader.plan shows it, but no search has found it.
+		program: "raft", link: "https://github.com/hashicorp/raft/issues/695", notRun: "no release has a fix",
+		title: "A deposed leader appends with the new term",
 	},
 }
