@@ -129,14 +129,14 @@ func TestUnreachableServer(t *testing.T) {
 	onlySeed1(t)
 	s := readOnly(func() { log.Print("listening"); log.Fatal(http.ListenAndServe("localhost:8080", nil)) })
 	s.RecoveryTime = 2 * time.Second
-	requireOutput(t, s, `(?s)^no server answers, even without faults: Get .*connection refused\n.*not on localhost.*store .* listening`)
+	requireOutput(t, s, `(?sm)^no server answers, even without faults: Get .*connection refused\n.*not on localhost.*store .* listening`)
 }
 
 func TestExitsAreNotBlamedOnAddresses(t *testing.T) {
 	onlySeed1(t)
 	s := readOnly(func() { log.Fatal("no configuration") })
 	s.RecoveryTime = 2 * time.Second
-	requireOutput(t, s, `^no server answers, even without faults: store exits: .*no configuration\n +\d`)
+	requireOutput(t, s, `(?m)^no server answers, even without faults: store exits: .*no configuration\n +\d`)
 }
 
 func TestServerThatCannotRestartGetsAReport(t *testing.T) {

@@ -149,11 +149,11 @@ func (x *simulation) locateDelays(p faults.Plan) (_ faults.Plan, lost []string) 
 	var steps []faults.Step
 	for _, step := range p.Steps {
 		d, _ := step.Action.(faults.StatementDelay)
-		moved := places[faults.StatementDelay{Host: d.Host, Place: d.Place}]
+		moved := slices.Sorted(slices.Values(places[faults.StatementDelay{Host: d.Host, Place: d.Place}]))
 		if len(moved) == 0 {
 			steps = append(steps, step)
 		}
-		for _, d.Place = range moved {
+		for _, d.Place = range slices.Compact(moved) { // a test and an upgrade can list a file twice
 			steps = append(steps, faults.Step{Trigger: step.Trigger, Action: d})
 		}
 	}

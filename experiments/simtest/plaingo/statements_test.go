@@ -26,6 +26,12 @@ func TestDelayFollowsItsStatement(t *testing.T) {
 	}
 }
 
+// A server and its upgrade may both have the statement.
+func TestStatementThatIsNamedTwiceIsDelayedOnce(t *testing.T) {
+	const comment = "\n# statement: store main.go:16 is match 1 of 1 for \"last.Store(n)\" in main.main"
+	replay(t, racyCounter(), "ops=40 think=4ms timeout=1s"+comment+comment+"\nconfig disk.profile=fast\nat 10ms delay store main.go:16 100ms", `\(2 steps\)`)
+}
+
 func TestPlanWithoutItsStatementIsNotGreen(t *testing.T) {
 	setFlag(t, "tornpage.nearby", "2")
 	for comment, want := range map[string]string{

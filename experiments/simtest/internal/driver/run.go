@@ -122,7 +122,7 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 			o := d.triage(strategy, r)
 			if o != nil && len(failed) == 0 && d.shrinkTries() > 0 { // the report may be minutes away
 				message, _, _ := strings.Cut(o.verdict.String(), "\n")
-				Notify(d.t, fmt.Sprintf("seed %d has failed: %.300s; shrinking its plan", r.Seed, message))
+				Notify(d.t, fmt.Sprintf("seed %d has failed: %.300s; the report follows after shrinking", r.Seed, message))
 			}
 			failed.add(o, r.Seed, events)
 		}
