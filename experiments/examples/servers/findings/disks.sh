@@ -28,7 +28,7 @@ prepare() {
 	done
 
 	go build -o "$work/etcd" go.etcd.io/etcd/server/v3
-	GOTOOLCHAIN=go1.27.5 go build -C nats/v2.15.4 -o "$work/nats" github.com/nats-io/nats-server/v2
+	GOTOOLCHAIN=go1.27.3 go build -C nats/v2.15.4 -o "$work/nats" github.com/nats-io/nats-server/v2
 }
 
 # start_servers runs a copy of an export, with each server on its own address.

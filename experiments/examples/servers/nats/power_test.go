@@ -23,7 +23,7 @@ func TestPowerFailuresCluster(t *testing.T) { testCurrentRelease(t, 3, noLeader)
 
 func testCurrentRelease(t *testing.T, size int, knownFailure string) {
 	if version.Compare(runtime.Version(), "go1.27") < 0 {
-		t.Skip("NATS 2.15.4 needs Go 1.27; set GOTOOLCHAIN=go1.27.5")
+		t.Skip("NATS 2.15.4 needs Go 1.27; set GOTOOLCHAIN=go1.27.3")
 	}
 	s := withPowerFailures(size)
 	s.KnownFailures = []string{knownFailure}

@@ -44,7 +44,7 @@ const seedsPerRound = 100_000
 
 var programs = []program{
 	{name: "etcd", folder: "etcd", tests: bothSizes, round: longRound, fixed: "v3.7.5"},
-	{name: "nats", folder: "nats", tests: bothSizes, round: longRound, fixed: "v2.15.4", fixedModule: "v2.15.4", toolchain: "go1.27.5"},
+	{name: "nats", folder: "nats", tests: bothSizes, round: longRound, fixed: "v2.15.4", fixedModule: "v2.15.4", toolchain: "go1.27.3"},
 	{name: "badger", folder: "transactions", tests: []test{{"TestBadger", 1}}, round: shortRound, oldModule: "old", fixed: "v4.9.6"},
 	{name: "bbolt", folder: "transactions", tests: []test{{"TestBbolt", 1}}, round: shortRound, oldModule: "old", fixed: "v1.5.1"},
 	{name: "buntdb", folder: "transactions", tests: []test{{"TestBuntDB", 1}}, round: shortRound, oldModule: "old", fixed: "v1.4.0"},
