@@ -73,3 +73,15 @@ func TestCancelNeedsLikePostgres(t *testing.T) {
 	_, err = Run(p, Options{})
 	require.ErrorIs(t, err, faults.ErrNoCancel)
 }
+
+// A restarted standby reads snapshots that its earlier feedback has released, so replay may have to wait for them.
+func TestRewoundStandbyDoesNotFailTheFeedbackCheck(t *testing.T) {
+	runCleanPlan(t, "streaming/mixed clients=8 keys=48 think=2ms ops=500 writes=40", `
+config streaming.like=postgres streaming.wake-delay=1ms standby.sync=off standby.pool.pages=256 feedback.every=2ms
+config checkpoint.records=300 wal.segment=16KiB disk.cache=1 disk.profile=gp3 value.bytes=900
+after 100 client.operation for 1ms kill db2
+after 200 client.operation for 1ms kill db2
+after 300 client.operation for 1ms power-off db2-m
+after 400 client.operation for 1ms kill db2
+after 480 client.operation quiet`, Options{})
+}

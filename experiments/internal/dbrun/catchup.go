@@ -22,6 +22,7 @@ import (
 type TrackedFollower struct {
 	engine.Follower
 	received, applied wal.LSN
+	receivedEarlier   wal.LSN // by earlier boots of the same replica
 	process           string
 	x                 *Run
 }
@@ -69,8 +70,13 @@ func (x *Run) Follow(m host.Machine, f engine.Follower) engine.Follower {
 	if x.Replicas == nil {
 		x.Replicas = map[string]*TrackedFollower{}
 	}
-	x.Replicas[m.Name()] = &TrackedFollower{Follower: f, process: m.Name(), x: x}
-	return x.Replicas[m.Name()]
+
+	tracked := &TrackedFollower{Follower: f, process: m.Name(), x: x}
+	if last := x.Replicas[m.Name()]; last != nil {
+		tracked.receivedEarlier = max(last.receivedEarlier, last.received)
+	}
+	x.Replicas[m.Name()] = tracked
+	return tracked
 }
 
 // storageCatchUp is how long a storage node may take to catch up. It may have to copy all pages.

@@ -126,7 +126,12 @@ func (x *Run) Replica(m host.Machine, f engine.Follower) error {
 	}
 	c := replica.Config{Compute: x.Settings.Compute, Port: scenario.Port, Patience: patience, Reach: x.Settings.Timeout / 4}
 	c.Opened = x.Env.ReplicaOpened(m)
-	c.Waited = func(rec, oldest wal.LSN) { x.Observer.ReplicaWaited(m.Name(), rec, oldest) }
+	c.Waited = func(rec, oldest wal.LSN) {
+		// The feedback of an earlier boot has released the row versions of older snapshots.
+		if isRewound := x.Env.LikePostgres && oldest < x.Replicas[m.Name()].receivedEarlier; !isRewound {
+			x.Observer.ReplicaWaited(m.Name(), rec, oldest)
+		}
+	}
 	return replica.Run(m, c, x.Follow(m, f))
 }
 
