@@ -41,8 +41,10 @@ var neverDrawn = map[string]string{
 	"ndb.data-memory": refusesLoad, "ndb.index-memory": refusesLoad, "ndb.max-tables": refusesLoad,
 	"ndb.max-ordered-indexes": refusesLoad, "ndb.max-unique-indexes": refusesLoad,
 
-	"demand":          "it asks for guarantees that a correct design does not give",
-	"standby.promote": "most workloads cannot check the losses that it allows; TestGuaranteesOfAllDesigns hunts it",
+	"demand":               "it asks for guarantees that a correct design does not give",
+	"streaming.like":       "it changes the design's guarantees; TestPostgresAnomalies runs it",
+	"streaming.wake-delay": "it matters only with streaming.like=postgres",
+	"standby.promote":      "most workloads cannot check the losses that it allows; TestGuaranteesOfAllDesigns hunts it",
 
 	"restart.stop-loop": "it only ends a failed run earlier; the crash trials of studies set it",
 

@@ -30,6 +30,8 @@ func rareMarks() map[string]string {
 		"checkpoint.waits-for-space": fullDisk,
 		"commit.async":               "only with synchronous_commit=off, which no seed draws",
 		"commit.grouped":             "two commits within one sync of the log, which a fast disk has few of",
+		"commit.overtook":            "only with streaming.like=postgres, which no seed draws",
+		"commit.unconfirmed":         "only with streaming.like=postgres, which no seed draws",
 		"copy.begun":                 standbys,
 		"copy.finished":              standbys,
 		"copy.given-up":              standbys,

@@ -24,7 +24,7 @@ func (t *teller) anomalies() (Statement, bool) {
 	for _, v := range t.Verdicts {
 		switch v.Check {
 		case "views":
-			add("long_forks", v.Evidence.Excused, "%s on the writer and a read on the standby saw two commits in opposite orders (a long fork)", "read")
+			add("long_forks", v.Evidence.Excused, "%s on the writer saw two commits in the opposite order to a read on the standby (a long fork)", "read")
 		case "read-your-writes":
 			add("missed_own_write", v.Evidence.Excused, "%s missed the client's own write despite remote_apply", "read")
 		}
