@@ -12,6 +12,8 @@ import (
 type Contract struct {
 	// ReadYourWrites adds the check "read-your-writes": a replica shows each session its own commits.
 	ReadYourWrites bool
+	// MonotonicReplicas adds the check "monotonic-replicas": a worker's reads on replicas never go back in time.
+	MonotonicReplicas bool `json:",omitempty"`
 	// LinearizableViews makes "linear" place each read on a replica between its call and its return.
 	LinearizableViews bool
 
@@ -48,6 +50,7 @@ type contractFlag struct {
 
 func (c *Contract) flags() []contractFlag {
 	return []contractFlag{
+		{monotonicCheck, &c.MonotonicReplicas},
 		{"read-your-writes", &c.ReadYourWrites}, {"linearizable-views", &c.LinearizableViews},
 		{"async-commit", &c.AsyncCommit}, {"epochs", &c.Epochs}, {"per-row", &c.PerRow},
 		{"visible-on-wake", &c.VisibleOnWake}, {"long-forks", &c.LongForks},

@@ -34,6 +34,8 @@ durable 6 0/20
 commit 0/20 visible 6
 op 2 c1 db/1 put k0=2 committed @0/20 5..7
 `
+	monotonic      = "contract monotonic-replicas\n" + lagging
+	readsNew       = "op 3 c2 n1 r/1 view k0=2 committed @0/20 8..9\n"
 	otherReadsOld  = "op 3 c2 r/1 view k0=1 committed @0/10 10..11\n"
 	writerReadsOld = "op 3 c1 r/1 view k0=1 committed @0/10 10..11\n"
 
@@ -99,6 +101,13 @@ func TestContracts(t *testing.T) {
 		"a client misses its write":   {"contract read-your-writes\n" + lagging + writerReadsOld, "read-your-writes"},
 		"a replica that must not lag": {"contract linearizable-views\n" + lagging + otherReadsOld, "linear"},
 		"a replica that does not lag": {"contract linearizable-views\n" + lagging + "op 3 c2 r/1 view k0=2 committed @0/20 10..11\n", ""},
+
+		"a restarted replica may go back": {lagging + readsNew + "op 4 c3 n1 r/2 view k0=1 committed @0/10 10..11\n", ""},
+		"a restarted replica must not":    {monotonic + readsNew + "op 4 c3 n1 r/2 view k0=1 committed @0/10 10..11\n", "monotonic-replicas"},
+		"another replica must not":        {monotonic + readsNew + "op 4 c2 n1 s/1 view k0=1 committed @0/10 10..11\n", "monotonic-replicas"},
+		"another worker may":              {monotonic + readsNew + "op 4 c3 n2 s/1 view k0=1 committed @0/10 10..11\n", ""},
+		"an older snapshot with the same value": {
+			monotonic + "op 3 c2 n1 r/1 view k0=1 committed @0/18 8..9\nop 4 c2 n1 s/1 view k0=1 committed @0/10 10..11\n", ""},
 
 		"an undurable view of the writer": {firstCommit + "durable 1 0/8\nop 2 c1 db/1 view k0=1 committed @0/10 5..6\n", "views"},
 		"the same with asynchronous commit": {

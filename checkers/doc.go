@@ -14,6 +14,7 @@
 //	linear      each group of keys written together is linearizable
 //	views       each read view is the state after one prefix of commits
 //	read-your-writes  under that Contract, a replica shows a session its own commits
+//	monotonic-replicas  under that Contract, reads go back on no replica, restarted or other
 //	durable     recovery kept what was acknowledged; nothing lost came back
 //	prefix      in place of linear and durable: recovery lost only the latest writes
 //	watermarks  declared orders of positions; one record per place; one writer

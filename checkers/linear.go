@@ -63,6 +63,9 @@ func (c *Checker) checkTimeline(h *History) []Verdict {
 	if h.Contract.ReadYourWrites {
 		verdicts = append(verdicts, c.ownWrites())
 	}
+	if h.Contract.MonotonicReplicas {
+		verdicts = append(verdicts, c.monotonicReplicas())
+	}
 	return withCounts(h, verdicts...)
 }
 

@@ -117,6 +117,7 @@ var rankedChecks = []CheckInfo{
 	{"constraints", Data, hasSQL, "rows satisfy their constraints, and indexes find the rows of their tables", "An audit found a violated constraint or an incomplete index."},
 	{"views", Data, Keyed | ExcusesLosses, "every read view is a consistent snapshot", "A read returned a state that the database never had."},
 	{"read-your-writes", Data, Keyed | ExcusesLosses, "a replica shows each session its own commits", "A client did not see its own write on a replica."},
+	{"monotonic-replicas", Data, Keyed | ExcusesLosses, "a client's reads on replicas never go back in time", "A client read an older value on a replica than it had read before."},
 	{"isolation", Data, ExcusesLosses, "transactions respect their isolation level", "Transactions show an anomaly that their isolation level forbids."},
 	{"linear", Data, Keyed | ExcusesLosses, "reads and writes are linearizable", "The history is not linearizable: no order of the operations explains the results."},
 	{"prefix", Data, needsAudit, "a restart loses only the most recent writes", "Recovery lost more than the most recent writes, or returned a value that was lost or never written."},

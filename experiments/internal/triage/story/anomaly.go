@@ -124,6 +124,10 @@ func (c *classifier) miss(read, write *checkers.Op, key int64) *anomaly {
 	}
 
 	a := &anomaly{key: key, want: want, got: got, read: read, write: write}
+	if c.verdict.Check == "monotonic-replicas" {
+		return c.wentBack(a)
+	}
+
 	acknowledged := write.Outcome == checkers.Committed && endsBefore(write, read)
 	if first := k.firstReader(write); !acknowledged && first != nil && endsBefore(first, read) {
 		a.shownBy = first
@@ -153,6 +157,17 @@ func (c *classifier) miss(read, write *checkers.Op, key int64) *anomaly {
 	return a
 }
 
+// wentBack completes an anomaly with the earlier read on a replica that saw its write, or returns nil if the verdict names none.
+func (c *classifier) wentBack(a *anomaly) *anomaly {
+	for _, earlier := range c.named {
+		if got, observes := observed(earlier, a.key); earlier.Kind == checkers.View && observes && got == a.want && earlier.Call < a.read.Call {
+			a.kind, a.shownBy = backwardRead, earlier
+			return a
+		}
+	}
+	return nil
+}
+
 // endsBefore reports whether a returned before b was called. A client can do both in one event.
 func endsBefore(a, b *checkers.Op) bool {
 	return a.Return < b.Call || a.Client == b.Client && a.Return == b.Call && a.Call < b.Call
@@ -161,7 +176,7 @@ func endsBefore(a, b *checkers.Op) bool {
 // mayLag reports whether the check allows a read on a replica to have a snapshot from before a write.
 func (c *classifier) mayLag(read, write *checkers.Op) bool {
 	switch {
-	case read.Kind != checkers.View:
+	case read.Kind != checkers.View, c.verdict.Check == "monotonic-replicas":
 		return false
 	case c.verdict.Check == "read-your-writes":
 		return read.Client != write.Client && (read.Worker == 0 || read.Worker != write.Worker)

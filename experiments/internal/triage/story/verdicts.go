@@ -59,7 +59,7 @@ func (w *watch) explain(v *Verdict) {
 	switch w.verdict.Check {
 	case "durable":
 		w.explainLoss(v)
-	case "linear", "atomic", "dirty", "views", "read-your-writes", "isolation":
+	case "linear", "atomic", "dirty", "views", "read-your-writes", "monotonic-replicas", "isolation":
 		w.explainRead(v)
 	case "pages":
 		w.explainPage(v)
