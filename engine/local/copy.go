@@ -147,6 +147,15 @@ func (c *Copy) GiveUp() error {
 	return nil
 }
 
+// Discard makes the disks hold no storage any more, whatever is left of one, so that a new copy is fetched.
+func Discard(m host.Machine, cfg Config) error {
+	c, err := newCopy(m, cfg)
+	if err != nil {
+		return err
+	}
+	return c.GiveUp()
+}
+
 // Blocks writes what Files gave, before Finish.
 func (c *Copy) Blocks(rel page.Rel, block uint32, b []byte) error {
 	r, err := c.s.openRelation(rel)

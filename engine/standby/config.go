@@ -35,6 +35,11 @@ type Config struct {
 	// LikePostgres chooses PostgreSQL's behaviour where the default is stricter; see the package comment.
 	// Only commits then wait for the standbys, so pass the Writer to compute.Engine.WaitForStandbys.
 	LikePostgres bool
+	// Alone suspends Synchronous until a standby follows, so that a promoted writer can serve without its
+	// former writer. No standby may be promoted before Protected is called (rule Y12).
+	Alone bool
+	// Protected, if set, is called once the standbys have all that was committed Alone. It must not block.
+	Protected func()
 
 	// Window is how much, in bytes, is on its way to a standby before the writer
 	// waits for it. Default 1 MiB.

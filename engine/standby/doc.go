@@ -94,6 +94,8 @@
 //	    Config.Local.HeldLog. Who is further behind begins anew.
 //	Y11 Promotions are numbered. The number is the upper half of a writer's epoch, so that
 //	    epochs of a new timeline lie above all of older ones.
+//	Y12 A writer that starts Alone waits for no standby until one follows it. Y6 holds again once
+//	    that standby has what was committed meanwhile, which Config.Protected reports.
 //
 // # Not promised
 //

@@ -21,6 +21,9 @@ type Writer struct {
 	gated  bool           // Durable and WaitDurable include the standbys
 
 	confirmedLSN wal.LSN // what enough standbys have reported; below agreed after CancelWaits
+
+	alone    bool    // see Config.Alone
+	aloneLSN wal.LSN // the last commit that did not wait; 0 once the standbys have it
 }
 
 var _ engine.Storage = (*Writer)(nil)
@@ -42,7 +45,7 @@ type slot struct {
 // NewWriter makes the storage of one boot of a writer, see local.New.
 func NewWriter(m host.Machine, cfg Config, pages local.Pages) *Writer {
 	cfg = cfg.withDefaults()
-	w := &Writer{m: m, cfg: cfg, agreed: lsnwait.New(m)}
+	w := &Writer{m: m, cfg: cfg, agreed: lsnwait.New(m), alone: cfg.Alone && cfg.Synchronous > 0}
 	for _, name := range cfg.Standbys {
 		w.slots = append(w.slots, &slot{name: name, wake: m.NewCond(host.WaitWALWriter)})
 	}
@@ -64,9 +67,12 @@ func (w *Writer) Open() (engine.State, error) {
 		return st, err
 	}
 	w.m.Listen(w.cfg.Port, w.accept)
-	if w.waitsInStorage() {
+	switch {
+	case w.alone:
+		w.releaseAlone(st.End)
+	case w.waitsInStorage():
 		err = w.agreed.Wait(st.End)
-	} else {
+	default:
 		w.agreed.Advance(st.End)
 	}
 	w.gated = w.waitsInStorage()
@@ -125,9 +131,24 @@ func (w *Writer) synced(lsn wal.LSN) {
 	if w.cfg.Synced != nil && w.cfg.Synchronous == 0 {
 		w.cfg.Synced(lsn)
 	}
+	if w.alone {
+		w.releaseAlone(lsn)
+	}
 	for _, s := range w.slots {
 		s.wake.Broadcast()
 	}
+}
+
+// releaseAlone lets the commits up to lsn end without a standby.
+func (w *Writer) releaseAlone(lsn wal.LSN) {
+	if lsn <= w.aloneLSN {
+		return
+	}
+	if w.cfg.Synced != nil {
+		w.cfg.Synced(lsn)
+	}
+	w.aloneLSN, w.confirmedLSN = lsn, lsn
+	w.agreed.Advance(lsn)
 }
 
 // agree moves the point up to which enough standbys have the log.
@@ -147,7 +168,19 @@ func (w *Writer) agree() {
 		}
 	}
 	slices.Sort(all)
-	w.confirmedLSN = max(w.confirmedLSN, all[len(all)-w.cfg.Synchronous])
+	reported := all[len(all)-w.cfg.Synchronous]
+
+	// A standby follows, so later commits wait for it.
+	w.alone = false
+	if w.aloneLSN != 0 && reported >= w.aloneLSN {
+		w.aloneLSN = 0
+		w.m.Mark("standby.protected")
+		if w.cfg.Protected != nil {
+			w.cfg.Protected()
+		}
+	}
+
+	w.confirmedLSN = max(w.confirmedLSN, reported)
 	if w.confirmedLSN > w.agreed.LSN() {
 		w.agreed.Advance(w.confirmedLSN)
 	}
