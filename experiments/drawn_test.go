@@ -45,6 +45,7 @@ var neverDrawn = map[string]string{
 	"streaming.like":       "it changes the design's guarantees; TestPostgresAnomalies runs it",
 	"streaming.wake-delay": "it matters only with streaming.like=postgres",
 	"standby.promote":      "most workloads cannot check the losses that it allows; TestGuaranteesOfAllDesigns hunts it",
+	"standby.rebuild":      "it matters only after the loss of a disk, which no seed of streaming draws",
 
 	"restart.stop-loop": "it only ends a failed run earlier; the crash trials of studies set it",
 

@@ -2,9 +2,11 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/cmd/tornpage/internal/app"
+	"tornpage/cmd/tornpage/internal/guarantees/postgres"
 	"tornpage/faults/zoo"
 	"tornpage/internal/testtier"
 )
@@ -24,6 +27,8 @@ type guaranteeTable struct {
 			Guarantee, Result, Reason string
 			Declared                  bool
 			Runs, Judged              int
+			Notes                     []struct{ Text string }
+			Real                      struct{ Confirms bool } `json:"real_server"`
 			Violation                 struct {
 				Check    string
 				PlanFile string `json:"plan_file"`
@@ -60,6 +65,74 @@ func checkGuarantees(t *testing.T, args string) {
 
 func TestGuaranteesOfOneDesign(t *testing.T) {
 	checkGuarantees(t, "streaming --set standby.sync=off --set standby.promote=on --seeds 4 --shrink 0")
+}
+
+// TestGuaranteesAgreeWithPostgres compares each cell of PostgreSQL's rows with the stored trials of a real server.
+func TestGuaranteesAgreeWithPostgres(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, level := range []string{"async", "off", "local", "remote_write", "on", "remote_apply"} {
+		setting := "synchronous-commit=" + level
+		if level == "async" {
+			setting = "standby.sync=off"
+		}
+		stdout, _ := expectExit(t, app.ExitClean,
+			"guarantees streaming --set streaming.like=postgres --set standby.promote=on --set "+setting+" --seeds 4 --shrink 0 --json")
+		var table guaranteeTable
+		require.NoError(t, json.Unmarshal([]byte(stdout), &table))
+
+		for _, c := range table.Rows[0].Cells {
+			name := level + " " + c.Guarantee
+			trials, realCauses := postgres.Measured().Cell(level, c.Guarantee)
+			require.Positive(t, trials, name)
+			assert.True(t, c.Real.Confirms, name)
+			if len(realCauses) == 0 {
+				assert.Equal(t, "held", c.Result, name)
+				continue
+			}
+			if !assert.Equal(t, "broken", c.Result, name) {
+				continue
+			}
+
+			// The real server was not tested with power failures, so a cell that needs the standby's must say so.
+			plan := fileText(t, c.Violation.PlanFile)
+			if cause := causeOf(plan); !slices.Contains(realCauses, cause) {
+				assert.Contains(t, plan, "power-off db2-m", "%s needs %s here, but %s on the real server", name, cause, realCauses)
+				assert.Contains(t, fmt.Sprint(c.Notes), "loses power", name)
+			}
+		}
+	}
+}
+
+// causeOf returns the most specific event of a plan.
+func causeOf(plan string) postgres.Cause {
+	switch {
+	case strings.Contains(plan, "cancel db"):
+		return postgres.CancelledWait
+	case regexp.MustCompile(`(kill db|power-off db-m)\n`).MatchString(plan):
+		return postgres.WriterCrash
+	case regexp.MustCompile(`(kill|power-off) db2`).MatchString(plan):
+		return postgres.ReplicaRestart
+	}
+	return postgres.NoCrash
+}
+
+func TestGuaranteesCarryTheirNotes(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const command, note = "guarantees mirrored --seeds 3 --shrink 0 ", "RDS Multi-AZ does fail over."
+	text, _ := expectExit(t, app.ExitClean, command+"--html table.html")
+	asJSON, _ := expectExit(t, app.ExitClean, command+"--json")
+
+	for _, output := range []string{text, asJSON, fileText(t, "table.html")} {
+		require.Contains(t, output, note)
+		require.Contains(t, output, "own variant")
+	}
+	require.Regexp(t, `(?s)n/a.*\[3\].*\n\[3\] `+note, text)
+}
+
+func TestKeptDataStalls(t *testing.T) {
+	t.Chdir(t.TempDir())
+	stdout, _ := expectExit(t, app.ExitClean, "guarantees streaming --set standby.rebuild=off --seeds 6 --shrink 0")
+	require.Regexp(t, `durable-disk-loss +stalls`, stdout)
 }
 
 // In seed 900030, a torn page stops the server before it has acknowledged a write.

@@ -56,6 +56,11 @@ type Design struct {
 	Variants [][]faults.KV
 	// RealSystem says where the system that the design models guarantees less, or more.
 	RealSystem string
+	// ModelledOn names the real system of each row, or OwnVariant. Its keys are the rows' names, such
+	// as "local synchronous-commit=off", so that a design which is derived from this one claims nothing.
+	ModelledOn map[string]string
+	// CellNotes say what a reader would wrongly conclude from some cells.
+	CellNotes []CellNote
 
 	// Wrap, if set, puts this design in front of another, under the name THIS-OTHER.
 	Wrap func(inner Design) Design

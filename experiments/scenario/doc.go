@@ -30,7 +30,8 @@
 //     A run then says how torn pages were repaired, and who filled a gap in a log.
 //   - Aliases: Other names for its settings, such as the parameters of the system that it
 //     models. They work in plans, --set and --vary.
-//   - Variants and RealSystem: The rows and the note of "tornpage guarantees". Topology.Guarantees has each row's promises.
+//   - Variants, ModelledOn, CellNotes and RealSystem: The rows and notes of "tornpage guarantees".
+//     Topology.Guarantees has each row's promises.
 //   - Notes: Text that a study prints below its tables.
 //   - WaitLabels: What reports call a wait event whose usual name would mislead.
 //

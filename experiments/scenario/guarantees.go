@@ -23,25 +23,45 @@ const (
 	MonotonicReads                              // a session never goes back in time on one running replica
 	ReadYourWrites                              // a replica shows a client its own commits, without a session token, also after a reconnection
 	LinearizableReplicas                        // reads on replicas are linearizable together with the writer's operations
+	MonotonicReplicas                           // a client never goes back in time, also across restarts and from one replica to another
 )
 
 // Common sets of guarantees.
 const (
 	// StandardGuarantees are those that every run is checked against, unless its commits are asynchronous.
 	StandardGuarantees = DurableAfterCrash | DurableAfterFailover | Linearizable | ConsistentPrefix | MonotonicReads
-	// ReplicaGuarantees apply only to a topology with a replica.
+	// ReplicaGuarantees apply only to a topology with a replica. So does MonotonicReplicas; see NeedsReplica.
 	ReplicaGuarantees = ConsistentPrefix | MonotonicReads | ReadYourWrites | LinearizableReplicas
-	// AllGuarantees has every guarantee.
+	// AllGuarantees has the first eight guarantees. EveryGuarantee also has later ones.
 	AllGuarantees = LinearizableReplicas<<1 - 1
 )
+
+// Stalls is the Evidence.Anomaly of a verdict on durability if the database has kept its data, but cannot serve it.
+const Stalls = "stalls"
+
+// OwnVariant is the value of Design.ModelledOn for a row that imitates no real system.
+const OwnVariant = "tornpage's own variant"
+
+// CellNote is a footnote of cells in the table of "tornpage guarantees".
+type CellNote struct {
+	Row        string // as in Design.ModelledOn; "": every row of the design
+	Guarantees Guarantees
+	Text       string
+}
 
 // guaranteeNames is in the order of the constants.
 var guaranteeNames = []string{
 	"durable-crash", "durable-failover", "durable-disk-loss", "linearizable",
-	"consistent-prefix", "monotonic-reads", "read-your-writes", "linearizable-replicas",
+	"consistent-prefix", "monotonic-reads", "read-your-writes", "linearizable-replicas", "monotonic-replicas",
 }
 
 const noGuarantees = "none"
+
+// EveryGuarantee returns the set of all guarantees that a plan can demand.
+func EveryGuarantee() Guarantees { return 1<<len(guaranteeNames) - 1 }
+
+// NeedsReplica reports whether g includes a guarantee about reads on replicas.
+func (g Guarantees) NeedsReplica() bool { return g.Has(ReplicaGuarantees | MonotonicReplicas) }
 
 // Has reports whether g includes any of the given guarantees.
 func (g Guarantees) Has(some Guarantees) bool { return g&some != 0 }

@@ -33,6 +33,8 @@ func Design() scenario.Design {
 	d := Wrap(local.Design())
 	d.Name, d.About = "cache", "query cache proxies in front of local, or as cache-DESIGN in front of any design (pgpool-II)"
 	d.Wrap, d.Variants = Wrap, d.Variants[:1] // local has the rows of its own variants
+	d.ModelledOn = map[string]string{"cache": scenario.OwnVariant, "cache cache.mode=pgpool": "pgpool-II"}
+	d.CellNotes = []scenario.CellNote{{Row: "cache", Guarantees: scenario.Linearizable, Text: strings.TrimSpace(d.RealSystem)}}
 	return d
 }
 

@@ -20,6 +20,7 @@ func Design() scenario.Design {
 	d.Settings = append(d.Settings, scenario.Declare(readRing)...)
 	d.Build, d.Faults = build, drawnFaults
 	d.Estimate.Design, d.Variants = d.Name, nil
+	d.ModelledOn = map[string]string{d.Name: "InnoDB's double write"}
 	return d
 }
 

@@ -39,6 +39,7 @@ var (
 
 // Design returns the design.
 func Design() scenario.Design {
+	const longFork = "Neon runs PostgreSQL, so its writer can probably show commits in another order than a replica (a long fork)."
 	return scenario.Design{
 		Name: "lake", About: "a stateless writer over three safekeepers, sharded pageservers and an object store (Neon, Lakebase)",
 		Checks: checkDescriptions, Notes: notes,
@@ -51,7 +52,13 @@ func Design() scenario.Design {
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage", "fpw.toggle"),
 			scenario.RoleSettings("storage", "safekeeper", "pageserver")),
 		Faults: targets, Build: build,
-		RealSystem: "Neon's replicas replay WAL as PostgreSQL's standbys do, so they can probably show a long fork too.",
+		RealSystem: longFork,
+		ModelledOn: map[string]string{"lake": "Neon"},
+		CellNotes: []scenario.CellNote{
+			{Guarantees: scenario.DurableAfterFailover, Text: "Neon can promote a replica, which is not modelled."},
+			{Guarantees: scenario.Linearizable, Text: "Tested without a failover. A writer that has been replaced can serve stale reads."},
+			{Guarantees: scenario.ConsistentPrefix, Text: longFork},
+		},
 		Estimate: scenario.EstimateTerms{
 			Design: "lake", Commit: scenario.PipelinedFlush,
 			Roles: map[string]string{"sk": "safekeeper", "ps": "pageserver", "store": "object store"},

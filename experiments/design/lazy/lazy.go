@@ -28,8 +28,8 @@ func Design() scenario.Design {
 			{Name: "chunk-map", Rule: "the chunk map records exactly the chunks that are synced", Violation: "A crash now could have left the restored volume with wrong data."},
 		},
 		Offers: scenario.ComputeFeatures, Settings: append(local.Settings(), scenario.Declare(readSettings)...),
-		Faults: targets, Build: build,
-		Marks: scenario.MarkMeanings{"lazy.fetched": {Event: scenario.Waited, Source: "fetches of chunks from the snapshot"}},
+		Marks:  scenario.MarkMeanings{"lazy.fetched": {Event: scenario.Waited, Source: "fetches of chunks from the snapshot"}},
+		Faults: targets, Build: build, ModelledOn: map[string]string{"lazy": "RDS, restored from a snapshot"},
 	}
 }
 

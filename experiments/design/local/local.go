@@ -25,7 +25,16 @@ func Design() scenario.Design {
 		Variants: [][]faults.KV{
 			{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}},
 			{{Key: "fpw", Value: "off"}, {Key: "checksums", Value: "on"}},
+			{{Key: "fpw", Value: "off"}, {Key: "checksums", Value: "off"}},
 		},
+		ModelledOn: map[string]string{
+			"local":                        "PostgreSQL, one server",
+			"local synchronous-commit=off": "PostgreSQL, one server",
+			"local fpw=off checksums=on":   "PostgreSQL, one server",
+			"local fpw=off checksums=off":  "PostgreSQL, one server",
+		},
+		CellNotes: []scenario.CellNote{{Row: "local fpw=off checksums=on", Guarantees: scenario.Linearizable,
+			Text: "Only because checksums make the server refuse a torn page. PostgreSQL 15 has them off by default."}},
 		Build: func(env *scenario.Env) (scenario.Topology, error) {
 			t := Topology(env, func(m host.Machine) { Boot(env, m) })
 			t.WAL.IfRecognized = false

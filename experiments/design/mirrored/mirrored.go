@@ -54,7 +54,10 @@ func Design() scenario.Design {
 		Settings: slices.Concat(localdesign.Settings(), scenario.Common("cores.storage"),
 			scenario.RoleSettings("storage", volumeDisk), scenario.Declare(readFailover), scenario.Declare(ha.ReadConfig)),
 		Faults: targets, Build: build,
-		Variants: [][]faults.KV{{{Key: "mirrored.failover", Value: "on"}}},
+		Variants:   [][]faults.KV{{{Key: "mirrored.failover", Value: "on"}}},
+		ModelledOn: map[string]string{"mirrored": scenario.OwnVariant, "mirrored mirrored.failover=on": "RDS Multi-AZ"},
+		CellNotes: []scenario.CellNote{{Row: "mirrored", Guarantees: scenario.DurableAfterFailover,
+			Text: "RDS Multi-AZ does fail over. It is the row with mirrored.failover=on."}},
 		Estimate: scenario.EstimateTerms{
 			Design: "mirrored", Commit: scenario.VolumeFlush, Roles: map[string]string{"vol": "volume", "mir": "volume"},
 		},

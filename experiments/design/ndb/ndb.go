@@ -34,7 +34,10 @@ func Design() scenario.Design {
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.Common("cores.storage"),
 			scenario.RoleSettings("storage", redoDisk, tablespaceDisk)),
 		Faults: targets, Build: build,
-		Variants: [][]faults.KV{{{Key: "ndb.replicas", Value: "1"}}},
+		Variants:   [][]faults.KV{{{Key: "ndb.replicas", Value: "1"}}},
+		ModelledOn: map[string]string{"ndb": "MySQL NDB Cluster", "ndb ndb.replicas=1": "MySQL NDB Cluster"},
+		CellNotes: []scenario.CellNote{{Row: "ndb", Guarantees: scenario.DurableAfterCrash,
+			Text: "Only if the whole cluster fails. The crash of one node loses nothing."}},
 	}
 }
 

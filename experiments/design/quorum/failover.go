@@ -31,7 +31,9 @@ func Failover() scenario.Design {
 		}, volumeChecks...),
 		Marks:  volumeMarks(),
 		Offers: scenario.ComputeFeatures, Settings: append(settings, scenario.Declare(readBalanced)...), Faults: failoverFaults, Build: buildFailover,
-		Variants: [][]faults.KV{{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}}},
+		Variants:   [][]faults.KV{{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}}},
+		ModelledOn: map[string]string{"failover": "Aurora", "failover synchronous-commit=off": "Aurora"},
+		CellNotes:  []scenario.CellNote{longForkNote},
 	}
 }
 

@@ -37,12 +37,22 @@ func Design() scenario.Design {
 		Name: "quorum", About: "a writer that sends its WAL to six segments in three zones, with 4/6 writes (Aurora)",
 		Checks: volumeChecks, Marks: volumeMarks(),
 		Offers: scenario.ComputeFeatures, Settings: volumeSettings(readBackup), Faults: singleWriterFaults,
-		RealSystem: "Aurora's papers give replicas the commit order of the writer, as here. Aurora PostgreSQL may show a long fork, as PostgreSQL does.",
-		Build:      func(env *scenario.Env) (scenario.Topology, error) { return newVolume(env).singleWriter(), nil },
+		RealSystem: longForkNote.Text,
+		ModelledOn: map[string]string{"quorum": "Aurora's storage"}, CellNotes: singleWriterNotes(),
+		Build: func(env *scenario.Env) (scenario.Topology, error) { return newVolume(env).singleWriter(), nil },
 		Estimate: scenario.EstimateTerms{
 			Design: "quorum", Commit: scenario.PipelinedFlush, Roles: map[string]string{"s": "storage node", "store": "object store"},
 		},
 	}
+}
+
+var longForkNote = scenario.CellNote{Guarantees: scenario.ConsistentPrefix,
+	Text: "As in Aurora's papers. Aurora PostgreSQL's writer may show commits in another order than a replica (a long fork)."}
+
+// singleWriterNotes returns the notes of the designs that have Aurora's storage without its cluster.
+func singleWriterNotes() []scenario.CellNote {
+	return []scenario.CellNote{longForkNote, {Guarantees: scenario.DurableAfterFailover | scenario.MonotonicReplicas,
+		Text: "Aurora does fail over, and its clients move between replicas. It is the design failover."}}
 }
 
 // volume is the state that the three designs share during one run.
@@ -127,6 +137,7 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 func (v *volume) singleWriter() scenario.Topology {
 	env, s := v.env, v.env.Settings
 	t := v.topology(replicaName, env.ComputeNode(scenario.WriterName, "a", v.bootWriter))
+	t.Guarantees |= scenario.MonotonicReplicas // clients use one replica, which resumes at the writer's durable point
 	if s.Backup {
 		t.Nodes = append(t.Nodes, objectStore(env, storeName, "store", func(m host.Machine) { v.protocol.runStore(m, s.Quorum.Node.Backup.Service) }))
 	}

@@ -44,6 +44,7 @@ func Restore() scenario.Design {
 		Marks:  volumeMarks(),
 		Offers: scenario.ComputeFeatures, Restores: true, Settings: volumeSettings(readBackup, readRestore),
 		Faults: restoreFaults, Build: buildRestore,
+		ModelledOn: map[string]string{"restore": "Aurora's storage and backups"}, CellNotes: singleWriterNotes(),
 	}
 }
 

@@ -32,7 +32,7 @@ func WithoutReplica() scenario.Design { return design(false) }
 func design(withReplica bool) scenario.Design {
 	return scenario.Design{
 		Name: "remote", About: "a diskless writer with one log server and one page server",
-		Offers: scenario.ComputeFeatures,
+		Offers: scenario.ComputeFeatures, ModelledOn: map[string]string{"remote": scenario.OwnVariant},
 		Settings: slices.Concat(scenario.DeclareFields(ReadSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage"),
 			scenario.RoleSettings("storage", logName)),
 		Faults: func(uses scenario.Features) scenario.Faults { return targets(uses, withReplica) },
@@ -67,6 +67,7 @@ func build(env *scenario.Env, withReplica bool) scenario.Topology {
 	}}
 	t.WAL, t.ExpectedExits, t.FaultExits = scenario.SyncedOn(1, logName), []error{remote.ErrOld}, []error{engine.ErrFenced}
 	t.Dependencies = []scenario.Dependency{{Role: "log server", Nodes: []string{logName}, Needed: 1, Copies: 1}}
+	t.Guarantees = scenario.StandardGuarantees | scenario.MonotonicReplicas // the replica resumes at the end of the only log
 	if withReplica {
 		t.Nodes = append(t.Nodes, env.ComputeNode(replicaName, "a", func(m host.Machine) {
 			env.Server(m).Exit(env.Replica(m, remote.NewFollower(m, cfg)))

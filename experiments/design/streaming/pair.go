@@ -19,6 +19,7 @@ import (
 type pair struct {
 	env      *scenario.Env
 	second   secondServer
+	operator operator
 	follower *standby.Follower // the latest
 	writer   string
 	timeline uint64        // number of promotions
@@ -63,6 +64,7 @@ func (p *pair) Find(r cluster.Role) (string, error) {
 // standby was promoted, and then follows it.
 func (p *pair) boot(m host.Machine) {
 	p.noteBoot(m.Name())
+	p.rebuildIfNeeded(m)
 	if p.writer == m.Name() { // it restarted before the standby noticed
 		p.failOver(peerOf(m.Name()))
 	}
@@ -91,24 +93,24 @@ func (p *pair) boot(m host.Machine) {
 // standby.promote leaves nothing to chance; see failOver.
 func (p *pair) mayPromote() bool {
 	return p.env.Mode&(scenario.Real|scenario.Served|scenario.Measured) == 0 && !p.second.promote && p.env.Settings.Standby.Synchronous > 0 &&
-		p.env.World.Marks()[scenario.OpenedMark] > p.opened && p.standbyIsEligible()
+		p.env.World.Marks()[scenario.OpenedMark] > p.opened && p.standbyIsEligible() && !p.operator.isAlone
 }
 
 // failOver promotes the standby of a writer that has failed, as a cluster manager would.
 func (p *pair) failOver(standby string) {
 	env := p.env
-	if !p.second.promote || !env.World.Up(standby) {
+	if !p.second.promote && !p.needsRebuild(p.writer) || !env.World.Up(standby) {
 		return
 	}
 
 	// A former writer that has not rejoined is on an older timeline. Promoting it would bring lost commits back.
-	isDue := p.followerBoot == env.World.Boots(standby) && p.follower.Joined() && p.standbyIsEligible()
+	isDue := p.followerBoot == env.World.Boots(standby) && p.standbyHasJoined() && p.standbyIsEligible() && !p.operator.isAlone
 	if env.Mode == scenario.Measured {
 		// The power cut after the window times a crash recovery, so the writer then gets one start of its own.
 		isDue = env.Metrics.Active || env.Quiet() && p.finalStarts == 1 && env.World.LastExit(p.writer) != nil
 	}
 	if isDue {
-		p.promote(standby)
+		p.promoteSurvivor(standby)
 	}
 }
 
@@ -130,9 +132,10 @@ func (p *pair) promoteDisks(m host.Machine) bool {
 }
 
 // requiredCopies counts a synchronous standby, unless a base backup may have brought
-// it the record's effect in place of the record, or the wait for it may have been cancelled.
+// it the record's effect in place of the record, or the wait for it may have been cancelled,
+// or the writer had no standby.
 func (p *pair) requiredCopies(appended time.Duration) int {
-	if appended <= max(p.copiedAt, p.cancelledAt) {
+	if p.operator.isAlone || appended <= max(p.copiedAt, p.cancelledAt, p.operator.protectedAt) {
 		return 1
 	}
 	return 1 + p.env.Settings.Standby.Synchronous
@@ -153,6 +156,7 @@ func (p *pair) config(m host.Machine) standby.Config {
 	c.Writer = peerOf(m.Name())
 	c.Standbys = []string{c.Writer}
 	c.Synced = p.env.Recorder.Durable
+	p.operator.configure(&c, p.env.Recorder.Now)
 	return c
 }
 
@@ -164,11 +168,14 @@ func (p *pair) follow(m host.Machine) error {
 		}
 	}), p.followerConfig(m))
 	p.follower, p.followerBoot = f, m.Boot()
-	stopped := false
+	stopped, timeline := false, p.timeline
 	m.Go("operator", func() {
 		for !stopped && p.writer != m.Name() {
 			m.Sleep(5 * time.Millisecond)
-			if p.second.promote && !p.env.World.Up(p.writer) {
+			if f.Joined() {
+				p.operator.joined[timeline] = true
+			}
+			if (p.second.promote || p.operator.rebuilds) && !p.env.World.Up(p.writer) {
 				p.failOver(m.Name())
 			}
 		}

@@ -26,20 +26,14 @@ func servers() []string { return []string{firstName, secondName} }
 
 // Design returns the design.
 func Design() scenario.Design {
-	return scenario.Design{
+	return withTableRows(scenario.Design{
 		Name: "streaming", About: "a writer and a standby that is promoted when the writer dies (PostgreSQL streaming replication)",
 		Offers: scenario.ComputeFeatures,
 		Settings: slices.Concat(localdesign.Settings(), scenario.DeclareFields(ReadSettings), scenario.ReplicaSettings(),
-			protection.Settings(), scenario.Declare(readSecondServer), scenario.Declare(readWakeDelay), scenario.RoleSettings("standby")),
+			protection.Settings(), scenario.Declare(readSecondServer), scenario.Declare(readWakeDelay), scenario.Declare(readRebuild),
+			scenario.RoleSettings("standby")),
 		Faults: targets, Build: build, Marks: marks(),
-		Variants: [][]faults.KV{
-			{{Key: "synchronous-commit", Value: string(scenario.CommitApplied)}},
-			{{Key: "standby.sync", Value: "off"}, {Key: "standby.promote", Value: "on"}},
-		},
-		RealSystem: "PostgreSQL is weaker: a standby can show commits in another order than the primary (a long fork), " +
-			"and a commit whose wait for the standby is cancelled is acknowledged anyway. streaming.like=postgres has these anomalies. " +
-			"It is stronger after a disk loss if an operator rebuilds the server from its peer, which no plan does.",
-	}
+	})
 }
 
 func marks() scenario.MarkMeanings {
@@ -76,7 +70,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	cfg := &env.Settings.Standby
 	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, env.Hardware.Heartbeat())
 
-	p := &pair{env: env, writer: firstName, second: readSecondServer(env.Values)}
+	p := &pair{env: env, writer: firstName, second: readSecondServer(env.Values), operator: newOperator(env)}
 	p.second.promote = p.second.promote && env.Mode&(scenario.Measured|scenario.Checked) != 0
 	setCommitLevel(cfg, scenario.ReadCommitLevel(env.Values))
 	env.LossyFailover = p.second.promote && cfg.Synchronous == 0
@@ -88,6 +82,13 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	guarantees, primary := protection.Guarantees(env), ""
 	if cfg.Apply {
 		guarantees |= scenario.ReadYourWrites
+	}
+	if !cfg.LikePostgres && guarantees.Has(scenario.ConsistentPrefix) { // a restarted standby replays all of its WAL first
+		guarantees |= scenario.MonotonicReplicas
+	}
+	standbyHasCommits := cfg.Synchronous > 0 && !cfg.Write && !cfg.LikePostgres && !env.Settings.AsyncCommit
+	if standbyHasCommits && p.operator.rebuilds && guarantees.Has(scenario.DurableAfterCrash) {
+		guarantees |= scenario.DurableAfterDiskLoss
 	}
 	if cfg.Synchronous > 0 || p.second.promote {
 		primary = firstName

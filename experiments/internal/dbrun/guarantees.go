@@ -30,7 +30,7 @@ func (x *Run) Declared() scenario.Guarantees {
 // Inapplicable says why a guarantee has no meaning for the run's topology, or returns "".
 func (x *Run) Inapplicable(g scenario.Guarantees) string {
 	switch {
-	case g.Has(scenario.ReplicaGuarantees) && x.Topology.Endpoints.Replica == "":
+	case g.NeedsReplica() && x.Topology.Endpoints.Replica == "":
 		return "no replica serves reads"
 	case g.Has(scenario.DurableAfterFailover) && x.Topology.Primary == "":
 		return "no server takes over from another"
@@ -62,7 +62,7 @@ func (x *Run) required() scenario.Guarantees { return x.Declared() | x.Demanded 
 // under a workload that would report each such loss as a failure.
 func (x *Run) checkDemand() error {
 	workload := &x.Spec.Workload
-	onlyOnKeys := scenario.Linearizable | scenario.ReplicaGuarantees
+	onlyOnKeys := scenario.Linearizable | scenario.ReplicaGuarantees | scenario.MonotonicReplicas
 	if x.Env.ExcuseLoss != nil { // under other workloads, the design avoids the failovers that lose commits
 		onlyOnKeys |= scenario.DurableAfterFailover
 	}
@@ -107,7 +107,7 @@ func (x *Run) allows(r checkers.Rollback) bool {
 	if !wasUnreplicated || x.Settings.AsyncCommit {
 		broken |= scenario.DurableAfterCrash
 	}
-	if wasUnreplicated && slices.ContainsFunc(x.Plan.Steps, losesDisk) {
+	if (wasUnreplicated || r.Failover && x.Settings.AsyncCommit) && slices.ContainsFunc(x.Plan.Steps, x.losesWritersDisk) {
 		broken |= scenario.DurableAfterDiskLoss
 	}
 	return !x.required().Has(broken)
@@ -165,6 +165,14 @@ func (x *Run) clearLostSnapshots(h *checkers.History) {
 
 func losesDisk(step faults.Step) bool { return slices.Contains(step.Action.Kinds(), faults.KindLose) }
 
+// losesWritersDisk reports whether a step loses a disk of a server that has been the writer.
+func (x *Run) losesWritersDisk(step faults.Step) bool {
+	lose, ok := step.Action.(faults.Lose)
+	return ok && slices.ContainsFunc(x.Recorder.History.Boots, func(b checkers.Boot) bool {
+		return !b.Follower && scenario.MachineOf(b.Host) == lose.Disk.Machine
+	})
+}
+
 // allowedRollbacks returns the losses so far that are within the design's promise.
 func (x *Run) allowedRollbacks() checkers.Rollbacks {
 	return slices.DeleteFunc(slices.Clone(x.Recorder.Rollbacks), func(r checkers.Rollback) bool { return !x.allows(r) })
@@ -185,6 +193,7 @@ func (x *Run) contract() checkers.Contract {
 	if x.Topology.Endpoints.Replica != "" {
 		c.LinearizableViews = required.Has(scenario.LinearizableReplicas)
 		c.ReadYourWrites = required.Has(scenario.ReadYourWrites)
+		c.MonotonicReplicas = required.Has(scenario.MonotonicReplicas)
 	}
 	if x.Env.LikePostgres {
 		x.excusePostgres(&c)
@@ -217,6 +226,11 @@ func (x *Run) CheckHistory(h *checkers.History) []checkers.Verdict {
 	x.clearLostSnapshots(h)
 	keyed := h.Keyed()
 	verdicts := x.Options.Checker.Check(keyed)
+
+	// In most runs no client changes its replica. Only a plan that demands the guarantee is told that it was not tested.
+	if !x.Demanded.Has(scenario.MonotonicReplicas) {
+		verdicts = slices.DeleteFunc(verdicts, func(v checkers.Verdict) bool { return v.Check == "monotonic-replicas" && v.Vacuous() })
+	}
 	if len(keyed.Ops) > 0 {
 		return verdicts
 	}

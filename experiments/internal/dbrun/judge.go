@@ -31,8 +31,8 @@ func (j judge) guarantee(g scenario.Guarantees) checkers.Verdict {
 		return j.durability(j.lastDiskLoss())
 	case scenario.Linearizable:
 		return j.worstOf("linear", "dirty")
-	case scenario.ReadYourWrites:
-		return j.worstOf("read-your-writes")
+	case scenario.ReadYourWrites, scenario.MonotonicReplicas: // each has a check of its name
+		return j.worstOf(g.String())
 	}
 	return j.replicaReads(g)
 }
@@ -73,7 +73,10 @@ func (j judge) durability(faultEvent int64) checkers.Verdict {
 	}
 	isUnread := v.Result == checkers.Undecided
 	if progress := j.worstOf("progress"); isUnread && progress.Result == checkers.Broken {
-		return progress // commits that nobody can read again are as good as lost
+		if j.Stall.DataKept {
+			progress.Evidence.Anomaly = scenario.Stalls
+		}
+		return progress // otherwise commits that nobody can read again are as good as lost
 	}
 
 	keyed := len(j.History.Keyed().Ops) > 0 // other workloads check durability with a check of their own

@@ -74,6 +74,7 @@ func (x *checkedRun) DiagnoseStall() run.Stall {
 			return s
 		}
 	}
+	s.DataKept = x.outlivesLostDisks()
 	s.Mistuned = cmp.Or(x.describeShortBeat(), x.describeFlapping())
 	if len(x.Topology.Nodes) > 1 && x.Env.Hardware.NetworkSlowdown() >= distantNetwork {
 		s.Unhealthy = "the network's latency (net.cross, net.zone, net.mbit) may exceed the design's timeouts"
@@ -88,6 +89,28 @@ func (x *checkedRun) DiagnoseStall() run.Stall {
 		s.Unhealthy = "the writer refuses writes because it finds a disk full"
 	}
 	return s
+}
+
+// outlivesLostDisks reports whether disks were lost, on fewer machines than each commit was synced on.
+// The caller has checked that enough nodes of each of the design's dependencies are healthy.
+func (x *checkedRun) outlivesLostDisks() bool {
+	const durable = scenario.DurableAfterCrash | scenario.DurableAfterFailover
+	if x.Topology.WAL == nil || x.Declared()&durable != durable {
+		return false
+	}
+
+	lost := 0
+	for _, n := range x.Topology.Nodes {
+		if !countDiskFaults(x.DisksOf(scenario.MachineOf(n.Name))).damaged {
+			continue
+		}
+		hasCopies := slices.ContainsFunc(x.Topology.Dependencies, func(d scenario.Dependency) bool { return slices.Contains(d.Nodes, n.Name) })
+		if !hasCopies || x.conditionOf(n.Name) != diskLost {
+			return false
+		}
+		lost++
+	}
+	return 0 < lost && lost < x.Topology.WAL.Required(x.World.Now())
 }
 
 // lacksReserve reports whether the writer could not reserve disk space.

@@ -26,6 +26,8 @@ func TestDemands(t *testing.T) {
 			switch v := dbrun.Judge(m, g); {
 			case v.Vacuous():
 				fmt.Fprintf(&out, "%v: not tested\n", g)
+			case v.Evidence.Anomaly == scenario.Stalls:
+				fmt.Fprintf(&out, "%v: stalls\n", g)
 			case v.Green():
 				fmt.Fprintf(&out, "%v: held for %ss\n", g, v.Evidence.Judged.Unit)
 			default:

@@ -175,7 +175,7 @@ func TestPassedChecksNameTheirExceptions(t *testing.T) {
 		"at 200ms for 400ms cut db <-> db2\nat 400ms for 600ms power-off db-m")
 	require.True(t, m.Green())
 	require.Contains(t, experiments.Exceptions(m.Checks()),
-		fmt.Sprintf("durable, views: except for %d lost commits, which the settings allow", m.Rollbacks.Commits()))
+		fmt.Sprintf("durable, views, monotonic-replicas: except for %d lost commits, which the settings allow", m.Rollbacks.Commits()))
 
 	m = traceText(t, "scenario local/sql ops=40\nconfig synchronous-commit=off\nseed 1")
 	require.Contains(t, strings.Join(experiments.Exceptions(m.Checks()), "\n"), "synced: except for asynchronous commits")

@@ -24,6 +24,8 @@ type Stall struct {
 	Endless string
 	// Mistuned says which settings of a cluster may explain the stall.
 	Mistuned string
+	// DataKept says that a disk was lost, but that other servers still have every acknowledged commit.
+	DataKept bool `json:",omitempty"`
 }
 
 // String says what the database waits for, or returns "" if that is not known.

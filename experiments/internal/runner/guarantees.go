@@ -20,6 +20,8 @@ type Promise struct {
 	Replica string            // as in scenario.Endpoints
 	Servers []string          // in the order of the topology
 	Disks   []faults.DiskName // whose loss scenario.DurableAfterDiskLoss covers
+
+	CanCancel bool // a plan may cancel the primary's waits for its standby
 }
 
 // Promise returns what the scenario's design guarantees under a plan's settings.
@@ -32,11 +34,12 @@ func (s Scenario) Promise(p faults.Plan) (Promise, error) {
 	promise := Promise{
 		Declared: x.Declared(), Inapplicable: map[scenario.Guarantees]string{},
 		Primary: x.Topology.Primary, Replica: x.Topology.Endpoints.Replica, Disks: x.LosableDisks(),
+		CanCancel: x.Topology.Cancel != nil && x.Topology.Primary != "" && x.Settings.Standby.Synchronous > 0,
 	}
 	for _, n := range x.Topology.Nodes {
 		promise.Servers = append(promise.Servers, n.Name)
 	}
-	for _, g := range scenario.AllGuarantees.List() {
+	for _, g := range scenario.EveryGuarantee().List() {
 		if why := x.Inapplicable(g); why != "" {
 			promise.Inapplicable[g] = why
 			promise.Declared &^= g

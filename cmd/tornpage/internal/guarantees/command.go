@@ -36,7 +36,8 @@ func Command(a *app.App) *cobra.Command {
 		Short: "Test what each design promises, and break what it does not",
 		Long: `Prints a table of designs and guarantees, computed by hunts with the workload
 register. A cell is "held", with what was judged, or "broken", with a shrunk
-plan to replay. Exits with 1 if a guarantee that the design declares is broken.
+plan to replay. It "stalls" if the data is kept but no server can serve it.
+Exits with 1 if a guarantee that the design declares is broken.
 
 ` + legend(),
 		Example: `  tornpage guarantees streaming
@@ -63,11 +64,15 @@ func run(ctx context.Context, a *app.App, designs []string, f *flags) error {
 		return app.Usage(err, "try: tornpage list")
 	}
 
-	t := &table{FirstSeed: f.seed, Seeds: f.seeds, Rows: rows}
+	t := &table{FirstSeed: f.seed, Seeds: f.seeds, Columns: columns(), Rows: rows}
+	t.numberNotes()
 	if err := t.hunt(ctx, a, f); ctx.Err() != nil {
 		return app.Unknown(errors.New("interrupted before the table was complete"), "name fewer designs, or give fewer --seeds")
 	} else if err != nil {
 		return app.Usage(err, "try: tornpage list")
+	}
+	for _, r := range rows {
+		r.compareWithPostgres()
 	}
 	t.Result = t.verdict()
 

@@ -9,7 +9,9 @@
 //     seeds, and stops at the first violation.
 //   - The first violation of a cell is shrunk, and saved as a plan.
 //
+// The rows that are modelled on PostgreSQL's streaming replication are compared with the stored results of package postgres.
+//
 // The table depends on the seeds alone, and not on the number of jobs.
 //
-// Reading route: command.go, table.go, plans.go, hunt.go; text.go, html.go.
+// Reading route: command.go, table.go, plans.go, hunt.go; notes.go, text.go, html.go.
 package guarantees

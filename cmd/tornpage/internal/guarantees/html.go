@@ -17,7 +17,6 @@ var tableTemplate string
 // htmlTable is the data of the template.
 type htmlTable struct {
 	*table
-	Columns         []column
 	Verdict, Reason string
 	Passed          bool
 	CSS             template.CSS
@@ -31,7 +30,7 @@ func (t *table) writeHTML(w io.Writer, dir string) error {
 		return err
 	}
 
-	data := htmlTable{table: t, Columns: columns, Passed: t.Result == checkers.Holds, CSS: template.CSS(style.CSS)}
+	data := htmlTable{table: t, Passed: t.Result == checkers.Holds, CSS: template.CSS(style.CSS)}
 	data.Verdict, data.Reason = t.Headline()
 	return page.Execute(w, data)
 }

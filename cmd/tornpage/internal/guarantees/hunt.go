@@ -46,6 +46,8 @@ func huntsOf(r *row, f *flags) (hunts []*hunt) {
 		}
 	}
 	if len(shared.cells) > 0 {
+		simple, _ := aims(shared.target, r.promise)
+		shared.seeds = max(shared.seeds, uint64(len(simple))) // or some guarantee would go untested
 		hunts = slices.Insert(hunts, 0, shared)
 	}
 
@@ -54,7 +56,8 @@ func huntsOf(r *row, f *flags) (hunts []*hunt) {
 		defaults := []faults.KV{{Key: "restart.stop-loop", Value: "on"}}
 
 		// If the writer may return stale values, a read there could be taken for a lost commit. The final audit still reads every key.
-		if !(r.promise.Declared | h.target).Has(scenario.Linearizable) {
+		const durable = scenario.DurableAfterCrash | scenario.DurableAfterFailover | scenario.DurableAfterDiskLoss
+		if h.target.Has(durable) && !(r.promise.Declared | h.target).Has(scenario.Linearizable) {
 			defaults = append(defaults, faults.KV{Key: "writes", Value: "100"})
 		}
 		h.settings = faults.WithValues(defaults, h.settings...)
@@ -118,11 +121,17 @@ func (h *hunt) explains(m *experiments.Measured) bool {
 // record adds what one run shows about a cell.
 func (h *hunt) record(ctx context.Context, c *cell, m *experiments.Measured) (err error) {
 	v := m.Judge(c.guarantee)
+	failure := broken
+	if v.Evidence.Anomaly == scenario.Stalls {
+		failure = stalls // the hunt goes on, because another run may lose data
+	}
+
 	switch judged := v.Evidence.Judged; {
 	case c.Outcome == broken:
-	case v.Result == checkers.Broken:
-		c.Outcome = broken
+	case v.Result == checkers.Broken && c.Outcome != failure:
+		c.Outcome = failure
 		c.Violation, err = h.shrink(ctx, m, func(m *experiments.Measured) checkers.Verdict { return m.Judge(c.guarantee) })
+	case c.Outcome == stalls:
 	case v.Result == checkers.Holds && judged != nil && judged.Count > 0:
 		c.Runs, c.Judged, c.Unit = c.Runs+1, c.Judged+judged.Count, judged.Unit
 		if c.Outcome = unbroken; c.Declared {

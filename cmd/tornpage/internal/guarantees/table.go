@@ -20,10 +20,11 @@ const workload = "register"
 type outcome string
 
 const (
-	held          outcome = "held"     // declared, and no run violated it
-	broken        outcome = "broken"   // a run violated it
-	unbroken      outcome = "unbroken" // not declared, yet no run violated it
-	untested      outcome = "untested" // no run tested it
+	held          outcome = "held"          // declared, and no run violated it
+	broken        outcome = "broken"        // a run violated it
+	stalls        outcome = scenario.Stalls // a run kept its data, but could not serve it
+	unbroken      outcome = "unbroken"      // not declared, yet no run violated it
+	untested      outcome = "untested"      // no run tested it
 	notApplicable outcome = "n/a"
 )
 
@@ -32,13 +33,16 @@ type table struct {
 	Result    checkers.Result `json:"result"`
 	FirstSeed uint64          `json:"first_seed"`
 	Seeds     uint64          `json:"seeds"`
+	Columns   []column        `json:"columns"`
 	Rows      []*row          `json:"rows"`
+	Notes     []note          `json:"notes"`
 }
 
 // row is one design under some settings.
 type row struct {
 	Design     string  `json:"design"`
 	Settings   string  `json:"settings"` // as on a plan's config line
+	ModelledOn string  `json:"modelled_on,omitempty"`
 	RealSystem string  `json:"real_system,omitempty"`
 	Cells      []*cell `json:"cells"`
 	// Other is the first run that failed a check which no guarantee covers, such as progress.
@@ -60,7 +64,9 @@ type cell struct {
 	Judged uint64 `json:"judged"` // in those runs
 	Unit   string `json:"unit,omitempty"`
 
-	Violation *violation `json:"violation,omitempty"`
+	Violation *violation  `json:"violation,omitempty"`
+	Notes     []*note     `json:"notes,omitempty"`
+	Real      *realResult `json:"real_server,omitempty"`
 
 	guarantee scenario.Guarantees
 }
@@ -80,7 +86,7 @@ type violation struct {
 func (r *row) Name() string { return strings.TrimSpace(r.Design + " " + r.Settings) }
 
 // IsBrokenPromise reports whether a run violated a guarantee that the design declares.
-func (c *cell) IsBrokenPromise() bool { return c.Declared && c.Outcome == broken }
+func (c *cell) IsBrokenPromise() bool { return c.Declared && c.Violation != nil }
 
 // rowsOf returns the rows of the named designs, or of all. With settings, each design has that one row.
 func rowsOf(names, settings []string) (rows []*row, err error) {
@@ -139,10 +145,7 @@ func designRows(name string, settings []string) ([]*row, error) {
 
 // applicableVariants leaves out the variants that a derived design has inherited without their settings.
 func applicableVariants(sc experiments.Scenario) [][]faults.KV {
-	own := sc.Settings()
-	isUnknown := func(kv faults.KV) bool {
-		return !slices.ContainsFunc(own, func(s scenario.Setting) bool { return s.Key == kv.Key })
-	}
+	isUnknown := func(kv faults.KV) bool { return !hasSetting(sc, kv.Key) }
 	return slices.DeleteFunc(slices.Clone(sc.Design().Variants), func(variant []faults.KV) bool { return slices.ContainsFunc(variant, isUnknown) })
 }
 
@@ -170,7 +173,7 @@ func newRow(design string, sc experiments.Scenario, settings []faults.KV) (*row,
 	for _, kv := range settings {
 		words = append(words, kv.Key+"="+kv.Value)
 	}
-	r := &row{Design: design, Settings: strings.Join(words, " "), RealSystem: strings.TrimSpace(sc.Design().RealSystem), scenario: sc, settings: settings}
+	r := &row{Design: design, Settings: strings.Join(words, " "), scenario: sc, settings: settings}
 
 	p, err := withSettings(sc, faults.Plan{Scenario: sc.Name}, settings)
 	if err != nil {
@@ -180,20 +183,21 @@ func newRow(design string, sc experiments.Scenario, settings []faults.KV) (*row,
 		return r, err
 	}
 
-	for _, g := range scenario.AllGuarantees.List() {
+	for _, g := range scenario.EveryGuarantee().List() {
 		c := &cell{Guarantee: g.String(), Declared: r.promise.Declared.Has(g), Outcome: untested, guarantee: g}
 		if c.Reason = r.promise.Inapplicable[g]; c.Reason != "" {
 			c.Outcome = notApplicable
 		}
 		r.Cells = append(r.Cells, c)
 	}
+	r.describe(sc.Design())
 	return r, nil
 }
 
 // unsupportedRow is the row of a design that cannot run the workload.
 func unsupportedRow(design string, why error) *row {
 	r := &row{Design: design}
-	for _, g := range scenario.AllGuarantees.List() {
+	for _, g := range scenario.EveryGuarantee().List() {
 		r.Cells = append(r.Cells, &cell{Guarantee: g.String(), Outcome: notApplicable, Reason: why.Error()})
 	}
 	return r

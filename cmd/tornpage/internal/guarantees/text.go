@@ -12,27 +12,41 @@ import (
 
 // column describes one guarantee to the reader.
 type column struct {
-	Guarantee scenario.Guarantees
-	Heading   string // short lines, so that the table fits a terminal
-	Meaning   string
+	Guarantee string  `json:"guarantee"`
+	Heading   string  `json:"-"` // short lines, so that the table fits a terminal
+	Meaning   string  `json:"meaning"`
+	Notes     []*note `json:"notes,omitempty"`
 }
 
-// columns is in the order of a row's cells.
-var columns = []column{
-	{scenario.DurableAfterCrash, "Durable:\ncrash", "acknowledged commits survive power failures"},
-	{scenario.DurableAfterFailover, "\nfailover", "they survive when another server takes over"},
-	{scenario.DurableAfterDiskLoss, "\ndisk", "they stay readable when any one disk is lost"},
-	{scenario.Linearizable, "Writer:\nlinear", "the writer is linearizable, also across crashes"},
-	{scenario.ConsistentPrefix, "Replica:\nprefix", "a replica shows only states that fit the order in which the writer shows commits"},
-	{scenario.MonotonicReads, "\nmonotonic", "a session never goes back on a running replica"},
-	{scenario.ReadYourWrites, "\nown writes", "a replica shows a session its own commits"},
-	{scenario.LinearizableReplicas, "\nlinear", "a replica is never behind or ahead of the writer"},
+// columns returns the columns in the order of a row's cells.
+func columns() []column {
+	return []column{
+		{scenario.DurableAfterCrash.String(), "Durable:\ncrash", "acknowledged commits survive power failures",
+			[]*note{{Text: "A crash is a power failure of all servers at once."}}},
+		{scenario.DurableAfterFailover.String(), "\nfailover", "they survive when another server takes over", nil},
+		{scenario.DurableAfterDiskLoss.String(), "\ndisk", "they stay readable when any one disk is lost", nil},
+		{scenario.Linearizable.String(), "Writer:\nlinear", "the writer is linearizable, also across crashes", nil},
+		{scenario.ConsistentPrefix.String(), "Replica:\nprefix", "a replica's states fit the writer's order of commits", nil},
+		{scenario.MonotonicReads.String(), "\nmonotonic", "a session never goes back on a running replica",
+			[]*note{{Text: "Only on one replica while it runs. The last column covers restarts and other replicas."}}},
+		{scenario.ReadYourWrites.String(), "own\nwrites", "a replica shows a session its own commits", nil},
+		{scenario.LinearizableReplicas.String(), "\nlinear", "a replica is never behind or ahead of the writer", nil},
+		{scenario.MonotonicReplicas.String(), "always\nmonotonic", "a client never goes back, across restarts and replicas", nil},
+	}
+}
+
+// references returns the numbers of some notes, such as "[2][5]".
+func references(notes []*note) (text string) {
+	for _, n := range notes {
+		text += fmt.Sprintf("[%d]", n.Number)
+	}
+	return text
 }
 
 // legend lists the guarantees by their names in the setting "demand".
 func legend() string {
 	var lines []string
-	for _, c := range columns {
+	for _, c := range columns() {
 		lines = append(lines, fmt.Sprintf("  %-22v %s", c.Guarantee, c.Meaning))
 	}
 	return strings.Join(lines, "\n")
@@ -52,14 +66,14 @@ func (t *table) Headline() (verdict, reason string) {
 	}
 
 	undeclared := t.count(func(c *cell) bool { return !c.Declared && c.Outcome != notApplicable })
-	shown := t.count(func(c *cell) bool { return !c.Declared && c.Outcome == broken })
+	shown := t.count(func(c *cell) bool { return !c.Declared && c.Violation != nil })
 	return "PASSED", fmt.Sprintf("%s held; %d of %d undeclared ones were broken", declared, shown, undeclared)
 }
 
 // Word returns the cell's outcome. A broken promise stands out, also without colours.
 func (c *cell) Word() string {
 	if c.IsBrokenPromise() {
-		return strings.ToUpper(string(broken))
+		return strings.ToUpper(string(c.Outcome))
 	}
 	return string(c.Outcome)
 }
@@ -76,20 +90,43 @@ func (c *cell) Detail() string {
 		return evidence + "; it is not declared, so either the declaration or the search is too weak"
 	case c.IsBrokenPromise():
 		return "the design declares this. " + c.Violation.What
-	case c.Outcome == broken:
+	case c.Violation != nil:
 		return c.Violation.What
 	}
 	return evidence
 }
 
-// RealSystems returns each design's note about the system that it models.
+// RealSystems returns each design's note about the system that it models, unless a cell has that note.
 func (t *table) RealSystems() (notes []string) {
 	for _, r := range t.Rows {
-		if note := r.Design + ": " + r.RealSystem; r.RealSystem != "" && !slices.Contains(notes, note) {
-			notes = append(notes, note)
+		isFootnote := slices.ContainsFunc(t.Notes, func(n note) bool { return n.Text == r.RealSystem })
+		if text := r.Design + ": " + r.RealSystem; r.RealSystem != "" && !isFootnote && !slices.Contains(notes, text) {
+			notes = append(notes, text)
 		}
 	}
 	return notes
+}
+
+// ConfirmedBy returns the real system that has confirmed some cells, or "".
+func (t *table) ConfirmedBy() string {
+	for _, r := range t.Rows {
+		if i := slices.IndexFunc(r.Cells, (*cell).IsConfirmed); i >= 0 {
+			return r.Cells[i].Real.System
+		}
+	}
+	return ""
+}
+
+// IsConfirmed reports whether a real server had the cell's outcome.
+func (c *cell) IsConfirmed() bool { return c.Real != nil && c.Real.Confirms }
+
+// title returns the row's name and what it is modelled on, with a separator between its parts.
+func (r *row) title(separator string) string {
+	parts := strings.Fields(r.Name())
+	if r.ModelledOn != "" {
+		parts = append(parts, "("+r.ModelledOn+")")
+	}
+	return strings.Join(parts, separator)
 }
 
 func (t *table) print(a *app.App, f *flags) {
@@ -98,8 +135,16 @@ func (t *table) print(a *app.App, f *flags) {
 	fmt.Fprintf(a.Out, "%s: %s\n\n", a.Paint(colour[t.Result], verdict), reason)
 	t.printMatrix(a)
 
+	fmt.Fprintln(a.Out)
+	if system := t.ConfirmedBy(); system != "" {
+		fmt.Fprintf(a.Out, "* A real %s did the same. It was tested with kills, not with power failures.\n", system)
+	}
+	for _, n := range t.Notes {
+		fmt.Fprintf(a.Out, "[%d] %s\n", n.Number, n.Text)
+	}
+
 	for _, r := range t.Rows {
-		fmt.Fprintf(a.Out, "\n%s\n", r.Name())
+		fmt.Fprintf(a.Out, "\n%s\n", r.title(" "))
 		r.printCells(a)
 	}
 
@@ -113,15 +158,22 @@ func (t *table) print(a *app.App, f *flags) {
 
 func (t *table) printMatrix(a *app.App) {
 	header := []any{"\nDesign"}
-	for _, c := range columns {
-		header = append(header, c.Heading)
+	for _, c := range t.Columns {
+		header = append(header, c.Heading+references(c.Notes))
 	}
 
 	matrix := app.NewTable(header...)
 	for _, r := range t.Rows {
-		cells := []any{strings.ReplaceAll(r.Name(), " ", "\n  ")}
+		cells := []any{r.title("\n  ")}
 		for _, c := range r.Cells {
-			cells = append(cells, c.paint(a, c.Word()))
+			text := c.paint(a, c.Word())
+			if c.IsConfirmed() {
+				text += "*"
+			}
+			if len(c.Notes) > 0 {
+				text += "\n" + references(c.Notes)
+			}
+			cells = append(cells, text)
 		}
 		matrix.AppendRow(cells)
 	}
@@ -157,6 +209,9 @@ func (r *row) printCells(a *app.App) {
 		fmt.Fprintf(a.Out, line, name, c.paint(a, c.Word()), c.Detail())
 		if c.Violation != nil {
 			fmt.Fprintf(a.Out, replay, c.Violation.Replay())
+		}
+		if c.Real != nil {
+			fmt.Fprintf(a.Out, "    real server: %v\n", c.Real)
 		}
 	}
 

@@ -34,7 +34,7 @@ func demandedBy(p faults.Plan) []scenario.Guarantees {
 
 // printDemandTotals prints a line for each demand, with the number of seeds for each result.
 func printDemandTotals(a *app.App, t *experiments.Totals) {
-	for _, g := range scenario.AllGuarantees.List() {
+	for _, g := range scenario.EveryGuarantee().List() {
 		total, isDemanded := t.Demands[g.String()]
 		if !isDemanded {
 			continue
@@ -64,6 +64,8 @@ func (d demand) String() string {
 		return fmt.Sprintf("%v: not tested", d.guarantee)
 	case v.Green() && v.Evidence.Judged != nil && v.What != "":
 		return fmt.Sprintf("%v: held, %v judged, %s", d.guarantee, v.Evidence.Judged, v.What)
+	case v.Evidence.Anomaly == scenario.Stalls:
+		return fmt.Sprintf("%v: stalls with its data kept, see the check %s", d.guarantee, v.Check)
 	case v.Green() && v.Evidence.Judged != nil:
 		return fmt.Sprintf("%v: held, %v judged", d.guarantee, v.Evidence.Judged)
 	}
@@ -84,6 +86,8 @@ func (d demand) subject() string {
 		return `a step such as "at 100ms disk MACHINE/DISK lose"`
 	case scenario.Linearizable:
 		return "reads and writes of keys, as in the workload register"
+	case scenario.MonotonicReplicas:
+		return "a replica that restarts, or a client that changes its replica"
 	}
 	return "enough reads of keys on a replica, as in the workload register"
 }

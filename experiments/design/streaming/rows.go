@@ -1,0 +1,68 @@
+package streaming
+
+import (
+	"strings"
+
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// What the cells of PostgreSQL's rows need in order to break. Each was measured on a real server, unless it says otherwise.
+const (
+	needsCancel   = "Only if a commit's wait for the standby is cancelled. PostgreSQL then acknowledges it with a warning."
+	needsPower    = "Only if a wait for the standby is cancelled, or if the standby loses power too. The real server was not tested with power failures."
+	needsFailover = "Only across a failover."
+	needsRewind   = "Only just after the standby has crashed, or if a commit's wait for it is cancelled."
+	longFork      = "The primary can show commits in another order than the standby (a long fork), without any fault."
+	isStricter    = "PostgreSQL is weaker. Its rows have streaming.like=postgres."
+)
+
+// withTableRows adds the rows of "tornpage guarantees": the strict design's, and PostgreSQL's for each level of synchronous_commit.
+func withTableRows(d scenario.Design) scenario.Design {
+	const (
+		promoted = " standby.promote=on"
+		postgres = likeKey + "=" + likePostgres
+		durable  = scenario.DurableAfterFailover | scenario.DurableAfterDiskLoss
+	)
+	type notes = []scenario.CellNote
+
+	d.RealSystem, d.ModelledOn = isStricter, map[string]string{}
+	add := func(system, settings string, cells notes) {
+		var variant []faults.KV
+		for word := range strings.FieldsSeq(settings) {
+			key, value, _ := strings.Cut(word, "=")
+			variant = append(variant, faults.KV{Key: key, Value: value})
+		}
+		if variant != nil {
+			d.Variants = append(d.Variants, variant)
+		}
+
+		name := d.Name + " " + settings
+		d.ModelledOn[strings.TrimSpace(name)] = system
+		for _, note := range cells {
+			note.Row = name
+			d.CellNotes = append(d.CellNotes, note)
+		}
+	}
+
+	const alwaysWeaker = scenario.ConsistentPrefix | scenario.MonotonicReplicas
+	const weaker = alwaysWeaker | durable | scenario.Linearizable
+	add(scenario.OwnVariant, "", notes{{Guarantees: weaker, Text: isStricter}})
+	add(scenario.OwnVariant, "synchronous-commit=remote_apply", notes{{Guarantees: weaker | scenario.ReadYourWrites, Text: isStricter}})
+	add(scenario.OwnVariant, "standby.sync=off"+promoted, notes{{Guarantees: alwaysWeaker, Text: isStricter}})
+
+	fork := scenario.CellNote{Guarantees: scenario.ConsistentPrefix, Text: longFork}
+	failover := scenario.CellNote{Guarantees: scenario.Linearizable, Text: needsFailover}
+	cancel := scenario.CellNote{Guarantees: durable, Text: needsCancel}
+	addLevel := func(level scenario.CommitLevel, cells ...scenario.CellNote) {
+		add("PostgreSQL, synchronous_commit = "+string(level), postgres+" synchronous-commit="+string(level)+promoted, append(cells, fork))
+	}
+
+	add("PostgreSQL's default", postgres+" standby.sync=off"+promoted, notes{failover, fork})
+	addLevel(scenario.CommitAsync)
+	addLevel(scenario.CommitLocal, failover)
+	addLevel(scenario.CommitWritten, failover, scenario.CellNote{Guarantees: durable, Text: needsPower})
+	addLevel(scenario.CommitFlushed, failover, cancel)
+	addLevel(scenario.CommitApplied, failover, cancel, scenario.CellNote{Guarantees: scenario.ReadYourWrites, Text: needsRewind})
+	return d
+}
