@@ -56,6 +56,7 @@ func figureTemplates(t *testing.T) *template.Template {
 		},
 		"section":  section,
 		"cell":     cell,
+		"excerpt":  excerpt,
 		"recorded": recordedErrors,
 		"span":     span,
 		"worst":    worst,

@@ -1,7 +1,9 @@
 package docs_test
 
 import (
+	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -53,6 +55,44 @@ func cell(text, beginning, column string) (string, error) {
 		}
 	}
 	return "", fmt.Errorf("no row that begins with %q has a column %q", beginning, column)
+}
+
+var noteReference = regexp.MustCompile(`<sup>(\d+)</sup>`)
+
+// excerpt returns the first row with each of some names, without one column. The numbered notes to which they refer follow, numbered anew.
+func excerpt(text, omittedColumn string, names ...string) (string, error) {
+	rows := tableRows(text)
+	if len(rows) == 0 {
+		return "", errors.New("there is no table")
+	}
+	header := rows[0].header
+	format := func(cells []string) string {
+		omitted := slices.Index(header, omittedColumn)
+		return "| " + strings.Join(slices.Delete(slices.Clone(cells), omitted, omitted+1), " | ") + " |\n"
+	}
+
+	table := format(header) + strings.Repeat("|---", len(header)-1) + "|\n"
+	for _, name := range names {
+		i := slices.IndexFunc(rows, func(row tableRow) bool { return row.cells[0] == name })
+		if i < 0 {
+			return "", fmt.Errorf("no row is named %q", name)
+		}
+		table += format(rows[i].cells)
+	}
+
+	var numbers []string
+	var notes strings.Builder
+	table = noteReference.ReplaceAllStringFunc(table, func(reference string) string {
+		number := noteReference.FindStringSubmatch(reference)[1]
+		if !slices.Contains(numbers, number) {
+			numbers = append(numbers, number)
+			_, rest, _ := strings.Cut(text, "\n"+number+". ")
+			note, _, _ := strings.Cut(rest, "\n")
+			fmt.Fprintf(&notes, "%d. %s\n", len(numbers), note)
+		}
+		return fmt.Sprintf("<sup>%d</sup>", slices.Index(numbers, number)+1)
+	})
+	return table + "\n" + notes.String(), nil
 }
 
 // recordedErrors returns the percentages in each column "Error" that follows "Measured QUANTITY" and "Predicted".
