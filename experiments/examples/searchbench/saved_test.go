@@ -40,7 +40,7 @@ var harmlessEdits = []struct {
 			return at
 		})
 	}},
-	// Each function gains a lock operation and a system call, which move the schedule.
+	// Each function gains a lock operation and a system call.
 	{"statements", func(t *testing.T, file, text string) (string, string) {
 		text = insertAt(t, text, "\ncountCall()\n", func(node ast.Node) (at []token.Pos) {
 			if f, ok := node.(*ast.FuncDecl); ok {

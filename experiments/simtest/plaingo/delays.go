@@ -190,6 +190,8 @@ func (x *simulation) varyDelays(p faults.Plan) faults.Plan {
 		limit = ordinaryDelay
 	}
 	length := min(oneOf[time.Duration](&r, 1, 4, 16)*longest, limit)
+	patience := faults.KV{Key: "timeout", Value: faults.FormatDuration(x.RecoveryTime / 5)}
+	p.Params = faults.WithValues([]faults.KV{patience}, p.Params...) // the default would let delays end in unknown outcomes
 
 	if r.Chance(1, 5) {
 		p.Config = faults.WithValues(p.Config,

@@ -115,8 +115,7 @@ func (x *simulation) nameStatements(sc run.Scenario, p faults.Plan) faults.Plan 
 func (x *simulation) locateDelays(p faults.Plan) (_ faults.Plan, lost []string) {
 	places := map[faults.StatementDelay][]string{}
 	for _, comment := range p.Comment {
-		var d faults.StatementDelay
-		var s instrument.Statement
+		d, s := faults.StatementDelay{}, instrument.Statement{}
 		var match, matches int
 		if _, err := fmt.Sscanf(comment, delayFormat, &d.Host, &d.Place, &match, &matches, &s.Text, &s.Function); err != nil {
 			continue
@@ -195,9 +194,8 @@ func (x *simulation) locateStatements(sc run.Scenario, p faults.Plan) (faults.Pl
 	return p, lost
 }
 
-// callTriggers returns the calls at which the steps of a plan begin. Finding the statement of each takes a run, so it returns none of many.
+// callTriggers returns the calls at which the steps of a plan begin. Finding the statement of each takes a run, so it returns none of more than 8.
 func (x *simulation) callTriggers(p faults.Plan) (triggers []faults.Trigger) {
-	const most = 8
 	for _, step := range p.Steps {
 		t := faults.OnMark(step.Trigger.Count, step.Trigger.Mark, step.Trigger.Host)
 		hasMark := func(c *kernel.Call) bool { return slices.Contains([]string{c.Begins, c.Midway, c.Ends}, t.Mark) }
@@ -205,7 +203,7 @@ func (x *simulation) callTriggers(p faults.Plan) (triggers []faults.Trigger) {
 			triggers = append(triggers, t)
 		}
 	}
-	if len(triggers) > most || x.monitor.SawLoop() {
+	if len(triggers) > 8 || x.monitor.SawLoop() {
 		return nil
 	}
 	return triggers
