@@ -122,11 +122,10 @@ func (s *search) fails(p faults.Plan) *run.Traced {
 
 // admit reports whether a plan is to be run: tries are left, it is new, and it keeps to the budget.
 func (s *search) admit(p faults.Plan) bool {
-	text := textOf(p)
-	if s.left <= s.reserve || s.tried[text] {
+	if s.left <= s.reserve || s.tried[textOf(p)] { // in this order, or a long plan is printed once for each step after the last try
 		return false
 	}
-	s.tried[text] = true
+	s.tried[textOf(p)] = true
 	if s.budget == nil {
 		return true
 	}
