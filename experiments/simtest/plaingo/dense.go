@@ -147,6 +147,7 @@ func (g *denseBuilder) addDelays() {
 		longest, rate = ordinaryDelay, 1
 	}
 	if g.delaysStatements {
+		rate = max(1, min(rate, 2*faults.MaxSteps/5/(1+len(g.members)*int(g.end/longest)))) // shrinking needs a step for each delay
 		g.delays = rate * int(g.end/longest)
 		g.configure(delaySetting, faults.FormatDuration(longest.Truncate(time.Microsecond)))
 		g.configure(delayRateSetting, fmt.Sprint(rate))

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -203,4 +204,20 @@ func TestClusterWithoutGetFromGetsAWarning(t *testing.T) {
 
 	s.GetFrom = func(context.Context, string, string) (string, error) { return "", nil }
 	require.Empty(t, warnings(s, 3))
+}
+
+// A failing plan is shrunk by its statements only if it has room for a step for each delay.
+func TestLongDensePlansHaveRoomForTheirDelays(t *testing.T) {
+	for _, servers := range []int{1, 3} {
+		_, generate := generator(t, validScenario(), servers, observation{timeout: time.Second})
+		for seed := range uint64(1000) {
+			p := generate(seed + 1)
+			options, err := readOptions(p)
+			require.NoError(t, err)
+			if options.Delay > 0 && strings.HasPrefix(fmt.Sprint(p.Comment), "[dense") {
+				end := p.Steps[len(p.Steps)-1].Trigger.Time
+				require.Less(t, len(p.Steps)+servers*options.DelayRate*int(end/options.Delay), faults.MaxSteps*19/20, "seed %d", p.Seed)
+			}
+		}
+	}
 }

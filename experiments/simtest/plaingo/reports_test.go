@@ -71,7 +71,9 @@ func TestTimelineShowsEveryRestart(t *testing.T) {
 func TestDamagedValueIsAResponse(t *testing.T) {
 	s := keyValue("")
 	s.Get = func(context.Context, string) (string, error) { return "\x00", nil }
-	replay(t, s, onlyReads+withProbes, `(?s)dirty broken: Damaged value of key \d.*> .* reads key \d and sees a corrupt value`)
+	for _, plan := range []string{onlyReads, onlyReads + withProbes} {
+		replay(t, s, plan, `(?s)dirty broken: Damaged value of key \d.*> .* reads key \d and sees a corrupt value`)
+	}
 }
 
 func TestDamagedEntryIsAResponse(t *testing.T) {

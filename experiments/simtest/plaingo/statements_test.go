@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"tornpage/experiments/simtest/plaingo"
+	"tornpage/internal/testtier"
 )
 
 // Each plan was saved when the race of testdata/racy was at line 16, where a delay is now harmless.
@@ -63,4 +64,30 @@ func TestSavedPlanNamesItsStatements(t *testing.T) {
 	if want := `# statement: store main.go:1\S+ is match 1 of 1 for "last.(Store|Load)\(n?\)" in main.main\n`; !regexp.MustCompile(want).Match(plan) {
 		t.Errorf("want a match of %s in\n%s", want, plan)
 	}
+}
+
+// shrinkPlan shrinks a plan for a moment, and requires that the plan which this saves matches a regular expression.
+func shrinkPlan(t *testing.T, s plaingo.Scenario, plan, want string) {
+	testtier.FullOnly(t)
+	if !simulated() {
+		file := t.TempDir() + "/test.plan"
+		if err := os.WriteFile(file, []byte("tornpage plan 1\nseed 1\nscenario "+t.Name()+" clients=2 "+plan+"\nat 1s quiet\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		setFlag(t, "tornpage.plan", file)
+		setFlag(t, "tornpage.shrink", "1ms")
+		setFlag(t, "tornpage.nearby", "0")
+		removeSavedPlans(t)
+	}
+	requireOutput(t, s, "broken")
+
+	if saved, _ := os.ReadFile("testdata/tornpage/" + t.Name() + "/1.plan"); !regexp.MustCompile(want).Match(saved) {
+		t.Errorf("want a match of %s in\n%.2000s", want, saved)
+	}
+}
+
+func TestSavedPlanNamesItsCall(t *testing.T) {
+	s := scenario(plaingo.Server{Package: "./testdata/store", Args: []string{"-syncdir=false"}})
+	shrinkPlan(t, s, "ops=20 writes=100\nconfig fs.unsynced=lost\nafter 3 rename.ends on store for 1ms power-off store-m",
+		`# statement: 3 rename.ends on store is call 3 of "must\(os.Rename.*" in main.put\n`)
 }
