@@ -29,7 +29,7 @@
 // first write or fault. In one series of waits, with pauses of up to 50 ms, clients must have waited for 100 ms, and for
 // five times the median latency of the commits that met no fault; or ten writes must have failed over that time.
 //
-// ReadOutage: the same for reads on replicas, or on the writer if there is no replica or no write. If clients waited for less than
+// ReadOutage: the same for reads on replicas and on the writer; longest_ns is the longer of the two. If clients waited for less than
 // three quarters of the gap, it lasts only from their first wait to their last. Without a stall, failed reads are
 // stated if a fault was active (failed, and the numbers of Stall).
 //

@@ -122,13 +122,18 @@ func actionsOf(steps []Step) (actions []string) {
 
 // listSteps names some steps. It quotes each only once in a run's statements, and refers back to it afterwards.
 func (t *teller) listSteps(steps []Step) string {
-	actions := slices.Sorted(slices.Values(actionsOf(steps)))
-	if slices.Equal(actions, t.lastListed) && len(steps) == 1 {
+	var numbers []int
+	for _, s := range steps {
+		numbers = append(numbers, s.Number)
+	}
+	slices.Sort(numbers)
+
+	if slices.Equal(numbers, t.lastListed) && len(steps) == 1 {
 		return "the same step"
-	} else if slices.Equal(actions, t.lastListed) {
+	} else if slices.Equal(numbers, t.lastListed) {
 		return "the same steps"
 	}
-	t.lastListed = actions
+	t.lastListed = numbers
 
 	// A written plan rarely has more active steps, and each may be a cause. A generated one can have dozens.
 	const most, named = 6, 2

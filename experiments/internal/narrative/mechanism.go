@@ -14,8 +14,8 @@ func (t *teller) mechanisms(s span) (clauses []string) {
 	var sources []string
 	waiters := map[string][]string{} // by source
 	for _, m := range t.Log.waits {
-		// A flush can just precede the last acknowledgement, which is of an earlier commit.
-		inSpan := s.contains(m.at) || m.Event == LogFlushed && span{s.from - longestPause, s.to}.contains(m.at)
+		// A wait at the very end is part of the recovery. A flush can just precede the last acknowledgement, which is of an earlier commit.
+		inSpan := m.at < s.to-s.length()/10 && (m.at >= s.from || m.Event == LogFlushed && m.at >= s.from-longestPause)
 		if !inSpan || slices.Contains(waiters[m.Source], m.process) || m.Event == LogFlushed && !t.staysUnconfirmed(m, s) {
 			continue
 		}

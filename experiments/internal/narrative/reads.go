@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/internal/format"
@@ -11,29 +12,70 @@ import (
 
 const replicaReads = "Replica reads"
 
-// readOutage states for how long reads stalled, and how many failed.
-func (t *teller) readOutage() (Statement, bool) {
-	onReplicas, happened := t.describeReads(true)
-	hasReplica := slices.ContainsFunc(t.History.Boots, func(b checkers.Boot) bool { return b.Follower })
-	if t.FirstWriter != "" && hasReplica && len(t.writes) > 0 { // the statements about commits cover the writer
-		return onReplicas, happened
-	}
-
-	if onWriter, found := t.describeReads(false); found && (!happened || onWriter.Numbers["longest_ns"] > onReplicas.Numbers["longest_ns"]) {
-		return onWriter, true
-	}
-	return onReplicas, happened
+// readTraffic is how the reads on the writer, or those on replicas, fared.
+type readTraffic struct {
+	subject string
+	stalls  []answerGap
+	longest time.Duration
+	failed  []span
 }
 
-// describeReads is readOutage for the replicas or for the writer.
-func (t *teller) describeReads(onReplica bool) (Statement, bool) {
-	reads := t.operations(func(op *checkers.Op) bool { return op.Worker != 0 && !t.IsWrite(op) && t.onReplica(op) == onReplica })
-	if reads == nil && !onReplica {
+// readOutage states for how long reads stalled, and how many failed. It describes
+// the replicas first, because the writer's reads mostly stall together with its commits.
+func (t *teller) readOutage() (Statement, bool) {
+	first, second := t.readTraffic(true), t.readTraffic(false)
+	if first.stalls == nil && (second.stalls != nil || first.failed == nil) {
+		first, second = second, first
+	}
+
+	s := Statement{Kind: ReadOutage, Numbers: Numbers{"stalls": 0, "longest_ns": 0, "failed": int64(len(first.failed) + len(second.failed))}}
+	var clauses []string
+	switch {
+	case first.stalls != nil:
+		clauses = t.describeStalls(&s, first.stalls, first.subject, "none was answered")
+		if first.failed != nil {
+			clauses = append(clauses, first.describeFailures()+" in all")
+		}
+	case first.failed != nil:
+		clauses = []string{first.describeFailures() + " " + t.locate(&s, first.failed)}
+	default:
 		return Statement{}, false
 	}
 
+	if second.stalls != nil {
+		s.Numbers["longest_ns"] = int64(max(first.longest, second.longest))
+		clauses = append(clauses, fmt.Sprintf("%s stalled for %s", strings.ToLower(second.subject), format.Duration(second.longest)))
+	}
+	if second.failed != nil {
+		clauses = append(clauses, second.describeFailures())
+	}
+	s.Text = strings.Join(clauses, "; ")
+	return s, true
+}
+
+// describeFailures returns "3 replica reads failed".
+func (r readTraffic) describeFailures() string {
+	subject := strings.ToLower(r.subject)
+	if len(r.failed) == 1 {
+		subject = strings.Replace(subject, "reads", "read", 1)
+	}
+	return fmt.Sprintf("%s %s failed", format.Count(len(r.failed)), subject)
+}
+
+func (t *teller) readTraffic(onReplica bool) readTraffic {
+	r := readTraffic{subject: "Reads"}
+	if onReplica {
+		r.subject = replicaReads
+	} else if t.FirstWriter != "" && slices.ContainsFunc(t.History.Boots, func(b checkers.Boot) bool { return b.Follower }) {
+		r.subject = "Reads on the writer"
+	}
+
+	reads := t.operations(func(op *checkers.Op) bool { return op.Worker != 0 && !t.IsWrite(op) && t.onReplica(op) == onReplica })
+	if reads == nil && !onReplica {
+		return r
+	}
+
 	var answered []*checkers.Op
-	var failed []span
 	waits := t.connectionAttempts(onReplica)
 	for _, op := range reads {
 		waits = append(waits, t.waitFor(op))
@@ -41,36 +83,23 @@ func (t *teller) describeReads(onReplica bool) (Statement, bool) {
 		if op.Outcome == checkers.Committed {
 			answered = append(answered, op)
 		} else if op.Outcome != checkers.Pending && !mayBeRollback {
-			failed = append(failed, t.duration(op))
+			r.failed = append(r.failed, t.duration(op))
 		}
 	}
 
-	subject, noun := "Reads", "read"
-	if onReplica {
-		subject, noun = replicaReads, "replica read"
-	}
-	stalls := t.stallsBetween(byReturn(answered), waits)
-	s := Statement{Kind: ReadOutage, Numbers: Numbers{"stalls": int64(len(stalls)), "longest_ns": 0, "failed": int64(len(failed))}}
-
-	if stalls == nil {
-		// A healthy replica also cancels a read now and then.
-		if active, _ := t.activeIn(failed, aftermath); active == nil {
-			return Statement{}, false
-		}
-		s.Text = fmt.Sprintf("%s failed %s", format.Plural(len(failed), noun), t.locate(&s, failed))
-		return s, true
-	}
-
-	// Some workloads read so rarely that the gap between two answers would overstate the stall.
-	for i := range stalls {
-		if gap := &stalls[i]; gap.mostlyIdle() && gap.resumed {
+	r.stalls = t.stallsBetween(byReturn(answered), waits)
+	for i := range r.stalls {
+		// Some workloads read so rarely that the gap between two answers would overstate the stall.
+		gap := &r.stalls[i]
+		if gap.mostlyIdle() && gap.resumed {
 			gap.span = gap.waiting
 		}
+		r.longest = max(r.longest, gap.length())
 	}
-	clauses := t.describeStalls(&s, stalls, subject, "none was answered")
-	if failed != nil {
-		clauses = append(clauses, format.Plural(len(failed), noun)+" failed in all")
+
+	// A healthy server also cancels a read now and then.
+	if active, _ := t.activeIn(r.failed, aftermath); active == nil && r.stalls == nil {
+		r.failed = nil
 	}
-	s.Text = strings.Join(clauses, "; ")
-	return s, true
+	return r
 }

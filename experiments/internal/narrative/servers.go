@@ -6,19 +6,16 @@ import (
 	"strings"
 	"time"
 
+	"tornpage/checkers"
 	"tornpage/internal/format"
 	"tornpage/sim/trace"
 )
 
 // serversDown returns the servers that were down together for the longest part of a span, and the length of that part.
-func (t *teller) serversDown(s span) (servers []string, longest time.Duration) {
-	var outages []outage
+func serversDown(outages []outage, s span) (servers []string, longest time.Duration) {
 	changes := []time.Duration{s.from, s.to}
-	for _, o := range t.outages {
-		if t.IsServer(o.Process) && o.overlaps(s) {
-			outages = append(outages, o)
-			changes = append(changes, max(o.from, s.from), min(o.to, s.to))
-		}
+	for _, o := range outages {
+		changes = append(changes, max(o.from, s.from), min(o.to, s.to))
 	}
 	slices.Sort(changes)
 
@@ -51,16 +48,24 @@ func (t *teller) serversDown(s span) (servers []string, longest time.Duration) {
 	return servers, longest
 }
 
+// isOnlyReplica reports whether a server has only ever served reads, and stores nothing that the writer needs.
+func (t *teller) isOnlyReplica(server string) bool {
+	writes := slices.ContainsFunc(t.writerBoots(), func(b checkers.Boot) bool { return b.Host == server })
+	follows := slices.ContainsFunc(t.History.Boots, func(b checkers.Boot) bool { return b.Host == server && b.Follower })
+	hasRole := slices.ContainsFunc(t.Roles, func(role Role) bool { return slices.Contains(role.Servers, server) })
+	return t.FirstWriter != "" && follows && !writes && !hasRole
+}
+
 // describeOutages returns clauses about the servers that were down in a span. down and downFor are as serversDown returns them.
-func (t *teller) describeOutages(s span, down []string, downFor time.Duration) (clauses []string) {
+func (t *teller) describeOutages(outages []outage, s span, down []string, downFor time.Duration) (clauses []string) {
 	least := s.length() / 10 // a restart in a moment explains nothing
 	if downFor >= least {
 		clauses = append(clauses, fmt.Sprintf("%s down for %s of that time", t.describeServers(down), format.Duration(downFor)))
 	}
 
 	var others []string
-	for _, o := range t.outages {
-		if !t.IsServer(o.Process) || o.overlap(s) < least {
+	for _, o := range outages {
+		if o.overlap(s) < least {
 			continue
 		}
 		if isNamed := downFor >= least && slices.Contains(down, o.Process); !isNamed && !slices.Contains(others, o.Process) {

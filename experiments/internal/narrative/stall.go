@@ -24,7 +24,8 @@ const (
 // wait is a time during which a client waited for a server.
 type wait struct {
 	span
-	failed bool // it is that of an operation, which did not commit
+	failed   bool // it is that of an operation, which did not commit
+	connects bool // it is an attempt to connect
 }
 
 // answerGap is the time between two successive acknowledged writes, or answered reads. The first gap
@@ -83,8 +84,13 @@ func (t *teller) describeStalls(s *Statement, stalls []answerGap, subject, sympt
 		clauses = append(clauses, fmt.Sprintf("clients waited for the server for only %s of that time", format.Duration(longest.waited)))
 	}
 
-	down, downFor := t.serversDown(longest.span)
-	clauses = append(clauses, t.unsaid(t.describeOutages(longest.span, down, downFor))...)
+	outages := slices.DeleteFunc(slices.Clone(t.outages), func(o outage) bool {
+		return !t.IsServer(o.Process) || !o.overlaps(longest.span) || subject != replicaReads && t.isOnlyReplica(o.Process)
+	})
+	down, downFor := serversDown(outages, longest.span)
+	if absences := t.describeOutages(outages, longest.span, down, downFor); absences != nil {
+		clauses = append(clauses, t.unsaid([]string{strings.Join(absences, "; ")})...)
+	}
 	clauses = append(clauses, t.unsaid(t.recoveries(longest.span))...)
 	if subject != replicaReads { // the marks are about the writer's work
 		clauses = append(clauses, t.unsaid(t.mechanisms(longest.span))...)
@@ -181,11 +187,19 @@ func (g *answerGap) measure(gap span, waits []wait, least time.Duration) (stalle
 		failed int
 	}
 	var periods []period
+	wasConnecting := false
 	for _, w := range waits {
 		if w.to <= gap.from || w.from >= gap.to {
 			continue
 		}
 		from, to := max(w.from, gap.from), min(w.to, gap.to)
+
+		// Between two failures to connect, a client that thinks or uses the other server still cannot reach this one.
+		if w.connects && wasConnecting {
+			from = min(from, periods[len(periods)-1].to)
+		}
+		wasConnecting = w.connects
+
 		if len(periods) == 0 || from-periods[len(periods)-1].to > longestPause {
 			periods = append(periods, period{span: span{from, from}})
 		}
@@ -209,14 +223,14 @@ func (g *answerGap) measure(gap span, waits []wait, least time.Duration) (stalle
 
 // waitFor returns the wait of an operation's client.
 func (t *teller) waitFor(op *checkers.Op) wait {
-	return wait{t.whileRunning(t.ClientName(op.Worker), t.duration(op)), op.Outcome != checkers.Committed}
+	return wait{span: t.whileRunning(t.ClientName(op.Worker), t.duration(op)), failed: op.Outcome != checkers.Committed}
 }
 
 // connectionAttempts returns the times during which a client could not connect to the writer, or to a replica.
 func (t *teller) connectionAttempts(toReplica bool) (all []wait) {
 	for _, a := range t.Log.unreachable {
 		if a.toReplica == toReplica {
-			all = append(all, wait{span: t.whileRunning(a.client, a.span)})
+			all = append(all, wait{span: t.whileRunning(a.client, a.span), connects: true})
 		}
 	}
 	return all

@@ -35,7 +35,7 @@ type teller struct {
 
 	// These keep the statements from repeating each other.
 	quoted     map[string]bool // actions
-	lastListed []string        // the actions that were named last, sorted
+	lastListed []int           // the steps that were named last, sorted
 	said       []string        // clauses
 }
 

@@ -26,8 +26,8 @@ type Client struct {
 
 	expectedAborts []time.Duration // the times of NoteExpectedAbort
 
-	triedAt  time.Duration // since when the client has tried to begin its current operation
-	retrying bool          // it has found its server unreachable since
+	triedAt  time.Duration // when the client last tried to begin an operation
+	retrying bool          // it has found its server unreachable, and done nothing since
 
 	onReplica     bool             // its current operation goes there
 	awaitsReplica bool             // it has found the replica unreachable, and done nothing since
@@ -81,9 +81,7 @@ func (c *Client) Next(m host.Machine, r *host.Rand) bool {
 		case c.Done < c.Ops && !s.Only.Has(c.Worker, c.Done):
 			c.Done++
 		case c.Done < c.Ops, c.all.Quiet() && !c.over(): // the faults may have ended during the pause
-			if !c.retrying {
-				c.triedAt = c.all.Recorder.Now()
-			}
+			c.triedAt = c.all.Recorder.Now()
 			c.calm, c.onReplica = c.all.Quiet(), false
 			c.firstOp = len(c.all.Recorder.History.Ops)
 			return true

@@ -37,7 +37,8 @@ func (x *Run) FaultsActive() bool {
 // pendingEnd returns the time by which the plan will have ended those active faults that it is known to end.
 func (x *Checked) pendingEnd() (time.Duration, bool) {
 	last, scheduled := x.inj.LastDue()
-	return last, scheduled && last > x.World.Now() && x.FaultsActive()
+	followsPlan := x.load != nil && x.load.MaxOps > 0 && !x.PoweredOff // the clients then wait for crashes to end too
+	return last, scheduled && last > x.World.Now() && (followsPlan || x.FaultsActive())
 }
 
 // runToHorizon postpones the horizon while a fault is active and the plan may still end it.

@@ -57,7 +57,7 @@ func (x *Checked) AdaptLoad(load Load) error {
 	return x.load.checkLength(float64(each) * float64(x.Settings.Clients))
 }
 
-// timedSteps returns when the last step with a time starts, and when the last of their faults is known to end.
+// timedSteps returns when the last step with a time starts, and until when the faults are known to last.
 func timedSteps(p faults.Plan) (lastStart, lastEnd time.Duration) {
 	timed := slices.DeleteFunc(slices.Clone(p.Steps), func(s faults.Step) bool { return s.Trigger.Kind != faults.AtTime })
 	slices.SortStableFunc(timed, func(a, b faults.Step) int { return cmp.Compare(a.Trigger.Time, b.Trigger.Time) })
@@ -68,10 +68,16 @@ func timedSteps(p faults.Plan) (lastStart, lastEnd time.Duration) {
 		lastStart = s.Trigger.Time
 	}
 
+	lastEnd = lastStart
 	if end, isFixed := p.WithSteps(timed).QuietAt(); isFixed {
-		return lastStart, max(lastStart, end)
+		lastEnd = max(lastEnd, end)
 	}
-	return lastStart, lastStart
+	if _, isFixed := p.QuietAt(); !isFixed { // no quiet step cuts the faults of marks short
+		for _, s := range p.Steps {
+			lastEnd = max(lastEnd, s.Trigger.Delay+s.For)
+		}
+	}
+	return lastStart, lastEnd
 }
 
 func (l *loadState) checkLength(operations float64) error {

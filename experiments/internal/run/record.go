@@ -49,13 +49,17 @@ func (m *Traced) Record() *narrative.Record {
 	return m.record
 }
 
-// HasUntestedStep reports whether a step of the plan met no client, or its time came only after the end of the run.
+// HasUntestedStep reports whether a step of the plan met no client, or never acted.
 func (m *Traced) HasUntestedStep() bool {
-	isLate := func(i int) bool {
+	// A generated plan sets ops, and has dozens of steps at marks, some of which no run reaches.
+	_, setsOps := faults.Lookup(m.Plan.Params, "ops")
+	marksAreOptional := setsOps && slices.ContainsFunc(m.Record().Steps, func(s narrative.Step) bool { return !s.IsTimed })
+
+	isMissed := func(i int) bool {
 		step := m.Plan.Steps[i]
-		return step.Trigger.Kind == faults.AtTime && faults.Disturbs(step.Action)
+		return faults.Disturbs(step.Action) && (step.Trigger.Kind == faults.AtTime || !marksAreOptional)
 	}
-	return m.Record().HasUntestedStep() || slices.ContainsFunc(m.Unfired, isLate)
+	return m.Record().HasUntestedStep() || slices.ContainsFunc(m.Unfired, isMissed)
 }
 
 // TimeOf returns the time of an event, in a run with Options.TimeEveryEvent.

@@ -11,7 +11,8 @@ import (
 // CheckTotal is how much one check judged in the runs of a hunt.
 type CheckTotal struct {
 	checkers.Judged
-	Seeds uint64 `json:"seeds"` // in which it judged something, or failed
+	Seeds        uint64 `json:"seeds"`                   // in which it judged something, or failed
+	ExcusedSeeds uint64 `json:"excused_seeds,omitempty"` // in which it held only with an exception
 }
 
 // keyValueChecks are reported for every workload, but apply only to those that record keys and values.
@@ -35,6 +36,9 @@ func checkTotalsOf(m *run.Traced) map[string]CheckTotal {
 		if judged.Count > 0 || v.Result == checkers.Broken {
 			total.Seeds = 1
 		}
+		if run.Exception(v) != "" {
+			total.ExcusedSeeds = 1
+		}
 		totals[v.Check] = total
 	}
 	return totals
@@ -50,6 +54,7 @@ func (t *tally) addChecks(seeds uint64, checks map[string]CheckTotal) {
 	for name, more := range checks {
 		more.Count += t.Checks[name].Count
 		more.Seeds += t.Checks[name].Seeds
+		more.ExcusedSeeds += t.Checks[name].ExcusedSeeds
 		t.Checks[name] = more
 	}
 }

@@ -46,6 +46,7 @@ func printTotals(
 			app.Plural(len(w.Types), "type"), app.Plural(len(w.Disturbances), "disturbance"))
 	}
 	printDemandTotals(a, t)
+	printExcusedTotals(a, t)
 	f.statements.print(a, t.Seeds)
 	if f.verbose {
 		printCheckTotals(a, t)
@@ -85,6 +86,20 @@ func printCheckTotals(a *app.App, t *experiments.Totals) {
 		table.AppendRow([]any{name, fmt.Sprintf("%v in %s of %s", total.Judged, app.Count(total.Seeds), app.Plural(t.CountedSeeds, "seed"))})
 	}
 	a.Print(table)
+}
+
+// printExcusedTotals says in how many seeds each check held only with an exception.
+func printExcusedTotals(a *app.App, t *experiments.Totals) {
+	var parts []string
+	for _, name := range sortedKeys(t.Checks) {
+		if seeds := t.Checks[name].ExcusedSeeds; seeds > 0 {
+			parts = append(parts, name+" in "+app.Count(seeds))
+		}
+	}
+	if parts != nil {
+		fmt.Fprintf(a.Out, "excused what the settings allow, such as lost commits or replica lag: %s of %s\n",
+			strings.Join(parts, ", "), app.Plural(t.CountedSeeds, "seed"))
+	}
 }
 
 // printOtherCauses names the causes that are not explained, a line each.

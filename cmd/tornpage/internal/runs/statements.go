@@ -34,12 +34,16 @@ func crashSummary(m *experiments.Measured) (rows [][2]string) {
 		}
 	}
 
-	finalExits := m.Refusals[earlyExits:]
-	if m.Green() { // a replica, for example, restarts itself when its writer does
+	// Without a fault, a correct server exits only to restart in a new role, as a replica does when its writer changes.
+	exits, finalExits := m.Refusals[:earlyExits], m.Refusals[earlyExits:]
+	if m.Green() {
 		finalExits = nil
 	}
+	if m.Green() && len(m.Kinds) == 0 {
+		exits = nil
+	}
 
-	add("crashes", m.Kills-final.Kills, m.PowerOffs-final.PowerOffs, m.Torn-final.Torn, m.Refusals[:earlyExits])
+	add("crashes", m.Kills-final.Kills, m.PowerOffs-final.PowerOffs, m.Torn-final.Torn, exits)
 	add("final crash", final.Kills, final.PowerOffs, final.Torn, finalExits)
 	return rows
 }
