@@ -140,7 +140,6 @@ func rareQuorumMarks() map[string]string {
 		"replica.cut":               "a relation's end is cut off, which the thin table has not",
 		"replica.waited-for-reads":  cancels,
 		"standby.broken-off":        standbys,
-		"standby.cleared":           "after the loss of a disk, which no seed of streaming draws",
 		"standby.protected":         "only with standby.promote=on, which no seed draws",
 		"standby.copy-interrupted":  standbys,
 		"standby.log-gone":          standbys,
