@@ -99,7 +99,11 @@ func (p *pair) mayPromote() bool {
 // failOver promotes the standby of a writer that has failed, as a cluster manager would.
 func (p *pair) failOver(standby string) {
 	env := p.env
-	if !p.second.promote && !p.needsRebuild(p.writer) || !env.World.Up(standby) {
+	if !env.World.Up(standby) {
+		return
+	}
+	if !p.second.promote && !p.needsRebuild(p.writer) {
+		p.noteNoFailover(standby, "standby.promote is off")
 		return
 	}
 
@@ -111,6 +115,15 @@ func (p *pair) failOver(standby string) {
 	}
 	if isDue {
 		p.promoteSurvivor(standby)
+	} else if env.Settings.Compute.Relational && !p.standbyIsEligible() {
+		p.noteNoFailover(standby, "it lacked commits, whose loss only the workload register can show")
+	}
+}
+
+// noteNoFailover lets a run's statements say why the standby of a writer that is down was not promoted.
+func (p *pair) noteNoFailover(standby, reason string) {
+	if !p.env.World.Up(p.writer) {
+		p.env.Recorder.Narrative.Waited(standby, p.writer+" to return, because "+reason)
 	}
 }
 

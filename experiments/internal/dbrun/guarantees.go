@@ -120,7 +120,7 @@ func (x *Run) losesOnlyUnacknowledged(r checkers.Rollback) bool {
 
 // countAcknowledged corrects the rollbacks of a synchronous standby to the commits whose acknowledgement reached a client.
 func (x *Run) countAcknowledged(h *checkers.History) {
-	if x.Env.ExcuseLoss == nil {
+	if x.Env.ExcuseLoss == nil || x.Spec.Relational { // not all transactions have an LSN in the history
 		return
 	}
 
@@ -141,6 +141,16 @@ func (x *Run) countAcknowledged(h *checkers.History) {
 		if rollbacks[n].Standby != (checkers.StandbyLoss{}) {
 			rollbacks[n].Commits = counts[n]
 		}
+	}
+}
+
+// refuseUnfollowedLoss refuses a run with tables in which a lost disk forced the promotion of a standby that lacked commits.
+// The workload's checks would take that for a failure in some seeds, and overlook it in others.
+func (x *Run) refuseUnfollowedLoss() {
+	isUnfollowed := func(r checkers.Rollback) bool { return r.Standby != checkers.StandbyLoss{} && x.allows(r) }
+	if x.Spec.Relational && x.Env.Refusal == nil && slices.ContainsFunc(x.Recorder.Rollbacks, isUnfollowed) {
+		x.Env.Refusal = scenario.InputError{Err: fmt.Errorf("%s: a promoted standby lacked commits, and this workload expects every commit to survive; "+
+			"use the workload register, or add demand=%v to see it fail", x.Spec.Name, scenario.DurableAfterDiskLoss)}
 	}
 }
 
@@ -222,6 +232,7 @@ func (x *Run) cancel(c faults.Cancel) {
 // It stores that contract in h, so that a report or an exported history is judged alike.
 func (x *Run) CheckHistory(h *checkers.History) []checkers.Verdict {
 	x.countAcknowledged(h)
+	x.refuseUnfollowedLoss()
 	h.Contract = x.contract()
 	x.clearLostSnapshots(h)
 	keyed := h.Keyed()

@@ -105,6 +105,13 @@ func (l *Log) GapClosed(process string) {
 	}
 }
 
+// Waited stands for a Waited mark with a source, where a design observes that from outside of its server.
+func (l *Log) Waited(process, source string) {
+	if l != nil {
+		l.reach(reachedMark{MarkMeaning{Waited, source}, int64(l.world.Event()), l.world.Now(), process})
+	}
+}
+
 // RecordsFetched is optionally called at a LogGapFilled mark, with the end of each WAL record that the server had lacked.
 func (l *Log) RecordsFetched(process string, ends []page.LSN) {
 	if l != nil {

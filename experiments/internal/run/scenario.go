@@ -101,6 +101,19 @@ func (s Plans) Plan(seed uint64) faults.Plan {
 	return p
 }
 
+// BudgetFor returns the faults that the system tolerates under a plan's settings. Those can be more than seeds draw.
+func (s Scenario) BudgetFor(p faults.Plan) faults.Budget {
+	budget := s.Budget.ForPlan(p, s.Space.Profile)
+	if s.Guarantees == nil || slices.ContainsFunc(budget.Claims, func(c faults.Claim) bool { return slices.Contains(c.Kinds, faults.KindLose) }) {
+		return budget
+	}
+
+	if promised, _ := s.Guarantees(p); slices.Contains(promised, "durable-disk-loss") {
+		budget.Claims = append(slices.Clip(budget.Claims), faults.Claim{Kinds: []faults.Kind{faults.KindLose}, AtOnce: 1})
+	}
+	return budget
+}
+
 // Run carries out a plan. The error is about the plan; what went wrong in the run is in the Result.
 func (s Scenario) Run(p faults.Plan, opt Options) (*Result, error) {
 	x, err := s.Start(p, opt)

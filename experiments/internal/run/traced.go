@@ -86,7 +86,7 @@ func (s Scenario) Trace(p faults.Plan, opt Options) (m *Traced, err error) {
 	m.countCrashes()
 	m.Kinds = kindsStruck(m.Result)
 	if !m.Green() {
-		m.Beyond = beyondBudget(m.Result, s.Budget.ForPlan(p, s.Space.Profile))
+		m.Beyond = beyondBudget(m.Result, s.BudgetFor(p))
 	}
 	return m, nil
 }

@@ -171,6 +171,9 @@ func (s Scenario) Measure(p faults.Plan, opt Options) (*Measured, error) {
 	return MeasuredOf(m), err
 }
 
+// BudgetFor returns the faults that the design tolerates under a plan's settings.
+func (s Scenario) BudgetFor(p faults.Plan) faults.Budget { return Core(s).BudgetFor(p) }
+
 // CheckPlan says what would keep a plan from running, without running it.
 func (s Scenario) CheckPlan(p faults.Plan) error { return Core(s).CheckPlan(p) }
 

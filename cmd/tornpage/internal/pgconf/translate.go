@@ -124,6 +124,8 @@ func (t *translator) resolveSpecialValue(p Parameter) (kv faults.KV, used bool) 
 		// Without this line, a design's standby stays synchronous.
 		if names, ok := t.last["synchronous_standby_names"]; ok && names.Value == "" {
 			kv.Value = "on"
+		} else if !ok && slices.Contains(t.known, "standby.sync") {
+			t.Notes = append(t.Notes, p.Where+": commits wait for the standby here, but in PostgreSQL they do so only if synchronous_standby_names is set too")
 		}
 	case "synchronous_standby_names=":
 		kv = faults.KV{Key: "standby.sync", Value: "off"}

@@ -89,7 +89,7 @@ func checkPlan(file string) checkJSON {
 		return c
 	}
 	c.Warnings = planWarnings(sc, p)
-	c.Within, c.Why = faults.Within(p, sc.Budget.ForPlan(p, sc.Space.Profile))
+	c.Within, c.Why = faults.Within(p, sc.BudgetFor(p))
 	return c
 }
 
