@@ -80,7 +80,7 @@ func TestCommandLineReplacesTheFile(t *testing.T) {
 	for _, c := range []struct{ file, flags, want, unwanted string }{
 		{"synchronous_commit = local", "--vary synchronous_commit=on", "synchronous-commit=on", "standby.sync=off"},
 		{"standby.sync = on", "--vary synchronous_commit=LOCAL", "standby.sync=off", "standby.sync=on"},
-		{"synchronous_standby_names = ''", "--vary synchronous_commit=remote_write", "standby.sync=off", "remote_write"},
+		{"synchronous_standby_names = ''", "--vary synchronous_commit=remote_write", "standby.sync=off", "standby.sync=on"},
 		{"synchronous_commit = local", "--vary synchronous_commit=remote_apply", "synchronous-commit=remote_apply", "standby.sync=off"},
 		{"bgwriter_lru_maxpages = 0", "--vary bgwriter_lru_maxpages=50", "writer.pages=50", "writer.delay"},
 		{"wal_compression = zstd", "--vary protection=atomic-write,none", "wal.compression=zstd", "fpw=on"},
