@@ -104,7 +104,7 @@ func requireStepsMetClients(t *testing.T, m *experiments.Measured) {
 }
 
 func TestEveryWorkloadLastsAsLongAsItsPlan(t *testing.T) {
-	all := slices.DeleteFunc(experiments.Scenarios(), func(sc experiments.Scenario) bool { return sc.Design().Name != "local" })
+	all := slices.DeleteFunc(experiments.Scenarios(), func(sc experiments.Scenario) bool { return sc.Name != "local/"+sc.Workload().Name })
 	for _, sc := range testtier.Pick(all[:2], all) {
 		m := traceText(t, fmt.Sprintf("scenario %s\nseed 1\nat 5s for 50ms kill db", sc.Name))
 		require.True(t, m.Green(), "%s: %v", sc.Name, m.Worst())

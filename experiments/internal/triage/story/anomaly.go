@@ -183,7 +183,12 @@ func (c *classifier) mayLag(read, write *checkers.Op) bool {
 	case c.verdict.Check == "linear" && c.history.Contract.LinearizableViews:
 		return false
 	}
-	return write.Token == 0 || max(read.Token, read.AtLeast) < write.Token
+
+	// After a recovery that lost the write, a lower LSN is no lag: the replica follows a log that lacks it.
+	lostIt := func(b checkers.Boot) bool {
+		return !b.Follower && b.End != 0 && b.End < write.Token && write.Return < b.OpenedAt && b.OpenedAt < read.Return
+	}
+	return write.Token == 0 || max(read.Token, read.AtLeast) < write.Token && !slices.ContainsFunc(c.history.Boots, lostIt)
 }
 
 // showsPart reports whether a read, which missed a write at one key, sees it at another although it must see all or nothing.
