@@ -164,3 +164,15 @@ at 700ms for 1ms kill sk3
 `)
 	assert.Contains(t, s.Verdict.What, "The database stalls")
 }
+
+func TestCauseNamesACancelledWait(t *testing.T) {
+	s := tell(t, `tornpage plan 1
+scenario  streaming/register clients=1 ops=40 writes=100
+config    streaming.like=postgres standby.promote=on demand=durable-failover
+seed      1
+at 100ms for 400ms  cut db <-> db2
+at 180ms            cancel db
+at 200ms for 300ms  kill db
+`)
+	assert.Contains(t, s.Cause, "a cancelled wait for the standby on db")
+}

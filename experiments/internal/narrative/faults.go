@@ -47,9 +47,12 @@ func (r *Record) endOf(s Step) time.Duration {
 	return s.From
 }
 
-// effectiveFaults returns the faults that affected anything, and the switchovers.
+// effectiveFaults returns the faults that affected anything, and the switchovers and cancels.
 func (r *Record) effectiveFaults() []Step {
-	return slices.DeleteFunc(slices.Clone(r.Steps), func(s Step) bool { return !isSwitchover(s.Action) && (s.Hits == 0 || !s.IsFault()) })
+	return slices.DeleteFunc(slices.Clone(r.Steps), func(s Step) bool {
+		_, isCancel := s.Action.(faults.Cancel)
+		return !isCancel && !isSwitchover(s.Action) && (s.Hits == 0 || !s.IsFault())
+	})
 }
 
 func isSwitchover(action faults.Action) bool {

@@ -33,11 +33,12 @@ func phraseOf(fault faults.Action) string {
 	return faults.DescribeKind(kinds[0]).Phrase
 }
 
-// tookEffect reports whether a step of the plan is a fault or a delay that affected the run.
+// tookEffect reports whether a step of the plan is a fault, a delay or a cancel that affected the run.
 func (w *watch) tookEffect(step int) bool {
 	action := w.plan.Steps[step].Action
 	_, isDelay := action.(faults.StatementDelay)
-	return step < len(w.first.Effects) && w.first.Effects[step].Hits > 0 && (isDelay || len(action.Kinds()) > 0)
+	_, isCancel := action.(faults.Cancel)
+	return step < len(w.first.Effects) && w.first.Effects[step].Hits > 0 && (isDelay || isCancel || len(action.Kinds()) > 0)
 }
 
 // groupFaults groups the faults that took effect and that include accepts, in the order of their first start.
