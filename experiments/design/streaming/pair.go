@@ -99,11 +99,11 @@ func (p *pair) mayPromote() bool {
 // failOver promotes the standby of a writer that has failed, as a cluster manager would.
 func (p *pair) failOver(standby string) {
 	env := p.env
-	if !env.World.Up(standby) {
-		return
-	}
 	if !p.second.promote && !p.needsRebuild(p.writer) {
 		p.noteNoFailover(standby, "standby.promote is off")
+		return
+	}
+	if !env.World.Up(standby) {
 		return
 	}
 
@@ -122,7 +122,8 @@ func (p *pair) failOver(standby string) {
 
 // noteNoFailover lets a run's statements say why the standby of a writer that is down was not promoted.
 func (p *pair) noteNoFailover(standby, reason string) {
-	if !p.env.World.Up(p.writer) {
+	world := p.env.World // nil on real processes
+	if world != nil && world.Up(standby) && !world.Up(p.writer) {
 		p.env.Recorder.Narrative.Waited(standby, p.writer+" to return, because "+reason)
 	}
 }
