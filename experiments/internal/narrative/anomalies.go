@@ -53,7 +53,7 @@ func (t *teller) countRewoundReads() (n int) {
 	reads := t.operations(func(op *checkers.Op) bool {
 		return op.Outcome == checkers.Committed && op.Token != 0 && !t.IsWrite(op) && t.onReplica(op)
 	})
-	slices.SortStableFunc(reads, func(a, b *checkers.Op) int { return int(a.Return - b.Return) })
+	reads = byReturn(reads)
 
 	// newest[i] is the read with the newest snapshot up to reads[i], since the standby was last another server.
 	newest := slices.Clone(reads)
