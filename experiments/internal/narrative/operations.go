@@ -91,3 +91,12 @@ func (t *teller) lastCommitBefore(event int64) (last int64) {
 	}
 	return last
 }
+
+// IsRead reports whether an operation is known to have changed nothing, although it may have committed. l may be nil.
+// Programs outside the module reach it through Recorder.Narrative.
+func (l *Log) IsRead(op *checkers.Op) bool {
+	if op.Kind == checkers.Other {
+		return l != nil && l.record.Writes != nil && !l.record.Writes(op)
+	}
+	return op.Reads() || isFailedCAS(op)
+}
