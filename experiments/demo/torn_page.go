@@ -25,7 +25,7 @@ var tornPage = Demo{
 		termFPW,
 	},
 	Takeaway: "Redo needs an intact page to start from. Full-page writes supply one, checksums only detect the damage, " +
-		"and atomic page writes prevent it.",
+		"and atomic direct I/O prevents it.",
 	variants: tornPageVariants,
 	explain:  explainTornPage,
 }
@@ -42,7 +42,7 @@ var tornPageVariants = []variant{
 	{label: "full-page writes on"},
 	{label: "off, no checksums", settings: "fpw=off", mayFail: true},
 	{label: "off, with checksums", settings: "fpw=off checksums=on", mayFail: true},
-	{label: "off, atomic 8 KiB writes", settings: "fpw=off disk.sector=8192"},
+	{label: "off, atomic direct I/O", settings: "protection=atomic-write"},
 }
 
 // tornPageStory is the same block in each of the four runs.
@@ -128,7 +128,7 @@ func (s tornPageStory) corruptionSteps() []Step {
 // alternativeSteps try checksums and atomic writes in place of full-page writes.
 func (s tornPageStory) alternativeSteps() []Step {
 	checked, atomic := s.pages[withChecksums], s.pages[atomicWrites]
-	const checkedLabel, atomicLabel = "no images, checksums on", "no images, atomic page writes"
+	const checkedLabel, atomicLabel = "no images, checksums on", "no images, atomic direct I/O"
 	torn := checked.crashed.page
 	refused := checked.inFile(checkedLabel, checked.recovered, fmt.Sprintf("checksum %04x, expected %04x", torn.Checksum(), page.ComputeChecksum(checked.id.Block, torn)))
 	version := "every sector is new"
@@ -144,7 +144,7 @@ func (s tornPageStory) alternativeSteps() []Step {
 		stepf(withChecksums, checked.crashed.at, checked.inFile(checkedLabel, checked.crashed, "torn"), "The third run also has no images, but each page has a checksum. The page tears again.").
 			ask("With checksums but no images, how does recovery end?", 1, "It repairs the page", "It reports an error", "Rows are wrong, with no error"),
 		stepf(withChecksums, checked.recovered.at, refused, "A torn page fails its checksum, and nothing can repair it. Redo stops at the first one it reads, and the server refuses to start."),
-		stepf(atomicWrites, atomic.crashed.at, atomic.inFile(atomicLabel, atomic.crashed, "not torn"), "The last run's disk writes 8 KiB atomically, so the page cannot tear: %s.", version),
+		stepf(atomicWrites, atomic.crashed.at, atomic.inFile(atomicLabel, atomic.crashed, "not torn"), "The last run uses atomic direct I/O, so the page cannot tear: %s.", version),
 		stepf(atomicWrites, atomic.recovered.at, redone, "The page LSN describes the whole page, so redo needs no image. It replays the %d records that are newer.", len(atomic.changes)-skipped),
 		stepf(atomicWrites, s.runs[atomicWrites].WorkloadEnd, barsView("WAL per transaction", walBytes...), "Full-page writes need no special disk, but here they cost %.1f times as much WAL.",
 			walBytes[withImages].Value/walBytes[atomicWrites].Value),

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -36,7 +37,7 @@ const (
 	Repaired  Class = "repaired"          // pages were torn, images were put back, every row is right
 	Silent    Class = "silent-corruption" // the server works, without an error, and rows read wrong
 	Refused   Class = "detected-refused"  // the server named a torn page and did not start
-	Safe      Class = "safe"              // no page can tear on this disk, every row is right
+	Safe      Class = "safe"              // neither a power cut nor a kill can tear a page, every row is right
 	NoTear    Class = "no-tear"           // pages could have torn, none did
 	Undamaged Class = "undamaged"         // pages were torn; recovery happened to write all that was missing
 	Latent    Class = "latent-damage"     // rows read right, yet a page is wrong
@@ -59,9 +60,9 @@ var demoSettings = [...]demoSetting{
 	{"Full-page writes off, checksums on", "off, with checksums",
 		"a torn page is detected but cannot be repaired.",
 		[]faults.KV{{Key: "fpw", Value: "off"}, {Key: "checksums", Value: "on"}}, Refused},
-	{"Full-page writes off, on a disk whose 8 KiB writes are atomic", "off, atomic page write",
-		"pages cannot tear.",
-		[]faults.KV{{Key: "fpw", Value: "off"}, {Key: "disk.sector", Value: "8192"}}, Safe},
+	{"Full-page writes off, direct I/O to a disk with atomic writes", "off, atomic direct I/O",
+		"pages cannot tear. Through the page cache, a kill could still tear them.",
+		[]faults.KV{{Key: protection.Key, Value: protection.AtomicWrite}}, Safe},
 }
 
 // DemoReport is what Demo found; all of it comes from the runs.
@@ -246,7 +247,7 @@ func (s *demoSetting) judge(t *tornRun, perPage int64) DemoRun {
 func (d *DemoRun) class(t *tornRun) Class {
 	refused := d.Recovery.Refusal != ""
 	silent := slices.ContainsFunc(d.Wrong, func(r DemoRow) bool { return r.Damage != damageRefused })
-	atomic, _ := faults.Lookup(t.Plan.Config, "disk.sector")
+	protectedBy, _ := faults.Lookup(t.Plan.Config, protection.Key)
 	switch {
 	case refused && len(t.read) == 0 && d.Recovery.File != "" && len(d.Torn) > 0:
 		return Refused
@@ -258,7 +259,7 @@ func (d *DemoRun) class(t *tornRun) Class {
 		return Latent
 	case !t.Green() || len(t.read) == 0:
 		return Unfit
-	case len(d.Torn) == 0 && atomic == "8192":
+	case len(d.Torn) == 0 && protectedBy == protection.AtomicWrite:
 		return Safe
 	case len(d.Torn) == 0:
 		return NoTear

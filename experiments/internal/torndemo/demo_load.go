@@ -24,7 +24,7 @@ func Scenario(c *runner.Catalog) runner.Scenario {
 	b := faults.LocalBudget()
 	one := func(key, value string) faults.Dim { return faults.Dim{Key: key, Values: []string{value}} }
 	return c.Fixed(runner.FixedScenario{
-		About:         "why full-page writes exist: one load and one power cut; set fpw, checksums and disk.sector",
+		About:         "why full-page writes exist: one load and one power cut; set fpw, checksums and protection",
 		ClientName:    loadName,
 		Serve:         serveCheckpoints,
 		Design:        localdesign.Design(),
