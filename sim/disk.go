@@ -171,6 +171,7 @@ func (f *file) ReadAt(b []byte, off int64) (int, error) {
 	}
 	n, err := f.f.ReadAt(b, off)
 	simdisk.TearRead(b[:n], early)
+	f.noteAccess(off, n, nil)
 	f.w.log.Add(f.w.now, trace.Read, f.who(), f.id(), uint64(off), uint64(n))
 	if err != nil && err != io.EOF {
 		return n, f.disk.wrap("read", f.f.Name(), err)
@@ -195,6 +196,7 @@ func (f *file) WriteAt(b []byte, off int64) (int, error) {
 	}
 	f.ready(f.disk, f.class.WriteEvent())
 	digest, err := f.f.WriteAt(b, off)
+	f.noteAccess(off, len(b), err)
 	f.w.log.Add(f.w.now, trace.Write, f.who(), f.id(), uint64(off), digest)
 	if o := f.w.diskObserver; o != nil && err == nil {
 		o.Wrote(f.fileID(), b)
@@ -242,6 +244,7 @@ func (f *file) Sync() error {
 		done += f.w.now - written // the flush was asked for once the writes were seen
 	}
 	f.answered(f.disk, asked, done, f.class.SyncEvent(), host.WorkWake)
+	f.w.lastAccess = fileCall{file: f, began: began}
 	f.w.log.Add(f.w.now, trace.Sync, f.who(), f.id(), 0, uint64(cut))
 	err := f.f.SyncTo(cut)
 	if o := f.w.diskObserver; o != nil && err == nil {
@@ -256,6 +259,7 @@ func (f *file) Truncate(size int64) error {
 	}
 	f.ready(f.disk, f.class.WriteEvent())
 	digest, err := f.f.Truncate(size)
+	f.noteAccess(size, 0, err)
 	f.w.log.Add(f.w.now, trace.Write, f.who(), f.id(), uint64(size), digest)
 	f.until(f.disk.d.NameDone(f.w.now), f.class.WriteEvent())
 	return f.disk.wrap("truncate", f.f.Name(), err)

@@ -39,6 +39,7 @@ func (v volume) Device() *simdisk.Disk { return v.disk.d }
 func (v volume) WritePrefix(open host.File, b []byte, off int64) error {
 	f := open.(*file)
 	digest, err := f.f.WriteWithoutFaults(b, off)
+	f.noteAccess(off, len(b), err)
 	v.w.log.Add(v.w.now, trace.Write, v.who(), f.id(), uint64(off), digest)
 	return v.disk.wrap("write", f.f.Name(), err)
 }

@@ -48,6 +48,7 @@ type World struct {
 	syncsDelayedUntil int64
 
 	diskObserver DiskObserver
+	lastAccess   fileCall
 	onSync       func(FileID, time.Duration)
 	onDiskWait   func(string, time.Duration)
 	onExit       func(host.Machine, error)

@@ -8,6 +8,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/engine/page"
+	"tornpage/experiments/moment"
 )
 
 // A page that somebody looks at is often a damaged one.
@@ -32,7 +33,7 @@ func TestDamagedPagesAreShown(t *testing.T) {
 	lines := runs.PageLines(page.ID{Rel: 16384, Block: 3}, &sound)
 	require.Len(t, lines, 6)
 	require.Contains(t, lines[1], "xmin 3, xmax 0, ctid (3,1)")
-	require.Equal(t, "================", runs.Sectors(page.ID{Rel: 16384}, &sound, &sound))
+	require.Equal(t, "================", moment.Sectors(page.ID{Rel: 16384}, &sound, &sound))
 	rapid.Check(t, func(t *rapid.T) {
 		p := rapid.SampledFrom([]func() page.Page{heap, index, status, func() page.Page { return page.Page{} }}).Draw(t, "page")()
 		for range rapid.IntRange(1, 8).Draw(t, "flips") {
@@ -41,6 +42,6 @@ func TestDamagedPagesAreShown(t *testing.T) {
 		}
 		id := page.ID{Rel: rapid.SampledFrom([]page.Rel{page.StatusRel, 16384, page.Rel(16384).VM()}).Draw(t, "rel")}
 		require.NotEmpty(t, runs.PageLines(id, &p))
-		require.Len(t, runs.Sectors(id, &sound, &p), page.Size/runs.SectorSize)
+		require.Len(t, moment.Sectors(id, &sound, &p), page.Size/512)
 	})
 }

@@ -101,6 +101,8 @@ type Config struct {
 	TrustCache bool
 	// Redo replays records. Default wal.StandardRedo().
 	Redo *wal.Redo
+	// Replayed, if set, is called when redo has applied the record that ends at an LSN to a page, or has skipped it. It must not block.
+	Replayed func(server string, id page.ID, end wal.LSN, p *page.Page, applied bool)
 
 	// WALDisk and DataDisk name the disks of the log and of everything else.
 	// Default "wal" and "data"; they may be the same.

@@ -218,6 +218,9 @@ func (r *redo) page(rec *wal.Record, ref wal.PageRef) (doubtful bool, err error)
 	if err != nil {
 		return true, err
 	}
+	if s.cfg.Replayed != nil {
+		s.cfg.Replayed(s.m.Name(), ref.ID, rec.End, f.Page(), changed)
+	}
 	s.grow(ref.ID)
 	if changed || r.again {
 		f.MarkDirty()

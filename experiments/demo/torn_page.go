@@ -8,6 +8,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/page"
 	"tornpage/experiments"
+	"tornpage/experiments/internal/pagehistory"
 	"tornpage/experiments/internal/recording"
 )
 
@@ -49,7 +50,7 @@ var tornPageVariants = []variant{
 type tornPageStory struct {
 	runs   []*recording.Recording
 	report *experiments.DemoReport
-	pages  []*pageHistory
+	pages  []*pageScenes
 }
 
 func explainTornPage(runs []*recording.Recording) (Figure, []Step, error) {
@@ -70,7 +71,7 @@ func explainTornPage(runs []*recording.Recording) (Figure, []Step, error) {
 	f := Figure{Title: fmt.Sprintf("Block %d after the restart", block), Left: "first sector", Right: "last sector",
 		Legend: []State{{"new", Good}, {"stale", Bad}, {"unchanged", Neutral}}}
 	for i, r := range runs {
-		h, err := followPage(r, block)
+		h, err := scenesOf(r, block)
 		if err != nil {
 			return f, nil, err
 		}
@@ -96,9 +97,9 @@ func (s tornPageStory) repairSteps() []Step {
 	rows, _ := s.rowsView(run)
 	return []Step{
 		stepf(run, h.checkpointed.at, h.inPool(label, "file", 0), "A checkpoint has synced block %d of a table. This 8 KiB page is %d sectors, and the disk writes only a sector atomically.",
-			h.id.Block, page.Size/sectorSize),
-		stepf(run, first.at, changed, "A transaction changes one row in the buffer pool. That touches %d sectors, including the first, which holds the page LSN.", changed.Page.Pool.count(Good)),
-		stepf(run, first.at, h.inPool(label, "wal", 1), "It is the first change since the checkpoint, so the WAL record carries an image of the page without its free space: %d bytes.", first.record.Bytes),
+			h.id.Block, pagehistory.Sectors),
+		stepf(run, first.At, changed, "A transaction changes one row in the buffer pool. That touches %d sectors, including the first, which holds the page LSN.", changed.Page.Pool.count(Good)),
+		stepf(run, first.At, h.inPool(label, "wal", 1), "It is the first change since the checkpoint, so the WAL record carries an image of the page without its free space: %d bytes.", first.Record.Bytes),
 		stepf(run, s.writeOf(run, n-1).End, h.inPool(label, "wal", n), "The page changes %d times in all, and later records need no image. Each commit has synced its WAL.", n),
 		stepf(run, h.written.at, h.inFile(label, h.written, "not synced"), "The buffer pool evicts the page and writes it to the data file. Only the next checkpoint will sync that file.").
 			ask("The power fails before the sync. What can the file hold?", 1, "Only the old or the new page", "Any mix of old and new sectors"),
@@ -132,7 +133,7 @@ func (s tornPageStory) alternativeSteps() []Step {
 	torn := checked.crashed.page
 	refused := checked.inFile(checkedLabel, checked.recovered, fmt.Sprintf("checksum %04x, expected %04x", torn.Checksum(), page.ComputeChecksum(checked.id.Block, torn)))
 	version := "every sector is new"
-	if atomic.crashed.page.LSN() < atomic.latest().LSN() {
+	if atomic.crashed.page.LSN() < atomic.after(len(atomic.changes)).LSN() {
 		version = "all its sectors are from the same older version, including the page LSN"
 	}
 	redone, skipped := atomic.afterRedo(atomicLabel)
@@ -154,7 +155,7 @@ func (s tornPageStory) alternativeSteps() []Step {
 // writeOf returns the transaction that made a change. The run has only one client.
 func (s tornPageStory) writeOf(run, change int) checkers.Op {
 	ops := s.runs[run].Result.History.Ops
-	return ops[slices.IndexFunc(ops, func(op checkers.Op) bool { return op.Return >= int64(s.pages[run].changes[change].record.Event) })]
+	return ops[slices.IndexFunc(ops, func(op checkers.Op) bool { return op.Return >= int64(s.pages[run].changes[change].Record.Event) })]
 }
 
 // rowsView compares the page's changed rows with what the client read after recovery.

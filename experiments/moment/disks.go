@@ -45,31 +45,22 @@ func (m *Moment) disks(f func(machine, name string, d *simdisk.Disk)) {
 	}
 }
 
-// read reads a file as its processes see it, from a copy: faults strike reads of
-// the disk itself, and would strike others than they do.
-func read(d *simdisk.Disk, name string, b []byte, at int64) (int, error) {
-	c, err := d.Image().Start(simdisk.Config{}, 0)
-	if err != nil {
-		return 0, err
-	}
-	f, err := c.Open(name, false)
-	if err != nil {
-		return 0, err
-	}
-	return f.ReadAt(b, at)
-}
-
 // OnDisk gives a page as a file of storage local holds it, and the file's place.
 // nil if no file has it.
 func (m *Moment) OnDisk(id page.ID) (p *page.Page, place string) {
+	m.EachOnDisk(id, func(stored *page.Page, file string) { p, place = stored, file })
+	return p, place
+}
+
+// EachOnDisk is OnDisk for every server that has the page, such as a primary and its standby.
+func (m *Moment) EachOnDisk(id page.ID, f func(p *page.Page, place string)) {
 	name := "rel-" + strings.ReplaceAll(id.Rel.String(), " ", "_")
 	m.disks(func(machine, disk string, d *simdisk.Disk) {
-		var b page.Page
-		if n, _ := read(d, name, b[:], int64(id.Block)*page.Size); n == page.Size {
-			p, place = &b, fmt.Sprintf("%s/%s/%s", machine, disk, name)
+		var p page.Page
+		if d.Peek(name, p[:], int64(id.Block)*page.Size) > 0 {
+			f(&p, fmt.Sprintf("%s/%s/%s", machine, disk, name))
 		}
 	})
-	return p, place
 }
 
 // LogOnDisk reads the log of storage local from the redo point on, as recovery
@@ -79,7 +70,7 @@ func (m *Moment) LogOnDisk() (records []string, end string) {
 	control, files := wal.Control{}, (*simdisk.Disk)(nil)
 	m.disks(func(_, _ string, d *simdisk.Disk) {
 		var b [wal.ControlSpacing + wal.ControlSlot]byte
-		if n, _ := read(d, "control", b[:], 0); n > 0 {
+		if n := d.Peek("control", b[:], 0); n > 0 {
 			if c, _, err := wal.ChooseControl(b[:wal.ControlSlot], b[wal.ControlSpacing:]); err == nil {
 				control = c
 			}
@@ -99,11 +90,11 @@ func (m *Moment) LogOnDisk() (records []string, end string) {
 		return nil, fmt.Sprintf("log ends before the redo point %v: its segment file is missing", control.Redo)
 	}
 	source := func(b []byte, at wal.LSN) (int, error) {
-		n, err := read(files, layout.SegmentName(layout.Segment(at)), b, layout.Offset(at))
-		if err != nil && n == 0 {
-			err = io.EOF
+		n := files.Peek(layout.SegmentName(layout.Segment(at)), b, layout.Offset(at))
+		if n < len(b) {
+			return n, io.EOF
 		}
-		return n, err
+		return n, nil
 	}
 	r := wal.NewReader(layout, source, control.RedoPosition())
 	for {

@@ -30,7 +30,6 @@ type Position struct {
 func (w *watch) position(o checkers.Observation) {
 	if o.Name == "epoch" { // a writer has opened: those of earlier boots say nothing now
 		w.positions = w.positions[:0]
-		w.opened(o.Boot)
 	}
 	p := Position{o.Name, o.LSN, w.event, o.Boot}
 	i, known := slices.BinarySearchFunc(w.positions, p, func(a, b Position) int { return cmp.Compare(a.Name, b.Name) })

@@ -1,9 +1,11 @@
 package moment
 
 import (
+	"bytes"
 	"slices"
 
 	"tornpage/engine/page"
+	"tornpage/experiments/internal/pagehistory"
 )
 
 // version is a page as a logged change left it.
@@ -33,15 +35,8 @@ func (w *watch) appended(id page.ID, lsn page.LSN, p *page.Page) {
 	w.pages[id] = append(all, version{lsn, w.event, &whole})
 }
 
-// opened takes in that the writer has recovered: what lies above the end of the
-// log that it found is gone.
-func (w *watch) opened(boot uint64) {
-	end := page.LSN(0)
-	for _, b := range w.history.Boots {
-		if !b.Follower && b.Boot == boot {
-			end = b.End
-		}
-	}
+// recovered discards what lies above the end of the WAL that a starting writer has found.
+func (w *watch) recovered(end page.LSN) {
 	for id, all := range w.pages { // each page on its own: order is not seen
 		w.pages[id] = slices.DeleteFunc(all, func(v version) bool { return v.lsn > end })
 	}
@@ -61,4 +56,16 @@ func (m *Moment) Written(id page.ID) (p *page.Page, event uint64) {
 	}
 	v := all[len(all)-1]
 	return v.page, v.event
+}
+
+// Sectors has a letter for each 512 bytes of a page: "x" if the copy on disk differs from the
+// written one, and otherwise "=". Checksums, hint bits and free space do not count.
+func Sectors(id page.ID, written, onDisk *page.Page) string {
+	letters := bytes.Repeat([]byte("="), pagehistory.Sectors)
+	for i, differs := range pagehistory.Differing(id, written, onDisk) {
+		if differs {
+			letters[i] = 'x'
+		}
+	}
+	return string(letters)
 }

@@ -47,7 +47,7 @@ func walk(sc experiments.Scenario, p faults.Plan, history *checkers.History, sto
 	w := &watch{history: history}
 	opt := experiments.Options{
 		Witness: &experiments.Witness{
-			Position: w.position, Logged: w.logged, Appended: w.appended,
+			Position: w.position, Logged: w.logged, Appended: w.appended, Recovered: w.recovered,
 			Faults: w.faults.Watch,
 		},
 		Trace: func(world *sim.World, e *trace.Event) {

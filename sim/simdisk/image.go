@@ -26,6 +26,17 @@ type imageFile struct {
 // copied when the disk next writes to them.
 func (d *Disk) Image() *Image { return d.imageOf(d.names) }
 
+// Peek copies the visible bytes of a file from an offset, and returns their number. Unlike a read, it meets no fault and changes nothing.
+func (d *Disk) Peek(name string, b []byte, off int64) int {
+	f := lookup(d.names, name)
+	if f == nil || off < 0 || off >= f.size {
+		return 0
+	}
+	n := min(int64(len(b)), f.size-off)
+	f.copyOut(b[:n], off)
+	return int(n)
+}
+
 // imageOf takes an image of the visible bytes of some files.
 func (d *Disk) imageOf(names []entry) *Image {
 	m := &Image{files: make([]imageFile, 0, len(names))}

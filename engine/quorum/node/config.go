@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"tornpage/engine/host"
+	"tornpage/engine/page"
 	"tornpage/engine/quorum/blocks"
 	"tornpage/engine/quorum/hotlog"
 	"tornpage/engine/wal"
@@ -51,6 +52,9 @@ type Config struct {
 	Redo *wal.Redo
 	// Observer sees the segments of the node's present boot. Default nobody.
 	Observer *Observer
+	// VersionStored, if set, is called when a segment holds a new record of a page, or
+	// has made the page as of an LSN. It must not block.
+	VersionStored func(node string, id page.ID, lsn wal.LSN, isDelta bool)
 }
 
 const (

@@ -84,6 +84,7 @@ func (n *node) store(s *segment, b []byte) error {
 		}
 		s.copy.seen[id] = true
 		n.pages.Put(blocks.Key{Group: s.group, Page: id}, (*page.Page)(b[8:each]))
+		n.reportImage(id, page.LSNOf(id, (*page.Page)(b[8:each])))
 	}
 	return nil
 }

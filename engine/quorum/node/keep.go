@@ -127,6 +127,7 @@ func (n *node) settle(s *segment, e wire.Entry) error {
 		if err := n.change(s, e, ref); err != nil {
 			return err
 		}
+		n.reportImage(ref.Page, e.End())
 	}
 	return nil
 }

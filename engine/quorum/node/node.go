@@ -71,6 +71,7 @@ func Run(m host.Machine, cfg Config) {
 	if err := n.recover(); err != nil {
 		m.Exit(fmt.Errorf("quorum: storage node: %w", err))
 	}
+	n.reportRecovered()
 	if cfg.Observer != nil {
 		cfg.Observer.n = n
 	}
@@ -227,6 +228,7 @@ func (n *node) take(s *segment, body []byte) (fresh bool, err error) {
 		}
 		if s.add(e, at) {
 			s.memory.holds(e.End())
+			n.reportDeltas(s, e)
 			fresh = true
 		}
 	}

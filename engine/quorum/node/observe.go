@@ -3,6 +3,7 @@ package node
 import (
 	"slices"
 
+	"tornpage/engine/page"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
 )
@@ -44,4 +45,31 @@ func (o *Observer) Segments() []Segment {
 		all = append(all, x)
 	}
 	return all
+}
+
+// reportDeltas passes an entry's changes of a segment's pages to Config.VersionStored.
+func (n *node) reportDeltas(s *segment, e wire.Entry) {
+	if n.cfg.VersionStored == nil || s.logOnly {
+		return
+	}
+	for i := range e.Refs() {
+		if ref := e.Ref(i); ref.Group == s.group && ref.Page.Block != wire.Cut {
+			n.cfg.VersionStored(n.m.Name(), ref.Page, e.End(), true)
+		}
+	}
+}
+
+func (n *node) reportImage(id page.ID, lsn wal.LSN) {
+	if n.cfg.VersionStored != nil {
+		n.cfg.VersionStored(n.m.Name(), id, lsn, false)
+	}
+}
+
+// reportRecovered reports the entries that a restart has found in the node's log.
+func (n *node) reportRecovered() {
+	for _, s := range n.segments {
+		for _, h := range slices.Concat(s.chain, s.loose) {
+			n.reportDeltas(s, h.Entry)
+		}
+	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"tornpage/engine/compute"
 	"tornpage/engine/lake"
+	"tornpage/engine/lake/config"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
 	"tornpage/experiments/scenario"
@@ -32,4 +33,18 @@ func chainGauge(env *scenario.Env) func(lake.TimelineID, page.ID, wal.LSN, bool)
 		newest = max(newest, lsn)
 		env.Gauge("", ChainGauge, int64(len(deltas)))
 	}
+}
+
+// withPageHistory makes a pageserver also report the versions of the main timeline to the run's history of pages.
+func withPageHistory(env *scenario.Env, server string, cfg config.Config) config.Config {
+	pages, gauge := env.Recorder.Narrative.Pages(), cfg.Events.VersionStored
+	if pages.IsDetailed() && gauge != nil {
+		cfg.Events.VersionStored = func(timeline lake.TimelineID, id page.ID, lsn wal.LSN, isDelta bool) {
+			gauge(timeline, id, lsn, isDelta)
+			if timeline == lake.Main {
+				pages.Stored(server, id, lsn, isDelta)
+			}
+		}
+	}
+	return cfg
 }

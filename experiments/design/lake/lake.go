@@ -142,7 +142,7 @@ func (d *deployment) servers() []scenario.Node {
 		nodes = append(nodes, env.WithRole("safekeeper", n))
 	}
 	for i, name := range d.cfg.Pageservers {
-		n := env.StorageNode(name, zones[i%d.pageserverZones], func(m host.Machine) { lake.RunPageserver(env.Server(m), d.cfg) }, dataDisk)
+		n := env.StorageNode(name, zones[i%d.pageserverZones], func(m host.Machine) { lake.RunPageserver(env.Server(m), withPageHistory(env, name, d.cfg)) }, dataDisk)
 		nodes = append(nodes, env.WithRole("pageserver", n))
 	}
 	store := env.StorageNode(storeName, "store", d.bootStore)

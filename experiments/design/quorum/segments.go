@@ -61,6 +61,9 @@ func (c *protocolChecker) runNode(m host.Machine, cfg node.Config) {
 		c.lookUpNodes(m)
 		n := c.nodes[slices.Index(cfg.Nodes, m.Name())]
 		cfg.Observer = new(node.Observer)
+		if pages := c.env.Recorder.Narrative.Pages(); pages.IsDetailed() {
+			cfg.VersionStored = pages.Stored
+		}
 		gaps := gapWatcher{log: c.env.Recorder.Narrative, node: m.Name(), observer: cfg.Observer}
 		m = &checkedNode{Machine: n.attach(m), n: n, gaps: gaps, observer: cfg.Observer, storagePort: c.port(), doubtful: map[uint64]wire.Message{}}
 	}

@@ -48,7 +48,7 @@ func witnessOf(w *run.Witness) *oracle.Witness {
 	if w == nil {
 		return nil
 	}
-	all := &oracle.Witness{Position: w.Position, Appended: w.Appended, Wrong: w.Wrong}
+	all := &oracle.Witness{Position: w.Position, Wrong: w.Wrong}
 	if w.Logged == nil {
 		return all
 	}

@@ -3,12 +3,10 @@ package dbrun
 import (
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 
 	"tornpage/checkers"
-	"tornpage/engine/page"
 	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/internal/pagehistory"
 	"tornpage/experiments/scenario"
 )
 
@@ -16,7 +14,7 @@ import (
 func (x *Run) narrativeSystem() narrative.System {
 	s := narrative.System{Marks: x.markMeanings(), Roles: rolesOf(x.Topology.Dependencies), LossesAreKnown: true, Timeout: x.Settings.Timeout}
 	if !x.Spec.OwnEngine() {
-		s.FirstWriter, s.PageAt = scenario.WriterName, pageAt
+		s.FirstWriter, s.PageAt = scenario.WriterName, pagehistory.RelationFiles
 		s.CommitsAreOperations = !x.Spec.Relational // the key-value table has no DDL
 	}
 
@@ -50,17 +48,4 @@ func rolesOf(dependencies []scenario.Dependency) (roles []narrative.Role) {
 		roles[i].Spares = roles[i].Spares || len(d.Nodes) > d.Copies
 	}
 	return roles
-}
-
-// pageAt knows the data files of package local: "rel-N", and "rel-N_vm" for a visibility map.
-func pageAt(file string, block int64) (page.ID, bool) {
-	name, isRelation := strings.CutPrefix(file, "rel-")
-	digits, isMap := strings.CutSuffix(name, "_vm")
-	n, err := strconv.ParseUint(digits, 10, 31)
-
-	id := page.ID{Rel: page.Rel(n), Block: uint32(block)}
-	if isMap {
-		id.Rel = id.Rel.VM()
-	}
-	return id, isRelation && err == nil
 }

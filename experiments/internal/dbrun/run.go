@@ -137,6 +137,9 @@ func (x *Run) Build() (err error) {
 	if err := (wal.Layout{SegSize: x.Settings.Local.SegmentSize}).Validate(); err != nil {
 		return scenario.InputError{Err: fmt.Errorf("wal.segment: %w", err)}
 	}
+	if pages := x.Options.Pages; pages != nil {
+		x.Settings.Local.Replayed, x.Settings.Standby.Local.Replayed = pages.Replayed, pages.Replayed
+	}
 	if x.Topology, err = x.Spec.Design.Build(x.Env); err != nil {
 		return err
 	}

@@ -37,11 +37,10 @@
 // it never opened. Without a single writer, a failover is the outage of a server with peers in its role, during which a
 // new write was acknowledged (failovers).
 //
-// TornPages: 8 KiB blocks that a power cut or a kill left as a mixture of versions. A page of a data file is followed through the
-// trace. If it is overwritten before it is read, the server's next repair mark says with what. If it is read first, a
-// PageDamaged mark says that it was not repaired. Of other blocks, such as those of the WAL, only the tear is stated
-// (torn, by_final_power_cut, and those of restored_from_image, rebuilt, restored, overwritten, not_repaired, read_back,
-// not_read, undetermined and other_blocks that are not 0).
+// TornPages: the tears of package pagehistory. If a torn page is overwritten before it is read, the server's next repair mark
+// says with what. If it is read first, a PageDamaged mark says that it was not repaired. Torn blocks of other files, such as
+// the WAL, count only as other_blocks (torn, by_final_power_cut, and those of restored_from_image, rebuilt, restored,
+// overwritten, discarded, not_repaired, read_back, not_read, undetermined and other_blocks that are not 0).
 //
 // LogGap: a server's marks from LogGapFound or LogGapFilled to LogGapClosed. A gap that closes by itself within 10 ms is only
 // reordering, and is left out. The gap with the most records is described (filled, not_fetched, resent, and records if known).

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tornpage/engine/page"
+	"tornpage/experiments/internal/pagehistory"
 	"tornpage/sim"
 	"tornpage/sim/trace"
 )
@@ -36,7 +37,7 @@ type Log struct {
 	marks       []reachedMark // about gaps in logs
 	waits       []reachedMark
 	fetched     []fetchedRecords
-	tears       tearLog
+	pages       *pagehistory.History
 }
 
 // fetchedRecords are WAL records that a server lacked until it caught up.
@@ -46,9 +47,14 @@ type fetchedRecords struct {
 	ends    []page.LSN
 }
 
-// NewLog returns the log of a world that has not run yet.
-func NewLog(r *Record) *Log {
-	l := &Log{record: r, world: r.world, meanings: map[uint64]MarkMeaning{}}
+// NewLog returns the log of a world that has not run yet. Without a history to fill, it follows only torn pages.
+func NewLog(r *Record, pages *pagehistory.History) *Log {
+	if pages == nil {
+		pages = &pagehistory.History{TearsOnly: true}
+	}
+	pages.Attach(r.world, r.PageAt)
+
+	l := &Log{record: r, world: r.world, pages: pages, meanings: map[uint64]MarkMeaning{}}
 	for name, meaning := range r.Marks {
 		l.meanings[sim.MarkKey(name)] = meaning
 	}
@@ -57,23 +63,18 @@ func NewLog(r *Record) *Log {
 
 // See records one event of the trace.
 func (l *Log) See(e *trace.Event) {
-	switch e.Kind {
-	case trace.Mark:
+	l.pages.See(e)
+	if e.Kind == trace.Mark {
 		if meaning, ok := l.meanings[e.Data]; ok {
 			l.reach(reachedMark{meaning, int64(e.N), l.world.Now(), l.world.ProcessOf(e.Who)})
 		}
-	case trace.Read, trace.Write:
-		l.tears.access(l.world, e)
-	case trace.Boot:
-		l.tears.collect(l.record)
-		l.tears.restarted(l.world.ProcessOf(e.Who))
 	}
 }
 
 // Close is called before the world is closed.
 func (l *Log) Close() {
 	if l != nil {
-		l.tears.collect(l.record)
+		l.pages.Settle()
 	}
 }
 
@@ -119,12 +120,12 @@ func (l *Log) RecordsFetched(process string, ends []page.LSN) {
 	}
 }
 
-// PageLogged records a WAL record from which redo can make a page without reading it:
-// one with a full-page image, or one that initializes the page.
-func (l *Log) PageLogged(id page.ID, end page.LSN, image bool) {
-	if l != nil {
-		l.tears.logged = append(l.tears.logged, loggedPage{id, int64(l.world.Event()), end, image})
+// Pages returns the history of the run's pages, or nil.
+func (l *Log) Pages() *pagehistory.History {
+	if l == nil {
+		return nil
 	}
+	return l.pages
 }
 
 // TimeOf returns the time of an event for which Stamp was called.
@@ -147,8 +148,14 @@ func (l *Log) LastEventAt(at time.Duration) int64 {
 
 func (l *Log) reach(m reachedMark) {
 	switch m.Event {
-	case PageDamaged, RedoBegun, PagesRedone, PagesRestored:
-		l.tears.reach(l.world, m)
+	case PageDamaged:
+		l.pages.Damaged()
+	case RedoBegun:
+		l.pages.Replaced(m.process, pagehistory.BeforeRedo, "")
+	case PagesRedone:
+		l.pages.Replaced(m.process, pagehistory.Rebuilt, "")
+	case PagesRestored:
+		l.pages.Replaced(m.process, pagehistory.Restored, m.Source)
 	case Waited, LogFlushed:
 		l.waits = append(l.waits, m)
 	default:

@@ -33,7 +33,7 @@ func (r *Record) LossesOf(cuts ...PowerCut) (l Losses) {
 			before := l.Sectors
 			for _, file := range disk.Files {
 				l.Sectors += file.Old + file.Between
-				if _, isPage := r.pageAt(file.Name, 0); isPage {
+				if r.PageAt.HoldsPages(file.Name) {
 					l.TornPages += len(file.Torn)
 				}
 			}

@@ -227,7 +227,7 @@ func (r *Record) TornByKill(b *Boot) (text string, torePage bool) {
 
 		block, _ := w.Page()
 		unit := "block"
-		if _, isPage := r.pageAt(w.File, block); isPage {
+		if r.PageAt.HoldsPages(w.File) {
 			unit, torePage = "page", true
 		}
 		sentences = append(sentences, fmt.Sprintf("Its write to %s/%s ends in the middle of %s %d.", w.Disk, r.Evidence.FileName(w.File), unit, block))

@@ -54,7 +54,7 @@ func (f Figure) Value(all Statements) (sum int64, happened bool) {
 	for _, name := range f.Numbers {
 		sum += s.Numbers[name]
 	}
-	return sum, happened && (sum > 0 || !f.IsDuration()) // reads can fail without a stall
+	return sum, happened && (sum > 0 || !f.IsDuration() && f.Kind != TornPages) // reads can fail without a stall, and logs can tear
 }
 
 // Statement is one line about what happened in a run.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
-	"tornpage/engine/page"
+	"tornpage/experiments/internal/pagehistory"
 )
 
 // System is what the design and the workload of a run contribute. All its fields are optional,
@@ -17,7 +17,7 @@ type System struct {
 	// replaces the previous one. It is empty if the system has no single writer.
 	FirstWriter string
 	// PageAt returns the database page in an 8 KiB block of a file, or false if that is no data file.
-	PageAt func(file string, block int64) (page.ID, bool)
+	PageAt pagehistory.Layout
 
 	// Writes reports whether an operation of kind checkers.Other changes data.
 	Writes func(*checkers.Op) bool
@@ -29,14 +29,6 @@ type System struct {
 	LossesAreKnown bool
 	// Timeout is how long clients wait for an answer.
 	Timeout time.Duration
-}
-
-// pageAt is PageAt, for a system that may have none.
-func (s System) pageAt(file string, block int64) (page.ID, bool) {
-	if s.PageAt == nil {
-		return page.ID{}, false
-	}
-	return s.PageAt(file, block)
 }
 
 // Role is servers that do the same work.

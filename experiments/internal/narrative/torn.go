@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/checkers"
+	"tornpage/experiments/internal/pagehistory"
 	"tornpage/internal/format"
 )
 
@@ -19,31 +19,34 @@ type fate struct {
 type tearGroup struct {
 	fate
 	final, byKill bool
-	tears         []*tear
+	tears         []*pagehistory.Tear
 }
 
 // tornPages states what power cuts and kills tore.
 func (t *teller) tornPages() (Statement, bool) {
-	all := t.Log.tears.all
+	all := t.Log.pages.Tears
 	if len(all) == 0 {
 		return Statement{}, false
 	}
-	s := Statement{Kind: TornPages, From: all[0].At, To: all[len(all)-1].At, Numbers: Numbers{"torn": int64(len(all)), "by_final_power_cut": 0}}
+	s := Statement{Kind: TornPages, From: all[0].At, To: all[len(all)-1].At, Numbers: Numbers{"torn": 0, "by_final_power_cut": 0}}
 
 	var groups []tearGroup
 	var planned []span
 	for _, torn := range all {
-		f, final := t.fateOf(torn), torn.final
+		f, final := t.fateOf(torn), t.isFinal(torn)
 		s.Numbers[f.number]++
-		if final {
-			s.Numbers["by_final_power_cut"]++
-		} else {
+		if torn.IsPage {
+			s.Numbers["torn"]++
+		}
+		if !final {
 			planned = append(planned, span{torn.At, torn.At})
+		} else if torn.IsPage {
+			s.Numbers["by_final_power_cut"]++
 		}
 
-		i := slices.IndexFunc(groups, func(g tearGroup) bool { return g.fate == f && g.final == final && g.byKill == torn.byKill })
+		i := slices.IndexFunc(groups, func(g tearGroup) bool { return g.fate == f && g.final == final && g.byKill == torn.ByKill })
 		if i < 0 {
-			i, groups = len(groups), append(groups, tearGroup{fate: f, final: final, byKill: torn.byKill})
+			i, groups = len(groups), append(groups, tearGroup{fate: f, final: final, byKill: torn.ByKill})
 		}
 		groups[i].tears = append(groups[i].tears, torn)
 	}
@@ -62,26 +65,28 @@ func (t *teller) tornPages() (Statement, bool) {
 // otherBlock is the fate of a block of a log, or of a file whose format only the design knows.
 var otherBlock = fate{number: "other_blocks"}
 
-func (t *teller) fateOf(torn *tear) fate {
+func (t *teller) fateOf(torn *pagehistory.Tear) fate {
 	same := func(number, text string) fate { return fate{number, text, text} }
 	switch {
-	case !torn.isPage:
+	case !torn.IsPage:
 		return otherBlock
-	case torn.fileID == 0, torn.state == readBack && !t.verifiesPages():
+	case torn.Fate == pagehistory.Undetermined, torn.Fate == pagehistory.ReadBack && !t.verifiesPages():
 		return fate{number: "undetermined"}
-	case torn.state == untouched:
+	case torn.Fate == pagehistory.Discarded:
+		return same("discarded", "deleted without being read")
+	case torn.Fate == pagehistory.NotRead:
 		return same("not_read", "not read again")
-	case torn.state == overwritten:
+	case torn.Fate == pagehistory.Overwritten:
 		return same("overwritten", "overwritten without being read")
-	case torn.state == damaged:
+	case torn.Fate == pagehistory.NotRepaired:
 		return fate{"not_repaired", "not repaired: it failed verification when it was read", "not repaired: they failed verification when they were read"}
-	case torn.state == readBack:
+	case torn.Fate == pagehistory.ReadBack:
 		return same("read_back", "read again without an error")
-	case torn.repair.Event == RedoBegun:
+	case torn.Fate == pagehistory.BeforeRedo:
 		return same("overwritten", "overwritten before redo began")
-	case torn.repair.Event == PagesRestored:
-		return same("restored", "restored from "+torn.repair.Source)
-	case t.hasImage(torn):
+	case torn.Fate == pagehistory.Restored:
+		return same("restored", "restored from "+torn.Source)
+	case torn.Fate == pagehistory.FromImage:
 		return fate{"restored_from_image", "restored from its image in the WAL", "restored from their images in the WAL"}
 	}
 	return same("rebuilt", "rebuilt from WAL records")
@@ -97,13 +102,11 @@ func (t *teller) verifiesPages() bool {
 	return false
 }
 
-// hasImage reports whether redo last made a torn page from a full-page image, and not from a record that initializes it.
-func (t *teller) hasImage(torn *tear) bool {
-	next := slices.IndexFunc(t.History.Boots, func(b checkers.Boot) bool { return b.OpenedAt > torn.Event && b.End != 0 })
-	for _, record := range slices.Backward(t.Log.tears.logged) {
-		survived := next < 0 || record.end <= t.History.Boots[next].End
-		if record.id == torn.page && record.event < torn.Event && survived {
-			return record.image
+// isFinal reports whether a tear comes from the power cut that ends every run.
+func (t *teller) isFinal(torn *pagehistory.Tear) bool {
+	for _, cut := range slices.Backward(t.PowerCuts) {
+		if cut.Event < int64(torn.Event) {
+			return cut.Final && !torn.ByKill
 		}
 	}
 	return false
@@ -113,7 +116,7 @@ func (t *teller) hasImage(torn *tear) bool {
 func (t *teller) describeTears(g tearGroup) string {
 	var files, times []string
 	for _, torn := range g.tears {
-		if file := torn.machine + "/" + torn.disk + "/" + t.Evidence.FileName(torn.file); !slices.Contains(files, file) {
+		if file := torn.Machine + "/" + torn.Disk + "/" + t.Evidence.FileName(torn.File); !slices.Contains(files, file) {
 			files = append(files, file)
 		}
 		times = append(times, formatTime(torn.At))
@@ -138,7 +141,7 @@ func (t *teller) describeTears(g tearGroup) string {
 	if g.fate == otherBlock {
 		subject = format.Plural(n, "block")
 	} else if n == 1 {
-		subject, fate = fmt.Sprintf("page %d", g.tears[0].block), g.one
+		subject, fate = fmt.Sprintf("page %d", g.tears[0].Block), g.one
 	}
 
 	text := fmt.Sprintf("%s of %s %s torn by %s", subject, place, wasOrWere(n), cause)

@@ -10,6 +10,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
+	"tornpage/experiments/internal/pagehistory"
 	"tornpage/experiments/scenario"
 )
 
@@ -177,6 +178,8 @@ func (w *watched) Open() (engine.State, error) {
 func (o *Observer) Survived(end wal.LSN) {
 	o.LogEnded(end)
 	o.rec.Journal.Survived(end)
+	o.rec.Narrative.Pages().Recovered(end)
+	o.witness.recovered(end)
 	o.Oracle.Crashed(end)
 	o.Found = slices.DeleteFunc(o.Found, func(lsn wal.LSN) bool { return lsn > end })
 	for _, lsn := range o.Commits {
@@ -201,10 +204,14 @@ func (w *watched) Append(m *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 	w.o.needs.logged(m, lsn)
 	for i := range m.Blocks() {
 		id, p, flags, image := m.Block(i)
-		if image || flags&wal.WillInit != 0 {
-			w.o.rec.Narrative.PageLogged(id, lsn, image)
-		}
 		if p != nil {
+			if pages := w.o.rec.Narrative.Pages(); pages != nil {
+				record := pagehistory.Record{End: lsn, Bytes: int(m.Len()), Image: image, Init: flags&wal.WillInit != 0}
+				if pages.IsDetailed() {
+					record.Operation = wal.OpName(m.Rmgr(), m.Info())
+				}
+				pages.Logged(w.process, id, record, p)
+			}
 			w.page(w.o.redo.appended(encoded, lsn, id, p))
 			if w.o.witness != nil || w.o.rec.Journal != nil {
 				p = w.o.canonical(id, p)

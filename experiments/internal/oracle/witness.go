@@ -36,6 +36,8 @@ type Witness struct {
 	Disks sim.DiskObserver
 	// Applied reports how far a replica has applied the WAL.
 	Applied func(process string, lsn wal.LSN)
+	// Recovered is the end of the WAL that a starting writer has found. It may be reported more than once.
+	Recovered func(end wal.LSN)
 }
 
 // observeDisks attaches Disks to the world, beside the sync checker if there is one.
@@ -84,5 +86,11 @@ func (w *Witness) appended(id page.ID, lsn wal.LSN, p *page.Page) {
 func (w *Witness) wrong(id page.ID, at wal.LSN, got *page.Page) {
 	if w != nil && w.Wrong != nil {
 		w.Wrong(id, at, got)
+	}
+}
+
+func (w *Witness) recovered(end wal.LSN) {
+	if w != nil && w.Recovered != nil {
+		w.Recovered(end)
 	}
 }

@@ -9,6 +9,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/internal/pagehistory"
+	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/moment"
 	"tornpage/experiments/scenario"
@@ -53,6 +55,13 @@ func Record(sc experiments.Scenario, p faults.Plan) (*Recording, error) {
 	}
 	r.finish(result)
 	return out, nil
+}
+
+// Pages runs a plan again, and returns the history of all its pages.
+func Pages(sc experiments.Scenario, p faults.Plan) (*pagehistory.History, error) {
+	history := &pagehistory.History{}
+	_, err := runner.Core(sc).Trace(p, run.Options{MaxEvents: maxEvents, Pages: history})
+	return history, err
 }
 
 func (r *recorder) attach(env *scenario.Env, t *scenario.Topology) error {

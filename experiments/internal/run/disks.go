@@ -42,14 +42,29 @@ func (x *Run) struck() map[string]uint64 {
 	}
 	for _, c := range x.World.Crashes() {
 		out["power-off"]++
-		out["torn-page"] += uint64(c.Torn())
+		out[tornPage] += 0 // it is listed after every power cut
+		for _, file := range c.Files {
+			for range file.Torn {
+				out[x.tearKind(file.Name)]++
+			}
+		}
 	}
 	for _, write := range x.World.TornWrites() {
 		if _, isInPage := write.Page(); isInPage {
-			out["torn-page"]++
+			out[x.tearKind(write.File)]++
 		}
 	}
 	return out
+}
+
+// The names of tears in Result.Struck.
+const tornPage, tornBlock = "torn-page", "torn-block"
+
+func (x *Run) tearKind(file string) string {
+	if x.System.Narrative.PageAt.HoldsPages(file) {
+		return tornPage
+	}
+	return tornBlock
 }
 
 // addDiskFaults adds the faults that took effect on a disk to counts, by name.

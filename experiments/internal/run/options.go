@@ -6,6 +6,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
+	"tornpage/experiments/internal/pagehistory"
 	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/trace"
@@ -17,7 +18,8 @@ type Options struct {
 	MaxEvents uint64                             // 0: 20,000 per operation and at least 20 million
 	Trace     func(w *sim.World, e *trace.Event) // called for every event
 	Witness   *Witness
-	Context   context.Context // if set, stops the run when it is cancelled; see Result.Interrupted
+	Pages     *pagehistory.History // if set, a traced run fills it
+	Context   context.Context      // if set, stops the run when it is cancelled; see Result.Interrupted
 
 	// These are used again from run to run, by one run at a time.
 	Checker *checkers.Checker
@@ -36,11 +38,10 @@ type Witness struct {
 	// Step is called just before the plan's step with this index acts.
 	Step func(step int)
 
-	// A system with a WAL reports its positions, its records, each page as a record left it, and the
+	// A system with a WAL reports its positions, its records, and the
 	// first page that storage returned wrong. A page is valid until the call returns.
 	Position func(checkers.Observation)
 	Logged   func(WALRecord)
-	Appended func(id page.ID, lsn page.LSN, p *page.Page)
 	Wrong    func(id page.ID, at page.LSN, got *page.Page)
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/internal/pagehistory"
 	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/trace"
@@ -14,7 +15,7 @@ import (
 func (x *Run) attachRecord() {
 	x.record = narrative.NewRecord(x.World, x.System.Narrative, &x.Recorder.History, x.System.Evidence)
 	if x.narrates {
-		x.Recorder.Narrative = narrative.NewLog(x.record)
+		x.Recorder.Narrative = narrative.NewLog(x.record, x.Options.Pages)
 	}
 
 	log, stamp := x.Recorder.Narrative, x.Recorder.Stamp
@@ -74,6 +75,12 @@ func (m *Traced) UndoneFiles(machine string, at time.Duration) (files, directory
 	return narrative.UndoneFiles(disks, m.Evidence)
 }
 
+// Pages returns the history of the run's pages, or nil if it has no statements. Without Options.Pages it has only the tears.
+func (m *Traced) Pages() *pagehistory.History { return m.narration.log.Pages() }
+
+// ToreAnyFile reports whether a crash tore a page, or a block of another file such as a log.
+func (m *Traced) ToreAnyFile() bool { return m.Struck[tornPage]+m.Struck[tornBlock] > 0 }
+
 // countCrashes sets the totals of the run, and those of its final crash.
 func (m *Traced) countCrashes() {
 	r := m.record
@@ -87,18 +94,12 @@ func (m *Traced) countCrashes() {
 		}
 	}
 
-	m.Torn += uint64(len(r.TornWrites))
+	m.Torn = m.Struck[tornPage]
 	for _, cut := range r.PowerCuts {
-		var torn uint64
-		for _, disk := range cut.Disks {
-			torn += uint64(disk.Torn())
-		}
-
 		m.PowerOffs++
-		m.Torn += torn
 		if cut.Final {
 			m.Final.PowerOffs++
-			m.Final.Torn += torn
+			m.Final.Torn += uint64(r.LossesOf(cut).TornPages)
 		}
 	}
 

@@ -45,7 +45,7 @@ type Traced struct {
 	*Result
 	Kills     uint64
 	PowerOffs uint64
-	Torn      uint64                 // pages that power-offs left as a mixture
+	Torn      uint64                 // pages of data files that power-offs and kills left as a mixture
 	Kinds     map[faults.Kind]uint64 // of the plan: how often each really struck
 	Final     FinalCrash
 	// Beyond says how the plan of a failed run exceeds the faults that the system tolerates, or is "".
@@ -77,7 +77,7 @@ func (s Scenario) Trace(p faults.Plan, opt Options) (m *Traced, err error) {
 		return nil, err
 	}
 	_, checked := x.Procedure.(*Checked) // other runs have no history
-	x.traced, x.narrates = true, checked && !opt.SkipStatements || opt.TimeEveryEvent
+	x.traced, x.narrates = true, checked && !opt.SkipStatements || opt.TimeEveryEvent || opt.Pages != nil
 	if m.Result, err = x.Execute(); err != nil {
 		return nil, err
 	}

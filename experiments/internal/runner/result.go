@@ -93,7 +93,7 @@ type Measured struct {
 	*Result
 	Kills     uint64
 	PowerOffs uint64
-	Torn      uint64                 // pages that power-offs left as a mixture
+	Torn      uint64                 // pages of data files that power-offs and kills left as a mixture
 	Kinds     map[faults.Kind]uint64 // of the plan: how often each really struck
 
 	traced run.Traced

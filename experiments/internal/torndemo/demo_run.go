@@ -7,12 +7,13 @@ import (
 	"tornpage/engine/compute"
 	"tornpage/engine/local"
 	"tornpage/engine/page"
+	"tornpage/experiments/internal/pagehistory"
 	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/register"
 	"tornpage/faults"
 	"tornpage/sim"
-	"tornpage/sim/simdisk"
+	"tornpage/sim/trace"
 )
 
 // tornRun is one of the demo's runs with what was seen from outside, at its
@@ -26,7 +27,7 @@ type tornRun struct {
 	cutAt                     int64       // event of the power cut, 0: there was none
 	file                      string      // the table's
 	disk                      sim.Crash   // what the power cut did to the data disk
-	err                       error       // the first failure to read the table
+	pages                     pagehistory.History
 }
 
 // tornTable is the content of the table's file, page by page.
@@ -35,73 +36,56 @@ type tornTable []page.Page
 // runTorn carries out a plan of demo/torn-page.
 func runTorn(sc runner.Scenario, p faults.Plan, opt runner.Options) (t *tornRun, err error) {
 	t = &tornRun{file: fmt.Sprintf("rel-%d", compute.DefaultRel)}
+	opt.Trace = func(_ *sim.World, e *trace.Event) { t.pages.See(e) }
 	if t.Result, err = runner.Inspect(sc, p, opt, t.observe); err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(t.Crashes, func(c sim.Crash) bool { return c.Machine == "db-m" && c.Disk == "data" })
-	if t.err == nil && (t.cutAt == 0 || i < 0) {
-		t.err = fmt.Errorf("demo: the power was not cut: the load had not ended after %v; look at the trace of\n%s", t.Virtual, faults.Print(p))
+	i := slices.IndexFunc(t.Crashes, func(c sim.Crash) bool { return c.Machine == machine && c.Disk == "data" })
+	if t.cutAt == 0 || i < 0 {
+		return t, fmt.Errorf("demo: the power was not cut: the load had not ended after %v; look at the trace of\n%s", t.Virtual, faults.Print(p))
 	}
-	if t.err == nil {
-		t.disk = t.Crashes[i]
-	}
-	return t, t.err
+	t.disk, t.cut = t.Crashes[i], t.tableAt(uint64(t.cutAt))
+	return t, nil
 }
+
+const machine = "db-m"
 
 // observe copies the table and the storage's counters at the run's marks.
 func (t *tornRun) observe(w *sim.World, stats func() local.Stats) {
-	see := func(mark, host string, count uint64, f func() error) {
-		w.OnMark(mark, host, count, func() {
-			if e := f(); e != nil && t.err == nil {
-				t.err = e
-			}
-		})
-	}
-	see(register.MarkFilled, loadName, 1, func() (e error) { t.filledLog = stats(); t.filled, e = t.tableOf(w); return e })
-	see(register.MarkLoaded, loadName, 1, func() (e error) { t.loadedLog = stats(); t.loaded, e = t.tableOf(w); return e })
+	t.pages.Attach(w, pagehistory.RelationFiles)
+	w.OnMark(register.MarkFilled, loadName, 1, func() { t.filledLog, t.filled = stats(), t.tableAt(w.Event()) })
+	w.OnMark(register.MarkLoaded, loadName, 1, func() { t.loadedLog, t.loaded = stats(), t.tableAt(w.Event()) })
 	// Behind the plan's own step, which was there first.
-	see(register.MarkCut, loadName, 1, func() (e error) { t.cutAt = int64(w.Event()); t.cut, e = t.tableOf(w); return e })
-	see(register.MarkRead, loadName, 1, func() (e error) { t.read, e = t.tableOf(w); return e })
+	w.OnMark(register.MarkCut, loadName, 1, func() { t.cutAt = int64(w.Event()) })
+	w.OnMark(register.MarkRead, loadName, 1, func() { t.read = t.tableAt(w.Event()) })
 	// The first boot marks recovery.redone too, over an empty disk.
-	see("recovery.redone", scenario.WriterName, 2, func() error { t.recovery = stats(); return nil })
-	see("recovery.refused", scenario.WriterName, 1, func() error { t.recovery = stats(); return nil })
+	w.OnMark("recovery.redone", scenario.WriterName, 2, func() { t.recovery = stats() })
+	w.OnMark("recovery.refused", scenario.WriterName, 1, func() { t.recovery = stats() })
 }
 
-// tableOf reads the table's file as it is on the disk now, without touching
-// that: images share bytes.
-func (t *tornRun) tableOf(w *sim.World) (tornTable, error) {
-	d, err := w.Disk("db-m", "data")
-	if err != nil {
-		return nil, err
-	}
-	if d, err = d.Image().Start(simdisk.Config{}, 0); err != nil {
-		return nil, err
-	}
-	f, err := d.Open(t.file, false)
-	if err != nil {
-		return nil, err
-	}
-	pages := make(tornTable, f.Size()/page.Size)
-	for i := range pages {
-		if _, err := f.ReadAt(pages[i][:], int64(i)*page.Size); err != nil {
-			return nil, err
+// tableAt returns the table's file after an event.
+func (t *tornRun) tableAt(event uint64) (table tornTable) {
+	for id := (page.ID{Rel: compute.DefaultRel}); ; id.Block++ {
+		stored := t.pages.Copy(machine, id).FileAt(event)
+		if stored == nil {
+			return table
 		}
+		table = append(table, *stored.Page())
 	}
-	return pages, nil
 }
 
 // torn are the blocks of the table that the power cut tore.
-func (t *tornRun) torn() []int64 {
-	for i := range t.disk.Files {
-		if f := &t.disk.Files[i]; f.Name == t.file {
-			return f.Torn
+func (t *tornRun) torn() (blocks []int64) {
+	for _, tear := range t.pages.Tears {
+		if tear.File == t.file && tear.At == t.disk.At {
+			blocks = append(blocks, tear.Block)
 		}
 	}
-	return nil
+	return blocks
 }
 
 // demoSector is the unit of the picture, whatever the disk's is.
-const demoSector = 512
+const demoSector = pagehistory.SectorSize
 
 // sectors compares a page after the cut with the two versions that the disk
 // could choose from: N new, o old, = the same in both, b one in between.

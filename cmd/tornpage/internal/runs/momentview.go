@@ -2,6 +2,8 @@ package runs
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,6 +36,8 @@ type pageJSON struct {
 	Place     string   `json:"file,omitempty"`
 	Disk      []string `json:"disk"`
 	Sectors   string   `json:"sectors,omitempty"` // "=" or "x" for each
+
+	SectorsByFile map[string]string `json:"sectors_by_file,omitempty"` // on every server that has the page
 }
 
 // recordsShown is how many records are shown on each side of a position.
@@ -81,7 +85,8 @@ func pageOf(now *moment.Moment, id page.ID) *pageJSON {
 		j.Place, j.Disk = place, append(PageLines(id, disk), "in "+place)
 	}
 	if mine != nil && disk != nil {
-		j.Sectors = Sectors(id, mine, disk)
+		j.Sectors, j.SectorsByFile = moment.Sectors(id, mine, disk), map[string]string{}
+		now.EachOnDisk(id, func(p *page.Page, file string) { j.SectorsByFile[file] = moment.Sectors(id, mine, p) })
 	}
 	return j
 }
@@ -146,6 +151,11 @@ func (v *view) showPage(j *pageJSON) {
 	one("on disk", j.Disk, "not in any file")
 	if j.Sectors != "" {
 		fmt.Fprintf(v.a.Out, "512-byte sectors (x: memory and disk differ, ignoring hint bits): %s\n", j.Sectors)
+	}
+	for _, file := range slices.Sorted(maps.Keys(j.SectorsByFile)) {
+		if file != j.Place {
+			fmt.Fprintf(v.a.Out, "sectors of the copy in %s: %s\n", file, j.SectorsByFile[file])
+		}
 	}
 }
 

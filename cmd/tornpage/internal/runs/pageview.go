@@ -2,7 +2,6 @@ package runs
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"tornpage/cmd/tornpage/internal/app"
@@ -88,45 +87,4 @@ func readable(id page.ID, p *page.Page) bool {
 		return page.ValidateIndex(id, p) == nil
 	}
 	return page.ValidateItems(id, p) == nil
-}
-
-// bare is a page without what may differ between memory and disk though no logged
-// change does: the checksum, which is made when the page is written, hints, and
-// what is left of older rows in the free space.
-func bare(id page.ID, p *page.Page) *page.Page {
-	b := *p
-	if id.Rel.HasParts() || !readable(id, p) {
-		return &b
-	}
-	if off, n := b.Hole(); n > 0 {
-		clear(b[off : off+n])
-	}
-	b.SetPruneXID(0)
-	b.SetFlag(page.HasFreeLines|page.PageFull, false)
-	for off := uint16(1); off <= b.MaxOffset() && b.Special() == page.Size; off++ {
-		if b.ItemID(off).Flags() == page.Normal {
-			t := b.Tuple(off)
-			t.SetInfomask(t.Infomask() &^ page.HintBits)
-		}
-	}
-	page.Seal(id, &b, true)
-	return &b
-}
-
-// SectorSize is the least that a disk writes whole.
-const SectorSize = 512
-
-// Sectors has a letter for each sector of a page in two places: "=" for equal
-// ones.
-func Sectors(id page.ID, mine, disk *page.Page) string {
-	a, b := bare(id, mine), bare(id, disk)
-	var s strings.Builder
-	for at := 0; at < page.Size; at += SectorSize {
-		if slices.Equal(a[at:at+SectorSize], b[at:at+SectorSize]) {
-			s.WriteByte('=')
-		} else {
-			s.WriteByte('x')
-		}
-	}
-	return s.String()
 }

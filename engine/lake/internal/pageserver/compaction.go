@@ -143,6 +143,9 @@ func (t *timeline) writeImages(lsn wal.LSN, w *layerWriter) error {
 			if v.Kind != layer.Tombstone || t.parent != nil { // a branch must keep hiding its ancestor's page
 				w.add(batch[i], images[i:i+1])
 			}
+			if id := batch[i].Page(); v.Kind == layer.Image && batch[i] != layer.SizeKey(id.Rel) {
+				t.reportVersion(id, v)
+			}
 		}
 		sh.flushLargeLayers()
 	}

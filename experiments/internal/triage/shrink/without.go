@@ -82,7 +82,7 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 		}
 		add(c)
 	}
-	if s.best.Torn > 0 {
+	if s.best.ToreAnyFile() {
 		p := s.plan
 		p.Config = changed(p.Config, "disk.sector", "8192")
 		p.Config = changed(p.Config, "disk.standby.sector", "")
@@ -150,7 +150,7 @@ func (s *search) rank(all []run.Counterfactual) {
 	protectsPages := func(c run.Counterfactual) bool { return slices.Contains(pageProtections, c.Unsafe.Key) }
 	isExplained := slices.ContainsFunc(all, func(c run.Counterfactual) bool { return c.Unsafe.Key != "" && !protectsPages(c) && passes(c) })
 	for i := range all {
-		if c := &all[i]; isExplained && s.best.Torn == 0 && protectsPages(*c) && passes(*c) {
+		if c := &all[i]; isExplained && !s.best.ToreAnyFile() && protectsPages(*c) && passes(*c) {
 			c.Change, c.Breach = c.Change+", which only shifts the timing, because no page tore", run.Unconfirmed
 		}
 	}

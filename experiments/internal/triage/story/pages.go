@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"tornpage/engine/page"
+	"tornpage/experiments/internal/pagehistory"
 )
 
 // Page is a page that went wrong, beside what it should have been.
@@ -47,31 +48,6 @@ type Bytes struct {
 	Got   string `json:"got"`
 }
 
-// masked is a page without what may differ harmlessly: checksum, hints, and the
-// hole, which like says the place of.
-func masked(id page.ID, p, like *page.Page) page.Page {
-	m := *p
-	if id.Rel.HasParts() || page.Verify(id, like, false) != nil {
-		return m
-	}
-	clear(m[8:10])
-	clear(m[20:24])
-	m.SetFlag(page.HasFreeLines|page.PageFull, false)
-	if off, n := like.Hole(); n > 0 {
-		clear(m[off : off+n])
-	}
-	if like.Special() < page.Size {
-		return m
-	}
-	for off := uint16(1); off <= like.MaxOffset(); off++ {
-		if it := like.ItemID(off); it.Flags() == page.Normal && it.Len() >= page.TupleHeader {
-			at := it.Offset() + 21 // the hints' byte of the infomask
-			m[at] &^= byte(page.HintBits >> 8)
-		}
-	}
-	return m
-}
-
 // show fills in versions, header and bytes. Any version may be nil.
 func (p *Page) show(id page.ID, good, old, bad *page.Page) {
 	like := good
@@ -86,7 +62,7 @@ func (p *Page) show(id page.ID, good, old, bad *page.Page) {
 	var bare [3]*page.Page
 	for i, v := range []one{{"good", good}, {"old", old}, {"bad", bad}} {
 		if v.page != nil {
-			m := masked(id, v.page, like)
+			m := pagehistory.Masked(id, v.page, like)
 			bare[i] = &m
 			all = append(all, v)
 		}

@@ -7,38 +7,22 @@ import (
 	"slices"
 
 	"tornpage/engine/page"
+	"tornpage/experiments/internal/pagehistory"
 	"tornpage/internal/format"
 	"tornpage/sim"
 	"tornpage/sim/simdisk"
 	"tornpage/sim/trace"
 )
 
-// sector is the smallest unit of the disks, and of the pictures of pages.
-const sector = 512
+const sector = pagehistory.SectorSize
 
-const sectors = page.Size / sector
-
-// pageWatch keeps what pages were and became, until the failure showed.
+// pageWatch finds the page, or the block of a log, that a failure report draws.
 type pageWatch struct {
-	seen     uint64
-	versions map[page.ID][]version
-	bad      *badPage
-	cuts     []powerCut
-	under    map[string]*simdisk.Image // of disks that lose power at this moment
-}
-
-// version is a page as a change left it. It shares sectors with the one before.
-type version struct {
-	lsn   page.LSN
-	parts [sectors]*[sector]byte
-}
-
-func (v *version) page() *page.Page {
-	p := &page.Page{}
-	for i, s := range v.parts {
-		copy(p[i*sector:], s[:])
-	}
-	return p
+	history pagehistory.History
+	seen    uint64 // the event at which the failure showed
+	bad     *badPage
+	cuts    []powerCut                // for files without pages
+	under   map[string]*simdisk.Image // of disks that lose power at this moment
 }
 
 // badPage is what storage gave for a page as of an LSN; nil: there is none.
@@ -53,23 +37,6 @@ type powerCut struct {
 	event         uint64
 	disk          string
 	before, after *simdisk.Image
-}
-
-func (w *pageWatch) appended(id page.ID, lsn page.LSN, p *page.Page) {
-	if w.versions == nil {
-		w.versions = map[page.ID][]version{}
-	}
-	v, all := version{lsn: lsn}, w.versions[id]
-	for i := range v.parts {
-		now := (*[sector]byte)(p[i*sector:])
-		if n := len(all); n > 0 && *all[n-1].parts[i] == *now {
-			v.parts[i] = all[n-1].parts[i]
-			continue
-		}
-		own := *now
-		v.parts[i] = &own
-	}
-	w.versions[id] = append(all, v)
 }
 
 func (w *pageWatch) wrong(id page.ID, at page.LSN, got *page.Page) {
@@ -154,20 +121,7 @@ func (w *pageWatch) tell(named *page.ID) []Page {
 	return w.lost()
 }
 
-// name is a page's name: a relation with a special area is an index.
-func (w *pageWatch) name(id page.ID) string {
-	what := "table"
-	all := w.versions[id]
-	switch {
-	case id.Rel == page.StatusRel:
-		return fmt.Sprintf("transaction status page %d", id.Block)
-	case id.Rel.IsVM():
-		return fmt.Sprintf("page %d of the visibility map of table %v", id.Block, id.Rel.Main())
-	case len(all) > 0 && all[len(all)-1].page().Special() < page.Size:
-		what = "index"
-	}
-	return fmt.Sprintf("page %d of %s %v", id.Block, what, id.Rel)
-}
+func (w *pageWatch) name(id page.ID) string { return w.history.Name(id) }
 
 // damage says how a page went wrong, for a title and for its object.
 type damage struct {
@@ -178,16 +132,16 @@ type damage struct {
 
 // judge compares what storage gave with what was appended.
 func (w *pageWatch) judge(b *badPage) (d damage) {
-	all := w.versions[b.id]
+	all := w.history.Records(b.id)
 	n := len(all)
-	for n > 0 && all[n-1].lsn > b.at {
+	for n > 0 && all[n-1].End > b.at {
 		n--
 	}
 	if n == 0 {
 		return damage{what: "was returned by storage but never written", want: "no page"}
 	}
-	d.good = all[n-1].page()
-	d.want = fmt.Sprintf("the page as of LSN %v", all[n-1].lsn)
+	d.good = all[n-1].Content.Page()
+	d.want = fmt.Sprintf("the page as of LSN %v", all[n-1].End)
 	if b.got == nil {
 		d.what, d.got = "is missing from storage", "no page"
 		return d
@@ -197,7 +151,7 @@ func (w *pageWatch) judge(b *badPage) (d damage) {
 	switch {
 	case d.old == nil:
 		d.what, d.want = "is corrupt: it matches no version that was written", ""
-	case masked(b.id, d.old, d.good) == masked(b.id, b.got, d.good):
+	case pagehistory.Masked(b.id, d.old, d.good) == pagehistory.Masked(b.id, b.got, d.good):
 		d.what, d.got = "is stale: its latest change is missing", fmt.Sprintf("the older version at LSN %v", from)
 	default:
 		d.what, d.got = "is torn: part new, part old", fmt.Sprintf("some sectors from the older version at LSN %v", from)
@@ -215,42 +169,37 @@ func (w *pageWatch) returned() Page {
 
 // olderMatch is the newest version from which all sectors come that are not the
 // good ones; nil: there is none.
-func olderMatch(id page.ID, all []version, good, bad *page.Page) (*page.Page, page.LSN) {
-	g, b := masked(id, good, good), masked(id, bad, good)
+func olderMatch(id page.ID, all []*pagehistory.Record, good, bad *page.Page) (*page.Page, page.LSN) {
+	g, b := pagehistory.Masked(id, good, good), pagehistory.Masked(id, bad, good)
 	for i := len(all) - 1; i >= 0; i-- {
-		p := all[i].page()
-		o := masked(id, p, good)
+		p := all[i].Content.Page()
+		o := pagehistory.Masked(id, p, good)
 		match := true
 		for s := 0; s < page.Size && match; s += sector {
 			is := *(*[sector]byte)(b[s:])
 			match = is == *(*[sector]byte)(g[s:]) || is == *(*[sector]byte)(o[s:])
 		}
 		if match {
-			return p, all[i].lsn
+			return p, all[i].End
 		}
 	}
 	return nil, 0
 }
 
-// refused is a page that a process would not take after a loss of power.
+// refused returns a page as the last crash before the failure tore it.
 func (w *pageWatch) refused(id page.ID) (Page, bool) {
-	file := fmt.Sprintf("rel-%d", id.Rel.Main())
-	if id.Rel.IsVM() {
-		file += "_vm"
-	}
-	for i := len(w.cuts) - 1; i >= 0; i-- {
-		c := &w.cuts[i]
-		now, there := contents(c.after)[file]
-		if !there || c.before == nil {
+	for _, tear := range slices.Backward(w.history.Tears) {
+		if !tear.IsPage || tear.Page != id || tear.Event > w.seen {
 			continue
 		}
-		good, bad := pageAt(contents(c.before)[file], int(id.Block)), pageAt(now, int(id.Block))
-		if *good == *bad {
-			continue
+
+		p := Page{Name: w.name(id), Event: tear.Event, What: "The power failure tore this page: only some sectors of the last write reached the disk."}
+		if tear.ByKill {
+			p.What = "The kill tore this page: only the first part of the last write reached the file."
 		}
-		p := Page{Name: w.name(id), Event: c.event,
-			What: "The power failure tore this page: only some sectors of the last write reached the disk."}
-		old, _ := olderMatch(id, w.versions[id], good, bad)
+		stored := w.history.Copy(tear.Machine, id)
+		good, bad := stored.FileAt(tear.Event-1).Page(), stored.FileAt(tear.Event).Page()
+		old, _ := olderMatch(id, w.history.Records(id), good, bad)
 		p.show(id, good, old, bad)
 		return p, true
 	}

@@ -90,11 +90,10 @@ func observe(sc run.Scenario, p faults.Plan, events uint64) (w *watch, err error
 	w.pages.seen, w.log.seen = w.seen, w.seen
 	w.traffic.look(w.guilty)
 	w.run, err = sc.Trace(p, run.Options{
-		MaxEvents: events, Trace: w.hear, Log: w.log.say,
+		MaxEvents: events, Trace: w.hear, Log: w.log.say, Pages: &w.pages.history,
 		Witness: &run.Witness{
 			Position: w.position,
 			Logged:   w.took,
-			Appended: w.pages.appended,
 			Wrong:    w.pages.wrong,
 			Step:     func(step int) { w.acts.step = step + 1 },
 			Faults: func(world faults.World) faults.World {

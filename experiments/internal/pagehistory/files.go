@@ -1,0 +1,182 @@
+package pagehistory
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"tornpage/engine/page"
+	"tornpage/sim/trace"
+)
+
+// Layout returns the database page in an 8 KiB block of a file, or false if that is no data file.
+type Layout func(file string, block int64) (page.ID, bool)
+
+// HoldsPages reports whether a file is a data file. A nil Layout has none.
+func (l Layout) HoldsPages(file string) bool {
+	if l == nil {
+		return false
+	}
+	_, isPage := l(file, 0)
+	return isPage
+}
+
+// RelationFiles is the Layout of package local: "rel-N", and "rel-N_vm" for a visibility map.
+func RelationFiles(file string, block int64) (page.ID, bool) {
+	name, isRelation := strings.CutPrefix(file, "rel-")
+	if !isRelation {
+		return page.ID{}, false
+	}
+	digits, isMap := strings.CutSuffix(name, "_vm")
+	n, err := strconv.ParseUint(digits, 10, 31)
+
+	id := page.ID{Rel: page.Rel(n), Block: uint32(block)}
+	if isMap {
+		id.Rel = id.Rel.VM()
+	}
+	return id, err == nil
+}
+
+// See records one event of the trace.
+func (h *History) See(e *trace.Event) {
+	h.Settle()
+	h.event = *e
+
+	switch e.Kind {
+	case trace.Read, trace.Write:
+		h.access = h.world.LastAccess()
+		h.accessTears()
+		h.accessCopies()
+	case trace.Sync:
+		h.access = h.world.LastAccess()
+	case trace.Boot:
+		h.restarted(h.world.ProcessOf(e.Who))
+	case trace.Kill, trace.Exit:
+		h.stop(h.world.MachineOf(h.world.ProcessOf(e.Who)))
+	case trace.PowerOff:
+		h.stop(h.world.Machines()[e.A])
+	}
+}
+
+// Settle records the effects of the latest event, which the world shows only afterwards. The caller does so when the run ends.
+func (h *History) Settle() {
+	switch h.event.Kind {
+	case trace.Sync:
+		h.synced()
+	case trace.Crash:
+		h.collectPowerCuts()
+		h.rereadAll(Reverted)
+	case trace.Fault:
+		h.collectTornWrites()
+		h.rereadAll(Altered)
+	case trace.Name:
+		h.noteRemovals()
+	}
+}
+
+func (h *History) accessed() Place { return Place{h.access.Machine, h.access.Disk, h.access.File} }
+
+// accessCopies adds a read or a write to each page that it overlaps.
+func (h *History) accessCopies() {
+	a := h.access
+	if h.TearsOnly || !h.layout.HoldsPages(a.File) {
+		return
+	}
+	if a.Length == 0 { // it may be a truncation
+		h.noteRemovals()
+		return
+	}
+
+	for block := a.Offset / page.Size; block*page.Size < a.Offset+a.Length; block++ {
+		id, _ := h.layout(a.File, block)
+		c := h.copyOn(a.Machine, id)
+		wasKnown := c.inFile != nil
+		c.Place = h.accessed()
+		differs := h.reread(c)
+
+		if h.event.Kind == trace.Write {
+			c.unsynced = h.event.N
+			h.add(c, Event{Kind: Written})
+			continue
+		}
+		if wasKnown && differs {
+			h.add(c, Event{Kind: Altered})
+		}
+		h.add(c, Event{Kind: Read})
+	}
+}
+
+func (h *History) synced() {
+	for _, c := range h.Copies {
+		if c.unsynced == 0 || c.unsynced > h.access.Began || c.Place != h.accessed() {
+			continue
+		}
+		c.unsynced = 0
+		if h.access.LostSectors() > 0 {
+			h.add(c, Event{Kind: SyncLost})
+		} else {
+			h.add(c, Event{Kind: Synced})
+		}
+	}
+}
+
+func (h *History) stop(machine string) {
+	for _, c := range h.Copies {
+		if c.Machine != machine {
+			continue
+		}
+		if c.inMemory {
+			h.add(c, Event{Kind: Stopped})
+		}
+		c.inMemory = false
+		if h.event.Kind == trace.PowerOff {
+			c.unsynced = 0
+		}
+	}
+}
+
+// rereadAll adds an event to each page that has changed in its file.
+func (h *History) rereadAll(kind Kind) {
+	for _, c := range h.Copies {
+		if c.File != "" && h.reread(c) {
+			h.add(c, Event{Kind: kind})
+		}
+	}
+	h.noteRemovals()
+}
+
+func (h *History) noteRemovals() {
+	var first [1]byte
+	for _, c := range h.Copies {
+		if c.inFile != nil && !h.peek(c.Place, c.ID, first[:]) {
+			c.inFile, c.unsynced = nil, 0
+			h.add(c, Event{Kind: Removed})
+		}
+	}
+
+	h.unwatch(func(t *Tear) bool {
+		disk, err := h.world.Disk(t.Machine, t.Disk)
+		isGone := err != nil || !slices.Contains(disk.List(), t.File)
+		if isGone && t.Fate == NotRead {
+			t.Fate = Discarded
+		}
+		return isGone
+	})
+}
+
+// reread updates a copy from its file, and reports whether it has changed.
+func (h *History) reread(c *Copy) bool {
+	var p page.Page
+	previous := c.inFile
+	c.inFile = nil
+	if h.peek(c.Place, c.ID, p[:]) {
+		c.inFile = newVersion(&p, previous)
+	}
+	return c.inFile != previous
+}
+
+// peek reads the start of a page, and reports whether its file reaches that far.
+func (h *History) peek(at Place, id page.ID, b []byte) bool {
+	disk, err := h.world.Disk(at.Machine, at.Disk)
+	return err == nil && disk.Peek(at.File, b, int64(id.Block)*page.Size) > 0
+}
