@@ -43,7 +43,7 @@ var tornPageVariants = []variant{
 	{label: "full-page writes on"},
 	{label: "off, no checksums", settings: "fpw=off", mayFail: true},
 	{label: "off, with checksums", settings: "fpw=off checksums=on", mayFail: true},
-	{label: "off, atomic direct I/O", settings: "protection=atomic-write"},
+	{label: "off, atomic direct I/O", settings: "fpw=off protection=atomic-write"},
 }
 
 // tornPageStory is the same block in each of the four runs.

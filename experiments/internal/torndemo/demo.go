@@ -62,7 +62,7 @@ var demoSettings = [...]demoSetting{
 		[]faults.KV{{Key: "fpw", Value: "off"}, {Key: "checksums", Value: "on"}}, Refused},
 	{"Full-page writes off, direct I/O to a disk with atomic writes", "off, atomic direct I/O",
 		"pages cannot tear. Through the page cache, a kill could still tear them.",
-		[]faults.KV{{Key: protection.Key, Value: protection.AtomicWrite}}, Safe},
+		[]faults.KV{{Key: "fpw", Value: "off"}, {Key: protection.Key, Value: protection.AtomicWrite}}, Safe},
 }
 
 // DemoReport is what Demo found; all of it comes from the runs.
@@ -259,7 +259,7 @@ func (d *DemoRun) class(t *tornRun) Class {
 		return Latent
 	case !t.Green() || len(t.read) == 0:
 		return Unfit
-	case len(d.Torn) == 0 && protectedBy == protection.AtomicWrite:
+	case len(d.Torn) == 0 && d.Logged == 0 && protectedBy == protection.AtomicWrite:
 		return Safe
 	case len(d.Torn) == 0:
 		return NoTear

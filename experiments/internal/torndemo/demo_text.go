@@ -147,7 +147,7 @@ func (d *DemoRun) details(b *demoText) {
 	b.field("recovery", "%s", d.recovery())
 	d.rows(b)
 	d.checks(b)
-	b.line("   %s", d.Replay)
+	b.line("   %s", strings.Replace(d.Replay, " --set protection", " \\\n      --set protection", 1)) // too long for one line
 }
 
 func (d *DemoRun) torn() string {
