@@ -121,7 +121,7 @@ func TestPlaygroundInChromium(t *testing.T) {
 	b := newTab(t)
 	site, err := Build(t.Context(), "../..", func() {})
 	require.NoError(t, err)
-	assert.Less(t, len(site[indexFile])+len(site["tornpage-core.wasm.gz"]), 6_500_000, "bytes of the first download")
+	assert.Less(t, len(site[indexFile])+len(site["tornpage-core.wasm.gz"]), 7_500_000, "bytes of the first download")
 
 	dir := t.TempDir()
 	require.NoError(t, site.Write(dir))
@@ -141,6 +141,12 @@ func TestPlaygroundInChromium(t *testing.T) {
 	t.Run("untrusted text", func(t *testing.T) { checkUntrustedText(tab{t, b.ctx}) })
 	t.Run("trade-off", func(t *testing.T) { checkTradeoff(tab{t, b.ctx}) })
 	t.Run("incidents", func(t *testing.T) { checkIncidents(tab{t, b.ctx}) })
+	for _, design := range []string{"local", "doublewrite", "streaming"} {
+		t.Run("torn page on "+design, func(t *testing.T) { checkTornPage(tab{t, b.ctx}, design) })
+	}
+	t.Run("delta chain", func(t *testing.T) { checkDeltaChain(tab{t, b.ctx}) })
+	t.Run("story", func(t *testing.T) { checkStory(tab{t, b.ctx}) })
+	t.Run("read view", func(t *testing.T) { checkReadView(tab{t, b.ctx}) })
 	for _, d := range demo.All() {
 		if d.Lab != "" {
 			continue

@@ -17,7 +17,7 @@ var web embed.FS
 
 // viewerScripts share one scope, in this order.
 var viewerScripts = []string{"common.js", "cluster.js", "wal.js", "charts.js", "figures.js", "page.js", "mechanisms.js",
-	"undolog.js", "player.js", "lesson.js", "simulator.js", "faults.js", "menu.js", "tradeoff.js", "app.js"}
+	"undolog.js", "story.js", "inspector.js", "player.js", "lesson.js", "simulator.js", "faults.js", "menu.js", "tradeoff.js", "app.js"}
 
 // pageData is what the viewer starts from.
 type pageData struct {

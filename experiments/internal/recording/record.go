@@ -27,6 +27,8 @@ const (
 	maxClients  = 64
 )
 
+var checkpointBegun = sim.MarkKey("checkpoint.begun")
+
 // recorder fills a Recording during a run.
 type recorder struct {
 	*Recording
@@ -72,6 +74,7 @@ func (r *recorder) attach(env *scenario.Env, t *scenario.Topology) error {
 		return fmt.Errorf("at most %d clients can be shown, and the plan has %d; run it with tornpage replay", maxClients, n)
 	}
 	r.env, r.topology, r.wal.env, r.wal.rule = env, t, env, t.WAL
+	r.Encrypted = env.Hardware.Encrypted
 	env.OnGauge = r.observeGauge
 	onEnd, workloadEnded := env.Recorder.OnEnd, t.WorkloadEnded
 	env.Recorder.OnEnd = func(op *checkers.Op) {
@@ -115,6 +118,9 @@ func (r *recorder) observeEvent(w *sim.World, e *trace.Event) {
 	case trace.Mark:
 		id := markID{r.Nodes[node].Name, e.Data}
 		r.marks[id] = append(r.marks[id], Sample{at, int64(e.A)})
+		if e.Data == checkpointBegun {
+			r.Checkpoints = append(r.Checkpoints, Sample{at, int64(len(r.Records))})
+		}
 	case trace.Send:
 		if r.WorkloadEnd == Never && len(r.Messages) < maxMessages {
 			r.inFlight[e.N] = len(r.Messages)
@@ -138,7 +144,7 @@ func (r *recorder) observeGauge(node, name string, value int64) {
 
 func (r *recorder) finish(m *experiments.Measured) {
 	r.Result, r.Hash, r.Events, r.End = m.Result, fmt.Sprintf("%016x", m.Hash), m.Events, m.Virtual
-	r.WorkloadEnd = min(r.WorkloadEnd, r.End)
+	r.WorkloadEnd, r.measured = min(r.WorkloadEnd, r.End), m
 
 	record := runner.TracedOf(m).Record()
 	for _, b := range record.Boots {
@@ -157,6 +163,9 @@ func (r *recorder) finish(m *experiments.Measured) {
 	for _, op := range r.completed() {
 		if record.IsCommit(op) {
 			r.Acknowledged.set(op.End, max(r.position[op.ID], r.Acknowledged.At(op.End)))
+			if n := r.position[op.ID]; n > 0 && r.Records[n-1].Acknowledged == 0 {
+				r.Records[n-1].Acknowledged = op.End
+			}
 		}
 	}
 	for _, span := range r.faults.Spans(r.End) {

@@ -30,10 +30,11 @@ type Recording struct {
 	WorkloadEnd time.Duration `json:"workloadEnd"`
 	End         time.Duration `json:"end"`
 
-	Nodes    []*Node   `json:"nodes"`
-	Messages []Message `json:"messages"`
-	Faults   []Fault   `json:"faults"`
-	Gauges   []*Gauge  `json:"gauges"`
+	Encrypted bool      `json:"encrypted"` // the disks hold ciphertext
+	Nodes     []*Node   `json:"nodes"`
+	Messages  []Message `json:"messages"`
+	Faults    []Fault   `json:"faults"`
+	Gauges    []*Gauge  `json:"gauges"`
 	// Commits holds the time and latency of each write acknowledged to a client.
 	Commits Series `json:"commits"`
 
@@ -41,6 +42,9 @@ type Recording struct {
 	Records      []WALRecord `json:"records"`
 	Durable      Series      `json:"durable"`      // as the writer reports it
 	Acknowledged Series      `json:"acknowledged"` // to a client
+	Checkpoints  Series      `json:"checkpoints"`  // the number of records before each checkpoint's redo point
+
+	Story []Line `json:"story"` // empty until Tell is called
 
 	Verdicts []Verdict `json:"verdicts"` // worst first; without the checks that had nothing to check
 	// Porcupine is the HTML of porcupine's timeline for one group of keys, if the workload has keys.
@@ -50,6 +54,7 @@ type Recording struct {
 	Result *experiments.Result `json:"-"`
 	// Statements says what happened, as "tornpage run" does.
 	Statements experiments.Statements `json:"-"`
+	measured   *experiments.Measured
 	marks      map[markID]Series
 }
 
@@ -80,6 +85,10 @@ type WALRecord struct {
 	LSN       string        `json:"lsn"` // of its end
 	Appended  time.Duration `json:"at"`
 	Discarded time.Duration `json:"discarded"` // when recovery ended the log before it, or Never
+
+	Image        bool          `json:"image,omitempty"` // it has a full-page image
+	Commit       bool          `json:"commit,omitempty"`
+	Acknowledged time.Duration `json:"acknowledged,omitempty"` // when a client learned of the commit, or 0
 }
 
 // Message is a datagram or a message on a connection.

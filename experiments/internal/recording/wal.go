@@ -51,7 +51,14 @@ func (t *walTracker) now() time.Duration { return t.env.World.Now() }
 
 func (t *walTracker) append(m *wal.MTR, end wal.LSN) {
 	index := len(t.out.Records)
-	t.out.Records = append(t.out.Records, WALRecord{LSN: end.String(), Appended: t.now(), Discarded: Never})
+	record := WALRecord{LSN: end.String(), Appended: t.now(), Discarded: Never}
+	record.Commit = m.Rmgr() == wal.RmgrTransaction && m.Info()&wal.XactOpMask == wal.InfoCommit
+	for i := range m.Blocks() {
+		_, _, _, image := m.Block(i)
+		record.Image = record.Image || image
+	}
+
+	t.out.Records = append(t.out.Records, record)
 	t.live = append(t.live, liveRecord{index, end})
 	t.byCRC[m.CRC()], t.crcSeen[uint16(m.CRC())] = index, true
 }
@@ -87,7 +94,8 @@ func (t *walTracker) observePosition(o checkers.Observation) {
 }
 
 func (t *walTracker) observeReplica(process string, applied wal.LSN) {
-	t.out.Node(process).Applied.set(t.now(), t.count(applied))
+	node := t.out.Node(process)
+	node.Applied = append(node.Applied, Sample{t.now(), t.count(applied)}) // also if unchanged, which shows that a restart has ended
 }
 
 func (t *walTracker) holdsWAL(disk string) bool {

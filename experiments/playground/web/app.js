@@ -1,16 +1,20 @@
 // Navigation and controls. The address holds the state: #demo=NAME&step=N&answers=LIST,
-// #plan=TEXT&at=NANOSECONDS, or #tradeoff=fpw with the sliders.
+// #plan=TEXT&at=NANOSECONDS&server=NAME&page=RELATION/BLOCK&step=N, or #tradeoff=fpw with the sliders.
 
 const MAX_INPUT_MIB = 64;
 
 const page = JSON.parse($("data").textContent);
 const simulator = page.worker ? new Simulator(page.worker, page.scenarios, setStatus) : null;
 const player = new Player(simulator && selectTarget);
+const inspector = (player.inspector = simulator && new Inspector(player, inspect));
 const lessonRuns = new Map(page.recordings?.map((run) => [run.plan, normalize(run)])); // by plan text
 const tradeoff = page.tradeoff && new TradeoffPage(page.tradeoff, predict);
 /** @type {?Stage} null unless a demo is shown */
 let stage = null;
 let pending = null; // the AbortController of the simulation in progress
+let addressedPlan = null; // the text of the plan in the address, once its run is shown
+let addressTimer;
+let reruns = null; // the AbortController of the search for causes
 
 function setStatus(message) {
   $("status").textContent = message;
@@ -71,12 +75,54 @@ async function predict(sliders) {
   return response?.tradeoff ?? null;
 }
 
+/** @type {(machine: string, page?: string) => Promise<?Inspection>} */
+async function inspect(machine, page) {
+  const response = !pending && (await ask(player.run.plan, { inspect: { machine, page } }));
+  if (response) setStatus("");
+  return response?.inspection;
+}
+
+/** @param {object} run is already shown, and gets its causes when the reruns end */
+async function addCauses(run) {
+  const { signal } = (reruns = new AbortController());
+  $("reruns").textContent = "Rerunning the plan to find causes…";
+  try {
+    const { recording } = await simulator.runInBackground({ tell: true, causes: true }, new TextEncoder().encode(run.plan), signal);
+    showStory(recording.story ?? [], visit);
+    $("reruns").textContent = "";
+  } catch (error) {
+    if (!signal.aborted) $("reruns").textContent = `No causes were found. ${error.message}`;
+  }
+}
+
+/** Puts the moment and the selection into the address. It waits a little, because browsers refuse frequent changes. */
+function updateAddress() {
+  const { hash } = location;
+  clearTimeout(addressTimer);
+  addressTimer = setTimeout(() => {
+    if (!addressedPlan || pending || hash !== location.hash) return;
+    const selected = Object.entries(inspector.selection).filter(([, value]) => value);
+    history.replaceState(null, "", addressOf([["plan", addressedPlan], ["at", player.time], ...selected]));
+  }, 100);
+}
+
+/** @param {{at: number} & Selection} place is shown in the timeline and the inspector */
+async function visit({ at, server, page }) {
+  player.seek(at);
+  await inspector.select({ server, page });
+  $(page ? "inspector" : "timeline").scrollIntoView({ block: "nearest" });
+}
+
 /**
  * Switches between the three kinds of screen.
  * @param {"demo"|"plan"|"tradeoff"} mode
- * @param {{title: string, about?: string, choice: string, notes?: string[]}} heading choice is the picker's entry
+ * @param {{title: string, about?: string, choice: string, notes?: string[], story?: Line[]}} heading choice is the picker's entry
  */
-function showScreen(mode, { title, about = "", choice, notes = [] }) {
+function showScreen(mode, { title, about = "", choice, notes = [], story = [] }) {
+  addressedPlan = null;
+  reruns?.abort();
+  $("reruns").textContent = "";
+  showStory(story, visit);
   if (mode !== "demo") stage = null;
   if (mode !== document.body.dataset.mode) $("explore").open = mode === "plan";
   document.body.dataset.mode = mode;
@@ -104,7 +150,7 @@ function showRun(run, time, replay) {
   $("plan").value = run.plan;
   $("hash").textContent = run.hash;
   $("replay").textContent = replay;
-  player.load(run);
+  player.load(run, time);
   player.seek(time);
 }
 
@@ -114,18 +160,26 @@ const TRADEOFF = { title: "What torn-page protection costs", choice: addressOf({
 const menu = simulator && new Menu(page.scenarios, page.incidents ?? [], page.lessons, TRADEOFF);
 
 // openPlan simulates and shows a plan or bundle. An edit adds a history entry, so that Back undoes it.
-async function openPlan(input, { time, request, edit = true } = {}) {
-  const run = await simulate(input, request);
+async function openPlan(input, { time, selection, request, edit = true } = {}) {
+  const run = await simulate(input, { ...request, tell: true });
   if (!run) return;
-  const failed = run.verdicts.filter((verdict) => verdict.result !== "holds");
   const incident = page.incidents?.find(({ plan }) => plan === input);
   showScreen("plan", {
     title: incident?.title ?? run.scenario, about: run.about, choice: menu.addressOf(designOf(run.scenario)),
-    notes: [...failed.slice(0, 1).map(({ check, result, what }) => `✗ The ${check} check is ${result}: ${what}`), ...run.notes],
+    notes: run.notes, story: run.story,
   });
   menu.showWorkloads(run.scenario);
-  showRun(run, time ?? startOf(run), "tornpage replay playground.plan");
-  if (edit) history.pushState(null, "", addressOf({ plan: run.plan, at: player.time }));
+
+  // Without a moment, a run opens where its trouble begins.
+  const failure = run.story.find(({ kind }) => kind === "headline");
+  const tear = run.story.find(({ kind, at, page }) => kind === "torn-pages" && page && (at < run.workloadEnd || failure?.page));
+  const trouble = time === undefined ? tear ?? run.faults[0] ?? failure : null;
+  if (failure || run.faults.length) addCauses(run);
+  showRun(run, time ?? trouble?.at ?? startOf(run), "tornpage replay playground.plan");
+  addressedPlan = incident?.plan ?? run.plan;
+  if (edit) history.pushState(null, "", addressOf({ plan: addressedPlan, at: player.time }));
+  if (selection?.server) await inspector.select(selection);
+  else if (trouble?.page) await inspector.select({ server: trouble.server, page: failure?.page || trouble.page });
 }
 
 /**
@@ -184,7 +238,8 @@ function openAddress() {
   if (simulator && state.has("plan")) {
     showScreen("plan", { title: "Plan", choice: "" });
     $("plan").value = state.get("plan"); // editable even if it does not run
-    return openPlan(state.get("plan"), { time: integer("at"), edit: false });
+    const selection = { server: state.get("server"), page: state.get("page"), step: integer("step") };
+    return openPlan(state.get("plan"), { time: integer("at"), selection, edit: false });
   }
   const name = state.get("demo") ?? page.lessons[0].name;
   const found = page.lessons.find((candidate) => candidate.name === name);
@@ -203,7 +258,12 @@ function selectTarget(target) {
   if (pending) return;
   player.pause();
   const { run, time } = player;
-  openFaultDialog(target, run, time, (addSteps) => openPlan(run.plan, { time, request: { addSteps } }));
+  const selection = target.node?.client === false ? { server: target.node.name, page: inspector.selection.page } : inspector.selection;
+  openFaultDialog(target, run, time, (addSteps) => openPlan(run.plan, { time, selection, request: { addSteps } }), async () => {
+    await inspector.select(selection);
+    $(inspector.found.pages ? "pages" : "server").focus();
+    $("inspector").scrollIntoView({ block: "nearest" });
+  });
 }
 
 function cancel() {
@@ -219,9 +279,11 @@ function moveStep(direction) {
 function handleKey(event) {
   if (event.key === "Escape" && pending) return cancel();
   if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
+  const button = { "[": "page-back", "]": "page-forward", "+": "zoom-in", "=": "zoom-in", "-": "zoom-out", 0: "zoom-all" }[event.key];
+  if (button && $(button).checkVisibility() && !event.target.closest("dialog, textarea")) return $(button).click();
   if (event.target.closest(event.key === " " ? "dialog, select, textarea, button, summary" : "dialog, select, textarea")) return;
   const [next, previous] = [() => moveStep(1), () => moveStep(-1)];
-  const move = (direction) => (event.shiftKey ? player.seek(player.time + (direction * player.end) / 50) : player.step(direction));
+  const move = (direction) => (event.shiftKey ? player.seek(player.time + (direction * (player.span[1] - player.span[0])) / 50) : player.step(direction));
   const actions = {};
   if (stage) Object.assign(actions, { n: next, p: previous, arrowright: next, arrowleft: previous, " ": next });
   if (stage && /^[1-9]$/.test(event.key)) actions[event.key] = () => stage.answer(event.key - 1);
@@ -234,8 +296,9 @@ function handleKey(event) {
 }
 
 function enableEditing() {
+  player.onPause = updateAddress;
   $("cancel").onclick = cancel;
-  $("run").onclick = () => openPlan($("plan").value, { time: player.time });
+  $("run").onclick = () => openPlan($("plan").value, { time: player.time, selection: inspector.selection });
   $("random").onclick = () => openPlan($("plan").value, { request: { nextSeed: true } });
   $("plan").onkeydown = (event) => {
     if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) $("run").click();

@@ -11,7 +11,7 @@ function bars(values, max, x, y, width, height) {
 
 // timeAxis labels round times. xOf converts a time to a position.
 function timeAxis(from, to, y, xOf) {
-  const ticks = clamp((xOf(to) - xOf(from)) / 64, 3, 8);
+  const ticks = clamp((xOf(to) - xOf(from)) / 72, 3, 8);
   const magnitude = 10 ** Math.floor(Math.log10((to - from) / ticks));
   const step = magnitude * [1, 2, 5, 10].find((factor) => (to - from) / (factor * magnitude) <= ticks);
   const shapes = [line(xOf(from), y, xOf(to), y, "rule")];
@@ -25,32 +25,33 @@ function timeAxis(from, to, y, xOf) {
 
 const TIMELINE = { left: 70, columnWidth: 8, barHeight: 44, faultHeight: 19 };
 
-// TimelineView shows commits and faults over the run, and seeks on a click or drag.
+// TimelineView shows commits and faults over a span of the run, and seeks on a click or drag.
 class TimelineView {
-  constructor(picture, run, width, seek) {
+  constructor(picture, run, width, [from, to], seek) {
     const { left, columnWidth, barHeight, faultHeight } = TIMELINE;
     const plot = width - left - 2;
     const columns = Math.floor(plot / columnWidth);
-    const end = Math.max(1, run.workloadEnd);
     this.picture = picture;
     this.run = run;
-    this.xOf = (time) => left + (plot * Math.min(time, end)) / end;
+    this.xOf = (time) => left + (plot * (clamp(time, from, to) - from)) / (to - from);
 
     const commits = Array(columns).fill(0);
-    for (const { at } of run.commits) commits[Math.min(columns - 1, Math.floor((columns * at) / end))]++;
+    for (const { at } of run.commits) if (from <= at && at < to) commits[Math.floor((columns * (at - from)) / (to - from))]++;
     this.total = update(text(left - 12, 40, "strong end", ""), { id: "commits" });
     const shapes = [text(left - 12, 22, "muted end", "Commits"), this.total, ...bars(commits, Math.max(...commits), left, 4, plot, barHeight)];
 
     const faultsTop = barHeight + 10;
     const rowEnds = []; // each fault goes in the first row with room for it and its label
-    for (const faults of Map.groupBy(run.faults.filter((f) => f.at < end), faultGroup).values()) {
+    const finalCut = { at: run.workloadEnd, until: run.workloadEnd, action: "final power cut" };
+    const visible = [...run.faults, finalCut].filter((fault) => fault.at < to && from <= fault.until);
+    for (const faults of Map.groupBy(visible, faultGroup).values()) {
       const [{ at, until, action }] = faults;
       const label = faults.length > 1 ? `${action} and ${faults.length - 1} more` : action;
       const lines = wrap(label, plot - 8, 11);
       const labelWidth = Math.max(...lines.map((part) => textWidth(part, 11)));
       const x = this.xOf(at);
       const fits = x + labelWidth + 6 < this.xOf(until);
-      const labelX = Math.min((fits ? x : this.xOf(until)) + 6, width - labelWidth - 2);
+      const labelX = at === until && x + labelWidth + 8 > width ? Math.max(0, x - labelWidth - 4) : Math.min((fits ? x : this.xOf(until)) + 6, width - labelWidth - 2);
       let row = rowEnds.findIndex((rowEnd) => rowEnd < Math.min(x, labelX));
       if (row < 0 || lines.length > 1) row = rowEnds.length;
       lines.forEach((_, i) => (rowEnds[row + i] = Math.max(this.xOf(until), labelX + labelWidth)));
@@ -62,13 +63,13 @@ class TimelineView {
     if (rowEnds.length) shapes.push(text(left - 12, faultsTop + 12, "muted end", "Faults"));
     const bottom = faultsTop + rowEnds.length * faultHeight;
     this.cursor = line(0, 0, 0, bottom + 4, "cursor");
-    draw(picture, width, bottom + 20, [...shapes, ...timeAxis(0, end, bottom, this.xOf), this.cursor]);
+    draw(picture, width, bottom + 20, [...shapes, ...timeAxis(from, to, bottom, this.xOf), this.cursor]);
 
-    picture.setAttribute("aria-valuemax", end);
+    picture.setAttribute("aria-valuemax", run.end);
     picture.onpointerdown = picture.onpointermove = (event) => {
       if (event.buttons !== 1) return;
       const { x } = new DOMPoint(event.clientX, event.clientY).matrixTransform(picture.getScreenCTM().inverse());
-      seek((end * (x - left)) / plot);
+      seek(from + (to - from) * clamp((x - left) / plot, 0, 1));
     };
   }
 

@@ -5,6 +5,8 @@ const MILLISECOND = 1e6;
 const MIN_WIDTH = 320; // of a picture, which is scaled down in less room
 
 const $ = (id) => document.getElementById(id);
+/** @type {(picture: string) => number} */
+const widthOf = (picture) => Math.max(MIN_WIDTH, $(picture).parentElement.clientWidth);
 
 function update(element, attributes, ...children) {
   for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);

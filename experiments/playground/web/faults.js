@@ -30,7 +30,7 @@ function peerChoices({ end, node, peer }, run) {
   return [{ label: "everything else", peers: zones }, ...others.map((n) => single(n.name)), ...zones.map(single)];
 }
 
-function openFaultDialog(target, run, time, onAdd) {
+function openFaultDialog(target, run, time, onAdd, onInspect) {
   const kinds = faultChoices(target);
   const ends = peerChoices(target, run);
   const microseconds = Math.floor(time / 1000);
@@ -46,9 +46,11 @@ function openFaultDialog(target, run, time, onAdd) {
   $("fault-title").textContent = `Break ${target.label} at ${formatTime(time)}`;
   $("fault-kind").replaceChildren(...kinds.map(({ label }) => new Option(label)));
   $("fault-peer").replaceChildren(...ends.map(({ label }) => new Option(label)));
+  $("fault-inspect").hidden = !target.node || target.node.client;
   $("fault").oninput = refresh;
   $("fault").onsubmit = (event) => {
     if (event.submitter === $("fault-add")) onAdd(steps);
+    if (event.submitter === $("fault-inspect")) onInspect();
   };
   refresh();
   $("fault").showModal();

@@ -10,10 +10,10 @@ const PLACE = { padding: 9, header: 26, gap: 8, record: 19, sector: 30, caption:
  * Draws the three places from top to bottom, and highlights those that the step is about.
  * An empty place keeps its height, so that nothing moves between steps.
  * @param {SVGSVGElement} picture
- * @param {{focus: string, pool: PageCopy, records: PageRecord[], file: PageCopy}} view
+ * @param {{focus: string, pool: PageCopy, records: PageRecord[], omitted?: number, file: PageCopy}} view
  * @param {Room} room
  */
-function drawPage(picture, { focus, pool, records, file }, { width, stretch }) {
+function drawPage(picture, { focus, pool, records, omitted, file }, { width, stretch }) {
   const sectorHeight = PLACE.sector * stretch;
   const shapes = [];
   let y = 2;
@@ -23,8 +23,9 @@ function drawPage(picture, { focus, pool, records, file }, { width, stretch }) {
     shapes.push(svg("g", { class: focus.includes(name) ? "place focus" : "place", transform: `translate(0 ${y})` }, frame, ...heading, ...content));
     y += PLACE.header + height + PLACE.gap;
   };
-  addPlace("pool", "Buffer pool", pool.state, pool.sectors ? drawSectors(pool, width, sectorHeight) : [[], sectorHeight + PLACE.caption]);
-  addPlace("wal", "WAL", records.length ? "this page's records" : "no change since the checkpoint", drawRecords(records, width));
+  addPlace("pool", "Buffer pool", pool.state, drawSectors(pool, width, sectorHeight));
+  const listed = omitted ? `${records.length} of this page's ${records.length + omitted} records` : "this page's records";
+  addPlace("wal", "WAL", records.length ? listed : "no change since the checkpoint", drawRecords(records, width));
   addPlace("file", "Data file", file.state, drawSectors(file, width, sectorHeight));
   const key = legend(2, y + 10, SECTOR_STATES, width);
   draw(picture, width, key.bottom + 5, [...shapes, ...key.shapes]);
@@ -37,6 +38,7 @@ function drawPage(picture, { focus, pool, records, file }, { width, stretch }) {
  * @returns {[SVGElement[], number]} the shapes and their height
  */
 function drawSectors({ lsn, sectors }, width, height) {
+  if (!sectors) return [[], height + PLACE.caption];
   const pitch = (width - 2 * PLACE.padding + 2) / sectors.length;
   const shapes = sectors.flatMap((tone, i) => {
     const x = PLACE.padding + i * pitch;

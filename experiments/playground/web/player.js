@@ -3,7 +3,7 @@
 // listEvents returns the moments that stepping stops at, in time order.
 function listEvents(run) {
   const events = [];
-  const add = (at, description) => at < run.workloadEnd && events.push({ at, description });
+  const add = (at, description) => at <= run.end && events.push({ at, description });
   for (const { from, to, bytes, at, arrived } of run.messages) {
     const [sender, receiver] = [run.nodes[from].name, run.nodes[to].name];
     add(at, `${sender} sends ${bytes} bytes to ${receiver}${arrived === NEVER ? " (never delivered)" : ""}`);
@@ -29,17 +29,28 @@ class Player {
   time = 0;
   frame = null; // the pending animation frame while playing
 
+  /** @type {[number, number]} the times that the timeline shows */
+  span = [0, 1];
+  /** @type {?Inspector} */
+  inspector = null;
+  onPause = () => {};
+
   constructor(onSelect) {
     this.onSelect = onSelect;
     $("play").onclick = () => this.toggle();
     $("back").onclick = () => this.step(-1);
     $("forward").onclick = () => this.step(1);
+    $("zoom-in").onclick = () => this.zoom(1 / 2);
+    $("zoom-out").onclick = () => this.zoom(2);
+    $("zoom-all").onclick = () => this.zoom(Infinity);
     $("porcupine").ontoggle = () => this.showPorcupine();
   }
 
-  load(run) {
+  load(run, time) {
     if (run === this.run) return;
-    this.run = run;
+    const [from, to] = interestingSpan(run);
+    Object.assign(this, { run, time, span: [from, Math.min(to, run.end)] });
+    this.inspector?.load(run);
     this.events = listEvents(run);
     $("wal-title").textContent = run.records.length ? "Write-ahead log on each node" : "State";
     $("viewer").hidden = false;
@@ -51,24 +62,37 @@ class Player {
   /** Builds the panels at their present width. */
   layOut() {
     const focused = document.activeElement?.dataset.target;
-    const widthOf = (id) => Math.max(MIN_WIDTH, $(id).parentElement.clientWidth);
     this.views = [
       new ClusterView($("cluster"), this.run, widthOf("cluster"), { onSelect: this.onSelect }),
       new WALView($("wal"), this.run, widthOf("wal")),
-      new TimelineView($("timeline"), this.run, widthOf("timeline"), (time) => this.seek(time)),
     ];
+    this.showSpan(...this.span);
     if (focused) $("cluster").querySelector(`[data-target="${CSS.escape(focused)}"]`)?.focus();
     this.show(this.time);
   }
 
-  // end is the last moment before the final power cut.
   get end() {
-    return this.run.workloadEnd - 1;
+    return this.run.end;
+  }
+
+  /** @type {(from: number, to: number) => void} */
+  showSpan(from, to) {
+    this.span = [from, to];
+    this.timeline = new TimelineView($("timeline"), this.run, widthOf("timeline"), this.span, (time) => this.seek(time));
+    this.timeline.show(this.time);
+  }
+
+  /** @param {number} factor multiplies the length of the timeline's span, which is then centred on the cursor */
+  zoom(factor) {
+    const length = clamp((this.span[1] - this.span[0]) * factor, MILLISECOND / 10, this.end);
+    const from = clamp(this.time - length / 2, 0, this.end - length);
+    this.showSpan(from, from + length);
   }
 
   show(time) {
     this.time = clamp(Math.round(time), 0, this.end);
-    for (const view of this.views) view.show(this.time);
+    if (this.time < this.span[0] || this.time > this.span[1]) this.zoom(1);
+    for (const view of [...this.views, this.timeline, this.inspector]) view?.show(this.time);
     $("clock").textContent = `${(this.time / MILLISECOND).toFixed(3)} ms`;
     $("event").textContent = this.events[countUntil(this.events, this.time) - 1]?.description ?? "";
   }
@@ -87,6 +111,7 @@ class Player {
     cancelAnimationFrame(this.frame);
     this.frame = null;
     $("play").textContent = "Play";
+    this.onPause();
   }
 
   toggle() {

@@ -46,6 +46,15 @@ class Simulator {
     return response;
   }
 
+  /**
+   * Answers a request in a worker of its own, with the build that ran last, so that other requests need not wait.
+   * @type {(request: object, input: Uint8Array, signal: AbortSignal) => Promise<object>}
+   */
+  runInBackground(request, input, signal) {
+    const second = Object.assign(Object.create(this), { idleWorker: null, onStatus: () => {} });
+    return second.run(request, input, signal).finally(() => second.idleWorker?.terminate());
+  }
+
   async send(request, input, signal) {
     this.onStatus("Loading the simulator…");
     this.download ??= downloadBuild(this.build).catch((error) => {

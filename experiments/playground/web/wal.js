@@ -8,13 +8,26 @@ const RECORD_STATES = {
   missing: { label: "durable, but missing here", tone: "bad" },
   discarded: { label: "lost in a crash", tone: "neutral" },
 };
+/** @type {(style: string) => (x: number, y: number) => SVGElement} */
+const dot = (style) => (cx, cy) => svg("circle", { cx, cy, r: 3.2, class: style });
+/** @type {(left: number, right: number, y: number) => SVGElement} */
+const bracket = (left, right, y) => svg("path", { class: "flush", d: `M${left} ${y - 2}v4H${right}v-4` });
+const WAL_SYMBOLS = {
+  change: { label: "page change", symbol: (x, y) => rect(x - 1, y - 3, 2, 6, "muted", 0) },
+  image: { label: "with a full-page image", symbol: (x, y) => rect(x - 3, y - 7, 6, 14, "page-image") },
+  commit: { label: "commit", symbol: dot("commit") },
+  checkpoint: { label: "checkpoint begins", symbol: (x, y) => svg("path", { class: "checkpoint", d: `M${x - 5} ${y - 4}h10l-5 8z` }) },
+  flush: { label: "one flush, with its number of commits", symbol: (x, y) => bracket(x - 6, x + 6, y) },
+  view: { label: "read view", symbol: (x, y) => line(x, y - 8, x, y + 8, "read-view") },
+  unseen: { label: "acknowledged, but beyond the read view", symbol: dot("unseen") },
+};
 
 class WALView {
   /**
    * @param {SVGSVGElement} picture
    * @param {object} run
    * @param {number} width
-   * @param {string[]} [only] the nodes to draw; this also leaves out the gauges and the acknowledged LSN
+   * @param {string[]} [only] the nodes to draw; this also leaves out the gauges, flushes, read views and the acknowledged LSN
    * @param {number} [stretch] multiplies the height of a log
    */
   constructor(picture, run, width, only, stretch = 1) {
@@ -47,10 +60,13 @@ class WALView {
     const written = countUntil(records, time);
     const first = Math.max(0, written - WAL.records);
     const top = 54;
+    const sentences = [];
     this.y = top;
+    if (!this.only) this.drawRecords(first, written, time);
     for (const node of this.nodes) {
       const isReplica = countUntil(node.applied, time) && !valueAt(node.writer, time); // roles change in a failover
       if (node.log.length || isReplica) this.drawLog(node, first, this.recordStates(node, time), !valueAt(node.up, time));
+      if (isReplica && !this.only) sentences.push(this.drawReadView(node, first, time));
     }
     const positions = [
       ["Acknowledged LSN", "acknowledged", valueAt(acknowledged, time)],
@@ -66,9 +82,63 @@ class WALView {
       const x = this.left + (count - first) * this.pitch - 1;
       if (count >= first) this.shapes.push(line(x, top - 5, x, this.y, style));
     }
-    const key = legend(0, this.y + 18, Object.values(RECORD_STATES).filter((state) => this.used.has(state)), this.width);
+    const key = legend(0, this.y + 18, Object.values({ ...WAL_SYMBOLS, ...RECORD_STATES }).filter((state) => this.used.has(state)), this.width);
     this.shapes.push(...key.shapes);
     this.y = key.bottom;
+    for (const part of sentences.flatMap((sentence) => wrap(sentence, this.width, 12))) this.shapes.push(text(0, (this.y += 18), "view-note", part));
+  }
+
+  /**
+   * @param {{label: string, symbol: (x: number, y: number) => SVGElement}} kind one of WAL_SYMBOLS
+   * @param {number} column a half lies between two records
+   * @param {number} y
+   */
+  drawSymbol(kind, column, y) {
+    if (column < -0.5) return;
+    this.used.add(kind);
+    this.shapes.push(withTooltip(kind.symbol(this.left + (column + 0.36) * this.pitch, y), kind.label));
+  }
+
+  /**
+   * Draws the kind of each record, and a bracket for each advance of the durable LSN.
+   * @type {(first: number, written: number, time: number) => void}
+   */
+  drawRecords(first, written, time) {
+    const { records, durable, checkpoints } = this.run;
+    records.slice(first, written).forEach(({ commit, image }, i) => this.drawSymbol(WAL_SYMBOLS[commit ? "commit" : image ? "image" : "change"], i, this.y + 10));
+    for (const { at, value } of checkpoints) if (at <= time) this.drawSymbol(WAL_SYMBOLS.checkpoint, value - first - 0.5, this.y - 1);
+
+    for (let i = countUntil(durable, time) - 1; durable[i]?.value > first; i--) {
+      const [from, to] = [durable[i - 1]?.value ?? 0, durable[i].value];
+      if (to <= from) continue; // a failover has lost WAL
+      const commits = records.slice(from, to).filter((record) => record.commit && record.discarded > durable[i].at).length;
+      const [left, right] = [Math.max(from, first), to - 0.28].map((count) => this.left + (count - first) * this.pitch);
+      const flush = svg("g", { "data-commits": commits }, bracket(left, right, this.y + 21), text((left + right) / 2, this.y + 35, "small middle", commits || ""));
+      this.shapes.push(withTooltip(flush, `Durable at ${formatTime(durable[i].at)}`));
+      this.used.add(WAL_SYMBOLS.flush);
+    }
+    this.y += 42;
+  }
+
+  /**
+   * Marks a replica's read view in the log that was just drawn, and returns a sentence about it.
+   * @type {(node: object, first: number, time: number) => string}
+   */
+  drawReadView({ name, applied, up }, first, time) {
+    const view = applied[countUntil(applied, time) - 1];
+    if (view.at < up[countUntil(up, time) - 1].at) return `${name} has had no read view since it stopped.`;
+
+    const { records } = this.run;
+    const y = this.y - this.pitchY / 2 - 3.5;
+    const unseen = [];
+    this.drawSymbol(WAL_SYMBOLS.view, view.value - first - 0.5, y);
+    for (let i = view.value; records[i]?.at <= time; i++) {
+      if (!(records[i].acknowledged <= time && time < records[i].discarded)) continue;
+      unseen.push(records[i].lsn);
+      this.drawSymbol(WAL_SYMBOLS.unseen, i - first, y);
+    }
+    const listed = unseen.length > 3 ? `${unseen.length}, from ${unseen[0]} to ${unseen.at(-1)}` : unseen.join(", ") || "none";
+    return `${name} reads as of LSN ${records[view.value - 1]?.lsn ?? "0/0"}. Acknowledged commits beyond that: ${listed}.`;
   }
 
   // recordStates returns a node's state for each record written so far.

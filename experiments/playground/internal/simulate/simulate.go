@@ -9,7 +9,9 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/bundle"
+	"tornpage/experiments/internal/pagehistory"
 	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/playground/internal/inspect"
 	"tornpage/experiments/playground/internal/tradeoff"
 	"tornpage/faults"
 )
@@ -24,13 +26,19 @@ type Request struct {
 	AddSteps []string `json:"addSteps"`
 	// NextSeed replaces the plan with the one that its scenario draws for the next seed.
 	NextSeed bool `json:"nextSeed"`
+	// Tell adds the run's statements, and the explanation of a failure. Causes adds what only reruns show.
+	Tell   bool `json:"tell"`
+	Causes bool `json:"causes"`
+	// Inspect asks for a server's pages instead of a recording.
+	Inspect *inspect.Selection `json:"inspect"`
 }
 
-// Response holds a recording, predictions or an error.
+// Response holds a recording, an inspection, predictions or an error.
 type Response struct {
-	Tradeoff  []tradeoff.Row       `json:"tradeoff,omitempty"`
-	Recording *recording.Recording `json:"recording,omitempty"`
-	Error     string               `json:"error,omitempty"`
+	Tradeoff   []tradeoff.Row       `json:"tradeoff,omitempty"`
+	Recording  *recording.Recording `json:"recording,omitempty"`
+	Inspection *inspect.Inspection  `json:"inspection,omitempty"`
+	Error      string               `json:"error,omitempty"`
 	// UnknownScenario is set if this build lacks the plan's scenario.
 	UnknownScenario string `json:"unknownScenario,omitempty"`
 }
@@ -53,6 +61,9 @@ func Run(req Request) Response {
 	if err != nil {
 		return Response{Error: err.Error(), UnknownScenario: strings.ToLower(plan.Scenario)}
 	}
+	if req.Inspect != nil {
+		return inspectRun(sc, plan, *req.Inspect)
+	}
 	if req.NextSeed {
 		plan = sc.Plan(plan.Seed + 1)
 	}
@@ -65,10 +76,30 @@ func Run(req Request) Response {
 	if err != nil {
 		return Response{Error: in.Locate(err).Error()}
 	}
+	if req.Tell {
+		r.Tell(sc, req.Causes)
+	}
 	if in.Bundle != nil {
 		r.Notes = append(r.Notes, compareWithBundle(in.Bundle, r))
 	}
 	return Response{Recording: r}
+}
+
+// inspected is the plan that was rerun last, so that further selections need no rerun. The worker answers one request at a time.
+var inspected struct {
+	plan    string
+	history *pagehistory.History
+}
+
+func inspectRun(sc experiments.Scenario, p faults.Plan, selected inspect.Selection) Response {
+	if text := faults.Print(p); text != inspected.plan {
+		history, err := recording.Pages(sc, p)
+		if err != nil {
+			return Response{Error: err.Error()}
+		}
+		inspected.plan, inspected.history = text, history
+	}
+	return Response{Inspection: inspect.Inspect(inspected.history, selected)}
 }
 
 // addSteps appends steps, and postpones a quiet step that would cut them short.

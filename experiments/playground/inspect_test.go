@@ -1,0 +1,177 @@
+package playground
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"tornpage/checkers"
+	"tornpage/engine/page"
+	"tornpage/experiments"
+	"tornpage/experiments/design/lake"
+	"tornpage/experiments/internal/pagehistory"
+	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/moment"
+	"tornpage/experiments/playground/internal/inspect"
+	"tornpage/experiments/playground/internal/simulate"
+	"tornpage/faults"
+)
+
+// inspectedRun is a run with the history of its pages.
+type inspectedRun struct {
+	*recording.Recording
+	scenario experiments.Scenario
+	pages    *pagehistory.History
+}
+
+func inspectPlan(t *testing.T, text string) inspectedRun {
+	plan, err := faults.Parse("plan", text)
+	require.NoError(t, err)
+	sc, err := experiments.Find(plan.Scenario)
+	require.NoError(t, err)
+	r, err := recording.Record(sc, plan)
+	require.NoError(t, err)
+
+	pages := &pagehistory.History{}
+	rerun, err := runner.Core(sc).Trace(plan, run.Options{Pages: pages})
+	require.NoError(t, err)
+	require.Equal(t, r.Result.Hash, rerun.Hash, "following pages changes nothing")
+	return inspectedRun{r, sc, pages}
+}
+
+func (r inspectedRun) steps(machine string, id page.ID) []inspect.Step {
+	return inspect.Inspect(r.pages, inspect.Selection{Machine: machine, Page: recording.PageKey(id)}).Steps
+}
+
+// replayedSectors returns what "tornpage replay --until EVENT --page" prints for a machine.
+func (r inspectedRun) replayedSectors(t *testing.T, machine string, id page.ID, event uint64) (sectors string) {
+	require.NoError(t, moment.Walk(r.scenario, r.Result.Plan, r.Result.History, event, func(m *moment.Moment) uint64 {
+		written, _ := m.Written(id)
+		m.EachOnDisk(id, func(p *page.Page, file string) {
+			if strings.HasPrefix(file, machine+"/") {
+				sectors = moment.Sectors(id, written, p)
+			}
+		})
+		return 0
+	}))
+	return sectors
+}
+
+func sectorLetters(tones ...string) string {
+	return strings.NewReplacer("bad", "x", "good", "=", "neutral", "=").Replace(strings.Join(tones, ""))
+}
+
+// tearingRun tries seeds until the plan's power cut tears a page.
+func tearingRun(t *testing.T, scenario string) inspectedRun {
+	for seed := 1; seed <= 30; seed++ {
+		r := inspectPlan(t, fmt.Sprintf("%s%s\nseed %d\nat 100ms for 60ms power-off db-m\n", header, scenario, seed))
+		if slices.ContainsFunc(r.pages.Tears, func(tear *pagehistory.Tear) bool { return tear.IsPage && tear.At < r.WorkloadEnd }) {
+			return r
+		}
+	}
+	require.FailNow(t, "no seed tears a page")
+	return inspectedRun{}
+}
+
+func TestTornPagesAreFollowedToTheirRepair(t *testing.T) {
+	for _, scenario := range []string{"local/register", "doublewrite/register", "streaming/register", "local/bank ops=30"} {
+		t.Run(scenario, func(t *testing.T) {
+			r := tearingRun(t, scenario+" think=10ms")
+			for _, tear := range r.pages.Tears {
+				if !tear.IsPage || tear.At >= r.WorkloadEnd {
+					continue
+				}
+				steps := r.steps(tear.Machine, tear.Page)
+				torn := slices.IndexFunc(steps, func(s inspect.Step) bool { return strings.Contains(s.Text, "tears the page") })
+				repaired := slices.IndexFunc(steps, func(s inspect.Step) bool { return strings.Contains(s.Text, "is repaired") })
+				require.Less(t, torn, repaired, "%+v", tear)
+				require.Equal(t, "torn", steps[torn].Page.File.State)
+
+				for _, s := range []inspect.Step{steps[torn], steps[repaired]} {
+					require.Equal(t, r.replayedSectors(t, tear.Machine, tear.Page, s.Event), sectorLetters(s.Page.File.Sectors...), s.Text)
+				}
+			}
+
+			for _, c := range r.pages.Copies {
+				for _, s := range r.steps(c.Machine, c.ID) {
+					require.NotEmpty(t, s.Text)
+					assert.NotContains(t, s.Text, "damage", "%v at event %d", c.ID, s.Event)
+					assert.NotContains(t, s.Text, "disk fault", "%v at event %d", c.ID, s.Event)
+					if !c.ID.Rel.HasParts() { // redo applies old records to such a page, whatever its LSN
+						require.NotContains(t, s.Page.Pool.Sectors, "bad", "%v at event %d: %s", c.ID, s.Event, s.Text)
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestUnprotectedPageStaysTorn(t *testing.T) {
+	sc, err := experiments.Find("demo/torn-page")
+	require.NoError(t, err)
+	plan, err := sc.Set(sc.Plan(2), "fpw", "off")
+	require.NoError(t, err)
+	r := inspectPlan(t, faults.Print(plan))
+
+	var text strings.Builder
+	steps := r.steps("db-m", *r.Result.Verdicts[slices.IndexFunc(r.Result.Verdicts, namesPage)].Evidence.Page)
+	for _, s := range steps {
+		text.WriteString(s.Text)
+	}
+	require.Regexp(t, "tears the page.*reads the torn page.*redo skips", text.String())
+	require.NotContains(t, text.String(), "repaired")
+	require.Equal(t, "torn", steps[len(steps)-1].Page.File.State)
+}
+
+func namesPage(v checkers.Verdict) bool { return v.Evidence.Page != nil }
+
+var firstPage = page.ID{Rel: 16384}
+
+func TestLakeChainEqualsItsGauge(t *testing.T) {
+	r := inspectPlan(t, header+"lake/register think=10ms\nseed 1\n")
+	longest := 0
+	for _, s := range slices.Concat(r.steps("ps1-m", firstPage), r.steps("ps2-m", firstPage)) {
+		if s.At < r.WorkloadEnd && strings.Contains(s.Text, "adds to its chain") {
+			require.Contains(t, r.Gauge("", lake.ChainGauge), recording.Sample{At: s.At, Value: int64(s.Chain.Deltas)})
+			longest = max(longest, s.Chain.Deltas)
+		}
+	}
+	require.Greater(t, longest, 3)
+}
+
+func TestStorageNodeTurnsDeltasIntoImages(t *testing.T) {
+	r := inspectPlan(t, header+"quorum/register think=10ms\nseed 1\nat 100ms for 60ms power-off s1-m\n")
+	steps := r.steps("s1-m", firstPage)
+	require.Empty(t, steps[0].Chain.Image)
+	require.Positive(t, steps[0].Chain.Deltas)
+
+	// After its crash, the node ends with every record that the writer logged above the image.
+	last, records := steps[len(steps)-1].Chain, r.pages.Records(firstPage)
+	require.Equal(t, records[len(records)-1-last.Deltas].End.String(), last.Image)
+}
+
+func TestEveryServerCanBeInspected(t *testing.T) {
+	for _, d := range experiments.Designs() {
+		r := inspectPlan(t, header+d.Name+"/register ops=40\nseed 1\nat 100ms for 60ms power-off db-m\n")
+		for _, c := range r.pages.Copies {
+			require.NotEmpty(t, r.steps(c.Machine, c.ID), d.Name)
+		}
+		storing := inspect.Inspect(r.pages, inspect.Selection{Machine: "nobody"}).Storing
+		assert.Equal(t, slices.Contains([]string{"remote", "mirrored", "ndb"}, d.Name), storing == nil, d.Name)
+	}
+}
+
+// BenchmarkSelection measures the first selection in a default plan, which includes the rerun.
+func BenchmarkSelection(b *testing.B) {
+	selection := &inspect.Selection{Machine: "s1-m", Page: "16384/0"}
+	for i := 0; b.Loop(); i++ {
+		plan := fmt.Appendf(nil, "%squorum/register think=10ms\nseed %d\n", header, i%2)
+		require.NotEmpty(b, simulate.Run(simulate.Request{Input: plan, Inspect: selection}).Inspection.Steps)
+	}
+}

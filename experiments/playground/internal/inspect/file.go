@@ -1,0 +1,237 @@
+package inspect
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"tornpage/engine/page"
+	"tornpage/experiments/internal/pagehistory"
+)
+
+// PageView has the JSON of demo.PageView, whose package is too large for the browser.
+type PageView struct {
+	Focus   string       `json:"focus"`
+	Pool    PageCopy     `json:"pool"`
+	Records []PageRecord `json:"records"`
+	Omitted int          `json:"omitted"` // further records
+	File    PageCopy     `json:"file"`
+}
+
+// PageCopy is the page in the buffer pool or in its data file.
+type PageCopy struct {
+	LSN     string   `json:"lsn"`
+	State   string   `json:"state"`
+	Sectors []string `json:"sectors"` // "bad": lacks a logged change; "good": changed since the last sync; or "neutral"
+}
+
+// PageRecord is a WAL record that changes the page.
+type PageRecord struct {
+	LSN   string `json:"lsn"`
+	Label string `json:"label"`
+	Bytes int    `json:"bytes"`
+	Image bool   `json:"image"`
+	Redo  string `json:"redo,omitempty"`
+}
+
+// filePage follows a page through a buffer pool and a data file.
+type filePage struct {
+	id       page.ID
+	records  []*pagehistory.Record
+	hasFiles bool // the server has data files
+
+	logged    int                  // how many of the records have been logged
+	synced    *pagehistory.Version // as of the last sync
+	pool      *pagehistory.Version // nil unless the page is dirty
+	fileState string
+	isTorn    bool // and no intact version has replaced it
+	wasTorn   bool
+	redo      map[*pagehistory.Record]string // what the latest recovery did
+}
+
+var fileStates = map[pagehistory.Kind]string{
+	pagehistory.Written: "not synced", pagehistory.Synced: "synced", pagehistory.SyncLost: "sync lost",
+	pagehistory.Reverted: "write lost", pagehistory.Altered: "altered", pagehistory.Rejected: "damaged", pagehistory.Removed: "deleted",
+}
+
+func (p *filePage) apply(e pagehistory.Event) {
+	for p.logged < len(p.records) && p.records[p.logged].Event < e.Number {
+		p.logged++
+	}
+	if state, changes := fileStates[e.Kind]; changes {
+		p.fileState = state
+	}
+
+	switch e.Kind {
+	case pagehistory.Logged:
+		p.pool = e.Pool
+		p.logged += slices.Index(p.records[p.logged:], e.Record) + 1
+	case pagehistory.Replayed, pagehistory.Skipped:
+		if p.redo == nil {
+			p.redo = map[*pagehistory.Record]string{}
+		}
+		p.pool, p.redo[e.Record] = e.Pool, e.RedoAction()
+	case pagehistory.Written, pagehistory.Reverted:
+		p.isTorn = p.isTorn && !p.isIntact(e.File)
+		if p.lsnOf(e.File) >= p.lsnOf(p.pool) { // the page can change again while it is being written
+			p.pool = nil
+		}
+	case pagehistory.Synced:
+		p.synced = e.File
+	case pagehistory.Stopped:
+		if p.pool != nil {
+			p.fileState = "needs redo"
+		}
+		p.pool, p.redo = nil, nil
+	case pagehistory.Torn:
+		p.isTorn, p.wasTorn = true, true
+	case pagehistory.Repaired, pagehistory.Removed:
+		p.isTorn = false
+	}
+}
+
+func (p *filePage) lsnOf(v *pagehistory.Version) page.LSN { return page.LSNOf(p.id, v.Page()) }
+
+// intended returns what the writer had at the LSN in a version's header.
+func (p *filePage) intended(v *pagehistory.Version) *pagehistory.Version {
+	lsn := p.lsnOf(v)
+	for _, r := range slices.Backward(p.records[:p.logged]) {
+		if r.End == lsn {
+			return r.Content
+		}
+	}
+	return nil
+}
+
+func (p *filePage) isIntact(v *pagehistory.Version) bool {
+	return pagehistory.Differing(p.id, p.intended(v).Page(), v.Page()) == [pagehistory.Sectors]bool{}
+}
+
+func (p *filePage) state() (label string, rank int) {
+	switch {
+	case !p.hasFiles:
+		return "", 0
+	case p.isTorn:
+		return "torn", 4
+	case p.fileState == "damaged":
+		return p.fileState, 4
+	case p.pool != nil:
+		label, rank = "dirty", 2
+	case p.fileState != "synced" && p.fileState != "":
+		label, rank = p.fileState, 1
+	default:
+		label = "clean"
+	}
+	if p.wasTorn {
+		return label + ", was torn", 3
+	}
+	return label, rank
+}
+
+func (p *filePage) step(events []pagehistory.Event) Step {
+	e := events[len(events)-1]
+	live := slices.DeleteFunc(slices.Clone(p.records[:p.logged]), func(r *pagehistory.Record) bool { return r.IsLost(e.Number) })
+	v := &PageView{Focus: "file", Pool: PageCopy{State: "no dirty copy"}, File: PageCopy{State: "does not have the page"}}
+	p.listRecords(v, live, e.Record)
+
+	if e.Record != nil {
+		v.Focus = "pool wal"
+	} else if e.Kind == pagehistory.Stopped {
+		v.Focus, v.Pool.State = "pool", "lost"
+	}
+	if p.pool != nil {
+		v.Pool = p.describe(p.pool, p.intended(p.pool), "dirty")
+	}
+
+	// As in "tornpage replay --page", the file is compared with the writer's last logged change.
+	if e.File != nil {
+		var latest *pagehistory.Version
+		if len(live) > 0 {
+			latest = live[len(live)-1].Content
+		}
+		v.File = p.describe(e.File, latest, p.fileState)
+	}
+	if p.isTorn {
+		v.File.State = "torn"
+	}
+	if !p.hasFiles {
+		v.Pool.State, v.File.State = "", "none on this server"
+	}
+	return Step{Text: p.sentence(events), Page: v}
+}
+
+// describe compares a version with the wanted one. Without that, no sector is stale.
+func (p *filePage) describe(got, want *pagehistory.Version, state string) PageCopy {
+	sectors := pagehistory.Classify(p.id, p.synced.Page(), cmp.Or(want, got).Page(), got.Page(), "neutral", "good", "bad")
+	return PageCopy{p.lsnOf(got).String(), state, sectors}
+}
+
+// listRecords shows the last few records, or those around the current one, and always the image that they build on.
+func (p *filePage) listRecords(v *PageView, live []*pagehistory.Record, current *pagehistory.Record) {
+	const rows = 4
+	end := len(live)
+	if i := slices.Index(live, current); i >= 0 {
+		end = min(end, i+rows-1)
+	}
+	shown := slices.Clone(live[max(0, end-rows):end])
+	for _, r := range slices.Backward(live[:end]) {
+		if replacesPage(r) && !slices.ContainsFunc(shown, replacesPage) {
+			shown[0] = r
+		}
+	}
+
+	v.Records, v.Omitted = []PageRecord{}, len(live)-len(shown)
+	for _, r := range shown {
+		v.Records = append(v.Records, PageRecord{r.End.String(), r.Operation, r.Bytes, r.Image, p.redo[r]})
+	}
+}
+
+var sentences = map[pagehistory.Kind]string{
+	pagehistory.Written:  "The server writes the page to its data file, where it is not durable until the next sync.",
+	pagehistory.Synced:   "The server syncs the data file, which makes this version of the page durable.",
+	pagehistory.SyncLost: "The server syncs the data file, but some of the file's sectors do not reach the disk.",
+	pagehistory.Read:     "The server reads the page from its data file.",
+	pagehistory.Rejected: "What the server has read fails its checksum or header check, so the page cannot be used.",
+	pagehistory.Stopped:  "The server stops, and loses its buffer pool.",
+	pagehistory.Reverted: "The power cut undoes the page's unsynced write as a whole, so it does not tear the page.",
+	pagehistory.Altered:  "A disk fault has changed the page in its file.",
+	pagehistory.Removed:  "The page is gone, because its file was deleted or truncated.",
+}
+
+var repairs = map[pagehistory.Fate]string{
+	pagehistory.BeforeRedo: "it was overwritten before redo began",
+	pagehistory.Restored:   "it was restored from ",
+	pagehistory.FromImage:  "redo restored it from its full-page image in the WAL",
+	pagehistory.Rebuilt:    "redo rebuilt it, starting from the WAL record that created it",
+}
+
+func (p *filePage) sentence(events []pagehistory.Event) string {
+	e := events[len(events)-1]
+	switch kind, r := e.Kind, e.Record; {
+	case kind == pagehistory.Logged && r.Image:
+		return fmt.Sprintf("The server changes the page in its buffer pool, and logs %s with a full-page image.", nameRecords(events))
+	case kind == pagehistory.Logged:
+		return fmt.Sprintf("The server changes the page in its buffer pool, and logs %s.", nameRecords(events))
+
+	case kind == pagehistory.Replayed && r.Image:
+		return fmt.Sprintf("Redo restores the full-page image at LSN %v into the buffer pool, whatever the data file holds.", r.End)
+	case kind == pagehistory.Replayed && r.Init:
+		return fmt.Sprintf("Redo creates the page anew from %s, whatever the data file holds.", nameRecords(events))
+	case kind == pagehistory.Replayed:
+		return fmt.Sprintf("Redo replays %s.", nameRecords(events))
+	case kind == pagehistory.Skipped:
+		return fmt.Sprintf("The page LSN is already %v, so redo skips %s.", p.lsnOf(e.Pool), nameRecords(events))
+
+	case kind == pagehistory.Torn && e.Tear.ByKill:
+		return "The kill tears the page: its write ends halfway, and the rest keeps the older version."
+	case kind == pagehistory.Torn:
+		return "The power cut tears the page: only some of its unsynced sectors reached the disk."
+	case kind == pagehistory.Repaired:
+		return "The torn page is repaired: " + repairs[e.Tear.Fate] + e.Tear.Source + "."
+	case kind == pagehistory.Read && p.isTorn:
+		return "The server reads the torn page from its data file."
+	case kind == pagehistory.Written && p.isTorn:
+		return "The server writes the page back with the damage of the tear still in it."
+	}
+	return sentences[e.Kind]
+}
