@@ -2,6 +2,7 @@
 
 const START_DESIGN = "quorum";
 const START_WORKLOAD = "register";
+const START_SEED = 3; // with seed 1, the first power cut of the writer keeps or loses whole pages, whenever it comes
 const DESIGN_GROUPS = {
   "Break one server": { local: "PostgreSQL", doublewrite: "InnoDB's double-write buffer", lazy: "restore from a snapshot", cache: "pgpool-II" },
   "Break a cluster": {
@@ -11,7 +12,7 @@ const DESIGN_GROUPS = {
 };
 
 /** @type {(name: string) => string} */
-const scenarioAddress = (name) => addressOf({ plan: `tornpage plan 1\nscenario ${name} think=10ms\nseed 1\n` });
+const scenarioAddress = (name) => addressOf({ plan: `tornpage plan 1\nscenario ${name} think=10ms\nseed ${START_SEED}\n` });
 /** @type {(scenario: string) => string} */
 const designOf = (scenario) => scenario.split("/")[0];
 
