@@ -65,6 +65,10 @@ func TestFilesOfSeventhRelease(t *testing.T) {
 	checkReleasedFiles(t, "64fb1ad4", "streaming-demand.plan", "failover-register.plan")
 }
 
+func TestFilesOfEighthRelease(t *testing.T) {
+	checkReleasedFiles(t, "449a6314", "cancelled-wait.plan", "streaming-bank.plan")
+}
+
 // checkReleasedFiles requires that the plans of a release still pass, and that its bundle still fails.
 func checkReleasedFiles(t *testing.T, release string, plans ...string) {
 	inCopyOf(t, "testdata/"+release)

@@ -96,6 +96,10 @@ func TestDataDirectoryOfSeventhReleaseOpens(t *testing.T) {
 	checkArchives(t, "lake-bills", "lake-killed")
 }
 
+func TestDataDirectoryOfEighthReleaseOpens(t *testing.T) {
+	checkArchives(t, "streaming-bills", "streaming-killed")
+}
+
 // checkArchives serves each archive of a folder, and compares the output of its check.sql with expected.txt.
 func checkArchives(t *testing.T, folder string, names ...string) {
 	testtier.FullOnly(t)
