@@ -1,10 +1,13 @@
 package checkers
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+
+	"tornpage/engine/page"
 )
 
 // Contract says what a history is checked against. Under the zero Contract, the writer is
@@ -36,10 +39,23 @@ type Contract struct {
 	RewindsMissWrites bool `json:",omitempty"`
 	// Cancels has the events at which waits for a standby were cancelled. ReadYourWrites does not cover a commit that was then in progress.
 	Cancels []int64 `json:",omitempty"`
+	// Released, unless it is empty, narrows that to the commits whose waits the cancels ended.
+	Released LSNRanges `json:",omitempty"`
 
 	// Lost has the rollbacks that the system is allowed. The history is then checked as it was just before
 	// each of them, and once more without the lost operations. Any other loss is a violation.
 	Lost Rollbacks
+}
+
+// LSNRange is the WAL above After, up to and including UpTo.
+type LSNRange struct{ After, UpTo page.LSN }
+
+// LSNRanges is a set of LSNs.
+type LSNRanges []LSNRange
+
+// Contains reports whether one of the ranges has an LSN.
+func (rs LSNRanges) Contains(lsn page.LSN) bool {
+	return slices.ContainsFunc(rs, func(r LSNRange) bool { return r.After < lsn && lsn <= r.UpTo })
 }
 
 // contractFlag is a field of a Contract with its word in a history's text.
@@ -68,10 +84,16 @@ func (c *Contract) print(w io.Writer) {
 	for _, event := range c.Cancels {
 		fmt.Fprintln(w, "cancel", event)
 	}
+	for _, r := range c.Released {
+		fmt.Fprintln(w, "released", r.After, r.UpTo)
+	}
 	for _, r := range c.Lost {
 		fmt.Fprintf(w, "lost %v until %v event %d", r.From, r.Until, r.Event)
 		if r.FirstShown != 0 {
 			fmt.Fprint(w, " shown ", r.FirstShown)
+		}
+		for _, commit := range *cmp.Or(r.List, new([]Commit)) {
+			fmt.Fprintf(w, " commit %v %d", commit.LSN, commit.Visible)
 		}
 		fmt.Fprintln(w)
 	}
@@ -97,6 +119,10 @@ func (c *Contract) parseLoss(line *cursor) {
 	r.Event = line.event()
 	if line.maybe("shown") {
 		r.FirstShown = line.event()
+	}
+	for line.maybe("commit") {
+		r.List = cmp.Or(r.List, new([]Commit))
+		*r.List = append(*r.List, Commit{LSN: line.lsn(""), Visible: line.event()})
 	}
 	c.Lost = append(c.Lost, r)
 }
@@ -154,8 +180,14 @@ func (h *History) timeline(n int) *History {
 	}
 
 	t := *h
-	if h.Contract.VisibleOnWake && n < len(lost) {
-		t.Commits = h.commitsBefore(n)
+	if h.Contract.VisibleOnWake { // the lost commits may have overtaken others
+		t.Commits = lost.commitsBefore(n, h.Commits)
+	}
+	t.Commits = slices.Clone(t.Commits)
+	for i, c := range t.Commits {
+		if n < len(lost) && c.Visible > lost[n].Event {
+			t.Commits[i].Op = 0 // the timeline may lack that operation
+		}
 	}
 
 	t.Ops = make([]Op, 0, len(h.Ops))
@@ -169,22 +201,11 @@ func (h *History) timeline(n int) *History {
 			continue
 		}
 
-		isLost, inDoubt := false, n < len(lost) && op.Return >= lost[n].Event
-		for _, r := range lost[:n] {
-			if op.Token >= r.From && op.Call <= r.Event {
-				// A deposed writer can lose a commit after its successor has made others, which survive.
-				survives := op.changesKeys() && op.Token >= r.Until
-				isLost = isLost || op.Return < r.Event && !survives
-				inDoubt = inDoubt || op.Return >= r.Event
-			}
-		}
-
-		switch {
-		case op.Outcome != Committed:
-		case isLost, inDoubt && !op.changesKeys():
+		switch fate := lost.FateBefore(n, op.access()); {
+		case op.Outcome != Committed, fate == Survived:
+		case fate == Lost, !op.changesKeys():
 			op.abort()
-		case inDoubt:
-			// The write spans the recovery. Through a proxy, either writer may have committed it.
+		default: // a client does not continue after an unknown outcome, so the write gets one of its own
 			lastClient++
 			op.abort()
 			op.Outcome, op.Client = Unknown, lastClient
@@ -198,7 +219,7 @@ func (h *History) timeline(n int) *History {
 // A token then identifies one commit, even if a recovery has reused it.
 func (h *History) Surviving() *History {
 	if h.Contract.Epochs {
-		return h.projection(h.Contract.Lost, appendWhole)
+		return h.projection(h.Contract.Lost, len(h.Contract.Lost), appendWhole)
 	}
 	return h.timeline(len(h.Contract.Lost))
 }

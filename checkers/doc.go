@@ -75,7 +75,8 @@
 //
 // history.go, contract.go, verdict.go, vacuous.go (counts); index.go (what is malformed); tighten.go (C2 to C6);
 // linear.go, witness.go, sweep.go, core.go, zones.go, search.go, crosscheck.go (C7, C8);
-// repeated.go; views.go, longfork.go; durable.go, prefix.go; watermarks.go, progress.go; pages.go, pagediff.go; needs.go.
+// repeated.go; fate.go (what a rollback lost), snapshot.go (what a read must see); views.go, viewreplay.go, longfork.go;
+// durable.go, prefix.go; watermarks.go, progress.go; pages.go, pagediff.go; needs.go.
 // Package audit breaks good runs on purpose and counts what each check misses.
 //
 // # Design decisions

@@ -31,13 +31,12 @@ type index struct {
 	off  []int32 // operation i has key numbers num[off[i]:off[i+1]]
 	num  []int32
 
-	ids     numbers
-	byCall  []int32      // operations in order of Call
-	writer  map[kv]int32 // who writes a value; fromStart if it was there
-	lastOp  map[int]int32
-	commits []Commit // by LSN
-	states  []during // see findStates
-	boots   []Boot   // writers', by OpenedAt
+	ids    numbers
+	byCall []int32      // operations in order of Call
+	writer map[kv]int32 // who writes a value; fromStart if it was there
+	lastOp map[int]int32
+	shown  commitOrder
+	boots  []Boot // writers', by OpenedAt
 
 	opened map[hostBootKey]int64 // when a writer's boot opened
 
@@ -56,6 +55,14 @@ const fromStart int32 = -1
 const nobody int32 = -2
 
 func (x *index) keysOf(i int32) []int32 { return x.num[x.off[i]:x.off[i+1]] }
+
+// sourceOf returns who wrote the value that operation i saw at its n-th key.
+func (x *index) sourceOf(i int32, n int) int32 { return x.from[x.off[i]+int32(n)] }
+
+// written returns the value that a write gives to one of its keys.
+func (x *index) written(write, key int32) uint64 {
+	return x.h.Ops[write].Values[slices.Index(x.keysOf(write), key)]
+}
 
 // writerOf says who wrote what a read saw.
 func (x *index) writerOf(key int32, val uint64) int32 {
@@ -110,7 +117,7 @@ func (x *index) reset(h *History) {
 	x.h, x.repeated = h, nil
 	x.name, x.off, x.num, x.from = x.name[:0], x.off[:0], x.num[:0], x.from[:0]
 	x.byCall, x.lsnOf, x.initial = x.byCall[:0], x.lsnOf[:0], x.initial[:0]
-	x.commits, x.boots = x.commits[:0], x.boots[:0]
+	x.boots = x.boots[:0]
 }
 
 func (x *index) number(key int64) int32 {
@@ -231,12 +238,8 @@ func (x *index) clients() error {
 // order sorts commits by LSN and writers' boots by event, and takes over
 // commit LSNs of operations whose client never learned them.
 func (x *index) order() error {
-	x.commits = append(x.commits, x.h.Commits...)
-	slices.SortStableFunc(x.commits, func(a, b Commit) int { return cmp.Compare(a.LSN, b.LSN) })
-	if x.h.Contract.VisibleOnWake {
-		x.findStates()
-	}
-	for _, c := range x.commits {
+	x.shown.reset(x.h.Commits, x.h.Contract.VisibleOnWake)
+	for _, c := range x.shown.commits {
 		if c.Op == 0 {
 			continue
 		}

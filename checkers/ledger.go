@@ -1,6 +1,7 @@
 package checkers
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -50,8 +51,10 @@ type Ledger struct {
 	Transfers []Transfer
 	Audits    []Audit
 	Boots     []int64 // events at which a boot of the writer opened
-	// VisibleOnWake is as in Contract: an audit may lack a few commits that had not been acknowledged when it began.
+	// VisibleOnWake is as in Contract: an audit may lack commits that the writer had not shown yet.
 	VisibleOnWake bool `json:",omitempty"`
+	// Commits is as in History. With VisibleOnWake, it says which commits those are.
+	Commits []Commit `json:",omitempty"`
 }
 
 // Check holds every audit against the transfers:
@@ -71,7 +74,7 @@ type Ledger struct {
 // It is linear in what was recorded, but for a sort, and needs no search: the
 // journal says which unknown transfers took effect.
 func (l *Ledger) Check() Verdict {
-	c := ledgerWork{l: l, byID: make(map[int64]int, len(l.Transfers)), firstSeen: make([]int, len(l.Transfers))}
+	c := ledgerWork{l: l, byID: make(map[int64]int, len(l.Transfers)), shownBy: make([]*Audit, len(l.Transfers))}
 	for i := range l.Transfers {
 		t := &l.Transfers[i]
 		if j, twice := c.byID[t.ID]; twice {
@@ -79,26 +82,20 @@ func (l *Ledger) Check() Verdict {
 				t.ID, l.Transfers[j].Call, t.Call)
 		}
 		c.byID[t.ID] = i
-		c.firstSeen[i] = -1
-		for _, p := range t.Postings {
-			c.drifts = c.drifts || p.Amount != 0 && !balanced(t)
-		}
+		c.drifts = c.drifts || !balanced(t)
 	}
-	audits := make([]int, len(l.Audits))
+
+	var order commitOrder
+	if l.VisibleOnWake {
+		order.reset(l.Commits, true)
+	}
+
+	// A server's snapshots grow with their LSNs, so each audit is compared with those before it in that order.
+	audits := slices.Clone(l.Audits)
+	slices.SortStableFunc(audits, func(a, b Audit) int { return cmp.Compare(a.LSN, b.LSN) })
 	for i := range audits {
-		audits[i] = i
-	}
-	slices.SortStableFunc(audits, func(a, b int) int {
-		switch x, y := l.Audits[a].LSN, l.Audits[b].LSN; {
-		case x < y:
-			return -1
-		case x > y:
-			return 1
-		}
-		return 0
-	})
-	for _, i := range audits {
-		if v := c.audit(i); v.Result != Holds {
+		a := &audits[i]
+		if v := c.audit(a, order.snapshot(a.LSN, a.Call, a.Return)); v.Result != Holds {
 			return v.WithCount(len(audits), "audit")
 		}
 	}
@@ -116,24 +113,19 @@ func balanced(t *Transfer) bool {
 
 // ledgerWork is one check in progress.
 type ledgerWork struct {
-	l         *Ledger
-	byID      map[int64]int
-	firstSeen []int // the audit, in LSN order, that first showed the transfer; -1: none
-	drifts    bool  // some transfer changes the sum of all accounts
-
-	// Of the present audit:
-	newest    page.LSN // the newest commit in its snapshot
-	overtaken int      // how many more commits below that it may lack
+	l       *Ledger
+	byID    map[int64]int
+	shownBy []*Audit // by transfer: the first audit on the writer that showed it, or else the first on a replica
+	drifts  bool     // some transfer changes the sum of all accounts
 }
 
-func (c *ledgerWork) audit(i int) Verdict {
-	a := &c.l.Audits[i]
+// onWriter reports whether an audit must respect real time. One on a replica may lag, and so has no Call.
+func (a *Audit) onWriter() bool { return a.Call != 0 }
+
+// audit checks the journal of one audit against the transfers, and then its balances against that journal.
+func (c *ledgerWork) audit(a *Audit, s snapshot) Verdict {
 	if !a.Whole {
 		return c.sum(a)
-	}
-	c.newest, c.overtaken = a.LSN, 0
-	if c.l.VisibleOnWake {
-		c.newest, c.overtaken = a.LSN.SplitSnapshot()
 	}
 
 	present := make([]bool, len(c.l.Transfers))
@@ -147,54 +139,55 @@ func (c *ledgerWork) audit(i int) Verdict {
 		}
 		present[k] = true
 	}
+
+	gaps := s.gaps
 	for k := range c.l.Transfers {
-		if v := c.transfer(i, k, present[k]); v.Result != Holds {
-			return v
+		t, earlier := &c.l.Transfers[k], c.shownBy[k]
+		if present[k] {
+			if why := t.whyInvisible(a, &s); why != "" {
+				return a.broken([]int64{t.ID}, "shows %s, which %s", c.describe(k), why)
+			}
+			if earlier == nil || s.order.onWake && !earlier.onWriter() && a.onWriter() {
+				c.shownBy[k] = a
+			}
+			continue
+		}
+
+		isInPrefix := t.hasLSN() && t.Token <= s.newest
+		switch {
+		case isInPrefix && (gaps == 0 || s.sees(t.Token, t.Return) == mustSee):
+			return c.missing(a, k, t.Return, "")
+		case t.Outcome == Committed && t.Return < a.Call:
+			return c.missing(a, k, t.Return, ", which was already acknowledged")
+		case earlier != nil && (gaps == 0 || earlier.onWriter()): // only a replica can show a commit before the writer does
+			return c.missing(a, k, earlier.Call, ", which "+describeAudit(earlier)+" shows")
+		case isInPrefix, earlier != nil: // a later commit has overtaken it
+			gaps--
 		}
 	}
 	return c.balances(a, present)
 }
 
-// transfer holds one transfer's presence in an audit against its outcome.
-func (c *ledgerWork) transfer(i, k int, present bool) Verdict {
-	a, t := &c.l.Audits[i], &c.l.Transfers[k]
-	ops := []int64{t.ID}
-	if present {
-		switch {
-		case t.Outcome == Aborted:
-			return a.broken(ops, "shows %s, which was aborted", c.describe(k))
-		case t.Token > c.newest && t.Outcome == Committed:
-			return a.broken(ops, "shows %s, which committed after the snapshot", c.describe(k))
-		case t.Call > a.Return:
-			return a.broken(ops, "shows %s, which began later", c.describe(k))
-		}
-		if c.firstSeen[k] < 0 {
-			c.firstSeen[k] = i
-		}
-		return holds(ledgerCheck)
+func (t *Transfer) hasLSN() bool { return t.Outcome == Committed && t.Token != 0 }
+
+// whyInvisible returns the reason for which an audit must not show a transfer, or "".
+func (t *Transfer) whyInvisible(a *Audit, s *snapshot) string {
+	switch {
+	case t.Outcome == Aborted:
+		return "was aborted"
+	case t.hasLSN() && s.sees(t.Token, t.Return) == mustNotSee:
+		return "committed after the snapshot"
+	case t.Call > a.Return:
+		return "began later"
 	}
-	isDue := t.Outcome == Committed && t.Token != 0 && t.Token <= c.newest
-	wasAcknowledged := t.Outcome == Committed && t.Return < a.Call
-	if (isDue || c.firstSeen[k] >= 0) && !wasAcknowledged && c.overtaken > 0 {
-		c.overtaken--
-		return holds(ledgerCheck)
-	}
-	if isDue {
-		v := a.broken(ops, "is missing %s", c.describe(k))
-		v.Details = c.boots(t.Return, a.Return)
-		return v
-	}
-	if wasAcknowledged {
-		v := a.broken(ops, "is missing %s, which was already acknowledged", c.describe(k))
-		v.Details = c.boots(t.Return, a.Return)
-		return v
-	}
-	if s := c.firstSeen[k]; s >= 0 {
-		v := a.broken(ops, "is missing %s, which %s shows", c.describe(k), describeAudit(&c.l.Audits[s]))
-		v.Details = c.boots(c.l.Audits[s].Call, a.Return)
-		return v
-	}
-	return holds(ledgerCheck)
+	return ""
+}
+
+// missing reports that an audit lacks transfer k, which the database has had since an event.
+func (c *ledgerWork) missing(a *Audit, k int, since int64, proof string) Verdict {
+	v := a.broken([]int64{c.l.Transfers[k].ID}, "is missing %s%s", c.describe(k), proof)
+	v.Details = c.boots(since, a.Return)
+	return v
 }
 
 // balances holds the accounts against the journal of the same snapshot.

@@ -42,7 +42,7 @@ type Checker struct {
 	z     zones
 	fin   finals
 	sweep sweep
-	pre   prefixes
+	pre   viewReplay
 	pages *Oracle
 
 	accepted     []bool // by group root: porcupine found a linearization

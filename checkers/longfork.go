@@ -5,7 +5,6 @@ import (
 	"slices"
 	"sort"
 
-	"tornpage/engine/page"
 	"tornpage/internal/format"
 )
 
@@ -19,112 +18,20 @@ type longFork struct {
 	firstKey, secondKey                    int32
 }
 
-// snapshot returns the newest commit in a read's snapshot, and how many below it the snapshot may lack.
-func (x *index) snapshot(o *Op) (newest page.LSN, overtaken int) {
-	if !x.h.Contract.VisibleOnWake {
-		return o.Token, 0
-	}
-	return o.Token.SplitSnapshot()
-}
-
-// viewSpan returns the interval in which the writer had the state of a view, under Contract.VisibleOnWake.
-// It reports false if the writer never had that state. The check "views" alone then judges the view.
-func (x *index) viewSpan(o *Op) (begin, end int64, existed bool) {
-	if _, overtaken := x.snapshot(o); overtaken > 0 { // only the writer has such snapshots
-		return o.Call, o.Return, true
-	}
-
-	n := sort.Search(len(x.commits), func(i int) bool { return x.commits[i].LSN > o.Token })
-	state := x.states[n]
-	return state.begin, state.end, state.begin <= state.end
-}
-
-// visibleRank returns what takes the place of a commit's or a snapshot's LSN in the witness, so that it tries
-// the order in which commits became visible. It returns 0 if that is not known.
-func (x *index) visibleRank(lsn page.LSN, isCommit bool) page.LSN {
-	const offset = 1 - before // keeps the initial state above 0
-
-	n := sort.Search(len(x.commits), func(i int) bool { return x.commits[i].LSN > lsn })
-	_, overtaken := lsn.SplitSnapshot()
-	switch {
-	case !isCommit && overtaken == 0:
-		return page.LSN(x.states[n].begin + offset)
-	case isCommit && n > 0 && x.commits[n-1].LSN == lsn:
-		return page.LSN(x.commits[n-1].Visible + offset)
-	}
-	return 0
-}
-
-// findStates sets x.states[n] to the interval in which the writer showed exactly the first n commits in LSN order.
-func (x *index) findStates() {
-	n := len(x.commits)
-	x.states = slices.Grow(x.states[:0], n+1)[:n+1]
-	x.states[0].begin, x.states[n].end = before, Open
-
-	for i, c := range x.commits {
-		x.states[i+1].begin = max(x.states[i].begin, c.Visible)
-	}
-	for i, c := range slices.Backward(x.commits) {
-		x.states[i].end = min(x.states[i+1].end, c.Visible)
-	}
-}
-
-// commitsBefore returns the commits that the writer had just before rollback n of the contract. History.Commits lacks
-// those that were lost, but they may have overtaken others. One commit therefore stands for those of each rollback.
-func (h *History) commitsBefore(n int) []Commit {
-	next := h.Contract.Lost[n]
-	commits := slices.DeleteFunc(slices.Clone(h.Commits), func(c Commit) bool { return c.LSN >= next.From && c.Visible > next.Event })
-	for _, r := range h.Contract.Lost[n:] {
-		if r.FirstShown != 0 && r.FirstShown <= next.Event {
-			commits = append(commits, Commit{LSN: r.From, Visible: r.FirstShown})
-		}
-	}
-	return commits
-}
-
-// readOvertaken checks a snapshot that lacks commits below its newest one, once the replay has
-// reached that one. It may lack only so many, and only commits that had not been acknowledged.
-// Whether it shows whole transactions in one order with other reads is for the check "linear".
-func (p *prefixes) readOvertaken(c *Checker, at place, overtaken int) Verdict {
-	o, keys := &c.x.h.Ops[at.i], c.x.keysOf(at.i)
-
-	var lacked []int32
-	for n, k := range keys {
-		got, now := o.Results[n], &p.cells[k]
-		by := c.x.writerOf(k, got)
-		if got == now.val || p.hidden(c, by) || got == 0 && c.looseDelete(k) {
-			continue
-		}
-
-		if !slices.Contains(lacked, now.by) {
-			lacked = append(lacked, now.by)
-		}
-		isTooNew := by >= 0 && c.x.lsnOf[by] > at.lsn
-		wasAcknowledged := now.by < 0 || c.x.h.Ops[now.by].Outcome == Committed && c.x.h.Ops[now.by].Return < o.Call
-		if isTooNew || wasAcknowledged || len(lacked) > overtaken {
-			return p.wrong(c, at, n, k)
-		}
-	}
-
-	if fork, found := p.findFork(c, at.i); found {
-		p.forks = append(p.forks, fork)
-	}
-	return holds(viewsCheck)
-}
-
 // findFork looks for two commits of which a read on the writer shows only the later one, and a read on a replica only the earlier one.
-func (p *prefixes) findFork(c *Checker, read int32) (longFork, bool) {
+func (p *viewReplay) findFork(read int32) (longFork, bool) {
+	c := p.Checker
 	keys, results := c.x.keysOf(read), c.x.h.Ops[read].Results
 	for n, firstKey := range keys {
-		first := &p.cells[firstKey]
-		if first.lsn == 0 || results[n] == first.val {
+		first := &p.keys[firstKey]
+		if first.lsn == 0 || results[n] == first.value {
 			continue
 		}
 		from := sort.Search(len(p.order), func(i int) bool { return p.order[i].lsn >= first.lsn })
 
 		for m, secondKey := range keys {
-			second := &p.cells[secondKey]
-			if results[m] != second.val {
+			second := &p.keys[secondKey]
+			if results[m] != second.value {
 				continue
 			}
 			for _, at := range p.order[from:] {
@@ -133,8 +40,8 @@ func (p *prefixes) findFork(c *Checker, read int32) (longFork, bool) {
 				}
 				atFirst, readsFirst := c.viewed(at.i, firstKey)
 				atSecond, readsSecond := c.viewed(at.i, secondKey)
-				if readsFirst && readsSecond && atFirst == first.val && atSecond != second.val {
-					return longFork{read, at.i, first.by, second.by, firstKey, secondKey}, true
+				if readsFirst && readsSecond && atFirst == first.value && atSecond != second.value {
+					return longFork{read, at.i, first.writer, second.writer, firstKey, secondKey}, true
 				}
 			}
 		}

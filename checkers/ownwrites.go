@@ -26,39 +26,41 @@ func sessionKeyOf(o *Op, key int32) sessionKey {
 	return sessionKey{client: o.Client, key: key}
 }
 
-// ownWrites checks that each read on a replica includes the latest commit that its own client has made to its keys.
+// ownWrites checks that each read on a replica includes the commits that its own client has made to its keys.
 func (c *Checker) ownWrites() Verdict {
-	latest := map[sessionKey]int32{}
+	writes := map[sessionKey][]int32{} // oldest first
 	judged := 0
 	excused := map[string]int{} // reads, by the reason
 	for _, i := range c.x.byCall {
 		o := &c.x.h.Ops[i]
-		if o.Outcome != Committed {
+		if o.Outcome == Committed && o.changesKeys() {
+			for _, k := range c.x.keysOf(i) {
+				writes[sessionKeyOf(o, k)] = append(writes[sessionKeyOf(o, k)], i)
+			}
+		}
+		if o.Outcome != Committed || o.Kind != View {
 			continue
 		}
 
-		followsWrite, excuse := false, ""
-		newest, _ := c.x.snapshot(o)
+		view, followsWrite, excuse := c.x.snapshot(o), false, ""
 		for n, k := range c.x.keysOf(i) {
-			write, wrote := latest[sessionKeyOf(o, k)]
-			switch {
-			case o.changesKeys():
-				latest[sessionKeyOf(o, k)] = i
-			case o.Kind != View || !wrote:
-			case newest < c.x.lsnOf[write] && c.excuseMiss(i, write) != "":
-				excuse = c.excuseMiss(i, write)
-			case newest < c.x.lsnOf[write]:
-				got := o.Results[n]
-				return broken(ownWritesCheck, c.identities(i, write, c.x.writerOf(k, got)), "%s read %s from key %d on %s, and missed its own %s",
-					c.describe(i), value(got), c.x.name[k], o.Host, c.describe(write)).onKey(c.x.name[k]).WithCount(judged+1, "read")
-			default:
+			// Each write that the view lacks needs an excuse of its own.
+			for _, write := range slices.Backward(writes[sessionKeyOf(o, k)]) {
 				followsWrite = true
+				if c.x.visibility(&view, write) != mustNotSee {
+					break
+				}
+				if excuse = c.excuseMiss(i, write); excuse == "" {
+					return broken(ownWritesCheck, c.identities(i, write, c.x.sourceOf(i, n)), "%s read %s from key %d on %s, and missed its own %s",
+						c.describe(i), value(o.Results[n]), c.x.name[k], o.Host, c.describe(write)).onKey(c.x.name[k]).WithCount(judged+1, "read")
+				}
 			}
 		}
+
 		if excuse != "" {
 			excused[excuse]++
 		}
-		if followsWrite || excuse != "" {
+		if followsWrite {
 			judged++
 		}
 	}
@@ -76,7 +78,8 @@ func (c *Checker) ownWrites() Verdict {
 // excuseMiss returns why the contract lets a read on a replica miss a write of its own client, or "".
 func (c *Checker) excuseMiss(read, write int32) string {
 	contract, w := &c.x.h.Contract, &c.x.h.Ops[write]
-	if slices.ContainsFunc(contract.Cancels, func(event int64) bool { return w.Call <= event && event <= w.Return }) {
+	metCancel := slices.ContainsFunc(contract.Cancels, func(event int64) bool { return w.Call <= event && event <= w.Return })
+	if metCancel && (len(contract.Released) == 0 || contract.Released.Contains(w.Token)) {
 		return "after a cancelled wait for the standby"
 	}
 	if contract.RewindsMissWrites && c.x.replicaRestarted(write, read) {

@@ -52,6 +52,8 @@ func (h *History) line(c *cursor) {
 		h.Contract.parseLoss(c)
 	case "cancel":
 		h.Contract.Cancels = append(h.Contract.Cancels, c.event())
+	case "released":
+		h.Contract.Released = append(h.Contract.Released, LSNRange{c.lsn(""), c.lsn("")})
 	case "initial":
 		h.Initial = append(h.Initial, c.keyValue())
 	case "boot":
@@ -82,7 +84,7 @@ func (h *History) line(c *cursor) {
 	case "op":
 		h.Ops = append(h.Ops, c.op())
 	default:
-		c.err = fmt.Errorf("%.60q, want contract, lost, cancel, initial, boot, exit, durable, commit or op", word)
+		c.err = fmt.Errorf("%.60q, want contract, lost, cancel, released, initial, boot, exit, durable, commit or op", word)
 	}
 }
 

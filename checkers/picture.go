@@ -136,7 +136,7 @@ func (h *History) timelines(key int64) (all []*History) {
 		}
 
 		for _, p := range h.Contract.projections() {
-			timeline := h.projection(lost.absentBefore(n), p.project)
+			timeline := h.projection(lost, n, p.project)
 			for _, ops := range splitIndependent(timeline.Ops) {
 				if slices.ContainsFunc(ops, func(o Op) bool { return slices.Contains(o.Keys, key) }) {
 					timeline.Ops = ops

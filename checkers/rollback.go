@@ -3,7 +3,6 @@ package checkers
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -29,6 +28,9 @@ type Rollback struct {
 	FirstShown int64 `json:"first_shown,omitempty"`
 	// Standby says why a synchronous standby lacked commits when it was promoted.
 	Standby StandbyLoss `json:"standby,omitzero"`
+	// List has each commit that a writer had shown and that was lost, acknowledged or not. It is nil
+	// if they were not recorded. It is a pointer so that rollbacks can be compared with ==.
+	List *[]Commit `json:"-"`
 }
 
 // StandbyLoss counts, by cause, the commits that a writer showed and that its synchronous standby lacked.
@@ -55,7 +57,7 @@ func (rs Rollbacks) With(r Rollback) Rollbacks {
 
 // Lost reports whether a token belongs to a lost epoch.
 func (rs Rollbacks) Lost(token page.LSN) bool {
-	return token != 0 && slices.ContainsFunc(rs, func(r Rollback) bool { return r.From <= token && token < r.Until })
+	return rs.Fate(Access{Token: token, Writes: true}) == Lost
 }
 
 // Commits returns the number of acknowledged commits that were lost.
@@ -77,76 +79,65 @@ func (r Rollback) String() string {
 	return fmt.Sprintf("acknowledged commits lost: %d (epochs: %d, spanning %v)", r.Commits, r.Epochs, r.Span.Round(time.Millisecond))
 }
 
-// eachTimeline checks the database as it was just before each rollback, and at the end.
-// So operations of lost epochs are checked too. check gets the tokens that do not exist
-// in its timeline, because they were lost earlier or come later.
-func (rs Rollbacks) eachTimeline(check func(absent Rollbacks) Verdict) Verdict {
+// eachTimeline returns the worst verdict of a check over all timelines. See FateBefore.
+func (rs Rollbacks) eachTimeline(check func(n int) Verdict) Verdict {
 	var verdicts []Verdict
 	for n := range len(rs) + 1 {
-		verdicts = append(verdicts, check(rs.absentBefore(n)))
+		verdicts = append(verdicts, check(n))
 	}
 	return Worst(verdicts)
 }
 
-// absentBefore returns the tokens that do not exist just before rollback n, or at the end if n is their number.
-func (rs Rollbacks) absentBefore(n int) Rollbacks {
-	if n == len(rs) {
-		return rs
-	}
-	return append(rs[:n:n], Rollback{From: rs[n].Until, Until: math.MaxUint64})
-}
-
 // CheckAcross is Check for a run with rollbacks. A lost transfer must be missing afterwards.
 func (l *Ledger) CheckAcross(rs Rollbacks) Verdict {
-	if len(rs) > 0 && rs[0].Event != 0 {
-		var verdicts []Verdict
-		for n := range len(rs) + 1 {
-			verdicts = append(verdicts, l.timeline(rs, n).Check())
-		}
-		return Worst(verdicts).WithCount(len(l.Audits), "audit")
-	}
+	// An audit that spans a rollback belongs to the timeline before it or to the one after. One of them must accept it.
+	accepted, rejected := make([]bool, len(l.Audits)), make([]Verdict, len(l.Audits))
 
-	return rs.eachTimeline(func(absent Rollbacks) Verdict {
-		timeline := *l
-		timeline.Transfers = slices.Clone(l.Transfers)
-		for i := range timeline.Transfers {
-			if t := &timeline.Transfers[i]; absent.Lost(t.Token) {
-				t.Outcome = Aborted
+	verdict := rs.eachTimeline(func(n int) Verdict {
+		timeline := l.timeline(rs, n)
+		for i, a := range l.Audits {
+			call := cmp.Or(a.Call, a.Return) // an audit on a replica has no Call
+			switch rs.FateBefore(n, Access{Token: a.LSN, Call: call, Return: a.Return}) {
+			case Survived:
+				timeline.Audits, accepted[i] = append(timeline.Audits, a), true
+			case InDoubt:
+				alone := timeline
+				alone.Audits = []Audit{a}
+				rejected[i] = alone.Check()
+				accepted[i] = accepted[i] || rejected[i].Green()
 			}
 		}
-		timeline.Audits = slices.DeleteFunc(slices.Clone(l.Audits), func(a Audit) bool { return absent.Lost(a.LSN) })
 		return timeline.Check()
-	}).WithCount(len(l.Audits), "audit")
+	})
+
+	if i := slices.Index(accepted, false); i >= 0 && verdict.Green() && rejected[i].Result == Broken {
+		verdict = rejected[i]
+	}
+	return verdict.WithCount(len(l.Audits), "audit")
 }
 
-// timeline is History.timeline for a ledger whose rollbacks truncated the WAL, so that tokens were reused.
-func (l *Ledger) timeline(rs Rollbacks, n int) *Ledger {
-	end := int64(Open)
-	if n < len(rs) {
-		end = rs[n].Event
-	}
+// timeline returns the ledger of timeline n, without audits.
+func (l *Ledger) timeline(rs Rollbacks, n int) Ledger {
+	timeline := *l
+	timeline.Transfers, timeline.Audits = slices.Clone(l.Transfers), nil
+	timeline.Commits = rs.commitsBefore(n, l.Commits)
 
-	t := *l
-	t.Transfers = slices.Clone(l.Transfers)
-	for i := range t.Transfers {
-		switch transfer := &t.Transfers[i]; {
-		case transfer.Outcome != Committed:
-		case transfer.Call > end, rs[:n].Truncated(transfer.Token, transfer.Return):
-			transfer.Outcome = Aborted
-		case transfer.Return > end, rs[:n].Truncated(transfer.Token, transfer.Call): // either writer may have committed it
-			transfer.Outcome, transfer.Token, transfer.Return = Unknown, 0, Open
+	for i := range timeline.Transfers {
+		t := &timeline.Transfers[i]
+		switch fate := rs.FateBefore(n, Access{Token: t.Token, Call: t.Call, Return: t.Return, Writes: true}); {
+		case t.Outcome != Committed:
+		case fate == Lost:
+			t.Outcome = Aborted
+		case fate == InDoubt:
+			t.Outcome, t.Token, t.Return = Unknown, 0, Open
 		}
 	}
-
-	t.Audits = slices.DeleteFunc(slices.Clone(l.Audits), func(a Audit) bool {
-		return a.Return > end || rs[:n].Truncated(a.LSN, cmp.Or(a.Call, a.Return)) // an audit on a replica has no Call
-	})
-	return &t
+	return timeline
 }
 
 // Truncated reports whether a rollback after an event removed the WAL at lsn.
 func (rs Rollbacks) Truncated(lsn page.LSN, event int64) bool {
-	return slices.ContainsFunc(rs, func(r Rollback) bool { return event <= r.Event && lsn >= r.From })
+	return rs.Fate(Access{Token: lsn, Call: event, Return: event}) != Survived
 }
 
 // CheckRows checks a database with several writers, rollbacks and no snapshots:
@@ -186,7 +177,7 @@ func (c *Checker) checkProjections(h *History, rs Rollbacks, projections []proje
 	tally := porcupineTally{checked: map[int64]bool{}, skipped: map[int64]bool{}}
 
 	for _, p := range projections {
-		v := rs.eachTimeline(func(absent Rollbacks) Verdict { return c.checkProjection(h, absent, p.project, tally) })
+		v := rs.eachTimeline(func(n int) Verdict { return c.checkProjection(h.projection(rs, n, p.project), tally) })
 		v.Check = p.check
 		verdicts = append(verdicts, v)
 	}
@@ -211,11 +202,11 @@ func (t porcupineTally) add(c *Checker) {
 	}
 }
 
-// projection returns a history without tokens, in which the operations of absent epochs count as aborted.
-func (h *History) projection(absent Rollbacks, project func([]Op, Op) []Op) *History {
+// projection returns timeline n without tokens. The operations of the epochs that it lacks count as aborted.
+func (h *History) projection(rs Rollbacks, n int, project func([]Op, Op) []Op) *History {
 	timeline := &History{Initial: h.Initial, Boots: h.Boots}
 	for _, op := range h.Ops {
-		if absent.Lost(op.Token) {
+		if rs.FateBefore(n, op.access()) == Lost {
 			op.abort()
 		}
 		op.Token, op.Boot = 0, 0
@@ -224,8 +215,7 @@ func (h *History) projection(absent Rollbacks, project func([]Op, Op) []Op) *His
 	return timeline
 }
 
-func (c *Checker) checkProjection(h *History, absent Rollbacks, project func([]Op, Op) []Op, tally porcupineTally) Verdict {
-	timeline := h.projection(absent, project)
+func (c *Checker) checkProjection(timeline *History, tally porcupineTally) Verdict {
 	// Keys are checked apart, so that the parts of an operation can keep its ID.
 	verdict := holds("")
 	for _, ops := range splitIndependent(timeline.Ops) {

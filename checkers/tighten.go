@@ -1,11 +1,6 @@
 package checkers
 
-import (
-	"sort"
-
-	"tornpage/engine/page"
-	"tornpage/model"
-)
+import "tornpage/model"
 
 // span is an operation as the sequential model sees it.
 type span struct {
@@ -70,9 +65,9 @@ func (s *spans) first(i int32) span {
 	case o.Outcome == Committed:
 		p.kept = true
 		if o.Kind == View && !s.x.h.Contract.LinearizableViews {
-			p.begin, p.end = s.x.prefix(o.Token)
-			if s.x.h.Contract.VisibleOnWake {
-				p.begin, p.end, p.kept = s.x.viewSpan(o)
+			// Only the writer's snapshots have gaps, and a read there keeps its own interval.
+			if view := s.x.snapshot(o); view.gaps == 0 {
+				p.begin, p.end, p.kept = view.current()
 			}
 		}
 		// If the key may have held Old, something unseen may have replaced it.
@@ -180,25 +175,6 @@ func (s *spans) keepOpen(i int32) {
 		p.verb = model.Try
 		i = s.x.from[s.x.off[i]]
 	}
-}
-
-// prefix returns the interval in which the state was that of all commits at or
-// below view: from when the last of them became visible until the next did.
-func (x *index) prefix(view page.LSN) (begin, end int64) {
-	if len(x.commits) == 0 {
-		return before, Open
-	}
-	n := sort.Search(len(x.commits), func(i int) bool { return x.commits[i].LSN > view })
-	begin, end = before, Open
-	if n > 0 {
-		begin = x.commits[n-1].Visible
-	}
-	if n < len(x.commits) {
-		end = x.commits[n].Visible
-	}
-	// Commits that became visible out of LSN order are another check's
-	// finding (watermarks); the interval stays sane.
-	return begin, max(begin, end)
 }
 
 // groups joins keys that one transaction wrote, or one snapshot read, into

@@ -9,26 +9,23 @@ import (
 	"tornpage/model"
 )
 
-// place is where the commit-LSN order puts an operation.
+// place is the position of an operation in the order of commits.
 type place struct {
-	lsn   page.LSN
-	tie   int64 // begin of the interval
-	i     int32
+	lsn   page.LSN // or what commitOrder.rank has in its stead; 0: not known yet
+	tie   int64    // the start of the operation's interval
+	i     int32    // the operation
 	class uint8
 }
 
-// Classes at one LSN: an unknown write that a swap saw goes just ahead of that
-// swap, the commit itself next, an unknown write that a snapshot saw, then
-// reads of the snapshot.
+// The classes order the operations at one LSN.
 const (
-	classAhead uint8 = iota
-	classCommit
-	classSeen
-	classRead
+	classAhead  uint8 = iota // an unknown write whose value the commit swapped
+	classCommit              // the commit itself
+	classSeen                // an unknown write that a read of this snapshot saw
+	classRead                // the reads of this snapshot
 )
 
-// atEnd is the place of an unseen unknown write: behind everything it cannot
-// hurt, which is what "it never happened" comes to.
+// atEnd is the place of an unknown write that nobody saw. There it affects nothing, as if it had never happened.
 const atEnd = page.LSN(math.MaxUint64)
 
 // compare is spelled out: it is a quarter of the time of a check.
@@ -62,41 +59,35 @@ const (
 	unplaced     // a write whose LSN nobody knows
 )
 
-// witness tries the order of commit LSNs. If every answer is legal in that
-// order and no operation stands behind one that began after it ended, then the
-// order is a linearization and nothing has to be searched. The converse is not
-// true: a group it does not clear is only suspect.
+// witness tries the order in which the writer showed its commits. If every answer is legal
+// in that order, and it respects real time, it is a linearization and no search is needed.
+// If not, another order may still be legal, so the group of keys is only a suspect.
 type witness struct {
 	s      *spans
-	places []place
-	where  []place // by operation; class and LSN, for reads without a token
-	byEnd  []int32
-	state  model.State
-	reach  []int64 // by group root: latest begin so far
-	failed []bool
-	found  []suspect
+	places []place // the order to try
+	where  []place // the same, by operation
+	byEnd  []int32 // a buffer of placeReads
+
+	state       model.State // after the operations replayed so far
+	latestBegin []int64     // of those operations, by the root of their group
+	failed      []bool      // by the root of a group
+	found       []suspect
 }
 
-// suspects returns the groups that the commit order does not clear, in order
-// of their first key number; all groups if the witness is off.
-func (w *witness) suspects(s *spans, off bool) []suspect {
-	x := s.x
-	w.s = s
-	w.found = w.found[:0]
-	w.state = append(w.state[:0], x.initial...)
-	w.reach = slices.Grow(w.reach[:0], len(x.name))[:len(x.name)]
-	w.failed = append(w.failed[:0], make([]bool, len(x.name))...)
-	for k := range w.reach {
-		w.reach[k] = before
-	}
-	if off {
-		for k := range x.name {
-			if s.groups.find(int32(k)) == int32(k) {
-				w.found = append(w.found, suspect{root: int32(k), at: nobody})
-			}
+// suspects returns the groups for which the commit order is no linearization, by their roots. With all, it returns every group.
+func (w *witness) suspects(s *spans, all bool) []suspect {
+	w.s, w.found, w.latestBegin, w.failed = s, w.found[:0], w.latestBegin[:0], w.failed[:0]
+	w.state = append(w.state[:0], s.x.initial...)
+	for key := range int32(len(s.x.name)) {
+		w.latestBegin, w.failed = append(w.latestBegin, before), append(w.failed, false)
+		if all && s.groups.find(key) == key {
+			w.fail(suspect{root: key, at: nobody})
 		}
+	}
+	if all {
 		return w.found
 	}
+
 	w.arrange()
 	for _, p := range w.places {
 		w.replay(p.i)
@@ -105,30 +96,24 @@ func (w *witness) suspects(s *spans, off bool) []suspect {
 	return w.found
 }
 
-// replay takes the next operation of the order. A view touches several groups;
-// each sees its own keys of it.
+// replay applies the next operation of the order. A view can span several groups, each of which judges its own keys.
 func (w *witness) replay(i int32) {
-	p, op := &w.s.of[i], w.s.op(i)
-	for n, k := range op.Keys {
-		root := w.s.groups.find(k)
-		if w.failed[root] {
-			continue
-		}
-		switch {
-		case p.end < w.reach[root]:
+	interval, op := &w.s.of[i], w.s.op(i)
+	for n, key := range op.Keys {
+		switch root := w.s.groups.find(key); {
+		case w.failed[root]: // only a group's first failure is kept
+		case interval.end < w.latestBegin[root]:
 			w.fail(suspect{root: root, at: i, why: late})
-			continue
 		case !w.legal(&op, n):
-			w.fail(suspect{root: root, at: i, why: illegal, n: n, want: w.state[k]})
-			continue
+			w.fail(suspect{root: root, at: i, why: illegal, n: n, want: w.state[key]})
+		default:
+			w.latestBegin[root] = max(w.latestBegin[root], interval.begin)
 		}
-		w.reach[root] = max(w.reach[root], p.begin)
 	}
 	model.Apply(w.state, &op)
 }
 
-// legal asks for one key of an operation; a multi-key operation is legal if it
-// is legal at each.
+// legal reports whether the state explains the answer of an operation at its n-th key.
 func (w *witness) legal(op *model.Op, n int) bool {
 	at := w.state[op.Keys[n]]
 	switch op.Verb {
@@ -149,130 +134,114 @@ func (w *witness) fail(s suspect) {
 	}
 }
 
-// arrange puts every kept operation in its place.
+// arrange sorts the operations of the model into w.places.
 func (w *witness) arrange() {
-	w.places = w.places[:0]
-	w.where = slices.Grow(w.where[:0], len(w.s.of))[:len(w.s.of)]
-	hidden := false // kept writes whose LSN nobody told
-	for i := range w.s.of {
-		w.where[i] = place{}
-		if p := &w.s.of[i]; p.kept {
+	ops := w.s.of
+	w.where = slices.Grow(w.where[:0], len(ops))[:len(ops)]
+	clear(w.where)
+
+	// Most operations have an LSN of their own.
+	hasUnplacedWrite := false
+	for i := range ops {
+		if ops[i].kept {
 			w.where[i] = w.s.place(int32(i))
-			hidden = hidden || w.where[i].lsn == 0 && p.changes()
+			hasUnplacedWrite = hasUnplacedWrite || w.where[i].lsn == 0 && ops[i].changes()
 		}
 	}
-	if hidden {
-		for i := range w.s.of {
-			if w.s.of[i].kept {
-				w.sighting(int32(i))
+	for i := 0; hasUnplacedWrite && i < len(ops); i++ {
+		w.placeWritesSeenBy(int32(i))
+	}
+
+	hasUnplacedRead := false
+	for i := range ops {
+		switch op := &ops[i]; {
+		case !op.kept || w.where[i].lsn != 0:
+		case !op.changes():
+			hasUnplacedRead = true
+		case op.end == Open:
+			w.where[i].lsn = atEnd
+		default: // the write happened, but only a search can say when
+			for _, key := range w.s.x.keysOf(int32(i)) {
+				w.fail(suspect{root: w.s.groups.find(key), at: int32(i), why: unplaced})
 			}
 		}
 	}
-	loose := false
-	for i := range w.s.of {
-		p := &w.s.of[i]
-		switch {
-		case !p.kept || w.where[i].lsn != 0:
-		case !p.changes():
-			loose = true
-		case p.end == Open:
-			w.where[i].lsn = atEnd
-		default:
-			w.unplaced(int32(i))
-		}
-	}
-	if loose {
+	if hasUnplacedRead {
 		w.placeReads()
 	}
-	for i := range w.s.of {
-		if w.s.of[i].kept {
+
+	w.places = w.places[:0]
+	for i := range ops {
+		if ops[i].kept {
 			w.places = append(w.places, w.where[i])
 		}
 	}
 	slices.SortFunc(w.places, place.compare)
 }
 
-// place is where an operation goes that carries an LSN itself; LSN 0 otherwise.
+// place returns the place that an operation's own LSN gives it.
 func (s *spans) place(i int32) place {
-	p := &s.of[i]
-	at := place{class: classCommit, tie: p.begin, i: i, lsn: s.x.lsnOf[i]}
-	if !p.changes() {
-		at.class, at.lsn = classRead, s.x.h.Ops[i].Token
+	op := &s.of[i]
+	if op.changes() {
+		return place{lsn: s.x.shown.rank(s.x.lsnOf[i], true), class: classCommit, tie: op.begin, i: i}
 	}
-	if s.x.h.Contract.VisibleOnWake && at.lsn != 0 {
-		at.lsn = s.x.visibleRank(at.lsn, p.changes())
-	}
-	return at
+	return place{lsn: s.x.shown.rank(s.x.h.Ops[i].Token, false), class: classRead, tie: op.begin, i: i}
 }
 
-// sighting places an unknown write by the earliest that saw it.
-func (w *witness) sighting(i int32) {
-	at := w.where[i]
-	if at.lsn == 0 {
-		return
+// placeWritesSeenBy puts each unknown write that an operation saw just before it, unless an earlier one saw it too.
+func (w *witness) placeWritesSeenBy(reader int32) {
+	x, lsn, class := w.s.x, w.where[reader].lsn, classSeen
+	if w.s.of[reader].verb == model.Swap {
+		class = classAhead
 	}
-	for n := range w.s.x.keysOf(i) {
-		if _, told := w.s.saw(i, n); !told {
+
+	for n := range x.keysOf(reader) {
+		_, hasValue := w.s.saw(reader, n)
+		write := x.sourceOf(reader, n)
+		isUnknown := write >= 0 && x.lsnOf[write] == 0 && x.h.Ops[write].Outcome != Committed
+		if lsn == 0 || !hasValue || !isUnknown {
 			continue
 		}
-		by, class := w.s.x.from[w.s.x.off[i]+int32(n)], classSeen
-		if w.s.of[i].verb == model.Swap {
-			class = classAhead
-		}
-		if by < 0 || w.s.x.lsnOf[by] != 0 || w.s.x.h.Ops[by].Outcome == Committed {
-			continue
-		}
-		q := place{lsn: at.lsn, class: class, tie: w.s.of[by].begin, i: by}
-		if w.where[by].lsn == 0 || q.compare(w.where[by]) < 0 {
-			w.where[by] = q
+
+		here := place{lsn: lsn, class: class, tie: w.s.of[write].begin, i: write}
+		if w.where[write].lsn == 0 || here.compare(w.where[write]) < 0 {
+			w.where[write] = here
 		}
 	}
 }
 
-// unplaced gives up on the groups of a write whose LSN nobody knows.
-func (w *witness) unplaced(i int32) {
-	for _, k := range w.s.x.keysOf(i) {
-		w.fail(suspect{root: w.s.groups.find(k), at: i, why: unplaced})
-	}
-}
-
-// placeReads places reads that came without a snapshot LSN: behind the writes
-// they saw and behind all of their groups that had ended when they began.
+// placeReads gives each read without a place the earliest one possible: after the
+// writes that it saw, and after all operations of its groups that ended before it began.
 func (w *witness) placeReads() {
-	s := w.s
+	s, x := w.s, w.s.x
 	w.byEnd = w.byEnd[:0]
 	for i := range s.of {
 		if s.of[i].kept {
 			w.byEnd = append(w.byEnd, int32(i))
 		}
 	}
-	slices.SortFunc(w.byEnd, func(a, b int32) int {
-		return cmp.Or(cmp.Compare(s.of[a].end, s.of[b].end), cmp.Compare(a, b))
-	})
-	ended := make([]page.LSN, len(s.x.name)) // by group root
-	next := 0
-	for _, i := range s.x.byCall {
-		p := &s.of[i]
-		if !p.kept || w.where[i].lsn != 0 || p.changes() {
+	slices.SortFunc(w.byEnd, func(a, b int32) int { return cmp.Or(cmp.Compare(s.of[a].end, s.of[b].end), cmp.Compare(a, b)) })
+
+	running := w.byEnd
+	ended := make([]page.LSN, len(x.name)) // by the root of a group: the latest place of the others
+	for _, read := range x.byCall {
+		op, at := &s.of[read], &w.where[read]
+		if !op.kept || at.lsn != 0 || op.changes() {
 			continue
 		}
-		for ; next < len(w.byEnd) && s.of[w.byEnd[next]].end < p.begin; next++ {
-			e := w.byEnd[next]
-			for _, k := range s.x.keysOf(e) {
-				root := s.groups.find(k)
-				ended[root] = max(ended[root], w.where[e].lsn)
+
+		for ; len(running) > 0 && s.of[running[0]].end < op.begin; running = running[1:] {
+			for _, key := range x.keysOf(running[0]) {
+				root := s.groups.find(key)
+				ended[root] = max(ended[root], w.where[running[0]].lsn)
 			}
 		}
-		lsn := page.LSN(0)
-		for n, k := range s.x.keysOf(i) {
-			lsn = max(lsn, ended[s.groups.find(k)])
-			if _, told := s.saw(i, n); !told {
-				continue
-			}
-			if by := s.x.from[s.x.off[i]+int32(n)]; by >= 0 {
-				lsn = max(lsn, w.where[by].lsn)
+
+		for n, key := range x.keysOf(read) {
+			at.lsn = max(at.lsn, ended[s.groups.find(key)])
+			if _, hasValue := s.saw(read, n); hasValue && x.sourceOf(read, n) >= 0 {
+				at.lsn = max(at.lsn, w.where[x.sourceOf(read, n)].lsn)
 			}
 		}
-		w.where[i].lsn = lsn
 	}
 }

@@ -16,6 +16,7 @@ type bank struct {
 	journal []int64 // numbers of the transfers that took effect
 	event   int64
 	lsn     page.LSN
+	lost    checkers.Rollbacks
 }
 
 // books makes a good ledger.
@@ -115,10 +116,10 @@ func unpost(a *checkers.Audit, postings []checkers.Posting) {
 	}
 }
 
-func ledger() Subject {
+func ledger() []Subject {
 	type audit = checkers.Audit
 	type transfer = checkers.Transfer
-	return Of("ledger", books, func(b *bank) checkers.Verdict { return b.l.Check() },
+	return underBothContracts("ledger", books, func(b *bank) checkers.Verdict { return b.l.CheckAcross(b.lost) },
 		Way[*bank]{Name: "update lost", Break: func(b *bank, r *rand.Rand) bool {
 			return b.spoil(r, checkers.Committed, func(a *audit, t *transfer, _ int) { unpost(a, t.Postings) })
 		}},

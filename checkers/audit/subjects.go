@@ -2,6 +2,7 @@ package audit
 
 import (
 	"math/rand/v2"
+	"slices"
 
 	"tornpage/checkers"
 )
@@ -9,7 +10,7 @@ import (
 // Subjects are the checkers of package checkers and isolation. For others, Of makes
 // one.
 func Subjects() []Subject {
-	return []Subject{dirty(), linear(), views(), durable(), watermarks(), gauges(), progress(), pages(), ledger(), transactions()}
+	return slices.Concat(dirty(), linear(), views(), durable(), []Subject{watermarks(), gauges(), progress(), pages()}, ledger(), []Subject{transactions()})
 }
 
 // draw makes a short history of any shape that suits a checker.
@@ -37,8 +38,8 @@ func verdict(check string) func(*run) checkers.Verdict {
 	}
 }
 
-func dirty() Subject {
-	return Of("dirty",
+func dirty() []Subject {
+	return underBothContracts("dirty",
 		func(r *rand.Rand) *run { return draw(r, func(*Shape) {}) }, verdict("dirty"),
 		Way[*run]{Name: "aborted read", Break: (*run).abortedRead},
 		Way[*run]{Name: "aborted value on a replica", Break: (*run).abortedView},
@@ -47,8 +48,8 @@ func dirty() Subject {
 	)
 }
 
-func linear() Subject {
-	return Of("linear", func(r *rand.Rand) *run { return draw(r, func(*Shape) {}) }, verdict("linear"), linearWays()...)
+func linear() []Subject {
+	return underBothContracts("linear", func(r *rand.Rand) *run { return draw(r, func(*Shape) {}) }, verdict("linear"), linearWays()...)
 }
 
 func linearWays() []Way[*run] {
@@ -67,8 +68,8 @@ func linearWays() []Way[*run] {
 	}
 }
 
-func views() Subject {
-	return Of("views",
+func views() []Subject {
+	return underBothContracts("views",
 		func(r *rand.Rand) *run {
 			return draw(r, func(s *Shape) { s.Views, s.Tokens = true, true })
 		}, verdict("views"),
@@ -81,8 +82,8 @@ func views() Subject {
 	)
 }
 
-func durable() Subject {
-	return Of("durable",
+func durable() []Subject {
+	return underBothContracts("durable",
 		func(r *rand.Rand) *run {
 			return draw(r, func(s *Shape) { s.Crash = max(s.Crash, 500) })
 		}, verdict("durable"),
