@@ -46,7 +46,7 @@ func (t *teller) lostCommits() (Statement, bool) {
 // unreportedLosses returns, by recovery, the acknowledged writes that are in none of the run's
 // rollbacks, although their commit LSN lies beyond the end of the WAL that a later writer recovered.
 func (t *teller) unreportedLosses() (all checkers.Rollbacks) {
-	surviving := slices.DeleteFunc(slices.Clone(t.commits), t.rolledBack)
+	surviving := slices.DeleteFunc(slices.Clone(t.commits), func(op *checkers.Op) bool { return RolledBack(t.Rollbacks, op) })
 	if len(surviving) == 0 {
 		return nil
 	}
@@ -67,11 +67,9 @@ func (t *teller) unreportedLosses() (all checkers.Rollbacks) {
 	return all
 }
 
-// rolledBack reports whether one of the run's rollbacks includes a commit.
-func (t *teller) rolledBack(op *checkers.Op) bool {
-	return slices.ContainsFunc(t.Rollbacks, func(r checkers.Rollback) bool {
-		return r.From <= op.Token && op.Token < r.Until && (r.Event == 0 || op.Call < r.Event)
-	})
+// RolledBack reports whether a commit is, or may be, among those that rollbacks have lost.
+func RolledBack(rs checkers.Rollbacks, commit *checkers.Op) bool {
+	return rs.Fate(checkers.Access{Token: commit.Token, Call: commit.Call, Return: commit.Return, Writes: true}) != checkers.Survived
 }
 
 // splitAtFinalCut returns the rollbacks that lost commits before the final power cut, and those that did so in it.

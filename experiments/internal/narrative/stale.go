@@ -79,7 +79,7 @@ func (t *teller) misses(read, write *checkers.Op) bool {
 	sharesKey := slices.ContainsFunc(read.Keys, func(key int64) bool { return slices.Contains(write.Keys, key) })
 	concerns := write.Writes() && sharesKey || read.Kind == checkers.Other && write.Kind == checkers.Other
 	discarded := slices.ContainsFunc(t.Rollbacks, func(r checkers.Rollback) bool {
-		return r.From <= write.Token && write.Token < r.Until && write.Call < r.Event && r.Event < read.Return
+		return r.Event < read.Return && RolledBack(checkers.Rollbacks{r}, write)
 	})
 	return write.Token > read.Token && concerns && !discarded
 }

@@ -130,11 +130,6 @@ func (log *asyncLog) flushed(lsn wal.LSN) bool {
 // LogEnded records which asynchronous commits of earlier writers a recovery has lost.
 func (o *Observer) LogEnded(end wal.LSN) {
 	o.logEnd = end
-	if o.LossyFailover { // the next writer reuses these LSNs
-		history := &o.rec.History
-		history.Commits = slices.DeleteFunc(history.Commits, func(c checkers.Commit) bool { return c.LSN > end })
-	}
-
 	for _, log := range o.asyncLogs {
 		if log.final || log.replaced && end >= log.survived {
 			continue
@@ -142,6 +137,11 @@ func (o *Observer) LogEnded(end wal.LSN) {
 		if log.replaced, log.survived = true, end; log.used {
 			o.recordLoss(log)
 		}
+	}
+
+	if o.LossyFailover { // the next writer reuses these LSNs
+		history := &o.rec.History
+		history.Commits = slices.DeleteFunc(history.Commits, func(c checkers.Commit) bool { return c.LSN > end })
 	}
 	o.recordStandbyLoss(end)
 }
@@ -158,7 +158,15 @@ func (o *Observer) recordLoss(log *asyncLog) {
 		r.Until, r.Span = lost[last].lsn+1, (lost[last].at - lost[0].at).Abs()
 	}
 	for _, c := range lost {
-		o.noteShown(&r, c.event)
+		o.listLost(&r, checkers.Commit{LSN: c.lsn, Visible: c.event})
+	}
+	for _, c := range o.rec.History.Commits {
+		if !o.LossyFailover || log.final || c.LSN < from {
+			continue
+		}
+		if _, acknowledged := o.shownEarly(c.LSN); !acknowledged { // a restarted writer found it, and showed it
+			o.listLost(&r, c)
+		}
 	}
 	o.rec.Rollbacks, log.unflushed = append(o.rec.Rollbacks, r), log.unflushed[:kept]
 }

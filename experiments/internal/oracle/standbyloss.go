@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"cmp"
 	"slices"
 
 	"tornpage/checkers"
@@ -53,7 +54,7 @@ func (o *Observer) recordStandbyLoss(end wal.LSN) {
 			r.Commits++
 		}
 		r.Until = max(r.Until, c.LSN+1)
-		o.noteShown(&r, c.Visible)
+		o.listLost(&r, c)
 		delete(shown.recovered, c.LSN)
 	}
 
@@ -66,9 +67,11 @@ func (o *Observer) recordStandbyLoss(end wal.LSN) {
 	}
 }
 
-// noteShown adds to a rollback the event at which one of its commits became visible.
-func (o *Observer) noteShown(r *checkers.Rollback, event int64) {
-	if o.VisibleOnWake && (r.FirstShown == 0 || event < r.FirstShown) {
-		r.FirstShown = event
+// listLost adds a commit to those that a rollback has lost.
+func (o *Observer) listLost(r *checkers.Rollback, c checkers.Commit) {
+	r.List = cmp.Or(r.List, new([]checkers.Commit))
+	*r.List = append(*r.List, c)
+	if o.VisibleOnWake && (r.FirstShown == 0 || c.Visible < r.FirstShown) {
+		r.FirstShown = c.Visible
 	}
 }

@@ -67,7 +67,7 @@ func (s *lsnSession) Interrupt() {
 // as targets for restores. A crash may have lost other asynchronous commits.
 func (d *driver) publishLSNs() {
 	for _, t := range d.history.Committed(d.final) {
-		if i, found := d.operation[t]; found {
+		if i, found := d.operation[t]; found && d.env.Restores {
 			d.env.Recorder.History.Ops[i].Token = d.commitLSN[t.ID]
 		}
 	}

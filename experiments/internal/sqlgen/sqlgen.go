@@ -5,7 +5,6 @@ package sqlgen
 import (
 	"errors"
 	"io"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -60,7 +59,7 @@ type driver struct {
 	integrity tables.Integrity
 	operation map[*sqlmodel.Transaction]int // the index in the runner's history
 	readOnly  map[int64]bool                // by the ID in the runner's history
-	commitLSN map[int64]wal.LSN             // by transaction ID, if the design restores
+	commitLSN map[int64]wal.LSN             // by transaction ID, if the design restores or may lose commits
 
 	shares              []*scenario.Client
 	recoveries, audited int // starts of a writer; those that an audit has followed
@@ -109,7 +108,7 @@ func (d *driver) serve(m host.Machine, backend db.Backend) {
 		if err != nil {
 			d.fatal = err
 		}
-		if d.env.Restores {
+		if d.env.Restores || d.env.ExcuseLoss != nil || tables.MayLoseCommits(d.env) {
 			backend = lsnRecorder{backend, commitsTable, d.commitLSN}
 		}
 		pgwire.Serve(m, pgwire.Port, backend, pgwire.Config{SharedCatalog: d.env.Endpoints.SharedCatalog, AsyncCommit: d.env.Settings.AsyncCommit})
@@ -157,10 +156,7 @@ func (discard) CopyIn(bool, int) io.Reader { return strings.NewReader("") }
 func (d *driver) Verdicts() []checkers.Verdict {
 	results, statements := d.verdict("results", nil), 0
 	constraints := d.verdict("constraints", d.history.CheckAudits()).WithCount(d.history.CountAudits(), "audit")
-	if d.history.MayLose = d.env.Recorder.Rollbacks.Commits(); d.env.Offers.Has(scenario.EpochCommits) {
-		d.history.MayLose = math.MaxInt
-	}
-	d.history.Asynchronous = d.env.Settings.AsyncCommit || d.env.Offers.Has(scenario.EpochCommits) || len(d.env.Recorder.Rollbacks) > 0
+	d.history.Rollbacks, d.history.Tokens = d.env.Recorder.Rollbacks, d.commitLSN
 	switch {
 	case d.fatal != nil:
 		results.Result, results.What, results.Details = checkers.Broken, d.fatal.Error(), d.history.Schema.Setup

@@ -7,15 +7,17 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"tornpage/checkers"
+	"tornpage/engine/page"
 )
 
 // History is the transactions of a run.
 type History struct {
 	Schema *Schema
-	// Asynchronous says that commits are visible before they are durable. MayLose is how
-	// many acknowledged ones the database may have lost.
-	Asynchronous bool
-	MayLose      int
+	// Rollbacks are the losses that the database is allowed. Tokens has the commit LSNs that are known, by transaction ID.
+	Rollbacks checkers.Rollbacks
+	Tokens    map[int64]page.LSN
 
 	transactions []*Transaction
 }
@@ -101,21 +103,23 @@ func (r *replay) orderCommits(final *Transaction) *Violation {
 		r.committed = append(r.committed, t)
 		r.position[t] = len(r.committed)
 	}
-	lost := 0
 	for _, t := range r.transactions {
 		if r.position[t] != 0 || !t.acknowledged() && !t.InDoubt() {
 			continue
 		}
-		if r.Asynchronous {
-			r.firstLoss = min(r.firstLoss, t.commit.Call)
-		}
-		if t.acknowledged() && t.commit.Return < r.end {
-			if lost++; lost > r.MayLose {
-				return &Violation{"the commit of " + t.Name + " was acknowledged, but the table commits lacks its row", t, nil}
-			}
+
+		r.firstLoss = min(r.firstLoss, t.commit.Call)
+		commit := checkers.Access{Token: cmp.Or(r.Tokens[t.ID], checkers.UnknownToken), Call: t.commit.Call, Return: t.commit.Return, Writes: true}
+		if t.acknowledged() && t.commit.Return < r.end && r.Rollbacks.Fate(commit) == checkers.Survived {
+			return &Violation{"the commit of " + t.Name + " was acknowledged, but the table commits lacks its row", t, nil}
 		}
 	}
 	return r.boundCommits()
+}
+
+// mayShowLoss reports whether a step can have seen a commit that was lost afterwards.
+func (r *replay) mayShowLoss(t *Transaction, step *Step) bool {
+	return r.Rollbacks.Fate(checkers.Access{Token: checkers.UnknownToken, Call: t.Steps[0].Call, Return: step.Return}) != checkers.Survived
 }
 
 // boundCommits computes when each commit can have become visible.
@@ -145,7 +149,7 @@ func (r *replay) checkSequence() *Violation {
 	first := map[string]*Transaction{}
 	for _, t := range r.transactions {
 		for _, step := range t.Steps {
-			if !step.nextval || len(step.Rows) == 0 || r.Asynchronous && r.position[t] == 0 && t.restored == nil {
+			if !step.nextval || len(step.Rows) == 0 || r.position[t] == 0 && t.restored == nil && r.mayShowLoss(t, step) {
 				continue
 			}
 			switch value := step.Rows[0][0]; {

@@ -64,7 +64,12 @@ func (r *replay) checkable(t *Transaction) []*Step {
 	if r.position[t] > 0 || t.final || t.restored != nil {
 		return steps
 	}
-	if i := slices.IndexFunc(steps, func(s *Step) bool { return s.Return == 0 || s.Return >= min(r.end, r.firstLoss) }); i >= 0 {
+
+	// The model has only the states that survived.
+	isUncheckable := func(s *Step) bool {
+		return s.Return == 0 || s.Return >= r.end || s.Return >= r.firstLoss && r.mayShowLoss(t, s)
+	}
+	if i := slices.IndexFunc(steps, isUncheckable); i >= 0 {
 		return steps[:i]
 	}
 	return steps

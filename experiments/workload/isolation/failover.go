@@ -5,7 +5,6 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/checkers/isolation"
-	"tornpage/engine/db"
 )
 
 // checkTimelines checks the transactions as they were just before each failover that lost commits, and at the end.
@@ -15,14 +14,10 @@ func (l *driver) checkTimelines() checkers.Verdict {
 		return check(&l.hist, history.Boots)
 	}
 
-	tokens := map[int64]db.Token{}
-	for _, op := range history.Ops {
-		tokens[op.ID] = op.Token
-	}
-
+	commits := newCommitLog(l.hist.Txns, history.Ops)
 	var verdict checkers.Verdict
 	for n := range len(rollbacks) + 1 {
-		h := timeline(&l.hist, tokens, rollbacks, n)
+		h := commits.timeline(l.hist.Txns, rollbacks, n)
 		hasCommit := slices.ContainsFunc(h.Txns, func(t isolation.Txn) bool { return t.Outcome == checkers.Committed })
 		if !hasCommit && n < len(rollbacks) { // the failover came before the first transaction
 			continue
@@ -34,27 +29,90 @@ func (l *driver) checkTimelines() checkers.Verdict {
 	return verdict
 }
 
-// timeline returns the transactions just before rollback n, or at the end if n is their number.
-// Those that began before an earlier rollback keep only their writes, because an earlier timeline has their reads.
-func timeline(h *isolation.History, tokens map[int64]db.Token, rollbacks checkers.Rollbacks, n int) *isolation.History {
-	end := int64(checkers.Open)
-	if n < len(rollbacks) {
-		end = rollbacks[n].Event
-	}
-	isRead := func(op isolation.Op) bool { return op.Kind == isolation.Read || op.Kind == isolation.ReadList }
+// commitLog has the commit of each transaction that wrote and did not abort.
+type commitLog struct {
+	byID    map[int64]*checkers.Access
+	byValue map[uint64]*checkers.Access // values are unique
+}
 
+func isRead(op isolation.Op) bool { return op.Kind == isolation.Read || op.Kind == isolation.ReadList }
+
+// valuesOf returns what an operation has read or written.
+func valuesOf(op isolation.Op) []uint64 { return append(slices.Clip(op.List), op.Value) }
+
+func newCommitLog(txns []isolation.Txn, ops []checkers.Op) commitLog {
+	log := commitLog{map[int64]*checkers.Access{}, map[uint64]*checkers.Access{}}
+	for _, t := range txns {
+		commit := &checkers.Access{Token: checkers.UnknownToken, Call: t.Call, Return: t.Return, Writes: true}
+		for _, op := range t.Ops {
+			if !isRead(op) && t.Outcome != checkers.Aborted {
+				log.byID[t.ID], log.byValue[op.Value] = commit, commit
+			}
+		}
+	}
+	for _, op := range ops {
+		if commit := log.byID[op.ID]; commit != nil && op.Token != 0 {
+			commit.Token = op.Token
+		}
+	}
+
+	// A commit was visible once another transaction had read it. That dates those that were never acknowledged.
+	for _, t := range txns {
+		for _, op := range t.Ops {
+			for _, value := range valuesOf(op) {
+				if commit := log.byValue[value]; commit != nil {
+					commit.Return = min(commit.Return, t.Return)
+				}
+			}
+		}
+	}
+	return log
+}
+
+// timeline returns the transactions just before rollback n, or at the end if n is their number.
+// It leaves out only the reads of commits that were lost afterwards. An earlier timeline has those.
+func (log commitLog) timeline(txns []isolation.Txn, rollbacks checkers.Rollbacks, n int) *isolation.History {
 	var kept isolation.History
-	for _, t := range h.Txns {
-		if t.Call > end {
+	for _, t := range txns {
+		commit, fate := log.byID[t.ID], checkers.Survived
+		if commit != nil {
+			fate = rollbacks[:n].Fate(*commit)
+		}
+
+		switch rollbacks.FateBefore(n, checkers.Access{Call: t.Call, Return: t.Return}) {
+		case checkers.Lost: // it began later
 			continue
+		case checkers.InDoubt: // it may have read what began later
+			t.Ops = log.withoutReads(t.Ops, func(c *checkers.Access) bool { return c.Call > rollbacks[n].Event })
 		}
-		if n > 0 && t.Call <= rollbacks[n-1].Event {
-			t.Ops = slices.DeleteFunc(slices.Clone(t.Ops), isRead)
+
+		// A commit that survives follows all that it has read in the WAL, so its reads need no excuse.
+		if commit == nil || t.Outcome != checkers.Committed || fate != checkers.Survived {
+			later := slices.DeleteFunc(slices.Clone(rollbacks[:n]), func(r checkers.Rollback) bool { return r.Event < t.Call })
+			t.Ops = log.withoutReads(t.Ops, func(c *checkers.Access) bool { return later.Fate(*c) != checkers.Survived })
 		}
-		if t.Outcome == checkers.Committed && rollbacks[:n].Truncated(tokens[t.ID], t.Call) {
+
+		switch fate {
+		case checkers.Lost:
 			t.Outcome = checkers.Aborted
+		case checkers.InDoubt: // a session does not continue after an unknown outcome
+			t.Outcome, t.Session = checkers.Unknown, -int(t.ID)
 		}
 		kept.Txns = append(kept.Txns, t)
 	}
 	return &kept
+}
+
+// withoutReads returns a transaction's operations without the reads that saw an absent commit.
+func (log commitLog) withoutReads(ops []isolation.Op, isAbsent func(*checkers.Access) bool) (kept []isolation.Op) {
+	showsAbsent := func(value uint64) bool { return log.byValue[value] != nil && isAbsent(log.byValue[value]) }
+	same := false // the last kept operation is of the current statement
+	for _, op := range ops {
+		same = same && op.Same
+		if !isRead(op) || !slices.ContainsFunc(valuesOf(op), showsAbsent) {
+			op.Same, same = same, true
+			kept = append(kept, op)
+		}
+	}
+	return kept
 }

@@ -60,7 +60,7 @@ func (l *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.L
 }
 
 func (l *driver) Verdicts() []checkers.Verdict {
-	l.ledger.VisibleOnWake = l.Env.LikePostgres
+	l.ledger.VisibleOnWake, l.ledger.Commits = l.Env.LikePostgres, l.rec.History.Commits
 	return []checkers.Verdict{l.recorder.verdict(), l.Verdict()}
 }
 

@@ -170,13 +170,19 @@ func (c *client) change(r *host.Rand, conn *db.Conn) {
 		err = conn.Vacuum(mixedTable) // autovacuum does it too
 	case r.Chance(1, 3):
 		err = l.CheckTable(conn, mixedTable)
-	case !l.made[n] && !c.Env.Quiet():
+	case !l.hasIndex(n) && !c.Env.Quiet():
+		call := c.Recorder.Stamp()
 		err = conn.CreateIndex(mixedTable, mixedIndex(n))
 		if err == nil || session.Code(err) == db.CodeExists {
-			l.made[n] = true
+			l.made[n] = &checkers.Access{Token: checkers.UnknownToken, Call: call, Return: c.Recorder.Stamp(), Writes: err == nil}
 		}
 	}
 	c.checkError(err)
+}
+
+// hasIndex reports whether the writer must have mixedIndex(n).
+func (l *driver) hasIndex(n uint64) bool {
+	return l.made[n] != nil && l.Env.Recorder.Rollbacks.Fate(*l.made[n]) == checkers.Survived
 }
 
 // mixedIndex is an index to be made meanwhile.
@@ -195,8 +201,6 @@ func (c *client) checkError(err error) {
 	}
 	switch {
 	case c.OnReplica && (e.Code == db.CodeNoTable || e.Code == db.CodeNoIndex): // it has not come to them
-	case e.Code == db.CodeNoIndex && len(c.Recorder.Rollbacks) > 0: // a failover has lost an index that was made meanwhile
-		c.l.made = [2]bool{}
 	case e.Code == db.CodeRequest, e.Code == db.CodeNotNull, e.Code == db.CodeLimit, e.Code == db.CodeNotSupported,
 		e.Code == db.CodeNoTable, e.Code == db.CodeNoIndex,
 		e.Code == db.CodeUnique && e.Index() == mixedByValue: // no value is written twice

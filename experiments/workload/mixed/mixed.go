@@ -38,7 +38,7 @@ const (
 // as no row does.
 type driver struct {
 	session.Integrity
-	made [2]bool // mixedByPad, mixedByPair: are there
+	made [2]*checkers.Access // mixedByPad, mixedByPair: the statement that created or found each
 	bias uint64
 	main bool // mixedTable is there
 }

@@ -250,7 +250,7 @@ func (c *client) rangeOf(r *host.Rand, keys []int64) db.Stmt {
 	switch {
 	case n == 0:
 		st.Index = mixedByGroup
-	case n == 1 && c.l.made[1]:
+	case n == 1 && c.l.hasIndex(1):
 		st.Index = mixedByPair
 	default:
 		st.From, st.To = bound(row.NewInt8(keys[0]), true), bound(row.NewInt8(keys[len(keys)-1]), true)
@@ -319,7 +319,7 @@ func (c *client) spread(index string, keys []int64, rows []entry) []uint64 {
 // snapshot. All must give the same.
 func (c *client) compare(r *host.Rand, conn *db.Conn) bool {
 	ways := []db.Stmt{{Heap: true}, {}, {Index: mixedByGroup}, {Index: mixedByValue}}
-	if c.l.made[1] {
+	if c.l.hasIndex(1) {
 		ways = append(ways, db.Stmt{Index: mixedByPair})
 	}
 	for g := range c.groups() {

@@ -93,7 +93,7 @@ func (e *evidence) eachSnapshot(name string, check func(*snapshot) error) checke
 
 func (d *driver) judge(e *evidence) []checkers.Verdict {
 	slices.SortStableFunc(e.commits, func(a, b commit) int { return cmp.Compare(a.Stamp, b.Stamp) })
-	e.ledger.VisibleOnWake = d.env.LikePostgres
+	e.ledger.VisibleOnWake, e.ledger.Commits = d.env.LikePostgres, d.env.Recorder.History.Commits
 	return []checkers.Verdict{
 		e.ledger.CheckAcross(d.env.Recorder.Rollbacks),
 		e.eachSnapshot("contents", func(s *snapshot) error { return d.checkContents(e.commits, s) }),
