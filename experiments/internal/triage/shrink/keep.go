@@ -14,11 +14,8 @@ import (
 // that turns one off is about that, so shrinking never turns it back on.
 var safeguards = []faults.KV{
 	{Key: "fpw", Value: "on"}, {Key: "checksums", Value: "on"}, {Key: "trust-cache", Value: "off"}, {Key: "zero-damaged", Value: "off"},
-	{Key: "protection", Value: "fpw"}, {Key: "standby.protection", Value: "same"},
+	{Key: "protection", Value: "fpw"}, {Key: "standby.protection", Value: "same"}, {Key: "sync-retry", Value: "off"},
 }
-
-// pageProtections are the safeguards against torn pages.
-var pageProtections = []string{"fpw", "protection", "standby.protection"}
 
 // keptOf returns the settings of p that every smaller plan must have too.
 func keptOf(p faults.Plan, keys []string) (kept faults.Plan) {

@@ -3,6 +3,7 @@ package shrink
 import (
 	"fmt"
 	"slices"
+	"sync"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
@@ -131,10 +132,14 @@ const fewestRolls = 3
 // that failing run takes its place.
 func (s *search) rank(all []run.Counterfactual) {
 	passes := func(c run.Counterfactual) bool { return c.Breach.Result == checkers.Holds && !c.Idle }
+	seedsForSettings := sync.OnceValue(s.seedsToRecur)
 	for i := range all {
 		c, p := &all[i], all[i].Plan
-		n := 0
-		for ; n < rolls && passes(*c) && s.left > 0; n++ {
+		n, seeds := 0, rolls
+		if c.Unsafe.Key != "" && passes(*c) {
+			seeds = seedsForSettings()
+		}
+		for ; n < seeds && passes(*c) && s.left > 0; n++ {
 			p.Seed++
 			if m, err := s.carry(p); err == nil && failureOf(m).same(s.want) {
 				c.Change, c.Plan, c.Breach = c.Change+" and with another seed", p, m.Breach()
@@ -146,18 +151,23 @@ func (s *search) rank(all []run.Counterfactual) {
 		}
 	}
 
-	// A rare failure also passes other seeds by chance. If no page tore and another setting explains it, page protection only shifted timing.
-	protectsPages := func(c run.Counterfactual) bool { return slices.Contains(pageProtections, c.Unsafe.Key) }
-	isExplained := slices.ContainsFunc(all, func(c run.Counterfactual) bool { return c.Unsafe.Key != "" && !protectsPages(c) && passes(c) })
-	for i := range all {
-		if c := &all[i]; isExplained && !s.best.ToreAnyFile() && protectsPages(*c) && passes(*c) {
-			c.Change, c.Breach = c.Change+", which only shifts the timing, because no page tore", run.Unconfirmed
-		}
-	}
-
 	incidental := slices.DeleteFunc(slices.Clone(all), passes)
 	causal := slices.DeleteFunc(all, func(c run.Counterfactual) bool { return !passes(c) })
 	copy(all[len(causal):], incidental)
+}
+
+// seedsToRecur returns how many other seeds it takes for the failure to recur a few times. A rare
+// failure passes fewer seeds by chance, so they would not show that a change prevents it.
+func (s *search) seedsToRecur() int {
+	const recurrences, most = 4, 6 * rolls
+	p, seeds := s.plan, 0
+	for failures, reserved := 0, s.left*2/3; failures < recurrences && seeds < most && s.left > reserved; seeds++ {
+		p.Seed++
+		if m, err := s.carry(p); err == nil && failureOf(m).same(s.want) {
+			failures++
+		}
+	}
+	return max(seeds, rolls)
 }
 
 // maxDistance bounds the search for a seed that passes.
