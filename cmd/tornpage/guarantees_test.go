@@ -84,7 +84,8 @@ func TestGuaranteesAgreeWithPostgres(t *testing.T) {
 			name := level + " " + c.Guarantee
 			trials, realCauses := postgres.Measured().Cell(level, c.Guarantee)
 			require.Positive(t, trials, name)
-			assert.True(t, c.Real.Confirms, name)
+			needsPowerFailure := c.Guarantee == "durable-crash" && len(realCauses) == 0
+			assert.Equal(t, !needsPowerFailure, c.Real.Confirms, name)
 			if len(realCauses) == 0 {
 				assert.Equal(t, "held", c.Result, name)
 				continue

@@ -9,13 +9,14 @@ import (
 
 // What the cells of PostgreSQL's rows need in order to break. Each was measured on a real server, unless it says otherwise.
 const (
-	needsCancel   = "With one failure, only if a commit's wait for the standby is cancelled. PostgreSQL then acknowledges it with a warning."
+	needsCancel   = "With one failure, only if a commit's wait for the standby is cancelled. PostgreSQL then acknowledges it with a warning. If its session is terminated instead, a retry can find the row and succeed without one, which is not modelled."
 	needsPower    = "Only if a wait for the standby is cancelled, or if the standby loses power too. The real server was not tested with power failures."
 	needsFailover = "Only across a failover."
 	needsRewind   = "Only just after the standby has crashed, or if a commit's wait for it is cancelled."
 	longFork      = "The primary can show commits in another order than the standby (a long fork), without any fault."
-	soleCopy      = "A promoted standby commits alone until the old writer follows it. The loss of its disk before then loses commits."
-	isStricter    = "PostgreSQL is weaker. Its rows have streaming.like=postgres."
+	soleCopy      = "Under tornpage's simulated operator, a promoted standby commits alone until the old writer follows it, so the loss of its disk before then loses commits. " +
+		"PostgreSQL's would inherit synchronous_standby_names, and wait."
+	isStricter = "PostgreSQL is weaker. Its rows have streaming.like=postgres."
 )
 
 // withTableRows adds the rows of "tornpage guarantees": the strict design's, and PostgreSQL's for each level of synchronous_commit.

@@ -101,7 +101,10 @@ func (r *row) compareWithPostgres() {
 		}
 
 		c.Real = &realResult{System: "PostgreSQL " + measured.Version, Trials: trials, Violated: len(causes) > 0}
-		c.Real.Confirms = c.Real.Violated && c.Outcome == broken || !c.Real.Violated && c.Outcome == held
+
+		// The real server was only killed. That can lose commits, but cannot show that they survive a power failure.
+		isKept := !c.Real.Violated && c.guarantee != scenario.DurableAfterCrash
+		c.Real.Confirms = c.Real.Violated && c.Outcome == broken || isKept && c.Outcome == held
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -54,10 +55,13 @@ var recipes = []recipe{
 	{"stop-waiter", waiting, "consistent-prefix", NoCrash, stopWaiter},
 	{"stop-at-random", notWaiting, "consistent-prefix", NoCrash, stopAtRandom},
 	{"kill-unflushed", "remote_write", "durable-failover", WriterCrash, killUnflushed},
+	{"replay-after-restart", "remote_write on", "durable-failover", ReplicaRestart, replayAfterRestart},
+	{"fall-behind", "async", "durable-failover", WriterCrash, fallBehind},
+	{"fill-standby-disk", "on", "monotonic-reads", NoCrash, fillStandbyDisk},
 }
 
-// TestRealServer fails if PostgreSQL violates a guarantee for a cause that the stored table lacks. Some
-// violations are races, so a stored one may be missed; but most of them must occur again.
+// TestRealServer fails if PostgreSQL violates a guarantee for a cause that the stored table lacks, or
+// if a stored violation does not recur.
 func TestRealServer(t *testing.T) {
 	if *trials == 0 {
 		t.Skip("needs -trials")
@@ -77,17 +81,26 @@ func TestRealServer(t *testing.T) {
 		return
 	}
 
-	expected, repeated := 0, 0
 	for _, o := range fresh.Results {
 		if _, causes := Measured().Cell(o.Level, o.Guarantee); o.Violations > 0 {
 			assert.Contains(t, causes, o.Cause, "%+v is not in measured.json", o)
-			repeated++
 		}
 	}
-	for _, o := range Measured().Results {
-		expected += min(o.Violations, 1)
+
+	// Some violations are races, so their recipes get more attempts.
+	const attempts = 5
+	for _, stored := range Measured().Results {
+		recurs := func(o Outcome) bool {
+			return o.Recipe == stored.Recipe && o.Level == stored.Level && o.Guarantee == stored.Guarantee && o.Violations > 0
+		}
+		i := slices.IndexFunc(recipes, func(r recipe) bool { return r.name == stored.Recipe })
+		require.NotEqual(t, -1, i, "%+v has no recipe", stored)
+
+		for n := 1; stored.Violations > 0 && !slices.ContainsFunc(fresh.Results, recurs); n++ {
+			require.Less(t, n, attempts, "%+v does not recur", stored)
+			fresh.Results = append(fresh.Results, recipes[i].measure(t, root, stored.Level)...)
+		}
 	}
-	assert.GreaterOrEqual(t, repeated, expected*3/4, "the recipes miss many of the stored violations")
 }
 
 func (r recipe) measure(t *testing.T, root, level string) (outcomes []Outcome) {
