@@ -48,7 +48,7 @@ var topics = []topic{
 	{title: "Protection against torn pages",
 		prefixes: "fpw protection checksums disk.sector disk.atomic kill. cow. doublewrite. wal.compression wal.log-hints basebackup. zero-damaged"},
 	{title: "WAL and checkpoints", prefixes: "wal. checkpoint. synchronous-commit xid. reserve"},
-	{title: "Recovery and restarts", prefixes: "redo. recovery. restart. trust-cache"},
+	{title: "Recovery and restarts", prefixes: "redo. recovery. restart. trust-cache sync-retry"},
 	{title: "Buffer pool", prefixes: "pool. writer. status."},
 	{title: "Tables, indexes and vacuum", prefixes: "rows. heap. tree. fill hints vacuum. analyze."},
 	{title: "CPU", prefixes: "cores cpu. costs cost.cpu"},

@@ -34,7 +34,7 @@ var postgresAliases = []postgresAlias{
 	{"maintenance_io_concurrency", "redo.prefetch", nil},
 	{"wal_log_hints", "wal.log-hints", nil},
 	{"zero_damaged_pages", "zero-damaged", nil},
-	{"data_sync_retry", "trust-cache", nil},
+	{"data_sync_retry", "sync-retry", nil},
 	{"fillfactor", "fill", nil},
 	{"autovacuum_naptime", "vacuum.nap", defaultUnit("s")},
 	{"autovacuum_vacuum_threshold", "vacuum.threshold", nil},

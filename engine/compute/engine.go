@@ -35,9 +35,10 @@ type Engine struct {
 	endings *ending
 	ended   *host.Cond // Wait's
 
-	standbys Standbys // nil unless commits wait for them outside storage
-	onWake   func()   // see PublishOnWake
-	commits  txn.Log  // what commits wait for
+	standbys   Standbys           // nil unless commits wait for them outside storage
+	onWake     func()             // see PublishOnWake
+	cancelWait func(wal.LSN) bool // see AllowCancel
+	commits    txn.Log            // what commits wait for
 
 	lockTable *txn.LockTable
 	catalog   catalog

@@ -34,6 +34,19 @@ func (e *Engine) committed(lsn wal.LSN, async bool) db.Outcome {
 // SyncRepWaitForLSN does. Nothing else waits for them. Call it before Open.
 func (e *Engine) WaitForStandbys(s Standbys) { e.standbys = s }
 
+// AllowCancel lets clients end a commit's wait for the standbys, through a function such as
+// standby.Writer.CancelWait. It requires PublishOnWake.
+func (e *Engine) AllowCancel(cancelWait func(commit wal.LSN) bool) { e.cancelWait = cancelWait }
+
+// CancelCommitWait ends the session's wait for the standbys, and reports whether it had one. The commit succeeds with a warning.
+func (s *Session) CancelCommitWait() bool {
+	if s.ending == nil || s.e.cancelWait == nil {
+		return false
+	}
+	xid, _ := s.ending.Tree()
+	return s.e.cancelWait(s.e.queue.LSNOf(xid))
+}
+
 // PublishOnWake makes each commit visible when its own session runs again, as in PostgreSQL, and
 // not in LSN order. The session calls onWake just before, which may block. Call it before Open.
 func (e *Engine) PublishOnWake(onWake func()) { e.onWake = onWake }

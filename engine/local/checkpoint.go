@@ -87,7 +87,10 @@ func (s *Storage) runCheckpointer() {
 			c.interval = now - c.begun
 		}
 		c.begun, c.timed = now, now
-		if err := s.checkpoint(s.pages, why); err != nil {
+		if err := s.checkpoint(s.pages, why); errors.Is(err, errSyncFailed) {
+			s.m.Sleep(s.cfg.SpaceRetry)
+			continue // requests remain unanswered, and so start the next one
+		} else if err != nil {
 			s.m.Logf("local: shut down without a checkpoint, the next boot recovers: %v", err)
 		}
 		s.refill()
@@ -147,7 +150,9 @@ func (s *Storage) checkpoint(pages Pages, why kind) error {
 		return err
 	}
 	s.m.Mark("checkpoint.pages-written")
-	s.syncRelations()
+	if err := s.syncRelations(why == online); err != nil {
+		return err
+	}
 	s.logCheckpoint(redo.End, why)
 	s.m.Mark("checkpoint.logged")
 	c := s.control

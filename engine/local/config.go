@@ -99,6 +99,9 @@ type Config struct {
 	// Otherwise recovery writes again what it relies on: the log from the redo
 	// point on, and every page that it names.
 	TrustCache bool
+	// RetrySync makes a failed sync of a data file fail only its checkpoint, instead of the process
+	// (data_sync_retry). On Linux the next sync succeeds although the changes are lost.
+	RetrySync bool
 	// Redo replays records. Default wal.StandardRedo().
 	Redo *wal.Redo
 	// Replayed, if set, is called when redo has applied the record that ends at an LSN to a page, or has skipped it. It must not block.

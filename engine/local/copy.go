@@ -59,6 +59,7 @@ func openCopy(m host.Machine, cfg Config, keepsMinRecovery bool) (*Copy, error) 
 		return nil, err
 	}
 	if keepsMinRecovery {
+		s.logSpace.waits = true // only the receiver writes WAL, and reads do not need it
 		c.r.beforeWrite = c.advanceMinRecovery
 		c.advanceMinRecovery(c.opened.End)
 	}
@@ -174,7 +175,7 @@ func (c *Copy) Blocks(rel page.Rel, block uint32, b []byte) error {
 func (c *Copy) Finish() error {
 	s := c.s
 	s.leaveSegment()
-	s.syncRelations()
+	_ = s.syncRelations(false)
 	if err := s.createControl(s.control); err != nil {
 		return err
 	}
@@ -277,7 +278,9 @@ func (c *Copy) Restart(at wal.Control) error {
 	if err := s.writePages(c.r.pool); err != nil {
 		return err
 	}
-	s.syncRelations()
+	if s.syncRelations(true) != nil {
+		return nil // the next restartpoint tries again
+	}
 	c.latch.Lock()
 	defer c.latch.Unlock()
 	to := s.control

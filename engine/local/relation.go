@@ -226,8 +226,8 @@ func (s *Storage) tryWrite(id page.ID, p *page.Page) error {
 }
 
 // syncRelations makes every page written and every truncation logged so far
-// survive power-off, and the names of the files.
-func (s *Storage) syncRelations() {
+// survive power-off, and the names of the files. It returns an error only with mayRetry and Config.RetrySync.
+func (s *Storage) syncRelations(mayRetry bool) error {
 	for _, r := range s.sorted() {
 		if err := s.follow(r); err != nil {
 			s.fail(err)
@@ -237,6 +237,12 @@ func (s *Storage) syncRelations() {
 		}
 		r.unsafe = false // what is written from here on needs the next sync
 		if err := r.file.Sync(); err != nil {
+			if mayRetry && s.cfg.RetrySync {
+				r.unsafe = true
+				s.m.Mark("checkpoint.failed")
+				s.m.Logf("local: the checkpoint has failed: sync %s: %v", r.name, err)
+				return errSyncFailed
+			}
 			s.fail(fmt.Errorf("sync %s: %w", r.name, err))
 		}
 		s.stats.Syncs++
@@ -248,4 +254,7 @@ func (s *Storage) syncRelations() {
 		}
 		s.stats.Syncs++
 	}
+	return nil
 }
+
+var errSyncFailed = errors.New("a data file could not be synced")

@@ -32,6 +32,7 @@ type reserve struct {
 	want  int64 // size in bytes; 0: no reserve, and a full disk ends the process
 	have  int64 // its size now
 	short bool  // it was given up, and is not whole again: changes are refused
+	waits bool  // a full disk makes its writers wait even without a reserve
 	freed uint64
 	stuck int         // tasks that wait for space
 	latch *host.Latch // of the file's size
@@ -92,7 +93,7 @@ func (a *attempt) until(err error) bool {
 		return true
 	}
 	r := a.r
-	if err == nil || r.want == 0 || !errors.Is(err, host.ErrNoSpace) || r.s.check.closing {
+	if err == nil || r.want == 0 && !r.waits || !errors.Is(err, host.ErrNoSpace) || r.s.check.closing {
 		return false
 	}
 	if r.stuck == 0 {
@@ -216,6 +217,8 @@ func (s *Storage) runSpace() {
 		}
 		s.m.Sleep(s.cfg.SpaceRetry)
 		if !s.closed {
+			// A standby may have released WAL, and no checkpoint becomes due while changes are refused.
+			s.removeSegments()
 			s.refill()
 		}
 	}

@@ -123,7 +123,7 @@ func (s *Server) accept(c host.Conn) {
 func (s *Server) cancel(request *pgproto3.CancelRequest) {
 	target := s.conns[request.ProcessID]
 	if target != nil && target.sql != nil && subtle.ConstantTimeCompare(target.secret[:], request.SecretKey) == 1 {
-		target.sql.Cancel()
+		target.sql.CancelRequest()
 	}
 }
 

@@ -35,6 +35,9 @@ type Config struct {
 	// LikePostgres chooses PostgreSQL's behaviour where the default is stricter; see the package comment.
 	// Only commits then wait for the standbys, so pass the Writer to compute.Engine.WaitForStandbys.
 	LikePostgres bool
+	// Rebuild asks the operator whether a standby that has fallen behind the writer's retained WAL gets a new base
+	// backup. Until then it serves what it has, and retries. It is used only with LikePostgres, and must not block.
+	Rebuild func() bool
 	// Alone suspends Synchronous until a standby follows, so that a promoted writer can serve without its
 	// former writer. No standby may be promoted before Protected is called (rule Y12).
 	Alone bool

@@ -45,7 +45,7 @@
 //
 // The default is stricter than PostgreSQL. Config.LikePostgres, together with the methods
 // WaitForStandbys and PublishOnWake of compute.Engine, behaves as PostgreSQL does. The setting
-// streaming.like=postgres turns all three on. The two behaviours differ in four places.
+// streaming.like=postgres turns all three on. The two behaviours differ in six places.
 //
 // The order of commits. By default, the first session that wakes makes all durable commits
 // visible, in WAL order. The standby replays them in the same order, so it shows only states
@@ -66,7 +66,14 @@
 // A restarted standby. By default, it replays all the WAL on its disk before it serves, so it
 // never goes back in time. PostgreSQL serves from the minimum recovery point, which is as far as
 // replay had come when it last wrote a newer page. Until it has caught up, it shows an older
-// state than before the restart, and misses commits that remote_apply has acknowledged.
+// state than before the restart, and misses commits that remote_apply has acknowledged. It
+// connects to the writer only after that, so synchronous commits wait for its replay.
+//
+// A full WAL disk on the standby. By default, the standby exits. In PostgreSQL only the WAL
+// receiver fails and tries again, while the server keeps answering reads.
+//
+// A standby behind the retained WAL. By default, it fetches a new base backup. In PostgreSQL it
+// keeps serving its old state until an operator rebuilds it (Config.Rebuild).
 //
 // # Rules
 //
@@ -114,14 +121,12 @@
 //
 //   - By default, those under "Two behaviours". Page writes then also wait for the standbys,
 //     and no minimum recovery point is kept.
-//   - With LikePostgres, a commit overtakes at most seven others, and CancelWaits cancels all
-//     waits at once.
+//   - With LikePostgres, a commit overtakes at most seven others, even if its wait was cancelled.
 //   - One connection brings copy and log. A copy begins at the last checkpoint, unless it has to
 //     force full-page images. If page writes wait for the standbys, it locks what it reads instead.
 //   - Slots are not stored: after a boot the writer keeps what its files have.
 //   - The CRC is checked when log arrives, by PostgreSQL when it is replayed.
-//   - A standby that cannot go on fetches a new copy by itself where Y4 allows it; there is no
-//     pg_rewind.
+//   - A former writer whose WAL has diverged fetches a new copy by itself; there is no pg_rewind.
 //   - Replay writes the pages that it evicts itself. PostgreSQL also runs its background writer.
 //   - Every checkpoint record starts a restartpoint. PostgreSQL waits for the standby's own
 //     checkpoint_timeout or max_wal_size.

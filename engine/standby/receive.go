@@ -11,6 +11,12 @@ import (
 // run is the receiver's task: it keeps the standby connected.
 func (f *Follower) run() {
 	defer func() { f.receiving = false; f.changed.Broadcast() }()
+
+	// PostgreSQL replays the WAL on its own disk before it connects. Synchronous commits wait that long.
+	for f.cfg.LikePostgres && f.replayed < f.copy.End().End && f.failed == nil {
+		f.changed.Wait()
+	}
+
 	for f.failed == nil {
 		l, err := f.dial()
 		if err != nil {
@@ -113,6 +119,14 @@ func (f *Follower) refused(m *message) error {
 			ErrOther, w.SystemID, theirs, own.SystemID, mine, f.copy.End().End))
 		return nil
 	}
+
+	if f.cfg.LikePostgres && theirs == mine && (f.cfg.Rebuild == nil || !f.cfg.Rebuild()) {
+		f.fine = false
+		f.m.Mark("standby.stranded")
+		f.m.Sleep(f.cfg.Heartbeat)
+		return nil
+	}
+
 	f.m.Mark("standby.anew")
 	if err := f.copy.GiveUp(); err != nil {
 		return err

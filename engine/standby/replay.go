@@ -59,6 +59,9 @@ func (f *Follower) replay() {
 		if f.bytes -= int(rec.Len); f.bytes+int(rec.Len) >= f.cfg.Ahead {
 			f.changed.Broadcast() // there may be room again
 		}
+		if f.cfg.LikePostgres && f.line == nil && f.replayed == f.copy.End().End {
+			f.changed.Broadcast() // the receiver may connect now
+		}
 		f.passCheckpoints()
 		if n%payEvery == 0 {
 			f.m.Pay()

@@ -120,6 +120,9 @@ func (w *Writer) CancelWaits() {
 	}
 }
 
+// CancelWait is CancelWaits for the one commit at lsn. It reports whether that was waiting.
+func (w *Writer) CancelWait(lsn wal.LSN) bool { return w.agreed.Release(lsn) }
+
 // Close is storage local's.
 func (w *Writer) Close() {
 	w.Storage.Close()

@@ -101,6 +101,16 @@ func (q *Queue) Enter(xid uint32, lsn wal.LSN, subs ...uint32) *Commit {
 	return c
 }
 
+// LSNOf returns the LSN of a transaction's unpublished commit, or 0.
+func (q *Queue) LSNOf(xid uint32) wal.LSN {
+	for c := q.head; c != nil; c = c.next {
+		if c.XID == xid {
+			return c.LSN
+		}
+	}
+	return 0
+}
+
 // WaitVisible is Wait for an asynchronous commit. It waits for no flush of its own, only
 // for synchronous commits ahead of it, since commits are published in LSN order (rule T3).
 func (q *Queue) WaitVisible(c *Commit) error {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
@@ -130,4 +131,38 @@ func TestCancelOnAFullServer(t *testing.T) {
 	requireState(t, "57014", <-done)
 	require.NoError(t, holder.Close(ctx))
 	require.EqualValues(t, 1, queryInt(t, waiter, "SELECT n FROM t FOR UPDATE"))
+}
+
+// A cancel request ends the wait of its own commit only.
+func TestCancelOfAWaitingCommit(t *testing.T) {
+	s, ctx := startServer(t, Options{Design: "streaming", Settings: setting("streaming.like", "postgres")}), testContext(t)
+	cancelled, other := connect(t, s.url), connect(t, s.url)
+	mustExec(t, other, "CREATE TABLE t (n int)")
+	mustExec(t, other, "INSERT INTO t VALUES (0)")
+	mustExec(t, other, "BEGIN; INSERT INTO t VALUES (1)")
+	mustExec(t, cancelled, "BEGIN; INSERT INTO t VALUES (2)")
+
+	standby := s.pids["db2"]
+	require.Positive(t, standby)
+	require.NoError(t, syscall.Kill(standby, syscall.SIGSTOP))
+	defer syscall.Kill(standby, syscall.SIGCONT)
+
+	commit := func(conn *pgx.Conn) chan error {
+		done := make(chan error, 1)
+		go func() {
+			_, err := conn.Exec(ctx, "COMMIT")
+			done <- err
+		}()
+		return done
+	}
+	waiting, done := commit(other), commit(cancelled)
+	for len(done) == 0 { // a request that overtakes the wait has no effect
+		time.Sleep(100 * time.Millisecond)
+		require.NoError(t, cancelled.PgConn().CancelRequest(ctx))
+	}
+	require.NoError(t, <-done)
+	require.EqualValues(t, 2, queryInt(t, connect(t, s.url), "SELECT sum(n) FROM t"))
+
+	require.NoError(t, syscall.Kill(standby, syscall.SIGCONT))
+	require.NoError(t, <-waiting)
 }

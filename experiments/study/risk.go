@@ -115,7 +115,7 @@ func newRisk(trials []Trial) *Risk {
 }
 
 // safeguards are the settings that protect data, with the values that do so fully.
-var safeguards = Settings("fpw=on fpw.toggle=0s checksums=on zero-damaged=off trust-cache=off standby.sync=on quorum.scheme=4/6")
+var safeguards = Settings("fpw=on fpw.toggle=0s checksums=on zero-damaged=off trust-cache=off sync-retry=off standby.sync=on quorum.scheme=4/6")
 
 // weakenedSafeguards returns the settings with which some server lowers a safeguard.
 func weakenedSafeguards(servers []describe.Server) (settings []string) {

@@ -17,6 +17,7 @@ package lsnwait
 
 import (
 	"container/heap"
+	"slices"
 
 	"tornpage/engine/host"
 	"tornpage/engine/invariant"
@@ -87,11 +88,11 @@ func (d *Point) Wait(lsn wal.LSN) error {
 	d.arrived++
 	w.lsn, w.seq = lsn, d.arrived
 	push(&d.queue, w)
-	for d.lsn < lsn && d.stopped == nil {
+	for d.lsn < w.lsn && d.stopped == nil {
 		w.cond.Wait()
 	}
 	d.free = append(d.free, w)
-	if d.lsn < lsn {
+	if d.lsn < w.lsn {
 		return d.stopped
 	}
 	return nil
@@ -119,6 +120,17 @@ func (d *Point) Advance(to wal.LSN) {
 	for len(d.queue) > 0 && d.queue[0].lsn <= to {
 		pop(&d.queue).cond.Signal()
 	}
+}
+
+// Release lets one Wait for exactly lsn succeed, although the point does not move. It reports whether there was one.
+func (d *Point) Release(lsn wal.LSN) bool {
+	i := slices.IndexFunc(d.queue, func(w *waiter) bool { return w.lsn == lsn })
+	if i >= 0 {
+		w := heap.Remove(&d.queue, i).(*waiter)
+		w.lsn = 0
+		w.cond.Signal()
+	}
+	return i >= 0
 }
 
 // Stop ends all waiting with err: nothing more will become durable.

@@ -47,7 +47,8 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	c.RedoPages = int(tuning("redo.pages", "pages that recovery caches").Draw("2", "4", "16").Measured("16384").Int(16, 2, 1<<20))
 	c.RedoAhead = readPrefetch(v)
 	c.ZeroDamaged = tuning("zero-damaged", "read a damaged page as zeros, losing its rows").Bool(false)
-	c.TrustCache = tuning("trust-cache", "trust the page cache after a failed fsync, which can lose data").Bool(false)
+	c.RetrySync = tuning("sync-retry", "a failed fsync of a data file fails only its checkpoint, which can lose data; implies trust-cache").Bool(false)
+	c.TrustCache = tuning("trust-cache", "recovery trusts the page cache after a failed fsync, which can lose data").Bool(false) || c.RetrySync
 	c.SpaceRetry = 20 * time.Millisecond
 	if reserve {
 		c.Reserve(s.Compute.Pool.Frames)

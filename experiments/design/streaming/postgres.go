@@ -49,9 +49,9 @@ type standbyLag struct {
 	writerName string
 	timeline   uint64
 	writer     *standby.Writer // the latest boot's
-	flushedLSN wal.LSN         // of the standby; 0 until it has joined this timeline
+	flushedLSN wal.LSN         // the most that the standby has ever synced; 0 until it has joined this timeline
 
-	cancelledLSN wal.LSN // the commits up to here had their waits cancelled, or had ended before
+	cancelled checkers.LSNRanges // the commits that a cancel released without the standby
 
 	// These matter under remote_write.
 	writtenLSN wal.LSN // the highest LSN that earlier boots of the standby have written
@@ -88,6 +88,9 @@ func (p *pair) newWriter(m host.Machine, eng *compute.Engine, onWake func()) *st
 	if cfg.LikePostgres && cfg.Synchronous > 0 {
 		eng.WaitForStandbys(writer)
 	}
+	if cfg.LikePostgres && p.env.Mode == scenario.Served { // the checks know only of the cancels in a plan
+		eng.AllowCancel(writer.CancelWait)
+	}
 	return writer
 }
 
@@ -101,8 +104,10 @@ func (p *pair) cancel(c faults.Cancel) (endedWait bool) {
 
 	before := p.lag.writer.Released()
 	p.lag.writer.CancelWaits()
-	p.lag.cancelledLSN, p.cancelledAt = p.lag.writer.Released(), p.env.Recorder.Now()
-	return p.lag.cancelledLSN > before
+	released := checkers.LSNRange{After: before, UpTo: p.lag.writer.Released()}
+	p.lag.cancelled, p.cancelledAt = append(p.lag.cancelled, released), p.env.Recorder.Now()
+	p.env.Recorder.Released = append(p.env.Recorder.Released, released)
+	return released.UpTo > before
 }
 
 // beginServing is called when a writer has opened. If it was promoted, the old standby's losses are explained by now.
@@ -146,7 +151,7 @@ func (p *pair) watchStandby(server string, c *standby.Config) {
 	c.Stats = &p.boots[server].received
 	c.Synced = func(lsn wal.LSN) {
 		p.env.Recorder.Durable(lsn)
-		p.lag.flushedLSN = lsn
+		p.lag.flushedLSN = max(p.lag.flushedLSN, lsn) // a standby that loses synced WAL has no excuse
 	}
 }
 
@@ -183,7 +188,7 @@ func (p *pair) excuseLoss(commit wal.LSN, recovered bool, loss *checkers.Standby
 		return false
 	case recovered && p.env.LikePostgres:
 		loss.Recovered++
-	case commit <= p.lag.cancelledLSN:
+	case p.lag.cancelled.Contains(commit):
 		loss.Cancelled++
 	case commit <= p.lag.droppedLSN && p.env.Settings.Standby.Write:
 		loss.Unsynced++

@@ -81,6 +81,7 @@ func (p *pair) followerConfig(m host.Machine) standby.Config {
 	env, c := p.env, p.config(m)
 	measured := env.Mode == scenario.Measured && !env.BulkLoad
 	p.watchStandby(m.Name(), &c)
+	c.Rebuild = func() bool { return p.operator.rebuilds || env.Mode != scenario.Checked }
 
 	if measured {
 		c.Local.RedoPages = env.Settings.Compute.Pool.Frames

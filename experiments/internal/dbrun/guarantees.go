@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/format"
@@ -129,7 +130,7 @@ func (x *Run) countAcknowledged(h *checkers.History) {
 		if !isCommit(op) {
 			continue
 		}
-		lostIt := func(r checkers.Rollback) bool { return op.Call < r.Event && r.From <= op.Token && op.Token < r.Until }
+		lostIt := func(r checkers.Rollback) bool { return narrative.RolledBack(checkers.Rollbacks{r}, op) }
 		if n := slices.IndexFunc(rollbacks, lostIt); n >= 0 {
 			counts[n]++
 		}
@@ -151,7 +152,7 @@ func (x *Run) clearLostSnapshots(h *checkers.History) {
 		}
 		for i := range h.Ops {
 			switch op := &h.Ops[i]; {
-			case op.Return >= r.Event || op.Token < r.From:
+			case (checkers.Rollbacks{r}).Fate(checkers.Access{Token: op.Token, Call: op.Call, Return: op.Return}) != checkers.Lost:
 			case op.Kind == checkers.View: // it reached the writer, and must have an LSN
 				op.Token, op.AtLeast = r.From-1, 0
 			default:
@@ -207,13 +208,16 @@ func (x *Run) excusePostgres(c *checkers.Contract) {
 	// remote_apply does not promise read-your-writes there, but it must fail only for the known reasons.
 	if x.Settings.Standby.Apply && !c.ReadYourWrites && !x.Env.SetsAsyncCommit {
 		c.ReadYourWrites, c.RewindsMissWrites, c.Cancels = true, true, x.cancels
+		c.Released = x.Recorder.Released
 	}
 }
 
 // cancel carries out a faults.Cancel step.
 func (x *Run) cancel(c faults.Cancel) (endedWait bool) {
-	x.cancels = append(x.cancels, x.Recorder.Stamp())
-	return x.Topology.Cancel(c)
+	if endedWait = x.Topology.Cancel(c); endedWait {
+		x.cancels = append(x.cancels, x.Recorder.Stamp())
+	}
+	return endedWait
 }
 
 // CheckHistory checks key-value operations against what the design promises and the plan demands.

@@ -29,6 +29,7 @@ type Checked struct {
 	plannedEnd  bool       // the plan fixes when its faults end
 	load        *loadState // nil unless AdaptLoad was called
 	exitVerdict checkers.Verdict
+	refusedPage bool          // a server has exited at a damaged page after the faults
 	failedStart bool          // a server keeps exiting after the final crash
 	auditLimit  time.Duration // for each step of the final audit
 }
@@ -206,5 +207,7 @@ func (x *Checked) Report(r *Result, why sim.Why) {
 	x.blameLateFaults(r)
 	if x.PoweredOff && !x.Audited {
 		x.withholdUnaudited(r)
+	} else if x.refusedPage && progress.Result == checkers.Broken {
+		withholdPages(r)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/engine/errkind"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -111,6 +112,7 @@ func (x *Checked) checkExit(process string) {
 		what := fmt.Sprintf("%s exited at event %d, and no fault explains it: %s", process, exit.Event, exit.Reason)
 		x.exitVerdict = checkers.Verdict{Check: "exits", Result: checkers.Broken, What: what, Evidence: checkers.Evidence{Event: exit.Event}}
 	}
+	x.refusedPage = x.refusedPage || x.Quiet() && errkind.Is(x.Recorder.LastExit(), errkind.ErrBadPage)
 	x.Health.Fell(process)
 	x.scheduleRestart(process)
 	x.delayRestart(exit)

@@ -27,11 +27,12 @@ func (x *Checked) committedAfterFaults() (operations int) {
 }
 
 const unaudited = "the final audit did not finish, so the data was not read back after the last crash"
+const unreadable = "a server stopped at a damaged page, so that page was not compared"
 
-// IsUnaudited reports whether a check is undecided only because the final audit did not finish.
-// Another check then says why it did not.
+// IsUnaudited reports whether a check is undecided only because it could not read the data.
+// Another check then says why it could not.
 func IsUnaudited(v checkers.Verdict) bool {
-	return v.Result == checkers.Undecided && v.What == unaudited
+	return v.Result == checkers.Undecided && (v.What == unaudited || v.What == unreadable)
 }
 
 // withholdUnaudited makes the checks of stored data undecided, whatever earlier recoveries have shown.
@@ -43,6 +44,15 @@ func (x *Checked) withholdUnaudited(r *Result) {
 		hasNothingToFind := check.Class == Data && !acknowledged
 		if check.Is(needsAudit) && v.Green() && !hasNothingToFind {
 			v.Result, v.What = checkers.Undecided, unaudited
+		}
+	}
+}
+
+// withholdPages makes the check of pages undecided. The final power cut can discard a damaged page from the page cache, so that the audit succeeds.
+func withholdPages(r *Result) {
+	for i := range r.Verdicts {
+		if v := &r.Verdicts[i]; v.Check == "pages" && v.Green() {
+			v.Result, v.What = checkers.Undecided, unreadable
 		}
 	}
 }

@@ -26,6 +26,8 @@ type Recorder struct {
 	BackgroundErrors []string
 	// Rollbacks are the restarts of a design with EpochCommits, or those after asynchronous commits.
 	Rollbacks checkers.Rollbacks
+	// Released has the commits that were acknowledged because their wait for a standby was cancelled.
+	Released checkers.LSNRanges
 
 	SkipDurable bool                 // do not keep the history of durable LSNs
 	Journal     *journal.Writer      // nil in simulated runs

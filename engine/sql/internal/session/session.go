@@ -250,6 +250,13 @@ func (s *Session) Cancel() {
 	}
 }
 
+// CancelRequest is Cancel at a client's request. Unlike a timeout or a lost connection, that also ends a commit's wait for a standby.
+func (s *Session) CancelRequest() {
+	if !s.ctx.Conn.CancelCommitWait() {
+		s.Cancel()
+	}
+}
+
 // stop interrupts a statement until it ends, since it may not have begun to wait yet.
 func (s *Session) stop(serial uint64, reason error) {
 	if serial == s.serial {

@@ -6,6 +6,7 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/row"
 	"tornpage/engine/sql/internal/pgerr"
+	"tornpage/internal/embedded"
 )
 
 // Conn batches statements for a Backend. Add queues a statement and Flush sends
@@ -33,6 +34,12 @@ func (c *Conn) Interrupt() {
 	if backend, ok := c.backend.(db.Interrupter); ok {
 		backend.Interrupt()
 	}
+}
+
+// CancelCommitWait ends a commit's wait for a standby, and reports whether there was one.
+func (c *Conn) CancelCommitWait() bool {
+	session, ok := embedded.As[interface{ CancelCommitWait() bool }](c.backend)
+	return ok && session.CancelCommitWait()
 }
 
 // Track reports the running SQL statement to a session that is a db.QueryTracker.

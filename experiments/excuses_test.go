@@ -1,0 +1,76 @@
+package experiments
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/checkers"
+	"tornpage/experiments/internal/narrative"
+	"tornpage/faults"
+)
+
+func measureText(t *testing.T, scenarioLine, rest string) *Measured {
+	t.Helper()
+	p, err := faults.Parse(t.Name(), "tornpage plan 1\nscenario "+scenarioLine+"\nseed 1\n"+rest+"\n")
+	require.NoError(t, err)
+	m, err := Measure(p, Options{})
+	require.NoError(t, err)
+	return m
+}
+
+func resultOfCheck(m *Measured, check string) checkers.Result {
+	return m.Verdicts[slices.IndexFunc(m.Verdicts, func(v checkers.Verdict) bool { return v.Check == check })].Result
+}
+
+// The standby's disk ignores fsyncs, so it loses commits that it has confirmed.
+func TestCancelExcusesNoConfirmedCommit(t *testing.T) {
+	m := measureText(t, "streaming/register clients=4 keys=8 think=2ms writes=80 ops=400", `
+config streaming.like=postgres streaming.wake-delay=0s standby.promote=on standby.pool.pages=256 checkpoint.records=2000
+at 100ms for 110ms disk db2-m/wal lost-sync
+at 200ms for 200ms cut db <-> db2
+at 205ms for 10ms power-off db2-m
+at 280ms cancel db
+at 300ms for 500ms kill db`)
+	require.Equal(t, checkers.Broken, resultOfCheck(m, "durable"))
+}
+
+func TestRestartedStandbyReplaysBeforeItConfirms(t *testing.T) {
+	m := measureText(t, "streaming/register", `config streaming.like=postgres
+at 200ms for 2s disk db2-m/data stall
+at 2190ms for 20ms kill db2
+after 2 copy.opened on db2 for 2s disk db2-m/data stall
+at 5s quiet`)
+	stall, _ := m.Statements().Find(narrative.Stall)
+	require.Greater(t, stall.Numbers.Duration("longest"), time.Second)
+}
+
+func TestStandbyWithAFullWALDiskStaysUp(t *testing.T) {
+	r := runCleanPlan(t, "streaming/register", "config streaming.like=postgres wal.init-zero=on\nat 200ms for 1500ms disk db2-m/wal full", Options{})
+	require.Positive(t, r.Marks["local.waits-for-space"])
+	require.Empty(t, r.History.Exits)
+}
+
+func TestOnlyTheOperatorRebuildsAStandby(t *testing.T) {
+	for rebuild, want := range map[string]checkers.Result{"on": checkers.Holds, "off": checkers.Broken} {
+		m := measureText(t, "streaming/register", "config streaming.like=postgres standby.sync=off wal.held=16KiB standby.rebuild="+rebuild+
+			"\nat 200ms for 2s cut db <-> db2")
+		require.Equal(t, want, resultOfCheck(m, "catch-up"), rebuild)
+	}
+}
+
+func TestSyncRetryFailsOnlyTheCheckpoint(t *testing.T) {
+	const fault = "=on\nat 100ms disk db-m/data fail-sync\nat 1s quiet"
+	retrying := measureText(t, "local/register", "config sync-retry"+fault)
+	require.EqualValues(t, 1, retrying.Marks["checkpoint.failed"])
+	require.Empty(t, retrying.History.Exits)
+
+	require.NotEmpty(t, measureText(t, "local/register", "config trust-cache"+fault).History.Exits)
+}
+
+func TestWriterFreesWALWhileItRefusesWrites(t *testing.T) {
+	r := runCleanPlan(t, "streaming/register", "config standby.sync=off wal.held=1GiB disk.size=1MiB reserve=on\nat 1s for 25s power-off db2-m", Options{})
+	require.Positive(t, r.Marks["local.space-returned"])
+}
