@@ -146,6 +146,8 @@ func TestCancelOfAWaitingCommit(t *testing.T) {
 	require.Positive(t, standby)
 	require.NoError(t, syscall.Kill(standby, syscall.SIGSTOP))
 	defer syscall.Kill(standby, syscall.SIGCONT)
+	_, err := syscall.Wait4(standby, nil, syscall.WUNTRACED, nil) // the signal takes effect later
+	require.NoError(t, err)
 
 	commit := func(conn *pgx.Conn) chan error {
 		done := make(chan error, 1)

@@ -156,10 +156,10 @@ func (s *search) rank(all []run.Counterfactual) {
 	copy(all[len(causal):], incidental)
 }
 
-// seedsToRecur returns how many other seeds it takes for the failure to recur a few times. A rare
+// seedsToRecur returns how many other seeds it takes for the failure to recur ten times. A rare
 // failure passes fewer seeds by chance, so they would not show that a change prevents it.
 func (s *search) seedsToRecur() int {
-	const recurrences, most = 4, 6 * rolls
+	const recurrences, most = 10, 6 * rolls
 	p, seeds := s.plan, 0
 	for failures, reserved := 0, s.left*2/3; failures < recurrences && seeds < most && s.left > reserved; seeds++ {
 		p.Seed++
