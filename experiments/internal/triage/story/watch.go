@@ -138,7 +138,7 @@ func (w *watch) withSettings(known []run.Counterfactual) ([]run.Counterfactual, 
 		return known, nil
 	}
 
-	added, err := shrink.NeededSettings(w.sc, w.plan, known, shrink.Options{Tries: rerunTries})
+	added, err := shrink.NeededSettings(w.sc, w.plan, known, shrink.Options{Tries: 5 * rerunTries}) // a rare failure needs many seeds
 	isReplaced := func(c run.Counterfactual) bool {
 		return slices.ContainsFunc(added, func(a run.Counterfactual) bool { return a.Unsafe == c.Unsafe })
 	}
