@@ -9,6 +9,8 @@
 //
 //   - The viewer plays a recording, so stepping back is free and a lecture page needs no
 //     simulator. An edit reruns the plan from the start.
+//   - The inspector reruns the plan once, on the first selection, because the contents of all
+//     pages would make every recording large. Causes come from a second worker.
 //   - A node's log is read from its disk writes, by record checksum. Rejected: an inspection
 //     interface that every design must implement.
 //   - The trade-off page stores the model's inputs, because pilot runs take too long in a

@@ -58,6 +58,7 @@ func checkTornPage(b tab, design string) {
 	require.Equal(b.t, r.Hash, b.text("hash"))
 	require.Contains(b.t, b.text("statements"), "torn by the power cut")
 
+	b.t.Log(b.text("status")) // the time of the first selection, with its rerun
 	b.click("#pages option")
 	b.awaitIdle()
 	require.Contains(b.t, b.text("page-event"), "tears the page")

@@ -137,7 +137,7 @@ func TestLakeChainEqualsItsGauge(t *testing.T) {
 	r := inspectPlan(t, header+"lake/register think=10ms\nseed 1\n")
 	longest := 0
 	for _, s := range slices.Concat(r.steps("ps1-m", firstPage), r.steps("ps2-m", firstPage)) {
-		if s.At < r.WorkloadEnd && strings.Contains(s.Text, "adds to its chain") {
+		if s.At < r.WorkloadEnd && strings.Contains(s.Text, "chain grows") {
 			require.Contains(t, r.Gauge("", lake.ChainGauge), recording.Sample{At: s.At, Value: int64(s.Chain.Deltas)})
 			longest = max(longest, s.Chain.Deltas)
 		}

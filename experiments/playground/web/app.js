@@ -77,8 +77,9 @@ async function predict(sliders) {
 
 /** @type {(machine: string, page?: string) => Promise<?Inspection>} */
 async function inspect(machine, page) {
+  const began = performance.now();
   const response = !pending && (await ask(player.run.plan, { inspect: { machine, page } }));
-  if (response) setStatus("");
+  if (response) setStatus(`Inspected in ${((performance.now() - began) / 1000).toFixed(1)} s`);
   return response?.inspection;
 }
 

@@ -26,7 +26,7 @@ function showStory(lines, visit) {
  */
 function interestingSpan({ faults, story, commits, workloadEnd }) {
   const lastCommit = commits.at(-1)?.at ?? workloadEnd;
-  const effects = story.filter(({ kind }) => ["stall", "read-outage", "failover", "headline"].includes(kind));
+  const effects = story.filter(({ kind }) => ["stall", "read-outage", "failover", faults.length ? "headline" : "event"].includes(kind));
   const times = [
     ...faults.flatMap(({ at, until }) => [at, until]).filter((time) => time < workloadEnd),
     ...effects.flatMap(({ at, until }) => [at, until || at]).filter((time) => time <= lastCommit),

@@ -18,7 +18,7 @@ const WAL_SYMBOLS = {
   commit: { label: "commit", symbol: dot("commit") },
   checkpoint: { label: "checkpoint begins", symbol: (x, y) => svg("path", { class: "checkpoint", d: `M${x - 5} ${y - 4}h10l-5 8z` }) },
   flush: { label: "one flush, with its number of commits", symbol: (x, y) => bracket(x - 6, x + 6, y) },
-  view: { label: "read view", symbol: (x, y) => line(x, y - 8, x, y + 8, "read-view") },
+  view: { label: "read view", symbol: (x, y) => svg("path", { class: "read-view", d: `M${x - 6} ${y - 8}h6v16h-6` }) },
   unseen: { label: "acknowledged, but beyond the read view", symbol: dot("unseen") },
 };
 
@@ -40,13 +40,15 @@ class WALView {
   show(time) {
     this.shapes = [];
     this.y = 0;
-    this.used = new Set(); // the states that the legend explains
+    // The legend of the whole panel is complete, and the panel never shrinks, so that the buttons below it stay in place.
+    this.used = new Set(this.only ? [] : Object.values({ ...WAL_SYMBOLS, ...RECORD_STATES }));
     if (this.run.records.length) this.drawLogs(time);
     else this.drawValue("Commits acknowledged to clients", countUntil(this.run.commits, time));
     for (const { node, name, values } of this.only ? [] : this.run.gauges) {
       this.drawValue(node ? `${node}: ${name}` : name, countUntil(values, time) ? valueAt(values, time) : "–");
     }
-    draw(this.picture, this.width, this.y + 8, this.shapes);
+    this.height = Math.max(this.y + 8, this.only ? 0 : this.height ?? 0);
+    draw(this.picture, this.width, this.height, this.shapes);
   }
 
   drawValue(label, value) {
@@ -85,7 +87,7 @@ class WALView {
     const key = legend(0, this.y + 18, Object.values({ ...WAL_SYMBOLS, ...RECORD_STATES }).filter((state) => this.used.has(state)), this.width);
     this.shapes.push(...key.shapes);
     this.y = key.bottom;
-    for (const part of sentences.flatMap((sentence) => wrap(sentence, this.width, 12))) this.shapes.push(text(0, (this.y += 18), "view-note", part));
+    for (const part of sentences.flatMap((sentence) => wrap(sentence, this.width, 12))) this.shapes.push(text(0, (this.y += 18), "", part));
   }
 
   /**
@@ -95,7 +97,6 @@ class WALView {
    */
   drawSymbol(kind, column, y) {
     if (column < -0.5) return;
-    this.used.add(kind);
     this.shapes.push(withTooltip(kind.symbol(this.left + (column + 0.36) * this.pitch, y), kind.label));
   }
 
@@ -115,7 +116,6 @@ class WALView {
       const [left, right] = [Math.max(from, first), to - 0.28].map((count) => this.left + (count - first) * this.pitch);
       const flush = svg("g", { "data-commits": commits }, bracket(left, right, this.y + 21), text((left + right) / 2, this.y + 35, "small middle", commits || ""));
       this.shapes.push(withTooltip(flush, `Durable at ${formatTime(durable[i].at)}`));
-      this.used.add(WAL_SYMBOLS.flush);
     }
     this.y += 42;
   }

@@ -65,7 +65,7 @@ func (c *chain) step(events []pagehistory.Event) Step {
 	case e.Kind == pagehistory.Stopped:
 		s.Text = "The server stops, and must take the WAL again for any part of this chain that it had only in memory."
 	case e.Kind == pagehistory.DeltaStored:
-		s.Text = fmt.Sprintf("Without rewriting the page, the server adds to its chain %s.", nameRecords(events))
+		s.Text = fmt.Sprintf("The page is not rewritten; its chain grows by %s.", nameRecords(events))
 	case replacesPage(e.Record):
 		s.Text = fmt.Sprintf("The record at LSN %v describes the whole page, so it serves as an image.", e.Record.End)
 	default:

@@ -87,6 +87,9 @@ func Inspect(h *pagehistory.History, selected Selection) *Inspection {
 			if entry.Key == selected.Page && (i+1 == len(c.Events) || !continues(e, c.Events[i+1])) {
 				step := f.step(c.Events[first : i+1])
 				step.Event, step.At, first = e.Number, e.At, i+1
+				if e.Kind == pagehistory.Logged { // it follows its event, so a replay shows it only at the next one
+					step.Event++
+				}
 				out.Steps = append(out.Steps, step)
 			}
 		}
