@@ -15,6 +15,7 @@ import (
 
 	"tornpage/internal/crash"
 	"tornpage/internal/crash/trace"
+	"tornpage/internal/gocmd"
 	"tornpage/internal/outfile"
 )
 
@@ -183,7 +184,7 @@ func (s *session) warnBlind(reason string) {
 func newSession(t testing.TB, test Test) *session {
 	t.Helper()
 	fault, err := crash.ParseFault(test.Fail)
-	if err = errors.Join(test.configure(), err); err != nil {
+	if err = errors.Join(test.configure(), err, gocmd.DisableTestCache()); err != nil {
 		t.Fatalf("crashtest: %v", err)
 	}
 	s := &session{Test: test, t: t, id: sessionID(t), fault: fault}

@@ -89,9 +89,6 @@ func buildProgram(t testing.TB, dir, name string, v overlay.Variant) (*os.File, 
 		f, err = built.toolchain.Build(t.Context(), target)
 		built.oldSDK[f] = true
 	}
-	if err == nil && !target.Test && v == (overlay.Variant{}) {
-		err = built.toolchain.TouchSources(t.Context(), target)
-	}
 	if err == nil || errors.Is(err, overlay.ErrNoOwnPackages) {
 		built.executables[buildKey{dir, name, v}] = f
 	}

@@ -17,6 +17,7 @@ import (
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/search"
 	"tornpage/faults"
+	"tornpage/internal/gocmd"
 )
 
 // Driver runs one scenario in one test.
@@ -53,8 +54,14 @@ func (d *Driver) rechecks(seed, events uint64) bool {
 	return !d.cfg.Deterministic && (events < enoughEvents || seed%recheckEvery == 0)
 }
 
-// New returns a driver that reports to t.
-func New(t testing.TB, cfg Config) *Driver { return &Driver{t: t, cfg: cfg, sc: cfg.Scenario} }
+// New returns a driver that reports to t. The go command will not cache the test's result.
+func New(t testing.TB, cfg Config) *Driver {
+	t.Helper()
+	if err := gocmd.DisableTestCache(); err != nil {
+		t.Fatalf("simtest: %v", err)
+	}
+	return &Driver{t: t, cfg: cfg, sc: cfg.Scenario}
+}
 
 // Run replays the test's saved plans and then runs seeds. The first failure fails the test.
 func (d *Driver) Run() {

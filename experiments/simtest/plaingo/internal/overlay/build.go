@@ -92,17 +92,3 @@ func (t *Toolchain) cgoAdvice(ctx context.Context, target Target) string {
 	}
 	return ""
 }
-
-// TouchSources reads the folders of a program's packages and its go.mod. The go command
-// notes that, and runs the calling test again when they change instead of reusing its result.
-func (t *Toolchain) TouchSources(ctx context.Context, target Target) error {
-	text, err := output(t.command(ctx, target, "list", "-deps", "-f", "{{if not .Standard}}{{.Dir}}\n{{with .Module}}{{.Dir}}{{end}}{{end}}"))
-	dirs := append(strings.Split(string(text), "\n"), target.Dir)
-	slices.Sort(dirs)
-	for _, dir := range slices.Compact(dirs) {
-		if dir != "" && !t.inModuleCache(dir) {
-			_, _ = os.ReadDir(dir)
-		}
-	}
-	return err
-}
