@@ -286,11 +286,31 @@ func (s *search) simpler() {
 		for again := true; again; {
 			again = false
 			for _, step := range s.plan.Steps[i].Simpler(s.sc.Space.Names) {
+				if s.callTriggers != nil && step.Trigger.Host != s.plan.Steps[i].Trigger.Host {
+					continue
+				}
 				steps := slices.Clone(s.plan.Steps)
 				steps[i] = step
 				if again = s.try(s.plan.WithSteps(steps)); again {
 					break
 				}
+			}
+		}
+	}
+}
+
+// tieToCalls applies Options.CallTriggers. A saved plan needs that to outlast edits, so it runs even if no tries are left.
+func (s *search) tieToCalls() {
+	if s.callTriggers == nil || s.size().Faults > manyFaults {
+		return
+	}
+	for i := range s.plan.Steps {
+		for _, trigger := range s.callTriggers(s.sc, s.best, i) {
+			steps := slices.Clone(s.plan.Steps)
+			steps[i].Trigger = trigger
+			s.left = max(s.left, 1)
+			if s.try(s.plan.WithSteps(steps)) {
+				break
 			}
 		}
 	}

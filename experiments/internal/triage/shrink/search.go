@@ -37,6 +37,8 @@ type search struct {
 
 	perTry time.Duration // Options.Time divided by the tries; 0: time does not count
 	jobs   int           // plans that sampleFaults runs at the same time
+
+	callTriggers func(run.Scenario, *run.Traced, int) []faults.Trigger // may be nil
 }
 
 // failure is what must go on failing.

@@ -35,6 +35,9 @@ type Options struct {
 	// Context, if set, ends the search early. The result is then the smallest plan
 	// so far, without counterfactuals.
 	Context context.Context
+	// CallTriggers, if set, returns triggers at a server's system calls that could replace that of a
+	// step. The smallest plan gets the first with which it still fails, and no trigger loses its host.
+	CallTriggers func(sc run.Scenario, failed *run.Traced, step int) []faults.Trigger
 }
 
 // Result is what is left of a plan.
@@ -76,6 +79,7 @@ func Shrink(sc run.Scenario, p faults.Plan, opt Options) (*Result, error) {
 		s.left = max(s.left, 1)
 		s.try(s.plan.WithSteps(s.firedSteps()))
 	}
+	s.tieToCalls()
 	r.Plan, r.Last = s.plan, s.size()
 	if !s.tooLargeToExplain() {
 		r.Without = s.without()
@@ -106,6 +110,7 @@ func newSearch(sc run.Scenario, p faults.Plan, opt Options) (s *search, done fun
 	}
 	s = &search{sc: sc, left: opt.Tries, limit: opt.Tries, step: opt.Step, run: opt.Run, tried: map[string]bool{},
 		found: opt.Found, ctx: opt.Context, kept: keptOf(p, opt.Keep), perTry: opt.Time / time.Duration(opt.Tries), jobs: jobsOf(opt)}
+	s.callTriggers = opt.CallTriggers
 	var reuse sim.Reuse
 	if s.run == nil {
 		var checker checkers.Checker
