@@ -3,6 +3,7 @@
 package searchbench
 
 import (
+	"cmp"
 	"flag"
 	"go/ast"
 	"go/format"
@@ -22,13 +23,15 @@ import (
 	"tornpage/experiments/examples/internal/mistake"
 )
 
-var savedRaces = flag.Bool("saved", false, "run TestSavedRaces")
+var savedPlans = flag.Bool("saved", false, "run TestSavedRaces and TestSavedCrashes")
 
-// harmlessEdits change every file of a program's main package, and keep its bugs.
-var harmlessEdits = []struct {
+// harmlessEdit changes every file of a program's main package, and keeps its bugs.
+type harmlessEdit struct {
 	name string
 	edit func(t *testing.T, file, text string) (newFile, newText string)
-}{
+}
+
+var raceEdits = []harmlessEdit{
 	{"comments", func(_ *testing.T, file, text string) (string, string) {
 		return file, strings.ReplaceAll(text, "{\n", "{ // a comment\n// and another\n")
 	}},
@@ -57,6 +60,39 @@ var harmlessEdits = []struct {
 	{"move", func(_ *testing.T, file, text string) (string, string) { return "moved_" + file, "\n\n" + text }},
 }
 
+// crashEdits change what a crash's trigger depends on: the counts of calls, their times, and their statements.
+var crashEdits = []harmlessEdit{
+	raceEdits[2],
+	{"files at startup", addStartupFiles},
+	{"moved and renamed", func(t *testing.T, file, text string) (string, string) {
+		return addStartupFiles(t, "moved_"+file, regexp.MustCompile(`\berr\b`).ReplaceAllString(text, "problem"))
+	}},
+	// Each function appends to a log file.
+	{"log file", func(t *testing.T, file, text string) (string, string) {
+		file, text = raceEdits[2].edit(t, file, text)
+		return file, strings.Replace(text, "_os.Getwd()\n}", `callLog.WriteString("call\n")
+			}
+			var callLog, _ = _os.Create("/calls.txt")`, 1)
+	}},
+}
+
+// addStartupFiles makes each start create, write, sync and rename eight files outside the data directory.
+func addStartupFiles(_ *testing.T, file, text string) (string, string) {
+	if !strings.HasSuffix(file, "main.go") {
+		return file, text
+	}
+	return file, strings.Replace(text, "import (", "import (\n_os \"os\"", 1) + `
+		func init() {
+			for _, name := range "abcdefgh" {
+				f, _ := _os.Create("/extra")
+				f.WriteString("extra")
+				f.Sync()
+				f.Close()
+				_os.Rename("/extra", "/extra-"+string(name))
+			}
+		}`
+}
+
 // insertAt inserts a string at the positions that find returns for the nodes of a file, and formats the result.
 func insertAt(t *testing.T, text, inserted string, find func(ast.Node) []token.Pos) string {
 	parsed, err := parser.ParseFile(token.NewFileSet(), "", text, 0)
@@ -77,34 +113,47 @@ func insertAt(t *testing.T, text, inserted string, find func(ast.Node) []token.P
 
 // TestSavedRaces finds and saves each race. Its plan must still fail after each harmless edit, and pass once the race is fixed.
 func TestSavedRaces(t *testing.T) {
-	if !*savedRaces {
-		t.Skip("takes a minute or two for each race; run it with -saved")
+	testSavedPlans(t, raceEdits, func(_ program, m mistake.Mistake) bool { return m.Race })
+}
+
+// TestSavedCrashes does the same for each mistake whose plan in testdata has a kill or a power failure.
+func TestSavedCrashes(t *testing.T) {
+	testSavedPlans(t, crashEdits, func(p program, m mistake.Mistake) bool {
+		plan, err := os.ReadFile(filepath.Join(p.dir, "testdata", m.Name+".plan"))
+		require.NoError(t, err)
+		return regexp.MustCompile(`(?m)^(at|after) .* (kill|power-off) `).Match(plan)
+	})
+}
+
+func testSavedPlans(t *testing.T, edits []harmlessEdit, selects func(program, mistake.Mistake) bool) {
+	if !*savedPlans {
+		t.Skip("takes a minute or two for each mistake; run it with -saved")
 	}
 	for _, p := range selectedPrograms() {
 		t.Run(p.name(), func(t *testing.T) {
 			runner := mistake.NewRunner(t, p.describe())
 			for _, m := range p.mistakes {
-				if m.Race {
-					t.Run(m.Name, func(t *testing.T) { testSavedRace(t, runner, p, m) })
+				if selects(p, m) {
+					t.Run(m.Name, func(t *testing.T) { testSavedPlan(t, runner, p, m, edits) })
 				}
 			}
 		})
 	}
 }
 
-func testSavedRace(t *testing.T, runner *mistake.Runner, p program, m mistake.Mistake) {
+func testSavedPlan(t *testing.T, runner *mistake.Runner, p program, m mistake.Mistake, edits []harmlessEdit) {
 	t.Cleanup(func() { require.NoError(t, os.RemoveAll("testdata/tornpage")) })
-	found := runner.Run(t, runner.WriteSource(t, m.Edits...), "-tornpage.shrink=1000")
+	found := runner.Run(t, runner.WriteSource(t, m.Edits...), "-tornpage.shrink="+cmp.Or(os.Getenv("TORNPAGE_SHRINK"), "1000"))
 	if found.Check == "" {
-		t.Skip("a default search misses this race")
+		t.Skip("a default search misses this mistake")
 	}
 	replay := regexp.MustCompile(`-tornpage.plan=(\S+)`).FindStringSubmatch(found.Output)
 	plan, err := os.ReadFile(replay[1])
 	require.NoError(t, err)
 	t.Logf("saved:\n%s", plan[:min(len(plan), 2000)])
 
-	nearby := regexp.MustCompile(`nearby schedules .*`)
-	for _, e := range harmlessEdits {
+	nearby := regexp.MustCompile(`nearby schedules .*|at another call`)
+	for _, e := range edits {
 		module := t.TempDir()
 		require.NoError(t, os.CopyFS(module, os.DirFS(runner.WriteModule(t, m.Edits...))))
 		dir := filepath.Join(module, p.describe().Dir)
@@ -119,7 +168,7 @@ func testSavedRace(t *testing.T, runner *mistake.Runner, p program, m mistake.Mi
 
 		outcome := runner.Run(t, dir, replay[0])
 		t.Logf("edit %s: broken check %q; %s", e.name, outcome.Check, nearby.FindString(outcome.Output))
-		if outcome.Check == "" || strings.Contains(outcome.Output, "lost its statement") {
+		if outcome.Check == "" || m.Race && strings.Contains(outcome.Output, "lost its statement") {
 			t.Errorf("the plan has not outlasted the edit %q:\n%s", e.name, outcome.Output[max(0, len(outcome.Output)-2000):])
 		}
 	}

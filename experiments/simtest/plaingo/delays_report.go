@@ -26,7 +26,11 @@ const (
 func (x *simulation) explainSteps(sc run.Scenario, failed *run.Traced) (lines []string) {
 	for _, t := range x.callTriggers(failed.Plan) {
 		if visits, i := x.visitsOf(sc, failed.Plan, t); i >= 0 && visits[i].Site != "" {
-			lines = append(lines, fmt.Sprintf("call: the fault %q strikes in %s", t, visits[i].Site))
+			when := "after the call in"
+			if slices.ContainsFunc(failed.Plan.Steps, func(s faults.Step) bool { return s.Trigger == t }) {
+				when = "in"
+			}
+			lines = append(lines, fmt.Sprintf("call: the fault %q strikes %s %s", t, when, visits[i].Site))
 		}
 	}
 	return append(lines, x.explainDelays(sc, failed)...)

@@ -80,7 +80,7 @@ func TestEveryDisturbanceRespectsTheScenario(t *testing.T) {
 		v.anchors = map[string]anchor{}
 		for _, mark := range []string{v.Call.Begins, v.Call.Midway, v.Call.Ends} {
 			if mark != "" {
-				v.anchors[mark] = anchor{faults.OnMark(1, mark, v.server), time.Second}
+				v.anchors[mark] = anchor{trigger: faults.OnMark(1, mark, v.server), at: time.Second}
 			}
 		}
 		parent := sw.drawSituation(sc, 1, rapid.SampledFrom(situations).Draw(t, "situation"))

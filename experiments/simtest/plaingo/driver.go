@@ -70,6 +70,7 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 		Diagnosis: driver.Diagnosis{
 			Itemize:           x.withDelaysAsSteps,
 			Generalize:        x.varyDelays,
+			CallTriggers:      x.callsBeforeCrash,
 			NameStatements:    x.nameStatements,
 			LocateStatements:  x.locateStatements,
 			Err:               x.monitor.Err,

@@ -31,6 +31,7 @@ const recoveryStage = " during recovery"
 type anchor struct {
 	trigger faults.Trigger // fires there in a plan that runs the same way up to there
 	at      time.Duration
+	order   int // among all anchors of the run
 }
 
 func (v *visit) reached(mark string) bool {
@@ -46,12 +47,13 @@ func (v *visit) isContinuedBy(next *visit) bool {
 
 // recording holds the visits of a run up to the end of its faults.
 type recording struct {
-	visits    []*visit
-	byPoint   map[*kernel.Point]*visit
-	processes []*kernel.Process
-	servedAt  time.Duration // when a client first got an answer; 0: none did
-	endedAt   time.Duration
-	stop      context.CancelFunc
+	visits      []*visit
+	byPoint     map[*kernel.Point]*visit
+	anchorCount int
+	processes   []*kernel.Process
+	servedAt    time.Duration // when a client first got an answer; 0: none did
+	endedAt     time.Duration
+	stop        context.CancelFunc
 }
 
 // timers describes the timers that the servers had at the end of a recording.
@@ -137,7 +139,8 @@ func (r *recording) note(p *serverProcess, point *kernel.Point, mark string) {
 			v.stage = recoveryStage
 		}
 	}
-	v.anchors[mark] = anchor{faults.OnMark(p.server.marks[mark], mark, v.server), p.Now()}
+	r.anchorCount++
+	v.anchors[mark] = anchor{faults.OnMark(p.server.marks[mark], mark, v.server), p.Now(), r.anchorCount}
 }
 
 // awaitedBy returns the kernel's Config.Awaited for a server.

@@ -5,7 +5,6 @@ package plaingo
 import (
 	"context"
 	"fmt"
-	"math"
 	"path"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"tornpage/experiments/internal/search"
 	"tornpage/experiments/internal/triage/shrink"
 	"tornpage/experiments/simtest/plaingo/internal/instrument"
-	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/overlay"
 	"tornpage/faults"
 	"tornpage/internal/format"
@@ -26,7 +24,6 @@ const (
 	statementPrefix = "statement: "
 	delayFormat     = statementPrefix + "%s %s is match %d of %d for %q in %s" // server, place, among equal ones, text, function
 	nextFormat      = " before %q"                                             // follows delayFormat: the text of the next statement
-	callFormat      = statementPrefix + "%d %s on %s is call %d of %q in %s"   // count, mark, server, among its calls, text, function
 )
 
 // statements are the delay points of a server's programs.
@@ -67,33 +64,6 @@ func (all statements) textAfter(s instrument.Statement) string {
 	return ""
 }
 
-// caller returns the innermost statement of a kernel.Point's Site, without its place.
-func (all statements) caller(site string) (found instrument.Statement) {
-	for frame := range strings.SplitSeq(site, ", from ") {
-		function, place, _ := strings.Cut(frame, " at ")
-		file, line := splitPlace(place)
-
-		// A call may stand on a later line of its statement.
-		nearest := 0
-		for _, s := range all {
-			ownFile, start := splitPlace(s.Place)
-			if nearest < start && start <= line && path.Base(ownFile) == file && strings.Contains(function, path.Ext(s.Function)) {
-				nearest, found = start, instrument.Statement{Function: s.Function, Text: s.Text}
-			}
-		}
-		if nearest > 0 {
-			break
-		}
-	}
-	return found
-}
-
-// callsOf returns the visits that a statement has made.
-func (all statements) callsOf(s instrument.Statement, visits []*visit) []*visit {
-	function := all.within(s.Function, "")
-	return slices.DeleteFunc(slices.Clone(visits), func(v *visit) bool { return function.caller(v.Site) != s })
-}
-
 // nameStatements returns a plan whose comments name the statements of its delays and calls.
 func (x *simulation) nameStatements(sc run.Scenario, p faults.Plan) faults.Plan {
 	p.Comment = slices.DeleteFunc(slices.Clone(p.Comment), func(c string) bool { return strings.HasPrefix(c, statementPrefix) })
@@ -109,16 +79,7 @@ func (x *simulation) nameStatements(sc run.Scenario, p faults.Plan) faults.Plan 
 		}
 	}
 
-	for _, t := range x.callTriggers(p) {
-		all := x.statementsOf(t.Host)
-		visits, i := x.visitsOf(sc, p, t)
-		if i < 0 {
-			continue
-		}
-		if s := all.caller(visits[i].Site); s.Text != "" {
-			p.Comment = append(p.Comment, fmt.Sprintf(callFormat, t.Count, t.Mark, t.Host, len(all.callsOf(s, visits[:i+1])), s.Text, s.Function))
-		}
-	}
+	p.Comment = append(p.Comment, x.nameCalls(sc, p)...)
 	return p
 }
 
@@ -210,57 +171,4 @@ func (all statements) places() (places []string) {
 		places = append(places, s.Place)
 	}
 	return places
-}
-
-// locateStatements is locateDelays, and also gives each step that begins at a call the count which that call has now.
-func (x *simulation) locateStatements(sc run.Scenario, p faults.Plan) (faults.Plan, []string) {
-	p, lost := x.locateDelays(p)
-	for _, comment := range p.Comment {
-		var s instrument.Statement
-		t, n := faults.Trigger{Kind: faults.AfterMark}, 0
-		if _, err := fmt.Sscanf(comment, callFormat, &t.Count, &t.Mark, &t.Host, &n, &s.Text, &s.Function); err != nil {
-			continue
-		}
-
-		visits, _ := x.visitsOf(sc, p, t)
-		if calls := x.statementsOf(t.Host).callsOf(s, visits); 0 < n && n <= len(calls) {
-			p = withCount(p, t, calls[n-1].anchors[t.Mark].trigger.Count)
-		} else {
-			lost = append(lost, fmt.Sprintf("call %d of %q in %s, so its faults stay at %q", n, s.Text, s.Function, t))
-		}
-	}
-	return p, lost
-}
-
-// callTriggers returns the calls at which the steps of a plan begin. Finding the statement of each takes a run, so it returns none of more than 8.
-func (x *simulation) callTriggers(p faults.Plan) (triggers []faults.Trigger) {
-	for _, step := range p.Steps {
-		t := faults.OnMark(step.Trigger.Count, step.Trigger.Mark, step.Trigger.Host)
-		hasMark := func(c *kernel.Call) bool { return slices.Contains([]string{c.Begins, c.Midway, c.Ends}, t.Mark) }
-		if t.Host != "" && slices.ContainsFunc(kernel.Calls, hasMark) && !slices.Contains(triggers, t) {
-			triggers = append(triggers, t)
-		}
-	}
-	if len(triggers) > 8 || x.monitor.SawLoop() {
-		return nil
-	}
-	return triggers
-}
-
-// visitsOf returns the visits that a trigger counts, and the index of the one at which it fires, or -1.
-func (x *simulation) visitsOf(sc run.Scenario, p faults.Plan, t faults.Trigger) ([]*visit, int) {
-	visits := x.record(sc, withCount(p, t, math.MaxInt32)).visits // it must not fire, because a killed process reports no stack
-	visits = slices.DeleteFunc(visits, func(v *visit) bool { return v.server != t.Host || !v.reached(t.Mark) })
-	return visits, slices.IndexFunc(visits, func(v *visit) bool { return v.anchors[t.Mark].trigger == t })
-}
-
-// withCount moves the steps that begin at a trigger to another occurrence of its mark.
-func withCount(p faults.Plan, t faults.Trigger, count uint64) faults.Plan {
-	p.Steps = slices.Clone(p.Steps)
-	for i, step := range p.Steps {
-		if step.Trigger == t.After(step.Trigger.Delay) {
-			p.Steps[i].Trigger.Count = count
-		}
-	}
-	return p
 }

@@ -72,10 +72,13 @@ type Diagnosis struct {
 	Itemize func(sc run.Scenario, p faults.Plan) faults.Plan
 	// Generalize varies the steps of Itemize in each schedule near a saved plan.
 	Generalize func(faults.Plan) faults.Plan
+	// CallTriggers is that of shrink.Options.
+	CallTriggers func(sc run.Scenario, failed *run.Traced, step int) []faults.Trigger
 	// NameStatements adds comments to a plan that is about to be saved. From those, LocateStatements
 	// adapts its steps to the edited servers, and describes each statement that it cannot find.
+	// The alternatives have the faults at other calls, and run if the located plan passes.
 	NameStatements   func(sc run.Scenario, p faults.Plan) faults.Plan
-	LocateStatements func(sc run.Scenario, p faults.Plan) (located faults.Plan, lost []string)
+	LocateStatements func(sc run.Scenario, p faults.Plan) (located faults.Plan, alternatives []faults.Plan, lost []string)
 
 	// ExplainDelays and ExplainLosses return lines to print below the timeline of a failure. Set both or neither.
 	// They are called once, after shrinking, and may run failed.Plan or other plans.

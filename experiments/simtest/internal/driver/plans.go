@@ -97,9 +97,9 @@ func (d *Driver) announce(subject string, v checkers.Verdict) {
 // replay runs a plan and reports whether every check holds, also in nearby schedules if it needs those.
 func (d *Driver) replay(file string, opt run.Options) bool {
 	d.t.Helper()
-	p, lost := d.read(file), []string(nil)
+	p, alternatives, lost := d.read(file), []faults.Plan(nil), []string(nil)
 	if d.cfg.LocateStatements != nil {
-		p, lost = d.cfg.LocateStatements(d.sc, p)
+		p, alternatives, lost = d.cfg.LocateStatements(d.sc, p)
 	}
 	for _, statement := range lost {
 		Notify(d.t, "warning: "+file+" has lost its statement: cannot find "+statement)
@@ -121,7 +121,7 @@ func (d *Driver) replay(file string, opt run.Options) bool {
 	}
 	if m.Worst().Green() {
 		d.warnOfUnmetDelays(m)
-		passed := d.confirmPass(m, file, len(lost) > 0)
+		passed := d.confirmPass(m, alternatives, file, len(lost) > 0)
 		if passed && d.opt.plan != "" {
 			d.t.Attr("tornpage.hash", hashOf(m))
 			d.showPass(m, d.replayLine(file))
@@ -179,7 +179,7 @@ func (d *Driver) shrinkAndExplain(p faults.Plan, file string) {
 	d.t.Helper()
 	var small *shrink.Result
 	d.guard(func() (err error) {
-		small, err = shrink.Shrink(d.sc, d.itemized(p), shrink.Options{Tries: d.opt.tries, Time: d.opt.shrinkTime})
+		small, err = shrink.Shrink(d.sc, d.itemized(p), shrink.Options{Tries: d.opt.tries, Time: d.opt.shrinkTime, CallTriggers: d.cfg.CallTriggers})
 		return err
 	})
 	small.Traced.Plan = run.ShrunkFrom(small.Traced.Plan, p)

@@ -42,7 +42,7 @@ func (d *Driver) measureRate(m *run.Traced) (rate search.FailureRate) {
 }
 
 // confirmPass is called when the plan in a file has passed. It reports whether nearby schedules pass too, if it needs those.
-func (d *Driver) confirmPass(m *run.Traced, file string, isLost bool) bool {
+func (d *Driver) confirmPass(m *run.Traced, alternatives []faults.Plan, file string, isLost bool) bool {
 	d.t.Helper()
 	saved, err := search.SavedRate(m.Plan.Comment)
 	if err != nil {
@@ -51,10 +51,14 @@ func (d *Driver) confirmPass(m *run.Traced, file string, isLost bool) bool {
 	if !d.needsNearby(m) {
 		return true
 	}
+	if failed := d.firstFailure(alternatives); failed != nil {
+		d.explainNearby(failed.plan, failed.hash, file, file+" passes, but fails with a fault at another call")
+		return false
+	}
 
 	neverFailed := saved.Runs > 0 && saved.Failed == 0
 	if neverFailed && !isLost && d.opt.nearby == automatic {
-		d.t.Logf("%s passes; nearby schedules %v when saved, so they cannot confirm a fix and did not run", file, saved)
+		Notify(d.t, fmt.Sprintf("warning: %s passes; nearby schedules %v when saved, so they cannot confirm a fix and did not run", file, saved))
 		return true
 	}
 
@@ -65,7 +69,7 @@ func (d *Driver) confirmPass(m *run.Traced, file string, isLost bool) bool {
 	})
 	summary := fmt.Sprintf("%s passes, and nearby schedules %v", file, now)
 	if now.Example != nil {
-		d.explainNearby(now, file, summary)
+		d.explainNearby(now.ExamplePlan, now.Example.Hash, file, summary)
 		return false
 	}
 
@@ -74,10 +78,34 @@ func (d *Driver) confirmPass(m *run.Traced, file string, isLost bool) bool {
 		return true
 	}
 	if now.TooFew() && !neverFailed {
-		summary += "; WARNING, that is too few to show that the bug is fixed: run more with -tornpage.nearby"
+		Notify(d.t, summary+"; WARNING, that is too few to show that the bug is fixed: run more with -tornpage.nearby")
+		return true
 	}
 	d.t.Logf("%s", summary)
 	return true
+}
+
+// firstFailure runs plans until one has a failure that is not known, or they have used slowNearbyEvents.
+func (d *Driver) firstFailure(plans []faults.Plan) (failed *outcome) {
+	d.t.Helper()
+	d.guard(func() error {
+		for events := uint64(0); len(plans) > 0 && failed == nil && events < slowNearbyEvents; plans = plans[1:] {
+			// A fault that has moved may overlap another one, beyond what the servers claim to survive.
+			p := plans[0]
+			if tolerated, _ := faults.Within(p, d.sc.Budget.ForPlan(p, d.sc.Space.Profile)); !tolerated {
+				continue
+			}
+			m, err := d.sc.Trace(p, run.Options{})
+			if err != nil {
+				return err
+			}
+			d.progressed.Store(true)
+			events += m.Events
+			failed = d.unknownFailure(outcome{p, m.Worst(), m.Hash})
+		}
+		return nil
+	})
+	return failed
 }
 
 // warnOfUnmetDelays names the delays of a passing plan that held no goroutine. A plan that
@@ -106,9 +134,9 @@ func (d *Driver) needsNearby(m *run.Traced) bool {
 
 // explainNearby fails the test with a schedule near the plan in a file. It saves that schedule in a
 // subfolder, so that the committed plan stays as it is and failed attempts at a fix add no regression tests.
-func (d *Driver) explainNearby(now search.NearbyResult, file, summary string) {
+func (d *Driver) explainNearby(p faults.Plan, hash uint64, file, summary string) {
 	d.t.Helper()
-	m := d.rerun(now.ExamplePlan, now.Example.Hash)
+	m := d.rerun(p, hash)
 	if m == nil {
 		return
 	}
