@@ -44,6 +44,13 @@ type Scenario struct {
 	// Durability says which acknowledged writes must survive the restart of a server.
 	Durability Durability
 
+	// ShowsUnsyncedWrites lets a key-value store show a write before it is durable, and lose it in a
+	// restart if it was never acknowledged. Between restarts, the store must still be linearizable.
+	ShowsUnsyncedWrites bool
+	// Evicts makes the key-value store a cache: any operation may find a key missing.
+	// A value that was overwritten or deleted must still never be returned.
+	Evicts bool
+
 	// MaxKeySize and MaxValueSize are the most bytes that the servers accept: at least 4 and 8.
 	// Without them, keys have a few bytes, and some values about 5,000.
 	MaxKeySize, MaxValueSize int

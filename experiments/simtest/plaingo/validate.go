@@ -146,10 +146,15 @@ func (x *simulation) addKeyValue() error {
 		call.PutBatch: x.PutBatch != nil, call.GetBatch: x.GetBatch != nil,
 	}
 	maps.DeleteFunc(present, func(_ string, isSet bool) bool { return !isSet })
+	x.keyValue.Evicts, x.keyValue.ShowsUnsyncedWrites = x.Evicts, x.ShowsUnsyncedWrites
 	x.keyValue.Optional = slices.Sorted(maps.Keys(present))
 	switch {
 	case x.Put == nil && (len(present) > 0 || x.GetFrom != nil):
 		return errors.New("the functions Delete, CompareAndSet, PutBatch, GetBatch and GetFrom need Put and Get")
+	case x.Put == nil && (x.Evicts || x.ShowsUnsyncedWrites):
+		return errors.New("the fields Evicts and ShowsUnsyncedWrites apply only to Put and Get, which the scenario lacks")
+	case x.Evicts && x.GetFrom != nil:
+		return errors.New("servers that evict keys need not agree; remove either Evicts or GetFrom")
 	case x.GetFrom != nil:
 		x.contracts = append(x.contracts, contract.Replicated{KeyValue: x.keyValue})
 	case x.Put != nil:

@@ -16,6 +16,8 @@ import (
 type KeyValue struct {
 	// Optional lists the methods that the scenario has besides Put and Get.
 	Optional []string
+	// Evicts and ShowsUnsyncedWrites are those of plaingo.Scenario.
+	Evicts, ShowsUnsyncedWrites bool
 }
 
 // Methods implements Contract.

@@ -8,8 +8,23 @@ import (
 )
 
 // Check implements Contract.
-func (KeyValue) Check(run *Run) []checkers.Verdict {
-	return run.checkKeyValue(*run.Env.Recorder.History.Keyed())
+func (kv KeyValue) Check(run *Run) []checkers.Verdict {
+	return kv.check(run, *run.Env.Recorder.History.Keyed())
+}
+
+func (kv KeyValue) check(run *Run, h checkers.History) (verdicts []checkers.Verdict) {
+	if kv.Evicts {
+		h.Ops = withoutMisses(h.Ops)
+		verdicts = slices.DeleteFunc(run.checkKeyValue(h), lacksFinalRead)
+	} else {
+		verdicts = run.checkKeyValue(h)
+	}
+
+	// A weaker Durability allows the loss of unacknowledged writes already.
+	if kv.ShowsUnsyncedWrites && run.Durability == Full && !checkers.Worst(verdicts).Green() {
+		return run.checkWithUnsyncedWrites(h)
+	}
+	return verdicts
 }
 
 // checkKeyValue checks a history, allowing the losses that Run.Durability allows.

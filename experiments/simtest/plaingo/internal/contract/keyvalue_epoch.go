@@ -21,12 +21,11 @@ func (run *Run) keyValueHistoryOf(ops []checkers.Op, epoch int) *checkers.Histor
 	var doubtfulKeys []int64
 	for i, o := range ops {
 		first, last := run.epochs(o.Call, o.Return)
-		failedSwap := o.Kind == checkers.CAS && o.Outcome == checkers.Committed && !o.OK
 		switch {
 		case first > epoch, redundant[i]:
 			continue
 		case first == epoch && last == epoch, o.Outcome == checkers.Aborted:
-		case !o.Writes() || failedSwap:
+		case !o.Writes() || isRefused(o):
 			continue
 		case run.appliedBefore(o, epoch):
 			o = blindWrite(o, -1-i)
