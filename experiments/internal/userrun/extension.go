@@ -65,6 +65,9 @@ func (s Session) Draw(r *host.Rand) checkers.Op { return s.a.draw(r) }
 // Completed returns how many operations of the plan the client has run or skipped.
 func (s Session) Completed() int { return s.a.Done }
 
+// Current returns the ID of the operation in progress, or 0.
+func (s Session) Current() int64 { return s.a.flight }
+
 // SkipRest drops the client's remaining operations of the plan. It must still commit after the faults.
 func (s Session) SkipRest() { s.a.Done = max(s.a.Done, s.a.Ops) }
 

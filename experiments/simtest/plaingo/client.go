@@ -20,6 +20,7 @@ import (
 type client struct {
 	*world
 	m       host.Machine
+	session userrun.Session
 	process *kernel.Process
 	changed *host.Cond
 	answer  []byte
@@ -30,7 +31,7 @@ type client struct {
 }
 
 func (w *world) newClient(m host.Machine, s userrun.Session, final bool) (*client, *contract.Client) {
-	c := &client{world: w, m: m, changed: m.NewCond(host.WaitClient)}
+	c := &client{world: w, m: m, session: s, changed: m.NewCond(host.WaitClient)}
 	return c, &contract.Client{Run: &w.run, Machine: m, Session: s, Invoke: c.invoke, Final: final, MaxKeySize: w.MaxKeySize}
 }
 
@@ -58,7 +59,7 @@ func (c *client) invoke(method string, in call.Message, timeout time.Duration) (
 	if c.process == nil {
 		c.start()
 	}
-	sent := c.process.BytesSent
+	sent, received, deadline := c.process.BytesSent, c.process.Received, c.m.Now()+timeout
 	c.method = method
 	response := c.exchange(call.Request{Method: method, Timeout: timeout, Message: in}, timeout)
 	for response.Command != "" {
@@ -66,6 +67,13 @@ func (c *client) invoke(method string, in call.Message, timeout time.Duration) (
 		response = c.exchange(call.Request{}, timeout)
 	}
 	c.coverage.addCall(method, response)
+
+	// A delay explains a timeout, also one that the user's client has chosen.
+	timedOut := c.m.Now() >= deadline || c.process.Received == received && timeoutText.MatchString(response.Error)
+	if response.Outcome != call.OK && !timedOut {
+		c.noteError(method, response)
+	}
+
 	switch {
 	case response.Outcome == call.OK:
 		c.noteServed()

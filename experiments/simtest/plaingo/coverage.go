@@ -89,7 +89,7 @@ func (c *coverage) addRestarts(run *contract.Run) {
 func (x *simulation) reportCoverage(t testing.TB, s driver.Summary) {
 	t.Helper()
 	failures, warnings := x.untested(s.Plans)
-	warnings = append(warnings, x.unsearched(s)...)
+	warnings = slices.Concat(x.errorTally.warnings(), warnings, x.unsearched(s))
 	if s.KnownFailures > 0 {
 		warnings = append(warnings, fmt.Sprintf("KnownFailures excused %d of %d runs (%d%%)",
 			s.KnownFailures, s.Runs, 100*s.KnownFailures/s.Runs))

@@ -54,8 +54,9 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 			Vary:              x.varyPlan,
 		},
 		Observers: driver.Observers{
-			Ran: func(sc run.Scenario, plan func() faults.Plan) {
+			Ran: func(sc run.Scenario, plan func() faults.Plan, origin string) {
 				t.Helper()
+				x.errorTally.accept(plan, origin)
 				x.notePlan(sc, plan)
 				x.exportIfAsked(t, sc, plan)
 			},

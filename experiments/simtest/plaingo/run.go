@@ -41,6 +41,8 @@ type simulation struct {
 	contracts []contract.Contract
 
 	knownFailures, logFailures []*regexp.Regexp
+	errorFailures              []*regexp.Regexp
+	errorTally                 errorTally
 	knownCauses                []driver.KnownCause
 	logMarks                   []logMark
 	assertions                 assertion.Catalog

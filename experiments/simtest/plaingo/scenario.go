@@ -87,6 +87,9 @@ type Scenario struct {
 
 	// LogFailures are regular expressions. A run fails when a server logs a line that matches one.
 	LogFailures []string
+	// ErrorFailures are regular expressions. A run whose only faults are delays fails when one of the scenario's
+	// functions returns a matching error, other than a timeout. "." matches all. A pass lists those that do not match.
+	ErrorFailures []string
 	// LogMarks maps names of marks to regular expressions. A server reaches a mark when it logs
 	// a matching line. Faults are aimed at marks, and marks that no plan reached are reported.
 	LogMarks map[string]string

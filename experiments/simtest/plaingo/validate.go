@@ -115,6 +115,9 @@ func (x *simulation) compilePatterns() (err error) {
 	if x.logFailures, err = compileAll(x.LogFailures); err != nil {
 		return fmt.Errorf("LogFailures: %w", err)
 	}
+	if x.errorFailures, err = compileAll(x.ErrorFailures); err != nil {
+		return fmt.Errorf("ErrorFailures: %w", err)
+	}
 	for _, name := range slices.Sorted(maps.Keys(x.LogMarks)) {
 		if !validName.MatchString(name) {
 			return fmt.Errorf("LogMarks: mark name %q is invalid: %s", name, nameRule)

@@ -33,6 +33,7 @@ type world struct {
 	leaders    leaderDetector
 	values     []faults.KV        // of Scenario.Settings
 	known      []checkers.Verdict // a known failure after which the run went on
+	uncaused   []string           // errors that no fault explains
 	inspection *kernel.Inspection // nil unless the run explains a stall
 
 	plannedDelays  []plannedDelay // in order of time
@@ -250,6 +251,7 @@ func (w *world) Verdicts() (all []checkers.Verdict) {
 	if w.Durability == DurabilityPrefix {
 		w.coverage.addRestarts(&w.run)
 	}
+	w.errorTally.noteRun(w.run.Env.Plan, w.uncaused)
 	return slices.Concat(all, w.run.Failures, w.known)
 }
 

@@ -42,7 +42,7 @@ func (w *watch) operations() (all []telling) {
 		default:
 			if i == 0 && w.verdict.Check == "durable" {
 				all = append(all, w.belief(o)...)
-			} else if i == 0 && w.verdict.Check == "linear" {
+			} else if i == 0 && (w.verdict.Check == "linear" || w.verdict.Check == "errors") {
 				end.Kind = Wrong
 			}
 

@@ -45,8 +45,8 @@ type Planning struct {
 
 // Observers are called while a test runs.
 type Observers struct {
-	// Ran is called for each generated or saved plan that has run, but not while shrinking.
-	Ran func(sc run.Scenario, plan func() faults.Plan)
+	// Ran is called for each generated or saved plan that has run, but not while shrinking. origin is its seed or file.
+	Ran func(sc run.Scenario, plan func() faults.Plan, origin string)
 	// Passed is called when no plan has failed.
 	Passed func(Summary)
 	// Breakpoints apply to the first run of the plan that -tornpage.plan names.

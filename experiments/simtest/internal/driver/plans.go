@@ -114,7 +114,7 @@ func (d *Driver) replay(file string, opt run.Options) bool {
 		return nil
 	})
 	if d.cfg.Ran != nil {
-		d.cfg.Ran(d.sc, func() faults.Plan { return p })
+		d.cfg.Ran(d.sc, func() faults.Plan { return p }, file)
 	}
 	if b, ok := d.t.(*testing.B); ok {
 		b.ReportMetric(m.Virtual.Seconds(), "simulated-s/op")

@@ -264,7 +264,7 @@ func (d *Driver) countRun(s search.Strategy, seed uint64) {
 	d.progressed.Store(true)
 	d.runs++
 	if d.cfg.Ran != nil {
-		d.cfg.Ran(d.sc, func() faults.Plan { return s.Plan(d.sc, seed) })
+		d.cfg.Ran(d.sc, func() faults.Plan { return s.Plan(d.sc, seed) }, fmt.Sprintf("seed %d (%s)", seed, s.Name()))
 	}
 	if _, ok := s.(Sweep); ok {
 		d.swept++

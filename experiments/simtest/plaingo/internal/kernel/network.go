@@ -63,6 +63,7 @@ func (p *Process) noteSent(to host.Addr, size int) {
 
 func (p *Process) receiveDatagram(_ host.Addr, message []byte) {
 	if len(message) > 4 && binary.LittleEndian.Uint32(message) == crc32.ChecksumIEEE(message[4:]) {
+		p.Received++
 		p.send(wire.Header{Kind: wire.Datagram}, message[4:])
 	}
 }

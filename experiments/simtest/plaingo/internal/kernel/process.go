@@ -76,6 +76,8 @@ type Process struct {
 	Config
 	// BytesSent counts the data that the program has written to TCP connections.
 	BytesSent int
+	// Received counts the TCP segments with data and the datagrams that have arrived.
+	Received int
 	// TimerTurns counts the turns that only a timer has caused.
 	TimerTurns int
 	// LastTimer is the simulated time at which the last of the program's timers is due.

@@ -93,6 +93,7 @@ func (p *Process) attach(id int64, conn host.Conn) *connection {
 			c.incoming.pass(segment, deliver)
 			return
 		}
+		p.Received++
 		point := p.newPoint(noGoroutine, Point{Call: Receive, Peer: peer, Size: len(segment) - 1})
 		p.transfer(id, &c.incoming, point, Receive, segment, deliver)
 	}))
