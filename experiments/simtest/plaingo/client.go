@@ -32,7 +32,8 @@ type client struct {
 
 func (w *world) newClient(m host.Machine, s userrun.Session, final bool) (*client, *contract.Client) {
 	c := &client{world: w, m: m, session: s, changed: m.NewCond(host.WaitClient)}
-	return c, &contract.Client{Run: &w.run, Machine: m, Session: s, Invoke: c.invoke, Final: final, MaxKeySize: w.MaxKeySize}
+	reached := func() bool { return c.process.Received > 0 }
+	return c, &contract.Client{Run: &w.run, Machine: m, Session: s, Invoke: c.invoke, ReachedServer: reached, Final: final, MaxKeySize: w.MaxKeySize}
 }
 
 func (c *client) start() {

@@ -23,7 +23,8 @@ const (
 )
 
 // explainSteps returns the lines of a report that say where in the source the faults and delays of a plan struck.
-func (x *simulation) explainSteps(sc run.Scenario, failed *run.Traced) (lines []string) {
+// It also returns the events at which those delays began.
+func (x *simulation) explainSteps(sc run.Scenario, failed *run.Traced) (lines []string, delayEvents []uint64) {
 	for _, t := range x.callTriggers(failed.Plan) {
 		if visits, i := x.visitsOf(sc, failed.Plan, t); i >= 0 && visits[i].Site != "" {
 			when := "after the call in"
@@ -33,16 +34,23 @@ func (x *simulation) explainSteps(sc run.Scenario, failed *run.Traced) (lines []
 			lines = append(lines, fmt.Sprintf("call: the fault %q strikes %s %s", t, when, visits[i].Site))
 		}
 	}
-	return append(lines, x.explainDelays(sc, failed)...)
+
+	delays, delayEvents := x.explainDelays(sc, failed)
+	for i, step := range failed.Plan.Steps {
+		if c, ok := step.Action.(faults.Call); ok && len(lines) > 0 && (c.Faults.Pause || c.Faults.Stall) {
+			delayEvents = append(delayEvents, failed.Effects[i].Event)
+		}
+	}
+	return append(lines, delays...), delayEvents
 }
 
 // explainDelays returns the lines of a report that name each delay without which the plan passes, and what ran meanwhile.
-func (x *simulation) explainDelays(sc run.Scenario, failed *run.Traced) (lines []string) {
+func (x *simulation) explainDelays(sc run.Scenario, failed *run.Traced) (lines []string, events []uint64) {
 	if _, ok := faults.Lookup(failed.Plan.Config, delaySetting); ok {
-		return []string{"delay: goroutines are delayed at random in this plan; if shrinking does not name the decisive one, try another failing seed"}
+		return []string{"delay: goroutines are delayed at random in this plan; if shrinking does not name the decisive one, try another failing seed"}, nil
 	}
 	if !slices.ContainsFunc(failed.Plan.Steps, isDelay) || x.monitor.SawLoop() {
-		return nil
+		return nil, nil
 	}
 
 	// Watching moves a run a little, so the events come from a run without it.
@@ -52,7 +60,7 @@ func (x *simulation) explainDelays(sc run.Scenario, failed *run.Traced) (lines [
 		_, err = x.rerun(sc, failed.Plan, run.Options{}, func(w *world) { watched, w.watchesDelays = w, true })
 	}
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 
 	isCandidate := func(h *heldStatement) bool { return h.step >= 0 && h.event <= run.ShownAt(failed) }
@@ -74,12 +82,13 @@ func (x *simulation) explainDelays(sc run.Scenario, failed *run.Traced) (lines [
 	}
 
 	for _, h := range shown {
+		events = append(events, h.event)
 		lines = append(lines, fmt.Sprintf("delay: a goroutine of %s waits for %v before %s, from event %d%s", h.server, h.length, h.Place, h.event, proof))
 		if i := slices.IndexFunc(watched.heldStatements, func(w *heldStatement) bool { return w.step == h.step }); i >= 0 {
 			lines = append(lines, describeHeld(watched.heldStatements[i])...)
 		}
 	}
-	return lines
+	return lines, events
 }
 
 func isDelay(s faults.Step) bool {

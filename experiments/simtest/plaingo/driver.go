@@ -24,7 +24,7 @@ var stopFlag = flag.Uint64("tornpage.stop", 0, "with -tornpage.plan: stop at thi
 const defaultStrategies = driver.SweepName + "," + denseName
 
 const unreachableAdvice = `Clients must dial a Server.Name. Servers must listen on all addresses (such as ":8080"), not on localhost, ` +
-	`and be ready within RecoveryTime. Get must return "" and no error for a missing key.`
+	`and be ready within RecoveryTime.`
 
 // newDriver returns the driver that runs the simulation's plans.
 func (x *simulation) newDriver(t testing.TB) *driver.Driver {

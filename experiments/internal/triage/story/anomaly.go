@@ -49,13 +49,19 @@ func (w *watch) classify(v checkers.Verdict) *anomaly {
 	if v.Check == "durable" && v.Evidence.LSN != nil && len(c.named) > 0 {
 		return c.truncated(c.named[0])
 	}
+	if v.Check == "durable" && len(c.named) > 0 && c.named[0].Reads() { // a write came back, which explainLoss describes
+		return nil
+	}
 	named := c.find(c.named, func(int64) []*checkers.Op { return c.named })
 
 	// The check may have named too few operations, or a write that a later delete has replaced.
 	// The writes that the contract allows to be lost explain nothing.
 	c.history, c.keys = c.history.Surviving(), map[int64]*keyHistory{}
 	latest := c.find(c.named, func(key int64) []*checkers.Op { return c.of(key).latestFirst() })
-	if named == nil || latest != nil && latest.want == 0 {
+	switch {
+	case latest == nil || latest.shownBy != nil && w.isCustom():
+		// An unacknowledged write that the check has not named is another anomaly, which the scenario may even allow.
+	case named == nil || latest.want == 0 && latest.read.ID == named.read.ID:
 		return latest
 	}
 	return named
@@ -244,15 +250,15 @@ func (c *classifier) truncated(write *checkers.Op) *anomaly {
 	return a
 }
 
-// operations returns those that show an anomaly, the read first, and then those of named that were over before it.
-func (a *anomaly) operations(named []*checkers.Op) []*checkers.Op {
+// operations returns those that show an anomaly, the read first, and then those of named that were over before it, or all.
+func (a *anomaly) operations(named []*checkers.Op, all bool) []*checkers.Op {
 	ops := []*checkers.Op{a.read, a.write}
 	if a.shownBy != nil {
 		ops = append(ops, a.shownBy)
 	}
 	for _, o := range named {
 		listed := slices.ContainsFunc(ops, func(other *checkers.Op) bool { return other.ID == o.ID })
-		if !listed && o.Return < a.read.Return {
+		if !listed && (all || o.Return < a.read.Return) {
 			ops = append(ops, o)
 		}
 	}

@@ -56,8 +56,9 @@ const (
 var weights = [...]int{rankSlow: ofIdle, rankNet: ofFault, rankKill: ofCrash, rankPower: ofCrash, rankDisk: ofCrash + 5}
 
 // events chooses what is told, in order.
-func (w *watch) events(causes []run.Counterfactual) []telling {
-	all := slices.Concat(w.operations(), w.harm(), w.ends(), w.breach(), w.pageHistory(), w.meanwhile())
+func (w *watch) events(causes []run.Counterfactual, delayEvents []uint64) []telling {
+	operations := w.operations()
+	all := slices.Concat(operations, w.harm(), w.ends(), w.breach(), w.pageHistory(), w.meanwhile())
 	all = slices.DeleteFunc(all, func(t telling) bool { return t.Event.Event > w.seen && t.weight < ofBreach })
 	all = mergeSimultaneous(unique(w.decide(all, causes)))
 	// The final power cut does not compete for room, so it never displaces a fault of the plan.
@@ -89,6 +90,13 @@ func (w *watch) events(causes []run.Counterfactual) []telling {
 		return !inSmallPlan && !(t.lifecycle && w.isCustom())
 	})
 	all = slices.Concat(all[:n], latestOf(added), finalCut, w.notes())
+	if w.isCustom() { // no number of faults may displace the operations that show the failure
+		for _, t := range append(operations, w.racing(delayEvents)...) {
+			if !slices.ContainsFunc(all, func(told telling) bool { return told.Event.Event == t.Event.Event && told.Text == t.Text }) {
+				all = append(all, t)
+			}
+		}
+	}
 	slices.SortStableFunc(all, func(a, b telling) int {
 		return cmp.Or(cmp.Compare(a.Event.Event, b.Event.Event), cmp.Compare(a.weight, b.weight))
 	})

@@ -206,7 +206,8 @@ type More struct {
 	MaxEvents   uint64 // of a run; 0: as in run.Options
 	NoReruns    bool   // do not run the plan without its faults; only Without can then show a cause
 
-	Chance *shrink.Chance // nil: not known
+	Chance      *shrink.Chance // nil: not known
+	DelayEvents []uint64       // at which the goroutines of a race were delayed
 }
 
 // Size is how large a plan and its run are.

@@ -13,7 +13,10 @@ import (
 // operations are those that the verdict names: what was asked and what came of
 // it.
 func (w *watch) operations() (all []telling) {
-	const few = 4
+	few := 4
+	if w.isCustom() {
+		few = 12
+	}
 	for i, o := range w.guilty[:min(len(w.guilty), few)] {
 		weight := ofVerdict - i
 		who, lane := upper(whoAsks(o)), clientOf(o)
@@ -32,7 +35,7 @@ func (w *watch) operations() (all []telling) {
 			isLostWrite := i == 0 && w.verdict.Check == "durable" && len(w.guilty) > 1 && w.hasOwnWords(w.verdict)
 			if isLostWrite {
 				end.Kind = Ack
-			} else if i == 0 || w.verdict.Check == "durable" {
+			} else if i == 0 || w.verdict.Check == "durable" && !w.guilty[0].Reads() {
 				end.Kind = Wrong // it is what shows the failure
 			}
 			if o.Kind == checkers.Other && w.verdict.Evidence.Finding != "" {
@@ -51,6 +54,34 @@ func (w *watch) operations() (all []telling) {
 				answer.weight = weight
 			}
 			all = append(all, telling{Event: call, weight: weight}, answer)
+		}
+	}
+	return all
+}
+
+// racing returns the operations that were in progress when a goroutine was delayed, and the first that overtook them.
+// The verdict need not name them: a user's own check names none.
+func (w *watch) racing(delayEvents []uint64) (all []telling) {
+	for _, event := range delayEvents {
+		delayedUntil, overtakers := int64(event), 2
+		for i := range w.first.History.Ops {
+			o := &w.first.History.Ops[i]
+			switch {
+			case o.Return < int64(event):
+				continue
+			case o.Call <= int64(event):
+				delayedUntil = max(delayedUntil, o.Return)
+			case o.Return < delayedUntil && overtakers > 0:
+				overtakers--
+			default:
+				continue
+			}
+
+			e := Event{Event: min(uint64(o.Return), w.first.Events), Lane: clientOf(o), Kind: Ack, More: fmt.Sprintf("Called at event %d.", o.Call)}
+			e.At, e.Text = w.first.TimeOf(e.Event), fmt.Sprintf("%s %s and %s.", upper(whoAsks(o)), w.asks(o), w.got(o))
+			if !slices.Contains(w.guilty, o) {
+				all = append(all, telling{Event: e})
+			}
 		}
 	}
 	return all

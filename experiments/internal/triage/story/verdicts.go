@@ -115,6 +115,8 @@ func (w *watch) explainLoss(v *Verdict) {
 	case key == nil:
 	case write.Reads(): // the check names the read first if a write came back
 		v.What = fmt.Sprintf("A write to key %d reappeared: %s sees it, although it was missing after a recovery.", *key, whoAsks(write))
+		got, _ := observed(write, *key)
+		v.Got = fmt.Sprintf("%s, read by %s at event %s", value(got), whoAsks(write), format.Count(write.Return))
 	case read.Reads():
 		want, _ := stored(write, *key)
 		got, _ := observed(read, *key)

@@ -81,7 +81,7 @@ func observe(sc run.Scenario, p faults.Plan, events uint64) (w *watch, err error
 	// The story of a lost write starts from that write, and any other from the read that was wrong.
 	w.anomaly = w.classify(w.verdict)
 	if a := w.anomaly; a != nil && (a.kind != lostWrite || w.verdict.Check != "durable") {
-		w.guilty = a.operations(w.guilty)
+		w.guilty = a.operations(w.guilty, w.isCustom())
 	} else if a != nil && a.want == 0 { // the check may have named a write before the delete
 		w.guilty = append([]*checkers.Op{a.write}, w.guilty[1:]...)
 	}
@@ -286,7 +286,7 @@ func (w *watch) tell(more More, causes []run.Counterfactual) (*Story, error) {
 		s.Without = append(s.Without, Without{c.Change, c.Breach.Result == checkers.Holds, gave, faults.Print(c.Plan), c.Decisive()})
 	}
 	w.explain(&s.Verdict)
-	told := w.events(causes)
+	told := w.events(causes, more.DelayEvents)
 	for _, t := range told {
 		s.Told = append(s.Told, t.Event)
 	}

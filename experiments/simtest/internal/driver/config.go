@@ -82,7 +82,8 @@ type Diagnosis struct {
 
 	// ExplainDelays and ExplainLosses return lines to print below the timeline of a failure. Set both or neither.
 	// They are called once, after shrinking, and may run failed.Plan or other plans.
-	ExplainDelays, ExplainLosses func(sc run.Scenario, failed *run.Traced) []string
+	ExplainDelays func(sc run.Scenario, failed *run.Traced) (lines []string, delayEvents []uint64)
+	ExplainLosses func(sc run.Scenario, failed *run.Traced) []string
 	// ExplainStall adds to the message about clients that made no progress, or a server that is not up.
 	// Other plans may run meanwhile. Patterns can also match startupLogs, which are too long to print.
 	ExplainStall func(p faults.Plan, rerun func()) (shown, startupLogs string)

@@ -60,6 +60,13 @@ func (d *Driver) explain(f failedRun) {
 // narrate returns the story of a failed run and its text. If reruns do not
 // repeat the run, there is no story, and the text has only the verdict.
 func (d *Driver) narrate(m *run.Traced, more story.More) (*story.Story, []string) {
+	// An undecided check has shown no bug, so there is no cause to name.
+	hasCause := d.cfg.ExplainLosses != nil && m.Worst().Result != checkers.Undecided
+	var delays []string
+	if hasCause {
+		delays, more.DelayEvents = d.cfg.ExplainDelays(d.sc, m)
+	}
+
 	told, err := story.Tell(d.sc, m.Plan, more)
 	if err != nil || !told.Same || told.Hash != hashOf(m) {
 		return nil, []string{
@@ -68,9 +75,8 @@ func (d *Driver) narrate(m *run.Traced, more story.More) (*story.Story, []string
 		}
 	}
 
-	// An undecided check has shown no bug, so there is no cause to name.
-	if d.cfg.ExplainLosses != nil && m.Worst().Result != checkers.Undecided {
-		told.Delays, told.LostChanges = d.cfg.ExplainDelays(d.sc, m), d.cfg.ExplainLosses(d.sc, m)
+	if hasCause {
+		told.Delays, told.LostChanges = delays, d.cfg.ExplainLosses(d.sc, m)
 	}
 	return told, told.Text(story.Full)
 }
@@ -135,8 +141,12 @@ func (d *Driver) reportUnreachable(p faults.Plan, m *run.Traced) bool {
 	}
 
 	text := m.Evidence.LastError(m.Worst().Evidence.Worker).Text
-	text = strings.TrimPrefix(text, userrun.ErrNotSent.Error()+": ")
+	text, neverAnswered := strings.CutPrefix(text, userrun.ErrNotSent.Error()+": ")
 	text = strings.TrimPrefix(text, userrun.ErrAborted.Error()+": ")
+	if !neverAnswered {
+		d.t.Errorf("the server answers only with errors, even without faults: %s\nGet must return \"\" and no error for a missing key.%s", text, logs)
+		return true
+	}
 	d.t.Errorf("no server answers, even without faults: %s\n%s%s", text, d.cfg.UnreachableAdvice, logs)
 	return true
 }

@@ -21,6 +21,8 @@ type Client struct {
 	// Invoke calls a method in the process. Its error is userrun.ErrNotSent, userrun.ErrAborted,
 	// errors.ErrUnsupported or an unknown outcome.
 	Invoke func(method string, in call.Message, timeout time.Duration) (call.Message, error)
+	// ReachedServer reports, after Invoke, whether the process has ever received data.
+	ReachedServer func() bool
 	// Final marks the clients of Settle and Audit.
 	Final bool
 	// MaxKeySize is the size in bytes of the longest key that the servers accept; 0: unknown.

@@ -118,13 +118,13 @@ func (c *Client) doKeyValue(op *checkers.Op) error {
 	// While the servers first start, a failed write would have an unknown outcome and use up an operation.
 	if !c.answered && op.Writes() {
 		if _, err := c.send(call.Get, call.Message{Keys: in.Keys[:1]}); err != nil {
-			return notSent(err)
+			return c.notSent(err)
 		}
 		c.answered = true
 	}
 	out, err := c.send(method, in)
 	if err != nil && !c.answered {
-		return notSent(err)
+		return c.notSent(err)
 	} else if err != nil {
 		return err
 	}
@@ -149,7 +149,16 @@ func (c *Client) doKeyValue(op *checkers.Op) error {
 	return nil
 }
 
-func notSent(err error) error {
+// rejection is a server's error that counts as userrun.ErrNotSent, but does not blame the network.
+type rejection struct{ error }
+
+func (rejection) Is(target error) bool { return target == userrun.ErrNotSent }
+
+// notSent keeps a failed operation out of the history.
+func (c *Client) notSent(err error) error {
+	if c.ReachedServer() {
+		return rejection{err}
+	}
 	if errors.Is(err, userrun.ErrNotSent) {
 		return err
 	}

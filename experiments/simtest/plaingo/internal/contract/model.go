@@ -150,7 +150,8 @@ func (l *linearization) search(run *Run, ops []porcupine.Operation) checkers.Ver
 		return holds(modelCheck)
 	}
 	stuck := firstIllegal(recorded, info)
-	v := broken(modelCheck, []*Op{stuck}, "%s is not linearizable: no order explains the result of op %d", l.name, stuck.ID)
+	isUnrelated := func(o *Op) bool { return o == stuck || !o.committed() || o.before(stuck) || stuck.before(o) }
+	v := broken(modelCheck, append([]*Op{stuck}, slices.DeleteFunc(recorded, isUnrelated)...), "%s is not linearizable: no order explains the result of op %d", l.name, stuck.ID)
 	if l.steps < 0 {
 		v.Result = checkers.Undecided
 		v.What = fmt.Sprintf("%s is probably not linearizable: no order was found that explains the result of op %d", l.name, stuck.ID)
@@ -190,19 +191,19 @@ func (l *linearization) boundedModel() porcupine.Model {
 	return model
 }
 
-// firstIllegal returns the successful operation that returned first among those that the longest legal order lacks.
-func firstIllegal(ops []*Op, info porcupine.LinearizationInfo) (first *Op) {
-	var longest []int
-	for _, orders := range info.PartialLinearizations() { // porcupine finds them in no fixed order
-		slices.SortFunc(orders, func(a, b []int) int { return cmp.Or(len(b)-len(a), slices.Compare(a, b)) })
-		if len(orders) > 0 {
-			longest = orders[0]
-		}
+// firstIllegal returns the successful operation whose return no legal order gets past.
+// Of two results that contradict each other, that is the later one.
+func firstIllegal(ops []*Op, info porcupine.LinearizationInfo) *Op {
+	byReturn := slices.DeleteFunc(slices.Clone(ops), func(o *Op) bool { return !o.committed() })
+	slices.SortStableFunc(byReturn, func(a, b *Op) int { return cmp.Compare(a.Return, b.Return) })
+	if len(byReturn) == 0 {
+		return ops[len(ops)-1]
 	}
-	for i, o := range ops {
-		if o.committed() && !slices.Contains(longest, i) && (first == nil || o.Return < first.Return) {
-			first = o
-		}
+
+	explained := 0
+	for _, order := range slices.Concat(info.PartialLinearizations()...) {
+		isMissing := func(o *Op) bool { return !slices.Contains(order, slices.Index(ops, o)) }
+		explained = max(explained, slices.IndexFunc(byReturn, isMissing))
 	}
-	return cmp.Or(first, ops[len(ops)-1])
+	return byReturn[explained]
 }
