@@ -168,6 +168,7 @@ func testSavedPlan(t *testing.T, runner *mistake.Runner, p program, m mistake.Mi
 
 		outcome := runner.Run(t, dir, replay[0])
 		t.Logf("edit %s: broken check %q; %s", e.name, outcome.Check, nearby.FindString(outcome.Output))
+		t.Log(regexp.MustCompile(`call: the fault "[^"]*"|lost its statement`).FindAllString(outcome.Output, -1))
 		if outcome.Check == "" || m.Race && strings.Contains(outcome.Output, "lost its statement") {
 			t.Errorf("the plan has not outlasted the edit %q:\n%s", e.name, outcome.Output[max(0, len(outcome.Output)-2000):])
 		}

@@ -1,6 +1,7 @@
 package kvtest_test
 
 import (
+	"flag"
 	"os"
 	"regexp"
 	"slices"
@@ -81,6 +82,9 @@ func TestSavedFailureOutlastsAnUnrelatedEdit(t *testing.T) {
 }
 
 func TestCommentsSelectNearbySchedules(t *testing.T) {
+	defer flag.Set("test.v", flag.Lookup("test.v").Value.String())
+	flag.Set("test.v", "true") // or warnings go to standard error
+
 	const failed = "# expect: durable broken\n# hash: 0123456789abcdef\n"
 	correct, broken := scenario(files), scenario(func(m host.Machine) { files(careless{m}) })
 	for name, c := range map[string]struct {

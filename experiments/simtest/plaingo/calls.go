@@ -160,7 +160,7 @@ func (all statements) findCall(c savedCall, visits []*visit) (faults.Trigger, bo
 // in their rank among the calls of their site, in their function or package, and in their mark.
 func likeliestCalls(c savedCall, visits []*visit) (triggers []faults.Trigger) {
 	const mismatch = 3 // counts as much as this difference in rank
-	pkg, _, _ := strings.Cut(c.Function, ".")
+	pkg, _, _ := strings.Cut(cmp.Or(c.stack, c.Function), ".")
 	ranks, distance := map[[2]string]int{}, map[faults.Trigger]int{}
 	for _, v := range visits {
 		for _, mark := range slices.Sorted(maps.Keys(v.anchors)) {

@@ -50,6 +50,8 @@ func TestInvalidScenarios(t *testing.T) {
 		"apply only to Package":        func(s *Scenario) { s.Servers[0] = Server{Name: "db", Main: func() {}, Args: []string{"-v"}} },
 		`no system call "exec"`:        func(s *Scenario) { s.Servers[0].DisabledSyscalls = []string{"execve", "exec"} },
 		"KnownFailures: error parsing": func(s *Scenario) { s.KnownFailures = []string{"(*WAL).Close"} },
+		"ErrorFailures: error parsing": func(s *Scenario) { s.ErrorFailures = []string{"("} },
+		"apply only to Put and Get":    func(s *Scenario) { s.Put, s.Get, s.Evicts, s.Contracts = nil, nil, true, []Contract{custom[int]()} },
 		"at least 8 bytes":             func(s *Scenario) { s.MaxValueSize = 4 },
 		"fail-sync":                    func(s *Scenario) { s.SkipFaults = []string{"failsync"} },
 

@@ -89,5 +89,36 @@ func shrinkPlan(t *testing.T, s plaingo.Scenario, plan, want string) {
 func TestSavedPlanNamesItsCall(t *testing.T) {
 	s := scenario(plaingo.Server{Package: "./testdata/store", Args: []string{"-syncdir=false"}})
 	shrinkPlan(t, s, "ops=20 writes=100\nconfig fs.unsynced=lost\nafter 3 rename.ends on store for 1ms power-off store-m",
-		`# statement: 3 rename.ends on store is call 3 of "must\(os.Rename.*" in main.put\n`)
+		`# statement: 3 rename.ends on store is call 3 of "must\(os.Rename.*" in main.put \(call 3 with the stack "main.put"\)\n`)
+}
+
+// removesFirst loses a key if it is killed between its unlink and its rename.
+func removesFirst() plaingo.Scenario {
+	return scenario(plaingo.Server{Package: "./testdata/unsynced", Args: []string{"-flaw=removes-first"}})
+}
+
+func TestCrashIsTriedAtOtherCalls(t *testing.T) {
+	removeSavedPlans(t)
+	for statement, want := range map[string]string{
+		`"must(os.RemoveAll(r.PathValue(\"key\")))" in main.put`: ``, // its first call is harmless
+		`"os.Remove(name)" in main.put`:                          `has lost its statement.*`,
+		`"os.Remove(name)" in main.save`:                         `has lost its statement.*`,
+	} {
+		comments := "# expect: durable broken\n# statement: 999 unlink.ends on store is call 1 of " + statement
+		replay(t, removesFirst(), "ops=16 keys=1 only=1:0-7 writes=100 after=0\n"+comments+"\nconfig load.verify=on\nafter 999 unlink.ends on store for 1ms kill store",
+			`(?s)`+want+`durable broken.*fails with a fault at another call`)
+	}
+}
+
+// The helper syncFile also runs at the start, which the saved rank of 2 does not count.
+func TestFaultFollowsItsStack(t *testing.T) {
+	const comment = `# statement: 2 sync.ends on store is call 2 of "must(f.Sync())" in main.syncFile (call 2 with the stack "main.syncFile, from main.put")`
+	s := scenario(plaingo.Server{Package: "./testdata/store", Args: []string{"-syncdir=false"}})
+	replay(t, s, "ops=20 writes=100\n"+comment+"\nconfig fs.unsynced=lost\nafter 2 sync.ends on store for 1ms power-off store-m",
+		`call: the fault "after 3 sync.ends on store"`)
+}
+
+func TestShrinkingTiesACrashToItsCall(t *testing.T) {
+	shrinkPlan(t, removesFirst(), "ops=16 keys=1 only=1:0-7 writes=100 after=0\nconfig load.verify=on\nafter 3 unlink.ends for 1ms kill store",
+		`# statement: \d unlink.ends on store is call \d of "must\(os.RemoveAll`)
 }

@@ -80,3 +80,26 @@ func TestErrorAfterALongValueIsShown(t *testing.T) {
 	value := strings.Repeat("8x", 2500)
 	require.Equal(t, "parsing "+value[:40]+"...: invalid syntax", truncate("parsing "+value+": invalid syntax"))
 }
+
+// The history also has a dirty read of the value 7, which the check does not name.
+func TestHeadlineOfAWriteThatReappears(t *testing.T) {
+	h, err := checkers.Parse(`tornpage history 1
+boot w/1 0 end 0/8
+op 1 c1 w/1 put k1=5 committed 10..14
+op 2 c1 w/1 put k1=6 unknown 20..30
+op 3 c2 w/1 put k1=7 unknown 21..30
+op 4 c3 w/1 get k1=7 committed 22..23
+boot w/2 40 end 0/8
+op 5 c4 w/2 get k1=5 committed 50..51
+boot w/3 60 end 0/8
+op 6 c5 w/3 get k1=6 committed 70..71
+`)
+	require.NoError(t, err)
+	w := &watch{first: &run.Traced{Result: &run.Result{History: h}}, verdict: checkers.Durable(h)}
+	w.guilty, w.anomaly = w.first.OpsOf(w.verdict), w.classify(w.verdict)
+
+	var v Verdict
+	w.explain(&v)
+	require.Contains(t, v.What, "A write to key 1 reappeared")
+	require.Equal(t, "6, read by the final check at event 71", v.Got)
+}

@@ -92,7 +92,7 @@ func (w *watch) events(causes []run.Counterfactual, delayEvents []uint64) []tell
 	all = slices.Concat(all[:n], latestOf(added), finalCut, w.notes())
 	if w.isCustom() { // no number of faults may displace the operations that show the failure
 		for _, t := range append(operations, w.racing(delayEvents)...) {
-			if !slices.ContainsFunc(all, func(told telling) bool { return told.Event.Event == t.Event.Event && told.Text == t.Text }) {
+			if !slices.ContainsFunc(all, func(told telling) bool { return told.Event.Event == t.Event.Event && told.Lane == t.Lane }) {
 				all = append(all, t)
 			}
 		}
