@@ -117,6 +117,7 @@
 // Reading route: scenario.go and contracts.go (the API); run.go, plans.go, world.go, server.go,
 // client.go and operator.go (a run); builder.go, dense.go, dense_faults.go, observe.go and leader.go
 // (dense plans); delays.go and delays_report.go (delays between statements);
+// statements.go and calls.go (saved plans after edits); errors.go (errors that no fault explains);
 // points.go, sweep.go, sweep_situations.go and sweep_disturbances.go (the sweep);
 // guest.go (inside a client). Then in internal: contract (workloads and checks), overlay (the edits),
 // kernel (the simulator's side of a process), vfs (files), and cover and instrument (the other builds).

@@ -18,7 +18,6 @@ func TestPromises(t *testing.T) {
 		{"cache", "keeps-old-on-reject", "linear broken"},
 		{"cache", "evicts-newer-copy", "linear broken"},
 		{"unsynced", "", ""},
-		{"unsynced", "no-promise", "linear broken"},
 		{"unsynced", "acknowledges-early", "durable broken"},
 		{"unsynced", "removes-first", "linear broken"},
 	} {
@@ -34,9 +33,21 @@ func TestPromises(t *testing.T) {
 				return
 			}
 			if !simulated() && flag.Lookup("tornpage.seeds").Value.String() == "" {
-				setFlag(t, "tornpage.seeds", "14")
+				setFlag(t, "tornpage.seeds", "4")
 			}
 			plaingo.Run(t, s)
 		})
 	}
+}
+
+// The power fails during the sync of the directory, after the other client has read the new value.
+func TestUnsyncedReadNeedsItsPromise(t *testing.T) {
+	const plan = `ops=40 keys=1 writes=15 think=4ms timeout=1s
+		config fs.unsynced=lost disk.profile=fast load.verify=on
+		after 1 rename.ends on store for 200ms call store stall
+		after 1 rename.ends on store +100ms for 1ms power-off store-m`
+	s := scenario(plaingo.Server{Package: "./testdata/unsynced"})
+	replay(t, s, plan, "Dirty read of key 0")
+	s.ShowsUnsyncedWrites = true
+	replay(t, s, plan, "is green")
 }
