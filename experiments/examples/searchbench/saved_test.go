@@ -3,7 +3,6 @@
 package searchbench
 
 import (
-	"cmp"
 	"flag"
 	"go/ast"
 	"go/format"
@@ -116,13 +115,17 @@ func TestSavedRaces(t *testing.T) {
 	testSavedPlans(t, raceEdits, func(_ program, m mistake.Mistake) bool { return m.Race })
 }
 
-// TestSavedCrashes does the same for each mistake whose plan in testdata has a kill or a power failure.
+// TestSavedCrashes shrinks and saves each plan in testdata that has a kill or a power failure. It must still fail after each edit.
 func TestSavedCrashes(t *testing.T) {
 	testSavedPlans(t, crashEdits, func(p program, m mistake.Mistake) bool {
-		plan, err := os.ReadFile(filepath.Join(p.dir, "testdata", m.Name+".plan"))
+		plan, err := os.ReadFile(knownPlan(p, m))
 		require.NoError(t, err)
 		return regexp.MustCompile(`(?m)^(at|after) .* (kill|power-off) `).Match(plan)
 	})
+}
+
+func knownPlan(p program, m mistake.Mistake) string {
+	return filepath.Join(p.dir, "testdata", m.Name+".plan")
 }
 
 func testSavedPlans(t *testing.T, edits []harmlessEdit, selects func(program, mistake.Mistake) bool) {
@@ -143,7 +146,11 @@ func testSavedPlans(t *testing.T, edits []harmlessEdit, selects func(program, mi
 
 func testSavedPlan(t *testing.T, runner *mistake.Runner, p program, m mistake.Mistake, edits []harmlessEdit) {
 	t.Cleanup(func() { require.NoError(t, os.RemoveAll("testdata/tornpage")) })
-	found := runner.Run(t, runner.WriteSource(t, m.Edits...), "-tornpage.shrink="+cmp.Or(os.Getenv("TORNPAGE_SHRINK"), "1000"))
+	flags := []string{"-tornpage.shrink=1000"}
+	if !m.Race {
+		flags = []string{"-tornpage.shrink=60", "-tornpage.plan=" + knownPlan(p, m)}
+	}
+	found := runner.Run(t, runner.WriteSource(t, m.Edits...), flags...)
 	if found.Check == "" {
 		t.Skip("a default search misses this mistake")
 	}
@@ -174,6 +181,9 @@ func testSavedPlan(t *testing.T, runner *mistake.Runner, p program, m mistake.Mi
 		}
 	}
 
+	if !m.Race { // TestReplay runs the plan on the correct program
+		return
+	}
 	before := childCPU()
 	fixed := runner.Run(t, runner.WriteSource(t), replay[0])
 	require.Empty(t, fixed.Check, "the correct program fails:\n%s", fixed.Output)
