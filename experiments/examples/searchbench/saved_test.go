@@ -148,7 +148,7 @@ func testSavedPlan(t *testing.T, runner *mistake.Runner, p program, m mistake.Mi
 	t.Cleanup(func() { require.NoError(t, os.RemoveAll("testdata/tornpage")) })
 	flags := []string{"-tornpage.shrink=1000"}
 	if !m.Race {
-		flags = []string{"-tornpage.shrink=60", "-tornpage.plan=" + knownPlan(p, m)}
+		flags = []string{"-tornpage.shrink=4s", "-tornpage.plan=" + knownPlan(p, m)}
 	}
 	found := runner.Run(t, runner.WriteSource(t, m.Edits...), flags...)
 	if found.Check == "" {
