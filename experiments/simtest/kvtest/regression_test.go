@@ -47,8 +47,16 @@ func saveFailure(t *testing.T, s kvtest.Scenario, flags ...string) (file, text s
 	return file, string(content)
 }
 
+// logWarnings sets -v for a test. Without it, warnings go to standard error.
+func logWarnings(t *testing.T) {
+	before := flag.Lookup("test.v").Value.String()
+	t.Cleanup(func() { flag.Set("test.v", before) })
+	flag.Set("test.v", "true")
+}
+
 func TestSavedFailureOutlastsAnUnrelatedEdit(t *testing.T) {
 	testtier.FullOnly(t)
+	logWarnings(t)
 	hidden := 0 // failures that the saved schedule alone would have missed
 	for _, flaw := range storageFlaws {
 		t.Run(flaw, func(t *testing.T) {
@@ -82,9 +90,7 @@ func TestSavedFailureOutlastsAnUnrelatedEdit(t *testing.T) {
 }
 
 func TestCommentsSelectNearbySchedules(t *testing.T) {
-	defer flag.Set("test.v", flag.Lookup("test.v").Value.String())
-	flag.Set("test.v", "true") // or warnings go to standard error
-
+	logWarnings(t)
 	const failed = "# expect: durable broken\n# hash: 0123456789abcdef\n"
 	correct, broken := scenario(files), scenario(func(m host.Machine) { files(careless{m}) })
 	for name, c := range map[string]struct {
