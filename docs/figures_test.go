@@ -17,6 +17,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"tornpage/experiments"
+	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
 
@@ -106,6 +108,9 @@ func TestFigures(t *testing.T) {
 					require.NoError(t, templates.ExecuteTemplate(&fresh, m[2], runFigure(t, binary, dir, m[3])))
 					if *rewrite {
 						replaceFigure(t, filepath.Join("..", name), m[2], fresh.String())
+						if m[2] == "guarantees" {
+							savePlans(t, dir, m[2])
+						}
 						return
 					}
 					assert.Equal(t, m[4], fresh.String(), "%s is stale. Run go test ./docs -timeout 0 -run %s -slow -rewrite, "+
@@ -113,6 +118,40 @@ func TestFigures(t *testing.T) {
 				})
 			}
 		})
+	}
+}
+
+// savePlans replaces a folder of docs with the plans that a figure's command wrote, to which the figure links.
+// Their trace hashes are left out, because those change with the engine.
+func savePlans(t *testing.T, dir, folder string) {
+	require.NoError(t, os.RemoveAll(folder))
+	require.NoError(t, os.Mkdir(folder, 0o755))
+	files, err := filepath.Glob(filepath.Join(dir, folder, "*.plan"))
+	require.NoError(t, err)
+
+	hashComment := regexp.MustCompile(`(?m)^# hash:.*\n`)
+	for _, file := range files {
+		plan, err := os.ReadFile(file)
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(filepath.Join(folder, filepath.Base(file)), hashComment.ReplaceAll(plan, nil), 0o644))
+	}
+}
+
+// TestPlansOfBrokenCells checks that each plan to which guarantees.md links still fails.
+func TestPlansOfBrokenCells(t *testing.T) {
+	testtier.FullOnly(t)
+	files, err := filepath.Glob("guarantees/*.plan")
+	require.NoError(t, err)
+	require.NotEmpty(t, files)
+
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		plan, err := faults.Parse(file, string(text))
+		require.NoError(t, err)
+		result, err := experiments.Run(plan, experiments.Options{})
+		require.NoError(t, err)
+		assert.False(t, result.Green(), "%s passes. Run go test ./docs -timeout 0 -run TestFigures/guarantees.md -slow -rewrite", file)
 	}
 }
 

@@ -1,7 +1,6 @@
 package docs_test
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -57,40 +56,37 @@ func cell(text, beginning, column string) (string, error) {
 	return "", fmt.Errorf("no row that begins with %q has a column %q", beginning, column)
 }
 
+var inlineLink = regexp.MustCompile(`\[([^]]*)\]\([^)]*\)`)
+
 var noteReference = regexp.MustCompile(`<sup>(\d+)</sup>`)
 
 // excerpt returns some columns of the first row with each of some names. The numbered notes to which they refer follow, numbered anew.
-// A column is named by its header, without any reference to a note.
+// A column is named by its header, without any reference to a note. The columns may come from several
+// tables, and a row that one of those lacks gets a dash there. Links are removed.
 func excerpt(text string, columns []string, names ...string) (string, error) {
-	rows := tableRows(text)
-	if len(rows) == 0 {
-		return "", errors.New("there is no table")
-	}
-
-	header := rows[0].header
-	var kept []int
-	for _, column := range columns {
-		i := slices.IndexFunc(header, func(name string) bool { return name == column || strings.HasPrefix(name, column+" <sup>") })
-		if i < 0 {
+	rows := tableRows(inlineLink.ReplaceAllString(text, "$1"))
+	header, lines := "", make([]string, len(names))
+	for c, column := range columns {
+		isColumn := func(name string) bool { return name == column || strings.HasPrefix(name, column+" <sup>") }
+		having := slices.DeleteFunc(slices.Clone(rows), func(row tableRow) bool { return !slices.ContainsFunc(row.header, isColumn) })
+		if len(having) == 0 {
 			return "", fmt.Errorf("no column is named %q", column)
 		}
-		kept = append(kept, i)
-	}
-	format := func(cells []string) (line string) {
-		for _, i := range kept {
-			line += "| " + cells[i] + " "
-		}
-		return line + "|\n"
-	}
+		position := slices.IndexFunc(having[0].header, isColumn)
+		header += "| " + having[0].header[position] + " "
 
-	table := format(header) + strings.Repeat("|---", len(kept)) + "|\n"
-	for _, name := range names {
-		i := slices.IndexFunc(rows, func(row tableRow) bool { return row.cells[0] == name })
-		if i < 0 {
-			return "", fmt.Errorf("no row is named %q", name)
+		for n, name := range names {
+			switch i := slices.IndexFunc(having, func(row tableRow) bool { return row.cells[0] == name }); {
+			case i >= 0:
+				lines[n] += "| " + having[i].cells[position] + " "
+			case c == 0:
+				return "", fmt.Errorf("no row is named %q", name)
+			default:
+				lines[n] += "| – "
+			}
 		}
-		table += format(rows[i].cells)
 	}
+	table := header + "|\n" + strings.Repeat("|---", len(columns)) + "|\n" + strings.Join(lines, "|\n") + "|\n"
 
 	var numbers []string
 	var notes strings.Builder
