@@ -56,7 +56,7 @@ type Trial struct {
 	Plan      string  `json:"plan"` // replays the run
 	Hash      string  `json:"hash"` // of the run's trace
 	Outcome   Outcome `json:"outcome"`
-	TornPages int     `json:"torn_pages"`        // on all disks but the one named "wal"
+	TornPages int     `json:"torn_pages"`        // in files that hold pages
 	Problem   string  `json:"problem,omitempty"` // the check that failed
 	Server    string  `json:"server,omitempty"`  // the one that refused to start
 }
@@ -199,8 +199,10 @@ func outcomeOf(check, scenarioName string) Outcome {
 func newTrial(r *experiments.Result) Trial {
 	t := Trial{Seed: r.Plan.Seed, Plan: (&experiments.Measured{Result: r}).Expecting().String(), Hash: fmt.Sprintf("%016x", r.Hash), Outcome: Intact}
 	for _, c := range r.Crashes {
-		if c.Disk != "wal" {
-			t.TornPages += c.Torn()
+		for _, f := range c.Files {
+			if holdsPages(r, c.Disk, f.Name) {
+				t.TornPages += len(f.Torn)
+			}
 		}
 	}
 	problems := map[Outcome]string{} // the first of each kind
