@@ -24,9 +24,9 @@
 // # Partitions
 //
 // A hash of the primary key selects a partition; each data node is the preferred primary of
-// one. A table created without a primary key gets a hidden one. Unique index entries are
-// partitioned by their own hash. Ordered indexes are local, so a scan goes to every data
-// node, which applies the filter and projection. The SQL node merges the results.
+// one partition per data thread. A table created without a primary key gets a hidden one. Unique
+// index entries are partitioned by their own hash. Ordered indexes are local, so a scan goes to every
+// data thread, which applies the filter and projection. The SQL node merges the results.
 //
 // # Transactions
 //

@@ -119,6 +119,7 @@ func TestTablesMatchAModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := testConfig(2, 1, 1, 1)
 		cfg.TablespaceDisk = rapid.SampledFrom([]string{"", "disk"}).Draw(t, "tablespace")
+		cfg.Threads = rapid.SampledFrom([]int{1, 4, 8}).Draw(t, "threads")
 		c := startCluster(t, cfg)
 		defer c.Close()
 		indexes, initial := modelIndexes(), rapid.IntRange(0, 3).Draw(t, "indexes at creation")

@@ -3,7 +3,10 @@ package datanode
 import "tornpage/engine/ndb/internal/proto"
 
 // scanProgress is a coordinator's record of one batch of a scan.
-type scanProgress struct{ pending, direct proto.NodeSet }
+type scanProgress struct {
+	pending int // partitions that have not finished
+	direct  proto.NodeSet
+}
 
 func (n *node) onScanRequest(msg *proto.Message) {
 	if len(n.scans) >= n.cfg.MaxScans {
@@ -11,14 +14,28 @@ func (n *node) onScanRequest(msg *proto.Message) {
 		n.refuse(msg.Header, proto.ErrScans)
 		return
 	}
-	n.scans[msg.Header] = &scanProgress{pending: n.view.Active, direct: msg.Scan.Direct}
+	n.scans[msg.Header] = &scanProgress{pending: n.cfg.ScanReplies(n.view.Active), direct: msg.Scan.Direct}
 	n.broadcast(n.view.Active, proto.ScanFragment, msg)
 }
 
 // onScanFragment scans the partitions whose primary replica is on this node.
 func (n *node) onScanFragment(msg *proto.Message) {
-	view, header, scan := n.view.ID, msg.Header, msg.Scan
-	scanner := n.store.NewScanner(scan, msg.Txn, n.isPrimary)
+	for thread := range n.cfg.DataThreads() {
+		// Real data threads finish at different times, so their replies share no packet.
+		if thread > 0 {
+			n.mesh.Flush()
+		}
+		n.scanPartition(msg.Header, *msg.Scan, thread)
+	}
+}
+
+// scanPartition scans the primary rows of one data thread. It has its own copy of the scan, which the scanner advances.
+func (n *node) scanPartition(header proto.Header, scan proto.Scan, thread int) {
+	view := n.view.ID
+	scanner := n.store.NewScanner(&scan, header.Txn, func(table proto.TableID, b proto.Bucket) bool {
+		return n.cfg.DataThreadOf(b) == thread && n.isPrimary(table, b)
+	})
+
 	var run func()
 	run = func() {
 		if !n.serves(view) || !n.checkLease(run) {
@@ -45,7 +62,7 @@ func (n *node) onScanDone(from proto.NodeID, msg *proto.Message) {
 	if !s.direct.Has(from) {
 		n.send(msg.Client, proto.ScanReply, msg)
 	}
-	if s.pending &^= from.Set(); s.pending == 0 {
+	if s.pending--; s.pending == 0 {
 		delete(n.scans, msg.Header)
 	}
 }

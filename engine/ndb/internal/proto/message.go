@@ -27,7 +27,7 @@ const (
 	SaveRequest               // SQL node to president, through any data node
 	SaveDone                  // and back
 	Reply                     // to an SQL node
-	ScanReply                 // to an SQL node, once per active node
+	ScanReply                 // to an SQL node, once per data thread of each active node
 
 	EpochPrepare // president to members, who each send an Ack
 	EpochCommit

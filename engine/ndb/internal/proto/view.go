@@ -123,7 +123,7 @@ func (b Bucket) group(n uint32) uint32 {
 	return 0
 }
 
-// Route identifies a replica chain within a view. Each partition has two: one for
+// Route identifies a replica chain within a view. A node's partitions share two: one for
 // the rows that are moving to a new node group, and one for the others.
 type Route uint8
 
@@ -137,8 +137,21 @@ type Placement struct {
 	chains           [CatalogRoute + 1][]NodeID
 }
 
-// Place computes the placement of a view. There is one partition per data node,
-// whose primary replica is on that node whenever it is active.
+// DataThreads returns how many of a node's execution threads hold rows. As in NDB, which calls
+// them LDM threads, that is about half of them, and each has a partition of its own.
+func (c *Config) DataThreads() int { return max(1, c.Threads/2) }
+
+// DataThreadOf returns the thread whose partition holds a bucket. It does not affect which
+// nodes store the bucket, so stored data opens with any number of threads.
+func (c *Config) DataThreadOf(b Bucket) int {
+	return int(b) / c.Replicas % c.DataThreads() // the remainder of the division chose the node
+}
+
+// ScanReplies returns the number of replies to one batch of a scan on the active nodes.
+func (c *Config) ScanReplies(active NodeSet) int { return active.Len() * c.DataThreads() }
+
+// Place computes the placement of a view. The partitions of a data node have their
+// primary replica on that node whenever it is active.
 func (c *Config) Place(v *View) *Placement {
 	newGroup := v.Starting & c.Group(v.Groups)
 	p := &Placement{replicas: uint32(c.Replicas), groups: v.Groups, growing: newGroup != 0}

@@ -181,7 +181,7 @@ func (s *session) readRange(t *proto.Schema, st *db.Stmt, out *db.Results) error
 }
 
 // scanBatches passes a scan's rows to each in order. Every step merges one batch from
-// each data node, up to the first position at which one of them stopped.
+// each data thread, up to the first position at which one of them stopped.
 func (s *session) scanBatches(scan *proto.Scan, each func([]proto.ScanRow) error) error {
 	compare := bytes.Compare
 	if scan.Desc {

@@ -192,12 +192,12 @@ func (t *transaction) runOne(op proto.Op) (proto.Result, error) {
 	return results[0], nil
 }
 
-// scan returns one batch from each active data node.
+// scan returns one batch from each data thread of the active nodes.
 func (t *transaction) scan(s *proto.Scan) ([]*proto.Batch, error) {
 	err := t.exchange(nil, func() {
 		s.Direct = t.node.ready
 		t.request(&proto.Message{Kind: proto.ScanRequest, Scan: s})
-		t.missing, t.repliers = t.node.view.Active.Len(), s.Direct
+		t.missing, t.repliers = t.node.cfg.ScanReplies(t.node.view.Active), s.Direct
 	})
 	return t.batches, err
 }

@@ -90,7 +90,7 @@ func (t *Mesh) Send(to proto.NodeID, msg *proto.Message) {
 	t.encoder = codec.Encoder(l.buffer)
 	msg.Fields(&t.encoder)
 	if l.buffer = t.encoder.Encoded(); !t.batching || len(l.buffer) > maxFrame {
-		t.flush()
+		t.Flush()
 	}
 }
 
@@ -106,10 +106,11 @@ func (t *Mesh) Batch(f func()) {
 	t.batching = true
 	f()
 	t.batching = false
-	t.flush()
+	t.Flush()
 }
 
-func (t *Mesh) flush() {
+// Flush sends the messages that a batch has collected so far.
+func (t *Mesh) Flush() {
 	for _, peer := range t.unsent {
 		l := &t.links[peer]
 		if peer == t.Self {
