@@ -64,7 +64,7 @@ func readSettings(v *scenario.Values) (s settings) {
 		In(scenario.Checked).Draw("10ms", "100ms", "0s").Duration(0, 0, day)
 	s.churnPause = v.Config("ndb.churn", "longest pause between the inserts, deletes and DDL that SQL nodes add to the workload; 0: none").
 		In(scenario.Checked).Draw("20ms", "0s").Duration(0, 0, day)
-	c.Threads = int(tuning(v, "ndb.threads", "execution threads of a data node (MaxNoOfExecutionThreads)", "8").Int(1, 1, 72))
+	c.Threads = int(tuning(v, "ndb.threads", "execution threads of a data node; half of them have a partition each (MaxNoOfExecutionThreads)", "8").Int(1, 1, 72))
 	c.ReceiveThreads = int(tuning(v, "ndb.connection-pool", "receive threads of an SQL node (ndb-cluster-connection-pool)", "8").Sometimes("4").Int(1, 1, 63))
 	readTimers(v, c)
 	readStorage(v, c)
@@ -77,8 +77,8 @@ func tuning(v *scenario.Values, key, help, measured string) scenario.Field {
 }
 
 func readTimers(v *scenario.Values, c *ndb.Config) {
-	c.Heartbeat = tuning(v, "ndb.heartbeat", "heartbeat interval; four missed ones mean failure; 5s in studies and under serve (HeartbeatIntervalDbDb)", "1500ms").
-		NetworkTimeout().Duration(heartbeat, 10*millisecond, time.Minute)
+	c.Heartbeat = tuning(v, "ndb.heartbeat", "heartbeat interval; four missed ones mean failure; 5s under serve (HeartbeatIntervalDbDb)", "1500ms").
+		Studied("5s").NetworkTimeout().Duration(heartbeat, 10*millisecond, time.Minute)
 	c.ArbitrationTimeout = tuning(v, "ndb.arbitration-timeout", "how long half a cluster waits for the arbitrator (ArbitrationTimeout)", "7500ms").
 		NetworkTimeout().Sometimes("30ms", "400ms").
 		Duration(100*millisecond, 10*millisecond, day)

@@ -39,6 +39,8 @@ type Setting struct {
 	NetworkTimeout   bool // see Field.NetworkTimeout
 	GrowsWithLatency bool // see Field.GrowsWithLatency
 
+	Studied string // the default in studies, if it differs from Measured; see Field.Studied
+
 	File bool // its value names a file; see PinFile
 
 	optional bool // a common setting that applies only where it is listed
@@ -148,6 +150,10 @@ func (f Field) Sometimes(values ...string) Field { f.setting.Occasional = values
 
 // Measured sets the default for measured runs.
 func (f Field) Measured(value string) Field { f.setting.Measured = value; return f }
+
+// Studied sets the default for studies, which write it into their plans. Saved plans without
+// the setting therefore keep the default of Measured.
+func (f Field) Studied(value string) Field { f.setting.Studied = value; return f }
 
 // Needs limits the setting to workloads that require the features.
 func (f Field) Needs(features Features) Field { f.setting.Needs = features; return f }

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -162,7 +163,8 @@ func describe(sc experiments.Scenario) ScenarioJSON {
 func settings(sc experiments.Scenario, line scenario.Line) (all []settingJSON) {
 	for _, s := range sc.Settings() {
 		if s.Line == line {
-			all = append(all, settingJSON{Key: s.Key, Default: s.Default, Measured: s.Measured, Range: s.Range, Swarm: s.Drawn, About: s.Help})
+			all = append(all, settingJSON{Key: s.Key, Default: s.Default, Measured: cmp.Or(s.Studied, s.Measured),
+				Range: s.Range, Swarm: s.Drawn, About: s.Help})
 		}
 	}
 	slices.SortFunc(all, func(a, b settingJSON) int { return strings.Compare(a.Key, b.Key) })
