@@ -103,6 +103,8 @@ type Events struct {
 	// VersionStored reports that a pageserver has stored a version of a page: a delta, or a
 	// base such as an image. An image that pushdown builds replaces the delta at its LSN.
 	VersionStored func(timeline TimelineID, id page.ID, lsn wal.LSN, isDelta bool)
+	// Ingested reports what the change of one page has used of a shard's Config.IngestRate.
+	Ingested func(shard uint32, bytes int)
 	// ImageBuilt reports that pushdown has replaced a delta with an image.
 	ImageBuilt func(bytes int)
 	// LayerUploaded reports that an object of a layer file has been stored.

@@ -33,7 +33,8 @@
 //   - lake.ingest-rate: 300 MB/s. What one shard stores per second, counting 320 extra bytes
 //     per changed page. This gives the rates in Neon's bench_ingest.rs.
 //   - lake.ingest-lag, lake.flush-lag: 500 MiB, 10 GiB. Writes stall when a shard is this
-//     far behind in ingesting or uploading, as in Neon's production settings.
+//     far behind in ingesting or uploading, as in Neon's production settings. A study
+//     without faults scales them down with its data.
 //
 // # Checks of the storage protocol
 //

@@ -90,6 +90,8 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 			d.cfg.Objects.Tries = 1 // the client's retries would hide nearly all errors from the engine
 		}
 	} else {
+		ingestCounters := numbered("ingest_bytes_shard", int64(d.cfg.Shards))
+		d.cfg.Events.Ingested = func(shard uint32, bytes int) { env.Metrics.Add(ingestCounters[shard], uint64(bytes)) }
 		d.cfg.Events.PageServed = d.recordChain
 		d.cfg.Events.ImageBuilt = func(bytes int) { env.Metrics.Add(pushdownBytes, uint64(bytes)) }
 		d.cfg.Events.LayerUploaded = func(_ string, bytes int) { env.Metrics.Add(UploadedBytes, uint64(bytes)) }

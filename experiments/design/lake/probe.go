@@ -73,7 +73,8 @@ type samplingWriter struct {
 func (w *samplingWriter) Append(record *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 	lsn, err := w.Writer.Append(record, builtFor)
 	if p := w.prober; err == nil && p.metrics.Active && record.Blocks() > 0 && w.rand.Chance(1, p.every) {
-		if id, changed, _, _ := record.Block(0); changed != nil {
+		// Status and visibility map pages never get a full-page image, so their chains would hide what images do for tables.
+		if id, changed, _, _ := record.Block(0); changed != nil && !id.Rel.HasParts() {
 			p.queue = append(p.queue, pageVersion{id, lsn})
 		}
 	}

@@ -182,7 +182,12 @@ func (t *timeline) applyPages(lsn wal.LSN, record []byte) {
 				kind = layer.Init
 			}
 			t.addVersion(ref.ID, layer.Version{LSN: lsn, Kind: kind, Data: record})
-			t.shard.ingestRate.Spend(len(record)/len(t.pages) + config.RecordOverhead)
+
+			cost := len(record)/len(t.pages) + config.RecordOverhead
+			t.shard.ingestRate.Spend(cost)
+			if ingested := t.shard.cfg.Events.Ingested; ingested != nil {
+				ingested(t.shard.number, cost)
+			}
 		}
 	}
 }
