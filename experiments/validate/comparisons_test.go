@@ -34,7 +34,7 @@ var (
 // TestComparisons checks that the errors which studies quote are those of today's simulator.
 // The full tier checks a sample, and .ci/soak checks all of them exactly.
 func TestComparisons(t *testing.T) {
-	require.NotNil(t, validated.All())
+	require.NotNil(t, validated.Simulated())
 	sources := []func(context.Context, compare.Job) ([]validated.Comparison, error){
 		rig.Comparisons, waldevice.Comparisons, realdisk.Comparisons, calibratedComparisons, paced.Comparisons,
 	}
@@ -58,7 +58,7 @@ func TestComparisons(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile("../internal/validated/comparisons.json", append(text, '\n'), 0o644))
 	case all:
-		require.Equal(t, fresh, validated.All(), advice)
+		require.Equal(t, fresh, validated.Simulated(), advice)
 	default:
 		requireClose(t, fresh, advice)
 	}
@@ -66,7 +66,7 @@ func TestComparisons(t *testing.T) {
 
 // requireClose allows for the few percent by which any change of the schedule moves a single run.
 func requireClose(t *testing.T, fresh []validated.Comparison, advice string) {
-	stored := validated.All()
+	stored := validated.Simulated()
 	for _, c := range fresh {
 		i := slices.IndexFunc(stored, func(s validated.Comparison) bool { return s.Case == c.Case })
 		require.GreaterOrEqual(t, i, 0, "%s: %s", c.Case, advice)

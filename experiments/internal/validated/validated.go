@@ -31,8 +31,8 @@ type Comparison struct {
 	// A case stops being blind when the model is changed with its result in view.
 	Blind bool `json:"blind,omitempty"`
 	// Scale is the factor by which the study divided data, caches and checkpoint distance.
-	// It is 0 for a study with a duration. A server that is compared with a scaled study
-	// ran at a fixed rate, so only WALError applies.
+	// It is 0 for a study with a duration. If the real server ran at a fixed rate,
+	// only WALError applies.
 	Scale float64 `json:"scale,omitempty"`
 
 	Throughput float64 `json:"txn_per_s"` // measured
@@ -46,10 +46,28 @@ type Comparison struct {
 }
 
 //go:embed comparisons.json
-var file []byte
+var simulated []byte
 
-// All returns the comparisons.
-func All() (all []Comparison) {
+//go:embed recorded.json
+var recorded []byte
+
+// Simulated returns each setup once, with the errors of the present model.
+func Simulated() []Comparison { return decode(simulated) }
+
+// All adds to Simulated the predictions that blind tests recorded, so a setup can occur twice.
+// A later model may come closer on a known case, which says little about the next unknown one.
+func All() []Comparison { return append(Simulated(), decode(recorded)...) }
+
+// CountSetups returns the number of different setups among some comparisons.
+func CountSetups(comparisons []Comparison) int {
+	setups := map[[2]string]bool{}
+	for _, c := range comparisons {
+		setups[[2]string{c.Experiment, c.Case}] = true
+	}
+	return len(setups)
+}
+
+func decode(file []byte) (all []Comparison) {
 	if err := json.Unmarshal(file, &all); err != nil {
 		panic(err) // the file is part of the program, and a test reads it
 	}
