@@ -104,6 +104,8 @@ type Report struct {
 	DoubleScale map[string]stats.Estimate `json:",omitempty"`
 	// ClaimCharts are those of Charts that "tornpage claims" prints.
 	ClaimCharts []Chart `json:",omitempty"`
+	// ClaimTables are those of Tables that it prints.
+	ClaimTables []Table `json:",omitempty"`
 }
 
 // Point is one quantity of one case, measured on the real server (or what

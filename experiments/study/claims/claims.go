@@ -91,13 +91,16 @@ func (r Result) DependsOnScale() bool {
 }
 
 // Select returns the studies that have claims matching name, each with only those
-// claims. The name is that of a claim, a system or a study; "" selects all.
+// claims. The name is that of a claim, a system, a study, or STUDY-CASE; "" selects all.
 func Select(studies []compare.Study, name string) ([]compare.Study, error) {
 	var selected []compare.Study
 	var available []string
 	for _, s := range studies {
 		s.Claims = slices.DeleteFunc(slices.Clone(s.Claims), func(c compare.Claim) bool {
 			names := []string{s.Name, strings.ToLower(c.System), c.Name}
+			if c.Case != "" {
+				names = append(names, s.Name+"-"+c.Case)
+			}
 			available = append(available, names...)
 			return name != "" && !slices.Contains(names, strings.ToLower(name))
 		})

@@ -18,8 +18,8 @@
 //   - Claims are sharded by case, not by run. An experiment never sees a partial result, and
 //     a case's runs share their bulk load.
 //   - Only predicted claims test the model. A figure that an assumed input decides counts as
-//     fitted. Lakebase fits its WAL rate limit at run time to one cell, so the fit cannot go
-//     stale. Aurora fits nothing: a CPU speed fitted to its sustained rate made both designs
+//     fitted. Lakebase's gains on 16 and 32 vCPUs do, because the number of shards decides
+//     them. Aurora fits nothing: a CPU speed fitted to its sustained rate made both designs
 //     CPU-bound.
 //   - Sensitivity scales three groups of costs with plan settings. Varying each parameter
 //     alone would multiply the runs.

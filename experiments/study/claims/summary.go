@@ -109,6 +109,13 @@ func (all Findings) Markdown() string {
 	for _, f := range all {
 		fmt.Fprintf(&b, "\n### %s\n\n", f.Study.Title)
 		f.writeMarkdown(&b)
+		if f.Report == nil {
+			continue
+		}
+		for _, t := range f.Report.ClaimTables {
+			fmt.Fprintf(&b, "\n#### %s\n\n", t.Title)
+			writeMarkdown(&b, t)
+		}
 	}
 	return b.String()
 }

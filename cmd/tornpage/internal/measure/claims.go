@@ -45,7 +45,8 @@ Each claim also has a kind, which says how much a match proves:
   fitted           an input was fitted to it, or an assumed input decides it
   by-construction  it repeats an input or a rule of the design
 
-NAME selects a claim, a system or an experiment. All claims share one cost model.
+NAME selects a claim, a system, an experiment, or one of its cases, as in
+ndb-replicas. All claims share one cost model.
 Every verdict is a result, so the exit code is 0 unless a run fails (2).`,
 		Example: "  tornpage claims --short --html claims.html\n  tornpage claims aurora --short\n  tornpage claims fpw-blow-up --json",
 		Args:    cobra.MaximumNArgs(1),
@@ -207,6 +208,9 @@ func showClaims(a *app.App, found claims.Findings, markdown bool) error {
 	for _, part := range found {
 		for _, chart := range part.Report.ClaimCharts {
 			fmt.Fprintln(a.Out, report.Bars(chart))
+		}
+		for _, t := range part.Report.ClaimTables {
+			a.PrintTable(t)
 		}
 	}
 	for _, t := range found.Tables() {

@@ -54,7 +54,7 @@ func protections() (levels []study.Level) {
 		{fullPageWrites, "fpw=on"},
 		{"compressed images", "wal.compression=pglz"},
 		{"double-write buffer", "design=doublewrite"},
-		{"atomic 8 KiB writes", "fpw=off disk.sector=8192"},
+		{"atomic 8 KiB writes", "protection=atomic-write"},
 		{nothing, "fpw=off"},
 		{nothing + ", no checksums", "fpw=off checksums=off"},
 		{"lake, FPW on", onLake + "fpw=on lake.image-threshold=0"},
@@ -161,7 +161,7 @@ var mechanisms = []string{
 	"Compression trades CPU for WAL. TPC-B rows are mostly padding and compress far better than real data.",
 	"The double-write buffer keeps the WAL small and writes every flushed page twice, outside the commit path. " +
 		"Pages can tear only while a batch is being flushed, so most power cuts leave them intact.",
-	"Atomic writes are modelled as a disk with 8 KiB sectors. A real device and file system must both guarantee them.",
+	"Atomic writes are modelled as direct I/O, because a kill can tear a buffered write. A real device and file system must both guarantee them.",
 	"Lake never overwrites a page, so it is safe without images. Its commits cross zones, and its disk writes count three safekeepers and the object store.",
 	"Checksums repair nothing: they turn silent corruption into a database that refuses to start.",
 }

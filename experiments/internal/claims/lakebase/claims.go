@@ -36,34 +36,27 @@ func (s computeSize) claimName(suffix string) string {
 
 const fpwCell, pushdownCell = "-fpw", "-pushdown"
 
-// The WAL rate limit is the one fitted input. It is fitted to the cell with full-page
-// writes in fittedRow of computeSizes, starting from that cell's own WAL rate: 96,000 NOPM,
-// 45% new orders and 58 kB per transaction.
 const (
-	fittedRow        = 1
-	publishedWALRate = 206_000_000
-)
-
-const (
-	benchmarkSetup  = "HammerDB TPROC-C on 4, 16 and 32 vCPUs. Data size, clients, checkpoint distance and image threshold are not stated."
-	productionSetup = "One production project on 56 vCPUs, which wrote 30 MB/s of WAL."
-	regionSetup     = "All tenants of a region."
-	coresScaling    = "TPC-C with one core and four clients per vCPU, on 32 warehouses of a thirtieth of the standard size; image threshold 32. The WAL rate limit is fitted to 16 vCPUs with full-page writes. " +
-		"The checkpoint distance (32 MiB) and the limiter's burst are about a sixteenth of the defaults. " +
-		"Repeated with twice the data, checkpoint distance and window."
-	readsScaling = "TPC-C at 400 transactions a second on two small warehouses, with a 2 MiB buffer pool and image threshold 32. " +
+	benchmarkSetup   = "HammerDB TPROC-C on 4, 16 and 32 vCPUs. Data size, clients, shards, checkpoint distance and image threshold are not stated."
+	productionSetup  = "One production project on 56 vCPUs, which wrote 30 MB/s of WAL."
+	regionSetup      = "All tenants of a region."
+	benchmarkScaling = "TPC-C with one core and four clients per vCPU, on 32 warehouses of a thirtieth of the standard size; image threshold 32. " +
+		"One shard ingests at the rate of Neon's own benchmark. The checkpoint distance is scaled to 32 MiB, and the lag limit to 4 MiB. "
+	coresScaling   = benchmarkScaling + "Repeated with twice the data, checkpoint distance and window."
+	articleScaling = benchmarkScaling + "One seed; tornpage claims lakebase-cores has three."
+	readsScaling   = "TPC-C at 400 transactions a second on two small warehouses, with a 2 MiB buffer pool and image threshold 32. " +
 		"A checkpoint every 18 s, as the default distance gives at 30 MB/s. Repeated at twice the size and rate."
 	ingestScaling = "Batches of 100 rows with random keys into a table of 400,000 rows with two indexes, on 2 cores; a checkpoint every 4 MiB; " +
-		"WAL limited to the 206 MB/s at which the published benchmark levels off. Repeated with twice the rows and checkpoint distance."
+		"one shard. Repeated with twice the rows and checkpoint distance."
 	rolloutScaling = "Client errors under TPC-B while full-page writes are switched every 100 ms."
 
-	throughputReason = "With full-page writes, the WAL rate limit caps throughput. Without them, the CPU and the row locks of the few warehouses do. " +
+	throughputReason = "With full-page writes, the pageserver's ingest limit caps throughput from 16 vCPUs on. Without them, it does only on 32. " +
 		"A vCPU is a full core here, and contention between cores is not modelled."
 	volumeReason = "Image volume depends on how many changes a page gets between two checkpoints."
 	readsReason  = "The gain depends on how often the compute reads pages that have many deltas, which the source does not say."
-	ingestReason = "With full-page writes, most rows log an index page, and the WAL rate limit caps ingest. Without them the CPU does, and the source gives no compute size."
+	ingestReason = "With full-page writes, most rows log an index page, and the pageserver's limit caps ingest. Without them the CPU does, and the source gives no compute size."
 
-	fittedRate = "WAL rate limit"
+	assumedShards = "one shard, assumed with the published result known"
 )
 
 // measuredBy completes the claims that one part of the experiment measures.
@@ -77,24 +70,24 @@ func measuredBy(part, setup, scaling, explanation string, claims ...compare.Clai
 }
 
 func throughputClaims() (all []compare.Claim) {
-	predicted := claim.Predicted(fittedRate)
 	for row, s := range computeSizes {
 		cell := func(suffix, images string, published float64) compare.Claim {
 			return claim.Figure(s.claimName(suffix), published, "NOPM", fmt.Sprintf("%d vCPUs make %.0f,000 new orders a minute with %s.", s.vCPUs, published/1000, images))
 		}
-		baseline := predicted
-		if row == fittedRow {
-			baseline = claim.Fitted(fittedRate)
+		basis := claim.Fitted(assumedShards)
+		if row == 0 { // the CPU is the limit, with any number of shards
+			basis = claim.Predicted()
 		}
 		gain := claim.Figure(s.claimName(""), s.gain, compare.Times,
 			fmt.Sprintf("On %d vCPUs, image pushdown gives %.2f times the new orders per minute.", s.vCPUs, s.gain))
-		all = append(all, claim.OneMeasurement(s.claimName(""), predicted(gain),
-			baseline(cell(fpwCell, "full-page writes", s.fpw)), predicted(cell(pushdownCell, "image pushdown", s.pushdown)))...)
+		all = append(all, claim.OneMeasurement(s.claimName(""), basis(gain),
+			basis(cell(fpwCell, "full-page writes", s.fpw)), basis(cell(pushdownCell, "image pushdown", s.pushdown)))...)
 	}
 	headline := claim.Figure(claimWrites, 5, compare.Times,
 		"Image pushdown raises write throughput fivefold (the gain on 32 vCPUs, rounded up).")
 	headline.Measurement = all[len(all)-1].Measurement
-	return append(all, predicted(headline))
+	return append(measuredBy("cores", benchmarkSetup, coresScaling, throughputReason, all...),
+		measuredBy(articleCase, benchmarkSetup, articleScaling, throughputReason, claim.Fitted(assumedShards)(headline))...)
 }
 
 func claims() []compare.Claim {
@@ -102,11 +95,11 @@ func claims() []compare.Claim {
 	var (
 		byDistance = claim.Fitted("checkpoint distance")
 		byReads    = claim.Fitted("buffer pool size", "image threshold")
-		byIngest   = claim.Fitted(fittedRate, "cores", "index size")
+		byIngest   = claim.Fitted(assumedShards, "cores", "index size")
 		private    = claim.NotTestable("The figure depends on private production workloads that the source does not describe.")
 	)
 	return slices.Concat(
-		measuredBy("cores", benchmarkSetup, coresScaling, throughputReason, throughputClaims()...),
+		throughputClaims(),
 		measuredBy("cores", benchmarkSetup, coresScaling, volumeReason, claim.OneMeasurement(claimWAL,
 			byDistance(claim.Figure(claimWAL, -94, percent, "WAL traffic falls by 94%.")),
 			byDistance(claim.Figure(claimBlowUp, 15, times, "Full-page writes inflate the WAL by up to 15 times.")),

@@ -5,14 +5,14 @@
 //
 // The simulation has 32 warehouses of a thirtieth of the standard size, four clients per
 // core and a checkpoint every 32 MiB. A vCPU is a full core here, and contention between
-// cores is not modelled, so throughput per vCPU falls less than published. On 32 vCPUs, row
-// locks on the few warehouses slow the run down, so that figure depends on their number. At
-// twice the scale the WAL rate limit is not fitted again.
+// cores is not modelled, so throughput per vCPU falls less than published. A shard ingests
+// WAL at lake.ingest-rate, and back-pressure holds the writer to that. The article does not give
+// the number of shards. One was assumed with its result known, and the case "article" shows two as well.
 //
 // What pushdown saves on reads depends on how often the buffer pool misses hot pages, and on
 // the image threshold. The source gives neither, and the figures change a lot with the
 // scale.
 //
-// In the ingest case, random keys make almost every row log an index page, so the published
-// WAL rate limits the run with FPW. With pushdown, the two assumed cores do.
+// In the ingest case, random keys make almost every row log an index page, so the shard's
+// ingest rate limits the run with FPW. With pushdown, the two assumed cores do.
 package lakebase

@@ -1,8 +1,8 @@
 package lakebase
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -46,29 +46,26 @@ type part struct {
 	study          study.Study
 	charts         []study.Metric
 	claims         func(*study.Result, map[string]stats.Estimate)
-	double         bool // it repeats a part at twice the scale
+	summary        func(*study.Result) compare.Table // if set, it replaces the study's own tables
+	double         bool                              // it repeats a part at twice the scale
 }
 
 func percentChange(ratio float64) float64 { return 100 * (ratio - 1) }
 
-// defaultDistance is PostgreSQL's checkpoint distance in MiB at max_wal_size=1GB.
-const defaultDistance = 528
-
-// limits returns the settings for a checkpoint distance in MiB. Neon's burst of one
-// second shrinks in proportion, or no short run would use it up.
-func limits(distance, walRate int) string {
-	return fmt.Sprintf("lake.probe=0 checkpoint.bytes=%dMiB lake.wal-rate=%d lake.wal-burst=%dms ",
-		distance, walRate, 1000*distance/defaultDistance)
+// limits returns the settings for a checkpoint distance in MiB. Neon's lag limit is about one
+// distance. Here it is less, so that back-pressure begins within the short warm-up.
+func limits(distance, shards int) string {
+	return fmt.Sprintf("lake.probe=0 checkpoint.bytes=%dMiB lake.shards=%d lake.ingest-lag=%dMiB ", distance, shards, max(distance/8, 2))
 }
 
-// cycles returns a window of so many checkpoint cycles at the WAL rate limit, after a warm-up of one.
-func cycles(n, distance, walRate int) string {
-	millis := distance << 20 / (walRate / 1000)
-	return fmt.Sprintf("warmup=%dms duration=%dms", millis, n*millis)
+// cycles returns a window of about so many checkpoint cycles at one shard's ingest limit, after a warm-up of one.
+func cycles(n, distance int) string {
+	const millisPerMiB = 4
+	return fmt.Sprintf("warmup=%dms duration=%dms", millisPerMiB*distance, n*millisPerMiB*distance)
 }
 
 // cores repeats the published table. The short form has only its first row.
-func cores(job compare.Job, scale, walRate int) part {
+func cores(job compare.Job, scale, shards int) part {
 	sizes, warehouses := computeSizes, 32*scale
 	if job.Short {
 		sizes, warehouses = sizes[:1], 4*scale
@@ -76,12 +73,12 @@ func cores(job compare.Job, scale, walRate int) part {
 	factor := study.Factor{Name: "cores"}
 	for _, s := range sizes {
 		factor.Levels = append(factor.Levels, claim.Level(strconv.Itoa(s.vCPUs),
-			fmt.Sprintf("cores=%d clients=%d ", s.vCPUs, 4*s.vCPUs)+cycles(max(2, 12/s.vCPUs), warehouses, walRate)))
+			fmt.Sprintf("cores=%d clients=%d ", s.vCPUs, 4*s.vCPUs)+cycles(max(2, 16/s.vCPUs), warehouses)))
 	}
 	return part{
 		name: "cores", scenario: "lake/tpcc",
 		study: study.Study{
-			Settings: study.Settings(smallWarehouses + limits(warehouses, walRate) + fmt.Sprintf("tpcc.warehouses=%d pool.pages=%d", warehouses, 640*warehouses)),
+			Settings: study.Settings(smallWarehouses + limits(warehouses, shards) + fmt.Sprintf("tpcc.warehouses=%d pool.pages=%d", warehouses, 640*warehouses)),
 			Factors:  []study.Factor{images(fpwOn, pushdown), factor},
 		},
 		charts: []study.Metric{{Key: study.NewOrders, Name: "new orders", Unit: "per minute"}, {Key: study.WALBytes, Name: "WAL", Unit: "bytes/txn"}},
@@ -93,9 +90,6 @@ func cores(job compare.Job, scale, walRate int) part {
 				values[s.claimName(fpwCell)] = before.Metrics[study.NewOrders].Estimate
 				values[s.claimName(pushdownCell)] = after.Metrics[study.NewOrders].Estimate
 			}
-			if !job.Short {
-				values[claimWrites] = after.Ratio(before, study.NewOrders)
-			}
 			kilobytes := func(bytes float64) float64 { return bytes / 1000 }
 			values[claimWAL] = after.Ratio(before, study.WALBytes).Map(percentChange)
 			values[claimBlowUp] = before.Ratio(after, study.WALBytes)
@@ -105,36 +99,15 @@ func cores(job compare.Job, scale, walRate int) part {
 	}
 }
 
-// fitPart is the one cell of the table to which the WAL rate limit is fitted.
-func fitPart(job compare.Job) part {
-	p := cores(job, 1, publishedWALRate)
-	p.study.Factors[0] = images(fpwOn)
-	p.study.Factors[1].Levels = p.study.Factors[1].Levels[fittedRow : fittedRow+1]
-	return p
-}
-
-// fitWALRate returns the limit at which that cell has its published throughput. It
-// differs from the published rate as far as our WAL per transaction does.
-func fitWALRate(ctx context.Context, job compare.Job, report *compare.Report) (int, error) {
-	result, err := fitPart(job).measure(ctx, job)
-	if err != nil {
-		return 0, err
-	}
-	newOrders := result.Arms[0].Metrics[study.NewOrders].Median
-	if !(newOrders > 0) {
-		return 0, errors.New("cannot fit the WAL rate limit: no new order was committed")
-	}
-	megabytes := int(math.Round(publishedWALRate / 1e6 * computeSizes[fittedRow].fpw / newOrders))
-	report.Notes = append(report.Notes, fmt.Sprintf("The WAL rate limit is %d MB/s, fitted to %s.", megabytes, computeSizes[fittedRow].claimName(fpwCell)))
-	return megabytes * 1_000_000, nil
-}
-
-// Windows of the reads part. Delta chains grow for one checkpoint cycle.
+// Windows of the reads part. Unless a comment says otherwise, delta chains grow for one checkpoint cycle.
 const (
 	// The default checkpoint distance lasts 18 s at the published 30 MB/s of WAL.
 	productionCycle = "checkpoint.time=18s warmup=2s duration=18s lake.flush=16MiB"
 	briefCycle      = "checkpoint.time=2s warmup=2s duration=2s lake.flush=2MiB"
 	shortFormCycle  = "checkpoint.time=300ms warmup=300ms duration=300ms lake.flush=2MiB"
+
+	// Only after many cycles are chains without any images much longer than those with full-page writes.
+	twentyCycles = "checkpoint.time=500ms warmup=8s duration=2s lake.flush=16MiB"
 )
 
 // reads runs all arms at one rate, so that they differ only in how pages are rebuilt.
@@ -189,7 +162,7 @@ func ingest(job compare.Job, scale int) part {
 	return part{
 		name: "ingest", scenario: "lake/ingest",
 		study: study.Study{
-			Settings: study.Settings(limits(distance, publishedWALRate) + fmt.Sprintf("ingest.order=random ingest.index=on ingest.preload=%d ", 100_000*distance) + cycles(25, distance, publishedWALRate)),
+			Settings: study.Settings(limits(distance, 1) + fmt.Sprintf("ingest.order=random ingest.index=on ingest.preload=%d ", 100_000*distance) + cycles(25, distance)),
 			Factors:  []study.Factor{images(fpwOn, pushdown)},
 		},
 		charts: []study.Metric{{Key: study.Throughput, Name: "throughput", Unit: "batches of 100 rows/s"}},
@@ -226,7 +199,13 @@ func (p part) addTo(ctx context.Context, job compare.Job, report *compare.Report
 	if p.double {
 		title, p.charts = title+" at twice the scale", nil
 	}
+	earlierTables := len(report.Tables)
 	result.AddTo(report, title+": ", p.charts...)
+
+	if p.summary != nil {
+		table := p.summary(result)
+		report.Tables, report.ClaimTables = append(report.Tables[:earlierTables], table), append(report.ClaimTables, table)
+	}
 	return result, nil
 }
 
@@ -242,11 +221,11 @@ func ReadRuns(job compare.Job) int { return reads(job, 1, briefCycle).study.Runs
 
 // selectParts returns the parts that a job asks for. Claims in full form are also
 // measured at twice the scale, with one seed.
-func selectParts(job compare.Job, walRate int) []part {
+func selectParts(job compare.Job) []part {
 	scaled := func(scale int) []part {
-		return []part{cores(job, scale, walRate), reads(job, scale, productionCycle), ingest(job, scale)}
+		return []part{cores(job, scale, 1), reads(job, scale, productionCycle), ingest(job, scale)}
 	}
-	parts := append(scaled(1), rollout())
+	parts := slices.Concat(articleParts(job), scaled(1), []part{rollout()})
 	if job.ClaimsOnly && !job.Short {
 		for _, p := range scaled(2) {
 			p.study.Seeds, p.double = 1, true
@@ -258,34 +237,27 @@ func selectParts(job compare.Job, walRate int) []part {
 
 func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	report := &compare.Report{Claims: map[string]stats.Estimate{}, DoubleScale: map[string]stats.Estimate{}}
-	walRate, runs, fit := publishedWALRate, 0, !job.Short && job.Selects("cores")
-	for _, p := range selectParts(job, walRate) {
+	parts, runs := selectParts(job), 0
+	for _, p := range parts {
 		runs += p.study.Runs()
-	}
-	if fit {
-		runs += fitPart(job).study.Runs()
 	}
 	job.Plan(runs)
 	job.Planned = nil
-	if fit {
-		var err error
-		if walRate, err = fitWALRate(ctx, job, report); err != nil {
-			return nil, err
-		}
-	}
-	for _, p := range selectParts(job, walRate) {
+	job.Journal = cmp.Or(job.Journal, &compare.Journal{}) // the parts share some runs
+
+	for _, p := range parts {
 		result, err := p.addTo(ctx, job, report)
 		if err != nil {
 			return nil, err
 		}
 		if p.double {
 			p.claims(result, report.DoubleScale)
-		} else {
+		} else if p.claims != nil {
 			p.claims(result, report.Claims)
 		}
 	}
 	if len(report.Goals) == 0 {
-		return nil, fmt.Errorf("no case matches %q. Available: cores, reads, ingest, rollout", job.Only)
+		return nil, fmt.Errorf("no case matches %q. Available: article, cores, reads, ingest, rollout", job.Only)
 	}
 	return report, nil
 }

@@ -7,16 +7,19 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/compare"
-	"tornpage/experiments/study"
 	"tornpage/internal/testtier"
 )
 
-func TestWALRateFollowsFromOneCell(t *testing.T) {
-	require.InEpsilon(t, computeSizes[fittedRow].fpw/60/0.45*58_000, publishedWALRate, 0.005)
-	factors := fitPart(compare.Job{}).study.Factors
-	require.Equal(t, []study.Level{fpwOn}, factors[0].Levels)
-	require.Len(t, factors[1].Levels, 1)
-	require.Equal(t, "16", factors[1].Levels[0].Label)
+func TestArticleHasThreeArms(t *testing.T) {
+	testtier.FullOnly(t)
+	r, err := run(t.Context(), compare.Job{Short: true, ClaimsOnly: true, Seed: 1, Only: []string{articleCase}})
+	require.NoError(t, err)
+	require.Len(t, r.ClaimTables, 3)
+
+	throughput, reads := r.ClaimTables[0].Rows[0], r.ClaimTables[2].Rows
+	require.NotContains(t, throughput, "-")
+	require.Equal(t, []string{"79", "95", "1.20×"}, throughput[5:])
+	require.Len(t, reads, 3)
 }
 
 func TestShortForm(t *testing.T) {

@@ -71,7 +71,7 @@ func (r *results) addProgress(withArticle bool) {
 			Series: []compare.Series{simulated, modelled}}
 		if withArticle {
 			chart.Events = []compare.Event{{Label: "instance stopped", From: 302, To: 440}}
-			chart.Series = append(chart.Series, column("RDS", func(row, _ int) float64 { return articleProgress[s][row] }))
+			chart.Series = append(chart.Series, column(name+": RDS", func(row, _ int) float64 { return articleProgress[s][row] }))
 			for row, minute := range minutes {
 				r.Points = append(r.Points, compare.Point{Group: "RDS " + name, Case: fmt.Sprint("minute ", minute), What: "percent",
 					There: articleProgress[s][row], Here: o.published(minute)})
@@ -79,7 +79,7 @@ func (r *results) addProgress(withArticle bool) {
 		}
 		r.Charts = append(r.Charts, chart)
 	}
-	r.Tables = append(r.Tables, t)
+	r.Tables, r.ClaimTables = append(r.Tables, t), append(r.ClaimTables, t)
 }
 
 func (r *results) addScans(withArticle bool) {

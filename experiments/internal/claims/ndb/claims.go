@@ -34,7 +34,7 @@ const (
 	sysbenchSetup   = "sysbench OLTP complex (10 key reads and 4 range reads; read-write adds 2 updates, a delete and an insert) on 1 million rows."
 	sysbenchScaling = "The same statements on 20,000 uniformly drawn rows, 56 clients per SQL node with pauses of up to 25 ms, a global checkpoint every 50 ms. "
 	replicaCost     = "A third replica adds two data nodes. " +
-		"Real NDB sends each range scan to every fragment, which probably makes more of them cost the SQL nodes more than here."
+		"Each range scan then has 24 partitions instead of 16, and the SQL node receives a reply from each."
 	byAtom = "The assumed speed of the Atom decides whether an SQL node's CPU or its network fills first."
 )
 
@@ -73,7 +73,8 @@ func throughputClaims() []compare.Claim {
 		group("scaling", sysbenchSetup, sysbenchScaling, "",
 			unreadable(claimScaling, 2, compare.Times, "Throughput rises from 2 data and 2 SQL nodes to 10 and 14."),
 			unreadable(claimSublinear, 0.5, compare.Times, "Throughput per data node falls from 2 to 10 of them, presumably because of range scans.")),
-		group("replicas", sysbenchSetup, sysbenchScaling, "No commit waits for the disk while the redo buffer has room.",
+		group("replicas", sysbenchSetup, sysbenchScaling, "No commit waits for the disk while the redo buffer has room. "+
+			"The slide compares two different clusters, and has no error bars.",
 			claim.ByConstruction(claim.Between(claimSSD+readOnly, -2, 2, percent, "With memory tables, an SSD hardly changes read-only throughput (read here as within 2%).")),
 			predicted(claim.Figure(claimSSD+readWrite, 5, percent, "With memory tables, an SSD adds about 5% of read-write throughput."))),
 		group("disk-tables", "sysbench on 10 million rows with a 64 MB page buffer.", sysbenchScaling+"The page buffer holds three quarters of the pages.",

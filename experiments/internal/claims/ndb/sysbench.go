@@ -66,9 +66,15 @@ func change(arm, baseline *study.Arm) stats.Estimate {
 func replicas(job compare.Job) part {
 	two, three := claim.Level("2 replicas, HDD", withHDD), claim.Level("3 replicas, HDD", withHDD+"ndb.replicas=3")
 	ssd, fast := claim.Level("2 replicas, SSD", withSSD), claim.Level("2 replicas, HDD, 10 Gbit/s", "net.mbit=10000 disk.profile=hdd")
+	clusters := factor("cluster", two, three, ssd, fast)
+	if job.ClaimsOnly { // the source has no figure for the faster network
+		clusters = factor("cluster", two, three, ssd)
+	}
+
+	// A transaction takes tens of milliseconds, so a shorter window would blur a difference of 10%.
 	return part{
-		name: "replicas", scenario: named("ndb/sysbench"), settings: sysbench(job) + sqlNodes(3) + window(job, 150),
-		factors: []study.Factor{bothModes, factor("cluster", two, three, ssd, fast)},
+		name: "replicas", scenario: named("ndb/sysbench"), settings: sysbench(job) + sqlNodes(3) + window(job, 400),
+		factors: []study.Factor{bothModes, clusters},
 		metrics: []study.Metric{sqlInbound, sqlCPU}, charts: throughput,
 		claims: func(r *study.Result, values estimates) {
 			for _, mode := range []string{readOnly, readWrite} {
@@ -76,7 +82,9 @@ func replicas(job compare.Job) part {
 				values[claimSSD+mode] = change(r.Arm(mode, ssd.Label), r.Arm(mode, two.Label))
 			}
 			values[claimNetwork] = r.Arm(readOnly, two.Label).Metrics[sqlInbound.Key].Estimate
-			values[claimTenGbit] = change(r.Arm(readOnly, fast.Label), r.Arm(readOnly, two.Label))
+			if !job.ClaimsOnly {
+				values[claimTenGbit] = change(r.Arm(readOnly, fast.Label), r.Arm(readOnly, two.Label))
+			}
 			values[claimSQLCPU] = r.Arm(readOnly, three.Label).Metrics[sqlCPU.Key].Estimate
 		},
 	}
