@@ -34,8 +34,7 @@ func (r *Result) advice() (sentences []string) {
 	}
 	if slices.ContainsFunc(r.Arms, r.risksTornPages) || r.risksTornPages(r.baseline) {
 		sentences = append(sentences, "Do not run with full_page_writes = off: "+
-			"a disk that writes less than 8 KiB atomically can tear pages in a power cut. "+
-			"On Linux, so can kill -9. If your whole storage stack guarantees 8 KiB in both cases, add --set disk.sector=8KiB.")
+			"a power cut can tear a page on most disks, and on Linux, kill -9 can tear one on any disk.")
 	}
 
 	switch {
@@ -99,7 +98,8 @@ func (r *Result) risksTornPages(a *Arm) bool {
 	}
 
 	sector, _ := faults.ParseBytes(size)
-	return a.run.Scenario.Design().Name == "local" && !a.run.IsOn("fpw") && (sector < page.Size || a.run.IsOn(setting.TornWritesKey))
+	killsTear := !r.isStated(setting.TornWritesKey) || !slices.ContainsFunc(r.Arms, (*Arm).rulesOutTornKills)
+	return a.run.Scenario.Design().Name == "local" && !a.run.IsOn("fpw") && (sector < page.Size || killsTear)
 }
 
 // currentArm returns the arm with the server's postgresql.conf on the stated hardware. If the
@@ -114,7 +114,7 @@ func (r *Result) currentArm() *Arm {
 	onlyPostgresConf := func(a *Arm) bool {
 		return !slices.ContainsFunc(a.server.Differences, func(key string) bool {
 			_, ok := a.postgresLine(key)
-			return !ok && key != "disk.sector" // it changes no figure
+			return !ok && key != "disk.sector" && key != setting.TornWritesKey // they change no figure
 		})
 	}
 	if slices.ContainsFunc(r.Arms, onlyPostgresConf) {

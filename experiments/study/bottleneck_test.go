@@ -70,6 +70,22 @@ func TestCrashTrialsAimAtPageWrites(t *testing.T) {
 	require.GreaterOrEqual(t, aimed.Arms[0].Risk.Outcomes[study.Repaired].Count, 2)
 	require.Empty(t, aimed.Arms[0].Risk.Failures)
 
-	atomic := runOnce(t, brief+"design=local fpw=off disk.sector=8192", 2)
+	atomic := runOnce(t, brief+"design=local protection=atomic-write", 2)
 	require.False(t, atomic.Arms[0].Risk.Tested)
+	require.Equal(t, 2, atomic.Arms[0].Risk.Kills)
+
+	largeSectors := runOnce(t, brief+"design=local fpw=off disk.sector=8192", 6)
+	require.NotEmpty(t, largeSectors.Arms[0].Risk.Failures)
+	require.False(t, largeSectors.Failed(), "the torn page explains the damage")
+	require.Contains(t, strings.Join(largeSectors.Summary, "\n"), "of 6 kills during a page write left a database")
+}
+
+func TestBottleneckNamesTheIngestLimit(t *testing.T) {
+	const slowShard = "design=lake fpw=off lake.shards=1 lake.ingest-rate=200kB warmup=200ms duration=1s "
+	throttled := runOnce(t, slowShard+"lake.ingest-lag=4KiB", study.NoCrashes)
+	require.Equal(t, "pageserver ingest", throttled.Arms[0].Bottleneck)
+	require.NotContains(t, strings.Join(throttled.Summary, "\n"), "too high to last")
+
+	fallingBehind := runOnce(t, slowShard+"rate=150", study.NoCrashes)
+	require.Contains(t, strings.Join(fallingBehind.Summary, "\n"), "too high to last")
 }

@@ -2,7 +2,6 @@ package study
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -14,17 +13,17 @@ import (
 	"tornpage/internal/format"
 )
 
-// Brief is as much of a result as fits on one screen. Its parts are printed with a blank line
+// Brief is the short form of a result. Its parts are printed with a blank line
 // between them, and their paragraphs are folded already.
 type Brief struct {
 	Setup, Answer []string
 	Table         compare.Table
 }
 
-// Brief returns the server, the answer, the risk, the nearest known error and one table, within
-// so many lines of a width. Further sentences of the summary fill the lines that remain.
+// Brief returns the server, the answer, the risk, the nearest known error and a table of all arms.
+// None of those is cut. If they take fewer than so many lines of a width, further sentences of the summary follow.
 func (r *Result) Brief(lines, width int) Brief {
-	const blankLines, fewestRows = 2, 3
+	const blankLines, mostComparisons = 2, 3
 	fold := func(paragraphs ...[]string) (folded []string) {
 		for _, p := range withoutEmpty(paragraphs...) {
 			folded = append(folded, report.Fold(p, width))
@@ -39,26 +38,23 @@ func (r *Result) Brief(lines, width int) Brief {
 	room := lines - blankLines - height(b.Setup) - 1 // the table's header
 	knownError := []string{r.baselineSentence(), r.uncheckedFit(), r.assumedInputs(), r.accuracy()}
 	if r.Baseline == nil {
-		knownError = append(knownError, r.validation(validated.All()))
+		knownError = append(knownError, strings.TrimSpace(r.validation(validated.All())+" "+r.extremeErrors(validated.All())))
 	}
 
-	// With many arms, the leaders stand in for each comparison, and then the worst risk for each arm's.
-	shortAnswer := []string{r.answer(), r.rangesSentence()}
-	var head, tail []string
-	for _, version := range [][2][]string{{r.headline(), r.risks()}, {shortAnswer, r.risks()}, {shortAnswer, r.worstRisks()}} {
-		head, tail = fold(version[0], r.assumptionSentences(true), r.stallSentences(), r.withheldSentences()), fold(version[1], r.advice(), knownError)
-		if height(head)+height(tail)+len(b.Table.Rows) <= room {
-			break
+	room -= len(b.Table.Rows)
+
+	headline := withoutEmpty(r.headline())
+	head, tail := fold(headline, r.reservations()), fold(r.risks(), r.safetyConditions(), r.advice(), knownError)
+	if height(head)+height(tail) > room {
+		tail = fold(r.worstRisks(), r.safetyConditions(), r.advice(), knownError)
+		if len(headline) > mostComparisons { // the leaders stand in for them, and the table has each arm's cost
+			head = fold([]string{r.answer(), r.rangesSentence()}, r.reservations())
 		}
 	}
-	room -= height(head) + height(tail)
-
-	if rows := max(room, fewestRows); len(b.Table.Rows) > rows {
-		more := make([]string, len(b.Table.Header))
-		more[0] = fmt.Sprintf("%d more", len(b.Table.Rows)-rows+1)
-		b.Table.Rows = append(b.Table.Rows[:rows-1], more)
+	if !r.withholds(Throughput) {
+		head = append(head, fold([]string{r.bottlenecks()})...)
 	}
-	room -= len(b.Table.Rows)
+	room -= height(head) + height(tail)
 
 	var notes []string
 	for _, note := range fold(r.qualifications()) {
@@ -72,16 +68,15 @@ func (r *Result) Brief(lines, width int) Brief {
 
 // qualifications are the sentences of the summary that a brief has only if they fit, the most important first.
 func (r *Result) qualifications() []string {
-	var speed, lag []string
+	var lag []string
 	if !r.withholds(Throughput) {
-		speed = []string{r.bottlenecks()}
 		lag = r.lagSentences()
 	}
 	return withoutEmpty(r.designNotes(r.armsWhere((*Arm).outside)), r.checkpointSentences(), []string{r.restoreLoss()},
-		lag, r.imagelessSentences(), speed, r.assumptionSentences(false), r.baselineCaveats(), []string{r.recoveryTimes(), r.prototypeAdvice()})
+		lag, r.imagelessSentences(), r.assumptionSentences(false), r.baselineCaveats(), []string{r.recoveryTimes(), r.prototypeAdvice()})
 }
 
-// briefTable has a line for each arm, with as many of the main figures as fit.
+// briefTable has a line for each arm, with its speed, its WAL volume and as many other figures as fit.
 func (r *Result) briefTable(width int) compare.Table {
 	t := r.newTable("")
 	if len(t.Header) == 0 {
@@ -99,8 +94,9 @@ func (r *Result) briefTable(width int) compare.Table {
 		}
 		return total <= width
 	}
+	required := true
 	add := func(header string, cell func(*Arm) string) {
-		if r.addColumn(&t, header, cell); fits() {
+		if r.addColumn(&t, header, cell); required || fits() {
 			return
 		}
 		t.Right, t.Header = t.Right[:len(t.Right)-1], t.Header[:len(t.Header)-1]
@@ -110,7 +106,9 @@ func (r *Result) briefTable(width int) compare.Table {
 	}
 	addMetrics := func(metrics ...Metric) {
 		for _, m := range r.measured(metrics) {
-			add(m.Name, func(a *Arm) string { return r.briefCell(a, m) })
+			if !slices.Contains(t.Header[len(r.study.Factors):], m.Name) {
+				add(m.Name, func(a *Arm) string { return r.briefCell(a, m) })
+			}
 		}
 	}
 
@@ -120,12 +118,23 @@ func (r *Result) briefTable(width int) compare.Table {
 		add("headroom", r.headroomCell)
 	}
 	addMetrics(costMetrics[0])
+
+	required = false
 	hasCost := func(a *Arm) bool { return r.describeLargestCost(a) != "-" }
 	if len(r.Arms) > 2 && slices.ContainsFunc(r.Arms, hasCost) {
 		add("largest cost", r.describeLargestCost)
 	}
-	addMetrics(slices.Concat(r.ownMetrics(), []Metric{latencyMetrics[2], costMetrics[4], dataWrites})...)
+	addMetrics(slices.Concat(r.ownMetrics(), r.mostMovedMetric(), []Metric{latencyMetrics[2], costMetrics[4], dataWrites})...)
 	return t
+}
+
+// mostMovedMetric returns the secondary metric in which some arm differs most from the first, if there is one.
+func (r *Result) mostMovedMetric() []Metric {
+	pairs := r.pairWithFirst(r.Arms[1:])
+	if effects := r.largestEffects(r.secondaryMetrics(pairs), pairs); len(effects) > 0 {
+		return []Metric{effects[0].Metric}
+	}
+	return nil
 }
 
 // briefCell prints a figure, and its change from the first arm if that is detectable.
@@ -163,6 +172,9 @@ func (r *Result) describeLargestCost(a *Arm) string {
 	effects := r.largestEffects(slices.Concat(headlineMetrics, r.secondaryMetrics(pairs)), pairs)
 	if i := slices.IndexFunc(effects, effect.isCost); i >= 0 {
 		return effects[i].Name + " " + cmp.Or(r.rangeOfChange(a, effects[i].Key), formatChange(effects[i].highest))
+	}
+	if costs := r.newCosts(r.secondaryMetrics(pairs), pairs); len(costs) > 0 {
+		return costs[0].Name + " " + r.briefCell(a, costs[0].Metric)
 	}
 	return "-"
 }

@@ -123,6 +123,14 @@ func (r *Result) pairs(factor, level int) (pairs [][2]*Arm) {
 	return pairs
 }
 
+// pairWithFirst pairs each of the arms with the study's first.
+func (r *Result) pairWithFirst(arms []*Arm) (pairs [][2]*Arm) {
+	for _, a := range arms {
+		pairs = append(pairs, [2]*Arm{a, r.Arms[0]})
+	}
+	return pairs
+}
+
 // change compares a level of a factor with its first.
 func (r *Result) change(factor, level int) string {
 	f := r.study.Factors[factor]
@@ -135,12 +143,12 @@ func (r *Result) change(factor, level int) string {
 
 // secondaryMetrics returns the metrics besides throughput and WAL volume in which pairs of arms can be compared.
 func (r *Result) secondaryMetrics(pairs [][2]*Arm) []Metric {
-	secondary := slices.Concat(latencyMetrics, costMetrics[1:], r.ownMetrics())
+	secondary := slices.Concat(latencyMetrics, costMetrics[1:], reconstructionMetrics, lagMetrics[2:3], r.ownMetrics())
 	if len(r.armsWith(protection.CopyOnWrite)) > 0 { // the database's own writes leave out what the file system adds
 		secondary[slices.IndexFunc(secondary, func(m Metric) bool { return m.Key == DiskBytes })] = deviceWrites
 	}
 	if distortsImages(pairs) {
-		secondary = slices.Concat(latencyMetrics, r.ownMetrics())
+		secondary = slices.Concat(latencyMetrics, reconstructionMetrics, lagMetrics[2:3], r.ownMetrics())
 	}
 	if r.Baseline != nil { // recovery time has its own sentence, which says what it rests on
 		secondary = slices.DeleteFunc(secondary, func(m Metric) bool { return m.Key == Recovery })
@@ -148,7 +156,8 @@ func (r *Result) secondaryMetrics(pairs [][2]*Arm) []Metric {
 	return secondary
 }
 
-// describePairs describes throughput and WAL volume. Of the other metrics, it names the two that changed most, and the largest cost.
+// describePairs describes throughput and WAL volume. Of the other metrics, it names the two that
+// changed most, the largest gain, the largest cost, and any cost that the first arm does not have at all.
 func (r *Result) describePairs(pairs [][2]*Arm) string {
 	if len(pairs) == 0 {
 		return ""
@@ -171,12 +180,17 @@ func (r *Result) describePairs(pairs [][2]*Arm) string {
 		}
 	}
 
-	others := r.largestEffects(r.secondaryMetrics(pairs), pairs)
-	largestCost := slices.IndexFunc(others, effect.isCost)
+	secondary := r.secondaryMetrics(pairs)
+	others := onePerQuantity(r.largestEffects(secondary, pairs))
+	largestCost, largestGain := slices.IndexFunc(others, effect.isCost), slices.IndexFunc(others, effect.isGain)
 	for i, e := range others {
-		if i < 2 && len(inputs) == 0 || i == largestCost { // beside a range, these are as uncertain
+		// Beside a range, a change of less than a factor of two is as uncertain.
+		if i == largestCost || (i < 2 || i == largestGain) && (len(inputs) == 0 || e.size() > math.Ln2) {
 			clauses = append(clauses, e.String())
 		}
+	}
+	for _, e := range r.newCosts(secondary, pairs) {
+		clauses = append(clauses, e.String())
 	}
 	clauses = append(clauses, undecidedClauses...)
 	if len(unchanged) > 0 {
@@ -193,6 +207,35 @@ func (r *Result) largestEffects(metrics []Metric, pairs [][2]*Arm) (effects []ef
 		}
 	}
 	slices.SortStableFunc(effects, func(a, b effect) int { return cmp.Compare(b.size(), a.size()) })
+	return effects
+}
+
+// newCosts returns the metrics that rise from zero, and so have no size to be ranked by.
+func (r *Result) newCosts(metrics []Metric, pairs [][2]*Arm) (effects []effect) {
+	for _, m := range r.measured(metrics) {
+		if e := newEffect(m, pairs); e.fromZero() {
+			effects = append(effects, e)
+		}
+	}
+	return effects
+}
+
+// onePerQuantity keeps only the first of a quantity's percentiles, unless they move in opposite directions.
+func onePerQuantity(effects []effect) (kept []effect) {
+	quantity := strings.NewReplacer(" p50", "", " p99", "").Replace
+	for _, e := range effects {
+		if !slices.ContainsFunc(kept, func(k effect) bool { return quantity(k.Name) == quantity(e.Name) && k.isCost() == e.isCost() }) {
+			kept = append(kept, e)
+		}
+	}
+	return kept
+}
+
+// largestCostFirst moves the largest cost to the front, so that a list which is cut short keeps it.
+func largestCostFirst(effects []effect) []effect {
+	if i := slices.IndexFunc(effects, effect.isCost); i > 0 {
+		return slices.Concat(effects[i:i+1], effects[:i], effects[i+1:])
+	}
 	return effects
 }
 
@@ -261,6 +304,8 @@ func (e effect) isCost() bool {
 	}
 	return e.highest.Median > 0
 }
+
+func (e effect) isGain() bool { return !e.isCost() }
 
 // servesSameLoad reports whether two arms keep up with the same offered load. Only random arrivals then set their throughputs apart.
 func (a *Arm) servesSameLoad(other *Arm) bool {

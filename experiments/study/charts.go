@@ -86,7 +86,7 @@ func (r *Result) Chart(m Metric) compare.Chart {
 
 // RiskChart plots how often each arm's power cuts had an outcome.
 func (r *Result) RiskChart(o Outcome) compare.Chart {
-	return r.armChart("Small stress trials that ended "+o.label(), "% of power cuts", func(a *Arm) stats.Estimate { return a.Risk.percent(o) })
+	return r.armChart("Small stress trials that ended "+o.label(), "% of crash trials", func(a *Arm) stats.Estimate { return a.Risk.percent(o) })
 }
 
 // isQuantity reports whether a setting's value is a number, size or time.

@@ -38,3 +38,24 @@ func TestStudiesAssumeTheRealSystemsDefaults(t *testing.T) {
 		require.Empty(t, weakenedSafeguards([]describe.Server{arm.server}), "%s: an assumption asks for no crash trials", c.settings)
 	}
 }
+
+func TestLakeGrowsWithItsCores(t *testing.T) {
+	describeServer := func(settings string) (string, *Arm) {
+		s := Study{Settings: Settings("design=lake workload=tpcb keys=20000000 " + settings), Factors: []Factor{Vary("cores", "2", "4")}}
+		r, err := s.prepare()
+		require.NoError(t, err)
+		r.summarize()
+		return r.DescribeServer(), r.Arms[1]
+	}
+
+	text, arm := describeServer("")
+	require.Contains(t, text, "6GiB or 12GiB of local file cache*")
+	require.Contains(t, text, "16 or 32 clients (8 per core)*")
+	require.Greater(t, arm.server.Number("pool.pages")*8192, arm.server.DataBytes)
+	require.Greater(t, arm.Scale, 1.0)
+	require.Equal(t, 500<<20/arm.Scale, arm.run.Number("lake.ingest-lag"))
+
+	text, _ = describeServer("clients=5 shared_buffers=1GB")
+	require.Contains(t, text, "1GiB of shared_buffers,")
+	require.Contains(t, text, " 5 clients,")
+}

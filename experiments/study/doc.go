@@ -92,7 +92,8 @@
 // small sizes and frequent checkpoints of a hunt, and none of the study's faults. Every server loses power
 // directly after a randomly chosen operation. If that tears no page, the trial is repeated with a further
 // power cut just before a server syncs its pages. A torn write to the WAL or to a double-write buffer
-// does not count as a torn page.
+// does not count as a torn page. If the data survives and the design overwrites pages, the trial is
+// repeated with a kill during a page write, unless the study states kill.torn-writes=off.
 //
 // If a fault of the study stops a writer that has a standby, the standby is promoted at once, and the
 // study counts the commits that it lacked. standby.promote=off restarts the writer instead. As in

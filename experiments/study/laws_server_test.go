@@ -118,9 +118,10 @@ func fillWithDrawnFigures(t *rapid.T, a *Arm, seeds int, throughput, wal float64
 // Advice needs no hardware that the user did not state, and agrees with the tables and the risk.
 // It is a function of the figures, so these are drawn instead of simulated.
 func TestLawAdvice(t *testing.T) {
+	const neverTorn = "disk.sector=8KiB kill.torn-writes=off"
 	checkLaw(t, 100, func(t *rapid.T) {
 		fpw, commits := drawOne(t, "server's fpw", "on", "off"), drawOne(t, "server's synchronous commit", "on", "off")
-		stated := drawOne(t, "stated", "", "disk.sector=8KiB", "cores=8")
+		stated := drawOne(t, "stated", "", "disk.sector=8KiB", neverTorn, "cores=8")
 		factors := rapid.SliceOfNDistinct(rapid.SampledFrom([]Factor{
 			Vary("fpw", "on", "off"), Vary("wal.compression", "off", "lz4"), Vary("disk.sector", "4096", "8KiB"),
 			Vary("disk.mbps", "100", "400"), Vary("pool.pages", "1024", "65536"), Vary("clients", "4", "32"),
@@ -145,7 +146,7 @@ func TestLawAdvice(t *testing.T) {
 		r.baseline.summarizeMetrics(r.baseline)
 		r.summarize()
 
-		checkAdvice(t, r, stated == "disk.sector=8KiB", commits == "off")
+		checkAdvice(t, r, stated == neverTorn, commits == "off")
 	})
 }
 

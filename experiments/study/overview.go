@@ -78,13 +78,14 @@ func (r *Result) answer() string {
 // leaders names the best of many arms, among those that kept their data.
 func (r *Result) leaders() string {
 	first := r.Arms[0]
-	arms := slices.DeleteFunc(slices.Clone(r.Arms), func(a *Arm) bool { return a.harm() != "" })
+	arms := slices.DeleteFunc(slices.Clone(r.Arms), func(a *Arm) bool { return a.harm() != "" || a.isUnprotected() })
 	noArm := "no arm"
 	if len(arms) < len(r.Arms) {
 		noArm = "no arm that kept its data"
 	}
 
 	var clauses []string
+	priced := map[*Arm]bool{}
 	lead := func(m Metric, sign float64, most, more string) {
 		var best *Arm
 		for _, a := range arms {
@@ -99,7 +100,11 @@ func (r *Result) leaders() string {
 			return
 		}
 		change := cmp.Or(r.rangeOfChange(best, m.Key), formatChange(*best.Metrics[m.Key].Change))
-		clauses = append(clauses, fmt.Sprintf("%s %s (%s)", best.Name, most, change))
+		if cost := r.describeLargestCost(best); cost != "-" && !priced[best] {
+			priced[best] = true
+			change += ", at the price of " + cost
+		}
+		clauses = append(clauses, fmt.Sprintf("%s %s (%s)", r.nameChange(best), most, change))
 	}
 	if r.comparesThroughput() {
 		lead(throughputMetrics[0], 1, "is fastest", "is clearly faster")
@@ -108,11 +113,17 @@ func (r *Result) leaders() string {
 		lead(costMetrics[0], -1, "writes the least WAL", "clearly writes less WAL")
 	}
 
+	// The largest gain may be in neither of those figures.
+	pairs := r.pairWithFirst(arms)
+	if gains := slices.DeleteFunc(r.largestEffects(r.secondaryMetrics(pairs), pairs), effect.isCost); len(gains) > 0 {
+		lead(gains[0].Metric, -1, "has the lowest "+gains[0].Name, "")
+	}
+
 	if len(clauses) == 0 {
 		return "The table compares the arms with " + first.Name + "."
 	}
 
-	sentence := "Compared with " + first.Name + ", " + strings.Join(clauses, ", and ") + "."
+	sentence := "Compared with " + first.Name + ", " + strings.Join(clauses, "; ") + "."
 	if len(arms) < len(r.Arms) && !strings.Contains(sentence, noArm) {
 		sentence = strings.TrimSuffix(sentence, ".") + ", among the arms that kept their data."
 	}
@@ -142,7 +153,7 @@ func (r *Result) dataLoss() (string, report.RiskLevel) {
 	switch {
 	case len(r.harms()) > 0 || len(r.VoidedBy) > 0 || slices.ContainsFunc(r.Arms, (*Arm).losesCommitsAtFailover):
 		return text, report.DataLost
-	case slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Risk == nil || !a.Risk.Tested }):
+	case slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Risk == nil || !a.Risk.Tested || a.isUnprotected() }):
 		return text, report.DataLossUntested
 	}
 	return text, report.DataKept
@@ -150,21 +161,19 @@ func (r *Result) dataLoss() (string, report.RiskLevel) {
 
 // tradeOffMetrics returns throughput, WAL volume, and the other metrics that change most in some arm.
 func (r *Result) tradeOffMetrics(arms []*Arm) []Metric {
-	var pairs [][2]*Arm
-	for _, a := range arms {
-		pairs = append(pairs, [2]*Arm{a, r.Arms[0]})
-	}
+	pairs := r.pairWithFirst(arms)
 
 	var metrics []Metric
 	if r.comparesThroughput() {
 		metrics = append(metrics, throughputMetrics[0])
 	}
 	secondary := []Metric{latencyMetrics[1], latencyMetrics[2], latencyMetrics[4], lagMetrics[2], dataWrites}
+	secondary = slices.Concat(secondary, reconstructionMetrics, r.ownMetrics())
 	if r.comparesWAL() {
 		metrics = append(metrics, costMetrics[0])
 		secondary = append(secondary, costMetrics[1:]...)
 	}
-	for _, e := range r.largestEffects(secondary, pairs) {
+	for _, e := range largestCostFirst(onePerQuantity(r.largestEffects(secondary, pairs))) {
 		metrics = append(metrics, e.Metric)
 	}
 	return metrics[:min(len(metrics), mostTradeOffMetrics)]
@@ -172,7 +181,7 @@ func (r *Result) tradeOffMetrics(arms []*Arm) []Metric {
 
 // tradeOff compares an arm with the first.
 func (r *Result) tradeOff(a *Arm, metrics []Metric) report.TradeOff {
-	t := report.TradeOff{Name: a.Name, LosesData: a.harm() != ""}
+	t := report.TradeOff{Name: r.nameChange(a), LosesData: a.harm() != "" || a.isUnprotected()}
 	add := func(m Metric, change stats.Estimate, higherIsBetter, detectable bool) {
 		text := cmp.Or(r.rangeOfChange(a, m.Key), formatChange(change))
 		bar := report.Change{Name: m.Name, Text: text, Percent: math.Abs(change.Median)}

@@ -77,6 +77,6 @@ func (r *Result) prototypeAdvice() string {
 	if i < 0 {
 		return ""
 	}
-	return "Crash trials only cut the power. Before you trust the design " + r.Arms[i].run.Scenario.Design().Name +
+	return "Crash trials only cut the power and kill servers. Before you trust the design " + r.Arms[i].run.Scenario.Design().Name +
 		", hunt it with the workloads register and bank."
 }

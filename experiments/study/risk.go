@@ -59,6 +59,11 @@ type Trial struct {
 	TornPages int     `json:"torn_pages"`        // in files that hold pages
 	Problem   string  `json:"problem,omitempty"` // the check that failed
 	Server    string  `json:"server,omitempty"`  // the one that refused to start
+
+	// Killed says that the trial also killed a server during a page write. TornByKill says
+	// that this tore the page, and that the other fields describe that run.
+	Killed     bool `json:"killed,omitempty"`
+	TornByKill bool `json:"torn_by_kill,omitempty"`
 }
 
 func (t Trial) unexplained() bool { return t.Problem != "" && t.TornPages == 0 }
@@ -68,13 +73,15 @@ func (t Trial) unexplained() bool { return t.Problem != "" && t.TornPages == 0 }
 // A trial is a fully checked run with the arm's settings at the small sizes of a
 // hunt, where pages are written all the time. After a random number of operations
 // every server loses power. If that tears no page, the trial is repeated with a power
-// cut just before a sync of pages. The counts therefore compare protections under stress;
+// cut just before a sync of pages. If the data survives, it is repeated with a kill during a page
+// write, and the worse outcome counts. The counts therefore compare protections under stress;
 // they are not failure rates of a production system.
 type Risk struct {
-	PowerCuts int               `json:"power_cuts"`
+	PowerCuts int               `json:"power_cuts"`      // one for each trial
+	Kills     int               `json:"kills,omitempty"` // the trials that also had a kill
 	Outcomes  map[Outcome]Share `json:"outcomes"`
 	Failures  []Trial           `json:"failures"` // the trials in which a check failed
-	// Tested is false if no power cut tore a page or did any harm. The trials then say
+	// Tested is false if no trial tore a page or did any harm. The trials then say
 	// nothing about the protection against torn pages.
 	Tested bool `json:"tested"`
 }
@@ -104,6 +111,9 @@ func newRisk(trials []Trial) *Risk {
 	for _, t := range trials {
 		if counts[t.Outcome]++; t.Problem != "" {
 			r.Failures = append(r.Failures, t)
+		}
+		if t.Killed {
+			r.Kills++
 		}
 	}
 	r.Tested = counts[Intact] < len(trials)

@@ -64,6 +64,8 @@ func TestServerAdviceKeepsPageImages(t *testing.T) {
 	r, _ = studyServer(t, "", "version=14", "", protections)
 	require.Empty(t, r.Baseline.PostgresConf, "PostgreSQL 14 has no lz4")
 	r, _ = studyServer(t, "", "", "disk.sector=8KiB", protections)
+	require.Equal(t, []string{"wal_compression = lz4"}, r.Baseline.PostgresConf, "a kill tears pages on any disk")
+	r, _ = studyServer(t, "", "", "disk.sector=8KiB kill.torn-writes=off", protections)
 	require.Equal(t, []string{"full_page_writes = off"}, r.Baseline.PostgresConf)
 	r, _ = studyServer(t, "fpw=off", "", "")
 	require.Equal(t, []string{"full_page_writes = on"}, r.Baseline.PostgresConf)

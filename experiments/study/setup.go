@@ -2,6 +2,7 @@ package study
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -37,12 +38,14 @@ func (r *Result) serverFacts() (facts []Fact) {
 	add("data", describeData, describe.SizeKeys...)
 	add("tables", r.describeAge, "warmup", describe.AgeKey)
 	add("vacuum", describeVacuum, "load.vacuum")
-	add("shared_buffers", func(a *Arm) string { return describePages(a.server, "pool.pages", "shared_buffers") }, "pool.pages")
+	add("shared_buffers", describePool, "pool.pages")
+	add("file_cache", describeFileCache)
 	add("page_cache", describePageCache, "disk.cache")
 	add("cores", func(a *Arm) string { return plural(a.server.Number("cores"), "core") }, "cores")
 	add("disk", describeDisk, diskKeys...)
 	add("flush_time", describeFlushTime)
-	add("clients", func(a *Arm) string { return plural(a.server.Number("clients"), "client") }, "clients")
+	add("shards", describeShards, "lake.shards")
+	add("clients", describeClients, "clients")
 	add("load", describeLoad, "rate", "think")
 	add("checkpoint_interval", describeCheckpointInterval, "checkpoint.time")
 	add("checkpoint_distance", describeCheckpointDistance, "checkpoint.bytes")
@@ -192,7 +195,39 @@ func describePages(s describe.Server, key, name string) string {
 	return describe.FormatMemory(s.Number(key)*page.Size) + " of " + name
 }
 
+func describePool(a *Arm) string {
+	if a.server.FileCache > 0 { // the simulated pool stands in for that
+		return ""
+	}
+	return describePages(a.server, "pool.pages", "shared_buffers")
+}
+
+func describeFileCache(a *Arm) string {
+	if a.server.FileCache == 0 {
+		return ""
+	}
+	return describe.FormatMemory(a.server.FileCache) + " of local file cache"
+}
+
+func describeShards(a *Arm) string {
+	if !a.server.Has("lake.shards") {
+		return ""
+	}
+	return plural(a.server.Number("lake.shards"), "shard")
+}
+
+func describeClients(a *Arm) string {
+	text := plural(a.server.Number("clients"), "client")
+	if a.server.Sets("clients") && !a.server.Given.Sets("clients") {
+		text += fmt.Sprintf(" (%d per core)", describe.ClientsPerCore)
+	}
+	return text
+}
+
 func describePageCache(a *Arm) string {
+	if a.server.FileCache > 0 { // the writer has no other cache
+		return ""
+	}
 	return cmp.Or(describePages(a.server, "disk.cache", "page cache"), "memory for all data")
 }
 

@@ -10,6 +10,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/compare"
 	"tornpage/experiments/internal/protection"
+	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
@@ -52,12 +53,14 @@ func (r *Result) storageTables() (tables []compare.Table) {
 	return tables
 }
 
-// imagelessSentences says what the arms without images depend on, and what they give up.
+// safetyConditions says what the arms without images depend on to keep their data.
+func (r *Result) safetyConditions() []string {
+	return []string{r.sectorAssumption(), r.atomicAssumption(), r.copyOnWriteAssumption(), r.btrfsAssumption()}
+}
+
+// imagelessSentences says what the arms without images give up.
 func (r *Result) imagelessSentences() []string {
-	return []string{
-		r.sectorAssumption(), r.atomicAssumption(), r.copyOnWriteAssumption(), r.btrfsAssumption(),
-		r.backupCost(), r.rewindCost(), r.rewindNeedsHints(), r.unestimatedCosts(),
-	}
+	return []string{r.backupCost(), r.rewindCost(), r.rewindNeedsHints(), r.unestimatedCosts()}
 }
 
 // hasPlainStorage reports whether the arm has none of the features that the validated setups lack.
@@ -79,12 +82,28 @@ func (a *Arm) omitsImages() bool {
 	return a.run.Has("checkpoint.flush-after") && a.run.Has("fpw") && !a.run.IsOn("fpw")
 }
 
+// isUnprotected reports whether a power cut or a kill can tear a page of the writer that nothing
+// repairs. It follows from the settings, because a few crash trials can miss it.
+func (a *Arm) isUnprotected() bool {
+	if !a.omitsImages() || !a.run.Has(protection.Key) || a.outside() {
+		return false
+	}
+
+	values := scenario.NewValues(a.run.Plan, nil)
+	chosen := protection.Read(values)
+	disk, _ := chosen.Disk("data", setting.ReadDisk(values)) // the runs report the error
+	disk.KillTearsWrites = !a.rulesOutTornKills()
+	return chosen.Name != protection.DoubleWrite && (disk.TearUnit() < page.Size || disk.KillTearsPages())
+}
+
 func (r *Result) sectorAssumption() string {
-	arms := r.armsWhere(func(a *Arm) bool { return a.omitsImages() && a.run.Size("disk.sector") >= page.Size })
+	arms := r.armsWhere(func(a *Arm) bool {
+		return a.omitsImages() && a.run.Size("disk.sector") >= page.Size && !a.run.Sets(protection.Key)
+	})
 	if len(arms) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Assumed%s: disk.sector=%s says that no layer splits a page, not even the page cache. "+
+	return fmt.Sprintf("Assumed%s: disk.sector=%s says that no layer splits a page in a power cut, not even the page cache. "+
 		"On Linux, kill -9 can split a buffered write on any disk. "+
 		"A cloud volume's atomic writes cover only direct I/O, which PostgreSQL does not use; "+
 		"protection=atomic-write has that cost.", r.nameArms(arms), arms[0].run.Value("disk.sector"))
@@ -121,8 +140,8 @@ func (r *Result) btrfsAssumption() string {
 	if len(arms) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Assumed%s: btrfs and the page cache keep data in blocks of %s, so no page tears. "+
-		"On x86-64 they use 4 KiB, whatever the node size of the metadata, and full-page writes off is unsafe.",
+	return fmt.Sprintf("Assumed%s: btrfs and the page cache keep data in blocks of %s, so no power cut tears a page. "+
+		"A kill still can. On x86-64 they use 4 KiB, whatever the node size of the metadata, and full-page writes off is unsafe.",
 		r.nameArms(arms), arms[0].run.Value("cow.record"))
 }
 

@@ -29,12 +29,18 @@ func (r *Result) findings() []string {
 	if !r.withholds(Throughput) {
 		speed = append([]string{r.bottlenecks()}, r.lagSentences()...)
 	}
-	return withoutEmpty(r.headline(), r.assumptionSentences(true), r.stallSentences(), r.withheldSentences(), speed, r.risks(), []string{r.restoreLoss()},
-		r.imagelessSentences(), []string{r.recoveryTimes()}, r.advice())
+	return withoutEmpty(r.headline(), r.reservations(), speed, r.risks(), []string{r.restoreLoss()},
+		r.safetyConditions(), r.imagelessSentences(), []string{r.recoveryTimes()}, r.advice())
+}
+
+// reservations are the sentences without which the headline would mislead.
+func (r *Result) reservations() []string {
+	return withoutEmpty(r.preemptedTriggers(), r.idleFactors(), r.assumptionSentences(true), r.stallSentences(),
+		[]string{r.ingestBacklog()}, r.withheldSentences())
 }
 
 func (r *Result) caveats() []string {
-	return withoutEmpty(r.baselineCaveats(), r.assumptionSentences(false), []string{r.uncheckedFit(), r.assumedInputs(), r.accuracy(), r.validation(validated.All()), r.tailErrors(validated.All()), r.scaling()},
+	return withoutEmpty(r.baselineCaveats(), r.assumptionSentences(false), []string{r.uncheckedFit(), r.assumedInputs(), r.accuracy(), r.validation(validated.All()), r.extremeErrors(validated.All()), r.scaling()},
 		r.checkpointSentences(), []string{r.wideIntervals(), r.prototypeAdvice()})
 }
 
@@ -78,21 +84,42 @@ func (r *Result) nameArms(arms []*Arm) string {
 	} else if len(arms) == len(r.Arms) {
 		return " in every arm"
 	}
-	for i, f := range r.study.Factors {
-		level := arms[0].levels[i]
-		if len(arms)*len(f.Levels) == len(r.Arms) && !slices.ContainsFunc(arms, func(a *Arm) bool { return a.levels[i] != level }) {
-			return " with " + f.Name + "=" + f.Levels[level].Label
+
+	// If the arms are all combinations of some levels, the factors that set them apart name them.
+	var names []string
+	combined := 1
+	for _, f := range r.study.Factors {
+		var labels []string
+		for _, l := range f.Levels {
+			if slices.ContainsFunc(arms, func(a *Arm) bool { return a.Settings[f.Name] == l.Label }) {
+				labels = append(labels, l.Label)
+			}
+		}
+		combined *= len(labels)
+		if len(labels) < len(f.Levels) {
+			names = append(names, f.Name+"="+strings.Join(labels, " or "))
 		}
 	}
-	const mostNames = 3
-	var names []string
-	for _, a := range arms[:min(len(arms), mostNames)] {
+	if combined == len(arms) {
+		return " with " + strings.Join(names, " ")
+	}
+
+	names = nil
+	for _, a := range arms {
 		names = append(names, a.Name)
 	}
-	if len(arms) > mostNames {
-		names = append(names, report.Plural(len(arms)-mostNames, "more arm"))
-	}
 	return " with " + format.List(names)
+}
+
+// nameChange names an arm by the levels in which it differs from the first.
+func (r *Result) nameChange(a *Arm) string {
+	var names []string
+	for i, f := range r.study.Factors {
+		if a.levels[i] > 0 {
+			names = append(names, f.Name+"="+a.Settings[f.Name])
+		}
+	}
+	return strings.Join(names, " ")
 }
 
 // risks says what the power cuts did, or that nobody looked.
@@ -101,7 +128,7 @@ func (r *Result) risks() (sentences []string) {
 		if a.Risk == nil || a.harm() != "" {
 			return ""
 		}
-		return fmt.Sprint(a.Risk.PowerCuts, a.Risk.Tested)
+		return fmt.Sprint(a.Risk.PowerCuts, a.Risk.Kills > 0, a.Risk.Tested, a.overwritesPages(), a.isUnprotected())
 	}, describeUnharmed)
 	powerCuts := append(r.harms(), safe...)
 	if weakened := weakenedSafeguards(r.plan.Servers()); len(powerCuts) == 0 && len(weakened) > 0 {
@@ -123,28 +150,33 @@ func (r *Result) risks() (sentences []string) {
 
 // worstRisks is risks without the arms that kept their data, if some did not.
 func (r *Result) worstRisks() []string {
-	if len(r.harms()) == 0 {
+	lucky := slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.isUnprotected() && a.harm() == "" })
+	if len(r.harms()) == 0 || lucky {
 		return r.risks()
 	}
 	return []string{"Risk: " + strings.Join(withoutEmpty([]string{r.voidVerdict()}, r.failovers(), r.harms()), "; ") + "."}
 }
 
 // harms describes the damage in each group of arms that had some.
-func (r *Result) harms() []string {
-	const mostPhrases = 4
-	phrases := r.groupArms((*Arm).harm)
-	if len(phrases) > mostPhrases {
-		phrases = append(phrases[:mostPhrases], "the risk table has the other arms")
-	}
-	return phrases
-}
+func (r *Result) harms() []string { return r.groupArms((*Arm).harm) }
 
 // describeUnharmed describes arms whose crash trials, equally many, did no damage.
 func describeUnharmed(arms []*Arm) string {
-	cuts := report.Plural(arms[0].Risk.PowerCuts, "power cut")
-	if !arms[0].Risk.Tested {
+	a := arms[0]
+	cuts := report.Plural(a.Risk.PowerCuts, "power cut")
+	if a.Risk.Kills > 0 {
+		cuts = report.Plural(a.Risk.PowerCuts, "trial") + " with power cuts and kills"
+	}
+
+	switch {
+	case a.isUnprotected():
+		return fmt.Sprintf("unsafe, because nothing repairs a torn page, although %s happened to do no damage", cuts)
+	case !a.overwritesPages():
+		return "all data was correct after " + cuts
+	case !a.Risk.Tested:
 		return fmt.Sprintf("not tested for torn pages, because %s tore none (all data was correct)", cuts)
 	}
+
 	var torn []int
 	for _, a := range arms {
 		torn = append(torn, a.Risk.Outcomes[Repaired].Count)
@@ -178,6 +210,12 @@ func (a *Arm) harm() string {
 	total := report.Plural(len(trials), "power cut")
 	if a.run.HasFaults() && !a.harmedInTrials() { // either may have done the damage
 		total = report.Plural(len(trials), "run") + " with the injected faults and a final power cut"
+	}
+	if slices.ContainsFunc(trials, func(t Trial) bool { return t.Problem != "" && t.TornByKill }) {
+		total = report.Plural(len(trials), "kill") + " during a page write"
+		if slices.ContainsFunc(trials, func(t Trial) bool { return t.Outcome.harms() && !t.TornByKill }) {
+			total = report.Plural(len(trials), "trial") + " with power cuts and kills"
+		}
 	}
 
 	var clauses []string

@@ -68,7 +68,7 @@ func TestSummaryOfNoisyArms(t *testing.T) {
 			"No checkpoint began in time; set window.limit=0 to wait longer, or add --estimate.",
 		"More seeds are needed for commit p99, where an interval is wider than its value; try --seeds 10.",
 	}, slices.DeleteFunc(r.Summary, func(s string) bool {
-		return strings.HasPrefix(s, "Validation: ") || strings.HasPrefix(s, "p99 latency")
+		return strings.HasPrefix(s, "Validation: ") || strings.HasPrefix(s, "Errors in all")
 	}))
 }
 
@@ -125,7 +125,7 @@ func TestValidationComesFromTheComparisons(t *testing.T) {
 	r := summarizeRuns(t, Vary("disk.layout", "separate", "shared"), []float64{200}, []float64{100})
 	similar := func(throughput, err float64, change func(*validated.Comparison)) validated.Comparison {
 		c := validated.Comparison{Server: "PostgreSQL", Design: "local", Workload: "tpcb", Compression: "off", Layout: "shared",
-			Clients: 8, Bottleneck: "WAL flushes", Throughput: throughput, ThroughputError: err}
+			Case: fmt.Sprint(throughput), Clients: 8, Bottleneck: "WAL flushes", Throughput: throughput, ThroughputError: err}
 		change(&c)
 		return c
 	}
@@ -142,7 +142,7 @@ func TestValidationComesFromTheComparisons(t *testing.T) {
 	require.Equal(t, "Validation: throughput was off by -12% to +3% from PostgreSQL's in the 2 nearest setups (1 of them in a blind test).", r.validation(all))
 	require.Equal(t, "Validation: throughput was off by +80% from PostgreSQL's in the nearest setup (not a blind test). "+
 		"This study differs in clients.", r.validation(all[2:6]))
-	require.Equal(t, "p99 latency is rough: in all 2 compared setups it was off by -20% to +308%.", r.tailErrors(all))
+	require.Equal(t, "Errors in all tests: throughput -12% to +90%, p99 -20% to +308%.", r.extremeErrors(all))
 
 	paced := similar(300, 0, func(c *validated.Comparison) { c.Scale, c.WALError = 16, -0.08 })
 	require.Equal(t, r.validation(all), r.validation(append(all, paced)))
@@ -204,7 +204,7 @@ func TestWALThatIsNotPostgreSQLsIsWithheld(t *testing.T) {
 	require.NotContains(t, fmt.Sprint(r.Tables(), r.Brief(25, 80)), "10,500")
 }
 
-func TestBriefFitsOneScreen(t *testing.T) {
+func TestBriefCutsNoArmAndNoWarning(t *testing.T) {
 	for _, arms := range []int{1, 2, 6, 12, 40} {
 		var labels []string
 		var throughputs [][]float64
@@ -216,7 +216,10 @@ func TestBriefFitsOneScreen(t *testing.T) {
 
 		b := r.Brief(23, 80)
 		text := strings.Join(slices.Concat(b.Setup, []string{""}, b.Answer, []string{""}), "\n")
-		require.LessOrEqual(t, strings.Count(text, "\n")+2+len(b.Table.Rows), 23, text)
+		require.Len(t, b.Table.Rows, arms)
+		if arms <= 6 {
+			require.LessOrEqual(t, strings.Count(text, "\n")+2+arms, 23, text)
+		}
 		for _, part := range []string{"\nServer", "\nRisk: with fsync = off", "\nValidation: "} {
 			require.Contains(t, text, part)
 		}

@@ -132,8 +132,8 @@ func (r *Result) Table(title string, metrics ...Metric) compare.Table {
 }
 
 func (r *Result) riskTable() compare.Table {
-	t := r.newTable("Risk: outcomes of power cuts (95% interval of the probability)")
-	r.addColumn(&t, "cuts", func(a *Arm) string { return strconv.Itoa(len(a.trials)) })
+	t := r.newTable("Risk: outcomes of crash trials (95% interval of the probability)")
+	r.addColumn(&t, "trials", func(a *Arm) string { return strconv.Itoa(len(a.trials)) })
 	for _, o := range r.outcomes() {
 		r.addColumn(&t, strings.ReplaceAll(o.label(), " ", "\n"), func(a *Arm) string {
 			switch {
@@ -182,7 +182,7 @@ func (r *Result) Notes() (notes []string) {
 		notes = r.simulationNotes()
 	}
 	if r.study.Crashes > 0 {
-		notes = append(notes, "Power cuts strike small, fully checked runs that write pages and checkpoint constantly, whatever the arm's "+
+		notes = append(notes, "Power cuts and kills strike small, fully checked runs that write pages and checkpoint constantly, whatever the arm's "+
 			"checkpoint distance, and aim at pages in flight; intact means that no page was torn. "+
 			"The counts compare arms under stress and are not production failure rates.")
 	}

@@ -20,6 +20,7 @@ const relationPrefix = "rel"
 
 // crashTrial runs a plan of trialPlan. If the power cut at its end tears no page, the trial
 // has not tested the protection, and is repeated with a further power cut that is aimed.
+// If the data survives, the trial is repeated with a kill during a page write.
 func (a *Arm) crashTrial(ctx context.Context, plan faults.Plan, reuse *sim.Reuse) (Trial, error) {
 	survey, err := a.run.Scenario.Run(plan, experiments.Options{Context: ctx, Reuse: reuse, RecordSyncs: true})
 	if err = cmp.Or(ctx.Err(), err); err != nil {
@@ -38,8 +39,23 @@ func (a *Arm) crashTrial(ctx context.Context, plan faults.Plan, reuse *sim.Reuse
 		}
 		trial = newTrial(result)
 	}
+	if trial.Problem != "" || !a.overwritesPages() || a.rulesOutTornKills() {
+		return trial, nil
+	}
+
+	killed, err := a.killTrial(survey, &aims, experiments.Options{Context: ctx, Reuse: reuse})
+	if err = cmp.Or(ctx.Err(), err); err != nil {
+		return Trial{}, fmt.Errorf("crash trial with a kill: %w", err)
+	}
+	if killed.Problem != "" || killed.Outcome == Repaired && trial.Outcome == Intact {
+		return killed, nil
+	}
+	trial.Killed = killed.Killed
 	return trial, nil
 }
+
+// overwritesPages reports whether the arm has data files that are written in place. A user's design is assumed to.
+func (a *Arm) overwritesPages() bool { return a.run.WritesPages() || a.outside() }
 
 // aimedAttempts returns how often a trial is repeated at most. Many syncs of a relation file
 // find it clean, and runs of the local storage are cheap.
@@ -55,10 +71,7 @@ func usesLocalStorage(r *experiments.Result) bool { return r.Local.Checkpoints >
 // aimPowerCut adds a power cut just before a server syncs pages, when the most of them are
 // in flight. survey is the run of the plan as it is. ok is false if that synced no pages.
 func aimPowerCut(plan faults.Plan, survey *experiments.Result, r *host.Rand) (aimed faults.Plan, ok bool) {
-	syncs := slices.DeleteFunc(slices.Clone(survey.Syncs), func(e sim.ProtocolEvent) bool {
-		_, file, _ := strings.Cut(e.Mark, "/")
-		return file == "" || !holdsPages(survey, e.Disk, file)
-	})
+	syncs := pageSyncs(survey)
 	if len(syncs) == 0 {
 		return plan, false
 	}
@@ -71,6 +84,14 @@ func aimPowerCut(plan faults.Plan, survey *experiments.Result, r *host.Rand) (ai
 		{Trigger: cut, Action: faults.PowerOff{Machine: scenario.MachineOf(target.Process)}},
 		{Trigger: cut.After(time.Millisecond), Action: faults.Quiet{}},
 	}), true
+}
+
+// pageSyncs returns the run's syncs of files that hold pages.
+func pageSyncs(survey *experiments.Result) []sim.ProtocolEvent {
+	return slices.DeleteFunc(slices.Clone(survey.Syncs), func(e sim.ProtocolEvent) bool {
+		_, file, _ := strings.Cut(e.Mark, "/")
+		return file == "" || !holdsPages(survey, e.Disk, file)
+	})
 }
 
 // holdsPages reports whether a torn write to a file tests a design's protection. One to the

@@ -79,7 +79,7 @@ func (r *Result) validation(all []validated.Comparison) string {
 		return ""
 	}
 
-	// The clients of the scaled-down comparisons were paced, so those have no error of throughput.
+	// The clients of most scaled-down comparisons were paced, so those have no error of throughput.
 	paced := func(c validated.Comparison) bool { return c.Scale > 0 && c.ThroughputError == 0 }
 	scaled := slices.DeleteFunc(slices.Clone(all), func(c validated.Comparison) bool { return c.Scale <= 1 })
 	decideVolume := slices.DeleteFunc(slices.Clone(likenesses), func(l likeness) bool { return l.name != "workload" && l.name != "storage" })
@@ -113,32 +113,34 @@ func describeComparisons(cases []validated.Comparison, figure, setups string, er
 	}
 
 	slices.Sort(servers)
-	if len(cases) > 1 {
-		setups = report.Plural(len(cases), setups)
+	count := validated.CountSetups(cases)
+	if count > 1 {
+		setups = report.Plural(count, setups)
 	}
 	method := "not a blind test"
 	if blind > 0 {
 		method = fmt.Sprintf("%d of them in a blind test", blind)
 	}
-	if blind == len(cases) {
+	if blind == count {
 		method = "a blind test"
 	}
 	return fmt.Sprintf("%s was off by %s from %s in the %s (%s)", figure, describe.FormatRange(errors, formatError),
 		strings.Join(slices.Compact(servers), " or "), setups, method)
 }
 
-// tailErrors gives the errors of p99 latency in all setups, because similar ones are too few to bound them.
-func (r *Result) tailErrors(all []validated.Comparison) string {
-	var errors []float64
+// extremeErrors gives the extreme errors of all setups, because similar ones are too few to bound them.
+func (r *Result) extremeErrors(all []validated.Comparison) string {
+	var throughput, p99 []float64
 	for _, c := range all {
 		if c.P99Error != 0 {
-			errors = append(errors, c.P99Error)
+			throughput, p99 = append(throughput, c.ThroughputError), append(p99, c.P99Error)
 		}
 	}
-	if len(errors) == 0 || r.Estimate != nil || r.withholds(Throughput) {
+	if len(p99) == 0 || r.Estimate != nil || r.withholds(Throughput) {
 		return ""
 	}
-	return fmt.Sprintf("p99 latency is rough: in all %d compared setups it was off by %s.", len(errors), describe.FormatRange(errors, formatError))
+	return fmt.Sprintf("Errors in all tests: throughput %s, p99 %s.",
+		describe.FormatRange(throughput, formatError), describe.FormatRange(p99, formatError))
 }
 
 func formatError(fraction float64) string {

@@ -11,6 +11,7 @@ import (
 
 	"tornpage/engine/page"
 	"tornpage/experiments/internal/protection"
+	"tornpage/experiments/internal/setting"
 	"tornpage/faults"
 )
 
@@ -26,6 +27,7 @@ type Server struct {
 
 	DataBytes float64 // the workload's own estimate of its tables and indexes
 	Memory    float64 // bytes that were assumed; 0 if they were stated or make no difference
+	FileCache float64 // bytes of local file cache that were assumed for a writer without a disk
 
 	File        *Calibration // nil unless the study is about an observed server
 	Differences []string     // the keys of the settings that are not File's
@@ -78,6 +80,8 @@ func NewSetup(inputs []Input, file *Calibration, estimate bool) (setup Setup, er
 			largest = max(largest, s.DataBytes+growth)
 		}
 
+		s.assumeFileCache(estimate)
+
 		s.Load = Load{Pages: s.DataBytes / page.Size, Ages: true}
 		if imitated {
 			s.Load = file.load(s)
@@ -86,6 +90,7 @@ func NewSetup(inputs []Input, file *Calibration, estimate bool) (setup Setup, er
 	}
 
 	assumeMemory(setup.Servers, largest)
+	assumeClients(setup.Servers)
 	if file != nil {
 		setup.FixedRate = haveOneRate(setup.Servers)
 		setup.FullLoad = file.fullLoadSettings(setup.Servers, setup.FixedRate)
@@ -97,7 +102,11 @@ func NewSetup(inputs []Input, file *Calibration, estimate bool) (setup Setup, er
 
 // assumeRealDefaults applies the real systems' defaults where a plan's differ. Saved plans rely on those, so they cannot change.
 func (s *Server) assumeRealDefaults() {
-	s.SetDefault("ndb.heartbeat", "5s") // since NDB 7.2
+	for _, declared := range s.declared {
+		if declared.Studied != "" {
+			s.SetDefault(declared.Key, declared.Studied)
+		}
+	}
 	if s.Has("lake.shards") {
 		s.SetDefault("checksums", "off") // Neon has neither checksums nor wal_log_hints, so hint bits log no images
 	}
@@ -147,6 +156,7 @@ func (s Server) With(settings ...faults.KV) Server {
 		s.Load = s.File.load(s)
 	} else if bytes, _ := s.declaredSize(); bytes > s.DataBytes {
 		s.Load, s.DataBytes = s.Load.grownTo(bytes/page.Size), bytes
+		s.assumeFileCache(false)
 	}
 	return s
 }
@@ -191,4 +201,39 @@ func (s Server) WithMemory(bytes float64) Server {
 		s.Set("disk.cache", fmt.Sprintf("%.0f", min(bytes/page.Size-s.Number("pool.pages"), 1<<30)))
 	}
 	return s
+}
+
+// assumeFileCache gives lake's writer the local file cache of a Neon compute, which is three quarters
+// of its memory. A larger buffer pool stands in for it, so a stated pool size replaces it.
+func (s *Server) assumeFileCache(estimate bool) {
+	if !s.Has("lake.shards") || s.Given.Sets("pool.pages") {
+		return
+	}
+	s.FileCache = 0.75 * MemoryPerCore * s.Number("cores")
+
+	// A simulated pool takes real memory, so it leaves out what the data cannot fill.
+	bytes := s.FileCache
+	if data, growth := s.declaredSize(); !estimate {
+		bytes = min(bytes, 2*data+growth)
+	}
+	if pages := bytes / page.Size; pages > s.Number("pool.pages") {
+		s.Set("pool.pages", fmt.Sprintf("%.0f", pages))
+	}
+}
+
+// ClientsPerCore is the ratio of the default server, which has 16 clients and 2 cores.
+const ClientsPerCore = 8
+
+// assumeClients lets the clients grow with the cores, if those vary and no arm states its clients.
+// A fixed number would leave the further cores idle.
+func assumeClients(servers []Server) {
+	coresVary := slices.ContainsFunc(servers, func(s Server) bool { return s.Number("cores") != servers[0].Number("cores") })
+	if !coresVary || slices.ContainsFunc(servers, func(s Server) bool { return s.Given.Sets("clients") }) {
+		return
+	}
+
+	for i, s := range servers {
+		clients := min(math.Ceil(ClientsPerCore*s.Number("cores")), setting.MaxClients)
+		servers[i].Set("clients", fmt.Sprintf("%.0f", clients))
+	}
 }

@@ -29,7 +29,7 @@ var caches = []cache{
 	{"lake.cache", page.Size, 256 << 20}, // it holds whole layer files
 }
 
-// Divided returns a server whose data, caches and intervals are smaller by a factor.
+// Divided returns a server whose data, caches, intervals and lag limits are smaller by a factor.
 // Fault times, lake's layer sizes and the small tables of a workload stay as they are.
 func (s Server) Divided(factor float64) Config {
 	c := s.Config
@@ -52,6 +52,13 @@ func (s Server) Divided(factor float64) Config {
 	c.divide("checkpoint.bytes", factor, 1)
 	c.divide("checkpoint.records", factor, 1)
 	c.divide("analyze.pages", factor, 1)
+
+	// Fault times are not scaled, so neither is the lag that an outage may cause. The lower
+	// limits leave room for the WAL in transit, and for the layers that are being uploaded.
+	if !c.HasFaults() {
+		c.divide("lake.ingest-lag", factor, 4<<20)
+		c.divide("lake.flush-lag", factor, 8*c.Number("lake.flush"))
+	}
 
 	c.divideData(factor)
 	for _, cache := range caches {

@@ -2,6 +2,7 @@ package figures
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -34,6 +35,23 @@ const (
 	Stall           = "a stall in " // precedes another name if nothing committed
 	clientLatency   = "client round trips"
 )
+
+// IngestLimit names the bottleneck of a run whose pageserver stores WAL as fast as it can. Estimates use the same name.
+const IngestLimit = "pageserver ingest"
+
+// ingest returns how much of lake.ingest-rate the busiest shard used.
+func (p Point) ingest(run plan.Run) Resource {
+	r, limit := Resource{Name: IngestLimit}, float64(run.Size("lake.ingest-rate"))
+	if limit == 0 {
+		return r
+	}
+
+	for shard := range run.Size("lake.shards") {
+		rate := p.Metrics[Throughput] * p.Metrics[fmt.Sprintf("ingest_bytes_shard%d_per_txn", shard+1)]
+		r.Utilization = max(r.Utilization, min(1, rate/limit))
+	}
+	return r
+}
 
 // Resources names the devices of a run that were noticeably busy, busiest first.
 // waits are the average active sessions by wait event.
@@ -144,12 +162,14 @@ func (p Point) bottleneck(run plan.Run) (name string, r Resource) {
 	overall := p.busiest(func(r Resource) bool { return r.Name != walFlushes })
 	rate, clients, limit := run.Number("rate"), run.Number("clients"), float64(run.Size("lake.wal-rate"))
 	walRate := p.Metrics[Throughput] * p.Metrics[WALBytes]
-	latch := p.contendedLatch(clients)
+	latch, ingest := p.contendedLatch(clients), p.ingest(run)
 
 	switch {
 	case p.Metrics[Throughput] == 0 || run.HasFaults() && p.StalledSeconds() > 0:
 		name, r = p.resourceBehind(cmp.Or(cause, "the clients"))
 		return Stall + name, r
+	case ingest.Utilization > 0.95, ingest.Utilization >= describe.Saturated && cause == backpressure:
+		return IngestLimit, ingest
 	case rate > 0 && p.Metrics[Throughput] > 0.9*rate:
 		return estimate.Offered, overall
 	case limit > 0 && (cause == walRateLimit || walRate >= describe.Saturated*limit):

@@ -1,0 +1,49 @@
+package study
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// briefWithoutRoom returns the answer that a study of TPC-B gives on a screen of one line.
+// Each arm measures the same, except for the figures that are given by arm.
+func briefWithoutRoom(t *testing.T, settings string, figures map[string][]float64, factors ...Factor) string {
+	r, err := Study{Settings: Settings("workload=tpcb " + settings), Factors: factors}.prepare()
+	require.NoError(t, err)
+
+	for i, a := range r.Arms {
+		p := &Point{Metrics: map[string]float64{Throughput: 1000, WALBytes: 500}, WholeCycles: true}
+		for key, values := range figures {
+			p.Metrics[key] = values[i]
+		}
+		a.Points, a.trials = []*Point{p}, []Trial{{Outcome: Repaired}}
+	}
+	r.Complete = true
+	r.summarize()
+	return strings.Join(r.Brief(1, 1000).Answer, "\n")
+}
+
+func TestBriefNamesAGainWithItsPrice(t *testing.T) {
+	figures := map[string][]float64{"hot_chain_length_p99": {2000, 31}, "pushed_image_bytes_per_txn": {0, 700}}
+	text := briefWithoutRoom(t, "design=lake fpw=off", figures, Vary("lake.image-threshold", "0", "32"))
+	require.Contains(t, text, "(from 2,000 to 31 deltas), raises images built from 0 to 700")
+	require.NotContains(t, text, "tore pages")
+}
+
+func TestLuckyTrialsMakeNoArmSafe(t *testing.T) {
+	text := briefWithoutRoom(t, "design=local disk.sector=16KiB", nil, Vary("fpw", "on", "off"))
+	require.Contains(t, text, "with fpw=off, unsafe")
+	require.Contains(t, text, "kill -9")
+}
+
+func TestBriefNamesSettingsThatCouldNotAct(t *testing.T) {
+	cycles := map[string][]float64{CheckpointInterval: {300, 480}, CheckpointDistance: {330, 528}}
+	require.Contains(t, briefWithoutRoom(t, "design=local", cycles, Vary("checkpoint_timeout", "5min", "15min")),
+		"checkpoint_timeout is not reached with checkpoint_timeout=15min: max_wal_size asks for a checkpoint every 8 min.")
+
+	volumes := map[string][]float64{WALBytes: {5000, 1000, 500, 500}}
+	require.Contains(t, briefWithoutRoom(t, "design=local", volumes, Vary("fpw", "on", "off"), Vary("wal_compression", "off", "lz4")),
+		"wal_compression has no effect with fpw=off.")
+}
