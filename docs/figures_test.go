@@ -57,6 +57,7 @@ func figureTemplates(t *testing.T) *template.Template {
 			return worstCase.ReplaceAllString(strings.ReplaceAll(text, " %", "%"), "worst ratio")
 		},
 		"section":  section,
+		"claims":   claimsTable,
 		"cell":     cell,
 		"excerpt":  excerpt,
 		"columns":  func(names ...string) []string { return names },

@@ -1,0 +1,162 @@
+package docs_test
+
+import (
+	"fmt"
+	"html"
+	"math"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// claimsTable excerpts the output of "tornpage claims --markdown". The name of each claim is followed by its label.
+func claimsTable(text, title string, namesAndLabels ...string) (string, error) {
+	table := "| " + title + " | Published | tornpage (95% interval) |\n|---|--:|--:|\n"
+	for pair := range slices.Chunk(namesAndLabels, 2) {
+		table += "| " + pair[1]
+		for _, column := range []string{"published", "tornpage (95% interval)"} {
+			figure, err := cell(text, "`"+pair[0]+"`", column)
+			if err != nil {
+				return "", err
+			}
+			table += " | " + strings.NewReplacer(" x", "×", " %", "%").Replace(figure)
+		}
+		table += " |\n"
+	}
+
+	if !strings.Contains(table, " to ") {
+		table = strings.Replace(table, " (95% interval)", "", 1)
+	}
+	return table, nil
+}
+
+// TestPublishedCharts draws each chart of published.md from the first table of its section.
+// After a figure has changed, run it with -rewrite.
+func TestPublishedCharts(t *testing.T) {
+	page, err := os.ReadFile("published.md")
+	require.NoError(t, err)
+	tableOf := func(heading string) []tableRow {
+		text, err := section(strings.ReplaceAll(string(page), "\r", ""), heading)
+		require.NoError(t, err)
+		rows := tableRows(text)
+		require.NotEmpty(t, rows, heading)
+		header := rows[0].header
+		return slices.DeleteFunc(rows, func(r tableRow) bool { return !slices.Equal(r.header, header) })
+	}
+
+	for name, svg := range map[string]string{
+		"lakebase": lineChart(t, tableOf("Lakebase"), "Lakebase: TPC-C new orders per minute, in thousands", 100,
+			curve{"Image pushdown", "pushdown", "published pushdown"}, curve{"Full-page writes", "FPW on", "published FPW on"}),
+		"rds": lineChart(t, tableOf("RDS"), "RDS: percent of a restored volume that is loaded", 25,
+			curve{"With table scans", "scanned: tornpage", "scanned: RDS"}, curve{"Idle", "idle: tornpage", "idle: RDS"}),
+		"aurora": barChart(t, tableOf("Aurora")),
+		"ndb":    barChart(t, tableOf("MySQL Cluster")),
+		"pgpool": barChart(t, tableOf("pgpool-II")),
+	} {
+		path := "images/" + name + ".svg"
+		if *rewrite {
+			require.NoError(t, os.WriteFile(path, []byte(svg), 0o644))
+		}
+		stored, err := os.ReadFile(path)
+		require.NoError(t, err)
+		require.Equal(t, svg, strings.ReplaceAll(string(stored), "\r", ""), "%s is stale; run this test with -rewrite", path)
+	}
+}
+
+const ink, grey, blue, orange = "#24292f", "#8c959f", "#0969da", "#bc4c00"
+
+// drawing is an SVG file. It has its own background, so that it is legible on a dark page.
+type drawing struct{ strings.Builder }
+
+func newDrawing(title string, height int) *drawing {
+	d := &drawing{}
+	d.add(`<svg xmlns="http://www.w3.org/2000/svg" width="640" height="%d" viewBox="0 0 640 %[1]d" font-family="sans-serif" font-size="13">`, height)
+	d.add(`<rect width="100%%" height="100%%" rx="6" fill="white"/>`)
+	d.add(`<text x="16" y="26" font-size="15" font-weight="bold" fill="%s">%s</text>`, ink, html.EscapeString(title))
+	return d
+}
+
+func (d *drawing) add(format string, args ...any) { fmt.Fprintf(d, format+"\n", args...) }
+
+func (d *drawing) label(x, y float64, anchor, colour, text string) {
+	d.add(`<text x="%.0f" y="%.0f" text-anchor="%s" fill="%s">%s</text>`, x, y, anchor, colour, html.EscapeString(text))
+}
+
+func (d *drawing) ring(x, y float64, colour string) {
+	d.add(`<circle cx="%.0f" cy="%.0f" r="5" fill="none" stroke="%s" stroke-width="2"/>`, x, y, colour)
+}
+
+func (d *drawing) finish() string { return d.String() + "</svg>\n" }
+
+// magnitude returns the number with which a cell begins, without its sign.
+func magnitude(t *testing.T, cell string) float64 {
+	value, err := strconv.ParseFloat(strings.TrimRight(strings.Fields(cell)[0], "×%"), 64)
+	require.NoError(t, err)
+	return math.Abs(value)
+}
+
+// curve names the two columns of one quantity.
+type curve struct{ label, simulated, published string }
+
+// lineChart draws simulated columns as lines and published ones as rings, over the first column.
+func lineChart(t *testing.T, rows []tableRow, title string, gridStep float64, curves ...curve) string {
+	const left, right, top, bottom = 52, 500, 68, 290
+	value := func(r tableRow, column string) float64 { return magnitude(t, r.cells[slices.Index(r.header, column)]) }
+	last := rows[len(rows)-1]
+	highest := gridStep * math.Ceil(max(value(last, curves[0].simulated), value(last, curves[0].published))/gridStep)
+	x := func(r tableRow) float64 {
+		return left + (right-left)*magnitude(t, r.cells[0])/magnitude(t, last.cells[0])
+	}
+	y := func(v float64) float64 { return bottom - (bottom-top)*v/highest }
+
+	d := newDrawing(title, bottom+50)
+	d.add(`<path d="M52 46h24" stroke="%s" stroke-width="2.5"/>`, ink)
+	d.label(82, 50, "start", ink, "tornpage")
+	d.ring(170, 46, ink)
+	d.label(182, 50, "start", ink, "published")
+
+	for v := 0.0; v <= highest; v += gridStep {
+		d.add(`<path d="M%d %.0fH%d" stroke="#d8dee4"/>`, left, y(v), right)
+		d.label(left-10, y(v)+4, "end", ink, fmt.Sprint(v))
+	}
+	for _, r := range rows {
+		d.label(x(r), bottom+20, "middle", ink, r.cells[0])
+	}
+	d.label((left+right)/2, bottom+40, "middle", ink, last.header[0])
+
+	for i, c := range curves {
+		colour := []string{blue, orange}[i]
+		var points []string
+		for _, r := range rows {
+			points = append(points, fmt.Sprintf("%.0f,%.0f", x(r), y(value(r, c.simulated))))
+			d.ring(x(r), y(value(r, c.published)), colour)
+		}
+		d.add(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2.5"/>`, strings.Join(points, " "), colour)
+		d.label(right+14, y(value(last, c.simulated))+4, "start", colour, c.label)
+	}
+	return d.finish()
+}
+
+// barChart draws the published and the simulated figure of each row of a claimsTable.
+func barChart(t *testing.T, rows []tableRow) string {
+	const left, longest, top, rowHeight, barHeight = 150, 350, 44, 52, 20
+	var highest float64
+	for _, r := range rows {
+		highest = max(highest, magnitude(t, r.cells[1]), magnitude(t, r.cells[2]))
+	}
+
+	d := newDrawing(rows[0].header[0], top+rowHeight*len(rows))
+	for i, r := range rows {
+		d.label(left-10, float64(top+rowHeight*i+barHeight+4), "end", ink, r.cells[0])
+		for j, source := range []string{"published", "tornpage"} {
+			y, length := float64(top+rowHeight*i+barHeight*j), longest*magnitude(t, r.cells[1+j])/highest
+			d.add(`<rect x="%d" y="%.0f" width="%.0f" height="%d" fill="%s"/>`, left, y, length, barHeight-2, []string{grey, blue}[j])
+			d.label(left+length+6, y+14, "start", ink, strings.Fields(r.cells[1+j])[0]+" "+source)
+		}
+	}
+	return d.finish()
+}
