@@ -53,6 +53,9 @@ func (r *Result) Brief(lines, width int) Brief {
 	}
 	if !r.withholds(Throughput) {
 		head = append(head, fold([]string{r.bottlenecks()})...)
+		if r.hasGrowingLag() {
+			head = append(head, fold(r.lagSentences())...)
+		}
 	}
 	room -= height(head) + height(tail)
 
@@ -69,7 +72,7 @@ func (r *Result) Brief(lines, width int) Brief {
 // qualifications are the sentences of the summary that a brief has only if they fit, the most important first.
 func (r *Result) qualifications() []string {
 	var lag []string
-	if !r.withholds(Throughput) {
+	if !r.withholds(Throughput) && !r.hasGrowingLag() {
 		lag = r.lagSentences()
 	}
 	return withoutEmpty(r.designNotes(r.armsWhere((*Arm).outside)), r.checkpointSentences(), []string{r.restoreLoss()},

@@ -61,6 +61,11 @@ func (a *Arm) lagRise() float64 {
 	return a.Metrics[LagGrowth].Median * a.Metrics[WindowSeconds].Median * (quarters - 1) / quarters
 }
 
+// hasGrowingLag reports whether some replica may not keep up, which a brief must not leave out.
+func (r *Result) hasGrowingLag() bool {
+	return slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.fallsBehind() || a.lagRise() > leastLag })
+}
+
 // lagSentences say whether the replicas keep up.
 func (r *Result) lagSentences() (sentences []string) {
 	if !r.has(LagMax) {
