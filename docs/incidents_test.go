@@ -29,26 +29,32 @@ type incident struct {
 	results []string
 }
 
-const commitStall = `Commits stalled for [\d.]+m?s`
+// becauseOf matches the rest of a statement's first line, if that names its causes.
+const becauseOf = `[^"]*? because of "[^"]+"((,| and) "[^"]+")*`
+
+const commitStall = `Commits stalled for [\d.]+m?s` + becauseOf
+
+// cause matches the line of a failure report.
+const cause = `cause: .*?the settings? \S+=\S+( and \S+=\S+)?`
 
 var incidents = []incident{{
 	name: "async-failover", exitCode: 1,
-	symptoms: []string{`\d+ asynchronous commits \(spanning \S+\) were lost in a failover`},
+	symptoms: []string{`\d+ asynchronous commits \(spanning \S+\) were lost in a failover`, cause},
 	variant:  "standby.sync=on",
 	results:  []string{commitStall, `durable-failover: held`},
 }, {
 	name: "cancelled-wait", exitCode: 1,
-	symptoms: []string{`a failover lost \d+ commits? whose wait for the standby was cancelled`},
+	symptoms: []string{`a failover lost \d+ commits? whose wait for the standby was cancelled`, cause},
 	variant:  "the cancel step removed", edits: []string{"at 250ms cancel db\n", ""},
 	results: []string{`\d+ writes? timed out`, `durable-failover: held`},
 }, {
 	name: "torn-by-kill", exitCode: 1,
-	symptoms: []string{`db fails to start: checksum mismatch in page \d+`, `torn by the kill at \S+ and not repaired`},
+	symptoms: []string{`db fails to start: checksum mismatch in page \d+`, `torn by the kill at \S+ and not repaired`, cause},
 	variant:  "fpw=on",
 	results:  []string{`torn by the kill at \S+ and restored from its image in the WAL`},
 }, {
 	name: "long-fork", exitCode: 1,
-	symptoms: []string{`Long fork: the replica db2 and the writer db show two commits in opposite orders`},
+	symptoms: []string{`Long fork: the replica db2 and the writer db show two commits in opposite orders`, cause},
 	variant:  "streaming.like=strict",
 	results:  []string{`consistent-prefix: held`},
 }, {
@@ -58,28 +64,28 @@ var incidents = []incident{{
 	results:  []string{`page read p99 0\.\d+ ms`, `transaction p99 [\d.]+ ms`},
 }, {
 	name:     "stale-dns",
-	symptoms: []string{`\d{2,} reads on the writer failed`, `\d+ committed, \d+ aborted`},
+	symptoms: []string{`\d{2,} writes of \d clients were refused` + becauseOf, `\d+ reads on the writer failed`, `\d+ committed, \d+ aborted`},
 	variant:  "cluster.ttl=10ms",
 	results:  []string{`\d+ committed, \d+ aborted`},
 }, {
 	name:     "replica-restart",
-	symptoms: []string{`replica exited: quorum: the writer's log does not reach back`, `\d+ replica reads failed`},
+	symptoms: []string{`the writer's log does not reach back`, `Replica reads stalled` + becauseOf, `replica exited at \S+ because of the same step`, `\d+ replica reads failed`},
 	variant:  "scenario streaming/register, standby.sync=off and db2 in place of replica",
 	edits:    []string{"quorum/register\n", "streaming/register\nconfig standby.sync=off\n", "-> replica", "-> db2"},
 	results:  []string{`\d+ replica reads failed`},
 }, {
 	name:     "full-safekeeper",
-	symptoms: []string{commitStall, `2 of 3 safekeepers \(sk1 and sk2\) were down`, `sk1 had exited at \S+ during "disk sk1-m/data full"`},
+	symptoms: []string{commitStall, `2 of 3 safekeepers \(sk1 and sk2\) were down`, `sk1 exited at \S+ because of step 1`},
 	variant:  "restart.delay=50ms",
 	results:  []string{`The slowest commit took [\d.]+ms`},
 }, {
 	name:     "lost-arbitrator",
-	symptoms: []string{`exactly half of the nodes survive, and the arbitrator did not answer`, `\d+ acknowledged commits \([^)]*\) were lost in a recovery`},
+	symptoms: []string{`exactly half of the nodes survive, and the arbitrator did not answer`, commitStall, `\d+ acknowledged commits \([^)]*\) were lost in a recovery`},
 	variant:  "ndb.mgm-nodes=2",
 	results:  []string{`The other servers took over from d1`},
 }, {
 	name: "stale-cache", exitCode: 1,
-	symptoms: []string{`Stale read of key \d+ through proxy1: [^.]+`},
+	symptoms: []string{`Stale read of key \d+ through proxy1: [^.]+`, cause},
 	variant:  "cache.mode=safe",
 	results:  []string{`linearizable: held`},
 }}

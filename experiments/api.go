@@ -46,7 +46,7 @@ type (
 // What happened in a run, as Measured.Statements returns it.
 type (
 	Statement  = narrative.Statement  // one sentence, with its times, faults and numbers
-	Statements = narrative.Statements // at most eight
+	Statements = narrative.Statements // at most one of each kind
 	Figure     = narrative.Figure     // the number by which seeds are compared, for one kind of statement
 )
 

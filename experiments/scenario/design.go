@@ -83,6 +83,7 @@ const (
 	LogGapClosed  = narrative.LogGapClosed  // its log has no gap any more
 	LogResent     = narrative.LogResent     // the server has sent unacknowledged WAL again
 	Waited        = narrative.Waited        // the server's work has had to wait for Source
+	Acted         = narrative.Acted         // the server has done what Source says, such as "replaced a node"
 	LogFlushed    = narrative.LogFlushed    // the writer has synced WAL locally, and Source may have to confirm it
 )
 

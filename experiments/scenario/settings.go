@@ -63,6 +63,8 @@ type Settings struct {
 	Fill        int           // fill factor of tables and indexes, percent
 	Value       int           // bytes of a value
 	Fixed       bool          // every value has all of them
+
+	Relaxed bool // stress=off: the workload must not stall a healthy server, however long it runs
 }
 
 var commonSettings = sync.OnceValue(func() []Setting {
@@ -173,6 +175,7 @@ func readTables(v *Values, s *Settings) {
 	tuning := func(key, help, measured string) Field {
 		return v.Config(key, help).Needs(Tables).Measured(measured).Runtime()
 	}
+	s.Relaxed = !setting.ReadStress(v)
 	s.Tree = int(v.Config("tree.items", "entries per index page; 0: as many as fit").Needs(Tables).Measured("0").Int(4, 0, 400))
 	s.Fill = int(v.Config("fill", "fill factor in percent; 0: 100 for tables, 90 for indexes").Needs(Tables).Int(0, 0, 100))
 	s.AsyncCommit = ReadCommitLevel(v) == CommitAsync

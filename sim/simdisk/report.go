@@ -50,6 +50,7 @@ type Stats struct {
 	Evicted                        uint64 // pages pushed out of the cache
 	WrittenBack                    uint64 // bytes that the kernel's flusher sent to the device
 	Reverted                       uint64 // sectors that showed old bytes after eviction
+	Overflows                      uint64 // writes that did not fit into Config.Size
 	PowerOffs, Losses              uint64
 	SlowUntil                      int64             // when the last call completes that met a slow device, ns
 	Struck                         [numFaults]uint64 // faults that struck, by kind

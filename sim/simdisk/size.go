@@ -11,6 +11,9 @@ type sizeChange struct {
 	size    int64
 }
 
+// SizeOf returns the size of a file that List has named.
+func (d *Disk) SizeOf(name string) int64 { return lookup(d.names, name).size }
+
 // room says whether a file may grow to a size.
 func (f *File) room(size int64) error {
 	d := f.d
@@ -22,6 +25,7 @@ func (f *File) room(size int64) error {
 		return host.ErrNoSpace
 	}
 	if d.cfg.Size > 0 && d.used+blocks(size)-blocks(f.size) > d.cfg.Size {
+		d.stats.Overflows++
 		return host.ErrNoSpace
 	}
 	return nil

@@ -55,6 +55,9 @@ func buildRestore(env *scenario.Env) (scenario.Topology, error) {
 	if s.Backup = env.Mode&(scenario.Measured|scenario.Served) != 0; s.Backup { // measure the backup's cost; nothing is restored
 		return newVolume(env).singleWriter(), nil
 	}
+	if n.Backup.Every >= scenario.AuditTimeout && env.Mode == scenario.Checked {
+		return scenario.Topology{}, scenario.InputError{Err: fmt.Errorf("the checks wait for the backup, so backup.every must be below %v outside of studies", scenario.AuditTimeout)}
+	}
 	n.Backup.Service.Timeout = 50 * time.Millisecond
 	if s.Away {
 		n.Retain, n.Past = 40, 4<<10 // so that the WAL awaiting upload does not fit in memory

@@ -94,6 +94,7 @@ func (l *restorer) staged(m host.Machine, commits []commit) {
 	last := commits[len(commits)-1].at
 	patience := l.patience()
 	for end := m.Now() + patience; ; m.Sleep(20 * time.Millisecond) {
+		l.env.AuditSteps++ // this wait has its own limit
 		w, err := quorum.Past(m, l.cfg, backupOf)
 		since := l.promised(m) // now: the window moves on while the question is under way
 		if err == nil && w.To >= last {

@@ -85,6 +85,7 @@ func EstimateFootprint(x *dbrun.Run) Footprint {
 	clients := float64(s.Clients)
 	total := baseline + pools*float64(s.Compute.Pool.Frames)*page.Size + clients*perSession
 	total += float64(s.Local.WALBuffer) + copies*float64(s.Local.SegmentSize)
+	total += float64(faults.NewValues("", x.Plan.Config).Int("standby.pool.pages", 0, 0, math.MaxInt32)) * page.Size
 	m, measured := x.Mode.(*meter)
 	if !measured { // a restart allocates its pools before the old ones are collected
 		total += pools * float64(s.Compute.Pool.Frames+2*s.Local.RedoPages) * page.Size

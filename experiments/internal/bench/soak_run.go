@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -60,7 +61,8 @@ type longTable struct {
 	at    time.Duration
 
 	trimBatch int64
-	pageless  bool // the design has no relation pages and no vacuum
+	loadedAt  time.Duration // when the tables were filled; the end of the last interval if they are not
+	pageless  bool          // the design has no relation pages and no vacuum
 }
 
 // longCounts are counters since the beginning.
@@ -159,6 +161,7 @@ func (x *longRun) longRow() {
 	if t.pageless {
 		r.Waiting, r.Pages = 0, nil
 	}
+	t.loadedAt = cmp.Or(l.LoadTime, r.To)
 	t.rows, t.last, t.at = append(t.rows, r), now, r.To
 	if x.opt.Row != nil {
 		x.opt.Row(&t.rows[len(t.rows)-1])
@@ -242,8 +245,12 @@ func (t *longTable) kept(s *scenario.Settings) checkers.Verdict {
 		v.Result, v.What = checkers.Undecided, "too short to check the transaction rate; run for at least 2 seconds"
 		return v
 	}
+	if t.rows[len(t.rows)-1].From < t.loadedAt {
+		v.Result, v.What = checkers.Undecided, "loading the tables left no time to check the transaction rate; run for longer, or lower keys"
+		return v
+	}
 	for i, r := range t.rows {
-		if v.What = r.behind(s, t.trimBatch, i == 0); v.What != "" {
+		if v.What = r.behind(s, t.trimBatch, r.From < t.loadedAt || i == 0); v.What != "" {
 			v.Result = checkers.Broken
 			break
 		}
@@ -251,11 +258,10 @@ func (t *longTable) kept(s *scenario.Settings) checkers.Verdict {
 	return v.WithCount(len(t.rows), "interval")
 }
 
-// behind says what an interval owes, "" if nothing. In the first one the tables
-// are filled.
-func (r *LongRow) behind(s *scenario.Settings, trimBatch int64, first bool) string {
+// behind says what an interval owes, "" if nothing. It owes no commits while the tables are loading.
+func (r *LongRow) behind(s *scenario.Settings, trimBatch int64, loading bool) string {
 	seconds := func(d time.Duration) uint64 { return uint64(s.Rate) * uint64(d/time.Millisecond) / 1000 }
-	if want := max(1, seconds(r.To-r.From)*9/10); !first && r.Commits < want {
+	if want := max(1, seconds(r.To-r.From)*9/10); !loading && r.Commits < want {
 		return fmt.Sprintf("%d commits from %v to %v, want at least %d", r.Commits, r.From, r.To, want)
 	}
 	if s.Rate == 0 {

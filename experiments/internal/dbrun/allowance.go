@@ -57,6 +57,7 @@ func (x *checkedRun) PollAudit() {
 }
 
 func (x *checkedRun) Qualify(r *run.Result, progress checkers.Verdict) checkers.Verdict {
+	x.refuseUnfitTimeout(r, progress)
 	switch {
 	case progress.Green():
 		progress.What = cmp.Or(x.overload, x.describeUntested(), x.flapping, x.describeFlapping())

@@ -46,11 +46,13 @@ func (x *Run) load() run.Load {
 	v := x.Env.Values
 	load := run.Load{
 		Reroute: setting.ReadClients(v).Reroute, Writer: scenario.WriterName, Replica: x.Topology.Endpoints.Replica,
-		Refuse: func(err error) { x.Env.Refusal = scenario.InputError{Err: err} },
+		Relaxed: x.Settings.Relaxed, Refuse: func(err error) { x.Env.Refusal = scenario.InputError{Err: err} },
 	}
 
 	switch {
 	case v.GivenParam("ops"), v.GivenParam("only"), x.Env.Mode != scenario.Checked:
+	case x.Settings.Relaxed:
+		load.MaxOps = 100_000
 	case x.Spec.Relational: // audits read whole tables, so the cost grows faster than the operations
 		load.MaxOps = 20_000
 	default:
@@ -60,8 +62,6 @@ func (x *Run) load() run.Load {
 }
 
 func (x *checkedRun) InitTime() time.Duration { return x.Env.InitTime }
-
-func (*checkedRun) Hopeless() bool { return false }
 
 // BeforeCrash lets replicas and storage catch up, since the power cut would revive one that is stuck.
 func (x *checkedRun) BeforeCrash() sim.Why {

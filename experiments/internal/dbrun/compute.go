@@ -121,7 +121,7 @@ func (x *Run) Replica(m host.Machine, f engine.Follower) error {
 	x.Recorder.Boot(checkers.Boot{Host: m.Name(), Boot: m.Boot(), Follower: true})
 	r := m.Rand("replica.patience", 0)
 	patience := [...]time.Duration{-1, 20 * time.Millisecond, 200 * time.Millisecond}[r.N(3)]
-	if x.Env.Mode == scenario.Served {
+	if x.Env.Mode == scenario.Served || x.Settings.Relaxed {
 		patience = scenario.ServedPatience
 	}
 	c := replica.Config{Compute: x.Settings.Compute, Port: scenario.Port, Patience: patience, Reach: x.Settings.Timeout / 4}

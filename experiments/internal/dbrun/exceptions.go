@@ -1,7 +1,6 @@
 package dbrun
 
 import (
-	"slices"
 	"strings"
 
 	"tornpage/checkers"
@@ -13,7 +12,6 @@ import (
 func (x *checkedRun) noteExceptions(verdicts []checkers.Verdict) {
 	history := &x.Recorder.History
 	lost := x.allowedRollbacks().Commits()
-	readsReplica := slices.ContainsFunc(history.Ops, func(op checkers.Op) bool { return op.Kind == checkers.View && op.Outcome == checkers.Committed })
 
 	for i := range verdicts {
 		v := &verdicts[i]
@@ -29,7 +27,6 @@ func (x *checkedRun) noteExceptions(verdicts []checkers.Verdict) {
 		}
 		add(lost > 0 && run.LookUpCheck(v.Check).Is(run.ExcusesLosses), format.Plural(lost, "lost commit")+", which the settings allow")
 		add(v.Check == "synced" && (x.Settings.AsyncCommit || x.Env.SetsAsyncCommit), "asynchronous commits, which do not wait for a sync")
-		add(v.Check == "linear" && readsReplica && !history.Contract.LinearizableViews, "reads on replicas, which may lag")
 		add(v.Check == "linear" && history.Contract.PerRow, "the order between different rows")
 
 		if excused != nil {

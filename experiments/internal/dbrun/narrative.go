@@ -30,10 +30,38 @@ func (x *Run) narrativeSystem() narrative.System {
 	return s
 }
 
+// serverActions says what the engine's marks mean on any design, as narrative.Acted describes.
+var serverActions = map[string]string{
+	"local.disk-full":               "began to refuse writes: a disk was full",
+	"local.space-returned":          "accepted writes again",
+	"checkpoint.failed":             "failed a checkpoint: an fsync failed, and the next one does not write its pages again",
+	"standby.log-gone":              "turned its standby away: the WAL that it needed was removed (see wal.held)",
+	"standby.refused":               "turned its standby away: their WAL had diverged",
+	"standby.anew":                  "discarded its data: it has to be rebuilt from a new base backup",
+	"standby.cleared":               "got rebuilt from a new base backup: it had lost a disk",
+	"volume.copied":                 "got rebuilt from another copy of the volume",
+	"quorum.member-suspected":       "began to replace a segment: its storage node did not answer",
+	"quorum.member-returned":        "kept a segment: its storage node answered again",
+	"quorum.member-replaced":        "replaced a segment with one on another node",
+	"quorum.segment-filled":         "rebuilt a segment from its peers",
+	"controller.shard-moved":        "moved a shard to another pageserver",
+	"controller.membership-changed": "replaced a safekeeper",
+	"safekeeper.journal-damaged":    "discarded its WAL: its journal was damaged",
+	"ndb.node-failed":               "excluded a failed node",
+	"ndb.copy-done":                 "copied rows to rejoin the cluster",
+}
+
 // markMeanings adds the design's marks to the one that every design with package compute has.
 func (x *Run) markMeanings() narrative.MarkMeanings {
 	all := narrative.MarkMeanings{"txn.deadlock": {Event: narrative.Waited, Source: "the detection of a deadlock"}}
+	for mark, source := range serverActions {
+		all[mark] = narrative.MarkMeaning{Event: narrative.Acted, Source: source}
+	}
 	maps.Copy(all, x.Spec.Design.Marks)
+
+	if x.Settings.Standby.Synchronous == 0 { // no commit waits for a standby
+		maps.DeleteFunc(all, func(_ string, m narrative.MarkMeaning) bool { return m.Event == narrative.LogFlushed })
+	}
 	return all
 }
 

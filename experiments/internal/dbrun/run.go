@@ -9,6 +9,7 @@ import (
 
 	"tornpage/engine"
 	"tornpage/engine/compute"
+	"tornpage/engine/heap"
 	"tornpage/engine/host"
 	"tornpage/engine/wal"
 	"tornpage/experiments/internal/activity"
@@ -139,6 +140,9 @@ func (x *Run) Build() (err error) {
 	}
 	if pages := x.Options.Pages; pages != nil {
 		x.Settings.Local.Replayed, x.Settings.Standby.Local.Replayed = pages.Replayed, pages.Replayed
+	}
+	if _, err := heap.NewGeometry(1, x.Settings.Compute.RowsPerPage, x.Settings.Compute.ValueBytes); err != nil && !x.Spec.OwnEngine() && !x.Spec.Relational {
+		return scenario.InputError{Err: fmt.Errorf("lower rows.per-page or value.bytes: %w", err)}
 	}
 	if x.Topology, err = x.Spec.Design.Build(x.Env); err != nil {
 		return err

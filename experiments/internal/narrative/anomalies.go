@@ -41,7 +41,7 @@ func (t *teller) anomalies() (Statement, bool) {
 	add("lost_cancelled", lost.Cancelled, "a failover lost %s whose wait for the standby was cancelled", "commit")
 	add("lost_unsynced", lost.Unsynced, "a failover lost %s that the standby had written but not synced (remote_write)", "commit")
 
-	s.Text = "As in PostgreSQL, " + strings.Join(clauses, "; ")
+	s.Text = "As in PostgreSQL, " + strings.Join(clauses, nextLine)
 	return s, clauses != nil
 }
 

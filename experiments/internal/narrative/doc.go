@@ -1,9 +1,14 @@
-// Package narrative records the facts of a run, and says what happened in at most eight sentences. It links no database.
+// Package narrative records the facts of a run, and says what happened in a few statements. It links no database.
 //
 // Every traced run keeps a Record, which verdicts and all reports read. A Log adds what only statements need.
 // Afterwards Tell derives at most one Statement of each Kind from those two, the
 // history and the design's MarkMeanings. What did not happen is left out, and so is what the run does
 // not prove. The final power cut, which ends every run, is named apart or left out.
+//
+// # Causes
+//
+// With Run.Rerun, a step is a cause if the run without it lacks the effect: a stall is half as long, or shorter by
+// 500 ms and a tenth, or a quarter of the events remain. Steps that can replace each other take further reruns.
 //
 // # Writes
 //
@@ -32,6 +37,10 @@
 // ReadOutage: the same for reads on replicas and on the writer; longest_ns is the longer of the two. If clients waited for less than
 // three quarters of the gap, it lasts only from their first wait to their last. Without a stall, failed reads are
 // stated if a fault was active (failed, and the numbers of Stall).
+//
+// RefusedWrites: writes that a running server aborted, other than in a conflict (refused).
+//
+// ServerEvents: the ends and restarts of servers, their Acted marks, and disks that filled up (events).
 //
 // Failover: a server opens as the writer, and the previous writer was another. The first one is System.FirstWriter, even if
 // it never opened. Without a single writer, a failover is the outage of a server with peers in its role, during which a

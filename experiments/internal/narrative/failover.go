@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"tornpage/checkers"
+	"tornpage/internal/format"
 )
 
 // Handover is a failover: one server has taken over from another.
@@ -67,11 +68,13 @@ func (t *teller) failover() (Statement, bool) {
 	}
 
 	byEnd := func(a, b span) int { return cmp.Compare(a.to, b.to) }
-	actions, during := t.faultsIn(handovers...)
-	return Statement{
-		Kind: Failover, Text: subject + shortList(changes, "more time") + during,
-		From: slices.MinFunc(handovers, byEnd).to, To: slices.MaxFunc(handovers, byEnd).to, Faults: actions, Numbers: Numbers{"failovers": int64(len(changes))},
-	}, true
+	s := Statement{Kind: Failover, From: slices.MinFunc(handovers, byEnd).to, To: slices.MaxFunc(handovers, byEnd).to, Numbers: Numbers{"failovers": int64(len(changes))}}
+	listed := shortList(changes, "more time")
+	if len(t.Steps) <= MaxRerunSteps {
+		listed = format.List(changes)
+	}
+	s.Text = subject + listed + t.explain(&s, t.observe("failovers", decisive, handovers), handovers...)
+	return s, true
 }
 
 // writerBoots returns the boots that opened as the writer, in order. An entry for FirstWriter

@@ -28,6 +28,11 @@ func (s Step) span() span { return span{s.From, s.To} }
 // IsFault reports whether the step is a fault, and not a cure or an operator's action.
 func (s Step) IsFault() bool { return len(s.Action.Kinds()) > 0 }
 
+// isCure reports whether the step only ends faults.
+func (s Step) isCure() bool {
+	return !s.IsFault() && faults.Describe(s.Action).Wording == nil && !isSwitchover(s.Action)
+}
+
 // endOf returns when a step ceased to be active. A crash that the plan does not end lasts until its victims restart.
 func (r *Record) endOf(s Step) time.Duration {
 	switch {
@@ -108,12 +113,11 @@ func (t *teller) faultsIn(spans ...span) (actions []string, clause string) {
 	return actionsOf(steps), ", partly " + preposition + t.listSteps(steps)
 }
 
-// locate sets a statement's times and faults to those of some spans, and returns them in words.
-func (t *teller) locate(s *Statement, spans []span) string {
+// locate sets a statement's times and steps to those of an effect in some spans, and returns them in words.
+func (t *teller) locate(s *Statement, e effect, spans []span) string {
 	whole := hull(spans)
-	actions, clause := t.faultsIn(spans...)
-	s.From, s.To, s.Faults = whole.from, whole.to, actions
-	return describeSpan(whole) + clause
+	s.From, s.To = whole.from, whole.to
+	return describeSpan(whole) + t.explain(s, e, spans...)
 }
 
 func actionsOf(steps []Step) (actions []string) {
@@ -139,7 +143,7 @@ func (t *teller) listSteps(steps []Step) string {
 	t.lastListed = numbers
 
 	// A written plan rarely has more active steps, and each may be a cause. A generated one can have dozens.
-	const most, named = 6, 2
+	const most, named = MaxRerunSteps, 2
 	var names []string
 	for i, s := range steps {
 		switch text := s.Action.String(); {

@@ -45,21 +45,22 @@ func (t *teller) logGap() (Statement, bool) {
 	s := Statement{Kind: LogGap, Numbers: Numbers{
 		"filled": int64(len(filled)), "not_fetched": int64(len(unfilled)), "resent": int64(len(resends)),
 	}}
+	gaps := t.observe("gaps", incidental, spansOf(slices.Concat(filled, unfilled, resends)))
 	notFetched := fmt.Sprintf("%s found %s in the log, for which nothing came from a peer", listServers(unfilled), format.Plural(len(unfilled), "gap"))
 	switch {
 	case filled != nil:
-		clauses := t.describeCatchUps(filled, &s)
+		clauses := t.describeCatchUps(filled, gaps, &s)
 		if unfilled != nil {
 			clauses = append(clauses, notFetched)
 		}
-		s.Text = strings.Join(clauses, "; ")
+		s.Text = strings.Join(clauses, nextLine)
 	case unfilled != nil:
-		s.Text = notFetched + ", " + t.locate(&s, spansOf(unfilled))
+		s.Text = notFetched + ", " + t.locate(&s, gaps, spansOf(unfilled))
 		if resends != nil {
-			s.Text += "; " + describeResends(resends)
+			s.Text += nextLine + describeResends(resends)
 		}
 	case resends != nil:
-		s.Text = describeResends(resends) + " " + t.locate(&s, spansOf(resends))
+		s.Text = describeResends(resends) + " " + t.locate(&s, gaps, spansOf(resends))
 	}
 	return s, s.Text != ""
 }
@@ -112,7 +113,7 @@ func (t *teller) countRecords(c catchUp) int {
 }
 
 // describeCatchUps returns the clauses about filled gaps, and adds the largest one to s.
-func (t *teller) describeCatchUps(all []catchUp, s *Statement) (clauses []string) {
+func (t *teller) describeCatchUps(all []catchUp, gaps effect, s *Statement) (clauses []string) {
 	c := slices.MaxFunc(all, func(a, b catchUp) int {
 		return cmp.Or(cmp.Compare(a.records, b.records), cmp.Compare(a.length(), b.length()))
 	})
@@ -123,11 +124,10 @@ func (t *teller) describeCatchUps(all []catchUp, s *Statement) (clauses []string
 	}
 
 	if !c.found {
-		clauses = append(clauses, fmt.Sprintf("%s lagged, and %s %s", c.process, repair, t.locate(s, []span{c.span})))
+		clauses = append(clauses, fmt.Sprintf("%s lagged, and %s %s", c.process, repair, t.locate(s, gaps, []span{c.span})))
 	} else {
-		var during string
 		s.From, s.To = c.from, c.to
-		s.Faults, during = t.faultsIn(span{c.from, c.from})
+		during := t.explain(s, gaps, span{c.from, c.from})
 		clauses = append(clauses, fmt.Sprintf("%s found a gap in its log at %s%s, and %s within %s",
 			c.process, formatTime(c.from), during, repair, format.Duration(c.length())))
 	}

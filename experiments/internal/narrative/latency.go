@@ -24,18 +24,27 @@ func (t *teller) slowestCommit() (Statement, bool) {
 	if t.noun == anyOperation {
 		subject = "successful operation"
 	}
-	actions, during := t.faultsIn(slowest)
+
+	var slow []span
+	usual := t.usualLatency(t.commits)
+	for _, commit := range sorted {
+		if took := t.duration(commit); took.length() >= stallLatencies*usual {
+			slow = append(slow, took)
+		}
+	}
+
+	s := Statement{Kind: SlowestCommit, From: slowest.from, To: slowest.to, Ops: []int64{op.ID}}
+	during := t.explain(&s, t.observe("slow", incidental, slow), slowest)
 	text := fmt.Sprintf("The slowest %s took %s, starting at %s%s", subject, format.Duration(slowest.length()), formatTime(slowest.from), during)
 	if isOutlier := slowest.length() >= stallLatencies*median; isOutlier {
 		for _, clause := range t.unsaid(t.mechanisms(slowest)) {
-			text += "; " + clause
+			text += nextLine + clause
 		}
 	}
 	if len(sorted) > 1 {
-		text += fmt.Sprintf("; the median of %s was %s", format.Plural(len(sorted), "acknowledged "+t.noun), format.Duration(median))
+		text += fmt.Sprintf(nextLine+"the median of %s was %s", format.Plural(len(sorted), "acknowledged "+t.noun), format.Duration(median))
 	}
 
-	return Statement{Kind: SlowestCommit, Text: text, From: slowest.from, To: slowest.to, Faults: actions, Ops: []int64{op.ID}, Numbers: Numbers{
-		"commits": int64(len(sorted)), "slowest_ns": int64(slowest.length()), "median_ns": int64(median),
-	}}, true
+	s.Text, s.Numbers = text, Numbers{"commits": int64(len(sorted)), "slowest_ns": int64(slowest.length()), "median_ns": int64(median)}
+	return s, true
 }

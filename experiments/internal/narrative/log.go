@@ -38,6 +38,11 @@ type Log struct {
 	waits       []reachedMark
 	fetched     []fetchedRecords
 	pages       *pagehistory.History
+	actions     []reachedMark
+
+	isClient       func(process string) bool
+	received       map[string][]time.Duration // by client: when messages arrived
+	expectedAborts map[int][]time.Duration    // by worker
 }
 
 // fetchedRecords are WAL records that a server lacked until it caught up.
@@ -48,13 +53,14 @@ type fetchedRecords struct {
 }
 
 // NewLog returns the log of a world that has not run yet. Without a history to fill, it follows only torn pages.
-func NewLog(r *Record, pages *pagehistory.History) *Log {
+func NewLog(r *Record, pages *pagehistory.History, isClient func(string) bool) *Log {
 	if pages == nil {
 		pages = &pagehistory.History{TearsOnly: true}
 	}
 	pages.Attach(r.world, r.PageAt)
 
-	l := &Log{record: r, world: r.world, pages: pages, meanings: map[uint64]MarkMeaning{}}
+	l := &Log{record: r, world: r.world, pages: pages, isClient: isClient, meanings: map[uint64]MarkMeaning{}}
+	l.received, l.expectedAborts = map[string][]time.Duration{}, map[int][]time.Duration{}
 	for name, meaning := range r.Marks {
 		l.meanings[sim.MarkKey(name)] = meaning
 	}
@@ -64,7 +70,14 @@ func NewLog(r *Record, pages *pagehistory.History) *Log {
 // See records one event of the trace.
 func (l *Log) See(e *trace.Event) {
 	l.pages.See(e)
-	if e.Kind == trace.Mark {
+	switch e.Kind {
+	case trace.Deliver:
+		if process := l.world.ProcessOf(e.Who); l.isClient(process) {
+			l.received[process] = append(l.received[process], l.world.Now())
+		}
+	case trace.Exit:
+		l.noteFullDisks(l.world.ProcessOf(e.Who))
+	case trace.Mark:
 		if meaning, ok := l.meanings[e.Data]; ok {
 			l.reach(reachedMark{meaning, int64(e.N), l.world.Now(), l.world.ProcessOf(e.Who)})
 		}
@@ -96,6 +109,13 @@ func (l *Log) WriterUnreachable(client string, since time.Duration) {
 func (l *Log) Unreachable(client string, isReplica bool, from, to time.Duration) {
 	if l != nil {
 		l.unreachable = append(l.unreachable, attempt{client, isReplica, span{from, to}})
+	}
+}
+
+// ExpectedAbort records that a worker's operation aborts as it can on a healthy server.
+func (l *Log) ExpectedAbort(worker int) {
+	if l != nil {
+		l.expectedAborts[worker] = append(l.expectedAborts[worker], l.world.Now())
 	}
 }
 
@@ -156,7 +176,13 @@ func (l *Log) reach(m reachedMark) {
 		l.pages.Replaced(m.process, pagehistory.Rebuilt, "")
 	case PagesRestored:
 		l.pages.Replaced(m.process, pagehistory.Restored, m.Source)
-	case Waited, LogFlushed:
+	case Acted:
+		l.noteFullDisks(m.process)
+		l.actions = append(l.actions, m)
+	case Waited:
+		l.noteFullDisks(m.process)
+		fallthrough
+	case LogFlushed:
 		l.waits = append(l.waits, m)
 	default:
 		l.marks = append(l.marks, m)

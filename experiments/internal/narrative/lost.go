@@ -39,7 +39,7 @@ func (t *teller) lostCommits() (Statement, bool) {
 		clauses = append(clauses, t.describeLosses(unreported, "acknowledged commit", &s)...)
 	}
 
-	s.Text = strings.Join(clauses, "; ")
+	s.Text = strings.Join(clauses, nextLine)
 	return s, true
 }
 
@@ -150,6 +150,9 @@ func (t *teller) describeRecoveries(rs checkers.Rollbacks, s *Statement) string 
 	whole := hull(found)
 	s.From, s.To = whole.from, whole.to
 	text += " " + describeSpan(whole)
+	if losses := t.observe("lost", decisive, outages); t.Rerun != nil {
+		return text + t.explain(s, losses, outages...)
+	}
 	if steps, _ := t.activeIn(outages, 0); steps != nil {
 		s.Faults = actionsOf(steps)
 		text += ", after " + t.listSteps(steps)

@@ -18,6 +18,8 @@ type readTraffic struct {
 	stalls  []answerGap
 	longest time.Duration
 	failed  []span
+
+	stalling, failing effect
 }
 
 // readOutage states for how long reads stalled, and how many failed. It describes
@@ -32,12 +34,12 @@ func (t *teller) readOutage() (Statement, bool) {
 	var clauses []string
 	switch {
 	case first.stalls != nil:
-		clauses = t.describeStalls(&s, first.stalls, first.subject, "none was answered")
+		clauses = t.describeStalls(&s, first.stalling, first.stalls, first.subject, "none was answered")
 		if first.failed != nil {
 			clauses = append(clauses, first.describeFailures()+" in all")
 		}
 	case first.failed != nil:
-		clauses = []string{first.describeFailures() + " " + t.locate(&s, first.failed)}
+		clauses = []string{first.describeFailures() + " " + t.locate(&s, first.failing, first.failed)}
 	default:
 		return Statement{}, false
 	}
@@ -47,9 +49,9 @@ func (t *teller) readOutage() (Statement, bool) {
 		clauses = append(clauses, fmt.Sprintf("%s stalled for %s", strings.ToLower(second.subject), format.Duration(second.longest)))
 	}
 	if second.failed != nil {
-		clauses = append(clauses, second.describeFailures())
+		clauses = append(clauses, second.describeFailures()+" "+describeSpan(hull(second.failed)))
 	}
-	s.Text = strings.Join(clauses, "; ")
+	s.Text = strings.Join(clauses, nextLine)
 	return s, true
 }
 
@@ -82,7 +84,7 @@ func (t *teller) readTraffic(onReplica bool) readTraffic {
 		mayBeRollback := op.Outcome == checkers.Aborted && op.Kind == checkers.Other && !onReplica
 		if op.Outcome == checkers.Committed {
 			answered = append(answered, op)
-		} else if op.Outcome != checkers.Pending && !mayBeRollback {
+		} else if t.failed(op) && !mayBeRollback {
 			r.failed = append(r.failed, t.duration(op))
 		}
 	}
@@ -96,6 +98,8 @@ func (t *teller) readTraffic(onReplica bool) readTraffic {
 		}
 		r.longest = max(r.longest, gap.length())
 	}
+
+	r.stalling, r.failing = t.observeStalls(r.subject, r.stalls), t.observe(r.subject+" failed", incidental, r.failed)
 
 	// A healthy server also cancels a read now and then.
 	if active, _ := t.activeIn(r.failed, aftermath); active == nil && r.stalls == nil {

@@ -8,7 +8,6 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/internal/format"
-	"tornpage/sim/trace"
 )
 
 // serversDown returns the servers that were down together for the longest part of a span, and the length of that part.
@@ -70,12 +69,6 @@ func (t *teller) describeOutages(outages []outage, s span, down []string, downFo
 		}
 		if isNamed := downFor >= least && slices.Contains(down, o.Process); !isNamed && !slices.Contains(others, o.Process) {
 			others = append(others, o.Process)
-		}
-
-		// No active step accounts for a server that exited earlier.
-		if o.EndedBy == trace.Exit && o.from < s.from {
-			_, cause := t.faultsIn(span{o.from, o.from})
-			clauses = append(clauses, fmt.Sprintf("%s had exited at %s%s, and was not restarted in time (see restart.delay)", o.Process, formatTime(o.from), cause))
 		}
 	}
 	if others != nil {

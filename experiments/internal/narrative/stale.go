@@ -26,9 +26,12 @@ func (t *teller) staleReads() (Statement, bool) {
 	if stale == nil {
 		return Statement{}, false
 	}
-	var spans []span
+	var spans, lagging []span
 	for _, s := range stale {
 		spans = append(spans, t.duration(s.read))
+		if s.age() >= reordering { // a healthy replica lags a little too
+			lagging = append(lagging, t.duration(s.read))
+		}
 	}
 	stalest := slices.MaxFunc(stale, byAge)
 
@@ -36,9 +39,10 @@ func (t *teller) staleReads() (Statement, bool) {
 		"replica_reads": int64(reads), "stale": int64(len(stale)), "oldest_ns": int64(stalest.age()), "missed_own_write": int64(len(ownWrites)),
 	}}
 	s.Text = fmt.Sprintf("%s of %s %s stale, by up to %s, %s",
-		format.Count(len(stale)), format.Plural(reads, "replica read"), wasOrWere(len(stale)), format.Duration(stalest.age()), t.locate(&s, spans))
+		format.Count(len(stale)), format.Plural(reads, "replica read"), wasOrWere(len(stale)), format.Duration(stalest.age()),
+		t.locate(&s, t.observe("stale", incidental, lagging), spans))
 	if ownWrites != nil {
-		s.Text += fmt.Sprintf("; %s missed a write of the same client", format.Count(len(ownWrites)))
+		s.Text += fmt.Sprintf(nextLine+"%s missed a write of the same client", format.Count(len(ownWrites)))
 		stalest = slices.MaxFunc(ownWrites, byAge)
 	}
 	s.Ops = []int64{stalest.write.ID, stalest.read.ID}

@@ -51,18 +51,26 @@ func (t *teller) stall() (Statement, bool) {
 		subject = "Clients"
 	}
 	s := Statement{Kind: Stall, Numbers: Numbers{}}
-	clauses := t.describeStalls(&s, stalls, subject, "no "+t.noun+" was acknowledged")
+	clauses := t.describeStalls(&s, t.observeStalls("commits", stalls), stalls, subject, "no "+t.noun+" was acknowledged")
 	if t.Durable && t.lostNothing() {
 		clauses = append(clauses, "no acknowledged commit was lost")
 	}
 
-	s.Text = strings.Join(clauses, "; ")
+	s.Text = strings.Join(clauses, nextLine)
 	return s, true
+}
+
+func (t *teller) observeStalls(name string, stalls []answerGap) effect {
+	var spans []span
+	for _, s := range stalls {
+		spans = append(spans, s.span)
+	}
+	return t.observe(name, lasting, spans)
 }
 
 // describeStalls returns clauses about the longest stall, and adds its figures to s.
 // The first one reads "Commits stalled for 1s: no write was acknowledged from 1s to 2s".
-func (t *teller) describeStalls(s *Statement, stalls []answerGap, subject, symptom string) (clauses []string) {
+func (t *teller) describeStalls(s *Statement, e effect, stalls []answerGap, subject, symptom string) (clauses []string) {
 	longest := slices.MaxFunc(stalls, func(a, b answerGap) int { return cmp.Compare(a.length(), b.length()) })
 	length := "for " + format.Duration(longest.length())
 	if len(stalls) > 1 {
@@ -78,8 +86,7 @@ func (t *teller) describeStalls(s *Statement, stalls []answerGap, subject, sympt
 		to = "the end of the workload at " + to
 	}
 
-	actions, during := t.faultsIn(longest.span)
-	clauses = append(clauses, fmt.Sprintf("%s stalled %s: %s from %s to %s%s", subject, length, symptom, from, to, during))
+	clauses = append(clauses, fmt.Sprintf("%s stalled %s: %s from %s to %s%s", subject, length, symptom, from, to, t.explain(s, e, longest.span)))
 	if longest.mostlyIdle() {
 		clauses = append(clauses, fmt.Sprintf("clients waited for the server for only %s of that time", format.Duration(longest.waited)))
 	}
@@ -89,7 +96,7 @@ func (t *teller) describeStalls(s *Statement, stalls []answerGap, subject, sympt
 	})
 	down, downFor := serversDown(outages, longest.span)
 	if absences := t.describeOutages(outages, longest.span, down, downFor); absences != nil {
-		clauses = append(clauses, t.unsaid([]string{strings.Join(absences, "; ")})...)
+		clauses = append(clauses, t.unsaid([]string{strings.Join(absences, nextLine)})...)
 	}
 	clauses = append(clauses, t.unsaid(t.recoveries(longest.span))...)
 	if subject != replicaReads { // the marks are about the writer's work
@@ -99,7 +106,18 @@ func (t *teller) describeStalls(s *Statement, stalls []answerGap, subject, sympt
 		clauses = append(clauses, fmt.Sprintf("the last stall began at %s, and %s did not resume", formatTime(last.from), strings.ToLower(subject)))
 	}
 
-	s.From, s.To, s.Faults = longest.from, longest.to, actions
+	// A plan can have several outages, each with its own cause.
+	for i, other := range e.episodes {
+		if t.Rerun == nil || other.contains(longest.from) && other.contains(longest.to) {
+			continue
+		}
+		needed := t.neededFor(func(rerun Effects) bool { return e.persists(i, rerun) })
+		if isNew := !slices.ContainsFunc(needed, func(n int) bool { return slices.Contains(t.blamed, n) }); needed != nil && isNew {
+			clauses = append(clauses, fmt.Sprintf("they also stalled for %s from %s%s", format.Duration(time.Duration(other.size)), formatTime(other.from), t.explain(s, e, other.span)))
+		}
+	}
+
+	s.From, s.To = longest.from, longest.to
 	maps.Copy(s.Numbers, Numbers{
 		"stalls": int64(len(stalls)), "longest_ns": int64(longest.length()), "waited_ns": int64(longest.waited),
 		"servers_down": int64(len(down)), "down_ns": int64(downFor),
@@ -133,6 +151,9 @@ func (t *teller) stalls() []answerGap {
 func (t *teller) stallsBetween(answers []*checkers.Op, waits []wait) (all []answerGap) {
 	slices.SortStableFunc(waits, func(a, b wait) int { return cmp.Compare(a.from, b.from) })
 	least, begin := max(shortestStall, stallLatencies*t.usualLatency(answers)), t.startupEnd()
+	if t.isRerun { // a stall that falls just below the limit has not disappeared
+		least /= 2
+	}
 
 	var from time.Duration
 	for i := range len(answers) + 1 {
@@ -223,7 +244,11 @@ func (g *answerGap) measure(gap span, waits []wait, least time.Duration) (stalle
 
 // waitFor returns the wait of an operation's client.
 func (t *teller) waitFor(op *checkers.Op) wait {
-	return wait{span: t.whileRunning(t.ClientName(op.Worker), t.duration(op)), failed: op.Outcome != checkers.Committed}
+	waited := t.duration(op)
+	if isDatabase := t.FirstWriter != "" || t.Ledger != nil; isDatabase && !t.IsWrite(op) { // other clients can receive errors and retry
+		waited = t.longestSilence(op)
+	}
+	return wait{span: t.whileRunning(t.ClientName(op.Worker), waited), failed: t.failed(op) || op.Outcome == checkers.Pending}
 }
 
 // connectionAttempts returns the times during which a client could not connect to the writer, or to a replica.

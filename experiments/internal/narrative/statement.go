@@ -8,7 +8,7 @@ import (
 // Kind says what a Statement is about.
 type Kind string
 
-// The kinds, in the order in which Tell returns them.
+// The kinds.
 const (
 	UntestedSteps Kind = "untested-steps"
 	Stall         Kind = "stall"
@@ -21,7 +21,15 @@ const (
 	UnknownWrites Kind = "unknown-writes"
 	StaleReads    Kind = "stale-reads"
 	SlowestCommit Kind = "slowest-commit"
+	RefusedWrites Kind = "refused-writes"
+	ServerEvents  Kind = "server-events"
 )
+
+// NeedlessSteps needs reruns, which the runs of many seeds lack, and so it has no Figure.
+const NeedlessSteps = Kind("needless-steps")
+
+// nextLine begins a detail of a statement.
+const nextLine = "\n  "
 
 // Figure is the main figure of a Kind, by which the runs of many seeds are compared. A larger value is worse.
 type Figure struct {
@@ -43,6 +51,8 @@ var Figures = []Figure{
 	{UnknownWrites, "writes with an unknown outcome", []string{"unknown"}},
 	{StaleReads, "stale replica reads", []string{"stale"}},
 	{SlowestCommit, "slowest commit", []string{"slowest_ns"}},
+	{RefusedWrites, "refused writes", []string{"refused"}},
+	{ServerEvents, "server crashes and repairs", []string{"events"}},
 }
 
 // IsDuration reports whether the figure is a time in nanoseconds, and not a count.
@@ -57,16 +67,18 @@ func (f Figure) Value(all Statements) (sum int64, happened bool) {
 	return sum, happened && (sum > 0 || !f.IsDuration() && f.Kind != TornPages) // reads can fail without a stall, and logs can tear
 }
 
-// Statement is one line about what happened in a run.
+// Statement is one fact about what happened in a run.
 type Statement struct {
 	Kind Kind   `json:"kind"`
-	Text string `json:"text"` // one sentence, which includes the faults
+	Text string `json:"text"` // the effect and its cause, and then details on indented lines
 
 	// From and To are the simulated times of the events that Text describes.
 	From time.Duration `json:"from_ns"`
 	To   time.Duration `json:"to_ns"`
 	// Faults are the plan's actions that were active then. If none was, they are those that had just ended.
 	Faults []string `json:"faults,omitempty"`
+	// Causes are the actions that reruns have shown it to depend on.
+	Causes []string `json:"causes,omitempty"`
 	// Ops are the IDs of operations that show it, if Text is about operations.
 	Ops []int64 `json:"ops,omitempty"`
 	// Numbers are the figures of Text. The package comment lists them and Ops by kind.

@@ -73,4 +73,6 @@ const (
 	Waited
 	// LogFlushed says that the writer has synced WAL on its own disk. If the durable LSN then stands still, it waits for Source.
 	LogFlushed
+	// Acted says that the server did what Source says, such as "replaced a node". A reason can follow after a colon.
+	Acted
 )

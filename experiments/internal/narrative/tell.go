@@ -1,7 +1,6 @@
 package narrative
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -20,6 +19,7 @@ type Run struct {
 
 	ClientName func(worker int) string
 	IsServer   func(process string) bool
+	Rerun      Rerun // optional; without it, statements name the steps that were active
 }
 
 // teller derives the statements of one run.
@@ -33,17 +33,26 @@ type teller struct {
 	noun    string         // what one of them is called
 	cutAt   time.Duration  // of the final power cut, or else the end of the run
 
+	effects  Effects
+	isRerun  bool
+	hasRerun bool      // some statement has needed the reruns
+	findings []finding // of the effects that are not incidental
+	blamed   []int     // the steps that a statement depends on
+
 	// These keep the statements from repeating each other.
 	quoted     map[string]bool // actions
 	lastListed []int           // the steps that were named last, sorted
 	said       []string        // clauses
 }
 
-// maxStatements is how many lines a run gets.
-const maxStatements = 8
+// maxStatements is how many statements a run gets, unless all are important.
+const maxStatements = 10
+
+// MaxRerunSteps is the most steps of a plan whose statements get causes from reruns.
+const MaxRerunSteps = 8
 
 // TellAll is Tell without a limit, for the figures of many seeds.
-func TellAll(r Run) Statements { return tellWithout(r, nil) }
+func TellAll(r Run) Statements { return newTeller(r).tell(nil) }
 
 // Tell returns what happened in a run. If more kinds of thing happened than there is room for, it leaves out the least important ones.
 func Tell(r Run) Statements {
@@ -58,33 +67,45 @@ func Tell(r Run) Statements {
 	if omitted == nil {
 		return all
 	}
-	return tellWithout(r, omitted) // anew, because an omitted line may be the one that quotes a step
+	return newTeller(r).tell(omitted) // anew, because an omitted line may be the one that quotes a step
 }
 
-func tellWithout(r Run, omitted []Kind) (all Statements) {
-	t := &teller{Run: r, cutAt: r.End.At, quoted: map[string]bool{}}
+func newTeller(r Run) *teller {
+	t := &teller{Run: r, cutAt: r.End.At, quoted: map[string]bool{}, effects: Effects{map[string][]episode{}, r.Passed}}
 	if r.Final.Event != 0 {
 		t.cutAt = r.Final.At
 	}
-
-	observers := map[Kind]func() (Statement, bool){LostCommits: t.lostCommits}
 	if r.Log != nil {
 		t.faults, t.outages = r.effectiveFaults(), r.outages()
 		t.writes, t.commits, t.noun = r.operations(r.IsWrite), r.Commits(), r.writeNoun()
-		maps.Copy(observers, map[Kind]func() (Statement, bool){
-			UntestedSteps: t.untestedSteps, Stall: t.stall, ReadOutage: t.readOutage, Failover: t.failover, TornPages: t.tornPages,
-			LogGap: t.logGap, UnknownWrites: t.unknownWrites, StaleReads: t.staleReads, SlowestCommit: t.slowestCommit,
-			Anomalies: t.anomalies,
-		})
 	}
+	return t
+}
 
-	for _, figure := range Figures {
-		if observe := observers[figure.Kind]; observe != nil && !slices.Contains(omitted, figure.Kind) {
-			if s, happened := observe(); happened {
-				all = append(all, s)
-			}
+func (t *teller) tell(omitted []Kind) (all Statements) {
+	add := func(kind Kind, state func() (Statement, bool)) {
+		if slices.Contains(omitted, kind) || t.Log == nil && kind != LostCommits {
+			return
+		}
+		if s, happened := state(); happened {
+			all = append(all, s)
 		}
 	}
+
+	add(UntestedSteps, t.untestedSteps)
+	add(Stall, t.stall)
+	add(RefusedWrites, t.refusedWrites)
+	add(ReadOutage, t.readOutage)
+	add(Failover, t.failover)
+	add(ServerEvents, t.serverEvents)
+	add(TornPages, t.tornPages)
+	add(LogGap, t.logGap)
+	add(LostCommits, t.lostCommits)
+	add(Anomalies, t.anomalies)
+	add(UnknownWrites, t.unknownWrites)
+	add(StaleReads, t.staleReads)
+	add(SlowestCommit, t.slowestCommit)
+	add(NeedlessSteps, t.needlessSteps)
 	return all
 }
 

@@ -55,7 +55,7 @@ func (t *teller) tornPages() (Statement, bool) {
 	for _, g := range groups {
 		clauses = append(clauses, t.describeTears(g))
 	}
-	s.Text = strings.Join(clauses, "; ")
+	s.Text = strings.Join(clauses, nextLine)
 	s.Text = strings.ToUpper(s.Text[:1]) + s.Text[1:]
 	steps, _ := t.activeIn(planned, 0)
 	s.Faults = actionsOf(steps)

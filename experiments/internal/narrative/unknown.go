@@ -39,7 +39,8 @@ func (t *teller) unknownWrites() (Statement, bool) {
 	s := Statement{Kind: UnknownWrites, Ops: example, Numbers: Numbers{
 		"unknown": int64(len(ops)), "committed": int64(committed), "no_effect": int64(absent), "undetermined": int64(len(ops) - committed - absent),
 	}}
-	s.Text = fmt.Sprintf("%s %s %s; %s", format.Plural(len(ops), t.noun), verb, t.locate(&s, spans), t.describeOutcomes(len(ops), committed, absent))
+	s.Text = fmt.Sprintf("%s %s %s"+nextLine+"%s", format.Plural(len(ops), t.noun), verb,
+		t.locate(&s, t.observe("unknown", incidental, spans), spans), t.describeOutcomes(len(ops), committed, absent))
 	return s, true
 }
 

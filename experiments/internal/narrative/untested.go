@@ -35,10 +35,9 @@ func (r *Record) earlyAndLateSteps() (early, late []Step) {
 	markMetClients := slices.ContainsFunc(r.Steps, func(s Step) bool { return !s.IsTimed && s.Clients == Working })
 
 	for _, s := range r.Steps {
-		isCure := !s.IsFault() && faults.Describe(s.Action).Wording == nil && !isSwitchover(s.Action)
 		describesHardware := s.From == 0 && s.To > r.firstOperation()
 		switch {
-		case isCure, !s.IsTimed && markMetClients:
+		case s.isCure(), !s.IsTimed && markMetClients:
 		case s.Clients == Idle:
 			late = append(late, s)
 		case s.Clients == SettingUp && !describesHardware:
@@ -98,6 +97,7 @@ func (t *teller) untestedSteps() (Statement, bool) {
 	}
 	for _, step := range all {
 		s.From, s.To = min(s.From, step.From), max(s.To, step.From)
+		t.blamed = append(t.blamed, step.Number)
 	}
 	s.Faults = actionsOf(all)
 
@@ -112,6 +112,6 @@ func (t *teller) untestedSteps() (Statement, bool) {
 		}
 		clauses = append(clauses, text)
 	}
-	s.Text = strings.Join(clauses, "; ")
+	s.Text = strings.Join(clauses, nextLine)
 	return s, true
 }

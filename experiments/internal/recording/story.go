@@ -1,6 +1,7 @@
 package recording
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -33,6 +34,9 @@ func PageKey(id page.ID) string {
 func (r *Recording) Tell(sc experiments.Scenario, withCauses bool) {
 	if !r.measured.Worst().Green() {
 		r.tellFailure(sc, withCauses)
+	}
+	if withCauses {
+		_ = r.measured.FindCauses(context.Background(), sc, 1, func() {}) // without the reruns, statements say "during"
 	}
 	for _, s := range r.measured.Statements() {
 		line := Line{Kind: string(s.Kind), Text: s.Text, At: s.From, Until: s.To, Server: r.serverIn(s.Text, s.From)}

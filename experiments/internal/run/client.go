@@ -127,6 +127,10 @@ func (c *Client) Count(committed bool) {
 // NoteExpectedAbort records that the current operation aborts as it can on a healthy server: on purpose, in a conflict,
 // or because the client stopped waiting. Call it just before Recorder.End. The check "progress" takes any other abort for a refusal.
 func (c *Client) NoteExpectedAbort() {
+	if c.all != nil && c.all.Recorder != nil {
+		c.all.Recorder.Narrative.ExpectedAbort(c.Worker)
+	}
+
 	// Only the aborts before the first commit after the faults matter. Sessions without a share have no Clients.
 	if c.all != nil && c.all.Mode == setting.Checked && c.all.Quiet() && c.AfterQuiet == 0 {
 		c.expectedAborts = append(c.expectedAborts, c.all.Recorder.Now())

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/internal/setting"
 	"tornpage/faults"
 	"tornpage/internal/format"
 )
@@ -20,6 +21,8 @@ type Load struct {
 	Reroute bool
 	// Writer and Replica are the servers that have those roles at the start.
 	Writer, Replica string
+	// Relaxed says that the setting stress is off, which a shorter plan would not imply.
+	Relaxed bool
 	// Refuse is called if the run turns out to need more than MaxOps. The run then stops.
 	Refuse func(error)
 }
@@ -37,6 +40,12 @@ type loadState struct {
 // AdaptLoad is called before the world is created. It refuses a plan that is too long even for slow clients.
 func (x *Checked) AdaptLoad(load Load) error {
 	x.load = &loadState{Load: load, endpoints: [2]endpoint{{server: load.Writer}, {server: load.Replica}}}
+	if original := x.Options.original; original != nil {
+		x.QuietAt, x.plannedEnd = original.narration.quietAt, true
+		x.load.lastStart, x.Options.MaxEvents = x.QuietAt, 10*max(x.Options.MaxEvents, original.Events)
+		x.load.MaxOps *= 10 // without the outage, its clients get more done
+		return nil
+	}
 	if load.MaxOps == 0 {
 		return nil
 	}
@@ -63,6 +72,11 @@ func timedSteps(p faults.Plan) (lastStart, lastEnd time.Duration) {
 	slices.SortStableFunc(timed, func(a, b faults.Step) int { return cmp.Compare(a.Trigger.Time, b.Trigger.Time) })
 	for _, s := range timed {
 		if s.Action == (faults.Quiet{}) {
+			// Beside a quiet step at a mark, this one is only a limit. And saved plans of up to a second keep their schedules.
+			endsAtMark := slices.ContainsFunc(p.Steps, func(other faults.Step) bool { return other.Action == s.Action && other.Trigger.Kind != faults.AtTime })
+			if s.Trigger.Time > time.Second && !endsAtMark {
+				lastStart = s.Trigger.Time
+			}
 			break
 		}
 		lastStart = s.Trigger.Time
@@ -78,6 +92,12 @@ func timedSteps(p faults.Plan) (lastStart, lastEnd time.Duration) {
 		}
 	}
 	return lastStart, lastEnd
+}
+
+// LengthOf returns until when a plan's steps are known to last.
+func LengthOf(p faults.Plan) time.Duration {
+	_, end := timedSteps(p)
+	return end
 }
 
 func (l *loadState) checkLength(operations float64) error {
@@ -146,6 +166,9 @@ func (x *Checked) describeClients() narrative.Clients {
 func (x *Checked) explicitLoad() (settings []faults.KV) {
 	if x.load == nil {
 		return nil
+	}
+	if x.load.Relaxed {
+		settings = append(settings, faults.KV{Key: setting.StressKey, Value: "off"})
 	}
 	if x.load.rerouted {
 		settings = append(settings, faults.KV{Key: "reroute", Value: "on"})

@@ -29,6 +29,9 @@ type Options struct {
 	RecordSyncs    bool // fills Result.Syncs
 	SkipStatements bool // saves the work behind Traced.Statements, in a run that nobody will look at
 	TimeEveryEvent bool // lets Traced.TimeOf know every event, and not only those of the history
+
+	// original is the run that this one repeats without some steps. The clients work, and servers stay down, for as long as in that.
+	original *Traced
 }
 
 // Witness has optional callbacks for what the trace does not show.

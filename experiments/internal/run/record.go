@@ -15,7 +15,7 @@ import (
 func (x *Run) attachRecord() {
 	x.record = narrative.NewRecord(x.World, x.System.Narrative, &x.Recorder.History, x.System.Evidence)
 	if x.narrates {
-		x.Recorder.Narrative = narrative.NewLog(x.record, x.Options.Pages)
+		x.Recorder.Narrative = narrative.NewLog(x.record, x.Options.Pages, IsClient)
 	}
 
 	log, stamp := x.Recorder.Narrative, x.Recorder.Stamp

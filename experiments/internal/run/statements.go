@@ -3,6 +3,7 @@ package run
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/narrative"
@@ -14,6 +15,8 @@ type narration struct {
 	rollbacks checkers.Rollbacks
 	clients   []*Client
 	audited   bool
+	quietAt   time.Duration
+	caused    narrative.Statements // set by FindCauses
 }
 
 func (x *Run) narration() narration {
@@ -25,13 +28,17 @@ func (x *Run) narration() narration {
 
 	return narration{
 		log: x.Recorder.Narrative, rollbacks: losses, clients: x.Clients,
-		audited: x.Audited,
+		audited: x.Audited, quietAt: x.QuietAt,
 	}
 }
 
-// Statements says what happened in the run, in at most eight sentences. Each call derives them anew.
-// A long or measured run has no history, so only its lost commits are stated.
-func (m *Traced) Statements() narrative.Statements { return narrative.Tell(m.narrated()) }
+// Statements says what happened in the run. A long or measured run has no history, so only its lost commits are stated.
+func (m *Traced) Statements() narrative.Statements {
+	if m.narration.caused != nil {
+		return m.narration.caused
+	}
+	return narrative.Tell(m.narrated())
+}
 
 // AllStatements is Statements with those that it has no room for.
 func (m *Traced) AllStatements() narrative.Statements { return narrative.TellAll(m.narrated()) }

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"context"
 	"time"
 
 	"tornpage/checkers"
@@ -135,8 +136,14 @@ func (m *Measured) Explain(file string, more ...string) []string {
 // FinalCrash returns the part of the crashes that belongs to the end of every run.
 func (m *Measured) FinalCrash() run.FinalCrash { return m.traced.Final }
 
-// Statements says what happened in the run, in at most eight sentences.
+// Statements says what happened in the run.
 func (m *Measured) Statements() narrative.Statements { return TracedOf(m).Statements() }
+
+// FindCauses reruns a plan of up to eight steps without each of them, on so many cores, and calls ran after each rerun.
+// Statements then says "because of" the steps that an effect needed, instead of "during" those that were active.
+func (m *Measured) FindCauses(ctx context.Context, sc Scenario, jobs int, ran func()) error {
+	return m.traced.FindCauses(ctx, Core(sc), jobs, ran)
+}
 
 // Expecting is the run's plan, with comments that say what it gave.
 func (m *Measured) Expecting() faults.Plan { return TracedOf(m).Expecting() }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"tornpage/experiments/internal/dbrun"
+	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -53,6 +54,7 @@ func (s Scenario) Warnings(p faults.Plan) (warnings []string) {
 	}
 	mode, own := dbrun.ModeOf(&set, scenario.ReadWindow(v), scenario.Checked), s.Settings()
 	kind := map[scenario.Mode]string{scenario.Checked: "an ordinary run", scenario.Long: "a long run", scenario.Measured: "a benchmark run"}[mode]
+	length := max(set.Horizon, run.LengthOf(p))
 	waitsForStandby := setting.Index(own, "standby.sync") >= 0 && set.Standby.Synchronous > 0
 	for _, kv := range slices.Concat(p.Params, p.Config) {
 		drawn := slices.ContainsFunc(s.Space.Config, func(d faults.Dim) bool { return d.Key == kv.Key && slices.Contains(d.Values, kv.Value) })
@@ -65,9 +67,9 @@ func (s Scenario) Warnings(p faults.Plan) (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("setting %s has no effect on %s", kv.Key, s.Name))
 		case !own[i].AppliesIn(mode):
 			warnings = append(warnings, fmt.Sprintf("setting %s has no effect in %s", kv.Key, kind))
-		case kv.Key == "checkpoint.time" && mode == scenario.Checked && set.Local.CheckpointRecords > 0 && set.Local.CheckpointTime >= set.Horizon:
+		case kv.Key == "checkpoint.time" && mode == scenario.Checked && set.Local.CheckpointRecords > 0 && set.Local.CheckpointTime >= length:
 			warnings = append(warnings, fmt.Sprintf("checkpoint.time=%s is unlikely to trigger: faults end after %v and checkpoint.records=%d comes first; "+
-				"compare intervals with tornpage study", kv.Value, set.Horizon, set.Local.CheckpointRecords))
+				"compare intervals with tornpage study", kv.Value, length, set.Local.CheckpointRecords))
 		}
 	}
 	if set.Disk.SharesDevice {
@@ -121,7 +123,7 @@ func (s Scenario) readSettings(p faults.Plan) (set Settings, v *scenario.Values,
 	if s.custom != nil { // its engine interprets its own keys, even if ours have the same names
 		p = setting.WithoutConfig(p, s.design.Settings)
 	}
-	v = scenario.NewValues(p, s.workload.Measured)
+	v = scenario.NewValues(s.withStress(p), s.workload.Measured)
 	for _, read := range CatalogOf(s).Readers {
 		read(v, &set)
 	}

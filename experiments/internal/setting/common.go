@@ -88,6 +88,15 @@ func ReadClients(v *Values) (s Basics) {
 	return s
 }
 
+// StressKey is the setting that ReadStress reads.
+const StressKey = "stress"
+
+// ReadStress reports whether a run with tables provokes rare paths, at the price of stalls without any fault.
+func ReadStress(v *Values) bool {
+	return v.Param(StressKey, "tiny pages and buffer pool, slow audits and impatient replicas, as in hunts; off by default in a written plan of over a second").
+		Needs(Tables).In(Checked).Bool(true)
+}
+
 // ReadSeedOffset returns what a run subtracts from its plan's seed.
 func ReadSeedOffset(v *Values) uint64 {
 	return uint64(v.Config("seed.offset", "subtracted from the seed; a hunt sets it to replay the start of an earlier seed's run").In(Checked).Int(0, 0, 1<<62))

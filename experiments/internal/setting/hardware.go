@@ -82,6 +82,9 @@ func (h Hardware) NetworkSlowdown() int {
 	return max(1, int((max(h.latency, h.transfer)+time.Millisecond-1)/time.Millisecond))
 }
 
+// RoundTrip returns the median time of a request and its reply on the slowest link.
+func (h Hardware) RoundTrip() time.Duration { return 2 * h.latency }
+
 // TimeoutFactor returns the factor by which a timeout of 10 ms must grow to exceed a round trip.
 func (h Hardware) TimeoutFactor() int { return 1 + h.NetworkSlowdown()/4 }
 

@@ -188,7 +188,7 @@ func (c *client) operate(r *host.Rand, conn *db.Conn) bool {
 		return c.audit(r, conn)
 	case n == 6:
 		_ = conn.Vacuum(tables[r.N(uint64(len(tables)))].Name) // autovacuum does it too
-	case n == 7:
+	case n == 7 && c.mayReadJournal(r):
 		_ = c.l.CheckTable(conn, tables[r.N(uint64(len(tables)))].Name)
 	case n == 8 && !c.l.indexed && !c.Env.Quiet():
 		c.l.indexed = true // once a run; whether it took effect is nobody's business
@@ -241,6 +241,15 @@ func (c *client) audit(r *host.Rand, conn *db.Conn) bool {
 	return err == nil
 }
 
+// mayReadJournal makes a client's reads of the whole journal rarer as that grows, so that their share of its time stays the same.
+func (c *client) mayReadJournal(r *host.Rand) bool {
+	const rowsPerAudit = 300
+	if !c.Settings.Relaxed || c.Worker == 0 || c.l.ids <= rowsPerAudit {
+		return true
+	}
+	return c.Env.Offers.Has(scenario.RepeatableRead) && r.Chance(rowsPerAudit, uint64(c.l.ids)) // without snapshots, it would block all transfers
+}
+
 // readAll reads the journal and the balances in one snapshot.
 func (c *client) readAll(r *host.Rand, conn *db.Conn, a *checkers.Audit) error {
 	if err := session.BeginSnapshot(c.Env, conn, c.l.Tables()); err != nil {
@@ -250,12 +259,17 @@ func (c *client) readAll(r *host.Rand, conn *db.Conn, a *checkers.Audit) error {
 	if r.Chance(1, 4) {
 		journal.Desc, journal.Heap = false, true
 	}
-	if err := session.ScanAll(conn, journal, &a.LSN, func(v []row.Value) { a.Journal = append(a.Journal, v[0].N) }); err != nil {
-		return err
+	if c.Settings.Relaxed {
+		journal.Limit = 0
+	}
+	if a.Whole = c.mayReadJournal(r); a.Whole {
+		if err := session.ScanAll(conn, journal, &a.LSN, func(v []row.Value) { a.Journal = append(a.Journal, v[0].N) }); err != nil {
+			return err
+		}
 	}
 	if err := c.l.Balances(r, conn, a); err != nil {
 		return err
 	}
-	a.Whole, a.All = true, true
+	a.All = true
 	return session.EndSnapshot(c.Env, conn, &a.LSN)
 }

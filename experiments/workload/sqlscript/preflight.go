@@ -63,7 +63,8 @@ func (w *workload) callsSleep() bool {
 // an unsupported function in a branch of a trigger, or for one of the further SQLSTATEs. It returns err.
 func (w *workload) refuseIfUnsupported(err error, further ...string) error {
 	located, ok := errors.AsType[*script.LineError](err)
-	if ok && w.env.Refusal == nil && hasState(err, append(further, notSupported, syntaxError)...) && !strings.HasPrefix(located.File, builtinPrefix) {
+	isUsersChoice := ok && (!strings.HasPrefix(located.File, builtinPrefix) || strings.Contains(err.Error(), loadTooLarge))
+	if isUsersChoice && w.env.Refusal == nil && hasState(err, append(further, notSupported, syntaxError)...) {
 		w.env.Refusal = (&rehearsal{workload: w, blockers: []*script.LineError{located}}).refusal()
 	}
 	return err

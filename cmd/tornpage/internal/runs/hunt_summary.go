@@ -97,7 +97,7 @@ func printExcusedTotals(a *app.App, t *experiments.Totals) {
 		}
 	}
 	if parts != nil {
-		fmt.Fprintf(a.Out, "excused what the settings allow, such as lost commits or replica lag: %s of %s\n",
+		fmt.Fprintf(a.Out, "excused what the settings allow, such as lost commits: %s of %s\n",
 			strings.Join(parts, ", "), app.Plural(t.CountedSeeds, "seed"))
 	}
 }

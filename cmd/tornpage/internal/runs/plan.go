@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -23,11 +24,14 @@ func planCheck(a *app.App) *cobra.Command {
 			}
 			return nil
 		},
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			var found []checkJSON
 			bad := 0
 			for _, file := range args {
-				c := checkPlan(file)
+				c := checkPlan(cmd.Context(), a, file)
+				if cmd.Context().Err() != nil {
+					return app.ErrInterrupted
+				}
 				if c.err != nil {
 					bad++
 					c.Error = c.err.Error()
@@ -69,7 +73,7 @@ type checkJSON struct {
 	err      error
 }
 
-func checkPlan(file string) checkJSON {
+func checkPlan(ctx context.Context, a *app.App, file string) checkJSON {
 	c := checkJSON{File: file}
 	g, err := readGiven(file)
 	if c.err = err; err != nil {
@@ -87,6 +91,13 @@ func checkPlan(file string) checkJSON {
 	if err != nil {
 		c.err = app.Usage(g.locate(err), "try: tornpage list "+p.Scenario)
 		return c
+	}
+
+	// Only a run shows how many operations the clients need in order to outlast the steps.
+	if _, hasOps := faults.Lookup(p.Params, "ops"); !hasOps && len(p.Steps) > 0 && !isMeasured(p) {
+		if _, c.err = checkMemory(sc, p); c.err == nil {
+			_, c.err = simulate(ctx, a, sc, p, &watchFlags{}, false)
+		}
 	}
 	c.Warnings = planWarnings(sc, p)
 	c.Within, c.Why = faults.Within(p, sc.BudgetFor(p))

@@ -41,6 +41,9 @@ func (w *watchFlags) writeReport(ctx context.Context, a *app.App, sc experiments
 			return err
 		}
 	}
+	if told.Overview != nil {
+		told.Overview.Statements = s.m.Statements() // with their causes
+	}
 	told.Replay = replay
 	return saveReport(w.reportFile(), told)
 }

@@ -23,6 +23,7 @@ type runFlags struct {
 	seed, seeds uint64
 	set         []string
 	noFaults    bool
+	noReruns    bool
 	strategy    string        // that draws the plans
 	length      time.Duration // of a long run; 0: none
 	csv         string
@@ -81,6 +82,7 @@ audits. Memory use stays constant. See the settings rate and history.keep.`,
 	}
 	f.addPlanFlags(c)
 	f.addHuntFlags(c, 1)
+	c.Flags().BoolVar(&f.noReruns, "no-reruns", false, "do not rerun a plan without each step to find the causes of its statements")
 	f.watch.add(c)
 	f.realFlags.add(c)
 	return c
@@ -176,14 +178,18 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	if f.length > 0 {
 		f.watch.load.again += fmt.Sprintf(" --for %v", f.length)
 	}
-	if _, err := preflight(a, sc, p, 1); err != nil {
+	jobs, err := preflight(a, sc, p, f.jobs)
+	if err != nil {
 		return err
 	}
 	s, err := simulate(ctx, a, sc, p, &f.watch, false)
 	if err != nil {
 		return err
 	}
-	if s.m.Interrupted {
+	if f.given != nil && !f.noReruns {
+		findCauses(ctx, a, sc, s.m, jobs)
+	}
+	if s.m.Interrupted || ctx.Err() != nil {
 		return reportInterrupted(a, s, &f.watch)
 	}
 	m, file := s.m, ""

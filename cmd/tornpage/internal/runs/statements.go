@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -9,10 +10,20 @@ import (
 	"tornpage/experiments"
 )
 
-// printStatements prints what happened in a run. Each statement stays on one line for grep, unless it goes to a terminal.
+// findCauses gives a run's statements their causes.
+func findCauses(ctx context.Context, a *app.App, sc experiments.Scenario, m *experiments.Measured, jobs int) {
+	step, done := a.Progress(uint64(len(m.Plan.Steps)+1), "reruns")
+	err := m.FindCauses(ctx, sc, jobs, step)
+	done()
+	if err != nil && ctx.Err() == nil {
+		a.Warn("the statements name no causes, because a rerun failed: %v", err)
+	}
+}
+
+// printStatements prints what happened in a run. Lines stay whole for grep, unless they go to a terminal.
 func printStatements(a *app.App, all experiments.Statements) {
-	for _, s := range all {
-		line := "  " + s.Text
+	for text := range strings.Lines(strings.Join(all.Lines(), "\n")) {
+		line := "  " + strings.TrimSuffix(text, "\n")
 		if a.OutTTY {
 			line = app.Fold(line, a.ReportWidth())
 		}
@@ -25,11 +36,7 @@ func crashSummary(m *experiments.Measured) (rows [][2]string) {
 	final := m.FinalCrash()
 	earlyExits := len(m.Refusals) - int(final.Exits)
 	add := func(label string, kills, powerOffs, torn uint64, exits []checkers.Exit) {
-		text := describeCrashes(kills, powerOffs, torn, len(exits))
-		if len(exits) > 0 && m.Green() { // a failure's explanation has the reason that matters
-			text += "\n" + app.FoldLines(fmt.Sprintf("%s exited: %s", exits[0].Host, exits[0].Reason), exitWidth)
-		}
-		if text != "" {
+		if text := describeCrashes(kills, powerOffs, torn, len(exits)); text != "" {
 			rows = append(rows, [2]string{label, text})
 		}
 	}

@@ -27,7 +27,12 @@ func parseNarrative(comment *section) (all narrative.Statements) {
 	for _, line := range comment.lines() {
 		var s narrative.Statement
 		if text, ok := strings.CutPrefix(line, statementPrefix); ok && json.Unmarshal([]byte(text), &s) == nil {
-			s.Text = oneLine(s.Text)
+			lines := strings.Split(s.Text, "\n")
+			for i, line := range lines {
+				text := strings.TrimLeft(line, " ")
+				lines[i] = line[:len(line)-len(text)] + oneLine(text)
+			}
+			s.Text = strings.Join(lines, "\n")
 			all = append(all, s)
 		}
 	}

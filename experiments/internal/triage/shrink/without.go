@@ -38,7 +38,7 @@ func (s *search) tooLargeToExplain() bool { return s.perTry > 0 && s.size().Faul
 // fault ends, so a step may be needed for its duration alone. It returns false if
 // step i does not end last, or no other fault can last longer.
 func (s *search) prolonged(i int) (faults.Plan, bool) {
-	p := s.plan.Removed(i)
+	p := s.best.Without(s.plan, i+1)
 	before, ok := s.plan.QuietAt()
 	after, _ := p.QuietAt()
 	last := slices.IndexFunc(p.Steps, func(step faults.Step) bool {
@@ -70,7 +70,7 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 		if !faults.Disturbs(step.Action) {
 			continue
 		}
-		c := run.Counterfactual{Change: fmt.Sprintf("without step %d (%v)", i+1, step.Action), Plan: s.plan.Removed(i), Step: i + 1, Idle: s.idle(i)}
+		c := run.Counterfactual{Change: fmt.Sprintf("without step %d (%v)", i+1, step.Action), Plan: s.best.Without(s.plan, i+1), Step: i + 1, Idle: s.idle(i)}
 		if c.Idle {
 			c.Change += ", which affected no disk call or message"
 		}

@@ -1,0 +1,91 @@
+package experiments
+
+import (
+	"flag"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+	"tornpage/sim"
+)
+
+var healthy = flag.Bool("healthy", false, "run every scenario for long, and every numeric setting at the ends of its range")
+
+func requireQuiet(t *testing.T, m *Measured) {
+	require.True(t, m.Green(), "%v", m.Worst())
+	noisy := []narrative.Kind{narrative.Stall, narrative.ReadOutage, narrative.RefusedWrites, narrative.UnknownWrites, narrative.ServerEvents}
+	for _, s := range m.Statements() {
+		if slices.Contains(noisy, s.Kind) {
+			t.Error(s.Text)
+		}
+	}
+}
+
+func TestHealthyRunsAreQuiet(t *testing.T) {
+	if !*healthy {
+		requireQuiet(t, measureText(t, "remote/tpcb", "at 3s quiet"))
+		return
+	}
+
+	for _, sc := range Scenarios() {
+		if strings.HasPrefix(sc.Name, "demo/") {
+			continue
+		}
+		t.Run(sc.Name, func(t *testing.T) {
+			t.Parallel()
+
+			// Failed reads are stated only beside a fault, so a harmless one lasts throughout.
+			requireQuiet(t, measureText(t, sc.Name, "at 0s for 1m clock db-m skew=1ms"))
+			if p, err := sc.LongPlan(1, 30*time.Second); err == nil {
+				m, err := sc.Measure(p, Options{})
+				require.NoError(t, err)
+				requireQuiet(t, m)
+			}
+		})
+	}
+}
+
+// A setting within its documented range must not fail a run without faults, as a bug of the engine would.
+func TestEndsOfRangesPassOrAreRefused(t *testing.T) {
+	const mostEvents, mostMemory = 3_000_000, 1 << 30
+	tried := map[string]bool{}
+	for _, sc := range Scenarios() {
+		design, workload, _ := strings.Cut(sc.Name, "/")
+		if design == "demo" || design != "local" && workload != "register" && workload != "failover" {
+			continue
+		}
+
+		for _, s := range sc.Settings() {
+			least, most, isNumeric := strings.Cut(s.Range, " to ")
+			isQuick := sc.Name == "local/register" && (s.Key == "rows.per-page" || s.Key == "value.bytes")
+			if id := sc.Design().Name + " " + s.Key; isNumeric && !tried[id] && s.AppliesIn(scenario.Checked) && (*healthy || isQuick) {
+				tried[id] = true
+			} else {
+				continue
+			}
+
+			for _, value := range []string{least, most} {
+				t.Run(sc.Name+"/"+s.Key+"="+value, func(t *testing.T) {
+					p, err := sc.Set(faults.Plan{Scenario: sc.Name, Seed: 1, Params: []faults.KV{{Key: "ops", Value: "40"}}}, s.Key, value)
+					need, _ := sc.EstimateMemory(p)
+					if err != nil || need > mostMemory || value == s.Default {
+						return
+					}
+
+					m, err := sc.Measure(p, Options{MaxEvents: mostEvents})
+					if err == nil && m.Why == sim.TooMany {
+						t.Log("not judged: the run is too long for this test")
+					} else if err == nil && !m.Green() {
+						t.Errorf("%.300v", m.Worst())
+					}
+				})
+			}
+		}
+	}
+}

@@ -1,0 +1,59 @@
+package dbrun
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/engine/errkind"
+	"tornpage/experiments/internal/run"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// describeUnfitTimeout names a setting with which the servers may be unable to work together, or returns "".
+func (x *checkedRun) describeUnfitTimeout() string {
+	roundTrip := x.Env.Hardware.RoundTrip()
+	for _, s := range x.Spec.Design.Settings {
+		if !s.NetworkTimeout {
+			continue
+		}
+
+		text, isGiven := faults.Lookup(x.Plan.Config, s.Key)
+		switch value, _ := time.ParseDuration(cmp.Or(text, s.Default)); {
+		case value == 0: // no limit
+		case value <= roundTrip, !isGiven && value < 2*roundTrip:
+			return fmt.Sprintf("%s=%v is too short for a network whose round trip takes about %v; raise it", s.Key, value, roundTrip)
+		case isGiven && value > x.check.Limit(x.Spec.Patience()):
+			return fmt.Sprintf("%s=%v is longer than the checks wait for a server; lower it", s.Key, value)
+		}
+	}
+	return ""
+}
+
+// Hopeless reports whether a run without faults has long been stuck under an unfit timeout.
+func (x *checkedRun) Hopeless() bool {
+	since := x.check.FinalCrashAt
+	if ops := x.Recorder.History.Ops; len(ops) > 0 {
+		since = max(since, ops[len(ops)-1].Start)
+	}
+	return len(x.Plan.Steps) == 0 && x.World.Now() > since+run.LoadBound+200*x.Env.Hardware.RoundTrip() && x.describeUnfitTimeout() != ""
+}
+
+// refuseUnfitTimeout refuses a plan without faults that stalls under such a timeout. Some work
+// in spite of one, so that cannot be decided before the run. A wrong answer is never excused.
+func (x *checkedRun) refuseUnfitTimeout(r *run.Result, progress checkers.Verdict) {
+	isWrong := func(v checkers.Verdict) bool {
+		return v.Result == checkers.Broken && run.LookUpCheck(v.Check).Class != run.Availability && !v.Evidence.TimedOut
+	}
+	stalled := !progress.Green() || x.check.HasUnexplainedExit()
+	if !stalled || len(x.Plan.Steps) > 0 || slices.ContainsFunc(r.Verdicts, isWrong) || errkind.Is(x.Recorder.LastExit(), errkind.ErrDamaged) {
+		return
+	}
+	if why := x.describeUnfitTimeout(); why != "" {
+		x.Env.Refusal = scenario.InputError{Err: errors.New("the servers do not work even without a fault: " + why)}
+	}
+}

@@ -1,0 +1,101 @@
+package integration_test
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments"
+	"tornpage/experiments/internal/narrative"
+	"tornpage/faults"
+	"tornpage/internal/testtier"
+)
+
+var (
+	causeSeed  = flag.Uint64("causes.seed", 1, "the seed of the plans of TestCausesOfGeneratedPlans")
+	causePlans = flag.Int("causes.plans", 24, "their number")
+)
+
+// runWithCauses returns the statements of a plan, and how many reruns they took.
+func runWithCauses(t *testing.T, text string) (experiments.Statements, int) {
+	plan, err := faults.Parse(t.Name(), "tornpage plan 1\n"+text+"\n")
+	require.NoError(t, err)
+	sc, err := experiments.Find(plan.Scenario)
+	require.NoError(t, err)
+	m, err := sc.Measure(plan, experiments.Options{})
+	require.NoError(t, err, text)
+
+	reruns := 0
+	require.NoError(t, m.FindCauses(t.Context(), sc, 1, func() { reruns++ }))
+	return m.Statements(), reruns
+}
+
+func TestCauses(t *testing.T) {
+	datadriven.RunTest(t, "testdata/causes", func(t *testing.T, d *datadriven.TestData) string {
+		all, reruns := runWithCauses(t, d.Input)
+		return fmt.Sprintf("%s\nreruns: %d", strings.Join(all.Lines(), "\n"), reruns)
+	})
+}
+
+// outages has, for each design, sets of actions that stall commits only together.
+var outages = map[string][]string{
+	"local":       {"kill db", "disk db-m/wal stall", "pause db"},
+	"doublewrite": {"power-off db-m", "disk db-m/wal stall"},
+	"lazy":        {"kill db", "pause db"},
+	"cache":       {"kill db", "disk db-m/wal stall"},
+	"remote":      {"kill db", "power-off db-m"},
+	"mirrored":    {"kill db", "pause db"},
+	"streaming":   {"cut db <-> db2", "kill db2", "disk db2-m/wal stall"},
+	"quorum":      {"kill s1,kill s2,pause s3", "zone b down,kill s1"},
+	"restore":     {"kill s4,kill s5,kill s6", "pause db"},
+	"failover":    {"kill s1,kill s2,kill s3"},
+	"lake":        {"kill sk1,kill sk2", "pause sk2,power-off sk3-m"},
+	"ndb":         {"kill d1,kill d2"},
+}
+
+// All but the first of these shift the schedule of everything that follows.
+var harmlessActions = []string{"clock db-m skew=1ms", "link db -> c1 delay=1ms", "link c2 -> db delay=500us", "nic db-m slow=2x"}
+
+func TestCausesOfGeneratedPlans(t *testing.T) {
+	testtier.FullOnly(t)
+	r, designs := rand.New(rand.NewPCG(*causeSeed, 0)), slices.Sorted(maps.Keys(outages))
+
+	exact, cheap := 0, 0
+	for n := range *causePlans {
+		design := designs[n%len(designs)]
+		outage := strings.Split(outages[design][r.IntN(len(outages[design]))], ",")
+		text := fmt.Sprintf("scenario %s/register\nseed %d", design, 1+r.IntN(1_000_000))
+
+		at, length := 300+r.IntN(700), 400+r.IntN(600)
+		for _, action := range outage {
+			text += fmt.Sprintf("\nat %dms for %dms %s", at, length, action)
+		}
+		for _, i := range r.Perm(len(harmlessActions))[:2] {
+			text += fmt.Sprintf("\nat %dms for %dms %s", 100+r.IntN(1500), 100+r.IntN(700), harmlessActions[i])
+		}
+
+		all, reruns := runWithCauses(t, text)
+		stall, _ := all.Find(narrative.Stall)
+		blamesHarmless := func(s experiments.Statement) bool {
+			return slices.ContainsFunc(s.Causes, func(cause string) bool { return !slices.Contains(outage, cause) })
+		}
+		if slices.Equal(stall.Causes, outage) && !slices.ContainsFunc(all, blamesHarmless) {
+			exact++
+		} else {
+			t.Logf("%s\n%s", text, strings.Join(all.Lines(), "\n"))
+		}
+		if reruns <= len(outage)+2+1 {
+			cheap++
+		}
+	}
+
+	t.Logf("of %d plans, %d name exactly the outage, and %d take at most two runs more than they have steps", *causePlans, exact, cheap)
+	require.GreaterOrEqual(t, exact*100, *causePlans*95)
+}
