@@ -35,7 +35,7 @@ const becauseOf = `[^"]*? because of "[^"]+"((,| and) "[^"]+")*`
 const commitStall = `Commits stalled for [\d.]+m?s` + becauseOf
 
 // cause matches the line of a failure report.
-const cause = `cause: .*?the settings? \S+=\S+( and \S+=\S+)?`
+const cause = `(?P<quoted>cause: .*?) (note|expected|timeline)\b`
 
 var incidents = []incident{{
 	name: "async-failover", exitCode: 1,
@@ -157,7 +157,8 @@ func quote(t *testing.T, output string, patterns []string) string {
 	var lines strings.Builder
 	for _, pattern := range patterns {
 		require.Regexp(t, pattern, output)
-		fmt.Fprintln(&lines, regexp.MustCompile(pattern).FindString(output))
+		re := regexp.MustCompile(pattern)
+		fmt.Fprintln(&lines, re.FindStringSubmatch(output)[max(0, re.SubexpIndex("quoted"))])
 	}
 	return lines.String()
 }

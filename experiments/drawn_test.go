@@ -33,6 +33,7 @@ var neverDrawn = map[string]string{
 	"sql.define":           "only a user's own script has such variables",
 	"sql.quoted-variables": "only a user's own script has such variables",
 	"sql.init":             namesFile, "sql.script": namesFile, "sql.check": namesFile,
+	"stress":      "off only makes a run gentler",
 	"trust-cache": losesData, "sync-retry": losesData, "zero-damaged": losesData,
 
 	"cache_safe_memqcache_table_list":   "it affects only unlogged tables, which no workload has, and views in pgpool mode, whose rows it makes stale",

@@ -38,8 +38,6 @@ func TestHealthyRunsAreQuiet(t *testing.T) {
 			continue
 		}
 		t.Run(sc.Name, func(t *testing.T) {
-			t.Parallel()
-
 			// Failed reads are stated only beside a fault, so a harmless one lasts throughout.
 			requireQuiet(t, measureText(t, sc.Name, "at 0s for 1m clock db-m skew=1ms"))
 			if p, err := sc.LongPlan(1, 30*time.Second); err == nil {

@@ -46,7 +46,7 @@ func (t *teller) observe(name string, sort effectSort, spans []span) effect {
 	e := effect{name: name, sort: sort}
 	for _, s := range slices.SortedFunc(slices.Values(spans), func(a, b span) int { return cmp.Compare(a.from, b.from) }) {
 		last := len(e.episodes) - 1
-		separates := func(f Step) bool { return span{e.episodes[last].to, s.from + longestPause}.contains(f.From) }
+		separates := func(f Step) bool { return span{e.episodes[last].to, min(s.to, s.from+longestPause)}.contains(f.From) }
 		if last < 0 || s.from-e.episodes[last].to > 2*aftermath || slices.ContainsFunc(t.faults, separates) {
 			e.episodes = append(e.episodes, episode{span: s})
 		}

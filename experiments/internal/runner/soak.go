@@ -40,4 +40,8 @@ var longConfig = []faults.KV{
 	{Key: "quorum.cache", Value: "4096"}, {Key: "quorum.dirty", Value: "2048"}, {Key: "quorum.past", Value: "256KiB"},
 	{Key: "quorum.scrub", Value: "1s"}, {Key: "backup.every", Value: "1s"}, {Key: "backup.snapshot", Value: "64MiB"},
 	{Key: "backup.keep", Value: "1m"},
+	// With the tiny layers and lag limits of hunts, loading the tables would take a minute.
+	{Key: "lake.uncommitted", Value: "16MiB"}, {Key: "lake.ingest-lag", Value: "16MiB"}, {Key: "lake.flush-lag", Value: "1GiB"},
+	{Key: "lake.segment", Value: "4MiB"}, {Key: "lake.flush", Value: "4MiB"}, {Key: "lake.flush-interval", Value: "10s"},
+	{Key: "lake.layer-file", Value: "4MiB"}, {Key: "lake.cache", Value: "1GiB"}, {Key: "lake.timeout", Value: "2s"}, {Key: "lake.offline", Value: "6s"},
 }
