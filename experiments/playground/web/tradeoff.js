@@ -125,5 +125,5 @@ function describeDataWrites(all, copies) {
  */
 function describeRisk({ powerCuts, repaired, damaged, refused, corrupt }) {
   const failures = [corrupt && `${corrupt} returned wrong rows`, damaged && `${damaged} left damaged pages`, refused && `${refused} left data unreadable`].filter(Boolean);
-  return failures.length ? `✗ Of ${powerCuts} power cuts, ${failures.join(", ")}` : `✓ No data lost in ${powerCuts} power cuts; ${repaired || "none"} tore a write`;
+  return failures.length ? `✗ Of ${powerCuts} crash trials, ${failures.join(", ")}` : `✓ No data lost in ${powerCuts} crash trials; ${repaired || "none"} tore a write`;
 }

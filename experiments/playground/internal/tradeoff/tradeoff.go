@@ -32,7 +32,7 @@ var Protections = []Option{
 	{"Full-page writes", "PostgreSQL's default", "design=local fpw=on"},
 	{"Compressed full-page writes", "lz4; random keys barely compress", "design=local fpw=on wal.compression=lz4"},
 	{"Double-write buffer", "as in InnoDB; writes each page twice", "design=doublewrite fpw=off"},
-	{"Atomic page writes", "a disk that cannot tear 8 KiB", "design=local fpw=off disk.sector=8192"},
+	{"Atomic page writes", "needs direct I/O, whose cost is left out", "design=local protection=atomic-write"},
 	{"Log-only storage", "safekeepers and pageservers, as in Neon", "design=lake fpw=off"},
 	{"Checksums only", "full_page_writes=off", "design=local fpw=off"},
 	{"No protection", "checksums are off too", "design=local fpw=off checksums=off"},
