@@ -173,6 +173,7 @@ func checkQuorumLoss(b tab) {
 	b.awaitIdle()
 	require.Contains(b.t, b.plan(), "zone c down")
 	withoutZone := b.text("hash")
+	b.awaitCauses() // they move the panels
 	b.click(`[data-target="s2"]`)
 	b.click("#fault-add")
 	b.requireNativeHash()
