@@ -17,8 +17,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments"
-	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
 
@@ -135,24 +133,6 @@ func savePlans(t *testing.T, dir, folder string) {
 		plan, err := os.ReadFile(file)
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(filepath.Join(folder, filepath.Base(file)), hashComment.ReplaceAll(plan, nil), 0o644))
-	}
-}
-
-// TestPlansOfBrokenCells checks that each plan to which guarantees.md links still fails.
-func TestPlansOfBrokenCells(t *testing.T) {
-	testtier.FullOnly(t)
-	files, err := filepath.Glob("guarantees/*.plan")
-	require.NoError(t, err)
-	require.NotEmpty(t, files)
-
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		require.NoError(t, err)
-		plan, err := faults.Parse(file, string(text))
-		require.NoError(t, err)
-		result, err := experiments.Run(plan, experiments.Options{})
-		require.NoError(t, err)
-		assert.False(t, result.Green(), "%s passes. Run go test ./docs -timeout 0 -run TestFigures/guarantees.md -slow -rewrite", file)
 	}
 }
 

@@ -85,6 +85,11 @@ var arrows = []arrow{
 		why: "every run has a recorder, which can write a journal",
 	},
 	{
+		from: "experiments/internal/pagehistory",
+		may:  []string{"sim/...", "engine/page"},
+		why:  "statements read it, so it must not link the database",
+	},
+	{
 		from: "experiments/internal/narrative",
 		may:  belowRun(), testsToo: true,
 		why: "every run has statements, also that of a user's servers",
@@ -326,7 +331,7 @@ var arrows = []arrow{
 func belowRun(more ...string) []string {
 	return append([]string{
 		"sim/...", "faults", "checkers", "checkers/isolation", "engine/host", "engine/errkind", "engine/invariant", "engine/page",
-		"internal/...", "experiments/internal/costs", "experiments/internal/narrative",
+		"internal/...", "experiments/internal/costs", "experiments/internal/narrative", "experiments/internal/pagehistory",
 	}, more...)
 }
 
