@@ -39,6 +39,7 @@ var serverActions = map[string]string{
 	"standby.refused":               "turned its standby away: their WAL had diverged",
 	"standby.anew":                  "discarded its data: it has to be rebuilt from a new base backup",
 	"standby.cleared":               "got rebuilt from a new base backup: it had lost a disk",
+	"commit.unconfirmed":            "committed without its standby: the wait was cancelled, so a failover can lose such a commit",
 	"volume.copied":                 "got rebuilt from another copy of the volume",
 	"quorum.member-suspected":       "began to replace a segment: its storage node did not answer",
 	"quorum.member-returned":        "kept a segment: its storage node answered again",

@@ -51,7 +51,7 @@ func (t *teller) findCause(e effect, i int) finding {
 		active, _ := t.activeIn([]span{f.span}, aftermath)
 		outage := slices.IndexFunc(t.findings, func(other finding) bool { return other.overlaps(span{f.from - aftermath, f.to}) })
 		if outage >= 0 && t.findings[outage].oneOf != nil && !suffice(t.findings[outage].needed...) {
-			return t.findings[outage]
+			f.needed = t.findings[outage].steps()
 		}
 		f.needed = slices.DeleteFunc(f.needed, func(n int) bool {
 			if outage >= 0 {
@@ -108,6 +108,9 @@ func (t *teller) explain(s *Statement, e effect, spans ...span) string {
 		}
 
 		f := t.findCause(e, i)
+		if total > 0 { // what suffices for one episode need not for all
+			all, f = finding{needed: all.steps()}, finding{needed: f.steps()}
+		}
 		all.needed, all.oneOf = union(all.needed, f.needed), union(all.oneOf, f.oneOf)
 		if total += episode.size; len(f.steps()) > 0 {
 			explained += episode.size

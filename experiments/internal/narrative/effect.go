@@ -38,17 +38,24 @@ const (
 // episode is occurrences of an effect that follow each other closely, with no new fault in between.
 type episode struct {
 	span
-	size int64
+	size  int64
+	onset time.Duration // of the fault with which it began, or forever
 }
 
 // observe records when an effect occurred.
 func (t *teller) observe(name string, sort effectSort, spans []span) effect {
 	e := effect{name: name, sort: sort}
 	for _, s := range slices.SortedFunc(slices.Values(spans), func(a, b span) int { return cmp.Compare(a.from, b.from) }) {
+		onset := forever
+		for _, f := range t.faults {
+			if (span{s.from - longestPause, min(s.to, s.from+longestPause)}).contains(f.From) {
+				onset = min(onset, f.From)
+			}
+		}
+
 		last := len(e.episodes) - 1
-		separates := func(f Step) bool { return span{e.episodes[last].to, min(s.to, s.from+longestPause)}.contains(f.From) }
-		if last < 0 || s.from-e.episodes[last].to > 2*aftermath || slices.ContainsFunc(t.faults, separates) {
-			e.episodes = append(e.episodes, episode{span: s})
+		if last < 0 || s.from-e.episodes[last].to > 2*aftermath || onset != forever && onset > e.episodes[last].to {
+			e.episodes = append(e.episodes, episode{span: s, onset: onset})
 		}
 
 		current := &e.episodes[len(e.episodes)-1]
@@ -77,21 +84,23 @@ func (e effect) nearest(s span) (index int, distance time.Duration) {
 
 // persists reports whether a rerun still has most of episode i. Its schedule differs, so it need not be at the very same time.
 func (e effect) persists(i int, rerun Effects) bool {
-	size, reach := e.episodes[i].size, time.Second+e.episodes[i].from/10
+	own, reach := e.episodes[i], time.Second+e.episodes[i].from/10
 	if e.sort == incidental {
 		reach = 2 * aftermath
 	}
 
-	var left int64
+	left, start := int64(0), forever
 	for _, other := range rerun.episodes[e.name] {
-		if nearest, distance := e.nearest(other.span); nearest == i && distance <= reach || other.overlap(e.episodes[i].span) > aftermath {
-			left += other.size
+		nearest, distance := e.nearest(other.span)
+		hasLaterCause := other.onset != forever && other.onset > own.to+longestPause
+		if nearest == i && distance <= reach && !hasLaterCause || other.overlap(own.span) > aftermath {
+			left, start = left+other.size, min(start, other.from)
 		}
 	}
 
 	if e.sort != lasting {
-		return left > size/4
+		return left > own.size/4
 	}
 	const jitter = int64(500 * time.Millisecond) // of timeouts and retries
-	return left > size/2 && size-left < max(jitter, size/10)
+	return left > own.size/2 && own.size-left < max(jitter, own.size/10) && start-own.onset < longestPause
 }

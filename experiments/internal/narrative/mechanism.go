@@ -16,6 +16,10 @@ func (t *teller) mechanisms(s span) (clauses []string) {
 	for _, m := range t.Log.waits {
 		// A wait at the very end is part of the recovery. A flush can just precede the last acknowledgement, which is of an earlier commit.
 		inSpan := m.at < s.to-s.length()/10 && (m.at >= s.from || m.Event == LogFlushed && m.at >= s.from-longestPause)
+		isRecovering := func(b Boot) bool { return b.Process == m.process && b.Start.Event < m.event && m.event < b.OpenedAt }
+		if inSpan && slices.ContainsFunc(t.Boots, isRecovering) && t.recoveries(s) == nil { // that recovery was too short to matter
+			continue
+		}
 		if !inSpan || slices.Contains(waiters[m.Source], m.process) || m.Event == LogFlushed && !t.staysUnconfirmed(m, s) {
 			continue
 		}

@@ -52,6 +52,13 @@ func (t *teller) findServerEvents() (all []*serverEvent) {
 			add(o.Process, o.from, serverEvent{what: verbs[o.EndedBy], reason: o.ExitReason(), step: o.Step, restart: o.to})
 		}
 	}
+	for _, exit := range t.History.Exits {
+		at := t.Log.TimeOf(exit.Event)
+		endedProcess := slices.ContainsFunc(t.outages, func(o outage) bool { return o.Process == exit.Host && o.from == at })
+		if !endedProcess && !t.AfterFinalCrash(exit.Event) {
+			add(exit.Host, at, serverEvent{what: "restarted the engine", reason: exit.Reason})
+		}
+	}
 	for _, m := range t.Log.actions {
 		if what, reason, _ := strings.Cut(m.Source, ": "); !t.AfterFinalCrash(m.event) {
 			add(m.process, m.at, serverEvent{what: what, reason: reason})
@@ -70,7 +77,7 @@ func (t *teller) serverEvents() (Statement, bool) {
 		whole, line := hull(e.times), format.List(e.servers)+" "+e.what
 		s.From, s.To = min(s.From, whole.from), max(s.To, whole.to)
 		s.Numbers["events"] += int64(len(e.times))
-		if len(e.times) > len(e.servers) {
+		if len(e.times) > 1 && len(e.servers) == 1 { // several servers can report one event
 			line += " " + format.Plural(len(e.times), "time")
 		}
 		line += " " + describeSpan(whole)

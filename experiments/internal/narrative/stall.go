@@ -176,7 +176,9 @@ func (t *teller) startupEnd() time.Duration {
 		first = t.writes[0].Start
 	}
 	for _, f := range t.faults {
-		first = min(first, f.From)
+		if _, isClock := f.Action.(faults.Clock); !isClock { // a wrong wall clock delays nothing
+			first = min(first, f.From)
+		}
 	}
 	return first
 }
@@ -245,7 +247,8 @@ func (g *answerGap) measure(gap span, waits []wait, least time.Duration) (stalle
 // waitFor returns the wait of an operation's client.
 func (t *teller) waitFor(op *checkers.Op) wait {
 	waited := t.duration(op)
-	if isDatabase := t.FirstWriter != "" || t.Ledger != nil; isDatabase && !t.IsWrite(op) { // other clients can receive errors and retry
+	awaitsCommit := t.IsWrite(op) && (op.Outcome != checkers.Aborted || t.failed(op))
+	if isDatabase := t.FirstWriter != "" || t.Writes != nil; isDatabase && !awaitsCommit { // other clients can receive errors and retry
 		waited = t.longestSilence(op)
 	}
 	return wait{span: t.whileRunning(t.ClientName(op.Worker), waited), failed: t.failed(op) || op.Outcome == checkers.Pending}

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"slices"
 	"time"
 
 	"tornpage/experiments/internal/run"
@@ -12,6 +13,7 @@ import (
 // relaxedConfig replaces the tiny defaults under which growing tables would slow a healthy server down.
 var relaxedConfig = []faults.KV{
 	{Key: "pool.pages", Value: "2048"}, {Key: "heap.lines", Value: "0"}, {Key: "tree.items", Value: "0"}, {Key: "status.cache", Value: "65536"},
+	{Key: "ndb.batch", Value: "256"},
 }
 
 // withStress returns a plan with the defaults that follow from the setting stress. Unless
@@ -30,7 +32,8 @@ func (s Scenario) withStress(p faults.Plan) faults.Plan {
 
 	if isRelaxed && !clients.Soak && !scenario.ReadWindow(v).Measure {
 		p.Params = faults.WithValues(p.Params, faults.KV{Key: setting.StressKey, Value: "off"})
-		p.Config = faults.WithValues(relaxedConfig, p.Config...)
+		isForeign := func(kv faults.KV) bool { return setting.Index(s.Settings(), kv.Key) < 0 }
+		p.Config = faults.WithValues(slices.DeleteFunc(slices.Clone(relaxedConfig), isForeign), p.Config...)
 	}
 	return p
 }

@@ -98,6 +98,8 @@ func (d *driver) Client(share *scenario.Client) func(host.Machine) {
 				outcome = checkers.Unknown
 			} else if c.session.timedOut || t.Undisturbed() {
 				share.NoteExpectedAbort()
+			} else if !slices.ContainsFunc(t.Steps, showsOutage) {
+				recorder.Narrative.ExpectedAbort(share.Worker)
 			}
 			recorder.End(pending, outcome, 0)
 			pending = none
@@ -214,4 +216,9 @@ func (d *driver) checkTables(s *sql.Session, conn *db.Conn) error {
 		}
 	}
 	return nil
+}
+
+// showsOutage reports whether a server refused a statement for lack of space, in a shutdown, or after an I/O error.
+func showsOutage(s *sqlmodel.Step) bool {
+	return slices.ContainsFunc([]string{"53", "57P", "58"}, func(class string) bool { return strings.HasPrefix(s.Code, class) })
 }
