@@ -74,3 +74,28 @@ func TestWriterFreesWALWhileItRefusesWrites(t *testing.T) {
 	r := runCleanPlan(t, "streaming/register", "config standby.sync=off wal.held=1GiB disk.size=1MiB reserve=on\nat 1s for 25s power-off db2-m", Options{})
 	require.Positive(t, r.Marks["local.space-returned"])
 }
+
+// An asynchronous standby may lack what it has not received, but not what it had synced.
+func TestLagExcusesNoSyncedCommit(t *testing.T) {
+	m := measureText(t, "streaming/register", `config standby.promote=on standby.sync=off
+at 200ms snapshot db2-m
+at 500ms for 300ms power-off db-m
+at 500ms restore db2-m`)
+	require.Equal(t, checkers.Broken, resultOfCheck(m, "durable"))
+}
+
+func TestLaterDiskLossIsNotBlamedForAFailover(t *testing.T) {
+	r := runCleanPlan(t, "streaming/register", `config streaming.like=postgres standby.promote=on demand=durable-disk-loss
+at 200ms for 150ms cut db -> db2
+at 250ms cancel db
+at 300ms for 300ms power-off db-m
+at 1200ms disk db-m/data lose`, Options{})
+	require.Positive(t, r.Rollbacks.Commits())
+}
+
+func TestLossOfTheOnlyCopyIsAFailure(t *testing.T) {
+	m := measureText(t, "streaming/bank", `config streaming.like=postgres standby.promote=on
+at 1300ms for 600ms power-off db-m
+at 1700ms disk db2-m/wal lose`)
+	require.Equal(t, checkers.Broken, resultOfCheck(m, "ledger"))
+}

@@ -83,6 +83,9 @@ func (e *Engine) changeCatalog(f func(x *txn.Xact) error, done func(lsn db.Token
 		return db.Outcome{}, err
 	}
 	x.EndStatement()
+
+	e.ddlCommit = x
+	defer func() { e.ddlCommit = nil }()
 	return e.commitXact(x, false, done), nil
 }
 

@@ -43,6 +43,7 @@ type Engine struct {
 	lockTable *txn.LockTable
 	catalog   catalog
 	ddl       *host.Latch // of changes of the catalog
+	ddlCommit *txn.Xact   // such a change, while it commits
 	open      bool
 	reader    bool       // a replica's: see Follow
 	unlinked  []unlinked // there: index pages, in the order of their LSNs

@@ -17,6 +17,7 @@ type Session struct {
 	e         *Engine
 	x         *txn.Xact // nil: none
 	ending    *txn.Xact // the former x, while it commits and still holds its locks
+	inDDL     bool      // it runs a statement that commits by itself
 	block     bool      // x was begun by Begin
 	failed    bool      // a statement of the block has failed
 	gone      bool      // the client is

@@ -40,10 +40,14 @@ func (e *Engine) AllowCancel(cancelWait func(commit wal.LSN) bool) { e.cancelWai
 
 // CancelCommitWait ends the session's wait for the standbys, and reports whether it had one. The commit succeeds with a warning.
 func (s *Session) CancelCommitWait() bool {
-	if s.ending == nil || s.e.cancelWait == nil {
+	x := s.ending
+	if s.inDDL {
+		x = s.e.ddlCommit
+	}
+	if x == nil || s.e.cancelWait == nil {
 		return false
 	}
-	xid, _ := s.ending.Tree()
+	xid, _ := x.Tree()
 	return s.e.cancelWait(s.e.queue.LSNOf(xid))
 }
 

@@ -184,6 +184,9 @@ func (s *Session) alone(st *db.Stmt, r *db.Result) error {
 		s.failed = true
 		return db.Errorf(db.CodeNotSupported, "commit first", "%v cannot run within a transaction", st.Kind)
 	}
+	s.inDDL = true
+	defer func() { s.inDDL = false }()
+
 	var err error
 	switch st.Kind {
 	case db.CreateTable:

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
@@ -123,7 +124,19 @@ func (s *Server) accept(c host.Conn) {
 func (s *Server) cancel(request *pgproto3.CancelRequest) {
 	target := s.conns[request.ProcessID]
 	if target != nil && target.sql != nil && subtle.ConstantTimeCompare(target.secret[:], request.SecretKey) == 1 {
-		target.sql.CancelRequest()
+		if target.sql.CancelCommitWait() {
+			s.cancelLaterWaits(target, target.answered)
+		} else {
+			target.sql.Cancel()
+		}
+	}
+}
+
+// cancelLaterWaits lasts until a request is answered, because DDL and sequences take several commits for one statement.
+func (s *Server) cancelLaterWaits(target *session, answered uint64) {
+	if s.conns[target.id] == target && target.answered == answered {
+		target.sql.CancelCommitWait()
+		s.m.After(5*time.Millisecond, func() { s.cancelLaterWaits(target, answered) })
 	}
 }
 

@@ -16,6 +16,7 @@ type session struct {
 	server   *Server
 	id       uint32
 	secret   [4]byte // of cancel requests
+	answered uint64  // requests so far
 	conn     *Conn
 	decoder  *Decoder
 	database *database    // nil during startup
@@ -201,6 +202,7 @@ func (s *session) report(err error) error {
 }
 
 func (s *session) ready() error {
+	s.answered++
 	status := s.sql.Status()
 	if status == 'I' {
 		s.dropPortals(0)

@@ -135,6 +135,7 @@ func TestCancelOnAFullServer(t *testing.T) {
 
 // A cancel request ends the wait of its own commit only.
 func TestCancelOfAWaitingCommit(t *testing.T) {
+	testtier.FullOnly(t)
 	s, ctx := startServer(t, Options{Design: "streaming", Settings: setting("streaming.like", "postgres")}), testContext(t)
 	cancelled, other := connect(t, s.url), connect(t, s.url)
 	mustExec(t, other, "CREATE TABLE t (n int)")
@@ -149,19 +150,18 @@ func TestCancelOfAWaitingCommit(t *testing.T) {
 	_, err := syscall.Wait4(standby, nil, syscall.WUNTRACED, nil) // the signal takes effect later
 	require.NoError(t, err)
 
-	commit := func(conn *pgx.Conn) chan error {
+	start := func(conn *pgx.Conn, sql string) chan error {
 		done := make(chan error, 1)
 		go func() {
-			_, err := conn.Exec(ctx, "COMMIT")
+			_, err := conn.Exec(ctx, sql)
 			done <- err
 		}()
 		return done
 	}
-	waiting, done := commit(other), commit(cancelled)
-	for len(done) == 0 { // a request that overtakes the wait has no effect
-		time.Sleep(100 * time.Millisecond)
-		require.NoError(t, cancelled.PgConn().CancelRequest(ctx))
-	}
+	waiting := start(other, "COMMIT")
+	done := start(cancelled, "COMMIT; CREATE TABLE u (n serial PRIMARY KEY)")
+	time.Sleep(2 * time.Second) // a request that came before the wait would fail the statement
+	require.NoError(t, cancelled.PgConn().CancelRequest(ctx))
 	require.NoError(t, <-done)
 	require.EqualValues(t, 2, queryInt(t, connect(t, s.url), "SELECT sum(n) FROM t"))
 

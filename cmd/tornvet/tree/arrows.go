@@ -269,7 +269,7 @@ var arrows = []arrow{
 	},
 	{
 		from: "engine/sql/...",
-		may:  []string{"engine/host", "engine/db", "engine/row", "engine/sql/..."},
+		may:  []string{"engine/host", "engine/db", "engine/row", "engine/sql/...", "internal/embedded"},
 		why:  "SQL runs on every design, so it knows only the client interface",
 	},
 	{

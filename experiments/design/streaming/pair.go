@@ -36,7 +36,8 @@ type pair struct {
 	servingBoot uint64        // of the writer that opened last
 	cancelledAt time.Duration // when waits for the standby were last cancelled
 
-	finalStarts int // of a writer, after the window of a measured run
+	received    []*standby.Stats // by each boot of an asynchronous standby since the last promotion
+	finalStarts int              // of a writer, after the window of a measured run
 }
 
 func peerOf(name string) string {
@@ -50,6 +51,16 @@ func (p *pair) promote(name string) {
 	p.writer = name
 	p.timeline++
 	p.followerBoot = 0
+
+	// Replication lag does not explain the loss of what the standby had synced.
+	synced := &p.env.Recorder.StandbySynced
+	*synced = 0
+	for _, stats := range p.received {
+		if stats.Messages > 0 { // until then, its WAL may be of an older timeline
+			*synced = max(*synced, stats.Flushed)
+		}
+	}
+	p.received = nil
 }
 
 // Find implements cluster.Finder.
@@ -116,7 +127,7 @@ func (p *pair) failOver(standby string) {
 	}
 	if isDue {
 		p.promoteSurvivor(standby)
-	} else if env.ExcuseLoss != nil && p.standbyLacksSetup() {
+	} else if env.ExcuseLoss != nil && p.hasSetupAbove(p.lag.flushedLSN) {
 		p.noteNoFailover(standby, "it lacked part of the workload's setup")
 	}
 }

@@ -145,6 +145,10 @@ func (p *pair) noteBoot(server string) {
 
 // watchStandby makes a standby keep p.lag up to date.
 func (p *pair) watchStandby(server string, c *standby.Config) {
+	if p.env.LossyFailover && p.env.Mode == scenario.Checked {
+		c.Stats = &standby.Stats{}
+		p.received = append(p.received, c.Stats)
+	}
 	if p.env.ExcuseLoss == nil {
 		return
 	}
@@ -163,14 +167,14 @@ func (p *pair) standbyIsEligible() bool {
 		return true
 	}
 	hasJoined := p.lag.timeline == p.timeline && p.lag.flushedLSN > 0
-	return hasJoined && !p.standbyLacksSetup()
+	return hasJoined && !p.hasSetupAbove(p.lag.flushedLSN)
 }
 
-// standbyLacksSetup reports whether the standby lacks a commit that was shown before the workload's first operation.
-func (p *pair) standbyLacksSetup() bool {
+// hasSetupAbove reports whether a commit above an LSN was shown before the workload's first operation.
+func (p *pair) hasSetupAbove(lsn wal.LSN) bool {
 	history := &p.env.Recorder.History
 	isLacking := func(c checkers.Commit) bool {
-		return c.LSN > p.lag.flushedLSN && (len(history.Ops) == 0 || c.Visible < history.Ops[0].Call)
+		return c.LSN > lsn && (len(history.Ops) == 0 || c.Visible < history.Ops[0].Call)
 	}
 	return p.env.Settings.Compute.Relational && slices.ContainsFunc(history.Commits, isLacking)
 }
@@ -179,7 +183,7 @@ var errSetupLost = scenario.InputError{Err: errors.New("a failover lost part of 
 
 // excuseLoss implements scenario.Env.ExcuseLoss.
 func (p *pair) excuseLoss(commit wal.LSN, recovered bool, loss *checkers.StandbyLoss) bool {
-	if p.standbyLacksSetup() { // a lost disk left no choice
+	if p.hasSetupAbove(commit - 1) { // a lost disk left no choice
 		p.env.Refusal = errSetupLost
 	}
 

@@ -104,7 +104,7 @@ func (x *Run) allows(r checkers.Rollback) bool {
 	if !wasUnreplicated || x.Settings.AsyncCommit {
 		broken |= scenario.DurableAfterCrash
 	}
-	if (wasUnreplicated || r.Failover && x.Settings.AsyncCommit) && slices.ContainsFunc(x.Plan.Steps, x.losesWritersDisk) {
+	if (wasUnreplicated || r.Failover && x.Settings.AsyncCommit) && x.HasActed(x.losesWritersDisk, r.Event) {
 		broken |= scenario.DurableAfterDiskLoss
 	}
 	return !x.required().Has(broken)

@@ -148,10 +148,10 @@ func (o *Observer) LogEnded(end wal.LSN) {
 
 func (o *Observer) recordLoss(log *asyncLog) {
 	kept := log.upTo(log.survived)
-	lost := log.unflushed[kept:]
 
 	// A commit that was reported durable is never excused, wherever the log ends.
-	from := max(log.survived, log.durable) + 1
+	from := max(log.survived, log.durable, o.rec.StandbySynced) + 1
+	lost := log.unflushed[max(kept, log.upTo(o.rec.StandbySynced)):]
 	r := checkers.Rollback{From: from, Until: from, Commits: len(lost), Event: o.rec.Stamp()}
 	r.Failover = log.final // the writer still commits although another one has opened
 	if last := len(lost) - 1; last >= 0 {

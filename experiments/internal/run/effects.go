@@ -138,6 +138,16 @@ func diskOf(action faults.Action) faults.DiskName {
 	return faults.DiskName{Machine: info.On.Name, Disk: info.Disk}
 }
 
+// HasActed reports whether a step that passes a test had acted by an event. Before the run, any such step of the plan counts.
+func (x *Run) HasActed(test func(faults.Step) bool, event int64) bool {
+	for i, step := range x.Plan.Steps {
+		if test(step) && (x.effects == nil || x.effects.effects[i].Event != 0 && int64(x.effects.effects[i].Event) <= event) {
+			return true
+		}
+	}
+	return false
+}
+
 // unfired returns the steps that have not acted, in order. A delay acts only once it holds a goroutine.
 func (x *Run) unfired() []int {
 	steps := x.inj.Unfired()

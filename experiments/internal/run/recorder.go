@@ -28,6 +28,8 @@ type Recorder struct {
 	Rollbacks checkers.Rollbacks
 	// Released has the commits that were acknowledged because their wait for a standby was cancelled.
 	Released checkers.LSNRanges
+	// StandbySynced is how far an asynchronous standby had synced the WAL when it was last promoted.
+	StandbySynced page.LSN
 
 	SkipDurable bool                 // do not keep the history of durable LSNs
 	Journal     *journal.Writer      // nil in simulated runs

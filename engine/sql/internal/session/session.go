@@ -250,11 +250,9 @@ func (s *Session) Cancel() {
 	}
 }
 
-// CancelRequest is Cancel at a client's request. Unlike a timeout or a lost connection, that also ends a commit's wait for a standby.
-func (s *Session) CancelRequest() {
-	if !s.ctx.Conn.CancelCommitWait() {
-		s.Cancel()
-	}
+// CancelCommitWait ends a commit's wait for a standby, and reports whether there was one. A timeout or a lost connection must not call it.
+func (s *Session) CancelCommitWait() bool {
+	return s.ctx.Conn.CancelCommitWait() || s.side != nil && s.side.CancelCommitWait()
 }
 
 // stop interrupts a statement until it ends, since it may not have begun to wait yet.
