@@ -92,6 +92,8 @@ func (c *client) operate(m host.Machine, r *host.Rand, conn *db.Conn) bool {
 	table := c.tables[r.N(uint64(len(c.tables)))].Name
 	extended := (c.writer.Ops - 1) * c.env.Settings.Clients // it exceeds Ops once the client's share has grown
 	switch n := r.N(uint64(max(c.env.Settings.Ops, extended, 100))); {
+	case n < 6 && c.env.Settings.Relaxed && !c.env.Offers.Has(scenario.RepeatableRead): // an audit would lock the tables for ever longer
+		return c.transact(r, conn)
 	case n < 2:
 		return c.audit(r, &c.writer, conn) == nil
 	case n < 4:
