@@ -68,26 +68,32 @@ func TestExcusesHideNoBug(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "program")
 	require.NoError(t, BuildServer(t.Context(), root, program, bugs))
 
-	compared := 0
+	caught := 0
 	for _, b := range bugs {
 		hunter := NewHunter(Program{Path: program, Bug: b.Name}, Program{Path: program})
 		hunt := func(like string, seeds uint64) zoo.Trial {
 			trial, err := hunter.Trial(t.Context(), onStreaming(t, b, like, seeds), rangeOf(0))
 			require.NoError(t, err, b.Name)
-			assert.Empty(t, trial.Control, "a plan fails without any planted bug")
+			if !strings.Contains(trial.Control, "fpw=off") { // such a hint is safe only on its own design
+				assert.Empty(t, trial.Control, "a plan fails without any planted bug")
+			}
 			return trial
 		}
 
-		// The second hunt is longer, so that a lucky first one does not fail the test.
-		if strict := hunt("strict", 20); strict.Escaped() {
-			t.Logf("%s: not compared, because it escapes the strict design", b.Name)
-		} else {
-			compared++
-			lenient := hunt("postgres", 300)
-			t.Logf("%s: %d seeds when strict, %d like PostgreSQL %v", b.Name, strict.Seeds, lenient.Seeds, lenient.Found.Checks)
-			assert.False(t, lenient.Escaped(), "%s escapes only under streaming.like=postgres", b.Name)
+		switch lenient := hunt("postgres", 20); {
+		case !lenient.Escaped():
+			caught++
+			t.Logf("%s: caught in %d seeds by %v", b.Name, lenient.Seeds, lenient.Found.Checks)
+		case lenient.Reached == 0:
+			t.Logf("%s: its code did not run", b.Name)
+		case lenient.Apart[zoo.Panic]+lenient.Apart[zoo.Assert] > 0:
+			t.Logf("%s: the engine panics before a check can fail", b.Name)
+		case hunt("strict", 20).Escaped():
+			t.Logf("%s: it escapes the strict design too", b.Name)
+		default: // a longer hunt, because the strict one may have been lucky
+			assert.False(t, hunt("postgres", 300).Escaped(), "%s escapes only under streaming.like=postgres", b.Name)
 		}
 		hunter.Close()
 	}
-	require.GreaterOrEqual(t, compared, min(len(bugs), 5))
+	require.GreaterOrEqual(t, caught, min(len(bugs), 5))
 }

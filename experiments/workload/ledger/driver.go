@@ -184,6 +184,8 @@ func (c *client) readReplica(r *host.Rand, conn *db.Conn) bool {
 func (c *client) operate(r *host.Rand, conn *db.Conn) bool {
 	tables := c.l.Tables()
 	switch n := r.N(60); {
+	case n < 8 && c.Settings.Relaxed && !c.Env.Offers.Has(scenario.RepeatableRead): // an audit would lock the tables
+		return c.move(r, conn)
 	case n < 6:
 		return c.audit(r, conn)
 	case n == 6:
@@ -244,10 +246,7 @@ func (c *client) audit(r *host.Rand, conn *db.Conn) bool {
 // mayReadJournal makes a client's reads of the whole journal rarer as that grows, so that their share of its time stays the same.
 func (c *client) mayReadJournal(r *host.Rand) bool {
 	const rowsPerAudit = 300
-	if !c.Settings.Relaxed || c.Worker == 0 || c.l.ids <= rowsPerAudit {
-		return true
-	}
-	return c.Env.Offers.Has(scenario.RepeatableRead) && r.Chance(rowsPerAudit, uint64(c.l.ids)) // without snapshots, it would block all transfers
+	return !c.Settings.Relaxed || c.Worker == 0 || c.l.ids <= rowsPerAudit || r.Chance(rowsPerAudit, uint64(c.l.ids))
 }
 
 // readAll reads the journal and the balances in one snapshot.
