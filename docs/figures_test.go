@@ -205,12 +205,16 @@ func linesBetween(start, end, text string) (string, error) {
 // fold indents a run's statement and breaks it into lines, so that readers need not scroll sideways.
 func fold(statement string) string {
 	const width = 100
+	statement, details, hasDetails := strings.Cut(statement, "\n")
 	folded, line := "", " "
 	for word := range strings.FieldsSeq(statement) {
 		if len(line)+1+len(word) > width {
 			folded, line = folded+line+"\n", "   "
 		}
 		line += " " + word
+	}
+	if hasDetails {
+		line += strings.ReplaceAll("\n"+details, "\n", "\n  ")
 	}
 	return folded + line
 }
