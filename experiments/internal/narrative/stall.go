@@ -251,7 +251,13 @@ func (t *teller) waitFor(op *checkers.Op) wait {
 	if isDatabase := t.FirstWriter != "" || t.Writes != nil; isDatabase && !awaitsCommit { // other clients can receive errors and retry
 		waited = t.longestSilence(op)
 	}
-	return wait{span: t.whileRunning(t.ClientName(op.Worker), waited), failed: t.failed(op) || op.Outcome == checkers.Pending}
+
+	// A short wait that ends in a conflict was for another client. Only many of those make a stall.
+	failed := t.failed(op) || op.Outcome == checkers.Pending
+	if op.Outcome == checkers.Aborted && !failed && waited.length() < longestPause {
+		failed, waited.from = waited.length() >= longestPause/5, waited.to
+	}
+	return wait{span: t.whileRunning(t.ClientName(op.Worker), waited), failed: failed}
 }
 
 // connectionAttempts returns the times during which a client could not connect to the writer, or to a replica.

@@ -13,7 +13,7 @@ import (
 // relaxedConfig replaces the tiny defaults under which growing tables would slow a healthy server down.
 var relaxedConfig = []faults.KV{
 	{Key: "pool.pages", Value: "2048"}, {Key: "heap.lines", Value: "0"}, {Key: "tree.items", Value: "0"}, {Key: "status.cache", Value: "65536"},
-	{Key: "ndb.batch", Value: "256"},
+	{Key: "ndb.batch", Value: "256"}, {Key: "feedback.every", Value: "20ms"},
 }
 
 // withStress returns a plan with the defaults that follow from the setting stress. Unless
