@@ -20,7 +20,7 @@ type Brief struct {
 	Table         compare.Table
 }
 
-// Brief returns the server, the answer, the risk, the nearest known error and a table of all arms.
+// Brief returns the server, the answer, the risk, the known errors and a table of all arms.
 // None of those is cut. If they take fewer than so many lines of a width, further sentences of the summary follow.
 func (r *Result) Brief(lines, width int) Brief {
 	const blankLines, mostComparisons = 2, 3
@@ -41,6 +41,7 @@ func (r *Result) Brief(lines, width int) Brief {
 		knownError = append(knownError, strings.TrimSpace(r.validation(validated.All())+" "+r.extremeErrors(validated.All())))
 	}
 
+	knownError = append(knownError, r.partialCycles())
 	room -= len(b.Table.Rows)
 
 	headline := withoutEmpty(r.headline())
@@ -75,7 +76,7 @@ func (r *Result) qualifications() []string {
 	if !r.withholds(Throughput) && !r.hasGrowingLag() {
 		lag = r.lagSentences()
 	}
-	return withoutEmpty(r.designNotes(r.armsWhere((*Arm).outside)), r.checkpointSentences(), []string{r.restoreLoss()},
+	return withoutEmpty(r.designNotes(r.armsWhere((*Arm).outside)), []string{r.hintBitBurst(), r.missedDistances(), r.distortedImages(), r.restoreLoss()},
 		lag, r.imagelessSentences(), r.assumptionSentences(false), r.baselineCaveats(), []string{r.recoveryTimes(), r.prototypeAdvice()})
 }
 

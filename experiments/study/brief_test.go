@@ -10,6 +10,10 @@ import (
 // briefWithoutRoom returns the answer that a study of TPC-B gives on a screen of one line.
 // Each arm measures the same, except for the figures that are given by arm.
 func briefWithoutRoom(t *testing.T, settings string, figures map[string][]float64, factors ...Factor) string {
+	return shortestAnswer(resultWithFigures(t, settings, figures, factors...))
+}
+
+func resultWithFigures(t *testing.T, settings string, figures map[string][]float64, factors ...Factor) *Result {
 	r, err := Study{Settings: Settings("workload=tpcb " + settings), Factors: factors}.prepare()
 	require.NoError(t, err)
 
@@ -21,6 +25,10 @@ func briefWithoutRoom(t *testing.T, settings string, figures map[string][]float6
 		a.Points, a.trials = []*Point{p}, []Trial{{Outcome: Repaired}}
 	}
 	r.Complete = true
+	return r
+}
+
+func shortestAnswer(r *Result) string {
 	r.summarize()
 	return strings.Join(r.Brief(1, 1000).Answer, "\n")
 }
@@ -46,4 +54,31 @@ func TestBriefNamesSettingsThatCouldNotAct(t *testing.T) {
 	volumes := map[string][]float64{WALBytes: {5000, 1000, 500, 500}}
 	require.Contains(t, briefWithoutRoom(t, "design=local", volumes, Vary("fpw", "on", "off"), Vary("wal_compression", "off", "lz4")),
 		"wal_compression has no effect with fpw=off.")
+}
+
+func TestUnprotectedArmIsUnsafeWithoutTrials(t *testing.T) {
+	r := resultWithFigures(t, "design=local", nil, Vary("fpw", "on", "off"))
+	for _, a := range r.Arms {
+		a.trials = nil
+	}
+	require.Contains(t, shortestAnswer(r), "Risk: with fpw=off, unsafe")
+}
+
+func TestBriefNamesTheOnlyLevelWithAnEffect(t *testing.T) {
+	figures := map[string][]float64{"hot_chain_length_p99": {2000, 31, 2000}}
+	text := briefWithoutRoom(t, "design=lake fpw=off", figures, Vary("lake.image-threshold", "0", "32", "100000"))
+	require.Contains(t, text, "lake.image-threshold=32 lowers")
+}
+
+func TestShortWindowCreditsNoWALSavingToSpeed(t *testing.T) {
+	figures := map[string][]float64{Throughput: {720, 4000}, WALBytes: {5500, 1000}, ImageBytes: {5000, 500}}
+	text := briefWithoutRoom(t, "design=streaming duration=300ms", figures, Vary("standby.sync", "on", "off"))
+	require.Contains(t, text, "The window does not cover whole checkpoint cycles")
+	require.NotContains(t, text, "lowers WAL")
+}
+
+func TestHarmlessTearIsNoEffectOfASetting(t *testing.T) {
+	endingIn := func(o Outcome) *Arm { return &Arm{trials: []Trial{{Outcome: o}}} }
+	require.True(t, sameMeasurements(endingIn(Intact), endingIn(Repaired)))
+	require.False(t, sameMeasurements(endingIn(Intact), endingIn(Refused)))
 }

@@ -22,7 +22,7 @@ func (r *Result) changes() (sentences []string) {
 		if isQuantity(f.Levels[0].Label) {
 			sentences = append(sentences, r.peaks(i))
 		}
-		for _, level := range f.comparedLevels() {
+		for _, level := range r.comparedLevels(i) {
 			sentences = append(sentences, r.change(i, level))
 		}
 	}
@@ -33,14 +33,23 @@ func (r *Result) changes() (sentences []string) {
 	return sentences
 }
 
-// comparedLevels returns the levels that the summary compares with the first. Of many, it takes only the last.
-func (f Factor) comparedLevels() (levels []int) {
+// comparedLevels returns the levels that the summary compares with the first. Of many, it takes
+// only the last, unless that changes nothing and so would hide the levels that do.
+func (r *Result) comparedLevels(factor int) (levels []int) {
+	f := r.study.Factors[factor]
 	mostLevels := 6
 	if isQuantity(f.Levels[0].Label) { // the peak and the ends of a range say enough
 		mostLevels = 2
 	}
-	for level := 1; level < len(f.Levels); level++ {
-		if len(f.Levels) <= mostLevels || level == len(f.Levels)-1 {
+
+	hasEffect := func(level int) bool {
+		pairs := r.pairs(factor, level)
+		metrics := r.measured(slices.Concat(headlineMetrics, r.secondaryMetrics(pairs)))
+		return slices.ContainsFunc(metrics, func(m Metric) bool { return newEffect(m, pairs).size() > 0 })
+	}
+	last := len(f.Levels) - 1
+	for level := 1; level <= last; level++ {
+		if len(f.Levels) <= mostLevels || level == last || !hasEffect(last) && hasEffect(level) {
 			levels = append(levels, level)
 		}
 	}

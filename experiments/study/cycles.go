@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
 	"tornpage/faults"
 )
@@ -37,16 +38,24 @@ func distortsImages(pairs [][2]*Arm) bool {
 		a, b := p[0], p[1]
 		short := a.missesCycles() || b.missesCycles()
 		images := a.Metrics[ImageBytes].Median > 0 && b.Metrics[ImageBytes].Median > 0
-		sameImages := a.run.Dataset() == b.run.Dataset() && a.run.Value("wal.compression") == b.run.Value("wal.compression")
 		factor := a.Metrics[Throughput].Median / b.Metrics[Throughput].Median
-		return !short || !images || !sameImages || max(factor, 1/factor) < leastFactor
+		return !short || !images || !logSameImages(a.run.Config, b.run.Config) || max(factor, 1/factor) < leastFactor
 	})
+}
+
+// logSameImages reports whether the writers of two runs have the same data, and compress their page images alike.
+func logSameImages(a, b describe.Config) bool {
+	writerData := func(c describe.Config) string {
+		c.Plan.Config = slices.DeleteFunc(slices.Clone(c.Plan.Config), func(kv faults.KV) bool { return strings.HasPrefix(kv.Key, "standby.") })
+		return c.Dataset()
+	}
+	return writerData(a) == writerData(b) && a.Value("wal.compression") == b.Value("wal.compression")
 }
 
 // distortsImages reports whether the summary leaves out the bytes of some comparison.
 func (r *Result) distortsImages() bool {
-	for i, f := range r.study.Factors {
-		for _, level := range f.comparedLevels() {
+	for i := range r.study.Factors {
+		for _, level := range r.comparedLevels(i) {
 			if pairs := r.pairs(i, level); len(pairs) > 0 && distortsImages(pairs) {
 				return true
 			}

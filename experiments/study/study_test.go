@@ -123,7 +123,7 @@ func TestDataTooLargeForCrashTrials(t *testing.T) {
 		Settings: study.Settings("sql.init=init.sql sql.script=script.sql warmup=0s duration=20ms")}, study.Options{})
 	require.True(t, r.Complete)
 	require.Contains(t, strings.Join(r.Warnings, "\n"), "no crash trials, because the data is too large")
-	require.Contains(t, strings.Join(r.Summary, "\n"), "Risk: not measured")
+	require.Contains(t, strings.Join(r.Summary, "\n"), "not measured, despite fpw=off; the warnings say why")
 }
 
 func TestSummary(t *testing.T) {
@@ -133,7 +133,7 @@ func TestSummary(t *testing.T) {
 	summary := strings.Join(r.Summary, "\n")
 	require.Regexp(t, `^Compared with fpw=on, fpw=off .*lowers WAL by [\d.]+% \(from [\d,]+ to \d+ bytes/txn\)`, summary)
 	require.Contains(t, summary, "\nBottleneck: ")
-	require.Contains(t, summary, "\nRisk: not measured")
+	require.Contains(t, summary, "\nRisk: with fpw=off, unsafe, because nothing repairs a torn page; the effect of power cuts was not measured")
 	require.Contains(t, summary, "does not cover whole checkpoint cycles, so")
 	var html strings.Builder
 	require.NoError(t, r.WriteHTML(&html, ""))

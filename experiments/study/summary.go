@@ -122,6 +122,8 @@ func (r *Result) nameChange(a *Arm) string {
 	return strings.Join(names, " ")
 }
 
+const unprotectedVerdict = "unsafe, because nothing repairs a torn page"
+
 // risks says what the power cuts did, or that nobody looked.
 func (r *Result) risks() (sentences []string) {
 	safe := r.describeGroups(func(a *Arm) string {
@@ -130,6 +132,13 @@ func (r *Result) risks() (sentences []string) {
 		}
 		return fmt.Sprint(a.Risk.PowerCuts, a.Risk.Kills > 0, a.Risk.Tested, a.overwritesPages(), a.isUnprotected())
 	}, describeUnharmed)
+	untried := r.groupArms(func(a *Arm) string {
+		if a.Risk == nil && a.harm() == "" && a.isUnprotected() {
+			return unprotectedVerdict
+		}
+		return ""
+	})
+
 	powerCuts := append(r.harms(), safe...)
 	if weakened := weakenedSafeguards(r.plan.Servers()); len(powerCuts) == 0 && len(weakened) > 0 {
 		remedy := "--crashes 20 runs crash trials"
@@ -137,12 +146,12 @@ func (r *Result) risks() (sentences []string) {
 			remedy = "the warnings say why"
 		}
 		powerCuts = []string{"not measured, despite " + format.List(weakened) + "; " + remedy}
-		if len(r.failovers()) > 0 {
+		if len(r.failovers()) > 0 || len(untried) > 0 {
 			powerCuts[0] = "the effect of power cuts was " + powerCuts[0]
 		}
 	}
 
-	if all := withoutEmpty([]string{r.voidVerdict()}, r.failovers(), powerCuts); len(all) > 0 {
+	if all := withoutEmpty([]string{r.voidVerdict()}, r.failovers(), untried, powerCuts); len(all) > 0 {
 		return []string{"Risk: " + strings.Join(all, "; ") + "."}
 	}
 	return nil
@@ -170,7 +179,7 @@ func describeUnharmed(arms []*Arm) string {
 
 	switch {
 	case a.isUnprotected():
-		return fmt.Sprintf("unsafe, because nothing repairs a torn page, although %s happened to do no damage", cuts)
+		return fmt.Sprintf("%s, although %s happened to do no damage", unprotectedVerdict, cuts)
 	case !a.overwritesPages():
 		return "all data was correct after " + cuts
 	case !a.Risk.Tested:

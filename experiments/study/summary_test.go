@@ -213,6 +213,9 @@ func TestBriefCutsNoArmAndNoWarning(t *testing.T) {
 		}
 		r := summarizeRuns(t, Vary("fill", labels...), throughputs...)
 		r.VoidedBy = []string{"fsync = off"}
+		for _, a := range r.Arms {
+			a.WholeCycles = true // as without --duration; the note on a shorter window may overflow the screen
+		}
 
 		b := r.Brief(23, 80)
 		text := strings.Join(slices.Concat(b.Setup, []string{""}, b.Answer, []string{""}), "\n")

@@ -113,7 +113,9 @@ func (r *Result) warnAboutEqualLevels(factor int) {
 	}
 }
 
+// sameMeasurements reports whether two arms have the same figures and the same damage.
+// Whether a harmless crash trial tore a page is chance, so that does not count.
 func sameMeasurements(a, b *Arm) bool {
 	return slices.EqualFunc(a.Points, b.Points, func(p, q *Point) bool { return maps.Equal(p.Metrics, q.Metrics) }) &&
-		slices.EqualFunc(a.trials, b.trials, func(s, t Trial) bool { return s.Outcome == t.Outcome })
+		slices.EqualFunc(a.trials, b.trials, func(s, t Trial) bool { return s.Outcome == t.Outcome || !s.Outcome.harms() && !t.Outcome.harms() })
 }
