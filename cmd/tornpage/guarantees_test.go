@@ -130,6 +130,16 @@ func TestGuaranteesCarryTheirNotes(t *testing.T) {
 	require.Regexp(t, `(?s)n/a.*\[3\].*\n\[3\] `+note, text)
 }
 
+func TestLargeSectorsAreNoGuaranteeAgainstKills(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const command, note = "guarantees local --seeds 2 --shrink 0 --set disk.sector=8KiB --set fpw=", "Unsafe on Linux"
+	unprotected, _ := expectExit(t, app.ExitClean, command+"off")
+	require.Contains(t, unprotected, note)
+
+	protected, _ := expectExit(t, app.ExitClean, command+"on")
+	require.NotContains(t, protected, note)
+}
+
 func TestKeptDataStalls(t *testing.T) {
 	t.Chdir(t.TempDir())
 	stdout, _ := expectExit(t, app.ExitClean, "guarantees streaming --set standby.rebuild=off --seeds 6 --shrink 0")

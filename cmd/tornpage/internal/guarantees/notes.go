@@ -54,6 +54,27 @@ func (r *row) describe(d scenario.Design) {
 	}
 }
 
+// noteTornKills marks the guarantees that the row's plan has only because its kills tear no write.
+func (r *row) noteTornKills(p faults.Plan) error {
+	const key = "kill.torn-writes"
+	if !hasSetting(r.scenario, key) {
+		return nil
+	}
+
+	p.Config = faults.WithValues(p.Config, faults.KV{Key: key, Value: "on"})
+	onLinux, err := r.scenario.Promise(p)
+	if err != nil {
+		return err
+	}
+
+	for _, c := range r.Cells {
+		if c.Declared && !onLinux.Declared.Has(c.guarantee) {
+			c.Notes = append(c.Notes, &note{Text: "Unsafe on Linux, where kill -9 can tear a page whatever the sectors are (" + key + "=on)."})
+		}
+	}
+	return nil
+}
+
 // numberNotes numbers the notes in the order in which they are read. Equal texts share a number.
 func (t *table) numberNotes() {
 	add := func(n *note) {

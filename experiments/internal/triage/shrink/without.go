@@ -87,13 +87,12 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 		p := s.plan
 		p.Config = changed(p.Config, "disk.sector", "8192")
 		p.Config = changed(p.Config, "disk.standby.sector", "")
-
-		change := "with disk.sector=8192"
 		if faults.NewValues("", p.Config).Bool(setting.TornWritesKey, false) {
 			p.Config = changed(p.Config, setting.TornWritesKey, "")
-			change += " " + setting.TornWritesKey + "=off"
 		}
-		add(run.Counterfactual{Change: change + ", so that no page tears", Plan: p})
+
+		// This is a diagnosis and not a remedy: on Linux, a kill tears pages whatever the sectors are.
+		add(run.Counterfactual{Change: "if no page could tear (disk.sector=8192 " + setting.TornWritesKey + "=off)", Plan: p})
 	}
 	return all
 }
