@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
 
@@ -24,6 +23,8 @@ type storageVerdict struct {
 	unsafe   bool
 }
 
+var designOfScenario = regexp.MustCompile(`(?:scenario|hunt) +([a-z]+)/`)
+
 func guideVerdicts(t *testing.T) (verdicts []storageVerdict) {
 	page, err := os.ReadFile("full-page-writes.md")
 	require.NoError(t, err)
@@ -31,7 +32,6 @@ func guideVerdicts(t *testing.T) (verdicts []storageVerdict) {
 	require.NoError(t, err)
 
 	planLink := regexp.MustCompile(`full-page-writes/[a-z-]+\.plan`)
-	scenario := regexp.MustCompile(`(?:scenario|hunt) +([a-z]+)/`)
 	storageSetting := regexp.MustCompile(`(fpw|(standby\.)?protection|disk\.sector|disk\.atomic|cow\.fs)=[\w-]+`)
 	for _, row := range tableRows(table) {
 		evidence := row.cells[slices.Index(row.header, "Shown by")]
@@ -42,7 +42,7 @@ func guideVerdicts(t *testing.T) (verdicts []storageVerdict) {
 		}
 
 		v := storageVerdict{"local", storageSetting.FindAllString(evidence, -1), row.cells[1] == "**Unsafe**"}
-		if m := scenario.FindStringSubmatch(evidence); m != nil {
+		if m := designOfScenario.FindStringSubmatch(evidence); m != nil {
 			v.design = m[1]
 		}
 		require.NotEmpty(t, v.settings, row.cells[0])
@@ -54,14 +54,15 @@ func guideVerdicts(t *testing.T) (verdicts []storageVerdict) {
 
 // assertSafeInGuide checks that a plan has full-page writes, or a protection that the guide accepts.
 func assertSafeInGuide(t *testing.T, text string) {
-	plan, err := faults.Parse("plan", text)
-	require.NoError(t, err)
-	if strings.Contains(text, "fpw=on") || strings.HasPrefix(plan.Scenario, "doublewrite/") {
+	match := designOfScenario.FindStringSubmatch(text)
+	require.NotNil(t, match, text)
+	design := match[1]
+	if strings.Contains(text, "fpw=on") || design == "doublewrite" {
 		return
 	}
 
 	assert.True(t, slices.ContainsFunc(guideVerdicts(t), func(v storageVerdict) bool {
-		sameDesign := v.design == "local" || strings.HasPrefix(plan.Scenario, v.design+"/")
+		sameDesign := v.design == "local" || v.design == design
 		return !v.unsafe && sameDesign && strings.Contains(text, v.settings[0])
 	}), "the guide does not call this safe:\n%s", text)
 }
