@@ -73,7 +73,7 @@ Exit codes: 0 finished, 1 a check failed in a run without torn pages,
   tornpage study quorum/tpcb --vary quorum.scheme=4/6,3/3 --fault 'at 2s for 1s zone b down'
   tornpage study local/sysbench --vary design=local,mirrored,quorum --vary clients=8,64,512
   tornpage study local/tpcb --vary fpw=on,off --vary checksums=on,off --crashes 100
-  tornpage study lake/tpcc --set tpcc.warehouses=1000 --set lake.shards=1 --vary fpw=on,off --vary cores=4,16,32 --estimate`,
+  tornpage study local/tpcb --set keys=1000000000 --vary wal_compression=off,lz4 --estimate`,
 		Args: func(c *cobra.Command, args []string) error {
 			if o.clearCache {
 				return app.Exactly(0, "no scenario with --clear-cache")(c, args)
