@@ -69,6 +69,8 @@ type Overrides struct {
 type Wording struct {
 	// HasPages says that the servers have the engine's pages, WAL and roles, so that reports may speak of them.
 	HasPages bool
+	// Evicts says that the servers may forget any key, so that reports must not blame a miss.
+	Evicts bool
 	// Checks describes the system's own checks. OtherChecks are looked up after the common ones.
 	Checks, OtherChecks []Check
 	// ExplainTear says which settings left a torn page unprotected, as clauses that end a sentence.
