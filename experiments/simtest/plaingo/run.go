@@ -129,6 +129,7 @@ func (x *simulation) newScenario(name string) (run.Scenario, error) {
 	custom := x.custom()
 	custom.Name = name
 	sc, err := custom.Scenario()
+	sc.Evicts = x.Evicts
 	x.space = sc.Space
 	return sc, err
 }

@@ -37,15 +37,12 @@ type anomaly struct {
 // only a hint: a check knows that some operations contradict each other, not which one is wrong.
 func (w *watch) classify(v checkers.Verdict) *anomaly {
 	isAheadOfDurable := v.Check == "views" && v.Evidence.LSN != nil
-	if v.Result != checkers.Broken || !run.LookUpCheck(v.Check).Is(run.Keyed) || v.Check == "dirty" || isAheadOfDurable || w.hasOwnWords(v) {
+	missesNoWrite := v.Check == "dirty" || isAheadOfDurable || v.Evidence.Anomaly == checkers.LongFork
+	if v.Result != checkers.Broken || !run.LookUpCheck(v.Check).Is(run.Keyed) || missesNoWrite || w.hasOwnWords(v) {
 		return nil
 	}
 
-	if v.Evidence.Anomaly == checkers.LongFork { // neither read had to see a write
-		return nil
-	}
-
-	c := classifier{history: w.first.History, verdict: v, named: w.first.OpsOf(v), keys: map[int64]*keyHistory{}, isProxy: w.isProxy}
+	c := classifier{history: w.first.History, verdict: v, named: w.first.OpsOf(v), keys: map[int64]*keyHistory{}, isProxy: w.isProxy, evicts: w.sc.Evicts}
 	if v.Check == "durable" && v.Evidence.LSN != nil && len(c.named) > 0 {
 		return c.truncated(c.named[0])
 	}
@@ -93,6 +90,7 @@ type classifier struct {
 	named   []*checkers.Op
 	keys    map[int64]*keyHistory
 	isProxy func(host string) bool
+	evicts  bool
 }
 
 // of returns the history of a key, and builds it on first use.
@@ -125,7 +123,8 @@ func (c *classifier) miss(read, write *checkers.Op, key int64) *anomaly {
 	k := c.of(key)
 	got, observes := observed(read, key)
 	want, writes := stored(write, key)
-	if !observes || !writes || read.ID == write.ID || got == want || !k.isOlder(got, read, write) || c.mayLag(read, write) {
+	isEvicted := c.evicts && got == 0
+	if !observes || !writes || isEvicted || read.ID == write.ID || got == want || !k.isOlder(got, read, write) || c.mayLag(read, write) {
 		return nil
 	}
 

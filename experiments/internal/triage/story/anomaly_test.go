@@ -103,3 +103,24 @@ op 6 c5 w/3 get k1=6 committed 70..71
 	require.Contains(t, v.What, "A write to key 1 reappeared")
 	require.Equal(t, "6, read by the final check at event 71", v.Got)
 }
+
+// Operation 2 finds the key evicted. Only operation 3, which sees the overwritten value, is wrong.
+func TestHeadlineDoesNotBlameAnEviction(t *testing.T) {
+	op := func(id int64, o checkers.Op) checkers.Op {
+		o.ID, o.Client, o.Worker, o.Outcome, o.Call, o.Return = id, int(id), int(id), checkers.Committed, 10*id, 10*id+1
+		return o
+	}
+	h := &checkers.History{Ops: []checkers.Op{
+		op(1, checkers.Op{Kind: checkers.MultiPut, Keys: []int64{0, 1}, Values: []uint64{4, 5}}),
+		op(2, checkers.Op{Kind: checkers.CAS, Keys: []int64{1}, Values: []uint64{6}, OK: true}),
+		op(3, checkers.Op{Kind: checkers.MultiGet, Keys: []int64{0, 1}, Results: []uint64{0, 5}}),
+	}}
+	w := &watch{first: &run.Traced{Result: &run.Result{History: h}}}
+	w.sc.Evicts = true
+
+	for _, named := range [][]int64{{2, 3, 1}, {3, 2, 1}} {
+		a := w.classify(checkers.Verdict{Check: "linear", Result: checkers.Broken, Ops: named})
+		require.NotNil(t, a)
+		require.Equal(t, "Stale read of key 1: client 3 sees an overwritten value.", w.headline(a))
+	}
+}

@@ -175,9 +175,10 @@ func (w *watch) explainRead(v *Verdict) {
 // explainSwap: a compare-and-set found a value that was no longer there.
 func (w *watch) explainSwap(v *Verdict) {
 	s := w.guilty[0]
+	isEvicted := w.sc.Evicts && s.Old == 0
 	for _, o := range w.guilty[1:] {
 		n := slices.Index(o.Keys, s.Keys[0])
-		if s.OK && o.Writes() && n >= 0 && o.Values[n] != s.Old && o.Outcome == checkers.Committed {
+		if s.OK && !isEvicted && o.Writes() && n >= 0 && o.Values[n] != s.Old && o.Outcome == checkers.Committed {
 			v.What = lostUpdate(s, o, o.Values[n])
 			v.Want = fmt.Sprintf("the compare-and-set by %s fails", whoAsks(s))
 			v.Got = fmt.Sprintf("it committed, and the write by %s was lost", whoAsks(o))
