@@ -67,10 +67,10 @@ func (all statements) caller(site string) (found instrument.Statement) {
 	return found
 }
 
-// callsOf returns the visits that a statement has made.
-func (all statements) callsOf(s instrument.Statement, visits []*visit) []*visit {
+// callsOf returns the visits of a statement that have reached a mark. An empty mark matches all.
+func (all statements) callsOf(s instrument.Statement, mark string, visits []*visit) []*visit {
 	function := all.within(s.Function, "")
-	return slices.DeleteFunc(slices.Clone(visits), func(v *visit) bool { return function.caller(v.Site) != s })
+	return slices.DeleteFunc(slices.Clone(visits), func(v *visit) bool { return mark != "" && !v.reached(mark) || function.caller(v.Site) != s })
 }
 
 // nameCalls returns a comment for each call at which steps of a plan begin, in the order in which the run reaches them.
@@ -84,7 +84,7 @@ func (x *simulation) nameCalls(sc run.Scenario, p faults.Plan) (comments []strin
 
 		all, v := x.statementsOf(t.Host), visits[i]
 		s := all.caller(v.Site)
-		calls := all.callsOf(s, reaching(t.Mark, visits[:i+1]))
+		calls := all.callsOf(s, t.Mark, visits[:i+1])
 		comment := fmt.Sprintf(callFormat+stackFormat, t.Count, t.Mark, t.Host,
 			len(calls), s.Text, s.Function, len(withStack(v.stack(), calls)), v.stack())
 		comments, order[comment] = append(comments, comment), v.anchors[t.Mark].order
@@ -126,7 +126,7 @@ func (x *simulation) locateStatements(sc run.Scenario, p faults.Plan) (_ faults.
 		all := x.statementsOf(c.trigger.Host)
 		found, ok := all.findCall(c, visits)
 		if ok {
-			visits = all.callsOf(c.Statement, visits)
+			visits = all.callsOf(c.Statement, "", visits)
 		} else {
 			lost = append(lost, fmt.Sprintf("call %d of %q in %s, so its faults are also tried at other calls", c.rank, c.Text, c.Function))
 		}
@@ -146,7 +146,7 @@ func (x *simulation) locateStatements(sc run.Scenario, p faults.Plan) (_ faults.
 
 // findCall returns the trigger that a saved call has now. If the call is gone, it returns the saved trigger and false.
 func (all statements) findCall(c savedCall, visits []*visit) (faults.Trigger, bool) {
-	calls, rank := all.callsOf(c.Statement, reaching(c.trigger.Mark, visits)), c.rank
+	calls, rank := all.callsOf(c.Statement, c.trigger.Mark, visits), c.rank
 	if same := withStack(c.stack, calls); 0 < c.stackRank && c.stackRank <= len(same) {
 		calls, rank = same, c.stackRank
 	}
@@ -227,10 +227,6 @@ func (x *simulation) visitsOf(sc run.Scenario, p faults.Plan, t faults.Trigger) 
 	visits := x.record(sc, moveSteps(p, p, t, never(t))).visits // it must not fire, because a killed process reports no stack
 	visits = slices.DeleteFunc(visits, func(v *visit) bool { return v.server != t.Host })
 	return visits, slices.IndexFunc(visits, func(v *visit) bool { return v.anchors[t.Mark].trigger == t })
-}
-
-func reaching(mark string, visits []*visit) []*visit {
-	return slices.DeleteFunc(slices.Clone(visits), func(v *visit) bool { return !v.reached(mark) })
 }
 
 // never returns a trigger at the same mark whose count no run reaches.

@@ -109,13 +109,14 @@ func (w *world) observePoints(p *serverProcess) func(*kernel.Point, string) {
 		return nil
 	}
 
+	_, faultsEnd := w.run.Env.Plan.QuietAt() // once shrinking has removed the quiet step, a fault can strike until the run ends
 	return func(point *kernel.Point, mark string) {
 		p.server.marks[mark]++
 		p.hasTalked = p.hasTalked || point.Peer != ""
 
 		switch r := w.recording; {
 		case r == nil:
-		case w.run.Env.Quiet():
+		case faultsEnd && w.run.Env.Quiet():
 			r.stop()
 		default:
 			r.servedAt, r.endedAt = w.servedAt, p.Now()

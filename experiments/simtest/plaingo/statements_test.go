@@ -71,7 +71,7 @@ func shrinkPlan(t *testing.T, s plaingo.Scenario, plan, want string) {
 	testtier.FullOnly(t)
 	if !simulated() {
 		file := t.TempDir() + "/test.plan"
-		if err := os.WriteFile(file, []byte("tornpage plan 1\nseed 1\nscenario "+t.Name()+" clients=2 "+plan+"\nat 1s quiet\n"), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte("tornpage plan 1\nseed 1\nscenario "+t.Name()+" clients=2 "+plan+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		setFlag(t, "tornpage.plan", file)
@@ -88,7 +88,7 @@ func shrinkPlan(t *testing.T, s plaingo.Scenario, plan, want string) {
 
 func TestSavedPlanNamesItsCall(t *testing.T) {
 	s := scenario(plaingo.Server{Package: "./testdata/store", Args: []string{"-syncdir=false"}})
-	shrinkPlan(t, s, "ops=20 writes=100\nconfig fs.unsynced=lost\nafter 3 rename.ends on store for 1ms power-off store-m",
+	shrinkPlan(t, s, "ops=20 writes=100\nconfig fs.unsynced=lost\nafter 3 rename.ends on store for 1ms power-off store-m\nat 1s quiet",
 		`# statement: 3 rename.ends on store is call 3 of "must\(os.Rename.*" in main.put \(call 3 with the stack "main.put"\)\n`)
 }
 
@@ -118,7 +118,13 @@ func TestFaultFollowsItsStack(t *testing.T) {
 		`call: the fault "after 3 sync.ends on store"`)
 }
 
+// Without a quiet step the time limits begin at the horizon, but a fault still strikes at a later call.
+func TestSavedPlanNamesALateCall(t *testing.T) {
+	shrinkPlan(t, removesFirst(), "ops=16 keys=1 only=1:0-7 writes=100 after=0 horizon=1ms\nconfig load.verify=on\nafter 7 unlink.ends on store for 1ms kill store",
+		`# statement: \d unlink.ends on store is call \d of "must\(os.RemoveAll`)
+}
+
 func TestShrinkingTiesACrashToItsCall(t *testing.T) {
-	shrinkPlan(t, removesFirst(), "ops=16 keys=1 only=1:0-7 writes=100 after=0\nconfig load.verify=on\nafter 3 unlink.ends for 1ms kill store",
+	shrinkPlan(t, removesFirst(), "ops=16 keys=1 only=1:0-7 writes=100 after=0\nconfig load.verify=on\nafter 3 unlink.ends for 1ms kill store\nat 1s quiet",
 		`# statement: \d unlink.ends on store is call \d of "must\(os.RemoveAll`)
 }
