@@ -77,6 +77,7 @@ func (c *Checker) judgeForks() Verdict {
 
 	if c.x.h.Contract.LongForks {
 		v.Result, v.Evidence.Excused = Holds, len(forks)
+		v.Evidence.Event = max(c.x.h.Ops[f.writerRead].Return, c.x.h.Ops[f.replicaRead].Return)
 		v.What = fmt.Sprintf("except for %s between the writer and a replica", format.Plural(len(forks), "long fork"))
 	}
 	return v

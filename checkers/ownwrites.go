@@ -1,6 +1,7 @@
 package checkers
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -29,7 +30,7 @@ func sessionKeyOf(o *Op, key int32) sessionKey {
 // ownWrites checks that each read on a replica includes the commits that its own client has made to its keys.
 func (c *Checker) ownWrites() Verdict {
 	writes := map[sessionKey][]int32{} // oldest first
-	judged := 0
+	v, judged := holds(ownWritesCheck), 0
 	excused := map[string]int{} // reads, by the reason
 	for _, i := range c.x.byCall {
 		o := &c.x.h.Ops[i]
@@ -59,13 +60,13 @@ func (c *Checker) ownWrites() Verdict {
 
 		if excuse != "" {
 			excused[excuse]++
+			v.Evidence.Event = cmp.Or(v.Evidence.Event, o.Return)
 		}
 		if followsWrite {
 			judged++
 		}
 	}
 
-	v := holds(ownWritesCheck)
 	var clauses []string
 	for _, excuse := range slices.Sorted(maps.Keys(excused)) {
 		v.Evidence.Excused += excused[excuse]

@@ -53,6 +53,8 @@ func TestPostgresAnomalies(t *testing.T) {
 				require.True(t, lenient.Green(), "seed %d: %v", seed, lenient.Verdicts)
 				stated, _ := lenient.Statements().Find(narrative.Anomalies)
 				require.Positive(t, stated.Numbers[a.number], "seed %d: %s", seed, stated.Text)
+				require.Positive(t, stated.From)
+				require.Less(t, stated.From, stated.To)
 				return
 			}
 			t.Fatalf("no seed up to %d breaks %s", maxSeeds, a.demand)

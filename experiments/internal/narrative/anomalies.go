@@ -10,9 +10,9 @@ import (
 	"tornpage/internal/format"
 )
 
-// anomalies states each anomaly of PostgreSQL's streaming replication that the run had.
+// anomalies states each anomaly of PostgreSQL's streaming replication that the run had. The statement begins with the first one.
 func (t *teller) anomalies() (Statement, bool) {
-	s := Statement{Kind: Anomalies, To: t.cutAt, Numbers: Numbers{}}
+	s := Statement{Kind: Anomalies, From: t.cutAt, To: t.cutAt, Numbers: Numbers{}}
 	var clauses []string
 	add := func(name string, n int, layout, noun string) {
 		if n > 0 {
@@ -22,6 +22,9 @@ func (t *teller) anomalies() (Statement, bool) {
 	}
 
 	for _, v := range t.Verdicts {
+		if v.Evidence.Excused > 0 && v.Evidence.Event > 0 {
+			s.From = min(s.From, t.Log.TimeOf(v.Evidence.Event))
+		}
 		switch v.Check {
 		case "views":
 			add("long_forks", v.Evidence.Excused, "%s on the writer saw two commits in the opposite order to a read on the standby (a long fork)", "read")
@@ -29,10 +32,13 @@ func (t *teller) anomalies() (Statement, bool) {
 			add("missed_own_write", v.Evidence.Excused, "%s missed the client's own write despite remote_apply", "read")
 		}
 	}
-	add("rewound_reads", t.countRewoundReads(), "a restarted standby answered %s from an older state than it had shown before", "read")
+	add("rewound_reads", t.countRewoundReads(&s), "a restarted standby answered %s from an older state than it had shown before", "read")
 
 	var lost checkers.StandbyLoss
 	for _, r := range t.Rollbacks {
+		if r.Standby != (checkers.StandbyLoss{}) {
+			s.From = min(s.From, t.Log.TimeOf(r.Event))
+		}
 		lost.Recovered += r.Standby.Recovered
 		lost.Cancelled += r.Standby.Cancelled
 		lost.Unsynced += r.Standby.Unsynced
@@ -46,7 +52,8 @@ func (t *teller) anomalies() (Statement, bool) {
 }
 
 // countRewoundReads counts the reads on a replica whose snapshot is older than one that the replica had returned before they began.
-func (t *teller) countRewoundReads() (n int) {
+// It moves the start of s back to the first of them.
+func (t *teller) countRewoundReads(s *Statement) (n int) {
 	if !t.History.Contract.ReplicaRewinds {
 		return 0
 	}
@@ -65,6 +72,7 @@ func (t *teller) countRewoundReads() (n int) {
 		earlier := sort.Search(i, func(j int) bool { return reads[j].Return >= read.Call })
 		if earlier > 0 && newest[earlier-1].Host == read.Host && newest[earlier-1].Token > read.Token {
 			n++
+			s.From = min(s.From, read.End)
 		}
 	}
 	return n
