@@ -242,6 +242,9 @@ func checkIncidents(b tab) {
 		b.navigate(fmt.Sprintf(`[...incident.options].find(o => o.text === %q).selected = true, incident.onchange()`, in.Title))
 		b.requireNativeHash()
 		require.Equal(b.t, in.Title, b.text("title"))
+		if strings.Contains(in.Plan, "cluster.ttl") {
+			require.Contains(b.t, b.text("notes"), "cluster.ttl")
+		}
 	}
 }
 

@@ -10,8 +10,9 @@ import (
 
 // incident is a plan of docs/incidents.md that the menu offers.
 type incident struct {
-	Title string `json:"title"` // the plan's first comment
-	Plan  string `json:"plan"`
+	Title string   `json:"title"` // the plan's first comment
+	Plan  string   `json:"plan"`
+	Notes []string `json:"notes"` // the comments after the title and the source
 }
 
 // readIncidents returns the plans in a checkout's docs/incidents, except benchmarks, which keep no history to show.
@@ -31,8 +32,8 @@ func readIncidents(checkout string) ([]incident, error) {
 		}
 
 		isBenchmark := slices.Contains(plan.Params, faults.KV{Key: "measure", Value: "on"})
-		if !isBenchmark && len(plan.Comment) > 0 {
-			incidents = append(incidents, incident{Title: plan.Comment[0], Plan: string(text)})
+		if !isBenchmark && len(plan.Comment) >= 2 {
+			incidents = append(incidents, incident{Title: plan.Comment[0], Plan: string(text), Notes: plan.Comment[2:]})
 		}
 	}
 	return incidents, nil

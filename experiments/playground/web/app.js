@@ -167,7 +167,7 @@ async function openPlan(input, { time, selection, request, edit = true } = {}) {
   const incident = page.incidents?.find(({ plan }) => plan === input);
   showScreen("plan", {
     title: incident?.title ?? run.scenario, about: run.about, choice: menu.addressOf(designOf(run.scenario)),
-    notes: run.notes, story: run.story,
+    notes: [...(incident?.notes ?? []), ...(run.notes ?? [])], story: run.story,
   });
   menu.showWorkloads(run.scenario);
 
