@@ -54,9 +54,9 @@ func (a *Arm) killTrial(survey *experiments.Result, r *host.Rand, opt experiment
 
 	trial := newTrial(result)
 	trial.Killed = !slices.Contains(result.Unfired, 0)
-	trial.TornByKill = slices.ContainsFunc(world.TornWrites(), func(w sim.TornWrite) bool { return holdsPages(survey, w.Disk, w.File) })
+	trial.TornByKill = slices.ContainsFunc(world.TornWrites(), func(w sim.TornWrite) bool { return testsProtection(survey, w.Disk, w.File) })
 	if trial.TornByKill {
-		trial.TornPages++
+		trial.Tears++
 		if trial.Outcome == Intact {
 			trial.Outcome = Repaired
 		}
@@ -86,7 +86,7 @@ func (a *Arm) findPageWrites(plan faults.Plan, survey *experiments.Result, targe
 		machine := w.MachineOf(target.Process)
 		disk, err := w.Disk(machine, target.Disk)
 		return err == nil && slices.ContainsFunc(disk.List(), func(file string) bool {
-			return holdsPages(survey, target.Disk, file) && w.TracedFile(machine, target.Disk, file) == last.file
+			return testsProtection(survey, target.Disk, file) && w.TracedFile(machine, target.Disk, file) == last.file
 		})
 	}
 

@@ -25,7 +25,7 @@ type Outcome string
 // The outcomes.
 const (
 	Intact   Outcome = "intact"           // no page was torn, and all data was correct
-	Repaired Outcome = "repaired"         // pages were torn, and all data was correct after recovery
+	Repaired Outcome = "repaired"         // pages or blocks were torn, and all data was correct after recovery
 	Refused  Outcome = "refused"          // the database did not start, or answered reads with errors
 	Corrupt  Outcome = "silently_corrupt" // the database served wrong data, or lost a commit, without an error
 	// RuleBroken means that a check of the storage's own rules failed, such as a missing
@@ -56,7 +56,8 @@ type Trial struct {
 	Plan      string  `json:"plan"` // replays the run
 	Hash      string  `json:"hash"` // of the run's trace
 	Outcome   Outcome `json:"outcome"`
-	TornPages int     `json:"torn_pages"`        // in files that hold pages
+	TornPages int     `json:"torn_pages"`        // as "tornpage run" counts them
+	Tears     int     `json:"tears,omitempty"`   // of pages or blocks, in the files that test the design's protection
 	Problem   string  `json:"problem,omitempty"` // the check that failed
 	Server    string  `json:"server,omitempty"`  // the one that refused to start
 
@@ -66,7 +67,8 @@ type Trial struct {
 	TornByKill bool `json:"torn_by_kill,omitempty"`
 }
 
-func (t Trial) unexplained() bool { return t.Problem != "" && t.TornPages == 0 }
+func (t Trial) unexplained() bool { return t.Problem != "" && !t.tore() }
+func (t Trial) tore() bool        { return t.TornPages > 0 || t.Tears > 0 }
 
 // Risk counts the outcomes of an arm's crash trials.
 //
@@ -208,10 +210,11 @@ func outcomeOf(check, scenarioName string) Outcome {
 // newTrial classifies a finished run.
 func newTrial(r *experiments.Result) Trial {
 	t := Trial{Seed: r.Plan.Seed, Plan: (&experiments.Measured{Result: r}).Expecting().String(), Hash: fmt.Sprintf("%016x", r.Hash), Outcome: Intact}
+	t.TornPages = int(r.Struck["torn-page"])
 	for _, c := range r.Crashes {
 		for _, f := range c.Files {
-			if holdsPages(r, c.Disk, f.Name) {
-				t.TornPages += len(f.Torn)
+			if testsProtection(r, c.Disk, f.Name) {
+				t.Tears += len(f.Torn)
 			}
 		}
 	}
@@ -224,7 +227,7 @@ func newTrial(r *experiments.Result) Trial {
 	switch {
 	case r.Green() && r.Rollbacks.Commits() > 0:
 		t.Outcome = RolledBack
-	case r.Green() && torePages(r):
+	case r.Green() && t.tore():
 		t.Outcome = Repaired
 	case r.Green():
 	case problems[Corrupt] != "":

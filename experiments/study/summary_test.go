@@ -47,6 +47,20 @@ func TestOnlyWrongDataIsCorrupt(t *testing.T) {
 	}
 }
 
+func TestTrialCountsTornPagesAsRunDoes(t *testing.T) {
+	for _, design := range []string{"local", "mirrored", "lake"} {
+		tears := 0
+		for seed := range uint64(4) {
+			m, err := experiments.Measure(faults.Plan{Scenario: design + "/register", Seed: seed}, experiments.Options{})
+			require.NoError(t, err)
+			trial := newTrial(m.Result)
+			require.EqualValues(t, m.Torn, trial.TornPages, design)
+			tears += trial.Tears
+		}
+		require.Positive(t, tears, design)
+	}
+}
+
 func TestSummaryOfNoisyArms(t *testing.T) {
 	r, err := Study{Settings: Settings("design=local workload=tpcb checkpoint.time=500ms window=cycles"), Factors: []Factor{Vary("fpw", "on", "off")}}.prepare()
 	require.NoError(t, err)

@@ -15,9 +15,6 @@ import (
 	"tornpage/sim"
 )
 
-// relationPrefix starts the names of the files in which package local keeps tables and indexes.
-const relationPrefix = "rel"
-
 // crashTrial runs a plan of trialPlan. If the power cut at its end tears no page, the trial
 // has not tested the protection, and is repeated with a further power cut that is aimed.
 // If the data survives, the trial is repeated with a kill during a page write.
@@ -90,27 +87,15 @@ func aimPowerCut(plan faults.Plan, survey *experiments.Result, r *host.Rand) (ai
 func pageSyncs(survey *experiments.Result) []sim.ProtocolEvent {
 	return slices.DeleteFunc(slices.Clone(survey.Syncs), func(e sim.ProtocolEvent) bool {
 		_, file, _ := strings.Cut(e.Mark, "/")
-		return file == "" || !holdsPages(survey, e.Disk, file)
+		return file == "" || !testsProtection(survey, e.Disk, file)
 	})
 }
 
-// holdsPages reports whether a torn write to a file tests a design's protection. One to the
+// testsProtection reports whether a torn write to a file tests a design's protection. One to the
 // WAL, or to a file beside the relations such as a double-write buffer, does not.
-func holdsPages(r *experiments.Result, disk, file string) bool {
+func testsProtection(r *experiments.Result, disk, file string) bool {
 	if usesLocalStorage(r) && disk == "data" {
-		return strings.HasPrefix(file, relationPrefix)
+		return strings.HasPrefix(file, "rel") // the mark of a sync leaves out the relation's number
 	}
 	return disk != "wal"
-}
-
-// torePages reports whether a power cut of the run tore a file that holds pages.
-func torePages(r *experiments.Result) bool {
-	for _, c := range r.Crashes {
-		for _, f := range c.Files {
-			if len(f.Torn) > 0 && holdsPages(r, c.Disk, f.Name) {
-				return true
-			}
-		}
-	}
-	return false
 }

@@ -50,7 +50,7 @@ func (r *Result) warnAboutPoints(a *Arm) {
 	}
 	torn := map[Outcome]int{}
 	for _, p := range a.Points {
-		if p.TornPages > 0 {
+		if p.tore() {
 			torn[p.Outcome]++
 		}
 		for _, capability := range p.Lost {
