@@ -92,6 +92,7 @@ func TestTornPagesAreFollowedToTheirRepair(t *testing.T) {
 				repaired := slices.IndexFunc(steps, func(s inspect.Step) bool { return strings.Contains(s.Text, "is repaired") })
 				require.Less(t, torn, repaired, "%+v", tear)
 				require.Equal(t, "torn", steps[torn].Page.File.State)
+				require.NotContains(t, steps[torn-1].Text, "does not tear")
 
 				for _, s := range []inspect.Step{steps[torn], steps[repaired]} {
 					require.Equal(t, r.replayedSectors(t, tear.Machine, tear.Page, s.Event), sectorLetters(s.Page.File.Sectors...), s.Text)
@@ -110,6 +111,19 @@ func TestTornPagesAreFollowedToTheirRepair(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestNoWriteStaysUnsyncedAfterPowerCut(t *testing.T) {
+	r := inspectPlan(t, header+"local/register think=10ms\nseed 3\nat 200ms for 60ms power-off db-m\n")
+	var labels []string
+	for _, entry := range inspect.Inspect(r.pages, inspect.Selection{Machine: "db-m"}).Pages {
+		states := slices.DeleteFunc(entry.States, func(s inspect.State) bool { return s.At > r.Faults[0].From })
+		if len(states) > 0 {
+			labels = append(labels, states[len(states)-1].Label)
+		}
+	}
+	require.Subset(t, labels, []string{"torn", "write lost", "write survived"})
+	require.NotContains(t, labels, "not synced")
 }
 
 func TestUnprotectedPageStaysTorn(t *testing.T) {

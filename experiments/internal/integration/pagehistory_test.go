@@ -57,6 +57,18 @@ func TestTornPageThatIsReadInParts(t *testing.T) {
 	require.Zero(t, s.Numbers["not_read"], s.Text)
 }
 
+func TestVolumeFilesHoldPages(t *testing.T) {
+	var pages uint64
+	for seed := range uint64(4) {
+		m, err := experiments.Measure(faults.Plan{Scenario: "mirrored/register", Seed: seed}, experiments.Options{})
+		require.NoError(t, err)
+		s, _ := m.Statements().Find(narrative.TornPages)
+		require.EqualValues(t, m.Torn, s.Numbers["torn"], s.Text)
+		pages += m.Torn
+	}
+	require.Positive(t, pages)
+}
+
 func TestTornBlocksAreNotPages(t *testing.T) {
 	sc, err := experiments.Find("lake/register")
 	require.NoError(t, err)

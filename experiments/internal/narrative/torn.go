@@ -35,12 +35,12 @@ func (t *teller) tornPages() (Statement, bool) {
 	for _, torn := range all {
 		f, final := t.fateOf(torn), t.isFinal(torn)
 		s.Numbers[f.number]++
-		if torn.IsPage {
+		if f != otherBlock {
 			s.Numbers["torn"]++
 		}
 		if !final {
 			planned = append(planned, span{torn.At, torn.At})
-		} else if torn.IsPage {
+		} else if f != otherBlock {
 			s.Numbers["by_final_power_cut"]++
 		}
 
@@ -68,8 +68,10 @@ var otherBlock = fate{number: "other_blocks"}
 func (t *teller) fateOf(torn *pagehistory.Tear) fate {
 	same := func(number, text string) fate { return fate{number, text, text} }
 	switch {
-	case !torn.IsPage:
+	case !t.PageAt.HoldsPages(torn.File):
 		return otherBlock
+	case !torn.IsPage:
+		return same("undetermined", "may hold table data or WAL")
 	case torn.Fate == pagehistory.Undetermined, torn.Fate == pagehistory.ReadBack && !t.verifiesPages():
 		return fate{number: "undetermined"}
 	case torn.Fate == pagehistory.Discarded:

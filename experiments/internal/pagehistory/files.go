@@ -12,13 +12,17 @@ import (
 // Layout returns the database page in an 8 KiB block of a file, or false if that is no data file.
 type Layout func(file string, block int64) (page.ID, bool)
 
-// HoldsPages reports whether a file is a data file. A nil Layout has none.
+// HoldsPages reports whether a tear in a file counts as a torn page. A nil Layout has no such files.
+// A volume server names its files by number, which hides those that hold WAL, so all of them count.
 func (l Layout) HoldsPages(file string) bool {
-	if l == nil {
-		return false
+	return l.identifiesPages(file) || l != nil && strings.HasPrefix(file, "data-")
+}
+
+func (l Layout) identifiesPages(file string) (ok bool) {
+	if l != nil {
+		_, ok = l(file, 0)
 	}
-	_, isPage := l(file, 0)
-	return isPage
+	return ok
 }
 
 // RelationFiles is the Layout of package local: "rel-N", and "rel-N_vm" for a visibility map.
@@ -65,10 +69,10 @@ func (h *History) Settle() {
 		h.synced()
 	case trace.Crash:
 		h.collectPowerCuts()
-		h.rereadAll(Reverted)
+		h.noteRemovals()
 	case trace.Fault:
 		h.collectTornWrites()
-		h.rereadAll(Altered)
+		h.noteAlterations()
 	case trace.Name:
 		h.noteRemovals()
 	}
@@ -79,7 +83,7 @@ func (h *History) accessed() Place { return Place{h.access.Machine, h.access.Dis
 // accessCopies adds a read or a write to each page that it overlaps.
 func (h *History) accessCopies() {
 	a := h.access
-	if h.TearsOnly || !h.layout.HoldsPages(a.File) {
+	if h.TearsOnly || !h.layout.identifiesPages(a.File) {
 		return
 	}
 	if a.Length == 0 { // it may be a truncation
@@ -122,24 +126,18 @@ func (h *History) synced() {
 
 func (h *History) stop(machine string) {
 	for _, c := range h.Copies {
-		if c.Machine != machine {
-			continue
-		}
-		if c.inMemory {
+		if c.Machine == machine && c.inMemory {
+			c.inMemory = false
 			h.add(c, Event{Kind: Stopped})
-		}
-		c.inMemory = false
-		if h.event.Kind == trace.PowerOff {
-			c.unsynced = 0
 		}
 	}
 }
 
-// rereadAll adds an event to each page that has changed in its file.
-func (h *History) rereadAll(kind Kind) {
+// noteAlterations adds an event to each page that has changed in its file.
+func (h *History) noteAlterations() {
 	for _, c := range h.Copies {
 		if c.File != "" && h.reread(c) {
-			h.add(c, Event{Kind: kind})
+			h.add(c, Event{Kind: Altered})
 		}
 	}
 	h.noteRemovals()

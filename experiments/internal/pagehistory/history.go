@@ -90,6 +90,7 @@ const (
 	Stopped                     // the process ended, or its machine lost power
 	Torn                        // by a power cut or a kill
 	Reverted                    // a power cut undid whole writes
+	Survived                    // a power cut kept all of an unsynced write
 	Altered                     // the file changed without a write, through a disk fault
 	Removed                     // the file was deleted or truncated
 	Repaired                    // the server is known to have replaced a torn page

@@ -33,7 +33,7 @@ type Tear struct {
 	At     time.Duration
 	ByKill bool
 
-	IsPage bool // otherwise the remaining fields are zero
+	IsPage bool // the Layout knows which; otherwise the remaining fields are zero
 	Page   page.ID
 	Fate   Fate
 	Source string
@@ -52,6 +52,19 @@ func (h *History) collectPowerCuts() {
 				h.addTear(&Tear{Place: Place{crash.Machine, crash.Disk, file.Name}, Block: block, At: crash.At})
 			}
 		}
+
+		for _, c := range h.Copies {
+			// The machine's next disk has already lost power, but its tears are not listed yet.
+			if c.Machine != crash.Machine || c.Disk != crash.Disk {
+				continue
+			}
+			if h.reread(c) {
+				h.add(c, Event{Kind: Reverted})
+			} else if c.unsynced != 0 && c.Events[len(c.Events)-1].Kind != Torn {
+				h.add(c, Event{Kind: Survived})
+			}
+			c.unsynced = 0
+		}
 	}
 }
 
@@ -67,7 +80,7 @@ func (h *History) collectTornWrites() {
 func (h *History) addTear(t *Tear) {
 	t.Event = h.event.N
 	h.Tears = append(h.Tears, t)
-	if !h.layout.HoldsPages(t.File) {
+	if !h.layout.identifiesPages(t.File) {
 		return
 	}
 
@@ -105,7 +118,7 @@ func (h *History) accessTears() {
 
 // Damaged is called when the page that the running task has just read fails its verification.
 func (h *History) Damaged() {
-	if a := h.access; h.layout.HoldsPages(a.File) {
+	if a := h.access; h.layout.identifiesPages(a.File) {
 		id, _ := h.layout(a.File, a.Offset/page.Size)
 		h.add(h.Copy(a.Machine, id), Event{Kind: Rejected})
 	}

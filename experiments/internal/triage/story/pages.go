@@ -2,7 +2,6 @@ package story
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -248,5 +247,3 @@ func (p *Page) differ(good, bad *page.Page, name func(at int) string) {
 }
 
 func spaced(b []byte) string { return fmt.Sprintf("% x", b) }
-
-func sortedNames(files map[string][]byte) []string { return slices.Sorted(maps.Keys(files)) }

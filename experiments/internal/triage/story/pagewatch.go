@@ -2,8 +2,6 @@ package story
 
 import (
 	"fmt"
-	"io"
-	"regexp"
 	"slices"
 
 	"tornpage/engine/page"
@@ -76,35 +74,6 @@ func (w *pageWatch) after(world *sim.World, machines []string, e *trace.Event) {
 		w.cuts = slices.Delete(w.cuts, 0, 1)
 	}
 	w.cuts = append(w.cuts, powerCut{e.N, machine + "/" + name, w.under[name], d.Image()})
-}
-
-// contents are the files of an image that has room for no other use.
-func contents(m *simdisk.Image) map[string][]byte {
-	all := map[string][]byte{}
-	d, err := m.Start(simdisk.Config{}, 0)
-	if err != nil {
-		return all
-	}
-	for _, name := range d.List() {
-		f, err := d.Open(name, false)
-		if err != nil {
-			continue
-		}
-		b := make([]byte, f.Size())
-		if _, err := f.ReadAt(b, 0); err == nil || err == io.EOF {
-			all[name] = b
-		}
-	}
-	return all
-}
-
-// pageAt is a page of a file, zeros where the file does not reach.
-func pageAt(b []byte, n int) *page.Page {
-	p := &page.Page{}
-	if n*page.Size < len(b) {
-		copy(p[:], b[n*page.Size:])
-	}
-	return p
 }
 
 // tell makes pages for a story: the one that storage gave wrong, or the one that
@@ -208,29 +177,40 @@ func (w *pageWatch) refused(id page.ID) (Page, bool) {
 
 // lost is what the last loss of power took from files that are no relations: the
 // log, or whatever an engine has.
-func (w *pageWatch) lost() (pages []Page) {
-	for i := len(w.cuts) - 1; i >= 0 && len(pages) == 0; i-- {
-		c := &w.cuts[i]
+func (w *pageWatch) lost() []Page {
+	for _, c := range slices.Backward(w.cuts) {
 		if c.before == nil {
 			continue
 		}
-		was, now := contents(c.before), contents(c.after)
-		for _, name := range sortedNames(was) {
-			if isRelation.MatchString(name) || slices.Equal(was[name], now[name]) {
+		was, errBefore := c.before.Start(simdisk.Config{}, 0)
+		now, errAfter := c.after.Start(simdisk.Config{}, 0)
+		if errBefore != nil || errAfter != nil {
+			continue
+		}
+
+		for _, name := range was.List() {
+			if isRelation(name) {
 				continue
 			}
-			for n := 0; n*page.Size < len(was[name]) && len(pages) == 0; n++ {
-				good, bad := pageAt(was[name], n), pageAt(now[name], n)
-				if *good != *bad {
-					p := Page{Name: fmt.Sprintf("%s/%s, bytes from %s", c.disk, name, format.Count(n*page.Size)), Event: c.event,
+			for offset := 0; ; offset += page.Size {
+				var good, bad page.Page
+				if was.Peek(name, good[:], int64(offset)) == 0 {
+					break
+				}
+				now.Peek(name, bad[:], int64(offset))
+				if good != bad {
+					p := Page{Name: fmt.Sprintf("%s/%s, bytes from %s", c.disk, name, format.Count(offset)), Event: c.event,
 						What: "The power failure discarded unsynced writes."}
-					p.showRaw(good, bad)
-					pages = append(pages, p)
+					p.showRaw(&good, &bad)
+					return []Page{p}
 				}
 			}
 		}
 	}
-	return pages
+	return nil
 }
 
-var isRelation = regexp.MustCompile(`^rel-\d+`)
+func isRelation(file string) bool {
+	_, ok := pagehistory.RelationFiles(file, 0)
+	return ok
+}

@@ -232,7 +232,7 @@ func unstored(world *sim.World, machine, disk string) (n int) {
 		if err != nil {
 			continue
 		}
-		if !isRelation.MatchString(name) {
+		if !isRelation(name) {
 			dirty, lost := f.AtRisk()
 			n += dirty + lost
 		}

@@ -50,7 +50,7 @@ type filePage struct {
 }
 
 var fileStates = map[pagehistory.Kind]string{
-	pagehistory.Written: "not synced", pagehistory.Synced: "synced", pagehistory.SyncLost: "sync lost",
+	pagehistory.Written: "not synced", pagehistory.Synced: "synced", pagehistory.SyncLost: "sync lost", pagehistory.Survived: "write survived",
 	pagehistory.Reverted: "write lost", pagehistory.Altered: "altered", pagehistory.Rejected: "damaged", pagehistory.Removed: "deleted",
 }
 
@@ -194,6 +194,7 @@ var sentences = map[pagehistory.Kind]string{
 	pagehistory.Rejected: "What the server has read fails its checksum or header check, so the page cannot be used.",
 	pagehistory.Stopped:  "The server stops, and loses its buffer pool.",
 	pagehistory.Reverted: "The power cut undoes the page's unsynced write as a whole, so it does not tear the page.",
+	pagehistory.Survived: "The page's last write was not synced, but all of it happened to reach the disk before the power cut.",
 	pagehistory.Altered:  "A disk fault has changed the page in its file.",
 	pagehistory.Removed:  "The page is gone, because its file was deleted or truncated.",
 }
