@@ -81,7 +81,7 @@ func TestFinalPowerCutIsOneStep(t *testing.T) {
 }
 
 func TestRepeatedFailoverIsNoFailedRecovery(t *testing.T) {
-	s := tell(t, "tornpage plan 1\nscenario mirrored/register\nconfig mirrored.failover=on cluster.lease=1ms restart.stop-loop=on\nseed 1\nat 0s link db -> c2 delay=1ms")
+	s := tell(t, "tornpage plan 1\nscenario mirrored/register\nconfig mirrored.failover=on cluster.lease=1ms restart.stop-loop=on\nseed 1\nat 0s for 1ms clock db-m skew=1ms")
 	assert.Contains(t, s.Verdict.What, "keeps failing over")
 }
 
