@@ -5,8 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
-
-	"golang.org/x/sync/errgroup"
+	"sync"
 
 	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/setting"
@@ -33,27 +32,28 @@ func (m *Traced) FindCauses(ctx context.Context, sc Scenario, jobs int, ran func
 	}
 
 	known := map[string]narrative.Effects{}
+	cores := make(chan struct{}, max(1, jobs)) // errgroup would add a module to the go.mod of every user's test
 	told := m.narrated()
 	told.Rerun = func(without ...[]int) []narrative.Effects {
-		effects := make([]narrative.Effects, len(without))
-		var group errgroup.Group
-		group.SetLimit(max(1, jobs))
+		effects, errs := make([]narrative.Effects, len(without)), make([]error, len(without))
+		var group sync.WaitGroup
 		for i, steps := range without {
 			var isKnown bool
 			if effects[i], isKnown = known[fmt.Sprint(steps)]; isKnown || err != nil {
 				continue
 			}
-			group.Go(func() error {
-				defer ran()
-				rerun, err := sc.Trace(m.Without(m.Plan, steps...), Options{Context: ctx, original: m})
-				if err == nil {
+			cores <- struct{}{}
+			group.Go(func() {
+				defer func() { ran(); <-cores }()
+				var rerun *Traced
+				if rerun, errs[i] = sc.Trace(m.Without(m.Plan, steps...), Options{Context: ctx, original: m}); errs[i] == nil {
 					effects[i] = narrative.EffectsOf(rerun.narrated())
 				}
-				return cmp.Or(err, ctx.Err())
 			})
 		}
+		group.Wait()
 
-		err = cmp.Or(group.Wait(), err)
+		err = cmp.Or(err, cmp.Or(errs...), ctx.Err())
 		for i, steps := range without {
 			known[fmt.Sprint(steps)] = effects[i]
 		}
