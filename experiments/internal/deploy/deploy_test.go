@@ -122,6 +122,7 @@ func TestDeployRefuses(t *testing.T) {
 	for text, want := range map[string]string{
 		head + "at 1ms power-off db-m\n":                                   `step 1, "at 1ms`,
 		head + "at 1ms kill db\nafter 2 checkpoint.done boot db\n":         `step 2, "after 2 checkpoint.done`,
+		head + "config rows.per-page=400\n":                                "lower rows.per-page",
 		head + "at 1ms kill dbb\n":                                         `"dbb"`,
 		"tornpage plan 1\nscenario demo/torn-page\nseed 1\n":               "scenario demo/torn-page cannot be deployed",
 		"tornpage plan 1\nscenario local/registers\nseed 1\n":              `no scenario is named "local/registers"`,
@@ -172,13 +173,22 @@ func TestDeployFindsLoss(t *testing.T) {
 // nobody waits for it.
 func TestDeployExplains(t *testing.T) {
 	t.Parallel()
-	text := "tornpage plan 1\nscenario local/register\nconfig rows.per-page=400 value.bytes=2000\nseed 1\n"
-	p, err := faults.Parse("plan", text)
+	p, err := faults.Parse("plan", "tornpage plan 1\nscenario local/register\nseed 1\n")
 	require.NoError(t, err)
-	r, err := Run(t.Context(), Builtin, p, DeployOptions{})
+	d, err := Builtin.newDeployment(p, DeployOptions{Dir: filepath.Join(t.TempDir(), "run"), Bound: time.Minute})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, d.clean()) })
+
+	data := filepath.Join(d.dir, "db-m", "data")
+	require.NoError(t, os.MkdirAll(data, 0o755))
+	require.NoError(t, os.WriteFile(filepath.Join(data, "control"), []byte("damaged"), 0o644))
+
+	err = d.load(t.Context())
+	d.stopAll()
+	r, err := d.result(err)
 	require.NoError(t, err)
 	require.Equal(t, "process db exited before any fault: see its log", r.Failure)
-	require.Contains(t, r.String(), "400 rows")
+	require.Contains(t, r.String(), "control")
 	requireGone(t, r.Log)
 }
 

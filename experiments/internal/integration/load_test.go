@@ -123,7 +123,7 @@ func TestLateStepsAct(t *testing.T) {
 }
 
 func TestEarlyFaultsKeepTheHash(t *testing.T) {
-	for _, steps := range []string{"", "at 200ms for 100ms cut db -> s6\nat 5s quiet", "after 30 client.operation for 10ms kill s1"} {
+	for _, steps := range []string{"", "at 200ms for 100ms cut db -> s6\nat 1s quiet", "after 30 client.operation for 10ms kill s1"} {
 		open := traceText(t, "scenario quorum/register\nseed 1\n"+steps)
 		fixed := traceText(t, "scenario quorum/register ops=300 reroute=off\nseed 1\n"+steps)
 		require.Equal(t, fixed.Hash, open.Hash, steps)
@@ -175,7 +175,7 @@ func TestPassedChecksNameTheirExceptions(t *testing.T) {
 		"at 200ms for 400ms cut db <-> db2\nat 400ms for 600ms power-off db-m")
 	require.True(t, m.Green())
 	require.Contains(t, experiments.Exceptions(m.Checks()),
-		fmt.Sprintf("durable, views, monotonic-replicas: except for %d lost commits, which the settings allow", m.Rollbacks.Commits()))
+		fmt.Sprintf("durable, views, monotonic-replicas, linear: except for %d lost commits, which the settings allow", m.Rollbacks.Commits()))
 
 	m = traceText(t, "scenario local/sql ops=40\nconfig synchronous-commit=off\nseed 1")
 	require.Contains(t, strings.Join(experiments.Exceptions(m.Checks()), "\n"), "synced: except for asynchronous commits")
