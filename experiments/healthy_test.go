@@ -49,6 +49,26 @@ func TestHealthyRunsAreQuiet(t *testing.T) {
 	}
 }
 
+// A failure that was saved before the setting stress existed must not pass because the run has become gentler.
+func TestSavedPlansKeepTheirStress(t *testing.T) {
+	const steps = "at 1100ms for 10ms kill db"
+	replay := func(p faults.Plan) uint64 {
+		sc, err := Find(p.Scenario)
+		require.NoError(t, err)
+		m, err := sc.Measure(p, Options{})
+		require.NoError(t, err)
+		return m.Hash
+	}
+
+	relaxed, stressed := measureText(t, "local/bank", steps), measureText(t, "local/bank stress=on", steps)
+	require.NotEqual(t, relaxed.Hash, stressed.Hash)
+	require.Equal(t, relaxed.Hash, replay(relaxed.Expecting()))
+
+	old := stressed.Expecting()
+	old.Params = nil
+	require.Equal(t, stressed.Hash, replay(old))
+}
+
 // A setting within its documented range must not fail a run without faults, as a bug of the engine would.
 func TestEndsOfRangesPassOrAreRefused(t *testing.T) {
 	const mostEvents, mostMemory = 3_000_000, 1 << 30

@@ -18,6 +18,11 @@ func (r *Result) Without(p faults.Plan, steps ...int) faults.Plan {
 	for _, n := range slices.Backward(slices.Sorted(slices.Values(steps))) {
 		p = p.Removed(n - 1)
 	}
+	return r.withExplicitStress(p)
+}
+
+// withExplicitStress adds the setting stress=off to a plan, if the run's own plan has implied that.
+func (r *Result) withExplicitStress(p faults.Plan) faults.Plan {
 	if value, isImplied := faults.Lookup(r.ExplicitLoad, setting.StressKey); isImplied {
 		p.Params = faults.WithValues(p.Params, faults.KV{Key: setting.StressKey, Value: value})
 	}

@@ -53,7 +53,7 @@ func ExpectedOf(p faults.Plan) (e Expected, ok bool, err error) {
 
 // Expecting is the run's plan, with comments that say what it gave.
 func (m *Traced) Expecting() faults.Plan {
-	p := m.Plan
+	p := m.withExplicitStress(m.Plan)
 	p.Comment = slices.DeleteFunc(slices.Clone(p.Comment), func(c string) bool {
 		return strings.HasPrefix(c, expectLine) || strings.HasPrefix(c, hashLine)
 	})
