@@ -88,4 +88,13 @@ func TestBottleneckNamesTheIngestLimit(t *testing.T) {
 
 	fallingBehind := runOnce(t, slowShard+"rate=150", study.NoCrashes)
 	require.Contains(t, strings.Join(fallingBehind.Summary, "\n"), "too high to last")
+
+	swamped := runOnce(t, strings.Replace(slowShard, "200kB", "20kB", 1), study.NoCrashes)
+	require.Equal(t, "pageserver ingest", swamped.Arms[0].Bottleneck)
+}
+
+func TestUnprotectedStandbyIsUnsafe(t *testing.T) {
+	const pair = "design=streaming warmup=20ms duration=50ms protection=double-write disk.standby.sector=8KiB "
+	require.Contains(t, strings.Join(runOnce(t, pair+"standby.protection=none", study.NoCrashes).Summary, "\n"), "Risk: unsafe")
+	require.NotContains(t, strings.Join(runOnce(t, pair, study.NoCrashes).Summary, "\n"), "unsafe")
 }

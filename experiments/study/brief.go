@@ -170,8 +170,12 @@ func formatChange(change stats.Estimate) string {
 	return withSign(change.Median, formatPercent(change))
 }
 
-// describeLargestCost names the metric in which an arm is furthest behind the first.
+// describeLargestCost names the metric in which an arm is furthest behind the first, unless it can lose data.
 func (r *Result) describeLargestCost(a *Arm) string {
+	if a.harm() != "" || a.isUnprotected() {
+		return "data loss"
+	}
+
 	pairs := [][2]*Arm{{a, r.Arms[0]}}
 	effects := r.largestEffects(slices.Concat(headlineMetrics, r.secondaryMetrics(pairs)), pairs)
 	if i := slices.IndexFunc(effects, effect.isCost); i >= 0 {

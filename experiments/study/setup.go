@@ -225,8 +225,11 @@ func describeClients(a *Arm) string {
 }
 
 func describePageCache(a *Arm) string {
-	if a.server.FileCache > 0 { // the writer has no other cache
+	switch {
+	case a.server.FileCache > 0: // the writer has no other cache
 		return ""
+	case a.server.Has("lake.shards"):
+		return "no local file cache, because shared_buffers is given"
 	}
 	return cmp.Or(describePages(a.server, "disk.cache", "page cache"), "memory for all data")
 }

@@ -82,7 +82,7 @@ func (a *Arm) omitsImages() bool {
 	return a.run.Has("checkpoint.flush-after") && a.run.Has("fpw") && !a.run.IsOn("fpw")
 }
 
-// isUnprotected reports whether a power cut or a kill can tear a page of the writer that nothing
+// isUnprotected reports whether a power cut or a kill can tear a page of some server that nothing
 // repairs. It follows from the settings, because a few crash trials can miss it.
 func (a *Arm) isUnprotected() bool {
 	if !a.omitsImages() || !a.run.Has(protection.Key) || a.outside() {
@@ -90,10 +90,21 @@ func (a *Arm) isUnprotected() bool {
 	}
 
 	values := scenario.NewValues(a.run.Plan, nil)
-	chosen := protection.Read(values)
-	disk, _ := chosen.Disk("data", setting.ReadDisk(values)) // the runs report the error
-	disk.KillTearsWrites = !a.rulesOutTornKills()
-	return chosen.Name != protection.DoubleWrite && (disk.TearUnit() < page.Size || disk.KillTearsPages())
+	chosen, device := protection.Read(values), setting.ReadDisk(values)
+	canTear := func() bool {
+		disk, _ := chosen.Disk("data", device) // the runs report the error
+		disk.KillTearsWrites = !a.rulesOutTornKills()
+		return chosen.Name != protection.DoubleWrite && (disk.TearUnit() < page.Size || disk.KillTearsPages())
+	}
+	if isWriterExposed := canTear(); isWriterExposed || !a.run.Has("standby.protection") {
+		return isWriterExposed
+	}
+
+	if own := a.run.Value("standby.protection"); slices.Contains(protection.Names(), own) {
+		chosen.Name = own
+	}
+	device.Sector = cmp.Or(int(a.run.Size("disk.standby.sector")), device.Sector)
+	return canTear()
 }
 
 func (r *Result) sectorAssumption() string {

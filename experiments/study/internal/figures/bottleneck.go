@@ -46,7 +46,10 @@ func (p Point) ingest(run plan.Run) Resource {
 		return r
 	}
 
-	for shard := range run.Size("lake.shards") {
+	// A shard that is far behind can spend the whole window on earlier WAL, so its share of the new WAL counts too.
+	shards := run.Size("lake.shards")
+	r.Utilization = min(1, p.Metrics[Throughput]*p.Metrics[WALBytes]/float64(shards)/limit)
+	for shard := range shards {
 		rate := p.Metrics[Throughput] * p.Metrics[fmt.Sprintf("ingest_bytes_shard%d_per_txn", shard+1)]
 		r.Utilization = max(r.Utilization, min(1, rate/limit))
 	}
