@@ -132,7 +132,7 @@ at 200ms for 1ms power-off db-m
 
 func TestStallOnADistantNetworkNamesTheSetting(t *testing.T) {
 	testtier.FullOnly(t)
-	s := tell(t, "tornpage plan 1\nscenario lake/register clients=1 ops=1\nconfig net.cross=10ms lake.timeout=10ms\nseed 1\n")
+	s := tell(t, "tornpage plan 1\nscenario lake/register clients=1 ops=1\nconfig net.cross=10ms lake.timeout=10ms\nseed 1\nat 1ms for 1ms pause db\n") // without a step it is refused
 	assert.Contains(t, s.Verdict.What, "net.cross")
 }
 

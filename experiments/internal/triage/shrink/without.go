@@ -2,6 +2,7 @@ package shrink
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"sync"
 
@@ -140,7 +141,7 @@ func (s *search) rank(all []run.Counterfactual) {
 		}
 		for ; n < seeds && passes(*c) && s.left > 0; n++ {
 			p.Seed++
-			if m, err := s.carry(p); err == nil && failureOf(m).same(s.want) {
+			if m, recurs := s.recursIn(p); recurs {
 				c.Change, c.Plan, c.Breach = c.Change+" and with another seed", p, m.Breach()
 			}
 		}
@@ -155,6 +156,19 @@ func (s *search) rank(all []run.Counterfactual) {
 	copy(all[len(causal):], incidental)
 }
 
+var operationKind = regexp.MustCompile(`\b(m?get|m?put|cas)\b`)
+
+// recursIn runs a plan with another seed, and reports whether it has the same failure. That seed draws other kinds of operation.
+func (s *search) recursIn(p faults.Plan) (*run.Traced, bool) {
+	m, err := s.carry(p)
+	if err != nil {
+		return nil, false
+	}
+	got, want := failureOf(m), s.want
+	got.where, want.where = operationKind.ReplaceAllString(got.where, ""), operationKind.ReplaceAllString(want.where, "")
+	return m, got.same(want)
+}
+
 // seedsToRecur returns how many other seeds it takes for the failure to recur ten times. A rare
 // failure passes fewer seeds by chance, so they would not show that a change prevents it.
 func (s *search) seedsToRecur() int {
@@ -162,7 +176,7 @@ func (s *search) seedsToRecur() int {
 	p, seeds := s.plan, 0
 	for failures, reserved := 0, s.left*2/3; failures < recurrences && seeds < most && s.left > reserved; seeds++ {
 		p.Seed++
-		if m, err := s.carry(p); err == nil && failureOf(m).same(s.want) {
+		if _, recurs := s.recursIn(p); recurs {
 			failures++
 		}
 	}
