@@ -24,6 +24,8 @@ type Evidence interface {
 	ErrorOf(*checkers.Op) string
 	// LastError returns the latest error of a client. Worker 0 is the audit.
 	LastError(worker int) ClientError
+	// Withdrawn returns the failed operations that the history leaves out, because they cannot have had an effect.
+	Withdrawn() []checkers.Op
 	// Notes returns what the servers marked and logged up to an event, the most telling first.
 	// reached is Result.Marks.
 	Notes(reached map[string]uint64, until int64) (marks, logs []Note)
@@ -51,6 +53,7 @@ func (NoEvidence) Describe(*checkers.Op) (string, string, bool)              { r
 func (NoEvidence) ErrorOf(*checkers.Op) string                               { return "" }
 func (NoEvidence) LastError(int) ClientError                                 { return ClientError{} }
 func (NoEvidence) Notes(map[string]uint64, int64) (marks, logs []Note)       { return nil, nil }
+func (NoEvidence) Withdrawn() []checkers.Op                                  { return nil }
 func (NoEvidence) Shutdowns() []Note                                         { return nil }
 func (NoEvidence) FileName(stored string) string                             { return stored }
 func (NoEvidence) ListsFiles() bool                                          { return false }

@@ -18,6 +18,9 @@ type evidence struct {
 	errors    []clientError // in order of their first occurrence
 	shutdowns []run.Note
 
+	withdrawn       []checkers.Op
+	withdrawnErrors map[int64]string // by their IDs
+
 	// These are kept only in a run whose events somebody looks at.
 	names      []string  // of processes
 	server     []bool    // by process
@@ -34,7 +37,7 @@ type note struct {
 
 // newEvidence adds itself to the callbacks that a run has.
 func newEvidence(x *run.Run) *evidence {
-	m := &evidence{}
+	m := &evidence{withdrawnErrors: map[int64]string{}}
 	look, log := x.Options.Trace, x.Options.Log
 	if look == nil {
 		return m
@@ -68,8 +71,15 @@ func (m *evidence) ErrorOf(o *checkers.Op) string {
 	if i := slices.IndexFunc(m.errors, func(e clientError) bool { return e.op == o.ID }); i >= 0 {
 		return m.errors[i].text
 	}
-	return ""
+	return m.withdrawnErrors[o.ID]
 }
+
+func (m *evidence) withdraw(o checkers.Op, returned int64, err error) {
+	o.Outcome, o.Return = checkers.Unknown, returned
+	m.withdrawn, m.withdrawnErrors[o.ID] = append(m.withdrawn, o), err.Error()
+}
+
+func (m *evidence) Withdrawn() []checkers.Op { return m.withdrawn }
 
 func (m *evidence) LastError(worker int) (last run.ClientError) {
 	latest := int64(-1)

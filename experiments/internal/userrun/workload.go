@@ -167,6 +167,7 @@ func (a *asker) ask(carryOut func(*checkers.Op) error, op checkers.Op) error {
 	}
 	switch {
 	case errors.Is(err, ErrNotSent):
+		a.l.env.evidence.withdraw(op, rec.Stamp(), err)
 		rec.History.Ops = slices.Delete(rec.History.Ops, a.at(), a.at()+1)
 		a.flight = 0
 	case errors.Is(err, ErrAborted):

@@ -62,3 +62,20 @@ func TestTimelineHasTheDelayedOperation(t *testing.T) {
 	replay(t, racyCounter(), "ops=200 think=4ms timeout=1s\nconfig disk.profile=fast\nat 1ms delay store main.go:15 100ms",
 		`(?s)timeline.*and gets 1\. Called at.* 1\d\dms  Client \d calls Custom counter\(1\) and gets 1\. Called at`)
 }
+
+// A client's first request stays out of the history if it fails.
+func TestTimelineHasADelayedFirstRequest(t *testing.T) {
+	s := readOnly(func() {
+		var requests, busy atomic.Int64
+		http.ListenAndServe(":8080", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if busy.Load() > 0 {
+				http.Error(w, "busy", http.StatusInternalServerError)
+			} else if requests.Add(1) == 2 {
+				busy.Store(1)
+				busy.Store(0) // delayed
+			}
+		}))
+	})
+	s.ErrorFailures = []string{"busy"}
+	replay(t, s, "ops=20 writes=0 think=40ms timeout=5ms\nat 0s delay store plaingo_test/errors_test.go:75 300ms", `(?s)timeline.*Client 1 reads key \d+ and gets an error\. Called at`)
+}

@@ -64,8 +64,10 @@ func (w *watch) operations() (all []telling) {
 func (w *watch) racing(delayEvents []uint64) (all []telling) {
 	for _, event := range delayEvents {
 		delayedUntil, overtakers := int64(event), 2
-		for i := range w.first.History.Ops {
-			o := &w.first.History.Ops[i]
+		isElsewhere := func(o checkers.Op) bool { return o.Call > int64(event) || o.Return < int64(event) }
+		ops := append(slices.DeleteFunc(slices.Clone(w.first.Evidence.Withdrawn()), isElsewhere), w.first.History.Ops...)
+		for i := range ops {
+			o := &ops[i]
 			switch {
 			case o.Return < int64(event):
 				continue
@@ -79,7 +81,7 @@ func (w *watch) racing(delayEvents []uint64) (all []telling) {
 
 			e := Event{Event: min(uint64(o.Return), w.first.Events), Lane: clientOf(o), Kind: Ack, More: fmt.Sprintf("Called at event %d.", o.Call)}
 			e.At, e.Text = w.first.TimeOf(e.Event), fmt.Sprintf("%s %s and %s.", upper(whoAsks(o)), w.asks(o), w.got(o))
-			if !slices.Contains(w.guilty, o) {
+			if !slices.ContainsFunc(w.guilty, func(named *checkers.Op) bool { return named.ID == o.ID }) {
 				all = append(all, telling{Event: e})
 			}
 		}

@@ -118,6 +118,7 @@ func (c *Client) doKeyValue(op *checkers.Op) error {
 	// While the servers first start, a failed write would have an unknown outcome and use up an operation.
 	if !c.answered && op.Writes() {
 		if _, err := c.send(call.Get, call.Message{Keys: in.Keys[:1]}); err != nil {
+			op.Kind, op.Keys, op.Values = checkers.Get, op.Keys[:1], nil // for reports
 			return c.notSent(err)
 		}
 		c.answered = true
