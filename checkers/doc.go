@@ -1,6 +1,6 @@
 // Package checkers says what must hold of a run, and in words what did not.
 //
-// README.md in this folder lists every check, including those of other packages.
+// docs/checks.md lists every check, including those of other packages.
 //
 // # Model
 //

@@ -26,6 +26,7 @@ type observer struct {
 	check *checker // nil outside checked runs
 
 	view    ndb.ViewID
+	members ndb.NodeSet
 	saved   ndb.Epoch
 	unsaved map[ndb.Epoch]epochCommits
 }
@@ -115,6 +116,11 @@ func (o *observer) loss() (r checkers.Rollback) {
 }
 
 func (o *observer) activated(view ndb.View, restored ndb.Epoch) {
+	for id := range (o.members &^ view.Members()).All {
+		o.env.Recorder.Narrative.Acted(o.cfg.DataNodes[id], "got excluded from the cluster: the other data nodes had lost contact with it")
+	}
+	o.members = view.Members()
+
 	// A real process cannot tell whether another one served before it.
 	if view.ID.Generation() > max(o.view.Generation(), 1) && (o.view != 0 || o.env.Mode == scenario.Real) {
 		o.forgetUpTo(restored)

@@ -189,6 +189,9 @@ func (p *pair) config(m host.Machine) standby.Config {
 // follow runs a standby until it is promoted or needs a new base backup.
 func (p *pair) follow(m host.Machine) error {
 	f := standby.NewFollower(scenario.OnMark(m, func(mark string) {
+		if mark == "copy.finished" && p.copiedAt > 0 {
+			p.env.Recorder.Narrative.Acted(m.Name(), "got rebuilt from a new base backup")
+		}
 		if mark == "copy.finished" {
 			p.copiedAt = p.env.Recorder.Now()
 		}

@@ -37,8 +37,8 @@ var serverActions = map[string]string{
 	"checkpoint.failed":             "failed a checkpoint: an fsync failed, and the next one does not write its pages again",
 	"standby.log-gone":              "turned its standby away: the WAL that it needed was removed (see wal.held)",
 	"standby.refused":               "turned its standby away: their WAL had diverged",
-	"standby.anew":                  "discarded its data: it has to be rebuilt from a new base backup",
-	"standby.cleared":               "got rebuilt from a new base backup: it had lost a disk",
+	"standby.anew":                  "discarded its data: it could not follow the writer",
+	"standby.cleared":               "discarded its data: it had lost a disk",
 	"commit.unconfirmed":            "committed without its standby: the wait was cancelled, so a failover can lose such a commit",
 	"volume.copied":                 "got rebuilt from another copy of the volume",
 	"quorum.member-suspected":       "began to replace a segment: its storage node did not answer",
@@ -48,7 +48,6 @@ var serverActions = map[string]string{
 	"controller.shard-moved":        "moved a shard to another pageserver",
 	"controller.membership-changed": "replaced a safekeeper",
 	"safekeeper.journal-damaged":    "discarded its WAL: its journal was damaged",
-	"ndb.node-failed":               "excluded a failed node",
 	"ndb.copy-done":                 "copied rows to rejoin the cluster",
 }
 

@@ -62,7 +62,7 @@ func TestStatementsAgreeWithTheExportedHistory(t *testing.T) {
 
 		t.Run(fmt.Sprint(sc.Name, "-", n+1), func(t *testing.T) {
 			r := export(t, sc, plan)
-			require.LessOrEqual(t, len(r.Statements()), 8)
+			require.LessOrEqual(t, len(r.Statements()), 10)
 			all := runner.TracedOf(r.Measured).AllStatements()
 			for _, s := range all {
 				stated[s.Kind]++

@@ -35,10 +35,12 @@ func (t *teller) anomalies() (Statement, bool) {
 	add("rewound_reads", t.countRewoundReads(&s), "a restarted standby answered %s from an older state than it had shown before", "read")
 
 	var lost checkers.StandbyLoss
+	acknowledged := 0
 	for _, r := range t.Rollbacks {
-		if r.Standby != (checkers.StandbyLoss{}) {
-			s.From = min(s.From, t.Log.TimeOf(r.Event))
+		if r.Standby == (checkers.StandbyLoss{}) || !r.Failover { // PostgreSQL loses none of these in a restart
+			continue
 		}
+		s.From, acknowledged = min(s.From, t.Log.TimeOf(r.Event)), acknowledged+r.Commits
 		lost.Recovered += r.Standby.Recovered
 		lost.Cancelled += r.Standby.Cancelled
 		lost.Unsynced += r.Standby.Unsynced
@@ -46,6 +48,9 @@ func (t *teller) anomalies() (Statement, bool) {
 	add("lost_recovered", lost.Recovered, "a failover lost %s that a restarted writer had shown without waiting for the standby", "commit")
 	add("lost_cancelled", lost.Cancelled, "a failover lost %s whose wait for the standby was cancelled", "commit")
 	add("lost_unsynced", lost.Unsynced, "a failover lost %s that the standby had written but not synced (remote_write)", "commit")
+	if silent := lost.Cancelled + lost.Unsynced - acknowledged; silent > 0 {
+		clauses = append(clauses, fmt.Sprintf("%d of those changed no row, or no client learned of the commit", silent))
+	}
 
 	s.Text = "As in PostgreSQL, " + strings.Join(clauses, nextLine)
 	return s, clauses != nil

@@ -1,6 +1,9 @@
 package narrative
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // Rerun repeats a run once for each list of step numbers, without those steps. It is asked for the same lists many times.
 type Rerun func(without ...[]int) []Effects
@@ -8,11 +11,12 @@ type Rerun func(without ...[]int) []Effects
 // finding has the numbers of the steps that caused an episode.
 type finding struct {
 	span
-	needed []int // without any one of these, it disappears
-	oneOf  []int // beside those, each of these suffices
+	needed []int // without any one of these, it disappears or shrinks
+	spare  []int // beside those, some of these suffice
+	enough int   // how many of the spare steps it takes
 }
 
-func (f finding) steps() []int { return slices.Concat(f.needed, f.oneOf) }
+func (f finding) steps() []int { return slices.Concat(f.needed, f.spare) }
 
 // removableSteps returns the numbers of the steps that acted, except for cures and those to keep.
 func (t *teller) removableSteps(keep ...int) (numbers []int) {
@@ -43,45 +47,88 @@ func (t *teller) neededFor(persists func(Effects) bool) (needed []int) {
 // findCause returns what episode i of an effect depends on.
 func (t *teller) findCause(e effect, i int) finding {
 	persists := func(rerun Effects) bool { return e.persists(i, rerun) }
-	suffice := func(steps ...int) bool { return persists(t.Rerun(t.removableSteps(steps...))[0]) }
+	remains := func(rerun Effects) bool { return e.remains(i, rerun) }
 	f := finding{span: e.episodes[i].span, needed: t.neededFor(persists)}
-
-	// Any step shifts the schedule, which can remove a few events by chance. Within an outage, only its causes count.
 	if e.sort == incidental {
-		active, _ := t.activeIn([]span{f.span}, aftermath)
-		outage := slices.IndexFunc(t.findings, func(other finding) bool { return other.overlaps(span{f.from - aftermath, f.to}) })
-		if outage >= 0 && t.findings[outage].oneOf != nil && !suffice(t.findings[outage].needed...) {
-			f.needed = t.findings[outage].steps()
-		}
-		f.needed = slices.DeleteFunc(f.needed, func(n int) bool {
-			if outage >= 0 {
-				return !slices.Contains(t.findings[outage].steps(), n)
-			}
-			return e.episodes[i].size < refusedWrites && !slices.ContainsFunc(active, func(s Step) bool { return s.Number == n })
-		})
-		return f
+		return t.withoutChance(f, e.episodes[i].size)
 	}
 
 	// Steps that can replace each other are never needed alone. One more rerun shows whether the main effect has such steps.
-	others := t.removableSteps(f.needed...)
-	if (t.findings == nil || f.needed == nil) && len(others) > 1 && !suffice(f.needed...) {
-		f.oneOf = slices.DeleteFunc(others, func(n int) bool { return !suffice(append(slices.Clip(f.needed), n)...) })
-		if len(f.oneOf) < 2 {
-			f.needed, f.oneOf = smallestSet(t.removableSteps(), suffice), nil
+	for _, test := range []func(Effects) bool{remains, persists} {
+		base := t.neededFor(test)
+		if t.findings != nil && base != nil || f.spare != nil {
+			break
+		}
+
+		isWhole := true
+		for _, set := range t.sufficientSets(base, test) {
+			f.spare, f.enough = union(f.spare, set), max(f.enough, len(set))
+			isWhole = isWhole && persists(t.rerunWith(slices.Concat(base, set)))
+		}
+		if f.spare != nil && isWhole {
+			f.needed = base
+		} else if f.spare != nil { // each causes a part of it
+			f.needed, f.spare = union(f.needed, f.spare), nil
+			break
 		}
 	}
+
 	t.findings = append(t.findings, f)
 	return f
 }
 
-// smallestSet drops one step after the other while the rest suffice.
-func smallestSet(steps []int, suffice func(...int) bool) []int {
-	for i := len(steps) - 1; i >= 0; i-- {
-		if rest := slices.Delete(slices.Clone(steps), i, i+1); suffice(rest...) {
-			steps = rest
+// rerunWith repeats the run with only some of its steps.
+func (t *teller) rerunWith(steps []int) Effects { return t.Rerun(t.removableSteps(steps...))[0] }
+
+// sufficientSets returns minimal sets of further steps with which those of base pass a test, or nil if they need none.
+func (t *teller) sufficientSets(base []int, test func(Effects) bool) (sets [][]int) {
+	others := t.removableSteps(base...)
+	if len(others) == 0 || test(t.rerunWith(base)) {
+		return nil
+	}
+
+	var found []int
+	for _, step := range others {
+		if slices.Contains(found, step) {
+			continue
+		}
+
+		// A step stays if the others that remain cannot replace it. So the known ones go first, and this one last.
+		order := union(union(slices.Clone(found), t.removableSteps(append(slices.Clip(base), step)...)), others)
+		set := order
+		for _, drop := range order {
+			rest := slices.DeleteFunc(slices.Clone(set), func(n int) bool { return n == drop })
+			if test(t.rerunWith(slices.Concat(base, rest))) {
+				set = rest
+			}
+		}
+		sets, found = append(sets, set), union(found, set)
+	}
+	return sets
+}
+
+// withoutChance corrects the finding for a number of incidental events. Any step shifts the schedule, which can remove a few by chance.
+func (t *teller) withoutChance(f finding, events int64) finding {
+	var suspects []int
+	for _, outage := range t.findings {
+		if !outage.overlaps(span{f.from - aftermath, f.to}) {
+			continue
+		}
+		suspects = union(suspects, outage.steps())
+		if outage.spare != nil && !slices.ContainsFunc(f.needed, func(n int) bool { return slices.Contains(outage.spare, n) }) {
+			f.needed = union(f.needed, outage.steps()) // no single rerun can remove the outage
 		}
 	}
-	return steps
+
+	// Outside of an outage, many events are no chance, and neither are those during the step itself.
+	active, _ := t.activeIn([]span{f.span}, aftermath)
+	f.needed = slices.DeleteFunc(f.needed, func(n int) bool {
+		if suspects != nil {
+			return !slices.Contains(suspects, n)
+		}
+		return events < refusedWrites && !slices.ContainsFunc(active, func(s Step) bool { return s.Number == n })
+	})
+	return f
 }
 
 // explain returns a clause such as `, because of "kill db"` for the occurrences of an effect in some spans,
@@ -111,7 +158,7 @@ func (t *teller) explain(s *Statement, e effect, spans ...span) string {
 		if total > 0 { // what suffices for one episode need not for all
 			all, f = finding{needed: all.steps()}, finding{needed: f.steps()}
 		}
-		all.needed, all.oneOf = union(all.needed, f.needed), union(all.oneOf, f.oneOf)
+		all.needed, all.spare, all.enough = union(all.needed, f.needed), f.spare, f.enough
 		if total += episode.size; len(f.steps()) > 0 {
 			explained += episode.size
 		}
@@ -129,12 +176,16 @@ func (t *teller) explain(s *Statement, e effect, spans ...span) string {
 
 func (t *teller) describeCause(f finding) string {
 	switch {
-	case f.oneOf == nil:
+	case f.spare == nil:
 		return t.listSteps(t.stepsOf(f.needed))
-	case f.needed == nil:
-		return t.listSteps(t.stepsOf(f.oneOf)) + ", each of which suffices"
+	case f.needed != nil && f.enough == 1:
+		return t.listSteps(t.stepsOf(f.needed)) + " together with any one of " + t.listSteps(t.stepsOf(f.spare))
+	case f.needed != nil:
+		return t.listSteps(t.stepsOf(f.needed)) + " together with some of " + t.listSteps(t.stepsOf(f.spare))
+	case f.enough > 1:
+		return fmt.Sprintf("%s, of which %d suffice", t.listSteps(t.stepsOf(f.spare)), f.enough)
 	}
-	return t.listSteps(t.stepsOf(f.needed)) + " together with any one of " + t.listSteps(t.stepsOf(f.oneOf))
+	return t.listSteps(t.stepsOf(f.spare)) + ", each of which suffices"
 }
 
 // needlessSteps states the steps on which neither a statement nor the verdict depends.

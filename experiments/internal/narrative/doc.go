@@ -7,8 +7,8 @@
 //
 // # Causes
 //
-// With Run.Rerun, a step is a cause if the run without it lacks the effect: a stall begins later, is half as long, or is shorter by
-// 500 ms and a tenth, or a quarter of the events remain. Steps that can replace each other take further reruns.
+// With Run.Rerun, a step is a cause if the run without it lacks the effect: a stall is half as long, or is shorter by 500 ms and a
+// tenth, or a quarter of the events remain. Steps that can replace each other, or that each cause a part of a stall, take further reruns.
 //
 // # Writes
 //

@@ -82,25 +82,34 @@ func (e effect) nearest(s span) (index int, distance time.Duration) {
 	return index, distance
 }
 
-// persists reports whether a rerun still has most of episode i. Its schedule differs, so it need not be at the very same time.
-func (e effect) persists(i int, rerun Effects) bool {
+// leftOf returns how much of episode i a rerun still has. Its schedule differs, so that need not be at the very same time.
+func (e effect) leftOf(i int, rerun Effects) (size int64) {
 	own, reach := e.episodes[i], time.Second+e.episodes[i].from/10
 	if e.sort == incidental {
 		reach = 2 * aftermath
 	}
 
-	left, start := int64(0), forever
 	for _, other := range rerun.episodes[e.name] {
 		nearest, distance := e.nearest(other.span)
-		hasLaterCause := other.onset != forever && other.onset > own.to+longestPause
-		if nearest == i && distance <= reach && !hasLaterCause || other.overlap(own.span) > aftermath {
-			left, start = left+other.size, min(start, other.from)
+		hasOwnCause := other.onset != forever && !span{own.from - longestPause, own.to + longestPause}.contains(other.onset)
+		if nearest == i && distance <= reach && !hasOwnCause || other.overlap(own.span) > aftermath {
+			size += other.size
 		}
 	}
+	return size
+}
 
-	if e.sort != lasting {
-		return left > own.size/4
-	}
+// persists reports whether a rerun still has most of episode i.
+func (e effect) persists(i int, rerun Effects) bool {
 	const jitter = int64(500 * time.Millisecond) // of timeouts and retries
-	return left > own.size/2 && own.size-left < max(jitter, own.size/10) && start-own.onset < longestPause
+	size, left := e.episodes[i].size, e.leftOf(i, rerun)
+	if e.sort != lasting {
+		return left > size/4
+	}
+	return left > size/2 && size-left < max(jitter, size/10)
+}
+
+// remains is persists, except that any part of a lasting episode counts if it would be stated by itself.
+func (e effect) remains(i int, rerun Effects) bool {
+	return e.persists(i, rerun) || e.sort == lasting && e.leftOf(i, rerun) >= int64(shortestStall)
 }

@@ -78,7 +78,7 @@ func (t *teller) failover() (Statement, bool) {
 	byEnd := func(a, b span) int { return cmp.Compare(a.to, b.to) }
 	s := Statement{Kind: Failover, From: slices.MinFunc(handovers, byEnd).to, To: slices.MaxFunc(handovers, byEnd).to, Numbers: Numbers{"failovers": int64(len(changes))}}
 	listed := shortList(changes, "more time")
-	if len(t.Steps) <= MaxRerunSteps {
+	if len(t.Steps) <= MaxRerunSteps && len(changes) <= MaxRerunSteps {
 		listed = format.List(changes)
 	}
 	s.Text = subject + listed + t.explain(&s, t.observe("failovers", decisive, handovers), handovers...)

@@ -2,6 +2,7 @@ package narrative
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -146,9 +147,13 @@ func (t *teller) listSteps(steps []Step) string {
 	const most, named = MaxRerunSteps, 2
 	var names []string
 	for i, s := range steps {
-		switch text := s.Action.String(); {
+		text := s.Action.String()
+		hasTwin := t.Rerun != nil && slices.ContainsFunc(t.Steps, func(other Step) bool { return other.Number != s.Number && other.Action.String() == text })
+		switch {
 		case len(steps) > most && i == named:
 			return format.List(append(names, format.Plural(len(steps)-named, "other fault")))
+		case hasTwin:
+			names = append(names, fmt.Sprintf("%q (step %d)", text, s.Number))
 		case t.quoted[text]:
 			names = append(names, "step "+strconv.Itoa(s.Number))
 		default:

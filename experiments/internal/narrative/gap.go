@@ -46,10 +46,11 @@ func (t *teller) logGap() (Statement, bool) {
 		"filled": int64(len(filled)), "not_fetched": int64(len(unfilled)), "resent": int64(len(resends)),
 	}}
 	gaps := t.observe("gaps", incidental, spansOf(slices.Concat(filled, unfilled, resends)))
+	fetches := t.observe("filled gaps", incidental, spansOf(filled))
 	notFetched := fmt.Sprintf("%s found %s in the log, for which nothing came from a peer", listServers(unfilled), format.Plural(len(unfilled), "gap"))
 	switch {
 	case filled != nil:
-		clauses := t.describeCatchUps(filled, gaps, &s)
+		clauses := t.describeCatchUps(filled, fetches, &s)
 		if unfilled != nil {
 			clauses = append(clauses, notFetched)
 		}

@@ -43,6 +43,13 @@ type Log struct {
 	isClient       func(process string) bool
 	received       map[string][]time.Duration // by client: when messages arrived
 	expectedAborts map[int][]time.Duration    // by worker
+	refusals       map[refusal]string
+}
+
+// refusal identifies an operation by its worker and its end.
+type refusal struct {
+	worker int
+	at     time.Duration
 }
 
 // fetchedRecords are WAL records that a server lacked until it caught up.
@@ -60,7 +67,7 @@ func NewLog(r *Record, pages *pagehistory.History, isClient func(string) bool) *
 	pages.Attach(r.world, r.PageAt)
 
 	l := &Log{record: r, world: r.world, pages: pages, isClient: isClient, meanings: map[uint64]MarkMeaning{}}
-	l.received, l.expectedAborts = map[string][]time.Duration{}, map[int][]time.Duration{}
+	l.received, l.expectedAborts, l.refusals = map[string][]time.Duration{}, map[int][]time.Duration{}, map[refusal]string{}
 	for name, meaning := range r.Marks {
 		l.meanings[sim.MarkKey(name)] = meaning
 	}
@@ -116,6 +123,20 @@ func (l *Log) Unreachable(client string, isReplica bool, from, to time.Duration)
 func (l *Log) ExpectedAbort(worker int) {
 	if l != nil {
 		l.expectedAborts[worker] = append(l.expectedAborts[worker], l.world.Now())
+	}
+}
+
+// Refused records the error with which a server has aborted a worker's operation.
+func (l *Log) Refused(worker int, reason string) {
+	if l != nil {
+		l.refusals[refusal{worker, l.world.Now()}] = reason
+	}
+}
+
+// Acted stands for such a mark, where a design observes that from outside of its server.
+func (l *Log) Acted(process, source string) {
+	if l != nil {
+		l.actions = append(l.actions, reachedMark{MarkMeaning{Acted, source}, int64(l.world.Event()), l.world.Now(), process})
 	}
 }
 

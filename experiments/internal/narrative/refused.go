@@ -11,25 +11,32 @@ import (
 
 // failed reports whether an operation did not succeed, for another reason than a conflict or its client's own rollback.
 func (t *teller) failed(op *checkers.Op) bool {
+	isExpected := t.abortedAsUsual(op) && !t.onReplica(op) && t.longestSilence(op).length() < t.Timeout
+	return op.Outcome == checkers.Unknown || op.Outcome == checkers.Aborted && !isExpected
+}
+
+// abortedAsUsual reports whether an operation ended as it can on a healthy server, however long it took.
+func (t *teller) abortedAsUsual(op *checkers.Op) bool {
 	aborts := t.Log.expectedAborts[op.Worker]
 	next, _ := slices.BinarySearch(aborts, op.Start+1)
-	isExpected := next < len(aborts) && aborts[next] <= op.End && !t.onReplica(op) && t.longestSilence(op).length() < t.Timeout
-
-	return op.Outcome == checkers.Unknown || op.Outcome == checkers.Aborted && !isExpected
+	return next < len(aborts) && aborts[next] <= op.End
 }
 
 // refusedWrites states the writes to which a server answered with an error.
 func (t *teller) refusedWrites() (Statement, bool) {
 	var spans []span
-	var servers, clients []string
+	var servers, clients, reasons []string
 	for _, op := range t.writes {
 		times := t.Log.received[t.ClientName(op.Worker)]
 		last, _ := slices.BinarySearch(times, max(op.Start+1, op.End-time.Millisecond/10))
 		answered := last < len(times) && times[last] <= op.End
 		crashed := func(o outage) bool { return o.Process == op.Host && o.overlaps(t.duration(op)) }
-		if op.Outcome == checkers.Aborted && answered && t.failed(op) && op.Host != "" && !slices.ContainsFunc(t.outages, crashed) {
+		if op.Outcome == checkers.Aborted && answered && (t.onReplica(op) || !t.abortedAsUsual(op)) && op.Host != "" && !slices.ContainsFunc(t.outages, crashed) {
 			spans = append(spans, t.duration(op))
 			servers, clients = union(servers, []string{op.Host}), union(clients, []string{t.ClientName(op.Worker)})
+			if reason := t.Log.refusals[refusal{op.Worker, op.End}]; reason != "" {
+				reasons = append(reasons, reason)
+			}
 		}
 	}
 	if spans == nil {
@@ -43,6 +50,9 @@ func (t *teller) refusedWrites() (Statement, bool) {
 	s := Statement{Kind: RefusedWrites, Numbers: Numbers{"refused": int64(len(spans))}}
 	s.Text = fmt.Sprintf("%s of %s %s refused by %s %s", format.Plural(len(spans), t.noun), format.Plural(len(clients), "client"),
 		wasOrWere(len(spans)), format.List(servers), t.locate(&s, t.observe("refused", sort, spans), spans))
+	if reasons != nil {
+		s.Text += nextLine + "a typical error: " + reasons[len(reasons)/2]
+	}
 	return s, true
 }
 

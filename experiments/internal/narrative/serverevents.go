@@ -18,6 +18,7 @@ type serverEvent struct {
 	reason  string // of the first one
 	servers []string
 	times   []span
+	by      []string      // the server of each time
 	step    int           // that did it directly; 0: none
 	restart time.Duration // the last one; 0 if the servers did not stop
 }
@@ -43,7 +44,8 @@ func (t *teller) findServerEvents() (all []*serverEvent) {
 			i, all = len(all), append(all, &e)
 		}
 		known := all[i]
-		known.servers, known.times, known.restart = union(known.servers, []string{server}), append(known.times, span{at, at}), max(known.restart, e.restart)
+		known.servers, known.restart = union(known.servers, []string{server}), max(known.restart, e.restart)
+		known.times, known.by = append(known.times, span{at, at}), append(known.by, server)
 	}
 
 	verbs := map[trace.Kind]string{trace.Kill: "got killed", trace.PowerOff: "lost power", trace.Exit: "exited", trace.Panic: "panicked"}
@@ -69,6 +71,27 @@ func (t *teller) findServerEvents() (all []*serverEvent) {
 	return all
 }
 
+// observeEvent returns the effect that reruns must repeat. If only one server had the event, it must be that one again.
+func (t *teller) observeEvent(e *serverEvent) (own effect) {
+	spans := slices.Clone(e.times)
+	spans[len(spans)-1].to = max(spans[len(spans)-1].to, min(e.restart, t.cutAt)) // an exit lasts until the restart
+
+	for _, server := range e.servers {
+		var times []span
+		for i, s := range spans {
+			if e.by[i] == server {
+				times = append(times, s)
+			}
+		}
+		own = t.observe(server+e.key(), decisive, times)
+	}
+
+	if all := t.observe(e.key(), decisive, spans); len(e.servers) > 1 {
+		return all
+	}
+	return own
+}
+
 // serverEvents states each crash, exit, restart, exclusion and rebuild once, with its reason.
 func (t *teller) serverEvents() (Statement, bool) {
 	s := Statement{Kind: ServerEvents, From: forever, Numbers: Numbers{}}
@@ -77,13 +100,13 @@ func (t *teller) serverEvents() (Statement, bool) {
 		whole, line := hull(e.times), format.List(e.servers)+" "+e.what
 		s.From, s.To = min(s.From, whole.from), max(s.To, whole.to)
 		s.Numbers["events"] += int64(len(e.times))
-		if len(e.times) > 1 && len(e.servers) == 1 { // several servers can report one event
+		if len(e.times) > len(e.servers) {
 			line += " " + format.Plural(len(e.times), "time")
 		}
 		line += " " + describeSpan(whole)
 
 		if e.step == 0 {
-			line += t.explain(&s, t.observe(e.key(), decisive, e.times), e.times...)
+			line += t.explain(&s, t.observeEvent(e), e.times...)
 		} else if t.blamed = append(t.blamed, e.step); !slices.Contains(t.lastListed, e.step) {
 			t.lastListed = nil // "the same step" would now seem to mean this one
 		}
@@ -131,7 +154,7 @@ func (l *Log) noteFullDisks(process string) {
 			}
 		}
 
-		source := fmt.Sprintf("%s: %s took %s of its %s", diskFilled, largest, format.Bytes(bytes[largest]), format.Bytes(disk.Config().Size))
-		l.actions = append(l.actions, reachedMark{MarkMeaning{Acted, source}, int64(l.world.Event()), l.world.Now(), machine + "/" + name})
+		size := disk.Config().Size
+		l.Acted(machine+"/"+name, fmt.Sprintf("%s: %s took %d%% of its %s", diskFilled, largest, 100*bytes[largest]/size, format.Bytes(size)))
 	}
 }

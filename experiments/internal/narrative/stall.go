@@ -107,12 +107,14 @@ func (t *teller) describeStalls(s *Statement, e effect, stalls []answerGap, subj
 	}
 
 	// A plan can have several outages, each with its own cause.
+	named := slices.Clone(t.lastListed)
 	for i, other := range e.episodes {
 		if t.Rerun == nil || other.contains(longest.from) && other.contains(longest.to) {
 			continue
 		}
 		needed := t.neededFor(func(rerun Effects) bool { return e.persists(i, rerun) })
-		if isNew := !slices.ContainsFunc(needed, func(n int) bool { return slices.Contains(t.blamed, n) }); needed != nil && isNew {
+		if needed != nil && !slices.ContainsFunc(needed, func(n int) bool { return slices.Contains(named, n) }) {
+			named = union(named, needed)
 			clauses = append(clauses, fmt.Sprintf("they also stalled for %s from %s%s", format.Duration(time.Duration(other.size)), formatTime(other.from), t.explain(s, e, other.span)))
 		}
 	}
@@ -169,12 +171,22 @@ func (t *teller) stallsBetween(answers []*checkers.Op, waits []wait) (all []answ
 	return all
 }
 
+// failedAtStartup reports whether a write ended before the first commit and the first fault. A proxy accepts one before its server is up.
+func (t *teller) failedAtStartup(op *checkers.Op) bool {
+	precedes := func(commit *checkers.Op) bool { return commit.End <= op.End }
+	return op.Outcome == checkers.Unknown && op.End < t.firstFault() && t.commits != nil && !slices.ContainsFunc(t.commits, precedes)
+}
+
 // startupEnd returns the time of the first write or fault. Until then, clients wait only for servers that start as usual.
 func (t *teller) startupEnd() time.Duration {
-	first := forever
-	if len(t.writes) > 0 {
-		first = t.writes[0].Start
+	if len(t.writes) == 0 {
+		return t.firstFault()
 	}
+	return min(t.writes[0].Start, t.firstFault())
+}
+
+func (t *teller) firstFault() time.Duration {
+	first := forever
 	for _, f := range t.faults {
 		if _, isClock := f.Action.(faults.Clock); !isClock { // a wrong wall clock delays nothing
 			first = min(first, f.From)

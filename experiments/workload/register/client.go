@@ -2,6 +2,7 @@ package register
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"slices"
@@ -245,6 +246,7 @@ func (c *client) write(op checkers.Op, conn *db.Client, rollback bool) {
 		if o.Why == db.WhyRollback {
 			c.NoteExpectedAbort()
 		}
+		c.rec.Narrative.Refused(c.Worker, cmp.Or(o.Text, o.Why.String()))
 		c.rec.End(i, checkers.Aborted, 0)
 	default:
 		c.rec.End(i, checkers.Unknown, 0)

@@ -141,6 +141,7 @@ func (s *Session) Fail(err error) checkers.Outcome {
 	if isContention(err) || s.OnReplica { // a replica that lags or cancels a read does not keep the client from the writer
 		s.NoteExpectedAbort()
 	}
+	defer func() { s.Recorder.Narrative.Refused(s.Worker, err.Error()) }() // the operation ends only after the rollback
 
 	var lost *db.Lost
 	if errors.As(err, &lost) {
