@@ -79,7 +79,7 @@ func (c *failoverCluster) bootInstance(m host.Machine) {
 	}
 
 	patience := 20 * time.Millisecond
-	if c.env.Mode == scenario.Served {
+	if c.env.Mode == scenario.Served || s.Relaxed {
 		patience = scenario.ServedPatience
 	}
 	cfg := s.Compute

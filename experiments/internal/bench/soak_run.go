@@ -77,6 +77,8 @@ type longRun struct {
 	baseMode
 	sight *oracle.Sight
 	table longTable
+
+	finalCrash int64 // the event at which it begins
 }
 
 // Soak builds x as a long run.
@@ -100,7 +102,10 @@ func Soak(x *dbrun.Run, opt Options) error {
 
 func (*longRun) Attach() ([]faults.Step, error) { return nil, nil }
 
-func (x *longRun) Final() sim.Why { return x.audit(scenario.LongAuditTimeout) }
+func (x *longRun) Final() sim.Why {
+	x.finalCrash = int64(x.World.Event())
+	return x.audit(scenario.LongAuditTimeout)
+}
 
 func (x *longRun) Report(r *run.Result, why sim.Why) {
 	r.Stats, r.Verdicts = Stats{Stats: r.Stats.(*dbrun.Stats), Long: x.long()}, x.PageVerdicts()
@@ -296,7 +301,9 @@ func (x *longRun) lasted(why sim.Why) checkers.Verdict {
 	case !x.Audited:
 		v.What = fmt.Sprintf("the final audit did not finish within %v of the last recovery: %v", scenario.LongAuditTimeout, why)
 	case slices.ContainsFunc(x.Recorder.History.Exits, func(e checkers.Exit) bool {
-		return !strings.HasPrefix(e.Host, "replica") // it may, when its writer begins anew
+		// A replica may exit when its writer begins anew, as it does after the final crash.
+		isSpareInstance := e.Host != scenario.WriterName && slices.Contains(x.Topology.Instances, e.Host)
+		return !strings.HasPrefix(e.Host, "replica") && !(isSpareInstance && e.Event > x.finalCrash)
 	}):
 		v.What = "a process exited in a run without faults"
 	default:

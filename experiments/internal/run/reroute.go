@@ -12,6 +12,10 @@ import (
 // A client runs one operation at a time. If all clients waited for an unreachable replica, nobody would notice
 // that the writer has failed too. So while either is unreachable, the clients with odd numbers use only the writer, and the others only the replica.
 
+// longestReroute is how long after the faults a client is kept from the writer.
+// The writer can serve the replica's endpoint for good, and that client would then never finish.
+const longestReroute = 5 * time.Second
+
 // endpoint is the writer or the replica, as the clients last found it.
 type endpoint struct {
 	server     string // that last committed an operation
@@ -39,7 +43,8 @@ func (c *Client) UsesReplica(drawn bool) bool {
 	switch {
 	case len(x.Clients) > 1:
 		if (c.isUnreachable(false) || c.isUnreachable(true)) && x.stepHasActed() {
-			c.onReplica = c.Worker%2 == 0
+			isOverdue := x.Quiet() && x.World.Now() > x.QuietAt+longestReroute
+			c.onReplica = c.Worker%2 == 0 && (drawn || !isOverdue)
 		}
 
 	// A lone client takes turns. After the faults it waits, or it could finish without ever reaching that server.
