@@ -64,7 +64,7 @@ function drawRecords(records, width) {
     const length = Math.max(3, (room * bytes) / scale);
     return [
       text(PLACE.padding, y + 12, "", lsn), withTooltip(rect(left, y + 1, length, 14, "applied"), label), text(left + length + 6, y + 12, "muted", labels[i]),
-      text(width - PLACE.padding, y + 12, redo === "skipped" ? "bold alert end" : "bold end", redo ?? ""),
+      text(width - PLACE.padding, y + 12, ["skipped", "lost"].includes(redo) ? "bold alert end" : "bold end", redo ?? ""),
     ];
   });
   return [shapes, Math.max(PLACE.records, records.length) * PLACE.record + 5];

@@ -110,7 +110,8 @@ class WALView {
     for (const { at, value } of checkpoints) if (at <= time) this.drawSymbol(WAL_SYMBOLS.checkpoint, value - first - 0.5, this.y - 1);
 
     for (let i = countUntil(durable, time) - 1; durable[i]?.value > first; i--) {
-      const [from, to] = [durable[i - 1]?.value ?? 0, durable[i].value];
+      let [from, to] = [durable[i - 1]?.value ?? 0, durable[i].value];
+      while (from < to && records[from].discarded <= durable[i].at) from++; // no flush covers what a crash has lost
       if (to <= from) continue; // a failover has lost WAL
       const commits = records.slice(from, to).filter((record) => record.commit && record.discarded > durable[i].at).length;
       const [left, right] = [Math.max(from, first), to - 0.28].map((count) => this.left + (count - first) * this.pitch);

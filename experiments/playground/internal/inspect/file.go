@@ -46,6 +46,7 @@ type filePage struct {
 	fileState string
 	isTorn    bool // and no intact version has replaced it
 	wasTorn   bool
+	stopped   bool // and has not changed the page since
 	redo      map[*pagehistory.Record]string // what the latest recovery did
 }
 
@@ -64,7 +65,7 @@ func (p *filePage) apply(e pagehistory.Event) {
 
 	switch e.Kind {
 	case pagehistory.Logged:
-		p.pool = e.Pool
+		p.pool, p.stopped = e.Pool, false
 		p.logged += slices.Index(p.records[p.logged:], e.Record) + 1
 	case pagehistory.Replayed, pagehistory.Skipped:
 		if p.redo == nil {
@@ -82,7 +83,7 @@ func (p *filePage) apply(e pagehistory.Event) {
 		if p.pool != nil {
 			p.fileState = "needs redo"
 		}
-		p.pool, p.redo = nil, nil
+		p.pool, p.redo, p.stopped = nil, nil, true
 	case pagehistory.Torn:
 		p.isTorn, p.wasTorn = true, true
 	case pagehistory.Repaired, pagehistory.Removed:
@@ -182,7 +183,11 @@ func (p *filePage) listRecords(v *PageView, live []*pagehistory.Record, current 
 
 	v.Records, v.Omitted = []PageRecord{}, len(live)-len(shown)
 	for _, r := range shown {
-		v.Records = append(v.Records, PageRecord{r.End.String(), r.Operation, r.Bytes, r.Image, p.redo[r]})
+		fate := p.redo[r]
+		if fate == "" && p.stopped && r.Lost != 0 { // recovery will end the WAL before it
+			fate = "lost"
+		}
+		v.Records = append(v.Records, PageRecord{r.End.String(), r.Operation, r.Bytes, r.Image, fate})
 	}
 }
 
