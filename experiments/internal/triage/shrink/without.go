@@ -141,7 +141,7 @@ func (s *search) rank(all []run.Counterfactual) {
 		}
 		for ; n < seeds && passes(*c) && s.left > 0; n++ {
 			p.Seed++
-			if m, recurs := s.recursIn(p); recurs {
+			if m, recurs := s.recursIn(p, c.Unsafe.Key != ""); recurs {
 				c.Change, c.Plan, c.Breach = c.Change+" and with another seed", p, m.Breach()
 			}
 		}
@@ -158,14 +158,17 @@ func (s *search) rank(all []run.Counterfactual) {
 
 var operationKind = regexp.MustCompile(`\b(m?get|m?put|cas)\b`)
 
-// recursIn runs a plan with another seed, and reports whether it has the same failure. That seed draws other kinds of operation.
-func (s *search) recursIn(p faults.Plan) (*run.Traced, bool) {
+// recursIn runs a plan with another seed, and reports whether it has the same failure. A setting is a cause
+// only if it prevents the failure for anyOperation. A fault may be what brought about this particular one.
+func (s *search) recursIn(p faults.Plan, anyOperation bool) (*run.Traced, bool) {
 	m, err := s.carry(p)
 	if err != nil {
 		return nil, false
 	}
 	got, want := failureOf(m), s.want
-	got.where, want.where = operationKind.ReplaceAllString(got.where, ""), operationKind.ReplaceAllString(want.where, "")
+	if anyOperation {
+		got.where, want.where = operationKind.ReplaceAllString(got.where, ""), operationKind.ReplaceAllString(want.where, "")
+	}
 	return m, got.same(want)
 }
 
@@ -176,7 +179,7 @@ func (s *search) seedsToRecur() int {
 	p, seeds := s.plan, 0
 	for failures, reserved := 0, s.left*2/3; failures < recurrences && seeds < most && s.left > reserved; seeds++ {
 		p.Seed++
-		if _, recurs := s.recursIn(p); recurs {
+		if _, recurs := s.recursIn(p, true); recurs {
 			failures++
 		}
 	}
