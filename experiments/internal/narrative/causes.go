@@ -120,6 +120,11 @@ func (t *teller) withoutChance(f finding, events int64) finding {
 		}
 	}
 
+	// What is not called a cause below may still be one, so it is not called needless either.
+	if events >= refusedWrites/2 {
+		t.blamed = union(t.blamed, f.needed)
+	}
+
 	// Outside of an outage, many events are no chance, and neither are those during the step itself.
 	active, _ := t.activeIn([]span{f.span}, aftermath)
 	f.needed = slices.DeleteFunc(f.needed, func(n int) bool {

@@ -86,12 +86,12 @@ func (e effect) nearest(s span) (index int, distance time.Duration) {
 func (e effect) leftOf(i int, rerun Effects) (size int64) {
 	own, reach := e.episodes[i], time.Second+e.episodes[i].from/10
 	if e.sort == incidental {
-		reach = 2 * aftermath
+		reach = max(0, 2*aftermath-own.length()) // a long episode overlaps itself under any schedule
 	}
 
 	for _, other := range rerun.episodes[e.name] {
 		nearest, distance := e.nearest(other.span)
-		hasOwnCause := other.onset != forever && !span{own.from - longestPause, own.to + longestPause}.contains(other.onset)
+		hasOwnCause := distance > 0 && other.onset != forever && !span{own.from - longestPause, own.to + longestPause}.contains(other.onset)
 		if nearest == i && distance <= reach && !hasOwnCause || other.overlap(own.span) > aftermath {
 			size += other.size
 		}

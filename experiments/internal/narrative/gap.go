@@ -46,7 +46,11 @@ func (t *teller) logGap() (Statement, bool) {
 		"filled": int64(len(filled)), "not_fetched": int64(len(unfilled)), "resent": int64(len(resends)),
 	}}
 	gaps := t.observe("gaps", incidental, spansOf(slices.Concat(filled, unfilled, resends)))
-	fetches := t.observe("filled gaps", incidental, spansOf(filled))
+	fetches := map[string]effect{} // by server
+	for _, c := range filled {
+		own := slices.DeleteFunc(slices.Clone(filled), func(other catchUp) bool { return other.process != c.process })
+		fetches[c.process] = t.observe(c.process+" caught up", incidental, spansOf(own))
+	}
 	notFetched := fmt.Sprintf("%s found %s in the log, for which nothing came from a peer", listServers(unfilled), format.Plural(len(unfilled), "gap"))
 	switch {
 	case filled != nil:
@@ -114,11 +118,11 @@ func (t *teller) countRecords(c catchUp) int {
 }
 
 // describeCatchUps returns the clauses about filled gaps, and adds the largest one to s.
-func (t *teller) describeCatchUps(all []catchUp, gaps effect, s *Statement) (clauses []string) {
+func (t *teller) describeCatchUps(all []catchUp, fetches map[string]effect, s *Statement) (clauses []string) {
 	c := slices.MaxFunc(all, func(a, b catchUp) int {
 		return cmp.Or(cmp.Compare(a.records, b.records), cmp.Compare(a.length(), b.length()))
 	})
-	repair := "caught up from " + format.List(c.sources)
+	gaps, repair := fetches[c.process], "caught up from " + format.List(c.sources)
 	if c.records > 0 && len(c.sources) == 1 {
 		repair = fmt.Sprintf("fetched %s from %s", format.Plural(c.records, "missing WAL record"), c.sources[0])
 		s.Numbers["records"] = int64(c.records)
@@ -137,7 +141,11 @@ func (t *teller) describeCatchUps(all []catchUp, gaps effect, s *Statement) (cla
 	}
 
 	if len(all) > 1 {
-		clauses = append(clauses, fmt.Sprintf("in all, %s caught up %d times", listServers(all), len(all)))
+		total := fmt.Sprintf("in all, %s caught up %d times", listServers(all), len(all))
+		if i := slices.IndexFunc(all, func(other catchUp) bool { return other.process != c.process }); i >= 0 && t.Rerun != nil {
+			total += fmt.Sprintf("%s%s did so at %s%s", nextLine, all[i].process, formatTime(all[i].to), t.explain(s, fetches[all[i].process], all[i].span))
+		}
+		clauses = append(clauses, total)
 	}
 	return clauses
 }
