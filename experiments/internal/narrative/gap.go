@@ -122,7 +122,7 @@ func (t *teller) describeCatchUps(all []catchUp, fetches map[string]effect, s *S
 	c := slices.MaxFunc(all, func(a, b catchUp) int {
 		return cmp.Or(cmp.Compare(a.records, b.records), cmp.Compare(a.length(), b.length()))
 	})
-	gaps, repair := fetches[c.process], "caught up from " + format.List(c.sources)
+	gaps, repair := fetches[c.process], "caught up from "+format.List(c.sources)
 	if c.records > 0 && len(c.sources) == 1 {
 		repair = fmt.Sprintf("fetched %s from %s", format.Plural(c.records, "missing WAL record"), c.sources[0])
 		s.Numbers["records"] = int64(c.records)

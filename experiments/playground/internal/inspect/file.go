@@ -46,7 +46,7 @@ type filePage struct {
 	fileState string
 	isTorn    bool // and no intact version has replaced it
 	wasTorn   bool
-	stopped   bool // and has not changed the page since
+	stopped   bool                           // and has not changed the page since
 	redo      map[*pagehistory.Record]string // what the latest recovery did
 }
 
