@@ -59,7 +59,7 @@ var incidents = []incident{{
 	results:  []string{`consistent-prefix: held`},
 }, {
 	name:     "slow-restore",
-	symptoms: []string{`page read p99 \d{3} ms`, `transaction p99 [\d.]+ m?s`},
+	symptoms: []string{`page read p99 \d{3} ms`, `transaction p99 [\d.]+ m?s`, `waited for fetches of chunks from the snapshot`},
 	variant:  "lazy.warmup=tables",
 	results:  []string{`page read p99 0\.\d+ ms`, `transaction p99 [\d.]+ ms`},
 }, {

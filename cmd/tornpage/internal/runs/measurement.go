@@ -2,6 +2,8 @@ package runs
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"tornpage/cmd/tornpage/internal/app"
@@ -9,6 +11,7 @@ import (
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // measuredPoint returns the figures of a run with measure=on, or nil.
@@ -27,6 +30,18 @@ func measurementSummary(m *experiments.Measurement, p *study.Point) [][2]string 
 	rows := append([][2]string{{"measured", window}}, p.Rows()...)
 	for _, reason := range m.WALDiffers {
 		rows = append(rows, [2]string{"warning", "the WAL volume is not PostgreSQL's, because " + reason})
+	}
+	return rows
+}
+
+// waitSummary says what the design's marks show its servers to have waited for. A measured run has no statements for that.
+func waitSummary(m *experiments.Measured) (rows [][2]string) {
+	sc, _ := experiments.Find(m.Plan.Scenario) // an unknown scenario has no marks
+	meanings := sc.Design().Marks
+	for _, mark := range slices.Sorted(maps.Keys(meanings)) {
+		if n := m.Marks[mark]; n > 0 && meanings[mark].Event == scenario.Waited {
+			rows = append(rows, [2]string{"waited for", fmt.Sprintf("%s (%s in the run)", meanings[mark].Source, format.Plural(n, "time"))})
+		}
 	}
 	return rows
 }

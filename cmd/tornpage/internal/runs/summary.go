@@ -144,7 +144,7 @@ func faultSummary(m *experiments.Measured) [][2]string {
 	rows := [][2]string{{"operations", fmt.Sprintf("%s: %s committed, %s aborted, %s with unknown outcome, %s unfinished",
 		app.Count(o.All()), app.Count(o.Committed), app.Count(o.Aborted), app.Count(o.Unknown), app.Count(o.Pending))}}
 	if point := measuredPoint(m.Result); point != nil {
-		rows = measurementSummary(m.Measurement, point)
+		rows = append(measurementSummary(m.Measurement, point), waitSummary(m)...)
 	}
 	rows = append(rows, [2]string{"plan", steps}, [2]string{"faults", app.Wrap(injected)})
 	return append(rows, crashSummary(m)...)
