@@ -171,12 +171,6 @@ func (t *teller) stallsBetween(answers []*checkers.Op, waits []wait) (all []answ
 	return all
 }
 
-// failedAtStartup reports whether a write ended before the first commit and the first fault. A proxy accepts one before its server is up.
-func (t *teller) failedAtStartup(op *checkers.Op) bool {
-	precedes := func(commit *checkers.Op) bool { return commit.End <= op.End }
-	return op.Outcome == checkers.Unknown && op.End < t.firstFault() && t.commits != nil && !slices.ContainsFunc(t.commits, precedes)
-}
-
 // startupEnd returns the time of the first write or fault. Until then, clients wait only for servers that start as usual.
 func (t *teller) startupEnd() time.Duration {
 	if len(t.writes) == 0 {

@@ -78,7 +78,6 @@ func newTeller(r Run) *teller {
 	if r.Log != nil {
 		t.faults, t.outages = r.effectiveFaults(), r.outages()
 		t.writes, t.commits, t.noun = r.operations(r.IsWrite), r.Commits(), r.writeNoun()
-		t.writes = slices.DeleteFunc(t.writes, t.failedAtStartup)
 	}
 	return t
 }

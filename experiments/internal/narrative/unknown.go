@@ -23,7 +23,9 @@ func (t *teller) unknownWrites() (Statement, bool) {
 			timedOut++
 		}
 	}
-	if ops == nil {
+
+	// A proxy accepts writes before its server is up. In a run without faults, those alone are not worth a statement.
+	if ops == nil || t.firstFault() == forever && t.commits != nil && hull(spans).to < t.commits[0].End {
 		return Statement{}, false
 	}
 
