@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/checkers"
 	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -99,6 +100,8 @@ func TestEndsOfRangesPassOrAreRefused(t *testing.T) {
 					m, err := sc.Measure(p, Options{MaxEvents: mostEvents})
 					if err == nil && m.Why == sim.TooMany {
 						t.Log("not judged: the run is too long for this test")
+					} else if err == nil && s.Key == "clients" && m.Worst().Result == checkers.Undecided {
+						require.Contains(t, m.Worst().What, "fewer clients") // the search's limit, which says what to do
 					} else if err == nil && !m.Green() {
 						t.Errorf("%.300v", m.Worst())
 					}
