@@ -10,10 +10,15 @@ import (
 )
 
 // mechanisms returns a clause for each thing that the design's marks show a server to have waited for in a span.
-func (t *teller) mechanisms(s span) (clauses []string) {
+// If servers are named, it leaves out the others.
+func (t *teller) mechanisms(s span, servers ...string) (clauses []string) {
 	var sources []string
 	waiters := map[string][]string{} // by source
 	for _, m := range t.Log.waits {
+		if servers != nil && !slices.Contains(servers, m.process) {
+			continue
+		}
+
 		// A wait at the very end is part of the recovery. A flush can just precede the last acknowledgement, which is of an earlier commit.
 		inSpan := m.at < s.to-s.length()/10 && (m.at >= s.from || m.Event == LogFlushed && m.at >= s.from-longestPause)
 		isRecovering := func(b Boot) bool { return b.Process == m.process && b.Start.Event < m.event && m.event < b.OpenedAt }

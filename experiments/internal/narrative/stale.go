@@ -41,6 +41,12 @@ func (t *teller) staleReads() (Statement, bool) {
 	s.Text = fmt.Sprintf("%s of %s %s stale, by up to %s, %s",
 		format.Count(len(stale)), format.Plural(reads, "replica read"), wasOrWere(len(stale)), format.Duration(stalest.age()),
 		t.locate(&s, t.observe("stale", incidental, lagging), spans))
+	if stalest.age() >= shortestStall { // the replica may have stopped just before the write
+		behind := span{stalest.write.Start - longestPause, stalest.read.End}
+		for _, clause := range t.unsaid(t.mechanisms(behind, stalest.read.Host)) {
+			s.Text += nextLine + clause
+		}
+	}
 	if ownWrites != nil {
 		s.Text += fmt.Sprintf(nextLine+"%s missed a write of the same client", format.Count(len(ownWrites)))
 		stalest = slices.MaxFunc(ownWrites, byAge)
