@@ -126,6 +126,26 @@ func TestNoWriteStaysUnsyncedAfterPowerCut(t *testing.T) {
 	require.NotContains(t, labels, "not synced")
 }
 
+const lostSyncPlan = header + `local/register clients=1 keys=4 writes=100 think=20ms
+seed 2
+at 50ms disk db-m/wal lost-sync
+at 200ms for 10ms power-off db-m
+at 300ms quiet
+`
+
+// The WAL survives a kill, but not a power cut after ignored fsyncs.
+func TestRecordsThatACrashLosesAreMarked(t *testing.T) {
+	for crash, fate := range map[string]string{"power-off db-m": "lost", "kill db": ""} {
+		r := inspectPlan(t, strings.Replace(lostSyncPlan, "power-off db-m", crash, 1))
+		steps := r.steps("db-m", firstPage)
+		stop := slices.IndexFunc(steps, func(s inspect.Step) bool { return strings.Contains(s.Text, "loses its buffer pool") })
+
+		before, after := steps[stop-1].Page.Records, steps[stop].Page.Records
+		require.Empty(t, before[len(before)-1].Redo, crash)
+		require.Equal(t, fate, after[len(after)-1].Redo, crash)
+	}
+}
+
 func TestUnprotectedPageStaysTorn(t *testing.T) {
 	sc, err := experiments.Find("demo/torn-page")
 	require.NoError(t, err)

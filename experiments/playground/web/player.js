@@ -20,6 +20,7 @@ function listEvents(run) {
     add(until, `Fault ends: ${action}`);
     add(at, `Fault: ${action}`);
   }
+  add(run.workloadEnd, "The final power cut, after which the checks read the data back");
   return events.sort((a, b) => a.at - b.at);
 }
 
