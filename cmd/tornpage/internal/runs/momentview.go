@@ -147,7 +147,7 @@ func (v *view) showPage(j *pageJSON) {
 		}
 		fmt.Fprintf(v.a.Out, "%s, %s\n  %s\n", j.Page, where, strings.Join(lines, "\n  "))
 	}
-	one(fmt.Sprintf("in memory after its last WAL-logged change (event %d)", j.ChangedAt), j.Memory, "not modified since the writer started")
+	one(fmt.Sprintf("as it was in memory after its last WAL-logged change (event %d)", j.ChangedAt), j.Memory, "not modified since the writer started")
 	one("on disk", j.Disk, "not in any file")
 	if j.Sectors != "" {
 		fmt.Fprintf(v.a.Out, "512-byte sectors (x: memory and disk differ, ignoring hint bits): %s\n", j.Sectors)
