@@ -91,7 +91,7 @@ func TestExcusesHideNoBug(t *testing.T) {
 		case hunt("strict", 20).Escaped():
 			t.Logf("%s: it escapes the strict design too", b.Name)
 		default: // a longer hunt, because the strict one may have been lucky
-			assert.False(t, hunt("postgres", 300).Escaped(), "%s escapes only under streaming.like=postgres", b.Name)
+			assert.False(t, hunt("postgres", 2000).Escaped(), "%s escapes only under streaming.like=postgres", b.Name)
 		}
 		hunter.Close()
 	}
