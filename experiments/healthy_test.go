@@ -11,6 +11,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -89,7 +90,7 @@ func TestEndsOfRangesPassOrAreRefused(t *testing.T) {
 				continue
 			}
 
-			for _, value := range []string{least, most} {
+			for _, value := range valuesToTry(least, most) {
 				t.Run(sc.Name+"/"+s.Key+"="+value, func(t *testing.T) {
 					p, err := sc.Set(faults.Plan{Scenario: sc.Name, Seed: 1, Params: []faults.KV{{Key: "ops", Value: "40"}}}, s.Key, value)
 					need, _ := sc.EstimateMemory(p)
@@ -103,10 +104,49 @@ func TestEndsOfRangesPassOrAreRefused(t *testing.T) {
 					} else if err == nil && s.Key == "clients" && m.Worst().Result == checkers.Undecided {
 						require.Contains(t, m.Worst().What, "fewer clients") // the search's limit, which says what to do
 					} else if err == nil && !m.Green() {
-						t.Errorf("%.300v", m.Worst())
+						unfit, _ := sc.UnfitSettings(t.Context(), p, []string{s.Key})
+						require.NotEmpty(t, unfit, "%.300v", m.Worst())
+						t.Logf("refused: %.300v", m.Worst())
 					}
 				})
 			}
 		}
+	}
+}
+
+// valuesToTry returns the ends of a range. Since 0 often means no limit, the lowest value above it is an end too.
+func valuesToTry(least, most string) []string {
+	if lowest, isZero := map[string]string{"0": "1", "0s": "1ms"}[least]; isZero {
+		return []string{least, lowest, most}
+	}
+	return []string{least, most}
+}
+
+// A failure must stay one unless reruns show that the setting is all there is to it.
+func TestUnfitSettingsHideNoOtherFailure(t *testing.T) {
+	for name, c := range map[string]struct{ scenario, text, key string }{
+		"a stall that is there anyway": {"lake/register", "config lake.wal-rate=1 pool.pages=77", "pool.pages"},
+		"a stall that needs a fault":   {"local/register", "config disk.size=2MiB\nat 20ms disk db-m/data full", "disk.size"},
+		"a torn page":                  {"local/register", "config fpw=off pool.pages=5", "pool.pages"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sc, err := Find(c.scenario)
+			require.NoError(t, err)
+			p, err := faults.Parse(name, "tornpage plan 1\nscenario "+c.scenario+"\nseed 1\n"+c.text+"\n")
+			require.NoError(t, err)
+
+			failures := 0
+			for p.Seed = 1; p.Seed <= 12 && failures < 3; p.Seed++ {
+				m, err := sc.Measure(p, Options{})
+				require.NoError(t, err)
+				if !m.Green() {
+					failures++
+					unfit, _ := sc.UnfitSettings(t.Context(), p, []string{c.key})
+					require.Empty(t, unfit, "seed %d", p.Seed)
+					require.Equal(t, name != "a torn page", runner.TracedOf(m).OnlyUnavailable, "seed %d", p.Seed)
+				}
+			}
+			require.Positive(t, failures)
+		})
 	}
 }

@@ -149,3 +149,20 @@ func TestListStartsWithNames(t *testing.T) {
 	require.Greater(t, len(listed.Scenarios[0].Config), 50, "JSON has every setting")
 	require.Contains(t, stdout, `"s9-m"`)
 }
+
+func TestSettingsThatCannotWorkAreRefused(t *testing.T) {
+	withPlan(t, "tornpage plan 1\nscenario local/register\nconfig disk.size=16KiB pool.pages=7\nseed 1\nat 20ms for 30ms kill db\n")
+	for _, line := range []string{"run mine.plan", "run mine.plan --seeds 3", "hunt local/register --set disk.size=16KiB"} {
+		_, stderr := expectExit(t, app.ExitUsage, line)
+		require.Contains(t, stderr, "do not work with disk.size=16KiB, even without a fault")
+		require.Contains(t, stderr, "no space left on the disk")
+	}
+
+	_, stderr := expectExit(t, app.ExitUsage, "run local/bank --set fill=9")
+	require.Contains(t, stderr, "want 10 to 100")
+
+	// The saved run shows the failure, whichever command runs it.
+	for _, line := range []string{"replay failures/mine-1.plan", "run failures/mine-1.plan", "run failures/mine-1.plan --seeds 2"} {
+		expectExit(t, app.ExitViolation, line)
+	}
+}

@@ -57,7 +57,8 @@ func (x *checkedRun) PollAudit() {
 }
 
 func (x *checkedRun) Qualify(r *run.Result, progress checkers.Verdict) checkers.Verdict {
-	x.refuseUnfitTimeout(r, progress)
+	r.OnlyUnavailable = x.isOnlyUnavailable(r, progress)
+	x.refuseUnfitTimeout(r)
 	switch {
 	case progress.Green():
 		progress.What = cmp.Or(x.overload, x.describeUntested(), x.flapping, x.describeFlapping())

@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/compute"
 	"tornpage/engine/heap"
 	"tornpage/engine/host"
+	"tornpage/engine/row"
 	"tornpage/engine/wal"
 	"tornpage/experiments/internal/activity"
 	"tornpage/experiments/internal/oracle"
@@ -143,6 +144,9 @@ func (x *Run) Build() (err error) {
 	}
 	if _, err := heap.NewGeometry(1, x.Settings.Compute.RowsPerPage, x.Settings.Compute.ValueBytes); err != nil && !x.Spec.OwnEngine() && !x.Spec.Relational {
 		return scenario.InputError{Err: fmt.Errorf("lower rows.per-page or value.bytes: %w", err)}
+	}
+	if fill := x.Settings.Fill; fill > 0 && fill < row.MinFill && x.Spec.Relational {
+		return scenario.InputError{Err: fmt.Errorf("fill=%d: want %d to 100, or 0 for the default", fill, row.MinFill)}
 	}
 	if x.Topology, err = x.Spec.Design.Build(x.Env); err != nil {
 		return err

@@ -44,16 +44,21 @@ func (x *checkedRun) Hopeless() bool {
 }
 
 // refuseUnfitTimeout refuses a plan without faults that stalls under such a timeout. Some work
-// in spite of one, so that cannot be decided before the run. A wrong answer is never excused.
-func (x *checkedRun) refuseUnfitTimeout(r *run.Result, progress checkers.Verdict) {
-	isWrong := func(v checkers.Verdict) bool {
-		return v.Result == checkers.Broken && run.LookUpCheck(v.Check).Class != run.Availability && !v.Evidence.TimedOut
-	}
-	stalled := !progress.Green() || x.check.HasUnexplainedExit()
-	if !stalled || len(x.Plan.Steps) > 0 || slices.ContainsFunc(r.Verdicts, isWrong) || errkind.Is(x.Recorder.LastExit(), errkind.ErrDamaged) {
-		return
-	}
-	if why := x.describeUnfitTimeout(); why != "" {
+// in spite of one, so that cannot be decided before the run.
+func (x *checkedRun) refuseUnfitTimeout(r *run.Result) {
+	if why := x.describeUnfitTimeout(); why != "" && r.OnlyUnavailable && len(x.Plan.Steps) == 0 {
 		x.Env.Refusal = scenario.InputError{Err: errors.New("the servers do not work even without a fault: " + why)}
 	}
+}
+
+// isOnlyUnavailable reports whether a run has failed in a way that an unfit setting can excuse. A wrong answer is never excused.
+func (x *checkedRun) isOnlyUnavailable(r *run.Result, progress checkers.Verdict) bool {
+	isBroken := func(v checkers.Verdict) bool { return v.Result == checkers.Broken }
+	isWrong := func(v checkers.Verdict) bool {
+		return isBroken(v) && run.LookUpCheck(v.Check).Class != run.Availability && !v.Evidence.TimedOut
+	}
+
+	failed := !progress.Green() || x.check.HasUnexplainedExit() || slices.ContainsFunc(r.Verdicts, isBroken)
+	isDamaged := errkind.Is(x.Recorder.LastExit(), errkind.ErrDamaged)
+	return failed && !isDamaged && r.Failure == nil && !slices.ContainsFunc(r.Verdicts, isWrong)
 }

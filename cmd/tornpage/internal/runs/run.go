@@ -194,6 +194,9 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	}
 	m, file := s.m, ""
 	if !m.Worst().Green() {
+		if err := f.refuseUnfitSettings(ctx, a, sc, p); err != nil {
+			return err
+		}
 		file = f.saveFailure(a, sc, m)
 		s.story = tell(ctx, a, sc, m)
 	}

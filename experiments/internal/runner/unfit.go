@@ -1,0 +1,76 @@
+package runner
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/setting"
+	"tornpage/faults"
+)
+
+// furtherSeeds must stall too before a setting is blamed. A stall in only some seeds may be a bug.
+const furtherSeeds = 2
+
+// UnfitSettings finds out by reruns whether the servers can work at all with the numbers that a plan gives to these keys.
+// If not, it returns the settings to blame, and a run that fails without any fault. It blames none for a wrong answer or damaged data.
+func (s Scenario) UnfitSettings(ctx context.Context, p faults.Plan, keys []string) (unfit []faults.KV, failed *Measured) {
+	suspects := s.undrawnNumbers(p, keys)
+	if len(suspects) == 0 {
+		return nil, nil
+	}
+
+	// try returns nil for a plan that is refused, which proves nothing.
+	try := func(p faults.Plan, seed uint64, without ...faults.KV) *run.Traced {
+		p.Seed = seed
+		p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return slices.Contains(without, kv) })
+		r, _ := Core(s).Trace(p, run.Options{Context: ctx})
+		return r
+	}
+	stalls := func(r *run.Traced) bool { return r != nil && r.OnlyUnavailable }
+
+	r := try(p, p.Seed)
+	if !stalls(r) {
+		return nil, nil
+	}
+	healthy := r.Without(p.WithSteps(nil))
+	if control := try(healthy, p.Seed, suspects...); control == nil || !control.Worst().Green() {
+		return nil, nil
+	}
+
+	if len(p.Steps) > 0 {
+		r = try(healthy, p.Seed)
+	}
+	for i := range uint64(furtherSeeds) {
+		if !stalls(r) || !stalls(try(healthy, p.Seed+1+i)) {
+			return nil, nil
+		}
+	}
+
+	// A setting that the stall does not need stays out of later reruns, so that one of two bad settings is still named.
+	var needless []faults.KV
+	for _, kv := range suspects {
+		if rerun := try(healthy, p.Seed, append(needless, kv)...); stalls(rerun) {
+			r, needless = rerun, append(needless, kv)
+		} else {
+			unfit = append(unfit, kv)
+		}
+	}
+	return unfit, MeasuredOf(r)
+}
+
+// undrawnNumbers returns the plan's numeric settings under these keys, except for values that hunts use. Those are known to work.
+func (s Scenario) undrawnNumbers(p faults.Plan, keys []string) (found []faults.KV) {
+	all := s.Settings()
+	for _, kv := range p.Config {
+		i := setting.Index(all, kv.Key)
+		if i < 0 || !slices.Contains(keys, kv.Key) || !strings.Contains(all[i].Range, " to ") {
+			continue
+		}
+		if usual := slices.Concat(all[i].Drawn, all[i].Occasional, []string{all[i].Default}); !slices.Contains(usual, kv.Value) {
+			found = append(found, kv)
+		}
+	}
+	return found
+}
