@@ -35,6 +35,9 @@ func TestHealthyRunsAreQuiet(t *testing.T) {
 		return
 	}
 
+	// Reading so many keys of a restored database takes longer than one step of an audit may.
+	t.Run("many keys", func(t *testing.T) { requireQuiet(t, measureText(t, "restore/register keys=140000 ops=40", "")) })
+
 	for _, sc := range Scenarios() {
 		if strings.HasPrefix(sc.Name, "demo/") {
 			continue

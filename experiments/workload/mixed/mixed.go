@@ -93,6 +93,7 @@ func (l *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.L
 				return err
 			}
 			wrong = cmp.Or(wrong, c.Recorder.CheckValueAsOf(k, got, at))
+			l.Env.AuditSteps++
 		}
 		return l.CheckTable(conn, mixedTable)
 	})

@@ -120,6 +120,7 @@ func (d *driver) AuditAsOf(m host.Machine, _ *host.Rand, server string, at wal.L
 				break
 			}
 			wrong = cmp.Or(wrong, d.env.Recorder.CheckValueAsOf(k, DecodeValue(values.At(0)), at))
+			d.env.AuditSteps++
 		}
 	}
 	return wrong
