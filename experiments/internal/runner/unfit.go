@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/setting"
 	"tornpage/faults"
@@ -28,7 +29,9 @@ func (s Scenario) UnfitSettings(ctx context.Context, p faults.Plan, keys []strin
 		r, _ := Core(s).Trace(p, run.Options{Context: ctx})
 		return r
 	}
-	stalls := func(r *run.Traced) bool { return r != nil && r.OnlyUnavailable }
+	stalls := func(r *run.Traced) bool {
+		return r != nil && r.OnlyUnavailable && r.Worst().Result == checkers.Broken // an undecided run may only be slow
+	}
 
 	r := try(p, p.Seed)
 	if !stalls(r) {
