@@ -86,6 +86,8 @@ func (l *driver) Writes(op *checkers.Op) bool { return op.Writes() }
 func (l *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.LSN) (wrong error) {
 	c := l.newClient(session.NewAudit(l.Env))
 	c.Pin(server)
+
+	var read int64 // keys
 	c.Retry(m, r, func(conn *db.Conn) error {
 		for k := range c.Settings.Keys {
 			got, _, _, err := c.get(conn, k, false)
@@ -93,7 +95,11 @@ func (l *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.L
 				return err
 			}
 			wrong = cmp.Or(wrong, c.Recorder.CheckValueAsOf(k, got, at))
-			l.Env.AuditSteps++
+
+			if k == read { // a retry that gets no further is no progress
+				read++
+				l.Env.AuditSteps++
+			}
 		}
 		return l.CheckTable(conn, mixedTable)
 	})
