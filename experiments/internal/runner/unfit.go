@@ -11,8 +11,9 @@ import (
 	"tornpage/faults"
 )
 
-// furtherSeeds must stall too before a setting is blamed. A stall in only some seeds may be a bug.
-const furtherSeeds = 2
+// provingSeeds must each stall with a setting and pass without it, before the setting is blamed. One seed
+// would prove little: a harmless setting changes the schedule too, and so decides whether a bug strikes.
+const provingSeeds = 5
 
 // UnfitSettings finds out by reruns whether the servers can work at all with the numbers that a plan gives to these keys.
 // If not, it returns the settings to blame, and a run that fails without any fault. It blames none for a wrong answer or damaged data.
@@ -37,16 +38,14 @@ func (s Scenario) UnfitSettings(ctx context.Context, p faults.Plan, keys []strin
 	if !stalls(r) {
 		return nil, nil
 	}
-	healthy := r.Without(p.WithSteps(nil))
-	if control := try(healthy, p.Seed, suspects...); control == nil || !control.Worst().Green() {
-		return nil, nil
-	}
 
-	if len(p.Steps) > 0 {
-		r = try(healthy, p.Seed)
-	}
-	for i := range uint64(furtherSeeds) {
-		if !stalls(r) || !stalls(try(healthy, p.Seed+1+i)) {
+	healthy := r.Without(p.WithSteps(nil))
+	for i := range uint64(provingSeeds) {
+		seed := p.Seed + provingSeeds - 1 - i // the user's seed comes last, so that its run is returned
+		if r = try(healthy, seed); !stalls(r) {
+			return nil, nil
+		}
+		if control := try(healthy, seed, suspects...); control == nil || !control.Worst().Green() {
 			return nil, nil
 		}
 	}
