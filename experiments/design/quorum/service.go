@@ -31,10 +31,9 @@ type service struct {
 	diskWaits timing.DiskWaits
 }
 
-// newService returns nil outside checked runs, and on disks with a low IOPS
-// limit, where every node waits once the limit is reached.
+// newService returns nil outside checked runs, and on disks that allow no bound.
 func newService(env *scenario.Env) *service {
-	if budget := env.Settings.Disk.Profile.WriteIOPS; env.Mode != scenario.Checked || 0 < budget && budget < leastBudget {
+	if env.Mode != scenario.Checked || timing.DisksQueue(env) {
 		return nil
 	}
 	return &service{env: env, slowSyncs: map[string][]checkers.Span{}, refills: map[string][]checkers.Span{}}
@@ -44,8 +43,6 @@ const (
 	// serviceBound has room for two segments that do not answer a read (5 ms each)
 	// and two messages that are lost (10 ms each). No seed of 2,500 took 20 ms.
 	serviceBound = 30 * time.Millisecond
-	// leastBudget is more operations a second than a busy node asks of its disk.
-	leastBudget = 10_000
 	// recovery is for how long after a fault a process counts as unhealthy: a writer opens, a
 	// node catches up.
 	recovery = 300 * time.Millisecond

@@ -3,17 +3,30 @@ package dbrun
 import (
 	"time"
 
+	"tornpage/engine/page"
 	"tornpage/faults"
+	"tornpage/sim/simdisk"
 )
 
 // slowdown is the factor by which slow hardware, long pauses or long timeouts extend the time limits.
 // It is 1 for all values that hunts draw.
 func (x *checkedRun) slowdown() int {
-	disk := &x.Settings.Disk.Profile
-	byDisk := int(max(disk.MeanSync(), disk.Read.Mean()) / (4 * time.Millisecond))
+	byDisk := int(timePerPage(&x.Settings.Disk.Profile) / (4 * time.Millisecond))
 	byNetwork := min(x.Env.Hardware.NetworkSlowdown()-1, 31) // a real stall is simulated until the limit
 	byPauses := int(max(x.Settings.Think/time.Second, x.Settings.Schedule.Stall/(25*time.Millisecond)))
 	return 1 + max(byDisk, byNetwork, byPauses, x.vacuumSlowdown(), x.retrySlowdown())
+}
+
+// timePerPage is how long a disk needs for one page, by the worst of its latencies and rate limits.
+func timePerPage(disk *simdisk.Profile) time.Duration {
+	worst := max(disk.MeanSync(), disk.Read.Mean())
+	if disk.WriteIOPS > 0 {
+		worst = max(worst, time.Second/time.Duration(disk.WriteIOPS))
+	}
+	if disk.WriteBytes > 0 {
+		worst = max(worst, page.Size*time.Second/time.Duration(disk.WriteBytes))
+	}
+	return worst
 }
 
 // vacuumSlowdown allows for a client that runs a heavily throttled VACUUM, or waits for one.
