@@ -18,6 +18,7 @@ const (
 	statesStorage = "a drawn value would hide what the user's storage can do to a page; TestProtections hunts each"
 	sizesRing     = "it matters only with a double-write buffer, and the design doublewrite draws it"
 	likeVacuum    = "ANALYZE sets hint bits with the code of vacuum, which hunts reach"
+	setsSpeed     = "it describes a user's hardware; the faults of hunts vary the speed"
 	refusesLoad   = "a low limit refuses the workload's schema or rows for good, and a high one changes nothing"
 )
 
@@ -57,6 +58,9 @@ var neverDrawn = map[string]string{
 	"protection": statesStorage, "standby.protection": statesStorage, "disk.atomic": statesStorage,
 	"cow.fs": statesStorage, "cow.record": statesStorage,
 	"doublewrite.pages": sizesRing, "doublewrite.batches": sizesRing,
+
+	"cost.cpu": setsSpeed, "cost.disk": setsSpeed, "cost.net": setsSpeed, "disk.standby.read": setsSpeed,
+	"disk.iops": setsSpeed, "disk.mbps": setsSpeed, "disk.sync": setsSpeed, "disk.sync-tail": setsSpeed,
 
 	"ingest.preload": "it inserts what the clients insert anyway",
 	"tpcb.branches":  "it follows keys, which hunts draw",

@@ -4,9 +4,11 @@ import (
 	"flag"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
@@ -115,6 +117,33 @@ func TestEndsOfRangesPassOrAreRefused(t *testing.T) {
 			}
 		}
 	}
+}
+
+// Commands warn that a setting of benchmark runs has no effect in an ordinary run, and the test of ranges skips it.
+func TestBenchmarkSettingsDoNotChangeOrdinaryRuns(t *testing.T) {
+	tried := map[string]bool{}
+	for _, sc := range Scenarios() {
+		plain := faults.Plan{Scenario: sc.Name, Seed: 1, Params: []faults.KV{{Key: "ops", Value: "40"}}}
+		runPlain := sync.OnceValues(func() (*Measured, error) { return sc.Measure(plain, Options{}) })
+
+		for _, s := range sc.Settings() {
+			_, most, isNumeric := strings.Cut(s.Range, " to ")
+			if !isNumeric || tried[s.Key] || s.AppliesIn(scenario.Checked) {
+				continue
+			}
+
+			p, err := sc.Set(plain, s.Key, most)
+			want, plainErr := runPlain()
+			if err != nil || plainErr != nil {
+				continue // a workload of benchmark runs, or a value that the scenario refuses
+			}
+			if got, err := sc.Measure(p, Options{}); err == nil {
+				tried[s.Key] = true
+				assert.Equal(t, want.Hash, got.Hash, "%s with %s=%s", sc.Name, s.Key, most)
+			}
+		}
+	}
+	require.Greater(t, len(tried), 30)
 }
 
 // valuesToTry returns the ends of a range. Since 0 often means no limit, the lowest value above it is an end too.

@@ -184,9 +184,10 @@ func (a *Arm) trialPlan(seed uint64) faults.Plan {
 	// It also keeps a hunt's hardware, whose speed suits the timeouts, and its small buffer
 	// pool. A production pool would never evict a page, and may not fit in memory.
 	const largestPool = 1024
+	speedKeys := []string{"cost.cpu", "cost.disk", "cost.net", "disk.iops", "disk.mbps", "disk.standby.read", "disk.sync", "disk.sync-tail"}
 	pool := faults.NewValues("", p.Config).Int("pool.pages", 0, 0, math.MaxInt64)
 	p.Config = slices.DeleteFunc(p.Config, func(kv faults.KV) bool {
-		return kv.Key == "pool.pages" && pool > largestPool || !a.run.Setting(kv.Key).AppliesIn(scenario.Checked)
+		return kv.Key == "pool.pages" && pool > largestPool || slices.Contains(speedKeys, kv.Key) || !a.run.Setting(kv.Key).AppliesIn(scenario.Checked)
 	})
 	// A database that does not start would otherwise repeat its recovery hundreds of times.
 	p.Config = faults.WithValues(p.Config, faults.KV{Key: "restart.stop-loop", Value: "on"})

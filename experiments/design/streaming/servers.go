@@ -34,7 +34,7 @@ func readSecondServer(v *scenario.Values) secondServer {
 		cachePages: int(field("disk.standby.cache", "disk.cache for the standby's data files; 0: the same").
 			Sometimes("16").Int(0, 0, 1<<30)),
 		readLatency: field("disk.standby.read", "latency of a read from the standby's disks, before transfer time; 0: as in disk.profile").
-			In(scenario.Measured).Duration(0, 0, 10*time.Second),
+			Duration(0, 0, 10*time.Second),
 		poolPages: int(field("standby.pool.pages",
 			"buffer pool of the standby's replay; 0: pool.pages in a benchmark run, else redo.pages").
 			Sometimes("3", "64").Int(0, 0, 1<<27)),

@@ -100,7 +100,7 @@ type costPercent int64
 const unscaled costPercent = 100
 
 func readCost(v *Values, group, what string) costPercent {
-	return costPercent(v.Config("cost."+group, what+", in percent of the cost model").In(Measured).Runtime().Int(int64(unscaled), 10, 1000))
+	return costPercent(v.Config("cost."+group, what+", in percent of the cost model").Runtime().Int(int64(unscaled), 10, 1000))
 }
 
 func (c costPercent) scaleTimes(tables ...[]int64) {

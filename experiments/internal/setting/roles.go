@@ -50,7 +50,10 @@ type diskLimits struct {
 // readDiskLimits reads PREFIX.sync, PREFIX.mbps and PREFIX.iops, and applies cost.disk.
 func readDiskLimits(v *Values, prefix, about, fallback string, optional bool) diskLimits {
 	field := func(name, help string) Field {
-		f := v.Config(prefix+"."+name, help+"; 0: as in "+strings.ReplaceAll(fallback, "*", name)).In(Measured).Runtime()
+		f := v.Config(prefix+"."+name, help+"; 0: as in "+strings.ReplaceAll(fallback, "*", name)).Runtime()
+		if prefix != "disk" {
+			f = f.In(Measured) // see readRoles
+		}
 		f.setting.optional = optional
 		return f
 	}
@@ -68,7 +71,7 @@ func readDiskLimits(v *Values, prefix, about, fallback string, optional bool) di
 
 func readSyncTail(v *Values) int64 {
 	return v.Config("disk.sync-tail", "99th percentile of fsync latency as a multiple of the mean, where a sync setting gives the mean").
-		In(Measured).Runtime().Thousandths(1000, 1000, 10_000)
+		Runtime().Thousandths(1000, 1000, 10_000)
 }
 
 func readDiskCost(v *Values) costPercent {
