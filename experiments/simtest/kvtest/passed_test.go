@@ -24,7 +24,7 @@ func TestVerboseShowsOneSeed(t *testing.T) {
 	setVerbose(t, "true")
 	w := watch(t, "TestStore", run(scenario(files)), "seed=3", "seeds=5")
 	require.Len(t, w.statements, 1)
-	require.Regexp(t, `(?is)^what happened in seed 3:\n.*slowest`, w.statements[0])
+	require.Regexp(t, `(?is)^what happened in seed 3:\n.*slowest[^\n]*\n    the median`, w.statements[0])
 }
 
 func TestReportOfAPass(t *testing.T) {

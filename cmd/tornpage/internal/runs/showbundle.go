@@ -122,7 +122,7 @@ func shown(g *given, all bool) explanation {
 		lines = append(lines, "  recorded on real processes; replay can only simulate the same plan")
 	}
 	for _, text := range b.Narrative.Lines() {
-		lines = append(lines, "  "+text)
+		lines = append(lines, "  "+strings.ReplaceAll(text, "\n", "\n  "))
 	}
 	lines = append(lines, fmt.Sprintf("build   %v", b.Env))
 	if b.Edit != "" {

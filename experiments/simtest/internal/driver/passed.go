@@ -66,6 +66,7 @@ func (d *Driver) logStatements(m *run.Traced) {
 		return
 	}
 	if lines := m.Statements().Lines(); len(lines) > 0 {
-		d.t.Logf("what happened in seed %d:\n  %s", run.OriginalSeed(m.Plan), strings.Join(lines, "\n  "))
+		indented := strings.ReplaceAll(strings.Join(lines, "\n"), "\n", "\n  ") // a statement can have several lines
+		d.t.Logf("what happened in seed %d:\n  %s", run.OriginalSeed(m.Plan), indented)
 	}
 }
