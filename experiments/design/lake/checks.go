@@ -225,11 +225,11 @@ func (c *checker) cutoffChosen(id lake.TimelineID, cutoff wal.LSN) {
 
 // commitWaited bounds a commit's wait while the writer and two safekeepers have
 // been healthy for a while. It exempts runs with spares, where commits may wait
-// for new members to catch up, and disks whose limits make everyone queue.
+// for new members to catch up, and disks whose IOPS limit makes everyone queue.
 func (c *checker) commitWaited(lsn wal.LSN, began time.Duration) {
-	const roundTrips = 30 * time.Millisecond
+	const roundTrips, leastIOPS = 30 * time.Millisecond, 10_000
 	disk, waited := &c.env.Settings.Disk.Profile, c.env.World.Now()-began
-	if len(c.cfg.Safekeepers) > len(zones) || timing.DisksQueue(c.env) || c.env.ClientsDone() {
+	if len(c.cfg.Safekeepers) > len(zones) || 0 < disk.WriteIOPS && disk.WriteIOPS < leastIOPS || c.env.ClientsDone() {
 		return
 	}
 	faulty := func(name string) bool { return timing.FaultySince(c.env, name, began-4*c.cfg.Timeout) }

@@ -14,7 +14,7 @@
 // and lake.zombie delays notifying a shard's old owner. lake.store-errors loses single
 // replies of the object store. Seeds draw all four settings.
 //
-// The check service is skipped with spare nodes or disks that queue. It never judges page
+// The check service is skipped with spare nodes or IOPS-limited disks. It never judges page
 // reads, because no other pageserver can answer for a shard.
 //
 // # Measured runs

@@ -183,6 +183,7 @@ func (w mainWriter) WaitDurable(lsn wal.LSN) error {
 func (d *deployment) bootWriter(m host.Machine) {
 	if d.check != nil {
 		d.check.diskWaits.Watch(d.env, d.cfg.Safekeepers)
+		d.env.World.OnSync(d.check.diskWaits.RecordSync)
 	}
 
 	cfg := d.cfg

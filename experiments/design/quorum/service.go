@@ -31,9 +31,10 @@ type service struct {
 	diskWaits timing.DiskWaits
 }
 
-// newService returns nil outside checked runs, and on disks that allow no bound.
+// newService returns nil outside checked runs, and on disks with a low IOPS
+// limit, where every node waits once the limit is reached.
 func newService(env *scenario.Env) *service {
-	if env.Mode != scenario.Checked || timing.DisksQueue(env) {
+	if budget := env.Settings.Disk.Profile.WriteIOPS; env.Mode != scenario.Checked || 0 < budget && budget < leastBudget {
 		return nil
 	}
 	return &service{env: env, slowSyncs: map[string][]checkers.Span{}, refills: map[string][]checkers.Span{}}
@@ -43,6 +44,8 @@ const (
 	// serviceBound has room for two segments that do not answer a read (5 ms each)
 	// and two messages that are lost (10 ms each). No seed of 2,500 took 20 ms.
 	serviceBound = 30 * time.Millisecond
+	// leastBudget is more operations a second than a busy node asks of its disk.
+	leastBudget = 10_000
 	// recovery is for how long after a fault a process counts as unhealthy: a writer opens, a
 	// node catches up.
 	recovery = 300 * time.Millisecond
@@ -114,6 +117,7 @@ func (s *service) watch(m host.Machine) *stopwatch {
 
 // recordSync keeps syncs that take half of the bound, because a write may wait for two.
 func (s *service) recordSync(file sim.FileID, latency time.Duration) {
+	s.diskWaits.RecordSync(file, latency)
 	if now := s.env.World.Now(); latency > serviceBound/2 {
 		s.slowSyncs[file.Machine] = append(s.slowSyncs[file.Machine], checkers.Span{From: now, Until: now + latency})
 	}

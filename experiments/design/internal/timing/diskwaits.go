@@ -6,18 +6,26 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/scenario"
+	"tornpage/sim"
 )
 
 // DiskWaits records when healthy storage nodes wait for a read or write that misses the page cache.
 // A bound on latency can count the syncs of a request, but not these: their number depends on the cache.
 type DiskWaits struct {
+	env   *scenario.Env
+	nodes []string        // whose syncs count too; nil on the disks of the profiles
 	spans []checkers.Span // disjoint, in order
 }
 
 // Watch starts recording for the given nodes. It needs the world, so call it when a process boots.
 func (d *DiskWaits) Watch(env *scenario.Env, nodes []string) {
+	const ampleThroughput = 100_000_000 // bytes per second; every profile has more
+	if disk := &env.Settings.Disk.Profile; disk.Sync.Mean() > 0 || 0 < disk.WriteBytes && disk.WriteBytes < ampleThroughput {
+		d.env, d.nodes = env, nodes
+	}
+
 	// The bounds have room for the disks that hunts draw.
-	if DiskFactor(env) == 1 {
+	if DiskFactor(env) == 1 && d.nodes == nil {
 		return
 	}
 
@@ -27,6 +35,16 @@ func (d *DiskWaits) Watch(env *scenario.Env, nodes []string) {
 			d.add(now, now+latency)
 		}
 	})
+}
+
+// RecordSync is for World.OnSync. Where a plan sets the time of a sync or a low throughput, a sync counts as a wait.
+// The log then gathers large batches, and a request waits for one sync for each file that they span.
+func (d *DiskWaits) RecordSync(file sim.FileID, latency time.Duration) {
+	for _, node := range d.nodes {
+		if now := d.env.World.Now(); d.env.World.MachineOf(node) == file.Machine && !FaultySince(d.env, node, now) {
+			d.add(now, now+latency)
+		}
+	}
 }
 
 func (d *DiskWaits) add(from, until time.Duration) {

@@ -23,17 +23,6 @@ func DiskFactor(env *scenario.Env) time.Duration {
 	return 1 + env.Settings.Disk.Profile.Read.Mean()/time.Millisecond
 }
 
-// DisksQueue reports whether the disks' limits make requests wait for each other on every
-// healthy node. No bound on the latency of a single request holds then.
-func DisksQueue(env *scenario.Env) bool {
-	const leastIOPS, leastBytes = 10_000, 10_000_000 // per second; more than a busy node asks of its disk
-	const slowestSync = 2 * time.Millisecond
-
-	disk := &env.Settings.Disk.Profile
-	isThrottled := 0 < disk.WriteIOPS && disk.WriteIOPS < leastIOPS || 0 < disk.WriteBytes && disk.WriteBytes < leastBytes
-	return isThrottled || disk.Sync.Longest() > slowestSync
-}
-
 // CopyLimit extends a time limit for copying data between the disks of two nodes.
 func CopyLimit(env *scenario.Env, limit time.Duration) time.Duration {
 	return max(Limit(env, limit), limit*DiskFactor(env))
