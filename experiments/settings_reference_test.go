@@ -50,7 +50,7 @@ var topics = []topic{
 	{title: "WAL and checkpoints", prefixes: "wal. checkpoint. synchronous-commit xid. reserve"},
 	{title: "Recovery and restarts", prefixes: "redo. recovery. restart. trust-cache sync-retry"},
 	{title: "Buffer pool", prefixes: "pool. writer. status."},
-	{title: "Tables, indexes and vacuum", prefixes: "rows. heap. tree. fill hints vacuum. analyze."},
+	{title: "Tables, indexes and vacuum", prefixes: "row. rows. heap. tree. fill hints vacuum. analyze."},
 	{title: "CPU", prefixes: "cores cpu. costs cost.cpu"},
 	{title: "Disks and page cache", prefixes: "disk. cost.disk encryption"},
 	{title: "Network", prefixes: "net. cost.net"},

@@ -28,6 +28,7 @@ func TestConfig(t *testing.T) {
 		"SegmentsKept":     func(c *Config) { c.SegmentsKept = -1 },
 		"CheckpointTarget": func(c *Config) { c.CheckpointTarget = 101 },
 		"RedoPages":        func(c *Config) { c.RedoPages = 1 },
+		"CheckpointLag":    func(c *Config) { c.CheckpointLag = -1 },
 		"CheckpointTime":   func(c *Config) { c.CheckpointTime = -1 },
 		"WALReserve":       func(c *Config) { c.WALReserve = -1 },
 		"DataReserve":      func(c *Config) { c.DataReserve = -1 },

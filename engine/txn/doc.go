@@ -105,6 +105,8 @@
 //     has no timer that could hide a lost wake-up, and the victim does not
 //     depend on speed. A queue is never reordered to avoid one, as PostgreSQL
 //     does for "soft" edges.
+//   - A free row lock goes to the first waiter. In PostgreSQL, the waiters for a
+//     row that was updated race for it, which Config.RowRace imitates.
 //   - The number of live subtransactions and their spread are bounded (Config,
 //     T10), for there is one commit record and it changes whole pages.
 //
@@ -113,6 +115,6 @@
 //
 // Reading route: manager.go, window.go, snapshot.go, memo.go, xact.go,
 // savepoint.go, queue.go, onwake.go, lockid.go, owner.go, locktable.go, lockwait.go,
-// deadlock.go, status.go; follow.go serves replicas, keep.go is what they hold
+// race.go, deadlock.go, status.go; follow.go serves replicas, keep.go is what they hold
 // back, locks.go the thin table alone.
 package txn

@@ -23,6 +23,7 @@ type secondServer struct {
 	readLatency        time.Duration
 	poolPages          int  // of replay, on whichever server is the standby
 	promote            bool // whichever server is the standby takes over when the writer fails
+	zeroSegments       bool // whichever server is the standby fills new WAL segments with zeros
 }
 
 func readSecondServer(v *scenario.Values) secondServer {
@@ -38,6 +39,8 @@ func readSecondServer(v *scenario.Values) secondServer {
 		poolPages: int(field("standby.pool.pages",
 			"buffer pool of the standby's replay; 0: pool.pages in a benchmark run, else redo.pages").
 			Sometimes("3", "64").Int(0, 0, 1<<27)),
+		zeroSegments: field("standby.init-zero", "the standby fills each new WAL segment with zeros, as a new one does that has none to recycle").
+			In(scenario.Measured).Bool(false),
 		promote: field("standby.promote", "always promote the standby when the writer fails, also an asynchronous one; off: only a synchronous one, in some seeds, when the writer restarts; on in a study with faults").
 			In(scenario.Measured | scenario.Checked).Bool(false),
 	}
@@ -84,6 +87,7 @@ func (p *pair) followerConfig(m host.Machine) standby.Config {
 	c.Rebuild = func() bool { return p.operator.rebuilds || env.Mode != scenario.Checked }
 
 	if measured {
+		c.Local.ZeroSegments = c.Local.ZeroSegments || p.second.zeroSegments
 		c.Local.RedoPages = env.Settings.Compute.Pool.Frames
 	}
 	c.Local.RedoPages = max(cmp.Or(p.second.poolPages, c.Local.RedoPages), fewestPages)
