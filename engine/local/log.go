@@ -78,18 +78,12 @@ func (l *Log) Has(pos wal.Position) (bool, error) {
 	if pos.End > l.s.durable.LSN() || pos.Prev == 0 {
 		return false, nil
 	}
-	var head [wal.RecordHeader]byte
-	at := pos.Prev
-	for rest := head[:]; len(rest) > 0; {
-		at = l.s.layout.RecordStart(at)
-		n, err := l.Read(rest[:min(len(rest), int(wal.PageSize-at%wal.PageSize))], at)
-		if errors.Is(err, io.EOF) {
-			return false, nil
-		}
-		if err != nil {
-			return false, err
-		}
-		at, rest = at+wal.LSN(n), rest[n:]
+	head, err := l.readHeader(pos.Prev)
+	if errors.Is(err, io.EOF) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
 	}
 	length, crc := wal.HeaderSum(head[:])
 	if length < wal.RecordHeader || length > wal.MaxRecord {
@@ -97,6 +91,19 @@ func (l *Log) Has(pos wal.Position) (bool, error) {
 	}
 	_, end := l.s.layout.Next(pos.Prev, length)
 	return end == pos.End && crc == pos.CRC, nil
+}
+
+// readHeader reads the header of the record that follows at. It may cross a page boundary.
+func (l *Log) readHeader(at wal.LSN) (head [wal.RecordHeader]byte, err error) {
+	for rest := head[:]; len(rest) > 0; {
+		at = l.s.layout.RecordStart(at)
+		n, err := l.Read(rest[:min(len(rest), int(wal.PageSize-at%wal.PageSize))], at)
+		if err != nil {
+			return head, err
+		}
+		at, rest = at+wal.LSN(n), rest[n:]
+	}
+	return head, nil
 }
 
 // Close releases the file.

@@ -30,6 +30,9 @@ type redo struct {
 	until       wal.LSN       // run stops at the first record that ends here or later; 0: at the end of the log
 	replayedLSN wal.LSN       // the end of the latest record that repeat was given
 	beforeWrite func(wal.LSN) // if set, it is called before a data file gets a change of the log up to there
+
+	checkpoint    wal.Checkpoint // the latest checkpoint record that was replayed, until its restartpoint begins
+	checkpointLSN wal.LSN
 }
 
 // doubt is a change that could not be repeated, of the smallest block of its
@@ -185,6 +188,7 @@ func (r *redo) horizon(rec *wal.Record) error {
 	case wal.InfoCheckpointOnline, wal.InfoCheckpointShutdown:
 		c, err := rec.Checkpoint()
 		s.nextXID = max(s.nextXID, c.NextXID)
+		r.checkpoint, r.checkpointLSN = c, rec.LSN
 		return err
 	}
 	return nil

@@ -45,7 +45,7 @@
 //
 // The default is stricter than PostgreSQL. Config.LikePostgres, together with the methods
 // WaitForStandbys and PublishOnWake of compute.Engine, behaves as PostgreSQL does. The setting
-// streaming.like=postgres turns all three on. The two behaviours differ in six places.
+// streaming.like=postgres turns all three on. The two behaviours differ in seven places.
 //
 // The order of commits. By default, the first session that wakes makes all durable commits
 // visible, in WAL order. The standby replays them in the same order, so it shows only states
@@ -66,8 +66,10 @@
 // A restarted standby. By default, it replays all the WAL on its disk before it serves, so it
 // never goes back in time. PostgreSQL serves from the minimum recovery point, which is as far as
 // replay had come when it last wrote a newer page. Until it has caught up, it shows an older
-// state than before the restart, and misses commits that remote_apply has acknowledged. It
-// connects to the writer only after that, so synchronous commits wait for its replay.
+// state than before the restart, and misses commits that remote_apply has acknowledged.
+//
+// A new connection. By default, a standby connects at once. PostgreSQL first replays all the WAL on
+// its disk, after a restart and after every lost connection, so synchronous commits wait for its replay.
 //
 // A full WAL disk on the standby. By default, the standby exits. In PostgreSQL only the WAL
 // receiver fails and tries again, while the server keeps answering reads.
@@ -96,6 +98,7 @@
 //	Y8  A copy is all files as they are, each block of another moment, and log from the
 //	    redo point before. It counts once its log reaches beyond every page.
 //	Y9  A standby's recovery begins at a redo point of the writer's (a restartpoint).
+//	    It learns of them from the checkpoint records that it replays, however far it lags.
 //	    Replay continues while a restartpoint writes and syncs pages.
 //	Y10 Log is kept for each standby from the last record on that it has, up to
 //	    Config.Local.HeldLog. Who is further behind begins anew.
@@ -136,5 +139,5 @@
 //
 // Reading route: config.go, message.go; writer.go, feed.go; follower.go, line.go, receive.go,
 // replay.go, restartpoint.go; testdata: each rule as a story; local/copy.go, local/log.go,
-// local/minrecovery.go.
+// local/minrecovery.go, local/restartpoint.go.
 package standby

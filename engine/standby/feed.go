@@ -159,13 +159,7 @@ func (s *slot) send(l *link, m *message) {
 // standby must never have what a crash of this machine could still lose.
 func (w *Writer) stream(s *slot, l *link, log *local.Log, from wal.LSN) {
 	b := make([]byte, min(maxBody, w.cfg.Window))
-	seq := uint64(0)
 	for s.link == l {
-		// The redo point follows the checkpoint's record.
-		if now := w.Control(); now.Seq != seq && now.Checkpoint < from {
-			seq = now.Seq
-			s.send(l, &message{kind: msgPoint, body: encoded(now)})
-		}
 		end := w.Storage.Durable()
 		if from == end || s.full(&w.cfg) {
 			s.wake.Wait()

@@ -34,9 +34,7 @@ type Follower struct {
 	replaying bool        // replay has begun
 	fine      bool        // the writer has agreed to go on from this copy, in this boot
 
-	points       []wal.Control // the writer's checkpoints that replay has not passed, oldest first
-	restartpoint wal.Control   // the newest one that it has passed, until its restartpoint begins
-	restarting   bool          // the task that makes restartpoints runs
+	restarting bool // the task that makes restartpoints runs
 
 	changed *host.Cond // anything that somebody may wait for
 	failed  error

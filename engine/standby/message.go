@@ -23,7 +23,7 @@ const (
 	msgBlocks                  // writer: body: blocks of rel from block on
 	msgCopied                  // writer: those were all; with the log up to end the copy is complete
 	msgLog                     // writer: body: log from at on; it is durable to end
-	msgPoint                   // writer: body: its control state after a checkpoint
+	_                          // not used any more
 	msgPing                    // standby: are you there?
 	msgPong                    // writer: yes
 	kinds

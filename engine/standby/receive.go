@@ -12,12 +12,14 @@ import (
 func (f *Follower) run() {
 	defer func() { f.receiving = false; f.changed.Broadcast() }()
 
-	// PostgreSQL replays the WAL on its own disk before it connects. Synchronous commits wait that long.
-	for f.cfg.LikePostgres && f.replayed < f.copy.End().End && f.failed == nil {
-		f.changed.Wait()
-	}
-
 	for f.failed == nil {
+		// PostgreSQL starts a WAL receiver only when replay has used up the WAL on its own disk,
+		// after a restart and after a lost connection. Synchronous commits wait that long.
+		if f.cfg.LikePostgres && f.replayed < f.copy.End().End {
+			f.changed.Wait()
+			continue
+		}
+
 		l, err := f.dial()
 		if err != nil {
 			f.m.Sleep(f.cfg.Retry)
@@ -70,8 +72,6 @@ func (f *Follower) follow(l *line) error {
 			err = f.started(&m)
 		case msgRefused:
 			return f.refused(&m)
-		case msgPoint:
-			err = f.addCheckpoint(&m)
 		case msgLog:
 			err = f.log(l, in, &m)
 		default:
@@ -225,7 +225,6 @@ func (f *Follower) receiveCopy(l *line) (done bool, err error) {
 			if err = in.add(&m); err == nil {
 				c.Write(m.at, m.body)
 			}
-		case m.kind == msgPoint && c != nil:
 		default:
 			return false, nil
 		}

@@ -41,6 +41,7 @@ func (f *Follower) replay() {
 		}
 	}
 	f.replaying = true
+	f.startRestartpoint() // opening the copy may have replayed a checkpoint record, and a full disk takes no newer one
 
 	for n := 1; f.failed == nil; n++ {
 		if len(f.ahead) == 0 || f.ahead[0].rec.End > f.hold {
@@ -62,7 +63,7 @@ func (f *Follower) replay() {
 		if f.cfg.LikePostgres && f.line == nil && f.replayed == f.copy.End().End {
 			f.changed.Broadcast() // the receiver may connect now
 		}
-		f.passCheckpoints()
+		f.startRestartpoint()
 		if n%payEvery == 0 {
 			f.m.Pay()
 		}

@@ -94,6 +94,9 @@ type BlockRef struct {
 // HeaderSum reads a record's length and CRC from its first RecordHeader bytes.
 func HeaderSum(b []byte) (length, crc uint32) { return le.Uint32(b[offTotal:]), le.Uint32(b[offCRC:]) }
 
+// HeaderPrev returns the LSN of the previous record from a record's header.
+func HeaderPrev(b []byte) LSN { return LSN(le.Uint64(b[offPrev:])) }
+
 // Op is the operation: Info without the four bits that are not the rmgr's.
 func (r *Record) Op() uint8 { return r.Info & 0xF0 }
 
