@@ -34,10 +34,14 @@ func (e *Engine) Oversized(name string) (rows, keys bool) {
 func (e *Engine) Checkpoint() error {
 	if st, ok := embedded.As[interface{ MoveRedoPoint() }](e.st); ok {
 		st.MoveRedoPoint()
+	} else if st, ok := embedded.As[interface{ TryCheckpoint() error }](e.st); ok {
+		if err := st.TryCheckpoint(); err != nil {
+			return err
+		}
 	} else if st, ok := embedded.As[interface{ Checkpoint() }](e.st); ok {
 		st.Checkpoint()
 	}
 
-	// A checkpoint that fails stops the storage, which any wait for the log then reports.
+	// Any other failure of a checkpoint stops the storage, which any wait for the log then reports.
 	return e.st.WaitDurable(e.pg.Last())
 }

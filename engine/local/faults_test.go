@@ -111,6 +111,29 @@ func failedSync(t *testing.T, seed uint64, trust bool) *cells {
 	return w
 }
 
+// A checkpoint on request reports a failed fsync, and does not wait for the retry.
+func TestRequestedCheckpointReportsFailedSync(t *testing.T) {
+	r := draw.New(1, "retry")
+	cfg := tiny(&r)
+	cfg.RetrySync, cfg.TrustCache, cfg.SpaceRetry = true, true, time.Millisecond
+	w := newCellsOn(t, sim.Config{Seed: 1}, 8192, cfg, 6, 16, func(up *engineUp) { up.clients(3) })
+	w.world.Boot("pg")
+	w.run1(20 * time.Millisecond)
+
+	disk, err := w.world.Disk("m", "data")
+	require.NoError(t, err)
+	checkpoint := func(failures simdisk.Rate) error {
+		err := errors.New("no answer")
+		disk.Set(simdisk.FailSync, failures)
+		w.up.m.Go("CHECKPOINT", func() { err = w.up.store.TryCheckpoint() })
+		w.run1(50 * time.Millisecond)
+		require.True(t, w.world.Up("pg"), "%v", w.world.LastExit("pg"))
+		return err
+	}
+	require.NoError(t, checkpoint(simdisk.Rate{}))
+	require.ErrorContains(t, checkpoint(simdisk.Rate{Next: 2}), "could not be synced")
+}
+
 // run1 runs the world for d, unless it has failed.
 func (w *cells) run1(d time.Duration) {
 	if w.world.Failure() == nil {
