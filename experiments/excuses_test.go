@@ -47,6 +47,35 @@ at 5s quiet`)
 	require.Greater(t, stall.Numbers.Duration("longest"), time.Second)
 }
 
+// PostgreSQL starts a new WAL receiver only when replay has caught up.
+func TestStandbyReplaysBeforeItReconnects(t *testing.T) {
+	for like, stalls := range map[string]bool{"postgres": true, "strict": false} {
+		m := measureText(t, "streaming/register", "config streaming.like="+like+`
+at 200ms for 4s disk db2-m/data stall
+at 1s for 300ms cut db <-> db2
+at 5s quiet`)
+		require.True(t, m.Green(), "%v", m.Worst())
+		stall, _ := m.Statements().Find(narrative.Stall)
+		require.Equal(t, stalls, stall.Numbers.Duration("longest") > 2*time.Second, like)
+	}
+}
+
+// Without restartpoints, the standby's disk would be full before it has caught up.
+func TestLaggingStandbyMakesRestartpoints(t *testing.T) {
+	for _, like := range []string{"postgres", "strict"} {
+		runCleanPlan(t, "streaming/register", "config streaming.like="+like+` standby.sync=off wal.held=1GiB disk.size=1MiB value.bytes=900 reserve=on
+at 2s for 15s power-off db2-m
+at 25s quiet`, Options{})
+	}
+}
+
+func TestSlowSafekeeperStallsNoCommit(t *testing.T) {
+	m := measureText(t, "lake/register", "at 3s for 5s nic sk1-m slow=10000x\nat 10s quiet")
+	require.True(t, m.Green(), "%v", m.Worst())
+	_, stalled := m.Statements().Find(narrative.Stall)
+	require.False(t, stalled)
+}
+
 func TestStandbyWithAFullWALDiskStaysUp(t *testing.T) {
 	r := runCleanPlan(t, "streaming/register", "config streaming.like=postgres wal.init-zero=on\nat 200ms for 1500ms disk db2-m/wal full", Options{})
 	require.Positive(t, r.Marks["local.waits-for-space"])

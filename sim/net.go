@@ -157,8 +157,18 @@ func (w *World) transit(f flow, at int64, n int, r *draw.Stream) int64 {
 		received = max(b.receiving.add(w.now, f, cost*b.slow), sent+cost*b.slow)
 	} else {
 		a.out = max(a.out, at) + cost*a.slow
-		b.in = max(b.in, a.out) + cost*b.slow
-		received = b.in
+		if a.slow > 1 {
+			a.slowUntil = a.out
+		}
+
+		// The bytes of a slow card trickle in, and other senders use the receiving card meanwhile.
+		// That also holds for what is still queued behind them when the card is healthy again.
+		start := a.out
+		if at < a.slowUntil {
+			start, a.slowUntil = at, a.out
+		}
+		b.in = max(b.in, start) + cost*b.slow
+		received = max(b.in, a.out+cost*b.slow)
 	}
 	lat := &net.cross
 	if a.zoneID == b.zoneID {

@@ -87,6 +87,29 @@ func TestCards(t *testing.T) {
 	require.Equal(t, []time.Duration{160 * time.Microsecond}, slow.when)
 }
 
+// A slow card delays only its own messages, also those that are still queued when it is healthy again.
+func TestSlowCardHoldsUpNoOtherSender(t *testing.T) {
+	after := func(d time.Duration, bytes int) func(host.Machine) {
+		return func(m host.Machine) { m.Sleep(d); sendTo(bytes, "b")(m) }
+	}
+	twice := func(m host.Machine) {
+		m.Go("later", func() { after(2*time.Millisecond, 10)(m) })
+		sendTo(9000, "b")(m)
+	}
+	l := newLab(t, configOf(1, node{"slow", "z", twice},
+		node{"early", "z", after(time.Millisecond, 20)}, node{"late", "z", after(3*time.Millisecond, 30)}, node{"b", "z", stamp}))
+	l.SetNIC("slow-m", 10_000)
+	l.BootAll()
+	l.Run(1500 * time.Microsecond)
+	l.SetNIC("slow-m", 1)
+	l.must(t, time.Second)
+
+	require.Equal(t, []string{"b: 20 bytes from early", "b: 30 bytes from late"}, l.said[:2])
+	require.Len(t, l.said, 4)
+	require.Less(t, l.when[1], 4*time.Millisecond)
+	require.Greater(t, l.when[2], 100*time.Millisecond)
+}
+
 // A message with a long latency holds up nobody else's: neither at the card
 // of the receiver, nor, on a connection, at that of the sender.
 func TestSlowMessagesHoldUpNobody(t *testing.T) {

@@ -88,14 +88,17 @@ type machine struct {
 	index  uint32
 	epoch  uint32 // counts power-offs
 	on     bool
-	name   string
-	zone   string
-	procs  []*process
-	disks  []*disk
-	cpu    cores
-	skew   int64
-	drift  int64 // parts per million, from since on
-	since  int64 // when drift was set
+
+	slowUntil int64 // when the card has sent what was queued while it was slow
+
+	name  string
+	zone  string
+	procs []*process
+	disks []*disk
+	cpu   cores
+	skew  int64
+	drift int64 // parts per million, from since on
+	since int64 // when drift was set
 
 	sending, receiving fairShare // replace out and in under Net.Fair
 
