@@ -125,18 +125,19 @@ func (s *Server) cancel(request *pgproto3.CancelRequest) {
 	target := s.conns[request.ProcessID]
 	if target != nil && target.sql != nil && subtle.ConstantTimeCompare(target.secret[:], request.SecretKey) == 1 {
 		if target.sql.CancelCommitWait() {
-			s.cancelLaterWaits(target, target.answered)
+			s.cancelLaterWaits(target, target.answered, target.sql.EndedTransactions())
 		} else {
 			target.sql.Cancel()
 		}
 	}
 }
 
-// cancelLaterWaits lasts until a request is answered, because DDL and sequences take several commits for one statement.
-func (s *Server) cancelLaterWaits(target *session, answered uint64) {
-	if s.conns[target.id] == target && target.answered == answered {
+// cancelLaterWaits lasts until the SQL transaction ends or its request is answered. With DDL or sequences, one
+// transaction takes several commits here, where PostgreSQL waits once. The next transaction waits again.
+func (s *Server) cancelLaterWaits(target *session, answered, transactions uint64) {
+	if s.conns[target.id] == target && target.answered == answered && target.sql.EndedTransactions() == transactions {
 		target.sql.CancelCommitWait()
-		s.m.After(5*time.Millisecond, func() { s.cancelLaterWaits(target, answered) })
+		s.m.After(5*time.Millisecond, func() { s.cancelLaterWaits(target, answered, transactions) })
 	}
 }
 

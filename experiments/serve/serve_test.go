@@ -162,8 +162,14 @@ func TestCancelOfAWaitingCommit(t *testing.T) {
 	done := start(cancelled, "COMMIT; CREATE TABLE u (n serial PRIMARY KEY)")
 	time.Sleep(2 * time.Second) // a request that came before the wait would fail the statement
 	require.NoError(t, cancelled.PgConn().CancelRequest(ctx))
-	require.NoError(t, <-done)
+	time.Sleep(2 * time.Second)
 	require.EqualValues(t, 2, queryInt(t, connect(t, s.url), "SELECT sum(n) FROM t"))
+	require.Empty(t, done, "the next transaction of the request must wait again")
+
+	// One cancel is enough for it, although DDL takes several commits.
+	require.NoError(t, cancelled.PgConn().CancelRequest(ctx))
+	require.NoError(t, <-done)
+	require.Empty(t, waiting)
 
 	require.NoError(t, syscall.Kill(standby, syscall.SIGCONT))
 	require.NoError(t, <-waiting)

@@ -52,6 +52,7 @@ type Session struct {
 	// The running statement.
 	out        Output
 	serial     uint64 // counts statements
+	ended      uint64 // counts transactions
 	interrupt  error
 	standalone bool // it is a whole simple query, outside a transaction
 	guarded    []*catalog.Object
@@ -254,6 +255,9 @@ func (s *Session) Cancel() {
 func (s *Session) CancelCommitWait() bool {
 	return s.ctx.Conn.CancelCommitWait() || s.side != nil && s.side.CancelCommitWait()
 }
+
+// EndedTransactions returns how many transactions the session has committed or rolled back.
+func (s *Session) EndedTransactions() uint64 { return s.ended }
 
 // stop interrupts a statement until it ends, since it may not have begun to wait yet.
 func (s *Session) stop(serial uint64, reason error) {

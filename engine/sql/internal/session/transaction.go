@@ -209,6 +209,7 @@ func (s *Session) end(surviving *catalog.Catalog) {
 	}
 	s.ctx.DiscardDeferredChecks()
 	s.tx = transaction{}
+	s.ended++
 }
 
 // Abort fails the transaction after an error outside the session, such as a
