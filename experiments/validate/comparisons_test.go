@@ -23,6 +23,7 @@ import (
 	"tornpage/experiments/internal/fidelity/rig/rigcase"
 	"tornpage/experiments/internal/fidelity/waldevice"
 	"tornpage/experiments/internal/validated"
+	"tornpage/experiments/study"
 	"tornpage/internal/testtier"
 )
 
@@ -36,7 +37,7 @@ var (
 func TestComparisons(t *testing.T) {
 	require.NotNil(t, validated.Simulated())
 	sources := []func(context.Context, compare.Job) ([]validated.Comparison, error){
-		rig.Comparisons, waldevice.Comparisons, realdisk.Comparisons, calibratedComparisons, paced.Comparisons,
+		rig.Comparisons, waldevice.Comparisons, realdisk.Comparisons, calibratedComparisons, paced.Comparisons, scaledComparisons,
 	}
 	job, all := compare.Job{Seed: 1}, *rewrite || *slow
 	if !all {
@@ -107,6 +108,46 @@ func calibratedComparisons(context.Context, compare.Job) (list []validated.Compa
 				})
 			}
 		}
+	}
+	return list, nil
+}
+
+// scaledComparisons compares a scaled-down study at full load with the rig's runs with full-page writes on and off.
+func scaledComparisons(ctx context.Context, job compare.Job) (list []validated.Comparison, err error) {
+	// The rig's shared_buffers is not the default of a study, and disk.sync includes the rig's own delay of 0.8 ms.
+	const server = "design=local workload=tpcb keys=3000000 clients=12 cores=2 client.machine=writer sql.protocol=simple " +
+		"shared_buffers=512MB checksums=off checkpoint_timeout=2min disk.profile=fast disk.queue=128 disk.writeback=10m " +
+		"disk.layout=shared disk.sync=3300us disk.mbps=12 disk.iops=1200"
+	results, err := os.ReadFile("../measured/data/rig-scaled.jsonl")
+	if err != nil {
+		return nil, err
+	}
+
+	s := study.Study{Settings: study.Settings(server), Factors: []study.Factor{study.Vary("fpw", "on", "off")}, Seeds: 1}
+	simulated, err := s.RunJob(ctx, job)
+	if err != nil {
+		return nil, err
+	}
+
+	for i, line := range slices.Collect(bytes.Lines(results)) {
+		var measured struct {
+			Throughput float64 `json:"txn_per_s"`
+			P99        float64 `json:"p99_ms"`
+			WALBytes   float64 `json:"wal_bytes_per_txn"`
+		}
+		if err := json.Unmarshal(line, &measured); err != nil {
+			return nil, err
+		}
+
+		arm := simulated.Arms[i]
+		list = append(list, validated.Comparison{
+			Experiment: "rig", Case: "scaled down, full_page_writes=" + arm.Settings["fpw"], Server: "PostgreSQL",
+			Design: "local", Workload: "tpcb", Layout: "shared", FullPageWrites: i == 0, Compression: "off", Clients: 12,
+			EmulatedDisk: true, Bottleneck: arm.Bottleneck, Scale: arm.Scale, Throughput: measured.Throughput,
+			ThroughputError: validated.Error(measured.Throughput, arm.Metrics[study.Throughput].Median),
+			P99Error:        validated.Error(measured.P99, arm.Metrics[study.TxnP99].Median),
+			WALError:        validated.Error(measured.WALBytes, arm.Metrics[study.WALBytes].Median),
+		})
 	}
 	return list, nil
 }

@@ -38,8 +38,8 @@ var knownMisses = map[string][]knownMiss{
 		{"MariaDB's throughput ratio within 25%", 1, "MariaDB's throughput ratio", []float64{0.640}},
 	},
 	"real-disk": {
-		{"throughput, txn/s within 15%", 2, "throughput, txn/s", []float64{0.308, 0.256}},
-		{"p99 latency, ms within 40%", 2, "p99 latency, ms", []float64{0.567, 0.533}},
+		{"throughput, txn/s within 15%", 2, "throughput, txn/s", []float64{0.295, 0.243}},
+		{"p99 latency, ms within 40%", 2, "p99 latency, ms", []float64{0.534, 0.499}},
 	},
 }
 

@@ -73,14 +73,6 @@ func TestComparisonsIncludeBlindTests(t *testing.T) {
 		add(paced[knownCases+i], row)
 	}
 
-	for i, row := range blindRows(t, "A scaled-down study at full load") {
-		add(validated.Comparison{
-			Experiment: "rig", Case: "scaled down, full_page_writes=" + []string{"on", "off"}[i], Server: "PostgreSQL",
-			Design: "local", Workload: "tpcb", Layout: "shared", FullPageWrites: i == 0, Compression: "off", Clients: 12,
-			EmulatedDisk: true, Bottleneck: "WAL flushes", Scale: 32, Throughput: row.throughput,
-		}, row)
-	}
-
 	if *rewrite {
 		text, err := json.MarshalIndent(recorded, "", "\t")
 		require.NoError(t, err)
