@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"html/template"
 	"math"
+	"slices"
 	"strings"
 
 	"gonum.org/v1/plot"
@@ -64,7 +65,10 @@ func drawChart(id string, c compare.Chart) (figure, error) {
 			return figure{}, err
 		}
 	}
-	for _, e := range c.Events {
+	for i, e := range c.Events {
+		if slices.ContainsFunc(c.Events[:i], func(earlier compare.Event) bool { return earlier.Label == e.Label }) {
+			continue
+		}
 		if err := f.key(e.Label, eventLook); err != nil {
 			return figure{}, err
 		}

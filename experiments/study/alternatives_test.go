@@ -73,7 +73,8 @@ func TestOnlyArmsOnGP3GetSlowerFlushes(t *testing.T) {
 
 func TestLargerDataHasTheSizeOfEachWorkload(t *testing.T) {
 	d := describeWithoutRuns(t, "rate=500", Vary("workload", "tpcb", "sysbench"))
-	assert.Regexp(t, `^\S+ .B to \S+ .B of data$`, d.derived[len(d.derived)-1].Change)
+	isAssumption := func(b *batch) bool { return b.Role == alternatives.Assumption }
+	assert.Regexp(t, `^\S+ .B to \S+ .B of data$`, d.derived[slices.IndexFunc(d.derived, isAssumption)].Change)
 }
 
 func TestSentenceOnAnAssumption(t *testing.T) {

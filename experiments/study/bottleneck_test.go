@@ -52,7 +52,8 @@ func TestWindowFollowsCheckpoints(t *testing.T) {
 	timed := runOnce(t, paced+"checkpoint.time=700ms", study.NoCrashes)
 	require.True(t, timed.Arms[0].WholeCycles)
 	require.InDelta(t, 0.7*timed.Arms[0].Metrics[study.Checkpoints].Median, timed.Arms[0].Metrics[study.WindowSeconds].Median, 0.01)
-	require.NotContains(t, strings.Join(timed.Summary, "\n"), "checkpoint")
+	require.Contains(t, timed.Summary, "Measured: 10 whole checkpoint cycles.")
+	require.Equal(t, 1, strings.Count(strings.Join(timed.Summary, "\n"), "checkpoint"))
 
 	overrun := runOnce(t, paced+"checkpoint.bytes=64KiB disk.data.sync=200ms", study.NoCrashes)
 	require.True(t, overrun.Arms[0].WholeCycles)

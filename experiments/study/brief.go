@@ -45,15 +45,15 @@ func (r *Result) Brief(lines, width int) Brief {
 	room -= len(b.Table.Rows)
 
 	headline := withoutEmpty(r.headline())
-	head, tail := fold(headline, r.reservations()), fold(r.risks(), r.safetyConditions(), r.advice(), knownError)
+	head, tail := fold(headline, r.reservations()), fold(r.risks(), r.safetyWarnings(), r.advice(), knownError)
 	if height(head)+height(tail) > room {
-		tail = fold(r.worstRisks(), r.safetyConditions(), r.advice(), knownError)
+		tail = fold(r.worstRisks(), r.safetyWarnings(), r.advice(), knownError)
 		if len(headline) > mostComparisons { // the leaders stand in for them, and the table has each arm's cost
 			head = fold([]string{r.answer(), r.rangesSentence()}, r.reservations())
 		}
 	}
 	if !r.withholds(Throughput) {
-		head = append(head, fold([]string{r.bottlenecks()})...)
+		head = append(head, fold([]string{r.bottlenecks(), r.checkpointDip()})...)
 		if r.hasGrowingLag() {
 			head = append(head, fold(r.lagSentences())...)
 		}
@@ -70,14 +70,19 @@ func (r *Result) Brief(lines, width int) Brief {
 	return b
 }
 
+// safetyWarnings are the sentences about safety besides the risk. A brief has them all, however little room there is.
+func (r *Result) safetyWarnings() []string {
+	return withoutEmpty(r.safetyConditions(), []string{r.restoreLoss(), r.rewindCost(), r.prototypeAdvice()}, r.designNotes(r.armsWhere((*Arm).outside)))
+}
+
 // qualifications are the sentences of the summary that a brief has only if they fit, the most important first.
 func (r *Result) qualifications() []string {
 	var lag []string
 	if !r.withholds(Throughput) && !r.hasGrowingLag() {
 		lag = r.lagSentences()
 	}
-	return withoutEmpty(r.designNotes(r.armsWhere((*Arm).outside)), []string{r.hintBitBurst(), r.missedDistances(), r.distortedImages(), r.restoreLoss()},
-		lag, r.imagelessSentences(), r.assumptionSentences(false), r.baselineCaveats(), []string{r.recoveryTimes(), r.prototypeAdvice()})
+	return withoutEmpty([]string{r.cliffSentence(), r.hintBitBurst(), r.missedDistances(), r.distortedImages()}, lag, []string{r.backupCost(), r.rewindNeedsHints(), r.unestimatedCosts()},
+		r.assumptionSentences(false), r.baselineCaveats(), []string{r.recoveryTimes()})
 }
 
 // briefTable has a line for each arm, with its speed, its WAL volume and as many other figures as fit.
@@ -145,12 +150,24 @@ func (r *Result) mostMovedMetric() []Metric {
 func (r *Result) briefCell(a *Arm, m Metric) string {
 	s := a.Metrics[m.Key]
 	switch {
+	case a.Withheld[m.Key] != "":
+		return "withheld"
 	case m.Key == Recovery && (a.failedRecovery() != "" || s.N == 0 && len(a.Points) > 0):
 		return cmp.Or(a.failedRecovery(), "refused")
 	case s.N == 0:
 		return "-"
 	case a.isUnbounded(m.Key):
 		return "unbounded"
+	case a.cliffCell(m.Key) != "":
+		return a.cliffCell(m.Key)
+	}
+
+	first := r.Arms[0]
+	differsSlightly := func(a *Arm) bool {
+		return a.differs(first, m.Key) && withinFactor(a.Metrics[m.Key].Median, first.Metrics[m.Key].Median, smallChange)
+	}
+	if slices.ContainsFunc(r.Arms, differsSlightly) {
+		s.Estimate = stats.Estimate{Median: s.Median}
 	}
 
 	text := strings.NewReplacer(" txn/s", "/s", "bytes/txn", "B/txn").Replace(formatQuantity(s.Estimate, m.Unit))

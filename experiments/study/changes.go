@@ -60,7 +60,7 @@ func (r *Result) comparedLevels(factor int) (levels []int) {
 func (r *Result) describeAlone(a *Arm) string {
 	var clauses, inputs []string
 	add := func(m Metric, verb, unit, rest string) {
-		if r.withholds(m.Key) {
+		if r.withholds(m.Key) || a.Withheld[m.Key] != "" {
 			return
 		}
 		figure := formatQuantity(a.Metrics[m.Key].Estimate, unit)
@@ -325,6 +325,10 @@ func (a *Arm) servesSameLoad(other *Arm) bool {
 // differs reports whether a metric differs between two arms by more than noise.
 func (a *Arm) differs(other *Arm, key string) bool {
 	if key == Throughput && a.servesSameLoad(other) || a.isUnbounded(key) || other.isUnbounded(key) {
+		return false
+	}
+
+	if a.mayEqualOnCliff(other, key) || other.mayEqualOnCliff(a, key) {
 		return false
 	}
 

@@ -56,16 +56,19 @@ func (r *Result) charts(differingOnly bool) []compare.Chart {
 		return charts
 	}
 	overTime := []compare.Chart{
-		r.timeChart("Throughput", "txn/s", false, func(s Sample) float64 { return s.Throughput }),
-		r.timeChart("Transaction p99", "ms", true, func(s Sample) float64 { return s.TxnP99 }),
-		r.timeChart("WAL rate", "bytes/s", false, func(s Sample) float64 { return s.WALRate }),
+		r.timeChart("Throughput", "txn/s", Throughput, func(s Sample) float64 { return s.Throughput }),
+		r.timeChart("Transaction p99", "ms", TxnP99, func(s Sample) float64 { return s.TxnP99 }),
+		r.timeChart("WAL rate", "bytes/s", WALBytes, func(s Sample) float64 { return s.WALRate }),
 	}
 	if len(overTime[0].Events) > 0 {
-		return append(overTime, charts...)
+		return slices.Concat(overTime[:1], r.checkpointCharts(overTime[1], TxnP99), overTime[2:], charts)
 	}
+
+	// Latency over time is always drawn, because equal percentiles can hide very different spikes.
 	for i, key := range []string{Throughput, TxnP99, WALBytes} {
-		if (!r.servesOneLoad() || key != Throughput) && !r.withholds(key) && (!differingOnly || len(r.Arms) == 1 || r.variesOverTime(key)) {
-			charts = append(charts, r.checkpointCharts(overTime[i])...)
+		isResult := (!r.servesOneLoad() || key != Throughput) && !r.withholds(key)
+		if key == TxnP99 || isResult && (!differingOnly || len(r.Arms) == 1 || r.variesOverTime(key)) {
+			charts = append(charts, r.checkpointCharts(overTime[i], key)...)
 		}
 	}
 	return charts
@@ -145,18 +148,23 @@ func smooth(series []Sample, on bool) (smoothed []Sample) {
 	return smoothed
 }
 
-// timeChart plots the first point of each arm over time.
-func (r *Result) timeChart(title, unit string, log bool, value func(Sample) float64) compare.Chart {
+// timeChart plots the first point of each arm over the time of the full-size server. key is the metric that it details.
+func (r *Result) timeChart(title, unit, key string, value func(Sample) float64) compare.Chart {
+	log := key == TxnP99
 	c := compare.Chart{Title: title + " over time, first seed", X: "seconds since the start of the window", Y: unit, ZeroY: true, LogY: log}
 	if len(r.Arms) > maxTimeSeries {
 		c.Title += fmt.Sprintf(", first %d arms", maxTimeSeries)
 	}
 	for _, a := range r.Arms[:min(len(r.Arms), maxTimeSeries)] {
 		series := compare.Series{Name: a.Name, Line: !log} // a latency line would bridge outages
+		if r.withholds(key) || a.Withheld[key] != "" {
+			series.Name += " (not a prediction)"
+		}
+		a = a.source(key)
 		for _, p := range a.Points[:min(len(a.Points), 1)] {
 			for _, s := range smooth(p.Series, !log && !a.run.HasFaults()) {
 				if !log || value(s) > 0 {
-					series.Points = append(series.Points, [2]float64{s.Time, value(s)})
+					series.Points = append(series.Points, [2]float64{s.Time * a.timeScale(), value(s)})
 				}
 			}
 		}

@@ -123,7 +123,14 @@ func (a *Arm) coversCycles() bool {
 	if a.estimate != nil && a.estimate.Cycle > 0 {
 		cycles = math.Round(window.Seconds() / a.estimate.Cycle)
 	}
+	if slices.ContainsFunc(a.Points, func(p *Point) bool { return p.Unsettled != "" }) {
+		return false
+	}
 	hasNoCycles := !a.server.HasOwnDuration() && a.server.Load.Rate > 0 && a.server.CycleWrites() == 0
+	if i := slices.IndexFunc(a.Points, func(p *Point) bool { return p.CycleCheckpoints > 1 }); i >= 0 && !a.run.FollowsCycles() {
+		p := a.Points[i]
+		return p.Cycles >= figures.ManyCycles || p.Cycles > 0 && len(p.Checkpoints) == p.Cycles*p.CycleCheckpoints
+	}
 	if !a.run.Has("checkpoint.time") || hasNoCycles || a.estimate != nil && a.run.Window.Duration == 0 || cycles >= figures.ManyCycles {
 		return true
 	}
@@ -139,7 +146,7 @@ func (a *Arm) coversCycles() bool {
 }
 
 func (r *Result) partialCycles() string {
-	partial := r.armsWhere((*Arm).missesCycles)
+	partial := r.armsWhere(func(a *Arm) bool { return a.missesCycles() && a.Withheld[Throughput] == "" })
 	if len(partial) == 0 {
 		return ""
 	}
@@ -163,7 +170,7 @@ func (r *Result) partialCycles() string {
 // measuredTime returns the length of the arm's window, which with window=cycles is known only afterwards.
 func (a *Arm) measuredTime() string {
 	window := a.run.Duration("duration")
-	if achieved := a.Metrics[WindowSeconds]; a.run.FollowsCycles() && achieved.N > 0 {
+	if achieved := a.Metrics[WindowSeconds]; (a.run.FollowsCycles() || a.run.Number("window.settle") > 0) && achieved.N > 0 {
 		window = time.Duration(achieved.Median * float64(time.Second)).Round(100 * time.Millisecond)
 		return window.String()
 	}
@@ -185,6 +192,7 @@ func (r *Result) scaling() string {
 		}
 		clauses = append(clauses, "page images were extrapolated from a part of the checkpoint cycle"+where)
 	}
+	clauses = append(clauses, r.tailSources()...)
 	if len(clauses) == 0 {
 		return ""
 	}

@@ -32,6 +32,9 @@
 //     through stages 2 and 3 with one seed, and end with their window. If one moves the answer,
 //     ranges.go makes it a range or adds a sentence. So do the bounds of the page images, which need no run.
 //
+// unsettled.go withholds the figures of an arm that did not cover whole cycles of its design. tail.go takes p99 latency
+// at a fixed rate from a larger size, and gives a range for one that lies on a cliff.
+//
 // Result.Table finally prints Arm.Metrics. The folder testdata/pinned has the plans and results of twelve studies.
 //
 // An arm with a duration skips the survey, and runs as it was given. With faults, the window ends a second
@@ -74,7 +77,8 @@
 // Page images come in a burst after each checkpoint. A study divides the checkpoint cycle into tenths,
 // and reports the throughput of the slowest and the fastest. The variation is the standard deviation of
 // the tenths, relative to their mean. Noise adds a few percent in short cycles. These figures need
-// clients without a fixed rate, and a window of at most ten cycles.
+// clients without a fixed rate, and a window of at most ten cycles. The dip after a checkpoint is how far the
+// slowest of the first four tenths is below the mean; it needs only enough commits.
 //
 // Lag is the age of the oldest commit that a replica has not replayed. A study reports it for every
 // design with a replica, and says when it grows without bound. The settings standby.protection,
@@ -192,7 +196,7 @@
 //   - --benchstat FILE: One line per run, for benchstat -col /fpw FILE.
 //   - --json: server, summary, ranges, withheld, runs, risk_voided_by, arms[].scale,
 //     arms[].settings, arms[].bottleneck, arms[].busiest_resource,
-//     arms[].lock_wait_share, arms[].whole_checkpoint_cycles,
+//     arms[].lock_wait_share, arms[].whole_checkpoint_cycles, arms[].withheld, arms[].p99_ranges,
 //     arms[].metrics.KEY.{median,low,high,n,difference,change_percent}, arms[].crashes,
 //     arms[].points, warnings. An estimate adds arms[].limits, estimate.checks and the metric
 //     data_write_bytes_per_txn.

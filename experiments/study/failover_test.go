@@ -44,7 +44,7 @@ func TestAsynchronousStandbyLosesCommits(t *testing.T) {
 }
 
 func TestStallIsNotAveragedAway(t *testing.T) {
-	arm, summary := studyFailover(t, "workload=tpcb", "at 500ms zone b down")
+	arm, summary := studyFailover(t, "workload=tpcb", "at 400ms zone b down")
 	require.Contains(t, summary, "Commits stopped after ")
 	require.Contains(t, arm.Bottleneck, "a stall in ")
 	require.NotContains(t, summary, "keeps up")

@@ -116,6 +116,15 @@ type Point struct {
 	Resources    []Resource         `json:"resources,omitempty"`               // busiest first
 	WholeCycles  bool               `json:"whole_checkpoint_cycles,omitempty"` // set only with window=cycles
 
+	// Cliffs has p98 and p99.5 in milliseconds, under the key of each p99 latency for which those are far apart.
+	Cliffs map[string][2]float64 `json:"p99_ranges,omitempty"`
+
+	// These are the fields RedoCycles, CycleCheckpoints, Unsettled and HiddenRedo of the run's Measurement.
+	Cycles           int    `json:"cycles,omitempty"`
+	CycleCheckpoints int    `json:"checkpoints_per_cycle,omitempty"`
+	Unsettled        string `json:"unsettled,omitempty"`
+	HiddenRedo       bool   `json:"hidden_redo,omitempty"`
+
 	DataBytes float64 `json:"data_bytes,omitempty"` // of tables and indexes after the bulk load
 	// ExtrapolatedBytes is what the study added to the run's page images per transaction,
 	// to give their average over a whole checkpoint cycle. It can be negative.
@@ -145,7 +154,7 @@ func (p *Point) figures() figures.Point {
 		waits = p.Waits
 	}
 	return figures.Point{Metrics: p.Metrics, WALCopies: p.WALCopies, Images: p.images, WALDiffers: p.WALDiffers, Series: p.Series,
-		Waits: waits, LockWaits: p.LockWaits, Backpressure: p.Backpressure, Resources: p.Resources}
+		Waits: waits, LockWaits: p.LockWaits, Backpressure: p.Backpressure, Resources: p.Resources, CycleCheckpoints: p.CycleCheckpoints}
 }
 
 // NewPoint derives the standard metrics and any extra ones from a measured run.
@@ -177,9 +186,14 @@ func windowPoint(trial Trial, m *experiments.Measurement, extra []Metric) Point 
 			p.Waits[host.EventName(event)] = float64(waited) / float64(m.Duration)
 		}
 	}
+	p.Cliffs = map[string][2]float64{}
+	p.addCliff(TxnP99, m.TransactionLatency)
+	p.addCliff(CommitP99, m.CommitLatency)
+	p.addCliff(PageReadP99, m.PageReadLatency)
 	p.addStorageFigures(m)
 	p.DataBytes, p.WALDiffers = float64(m.DataBytes), m.WALDiffers
 	p.Resources, p.WholeCycles = figures.Resources(m, p.Waits), m.WholeCycles
+	p.Cycles, p.CycleCheckpoints, p.Unsettled, p.HiddenRedo = m.RedoCycles, m.CycleCheckpoints, m.Unsettled, m.HiddenRedo
 	p.LockWaits, p.Backpressure = float64(m.LockWaits)/float64(m.Duration), float64(m.Backpressure)/float64(m.Duration)
 	p.RootWaits = map[string]float64{}
 	for event, waited := range m.RootWaits {

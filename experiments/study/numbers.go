@@ -82,8 +82,15 @@ func formatQuantity(e stats.Estimate, unit string) string {
 	return strings.TrimSpace(formatMedian(e) + " " + unit)
 }
 
+// smallChange is the factor below which two figures get three digits. With two, 2,660 and 2,840 would not look 7% apart.
+const smallChange = 1.25
+
 // formatFromTo prints two figures of one metric: "from 8,000 to 400 bytes/txn".
 func formatFromTo(from, to stats.Estimate, unit string) string {
+	if withinFactor(from.Median, to.Median, smallChange) {
+		from, to = stats.Estimate{Median: from.Median}, stats.Estimate{Median: to.Median}
+	}
+
 	first := formatQuantity(from, unit)
 	_, fromUnit := inNaturalUnit(from, unit)
 	if _, toUnit := inNaturalUnit(to, unit); toUnit == fromUnit {

@@ -125,7 +125,7 @@ func (r *Result) WriteBenchstat(w io.Writer) error {
 		for _, p := range a.Points {
 			fmt.Fprint(out, name, " 1")
 			for _, key := range slices.Sorted(maps.Keys(p.Metrics)) {
-				if r.Withheld[key] == "" {
+				if r.Withheld[key] == "" && a.Withheld[key] == "" && a.source(key) == a {
 					fmt.Fprintf(out, " %s %s", exact(p.Metrics[key]), word(key))
 				}
 			}

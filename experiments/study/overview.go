@@ -67,7 +67,7 @@ func (r *Result) answer() string {
 	if len(r.Arms) > 2 {
 		return r.leaders()
 	}
-	for _, sentence := range r.changes() {
+	for _, sentence := range append(r.changes(), r.armWithheldSentences()...) {
 		if sentence != "" {
 			return sentence
 		}

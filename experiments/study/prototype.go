@@ -3,18 +3,14 @@ package study
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 )
 
 // isOutside reports whether a plan's design is not built in.
-func isOutside(p faults.Plan) bool {
-	design, _, _ := strings.Cut(p.Scenario, "/")
-	return !runner.DefaultCatalog().HasDesign(design)
-}
+func isOutside(p faults.Plan) bool { return describe.Config{Plan: p}.IsOutside() }
 
 func (a *Arm) outside() bool { return isOutside(a.run.Plan) }
 
@@ -77,6 +73,11 @@ func (r *Result) prototypeAdvice() string {
 	if i < 0 {
 		return ""
 	}
-	return "Crash trials only cut the power and kill servers. Before you trust the design " + r.Arms[i].run.Scenario.Design().Name +
+
+	text := "Crash trials only cut the power and kill servers. Before you trust the design " + r.Arms[i].run.Scenario.Design().Name +
 		", hunt it with the workloads register and bank."
+	if run := r.Arms[i].run; run.Server.HasOwnDuration() && run.Number("window.settle") == 0 && r.Estimate == nil {
+		text += " With --duration, the study does not check that its figures have settled."
+	}
+	return text
 }

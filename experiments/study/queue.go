@@ -268,6 +268,11 @@ func (q *queue) runTask(ctx context.Context, t task, estimator *pilot.Estimator)
 	case surveyTask:
 		return q.surveyServer(ctx, &t.batch.Servers[t.arm], t.seed)
 	case pointTask:
+		if t.batch.Role == alternatives.LargerSize {
+			if needed, err := q.needsLargerSize(ctx, t); !needed {
+				return err
+			}
+		}
 		return q.runPoint(ctx, t)
 	case trialTask:
 		return q.runTrial(ctx, t.batch.arms[t.arm], t.seed)

@@ -154,7 +154,7 @@ func (r *Result) rangesSentence() string {
 
 // sharedMetrics returns the headline metrics that both the study and an alternative give.
 func (r *Result) sharedMetrics(b *batch) []Metric {
-	return slices.DeleteFunc(r.measured(headlineMetrics), func(m Metric) bool { return b.withheld[m.Key] != "" })
+	return slices.DeleteFunc(r.measured(headlineMetrics), func(m Metric) bool { return b.whyWithheld(m.Key) != "" })
 }
 
 // mostMoved returns the index of the arm, and the metric, whose effect an alternative moves furthest. The index is -1 if it moves none.
@@ -255,7 +255,7 @@ func (r *Result) describeBriefly(b *batch, a *Arm) string {
 	} else if values != nil && a != first {
 		clauses = append(clauses, a.Name+" makes no detectable difference to "+strings.Join(names, " or "))
 	}
-	if reason := b.withheld[WALBytes]; reason != "" {
+	if reason := b.whyWithheld(WALBytes); reason != "" {
 		clauses = append(clauses, "WAL volume is withheld, because "+reason)
 	}
 	return strings.Join(clauses, ", and ")

@@ -81,6 +81,10 @@ type Arm struct {
 	// Scale is the factor by which the study divided the data and the checkpoint distance.
 	Scale    float64   `json:"scale,omitempty"`
 	Capacity *Capacity `json:"capacity,omitempty"` // with a Server that has a fixed rate or an unsaturated disk
+	// Withheld has, by key, why Metrics lacks a figure that the points have: it would be wrong for this arm.
+	Withheld map[string]string `json:"withheld,omitempty"`
+	// Cliffs has, by key, the range in milliseconds of each p99 latency that lies on a cliff: from p98 to p99.5, over the seeds.
+	Cliffs map[string][2]float64 `json:"p99_ranges,omitempty"`
 	// Inputs are what the model was given for an estimate.
 	Inputs estimate.Inputs `json:"-"`
 
@@ -91,6 +95,9 @@ type Arm struct {
 	trials    []Trial
 	noTrials  string // the warning that says why there are none
 	estimate  *pilot.Estimate
+
+	largerSizes []*Arm // the same server, scaled down less and less
+	tail        *Arm   // the one of those that gives TxnP99; nil if the arm's own points do
 }
 
 // Summary is one metric of an arm over all seeds.
@@ -130,13 +137,17 @@ func (a *Arm) Ratio(other *Arm, key string) stats.Estimate { return stats.Ratio(
 
 // paired returns a metric of both arms for the seeds in which both have it.
 func (a *Arm) paired(other *Arm, key string) (own, others []float64) {
+	if a.Withheld[key] != "" || other.Withheld[key] != "" {
+		return nil, nil
+	}
+
 	bySeed := map[uint64]float64{}
-	for _, p := range other.Points {
+	for _, p := range other.source(key).Points {
 		if v, ok := p.value(key); ok {
 			bySeed[p.Seed] = v
 		}
 	}
-	for _, p := range a.Points {
+	for _, p := range a.source(key).Points {
 		v, ok := p.value(key)
 		if w, both := bySeed[p.Seed]; ok && both {
 			own, others = append(own, v), append(others, w)
@@ -175,9 +186,17 @@ func summarizeArms(arms []*Arm) (withheld map[string]string) {
 // summarize combines the arm's points and trials, and compares it with the first arm.
 func (a *Arm) summarize(first *Arm) figures.Arm {
 	slices.SortFunc(a.Points, func(p, q *Point) int { return cmp.Compare(p.Seed, q.Seed) })
+	a.Withheld = map[string]string{}
 	a.summarizeMetrics(first)
 	a.TopWait, a.TopWaitShare = topWait(a.Points...)
 	a.Risk, a.WholeCycles = newRisk(a.trials), a.coversCycles()
+
+	a.withholdUnsettled()
+	a.settleTail()
+	if len(a.Withheld) > 0 || a.tail != nil {
+		a.summarizeMetrics(first)
+	}
+	a.findCliffs()
 
 	var points []figures.Point
 	for _, p := range a.Points {
@@ -193,7 +212,9 @@ func (a *Arm) summarizeMetrics(baseline *Arm) {
 	a.Metrics = map[string]Summary{}
 	for _, p := range a.Points {
 		for key := range p.Metrics {
-			a.Metrics[key] = Summary{}
+			if a.Withheld[key] == "" {
+				a.Metrics[key] = Summary{}
+			}
 		}
 	}
 	for key := range a.Metrics {

@@ -58,7 +58,16 @@ func (q *queue) survey(ctx context.Context, s plan.Survey, seed uint64) (pilot.S
 func (q *queue) runPoint(ctx context.Context, t task) error {
 	a, own, seed := t.batch.arms[t.arm], q.study.stated[0], t.seed
 	isOwn := t.arm < len(own.arms) && own.arms[t.arm].run.Plan.String() == a.run.Plan.String()
-	point, err := q.measure(ctx, a.run, seed, !isOwn)
+	run := a.run
+
+	// An alternative says nothing about an arm whose figures are withheld, and would run to the same limit.
+	if !isOwn && a.outside() && len(t.batch.arms) == len(own.arms) {
+		if p, err := q.measure(ctx, own.arms[t.arm].run, seed, false); err == nil && p.Unsettled != "" {
+			run, isOwn = own.arms[t.arm].run, true
+		}
+	}
+
+	point, err := q.measure(ctx, run, seed, !isOwn)
 	if err != nil {
 		return err
 	}

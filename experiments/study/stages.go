@@ -236,6 +236,12 @@ func (d *description) newResult(complete bool) *Result {
 			r.baseline = b.arms[0]
 		case b.Role == alternatives.FullLoad:
 			r.fullLoad = append(r.fullLoad, b.arms)
+		case b.Role == alternatives.LargerSize:
+			for i, larger := range b.arms {
+				if len(larger.Points) > 0 {
+					r.Arms[i].largerSizes = append(r.Arms[i].largerSizes, larger)
+				}
+			}
 		case b.Role == alternatives.Assumption:
 			r.assumptions = append(r.assumptions, b)
 		default:

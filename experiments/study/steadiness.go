@@ -10,6 +10,7 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/compare"
+	"tornpage/experiments/study/internal/describe"
 )
 
 // Keys of the metrics of steadiness. They divide each checkpoint cycle into tenths, and average the
@@ -18,6 +19,8 @@ const (
 	ThroughputVariation = "throughput_variation_percent" // standard deviation of the tenths, relative to their mean
 	SlowestTenth        = "slowest_tenth_txn_per_s"
 	FastestTenth        = "fastest_tenth_txn_per_s"
+	// CheckpointDip is how far the slowest of a cycle's first four tenths is below the mean. A run lacks it if that may be noise.
+	CheckpointDip = "checkpoint_dip_percent"
 )
 
 var steadinessMetrics = []Metric{
@@ -48,7 +51,30 @@ func addSteadinessMetrics(values map[string]float64, m *experiments.Measurement)
 	if mean, deviation := stat.PopMeanStdDev(rates, nil); mean > 0 {
 		values[ThroughputVariation] = 100 * deviation / mean
 		values[SlowestTenth], values[FastestTenth] = slices.Min(rates), slices.Max(rates)
+
+		// The commits in a tenth vary by about the square root of their number.
+		if dip := 1 - slices.Min(rates[:4])/mean; len(checkpointTimes(m)) > 1 && dip > 4/math.Sqrt(mean*partSeconds) {
+			values[CheckpointDip] = 100 * dip
+		}
 	}
+}
+
+// checkpointDip names the arms whose throughput falls clearly after a checkpoint begins.
+func (r *Result) checkpointDip() string {
+	const leastDip = 25 // percent
+	var dips []float64
+	arms := r.armsWhere(func(a *Arm) bool {
+		dip := a.Metrics[CheckpointDip]
+		return dip.Median >= leastDip && 2*dip.N > len(a.Points) && !a.run.HasFaults()
+	})
+	for _, a := range arms {
+		dips = append(dips, a.Metrics[CheckpointDip].Median/100)
+	}
+
+	if len(arms) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Throughput dips %s below its mean after a checkpoint begins%s.", describe.FormatRange(dips, wholePercent), r.nameArms(arms))
 }
 
 // checkpointTimes returns when checkpoints began, including the one that opened the window.
@@ -91,16 +117,16 @@ func (r *Result) variesOverTime(key string) bool {
 
 // checkpointCharts replaces a chart over time, which has a series for each arm, by one chart for
 // each group of arms that checkpoint at the same times. It marks those times.
-func (r *Result) checkpointCharts(all compare.Chart) (charts []compare.Chart) {
-	const mostCharts, mostMarks = 4, 12
+func (r *Result) checkpointCharts(all compare.Chart, key string) (charts []compare.Chart) {
+	const mostCharts, mostMarks = 4, 40
 	var groups [][]*Arm
 	for i, series := range all.Series {
 		a := r.Arms[i]
-		group := slices.IndexFunc(groups, func(g []*Arm) bool { return sameCheckpoints(g[0], a) })
+		group := slices.IndexFunc(groups, func(g []*Arm) bool { return sameCheckpoints(g[0].source(key), a.source(key)) })
 		if group < 0 {
 			chart := all
 			chart.Series, chart.Events = nil, slices.Clone(all.Events)
-			if times := a.checkpointTimes(); len(times) <= mostMarks {
+			if times := a.source(key).checkpointTimes(); len(times) <= mostMarks {
 				for _, at := range times {
 					chart.Events = append(chart.Events, compare.Event{Label: "checkpoint", From: at, To: at})
 				}
@@ -110,7 +136,7 @@ func (r *Result) checkpointCharts(all compare.Chart) (charts []compare.Chart) {
 		groups[group], charts[group].Series = append(groups[group], a), append(charts[group].Series, series)
 	}
 
-	if len(charts) > mostCharts || len(charts) == 0 {
+	if len(charts) > mostCharts && key != TxnP99 || len(charts) == 0 {
 		return []compare.Chart{all}
 	}
 	for i := range charts {
@@ -121,15 +147,25 @@ func (r *Result) checkpointCharts(all compare.Chart) (charts []compare.Chart) {
 	return charts
 }
 
-// checkpointTimes returns those of the arm's first seed, in seconds.
-func (a *Arm) checkpointTimes() []float64 {
-	if len(a.Points) == 0 {
-		return nil
+// checkpointTimes returns those of the arm's first seed, in seconds of the full-size server.
+func (a *Arm) checkpointTimes() (times []float64) {
+	for _, p := range a.Points[:min(len(a.Points), 1)] {
+		for _, at := range p.Checkpoints {
+			times = append(times, at*a.timeScale())
+		}
 	}
-	return a.Points[0].Checkpoints
+	return times
+}
+
+// timeScale returns the seconds of the full-size server for which one simulated second stands. Faults keep their times.
+func (a *Arm) timeScale() float64 {
+	if a.run.HasFaults() {
+		return 1
+	}
+	return max(a.Scale, 1)
 }
 
 func sameCheckpoints(a, b *Arm) bool {
-	tolerance := a.Metrics[WindowSeconds].Median / 50
+	tolerance := a.Metrics[WindowSeconds].Median * a.timeScale() / 50
 	return slices.EqualFunc(a.checkpointTimes(), b.checkpointTimes(), func(s, t float64) bool { return math.Abs(s-t) <= tolerance })
 }

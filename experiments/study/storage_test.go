@@ -36,7 +36,7 @@ func TestSteadinessFollowsTheCycles(t *testing.T) {
 
 	values := map[string]float64{}
 	addSteadinessMetrics(values, m)
-	assert.InDeltaMapValues(t, map[string]float64{ThroughputVariation: 50, SlowestTenth: 1000, FastestTenth: 3000}, values, 1e-6)
+	assert.InDeltaMapValues(t, map[string]float64{ThroughputVariation: 50, SlowestTenth: 1000, FastestTenth: 3000, CheckpointDip: 50}, values, 1e-6)
 }
 
 func TestOnlyLagThatNeverRecoversGrows(t *testing.T) {

@@ -27,7 +27,7 @@ func (r *Result) writeSummary() []string { return append(r.findings(), r.caveats
 func (r *Result) findings() []string {
 	var speed []string
 	if !r.withholds(Throughput) {
-		speed = append([]string{r.bottlenecks()}, r.lagSentences()...)
+		speed = append([]string{r.bottlenecks(), r.checkpointDip()}, r.lagSentences()...)
 	}
 	return withoutEmpty(r.headline(), r.reservations(), speed, r.risks(), []string{r.restoreLoss()},
 		r.safetyConditions(), r.imagelessSentences(), []string{r.recoveryTimes()}, r.advice())
@@ -40,8 +40,8 @@ func (r *Result) reservations() []string {
 }
 
 func (r *Result) caveats() []string {
-	return withoutEmpty(r.baselineCaveats(), r.assumptionSentences(false), []string{r.uncheckedFit(), r.assumedInputs(), r.accuracy(), r.validation(validated.All()), r.extremeErrors(validated.All()), r.scaling()},
-		r.checkpointSentences(), []string{r.wideIntervals(), r.prototypeAdvice()})
+	return withoutEmpty(r.baselineCaveats(), r.assumptionSentences(false), []string{r.uncheckedFit(), r.assumedInputs(), r.accuracy(), r.validation(validated.All()), r.extremeErrors(validated.All()), r.scaling(), r.cyclesSentence()},
+		r.checkpointSentences(), []string{r.cliffSentence(), r.wideIntervals(), r.prototypeAdvice()})
 }
 
 // withoutEmpty joins lists of sentences, and leaves out those that are "".
@@ -157,9 +157,12 @@ func (r *Result) risks() (sentences []string) {
 	return nil
 }
 
-// worstRisks is risks without the arms that kept their data, if some did not.
+// worstRisks is risks without the arms that kept their data, if some did not. It drops no warning.
 func (r *Result) worstRisks() []string {
-	lucky := slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.isUnprotected() && a.harm() == "" })
+	lucky := slices.ContainsFunc(r.Arms, func(a *Arm) bool {
+		untested := a.Risk != nil && !a.Risk.Tested && a.overwritesPages()
+		return a.harm() == "" && (a.isUnprotected() || untested)
+	})
 	if len(r.harms()) == 0 || lucky {
 		return r.risks()
 	}
@@ -298,7 +301,7 @@ func (r *Result) withheldSentences() (sentences []string) {
 	if r.Withheld[Recovery] == figures.PartialCycle && len(r.study.Faults) == 0 { // a study of faults is not about the final power cut
 		sentences = append(sentences, "Recovery time is withheld, because "+figures.PartialCycle+".")
 	}
-	return sentences
+	return append(sentences, r.armWithheldSentences()...)
 }
 
 func (r *Result) withholds(key string) bool {

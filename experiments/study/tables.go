@@ -111,10 +111,14 @@ func (r *Result) Table(title string, metrics ...Metric) compare.Table {
 		r.addColumn(&t, header, func(a *Arm) string {
 			s := a.Metrics[m.Key]
 			cell := formatCell(s.Estimate, cellUnit)
-			if m.Key == Recovery && s.N == 0 && len(a.Points) > 0 {
+			if a.Withheld[m.Key] != "" {
+				return "withheld"
+			} else if m.Key == Recovery && s.N == 0 && len(a.Points) > 0 {
 				return "refused"
 			} else if a.isUnbounded(m.Key) {
 				return "unbounded"
+			} else if cliff := a.cliffCell(m.Key); cliff != "" {
+				return cliff
 			} else if s.N > 0 && s.N < r.Seeds {
 				cell += fmt.Sprintf(" (n=%d)", s.N)
 			}
@@ -207,7 +211,7 @@ func (r *Result) simulationNotes() []string {
 		notes = append(notes, "Zone a holds the first writer and, unless client.zone says otherwise, the clients. To lose only storage, take zone b or c down.")
 	}
 	if r.plan.Scale > 1 {
-		notes = append(notes, "Recovery times and checkpoint cycles are multiplied back by the scale factor. Replay lag and the times in charts are not.")
+		notes = append(notes, "Recovery times, checkpoint cycles and, without faults, the time axes of charts are multiplied back by the scale factor. Replay lag is not.")
 	}
 	return notes
 }
@@ -259,6 +263,8 @@ func (r *Result) title() string {
 	runs := report.Plural(r.Seeds, "seed") + " each"
 	if r.Estimate != nil {
 		runs = "estimated"
+	} else if cycles := r.describeCycles(); cycles != "" {
+		runs += "; " + cycles
 	}
 	return fmt.Sprintf("%s: %s, %s%s", r.Scenario, report.Plural(len(r.Arms), "arm"), runs, r.describeFaults())
 }

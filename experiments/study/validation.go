@@ -74,7 +74,7 @@ func nearest(arms []*Arm, all []validated.Comparison, respects []likeness) (case
 // validation gives the error of the setups that are nearest to the arms, among those that were compared with a
 // real server. A scaled-down study begins with those that were scaled down too. An estimate has its own sentence.
 func (r *Result) validation(all []validated.Comparison) string {
-	arms := r.armsWhere(func(a *Arm) bool { return len(a.Points) > 0 })
+	arms := r.armsWhere(func(a *Arm) bool { return len(a.Points) > 0 && a.Withheld[Throughput] == "" })
 	if r.Estimate != nil || r.withholds(Throughput) || len(all) == 0 || len(arms) == 0 {
 		return ""
 	}

@@ -35,7 +35,9 @@
 //	at 500ms for 100ms pause db
 //
 // The default window lasts a few seconds and starts just after a checkpoint. With window=cycles, the
-// warm-up and the window each continue until the next checkpoint begins. Such a plan cannot have faults.
+// warm-up and the window each continue until a cycle of the design ends: that is when the first checkpoint
+// begins after the writer's control file got a new start of redo. With window.settle, the window grows until
+// throughput and WAL volume repeat. Neither kind of plan can have faults.
 //
 // Like PostgreSQL's, the final recovery does not rewrite the WAL that it replays. trust-cache=off times
 // the more careful recovery that hunts and serve use.
@@ -106,5 +108,5 @@
 // starts ends a long or measured run with its error; a test run keeps restarting it for at
 // most a million events.
 //
-// Reading route: start.go; measure.go, measure_dataset.go, measure_clients.go; soak_run.go; memory.go.
+// Reading route: start.go; measure.go, measure_cycles.go, measure_settle.go, measure_dataset.go, measure_clients.go; soak_run.go; memory.go.
 package bench

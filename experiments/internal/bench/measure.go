@@ -39,6 +39,7 @@ type meter struct {
 
 	waits    *dbrun.Sampler
 	cycles   cycleTracker
+	settle   settleTracker
 	lag      lagTracker
 	visible  visibleImages
 	interval *hdrhistogram.Histogram // transaction latency in the current step of the series
@@ -65,6 +66,9 @@ func Measure(x *dbrun.Run, opt Options) error {
 	}
 	if x.Window.WholeCycles && len(x.Plan.Steps) > 0 {
 		return errors.New("scenario: window=cycles cannot have faults, because its end is not known in advance; use window=fixed")
+	}
+	if x.Window.Settle > 0 && len(x.Plan.Steps) > 0 {
+		return errors.New("scenario: window.settle cannot have faults, because the end of the window is not known in advance; set it to 0")
 	}
 
 	m := &meter{baseMode: baseMode{dbrun.BaseMode{Run: x}, opt}, interval: scenario.NewHistogram(), stopped: sim.TimeUp}
@@ -220,6 +224,8 @@ func (m *meter) Drive() sim.Why {
 	measure := func() bool { return m.measureWindow(m.measureDuration) }
 	if m.Window.WholeCycles {
 		x.QuietAt, measure = faults.Never, m.measureCycles
+	} else if m.Window.Settle > 0 {
+		x.QuietAt, measure = faults.Never, func() bool { return m.measureWindow(m.measureSlices) }
 	}
 	x.Revive()
 	if !m.runUntil(m.start) || !m.injectFaults() || !measure() {
@@ -253,6 +259,7 @@ func (m *meter) measureWindow(advance func() bool) bool {
 	before, busy, log := m.totals(), m.deviceTimes(), m.snapshotLog()
 	m.metrics.Active, m.began = true, true
 	m.sampleLag()
+	m.endPart()
 	if !advance() {
 		return false
 	}
@@ -304,6 +311,9 @@ func (m *meter) measureStep(until time.Duration) bool {
 	m.sampleRootWaits(to - m.Duration)
 	m.Series = append(m.Series, Interval{From: m.Duration, To: to, Commits: m.Commits - commits, WALBytes: m.WALBytes - walBytes,
 		P50: time.Duration(m.interval.ValueAtQuantile(50)), P99: time.Duration(m.interval.ValueAtQuantile(99))})
+	if m.Window.Settle > 0 {
+		m.settle.backlog += m.redoBacklog() * (to - m.Duration).Seconds()
+	}
 	m.Duration = to
 	m.sampleLag()
 	for ev, waited := range m.sampleWaits() {

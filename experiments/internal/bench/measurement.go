@@ -72,6 +72,15 @@ type Measurement struct {
 	Lag []ReplayLag // at the start of the window and after each interval; empty without a replica
 	// CheckpointStarts are the times since the start of the window at which the writer began a checkpoint.
 	CheckpointStarts []time.Duration
+	// RedoCycles is the number of the design's cycles that ended in the window. One ends with the first checkpoint
+	// after the start of redo has moved. CycleCheckpoints is the most checkpoints that the run had in one.
+	RedoCycles, CycleCheckpoints int
+	// Unsettled says why the figures are not long-run averages of the design, in words that read well after "because".
+	// Only window=cycles and window.settle can set it.
+	Unsettled string
+	// HiddenRedo is set if the figures repeat after several checkpoints, and it is not known where redo starts.
+	// Recovery is then that of an arbitrary point of the design's cycle.
+	HiddenRedo bool
 	// DeviceWriteBytes is what reached the servers' devices, with the writes of a copy-on-write file system.
 	DeviceWriteBytes uint64
 

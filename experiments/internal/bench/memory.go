@@ -3,6 +3,7 @@ package bench
 import (
 	"cmp"
 	"math"
+	"time"
 
 	"tornpage/engine/page"
 	"tornpage/experiments/internal/dbrun"
@@ -44,6 +45,7 @@ func (m *meter) busySeconds(paced bool) float64 {
 	if m.Window.WholeCycles { // the wait for the first checkpoint, and half a cycle before the power cut
 		window *= 2
 	}
+	window *= time.Duration(max(m.Window.Settle/2, 1)) // a study's duration is about two checkpoints
 	return (m.Window.Warmup+window).Seconds()*cores + float64(m.Window.WarmupTransactions)/transactionRate
 }
 

@@ -184,6 +184,7 @@ type Window struct {
 	ClientZone       string
 	WholeCycles      bool   // the window starts and ends with a checkpoint; Warmup and Duration are minimums
 	CycleLimit       uint64 // transactions after which a wait for a checkpoint ends; 0: no limit
+	Settle           int    // fewest checkpoints in a window that grows until its figures repeat; 0: it does not grow
 	ClientsOnWriter  bool   // clients run on the writer's machine and use its cores
 	// WarmupTransactions run before Warmup begins, so that tables have the same age at any throughput.
 	WarmupTransactions uint64
@@ -204,10 +205,12 @@ func ReadWindow(v *Values) Window {
 		Prewarm:    param("prewarm", "read the loaded tables once before the warm-up").Bool(true),
 		Verify:     param("verify", "after the final power cut, also check every table against its indexes").Bool(false),
 		ClientZone: param("client.zone", "zone of the clients; the first writer is in zone a").Choice("a", "a", "b", "c", "app"),
-		WholeCycles: param("window", "fixed: measure for exactly duration; cycles: extend warm-up and window to the next checkpoint").
+		WholeCycles: param("window", "fixed: measure for exactly duration; cycles: extend warm-up and window to whole cycles of the design").
 			Choice("fixed", "fixed", "cycles") == "cycles",
 		CycleLimit: uint64(param("window.limit",
 			"with window=cycles: most transactions to wait for a checkpoint; 0: no limit").Int(0, 0, 1<<40)),
+		Settle: int(param("window.settle", "measure at least this many checkpoints, and up to four times as many until throughput and WAL volume "+
+			"have settled; 0: do not; 8 in a study of your own design").Int(0, 0, 1024)),
 		ClientsOnWriter: param("client.machine", "where the clients run; own: on machines of their own; writer: on the writer's cores").
 			Choice("own", "own", "writer") == "writer",
 		WarmupTransactions: uint64(param("warmup.transactions", "transactions that run before the time of warmup begins").Int(0, 0, 1<<40)),

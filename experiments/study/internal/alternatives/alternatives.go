@@ -35,6 +35,7 @@ const (
 	Scale                     // a Choice that may not move a ratio either; see Effect.MovesTo
 	FullLoadScale             // the same for the last alternative at full load
 	Assumption                // the summary gives its answer beside the study's own
+	LargerSize                // it shows whether p99 latency at a fixed rate has settled, and runs only until it has
 )
 
 // For returns the alternatives to the choices in a plan. Their number does
@@ -55,6 +56,9 @@ func For(p plan.Plan) (all []Alternative) {
 	}
 	if choosesWindows && slices.ContainsFunc(servers, describe.Server.AssumesFlushTime) {
 		all = append(all, slowerFlushes(p))
+	}
+	if !p.Choices.Estimate && slices.ContainsFunc(p.Runs, func(r plan.Run) bool { return r.Scale > 0 && r.Number("rate") > 0 }) {
+		all = append(all, largerSizes(p)...)
 	}
 	return all
 }
@@ -81,6 +85,36 @@ func SmallerScale(p plan.Plan, role Role) Alternative {
 		}
 	}
 	return a
+}
+
+// largerSizes returns the plan at 4, 16 and 64 times its size, up to the full one, and as far as that is affordable.
+// Smaller steps would move p99 latency too little to show that it is still rising.
+func largerSizes(p plan.Plan) (all []Alternative) {
+	const sizes, step = 3, 4
+	const mostStatements = 8e6 // for two arms; about 90 CPU-seconds
+	budget, scale := mostStatements/float64(min(len(p.Runs), 2)), p.Scale
+
+	for range sizes {
+		a := like(p, LargerSize, "a larger size", "larger sizes, as far as p99 latency needed them")
+		a.Skipped, scale = scale <= 1, max(scale/step, 1)
+		a.Choices.Scale = scale
+
+		// Left to itself, a larger plan would save time on the age of its tables and on whole cycles.
+		if p.Steady {
+			a.Choices.Age = 1
+		}
+		for i, r := range p.Runs {
+			if r.FollowsCycles() {
+				a.Servers[i] = a.Servers[i].With(describe.Settings("window=cycles")...)
+			}
+		}
+
+		larger, err := plan.Make(a.Servers, a.Choices)
+		budget -= larger.MostStatements()
+		a.Skipped = a.Skipped || err != nil || budget < 0
+		all = append(all, a)
+	}
+	return all
 }
 
 // AgeInput names the input on which the figures of tables that still change depend.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tornpage/experiments"
+	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -101,6 +102,12 @@ func (c *Config) SetDefault(key, value string) {
 
 // HasFaults reports whether the plan injects any.
 func (c Config) HasFaults() bool { return len(c.Plan.Steps) > 0 }
+
+// IsOutside reports whether the design is not built in.
+func (c Config) IsOutside() bool {
+	design, _, _ := strings.Cut(c.Plan.Scenario, "/")
+	return !runner.DefaultCatalog().HasDesign(design)
+}
 
 // HasStandby reports whether the design has a streaming standby.
 func (c Config) HasStandby() bool { return c.Has("standby.sync") }

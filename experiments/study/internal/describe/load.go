@@ -121,7 +121,8 @@ func (l Load) AgeingWrites() float64 {
 func (s Server) CycleWrites() float64 {
 	const endless = 1e12
 	l := s.Load
-	if !s.Has("checkpoint.time") || l.RecordBytes == 0 || !s.WritesPages() && l.ImageBytes(1) == 0 {
+	mayLogImages := l.ImageBytes(1) > 0 || s.IsOn("fpw") && s.IsOutside() // a user's design may log none during a survey
+	if !s.Has("checkpoint.time") || l.RecordBytes == 0 || !s.WritesPages() && !mayLogImages {
 		return 0
 	}
 

@@ -40,6 +40,8 @@ type Point struct {
 	WALDiffers []string           // why PostgreSQL would write another volume of WAL
 	Series     []Sample
 
+	CycleCheckpoints int // checkpoints in a cycle of the design, if more than one
+
 	// Average active sessions by wait event. One that queued for a row lock counts for what its holder waited for.
 	Waits                   map[string]float64
 	LockWaits, Backpressure float64    // average sessions that waited for row locks, and for storage to accept WAL

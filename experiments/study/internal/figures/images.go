@@ -95,7 +95,7 @@ func (p Point) AtBound(r plan.Run, bound Bound) map[string]float64 {
 // on when vacuum runs and on what it frees, which a part of a cycle does not show.
 func correctImages(r plan.Run, p Point, l describe.Load) Correction {
 	if !NeedsExtrapolation(r, p) {
-		writes := p.Metrics[Throughput] * l.WriteShare * p.Metrics[CheckpointInterval]
+		writes := p.Metrics[Throughput] * l.WriteShare * p.Metrics[CheckpointInterval] * float64(max(p.CycleCheckpoints, 1))
 		if r.Scale <= 1 || writes == 0 {
 			return Correction{}
 		}

@@ -22,8 +22,8 @@ const GrowthInput = "how far the tables grow between vacuums"
 // may be off by a third, and an alternative with one seed can understate the move.
 const LeastMove = 0.25
 
-// walCarriers are the keys of the metrics that include the WAL.
-var walCarriers = []string{NetworkBytes, WriterBytes, DiskBytes, DeviceBytes}
+// WALCarriers returns the keys of the metrics that include the WAL.
+func WALCarriers() []string { return []string{NetworkBytes, WriterBytes, DiskBytes, DeviceBytes} }
 
 // Arm is the points of one run, with all seeds.
 type Arm struct {
@@ -45,14 +45,14 @@ func Withheld(arms []Arm) map[string]string {
 	}
 
 	if reason := walDifference(arms); reason != "" {
-		withhold(reason, func(Arm, Point) bool { return true }, append(walCarriers,
+		withhold(reason, func(Arm, Point) bool { return true }, append(WALCarriers(),
 			WALBytes, ImageBytes, WALRecords, Recovery, DiskSpace, CheckpointDistance, CommitP50, CommitP99, TxnP50, TxnP99)...)
 		withhold(reason, func(a Arm, _ Point) bool { return a.Bottleneck != estimate.CPU && a.Bottleneck != estimate.Offered }, Throughput)
 	}
 	withhold(ShortOutage, hasShortOutage, TxnP50, TxnP99)
 	withhold(PartialCycle, func(a Arm, _ Point) bool { return a.Extrapolated }, Recovery, DiskSpace)
 	withhold("it depends on "+GrowthInput, hasUncertainImages, ImageBytes)
-	for _, key := range walCarriers {
+	for _, key := range WALCarriers() {
 		withhold("too much of it is page images that the study had to correct", func(_ Arm, p Point) bool { return p.restsOnCorrection(key) }, key)
 	}
 	withhold("WAL segments and other files of a fixed size were not scaled down", func(a Arm, _ Point) bool { return a.Run.Scale > 1 }, DiskSpace)

@@ -55,6 +55,9 @@ func Make(servers []describe.Server, c Choices) (Plan, error) {
 			r.chooseWindow()
 			r.chooseWarmup(scalable, p.Steady, c.Age)
 		}
+		if slices.ContainsFunc(servers, describe.Server.IsOutside) { // in all arms, so that their tables are equally old
+			r.awaitSettling()
+		}
 		if err := cmp.Or(r.checkFaultTimes(), r.Scenario.CheckPlan(r.Plan), r.Plan.Check()); err != nil {
 			return Plan{}, fmt.Errorf("%s: %w", s.Name, err)
 		}

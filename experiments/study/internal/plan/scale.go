@@ -65,6 +65,20 @@ func (p Plan) LoadsQuickly() bool {
 	return all(p.Servers(), func(s describe.Server) bool { return s.Load.Pages/p.Scale <= mostScaledPages })
 }
 
+// MostStatements predicts the cost of the most expensive run: its bulk load, its warm-up and its window.
+func (p Plan) MostStatements() (most float64) {
+	const statementsPerPage = 10
+	for _, r := range p.Runs {
+		l := r.Server.Load
+		writes := r.Duration("duration").Seconds() * l.Rate
+		if r.FollowsCycles() { // with the wait for the first checkpoint
+			writes = max(writes, (max(r.Number("window.settle"), 2)+0.5)*r.Server.CycleWrites()/p.Scale)
+		}
+		most = max(most, (r.Number(describe.AgeKey)*l.WriteShare+writes)*l.Statements+statementsPerPage*l.Pages/p.Scale)
+	}
+	return most
+}
+
 // ScaleForAgeing returns the smallest factor, from the plan's own on, at which the tables can be aged.
 func (p Plan) ScaleForAgeing() (scale float64, ok bool) {
 	servers := p.Servers()

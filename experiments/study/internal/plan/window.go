@@ -48,6 +48,15 @@ func (r *Run) chooseWindow() {
 	r.SetDefault("duration", faults.FormatDuration(window))
 }
 
+// awaitSettling lets the window grow until its figures repeat, unless its length is given.
+// A user's design may have a cycle of its own that nothing else shows.
+func (r *Run) awaitSettling() {
+	const fewestCheckpoints = "8"
+	if !r.HasFaults() && (r.FollowsCycles() || !r.Server.HasOwnDuration() && !r.Partial && r.Server.Load.Rate > 0) {
+		r.SetDefault("window.settle", fewestCheckpoints)
+	}
+}
+
 // chooseWarmup counts in transactions, so that the tables of a slow arm are as old as those of a fast one.
 func (r *Run) chooseWarmup(servers []describe.Server, steady bool, age float64) {
 	l, cycle := r.Server.Load, r.Server.CycleWrites()/r.Scale
