@@ -68,6 +68,7 @@ type Pool struct {
 	dropping *host.Cond // a frame that Drop waits for has no pins
 	lsns     lsnCache
 	copies   []*page.Page // idle write buffers
+	onCopied func(page.ID, *page.Page)
 	reserve  reservation
 	full     fullness
 	cleaner  cleaner

@@ -45,6 +45,10 @@ func (p *Pool) WriteBack(id page.ID) error {
 	return err
 }
 
+// OnCopied has the pool call f with its copy of each page that it is about to write. Nobody can
+// latch the page exclusively during the call. f may pay CPU time, but must not wait for a page.
+func (p *Pool) OnCopied(f func(page.ID, *page.Page)) { p.onCopied = f }
+
 // writeBack writes a pinned frame's page if it is dirty.
 func (p *Pool) writeBack(f *Frame) error {
 	for {
@@ -65,6 +69,9 @@ func (p *Pool) writeBack(f *Frame) error {
 	*c = *f.page
 	p.m.Charge(host.WorkPageCopy, 1)
 	f.dirty, f.writing = false, true
+	if p.onCopied != nil {
+		p.onCopied(f.id, c)
+	}
 	f.latch.RUnlock()
 
 	err := p.writeCopy(f.id, c)

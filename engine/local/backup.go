@@ -19,19 +19,19 @@ type Backup struct {
 	storage *Storage
 }
 
-// BeginBackup starts a base backup. If full-page writes are off, it blocks for a checkpoint.
+// BeginBackup starts a base backup. If full-page writes are off or a policy replaces them, it blocks for a checkpoint.
 func (s *Storage) BeginBackup() *Backup {
 	s.toggle.Lock()
 	defer s.toggle.Unlock()
 
-	s.insertion.Lock()
+	s.pauseInserts()
 	s.backups++
-	s.insertion.Unlock()
+	s.resumeInserts()
 
 	// Pages that were changed without an image must be written before the backup reads them.
-	if !s.fpw {
+	if !s.fpw || s.policy.OnChange != nil {
 		s.m.Mark("basebackup.images-forced")
-		s.Checkpoint()
+		s.moveRedoStart()
 	}
 	return &Backup{Start: s.control, storage: s}
 }

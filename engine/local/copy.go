@@ -275,6 +275,11 @@ func (c *Copy) Restart(at wal.Control) error {
 		return nil
 	}
 	c.beginRestartpoint()
+	if c.r.held != nil {
+		if err := c.r.releaseForRestartpoint(at.Redo); err != nil {
+			return err
+		}
+	}
 	if err := s.writePages(c.r.pool); err != nil {
 		return err
 	}

@@ -79,6 +79,10 @@
 //	L14 A Backup reads pages without a lock. From its redo point until it ends, the
 //	    first change of a page after a checkpoint has an image, whatever
 //	    Config.FullPageWrites says. Replay then overwrites every page that it read torn.
+//	L15 An ImagePolicy replaces L8, and may keep the redo point of L6 at an earlier
+//	    checkpoint. An image for a write is logged while nobody can change the page,
+//	    keeps the page's LSN, and is durable before the write. If writes log images,
+//	    redo writes no page before it has seen one, or a restartpoint needs the page.
 //
 // Sources: PostgreSQL 15 access/transam/xlog.c (XLogInsertRecord,
 // CreateCheckPoint, UpdateFullPageWrites, StartupXLOG), xlogutils.c (invalid
@@ -122,8 +126,6 @@
 //     whichever asks for more speed.
 //   - A write frees the log buffer before the sync that follows it has ended.
 //   - Sessions that evict a page never start its writeback (backend_flush_after).
-//   - Of the changes that redo could not repeat it remembers the smallest block
-//     of each relation, which is enough; relations are not dropped in the log.
 //   - PostgreSQL ends the process when the log's disk is full, and keeps no
 //     reserve: an administrator's file to delete does the same (L11).
 //   - PostgreSQL holds a checkpoint back while a relation is cut
@@ -134,6 +136,6 @@
 // flush); keeping the epoch outside the control file.
 //
 // Reading route: storage.go, insert.go, writer.go, segment.go,
-// lsnwait; checkpoint.go, writeback.go, fpw.go, relation.go, cut.go, space.go; recover.go,
-// redo.go, ahead.go, control.go; log.go, backup.go, copy.go and replay.go, for package standby.
+// lsnwait; checkpoint.go, writeback.go, fpw.go, policy.go, relation.go, cut.go, space.go; recover.go,
+// redo.go, held.go, ahead.go, control.go; log.go, backup.go, copy.go and replay.go, for package standby.
 package local

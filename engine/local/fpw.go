@@ -22,7 +22,7 @@ func (s *Storage) SetFullPageWrites(on bool) {
 	if on {
 		s.setFPW(true)
 		s.logFPW(true)
-		s.Checkpoint()
+		s.moveRedoStart()
 	} else {
 		s.logFPW(false)
 		s.setFPW(false)
@@ -33,9 +33,9 @@ func (s *Storage) SetFullPageWrites(on bool) {
 // setFPW changes the flag between two records: under the insertion latch,
 // where Append looks at it again.
 func (s *Storage) setFPW(on bool) {
-	s.insertion.Lock()
+	s.pauseInserts()
 	s.fpw = on
-	s.insertion.Unlock()
+	s.resumeInserts()
 }
 
 // logFPW logs the switch and blocks until that is durable. The marks say when

@@ -22,6 +22,13 @@ func (s *Storage) Append(m *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 	if s.closed || s.check.closing {
 		return 0, engine.ErrStopped
 	}
+	if s.policy.OnChange != nil {
+		s.policy.deciding.RLock()
+		defer s.policy.deciding.RUnlock()
+		if err := s.addImages(m, builtFor); err != nil {
+			return 0, err
+		}
+	}
 	if s.packer != nil {
 		s.compress(m)
 	}
@@ -110,13 +117,16 @@ func (s *Storage) copyIn(at wal.LSN, rec []byte, end wal.LSN) {
 // note keeps what later boots and Size need to know of a record.
 func (s *Storage) note(m *wal.MTR, rec []byte, at wal.Position) {
 	for i := range m.Blocks() {
-		id, p, _, image := m.Block(i)
+		id, p, flags, image := m.Block(i)
 		if p == nil {
 			continue
 		}
 		s.grow(id)
 		if image {
 			s.stats.Images++
+		}
+		if s.policy.lastImage != nil && (image || flags&wal.WillInit != 0) {
+			s.policy.lastImage[id] = s.ins.End
 		}
 	}
 	if xid := m.XID(); xid >= s.nextXID {

@@ -157,7 +157,15 @@ func (s *Storage) recover(clean bool) (engine.State, error) {
 		st.Redo = s.control.Redo
 	}
 	s.m.Go("log writer", s.runWriter)
+	if r.held != nil {
+		if err := r.writeHeld(); err != nil {
+			return engine.State{}, err
+		}
+	}
 	if err := s.checkpoint(r.pool, recovered); err != nil {
+		return engine.State{}, err
+	}
+	if err := s.attachPolicy(); err != nil {
 		return engine.State{}, err
 	}
 	s.check.timed = s.m.Now()

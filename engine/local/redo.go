@@ -25,7 +25,12 @@ type redo struct {
 	running *wal.Running // nil: nobody asks
 	ahead   *ahead       // nil: the log is not read ahead
 	refs    []wal.PageRef
-	doubts  map[page.Rel]doubt
+	held    *heldPages // nil: redo may write any page
+
+	// doubts has the first change of each page that could not be repeated. That is harmless if
+	// the block is cut off later in the log: its page may be gone, or, dropped unwritten, be too
+	// old (PostgreSQL's table of invalid pages, access/transam/xlogutils.c).
+	doubts map[page.ID]error
 
 	until       wal.LSN       // run stops at the first record that ends here or later; 0: at the end of the log
 	replayedLSN wal.LSN       // the end of the latest record that repeat was given
@@ -35,21 +40,13 @@ type redo struct {
 	checkpointLSN wal.LSN
 }
 
-// doubt is a change that could not be repeated, of the smallest block of its
-// relation. That is harmless if the block is cut off later in the log: its page
-// may be gone, or, dropped unwritten, be too old (PostgreSQL's table of invalid
-// pages, access/transam/xlogutils.c).
-type doubt struct {
-	block uint32
-	err   error
-}
-
 func newRedo(s *Storage) *redo {
 	src := wal.Source(s.readLog)
 	if s.cfg.RedoAhead > 0 {
 		src = (&logBlocks{src: src}).read
 	}
-	r := &redo{s: s, reader: wal.NewReader(s.layout, src, s.control.RedoPosition()), doubts: map[page.Rel]doubt{}, again: !s.cfg.TrustCache}
+	r := &redo{s: s, reader: wal.NewReader(s.layout, src, s.control.RedoPosition()), doubts: map[page.ID]error{}, again: !s.cfg.TrustCache}
+	r.held = newHeldPages(s)
 	r.reader.Use(s.room)
 	s.room = nil
 	r.pool = buffer.New(s.m, buffer.Config{Frames: s.cfg.RedoPages})
@@ -117,10 +114,21 @@ func (r *redo) change(rec *wal.Record, ref wal.PageRef) error {
 	if !doubtful {
 		return err
 	}
-	if d, ok := r.doubts[ref.ID.Rel]; !ok || ref.ID.Block < d.block {
-		r.doubts[ref.ID.Rel] = doubt{ref.ID.Block, err}
+	if r.doubts[ref.ID] == nil {
+		r.doubts[ref.ID] = err
 	}
 	return nil
+}
+
+// noteImage records that redo has rebuilt a page without reading it.
+func (r *redo) noteImage(id page.ID, end wal.LSN) {
+	policy := &r.s.policy
+	if policy.lastImage != nil {
+		policy.lastImage[id] = end
+	}
+	if policy.SkipDamaged {
+		delete(r.doubts, id)
+	}
 }
 
 // cut repeats a truncation, whatever the file's size: what was written behind
@@ -138,8 +146,16 @@ func (r *redo) cut(rec *wal.Record) error {
 	}
 	r.s.cutOff(rel, blocks, 0)
 	r.pool.Drop(rel, blocks)
-	if d, ok := r.doubts[rel]; ok && d.block >= blocks {
-		delete(r.doubts, rel)
+	isCut := func(id page.ID) bool { return id.Rel == rel && id.Block >= blocks }
+	if r.held != nil {
+		maps.DeleteFunc(r.held.pages, func(id page.ID, _ *page.Page) bool { return isCut(id) })
+		maps.DeleteFunc(r.held.firstChange, func(id page.ID, _ wal.LSN) bool { return isCut(id) })
+	}
+
+	before := len(r.doubts)
+	maps.DeleteFunc(r.doubts, func(id page.ID, _ error) bool { return isCut(id) })
+	remains := slices.ContainsFunc(sortedIDs(maps.Keys(r.doubts)), func(id page.ID) bool { return id.Rel == rel })
+	if len(r.doubts) < before && !remains {
 		r.s.m.Mark("recovery.doubt-settled")
 	}
 	return nil
@@ -148,8 +164,8 @@ func (r *redo) cut(rec *wal.Record) error {
 // doubtful is a change that could not be repeated, and that no truncation has
 // explained so far.
 func (r *redo) doubtful() error {
-	if rels := slices.Sorted(maps.Keys(r.doubts)); len(rels) > 0 {
-		return r.doubts[rels[0]].err
+	if len(r.doubts) > 0 {
+		return r.doubts[sortedIDs(maps.Keys(r.doubts))[0]]
 	}
 	return nil
 }
@@ -189,6 +205,9 @@ func (r *redo) horizon(rec *wal.Record) error {
 		c, err := rec.Checkpoint()
 		s.nextXID = max(s.nextXID, c.NextXID)
 		r.checkpoint, r.checkpointLSN = c, rec.LSN
+		if r.held != nil {
+			r.held.nextRedo = max(r.held.nextRedo, c.Redo)
+		}
 		return err
 	}
 	return nil
@@ -226,8 +245,14 @@ func (r *redo) page(rec *wal.Record, ref wal.PageRef) (doubtful bool, err error)
 		s.cfg.Replayed(s.m.Name(), ref.ID, rec.End, f.Page(), changed)
 	}
 	s.grow(ref.ID)
+	if ref.Init {
+		r.noteImage(ref.ID, rec.End)
+	}
 	if changed || r.again {
 		f.MarkDirty()
+		if r.held != nil {
+			r.held.noteChange(ref.ID, rec.End)
+		}
 	}
 	if !changed {
 		return false, nil
@@ -261,14 +286,26 @@ func (r *redo) ReadPage(id page.ID, changedBy, _ wal.LSN, p *page.Page) error {
 		page.Stamp(id, p, changedBy)
 		return nil
 	}
+	if r.held != nil && r.held.pages[id] != nil {
+		*p = *r.held.pages[id]
+		return nil
+	}
 	return r.s.readBlock(id, p)
 }
 
-// Evict writes the page. There is no going on without it: it waits for space.
+// Evict writes the page, or holds it in memory.
 func (r *redo) Evict(id page.ID, p *page.Page) error {
+	if r.held != nil && r.hold(id, p) {
+		return nil
+	}
+	return r.write(id, p)
+}
+
+// write writes the page. There is no going on without it: it waits for space.
+func (r *redo) write(id page.ID, p *page.Page) error {
 	if r.beforeWrite != nil {
-		newest := page.LSNOf(id, p)
-		if id.Rel.HasParts() { // redo ignores the LSN of such a page, so it may have newer changes
+		newest := max(page.LSNOf(id, p), r.s.policy.lastImage[id]) // a torn write needs the image
+		if id.Rel.HasParts() {                                     // redo ignores the LSN of such a page, so it may have newer changes
 			newest = r.replayedLSN
 		}
 		r.beforeWrite(newest)

@@ -62,7 +62,8 @@ type Storage struct {
 	// Insertion, see insert.go.
 	insertion *host.Latch
 	ins       wal.Position // where the next record goes
-	redo      wal.LSN      // the redo point that decides images
+	redo      wal.LSN      // where the latest checkpoint began: the redo point that decides images
+	policy    imager
 	fpw       bool
 	backups   int // that are running, and force images
 	nextXID   uint32
@@ -127,6 +128,7 @@ func New(m host.Machine, cfg Config, pages Pages) *Storage {
 		rels:      map[page.Rel]*relation{},
 		blocks:    map[page.Rel]uint32{},
 		cuts:      map[page.Rel]cut{},
+		policy:    newImager(m, &cfg),
 		check:     newCheckpointer(m),
 		toggle:    host.NewLatch(m, host.WaitCheckpoint),
 	}
@@ -173,9 +175,10 @@ func (s *Storage) Admit(bytes int) error {
 	return nil
 }
 
-// Floor is the redo point, or 0 while full-page writes are off and no backup runs.
+// Floor is the redo point, or 0 while no backup runs and full-page writes are off.
+// It is also 0 if ImagePolicy.OnChange decides instead: Append then adds the images.
 func (s *Storage) Floor() wal.LSN {
-	if !s.fpw && s.backups == 0 {
+	if (!s.fpw || s.policy.OnChange != nil) && s.backups == 0 {
 		return 0
 	}
 	return s.redo
@@ -211,6 +214,11 @@ func (s *Storage) ReadPage(id page.ID, _, at wal.LSN, p *page.Page) error {
 func (s *Storage) Evict(id page.ID, p *page.Page) error {
 	if lsn := page.LSNOf(id, p); lsn > s.Durable() {
 		invariant.Broken("L4", "%v with LSN %v is written, the log is durable to %v", id, lsn, s.Durable())
+	}
+	if image := s.policy.lastImage[id]; image > s.Durable() && s.policy.OnWrite != nil {
+		if err := s.await(image); err != nil {
+			return err
+		}
 	}
 	return s.writeBlock(id, p)
 }

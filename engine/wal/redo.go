@@ -46,7 +46,7 @@ func Apply(r *Record, block int, p *page.Page) (changed bool, err error) {
 //     page's LSN is the END of the last record that changed it. On a page of
 //     parts it is made unconditionally (page rule P3).
 //
-// p's LSN becomes r.End; that of a page of parts only rises, unless it is built
+// p's LSN becomes r.End, except with InfoFPIForWrite; that of a page of parts only rises, unless it is built
 // from nothing or from an image. An error names record and page, and leaves p as
 // it was; no bytes in r or p make it panic.
 func (t *Redo) Apply(r *Record, block int, p *page.Page) (changed bool, err error) {
@@ -66,7 +66,7 @@ func (t *Redo) Apply(r *Record, block int, p *page.Page) (changed bool, err erro
 			return false, redoError(r, block, "%v", err)
 		}
 		// PostgreSQL too leaves the image of an all-zero page all zero.
-		if !p.IsZero() {
+		if keepsLSN := r.Rmgr == RmgrXLOG && r.Op() == InfoFPIForWrite; !keepsLSN && !p.IsZero() {
 			page.Stamp(b.ID, p, r.End)
 		}
 		return true, nil

@@ -31,6 +31,7 @@ const (
 	InfoFPIForHint         uint8 = 0xA0
 	InfoFPI                uint8 = 0xB0
 	InfoNextXID            uint8 = 0xC0 // this engine's own: free in PostgreSQL 15
+	InfoFPIForWrite        uint8 = 0xF0 // this engine's own: an image that leaves the page's LSN as it is
 )
 
 // Operations of Transaction (mask with XactOpMask) and CLOG.
@@ -103,7 +104,7 @@ func xlogName(op uint8) string {
 	return map[uint8]string{
 		InfoCheckpointShutdown: "CHECKPOINT_SHUTDOWN", InfoCheckpointOnline: "CHECKPOINT_ONLINE",
 		InfoSwitch: "SWITCH", InfoFPWChange: "FPW_CHANGE", InfoFPIForHint: "FPI_FOR_HINT",
-		InfoFPI: "FPI", InfoNextXID: "NEXTXID",
+		InfoFPI: "FPI", InfoFPIForWrite: "FPI_FOR_WRITE", InfoNextXID: "NEXTXID",
 	}[op]
 }
 

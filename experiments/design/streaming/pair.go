@@ -179,6 +179,7 @@ func (p *pair) nextRole(m host.Machine) host.Machine {
 func (p *pair) config(m host.Machine) standby.Config {
 	c := p.env.Settings.Standby
 	c.Local.FullPageWrites = c.Local.FullPageWrites && p.env.Settings.Local.FullPageWrites // a variant may have turned them off
+	c.Local.NewImagePolicy = p.env.Settings.Local.NewImagePolicy
 	c.Writer = peerOf(m.Name())
 	c.Standbys = []string{c.Writer}
 	c.Synced = p.env.Recorder.Durable
