@@ -15,6 +15,12 @@ import (
 // Config describes a deployment. Give every process the same one.
 type Config = config.Config
 
+// ImagePolicy decides when a pageserver builds an image of a page.
+type ImagePolicy = config.ImagePolicy
+
+// PageChain is what an ImagePolicy knows of a page.
+type PageChain = config.PageChain
+
 // TimelineID identifies the main timeline or a branch.
 type TimelineID = config.TimelineID
 

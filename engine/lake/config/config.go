@@ -61,6 +61,7 @@ type Config struct {
 
 	// Pageservers.
 	ImageThreshold      int           // image pushdown: deltas of a page before it gets an image; 0: off
+	ImagePolicy         ImagePolicy   // if set, it replaces ImageThreshold
 	IngestRate          int64         // bytes per second that a shard stores, counting RecordOverhead; 0: no limit
 	FlushDistance       uint64        // WAL bytes per in-memory layer; default 64 MiB
 	LayerMemory         int64         // memory for the in-memory layers of a timeline, per shard; default 4 flush distances, and at least 16 MiB
@@ -82,6 +83,21 @@ type Config struct {
 	Offline   time.Duration // silence after which a node's work is moved; default 3 Timeouts
 
 	Events Events
+}
+
+// ImagePolicy reports whether a pageserver builds an image of a page now. It is asked for each
+// delta that arrives, and after each read. It must not block, and may be asked twice about one delta.
+//
+// After a delta, a background task replays the chain. After a read, the page that was just built
+// is stored, unless its LSN is in a layer that has been flushed, or Config.LayerMemory is used up.
+type ImagePolicy func(PageChain) bool
+
+// PageChain describes a page's history since its last image to an ImagePolicy.
+type PageChain struct {
+	ID     page.ID
+	IsRead bool // the pageserver has just served the page; otherwise a delta has arrived
+	Deltas int  // that this read replayed, or that have arrived
+	Reads  int  // that this pageserver has served, including this one
 }
 
 // Events are optional callbacks for checks and metrics. They must not block or
@@ -186,5 +202,8 @@ func (c Config) WithDefaults() *Config {
 	c.Timeout = cmp.Or(c.Timeout, 2*time.Second)
 	c.Heartbeat = cmp.Or(c.Heartbeat, c.Timeout/2)
 	c.Offline = cmp.Or(c.Offline, 3*c.Timeout)
+	if c.ImagePolicy == nil && c.ImageThreshold > 0 {
+		c.ImagePolicy = func(chain PageChain) bool { return !chain.IsRead && chain.Deltas >= c.ImageThreshold }
+	}
 	return &c
 }

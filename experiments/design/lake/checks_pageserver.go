@@ -87,7 +87,9 @@ func (c *checker) finish() []checkers.Verdict {
 
 	var verdicts []checkers.Verdict
 	for _, each := range checkUnits {
-		verdicts = append(verdicts, c.checks[each.check].Verdict())
+		if each.check != checkChains || c.cfg.ImagePolicy == nil { // only the threshold promises a bound
+			verdicts = append(verdicts, c.checks[each.check].Verdict())
+		}
 	}
 	return verdicts
 }

@@ -51,7 +51,7 @@ func Design() scenario.Design {
 		Offers: scenario.ComputeFeatures,
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage", "fpw.toggle"),
 			scenario.RoleSettings("storage", "safekeeper", "pageserver")),
-		Faults: targets, Build: build,
+		Faults: targets, Build: func(env *scenario.Env) (scenario.Topology, error) { return build(env, nil) },
 		RealSystem: longFork,
 		ModelledOn: map[string]string{"lake": "Neon"},
 		CellNotes: []scenario.CellNote{
@@ -70,6 +70,14 @@ func Design() scenario.Design {
 	}
 }
 
+// WithImagePolicy returns the design with a policy in place of lake.image-threshold. Rename the
+// result. newPolicy is called once per run. Every check applies except "chains", the threshold's bound.
+func WithImagePolicy(newPolicy func(*scenario.Env) lake.ImagePolicy) scenario.Design {
+	d := Design()
+	d.Build = func(env *scenario.Env) (scenario.Topology, error) { return build(env, newPolicy(env)) }
+	return d
+}
+
 // deployment is the state of one run.
 type deployment struct {
 	settings
@@ -78,9 +86,12 @@ type deployment struct {
 	prober *prober  // nil outside measured runs, and with lake.probe=0
 }
 
-func build(env *scenario.Env) (scenario.Topology, error) {
+func build(env *scenario.Env, policy lake.ImagePolicy) (scenario.Topology, error) {
 	d := &deployment{settings: readSettings(env.Values), env: env}
 	d.cfg.FullPageWrites = d.cfg.FullPageWrites && env.Settings.Local.FullPageWrites // a variant may have turned them off
+	if policy != nil {
+		d.cfg.ImagePolicy, d.cfg.ImageThreshold = policy, 0
+	}
 	useRealDefaults(&d.cfg, env)
 	timing.FitObjectTimeout(env, &d.cfg.Objects)
 	if env.Mode == scenario.Checked {

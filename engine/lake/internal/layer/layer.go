@@ -85,6 +85,18 @@ type Memory map[Key][]Version
 // Add appends a version that is newer than the key's others.
 func (m Memory) Add(key Key, v Version) { m[key] = append(m[key], v) }
 
+// Put stores a version in the place of its LSN, replacing any that is there. It returns the
+// number of the key's newer versions.
+func (m Memory) Put(key Key, v Version) (newer int) {
+	i := sort.Search(len(m[key]), func(i int) bool { return m[key][i].LSN >= v.LSN })
+	if i < len(m[key]) && m[key][i].LSN == v.LSN {
+		m[key][i] = v
+	} else {
+		m[key] = slices.Insert(m[key], i, v)
+	}
+	return len(m[key]) - i - 1
+}
+
 // Keys returns the keys in order.
 func (m Memory) Keys() []Key { return slices.Sorted(maps.Keys(m)) }
 

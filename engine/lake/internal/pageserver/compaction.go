@@ -62,7 +62,7 @@ func (sh *shard) flushLargeLayers() {
 func (t *timeline) flush() {
 	l, running := layer.Layer{Kind: layer.L0, Start: t.flushedLSN, End: t.ingestedLSN}, t.running.Clone()
 	t.frozen, t.open, t.lastFlush = t.open, layer.Memory{}, t.shard.m.Now()
-	t.frozenBytes, t.openBytes = t.openBytes, 0
+	t.frozenBytes, t.openBytes, t.frozenLSN = t.openBytes, 0, l.End
 	t.awaitImages(l.End)
 	w := t.shard.newLayerWriter()
 	for _, key := range t.frozen.Keys() {

@@ -26,6 +26,7 @@ type timeline struct {
 	frozen      layer.Memory // is being flushed, or nil
 	openBytes   int64        // memory of open: its WAL, versions and images
 	frozenBytes int64        // the same for frozen
+	frozenLSN   wal.LSN      // the end of the last layer that was frozen
 	ingestedLSN wal.LSN
 	uploadedLSN wal.LSN // covered by the uploaded index
 	imageTarget wal.LSN // a compute has asked for an image layer here or later
@@ -41,7 +42,7 @@ type timeline struct {
 func startTimeline(sh *shard, info *proto.Timeline) *timeline {
 	t := &timeline{
 		shard: sh, startLSN: info.StartLSN, open: layer.Memory{}, sizes: map[page.Rel]uint32{}, lastFlush: sh.m.Now(),
-		pushdown: pushdown{counters: map[layer.Key]*deltaCounter{}, finished: sh.m.NewCond(host.WaitWork)},
+		pushdown: pushdown{counters: map[layer.Key]*deltaCounter{}, reads: map[layer.Key]int{}, finished: sh.m.NewCond(host.WaitWork)},
 	}
 	t.restore(timelineIndex{id: info.ID, flushedLSN: info.StartLSN})
 	if info.ID != proto.Main {

@@ -40,28 +40,33 @@ func (s *server) resolve(at proto.ReadPoint) (*timeline, wal.LSN, error) {
 	return t, min(at.LSN, t.ingestedLSN), nil
 }
 
-func (s *server) readChain(at proto.ReadPoint, key layer.Key) (layer.Chain, error) {
-	t, lsn, err := s.resolve(at)
-	if err != nil {
-		return nil, err
-	}
-	return t.chain(key, lsn)
-}
-
 func (s *server) getPage(req *proto.GetPage) (*proto.PageReply, error) {
-	chain, err := s.readChain(req.At, layer.PageKey(req.Page))
+	t, lsn, err := s.resolve(req.At)
 	if err != nil {
 		return nil, err
 	}
+	key := layer.PageKey(req.Page)
+	chain, err := t.chain(key, lsn)
+	if err != nil {
+		return nil, err
+	}
+
 	exists, err := s.reconstruct(chain, req.Page)
 	if report := s.cfg.Events.PageServed; report != nil && exists {
 		report(req.At.Timeline, req.Page, chain.Deltas())
+	}
+	if exists {
+		t.countRead(key, lsn, chain.Deltas(), &s.scratch)
 	}
 	return &proto.PageReply{Exists: exists, Page: &s.scratch}, err
 }
 
 func (s *server) getSize(req *proto.GetSize) (*proto.SizeReply, error) {
-	chain, err := s.readChain(req.At, layer.SizeKey(req.Rel))
+	t, lsn, err := s.resolve(req.At)
+	if err != nil {
+		return &proto.SizeReply{}, err
+	}
+	chain, err := t.chain(layer.SizeKey(req.Rel), lsn)
 	return &proto.SizeReply{Blocks: chain.Number()}, err
 }
 
