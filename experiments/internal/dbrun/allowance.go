@@ -57,6 +57,7 @@ func (x *checkedRun) PollAudit() {
 }
 
 func (x *checkedRun) Qualify(r *run.Result, progress checkers.Verdict) checkers.Verdict {
+	r.LacksImages = !x.Settings.Local.FullPageWrites || x.Settings.Local.NewImagePolicy != nil
 	r.OnlyUnavailable = x.isOnlyUnavailable(r, progress)
 	x.refuseUnfitTimeout(r)
 	switch {

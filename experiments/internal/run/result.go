@@ -38,6 +38,9 @@ type Result struct {
 	// OnlyUnavailable says that the run failed, but without a wrong answer or damaged data. Only storage designs set it.
 	OnlyUnavailable bool
 
+	// LacksImages says that full-page writes were off or replaced by a policy, so that a page may stay torn.
+	LacksImages bool
+
 	// ExplicitLoad has the settings that fix the load which this run derived from its plan. The shrinker starts with them.
 	ExplicitLoad []faults.KV
 

@@ -81,6 +81,11 @@ type Group struct {
 	Seeds []uint64 // ascending
 }
 
+// SharesCause reports whether two groups are known to show one defect, although their checks differ.
+func (g Group) SharesCause(other Group) bool {
+	return g.Cause == run.TornPageCause && other.Cause == run.TornPageCause
+}
+
 // enoughSeeds is how many seeds reach all marks of their scenario; fewer may
 // miss some by chance.
 const enoughSeeds = 50
@@ -316,7 +321,7 @@ func (t *tally) add(r *Row) {
 	t.Windows = mergeCoverage(t.Windows, r.windows)
 	t.Hash = FoldHash(t.Hash, r.Hash)
 	if !r.Verdict.Green() {
-		t.addFailures(run.GroupOf(r.Verdict), r.Seed)
+		t.addFailures(r.group, r.Seed)
 	}
 }
 

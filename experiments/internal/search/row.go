@@ -40,6 +40,7 @@ type Row struct {
 	Statements narrative.Statements
 
 	planned kindSet
+	group   run.Breach // of a failed run
 	marks   map[string]uint64
 	checks  map[string]CheckTotal
 	windows *WindowCoverage
@@ -52,6 +53,9 @@ func RowOf(m *run.Traced) *Row {
 		Virtual: m.Virtual, Steps: len(m.Plan.Steps), Unfired: len(m.Unfired), Outcomes: run.OutcomesOf(m.History),
 		Kills: m.Kills, PowerOffs: m.PowerOffs, Torn: m.Torn, Refusals: len(m.Refusals),
 		Struck: make([]uint64, len(faults.Kinds())), marks: m.Marks, Overloaded: m.Overloaded, checks: checkTotalsOf(m),
+	}
+	if !r.Verdict.Green() {
+		r.group = m.Group()
 	}
 	if m.Stats != nil {
 		r.Engine = m.Stats.Counters()

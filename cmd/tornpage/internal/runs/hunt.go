@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -258,14 +259,20 @@ type failure struct {
 	experiments.Group
 	lines explanation
 	file  string
+	also  []experiments.Group // other checks that the same cause broke
 }
 
 // explainFailures has each cause, and the first seed of the first few explained and
 // its plan saved.
 func explainFailures(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags, t *experiments.Totals) (all []failure) {
-	for i, g := range t.Failures {
+	for _, g := range t.Failures {
+		if i := slices.IndexFunc(all, func(x failure) bool { return x.SharesCause(g) }); i >= 0 {
+			all[i].also = append(all[i].also, g)
+			continue
+		}
+
 		x := failure{Group: g}
-		if i >= explained {
+		if len(all) >= explained {
 			all = append(all, x)
 			continue
 		}

@@ -72,9 +72,12 @@ func printTotals(
 	}
 	for _, x := range failures[:min(explained, len(failures))] {
 		fmt.Fprintf(a.Out, "\n%s in %s of %s: %s\n", x.Group, app.Count(len(x.Seeds)), app.Plural(t.Seeds, "seed"), some(x.Seeds))
+		for _, g := range x.also {
+			fmt.Fprintf(a.Out, "the same cause has %s in %s: %s\n", g, app.Plural(len(g.Seeds), "more seed"), some(g.Seeds))
+		}
 		x.lines.print(a)
 	}
-	printOtherCauses(a, sc, f, t.Failures[min(explained, len(t.Failures)):])
+	printOtherCauses(a, sc, f, failures[min(explained, len(failures)):])
 	return nil
 }
 
@@ -103,14 +106,14 @@ func printExcusedTotals(a *app.App, t *experiments.Totals) {
 }
 
 // printOtherCauses names the causes that are not explained, a line each.
-func printOtherCauses(a *app.App, sc experiments.Scenario, f *huntFlags, groups []experiments.Group) {
+func printOtherCauses(a *app.App, sc experiments.Scenario, f *huntFlags, groups []failure) {
 	if len(groups) == 0 {
 		return
 	}
 	fmt.Fprintf(a.Out, "\n%s more; see one with: %s run %s%s --seed SEED\n",
 		app.Plural(len(groups), "cause"), program.Command(), f.argument(sc), f.again())
 	for _, g := range groups[:min(causesTold, len(groups))] {
-		fmt.Fprintf(a.Out, "  %s in %s: %s\n", g, some(g.Seeds), g.Cause)
+		fmt.Fprintf(a.Out, "  %s in %s: %s\n", g.Group, some(g.Seeds), g.Cause)
 	}
 	if n := len(groups) - causesTold; n > 0 {
 		fmt.Fprintf(a.Out, "  and %d more\n", n)

@@ -187,6 +187,9 @@ func totalsJSON(sc experiments.Scenario, f *runFlags, t *experiments.Totals, wal
 	}
 	for _, x := range failures {
 		j.Failures = append(j.Failures, groupJSON{x.Check, x.Result.String(), x.Cause, x.Seeds, x.lines, x.file})
+		for _, g := range x.also {
+			j.Failures = append(j.Failures, groupJSON{Check: g.Check, Result: g.Result.String(), Cause: g.Cause, Seeds: g.Seeds})
+		}
 	}
 	return j
 }

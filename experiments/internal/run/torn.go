@@ -1,0 +1,43 @@
+package run
+
+import (
+	"slices"
+
+	"tornpage/engine/page"
+)
+
+// TornPageCause is the Breach.Cause of a run that failed on a torn page. That one defect can break
+// several checks in many words, depending on whether a checksum, redo or a reader meets the page.
+const TornPageCause = "a page was torn, and recovery did not repair it"
+
+// Group returns the breach under which a hunt lists a failed run.
+func (m *Traced) Group() Breach {
+	worst := m.Worst()
+	group := GroupOf(worst)
+	if failed := worst.Evidence.Page; m.LacksImages && failed != nil && m.wasTorn(*failed) {
+		group.Cause = TornPageCause
+	}
+	return group
+}
+
+// wasTorn reports whether a power failure or a kill has torn a page during the run.
+func (m *Traced) wasTorn(wanted page.ID) bool {
+	isWanted := func(file string, block int64) bool {
+		id, isPage := m.record.PageAt(file, block)
+		return isPage && id == wanted
+	}
+
+	for _, crash := range m.Crashes {
+		for _, file := range crash.Files {
+			if slices.ContainsFunc(file.Torn, func(block int64) bool { return isWanted(file.Name, block) }) {
+				return true
+			}
+		}
+	}
+	for _, write := range m.record.TornWrites {
+		if block, isInBlock := write.Page(); isInBlock && isWanted(write.File, block) {
+			return true
+		}
+	}
+	return false
+}
