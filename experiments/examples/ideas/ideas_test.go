@@ -1,0 +1,181 @@
+package main
+
+import (
+	"encoding/json"
+	"go/parser"
+	"go/token"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/cmd/tornpage/cli"
+	"tornpage/engine/host"
+	storage "tornpage/engine/local"
+	"tornpage/engine/wal"
+	"tornpage/experiments/design/lazy"
+	"tornpage/experiments/design/local"
+	"tornpage/experiments/design/mirrored"
+	"tornpage/experiments/design/streaming"
+	"tornpage/experiments/scenario"
+)
+
+// asCommand makes the test binary act as the command, with the designs of testDesigns.
+const asCommand = "IDEAS_TEST_COMMAND"
+
+func TestMain(m *testing.M) {
+	if os.Getenv(asCommand) != "" {
+		cli.Main(cli.Extensions{Designs: testDesigns()})
+	}
+	os.Exit(m.Run())
+}
+
+// testDesigns returns the ideas, the same policies on other designs, and policies with a mistake.
+func testDesigns() []scenario.Design {
+	designs := []scenario.Design{everyNth(), onWrite(), oneSector(), onRead()}
+	add := func(name string, base scenario.Design, newPolicy func() storage.ImagePolicy) {
+		d := local.WithImagePolicy(base, func(*scenario.Env, host.Machine) storage.ImagePolicy { return newPolicy() })
+		d.Name = name
+		designs = append(designs, d)
+	}
+
+	for _, base := range []scenario.Design{streaming.Design(), mirrored.Design(), lazy.Design()} {
+		add("nth-"+base.Name, base, func() storage.ImagePolicy { return nthPolicy(3) })
+		add("onwrite-"+base.Name, base, func() storage.ImagePolicy { return onWritePolicy(nil, nil) })
+	}
+	add("sliding", local.Design(), slidingPolicy)
+	add("sliding-streaming", streaming.Design(), slidingPolicy)
+
+	add("nth-late-redo", local.Design(), lateRedoPolicy)
+	add("sliding-no-skip", local.Design(), func() storage.ImagePolicy {
+		p := slidingPolicy()
+		p.SkipDamaged = false
+		return p
+	})
+	add("onwrite-no-skip", local.Design(), func() storage.ImagePolicy {
+		p := onWritePolicy(nil, nil)
+		p.SkipDamaged = false
+		return p
+	})
+	add("onwrite-once", local.Design(), func() storage.ImagePolicy {
+		p := onWritePolicy(nil, nil)
+		p.OnWrite = func(p storage.PageState) bool { return p.LastImage == 0 }
+		return p
+	})
+	add("bad-redo-start", local.Design(), func() storage.ImagePolicy {
+		return storage.ImagePolicy{RedoStart: func(starts []wal.LSN) wal.LSN { return starts[0] + 1 }}
+	})
+	return designs
+}
+
+// slidingPolicy always starts redo two checkpoints back, so a page's image may follow its first change there.
+func slidingPolicy() storage.ImagePolicy {
+	return storage.ImagePolicy{
+		RedoStart:   func(starts []wal.LSN) wal.LSN { return starts[max(len(starts)-3, 0)] },
+		OnChange:    func(p storage.PageState) bool { return p.LastImage <= p.RedoStart },
+		SkipDamaged: true,
+	}
+}
+
+// lateRedoPolicy logs images after every fourth checkpoint, but starts redo at the latest.
+func lateRedoPolicy() storage.ImagePolicy {
+	var checkpoints int
+	var imagesFrom wal.LSN
+
+	return storage.ImagePolicy{
+		RedoStart: func(starts []wal.LSN) wal.LSN {
+			latest := starts[len(starts)-1]
+			if checkpoints++; checkpoints%4 == 0 {
+				imagesFrom = latest
+			}
+			return latest
+		},
+		OnChange: func(p storage.PageState) bool { return p.LastImage <= imagesFrom },
+	}
+}
+
+// command runs the command in an empty folder, and returns its output and exit code.
+func command(t *testing.T, args string) (string, int) {
+	self, err := os.Executable()
+	require.NoError(t, err)
+
+	cmd := exec.CommandContext(t.Context(), self, strings.Fields(args)...)
+	cmd.Dir, cmd.Env, cmd.Stderr = t.TempDir(), append(os.Environ(), asCommand+"=1"), t.Output()
+	output, err := cmd.Output()
+	if err != nil {
+		require.ErrorAs(t, err, new(*exec.ExitError))
+	}
+	return string(output), cmd.ProcessState.ExitCode()
+}
+
+func TestSafePoliciesPass(t *testing.T) {
+	for _, hunt := range []string{
+		"nth/register --seeds 60", "nth/bank --seeds 4",
+		"onwrite/register --seeds 60", "onwrite/bank --seeds 4", "onwrite/mixed --seeds 4",
+		"sliding/register --seeds 30", "sliding-streaming/register --seeds 8",
+		"nth-streaming/register --seeds 8", "onwrite-streaming/register --seeds 16",
+		"onwrite-streaming/register --seeds 8 --set streaming.like=postgres",
+		"onwrite-mirrored/register --seeds 4", "onwrite-lazy/register --seeds 4",
+		"onread/register --seeds 8",
+	} {
+		t.Run(hunt, func(t *testing.T) {
+			output, code := command(t, "hunt --shrink 0 "+hunt)
+			require.Zero(t, code, output)
+			require.Contains(t, output, "clean")
+		})
+	}
+}
+
+func TestUnsafePoliciesFailWithOneCause(t *testing.T) {
+	for _, hunt := range []string{
+		"sector/bank --seeds 6", "nth-late-redo/register --seeds 20", "sliding-no-skip/register --seeds 20",
+		"onwrite-no-skip/register --seeds 20", "onwrite-once/register --seeds 20",
+	} {
+		t.Run(hunt, func(t *testing.T) {
+			output, code := command(t, "hunt --shrink 0 --json "+hunt)
+			require.Equal(t, 1, code, output)
+
+			var result struct {
+				Failures []struct {
+					Cause string
+					Plan  string `json:"first_plan"`
+				}
+			}
+			require.NoError(t, json.Unmarshal([]byte(output), &result))
+			require.NotEmpty(t, result.Failures)
+			for i, failure := range result.Failures {
+				require.Equal(t, "a page was torn, and recovery did not repair it", failure.Cause)
+				require.Equal(t, i == 0, failure.Plan != "", "only the first is reported")
+			}
+		})
+	}
+}
+
+func TestBadRedoStartIsNamed(t *testing.T) {
+	output, code := command(t, "run bad-redo-start/register --no-faults")
+	require.Equal(t, 1, code)
+	require.Contains(t, output, "ImagePolicy.RedoStart returned")
+}
+
+func TestEachIdeaIsShortAndUsesPublicPackages(t *testing.T) {
+	files, err := filepath.Glob("*.go")
+	require.NoError(t, err)
+
+	for _, name := range files {
+		if strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		source, err := os.ReadFile(name)
+		require.NoError(t, err)
+		require.LessOrEqual(t, strings.Count(string(source), "\n"), 60, name)
+
+		file, err := parser.ParseFile(token.NewFileSet(), name, source, parser.ImportsOnly)
+		require.NoError(t, err)
+		for _, imported := range file.Imports {
+			require.NotContains(t, imported.Path.Value, "/internal", name)
+		}
+	}
+}
