@@ -276,7 +276,7 @@ func (c *Copy) Restart(at wal.Control) error {
 	}
 	c.beginRestartpoint()
 	if c.r.held != nil {
-		if err := c.r.releaseForRestartpoint(at.Redo); err != nil {
+		if err := c.r.releaseForRestartpoint(at); err != nil {
 			return err
 		}
 	}

@@ -43,7 +43,7 @@ func (s *Storage) setFPW(on bool) {
 func (s *Storage) logFPW(on bool) {
 	var m wal.MTR
 	wal.FPWChange(&m, on)
-	if on {
+	if on && s.policy.OnChange == nil { // a policy promises its readers no image
 		s.m.Mark("fpw.on-logged")
 	}
 	s.appendOwn(&m)

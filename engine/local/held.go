@@ -1,7 +1,6 @@
 package local
 
 import (
-	"iter"
 	"maps"
 	"slices"
 
@@ -19,8 +18,8 @@ type heldPages struct {
 	// nextRedo is the redo start in the latest checkpoint record. The writer's control file may
 	// not have it yet, but a standby's may.
 	nextRedo wal.LSN
-	// The latest restartpoint moves the redo start to restartRedo, and began with replay at restartBegan.
-	restartRedo, restartBegan wal.LSN
+	// restartpoint is the writer's checkpoint for which the latest restartpoint has begun.
+	restartpoint wal.Control
 }
 
 func newHeldPages(s *Storage) *heldPages {
@@ -57,21 +56,21 @@ func (r *redo) hold(id page.ID, p *page.Page) bool {
 // restartpointWrites reports whether a changed page is one that the latest restartpoint writes and syncs.
 func (r *redo) restartpointWrites(id page.ID) bool {
 	h := r.held
-	if h.firstChange[id] <= h.restartRedo {
+	if h.firstChange[id] <= h.restartpoint.Redo {
 		return true // the writer's checkpoint wrote it too, with whatever image its policy wanted
 	}
 
 	// That checkpoint may also have written later changes, relying on an image before its redo
 	// start. No other image need follow, so this is the last chance to write them safely.
-	return h.firstChange[id] <= h.restartBegan && r.s.policy.lastImage[id] > r.s.control.Redo
+	return h.firstChange[id] <= h.restartpoint.Checkpoint && r.s.policy.lastImage[id] > r.s.control.Redo
 }
 
 // releaseForRestartpoint puts the held pages that a restartpoint writes back into the buffer pool.
-func (r *redo) releaseForRestartpoint(redoStart wal.LSN) error {
+func (r *redo) releaseForRestartpoint(at wal.Control) error {
 	h := r.held
-	h.restartRedo, h.restartBegan = redoStart, r.replayedLSN
+	h.restartpoint = at
 
-	for _, id := range sortedIDs(maps.Keys(h.pages)) {
+	for _, id := range sortedIDs(h.pages) {
 		if h.pages[id] == nil || !r.restartpointWrites(id) {
 			continue
 		}
@@ -104,7 +103,7 @@ func (r *redo) writeHeld() error {
 	// A boot must begin with a checkpoint record (rule L1). An image could equal a record that
 	// the crash lost, and the WAL behind that one would be valid again.
 	s.logCheckpoint(s.control.Redo, recovered)
-	ids := sortedIDs(maps.Keys(h.pages))
+	ids := sortedIDs(h.pages)
 	for _, id := range ids {
 		s.logImageForWrite(id, h.pages[id], max(s.control.Redo, h.nextRedo))
 	}
@@ -120,8 +119,14 @@ func (r *redo) writeHeld() error {
 	return nil
 }
 
-func sortedIDs(ids iter.Seq[page.ID]) []page.ID {
-	return slices.SortedFunc(ids, func(a, b page.ID) int {
+// dropTruncated deletes the entries of a relation's blocks from the given one on.
+func dropTruncated[V any](pages map[page.ID]V, rel page.Rel, blocks uint32) {
+	//tornvet:ordered deletions commute
+	maps.DeleteFunc(pages, func(id page.ID, _ V) bool { return id.Rel == rel && id.Block >= blocks })
+}
+
+func sortedIDs[V any](pages map[page.ID]V) []page.ID {
+	return slices.SortedFunc(maps.Keys(pages), func(a, b page.ID) int {
 		if a.Less(b) {
 			return -1
 		}

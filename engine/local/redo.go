@@ -3,7 +3,6 @@ package local
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"tornpage/engine"
@@ -146,15 +145,14 @@ func (r *redo) cut(rec *wal.Record) error {
 	}
 	r.s.cutOff(rel, blocks, 0)
 	r.pool.Drop(rel, blocks)
-	isCut := func(id page.ID) bool { return id.Rel == rel && id.Block >= blocks }
 	if r.held != nil {
-		maps.DeleteFunc(r.held.pages, func(id page.ID, _ *page.Page) bool { return isCut(id) })
-		maps.DeleteFunc(r.held.firstChange, func(id page.ID, _ wal.LSN) bool { return isCut(id) })
+		dropTruncated(r.held.pages, rel, blocks)
+		dropTruncated(r.held.firstChange, rel, blocks)
 	}
 
 	before := len(r.doubts)
-	maps.DeleteFunc(r.doubts, func(id page.ID, _ error) bool { return isCut(id) })
-	remains := slices.ContainsFunc(sortedIDs(maps.Keys(r.doubts)), func(id page.ID) bool { return id.Rel == rel })
+	dropTruncated(r.doubts, rel, blocks)
+	remains := slices.ContainsFunc(sortedIDs(r.doubts), func(id page.ID) bool { return id.Rel == rel })
 	if len(r.doubts) < before && !remains {
 		r.s.m.Mark("recovery.doubt-settled")
 	}
@@ -165,7 +163,7 @@ func (r *redo) cut(rec *wal.Record) error {
 // explained so far.
 func (r *redo) doubtful() error {
 	if len(r.doubts) > 0 {
-		return r.doubts[sortedIDs(maps.Keys(r.doubts))[0]]
+		return r.doubts[sortedIDs(r.doubts)[0]]
 	}
 	return nil
 }

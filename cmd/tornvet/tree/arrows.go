@@ -46,6 +46,11 @@ var arrows = []arrow{
 		why:  "an experiment puts engine, world, faults and checkers together; how it is shown belongs to cmd",
 	},
 	{
+		from: "experiments/examples/ideas",
+		may:  []string{"cmd/tornpage/cli", "experiments/design/...", "experiments/scenario", "engine/..."},
+		why:  "the ideas are a user's program, which adds designs to the command",
+	},
+	{
 		from: "internal/...",
 		why:  "helpers for reading input and writing output know nothing about databases",
 	},

@@ -118,6 +118,8 @@ func TestSafePoliciesPass(t *testing.T) {
 		"sliding/register --seeds 30", "sliding-streaming/register --seeds 8",
 		"nth-streaming/register --seeds 8", "onwrite-streaming/register --seeds 16",
 		"onwrite-streaming/register --seeds 8 --set streaming.like=postgres",
+		"onwrite-streaming/bank --seed 8 --seeds 1",                                    // a restartpoint begins while replay reads a page
+		"onwrite-streaming/register --seed 31 --seeds 1 --set streaming.like=postgres", // fpw.toggle after a base backup
 		"onwrite-mirrored/register --seeds 4", "onwrite-lazy/register --seeds 4",
 		"onread/register --seeds 8",
 	} {
