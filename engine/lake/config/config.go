@@ -24,6 +24,7 @@ const Zones = 3
 // RecordOverhead is what storing one page version costs a shard beyond its record,
 // in bytes of Config.IngestRate. With it, a rate of 300 MB/s gives both figures of Neon's
 // bench_ingest on an im4gn.2xlarge: 69 MiB/s of 100-byte values, and 278 MiB/s of 8 KiB values.
+// That benchmark leaves out WAL decoding, and both figures are for sequential keys. Random keys give 47 MiB/s instead of 69.
 const RecordOverhead = 320
 
 // Config describes a deployment. A zero field selects the stated default.

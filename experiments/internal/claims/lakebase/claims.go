@@ -53,7 +53,7 @@ const (
 	throughputReason = "With full-page writes, the pageserver's ingest limit caps throughput from 16 vCPUs on. Without them, it does only on 32. " +
 		"A vCPU is a full core here, and contention between cores is not modelled."
 	volumeReason = "Image volume depends on how many changes a page gets between two checkpoints."
-	readsReason  = "The gain depends on how often the compute reads pages that have many deltas, which the source does not say."
+	readsReason  = "The gain grows with the checkpoint interval, and depends on how often the compute reads pages that have many deltas. The source gives neither."
 	ingestReason = "With full-page writes, most rows log an index page, and the pageserver's limit caps ingest. Without them the CPU does, and the source gives no compute size."
 
 	assumedShards = "one shard, assumed with the published result known"

@@ -9,9 +9,9 @@
 // WAL at lake.ingest-rate, and back-pressure holds the writer to that. The article does not give
 // the number of shards. One was assumed with its result known, and the case "article" shows two as well.
 //
-// What pushdown saves on reads depends on how often the buffer pool misses hot pages, and on
-// the image threshold. The source gives neither, and the figures change a lot with the
-// scale.
+// What pushdown saves on reads depends on the checkpoint interval, on how often the buffer pool
+// misses hot pages, and on the image threshold. The source gives none of them. The case "reads"
+// varies the interval. The case "article" has one of 500 ms, at which chains are too short for a gain.
 //
 // In the ingest case, random keys make almost every row log an index page, so the shard's
 // ingest rate limits the run with FPW. With pushdown, the two assumed cores do.

@@ -225,7 +225,15 @@ func selectParts(job compare.Job) []part {
 	scaled := func(scale int) []part {
 		return []part{cores(job, scale, 1), reads(job, scale, productionCycle), ingest(job, scale)}
 	}
-	parts := slices.Concat(articleParts(job), scaled(1), []part{rollout()})
+	unscaled := scaled(1)
+	if job.ClaimsOnly {
+		unscaled[0].summary = throughputTable("one shard (assumed)")
+	}
+
+	parts := slices.Concat(articleParts(job), unscaled, []part{rollout()})
+	if !job.Short {
+		parts = append(parts, readsByInterval(job))
+	}
 	if job.ClaimsOnly && !job.Short {
 		for _, p := range scaled(2) {
 			p.study.Seeds, p.double = 1, true
