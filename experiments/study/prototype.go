@@ -3,6 +3,7 @@ package study
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"tornpage/experiments"
 	"tornpage/experiments/study/internal/describe"
@@ -74,7 +75,14 @@ func (r *Result) prototypeAdvice() string {
 		return ""
 	}
 
-	text := "Crash trials only cut the power and kill servers. Before you trust the design " + r.Arms[i].run.Scenario.Design().Name +
+	var names []string
+	for _, a := range r.Arms {
+		if name := a.run.Scenario.Design().Name; a.outside() && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+
+	text := "Crash trials only cut the power and kill servers. Before you trust the design " + strings.Join(names, " or ") +
 		", hunt it with the workloads register and bank."
 	if run := r.Arms[i].run; run.Server.HasOwnDuration() && run.Number("window.settle") == 0 && r.Estimate == nil {
 		text += " With --duration, the study does not check that its figures have settled."

@@ -141,7 +141,7 @@ func TestCycleEndsWhenRedoMoves(t *testing.T) {
 	assert.NotContains(t, never.Metrics, Recovery)
 	answer := strings.Join(r.Brief(1, 1000).Answer, "\n")
 	assert.Contains(t, answer, "All figures are withheld with images=c, because the design's cycle is too long")
-	assert.Contains(t, answer, "Before you trust the design a, hunt it")
+	assert.Contains(t, answer, "Before you trust the design a or b or c, hunt it")
 
 	var file bytes.Buffer
 	require.NoError(t, r.WriteCSV(&file))
@@ -175,9 +175,11 @@ func TestWindowGrowsUntilAHiddenCycleRepeats(t *testing.T) {
 // Recovery is several times longer in some intervals of a hidden cycle than in others, and the window may end in any of them.
 func TestRecoveryDoesNotDependOnThePhaseOfAHiddenCycle(t *testing.T) {
 	r := studyRareImages(t, "local", wholeCycles+"disk.sector=8KiB",
-		rareImages{n: 4}, rareImages{n: 4, first: 1}, rareImages{n: 4, first: 2}, rareImages{n: 4, first: 3})
+		rareImages{n: 4}, rareImages{n: 4, first: 1}, rareImages{n: 4, first: 2}, rareImages{n: 4, first: 3}, rareImages{n: 1})
 
-	for _, a := range r.Arms[1:] {
+	// With fewer images there is less WAL to replay, but just as many pages to write.
+	assert.Greater(t, r.Arms[0].Metrics[Recovery].Median, r.Arms[4].Metrics[Recovery].Median/3)
+	for _, a := range r.Arms[1:4] {
 		assert.InEpsilon(t, r.Arms[0].Metrics[Recovery].Median, a.Metrics[Recovery].Median, 0.2, a.Name)
 	}
 }

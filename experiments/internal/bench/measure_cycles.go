@@ -182,6 +182,7 @@ func (m *meter) measureCycles() bool {
 
 	// If the figures repeat only after several cycles, each of those has another amount in its middle.
 	if _, known := m.redoStart(); known && m.settle.period > 1 {
+		m.QuietAt = faults.Never // or the clients would stop, and leave nothing to recover
 		ok = m.runToMeanBacklog()
 		m.QuietAt = m.World.Now()
 		return ok
