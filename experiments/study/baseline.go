@@ -1,6 +1,7 @@
 package study
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -264,7 +265,7 @@ func (r *Result) headroom() []string {
 		var figures []string
 		for _, m := range []Metric{{Key: CommitMean, Name: "mean commit latency", Unit: "ms"}, latencyMetrics[2], costMetrics[0]} {
 			if s := a.Metrics[m.Key]; s.N > 0 {
-				figures = append(figures, m.Name+" "+formatQuantity(s.Estimate, m.Unit))
+				figures = append(figures, m.Name+" "+cmp.Or(a.cliffCell(m.Key), formatQuantity(s.Estimate, m.Unit)))
 			}
 		}
 		headroom := fmt.Sprintf("headroom for %.1f times the load", a.Capacity.Headroom)

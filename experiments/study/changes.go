@@ -402,6 +402,11 @@ func (e effect) String() string {
 	switch {
 	case len(e.pairs) == 1:
 		from, to := e.pairs[0][1].Metrics[e.Key], e.pairs[0][0].Metrics[e.Key]
+
+		// The median of the changes seed by seed need not be the change of the medians.
+		if change := e.highest.Median; math.Abs(100*(to.Median/from.Median-1)-change) > max(0.5, math.Abs(change)/20) {
+			return fmt.Sprintf("%s %s by %s seed by seed (medians %s)", verb, e.Name, most, formatFromTo(from.Estimate, to.Estimate, e.Unit))
+		}
 		return fmt.Sprintf("%s %s by %s (%s)", verb, e.Name, most, formatFromTo(from.Estimate, to.Estimate, e.Unit))
 	case least == most:
 		return fmt.Sprintf("%s %s by %s", verb, e.Name, most)

@@ -158,3 +158,14 @@ func TestSmallChangeHasEnoughDigits(t *testing.T) {
 	from, to := stats.Estimate{Median: 2660, High: 2800}, stats.Estimate{Median: 2840, High: 3000}
 	assert.Equal(t, "from 2,660 to 2,840 txn/s", formatFromTo(from, to, "txn/s"))
 }
+
+func TestChangeThatIsNotOfTheMediansSaysSo(t *testing.T) {
+	describe := func(before, after []float64) string {
+		r := summarizeRuns(t, Vary("fpw", "on", "off"), before, after)
+		return newEffect(throughputMetrics[0], r.pairs(0, 1)).String()
+	}
+
+	assert.Equal(t, "raises throughput by 10% (from 2,000 to 2,200 txn/s)", describe([]float64{1990, 2000, 2010}, []float64{2189, 2200, 2211}))
+	assert.Equal(t, "raises throughput by 10% seed by seed (medians from 2,000 to 2,180 txn/s)",
+		describe([]float64{1900, 2000, 2100}, []float64{2090, 2180, 2310}))
+}

@@ -12,6 +12,7 @@ import (
 
 	"tornpage/engine"
 	"tornpage/engine/host"
+	"tornpage/engine/local"
 	"tornpage/engine/wal"
 	"tornpage/experiments"
 	"tornpage/experiments/scenario"
@@ -150,6 +151,23 @@ func TestCycleEndsWhenRedoMoves(t *testing.T) {
 	column := slices.Index(rows[0], WALBytes)
 	assert.NotEmpty(t, rows[2][column])
 	assert.Empty(t, rows[3][column])
+}
+
+// Redo stands still for the first three checkpoints, and then follows each at that distance.
+func TestRedoThatTrailsHasCyclesOfOneCheckpoint(t *testing.T) {
+	sc, err := experiments.Find("local/tpcb")
+	require.NoError(t, err)
+	trailing := variantOf(t, sc, func(env *scenario.Env, build builder) (scenario.Topology, error) {
+		env.Settings.Local.NewImagePolicy = func(host.Machine) local.ImagePolicy {
+			return local.ImagePolicy{RedoStart: func(starts []wal.LSN) wal.LSN { return starts[max(len(starts)-4, 0)] }}
+		}
+		return build(env)
+	})
+
+	r, err := Study{Scenario: trailing, Seeds: 1, Crashes: NoCrashes, SkipBaseline: true,
+		Settings: Settings(wholeCycles + "keys=5000 clients=2 checkpoint.time=200ms warmup=1s cpu.statement=150us")}.Run(t.Context(), Options{})
+	require.NoError(t, err)
+	assert.Equal(t, "8 whole checkpoint cycles", r.describeCycles())
 }
 
 func TestWindowGrowsUntilAHiddenCycleRepeats(t *testing.T) {

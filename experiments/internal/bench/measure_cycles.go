@@ -83,7 +83,9 @@ func (m *meter) checkpointBegan() {
 	c.completed = false
 	if known && completed && redo == c.redo {
 		c.unmoved++
-		m.CycleCheckpoints = max(m.CycleCheckpoints, c.unmoved+1)
+		if m.metrics.Active {
+			m.CycleCheckpoints = max(m.CycleCheckpoints, c.unmoved+1)
+		}
 		return
 	}
 
@@ -135,6 +137,9 @@ func (m *meter) awaitCycle(least time.Duration, advance func(to time.Duration) b
 			if readOnly := c.completedAt-c.loggedAt > m.Window.Duration/2; readOnly {
 				return true, true
 			} else if overLimit || c.unmoved >= mostCycleCheckpoints || waited >= least+longestCheckpointWait {
+				if c.unmoved > 0 {
+					m.Unsettled = fmt.Sprintf("the design's cycle is too long to measure: the start of redo did not move in %d checkpoints", c.unmoved)
+				}
 				return false, true
 			}
 		}
@@ -169,9 +174,6 @@ func (m *meter) measureCycles() bool {
 		}
 		return ok
 	})
-	if !m.WholeCycles && m.CycleCheckpoints > 1 {
-		m.Unsettled = fmt.Sprintf("the design's cycle is too long to measure: the start of redo did not move in %d checkpoints", m.CycleCheckpoints-1)
-	}
 
 	// The final power cut comes in the middle of a cycle, where pages are being written
 	// and recovery has its average amount of WAL to replay. A probe has no recovery.

@@ -73,7 +73,7 @@ type Measurement struct {
 	// CheckpointStarts are the times since the start of the window at which the writer began a checkpoint.
 	CheckpointStarts []time.Duration
 	// RedoCycles is the number of the design's cycles that ended in the window. One ends with the first checkpoint
-	// after the start of redo has moved. CycleCheckpoints is the most checkpoints that the run had in one.
+	// after the start of redo has moved. CycleCheckpoints is the most checkpoints in one of them, or 0 if each had only one.
 	RedoCycles, CycleCheckpoints int
 	// Unsettled says why the figures are not long-run averages of the design, in words that read well after "because".
 	// Only window=cycles and window.settle can set it.
