@@ -95,9 +95,13 @@ func buildProgram(t testing.TB, dir, name string, v overlay.Variant) (*os.File, 
 	return f, err
 }
 
+func (x *simulation) delayVariant() overlay.Variant {
+	return overlay.Variant{Delay: true, DelayImports: x.Open != nil, DelayPackages: strings.Join(x.DelayPackages, " ")}
+}
+
 // buildDelayed builds the servers with delay points, also in the libraries that the scenario names.
 func (x *simulation) buildDelayed(t testing.TB) (executables, error) {
-	all, err := x.buildVariant(t, overlay.Variant{Delay: true, DelayPackages: strings.Join(x.DelayPackages, " ")})
+	all, err := x.buildVariant(t, x.delayVariant())
 	if err != nil && len(x.DelayPackages) > 0 {
 		err = fmt.Errorf("cannot add delays to the servers; if the error is in a library, leave it out of DelayPackages: %w", err)
 	}

@@ -3,9 +3,12 @@
 package plaingo
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"tornpage/engine/host"
@@ -57,12 +60,15 @@ func (c *client) start() {
 
 // invoke implements contract.Client.Invoke.
 func (c *client) invoke(method string, in call.Message, timeout time.Duration) (call.Message, error) {
-	if c.process == nil {
+	exchange := c.exchange
+	if c.Open != nil {
+		exchange, c.process = c.callLibrary, cmp.Or(c.process, &kernel.Process{}) // it never runs, and only counts the traffic
+	} else if c.process == nil {
 		c.start()
 	}
 	sent, received, deadline := c.process.BytesSent, c.process.Received, c.m.Now()+timeout
 	c.method = method
-	response := c.exchange(call.Request{Method: method, Timeout: timeout, Message: in}, timeout)
+	response := exchange(call.Request{Method: method, Timeout: timeout, Message: in}, timeout)
 	for response.Command != "" {
 		c.command(c.m, response.Command, response.Message)
 		response = c.exchange(call.Request{}, timeout)
@@ -111,4 +117,53 @@ func (c *client) exchange(request call.Request, timeout time.Duration) (response
 		panic(fmt.Sprintf("the client wrote %q to descriptor %d, which is the simulator's", c.answer, wire.ControlFD))
 	}
 	return response
+}
+
+// With Scenario.Open, calls cross the simulated network to relayCalls on this server and port. Package kernel has the lower ports.
+const libraryName, libraryPort = "library", 3
+
+// callLibrary is exchange for a library. Its errors leave out the network, which the user's program does not have.
+func (c *client) callLibrary(request call.Request, timeout time.Duration) (response call.Response) {
+	conn, err := c.m.Dial(c.m.Lookup(libraryName), libraryPort)
+	if err == nil {
+		defer conn.Close()
+	}
+	p := c.servers[0].process
+	if err != nil || p == nil || !p.listening || p.terminated {
+		return call.Response{Outcome: call.Refused, Error: "the library is not open"}
+	}
+
+	line, _ := json.Marshal(request) // a Request has only strings, numbers and valid JSON
+	conn.Send(line)
+	c.process.BytesSent += len(line)
+	c.m.After(timeout, conn.Close)
+	if line, err = conn.Recv(nil); err == nil && json.Unmarshal(line, &response) == nil {
+		c.process.Received++
+		return response
+	} else if c.servers[0].process != p {
+		return call.Response{Outcome: call.Unknown, Error: "the process ended during the call"}
+	}
+	return call.Response{Outcome: call.Unknown, Error: request.Method + " timed out"}
+}
+
+// relayCalls takes a line from the control descriptor of a library's process. The first says that Open has
+// returned. Each other has a response, after the index of its caller, which also precedes the request.
+func (p *serverProcess) relayCalls(line []byte) {
+	prefix, response, _ := bytes.Cut(line, []byte(" "))
+	if i, err := strconv.Atoi(string(prefix)); err == nil {
+		p.callers[i].Send(response)
+		p.process.NoteMessage(p.callers[i].Peer(), len(response))
+		return
+	}
+
+	p.Listen(libraryPort, func(conn host.Conn) {
+		i := len(p.callers)
+		p.callers = append(p.callers, conn)
+		conn.OnRecv(func(request []byte, err error) {
+			if err == nil {
+				p.hasTalked = true
+				p.process.WriteControl(fmt.Appendf(nil, "%d %s\n", i, request))
+			}
+		})
+	})
 }

@@ -49,7 +49,7 @@ func (x *simulation) explainDelays(sc run.Scenario, failed *run.Traced) (lines [
 	if _, ok := faults.Lookup(failed.Plan.Config, delaySetting); ok {
 		return []string{"delay: goroutines are delayed at random in this plan; if shrinking does not name the decisive one, try another failing seed"}, nil
 	}
-	if !slices.ContainsFunc(failed.Plan.Steps, isDelay) || x.monitor.SawLoop() {
+	if !slices.ContainsFunc(failed.Plan.Steps, isDelay) {
 		return nil, nil
 	}
 

@@ -1,4 +1,4 @@
-// Package plaingo tests unmodified Go servers in the simulator, from "go test".
+// Package plaingo tests unmodified Go servers and libraries in the simulator, from "go test".
 //
 // A server is a main package or a function. It uses goroutines, sync, time, os and net as
 // always. The client is two functions that use the server's usual client library:
@@ -11,11 +11,11 @@
 //		})
 //	}
 //
-// Put and Get test a linearizable key-value store. Scenario.Contracts adds transactions, logs,
-// queues, change feeds, convergence and contracts of your own, and Scenario.Actions what an
-// operator does meanwhile. Faults, shrinking, saved plans, reports and flags are those of
-// package kvtest. The manual is docs/plaingo.md and docs/contracts.md. README.md in this folder
-// describes the search and the rarer options.
+// For a library, Scenario.Open replaces Servers. Put and Get test a linearizable key-value store.
+// Scenario.Contracts adds transactions, logs, queues, change feeds, convergence and contracts of your own,
+// and Scenario.Actions what an operator does meanwhile. Faults, shrinking, saved plans, reports and flags
+// are those of package kvtest. The manual is docs/plaingo.md and docs/contracts.md. README.md in this
+// folder describes the search and the rarer options.
 //
 // # How it works
 //

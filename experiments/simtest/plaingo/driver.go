@@ -40,6 +40,11 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 		sweepEvents, seedEvents = 2_000_000, 1_000_000
 	}
 
+	advice := unreachableAdvice
+	if x.Open != nil {
+		advice = "Open and the scenario's functions must return promptly. Start background work in a goroutine."
+	}
+
 	return driver.New(t, driver.Config{
 		Scenario:      sc,
 		Custom:        true,
@@ -79,9 +84,9 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 			KnownCauses:       x.knownCauses,
 			ReportedLines:     append([]*regexp.Regexp{kernel.RecoveredPanic}, x.logFailures...),
 			TooSlowToShrink:   x.monitor.SawLoop,
-			UnreachableAdvice: unreachableAdvice,
+			UnreachableAdvice: advice,
 			ExplainDelays:     x.explainSteps,
-			ExplainLosses:     x.explainLosses,
+			ExplainLosses:     x.explainFailure,
 			ExplainStall:      x.explainStall,
 			ExplainDifference: x.explainDifference,
 		},

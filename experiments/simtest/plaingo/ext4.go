@@ -8,11 +8,7 @@ import (
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/faults"
-	"tornpage/sim/simdisk"
 )
-
-// ext4Setting makes directory changes persist in order, and with every sync for which ext4 commits them.
-const ext4Setting = "fs.ext4"
 
 // commitSetting says which directory changes the sync of a changed file saves under Scenario.JournaledNames.
 // With "inode" it saves those up to the file's last change, as ext4 does. Plans of earlier releases lack it, and save "all".
@@ -35,35 +31,19 @@ func (w *world) withJournal(c vfs.Config) vfs.Config {
 	return c
 }
 
-// tryExt4 returns the line of a report that says whether the failure also happens with ext4Setting.
-func (s *lossSearch) tryExt4(losses []loss) string {
-	const setting = ext4Setting + "=on"
-	p := s.failed.Plan
-	p.Config = faults.WithValues(slices.Clone(p.Config), faults.KV{Key: ext4Setting, Value: "on"})
+// judgeExt4 returns the line of a report that says whether ext4 can lose the blamed changes. Only two of its
+// rules prevent a loss: a sync saves the earlier directory changes too, and those persist in order.
+func (s *lossSearch) judgeExt4(losses []loss) string {
+	some := func(is func(loss) bool) bool { return slices.ContainsFunc(losses, is) }
+	s.isSavedOnExt4 = !some(func(l loss) bool { return !l.SavedOnExt4 })
 
-	var needed []vfs.Loss
-	for _, l := range losses {
-		needed = append(needed, l.Loss)
+	// Order is no help once a client relies on a change, because ext4 can lose all that follows as well.
+	isExposed := some(func(l loss) bool { return !l.IsName || l.Answered && !l.SavedBeforeMessage })
+	switch {
+	case s.isSavedOnExt4 && isExposed:
+		return "ext4: undecided; a later sync saves this change there, but the server has sent a message by then, which may rely on it"
+	case s.isSavedOnExt4 || !isExposed && some(func(l loss) bool { return l.OvertakenBy != "" }):
+		return "ext4: only POSIX allows this; ext4 saves directory changes in order, and with the next fsync of a changed file"
 	}
-
-	// In order, an early and harmless loss takes all later changes with it, which can hide the failure.
-	// ext4 may commit its journal at any time, so the second try keeps as much as it can.
-	verdict := "ext4: only POSIX allows this; the plan passes with " + setting
-	for _, try := range []struct {
-		beforePowerFailure func(*vfs.History, *simdisk.Disk)
-		condition          string
-	}{
-		{func(*vfs.History, *simdisk.Disk) {}, ""},
-		{func(h *vfs.History, d *simdisk.Disk) { h.CommitBefore(d, needed) }, ", if the journal commits at the right moment"},
-	} {
-		m, _ := s.run(p, try.beforePowerFailure)
-		switch {
-		case m != nil && m.Worst().Green():
-		case m != nil && m.Worst().Check == s.failed.Worst().Check:
-			return "ext4: allows this; the plan also fails with " + setting + try.condition
-		default:
-			verdict = "ext4: undecided; the plan fails in another way with " + setting
-		}
-	}
-	return verdict
+	return "ext4: allows this loss, because no sync has saved the change there either"
 }

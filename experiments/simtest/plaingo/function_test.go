@@ -45,6 +45,12 @@ func simulated() bool { return flag.Lookup("tornpage.plan") == nil }
 
 // replay runs one plan, and requires that the output and the servers' logs match a regular expression.
 func replay(t *testing.T, s plaingo.Scenario, plan, want string) {
+	if output := replayOutput(t, s, plan); !regexp.MustCompile(want).MatchString(output) {
+		t.Errorf("want a match of %s in\n%s", want, output)
+	}
+}
+
+func replayOutput(t *testing.T, s plaingo.Scenario, plan string) string {
 	testtier.FullOnly(t)
 	if !simulated() {
 		file := t.TempDir() + "/test.plan"
@@ -56,16 +62,22 @@ func replay(t *testing.T, s plaingo.Scenario, plan, want string) {
 			flag.Set(name, value)
 		}
 	}
-	requireOutput(t, s, want)
+	return outputOf(t, s)
 }
 
 func requireOutput(t *testing.T, s plaingo.Scenario, want string) {
+	if output := outputOf(t, s); !regexp.MustCompile(want).MatchString(output) {
+		t.Errorf("want a match of %s in\n%s", want, output)
+	}
+}
+
+// outputOf returns what a test of the scenario prints.
+func outputOf(t *testing.T, s plaingo.Scenario) string {
 	r := &recorder{TB: t}
 	var wg sync.WaitGroup
 	wg.Go(func() { plaingo.Run(r, s) })
-	if wg.Wait(); !regexp.MustCompile(want).MatchString(r.output.String()) {
-		t.Errorf("want a match of %s in\n%s", want, &r.output)
-	}
+	wg.Wait()
+	return r.output.String()
 }
 
 // readOnly is a scenario whose plans need no storage, because they only read.

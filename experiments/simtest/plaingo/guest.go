@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/signal"
 	"slices"
 	"strings"
 	"sync"
@@ -44,6 +45,9 @@ func runTest(t testing.TB, s Scenario, _ *string) {
 	control := os.NewFile(wire.ControlFD, "control")
 	fmt.Fprint(control, readyLine)
 	main := func() { serveRequests(s, control) }
+	if s.Open != nil {
+		main = func() { serveLibrary(s, control) }
+	}
 	for _, candidate := range s.serverPrograms() {
 		if candidate.Name == program {
 			control.Close()
@@ -76,11 +80,52 @@ func serveRequests(s Scenario, control *os.File) {
 	for {
 		var request call.Request
 		must(requests.Decode(&request))
-		ctx, cancel := context.WithTimeout(context.Background(), request.Timeout)
-		result, err := methods[request.Method](ctx, request.Message)
-		cancel()
-		must(responses.Encode(responseOf(result, err)))
+		must(responses.Encode(methods.serve(request)))
 	}
+}
+
+// serveLibrary opens the library, and runs each request in a goroutine of its own. The number before a request also precedes its response.
+func serveLibrary(s Scenario, control *os.File) {
+	terminated := make(chan os.Signal, 1)
+	if s.Close != nil {
+		signal.Notify(terminated, syscall.SIGTERM)
+	}
+	exitOnError("Open", s.Open())
+	fmt.Fprintln(control, "opened")
+
+	var inUse sync.RWMutex
+	go func() {
+		<-terminated
+		inUse.Lock()
+		exitOnError("Close", s.Close())
+		os.Exit(0)
+	}()
+
+	requests, methods := json.NewDecoder(control), s.methods(nil)
+	for {
+		var number int
+		var request call.Request
+		must(errors.Join(requests.Decode(&number), requests.Decode(&request)))
+		inUse.RLock()
+		go func() {
+			defer inUse.RUnlock()
+			response, _ := json.Marshal(methods.serve(request)) // a Response has only strings, numbers and valid JSON
+			fmt.Fprintf(control, "%d %s\n", number, response)
+		}()
+	}
+}
+
+func exitOnError(function string, err error) {
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "%s: %s\n", function, strings.ReplaceAll(err.Error(), "\n", "; ")) // an exit message is one line
+		os.Exit(1)
+	}
+}
+
+func (m methods) serve(request call.Request) call.Response {
+	ctx, cancel := context.WithTimeout(context.Background(), request.Timeout)
+	defer cancel()
+	return responseOf(m[request.Method](ctx, request.Message))
 }
 
 func responseOf(result call.Message, err error) call.Response {

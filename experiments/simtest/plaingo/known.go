@@ -7,12 +7,15 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/simtest/internal/driver"
+	"tornpage/experiments/simtest/plaingo/internal/contract"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
+	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/faults"
 	"tornpage/internal/suggest"
 	"tornpage/sim"
@@ -115,4 +118,59 @@ func (w *world) Prioritize(verdicts []checkers.Verdict, complete bool) []checker
 		}
 	}
 	return verdicts
+}
+
+// disclaimableFaults are those that a report proposes to skip. Skipping a crash or a partition would hide far more than one failure.
+var disclaimableFaults = []faults.Kind{faults.KindFailSync, faults.KindFull, faults.KindEIOWrite, faults.KindEIORead, faults.KindSkew}
+
+// suggestOption names the narrowest field of Scenario that accepts the failure, and what the test then no longer checks.
+func (s *lossSearch) suggestOption() string {
+	if s.isSavedOnExt4 && !s.JournaledNames {
+		return "set `JournaledNames: true`. A pass then holds for ext4, but not for every file system."
+	}
+
+	if s.Put != nil && s.GetFrom == nil && !s.ShowsUnsyncedWrites {
+		weaker := s.keyValue
+		weaker.ShowsUnsyncedWrites = true
+		weaken := func(w *world) { w.contracts = append([]contract.Contract{weaker}, w.contracts[1:]...) }
+		if m, err := s.rerun(s.scenario, s.failed.Plan, run.Options{}, weaken); err == nil && m.Worst().Green() {
+			return "set `ShowsUnsyncedWrites: true`. A crash may then lose a value that a client has read, unless its write was acknowledged."
+		}
+	}
+
+	const format = "delete the saved plan and set `%s: %#v`. %s"
+	for _, kind := range disclaimableFaults {
+		injects := func(step faults.Step) bool { return slices.Contains(step.Action.Kinds(), kind) }
+		p := s.failed.Plan.WithSteps(slices.DeleteFunc(slices.Clone(s.failed.Plan.Steps), injects))
+		if len(p.Steps) < len(s.failed.Plan.Steps) && s.passes(p, vfs.History{}, nil) {
+			return fmt.Sprintf(format, "SkipFaults", append(slices.Clip(s.SkipFaults), kind.String()), "That fault is then never tested.")
+		}
+	}
+
+	if pattern := patternOf(s.failed); pattern != "" {
+		return fmt.Sprintf(format, "KnownFailures", append(slices.Clip(s.KnownFailures), pattern), "Any bug with a matching message then goes unnoticed.")
+	}
+	return "delete the saved plan and add a pattern to KnownFailures that matches the cause: one of the log lines or goroutines below."
+}
+
+// varyingText matches the parts of a message that differ between plans: a word with a digit, and all from an operation's number on.
+var varyingText = regexp.MustCompile(`\S*\d\S*| \\\(op .*`)
+
+// patternOf returns an entry of KnownFailures for a failure, or "" for a stall whose verdict names no cause.
+func patternOf(failed *run.Traced) string {
+	v := failed.Worst()
+	message := v.String()
+	if v.Check == panicCheck && failed.Failure != nil {
+		message = fmt.Sprint(failed.Failure.Value)
+	} else if driver.IsStall(v) {
+		message = ""
+		for _, exit := range failed.History.Exits {
+			if strings.Contains(v.String(), exit.Reason) {
+				message = exit.Reason
+			}
+		}
+	}
+
+	message, _, _ = strings.Cut(message, "\n")
+	return strings.ReplaceAll(varyingText.ReplaceAllString(regexp.QuoteMeta(fmt.Sprintf("%.200s", message)), ".*"), ".*.*", ".*")
 }

@@ -5,6 +5,7 @@ package plaingo
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"tornpage/experiments/internal/run"
@@ -41,29 +42,62 @@ type lossSearch struct {
 	harmless []string // stacks whose changes can all be lost without the failure
 	tries    int
 
-	histories map[string][]*vfs.History // of all reruns, by server
+	histories     []*vfs.History // of all reruns
+	isSavedOnExt4 bool           // the syncs that the servers make would save all blamed changes there
 }
 
-// explainLosses returns the lines of a report that name the lost changes, their stacks and the missing syncs.
-// It returns none if the failure also happens when nothing is lost.
-func (x *simulation) explainLosses(sc run.Scenario, failed *run.Traced) (lines []string) {
-	if !slices.ContainsFunc(failed.Crashes, lostAnything) || x.monitor.SawLoop() {
+// explainFailure returns the lines of a report that name a fix, if reruns confirm one, and the way to search on without a fix.
+func (x *simulation) explainFailure(sc run.Scenario, failed *run.Traced) (lines []string) {
+	s := &lossSearch{simulation: x, scenario: sc, failed: failed}
+	if again, losses := s.run(failed.Plan, vfs.History{}, nil); again != nil && again.Hash == failed.Hash {
+		if lines = s.explainOverwrite(); lines == nil {
+			lines = s.explainLosses(losses)
+		}
+	}
+	return append(lines, "option: to search on without a fix, "+s.suggestOption())
+}
+
+// explainOverwrite names a call that overwrites files in place, if the plan passes when it replaces them atomically.
+func (s *lossSearch) explainOverwrite() []string {
+	// A shrunk plan may write each file only once, so a workload on few keys shows which calls overwrite.
+	p := s.failed.Plan.WithSteps(nil)
+	p.Params = []faults.KV{{Key: "clients", Value: "1"}, {Key: "ops", Value: "30"}, {Key: "keys", Value: "2"}}
+	s.run(p, vfs.History{}, nil)
+
+	tried := map[string]bool{}
+	for _, h := range s.histories {
+		for _, c := range h.Overwrites {
+			line := lineOf(c.Stack)
+			atomic := vfs.History{IsAtomic: func(stack string) bool { return lineOf(stack) == line }}
+			if !tried[line] && s.passes(s.failed.Plan, atomic, (*vfs.History).SettleOverwrites) {
+				return []string{
+					fmt.Sprintf("overwrite: %s truncates a file such as %s and writes it again. A crash in between loses both versions.", line, c.What),
+					"  fix: write a temporary file, fsync it, rename it, and fsync the directory. The plan passes with the effect of that.",
+				}
+			}
+			tried[line] = true
+		}
+	}
+	return nil
+}
+
+// explainLosses names the lost changes, their stacks and the missing syncs.
+// It returns no lines if the failure also happens when nothing is lost.
+func (s *lossSearch) explainLosses(all []loss) (lines []string) {
+	if len(all) == 0 || s.failsWhenLosing(nil) {
 		return nil
 	}
 
-	s := &lossSearch{simulation: x, scenario: sc, failed: failed, histories: map[string][]*vfs.History{}}
-	again, losses := s.run(failed.Plan, func(*vfs.History, *simdisk.Disk) {})
-	if again == nil || again.Hash != failed.Hash || len(losses) == 0 || s.failsWhenLosing(nil) {
-		return nil
-	}
+	losses := onePerStack(all, run.ShownAt(s.failed))
 
-	losses = onePerStack(losses, run.ShownAt(failed))
+	// This order tries creations before renames. Syncing a temporary file's creation also saves its earlier renames, which would look harmless.
+	slices.SortStableFunc(losses, func(a, b loss) int { return strings.Compare(a.What, b.What) })
 	complete := s.narrow(losses)
 	if s.blameSharedBlocks(losses) {
 		complete = false
 	}
-	losses = slices.DeleteFunc(losses, func(l loss) bool { return slices.Contains(s.harmless, l.Stack) })
-	if len(losses) == 0 {
+	isHarmless := func(l loss) bool { return slices.Contains(s.harmless, l.Stack) }
+	if losses = slices.DeleteFunc(losses, isHarmless); len(losses) == 0 {
 		return nil
 	}
 
@@ -78,16 +112,12 @@ func (x *simulation) explainLosses(sc run.Scenario, failed *run.Traced) (lines [
 	if !complete {
 		summary += "; some of these calls may be harmless"
 	}
-	lines = append(lines, summary, s.tryExt4(losses))
+	lines = append(lines, summary, s.judgeExt4(slices.DeleteFunc(all, isHarmless)))
 
-	if x.Durability != DurabilityFull {
+	if s.Durability != DurabilityFull {
 		lines = append(lines, "note: this Durability allows lost writes, so a sync may only hide the bug; check how the server recovers")
 	}
 	return lines
-}
-
-func lostAnything(c sim.Crash) bool {
-	return len(c.Undone) > 0 || slices.ContainsFunc(c.Files, vfs.LostData)
 }
 
 // onePerStack keeps, for each stack, the first change in the last power failure that lost one.
@@ -140,7 +170,7 @@ func (s *lossSearch) blameSharedBlocks(losses []loss) bool {
 
 	for _, l := range losses {
 		shares := func(b loss) bool { return b.event == l.event && b.SharesBlock(&l.Change) }
-		sameLine := func(b loss) bool { return b.line() == l.line() }
+		sameLine := func(b loss) bool { return lineOf(b.Stack) == lineOf(l.Stack) }
 		if slices.ContainsFunc(blamed, shares) && !slices.ContainsFunc(blamed, sameLine) {
 			s.harmless = slices.DeleteFunc(s.harmless, func(stack string) bool { return stack == l.Stack })
 		}
@@ -151,21 +181,25 @@ func (s *lossSearch) blameSharedBlocks(losses []loss) bool {
 // failsWhenLosing reports whether the plan still fails if only the changes of these stacks can be lost.
 func (s *lossSearch) failsWhenLosing(stacks []string) bool {
 	s.tries++
-	m, _ := s.run(s.failed.Plan, func(h *vfs.History, d *simdisk.Disk) {
+	return !s.passes(s.failed.Plan, vfs.History{}, func(h *vfs.History, d *simdisk.Disk) {
 		h.Persist(d, func(stack string) bool { return !slices.Contains(stacks, stack) })
 	})
-	return m == nil || !m.Worst().Green()
 }
 
-// run returns the result of a plan, or nil after an error, and all that the servers lost.
-func (s *lossSearch) run(p faults.Plan, beforePowerFailure func(*vfs.History, *simdisk.Disk)) (m *run.Traced, losses []loss) {
+func (s *lossSearch) passes(p faults.Plan, history vfs.History, beforePowerFailure func(*vfs.History, *simdisk.Disk)) bool {
+	m, _ := s.run(p, history, beforePowerFailure)
+	return m != nil && m.Worst().Green()
+}
+
+// run returns the result of a plan, or nil after an error, and all that the servers lost. Each server gets a copy of the history.
+func (s *lossSearch) run(p faults.Plan, history vfs.History, beforePowerFailure func(*vfs.History, *simdisk.Disk)) (m *run.Traced, losses []loss) {
 	var w *world
 	servers := map[string]*server{} // by machine
 	adopt := func(started *world) {
 		w = started
 		for _, each := range w.servers {
-			each.history = &vfs.History{}
-			s.histories[each.name] = append(s.histories[each.name], each.history)
+			each.history = new(history)
+			s.histories = append(s.histories, each.history)
 			servers[machineOf(each.name)] = each
 		}
 	}
@@ -185,7 +219,7 @@ func (s *lossSearch) run(p faults.Plan, beforePowerFailure func(*vfs.History, *s
 
 		if e.Kind == trace.PowerOff {
 			powerFailure = e.N
-			if victim := servers[simulated.Machines()[e.A]]; victim != nil {
+			if victim := servers[simulated.Machines()[e.A]]; victim != nil && beforePowerFailure != nil {
 				beforePowerFailure(victim.history, w.diskOf(victim))
 			}
 		}
@@ -198,12 +232,12 @@ func (s *lossSearch) run(p faults.Plan, beforePowerFailure func(*vfs.History, *s
 	return m, losses
 }
 
-// line returns the innermost call of the program's own code.
-func (l loss) line() string {
-	if calls := kernel.OwnCalls(l.Stack); len(calls) > 0 {
+// lineOf returns the innermost call of the program's own code.
+func lineOf(stack string) string {
+	if calls := kernel.OwnCalls(stack); len(calls) > 0 {
 		return calls[0]
 	}
-	return l.Stack
+	return stack
 }
 
 func (l loss) describe() []string {
@@ -221,7 +255,7 @@ func (l loss) describe() []string {
 // may have failed just before its first such sync, so the plan runs once more without that failure and the later faults.
 func (s *lossSearch) isEverSynced(l loss) bool {
 	synced := func(h *vfs.History) bool { return h.WasSynced(&l.Change) }
-	if slices.ContainsFunc(s.histories[l.server], synced) {
+	if slices.ContainsFunc(s.histories, synced) {
 		return true
 	}
 
@@ -232,9 +266,9 @@ func (s *lossSearch) isEverSynced(l loss) bool {
 		}
 	}
 	if len(p.Steps) < len(s.failed.Plan.Steps) {
-		s.run(p, func(*vfs.History, *simdisk.Disk) {})
+		s.run(p, vfs.History{}, nil)
 	}
-	return slices.ContainsFunc(s.histories[l.server], synced)
+	return slices.ContainsFunc(s.histories, synced)
 }
 
 // advice names the missing sync, or says why adding one would not help.
@@ -243,14 +277,24 @@ func (s *lossSearch) advice(l loss) string {
 	switch {
 	case l.State == vfs.SyncFailed:
 		return fmt.Sprintf("failed sync: the %s returned an error. The change stayed visible, but was not on disk.", l.Sync)
+	case l.IsRenamed: // a sync that follows the rename is too late, whenever it comes
 	case l.State == vfs.SyncBegun:
 		return fmt.Sprintf("unfinished sync: the %s had not returned. %s", l.Sync, tooEarly)
 	case s.isEverSynced(l):
 		return fmt.Sprintf("late sync: the %s had not begun, although the server syncs such changes at other times. %s", l.Sync, tooEarly)
-	case l.OvertakenBy != "":
-		return fmt.Sprintf("missing sync: %s, after this call and before the %s, which persisted", l.Sync, l.OvertakenBy)
-	case l.Answered:
-		return fmt.Sprintf("missing sync: %s, after this call and before the server relies on the change", l.Sync)
+	case l.OvertakenBy == "" && !l.Answered:
+		return fmt.Sprintf("no sync yet: the power failed before an %s, and before the server's next message. %s", l.Sync, tooEarly)
 	}
-	return fmt.Sprintf("no sync yet: the power failed before an %s, and before the server's next message. %s", l.Sync, tooEarly)
+
+	// The other blamed changes get advice of their own, so this rerun does not lose them.
+	syncOthers := func(h *vfs.History, d *simdisk.Disk) {
+		h.Persist(d, func(stack string) bool { return stack != l.Stack && !slices.Contains(s.harmless, stack) })
+	}
+	switch {
+	case !s.passes(s.failed.Plan, vfs.History{SyncedStack: l.Stack}, syncOthers):
+		return fmt.Sprintf("no fix found: a rerun with an %s after this call did not pass. The power can fail before that sync.", l.Sync)
+	case l.OvertakenBy != "":
+		return fmt.Sprintf("missing sync: %s, right after this call and before the %s, which persisted", l.Sync, l.OvertakenBy)
+	}
+	return fmt.Sprintf("missing sync: %s, right after this call and before the server relies on the change", l.Sync)
 }

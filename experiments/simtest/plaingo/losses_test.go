@@ -105,8 +105,8 @@ func TestLossesNameTheirCall(t *testing.T) {
 			onlyLoss(`link of .*moved`, "moveByLink", "missing sync: .* before the removal of")},
 		{"failed", updatesOnce(syncEach, "new"), "at 290ms disk second-m/disk fail-sync",
 			onlyLoss(`write to .*`, "overwrite", "failed sync")},
-		{"late", updatesOnce(syncFirst, "new"), "",
-			onlyLoss(`write to /data/.`, "overwrite", "late sync")},
+		{"other-file", updatesOnce(syncFirst, "new"), "",
+			onlyLoss(`write to /data/.`, "overwrite", "no sync yet")},
 	} {
 		t.Run(c.name, func(t *testing.T) { replay(t, c.scenario, slowOps+"\n"+c.fault, c.want) })
 	}

@@ -110,6 +110,9 @@ func prepare(t testing.TB, s Scenario, scripted bool) (x *simulation, done func(
 func newSimulation(s Scenario) (*simulation, error) {
 	s.RecoveryTime = cmp.Or(s.RecoveryTime, defaultRecoveryTime)
 	x := &simulation{Scenario: s, programs: map[string]program{}}
+	if s.Open != nil {
+		x.Servers = append([]Server{{Name: libraryName, Main: func() {}}}, s.Servers...) // the guest runs serveLibrary instead
+	}
 	x.monitor.Debug = *stopFlag != 0
 	for _, step := range []func() error{
 		x.checkOptions, x.checkSizes, x.checkServers, x.checkSettings, x.checkCorruptions, x.checkActions,
@@ -122,7 +125,11 @@ func newSimulation(s Scenario) (*simulation, error) {
 	return x, nil
 }
 
-func (x *simulation) skips(fault string) bool { return slices.Contains(x.SkipFaults, fault) }
+var networkFaults = []string{"cut", "drop", "delay", "dup", "reorder", "corrupt", "slow-nic"}
+
+func (x *simulation) skips(fault string) bool {
+	return slices.Contains(x.SkipFaults, fault) || x.Open != nil && slices.Contains(networkFaults, fault)
+}
 
 // newScenario returns the scenario that runs the simulation's plans.
 func (x *simulation) newScenario(name string) (run.Scenario, error) {

@@ -11,14 +11,20 @@ import (
 )
 
 // Scenario describes the servers, how clients use them, and what they promise.
-// It needs Servers, and either Put and Get or Contracts.
+// It needs either Servers or Open, and either Put and Get or Contracts.
 //
-// Each client is a process of its own that calls the scenario's functions one at a time, so
+// With Servers, each client is a process of its own that calls the scenario's functions one at a time, so
 // sync.OnceValue gives each client its own connection. A function must return soon after its
 // context ends. An error means that the operation may or may not take effect, unless it wraps
 // ErrAborted. Keys and values consist of letters and digits.
 type Scenario struct {
 	Servers []Server
+
+	// Open tests a library in place of Servers. It runs in the directory /data after every start of a
+	// process, which exits if it fails. The scenario's functions then run concurrently in that process.
+	Open func() error
+	// Close, if set, runs on SIGTERM, once the calls in progress have returned.
+	Close func() error
 
 	// Put stores a value, and Get returns it, or "" if the key has none. Together with the
 	// optional functions below, they must be linearizable.
@@ -69,9 +75,9 @@ type Scenario struct {
 	SkipFaults []string
 
 	// DelayPackages names libraries between whose statements goroutines are delayed, to find races there.
-	// Your own packages and the module of each server's main package always are. An entry is an import path,
-	// a module's path for all of its packages, or a path followed by "/..." for everything below it,
-	// including other modules. Each must match a package of some server, outside the standard library.
+	// Your own packages and the module of each server's main package always are, and with Open the modules that your test
+	// files import. An entry is an import path, a module's path for all of its packages, or a path followed by "/..." for
+	// everything below it, including other modules. Each must match a package of some server, outside the standard library.
 	DelayPackages []string
 
 	// Settings are the servers' own options that seeds vary, such as how often they take a snapshot.

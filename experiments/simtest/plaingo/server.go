@@ -83,6 +83,8 @@ type serverProcess struct {
 	listening  bool
 	hasTalked  bool // with another process; set only if the run observes points
 	terminated bool // it has been sent SIGTERM
+	process    *kernel.Process
+	callers    []host.Conn // of a library, one for each call
 }
 
 // Wall returns a clock that differs between servers by a microsecond, as real ones do at least. Servers boot
@@ -121,6 +123,9 @@ func bootServer(m host.Machine) {
 		p := &serverProcess{Machine: m, server: s, startedAt: m.Now()}
 		p.applyDamage()
 		exit := w.runServer(p, schedule, sigterm)
+		for _, conn := range p.callers {
+			conn.Close()
+		}
 		if p.terminated || s.stopped {
 			w.noteStopped(p, exit)
 			continue
@@ -146,6 +151,9 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 	}
 	s.process = p
 	s.boots++
+	if s.history != nil {
+		s.history.SettleOverwrites(w.diskOf(s))
+	}
 	if w.options.LosesUnsynced {
 		w.diskOf(s).LoseUnsynced()
 	}
@@ -174,7 +182,8 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 	if w.countsCoverage {
 		config.OnEnd = w.counters.Add
 	}
-	return w.execute(p, program, config, nil, func(process *kernel.Process) {
+	return w.execute(p, program, config, p.relayCalls, func(process *kernel.Process) {
+		p.process = process
 		if w.recording != nil {
 			w.recording.processes = append(w.recording.processes, process)
 		}
@@ -197,7 +206,7 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 	})
 }
 
-// execute runs a program until it exits. Any other end fails the run. answer receives the lines that a client writes.
+// execute runs a program until it exits. Any other end fails the run. answer receives the lines that a client or a library writes.
 func (w *world) execute(m host.Machine, p program, c kernel.Config, answer func([]byte), started func(*kernel.Process)) kernel.Exit {
 	c.Executable, c.Args, c.Env, c.Servers, c.Monitor = p.executable, p.args, p.environment(), w.names, &w.monitor
 	c.DisabledSyscalls, c.TCPTimeout = p.disabledSyscalls, w.options.TCPTimeout

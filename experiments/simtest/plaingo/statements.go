@@ -13,7 +13,6 @@ import (
 	"tornpage/experiments/internal/search"
 	"tornpage/experiments/internal/triage/shrink"
 	"tornpage/experiments/simtest/plaingo/internal/instrument"
-	"tornpage/experiments/simtest/plaingo/internal/overlay"
 	"tornpage/faults"
 	"tornpage/internal/format"
 )
@@ -37,7 +36,7 @@ func (x *simulation) statementsOf(server string) (all statements) {
 		if s.Name != server && s.Name != upgradeOf(server) {
 			continue
 		}
-		key := buildKey{absoluteDir(s.Dir), s.Package, overlay.Variant{DelayPackages: strings.Join(x.DelayPackages, " ")}}
+		key := buildKey{absoluteDir(s.Dir), s.Package, x.delayVariant()}
 		if built.statements[key] == nil {
 			built.statements[key] = built.toolchain.Statements(context.Background(), key.target())
 		}

@@ -32,7 +32,11 @@ const nameRule = "start with a letter, and use up to 41 lowercase letters, digit
 func (x *simulation) checkOptions() error {
 	switch {
 	case len(x.Servers) == 0 || (x.Put == nil) != (x.Get == nil) || x.Put == nil && len(x.Contracts) == 0:
-		return errors.New("a Scenario needs Servers, Put and Get; Contracts can replace both Put and Get")
+		return errors.New("a Scenario needs Servers, Put and Get; Open can replace Servers, and Contracts can replace both Put and Get")
+	case x.Open == nil && x.Close != nil:
+		return errors.New("the function Close needs Open; a server handles SIGTERM itself")
+	case x.Open != nil && (len(x.Servers) > 1 || x.GetFrom != nil || len(x.Actions) > 0 || x.DiskLosses > 0 || x.Corruptions > 0):
+		return errors.New("a library runs in one process without an operator, so Open excludes Servers, GetFrom, Actions, DiskLosses and Corruptions")
 	case x.RecoveryTime < baseRecoveryTime || x.RecoveryTime > longestRecoveryTime:
 		return fmt.Errorf("RecoveryTime is %v; choose between %v and %v", x.RecoveryTime, baseRecoveryTime, longestRecoveryTime)
 	case x.Durability < DurabilityFull || x.Durability > DurabilityNone:
@@ -184,6 +188,9 @@ func (x *simulation) addContracts() error {
 		kind := workload.Methods()[0]
 		if _, ok := workload.(contract.Freeform); ok {
 			kind = call.FreeformCheck
+		}
+		if x.Open != nil && slices.Contains([]string{call.Publish, call.FeedPut, call.ReplicaPut}, kind) {
+			return fmt.Errorf("in Contracts[%d]: %s needs a process for each client or replica, but with Open all calls share one; use Servers", i, kind)
 		}
 		if slices.Contains(seen, kind) {
 			return fmt.Errorf("in Contracts[%d]: the scenario already has a contract with %s", i, kind)

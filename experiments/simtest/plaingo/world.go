@@ -23,8 +23,9 @@ import (
 // world is the state of one run. It implements userrun.Extension.
 type world struct {
 	*simulation
-	run     contract.Run
-	servers []*server
+	run       contract.Run
+	contracts []contract.Contract // those of the simulation, unless a rerun tries a weaker promise
+	servers   []*server
 
 	options    setting.GoServers
 	awaited    map[string]bool // the marks that the plan waits for
@@ -61,7 +62,7 @@ func (x *simulation) newWorld(env *userrun.Env) (userrun.Extension, error) {
 	if err != nil {
 		return nil, fmt.Errorf("plan for %s: %w", env.Plan.Scenario, err)
 	}
-	w := &world{simulation: x, options: options, values: x.settingValues(env.Plan), awaited: map[string]bool{}}
+	w := &world{simulation: x, contracts: x.contracts, options: options, values: x.settingValues(env.Plan), awaited: map[string]bool{}}
 	w.leaders = leaderDetector{silence: x.RecoveryTime / 100, repeat: x.RecoveryTime / 4}
 	for _, step := range env.Plan.Steps {
 		if step.Trigger.Kind == faults.AfterMark {
@@ -236,6 +237,9 @@ func (w *world) describeDowntime(s *server, since string, deadline time.Duration
 	v := checkers.Verdict{Check: uptimeName}
 	if p := s.process; p != nil && p.startedAt <= deadline-w.RecoveryTime/2 {
 		v.What = fmt.Sprintf("server %s runs, but does not listen again within %v after %s", s.name, w.RecoveryTime, since)
+		if w.Open != nil {
+			v.What = fmt.Sprintf("Open does not return within %v after %s", w.RecoveryTime, since)
+		}
 		return v
 	}
 	v.What = fmt.Sprintf("server %s does not stay up after the faults: %s", s.name, s.lastExit)

@@ -41,7 +41,7 @@ func (w *watch) marks() (all []Mark) {
 func (w *watch) size() Size {
 	n := Size{Operations: 0, Faults: 0, Settings: len(w.plan.Params) + len(w.plan.Config), Events: w.run.Events}
 	for _, s := range w.plan.Steps {
-		if len(s.Action.Kinds()) > 0 {
+		if _, isDelay := s.Action.(faults.StatementDelay); isDelay || len(s.Action.Kinds()) > 0 {
 			n.Faults++
 		}
 	}

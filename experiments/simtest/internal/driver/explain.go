@@ -2,6 +2,7 @@ package driver
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"regexp"
 	"slices"
@@ -36,7 +37,7 @@ func (d *Driver) explain(f failedRun) {
 			return err
 		})
 	}
-	f.more.Replay, f.more.NoReruns = d.replayLine(f.file), d.shrinkTries() == 0
+	f.more.Replay, f.more.NoReruns = d.replayLine(f.file), d.shrinkTries() == 0 || d.opt.reportTime > 0
 
 	told, lines := d.narrate(f.Traced, f.more)
 	if f.nearby != "" {
@@ -60,11 +61,24 @@ func (d *Driver) explain(f failedRun) {
 // narrate returns the story of a failed run and its text. If reruns do not
 // repeat the run, there is no story, and the text has only the verdict.
 func (d *Driver) narrate(m *run.Traced, more story.More) (*story.Story, []string) {
+	// The reruns that explain a failure end with their share of the time. Their callers take the error for an inconclusive rerun.
+	limited, began, isOutOfTime := d.sc, time.Now(), false
+	limited.Start = func(p faults.Plan, opt run.Options) (*run.Run, error) {
+		if isOutOfTime = d.opt.reportTime > 0 && time.Since(began) > d.opt.reportTime*3/4; isOutOfTime || d.tooSlowToRerun() {
+			return nil, context.DeadlineExceeded
+		}
+		return d.sc.Start(p, opt)
+	}
+
 	// An undecided check has shown no bug, so there is no cause to name.
 	hasCause := d.cfg.ExplainLosses != nil && m.Worst().Result != checkers.Undecided
-	var delays []string
+	var delays, losses []string
 	if hasCause {
-		delays, more.DelayEvents = d.cfg.ExplainDelays(d.sc, m)
+		delays, more.DelayEvents = d.cfg.ExplainDelays(limited, m)
+		losses = d.cfg.ExplainLosses(limited, m)
+	}
+	if isOutOfTime {
+		losses = append(losses, "note: the time of -tornpage.shrink has ended before the reruns that explain the failure; a replay makes them all")
 	}
 
 	told, err := story.Tell(d.sc, m.Plan, more)
@@ -75,9 +89,7 @@ func (d *Driver) narrate(m *run.Traced, more story.More) (*story.Story, []string
 		}
 	}
 
-	if hasCause {
-		told.Delays, told.LostChanges = delays, d.cfg.ExplainLosses(d.sc, m)
-	}
+	told.Delays, told.LostChanges = delays, losses
 	return told, told.Text(story.Full)
 }
 

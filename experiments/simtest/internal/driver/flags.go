@@ -65,6 +65,7 @@ type options struct {
 	sweeps       bool          // the strategies include SweepName, which is not in that list
 	tries        int           // of the shrinker
 	shrinkTime   time.Duration // 0: only the tries count
+	reportTime   time.Duration // the rest of the flag's time: a quarter for nearby schedules, then the explanation; 0: no limit
 	shrinksPlan  bool          // shrink the named plan too, which is otherwise only explained
 	nearby       int           // schedules near a saved plan, or automatic
 }
@@ -104,7 +105,7 @@ func parseFlags(cfg Config) (o options, err error) {
 		}
 	}
 	if limit, err := time.ParseDuration(*shrinkFlag); err == nil && limit > 0 {
-		o.tries, o.shrinkTime = timedTries, limit
+		o.tries, o.shrinkTime, o.reportTime = timedTries, limit*3/5, limit*2/5
 		o.shrinksPlan = o.plan != ""
 	} else if *shrinkFlag != "" {
 		if o.tries, err = strconv.Atoi(*shrinkFlag); err != nil || o.tries < 0 {

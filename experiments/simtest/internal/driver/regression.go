@@ -1,8 +1,10 @@
 package driver
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -34,8 +36,12 @@ func (d *Driver) measureRate(m *run.Traced) (rate search.FailureRate) {
 	if d.opt.nearby == 0 {
 		return rate
 	}
+	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(d.opt.reportTime/4, math.MaxInt64))
+	defer cancel()
 	d.guard(func() (err error) {
-		rate, err = d.nearby().MeasureRate(context.Background(), m)
+		if rate, err = d.nearby().MeasureRate(ctx, m); ctx.Err() != nil {
+			return nil
+		}
 		return err
 	})
 	return rate

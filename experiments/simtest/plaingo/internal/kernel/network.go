@@ -48,9 +48,14 @@ func (p *Process) withNameFiles(files map[string]string) map[string]string {
 func (p *Process) sendDatagram(ip int64, datagram []byte) {
 	if to, ok := p.processAt(ip); ok {
 		p.m.Send(to, udpPort, append(binary.LittleEndian.AppendUint32(nil, crc32.ChecksumIEEE(datagram)), datagram...))
-		p.noteSent(to, len(datagram))
-		p.reachEnd(p.running, Point{Call: Send, Peer: p.m.NameOf(to), Size: len(datagram)})
+		p.NoteMessage(to, len(datagram))
 	}
+}
+
+// NoteMessage records a whole message to a process: a datagram, or the result of a library's call. It may end the process.
+func (p *Process) NoteMessage(to host.Addr, size int) {
+	p.noteSent(to, size)
+	p.reachEnd(p.running, Point{Call: Send, Peer: p.m.NameOf(to), Size: size})
 }
 
 func (p *Process) noteSent(to host.Addr, size int) {

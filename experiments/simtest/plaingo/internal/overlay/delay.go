@@ -63,11 +63,17 @@ func (t *Toolchain) CheckDelayPattern(pattern string, packages []Package) error 
 		pattern, suggest.DidYouMean(root, slices.Compact(modules)))
 }
 
-// delayedPackages selects the user's own packages, those in the module of the main package, and those that the patterns name.
-func delayedPackages(all []Package, patterns []string) (delayed []Package) {
-	mainModule := mainPackage(all).Module.Path
+// delayedPackages selects the user's own packages, those in the module of the main package, and those that the variant names.
+func delayedPackages(all []Package, v Variant) (delayed []Package) {
+	main, patterns := mainPackage(all), strings.Fields(v.DelayPackages)
 	for _, p := range all {
-		if p.canDelay() && (!p.isDependency || p.Module.Path == mainModule || slices.ContainsFunc(patterns, p.matches)) {
+		if v.DelayImports && p.canDelay() && slices.Contains(slices.Concat(main.TestImports, main.XTestImports), p.ImportPath) {
+			patterns = append(patterns, p.Module.Path)
+		}
+	}
+
+	for _, p := range all {
+		if p.canDelay() && (!p.isDependency || p.Module.Path == main.Module.Path || slices.ContainsFunc(patterns, p.matches)) {
 			delayed = append(delayed, p)
 		}
 	}
@@ -108,7 +114,7 @@ func (t *Toolchain) delayFlags(ctx context.Context, target *Target, dir string) 
 	if err != nil {
 		return nil, err
 	}
-	delayed := delayedPackages(all, strings.Fields(target.Variant.DelayPackages))
+	delayed := delayedPackages(all, target.Variant)
 	if len(delayed) == 0 {
 		return nil, ErrNoOwnPackages
 	}
@@ -148,7 +154,7 @@ func (t *Toolchain) Statements(ctx context.Context, target Target) (all []instru
 		return nil
 	}
 
-	delayed := delayedPackages(packages, strings.Fields(target.Variant.DelayPackages))
+	delayed := delayedPackages(packages, target.Variant)
 	for _, p := range delayed {
 		for _, name := range p.GoFiles {
 			source, _ := os.ReadFile(filepath.Join(p.Dir, name))

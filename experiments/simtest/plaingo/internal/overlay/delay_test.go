@@ -40,7 +40,7 @@ func TestDelayPatterns(t *testing.T) {
 	} {
 		require.NoError(t, toolchain.CheckDelayPattern(pattern, all))
 		var got []string
-		for _, p := range delayedPackages(all, []string{pattern}) {
+		for _, p := range delayedPackages(all, Variant{DelayPackages: pattern}) {
 			got = append(got, p.ImportPath)
 		}
 		require.Equal(t, append(want, "a.test/server"), got, pattern)

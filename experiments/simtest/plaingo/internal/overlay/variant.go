@@ -21,9 +21,10 @@ import (
 // Variant is a way to build the user's own packages. The ordinary build has none, and stays the same to the
 // byte: pauses of goroutines depend on the addresses of code, and saved plans must keep their schedules.
 type Variant struct {
-	CoverMode string // as for go build -covermode; "": no coverage
-	Preempt   bool   // with the points of instrument.Source
-	Delay     bool   // with the points of instrument.DelaySource, also in the whole module of the main package
+	CoverMode    string // as for go build -covermode; "": no coverage
+	Preempt      bool   // with the points of instrument.Source
+	Delay        bool   // with the points of instrument.DelaySource, also in the whole module of the main package
+	DelayImports bool   // Delay also applies to the modules that the target's test files import
 
 	// DelayPackages are the patterns of further packages for Delay. Spaces separate them, so that a Variant is comparable.
 	DelayPackages string
@@ -34,10 +35,11 @@ var ErrNoOwnPackages = errors.New("the program has no packages outside the modul
 
 // Package is the part of the output of "go list" that a Variant needs.
 type Package struct {
-	ImportPath, Name, Dir string
-	Standard, DepOnly     bool
-	GoFiles               []string
-	Module                module
+	ImportPath, Name, Dir     string
+	Standard, DepOnly         bool
+	GoFiles                   []string
+	TestImports, XTestImports []string
+	Module                    module
 
 	isDependency bool // the user does not edit its source
 	inTarget     bool // it is in or below the folder of the target
@@ -48,7 +50,7 @@ var simulatorModule, _, _ = strings.Cut(reflect.TypeFor[Variant]().PkgPath(), "e
 
 // Packages lists all packages of a program. The target's Dir must be absolute.
 func (t *Toolchain) Packages(ctx context.Context, target Target) (all []Package, err error) {
-	const fields = "-json=ImportPath,Name,Dir,Standard,DepOnly,GoFiles,Module"
+	const fields = "-json=ImportPath,Name,Dir,Standard,DepOnly,GoFiles,TestImports,XTestImports,Module"
 	text, err := output(t.command(ctx, target, "list", "-deps", fmt.Sprint("-test=", target.Test), fields))
 	if err != nil {
 		return nil, err

@@ -65,6 +65,7 @@ func (fs *FS) findOrCreate(from int64, name string, flags int64, mode uint32) (*
 		n, err := fs.create(e, unix.S_IFREG|mode&permissionBits, "")
 		if err == nil {
 			fs.reportFile(n, unix.IN_OPEN)
+			fs.beginOverwrite(entry{dir: e.dir, name: e.name, node: n}, flags)
 		}
 		return n, err
 	}
@@ -76,6 +77,7 @@ func (fs *FS) findOrCreate(from int64, name string, flags int64, mode uint32) (*
 	}
 	fs.reportFile(e.node, unix.IN_OPEN)
 	if flags&unix.O_TRUNC != 0 && !e.builtIn {
+		fs.beginOverwrite(e, flags)
 		if e.size() > 0 {
 			return e.node, fs.truncate(e.node, 0, fs.namesCaller)
 		}
@@ -127,6 +129,7 @@ func (fs *FS) close(h *handle) {
 	h.opens--
 	if h.writable() {
 		fs.reportFile(h.node, unix.IN_CLOSE_WRITE)
+		fs.History.endOverwrite(h.node)
 	} else {
 		fs.reportFile(h.node, unix.IN_CLOSE_NOWRITE)
 	}

@@ -6,27 +6,34 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"syscall"
 
 	"tornpage/sim/simdisk"
 )
 
 // History records which call made each change of one disk since its last power failure. It outlasts
-// the processes that use the disk, and does not affect them. The zero value is ready to use.
+// the processes that use the disk. The zero value is ready to use, and does not affect them.
 type History struct {
+	// SyncedStack makes the disk act as if a sync followed each change from this call.
+	SyncedStack string
+	// IsAtomic, if set, selects by their stacks the calls that SettleOverwrites applies to.
+	IsAtomic func(stack string) bool
+	// Overwrites are the calls that have truncated a file, and refilled and closed it before the next message.
+	Overwrites []Change
+
+	disk        *simdisk.Disk
+	overwrites  map[*simdisk.Inode]*overwrite // the latest of each file
 	changes     []*Change
 	unsynced    map[syncTarget][]*Change
 	syncedLater map[origin]bool // of the changes that a sync has covered
-	answered    int             // how many of the changes a message has followed
+	messages    int             // that the program has sent
 }
 
-// origin identifies the changes of one sort from one call. An open can both create
-// and truncate a file, and a sync of the file says nothing about its name.
-type origin struct {
-	stack  string
-	isName bool
-}
+// origin identifies the changes from one call that need one sync. A call may write several
+// files, and an open can both create and truncate one.
+type origin struct{ stack, sync string }
 
-func (c *Change) origin() origin { return origin{c.Stack, c.target.file == nil} }
+func (c *Change) origin() origin { return origin{c.Stack, c.Sync} }
 
 // syncTarget is the file or directory whose sync makes a change durable.
 type syncTarget struct {
@@ -59,6 +66,11 @@ type Change struct {
 	Sync  string // the call that makes it durable, such as "fsync of /data/a"
 	State SyncState
 
+	IsName                          bool // it changes a directory
+	SavedOnExt4, SavedBeforeMessage bool // there, a sync would have saved it: by now, and even before the next message
+
+	messages       int            // that precede it
+	renamed        *simdisk.Inode // by a rename
 	target         syncTarget
 	offset, length int64              // of a write
 	name           simdisk.NameChange // of a directory change
@@ -69,7 +81,8 @@ type Change struct {
 // of the unsynced changes, because the disk does not say which of them it has kept.
 type Loss struct {
 	Change
-	OvertakenBy string // the What of the next rename or removal that persisted, or ""
+	OvertakenBy string // the What of a later rename or removal that persisted and may rely on it, or ""
+	IsRenamed   bool   // that is the rename of the changed file
 	Answered    bool   // the program has sent a message since
 }
 
@@ -108,16 +121,23 @@ func (fs *FS) recordName(stored simdisk.NameChange, action string, entries ...en
 		paths = append(paths, path.Join(fs.pathOf(e.dir), e.name))
 	}
 	dir := entries[len(entries)-1].dir
-	fs.History.add(&Change{
+	c := &Change{
 		What: action + " of " + strings.Join(paths, " to "), Stack: fs.namesCaller, Sync: "fsync of the directory " + fs.pathOf(dir),
-		target: dir.syncTarget(), name: stored, number: fs.disk.Device().DirPoint() + 1,
-	})
+		target: dir.syncTarget(), IsName: true, name: stored, number: fs.disk.Device().DirPoint() + 1,
+	}
+	if stored.Kind == "rename" {
+		c.renamed = entries[0].Inode
+		delete(fs.History.overwrites, c.renamed) // it was a temporary file
+	}
+	fs.History.add(c)
 }
 
 func (h *History) add(c *Change) {
 	if h.unsynced == nil {
 		h.unsynced, h.syncedLater = map[syncTarget][]*Change{}, map[origin]bool{}
 	}
+	h.addSync()
+	c.messages = h.messages
 	h.changes = append(h.changes, c)
 	h.unsynced[c.target] = append(h.unsynced[c.target], c)
 }
@@ -138,7 +158,15 @@ func (h *History) beginSync(n *node) []*Change {
 	return slices.Clone(covered)
 }
 
-func (h *History) endSync(covered []*Change, err error) {
+func (h *History) endSync(covered []*Change, ext4Commit uint64, err error) {
+	if h != nil && err == nil {
+		for _, c := range h.changes {
+			if c.IsName && c.number <= ext4Commit && !c.SavedOnExt4 {
+				c.SavedOnExt4, c.SavedBeforeMessage = true, c.messages == h.messages
+			}
+		}
+	}
+
 	for _, c := range covered {
 		switch {
 		case c.State != SyncBegun: // a concurrent sync has ended first
@@ -150,33 +178,39 @@ func (h *History) endSync(covered []*Change, err error) {
 	}
 }
 
-// WasSynced reports whether the program has synced any change of this sort from the same call.
+// WasSynced reports whether the program has synced any change of this file or directory from the same call.
 func (h *History) WasSynced(c *Change) bool { return h.syncedLater[c.origin()] }
 
 // NoteMessage records that the program has sent a message. It does nothing for a nil History.
 func (h *History) NoteMessage() {
 	if h != nil {
-		h.answered = len(h.changes)
+		h.addSync()
+		h.messages++
 	}
 }
 
-// LostData reports whether a power failure has changed a file.
-func LostData(f simdisk.FileReport) bool { return f.Old+f.Between > 0 || f.Size != f.SizeBefore }
+// addSync carries out SyncedStack just before the program's next step. A power failure can still precede it, as it can a real sync.
+func (h *History) addSync() {
+	if h.SyncedStack != "" {
+		h.Persist(h.disk, func(stack string) bool { return stack == h.SyncedStack })
+	}
+}
 
 // TakeLosses returns what a power failure has undone, oldest first, and forgets all changes.
 // It must be called before the disk changes again.
 func (h *History) TakeLosses(d *simdisk.Disk, report simdisk.Report) (losses []Loss) {
 	damaged := map[*simdisk.Inode]bool{}
 	for _, f := range report.Files {
-		damaged[d.Inode(f.Name)] = LostData(f)
+		damaged[d.Inode(f.Name)] = f.Old+f.Between > 0 || f.Size != f.SizeBefore
 	}
 	undone := map[simdisk.NameChange]int{}
 	for _, name := range report.Undone {
 		undone[name]++
 	}
 
-	overtakenBy, nextNumber := "", d.DirPoint()+1
-	for i, c := range slices.Backward(h.changes) {
+	var persisted []*Change // renames and removals, the latest first
+	nextNumber := d.DirPoint() + 1
+	for _, c := range slices.Backward(h.changes) {
 		var lost bool
 		switch {
 		case c.target.file != nil:
@@ -186,18 +220,32 @@ func (h *History) TakeLosses(d *simdisk.Disk, report simdisk.Report) (losses []L
 			nextNumber, lost = c.number, undone[c.name] > 0
 			undone[c.name]--
 			if !lost && c.name.Kind != "create" {
-				overtakenBy = c.What
+				persisted = append(persisted, c)
 			}
 		}
 		if lost {
-			losses = append(losses, Loss{Change: *c, OvertakenBy: overtakenBy, Answered: i < h.answered})
+			losses = append(losses, h.lossOf(c, persisted))
 		}
 	}
 	slices.Reverse(losses)
 
-	h.changes, h.answered = nil, 0
+	h.changes = nil
 	clear(h.unsynced)
 	return losses
+}
+
+// lossOf finds what first relied on a lost change. That is not a later change from the same call, or one after
+// a message: a sync before either of those would come too late. The rename of the changed file always counts.
+func (h *History) lossOf(c *Change, persisted []*Change) Loss {
+	l := Loss{Change: *c, Answered: c.messages < h.messages}
+	for _, later := range persisted {
+		if !c.IsName && later.renamed == c.target.file {
+			l.OvertakenBy, l.IsRenamed = later.What, true
+		} else if !l.IsRenamed && later.Stack != c.Stack && later.messages == c.messages {
+			l.OvertakenBy = later.What
+		}
+	}
+	return l
 }
 
 // Persist syncs the changes whose stack is selected, and takes no simulated time. Just before a power
@@ -212,29 +260,25 @@ func (h *History) Persist(d *simdisk.Disk, selected func(stack string) bool) {
 			byFile[c.target.file] = append(byFile[c.target.file], c)
 		default:
 			cut := min(c.number, d.DirPoint()) // a call that failed or was interrupted has taken no number
-			_ = d.SyncNamesTo(cut, func(flat string) bool { return flat == c.name.Name })
+			if d.SyncNamesTo(cut, func(flat string) bool { return flat == c.name.Name }) == nil && cut == c.number {
+				c.State = Synced
+			}
 		}
 	}
 
 	for _, flat := range d.List() {
 		if changes := byFile[d.Inode(flat)]; len(changes) > 0 {
-			file, _ := d.Open(flat, false) // the name exists
-			persistData(file, changes)
-			file.Close()
+			withFile(d, flat, func(file *simdisk.File) { persistData(file, changes) })
 		}
 	}
 }
 
-// CommitBefore persists the directory changes that precede all those which another run of the plan has lost.
-func (h *History) CommitBefore(d *simdisk.Disk, lost []Loss) {
-	cut := d.DirPoint()
-	for _, c := range h.changes {
-		isSame := func(l Loss) bool { return l.number == c.number && l.name == c.name }
-		if c.target.file == nil && slices.ContainsFunc(lost, isSame) {
-			cut = min(cut, c.number-1)
-		}
+// withFile gives access to a file that takes no simulated time, unless the name is gone.
+func withFile(d *simdisk.Disk, flat string, use func(*simdisk.File)) {
+	if file, err := d.Open(flat, false); err == nil {
+		use(file)
+		file.Close()
 	}
-	d.CommitNames(cut)
 }
 
 func persistData(file *simdisk.File, changes []*Change) {
@@ -244,6 +288,58 @@ func persistData(file *simdisk.File, changes []*Change) {
 			n, _ := file.ReadAt(data, c.offset)
 			_, _ = file.WriteWithoutFaults(data[:n], c.offset)
 		}
+		c.State = Synced
 	}
 	_ = file.Sync()
+}
+
+// overwrite is an open with O_TRUNC.
+type overwrite struct {
+	Change          // its What is the file's path, and its length the former size
+	old      []byte // the former contents; read only if IsAtomic selects the call
+	isClosed bool   // with new contents
+}
+
+func (fs *FS) beginOverwrite(e entry, flags int64) {
+	if h := fs.History; h != nil && flags&syscall.O_TRUNC != 0 {
+		o := &overwrite{Change: Change{What: fs.pathOf(e.node), Stack: fs.namesCaller, messages: h.messages, length: e.size()}}
+		if h.IsAtomic != nil && h.IsAtomic(o.Stack) {
+			o.old = make([]byte, o.length)
+			withFile(h.disk, e.flatName(), func(f *simdisk.File) { _, _ = f.ReadAt(o.old, 0) })
+		}
+		h.overwrites[e.Inode] = o
+	}
+}
+
+func (h *History) endOverwrite(n *node) {
+	if h != nil && h.overwrites[n.Inode] != nil && n.size() > 0 {
+		o := h.overwrites[n.Inode]
+		if o.isClosed = true; o.length > 0 && o.messages == h.messages { // a log that is reused stays open for longer
+			h.Overwrites = append(h.Overwrites, o.Change)
+		}
+	}
+}
+
+// SettleOverwrites leaves the files of the selected calls as the synced rename of a temporary file would have: durable,
+// and with their old contents unless the new ones are complete. It must be called before each process starts.
+func (h *History) SettleOverwrites(d *simdisk.Disk) {
+	for _, flat := range d.List() {
+		o := h.overwrites[d.Inode(flat)]
+		if o == nil || o.old == nil {
+			continue
+		}
+
+		withFile(d, flat, func(f *simdisk.File) {
+			if !o.isClosed {
+				_, _ = f.Truncate(0)
+				_, _ = f.WriteWithoutFaults(o.old, 0)
+			}
+			_ = f.Sync()
+		})
+		if !o.isClosed && o.length == 0 {
+			_ = d.Remove(flat)
+		}
+		_ = d.SyncNamesTo(d.DirPoint(), func(name string) bool { return name == flat })
+	}
+	h.disk, h.overwrites = d, map[*simdisk.Inode]*overwrite{}
 }

@@ -36,7 +36,7 @@ const Home = "/data"
 type Config struct {
 	Disk      host.Disk         // nil: nothing can be created
 	Files     map[string]string // read-only files by path
-	Ext4      bool              // a sync also saves the names that ext4 would; see flushAndCommit
+	Ext4      bool              // a sync also saves the names that ext4 would; see ext4Commit
 	Ordered   bool              // as Ext4, and names also persist in order
 	Journaled bool              // for plans of earlier releases, in place of Ext4: a sync of a changed file saves all names
 	Memory    Memory
@@ -296,34 +296,29 @@ func (n *node) needsCommit(dataOnly bool) bool {
 
 // syncFile saves what an fsync does, or with dataOnly an fdatasync. It returns only its own error.
 func (fs *FS) syncFile(n *node, dataOnly bool) error {
-	covered := fs.History.beginSync(n)
-	flush := fs.flush
-	if (fs.Ext4 || fs.Ordered) && !fs.Journaled && fs.Disk != nil {
-		flush = fs.flushAndCommit
+	covered, cut := fs.History.beginSync(n), fs.ext4Commit(n, dataOnly)
+	err := fs.flush(n, dataOnly)
+
+	// The commit makes no further call of the disk, so that Ordered changes no schedule before the first power failure.
+	if err == nil && (fs.Ext4 || fs.Ordered) && !fs.Journaled && fs.Disk != nil {
+		fs.disk.Device().CommitNames(cut)
 	}
-	err := flush(n, dataOnly)
-	fs.History.endSync(covered, err) // not deferred, because a sync that a crash interrupts has not ended
+	fs.History.endSync(covered, cut, err) // not deferred, because a sync that a crash interrupts has not ended
 	return err
 }
 
-// flushAndCommit adds ext4's journal commit to flush. It makes no further call of
-// the disk, so that Ordered changes no schedule before the first power failure.
+// ext4Commit returns the number of the last directory change that ext4 saves in a sync.
 //
 // For a file, ext4 waits only for the transaction that has its last change, or with dataOnly its last resize.
 // The journal can commit at any time, so a later change of a name may be in the next transaction.
-func (fs *FS) flushAndCommit(n *node, dataOnly bool) error {
-	device, cut := fs.disk.Device(), n.LastChange
-	if n.isDir() {
-		cut = device.DirPoint()
-	} else if dataOnly {
-		cut = n.LastResize
+func (fs *FS) ext4Commit(n *node, dataOnly bool) uint64 {
+	switch {
+	case n.isDir() && fs.Disk != nil:
+		return fs.disk.Device().DirPoint()
+	case dataOnly:
+		return n.LastResize
 	}
-
-	err := fs.flush(n, dataOnly)
-	if err == nil {
-		device.CommitNames(cut)
-	}
-	return err
+	return n.LastChange
 }
 
 // flush makes the calls of the disk that a sync needs.

@@ -1,0 +1,167 @@
+//go:build linux && (amd64 || arm64)
+
+package plaingo_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"tornpage/experiments/simtest/plaingo"
+	"tornpage/experiments/simtest/plaingo/testdata/filestore"
+	"tornpage/internal/testtier"
+)
+
+// libraryStore is the manual's first example.
+func libraryStore(syncDir bool) plaingo.Scenario {
+	var db *filestore.DB
+	return plaingo.Scenario{
+		Open: func() (err error) { db, err = filestore.Open(".", syncDir); return err },
+		Put:  func(_ context.Context, k, v string) error { return db.Put(k, v) },
+		Get:  func(_ context.Context, k string) (string, error) { return db.Get(k) },
+	}
+}
+
+// inMemory is a library without a disk.
+func inMemory() plaingo.Scenario {
+	var values sync.Map
+	return plaingo.Scenario{
+		Durability: plaingo.DurabilityNone,
+		Open:       func() error { return nil },
+		Put:        func(_ context.Context, k, v string) error { values.Store(k, v); return nil },
+		Get: func(_ context.Context, k string) (string, error) {
+			v, _ := values.Load(k)
+			text, _ := v.(string)
+			return text, nil
+		},
+	}
+}
+
+func TestLibraryPassesWithoutNetworkFaults(t *testing.T) {
+	testtier.FullOnly(t)
+	s := libraryStore(true)
+	s.MaxValueSize = 100_000
+	setFlag(t, "tornpage.seed", "1")
+	setFlag(t, "tornpage.seeds", "14")
+	setFlag(t, "tornpage.strategy", "dense,swarm,sweep")
+
+	output := outputOf(t, s)
+	struck := regexp.MustCompile(`faults that struck: [^;]*`).FindString(output)
+	if !strings.Contains(struck, "power-off") || regexp.MustCompile(`cut|drop|delay|dup|reorder|corrupt|slow-nic`).MatchString(struck) {
+		t.Errorf("want a pass with crashes and without network faults:\n%s", output)
+	}
+}
+
+func TestLibraryLosesARename(t *testing.T) {
+	testtier.FullOnly(t)
+	plaingo.ExpectFailure(t, libraryStore(false), "durable broken")
+}
+
+// racyLibrary has a race that needs concurrent calls, and a delay between two statements of CompareAndSet.
+func racyLibrary() plaingo.Scenario {
+	s := inMemory()
+	s.CompareAndSet = func(ctx context.Context, key, old, value string) (bool, error) {
+		if current, _ := s.Get(ctx, key); current != old {
+			return false, nil
+		}
+		return true, s.Put(ctx, key, value)
+	}
+	return s
+}
+
+func TestLibraryHasARace(t *testing.T) {
+	testtier.FullOnly(t)
+	plaingo.ExpectFailure(t, racyLibrary(), "linear broken")
+}
+
+func TestLibraryIsClosedAfterItsCalls(t *testing.T) {
+	var calls atomic.Int32
+	s := inMemory()
+	s.Get = func(context.Context, string) (string, error) {
+		calls.Add(1)
+		defer calls.Add(-1)
+		time.Sleep(100 * time.Millisecond)
+		return "", nil
+	}
+	s.Open = func() error { log.Print("opened"); return nil }
+	s.Close = func() error { return fmt.Errorf("closed with %d calls", calls.Load()) }
+	replay(t, s, "ops=20 writes=0 think=0s\nconfig sigterm=250ms", `(?s)opened.*Close: closed with 0 calls.*opened.*is green`)
+}
+
+func TestLibraryReportsMentionNoConnection(t *testing.T) {
+	hangs, fails, panics := inMemory(), inMemory(), inMemory()
+	hangs.Get = func(context.Context, string) (string, error) { select {} }
+	fails.Open = func() error {
+		if _, err := os.Stat("lock"); err == nil {
+			return errors.New("locked by process 17")
+		}
+		return os.WriteFile("lock", nil, 0o600)
+	}
+	panics.Get = func(context.Context, string) (string, error) { panic("page 12 is free") }
+
+	for _, c := range []struct {
+		name     string
+		scenario plaingo.Scenario
+		want     string
+	}{
+		{"hang", hangs, `Get timed out.*matches the cause`},
+		{"open", fails, regexp.QuoteMeta(`KnownFailures: []string{"exit status .* Open: locked by process .*"}`)},
+		{"panic", panics, regexp.QuoteMeta(`KnownFailures: []string{"page .* is free"}`)},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			output := replayOutput(t, c.scenario, onlyReads+"\nat 100ms for 1ms kill library")
+			output = strings.ReplaceAll(output, t.Name(), "")
+			output = strings.ReplaceAll(output, "TestLibraryReportsMentionNoConnection", "")
+			if !regexp.MustCompile(`(?s)`+c.want).MatchString(output) || regexp.MustCompile(`(?i)connect|listen|dial`).MatchString(output) {
+				t.Errorf("want a match of %s, and no word of the network, in\n%s", c.want, output)
+			}
+		})
+	}
+}
+
+func TestLibraryRefusals(t *testing.T) {
+	for want, change := range map[string]func(*plaingo.Scenario){
+		"Open excludes Servers":  func(s *plaingo.Scenario) { s.Servers = keyValue("").Servers },
+		"Open excludes.*GetFrom": func(s *plaingo.Scenario) { s.GetFrom = getFrom },
+		"Open excludes.*Actions": func(s *plaingo.Scenario) { s.Actions = feed("").Actions },
+		"Close needs Open":       func(s *plaingo.Scenario) { s.Servers, s.Close, s.Open = keyValue("").Servers, s.Open, nil },
+		"Queue.* needs a proc":   func(s *plaingo.Scenario) { s.Contracts = []plaingo.Contract{queue("ack")} },
+		"Feed.* needs a proc":    func(s *plaingo.Scenario) { s.Contracts = feed("").Contracts },
+		"Converg.* needs a proc": func(s *plaingo.Scenario) { s.Contracts = []plaingo.Contract{convergence()} },
+	} {
+		s := libraryStore(true)
+		change(&s)
+		requireOutput(t, s, want)
+	}
+}
+
+// BenchmarkOpen compares the CPU time of the default search on the manual's store, as a library and behind HTTP. Use -benchtime=1x.
+func BenchmarkOpen(b *testing.B) {
+	cpuTime := func() (total time.Duration) {
+		for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
+			var usage syscall.Rusage
+			if !simulated() && syscall.Getrusage(who, &usage) == nil {
+				total += time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+			}
+		}
+		return total
+	}
+
+	for name, s := range map[string]plaingo.Scenario{"Open": libraryStore(true), "HTTP": scenario(plaingo.Server{Package: "./testdata/store"})} {
+		b.Run(name, func(b *testing.B) {
+			plaingo.Survey(b, s, time.Millisecond) // builds the programs
+			before := cpuTime()
+			plaingo.Run(b, s)
+			b.ReportMetric((cpuTime() - before).Seconds(), "CPU-s")
+		})
+	}
+}
