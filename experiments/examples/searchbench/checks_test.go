@@ -37,6 +37,31 @@ func TestReplay(t *testing.T) {
 	}
 }
 
+// TestAdvice edits each mistaken server as its report advises, and checks that the failure is then gone.
+// Without -all it tries only the first mistake of the first program.
+func TestAdvice(t *testing.T) {
+	all := []mistake.Program{}
+	for _, p := range selectedPrograms() {
+		all = append(all, p.describe())
+	}
+	all = append(all, raftkv.Program)
+	if !*replayAll {
+		all = all[:1]
+		all[0].Mistakes = all[0].Mistakes[:1]
+	}
+
+	for _, p := range all {
+		t.Run(p.Name, func(t *testing.T) {
+			runner := mistake.NewRunner(t, p)
+			for _, m := range p.Mistakes {
+				if !m.Race {
+					t.Run(m.Name, func(t *testing.T) { runner.FollowAdvice(t, m) })
+				}
+			}
+		})
+	}
+}
+
 // TestCorrect runs generated plans on each program without a mistake.
 // TORNPAGE_SEED, TORNPAGE_SEEDS and TORNPAGE_STRATEGY choose other plans.
 func TestCorrect(t *testing.T) {
