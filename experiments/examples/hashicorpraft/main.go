@@ -22,6 +22,7 @@ import (
 var (
 	peers      = flag.String("peers", "localhost", "host names of all servers, separated by commas")
 	localReads = flag.Bool("localreads", false, "answer reads without going through the log")
+	pipeline   = flag.Bool("pipeline", false, "send entries before the previous ones are acknowledged, as raft does by default")
 )
 
 // command reads a key, and first writes it if Value is not empty.
@@ -113,7 +114,11 @@ func main() {
 	check(err)
 	address, err := net.ResolveTCPAddr("tcp", name+":7000")
 	check(err)
-	transport, err := raft.NewTCPTransport(address.String(), address, 3, time.Second, os.Stderr)
+	network := &raft.NetworkTransportConfig{MaxPool: 3, Timeout: time.Second}
+	if !*pipeline { // a pipeline can deadlock when a follower rejects entries: https://github.com/hashicorp/raft/issues/612
+		network.MaxRPCsInFlight = 1
+	}
+	transport, err := raft.NewTCPTransportWithConfig(address.String(), address, network)
 	check(err)
 	snapshots, err := raft.NewFileSnapshotStore(".", 2, os.Stderr)
 	check(err)

@@ -57,7 +57,8 @@ func cluster(flags ...string) plaingo.Scenario {
 	return s
 }
 
-func TestCluster(t *testing.T) { plaingo.Run(t, cluster()) }
+// TestCluster passes the flag -pipeline on to the servers. With it, testdata/pipeline-deadlock.plan fails.
+func TestCluster(t *testing.T) { plaingo.Run(t, cluster(fmt.Sprint("-pipeline=", *pipeline))) }
 
 // TestSnapshotDirectory shows that raft's FileSnapshotStore does not sync the directory of a
 // snapshot. A power failure can take its files after the log has been truncated.
