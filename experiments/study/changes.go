@@ -184,7 +184,7 @@ func (r *Result) describePairs(pairs [][2]*Arm) string {
 			clauses = append(clauses, e.String())
 		} else if text := undecided(m, pairs); text != "" {
 			undecidedClauses = append(undecidedClauses, text)
-		} else if e.compared && (m.Key != Throughput || r.comparesThroughput()) {
+		} else if e.compared && (m.Key != Throughput || r.comparesThroughput()) && !r.mayMissEffects() {
 			unchanged = append(unchanged, m.Name)
 		}
 	}

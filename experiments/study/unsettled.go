@@ -38,9 +38,14 @@ func (a *Arm) withholdUnsettled() {
 	}
 
 	if a.outside() && a.isExtrapolated() {
-		a.withhold("the run covered only a part of a checkpoint cycle, and the rest is not known for a design of your own "+
-			"(without --fault, --set window=cycles simulates it)", append(figures.WALCarriers(), WALBytes, ImageBytes)...)
+		a.withhold("the run covered only a part of a checkpoint cycle, and your design may act differently in the rest, "+
+			"also on throughput (without --fault, --set window=cycles simulates it)", append(figures.WALCarriers(), WALBytes, ImageBytes)...)
 	}
+}
+
+// mayMissEffects reports whether a user's design ran for only a part of its cycle, so that equal figures prove nothing.
+func (r *Result) mayMissEffects() bool {
+	return slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.outside() && a.isExtrapolated() })
 }
 
 // armWithheldSentences say which figures are withheld for some arms only, and why.

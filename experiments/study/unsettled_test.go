@@ -216,8 +216,14 @@ func TestFixedWindowKnowsTheCycleOfTheDesign(t *testing.T) {
 }
 
 func TestImagesOfAUsersDesignAreNotExtrapolated(t *testing.T) {
-	r := studyRareImages(t, "local", "disk.sector=8KiB window=fixed rate=100 cores=1", rareImages{n: 1})
-	r.Arms[0].Points[0].Metrics[Checkpoints] = 0 // as in a cycle that is too long to simulate
+	r := studyRareImages(t, "local", "disk.sector=8KiB window=fixed", rareImages{n: 100}, rareImages{n: 200})
+	for _, a := range r.Arms {
+		a.Points[0].Metrics[Checkpoints] = 0 // as in a cycle that is too long to simulate
+	}
+	r.Warnings = nil
 
-	assert.Contains(t, shortestAnswer(r), "WAL volume is withheld, because the run covered only a part of a checkpoint cycle")
+	answer := shortestAnswer(r)
+	assert.Contains(t, answer, "WAL volume is withheld in every arm, because the run covered only a part of a checkpoint cycle")
+	assert.NotContains(t, answer, "no detectable difference")
+	assert.NotContains(t, strings.Join(r.Warnings, "\n"), "identical measurements")
 }

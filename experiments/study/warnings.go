@@ -104,6 +104,7 @@ func (r *Result) warnAboutEqualLevels(factor int) {
 	for _, labels := range groups {
 		switch {
 		case len(labels) < 2 || r.Withheld[WALBytes] != "": // they may differ in what is not simulated
+		case r.mayMissEffects() || slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Withheld[Throughput] != "" }):
 		case len(labels) == len(f.Levels):
 			r.warn("varying %s changed nothing: %s gave identical measurements; it has no effect at this workload, size and duration",
 				f.Name, strings.Join(labels, " and "))
