@@ -40,7 +40,7 @@ func TestReplay(t *testing.T) {
 // TestAdvice edits each mistaken server as its report advises, and checks that the failure is then gone.
 // Without -all it tries only the first mistake of the first program.
 func TestAdvice(t *testing.T) {
-	all := []mistake.Program{}
+	var all []mistake.Program
 	for _, p := range selectedPrograms() {
 		all = append(all, p.describe())
 	}

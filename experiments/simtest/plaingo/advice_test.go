@@ -69,6 +69,8 @@ func TestAdvice(t *testing.T) {
 			`missing sync: fsync of the directory /data, right after this call and before the server relies.*\n.*\n *ext4: allows this`, "JournaledNames|overwrite:"},
 		{"later rename persists", tornPuts, []string{"write tmp", "sync tmp", "rename KEY"},
 			`missing sync: fsync of the directory /data, right after this call and before the server relies`, "lost: the creation"},
+		{"directory synced too early", puts, []string{"write tmp", "sync tmp", "sync .", "rename KEY"},
+			`lost: the rename.*\n( +in .*\n)* *missing sync: fsync of the directory /data, right after this call`, "late sync"},
 		{"other file synced", tornPuts, []string{"write tmp", "write backup", "sync backup", "rename KEY", "sync ."},
 			`missing sync: fsync of /data/tmp, right after this call and before the rename`, "late sync|overwrite:"},
 		{"sync after rename", oneKey + " fs.unsynced=lost\nafter 6 sync.ends on library for 1ms power-off library-m",

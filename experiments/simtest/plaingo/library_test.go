@@ -6,7 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log"
+	"net/http"
 	"os"
 	"regexp"
 	"strings"
@@ -163,5 +165,59 @@ func BenchmarkOpen(b *testing.B) {
 			plaingo.Run(b, s)
 			b.ReportMetric((cpuTime() - before).Seconds(), "CPU-s")
 		})
+	}
+}
+
+// behindHTTP returns a scenario in which a server offers the Put and Get of a library.
+func behindHTTP(library plaingo.Scenario) plaingo.Scenario {
+	s := scenario(plaingo.Server{Main: func() {
+		library.Open()
+		http.HandleFunc("PUT /{key}", func(_ http.ResponseWriter, r *http.Request) {
+			value, err := io.ReadAll(r.Body)
+			if err != nil {
+				panic(http.ErrAbortHandler)
+			}
+			library.Put(r.Context(), r.PathValue("key"), string(value))
+		})
+		http.HandleFunc("GET /{key}", func(w http.ResponseWriter, r *http.Request) {
+			value, _ := library.Get(r.Context(), r.PathValue("key"))
+			io.WriteString(w, value)
+		})
+		log.Fatal(http.ListenAndServe(":8080", nil))
+	}})
+	s.SkipFaults = library.SkipFaults
+	return s
+}
+
+// BenchmarkOpenFindsMistakes compares the CPU time until the search finds each mistake of a store, as a library and behind HTTP.
+func BenchmarkOpenFindsMistakes(b *testing.B) {
+	store := func(steps ...string) plaingo.Scenario {
+		s := filePerKey(putBy(steps...))
+		s.SkipFaults = []string{"eio-read", "eio-write", "fail-sync", "full"} // it ignores errors
+		return s
+	}
+	correct := []string{"write tmp", "sync tmp", "rename KEY", "sync ."}
+	noSyncAtOpen, noLock, ignoredSyncError := store(correct...), store(), store(correct...)
+	noSyncAtOpen.Open = func() error { return nil }
+	noLock.Put = func(_ context.Context, key, value string) error { putBy(correct...)(key, value); return nil }
+	ignoredSyncError.SkipFaults = []string{"eio-read", "eio-write", "full"}
+
+	for name, library := range map[string]plaingo.Scenario{
+		"no-directory-sync":    store("write tmp", "sync tmp", "rename KEY"),
+		"no-file-sync":         store("write tmp", "rename KEY", "sync ."),
+		"early-directory-sync": store("write tmp", "sync tmp", "sync .", "rename KEY"),
+		"late-file-sync":       store("write tmp", "rename KEY", "sync KEY", "sync ."),
+		"overwrite":            store("write KEY", "sync KEY", "sync ."),
+		"no-sync-at-open":      noSyncAtOpen,
+		"no-lock":              noLock,
+		"ignored-sync-error":   ignoredSyncError,
+	} {
+		for way, s := range map[string]plaingo.Scenario{"Open": library, "HTTP": behindHTTP(library)} {
+			b.Run(name+"/"+way, func(b *testing.B) {
+				result := plaingo.Survey(b, s, 15*time.Second, ".")
+				b.ReportMetric(float64(min(len(result.Failures), 1)), "found")
+				b.ReportMetric(result.CPU.Seconds(), "CPU-s")
+			})
+		}
 	}
 }

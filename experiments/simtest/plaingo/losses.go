@@ -280,7 +280,7 @@ func (s *lossSearch) advice(l loss) string {
 	case l.IsRenamed: // a sync that follows the rename is too late, whenever it comes
 	case l.State == vfs.SyncBegun:
 		return fmt.Sprintf("unfinished sync: the %s had not returned. %s", l.Sync, tooEarly)
-	case s.isEverSynced(l):
+	case !(l.IsName && l.Answered) && s.isEverSynced(l): // other calls sync a directory too, which says nothing about this one
 		return fmt.Sprintf("late sync: the %s had not begun, although the server syncs such changes at other times. %s", l.Sync, tooEarly)
 	case l.OvertakenBy == "" && !l.Answered:
 		return fmt.Sprintf("no sync yet: the power failed before an %s, and before the server's next message. %s", l.Sync, tooEarly)

@@ -20,6 +20,7 @@ var (
 	// syncAdvice matches the file and the line of a call, and the path that a report advises to sync after it.
 	syncAdvice = regexp.MustCompile(`lost: .*\n\s+in \S+ at (\S+):(\d+)\n(?:\s+in .*\n)*\s+missing sync: fsync of (?:the directory )?(\S+), right after`)
 	anyAdvice  = regexp.MustCompile(`(?m)^\s+(missing sync|fix): `)
+	diagnosis  = regexp.MustCompile(`\w+ sync( yet)?:|no fix found`)
 	number     = regexp.MustCompile(`\d+`)
 )
 
@@ -53,7 +54,7 @@ func (r *Runner) FollowAdvice(t *testing.T, m Mistake) {
 	advice := syncAdvice.FindAllStringSubmatch(report, -1)
 	require.Len(t, advice, len(anyAdvice.FindAllString(report, -1)), "this test cannot follow all advice of:\n%s", report)
 	if len(advice) == 0 {
-		t.Skip("the report has no advice")
+		t.Skipf("the report has no advice: %s", diagnosis.FindAllString(report, -1))
 	}
 
 	fixed := t.TempDir()

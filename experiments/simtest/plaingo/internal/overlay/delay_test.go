@@ -46,6 +46,11 @@ func TestDelayPatterns(t *testing.T) {
 		require.Equal(t, append(want, "a.test/server"), got, pattern)
 	}
 
+	// A test's import of one package selects its module.
+	all[len(all)-1].XTestImports = []string{"sync", "tornpage/sim", "a.test/db/wal"}
+	require.Equal(t, []Package{all[4], all[5], all[len(all)-1]}, delayedPackages(all, Variant{DelayImports: true}))
+	require.Equal(t, all[len(all)-1:], delayedPackages(all, Variant{}))
+
 	for _, pattern := range []string{"sync", "std", "container/...", "golang.org/x/sys", "tornpage/sim"} {
 		require.ErrorContains(t, toolchain.CheckDelayPattern(pattern, all), "cannot be delayed", pattern)
 	}
