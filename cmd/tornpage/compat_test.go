@@ -69,6 +69,10 @@ func TestFilesOfEighthRelease(t *testing.T) {
 	checkReleasedFiles(t, "449a6314", "cancelled-wait.plan", "streaming-bank.plan")
 }
 
+func TestFilesOfNinthRelease(t *testing.T) {
+	checkReleasedFiles(t, "441eca5f", "ndb-threads.plan", "failover-quiet.plan", "streaming-long.plan")
+}
+
 // checkReleasedFiles requires that the plans of a release still pass, and that its bundle still fails.
 func checkReleasedFiles(t *testing.T, release string, plans ...string) {
 	inCopyOf(t, "testdata/"+release)

@@ -100,6 +100,10 @@ func TestDataDirectoryOfEighthReleaseOpens(t *testing.T) {
 	checkArchives(t, "streaming-bills", "streaming-killed")
 }
 
+func TestDataDirectoryOfNinthReleaseOpens(t *testing.T) {
+	checkArchives(t, "ndb-bills", "ndb-killed")
+}
+
 // checkArchives serves each archive of a folder, and compares the output of its check.sql with expected.txt.
 func checkArchives(t *testing.T, folder string, names ...string) {
 	testtier.FullOnly(t)
