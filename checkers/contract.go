@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"tornpage/engine/page"
+	"tornpage/internal/intern"
 )
 
 // Contract says what a history is checked against. Under the zero Contract, the writer is
@@ -120,10 +121,11 @@ func (c *Contract) parseLoss(line *cursor) {
 	if line.maybe("shown") {
 		r.FirstShown = line.event()
 	}
+	var commits []Commit
 	for line.maybe("commit") {
-		r.List = cmp.Or(r.List, new([]Commit))
-		*r.List = append(*r.List, Commit{LSN: line.lsn(""), Visible: line.event()})
+		commits = append(commits, Commit{LSN: line.lsn(""), Visible: line.event()})
 	}
+	r.List = intern.Slice(commits)
 	c.Lost = append(c.Lost, r)
 }
 

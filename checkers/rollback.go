@@ -29,7 +29,8 @@ type Rollback struct {
 	// Standby says why a synchronous standby lacked commits when it was promoted.
 	Standby StandbyLoss `json:"standby,omitzero"`
 	// List has each commit that a writer had shown and that was lost, acknowledged or not. It is nil
-	// if they were not recorded. It is a pointer so that rollbacks can be compared with ==.
+	// if they were not recorded. Runs and Parse give equal lists the same pointer, so that
+	// rollbacks can be compared with ==. Do not change the list.
 	List *[]Commit `json:"-"`
 }
 

@@ -168,5 +168,6 @@ func (o *Observer) recordLoss(log *asyncLog) {
 			o.listLost(&r, c)
 		}
 	}
-	o.rec.Rollbacks, log.unflushed = append(o.rec.Rollbacks, r), log.unflushed[:kept]
+	o.addRollback(r)
+	log.unflushed = log.unflushed[:kept]
 }

@@ -6,6 +6,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/wal"
+	"tornpage/internal/intern"
 )
 
 // shownLog is what writers have shown since the last loss, in a design with Observer.ExcuseLoss.
@@ -61,10 +62,18 @@ func (o *Observer) recordStandbyLoss(end wal.LSN) {
 	// Even if no commit is lost, reads have carried LSNs that the next writer will reuse.
 	if r.Until > r.From || shown.openedAt > end {
 		r.Event = o.rec.Stamp()
-		o.rec.Rollbacks = append(o.rec.Rollbacks, r)
+		o.addRollback(r)
 		history.Commits = slices.DeleteFunc(history.Commits, isLost)
 		shown.openedAt = 0
 	}
+}
+
+// addRollback records a rollback whose list is complete.
+func (o *Observer) addRollback(r checkers.Rollback) {
+	if r.List != nil {
+		r.List = intern.Slice(*r.List)
+	}
+	o.rec.Rollbacks = append(o.rec.Rollbacks, r)
 }
 
 // listLost adds a commit to those that a rollback has lost.
