@@ -240,8 +240,16 @@ func (c *checker) commitWaited(lsn wal.LSN, began time.Duration) {
 
 	c.checks[checkService].Count(1)
 	bound := roundTrips*time.Duration(c.env.Hardware.NetworkSlowdown()) + 2*(disk.Write.Longest()+disk.Barrier.Longest())
-	bound += timing.CPUDelay(c.env) + c.diskWaits.Since(began, c.env.World.Now())
-	if waited > bound {
-		c.fail(checkService, lake.Main, "the commit of %v took %v, more than %v, although %v were healthy", lsn, waited, bound, healthy)
+	bound += timing.CPUDelay(c.env)
+	if waited <= bound {
+		return
 	}
+
+	onDisks := c.diskWaits.Since(began, c.env.World.Now(), lsn)
+	if waited > bound+onDisks {
+		c.fail(checkService, lake.Main, "the commit of %v took %v, more than %v, although %v were healthy", lsn, waited, bound+onDisks, healthy)
+		return
+	}
+	c.diskWaits.Excuse(onDisks)
+	c.checks[checkService].NoteException(c.diskWaits.DescribeExcused())
 }

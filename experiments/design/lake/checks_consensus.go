@@ -103,7 +103,12 @@ func (c *checker) safekeeperRequest(node string, f lake.Frame) func(reply []byte
 	}
 	if req := new(lake.ElectedRequest); lake.DecodeAs(f, req) {
 		c.checkElection(req)
-		return func([]byte) { c.noteFlushed(c.journals[node].replied) }
+		return func([]byte) {
+			c.noteFlushed(c.journals[node].replied)
+			if req.Timeline == lake.Main { // on a new connection, every commit waits for this reply
+				c.diskWaits.RecordAcknowledgement(node, 0)
+			}
+		}
 	}
 	if req := new(lake.ReadWALRequest); lake.DecodeAs(f, req) {
 		return func(b []byte) {
@@ -158,6 +163,9 @@ func (c *checker) appended(node string, req *lake.AppendRequest) {
 			node, req.Term, req.Generation, s.Term, s.Generation, s.LeaderTerm)
 	}
 	c.noteFlushed(s)
+	if req.Timeline == lake.Main && len(req.Records) > 0 {
+		c.diskWaits.RecordAcknowledgement(node, req.From)
+	}
 }
 
 func (c *checker) noteFlushed(s config.SafekeeperState) {

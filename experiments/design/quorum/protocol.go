@@ -12,6 +12,7 @@ import (
 	"tornpage/engine/quorum/node"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
+	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/scenario"
 )
@@ -21,13 +22,14 @@ import (
 // violation shows without the further failures that would turn it into data loss.
 type protocolChecker struct {
 	*violation.First
-	segments *violation.First // the check of storage nodes
-	env      *scenario.Env
-	numbers  map[host.Addr]member.Node
-	nodes    []*nodeChecker
-	volume   *volumeModel
-	backup   *backupChecker // nil without a backup
-	newest   *checkedWriter // of those that have been acknowledged, the one with the highest epoch
+	segments  *violation.First // the check of storage nodes
+	env       *scenario.Env
+	numbers   map[host.Addr]member.Node
+	nodes     []*nodeChecker
+	volume    *volumeModel
+	backup    *backupChecker    // nil without a backup
+	diskWaits *timing.DiskWaits // of the check "service"; may be nil
+	newest    *checkedWriter    // of those that have been acknowledged, the one with the highest epoch
 
 	groupZero [][]byte // every membership of group 0
 	changes   int      // of memberships, in all groups

@@ -88,7 +88,11 @@ func newVolume(env *scenario.Env) *volume {
 	}
 	fitRetry(env)
 	timing.FitObjectTimeout(env, &env.Settings.Quorum.Node.Backup.Service)
-	return &volume{env: env, service: newService(env), protocol: newProtocolChecker(env)}
+	v := &volume{env: env, service: newService(env), protocol: newProtocolChecker(env)}
+	if v.service != nil {
+		v.protocol.diskWaits = &v.service.diskWaits
+	}
+	return v
 }
 
 // fitRetry keeps a new writer from asking again for WAL that is still on its way, faster than the copies can drain.

@@ -28,7 +28,8 @@ type promise struct{ epoch, owner uint64 }
 
 // segmentModel is what a node has said and synced about one group.
 type segmentModel struct {
-	acked         wal.LSN     // the highest acknowledged entry that no later history has annulled; it outlives the disk
+	acked         wal.LSN // the highest acknowledged entry that no later history has annulled; it outlives the disk
+	lastAck       ackState
 	firstAckEpoch uint64      // of the writer to which it first acknowledged WAL; 0: none
 	history       []wire.Span // the last that the node has accepted
 	segmentOnDisk
@@ -303,6 +304,7 @@ func (n *nodeChecker) checkAck(ack *wire.Message) {
 		n.fail("acknowledged epoch %d, membership %d and %d groups for group %d, but has synced only epoch %d, membership %d and %d groups",
 			ack.Epoch, ack.Member, ack.Groups, ack.Group, state.epoch, state.members.Epoch, state.groups)
 	}
+	n.recordForService(s, ack)
 	votes := ack.Status != wire.Behind
 	if votes && ack.SCL < s.acked {
 		n.fail("acknowledged group %d up to %v, and now votes with WAL up to %v", ack.Group, s.acked, ack.SCL)

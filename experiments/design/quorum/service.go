@@ -10,6 +10,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/quorum/member"
+	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
 	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/scenario"
@@ -65,12 +66,14 @@ type stopwatch struct {
 type longCall struct {
 	checkers.Wait
 	onDisks time.Duration // the part in which a healthy node waited for its disk
+	excused bool          // it has been counted among the excused calls
 }
 
 type timedCall struct {
 	what  string
 	id    page.ID
 	lsn   wal.LSN
+	needs wal.LSN // the WAL whose syncs it may wait for
 	event int64
 	from  time.Duration // Never: the place is free
 }
@@ -123,6 +126,35 @@ func (s *service) recordSync(file sim.FileID, latency time.Duration) {
 	}
 }
 
+// ackState is what a segment has last acknowledged.
+type ackState struct {
+	scl                wal.LSN
+	epoch              uint64
+	membership, groups uint32
+	votes              bool
+}
+
+// recordForService notes which calls may have waited for the syncs behind an acknowledgement.
+func (n *nodeChecker) recordForService(s *segmentModel, ack *wire.Message) {
+	if n.c.diskWaits == nil || !n.c.diskWaits.CountsSyncs() {
+		return
+	}
+
+	last := s.lastAck
+	s.lastAck = ackState{ack.SCL, ack.Epoch, ack.Member, ack.Groups, ack.Status != wire.Behind}
+
+	entries := n.c.volume.group(ack.Group).entries
+	switch oldest := entries[ack.SCL]; {
+	case last.epoch != ack.Epoch || last.membership != ack.Member || last.groups != ack.Groups || last.votes != s.lastAck.votes: // any flush may wait for that
+		n.c.diskWaits.RecordAcknowledgement(n.name, 0)
+	case oldest != nil && ack.SCL > last.scl:
+		for oldest.prev > last.scl && entries[oldest.prev] != nil {
+			oldest = entries[oldest.prev]
+		}
+		n.c.diskWaits.RecordAcknowledgement(n.name, oldest.lsn)
+	}
+}
+
 // node records when one boot of a storage node copies pages from its peers. s may be nil.
 func (s *service) node(m host.Machine) host.Machine {
 	if s == nil {
@@ -165,19 +197,20 @@ func (s *service) end() {
 // stop ends the calls under way. Later calls are not checked.
 func (w *stopwatch) stop() {
 	for i := range w.calls {
+		w.calls[i].needs = timing.Unfinished
 		w.end(i)
 	}
 	w.stopped = true
 }
 
-func (w *stopwatch) begin(what string, id page.ID, lsn wal.LSN) int {
+func (w *stopwatch) begin(what string, id page.ID, lsn, needs wal.LSN) int {
 	if len(w.free) == 0 {
 		w.free = append(w.free, len(w.calls))
 		w.calls = append(w.calls, timedCall{})
 	}
 	i := w.free[len(w.free)-1]
 	w.free = w.free[:len(w.free)-1]
-	w.calls[i] = timedCall{what, id, lsn, w.s.env.Recorder.Stamp(), w.s.env.Recorder.Now()}
+	w.calls[i] = timedCall{what, id, lsn, needs, w.s.env.Recorder.Stamp(), w.s.env.Recorder.Now()}
 	return i
 }
 
@@ -195,7 +228,7 @@ func (w *stopwatch) end(i int) {
 			what = fmt.Sprintf("%s's %s %v", w.process, c.what, c.lsn)
 		}
 		wait := checkers.Wait{What: what, Event: c.event, From: c.from, Until: now}
-		w.long = append(w.long, longCall{wait, w.s.diskWaits.Since(c.from, now)})
+		w.long = append(w.long, longCall{Wait: wait, onDisks: w.s.diskWaits.Since(c.from, now, c.needs)})
 	}
 	c.from = faults.Never
 	w.free = append(w.free, i)
@@ -203,43 +236,46 @@ func (w *stopwatch) end(i int) {
 
 // Admit implements engine.Storage.
 func (t timedStorage) Admit(bytes int) error {
-	defer t.end(t.begin("wait for WAL space above", page.ID{}, t.Storage.Durable()))
-	return t.Storage.Admit(bytes)
+	call := t.begin("wait for WAL space above", page.ID{}, t.Storage.Durable(), 0)
+	err := t.Storage.Admit(bytes)
+	t.calls[call].needs = t.Storage.Durable() // only WAL that becomes durable makes room
+	t.end(call)
+	return err
 }
 
 // WaitDurable implements engine.Storage.
 func (t timedStorage) WaitDurable(lsn wal.LSN) error {
-	defer t.end(t.begin("wait for the flush of", page.ID{}, lsn))
+	defer t.end(t.begin("wait for the flush of", page.ID{}, lsn, lsn))
 	return t.Storage.WaitDurable(lsn)
 }
 
 // ReadPage implements engine.Storage.
 func (t timedStorage) ReadPage(id page.ID, changedBy, at wal.LSN, p *page.Page) error {
-	defer t.end(t.begin("read of", id, 0))
+	defer t.end(t.begin("read of", id, 0, changedBy))
 	return t.Storage.ReadPage(id, changedBy, at, p)
 }
 
 // Evict implements engine.Storage.
 func (t timedStorage) Evict(id page.ID, p *page.Page) error {
-	defer t.end(t.begin("eviction of", id, 0))
+	defer t.end(t.begin("eviction of", id, 0, page.LSNOf(id, p)))
 	return t.Storage.Evict(id, p)
 }
 
 // Size implements engine.Storage.
 func (t timedStorage) Size(r page.Rel, at wal.LSN) (uint32, error) {
-	defer t.end(t.begin("size request for", page.ID{Rel: r}, 0))
+	defer t.end(t.begin("size request for", page.ID{Rel: r}, 0, at))
 	return t.Storage.Size(r, at)
 }
 
 // ReadPage implements engine.Follower.
 func (t timedFollower) ReadPage(id page.ID, at wal.LSN, p *page.Page) error {
-	defer t.end(t.begin("read of", id, 0))
+	defer t.end(t.begin("read of", id, 0, at))
 	return t.Follower.ReadPage(id, at, p)
 }
 
 // Size implements engine.Follower.
 func (t timedFollower) Size(r page.Rel, at wal.LSN) (uint32, error) {
-	defer t.end(t.begin("size request for", page.ID{Rel: r}, 0))
+	defer t.end(t.begin("size request for", page.ID{Rel: r}, 0, at))
 	return t.Follower.Size(r, at)
 }
 
@@ -262,20 +298,28 @@ func (s *service) verdict(scheme member.Scheme, nodes []string, disk simdisk.Pro
 		}
 
 		if len(w.long) > 0 && v.Green() {
-			v = checkCalls(w.long, s.owed(w.process, scheme.Spare()-1, nodes, s.slowSyncs), bound)
+			v = s.checkCalls(w.long, s.owed(w.process, scheme.Spare()-1, nodes, s.slowSyncs), bound)
 		}
 		if len(w.long) > 0 && v.Green() {
-			v = checkCalls(w.long, owed, bound+slowest)
+			v = s.checkCalls(w.long, owed, bound+slowest)
 		}
+	}
+	if v.Green() {
+		v.What = s.diskWaits.DescribeExcused()
 	}
 	return v.WithCount(calls, "call")
 }
 
 // checkCalls extends the bound of each call by the time that it may have spent on healthy disks.
-func checkCalls(calls []longCall, owed []checkers.Span, bound time.Duration) (v checkers.Verdict) {
-	for _, c := range calls {
-		if v = checkers.Service([]checkers.Wait{c.Wait}, owed, bound+c.onDisks); !v.Green() {
+func (s *service) checkCalls(calls []longCall, owed []checkers.Span, bound time.Duration) (v checkers.Verdict) {
+	for i, c := range calls {
+		waits := []checkers.Wait{c.Wait}
+		if v = checkers.Service(waits, owed, bound+c.onDisks); !v.Green() {
 			break
+		}
+		if !c.excused && !checkers.Service(waits, owed, bound).Green() {
+			calls[i].excused = true
+			s.diskWaits.Excuse(c.onDisks)
 		}
 	}
 	return v

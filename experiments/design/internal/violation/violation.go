@@ -36,6 +36,13 @@ func (f *First) FailWith(evidence checkers.Evidence, format string, args ...any)
 	}
 }
 
+// NoteException says what the check has excused, unless it has failed.
+func (f *First) NoteException(text string) {
+	if f.verdict.Green() {
+		f.verdict.What = text
+	}
+}
+
 // Verdict returns the result of the check.
 func (f *First) Verdict() checkers.Verdict { return f.verdict.WithCount(f.judged, f.unit) }
 
