@@ -83,10 +83,20 @@ func (c *Checker) excuseMiss(read, write int32) string {
 	if metCancel && (len(contract.Released) == 0 || contract.Released.Contains(w.Token)) {
 		return "after a cancelled wait for the standby"
 	}
-	if contract.RewindsMissWrites && c.x.replicaRestarted(write, read) {
+	if contract.RewindsMissWrites && c.x.confirmedBeforeRestart(write, read) {
 		return "after a restart of the standby"
 	}
 	return ""
+}
+
+// confirmedBeforeRestart reports whether an earlier boot of a read's replica can have confirmed a write. That
+// boot must have synced it. A write that was still waiting then needs the new boot, which must show it.
+func (x *index) confirmedBeforeRestart(write, read int32) bool {
+	w, o := &x.h.Ops[write], &x.h.Ops[read]
+	return slices.ContainsFunc(x.h.Boots, func(b Boot) bool {
+		isRestart := b.Follower && b.Host == o.Host && w.Call <= b.OpenedAt && b.OpenedAt <= o.Return
+		return isRestart && (w.Return <= b.OpenedAt || len(x.h.Durable) == 0 || w.Token <= x.durableAt(b.OpenedAt))
+	})
 }
 
 // replicaRestarted reports whether the replica of a read started after the call of an earlier operation.
