@@ -70,9 +70,26 @@ func newCommitLog(txns []isolation.Txn, ops []checkers.Op) commitLog {
 }
 
 // timeline returns the transactions just before rollback n, or at the end if n is their number.
-// It leaves out only the reads of commits that were lost afterwards. An earlier timeline has those.
+// Of a read that saw a commit which was lost afterwards, it keeps what precedes that commit. An earlier timeline has all of it.
 func (log commitLog) timeline(txns []isolation.Txn, rollbacks checkers.Rollbacks, n int) *isolation.History {
 	var kept isolation.History
+	var lastID int64
+	for _, t := range txns {
+		lastID = max(lastID, t.ID)
+	}
+
+	// The start of a list proves that its elements had committed, and in which order. It may have been the
+	// whole list only long before, so it becomes a transaction of its own, which may have begun at any time.
+	dropReads := func(t *isolation.Txn, isAbsent func(*checkers.Access) bool) {
+		var prefixes []isolation.Op
+		t.Ops, prefixes = log.withoutReads(t.Ops, log.byID[t.ID], isAbsent)
+		for _, read := range prefixes {
+			lastID++
+			kept.Txns = append(kept.Txns, isolation.Txn{ID: lastID, Session: -int(lastID), Level: isolation.ReadCommitted,
+				Outcome: checkers.Committed, Ops: []isolation.Op{read}, Return: t.Return})
+		}
+	}
+
 	for _, t := range txns {
 		commit, fate := log.byID[t.ID], checkers.Survived
 		if commit != nil {
@@ -83,13 +100,13 @@ func (log commitLog) timeline(txns []isolation.Txn, rollbacks checkers.Rollbacks
 		case checkers.Lost: // it began later
 			continue
 		case checkers.InDoubt: // it may have read what began later
-			t.Ops = log.withoutReads(t.Ops, func(c *checkers.Access) bool { return c.Call > rollbacks[n].Event })
+			dropReads(&t, func(c *checkers.Access) bool { return c.Call > rollbacks[n].Event })
 		}
 
 		// A commit that survives follows all that it has read in the WAL, so its reads need no excuse.
 		if commit == nil || t.Outcome != checkers.Committed || fate != checkers.Survived {
 			later := slices.DeleteFunc(slices.Clone(rollbacks[:n]), func(r checkers.Rollback) bool { return r.Event < t.Call })
-			t.Ops = log.withoutReads(t.Ops, func(c *checkers.Access) bool { return later.Fate(*c) != checkers.Survived })
+			dropReads(&t, func(c *checkers.Access) bool { return later.Fate(*c) != checkers.Survived })
 		}
 
 		switch fate {
@@ -103,16 +120,21 @@ func (log commitLog) timeline(txns []isolation.Txn, rollbacks checkers.Rollbacks
 	return &kept
 }
 
-// withoutReads returns a transaction's operations without the reads that saw an absent commit.
-func (log commitLog) withoutReads(ops []isolation.Op, isAbsent func(*checkers.Access) bool) (kept []isolation.Op) {
+// withoutReads returns a transaction's operations without the reads that saw an absent commit. Of those
+// that read a list, it returns the part before the first element that is absent or the transaction's own.
+func (log commitLog) withoutReads(ops []isolation.Op, own *checkers.Access, isAbsent func(*checkers.Access) bool) (kept, prefixes []isolation.Op) {
 	showsAbsent := func(value uint64) bool { return log.byValue[value] != nil && isAbsent(log.byValue[value]) }
+	endsPrefix := func(value uint64) bool { return showsAbsent(value) || log.byValue[value] == own }
+
 	same := false // the last kept operation is of the current statement
 	for _, op := range ops {
 		same = same && op.Same
 		if !isRead(op) || !slices.ContainsFunc(valuesOf(op), showsAbsent) {
 			op.Same, same = same, true
 			kept = append(kept, op)
+		} else if end := slices.IndexFunc(op.List, endsPrefix); end > 0 {
+			prefixes = append(prefixes, isolation.Op{Kind: isolation.ReadList, Key: op.Key, List: op.List[:end]})
 		}
 	}
-	return kept
+	return kept, prefixes
 }
