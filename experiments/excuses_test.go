@@ -60,6 +60,30 @@ at 5s quiet`)
 	}
 }
 
+// The standby's disk ignores fsyncs, so the failover loses commits that it had confirmed. Some belong to the setup.
+func TestLostConfirmedSetupIsAFailure(t *testing.T) {
+	m := measureText(t, "streaming/bank clients=4 keys=40 think=2ms ops=200", `config streaming.like=postgres standby.promote=on wal.segment=1MiB
+config standby.pool.pages=256 checkpoint.records=200000
+after 1 copy.finished on db2 +5ms for 300ms disk db2-m/wal lost-sync
+at 200ms for 200ms cut db <-> db2
+at 205ms for 10ms power-off db2-m
+at 300ms for 500ms kill db`)
+	require.Equal(t, checkers.Broken, m.Worst().Result)
+}
+
+func TestRollbacksOfIdenticalRunsAreEqual(t *testing.T) {
+	const text = "config synchronous-commit=off\nat 100ms for 10ms power-off db-m"
+	first, second := measureText(t, "local/register", text).Rollbacks, measureText(t, "local/register", text).Rollbacks
+	require.NotNil(t, first[0].List)
+	require.True(t, slices.Equal(first, second))
+}
+
+func TestServiceSaysWhatItExcused(t *testing.T) {
+	m := measureText(t, "quorum/register clients=16 think=1ms writes=80 timeout=2s", "config disk.sync=20ms")
+	require.True(t, m.Green(), "%v", m.Worst())
+	require.Regexp(t, `service: except for \d+ calls?, which waited \S+ in total`, Exceptions(m.Checks()))
+}
+
 // Without restartpoints, the standby's disk would be full before it has caught up.
 func TestLaggingStandbyMakesRestartpoints(t *testing.T) {
 	for _, like := range []string{"postgres", "strict"} {

@@ -76,8 +76,8 @@ func TestSavedPlansKeepTheirStress(t *testing.T) {
 	require.Equal(t, stressed.Hash, replay(old))
 }
 
-// A setting within its documented range must not fail a run without faults, as a bug of the engine would.
-func TestEndsOfRangesPassOrAreRefused(t *testing.T) {
+// A setting within its documented range passes a run without faults, or is refused, or is named as the cause of a stall.
+func TestEndsOfRangesPassOrAreNamed(t *testing.T) {
 	const mostEvents, mostMemory = 3_000_000, 1 << 30
 	tried := map[string]bool{}
 	for _, sc := range Scenarios() {
@@ -111,7 +111,7 @@ func TestEndsOfRangesPassOrAreRefused(t *testing.T) {
 					} else if err == nil && !m.Green() {
 						unfit, _ := sc.UnfitSettings(t.Context(), p, []string{s.Key})
 						require.NotEmpty(t, unfit, "%.300v", m.Worst())
-						t.Logf("refused: %.300v", m.Worst())
+						t.Logf("named: %.300v", m.Worst())
 					}
 				})
 			}
@@ -154,7 +154,7 @@ func valuesToTry(least, most string) []string {
 	return []string{least, most}
 }
 
-// A failure must stay one unless reruns show that the setting is all there is to it.
+// A setting is named as the cause only if reruns show that the failure needs nothing else.
 func TestUnfitSettingsHideNoOtherFailure(t *testing.T) {
 	for name, c := range map[string]struct{ scenario, text, key string }{
 		"a stall that is there anyway": {"lake/register", "config lake.wal-rate=1 pool.pages=77", "pool.pages"},

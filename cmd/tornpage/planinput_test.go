@@ -150,14 +150,15 @@ func TestListStartsWithNames(t *testing.T) {
 	require.Contains(t, stdout, `"s9-m"`)
 }
 
-func TestSettingsThatCannotWorkAreRefused(t *testing.T) {
+// Reruns cannot tell such a setting from a bug that depends on a size, so the run fails.
+func TestSettingThatStallsIsNamedAsTheCause(t *testing.T) {
 	withPlan(t, "tornpage plan 1\nscenario local/register\nconfig disk.size=16KiB pool.pages=7\nseed 1\nat 20ms for 30ms kill db\n")
-	for _, line := range []string{"run mine.plan", "run mine.plan --seeds 3", "hunt local/register --set disk.size=16KiB"} {
-		_, stderr := expectExit(t, app.ExitUsage, line)
-		require.Contains(t, stderr, "do not work with disk.size=16KiB, even without a fault")
-		require.Contains(t, stderr, "no space left on the disk")
+	for _, line := range []string{"run mine.plan", "run mine.plan --seeds 3", "hunt local/register --set disk.size=16KiB --seeds 2"} {
+		stdout, _ := expectExit(t, app.ExitViolation, line)
+		require.Regexp(t, `the\s+setting\s+disk.size=16KiB`, stdout, line)
 	}
 
+	// A limit that the design declares is refused before the run.
 	_, stderr := expectExit(t, app.ExitUsage, "run local/bank --set fill=9")
 	require.Contains(t, stderr, "want 10 to 100")
 

@@ -5,7 +5,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,50 +13,62 @@ import (
 	"tornpage/internal/testtier"
 )
 
-// plant returns a bug, and a program that has it.
-func plant(t *testing.T, name string) (zoo.Bug, string) {
+// plant returns a program that has some bugs.
+func plant(t *testing.T, names ...string) string {
 	testtier.FullOnly(t)
 	root, err := zoo.Root(".")
 	require.NoError(t, err)
 	bugs, err := zoo.All(root)
 	require.NoError(t, err)
-	bugs = slices.DeleteFunc(bugs, func(b zoo.Bug) bool { return b.Name != name })
-	require.Len(t, bugs, 1)
+	bugs = slices.DeleteFunc(bugs, func(b zoo.Bug) bool { return !slices.Contains(names, b.Name) })
+	require.Len(t, bugs, len(names))
 
 	program := filepath.Join(t.TempDir(), "program")
 	require.NoError(t, Build(t.Context(), root, program, bugs))
-	return bugs[0], program
+	return program
 }
 
-// The check service does not count the time of slow syncs, but must still notice a wait for a faulty node.
-func TestSlowSyncsHideNoBug(t *testing.T) {
-	bug, program := plant(t, "read-waits-for-one")
-	hunt := exec.CommandContext(t.Context(), program, "hunt", "quorum/register", "--set", "disk.sync=8ms", "--seeds", "100", "--shrink", "0")
-	hunt.Dir, hunt.Env = t.TempDir(), append(os.Environ(), zoo.Env+"="+bug.Name)
-	output, _ := hunt.CombinedOutput()
-	require.Contains(t, string(output), "service broken")
-
-	control := exec.CommandContext(t.Context(), program, hunt.Args[1:]...)
-	control.Dir = t.TempDir()
-	output, err := control.CombinedOutput()
-	require.NoError(t, err, "%s", output)
-}
-
-// A deadlock that strikes in about every second seed must not be blamed on a harmless setting.
-func TestRefusalHidesNoBug(t *testing.T) {
-	bug, program := plant(t, "deadlock-of-three")
-	dir := t.TempDir()
-	plan := "tornpage plan 1\nscenario local/bank clients=5 keys=4 ops=40 timeout=1m think=1ms\nconfig disk.sync=3ms\nseed 1\n"
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "mine.plan"), []byte(plan), 0o644))
-
-	exitCodes := map[int]int{}
-	for seed := 1; seed <= 60; seed++ {
-		run := exec.CommandContext(t.Context(), program, "run", "mine.plan", "--seed", strconv.Itoa(seed))
-		run.Dir, run.Env = dir, append(os.Environ(), zoo.Env+"="+bug.Name)
-		output, _ := run.CombinedOutput()
-		require.NotContains(t, string(output), "do not work with", "seed %d", seed)
-		exitCodes[run.ProcessState.ExitCode()]++
+// Each bug would pass, or be called bad input, if one excuse were wider than its reason.
+func TestNarrowExcusesHideNoBug(t *testing.T) {
+	cases := []struct{ bug, plan, want string }{
+		{"sender-needs-whole-page", "scenario streaming/register\nconfig standby.window=4096", `(?s)progress broken.*the\s+setting\s+standby.window=4096`},
+		{"read-waits-for-one", `scenario quorum/register clients=16 keys=2000 think=1ms ops=1200 writes=80 timeout=2s
+			config pool.pages=16 disk.sync=8ms
+			at 400ms for 800ms pause s1`, "service broken"},
+		{"cancel-without-warning", `scenario streaming/register clients=4 keys=8 think=2ms writes=80 ops=400
+			config streaming.like=postgres standby.promote=on
+			at 200ms for 200ms cut db <-> db2
+			at 280ms cancel db
+			at 300ms for 500ms kill db`, "durable broken"},
+		{"slot-keeps-nothing", `scenario streaming/register
+			config standby.sync=off wal.held=1GiB wal.segment=16KiB checkpoint.records=50
+			at 200ms for 800ms kill db2
+			at 2s quiet`, "wal-held broken"},
 	}
-	require.Greater(t, exitCodes[0], 10, "runs that passed")
-	require.Greater(t, exitCodes[1], 10, "runs that failed")
+
+	var names []string
+	for _, c := range cases {
+		names = append(names, c.bug)
+	}
+	program := plant(t, names...)
+
+	for _, c := range cases {
+		t.Run(c.bug, func(t *testing.T) {
+			dir := t.TempDir()
+			require.NoError(t, os.WriteFile(filepath.Join(dir, "case.plan"), []byte("tornpage plan 1\nseed 1\n"+c.plan+"\n"), 0o644))
+			run := func(bug string) (string, int) {
+				command := exec.CommandContext(t.Context(), program, "run", "case.plan")
+				command.Dir, command.Env = dir, append(os.Environ(), zoo.Env+"="+bug)
+				output, _ := command.CombinedOutput()
+				return string(output), command.ProcessState.ExitCode()
+			}
+
+			output, code := run(c.bug)
+			require.Equal(t, 1, code, output)
+			require.Regexp(t, c.want, output)
+
+			output, code = run("")
+			require.Zero(t, code, output)
+		})
+	}
 }

@@ -20,6 +20,9 @@ type Workload struct {
 	Requires    Features
 	AuditsPast  bool // its Driver is a PastAuditor
 	Settings    []Setting
+	// HasIndexedTable says that a workload of Keys has the setting "table" of register. With table=indexed, it
+	// runs as one that also requires Tables, and its Driver finds Settings.Compute.Relational set.
+	HasIndexedTable bool
 	// Params are the values that seeds draw for the plan's scenario line.
 	Params []faults.Dim
 	// Profile optionally tells the correlated strategy about further values and marks.

@@ -1,6 +1,7 @@
 package streaming
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -17,15 +18,16 @@ import (
 
 // pair boots the two servers and acts as the operator who decides which one writes.
 type pair struct {
-	env      *scenario.Env
-	second   secondServer
-	operator operator
-	follower *standby.Follower // the latest
-	writer   string
-	timeline uint64        // number of promotions
-	opened   uint64        // how often a writer had opened at the last promotion
-	roles    uint64        // roles taken so far
-	copiedAt time.Duration // when the last base backup finished
+	env       *scenario.Env
+	second    secondServer
+	operator  operator
+	retention retentionChecker
+	follower  *standby.Follower // the latest
+	writer    string
+	timeline  uint64        // number of promotions
+	opened    uint64        // how often a writer had opened at the last promotion
+	roles     uint64        // roles taken so far
+	copiedAt  time.Duration // when the last base backup finished
 
 	// followerBoot is the boot in which follower runs, or 0 after a promotion.
 	followerBoot uint64
@@ -189,14 +191,22 @@ func (p *pair) config(m host.Machine) standby.Config {
 
 // follow runs a standby until it is promoted or needs a new base backup.
 func (p *pair) follow(m host.Machine) error {
-	f := standby.NewFollower(scenario.OnMark(m, func(mark string) {
+	cfg := p.followerConfig(m)
+	cfg.Stats = cmp.Or(cfg.Stats, &standby.Stats{})
+	p.retention.standby = cfg.Stats
+
+	var f *standby.Follower
+	f = standby.NewFollower(scenario.OnMark(m, func(mark string) {
+		if mark == "copy.log-flushed" && f.Joined() {
+			p.retention.noteStandbyFlush(p.timeline)
+		}
 		if mark == "copy.finished" && p.copiedAt > 0 {
 			p.env.Recorder.Narrative.Acted(m.Name(), "got rebuilt from a new base backup")
 		}
 		if mark == "copy.finished" {
 			p.copiedAt = p.env.Recorder.Now()
 		}
-	}), p.followerConfig(m))
+	}), cfg)
 	p.follower, p.followerBoot = f, m.Boot()
 	stopped, timeline := false, p.timeline
 	m.Go("operator", func() {

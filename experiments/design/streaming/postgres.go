@@ -51,8 +51,6 @@ type standbyLag struct {
 	writer     *standby.Writer // the latest boot's
 	flushedLSN wal.LSN         // the most that the standby has ever synced; 0 until it has joined this timeline
 
-	cancelled checkers.LSNRanges // the commits that a cancel released without the standby
-
 	// These matter under remote_write.
 	writtenLSN wal.LSN // the highest LSN that earlier boots of the standby have written
 	droppedLSN wal.LSN // writtenLSN when the standby last lost its page cache
@@ -79,7 +77,12 @@ func (p *pair) weakenGuarantees(g scenario.Guarantees) scenario.Guarantees {
 // newWriter returns the storage of one boot of a writer, and prepares its engine.
 func (p *pair) newWriter(m host.Machine, eng *compute.Engine, onWake func()) *standby.Writer {
 	cfg := p.config(m)
-	writer := standby.NewWriter(m, cfg, eng.Pool())
+	var writer *standby.Writer
+	writer = standby.NewWriter(scenario.OnMark(m, func(mark string) {
+		if mark == "standby.log-gone" && p.env.Mode == scenario.Checked {
+			p.checkRetention(m.Name(), writer)
+		}
+	}), cfg, eng.Pool())
 	p.lag.writer = writer
 
 	if cfg.LikePostgres {
@@ -105,7 +108,7 @@ func (p *pair) cancel(c faults.Cancel) (endedWait bool) {
 	before := p.lag.writer.Released()
 	p.lag.writer.CancelWaits()
 	released := checkers.LSNRange{After: before, UpTo: p.lag.writer.Released()}
-	p.lag.cancelled, p.cancelledAt = append(p.lag.cancelled, released), p.env.Recorder.Now()
+	p.cancelledAt = p.env.Recorder.Now()
 	p.env.Recorder.Released = append(p.env.Recorder.Released, released)
 	return released.UpTo > before
 }
@@ -115,6 +118,7 @@ func (p *pair) beginServing(m host.Machine, _ db.Backend) {
 	p.servingBoot = p.env.World.Boots(m.Name())
 	if p.lag.timeline != p.timeline {
 		p.lag = standbyLag{writerName: p.writer, timeline: p.timeline, writer: p.lag.writer}
+		p.env.Recorder.EarlierReleased = len(p.env.Recorder.Released)
 	}
 }
 
@@ -179,20 +183,14 @@ func (p *pair) hasSetupAbove(lsn wal.LSN) bool {
 	return p.env.Settings.Compute.Relational && slices.ContainsFunc(history.Commits, isLacking)
 }
 
-var errSetupLost = scenario.InputError{Err: errors.New("a failover lost part of the workload's setup, so nothing can be checked; move the plan's steps to a later time")}
-
 // excuseLoss implements scenario.Env.ExcuseLoss.
 func (p *pair) excuseLoss(commit wal.LSN, recovered bool, loss *checkers.StandbyLoss) bool {
-	if p.hasSetupAbove(commit - 1) { // a lost disk left no choice
-		p.env.Refusal = errSetupLost
-	}
-
 	switch {
 	case commit <= p.lag.flushedLSN: // the standby had it
 		return false
 	case recovered && p.env.LikePostgres:
 		loss.Recovered++
-	case p.lag.cancelled.Contains(commit):
+	case p.env.Recorder.Released[p.env.Recorder.EarlierReleased:].Contains(commit):
 		loss.Cancelled++
 	case commit <= p.lag.droppedLSN && p.env.Settings.Standby.Write:
 		loss.Unsynced++

@@ -3,6 +3,7 @@ package streaming
 import (
 	"time"
 
+	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
 
@@ -25,6 +26,28 @@ func searchProfile() faults.Profile {
 			},
 		}},
 	}
+}
+
+// commitProfile draws what commits wait for, and whether the standby takes over as soon as the writer fails.
+func commitProfile(uses scenario.Features) faults.Profile {
+	promote := faults.KV{Key: "standby.promote", Value: "on"}
+	synchronous := func(level scenario.CommitLevel, more ...faults.KV) []faults.KV {
+		return append(more, faults.KV{Key: "standby.sync", Value: "on"}, faults.KV{Key: "synchronous-commit", Value: string(level)})
+	}
+
+	var p faults.Profile
+	if uses.Has(scenario.Keys) {
+		p.Variants = []faults.Variant{
+			// remote_apply is tested only by a read that follows its client's write of the same key.
+			{Params: []faults.KV{{Key: "keys", Value: "3"}}, Config: synchronous(scenario.CommitApplied)},
+			// Only a key-value history can be checked across the promotion of an asynchronous standby.
+			{Config: []faults.KV{promote}},
+		}
+	}
+	p.Variants = append(p.Variants,
+		faults.Variant{Config: synchronous(scenario.CommitFlushed, promote)}, faults.Variant{Config: synchronous(scenario.CommitApplied)},
+		faults.Variant{Config: synchronous(scenario.CommitWritten)}, faults.Variant{Config: synchronous(scenario.CommitLocal)})
+	return p
 }
 
 // requireEqualSectors extends the variants that rely on the sector size to the second server. They

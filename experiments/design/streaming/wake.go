@@ -13,7 +13,7 @@ func readWakeDelay(v *scenario.Values) time.Duration {
 	field := v.Config("streaming.wake-delay",
 		"with streaming.like=postgres, the sessions of one client in three wait up to this long for a CPU before their commits become visible; "+
 			"at most a quarter of timeout")
-	return field.In(scenario.Checked).Duration(30*time.Millisecond, 0, time.Second)
+	return field.In(scenario.Checked).Sometimes("0s").Duration(30*time.Millisecond, 0, time.Second)
 }
 
 // withWakeDelays returns a writer's machine, and the function for compute.Engine.PublishOnWake.

@@ -59,7 +59,11 @@ func (x *checkedRun) PollAudit() {
 func (x *checkedRun) Qualify(r *run.Result, progress checkers.Verdict) checkers.Verdict {
 	r.LacksImages = !x.Settings.Local.FullPageWrites || x.Settings.Local.NewImagePolicy != nil
 	r.OnlyUnavailable = x.isOnlyUnavailable(r, progress)
-	x.refuseUnfitTimeout(r)
+	if why := x.describeUnfitTimeout(); why != "" && r.OnlyUnavailable && !progress.Green() {
+		progress.What += "; " + why
+	}
+	x.refuseLostSetup(r)
+
 	switch {
 	case progress.Green():
 		progress.What = cmp.Or(x.overload, x.describeUntested(), x.flapping, x.describeFlapping())

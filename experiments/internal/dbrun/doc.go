@@ -72,7 +72,8 @@
 // the slowest healthy disk response. A node counts as unhealthy during a fault on it or its
 // link, until syncs that began during the fault have ended, and for 300 ms afterwards, or
 // until a page copy that began by then is complete. IOPS-limited disks (gp3) are not judged,
-// nor is a writer once its successor has started.
+// nor is a writer once its successor has started. With disk.sync or a low disk.mbps, the syncs of
+// healthy nodes do not count until those nodes have the WAL that the call needs.
 //
 //   - balance: After the last recovery, the reader endpoint rotates over all replicas within
 //     2 s.
@@ -81,5 +82,5 @@
 //     s, without a restart.
 //   - quiet: Quorum storage stops replacing segments within 10 s of the workload's end.
 //
-// Reading route: run.go, mode.go, compute.go; checked.go with exits.go and catchup.go; allowance.go; load.go.
+// Reading route: run.go, mode.go, compute.go; checked.go with exits.go, catchup.go and setup.go; allowance.go; load.go.
 package dbrun

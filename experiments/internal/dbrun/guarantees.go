@@ -79,9 +79,9 @@ func (x *Run) checkDemand() error {
 	case mode == scenario.Served:
 	case async && !workload.ChecksAsyncCommits && !faultlessBenchmark:
 		return fmt.Errorf("%s: %w", x.Spec.Name, scenario.ErrAsyncUnchecked)
-	case async && mode == scenario.Real && !x.Spec.Relational:
+	case async && mode == scenario.Real && x.Spec.hasKeyedHistory():
 		return scenario.InputError{Err: errors.New("real processes cannot tell which asynchronous commits a crash may lose; leave out --real or synchronous-commit=off")}
-	case mode == scenario.Checked && x.Env.LossyFailover && x.allows(checkers.Rollback{Failover: true}) && x.Spec.Relational:
+	case mode == scenario.Checked && x.Env.LossyFailover && x.allows(checkers.Rollback{Failover: true}) && !x.Spec.hasKeyedHistory():
 		return scenario.InputError{Err: fmt.Errorf("%s: this workload expects every commit to survive the promotion of an asynchronous standby; "+
 			"use the workload register, or add demand=%v to see it fail", x.Spec.Name, scenario.DurableAfterFailover)}
 	}
@@ -188,7 +188,7 @@ func (x *Run) contract() checkers.Contract {
 
 	// A standby can also lack commits that a recovery found and that no writer had acknowledged.
 	c.Lost = slices.DeleteFunc(c.Lost, func(r checkers.Rollback) bool { return r.Commits == 0 && !r.Failover })
-	c.AsyncCommit = x.Settings.AsyncCommit && !x.Spec.Relational
+	c.AsyncCommit = x.Settings.AsyncCommit && x.Spec.hasKeyedHistory()
 	if x.Topology.Endpoints.Replica != "" {
 		c.LinearizableViews = required.Has(scenario.LinearizableReplicas)
 		c.ReadYourWrites = required.Has(scenario.ReadYourWrites)

@@ -41,6 +41,9 @@ type Spec struct {
 // OwnEngine reports whether the design runs without package compute.
 func (s *Spec) OwnEngine() bool { return s.Design.Offers.Has(scenario.OwnEngine) }
 
+// hasKeyedHistory reports whether the checks of keys and values judge the workload, on either kind of table.
+func (s *Spec) hasKeyedHistory() bool { return !s.Relational || s.Workload.Requires.Has(scenario.Keys) }
+
 // Patience is how long after the faults an operation may take. With tables and a pool of a
 // few pages a transaction waits for some hundred reads, and eight clients for one disk.
 func (s *Spec) Patience() time.Duration {
@@ -110,7 +113,7 @@ func New(s *Spec, p faults.Plan, opt Options, mode scenario.Mode) (*Run, error) 
 
 	x := &Run{Run: run.New(p, v, opt.Options), Spec: s, Settings: set, Window: scenario.ReadWindow(v), loadInterval: opt.Load}
 	x.Demanded = scenario.ReadDemand(v)
-	if set.AsyncCommit && !s.Relational && !v.Given("wal.writer-delay") {
+	if set.AsyncCommit && s.hasKeyedHistory() && !v.Given("wal.writer-delay") {
 		// By default storage flushes at once, and a crash would then rarely find a commit to lose. Plans
 		// with tables keep that default, because saved ones depend on it.
 		const postgresDelay = 200 * time.Millisecond

@@ -2,7 +2,6 @@ package dbrun
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -10,7 +9,6 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/errkind"
 	"tornpage/experiments/internal/run"
-	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
 
@@ -43,15 +41,7 @@ func (x *checkedRun) Hopeless() bool {
 	return len(x.Plan.Steps) == 0 && x.World.Now() > since+run.LoadBound+200*x.Env.Hardware.RoundTrip() && x.describeUnfitTimeout() != ""
 }
 
-// refuseUnfitTimeout refuses a plan without faults that stalls under such a timeout. Some work
-// in spite of one, so that cannot be decided before the run.
-func (x *checkedRun) refuseUnfitTimeout(r *run.Result) {
-	if why := x.describeUnfitTimeout(); why != "" && r.OnlyUnavailable && len(x.Plan.Steps) == 0 {
-		x.Env.Refusal = scenario.InputError{Err: errors.New("the servers do not work even without a fault: " + why)}
-	}
-}
-
-// isOnlyUnavailable reports whether a run has failed in a way that an unfit setting can excuse. A wrong answer is never excused.
+// isOnlyUnavailable reports whether a run has failed in a way that an unfit setting can cause, which a wrong answer is not.
 func (x *checkedRun) isOnlyUnavailable(r *run.Result, progress checkers.Verdict) bool {
 	isBroken := func(v checkers.Verdict) bool { return v.Result == checkers.Broken }
 	isWrong := func(v checkers.Verdict) bool {

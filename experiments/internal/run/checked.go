@@ -194,7 +194,9 @@ func (x *Checked) Final() sim.Why {
 
 // Report implements Procedure.
 func (x *Checked) Report(r *Result, why sim.Why) {
+	earlierOps := x.Options.Checker.PorcupineOps() // a hunt uses one checker for many runs
 	r.Verdicts, r.ExplicitLoad = x.Subject.Verdicts(), x.explicitLoad()
+	r.PorcupineOps = x.Options.Checker.PorcupineOps() - earlierOps
 	if x.Interrupted {
 		return
 	}

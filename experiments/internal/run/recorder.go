@@ -26,8 +26,10 @@ type Recorder struct {
 	BackgroundErrors []string
 	// Rollbacks are the restarts of a design with EpochCommits, or those after asynchronous commits.
 	Rollbacks checkers.Rollbacks
-	// Released has the commits that were acknowledged because their wait for a standby was cancelled.
+	// Released has the commits whose wait for a standby was cancelled, unless their client got no warning.
 	Released checkers.LSNRanges
+	// EarlierReleased is how many of those ranges belong to timelines before the last failover.
+	EarlierReleased int
 	// StandbySynced is how far an asynchronous standby had synced the WAL when it was last promoted.
 	StandbySynced page.LSN
 
@@ -66,6 +68,18 @@ func (r *Recorder) End(i int, o checkers.Outcome, token page.LSN) {
 	r.Journal.Op(op)
 	if r.OnEnd != nil {
 		r.OnEnd(op)
+	}
+}
+
+// NoteUnwarnedCommit records that a synchronous commit was acknowledged without a warning. Its client
+// may rely on the standby having it, so no cancel excuses its loss, whatever the server did.
+func (r *Recorder) NoteUnwarnedCommit(token page.LSN) {
+	for i := r.EarlierReleased; i < len(r.Released); i++ {
+		if whole := r.Released[i]; whole.After < token && token <= whole.UpTo {
+			r.Released[i].UpTo = token - 1
+			r.Released = append(r.Released, checkers.LSNRange{After: token, UpTo: whole.UpTo})
+			return
+		}
 	}
 }
 

@@ -35,6 +35,9 @@ type Result struct {
 	Overloaded  bool   // a client was slow, but not stuck
 	TooSlow     bool   // the run reached a limit, perhaps only because of slow settings or a late fault
 
+	// PorcupineOps is how many operations porcupine found linearizable.
+	PorcupineOps uint64
+
 	// OnlyUnavailable says that the run failed, but without a wrong answer or damaged data. Only storage designs set it.
 	OnlyUnavailable bool
 

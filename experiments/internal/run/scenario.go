@@ -36,6 +36,8 @@ type Plans struct {
 	AlwaysAimed bool
 	// FixLoad, if set, adds to a drawn plan the settings that keep its clients from adapting to its faults.
 	FixLoad func(faults.Plan) faults.Plan
+	// DrawVariant, if set, may return another form of the scenario, from which the correlated plan of a seed is drawn.
+	DrawVariant func(seed uint64, o Overrides) (Scenario, bool)
 	// Tuner, if set, draws further settings for correlated plans.
 	Tuner Tuner
 
@@ -77,6 +79,8 @@ type Wording struct {
 	ExplainTear func(config []faults.KV) string
 	// Guarantees names what the design promises under a plan's settings, and what the plan demands.
 	Guarantees func(faults.Plan) (promised, demanded []string)
+	// StallingSettings returns the settings because of which a plan stalls even without faults. It costs up to a dozen reruns, and one per setting.
+	StallingSettings func(faults.Plan) []faults.KV
 	// SameSettings reports whether two plans configure the system alike.
 	SameSettings func(a, b faults.Plan) bool
 }

@@ -45,6 +45,9 @@ type Result struct {
 	// Syncs counts the servers' syncs before the final power cut, with Options.RecordSyncs.
 	Syncs []sim.ProtocolEvent
 
+	// PorcupineOps is how many operations porcupine found linearizable.
+	PorcupineOps uint64
+
 	core run.Result // has the fields that are not exported here
 }
 
@@ -57,6 +60,7 @@ func resultOf(r *run.Result) *Result {
 		Plan: r.Plan, Why: r.Why, Failure: r.Failure, Verdicts: r.Verdicts, History: r.History, Hash: r.Hash, Events: r.Events,
 		Virtual: r.Virtual, Marks: r.Marks, Struck: r.Struck, Unfired: r.Unfired, Effects: r.Effects, Crashes: r.Crashes,
 		Refusals: r.Refusals, Interrupted: r.Interrupted, Protocol: r.Protocol, Syncs: r.Syncs, Ledger: r.Ledger, core: *r,
+		PorcupineOps: r.PorcupineOps,
 	}
 
 	stats, _ := r.Stats.(*dbrun.Stats)

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -93,6 +94,13 @@ func (c *Catalog) Compose(name string, d scenario.Design, w scenario.Workload) (
 	}
 	s.disabled = f.DisabledMarks
 	s.must = slices.DeleteFunc(slices.Concat(f.RequiredMarks, w.RequiredMarks), func(m string) bool { return w.NoRequiredMarks || slices.Contains(w.UnreachedMarks, m) })
+
+	if s.hasIndexedTable() {
+		onBoth := s.indexed().must
+		thinOnly := slices.DeleteFunc(slices.Clone(s.must), func(m string) bool { return slices.Contains(onBoth, m) })
+		s.disabled = map[faults.KV][]string{indexedTable: thinOnly}
+		maps.Copy(s.disabled, f.DisabledMarks)
+	}
 	return s, nil
 }
 

@@ -16,6 +16,9 @@ import (
 func (s Scenario) Settings() []scenario.Setting {
 	all := slices.DeleteFunc(setting.Merge(nil, slices.Concat(s.workload.Settings, s.design.Settings, scenario.Universal())),
 		func(set scenario.Setting) bool { return !s.workload.Requires.Has(set.Needs) })
+	if s.workload.HasIndexedTable && !s.design.Offers.Has(scenario.ComputeFeatures) {
+		all = slices.DeleteFunc(all, func(set scenario.Setting) bool { return set.Key == setting.TableKey })
+	}
 	if s.ownEngine() {
 		unused := append(scenario.ComputeSettings(), scenario.Common("prewarm")...)
 		all = slices.DeleteFunc(all, func(set scenario.Setting) bool { return setting.Index(unused, set.Key) >= 0 })
@@ -40,7 +43,13 @@ func (s Scenario) Settings() []scenario.Setting {
 // AcceptedSettings returns every setting that a plan of the scenario may contain.
 // Those of other built-in designs and workloads are accepted and ignored.
 func (s Scenario) AcceptedSettings() []scenario.Setting {
-	return setting.Merge(slices.Clone(CatalogOf(s).Settings), slices.Concat(s.design.Settings, s.workload.Settings))
+	builtin, own := slices.Clone(CatalogOf(s).Settings), slices.Concat(s.design.Settings, s.workload.Settings)
+
+	// A workload that was written before register had the setting "table" may have one of its own.
+	if i, j := setting.Index(builtin, setting.TableKey), setting.Index(own, setting.TableKey); i >= 0 && j >= 0 {
+		builtin[i] = own[j]
+	}
+	return setting.Merge(builtin, own)
 }
 
 // RemoteApplyWarning is for the setting synchronous-commit=remote_apply in a system without a synchronous standby.
@@ -48,6 +57,7 @@ const RemoteApplyWarning = "synchronous-commit=remote_apply acts as on, because 
 
 // Warnings describes the settings of a plan that have no effect on it.
 func (s Scenario) Warnings(p faults.Plan) (warnings []string) {
+	s = s.withTableOf(p)
 	set, v, err := s.readSettings(p)
 	if err != nil {
 		return nil // running the plan reports it

@@ -83,7 +83,10 @@ func (s Scenario) core(opt Options) run.Scenario {
 		return sc
 	}
 	sc.Patience, sc.Tuner, sc.HasPages, sc.ExplainTear = s.spec().Patience(), tuner{s}, true, explainTear
-	sc.Guarantees, sc.FixLoad = s.guaranteeNames, s.fixLoad
+	sc.Guarantees, sc.FixLoad, sc.StallingSettings = s.guaranteeNames, s.fixLoad, s.stallingSettings
+	if s.hasIndexedTable() {
+		sc.DrawVariant = s.drawTable
+	}
 	if s.relational {
 		sc.RunLength = 100_000
 	}
@@ -113,7 +116,7 @@ func (s Scenario) start(p faults.Plan, core run.Options, opt Options) (*dbrun.Ru
 	if p.Scenario != s.Name && p.Scenario != s.design.Name+"/"+s.workload.Name {
 		return nil, fmt.Errorf("a plan of %q cannot run as %q", p.Scenario, s.Name)
 	}
-	x, err := dbrun.New(s.spec(), p, dbrun.Options{Options: core, Oracle: opt.Witness, Load: opt.Load}, scenario.Checked)
+	x, err := dbrun.New(s.withTableOf(p).spec(), p, dbrun.Options{Options: core, Oracle: opt.Witness, Load: opt.Load}, scenario.Checked)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +136,7 @@ func (s Scenario) start(p faults.Plan, core run.Options, opt Options) (*dbrun.Ru
 
 // build builds a run that keeps a history, and is not simulated.
 func (s Scenario) build(p faults.Plan, mode scenario.Mode) (*dbrun.Run, error) {
-	x, err := dbrun.New(s.spec(), p, dbrun.Options{}, mode)
+	x, err := dbrun.New(s.withTableOf(p).spec(), p, dbrun.Options{}, mode)
 	switch {
 	case err != nil:
 		return nil, err

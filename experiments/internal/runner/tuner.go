@@ -62,11 +62,15 @@ func drawOccasional(c run.Overrides, sc Scenario, p faults.Plan) faults.Plan {
 		if s.Line == scenario.ScenarioLine {
 			line = &p.Params
 		}
-		if _, drawn := faults.Lookup(*line, s.Key); drawn || len(s.Occasional) == 0 || !s.AppliesIn(scenario.Checked) || slices.Contains(c.Fixed, s.Key) {
+		if len(s.Occasional) == 0 || !s.AppliesIn(scenario.Checked) || slices.Contains(c.Fixed, s.Key) {
 			continue
 		}
-		if r := draw.New(p.Seed, "occasional", s.Key); r.Chance(1, 6) {
-			*line = append(*line, faults.KV{Key: s.Key, Value: s.Occasional[r.N(uint64(len(s.Occasional)))]})
+
+		// A setting that every plan draws would otherwise never get the values that only Sometimes has.
+		_, isSet := faults.Lookup(*line, s.Key)
+		addsValues := len(s.Drawn) > 0 && !slices.Contains(s.Drawn, s.Occasional[0])
+		if r := draw.New(p.Seed, "occasional", s.Key); (!isSet || addsValues) && r.Chance(1, 6) {
+			*line = faults.WithValues(*line, faults.KV{Key: s.Key, Value: s.Occasional[r.N(uint64(len(s.Occasional)))]})
 		}
 	}
 	return p

@@ -15,10 +15,12 @@ import (
 // would prove little: a harmless setting changes the schedule too, and so decides whether a bug strikes.
 const provingSeeds = 5
 
-// UnfitSettings finds out by reruns whether the servers can work at all with the numbers that a plan gives to these keys.
-// If not, it returns the settings to blame, and a run that fails without any fault. It blames none for a wrong answer or damaged data.
+// UnfitSettings finds out by reruns whether a plan stalls, even without faults, because of the numbers that it gives to these keys.
+// If so, it returns those settings and a run that stalls. It names none for a wrong answer or damaged data.
+//
+// The run has failed all the same. Reruns cannot tell a value that no server could work with from a bug that depends on a size.
 func (s Scenario) UnfitSettings(ctx context.Context, p faults.Plan, keys []string) (unfit []faults.KV, failed *Measured) {
-	suspects := s.undrawnNumbers(p, keys)
+	suspects := s.numericSettings(p, keys)
 	if len(suspects) == 0 {
 		return nil, nil
 	}
@@ -62,17 +64,23 @@ func (s Scenario) UnfitSettings(ctx context.Context, p faults.Plan, keys []strin
 	return unfit, MeasuredOf(r)
 }
 
-// undrawnNumbers returns the plan's numeric settings under these keys, except for values that hunts use. Those are known to work.
-func (s Scenario) undrawnNumbers(p faults.Plan, keys []string) (found []faults.KV) {
-	all := s.Settings()
+// numericSettings returns the plan's settings under these keys that have a range of numbers.
+func (s Scenario) numericSettings(p faults.Plan, keys []string) (found []faults.KV) {
+	all := s.withTableOf(p).Settings()
 	for _, kv := range p.Config {
-		i := setting.Index(all, kv.Key)
-		if i < 0 || !slices.Contains(keys, kv.Key) || !strings.Contains(all[i].Range, " to ") {
-			continue
-		}
-		if usual := slices.Concat(all[i].Drawn, all[i].Occasional, []string{all[i].Default}); !slices.Contains(usual, kv.Value) {
+		if i := setting.Index(all, kv.Key); i >= 0 && slices.Contains(keys, kv.Key) && strings.Contains(all[i].Range, " to ") {
 			found = append(found, kv)
 		}
 	}
 	return found
+}
+
+// stallingSettings is the database's run.Wording.StallingSettings.
+func (s Scenario) stallingSettings(p faults.Plan) []faults.KV {
+	var keys []string
+	for _, kv := range p.Config {
+		keys = append(keys, kv.Key)
+	}
+	unfit, _ := s.UnfitSettings(context.Background(), p, keys)
+	return unfit
 }

@@ -249,7 +249,6 @@ func (h Hunt) one(ctx context.Context, seed uint64, c *checkers.Checker, reuse *
 		demands = h.Demands(p)
 	}
 
-	checked := c.PorcupineOps()
 	m, err := h.Scenario.Trace(p, run.Options{
 		Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents, Context: ctx, RecordProtocol: surveys, SkipStatements: !h.KeepStatements,
 	})
@@ -268,7 +267,7 @@ func (h Hunt) one(ctx context.Context, seed uint64, c *checkers.Checker, reuse *
 		r.Statements = m.AllStatements()
 	}
 	r.windows = drawn.coverage(m.Result)
-	r.PorcupineOps = c.PorcupineOps() - checked
+	r.PorcupineOps = m.PorcupineOps
 	if text := faults.Print(p); !r.Verdict.Green() && text != faults.Print(h.Scenario.Plan(seed)) {
 		r.Plan = text
 	}

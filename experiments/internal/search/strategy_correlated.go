@@ -33,6 +33,12 @@ func (c Correlated) draw(sc run.Scenario, seed uint64) (faults.Plan, faults.Spac
 	if sc.FixedSteps != nil {
 		return sc.Plan(seed), sc.Space
 	}
+	if sc.DrawVariant != nil {
+		if variant, isDrawn := sc.DrawVariant(seed, run.Overrides(c)); isDrawn {
+			sc = variant
+		}
+	}
+
 	tuner, overrides := tunerOf(sc), run.Overrides(c)
 	if r := draw.New(seed, "strategy", "correlated"); r.Chance(1, 12) {
 		return tuner.Fit(PCT{}.Plan(sc, seed), overrides), tuner.Space()

@@ -97,6 +97,19 @@ func ReadStress(v *Values) bool {
 		Needs(Tables).In(Checked).Bool(true)
 }
 
+// The setting that ReadIndexedTable reads, and its values.
+const (
+	TableKey     = "table"
+	ThinTable    = "thin"
+	IndexedTable = "indexed"
+)
+
+// ReadIndexedTable reports whether a key-value workload runs on a table with indexes.
+func ReadIndexedTable(v *Values) bool {
+	return v.Param(TableKey, "thin: a key's page follows from its number; indexed: sessions on a heap table with B-trees, pruning and vacuum").
+		In(Checked|Real).Choice(ThinTable, ThinTable, IndexedTable) == IndexedTable
+}
+
 // ReadSeedOffset returns what a run subtracts from its plan's seed.
 func ReadSeedOffset(v *Values) uint64 {
 	return uint64(v.Config("seed.offset", "subtracted from the seed; a hunt sets it to replay the start of an earlier seed's run").In(Checked).Int(0, 0, 1<<62))

@@ -141,7 +141,9 @@ func (c *client) finish(conn *db.Conn, err error) checkers.Outcome {
 		o = c.Fail(err)
 	case c.wrote:
 		c.asked = true
-		o, token = session.Outcome(conn.Commit())
+		outcome := conn.Commit()
+		session.NoteAcknowledgement(c.Env, outcome)
+		o, token = session.Outcome(outcome)
 	case c.l.commitsReads:
 		conn.Commit()
 	default:

@@ -86,7 +86,7 @@ func (log commitLog) timeline(txns []isolation.Txn, rollbacks checkers.Rollbacks
 		for _, read := range prefixes {
 			lastID++
 			kept.Txns = append(kept.Txns, isolation.Txn{ID: lastID, Session: -int(lastID), Level: isolation.ReadCommitted,
-				Outcome: checkers.Committed, Ops: []isolation.Op{read}, Return: t.Return})
+				Outcome: checkers.Committed, Ops: []isolation.Op{read}, Return: min(t.Return, checkers.Open-1)}) // check would end an open one at the first boot
 		}
 	}
 

@@ -38,6 +38,27 @@ type client struct {
 	rejected bool             // it was refused: another server may take it
 }
 
+// connection is a db.Client, or an indexedConn.
+type connection interface {
+	Broken() error
+	Close()
+	View(keys []int64, atLeast db.Token) (*db.Values, db.Token, error)
+	MultiGet(keys []int64) (*db.Values, db.Token, error)
+	Put(key int64, value []byte) db.Outcome
+	CompareAndSet(key int64, old, value []byte) (o db.Outcome, held []byte)
+	MultiPut(keys []int64, values [][]byte) db.Outcome
+	Rollback(keys []int64, values [][]byte) db.Outcome
+}
+
+// target is the kind of server that a connection is meant for.
+type target uint8
+
+const (
+	toWriter target = iota
+	toReplica
+	toRestore
+)
+
 // boot is the client's process.
 func (c *client) boot(m host.Machine) {
 	r := m.Rand("register", uint64(c.Worker))
@@ -46,14 +67,14 @@ func (c *client) boot(m host.Machine) {
 		c.flight = 0
 	}
 	c.id = c.rec.NewClientID()
-	var conns [2]*db.Client
+	var conns [2]connection
 	for c.Next(m, &r) {
 		side, name := 0, c.writer
 		if c.replica != "" && c.UsesReplica(r.Chance(1, 4)) {
 			side, name = 1, c.replica
 		}
 		if conns[side] == nil || conns[side].Broken() != nil {
-			conn, err := c.dial(m, name, side == 1)
+			conn, err := c.dial(m, &r, name, target(side))
 			if err != nil {
 				if side == 0 {
 					c.NoteWriterUnreachable()
@@ -78,16 +99,16 @@ func (c *client) boot(m host.Machine) {
 }
 
 // dial connects to the writer or to a replica, whoever that is now.
-func (c *client) dial(m host.Machine, name string, view bool) (*db.Client, error) {
+func (c *client) dial(m host.Machine, r *host.Rand, name string, side target) (connection, error) {
 	to, role := &c.writer, cluster.Writes
-	if view {
+	if side == toReplica {
 		to, role = &c.replica, cluster.Reads
 	}
 	name, err := c.router.Find(m, name, role)
 	if err != nil {
 		return nil, err
 	}
-	conn, err := db.Dial(m, name, scenario.Port, c.Backoff(c.s.Timeout))
+	conn, err := c.d.dial(m, r, name, side, c.Backoff(c.s.Timeout))
 	if err == nil {
 		*to = name
 	}
@@ -128,7 +149,7 @@ func (c *client) one(key int64) []int64 {
 }
 
 // operate does one operation on the writer.
-func (c *client) operate(r *host.Rand, conn *db.Client) {
+func (c *client) operate(r *host.Rand, conn connection) {
 	key := c.key(r)
 	if !r.Chance(uint64(c.s.Writes), 100) {
 		if r.Chance(1, 2) {
@@ -157,16 +178,16 @@ func (c *client) operate(r *host.Rand, conn *db.Client) {
 }
 
 // view reads a group from the replica, now and then with a session token.
-func (c *client) view(r *host.Rand, conn *db.Client) {
+func (c *client) view(r *host.Rand, conn connection) {
 	op := c.op(checkers.View, c.group(r)...)
 	op.Host = c.replica
-	if r.Chance(1, 2) {
+	if r.Chance(1, 2) && !c.s.Compute.Relational {
 		op.AtLeast = c.seen
 	}
 	c.read(op, conn, true)
 }
 
-func (c *client) read(op checkers.Op, conn *db.Client, view bool) {
+func (c *client) read(op checkers.Op, conn connection, view bool) {
 	i := c.rec.Begin(op)
 	c.flight = i + 1
 	var values *db.Values
@@ -204,7 +225,7 @@ func (c *client) failed(i int, err error) {
 	c.id = c.rec.NewClientID()
 }
 
-func (c *client) write(op checkers.Op, conn *db.Client, rollback bool) {
+func (c *client) write(op checkers.Op, conn connection, rollback bool) {
 	op.Values = carve(&c.d.numbers, len(op.Keys))
 	c.room, c.rows = c.room[:0], c.rows[:0]
 	for j := range op.Values {
@@ -230,6 +251,7 @@ func (c *client) write(op checkers.Op, conn *db.Client, rollback bool) {
 	switch {
 	case o.Status == db.Committed:
 		c.answered = true
+		session.NoteAcknowledgement(c.d.env, o)
 		rec.OK = op.Kind == checkers.CAS
 		c.rec.End(i, checkers.Committed, o.Token)
 		c.seen = max(c.seen, o.Token)
@@ -314,7 +336,7 @@ func DecodeValue(b []byte) uint64 {
 
 // reroute closes the connection to a server that rejected a request because its
 // role has changed, and reports whether it did.
-func (c *client) reroute(m host.Machine, conn *db.Client) bool {
+func (c *client) reroute(m host.Machine, conn connection) bool {
 	if !c.router.Dynamic() || !c.rejected {
 		return false
 	}

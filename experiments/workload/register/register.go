@@ -11,7 +11,9 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/wal"
+	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/workload/session"
 	"tornpage/faults"
 )
 
@@ -19,8 +21,8 @@ import (
 func Workload() scenario.Workload {
 	return scenario.Workload{
 		Name: "register", About: "gets, puts, compare-and-sets and multi-key transactions, with read views on a replica",
-		Requires: scenario.Keys, AuditsPast: true, ChecksAsyncCommits: true,
-		Settings:     scenario.Common("keys", "group", "writes", "mix", "value.bytes", "value.fixed"),
+		Requires: scenario.Keys, AuditsPast: true, ChecksAsyncCommits: true, HasIndexedTable: true,
+		Settings:     append(scenario.Common("keys", "group", "writes", "mix", "value.bytes", "value.fixed"), scenario.Declare(setting.ReadIndexedTable)...),
 		SearchWeight: 32,
 		Profile: faults.Profile{Variants: []faults.Variant{{ // commits, not page reads, are the bottleneck
 			Params: []faults.KV{{Key: "clients", Value: "32"}, {Key: "think", Value: "0s"}, {Key: "timeout", Value: "1s"}, {Key: "keys", Value: "96"}},
@@ -32,8 +34,24 @@ func Workload() scenario.Workload {
 			{Key: "writes", Values: []string{"50", "80"}},
 		},
 		Measured: []faults.KV{{Key: "keys", Value: "10000"}},
-		New:      func(env *scenario.Env) (scenario.Driver, error) { return &driver{env: env}, nil },
+		New:      newDriver,
 	}
+}
+
+func newDriver(env *scenario.Env) (scenario.Driver, error) {
+	d := &driver{env: env}
+	if env.Settings.Compute.Relational {
+		return &indexedDriver{d, session.Integrity{Env: env}}, nil
+	}
+	return d, nil
+}
+
+// dial connects to a server for the kind of table that the run has.
+func (d *driver) dial(m host.Machine, r *host.Rand, server string, to target, timeout time.Duration) (connection, error) {
+	if d.env.Settings.Compute.Relational {
+		return dialIndexed(d.env, m, r, server, to, timeout)
+	}
+	return db.Dial(m, server, scenario.Port, timeout)
 }
 
 type driver struct {
@@ -66,6 +84,9 @@ func (d *driver) Verdicts() []checkers.Verdict { return nil }
 
 // auditTimeout limits one request of an audit. Through a proxy, a request takes several round trips.
 func (d *driver) auditTimeout() time.Duration {
+	if d.env.Settings.Compute.Relational {
+		return scenario.AuditTimeout + d.env.AuditExtension
+	}
 	return time.Duration(d.env.Hardware.TimeoutFactor()) * time.Second
 }
 
@@ -76,13 +97,13 @@ func (d *driver) auditTimeout() time.Duration {
 func (d *driver) Audit(m host.Machine) {
 	c := d.newClient(&scenario.Client{})
 	c.id = c.rec.NewClientID()
-	size := c.s.Group
+	size, r := c.s.Group, m.Rand("register.audit", 0)
 	for k := int64(0); k < c.s.Keys; {
 		name, err := c.router.Find(m, c.writer, cluster.Writes)
 		if err != nil {
 			continue
 		}
-		conn, err := db.Dial(m, name, scenario.Port, d.auditTimeout())
+		conn, err := d.dial(m, &r, name, toWriter, d.auditTimeout())
 		if err != nil {
 			m.Sleep(10 * time.Millisecond)
 			continue
@@ -107,9 +128,9 @@ func (d *driver) Audit(m host.Machine) {
 
 func (d *driver) Writes(op *checkers.Op) bool { return op.Writes() }
 
-func (d *driver) AuditAsOf(m host.Machine, _ *host.Rand, server string, at wal.LSN) (wrong error) {
+func (d *driver) AuditAsOf(m host.Machine, r *host.Rand, server string, at wal.LSN) (wrong error) {
 	for k := int64(0); k < d.env.Settings.Keys; {
-		conn, err := db.Dial(m, server, scenario.Port, d.auditTimeout())
+		conn, err := d.dial(m, r, server, toRestore, d.auditTimeout())
 		if err != nil {
 			m.Sleep(10 * time.Millisecond)
 			continue

@@ -138,7 +138,7 @@ func (s *Session) NewOp() checkers.Op {
 
 // Fail rolls back after an error and returns the transaction's outcome.
 func (s *Session) Fail(err error) checkers.Outcome {
-	if isContention(err) || s.OnReplica { // a replica that lags or cancels a read does not keep the client from the writer
+	if IsContention(err) || s.OnReplica { // a replica that lags or cancels a read does not keep the client from the writer
 		s.NoteExpectedAbort()
 	}
 	defer func() { s.Recorder.Narrative.Refused(s.Worker, err.Error()) }() // the operation ends only after the rollback
@@ -159,8 +159,8 @@ func (s *Session) Fail(err error) checkers.Outcome {
 	return checkers.Aborted
 }
 
-// isContention reports whether other clients alone can cause an error.
-func isContention(err error) bool {
+// IsContention reports whether other clients alone can cause an error.
+func IsContention(err error) bool {
 	switch Code(err) {
 	case db.CodeSerialization, db.CodeDeadlock, db.CodeUnique:
 		return true
@@ -183,7 +183,17 @@ func (s *Session) Send(r *host.Rand, conn *db.Conn, b *db.Batch) (checkers.Outco
 	if n := len(b.Stmts); n > 0 && b.Stmts[n-1].Kind == db.Rollback {
 		s.NoteExpectedAbort()
 	}
+	if slices.ContainsFunc(b.Stmts, func(st db.Stmt) bool { return st.Kind == db.Insert }) { // an update may have found no row
+		NoteAcknowledgement(s.Env, conn.Outcome())
+	}
 	return Outcome(conn.Outcome())
+}
+
+// NoteAcknowledgement tells the checks whether a transaction that wrote was acknowledged with a warning.
+func NoteAcknowledgement(env *scenario.Env, o db.Outcome) {
+	if o.Status == db.Committed && o.Text == "" && !env.Settings.AsyncCommit {
+		env.Recorder.NoteUnwarnedCommit(o.Token)
+	}
 }
 
 // Outcome converts the outcome of a commit for the history.

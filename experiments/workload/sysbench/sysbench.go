@@ -46,7 +46,7 @@ type config struct {
 func readConfig(v *scenario.Values) config {
 	return config{
 		mode: v.Param("sysbench.mode", "which statements a transaction has").
-			Draw(readWrite, writeOnly).Runtime().
+			Draw(readWrite, writeOnly).Sometimes(readOnly, pointSelect, updateIndex, updateNonIndex, insertOnly).Runtime().
 			Choice(readWrite, readWrite, writeOnly, readOnly, pointSelect, updateIndex, updateNonIndex, insertOnly),
 		special: v.Param("sysbench.dist", "key distribution; special sends 75% of accesses to under 1% of the rows").
 			Draw("uniform", "special").Choice("special", "special", "uniform") == "special",

@@ -14,6 +14,9 @@ import (
 // The range of the number of operations in an aimed plan.
 const fewestOps, mostOps = 24, 300
 
+// indexedOneIn is the share of aimed plans with table=indexed. Each aim gets its turn.
+const indexedOneIn = 4
+
 // aims returns the plans that test some guarantees.
 func aims(target scenario.Guarantees, promise experiments.Promise) (simple, complicated []faultinfo.Aim) {
 	if target == scenario.Linearizable && promise.Primary != "" { // a failover may lose what a crash does not
@@ -73,6 +76,9 @@ func (h *hunt) plan(seed uint64) (faults.Plan, error) {
 	}
 
 	settings := []faults.KV{{Key: "ops", Value: strconv.FormatUint(ops, 10)}}
+	if (round+n%uint64(len(turns)))%indexedOneIn == indexedOneIn-1 && hasSetting(sc, "table") {
+		settings = append(settings, faults.KV{Key: "table", Value: "indexed"})
+	}
 	losesServer := turn.Kind == faultinfo.FailoverPlan || turn.Kind == faultinfo.DiskLossPlan
 	if turn.With != faultinfo.Plain || losesServer && h.aimedSeeds > 0 { // commits are then in progress when the fault strikes
 		settings = append(settings, faults.KV{Key: "think", Value: "4ms"})

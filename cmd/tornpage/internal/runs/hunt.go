@@ -213,9 +213,6 @@ func checkHunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *hunt
 	if err == nil {
 		f.jobs, err = preflight(a, sc, p, f.jobs)
 	}
-	if err == nil {
-		err = f.refuseUnfitSettings(ctx, a, sc, p)
-	}
 	return p, err
 }
 

@@ -57,6 +57,7 @@ type RunJSON struct {
 	Steps       int                `json:"steps"`
 	Unfired     []int              `json:"unfired_steps"`
 	Operations  outcomesJSON       `json:"operations"`
+	Porcupine   uint64             `json:"porcupine_ops,omitempty"`
 	Struck      map[string]uint64  `json:"faults_struck"`
 	Kills       uint64             `json:"kills"`
 	PowerOffs   uint64             `json:"power_offs"`
@@ -107,7 +108,7 @@ func jsonOf(m *experiments.Measured, wall time.Duration, file string) *RunJSON {
 		Scenario: m.Plan.Scenario, Seed: m.Plan.Seed, Result: m.Worst().Result.String(),
 		Explanation: m.Explain(file), PlanFile: file,
 		Hash: fmt.Sprintf("%016x", m.Hash), Events: m.Events, VirtualNS: int64(m.Virtual), WallNS: int64(wall),
-		Steps: len(m.Plan.Steps), Unfired: []int{}, Operations: outcomes(experiments.OutcomesOf(m.History)),
+		Steps: len(m.Plan.Steps), Unfired: []int{}, Operations: outcomes(experiments.OutcomesOf(m.History)), Porcupine: m.PorcupineOps,
 		Struck: map[string]uint64{}, Kills: m.Kills, PowerOffs: m.PowerOffs, Torn: m.Torn, Refusals: len(m.Refusals),
 		Marks: m.Marks, Warnings: warnings(m), Interrupted: m.Interrupted, Rollbacks: m.Rollbacks,
 		Narrative: m.Statements(), FinalCrash: finalCrashJSON(m.FinalCrash()),

@@ -1,14 +1,12 @@
 package runs
 
 import (
-	"context"
 	"fmt"
 	"time"
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
 	"tornpage/faults"
-	"tornpage/internal/format"
 	"tornpage/internal/sysmem"
 	"tornpage/internal/tempfile"
 )
@@ -43,39 +41,6 @@ func preflight(a *app.App, sc experiments.Scenario, p faults.Plan, jobs int) (in
 		a.Warn("%s", text)
 	}
 	return jobs, nil
-}
-
-// refuseUnfitSettings returns an error if the servers cannot work with a number that the user has chosen.
-func (f *runFlags) refuseUnfitSettings(ctx context.Context, a *app.App, sc experiments.Scenario, p faults.Plan) error {
-	if f.length > 0 || isMeasured(p) {
-		return nil
-	}
-
-	// The settings of a saved run are not the user's choice, and its failure must recur.
-	keys := f.keptKeys(sc)
-	if f.given != nil {
-		if _, isSaved, _ := experiments.ExpectedOf(f.given.plan); isSaved {
-			keys = f.setKeys(sc)
-		}
-	}
-
-	_, done := a.Progress(app.UnknownTotal, "trying the settings")
-	unfit, failed := sc.UnfitSettings(ctx, p, keys)
-	done()
-	if unfit == nil || ctx.Err() != nil {
-		return nil
-	}
-
-	var names []string
-	for _, kv := range unfit {
-		names = append(names, kv.Key+"="+kv.Value)
-	}
-	reason := "Found: " + failed.Worst().What
-	if s := tell(ctx, a, sc, failed); s != nil {
-		reason = s.Verdict.What
-	}
-	err := fmt.Errorf("the servers do not work with %s, even without a fault. %s", format.List(names), reason)
-	return app.Usage(err, "choose another value, or see that run: tornpage replay "+app.QuoteFile(f.saveFailure(a, sc, failed)))
 }
 
 // checkDisk returns an error if the temporary files of so many measured runs do not fit.

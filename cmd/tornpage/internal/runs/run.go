@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
 	"tornpage/experiments/scenario"
@@ -194,11 +193,6 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 		return reportInterrupted(a, s, &f.watch)
 	}
 	m, file := s.m, ""
-	if m.Worst().Result == checkers.Broken {
-		if err := f.refuseUnfitSettings(ctx, a, sc, p); err != nil {
-			return err
-		}
-	}
 	if !m.Worst().Green() {
 		file = f.saveFailure(a, sc, m)
 		s.story = tell(ctx, a, sc, m)

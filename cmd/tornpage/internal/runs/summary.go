@@ -100,6 +100,9 @@ func summaryRows(m *experiments.Measured, wall time.Duration, w *watchFlags) [][
 	addChecks("failed", checkers.Broken)
 	addChecks("undecided", checkers.Undecided)
 	addChecks("passed", checkers.Holds)
+	if m.PorcupineOps > 0 && m.Worst().Green() {
+		rows = append(rows, [2]string{"porcupine", "accepted " + app.Plural(m.PorcupineOps, "operation") + " as linearizable"})
+	}
 	for _, line := range experiments.Exceptions(m.Checks()) {
 		rows = append(rows, [2]string{"excused", app.FoldLines(line, exitWidth)})
 	}

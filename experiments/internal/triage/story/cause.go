@@ -119,6 +119,16 @@ func neededSettings(reruns []run.Counterfactual) (needed []faults.KV) {
 	return needed
 }
 
+// stallingSettings returns the settings because of which the plan stalls even without faults.
+func (w *watch) stallingSettings() []faults.KV {
+	const fixedReruns, mostEvents = 12, 75_000_000
+	isAffordable := w.mayRerun && w.first.Events*uint64(fixedReruns+len(w.plan.Config)) <= mostEvents
+	if w.sc.StallingSettings == nil || !w.first.OnlyUnavailable || !isAffordable {
+		return nil
+	}
+	return w.sc.StallingSettings(w.plan)
+}
+
 // unpromised lists the guarantees that the plan demands and the design does not promise.
 func (w *watch) unpromised() string {
 	if w.sc.Guarantees == nil {

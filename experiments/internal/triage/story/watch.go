@@ -290,7 +290,7 @@ func (w *watch) tell(more More, causes []run.Counterfactual) (*Story, error) {
 	for _, t := range told {
 		s.Told = append(s.Told, t.Event)
 	}
-	s.Cause, s.Beyond = w.cause(told, causes, neededSettings(more.Without)), w.first.Beyond
+	s.Cause, s.Beyond = w.cause(told, causes, append(neededSettings(more.Without), w.stallingSettings()...)), w.first.Beyond
 	s.Unpromised = w.unpromised()
 	w.draw(s, told)
 	w.changes(s)
