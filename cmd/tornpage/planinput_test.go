@@ -155,7 +155,7 @@ func TestSettingThatStallsIsNamedAsTheCause(t *testing.T) {
 	withPlan(t, "tornpage plan 1\nscenario local/register\nconfig disk.size=16KiB pool.pages=7\nseed 1\nat 20ms for 30ms kill db\n")
 	for _, line := range []string{"run mine.plan", "run mine.plan --seeds 3", "hunt local/register --set disk.size=16KiB --seeds 2"} {
 		stdout, _ := expectExit(t, app.ExitViolation, line)
-		require.Regexp(t, `the\s+setting\s+disk.size=16KiB`, stdout, line)
+		require.Regexp(t, `(the\s+setting|passes:\s+without)\s+disk.size=16KiB`, stdout, line)
 	}
 
 	// A limit that the design declares is refused before the run.

@@ -171,7 +171,7 @@ var arrows = []arrow{
 	},
 	{
 		from: "checkers/...",
-		may:  []string{"checkers/...", "model/...", "engine/page", "engine/wal", "engine/invariant", "internal/binomial", "internal/format"},
+		may:  []string{"checkers/...", "model/...", "engine/page", "engine/wal", "engine/invariant", "internal/binomial", "internal/format", "internal/intern"},
 		why:  "a checker judges a history by the model alone; engine code that it shared would hide the engine's bugs",
 	},
 	{
