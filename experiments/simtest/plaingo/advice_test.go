@@ -78,6 +78,7 @@ func TestAdvice(t *testing.T) {
 		{"ext4 saves the rename", puts, []string{"write tmp", "sync tmp", "rename KEY", "sync KEY"},
 			"(?s)ext4: only POSIX.*set `JournaledNames: true`", "KnownFailures"},
 		{"overwrite without sync", onePut, []string{"write KEY"}, replace, "missing sync"},
+		{"overwrite in a paced plan", onePut + " load.period=2500us recovery.short=on", []string{"write KEY"}, replace, "missing sync"},
 		{"kill within overwrite", oneKey + "\nafter 4 create.ends on library for 1ms kill library", []string{"write KEY", "sync KEY", "sync ."}, replace, "missing sync"},
 		{"failed sync", "ops=4 keys=256 writes=100\nconfig fs.unsynced=lost\nafter 1 write.ends on library disk library-m/disk fail-sync", []string{"write tmp", "sync tmp", "rename KEY", "sync ."},
 			regexp.QuoteMeta("set `SkipFaults: []string{\"fail-sync\"}`"), "missing sync|KnownFailures"},

@@ -61,6 +61,7 @@ func (x *simulation) explainFailure(sc run.Scenario, failed *run.Traced) (lines 
 func (s *lossSearch) explainOverwrite() []string {
 	// A shrunk plan may write each file only once, so a workload on few keys shows which calls overwrite.
 	p := s.failed.Plan.WithSteps(nil)
+	p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return slices.Contains(ownSettings(), kv.Key) })
 	p.Params = []faults.KV{{Key: "clients", Value: "1"}, {Key: "ops", Value: "30"}, {Key: "keys", Value: "2"}}
 	s.run(p, vfs.History{}, nil)
 
