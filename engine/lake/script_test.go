@@ -89,6 +89,11 @@ func startScript(t *testing.T, args []datadriven.CmdArg) *script {
 	s := &script{writers: map[string]*Writer{}, engines: map[string]*compute.Engine{}, timelines: map[string]TimelineID{}, labels: map[string]wal.LSN{"future": 1 << 40}}
 	cfg := testConfig()
 	for _, arg := range args {
+		if arg.Key == "ImageAtRead" { // a policy: at this read of a page since its last image
+			reads := number(arg.Vals[0])
+			cfg.ImagePolicy = func(chain PageChain) bool { return chain.IsRead && chain.Reads >= reads }
+			continue
+		}
 		field := reflect.ValueOf(&cfg).Elem().FieldByName(arg.Key)
 		if field.Type() == reflect.TypeFor[time.Duration]() {
 			field.SetInt(int64(must(time.ParseDuration(arg.Vals[0]))))

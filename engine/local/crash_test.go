@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/engine/host"
 	"tornpage/engine/local"
 	"tornpage/sim/draw"
 )
@@ -59,8 +60,14 @@ func TestCrashes(t *testing.T) {
 }
 
 func crashes(t *testing.T, seed uint64, boots int) *cells {
+	return crashesWithPolicy(t, seed, boots, nil)
+}
+
+func crashesWithPolicy(t *testing.T, seed uint64, boots int, newPolicy func(host.Machine) local.ImagePolicy) *cells {
 	r := draw.New(seed, "crashes")
-	w := newCells(t, seed, tiny(&r), 4+int(r.N(8)), 24, func(up *engineUp) { up.clients(1 + int(up.m.Boot()%6)) })
+	cfg := tiny(&r)
+	cfg.NewImagePolicy = newPolicy
+	w := newCells(t, seed, cfg, 4+int(r.N(8)), 24, func(up *engineUp) { up.clients(1 + int(up.m.Boot()%6)) })
 	for range boots {
 		w.world.Boot("pg")
 		span := uint64(60 * time.Millisecond)
