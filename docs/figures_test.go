@@ -159,7 +159,11 @@ func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 		if !wantsText {
 			e.args = append(e.args, "--json")
 		}
-		stdout, stderr, code := e.execute(t.Context(), t, binary, dir)
+		program := binary
+		if strings.HasPrefix(o.Command, "./ideas ") {
+			program = buildIdeas(t)
+		}
+		stdout, stderr, code := e.execute(t.Context(), t, program, dir)
 		// An experiment with a large error, and a hunt or replay with a failed check, exit with 1. Those are results too.
 		mayFail := slices.Contains([]string{"experiment", "validate", "hunt", "replay", "run"}, e.args[0])
 		require.True(t, code == 0 || code == 1 && mayFail, "%s exited with %d\n%s", o.Command, code, stderr)

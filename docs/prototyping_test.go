@@ -12,27 +12,65 @@ import (
 	"tornpage/internal/testtier"
 )
 
-// TestPrototype builds the program of prototyping.md outside the module's tree, and runs the page's commands.
-func TestPrototype(t *testing.T) {
-	testtier.FullOnly(t)
-	page, dir := readPages(t)[filepath.Join("docs", "prototyping.md")], t.TempDir()
-	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/twice")))
+var prototypingPage = filepath.Join("docs", "prototyping.md")
 
-	binary := filepath.Join(dir, "mine")
-	out, err := exec.Command("go", "build", "-o", binary, filepath.Join(dir, "main.go")).CombinedOutput()
+// goBuild builds a program from a folder, and returns its path.
+func goBuild(t *testing.T, dir string, sources ...string) string {
+	binary := filepath.Join(t.TempDir(), "program.exe")
+	command := exec.Command("go", append([]string{"build", "-o", binary}, sources...)...)
+	command.Dir = dir
+	out, err := command.CombinedOutput()
 	require.NoError(t, err, "%s", out)
+	return binary
+}
 
-	for line := range strings.Lines(page) {
-		if arguments, ok := strings.CutPrefix(line, "$ ./mine "); ok {
-			command := exec.Command(binary, strings.Fields(arguments)...)
-			command.Dir = dir
-			out, err = command.CombinedOutput()
-			require.NoError(t, err, "%s%s", line, out)
+func buildIdeas(t *testing.T) string { return goBuild(t, "../experiments/examples", "./ideas") }
+
+// runOnPage runs the commands of prototyping.md that begin with a prefix, and returns the last one's output.
+func runOnPage(t *testing.T, binary, dir, name, prefix string) (out []byte) {
+	for line := range strings.Lines(readPages(t)[prototypingPage]) {
+		if !strings.HasPrefix(line, "$ ./"+name+" "+prefix) {
+			continue
 		}
+		command := exec.Command(binary, strings.Fields(line)[2:]...)
+		command.Dir = dir
+
+		var err error
+		out, err = command.CombinedOutput()
+		require.NoError(t, err, "%s%s", line, out)
+	}
+	require.NotEmpty(t, out, "the page has no such command")
+	return out
+}
+
+func TestPrototypingShowsTheExample(t *testing.T) {
+	source, err := os.ReadFile("../experiments/examples/ideas/nth.go")
+	require.NoError(t, err)
+	require.Contains(t, readPages(t)[prototypingPage], strings.ReplaceAll(string(source), "\r", ""))
+}
+
+// TestPolicyPrototype builds the page's files outside the module's tree, and runs its hunts. The slow
+// figures run its study.
+func TestPolicyPrototype(t *testing.T) {
+	testtier.FullOnly(t)
+	dir := t.TempDir()
+	for _, block := range codeBlock.FindAllStringSubmatch(readPages(t)[prototypingPage], -1) {
+		saveFile(t, dir, block)
 	}
 
+	binary := goBuild(t, ".", filepath.Join(dir, "main.go"), filepath.Join(dir, "nth.go"))
+	require.Contains(t, string(runOnPage(t, binary, dir, "mine", "hunt")), "clean")
+}
+
+// TestPrototype does the same for the page's disk wrapper.
+func TestPrototype(t *testing.T) {
+	testtier.FullOnly(t)
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/twice")))
+	out := runOnPage(t, goBuild(t, ".", filepath.Join(dir, "main.go")), dir, "twice", "")
+
 	// The last command is the study.
-	html, err := os.ReadFile(filepath.Join(dir, "mine.html"))
+	html, err := os.ReadFile(filepath.Join(dir, "twice.html"))
 	require.NoError(t, err)
 	require.Contains(t, string(out), "copies")
 	require.Contains(t, string(html), "copies")
