@@ -183,7 +183,7 @@ func barChart(t *testing.T, rows []tableRow) string {
 // damaged has no recovery time, and is drawn in a band above the others.
 func protectionsChart(t *testing.T, rows []tableRow) string {
 	const left, right, bandTop, top, bottom = 60, 610, 64, 112, 400
-	const walStep, recoveryStep, lineHeight = 500, 100, 15
+	const walStep, recoveryStep, lineHeight, letterWidth = 500, 100, 15, 7.5
 	const red = "#cf222e"
 	text := func(r tableRow, column string) string { return r.cells[slices.Index(r.header, column)] }
 	value := func(r tableRow, column string) float64 {
@@ -225,7 +225,8 @@ func protectionsChart(t *testing.T, rows []tableRow) string {
 	}
 	slices.SortStableFunc(rows, func(a, b tableRow) int { return cmp.Compare(place(a).y, place(b).y) })
 
-	var labels []position
+	type label struct{ left, right, y float64 }
+	var labels []label
 	for _, r := range rows {
 		at, colour, symbol := place(r), blue, "●"
 		if isUnsafe(r) {
@@ -235,17 +236,18 @@ func protectionsChart(t *testing.T, rows []tableRow) string {
 		}
 		d.label(at.x, at.y+4, "middle", colour, symbol)
 
+		width := letterWidth * float64(len(r.cells[0]))
+		anchor, anchorX, box := "start", at.x+10, label{at.x, at.x + width, at.y}
+		if at.x >= (left+right)/2 {
+			anchor, anchorX, box = "end", at.x-10, label{at.x - width, at.x, at.y}
+		}
 		for _, other := range labels {
-			if math.Abs(other.x-at.x) < 200 && at.y < other.y+lineHeight {
-				at.y = other.y + lineHeight
+			if other.left < box.right && box.left < other.right && box.y < other.y+lineHeight {
+				box.y = other.y + lineHeight
 			}
 		}
-		labels = append(labels, at)
-		if at.x < (left+right)/2 {
-			d.label(at.x+10, at.y+4, "start", colour, r.cells[0])
-		} else {
-			d.label(at.x-10, at.y+4, "end", colour, r.cells[0])
-		}
+		labels = append(labels, box)
+		d.label(anchorX, box.y+4, anchor, colour, r.cells[0])
 	}
 	return d.finish()
 }
