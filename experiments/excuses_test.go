@@ -84,6 +84,30 @@ func TestServiceSaysWhatItExcused(t *testing.T) {
 	require.Regexp(t, `service: except for \d+ calls?, which waited \S+ in total`, Exceptions(m.Checks()))
 }
 
+// The paused node resumes and completes the quorum while a healthy one is still in a slow sync.
+func TestServiceExcusesARunningSync(t *testing.T) {
+	for design, node := range map[string]string{"lake": "sk2", "quorum": "s2"} {
+		p, err := faults.Parse(t.Name(), "tornpage plan 1\nscenario "+design+"/register ops=150\nseed 1\n"+
+			"config disk.sync=20ms disk.sync-tail=10\nat 400ms for 500ms pause "+node+"\n")
+		require.NoError(t, err)
+
+		for p.Seed = 1; p.Seed <= 8; p.Seed++ {
+			m, err := Measure(p, Options{})
+			require.NoError(t, err)
+			require.True(t, m.Green(), "%s, seed %d: %v", design, p.Seed, m.Worst())
+		}
+	}
+}
+
+func TestRowsThatDoNotFitAreRefusedOnBothTables(t *testing.T) {
+	for _, table := range []string{"thin", "indexed"} {
+		p, err := faults.Parse(t.Name(), "tornpage plan 1\nscenario local/register table="+table+"\nseed 1\nconfig value.bytes=2000\n")
+		require.NoError(t, err)
+		_, err = Measure(p, Options{})
+		require.ErrorContains(t, err, "lower rows.per-page or value.bytes")
+	}
+}
+
 // Without restartpoints, the standby's disk would be full before it has caught up.
 func TestLaggingStandbyMakesRestartpoints(t *testing.T) {
 	for _, like := range []string{"postgres", "strict"} {

@@ -145,7 +145,7 @@ func (x *Run) Build() (err error) {
 	if pages := x.Options.Pages; pages != nil {
 		x.Settings.Local.Replayed, x.Settings.Standby.Local.Replayed = pages.Replayed, pages.Replayed
 	}
-	if _, err := heap.NewGeometry(1, x.Settings.Compute.RowsPerPage, x.Settings.Compute.ValueBytes); err != nil && !x.Spec.OwnEngine() && !x.Spec.Relational {
+	if _, err := heap.NewGeometry(1, x.Settings.Compute.RowsPerPage, x.Settings.Compute.ValueBytes); err != nil && !x.Spec.OwnEngine() && x.Spec.hasKeyedHistory() {
 		return scenario.InputError{Err: fmt.Errorf("lower rows.per-page or value.bytes: %w", err)}
 	}
 	if fill := x.Settings.Fill; fill > 0 && fill < row.MinFill && x.Spec.Relational {

@@ -21,6 +21,7 @@ type DiskWaits struct {
 
 	misses, missesAndSyncs spans
 	acks                   []acknowledgement // in order of time
+	progress               map[string]nodeProgress
 
 	excusedCalls int
 	excusedTime  time.Duration
@@ -36,11 +37,20 @@ type acknowledgement struct {
 	at    time.Duration
 }
 
+// nodeProgress is how far a node has come with its syncs.
+type nodeProgress struct {
+	above     wal.LSN       // of its last acknowledgement
+	busyUntil time.Duration // the end of its last sync since then; 0: none
+}
+
 // Watch starts recording for the given nodes. It needs the world, so call it when a process boots.
 func (d *DiskWaits) Watch(env *scenario.Env, nodes []string) {
 	const ampleThroughput = 100_000_000 // bytes per second; every profile has more
 	if disk := &env.Settings.Disk.Profile; disk.Sync.Mean() > 0 || 0 < disk.WriteBytes && disk.WriteBytes < ampleThroughput {
 		d.env, d.nodes = env, nodes
+	}
+	if d.progress == nil {
+		d.progress = map[string]nodeProgress{}
 	}
 
 	// The bounds have room for the disks that hunts draw.
@@ -63,6 +73,8 @@ func (d *DiskWaits) RecordSync(file sim.FileID, latency time.Duration) {
 	for _, node := range d.nodes {
 		if now := d.env.World.Now(); d.env.World.MachineOf(node) == file.Machine && !FaultySince(d.env, node, now) {
 			d.missesAndSyncs.add(now, now+latency)
+			p := d.progress[node]
+			d.progress[node] = nodeProgress{p.above, max(p.busyUntil, now+latency)}
 		}
 	}
 }
@@ -74,6 +86,7 @@ func (d *DiskWaits) CountsSyncs() bool { return d.nodes != nil }
 func (d *DiskWaits) RecordAcknowledgement(node string, above wal.LSN) {
 	if d.CountsSyncs() {
 		d.acks = append(d.acks, acknowledgement{node, above, d.env.World.Now()})
+		d.progress[node] = nodeProgress{above: above}
 	}
 }
 
@@ -89,9 +102,17 @@ func (d *DiskWaits) Since(began, now time.Duration, needed wal.LSN) time.Duratio
 			syncedAt = max(syncedAt, min(ack.at, d.healthyUntil(ack.node, began)))
 		}
 	}
+
+	// A node that has just recovered can complete the quorum while a healthy one is still syncing that WAL.
+	for _, node := range d.nodes {
+		if p := d.progress[node]; p.above < needed {
+			syncedAt = max(syncedAt, min(now, p.busyUntil, d.healthyUntil(node, began)))
+		}
+	}
 	if needed == Unfinished {
 		syncedAt = now
 	}
+
 	return d.missesAndSyncs.within(began, syncedAt) + d.misses.within(syncedAt, now)
 }
 
