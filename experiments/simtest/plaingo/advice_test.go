@@ -58,7 +58,7 @@ func TestAdvice(t *testing.T) {
 		tornPuts = "ops=8 keys=8 writes=100 think=20ms"
 		onePut   = "ops=2 keys=8 writes=100 after=0\nconfig fs.unsynced=lost"
 		oneKey   = "ops=6 keys=1 writes=100 think=20ms\nconfig load.verify=on"
-		replace  = `overwrite: \S*putBy\S* at advice_test.go:\d+ truncates a file such as /data/k\d.*\n *fix: write a temporary file`
+		replace  = `overwrite: \S*putBy\S* at advice_test.go:\d+ truncates a file and writes it again.*\n *fix: write a temporary file`
 	)
 	for _, c := range []struct {
 		name, plan     string
@@ -66,9 +66,9 @@ func TestAdvice(t *testing.T) {
 		want, unwanted string
 	}{
 		{"no directory sync", puts, []string{"write tmp", "sync tmp", "rename KEY"},
-			`missing sync: fsync of the directory /data, right after this call and before the server relies.*\n.*\n *ext4: allows this`, "JournaledNames|overwrite:"},
+			`missing sync: fsync of the directory /data, right after this call and before the library relies.*\n.*\n *ext4: allows this`, "JournaledNames|overwrite:"},
 		{"later rename persists", tornPuts, []string{"write tmp", "sync tmp", "rename KEY"},
-			`missing sync: fsync of the directory /data, right after this call and before the server relies`, "lost: the creation"},
+			`missing sync: fsync of the directory /data, right after this call and before the library relies`, "lost: the creation"},
 		{"directory synced too early", puts, []string{"write tmp", "sync tmp", "sync .", "rename KEY"},
 			`lost: the rename.*\n( +in .*\n)* *missing sync: fsync of the directory /data, right after this call`, "late sync"},
 		{"other file synced", tornPuts, []string{"write tmp", "write backup", "sync backup", "rename KEY", "sync ."},
@@ -81,16 +81,39 @@ func TestAdvice(t *testing.T) {
 		{"overwrite in a paced plan", onePut + " load.period=2500us recovery.short=on", []string{"write KEY"}, replace, "missing sync"},
 		{"kill within overwrite", oneKey + "\nafter 4 create.ends on library for 1ms kill library", []string{"write KEY", "sync KEY", "sync ."}, replace, "missing sync"},
 		{"failed sync", "ops=4 keys=256 writes=100\nconfig fs.unsynced=lost\nafter 1 write.ends on library disk library-m/disk fail-sync", []string{"write tmp", "sync tmp", "rename KEY", "sync ."},
-			regexp.QuoteMeta("set `SkipFaults: []string{\"fail-sync\"}`"), "missing sync|KnownFailures"},
+			regexp.QuoteMeta("set `SkipFaults: []string{\"fail-sync\"}`") + ".*the bug stays", "missing sync|KnownFailures"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := filePerKey(putBy(c.steps...))
 			output := replayOutput(t, s, c.plan)
-			if !regexp.MustCompile(c.want).MatchString(output) || regexp.MustCompile(c.unwanted).MatchString(output) {
+			if !regexp.MustCompile(c.want).MatchString(output) || regexp.MustCompile(c.unwanted+"|the server |sent a message|next message").MatchString(output) {
 				t.Errorf("want a match of %s, and none of %s, in\n%s", c.want, c.unwanted, output)
 			}
 		})
 	}
+}
+
+// The full disk only triggers the crash between the truncation and the write. A power failure there would do the same.
+func TestTestedFixRulesOutSkipFaults(t *testing.T) {
+	s := filePerKey(func(key, value string) {
+		if err := os.WriteFile(key, []byte(value), 0o600); err != nil {
+			log.Fatal(err)
+		}
+		syncPath(key)
+		syncPath(".")
+	})
+	const plan = "ops=6 keys=1 writes=100 think=20ms\nconfig load.verify=on\nafter 4 create.ends on library for 5ms disk library-m/disk full"
+	replay(t, s, plan, "(?s)no space left.*overwrite: .*option: [^\n]*set `KnownFailures")
+}
+
+func TestOptionRepeatsNoEntry(t *testing.T) {
+	const plan = "ops=4 keys=256 writes=100\nconfig fs.unsynced=lost\nafter 1 write.ends on library disk library-m/disk fail-sync"
+	s := filePerKey(putBy("write tmp", "sync tmp", "rename KEY", "sync ."))
+	s.SkipFaults = []string{"fail-sync"}
+	replay(t, s, plan, `option: .*delete the saved plan\. SkipFaults already has "fail-sync"`)
+
+	s.SkipFaults, s.KnownFailures = nil, []string{"(dirty|durable) broken"}
+	replay(t, s, plan, `option: .*delete the saved plan\. KnownFailures already accepts`)
 }
 
 // The power fails between the last write and the sync that the report would advise, and the server cannot do without that write.

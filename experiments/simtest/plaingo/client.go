@@ -35,7 +35,7 @@ type client struct {
 
 func (w *world) newClient(m host.Machine, s userrun.Session, final bool) (*client, *contract.Client) {
 	c := &client{world: w, m: m, session: s, changed: m.NewCond(host.WaitClient)}
-	reached := func() bool { return c.process.Received > 0 }
+	reached := func() bool { return w.Open != nil || c.process.Received > 0 }
 	return c, &contract.Client{Run: &w.run, Machine: m, Session: s, Invoke: c.invoke, ReachedServer: reached, Final: final, MaxKeySize: w.MaxKeySize}
 }
 
@@ -88,6 +88,9 @@ func (c *client) invoke(method string, in call.Message, timeout time.Duration) (
 	case response.Outcome == call.Aborted:
 		return call.Message{}, fmt.Errorf("%w: %s", userrun.ErrAborted, response.Error)
 	case response.Outcome == call.Refused && c.process.BytesSent == sent:
+		if c.Open != nil {
+			return call.Message{}, contract.Reject(response.Error)
+		}
 		return call.Message{}, fmt.Errorf("%w: %s", userrun.ErrNotSent, response.Error)
 	case response.Outcome == call.Unsupported && in.Server != "":
 		return call.Message{}, fmt.Errorf("%w: %w", userrun.ErrAborted, errors.ErrUnsupported)

@@ -85,6 +85,9 @@ func (c *coverage) addRestarts(run *contract.Run) {
 	}
 }
 
+// percentRoundedUp never shows a share as smaller than it is, and so never as 0%.
+func percentRoundedUp(part, whole int) int { return (100*part + whole - 1) / whole }
+
 // reportCoverage says what a passing test has not shown. It fails the test if a function was never tested.
 func (x *simulation) reportCoverage(t testing.TB, s driver.Summary) {
 	t.Helper()
@@ -92,7 +95,7 @@ func (x *simulation) reportCoverage(t testing.TB, s driver.Summary) {
 	warnings = slices.Concat(x.errorTally.warnings(), warnings, x.unsearched(s))
 	if s.KnownFailures > 0 {
 		warnings = append(warnings, fmt.Sprintf("KnownFailures excused %d of %d runs (%d%%)",
-			s.KnownFailures, s.Runs, 100*s.KnownFailures/s.Runs))
+			s.KnownFailures, s.Runs, percentRoundedUp(s.KnownFailures, s.Runs)))
 	}
 	for _, failure := range failures {
 		t.Errorf("plaingo: %s", failure)

@@ -85,6 +85,7 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 			ReportedLines:     append([]*regexp.Regexp{kernel.RecoveredPanic}, x.logFailures...),
 			TooSlowToShrink:   x.monitor.SawLoop,
 			UnreachableAdvice: advice,
+			IsLibrary:         x.Open != nil,
 			ExplainDelays:     x.explainSteps,
 			ExplainLosses:     x.explainFailure,
 			ExplainStall:      x.explainStall,

@@ -125,6 +125,9 @@ var disclaimableFaults = []faults.Kind{faults.KindFailSync, faults.KindFull, fau
 
 // suggestOption names the narrowest field of Scenario that accepts the failure, and what the test then no longer checks.
 func (s *lossSearch) suggestOption() string {
+	if s.isKnown(s.failed.Worst()) {
+		return "delete the saved plan. KnownFailures already accepts this failure."
+	}
 	if s.isSavedOnExt4 && !s.JournaledNames {
 		return "set `JournaledNames: true`. A pass then holds for ext4, but not for every file system."
 	}
@@ -138,19 +141,28 @@ func (s *lossSearch) suggestOption() string {
 		}
 	}
 
-	const format = "delete the saved plan and set `%s: %#v`. %s"
+	// A mistake that has a tested fix needs only a crash, so it would return without the skipped fault.
 	for _, kind := range disclaimableFaults {
 		injects := func(step faults.Step) bool { return slices.Contains(step.Action.Kinds(), kind) }
 		p := s.failed.Plan.WithSteps(slices.DeleteFunc(slices.Clone(s.failed.Plan.Steps), injects))
-		if len(p.Steps) < len(s.failed.Plan.Steps) && s.passes(p, vfs.History{}, nil) {
-			return fmt.Sprintf(format, "SkipFaults", append(slices.Clip(s.SkipFaults), kind.String()), "That fault is then never tested.")
+		if !s.hasFix && len(p.Steps) < len(s.failed.Plan.Steps) && s.passes(p, vfs.History{}, nil) {
+			return suggestEntry("SkipFaults", s.SkipFaults, kind.String(),
+				"Do so only if you do not claim to survive that fault. It is then never tested, and the bug stays and may have other triggers.")
 		}
 	}
 
 	if pattern := patternOf(s.failed); pattern != "" {
-		return fmt.Sprintf(format, "KnownFailures", append(slices.Clip(s.KnownFailures), pattern), "Any bug with a matching message then goes unnoticed.")
+		return suggestEntry("KnownFailures", s.KnownFailures, pattern, "Any bug with a matching message then goes unnoticed.")
 	}
 	return "delete the saved plan and add a pattern to KnownFailures that matches the cause: one of the log lines or goroutines below."
+}
+
+// suggestEntry proposes one more entry for a list in Scenario, unless the list has it and only a saved plan still fails.
+func suggestEntry(field string, list []string, entry, cost string) string {
+	if slices.Contains(list, entry) {
+		return fmt.Sprintf("delete the saved plan. %s already has %q.", field, entry)
+	}
+	return fmt.Sprintf("delete the saved plan and set `%s: %#v`. %s", field, append(slices.Clip(list), entry), cost)
 }
 
 // varyingText matches the parts of a message that differ between plans: a word with a digit, and all from an operation's number on.

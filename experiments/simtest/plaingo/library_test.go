@@ -100,13 +100,19 @@ func TestLibraryIsClosedAfterItsCalls(t *testing.T) {
 }
 
 func TestLibraryReportsMentionNoConnection(t *testing.T) {
-	hangs, fails, panics := inMemory(), inMemory(), inMemory()
+	hangs, fails, reopensSlowly, panics := inMemory(), inMemory(), inMemory(), inMemory()
 	hangs.Get = func(context.Context, string) (string, error) { select {} }
 	fails.Open = func() error {
 		if _, err := os.Stat("lock"); err == nil {
 			return errors.New("locked by process 17")
 		}
 		return os.WriteFile("lock", nil, 0o600)
+	}
+	reopensSlowly.Open = func() error {
+		if fails.Open() != nil {
+			time.Sleep(time.Hour)
+		}
+		return nil
 	}
 	panics.Get = func(context.Context, string) (string, error) { panic("page 12 is free") }
 
@@ -115,7 +121,8 @@ func TestLibraryReportsMentionNoConnection(t *testing.T) {
 		scenario plaingo.Scenario
 		want     string
 	}{
-		{"hang", hangs, `Get timed out.*matches the cause`},
+		{"hang", hangs, `Get timed out.*matches the cause.*goroutines of library.*at library_test.go`},
+		{"slow open", reopensSlowly, `the library is not open.*in time.Sleep`},
 		{"open", fails, regexp.QuoteMeta(`KnownFailures: []string{"exit status .* Open: locked by process .*"}`)},
 		{"panic", panics, regexp.QuoteMeta(`KnownFailures: []string{"page .* is free"}`)},
 	} {
@@ -123,18 +130,26 @@ func TestLibraryReportsMentionNoConnection(t *testing.T) {
 			output := replayOutput(t, c.scenario, onlyReads+"\nat 100ms for 1ms kill library")
 			output = strings.ReplaceAll(output, t.Name(), "")
 			output = strings.ReplaceAll(output, "TestLibraryReportsMentionNoConnection", "")
-			if !regexp.MustCompile(`(?s)`+c.want).MatchString(output) || regexp.MustCompile(`(?i)connect|listen|dial`).MatchString(output) {
-				t.Errorf("want a match of %s, and no word of the network, in\n%s", c.want, output)
+			if !regexp.MustCompile(`(?s)`+c.want).MatchString(output) || regexp.MustCompile(`(?i)connect|listen|dial|request|encoding/json|_testmain`).MatchString(output) {
+				t.Errorf("want a match of %s, and no word of the network or the harness, in\n%s", c.want, output)
 			}
 		})
 	}
 }
 
+func TestLibraryThatNeverWorks(t *testing.T) {
+	testtier.FullOnly(t)
+	onlySeed1(t)
+	s := inMemory()
+	s.Open = func() error { time.Sleep(time.Hour); return nil }
+	requireOutput(t, s, `(?m)^no call of the library succeeds, even without faults: the library is not open\n.*must return promptly`)
+}
+
 func TestLibraryRefusals(t *testing.T) {
 	for want, change := range map[string]func(*plaingo.Scenario){
-		"Open excludes Servers":  func(s *plaingo.Scenario) { s.Servers = keyValue("").Servers },
-		"Open excludes.*GetFrom": func(s *plaingo.Scenario) { s.GetFrom = getFrom },
-		"Open excludes.*Actions": func(s *plaingo.Scenario) { s.Actions = feed("").Actions },
+		"Open and Servers, but":  func(s *plaingo.Scenario) { s.Servers = keyValue("").Servers },
+		"Open and GetFrom, but":  func(s *plaingo.Scenario) { s.GetFrom = getFrom },
+		"Open and Actions, but":  func(s *plaingo.Scenario) { s.Actions = feed("").Actions },
 		"Close needs Open":       func(s *plaingo.Scenario) { s.Servers, s.Close, s.Open = keyValue("").Servers, s.Open, nil },
 		"Queue.* needs a proc":   func(s *plaingo.Scenario) { s.Contracts = []plaingo.Contract{queue("ack")} },
 		"Feed.* needs a proc":    func(s *plaingo.Scenario) { s.Contracts = feed("").Contracts },

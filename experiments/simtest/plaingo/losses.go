@@ -44,7 +44,12 @@ type lossSearch struct {
 
 	histories     []*vfs.History // of all reruns
 	isSavedOnExt4 bool           // the syncs that the servers make would save all blamed changes there
+	hasFix        bool           // a rerun has confirmed an advised change to the code
 }
+
+// libraryWords rewords advice for a library, whose only messages are the results of its calls.
+var libraryWords = strings.NewReplacer(
+	"the server has sent a message", "a call has returned", "the server's next message", "the next call returned", "the server ", "the library ")
 
 // explainFailure returns the lines of a report that name a fix, if reruns confirm one, and the way to search on without a fix.
 func (x *simulation) explainFailure(sc run.Scenario, failed *run.Traced) (lines []string) {
@@ -52,6 +57,11 @@ func (x *simulation) explainFailure(sc run.Scenario, failed *run.Traced) (lines 
 	if again, losses := s.run(failed.Plan, vfs.History{}, nil); again != nil && again.Hash == failed.Hash {
 		if lines = s.explainOverwrite(); lines == nil {
 			lines = s.explainLosses(losses)
+		}
+	}
+	if x.Open != nil {
+		for i, line := range lines {
+			lines[i] = libraryWords.Replace(line)
 		}
 	}
 	return append(lines, "option: to search on without a fix, "+s.suggestOption())
@@ -71,8 +81,9 @@ func (s *lossSearch) explainOverwrite() []string {
 			line := lineOf(c.Stack)
 			atomic := vfs.History{IsAtomic: func(stack string) bool { return lineOf(stack) == line }}
 			if !tried[line] && s.passes(s.failed.Plan, atomic, (*vfs.History).SettleOverwrites) {
+				s.hasFix = true
 				return []string{
-					fmt.Sprintf("overwrite: %s truncates a file such as %s and writes it again. A crash in between loses both versions.", line, c.What),
+					fmt.Sprintf("overwrite: %s truncates a file and writes it again. A crash in between loses both versions.", line),
 					"  fix: write a temporary file, fsync it, rename it, and fsync the directory. The plan passes with the effect of that.",
 				}
 			}
@@ -291,10 +302,12 @@ func (s *lossSearch) advice(l loss) string {
 	syncOthers := func(h *vfs.History, d *simdisk.Disk) {
 		h.Persist(d, func(stack string) bool { return stack != l.Stack && !slices.Contains(s.harmless, stack) })
 	}
-	switch {
-	case !s.passes(s.failed.Plan, vfs.History{SyncedStack: l.Stack}, syncOthers):
+	if !s.passes(s.failed.Plan, vfs.History{SyncedStack: l.Stack}, syncOthers) {
 		return fmt.Sprintf("no fix found: a rerun with an %s after this call did not pass. The power can fail before that sync.", l.Sync)
-	case l.OvertakenBy != "":
+	}
+
+	s.hasFix = true
+	if l.OvertakenBy != "" {
 		return fmt.Sprintf("missing sync: %s, right after this call and before the %s, which persisted", l.Sync, l.OvertakenBy)
 	}
 	return fmt.Sprintf("missing sync: %s, right after this call and before the server relies on the change", l.Sync)

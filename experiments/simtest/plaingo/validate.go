@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"strings"
 
 	"tornpage/checkers/isolation"
 	"tornpage/experiments/simtest/plaingo/internal/call"
@@ -30,13 +31,20 @@ var (
 const nameRule = "start with a letter, and use up to 41 lowercase letters, digits and hyphens"
 
 func (x *simulation) checkOptions() error {
+	serverFields := map[string]bool{
+		"Servers": len(x.Servers) > 1, "GetFrom": x.GetFrom != nil, "Actions": len(x.Actions) > 0, // Open has added one server
+		"DiskLosses": x.DiskLosses > 0, "Corruptions": x.Corruptions > 0,
+	}
+	maps.DeleteFunc(serverFields, func(_ string, isSet bool) bool { return !isSet })
+
 	switch {
 	case len(x.Servers) == 0 || (x.Put == nil) != (x.Get == nil) || x.Put == nil && len(x.Contracts) == 0:
 		return errors.New("a Scenario needs Servers, Put and Get; Open can replace Servers, and Contracts can replace both Put and Get")
 	case x.Open == nil && x.Close != nil:
 		return errors.New("the function Close needs Open; a server handles SIGTERM itself")
-	case x.Open != nil && (len(x.Servers) > 1 || x.GetFrom != nil || len(x.Actions) > 0 || x.DiskLosses > 0 || x.Corruptions > 0):
-		return errors.New("a library runs in one process without an operator, so Open excludes Servers, GetFrom, Actions, DiskLosses and Corruptions")
+	case x.Open != nil && len(serverFields) > 0:
+		return fmt.Errorf("the scenario sets both Open and %s, but a library runs in one process without an operator; remove one or the other",
+			strings.Join(slices.Sorted(maps.Keys(serverFields)), ", "))
 	case x.RecoveryTime < baseRecoveryTime || x.RecoveryTime > longestRecoveryTime:
 		return fmt.Errorf("RecoveryTime is %v; choose between %v and %v", x.RecoveryTime, baseRecoveryTime, longestRecoveryTime)
 	case x.Durability < DurabilityFull || x.Durability > DurabilityNone:

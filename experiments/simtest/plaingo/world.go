@@ -240,6 +240,9 @@ func (w *world) describeDowntime(s *server, since string, deadline time.Duration
 		if w.Open != nil {
 			v.What = fmt.Sprintf("Open does not return within %v after %s", w.RecoveryTime, since)
 		}
+		if w.Open != nil {
+			v.What = fmt.Sprintf("Open does not return within %v after %s", w.RecoveryTime, since)
+		}
 		return v
 	}
 	v.What = fmt.Sprintf("server %s does not stay up after the faults: %s", s.name, s.lastExit)

@@ -67,6 +67,8 @@ type Diagnosis struct {
 	TooSlowToShrink func() bool
 	// UnreachableAdvice is shown if clients reach no server even without faults.
 	UnreachableAdvice string
+	// IsLibrary says that the user's code has no server and no network.
+	IsLibrary bool
 
 	// Itemize returns a plan that runs as p does, but has steps for what the settings of p leave to chance. Shrinking starts from it.
 	Itemize func(sc run.Scenario, p faults.Plan) faults.Plan

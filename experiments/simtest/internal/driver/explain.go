@@ -146,20 +146,28 @@ func (d *Driver) reportUnreachable(p faults.Plan, m *run.Traced) bool {
 		return false
 	}
 
+	symptom := "no server answers"
+	if d.cfg.IsLibrary {
+		symptom = "no call of the library succeeds"
+	}
+
 	// Advice about addresses would mislead if the server does not even run.
 	if exits := m.History.Exits; len(exits) > 0 && uint64(exits[0].Event) < cmp.Or(m.FinalEvent, m.Events) {
-		d.t.Errorf("no server answers, even without faults: %s exits: %s%s", exits[0].Host, exits[0].Reason, logs)
+		d.t.Errorf("%s, even without faults: %s exits: %s%s", symptom, exits[0].Host, exits[0].Reason, logs)
 		return true
 	}
 
 	text := m.Evidence.LastError(m.Worst().Evidence.Worker).Text
 	text, neverAnswered := strings.CutPrefix(text, userrun.ErrNotSent.Error()+": ")
 	text = strings.TrimPrefix(text, userrun.ErrAborted.Error()+": ")
-	if !neverAnswered {
-		d.t.Errorf("the server answers only with errors, even without faults: %s\nGet must return \"\" and no error for a missing key.%s", text, logs)
-		return true
+	const missingKeyAdvice = `Get must return "" and no error for a missing key.`
+	advice := d.cfg.UnreachableAdvice
+	if d.cfg.IsLibrary {
+		advice = missingKeyAdvice + " " + advice
+	} else if !neverAnswered {
+		symptom, advice = "the server answers only with errors", missingKeyAdvice
 	}
-	d.t.Errorf("no server answers, even without faults: %s\n%s%s", text, d.cfg.UnreachableAdvice, logs)
+	d.t.Errorf("%s, even without faults: %s\n%s%s", symptom, text, advice, logs)
 	return true
 }
 

@@ -21,7 +21,7 @@ type Client struct {
 	// Invoke calls a method in the process. Its error is userrun.ErrNotSent, userrun.ErrAborted,
 	// errors.ErrUnsupported or an unknown outcome.
 	Invoke func(method string, in call.Message, timeout time.Duration) (call.Message, error)
-	// ReachedServer reports, after Invoke, whether the process has ever received data.
+	// ReachedServer reports, after Invoke, whether the process has ever received data. A library is always reached.
 	ReachedServer func() bool
 	// Final marks the clients of Settle and Audit.
 	Final bool

@@ -155,6 +155,9 @@ type rejection struct{ error }
 
 func (rejection) Is(target error) bool { return target == userrun.ErrNotSent }
 
+// Reject returns such an error for a call that a library never got.
+func Reject(reason string) error { return rejection{errors.New(reason)} }
+
 // notSent keeps a failed operation out of the history.
 func (c *Client) notSent(err error) error {
 	if c.ReachedServer() {

@@ -63,7 +63,9 @@ func (in *Inspection) Describe(processes []string) string {
 		for _, line := range boot.log {
 			fmt.Fprintf(&logs, "\n%10v  %.400s", line.at.Round(time.Millisecond), line.text)
 		}
-		fmt.Fprintf(&goroutines, "\ngoroutines of %s at %v:\n%s", name, boot.ended, boot.goroutines)
+		if boot.goroutines != "" {
+			fmt.Fprintf(&goroutines, "\ngoroutines of %s at %v:\n%s", name, boot.ended, boot.goroutines)
+		}
 	}
 	return logs.String() + goroutines.String()
 }

@@ -25,6 +25,7 @@ var (
 	stackFrame      = regexp.MustCompile(`(?m)^(\S.*)\([^()]*\)\n\t(\S+:\d+)`)
 	overlayFrame    = regexp.MustCompile(`^(runtime\.([sS]im|goexit)|internal/tornpage)`)
 	plumbing        = regexp.MustCompile(`^(panic$|(runtime|internal|sync|syscall|testing)[./]|tornpage/experiments/simtest/plaingo\.)`)
+	harnessWait     = regexp.MustCompile(`^(testing\.\(\*T\)\.Run|tornpage/experiments/simtest/plaingo\.(runTest|serveLibrary|serveRequests))$`)
 )
 
 func parseFrames(text string) (frames []frame) {
@@ -60,13 +61,20 @@ func (g goroutine) trace(limit int, brief bool) string {
 	return strings.Join(lines, "\n")
 }
 
+// isHarness reports whether a goroutine only waits for the test to end or for the simulator's next call.
+func (g goroutine) isHarness() bool {
+	isOwn := func(f frame) bool { return !f.isStandard() && !plumbing.MatchString(f.function) }
+	wait := slices.IndexFunc(g.frames, func(f frame) bool { return harnessWait.MatchString(f.function) })
+	return wait >= 0 && !slices.ContainsFunc(g.frames[:wait], isOwn)
+}
+
 // summarize groups the goroutines of a dump that wait at the same place. Those that wait for a lock come first.
 func summarize(dump string) string {
 	const longest = 30
 	var places []string
 	count := map[string]int{}
 	for _, g := range parseStacks(dump) {
-		if trace := g.trace(3, true); trace != "" {
+		if trace := g.trace(3, true); trace != "" && !g.isHarness() {
 			place := fmt.Sprintf("[%s]\n%s", g.state, trace)
 			if count[place]++; count[place] == 1 {
 				places = append(places, place)

@@ -295,14 +295,14 @@ func persistData(file *simdisk.File, changes []*Change) {
 
 // overwrite is an open with O_TRUNC.
 type overwrite struct {
-	Change          // its What is the file's path, and its length the former size
+	Change          // its length is the former size
 	old      []byte // the former contents; read only if IsAtomic selects the call
 	isClosed bool   // with new contents
 }
 
 func (fs *FS) beginOverwrite(e entry, flags int64) {
 	if h := fs.History; h != nil && flags&syscall.O_TRUNC != 0 {
-		o := &overwrite{Change: Change{What: fs.pathOf(e.node), Stack: fs.namesCaller, messages: h.messages, length: e.size()}}
+		o := &overwrite{Change: Change{Stack: fs.namesCaller, messages: h.messages, length: e.size()}}
 		if h.IsAtomic != nil && h.IsAtomic(o.Stack) {
 			o.old = make([]byte, o.length)
 			withFile(h.disk, e.flatName(), func(f *simdisk.File) { _, _ = f.ReadAt(o.old, 0) })
