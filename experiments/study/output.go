@@ -102,6 +102,9 @@ func (r *Result) WriteCSV(w io.Writer) error {
 		}
 	}
 	r.addColumn(&t, "bottleneck", func(a *Arm) string { return a.Bottleneck })
+	if slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.harm() != "" }) { // the measured run's final power cut is no trial
+		r.addColumn(&t, "damage", (*Arm).harm)
+	}
 	if len(r.VoidedBy) > 0 {
 		r.addColumn(&t, "risk_voided_by", func(*Arm) string { return strings.Join(r.VoidedBy, "; ") })
 	}

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -84,6 +85,9 @@ func (r *Result) prototypeAdvice() string {
 
 	text := "Crash trials only cut the power and kill servers. Before you trust the design " + strings.Join(names, " or ") +
 		", hunt it with the workloads register and bank."
+	if r.plan.Scale > 1 {
+		text += fmt.Sprintf(" If it has a limit in bytes or pages, these figures hold only with that limit divided by %.0f.", r.plan.Scale)
+	}
 	if run := r.Arms[i].run; run.Server.HasOwnDuration() && run.Number("window.settle") == 0 && r.Estimate == nil {
 		text += " With --duration, the study does not check that its figures have settled."
 	}

@@ -218,6 +218,16 @@ func TestWALThatIsNotPostgreSQLsIsWithheld(t *testing.T) {
 	require.NotContains(t, fmt.Sprint(r.Tables(), r.Brief(25, 80)), "10,500")
 }
 
+func TestCSVShowsDamageByTheFinalPowerCut(t *testing.T) {
+	r := summarizeRuns(t, Vary("fpw", "on", "off"), []float64{1000}, []float64{1000})
+	r.Arms[1].Points[0].Outcome = Refused
+	r.summarize()
+
+	var csv strings.Builder
+	require.NoError(t, r.WriteCSV(&csv))
+	require.Regexp(t, `,damage\n.*,\n.*,1 of 1 power cut left a database that did not start`, csv.String())
+}
+
 func TestBriefCutsNoArmAndNoWarning(t *testing.T) {
 	for _, arms := range []int{1, 2, 6, 12, 40} {
 		var labels []string

@@ -160,6 +160,10 @@ func TestBadRedoStartIsNamed(t *testing.T) {
 	output, code := command(t, "run bad-redo-start/register --no-faults")
 	require.Equal(t, 1, code)
 	require.Contains(t, output, "ImagePolicy.RedoStart returned")
+
+	output, code = command(t, "study bad-redo-start/tpcb --set keys=1000 --seeds 1 --crashes 0 --no-alternatives")
+	require.NotZero(t, code)
+	require.Contains(t, output, "ImagePolicy.RedoStart returned")
 }
 
 func TestEachIdeaIsShortAndUsesPublicPackages(t *testing.T) {

@@ -359,6 +359,9 @@ func (m *meter) failure() error {
 	if f := m.World.Failure(); f != nil {
 		return fmt.Errorf("%s panicked: %v", f.Process, f.Value)
 	}
+	if exits := m.RecentExits(); m.setupErr != nil && len(exits) > 0 { // the setup then ran again, and met its own tables
+		return fmt.Errorf("%w, after %s had exited: %s", m.setupErr, exits[0].Host, exits[0].Reason)
+	}
 	return cmp.Or(m.setupErr, m.CrashLoop(), fmt.Errorf("the simulation stopped at %v: %v", m.World.Now(), m.stopped))
 }
 
