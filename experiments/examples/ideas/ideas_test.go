@@ -97,16 +97,19 @@ func lateRedoPolicy() storage.ImagePolicy {
 	}
 }
 
-// command runs the command in an empty folder, and returns its output and exit code.
+// command runs the command in an empty folder, and returns its output, or else its error message, and its exit code.
 func command(t *testing.T, args string) (string, int) {
 	self, err := os.Executable()
 	require.NoError(t, err)
 
 	cmd := exec.CommandContext(t.Context(), self, strings.Fields(args)...)
-	cmd.Dir, cmd.Env, cmd.Stderr = t.TempDir(), append(os.Environ(), asCommand+"=1"), t.Output()
+	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), asCommand+"=1")
 	output, err := cmd.Output()
-	if err != nil {
-		require.ErrorAs(t, err, new(*exec.ExitError))
+	if exit := new(exec.ExitError); err != nil {
+		require.ErrorAs(t, err, &exit)
+		if len(output) == 0 {
+			output = exit.Stderr
+		}
 	}
 	return string(output), cmd.ProcessState.ExitCode()
 }
