@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 	"text/template"
+	"unicode/utf8"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -29,9 +30,10 @@ var (
 	//	<!-- [slow] figure NAME: tornpage ARGUMENTS -->
 	//	TEXT
 	//	<!-- end -->
-	figureBlock = regexp.MustCompile(`(?ms)^<!-- (slow )?figure ([a-z-]+):\s(.*?) -->\n(.*?)^<!-- end -->$`)
-	figureMark  = regexp.MustCompile(`(?m)^<!-- *(slow|figure)`)
-	worstCase   = regexp.MustCompile(`worst ratio \(.*\):`)
+	figureBlock    = regexp.MustCompile(`(?ms)^<!-- (slow )?figure ([a-z-]+):\s(.*?) -->\n(.*?)^<!-- end -->$`)
+	figureMark     = regexp.MustCompile(`(?m)^<!-- *(slow|figure)`)
+	statementStart = regexp.MustCompile(`^ *([\d.]+[µm]?s +)?`)
+	worstCase      = regexp.MustCompile(`worst ratio \(.*\):`)
 )
 
 // output is what one command of a figure printed. A template gets a list of them.
@@ -206,21 +208,19 @@ func linesBetween(start, end, text string) (string, error) {
 	return "", fmt.Errorf("no line after %q contains %q", start, end)
 }
 
-// fold indents a run's statement and breaks it into lines, so that readers need not scroll sideways.
-func fold(statement string) string {
+// fold breaks the long lines of a run's statements, so that readers need not scroll sideways.
+func fold(text string) string {
 	const width = 100
-	statement, details, hasDetails := strings.Cut(statement, "\n")
-	folded, line := "", " "
-	for word := range strings.FieldsSeq(statement) {
-		if len(line)+1+len(word) > width {
-			folded, line = folded+line+"\n", "   "
+	var lines []string
+	for line := range strings.SplitSeq(text, "\n") {
+		indent := strings.Repeat(" ", len(statementStart.FindString(line))+2)
+		for utf8.RuneCountInString(line) > width {
+			end := strings.LastIndex(line[:width], " ")
+			lines, line = append(lines, line[:end]), indent+line[end+1:]
 		}
-		line += " " + word
+		lines = append(lines, line)
 	}
-	if hasDetails {
-		line += strings.ReplaceAll("\n"+details, "\n", "\n  ")
-	}
-	return folded + line
+	return strings.Join(lines, "\n")
 }
 
 // formatNumber prints a value with the given decimals and with thousands separators.

@@ -32,7 +32,7 @@ type incident struct {
 // becauseOf matches the rest of a statement's first line, if that names its causes.
 const becauseOf = `[^"]*? because of "[^"]+"((,| and) "[^"]+")*`
 
-const commitStall = `Commits stalled for [\d.]+m?s` + becauseOf
+const commitStall = `Commits stalled (for|\d+ times)` + becauseOf
 
 // cause matches the line of a failure report.
 const cause = `(?P<quoted>cause: .*?) (note|expected|timeline)\b`
@@ -44,7 +44,7 @@ var incidents = []incident{{
 	results:  []string{commitStall, `durable-failover: held`},
 }, {
 	name: "cancelled-wait", exitCode: 1,
-	symptoms: []string{`a failover lost \d+ commits? whose wait for the standby was cancelled`, cause},
+	symptoms: []string{`\d+ acknowledged commits? w\w+ lost in a failover`, cause},
 	variant:  "the cancel step removed", edits: []string{"at 250ms cancel db\n", ""},
 	results: []string{`\d+ writes? timed out`, `durable-failover: held`},
 }, {
@@ -64,20 +64,20 @@ var incidents = []incident{{
 	results:  []string{`page read p99 0\.\d+ ms`, `transaction p99 [\d.]+ ms`},
 }, {
 	name:     "stale-dns",
-	symptoms: []string{`\d{2,} writes of \d clients were refused` + becauseOf, `\d+ reads on the writer failed`, `\d+ committed, \d+ aborted`},
+	symptoms: []string{`\d{2,} writes of \d clients were refused` + becauseOf, `\d+ reads on the writer failed`},
 	variant:  "cluster.ttl=10ms",
-	results:  []string{`\d+ committed, \d+ aborted`},
+	results:  []string{`The writer failed over from db to db2`},
 }, {
 	name:     "replica-restart",
-	symptoms: []string{`the writer's log does not reach back`, `Replica reads stalled` + becauseOf, `replica exited at \S+ because of the same step`, `\d+ replica reads failed`},
+	symptoms: []string{`the writer's log does not reach back`, `Replica reads stalled` + becauseOf, `replica exited` + becauseOf, `\d+ replica reads failed`},
 	variant:  "scenario streaming/register, standby.sync=off and db2 in place of replica",
 	edits:    []string{"quorum/register\n", "streaming/register\nconfig standby.sync=off\n", "-> replica", "-> db2"},
 	results:  []string{`\d+ replica reads failed`},
 }, {
 	name:     "full-safekeeper",
-	symptoms: []string{commitStall, `2 of 3 safekeepers \(sk1 and sk2\) were down`, `sk1 exited at \S+ because of step 1`},
+	symptoms: []string{commitStall, `2 of 3 safekeepers \(sk1 and sk2\) were down`, `sk1 exited` + becauseOf},
 	variant:  "restart.delay=50ms",
-	results:  []string{`The slowest commit took [\d.]+ms`},
+	results:  []string{`sk1 exited \d+ times` + becauseOf},
 }, {
 	name:     "lost-arbitrator",
 	symptoms: []string{`exactly half of the nodes survive, and the arbitrator did not answer`, commitStall, `\d+ acknowledged commits \([^)]*\) were lost in a recovery`},

@@ -48,6 +48,7 @@ type (
 	Statement  = narrative.Statement  // one sentence, with its times, faults and numbers
 	Statements = narrative.Statements // at most one of each kind
 	Figure     = narrative.Figure     // the number by which seeds are compared, for one kind of statement
+	Chart      = narrative.Chart      // the clients' work over time, and the plan's steps
 )
 
 // Figures returns the main figure of each kind of statement.

@@ -95,7 +95,7 @@ const testScenario = "local/register"
 
 func TestRunOneSeed(t *testing.T) {
 	t.Chdir(t.TempDir())
-	args := []string{"run", testScenario, "--seed", "0x7", "--set", "ops=40", "--no-faults"}
+	args := []string{"run", testScenario, "--seed", "0x7", "--set", "ops=40", "--no-faults", "-v"}
 	stdout, stderr, code := call(args...)
 	require.Equal(t, app.ExitClean, code, stderr)
 	require.Contains(t, stdout, "local/register, seed 7")

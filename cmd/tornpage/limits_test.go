@@ -111,7 +111,7 @@ func TestRunTooLargeForMemory(t *testing.T) {
 
 func TestEveryOperationRuns(t *testing.T) {
 	testtier.FullOnly(t)
-	stdout, _ := expectExit(t, app.ExitClean, "replay testdata/inputs/ops-30000.plan")
+	stdout, _ := expectExit(t, app.ExitClean, "replay testdata/inputs/ops-30000.plan -v")
 	require.Regexp(t, `operations +30,\d{3}:`, stdout)
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -12,12 +13,13 @@ import (
 )
 
 func TestVacuousChecksAreNotListedAsPassed(t *testing.T) {
-	args := []string{"run", "local/bank", "--seed", "1", "--set", "ops=20", "--no-faults"}
+	args := []string{"run", "local/bank", "--seed", "1", "--set", "ops=20", "--no-faults", "-v"}
 	stdout, stderr, code := call(args...)
 	require.Equal(t, app.ExitClean, code, stderr)
 	require.Contains(t, stdout, "PASSED: all 8 checks hold")
-	require.Contains(t, stdout, "ledger")
-	require.NotRegexp(t, "durable|linear|dirty|views", stdout)
+	passed, _, _ := strings.Cut(stdout, "\njudged")
+	require.Contains(t, passed, "ledger")
+	require.NotRegexp(t, "durable|linear|dirty|views", passed)
 
 	stdout, _, _ = call(append(args, "--json")...)
 	require.Regexp(t, `"check": "durable",\s+"result": "holds",\s+"what": "nothing to check"`, stdout)

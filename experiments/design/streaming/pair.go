@@ -208,10 +208,19 @@ func (p *pair) follow(m host.Machine) error {
 		}
 	}), cfg)
 	p.follower, p.followerBoot = f, m.Boot()
+	const longSilence = 20 // polls without new WAL, after which a reader would expect a promotion
 	stopped, timeline := false, p.timeline
 	m.Go("operator", func() {
-		for !stopped && p.writer != m.Name() {
+		for silentPolls := 0; !stopped && p.writer != m.Name(); silentPolls++ {
+			received := f.Received()
 			m.Sleep(5 * time.Millisecond)
+			if f.Received() != received {
+				silentPolls = 0
+			}
+			if p.second.promote && silentPolls%longSilence == longSilence-1 && p.env.World.Up(p.writer) {
+				p.env.Recorder.Narrative.Waited(m.Name(), p.writer+", because standby.promote replaces only a writer that is down")
+			}
+
 			if f.Joined() {
 				p.operator.joined[timeline] = true
 			}

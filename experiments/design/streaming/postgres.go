@@ -84,6 +84,12 @@ func (p *pair) newWriter(m host.Machine, eng *compute.Engine, onWake func()) *st
 		}
 	}), cfg, eng.Pool())
 	p.lag.writer = writer
+	p.env.Recorder.Narrative.KeepsWAL(m.Name(), func() string {
+		if p.writer != m.Name() || p.retention.newerEnd >= writer.Control().Redo {
+			return ""
+		}
+		return "the standby " + peerOf(m.Name()) + " (see wal.held)"
+	})
 
 	if cfg.LikePostgres {
 		eng.PublishOnWake(onWake)

@@ -234,6 +234,10 @@ func (x *Run) attach() error {
 	}
 	x.Observer.ObserveDisks(x.World, synced)
 
+	if x.Recorder.Narrative != nil && x.Env.Mode == scenario.Checked {
+		x.TrackSessions()
+		x.sampleWaits()
+	}
 	if x.loadInterval > 0 {
 		return x.sampleLoad()
 	}

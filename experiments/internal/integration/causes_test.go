@@ -14,6 +14,8 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/internal/triage/shrink"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -25,6 +27,11 @@ var (
 
 // runWithCauses returns the statements of a plan, and how many reruns they took.
 func runWithCauses(t *testing.T, text string) (experiments.Statements, int) {
+	_, m, reruns := measureWithCauses(t, text)
+	return m.Statements(), reruns
+}
+
+func measureWithCauses(t *testing.T, text string) (experiments.Scenario, *experiments.Measured, int) {
 	plan, err := faults.Parse(t.Name(), "tornpage plan 1\n"+text+"\n")
 	require.NoError(t, err)
 	sc, err := experiments.Find(plan.Scenario)
@@ -34,7 +41,7 @@ func runWithCauses(t *testing.T, text string) (experiments.Statements, int) {
 
 	reruns := 0
 	require.NoError(t, m.FindCauses(t.Context(), sc, 1, func() { reruns++ }))
-	return m.Statements(), reruns
+	return sc, m, reruns
 }
 
 func TestCauses(t *testing.T) {
@@ -63,16 +70,31 @@ var outages = map[string][]string{
 // All but the first of these shift the schedule of everything that follows.
 var harmlessActions = []string{"clock db-m skew=1ms", "link db -> c1 delay=1ms", "link c2 -> db delay=500us", "nic db-m slow=2x"}
 
+// variations are the workloads and settings of generated plans. A gp3 disk has rare slow calls,
+// and without full-page writes a power failure makes the run fail.
+var variations = []struct{ workload, config string }{
+	{"register", ""}, {"bank", ""}, {"register", "disk.profile=gp3"}, {"register", ""}, {"register", "fpw=off"},
+}
+
 func TestCausesOfGeneratedPlans(t *testing.T) {
 	testtier.FullOnly(t)
 	r, designs := rand.New(rand.NewPCG(*causeSeed, 0)), slices.Sorted(maps.Keys(outages))
 
-	exact, cheap := 0, 0
+	exact, cheap, failed := 0, 0, 0
 	for n := range *causePlans {
-		design := designs[n%len(designs)]
+		design, variation := designs[n%len(designs)], variations[n%len(variations)]
 		outage := strings.Split(outages[design][r.IntN(len(outages[design]))], ",")
-		text := fmt.Sprintf("scenario %s/register\nseed %d", design, 1+r.IntN(1_000_000))
+		if variation.config == "fpw=off" {
+			design, variation.workload, outage = "local", "bank", []string{"power-off db-m"}
+		}
+		if _, err := experiments.Find(design + "/" + variation.workload); err != nil {
+			variation.workload = "register"
+		}
 
+		text := fmt.Sprintf("scenario %s/%s\nseed %d", design, variation.workload, 1+r.IntN(1_000_000))
+		if variation.config != "" {
+			text += "\nconfig " + variation.config
+		}
 		at, length := 300+r.IntN(700), 400+r.IntN(600)
 		for _, action := range outage {
 			text += fmt.Sprintf("\nat %dms for %dms %s", at, length, action)
@@ -81,7 +103,8 @@ func TestCausesOfGeneratedPlans(t *testing.T) {
 			text += fmt.Sprintf("\nat %dms for %dms %s", 100+r.IntN(1500), 100+r.IntN(700), harmlessActions[i])
 		}
 
-		all, reruns := runWithCauses(t, text)
+		sc, m, reruns := measureWithCauses(t, text)
+		all := m.Statements()
 		stall, _ := all.Find(narrative.Stall)
 		blamesHarmless := func(s experiments.Statement) bool {
 			return slices.ContainsFunc(s.Causes, func(cause string) bool { return !slices.Contains(outage, cause) })
@@ -91,11 +114,37 @@ func TestCausesOfGeneratedPlans(t *testing.T) {
 		} else {
 			t.Logf("%s\n%s", text, strings.Join(all.Lines(), "\n"))
 		}
-		if reruns <= len(outage)+2+1 {
+
+		steps, causes := len(outage)+2, len(outage)
+		if !m.Green() {
+			failed++
+			requireAgreement(t, sc, m)
+		} else if 1+reruns <= steps+3*causes+2 {
 			cheap++
 		}
 	}
 
-	t.Logf("of %d plans, %d name exactly the outage, and %d take at most two runs more than they have steps", *causePlans, exact, cheap)
+	t.Logf("of %d plans, %d name exactly the outage and %d fail; %d of the others take at most N + 3K + 2 runs", *causePlans, exact, failed, cheap)
 	require.GreaterOrEqual(t, exact*100, *causePlans*95)
+}
+
+// requireAgreement requires that no statement blames a step with which the failure's report finds no fault.
+func requireAgreement(t *testing.T, sc experiments.Scenario, m *experiments.Measured) {
+	reruns, err := shrink.NeededFaults(runner.Core(sc), m.Plan, shrink.Options{Tries: 100})
+	require.NoError(t, err)
+
+	events, _ := m.Statements().Find(narrative.ServerEvents)
+	for _, c := range reruns {
+		if c.Step > 0 && !c.Decisive() && c.Plan.Seed != m.Plan.Seed && faults.Describe(m.Plan.Steps[c.Step-1].Action).Crashes {
+			continue // the final power cut can fail another seed as well, but only later
+		}
+		if c.Step > 0 && !c.Decisive() {
+			require.NotContains(t, events.Causes, m.Plan.Steps[c.Step-1].Action.String(), "%s\n%s", faults.Print(m.Plan), events.Text)
+		}
+	}
+}
+
+func TestPlanWithoutHarmTakesNoRerun(t *testing.T) {
+	_, reruns := runWithCauses(t, "scenario local/register\nseed 1\nat 100ms for 200ms link db -> c1 delay=1ms")
+	require.Zero(t, reruns)
 }

@@ -62,8 +62,7 @@ func TestStatementsAgreeWithTheExportedHistory(t *testing.T) {
 
 		t.Run(fmt.Sprint(sc.Name, "-", n+1), func(t *testing.T) {
 			r := export(t, sc, plan)
-			require.LessOrEqual(t, len(r.Statements()), 10)
-			all := runner.TracedOf(r.Measured).AllStatements()
+			all := r.Statements()
 			for _, s := range all {
 				stated[s.Kind]++
 				require.LessOrEqual(t, s.From, s.To, s.Text)
@@ -244,11 +243,19 @@ func (r *exportedRun) checkStall(t *testing.T, all experiments.Statements) {
 
 	// A history has no failed attempts to connect, so the stated gap may be a stall without showing a wait.
 	s, stated := all.Find(narrative.Stall)
-	least := r.shortestStall()
+	nearFault := r.shortestStall()
+	slowdown, isSlow := all.Find(narrative.Slowdown)
 	var longest exportedGap
 	var count int64
 	for _, gap := range gaps {
-		if r.showsWait(gap, least) || stated && gap.from == s.From && gap.to-gap.from >= least {
+		least := nearFault
+		if !r.isNearFault(gap.from, gap.to) {
+			least *= 5
+		}
+
+		// Within a slowdown the limit is higher, and the statement places only the longest one.
+		mayBeSlow := isSlow && (slowdown.Numbers["slowdowns"] > 1 || slowdown.From < gap.to && gap.from < slowdown.To)
+		if r.showsWait(gap, least) && !mayBeSlow || stated && gap.from == s.From && gap.to-gap.from >= least {
 			count++
 			if gap.to-gap.from > longest.to-longest.from {
 				longest = gap
@@ -265,16 +272,26 @@ func (r *exportedRun) checkStall(t *testing.T, all experiments.Statements) {
 	}
 }
 
-// shortestStall returns how long clients must wait, by the definition in package narrative's comment.
+// shortestStall returns how long clients must wait near a fault, by the definition in package narrative's comment.
 func (r *exportedRun) shortestStall() time.Duration {
-	least := 100 * time.Millisecond
-	calm := slices.DeleteFunc(slices.Clone(r.commits), func(op exportedOp) bool {
-		return slices.ContainsFunc(r.Effects, func(e experiments.StepEffect) bool { return e.Hits > 0 && e.At <= op.end && op.start <= e.EndAt })
-	})
-	if len(calm) > 0 {
-		least = max(least, 5*sortedLatencies(calm)[len(calm)/2])
+	calm := slices.DeleteFunc(slices.Clone(r.commits), func(op exportedOp) bool { return r.isNearFault(op.start, op.end) })
+	if len(calm) == 0 {
+		calm = r.commits
 	}
-	return least
+	if len(calm) == 0 {
+		return 100 * time.Millisecond
+	}
+
+	latencies := sortedLatencies(calm)
+	return max(10*latencies[len(calm)/2], 4*latencies[(len(calm)-1)*9/10])
+}
+
+func (r *exportedRun) isNearFault(from, to time.Duration) bool {
+	return slices.ContainsFunc(runner.TracedOf(r.Measured).Record().Steps, func(s narrative.Step) bool {
+		verb := strings.Fields(s.Action.String())[0]
+		hasEffect := verb == "switchover" || s.Hits > 0 && (s.IsFault() && verb != "clock" || verb == "cancel")
+		return hasEffect && s.From <= to && from-100*time.Millisecond <= s.To
+	})
 }
 
 // showsWait reports whether writes were in flight for some time in a gap, with pauses of at most 50 ms.

@@ -1,69 +1,60 @@
 package narrative
 
 import (
-	"fmt"
 	"slices"
 	"sort"
-	"strings"
+	"time"
 
 	"tornpage/checkers"
-	"tornpage/internal/format"
 )
 
-// anomalies states each anomaly of PostgreSQL's streaming replication that the run had. The statement begins with the first one.
-func (t *teller) anomalies() (Statement, bool) {
-	s := Statement{Kind: Anomalies, From: t.cutAt, To: t.cutAt, Numbers: Numbers{}}
-	var clauses []string
-	add := func(name string, n int, layout, noun string) {
-		if n > 0 {
-			s.Numbers[name] = int64(n)
-			clauses = append(clauses, fmt.Sprintf(layout, format.Plural(n, noun)))
-		}
-	}
+// anomalies counts what PostgreSQL's streaming replication allows, and the strict design rules out.
+type anomalies struct {
+	from                                     time.Duration // of the first one
+	longForks, missedOwnWrites, rewoundReads int
+	lost                                     checkers.StandbyLoss
+	acknowledged                             int // of the lost commits
+}
 
-	for _, v := range t.Verdicts {
+func (d *detector) findAnomalies() *anomalies {
+	a := &anomalies{from: d.cutAt}
+	for _, v := range d.Verdicts {
 		if v.Evidence.Excused > 0 && v.Evidence.Event > 0 {
-			s.From = min(s.From, t.Log.TimeOf(v.Evidence.Event))
+			a.from = min(a.from, d.Log.TimeOf(v.Evidence.Event))
 		}
 		switch v.Check {
 		case "views":
-			add("long_forks", v.Evidence.Excused, "%s on the writer saw two commits in the opposite order to a read on the standby (a long fork)", "read")
+			a.longForks = v.Evidence.Excused
 		case "read-your-writes":
-			add("missed_own_write", v.Evidence.Excused, "%s missed the client's own write despite remote_apply", "read")
+			a.missedOwnWrites = v.Evidence.Excused
 		}
 	}
-	add("rewound_reads", t.countRewoundReads(&s), "a restarted standby answered %s from an older state than it had shown before", "read")
+	a.rewoundReads = d.countRewoundReads(a)
 
-	var lost checkers.StandbyLoss
-	acknowledged := 0
-	for _, r := range t.Rollbacks {
+	for _, r := range d.Rollbacks {
 		if r.Standby == (checkers.StandbyLoss{}) || !r.Failover { // PostgreSQL loses none of these in a restart
 			continue
 		}
-		s.From, acknowledged = min(s.From, t.Log.TimeOf(r.Event)), acknowledged+r.Commits
-		lost.Recovered += r.Standby.Recovered
-		lost.Cancelled += r.Standby.Cancelled
-		lost.Unsynced += r.Standby.Unsynced
-	}
-	add("lost_recovered", lost.Recovered, "a failover lost %s that a restarted writer had shown without waiting for the standby", "commit")
-	add("lost_cancelled", lost.Cancelled, "a failover lost %s whose wait for the standby was cancelled", "commit")
-	add("lost_unsynced", lost.Unsynced, "a failover lost %s that the standby had written but not synced (remote_write)", "commit")
-	if silent := lost.Cancelled + lost.Unsynced - acknowledged; silent > 0 {
-		clauses = append(clauses, fmt.Sprintf("%d of those changed no row, or no client learned of the commit", silent))
+		a.from, a.acknowledged = min(a.from, d.Log.TimeOf(r.Event)), a.acknowledged+r.Commits
+		a.lost.Recovered += r.Standby.Recovered
+		a.lost.Cancelled += r.Standby.Cancelled
+		a.lost.Unsynced += r.Standby.Unsynced
 	}
 
-	s.Text = "As in PostgreSQL, " + strings.Join(clauses, nextLine)
-	return s, clauses != nil
+	if a.longForks+a.missedOwnWrites+a.rewoundReads+a.lost.Recovered+a.lost.Cancelled+a.lost.Unsynced == 0 {
+		return nil
+	}
+	return a
 }
 
 // countRewoundReads counts the reads on a replica whose snapshot is older than one that the replica had returned before they began.
-// It moves the start of s back to the first of them.
-func (t *teller) countRewoundReads(s *Statement) (n int) {
-	if !t.History.Contract.ReplicaRewinds {
+// It moves the start of a back to the first of them.
+func (d *detector) countRewoundReads(a *anomalies) (n int) {
+	if !d.History.Contract.ReplicaRewinds {
 		return 0
 	}
-	reads := t.operations(func(op *checkers.Op) bool {
-		return op.Outcome == checkers.Committed && op.Token != 0 && !t.IsWrite(op) && t.onReplica(op)
+	reads := d.operations(func(op *checkers.Op) bool {
+		return op.Outcome == checkers.Committed && op.Token != 0 && !d.IsWrite(op) && d.onReplica(op)
 	})
 	reads = byReturn(reads)
 
@@ -77,7 +68,7 @@ func (t *teller) countRewoundReads(s *Statement) (n int) {
 		earlier := sort.Search(i, func(j int) bool { return reads[j].Return >= read.Call })
 		if earlier > 0 && newest[earlier-1].Host == read.Host && newest[earlier-1].Token > read.Token {
 			n++
-			s.From = min(s.From, read.End)
+			a.from = min(a.from, read.End)
 		}
 	}
 	return n

@@ -1,14 +1,19 @@
 // Package narrative records the facts of a run, and says what happened in a few statements. It links no database.
 //
 // Every traced run keeps a Record, which verdicts and all reports read. A Log adds what only statements need.
-// Afterwards Tell derives at most one Statement of each Kind from those two, the
-// history and the design's MarkMeanings. What did not happen is left out, and so is what the run does
+// Three passes follow:
+//
+//  1. Detect derives Findings from those two, the history and the design's MarkMeanings. They have no text.
+//  2. Package triage/rerun optionally gives each Episode of harm its Cause.
+//  3. A writer puts the findings into words, as Statements or as Highlights. The Chart needs no cause.
+//
+// There is at most one Statement of each Kind. What did not happen is left out, and so is what the run does
 // not prove. The final power cut, which ends every run, is named apart or left out.
 //
 // # Causes
 //
-// With Run.Rerun, a step is a cause if the run without it lacks the effect: a stall is half as long, or is shorter by 500 ms and a
-// tenth, or a quarter of the events remain. Steps that can replace each other, or that each cause a part of a stall, take further reruns.
+// A rerun lacks an episode if a stall is half as long there, or is shorter by 500 ms and a tenth, or if a quarter of the events remain.
+// A statement says "because of" the steps of a Cause. If that is not known, it says "during" the steps that were active.
 //
 // # Writes
 //
@@ -28,13 +33,20 @@
 // stall is described, with the servers that were down together for most of it, and with the time for which clients waited
 // if that is less than three quarters of it (stalls, longest_ns, total_ns, waited_ns, servers_down, down_ns).
 // The text also names the other servers that were down or restarting for a tenth of it, and what the design's marks show a server to have waited for.
+// It names what the servers' sessions waited for during half of the stall or more: storage, or a lock and its holder.
 //
 // Waiting decides only whether a gap is a stall. A client waits while its write or its unanswered read is in flight, and
-// while it fails to connect to the writer; not while it thinks, has finished, is down or is paused, nor before the run's
-// first write or fault. In one series of waits, with pauses of up to 50 ms, clients must have waited for 100 ms, and for
-// five times the median latency of the commits that met no fault; or ten writes must have failed over that time.
+// while it fails to connect to the writer; not while it thinks, sleeps, has finished, is down or is paused, nor before the run's
+// first write or fault. In one series of waits, with pauses of up to 50 ms, clients must have waited for the run's limit, or ten
+// writes must have failed over that time. The limit is ten times the median latency of the commits that met no fault, and
+// at least four times their 90th percentile. Away from every fault it is five times as long, because healthy servers pause too.
+// It is at most 100 ms if the first writer was down or paused for half of the gap.
 //
-// ReadOutage: the same for reads on replicas and on the writer; longest_ns is the longer of the two. If clients waited for less than
+// Slowdown: ten or more answers that each took half of that limit, with at most two faster ones in a row between them.
+// It must last four times their median latency, and so must a stall within it (slowdowns, longest_ns, median_ns, usual_ns).
+//
+// ReadOutage: as Stall, for reads on replicas and on the writer, whose limit is at least that of commits;
+// longest_ns is the longer of the two. If clients waited for less than
 // three quarters of the gap, it lasts only from their first wait to their last. Without a stall, failed reads are
 // stated if a fault was active (failed, and the numbers of Stall).
 //
@@ -76,5 +88,6 @@
 // SlowestCommit: the acknowledged write with the longest time from its call to its return. Ops is that write
 // (commits, slowest_ns, median_ns).
 //
-// Reading route: record.go, system.go, statement.go, log.go, tell.go; then one file for each kind.
+// Reading route: record.go, system.go, statement.go, log.go; detect.go, finding.go, pace.go, flow.go, and one file
+// for each other kind; write.go, highlights.go, chart.go.
 package narrative

@@ -2,12 +2,10 @@ package narrative
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"tornpage/checkers"
 	"tornpage/faults"
-	"tornpage/internal/format"
 )
 
 // Handover is a failover: one server has taken over from another.
@@ -53,36 +51,26 @@ func (r *Record) Failovers() (all []Handover) {
 	return all
 }
 
-// failover states the failovers before the final power cut.
-func (t *teller) failover() (Statement, bool) {
-	subject := "The writer failed over "
-	var changes []string
-	var handovers []span
-	for _, h := range t.Failovers() {
-		switch {
-		case t.AfterFinalCrash(h.Event):
-		case h.To == "":
-			subject = "The other servers took over "
-			changes = append(changes, fmt.Sprintf("from %s between %s and %s", h.From, formatTime(h.outage.from), formatTime(h.outage.to)))
-			handovers = append(handovers, h.outage)
-		default:
-			opened := t.Log.TimeOf(h.Event)
-			changes = append(changes, fmt.Sprintf("from %s to %s at %s", h.From, h.To, formatTime(opened)))
-			handovers = append(handovers, span{t.Log.TimeOf(max(h.oldOpenedAt, t.lastCommitBefore(h.Event))), opened})
-		}
-	}
-	if len(changes) == 0 {
-		return Statement{}, false
+// failovers are the handovers before the final power cut. Each has the span of the same index.
+type failovers struct {
+	*Finding
+	handovers []Handover
+}
+
+func (d *detector) findFailovers() *failovers {
+	handovers := slices.DeleteFunc(d.Failovers(), func(h Handover) bool { return d.AfterFinalCrash(h.Event) })
+	if len(handovers) == 0 {
+		return nil
 	}
 
-	byEnd := func(a, b span) int { return cmp.Compare(a.to, b.to) }
-	s := Statement{Kind: Failover, From: slices.MinFunc(handovers, byEnd).to, To: slices.MaxFunc(handovers, byEnd).to, Numbers: Numbers{"failovers": int64(len(changes))}}
-	listed := shortList(changes, "more time")
-	if len(t.Steps) <= MaxRerunSteps && len(changes) <= MaxRerunSteps {
-		listed = format.List(changes)
+	var spans []span
+	for _, h := range handovers {
+		if h.To != "" {
+			h.outage = span{d.Log.TimeOf(max(h.oldOpenedAt, d.lastCommitBefore(h.Event))), d.Log.TimeOf(h.Event)}
+		}
+		spans = append(spans, h.outage)
 	}
-	s.Text = subject + listed + t.explain(&s, t.observe("failovers", decisive, handovers), handovers...)
-	return s, true
+	return &failovers{d.count("failovers", spans), handovers}
 }
 
 // writerBoots returns the boots that opened as the writer, in order. An entry for FirstWriter

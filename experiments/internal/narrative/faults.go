@@ -2,13 +2,10 @@ package narrative
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"tornpage/faults"
-	"tornpage/internal/format"
 )
 
 // Step is a step of the plan that was triggered.
@@ -71,12 +68,12 @@ const aftermath = 100 * time.Millisecond
 
 // activeIn returns the steps that were active in any of the spans or up to lead before, and how many spans had one.
 // Those that began nearest to the first span come first, because they are its most likely cause.
-func (t *teller) activeIn(spans []span, lead time.Duration) (steps []Step, affected int) {
+func (r *facts) activeIn(spans []span, lead time.Duration) (steps []Step, affected int) {
 	if len(spans) == 0 {
 		return nil, 0
 	}
 
-	nearest := slices.SortedStableFunc(slices.Values(t.faults), func(a, b Step) int {
+	nearest := slices.SortedStableFunc(slices.Values(r.faults), func(a, b Step) int {
 		return cmp.Compare((a.From - spans[0].from).Abs(), (b.From - spans[0].from).Abs())
 	})
 
@@ -95,70 +92,23 @@ func (t *teller) activeIn(spans []span, lead time.Duration) (steps []Step, affec
 	return steps, len(hit)
 }
 
-// faultsIn returns the actions that were active in some spans, and a clause that names them.
-// Both are empty if no fault was active, or had just ended.
-func (t *teller) faultsIn(spans ...span) (actions []string, clause string) {
-	preposition := "during "
-	steps, affected := t.activeIn(spans, 0)
-	if steps == nil {
-		preposition = "after "
-		steps, affected = t.activeIn(spans, aftermath)
-	}
-
-	switch affected {
-	case 0:
-		return nil, ""
-	case len(spans):
-		return actionsOf(steps), ", " + preposition + t.listSteps(steps)
-	}
-	return actionsOf(steps), ", partly " + preposition + t.listSteps(steps)
+// isNearFault reports whether a fault that can delay anything was active in a span, or had just ended.
+func (r *facts) isNearFault(s span) bool {
+	return slices.ContainsFunc(r.faults, func(f Step) bool { return f.delays() && f.span().overlaps(span{s.from - aftermath, s.to}) })
 }
 
-// locate sets a statement's times and steps to those of an effect in some spans, and returns them in words.
-func (t *teller) locate(s *Statement, e effect, spans []span) string {
-	whole := hull(spans)
-	s.From, s.To = whole.from, whole.to
-	return describeSpan(whole) + t.explain(s, e, spans...)
-}
-
-func actionsOf(steps []Step) (actions []string) {
-	for _, s := range steps {
-		actions = append(actions, s.Action.String())
-	}
-	return actions
-}
-
-// listSteps names some steps. It quotes each only once in a run's statements, and refers back to it afterwards.
-func (t *teller) listSteps(steps []Step) string {
-	var numbers []int
-	for _, s := range steps {
-		numbers = append(numbers, s.Number)
-	}
-	slices.Sort(numbers)
-
-	if slices.Equal(numbers, t.lastListed) && len(steps) == 1 {
-		return "the same step"
-	} else if slices.Equal(numbers, t.lastListed) {
-		return "the same steps"
-	}
-	t.lastListed = numbers
-
-	// A written plan rarely has more active steps, and each may be a cause. A generated one can have dozens.
-	const most, named = MaxRerunSteps, 2
-	var names []string
-	for i, s := range steps {
-		text := s.Action.String()
-		hasTwin := t.Rerun != nil && slices.ContainsFunc(t.Steps, func(other Step) bool { return other.Number != s.Number && other.Action.String() == text })
-		switch {
-		case len(steps) > most && i == named:
-			return format.List(append(names, format.Plural(len(steps)-named, "other fault")))
-		case hasTwin:
-			names = append(names, fmt.Sprintf("%q (step %d)", text, s.Number))
-		case t.quoted[text]:
-			names = append(names, "step "+strconv.Itoa(s.Number))
-		default:
-			names, t.quoted[text] = append(names, strconv.Quote(text)), true
+func (r *facts) firstFault() time.Duration {
+	first := forever
+	for _, f := range r.faults {
+		if f.delays() {
+			first = min(first, f.From)
 		}
 	}
-	return format.List(names)
+	return first
+}
+
+// delays reports whether the step can delay an operation. A wrong wall clock cannot.
+func (s Step) delays() bool {
+	_, isClock := s.Action.(faults.Clock)
+	return !isClock
 }

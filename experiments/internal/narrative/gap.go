@@ -2,14 +2,10 @@ package narrative
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"tornpage/checkers"
 	"tornpage/engine/page"
-	"tornpage/internal/format"
 )
 
 // reordering is the time within which a gap may close by itself without being stated: its records merely came out of order.
@@ -25,60 +21,77 @@ type catchUp struct {
 	records int      // 0: the design does not count them
 }
 
-// logGap states the largest gap that a server filled before the final power cut, and counts the others.
-func (t *teller) logGap() (Statement, bool) {
-	var filled, unfilled []catchUp
-	for _, c := range t.catchUps() {
+// logGaps are the gaps in servers' logs before the final power cut.
+type logGaps struct {
+	filled, unfilled, resends []catchUp
+
+	all     *Finding
+	fetches map[string]*Finding // the filled gaps, by server
+}
+
+func (d *detector) findLogGaps() *logGaps {
+	g := &logGaps{}
+	for _, c := range d.catchUps() {
 		if c.sources != nil {
-			filled = append(filled, c)
-		} else if c.length() >= reordering || !c.closed && t.cutAt-c.from >= reordering {
-			unfilled = append(unfilled, c)
+			g.filled = append(g.filled, c)
+		} else if c.length() >= reordering || !c.closed && d.cutAt-c.from >= reordering {
+			g.unfilled = append(g.unfilled, c)
 		}
 	}
-	var resends []catchUp
-	for _, m := range t.Log.marks {
-		if m.Event == LogResent && !t.AfterFinalCrash(m.event) {
-			resends = append(resends, catchUp{span: span{m.at, m.at}, process: m.process})
+	for _, m := range d.Log.marks {
+		if m.Event == LogResent && !d.AfterFinalCrash(m.event) {
+			g.resends = append(g.resends, catchUp{span: span{m.at, m.at}, process: m.process})
 		}
 	}
 
-	s := Statement{Kind: LogGap, Numbers: Numbers{
-		"filled": int64(len(filled)), "not_fetched": int64(len(unfilled)), "resent": int64(len(resends)),
-	}}
-	gaps := t.observe("gaps", incidental, spansOf(slices.Concat(filled, unfilled, resends)))
-	fetches := map[string]effect{} // by server
-	for _, c := range filled {
-		own := slices.DeleteFunc(slices.Clone(filled), func(other catchUp) bool { return other.process != c.process })
-		fetches[c.process] = t.observe(c.process+" caught up", incidental, spansOf(own))
+	spans := spansOf(slices.Concat(g.filled, g.unfilled, g.resends))
+	if spans == nil {
+		return nil
 	}
-	notFetched := fmt.Sprintf("%s found %s in the log, for which nothing came from a peer", listServers(unfilled), format.Plural(len(unfilled), "gap"))
-	switch {
-	case filled != nil:
-		clauses := t.describeCatchUps(filled, fetches, &s)
-		if unfilled != nil {
-			clauses = append(clauses, notFetched)
-		}
-		s.Text = strings.Join(clauses, nextLine)
-	case unfilled != nil:
-		s.Text = notFetched + ", " + t.locate(&s, gaps, spansOf(unfilled))
-		if resends != nil {
-			s.Text += nextLine + describeResends(resends)
-		}
-	case resends != nil:
-		s.Text = describeResends(resends) + " " + t.locate(&s, gaps, spansOf(resends))
+
+	g.all, g.fetches = d.count("gaps", spans), map[string]*Finding{}
+	for _, c := range g.filled {
+		own := slices.DeleteFunc(slices.Clone(g.filled), func(other catchUp) bool { return other.process != c.process })
+		g.fetches[c.process] = d.count(c.process+" caught up", spansOf(own))
 	}
-	return s, s.Text != ""
+	return g
+}
+
+// stated returns the findings that a statement explains.
+func (g *logGaps) stated() []*Finding {
+	if g.filled == nil {
+		return []*Finding{g.all}
+	}
+	findings := []*Finding{g.fetches[g.largest().process]}
+	if other, exists := g.otherServer(); exists {
+		findings = append(findings, g.fetches[other.process])
+	}
+	return findings
+}
+
+// otherServer returns the first filled gap of another server than that of the largest.
+func (g *logGaps) otherServer() (catchUp, bool) {
+	largest := g.largest()
+	i := slices.IndexFunc(g.filled, func(c catchUp) bool { return c.process != largest.process })
+	return g.filled[max(i, 0)], i >= 0
+}
+
+// largest returns the filled gap with the most records.
+func (g *logGaps) largest() catchUp {
+	return slices.MaxFunc(g.filled, func(a, b catchUp) int {
+		return cmp.Or(cmp.Compare(a.records, b.records), cmp.Compare(a.length(), b.length()))
+	})
 }
 
 // catchUps groups each server's marks by gap.
-func (t *teller) catchUps() (all []catchUp) {
+func (d *detector) catchUps() (all []catchUp) {
 	latest := map[string]int{} // by process: an index in all
-	for _, m := range t.Log.marks {
-		if m.Event == LogResent || t.AfterFinalCrash(m.event) {
+	for _, m := range d.Log.marks {
+		if m.Event == LogResent || d.AfterFinalCrash(m.event) {
 			continue
 		}
 		i, known := latest[m.process]
-		if !known || t.hasEnded(all[i], m.at) {
+		if !known || d.hasEnded(all[i], m.at) {
 			if m.Event == LogGapClosed {
 				continue
 			}
@@ -94,20 +107,20 @@ func (t *teller) catchUps() (all []catchUp) {
 	}
 
 	for i := range all {
-		all[i].records = t.countRecords(all[i])
+		all[i].records = d.countRecords(all[i])
 	}
 	return all
 }
 
 // hasEnded reports whether a mark at the given time belongs to a new gap.
-func (t *teller) hasEnded(c catchUp, at time.Duration) bool {
-	crashed := slices.ContainsFunc(t.outages, func(o outage) bool { return o.Process == c.process && c.to <= o.from && o.from < at })
+func (d *detector) hasEnded(c catchUp, at time.Duration) bool {
+	crashed := slices.ContainsFunc(d.outages, func(o outage) bool { return o.Process == c.process && c.to <= o.from && o.from < at })
 	return c.closed || crashed || c.sources != nil && at-c.to > aftermath
 }
 
-func (t *teller) countRecords(c catchUp) int {
+func (d *detector) countRecords(c catchUp) int {
 	records := map[page.LSN]bool{} // a server can store one record in several logs
-	for _, r := range t.Log.fetched {
+	for _, r := range d.Log.fetched {
 		if r.process == c.process && c.contains(r.at) {
 			for _, end := range r.ends {
 				records[end] = true
@@ -115,61 +128,6 @@ func (t *teller) countRecords(c catchUp) int {
 		}
 	}
 	return len(records)
-}
-
-// describeCatchUps returns the clauses about filled gaps, and adds the largest one to s.
-func (t *teller) describeCatchUps(all []catchUp, fetches map[string]effect, s *Statement) (clauses []string) {
-	c := slices.MaxFunc(all, func(a, b catchUp) int {
-		return cmp.Or(cmp.Compare(a.records, b.records), cmp.Compare(a.length(), b.length()))
-	})
-	gaps, repair := fetches[c.process], "caught up from "+format.List(c.sources)
-	if c.records > 0 && len(c.sources) == 1 {
-		repair = fmt.Sprintf("fetched %s from %s", format.Plural(c.records, "missing WAL record"), c.sources[0])
-		s.Numbers["records"] = int64(c.records)
-	}
-
-	if !c.found {
-		clauses = append(clauses, fmt.Sprintf("%s lagged, and %s %s", c.process, repair, t.locate(s, gaps, []span{c.span})))
-	} else {
-		s.From, s.To = c.from, c.to
-		during := t.explain(s, gaps, span{c.from, c.from})
-		clauses = append(clauses, fmt.Sprintf("%s found a gap in its log at %s%s, and %s within %s",
-			c.process, formatTime(c.from), during, repair, format.Duration(c.length())))
-	}
-	if t.keptCommitting(c.span) {
-		clauses = append(clauses, "commits did not stall")
-	}
-
-	if len(all) > 1 {
-		total := fmt.Sprintf("in all, %s caught up %d times", listServers(all), len(all))
-		if i := slices.IndexFunc(all, func(other catchUp) bool { return other.process != c.process }); i >= 0 && t.Rerun != nil {
-			total += fmt.Sprintf("%s%s did so at %s%s", nextLine, all[i].process, formatTime(all[i].to), t.explain(s, fetches[all[i].process], all[i].span))
-		}
-		clauses = append(clauses, total)
-	}
-	return clauses
-}
-
-// keptCommitting reports whether writes were acknowledged around a gap, and no stall touched it.
-func (t *teller) keptCommitting(gap span) bool {
-	around := span{gap.from - aftermath, gap.to}
-	acknowledged := slices.ContainsFunc(t.commits, func(op *checkers.Op) bool { return around.contains(op.End) })
-	stalled := slices.ContainsFunc(t.stalls(), func(s answerGap) bool { return s.overlaps(around) })
-	return acknowledged && !stalled
-}
-
-func describeResends(all []catchUp) string {
-	return fmt.Sprintf("%s resent unacknowledged WAL %s", listServers(all), format.Plural(len(all), "time"))
-}
-
-// listServers names each server once.
-func listServers(all []catchUp) string {
-	var servers []string
-	for _, c := range all {
-		servers = append(servers, c.process)
-	}
-	slices.Sort(servers)
-	return shortList(slices.Compact(servers), "other server")
 }
 
 func spansOf(all []catchUp) (spans []span) {

@@ -44,6 +44,18 @@ type Log struct {
 	received       map[string][]time.Duration // by client: when messages arrived
 	expectedAborts map[int][]time.Duration    // by worker
 	refusals       map[refusal]string
+	sleeps         map[int][]span // by worker
+	sessionWaits   map[SessionWait][]span
+	keptFor        map[string]func() string // by process
+}
+
+// SessionWait is what a session of a server was waiting for: a lock if it has a Holder, and otherwise a Resource.
+type SessionWait struct {
+	Process string
+	// Resource completes "waited for": "the WAL disk", "a write quorum".
+	Resource string
+	// Statement waits for a lock that Holder has, or is ahead in the queue for. Event is its wait event.
+	Statement, Holder, Event string
 }
 
 // refusal identifies an operation by its worker and its end.
@@ -68,6 +80,7 @@ func NewLog(r *Record, pages *pagehistory.History, isClient func(string) bool) *
 
 	l := &Log{record: r, world: r.world, pages: pages, isClient: isClient, meanings: map[uint64]MarkMeaning{}}
 	l.received, l.expectedAborts, l.refusals = map[string][]time.Duration{}, map[int][]time.Duration{}, map[refusal]string{}
+	l.sleeps, l.sessionWaits, l.keptFor = map[int][]span{}, map[SessionWait][]span{}, map[string]func() string{}
 	for name, meaning := range r.Marks {
 		l.meanings[sim.MarkKey(name)] = meaning
 	}
@@ -130,6 +143,30 @@ func (l *Log) ExpectedAbort(worker int) {
 func (l *Log) Refused(worker int, reason string) {
 	if l != nil {
 		l.refusals[refusal{worker, l.world.Now()}] = reason
+	}
+}
+
+// Sleeps records that a worker's script begins to sleep within an operation. It does not wait for a server meanwhile.
+func (l *Log) Sleeps(worker int, length time.Duration) {
+	if l != nil {
+		l.sleeps[worker] = append(l.sleeps[worker], span{l.world.Now(), l.world.Now() + length})
+	}
+}
+
+// SessionWaited records that a session has waited from some time until now.
+func (l *Log) SessionWaited(w SessionWait, since time.Duration) {
+	spans, now := l.sessionWaits[w], l.world.Now()
+	if last := len(spans) - 1; last >= 0 && spans[last].to >= since {
+		spans[last].to = now
+	} else {
+		l.sessionWaits[w] = append(spans, span{since, now})
+	}
+}
+
+// KeepsWAL lets a full WAL disk be explained. keptFor returns for whom a server keeps WAL that it no longer needs itself, or "".
+func (l *Log) KeepsWAL(process string, keptFor func() string) {
+	if l != nil {
+		l.keptFor[process] = keptFor
 	}
 }
 

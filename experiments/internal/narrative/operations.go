@@ -60,13 +60,13 @@ func isFailedCAS(op *checkers.Op) bool {
 }
 
 // onReplica reports whether an operation was sent to a server that had last opened as a replica.
-func (t *teller) onReplica(op *checkers.Op) bool {
+func (r *facts) onReplica(op *checkers.Op) bool {
 	if op.Kind != checkers.Other {
 		return op.Kind == checkers.View
 	}
 
 	var latest checkers.Boot
-	for _, b := range t.History.Boots {
+	for _, b := range r.History.Boots {
 		if b.Host == op.Host && latest.OpenedAt <= b.OpenedAt && b.OpenedAt <= op.Call {
 			latest = b
 		}
@@ -75,16 +75,16 @@ func (t *teller) onReplica(op *checkers.Op) bool {
 }
 
 // duration returns the time from an operation's call to its return, or to the end of the run.
-func (t *teller) duration(op *checkers.Op) span {
+func (r *facts) duration(op *checkers.Op) span {
 	if op.Outcome == checkers.Pending {
-		return span{op.Start, t.End.At}
+		return span{op.Start, r.End.At}
 	}
 	return span{op.Start, op.End}
 }
 
 // lastCommitBefore returns the event of the last acknowledgement before an event, or 0.
-func (t *teller) lastCommitBefore(event int64) (last int64) {
-	for _, op := range t.commits {
+func (r *facts) lastCommitBefore(event int64) (last int64) {
+	for _, op := range r.commits {
 		if op.Return < event {
 			last = op.Return
 		}
@@ -99,4 +99,11 @@ func (l *Log) IsRead(op *checkers.Op) bool {
 		return l != nil && l.record.Writes != nil && !l.record.Writes(op)
 	}
 	return op.Reads() || isFailedCAS(op)
+}
+
+func (r *facts) durations(ops []*checkers.Op) (spans []span) {
+	for _, op := range ops {
+		spans = append(spans, r.duration(op))
+	}
+	return spans
 }

@@ -21,6 +21,7 @@ type serverEvent struct {
 	by      []string      // the server of each time
 	step    int           // that did it directly; 0: none
 	restart time.Duration // the last one; 0 if the servers did not stop
+	finding *Finding      // nil if a step did it
 }
 
 var digits = regexp.MustCompile(`[0-9][0-9A-Fa-f/]*`)
@@ -29,15 +30,15 @@ var digits = regexp.MustCompile(`[0-9][0-9A-Fa-f/]*`)
 func (e *serverEvent) key() string { return e.what + digits.ReplaceAllString(e.reason, "#") }
 
 // findServerEvents returns the events between the first fault and the final power cut, in order.
-func (t *teller) findServerEvents() (all []*serverEvent) {
+func (d *detector) findServerEvents() (all []*serverEvent) {
 	add := func(server string, at time.Duration, e serverEvent) {
 		// Without a fault, correct servers only take up their roles.
-		if t.Passed && !slices.ContainsFunc(t.faults, func(f Step) bool { return f.From <= at }) && e.what != diskFilled {
+		if d.Passed && !slices.ContainsFunc(d.faults, func(f Step) bool { return f.From <= at }) && e.what != diskFilled {
 			return
 		}
 
 		i := slices.IndexFunc(all, func(other *serverEvent) bool {
-			isOneLine := other.step == e.step || len(t.Steps) > MaxRerunSteps
+			isOneLine := other.step == e.step || len(d.Steps) > MaxRerunSteps
 			return isOneLine && other.key() == e.key()
 		})
 		if i < 0 {
@@ -48,91 +49,61 @@ func (t *teller) findServerEvents() (all []*serverEvent) {
 		known.times, known.by = append(known.times, span{at, at}), append(known.by, server)
 	}
 
-	verbs := map[trace.Kind]string{trace.Kill: "got killed", trace.PowerOff: "lost power", trace.Exit: "exited", trace.Panic: "panicked"}
-	for _, o := range t.outages {
-		if t.IsServer(o.Process) && !t.AfterFinalCrash(o.End.Event) {
+	verbs := map[trace.Kind]string{trace.Kill: "got killed", trace.PowerOff: "lost power", trace.Exit: exited, trace.Panic: "panicked"}
+	for _, o := range d.outages {
+		if d.IsServer(o.Process) && !d.AfterFinalCrash(o.End.Event) {
 			add(o.Process, o.from, serverEvent{what: verbs[o.EndedBy], reason: o.ExitReason(), step: o.Step, restart: o.to})
 		}
 	}
-	for _, exit := range t.History.Exits {
-		at := t.Log.TimeOf(exit.Event)
-		endedProcess := slices.ContainsFunc(t.outages, func(o outage) bool { return o.Process == exit.Host && o.from == at })
-		if !endedProcess && !t.AfterFinalCrash(exit.Event) {
+	for _, exit := range d.History.Exits {
+		at := d.Log.TimeOf(exit.Event)
+		endedProcess := slices.ContainsFunc(d.outages, func(o outage) bool { return o.Process == exit.Host && o.from == at })
+		if !endedProcess && !d.AfterFinalCrash(exit.Event) {
 			add(exit.Host, at, serverEvent{what: "restarted the engine", reason: exit.Reason})
 		}
 	}
-	for _, m := range t.Log.actions {
-		if what, reason, _ := strings.Cut(m.Source, ": "); !t.AfterFinalCrash(m.event) {
+	for _, m := range d.Log.actions {
+		if what, reason, _ := strings.Cut(m.Source, ": "); !d.AfterFinalCrash(m.event) {
 			add(m.process, m.at, serverEvent{what: what, reason: reason})
 		}
 	}
 
 	slices.SortStableFunc(all, func(a, b *serverEvent) int { return cmp.Compare(a.times[0].from, b.times[0].from) })
+	for _, e := range all {
+		if e.step == 0 {
+			e.finding = d.observeEvent(e, all)
+		}
+	}
 	return all
 }
 
-// observeEvent returns the effect that reruns must repeat. If only one server had the event, it must be that one again.
-func (t *teller) observeEvent(e *serverEvent) (own effect) {
-	spans := slices.Clone(e.times)
-	spans[len(spans)-1].to = max(spans[len(spans)-1].to, min(e.restart, t.cutAt)) // an exit lasts until the restart
-
-	for _, server := range e.servers {
-		var times []span
-		for i, s := range spans {
-			if e.by[i] == server {
-				times = append(times, s)
+// observeEvent returns the finding that reruns must repeat. If only one server had the event, it must be that one again.
+// The reason may differ: one torn page fails a checksum under one seed, and redo under another.
+func (d *detector) observeEvent(e *serverEvent, all []*serverEvent) (own *Finding) {
+	timesOf := func(server string) (spans []span) {
+		for _, other := range all {
+			for i, s := range other.times {
+				if i == len(other.times)-1 {
+					s.to = max(s.to, min(other.restart, d.cutAt)) // an exit lasts until the restart
+				}
+				if other.what == e.what && other.step == 0 && (server == "" || other.by[i] == server) {
+					spans = append(spans, s)
+				}
 			}
 		}
-		own = t.observe(server+e.key(), decisive, times)
+		return spans
 	}
 
-	if all := t.observe(e.key(), decisive, spans); len(e.servers) > 1 {
-		return all
+	for _, server := range e.servers {
+		own = d.count(server+" "+e.what, timesOf(server))
+	}
+	if ofAll := d.count(e.what, timesOf("")); len(e.servers) > 1 {
+		return ofAll
 	}
 	return own
 }
 
-// serverEvents states each crash, exit, restart, exclusion and rebuild once, with its reason.
-func (t *teller) serverEvents() (Statement, bool) {
-	s := Statement{Kind: ServerEvents, From: forever, Numbers: Numbers{}}
-	lines := []string{"What the servers did:"}
-	for _, e := range t.findServerEvents() {
-		whole, line := hull(e.times), format.List(e.servers)+" "+e.what
-		s.From, s.To = min(s.From, whole.from), max(s.To, whole.to)
-		s.Numbers["events"] += int64(len(e.times))
-		if len(e.times) > len(e.servers) {
-			line += " " + format.Plural(len(e.times), "time")
-		}
-		line += " " + describeSpan(whole)
-
-		if e.step == 0 {
-			line += t.explain(&s, t.observeEvent(e), e.times...)
-		} else if t.blamed = append(t.blamed, e.step); !slices.Contains(t.lastListed, e.step) {
-			t.lastListed = nil // "the same step" would now seem to mean this one
-		}
-
-		switch {
-		case e.restart >= t.cutAt:
-			line += ", and stayed down"
-		case e.restart > 0 && len(e.times) > len(e.servers):
-			line += ", and last restarted at " + formatTime(e.restart)
-		case e.restart > 0:
-			line += ", and restarted at " + formatTime(e.restart)
-		}
-		if e.what == "exited" && e.restart-whole.to >= shortestStall {
-			line += " (see restart.delay)"
-		}
-		if e.reason != "" {
-			line += nextLine + "  " + strings.Join(strings.Fields(e.reason), " ")
-		}
-		lines = append(lines, line)
-	}
-
-	s.Text = strings.Join(lines, nextLine)
-	return s, len(lines) > 1
-}
-
-const diskFilled = "filled up"
+const exited, diskFilled = "exited", "filled up"
 
 // noteFullDisks records, once for each disk of a process, that it has run out of space, and which files took the most.
 func (l *Log) noteFullDisks(process string) {
@@ -155,6 +126,10 @@ func (l *Log) noteFullDisks(process string) {
 		}
 
 		size := disk.Config().Size
-		l.Acted(machine+"/"+name, fmt.Sprintf("%s: %s took %d%% of its %s", diskFilled, largest, 100*bytes[largest]/size, format.Bytes(size)))
+		text := fmt.Sprintf("%s: %s took %d%% of its %s", diskFilled, largest, 100*bytes[largest]/size, format.Bytes(size))
+		if keptFor := l.keptFor[process]; name == "wal" && keptFor != nil && keptFor() != "" {
+			text += ", and were kept for " + keptFor()
+		}
+		l.Acted(machine+"/"+name, text)
 	}
 }

@@ -1,7 +1,9 @@
 package narrative
 
 import (
+	"cmp"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -27,4 +29,17 @@ func hull(spans []span) span {
 		whole = span{min(whole.from, s.from), max(whole.to, s.to)}
 	}
 	return whole
+}
+
+// ends returns the shortest span that contains the ends of some spans.
+func ends(spans []span) span {
+	whole := span{forever, 0}
+	for _, s := range spans {
+		whole = span{min(whole.from, s.to), max(whole.to, s.to)}
+	}
+	return whole
+}
+
+func longest(spans []span) span {
+	return slices.MaxFunc(spans, func(a, b span) int { return cmp.Compare(a.length(), b.length()) })
 }

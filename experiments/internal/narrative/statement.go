@@ -23,6 +23,7 @@ const (
 	SlowestCommit Kind = "slowest-commit"
 	RefusedWrites Kind = "refused-writes"
 	ServerEvents  Kind = "server-events"
+	Slowdown      Kind = "slowdown"
 )
 
 // NeedlessSteps needs reruns, which the runs of many seeds lack, and so it has no Figure.
@@ -53,6 +54,7 @@ var Figures = []Figure{
 	{SlowestCommit, "slowest commit", []string{"slowest_ns"}},
 	{RefusedWrites, "refused writes", []string{"refused"}},
 	{ServerEvents, "server crashes and repairs", []string{"events"}},
+	{Slowdown, "longest slowdown", []string{"longest_ns"}},
 }
 
 // IsDuration reports whether the figure is a time in nanoseconds, and not a count.

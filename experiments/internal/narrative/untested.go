@@ -1,9 +1,7 @@
 package narrative
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"tornpage/checkers"
@@ -53,65 +51,40 @@ func (r *Record) HasUntestedStep() bool {
 	return late != nil || slices.ContainsFunc(early, func(s Step) bool { return s.To < r.firstOperation() })
 }
 
-// failedRequests returns the switchovers and cancels that met clients and did not do what they ask, with a clause for each kind.
-func (t *teller) failedRequests(missedClients []Step) (failed []Step, clauses []string) {
-	var switchovers, cancels []Step
-	for _, s := range t.Steps {
+// untestedSteps are the steps that did not meet the workload as their plan intends.
+type untestedSteps struct {
+	early, late          []Step
+	switchovers, cancels []Step // they met clients, and did not do what they ask
+}
+
+func (u *untestedSteps) steps() []Step {
+	return slices.Concat(u.early, u.late, u.switchovers, u.cancels)
+}
+
+func (d *detector) findUntestedSteps() *untestedSteps {
+	u := &untestedSteps{}
+	u.early, u.late = d.earlyAndLateSteps()
+
+	missedClients := u.steps()
+	for _, s := range d.Steps {
 		if slices.ContainsFunc(missedClients, func(other Step) bool { return other.Number == s.Number }) {
 			continue
 		}
 		switch action := s.Action.(type) {
 		case faults.Switchover:
-			followsStep := func(h Handover) bool { return h.To == action.Host && h.Event >= s.Event && !t.AfterFinalCrash(h.Event) }
-			if !slices.ContainsFunc(t.Failovers(), followsStep) {
-				switchovers = append(switchovers, s)
+			followsStep := func(h Handover) bool { return h.To == action.Host && h.Event >= s.Event && !d.AfterFinalCrash(h.Event) }
+			if !slices.ContainsFunc(d.Failovers(), followsStep) {
+				u.switchovers = append(u.switchovers, s)
 			}
 		case faults.Cancel:
 			if s.Hits == 0 {
-				cancels = append(cancels, s)
+				u.cancels = append(u.cancels, s)
 			}
 		}
 	}
 
-	if switchovers != nil {
-		clauses = append(clauses, t.listSteps(switchovers)+" led to no handover; the target must be a replica that runs and reaches the writer")
+	if len(u.steps()) == 0 {
+		return nil
 	}
-	if cancels != nil {
-		clauses = append(clauses, t.listSteps(cancels)+" had no effect, because no commit there was waiting for the standby")
-	}
-	return slices.Concat(switchovers, cancels), clauses
-}
-
-// untestedSteps states the steps that did not meet the workload as their plan intends.
-func (t *teller) untestedSteps() (Statement, bool) {
-	early, late := t.earlyAndLateSteps()
-	failed, clauses := t.failedRequests(slices.Concat(early, late))
-	all := slices.Concat(early, late, failed)
-	if len(all) == 0 {
-		return Statement{}, false
-	}
-
-	s := Statement{Kind: UntestedSteps, From: forever, Numbers: Numbers{"during_setup": int64(len(early)), "without_clients": int64(len(late))}}
-	if failed != nil {
-		s.Numbers["without_effect"] = int64(len(failed))
-	}
-	for _, step := range all {
-		s.From, s.To = min(s.From, step.From), max(s.To, step.From)
-		t.blamed = append(t.blamed, step.Number)
-	}
-	s.Faults = actionsOf(all)
-
-	if late != nil {
-		clauses = append(clauses, fmt.Sprintf("%s met no client, because none was working at %s; remove the setting ops to keep the clients working",
-			t.listSteps(late), formatTime(late[0].From)))
-	}
-	if early != nil {
-		text := t.listSteps(early) + " struck the workload's setup"
-		if first := t.firstOperation(); first != forever {
-			text += ": the first operation began only at " + formatTime(first)
-		}
-		clauses = append(clauses, text)
-	}
-	s.Text = strings.Join(clauses, nextLine)
-	return s, true
+	return u
 }

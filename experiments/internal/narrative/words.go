@@ -1,6 +1,7 @@
 package narrative
 
 import (
+	"strings"
 	"time"
 
 	"tornpage/internal/format"
@@ -39,3 +40,5 @@ func wasOrWere(n int) string {
 	}
 	return "were"
 }
+
+func capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:] }

@@ -174,7 +174,7 @@ func (r *recorder) finish(m *experiments.Measured) {
 	for _, v := range slices.DeleteFunc(m.Checks(), checkers.Verdict.Vacuous) {
 		r.Verdicts = append(r.Verdicts, Verdict{v.Check, v.Result.String(), story.Rule(v.Check), v.What, v.Details})
 	}
-	r.Porcupine, r.Statements = porcupineTimeline(m), m.Statements()
+	r.Porcupine, r.Statements, r.Chart = porcupineTimeline(m), m.Statements(), m.Chart()
 	var unfired []string
 	for _, i := range m.Unfired {
 		unfired = append(unfired, m.Plan.Steps[i].Action.String())

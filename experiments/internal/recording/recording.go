@@ -48,8 +48,9 @@ type Recording struct {
 
 	Verdicts []Verdict `json:"verdicts"` // worst first; without the checks that had nothing to check
 	// Porcupine is the HTML of porcupine's timeline for one group of keys, if the workload has keys.
-	Porcupine string   `json:"porcupine"`
-	Notes     []string `json:"notes"` // warnings about the plan, and what was left out
+	Porcupine string             `json:"porcupine"`
+	Chart     *experiments.Chart `json:"chart"` // as "tornpage run" draws it; nil if no client worked
+	Notes     []string           `json:"notes"` // warnings about the plan, and what was left out
 
 	Result *experiments.Result `json:"-"`
 	// Statements says what happened, as "tornpage run" does.

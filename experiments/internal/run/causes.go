@@ -1,11 +1,8 @@
 package run
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"slices"
-	"sync"
 
 	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/setting"
@@ -29,45 +26,13 @@ func (r *Result) withExplicitStress(p faults.Plan) faults.Plan {
 	return p
 }
 
-// FindCauses reruns the plan without its steps, so that Statements names those that each effect needed. It
-// calls ran after each rerun, from up to jobs goroutines. It does nothing for a plan with many steps.
-func (m *Traced) FindCauses(ctx context.Context, sc Scenario, jobs int, ran func()) (err error) {
-	if len(m.Plan.Steps) > narrative.MaxRerunSteps || m.narration.log == nil || m.Interrupted {
-		return nil
+// Repeat runs a changed plan, in which the clients work and servers stay down for as long as in m.
+// It returns what happened there, and whether it passed. Findings must have been called.
+func (m *Traced) Repeat(ctx context.Context, sc Scenario, p faults.Plan) (effects narrative.Effects, passed bool, err error) {
+	rerun, err := sc.Trace(p, Options{Context: ctx, original: m})
+	if err != nil {
+		return nil, false, err
 	}
-
-	known := map[string]narrative.Effects{}
-	cores := make(chan struct{}, max(1, jobs)) // errgroup would add a module to the go.mod of every user's test
-	told := m.narrated()
-	told.Rerun = func(without ...[]int) []narrative.Effects {
-		effects, errs := make([]narrative.Effects, len(without)), make([]error, len(without))
-		var group sync.WaitGroup
-		for i, steps := range without {
-			var isKnown bool
-			if effects[i], isKnown = known[fmt.Sprint(steps)]; isKnown || err != nil {
-				continue
-			}
-			cores <- struct{}{}
-			group.Go(func() {
-				defer func() { ran(); <-cores }()
-				var rerun *Traced
-				if rerun, errs[i] = sc.Trace(m.Without(m.Plan, steps...), Options{Context: ctx, original: m}); errs[i] == nil {
-					effects[i] = narrative.EffectsOf(rerun.narrated())
-				}
-			})
-		}
-		group.Wait()
-
-		err = cmp.Or(err, cmp.Or(errs...), ctx.Err())
-		for i, steps := range without {
-			known[fmt.Sprint(steps)] = effects[i]
-		}
-		return effects
-	}
-
-	// A rerun that did not finish lacks every effect, and would make its step the cause of all.
-	if statements := narrative.Tell(told); err == nil {
-		m.narration.caused = statements
-	}
-	return err
+	narrated := rerun.narrated()
+	return m.narration.findings.EffectsOf(narrated), narrated.Passed, nil
 }

@@ -111,7 +111,15 @@ func (l *loadState) checkLength(operations float64) error {
 // extendShare gives a client more operations while steps are pending, once any client has used up its share.
 // A plan whose steps end before that runs exactly as it does with ops set.
 func (x *Checked) extendShare(c *Client) {
-	if x.load.MaxOps == 0 || c.Finished || !x.load.extended && c.Done < c.Ops || !x.stepsPending() {
+	if x.load.MaxOps == 0 || c.Finished || !x.load.extended && c.Done < c.Ops {
+		return
+	}
+	if !x.stepsPending() {
+		// A client that sleeps a lot must not go on alone for longer than the run has taken so far.
+		isAlone := x.load.extended && slices.ContainsFunc(x.Clients, func(other *Client) bool { return other.Finished })
+		if isAlone && c.Ops > 2*c.Done {
+			c.Ops = c.Done
+		}
 		return
 	}
 	x.load.extended = true

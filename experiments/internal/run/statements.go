@@ -16,7 +16,7 @@ type narration struct {
 	clients   []*Client
 	audited   bool
 	quietAt   time.Duration
-	caused    narrative.Statements // set by FindCauses
+	findings  *narrative.Findings // once they were asked for
 }
 
 func (x *Run) narration() narration {
@@ -32,16 +32,17 @@ func (x *Run) narration() narration {
 	}
 }
 
-// Statements says what happened in the run. A long or measured run has no history, so only its lost commits are stated.
-func (m *Traced) Statements() narrative.Statements {
-	if m.narration.caused != nil {
-		return m.narration.caused
+// Findings returns what happened in the run. Package rerun can add their causes.
+// A long or measured run has no history, so only its lost commits are found.
+func (m *Traced) Findings() *narrative.Findings {
+	if m.narration.findings == nil {
+		m.narration.findings = narrative.Detect(m.narrated())
 	}
-	return narrative.Tell(m.narrated())
+	return m.narration.findings
 }
 
-// AllStatements is Statements with those that it has no room for.
-func (m *Traced) AllStatements() narrative.Statements { return narrative.TellAll(m.narrated()) }
+// Statements puts the findings into words.
+func (m *Traced) Statements() narrative.Statements { return m.Findings().Statements() }
 
 func (m *Traced) narrated() narrative.Run {
 	n := &m.narration

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"tornpage/checkers"
@@ -11,6 +12,7 @@ import (
 	"tornpage/experiments/internal/dbrun"
 	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/triage/rerun"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -146,7 +148,22 @@ func (m *Measured) Statements() narrative.Statements { return TracedOf(m).Statem
 // FindCauses reruns a plan of up to eight steps without each of them, on so many cores, and calls ran after each rerun.
 // Statements then says "because of" the steps that an effect needed, instead of "during" those that were active.
 func (m *Measured) FindCauses(ctx context.Context, sc Scenario, jobs int, ran func()) error {
-	return m.traced.FindCauses(ctx, Core(sc), jobs, ran)
+	return rerun.Attribute(ctx, Core(sc), &m.traced, jobs, ran)
+}
+
+// Highlights returns the lines that "tornpage run" prints below its chart. If they exceed room, it leaves out minor ones.
+// isGenerated says that the plan was drawn from a seed.
+func (m *Measured) Highlights(room int, isGenerated bool) []string {
+	return TracedOf(m).Findings().Highlights(room, isGenerated)
+}
+
+// Chart returns the clients' work over time, with the plan's steps. It is nil for a run without a history.
+func (m *Measured) Chart() *narrative.Chart { return TracedOf(m).Findings().Chart() }
+
+// ImpliedSettings returns the settings that the plan does not give, but that follow from its steps.
+func (m *Measured) ImpliedSettings() []faults.KV {
+	isSize := func(kv faults.KV) bool { return kv.Key == "ops" || kv.Key == "horizon" }
+	return slices.DeleteFunc(slices.Clone(m.core.ExplicitLoad), isSize)
 }
 
 // Expecting is the run's plan, with comments that say what it gave.

@@ -8,12 +8,13 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/internal/triage/rerun"
 	"tornpage/faults"
 )
 
-// provingSeeds must each stall with a setting and pass without it, before the setting is blamed. One seed
+// otherSeeds must also each stall with a setting and pass without it, before the setting is blamed. One seed
 // would prove little: a harmless setting changes the schedule too, and so decides whether a bug strikes.
-const provingSeeds = 5
+const otherSeeds = 4
 
 // UnfitSettings finds out by reruns whether a plan stalls, even without faults, because of the numbers that it gives to these keys.
 // If so, it returns those settings and a run that stalls. It names none for a wrong answer or damaged data.
@@ -25,43 +26,41 @@ func (s Scenario) UnfitSettings(ctx context.Context, p faults.Plan, keys []strin
 		return nil, nil
 	}
 
-	// try returns nil for a plan that is refused, which proves nothing.
-	try := func(p faults.Plan, seed uint64, without ...faults.KV) *run.Traced {
-		p.Seed = seed
-		p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return slices.Contains(without, kv) })
-		r, _ := Core(s).Trace(p, run.Options{Context: ctx})
-		return r
-	}
-	stalls := func(r *run.Traced) bool {
-		return r != nil && r.OnlyUnavailable && r.Worst().Result == checkers.Broken // an undecided run may only be slow
-	}
-
-	r := try(p, p.Seed)
-	if !stalls(r) {
+	first, err := Core(s).Trace(p, run.Options{Context: ctx, SkipStatements: true})
+	stalls := func(v *rerun.Verdict) bool { return v.OnlyUnavailable && v.Result == checkers.Broken } // an undecided run may only be slow
+	if err != nil || !stalls(&rerun.Verdict{Result: first.Worst().Result, OnlyUnavailable: first.OnlyUnavailable}) {
 		return nil, nil
 	}
 
-	healthy := r.Without(p.WithSteps(nil))
-	for i := range uint64(provingSeeds) {
-		seed := p.Seed + provingSeeds - 1 - i // the user's seed comes last, so that its run is returned
-		if r = try(healthy, seed); !stalls(r) {
-			return nil, nil
-		}
-		if control := try(healthy, seed, suspects...); control == nil || !control.Worst().Green() {
-			return nil, nil
-		}
+	reruns := rerun.ForVerdicts(ctx, Core(s), first, p.WithSteps(nil))
+	without := func(settings ...faults.KV) faults.Plan {
+		healthy := reruns.Without()
+		healthy.Config = slices.DeleteFunc(slices.Clone(healthy.Config), func(kv faults.KV) bool { return slices.Contains(settings, kv) })
+		return healthy
+	}
+	stallsWithout := func(settings ...faults.KV) bool {
+		verdict := reruns.Outcome(without(settings...))
+		return verdict != nil && stalls(verdict)
+	}
+	if !stallsWithout() || !reruns.Recurs(without(), otherSeeds, otherSeeds, stalls) {
+		return nil, nil
+	}
+	if answer, _ := reruns.Needs(without(suspects...), rerun.Seeds{Least: otherSeeds, Most: otherSeeds}, rerun.Fails); answer != rerun.Needed {
+		return nil, nil
 	}
 
 	// A setting that the stall does not need stays out of later reruns, so that one of two bad settings is still named.
 	var needless []faults.KV
 	for _, kv := range suspects {
-		if rerun := try(healthy, p.Seed, append(needless, kv)...); stalls(rerun) {
-			r, needless = rerun, append(needless, kv)
+		if stallsWithout(append(needless, kv)...) {
+			needless = append(needless, kv)
 		} else {
 			unfit = append(unfit, kv)
 		}
 	}
-	return unfit, MeasuredOf(r)
+
+	failed, _ = s.Measure(without(needless...), Options{Context: ctx})
+	return unfit, failed
 }
 
 // numericSettings returns the plan's settings under these keys that have a range of numbers.

@@ -264,7 +264,7 @@ func (h Hunt) one(ctx context.Context, seed uint64, c *checkers.Checker, reuse *
 	r := RowOf(m)
 	r.Demands = judgeDemands(m, demands)
 	if h.KeepStatements {
-		r.Statements = m.AllStatements()
+		r.Statements = m.Statements()
 	}
 	r.windows = drawn.coverage(m.Result)
 	r.PorcupineOps = m.PorcupineOps

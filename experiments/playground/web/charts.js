@@ -38,9 +38,24 @@ class TimelineView {
     const commits = Array(columns).fill(0);
     for (const { at } of run.commits) if (from <= at && at < to) commits[Math.floor((columns * (at - from)) / (to - from))]++;
     this.total = update(text(left - 12, 40, "strong end", ""), { id: "commits" });
-    const shapes = [text(left - 12, 22, "muted end", "Commits"), this.total, ...bars(commits, Math.max(...commits), left, 4, plot, barHeight)];
+    const shapes = [text(left - 12, 22, "muted end", "Commits"), this.total];
 
-    const faultsTop = barHeight + 10;
+    // The run's own chart is too coarse for a lesson that shows only a part of the run.
+    const chart = from === 0 && to >= run.workloadEnd ? run.chart : null;
+    let faultsTop = barHeight + 10;
+    if (chart) {
+      const [writes, reads] = chart.series;
+      const chartWidth = (plot * chart.interval_ns * writes.counts.length) / (to - from);
+      shapes.push(...bars(writes.counts, Math.max(...writes.counts), left, 4, Math.min(chartWidth, plot), barHeight));
+      if (reads) {
+        shapes.push(withTooltip(text(left - 12, faultsTop + 14, "muted end", "Reads"), reads.label));
+        shapes.push(...bars(reads.counts, Math.max(...reads.counts), left, faultsTop, Math.min(chartWidth, plot), faultHeight));
+        faultsTop += faultHeight + 6;
+      }
+    } else {
+      shapes.push(...bars(commits, Math.max(...commits), left, 4, plot, barHeight));
+    }
+
     const rowEnds = []; // each fault goes in the first row with room for it and its label
     const finalCut = { at: run.workloadEnd, until: run.workloadEnd, action: "final power cut" };
     const visible = [...run.faults, finalCut].filter((fault) => fault.at < to && from <= fault.until);

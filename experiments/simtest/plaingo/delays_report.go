@@ -4,6 +4,7 @@ package plaingo
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"path"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"strings"
 
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/triage/rerun"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
 	"tornpage/internal/format"
@@ -65,9 +67,10 @@ func (x *simulation) explainDelays(sc run.Scenario, failed *run.Traced) (lines [
 
 	isCandidate := func(h *heldStatement) bool { return h.step >= 0 && h.event <= run.ShownAt(failed) }
 	candidates := slices.DeleteFunc(exact.heldStatements, func(h *heldStatement) bool { return !isCandidate(h) })
+	reruns := rerun.ForVerdicts(context.Background(), sc, failed, failed.Plan)
 	passes := func(p faults.Plan) bool {
-		m, err := sc.Trace(p, run.Options{})
-		return err == nil && m.Worst().Green()
+		answer, _ := reruns.Needs(p, rerun.Seeds{}, rerun.Fails) // a delay is aimed at one seed's schedule, and means nothing in another
+		return answer == rerun.Needed
 	}
 
 	// Among many delays, a rerun without one would pass merely because it has another schedule.

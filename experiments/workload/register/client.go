@@ -218,6 +218,7 @@ func (c *client) failed(i int, err error) {
 	var refused *db.Refused
 	if errors.As(err, &refused) {
 		c.rejected = refused.Outcome.Why == db.WhyRequest
+		c.rec.Narrative.Refused(c.Worker, cmp.Or(refused.Outcome.Text, refused.Outcome.Why.String()))
 		c.rec.End(i, checkers.Aborted, 0)
 		return
 	}

@@ -71,6 +71,10 @@ func (w *workload) newClient(m host.Machine, router *scenario.Router, worker int
 	c.interpreter.Parameters = w.prepared
 	if w.env.Mode != scenario.Measured {
 		c.interpreter.MaxSleep = maxCheckedSleep
+		c.interpreter.Sleep = func(length time.Duration) {
+			w.env.Recorder.Narrative.Sleeps(worker, length)
+			m.Sleep(length)
+		}
 	}
 	return c
 }

@@ -41,7 +41,8 @@ func explainRun(m *experiments.Measured, s *story.Story, file string) explanatio
 }
 
 // print folds every line but the headline, which stays whole for grep unless it goes to a terminal.
-func (e explanation) print(a *app.App) {
+// It returns the number of lines.
+func (e explanation) print(a *app.App) (printed int) {
 	for i, line := range e {
 		if i > 0 && (a.OutTTY || !strings.HasPrefix(line, "  replay: ")) {
 			line = app.Fold(line, a.ReportWidth())
@@ -50,5 +51,7 @@ func (e explanation) print(a *app.App) {
 			line = strings.Replace(line, " broken: ", " "+a.Verdict(checkers.Broken)+": ", 1)
 		}
 		fmt.Fprintln(a.Out, line)
+		printed += 1 + strings.Count(line, "\n")
 	}
+	return printed
 }

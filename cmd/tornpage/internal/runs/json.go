@@ -76,6 +76,7 @@ type RunJSON struct {
 	Rollbacks   checkers.Rollbacks `json:"rollbacks,omitempty"`
 
 	Narrative  experiments.Statements `json:"narrative,omitempty"`
+	Chart      *experiments.Chart     `json:"chart,omitempty"`
 	FinalCrash finalCrashJSON         `json:"final_crash"`
 }
 
@@ -110,8 +111,8 @@ func jsonOf(m *experiments.Measured, wall time.Duration, file string) *RunJSON {
 		Hash: fmt.Sprintf("%016x", m.Hash), Events: m.Events, VirtualNS: int64(m.Virtual), WallNS: int64(wall),
 		Steps: len(m.Plan.Steps), Unfired: []int{}, Operations: outcomes(experiments.OutcomesOf(m.History)), Porcupine: m.PorcupineOps,
 		Struck: map[string]uint64{}, Kills: m.Kills, PowerOffs: m.PowerOffs, Torn: m.Torn, Refusals: len(m.Refusals),
-		Marks: m.Marks, Warnings: warnings(m), Interrupted: m.Interrupted, Rollbacks: m.Rollbacks,
-		Narrative: m.Statements(), FinalCrash: finalCrashJSON(m.FinalCrash()),
+		Marks: m.Marks, Warnings: append(stepWarnings(m), warnings(m)...), Interrupted: m.Interrupted, Rollbacks: m.Rollbacks,
+		Narrative: m.Statements(), Chart: m.Chart(), FinalCrash: finalCrashJSON(m.FinalCrash()),
 	}
 	if point := measuredPoint(m.Result); point != nil {
 		j.Performance, j.WALDiffers = point.Metrics, m.Measurement.WALDiffers

@@ -178,6 +178,7 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	if f.length > 0 {
 		f.watch.load.again += fmt.Sprintf(" --for %v", f.length)
 	}
+	f.watch.generated = f.given == nil
 	jobs, err := preflight(a, sc, p, f.jobs)
 	if err != nil {
 		return err

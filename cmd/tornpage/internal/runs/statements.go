@@ -12,7 +12,7 @@ import (
 
 // findCauses gives a run's statements their causes.
 func findCauses(ctx context.Context, a *app.App, sc experiments.Scenario, m *experiments.Measured, jobs int) {
-	step, done := a.Progress(uint64(len(m.Plan.Steps)+1), "reruns")
+	step, done := a.Progress(app.UnknownTotal, "reruns")
 	err := m.FindCauses(ctx, sc, jobs, step)
 	done()
 	if err != nil && ctx.Err() == nil {
@@ -20,15 +20,19 @@ func findCauses(ctx context.Context, a *app.App, sc experiments.Scenario, m *exp
 	}
 }
 
-// printStatements prints what happened in a run. Lines stay whole for grep, unless they go to a terminal.
+// printStatements prints all that happened in a run.
 func printStatements(a *app.App, all experiments.Statements) {
 	for text := range strings.Lines(strings.Join(all.Lines(), "\n")) {
-		line := "  " + strings.TrimSuffix(text, "\n")
-		if a.OutTTY {
-			line = app.Fold(line, a.ReportWidth())
-		}
-		fmt.Fprintln(a.Out, line)
+		printStatementLine(a, "  "+strings.TrimSuffix(text, "\n"))
 	}
+}
+
+// printStatementLine keeps a line whole for grep, unless it goes to a terminal.
+func printStatementLine(a *app.App, line string) {
+	if a.OutTTY {
+		line = app.Fold(line, a.ReportWidth())
+	}
+	fmt.Fprintln(a.Out, line)
 }
 
 // crashSummary returns a row for the crashes during the workload, and one for the crash that ends every run.

@@ -61,20 +61,35 @@ func printRun(a *app.App, s simulation, file string, w *watchFlags) error {
 		}
 		return a.PrintJSON(j)
 	}
+	printed := 1 // the headline
 	if !m.Interrupted || m.Worst().Result == checkers.Broken {
-		explainRun(m, s.story, file).print(a)
+		printed += explainRun(m, s.story, file).print(a)
 	}
-	printStatements(a, m.Statements())
-	t := app.NewTable()
-	for _, row := range summaryRows(m, wall, w) {
-		t.AppendRow([]any{row[0], row[1]})
+
+	chart := m.Chart()
+	isBrief := chart != nil && !w.verbose && !w.marks && !m.Interrupted
+	skipsSteps := isBrief && (w.generated || len(m.Plan.Steps) > mostWrittenSteps)
+	if isBrief {
+		printBrief(a, m, chart, printed, skipsSteps)
+	} else {
+		if chart != nil {
+			printChart(a, chart)
+		}
+		printStatements(a, m.Statements())
+		printRows(a, summaryRows(m, wall, w))
 	}
-	a.Print(t)
+
 	if m.Load != nil {
 		printLoad(a, m.Load, &w.load)
 	}
 	if m.Long != nil {
 		printLong(a, m.Long, w.meter)
+	}
+
+	if !skipsSteps {
+		for _, text := range stepWarnings(m) {
+			a.Warn("%s", text)
+		}
 	}
 	for _, text := range warnings(m) {
 		a.Warn("%s", text)
@@ -85,21 +100,25 @@ func printRun(a *app.App, s simulation, file string, w *watchFlags) error {
 	return writeLoadPage(m, &w.load)
 }
 
-// summaryRows returns the labelled rows of a run's summary table.
-func summaryRows(m *experiments.Measured, wall time.Duration, w *watchFlags) [][2]string {
+func printRows(a *app.App, rows [][2]string) {
+	t := app.NewTable()
+	for _, row := range rows {
+		t.AppendRow([]any{row[0], row[1]})
+	}
+	a.Print(t)
+}
+
+func describeScenario(m *experiments.Measured) string {
 	seed := experiments.OriginalSeed(m.Plan)
-	rows := [][2]string{{"scenario", fmt.Sprintf("%s, seed %d", m.Plan.Scenario, seed)}}
+	text := fmt.Sprintf("%s, seed %d", m.Plan.Scenario, seed)
 	if seed != m.Plan.Seed {
-		rows[0][1] += fmt.Sprintf(" (shrinking changed the plan's seed to %d)", m.Plan.Seed)
+		text += fmt.Sprintf(" (shrinking changed the plan's seed to %d)", m.Plan.Seed)
 	}
-	addChecks := func(label string, r checkers.Result) {
-		if names := checksWith(m.Checks(), r); len(names) > 0 {
-			rows = append(rows, [2]string{label, app.Wrap(names)})
-		}
-	}
-	addChecks("failed", checkers.Broken)
-	addChecks("undecided", checkers.Undecided)
-	addChecks("passed", checkers.Holds)
+	return text
+}
+
+// qualifyingRows returns the rows without which a reader would misjudge the verdict.
+func qualifyingRows(m *experiments.Measured) (rows [][2]string) {
 	if m.PorcupineOps > 0 && m.Worst().Green() {
 		rows = append(rows, [2]string{"porcupine", "accepted " + app.Plural(m.PorcupineOps, "operation") + " as linearizable"})
 	}
@@ -109,6 +128,24 @@ func summaryRows(m *experiments.Measured, wall time.Duration, w *watchFlags) [][
 	for _, d := range demandsOf(m) {
 		rows = append(rows, [2]string{"demanded", d.String()})
 	}
+	return rows
+}
+
+// summaryRows returns the labelled rows of a run's summary table.
+func summaryRows(m *experiments.Measured, wall time.Duration, w *watchFlags) [][2]string {
+	rows := [][2]string{{"scenario", describeScenario(m)}}
+	addChecks := func(label string, r checkers.Result) {
+		if names := checksWith(m.Checks(), r); len(names) > 0 {
+			rows = append(rows, [2]string{label, app.Wrap(names)})
+		}
+	}
+	addChecks("failed", checkers.Broken)
+	addChecks("undecided", checkers.Undecided)
+	addChecks("passed", checkers.Holds)
+	if implied := describeImplied(m); implied != "" {
+		rows = append(rows, [2]string{"implied", implied})
+	}
+	rows = append(rows, qualifyingRows(m)...)
 	if w.verbose {
 		rows = append(rows, [2]string{"judged", judgedLines(m.Checks())})
 	}
@@ -153,8 +190,8 @@ func faultSummary(m *experiments.Measured) [][2]string {
 	return append(rows, crashSummary(m)...)
 }
 
-// warnings say what a green run did not test.
-func warnings(m *experiments.Measured) (lines []string) {
+// stepWarnings say which of the plan's steps did nothing.
+func stepWarnings(m *experiments.Measured) (lines []string) {
 	if m.Interrupted {
 		return nil
 	}
@@ -171,6 +208,14 @@ func warnings(m *experiments.Measured) (lines []string) {
 	}
 	if len(never) > 0 {
 		lines = append(lines, "planned faults that had no effect: "+strings.Join(never, ", "))
+	}
+	return lines
+}
+
+// warnings say what a green run did not test.
+func warnings(m *experiments.Measured) (lines []string) {
+	if m.Interrupted {
+		return nil
 	}
 	for _, d := range demandsOf(m) {
 		if d.verdict.Vacuous() {

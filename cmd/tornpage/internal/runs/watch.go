@@ -21,13 +21,15 @@ type watchFlags struct {
 	trace   string
 	load    LoadFlags
 	meter   *Meter // of a long run
+
+	generated bool // the plan was drawn from a seed, so nobody expects each of its steps to act
 }
 
 func (w *watchFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&w.log, "log", false, "print the processes' log lines to standard error")
 	c.Flags().StringVar(&w.trace, "trace", "", "write every event to `FILE`")
 	c.Flags().BoolVar(&w.marks, "marks", false, "print how often each mark (a named point in the engine's code) was reached")
-	c.Flags().BoolVarP(&w.verbose, "verbose", "v", false, "print how much each check judged")
+	c.Flags().BoolVarP(&w.verbose, "verbose", "v", false, "print every statement, count and warning, and how much each check judged")
 	w.load.add(c)
 }
 

@@ -1,6 +1,7 @@
 package shrink
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/internal/triage/rerun"
 	"tornpage/faults"
 )
 
@@ -124,30 +126,45 @@ func (s *search) without() (all []run.Counterfactual) {
 	return append(all, s.rerun(others)...)
 }
 
-// fewestRolls is how many other seeds must pass before a search says that a change saves the run.
-const fewestRolls = 3
+// outcome is what the search keeps of a rerun with another seed.
+type outcome struct {
+	failure
+	plan faults.Plan
+}
+
+var errNoTriesLeft = errors.New("no tries are left")
 
 // rank sorts causes before incidental changes. A change that makes the run pass
 // is tried with other seeds; if the failure returns, it only shifted timing, and
 // that failing run takes its place.
 func (s *search) rank(all []run.Counterfactual) {
+	reruns := rerun.New(s.best, s.plan, s.left, func(p faults.Plan) (outcome, error) {
+		if s.left <= 0 { // a long run counts as several tries
+			return outcome{}, errNoTriesLeft
+		}
+		m, err := s.carry(p)
+		if err != nil {
+			return outcome{}, err
+		}
+		return outcome{failureOf(m), p}, nil
+	})
+
 	passes := func(c run.Counterfactual) bool { return c.Breach.Result == checkers.Holds && !c.Idle }
-	seedsForSettings := sync.OnceValue(s.seedsToRecur)
+	seedsForSettings := sync.OnceValue(func() int { return s.seedsToRecur(reruns) })
 	for i := range all {
-		c, p := &all[i], all[i].Plan
-		n, seeds := 0, rolls
-		if c.Unsafe.Key != "" && passes(*c) {
-			seeds = seedsForSettings()
+		c, seeds := &all[i], rerun.ForFailures
+		if !passes(*c) {
+			continue
 		}
-		for ; n < seeds && passes(*c) && s.left > 0; n++ {
-			p.Seed++
-			if m, recurs := s.recursIn(p, c.Unsafe.Key != ""); recurs {
-				c.Change, c.Plan, c.Breach = c.Change+" and with another seed", p, m.Breach()
-			}
+		if c.Unsafe.Key != "" {
+			seeds.Most = seedsForSettings()
 		}
-		if n < fewestRolls && passes(*c) {
-			c.Change += ", with too little time to try other seeds"
-			c.Breach = run.Unconfirmed
+
+		switch answer, failing := reruns.StaysAway(c.Plan, seeds, s.failsAlike(c.Unsafe.Key != "")); answer {
+		case rerun.NotNeeded:
+			c.Change, c.Plan, c.Breach = c.Change+" and with another seed", failing.plan, failing.Breach
+		case rerun.Unknown:
+			c.Change, c.Breach = c.Change+", with too little time to try other seeds", run.Unconfirmed
 		}
 	}
 
@@ -158,28 +175,26 @@ func (s *search) rank(all []run.Counterfactual) {
 
 var operationKind = regexp.MustCompile(`\b(m?get|m?put|cas)\b`)
 
-// recursIn runs a plan with another seed, and reports whether it has the same failure. A setting is a cause
-// only if it prevents the failure for anyOperation. A fault may be what brought about this particular one.
-func (s *search) recursIn(p faults.Plan, anyOperation bool) (*run.Traced, bool) {
-	m, err := s.carry(p)
-	if err != nil {
-		return nil, false
+// failsAlike returns a test for the reruns that have the same failure. A setting is a cause only if it
+// prevents the failure for anyOperation. A fault may be what brought about this particular one.
+func (s *search) failsAlike(anyOperation bool) func(*outcome) bool {
+	return func(o *outcome) bool {
+		got, want := o.failure, s.want
+		if anyOperation {
+			got.where, want.where = operationKind.ReplaceAllString(got.where, ""), operationKind.ReplaceAllString(want.where, "")
+		}
+		return got.same(want)
 	}
-	got, want := failureOf(m), s.want
-	if anyOperation {
-		got.where, want.where = operationKind.ReplaceAllString(got.where, ""), operationKind.ReplaceAllString(want.where, "")
-	}
-	return m, got.same(want)
 }
 
 // seedsToRecur returns how many other seeds it takes for the failure to recur ten times. A rare
 // failure passes fewer seeds by chance, so they would not show that a change prevents it.
-func (s *search) seedsToRecur() int {
+func (s *search) seedsToRecur(reruns *rerun.Reruns[outcome]) int {
 	const recurrences, most = 10, 6 * rolls
 	p, seeds := s.plan, 0
 	for failures, reserved := 0, s.left*2/3; failures < recurrences && seeds < most && s.left > reserved; seeds++ {
 		p.Seed++
-		if _, recurs := s.recursIn(p, true); recurs {
+		if o := reruns.Outcome(p); o != nil && s.failsAlike(true)(o) {
 			failures++
 		}
 	}

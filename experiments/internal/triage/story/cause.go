@@ -1,11 +1,13 @@
 package story
 
 import (
+	"context"
 	"slices"
 	"strings"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/triage/rerun"
 	"tornpage/faults"
 	"tornpage/internal/format"
 )
@@ -78,35 +80,22 @@ func (w *watch) neededFaults(causes []run.Counterfactual) []faultGroup {
 	// If the run is too long to leave out each fault, whole groups still take only a few reruns.
 	const groupRerunEvents = 10 * rerunEvents
 	affordable := w.mayRerun && w.first.Events <= groupRerunEvents && (len(causes) > 0 || w.size().Faults <= rerunFaults)
+	reruns := rerun.ForVerdicts(context.Background(), w.sc, w.first, w.plan)
 	for _, g := range w.groupFaults(func(int) bool { return affordable }) {
 		triedAlready := len(g.steps) == 1 && settled[g.steps[0]]
 		if triedAlready || slices.ContainsFunc(g.steps, func(step int) bool { return needed[step] }) {
 			continue
 		}
-		passes := w.passesWithout(g.steps)
+		var numbers []int
 		for _, step := range g.steps {
-			needed[step] = passes
+			numbers = append(numbers, step+1)
+		}
+		answer, _ := reruns.Needs(reruns.Without(numbers...), rerun.ForCommonEffects, rerun.Fails)
+		for _, step := range g.steps {
+			needed[step] = answer == rerun.Needed
 		}
 	}
 	return w.groupFaults(func(step int) bool { return needed[step] })
-}
-
-// passesWithout runs the plan without some steps. It tries several seeds, because
-// leaving out a fault also changes the schedule.
-func (w *watch) passesWithout(steps []int) bool {
-	const seeds = 3
-	p := w.plan
-	for _, step := range slices.Backward(steps) {
-		p = p.Removed(step)
-	}
-	for range seeds {
-		m, err := w.sc.Trace(p, run.Options{})
-		if err != nil || m.Worst().Result != checkers.Holds {
-			return false
-		}
-		p.Seed++
-	}
-	return true
 }
 
 // neededSettings returns the unsafe settings whose correction made the plan pass.

@@ -19,6 +19,7 @@ type Overview struct {
 	Steps      []StepSpan           `json:"steps,omitempty"`
 	Servers    []ServerLife         `json:"servers,omitempty"`
 	Operations Operations           `json:"operations"`
+	Chart      *narrative.Chart     `json:"chart,omitempty"`
 	// FinalAt is the time of the crash that ends every run; 0: the run ended earlier.
 	FinalAt time.Duration `json:"final_ns,omitempty"`
 }
@@ -89,7 +90,7 @@ func (o *Overview) passedHeadline() string {
 
 func (w *watch) overview() *Overview {
 	m := w.first
-	o := &Overview{Statements: m.Statements(), Steps: stepSpans(m), Servers: serverLives(m), Operations: operationsOf(m)}
+	o := &Overview{Statements: m.Statements(), Steps: stepSpans(m), Servers: serverLives(m), Operations: operationsOf(m), Chart: m.Findings().Chart()}
 	if m.FinalEvent > 0 && m.FinalEvent < m.Events {
 		o.FinalAt = m.Record().Final.At
 	}

@@ -37,7 +37,7 @@ func drawTimeline(s *Story) template.HTML {
 	t.drawStatements()
 	t.drawSteps()
 	t.drawServers()
-	t.drawCommitRate()
+	t.drawChart()
 	t.drawLatency()
 
 	// The axis lies behind the panels, but needs their height.

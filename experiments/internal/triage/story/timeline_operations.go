@@ -10,34 +10,30 @@ import (
 	"tornpage/internal/format"
 )
 
-// drawCommitRate draws a bar per interval. It leaves out reads, which may go on during a stall.
-func (t *timeline) drawCommitRate() {
-	if len(t.Operations.Commits) == 0 {
+// drawChart draws the commits and reads in each interval, as the terminal does.
+func (t *timeline) drawChart() {
+	if t.Chart == nil {
 		return
 	}
 
-	step := roundStep(t.workloadEnd(), 150)
-	counts := make([]int, t.workloadEnd()/step+1)
-	for _, commit := range t.Operations.Commits {
-		counts[max(0, min(commit.To, t.workloadEnd()))/step]++
-	}
-
-	const height = 54
-	peak := slices.Max(counts)
-	t.name("Commits")
-	t.text("scale", plotLeft-8, t.y+28, "per "+step.String())
-	t.text("scale", plotLeft-8, t.y+42, "at most "+format.Count(peak))
-	for i, n := range counts {
-		if n > 0 {
-			from := time.Duration(i) * step
-			to, bar := min(from+step, t.workloadEnd()), height*float64(n)/float64(peak)
-			t.box("rate", from, to, t.y+height-bar, bar, format.Plural(n, "commit")+", "+during(from, to))
+	const height = 44
+	for _, series := range t.Chart.Series {
+		peak := slices.Max(series.Counts)
+		t.name(strings.ToUpper(series.Label[:1]) + series.Label[1:])
+		t.text("scale", plotLeft-8, t.y+27, "per "+t.Chart.Interval.String())
+		t.text("scale", plotLeft-8, t.y+40, "at most "+format.Count(peak))
+		for i, n := range series.Counts {
+			if n > 0 {
+				from := time.Duration(i) * t.Chart.Interval
+				to, bar := min(from+t.Chart.Interval, t.workloadEnd()), height*float64(n)/float64(peak)
+				t.box("rate", from, to, t.y+height-bar, bar, fmt.Sprintf("%s: %s, %s", series.Label, format.Count(n), during(from, to)))
+			}
 		}
-	}
 
-	t.y += height
-	fmt.Fprintf(&t.svg, `<path class="base" d="M%d %.1fH%d"/>`, plotLeft, t.y, plotRight)
-	t.y += panelGap
+		t.y += height
+		fmt.Fprintf(&t.svg, `<path class="base" d="M%d %.1fH%d"/>`, plotLeft, t.y, plotRight)
+		t.y += panelGap
+	}
 }
 
 // drawLatency draws each operation as a line from its call to its return, with its duration on a logarithmic scale.

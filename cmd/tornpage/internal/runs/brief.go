@@ -1,0 +1,62 @@
+package runs
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"tornpage/cmd/tornpage/internal/app"
+	"tornpage/experiments"
+	"tornpage/internal/format"
+)
+
+// mostWrittenSteps tells a plan that somebody wrote from one that a hunt saved.
+const mostWrittenSteps = 8
+
+// printChart draws the clients' work above the plan's steps, and returns the number of lines.
+func printChart(a *app.App, chart *experiments.Chart) int {
+	locale := strings.ToUpper(cmp.Or(a.Env("LC_ALL"), a.Env("LC_CTYPE"), a.Env("LANG"), "UTF-8"))
+	isUnicode := strings.Contains(locale, "UTF-8") || strings.Contains(locale, "UTF8")
+
+	lines := chart.Lines(!isUnicode)
+	fmt.Fprintf(a.Out, "\n%s\n\n", strings.Join(lines, "\n"))
+	return len(lines) + 2
+}
+
+// printBrief prints the chart, what a reader must know in time order, and which run it was.
+// printed is the number of lines above it, which count toward one screen.
+func printBrief(a *app.App, m *experiments.Measured, chart *experiments.Chart, printed int, isGenerated bool) {
+	const passedLines, failedLines, nextLines = 24, 40, 1
+	text := fmt.Sprintf("%s, hash %016x", describeScenario(m), m.Hash)
+	if implied := describeImplied(m); implied != "" {
+		text += "; the plan implies " + implied
+	}
+	rows := append([][2]string{{"scenario", text}}, qualifyingRows(m)...)
+
+	room := failedLines
+	if m.Green() {
+		room = passedLines
+	}
+	room -= printed + printChart(a, chart) + 1 + nextLines
+	for _, row := range rows {
+		room -= 1 + strings.Count(row[1], "\n")
+	}
+
+	highlights := m.Highlights(room, isGenerated)
+	for _, line := range highlights {
+		printStatementLine(a, line)
+	}
+	if len(highlights) > 0 && len(highlights) <= room {
+		fmt.Fprintln(a.Out)
+	}
+	printRows(a, rows)
+}
+
+// describeImplied lists the settings that the plan does not give, but that follow from its steps.
+func describeImplied(m *experiments.Measured) string {
+	var implied []string
+	for _, kv := range m.ImpliedSettings() {
+		implied = append(implied, kv.Key+"="+kv.Value)
+	}
+	return format.List(implied)
+}

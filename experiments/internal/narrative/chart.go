@@ -1,0 +1,121 @@
+package narrative
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// Chart shows the clients' work over time, above the plan's steps. It has no thresholds, and ends
+// before the final power cut. The terminal, the HTML report and the playground all draw it.
+type Chart struct {
+	Interval time.Duration `json:"interval_ns"` // of one column; the first begins with the run
+	Series   []ChartSeries `json:"series"`
+	Rows     []ChartRow    `json:"steps,omitempty"`
+}
+
+// ChartSeries counts the operations of one sort that succeeded in each column.
+type ChartSeries struct {
+	Label  string `json:"label"`
+	Counts []int  `json:"counts"`
+	// Waiting says of each column without an answer whether clients waited for most of it.
+	// Otherwise they paused, or were busy with other operations.
+	Waiting []bool `json:"waiting"`
+}
+
+// ChartRow says in which columns a step, or any of several, was active.
+type ChartRow struct {
+	Label  string `json:"label"`
+	Active []bool `json:"active"`
+}
+
+const chartColumns, chartRows = 56, 5
+
+// Chart returns the chart of the run, or nil if no client worked in it.
+func (f *Findings) Chart() *Chart {
+	if f.Log == nil || len(f.History.Ops) == 0 {
+		return nil
+	}
+	c := &Chart{Interval: roundInterval(f.cutAt / chartColumns)}
+	columns := int(f.cutAt/c.Interval) + 1
+
+	commits := "commits"
+	if f.writeNoun() == anyOperation {
+		commits = "operations"
+	}
+	c.addSeries(commits, f.commitFlow.traffic, f.cutAt)
+	if f.replicaFlow.answers != nil {
+		c.addSeries("replica reads", f.replicaFlow.traffic, f.cutAt)
+	} else {
+		c.addSeries("reads", f.queryFlow.traffic, f.cutAt)
+	}
+
+	steps := slices.DeleteFunc(slices.Clone(f.Steps), func(s Step) bool { return s.isCure() || s.From > f.cutAt })
+	for _, label := range []func(Step) string{stepLabel, kindLabel} {
+		if c.Rows = c.rowsOf(steps, label, columns); len(c.Rows) <= chartRows {
+			return c
+		}
+	}
+
+	kept := c.Rows[:chartRows-1]
+	c.Rows = c.rowsOf(steps, func(s Step) string {
+		if slices.ContainsFunc(kept, func(r ChartRow) bool { return r.Label == kindLabel(s) }) {
+			return kindLabel(s)
+		}
+		return "other steps"
+	}, columns)
+	return c
+}
+
+// roundInterval returns the next round length of time above least.
+func roundInterval(least time.Duration) time.Duration {
+	for unit := time.Microsecond; ; unit *= 10 {
+		for _, tenths := range []time.Duration{10, 15, 20, 25, 30, 40, 50, 60, 80} {
+			if interval := unit * tenths; interval > least {
+				return interval
+			}
+		}
+	}
+}
+
+func (c *Chart) addSeries(label string, t traffic, end time.Duration) {
+	if t.answers == nil && t.waits == nil {
+		return
+	}
+
+	columns := end/c.Interval + 1
+	s := ChartSeries{Label: label, Counts: make([]int, columns), Waiting: make([]bool, columns)}
+	for _, a := range t.answers {
+		if a.to <= end {
+			s.Counts[a.to/c.Interval]++
+		}
+	}
+	for column := range s.Waiting {
+		gap := stop{span: span{c.Interval * time.Duration(column), c.Interval * time.Duration(column+1)}}
+		s.Waiting[column] = s.Counts[column] == 0 && gap.measure(gap.span, t.waits, c.Interval/2)
+	}
+	c.Series = append(c.Series, s)
+}
+
+// rowsOf returns a row for each label that some steps have.
+func (c *Chart) rowsOf(steps []Step, labelOf func(Step) string, columns int) (rows []ChartRow) {
+	for _, s := range steps {
+		i := slices.IndexFunc(rows, func(r ChartRow) bool { return r.Label == labelOf(s) })
+		if i < 0 {
+			i, rows = len(rows), append(rows, ChartRow{Label: labelOf(s), Active: make([]bool, columns)})
+		}
+
+		last := max(s.From, s.To-1) / c.Interval
+		for column := s.From / c.Interval; column <= min(last, time.Duration(columns-1)); column++ {
+			rows[i].Active[column] = true
+		}
+	}
+	return rows
+}
+
+func stepLabel(s Step) string { return s.Action.String() }
+
+func kindLabel(s Step) string {
+	verb, _, _ := strings.Cut(s.Action.String(), " ")
+	return verb
+}

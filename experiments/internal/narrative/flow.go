@@ -1,0 +1,276 @@
+package narrative
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/faults"
+)
+
+// flow is how the commits, the reads on replicas, or those on the writer fared.
+type flow struct {
+	traffic
+	onReplica bool
+	pace      pace
+	least     time.Duration // the shortest stop near a fault
+
+	stops     []stop
+	slowdowns []slowdown
+	failure   string // a typical error of the reads that failed
+
+	stopping, slowing, failing *Finding
+	stopReasons, slowReasons   reasons // of the longest of each
+}
+
+func (f *flow) longestStop() stop {
+	return slices.MaxFunc(f.stops, func(a, b stop) int { return cmp.Compare(a.length(), b.length()) })
+}
+
+func (f *flow) longestSlowdown() slowdown {
+	return slices.MaxFunc(f.slowdowns, func(a, b slowdown) int { return cmp.Compare(a.length(), b.length()) })
+}
+
+// failures returns the spans of the reads that failed.
+func (f *flow) failures() []span {
+	if f.failing == nil {
+		return nil
+	}
+	return f.failing.spans
+}
+
+func (d *detector) findFlows() (commits, replicaReads, writerReads flow) {
+	commits, replicaReads, writerReads = d.commitTraffic(), d.readTraffic(true), d.readTraffic(false)
+	commits.pace = d.healthyPace(commits.answers)
+	commits.least = commits.pace.shortestStop()
+
+	// A read that is usually instant may still wait for a commit now and then.
+	for _, reads := range []*flow{&replicaReads, &writerReads} {
+		reads.pace = d.healthyPace(reads.answers)
+		if reads.least = reads.pace.shortestStop(); commits.answers != nil {
+			reads.least = max(reads.least, commits.least)
+		}
+	}
+	if o := d.original; o != nil {
+		commits.least, replicaReads.least, writerReads.least = o.commitFlow.least, o.replicaFlow.least, o.queryFlow.least
+	}
+
+	d.judge(&commits, "commits", false)
+	d.judge(&replicaReads, "replica reads", true)
+	d.judge(&writerReads, "writer reads", true)
+	return commits, replicaReads, writerReads
+}
+
+// healthyPace returns the pace of the answers that met no fault or, if all did, that of all.
+func (d *detector) healthyPace(answers []answer) pace {
+	calm := slices.DeleteFunc(slices.Clone(answers), func(a answer) bool { return d.isNearFault(a.span) })
+	if len(calm) == 0 {
+		return paceOf(answers)
+	}
+	return paceOf(calm)
+}
+
+// judge finds the stops and slowdowns of a flow, with their reasons.
+func (d *detector) judge(f *flow, name string, isRead bool) {
+	slices.SortStableFunc(f.waits, func(a, b wait) int { return cmp.Compare(a.from, b.from) })
+	f.stops, f.slowdowns = f.findDisruptions(span{d.startupEnd(), d.cutAt}, func(s span) time.Duration {
+		least := calmFactor * f.least
+		if d.original != nil { // what falls just below the limit, or has lost its fault, has not disappeared
+			least = f.least / 2
+		} else if d.isNearFault(s) {
+			least = f.least
+		}
+
+		if !f.onReplica && d.lacksWriter(s) { // however slow the workload is, that is no healthy pause
+			least = min(least, 2*longestPause)
+		}
+		return least
+	})
+
+	var stopped, slowed []span
+	for i := range f.stops {
+		// Some workloads read so rarely that the gap between two answers would overstate the stop.
+		s := &f.stops[i]
+		if isRead && s.mostlyIdle() && s.resumed {
+			s.span = s.waiting
+		}
+		stopped = append(stopped, s.span)
+	}
+	for _, s := range f.slowdowns {
+		slowed = append(slowed, s.span)
+	}
+	f.stopping, f.slowing = d.measure(name+" stopped", stopped), d.measure(name+" slowed", slowed)
+
+	if f.stops != nil {
+		f.stopReasons = d.findReasons(f.longestStop().span, f.onReplica)
+	}
+	if f.slowdowns != nil {
+		f.slowReasons = d.findReasons(f.longestSlowdown().span, f.onReplica)
+	}
+
+	// A healthy server also cancels a read now and then.
+	if f.stops == nil && !slices.ContainsFunc(f.failures(), d.isNearFault) {
+		f.failing = nil
+	}
+}
+
+// lacksWriter reports whether the first writer was down or paused for half of a span.
+func (d *facts) lacksWriter(s span) bool {
+	isDown := func(o outage) bool { return o.Process == d.FirstWriter && o.overlap(s) > s.length()/2 }
+	isPaused := func(f Step) bool {
+		return f.Action == (faults.Pause{Host: d.FirstWriter}) && s.overlap(f.span()) > s.length()/2
+	}
+	return slices.ContainsFunc(d.outages, isDown) || slices.ContainsFunc(d.faults, isPaused)
+}
+
+func (d *detector) commitTraffic() (f flow) {
+	if onlyReads := len(d.writes) == 0 && len(d.History.Ops) > 0; onlyReads {
+		return f
+	}
+
+	f.answers, f.waits = d.answersOf(d.commits), d.connectionAttempts(false)
+	for i := range d.History.Ops {
+		op := &d.History.Ops[i]
+		unanswered := op.Outcome == checkers.Unknown || op.Outcome == checkers.Pending
+		if d.IsWrite(op) {
+			f.waits = append(f.waits, d.waitFor(op))
+		} else if unanswered && !d.onReplica(op) { // a client that is stuck in a read cannot write either
+			f.waits = append(f.waits, wait{span: d.waitFor(op).span})
+		}
+	}
+	return f
+}
+
+func (d *detector) readTraffic(onReplica bool) flow {
+	f := flow{onReplica: onReplica}
+	reads := d.operations(func(op *checkers.Op) bool { return op.Worker != 0 && !d.IsWrite(op) && d.onReplica(op) == onReplica })
+	if reads == nil && !onReplica {
+		return f
+	}
+
+	var answered, failed []*checkers.Op
+	f.waits = d.connectionAttempts(onReplica)
+	for _, op := range reads {
+		f.waits = append(f.waits, d.waitFor(op))
+		mayBeRollback := op.Outcome == checkers.Aborted && op.Kind == checkers.Other && !onReplica
+		if op.Outcome == checkers.Committed {
+			answered = append(answered, op)
+		} else if d.failed(op) && !mayBeRollback {
+			failed = append(failed, op)
+		}
+	}
+
+	name := "writer reads failed"
+	if onReplica {
+		name = "replica reads failed"
+	}
+	f.answers, f.failing, f.failure = d.answersOf(byReturn(answered)), d.count(name, d.durations(failed)), d.typicalError(failed)
+	return f
+}
+
+func (d *detector) answersOf(ops []*checkers.Op) (answers []answer) {
+	for _, op := range ops {
+		a := answer{span: d.duration(op)}
+		for _, part := range d.awakeParts(op) {
+			a.latency += part.length()
+		}
+		answers = append(answers, a)
+	}
+	return answers
+}
+
+// startupEnd returns the time of the first write or fault. Until then, clients wait only for servers that start as usual.
+func (d *detector) startupEnd() time.Duration {
+	if len(d.writes) == 0 {
+		return d.firstFault()
+	}
+	return min(d.writes[0].Start, d.firstFault())
+}
+
+// awakeParts returns the parts of an operation between its client's own sleeps.
+func (d *detector) awakeParts(op *checkers.Op) (parts []span) {
+	rest, sleeps := d.duration(op), d.Log.sleeps[op.Worker]
+	next, _ := slices.BinarySearchFunc(sleeps, rest.from, func(s span, from time.Duration) int { return cmp.Compare(s.from, from) })
+	for ; next < len(sleeps) && sleeps[next].from < rest.to; next++ {
+		parts = append(parts, span{rest.from, sleeps[next].from})
+		rest.from = min(sleeps[next].to, rest.to)
+	}
+	return append(parts, rest)
+}
+
+// waitFor returns the longest wait of an operation's client.
+func (d *detector) waitFor(op *checkers.Op) wait {
+	waited := longest(d.awakeParts(op))
+	awaitsCommit := d.IsWrite(op) && (op.Outcome != checkers.Aborted || d.failed(op))
+	if isDatabase := d.FirstWriter != "" || d.Writes != nil; isDatabase && !awaitsCommit { // other clients can receive errors and retry
+		waited = d.longestSilence(op)
+	}
+
+	// A short wait that ends in a conflict was for another client. Only many of those make a stop.
+	failed := d.failed(op) || op.Outcome == checkers.Pending
+	if op.Outcome == checkers.Aborted && !failed && waited.length() < longestPause {
+		failed, waited.from = waited.length() >= longestPause/5, waited.to
+	}
+	return wait{span: d.whileRunning(d.ClientName(op.Worker), waited), failed: failed}
+}
+
+// longestSilence returns the longest part of an operation in which its client was awake and received nothing.
+// A transaction of many statements can take long although the server answers each at once.
+func (d *detector) longestSilence(op *checkers.Op) span {
+	var silences []span
+	times := d.Log.received[d.ClientName(op.Worker)]
+	for _, rest := range d.awakeParts(op) {
+		for next, _ := slices.BinarySearch(times, rest.from); next < len(times) && times[next] < rest.to; next++ {
+			silences = append(silences, span{rest.from, times[next]})
+			rest.from = times[next]
+		}
+		silences = append(silences, rest)
+	}
+	return longest(silences)
+}
+
+// connectionAttempts returns the times during which a client could not connect to the writer, or to a replica.
+func (d *detector) connectionAttempts(toReplica bool) (all []wait) {
+	for _, a := range d.Log.unreachable {
+		if a.toReplica == toReplica {
+			all = append(all, wait{span: d.whileRunning(a.client, a.span), connects: true})
+		}
+	}
+	return all
+}
+
+// whileRunning ends a span when its client is killed or paused. The history ends such an operation only when the client runs again.
+func (d *detector) whileRunning(client string, s span) span {
+	for _, o := range d.outages {
+		if o.Process == client && o.from >= s.from {
+			s.to = min(s.to, o.from)
+		}
+	}
+	for _, f := range d.faults {
+		if f.Action == (faults.Pause{Host: client}) && f.From >= s.from {
+			s.to = min(s.to, f.From)
+		}
+	}
+	return s
+}
+
+// slowestCommit is the acknowledged write that its client waited for the longest.
+type slowestCommit struct {
+	op     *checkers.Op
+	median time.Duration
+	waits  []serverWait // if it is an outlier
+}
+
+func (d *detector) findSlowestCommit() *slowestCommit {
+	if len(d.commits) == 0 {
+		return nil
+	}
+
+	sorted := slices.SortedStableFunc(slices.Values(d.commits), func(a, b *checkers.Op) int { return cmp.Compare(a.End-a.Start, b.End-b.Start) })
+	s := &slowestCommit{op: sorted[len(sorted)-1], median: d.duration(sorted[len(sorted)/2]).length()}
+	if took := d.duration(s.op); took.length() >= stopLatencies/2*s.median {
+		s.waits = d.findServerWaits(took)
+	}
+	return s
+}
