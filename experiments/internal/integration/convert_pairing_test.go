@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -26,11 +27,11 @@ func TestEqualMessages(t *testing.T) {
 	require.NoError(t, err)
 
 	// The heartbeat that db sends at 104.6 ms arrives with the clock of that send, not of an earlier one.
-	send := regexp.MustCompile(`(?m)^\d+ 104\.\d+ms sends 61 bytes to db2\ndb .*("db":\d+,)`).FindStringSubmatch(text.String())
-	arrival := regexp.MustCompile(`(?m)^(\d+) 105\.\d+ms gets 61 bytes from db\n.*`).FindStringSubmatch(text.String())
+	send := regexp.MustCompile(`(?m)^\d+ (104\.\d+ms) sends 61 bytes to db2\ndb .*("db":\d+,)`).FindStringSubmatch(text.String())
+	arrival := regexp.MustCompile(`(?m)^(\d+) (105\.\d+ms) gets 61 bytes from db\n.*`).FindStringSubmatch(text.String())
 	require.NotNil(t, send)
 	require.NotNil(t, arrival)
-	require.Contains(t, arrival[0], send[1])
+	require.Contains(t, arrival[0], send[2])
 	event, err := strconv.ParseUint(arrival[1], 10, 64)
 	require.NoError(t, err)
 
@@ -50,5 +51,10 @@ func TestEqualMessages(t *testing.T) {
 		}
 	}
 	require.Len(t, micros, 2)
-	require.InDelta(t, 473, micros[1]-micros[0], 1)
+
+	for i, shown := range []string{send[1], arrival[2]} {
+		at, err := time.ParseDuration(shown)
+		require.NoError(t, err)
+		require.InDelta(t, at.Microseconds(), micros[i], 1)
+	}
 }

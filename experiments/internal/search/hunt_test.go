@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/run"
 )
 
 func TestMarksThatWereMissed(t *testing.T) {
@@ -45,6 +46,7 @@ func TestSetsThatTestNothing(t *testing.T) {
 	require.Equal(t, checkers.Holds, set(enoughSeeds, "a").Worst())
 
 	row.Verdict.Result = checkers.Broken
+	row.group = run.GroupOf(row.Verdict)
 	require.Equal(t, checkers.Broken, set(enoughSeeds, "b").Worst(), "what is broken counts for more")
 }
 
