@@ -31,7 +31,7 @@ func TestMistakeInReadImages(t *testing.T) {
 	output, err := exec.CommandContext(t.Context(), "go", "build", "-overlay", overlay, "-o", binary, ".").CombinedOutput()
 	require.NoError(t, err, "%s", output)
 
-	hunt := exec.CommandContext(t.Context(), binary, "hunt", "onread/register", "--seeds", "30", "--shrink", "0", "--out", dir)
+	hunt := exec.CommandContext(t.Context(), binary, "hunt", "onread/register", "--seeds", "300", "--shrink", "0", "--out", dir)
 	output, _ = hunt.CombinedOutput()
 	require.Equal(t, 1, hunt.ProcessState.ExitCode(), "%s", output)
 	t.Log(strings.SplitN(string(output), "\n", 2)[0])
