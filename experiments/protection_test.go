@@ -48,7 +48,8 @@ func TestProtections(t *testing.T) {
 				// outlives its process logs its owner's page as an image at every start.
 				_, toggles := faults.Lookup(p.Config, "fpw.toggle")
 				lasting, _ := faults.Lookup(p.Config, "pool.lasting")
-				if !toggles && lasting != "on" && r.Marks["basebackup.images-forced"] == 0 {
+				table, _ := faults.Lookup(p.Params, "table") // a new index is logged as images
+				if !toggles && lasting != "on" && table != "indexed" && r.Marks["basebackup.images-forced"] == 0 {
 					require.Zero(t, r.Local.Images, "%v", p)
 				}
 			}

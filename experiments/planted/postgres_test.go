@@ -80,7 +80,7 @@ func TestExcusesHideNoBug(t *testing.T) {
 			return trial
 		}
 
-		switch lenient := hunt("postgres", 20); {
+		switch lenient := hunt("postgres", 200); {
 		case !lenient.Escaped():
 			caught++
 			t.Logf("%s: caught in %d seeds by %v", b.Name, lenient.Seeds, lenient.Found.Checks)

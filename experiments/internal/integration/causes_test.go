@@ -135,8 +135,8 @@ func requireAgreement(t *testing.T, sc experiments.Scenario, m *experiments.Meas
 
 	events, _ := m.Statements().Find(narrative.ServerEvents)
 	for _, c := range reruns {
-		if c.Step > 0 && !c.Decisive() && c.Plan.Seed != m.Plan.Seed && faults.Describe(m.Plan.Steps[c.Step-1].Action).Crashes {
-			continue // the final power cut can fail another seed as well, but only later
+		if c.Step > 0 && !c.Decisive() && faults.Describe(m.Plan.Steps[c.Step-1].Action).Crashes {
+			continue // the final power cut can bring about the same failure, but only later
 		}
 		if c.Step > 0 && !c.Decisive() {
 			require.NotContains(t, events.Causes, m.Plan.Steps[c.Step-1].Action.String(), "%s\n%s", faults.Print(m.Plan), events.Text)

@@ -255,7 +255,13 @@ func (r *exportedRun) checkStall(t *testing.T, all experiments.Statements) {
 
 		// Within a slowdown the limit is higher, and the statement places only the longest one.
 		mayBeSlow := isSlow && (slowdown.Numbers["slowdowns"] > 1 || slowdown.From < gap.to && gap.from < slowdown.To)
-		if r.showsWait(gap, least) && !mayBeSlow || stated && gap.from == s.From && gap.to-gap.from >= least {
+
+		// The limit is lower while the writer is absent, which only the statement says.
+		leastStated := least
+		if s.Numbers["servers_down"] > 0 || strings.Contains(s.Text, `"pause `) {
+			leastStated = min(least, 100*time.Millisecond)
+		}
+		if r.showsWait(gap, least) && !mayBeSlow || stated && gap.from == s.From && gap.to-gap.from >= leastStated {
 			count++
 			if gap.to-gap.from > longest.to-longest.from {
 				longest = gap
