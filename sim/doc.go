@@ -44,6 +44,10 @@
 //   - The receiving NIC is charged before link latency. Otherwise one slow message delays
 //     all later ones and datagrams never overtake each other.
 //   - Net.Fair shares a NIC by a fluid model, not packet by packet, so a message stays one event.
+//   - A kill undoes the end of a write that has taken effect; writes are not stored in pieces. Other
+//     tasks then never see half a write, and a run in which nothing tears has the same events.
+//   - Priority scheduling (PCT) also delays the tasks that it demotes, because simulated time,
+//     not the run queue, decides most orderings.
 //   - Rejected after measuring: a sorted list in front of the heap (slower from 20 items),
 //     no garbage collection (slower than GOGC=400), huge pages, profile-guided builds (4 to
 //     8% for a CPU-minute per build), prefetching pages before redo on storage nodes.

@@ -39,7 +39,8 @@
 // MariaDB (storage/innobase/buf/buf0dblwr.cc) also fills one batch while it writes
 // another, but has a single slot of 128 pages, and so syncs the data files after every
 // batch: that is Config.Batches = 1. It bypasses the OS cache, and restores only pages
-// that fail their checksum. InnoDB's purge and page cleaner are not modelled.
+// that fail their checksum. This package replays every batch that is not retired, and so
+// works without page checksums. InnoDB's purge and page cleaner are not modelled.
 //
 // Earlier releases kept one batch at the start of the buffer file, without a header.
 // Open replays that batch and converts the file.

@@ -75,6 +75,8 @@
 //     errors cross the client protocol as strings.
 //   - A fault is decisive only by experiment: it affected something, and the plan passes
 //     without it. Guessing from the kind of fault blamed idle ones.
+//   - The reruns for the line "chance" end the active faults, and keep the clients' operations. The
+//     chance then jumps at the damage, not at the start of a long fault or at the read that saw it.
 //
 // The implementation is in tornpage/experiments/internal/triage/story.
 package story

@@ -255,6 +255,9 @@
 //     workload is treated like the built-in ones.
 //   - With a checkpoint_timeout under a minute, the warm-up has at most 20 cycles. Such a study is
 //     compared with a benchmark on tables that were just loaded. It also checks the steady state.
+//   - A scaled-down comparison runs again at a smaller factor, because no rule predicts which workloads scale.
+//   - Alternatives follow from plans, not from results, because shards must know them before any point has run.
+//   - Another data size or flush time describes another server, so it gets a sentence and not a range.
 //   - Row locks are never the bottleneck. Their holders wait for something, and that is what
 //     a user can change.
 //   - A crash trial is aimed only if it tore nothing, so that most trials run once.

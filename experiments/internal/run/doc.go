@@ -18,6 +18,7 @@
 // last fault ends. If a fault has an "after" trigger or no end, that time is not known in advance.
 // The run then uses the setting "horizon", which is 1 s by default. In a plan without
 // the setting "ops", an "at" step beyond the horizon moves it to that long after the step.
+// The horizon ends no fault, because a plan may test an endless one, or one that strikes the final recovery.
 //
 //   - A pause, a network fault or a disk fault that is active at the horizon postpones it until
 //     the plan's scheduled steps are over. A crash does not, so a later "at" step may never fire.
@@ -27,6 +28,9 @@
 //     have used up a check's time, that check is undecided.
 //
 // A process that exits by itself stays down until the faults end, unless restart.delay is set.
+//
+// A Load gives the clients more operations only once one has finished while a step is pending, so a plan with
+// early faults keeps its hash. Generated plans fix ops and reroute=off, because they place faults by operations.
 //
 // Reading route: scenario.go, run.go, checked.go with progress.go, exits.go and horizon.go;
 // result.go, traced.go, record.go, checks.go, evidence.go, explain.go. client.go, load.go, reroute.go and recorder.go serve workloads.

@@ -43,7 +43,8 @@
 // ten further types. Successive seeds pair each type with each disturbance. If a type occurred
 // in only a few of the counted runs, the plan repeats one of those runs up to the window (the
 // setting seed.offset). A single seed first repeats the 16 counting runs of its block, so its
-// plan depends neither on the number of jobs nor on shards.
+// plan depends neither on the number of jobs nor on shards. A written list of types would go stale,
+// and could not serve other people's engines.
 //
 // # Nearby schedules
 //

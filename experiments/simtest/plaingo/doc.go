@@ -63,6 +63,10 @@
 //     so that neither changes a saved schedule.
 //   - A generated plan has random delays, because the statements that will run are not known in
 //     advance. Once it has failed, each delay becomes a step, which shrinking and reports can treat as any fault.
+//   - A race is shrunk by repeating the delays of a few statements. Removing delays one by one
+//     loses a race that depends on the timing of all earlier ones.
+//   - The strategy swarm is not used, because its faults are too short for real timeouts. Nor are
+//     kvtest's fixed plans, because the sweep disturbs the same calls.
 //   - Whatever changes a schedule, such as the probes after the faults, is a setting that
 //     generated plans have. A saved plan of an earlier release lacks it, and runs as it did.
 //   - Turns pass through a pipe and a socket, and runs are not pinned to a core. Pinning and GOGC=400

@@ -1,5 +1,6 @@
 // Package observed is a workload that imitates the storage traffic of a real server, from
-// the figures that "tornpage calibrate" writes. It knows nothing of that server's SQL.
+// the figures that "tornpage calibrate" writes. It knows nothing of that server's SQL, so it serves
+// any application. It is not among the listed scenarios, because hunts gain nothing from it.
 //
 // A writing transaction has four parts:
 //

@@ -62,4 +62,5 @@
 // # Design decisions
 //
 // A plan names SQL files instead of embedding them, so that it stays readable and small.
+// Errors are attributed by repetition, not by SQLSTATE, because a missing row can be a typo or lost data.
 package sqlscript

@@ -9,7 +9,8 @@
 // It never selects query text or a row of a user's table.
 //
 // The statement timeout is 10 s. Each second it reads the statistics views, and polls the WAL
-// position up to 150 times to time single flushes. Every 10 s it reads up to 16 MiB of new WAL,
+// position up to 150 times to time single flushes, because on a shared disk totals per second
+// do not determine their latency. Every 10 s it reads up to 16 MiB of new WAL,
 // of which it keeps only sizes. Its memory is bounded while it watches. The simulations afterwards
 // need as much as a study, so the file is written before them too. A second Ctrl-C or a lack of
 // memory then loses only the last fit.
