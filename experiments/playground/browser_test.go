@@ -31,6 +31,7 @@ import (
 	"tornpage/experiments/bundle"
 	"tornpage/experiments/demo"
 	"tornpage/experiments/internal/browsertest"
+	"tornpage/experiments/internal/recording"
 	"tornpage/experiments/playground/internal/tradeoff"
 	"tornpage/faults"
 )
@@ -141,6 +142,7 @@ func TestPlaygroundInChromium(t *testing.T) {
 	t.Run("untrusted text", func(t *testing.T) { checkUntrustedText(tab{t, b.ctx}) })
 	t.Run("trade-off", func(t *testing.T) { checkTradeoff(tab{t, b.ctx}) })
 	t.Run("incidents", func(t *testing.T) { checkIncidents(tab{t, b.ctx}) })
+	t.Run("crowded plan", func(t *testing.T) { checkCrowdedPlan(tab{t, b.ctx}) })
 	for _, design := range []string{"local", "doublewrite", "streaming"} {
 		t.Run("torn page on "+design, func(t *testing.T) { checkTornPage(tab{t, b.ctx}, design) })
 	}
@@ -173,7 +175,6 @@ func checkQuorumLoss(b tab) {
 	b.awaitIdle()
 	require.Contains(b.t, b.plan(), "zone c down")
 	withoutZone := b.text("hash")
-	b.awaitCauses() // they move the panels
 	b.click(`[data-target="s2"]`)
 	b.click("#fault-add")
 	b.requireNativeHash()
@@ -224,6 +225,8 @@ func checkTradeoff(b tab) {
 		}
 		require.Equal(b.t, change, cell(3), row.Label)
 	}
+	hasAnswer := slices.ContainsFunc(rows, func(row tradeoff.Row) bool { return row.ThroughputChange != nil })
+	require.Equal(b.t, strconv.FormatBool(hasAnswer), b.eval(`document.getElementById("throughput-column").checkVisibility()`))
 	for _, size := range slices.Backward(windowSizes) {
 		b.do(chromedp.EmulateViewport(size[0], size[1]))
 		b.audit("auditLayout")
@@ -233,17 +236,70 @@ func checkTradeoff(b tab) {
 	require.Contains(b.t, b.text("summary"), "did not pass")
 }
 
-// checkIncidents chooses each incident in the menu.
+// checkIncidents chooses each incident in the menu on a laptop, and tries its fix.
 func checkIncidents(b tab) {
+	b.do(chromedp.EmulateViewport(1366, 768))
+	defer b.do(chromedp.EmulateViewport(1280, 900))
+
 	incidents, err := readIncidents("../..")
 	require.NoError(b.t, err)
 	require.NotEmpty(b.t, incidents)
 	for _, in := range incidents {
 		b.navigate(fmt.Sprintf(`[...incident.options].find(o => o.text === %q).selected = true, incident.onchange()`, in.Title))
 		b.requireNativeHash()
+		b.awaitCauses()
 		require.Equal(b.t, in.Title, b.text("title"))
-		if strings.Contains(in.Plan, "cluster.ttl") {
-			require.Contains(b.t, b.text("notes"), "cluster.ttl")
+		require.Equal(b.t, in.Lesson, b.text("about"))
+		b.audit("auditOneScreen")
+
+		b.navigate(`document.getElementById("fix").click()`)
+		b.awaitIdle()
+		require.Equal(b.t, in.FixedPlan, b.plan())
+		require.Equal(b.t, in.Outcome, b.text("about"))
+		require.Contains(b.t, b.text("verdict"), "✓")
+		b.audit("auditOneScreen")
+	}
+}
+
+// checkCrowdedPlan runs a plan with many clients and faults from the editor, and opens its statements by keyboard.
+func checkCrowdedPlan(b tab) {
+	plan := header + "quorum/register clients=32 ops=12 think=20ms\nseed 1\n"
+	for i := range 12 {
+		plan += fmt.Sprintf("at %dms for 150ms kill s%d\n", 50+200*(i/6)+5*i, 1+i%6)
+	}
+	b.eval(`document.getElementById("plan").value = %q`, plan)
+	b.click("#run")
+	b.requireNativeHash()
+	b.awaitCauses()
+	for _, size := range [][2]int64{{1920, 1080}, {1366, 768}} {
+		b.do(chromedp.EmulateViewport(size[0], size[1]))
+		b.audit("auditOneScreen")
+	}
+
+	native := inspectPlan(b.t, plan)
+	native.Tell(native.scenario, true)
+	require.Equal(b.t, len(native.Story), b.count("#timeline .marker"))
+	b.requireStatements(native.Story)
+	b.do(chromedp.EmulateViewport(1280, 900))
+}
+
+// requireStatements steps through all statements by keyboard, and checks that they say what the lines say.
+func (b tab) requireStatements(lines []recording.Line) {
+	markers := b.count("#timeline .marker")
+	b.press("#timeline", "n"+strings.Repeat("p", markers))
+
+	var shown string
+	for range markers {
+		require.Equal(b.t, 1, b.count("#timeline .marker.open"))
+		shown += b.text("story")
+		b.press("#timeline", "n")
+	}
+	for _, line := range lines {
+		if line.Kind == "headline" { // it is shown without the scenario, the seed and the check
+			line.Text = strings.SplitN(line.Text, ": ", 3)[2]
+		}
+		for part := range strings.Lines(line.Text) {
+			require.Contains(b.t, shown, strings.TrimSpace(part))
 		}
 	}
 }

@@ -21,6 +21,9 @@ import (
 // downloads the second build only for a scenario that the first one lacks.
 var simulators = [...]struct{ name, tags string }{{"tornpage-core", ""}, {"tornpage-sql", "tornpage_sql"}}
 
+// manuals are the pages of docs that the plan's editor links to.
+var manuals = []string{"plans", "settings", "glossary"}
+
 // BuildSteps is how many times Build reports progress.
 const BuildSteps = 1 + len(simulators)
 
@@ -29,6 +32,13 @@ func Build(ctx context.Context, checkout string, progress func()) (Site, error) 
 	site := Site{}
 	if err := site.addIndex(ctx, checkout); err != nil {
 		return nil, err
+	}
+	for _, name := range manuals {
+		text, err := os.ReadFile(filepath.Join(checkout, "docs", name+".md"))
+		if err != nil {
+			return nil, err
+		}
+		site[name+".txt"] = text // a browser would download Markdown instead of showing it
 	}
 	progress()
 	for _, s := range simulators {

@@ -56,7 +56,7 @@ func checkTornPage(b tab, design string) {
 	b.awaitIdle()
 	b.awaitCauses()
 	require.Equal(b.t, r.Hash, b.text("hash"))
-	require.Contains(b.t, b.text("statements"), "torn by the power cut")
+	require.Contains(b.t, b.text("timeline"), "torn by the power cut")
 
 	b.t.Log(b.text("status")) // the time of the first selection, with its rerun
 	b.click("#pages option")
@@ -86,7 +86,7 @@ func checkDeltaChain(b tab) {
 	for b.eval(`document.getElementById("server").value`) != "ps1" {
 		b.press("#server", kb.ArrowDown)
 	}
-	b.do(chromedp.KeyEvent(kb.Tab), chromedp.KeyEvent(kb.ArrowDown))
+	b.do(chromedp.KeyEvent(kb.Tab+kb.Tab), chromedp.KeyEvent(kb.ArrowDown))
 	b.awaitIdle()
 
 	var id page.ID
@@ -109,18 +109,15 @@ func checkStory(b tab) {
 	require.NoError(b.t, err)
 	b.navigate(fmt.Sprintf(`location.hash = "plan=%s"`, url.QueryEscape(string(plan))))
 	b.awaitIdle()
+	b.press("#statement-page", kb.Enter)
 	require.Contains(b.t, b.text("page-event"), "The kill tears the page")
 
 	b.awaitCauses()
 	native := inspectPlan(b.t, string(plan))
 	native.Tell(native.scenario, true)
-	for _, line := range native.Story {
-		require.Contains(b.t, b.text("story"), line.Text)
-	}
-	b.press(`[data-kind="cause"]`, kb.Enter)
-	require.Contains(b.t, b.text("page-event"), "The kill tears the page")
-	b.press(`[data-kind="headline"]`, kb.Enter)
+	b.click(`[data-kind="headline"] circle`)
 	require.Contains(b.t, b.text("page-event"), "fails its checksum")
+	b.requireStatements(native.Story)
 
 	require.NotContains(b.t, b.text("timeline"), "20000 ms")
 	b.press("#timeline", "0")

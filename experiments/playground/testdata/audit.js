@@ -25,6 +25,19 @@ function auditLayout() {
   return problems;
 }
 
+/** @returns {Promise<string[]>} the panels that are not in view, too much prose, and the problems of the layout */
+async function auditOneScreen() {
+  await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve))); // a resized window is redrawn by then
+  const screen = new DOMRect(0, 0, innerWidth, innerHeight);
+  const isInView = (element) => element.checkVisibility() && inside(element.getBoundingClientRect(), screen);
+  const problems = ["statement", "cluster", "wal", "timeline"].filter((id) => !isInView(document.getElementById(id))).map((id) => `#${id} is not in view`);
+
+  const prose = [...document.querySelectorAll("h1, p, li, .invitation")].filter((text) => text.checkVisibility() && text.getBoundingClientRect().top < innerHeight);
+  const words = prose.flatMap((text) => text.textContent.match(/\S+/g) ?? []).length;
+  if (words > 150) problems.push(`the screen has ${words} words of prose`);
+  return [...problems, ...auditLayout()];
+}
+
 /** @returns {Promise<string[]>} the problems of every step of a demo, which it visits by keyboard */
 async function auditLesson() {
   const byId = (id) => document.getElementById(id);

@@ -2,6 +2,7 @@
 // #plan=TEXT&at=NANOSECONDS&server=NAME&page=RELATION/BLOCK&step=N, or #tradeoff=fpw with the sliders.
 
 const MAX_INPUT_MIB = 64;
+const NOTE_WORDS = 30; // above the panels; the checks list the notes in full
 
 const page = JSON.parse($("data").textContent);
 const simulator = page.worker ? new Simulator(page.worker, page.scenarios, setStatus) : null;
@@ -86,13 +87,14 @@ async function inspect(machine, page) {
 /** @param {object} run is already shown, and gets its causes when the reruns end */
 async function addCauses(run) {
   const { signal } = (reruns = new AbortController());
-  $("reruns").textContent = "Rerunning the plan to find causes…";
+  $("reruns").textContent = "Rerunning to find causes…";
   try {
     const { recording } = await simulator.runInBackground({ tell: true, causes: true }, new TextEncoder().encode(run.plan), signal);
-    showStory(recording.story ?? [], visit);
+    player.story.load(recording.story ?? [], true);
+    player.showSpan(...player.span);
     $("reruns").textContent = "";
   } catch (error) {
-    if (!signal.aborted) $("reruns").textContent = `No causes were found. ${error.message}`;
+    if (!signal.aborted) $("reruns").textContent = $("reruns").title = `No causes were found. ${error.message}`;
   }
 }
 
@@ -107,29 +109,39 @@ function updateAddress() {
   }, 100);
 }
 
-/** @param {{at: number} & Selection} place is shown in the timeline and the inspector */
-async function visit({ at, server, page }) {
+/** @param {Selection} selection is shown in the inspector, which takes the keyboard's focus */
+async function openInspector(selection) {
+  await inspector.select(selection);
+  $(inspector.found.pages ? "pages" : "server").focus({ preventScroll: true });
+  $("state-panel").scrollIntoView({ block: "nearest" });
+}
+
+/** @param {Line} line is about a page, which is shown at the line's moment */
+function inspectLine({ at, server, page }) {
   player.seek(at);
-  await inspector.select({ server, page });
-  $(page ? "inspector" : "timeline").scrollIntoView({ block: "nearest" });
+  return openInspector({ server, page });
 }
 
 /**
  * Switches between the three kinds of screen.
  * @param {"demo"|"plan"|"tradeoff"} mode
- * @param {{title: string, about?: string, choice: string, notes?: string[], story?: Line[]}} heading choice is the picker's entry
+ * @param {{title: string, about?: string, choice: string, notes?: string[], source?: string, fix?: {label: string, plan: string}}} heading
+ *   choice is the picker's entry, and fix is a button that opens another plan
  */
-function showScreen(mode, { title, about = "", choice, notes = [], story = [] }) {
+function showScreen(mode, { title, about = "", choice, notes = [], source, fix }) {
   addressedPlan = null;
   reruns?.abort();
   $("reruns").textContent = "";
-  showStory(story, visit);
   if (mode !== "demo") stage = null;
   if (mode !== document.body.dataset.mode) $("explore").open = mode === "plan";
   document.body.dataset.mode = mode;
   document.title = `${title} · tornpage`;
   $("title").textContent = title;
-  $("about").textContent = about && `${about[0].toUpperCase()}${about.slice(1).replace("; ", ". Workload: ")}.`;
+  $("about").textContent = about;
+  if (source) $("source").href = source;
+  else $("source").removeAttribute("href");
+  $("fix").textContent = fix?.label ?? "";
+  $("fix").onclick = () => (location.hash = addressOf({ plan: fix.plan }));
   $("picker").value = choice;
   $("incident").value = ""; // the heading names the incident
   $("notes").replaceChildren(...notes.map((note) => html("li", {}, note)));
@@ -162,25 +174,27 @@ const menu = simulator && new Menu(page.scenarios, page.incidents ?? [], page.le
 
 // openPlan simulates and shows a plan or bundle. An edit adds a history entry, so that Back undoes it.
 async function openPlan(input, { time, selection, request, edit = true } = {}) {
+  scrollTo({ top: 0, behavior: "instant" });
   const run = await simulate(input, { ...request, tell: true });
   if (!run) return;
-  const incident = page.incidents?.find(({ plan }) => plan === input);
   showScreen("plan", {
-    title: incident?.title ?? run.scenario, about: run.about, choice: menu.addressOf(designOf(run.scenario)),
-    notes: [...(incident?.notes ?? []), ...(run.notes ?? [])], story: run.story,
+    title: run.scenario, about: `${capitalize(run.about).replace("; ", ". Workload: ")}.`, choice: menu.addressOf(designOf(run.scenario)),
+    notes: run.notes.length ? [firstWords(run.notes.join(" "), NOTE_WORDS)] : [], ...menu.incidentHeading(run.plan),
   });
   menu.showWorkloads(run.scenario);
 
   // Without a moment, a run opens where its trouble begins.
   const failure = run.story.find(({ kind }) => kind === "headline");
-  const tear = run.story.find(({ kind, at, page }) => kind === "torn-pages" && page && (at < run.workloadEnd || failure?.page));
-  const trouble = time === undefined ? tear ?? run.faults[0] ?? failure : null;
   if (failure || run.faults.length) addCauses(run);
-  showRun(run, time ?? trouble?.at ?? startOf(run), "tornpage replay playground.plan");
-  addressedPlan = incident?.plan ?? run.plan;
+  showRun(run, time ?? (run.faults[0] ?? failure)?.at ?? startOf(run), "tornpage replay playground.plan");
+  addressedPlan = run.plan;
   if (edit) history.pushState(null, "", addressOf({ plan: addressedPlan, at: player.time }));
-  if (selection?.server) await inspector.select(selection);
-  else if (trouble?.page) await inspector.select({ server: trouble.server, page: failure?.page || trouble.page });
+  if ($("plan").parentElement.contains(document.activeElement)) $("timeline").focus({ preventScroll: true });
+
+  const { tear } = player.story;
+  const isTornByNewFault = request?.addSteps && Math.abs(tear?.at - time) < MILLISECOND;
+  if (selection?.server) await openInspector(selection);
+  else if (isTornByNewFault) await inspectLine(tear);
 }
 
 /**
@@ -260,11 +274,8 @@ function selectTarget(target) {
   player.pause();
   const { run, time } = player;
   const selection = target.node?.client === false ? { server: target.node.name, page: inspector.selection.page } : inspector.selection;
-  openFaultDialog(target, run, time, (addSteps) => openPlan(run.plan, { time, selection, request: { addSteps } }), async () => {
-    await inspector.select(selection);
-    $(inspector.found.pages ? "pages" : "server").focus();
-    $("inspector").scrollIntoView({ block: "nearest" });
-  });
+  const rerun = (addSteps) => openPlan(run.plan, { time, selection: player.inspecting ? selection : {}, request: { addSteps } });
+  openFaultDialog(target, run, time, rerun, () => openInspector(selection));
 }
 
 function cancel() {
@@ -280,8 +291,12 @@ function moveStep(direction) {
 function handleKey(event) {
   if (event.key === "Escape" && pending) return cancel();
   if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
-  const button = { "[": "page-back", "]": "page-forward", "+": "zoom-in", "=": "zoom-in", "-": "zoom-out", 0: "zoom-all" }[event.key];
-  if (button && $(button).checkVisibility() && !event.target.closest("dialog, textarea")) return $(button).click();
+  const button = {
+    "[": "page-back", "]": "page-forward", "+": "zoom-in", "=": "zoom-in", "-": "zoom-out", 0: "zoom-all",
+    n: "next-statement", p: "previous-statement", escape: "close-inspector",
+  }[event.key.toLowerCase()];
+  const isTyping = event.target.closest(/^[a-z]$/i.test(event.key) ? "dialog, textarea, select" : "dialog, textarea");
+  if (button && $(button).checkVisibility() && !isTyping) return $(button).click();
   if (event.target.closest(event.key === " " ? "dialog, select, textarea, button, summary" : "dialog, select, textarea")) return;
   const [next, previous] = [() => moveStep(1), () => moveStep(-1)];
   const move = (direction) => (event.shiftKey ? player.seek(player.time + (direction * (player.span[1] - player.span[0])) / 50) : player.step(direction));
@@ -298,6 +313,8 @@ function handleKey(event) {
 
 function enableEditing() {
   player.onPause = updateAddress;
+  player.story.onInspect = inspectLine;
+  $("close-inspector").onclick = () => openInspector({});
   $("cancel").onclick = cancel;
   $("run").onclick = () => openPlan($("plan").value, { time: player.time, selection: inspector.selection });
   $("random").onclick = () => openPlan($("plan").value, { request: { nextSeed: true } });

@@ -1,11 +1,11 @@
 // The timeline of a run, and a demo's figure.
 
-function bars(values, max, x, y, width, height) {
+function bars(values, max, x, y, width, height, tone = "f-s0") {
   const pitch = width / values.length;
   return values.flatMap((value, i) => {
     if (!value) return [];
     const size = Math.max(1.5, (height * value) / max);
-    return withTooltip(rect(x + i * pitch, y + height - size, pitch * 0.8, size, "f-s0"), formatNumber(value));
+    return withTooltip(rect(x + i * pitch, y + height - size, pitch * 0.8, size, tone), formatNumber(value));
   });
 }
 
@@ -23,69 +23,119 @@ function timeAxis(from, to, y, xOf) {
   return shapes;
 }
 
-const TIMELINE = { left: 70, columnWidth: 8, barHeight: 44, faultHeight: 19 };
+const TIMELINE = { left: 92, columnWidth: 8, markerPitch: 19, markerHeight: 24, barHeight: 28, rowHeight: 18, faultRows: 3 };
 
-// TimelineView shows commits and faults over a span of the run, and seeks on a click or drag.
+// TimelineView shows statements, commits, reads and faults over a span of the run, and seeks on a click or drag.
 class TimelineView {
-  constructor(picture, run, width, [from, to], seek) {
-    const { left, columnWidth, barHeight, faultHeight } = TIMELINE;
+  constructor(picture, run, width, [from, to], story, seek) {
+    const { left } = TIMELINE;
     const plot = width - left - 2;
-    const columns = Math.floor(plot / columnWidth);
-    this.picture = picture;
-    this.run = run;
+    Object.assign(this, { picture, run, width, plot, from, to, shapes: [], y: 0 });
     this.xOf = (time) => left + (plot * (clamp(time, from, to) - from)) / (to - from);
 
-    const commits = Array(columns).fill(0);
-    for (const { at } of run.commits) if (from <= at && at < to) commits[Math.floor((columns * (at - from)) / (to - from))]++;
-    this.total = update(text(left - 12, 40, "strong end", ""), { id: "commits" });
-    const shapes = [text(left - 12, 22, "muted end", "Commits"), this.total];
-
-    // The run's own chart is too coarse for a lesson that shows only a part of the run.
-    const chart = from === 0 && to >= run.workloadEnd ? run.chart : null;
-    let faultsTop = barHeight + 10;
-    if (chart) {
-      const [writes, reads] = chart.series;
-      const chartWidth = (plot * chart.interval_ns * writes.counts.length) / (to - from);
-      shapes.push(...bars(writes.counts, Math.max(...writes.counts), left, 4, Math.min(chartWidth, plot), barHeight));
-      if (reads) {
-        shapes.push(withTooltip(text(left - 12, faultsTop + 14, "muted end", "Reads"), reads.label));
-        shapes.push(...bars(reads.counts, Math.max(...reads.counts), left, faultsTop, Math.min(chartWidth, plot), faultHeight));
-        faultsTop += faultHeight + 6;
-      }
-    } else {
-      shapes.push(...bars(commits, Math.max(...commits), left, 4, plot, barHeight));
-    }
-
-    const rowEnds = []; // each fault goes in the first row with room for it and its label
-    const finalCut = { at: run.workloadEnd, until: run.workloadEnd, action: "final power cut" };
-    const visible = [...run.faults, finalCut].filter((fault) => fault.at < to && from <= fault.until);
-    for (const faults of Map.groupBy(visible, faultGroup).values()) {
-      const [{ at, until, action }] = faults;
-      const label = faults.length > 1 ? `${action} and ${faults.length - 1} more` : action;
-      const lines = wrap(label, plot - 8, 11);
-      const labelWidth = Math.max(...lines.map((part) => textWidth(part, 11)));
-      const x = this.xOf(at);
-      const fits = x + labelWidth + 6 < this.xOf(until);
-      const labelX = at === until && x + labelWidth + 8 > width ? Math.max(0, x - labelWidth - 4) : Math.min((fits ? x : this.xOf(until)) + 6, width - labelWidth - 2);
-      let row = rowEnds.findIndex((rowEnd) => rowEnd < Math.min(x, labelX));
-      if (row < 0 || lines.length > 1) row = rowEnds.length;
-      lines.forEach((_, i) => (rowEnds[row + i] = Math.max(this.xOf(until), labelX + labelWidth)));
-      const y = faultsTop + row * faultHeight;
-      const span = svg("g", {}, rect(x, y, Math.max(2, this.xOf(until) - x), faultHeight - 4, "bad"));
-      span.append(...lines.map((part, i) => text(labelX, y + 11.5 + i * faultHeight, "alert small", part)));
-      shapes.push(withTooltip(span, faults.map((fault) => fault.action).join("\n")));
-    }
-    if (rowEnds.length) shapes.push(text(left - 12, faultsTop + 12, "muted end", "Faults"));
-    const bottom = faultsTop + rowEnds.length * faultHeight;
-    this.cursor = line(0, 0, 0, bottom + 4, "cursor");
-    draw(picture, width, bottom + 20, [...shapes, ...timeAxis(from, to, bottom, this.xOf), this.cursor]);
+    if (story.lines.length) this.drawMarkers(story);
+    const top = this.y;
+    this.drawCommits();
+    this.drawReads();
+    this.drawFaults();
+    this.cursor = line(0, top, 0, this.y + 4, "cursor");
+    draw(picture, width, this.y + 20, [...this.shapes, ...timeAxis(from, to, this.y, this.xOf), this.cursor]);
 
     picture.setAttribute("aria-valuemax", run.end);
     picture.onpointerdown = picture.onpointermove = (event) => {
-      if (event.buttons !== 1) return;
+      if (event.buttons !== 1 || event.target.closest(".marker")) return;
       const { x } = new DOMPoint(event.clientX, event.clientY).matrixTransform(picture.getScreenCTM().inverse());
       seek(from + (to - from) * clamp((x - left) / plot, 0, 1));
     };
+  }
+
+  /** @type {(label: string, baseline: number) => void} */
+  drawLabel(label, baseline) {
+    this.shapes.push(text(TIMELINE.left - 8, this.y + baseline, "muted end", label));
+  }
+
+  /** @param {Story} story gets a marker for each line. Crowded markers move aside, and point at their moments. */
+  drawMarkers(story) {
+    const { left, markerPitch, markerHeight } = TIMELINE;
+    const { lines } = story;
+    const pitch = Math.min(markerPitch, this.plot / lines.length);
+    let x = left - pitch / 2;
+    lines.forEach((statement, i) => {
+      const moment = this.xOf(statement.at);
+      const isInSpan = this.from <= statement.at && statement.at <= this.to;
+      x = clamp(moment, x + pitch, left + this.plot - (lines.length - i - 0.5) * pitch);
+
+      const marker = svg("g", { class: "marker", role: "button", "data-kind": statement.kind }, svg("circle", { cx: x, cy: 9, r: 0.38 * pitch }));
+      if (isInSpan) marker.prepend(line(x, 14, moment, markerHeight));
+      marker.classList.toggle("outside", !isInSpan);
+      marker.classList.toggle("failure", isBadNews(statement));
+      marker.classList.toggle("open", i === story.index);
+      marker.onclick = () => story.open(i);
+      this.shapes.push(withTooltip(marker, `${formatTime(statement.at)}: ${statement.text.split("\n")[0]}`));
+    });
+    this.drawLabel("Statements", 13);
+    this.y += markerHeight;
+  }
+
+  drawCommits() {
+    const { left, columnWidth, barHeight } = TIMELINE;
+    const { from, to } = this;
+    const counts = Array(Math.floor(this.plot / columnWidth)).fill(0);
+    for (const { at } of this.run.commits) if (from <= at && at < to) counts[Math.floor((counts.length * (at - from)) / (to - from))]++;
+
+    this.total = update(text(left - 8, this.y + 28, "bold end", ""), { id: "commits" });
+    this.shapes.push(this.total, ...bars(counts, Math.max(...counts), left, this.y, this.plot, barHeight));
+    this.drawLabel("Commits", 13);
+    this.y += barHeight + 4;
+  }
+
+  /** Draws the reads of the run's chart, unless its columns are too coarse for the span. */
+  drawReads() {
+    const { series, interval_ns: interval } = this.run.chart ?? {};
+    const reads = series?.find(({ label }) => label.endsWith("reads"));
+    if (!reads || this.to - this.from < 8 * interval) return;
+
+    const max = Math.max(...reads.counts);
+    reads.counts.forEach((count, i) => {
+      const [left, right] = [this.xOf(i * interval), this.xOf((i + 1) * interval)];
+      if (left < right) this.shapes.push(...bars([count], max, left, this.y, right - left, TIMELINE.rowHeight - 4, "f-muted"));
+    });
+    this.drawLabel(capitalize(reads.label), 12);
+    this.y += TIMELINE.rowHeight;
+  }
+
+  /** Puts each fault in the first row with room for it and its label. Those left over share a last row, without labels. */
+  drawFaults() {
+    const { rowHeight, faultRows } = TIMELINE;
+    const { run, width } = this;
+    const finalCut = { at: run.workloadEnd, until: run.workloadEnd, action: "final power cut" };
+    const visible = [...run.faults, finalCut].filter((fault) => fault.at < this.to && this.from <= fault.until);
+    const rowEnds = [];
+    let leftOver = 0;
+    for (const faults of Map.groupBy(visible, faultGroup).values()) {
+      const [{ at, until, action }] = faults;
+      const label = truncate(faults.length > 1 ? `${action} and ${faults.length - 1} more` : action, Math.floor(this.plot / 6));
+      const labelWidth = textWidth(label, 11);
+      const x = this.xOf(at);
+      const fits = x + labelWidth + 6 < this.xOf(until);
+      const labelX = at === until && x + labelWidth + 8 > width ? Math.max(0, x - labelWidth - 4) : Math.min((fits ? x : this.xOf(until)) + 6, width - labelWidth - 2);
+
+      let row = rowEnds.findIndex((rowEnd) => rowEnd < Math.min(x, labelX));
+      if (row < 0) row = rowEnds.length;
+      const y = this.y + row * rowHeight;
+      const span = svg("g", {}, rect(x, y, Math.max(2, this.xOf(until) - x), rowHeight - 3, "bad"));
+      if (row < faultRows) {
+        rowEnds[row] = Math.max(this.xOf(until), labelX + labelWidth);
+        span.append(text(labelX, y + 11.5, "alert small", label));
+      } else {
+        leftOver += faults.length;
+      }
+      this.shapes.push(withTooltip(span, faults.map((fault) => fault.action).join("\n")));
+    }
+
+    if (rowEnds.length) this.drawLabel("Faults", 12);
+    if (leftOver) this.drawLabel(`${leftOver} more`, faultRows * rowHeight + 12);
+    this.y += (rowEnds.length + Math.sign(leftOver)) * rowHeight;
   }
 
   show(time) {

@@ -2,7 +2,7 @@
 
 const NODE = { width: 92, height: 48, pitchX: 100, pitchY: 62, tierGap: 56, bottomGap: 24 };
 const CLIENT = { width: 50, height: 24, pitchX: 56, pitchY: 30 };
-const ZONE = { gap: 6, padding: 3, header: 22, label: 66 };
+const ZONE = { gap: 6, padding: 3, header: 22, label: 66, tallestTier: 2 };
 const LOST_MESSAGE_TIME = MILLISECOND / 2; // how long a message that never arrives is drawn
 const MAX_DRAWN_MESSAGES = 300;
 
@@ -31,7 +31,7 @@ function layOutCluster(nodes, width, stretch) {
     const columns = Math.floor(room / CLIENT.pitchX);
     const height = Math.ceil(members.length / columns) * CLIENT.pitchY + 2 * ZONE.padding;
     placeGrid(members, columns, ZONE.label, room, y + ZONE.padding, CLIENT);
-    zones.push({ name, members, x: 1, y, width: width - 2, height });
+    zones.push({ name, x: 1, y, width: width - 2, height });
     y += height + 3 * ZONE.gap * stretch;
   }
 
@@ -39,17 +39,24 @@ function layOutCluster(nodes, width, stretch) {
   const perRow = Math.max(1, Math.floor((width + ZONE.gap) / (NODE.pitchX + ZONE.padding + ZONE.gap)));
   while (servers.length) {
     const row = servers.splice(0, Math.ceil(servers.length / Math.ceil(servers.length / perRow)));
-    const room = (width - 2 + ZONE.gap) / row.length - ZONE.gap;
-    const columns = Math.max(1, Math.floor(room / NODE.pitchX));
     const tierOf = (members, withDisks) => members.filter((n) => n.disks.length > 0 === withDisks);
-    const [upper, lower] = [false, true].map((withDisks) => spaced.pitchY * Math.max(...row.map(([, members]) => Math.ceil(tierOf(members, withDisks).length / columns))));
+
+    // A zone with many disks gets a larger share of the width, if there is room, so that it does not make the whole row tall.
+    const wanted = row.map(([, members]) => Math.max(1, Math.ceil(tierOf(members, true).length / ZONE.tallestTier)));
+    const total = (numbers) => numbers.reduce((a, b) => a + b);
+    const shares = total(wanted) <= perRow ? wanted : row.map(() => 1);
+    const rooms = shares.map((share) => (share * (width - 2 + ZONE.gap)) / total(shares) - ZONE.gap);
+    const columns = rooms.map((room) => Math.max(1, Math.floor(room / NODE.pitchX)));
+
+    const [upper, lower] = [false, true].map((withDisks) => spaced.pitchY * Math.max(...row.map(([, members], i) => Math.ceil(tierOf(members, withDisks).length / columns[i]))));
     const lowerTop = ZONE.header + upper + (upper && lower ? spaced.tierGap : 0);
-    const height = lowerTop + lower + (columns > 1 ? NODE.bottomGap : ZONE.gap);
+    const height = lowerTop + lower + (Math.max(...columns) > 1 ? NODE.bottomGap : ZONE.gap);
+    let x = 1;
     row.forEach(([name, members], i) => {
-      const x = 1 + i * (room + ZONE.gap);
-      placeGrid(tierOf(members, false), columns, x, room, y + ZONE.header, spaced);
-      placeGrid(tierOf(members, true), columns, x, room, y + lowerTop, spaced);
-      zones.push({ name, members, x, y, width: room, height });
+      placeGrid(tierOf(members, false), columns[i], x, rooms[i], y + ZONE.header, spaced);
+      placeGrid(tierOf(members, true), columns[i], x, rooms[i], y + lowerTop, spaced);
+      zones.push({ name, x, y, width: rooms[i], height });
+      x += rooms[i] + ZONE.gap;
     });
     y += height + ZONE.gap;
   }
@@ -144,9 +151,16 @@ class ClusterView {
     }
     this.messages = svg("g", { class: "messages" });
     const shapesOf = (parts) => [...parts].map((part) => part.shape);
-    const key = legend(0, height + 12, since === undefined ? CLUSTER_LEGEND : this.listSymbols(since, notesAt), width);
+    this.legendOf = (from, to) => legend(0, height + 12, this.listSymbols(from, to), width);
+    const key = since === undefined ? this.legendOf(0, run.end) : this.legendOf(since, notesAt);
+    this.legend = svg("g", { class: "symbols" }, ...key.shapes);
     if (since !== undefined) this.links.forEach(({ shape, detour }) => shape.classList.toggle("quiet", Boolean(detour)));
-    draw(picture, width, key.bottom + 5, [...shapesOf(this.zones), ...shapesOf(this.links.values()), this.messages, ...shapesOf(this.nodes), ...key.shapes]);
+    draw(picture, width, key.bottom + 5, [...shapesOf(this.zones), ...shapesOf(this.links.values()), this.messages, ...shapesOf(this.nodes), this.legend]);
+  }
+
+  /** @type {(from: number, to: number) => void} */
+  showLegend(from, to) {
+    this.legend.replaceChildren(...this.legendOf(from, to).shapes);
   }
 
   // listSymbols returns the legend's entries that the picture needs between two times.
@@ -170,10 +184,10 @@ class ClusterView {
     return update(shape, { role: "button", tabindex: target.peer ? -1 : 0, "data-target": target.label });
   }
 
-  createZone({ name, members, x, y, width, height }) {
+  createZone({ name, x, y, width, height }) {
     const label = `zone ${name}`;
     const shape = svg("g", { class: "zone" }, rect(x, y, width, height, "", 9), text(x + 8, y + 16, "muted", label));
-    return { members, shape: this.selectable(shape, { label, end: label }) };
+    return { label, shape: this.selectable(shape, { label, end: label }) };
   }
 
   createNode(node, { x, y }) {
@@ -184,7 +198,8 @@ class ClusterView {
       shape.append(text(x, y + 4, "middle", node.name));
     } else {
       shape.classList.add(node.disks.length ? "storage" : "compute");
-      shape.append(text(x, y - 8, "strong middle", node.name), text(x, y + 6, "muted small middle", node.role), status);
+      const isLong = textWidth(node.name, 14, true) > width - 4;
+      shape.append(text(x, y - 8, isLong ? "bold middle" : "strong middle", node.name), text(x, y + 6, "muted small middle", node.role), status);
     }
     return { node, status, shape: this.selectable(shape, { label: node.name, end: node.name, node }) };
   }
@@ -212,7 +227,7 @@ class ClusterView {
       else if (valueAt(node.writer, time)) status.textContent = "writer";
       else status.textContent = "";
     }
-    for (const { members, shape } of this.zones) shape.classList.toggle("down", members.every(isDown));
+    for (const { label, shape } of this.zones) shape.classList.toggle("down", faults.some(({ action }) => action === `${label} down`));
     for (const { a, b, shape } of this.links.values()) {
       const affects = (fault, from, to) => fault.nodes.includes(from.name) && fault.peers.includes(to.name);
       const onLink = faults.filter((fault) => affects(fault, a, b) || affects(fault, b, a));

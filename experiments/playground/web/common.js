@@ -5,8 +5,10 @@ const MILLISECOND = 1e6;
 const MIN_WIDTH = 320; // of a picture, which is scaled down in less room
 
 const $ = (id) => document.getElementById(id);
+/** @type {() => number} The style sheet enlarges the text in a large window, and the pictures follow it. */
+const magnification = () => parseFloat(getComputedStyle(document.documentElement).fontSize) / 16;
 /** @type {(picture: string) => number} */
-const widthOf = (picture) => Math.max(MIN_WIDTH, $(picture).parentElement.clientWidth);
+const widthOf = (picture) => Math.max(MIN_WIDTH, $(picture).parentElement.clientWidth / magnification());
 
 function update(element, attributes, ...children) {
   for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
@@ -81,7 +83,12 @@ const addressOf = (state) => `#${new URLSearchParams(state)}`;
 const clamp = (value, low, high) => Math.max(low, Math.min(value, high));
 const formatNumber = (value) => String(value >= 100 ? Math.round(value) : Number(value.toPrecision(3)));
 const formatTime = (ns) => `${formatNumber(ns / MILLISECOND)} ms`;
+/** @type {(string: string) => string} */
+const capitalize = (string) => string.charAt(0).toUpperCase() + string.slice(1);
 const truncate = (string, length) => (string.length > length ? `${string.slice(0, length - 1)}…` : string);
+
+/** @type {(string: string, count: number) => string} */
+const firstWords = (string, count) => string.replace(new RegExp(`^((?:\\S+\\s+){${count - 1}}\\S+)\\s+\\S.*`, "s"), "$1…");
 
 // countUntil returns how many items of a list in time order are at or before a time.
 function countUntil(items, time) {

@@ -15,16 +15,21 @@ const DESIGN_GROUPS = {
 const scenarioAddress = (name) => addressOf({ plan: `tornpage plan 1\nscenario ${name} think=10ms\nseed ${START_SEED}\n` });
 /** @type {(scenario: string) => string} */
 const designOf = (scenario) => scenario.split("/")[0];
+/** @type {(plan: string) => string} A link of an earlier release has an incident's plan with other comments. */
+const withoutComments = (plan) => plan.replaceAll(/^#.*\n/gm, "");
+
+/** @typedef {{title: string, source: string, lesson: string, plan: string, fix: string, fixedPlan: string, outcome: string}} Incident */
 
 /** Menu offers the designs, the incidents, the demos and the trade-off, and the workloads of the design that is shown. */
 class Menu {
   /**
    * @param {string[]} scenarios
-   * @param {{title: string, plan: string}[]} incidents
+   * @param {Incident[]} incidents
    * @param {Lesson[]} lessons
    * @param {{title: string, choice: string}} tradeoff
    */
   constructor(scenarios, incidents, lessons, tradeoff) {
+    this.incidents = incidents;
     this.byDesign = Map.groupBy(scenarios, designOf);
     const group = (label, options) => html("optgroup", { label }, ...options);
     for (const label of ["Break a cluster", "Break one server"]) {
@@ -49,6 +54,17 @@ class Menu {
   addressOf(design) {
     const names = this.byDesign.get(design);
     return names ? scenarioAddress(names.find((name) => name.endsWith(`/${START_WORKLOAD}`)) ?? names[0]) : "";
+  }
+
+  /**
+   * @param {string} printed a plan as the simulator prints it
+   * @returns {object|undefined} the heading of the incident that has this plan, with or without its fix
+   */
+  incidentHeading(printed) {
+    for (const { title, source, lesson, plan, fix, fixedPlan, outcome } of this.incidents) {
+      if (withoutComments(printed) === withoutComments(plan)) return { title, source, about: lesson, fix: { label: fix, plan: fixedPlan } };
+      if (printed === fixedPlan) return { title: `${title} (second run)`, source, about: outcome, fix: { label: "Back to the incident", plan } };
+    }
   }
 
   /** @param {string} scenario is selected among the workloads of its design */

@@ -24,6 +24,30 @@ function listEvents(run) {
   return events.sort((a, b) => a.at - b.at);
 }
 
+// A drawing gets the first of these scales at which it fits its panel.
+const PANEL_SCALES = [1.6, 1.45, 1.3, 1.2, 1.1, 1, 0.92, 0.85];
+const MIN_MAGNIFIED_WIDTH = 400; // a narrower drawing would be crowded
+
+/**
+ * Creates a panel's drawing, as large as the panel's height allows.
+ * @param {string} id
+ * @param {number} time
+ * @param {(width: number) => Picture} create
+ * @returns {Picture}
+ */
+function fillPanel(id, time, create) {
+  const panel = $(id).parentElement;
+  const isStacked = matchMedia("(max-width: 60rem)").matches; // the panels then take their height from the drawings
+  let view;
+  for (const scale of isStacked ? [1] : PANEL_SCALES) {
+    const width = Math.max(Math.min(MIN_MAGNIFIED_WIDTH, widthOf(id)), widthOf(id) / scale);
+    view = create(width);
+    view.show(time);
+    if (($(id).viewBox.baseVal.height * panel.clientWidth) / width <= panel.clientHeight) break;
+  }
+  return view;
+}
+
 // Player keeps all views at one simulated time.
 class Player {
   run = null;
@@ -34,6 +58,7 @@ class Player {
   span = [0, 1];
   /** @type {?Inspector} */
   inspector = null;
+  story = new Story(this);
   onPause = () => {};
 
   constructor(onSelect) {
@@ -52,24 +77,31 @@ class Player {
     const [from, to] = interestingSpan(run);
     Object.assign(this, { run, time, span: [from, Math.min(to, run.end)] });
     this.inspector?.load(run);
+    this.story.load(run.story ?? []);
     this.events = listEvents(run);
     $("wal-title").textContent = run.records.length ? "Write-ahead log on each node" : "State";
     $("viewer").hidden = false;
-    this.layOut();
     this.showVerdicts();
+    this.layOut();
     this.showPorcupine();
   }
 
-  /** Builds the panels at their present width. */
+  /** Builds the panels at their present size. */
   layOut() {
     const focused = document.activeElement?.dataset.target;
-    this.views = [
-      new ClusterView($("cluster"), this.run, widthOf("cluster"), { onSelect: this.onSelect }),
-      new WALView($("wal"), this.run, widthOf("wal")),
-    ];
+    $("panels").classList.toggle("inspecting", this.inspecting);
+    $("panels").style.setProperty("--above", `${document.body.dataset.mode === "plan" ? $("first-screen").offsetHeight : 0}px`);
+
+    // The timeline comes first, because the other panels get the height that it leaves.
     this.showSpan(...this.span);
+    this.cluster = fillPanel("cluster", this.time, (width) => new ClusterView($("cluster"), this.run, width, { onSelect: this.onSelect }));
+    this.wal = this.inspecting ? null : fillPanel("wal", this.time, (width) => new WALView($("wal"), this.run, width));
     if (focused) $("cluster").querySelector(`[data-target="${CSS.escape(focused)}"]`)?.focus();
     this.show(this.time);
+  }
+
+  get inspecting() {
+    return Boolean(this.inspector?.selection.server);
   }
 
   get end() {
@@ -79,7 +111,7 @@ class Player {
   /** @type {(from: number, to: number) => void} */
   showSpan(from, to) {
     this.span = [from, to];
-    this.timeline = new TimelineView($("timeline"), this.run, widthOf("timeline"), this.span, (time) => this.seek(time));
+    this.timeline = new TimelineView($("timeline"), this.run, widthOf("timeline"), this.span, this.story, (time) => this.seek(time));
     this.timeline.show(this.time);
   }
 
@@ -93,7 +125,10 @@ class Player {
   show(time) {
     this.time = clamp(Math.round(time), 0, this.end);
     if (this.time < this.span[0] || this.time > this.span[1]) this.zoom(1);
-    for (const view of [...this.views, this.timeline, this.inspector]) view?.show(this.time);
+    if (this.inspecting !== $("panels").classList.contains("inspecting")) return this.layOut();
+
+    for (const view of [this.cluster, this.wal, this.timeline, this.inspector]) view?.show(this.time);
+    this.cluster.showLegend(...(this.frame ? this.span : [this.time, this.time])); // during playback, that of one moment would flicker
     $("clock").textContent = `${(this.time / MILLISECOND).toFixed(3)} ms`;
     $("event").textContent = this.events[countUntil(this.events, this.time) - 1]?.description ?? "";
   }
@@ -116,7 +151,7 @@ class Player {
   }
 
   toggle() {
-    if (this.frame) return this.pause();
+    if (this.frame) return this.seek(this.time);
     if (this.time >= this.end) this.show(0);
     let previous;
     const advance = (now) => {
@@ -134,6 +169,9 @@ class Player {
     const { verdicts } = this.run;
     const failed = verdicts.filter((verdict) => verdict.result !== "holds").length;
     $("summary").textContent = failed ? `${failed} of ${verdicts.length} checks did not pass` : `All ${verdicts.length} checks passed`;
+    $("verdict").textContent = `${failed ? "✗" : "✓"} ${$("summary").textContent}`;
+    $("verdict").className = failed ? "wrong" : "right";
+    $("warnings").replaceChildren(...this.run.notes.map((note) => html("li", {}, note)));
     $("verdicts").replaceChildren(...verdicts.map(({ check, result, rule, what, details }) => {
       const mark = html("span", { class: "mark" }, { holds: "✓", broken: "✗" }[result] ?? "?");
       const item = html("li", { class: result === "holds" ? "good" : "bad" }, mark, html("b", {}, check), rule && `: ${rule}`);

@@ -74,14 +74,15 @@ class TradeoffPage {
     const bar = (key, parts) => html("div", { class: "meter" }, ...parts.map(([value, style]) => (
       html("span", { class: style, style: `width: ${(100 * value) / Math.max(...rows.map((row) => row[key]))}%` }))));
     const [on, doubled, off] = [rows[0], rows.find((row) => row.copyBytes > 0), rows.at(-1)];
-    const unclear = `less than the model's error of ${this.throughputError}%`;
-    const effect = (row, verbEnding) => (row.throughputChange === null ? `change${verbEnding} throughput by ${unclear}`
-      : `${row.throughputChange < 0 ? "lower" : "raise"}${verbEnding} throughput by ${Math.abs(Math.round(row.throughputChange))}%`);
-    $("tradeoff-answer").textContent = `Here, full-page writes multiply WAL by ${(on.walBytes / off.walBytes).toFixed(1)} and ${effect(on, "")}. `
-      + `A double-write buffer multiplies data writes by ${(doubled.dataWriteBytes / off.dataWriteBytes).toFixed(1)} and ${effect(doubled, "s")}.`;
+    const effect = ({ throughputChange: change }, verbEnding) => (
+      change === null ? "" : ` and ${change < 0 ? "lower" : "raise"}${verbEnding} throughput by ${Math.abs(Math.round(change))}%`);
+    $("tradeoff-answer").textContent = `Here, full-page writes multiply WAL by ${(on.walBytes / off.walBytes).toFixed(1)}${effect(on, "")}. `
+      + `A double-write buffer multiplies data writes by ${(doubled.dataWriteBytes / off.dataWriteBytes).toFixed(1)}${effect(doubled, "s")}.`;
+    const hasThroughput = rows.some((row) => row.throughputChange !== null);
+    $("throughput-column").hidden = !hasThroughput;
     const describeChange = (change, label) => {
       if (change !== null) return [html("b", {}, `${change < 0 ? "−" : "+"}${Math.abs(Math.round(change))}%`), " against no protection"];
-      return [label === off.label ? "The reference" : `Differs by ${unclear}`];
+      return [label === off.label ? "The reference" : "Within the model's error"];
     };
     const finalSizes = rows.map((row) => row.finalSize / 1024);
     $("tradeoff-growth").textContent = `${formatEstimate(Math.min(...finalSizes))} to ${formatEstimate(Math.max(...finalSizes))} GiB`;
@@ -92,7 +93,7 @@ class TradeoffPage {
         note(imageBytes ? `${Math.round((100 * imageBytes) / walBytes) || "under 1"}% is page images` : "no page images")),
       html("td", {}, html("b", {}, formatEstimate(dataWriteBytes)), " bytes/txn",
         bar("dataWriteBytes", [[dataWriteBytes - copyBytes, "records"], [copyBytes, "images"]]), note(describeDataWrites(dataWriteBytes, copyBytes))),
-      html("td", {}, ...describeChange(throughputChange, label), note(`limit: ${bottleneck}`)),
+      html("td", hasThroughput ? {} : { hidden: "" }, ...describeChange(throughputChange, label), note(`limit: ${bottleneck}`)),
       html("td", { class: risk.damaged + risk.refused + risk.corrupt ? "wrong" : "right" }, describeRisk(risk),
         note(html("a", { href: addressOf({ plan: risk.plan }) }, "Simulate one power cut"))),
     )));
@@ -103,7 +104,7 @@ class TradeoffPage {
   showChecks(checks) {
     const errorOf = (check, key) => 100 * (check.predicted[key] / check.simulated[key] - 1);
     const worst = (key) => Math.max(...checks.map((check) => Math.abs(errorOf(check, key)))).toFixed(0);
-    $("tradeoff-error").textContent = `Against the simulator, in ${checks.length} runs on small tables, it is off by at most ${worst("walBytes")}% on WAL and ${this.throughputError}% on throughput or a change in it.`;
+    $("tradeoff-error").textContent = `Against the simulator, in ${checks.length} runs on small tables, it is off by at most ${worst("walBytes")}% on WAL and ${this.throughputError}% on throughput or a change in it. Smaller changes in throughput are not shown.`;
     $("tradeoff-checks").replaceChildren(...checks.map((check) => {
       const { sliders } = check.simulated;
       const position = Object.entries(this.stops).map(([name, stops]) => stops.find((stop) => stop.value === sliders[name]).label.split(":")[0]).join(", ");

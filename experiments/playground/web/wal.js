@@ -40,13 +40,13 @@ class WALView {
   show(time) {
     this.shapes = [];
     this.y = 0;
-    // The legend of the whole panel is complete, and the panel never shrinks, so that the buttons below it stay in place.
-    this.used = new Set(this.only ? [] : Object.values({ ...WAL_SYMBOLS, ...RECORD_STATES }));
+    this.used = new Set(); // the legend's entries
     if (this.run.records.length) this.drawLogs(time);
     else this.drawValue("Commits acknowledged to clients", countUntil(this.run.commits, time));
     for (const { node, name, values } of this.only ? [] : this.run.gauges) {
       this.drawValue(node ? `${node}: ${name}` : name, countUntil(values, time) ? valueAt(values, time) : "–");
     }
+    // The whole panel never shrinks, so that it stays in place during playback.
     this.height = Math.max(this.y + 8, this.only ? 0 : this.height ?? 0);
     draw(this.picture, this.width, this.height, this.shapes);
   }
@@ -97,6 +97,7 @@ class WALView {
    */
   drawSymbol(kind, column, y) {
     if (column < -0.5) return;
+    this.used.add(kind);
     this.shapes.push(withTooltip(kind.symbol(this.left + (column + 0.36) * this.pitch, y), kind.label));
   }
 
@@ -116,6 +117,7 @@ class WALView {
       const commits = records.slice(from, to).filter((record) => record.commit && record.discarded > durable[i].at).length;
       const [left, right] = [Math.max(from, first), to - 0.28].map((count) => this.left + (count - first) * this.pitch);
       const flush = svg("g", { "data-commits": commits }, bracket(left, right, this.y + 21), text((left + right) / 2, this.y + 35, "small middle", commits || ""));
+      this.used.add(WAL_SYMBOLS.flush);
       this.shapes.push(withTooltip(flush, `Durable at ${formatTime(durable[i].at)}`));
     }
     this.y += 42;
