@@ -22,9 +22,8 @@ type incident struct {
 	// The variant's output must not match the first one.
 	symptoms []string
 
-	// variant is the setting that prevents the symptom. With edits, it only describes them.
+	// variant describes the fix in the plan's comments, which prevents the symptom. If they have none, it is a setting.
 	variant string
-	edits   []string // pairs of old and new text in the plan
 	// results are patterns that the variant's output must match. The page quotes these too.
 	results []string
 }
@@ -45,8 +44,8 @@ var incidents = []incident{{
 }, {
 	name: "cancelled-wait", exitCode: 1,
 	symptoms: []string{`\d+ acknowledged commits? w\w+ lost in a failover`, cause},
-	variant:  "the cancel step removed", edits: []string{"at 250ms cancel db\n", ""},
-	results: []string{`\d+ writes? timed out`, `durable-failover: held`},
+	variant:  "the cancel step removed",
+	results:  []string{`\d+ writes? timed out`, `durable-failover: held`},
 }, {
 	name: "torn-by-kill", exitCode: 1,
 	symptoms: []string{`db fails to start: checksum mismatch in page \d+`, `torn by the kill at \S+ and not repaired`, cause},
@@ -71,7 +70,6 @@ var incidents = []incident{{
 	name:     "replica-restart",
 	symptoms: []string{`the writer's log does not reach back`, `Replica reads stalled` + becauseOf, `replica exited` + becauseOf, `\d+ replica reads failed`},
 	variant:  "scenario streaming/register, standby.sync=off and db2 in place of replica",
-	edits:    []string{"quorum/register\n", "streaming/register\nconfig standby.sync=off\n", "-> replica", "-> db2"},
 	results:  []string{`\d+ replica reads failed`},
 }, {
 	name:     "full-safekeeper",
@@ -101,11 +99,11 @@ func TestIncidents(t *testing.T) {
 	for _, in := range incidents {
 		t.Run(in.name, func(t *testing.T) {
 			file := readText(t, "incidents/"+in.name+".plan")
-			header := regexp.MustCompile(`^# .+\n# (https://\S+)\n`).FindStringSubmatch(file)
+			header := regexp.MustCompile(`^# .+\n# (https://\S+)\n(# (lesson:|fix:|-|\+|outcome:) .+\n)*`).FindStringSubmatch(file)
 			require.NotNil(t, header, "a plan starts with its title, which the playground shows, and its source")
 			plan := strings.TrimPrefix(file, header[0])
 			planBlock := fmt.Sprintf("```text incident=%s\n%s```\n", in.name, plan)
-			blocks := planBlock + "\n```console\n" + in.replay(t, binary, plan) + "```\n"
+			blocks := planBlock + "\n```console\n" + in.replay(t, binary, plan, applyFix(header[0], plan)) + "```\n"
 
 			page := readText(t, "incidents.md")
 			assert.Contains(t, page, "("+header[1]+")", "the page links to the source")
@@ -125,15 +123,28 @@ func TestIncidents(t *testing.T) {
 	}
 }
 
+// applyFix removes and adds the lines that a plan's header marks with "-" and "+", as the playground's button does.
+func applyFix(header, plan string) string {
+	var added string
+	for line := range strings.Lines(header) {
+		if rest, ok := strings.CutPrefix(line, "# - "); ok {
+			plan = strings.Replace(plan, rest, "", 1)
+		} else if rest, ok := strings.CutPrefix(line, "# + "); ok {
+			added += rest
+		}
+	}
+	return regexp.MustCompile(`(?m)^seed .+\n`).ReplaceAllString(plan, "${0}"+added)
+}
+
 // replay runs the plan and its variant, and returns the excerpts of their outputs that the page quotes.
-func (in incident) replay(t *testing.T, binary, plan string) string {
+func (in incident) replay(t *testing.T, binary, plan, fixedPlan string) string {
 	broken := runPlan(t, binary, plan, in.exitCode)
 
 	var fixed string
-	if in.edits == nil {
+	if fixedPlan == plan {
 		fixed = runPlan(t, binary, plan, 0, "--set", in.variant)
 	} else {
-		fixed = runPlan(t, binary, strings.NewReplacer(in.edits...).Replace(plan), 0)
+		fixed = runPlan(t, binary, fixedPlan, 0)
 	}
 	require.NotRegexp(t, in.symptoms[0], fixed, "%s does not prevent the incident", in.variant)
 
