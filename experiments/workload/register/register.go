@@ -20,7 +20,7 @@ import (
 // Workload returns the workload.
 func Workload() scenario.Workload {
 	return scenario.Workload{
-		Name: "register", About: "gets, puts, compare-and-sets and multi-key transactions, with read views on a replica",
+		Name: "register", About: "gets, puts, compare-and-sets and multi-key transactions",
 		Requires: scenario.Keys, AuditsPast: true, ChecksAsyncCommits: true, HasIndexedTable: true,
 		Settings:     append(scenario.Common("keys", "group", "writes", "mix", "value.bytes", "value.fixed"), scenario.Declare(setting.ReadIndexedTable)...),
 		SearchWeight: 32,
