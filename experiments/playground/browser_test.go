@@ -318,6 +318,7 @@ func checkUntrustedText(b tab) {
 	b.startPlan("tornpage plan 1\nscenario local/register\nseed 1\nat 1ms " + markup)
 	b.awaitIdle()
 	require.Contains(b.t, b.text("error"), "textarea")
+	require.Equal(b.t, "false", b.eval(`document.getElementById("verdict").checkVisibility()`), "the verdict is that of another plan")
 
 	plan, err := faults.Parse("plan", "tornpage plan 1\nscenario local/register clients=1 ops=6 writes=100 think=20ms\nseed 2\n# "+markup+
 		"\nat 10ms disk db-m/wal lost-sync\nat 200ms for 10ms power-off db-m\nat 300ms quiet\n")

@@ -176,6 +176,7 @@ const menu = simulator && new Menu(page.scenarios, page.incidents ?? [], page.le
 async function openPlan(input, { time, selection, request, edit = true } = {}) {
   scrollTo({ top: 0, behavior: "instant" });
   const run = await simulate(input, { ...request, tell: true });
+  if (!run && !edit && !pending) $("viewer").hidden = true; // the run before must not pass for that of the address
   if (!run) return;
   showScreen("plan", {
     title: run.scenario, about: `${capitalize(run.about).replace("; ", ". Workload: ")}.`, choice: menu.addressOf(designOf(run.scenario)),

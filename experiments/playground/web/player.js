@@ -31,18 +31,18 @@ const MIN_MAGNIFIED_WIDTH = 400; // a narrower drawing would be crowded
 /**
  * Creates a panel's drawing, as large as the panel's height allows.
  * @param {string} id
- * @param {number} time
+ * @param {number[]} times the moments at which it must fit
  * @param {(width: number) => Picture} create
  * @returns {Picture}
  */
-function fillPanel(id, time, create) {
+function fillPanel(id, times, create) {
   const panel = $(id).parentElement;
   const isStacked = matchMedia("(max-width: 60rem)").matches; // the panels then take their height from the drawings
   let view;
   for (const scale of isStacked ? [1] : PANEL_SCALES) {
     const width = Math.max(Math.min(MIN_MAGNIFIED_WIDTH, widthOf(id)), widthOf(id) / scale);
     view = create(width);
-    view.show(time);
+    for (const time of times) view.show(time);
     if (($(id).viewBox.baseVal.height * panel.clientWidth) / width <= panel.clientHeight) break;
   }
   return view;
@@ -73,6 +73,7 @@ class Player {
   }
 
   load(run, time) {
+    $("viewer").hidden = false;
     if (run === this.run) return;
     const [from, to] = interestingSpan(run);
     Object.assign(this, { run, time, span: [from, Math.min(to, run.end)] });
@@ -80,7 +81,6 @@ class Player {
     this.story.load(run.story ?? []);
     this.events = listEvents(run);
     $("wal-title").textContent = run.records.length ? "Write-ahead log on each node" : "State";
-    $("viewer").hidden = false;
     this.showVerdicts();
     this.layOut();
     this.showPorcupine();
@@ -94,8 +94,8 @@ class Player {
 
     // The timeline comes first, because the other panels get the height that it leaves.
     this.showSpan(...this.span);
-    this.cluster = fillPanel("cluster", this.time, (width) => new ClusterView($("cluster"), this.run, width, { onSelect: this.onSelect }));
-    this.wal = this.inspecting ? null : fillPanel("wal", this.time, (width) => new WALView($("wal"), this.run, width));
+    this.cluster = fillPanel("cluster", [], (width) => new ClusterView($("cluster"), this.run, width, { onSelect: this.onSelect }));
+    this.wal = this.inspecting ? null : fillPanel("wal", [this.run.commits.at(-1)?.at ?? 0, this.time], (width) => new WALView($("wal"), this.run, width));
     if (focused) $("cluster").querySelector(`[data-target="${CSS.escape(focused)}"]`)?.focus();
     this.show(this.time);
   }
