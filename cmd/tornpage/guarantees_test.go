@@ -254,7 +254,7 @@ func TestPlantedBugsBreakGuarantees(t *testing.T) {
 
 			t.Chdir(dir)
 			out := runProgram(t, app.ExitViolation, "./planted.exe guarantees --shrink 0 "+bug.design)
-			require.Regexp(t, bug.broken+` +BROKEN`, out)
+			require.Regexp(t, bug.broken+` +FAILED`, out)
 		})
 	}
 }

@@ -58,7 +58,7 @@ func testOutsideDesign(t *testing.T) {
 
 	const guarantees = "guarantees sparse --seeds 6 --shrink 0 --set full_page_write_interval="
 	require.Regexp(t, `durable-crash +held`, mine(t, app.ExitClean, guarantees+"1"))
-	require.Regexp(t, `durable-crash +BROKEN`, mine(t, app.ExitViolation, guarantees+"2"))
+	require.Regexp(t, `durable-crash +FAILED`, mine(t, app.ExitViolation, guarantees+"2"))
 
 	const plan = "tornpage plan 1\nscenario sparse/mykeys ops=10\nconfig full_page_write_interval=2\nseed 5\n"
 	require.NoError(t, os.WriteFile("skips.plan", []byte(plan), 0o600))

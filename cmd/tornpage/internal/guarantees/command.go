@@ -35,9 +35,9 @@ func Command(a *app.App) *cobra.Command {
 		Use:   "guarantees [DESIGN...]",
 		Short: "Test what each design promises, and break what it does not",
 		Long: `Prints a table of designs and guarantees, computed by hunts with the workload
-register. A cell is "held", with what was judged, or "broken", with a shrunk
-plan to replay. It "stalls" if the data is kept but no server can serve it.
-Exits with 1 if a guarantee that the design declares is broken.
+register. A promised guarantee is "held" if no run violated it, and otherwise
+"FAILED", with exit code 1. One that is not promised is "broken", with a shrunk
+plan to replay, or "stalls" if the data is kept but no server can serve it.
 
 ` + legend(),
 		Example: `  tornpage guarantees streaming
@@ -46,7 +46,7 @@ Exits with 1 if a guarantee that the design declares is broken.
 		RunE: func(c *cobra.Command, args []string) error { return run(c.Context(), a, args, &f) },
 	}
 	c.Flags().Uint64Var(&f.seed, "seed", 1, "the first random seed")
-	c.Flags().Uint64Var(&f.seeds, "seeds", 36, fmt.Sprintf("runs for each row; a guarantee that it does not declare gets up to %d times as many", undeclaredEffort))
+	c.Flags().Uint64Var(&f.seeds, "seeds", 36, fmt.Sprintf("runs for each row; a guarantee that it does not promise gets up to %d times as many", undeclaredEffort))
 	c.Flags().StringArrayVar(&f.set, "set", nil, "test one row for each design, with the setting `KEY=VALUE`; repeatable")
 	c.Flags().IntVar(&f.tries, "shrink", 100, "maximum runs spent on shrinking each failing plan")
 	c.Flags().IntVarP(&f.jobs, "jobs", "j", runtime.GOMAXPROCS(0), "simulations to run in parallel; does not affect results")

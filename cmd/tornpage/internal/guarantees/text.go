@@ -54,7 +54,7 @@ func legend() string {
 
 // Headline returns the verdict and its reason.
 func (t *table) Headline() (verdict, reason string) {
-	declared := app.Plural(t.count(func(c *cell) bool { return c.Declared }), "declared guarantee")
+	declared := app.Plural(t.count(func(c *cell) bool { return c.Declared }), "promised guarantee")
 	untested := t.count(isUntestedPromise)
 	switch {
 	case t.Result == checkers.Broken:
@@ -67,13 +67,13 @@ func (t *table) Headline() (verdict, reason string) {
 
 	undeclared := t.count(func(c *cell) bool { return !c.Declared && c.Outcome != notApplicable })
 	shown := t.count(func(c *cell) bool { return !c.Declared && c.Violation != nil })
-	return "PASSED", fmt.Sprintf("%s held; %d of %d undeclared ones were broken", declared, shown, undeclared)
+	return "PASSED", fmt.Sprintf("%s held; %d of the %d that are not promised were broken", declared, shown, undeclared)
 }
 
-// Word returns the cell's outcome. A broken promise stands out, also without colours.
+// Word returns the cell's outcome. A broken promise has the headline's word, so that it stands out without colours.
 func (c *cell) Word() string {
 	if c.IsBrokenPromise() {
-		return strings.ToUpper(string(c.Outcome))
+		return "FAILED"
 	}
 	return string(c.Outcome)
 }
@@ -87,9 +87,9 @@ func (c *cell) Detail() string {
 	case c.Outcome == untested:
 		return "no run had anything to judge; try more --seeds"
 	case c.Outcome == unbroken:
-		return evidence + "; it is not declared, so either the declaration or the search is too weak"
+		return evidence + "; it is not promised, so either the promise or the search is too weak"
 	case c.IsBrokenPromise():
-		return "the design declares this. " + c.Violation.What
+		return "the design promises this. " + c.Violation.What
 	case c.Violation != nil:
 		return c.Violation.What
 	}
