@@ -1,7 +1,7 @@
 // Command tornpage runs scenarios of the storage engine in simulated worlds,
 // hunts for seeds that break a check, and replays and explains them.
 //
-// docs/start.md helps to choose a command, and docs/cli.md lists them all.
+// docs/start.md says how to install it, and docs/cli.md lists its commands.
 //
 // # Conventions
 //

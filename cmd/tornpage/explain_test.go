@@ -58,6 +58,28 @@ func TestHelpFits80Columns(t *testing.T) {
 	}
 }
 
+func TestHelpFitsOneScreenAndNamesEveryCommand(t *testing.T) {
+	help, _ := expectExit(t, app.ExitClean, "--help")
+	assert.LessOrEqual(t, strings.Count(help, "\n"), 40, help)
+
+	for _, c := range commands.New(&app.App{}).Commands() {
+		if !c.Hidden {
+			assert.Regexp(t, `(?m)(^  |[:,] +)`+c.Name()+`( |,|$)`, help)
+			completions, _ := expectExit(t, app.ExitClean, "__completeNoDesc "+c.Name())
+			assert.Contains(t, strings.Fields(completions), c.Name())
+		}
+	}
+}
+
+func TestWindowsNeedVerbose(t *testing.T) {
+	testtier.FullOnly(t)
+	const hunt = "hunt local/register --seeds 40"
+	quiet, _ := expectExit(t, app.ExitClean, hunt)
+	assert.NotContains(t, quiet, "windows:")
+	verbose, _ := expectExit(t, app.ExitClean, hunt+" -v")
+	assert.Regexp(t, `windows: \d+% covered`, verbose)
+}
+
 func TestSmallUsageErrors(t *testing.T) {
 	t.Chdir(t.TempDir())
 	finding, err := os.Create("failure.crash")

@@ -11,6 +11,9 @@ import (
 	"tornpage/internal/suggest"
 )
 
+// The overview gives a summary of each command of mainGroup, and only names the others.
+const mainGroup, otherGroup = "Main", "Other"
+
 // setUpHelp makes help fit 80 columns, and makes an unknown help topic a usage error.
 func setUpHelp(a *app.App, root *cobra.Command) {
 	writeHelp := root.HelpFunc()
@@ -18,7 +21,11 @@ func setUpHelp(a *app.App, root *cobra.Command) {
 		var help strings.Builder
 		out := c.OutOrStdout()
 		c.SetOut(&help)
-		writeHelp(c, args)
+		if c == root {
+			help.WriteString(overview(root))
+		} else {
+			writeHelp(c, args)
+		}
 		c.SetOut(out)
 		fmt.Fprint(out, app.FoldLines(reflow(help.String(), a.ReportWidth()), a.ReportWidth()))
 	})
@@ -28,6 +35,24 @@ func setUpHelp(a *app.App, root *cobra.Command) {
 			c.Args = checkHelpTopic
 		}
 	}
+}
+
+// overview returns the help of the root command, which must fit one screen.
+func overview(root *cobra.Command) string {
+	help := fmt.Sprintf("%s\n\nUsage: %s COMMAND [flags]\n\n", root.Long, root.CommandPath())
+	names := map[string][]string{}
+	for _, c := range root.Commands() {
+		names[c.GroupID] = append(names[c.GroupID], c.Name())
+		if c.GroupID == mainGroup {
+			help += fmt.Sprintf("  %-7s %s\n", c.Name(), c.Short)
+		}
+	}
+
+	help += "\nMore commands, which COMMAND --help and docs/cli.md describe:\n"
+	for _, g := range root.Groups()[1:] { // the first is mainGroup
+		help += fmt.Sprintf("  %-27s %s\n", g.Title+":", strings.Join(names[g.ID], ", "))
+	}
+	return help + "\n" + root.Flags().FlagUsages()
 }
 
 func checkHelpTopic(help *cobra.Command, args []string) error {

@@ -104,13 +104,14 @@ func addCommands(a *app.App, root *cobra.Command) {
 		title    string
 		commands []*cobra.Command
 	}{
-		{"Getting started:", []*cobra.Command{teach.DemoCommand(a), teach.PlayCommand(a), teach.LabCommand(a), runs.ListCommand(a)}},
-		{"Finding failures:", []*cobra.Command{runs.RunCommand(a), runs.HuntCommand(a), runs.SweepCommand(a), guarantees.Command(a), runs.CheckCommand(a), crashcmd.Command(a)}},
-		{"Debugging a failure:", []*cobra.Command{runs.ShowCommand(a), runs.ReplayCommand(a), runs.ShrinkCommand(a), runs.DiffCommand(a), runs.ExportCommand(a), runs.PlanCommand(a)}},
-		{"Measuring trade-offs:", []*cobra.Command{measure.StudyCommand(a), calibrate.Command(a),
-			measure.WhatifCommand(a), measure.ClaimsCommand(a), mergeCommand(a)}},
-		{"Running a real server:", []*cobra.Command{serve.ServeCommand(a)}},
-		{"Validation and experiments:", []*cobra.Command{selftest.DeterminismCommand(a), selftest.AuditCommand(a), measure.ValidateCommand(a), measure.ExperimentCommand(a), selftest.ZooCommand(a)}},
+		{mainGroup, []*cobra.Command{teach.DemoCommand(a), runs.ListCommand(a), runs.RunCommand(a), runs.HuntCommand(a),
+			runs.ReplayCommand(a), measure.StudyCommand(a), teach.PlayCommand(a), teach.LabCommand(a)}},
+		{"Find failures", []*cobra.Command{runs.SweepCommand(a), guarantees.Command(a), runs.CheckCommand(a), crashcmd.Command(a)}},
+		{"Debug a failure", []*cobra.Command{runs.ShowCommand(a), runs.ShrinkCommand(a), runs.DiffCommand(a), runs.ExportCommand(a), runs.PlanCommand(a)}},
+		{"Study your own PostgreSQL", []*cobra.Command{calibrate.Command(a), measure.WhatifCommand(a)}},
+		{"Compare with real systems", []*cobra.Command{measure.ClaimsCommand(a), measure.ValidateCommand(a), measure.ExperimentCommand(a)}},
+		{"Test tornpage itself", []*cobra.Command{selftest.DeterminismCommand(a), selftest.AuditCommand(a), selftest.ZooCommand(a)}},
+		{otherGroup, []*cobra.Command{serve.ServeCommand(a), mergeCommand(a), versionCommand(a)}},
 	} {
 		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title})
 		for _, c := range g.commands {
@@ -118,7 +119,8 @@ func addCommands(a *app.App, root *cobra.Command) {
 			root.AddCommand(c)
 		}
 	}
-	root.AddCommand(selftest.HashesCommand(a), selftest.EventsCommand(a), versionCommand(a), selftest.PlantedCommand(a))
+	root.SetCompletionCommandGroupID(otherGroup)
+	root.AddCommand(selftest.HashesCommand(a), selftest.EventsCommand(a), selftest.PlantedCommand(a))
 }
 
 func versionCommand(a *app.App) *cobra.Command {

@@ -31,7 +31,7 @@ func ClaimsCommand(a *app.App) *cobra.Command {
 	var o claimsOptions
 	c := &cobra.Command{
 		Use:   "claims [NAME]",
-		Short: "Compare published performance claims with simulations of them",
+		Short: "Simulate the published results of Lakebase, Aurora, MySQL Cluster, RDS and pgpool-II",
 		Long: `Simulates a scaled-down version of each published claim and gives a verdict:
 
   matches         within 20% of the published figure

@@ -44,7 +44,7 @@ func ExperimentCommand(a *app.App) *cobra.Command {
 	var f StudyFlags
 	c := &cobra.Command{
 		Use:   "experiment [NAME]",
-		Short: "Run one comparison with " + measured.ServerName + " or between storage designs",
+		Short: "Run one prepared experiment in detail, such as wal-volume or host-disk",
 		Long: `Runs one experiment. It either repeats measurements taken on a real PostgreSQL
 server and reports the differences, or compares storage designs under the same
 workload, hardware and faults. Without NAME, lists the experiments.
@@ -92,7 +92,7 @@ func ValidateCommand(a *app.App) *cobra.Command {
 	var f StudyFlags
 	c := &cobra.Command{
 		Use:   "validate",
-		Short: "Compare the engine with measurements of " + measured.ServerName,
+		Short: "Report the simulator's errors against all stored measurements of " + measured.ServerName,
 		Long: `Runs all experiments that compare the engine with ` + measured.ServerName + `.
 Reports how close each comes, what causes the differences, and which questions
 the simulator can therefore answer.

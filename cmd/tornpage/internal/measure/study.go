@@ -43,7 +43,7 @@ func StudyCommand(a *app.App) *cobra.Command {
 	var o studyOptions
 	c := &cobra.Command{
 		Use:   "study SCENARIO",
-		Short: "Measure a scenario under different settings or designs, and compare them",
+		Short: "Compare the speed, WAL volume and risk of settings or designs",
 		Long: `Runs every combination of the varied settings (an arm) with the same seeds, at
 calibrated costs. Prints the server that it simulated, what changed, what each arm
 risks, the nearest known error and one table. --verbose adds latencies, costs and

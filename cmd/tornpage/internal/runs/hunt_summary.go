@@ -40,7 +40,7 @@ func printTotals(
 		sc.Name, app.Plural(t.Seeds, "seed"), f.seed, word, simulated,
 		app.Plural(t.Kills+t.PowerOffs, "crash point"), len(t.Struck), len(t.Planned), app.Plural(t.Torn, "torn page"),
 		operations, t.Hash)
-	if w := windowsJSON(t); w != nil {
+	if w := windowsJSON(t); w != nil && f.verbose {
 		fmt.Fprintf(a.Out, "windows: %d%% covered: %s of %s pairs (%s of message or sync, %s)\n",
 			100*w.Covered/w.Pairs, app.Count(w.Covered), app.Count(w.Pairs),
 			app.Plural(len(w.Types), "type"), app.Plural(len(w.Disturbances), "disturbance"))

@@ -41,7 +41,7 @@ func ListCommand(a *app.App) *cobra.Command {
 	var all bool
 	c := &cobra.Command{
 		Use:   "list [SCENARIO|FILE]",
-		Short: "List designs, workloads and faults, or the names and settings of one scenario",
+		Short: "List designs, workloads and faults, or one scenario's settings",
 		Example: `  tornpage list quorum/bank --set quorum.replicas=3
   tornpage list quorum/bank --all`,
 		Args: cobra.MaximumNArgs(1),

@@ -39,7 +39,7 @@ func RunCommand(a *app.App) *cobra.Command {
 	var f runFlags
 	c := &cobra.Command{
 		Use:   "run SCENARIO|FILE",
-		Short: "Run one seed of a scenario or a plan, or many",
+		Short: "Run a scenario or a plan of faults, and chart what happened",
 		Long: `Runs the plan that one seed generates and prints the verdict. With --seeds, runs
 many seeds on all cores and prints one summary. A failure is explained, and its
 plan is saved for tornpage replay.

@@ -16,7 +16,7 @@ func AuditCommand(a *app.App) *cobra.Command {
 	var trials int
 	c := &cobra.Command{
 		Use:   "audit",
-		Short: "Measure the checkers' false negative and false positive rates",
+		Short: "Test the checkers on histories with planted anomalies, and count wrong verdicts",
 		Long: `Generates valid histories, plants known anomalies in them, and counts each
 checker's wrong verdicts. Exits with 1 if a checker misses more anomalies than
 its declared limit, or rejects a valid history.`,

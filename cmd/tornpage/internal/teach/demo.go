@@ -26,7 +26,7 @@ func DemoCommand(a *app.App) *cobra.Command {
 	var seed uint64
 	c := &cobra.Command{
 		Use:   "demo [NAME]",
-		Short: "Show one idea of storage design on the real engine; by default, why full-page writes exist",
+		Short: "Show one idea of storage design; by default, why pages tear",
 		Long:  "Run a short experiment on the real engine and explain it. The default is " + demo.Default + ".\n\n" + demoList(),
 		RunE: func(c *cobra.Command, args []string) error {
 			if f.list {
