@@ -1,6 +1,6 @@
 // Package checkers says what must hold of a run, and in words what did not.
 //
-// docs/checks.md lists every check, including those of other packages.
+// docs/checks.md describes the checks, including those of other packages.
 //
 // # Model
 //

@@ -25,6 +25,7 @@
 //	<!-- end -->
 //
 // The template gets the command's JSON, or its plain output if the command ends with "# text".
+// A "go test" command gives its plain output.
 // In place of a command, a figure can name a page whose tables it summarizes. The soak fails if a
 // figure is stale. One that is marked "slow figure" is checked only by ".ci/soak figures".
 // These commands regenerate the cheap figures, and one slow figure:
@@ -128,7 +129,7 @@ func TestLinks(t *testing.T) {
 		}
 	}
 	for name := range readPages(t) {
-		assert.True(t, linked[name], "nothing links to %s; add it to the table in README.md", name)
+		assert.True(t, linked[name], "nothing links to %s; add it to the list in README.md", name)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -44,7 +45,13 @@ type output struct {
 }
 
 func figureTemplates(t *testing.T) *template.Template {
-	templates, err := template.New("figures.tmpl").Option("missingkey=error").Funcs(template.FuncMap{
+	templates := template.New("figures.tmpl").Option("missingkey=error")
+	_, err := templates.Funcs(template.FuncMap{
+		"include": func(name string, outputs []output) (string, error) {
+			var text strings.Builder
+			err := templates.ExecuteTemplate(&text, name, outputs)
+			return text.String(), err
+		},
 		"number":  formatNumber,
 		"rounded": twoDigits,
 		"margin":  func(median, high float64) string { return fmt.Sprintf("%.0f%%", 100*(high/median-1)) },
@@ -63,6 +70,7 @@ func figureTemplates(t *testing.T) *template.Template {
 		"columns":  func(names ...string) []string { return names },
 		"replace":  func(old, new, text string) string { return strings.ReplaceAll(text, old, new) },
 		"lines":    linesBetween,
+		"match":    matches,
 		"fold":     fold,
 		"recorded": recordedErrors,
 		"span":     span,
@@ -149,6 +157,12 @@ func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 		}
 
 		e := parseExample(t, o.Command, "")
+		if strings.HasPrefix(o.Command, "go test ") {
+			o.Text = runGoTest(t, e)
+			outputs = append(outputs, o)
+			continue
+		}
+
 		for i, arg := range e.args {
 			if strings.HasPrefix(arg, "docs/") || strings.HasPrefix(arg, "experiments/") { // a file of the checkout
 				path, err := filepath.Abs(filepath.Join("..", arg))
@@ -175,6 +189,16 @@ func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 		outputs = append(outputs, o)
 	}
 	return outputs
+}
+
+// runGoTest runs a "go test" command in the checkout, without the variables by which .ci/run limits seeds.
+func runGoTest(t *testing.T, e example) string {
+	command := exec.CommandContext(t.Context(), "go", e.args...)
+	command.Dir = ".."
+	command.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "TORNPAGE_") })
+	out, err := command.CombinedOutput()
+	require.NoError(t, err, "%s\n%s", e.line, out)
+	return string(out)
 }
 
 // replaceFigure reads the page again, so that edits made during a long run are kept.
@@ -206,6 +230,23 @@ func linesBetween(start, end, text string) (string, error) {
 		}
 	}
 	return "", fmt.Errorf("no line after %q contains %q", start, end)
+}
+
+// matches returns the first match of a pattern in a text. If the pattern has a group, it lists that group of every match.
+func matches(pattern, text string) (string, error) {
+	all := regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1)
+	if all == nil {
+		return "", fmt.Errorf("nothing matches %q in:\n%s", pattern, text)
+	}
+	if len(all[0]) == 1 {
+		return all[0][0], nil
+	}
+
+	var groups []string
+	for _, m := range all {
+		groups = append(groups, m[1])
+	}
+	return strings.Join(groups, ", "), nil
 }
 
 // fold breaks the long lines of a run's statements, so that readers need not scroll sideways.

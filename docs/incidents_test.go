@@ -88,7 +88,7 @@ var incidents = []incident{{
 	results:  []string{`linearizable: held`},
 }}
 
-// TestIncidents replays each incident and its variant, and compares the page with the plans and their outputs.
+// TestIncidents replays each incident and its variant, and compares the page with their outputs.
 // Small changes to the engine move the numbers, so only the full tier compares those, as with the figures.
 func TestIncidents(t *testing.T) {
 	files, err := filepath.Glob("incidents/*.plan")
@@ -102,12 +102,12 @@ func TestIncidents(t *testing.T) {
 			header := regexp.MustCompile(`^# .+\n# (https://\S+)\n(# (lesson:|fix:|-|\+|outcome:) .+\n)*`).FindStringSubmatch(file)
 			require.NotNil(t, header, "a plan starts with its title, which the playground shows, and its source")
 			plan := strings.TrimPrefix(file, header[0])
-			planBlock := fmt.Sprintf("```text incident=%s\n%s```\n", in.name, plan)
-			blocks := planBlock + "\n```console\n" + in.replay(t, binary, plan, applyFix(header[0], plan)) + "```\n"
+			planLink := fmt.Sprintf("[`%s.plan`](incidents/%[1]s.plan):\n", in.name)
+			blocks := planLink + "\n```console\n" + in.replay(t, binary, plan, applyFix(header[0], plan)) + "```\n"
 
 			page := readText(t, "incidents.md")
 			assert.Contains(t, page, "("+header[1]+")", "the page links to the source")
-			shown := regexp.MustCompile("(?s)```text incident=" + in.name + "\n.*?```console\n.*?```\n").FindString(page)
+			shown := regexp.MustCompile(regexp.QuoteMeta(planLink) + "(?s)\n```console\n.*?```\n").FindString(page)
 			require.NotEmpty(t, shown, "incidents.md has no blocks for this incident")
 
 			const stale = "incidents.md is stale. Run go test ./docs -run TestIncidents -rewrite, and check the text around the output."
@@ -116,8 +116,6 @@ func TestIncidents(t *testing.T) {
 				require.NoError(t, os.WriteFile("incidents.md", []byte(strings.Replace(page, shown, blocks, 1)), 0o644))
 			case testtier.Full():
 				assert.Equal(t, blocks, shown, stale)
-			default:
-				assert.Contains(t, shown, planBlock, stale)
 			}
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"tornpage/internal/testtier"
@@ -47,6 +48,25 @@ func TestPrototypingShowsTheExample(t *testing.T) {
 	source, err := os.ReadFile("../experiments/examples/ideas/nth.go")
 	require.NoError(t, err)
 	require.Contains(t, readPages(t)[prototypingPage], strings.ReplaceAll(string(source), "\r", ""))
+}
+
+// TestReadmeShowsTestedCode requires each Go block of the README to be a part of a program that other tests run.
+func TestReadmeShowsTestedCode(t *testing.T) {
+	oneLine := func(code string) string { return strings.Join(strings.Fields(code), " ") }
+	pages := readPages(t)
+	guides := oneLine(pages[prototypingPage] + pages[filepath.Join("docs", "plaingo.md")])
+	library := oneLine(strings.ReplaceAll(readText(t, "../experiments/simtest/plaingo/library_test.go"), "syncDir)", "true)"))
+
+	for _, block := range codeBlock.FindAllStringSubmatch(pages["README.md"], -1) {
+		if block[1] != "go" {
+			continue
+		}
+		assert.Contains(t, guides, oneLine(block[2]))
+		if _, fields, isScenario := strings.Cut(block[2], "plaingo.Scenario{"); isScenario {
+			fields, _, _ = strings.Cut(fields, "})")
+			assert.Contains(t, library, oneLine(fields))
+		}
+	}
 }
 
 // TestPolicyPrototype builds the page's files outside the module's tree, and runs its hunts. The slow

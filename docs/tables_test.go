@@ -56,15 +56,13 @@ func cell(text, beginning, column string) (string, error) {
 	return "", fmt.Errorf("no row that begins with %q has a column %q", beginning, column)
 }
 
-var inlineLink = regexp.MustCompile(`\[([^]]*)\]\([^)]*\)`)
-
 var noteReference = regexp.MustCompile(`<sup>(\d+)</sup>`)
 
 // excerpt returns some columns of the first row with each of some names. The numbered notes to which they refer follow, numbered anew.
 // A column is named by its header, without any reference to a note. The columns may come from several
-// tables, and a row that one of those lacks gets a dash there. Links are removed.
+// tables, and a row that one of those lacks gets a dash there.
 func excerpt(text string, columns []string, names ...string) (string, error) {
-	rows := tableRows(inlineLink.ReplaceAllString(text, "$1"))
+	rows := tableRows(text)
 	header, lines := "", make([]string, len(names))
 	for c, column := range columns {
 		isColumn := func(name string) bool { return name == column || strings.HasPrefix(name, column+" <sup>") }

@@ -59,7 +59,7 @@
 //   - CPU: The writer's cores. If their utilization is low, one lock holder at a time is running.
 //   - A disk or network, such as "data disk IOPS": That device is at least 80% utilized.
 //   - commit latency, page read latency, page write latency: Sessions wait for round trips.
-//   - WAL rate limit, backpressure from storage: The design throttles the writer.
+//   - WAL rate limit, backpressure from storage, pageserver ingest: The design throttles the writer.
 //   - client round trips: Lock holders are idle in a transaction.
 //   - number of clients, offered load: The server could do more than it is asked to.
 //   - "a stall in" another name: Commits stopped.

@@ -81,7 +81,8 @@
 //	-tornpage.for=5m      run as many as fit into this time
 //	-tornpage.strategy=S  draw plans with these strategies; default swarm,windows
 //	-tornpage.plan=FILE   run a plan or a bundle; with -v the processes' log is shown
-//	-tornpage.shrink=0    leave a failing plan as it is; else the runs to spend on it
+//	-tornpage.shard=1/4   run one part of the seeds
+//	-tornpage.shrink=0    do not shrink; else a number of runs, or a time for the whole report
 //	-tornpage.nearby=200  run so many schedules near each saved plan; 0: none
 //	-tornpage.report=DIR  write a failure's HTML report and bundle, or the report of a pass
 //
