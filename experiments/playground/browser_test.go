@@ -249,16 +249,22 @@ func checkIncidents(b tab) {
 		b.requireNativeHash()
 		b.awaitCauses()
 		require.Equal(b.t, in.Title, b.text("title"))
-		require.Equal(b.t, in.Lesson, b.text("about"))
+		require.Len(b.t, strings.Split(b.text("about"), ". "), 2, "sentences of the lesson")
 		b.audit("auditOneScreen")
 
+		broken := b.text("hash")
 		b.navigate(`document.getElementById("fix").click()`)
-		b.awaitIdle()
-		require.Equal(b.t, in.FixedPlan, b.plan())
-		require.Equal(b.t, in.Outcome, b.text("about"))
+		b.requireNativeHash()
+		require.NotEqual(b.t, broken, b.text("hash"))
+		require.Contains(b.t, in.Plan, "# outcome: "+b.text("about"))
 		require.Contains(b.t, b.text("verdict"), "✓")
 		b.audit("auditOneScreen")
 	}
+
+	// A link of an earlier release has the same plan, with only its title and source as comments.
+	b.startPlan("# Aurora: a lagging replica restarts\n# https://repost.aws\n" + header + "quorum/register\nseed 1\nat 200ms for 600ms cut db -> replica\n")
+	b.awaitIdle()
+	require.Equal(b.t, "Aurora: a lagging replica restarts", b.text("title"))
 }
 
 // checkCrowdedPlan runs a plan with many clients and faults from the editor, and opens its statements by keyboard.

@@ -90,7 +90,7 @@ async function addCauses(run) {
   $("reruns").textContent = "Rerunning to find causes…";
   try {
     const { recording } = await simulator.runInBackground({ tell: true, causes: true }, new TextEncoder().encode(run.plan), signal);
-    player.story.load(recording.story ?? [], true);
+    player.story.load(recording.story ?? [], player.story.opened);
     player.showSpan(...player.span);
     $("reruns").textContent = "";
   } catch (error) {
@@ -109,17 +109,12 @@ function updateAddress() {
   }, 100);
 }
 
-/** @param {Selection} selection is shown in the inspector, which takes the keyboard's focus */
-async function openInspector(selection) {
-  await inspector.select(selection);
+/** @param {{at?: number} & Selection} place is shown in the inspector, which takes the keyboard's focus */
+async function openInspector({ at = player.time, server, page, step }) {
+  player.seek(at);
+  await inspector.select({ server, page, step });
   $(inspector.found.pages ? "pages" : "server").focus({ preventScroll: true });
   $("state-panel").scrollIntoView({ block: "nearest" });
-}
-
-/** @param {Line} line is about a page, which is shown at the line's moment */
-function inspectLine({ at, server, page }) {
-  player.seek(at);
-  return openInspector({ server, page });
 }
 
 /**
@@ -178,9 +173,10 @@ async function openPlan(input, { time, selection, request, edit = true } = {}) {
   const run = await simulate(input, { ...request, tell: true });
   if (!run && !edit && !pending) $("viewer").hidden = true; // the run before must not pass for that of the address
   if (!run) return;
+  const incident = menu.incidentHeading(String(input));
   showScreen("plan", {
     title: run.scenario, about: `${capitalize(run.about).replace("; ", ". Workload: ")}.`, choice: menu.addressOf(designOf(run.scenario)),
-    notes: run.notes.length ? [firstWords(run.notes.join(" "), NOTE_WORDS)] : [], ...menu.incidentHeading(run.plan),
+    notes: run.notes.length ? [firstWords(run.notes.join(" "), NOTE_WORDS)] : [], ...incident,
   });
   menu.showWorkloads(run.scenario);
 
@@ -188,14 +184,14 @@ async function openPlan(input, { time, selection, request, edit = true } = {}) {
   const failure = run.story.find(({ kind }) => kind === "headline");
   if (failure || run.faults.length) addCauses(run);
   showRun(run, time ?? (run.faults[0] ?? failure)?.at ?? startOf(run), "tornpage replay playground.plan");
-  addressedPlan = run.plan;
+  addressedPlan = incident ? input : run.plan;
   if (edit) history.pushState(null, "", addressOf({ plan: addressedPlan, at: player.time }));
   if ($("plan").parentElement.contains(document.activeElement)) $("timeline").focus({ preventScroll: true });
 
   const { tear } = player.story;
   const isTornByNewFault = request?.addSteps && Math.abs(tear?.at - time) < MILLISECOND;
   if (selection?.server) await openInspector(selection);
-  else if (isTornByNewFault) await inspectLine(tear);
+  else if (isTornByNewFault) await openInspector(tear);
 }
 
 /**
@@ -314,7 +310,7 @@ function handleKey(event) {
 
 function enableEditing() {
   player.onPause = updateAddress;
-  player.story.onInspect = inspectLine;
+  $("statement-page").onclick = () => openInspector(player.story.withPage);
   $("close-inspector").onclick = () => openInspector({});
   $("cancel").onclick = cancel;
   $("run").onclick = () => openPlan($("plan").value, { time: player.time, selection: inspector.selection });

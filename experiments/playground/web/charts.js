@@ -69,8 +69,8 @@ class TimelineView {
       if (isInSpan) marker.prepend(line(x, 14, moment, markerHeight));
       marker.classList.toggle("outside", !isInSpan);
       marker.classList.toggle("failure", isBadNews(statement));
-      marker.classList.toggle("open", i === story.index);
-      marker.onclick = () => story.open(i);
+      marker.classList.toggle("open", statement === (story.opened ?? story.headline));
+      marker.onclick = () => story.open(statement);
       this.shapes.push(withTooltip(marker, `${formatTime(statement.at)}: ${statement.text.split("\n")[0]}`));
     });
     this.drawLabel("Statements", 13);

@@ -16,15 +16,21 @@ const scenarioAddress = (name) => addressOf({ plan: `tornpage plan 1\nscenario $
 /** @type {(scenario: string) => string} */
 const designOf = (scenario) => scenario.split("/")[0];
 /** @type {(plan: string) => string} A link of an earlier release has an incident's plan with other comments. */
-const withoutComments = (plan) => plan.replaceAll(/^#.*\n/gm, "");
+const withoutComments = (plan) => plan.replaceAll(/^#.*\s+/gm, "");
+/** @type {(plan: string, label: string) => string[]} the comments that begin with a label, without it */
+const commentsOf = (plan, label) => plan.split(/\r?\n/).filter((line) => line.startsWith(`# ${label} `)).map((line) => line.slice(`# ${label} `.length));
 
-/** @typedef {{title: string, source: string, lesson: string, plan: string, fix: string, fixedPlan: string, outcome: string}} Incident */
+/** @type {(plan: string) => string} An incident's comments mark the lines that its fix removes with "-", and those that it adds after the seed with "+". */
+function applyFix(plan) {
+  const kept = withoutComments(plan).split(/\r?\n/).filter((line) => !commentsOf(plan, "-").includes(line));
+  return kept.flatMap((line) => (line.startsWith("seed ") ? [line, ...commentsOf(plan, "+")] : line)).join("\n");
+}
 
 /** Menu offers the designs, the incidents, the demos and the trade-off, and the workloads of the design that is shown. */
 class Menu {
   /**
    * @param {string[]} scenarios
-   * @param {Incident[]} incidents
+   * @param {{title: string, plan: string}[]} incidents
    * @param {Lesson[]} lessons
    * @param {{title: string, choice: string}} tradeoff
    */
@@ -43,7 +49,7 @@ class Menu {
     $("picker").append(group("Watch a demo", lessons.map(({ name, title }) => new Option(title, addressOf({ demo: name })))));
     $("picker").append(group("Compare", [new Option(tradeoff.title, tradeoff.choice)]));
     const byTitle = incidents.toSorted((a, b) => a.title.localeCompare(b.title));
-    $("incident").append(...byTitle.map(({ title, plan }) => new Option(title, addressOf({ plan }))));
+    $("incident").append(...byTitle.map(({ title, plan }) => new Option(title, addressOf({ plan: withoutComments(plan) }))));
     for (const id of ["picker", "workload", "incident"]) $(id).onchange = () => (location.hash = $(id).value);
   }
 
@@ -56,14 +62,13 @@ class Menu {
     return names ? scenarioAddress(names.find((name) => name.endsWith(`/${START_WORKLOAD}`)) ?? names[0]) : "";
   }
 
-  /**
-   * @param {string} printed a plan as the simulator prints it
-   * @returns {object|undefined} the heading of the incident that has this plan, with or without its fix
-   */
-  incidentHeading(printed) {
-    for (const { title, source, lesson, plan, fix, fixedPlan, outcome } of this.incidents) {
-      if (withoutComments(printed) === withoutComments(plan)) return { title, source, about: lesson, fix: { label: fix, plan: fixedPlan } };
-      if (printed === fixedPlan) return { title: `${title} (second run)`, source, about: outcome, fix: { label: "Back to the incident", plan } };
+  /** @type {(input: string) => object|undefined} the heading of the incident that has this plan, with or without its fix */
+  incidentHeading(input) {
+    for (const { title, plan: file } of this.incidents) {
+      const [plan, fixed, source] = [withoutComments(file), applyFix(file), file.match(/https:\S+/)?.[0]];
+      const says = (label) => commentsOf(file, label).join(" ");
+      if (withoutComments(input) === plan) return { title, source, about: says("lesson:"), fix: { label: says("fix:"), plan: fixed } };
+      if (input === fixed) return { title: `${title} (second run)`, source, about: says("outcome:"), fix: { label: "Back to the incident", plan } };
     }
   }
 

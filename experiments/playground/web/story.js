@@ -14,34 +14,20 @@ const isBadNews = ({ kind }) => ["headline", "event", "lost-commits"].includes(k
 class Story {
   /** @type {Line[]} in time order */
   lines = [];
-  /** @type {number} of the line that is shown, or -1 if the run has no headline */
-  index = -1;
-  /** @type {boolean} whether the user has opened the line, which shows all its details */
-  chosen = false;
+  /** @type {Line|undefined} the line that the user has opened, in place of the headline */
+  opened;
   /** @type {Line|undefined} the first torn page, unless only the final power cut tore it and no check minds */
   tear;
-  /** @type {(line: Line) => void} */
-  onInspect = () => {};
 
   /** @param {Player} player */
   constructor(player) {
     this.player = player;
-    $("previous-statement").onclick = () => this.open(this.position - 1);
-    $("next-statement").onclick = () => this.open(this.position + 1);
+    $("previous-statement").onclick = () => this.open(this.lines[this.lines.indexOf(this.opened) - 1]);
+    $("next-statement").onclick = () => this.open(this.lines[this.lines.indexOf(this.opened) + 1]);
   }
 
-  /** @returns {number} where the buttons step from. From the headline, they begin with the first line. */
-  get position() {
-    return this.chosen ? this.index : -1;
-  }
-
-  /**
-   * @param {Line[]} told
-   * @param {boolean} [keepChoice] is for the same run told again, with its causes
-   */
-  load(told, keepChoice = false) {
-    const previous = keepChoice && this.chosen && this.lines[this.index];
-
+  /** @type {(told: Line[], opened?: Line) => void} opened stays open when the same run is told again, with its causes */
+  load(told, opened) {
     // A failure's cause and notes are details of its headline, which need not repeat the scenario and the seed.
     const reasons = told.filter(({ kind }) => kind === "cause" || kind === "note");
     const withReasons = (line) => ({ ...line, text: [line.text.replace(/^\S+ seed \d+: \S+ \S+: /, ""), ...reasons.map(({ text }) => text)].join("\n") });
@@ -52,40 +38,37 @@ class Story {
     const tear = told.find(({ kind, at, page }) => kind === "torn-pages" && page && (at < this.player.run.workloadEnd || failure?.page));
     this.tear = tear && { ...tear, page: failure?.page || tear.page };
 
-    const indexOf = (kind) => (kind === "torn-pages" && !tear ? -1 : this.lines.findIndex((line) => line.kind === kind));
-    const kept = this.lines.findIndex(({ kind, at }) => kind === previous.kind && at === previous.at);
-    this.chosen = kept >= 0;
-    this.index = this.chosen ? kept : HEADLINE_KINDS.map(indexOf).find((index) => index >= 0) ?? -1;
+    const kinds = HEADLINE_KINDS.filter((kind) => kind !== "torn-pages" || tear);
+    this.headline = kinds.map((kind) => this.lines.find((line) => line.kind === kind)).find(Boolean);
+    this.opened = this.lines.find(({ kind, at }) => kind === opened?.kind && at === opened.at);
     this.show();
   }
 
-  /** @param {number} index of a line, which is shown in full and at its moment */
-  open(index) {
-    const line = this.lines[index];
+  /** @param {Line} [line] is shown in full and at its moment */
+  open(line) {
     if (!line) return;
-    Object.assign(this, { index, chosen: true });
+    this.opened = line;
     this.show();
     this.player.seek(line.at);
     this.player.showSpan(...this.player.span);
   }
 
   show() {
-    const line = this.lines[this.index];
+    const line = this.opened ?? this.headline;
     const whole = line?.text.replace(/:\n\s*/, ": ") ?? `The database acknowledged ${this.player.run.commits.length} commits.`;
-    const [sentence, ...details] = (this.chosen ? whole : firstWords(whole.split("\n", 2).join("\n"), HEADLINE_WORDS)).split("\n");
+    const [sentence, ...details] = (this.opened ? whole : firstWords(whole.split("\n", 2).join("\n"), HEADLINE_WORDS)).split("\n");
     $("statement").textContent = sentence;
     $("statement-details").textContent = details.map((detail) => detail.trim()).join(" · ");
     $("story").classList.toggle("failure", Boolean(line && isBadNews(line)));
 
-    const { length } = this.lines;
-    $("statement-number").textContent = this.chosen ? `${this.index + 1} of ${length}` : `${length} statement${length === 1 ? "" : "s"}`;
-    $("previous-statement").ariaDisabled = this.position <= 0;
-    $("next-statement").ariaDisabled = this.position === length - 1;
+    const [number, count] = [this.lines.indexOf(this.opened) + 1, this.lines.length];
+    $("statement-number").textContent = number ? `${number} of ${count}` : `${count} statement${count === 1 ? "" : "s"}`;
+    $("previous-statement").ariaDisabled = number <= 1;
+    $("next-statement").ariaDisabled = number === count;
 
-    const withPage = this.chosen && line.page ? line : this.tear ?? line;
-    $("statement-page").hidden = !withPage?.page;
-    $("statement-page").textContent = withPage === this.tear ? "Inspect a torn page" : "Inspect the page";
-    $("statement-page").onclick = () => this.onInspect(withPage);
+    this.withPage = this.opened?.page ? this.opened : this.tear ?? line;
+    $("statement-page").hidden = !this.withPage?.page;
+    $("statement-page").textContent = this.withPage === this.tear ? "Inspect a torn page" : "Inspect the page";
   }
 }
 
