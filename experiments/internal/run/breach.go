@@ -89,6 +89,9 @@ type Counterfactual struct {
 	Step int
 	// Idle says that this step affected no disk call or message in the failing run.
 	Idle bool
+	// Postpones says that without this step, runs fail only after the final power cut, although the plan
+	// fails before it. The step has then caused this failure, even if the final power cut can replace it.
+	Postpones bool
 	// Unsafe is the setting that the change corrected, if that turned off a safeguard or a guarantee.
 	Unsafe faults.KV
 }

@@ -45,10 +45,12 @@ type search struct {
 type failure struct {
 	run.Breach
 	where string // the cause; of a panic the rule that was broken, or the function
+
+	isLate bool // it showed only after the final power cut
 }
 
 func failureOf(m *run.Traced) failure {
-	f := failure{Breach: m.Breach()}
+	f := failure{Breach: m.Breach(), isLate: failsLate(m)}
 	if f.Check != "panic" || m.Failure == nil {
 		f.where = causeOf(m)
 		return f
@@ -59,6 +61,22 @@ func failureOf(m *run.Traced) failure {
 		f.where = v.Details[0]
 	}
 	return f
+}
+
+// failsLate reports whether a run has failed, and nothing showed that before the final power cut.
+func failsLate(m *run.Traced) bool {
+	if m.Worst().Green() || m.FinalEvent == 0 {
+		return false
+	}
+	if m.Breach().Check != "progress" {
+		return run.ShownAt(m) > m.FinalEvent
+	}
+
+	// The clients may have finished before a server began to exit on every start.
+	exits := m.Refusals
+	early := len(exits) - int(m.Final.Exits)
+	wasLooping := 0 < early && early < len(exits) && exits[early-1].Reason == exits[len(exits)-1].Reason
+	return m.Stall.At == 0 && !wasLooping
 }
 
 func (f failure) same(o failure) bool { return f.Same(o.Breach) && f.where == o.where }

@@ -57,6 +57,10 @@ func (s *search) prolonged(i int) (faults.Plan, bool) {
 // idle reports whether step i affected nothing in the run of the smallest plan.
 func (s *search) idle(i int) bool { return i < len(s.best.Effects) && s.best.Effects[i].Hits == 0 }
 
+// isPostponed reports whether a rerun fails only after the final power cut, although the smallest plan fails
+// before it. That cut can stand in for almost any crash, but it did not cause what happened earlier.
+func (s *search) isPostponed(rerun failure) bool { return rerun.isLate && !failureOf(s.best).isLate }
+
 // withoutFaults runs the smallest plan without each of its faults, and without torn
 // pages. It counts a long run as one try, so that no fault is left out.
 func (s *search) withoutFaults() (all []run.Counterfactual) {
@@ -65,7 +69,7 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 			return
 		}
 		if m, err := s.carry(c.Plan); err == nil {
-			c.Breach = m.Breach()
+			c.Breach, c.Postpones = m.Breach(), c.Step > 0 && !c.Idle && s.isPostponed(failureOf(m))
 			all = append(all, c)
 		}
 	}
@@ -78,7 +82,7 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 			c.Change += ", which affected no disk call or message"
 		}
 		if p, ok := s.prolonged(i); ok && !c.Idle && s.left > 0 {
-			if m, err := s.carry(p); err == nil && failureOf(m).same(s.want) {
+			if m, err := s.carry(p); err == nil && failureOf(m).same(s.want) && !s.isPostponed(failureOf(m)) {
 				c.Change, c.Plan, c.Breach = c.Change+" and with an earlier fault lasting longer", p, m.Breach()
 				all = append(all, c)
 				continue
@@ -153,17 +157,23 @@ func (s *search) rank(all []run.Counterfactual) {
 	seedsForSettings := sync.OnceValue(func() int { return s.seedsToRecur(reruns) })
 	for i := range all {
 		c, seeds := &all[i], rerun.ForFailures
-		if !passes(*c) {
+		if !passes(*c) && !c.Postpones {
 			continue
 		}
 		if c.Unsafe.Key != "" {
 			seeds.Most = seedsForSettings()
 		}
 
-		switch answer, failing := reruns.StaysAway(c.Plan, seeds, s.failsAlike(c.Unsafe.Key != "")); answer {
-		case rerun.NotNeeded:
+		persists := s.failsAlike(c.Unsafe.Key != "")
+		if c.Step > 0 {
+			persists = s.failsNoLater
+		}
+		switch answer, failing := reruns.StaysAway(c.Plan, seeds, persists); {
+		case c.Postpones:
+			c.Postpones = answer == rerun.Needed
+		case answer == rerun.NotNeeded:
 			c.Change, c.Plan, c.Breach = c.Change+" and with another seed", failing.plan, failing.Breach
-		case rerun.Unknown:
+		case answer == rerun.Unknown:
 			c.Change, c.Breach = c.Change+", with too little time to try other seeds", run.Unconfirmed
 		}
 	}
@@ -171,6 +181,13 @@ func (s *search) rank(all []run.Counterfactual) {
 	incidental := slices.DeleteFunc(slices.Clone(all), passes)
 	causal := slices.DeleteFunc(all, func(c run.Counterfactual) bool { return !passes(c) })
 	copy(all[len(causal):], incidental)
+}
+
+// failsNoLater reports whether a rerun has the same failure, and does not postpone it. What the final
+// power cut brought about reads differently if it comes earlier, so then the same check is enough.
+func (s *search) failsNoLater(o *outcome) bool {
+	isEarlier := !o.isLate && failureOf(s.best).isLate
+	return o.same(s.want) && !s.isPostponed(o.failure) || isEarlier && o.Same(s.want.Breach)
 }
 
 var operationKind = regexp.MustCompile(`\b(m?get|m?put|cas)\b`)

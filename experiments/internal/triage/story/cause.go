@@ -67,13 +67,13 @@ func (w *watch) groupFaults(include func(step int) bool) (groups []faultGroup) {
 	return groups
 }
 
-// neededFaults returns the faults without which the run passes. If six disks ignore fsync
+// neededFaults returns the faults without which the run passes, or fails only in the final power cut. If six disks ignore fsync
 // and three would suffice, none is decisive by itself, so such a group is left out as a whole.
 func (w *watch) neededFaults(causes []run.Counterfactual) []faultGroup {
 	needed, settled := map[int]bool{}, map[int]bool{}
 	for _, c := range causes {
 		settled[c.Step-1] = c.Breach != run.Unconfirmed
-		if c.Decisive() {
+		if c.Decisive() || c.Postpones {
 			needed[c.Step-1] = true
 		}
 	}
