@@ -10,6 +10,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/runs"
+	"tornpage/internal/testtier"
 )
 
 func TestVacuousChecksAreNotListedAsPassed(t *testing.T) {
@@ -40,5 +41,22 @@ func TestUntilNamesTheBootOfWALPositions(t *testing.T) {
 	for boot, event := range map[string]uint64{"1": run.Events / 4, "3": run.Events} {
 		stdout, stderr, _ := call("replay", plan, "--until", strconv.FormatUint(event, 10))
 		require.Contains(t, stdout, "WAL positions in the writer's boot "+boot+":", stderr)
+	}
+}
+
+func TestScenarioIsNamedByDesignAndWorkload(t *testing.T) {
+	withPlan(t, "tornpage plan 1\nscenario failover/register ops=20\nseed 1\n")
+	stdout, _ := expectExit(t, app.ExitClean, "run mine.plan")
+	require.Contains(t, stdout, "failover/register, seed 1")
+}
+
+// The second run has no operation at all, and dozens of steps.
+func TestFailureAmongManyFaultsFitsOnAScreen(t *testing.T) {
+	testtier.FullOnly(t)
+	for _, seed := range []string{"1", "11"} {
+		stdout, stderr, _ := call("run", "local/bank", "--set", "fpw=off", "--seed", seed, "--out", t.TempDir())
+		require.Contains(t, stdout, "FAILED")
+		require.Contains(t, stdout, "\ncommits")
+		require.LessOrEqual(t, strings.Count(stdout+stderr, "\n"), 40, stdout+stderr)
 	}
 }

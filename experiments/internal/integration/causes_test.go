@@ -16,6 +16,7 @@ import (
 	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/internal/triage/shrink"
+	"tornpage/experiments/story"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -121,27 +122,56 @@ func TestCausesOfGeneratedPlans(t *testing.T) {
 			requireAgreement(t, sc, m)
 		} else if 1+reruns <= steps+3*causes+2 {
 			cheap++
+		} else {
+			t.Logf("%d reruns:\n%s", reruns, text)
 		}
 	}
 
 	t.Logf("of %d plans, %d name exactly the outage and %d fail; %d of the others take at most N + 3K + 2 runs", *causePlans, exact, failed, cheap)
 	require.GreaterOrEqual(t, exact*100, *causePlans*95)
+	require.GreaterOrEqual(t, cheap*100, (*causePlans-failed)*90) // a suspect that turns out to be harmless costs as much as a cause
 }
 
-// requireAgreement requires that no statement blames a step with which the failure's report finds no fault.
+// requireAgreement requires that no statement blames a step that the failure's report does not name as a cause.
 func requireAgreement(t *testing.T, sc experiments.Scenario, m *experiments.Measured) {
 	reruns, err := shrink.NeededFaults(runner.Core(sc), m.Plan, shrink.Options{Tries: 100})
 	require.NoError(t, err)
 
 	events, _ := m.Statements().Find(narrative.ServerEvents)
 	for _, c := range reruns {
-		if c.Step > 0 && !c.Decisive() && faults.Describe(m.Plan.Steps[c.Step-1].Action).Crashes {
-			continue // the final power cut can bring about the same failure, but only later
-		}
-		if c.Step > 0 && !c.Decisive() {
+		if isCause := c.Decisive() || c.Postpones; c.Step > 0 && !isCause {
 			require.NotContains(t, events.Causes, m.Plan.Steps[c.Step-1].Action.String(), "%s\n%s", faults.Print(m.Plan), events.Text)
 		}
 	}
+}
+
+// Without the power-off, the final power cut tears a page. That is a later failure, and does not excuse the power-off.
+func TestReportNamesTheCrashThatStatementsBlame(t *testing.T) {
+	sc, m, _ := measureWithCauses(t, "scenario local/bank\nconfig fpw=off\nseed 3\nat 600ms for 500ms power-off db-m\nat 200ms for 300ms link db -> c1 delay=1ms")
+	events, _ := m.Statements().Find(narrative.ServerEvents)
+	require.Equal(t, []string{"power-off db-m"}, events.Causes)
+	requireAgreement(t, sc, m)
+
+	report, err := story.Tell(sc, m.Plan, story.More{})
+	require.NoError(t, err)
+	require.Contains(t, report.Cause, "a power failure of db-m")
+	require.NotContains(t, report.Cause, "final power cut")
+}
+
+// Highlights keep to their room, and name the essential sentences that it excludes.
+func TestHighlightsOfManyOutages(t *testing.T) {
+	text := "scenario local/register\nseed 1"
+	for i := range 4 {
+		text += fmt.Sprintf("\nat %dms for 100ms kill db", 100+400*i)
+	}
+	_, m, _ := measureWithCauses(t, text)
+
+	for room := 1; room < 12; room++ {
+		require.LessOrEqual(t, len(m.Highlights(room, false)), room)
+	}
+	lines := m.Highlights(2, false)
+	require.Contains(t, lines[0], "Commits stalled 4 times")
+	require.Equal(t, "Add -v for the read stalls and commit stalls that do not fit here", lines[1])
 }
 
 func TestPlanWithoutHarmTakesNoRerun(t *testing.T) {

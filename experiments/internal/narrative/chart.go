@@ -31,9 +31,9 @@ type ChartRow struct {
 
 const chartColumns, chartRows = 56, 5
 
-// Chart returns the chart of the run, or nil if no client worked in it.
+// Chart returns the chart of the run, or nil if no client tried to work in it.
 func (f *Findings) Chart() *Chart {
-	if f.Log == nil || len(f.History.Ops) == 0 {
+	if f.Log == nil || len(f.History.Ops) == 0 && f.commitFlow.waits == nil {
 		return nil
 	}
 	c := &Chart{Interval: roundInterval(f.cutAt / chartColumns)}
@@ -65,6 +65,18 @@ func (f *Findings) Chart() *Chart {
 		return "other steps"
 	}, columns)
 	return c
+}
+
+// WithOneRow returns a copy of the chart in which all steps share a row.
+func (c Chart) WithOneRow() *Chart {
+	if len(c.Rows) > 1 {
+		active := make([]bool, len(c.Rows[0].Active))
+		for i := range active {
+			active[i] = slices.ContainsFunc(c.Rows, func(r ChartRow) bool { return r.Active[i] })
+		}
+		c.Rows = []ChartRow{{"steps", active}}
+	}
+	return &c
 }
 
 // roundInterval returns the next round length of time above least.

@@ -32,7 +32,7 @@
 // begins with the run. The last one ends with the workload, and its text says that commits did not resume. The longest
 // stall is described, with the servers that were down together for most of it, and with the time for which clients waited
 // if that is less than three quarters of it (stalls, longest_ns, total_ns, waited_ns, servers_down, down_ns).
-// The text also names the other servers that were down or restarting for a tenth of it, and what the design's marks show a server to have waited for.
+// The text also names the other servers that were down or restarting for a tenth of it, and what the design's marks show a running server to have waited for.
 // It names what the servers' sessions waited for during half of the stall or more: storage, or a lock and its holder.
 //
 // Waiting decides only whether a gap is a stall. A client waits while its write or its unanswered read is in flight, and
@@ -43,7 +43,9 @@
 // It is at most 100 ms if the first writer was down or paused for half of the gap.
 //
 // Slowdown: ten or more answers that each took half of that limit, with at most two faster ones in a row between them.
-// It must last four times their median latency, and so must a stall within it (slowdowns, longest_ns, median_ns, usual_ns).
+// Near a fault, it is also ten answers that took twice the median latency, with at most eight faster ones in a row, if the
+// throughput fell by a quarter. It must last four times their median latency, and so must a stall within one of the first sort
+// (slowdowns, longest_ns, median_ns, usual_ns).
 //
 // ReadOutage: as Stall, for reads on replicas and on the writer, whose limit is at least that of commits;
 // longest_ns is the longer of the two. If clients waited for less than

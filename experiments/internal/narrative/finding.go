@@ -21,10 +21,11 @@ type Episode struct {
 	Cause *Cause
 
 	span
-	size    int64
-	times   int           // the number of occurrences
-	onset   time.Duration // of the fault with which it began, or forever
-	finding *Finding
+	size     int64
+	times    int           // the number of occurrences
+	onset    time.Duration // of the fault with which it began, or forever
+	triggers []int         // the steps that struck then
+	finding  *Finding
 }
 
 // Cause has the numbers of the steps on which an Episode depends. It may have none.
@@ -50,15 +51,15 @@ func (d *detector) observe(name string, spans []span, isLength bool) *Finding {
 	f := &Finding{name: name, spans: spans, isLength: isLength}
 	var current *Episode
 	for _, s := range slices.SortedFunc(slices.Values(spans), func(a, b span) int { return cmp.Compare(a.from, b.from) }) {
-		onset := forever
+		onset, triggers := forever, []int(nil)
 		for _, fault := range d.faults {
 			if (span{s.from - longestPause, min(s.to, s.from+longestPause)}).contains(fault.From) {
-				onset = min(onset, fault.From)
+				onset, triggers = min(onset, fault.From), append(triggers, fault.Number)
 			}
 		}
 
 		if current == nil || s.from-current.to > 2*aftermath || onset != forever && onset > current.to {
-			current = &Episode{span: s, onset: onset, finding: f}
+			current = &Episode{span: s, onset: onset, triggers: triggers, finding: f}
 			f.Episodes = append(f.Episodes, current)
 		}
 
@@ -99,7 +100,10 @@ func (e *Episode) leftIn(rerun Effects) (size int64) {
 	for _, other := range rerun[e.finding.name] {
 		nearest, distance := e.finding.nearest(other.span)
 		hasOwnCause := distance > 0 && other.onset != forever && !span{e.from - longestPause, e.to + longestPause}.contains(other.onset)
-		if nearest == e && distance <= reach && !hasOwnCause || other.overlap(e.span) > aftermath {
+
+		// Any step that begins in the middle of an episode splits it, and a rerun without that step has it in one piece.
+		covers := other.overlaps(e.span) && other.overlap(e.span) >= min(aftermath, e.length()/2)
+		if nearest == e && distance <= reach && !hasOwnCause || covers {
 			size += other.size
 		}
 	}
@@ -119,6 +123,14 @@ func (e *Episode) Persists(rerun Effects) bool {
 // Remains reports whether a rerun still has a part of an episode that lasts, and one that is worth a cause of its own.
 func (e *Episode) Remains(rerun Effects) bool {
 	return e.finding.isLength && e.leftIn(rerun) >= max(e.size/10, int64(aftermath))
+}
+
+// Overlaps reports whether two episodes, of any findings, happened at the same time.
+func (e *Episode) Overlaps(other *Episode) bool { return e.overlaps(other.span) }
+
+// BeganWith reports whether one of some steps struck just as the episode began.
+func (e *Episode) BeganWith(steps []int) bool {
+	return slices.ContainsFunc(e.triggers, func(step int) bool { return slices.Contains(steps, step) })
 }
 
 // Lasts reports whether the episode has a length, and so can have parts with different causes.

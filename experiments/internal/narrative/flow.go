@@ -53,6 +53,7 @@ func (d *detector) findFlows() (commits, replicaReads, writerReads flow) {
 		}
 	}
 	if o := d.original; o != nil {
+		commits.pace, replicaReads.pace, writerReads.pace = o.commitFlow.pace, o.replicaFlow.pace, o.queryFlow.pace
 		commits.least, replicaReads.least, writerReads.least = o.commitFlow.least, o.replicaFlow.least, o.queryFlow.least
 	}
 
@@ -68,7 +69,17 @@ func (d *detector) healthyPace(answers []answer) pace {
 	if len(calm) == 0 {
 		return paceOf(answers)
 	}
-	return paceOf(calm)
+
+	usual, gaps, total := paceOf(calm), 0, time.Duration(0)
+	for i := range len(calm) - 1 {
+		if gap := (span{calm[i].to, calm[i+1].to}); !d.isNearFault(gap) {
+			gaps, total = gaps+1, total+gap.length()
+		}
+	}
+	if gaps >= leastAnswers && total > 0 {
+		usual.rate = float64(gaps) / float64(total)
+	}
+	return usual
 }
 
 // judge finds the stops and slowdowns of a flow, with their reasons.
@@ -82,7 +93,7 @@ func (d *detector) judge(f *flow, name string, isRead bool) {
 			least = f.least
 		}
 
-		if !f.onReplica && d.lacksWriter(s) { // however slow the workload is, that is no healthy pause
+		if !f.onReplica && d.isAbsent(d.FirstWriter, s) { // however slow the workload is, that is no healthy pause
 			least = min(least, 2*longestPause)
 		}
 		return least
@@ -100,13 +111,22 @@ func (d *detector) judge(f *flow, name string, isRead bool) {
 	for _, s := range f.slowdowns {
 		slowed = append(slowed, s.span)
 	}
+
+	// The throughput of a healthy server varies too, so a mild slowdown counts only near a fault.
+	loss, counts := leastLoss, d.isNearFault
+	if d.original != nil {
+		loss, counts = leastLoss/2, func(span) bool { return true }
+	}
+	for _, s := range f.findMildSlowdowns(f.pace, slices.Concat(stopped, slowed), loss, counts) {
+		f.slowdowns, slowed = append(f.slowdowns, s), append(slowed, s.span)
+	}
 	f.stopping, f.slowing = d.measure(name+" stopped", stopped), d.measure(name+" slowed", slowed)
 
 	if f.stops != nil {
-		f.stopReasons = d.findReasons(f.longestStop().span, f.onReplica)
+		f.stopReasons = d.findReasons(f.longestStop().span, f.onReplica, slices.Concat(d.Log.waits, d.Log.unpromoted))
 	}
 	if f.slowdowns != nil {
-		f.slowReasons = d.findReasons(f.longestSlowdown().span, f.onReplica)
+		f.slowReasons = d.findReasons(f.longestSlowdown().span, f.onReplica, d.Log.waits)
 	}
 
 	// A healthy server also cancels a read now and then.
@@ -115,11 +135,11 @@ func (d *detector) judge(f *flow, name string, isRead bool) {
 	}
 }
 
-// lacksWriter reports whether the first writer was down or paused for half of a span.
-func (d *facts) lacksWriter(s span) bool {
-	isDown := func(o outage) bool { return o.Process == d.FirstWriter && o.overlap(s) > s.length()/2 }
+// isAbsent reports whether a server was down or paused for half of a span.
+func (d *facts) isAbsent(server string, s span) bool {
+	isDown := func(o outage) bool { return o.Process == server && o.overlap(s) > s.length()/2 }
 	isPaused := func(f Step) bool {
-		return f.Action == (faults.Pause{Host: d.FirstWriter}) && s.overlap(f.span()) > s.length()/2
+		return f.Action == (faults.Pause{Host: server}) && s.overlap(f.span()) > s.length()/2
 	}
 	return slices.ContainsFunc(d.outages, isDown) || slices.ContainsFunc(d.faults, isPaused)
 }
@@ -270,7 +290,7 @@ func (d *detector) findSlowestCommit() *slowestCommit {
 	sorted := slices.SortedStableFunc(slices.Values(d.commits), func(a, b *checkers.Op) int { return cmp.Compare(a.End-a.Start, b.End-b.Start) })
 	s := &slowestCommit{op: sorted[len(sorted)-1], median: d.duration(sorted[len(sorted)/2]).length()}
 	if took := d.duration(s.op); took.length() >= stopLatencies/2*s.median {
-		s.waits = d.findServerWaits(took)
+		s.waits = d.findServerWaits(took, d.Log.waits)
 	}
 	return s
 }

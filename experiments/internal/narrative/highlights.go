@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"tornpage/internal/format"
 )
 
 // highlight is a statement that a reader should see without asking for all.
@@ -23,11 +25,31 @@ const (
 	otherDetail = iota
 	otherSentence
 	essentialDetail
-	essentialSentence
+	furtherSentence // an essential one, of a kind that has an earlier one
+	firstSentence
 )
+
+// topics name the kinds of essential sentences. The first ones are the last to go.
+var topics = []topic{
+	{LostCommits, "lost commits"}, {Stall, "commit stalls"}, {Failover, "failovers"}, {TornPages, "torn pages"},
+	{UntestedSteps, "untested steps"}, {ServerEvents, "exits or full disks"}, {Slowdown, "slowdowns"},
+	{ReadOutage, "read stalls"}, {StaleReads, "stale reads"}, {LogGap, "WAL gaps"},
+}
+
+type topic struct {
+	kind Kind
+	name string
+}
+
+// line is one line of a highlight.
+type line struct {
+	text        string
+	rank, topic int
+}
 
 // Highlights returns the lines that a reader should see, in time order, each sentence after its time. They leave out
 // what the chart shows, the errors that a failed check quotes, and what does not fit into so many lines.
+// If that is essential, a last line names it.
 // Nobody expects each step of a generated plan to meet the clients, so those that did not are left out too.
 func (f *Findings) Highlights(room int, isGenerated bool) []string {
 	all := slices.DeleteFunc(f.write().highlights, func(h highlight) bool { return isGenerated && h.Kind == UntestedSteps })
@@ -38,32 +60,53 @@ func (f *Findings) Highlights(room int, isGenerated bool) []string {
 		width = max(width, len([]rune(formatTime(h.From))))
 	}
 
-	var lines []string
-	var ranks []int
-	for _, h := range all {
+	var lines []line
+	for n, h := range all {
+		isFirst := !slices.ContainsFunc(all[:n], func(other highlight) bool { return other.Kind == h.Kind && other.isEssential })
 		for i, text := range strings.Split(h.Text, "\n") {
 			at := ""
 			if i == 0 {
 				at = formatTime(h.From)
 			}
-			lines, ranks = append(lines, fmt.Sprintf("%*s  %s", width, at, text)), append(ranks, h.rankOf(i, text))
+			topic := slices.IndexFunc(topics, func(t topic) bool { return t.kind == h.Kind })
+			lines = append(lines, line{fmt.Sprintf("%*s  %s", width, at, text), h.rankOf(i, text, isFirst), topic})
 		}
 	}
-
-	for rank := otherDetail; rank < essentialSentence; rank++ {
-		for i := len(lines) - 1; i >= 0 && len(lines) > room; i-- {
-			if ranks[i] == rank {
-				lines, ranks = slices.Delete(lines, i, i+1), slices.Delete(ranks, i, i+1)
-			}
-		}
-	}
-	return lines
+	return fit(lines, room)
 }
 
-func (h highlight) rankOf(line int, text string) int {
-	switch {
-	case line == 0 && (h.isEssential || h.Kind == UntestedSteps), strings.HasPrefix(strings.TrimSpace(text), otherEpisode):
-		return essentialSentence
+// fit removes the lines that matter least until the others take at most so many, or only name what is missing.
+func fit(lines []line, room int) (texts []string) {
+	var missing []string
+	for len(lines) > 0 && len(lines)+min(len(missing), 1) > room {
+		least := 0
+		for i, l := range lines {
+			if l.rank < lines[least].rank || l.rank == lines[least].rank && (l.rank < furtherSentence || l.topic >= lines[least].topic) {
+				least = i
+			}
+		}
+
+		if lines[least].rank >= furtherSentence {
+			missing = union([]string{topics[lines[least].topic].name}, missing)
+		}
+		lines = slices.Delete(lines, least, least+1)
+	}
+
+	for _, l := range lines {
+		texts = append(texts, l.text)
+	}
+	if missing != nil {
+		texts = append(texts, "Add -v for the "+format.List(missing)+" that do not fit here")
+	}
+	return texts
+}
+
+func (h highlight) rankOf(line int, text string, isFirst bool) int {
+	switch isEssential := h.isEssential || h.Kind == UntestedSteps; {
+	case line == 0 && isEssential && isFirst:
+		return firstSentence
+	case line == 0 && isEssential, strings.HasPrefix(strings.TrimSpace(text), otherEpisode):
+		return furtherSentence
 	case line == 0:
 		return otherSentence
 	case h.isEssential && h.Kind != ReadOutage && h.Kind != StaleReads:

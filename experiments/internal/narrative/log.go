@@ -36,6 +36,7 @@ type Log struct {
 	unreachable []attempt
 	marks       []reachedMark // about gaps in logs
 	waits       []reachedMark
+	unpromoted  []reachedMark // why a standby did not take over
 	fetched     []fetchedRecords
 	pages       *pagehistory.History
 	actions     []reachedMark
@@ -184,10 +185,10 @@ func (l *Log) GapClosed(process string) {
 	}
 }
 
-// Waited stands for a Waited mark with a source, where a design observes that from outside of its server.
+// Waited records what a standby has waited for instead of being promoted. That explains a stall, but delays no answer.
 func (l *Log) Waited(process, source string) {
 	if l != nil {
-		l.reach(reachedMark{MarkMeaning{Waited, source}, int64(l.world.Event()), l.world.Now(), process})
+		l.unpromoted = append(l.unpromoted, reachedMark{MarkMeaning{Waited, source}, int64(l.world.Event()), l.world.Now(), process})
 	}
 }
 

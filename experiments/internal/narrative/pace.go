@@ -2,16 +2,18 @@ package narrative
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 )
 
 // The limits in the package comment's definition of a stop and a slowdown.
 const (
-	stopLatencies = 10 // times the median latency
-	stopTails     = 4  // times the 90th percentile
-	calmFactor    = 5  // how much more it takes away from every fault
-	leastAnswers  = 10 // that are slow or have failed in a row
+	stopLatencies = 10   // times the median latency
+	stopTails     = 4    // times the 90th percentile
+	calmFactor    = 5    // how much more it takes away from every fault
+	leastAnswers  = 10   // that are slow or have failed in a row
+	leastLoss     = 0.25 // of the throughput, in a mild slowdown
 	longestPause  = 50 * time.Millisecond
 )
 
@@ -35,7 +37,10 @@ type traffic struct {
 }
 
 // pace is how fast a healthy server answers.
-type pace struct{ median, tail time.Duration }
+type pace struct {
+	median, tail time.Duration // of the latency
+	rate         float64       // answers per nanosecond; 0 if that is not known
+}
 
 // paceOf returns the pace of some answers. If there is none, a stop takes 100 ms.
 func paceOf(answers []answer) pace {
@@ -60,17 +65,18 @@ type stop struct {
 
 func (s stop) mostlyIdle() bool { return s.waited < s.length()*3/4 }
 
-// slowdown is a span in which nearly all answers were slow.
+// slowdown is a span in which nearly all answers were slow, or so many that the throughput fell.
 type slowdown struct {
 	span
-	answers int
-	median  time.Duration
+	slow, answers int
+	median        time.Duration // of the slow ones
 }
 
 // findDisruptions returns the stops and slowdowns of traffic within a span. limit returns for how
 // long clients must wait in some part of it to make a stop. An answer is slow if it takes half of that.
 func (t traffic) findDisruptions(within span, limit func(span) time.Duration) (stops []stop, slowdowns []slowdown) {
-	slowdowns = t.findSlowdowns(limit)
+	const mostFast = 2
+	slowdowns = t.findSlowdowns(mostFast, func(a answer) bool { return a.latency >= limit(a.span)/2 })
 
 	var from time.Duration
 	for i := range len(t.answers) + 1 {
@@ -94,32 +100,48 @@ func (t traffic) findDisruptions(within span, limit func(span) time.Duration) (s
 	return stops, slowdowns
 }
 
-func (t traffic) findSlowdowns(limit func(span) time.Duration) (all []slowdown) {
-	const mostFast = 2 // answers in a row that do not end a slowdown
+// findSlowdowns returns the series of slow answers with at most so many fast ones in a row.
+func (t traffic) findSlowdowns(mostFast int, isSlow func(answer) bool) (all []slowdown) {
 	var slow []answer
-	end := func() {
-		if len(slow) < leastAnswers {
-			return
-		}
-
-		// The clients that one stop releases are all slow too, but they have waited at the same time.
-		s := slowdown{span{slow[0].from, slow[len(slow)-1].to}, len(slow), paceOf(slow).median}
-		if s.length() >= stopTails*s.median {
-			all = append(all, s)
-		}
-	}
-
-	fast := 0
-	for _, a := range t.answers {
-		if a.latency >= limit(a.span)/2 {
-			slow, fast = append(slow, a), 0
-		} else if fast++; fast > mostFast {
-			end()
+	first, last := 0, 0 // their indexes
+	for i := range len(t.answers) + 1 {
+		if i < len(t.answers) && isSlow(t.answers[i]) {
+			if slow == nil {
+				first = i
+			}
+			slow, last = append(slow, t.answers[i]), i
+		} else if i-last > mostFast || i == len(t.answers) {
+			// The clients that one stop releases are all slow too, but they have waited at the same time.
+			if len(slow) >= leastAnswers {
+				s := slowdown{span{slow[0].from, slow[len(slow)-1].to}, len(slow), last - first + 1, paceOf(slow).median}
+				if s.length() >= stopTails*s.median {
+					all = append(all, s)
+				}
+			}
 			slow = nil
 		}
 	}
-	end()
 	return all
+}
+
+// findMildSlowdowns returns the spans in which some answers took twice as long as usual, and the throughput fell by more
+// than chance explains. They leave out the time of what is already known. loss is the least share of the throughput.
+func (t traffic) findMildSlowdowns(usual pace, known []span, loss float64, counts func(span) bool) []slowdown {
+	const mostFast = 8 // a fault often slows only the rows of one server
+	isSlow := func(a answer) bool {
+		return a.latency >= max(2*usual.median, usual.tail) && counts(a.span) && !slices.ContainsFunc(known, a.overlaps)
+	}
+
+	return slices.DeleteFunc(t.findSlowdowns(mostFast, isSlow), func(s slowdown) bool {
+		length := s.length()
+		for _, other := range known {
+			length -= other.overlap(s.span)
+		}
+
+		// A count of random arrivals varies by its square root, so a short span must lose a larger share.
+		expected := usual.rate * float64(length)
+		return length < s.length()/2 || expected-float64(s.answers) < loss*max(expected, 10*math.Sqrt(expected))
+	})
 }
 
 // measure sets how long clients waited in a part of the gap, including short pauses, and reports whether that makes it a stop.

@@ -2,6 +2,7 @@ package narrative
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -57,6 +58,22 @@ func TestDisruptions(t *testing.T) {
 			}
 			require.Equal(t, c.want, got)
 		})
+	}
+}
+
+func TestMildSlowdowns(t *testing.T) {
+	usual := pace{median: 2 * time.Millisecond, tail: 2 * time.Millisecond, rate: 1 / float64(10*time.Millisecond)}
+	for name, c := range map[string]struct {
+		round []phase // which is repeated
+		want  int
+	}{
+		"every second answer is slow":   {[]phase{{1, 2, 8}, {1, 16, 8}}, 1},
+		"the throughput hardly falls":   {[]phase{{1, 2, 8}, {1, 5, 8}}, 0},
+		"the clients pause for longer":  {[]phase{{2, 2, 30}}, 0},
+		"a slow answer is an exception": {[]phase{{9, 2, 8}, {1, 90, 8}}, 0},
+	} {
+		traffic, _ := trafficOf(1, slices.Repeat(c.round, 50)...)
+		require.Len(t, traffic.findMildSlowdowns(usual, nil, leastLoss, func(span) bool { return true }), c.want, name)
 	}
 }
 

@@ -34,7 +34,7 @@ type serverWait struct {
 	servers []string
 }
 
-func (d *detector) findReasons(s span, onReplica bool) reasons {
+func (d *detector) findReasons(s span, onReplica bool, marks []reachedMark) reasons {
 	r := reasons{least: max(s.length()/10, 1), restarts: d.findRestarts(s)}
 	outages := slices.DeleteFunc(slices.Clone(d.outages), func(o outage) bool {
 		return !d.IsServer(o.Process) || !o.overlaps(s) || !onReplica && d.isOnlyReplica(o.Process)
@@ -48,13 +48,11 @@ func (d *detector) findReasons(s span, onReplica bool) reasons {
 
 	// The marks and the sessions are about the writer's work. A mark says more than a wait event, but not who holds a lock.
 	if !onReplica {
-		r.servers = slices.DeleteFunc(d.findServerWaits(s), func(w serverWait) bool { return d.tookOver(w.servers[0], s) })
+		r.servers = slices.DeleteFunc(d.findServerWaits(s, marks), func(w serverWait) bool { return d.tookOver(w.servers[0], s) })
 		r.sessions = slices.DeleteFunc(d.findSessionWaits(s), func(w SessionWait) bool {
-			return w.Holder == "" && slices.ContainsFunc(r.servers, func(marked serverWait) bool { return slices.Contains(marked.servers, w.Process) })
+			isMarked := slices.ContainsFunc(r.servers, func(marked serverWait) bool { return slices.Contains(marked.servers, w.Process) })
+			return w.Holder == "" && isMarked || d.isAbsent(w.Process, s) // the sessions of a paused server only seem to wait
 		})
-	}
-	if d.lacksWriter(s) { // the sessions of a paused writer only seem to wait
-		r.sessions = nil
 	}
 	return r
 }
@@ -81,15 +79,20 @@ func (d *detector) findSessionWaits(s span) []SessionWait {
 	return waits[:min(most, len(waits))]
 }
 
-// findServerWaits returns what the design's marks show servers to have waited for in a span.
+// findServerWaits returns what some marks show servers to have waited for in a span.
 // If servers are named, it leaves out the others.
-func (d *detector) findServerWaits(s span, servers ...string) (waits []serverWait) {
+func (d *detector) findServerWaits(s span, marks []reachedMark, servers ...string) (waits []serverWait) {
 	restartsMatter := d.findRestarts(s) != nil
-	for _, m := range d.Log.waits {
+	for _, m := range marks {
 		// A wait at the very end is part of the recovery. A flush can just precede the last acknowledgement, which is of an earlier commit.
 		inSpan := m.at < s.to-s.length()/10 && (m.at >= s.from || m.Event == LogFlushed && m.at >= s.from-longestPause)
 		i := slices.IndexFunc(waits, func(w serverWait) bool { return w.source == m.Source })
 		if !inSpan || servers != nil && !slices.Contains(servers, m.process) || i >= 0 && slices.Contains(waits[i].servers, m.process) {
+			continue
+		}
+
+		// A server that was away has to catch up. That is an effect of its absence, and not why clients waited.
+		if d.isAbsent(m.process, s) {
 			continue
 		}
 

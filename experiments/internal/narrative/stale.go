@@ -41,7 +41,7 @@ func (d *detector) findStaleReads() *staleReads {
 		r.example = slices.MaxFunc(ownWrites, byAge)
 	}
 	if stalest.age() >= aftermath { // the replica may have stopped just before the write
-		r.waits = d.findServerWaits(span{stalest.write.Start - longestPause, stalest.read.End}, stalest.read.Host)
+		r.waits = d.findServerWaits(span{stalest.write.Start - longestPause, stalest.read.End}, d.Log.waits, stalest.read.Host)
 	}
 
 	var lagging []span

@@ -107,7 +107,7 @@ func (w *writer) explain(s *Statement, f *Finding, spans ...span) string {
 	whole := hull(spans)
 	isEarly := func(step Step) bool { return step.From <= whole.from+max(longestPause, whole.length()/4) }
 	switch {
-	case explained == 0 && w.lacksWriter(whole): // a slow workload has long pauses in every rerun
+	case explained == 0 && w.isAbsent(w.FirstWriter, whole): // a slow workload has long pauses in every rerun
 		return w.during(s, spans...)
 	case explained == 0:
 		return ""

@@ -111,16 +111,21 @@ func (w *writer) writeSlowdown() {
 
 		longest := f.longestSlowdown()
 		latency := fmt.Sprintf("%s instead of %s", format.Duration(longest.median), format.Duration(f.pace.median))
+		share, which := "", "they"
+		if longest.slow < longest.answers*2/3 {
+			share = fmt.Sprintf("%d%% of ", 100*longest.slow/longest.answers)
+			which = share + "them"
+		}
 		if clauses != nil {
-			clauses = append(clauses, fmt.Sprintf("%s took %s %s", strings.ToLower(w.subjectOf(f)), latency, describeSpan(longest.span)))
+			clauses = append(clauses, fmt.Sprintf("%s took %s %s", share+strings.ToLower(w.subjectOf(f)), latency, describeSpan(longest.span)))
 			continue
 		}
 
 		s = Statement{Kind: Slowdown, From: longest.from, To: longest.to, Numbers: Numbers{
 			"slowdowns": int64(len(f.slowdowns)), "longest_ns": int64(longest.length()), "median_ns": int64(longest.median), "usual_ns": int64(f.pace.median),
 		}}
-		clauses = append(clauses, fmt.Sprintf("%s slowed down for %s: they took %s until %s%s",
-			w.subjectOf(f), format.Duration(longest.length()), latency, formatTime(longest.to), w.explain(&s, f.slowing, longest.span)))
+		clauses = append(clauses, fmt.Sprintf("%s slowed down for %s: %s took %s until %s%s",
+			w.subjectOf(f), format.Duration(longest.length()), which, latency, formatTime(longest.to), w.explain(&s, f.slowing, longest.span)))
 		clauses = append(clauses, w.describeReasons(f.slowReasons)...)
 		clauses = append(clauses, w.describeOtherEpisodes(&s, f.slowing, longest.span, "slowed down")...)
 	}

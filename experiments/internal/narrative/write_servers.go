@@ -110,8 +110,12 @@ func (w *writer) writeServerEvents() {
 
 		reason := strings.Join(strings.Fields(e.reason), " ")
 		if lines = append(lines, s.Text); reason != "" {
-			lines = append(lines, "  "+reason)
-			s.Text += nextLine + innermostCause(reason)
+			view := ""
+			if e.what == exited { // a server that is cut off takes the others for dead
+				view = "as " + e.servers[0] + " saw it: "
+			}
+			lines = append(lines, "  "+view+reason)
+			s.Text += nextLine + view + innermostCause(reason)
 		}
 		if e.step == 0 && !w.isQuotedByFailure(e.reason) {
 			isEssential := e.restart > 0 || e.what == diskFilled

@@ -26,7 +26,7 @@ func printChart(a *app.App, chart *experiments.Chart) int {
 // printBrief prints the chart, what a reader must know in time order, and which run it was.
 // printed is the number of lines above it, which count toward one screen.
 func printBrief(a *app.App, m *experiments.Measured, chart *experiments.Chart, printed int, isGenerated bool) {
-	const passedLines, failedLines, nextLines = 24, 40, 1
+	const passedLines, failedLines, nextLines, leastStatementLines = 24, 40, 1, 4
 	text := fmt.Sprintf("%s, hash %016x", describeScenario(m), m.Hash)
 	if implied := describeImplied(m); implied != "" {
 		text += "; the plan implies " + implied
@@ -37,19 +37,35 @@ func printBrief(a *app.App, m *experiments.Measured, chart *experiments.Chart, p
 	if m.Green() {
 		room = passedLines
 	}
-	room -= printed + printChart(a, chart) + 1 + nextLines
+	room -= printed + nextLines
 	for _, row := range rows {
 		room -= 1 + strings.Count(row[1], "\n")
 	}
 
-	highlights := m.Highlights(room, isGenerated)
+	// A long report of a failure names the steps that matter, so they can share a row.
+	if printed > 1 && room < len(chart.Lines(true))+2+leastStatementLines {
+		chart = chart.WithOneRow()
+	}
+	room -= printChart(a, chart)
+
+	highlights := m.Highlights(room-1, isGenerated) // a blank line follows
 	for _, line := range highlights {
 		printStatementLine(a, line)
 	}
-	if len(highlights) > 0 && len(highlights) <= room {
+	if len(highlights) > 0 && len(highlights) < room {
 		fmt.Fprintln(a.Out)
 	}
 	printRows(a, rows)
+}
+
+// scenarioName returns DESIGN/WORKLOAD for a scenario that plans and file names call by an older name.
+func scenarioName(stored string) string {
+	sc, _ := experiments.Find(stored) // an unknown one has no design
+	name := sc.Design().Name + "/" + sc.Workload().Name
+	if same, err := experiments.Find(name); err == nil && same.Name == stored {
+		return name
+	}
+	return stored
 }
 
 // describeImplied lists the settings that the plan does not give, but that follow from its steps.

@@ -48,6 +48,8 @@ func (e explanation) print(a *app.App) (printed int) {
 			line = app.Fold(line, a.ReportWidth())
 		}
 		if i == 0 {
+			name, _, _ := strings.Cut(line, " ")
+			line = strings.Replace(line, name, scenarioName(name), 1)
 			line = strings.Replace(line, " broken: ", " "+a.Verdict(checkers.Broken)+": ", 1)
 		}
 		fmt.Fprintln(a.Out, line)

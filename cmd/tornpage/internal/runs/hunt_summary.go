@@ -37,7 +37,7 @@ func printTotals(
 		simulated += fmt.Sprintf(" in %s (%s)", app.Span(wall), app.SpeedUp(t.Virtual, wall))
 	}
 	fmt.Fprintf(a.Out, "%s: %s from %d, %s: %s, %s, %d of %d planned fault kinds took effect, %s, %s, hash %016x\n",
-		sc.Name, app.Plural(t.Seeds, "seed"), f.seed, word, simulated,
+		scenarioName(sc.Name), app.Plural(t.Seeds, "seed"), f.seed, word, simulated,
 		app.Plural(t.Kills+t.PowerOffs, "crash point"), len(t.Struck), len(t.Planned), app.Plural(t.Torn, "torn page"),
 		operations, t.Hash)
 	if w := windowsJSON(t); w != nil && f.verbose {

@@ -110,7 +110,7 @@ func printRows(a *app.App, rows [][2]string) {
 
 func describeScenario(m *experiments.Measured) string {
 	seed := experiments.OriginalSeed(m.Plan)
-	text := fmt.Sprintf("%s, seed %d", m.Plan.Scenario, seed)
+	text := fmt.Sprintf("%s, seed %d", scenarioName(m.Plan.Scenario), seed)
 	if seed != m.Plan.Seed {
 		text += fmt.Sprintf(" (shrinking changed the plan's seed to %d)", m.Plan.Seed)
 	}
