@@ -57,7 +57,7 @@ func scenesOf(r *recording.Recording, block int64) (*pageScenes, error) {
 	if err != nil {
 		return nil, err
 	}
-	history, err := recording.Pages(sc, r.Result.Plan)
+	rerun, err := recording.RecordPages(sc, r.Result.Plan)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func scenesOf(r *recording.Recording, block int64) (*pageScenes, error) {
 	h := &pageScenes{id: page.ID{Rel: compute.DefaultRel, Block: uint32(block)}}
 	h.checkpointed.at, h.crashed.at = r.Marks("load", register.MarkFilled).Next(0), r.Faults[0].From
 	h.recovered.at = min(r.Marks("db", "recovery.done").Next(0), r.Marks("db", "recovery.refused").Next(0))
-	for _, e := range history.Copy("db-m", h.id).Events {
+	for _, e := range rerun.Pages.Copy("db-m", h.id).Events {
 		for _, s := range []*snapshot{&h.checkpointed, &h.crashed, &h.recovered} {
 			if e.At <= s.at {
 				s.page = e.File.Page()

@@ -21,7 +21,7 @@ import (
 const chromiumEnv = "TORNPAGE_CHROMIUM"
 
 // Start starts Chromium, or skips the test if there is none or the tier is quick.
-func Start(t *testing.T) context.Context {
+func Start(t testing.TB) context.Context {
 	t.Helper()
 	testtier.FullOnly(t)
 	path := os.Getenv(chromiumEnv)

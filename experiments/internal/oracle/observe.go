@@ -206,7 +206,7 @@ func (w *watched) Append(m *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 		id, p, flags, image := m.Block(i)
 		if p != nil {
 			if pages := w.o.rec.Narrative.Pages(); pages != nil {
-				record := pagehistory.Record{End: lsn, Bytes: int(m.Len()), Image: image, Init: flags&wal.WillInit != 0}
+				record := pagehistory.Record{End: lsn, XID: m.XID(), Bytes: int(m.Len()), Image: image, Init: flags&wal.WillInit != 0}
 				if pages.IsDetailed() {
 					record.Operation = wal.OpName(m.Rmgr(), m.Info())
 				}

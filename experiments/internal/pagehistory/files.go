@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"tornpage/engine/page"
+	"tornpage/sim"
 	"tornpage/sim/trace"
 )
 
@@ -51,6 +52,9 @@ func (h *History) See(e *trace.Event) {
 		h.access = h.world.LastAccess()
 		h.accessTears()
 		h.accessCopies()
+		h.noteBatch()
+	case trace.Mark:
+		h.noteCheckpoint()
 	case trace.Sync:
 		h.access = h.world.LastAccess()
 	case trace.Boot:
@@ -67,6 +71,7 @@ func (h *History) Settle() {
 	switch h.event.Kind {
 	case trace.Sync:
 		h.synced()
+		h.batchSynced()
 	case trace.Crash:
 		h.collectPowerCuts()
 		h.noteRemovals()
@@ -124,7 +129,27 @@ func (h *History) synced() {
 	}
 }
 
+var checkpointMarks = map[uint64]Kind{sim.MarkKey("checkpoint.begun"): CheckpointBegun, sim.MarkKey("checkpoint.done"): CheckpointDone}
+
+func (h *History) noteCheckpoint() {
+	if len(h.Copies) == 0 {
+		return
+	}
+	kind, isCheckpoint := checkpointMarks[h.event.Data]
+	if !isCheckpoint {
+		return
+	}
+
+	machine := h.world.MachineOf(h.world.ProcessOf(h.event.Who))
+	for _, c := range h.Copies {
+		if c.Machine == machine {
+			h.add(c, Event{Kind: kind})
+		}
+	}
+}
+
 func (h *History) stop(machine string) {
+	delete(h.batches, machine)
 	for _, c := range h.Copies {
 		if c.Machine == machine && c.inMemory {
 			c.inMemory = false

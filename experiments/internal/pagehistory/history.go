@@ -34,6 +34,8 @@ type History struct {
 	copies  map[copyKey]*Copy
 	watched []*Tear // pages whose fate can still change
 
+	batches map[string]map[page.ID]*Version // written to each machine's double-write buffer, but not synced
+
 	event               trace.Event    // the latest one
 	access              sim.FileAccess // of the latest read, write or sync
 	crashes, tornWrites int            // how many of the world's have been collected
@@ -48,6 +50,7 @@ type copyKey struct {
 type Record struct {
 	End       page.LSN
 	Operation string
+	XID       uint32
 	Bytes     int  // of the whole record
 	Image     bool // it has a full-page image
 	Init      bool // it initializes the page
@@ -79,23 +82,26 @@ type Kind uint8
 
 // The kinds of event.
 const (
-	Logged      Kind = iota + 1 // the writer changed the page in its buffer pool
-	Replayed                    // redo applied a record
-	Skipped                     // redo left out a record, because of the page LSN
-	Written                     // to the data file
-	Synced                      // a sync covered the latest write
-	SyncLost                    // a sync left sectors of the file in the page cache only
-	Read                        // from the data file
-	Rejected                    // what was read failed its verification
-	Stopped                     // the process ended, or its machine lost power
-	Torn                        // by a power cut or a kill
-	Reverted                    // a power cut undid whole writes
-	Survived                    // a power cut kept all of an unsynced write
-	Altered                     // the file changed without a write, through a disk fault
-	Removed                     // the file was deleted or truncated
-	Repaired                    // the server is known to have replaced a torn page
-	DeltaStored                 // a storage node added a record to the page's chain
-	ImageStored                 // a storage node has a whole version of the page
+	Logged          Kind = iota + 1 // the writer changed the page in its buffer pool
+	Replayed                        // redo applied a record
+	Skipped                         // redo left out a record, because of the page LSN
+	Written                         // to the data file
+	Synced                          // a sync covered the latest write
+	SyncLost                        // a sync left sectors of the file in the page cache only
+	Read                            // from the data file
+	Rejected                        // what was read failed its verification
+	Stopped                         // the process ended, or its machine lost power
+	Torn                            // by a power cut or a kill
+	Reverted                        // a power cut undid whole writes
+	Survived                        // a power cut kept all of an unsynced write
+	Altered                         // the file changed without a write, through a disk fault
+	Removed                         // the file was deleted or truncated
+	Repaired                        // the server is known to have replaced a torn page
+	DeltaStored                     // a storage node added a record to the page's chain
+	ImageStored                     // a storage node has a whole version of the page
+	Buffered                        // the double-write buffer has a durable copy of the page
+	CheckpointBegun                 // on the page's machine
+	CheckpointDone
 )
 
 // Event is one step in the life of a Copy.
@@ -107,6 +113,7 @@ type Event struct {
 
 	Record *Record  // that was logged, replayed, skipped or stored
 	Pool   *Version // the page in the buffer pool after that record, unless it was stored
+	Buffer *Version // of Buffered
 	Tear   *Tear    // of Torn and Repaired
 }
 
@@ -124,6 +131,7 @@ func (e Event) RedoAction() string {
 // Attach starts the history of a world that has not run yet. layout is nil for a system without pages.
 func (h *History) Attach(w *sim.World, layout Layout) {
 	*h = History{TearsOnly: h.TearsOnly, world: w, layout: layout, records: map[page.ID][]*Record{}, copies: map[copyKey]*Copy{}}
+	h.batches = map[string]map[page.ID]*Version{}
 }
 
 // IsDetailed reports whether the history keeps every event of every page.

@@ -37,6 +37,8 @@ type Tear struct {
 	Page   page.ID
 	Fate   Fate
 	Source string
+	// Undone is when a power cut took back the unsynced write that a kill had torn, after the page had failed its verification.
+	Undone time.Duration
 
 	reader    string // the process that read it
 	task      uint64 // the task that did
@@ -50,6 +52,13 @@ func (h *History) collectPowerCuts() {
 		for _, file := range crash.Files {
 			for _, block := range file.Torn {
 				h.addTear(&Tear{Place: Place{crash.Machine, crash.Disk, file.Name}, Block: block, At: crash.At})
+			}
+		}
+
+		for _, t := range h.Tears {
+			isDamaged := t.ByKill && t.Fate == NotRepaired && t.Undone == 0 && t.Machine == crash.Machine && t.Disk == crash.Disk
+			if p := new(page.Page); isDamaged && h.peek(t.Place, t.Page, p[:]) && page.Verify(t.Page, p, true) == nil {
+				t.Undone = crash.At
 			}
 		}
 

@@ -10,7 +10,6 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments"
 	"tornpage/experiments/internal/pagehistory"
-	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/moment"
 	"tornpage/experiments/scenario"
@@ -41,14 +40,21 @@ type recorder struct {
 }
 
 // Record runs a plan. The error is about the plan; failed checks are in the recording.
-func Record(sc experiments.Scenario, p faults.Plan) (*Recording, error) {
-	out := &Recording{Scenario: sc.Name, About: sc.About, Plan: faults.Print(p), WorkloadEnd: Never,
+func Record(sc experiments.Scenario, p faults.Plan) (*Recording, error) { return record(sc, p, nil) }
+
+// RecordPages is Record, and also fills Recording.Pages.
+func RecordPages(sc experiments.Scenario, p faults.Plan) (*Recording, error) {
+	return record(sc, p, &pagehistory.History{})
+}
+
+func record(sc experiments.Scenario, p faults.Plan, pages *pagehistory.History) (*Recording, error) {
+	out := &Recording{Pages: pages, Scenario: sc.Name, About: sc.About, Plan: faults.Print(p), WorkloadEnd: Never,
 		Notes: sc.Warnings(p), marks: map[markID]Series{}}
 	r := &recorder{Recording: out, wal: newWALTracker(out), inFlight: map[uint64]int{}, position: map[int64]int64{}}
-	result, err := sc.Measure(p, experiments.Options{MaxEvents: maxEvents, Trace: r.observeEvent, Witness: &experiments.Witness{
+	result, err := runner.MeasurePages(sc, p, experiments.Options{MaxEvents: maxEvents, Trace: r.observeEvent, Witness: &experiments.Witness{
 		Built: r.attach, Logged: r.wal.append, Position: r.wal.observePosition, Applied: r.wal.observeReplica, Disks: r.wal,
 		Faults: func(w faults.World) faults.World { return r.faults.Watch(diskLossObserver{w, r.wal}) },
-	}})
+	}}, pages)
 	if err != nil {
 		return nil, err
 	}
@@ -57,13 +63,6 @@ func Record(sc experiments.Scenario, p faults.Plan) (*Recording, error) {
 	}
 	r.finish(result)
 	return out, nil
-}
-
-// Pages runs a plan again, and returns the history of all its pages.
-func Pages(sc experiments.Scenario, p faults.Plan) (*pagehistory.History, error) {
-	history := &pagehistory.History{}
-	_, err := runner.Core(sc).Trace(p, run.Options{MaxEvents: maxEvents, Pages: history})
-	return history, err
 }
 
 func (r *recorder) attach(env *scenario.Env, t *scenario.Topology) error {
@@ -164,7 +163,7 @@ func (r *recorder) finish(m *experiments.Measured) {
 		if record.IsCommit(op) {
 			r.Acknowledged.set(op.End, max(r.position[op.ID], r.Acknowledged.At(op.End)))
 			if n := r.position[op.ID]; n > 0 && r.Records[n-1].Acknowledged == 0 {
-				r.Records[n-1].Acknowledged = op.End
+				r.Records[n-1].Acknowledged, r.Records[n-1].Op = op.End, op
 			}
 		}
 	}

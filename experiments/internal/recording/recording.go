@@ -12,6 +12,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/internal/pagehistory"
 	"tornpage/sim"
 )
 
@@ -44,6 +45,9 @@ type Recording struct {
 	Acknowledged Series      `json:"acknowledged"` // to a client
 	Checkpoints  Series      `json:"checkpoints"`  // the number of records before each checkpoint's redo point
 
+	// Switches has the values of the settings that the playground offers as switches.
+	Switches map[string]bool `json:"switches"`
+
 	Story []Line `json:"story"` // empty until Tell is called
 
 	Verdicts []Verdict `json:"verdicts"` // worst first; without the checks that had nothing to check
@@ -52,7 +56,9 @@ type Recording struct {
 	Chart     *experiments.Chart `json:"chart"` // as "tornpage run" draws it; nil if no client worked
 	Notes     []string           `json:"notes"` // warnings about the plan, and what was left out
 
-	Result *experiments.Result `json:"-"`
+	Result *experiments.Result  `json:"-"`
+	Pages  *pagehistory.History `json:"-"` // nil unless RecordPages made the recording
+	Opened Series               `json:"-"` // when a writer had recovered, and its index in Nodes
 	// Statements says what happened, as "tornpage run" does.
 	Statements experiments.Statements `json:"-"`
 	measured   *experiments.Measured
@@ -90,6 +96,9 @@ type WALRecord struct {
 	Image        bool          `json:"image,omitempty"` // it has a full-page image
 	Commit       bool          `json:"commit,omitempty"`
 	Acknowledged time.Duration `json:"acknowledged,omitempty"` // when a client learned of the commit, or 0
+	XID          uint32        `json:"-"`
+	Op           *checkers.Op  `json:"-"` // that was acknowledged
+	Required     int           `json:"-"` // how many nodes must sync a commit; 0 if the design does not say
 }
 
 // Message is a datagram or a message on a connection.

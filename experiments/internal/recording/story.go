@@ -48,6 +48,23 @@ func (r *Recording) Tell(sc experiments.Scenario, withCauses bool) {
 		}
 		r.Story = append(r.Story, line)
 	}
+	r.tellUndoneTears()
+}
+
+// tellUndoneTears explains why a page that the statements call not repaired is intact at the end.
+func (r *Recording) tellUndoneTears() {
+	for _, tear := range runner.TracedOf(r.measured).Pages().Tears {
+		if tear.Undone == 0 {
+			continue
+		}
+
+		cut := "A power cut"
+		if tear.Undone >= r.WorkloadEnd {
+			cut = "The final power cut"
+		}
+		text := fmt.Sprintf("%s happened to undo the tear of page %d, because the torn write had never been synced. Nothing repaired it.", cut, tear.Block)
+		r.Story = append(r.Story, Line{Kind: string(narrative.TornPages), Text: text, At: tear.Undone, Server: r.serverIn(tear.Machine, tear.At), Page: PageKey(tear.Page)})
+	}
 }
 
 func (r *Recording) tellFailure(sc experiments.Scenario, withCauses bool) {

@@ -3,6 +3,7 @@ package recording
 import (
 	"encoding/binary"
 	"maps"
+	"slices"
 	"sort"
 	"time"
 
@@ -51,8 +52,11 @@ func (t *walTracker) now() time.Duration { return t.env.World.Now() }
 
 func (t *walTracker) append(m *wal.MTR, end wal.LSN) {
 	index := len(t.out.Records)
-	record := WALRecord{LSN: end.String(), Appended: t.now(), Discarded: Never}
+	record := WALRecord{LSN: end.String(), Appended: t.now(), Discarded: Never, XID: m.XID()}
 	record.Commit = m.Rmgr() == wal.RmgrTransaction && m.Info()&wal.XactOpMask == wal.InfoCommit
+	if record.Commit && t.rule != nil && !t.rule.LastUnsynced {
+		record.Required = t.rule.Required(t.now())
+	}
 	for i := range m.Blocks() {
 		_, _, _, image := m.Block(i)
 		record.Image = record.Image || image
@@ -88,6 +92,7 @@ func (t *walTracker) observePosition(o checkers.Observation) {
 			node.Writer.set(t.now(), 0)
 		}
 		t.out.Node(o.Host).Writer.set(t.now(), 1)
+		t.out.Opened = append(t.out.Opened, Sample{t.now(), int64(slices.Index(t.out.Nodes, t.out.Node(o.Host)))})
 	case "durable":
 		t.out.Durable.set(t.now(), t.count(o.LSN))
 	}

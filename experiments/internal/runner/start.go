@@ -10,6 +10,7 @@ import (
 	"tornpage/experiments/internal/bench"
 	"tornpage/experiments/internal/dbrun"
 	"tornpage/experiments/internal/oracle"
+	"tornpage/experiments/internal/pagehistory"
 	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/scenario"
@@ -170,7 +171,14 @@ func (s Scenario) Run(p faults.Plan, opt Options) (*Result, error) {
 // Measure is Run, with a look at every event. A panic outside of every process,
 // in the world itself or in a scenario, is a failure of the run like others.
 func (s Scenario) Measure(p faults.Plan, opt Options) (*Measured, error) {
-	m, err := s.core(opt).Trace(p, opt.core())
+	return MeasurePages(s, p, opt, nil)
+}
+
+// MeasurePages is Measure, and also fills the history of all pages.
+func MeasurePages(s Scenario, p faults.Plan, opt Options, pages *pagehistory.History) (*Measured, error) {
+	core := opt.core()
+	core.Pages = pages
+	m, err := s.core(opt).Trace(p, core)
 	return MeasuredOf(m), err
 }
 
