@@ -38,11 +38,11 @@ import (
 
 // tab drives the viewer. Any console message or exception fails the test.
 type tab struct {
-	t   *testing.T
+	t   testing.TB
 	ctx context.Context
 }
 
-func newTab(t *testing.T) tab {
+func newTab(t testing.TB) tab {
 	ctx := browsertest.Start(t)
 	require.NoError(t, chromedp.Listen(ctx, func(event any) {
 		switch e := event.(type) {
@@ -127,11 +127,20 @@ func TestPlaygroundInChromium(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, site.Write(dir))
 	b.do(chromedp.Navigate("file://" + filepath.Join(dir, indexFile)))
+	t.Run("course", func(t *testing.T) { checkCourse(tab{t, b.ctx}) })
+	for _, design := range followedDesigns {
+		t.Run("a write on "+design, func(t *testing.T) { checkPowerCuts(tab{t, b.ctx}, design) })
+	}
+
+	b.navigate(`location.hash = "course=1"`)
+	b.settle()
+	b.navigate(`document.getElementById("free").click()`)
 	b.requireNativeHash()
 	require.Equal(t, "quorum/register", b.text("title"))
 	require.Equal(t, "true", b.eval(`document.querySelector('[data-target="s6"]').getBoundingClientRect().bottom < innerHeight`),
-		"the playground opens on the clickable cluster")
+		"the free playground opens on the clickable cluster")
 	require.Equal(t, "true", b.eval(`document.getElementById("picker").length <= 30`))
+	t.Run("defaults", func(t *testing.T) { checkDefaults(tab{t, b.ctx}) })
 	t.Run("zone plus one node", func(t *testing.T) { checkQuorumLoss(tab{t, b.ctx}) })
 
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -32,17 +32,19 @@ func (b tab) count(selector string) int {
 
 func (b tab) awaitCauses() { b.await(`document.getElementById("reruns").textContent === ""`) }
 
-// requireReplayedSectors compares the sectors drawn for db's data file with those of "replay --page", and returns them.
-func (b tab) requireReplayedSectors(r inspectedRun) string {
+// requireNativeSectors compares the sectors drawn for db's data file with those of a native run.
+func (b tab) requireNativeSectors(r inspectedRun) {
 	var id page.ID
-	var event uint64
-	_, position, _ := strings.Cut(b.text("page-position"), "event")
-	_, err := fmt.Sscanf(b.eval(`document.getElementById("pages").value`)+position, "%d/%d %d)", &id.Rel, &id.Block, &event)
+	var number int
+	_, err := fmt.Sscanf(b.eval(`document.getElementById("pages").value`)+" "+b.text("page-position"), "%d/%d %d", &id.Rel, &id.Block, &number)
 	require.NoError(b.t, err)
 
-	drawn := sectorLetters(b.eval(`[...document.querySelectorAll("#page .place:nth-of-type(3) rect")].map(r => r.classList).join("")`))
-	require.Equal(b.t, r.replayedSectors(b.t, "db-m", id, event), drawn)
-	return drawn
+	file := r.steps("db-m", id)[number-1].Page.File
+	written := slices.DeleteFunc(slices.Clone(file.Writes), func(write int) bool { return write == 0 })
+	drawn := b.eval(`[...document.querySelectorAll('#page [data-place="file"] .on-write')].map(t => t.textContent).join(" ")`)
+	require.Equal(b.t, fmt.Sprint(written), "["+drawn+"]")
+	require.Equal(b.t, strings.Count(fmt.Sprint(file.Sectors), "bad"), b.count(`#page [data-place="file"] .foreign`))
+	require.Contains(b.t, b.text("page"), file.Check)
 }
 
 // checkTornPage cuts the power with the mouse, opens a torn page, and steps to its repair.
@@ -62,13 +64,14 @@ func checkTornPage(b tab, design string) {
 	b.click("#pages option")
 	b.awaitIdle()
 	require.Contains(b.t, b.text("page-event"), "tears the page")
-	require.Contains(b.t, b.requireReplayedSectors(r), "x")
+	b.requireNativeSectors(r)
+	require.Contains(b.t, b.text("page"), "✗")
 
 	for !strings.Contains(b.text("page-event"), "is repaired") {
 		require.Zero(b.t, b.count(`#page-forward[aria-disabled="true"]`), "the page is never repaired")
 		b.click("#page-forward")
 	}
-	b.requireReplayedSectors(r)
+	b.requireNativeSectors(r)
 
 	// The address leads back to the same step.
 	position := b.text("page-position")

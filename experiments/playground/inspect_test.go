@@ -2,6 +2,8 @@ package playground
 
 import (
 	"fmt"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -30,7 +32,7 @@ type inspectedRun struct {
 	pages    *pagehistory.History
 }
 
-func inspectPlan(t *testing.T, text string) inspectedRun {
+func inspectPlan(t testing.TB, text string) inspectedRun {
 	plan, err := faults.Parse("plan", text)
 	require.NoError(t, err)
 	sc, err := experiments.Find(plan.Scenario)
@@ -63,12 +65,23 @@ func (r inspectedRun) replayedSectors(t *testing.T, machine string, id page.ID, 
 	return sectors
 }
 
-func sectorLetters(tones ...string) string {
-	return strings.NewReplacer("bad", "x", "good", "=", "neutral", "=").Replace(strings.Join(tones, ""))
+// requireReplayedSectors checks that a sector which "replay --page" marks comes from another write than in the writer's last version.
+func (r inspectedRun) requireReplayedSectors(t *testing.T, machine string, id page.ID, step inspect.Step) {
+	var latest []int
+	for _, s := range r.steps(machine, id) {
+		if s.Event <= step.Event && strings.Contains(s.Text, "and logs") && !r.pages.Records(id)[s.Page.Pool.Writes[0]-1].IsLost(step.Event) {
+			latest = s.Page.Pool.Writes
+		}
+	}
+	for i, letter := range r.replayedSectors(t, machine, id, step.Event) {
+		if letter == 'x' && latest != nil && step.Page.File.Writes != nil {
+			require.NotEqual(t, latest[i], step.Page.File.Writes[i], "sector %d: %s", i, step.Text)
+		}
+	}
 }
 
 // tearingRun tries seeds until the plan's power cut tears a page.
-func tearingRun(t *testing.T, scenario string) inspectedRun {
+func tearingRun(t testing.TB, scenario string) inspectedRun {
 	for seed := 1; seed <= 30; seed++ {
 		r := inspectPlan(t, fmt.Sprintf("%s%s\nseed %d\nat 100ms for 60ms power-off db-m\n", header, scenario, seed))
 		if slices.ContainsFunc(r.pages.Tears, func(tear *pagehistory.Tear) bool { return tear.IsPage && tear.At < r.WorkloadEnd }) {
@@ -94,8 +107,12 @@ func TestTornPagesAreFollowedToTheirRepair(t *testing.T) {
 				require.Equal(t, "torn", steps[torn].Page.File.State)
 				require.NotContains(t, steps[torn-1].Text, "does not tear")
 
-				for _, s := range []inspect.Step{steps[torn], steps[repaired]} {
-					require.Equal(t, r.replayedSectors(t, tear.Machine, tear.Page, s.Event), sectorLetters(s.Page.File.Sectors...), s.Text)
+				require.NotContains(t, steps[repaired].Page.File.Sectors, "bad")
+				require.Equal(t, "✓ checksum holds", steps[repaired].Page.File.Check)
+				if !tear.Page.Rel.HasParts() { // each of its parts has a checksum of its own
+					require.Contains(t, steps[torn].Page.File.Check, "✗")
+					r.requireReplayedSectors(t, tear.Machine, tear.Page, steps[torn])
+					r.requireReplayedSectors(t, tear.Machine, tear.Page, steps[repaired])
 				}
 			}
 
@@ -104,13 +121,79 @@ func TestTornPagesAreFollowedToTheirRepair(t *testing.T) {
 					require.NotEmpty(t, s.Text)
 					assert.NotContains(t, s.Text, "damage", "%v at event %d", c.ID, s.Event)
 					assert.NotContains(t, s.Text, "disk fault", "%v at event %d", c.ID, s.Event)
-					if !c.ID.Rel.HasParts() { // redo applies old records to such a page, whatever its LSN
-						require.NotContains(t, s.Page.Pool.Sectors, "bad", "%v at event %d: %s", c.ID, s.Event, s.Text)
+					require.NotContains(t, s.Page.Pool.Sectors, "bad", "%v at event %d: %s", c.ID, s.Event, s.Text)
+					if file := s.Page.File; file != nil && file.State != "torn" {
+						require.NotContains(t, file.Sectors, "bad", "%v at event %d: %s", c.ID, s.Event, s.Text)
+						require.NotContains(t, file.Check, "✗", "%v at event %d: %s", c.ID, s.Event, s.Text)
 					}
 				}
 			}
 		})
 	}
+}
+
+func TestSameBytesHaveTheSameWrites(t *testing.T) {
+	r := inspectPlan(t, header+"local/register think=10ms\nconfig fpw=off checksums=off\nseed 3\nat 200ms for 60ms power-off db-m\n")
+	compared := 0
+	for _, c := range r.pages.Copies {
+		for _, s := range r.steps(c.Machine, c.ID) {
+			if pool, file := s.Page.Pool, s.Page.File; strings.Contains(s.Text, "redo skips") && file.State == "torn" && pool.LSN == file.LSN {
+				require.Equal(t, file.Writes, pool.Writes)
+				require.Equal(t, file.Sectors, pool.Sectors)
+				require.Equal(t, "no checksum", file.Check)
+				compared++
+			}
+		}
+	}
+	require.Positive(t, compared)
+}
+
+func TestDoubleWriteBufferHasTheCopyThatRepairs(t *testing.T) {
+	r := tearingRun(t, "doublewrite/register think=10ms")
+	tear := r.pages.Tears[slices.IndexFunc(r.pages.Tears, func(tear *pagehistory.Tear) bool { return tear.IsPage })]
+	steps := r.steps(tear.Machine, tear.Page)
+
+	torn := steps[slices.IndexFunc(steps, func(s inspect.Step) bool { return strings.Contains(s.Text, "tears the page") })]
+	require.Equal(t, "✓ checksum holds", torn.Page.Buffer.Check)
+	restored := steps[slices.IndexFunc(steps, func(s inspect.Step) bool { return strings.Contains(s.Text, "copy from the double-write buffer") })]
+	require.Equal(t, "✓ checksum holds", restored.Page.File.Check)
+}
+
+func TestTablesAreNamedAndRowsDecoded(t *testing.T) {
+	r := inspectPlan(t, header+"local/bank ops=20\nseed 1\n")
+	var names []string
+	for _, entry := range inspect.Inspect(r.pages, inspect.Selection{Machine: "db-m"}).Pages {
+		names = append(names, entry.Name)
+	}
+	require.Subset(t, names, []string{"page 0 of table accounts", "page 0 of index accounts_pkey", "page 0 of table catalog"})
+
+	steps := r.steps("db-m", page.ID{Rel: firstPage.Rel + 1})
+	require.True(t, slices.ContainsFunc(steps, func(s inspect.Step) bool {
+		return slices.ContainsFunc(s.Page.Pool.Rows, regexp.MustCompile(`^id \d+ = \d+, \d+, .* \(txn \d+\)$`).MatchString)
+	}))
+}
+
+// A server that cannot start reads the same damaged page hundreds of times.
+func TestRepeatedStepsAreFolded(t *testing.T) {
+	r := inspectPlan(t, header+"local/register think=10ms\nconfig fpw=off\nseed 3\nat 200ms for 60ms power-off db-m\n")
+	id := r.pages.Tears[slices.IndexFunc(r.pages.Tears, func(tear *pagehistory.Tear) bool { return tear.Fate == pagehistory.NotRepaired })].Page
+	require.Greater(t, len(r.pages.Copy("db-m", id).Events), 1000)
+
+	steps := r.steps("db-m", id)
+	require.Less(t, len(steps), 100)
+	require.True(t, slices.ContainsFunc(steps, func(s inspect.Step) bool { return regexp.MustCompile(`steps happen \d{3} times`).MatchString(s.Text) }))
+}
+
+func TestStorySaysThatTheFinalPowerCutUndidATear(t *testing.T) {
+	plan, err := os.ReadFile("../../docs/incidents/torn-by-kill.plan")
+	require.NoError(t, err)
+	r := inspectPlan(t, string(plan))
+	r.Tell(r.scenario, false)
+
+	line := r.Story[len(r.Story)-1]
+	require.Contains(t, line.Text, "The final power cut happened to undo the tear")
+	steps := inspect.Inspect(r.pages, inspect.Selection{Machine: "db-m", Page: line.Page}).Steps
+	require.True(t, slices.ContainsFunc(steps, func(s inspect.Step) bool { return s.At == line.At && strings.Contains(s.Text, "undoes the torn write") }))
 }
 
 func TestNoWriteStaysUnsyncedAfterPowerCut(t *testing.T) {
@@ -140,7 +223,8 @@ func TestRecordsThatACrashLosesAreMarked(t *testing.T) {
 		steps := r.steps("db-m", firstPage)
 		stop := slices.IndexFunc(steps, func(s inspect.Step) bool { return strings.Contains(s.Text, "loses its buffer pool") })
 
-		before, after := steps[stop-1].Page.Records, steps[stop].Page.Records
+		isCheckpoint := func(r inspect.PageRecord) bool { return r.LSN == "" }
+		before, after := slices.DeleteFunc(steps[stop-1].Page.Records, isCheckpoint), slices.DeleteFunc(steps[stop].Page.Records, isCheckpoint)
 		require.Empty(t, before[len(before)-1].Redo, crash)
 		require.Equal(t, fate, after[len(after)-1].Redo, crash)
 	}

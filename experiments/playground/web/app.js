@@ -1,5 +1,6 @@
 // Navigation and controls. The address holds the state: #demo=NAME&step=N&answers=LIST,
-// #plan=TEXT&at=NANOSECONDS&server=NAME&page=RELATION/BLOCK&step=N, or #tradeoff=fpw with the sliders.
+// #plan=TEXT&at=NANOSECONDS&server=NAME&page=RELATION/BLOCK&step=N, #tradeoff=fpw with the sliders,
+// #course=N, or a WriteAddress.
 
 const MAX_INPUT_MIB = 64;
 const NOTE_WORDS = 30; // above the panels; the checks list the notes in full
@@ -145,6 +146,7 @@ function showScreen(mode, { title, about = "", choice, notes = [], source, fix }
   $("tradeoff").hidden = mode !== "tradeoff";
   $("explore").hidden = mode === "tradeoff" || Boolean(stage?.locked);
   $("unlock").hidden = !stage?.locked;
+  for (const control of document.querySelectorAll("#course, #cut-power, .switch")) control.hidden = true;
   $("runs").hidden = !stage || stage.lesson.runs.length < 2;
 }
 
@@ -179,6 +181,7 @@ async function openPlan(input, { time, selection, request, edit = true } = {}) {
     notes: run.notes.length ? [firstWords(run.notes.join(" "), NOTE_WORDS)] : [], ...incident,
   });
   menu.showWorkloads(run.scenario);
+  showSwitches(run, (set) => openPlan(run.plan, { time: player.time, selection: inspector.selection, request: { set } }));
 
   // Without a moment, a run opens where its trouble begins.
   const failure = run.story.find(({ kind }) => kind === "headline");
@@ -214,11 +217,11 @@ async function openFrame(next, index) {
   }
   stage = next;
   showScreen("demo", {
-    title: lesson.title, choice: addressOf({ demo: lesson.name }),
+    title: lesson.title, choice: lesson.choice ?? addressOf({ demo: lesson.name }),
     notes: run.hash === hash ? run.notes : ["This run differs from the one that the text describes. Rebuild tornpage from the checkout and run tornpage play again."],
   });
   stage.show(index, run);
-  history.replaceState(null, "", addressOf({ demo: lesson.name, step: index + 1, answers: stage.answers }));
+  history.replaceState(null, "", addressOf(stage.address));
   exploreRun();
 }
 
@@ -239,13 +242,17 @@ async function exploreRun(index) {
 }
 
 function openAddress() {
-  if (menu && !location.hash) history.replaceState(null, "", menu.addressOf(START_DESIGN));
+  if (menu && !location.hash) history.replaceState(null, "", addressOf({ course: 1 }));
   const state = new URLSearchParams(location.hash.slice(1));
   const integer = (name) => (/^\d+$/.test(state.get(name)) ? Number(state.get(name)) : undefined);
   $("fault").close();
   if (tradeoff && state.has("tradeoff")) {
     showScreen("tradeoff", TRADEOFF);
     return tradeoff.open(state);
+  }
+  if (simulator && state.has("course")) return openStop(clamp(integer("course") ?? 1, 1, page.course.length));
+  if (simulator && state.has("plan") && state.has("follow")) {
+    return openWrite({ ...Object.fromEntries(state), follow: integer("follow") ?? 0, step: integer("step"), stop: integer("stop") });
   }
   if (simulator && state.has("plan")) {
     showScreen("plan", { title: "Plan", choice: "" });
@@ -290,11 +297,11 @@ function handleKey(event) {
   if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
   const button = {
     "[": "page-back", "]": "page-forward", "+": "zoom-in", "=": "zoom-in", "-": "zoom-out", 0: "zoom-all",
-    n: "next-statement", p: "previous-statement", escape: "close-inspector",
+    n: "next-statement", p: "previous-statement", escape: "close-inspector", f: "follow", c: "cut-power",
   }[event.key.toLowerCase()];
   const isTyping = event.target.closest(/^[a-z]$/i.test(event.key) ? "dialog, textarea, select" : "dialog, textarea");
   if (button && $(button).checkVisibility() && !isTyping) return $(button).click();
-  if (event.target.closest(event.key === " " ? "dialog, select, textarea, button, summary" : "dialog, select, textarea")) return;
+  if (event.target.closest(event.key === " " ? "dialog, select, textarea, button, summary, input" : "dialog, select, textarea")) return;
   const [next, previous] = [() => moveStep(1), () => moveStep(-1)];
   const move = (direction) => (event.shiftKey ? player.seek(player.time + (direction * (player.span[1] - player.span[0])) / 50) : player.step(direction));
   const actions = {};
@@ -309,6 +316,7 @@ function handleKey(event) {
 }
 
 function enableEditing() {
+  enableFollowing();
   player.onPause = updateAddress;
   $("statement-page").onclick = () => openInspector(player.story.withPage);
   $("close-inspector").onclick = () => openInspector({});

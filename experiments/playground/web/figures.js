@@ -22,6 +22,11 @@ const MAX_STRETCH = 6;
  * @returns {Picture}
  */
 function fitPicture(picture, step, run, width, height) {
+  // A picture that is too tall is scaled down, and then has more room to the sides.
+  createPicture(picture, step, run, { width, stretch: 1 }).show(step.at_ns);
+  const excess = picture.viewBox.baseVal.height / height;
+  if (excess > 1 && width >= STAGE_WIDTH) return createPicture(picture, step, run, { width: width * excess, stretch: 1 });
+
   let [fits, tooTall] = [1, MAX_STRETCH];
   for (let i = 0; i < 5; i++) {
     const stretch = (fits + tooTall) / 2;
@@ -46,9 +51,11 @@ function createPicture(picture, { view, at_ns: at }, run, room) {
     return new ClusterView(picture, run, width, { only, notes, notesAt: at, since: view.from_ns || at, stretch });
   }
   if (view.logs) return new WALView(picture, run, width, view.logs, stretch);
+  if (view.commit) return Object.assign(new WALView(picture, run, width, undefined, Math.min(stretch, 2.5)), { followed: view.commit - 1 });
   if (view.lanes) return { show: (time) => drawLanes(picture, view.lanes, view.from_ns, at, time, room) };
   if (view.chain) return { show: (time) => drawChains(picture, view.chain.chains, time, room) };
   if (view.links) drawLinks(picture, view.links.records, room);
+  else if (view.stored) drawStoredChain(picture, view.stored, room);
   else if (view.undo_log) drawUndoLog(picture, view.undo_log.records, room);
   else if (view.chart) drawFigure(picture, view.chart, room);
   else if (view.bars) drawComparison(picture, view.bars, room);

@@ -2,7 +2,7 @@
 
 /** @typedef {{server?: string, page?: string, step?: number}} Selection step counts the page's events from 1 */
 /** @typedef {{key: string, name: string, states: {at: number, label: string, rank: number}[]}} PageEntry */
-/** @typedef {{event: number, at: number, text: string, page?: object, chain?: {image: string, deltas: number}}} PageStep */
+/** @typedef {{event: number, at: number, text: string, page?: object, chain?: object}} PageStep */
 /** @typedef {{pages?: PageEntry[], steps?: PageStep[], storing?: string[]}} Inspection */
 
 class Inspector {
@@ -109,7 +109,6 @@ class Inspector {
     const room = { width: widthOf("page"), stretch: 0.8 };
     if (step?.page) return drawPage($("page"), step.page, room);
     if (!step) return draw($("page"), room.width, 1, []);
-    const { image, deltas } = step.chain;
-    drawChains($("page"), [{ origin: image || "none made here", image_ns: 0, deltas_ns: Array(deltas).fill(0) }], 0, { ...room, stretch: 1 });
+    drawStoredChain($("page"), step.chain, { ...room, stretch: 1 });
   }
 }

@@ -22,6 +22,8 @@ function listFrames({ question, steps, figure, takeaway }) {
     const frame = { step, text: step.text, reveals: steps[i - 1]?.prediction };
     return step.prediction ? [frame, { step, text: step.prediction.question, asks: step.prediction }] : [frame];
   });
+  if (!question) return frames; // it is a write's life
+
   const opening = { step: steps[0], text: question, first: true };
   return [opening, ...frames, { step: { ...steps.at(-1), view: { title: figure.title, chart: figure } }, text: takeaway, last: true }];
 }
@@ -56,6 +58,11 @@ class Stage {
     return this.locked ? this.frames.findIndex((frame) => frame.asks === this.predictions[this.answers.length]) : this.frames.length - 1;
   }
 
+  /** @returns {object} the state that the address holds */
+  get address() {
+    return { demo: this.lesson.name, step: this.index + 1, answers: this.answers };
+  }
+
   /** @param {number} choice answers the prediction that is shown, if it offers that choice */
   answer(choice) {
     const { asks } = this.frames[this.index];
@@ -79,6 +86,9 @@ class Stage {
     Object.assign(this, { index, run });
     $("step-number").textContent = `${index + 1} / ${this.frames.length}`;
     $("step-kind").textContent = asks ? "Predict: " : first ? "Question: " : last ? "Takeaway: " : "";
+    $("step-kind").className = "";
+    $("next-step").classList.add("primary");
+    $("cut-power").classList.remove("primary");
     $("step-text").textContent = sentence.replaceAll(/(?<=\d) (?=ms|KiB)/g, "\u00a0");
     $("stage-title").textContent = step.view.title;
     $("previous-step").ariaDisabled = index === 0;
@@ -126,7 +136,7 @@ class Stage {
     const advance = () => {
       const time = Math.min(to, from + ((to - from) * (performance.now() - began)) / ANIMATION_MS);
       picture.show(time);
-      $("stage-clock").textContent = view.cluster || view.logs || view.page || view.chain || view.links ? `${(time / MILLISECOND).toFixed(1)} ms` : "";
+      $("stage-clock").textContent = view.cluster || view.logs || view.commit || view.page || view.chain || view.stored || view.links ? `${(time / MILLISECOND).toFixed(1)} ms` : "";
       if (time < to) this.animation = requestAnimationFrame(advance);
     };
     advance();

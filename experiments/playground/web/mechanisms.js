@@ -1,6 +1,6 @@
 // Pictures of two mechanisms: a page's chains of deltas, and the back links of a log.
 
-/** @typedef {{origin: string, image_ns: number, deltas_ns: number[]}} Chain */
+/** @typedef {{origin: string, image_ns: number, deltas_ns: number[], writes?: number[], rows?: string[]}} Chain */
 /** @typedef {{lsn: string, previous: string, count: number, stored: boolean, fetched: boolean}} LinkedRecord */
 
 const CHAIN = { imageWidth: 100, rowHeight: 40, gap: 8, header: 28, widestDelta: 26, maxLines: 12 };
@@ -34,15 +34,27 @@ function drawChains(picture, chains, time, { width, stretch }) {
     for (let i = 0; i < storedOf(chain); i++) {
       const [x, top] = [left + (i % perLine) * pitch, y + Math.floor(i / perLine) * height];
       group.append(line(x - (i ? 3 : CHAIN.gap - 1), top + height / 2, x, top + height / 2, "joint"));
-      group.append(rect(x, top + height * 0.15, pitch - 3, height * 0.7, "applied", 2));
+      const box = [x, top + height * 0.15, pitch - 3, height * 0.7, "applied"];
+      group.append(...(chain.writes ? writeBox(chain.writes[i], ...box) : [rect(...box, 2)]));
     }
     if (chain.image_ns <= time) shapes.push(group);
     y += Math.max(lineHeight, lines * height) + CHAIN.gap;
   }
+  for (const row of current?.rows ?? []) shapes.push(text(1, (y += 20) - 6, "large", truncate(`The read finds: ${row}`, Math.floor(width / 7))));
+
   const states = [{ label: "delta that a read replays", tone: "applied" }];
+  if (current?.writes) states[0] = count && { label: "delta, numbered among the page's writes", symbol: (x, y) => svg("g", {}, ...writeBox(current.writes[0], x - 9, y - 7, 18, 14)) };
   if (chains.length > 1) states.push({ label: "superseded by a newer image", tone: "applied faded" });
-  const key = legend(0, y + 10, states, width);
+  const key = legend(2, y + 10, states.filter(Boolean), width);
   draw(picture, width, key.bottom + 5, [...shapes, ...key.shapes]);
+}
+
+/**
+ * Draws an inspect.ChainView.
+ * @type {(picture: SVGSVGElement, chain: {image: string, writes: number[], rows: ?string[]}, room: Room) => void}
+ */
+function drawStoredChain(picture, { image, writes, rows }, room) {
+  drawChains(picture, [{ origin: image || "none made here", image_ns: 0, deltas_ns: writes.map(() => 0), writes, rows }], 0, room);
 }
 
 const LINKS = { left: 46, height: 36, gap: 10 };

@@ -11,8 +11,16 @@ const DESIGN_GROUPS = {
   },
 };
 
-/** @type {(name: string) => string} */
-const scenarioAddress = (name) => addressOf({ plan: `tornpage plan 1\nscenario ${name} think=10ms\nseed ${START_SEED}\n` });
+/**
+ * With slow flushes, commits share one. With rows of several sectors, and a long ring between two syncs of the data file, a power cut tears pages.
+ * @type {(name: string) => string}
+ */
+function scenarioAddress(name) {
+  const ring = designOf(name) === "doublewrite" ? " doublewrite.batches=64" : "";
+  const settings = name.endsWith(START_WORKLOAD) ? `clients=5 think=5ms\nconfig disk.sync=2ms value.bytes=900${ring}` : "think=10ms";
+  return addressOf({ plan: `tornpage plan 1\nscenario ${name} ${settings}\nseed ${START_SEED}\n` });
+}
+
 /** @type {(scenario: string) => string} */
 const designOf = (scenario) => scenario.split("/")[0];
 /** @type {(plan: string) => string} A link of an earlier release has an incident's plan with other comments. */

@@ -1,25 +1,28 @@
 package inspect
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
-	"tornpage/engine/page"
 	"tornpage/experiments/internal/pagehistory"
 	"tornpage/internal/format"
 )
 
 // ChainView is a page on a storage node: its last image, and the deltas above it.
 type ChainView struct {
-	Image  string `json:"image"` // its LSN, or "" if the node has made none
-	Deltas int    `json:"deltas"`
+	Image  string   `json:"image"` // its LSN, or "" if the node has made none
+	Deltas int      `json:"deltas"`
+	Writes []int    `json:"writes"` // the number of each delta among the page's writes
+	Rows   []string `json:"rows"`   // that the deltas change, as a read finds them
 }
 
 // chain follows a page on a storage node or a pageserver.
 type chain struct {
 	images, deltas []*pagehistory.Record // with those that a newer image covers, which a crash may undo
 	restarted      bool                  // the node has stored nothing since it stopped
-	view           ChainView
+	image          *pagehistory.Record   // the newest
+	above          []*pagehistory.Record // the deltas that a read applies to it
 }
 
 func (c *chain) apply(e pagehistory.Event) {
@@ -41,26 +44,29 @@ func (c *chain) apply(e pagehistory.Event) {
 		c.deltas = append(c.deltas, e.Record)
 	}
 
-	var newest page.LSN
-	for _, image := range c.images {
-		newest = max(newest, image.End)
+	c.image = &pagehistory.Record{}
+	if len(c.images) > 0 {
+		c.image = slices.MaxFunc(c.images, func(a, b *pagehistory.Record) int { return cmp.Compare(a.End, b.End) })
 	}
-	c.view = ChainView{}
-	if newest != 0 {
-		c.view.Image = newest.String()
-	}
-	for _, delta := range c.deltas {
-		if delta.End > newest {
-			c.view.Deltas++
-		}
-	}
+	c.above = slices.DeleteFunc(slices.Clone(c.deltas), func(r *pagehistory.Record) bool { return r.End <= c.image.End })
 }
 
-func (c *chain) state() (string, int) { return format.Plural(c.view.Deltas, "delta"), c.view.Deltas }
+func (c *chain) state() (string, int) { return format.Plural(len(c.above), "delta"), len(c.above) }
 
-func (c *chain) step(events []pagehistory.Event) Step {
-	view := c.view
-	s := Step{Chain: &view}
+func (c *chain) step(events []pagehistory.Event, w *writes, pinned *pagehistory.Record) Step {
+	view, read := &ChainView{Deltas: len(c.above), Writes: []int{}}, c.image
+	if c.image.End != 0 {
+		view.Image = c.image.End.String()
+	}
+	for _, delta := range c.above {
+		view.Writes = append(view.Writes, w.number(delta))
+		if delta.End > read.End {
+			read = delta
+		}
+	}
+	view.Rows = w.rows(read.Content).describe(chooseRows(w.changedRows(pinned), w.rows(c.image.Content), w.rows(read.Content)))
+
+	s := Step{Chain: view}
 	switch e := events[len(events)-1]; {
 	case e.Kind == pagehistory.Stopped:
 		s.Text = "The server stops, and must take the WAL again for any part of this chain that it had only in memory."

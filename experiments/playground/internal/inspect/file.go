@@ -1,7 +1,6 @@
 package inspect
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -9,45 +8,26 @@ import (
 	"tornpage/experiments/internal/pagehistory"
 )
 
-// PageView has the JSON of demo.PageView, whose package is too large for the browser.
-type PageView struct {
-	Focus   string       `json:"focus"`
-	Pool    PageCopy     `json:"pool"`
-	Records []PageRecord `json:"records"`
-	Omitted int          `json:"omitted"` // further records
-	File    PageCopy     `json:"file"`
-}
-
-// PageCopy is the page in the buffer pool or in its data file.
-type PageCopy struct {
-	LSN     string   `json:"lsn"`
-	State   string   `json:"state"`
-	Sectors []string `json:"sectors"` // "bad": lacks a logged change; "good": changed since the last sync; or "neutral"
-}
-
-// PageRecord is a WAL record that changes the page.
-type PageRecord struct {
-	LSN   string `json:"lsn"`
-	Label string `json:"label"`
-	Bytes int    `json:"bytes"`
-	Image bool   `json:"image"`
-	Redo  string `json:"redo,omitempty"`
-}
-
 // filePage follows a page through a buffer pool and a data file.
 type filePage struct {
-	id       page.ID
-	records  []*pagehistory.Record
-	hasFiles bool // the server has data files
+	id        page.ID
+	records   []*pagehistory.Record
+	hasFiles  bool // the server has data files
+	hasBuffer bool // and a double-write buffer
 
-	logged    int                  // how many of the records have been logged
-	synced    *pagehistory.Version // as of the last sync
-	pool      *pagehistory.Version // nil unless the page is dirty
-	fileState string
-	isTorn    bool // and no intact version has replaced it
-	wasTorn   bool
-	stopped   bool                           // and has not changed the page since
-	redo      map[*pagehistory.Record]string // what the latest recovery did
+	logged int // how many of the records have been logged
+	// How many of them precede the latest checkpoint that has begun, and the latest that has ended.
+	begun, checkpointed int
+	movedCheckpoint     bool // the latest event changed one of those counts
+
+	buffer       *pagehistory.Version // in the double-write buffer, until the data file has synced it
+	pool         *pagehistory.Version // nil unless the page is dirty
+	fileState    string
+	isTorn       bool // and no intact version has replaced it
+	wasTorn      bool
+	replacedTear bool                           // the latest write or power cut put an intact version in the place of a torn one
+	stopped      bool                           // and has not changed the page since
+	redo         map[*pagehistory.Record]string // what the latest recovery did
 }
 
 var fileStates = map[pagehistory.Kind]string{
@@ -73,12 +53,21 @@ func (p *filePage) apply(e pagehistory.Event) {
 		}
 		p.pool, p.redo[e.Record] = e.Pool, e.RedoAction()
 	case pagehistory.Written, pagehistory.Reverted:
-		p.isTorn = p.isTorn && !p.isIntact(e.File)
+		p.replacedTear = p.isTorn && p.isIntact(e.File)
+		p.isTorn = p.isTorn && !p.replacedTear
 		if p.lsnOf(e.File) >= p.lsnOf(p.pool) { // the page can change again while it is being written
 			p.pool = nil
 		}
+	case pagehistory.Buffered:
+		p.buffer = e.Buffer
 	case pagehistory.Synced:
-		p.synced = e.File
+		if p.lsnOf(e.File) >= p.lsnOf(p.buffer) {
+			p.buffer = nil
+		}
+	case pagehistory.CheckpointBegun:
+		p.begun, p.movedCheckpoint = p.logged, p.begun != p.logged
+	case pagehistory.CheckpointDone:
+		p.checkpointed, p.movedCheckpoint = p.begun, p.checkpointed != p.begun
 	case pagehistory.Stopped:
 		if p.pool != nil {
 			p.fileState = "needs redo"
@@ -129,79 +118,20 @@ func (p *filePage) state() (label string, rank int) {
 	return label, rank
 }
 
-func (p *filePage) step(events []pagehistory.Event) Step {
-	e := events[len(events)-1]
-	live := slices.DeleteFunc(slices.Clone(p.records[:p.logged]), func(r *pagehistory.Record) bool { return r.IsLost(e.Number) })
-	v := &PageView{Focus: "file", Pool: PageCopy{State: "no dirty copy"}, File: PageCopy{State: "does not have the page"}}
-	p.listRecords(v, live, e.Record)
-
-	if e.Record != nil {
-		v.Focus = "pool wal"
-	} else if e.Kind == pagehistory.Stopped {
-		v.Focus, v.Pool.State = "pool", "lost"
-	}
-	if p.pool != nil {
-		v.Pool = p.describe(p.pool, p.intended(p.pool), "dirty")
-	}
-
-	// As in "tornpage replay --page", the file is compared with the writer's last logged change.
-	if e.File != nil {
-		var latest *pagehistory.Version
-		if len(live) > 0 {
-			latest = live[len(live)-1].Content
-		}
-		v.File = p.describe(e.File, latest, p.fileState)
-	}
-	if p.isTorn {
-		v.File.State = "torn"
-	}
-	if !p.hasFiles {
-		v.Pool.State, v.File.State = "", "none on this server"
-	}
-	return Step{Text: p.sentence(events), Page: v}
-}
-
-// describe compares a version with the wanted one. Without that, no sector is stale.
-func (p *filePage) describe(got, want *pagehistory.Version, state string) PageCopy {
-	sectors := pagehistory.Classify(p.id, p.synced.Page(), cmp.Or(want, got).Page(), got.Page(), "neutral", "good", "bad")
-	return PageCopy{p.lsnOf(got).String(), state, sectors}
-}
-
-// listRecords shows the last few records, or those around the current one, and always the image that they build on.
-func (p *filePage) listRecords(v *PageView, live []*pagehistory.Record, current *pagehistory.Record) {
-	const rows = 4
-	end := len(live)
-	if i := slices.Index(live, current); i >= 0 {
-		end = min(end, i+rows-1)
-	}
-	shown := slices.Clone(live[max(0, end-rows):end])
-	for _, r := range slices.Backward(live[:end]) {
-		if replacesPage(r) && !slices.ContainsFunc(shown, replacesPage) {
-			shown[0] = r
-		}
-	}
-
-	v.Records, v.Omitted = []PageRecord{}, len(live)-len(shown)
-	for _, r := range shown {
-		fate := p.redo[r]
-		if fate == "" && p.stopped && r.Lost != 0 { // recovery will end the WAL before it
-			fate = "lost"
-		}
-		v.Records = append(v.Records, PageRecord{r.End.String(), r.Operation, r.Bytes, r.Image, fate})
-	}
-}
-
 var sentences = map[pagehistory.Kind]string{
-	pagehistory.Written:  "The server writes the page to its data file, where it is not durable until the next sync.",
-	pagehistory.Synced:   "The server syncs the data file, which makes this version of the page durable.",
-	pagehistory.SyncLost: "The server syncs the data file, but some of the file's sectors do not reach the disk.",
-	pagehistory.Read:     "The server reads the page from its data file.",
-	pagehistory.Rejected: "What the server has read fails its checksum or header check, so the page cannot be used.",
-	pagehistory.Stopped:  "The server stops, and loses its buffer pool.",
-	pagehistory.Reverted: "The power cut undoes the page's unsynced write as a whole, so it does not tear the page.",
-	pagehistory.Survived: "The page's last write was not synced, but all of it happened to reach the disk before the power cut.",
-	pagehistory.Altered:  "A disk fault has changed the page in its file.",
-	pagehistory.Removed:  "The page is gone, because its file was deleted or truncated.",
+	pagehistory.Written:         "The server writes the page to its data file, where it is not durable until the next sync.",
+	pagehistory.Synced:          "The server syncs the data file, which makes this version of the page durable.",
+	pagehistory.SyncLost:        "The server syncs the data file, but some of the file's sectors do not reach the disk.",
+	pagehistory.Read:            "The server reads the page from its data file.",
+	pagehistory.Rejected:        "What the server has read fails its checksum or header check, so the page cannot be used.",
+	pagehistory.Stopped:         "The server stops, and loses its buffer pool.",
+	pagehistory.Reverted:        "The power cut undoes the page's unsynced write as a whole, so it does not tear the page.",
+	pagehistory.Survived:        "The page's last write was not synced, but all of it happened to reach the disk before the power cut.",
+	pagehistory.Altered:         "A disk fault has changed the page in its file.",
+	pagehistory.Removed:         "The page is gone, because its file was deleted or truncated.",
+	pagehistory.Buffered:        "The server writes a copy of the page to the double-write buffer, and syncs that before it touches the data file.",
+	pagehistory.CheckpointBegun: "A checkpoint begins. It will write and sync the page's changes so far.",
+	pagehistory.CheckpointDone:  "The checkpoint ends. Redo will start here, and needs none of the records before it.",
 }
 
 var repairs = map[pagehistory.Fate]string{
@@ -236,6 +166,12 @@ func (p *filePage) sentence(events []pagehistory.Event) string {
 		return "The torn page is repaired: " + repairs[e.Tear.Fate] + e.Tear.Source + "."
 	case kind == pagehistory.Read && p.isTorn:
 		return "The server reads the torn page from its data file."
+	case kind == pagehistory.Reverted && p.replacedTear:
+		return "The power cut undoes the torn write, which was never synced. By chance, the file has an intact version again."
+	case kind == pagehistory.Written && p.replacedTear && p.buffer != nil:
+		return "The server overwrites the torn page with its intact copy from the double-write buffer."
+	case (kind == pagehistory.CheckpointBegun || kind == pagehistory.CheckpointDone) && !(p.movedCheckpoint && p.hasFiles):
+		return ""
 	case kind == pagehistory.Written && p.isTorn:
 		return "The server writes the page back with the damage of the tear still in it."
 	}
