@@ -131,6 +131,28 @@ func TestAsynchronousCommitLosesAnAcknowledgedWrite(t *testing.T) {
 	require.Contains(t, verdict.Text, "an acknowledged write is lost")
 }
 
+func TestVerdictIsAboutTheCutAndHidesNoFailure(t *testing.T) {
+	for _, c := range []struct {
+		plan, fate, text string
+		at               time.Duration
+	}{
+		{"local/register clients=2 keys=12\nseed 1\nat 100ms snapshot db-m\nat 800ms restore db-m", "doubtful", "But a later recovery", 200},
+		{"local/register clients=2 keys=48 writes=100 think=20ms\nconfig checkpoint.records=16 checkpoint.target=0\nseed 2\n" +
+			"at 100ms disk db-m/data lost-sync\nat 600ms quiet", "doubtful", "another of its rows.*“durable”", 250},
+		{"streaming/register clients=2 keys=6 think=10ms\nconfig standby.sync=off standby.promote=on\nseed 3\nat 200ms for 300ms cut db <-> db2",
+			"lost", "db2 takes over.*only because the plan's settings allow", 250},
+		{strings.TrimPrefix(course[7].Plan, header), "survived", "which db had synced. db2 got it only after the cut", 250},
+	} {
+		verdict := follow(t, header+c.plan+"\n", c.at*time.Millisecond, "answer").Life.Scenes[0]
+		require.Equal(t, c.fate, verdict.Kind, verdict.Text)
+		require.Regexp(t, c.text, verdict.Text)
+	}
+}
+
+func TestTimeBeyondTheRunFollowsALateWrite(t *testing.T) {
+	require.Less(t, follow(t, header+"local/register\nseed 1\n", time.Hour, "").Recording.End, time.Minute)
+}
+
 func TestEveryDesignIsFollowedOrRefused(t *testing.T) {
 	for _, scenario := range []string{"remote/register", "mirrored/register", "lazy/register", "cache/register", "local/tpcb ops=30", "local/register table=indexed"} {
 		plan := header + scenario + "\nseed 1\n"

@@ -55,6 +55,10 @@ func checkCourse(b tab) {
 		}
 	}
 
+	// Only the second build has this design, and the menu does not list it.
+	b.startPlan(header + "cache-lake/register ops=20\nseed 1\n")
+	b.requireNativeHash()
+
 	// The switch keeps the stop and its power cut.
 	b.navigate(`location.hash = "course=7"`)
 	b.settle()

@@ -7,7 +7,7 @@
  */
 /** @typedef {{title: string, plan: string, at: number, scene: string, question: string, answer: string}} Stop */
 
-const FATES = { survived: "The write survived. ", lost: "The write is gone. ", damaged: "The database is damaged. " };
+const FATES = { survived: "The write survived. ", doubtful: "The commit survived, but the run fails. ", lost: "The write is gone. ", damaged: "The database is damaged. " };
 
 /** WriteStage shows the life of a write, or what a power cut does to it. */
 class WriteStage extends Stage {
@@ -21,7 +21,7 @@ class WriteStage extends Stage {
     const steps = scenes.map((scene) => ({ ...scene, run: 0 }));
 
     // At a stop, one click leads from the question to its answer.
-    const stop = page.course[place.stop - 1];
+    const stop = page.course.find(({ plan }, i) => i + 1 === place.stop && plan.includes(run.scenario));
     const [asked, answered] = [stop?.scene, stop?.answer].map((wanted) => steps.findIndex(({ kind }) => kind === wanted));
     if (asked >= 0 && answered > asked) steps.splice(asked + 1, answered - asked - 1);
 
@@ -45,7 +45,7 @@ class WriteStage extends Stage {
     $("cut-power").hidden = false;
     $("cut-power").textContent = this.isCut ? "Back to the write" : "Cut the power here";
     $("cut-power").onclick = () => this.toggleCut();
-    showSwitches(run, (set) => openWrite(this.address, set));
+    showSwitches(run, (set) => openWrite({ ...this.address, step: 1 }, set));
     if (!this.stop) return;
 
     // The stop's own scene asks the question, and the others repeat it above their sentence.

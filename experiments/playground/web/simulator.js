@@ -36,7 +36,8 @@ class Simulator {
   // run returns the simulate.Response for a simulate.Request and the bytes of a plan or bundle.
   async run(request, input, signal) {
     let response = await this.send(request, input, signal);
-    if (this.build === "tornpage-core" && this.scenarios.includes(response.unknownScenario)) {
+    const isKnown = (name) => name === response.unknownScenario || response.unknownScenario?.startsWith(`${designOf(name)}-`); // such as cache-lake
+    if (this.build === "tornpage-core" && this.scenarios.some(isKnown)) {
       this.idleWorker.terminate();
       this.build = "tornpage-sql";
       this.download = this.idleWorker = null;

@@ -298,13 +298,26 @@ func (w *Write) logScenes() []Scene {
 		text = fmt.Sprintf("%s syncs the commit record only now, %s after the client was answered.", last.node.Name, formatTime(last.Synced-commit.Acknowledged))
 		view := cluster(commit.Appended, last.Synced)
 		if fetches := w.run.Marks(last.node.Name, gossipMark).Between(commit.Appended, last.Synced+1); len(fetches) > 0 {
-			text += " It had found a gap in its log, and fetched the missing records from a peer: that is gossip."
-			view.From = max(view.From, fetches[len(fetches)-1].At-2*time.Millisecond)
-			view.Cluster.Notes[last.node.Name] = "✓ by gossip"
+			fetched := fetches[len(fetches)-1]
+			peer := w.lastSender(last.node, fetched.At)
+			text += fmt.Sprintf(" It had found a gap in its log, and fetched the missing records from its peer %s: that is gossip.", peer)
+			view.From = max(view.From, fetched.At-2*time.Millisecond)
+			view.Cluster.Notes[last.node.Name] = "✓ from " + peer
 		}
 		scenes = append(scenes, Scene{"late", last.Synced, text, view})
 	}
 	return scenes
+}
+
+// lastSender returns the peer whose message reached a node last before a time.
+func (w *Write) lastSender(node *recording.Node, at time.Duration) (peer string) {
+	var latest time.Duration
+	for _, m := range w.run.Messages {
+		if from := w.run.Nodes[m.From]; w.run.Nodes[m.To] == node && from.Role == node.Role && latest <= m.Arrived && m.Arrived <= at {
+			peer, latest = from.Name, m.Arrived
+		}
+	}
+	return peer
 }
 
 // replicaScene shows the first read view that passes the commit, with what clients read before and after.

@@ -17,7 +17,8 @@ import (
 const (
 	survived = "survived"
 	lost     = "lost"
-	damaged  = "damaged" // the server does not start, or the row's page stays torn in a run that fails
+	doubtful = "doubtful" // its commit survived, but a check fails
+	damaged  = "damaged"  // the server does not start, or the row's page stays torn in a run that fails
 )
 
 // PowerCut returns the plan step that cuts the writer's power just after a time.
@@ -59,47 +60,63 @@ func (w *Write) Aftermath(rerun *recording.Recording, at time.Duration) ([]Scene
 	return scenes, nil
 }
 
-// isUnsynced reports whether a power cut met an unsynced write of the row's page, and did not tear it.
-func (w *Write) isUnsynced(cut time.Duration) bool {
-	return slices.ContainsFunc(w.history.Copy(w.writer.Machine, w.page).Events, func(e pagehistory.Event) bool {
-		return e.At == cut && (e.Kind == pagehistory.Reverted || e.Kind == pagehistory.Survived)
-	})
-}
-
 // isLogged reports whether the commit record was appended before a power cut. If not, another one takes its place in the recording.
 func (w *Write) isLogged(cut time.Duration) bool { return w.commit.Appended < cut }
 
 // verdict returns the write's fate, and the reasons for it.
 func (w *Write) verdict(cut, recovered time.Duration) (fate, text string) {
-	var tears []*pagehistory.Tear // that mattered: a failover can leave a torn page unread
-	for _, t := range w.history.Tears {
-		if t.IsPage && slices.Contains(w.pages, t.Page) && t.Machine == w.writer.Machine && t.At == cut && t.Fate >= pagehistory.ReadBack {
-			tears = append(tears, t)
+	fate, text = w.commitFate(cut, recovered)
+	tear, isRepaired := w.describeTear(cut)
+
+	var failed []string
+	for _, v := range w.run.Verdicts {
+		if v.Result != checkers.Holds.String() {
+			failed = append(failed, "“"+v.Check+"”")
 		}
 	}
-	isReplaced := !slices.ContainsFunc(tears, func(t *pagehistory.Tear) bool { return t.Fate < pagehistory.BeforeRedo })
-	worst := w.run.Verdicts[0]
-	fails := worst.Result != checkers.Holds.String()
-
-	fate, text = w.commitFate(cut, recovered)
 	switch {
-	case !isReplaced && fails && fate == survived:
-		fate, text = damaged, "The commit record is safe, but the cut tore the row's page, and no intact copy replaced it."
-	case !isReplaced:
-		text += " The cut tore the row's page, and no intact copy replaced it."
-	case tears != nil:
-		text += " The cut tore the row's page, but " + repairs[tears[0].Fate] + tears[0].Source + "."
-	case w.isUnsynced(cut):
-		text += " The page's write was not synced, but this cut happened to keep or lose it as a whole."
+	case failed == nil && fate == lost && w.isLogged(cut) && w.run.Records[w.index].Acknowledged != 0:
+		return fate, text + tear + " The checks hold only because the plan's settings allow such a loss."
+	case failed == nil:
+		return fate, text + tear + " All checks hold."
+	case fate == damaged || !isRepaired:
+		return damaged, fmt.Sprintf("%s%s The run fails %s.", text, tear, format.List(failed))
+	case fate == survived: // a commit in the WAL does not help if the row's page is wrong
+		fate = doubtful
 	}
-
-	if fails {
-		return fate, fmt.Sprintf("%s The run fails the check “%s”.", text, worst.Check)
-	}
-	return fate, text + " All checks hold."
+	return fate, fmt.Sprintf("%s%s The run fails %s, through this cut, another fault or its final power cut.", text, tear, format.List(failed))
 }
 
-// commitFate says whether the recovered WAL has the commit record, and why.
+// describeTear says what a power cut did to the pages of the write, and whether every torn one was replaced.
+func (w *Write) describeTear(cut time.Duration) (text string, isRepaired bool) {
+	for _, t := range w.history.Tears {
+		// A failover can leave a torn page unread.
+		if !t.IsPage || !slices.Contains(w.pages, t.Page) || t.Machine != w.writer.Machine || t.At != cut || t.Fate < pagehistory.ReadBack {
+			continue
+		}
+
+		subject := " The cut tore the row's page"
+		if t.Page != w.page {
+			subject = " The cut tore the page of another of its rows"
+		}
+		if t.Fate < pagehistory.BeforeRedo {
+			return subject + ", and no intact copy replaced it.", false
+		}
+		if text == "" || t.Page == w.page {
+			text = subject + ", but " + repairs[t.Fate] + t.Source + "."
+		}
+	}
+
+	isUnsynced := slices.ContainsFunc(w.history.Copy(w.writer.Machine, w.page).Events, func(e pagehistory.Event) bool {
+		return e.At == cut && (e.Kind == pagehistory.Reverted || e.Kind == pagehistory.Survived)
+	})
+	if text == "" && isUnsynced {
+		text = " The page had an unsynced write, but this cut happened to keep or lose it as a whole."
+	}
+	return text, true
+}
+
+// commitFate says whether the first recovery after a cut has the commit record, and why.
 func (w *Write) commitFate(cut, recovered time.Duration) (fate, text string) {
 	if recovered >= w.run.WorkloadEnd {
 		return damaged, fmt.Sprintf("%s does not start again, so nobody can read the row.", w.writer.Name)
@@ -108,33 +125,47 @@ func (w *Write) commitFate(cut, recovered time.Duration) (fate, text string) {
 		return lost, fmt.Sprintf("The transaction had no commit record yet, so it never happened. %s had been promised nothing.", w.client)
 	}
 
-	// A plan's own faults may discard the record in a later recovery.
+	subject := "Recovery"
+	if next := w.run.Nodes[w.run.Opened.At(recovered)].Name; next != w.writer.Name {
+		subject = next + " takes over, and"
+	}
 	commit := w.run.Records[w.index]
-	isAcknowledged := commit.Acknowledged != 0
-	if commit.Discarded != recording.Never {
-		text = "The WAL that recovery finds ends before the commit record."
-		if next := w.run.Nodes[w.run.Opened.At(commit.Discarded)].Name; next != w.writer.Name {
-			text = fmt.Sprintf("%s takes over at %s, and its WAL ends before the commit record.", next, formatTime(commit.Discarded))
+	if commit.Discarded <= recovered {
+		text = subject + " finds that the WAL ends before the commit record. " + w.client
+		if commit.Acknowledged == 0 {
+			return lost, text + " had no answer yet, so no promise is broken."
 		}
-		if isAcknowledged {
-			return lost, fmt.Sprintf("%s %s had been told that it had committed: an acknowledged write is lost.", text, w.client)
-		}
-		return lost, fmt.Sprintf("%s %s had no answer yet, so no promise is broken.", text, w.client)
+		return lost, text + " has been told that it committed, so an acknowledged write is lost."
 	}
 
-	var holders []string
-	copies, _ := w.copies()
-	for _, c := range copies {
-		if c.Synced < recovered && (c.Synced < cut || c.node.Name != w.writer.Name) {
-			holders = append(holders, c.node.Name)
-		}
-	}
-	text = "Recovery finds the commit record, although its flush had not returned."
-	if holders != nil {
-		text = fmt.Sprintf("Recovery finds the commit record, which %s had synced.", format.List(slices.Sorted(slices.Values(holders))))
-	}
-	if !isAcknowledged {
+	text = fmt.Sprintf("%s finds the commit record%s.", subject, w.describeCopies(cut, recovered))
+	if commit.Acknowledged == 0 {
 		text += fmt.Sprintf(" %s never got an answer, and cannot know that.", w.client)
 	}
+	if commit.Discarded != recording.Never {
+		text += fmt.Sprintf(" But a later recovery, at %s, loses it.", formatTime(commit.Discarded))
+	}
 	return survived, text
+}
+
+// describeCopies says which nodes had the commit record at a power cut, and which got it before the recovery.
+func (w *Write) describeCopies(cut, recovered time.Duration) string {
+	var early, late []string
+	copies, _ := w.copies()
+	for _, c := range copies {
+		if c.Synced < cut {
+			early = append(early, c.node.Name)
+		} else if c.Synced < recovered && c.node.Name != w.writer.Name {
+			late = append(late, c.node.Name)
+		}
+	}
+
+	text := ", although no flush of it had returned"
+	if early != nil {
+		text = fmt.Sprintf(", which %s had synced", format.List(early))
+	}
+	if late != nil {
+		text += fmt.Sprintf(". %s got it only after the cut", format.List(late))
+	}
+	return text
 }

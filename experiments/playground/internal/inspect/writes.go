@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"slices"
+	"strings"
 
 	"tornpage/engine/page"
 	"tornpage/experiments/internal/pagehistory"
@@ -92,6 +93,9 @@ func (w *writes) changedRows(r *pagehistory.Record) []string {
 func (w *writes) change(r *pagehistory.Record) string {
 	if names := w.changedRows(r); len(names) == 1 {
 		return w.rows(r.Content).describe(names)[0]
+	}
+	if strings.HasSuffix(r.Operation, "PRUNE") {
+		return "dead row versions are pruned"
 	}
 	return r.Operation
 }

@@ -139,6 +139,11 @@ func followWrite(sc experiments.Scenario, p faults.Plan, follow Follow) (*record
 	// So a plan without faults is followed with a late power cut, which has the same past as an earlier one.
 	followed, end := p, recording.Never
 	if quiet, isFixed := p.QuietAt(); isFixed && quiet == 0 {
+		if follow.At > time.Second { // the clients would go on until the late power cut, however late
+			if r, err := recordPages(sc, p); err == nil {
+				follow.At = min(follow.At, r.WorkloadEnd)
+			}
+		}
 		end = follow.At.Truncate(time.Millisecond) + 300*time.Millisecond
 		followed, _ = addSteps(p, []string{fmt.Sprintf("at %dms for 60ms power-off db-m", end.Milliseconds())}) // the step is valid
 	}
