@@ -144,7 +144,7 @@ func (a *attribution) findCause(e *narrative.Episode, isOutage bool) *narrative.
 		return a.confirm(narrative.Cause{Needed: suspects}, persists)
 	case suffice:
 		return nil
-	case isOutage:
+	case isOutage && (a.causes == nil || e.BeganWith(except(a.steps, a.causes...))):
 		a.allow(a.steps)
 	}
 	if cause := a.findSpareSteps(suspects, persists); !a.isShort {
@@ -181,7 +181,8 @@ func (a *attribution) findParts(e *narrative.Episode, cause []int, isOutage bool
 		return nil
 	}
 
-	if isOutage {
+	// A slow disk leaves such a part by chance. With one cause, these reruns have been made already.
+	if isOutage && a.Recurs(a.with(others), 2, a.seeds.Most, remains) {
 		a.allow(others)
 	}
 	for _, step := range others {
