@@ -35,8 +35,8 @@ lost writes and isolation anomalies. The same seed always gives the same run.
 
 Start with: tornpage demo
 
-To test your own Go server or library with go test, import the package plaingo
-or crashtest. README.md shows how, and leads to the manual in docs/.
+To test your own Go server or library with go test, see docs/plaingo.md.
+README.md shows the four uses, and leads to the rest of the manual.
 
 Exit codes:
    0  all checks passed
