@@ -33,6 +33,7 @@
 // stall is described, with the servers that were down together for most of it, and with the time for which clients waited
 // if that is less than three quarters of it (stalls, longest_ns, total_ns, waited_ns, servers_down, down_ns).
 // The text also names the other servers that were down or restarting for a tenth of it, and what the design's marks show a running server to have waited for.
+// If the clients' timeout outlasted those servers' absence, it names that.
 // It names what the servers' sessions waited for during half of the stall or more: storage, or a lock and its holder.
 //
 // Waiting decides only whether a gap is a stall. A client waits while its write or its unanswered read is in flight, and

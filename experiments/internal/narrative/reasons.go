@@ -17,6 +17,7 @@ type reasons struct {
 	down       []string // the servers that were down together for the longest
 	downFor    time.Duration
 	partlyDown []string // the others that were down
+	timedOut   bool     // the span outlasted the servers' absence, and ended soon after a client's timeout
 	restarts   []restart
 	sessions   []SessionWait // the longest first
 	servers    []serverWait
@@ -45,6 +46,10 @@ func (d *detector) findReasons(s span, onReplica bool, marks []reachedMark) reas
 			r.partlyDown = union(r.partlyDown, []string{o.Process})
 		}
 	}
+
+	r.timedOut = r.downFor < d.Timeout && r.downFor < s.length()*3/4 && slices.ContainsFunc(d.History.Ops, func(op checkers.Op) bool {
+		return op.Outcome == checkers.Unknown && (span{s.to - s.length()/4, s.to}).contains(op.End) && d.timedOut(&op)
+	})
 
 	// The marks and the sessions are about the writer's work. A mark says more than a wait event, but not who holds a lock.
 	if !onReplica {

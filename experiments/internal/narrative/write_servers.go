@@ -15,6 +15,9 @@ func (w *writer) describeReasons(r reasons) []string {
 	var absences, clauses []string
 	if r.downFor >= r.least {
 		absences = append(absences, fmt.Sprintf("%s down for %s of that time", w.describeServers(r.down), format.Duration(r.downFor)))
+		if r.timedOut {
+			absences[0] += ", but clients waited for their timeout of " + format.Duration(w.Timeout)
+		}
 	}
 	if r.partlyDown != nil {
 		absences = append(absences, w.describeServers(r.partlyDown)+" down for a part of it")
