@@ -62,6 +62,35 @@ func TestRunGoesOnAfterKnownPanic(t *testing.T) {
 	replay(t, s, "ops=10", `seed 1: linear broken`)
 }
 
+// The pattern matches only the first boot. It excuses the same panic in later boots, and no other.
+func TestCrashLoopOfKnownPanic(t *testing.T) {
+	onlySeed1(t)
+	setFlag(t, "test.v", "true")
+	setFlag(t, "tornpage.strategy", "swarm")
+	setFlag(t, "tornpage.shrink", "0")
+	removeSavedPlans(t)
+
+	for name, c := range map[string]struct {
+		later error
+		want  string
+	}{
+		"same":  {os.ErrClosed, `known failure at seed 1.*boot 1`},
+		"other": {os.ErrInvalid, `seed 1: panic broken: Process second panicked: invalid argument`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := withSecondServer(func(restarted bool) {
+				err := os.ErrClosed
+				if restarted {
+					err = c.later
+				}
+				panic(err)
+			})
+			s.KnownFailures = []string{`panic broken: second \(boot 1\).*already closed`}
+			requireOutput(t, s, c.want)
+		})
+	}
+}
+
 func TestExcusedShareIsReported(t *testing.T) {
 	onlySeed1(t)
 	setFlag(t, "test.v", "true")

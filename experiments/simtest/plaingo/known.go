@@ -87,14 +87,24 @@ func (w *world) restartsAfterCrash(m host.Machine, exit kernel.Exit) bool {
 		Process: m.Name(), Boot: m.Boot(), Task: "main", At: m.Now(), Event: w.run.Env.World.Event(), Value: exit.Message,
 	}
 	v := checkers.Verdict{Check: panicCheck, Result: checkers.Broken, What: failure.Error()}
-	if !w.isKnown(v) || s.knownCrashes == mostKnownCrashes {
+
+	// A pattern may name the time or the boot of a panic. A crash loop outlasts those, but is still the same failure.
+	if w.isKnown(v) {
+		s.knownPanic, s.knownVerdict = exit.Message, v
+	} else if s.knownPanic == "" || exit.Message != s.knownPanic {
+		return false
+	}
+	if s.knownCrashes == mostKnownCrashes {
+		if !w.isKnown(v) {
+			panic(run.Violation(s.knownVerdict))
+		}
 		return false
 	}
 
 	if w.run.Env.Quiet() {
 		s.knownCrashes++
 	}
-	w.noteKnown(v)
+	w.noteKnown(s.knownVerdict)
 	return true
 }
 

@@ -68,7 +68,9 @@ type server struct {
 
 	history *vfs.History // nil unless the run explains what a power failure has lost
 
-	knownCrashes int // panics after the faults that match Scenario.KnownFailures
+	knownCrashes int    // panics after the faults that match Scenario.KnownFailures
+	knownPanic   string // the message and stack of the latest one that matched
+	knownVerdict checkers.Verdict
 
 	pendingDamage []string // actions that corrupt a file before its next start
 	damaged       bool
