@@ -274,5 +274,12 @@ func withPowerFailures(size int, afterDump ...request) plaingo.Scenario {
 	return s
 }
 
-func TestWholeAPISingle(t *testing.T)  { survey.Run(t, wholeAPI(1)) }
-func TestWholeAPICluster(t *testing.T) { survey.Run(t, wholeAPI(3)) }
+func TestWholeAPISingle(t *testing.T) { survey.Run(t, wholeAPI(1)) }
+
+func TestWholeAPICluster(t *testing.T) {
+	s := wholeAPI(3)
+	if survey.Module() == "" { // testdata/empty-purge.plan shows this bug of NATS 2.12.1
+		s.KnownFailures = []string{emptyPurge}
+	}
+	survey.Run(t, s)
+}

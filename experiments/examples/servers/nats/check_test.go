@@ -161,10 +161,32 @@ func (c *checker) checkLosses() error {
 		}
 	}
 	if len(lost) > unknownRemovals {
-		return fmt.Errorf("%s lost at least %d acknowledged messages, between sequences %d and %d",
-			c.servers, len(lost)-unknownRemovals, slices.Min(lost), slices.Max(lost))
+		return fmt.Errorf("%s lost at least %d acknowledged messages%s, between sequences %d and %d",
+			c.servers, len(lost)-unknownRemovals, c.describeEmptyPurge(), slices.Min(lost), slices.Max(lost))
 	}
 	return nil
+}
+
+// emptyPurge is in the message of a loss if a purge may have had the bound 1, which should remove nothing.
+const emptyPurge = " after a purge up to sequence 1"
+
+func (c *checker) describeEmptyPurge() string {
+	for _, purge := range c.history {
+		kind := c.kind(purge)
+		if !strings.HasPrefix(kind, "purge") || errors.Is(purge.Err, plaingo.ErrAborted) {
+			continue
+		}
+
+		// The client chooses the bound of "purge-below". For the others, the leader takes the stream's next sequence.
+		raisesBound := func(publish operation) bool {
+			isKnown := publish.Client == purge.Client && publish.Output.Published.Sequence > purge.Input.Back+1
+			return publish.Return < purge.Call && (isKnown || kind != "purge-below")
+		}
+		if !slices.ContainsFunc(c.published, raisesBound) {
+			return emptyPurge
+		}
+	}
+	return ""
 }
 
 // followsDump reports whether a message came too late for the dump. Clients that have stalled go on during the final requests.
@@ -225,6 +247,36 @@ func TestLossAfterUnknownPurge(t *testing.T) {
 		err := check(append(all, operation{Input: request{Kind: "dump"}, Output: final}), 1)
 		if (err != nil) != c.lost {
 			t.Errorf("after %+v with the survivors %v: got %v", c.purge, c.survivors, err)
+		}
+	}
+}
+
+// The known failure of NATS 2.12.1 must not hide a loss that follows any other purge.
+func TestLossAfterEmptyPurge(t *testing.T) {
+	for _, c := range []struct {
+		purge   request
+		before  uint64 // messages that precede the purge
+		isKnown bool
+	}{
+		{request{Kind: "purge"}, 0, true},
+		{request{Kind: "purge"}, 1, false},
+		{request{Kind: "purge-below", Back: 1}, 2, true},
+		{request{Kind: "purge-below", Back: 1}, 3, false},
+		{request{Kind: "get"}, 0, false},
+	} {
+		var all history
+		for sequence := uint64(1); sequence <= c.before+1; sequence++ {
+			event := 4 * int64(sequence)
+			if sequence == c.before+1 {
+				all = append(all, operation{Input: c.purge, Call: event - 2, Return: event - 1})
+			}
+			m := message{sequence, fmt.Sprint(sequence)}
+			all = append(all, operation{Input: request{Kind: "publish"}, Output: report{Published: &m}, Call: event, Return: event + 1})
+		}
+
+		err := check(append(all, operation{Input: request{Kind: "dump"}, Output: report{Removal: "all"}}), 3)
+		if err == nil || strings.Contains(err.Error(), emptyPurge) != c.isKnown {
+			t.Errorf("with %+v after %d messages: got %v", c.purge, c.before, err)
 		}
 	}
 }

@@ -104,7 +104,7 @@ func (c *checker) checkReplicas() error {
 
 	switch {
 	case !agree(states):
-		return fmt.Errorf("the replicas still differ a minute after the last write: states=%+v", states)
+		return fmt.Errorf("the replicas still differ%s, a minute after the last write: states=%+v", c.describeEmptyPurge(), states)
 	case len(states) > 0 && states[0].Last < c.final.Published.Sequence:
 		return fmt.Errorf("all replicas end at sequence %d, before the last write", states[0].Last)
 	}
