@@ -12,7 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"tornpage/experiments/simtest/plaingo"
+	"tornpage/internal/testtier"
 )
 
 const withProbes = "\nconfig recovery.probes=on"
@@ -89,6 +92,25 @@ func TestCrashLoopOfKnownPanic(t *testing.T) {
 			requireOutput(t, s, c.want)
 		})
 	}
+}
+
+// The smallest plan that panics does so at once, which is known. The report must be about the later panic.
+func TestShrinkingAvoidsKnownFailures(t *testing.T) {
+	testtier.FullOnly(t)
+	setFlag(t, "tornpage.strategy", "swarm")
+	setFlag(t, "tornpage.shrink", "60")
+	removeSavedPlans(t)
+
+	s := withSecondServer(func(restarted bool) {
+		if restarted {
+			panic(os.ErrClosed)
+		}
+	})
+	s.KnownFailures = []string{`panic broken: second \(boot \d+\) at [\d.]+[mµ]s`}
+
+	output := outputOf(t, s)
+	require.Regexp(t, `check: +panic broken: second \(boot \d+\) at [\d.]+s,`, output)
+	require.NotContains(t, output, "already accepts")
 }
 
 func TestExcusedShareIsReported(t *testing.T) {

@@ -121,7 +121,7 @@ func (s *search) tryTogether(plans []faults.Plan) bool {
 	plans = slices.DeleteFunc(plans, func(p faults.Plan) bool { return !s.admit(p) })
 	slices.SortStableFunc(plans, func(a, b faults.Plan) int { return len(a.Steps) - len(b.Steps) })
 	for i, m := range s.runAll(plans) {
-		if m != nil && failureOf(m).same(s.want) {
+		if m != nil && s.failsAsFirst(m) {
 			return s.accept(plans[i], m)
 		}
 	}

@@ -39,6 +39,7 @@ type search struct {
 	jobs   int           // plans that sampleFaults runs at the same time
 
 	callTriggers func(run.Scenario, *run.Traced, int) []faults.Trigger // may be nil
+	isKnown      func(*run.Traced) bool                                // nil if the first failure is known too
 }
 
 // failure is what must go on failing.
@@ -156,10 +157,14 @@ func (s *search) admit(p faults.Plan) bool {
 // failing runs a plan, and returns the run if it fails as the first one did.
 func (s *search) failing(p faults.Plan) *run.Traced {
 	m, err := s.carry(p)
-	if err != nil || !failureOf(m).same(s.want) {
+	if err != nil || !s.failsAsFirst(m) {
 		return nil
 	}
 	return m
+}
+
+func (s *search) failsAsFirst(m *run.Traced) bool {
+	return failureOf(m).same(s.want) && (s.isKnown == nil || !s.isKnown(m))
 }
 
 // long is how many events a run may have to count as one try.

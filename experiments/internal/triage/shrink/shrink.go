@@ -38,6 +38,8 @@ type Options struct {
 	// CallTriggers, if set, returns triggers at a server's system calls that could replace that of a
 	// step. The smallest plan gets the first with which it still fails, and no trigger loses its host.
 	CallTriggers func(sc run.Scenario, failed *run.Traced, step int) []faults.Trigger
+	// IsKnown, if set, reports whether the user has excused a failure. A new failure never shrinks into such a one.
+	IsKnown func(*run.Traced) bool
 }
 
 // Result is what is left of a plan.
@@ -65,6 +67,10 @@ func Shrink(sc run.Scenario, p faults.Plan, opt Options) (*Result, error) {
 	if err := s.begin(p); err != nil {
 		return nil, err
 	}
+	if opt.IsKnown != nil && !opt.IsKnown(s.best) {
+		s.isKnown = opt.IsKnown
+	}
+
 	r, first := &Result{First: s.size()}, s.best
 	s.reserve = min(s.limit/5, proofs)
 	if s.perTry > 0 {

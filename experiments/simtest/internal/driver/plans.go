@@ -177,9 +177,12 @@ func (d *Driver) red(p faults.Plan, seed, hash uint64) {
 // shrinkAndExplain saves the smallest plan that fails like p in a file, and fails the test with its explanation.
 func (d *Driver) shrinkAndExplain(p faults.Plan, file string) {
 	d.t.Helper()
+	options := shrink.Options{Tries: d.opt.tries, Time: d.opt.shrinkTime, CallTriggers: d.cfg.CallTriggers}
+	options.IsKnown = func(m *run.Traced) bool { return d.isKnown(m.Plan, m.Worst()) }
+
 	var small *shrink.Result
 	d.guard(func() (err error) {
-		small, err = shrink.Shrink(d.sc, d.itemized(p), shrink.Options{Tries: d.opt.tries, Time: d.opt.shrinkTime, CallTriggers: d.cfg.CallTriggers})
+		small, err = shrink.Shrink(d.sc, d.itemized(p), options)
 		return err
 	})
 	small.Traced.Plan = run.ShrunkFrom(small.Traced.Plan, p)
