@@ -134,6 +134,8 @@ func TestWatchAndCompareAndSet(t *testing.T) {
 func TestMembershipChange(t *testing.T) {
 	s := fullCluster()
 	s.Actions = []plaingo.Action{{Name: "replace-member", Run: replaceMember}}
+	// A new member creates its bbolt file at any time, so tornFirstWrite can come late.
+	s.KnownFailures = append(slices.Clip(s.KnownFailures), `task main: panic: failed to open database`)
 	for i := range s.Servers { // otherwise etcd refuses a change for 5 s after any reconnect
 		s.Servers[i].Args = append(s.Servers[i].Args, "--strict-reconfig-check=false")
 	}
