@@ -98,7 +98,10 @@ func scenario(skipFaults ...string) plaingo.Scenario {
 }
 
 func TestNetworkFaults(t *testing.T) {
-	plaingo.Run(t, scenario("kill", "power-off", "zone-down", "sigterm"))
+	s := scenario("kill", "power-off", "zone-down", "sigterm")
+	// The client library panics if it gets a response that it does not expect: testdata/early-heartbeat.plan.
+	s.KnownFailures = []string{`(?s)index out of range \[0\] with length 0.*\(\*Producer\)\.popTransaction`}
+	plaingo.Run(t, s)
 }
 
 // TestKillLosesMessages shows that nsqd keeps some messages only in memory, even with -mem-queue-size=0.

@@ -48,7 +48,17 @@ func withSetting(folder, name string, values ...string) plaingo.Scenario {
 	return s
 }
 
-func TestBadger(t *testing.T) { survey.Run(t, withSetting("badger", "sync", "option", "call")) }
+func TestBadger(t *testing.T) {
+	s := withSetting("badger", "sync", "option", "call")
+	if !survey.Collects() { // with DB.Sync, a power failure can empty a value, which looks like any other loss
+		s.Settings[0].Values = []string{"option"}
+	}
+
+	// A compaction that cannot write its output deletes its input, and a failed sync of a value is only logged.
+	const loss = `(durable|isolation) broken`
+	s.KnownFailuresAfter = map[string]string{"full": loss, "eio-write": loss, "fail-sync": loss}
+	survey.Run(t, s)
+}
 
 func TestBbolt(t *testing.T) {
 	s := withSetting("bbolt", "sync-freelist", "true", "false")
@@ -62,8 +72,9 @@ func TestBuntDB(t *testing.T) {
 	s := withSetting("buntdb", "shrink-size", "33554432", "4096")
 	// BuntDB's log has no checksums, so once sectors in its middle are lost, it does not open or returns a torn value.
 	s.KnownFailures = []string{`consecutive starts: exit status 1: invalid database`, `returned a damaged value`}
-	// It also acknowledges a commit although its fsync has failed.
-	s.KnownFailuresAfter = map[string]string{"fail-sync": `(durable|isolation) broken`}
+	// It also acknowledges a commit although its fsync has failed, and keeps half of a commit whose write is cut short.
+	const halfCommit = `read skew.*before op \d+'s write.*, yet op \d+ saw op \d+'s write`
+	s.KnownFailuresAfter = map[string]string{"fail-sync": `(durable|isolation) broken`, "kill": halfCommit}
 	survey.Run(t, s)
 }
 

@@ -68,13 +68,16 @@ func scenario() plaingo.Scenario {
 // of its good records. It also renames that segment first, and nothing looks for the new name after a crash.
 const lostEntry = `was acknowledged, but a later read lacks it`
 
+// segmentGap is what a crash leaves while Repair removes the segments after the damaged one, oldest first.
+const segmentGap = `exit status 1: get segment range: segments are not sequential`
+
 func TestLog(t *testing.T) {
 	s := scenario()
-	s.KnownFailures = []string{lostEntry}
+	s.KnownFailures = []string{lostEntry, segmentGap}
 	survey.Run(t, s)
 }
 
-// TestKills loses nothing, because only a power failure tears these records.
+// TestKills passes the default search. A longer one can kill the server inside Repair, and meet its bugs.
 func TestKills(t *testing.T) {
 	s := scenario()
 	s.SkipFaults = append(s.SkipFaults, "power-off", "zone-down")

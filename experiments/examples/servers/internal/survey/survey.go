@@ -20,13 +20,16 @@ var (
 // Module returns the folder that the flag -survey.module names, or "".
 func Module() string { return *module }
 
+// Collects reports whether Run collects all failures, instead of failing at the first.
+func Collects() bool { return *budget > 0 }
+
 // Run is plaingo.Run, unless the flag -survey.cpu asks for a plaingo.Survey.
 func Run(t *testing.T, s plaingo.Scenario) {
 	t.Helper()
 	for i := range s.Servers {
 		s.Servers[i].Dir = cmp.Or(*module, s.Servers[i].Dir)
 	}
-	if *budget == 0 {
+	if !Collects() {
 		plaingo.Run(t, s)
 		return
 	}

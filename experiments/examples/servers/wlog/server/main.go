@@ -40,17 +40,24 @@ func syncSegments() {
 	}
 }
 
-// readAll returns the records up to the first damaged one, and the error for that.
+// readAll returns the records up to the first damaged one, and the error for that. Like Prometheus, it gives
+// each segment its own reader. One reader for all would blame a torn last record on the empty segment after it.
 func readAll() (records []string, damage error) {
-	segments, err := wlog.NewSegmentsReader(dir)
+	first, last, err := wlog.Segments(dir)
 	must(err)
-	defer segments.Close()
 
-	r := wlog.NewReader(segments)
-	for r.Next() {
-		records = append(records, string(r.Record()))
+	for i := first; i <= last && damage == nil; i++ {
+		segment, err := wlog.OpenReadSegment(wlog.SegmentName(dir, i))
+		must(err)
+
+		r := wlog.NewReader(wlog.NewSegmentBufReader(segment))
+		for r.Next() {
+			records = append(records, string(r.Record()))
+		}
+		damage = r.Err()
+		must(segment.Close())
 	}
-	return records, r.Err()
+	return records, damage
 }
 
 // open recovers in the order of Prometheus' tsdb.Open: it opens the log, reads it, and repairs it after an error.
