@@ -86,6 +86,9 @@ type Boot struct {
 	OpenedAt int64    // event at which it opened, after recovery had decided
 	End      page.LSN // end of its log as recovery found it; 0: not recorded, not checked
 	Follower bool     // a replica: opening it ends no writer's commits
+
+	// Applied is, for a replica, how far any replica had applied the log before this boot. 0: not recorded.
+	Applied page.LSN `json:",omitzero"`
 }
 
 // Point says that the writer's durable point was LSN from Event on.

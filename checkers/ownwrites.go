@@ -90,12 +90,14 @@ func (c *Checker) excuseMiss(read, write int32) string {
 }
 
 // confirmedBeforeRestart reports whether an earlier boot of a read's replica can have confirmed a write. That
-// boot must have synced it. A write that was still waiting then needs the new boot, which must show it.
+// boot must have synced and applied it. A write that was still waiting then needs the new boot, which must show it.
 func (x *index) confirmedBeforeRestart(write, read int32) bool {
 	w, o := &x.h.Ops[write], &x.h.Ops[read]
 	return slices.ContainsFunc(x.h.Boots, func(b Boot) bool {
 		isRestart := b.Follower && b.Host == o.Host && w.Call <= b.OpenedAt && b.OpenedAt <= o.Return
-		return isRestart && (w.Return <= b.OpenedAt || len(x.h.Durable) == 0 || w.Token <= x.durableAt(b.OpenedAt))
+		wasSynced := len(x.h.Durable) == 0 || w.Token <= x.durableAt(b.OpenedAt)
+		wasApplied := b.Applied == 0 || w.Token <= b.Applied
+		return isRestart && (w.Return <= b.OpenedAt || wasSynced && wasApplied)
 	})
 }
 

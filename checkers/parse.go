@@ -63,6 +63,9 @@ func (h *History) line(c *cursor) {
 		c.word("end")
 		b.End = c.lsn("")
 		b.Follower = c.maybe("follower")
+		if c.maybe("applied") {
+			b.Applied = c.lsn("")
+		}
 		h.Boots = append(h.Boots, b)
 	case "exit":
 		e := Exit{}

@@ -42,6 +42,9 @@ func (h *History) String() string {
 		if v.Follower {
 			role = " follower"
 		}
+		if v.Applied != 0 {
+			role += fmt.Sprint(" applied ", v.Applied)
+		}
 		fmt.Fprintf(&b, "boot %s %d end %v%s\n", hostBoot(v.Host, v.Boot), v.OpenedAt, v.End, role)
 	}
 	for _, v := range h.Exits {

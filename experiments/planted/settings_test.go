@@ -40,6 +40,11 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 			at 200ms for 200ms cut db <-> db2
 			at 280ms cancel db
 			at 300ms for 500ms kill db`, "durable broken"},
+		{"restarted-standby-confirms-early", `scenario streaming/register clients=8 keys=8 think=0s writes=50 ops=1500 timeout=2s
+			config streaming.like=postgres synchronous-commit=remote_apply standby.sync=on standby.ahead=1 redo.pages=2 rows.per-page=1
+			at 200ms for 300ms cut db <-> db2
+			at 450ms for 500ms disk db2-m/data stall
+			at 200ms for 100ms kill db2`, "read-your-writes broken"},
 		{"slot-keeps-nothing", `scenario streaming/register
 			config standby.sync=off wal.held=1GiB wal.segment=16KiB checkpoint.records=50
 			at 200ms for 800ms kill db2

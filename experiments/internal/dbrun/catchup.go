@@ -35,6 +35,7 @@ func (f *TrackedFollower) Start() (wal.LSN, engine.Running, error) {
 
 func (f *TrackedFollower) Next() (engine.Batch, error) {
 	f.applied = f.received
+	f.x.mostApplied = max(f.x.mostApplied, f.applied)
 	if w := f.x.witness; w != nil && w.Applied != nil {
 		w.Applied(f.process, f.applied)
 	}

@@ -118,7 +118,12 @@ func (x *Run) troubled(err error) {
 // Replica implements scenario.Runner. Each boot draws how long WAL replay waits
 // for conflicting reads.
 func (x *Run) Replica(m host.Machine, f engine.Follower) error {
-	x.Recorder.Boot(checkers.Boot{Host: m.Name(), Boot: m.Boot(), Follower: true})
+	boot := checkers.Boot{Host: m.Name(), Boot: m.Boot(), Follower: true}
+	if x.Env.LikePostgres && x.Settings.Standby.Apply { // only then may a restart hide a commit from its own client
+		boot.Applied = x.mostApplied
+	}
+	x.Recorder.Boot(boot)
+
 	r := m.Rand("replica.patience", 0)
 	patience := [...]time.Duration{-1, 20 * time.Millisecond, 200 * time.Millisecond}[r.N(3)]
 	if x.Env.Mode == scenario.Served || x.Settings.Relaxed {

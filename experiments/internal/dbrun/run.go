@@ -90,6 +90,7 @@ type Run struct {
 	Sessions map[string]*activity.Backend // by process, after TrackSessions
 
 	cancels      []int64 // the events at which waits for a standby were cancelled
+	mostApplied  wal.LSN // by any boot of any replica
 	witness      *oracle.Witness
 	loadInterval time.Duration
 	sampler      *Sampler
