@@ -28,6 +28,7 @@ type pair struct {
 	opened    uint64        // how often a writer had opened at the last promotion
 	roles     uint64        // roles taken so far
 	copiedAt  time.Duration // when the last base backup finished
+	isCopying bool          // a base backup has begun since then
 
 	// followerBoot is the boot in which follower runs, or 0 after a promotion.
 	followerBoot uint64
@@ -169,6 +170,22 @@ func (p *pair) requiredCopies(appended time.Duration) int {
 	return 1 + p.env.Settings.Standby.Synchronous
 }
 
+// trackBaseBackup notes when a base backup is complete. That is so once its control file has
+// its name, so after a crash at that moment, the next boot opens a backup that never finished.
+func (p *pair) trackBaseBackup(server, mark string) {
+	if mark == "copy.begun" {
+		p.isCopying = true
+	}
+	if !p.isCopying || mark != "copy.finished" && mark != "copy.opened" {
+		return
+	}
+
+	if p.copiedAt > 0 {
+		p.env.Recorder.Narrative.Acted(server, "got rebuilt from a new base backup")
+	}
+	p.copiedAt, p.isCopying = p.env.Recorder.Now(), false
+}
+
 // nextRole makes each role count as a boot in the history.
 func (p *pair) nextRole(m host.Machine) host.Machine {
 	if p.env.Mode == scenario.Real {
@@ -200,12 +217,7 @@ func (p *pair) follow(m host.Machine) error {
 		if mark == "copy.log-flushed" && f.Joined() {
 			p.retention.noteStandbyFlush(p.timeline)
 		}
-		if mark == "copy.finished" && p.copiedAt > 0 {
-			p.env.Recorder.Narrative.Acted(m.Name(), "got rebuilt from a new base backup")
-		}
-		if mark == "copy.finished" {
-			p.copiedAt = p.env.Recorder.Now()
-		}
+		p.trackBaseBackup(m.Name(), mark)
 	}), cfg)
 	p.follower, p.followerBoot = f, m.Boot()
 	const longSilence = 20 // polls without new WAL, after which a reader would expect a promotion
