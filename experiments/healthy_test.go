@@ -110,7 +110,9 @@ func TestEndsOfRangesPassOrAreNamed(t *testing.T) {
 						require.Contains(t, m.Worst().What, "fewer clients") // the search's limit, which says what to do
 					} else if err == nil && !m.Green() {
 						unfit, _ := sc.UnfitSettings(t.Context(), p, []string{s.Key})
-						require.NotEmpty(t, unfit, "%.300v", m.Worst())
+						verdict := m.Worst().String() // names a timeout below the round trip, even if some seeds get by with it
+						isNamed := strings.Contains(verdict, "is too short for a network") && strings.Contains(verdict, s.Key)
+						require.True(t, isNamed || len(unfit) > 0, "%.300v", verdict)
 						t.Logf("named: %.300v", m.Worst())
 					}
 				})
