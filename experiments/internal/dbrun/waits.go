@@ -12,13 +12,18 @@ import (
 	"tornpage/sim/trace"
 )
 
-// waitSampleTime is the least time between two samples of what sessions wait for.
-const waitSampleTime = 2 * time.Millisecond
+const (
+	// waitSampleTime is the least time between two samples of what sessions wait for.
+	waitSampleTime = 2 * time.Millisecond
+	// sessionSampleTime is that time for each busy session. Without it, sampling would take most of a long, crowded run.
+	sessionSampleTime = 250 * time.Microsecond
+)
 
 // waitSampler shows the waits of the servers' sessions to a run's statements. It only observes.
 type waitSampler struct {
 	*Run
 	at       time.Duration
+	busy     int                      // sessions in the last sample
 	walWaits map[string]time.Duration // by process: its tasks' time in writes and syncs of WAL, at the last sample
 }
 
@@ -27,7 +32,8 @@ func (x *Run) sampleWaits() {
 	s := &waitSampler{Run: x, walWaits: map[string]time.Duration{}}
 	also := x.World.Trace().Full
 	x.World.Trace().Full = func(e *trace.Event) {
-		if now := x.World.Now(); now >= s.at+waitSampleTime {
+		if now := x.World.Now(); now >= s.at+max(waitSampleTime, time.Duration(s.busy)*sessionSampleTime) {
+			s.busy = 0
 			for _, process := range slices.Sorted(maps.Keys(x.Sessions)) {
 				s.sample(process, now-s.at)
 			}
@@ -47,6 +53,8 @@ func (s *waitSampler) sample(process string, elapsed time.Duration) {
 	for event := range s.Sessions[process].RootWaits {
 		roots = append(roots, event)
 	}
+	s.busy += len(roots)
+
 	for i, session := range slices.Collect(s.Sessions[process].Active) {
 		if wait, isKnown := s.describeWait(session, roots[i], isWALDiskBusy); isKnown {
 			wait.Process = process
