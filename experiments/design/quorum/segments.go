@@ -134,8 +134,21 @@ func (m *checkedNode) recovered() {
 			n.fail("acknowledged group %d up to %v, but restarted with WAL up to %v and still votes", found.Group, s.acked, found.SCL)
 		}
 	}
+	m.checkTruncated()
 	if n.promiseFile == nil {
 		m.beginRecall()
+	}
+}
+
+// checkTruncated verifies that no segment keeps WAL that its history annuls (rule V7). An entry
+// behind a gap counts too, because it would continue the WAL once gossip has filled the gap.
+func (m *checkedNode) checkTruncated() {
+	for _, s := range m.observer.Segments() {
+		for _, end := range append(s.Loose, s.End) {
+			if !survives(s.History, end) {
+				m.n.fail("kept the entry ending at %v of group %d, which the history of epoch %d annuls", end, s.Group, lastEpoch(s.History))
+			}
+		}
 	}
 }
 
@@ -194,6 +207,9 @@ func (m *checkedNode) receiveFromWriter(in *wire.Message, handle func()) {
 		unread := in.Status == wire.Unknown && lastEpoch(s.history) != in.Epoch
 		if m.obeying && unread && !survives(in.History, s.acked) && s.held[s.acked] != nil && !watch.Rotted(n.c.env, n.name, hotlogDisk) {
 			n.fail("let the writer of epoch %d annul %v in group %d, which that writer had not read", in.Epoch, s.acked, in.Group)
+		}
+		if lastEpoch(s.history) != in.Epoch {
+			m.checkTruncated()
 		}
 		s.history = slices.Clone(in.History)
 		for !survives(s.history, s.acked) {
