@@ -80,6 +80,7 @@ func rareMarks() map[string]string {
 // the packages reach them.
 func rareQuorumMarks() map[string]string {
 	const (
+		monitor      = "only with quorum.rebuild, which one plan in four has; TestHuntsRebuild counts them"
 		rot, lost    = "rot on a disk, which few plans have", "a lost disk, which few plans have"
 		members      = "spare nodes and a silent or moved member, which few plans have together"
 		two          = "two writers that open at a time, or one that dies while it does"
@@ -136,6 +137,12 @@ func rareQuorumMarks() map[string]string {
 		"quorum.segment-moved":      members,
 		"quorum.takeover-again":     two,
 		"quorum.takeover-waits":     lost,
+		"rebuild.filling":           monitor,
+		"rebuild.moving-home":       monitor,
+		"rebuild.published":         monitor,
+		"rebuild.replacing":         monitor,
+		"rebuild.reserved":          monitor,
+		"rebuild.waiting":           monitor,
 		"replica.behind":            "a client that has seen more than the replica, for as long as it waits",
 		"replica.cancelled":         cancels,
 		"replica.catalog-read":      cancels,

@@ -111,6 +111,13 @@ func (c *Client) List(prefix, after string) (keys []string, err error) {
 	}
 }
 
+// Close closes the connection, which fails the calls that wait on it. A later call connects again.
+func (c *Client) Close() {
+	if c.conn != nil {
+		c.lose(c.conn)
+	}
+}
+
 // ask tries until it has an answer, or has tried enough (O5).
 func (c *Client) ask(q *request) ([]byte, error) {
 	if q.op != opList || q.key != "" {

@@ -56,6 +56,9 @@ type Config struct {
 	// Suspect is how long a segment may owe an answer before a spare node begins
 	// to take its place. Default 1 s.
 	Suspect time.Duration
+	// Rebuild is how long members may be silent before a storage monitor acts (Monitor). It needs
+	// Node.Register. Once a monitor has run, no writer may open the volume without both. Default none.
+	Rebuild time.Duration
 	// Repairs is how many groups may be replacing segments at once. Copying pages slows
 	// nodes down, which without a limit makes healthy ones look silent. Default 8.
 	Repairs int

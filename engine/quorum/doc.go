@@ -52,10 +52,42 @@
 //	V11 A read names its point, and the end of the group's last entry up to there:
 //	    any segment that has come so far can answer (reading).
 //
+// # Rebuilding a lost write quorum
+//
+// V10 cannot replace members once only three are left. With Config.Rebuild, a storage monitor
+// (Monitor) then fences those three, fills a spare from them, and publishes the new members.
+// The other three may only be cut off, and they are a read quorum too. So the decision is made
+// outside the volume, in a register: one object that changes by compare-and-swap.
+//
+//	V12 Every takeover, of a writer or a monitor, first reserves its epoch in the register.
+//	    So does every retry (two_halves).
+//	V13 A monitor publishes members only while its epoch is the newest reserved one, after
+//	    V5, and only members of which every read quorum has all durable WAL: a spare is
+//	    filled first. It publishes the end of earlier changes before it begins its own (rebuild).
+//	V14 A takeover starts from the published members, and ignores what nodes have from
+//	    earlier epochs. A group that begins later leaves out the nodes that were silent
+//	    then, in exception to V1 (rebuild_growth).
+//
+// No acknowledged commit is lost. Every old write quorum includes a fenced node, so the monitor
+// finds each commit, and the old writer completes no more; G10 of package node keeps that true
+// if a fenced node loses its disk. A rival with a lower epoch lacks its write quorum, and cannot
+// publish. One with a higher epoch has reserved it either before the publication, which then
+// fails, or after it, and knows the new members. A monitor that dies leaves a history on a minority
+// and a change that never counted, as a writer may.
+//
+// Three things keep rivals from fencing each other for ever. A writer reserves only once a write
+// quorum answers its probes. A monitor acts only after the register has been unchanged for
+// Config.Rebuild, and keeps rewriting it while it copies. It gives up when no node stores anything.
+//
+// The rebuild replaces as few members as a write quorum needs. V10 replaces the others, under the
+// writer or, if there is none, under a monitor. A spare outside the member's zone is taken only
+// after Config.Rebuild, and the writer moves that segment back when the zone returns. A writer
+// that loses its quorum during a change stops, if the next one can open on the new members (ErrStranded).
+//
 // # Promises
 //
 //   - Those of engine.Storage. S3 holds with one zone lost for writes, and with one
-//     node more for reads of the log, so that the volume can be repaired.
+//     node more for reads of the log, from which a monitor restores the write quorum.
 //   - With fewer nodes nothing is acknowledged and nothing acknowledged is lost: the
 //     volume goes on when they return.
 //   - To open takes no redo, and reads some MiB of log at most, after any load.
@@ -72,6 +104,9 @@
 //     promised the same epoch to a candidate that failed. Boot it again.
 //   - A beginning without all nodes: a new volume needs each of them once, because a
 //     lost volume must not be taken for a new one.
+//   - With a monitor: that the volume opens while the register is unreachable (an open writer
+//     goes on), or that it survives the loss of the register. Nor a rebuild from three
+//     copies if one of them was being replaced by a spare that is gone too (rule Q7).
 //   - Old versions: a read as of a point that nobody holds gives ErrOld.
 //   - More than 16 million boots of writers, or a change of Config's geometry.
 //
@@ -90,8 +125,9 @@
 //     reverse), and replicas apply what is at or below VDL (SIGMOD 2018: above).
 //   - Sending has no timer, as there. Sending again has one, and so have signs of life:
 //     without them an idle volume would not notice that its copies disappear.
-//   - No separate service monitors storage. The writer replaces failed segments, so
-//     none is replaced while the writer is down.
+//   - A writer that is up replaces failed segments itself. The papers require a write quorum
+//     for every change of members, and do not say how three copies authorize one: V12 to V14
+//     are this package's own, and a rebuild restarts the writer.
 //
 // Sources: Verbitski et al., Amazon Aurora: Design Considerations for High Throughput
 // Cloud-Native Relational Databases, SIGMOD 2017; On Avoiding Distributed Consensus
@@ -116,6 +152,7 @@
 //
 // Reading route: testdata/writing, config.go, writer.go (Append, ReadPage), send.go
 // and group.go (from entry to VDL), open.go and cut.go (taking over), repair.go
-// (members), read.go; stream.go and follower.go (replicas); restore.go, past.go, window.go;
+// (members), read.go; probe.go, monitor.go, rebuild.go and placement.go (the storage monitor);
+// stream.go and follower.go (replicas); restore.go, past.go, window.go;
 // inspect.go (for checks). Then package node.
 package quorum

@@ -7,6 +7,7 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/engine/page"
+	"tornpage/engine/quorum/internal/register"
 	"tornpage/engine/quorum/member"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
@@ -71,6 +72,12 @@ func (i *Inspector) copyOn(n member.Node, number uint32, id page.ID, bound time.
 		}
 	}
 }
+
+// Register is the record that a volume with a storage monitor keeps in an object store.
+type Register = register.Record
+
+// DecodeRegister decodes that object, for tools that inspect the store.
+func DecodeRegister(b []byte) (Register, error) { return register.Decode(b) }
 
 // GroupStatus is a writer's view of one protection group.
 type GroupStatus struct {

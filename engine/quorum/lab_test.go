@@ -40,6 +40,7 @@ type lab struct {
 	writers map[string]*writer        // by process: its present or last boot
 	opened  func(w *writer)           // what a writer does with the volume; nil: what tests say
 	watcher host.Machine              // a machine that is neither writer nor node
+	reports []quorum.RebuildEvent     // of the storage monitors
 }
 
 // writer is one boot of a writer.
@@ -93,6 +94,15 @@ func newLab(tb tester, seed uint64, nodes int, cfg quorum.Config, disk simdisk.C
 	})
 	if service := cfg.Node.Backup.Service; service.Server != "" {
 		add(service.Server, "app", func(m host.Machine) { objects.Run(m, service) }, sim.Disk{Name: "objects"})
+	}
+	if cfg.Rebuild > 0 {
+		add(cfg.Node.Register.Server, "app", func(m host.Machine) { objects.Run(m, cfg.Node.Register) }, sim.Disk{Name: "objects"})
+		for _, name := range []string{"monitor", "monitor2"} {
+			add(name, "app", func(m host.Machine) {
+				monitor := quorum.Monitor{Config: l.cfg, NewWriter: quorum.NewWriter, Report: func(e quorum.RebuildEvent) { l.reports = append(l.reports, e) }}
+				monitor.Run(m)
+			})
+		}
 	}
 	for _, boot := range replica {
 		add(replicaName, "b", boot)

@@ -34,6 +34,9 @@ type told struct {
 //  3. the history with that end goes to a write quorum of every group, and so
 //     does what is left of the log, before anything of it is shown.
 func (w *Writer) Open() (engine.State, error) {
+	if w.register != nil {
+		w.keepProbing()
+	}
 	for {
 		st, err := w.tryOpen()
 		if !errors.Is(err, errUnseen) {
@@ -115,7 +118,11 @@ func (w *Writer) takeOver() (v volume, err error) {
 			return v, err
 		}
 		if w.rival >= w.epoch {
-			w.epoch = w.rival + 1
+			if w.register == nil {
+				w.epoch = w.rival + 1
+			} else if err := w.reserve(); err != nil {
+				return v, err
+			}
 			w.told = slices.Repeat([]told{{all: -1}}, len(w.nodes))
 		}
 		w.askForPromises()
@@ -202,7 +209,7 @@ func (w *Writer) survey(v *volume) (done bool, err error) {
 	if groups == 0 {
 		// Nobody has anything. Only if all nodes say so does a volume begin: a
 		// lost one must not be taken for a new one.
-		if answered < len(w.nodes) {
+		if answered < len(w.nodes) || len(w.record.Groups) > 0 {
 			return false, nil
 		}
 		for range w.cfg.Extent.Groups {
@@ -210,7 +217,7 @@ func (w *Writer) survey(v *volume) (done bool, err error) {
 		}
 		return true, nil
 	}
-	for number := range groups {
+	for number := range max(groups, uint32(len(w.record.Groups))) {
 		members, born, known, err := w.membership(number)
 		if err != nil {
 			return false, err
@@ -245,11 +252,11 @@ func (w *Writer) start(v *volume) uint64 {
 	return v.history[0].Epoch
 }
 
-// membership is the newest that any node knows of a group, and the epoch in
+// membership is the newest that any node or the register knows of a group, and the epoch in
 // which the group began (0: it was restored, and no disk is older).
 func (w *Writer) membership(number uint32) (g member.Group, born uint64, known bool, err error) {
-	by := uint64(0) // the writer that it is from
-	if g, err = w.cfg.first(number); err != nil {
+	by := w.record.PublishedBy // the writer that it is from
+	if g, err = w.published(number); err != nil {
 		return g, 0, false, err
 	}
 	for _, t := range w.told {
@@ -265,7 +272,7 @@ func (w *Writer) membership(number uint32) (g member.Group, born uint64, known b
 			if n := len(s.History); n > 0 {
 				from = s.History[n-1].Epoch
 			}
-			if !known || got.Newer(from, &g, by) {
+			if !known && by == 0 || got.Newer(from, &g, by) {
 				g, by = got, from
 			}
 			born, known = s.Born, true

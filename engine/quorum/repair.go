@@ -21,7 +21,14 @@ type change struct {
 // two leaves. It decides one thing at a time. Unless mayBegin is set, it leaves a group
 // alone that is not under repair already.
 func (w *Writer) repair(g *group, mayBegin bool) {
+	if w.rebuilding {
+		return
+	}
 	if g.change != nil {
+		if w.isStranded(g) {
+			w.stop(ErrStranded)
+			return
+		}
 		w.adopt(g)
 		return
 	}
@@ -64,11 +71,14 @@ func (w *Writer) repair(g *group, mayBegin bool) {
 		if !g.members.Write(func(n member.Node) bool { return !w.overdue(&g.peers[n]) }) {
 			return // no change could be stored now, and the delay may be the writer's own
 		}
-		if spare, ok := w.spare(g, m.Node); ok {
+		if spare, ok := w.replacementFor(g, m); ok {
 			w.m.Mark("quorum.member-suspected")
 			w.replace(g, m, spare)
 			return
 		}
+	}
+	if w.register != nil && len(changes) == 0 {
+		w.moveHome(g)
 	}
 }
 

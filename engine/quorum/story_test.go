@@ -1,6 +1,7 @@
 package quorum_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/engine/quorum"
 	"tornpage/engine/quorum/extent"
+	"tornpage/engine/quorum/member"
 	"tornpage/engine/quorum/node"
 	"tornpage/engine/wal"
 	"tornpage/sim"
@@ -37,6 +39,7 @@ import (
 //	                     segments have what: AB.D lacks C; c in small was annulled
 //	pages                as of which record segments have made their pages
 //	members              who the members of the groups are
+//	reports              what the storage monitors have reported since last asked
 //	move P [Q]           the writer moves P's segment of group 0, to Q
 //	kill P..., off P..., boot P...    processes; machines; both again
 //	kill P at MARK       a process, when any node gets there next
@@ -122,6 +125,9 @@ func (s *story) begin() {
 		Beat:   ms("beat"), Suspect: ms("suspect"), Hedge: ms("hedge"),
 		Spares: number("spares", 0), Repairs: number("repairs", 0),
 	}
+	if cfg.Rebuild = ms("rebuild"); cfg.Rebuild > 0 {
+		cfg.Node.Register.Server = "metadata"
+	}
 	if cfg.Suspect == 0 {
 		cfg.Suspect = time.Hour // nobody is replaced
 	}
@@ -146,6 +152,7 @@ var verbs = map[string]func(*story, []string) string{
 	"show":    func(s *story, _ []string) string { return s.show() },
 	"pages":   func(s *story, _ []string) string { return s.pages() },
 	"members": func(s *story, _ []string) string { return s.members() },
+	"reports": func(s *story, _ []string) string { return s.reports() },
 	"move":    func(s *story, a []string) string { return s.move(a) },
 	"kill":    func(s *story, a []string) string { return s.kill(a) },
 	"off":     func(s *story, a []string) string { return each(a, s.l.w.PowerOff) },
@@ -170,6 +177,23 @@ var verbs = map[string]func(*story, []string) string{
 		s.l.let(time.Duration(n) * time.Millisecond)
 		return ""
 	},
+}
+
+func (s *story) reports() string {
+	steps := []string{"", "begun", "published", "too few copies", "no spare", "register unreachable"}
+	names := func(nodes []member.Node) (list []string) {
+		for _, n := range nodes {
+			list = append(list, nodeName(int(n)))
+		}
+		return list
+	}
+
+	var out strings.Builder
+	for _, e := range s.l.reports {
+		fmt.Fprintf(&out, "monitor: %s, copies %v, spares %v\n", steps[e.Step], names(e.Copies), names(e.Spares))
+	}
+	s.l.reports = nil
+	return cmp.Or(out.String(), "none")
 }
 
 func each(names []string, f func(string)) string {

@@ -10,6 +10,7 @@ import (
 	"tornpage/engine/local/lsnwait"
 	"tornpage/engine/page"
 	"tornpage/engine/quorum/extent"
+	"tornpage/engine/quorum/internal/register"
 	"tornpage/engine/quorum/node"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
@@ -62,6 +63,15 @@ type Writer struct {
 	volume   *volume   // that found is of
 	answered *host.Cond
 	recent   recent
+
+	// With a storage monitor: probe.go and rebuild.go.
+	register   *register.Client // nil: the volume has no monitor
+	record     register.Record  // as this writer read it before it reserved its epoch
+	reserve    func() error     // raises epoch above rival
+	probes     probes
+	onStop     func(error)
+	rebuilding bool        // a monitor decides the members, and repair does not
+	rewriting  *host.Latch // orders a monitor's writes to the register
 }
 
 var _ engine.Storage = (*Writer)(nil)
@@ -91,6 +101,12 @@ func NewWriter(m host.Machine, cfg Config) *Writer {
 	w.appendTimes = make([]responseTime, len(w.nodes))
 	w.reads.lastID = firstQuestion(m, cfg.Turn)
 	w.stream.w = w
+
+	if cfg.Rebuild > 0 {
+		w.register, w.reserve = register.NewClient(m, cfg.Node.Register), w.reserveForWriter
+		w.rewriting = host.NewLatch(m, host.WaitLogServer)
+		w.probes = probes{interval: cfg.probeInterval(), nodes: make([]probedNode, len(w.nodes))}
+	}
 	return w
 }
 
@@ -109,6 +125,10 @@ func (w *Writer) receive(from host.Addr, m *wire.Message) {
 		w.gotFound(from, m)
 	case wire.Staged:
 		w.staged(m)
+	case wire.Probed:
+		if n, known := w.numbers[from]; known && w.register != nil {
+			w.recordProbed(n, m)
+		}
 	}
 }
 
@@ -164,13 +184,16 @@ func (w *Writer) place(id page.ID) {
 // grow adds a group, which began in an epoch, with its first membership.
 func (w *Writer) grow(born uint64) {
 	number := uint32(len(w.groups))
-	members, err := w.cfg.first(number)
+	members, err := w.published(number)
 	if err != nil {
 		invariant.Broken("V1", "group %d: %v", number, err)
 	}
 	g := w.newGroup(number, members)
 	g.born = born
 	w.groups = append(w.groups, g)
+	if len(w.record.Lost) > 0 {
+		w.stream.changed(g) // replicas would assume the members that the configuration gives
+	}
 }
 
 // insert is Append for a record whose extents are placed.
@@ -325,6 +348,14 @@ func (w *Writer) floor() wal.LSN { return w.reads.oldest(w.stream.floor(w.durabl
 // not block.
 func (w *Writer) Stop(why error) { w.stop(why) }
 
+// OnStop has f called when the writer stops, or at once if it has. A storage monitor
+// fences idle writers too, whose engine would not notice that before its next write. f must not block.
+func (w *Writer) OnStop(f func(why error)) {
+	if w.onStop = f; w.durable.Err() != nil {
+		f(w.durable.Err())
+	}
+}
+
 // Epoch is the writer's, once Open has taken over: no other one has it.
 func (w *Writer) Epoch() uint64 { return w.epoch }
 
@@ -341,4 +372,7 @@ func (w *Writer) stop(err error) {
 	w.answered.Broadcast()
 	w.reads.stop(err)
 	w.stream.end()
+	if w.onStop != nil {
+		w.onStop(err)
+	}
 }

@@ -71,8 +71,8 @@
 // # Not promised
 //
 //   - Repair with ThreeOfThree: a dead member is part of every write quorum, so
-//     no change can be stored without it. Somebody outside must vouch that it
-//     never returns.
+//     no change can be stored without it. Only a storage monitor, which decides
+//     outside the group, can replace it (rule V13 of package quorum).
 //   - Places: that members lie in different zones is up to whoever picks them.
 //
 // Source: Verbitski et al., Amazon Aurora: On Avoiding Distributed Consensus for

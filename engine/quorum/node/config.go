@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"tornpage/engine/host"
+	"tornpage/engine/objects"
 	"tornpage/engine/page"
 	"tornpage/engine/quorum/blocks"
 	"tornpage/engine/quorum/hotlog"
@@ -47,6 +48,8 @@ type Config struct {
 	Dirty int
 	// Backup is the volume's continuous backup. Default none.
 	Backup Backup
+	// Register is the object store that has the register of a volume with a storage monitor. Default none.
+	Register objects.Config
 
 	// Redo replays records. Default wal.StandardRedo().
 	Redo *wal.Redo

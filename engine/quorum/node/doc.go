@@ -42,6 +42,9 @@
 //	    read quorum of its peers has told it which ones there were (recall.go).
 //	G9  A segment answers for a point only if none of its pages is newer, and if it
 //	    knows which log lives of the epochs before that.
+//	G10 With a storage monitor, a node that has lost log also obeys the epoch that is
+//	    reserved in the volume's register: the peers of G8 may all be on the far side
+//	    of a partition (recall.go).
 //
 // # Promises
 //
@@ -78,6 +81,6 @@
 // one rots.
 //
 // Reading route: config.go, segment.go, memory.go, node.go (the foreground), takeover.go,
-// recover.go, recall.go; read.go; gossip.go, keep.go; fill.go and mend.go (from peers); stage.go,
+// recover.go, recall.go, probe.go; read.go; gossip.go, keep.go; fill.go and mend.go (from peers); stage.go,
 // unstaged.go, snapshot.go, thin.go, restore.go and origin.go (the backup); observe.go.
 package node

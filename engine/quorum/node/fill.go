@@ -59,6 +59,7 @@ func (n *node) copied(from host.Addr, m *wire.Message) {
 				n.m.Logf("quorum: copy of group %d from %s: %v", s.group, n.m.NameOf(from), err)
 			}
 		}
+		n.stored += uint32(len(m.Body) / page.Size)
 		c.got.Signal()
 	}
 }

@@ -53,6 +53,8 @@ type node struct {
 	object       []byte     // of what goes to object storage
 	restorable   wal.LSN    // the backup of every group has come this far
 	spare        []*pageRead
+	writerProbes uint64 // counts the probes of the writer that the node obeys
+	stored       uint32 // counts stored batches of WAL, histories and copied pages
 }
 
 // later is what waits for the log to be durable.
@@ -83,7 +85,7 @@ func Run(m host.Machine, cfg Config) {
 	})
 	n.port = wire.NewPort(m, cfg.Port, n.receive)
 	m.After(cfg.Gossip, n.gossip)
-	n.askAround()
+	n.beginRecall()
 	for _, s := range n.segments {
 		if s.origin != nil {
 			n.m.Go("restore", func() { n.fetchPages(s) })
@@ -106,6 +108,8 @@ func (n *node) receive(from host.Addr, m *wire.Message) {
 		n.remind(from, m)
 	case wire.Recalled:
 		n.reminded(from, m)
+	case wire.Probe:
+		n.answerProbe(from, m)
 	case wire.GetPage:
 		n.getPage(from, m)
 	case wire.GetSize:
@@ -245,6 +249,7 @@ func (n *node) take(s *segment, body []byte) (fresh bool, err error) {
 
 // marked has the segment's SCL follow once the log is durable up to at.
 func (n *node) marked(s *segment, at hotlog.Pos) {
+	n.stored++
 	s.marks = append(s.marks, mark{s.end(), at})
 	if !slices.Contains(n.touched, s) {
 		n.touched = append(n.touched, s)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"tornpage/engine/host"
+	"tornpage/engine/quorum/internal/register"
 	"tornpage/engine/quorum/member"
 	"tornpage/engine/quorum/wire"
 )
@@ -29,6 +30,30 @@ type word struct {
 	segments     bool   // it has any
 	config       []byte // of group 0, if it has that
 	by           uint64 // the writer that this is from
+}
+
+// beginRecall starts the recall of a node that has lost log. With a storage monitor, the node
+// first obeys the epoch that is reserved in the register (rule G10): a monitor needs only a read
+// quorum of promises, so another read quorum of peers may never have heard of it.
+func (n *node) beginRecall() {
+	if !n.recall.lost || n.cfg.Register.Server == "" {
+		n.askAround()
+		return
+	}
+
+	n.m.Go("recall", func() {
+		client := register.NewClient(n.m, n.cfg.Register)
+		record, err := client.Read()
+		for ; err != nil; record, err = client.Read() {
+			n.m.Sleep(n.cfg.Gossip)
+		}
+		client.Close()
+
+		if record.Epoch >= n.epoch {
+			n.epoch, n.owner = record.Epoch, record.Owner
+		}
+		n.askAround()
+	})
 }
 
 // askAround is a handler: it asks those who do not know, or have not answered, until

@@ -40,6 +40,26 @@ func Decode(b []byte, m *Message) error {
 	return nil
 }
 
+// AppendNested appends m to the body of another message.
+func AppendNested(body []byte, m *Message) []byte {
+	c, encoded := codec.Encoder(body), Encode(nil, m)
+	c.Bytes(&encoded, maxWhole)
+	return c.Encoded()
+}
+
+// DecodeNested returns the messages that AppendNested has put into a body. They point into it.
+func DecodeNested(body []byte) (list []Message, err error) {
+	c := codec.Decoder(body, 0)
+	for c.More() {
+		var encoded []byte
+		var m Message
+		c.Bytes(&encoded, maxWhole)
+		c.Check(Decode(encoded, &m))
+		list = append(list, m)
+	}
+	return list, c.Finish()
+}
+
 func spans(c *codec.Codec, v *[]Span) {
 	for i := range codec.Slice(c, v, 16) {
 		c.U64(&(*v)[i].Epoch)

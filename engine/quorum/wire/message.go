@@ -101,6 +101,12 @@ const (
 	// BackupGap, segment to segment: the backup ends at SCL, and the sender lacks the
 	// entry that follows.
 	BackupGap
+	// Probe, writer or storage monitor of Epoch to node: are you up? It fences nobody. Count 1
+	// asks for the states of the segments too.
+	Probe
+	// Probed: the node obeys Epoch, and has had its disk since Born. ID counts the probes of that
+	// epoch's writer, and Count what the node has stored. Body nests a State for each segment.
+	Probed
 	kinds
 )
 
@@ -301,6 +307,12 @@ func (m *Message) others(c *codec.Codec) {
 		c.U32(&m.Groups)
 		c.U64(&m.Born)
 		c.Bytes(&m.Config, maxConfig)
+	case Probe, Probed:
+		c.U64(&m.Epoch)
+		c.U64(&m.Born)
+		c.U64(&m.ID)
+		c.U32(&m.Count)
+		c.Rest(&m.Body)
 	case Subscribe:
 		c.LSN(&m.At)
 	case Started:

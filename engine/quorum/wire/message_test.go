@@ -84,6 +84,7 @@ func FuzzMessage(f *testing.F) {
 	for kind := wire.Kind(1); kind < kinds(); kind++ {
 		m := wire.Message{Kind: kind, History: []wire.Span{{Epoch: 1, End: 2}}, Config: []byte("config"), Body: []byte("body")}
 		f.Add(byte(kind), wire.Encode(nil, &m)[8:])
+		f.Add(byte(kind), wire.AppendNested(nil, &m))
 	}
 	f.Fuzz(func(t *testing.T, kind byte, fields []byte) {
 		b := append(wire.Encode(nil, &wire.Message{Kind: 1})[:8:8], fields...)
@@ -93,6 +94,9 @@ func FuzzMessage(f *testing.F) {
 		var m wire.Message
 		if wire.Decode(b, &m) == nil {
 			require.Equal(t, b, wire.Encode(nil, &m))
+		}
+		if nested, err := wire.DecodeNested(fields); err == nil && len(nested) == 1 {
+			require.Equal(t, fields, wire.AppendNested(nil, &nested[0]))
 		}
 	})
 }

@@ -1,0 +1,187 @@
+package quorum
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"tornpage/engine/host"
+	"tornpage/engine/quorum/internal/register"
+	"tornpage/engine/quorum/member"
+	"tornpage/engine/wal"
+)
+
+// Monitor is the storage monitor of a volume. It restores a lost write quorum, and replaces
+// failed segments while no writer does. To do so it takes the volume over like a writer, but
+// it appends nothing and announces no durable point. Any number of monitors may run.
+//
+// The caller sets all exported fields and calls Run.
+type Monitor struct {
+	Config    Config                             // with Rebuild and Node.Register
+	NewWriter func(host.Machine, Config) *Writer // the function of that name, or a wrapper with checks
+	Report    func(RebuildEvent)                 // must not block
+
+	patience time.Duration // how long an attempt may go on while no node stores anything
+}
+
+// RebuildEvent is a step in the rebuild of a write quorum, or the reason why it cannot begin.
+type RebuildEvent struct {
+	Step   RebuildStep
+	Copies []member.Node // the members that answer and have the WAL, group after group
+	Spares []member.Node // that are filled from them
+}
+
+// RebuildStep is the kind of a RebuildEvent.
+type RebuildStep uint8
+
+// The steps, and the obstacles.
+const (
+	RebuildBegun RebuildStep = iota + 1
+	RebuildPublished
+	TooFewCopies
+	NoSpare
+	RegisterUnreachable
+)
+
+var errIdle = errors.New("quorum: the storage monitor has nothing more to copy")
+
+// Run watches and repairs the volume. It does not return.
+func (mon *Monitor) Run(m host.Machine) {
+	cfg := mon.Config.withDefaults()
+	mon.patience = cfg.Rebuild + cfg.Idle
+
+	// By the time a monitor acts, the failed members have been silent for long enough.
+	cfg.Idle, cfg.Suspect = cfg.probeInterval(), min(cfg.Suspect, cfg.Rebuild)
+
+	for ; ; cfg.Turn++ {
+		w := mon.NewWriter(m, cfg)
+		w.keepProbing()
+		err := mon.watch(w)
+		if err == nil {
+			err = mon.repair(w)
+		}
+		w.stop(err)
+		w.register.Close()
+	}
+}
+
+// watch blocks until the volume needs a repair that this monitor can make.
+func (mon *Monitor) watch(w *Writer) error {
+	wait := w.rebuildDelay()
+	changedAt := w.m.Now()                                             // of the register
+	durable, committedAt := map[int]wal.LSN{}, map[int]time.Duration{} // by group
+	var reported RebuildEvent
+
+	for {
+		w.m.Sleep(w.probes.interval / 2)
+		record, unreachable := w.register.Read()
+		if unreachable == nil && record.Version != w.record.Version {
+			w.record, changedAt = record, w.m.Now()
+		}
+		groups, err := w.assess()
+		if err != nil {
+			return err
+		}
+
+		// A group that still commits has a write quorum, even if this monitor cannot reach it.
+		now, quorumLost, degraded := w.m.Now(), false, false
+		for i, g := range groups {
+			if g.durable > durable[i] {
+				durable[i], committedAt[i] = g.durable, now
+			}
+			quorumLost = quorumLost || !g.members.Write(w.mayBeUp) && now-committedAt[i] >= wait
+			degraded = degraded || w.isReplaceable(&g.members)
+		}
+
+		unattended := degraded && now-w.probes.writerAt >= wait
+		if !quorumLost && !unattended || now-changedAt < wait { // another writer or monitor may be at work
+			reported = RebuildEvent{}
+			continue
+		}
+
+		obstacle := w.findObstacle(groups)
+		if unreachable != nil {
+			obstacle = RebuildEvent{Step: RegisterUnreachable}
+		}
+		if obstacle.Step == 0 {
+			return nil
+		}
+		if quorumLost && (obstacle.Step != reported.Step || !slices.Equal(obstacle.Copies, reported.Copies)) {
+			reported = obstacle
+			mon.Report(obstacle)
+			w.m.Mark("rebuild.waiting")
+		}
+	}
+}
+
+// isReplaceable reports whether a group has a change to finish, or a failed member and a spare for it.
+func (w *Writer) isReplaceable(members *member.Group) bool {
+	_, hasSpare := w.liveSpare(members, 0)
+	hasFailed := slices.ContainsFunc(members.Sets[0], func(m member.Member) bool { return !w.mayBeUp(m.Node) })
+	return len(members.Sets) > 1 || hasFailed && hasSpare
+}
+
+// findObstacle returns why a takeover could not repair the volume now, or the zero value.
+func (w *Writer) findObstacle(groups []groupHealth) RebuildEvent {
+	for _, g := range groups {
+		if !g.readable {
+			return RebuildEvent{Step: TooFewCopies, Copies: g.copies}
+		}
+		if _, ok := w.planRebuild(g.members); !ok {
+			return RebuildEvent{Step: NoSpare, Copies: g.copies}
+		}
+	}
+	return RebuildEvent{}
+}
+
+// repair makes one attempt, and returns why it has ended.
+func (mon *Monitor) repair(w *Writer) error {
+	// The reservation fails if the register has changed since watch read it, so only one of two monitors acts.
+	w.reserve = func() error {
+		if w.epoch != 0 {
+			return errRival
+		}
+		return w.reserveNext()
+	}
+	w.m.Go("supervisor", func() { mon.supervise(w) })
+
+	v, err := w.takeOver()
+	if err != nil {
+		return err
+	}
+	if len(v.history) == 0 {
+		return errIdle // only a writer creates a volume
+	}
+	end, _, err := w.cut(&v)
+	if err != nil {
+		return err
+	}
+
+	if w.lacksWriteQuorum() {
+		return mon.rebuild(w, &v, end)
+	}
+
+	// Every group has a write quorum, so the Writer replaces members as usual (rule V10), until supervise stops it.
+	w.m.Mark("rebuild.replacing")
+	for err = w.settleLog(&v, end); err == nil; err = w.lostTo() {
+		w.answered.Wait()
+	}
+	return err
+}
+
+// supervise ends an attempt once the nodes have stopped storing anything: it has finished or is
+// stuck. During a rebuild it keeps rewriting the register, which makes other monitors wait.
+func (mon *Monitor) supervise(w *Writer) {
+	defer w.register.Close()
+
+	for begun := w.m.Now(); w.durable.Err() == nil; w.m.Sleep(w.probes.interval) {
+		if w.m.Now()-max(begun, w.probes.storedAt) > mon.patience {
+			if w.rebuilding {
+				mon.patience += mon.patience / 2 // in case the disks are merely slow
+			}
+			w.stop(errIdle)
+		} else if w.rebuilding && errors.Is(w.rewrite(func(*register.Record) {}), errRival) {
+			w.stop(errRival)
+		}
+	}
+}

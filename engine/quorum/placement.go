@@ -1,0 +1,92 @@
+package quorum
+
+import (
+	"slices"
+
+	"tornpage/engine/quorum/member"
+)
+
+// This file chooses nodes on a volume with a storage monitor, where a zone may be gone
+// for good. The member in slot i of a group belongs in zone i modulo Config.Zones.
+
+func (c *Config) isHome(n member.Node, slot int) bool { return int(n)%c.Zones == slot%c.Zones }
+
+// pickSpare returns a usable node for a slot that is not among members: one of the slot's
+// zone, or else of the zone with the fewest members. turn rotates among equal choices.
+func (c *Config) pickSpare(members []member.Member, slot, turn int, usable func(member.Node) bool) (best member.Node, ok bool) {
+	crowding := func(n member.Node) (count int) {
+		if c.isHome(n, slot) {
+			return -1
+		}
+		for _, m := range members {
+			if int(m.Node)%c.Zones == int(n)%c.Zones {
+				count++
+			}
+		}
+		return count
+	}
+
+	for i := range c.Node.Nodes {
+		n := member.Node((i + turn) % len(c.Node.Nodes))
+		isMember := slices.ContainsFunc(members, func(m member.Member) bool { return m.Node == n })
+		if !isMember && usable(n) && (!ok || crowding(n) < crowding(best)) {
+			best, ok = n, true
+		}
+	}
+	return best, ok
+}
+
+// published returns the members of a group according to the register (rule V14). A group that
+// it does not list begins with spares in place of the lost nodes, as far as there are any.
+func (w *Writer) published(group uint32) (member.Group, error) {
+	if int(group) < len(w.record.Groups) {
+		return w.record.Groups[group], nil
+	}
+	first, err := w.cfg.first(group)
+	if err != nil || len(w.record.Lost) == 0 {
+		return first, err
+	}
+
+	members := slices.Clone(first.Members())
+	usable := func(n member.Node) bool { return !slices.Contains(w.record.Lost, n) }
+	for slot, m := range members {
+		if spare, ok := w.cfg.pickSpare(members, slot, int(group), usable); ok && !usable(m.Node) {
+			members[slot].Node = spare
+		}
+	}
+	return member.New(w.cfg.Scheme, members)
+}
+
+// liveSpare returns a node that is up and can take a slot of a group. The choice varies
+// over time, so that a spare which answers but cannot be filled is not picked for ever.
+func (w *Writer) liveSpare(members *member.Group, slot int) (member.Node, bool) {
+	return w.cfg.pickSpare(members.Members(), slot, int(w.m.Now()/w.cfg.Suspect), w.isUp)
+}
+
+// replacementFor returns the node that is to replace a silent member.
+func (w *Writer) replacementFor(g *group, old member.Member) (member.Node, bool) {
+	if w.register == nil {
+		return w.spare(g, old.Node)
+	}
+
+	// A third copy in one zone makes the loss of that zone worse, so a brief outage is waited out.
+	slot := slices.Index(g.members.Sets[0], old)
+	spare, ok := w.liveSpare(&g.members, slot)
+	isBrief := w.open && w.m.Now()-g.peers[old.Node].heard < w.cfg.Rebuild
+	return spare, ok && (w.cfg.isHome(spare, slot) || !isBrief)
+}
+
+// moveHome begins to move one segment back to its zone, if that has a spare again.
+func (w *Writer) moveHome(g *group) {
+	for slot, m := range g.members.Sets[0] {
+		if w.cfg.isHome(m.Node, slot) {
+			continue
+		}
+		if spare, ok := w.liveSpare(&g.members, slot); ok && w.cfg.isHome(spare, slot) && g.members.Write(w.isUp) {
+			w.m.Mark("rebuild.moving-home")
+			w.replace(g, m, spare)
+			g.peers[m.Node].leaves = true
+			return
+		}
+	}
+}
