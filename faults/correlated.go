@@ -133,6 +133,7 @@ func (g *generator) drawEpisodes() time.Duration {
 		now += g.length + reconnectTime
 		g.longest = max(g.longest, g.length)
 	}
+	now += g.drawRebuild()
 	if marks := g.space.Profile.Transitions; len(marks) > 0 && g.Chance(1, 3) {
 		for range 1 + g.N(4) {
 			g.anchorAt(oneOf(g, marks...))

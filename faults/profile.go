@@ -53,6 +53,8 @@ type Role struct {
 	Proxy bool
 	// Spares are hosts that can replace members while the run goes on.
 	Spares []string
+	// RebuildsAfter says that these hosts replace the members of a quorum that has been lost for so long.
+	RebuildsAfter time.Duration
 	// Marks are prefixes of the marks that these hosts reach. The longest prefix
 	// decides, and a mark that no role claims is the leader's.
 	Marks []string

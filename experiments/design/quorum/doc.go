@@ -14,6 +14,12 @@
 //		--set keys=20000 --set pool.pages=256 --set clients=4 --duration 3s \
 //		--fault 'at 0s nic s1-m slow=500x' --fault 'at 0s nic s4-m slow=500x'
 //
+// # The storage monitor
+//
+// quorum.rebuild adds two storage monitors, repair and repair2, and the object store metadata, all
+// in the zone control. A monitor waits for at least 40 ms, whatever the setting. Unless the plan
+// sets them, restart.delay becomes 20 ms, and the horizon moves past the repair of faults that never end.
+//
 // # Replicas and failover
 //
 // A replica's feedback (feedback.every) does not protect reads that are older than the writer's last
@@ -31,7 +37,8 @@
 //
 //   - quorums: WAL counts as durable only on a write quorum. A new writer reads a read
 //     quorum of nodes that may vote. Every read quorum has all durable WAL, also while
-//     members change.
+//     members change. With a storage monitor, every epoch is reserved in the register, and
+//     new members are filled before they are published.
 //   - segments: A storage node refuses older writers, acknowledges only what it has synced,
 //     drops no WAL that is still needed, and does not vote without WAL that it has
 //     acknowledged.

@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -69,7 +70,7 @@ func buildFailover(env *scenario.Env) (scenario.Topology, error) {
 	if readBalanced(env.Values) {
 		c.addReaderEndpoint(&t)
 	}
-	return t, nil
+	return t, checkRebuild(env)
 }
 
 func (c *failoverCluster) bootInstance(m host.Machine) {
@@ -96,8 +97,17 @@ func (c *failoverCluster) bootInstance(m host.Machine) {
 		},
 		Follower: c.newFollower,
 		Serve:    c.members.Serve,
-		Opened:   func(e *compute.Engine) { writer.Opened(e) },
-		Ended:    func(_ cluster.Role, why error) { c.env.Recorder.Exit(m, why) },
+		Opened: func(e *compute.Engine) {
+			if writer.Opened(e); s.Quorum.Rebuild > 0 {
+				writer.writer.OnStop(e.Stop)
+			}
+		},
+		Ended: func(_ cluster.Role, why error) {
+			c.env.Recorder.Exit(m, why)
+			if s.Quorum.Rebuild > 0 && (errors.Is(why, engine.ErrFenced) || errors.Is(why, quorum.ErrStranded)) {
+				c.members.WriterFenced(m.Name())
+			}
+		},
 	})
 }
 
@@ -153,7 +163,7 @@ func failoverFaults(uses scenario.Features) scenario.Faults {
 	f.Layouts = append(f.Layouts, ha.Layout(),
 		faults.Vary("cluster.instances", "3", "3", "3", "3", "2", "4", "6", "16"), faults.Vary("cluster.order", "ascending", "descending"))
 	f.Extend = func(layout *scenario.Values, f *scenario.Faults) {
-		targetSpares(layout, f)
+		extendVolume(layout, f)
 		targetInstances(layout, f)
 		ha.ExtendFaults(layout, f)
 	}

@@ -36,11 +36,12 @@ func volumeProfile(writers ...string) faults.Profile {
 	}
 }
 
-// targetSpares extends the faults to the spare nodes of a layout.
-func targetSpares(layout *scenario.Values, f *scenario.Faults) {
+// extendVolume extends the faults to the spare nodes and the storage monitors of a layout.
+func extendVolume(layout *scenario.Values, f *scenario.Faults) {
 	var s scenario.Settings
 	readVolume(layout, &s)
 	f.TargetSpares(nodeName(1), s.Quorum.Node.Nodes[6:], hotlogDisk, pagesDisk)
+	targetStorageMonitors(layout, f)
 }
 
 func singleWriterProfile() faults.Profile {

@@ -3,6 +3,7 @@ package quorum
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"time"
 
 	"tornpage/checkers"
@@ -28,6 +29,7 @@ type protocolChecker struct {
 	nodes     []*nodeChecker
 	volume    *volumeModel
 	backup    *backupChecker    // nil without a backup
+	register  *registerModel    // nil without a storage monitor
 	diskWaits *timing.DiskWaits // of the check "service"; may be nil
 	newest    *checkedWriter    // of those that have been acknowledged, the one with the highest epoch
 
@@ -49,6 +51,9 @@ func newProtocolChecker(env *scenario.Env) *protocolChecker {
 	}
 	if env.Settings.Quorum.Node.Backup.Prefix != "" {
 		c.backup = newBackupChecker(violation.NewFirst(env, "backup", "object change"), c.volume, nil)
+	}
+	if env.Settings.Quorum.Rebuild > 0 {
+		c.register = &registerModel{owners: map[uint64]uint64{}, takeovers: map[uint64]*checkedWriter{}, answered: map[string]int{}}
 	}
 	return c
 }
@@ -157,6 +162,7 @@ func (w *checkedWriter) Send(to host.Addr, port host.Port, b []byte) {
 	case port != w.storagePort:
 	case kind == wire.TakeOver && wire.Decode(b, m) == nil:
 		w.takeover.begin(m, len(w.checker.nodes))
+		w.checkReserved(m.Epoch, m.Owner)
 	case kind == wire.Install && wire.Decode(b, m) == nil:
 		w.checkInstall(w.checker.numbers[to], m)
 	case kind == wire.Append && !bytes.Equal(b, w.lastAppend) && wire.Decode(b, m) == nil:
@@ -190,7 +196,7 @@ func (w *checkedWriter) Handle(port host.Port, f func(host.Addr, []byte)) {
 		g := w.model(ack.Group, &before)
 		if before.Members.Epoch != g.seen.Members.Epoch {
 			w.checker.changes, w.checker.changedAt = w.checker.changes+1, w.checker.env.World.Now()
-			w.checker.volume.group(ack.Group).adopted(before.Members.Epoch)
+			w.checker.volume.group(ack.Group).adopted(before.Members.Epoch, ack.Epoch)
 		}
 		err := g.checkMembership(&before)
 		g.record(sender, ack, before.Tail)
@@ -208,7 +214,8 @@ func (w *checkedWriter) Handle(port host.Port, f func(host.Addr, []byte)) {
 func (w *checkedWriter) model(number uint32, status *quorum.GroupStatus) *groupModel {
 	if w.epoch != w.writer.Epoch() {
 		w.epoch, w.groups = w.writer.Epoch(), nil
-		if newest := w.checker.newest; newest == nil || newest.epoch <= w.epoch {
+		isMonitor := slices.Contains(storageMonitors, w.Name())
+		if newest := w.checker.newest; !isMonitor && (newest == nil || newest.epoch <= w.epoch) {
 			w.checker.newest = w
 		}
 	}

@@ -12,8 +12,8 @@ import (
 // takeover is what the storage nodes have answered to one writer in one epoch.
 type takeover struct {
 	epoch, owner uint64
-	answers      []nodeAnswer    // by node
-	installed    map[uint32]bool // groups for which the writer has sent its history
+	answers      []nodeAnswer             // by node
+	fenced       map[uint32]*member.Group // by group: the members with which the writer first sent its history
 }
 
 type nodeAnswer struct {
@@ -30,7 +30,7 @@ func (t *takeover) begin(m *wire.Message, nodes int) {
 	if m.Epoch == t.epoch && m.Owner == t.owner {
 		return
 	}
-	*t = takeover{epoch: m.Epoch, owner: m.Owner, installed: map[uint32]bool{}}
+	*t = takeover{epoch: m.Epoch, owner: m.Owner, fenced: map[uint32]*member.Group{}}
 	for range nodes {
 		t.answers = append(t.answers, nodeAnswer{votes: map[uint32]bool{}, fetched: map[uint32]bool{}})
 	}
@@ -65,10 +65,11 @@ func (w *checkedWriter) checkInstall(to member.Node, m *wire.Message) {
 	if lastEpoch(w.history) != m.Epoch {
 		w.history = slices.Clone(m.History)
 	}
-	g := c.volume.group(m.Group)
-	if members.Epoch == 1 && g.first == nil {
-		g.first = slices.Clone(m.Config)
-	} else if members.Epoch == 1 && !bytes.Equal(g.first, m.Config) { // rule V1
+	c.showMembers(m.Group, &members, m.Epoch)
+	g, known := c.volume.group(m.Group), c.register.publicationsBefore(m.Epoch)
+	if members.Epoch == 1 && g.first[known] == nil {
+		g.first[known] = slices.Clone(m.Config)
+	} else if members.Epoch == 1 && !bytes.Equal(g.first[known], m.Config) { // rule V1
 		c.Fail("%s begins group %d with other members than an earlier writer: %v", w.Name(), m.Group, &members)
 	}
 	if m.VDL >= node.First(m.Epoch) {
@@ -77,10 +78,16 @@ func (w *checkedWriter) checkInstall(to member.Node, m *wire.Message) {
 	if m.Status == wire.OK && !t.answers[to].promised() { // rule V8
 		c.Fail("%s claims to have read the WAL of %s, which has not answered its takeover", w.Name(), c.nodes[to].name)
 	}
-	if !t.installed[m.Group] {
-		t.installed[m.Group] = true
-		w.checkVoters(m.Group, &members)
+	w.checkTakeover(m.Group, &members)
+}
+
+// checkTakeover checks the voters of a group when the writer first acts on it, and returns the members at that time.
+func (w *checkedWriter) checkTakeover(group uint32, members *member.Group) *member.Group {
+	if w.takeover.fenced[group] == nil {
+		w.takeover.fenced[group] = members
+		w.checkVoters(group, members)
 	}
+	return w.takeover.fenced[group]
 }
 
 // checkVoters verifies that a writer chose its history after reading a read quorum (rule V5).
@@ -105,8 +112,8 @@ func (w *checkedWriter) checkVoters(group uint32, members *member.Group) {
 			c.Fail("%s took over group %d without promises from a read quorum of each set of membership %d", w.Name(), group, members.Epoch)
 		}
 	}
-	if adopted := c.volume.group(group).membership; members.Epoch < adopted && w.takeover.epoch > lastEpoch(c.volume.history) {
-		c.Fail("%s took over group %d with membership %d, but membership %d is in force", w.Name(), group, members.Epoch, adopted)
+	if g := c.volume.group(group); members.Epoch < g.membership && w.takeover.epoch > max(lastEpoch(c.volume.history), g.adoptedIn) {
+		c.Fail("%s took over group %d with membership %d, but membership %d is in force", w.Name(), group, members.Epoch, g.membership)
 	}
 }
 

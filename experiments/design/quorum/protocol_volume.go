@@ -37,8 +37,10 @@ type groupLog struct {
 	durable    []*entry           // in order
 	installed  map[uint64]nodeSet // by epoch: the nodes that have synced its history
 	knownTo    nodeSet            // the nodes whose segment of group 0 has synced that this group exists
-	first      []byte             // the first membership
-	membership uint32             // the highest that a writer has adopted
+	first      map[int][]byte     // the first membership, by the number of earlier publications in the register
+	membership uint32             // the highest that a writer has adopted, or a storage monitor published
+	adoptedIn  uint64             // the epoch in which that happened
+	shown      shownGroup
 }
 
 // entry is a WAL record in one group.
@@ -88,12 +90,16 @@ func newVolumeModel(check *violation.First, cfg *quorum.Config) *volumeModel {
 
 func (v *volumeModel) group(number uint32) *groupLog {
 	for int(number) >= len(v.groups) {
-		v.groups = append(v.groups, &groupLog{entries: map[wal.LSN]*entry{}, installed: map[uint64]nodeSet{}})
+		v.groups = append(v.groups, &groupLog{entries: map[wal.LSN]*entry{}, installed: map[uint64]nodeSet{}, first: map[int][]byte{}})
 	}
 	return v.groups[number]
 }
 
-func (g *groupLog) adopted(membership uint32) { g.membership = max(g.membership, membership) }
+func (g *groupLog) adopted(membership uint32, epoch uint64) {
+	if membership > g.membership {
+		g.membership, g.adoptedIn = membership, epoch
+	}
+}
 
 // lastDurable returns the end of the last durable entry at or below an LSN, or 0.
 func (g *groupLog) lastDurable(lsn wal.LSN) wal.LSN {

@@ -39,7 +39,9 @@ func Design() scenario.Design {
 		Offers: scenario.ComputeFeatures, Settings: volumeSettings(readBackup), Faults: singleWriterFaults,
 		RealSystem: longForkNote.Text,
 		ModelledOn: map[string]string{"quorum": "Aurora's storage"}, CellNotes: singleWriterNotes(),
-		Build: func(env *scenario.Env) (scenario.Topology, error) { return newVolume(env).singleWriter(), nil },
+		Build: func(env *scenario.Env) (scenario.Topology, error) {
+			return newVolume(env).singleWriter(), checkRebuild(env)
+		},
 		Estimate: scenario.EstimateTerms{
 			Design: "quorum", Commit: scenario.PipelinedFlush, Roles: map[string]string{"s": "storage node", "store": "object store"},
 		},
@@ -88,6 +90,7 @@ func newVolume(env *scenario.Env) *volume {
 	}
 	fitRetry(env)
 	timing.FitObjectTimeout(env, &env.Settings.Quorum.Node.Backup.Service)
+	timing.FitObjectTimeout(env, &env.Settings.Quorum.Node.Register)
 	v := &volume{env: env, service: newService(env), protocol: newProtocolChecker(env)}
 	if v.service != nil {
 		v.protocol.diskWaits = &v.service.diskWaits
@@ -128,13 +131,14 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 	}
 	t.WAL = scenario.SyncedOn(smallestWriteQuorum(env.Settings.Quorum.Scheme), hotlogDisk)
 	t.WAL.Decode = hotlog.AppendBodies
-	t.ExpectedExits, t.FaultExits = t.Endpoints.ReplicaErrors, []error{engine.ErrFenced}
+	t.ExpectedExits, t.FaultExits = t.Endpoints.ReplicaErrors, []error{engine.ErrFenced, quorum.ErrStranded}
 	cfg, scheme := env.Settings.Quorum.Node, env.Settings.Quorum.Scheme
 	// A read quorum suffices, because the other nodes are refilled from it.
 	t.Dependencies = []scenario.Dependency{{Role: "storage node", Nodes: cfg.Nodes, Needed: readQuorumSize(scheme), Copies: scheme.Size()}}
 	for i, name := range cfg.Nodes {
 		t.Nodes = append(t.Nodes, env.StorageNode(name, zones[i%len(zones)], func(m host.Machine) { v.protocol.runNode(v.service.node(env.Server(m)), cfg) }, hotlogDisk, pagesDisk))
 	}
+	v.addStorageMonitors(&t)
 	return t
 }
 
@@ -163,10 +167,13 @@ func objectStore(env *scenario.Env, name, zone string, boot func(host.Machine)) 
 }
 
 func (v *volume) bootWriter(m host.Machine) {
-	v.env.Writer(m, recoveredMark, func(m host.Machine, _ *compute.Engine) engine.Storage {
+	v.env.Writer(m, recoveredMark, func(m host.Machine, e *compute.Engine) engine.Storage {
 		cfg := v.env.Settings.Quorum
 		cfg.Synced = v.env.Recorder.Durable
 		v.writer = v.protocol.newWriter(m, cfg)
+		if cfg.Rebuild > 0 {
+			v.writer.OnStop(e.Stop)
+		}
 		if v.env.Settings.Move > 0 {
 			m.Go("mover", func() { v.moveSegments(m, v.writer) })
 		}
@@ -237,7 +244,7 @@ func singleWriterFaults(uses scenario.Features) scenario.Faults {
 // volumeFaults targets the given servers, the clients and six storage nodes.
 func volumeFaults(uses scenario.Features, servers ...string) (f scenario.Faults) {
 	budget := faults.QuorumBudget()
-	for _, store := range []string{storeName, farStoreName} {
+	for _, store := range []string{storeName, farStoreName, metadataName} {
 		budget.Reliable = append(budget.Reliable, scenario.MachineOf(store)+"/"+storeDisk)
 	}
 	f.Budget, f.Kinds, f.Hub = &budget, faults.Kinds(), scenario.WriterName
@@ -250,7 +257,7 @@ func volumeFaults(uses scenario.Features, servers ...string) (f scenario.Faults)
 		f.Target(nodeName(i+1), hotlogDisk, pagesDisk)
 		f.Markers = append(f.Markers, nodeName(i+1))
 	}
-	f.Layouts, f.Extend = []faults.Dim{faults.Vary("quorum.spares", "0", "0", "3", "3", "6")}, targetSpares
+	f.Layouts, f.Extend = []faults.Dim{faults.Vary("quorum.spares", "0", "0", "3", "3", "6"), rebuildLayout}, extendVolume
 	f.Config = scenario.Dims(scenario.Common("pool.lasting"), scenario.DeclareFields(readVolume),
 		scenario.Common("disk.sector", "disk.profile"), scenario.ReplicaSettings())
 	f.Marks = []string{"quorum.promised", "quorum.installed", "quorum.coalesced", "quorum.log-dropped", "quorum.gap", "quorum.gossip-filled",

@@ -53,7 +53,7 @@ func buildRestore(env *scenario.Env) (scenario.Topology, error) {
 	n := &s.Quorum.Node
 	n.Backup.Service, n.Backup.Prefix = objects.Config{Server: storeName}, backupOf
 	if s.Backup = env.Mode&(scenario.Measured|scenario.Served) != 0; s.Backup { // measure the backup's cost; nothing is restored
-		return newVolume(env).singleWriter(), nil
+		return newVolume(env).singleWriter(), checkRebuild(env)
 	}
 	if n.Backup.Every >= scenario.AuditTimeout && env.Mode == scenario.Checked {
 		return scenario.Topology{}, scenario.InputError{Err: fmt.Errorf("the checks wait for the backup, so backup.every must be below %v outside of studies", scenario.AuditTimeout)}
@@ -83,6 +83,7 @@ func newRestorer(env *scenario.Env) *restorer {
 		pages: checkers.Verdict{Check: "restored pages", Result: checkers.Holds},
 		state: checkers.Verdict{Check: "restore", Result: checkers.Holds}}
 	l.cfg.Spares, l.cfg.Node.Nodes, l.cfg.Node.Backup.Prefix = 0, nil, "copy"
+	l.cfg.Rebuild, l.cfg.Node.Register = 0, objects.Config{}
 	if env.Settings.Region {
 		l.cfg.Node.Backup.Service.Server = farStoreName
 	}

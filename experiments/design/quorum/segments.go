@@ -31,6 +31,7 @@ type segmentModel struct {
 	acked         wal.LSN // the highest acknowledged entry that no later history has annulled; it outlives the disk
 	lastAck       ackState
 	firstAckEpoch uint64      // of the writer to which it first acknowledged WAL; 0: none
+	filledIn      uint64      // the last epoch in which it acknowledged with a vote and with its pages
 	history       []wire.Span // the last that the node has accepted
 	segmentOnDisk
 }
@@ -80,6 +81,10 @@ type checkedNode struct {
 	in, out     wire.Message
 	gaps        gapWatcher
 
+	// The register when this boot had recovered: its newest epoch, and how often it had answered the node.
+	reservedAtStart uint64
+	answeredAtStart int
+
 	recall   *recall                 // nil unless the node may have lost a promise
 	obeying  bool                    // it is known to answer writers
 	refused  bool                    // it has refused the message that it is handling
@@ -127,6 +132,9 @@ func (m *checkedNode) Handle(port host.Port, f func(host.Addr, []byte)) {
 func (m *checkedNode) recovered() {
 	n := m.n
 	n.serving, m.obeying = true, true
+	if r := n.c.register; r != nil {
+		m.reservedAtStart, m.answeredAtStart = r.reserved, r.answered[n.name]
+	}
 	for _, found := range m.observer.Segments() {
 		s := n.segment(found.Group)
 		s.history = found.History
@@ -278,10 +286,19 @@ func (m *checkedNode) checkSent(out *wire.Message) {
 	}
 }
 
-// requireRecall verifies that a node which has lost log first hears from its peers (rule G8).
+// requireRecall verifies that a node which has lost log first hears from its peers (rule G8),
+// and obeys the epoch that is reserved in the register (G10).
 func (m *checkedNode) requireRecall(action string) {
 	if r := m.recall; r != nil && !r.complete {
 		m.n.fail("%s before a read quorum of its peers had told it which writers there were", action)
+	}
+
+	switch register := m.n.c.register; {
+	case m.recall == nil || register == nil:
+	case m.n.synced.epoch < m.reservedAtStart:
+		m.n.fail("lost log and then %s under epoch %d, but it may have promised epoch %d, which is reserved in the register", action, m.n.synced.epoch, m.reservedAtStart)
+	case register.answered[m.n.name] == m.answeredAtStart:
+		m.n.fail("started without its log and %s before it had read the reserved epoch from the register", action)
 	}
 }
 
@@ -321,6 +338,9 @@ func (n *nodeChecker) checkAck(ack *wire.Message) {
 			ack.Epoch, ack.Member, ack.Groups, ack.Group, state.epoch, state.members.Epoch, state.groups)
 	}
 	n.recordForService(s, ack)
+	if ack.Status == wire.OK {
+		s.filledIn = max(s.filledIn, ack.Epoch)
+	}
 	votes := ack.Status != wire.Behind
 	if votes && ack.SCL < s.acked {
 		n.fail("acknowledged group %d up to %v, and now votes with WAL up to %v", ack.Group, s.acked, ack.SCL)

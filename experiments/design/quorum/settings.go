@@ -43,6 +43,9 @@ func readVolume(v *scenario.Values, s *scenario.Settings) {
 		Sometimes("20ms").Duration(0, 0, 24*time.Hour)
 	q.Suspect = tuning("suspect", "silence after which a segment is replaced").
 		NetworkTimeout().Draw("50ms", "200ms").Measured("10s").Duration(100*time.Millisecond, time.Millisecond, 24*time.Hour)
+	if q.Rebuild = readRebuild(v); q.Rebuild > 0 {
+		n.Register.Server = metadataName
+	}
 	q.Extent.Extent = uint32(layout("extent", "consecutive pages placed in one protection group").Draw("1", "4", "16").Measured("128").Int(4, 1, 1<<20))
 	q.Extent.Groups = uint32(layout("groups", "protection groups of a new volume").Draw("1", "2", "3").Measured("1").Int(2, 1, 64))
 	q.Extent.GroupPages = uint32(layout("group-pages", "pages per protection group").Draw("8", "64").Measured("1310720").Int(64, 1, 1<<30))

@@ -178,6 +178,13 @@ func (l *Log) Acted(process, source string) {
 	}
 }
 
+// Intervened is Acted for something that a reader must see, such as the repair that ends an outage.
+func (l *Log) Intervened(process, source string) {
+	if l.Acted(process, source); l != nil {
+		l.actions[len(l.actions)-1].Event = intervened
+	}
+}
+
 // GapClosed stands for a LogGapClosed mark, where a design observes that from outside of its server.
 func (l *Log) GapClosed(process string) {
 	if l != nil {

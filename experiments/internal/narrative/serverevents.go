@@ -22,6 +22,8 @@ type serverEvent struct {
 	step    int           // that did it directly; 0: none
 	restart time.Duration // the last one; 0 if the servers did not stop
 	finding *Finding      // nil if a step did it
+
+	isEssential bool // the design wants it among the highlights
 }
 
 var digits = regexp.MustCompile(`[0-9][0-9A-Fa-f/]*`)
@@ -64,7 +66,7 @@ func (d *detector) findServerEvents() (all []*serverEvent) {
 	}
 	for _, m := range d.Log.actions {
 		if what, reason, _ := strings.Cut(m.Source, ": "); !d.AfterFinalCrash(m.event) {
-			add(m.process, m.at, serverEvent{what: what, reason: reason})
+			add(m.process, m.at, serverEvent{what: what, reason: reason, isEssential: m.Event == intervened})
 		}
 	}
 

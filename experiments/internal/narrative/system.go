@@ -75,4 +75,5 @@ const (
 	LogFlushed
 	// Acted says that the server did what Source says, such as "replaced a node". A reason can follow after a colon.
 	Acted
+	intervened // see Log.Intervened
 )

@@ -121,7 +121,7 @@ func (w *writer) writeServerEvents() {
 			s.Text += nextLine + view + innermostCause(reason)
 		}
 		if e.step == 0 && !w.isQuotedByFailure(e.reason) {
-			isEssential := e.restart > 0 || e.what == diskFilled
+			isEssential := e.isEssential || e.restart > 0 || e.what == diskFilled
 			w.highlights = append(w.highlights, highlight{s, isEssential})
 		}
 	}

@@ -80,6 +80,14 @@ func (c *Cluster) Join(m host.Machine) cluster.Member {
 	return joined
 }
 
+// WriterFenced tells the check of leases that a repair of storage has stopped the writer. Like one
+// that has restarted, it may be replaced if it takes too long to open again.
+func (c *Cluster) WriterFenced(name string) {
+	if name == c.checker.writer {
+		c.checker.stableSince = faults.Never
+	}
+}
+
 // running returns an instance of a simulated run, unless it is down.
 func (c *Cluster) running(name string) (cluster.Member, bool) {
 	m, ok := c.members[name]

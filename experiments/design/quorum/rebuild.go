@@ -1,0 +1,123 @@
+package quorum
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"tornpage/engine/host"
+	"tornpage/engine/objects"
+	"tornpage/engine/quorum"
+	"tornpage/engine/quorum/member"
+	"tornpage/experiments/internal/run"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+	"tornpage/internal/format"
+)
+
+const (
+	rebuildKey   = "quorum.rebuild"
+	metadataName = "metadata" // the object store that has the volume's register
+	controlZone  = "control"
+
+	longestAwaitedRebuild = 30 * time.Second // a run's time limits grow with quorum.rebuild up to this value
+)
+
+// storageMonitors run beside the metadata store, outside the zones of the storage nodes.
+var storageMonitors = []string{"repair", "repair2"}
+
+// readRebuild counts as a runtime setting because a bulk load runs without the monitor. Turning
+// it off is not safe, but only serve reopens data under other settings, and it refuses this one.
+func readRebuild(v *scenario.Values) time.Duration {
+	return v.Config(rebuildKey, "silence after which a storage monitor restores a lost write quorum, or replaces segments without a writer; 0: no monitor").
+		NetworkTimeout().Runtime().Duration(0, 0, 24*time.Hour)
+}
+
+// checkRebuild refuses the storage monitor under serve.
+func checkRebuild(env *scenario.Env) error {
+	if env.Mode != scenario.Served || env.Settings.Quorum.Rebuild == 0 {
+		return nil
+	}
+	return &faults.SettingError{Line: "config", Key: rebuildKey, Err: errors.New("serve has no storage monitor; leave the setting out, or use run or study")}
+}
+
+// addStorageMonitors adds the monitors and their register to a volume that has quorum.rebuild.
+func (v *volume) addStorageMonitors(t *scenario.Topology) {
+	env, cfg := v.env, v.env.Settings.Quorum
+	if cfg.Rebuild == 0 {
+		return
+	}
+
+	// A rebuild fences the writer, whose process then exits.
+	if !env.Values.Given("restart.delay") {
+		env.Hardware.RestartDelay = 20 * time.Millisecond
+	}
+
+	// The run restarts everything at its horizon. Nodes that a plan never restarts must stay down until after their repair.
+	wait := min(cfg.Rebuild, longestAwaitedRebuild)
+	if _, ends := env.Plan.QuietAt(); !ends && env.Mode == scenario.Checked && !env.Values.GivenParam("horizon") {
+		env.Settings.Horizon += run.LengthOf(env.Plan) + 3*wait
+	}
+	t.Slowdown = 1 + int(wait/time.Second)
+
+	t.Nodes = append(t.Nodes, objectStore(env, metadataName, controlZone, func(m host.Machine) {
+		objects.Run(v.protocol.watchRegister(m), cfg.Node.Register)
+	}))
+	for _, name := range storageMonitors {
+		t.Nodes = append(t.Nodes, env.StorageNode(name, controlZone, func(m host.Machine) {
+			monitor := quorum.Monitor{Config: cfg, NewWriter: v.protocol.newWriter}
+			monitor.Report = func(e quorum.RebuildEvent) { env.Recorder.Narrative.Intervened(name, describeRebuild(e, cfg.Scheme)) }
+			monitor.Run(env.Server(m))
+		}))
+	}
+}
+
+// describeRebuild says what a storage monitor did, with the details after a colon.
+func describeRebuild(e quorum.RebuildEvent, scheme member.Scheme) string {
+	copies, spares, needed := listNodes(e.Copies), listNodes(e.Spares), readQuorumSize(scheme)
+
+	switch {
+	case e.Step == quorum.RebuildBegun:
+		return fmt.Sprintf("began to rebuild the write quorum from %s: it fenced the writer, and had them fill %s", copies, spares)
+	case e.Step == quorum.RebuildPublished:
+		return "restored the write quorum with " + spares
+	case e.Step == quorum.RegisterUnreachable:
+		return fmt.Sprintf("could not reach %s to rebuild the write quorum: that store decides who the members are", metadataName)
+	case e.Step == quorum.NoSpare:
+		return "found no spare node to rebuild the write quorum: quorum.spares sets how many there are"
+	case len(e.Copies) < needed:
+		return fmt.Sprintf("found too few copies (%s) to rebuild the write quorum: it takes %d to find every commit, so it waited", cmp.Or(copies, "none"), needed)
+	}
+	return fmt.Sprintf("could not rebuild the write quorum from %s: they lack pages, or a spare that was replacing one of them is gone too", copies)
+}
+
+func listNodes(nodes []member.Node) string {
+	var names []string
+	for _, n := range slices.Compact(slices.Sorted(slices.Values(nodes))) {
+		names = append(names, nodeName(int(n)+1))
+	}
+	return format.List(names)
+}
+
+// rebuildLayout gives a storage monitor to one plan in four.
+var rebuildLayout = faults.Vary(rebuildKey, "0s", "0s", "0s", "0s", "0s", "0s", "40ms", "100ms")
+
+// targetStorageMonitors extends the faults to the monitors and the register of a layout that has them.
+func targetStorageMonitors(layout *scenario.Values, f *scenario.Faults) {
+	rebuild := readRebuild(layout)
+	if rebuild == 0 {
+		return
+	}
+
+	for _, name := range append([]string{metadataName}, storageMonitors...) {
+		f.Target(name)
+		f.Markers = append(f.Markers, name)
+	}
+	steps := []string{"rebuild.reserved", "rebuild.filling", "rebuild.published", "rebuild.replacing"}
+	f.Profile = f.Profile.With(faults.Profile{
+		Roles:    []faults.Role{{Hosts: storageMonitors, Marks: steps, RebuildsAfter: rebuild}, {Hosts: []string{metadataName}}},
+		Timeouts: []faults.Timeout{{Default: rebuild}}, Transitions: steps,
+	})
+}
