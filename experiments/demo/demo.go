@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"embed"
 	"fmt"
 	"slices"
@@ -63,6 +64,7 @@ type explainFunc func(runs []*recording.Recording) (Figure, []Step, error)
 // variant is one run of a demo's plan.
 type variant struct {
 	label    string
+	plan     string // the name of its plan file, if that is not the demo's
 	settings string // KEY=VALUE, separated by spaces
 	mayFail  bool   // a failed check is part of the lesson
 }
@@ -119,12 +121,12 @@ func (d Demo) runVariants() []variant {
 
 // Plans returns the plan of each run. A nil seed selects the demo's own.
 func (d Demo) Plans(seed *uint64) (plans []faults.Plan, err error) {
-	file := "plans/" + d.Name + ".plan"
-	text, err := planFiles.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
 	for _, v := range d.runVariants() {
+		file := "plans/" + cmp.Or(v.plan, d.Name) + ".plan"
+		text, err := planFiles.ReadFile(file)
+		if err != nil {
+			return nil, err
+		}
 		p, err := faults.Parse(file, string(text))
 		if err != nil {
 			return nil, err

@@ -6,15 +6,17 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/experiments/design/quorum"
 	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/recording"
+	"tornpage/internal/format"
 )
 
 var quorumLoss = Demo{
 	Name:  "quorum-loss",
 	Title: "Losing a zone, then one more node",
 	Question: "The writer sends its WAL to six storage nodes in three zones, and commits when four have synced it. " +
-		"One zone fails, then one more node. When do commits stop, and is any data lost?",
+		"One zone fails, then one more node. When do commits stop, is any data lost, and what if the nodes never return?",
 	Terms: []Term{
 		termWAL,
 		termWriter,
@@ -24,8 +26,10 @@ var quorumLoss = Demo{
 		termDurableLSN,
 	},
 	Takeaway: "A 4/6 quorum keeps committing without a zone. Without a zone and one more node it stops, " +
-		"but loses nothing: any three nodes include a copy of every commit.",
-	explain: explainQuorumLoss,
+		"but loses nothing: any three nodes include a copy of every commit. " +
+		"If the nodes never return, a storage monitor therefore rebuilds the quorum from those three.",
+	variants: []variant{{label: "the nodes return"}, {label: "the nodes never return", plan: "quorum-rebuild"}},
+	explain:  explainQuorumLoss,
 }
 
 // settleTime lets messages that were in flight when a fault began arrive.
@@ -63,7 +67,7 @@ func explainQuorumLoss(runs []*recording.Recording) (Figure, []Step, error) {
 	nearest := log[slices.IndexFunc(log, func(c recording.Copy) bool { return c.Synced > send.Sent })]
 	copies := len(slices.DeleteFunc(slices.Clone(storageNodes), func(name string) bool { return !r.Stored(name, nearest.Synced)[nearest.Record] }))
 	stalledAt := r.Records[r.Durable.At(midpoint(node))-1].LSN
-	return f, []Step{
+	steps := []Step{
 		stepf(0, allInFlight, clusterView(quorumServers...).since(send.Sent), "As in Aurora, the writer sends every WAL record to six storage nodes, two in each of three zones."),
 		stepf(0, nearest.Synced, logsView(storageNodes...).since(send.Sent-settleTime),
 			"The newest WAL is on %d of the 6 disks so far. It becomes durable, and can commit, when 4 nodes have acknowledged it.", copies),
@@ -77,5 +81,51 @@ func explainQuorumLoss(runs []*recording.Recording) (Figure, []Step, error) {
 			"New WAL reaches only three nodes. The durable LSN stops at %s, and commits wait.", stalledAt),
 		stepf(0, resumed, logsView(storageNodes...).since(node.To), "Node s2 restarts and catches up. After %s the durable LSN has moved and commits resume.", formatTime(resumed-node.To)),
 		stepf(0, r.WorkloadEnd, checksView(r, "durable", "synced"), "The checkers confirm that none of the %d acknowledged commits was lost.", len(r.Commits)),
+	}
+
+	more, err := explainRebuild(runs[1], &f)
+	return f, append(steps, more...), err
+}
+
+// explainRebuild adds the second run to the figure, and returns its steps.
+func explainRebuild(r *recording.Recording, f *Figure) ([]Step, error) {
+	const spare = "s8" // the one in the zone of s2
+	survivors, node := []string{"s1", "s4", "s5"}, r.Faults[1]
+
+	monitor := "repair"
+	if len(r.Marks(monitor, "rebuild.published")) == 0 {
+		monitor = "repair2"
+	}
+	begun, published := r.Marks(monitor, "rebuild.filling").Next(0), r.Marks(monitor, "rebuild.published").Next(0)
+	resumed := r.Commits.Next(node.From + settleTime)
+	part := r.Gauge(spare, quorum.MemberGauge)
+	if resumed < published || resumed >= node.To || part.At(published) != quorum.Member {
+		return nil, errors.New("commits did not resume on a rebuilt quorum")
+	}
+
+	f.Legend = append(f.Legend, State{"spare", Neutral})
+	f.addStates("run 2: s2", r.Node("s2").Up.At)
+	f.addStates("run 2: zone c", r.Node("s3").Up.At)
+	f.addStates("run 2: "+spare, func(at time.Duration) int64 {
+		if part.At(at) == quorum.Member {
+			return 1
+		}
+		return 2
+	})
+	f.addSeries("run 2: throughput", "commits", r.Commits, total)
+
+	later := resumed + 100*time.Millisecond
+	cluster := func() *View {
+		return clusterView(slices.Concat(quorumServers, []string{spare, monitor, "metadata"})...)
+	}
+	return []Step{
+		stepf(1, node.From+settleTime, cluster().since(node.From-settleTime), "In a second run, zone c and s2 never return. The volume has spare nodes and a storage monitor.").
+			ask("Only three copies are left. Can commits ever resume?", 1, "No: a commit needs four", "Yes: three copies can fill a fourth"),
+		stepf(1, begun, cluster().note("fenced", "db").since(begun-settleTime),
+			"After %s the monitor fences the writer, and has %s fill the spare %s.", formatTime(begun-node.From), format.List(survivors), spare),
+		stepf(1, published, cluster().since(published-settleTime),
+			"The monitor records the new members in a metadata store. If the other three were only cut off, that record keeps them from forming a second quorum."),
+		stepf(1, later, commitsView(r, 0, later, "s2", "s3", "s6"), "The writer restarts, and commits resume %s after s2 failed.", formatTime(resumed-node.From)),
+		stepf(1, r.WorkloadEnd, checksView(r, "durable", "quorums"), "Again, none of the %d acknowledged commits was lost.", len(r.Commits)),
 	}, nil
 }

@@ -10,7 +10,7 @@ import (
 // roles describes the servers of the built-in designs, by their names without a number.
 var roles = map[string]string{
 	"db": "database", "replica": "read replica", "standby": "standby", "monitor": "HA monitor",
-	"s": "storage node", "r": "restore node", "copier": "backup copier", "operator": "operator",
+	"s": "storage node", "r": "restore node", "copier": "backup copier", "operator": "operator", "repair": "storage monitor",
 	"sk": "safekeeper", "ps": "pageserver", "controller": "controller", "branch": "branch server", "probe": "read probe",
 	"sql": "SQL node", "d": "data node", "mgm": "arbitrator",
 	"proxy": "cache proxy", "memcached": "cache store",

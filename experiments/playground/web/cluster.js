@@ -5,6 +5,9 @@ const CLIENT = { width: 50, height: 24, pitchX: 56, pitchY: 30 };
 const ZONE = { gap: 6, padding: 3, header: 22, label: 66, tallestTier: 2 };
 const LOST_MESSAGE_TIME = MILLISECOND / 2; // how long a message that never arrives is drawn
 const MAX_DRAWN_MESSAGES = 300;
+// A quorum volume with spares reports each storage node's part in it with this gauge.
+const MEMBER_GAUGE = "membership";
+const MEMBER_ROLES = ["spare", "being filled", "member"];
 
 /**
  * Returns the boxes of zones and the centres of nodes. Zones that do not fit side by side go on further rows.
@@ -193,15 +196,17 @@ class ClusterView {
   createNode(node, { x, y }) {
     const { width, height } = sizeOf(node);
     const status = text(x, y + 19, "status small middle", "");
+    const role = text(x, y + 6, "muted small middle", node.role);
+    const membership = this.run.gauges?.find((gauge) => gauge.node === node.name && gauge.name === MEMBER_GAUGE)?.values;
     const shape = svg("g", { class: "node" }, rect(x - width / 2, y - height / 2, width, height, "", node.client ? 12 : 6));
     if (node.client) {
       shape.append(text(x, y + 4, "middle", node.name));
     } else {
       shape.classList.add(node.disks.length ? "storage" : "compute");
       const isLong = textWidth(node.name, 14, true) > width - 4;
-      shape.append(text(x, y - 8, isLong ? "bold middle" : "strong middle", node.name), text(x, y + 6, "muted small middle", node.role), status);
+      shape.append(text(x, y - 8, isLong ? "bold middle" : "strong middle", node.name), role, status);
     }
-    return { node, status, shape: this.selectable(shape, { label: node.name, end: node.name, node }) };
+    return { node, role, membership, status, shape: this.selectable(shape, { label: node.name, end: node.name, node }) };
   }
 
   createLink(a, b, centres) {
@@ -217,8 +222,13 @@ class ClusterView {
     const faultOn = (node) => faults.find((fault) => !fault.peers.length && fault.nodes.includes(node.name));
     // A client also exits when it has finished its work.
     const isDown = (node) => !valueAt(node.up, time) && (!node.client || Boolean(faultOn(node)));
-    for (const { node, status, shape } of this.nodes) {
+    for (const { node, role, membership, status, shape } of this.nodes) {
       const fault = faultOn(node);
+      if (membership) {
+        const part = valueAt(membership, Math.max(time, membership[0].at)); // the first members are known once the volume opens
+        role.textContent = MEMBER_ROLES[part];
+        shape.classList.toggle("spare", MEMBER_ROLES[part] !== "member");
+      }
       shape.classList.toggle("down", isDown(node));
       shape.classList.toggle("impaired", Boolean(fault) && !isDown(node));
       if (this.notes[node.name] && time >= this.notesAt) status.textContent = this.notes[node.name];
