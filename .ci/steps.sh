@@ -17,7 +17,7 @@ releases=(18c3870 d489e40 e4f8b569 386a62ad a56e5360 df87e29a 64fb1ad4 449a6314 
 slow_tests='Zoo|Edit|PlantedBugsBreakGuarantees|StopWithDelve|PlaygroundInChromium'
 slow_tests+='|RunsAreRepeatable|HashesDoNotDependOnTheRuntime|StrategiesDrawGoodPlans'
 slow_tests+='|SlowPlansPass|CorrectServers|Figures|ShortFormsAgreeWithPostgreSQL'
-slow_tests+='|NarrowExcusesHideNoBug'
+slow_tests+='|NarrowExcusesHideNoBug|FailureNamesTheStrongestPromise'
 slow_tests+='|RacesAgreeWithPostgres' # a real server's schedule differs from run to run
 slow_tests="^Test($slow_tests)\$"
 

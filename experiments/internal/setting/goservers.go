@@ -13,6 +13,7 @@ type GoServers struct {
 	StatementDelay time.Duration
 	Delay          time.Duration
 	DelayRate      int
+	DelayOps       int
 	CollectEvery   time.Duration
 
 	Pause, HoldSyncs, HoldMessages time.Duration
@@ -22,6 +23,7 @@ type GoServers struct {
 	Start, Period time.Duration
 	Burst         int
 	Deletes       int
+	ValueSize     int
 	Verifies      bool
 
 	Probes, AllProbes bool
@@ -29,7 +31,7 @@ type GoServers struct {
 	ShutsDown         bool
 
 	Ext4             bool
-	InodeCommits     bool
+	Commit           string // the rule for the names that the sync of a file saves
 	LosesUnsynced    bool
 	SharedSyncErrors bool
 }
@@ -47,6 +49,7 @@ func ReadGoServers(v *Values) (s GoServers) {
 	s.Stall = duration("goroutines.stall", "longest time for which a preempted goroutine is occasionally delayed", longestRun)
 	s.Delay = duration("statements.delay", "longest delay of a goroutine between two statements, from load.start until the faults end; 0: none", time.Minute)
 	s.DelayRate = int(v.Config("statements.rate", "about how many of those delays begin in a server within each statements.delay").Int(1, 1, 100))
+	s.DelayOps = int(v.Config("statements.ops", "number of operations of other clients for which such a delay goes on, if it does not block them").Int(0, 0, 1_000_000))
 	s.StatementDelay = duration("goroutines.statements",
 		"like statements.delay, but one goroutine at a time, only in your own packages and only in the first 255 passes of a statement", time.Second)
 	s.Pause = duration("goroutines.pause", "longest pause of one goroutine, at a lock or channel operation that is seldom reached; 0: none", time.Minute)
@@ -62,6 +65,7 @@ func ReadGoServers(v *Values) (s GoServers) {
 	s.Period = duration("load.period", "each client starts load.burst operations in each period of this length; 0: it does not wait", 24*time.Hour)
 	s.Burst = int(v.Config("load.burst", "operations that a client starts in each load.period").Int(1, 1, 1_000_000))
 	s.Deletes = int(v.Config("load.deletes", "percentage of the writes that are deletes, if the scenario has Delete").Int(0, 0, 100))
+	s.ValueSize = int(v.Config("load.value-size", "every value has up to so many bytes, and at least three quarters of them; 0: most are short").Int(0, 0, 128<<10))
 	s.Verifies = v.Config("load.verify",
 		"read a key after a write with an unknown outcome and, if a server has restarted, read all keys before the final crash").Bool(false)
 
@@ -73,8 +77,9 @@ func ReadGoServers(v *Values) (s GoServers) {
 	s.ShutsDown = v.Config("recovery.shutdown", "restart every server by SIGTERM before the final reads, where SkipFaults allows no final crash").Bool(false)
 
 	s.Ext4 = v.Config("fs.ext4", "creates, renames and removes persist in order, and syncs save them as on ext4").Bool(false)
-	s.InodeCommits = v.Config("fs.commit", "with JournaledNames, the directory changes that the sync of a changed file saves; "+
-		"all: every earlier one; inode: those up to the file's last change, as on ext4").Choice("all", "all", "inode") == "inode"
+	s.Commit = v.Config("fs.commit", "with JournaledNames, the directory changes that the sync of a changed file saves; "+
+		"all: every earlier one; inode: those up to the file's last change; metadata: the same, but an overwrite is no change, as on ext4").
+		Choice("all", "all", "inode", "metadata")
 	s.LosesUnsynced = v.Config("fs.unsynced", "what a power failure does to unsynced data; random: it loses a random part; lost: it loses all").
 		Choice("random", "random", "lost") == "lost"
 	s.SharedSyncErrors = v.Config("fs.sync-errors", "who learns of a failed fsync; call: only its caller; "+

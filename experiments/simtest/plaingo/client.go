@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"tornpage/engine/host"
@@ -31,6 +32,8 @@ type client struct {
 	// callDeadline is when the call in progress should have returned; 0 if there is none.
 	callDeadline time.Duration
 	method       string
+
+	answeredBy *serverProcess // of a library: the one that answered the latest call
 }
 
 func (w *world) newClient(m host.Machine, s userrun.Session, final bool) (*client, *contract.Client) {
@@ -68,6 +71,9 @@ func (c *client) invoke(method string, in call.Message, timeout time.Duration) (
 	}
 	sent, received, deadline := c.process.BytesSent, c.process.Received, c.m.Now()+timeout
 	c.method = method
+	if strings.Join(in.Values, "") == "" {
+		defer c.pendingReads.add(c.run.Env.World.Event())()
+	}
 	response := exchange(call.Request{Method: method, Timeout: timeout, Message: in}, timeout)
 	for response.Command != "" {
 		c.command(c.m, response.Command, response.Message)
@@ -84,6 +90,7 @@ func (c *client) invoke(method string, in call.Message, timeout time.Duration) (
 	switch {
 	case response.Outcome == call.OK:
 		c.noteServed()
+		c.answers++
 		return response.Message, nil
 	case response.Outcome == call.Aborted:
 		return call.Message{}, fmt.Errorf("%w: %s", userrun.ErrAborted, response.Error)
@@ -136,12 +143,20 @@ func (c *client) callLibrary(request call.Request, timeout time.Duration) (respo
 		return call.Response{Outcome: call.Refused, Error: "the library is not open"}
 	}
 
+	if request.Method == call.Ack && p != c.answeredBy { // a real consumer would have died with the library
+		return call.Response{Outcome: call.Refused, Error: "the process that received the message has ended"}
+	}
+	if request.Method == call.Receive { // it may wait for a message until its context ends
+		timeout += c.RecoveryTime / 10
+	}
+
 	line, _ := json.Marshal(request) // a Request has only strings, numbers and valid JSON
 	conn.Send(line)
 	c.process.BytesSent += len(line)
 	c.m.After(timeout, conn.Close)
 	if line, err = conn.Recv(nil); err == nil && json.Unmarshal(line, &response) == nil {
 		c.process.Received++
+		c.answeredBy = p
 		return response
 	} else if c.servers[0].process != p {
 		return call.Response{Outcome: call.Unknown, Error: "the process ended during the call"}

@@ -103,6 +103,10 @@ func (x *simulation) reportCoverage(t testing.TB, s driver.Summary) {
 	if len(failures) > 0 {
 		return
 	}
+	driver.Notify(t, "passed under the promise that the code "+x.describePromise())
+	if len(x.SkipFaults) > 0 {
+		driver.Notify(t, "not tested because of SkipFaults: "+format.List(x.SkipFaults))
+	}
 	for _, warning := range warnings {
 		driver.Notify(t, "warning: "+warning)
 	}

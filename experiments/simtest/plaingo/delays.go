@@ -21,6 +21,7 @@ import (
 const (
 	delaySetting     = "statements.delay"
 	delayRateSetting = "statements.rate"
+	delayOpsSetting  = "statements.ops"
 )
 
 // delayFault is the name of delaySetting in Scenario.SkipFaults.
@@ -105,11 +106,50 @@ func (w *world) hold(p *serverProcess, d *kernel.HeldGoroutine) bool {
 	w.held = w.held || h.length > ordinaryDelay
 	p.Logf("a goroutine waits for %v before %s", h.length, d.Place)
 	w.reachIfAwaited(p, markDelayed)
+	answers := w.answers
 	for end := p.Now() + h.length; p.Now() < end && !env.Quiet(); {
 		p.Sleep(min(end-p.Now(), w.RecoveryTime/20))
 	}
+
+	// One answer may have been under way. More show that the goroutine holds no lock which all calls need.
+	if h.step < 0 && w.options.DelayOps > 0 && w.answers > answers+1 {
+		w.prolong(p, h)
+	}
 	h.resumed = p.server.process == p
 	return !env.Quiet()
+}
+
+// prolong holds a goroutine until other clients have completed many operations, which may reuse a buffer that it is about to read.
+// It ends early if they stop, or before the goroutine's own call would time out. Half of the clients are left to do that work.
+func (w *world) prolong(p *serverProcess, h *heldStatement) {
+	env := w.run.Env
+	defer w.longDelays.add(h.event)() // also if a fault kills the process
+	if len(w.longDelays) > int(env.Settings.Clients)/2 {
+		return
+	}
+
+	// The goroutine can serve a read only if one has been waiting since then that no earlier delay explains.
+	mayServeRead := func() bool { return w.pendingReads.upTo(h.event) >= w.longDelays.upTo(h.event) }
+	target, patience := w.answers+w.options.DelayOps, 2*ordinaryDelay // which outlasts a short delay under a lock
+	for before := 0; before < w.answers && w.answers < target && mayServeRead() && h.length < env.Settings.Timeout/2 && !env.Quiet(); {
+		before, w.held = w.answers, true
+		h.length += patience
+		p.Sleep(patience)
+		p.Logf("the goroutine before %s has now waited for %v", h.Place, h.length)
+	}
+}
+
+// eventSet has the events at which things in progress have begun, in order.
+type eventSet []uint64
+
+func (s *eventSet) add(event uint64) (remove func()) {
+	*s = slices.Insert(*s, s.upTo(event), event)
+	return func() { *s = slices.Delete(*s, s.upTo(event)-1, s.upTo(event)) }
+}
+
+func (s *eventSet) upTo(event uint64) int {
+	n, _ := slices.BinarySearch(*s, event+1)
+	return n
 }
 
 // chooseLength takes the step that has asked for a delay, or else draws a length. Each of four halvings is equally likely.
@@ -146,7 +186,8 @@ func (x *simulation) withDelaysAsSteps(sc run.Scenario, p faults.Plan) faults.Pl
 		return p
 	}
 
-	p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return kv.Key == delaySetting || kv.Key == delayRateSetting })
+	randomDelays := []string{delaySetting, delayRateSetting, delayOpsSetting}
+	p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return slices.Contains(randomDelays, kv.Key) })
 	var delays []faults.Step
 	for _, h := range w.heldStatements {
 		if h.step < 0 && h.event <= run.ShownAt(failed) {

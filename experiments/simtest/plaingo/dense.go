@@ -30,7 +30,7 @@ type dense struct {
 // The seeds take the kinds of plan in turn; see addRaces, addFaults and addElections. A light plan
 // is one of the strategy "correlated", which has the rarer kinds of fault, and the slow disks and networks.
 var (
-	singleKinds  = []string{"races", "faults", "races", "faults", "races", "light", "faults"}
+	singleKinds  = []string{"races", "faults", "races", "faults", "reuse", "light", "faults"}
 	clusterKinds = []string{"faults", "races", "elections", "light", "faults", "elections", "light"}
 )
 
@@ -69,8 +69,8 @@ func (d *dense) Plan(sc run.Scenario, seed uint64) faults.Plan {
 	}
 	g.drawSettings()
 	switch kind {
-	case "races":
-		g.addRaces(size * raceOps)
+	case "races", "reuse":
+		g.addRaces(size*raceOps, kind == "reuse")
 	case "faults":
 		g.addFaults(size*faultOps, size)
 	case "elections":
@@ -165,15 +165,28 @@ func (g *denseBuilder) addDelays() {
 }
 
 // addRaces lets clients meet inside the servers. It adds no crash, because an operation of unknown outcome could explain a wrong answer.
-func (g *denseBuilder) addRaces(ops int) {
+//
+// seeksReuse aims at a buffer that is read after its lock was released. That goes wrong only once other clients
+// have written enough to reuse the buffer, so the values are long, and some delays last for hundreds of operations.
+func (g *denseBuilder) addRaces(ops int, seeksReuse bool) {
 	// A slow pace lets the servers' timers fire among the operations. At a fast one, no delay excuses an exit.
 	const fast = ordinaryDelay / longestDelayOps
 	interval := oneOf(g, fast, g.timeout/64, g.timeout/16)
 	if g.skips(faults.KindPause.String()) {
 		interval = fast
 	}
-	g.end = interval * time.Duration(ops)
+	w := workload{clients: g.drawClients(), keys: oneOf(g, 1, 2, 2, 4)}
 
-	g.addWorkload(workload{clients: g.drawClients(), keys: oneOf(g, 1, 2, 2, 4)}, ops, g.RecoveryTime/2)
+	isLimited := slices.ContainsFunc(g.contracts, func(c contract.Contract) bool { _, ok := c.(contract.Limiter); return ok })
+	if seeksReuse && !isLimited && !g.skips(faults.KindPause.String()) {
+		// Only MaxValueSize says that the servers accept longer values than those of other plans. Fewer operations then keep the cost.
+		size := min(cmp.Or(g.MaxValueSize, contract.LongValueSize), contract.LargestValueSize)
+		interval, ops, w.clients, w.writes = fast, min(2*ops, max(ops/4, 2*ops*contract.LongValueSize/size)), 8, 85
+		g.configure("load.value-size", fmt.Sprint(size))
+		g.configure(delayOpsSetting, fmt.Sprint(ops/5))
+	}
+
+	g.end = interval * time.Duration(ops)
+	g.addWorkload(w, ops, g.RecoveryTime/2)
 	g.addDelays()
 }

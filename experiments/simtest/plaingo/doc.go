@@ -122,6 +122,7 @@
 // client.go and operator.go (a run); builder.go, dense.go, dense_faults.go, observe.go and leader.go
 // (dense plans); delays.go and delays_report.go (delays between statements);
 // statements.go and calls.go (saved plans after edits); errors.go (errors that no fault explains);
+// losses.go, destroyed.go, promise.go and known.go (what a report advises);
 // points.go, sweep.go, sweep_situations.go and sweep_disturbances.go (the sweep);
 // guest.go (inside a client). Then in internal: contract (workloads and checks), overlay (the edits),
 // kernel (the simulator's side of a process), vfs (files), and cover and instrument (the other builds).

@@ -94,6 +94,38 @@ func TestCrashLoopOfKnownPanic(t *testing.T) {
 	}
 }
 
+// The server panics in its first boot, then serves a peer, and panics in the same way after the final crash.
+func TestKnownPanicEndsWithAHealthyBoot(t *testing.T) {
+	s := withSecondServer(func(restarted bool) {
+		_, err := os.Stat("served")
+		if !restarted || err == nil {
+			panic(os.ErrClosed)
+		}
+		putBy("write served", "sync .")("", "")
+		time.Sleep(100 * time.Millisecond)
+		http.Get("http://db/")
+	})
+	s.KnownFailures = []string{`panic broken: second \(boot 1\).*already closed`}
+	replay(t, s, slowOps, `check: +panic broken: second \(boot 3\)`)
+}
+
+func TestKnownPanicCanDependOnTheLog(t *testing.T) {
+	s := withSecondServer(func(restarted bool) {
+		if !restarted {
+			log.Print("this is the first start")
+			panic(os.ErrClosed)
+		}
+	})
+	for _, c := range []struct{ pattern, want string }{
+		{`(?s)already closed.*the first start`, "KnownFailures already accepts"},
+		{`(?s)already closed.*a later start`, "set `KnownFailures"},
+		{`the first start`, "set `KnownFailures"}, // a log line alone excuses no panic
+	} {
+		s.KnownFailures = []string{c.pattern}
+		replay(t, s, slowOps, c.want)
+	}
+}
+
 // The smallest plan that panics does so at once, which is known. The report must be about the later panic.
 func TestShrinkingAvoidsKnownFailures(t *testing.T) {
 	testtier.FullOnly(t)

@@ -101,7 +101,11 @@ func serveLibrary(s Scenario, control *os.File) {
 		os.Exit(0)
 	}()
 
-	requests, methods := json.NewDecoder(control), s.methods(nil)
+	var acting sync.Mutex // the operator repeats an action that has timed out, although it may still run
+	operator := &Operator{command: func(call.Command, call.Message) {
+		panic("with Open, an action runs in the library's process, and cannot use its Operator")
+	}}
+	requests, methods := json.NewDecoder(control), s.methods(operator)
 	for {
 		var number int
 		var request call.Request
@@ -109,6 +113,10 @@ func serveLibrary(s Scenario, control *os.File) {
 		inUse.RLock()
 		go func() {
 			defer inUse.RUnlock()
+			if strings.HasPrefix(request.Method, call.Action("")) {
+				acting.Lock()
+				defer acting.Unlock()
+			}
 			response, _ := json.Marshal(methods.serve(request)) // a Response has only strings, numbers and valid JSON
 			fmt.Fprintf(control, "%d %s\n", number, response)
 		}()

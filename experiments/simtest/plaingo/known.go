@@ -3,6 +3,7 @@
 package plaingo
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -13,7 +14,6 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/simtest/internal/driver"
-	"tornpage/experiments/simtest/plaingo/internal/contract"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/faults"
@@ -88,6 +88,17 @@ func (w *world) restartsAfterCrash(m host.Machine, exit kernel.Exit) bool {
 	}
 	v := checkers.Verdict{Check: panicCheck, Result: checkers.Broken, What: failure.Error()}
 
+	// A panic seldom says why, so a pattern that begins in its message may go on into the last log lines.
+	withLog := v
+	withLog.Details = strings.Split(exit.Log, "\n")
+	continuesInLog := func(pattern *regexp.Regexp) bool {
+		match := pattern.FindStringIndex(withLog.String())
+		return match != nil && match[0] < len(v.String())
+	}
+	if !w.isKnown(v) && slices.ContainsFunc(w.knownFailures, continuesInLog) {
+		v = withLog
+	}
+
 	// A pattern may name the time or the boot of a panic. A crash loop outlasts those, but is still the same failure.
 	if w.isKnown(v) {
 		s.knownPanic, s.knownVerdict = exit.Message, v
@@ -104,6 +115,7 @@ func (w *world) restartsAfterCrash(m host.Machine, exit kernel.Exit) bool {
 	if w.run.Env.Quiet() {
 		s.knownCrashes++
 	}
+	s.knownProcess = s.process
 	w.noteKnown(s.knownVerdict)
 	return true
 }
@@ -133,22 +145,47 @@ func (w *world) Prioritize(verdicts []checkers.Verdict, complete bool) []checker
 // disclaimableFaults are those that a report proposes to skip. Skipping a crash or a partition would hide far more than one failure.
 var disclaimableFaults = []faults.Kind{faults.KindFailSync, faults.KindFull, faults.KindEIOWrite, faults.KindEIORead, faults.KindSkew}
 
-// suggestOption names the narrowest field of Scenario that accepts the failure, and what the test then no longer checks.
-func (s *lossSearch) suggestOption() string {
-	if s.isKnown(s.failed.Worst()) {
-		return "delete the saved plan. KnownFailures already accepts this failure."
-	}
-	if s.isSavedOnExt4 && !s.JournaledNames {
-		return "set `JournaledNames: true`. A pass then holds for ext4, but not for every file system."
+// explainOptions returns the lines of a report that rank the promises, and that name the fields of Scenario which accept the failure.
+func (s *lossSearch) explainOptions(maySearch bool) (lines []string) {
+	const option = "option: to search on without a fix, "
+	switch {
+	case s.isKnown(s.failed.Worst()):
+		return []string{option + "delete the saved plan. KnownFailures already accepts this failure."}
+	case slices.ContainsFunc(s.failed.Plan.Steps, s.exceedsPromise):
+		return []string{option + "delete the saved plan. It has a fault that Survives leaves out."}
 	}
 
-	if s.Put != nil && s.GetFrom == nil && !s.ShowsUnsyncedWrites {
-		weaker := s.keyValue
-		weaker.ShowsUnsyncedWrites = true
-		weaken := func(w *world) { w.contracts = append([]contract.Contract{weaker}, w.contracts[1:]...) }
-		if m, err := s.rerun(s.scenario, s.failed.Plan, run.Options{}, weaken); err == nil && m.Worst().Green() {
-			return "set `ShowsUnsyncedWrites: true`. A crash may then lose a value that a client has read, unless its write was acknowledged."
+	var offered *simulation
+	if maySearch {
+		lines, offered = s.rankPromises()
+	}
+	narrower := s.suggestField()
+
+	// Even if another failure breaks the weakest promise, that hides less than a pattern for every lost write.
+	if offered == nil && s.Survives != Kills && (maySearch || s.needsLoss && narrower == "") {
+		if kills := s.variant(func(changed *Scenario) { changed.Survives = Kills }); s.passesUnder(kills, s.failed.Plan) {
+			offered = kills
 		}
+	}
+
+	if offered == nil || offered.Survives == s.Survives {
+		return append(lines, option+cmp.Or(narrower, s.suggestPattern()))
+	}
+	lines = append(lines, option+s.suggestPromise(offered))
+	if narrower != "" {
+		lines = append(lines, "  or, for this failure alone, "+narrower)
+	}
+	return lines
+}
+
+// suggestField names the narrowest field with which the plan passes in a rerun, and what the test then no longer checks. It may return "".
+func (s *lossSearch) suggestField() string {
+	journaled := s.variant(func(changed *Scenario) { changed.JournaledNames = true })
+	if s.isSavedOnExt4 && !s.JournaledNames && s.passesUnder(journaled, s.failed.Plan) {
+		return "set `JournaledNames: true`. A pass then holds for ext4, but not for every file system."
+	}
+	if !s.ShowsUnsyncedWrites && s.passesUnder(s.variant(showUnsyncedWrites), s.failed.Plan) {
+		return "set `ShowsUnsyncedWrites: true`. A crash may then lose a value that a client has read, unless its write was acknowledged."
 	}
 
 	// A mistake that has a tested fix needs only a crash, so it would return without the skipped fault.
@@ -160,9 +197,17 @@ func (s *lossSearch) suggestOption() string {
 				"Do so only if you do not claim to survive that fault. It is then never tested, and the bug stays and may have other triggers.")
 		}
 	}
+	return ""
+}
 
+// suggestPattern proposes an entry of KnownFailures.
+func (s *lossSearch) suggestPattern() string {
 	if pattern := patternOf(s.failed); pattern != "" {
-		return suggestEntry("KnownFailures", s.KnownFailures, pattern, "Any bug with a matching message then goes unnoticed.")
+		cost := "Any bug with a matching message then goes unnoticed."
+		if v := s.failed.Worst(); v.Check != panicCheck && !driver.IsStall(v) {
+			cost += " The message names no cause, so that can turn the whole check " + v.Check + " off."
+		}
+		return suggestEntry("KnownFailures", s.KnownFailures, pattern, cost)
 	}
 	return "delete the saved plan and add a pattern to KnownFailures that matches the cause: one of the log lines or goroutines below."
 }

@@ -149,9 +149,7 @@ func TestLibraryRefusals(t *testing.T) {
 	for want, change := range map[string]func(*plaingo.Scenario){
 		"Open and Servers, but":  func(s *plaingo.Scenario) { s.Servers = keyValue("").Servers },
 		"Open and GetFrom, but":  func(s *plaingo.Scenario) { s.GetFrom = getFrom },
-		"Open and Actions, but":  func(s *plaingo.Scenario) { s.Actions = feed("").Actions },
 		"Close needs Open":       func(s *plaingo.Scenario) { s.Servers, s.Close, s.Open = keyValue("").Servers, s.Open, nil },
-		"Queue.* needs a proc":   func(s *plaingo.Scenario) { s.Contracts = []plaingo.Contract{queue("ack")} },
 		"Feed.* needs a proc":    func(s *plaingo.Scenario) { s.Contracts = feed("").Contracts },
 		"Converg.* needs a proc": func(s *plaingo.Scenario) { s.Contracts = []plaingo.Contract{convergence()} },
 	} {

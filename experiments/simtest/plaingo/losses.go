@@ -42,7 +42,9 @@ type lossSearch struct {
 	harmless []string // stacks whose changes can all be lost without the failure
 	tries    int
 
+	world         *world         // of the latest rerun
 	histories     []*vfs.History // of all reruns
+	needsLoss     bool           // the plan passes if no power failure loses anything
 	isSavedOnExt4 bool           // the syncs that the servers make would save all blamed changes there
 	hasFix        bool           // a rerun has confirmed an advised change to the code
 }
@@ -51,20 +53,23 @@ type lossSearch struct {
 var libraryWords = strings.NewReplacer(
 	"the server has sent a message", "a call has returned", "the server's next message", "the next call returned", "the server ", "the library ")
 
-// explainFailure returns the lines of a report that name a fix, if reruns confirm one, and the way to search on without a fix.
-func (x *simulation) explainFailure(sc run.Scenario, failed *run.Traced) (lines []string) {
+// explainFailure returns the lines of a report that name the calls which have lost the data, a fix if
+// reruns confirm one, the strongest promise that holds, and the ways to search on without a fix.
+func (x *simulation) explainFailure(sc run.Scenario, failed *run.Traced, maySearch bool) (lines []string) {
 	s := &lossSearch{simulation: x, scenario: sc, failed: failed}
 	if again, losses := s.run(failed.Plan, vfs.History{}, nil); again != nil && again.Hash == failed.Hash {
+		destroyed := s.explainDestruction()
 		if lines = s.explainOverwrite(); lines == nil {
 			lines = s.explainLosses(losses)
 		}
+		lines = append(destroyed, lines...)
 	}
 	if x.Open != nil {
 		for i, line := range lines {
 			lines[i] = libraryWords.Replace(line)
 		}
 	}
-	return append(lines, "option: to search on without a fix, "+s.suggestOption())
+	return append(lines, s.explainOptions(maySearch && !x.scripted)...)
 }
 
 // explainOverwrite names a call that overwrites files in place, if the plan passes when it replaces them atomically.
@@ -100,6 +105,7 @@ func (s *lossSearch) explainLosses(all []loss) (lines []string) {
 		return nil
 	}
 
+	s.needsLoss = true
 	losses := onePerStack(all, run.ShownAt(s.failed))
 
 	// This order tries creations before renames. Syncing a temporary file's creation also saves its earlier renames, which would look harmless.
@@ -205,11 +211,10 @@ func (s *lossSearch) passes(p faults.Plan, history vfs.History, beforePowerFailu
 
 // run returns the result of a plan, or nil after an error, and all that the servers lost. Each server gets a copy of the history.
 func (s *lossSearch) run(p faults.Plan, history vfs.History, beforePowerFailure func(*vfs.History, *simdisk.Disk)) (m *run.Traced, losses []loss) {
-	var w *world
 	servers := map[string]*server{} // by machine
 	adopt := func(started *world) {
-		w = started
-		for _, each := range w.servers {
+		s.world = started
+		for _, each := range started.servers {
 			each.history = new(history)
 			s.histories = append(s.histories, each.history)
 			servers[machineOf(each.name)] = each
@@ -223,7 +228,7 @@ func (s *lossSearch) run(p faults.Plan, history vfs.History, beforePowerFailure 
 		for _, crash := range simulated.Crashes()[seen:] {
 			seen++
 			if victim := servers[crash.Machine]; victim != nil {
-				for _, l := range victim.history.TakeLosses(w.diskOf(victim), crash.Report) {
+				for _, l := range victim.history.TakeLosses(s.world.diskOf(victim), crash.Report) {
 					losses = append(losses, loss{Loss: l, server: victim.name, event: powerFailure, at: crash.At})
 				}
 			}
@@ -232,7 +237,7 @@ func (s *lossSearch) run(p faults.Plan, history vfs.History, beforePowerFailure 
 		if e.Kind == trace.PowerOff {
 			powerFailure = e.N
 			if victim := servers[simulated.Machines()[e.A]]; victim != nil && beforePowerFailure != nil {
-				beforePowerFailure(victim.history, w.diskOf(victim))
+				beforePowerFailure(victim.history, s.world.diskOf(victim))
 			}
 		}
 	}
@@ -257,7 +262,11 @@ func (l loss) describe() []string {
 	if l.repeats > 0 {
 		lines[0] += fmt.Sprintf(" (the first of %d unsynced changes from this call)", l.repeats+1)
 	}
-	for _, call := range kernel.OwnCalls(l.Stack) {
+	return append(lines, describeStack(l.Stack)...)
+}
+
+func describeStack(stack string) (lines []string) {
+	for _, call := range kernel.OwnCalls(stack) {
 		lines = append(lines, "    in "+call)
 	}
 	return lines

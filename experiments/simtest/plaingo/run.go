@@ -26,6 +26,7 @@ import (
 // simulation is one call of Run. Its runs share it, several at a time.
 type simulation struct {
 	Scenario
+	t        testing.TB
 	scripted bool // the faults come from RunScript
 	monitor  kernel.Monitor
 	names    []string           // of the servers
@@ -47,7 +48,7 @@ type simulation struct {
 	logMarks                   []logMark
 	assertions                 assertion.Catalog
 	coverage                   coverage
-	progress                   progress
+	progress                   *progress
 	reruns                     sync.Map // func(*world) by the planKey of a plan that rerun is running
 	inspections                sync.Map // *kernel.Inspection by the planKey of a plan whose stall is being explained
 	recordings                 sync.Map // *recording by the planKey of a plan that the sweep learns from
@@ -72,7 +73,7 @@ func runTest(t testing.TB, s Scenario, expected *string) {
 		x.newDriver(t).ExpectFailure(*expected)
 	}
 	t.Logf("the test took %.0fs: %.0fs to build the programs, and %.0fs for all runs, including any sweep and shrinking (%v)",
-		time.Since(began).Seconds(), building.Seconds(), (time.Since(began) - building).Seconds(), &x.progress)
+		time.Since(began).Seconds(), building.Seconds(), (time.Since(began) - building).Seconds(), x.progress)
 }
 
 func runScript(t testing.TB, s Scenario, script driver.Script) {
@@ -89,7 +90,7 @@ func prepare(t testing.TB, s Scenario, scripted bool) (x *simulation, done func(
 	if err != nil {
 		t.Fatalf("plaingo: %v", err)
 	}
-	x.scripted = scripted
+	x.t, x.scripted = t, scripted
 	stopProgress := sync.OnceFunc(x.progress.report(os.Stderr, t.Name(), progressInterval))
 	t.Cleanup(stopProgress)
 	if err = x.build(t); err == nil {
@@ -109,7 +110,7 @@ func prepare(t testing.TB, s Scenario, scripted bool) (x *simulation, done func(
 
 func newSimulation(s Scenario) (*simulation, error) {
 	s.RecoveryTime = cmp.Or(s.RecoveryTime, defaultRecoveryTime)
-	x := &simulation{Scenario: s, programs: map[string]program{}}
+	x := &simulation{Scenario: s, programs: map[string]program{}, progress: &progress{}}
 	if s.Open != nil {
 		x.Servers = append([]Server{{Name: libraryName, Main: func() {}}}, s.Servers...) // the guest runs serveLibrary instead
 	}
@@ -128,7 +129,8 @@ func newSimulation(s Scenario) (*simulation, error) {
 var networkFaults = []string{"cut", "drop", "delay", "dup", "reorder", "corrupt", "slow-nic"}
 
 func (x *simulation) skips(fault string) bool {
-	return slices.Contains(x.SkipFaults, fault) || x.Open != nil && slices.Contains(networkFaults, fault)
+	isDisclaimed := slices.Contains(x.SkipFaults, fault) || slices.Contains(promises[x.Survives].skipped, fault)
+	return isDisclaimed || x.Open != nil && slices.Contains(networkFaults, fault)
 }
 
 // newScenario returns the scenario that runs the simulation's plans.

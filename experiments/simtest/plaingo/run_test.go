@@ -51,9 +51,13 @@ func TestInvalidScenarios(t *testing.T) {
 		`no system call "exec"`:        func(s *Scenario) { s.Servers[0].DisabledSyscalls = []string{"execve", "exec"} },
 		"KnownFailures: error parsing": func(s *Scenario) { s.KnownFailures = []string{"(*WAL).Close"} },
 		"ErrorFailures: error parsing": func(s *Scenario) { s.ErrorFailures = []string{"("} },
-		"apply only to Put and Get":    func(s *Scenario) { s.Put, s.Get, s.Evicts, s.Contracts = nil, nil, true, []Contract{custom[int]()} },
-		"at least 8 bytes":             func(s *Scenario) { s.MaxValueSize = 4 },
-		"fail-sync":                    func(s *Scenario) { s.SkipFaults = []string{"failsync"} },
+		"Survives is 4":                func(s *Scenario) { s.Survives = Kills + 1 },
+		"cannot weaken a Feed": func(s *Scenario) {
+			s.Put, s.Get, s.ShowsUnsyncedWrites, s.Contracts = nil, nil, true, []Contract{custom[int]()}
+		},
+		"applies only to Put and Get": func(s *Scenario) { s.Put, s.Get, s.Evicts, s.Contracts = nil, nil, true, []Contract{custom[int]()} },
+		"at least 8 bytes":            func(s *Scenario) { s.MaxValueSize = 4 },
+		"fail-sync":                   func(s *Scenario) { s.SkipFaults = []string{"failsync"} },
 
 		"a Queue needs Publish":       func(s *Scenario) { s.Contracts = []Contract{Queue{}} },
 		"already has a contract":      func(s *Scenario) { s.Contracts = []Contract{custom[int](), custom[string]()} },

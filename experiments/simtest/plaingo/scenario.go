@@ -47,18 +47,21 @@ type Scenario struct {
 	// Contracts are further promises. Clients mix the operations of all of them.
 	Contracts []Contract
 
+	// Survives is the worst kind of fault that the code promises to survive. The default is DiskErrors.
+	Survives Promise
+
 	// Durability says which acknowledged writes must survive the restart of a server.
 	Durability Durability
 
-	// ShowsUnsyncedWrites lets a key-value store show a write before it is durable, and lose it in a
-	// restart if it was never acknowledged. Between restarts, the store must still be linearizable.
+	// ShowsUnsyncedWrites lets clients see a write before it is durable, and a restart lose it if it was never
+	// acknowledged. Between restarts, each contract holds in full. It does not weaken a Feed or a Custom.
 	ShowsUnsyncedWrites bool
-	// Evicts makes the key-value store a cache: any operation may find a key missing.
+	// Evicts makes the store a cache: any key-value operation or transaction may find a key missing.
 	// A value that was overwritten or deleted must still never be returned.
 	Evicts bool
 
 	// MaxKeySize and MaxValueSize are the most bytes that the servers accept: at least 4 and 8.
-	// Without them, keys have a few bytes, and some values about 5,000.
+	// Without them, keys have a few bytes, and values up to about 5,000. With them, some have up to 256 bytes and 128 KiB.
 	MaxKeySize, MaxValueSize int
 
 	// RecoveryTime is how long the servers and clients may need to work again after the
@@ -103,16 +106,17 @@ type Scenario struct {
 	// KnownFailures are regular expressions for bugs that you cannot fix yet. Run logs a generated
 	// plan whose failure message matches one, and goes on. Any other failure of that run still counts,
 	// and a replayed plan still fails. A stall is known only by its cause: the pattern must match a
-	// server's exit message, log or goroutines.
+	// server's exit message, log or goroutines. One that begins in a panic's message may go on into the last ten log lines.
 	KnownFailures []string
 	// KnownFailuresAfter maps a kind of fault, such as "fail-sync", to a regular expression for the
 	// failures that it is known to cause. A generated plan with that fault and a matching failure
 	// runs again without the fault. It counts as a known failure only if that run passes.
 	KnownFailuresAfter map[string]string
 
-	// JournaledNames makes a sync also save the creates, renames and removes that ext4 would: all
-	// for an fsync of a directory, those up to a file's last change for its fsync, and those up to its
+	// JournaledNames makes a sync also save the creates, renames and removes that ext4 would: all for an fsync
+	// of a directory, those up to a file's last change other than an overwrite for its fsync, and those up to its
 	// creation or last resize for its fdatasync. By default only an fsync of their directory does.
+	// PowerFailuresOnExt4 implies it. Set it to test disk errors on ext4.
 	JournaledNames bool
 
 	// FailUnreachedAssertions fails the test, as Antithesis does, if no plan has run an Always or a
@@ -185,6 +189,21 @@ const (
 	StartByAction
 )
 
+// Promise is the worst kind of fault that code survives. Each includes those that follow it here.
+// Under all of them the test also has pauses, SIGTERM, slow disks, network faults and clock skew.
+type Promise int
+
+const (
+	// DiskErrors are a full disk, and reads, writes, syncs and opens that fail.
+	DiskErrors Promise = iota
+	// PowerFailures keep only what POSIX promises: a file's name is safe once its directory has been synced.
+	PowerFailures
+	// PowerFailuresOnExt4 keep creates, renames and removes in order, and a sync saves them as under Scenario.JournaledNames.
+	PowerFailuresOnExt4
+	// Kills end the process at any point, but lose nothing that it has written to a file. They need no sync.
+	Kills
+)
+
 // Durability says which acknowledged writes must survive the restart of a server.
 // Between restarts a contract always holds in full, and damaged data always fails the test.
 type Durability int
@@ -210,6 +229,7 @@ type Action struct {
 	// Run carries out the action in a client process that no fault is aimed at. Actions run one
 	// at a time. After an error Run is called again, and it must succeed within RecoveryTime
 	// once the faults have ended. An error that wraps ErrAborted abandons the action instead.
+	// With Scenario.Open it runs in the library's process, beside the other calls, and cannot use its Operator.
 	Run func(ctx context.Context, operator *Operator, server string) error
 }
 

@@ -71,6 +71,7 @@ type server struct {
 	knownCrashes int    // panics after the faults that match Scenario.KnownFailures
 	knownPanic   string // the message and stack of the latest one that matched
 	knownVerdict checkers.Verdict
+	knownProcess *serverProcess // the latest that ended in that panic
 
 	pendingDamage []string // actions that corrupt a file before its next start
 	damaged       bool
@@ -163,6 +164,9 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 		if s.process == p {
 			s.process = nil
 			w.leaders.forget(s.name)
+		}
+		if p.process != nil && p.process.BytesSent > 0 && s.knownProcess != p { // any crash loop is over
+			s.knownPanic = ""
 		}
 		noteRestart()
 	}()

@@ -199,7 +199,7 @@ func TestSweepFindsMistakes(t *testing.T) {
 func TestCompleteSweepHasNoWarning(t *testing.T) {
 	fullTierFlags(t, "tornpage.for", "", "test.v", "true")
 	requireOutput(t, functionStore(only("kill"), fileStore(top)), `^seeds 1 to .* disturbed (\d+) of \d+ points .* hash [0-9a-f]+\n?`+
-		`(what happened in seed \d+:(\n  .*)+\n?)?the test took .*\n$`)
+		`passed under the promise .*\n(not tested because .*\n)?(what happened in seed \d+:(\n  .*)+\n?)?the test took .*\n$`)
 }
 
 func TestTimerThatNeverFiredIsNamed(t *testing.T) {

@@ -32,7 +32,7 @@ const nameRule = "start with a letter, and use up to 41 lowercase letters, digit
 
 func (x *simulation) checkOptions() error {
 	serverFields := map[string]bool{
-		"Servers": len(x.Servers) > 1, "GetFrom": x.GetFrom != nil, "Actions": len(x.Actions) > 0, // Open has added one server
+		"Servers": len(x.Servers) > 1, "GetFrom": x.GetFrom != nil, // Open has added one server
 		"DiskLosses": x.DiskLosses > 0, "Corruptions": x.Corruptions > 0,
 	}
 	maps.DeleteFunc(serverFields, func(_ string, isSet bool) bool { return !isSet })
@@ -43,10 +43,12 @@ func (x *simulation) checkOptions() error {
 	case x.Open == nil && x.Close != nil:
 		return errors.New("the function Close needs Open; a server handles SIGTERM itself")
 	case x.Open != nil && len(serverFields) > 0:
-		return fmt.Errorf("the scenario sets both Open and %s, but a library runs in one process without an operator; remove one or the other",
+		return fmt.Errorf("the scenario sets both Open and %s, but a library runs in one process; remove one or the other",
 			strings.Join(slices.Sorted(maps.Keys(serverFields)), ", "))
 	case x.RecoveryTime < baseRecoveryTime || x.RecoveryTime > longestRecoveryTime:
 		return fmt.Errorf("RecoveryTime is %v; choose between %v and %v", x.RecoveryTime, baseRecoveryTime, longestRecoveryTime)
+	case x.Survives < DiskErrors || x.Survives > Kills:
+		return fmt.Errorf("the field Survives is %d, which is none of Kills, PowerFailuresOnExt4, PowerFailures and DiskErrors", x.Survives)
 	case x.Durability < DurabilityFull || x.Durability > DurabilityNone:
 		return fmt.Errorf("the Durability %d is none of DurabilityFull, DurabilityPrefix and DurabilityNone", x.Durability)
 	case x.Durability == DurabilityPrefix && len(x.Servers) > 1:
@@ -161,13 +163,10 @@ func (x *simulation) addKeyValue() error {
 		call.PutBatch: x.PutBatch != nil, call.GetBatch: x.GetBatch != nil,
 	}
 	maps.DeleteFunc(present, func(_ string, isSet bool) bool { return !isSet })
-	x.keyValue.Evicts, x.keyValue.ShowsUnsyncedWrites = x.Evicts, x.ShowsUnsyncedWrites
 	x.keyValue.Optional = slices.Sorted(maps.Keys(present))
 	switch {
 	case x.Put == nil && (len(present) > 0 || x.GetFrom != nil):
 		return errors.New("the functions Delete, CompareAndSet, PutBatch, GetBatch and GetFrom need Put and Get")
-	case x.Put == nil && (x.Evicts || x.ShowsUnsyncedWrites):
-		return errors.New("the fields Evicts and ShowsUnsyncedWrites apply only to Put and Get, which the scenario lacks")
 	case x.Evicts && x.GetFrom != nil:
 		return errors.New("servers that evict keys need not agree; remove either Evicts or GetFrom")
 	case x.GetFrom != nil:
@@ -197,13 +196,23 @@ func (x *simulation) addContracts() error {
 		if _, ok := workload.(contract.Freeform); ok {
 			kind = call.FreeformCheck
 		}
-		if x.Open != nil && slices.Contains([]string{call.Publish, call.FeedPut, call.ReplicaPut}, kind) {
+		if x.Open != nil && slices.Contains([]string{call.FeedPut, call.ReplicaPut}, kind) {
 			return fmt.Errorf("in Contracts[%d]: %s needs a process for each client or replica, but with Open all calls share one; use Servers", i, kind)
 		}
 		if slices.Contains(seen, kind) {
 			return fmt.Errorf("in Contracts[%d]: the scenario already has a contract with %s", i, kind)
 		}
 		seen, x.contracts = append(seen, kind), append(x.contracts, workload)
+	}
+
+	has := func(kinds ...string) bool {
+		return x.Put != nil || slices.ContainsFunc(seen, func(kind string) bool { return slices.Contains(kinds, kind) })
+	}
+	switch {
+	case x.Evicts && !has(call.Execute):
+		return errors.New("the field Evicts applies only to Put and Get and to Transactions, which the scenario lacks")
+	case x.ShowsUnsyncedWrites && !has(call.Execute, call.LogAppend, call.Publish, call.ReplicaPut):
+		return errors.New("the field ShowsUnsyncedWrites cannot weaken a Feed, whose watchers could not resume, or a contract of your own")
 	}
 	return nil
 }

@@ -23,13 +23,13 @@ import (
 // world is the state of one run. It implements userrun.Extension.
 type world struct {
 	*simulation
-	run       contract.Run
-	contracts []contract.Contract // those of the simulation, unless a rerun tries a weaker promise
-	servers   []*server
+	run     contract.Run
+	servers []*server
 
 	options    setting.GoServers
 	awaited    map[string]bool // the marks that the plan waits for
 	servedAt   time.Duration   // when a client first got an answer
+	answers    int             // successful calls of the scenario's functions
 	held       bool            // a goroutine, a sync or a message has been held back
 	leaders    leaderDetector
 	values     []faults.KV        // of Scenario.Settings
@@ -37,9 +37,10 @@ type world struct {
 	uncaused   []string           // errors that no fault explains
 	inspection *kernel.Inspection // nil unless the run explains a stall
 
-	plannedDelays  []plannedDelay // in order of time
-	heldStatements []*heldStatement
-	watchesDelays  bool // to explain them
+	plannedDelays            []plannedDelay // in order of time
+	heldStatements           []*heldStatement
+	longDelays, pendingReads eventSet // that prolong keeps up; calls in progress that write no value
+	watchesDelays            bool     // to explain them
 
 	variant        executables // that replace the servers' ordinary ones
 	countsCoverage bool
@@ -62,7 +63,7 @@ func (x *simulation) newWorld(env *userrun.Env) (userrun.Extension, error) {
 	if err != nil {
 		return nil, fmt.Errorf("plan for %s: %w", env.Plan.Scenario, err)
 	}
-	w := &world{simulation: x, contracts: x.contracts, options: options, values: x.settingValues(env.Plan), awaited: map[string]bool{}}
+	w := &world{simulation: x, options: options, values: x.settingValues(env.Plan), awaited: map[string]bool{}}
 	w.leaders = leaderDetector{silence: x.RecoveryTime / 100, repeat: x.RecoveryTime / 4}
 	for _, step := range env.Plan.Steps {
 		if step.Trigger.Kind == faults.AfterMark {
@@ -82,6 +83,7 @@ func (x *simulation) newWorld(env *userrun.Env) (userrun.Extension, error) {
 		Env: env, RecoveryTime: x.RecoveryTime, Durability: contract.Durability(x.Durability), Servers: w.runningServers,
 		Damaged: w.isDamaged, MaxValueSize: x.MaxValueSize, Probes: w.options.Probes || x.MaxKeySize > 0, SkipsUnwritten: w.options.Short,
 		SkewedClocks: slices.ContainsFunc(env.Plan.Steps, changesClock), AllProbes: w.options.AllProbes, Deletes: w.options.Deletes, Verifies: w.options.Verifies,
+		Evicts: x.Evicts, ShowsUnsyncedWrites: x.ShowsUnsyncedWrites, IsLibrary: x.Open != nil, ValueSize: w.options.ValueSize,
 	}
 	for i, s := range x.Servers {
 		w.servers = append(w.servers, &server{name: s.Name, index: i, program: s.Name, stopped: s.Start == StartByAction, marks: map[string]uint64{}})
@@ -237,9 +239,6 @@ func (w *world) describeDowntime(s *server, since string, deadline time.Duration
 	v := checkers.Verdict{Check: uptimeName}
 	if p := s.process; p != nil && p.startedAt <= deadline-w.RecoveryTime/2 {
 		v.What = fmt.Sprintf("server %s runs, but does not listen again within %v after %s", s.name, w.RecoveryTime, since)
-		if w.Open != nil {
-			v.What = fmt.Sprintf("Open does not return within %v after %s", w.RecoveryTime, since)
-		}
 		if w.Open != nil {
 			v.What = fmt.Sprintf("Open does not return within %v after %s", w.RecoveryTime, since)
 		}

@@ -83,9 +83,9 @@ type Diagnosis struct {
 	LocateStatements func(sc run.Scenario, p faults.Plan) (located faults.Plan, alternatives []faults.Plan, lost []string)
 
 	// ExplainDelays and ExplainLosses return lines to print below the timeline of a failure. Set both or neither.
-	// They are called once, after shrinking, and may run failed.Plan or other plans.
+	// They are called once, after shrinking, and may run failed.Plan or other plans. maySearch says that the user has time for SearchBriefly.
 	ExplainDelays func(sc run.Scenario, failed *run.Traced) (lines []string, delayEvents []uint64)
-	ExplainLosses func(sc run.Scenario, failed *run.Traced) []string
+	ExplainLosses func(sc run.Scenario, failed *run.Traced, maySearch bool) []string
 	// ExplainStall adds to the message about clients that made no progress, or a server that is not up.
 	// Other plans may run meanwhile. Patterns can also match startupLogs, which are too long to print.
 	ExplainStall func(p faults.Plan, rerun func()) (shown, startupLogs string)

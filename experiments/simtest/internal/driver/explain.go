@@ -39,7 +39,7 @@ func (d *Driver) explain(f failedRun) {
 	}
 	f.more.Replay, f.more.NoReruns = d.replayLine(f.file), d.shrinkTries() == 0 || d.opt.reportTime > 0
 
-	told, lines := d.narrate(f.Traced, f.more)
+	told, lines := d.narrate(f.Traced, f.more, d.opt.plan == "" && d.shrinkTries() > 0)
 	if f.nearby != "" {
 		lines = append(lines, "  nearby:    "+f.nearby)
 	}
@@ -60,7 +60,7 @@ func (d *Driver) explain(f failedRun) {
 
 // narrate returns the story of a failed run and its text. If reruns do not
 // repeat the run, there is no story, and the text has only the verdict.
-func (d *Driver) narrate(m *run.Traced, more story.More) (*story.Story, []string) {
+func (d *Driver) narrate(m *run.Traced, more story.More, maySearch bool) (*story.Story, []string) {
 	// The reruns that explain a failure end with their share of the time. Their callers take the error for an inconclusive rerun.
 	limited, began, isOutOfTime := d.sc, time.Now(), false
 	limited.Start = func(p faults.Plan, opt run.Options) (*run.Run, error) {
@@ -75,7 +75,7 @@ func (d *Driver) narrate(m *run.Traced, more story.More) (*story.Story, []string
 	var delays, losses []string
 	if hasCause {
 		delays, more.DelayEvents = d.cfg.ExplainDelays(limited, m)
-		losses = d.cfg.ExplainLosses(limited, m)
+		losses = d.cfg.ExplainLosses(limited, m, maySearch)
 	}
 	if isOutOfTime {
 		losses = append(losses, "note: the time of -tornpage.shrink has ended before the reruns that explain the failure; a replay makes them all")

@@ -96,6 +96,28 @@ func (d *Driver) Survey(ctx context.Context, visit func(SurveyedRun) (more bool)
 	})
 }
 
+// SearchBriefly runs a plan, and then Survey for a quarter of the work of a plain "go test".
+// It returns the first failure that is not known, or nil, and the number of plans that have run. Its Message also names the plan.
+func (d *Driver) SearchBriefly(first faults.Plan) (found *SurveyedRun, plans int) {
+	d.t.Helper()
+	d.prepareSurvey()
+	if m, err := d.sc.Trace(first, run.Options{}); err == nil && d.unknownFailure(outcome{first, m.Worst(), m.Hash}) != nil {
+		return &SurveyedRun{Plan: first, Message: "this plan"}, 1
+	}
+
+	d.opt.seeds = math.MaxInt32
+	events := uint64(0)
+	d.survey(context.Background(), d.opt, func(strategy search.Strategy, seed uint64, r *search.Row) bool {
+		if o := d.unknownFailure(outcome{strategy.Plan(d.sc, seed), r.Verdict, r.Hash}); o != nil {
+			message, _, _ := strings.Cut(o.verdict.String(), "\n")
+			found = &SurveyedRun{Plan: o.plan, Message: fmt.Sprintf("seed %d (%s): %.300s", seed, strategy.Name(), message)}
+		}
+		events += r.Events + eventsPerPlan
+		return found == nil && events < d.cfg.SweepEvents/4
+	})
+	return found, 1 + d.runs
+}
+
 // expectSeeds is how many seeds ExpectFailure tries unless a flag asks for more.
 const expectSeeds = 1000
 
@@ -145,7 +167,7 @@ func (d *Driver) logExpected(f Failure, p faults.Plan, hash uint64) {
 	if m == nil {
 		return
 	}
-	_, lines := d.narrate(m, story.More{NoReruns: true})
+	_, lines := d.narrate(m, story.More{NoReruns: true}, false)
 	d.t.Logf("failed as expected at seed %d (%s):\n%s", f.Seed, f.Strategy, strings.Join(lines, "\n"))
 }
 

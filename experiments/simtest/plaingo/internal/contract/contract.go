@@ -60,6 +60,11 @@ type Run struct {
 	RecoveryTime time.Duration
 	Durability   Durability
 	MaxValueSize int // in bytes; 0: no limit
+	ValueSize    int // all values have up to so many bytes, and at least three quarters; 0: most are short
+	// Evicts and ShowsUnsyncedWrites are those of plaingo.Scenario.
+	Evicts, ShowsUnsyncedWrites bool
+	// IsLibrary says that the user's functions run in the server's process.
+	IsLibrary bool
 	// Probes turns on Contract.Probe. Plans of earlier releases run without.
 	Probes bool
 	// AllProbes adds the probes that would change the schedules of plans that release a56e5360 has saved.
@@ -162,6 +167,33 @@ func broken(check string, ops []*Op, format string, args ...any) checkers.Verdic
 	return v
 }
 
+// NewestWrite returns the last write to begin that is one of some operations or was read by one, or else nil.
+// A delete has no value, and an entry or a message no key.
+func (run *Run) NewestWrite(ids []int64) (newest *Op, key, value string) {
+	ops := slices.Clone(run.ops)
+	for _, o := range run.Env.Recorder.History.Keyed().Ops {
+		in := call.Message{Keys: []string{fmt.Sprint("k", o.Keys[0])}, Values: run.encodeAll(o.Values[:min(1, len(o.Values))])}
+		ops = append(ops, &Op{ID: o.ID, Call: o.Call, Return: o.Return, In: in, Out: call.Message{Values: run.encodeAll(o.Results)}})
+	}
+
+	wasRead := func(value string) bool { // by key, because the read of a log returns all that is not lost
+		return isValue(value) && slices.ContainsFunc(ops, func(o *Op) bool {
+			return o.In.Keys != nil && slices.Contains(ids, o.ID) && slices.Contains(o.Out.Values, value)
+		})
+	}
+	for _, o := range ops {
+		for i, written := range o.In.Values {
+			isWrite := isValue(written) || o.Method != call.Execute // where an empty value is a read, and not a delete
+			if isWrite && (newest == nil || o.Call > newest.Call) && (slices.Contains(ids, o.ID) || wasRead(written)) {
+				newest, key, value = o, append(slices.Clip(o.In.Keys), "")[i], written
+			}
+		}
+	}
+	return newest, key, value
+}
+
+func isValue(text string) bool { return text != "" }
+
 // Describe returns the call and the result of an operation, with values shortened to their numbers.
 func (run *Run) Describe(id int64) (called, result string) {
 	i := slices.IndexFunc(run.ops, func(o *Op) bool { return o.ID == id })
@@ -225,10 +257,10 @@ func (run *Run) describe(m call.Message) string {
 	return strings.Join(parts, ", ")
 }
 
-// longValueSize is about the size of the longest values in bytes.
-const longValueSize = 5000
+// LongValueSize is about the size of the longest values in bytes.
+const LongValueSize = 5000
 
-func paddingOf(n uint64) int { return []int{0, 0, 0, 0, 40, 40, 700, longValueSize}[host.Mix(n)%8] }
+func paddingOf(n uint64) int { return []int{0, 0, 0, 0, 40, 40, 700, LongValueSize}[host.Mix(n)%8] }
 
 // encode returns the value with a number. Some are long, so that records span disk sectors.
 func (run *Run) encode(n uint64) string {
@@ -237,14 +269,24 @@ func (run *Run) encode(n uint64) string {
 	}
 	text := strconv.FormatUint(n, 10)
 	padding := paddingOf(n)
+	if run.ValueSize > 0 { // values of one size would replace each other whole in a reused buffer
+		padding = run.ValueSize - int(host.Mix(n)%uint64(run.ValueSize/4+1))
+	}
 	if slices.Contains(run.largestValues, n) {
-		padding = min(run.MaxValueSize, largestProbeValue)
+		padding = min(run.MaxValueSize, LargestValueSize)
 	}
 	text += strings.Repeat("x"+text, padding/(1+len(text)))
 	if run.MaxValueSize > 0 && len(text) > run.MaxValueSize {
 		return text[:run.MaxValueSize]
 	}
 	return text
+}
+
+func (run *Run) encodeAll(numbers []uint64) (values []string) {
+	for _, n := range numbers {
+		values = append(values, run.encode(n))
+	}
+	return values
 }
 
 // number returns the number of a value, and 0 for no value.

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
+	"tornpage/checkers/isolation"
 	"tornpage/experiments/internal/userrun"
 	"tornpage/experiments/simtest/plaingo/internal/call"
 )
@@ -51,6 +52,8 @@ func parse(t *testing.T, d Durability, text string) *Run {
 		case "update": // reads the first number from a key, and writes the second
 			o.Method, o.Out.Values = call.Execute, values[:1]
 			o.In = call.Message{Keys: []string{"t0", "t0"}, Values: []string{"", values[1]}}
+		case "get":
+			o.Method, o.In, o.Out.Values = call.Execute, call.Message{Keys: []string{"t0"}, Values: []string{""}}, values
 		case "final":
 			o.Method, o.In, o.Out.Values, o.Final = call.Execute, call.Message{Keys: []string{"t0"}, Values: []string{""}}, values, true
 		case "put": // writes the number of its revision
@@ -214,4 +217,44 @@ func TestStalledClientsAreNotAcknowledgedBeforeTheFinalRead(t *testing.T) {
 		{Input: "late", Call: 4, Return: 9, Err: errOverlapsFinal},
 		{Input: "final", Call: 5, Return: 7, Final: true},
 	}, history)
+}
+
+func TestOptionsApplyToEveryContract(t *testing.T) {
+	strict := Transactions{Options: isolation.Options{Level: isolation.Serializable, Order: isolation.RealTime}}
+	unsynced := func(run *Run) { run.ShowsUnsyncedWrites = true }
+	evicts := func(run *Run) { run.Evicts = true }
+
+	for _, c := range []struct {
+		contract  Contract
+		option    func(*Run)
+		history   string
+		isExcused bool
+	}{
+		{Log{}, unsynced, "append 1; append 2?; read 1 2; restart; read 1; append 3; read 1 3", true},
+		{Log{}, unsynced, "append 1; append 2?; read 1 2; read 1; restart; read 1", false},
+		{Log{}, unsynced, "append 1; append 2?; read 1 2; restart; read", false},
+		{Log{}, unsynced, "append 1; append 2; read 1 2; restart; read 1", false},
+		{Log{}, unsynced, "append 1?; read 1; restart; read; restart; read 1", false},
+
+		{strict, unsynced, "update 0 1; update 1 2?; get 2; restart; final 1", true},
+		{strict, unsynced, "update 0 1; update 1 2?; get 2; restart; update 1 3; final 3", true},
+		{strict, unsynced, "update 0 1; update 1 2?; get 2; get 1; restart; final 1", false},
+		{strict, unsynced, "update 0 1; update 1 2?; get 2; restart; final 0", false},
+		{strict, unsynced, "update 0 1; update 1 2?; update 2 3; restart; final 1", false},
+		{strict, unsynced, "update 0 1; update 1 2; get 2; restart; final 1", false},
+
+		{Queue{}, unsynced, "publish 1?; receive 1; restart; receive 1", false},
+		{Queue{}, unsynced, "publish 1; restart; receive 0", false},
+
+		{strict, evicts, "update 0 1; get 0; update 0 2; get 2; restart; final 0", true},
+		{strict, evicts, "update 0 1; update 0 2; get 1; final 2", false},
+		{strict, evicts, "update 0 1; update 1 2; restart; final 1", false},
+	} {
+		run := parse(t, Full, c.history)
+		require.False(t, checkers.Worst(c.contract.Check(run)).Green(), c.history)
+
+		c.option(run)
+		got := checkers.Worst(c.contract.Check(run))
+		assert.Equal(t, c.isExcused, got.Green(), "%s: %v", c.history, got)
+	}
 }

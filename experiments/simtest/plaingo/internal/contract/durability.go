@@ -20,10 +20,10 @@ func (run *Run) epochs(called, returned int64) (first, last int) {
 }
 
 // checkEpochs applies a check that allows no loss to the history, as Run.Durability permits.
-// With less than Full, it checks each epoch by itself.
+// With less than Full, and with ShowsUnsyncedWrites, it checks each epoch by itself.
 func (run *Run) checkEpochs(name string, ops []*Op, check func([]*Op) checkers.Verdict) checkers.Verdict {
 	histories := [][]*Op{ops}
-	if run.Durability != Full {
+	if run.Durability != Full || run.ShowsUnsyncedWrites && !check(ops).Green() {
 		histories = nil
 		observed := run.observedWrites(ops)
 		for epoch := range len(run.Restarts) + 1 {
@@ -49,7 +49,7 @@ func (run *Run) explainSurvivors(ops []*Op, blamed []int64, epoch int) (lines []
 
 	for _, o := range ops {
 		first, _ := run.epochs(o.Call, o.Return)
-		if first >= epoch || !slices.Contains(blamed, o.ID) {
+		if first >= epoch || run.Durability == Full || !slices.Contains(blamed, o.ID) {
 			continue
 		}
 
@@ -65,16 +65,17 @@ func (run *Run) explainSurvivors(ops []*Op, blamed []int64, epoch int) (lines []
 }
 
 // historyOf returns the operations that can have shaped the state of an epoch. An earlier write
-// that may have been lost has an unknown outcome there, and earlier reads are left out.
+// that may have been lost has an unknown outcome there, and earlier reads are left out. Under Full,
+// only the reads that ShowsUnsyncedWrites excuses are.
 func (run *Run) historyOf(ops []*Op, observed []map[*Op]bool, epoch int) (history []*Op) {
-	newest := run.newestSurvivors(ops, observed, epoch)
+	newest, isExcused := run.newestSurvivors(ops, observed, epoch), run.mayShowLostWrites(ops, epoch)
 	for _, o := range ops {
 		first, last := run.epochs(o.Call, o.Return)
-		writes := slices.ContainsFunc(o.In.Values, func(v string) bool { return v != "" })
+		writes := slices.ContainsFunc(o.In.Values, isValue)
 		survivor := newest[first]
 		switch {
 		case first > epoch:
-		case first == epoch && last == epoch, !o.committed():
+		case first == epoch && last == epoch, !o.committed(), run.Durability == Full && last <= epoch && !isExcused(o):
 			history = append(history, o)
 		case !writes:
 		case run.Durability == Prefix && first == last && survivor != nil && (o == survivor || o.before(survivor)):
@@ -88,6 +89,23 @@ func (run *Run) historyOf(ops []*Op, observed []map[*Op]bool, epoch int) (histor
 		}
 	}
 	return history
+}
+
+// mayShowLostWrites returns whether an operation has only read, and has seen an unacknowledged write that no read
+// of a later epoch sees again. As with a KeyValue, one that also writes is never excused: it has made what it read durable.
+func (run *Run) mayShowLostWrites(ops []*Op, epoch int) func(*Op) bool {
+	lost := writers(slices.DeleteFunc(slices.Clone(ops), (*Op).committed))
+	for _, o := range ops {
+		if first, _ := run.epochs(o.Call, o.Return); first == epoch {
+			for _, value := range o.Out.Values {
+				delete(lost, value)
+			}
+		}
+	}
+	return func(o *Op) bool {
+		onlyReads := o.Method != call.Receive && !slices.ContainsFunc(o.In.Values, isValue)
+		return onlyReads && slices.ContainsFunc(o.Out.Values, func(value string) bool { return lost[value] != nil })
+	}
 }
 
 // withoutReads returns only the writes of an operation that has survived a restart, because what it read may be lost.

@@ -16,8 +16,6 @@ import (
 type KeyValue struct {
 	// Optional lists the methods that the scenario has besides Put and Get.
 	Optional []string
-	// Evicts and ShowsUnsyncedWrites are those of plaingo.Scenario.
-	Evicts, ShowsUnsyncedWrites bool
 }
 
 // Methods implements Contract.
@@ -105,12 +103,9 @@ var keyValueMethods = map[checkers.Kind]string{
 }
 
 func (c *Client) doKeyValue(op *checkers.Op) error {
-	method, in := keyValueMethods[op.Kind], call.Message{Old: c.encode(op.Old)}
+	method, in := keyValueMethods[op.Kind], call.Message{Old: c.encode(op.Old), Values: c.encodeAll(op.Values)}
 	for _, key := range op.Keys {
 		in.Keys = append(in.Keys, c.keyName("k", key))
-	}
-	for _, value := range op.Values {
-		in.Values = append(in.Values, c.encode(value))
 	}
 	if op.Kind == checkers.Put && op.Values[0] == 0 {
 		method = call.Delete

@@ -13,7 +13,7 @@ func (kv KeyValue) Check(run *Run) []checkers.Verdict {
 }
 
 func (kv KeyValue) check(run *Run, h checkers.History) (verdicts []checkers.Verdict) {
-	if kv.Evicts {
+	if run.Evicts {
 		h.Ops = withoutMisses(h.Ops)
 		verdicts = slices.DeleteFunc(run.checkKeyValue(h), lacksFinalRead)
 	} else {
@@ -21,7 +21,7 @@ func (kv KeyValue) check(run *Run, h checkers.History) (verdicts []checkers.Verd
 	}
 
 	// A weaker Durability allows the loss of unacknowledged writes already.
-	if kv.ShowsUnsyncedWrites && run.Durability == Full && !checkers.Worst(verdicts).Green() {
+	if run.ShowsUnsyncedWrites && run.Durability == Full && !checkers.Worst(verdicts).Green() {
 		return run.checkWithUnsyncedWrites(h)
 	}
 	return verdicts

@@ -15,10 +15,10 @@ import (
 )
 
 func TestPromisesExcuseNothingElse(t *testing.T) {
-	cache, unsynced := KeyValue{Evicts: true}, KeyValue{ShowsUnsyncedWrites: true}
+	cache, unsynced := Run{Evicts: true}, Run{ShowsUnsyncedWrites: true}
 	for _, c := range []struct {
 		name    string
-		kv      KeyValue
+		options Run
 		history string // of one key: p puts, u puts without an answer, g gets, and | restarts; 0 is no value
 		want    checkers.Result
 	}{
@@ -38,7 +38,7 @@ func TestPromisesExcuseNothingElse(t *testing.T) {
 		{"delete replaces a later write", unsynced, "p1 u0 g0 p2 | g0", checkers.Broken},
 		{"comes back", unsynced, "p1 u2 g2 | g1 | g2", checkers.Broken},
 	} {
-		s := &modelServer{}
+		s := &modelServer{Run: c.options}
 		for word := range strings.FieldsSeq(c.history) {
 			key, value := []int64{0}, []uint64{number(word[1:])}
 			switch word[0] {
@@ -52,15 +52,14 @@ func TestPromisesExcuseNothingElse(t *testing.T) {
 				s.restart()
 			}
 		}
-		assert.Equal(t, c.want, checkers.Worst(c.kv.check(&s.Run, s.history)).Result, c.name)
+		assert.Equal(t, c.want, checkers.Worst(KeyValue{}.check(&s.Run, s.history)).Result, c.name)
 	}
 }
 
 func TestServersThatKeepTheirPromisePass(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		kv := KeyValue{Evicts: rapid.Bool().Draw(t, "evicts"), ShowsUnsyncedWrites: rapid.Bool().Draw(t, "unsynced")}
 		s := &modelServer{
-			Run:     Run{Env: &userrun.Env{}},
+			Run:     Run{Env: &userrun.Env{}, Evicts: rapid.Bool().Draw(t, "evicts"), ShowsUnsyncedWrites: rapid.Bool().Draw(t, "unsynced")},
 			random:  rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)),
 			keys:    rapid.IntRange(1, batchKeys).Draw(t, "keys"),
 			clients: make([]modelRequest, rapid.IntRange(1, 8).Draw(t, "clients")),
@@ -73,16 +72,16 @@ func TestServersThatKeepTheirPromisePass(t *testing.T) {
 		for range 8 {
 			for range s.random.IntN(60) {
 				s.step(&s.clients[s.random.IntN(len(s.clients))])
-				if kv.Evicts && s.random.IntN(10) == 0 {
+				if s.Evicts && s.random.IntN(10) == 0 {
 					s.log = append(s.log, checkers.Op{Keys: []int64{s.random.Int64N(batchKeys)}, Values: []uint64{0}})
 				}
 			}
 			s.restart()
-			for kv.ShowsUnsyncedWrites && endsUnacknowledged() && s.random.IntN(4) > 0 {
+			for s.ShowsUnsyncedWrites && endsUnacknowledged() && s.random.IntN(4) > 0 {
 				s.log = s.log[:len(s.log)-1]
 			}
 		}
-		v := checkers.Worst(kv.check(&s.Run, s.history))
+		v := checkers.Worst(KeyValue{}.check(&s.Run, s.history))
 		require.True(t, v.Green(), "%v", v)
 	})
 }

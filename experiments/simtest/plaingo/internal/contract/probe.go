@@ -16,8 +16,8 @@ const probeAttempts = 80
 
 // Probes try the declared limits of keys and values only up to these sizes in bytes, to keep runs cheap.
 const (
-	largestProbeKey   = 256
-	largestProbeValue = 128 << 10
+	largestProbeKey  = 256
+	LargestValueSize = 128 << 10
 )
 
 // earlyProber is a Contract whose final reads must come after its last write.
@@ -76,7 +76,7 @@ func (c *Client) require(what string, attempt func() error) bool {
 		if last {
 			v := broken(probeCheck, nil, "%s does not work for %v without faults, %s", what, c.RecoveryTime, c.probePhase)
 			v.Details = []string{err.Error()}
-			if c.longestSent > longValueSize/2 {
+			if c.longestSent > LongValueSize/2 {
 				hint := fmt.Sprintf("the value had %d bytes; if that is too long, set Scenario.MaxValueSize", c.longestSent)
 				v.Details = append(v.Details, hint)
 			}
@@ -92,7 +92,7 @@ func (c *Client) require(what string, attempt func() error) bool {
 func (c *Client) probeNumber(long bool) uint64 {
 	for {
 		n := c.Env.Recorder.NewValue()
-		if long != (paddingOf(n) == longValueSize) {
+		if long != (paddingOf(n) == LongValueSize) {
 			continue
 		}
 

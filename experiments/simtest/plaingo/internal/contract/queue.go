@@ -126,7 +126,7 @@ func (q Queue) Probe(c *Client, r *host.Rand) {
 		c.require(call.Publish, func() error { return publish(false) })
 		q.probeBacklog(c) // a message must also arrive if nothing follows it
 	}
-	if q.Acks && c.AllProbes && !c.auditing && (drains || c.mayHaveLostDelivery()) {
+	if q.Acks && c.AllProbes && !c.auditing && !c.IsLibrary && (drains || c.mayHaveLostDelivery()) {
 		q.probeRedelivery(c)
 	}
 	c.require(call.Publish, func() error { return publish(false) })
@@ -238,7 +238,7 @@ func (q Queue) Check(run *Run) []checkers.Verdict {
 	return []checkers.Verdict{checkSources(all), run.checkEpochs(queueCheck, all, func(ops []*Op) checkers.Verdict {
 		verdicts := []checkers.Verdict{holds(queueCheck)}
 		if slices.ContainsFunc(run.drains, func(last *Op) bool { return slices.Contains(ops, last) }) {
-			verdicts = append(verdicts, q.checkLoss(ops, all, delivered))
+			verdicts = append(verdicts, q.checkLoss(run, ops, all, delivered))
 		}
 		if !q.AllowDuplicates {
 			verdicts = append(verdicts, q.checkDuplicates(ops))
@@ -252,12 +252,15 @@ func (q Queue) Check(run *Run) []checkers.Verdict {
 
 // checkLoss verifies that the audit left no acknowledged message undelivered. ops are those
 // of the epoch in which it ended.
-func (q Queue) checkLoss(ops, all []*Op, delivered map[string]*Op) checkers.Verdict {
+func (q Queue) checkLoss(run *Run, ops, all []*Op, delivered map[string]*Op) checkers.Verdict {
 	lost := missing(ops, delivered)
 	if len(lost) == 0 {
 		return holds(queueCheck)
 	}
-	if !q.Acks && len(lost) <= unknownReceives(all, checkers.Open) {
+
+	// A library cannot learn that the test has abandoned a Receive, so it may hold that message until it restarts.
+	mayHold := run.IsLibrary && (run.Durability == None || len(run.Restarts) == 0)
+	if (!q.Acks || mayHold) && len(lost) <= unknownReceives(all, checkers.Open) {
 		return holds(queueCheck)
 	}
 

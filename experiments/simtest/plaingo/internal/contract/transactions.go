@@ -113,7 +113,7 @@ func (Transactions) readBack(c *Client, write *Op, target probeTarget) {
 			read = c.execute(in)
 			return read.Err
 		})
-		if !answered || !c.mustSurvive(write) {
+		if !answered || !c.mustSurvive(write) || c.isEvicted(read.Out.Values[0]) {
 			return true
 		}
 		writer := writers(c.opsOf(call.Execute))[read.Out.Values[0]]
@@ -133,7 +133,8 @@ func (t Transactions) Check(run *Run) []checkers.Verdict {
 		run.checkEpochs("isolation", ops, func(ops []*Op) checkers.Verdict {
 			h := &isolation.History{}
 			for _, o := range ops {
-				h.Txns = append(h.Txns, transactionOf(o, t.deferWrites(statementsOf(o))))
+				isMiss := func(s isolation.Op) bool { return run.Evicts && s.Kind == isolation.Read && s.Value == 0 }
+				h.Txns = append(h.Txns, transactionOf(o, t.deferWrites(slices.DeleteFunc(statementsOf(o), isMiss))))
 			}
 			return withContractNames(isolation.Check(h, t.Options))
 		}),
@@ -233,7 +234,7 @@ func (run *Run) checkFinalRead(final *Op, ops []*Op) checkers.Verdict {
 		value := final.Out.Values[i]
 		for _, o := range ops {
 			read := slices.Index(o.In.Keys, key) // the reads come first, so this also indexes the results
-			if !o.committed() || read < 0 || !writesKey(o, key) {
+			if !o.committed() || read < 0 || !writesKey(o, key) || run.isEvicted(value) {
 				continue
 			}
 			blind := o.In.Values[read] != ""
@@ -278,7 +279,7 @@ func (run *Run) checkAtomicity(final *Op, ops []*Op) checkers.Verdict {
 		for i, key := range final.In.Keys {
 			value := final.Out.Values[i]
 			isOlder := value == "" || written[value] != nil && written[value].before(o) && !run.SkewedClocks
-			if isOlder && writesKey(o, key) {
+			if isOlder && writesKey(o, key) && !run.isEvicted(value) {
 				return broken("durable", []*Op{o, final},
 					"a transaction (op %d) was read, but its write of key %s was lost: the final read returned %s", o.ID, key, short(value))
 			}
@@ -286,6 +287,9 @@ func (run *Run) checkAtomicity(final *Op, ops []*Op) checkers.Verdict {
 	}
 	return holds("durable")
 }
+
+// isEvicted reports whether an eviction explains what a read has returned.
+func (run *Run) isEvicted(value string) bool { return run.Evicts && value == "" }
 
 func writesKey(o *Op, key string) bool {
 	for i := range o.In.Keys {

@@ -38,10 +38,16 @@ func (fs *FS) journal(n *node) {
 }
 
 // touchRange is touch for a write, which allocates the blocks of its range.
+//
+// An overwrite changes only the file's times. Within one tick of the clock Linux leaves the inode clean,
+// and no program controls the ticks, so no overwrite goes into the journal. Package crash has the same rule.
 func (fs *FS) touchRange(n *node, offset, length int64) {
+	lastChange := n.LastChange
 	fs.touch(n)
 	if offset+length > n.size() || n.allocatedFrom(offset) < length {
 		n.LastResize = n.LastChange
+	} else if !fs.JournalsOverwrites {
+		n.LastChange = lastChange
 	}
 	n.reserve(offset, offset+length)
 }

@@ -238,6 +238,7 @@ func (fs *FS) write(h *handle, x transfer, data []byte) (int64, error) {
 		return 0, unix.EINVAL
 	}
 	fs.recordData(h.node, "write to", x.stack, offset, x.length)
+	fs.observe(h.node, offset, offset+x.length, data)
 	written, err := fs.writeWhatFits(h, offset, data)
 	if written > 0 && x.offset == wire.CurrentOffset {
 		h.offset = offset + written
@@ -324,6 +325,7 @@ func (fs *FS) truncate(n *node, size int64, stack string) error {
 		n.LastResize = n.LastChange
 	}
 	fs.recordData(n, "truncation of", stack, 0, 0)
+	fs.observe(n, size, largestFile, nil)
 	err := n.file.Truncate(size)
 	if err == nil && n.region != 0 {
 		err = fs.clearRegion(n, kept)

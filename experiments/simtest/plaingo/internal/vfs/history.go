@@ -20,6 +20,8 @@ type History struct {
 	IsAtomic func(stack string) bool
 	// Overwrites are the calls that have truncated a file, and refilled and closed it before the next message.
 	Overwrites []Change
+	// OnChange, if set, is called before a process writes data to a range of a file, or with nil data before it erases one.
+	OnChange func(process string, c *Change, r Range, data []byte)
 
 	disk        *simdisk.Disk
 	overwrites  map[*simdisk.Inode]*overwrite // the latest of each file
@@ -66,7 +68,7 @@ type Change struct {
 	Sync  string // the call that makes it durable, such as "fsync of /data/a"
 	State SyncState
 
-	IsName                          bool // it changes a directory
+	IsName, IsLost                  bool // it changes a directory; a power failure may have undone it
 	SavedOnExt4, SavedBeforeMessage bool // there, a sync would have saved it: by now, and even before the next message
 
 	messages       int            // that precede it
@@ -130,6 +132,30 @@ func (fs *FS) recordName(stored simdisk.NameChange, action string, entries ...en
 		delete(fs.History.overwrites, c.renamed) // it was a temporary file
 	}
 	fs.History.add(c)
+
+	if replaced := entries[len(entries)-1].node; replaced != nil && replaced.links == 1 {
+		fs.observe(replaced, 0, largestFile, nil)
+	} else {
+		fs.observe(dir, 0, 0, nil)
+	}
+}
+
+// Range is a part of a file.
+type Range struct {
+	file       *simdisk.Inode
+	Start, End int64
+}
+
+// Overlaps reports whether two ranges share a byte.
+func (r Range) Overlaps(other Range) bool {
+	return r.file == other.file && r.Start < other.End && other.Start < r.End
+}
+
+// observe passes the change that has just been recorded to History.OnChange.
+func (fs *FS) observe(n *node, start, end int64, data []byte) {
+	if h := fs.History; h != nil && h.OnChange != nil {
+		h.OnChange(fs.m.Name(), h.changes[len(h.changes)-1], Range{n.Inode, start, end}, data)
+	}
 }
 
 func (h *History) add(c *Change) {
@@ -225,6 +251,7 @@ func (h *History) TakeLosses(d *simdisk.Disk, report simdisk.Report) (losses []L
 		}
 		if lost {
 			losses = append(losses, h.lossOf(c, persisted))
+			c.IsLost = true
 		}
 	}
 	slices.Reverse(losses)

@@ -110,6 +110,7 @@ func (fs *FS) Store(pages []int64) error {
 			fs.recordData(n, mappedStore, n.mappedBy, offset, int64(len(b)))
 			_, err := fs.Memory.ReadAt(b, pages[0])
 			if err == nil {
+				fs.observe(n, offset, offset+int64(len(b)), b)
 				_, err = n.file.WriteAt(b, offset)
 			}
 			n.storeErr = cmp.Or(n.storeErr, err)

@@ -126,6 +126,9 @@ func (fs *FS) allocate(h *handle, mode, offset, length int64, stack string) erro
 	fs.modified(h.node)
 	h.LastResize = h.LastChange
 	fs.recordData(h.node, "fallocate of", stack, 0, 0)
+	if mode&zeroing != 0 {
+		fs.observe(h.node, offset, offset+length, nil)
+	}
 	for at, end := offset, min(offset+length, h.size()); mode&zeroing != 0 && at < end; at += chunkSize {
 		if err := fs.store(h.node, at, zeros[:min(chunkSize, end-at)]); err != nil {
 			return err

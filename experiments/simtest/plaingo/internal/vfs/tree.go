@@ -42,6 +42,9 @@ type Config struct {
 	Memory    Memory
 	History   *History // may be nil
 
+	// JournalsOverwrites is for plans of earlier releases, in which an overwrite and an fsync save all earlier names.
+	JournalsOverwrites bool
+
 	// SharedSyncErrors reports a failed sync through every open description of the file.
 	// Plans of earlier releases lack it, and fail only the one call.
 	SharedSyncErrors bool

@@ -1,0 +1,136 @@
+//go:build linux && (amd64 || arm64) && !tornpage_guest
+
+package plaingo
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/userrun"
+	"tornpage/faults"
+	"tornpage/internal/format"
+)
+
+var diskErrors = []string{"eio-read", "eio-write", "fail-sync", "full"}
+
+// promises has the name of each Promise, and the faults that it leaves out.
+var promises = [...]struct {
+	name    string
+	skipped []string
+}{
+	DiskErrors:          {"DiskErrors", nil},
+	PowerFailures:       {"PowerFailures", diskErrors},
+	PowerFailuresOnExt4: {"PowerFailuresOnExt4", diskErrors},
+	Kills:               {"Kills", append([]string{"power-off", "zone-down"}, diskErrors...)},
+}
+
+// describePromise says what a pass has tested. It follows the faults that plans can have, because SkipFaults also weakens a promise.
+func (x *simulation) describePromise() string {
+	var survived []string
+	if !x.skips(faults.KindKill.String()) {
+		survived = append(survived, "kills")
+	}
+	if x.finalCrash() == userrun.FinalPowerFailure && (x.Survives == PowerFailuresOnExt4 || x.JournaledNames) {
+		survived = append(survived, "power failures on ext4")
+	} else if x.finalCrash() == userrun.FinalPowerFailure {
+		survived = append(survived, "power failures as POSIX allows them")
+	}
+	if slices.ContainsFunc(diskErrors, func(fault string) bool { return !x.skips(fault) }) {
+		survived = append(survived, "disk errors")
+	}
+
+	text := "survives " + cmp.Or(format.List(survived), "only faults other than crashes and disk errors")
+	if x.Durability != DurabilityFull {
+		text += ", but may lose acknowledged writes in a restart"
+	}
+	return text
+}
+
+// variant returns a simulation of the same programs under a changed scenario, or nil if that is invalid.
+func (x *simulation) variant(change func(*Scenario)) *simulation {
+	s := x.Scenario
+	if s.Open != nil {
+		s.Servers = nil // newSimulation adds the library again
+	}
+	change(&s)
+
+	v, err := newSimulation(s)
+	if err != nil {
+		return nil
+	}
+	v.programs, v.assertions, v.progress = x.programs, x.assertions, x.progress
+	v.preemptible, v.delayable, v.delaysStatements = x.preemptible, x.delayable, x.delaysStatements
+	return v
+}
+
+// showUnsyncedWrites leaves replicas alone, where the restart of any server would excuse a read of an uncommitted write.
+func showUnsyncedWrites(s *Scenario) {
+	s.ShowsUnsyncedWrites = s.ShowsUnsyncedWrites || s.GetFrom == nil
+}
+
+// exceedsPromise reports whether a step has a fault that Scenario.Survives leaves out.
+func (x *simulation) exceedsPromise(step faults.Step) bool {
+	return slices.ContainsFunc(step.Action.Kinds(), func(k faults.Kind) bool { return slices.Contains(promises[x.Survives].skipped, k.String()) })
+}
+
+// withinPromise removes the faults that Scenario.Survives leaves out from a plan. A power
+// failure becomes a kill instead, because the failure may need only the restart.
+func (x *simulation) withinPromise(p faults.Plan) faults.Plan {
+	steps := slices.Clone(p.Steps)
+	for i, step := range steps {
+		if off, ok := step.Action.(faults.PowerOff); ok && x.exceedsPromise(step) {
+			steps[i].Action = faults.Kill{Host: strings.TrimSuffix(off.Machine, machineOf(""))}
+		}
+	}
+	return x.withSyncRules(p.WithSteps(slices.DeleteFunc(steps, x.exceedsPromise)))
+}
+
+// passesUnder reports whether a plan passes under a variant of the scenario, which may be nil.
+func (x *simulation) passesUnder(variant *simulation, p faults.Plan) bool {
+	if variant == nil || x.monitor.SawLoop() {
+		return false
+	}
+	sc, _ := variant.newScenario(p.Scenario) // it has the same servers as the scenario that has run
+	m, err := sc.Trace(variant.withinPromise(p), run.Options{})
+	return err == nil && m.Worst().Green()
+}
+
+// rankPromises searches briefly under each promise, from the weakest up to the first that is broken. It returns
+// the lines of a report, and the variant with the strongest promise that has held, or nil.
+func (s *lossSearch) rankPromises() (lines []string, strongest *simulation) {
+	lines = []string{"promise: none holds"}
+	base := s.simulation
+	for promise := Kills; promise >= s.Survives; promise-- {
+		v := base.variant(func(changed *Scenario) { changed.Survives = promise })
+		failure, plans := v.newDriver(s.t).SearchBriefly(v.withinPromise(s.failed.Plan))
+
+		// Many stores show a write while they sync it. That loses nothing acknowledged, and would hide what they survive.
+		if lenient := v.variant(showUnsyncedWrites); failure != nil && !v.ShowsUnsyncedWrites && s.passesUnder(lenient, failure.Plan) {
+			base, v = lenient, lenient
+			failure, plans = v.newDriver(s.t).SearchBriefly(v.withinPromise(s.failed.Plan))
+		}
+		if failure != nil {
+			return append(lines, fmt.Sprintf("  %s is broken by %s", promises[promise].name, failure.Message)), strongest
+		}
+
+		strongest = v
+		lines[0] = fmt.Sprintf("promise: the strongest that holds is %s, after a short search of %d plans", promises[promise].name, plans)
+		if v.ShowsUnsyncedWrites {
+			lines[0] += " with ShowsUnsyncedWrites"
+		}
+	}
+	return lines, strongest
+}
+
+// suggestPromise proposes the promise of a variant, and says what the test then no longer checks.
+func (s *lossSearch) suggestPromise(v *simulation) string {
+	fields := "Survives: plaingo." + promises[v.Survives].name
+	if v.ShowsUnsyncedWrites && !s.ShowsUnsyncedWrites {
+		fields += ", ShowsUnsyncedWrites: true"
+	}
+	return fmt.Sprintf("delete the saved plan and set `%s`. The test then skips %s, and a pass says only that the code %s.",
+		fields, format.List(promises[v.Survives].skipped), v.describePromise())
+}
