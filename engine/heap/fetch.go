@@ -44,6 +44,11 @@ func (h *Heap) fetch(x Xact, root page.TID, dst []byte, mayPrune bool) (row Row,
 		row = Row{TID: page.TID{Block: root.Block, Offset: off}, Root: root, Tuple: append(dst[:0], t...)}
 		if t == nil && ask == 0 && h.hint != NoHints {
 			row.Dead, row.Since = deadToAll(p, root.Offset, x)
+
+			// A dead line pointer no longer names the commit that it rests on, and a crash can undo an asynchronous one.
+			if row.Dead && p.ItemID(root.Offset).Flags() == page.Dead && h.pg.MayRestOnAsyncCommit(p) {
+				row.Dead = false
+			}
 		}
 		o.prune = mayPrune && ask == 0 && h.worthPruning(p, x)
 		h.done(f)

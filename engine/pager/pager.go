@@ -37,6 +37,11 @@ type Pager struct {
 	HintLimit uint32
 }
 
+// MayRestOnAsyncCommit reports whether a page may have a change that follows from a commit which a crash can undo.
+func (p *Pager) MayRestOnAsyncCommit(content *page.Page) bool {
+	return p.HintLimit != math.MaxUint32 && content.LSN() > p.st.Durable()
+}
+
 // Stats counts what went through a pager.
 type Stats struct {
 	Records  uint64 // log records
