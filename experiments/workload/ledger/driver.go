@@ -116,6 +116,7 @@ type client struct {
 	flight  *transfer // the process died while it was under way
 	looked  int       // one more than the operation of such an audit
 	sighted string    // the replica that it last saw with the first rows
+	through *db.Conn  // the connection on which it did
 	view    *client   // its other session, on the replica; nil: there is none
 }
 
@@ -167,9 +168,11 @@ func (c *client) restart() {
 // readReplica does one operation on the replica, once that has the rows that were there
 // when the load began: it may be far behind.
 func (c *client) readReplica(r *host.Rand, conn *db.Conn) bool {
-	if c.sighted != c.Host { // a reader endpoint may have moved it to one that lags
+	hasMoved := c.sighted != c.Host                           // a reader endpoint may have moved it to one that lags
+	mayHaveRewound := c.Env.LikePostgres && c.through != conn // a restarted standby serves from its minimum recovery point
+	if hasMoved || mayHaveRewound {
 		if c.l.Filled(conn) {
-			c.sighted = c.Host
+			c.sighted, c.through = c.Host, conn
 		}
 		return false
 	}
