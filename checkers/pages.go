@@ -221,6 +221,16 @@ func (o *Oracle) Newest(id page.ID, p *page.Page) bool {
 	return true
 }
 
+// Peek is Newest without the copy, and returns nil for a page that does not exist. The caller
+// must not change the page, which is valid until the next call of Appended.
+func (o *Oracle) Peek(id page.ID) *page.Page {
+	c := o.find(id)
+	if c == nil || len(c.versions) == 0 || c.versions[len(c.versions)-1].cut {
+		return nil
+	}
+	return c.newest
+}
+
 // Pages lists the pages that were ever recorded, sorted.
 func (o *Oracle) Pages() []page.ID {
 	return slices.SortedFunc(maps.Keys(o.pages), func(a, b page.ID) int {

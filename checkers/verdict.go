@@ -74,6 +74,8 @@ type Evidence struct {
 	// Finding is what an audit found, as the rest of a sentence that starts with
 	// "The audit". The audit returned at Event.
 	Finding string `json:"finding,omitempty"`
+	// Origin describes an earlier event that led to the violation, such as the WAL record that removed a row.
+	Origin string `json:"origin,omitempty"`
 	// Anomaly is the class of an isolation anomaly, such as "G-single" or "lost update".
 	Anomaly string `json:"anomaly,omitempty"`
 	// Excused counts the anomalies that a passing check has accepted, because the contract allows them.

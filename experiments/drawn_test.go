@@ -66,6 +66,8 @@ var neverDrawn = map[string]string{
 	"ingest.preload": "it inserts what the clients insert anyway",
 	"tpcb.branches":  "it follows keys, which hunts draw",
 
+	"sched.long-stall": "only local and streaming draw it; where leases or checks of response times count, a long stall is a fault",
+
 	"disk.rot": "only designs that tolerate bit rot draw it",
 }
 

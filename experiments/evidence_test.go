@@ -166,7 +166,7 @@ func TestHuntSumsCounts(t *testing.T) {
 
 	whole := run(1, 3, nil)
 	require.Equal(t, CheckTotal{Judged: checkers.Judged{Count: whole.Outcomes.Committed, Unit: "operation"}, Seeds: 3}, whole.Checks["linear"])
-	require.Equal(t, []string{"checkpoints", "durable", "synced"}, whole.Unexercised())
+	require.Equal(t, []string{"checkpoints", "durable", "rows", "synced"}, whole.Unexercised())
 
 	first := run(1, 1, nil)
 	require.Equal(t, whole.Checks, Hunt{Scenario: sc}.Merge(first, run(2, 2, nil), nil).Checks)

@@ -60,7 +60,7 @@ func TestHuntsDrawTheTableThatIsSet(t *testing.T) {
 	set := func(value string) Correlated {
 		return Correlated{Fixed: []string{"table"}, Values: []faults.KV{{Key: "table", Value: value}}}
 	}
-	require.InDelta(t, 10, countIndexed(Correlated{}), 8)
+	require.InDelta(t, 20, countIndexed(Correlated{}), 8)
 	require.Zero(t, countIndexed(set("thin")))
 	require.Equal(t, 80, countIndexed(set("indexed")))
 }

@@ -16,7 +16,10 @@ import (
 )
 
 // ruledPackages are the folders under engine whose numbered rules need a check.
-var ruledPackages = []string{"quorum", "cluster", "lake", "ndb", "volume/lazy", "querycache"}
+var ruledPackages = []string{
+	"quorum", "cluster", "lake", "ndb", "volume/lazy", "querycache",
+	"local", "standby", "replica", "compute", "txn", "heap", "btree", "table", "vacuum", "buffer", "pager", "wal",
+}
 
 var numberedRule = regexp.MustCompile(`(?m)^//\t([A-Z]+[0-9]+) `)
 
@@ -43,10 +46,19 @@ func statedRules(t *testing.T) (rules []string) {
 
 // checksOf returns the checks that a short run of a scenario reports.
 func checksOf(t *testing.T, name string) (checks []string) {
-	r, err := experiments.Run(faults.Plan{Scenario: name, Seed: 1, Params: []faults.KV{{Key: "ops", Value: "4"}, {Key: "horizon", Value: "50ms"}}}, experiments.Options{})
+	p := faults.Plan{Scenario: name, Seed: 1, Params: []faults.KV{{Key: "ops", Value: "4"}, {Key: "horizon", Value: "50ms"}}}
+	p.Config = []faults.KV{{Key: "reread", Value: "2ms"}}
+	r, err := experiments.Run(p, experiments.Options{})
 	require.NoError(t, err)
 	for _, v := range r.Verdicts {
 		checks = append(checks, v.Check)
+	}
+
+	// Some checks of a design appear only in a run that has tested them.
+	sc, err := experiments.Find(name)
+	require.NoError(t, err)
+	for _, c := range sc.Design().Checks {
+		checks = append(checks, c.Name)
 	}
 	return checks
 }

@@ -163,8 +163,8 @@ func (g *generator) drawEnd(estimate time.Duration) time.Duration {
 }
 
 // BuiltinMarks returns the marks that every scenario has: a write, a sync, a
-// rename, and the end of a client's operation.
-func BuiltinMarks() []string { return append(ioMarks(), sim.MarkOperation) }
+// rename, the end of a client's operation, and a write of a page that has no image in the WAL.
+func BuiltinMarks() []string { return append(ioMarks(), sim.MarkOperation, sim.MarkIOUnprotected) }
 
 func ioMarks() []string { return []string{sim.MarkIOWrite, sim.MarkIOSync, sim.MarkIORename} }
 

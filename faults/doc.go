@@ -109,6 +109,7 @@
 // marks, every engine has these:
 //
 //   - io.write and io.rename, just after such a call, and io.sync, just before one.
+//   - io.unprotected, just after any disk write that holds a page which has no image in the WAL, and can tear.
 //   - client.operation, when a client has ended an operation.
 //   - send.PORT.TYPE and reply.PORT.TYPE, just before a message with that port and type byte.
 //   - sync.DISK/FILE, just before a sync of that file.
@@ -162,7 +163,7 @@
 // run. Others only take away the nodes that the design can spare, or have no faults. Plans have
 // 2 to 32 clients, and half use priority scheduling. On a single server, half also stall tasks
 // at a few places in the code, or between two page accesses, for as long as a transaction takes
-// (sched.stall, pool.preempt). Most plans restart a process that exits (restart.delay), and end
+// (sched.stall, pool.preempt), and some for much longer (sched.long-stall). Most plans restart a process that exits (restart.delay), and end
 // their faults soon after the last operation. A quarter of the plans for tables use full pages
 // and caches that hold all data, and run four times as many operations. The others use tiny
 // pages and caches, which reach splits and evictions sooner. The mixed workload favours

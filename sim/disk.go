@@ -207,7 +207,7 @@ func (f *file) WriteAt(b []byte, off int64) (int, error) {
 	if err == nil {
 		f.beginWrite(off, len(b))
 	}
-	f.markIO(f.w.io.write)
+	f.markWrite(b)
 	asked := f.disk.d.Asked()
 	done := f.f.WriteDone(f.w.now, len(b))
 	if done >= simdisk.Forever { // the write needs the device, and a stall began at the mark above

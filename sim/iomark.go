@@ -10,10 +10,30 @@ const (
 	MarkIOSync    = "io.sync"          // a file or directory is about to be synced
 	MarkIORename  = "io.rename"        // a rename has taken effect and is not synced
 	MarkOperation = "client.operation" // a client has ended an operation; see CountOperation
+
+	// MarkIOUnprotected is MarkIOWrite for the writes that hold a page which redo could not repair if it tore; see SelectWrites.
+	MarkIOUnprotected = "io.unprotected"
 )
 
 // ioMarks counts disk operations. A field is nil until OnMark asks for it.
-type ioMarks struct{ write, sync, rename, operation *marks }
+type ioMarks struct {
+	write, sync, rename, operation, unprotected *marks
+
+	isUnprotected func(b []byte) bool
+}
+
+// SelectWrites sets the function that decides, from its bytes, whether a write reaches MarkIOUnprotected.
+// It is called only while a fault waits for that mark.
+func (w *World) SelectWrites(isUnprotected func(b []byte) bool) { w.io.isUnprotected = isUnprotected }
+
+// markWrite reaches the marks of a write that has taken effect.
+func (m *incarnation) markWrite(b []byte) {
+	io := &m.w.io
+	m.markIO(io.write)
+	if io.unprotected != nil && len(io.unprotected.waits) > 0 && io.isUnprotected != nil && io.isUnprotected(b) {
+		m.markIO(io.unprotected)
+	}
+}
 
 // counterOf returns the counter of a disk operation or of an engine's mark.
 func (w *World) counterOf(name string) *marks {
@@ -25,6 +45,8 @@ func (w *World) counterOf(name string) *marks {
 		k = &w.io.sync
 	case MarkIORename:
 		k = &w.io.rename
+	case MarkIOUnprotected:
+		k = &w.io.unprotected
 	case MarkOperation:
 		k = &w.io.operation
 	default:

@@ -26,6 +26,8 @@ type Schedule struct {
 	// Stall is the longest time for which a task is descheduled at a few places in
 	// the code, which the seed selects. 0: never. It has no effect under Order.
 	Stall time.Duration
+	// LongStall is how long a few of those stalls last instead. 0: none does.
+	LongStall time.Duration
 }
 
 // Policy is how a Schedule chooses.

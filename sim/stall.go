@@ -13,6 +13,8 @@ const (
 	slowSiteShare = 8
 	// siteStalls is the number of visits after which a site stalls ever more rarely.
 	siteStalls = 16
+	// maxLongStalls bounds the long stalls of a run. They fall among the first visits of a site.
+	maxLongStalls = 6
 )
 
 // staller deschedules tasks for long enough that other tasks finish whole
@@ -30,13 +32,19 @@ type staller struct {
 	site    uint64 // selected site passed since the previous switch point; 0: none
 	count   int
 	pending int64 // stall of the task that is about to park, ns
+
+	long      int64 // ns; 0 disables long stalls
+	longCount int
 }
 
 func newStaller(s Schedule, seed uint64) staller {
 	if s.Stall == 0 {
 		return staller{}
 	}
-	return staller{longest: uint64(s.Stall), key: draw.Key(seed, "stall sites"), rand: draw.New(seed, "stalls"), visits: map[uint64]uint64{}}
+	return staller{
+		longest: uint64(s.Stall), long: int64(s.LongStall),
+		key: draw.Key(seed, "stall sites"), rand: draw.New(seed, "stalls"), visits: map[uint64]uint64{},
+	}
 }
 
 // reach records that the running task has passed a site.
@@ -60,5 +68,10 @@ func (s *staller) visit(work int64) bool {
 	}
 	s.count++
 	s.pending = 1 + int64(s.rand.N(s.longest))
+
+	if s.long > 0 && s.longCount < maxLongStalls && s.visits[site] <= siteStalls && s.rand.Chance(1, 2*siteStalls) {
+		s.pending = s.long
+		s.longCount++
+	}
 	return true
 }

@@ -176,6 +176,9 @@ func (e *Engine) allTables() []*table.Table {
 	return all
 }
 
+// OpenTables returns the tables that the engine has opened, ordered by name.
+func (e *Engine) OpenTables() []*table.Table { return e.allTables() }
+
 // freeRel gives the number of a relation that has no page and no owner. What a
 // creation that did not commit has left behind keeps its number for ever.
 func (e *Engine) freeRel() (page.Rel, error) {

@@ -53,6 +53,12 @@ func OpenRing(m host.Machine, disk host.Disk, cfg Config) (host.Disk, error) {
 	return b, nil
 }
 
+// Protects reports whether OpenRing has returned a disk.
+func Protects(disk host.Disk) bool {
+	_, is := disk.(*buffer)
+	return is
+}
+
 // buffer is a host.Disk whose data files are written through the buffer file.
 //
 // Batches have sequence numbers. Those below ring.tail are retired, those below written

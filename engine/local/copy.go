@@ -81,7 +81,7 @@ func newCopy(m host.Machine, cfg Config) (*Copy, error) {
 		return nil, err
 	}
 	s.layout.SegSize = s.cfg.SegmentSize
-	s.logs, s.data = m.Disk(s.cfg.WALDisk), m.Disk(s.cfg.DataDisk)
+	s.attachDisks()
 	return &Copy{s: s, latch: host.NewLatch(m, host.WaitCheckpoint)}, nil
 }
 

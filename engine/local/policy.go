@@ -203,7 +203,10 @@ func (s *Storage) logImageForWrite(id page.ID, p *page.Page, redoStart wal.LSN) 
 		return
 	}
 	lsn := page.LSNOf(id, p)
-	at, _ := s.put(&m)
+	at, end := s.put(&m)
+	if s.recovery != nil {
+		s.recovery.Imaged(id, end)
+	}
 	page.Stamp(id, p, lsn) // the record is no change of the page
 	s.since--              // nor a reason for the next checkpoint
 	s.insertion.Unlock()

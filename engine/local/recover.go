@@ -23,8 +23,8 @@ func (s *Storage) Open() (engine.State, error) {
 		return engine.State{}, err
 	}
 	s.layout.SegSize = s.cfg.SegmentSize
-	s.logs, s.data = s.m.Disk(s.cfg.WALDisk), s.m.Disk(s.cfg.DataDisk)
-	if s.observer != nil {
+	s.attachDisks()
+	if s.observer != nil && s.recovery == nil {
 		s.data = s.observer.DataDisk(s.data)
 	}
 	s.fpw = s.cfg.FullPageWrites
@@ -54,6 +54,13 @@ func (s *Storage) Open() (engine.State, error) {
 		s.m.Mark("recovery.refused")
 	}
 	return st, err
+}
+
+func (s *Storage) attachDisks() {
+	s.logs, s.data = s.m.Disk(s.cfg.WALDisk), s.m.Disk(s.cfg.DataDisk)
+	if s.recovery != nil {
+		s.logs, s.data = s.recovery.Disks(s.m.Name(), s.logs, s.data)
+	}
 }
 
 // initialise makes the storage of a first boot. What counts is the control

@@ -121,6 +121,9 @@ func (r *redo) change(rec *wal.Record, ref wal.PageRef) error {
 
 // noteImage records that redo has rebuilt a page without reading it.
 func (r *redo) noteImage(id page.ID, end wal.LSN) {
+	if r.s.recovery != nil {
+		r.s.recovery.Imaged(id, end)
+	}
 	policy := &r.s.policy
 	if policy.lastImage != nil {
 		policy.lastImage[id] = end
@@ -145,6 +148,9 @@ func (r *redo) cut(rec *wal.Record) error {
 	}
 	r.s.cutOff(rel, blocks, 0)
 	r.pool.Drop(rel, blocks)
+	if r.s.recovery != nil {
+		r.s.recovery.Truncated(rel, blocks)
+	}
 	if r.held != nil {
 		dropTruncated(r.held.pages, rel, blocks)
 		dropTruncated(r.held.firstChange, rel, blocks)
@@ -238,6 +244,9 @@ func (r *redo) page(rec *wal.Record, ref wal.PageRef) (doubtful bool, err error)
 	changed, err := s.cfg.Redo.Apply(rec, ref.Block, f.Page())
 	if err != nil {
 		return true, err
+	}
+	if s.recovery != nil {
+		s.recovery.Replayed(ref.ID, rec.End, f.Page(), changed)
 	}
 	if s.cfg.Replayed != nil {
 		s.cfg.Replayed(s.m.Name(), ref.ID, rec.End, f.Page(), changed)

@@ -104,7 +104,8 @@ type Storage struct {
 	check       checkpointer
 	toggle      *host.Latch
 
-	observer Observer // or nil
+	observer Observer         // or nil
+	recovery recoveryObserver // the same one, or nil
 
 	room   []byte // for the log that Open reads
 	epoch  uint64
@@ -134,6 +135,7 @@ func New(m host.Machine, cfg Config, pages Pages) *Storage {
 	}
 	if cfg.Observe != nil {
 		s.observer = cfg.Observe(s)
+		s.recovery, _ = s.observer.(recoveryObserver)
 	}
 	s.logSpace = newReserve(s, logReserveName, cfg.WALDisk, cfg.WALReserve)
 	s.dataSpace = newReserve(s, dataReserveName, cfg.DataDisk, cfg.DataReserve)

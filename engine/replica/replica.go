@@ -107,6 +107,9 @@ var _ interface {
 	db.WALReporter
 } = (*Replica)(nil)
 
+// Engine returns the engine that serves the replica's reads.
+func (r *Replica) Engine() *compute.Engine { return r.eng }
+
 // Serving implements db.Backend.
 func (r *Replica) Serving() bool { return r.eng.Serving() }
 

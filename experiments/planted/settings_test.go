@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -28,6 +29,16 @@ func plant(t *testing.T, names ...string) string {
 	return program
 }
 
+const slowReplicaReads = `scenario streaming/register table=indexed clients=8 keys=16 group=4 think=2ms timeout=1s ops=400
+	at 10ms for 2s link zone c -> db2 delay=10ms
+	config heap.lines=0 vacuum.nap=0s pool.pages=64 `
+
+func savedPlan(t *testing.T, name string) string {
+	text, err := os.ReadFile(filepath.Join("../testdata/tornpage/TestScenarios", name))
+	require.NoError(t, err)
+	return string(text)
+}
+
 // Each bug would pass, or be called bad input, if one excuse were wider than its reason.
 func TestNarrowExcusesHideNoBug(t *testing.T) {
 	cases := []struct{ bug, plan, want string }{
@@ -49,6 +60,11 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 			config standby.sync=off wal.held=1GiB wal.segment=16KiB checkpoint.records=50
 			at 200ms for 800ms kill db2
 			at 2s quiet`, "wal-held broken"},
+		{"standby-reports-before-sync", savedPlan(t, "streaming/register/former-writer-has-the-same-wal.plan"), "synced broken"},
+
+		// These two also show that the report of a wrong read names the server and the WAL record.
+		{"index-delete-without-conflict", slowReplicaReads + "tree.items=4", `(?s)origin:.*db2 replayed the WAL record\s+Btree/DELETE`},
+		{"standby-trusts-killed-entries", slowReplicaReads + "tree.items=0 checkpoint.records=10", `(?s)origin:.*db2 replayed.*dead\s+in\s+its\s+image`},
 	}
 
 	var names []string
@@ -59,8 +75,11 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 
 	for _, c := range cases {
 		t.Run(c.bug, func(t *testing.T) {
-			dir := t.TempDir()
-			require.NoError(t, os.WriteFile(filepath.Join(dir, "case.plan"), []byte("tornpage plan 1\nseed 1\n"+c.plan+"\n"), 0o644))
+			dir, text := t.TempDir(), c.plan
+			if !strings.HasPrefix(text, "tornpage plan") {
+				text = "tornpage plan 1\nseed 1\n" + text + "\n"
+			}
+			require.NoError(t, os.WriteFile(filepath.Join(dir, "case.plan"), []byte(text), 0o644))
 			run := func(bug string) (string, int) {
 				command := exec.CommandContext(t.Context(), program, "run", "case.plan")
 				command.Dir, command.Env = dir, append(os.Environ(), zoo.Env+"="+bug)

@@ -9,6 +9,7 @@ import (
 	"tornpage/engine/objects"
 	"tornpage/engine/page"
 	"tornpage/engine/volume/lazy"
+	"tornpage/experiments/design/internal/diskcheck"
 	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/design/internal/violation"
 	"tornpage/experiments/design/local"
@@ -72,6 +73,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 		in.chunks.AddTo(&t)
 		env.OnServe(func(host.Machine, db.Backend) { in.starting = false })
 	}
+	diskcheck.Add(env, &t)
 	return t, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"tornpage/engine/compute"
 	"tornpage/engine/host"
 	"tornpage/engine/local"
+	"tornpage/experiments/design/internal/diskcheck"
 	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -50,7 +51,7 @@ func Design() scenario.Design {
 // Topology returns a single writer with the disks "wal" and "data", under the design's checks.
 //
 // A variant that breaks one of their rules on purpose turns it off afterwards: "synced" by setting
-// the topology's WAL to nil, and "checkpoints" by setting env.Settings.Local.Observe to nil.
+// the topology's WAL to nil, and "checkpoints" and "crash-safe" by setting env.Settings.Local.Observe to nil.
 func Topology(env *scenario.Env, boot func(host.Machine)) scenario.Topology {
 	t := scenario.Topology{
 		Nodes: []scenario.Node{env.ComputeNode(scenario.WriterName, "a", boot, "wal", "data")},
@@ -58,9 +59,7 @@ func Topology(env *scenario.Env, boot func(host.Machine)) scenario.Topology {
 	}
 	t.WAL.IfRecognized = true // a variant may encode its WAL, or keep it elsewhere
 
-	if env.Mode == scenario.Checked {
-		addCheckpointCheck(env, &t)
-	}
+	diskcheck.Add(env, &t)
 	return t
 }
 

@@ -28,6 +28,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/volume"
+	"tornpage/experiments/design/internal/diskcheck"
 	"tornpage/experiments/design/internal/ha"
 	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/internal/protection"
@@ -95,6 +96,7 @@ func build(env *scenario.Env) (scenario.Topology, error) {
 	if readFailover(env.Values) {
 		addFailover(env, &t)
 	}
+	diskcheck.Add(env, &t)
 	return t, nil
 }
 

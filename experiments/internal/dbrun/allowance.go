@@ -84,7 +84,7 @@ func (x *checkedRun) DescribeUnfinished() string {
 	case x.check.RemainingWork() > 0 && x.check.Abandoned != nil:
 		return "the clients did not finish: " + x.check.Abandoned.Error()
 	case x.check.RemainingWork() > 0:
-		return fmt.Sprintf("the clients did not finish: they committed nothing for %v", x.check.Limit(run.LoadBound))
+		return fmt.Sprintf("the clients did not finish: they committed nothing for %v", x.check.StallLimit(x.check.Limit(run.LoadBound)))
 	}
 	return ""
 }

@@ -37,6 +37,7 @@ func (x *Run) Check() error {
 	c := &checkedRun{Run: x, ioErrorsAtExit: map[string]uint64{}}
 	c.check = run.NewChecked(x.Run, c)
 	c.check.Allowance, c.check.Patience = c, x.Spec.Patience()
+	c.check.IsDamaged = x.Observer.HasReadWrongPage
 	c.check.Slowdown = max(1, x.Topology.Slowdown) * c.slowdown()
 	return c.check.AdaptLoad(x.load())
 }
@@ -90,6 +91,12 @@ func (x *checkedRun) Verdicts() []checkers.Verdict {
 	if x.Observer.ChecksSyncs() {
 		all = append(all, VerdictOf("synced", x.Observer.SyncError()).WithCount(x.Observer.SyncedCommits(), "commit"))
 	}
+	if x.replay.isOn {
+		all = append(all, VerdictOf("replay", x.replay.err).WithCount(x.replay.records, "WAL record"))
+	}
+	if x.rereadPause() > 0 {
+		all = append(all, VerdictOf("reread", x.reread.err).WithCount(x.reread.scans, "scan"))
+	}
 	if x.Replicas != nil {
 		all = append(all, VerdictOf("catch-up", x.lagging).WithCount(x.commitsCaughtUp, "commit"))
 	}
@@ -98,6 +105,7 @@ func (x *checkedRun) Verdicts() []checkers.Verdict {
 	}
 
 	x.noteExceptions(all)
+	x.noteOrigins(all)
 	return all
 }
 

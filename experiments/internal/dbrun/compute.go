@@ -64,7 +64,7 @@ func (x *Run) Writer(m host.Machine, recoveredMark string, newStorage func(host.
 	if x.Spec.Serve != nil {
 		x.Spec.Serve(m, st)
 	}
-	x.Mode.WriterOpened(m, OpenedWriter{Engine: eng, Storage: st})
+	x.writerOpened(m, w, eng, st)
 	x.Env.Server(m).Exit(eng.Wait())
 }
 
@@ -79,9 +79,19 @@ func (x *Run) Observe(m host.Machine, cfg *compute.Config, st engine.Storage) sc
 		TookOver: func(epoch uint64, end wal.LSN) { x.Observer.TookOver(w, epoch, end) },
 		Opened: func(eng *compute.Engine) {
 			x.Engine = eng
-			x.Mode.WriterOpened(m, OpenedWriter{Engine: eng, Storage: st})
+			x.writerOpened(m, w, eng, st)
 		},
 	}
+}
+
+func (x *Run) writerOpened(m host.Machine, w oracle.Writer, eng *compute.Engine, st engine.Storage) {
+	x.Observer.EngineOpened(w, eng)
+
+	// An old snapshot on the writer holds back cleanup, which a replica's old snapshots then never meet.
+	if r := m.Rand("rereader.writer", 0); x.Topology.Endpoints.Replica == "" || r.Chance(1, 3) {
+		x.startRereader(m, eng)
+	}
+	x.Mode.WriterOpened(m, OpenedWriter{Engine: eng, Storage: st})
 }
 
 // hook makes an engine report to the watcher that w points to when it opens.
@@ -137,7 +147,7 @@ func (x *Run) Replica(m host.Machine, f engine.Follower) error {
 			x.Observer.ReplicaWaited(m.Name(), rec, oldest)
 		}
 	}
-	return replica.Run(m, c, x.Follow(m, f))
+	return x.runReplica(m, c, x.Follow(m, f))
 }
 
 // CheckPage implements scenario.Runner.

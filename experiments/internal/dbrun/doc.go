@@ -4,17 +4,20 @@
 //
 // # Rules without a direct check
 //
-// experiments/testdata/rules.txt maps each numbered rule of quorum, failover, lake, ndb, the
-// lazy volume and the query cache to its check. Rules about codecs, memory and latches leave
-// no trace on disks or in messages, and have only unit tests. So do the LP_DEAD rules.
+// experiments/testdata/rules.txt maps each numbered rule of the core engine, quorum, failover, lake,
+// ndb, the lazy volume and the query cache to its check. Rules about codecs, memory and latches
+// leave no trace on disks or in messages, and have only unit tests.
 //
 //   - A check sees a broken rule only if the run reaches the state in which it breaks.
 //   - After rot on a disk, the checks of what that server may delete are off, because it may
 //     rightly hold less than it has synced.
 //   - revoked checks the stamps of results only for clients of the native protocol, not for
 //     SQL clients.
-//   - remote, mirrored and streaming have no checks of their storage protocols beyond
-//     synced, pages and watermarks.
+//   - The network protocols of remote, mirrored and streaming have no checks beyond synced, pages
+//     and watermarks.
+//   - replay and reread do not cover the replicas of failover, which run the same code as the others.
+//   - rows ends once a server has been given a wrong or a zeroed page. It, replay and reread are off under
+//     zero-damaged and trust-cache, and crash-safe is off under trust-cache.
 //
 // # Conditions of the checks
 //
@@ -40,6 +43,10 @@
 // user's SQL script gets no result after the faults, one client tests writes by creating and
 // dropping a view.
 //
+// A run that has failed ends early. Once "pages" is broken, the clients and the audit get the time
+// limit of progress instead of 30 s. A server without a replica or a standby is given up after it has
+// refused the same damaged data on three starts in a row.
+//
 // A client that misses its time limit stays in the run, with a longer timeout. The run then passes
 // with a warning of overload, if all of these hold:
 //
@@ -58,7 +65,8 @@
 // synced needs no crash and does not trust the engine's flush LSN. It finds each record's
 // checksum in the bytes written to the simulated disks, and counts a machine once a later
 // fsync of that file succeeds. It counts machines, not the members of a particular quorum,
-// and leaves a missing directory sync to durable.
+// and leaves a missing directory sync to crash-safe and durable. A former writer counts if it had
+// synced the very same record before the failover.
 //
 // For exits, an I/O error needs a new injected error on the server's own disks (any disk,
 // for a diskless compute), fencing needs an earlier fault, and a replica may exit when it
@@ -82,5 +90,6 @@
 //     s, without a restart.
 //   - quiet: Quorum storage stops replacing segments within 10 s of the workload's end.
 //
-// Reading route: run.go, mode.go, compute.go; checked.go with exits.go, catchup.go and setup.go; allowance.go; load.go.
+// Reading route: run.go, mode.go, compute.go; checked.go with exits.go, catchup.go and setup.go;
+// replay.go, reread.go and origin.go; allowance.go; load.go.
 package dbrun

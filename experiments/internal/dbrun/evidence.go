@@ -53,8 +53,15 @@ func witnessOf(w *run.Witness) *oracle.Witness {
 		return all
 	}
 
+	// A writer's insert position is reported just before its record.
+	var server string
+	all.Position = func(seen checkers.Observation) {
+		if server = seen.Host; w.Position != nil {
+			w.Position(seen)
+		}
+	}
 	all.Logged = func(m *wal.MTR, end wal.LSN) {
-		record := run.WALRecord{End: end, Name: wal.OpName(m.Rmgr(), m.Info())}
+		record := run.WALRecord{Server: server, End: end, Name: wal.OpName(m.Rmgr(), m.Info())}
 		for i := range m.Blocks() {
 			id, _, _, image := m.Block(i)
 			record.Pages = append(record.Pages, id)

@@ -91,6 +91,8 @@ type Run struct {
 
 	cancels      []int64 // the events at which waits for a standby were cancelled
 	mostApplied  wal.LSN // by any boot of any replica
+	replay       replayResults
+	reread       rereadResults
 	witness      *oracle.Witness
 	loadInterval time.Duration
 	sampler      *Sampler
@@ -129,7 +131,7 @@ func New(s *Spec, p faults.Plan, opt Options, mode scenario.Mode) (*Run, error) 
 	p.Seed = x.Seed
 	x.Env = &scenario.Env{
 		Runner: x, Mode: ModeOf(&set, x.Window, mode), Plan: p, Values: v, Settings: &x.Settings, Hardware: scenario.ReadHardware(v),
-		Recorder: x.Recorder, Oracle: x.Observer.Oracle, Offers: s.Design.Offers, Opened: x.ownWriterOpened,
+		Recorder: x.Recorder, Oracle: x.Observer.Oracle, Offers: s.Design.Offers, Opened: x.ownWriterOpened, Unprotected: x.Observer.NoteUnprotected,
 		Restores: s.Design.Restores, BulkLoad: x.Plan.Seed == LoadSeed, TypedErrors: s.TypedErrors,
 	}
 	if x.Env.Mode != scenario.Checked { // the setting has no effect, and the caller warns of that
@@ -193,6 +195,9 @@ func (x *Run) Build() (err error) {
 		Leader:     scenario.WriterName, Instances: x.Topology.Instances, Switchover: x.Topology.Switchover,
 		WorkloadEnded: x.Topology.WorkloadEnded, Narrative: x.narrativeSystem(),
 	}
+	if t := &x.Topology; x.Env.Mode == scenario.Checked && len(t.Instances) == 0 && t.Endpoints.Replica == "" && x.Settings.Local.Observe != nil {
+		x.System.IsSoleServer = func(process string) bool { return process == scenario.WriterName }
+	}
 	if x.Topology.Cancel != nil {
 		x.System.Cancel = x.cancel
 	}
@@ -233,6 +238,9 @@ func (x *Run) attach() error {
 	if x.Env.Mode == scenario.Checked {
 		synced = x.Topology.WAL
 	}
+	if x.checksRows() {
+		x.Observer.CheckRows()
+	}
 	x.Observer.ObserveDisks(x.World, synced)
 
 	if x.Recorder.Narrative != nil && x.Env.Mode == scenario.Checked {
@@ -243,6 +251,12 @@ func (x *Run) attach() error {
 		return x.sampleLoad()
 	}
 	return nil
+}
+
+// checksRows reports whether the run has row versions that the engine must keep. Two settings give them up by design.
+func (x *Run) checksRows() bool {
+	storage := &x.Settings.Local
+	return x.Env.Mode == scenario.Checked && !x.Spec.OwnEngine() && !storage.ZeroDamaged && !storage.TrustCache
 }
 
 // crash cuts the power of the writer's machine, and of every one that holds data.

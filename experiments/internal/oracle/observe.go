@@ -7,6 +7,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine"
+	"tornpage/engine/compute"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
@@ -31,6 +32,9 @@ type Observer struct {
 	witness   *Witness // may be nil
 	needs     *needs
 	synced    *syncChecker // may be nil
+	rows      *rowChecker  // may be nil
+
+	unprotected unprotectedPages
 
 	// Where several writers may live at a time: who owns the volume, and since which
 	// epoch. What others still do is not the volume's.
@@ -86,16 +90,19 @@ type watched struct {
 	engine.Storage
 	m       host.Machine
 	process string
+	machine string
 	o       *Observer
 	durable wal.LSN // the last one noted
 	redo    wal.LSN // the same
 	visible wal.LSN // the same
+
+	eng *compute.Engine // nil until it has opened
 }
 
 // Watch puts a boot's storage under observation.
 func (o *Observer) Watch(m host.Machine, st engine.Storage) Writer {
 	o.synced.restarted(m.Name())
-	return &watched{Storage: st, m: m, process: m.Name(), o: o}
+	return &watched{Storage: st, m: m, process: m.Name(), machine: scenario.MachineOf(m.Name()), o: o}
 }
 
 // past reports that a newer writer has taken the volume over.
@@ -181,6 +188,7 @@ func (o *Observer) Survived(end wal.LSN) {
 	o.rec.Narrative.Pages().Recovered(end)
 	o.witness.recovered(end)
 	o.Oracle.Crashed(end)
+	o.rows.recovered(end)
 	o.Found = slices.DeleteFunc(o.Found, func(lsn wal.LSN) bool { return lsn > end })
 	for _, lsn := range o.Commits {
 		if lsn <= end {
@@ -202,6 +210,7 @@ func (w *watched) Append(m *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 	w.note("append", lsn)
 	w.o.witness.logged(m, lsn)
 	w.o.needs.logged(m, lsn)
+	w.o.rows.logged(w, m, encoded, lsn)
 	for i := range m.Blocks() {
 		id, p, flags, image := m.Block(i)
 		if p != nil {
@@ -249,6 +258,7 @@ func (w *watched) point(lsn wal.LSN) {
 	if lsn == w.durable {
 		return
 	}
+	w.o.rows.flushed(w, lsn)
 	w.durable = lsn
 	w.note("durable", lsn)
 	w.o.rec.Durable(lsn)
@@ -289,6 +299,7 @@ func (w *watched) ReadPage(id page.ID, changedBy, at wal.LSN, p *page.Page) erro
 func (w *watched) Evict(id page.ID, p *page.Page) error {
 	w.point(w.Storage.Durable())
 	w.note("evict", page.LSNOf(id, p))
+	w.o.rows.evicted(w, id, p)
 	return w.Storage.Evict(id, p)
 }
 

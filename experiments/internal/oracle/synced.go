@@ -28,6 +28,16 @@ type syncChecker struct {
 	found   bool // some write contained a record
 
 	plaintexts map[*byte][]byte // of encrypted writes in progress, by their buffer
+
+	// authors has the machine of the writer that has synced each record on its own disk. After a failover,
+	// the new writer can log the very same bytes, and the former one then follows it without writing them again.
+	authors map[recordID]string
+}
+
+// recordID identifies a record and, because CRCs chain, all the WAL before it.
+type recordID struct {
+	end wal.LSN
+	crc uint32
 }
 
 // unsyncedRecord is a WAL record that does not have enough synced copies yet.
@@ -59,6 +69,10 @@ func (c *syncChecker) append(w *watched, m *wal.MTR, builtFor wal.LSN) (wal.LSN,
 		return end, err
 	}
 	r.building, r.crc, r.end = nil, m.CRC(), end
+
+	if author, ok := c.authors[recordID{end, r.crc}]; ok && author != w.machine && !slices.Contains(r.syncedOn, author) {
+		r.syncedOn = append(r.syncedOn, author)
+	}
 	return end, nil
 }
 
@@ -116,6 +130,9 @@ func (c *syncChecker) Synced(f sim.FileID, upTo uint64) {
 	c.pending = slices.DeleteFunc(c.pending, func(r *unsyncedRecord) bool {
 		if slices.ContainsFunc(r.writes, covered) && !slices.Contains(r.syncedOn, f.Machine) {
 			r.syncedOn = append(r.syncedOn, f.Machine)
+			if f.Machine == r.writer.machine {
+				c.authors[recordID{r.end, r.crc}] = f.Machine
+			}
 		}
 		return len(r.syncedOn) >= c.rule.Required(r.appended)
 	})
@@ -124,7 +141,7 @@ func (c *syncChecker) Synced(f sim.FileID, upTo uint64) {
 // copies returns the number of machines that count as having a record.
 func (c *syncChecker) copies(r *unsyncedRecord) int {
 	isUnsynced := func(w recordWrite) bool { return !slices.Contains(r.syncedOn, w.file.Machine) }
-	if c.rule.LastUnsynced && slices.Contains(r.syncedOn, scenario.MachineOf(r.writer.process)) && slices.ContainsFunc(r.writes, isUnsynced) {
+	if c.rule.LastUnsynced && slices.Contains(r.syncedOn, r.writer.machine) && slices.ContainsFunc(r.writes, isUnsynced) {
 		return len(r.syncedOn) + 1
 	}
 	return len(r.syncedOn)

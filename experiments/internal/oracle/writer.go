@@ -93,19 +93,30 @@ func (o *Observer) CheckReplicaPage(id page.ID, at wal.LSN, p *page.Page) {
 // that acknowledged commits are synced as it says.
 func (o *Observer) ObserveDisks(world *sim.World, rule *scenario.WALCopies) {
 	if rule != nil {
-		o.synced = &syncChecker{rule: rule, world: world, plaintexts: map[*byte][]byte{}}
+		o.synced = &syncChecker{rule: rule, world: world, plaintexts: map[*byte][]byte{}, authors: map[recordID]string{}}
 		world.ObserveDisks(o.synced)
 	}
 	o.witness.observeDisks(world, o.synced)
+	world.SelectWrites(o.unprotected.isIn)
 }
 
 // Encrypted notes the plaintext of a write that is about to reach a disk.
-func (o *Observer) Encrypted(plaintext, ciphertext []byte) { o.synced.encrypted(plaintext, ciphertext) }
-
-// Verdicts returns the checks of pages and watermarks.
-func (o *Observer) Verdicts() []checkers.Verdict {
-	return []checkers.Verdict{o.pages.WithCount(o.pagesRead, "page read"), o.Marks.Verdict()}
+func (o *Observer) Encrypted(plaintext, ciphertext []byte) {
+	o.synced.encrypted(plaintext, ciphertext)
+	o.unprotected.encrypted(plaintext, ciphertext)
 }
+
+// Verdicts returns the checks of pages, watermarks and rows.
+func (o *Observer) Verdicts() []checkers.Verdict {
+	all := []checkers.Verdict{o.pages.WithCount(o.pagesRead, "page read"), o.Marks.Verdict()}
+	if o.rows != nil {
+		all = append(all, o.rows.verdict.WithCount(o.rows.records, "WAL record"))
+	}
+	return all
+}
+
+// HasReadWrongPage reports whether the check "pages" has failed.
+func (o *Observer) HasReadWrongPage() bool { return !o.pages.Green() }
 
 // FeedbackVerdicts returns the result of CheckFeedback, if it was called.
 func (o *Observer) FeedbackVerdicts() []checkers.Verdict {

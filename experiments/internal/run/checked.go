@@ -18,6 +18,7 @@ type Checked struct {
 	Patience  time.Duration // how long after the faults a client may take to commit
 	Slowdown  int           // multiplies all time limits
 	NoBackoff bool          // the system slows its own crash loops down
+	IsDamaged func() bool   // optional: a check has failed on damaged data, which waiting will not repair
 
 	Deadline     time.Duration // until when the run waits for its clients after the faults
 	PoweredOff   bool          // the final crash has happened
@@ -76,6 +77,15 @@ func (x *Checked) EndFaultsWith(p faults.Plan) {
 // Limit adapts a time limit to the speed of the system.
 func (x *Checked) Limit(d time.Duration) time.Duration { return d * time.Duration(x.Slowdown) }
 
+// StallLimit is how long the run waits for clients or an audit that get nothing done. On damaged data they
+// may retry for ever, so the run then waits only as long as the check "progress" allows.
+func (x *Checked) StallLimit(usual time.Duration) time.Duration {
+	if x.IsDamaged != nil && x.IsDamaged() {
+		return min(usual, x.ProgressBound())
+	}
+	return usual
+}
+
 // Attach implements Procedure.
 func (x *Checked) Attach() ([]faults.Step, error) {
 	x.Recorder.OnExit = x.checkExit
@@ -123,22 +133,26 @@ func (x *Checked) Drive() sim.Why {
 func (x *Checked) awaitClients() sim.Why {
 	x.Allowance.FaultsEnded()
 	remaining, lastProgress := x.RemainingWork(), x.QuietAt
-	x.Deadline = x.QuietAt + x.Limit(LoadBound)
+	limit := x.Limit(LoadBound)
+	x.Deadline = x.QuietAt + limit
 
 	why := sim.TimeUp
 	for x.running > 0 && why == sim.TimeUp && x.World.Now() < x.Deadline && !x.givesUp() {
 		why = x.World.Run(min(x.World.Now()+50*time.Millisecond, x.Deadline))
 		x.Revive()
 		x.Allowance.PollClients()
+		if shorter := x.StallLimit(limit); shorter < limit {
+			limit, x.Deadline = shorter, min(x.Deadline, x.World.Now()+shorter)
+		}
 		if x.World.Now() < x.Deadline || x.stuckInCrashLoop() {
 			continue
 		}
 
 		if left := x.RemainingWork(); left < remaining {
 			remaining, lastProgress = left, x.Deadline
-			x.Deadline += x.Limit(LoadBound) + x.Settings.Think
+			x.Deadline += limit + x.Settings.Think
 		} else if x.Allowance.StillBusy(lastProgress) {
-			x.Deadline += x.Limit(LoadBound)
+			x.Deadline += limit
 		}
 	}
 	return why
@@ -175,7 +189,7 @@ func (x *Checked) Final() sim.Why {
 	}
 
 	x.PoweredOff, x.FinalCrashAt = true, x.World.Now()
-	x.auditLimit = x.Allowance.BeginAudit()
+	x.auditLimit = x.StallLimit(x.Allowance.BeginAudit())
 	x.resetBackoff(x.FinalCrashAt + x.auditLimit)
 	why, storageDown := x.PowerCycle(x.auditLimit, func() bool {
 		x.Allowance.PollAudit()

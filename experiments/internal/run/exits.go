@@ -15,13 +15,16 @@ import (
 // with no fault in effect, before the run stops restarting it.
 const CrashLoopExits = 12
 
+// damagedExits replaces CrashLoopExits for a server that refuses damaged data, if nothing can repair or replace it.
+const damagedExits = 3
+
 // RecentExits returns the exits since the faults ended, or since the final crash once that has happened.
 func (x *Run) RecentExits() []checkers.Exit { return x.Recorder.History.Exits[x.exitsBeforeQuiet:] }
 
 // CrashLoop returns an error if a process keeps exiting for the same reason.
 func (x *Run) CrashLoop() error {
 	first, count := x.repeatedExit()
-	if count < CrashLoopExits {
+	if count < CrashLoopExits && !x.refusesForGood() {
 		return nil
 	}
 	return fmt.Errorf("%s exited on %d consecutive starts: %s", first.Host, count, first.Reason)
@@ -42,6 +45,27 @@ func (x *Run) repeatedExit() (first checkers.Exit, count int) {
 		count++
 	}
 	return first, count
+}
+
+// repeatedDamage returns how many starts in a row have ended in the last exit, before the server opened. It is 0 unless that exit was for damaged data.
+func (x *Run) repeatedDamage() int {
+	first, count := x.repeatedExit()
+	openedSince := func(b checkers.Boot) bool { return b.Host == first.Host && b.OpenedAt > first.Event }
+	if count == 0 || !errkind.Is(x.Recorder.LastExit(), errkind.ErrDamaged) || slices.ContainsFunc(x.Recorder.History.Boots, openedSince) {
+		return 0
+	}
+	return count
+}
+
+// refusesForGood reports whether the only server that clients can use will never start again.
+func (x *Run) refusesForGood() bool {
+	if x.System.IsSoleServer == nil || !x.Quiet() || x.repeatedDamage() < damagedExits {
+		return false
+	}
+
+	lastStep, isScheduled := x.inj.LastDue() // it may restore a snapshot, or end a fault
+	exits := x.RecentExits()
+	return x.System.IsSoleServer(exits[len(exits)-1].Host) && !(isScheduled && lastStep > x.World.Now())
 }
 
 // stuckInCrashLoop reports whether a server keeps exiting and no longer commits operations in between.
@@ -94,7 +118,7 @@ const crashLoopEvents = 1_000_000
 
 // givesUp reports whether restarting processes has become pointless.
 func (x *Checked) givesUp() bool {
-	if x.Subject.Hopeless() {
+	if x.Subject.Hopeless() || x.refusesForGood() {
 		return true
 	}
 	if x.CrashLoop() == nil {
@@ -124,6 +148,11 @@ func (x *Checked) scheduleRestart(process string) {
 	if delay == 0 || x.Quiet() {
 		return
 	}
+
+	// A fault may have made the data look damaged, so the restarts go on, but ever more rarely.
+	const maxDoublings = 12
+	delay <<= min(2*max(x.repeatedDamage()-damagedExits+1, 0), maxDoublings)
+
 	boots := x.World.Boots(process)
 	x.World.At(x.World.Now()+delay, func() {
 		if !x.World.Up(process) && x.World.Boots(process) == boots {

@@ -50,8 +50,9 @@ type Witness struct {
 
 // WALRecord describes a record for a failure report.
 type WALRecord struct {
-	End   page.LSN
-	Name  string
-	Pages []page.ID
-	Image bool // it has a full-page image of the first page
+	Server string
+	End    page.LSN
+	Name   string
+	Pages  []page.ID
+	Image  bool // it has a full-page image of the first page
 }

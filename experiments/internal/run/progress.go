@@ -62,7 +62,7 @@ func (x *Checked) progress(why sim.Why) checkers.Verdict {
 			v = checkers.Worst([]checkers.Verdict{v, x.ClientProgress(c)})
 		}
 	}
-	if v.Result == checkers.Undecided && !x.Audited && x.CrashLoop() != nil { // the run was ended before the clients' time limit
+	if v.Result == checkers.Undecided && (!x.Audited && x.CrashLoop() != nil || x.Abandoned != nil) { // the run was ended before the clients' time limit
 		v = checkers.Verdict{Check: v.Check, Result: checkers.Broken, What: "a server does not start after the faults"}
 	}
 	if !v.Green() {
@@ -81,7 +81,7 @@ func (x *Checked) progress(why sim.Why) checkers.Verdict {
 		v.Result, v.What = checkers.Broken, "a server does not start after the final power cut"
 	}
 	if n := x.RemainingOps(); v.Green() && n > 0 {
-		v.Result, v.What = checkers.Broken, fmt.Sprintf("%d of %d operations did not run: the clients completed none for %v", n, x.plannedOps(), x.Limit(LoadBound))
+		v.Result, v.What = checkers.Broken, fmt.Sprintf("%d of %d operations did not run: the clients completed none for %v", n, x.plannedOps(), x.StallLimit(x.Limit(LoadBound)))
 		if x.Abandoned != nil {
 			v.What = fmt.Sprintf("%d of %d operations did not run: %v", n, x.plannedOps(), x.Abandoned)
 		}

@@ -86,8 +86,10 @@ type System struct {
 	Leader     string   // Health counts a fault on the link to it against a server
 	Instances  []string // servers that can replace each other
 	Switchover func(instance string)
-	Operate    func(faults.Operator)
-	Cancel     func(faults.Cancel) (endedWait bool)
+	// IsSoleServer reports whether every client needs a server, and nothing else can repair its data or replace it.
+	IsSoleServer func(process string) bool
+	Operate      func(faults.Operator)
+	Cancel       func(faults.Cancel) (endedWait bool)
 
 	SetCallFaults func(faults.Call)
 	// UnmetDelays returns the faults.StatementDelay steps that have held no goroutine. If it is nil, such steps are refused.

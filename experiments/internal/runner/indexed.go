@@ -11,7 +11,7 @@ import (
 )
 
 // indexedOneIn is the share of drawn plans with table=indexed. Each costs as much as several on the thin table.
-const indexedOneIn = 8
+const indexedOneIn = 4
 
 var indexedTable = faults.KV{Key: setting.TableKey, Value: setting.IndexedTable}
 

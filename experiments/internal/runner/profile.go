@@ -97,6 +97,7 @@ func tablesProfile() faults.Profile {
 			faults.Vary("vacuum.limit", "5", "200"),
 		},
 		Variants: []faults.Variant{
+			hotKeys("16", "0", "4", "100ms"), hotKeys("8", "4", "3", "5ms"),
 			{Config: []faults.KV{{Key: "vacuum.nap", Value: "2ms"}, {Key: "vacuum.threshold", Value: "1"}, {Key: "vacuum.inserts", Value: "1"}}},
 			{ // Each VACUUM may then wait 5 s for its truncation lock, so clients must time out.
 				Params: []faults.KV{{Key: "timeout", Value: "1500ms"}},

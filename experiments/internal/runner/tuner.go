@@ -33,10 +33,18 @@ func (sc tuner) DrawLayout(seed uint64, c run.Overrides) ([]faults.KV, faults.Sp
 
 func (sc tuner) Vary(p faults.Plan, c run.Overrides) faults.Plan {
 	p = sc.fixLoad(sc.Fit(drawOccasional(c, sc.Scenario, p), c))
-	if _, stalls := faults.Lookup(p.Config, "sched.stall"); stalls && !sc.ownEngine() {
+	if sc.ownEngine() {
+		return p
+	}
+	if _, stalls := faults.Lookup(p.Config, "sched.stall"); stalls {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "pool.preempt", Value: "on"}) // so that a stall can fall between any two pages
 	}
-	return p
+
+	x, err := sc.buildDesign(p, c)
+	if err != nil {
+		return p // running the plan reports the error
+	}
+	return aimAtUnprotectedWrites(sc.drawRaces(p, x), x)
 }
 
 // fixLoad makes a drawn plan run a fixed number of operations, each of which waits for its server. The generators

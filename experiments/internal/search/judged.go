@@ -13,6 +13,7 @@ type CheckTotal struct {
 	checkers.Judged
 	Seeds        uint64 `json:"seeds"`                   // in which it judged something, or failed
 	ExcusedSeeds uint64 `json:"excused_seeds,omitempty"` // in which it held only with an exception
+	Excused      uint64 `json:"excused,omitempty"`       // things that it accepted, if it counts them
 }
 
 // keyValueChecks are reported for every workload, but apply only to those that record keys and values.
@@ -38,6 +39,7 @@ func checkTotalsOf(m *run.Traced) map[string]CheckTotal {
 		}
 		if run.Exception(v) != "" {
 			total.ExcusedSeeds = 1
+			total.Excused += uint64(v.Evidence.Excused)
 		}
 		totals[v.Check] = total
 	}
@@ -55,6 +57,7 @@ func (t *tally) addChecks(seeds uint64, checks map[string]CheckTotal) {
 		more.Count += t.Checks[name].Count
 		more.Seeds += t.Checks[name].Seeds
 		more.ExcusedSeeds += t.Checks[name].ExcusedSeeds
+		more.Excused += t.Checks[name].Excused
 		t.Checks[name] = more
 	}
 }

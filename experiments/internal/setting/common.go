@@ -78,7 +78,7 @@ func ReadClients(v *Values) (s Basics) {
 	s.Group = Optional(v.Param("group", "consecutive keys read and written together")).Int(3, 1, 64)
 	s.Think = v.Param("think", "longest pause of a client between operations").In(^Long).Measured("0s").Runtime().Duration(40*time.Millisecond, 0, time.Minute)
 	s.Writes = Optional(v.Param("writes", "percentage of operations that write")).Int(50, 0, 100)
-	s.Deletes = Optional(v.Param("deletes", "deletes among every six row writes")).Int(1, 0, 6)
+	s.Deletes = Optional(v.Param("deletes", "deletes among every six row writes").Needs(Tables)).Int(1, 0, 6)
 	s.Groups = Optional(v.Param("mix", "all: every kind of write; groups: multi-key puts only")).Choice("all", "all", "groups") == "groups"
 	s.Horizon = v.Param("horizon", "when recovery starts if the plan fixes no end of its faults").In(^Measured).Duration(time.Second, 0, longestRun)
 	s.Timeout = v.Param("timeout", "how long a client waits for a response").Measured("30s").Runtime().Duration(150*time.Millisecond, time.Millisecond, time.Minute)
@@ -128,6 +128,15 @@ func ReadFork(v *Values) Fork {
 	return Fork{Event: uint64(event.Int(0, 0, 1<<62)), Seed: uint64(seed.Int(1, 0, 1<<62))}
 }
 
+// RereadKey is the setting that keeps old snapshots open in the servers.
+const RereadKey = "reread"
+
+// ReadReread reads the mean pause between two scans of such a snapshot. It is 0 if there are none.
+func ReadReread(v *Values) time.Duration {
+	const help = "sessions inside the servers hold snapshots, and scan a table in each with pauses of about this length; 0: none"
+	return v.Config(RereadKey, help).Needs(Tables).In(Checked).Duration(0, 0, time.Second)
+}
+
 // ReadSchedule reads the scheduling policy.
 func ReadSchedule(v *Values) (s sim.Schedule) {
 	policies := []sim.Policy{sim.Uniform, sim.Priorities, sim.Order}
@@ -137,6 +146,7 @@ func ReadSchedule(v *Values) (s sim.Schedule) {
 	s.Changes = int(v.Config("sched.changes", "priority changes under PCT").Int(3, 0, 64))
 	s.Horizon = uint64(v.Config("sched.horizon", "events over which the priority changes are spread").Int(20_000, 1, 1<<62))
 	s.Stall = v.Config("sched.stall", "longest time for which a task is descheduled at places that the seed selects; 0: never").Sometimes("500us").Duration(0, 0, time.Second)
+	s.LongStall = v.Config("sched.long-stall", "length of up to six of the stalls of sched.stall, which then outlast many transactions; 0: none").Duration(0, 0, time.Second)
 	s.Until = uint64(v.Config("sched.until", "event after which tasks run in arrival order; 0: never").Int(0, 0, 1<<62))
 	return s
 }

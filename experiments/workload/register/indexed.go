@@ -214,7 +214,7 @@ func (c *indexedConn) writeAll(keys []int64, values [][]byte) error {
 
 // write gives a key a value: by an update, or by a delete and an insert.
 func (c *indexedConn) write(key int64, value []byte) error {
-	if c.r.Chance(1, 6) {
+	if c.r.Chance(uint64(c.env.Settings.Deletes), 6) {
 		if _, err := c.Delete(tableName, "", keyOf(key)...); err != nil {
 			return err
 		}

@@ -22,7 +22,7 @@ func Workload() scenario.Workload {
 	return scenario.Workload{
 		Name: "register", About: "gets, puts, compare-and-sets and multi-key transactions",
 		Requires: scenario.Keys, AuditsPast: true, ChecksAsyncCommits: true, HasIndexedTable: true,
-		Settings:     append(scenario.Common("keys", "group", "writes", "mix", "value.bytes", "value.fixed"), scenario.Declare(setting.ReadIndexedTable)...),
+		Settings:     append(scenario.Common("keys", "group", "writes", "deletes", "mix", "value.bytes", "value.fixed"), scenario.Declare(setting.ReadIndexedTable)...),
 		SearchWeight: 32,
 		Profile: faults.Profile{Variants: []faults.Variant{{ // commits, not page reads, are the bottleneck
 			Params: []faults.KV{{Key: "clients", Value: "32"}, {Key: "think", Value: "0s"}, {Key: "timeout", Value: "1s"}, {Key: "keys", Value: "96"}},

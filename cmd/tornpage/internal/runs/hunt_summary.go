@@ -95,8 +95,13 @@ func printCheckTotals(a *app.App, t *experiments.Totals) {
 func printExcusedTotals(a *app.App, t *experiments.Totals) {
 	var parts []string
 	for _, name := range sortedKeys(t.Checks) {
-		if seeds := t.Checks[name].ExcusedSeeds; seeds > 0 {
-			parts = append(parts, name+" in "+app.Count(seeds))
+		switch total := t.Checks[name]; {
+		case total.ExcusedSeeds == 0:
+		case name == "crash-safe":
+			fmt.Fprintf(a.Out, "%s in %s of %s: a crash could have torn them, and redo could not have repaired them\n",
+				app.Plural(total.Excused, "unprotected page write"), app.Count(total.ExcusedSeeds), app.Plural(t.CountedSeeds, "seed"))
+		default:
+			parts = append(parts, name+" in "+app.Count(total.ExcusedSeeds))
 		}
 	}
 	if parts != nil {

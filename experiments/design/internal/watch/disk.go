@@ -30,6 +30,8 @@ type Disk struct {
 	SyncFailed func(f *File)
 	// Replaced is called when the server finds an empty disk in place of a lost one.
 	Replaced func()
+	// NamesInCache makes the names of existing files count as unsynced until the directory is synced.
+	NamesInCache bool
 
 	files  []*File
 	clock  uint64
@@ -126,7 +128,7 @@ func (t trackedDisk) Open(name string, class host.FileClass, create bool) (host.
 	f := d.Find(name)
 	if f == nil {
 		f = &File{Name: name}
-		if d.files = append(d.files, f); create {
+		if d.files = append(d.files, f); create || d.NamesInCache {
 			f.namedAt = d.tick()
 		} else if d.Reappeared != nil {
 			d.Reappeared(f)
@@ -159,6 +161,9 @@ func (t trackedDisk) Rename(from, to string) error {
 
 func (t trackedDisk) SyncDir() error {
 	began, err := t.state.tick(), t.Disk.SyncDir()
+	if err == nil {
+		t.state.NamesInCache = false
+	}
 	for _, f := range t.state.files {
 		if err == nil && f.namedAt < began {
 			for _, durable := range f.awaitName {

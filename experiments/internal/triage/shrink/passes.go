@@ -138,7 +138,7 @@ func (s *search) polish() {
 
 // scheduled is the plan with another schedule; "" is the default.
 func scheduled(p faults.Plan, policy string) faults.Plan {
-	for _, key := range []string{"sched", "sched.changes", "sched.horizon", "sched.stall", "sched.until"} {
+	for _, key := range []string{"sched", "sched.changes", "sched.horizon", "sched.long-stall", "sched.stall", "sched.until"} {
 		p.Config = changed(p.Config, key, "")
 	}
 	p.Config = changed(p.Config, "sched", policy)

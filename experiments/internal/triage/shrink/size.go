@@ -18,7 +18,7 @@ type Size struct {
 
 // sizing are the settings that say which operations there are, and which choices
 // are left to chance: no default is simpler.
-var sizing = []string{"clients", "ops", "only", "after", "keys", "sched", "sched.changes", "sched.horizon", "sched.stall", "sched.until"}
+var sizing = []string{"clients", "ops", "only", "after", "keys", "sched", "sched.changes", "sched.horizon", "sched.long-stall", "sched.stall", "sched.until"}
 
 // weight orders plans by how much there is to understand.
 func (z Size) weight() int { return 4*z.Faults + 2*z.Operations + z.Clients + z.Settings }

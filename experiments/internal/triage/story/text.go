@@ -42,6 +42,7 @@ func (s *Story) Text(detail Detail) []string {
 	}
 	field("expected", v.Want)
 	field("found", v.Got)
+	field("origin", v.Evidence.Origin)
 	var others []string
 	for _, other := range s.Others {
 		others = append(others, other.Check+" "+other.Result)

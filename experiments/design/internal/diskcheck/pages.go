@@ -1,0 +1,148 @@
+package diskcheck
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"tornpage/engine/doublewrite"
+	"tornpage/engine/host"
+	"tornpage/engine/page"
+	"tornpage/engine/wal"
+	"tornpage/experiments/design/internal/watch"
+	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/scenario"
+)
+
+// tearing says what a crash can do to a server's page write.
+type tearing int
+
+const (
+	neverTorn tearing = iota
+	tornAndRestored
+	torn
+)
+
+func (c *checks) tearingOf(server string, data host.Disk) tearing {
+	disk := c.env.Settings.Disk
+	canTear := disk.TearUnit() < page.Size // all that is known of a network volume
+
+	if own, err := c.env.World.Disk(scenario.MachineOf(server), "data"); err == nil {
+		// Plans leave tears by a kill out by default, but Linux has them.
+		disk = own.Config()
+		disk.KillTearsWrites = disk.KillTearsWrites || !c.env.Values.Given(setting.TornWritesKey)
+		canTear = disk.TearUnit() < page.Size || disk.KillTearsPages()
+	}
+
+	switch {
+	case !canTear:
+		return neverTorn
+	case doublewrite.Protects(data):
+		return tornAndRestored
+	}
+	return torn
+}
+
+func (s *storageChecker) checkDataWrite(f *watch.File, b []byte, offset int64) (durable func()) {
+	if strings.HasPrefix(f.Name, controlFile) {
+		return s.checkControlWrite(b, offset)
+	}
+	rel, isRelation := relationOf(f.Name)
+	if !isRelation || len(b) != page.Size {
+		return nil
+	}
+
+	id, p := page.ID{Rel: rel, Block: uint32(offset / page.Size)}, (*page.Page)(b)
+	lsn, sequence := page.LSNOf(id, p), s.sequence
+	s.requireControl()
+	if s.control != nil { // a base backup has none until it is complete
+		s.checkPageWrite(id, p, lsn)
+	}
+
+	return func() {
+		isCovered := func(c change) bool { return c.sequence <= sequence && c.pageLSN <= lsn }
+		if s.changes[id] = slices.DeleteFunc(s.changes[id], isCovered); len(s.changes[id]) == 0 {
+			delete(s.changes, id)
+		}
+	}
+}
+
+func (s *storageChecker) checkPageWrite(id page.ID, p *page.Page, lsn wal.LSN) {
+	s.crashSafe.Count(1)
+	if lsn > s.control.Redo && (lsn > s.syncedLSN || len(s.unsyncedWAL) > 0) {
+		s.requireWAL(lsn, "writes "+id.String(), "L4: the WAL is flushed before the page")
+	}
+	if consistent := max(s.control.MinRecovery, s.control.Checkpoint); s.control.MinRecovery != 0 && lsn > consistent {
+		s.crashSafe.Fail("%s writes %v with LSN %v, but after a restart it would serve reads from %v on (the minimum recovery point covers every page)",
+			s.server, id, lsn, consistent)
+	}
+	if id.Rel.HasParts() { // each of its sectors is valid on its own
+		return
+	}
+
+	s.checkRepairable(id, p, lsn)
+	if s.isRecovering() { // redo takes a page back to its image
+		return
+	}
+	if lsn < s.writtenLSN[id] {
+		s.crashSafe.Fail("%s writes %v with LSN %v over its version %v (B5: an older copy never lands on a newer one)", s.server, id, lsn, s.writtenLSN[id])
+	}
+	s.writtenLSN[id] = lsn
+}
+
+// checkRepairable asks whether redo could rebuild a page if this write tore. Redo starts at the last
+// completed checkpoint, so a page that the running one has yet to write may gain hint bits without a new image.
+func (s *storageChecker) checkRepairable(id page.ID, p *page.Page, lsn wal.LSN) {
+	control, settings := s.control, s.env.Settings
+	hasImage := s.imageLSN[id] > control.Redo
+	onlyHints := lsn <= control.Redo
+	if hasImage || lsn == 0 || onlyHints && !control.Checksums {
+		return
+	}
+
+	// Where images are promised, the check "pages" finds a change without one. A write of hint bits is left (L8).
+	if control.FullPageWrites && settings.Local.FullPageWrites && settings.Toggle == 0 && settings.Local.NewImagePolicy == nil {
+		if onlyHints && s.storage.Floor() != 0 && !s.isRecovering() {
+			s.checkpoints.Fail("%v with LSN %v is written again after the checkpoint at %v; if torn, it would fail its checksum and have no image", id, lsn, control.Redo)
+		}
+		return
+	}
+
+	if s.tears != neverTorn {
+		s.env.Unprotected(p)
+	}
+	if s.tears == torn {
+		s.unprotected++
+	}
+}
+
+func (s *storageChecker) checkTruncation(f *watch.File, size int64) {
+	rel, _ := relationOf(f.Name)
+	i := slices.IndexFunc(s.truncations, func(t truncation) bool { return t.rel == rel && int64(t.blocks)*page.Size == size })
+	if i < 0 {
+		return
+	}
+
+	end := s.truncations[i].end
+	s.requireWAL(end, "truncates "+f.Name, "L10: the record of a truncation is durable first")
+	s.truncations = slices.DeleteFunc(s.truncations, func(t truncation) bool { return t.rel == rel && t.end <= end })
+}
+
+// noteFailedSync accepts that sync-retry=on takes the next sync for a success. The checks of results find the loss.
+func (s *storageChecker) noteFailedSync(f *watch.File) {
+	if rel, isRelation := relationOf(f.Name); isRelation && s.env.Settings.Local.RetrySync {
+		maps.DeleteFunc(s.changes, func(id page.ID, _ []change) bool { return id.Rel == rel })
+	}
+}
+
+// relationOf parses the name of a relation's file.
+func relationOf(name string) (rel page.Rel, isRelation bool) {
+	digits, hasPrefix := strings.CutPrefix(name, "rel-")
+	digits, isMap := strings.CutSuffix(digits, "_vm")
+	number, err := strconv.ParseUint(digits, 10, 32)
+	if rel = page.Rel(number); isMap {
+		rel = rel.VM()
+	}
+	return rel, hasPrefix && err == nil
+}

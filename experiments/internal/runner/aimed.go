@@ -1,0 +1,121 @@
+package runner
+
+import (
+	"slices"
+	"time"
+
+	"tornpage/engine/page"
+	"tornpage/experiments/internal/dbrun"
+	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+	"tornpage/sim"
+	"tornpage/sim/draw"
+)
+
+// buildDesign returns a run that has only the settings and the topology of a plan, as its design
+// leaves them. Settings alone would not show that a user's design turns full-page writes off.
+func (s Scenario) buildDesign(p faults.Plan, c run.Overrides) (*dbrun.Run, error) {
+	for _, kv := range c.Values {
+		p, _ = s.Set(p, kv.Key, kv.Value) // an invalid one is the caller's to report
+	}
+
+	x, err := dbrun.New(s.spec(), p, dbrun.Options{}, scenario.Checked)
+	if err == nil {
+		x.Topology, err = s.design.Build(x.Env)
+	}
+	return x, err
+}
+
+// aimAtUnprotectedWrites adds crashes within the disk writes that hold a page without an image in the WAL.
+// Random crashes seldom meet such a write. Plans that have full-page writes, or atomic pages, stay as they are.
+func aimAtUnprotectedWrites(p faults.Plan, x *dbrun.Run) faults.Plan {
+	storage, r := &x.Settings.Local, draw.New(p.Seed, "unprotected writes")
+	hasImages := storage.FullPageWrites && x.Settings.Toggle == 0 && storage.NewImagePolicy == nil
+	killsDecided := x.Env.Values.Given(setting.TornWritesKey)
+	hasAtomicPages := x.Settings.Disk.TearUnit() >= page.Size && killsDecided && !x.Settings.Disk.KillTearsWrites
+	servers := slices.DeleteFunc(slices.Clone(x.Topology.Nodes), func(n scenario.Node) bool { return len(n.Disks) == 0 })
+	if storage.Observe == nil || hasImages || hasAtomicPages || len(servers) == 0 || r.Chance(1, 4) {
+		return p
+	}
+	if !killsDecided {
+		p.Config = faults.WithValues(p.Config, faults.KV{Key: setting.TornWritesKey, Value: "on"})
+	}
+
+	var steps []faults.Step
+	for range 3 * len(servers) {
+		target := servers[r.N(uint64(len(servers)))].Name
+		trigger := faults.OnMark(1+r.N(4<<r.N(4)), sim.MarkIOUnprotected, target)
+		add := func(a faults.Action) {
+			steps = append(steps, faults.Step{Trigger: trigger, For: 10 * time.Millisecond, Action: a})
+		}
+
+		// A kill keeps a prefix of the write, which a power failure seldom does to a journal.
+		if r.Chance(2, 3) {
+			add(faults.Kill{Host: target})
+		} else {
+			add(faults.PowerOff{Machine: scenario.MachineOf(target)})
+		}
+
+		// Behind a network volume, a mirror or the writer's cache would otherwise complete the write.
+		for _, other := range x.Topology.Nodes {
+			if other.Name != target && len(servers) < len(x.Topology.Nodes) {
+				add(faults.PowerOff{Machine: scenario.MachineOf(other.Name)})
+			}
+		}
+	}
+	p.Steps = append(steps, p.Steps...)
+	return p
+}
+
+// drawRaces adds what a race between readers and cleanup needs, each part in a share of the plans so
+// that they also combine: old snapshots, slow clients and long stalls. hotKeys adds the contention.
+func (s Scenario) drawRaces(p faults.Plan, x *dbrun.Run) faults.Plan {
+	r := draw.New(p.Seed, "races")
+	set := func(key string, values ...string) {
+		p.Config = faults.WithValues(p.Config, faults.KV{Key: key, Value: values[r.N(uint64(len(values)))]})
+	}
+
+	// Shorter stalls are those of designs with checks of response times.
+	if x.Settings.Schedule.Stall >= time.Millisecond && r.Chance(1, 2) {
+		set("sched.long-stall", "30ms", "100ms")
+	}
+	if !s.relational {
+		return p
+	}
+	if r.Chance(2, 3) {
+		set(setting.RereadKey, "2ms", "10ms", "30ms")
+
+		// The first kind of cleanup that meets an old snapshot cancels it, and so hides the others.
+		for _, rarer := range []faults.KV{{Key: "heap.lines", Value: "0"}, {Key: "tree.items", Value: "0"}, {Key: "vacuum.nap", Value: "0s"}} {
+			if r.Chance(1, 3) {
+				set(rarer.Key, rarer.Value)
+			}
+		}
+	}
+
+	// A slow client holds its locks and its snapshot between two statements.
+	if replica := x.Topology.Endpoints.Replica; r.Chance(1, 4) && s.custom == nil {
+		server := scenario.WriterName
+		if replica != "" && r.Chance(3, 4) {
+			server = replica
+		}
+		for worker := 1; worker <= (x.Settings.Clients+1)/2 && worker <= 4; worker++ {
+			ends := faults.Ends{From: faults.HostEnd(run.ClientName(worker)), To: faults.HostEnd(server)}
+			slow := faults.Link{Ends: ends, Faults: faults.LinkFaults{Delay: 10 * time.Millisecond}}
+			p.Steps = slices.Insert(p.Steps, 0, faults.Step{Trigger: faults.At(0), For: time.Second, Action: slow})
+		}
+	}
+	return p
+}
+
+// hotKeys has many clients change few rows, in a pool that holds them all, so that pages fill, split and empty often.
+func hotKeys(keys, heapLines, treeItems, vacuumNap string) faults.Variant {
+	return faults.Variant{
+		Params: []faults.KV{{Key: "keys", Value: keys}, {Key: "clients", Value: "8"}, {Key: "think", Value: "2ms"}, {Key: "timeout", Value: "1500ms"}},
+		Config: []faults.KV{
+			{Key: "pool.pages", Value: "64"}, {Key: "heap.lines", Value: heapLines}, {Key: "tree.items", Value: treeItems}, {Key: "vacuum.nap", Value: vacuumNap},
+		},
+	}
+}
