@@ -30,6 +30,7 @@ var neverDrawn = map[string]string{
 	"seed.offset":          "the windows strategy sets it",
 	"only":                 "the shrinker sets it",
 	"fork.event":           "the shrinker sets it",
+	"fork.steps":           "the shrinker sets it",
 	"fork.seed":            "the shrinker sets it",
 	"sched.until":          "the shrinker sets it",
 	"sql.define":           "only a user's own script has such variables",

@@ -33,6 +33,9 @@ func Markdown(w io.Writer, b *bundle.Bundle, file string) error {
 		if told.Cause != "" {
 			fmt.Fprintf(&s, "Cause: %s.\n\n", plain(told.Cause))
 		}
+		if told.During != "" {
+			fmt.Fprintf(&s, "During: %s.\n\n", plain(told.During))
+		}
 		if told.Beyond != "" {
 			fmt.Fprintf(&s, "The plan exceeds what the design tolerates: %s.\n\n", plain(told.Beyond))
 		}

@@ -83,7 +83,7 @@ func ReadWindow(v *Values) Window { return setting.ReadWindow(v) }
 // ReadSeedOffset returns what a run subtracts from its plan's seed.
 func ReadSeedOffset(v *Values) uint64 { return setting.ReadSeedOffset(v) }
 
-// ReadFork reads the settings fork.event and fork.seed.
+// ReadFork reads the settings fork.event, fork.seed and fork.steps.
 func ReadFork(v *Values) Fork { return setting.ReadFork(v) }
 
 // MachineOf returns the name of a node's machine.

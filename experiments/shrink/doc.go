@@ -43,8 +43,9 @@
 //
 // After shrinking, the small plan is rerun with each safeguard turned back on, and without each
 // remaining fault, setting and client. The safeguards are fpw, checksums, trust-cache and
-// zero-damaged. If such a run passes, up to ten more seeds are tried. If one of them fails again,
-// the removed part only shifted the timing, and the report lists it last.
+// zero-damaged. If such a run passes, the same other seeds are run with and without the change. If the plan
+// then fails too often without it, the removed part only shifted the timing, and the report lists it last.
+// A plan that seldom fails under other seeds is forked just before the fault instead, with fork.steps=on.
 //
 // File names and headlines keep the seed that found the failure, even if the small plan has another.
 //

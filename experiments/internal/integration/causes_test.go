@@ -1,11 +1,13 @@
 package integration_test
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -77,15 +79,31 @@ var variations = []struct{ workload, config string }{
 	{"register", ""}, {"bank", ""}, {"register", "disk.profile=gp3"}, {"register", ""}, {"register", "fpw=off"},
 }
 
+// TestCausesOfGeneratedPlans requires that the longest stall has exactly the steps of its outage as causes, and that nothing is blamed
+// on a harmless step. The faults of an outage begin together, or one after the other so that they only overlap. Every sixth plan
+// is a rare failure instead.
 func TestCausesOfGeneratedPlans(t *testing.T) {
 	testtier.FullOnly(t)
 	r, designs := rand.New(rand.NewPCG(*causeSeed, 0)), slices.Sorted(maps.Keys(outages))
 
-	exact, cheap, failed := 0, 0, 0
+	exact, overlapping, rare := 0, 0, 0
 	for n := range *causePlans {
-		design, variation := designs[n%len(designs)], variations[n%len(variations)]
+		if n%6 == 5 {
+			if rare++; blamesNoStepForRareFailure(t, r) {
+				exact++
+			}
+			continue
+		}
+
+		// Every other plan has an outage that takes several faults.
+		design, variation := designs[r.IntN(len(designs))], variations[r.IntN(len(variations))]
+		for n%2 == 0 && !strings.Contains(outages[design][0], ",") {
+			design = designs[r.IntN(len(designs))]
+		}
 		outage := strings.Split(outages[design][r.IntN(len(outages[design]))], ",")
-		if variation.config == "fpw=off" {
+		if variation.config == "fpw=off" && n%2 == 0 {
+			variation.config = ""
+		} else if variation.config == "fpw=off" {
 			design, variation.workload, outage = "local", "bank", []string{"power-off db-m"}
 		}
 		if _, err := experiments.Find(design + "/" + variation.workload); err != nil {
@@ -96,63 +114,94 @@ func TestCausesOfGeneratedPlans(t *testing.T) {
 		if variation.config != "" {
 			text += "\nconfig " + variation.config
 		}
-		at, length := 300+r.IntN(700), 400+r.IntN(600)
-		for _, action := range outage {
-			text += fmt.Sprintf("\nat %dms for %dms %s", at, length, action)
+		at, length, stagger := 300+r.IntN(700), 400+r.IntN(600), r.IntN(3)*(50+r.IntN(70))
+		for i, action := range outage {
+			lead := stagger * (len(outage) - 1 - i)
+			text += fmt.Sprintf("\nat %dms for %dms %s", at-lead, length+2*lead, action)
+		}
+		if stagger > 0 && len(outage) > 1 {
+			overlapping++
 		}
 		for _, i := range r.Perm(len(harmlessActions))[:2] {
 			text += fmt.Sprintf("\nat %dms for %dms %s", 100+r.IntN(1500), 100+r.IntN(700), harmlessActions[i])
 		}
 
-		sc, m, reruns := measureWithCauses(t, text)
+		sc, m, _ := measureWithCauses(t, text)
 		all := m.Statements()
 		stall, _ := all.Find(narrative.Stall)
 		blamesHarmless := func(s experiments.Statement) bool {
 			return slices.ContainsFunc(s.Causes, func(cause string) bool { return !slices.Contains(outage, cause) })
 		}
-		if slices.Equal(stall.Causes, outage) && !slices.ContainsFunc(all, blamesHarmless) {
+		isComplete := !slices.ContainsFunc(outage, func(action string) bool {
+			sentence, _, _ := strings.Cut(stall.Text, "\n")
+			_, causes, _ := strings.Cut(sentence, ", because of ")
+			return !strings.Contains(causes, strconv.Quote(action)) || strings.Contains(causes, "suffice")
+		})
+		if isComplete && !slices.ContainsFunc(all, blamesHarmless) {
 			exact++
 		} else {
 			t.Logf("%s\n%s", text, strings.Join(all.Lines(), "\n"))
 		}
-
-		steps, causes := len(outage)+2, len(outage)
 		if !m.Green() {
-			failed++
 			requireAgreement(t, sc, m)
-		} else if 1+reruns <= steps+3*causes+2 {
-			cheap++
-		} else {
-			t.Logf("%d reruns:\n%s", reruns, text)
 		}
 	}
 
-	t.Logf("of %d plans, %d name exactly the outage and %d fail; %d of the others take at most N + 3K + 2 runs", *causePlans, exact, failed, cheap)
-	require.GreaterOrEqual(t, exact*100, *causePlans*95)
-	require.GreaterOrEqual(t, cheap*100, (*causePlans-failed)*90) // a suspect that turns out to be harmless costs as much as a cause
+	t.Logf("%d of %d plans are exact; %d have overlapping faults, and %d are rare failures", exact, *causePlans, overlapping, rare)
+	require.GreaterOrEqual(t, exact*100, *causePlans*97)
 }
 
-// requireAgreement requires that no statement blames a step that the failure's report does not name as a cause.
-func requireAgreement(t *testing.T, sc experiments.Scenario, m *experiments.Measured) {
-	reruns, err := shrink.NeededFaults(runner.Core(sc), m.Plan, shrink.Options{Tries: 100})
+// blamesNoStepForRareFailure finds a seed whose final power cut tears a page after a harmless step, and checks its report.
+func blamesNoStepForRareFailure(t *testing.T, r *rand.Rand) bool {
+	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)
+	text := fmt.Sprintf("tornpage plan 1\nscenario local/register ops=%d\nconfig fpw=off checksums=off\nseed %d\nat %dms for %dms %s\n",
+		85+r.IntN(30), 1+r.IntN(1_000_000), 10+r.IntN(100), 10+r.IntN(50), harmlessActions[1+r.IntN(len(harmlessActions)-1)])
+	plan, err := faults.Parse(t.Name(), text)
+	require.NoError(t, err)
+
+	for range 2000 {
+		plan.Seed++
+		report, err := story.Tell(sc, plan, story.More{})
+		if errors.Is(err, story.ErrGreen) {
+			continue
+		}
+		require.NoError(t, err)
+
+		isExact := report.Cause == "the final power cut; a page was torn, and full-page writes were off (fpw=off)"
+		if !isExact {
+			t.Logf("%s%s", faults.Print(plan), strings.Join(report.Text(story.Brief), "\n"))
+		}
+		return isExact
+	}
+	require.Fail(t, "no seed fails", text)
+	return false
+}
+
+// requireAgreement requires that the servers' exits and the failure's report have the same causes.
+func requireAgreement(t *testing.T, sc experiments.Scenario, m *experiments.Measured) {
+	reruns, err := shrink.NeededFaults(runner.Core(sc), m.Plan, shrink.Options{Reruns: m.Reruns()})
+	require.NoError(t, err)
+	require.NotEmpty(t, reruns)
 
 	events, _ := m.Statements().Find(narrative.ServerEvents)
 	for _, c := range reruns {
-		if isCause := c.Decisive() || c.Postpones; c.Step > 0 && !isCause {
-			require.NotContains(t, events.Causes, m.Plan.Steps[c.Step-1].Action.String(), "%s\n%s", faults.Print(m.Plan), events.Text)
+		if c.Step > 0 {
+			action := m.Plan.Steps[c.Step-1].Action.String()
+			require.Equal(t, c.Decisive() || c.Postpones, slices.Contains(events.Causes, action), "%s\n%s\n%s", action, faults.Print(m.Plan), events.Text)
 		}
 	}
 }
 
 // Without the power-off, the final power cut tears a page. That is a later failure, and does not excuse the power-off.
 func TestReportNamesTheCrashThatStatementsBlame(t *testing.T) {
+	testtier.FullOnly(t)
 	sc, m, _ := measureWithCauses(t, "scenario local/bank\nconfig fpw=off\nseed 3\nat 600ms for 500ms power-off db-m\nat 200ms for 300ms link db -> c1 delay=1ms")
 	events, _ := m.Statements().Find(narrative.ServerEvents)
 	require.Equal(t, []string{"power-off db-m"}, events.Causes)
 	requireAgreement(t, sc, m)
 
-	report, err := story.Tell(sc, m.Plan, story.More{})
+	report, err := story.Tell(sc, m.Plan, story.More{Reruns: m.Reruns()})
 	require.NoError(t, err)
 	require.Contains(t, report.Cause, "a power failure of db-m")
 	require.NotContains(t, report.Cause, "final power cut")

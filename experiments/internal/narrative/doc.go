@@ -12,7 +12,7 @@
 //
 // # Causes
 //
-// A rerun lacks an episode if a stall is half as long there, or is shorter by 500 ms and a tenth, or if a quarter of the events remain.
+// An episode is clearly smaller in a rerun if a stall is half as long there, or is shorter by 50 ms and 5%, or if a quarter of the events remain.
 // A statement says "because of" the steps of a Cause. If that is not known, it says "during" the steps that were active.
 //
 // # Writes

@@ -15,17 +15,16 @@ type Finding struct {
 	isLength bool   // its size is a duration, and not a count
 }
 
-// Episode is occurrences of a Finding that follow each other closely, with no new fault in between.
+// Episode is occurrences of a Finding that follow each other closely, with no new fault among them.
 type Episode struct {
 	// Cause is nil until reruns have shown what the episode depends on.
 	Cause *Cause
 
 	span
-	size     int64
-	times    int           // the number of occurrences
-	onset    time.Duration // of the fault with which it began, or forever
-	triggers []int         // the steps that struck then
-	finding  *Finding
+	window  span // in which a rerun has the same episode
+	size    int64
+	times   int // the number of occurrences
+	finding *Finding
 }
 
 // Cause has the numbers of the steps on which an Episode depends. It may have none.
@@ -39,7 +38,7 @@ type Cause struct {
 func (c Cause) Steps() []int { return slices.Concat(c.Needed, c.Spare) }
 
 // Effects is the findings of a rerun, in the form in which an Episode is sought among them.
-type Effects map[string][]*Episode
+type Effects map[string][]span
 
 // count returns a finding whose size is the number of its spans.
 func (d *detector) count(name string, spans []span) *Finding { return d.observe(name, spans, false) }
@@ -49,31 +48,62 @@ func (d *detector) measure(name string, spans []span) *Finding { return d.observ
 
 func (d *detector) observe(name string, spans []span, isLength bool) *Finding {
 	f := &Finding{name: name, spans: spans, isLength: isLength}
-	var current *Episode
-	for _, s := range slices.SortedFunc(slices.Values(spans), func(a, b span) int { return cmp.Compare(a.from, b.from) }) {
-		onset, triggers := forever, []int(nil)
-		for _, fault := range d.faults {
-			if (span{s.from - longestPause, min(s.to, s.from+longestPause)}).contains(fault.From) {
-				onset, triggers = min(onset, fault.From), append(triggers, fault.Number)
-			}
-		}
+	d.effects[name] = spans
 
-		if current == nil || s.from-current.to > 2*aftermath || onset != forever && onset > current.to {
-			current = &Episode{span: s, onset: onset, triggers: triggers, finding: f}
+	var current *Episode
+	var first span // of the current episode
+	for _, s := range slices.SortedFunc(slices.Values(spans), func(a, b span) int { return cmp.Compare(a.from, b.from) }) {
+		isNewFault := func(fault Step) bool { return fault.span().overlaps(s) && fault.From > first.to }
+		if current == nil || s.from-current.to > 2*aftermath || slices.ContainsFunc(d.faults, isNewFault) {
+			current, first = &Episode{span: s, finding: f}, s
 			f.Episodes = append(f.Episodes, current)
 		}
 
 		current.to = max(current.to, s.to)
 		current.times++
-		if isLength {
-			current.size += int64(s.length())
-		} else {
-			current.size++
+		current.size += f.sizeIn(s, s)
+	}
+
+	for _, e := range f.Episodes {
+		e.window = d.windowOf(e)
+	}
+	return f
+}
+
+// windowOf returns where to seek an episode in a rerun. Another seed moves it, but not beyond the start of a fault or into another episode.
+func (d *detector) windowOf(e *Episode) span {
+	reach := time.Second + e.from/10
+	window := span{e.from - reach, e.to + reach}
+	stopAt := func(at time.Duration) {
+		if at <= min(e.from+longestPause, e.to) {
+			window.from = max(window.from, min(at, e.from))
+		} else if at >= e.to {
+			window.to = min(window.to, max(at-longestPause, e.to)) // a stall counts from the last success
 		}
 	}
 
-	d.effects[name] = f.Episodes
-	return f
+	for _, fault := range d.faults {
+		stopAt(fault.From)
+	}
+	for _, other := range e.finding.Episodes {
+		if other.from < e.from {
+			stopAt(other.to)
+		} else if other != e {
+			stopAt(max(other.from, e.to))
+		}
+	}
+	return window
+}
+
+// sizeIn returns how much of an occurrence lies in a window.
+func (f *Finding) sizeIn(window, occurrence span) int64 {
+	switch {
+	case f.isLength:
+		return int64(window.overlap(occurrence))
+	case window.overlaps(occurrence):
+		return 1
+	}
+	return 0
 }
 
 // episodesWith returns the episodes that contain any of some spans.
@@ -83,55 +113,34 @@ func (f *Finding) episodesWith(spans ...span) []*Episode {
 	})
 }
 
-// nearest returns the episode that overlaps a span the most, or else is closest to it, and their distance.
-func (f *Finding) nearest(s span) (nearest *Episode, distance time.Duration) {
-	distance = forever
-	for _, e := range f.Episodes {
-		if d := max(s.from, e.from) - min(s.to, e.to); d < distance {
-			nearest, distance = e, d
+// ShareIn returns how much of the episode a rerun has, from 0 to 1.
+func (e *Episode) ShareIn(rerun Effects) float64 {
+	// A stall that is still in its place is measured there, so that a longer end does not make up for a later start.
+	occurrences, window := rerun[e.finding.name], e.window
+	if e.finding.isLength && slices.ContainsFunc(occurrences, func(s span) bool { return s.overlap(e.span) > e.length()/4 }) {
+		window = e.span
+	}
+
+	var size int64
+	for _, s := range occurrences {
+		if isOtherOutage := s.from < e.window.from-aftermath && s.to > e.window.to+aftermath; !isOtherOutage {
+			size += e.finding.sizeIn(window, s)
 		}
 	}
-	return nearest, distance
+	return min(1, float64(size)/float64(e.size))
 }
 
-// leftIn returns how much of the episode a rerun still has. Its schedule differs, so that need not be at the very same time.
-func (e *Episode) leftIn(rerun Effects) (size int64) {
-	reach := time.Second + e.from/10
-	for _, other := range rerun[e.finding.name] {
-		nearest, distance := e.finding.nearest(other.span)
-		hasOwnCause := distance > 0 && other.onset != forever && !span{e.from - longestPause, e.to + longestPause}.contains(other.onset)
-
-		// Any step that begins in the middle of an episode splits it, and a rerun without that step has it in one piece.
-		covers := other.overlaps(e.span) && other.overlap(e.span) >= min(aftermath, e.length()/2)
-		if nearest == e && distance <= reach && !hasOwnCause || covers {
-			size += other.size
-		}
-	}
-	return size
-}
-
-// Persists reports whether a rerun still has most of the episode.
-func (e *Episode) Persists(rerun Effects) bool {
-	const jitter = int64(500 * time.Millisecond) // of timeouts and retries
-	left := e.leftIn(rerun)
+// Margin returns by what share an episode that lasts must shrink to be clearly shorter. The package comment has the rule.
+func (e *Episode) Margin() float64 {
 	if !e.finding.isLength {
-		return left > e.size/4
+		return 1
 	}
-	return left > e.size/2 && e.size-left < max(jitter, e.size/10)
+	return min(max(float64(longestPause)/float64(e.size), 0.05), 0.5)
 }
 
-// Remains reports whether a rerun still has a part of an episode that lasts, and one that is worth a cause of its own.
-func (e *Episode) Remains(rerun Effects) bool {
-	return e.finding.isLength && e.leftIn(rerun) >= max(e.size/10, int64(aftermath))
+// StepsUntil returns the removable steps that began before an episode ended. A later one cannot be its cause.
+func (f *Findings) StepsUntil(e *Episode) []int {
+	return slices.DeleteFunc(f.RemovableSteps(), func(number int) bool {
+		return slices.ContainsFunc(f.Steps, func(s Step) bool { return s.Number == number && s.From > e.to })
+	})
 }
-
-// Overlaps reports whether two episodes, of any findings, happened at the same time.
-func (e *Episode) Overlaps(other *Episode) bool { return e.overlaps(other.span) }
-
-// BeganWith reports whether one of some steps struck just as the episode began.
-func (e *Episode) BeganWith(steps []int) bool {
-	return slices.ContainsFunc(e.triggers, func(step int) bool { return slices.Contains(steps, step) })
-}
-
-// Lasts reports whether the episode has a length, and so can have parts with different causes.
-func (e *Episode) Lasts() bool { return e.finding.isLength }

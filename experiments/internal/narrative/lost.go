@@ -12,7 +12,7 @@ type lostCommits struct{ reported, unreported losses }
 // losses are the rollbacks that lost commits before the final power cut, and those that did so in it.
 type losses struct {
 	planned, final checkers.Rollbacks
-	finding        *Finding // of the outages that the planned ones end; nil if their times are not known
+	finding        *Finding // has for each of their commits the outage that lost it; nil if their times are not known
 }
 
 func (d *detector) findLostCommits() *lostCommits {
@@ -39,7 +39,8 @@ func (d *detector) sortLosses(name string, rs checkers.Rollbacks) (l losses) {
 
 	var outages []span
 	for _, r := range l.planned {
-		outages = append(outages, span{d.Log.TimeOf(d.lastCommitBefore(r.Event)), d.Log.TimeOf(r.Event)})
+		outage := span{d.Log.TimeOf(d.lastCommitBefore(r.Event)), d.Log.TimeOf(r.Event)}
+		outages = append(outages, slices.Repeat([]span{outage}, r.Commits)...)
 	}
 	l.finding = d.count(name, outages)
 	return l

@@ -95,19 +95,21 @@ func TestEpisodesInReruns(t *testing.T) {
 		return span{time.Duration(from * float64(time.Second)), time.Duration(to * float64(time.Second))}
 	}
 	for name, c := range map[string]struct {
-		rerun    span
-		persists bool
+		rerun span
+		share float64
 	}{
-		"the same":          {seconds(3, 4), true},
-		"a little later":    {seconds(3.5, 4.4), true},
-		"half as long":      {seconds(3, 3.5), false},
-		"at another time":   {seconds(9, 10), false},
-		"longer than it is": {seconds(2, 8), true},
+		"the same":           {seconds(3, 4), 1},
+		"a little later":     {seconds(4, 4.9), 0.9},
+		"half as long":       {seconds(3, 3.5), 0.5},
+		"at another time":    {seconds(9, 10), 0},
+		"longer than it is":  {seconds(2, 8), 1},
+		"with a later start": {seconds(3.2, 4.5), 0.8},
+		"another outage":     {seconds(1, 30), 0},
 	} {
 		original, rerun := &detector{effects: Effects{}}, &detector{effects: Effects{}}
 		stalls := original.measure("stalls", []span{seconds(3, 4)})
 		rerun.measure("stalls", []span{c.rerun})
-		require.Equal(t, c.persists, stalls.Episodes[0].Persists(rerun.effects), name)
+		require.InDelta(t, c.share, stalls.Episodes[0].ShareIn(rerun.effects), 1e-6, name)
 	}
 }
 

@@ -32,11 +32,11 @@ func PageKey(id page.ID) string {
 
 // Tell fills Story with what "tornpage run" prints. Causes need reruns, which can take many times as long as the run.
 func (r *Recording) Tell(sc experiments.Scenario, withCauses bool) {
-	if !r.measured.Worst().Green() {
-		r.tellFailure(sc, withCauses)
-	}
 	if withCauses {
 		_ = r.measured.FindCauses(context.Background(), sc, 1, func() {}) // without the reruns, statements say "during"
+	}
+	if !r.measured.Worst().Green() {
+		r.tellFailure(sc, withCauses)
 	}
 	for _, s := range r.measured.Statements() {
 		line := Line{Kind: string(s.Kind), Text: s.Text, At: s.From, Until: s.To, Server: r.serverIn(s.Text, s.From)}
@@ -68,7 +68,7 @@ func (r *Recording) tellUndoneTears() {
 }
 
 func (r *Recording) tellFailure(sc experiments.Scenario, withCauses bool) {
-	s, err := story.Tell(sc, r.measured.Plan, story.More{NoReruns: !withCauses})
+	s, err := story.Tell(sc, r.measured.Plan, story.More{NoReruns: !withCauses, Reruns: r.measured.Reruns()})
 	if err != nil {
 		r.Story = append(r.Story, Line{Kind: "headline", Text: r.measured.Worst().What, At: r.End})
 		return

@@ -17,7 +17,7 @@ type Breach struct {
 	Cause  string          // the check's sentence with "#" for each number
 }
 
-// Unconfirmed is the Breach of a Counterfactual that passed, but was not repeated with enough other seeds.
+// Unconfirmed is the Breach of a Counterfactual that passed, but for which too few other seeds showed the failure.
 var Unconfirmed = Breach{Result: checkers.Undecided}
 
 // Breach is that of the run's worst verdict.

@@ -27,12 +27,18 @@ func (r *Result) withExplicitStress(p faults.Plan) faults.Plan {
 }
 
 // Repeat runs a changed plan, in which the clients work and servers stay down for as long as in m.
-// It returns what happened there, and whether it passed. Findings must have been called.
-func (m *Traced) Repeat(ctx context.Context, sc Scenario, p faults.Plan) (effects narrative.Effects, passed bool, err error) {
-	rerun, err := sc.Trace(p, Options{Context: ctx, original: m})
-	if err != nil {
-		return nil, false, err
+func (m *Traced) Repeat(ctx context.Context, sc Scenario, p faults.Plan) (*Traced, error) {
+	opt := Options{Context: ctx, SkipStatements: m.narration.findings == nil}
+	if len(m.Plan.Steps) > 0 {
+		opt.original = m
 	}
-	narrated := rerun.narrated()
-	return m.narration.findings.EffectsOf(narrated), narrated.Passed, nil
+	return sc.Trace(p, opt)
+}
+
+// EffectsOf returns what happened in a rerun of m, or nil if nobody has asked for the findings of m.
+func (m *Traced) EffectsOf(rerun *Traced) narrative.Effects {
+	if m.narration.findings == nil {
+		return nil
+	}
+	return m.narration.findings.EffectsOf(rerun.narrated())
 }

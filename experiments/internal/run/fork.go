@@ -35,6 +35,8 @@ func (x *Run) scheduleFork() {
 			x.System.OnFork()
 		}
 		x.World.Reseed(x.fork.Seed)
-		x.inj.EndFaults()
+		if !x.fork.KeepsSteps {
+			x.inj.EndFaults()
+		}
 	})
 }

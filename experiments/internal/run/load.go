@@ -40,7 +40,8 @@ type loadState struct {
 // AdaptLoad is called before the world is created. It refuses a plan that is too long even for slow clients.
 func (x *Checked) AdaptLoad(load Load) error {
 	x.load = &loadState{Load: load, endpoints: [2]endpoint{{server: load.Writer}, {server: load.Replica}}}
-	if original := x.Options.original; original != nil {
+	isFixed := load.MaxOps == 0 && len(x.Plan.Steps) == 0 // nothing is left that could last as long as in the original
+	if original := x.Options.original; original != nil && !isFixed {
 		x.QuietAt, x.plannedEnd = original.narration.quietAt, true
 		x.load.lastStart, x.Options.MaxEvents = x.QuietAt, 10*max(x.Options.MaxEvents, original.Events)
 		x.load.MaxOps *= 10 // without the outage, its clients get more done

@@ -104,6 +104,7 @@ type Measured struct {
 	Kinds     map[faults.Kind]uint64 // of the plan: how often each really struck
 
 	traced run.Traced
+	reruns *rerun.Reruns
 }
 
 // MeasuredOf converts a traced run, which may be nil.
@@ -147,9 +148,13 @@ func (m *Measured) Statements() narrative.Statements { return TracedOf(m).Statem
 
 // FindCauses reruns a plan of up to eight steps without each of them, on so many cores, and calls ran after each rerun.
 // Statements then says "because of" the steps that an effect needed, instead of "during" those that were active.
-func (m *Measured) FindCauses(ctx context.Context, sc Scenario, jobs int, ran func()) error {
-	return rerun.Attribute(ctx, Core(sc), &m.traced, jobs, ran)
+func (m *Measured) FindCauses(ctx context.Context, sc Scenario, jobs int, ran func()) (err error) {
+	m.reruns, err = rerun.Attribute(ctx, Core(sc), &m.traced, jobs, ran)
+	return err
 }
+
+// Reruns returns those of FindCauses, or nil. The story of a failure can share them; see story.More.
+func (m *Measured) Reruns() *rerun.Reruns { return m.reruns }
 
 // Highlights returns the lines that "tornpage run" prints below its chart. If they exceed room, it leaves out minor ones.
 // isGenerated says that the plan was drawn from a seed.

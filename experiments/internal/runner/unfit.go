@@ -12,10 +12,6 @@ import (
 	"tornpage/faults"
 )
 
-// otherSeeds must also each stall with a setting and pass without it, before the setting is blamed. One seed
-// would prove little: a harmless setting changes the schedule too, and so decides whether a bug strikes.
-const otherSeeds = 4
-
 // UnfitSettings finds out by reruns whether a plan stalls, even without faults, because of the numbers that it gives to these keys.
 // If so, it returns those settings and a run that stalls. It names none for a wrong answer or damaged data.
 //
@@ -26,26 +22,32 @@ func (s Scenario) UnfitSettings(ctx context.Context, p faults.Plan, keys []strin
 		return nil, nil
 	}
 
-	first, err := Core(s).Trace(p, run.Options{Context: ctx, SkipStatements: true})
-	stalls := func(v *rerun.Verdict) bool { return v.OnlyUnavailable && v.Result == checkers.Broken } // an undecided run may only be slow
-	if err != nil || !stalls(&rerun.Verdict{Result: first.Worst().Result, OnlyUnavailable: first.OnlyUnavailable}) {
+	trace := func(p faults.Plan) (*run.Traced, error) {
+		return Core(s).Trace(p, run.Options{Context: ctx, SkipStatements: true})
+	}
+	first, err := trace(p)
+	if err != nil || !first.OnlyUnavailable || first.Worst().Result != checkers.Broken { // an undecided run may only be slow
 		return nil, nil
 	}
 
-	reruns := rerun.ForVerdicts(ctx, Core(s), first, p.WithSteps(nil))
+	reruns := rerun.New(first, p.WithSteps(nil), trace)
 	without := func(settings ...faults.KV) faults.Plan {
 		healthy := reruns.Without()
 		healthy.Config = slices.DeleteFunc(slices.Clone(healthy.Config), func(kv faults.KV) bool { return slices.Contains(settings, kv) })
 		return healthy
 	}
 	stallsWithout := func(settings ...faults.KV) bool {
-		verdict := reruns.Outcome(without(settings...))
-		return verdict != nil && stalls(verdict)
+		outcome := reruns.Outcome(without(settings...))
+		return outcome != nil && outcome.OnlyUnavailable && outcome.Result == checkers.Broken
 	}
-	if !stallsWithout() || !reruns.Recurs(without(), otherSeeds, otherSeeds, stalls) {
+	if !stallsWithout() {
 		return nil, nil
 	}
-	if answer, _ := reruns.Needs(without(suspects...), rerun.Seeds{Least: otherSeeds, Most: otherSeeds}, rerun.Fails); answer != rerun.Needed {
+
+	// A value that cannot work fails under nearly every seed. A harmless one only decides whether a bug strikes.
+	failure := reruns.EffectIf(rerun.Fails)
+	failure.Seeds = 5
+	if answer, _ := reruns.Needs(without(suspects...), failure); answer != rerun.Needed {
 		return nil, nil
 	}
 

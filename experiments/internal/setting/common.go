@@ -119,13 +119,16 @@ func ReadSeedOffset(v *Values) uint64 {
 type Fork struct {
 	Event uint64 // 0: never
 	Seed  uint64
+	// KeepsSteps says that the plan's steps go on all the same.
+	KeepsSteps bool
 }
 
-// ReadFork reads the settings fork.event and fork.seed.
+// ReadFork reads the settings fork.event, fork.seed and fork.steps.
 func ReadFork(v *Values) Fork {
 	event := v.Config("fork.event", "event after which all faults end and the schedule follows fork.seed; 0: never").In(Checked)
 	seed := v.Config("fork.seed", "seed of the schedule after fork.event").In(Checked)
-	return Fork{Event: uint64(event.Int(0, 0, 1<<62)), Seed: uint64(seed.Int(1, 0, 1<<62))}
+	steps := v.Config("fork.steps", "the steps go on after fork.event").In(Checked)
+	return Fork{Event: uint64(event.Int(0, 0, 1<<62)), Seed: uint64(seed.Int(1, 0, 1<<62)), KeepsSteps: steps.Bool(false)}
 }
 
 // RereadKey is the setting that keeps old snapshots open in the servers.

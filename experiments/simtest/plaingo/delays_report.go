@@ -67,10 +67,10 @@ func (x *simulation) explainDelays(sc run.Scenario, failed *run.Traced) (lines [
 
 	isCandidate := func(h *heldStatement) bool { return h.step >= 0 && h.event <= run.ShownAt(failed) }
 	candidates := slices.DeleteFunc(exact.heldStatements, func(h *heldStatement) bool { return !isCandidate(h) })
-	reruns := rerun.ForVerdicts(context.Background(), sc, failed, failed.Plan)
+	reruns := rerun.Of(context.Background(), sc, failed)
 	passes := func(p faults.Plan) bool {
-		answer, _ := reruns.Needs(p, rerun.Seeds{}, rerun.Fails) // a delay is aimed at one seed's schedule, and means nothing in another
-		return answer == rerun.Needed
+		outcome := reruns.Outcome(p) // a delay is aimed at one seed's schedule, and means nothing in another
+		return outcome != nil && !rerun.Fails(outcome)
 	}
 
 	// Among many delays, a rerun without one would pass merely because it has another schedule.

@@ -25,7 +25,7 @@ func tell(ctx context.Context, a *app.App, sc experiments.Scenario, m *experimen
 	}
 	_, done := a.Progress(app.UnknownTotal, "explaining the failure")
 	defer done()
-	s, err := app.Interruptible(ctx, func() (*story.Story, error) { return story.Tell(sc, m.Plan, story.More{}) })
+	s, err := app.Interruptible(ctx, func() (*story.Story, error) { return story.Tell(sc, m.Plan, story.More{Reruns: m.Reruns()}) })
 	if err != nil {
 		return nil
 	}

@@ -1,15 +1,17 @@
 // Package rerun finds causes by running a plan again without some of its steps or settings.
-// The statements of a run and the report of a failure both ask it, so they accept the same proof.
+// The statements of a run and the report of a failure both ask Reruns.Needs, so they accept the same proof.
 //
 // Leaving anything out shifts the whole schedule, which alone can make an effect vanish.
-// A cause is therefore needed only if the effect stays away without it under other seeds too.
+// Needs therefore runs the same seeds with and without the step, and compares the effect in each pair.
 package rerun
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"sync"
 
-	"tornpage/checkers"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
 	"tornpage/faults"
 )
@@ -19,115 +21,110 @@ type Answer uint8
 
 // The answers.
 const (
-	Unknown Answer = iota // too few reruns could be made
+	Unknown Answer = iota // the effect is too rare under other seeds, or too few reruns could be made
 	NotNeeded
 	Needed
 )
 
-// Seeds says how many other seeds decide an Answer.
-type Seeds struct {
-	Least int // with fewer, it is Unknown
-	Most  int
+// Outcome is what is kept of a rerun.
+type Outcome struct {
+	Failure
+	Plan            faults.Plan
+	OnlyUnavailable bool // as in run.Result
+	Effects         narrative.Effects
 }
 
-// Two seeds decide about an effect that nearly every seed has. A failure can be much rarer.
-var (
-	ForCommonEffects = Seeds{2, 2}
-	ForFailures      = Seeds{3, 10}
-)
+// Effect is the one thing that Needs measures, such as a stall, a loss or a failure.
+type Effect struct {
+	Share  func(*Outcome) float64 // how much of it a rerun has, from 0 to 1
+	Margin float64                // a share that is smaller by this much is clearly smaller
+	Seeds  int                    // the most other seeds that are tried
 
-// mostReruns is the usual budget. Only steps that can replace each other come near it.
-const mostReruns = 120
+	mayFork bool   // if it is too rare under other seeds, they are tried again from the step on
+	forkAt  uint64 // the event up to which they then repeat the original run
+}
 
-// Reruns repeats one run with changes. It keeps only an Outcome of each rerun, and makes none twice.
-// It is not safe for concurrent use.
-type Reruns[Outcome any] struct {
-	// Budget is how many more reruns it may make.
-	Budget int
+// leastShare is the share up to which a rerun lacks an effect.
+const leastShare = 0.25
 
+// reseeded returns a plan with the nth other seed.
+func (e Effect) reseeded(p faults.Plan, n int) faults.Plan {
+	if e.forkAt == 0 {
+		p.Seed += uint64(n)
+		return p
+	}
+	p.Config = faults.WithValues(p.Config, faults.KV{Key: "fork.steps", Value: "on"})
+	return run.Forked(p, e.forkAt, uint64(n))
+}
+
+// exceeds reports whether one share is clearly larger than another.
+func (e Effect) exceeds(a, b float64) bool {
+	return a > leastShare && (a-b >= e.Margin || b <= a*leastShare)
+}
+
+// Reruns repeats one run with changes, and makes no rerun twice. It is not safe for concurrent use.
+type Reruns struct {
 	original *run.Traced
 	plan     faults.Plan
-	try      func(faults.Plan) (Outcome, error)
+	try      func(faults.Plan) (*run.Traced, error)
+	ran      func()              // is called after each rerun
 	outcomes map[string]*Outcome // by the plan's text; nil if the rerun failed
 	err      error
 }
 
 // New returns the reruns of a plan, whose own run is original. try makes one rerun.
-func New[Outcome any](original *run.Traced, p faults.Plan, budget int, try func(faults.Plan) (Outcome, error)) *Reruns[Outcome] {
-	return &Reruns[Outcome]{Budget: budget, original: original, plan: p, try: try, outcomes: map[string]*Outcome{}}
+func New(original *run.Traced, p faults.Plan, try func(faults.Plan) (*run.Traced, error)) *Reruns {
+	return &Reruns{original: original, plan: p, try: try, ran: func() {}, outcomes: map[string]*Outcome{}}
 }
 
-// Verdict is the Outcome of a rerun of which only the result of its checks matters.
-type Verdict struct {
-	Result          checkers.Result
-	OnlyUnavailable bool // as in run.Result
+// Of returns the reruns of a run. Their clients work, and their servers stay down, for as long as in that run.
+func Of(ctx context.Context, sc run.Scenario, m *run.Traced) *Reruns {
+	return New(m, m.Plan, func(p faults.Plan) (*run.Traced, error) { return m.Repeat(ctx, sc, p) })
 }
-
-// ForVerdicts returns reruns with that outcome.
-func ForVerdicts(ctx context.Context, sc run.Scenario, original *run.Traced, p faults.Plan) *Reruns[Verdict] {
-	return New(original, p, mostReruns, func(p faults.Plan) (Verdict, error) {
-		m, err := sc.Trace(p, run.Options{Context: ctx, SkipStatements: true})
-		if err != nil {
-			return Verdict{}, err
-		}
-		return Verdict{m.Worst().Result, m.OnlyUnavailable}, nil
-	})
-}
-
-// Fails reports whether a rerun did not pass.
-func Fails(v *Verdict) bool { return v.Result != checkers.Holds }
 
 // Without returns the plan without some steps, which count from 1. It keeps the settings that the whole plan implies.
-func (r *Reruns[Outcome]) Without(steps ...int) faults.Plan {
-	return r.original.Without(r.plan, steps...)
+func (r *Reruns) Without(steps ...int) faults.Plan { return r.original.Without(r.plan, steps...) }
+
+// Outcome returns that of a plan, or nil if it could not be run.
+func (r *Reruns) Outcome(p faults.Plan) *Outcome {
+	r.prefetch(1, p)
+	return r.outcomes[keyOf(p)]
 }
 
-// Err returns the first error of a rerun.
-func (r *Reruns[Outcome]) Err() error { return r.err }
-
-// Prefetch makes some reruns on up to so many cores. try must allow that.
-func (r *Reruns[Outcome]) Prefetch(cores int, plans ...faults.Plan) {
+// prefetch makes the missing reruns of some distinct plans, on up to so many cores. try must allow that.
+func (r *Reruns) prefetch(cores int, plans ...faults.Plan) {
 	var group sync.WaitGroup // errgroup would add a module to the go.mod of every user's test
-	var mutex sync.Mutex
 	slots := make(chan struct{}, max(cores, 1))
+	outcomes, errs := make([]*Outcome, len(plans)), make([]error, len(plans))
 
-	for _, p := range plans {
-		mutex.Lock()
-		isNew := r.reserve(p)
-		mutex.Unlock()
-		if !isNew {
-			continue
+	for i, p := range plans {
+		var isKnown bool
+		switch outcomes[i], isKnown = r.outcomes[keyOf(p)]; {
+		case isKnown:
+		case cores <= 1: // a user's test may fail or panic only on its own goroutine
+			outcomes[i], errs[i] = r.run(p)
+		default:
+			slots <- struct{}{}
+			group.Go(func() {
+				outcomes[i], errs[i] = r.run(p)
+				<-slots
+			})
 		}
-
-		slots <- struct{}{}
-		group.Go(func() {
-			outcome, err := r.try(p)
-			<-slots
-
-			mutex.Lock()
-			defer mutex.Unlock()
-			r.store(p, outcome, err)
-		})
 	}
 	group.Wait()
+
+	for i, p := range plans {
+		r.outcomes[keyOf(p)], r.err = outcomes[i], cmp.Or(r.err, errs[i])
+	}
 }
 
-// reserve takes a rerun from the budget, unless the plan has had one.
-func (r *Reruns[Outcome]) reserve(p faults.Plan) bool {
-	if _, isKnown := r.outcomes[keyOf(p)]; isKnown || r.Budget <= 0 {
-		return false
+func (r *Reruns) run(p faults.Plan) (*Outcome, error) {
+	defer r.ran()
+	m, err := r.try(p)
+	if err != nil {
+		return nil, err
 	}
-	r.Budget--
-	r.outcomes[keyOf(p)] = nil
-	return true
-}
-
-func (r *Reruns[Outcome]) store(p faults.Plan, outcome Outcome, err error) {
-	if err == nil {
-		r.outcomes[keyOf(p)] = &outcome
-	} else if r.err == nil {
-		r.err = err
-	}
+	return &Outcome{FailureOf(m), p, m.OnlyUnavailable, r.original.EffectsOf(m)}, nil
 }
 
 func keyOf(p faults.Plan) string {
@@ -135,56 +132,76 @@ func keyOf(p faults.Plan) string {
 	return faults.Print(p)
 }
 
-// Outcome returns that of a plan, or nil if it could not be run.
-func (r *Reruns[Outcome]) Outcome(p faults.Plan) *Outcome {
-	if r.reserve(p) {
-		outcome, err := r.try(p)
-		r.store(p, outcome, err)
+// isEnough reports whether so many of some seeds are too many to be luck. Three of three are. Each other
+// seed takes one more, up to six. An irrelevant step then wins one or two of 100 tests, however rare the effect is.
+func isEnough(count, seeds int) bool { return count >= min(3+seeds-count, 6) }
+
+// Needs is the paired test. It reports whether an effect is clearly smaller in a changed plan, under the plan's own seed
+// and under enough others, and is larger under none. With NotNeeded, it also returns a rerun of the changed plan that has the effect.
+func (r *Reruns) Needs(changed faults.Plan, e Effect) (Answer, *Outcome) {
+	whole := r.Without()
+	answer, outcome := r.compare(whole, changed, e)
+	if _, isFork := faults.Lookup(whole.Config, "fork.event"); answer != Unknown || !e.mayFork || isFork {
+		return answer, outcome
 	}
-	return r.outcomes[keyOf(p)]
+
+	// A shrunk plan is tuned to its seed. Up to the first step that is left out, both plans have the same run, so that part can stay.
+	e.forkAt = r.original.Events
+	for i, step := range r.original.Effects[:min(len(r.original.Effects), len(whole.Steps))] {
+		isKept := slices.ContainsFunc(changed.Steps, func(s faults.Step) bool { return s.String() == whole.Steps[i].String() })
+		if !isKept && step.Event > 0 {
+			e.forkAt = min(e.forkAt, max(step.Event-1, 1))
+		}
+	}
+	if e.forkAt == r.original.Events {
+		return Unknown, nil
+	}
+	return r.compare(whole, changed, e)
 }
 
-// Needs reports whether an effect needs what the plan p lacks. persists tells whether a rerun has
-// the effect. With NotNeeded, it also returns a rerun that does.
-func (r *Reruns[Outcome]) Needs(p faults.Plan, seeds Seeds, persists func(*Outcome) bool) (Answer, *Outcome) {
-	own := r.Outcome(p)
-	switch {
-	case own == nil:
-		return Unknown, nil
-	case persists(own):
+// compare is Needs for any plan that has the effect under the own seed.
+func (r *Reruns) compare(whole, changed faults.Plan, e Effect) (Answer, *Outcome) {
+	// The own seed was chosen because it has the effect, so it can only refute.
+	own := r.Outcome(changed)
+	if own != nil && !e.exceeds(1, e.Share(own)) {
 		return NotNeeded, own
 	}
-	return r.StaysAway(p, seeds, persists)
-}
-
-// StaysAway is Needs for a plan that is known to lack the effect under its own seed.
-func (r *Reruns[Outcome]) StaysAway(p faults.Plan, seeds Seeds, persists func(*Outcome) bool) (Answer, *Outcome) {
-	tried := 0
-	for range seeds.Most {
-		p.Seed++
-		outcome := r.Outcome(p)
-		if outcome == nil {
-			continue
-		}
-		if tried++; persists(outcome) {
-			return NotNeeded, outcome
-		}
-	}
-
-	if tried < seeds.Least {
+	if own == nil || r.seedsToRecur(whole, e) == 0 {
 		return Unknown, nil
 	}
-	return Needed, nil
-}
 
-// Recurs reports whether a plan has an effect under at least so many of the next seeds.
-// One that does not recur may be chance, and would vanish without any step.
-func (r *Reruns[Outcome]) Recurs(p faults.Plan, times, seeds int, persists func(*Outcome) bool) bool {
-	for ; 0 < times && times <= seeds; seeds-- {
-		p.Seed++
-		if outcome := r.Outcome(p); outcome != nil && persists(outcome) {
-			times--
+	smaller, remains := 0, 0
+	for seeds := 1; seeds <= e.Seeds; seeds++ {
+		with, without := r.Outcome(e.reseeded(whole, seeds)), r.Outcome(e.reseeded(changed, seeds))
+		if with == nil || without == nil {
+			break
+		}
+
+		if e.exceeds(e.Share(with), e.Share(without)) {
+			smaller++
+		} else if e.Share(without) > leastShare {
+			remains++
+		}
+		if e.exceeds(e.Share(without), e.Share(with)) || remains > smaller+1 {
+			return NotNeeded, without
+		}
+		if isEnough(smaller, seeds) {
+			return Needed, nil
 		}
 	}
-	return times <= 0
+	return Unknown, nil
+}
+
+// seedsToRecur returns how many other seeds it takes for a plan to have an effect often enough for a test,
+// or 0 if it is too rare. All tests share these reruns.
+func (r *Reruns) seedsToRecur(whole faults.Plan, e Effect) (seeds int) {
+	for found := 0; !isEnough(found, seeds); seeds++ {
+		if isHopeless := !isEnough(found+e.Seeds-seeds, e.Seeds); isHopeless {
+			return 0
+		}
+		if outcome := r.Outcome(e.reseeded(whole, seeds+1)); outcome != nil && e.Share(outcome) > leastShare {
+			found++
+		}
+	}
+	return seeds
 }

@@ -1,10 +1,7 @@
 package shrink
 
 import (
-	"regexp"
 	"slices"
-	"strings"
-	"unicode"
 
 	"tornpage/experiments/internal/run"
 	"tornpage/faults"
@@ -38,28 +35,4 @@ func (s *search) restored(p faults.Plan) faults.Plan {
 // fixed reports whether a setting is never reset to its default.
 func (s *search) fixed(kv faults.KV) bool {
 	return slices.Contains(sizing, kv.Key) || slices.Contains(s.kept.Params, kv) || slices.Contains(s.kept.Config, kv)
-}
-
-// causeOf identifies why a run failed: the words of its verdict and, if a server
-// ended in a crash loop, of that error.
-func causeOf(m *run.Traced) string {
-	cause := m.Breach().Cause
-	if exits, n := m.Refusals, len(m.Refusals); m.Breach().Check == "progress" && n > 1 && exits[n-1].Reason == exits[n-2].Reason {
-		cause += " " + exits[n-1].Reason
-	}
-	if m.Breach().Check == "custom" { // a user's message may list consequences, and quote random keys and values
-		cause, _, _ = strings.Cut(cause, ";")
-		cause = quotedData.ReplaceAllString(cause, "")
-	}
-	return strings.Join(slices.DeleteFunc(strings.Fields(cause), varies), " ")
-}
-
-// quotedData matches a quoted string or a pair KEY=VALUE.
-var quotedData = regexp.MustCompile(`"[^"]*"|\S*=\S*`)
-
-// varies reports whether a word differs between runs with the same cause: a
-// number, a name such as an LSN or a record type, or the value of a key that has none.
-func varies(word string) bool {
-	word = strings.TrimFunc(word, unicode.IsPunct)
-	return strings.ContainsAny(word, "0123456789#/") || strings.Trim(word, "abcdef") == "" || word == "absent"
 }

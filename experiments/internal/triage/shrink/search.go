@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"tornpage/engine/invariant"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/triage/rerun"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -19,8 +19,8 @@ type search struct {
 	found  func(*run.Traced)
 	ctx    context.Context // may be nil
 	kept   faults.Plan     // settings that no pass may change
-	want   failure
-	budget *faults.Budget // which all plans keep to; nil: none
+	want   rerun.Failure   // what must go on failing
+	budget *faults.Budget  // which all plans keep to; nil: none
 
 	plan    faults.Plan // the smallest so far
 	best    *run.Traced
@@ -38,49 +38,11 @@ type search struct {
 	perTry time.Duration // Options.Time divided by the tries; 0: time does not count
 	jobs   int           // plans that sampleFaults runs at the same time
 
+	reruns *rerun.Reruns // of the smallest plan, once it is final
+
 	callTriggers func(run.Scenario, *run.Traced, int) []faults.Trigger // may be nil
 	isKnown      func(*run.Traced) bool                                // nil if the first failure is known too
 }
-
-// failure is what must go on failing.
-type failure struct {
-	run.Breach
-	where string // the cause; of a panic the rule that was broken, or the function
-
-	isLate bool // it showed only after the final power cut
-}
-
-func failureOf(m *run.Traced) failure {
-	f := failure{Breach: m.Breach(), isLate: failsLate(m)}
-	if f.Check != "panic" || m.Failure == nil {
-		f.where = causeOf(m)
-		return f
-	}
-	if v, ok := m.Failure.Value.(*invariant.Violation); ok {
-		f.where = v.Rule
-	} else if v := m.Worst(); len(v.Details) > 0 {
-		f.where = v.Details[0]
-	}
-	return f
-}
-
-// failsLate reports whether a run has failed, and nothing showed that before the final power cut.
-func failsLate(m *run.Traced) bool {
-	if m.Worst().Green() || m.FinalEvent == 0 {
-		return false
-	}
-	if m.Breach().Check != "progress" {
-		return run.ShownAt(m) > m.FinalEvent
-	}
-
-	// The clients may have finished before a server began to exit on every start.
-	exits := m.Refusals
-	early := len(exits) - int(m.Final.Exits)
-	wasLooping := 0 < early && early < len(exits) && exits[early-1].Reason == exits[len(exits)-1].Reason
-	return m.Stall.At == 0 && !wasLooping
-}
-
-func (f failure) same(o failure) bool { return f.Same(o.Breach) && f.where == o.where }
 
 // Bounds of the events of a try: those that hang are to cost little, and those
 // that take a little longer are to end.
@@ -164,7 +126,7 @@ func (s *search) failing(p faults.Plan) *run.Traced {
 }
 
 func (s *search) failsAsFirst(m *run.Traced) bool {
-	return failureOf(m).same(s.want) && (s.isKnown == nil || !s.isKnown(m))
+	return rerun.FailureOf(m).Equal(s.want) && (s.isKnown == nil || !s.isKnown(m))
 }
 
 // long is how many events a run may have to count as one try.

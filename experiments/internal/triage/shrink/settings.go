@@ -27,9 +27,7 @@ func NeededSettings(sc run.Scenario, p faults.Plan, known []run.Counterfactual, 
 		return nil, err
 	}
 
-	all := s.rerun(untried)
-	s.rank(all)
-	return all, nil
+	return s.judge(untried), nil
 }
 
 // corrections returns a plan for each unsafe setting of p, in which that setting is safe. A setting
@@ -63,18 +61,4 @@ func corrections(sc run.Scenario, p faults.Plan) (all []run.Counterfactual) {
 func withoutSetting(p faults.Plan, kv faults.KV) run.Counterfactual {
 	p.Config = changed(p.Config, kv.Key, "")
 	return run.Counterfactual{Change: fmt.Sprintf("without %s=%s", kv.Key, kv.Value), Plan: p}
-}
-
-// rerun runs the changed plans while tries are left, and returns those that ran, with their results.
-func (s *search) rerun(changes []run.Counterfactual) (ran []run.Counterfactual) {
-	for _, c := range changes {
-		if s.left <= 0 {
-			break
-		}
-		if m, err := s.carry(c.Plan); err == nil {
-			c.Breach = m.Breach()
-			ran = append(ran, c)
-		}
-	}
-	return ran
 }

@@ -7,6 +7,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/triage/rerun"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -40,6 +41,8 @@ type Options struct {
 	CallTriggers func(sc run.Scenario, failed *run.Traced, step int) []faults.Trigger
 	// IsKnown, if set, reports whether the user has excused a failure. A new failure never shrinks into such a one.
 	IsKnown func(*run.Traced) bool
+	// Reruns, if set, makes the reruns of NeededFaults and NeededSettings, and may have some already.
+	Reruns *rerun.Reruns
 }
 
 // Result is what is left of a plan.
@@ -90,7 +93,6 @@ func Shrink(sc run.Scenario, p faults.Plan, opt Options) (*Result, error) {
 	if !s.tooLargeToExplain() {
 		r.Without = s.without()
 	}
-	s.rank(r.Without)
 	r.Chance = s.measureChance()
 	if !s.tooLargeToExplain() {
 		r.Neighbour = s.neighbour()
@@ -102,7 +104,7 @@ func Shrink(sc run.Scenario, p faults.Plan, opt Options) (*Result, error) {
 		r.Traced, r.Without, r.Neighbour, r.Chance, r.Tries = s.best, nil, 0, nil, s.tries
 		return r, nil
 	}
-	if r.Traced = m; err == nil && !failureOf(m).same(s.want) { // it took long, and came to an end
+	if r.Traced = m; err == nil && !rerun.FailureOf(m).Equal(s.want) { // it took long, and came to an end
 		r.Plan, r.Traced, r.Last, r.Without, r.Neighbour, r.Chance = p, first, r.First, nil, 0, nil
 	}
 	r.Tries = s.tries
@@ -116,7 +118,7 @@ func newSearch(sc run.Scenario, p faults.Plan, opt Options) (s *search, done fun
 	}
 	s = &search{sc: sc, left: opt.Tries, limit: opt.Tries, step: opt.Step, run: opt.Run, tried: map[string]bool{},
 		found: opt.Found, ctx: opt.Context, kept: keptOf(p, opt.Keep), perTry: opt.Time / time.Duration(opt.Tries), jobs: jobsOf(opt)}
-	s.callTriggers = opt.CallTriggers
+	s.callTriggers, s.reruns = opt.CallTriggers, opt.Reruns
 	var reuse sim.Reuse
 	if s.run == nil {
 		var checker checkers.Checker
@@ -133,7 +135,7 @@ func (s *search) begin(p faults.Plan) error {
 	if err != nil {
 		return err
 	}
-	s.want = failureOf(m)
+	s.want = rerun.FailureOf(m)
 	if s.want.Result == checkers.Holds {
 		return fmt.Errorf("%s seed %d: all checks pass, so there is nothing to shrink", p.Scenario, p.Seed)
 	}

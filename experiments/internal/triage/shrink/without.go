@@ -3,9 +3,7 @@ package shrink
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
-	"sync"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
@@ -28,9 +26,7 @@ func NeededFaults(sc run.Scenario, p faults.Plan, opt Options) ([]run.Counterfac
 	if s.tooLargeToExplain() {
 		return nil, nil
 	}
-	all := s.withoutFaults()
-	s.rank(all)
-	return all, nil
+	return s.judge(s.withoutFaults()), nil
 }
 
 // tooLargeToExplain reports whether the time is too short to tell which faults are causes, and which only shift the schedule.
@@ -57,22 +53,8 @@ func (s *search) prolonged(i int) (faults.Plan, bool) {
 // idle reports whether step i affected nothing in the run of the smallest plan.
 func (s *search) idle(i int) bool { return i < len(s.best.Effects) && s.best.Effects[i].Hits == 0 }
 
-// isPostponed reports whether a rerun fails only after the final power cut, although the smallest plan fails
-// before it. That cut can stand in for almost any crash, but it did not cause what happened earlier.
-func (s *search) isPostponed(rerun failure) bool { return rerun.isLate && !failureOf(s.best).isLate }
-
-// withoutFaults runs the smallest plan without each of its faults, and without torn
-// pages. It counts a long run as one try, so that no fault is left out.
+// withoutFaults returns the smallest plan without each of its faults, and without torn pages.
 func (s *search) withoutFaults() (all []run.Counterfactual) {
-	add := func(c run.Counterfactual) {
-		if s.tries+1 >= s.limit || s.interrupted() || s.perTry > 0 && s.left <= 0 {
-			return
-		}
-		if m, err := s.carry(c.Plan); err == nil {
-			c.Breach, c.Postpones = m.Breach(), c.Step > 0 && !c.Idle && s.isPostponed(failureOf(m))
-			all = append(all, c)
-		}
-	}
 	for i, step := range s.plan.Steps {
 		if !faults.Disturbs(step.Action) {
 			continue
@@ -80,15 +62,12 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 		c := run.Counterfactual{Change: fmt.Sprintf("without step %d (%v)", i+1, step.Action), Plan: s.best.Without(s.plan, i+1), Step: i + 1, Idle: s.idle(i)}
 		if c.Idle {
 			c.Change += ", which affected no disk call or message"
-		}
-		if p, ok := s.prolonged(i); ok && !c.Idle && s.left > 0 {
-			if m, err := s.carry(p); err == nil && failureOf(m).same(s.want) && !s.isPostponed(failureOf(m)) {
-				c.Change, c.Plan, c.Breach = c.Change+" and with an earlier fault lasting longer", p, m.Breach()
-				all = append(all, c)
-				continue
+		} else if p, ok := s.prolonged(i); ok {
+			if o := s.finalReruns().Outcome(p); o != nil && s.reruns.Failure(true).Share(o) > 0 {
+				c.Change, c.Plan = c.Change+" and with an earlier fault lasting longer", p
 			}
 		}
-		add(c)
+		all = append(all, c)
 	}
 	if s.best.ToreAnyFile() {
 		p := s.plan
@@ -99,17 +78,15 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 		}
 
 		// This is a diagnosis and not a remedy: on Linux, a kill tears pages whatever the sectors are.
-		add(run.Counterfactual{Change: "if no page could tear (disk.sector=8192 " + setting.TornWritesKey + "=off)", Plan: p})
+		all = append(all, run.Counterfactual{Change: "if no page could tear (disk.sector=8192 " + setting.TornWritesKey + "=off)", Plan: p})
 	}
 	return all
 }
 
 // without runs the smallest plan without each of its faults, with each setting
 // as it should be, and without what each of several clients does.
-func (s *search) without() (all []run.Counterfactual) {
-	ofFaults := s.withoutFaults()
+func (s *search) without() []run.Counterfactual {
 	unsafe := corrections(s.sc, s.plan)
-	all = append(s.rerun(unsafe), ofFaults...)
 
 	var others []run.Counterfactual
 	for _, kv := range s.plan.Config {
@@ -127,95 +104,56 @@ func (s *search) without() (all []run.Counterfactual) {
 			others = append(others, run.Counterfactual{Change: fmt.Sprintf("without the operations of client %d", client), Plan: s.only(rest)})
 		}
 	}
-	return append(all, s.rerun(others)...)
-}
-
-// outcome is what the search keeps of a rerun with another seed.
-type outcome struct {
-	failure
-	plan faults.Plan
+	return s.judge(slices.Concat(unsafe, s.withoutFaults(), others))
 }
 
 var errNoTriesLeft = errors.New("no tries are left")
 
-// rank sorts causes before incidental changes. A change that makes the run pass
-// is tried with other seeds; if the failure returns, it only shifted timing, and
-// that failing run takes its place.
-func (s *search) rank(all []run.Counterfactual) {
-	reruns := rerun.New(s.best, s.plan, s.left, func(p faults.Plan) (outcome, error) {
-		if s.left <= 0 { // a long run counts as several tries
-			return outcome{}, errNoTriesLeft
-		}
-		m, err := s.carry(p)
-		if err != nil {
-			return outcome{}, err
-		}
-		return outcome{failureOf(m), p}, nil
-	})
-
-	passes := func(c run.Counterfactual) bool { return c.Breach.Result == checkers.Holds && !c.Idle }
-	seedsForSettings := sync.OnceValue(func() int { return s.seedsToRecur(reruns) })
-	for i := range all {
-		c, seeds := &all[i], rerun.ForFailures
-		if !passes(*c) && !c.Postpones {
-			continue
-		}
-		if c.Unsafe.Key != "" {
-			seeds.Most = seedsForSettings()
-		}
-
-		persists := s.failsAlike(c.Unsafe.Key != "")
-		if c.Step > 0 {
-			persists = s.failsNoLater
-		}
-		switch answer, failing := reruns.StaysAway(c.Plan, seeds, persists); {
-		case c.Postpones:
-			c.Postpones = answer == rerun.Needed
-		case answer == rerun.NotNeeded:
-			c.Change, c.Plan, c.Breach = c.Change+" and with another seed", failing.plan, failing.Breach
-		case answer == rerun.Unknown:
-			c.Change, c.Breach = c.Change+", with too little time to try other seeds", run.Unconfirmed
-		}
+// finalReruns returns the reruns of the smallest plan, which must not change any more.
+func (s *search) finalReruns() *rerun.Reruns {
+	if s.reruns == nil {
+		s.reruns = rerun.New(s.best, s.plan, func(p faults.Plan) (*run.Traced, error) {
+			// A long run counts as several tries. Without a time limit, each change still gets its run with the own seed.
+			isOwed := p.Seed == s.plan.Seed && s.perTry == 0 && s.tries+1 < s.limit && !s.interrupted()
+			if s.left <= 0 && !isOwed {
+				return nil, errNoTriesLeft
+			}
+			return s.carry(p)
+		})
 	}
-
-	incidental := slices.DeleteFunc(slices.Clone(all), passes)
-	causal := slices.DeleteFunc(all, func(c run.Counterfactual) bool { return !passes(c) })
-	copy(all[len(causal):], incidental)
+	return s.reruns
 }
 
-// failsNoLater reports whether a rerun has the same failure, and does not postpone it. What the final
-// power cut brought about reads differently if it comes earlier, so then the same check is enough.
-func (s *search) failsNoLater(o *outcome) bool {
-	isEarlier := !o.isLate && failureOf(s.best).isLate
-	return o.same(s.want) && !s.isPostponed(o.failure) || isEarlier && o.Same(s.want.Breach)
-}
+// judge runs some changed plans, and returns those that could be run, with the causes first. A change that makes
+// the run pass goes to the paired test. If the failure returns there, that failing run takes its place.
+func (s *search) judge(changes []run.Counterfactual) []run.Counterfactual {
+	reruns := s.finalReruns()
+	changes = slices.DeleteFunc(changes, func(c run.Counterfactual) bool { return reruns.Outcome(c.Plan) == nil })
 
-var operationKind = regexp.MustCompile(`\b(m?get|m?put|cas)\b`)
+	var causal, incidental []run.Counterfactual
+	for _, c := range changes {
+		own := reruns.Outcome(c.Plan)
+		c.Breach = own.Breach
+		postpones := c.Step > 0 && own.Postpones(rerun.FailureOf(s.best))
 
-// failsAlike returns a test for the reruns that have the same failure. A setting is a cause only if it
-// prevents the failure for anyOperation. A fault may be what brought about this particular one.
-func (s *search) failsAlike(anyOperation bool) func(*outcome) bool {
-	return func(o *outcome) bool {
-		got, want := o.failure, s.want
-		if anyOperation {
-			got.where, want.where = operationKind.ReplaceAllString(got.where, ""), operationKind.ReplaceAllString(want.where, "")
+		if !c.Idle && (postpones || !rerun.Fails(own)) {
+			switch answer, failing := reruns.Needs(c.Plan, reruns.Failure(c.Step > 0)); {
+			case postpones:
+				c.Postpones = answer == rerun.Needed
+			case answer == rerun.NotNeeded:
+				c.Change, c.Plan, c.Breach = c.Change+" and with another seed", failing.Plan, failing.Breach
+			case answer == rerun.Unknown:
+				c.Breach = run.Unconfirmed
+			}
 		}
-		return got.same(want)
-	}
-}
 
-// seedsToRecur returns how many other seeds it takes for the failure to recur ten times. A rare
-// failure passes fewer seeds by chance, so they would not show that a change prevents it.
-func (s *search) seedsToRecur(reruns *rerun.Reruns[outcome]) int {
-	const recurrences, most = 10, 6 * rolls
-	p, seeds := s.plan, 0
-	for failures, reserved := 0, s.left*2/3; failures < recurrences && seeds < most && s.left > reserved; seeds++ {
-		p.Seed++
-		if o := reruns.Outcome(p); o != nil && s.failsAlike(true)(o) {
-			failures++
+		if c.Breach.Result == checkers.Holds && !c.Idle {
+			causal = append(causal, c)
+		} else {
+			incidental = append(incidental, c)
 		}
 	}
-	return max(seeds, rolls)
+	return append(causal, incidental...)
 }
 
 // maxDistance bounds the search for a seed that passes.

@@ -1,7 +1,6 @@
 package story
 
 import (
-	"context"
 	"slices"
 	"strings"
 
@@ -72,15 +71,12 @@ func (w *watch) groupFaults(include func(step int) bool) (groups []faultGroup) {
 func (w *watch) neededFaults(causes []run.Counterfactual) []faultGroup {
 	needed, settled := map[int]bool{}, map[int]bool{}
 	for _, c := range causes {
-		settled[c.Step-1] = c.Breach != run.Unconfirmed
+		settled[c.Step-1] = true
 		if c.Decisive() || c.Postpones {
 			needed[c.Step-1] = true
 		}
 	}
-	// If the run is too long to leave out each fault, whole groups still take only a few reruns.
-	const groupRerunEvents = 10 * rerunEvents
-	affordable := w.mayRerun && w.first.Events <= groupRerunEvents && (len(causes) > 0 || w.size().Faults <= rerunFaults)
-	reruns := rerun.ForVerdicts(context.Background(), w.sc, w.first, w.plan)
+	affordable := w.reruns != nil && w.first.Events <= rerunEvents && (len(causes) > 0 || w.size().Faults <= rerunFaults)
 	for _, g := range w.groupFaults(func(int) bool { return affordable }) {
 		triedAlready := len(g.steps) == 1 && settled[g.steps[0]]
 		if triedAlready || slices.ContainsFunc(g.steps, func(step int) bool { return needed[step] }) {
@@ -90,7 +86,7 @@ func (w *watch) neededFaults(causes []run.Counterfactual) []faultGroup {
 		for _, step := range g.steps {
 			numbers = append(numbers, step+1)
 		}
-		answer, _ := reruns.Needs(reruns.Without(numbers...), rerun.ForCommonEffects, rerun.Fails)
+		answer, _ := w.reruns.Needs(w.reruns.Without(numbers...), w.reruns.EffectIf(rerun.Fails))
 		for _, step := range g.steps {
 			needed[step] = answer == rerun.Needed
 		}
@@ -98,10 +94,24 @@ func (w *watch) neededFaults(causes []run.Counterfactual) []faultGroup {
 	return w.groupFaults(func(step int) bool { return needed[step] })
 }
 
+// unprovenFaults lists the faults for which the paired test had no answer.
+func (w *watch) unprovenFaults(causes []run.Counterfactual) string {
+	groups := w.groupFaults(func(step int) bool {
+		return slices.ContainsFunc(causes, func(c run.Counterfactual) bool { return c.Step == step+1 && c.Breach == run.Unconfirmed })
+	})
+	return list(groups, faultGroup.String)
+}
+
+// helps reports whether a change of the settings prevents the failure. If that is too rare for the paired test,
+// the own seed is enough only for a damaged page, which the run itself shows.
+func (w *watch) helps(c run.Counterfactual) bool {
+	return c.Breach.Result == checkers.Holds || c.Breach == run.Unconfirmed && w.verdict.Evidence.Page != nil
+}
+
 // neededSettings returns the unsafe settings whose correction made the plan pass.
-func neededSettings(reruns []run.Counterfactual) (needed []faults.KV) {
+func (w *watch) neededSettings(reruns []run.Counterfactual) (needed []faults.KV) {
 	for _, c := range reruns {
-		if c.Unsafe.Key != "" && c.Breach.Result == checkers.Holds {
+		if c.Unsafe.Key != "" && w.helps(c) {
 			needed = append(needed, c.Unsafe)
 		}
 	}
@@ -111,7 +121,7 @@ func neededSettings(reruns []run.Counterfactual) (needed []faults.KV) {
 // stallingSettings returns the settings because of which the plan stalls even without faults.
 func (w *watch) stallingSettings() []faults.KV {
 	const fixedReruns, mostEvents = 12, 75_000_000
-	isAffordable := w.mayRerun && w.first.Events*uint64(fixedReruns+len(w.plan.Config)) <= mostEvents
+	isAffordable := w.reruns != nil && w.first.Events*uint64(fixedReruns+len(w.plan.Config)) <= mostEvents
 	if w.sc.StallingSettings == nil || !w.first.OnlyUnavailable || !isAffordable {
 		return nil
 	}
@@ -140,7 +150,7 @@ func (w *watch) cause(told []telling, causes []run.Counterfactual, settings []fa
 	}
 	torn := false
 	for _, t := range told {
-		tearing := t.fatal || t.tore && t.Decisive && atomicPagesHelp(causes)
+		tearing := t.fatal || t.tore && t.Decisive && w.atomicPagesHelp(causes)
 		listed := slices.ContainsFunc(groups, func(g faultGroup) bool { return slices.Contains(g.steps, t.step-1) })
 		switch {
 		case t.final && t.rank == rankPower && (tearing || len(parts)+len(afterFinalCut) > 0):
@@ -182,9 +192,9 @@ func withSettingNames(cause string, settings []faults.KV) string {
 }
 
 // atomicPagesHelp reports whether the plan passes on a disk that cannot tear a page.
-func atomicPagesHelp(causes []run.Counterfactual) bool {
+func (w *watch) atomicPagesHelp(causes []run.Counterfactual) bool {
 	return slices.ContainsFunc(causes, func(c run.Counterfactual) bool {
 		sector, _ := faults.Lookup(c.Plan.Config, "disk.sector")
-		return c.Step == 0 && sector == "8192" && c.Breach.Result == checkers.Holds
+		return c.Step == 0 && sector == "8192" && w.helps(c)
 	})
 }

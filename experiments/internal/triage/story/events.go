@@ -155,7 +155,7 @@ func (w *watch) decide(all []telling, causes []run.Counterfactual) []telling {
 			}
 		}
 	}
-	if i := lastIndex(all, func(t telling) bool { return t.tore }); i >= 0 && atomicPagesHelp(causes) {
+	if i := lastIndex(all, func(t telling) bool { return t.tore }); i >= 0 && w.atomicPagesHelp(causes) {
 		// If the plan also fails without this step, another power cut tears a page then.
 		replaceable := slices.ContainsFunc(causes, func(c run.Counterfactual) bool {
 			return c.Step > 0 && c.Step == all[i].step && !c.Decisive()

@@ -1,12 +1,16 @@
 package story
 
 import (
+	"cmp"
+	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/triage/rerun"
 	"tornpage/experiments/internal/triage/shrink"
 	"tornpage/faults"
 )
@@ -29,6 +33,8 @@ type Story struct {
 	Others   []Verdict     `json:"others,omitempty"` // other checks that did not hold
 	// Cause names the faults and settings that reruns have shown to cause the failure, if any.
 	Cause string `json:"cause,omitempty"`
+	// During names the faults without which this seed passes, if too few other seeds fail to show that they are causes.
+	During string `json:"during,omitempty"`
 	// Beyond says how the plan exceeds the faults that the design tolerates, if it does.
 	Beyond string `json:"beyond_tolerance,omitempty"`
 	// Unpromised lists the guarantees that the plan demands and the design does not promise under its settings.
@@ -207,6 +213,7 @@ type More struct {
 	NoReruns    bool   // do not run the plan without its faults; only Without can then show a cause
 
 	Chance      *shrink.Chance // nil: not known
+	Reruns      *rerun.Reruns  // that were made for the statements of the run; may be nil
 	DelayEvents []uint64       // at which the goroutines of a race were delayed
 }
 
@@ -223,14 +230,17 @@ func Tell(sc run.Scenario, p faults.Plan, more More) (*Story, error) {
 	if err != nil {
 		return nil, err
 	}
-	w.mayRerun = !more.NoReruns && more.MaxEvents == 0
+	if !more.NoReruns && more.MaxEvents == 0 {
+		w.reruns = cmp.Or(more.Reruns, rerun.Of(context.Background(), sc, w.first))
+	}
 	causes, err := w.causes(more)
 	if err != nil {
 		return nil, err
 	}
-	if len(more.Without) == 0 {
-		more.Without = causes
+	isRepeated := func(c run.Counterfactual) bool {
+		return slices.ContainsFunc(causes, func(o run.Counterfactual) bool { return o.Change == c.Change || o.Step == c.Step && c.Step > 0 })
 	}
+	more.Without = slices.Concat(causes, slices.DeleteFunc(slices.Clone(more.Without), isRepeated))
 	if more.Without, err = w.withSettings(more.Without); err != nil {
 		return nil, err
 	}

@@ -34,6 +34,7 @@ func (s *Story) Text(detail Detail) []string {
 	}
 
 	field("cause", s.Cause)
+	field("during", s.During)
 	if s.Beyond != "" {
 		field("note", "The plan exceeds what the design tolerates, so this need not be a bug: "+s.Beyond)
 	}

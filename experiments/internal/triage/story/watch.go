@@ -12,6 +12,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/triage/rerun"
 	"tornpage/experiments/internal/triage/shrink"
 	"tornpage/faults"
 	"tornpage/internal/format"
@@ -37,7 +38,7 @@ type watch struct {
 
 	proxyMachines map[string]bool
 
-	mayRerun bool // the plan may be run without its faults, to find the cause
+	reruns *rerun.Reruns // nil if the plan may not be run again to find the cause
 
 	names     []string // of processes
 	machines  []string
@@ -117,28 +118,28 @@ func (w *watch) runFirst(maxEvents uint64) (err error) {
 // Limits of the reruns that show which faults a failure needs.
 const (
 	rerunFaults = 8
-	rerunEvents = 200_000
-	rerunTries  = 100
+	rerunEvents = 2_000_000
 )
 
 // causes returns runs of the plan without each of its faults. It makes them if the
-// caller has none and the plan is small; otherwise no fault is called decisive.
+// caller has none, or too few for an answer, and the plan is small; otherwise no fault is called decisive.
 func (w *watch) causes(more More) ([]run.Counterfactual, error) {
 	count := w.size().Faults
 	known := slices.ContainsFunc(more.Without, func(c run.Counterfactual) bool { return c.Step > 0 || count == 0 })
-	if known || count > rerunFaults || w.first.Events > rerunEvents || !w.mayRerun {
+	isOpen := slices.ContainsFunc(more.Without, func(c run.Counterfactual) bool { return c.Step > 0 && c.Breach == run.Unconfirmed })
+	if known && !isOpen || count > rerunFaults || w.reruns == nil || w.first.Events > rerunEvents {
 		return more.Without, nil
 	}
-	return shrink.NeededFaults(w.sc, w.plan, shrink.Options{Tries: rerunTries})
+	return shrink.NeededFaults(w.sc, w.plan, shrink.Options{Reruns: w.reruns})
 }
 
 // withSettings adds the missing reruns in which an unsafe setting is corrected. They come first, because they name the remedy.
 func (w *watch) withSettings(known []run.Counterfactual) ([]run.Counterfactual, error) {
-	if w.first.Events > rerunEvents || !w.mayRerun {
+	if w.reruns == nil || w.first.Events > rerunEvents {
 		return known, nil
 	}
 
-	added, err := shrink.NeededSettings(w.sc, w.plan, known, shrink.Options{Tries: 5 * rerunTries}) // a rare failure needs many seeds
+	added, err := shrink.NeededSettings(w.sc, w.plan, known, shrink.Options{Reruns: w.reruns})
 	isReplaced := func(c run.Counterfactual) bool {
 		return slices.ContainsFunc(added, func(a run.Counterfactual) bool { return a.Unsafe == c.Unsafe })
 	}
@@ -282,6 +283,8 @@ func (w *watch) tell(more More, causes []run.Counterfactual) (*Story, error) {
 		gave := c.Breach.String()
 		if c.Breach.Result == checkers.Holds {
 			gave = "all checks pass"
+		} else if c.Breach == run.Unconfirmed {
+			gave = "unproven: this seed passes, but too few other seeds fail to show a cause"
 		}
 		s.Without = append(s.Without, Without{c.Change, c.Breach.Result == checkers.Holds, gave, faults.Print(c.Plan), c.Decisive()})
 	}
@@ -290,8 +293,8 @@ func (w *watch) tell(more More, causes []run.Counterfactual) (*Story, error) {
 	for _, t := range told {
 		s.Told = append(s.Told, t.Event)
 	}
-	s.Cause, s.Beyond = w.cause(told, causes, append(neededSettings(more.Without), w.stallingSettings()...)), w.first.Beyond
-	s.Unpromised = w.unpromised()
+	s.Cause, s.Beyond = w.cause(told, causes, append(w.neededSettings(more.Without), w.stallingSettings()...)), w.first.Beyond
+	s.During, s.Unpromised = w.unprovenFaults(causes), w.unpromised()
 	w.draw(s, told)
 	w.changes(s)
 	w.picture(s)
