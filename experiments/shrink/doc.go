@@ -37,7 +37,8 @@
 //	H4  It fails for the same cause: the verdict, and the error of a crash loop,
 //	    differ in numbers only; of a user's own check, the part before the first
 //	    semicolon counts, without quoted strings and KEY=VALUE pairs. It keeps the
-//	    settings of Options.Keep and every safeguard that the plan turns off (keep.go).
+//	    settings of Options.Keep, and each safeguard that the plan turns off if the failure needs that.
+//	H5  It has no more operations than the plan that went in, and a further fault only in place of several.
 //
 // # What the failure needs
 //

@@ -8,7 +8,7 @@ import (
 )
 
 // safeguards are the settings that protect data, with their safe values. A plan
-// that turns one off is about that, so shrinking never turns it back on.
+// that turns one off is about that, so only a late pass turns it back on, if the failure does not need it.
 var safeguards = []faults.KV{
 	{Key: "fpw", Value: "on"}, {Key: "checksums", Value: "on"}, {Key: "trust-cache", Value: "off"}, {Key: "zero-damaged", Value: "off"},
 	{Key: "protection", Value: "fpw"}, {Key: "standby.protection", Value: "same"}, {Key: "sync-retry", Value: "off"},

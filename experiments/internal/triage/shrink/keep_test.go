@@ -12,16 +12,35 @@ import (
 	"tornpage/faults"
 )
 
-func TestChosenSettingsAndSafeguardsStay(t *testing.T) {
+func TestChosenSettingsAndNeededSafeguardsStay(t *testing.T) {
 	sc := toyScenario(t)
 	kept := []faults.KV{{Key: "checksums", Value: "off"}, {Key: "pool.pages", Value: "77"}}
-	p := set(with(sc.Plan(1), kept), "keys", "40")
-	r, err := Shrink(sc, p, Options{Keep: []string{"pool.pages", "keys", "clients"}, Run: toy(func(faults.Plan) checkers.Verdict { return red("always") })})
+	p := set(with(sc.Plan(1), append(kept, faults.KV{Key: "fpw", Value: "off"})), "keys", "40")
+	r, err := Shrink(sc, p, Options{Keep: []string{"pool.pages", "keys", "clients"}, Run: toy(func(p faults.Plan) checkers.Verdict {
+		if slices.Contains(p.Config, kept[0]) {
+			return red("without checksums")
+		}
+		return green
+	})})
 	require.NoError(t, err)
 	require.Subset(t, r.Plan.Config, kept)
-	require.Equal(t, 2, r.Last.Settings)
+	require.Equal(t, 2, r.Last.Settings, "fpw=off is not needed")
 	require.EqualValues(t, 40, loadOf(r.Plan).keys)
 	require.Equal(t, 1, loadOf(r.Plan).clients)
+}
+
+// With after=1, each of the clients would get a further operation.
+func TestPlanNeverGrows(t *testing.T) {
+	sc := toyScenario(t)
+	p := set(set(set(set(sc.Plan(1).WithSteps(nil), "clients", "4"), "ops", "8"), "after", "0"), "only", "1:1,4:1")
+	r, err := Shrink(sc, p, Options{Run: toy(func(other faults.Plan) checkers.Verdict {
+		if textOf(other) == textOf(p) || loadOf(other).after > 0 {
+			return red("lost")
+		}
+		return green
+	})})
+	require.NoError(t, err)
+	require.Equal(t, r.First.Operations, r.Last.Operations)
 }
 
 // The same check failing in other words, or over another error, is another failure.

@@ -93,6 +93,7 @@ func (s *search) shrink() {
 	// Remove what is left one by one. Polishing is limited at first, so that isolate gets its
 	// turn even on a large plan. After that it may use all tries, as the surest pass.
 	s.spend(half, s.polish)
+	s.spend(half, s.retime)
 	s.spend(half, s.isolate)
 	s.polish()
 
@@ -100,6 +101,7 @@ func (s *search) shrink() {
 	// seed can supply: look for a plain race, then for single faults that are not needed.
 	s.spend(half, s.contend)
 	s.spend(half, s.incidental)
+	s.spend(half, s.incidentalSettings)
 
 	// Try other seeds with fewer operations: one round in any case, and more while the plan
 	// is heavy. A round that succeeds is repeated, since it now starts from a smaller plan.
@@ -109,6 +111,7 @@ func (s *search) shrink() {
 		}
 	}
 	s.incidental()
+	s.incidentalSettings()
 
 	// The last passes only make the plan easier to read. choices must be
 	// last, because it names an event, which any other change would move.

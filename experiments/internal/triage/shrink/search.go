@@ -18,10 +18,12 @@ type search struct {
 	step   func(int, Size)
 	found  func(*run.Traced)
 	ctx    context.Context // may be nil
-	kept   faults.Plan     // settings that no pass may change
+	kept   faults.Plan     // settings that only the pass incidentalSettings may drop
+	chosen []string        // the keys of those that must stay in any case
 	want   rerun.Failure   // what must go on failing
 	budget *faults.Budget  // which all plans keep to; nil: none
 
+	first   Size        // of the given plan, which no other may exceed
 	plan    faults.Plan // the smallest so far
 	best    *run.Traced
 	tried   map[string]bool
@@ -103,12 +105,15 @@ func (s *search) fails(p faults.Plan) *run.Traced {
 	return s.failing(p)
 }
 
-// admit reports whether a plan is to be run: tries are left, it is new, and it keeps to the budget.
+// admit reports whether a plan is to be run: tries are left, it is new, is no larger than the first, and keeps to the budget.
 func (s *search) admit(p faults.Plan) bool {
 	if s.left <= s.reserve || s.tried[textOf(p)] { // in this order, or a long plan is printed once for each step after the last try
 		return false
 	}
 	s.tried[textOf(p)] = true
+	if s.sizeOf(p).exceeds(s.first) {
+		return false
+	}
 	if s.budget == nil {
 		return true
 	}

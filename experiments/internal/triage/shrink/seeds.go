@@ -81,6 +81,42 @@ func (s *search) incidental() {
 	}
 }
 
+// incidentalSettings does the same for settings, and also for the safeguards that are turned off.
+func (s *search) incidentalSettings() {
+	for _, kv := range slices.Concat(s.plan.Params, s.plan.Config) {
+		if slices.Contains(sizing, kv.Key) || slices.Contains(s.chosen, kv.Key) || kv.Key == run.SyncErrorsSetting {
+			continue
+		}
+
+		p, kept := set(withoutSetting(s.plan, kv).Plan, kv.Key, ""), s.kept
+		s.kept = set(withoutSetting(s.kept, kv).Plan, kv.Key, "")
+		for n := 0; !s.try(p); n++ {
+			if p.Seed++; n == rolls {
+				s.kept = kept
+				break
+			}
+		}
+	}
+}
+
+// retime gives each step the time at which it acted. A step that counts operations moves if one of them goes, and so they all have to stay.
+func (s *search) retime() {
+	if s.size().weight() <= heavy || s.callTriggers != nil || len(s.best.Effects) != len(s.plan.Steps) {
+		return
+	}
+	steps := slices.Clone(s.plan.Steps)
+	for i, e := range s.best.Effects {
+		if e.Event != 0 {
+			steps[i].Trigger = faults.At(e.At.Truncate(time.Microsecond))
+		}
+	}
+
+	p := s.plan.WithSteps(steps)
+	if m := s.fails(p); m != nil {
+		s.adopt(p, m)
+	}
+}
+
 // maxWrites is the number of disk writes after each of which isolate tries a fault.
 const maxWrites = 64
 

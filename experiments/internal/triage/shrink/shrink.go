@@ -118,7 +118,7 @@ func newSearch(sc run.Scenario, p faults.Plan, opt Options) (s *search, done fun
 	}
 	s = &search{sc: sc, left: opt.Tries, limit: opt.Tries, step: opt.Step, run: opt.Run, tried: map[string]bool{},
 		found: opt.Found, ctx: opt.Context, kept: keptOf(p, opt.Keep), perTry: opt.Time / time.Duration(opt.Tries), jobs: jobsOf(opt)}
-	s.callTriggers, s.reruns = opt.CallTriggers, opt.Reruns
+	s.callTriggers, s.reruns, s.chosen = opt.CallTriggers, opt.Reruns, opt.Keep
 	var reuse sim.Reuse
 	if s.run == nil {
 		var checker checkers.Checker
@@ -142,6 +142,7 @@ func (s *search) begin(p faults.Plan) error {
 	s.budget = budgetOf(p, s.sc.Budget, s.sc.Space.Profile)
 	s.tried[textOf(p)] = true
 	s.take(p, m)
+	s.first = s.size()
 	return nil
 }
 

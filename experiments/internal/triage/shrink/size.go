@@ -23,9 +23,18 @@ var sizing = []string{"clients", "ops", "only", "after", "keys", "sched", "sched
 // weight orders plans by how much there is to understand.
 func (z Size) weight() int { return 4*z.Faults + 2*z.Operations + z.Clients + z.Settings }
 
-func (s *search) size() Size {
-	z := Size{Events: s.best.Events}
-	l := loadOf(s.explicit())
+// exceeds reports whether a plan is larger than another. A further fault is worth it only in place of several operations.
+func (z Size) exceeds(o Size) bool {
+	return z.Operations > o.Operations || z.Faults > o.Faults && z.weight() >= o.weight()
+}
+
+func (s *search) size() Size { return s.sizeOf(s.plan) }
+
+// sizeOf returns the size of a plan. Where that leaves its load open, it takes that of the smallest plan's run.
+func (s *search) sizeOf(p faults.Plan) Size {
+	z, explicit := Size{Events: s.best.Events}, p
+	explicit.Params = faults.WithValues(s.best.ExplicitLoad, p.Params...)
+	l := loadOf(explicit)
 	busy := map[int]bool{}
 	for _, o := range l.ops {
 		busy[o.client] = true
@@ -34,12 +43,12 @@ func (s *search) size() Size {
 	if l.after > 0 {
 		z.Clients = l.clients
 	}
-	for _, kv := range slices.Concat(s.plan.Params, s.plan.Config) {
+	for _, kv := range slices.Concat(p.Params, p.Config) {
 		if !slices.Contains(sizing, kv.Key) {
 			z.Settings++
 		}
 	}
-	for _, step := range s.plan.Steps {
+	for _, step := range p.Steps {
 		if _, quiet := step.Action.(faults.Quiet); !quiet {
 			z.Faults++
 		}
