@@ -1,6 +1,7 @@
 package ndb
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -29,6 +30,7 @@ type observer struct {
 	members ndb.NodeSet
 	saved   ndb.Epoch
 	unsaved map[ndb.Epoch]epochCommits
+	isLate  bool // a global checkpoint is overdue
 }
 
 // epochCommits is the acknowledged commits of one epoch.
@@ -80,11 +82,24 @@ func (o *observer) acknowledged(txn ndb.TxnID, token db.Token, latency time.Dura
 			c.first = c.last
 		}
 		o.unsaved[e] = c
+		o.noteLateCheckpoint()
 	}
 	o.showUnsaved()
 }
 
+// noteLateCheckpoint tells the statements once that commits are acknowledged although none becomes durable.
+func (o *observer) noteLateCheckpoint() {
+	if log, limit := o.env.Recorder.Narrative, 5*o.cfg.GCPInterval; log != nil && !o.isLate && o.loss().Span > limit {
+		o.isLate = true
+		log.Acted("the cluster", fmt.Sprintf("fell behind with global checkpoints: commits were acknowledged, but none had become durable for %v", limit))
+	}
+}
+
 func (o *observer) epochSaved(saved ndb.Epoch) {
+	if o.isLate {
+		o.isLate = false
+		o.env.Recorder.Narrative.Acted("the cluster", fmt.Sprintf("completed a global checkpoint again: %d acknowledged commits had not been durable", o.loss().Commits))
+	}
 	if o.check != nil {
 		o.check.requireCheckpointSynced(saved)
 		o.check.saved(saved)

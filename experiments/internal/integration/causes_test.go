@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
@@ -47,8 +48,15 @@ func measureWithCauses(t *testing.T, text string) (experiments.Scenario, *experi
 	return sc, m, reruns
 }
 
-func TestCauses(t *testing.T) {
-	datadriven.RunTest(t, "testdata/causes", func(t *testing.T, d *datadriven.TestData) string {
+func TestCauses(t *testing.T) { runCauseFile(t, "testdata/causes") }
+
+func TestCausesOfOverlappingFaults(t *testing.T) {
+	testtier.FullOnly(t)
+	runCauseFile(t, "testdata/causes_overlap")
+}
+
+func runCauseFile(t *testing.T, file string) {
+	datadriven.RunTest(t, file, func(t *testing.T, d *datadriven.TestData) string {
 		all, reruns := runWithCauses(t, d.Input)
 		return fmt.Sprintf("%s\nreruns: %d", strings.Join(all.Lines(), "\n"), reruns)
 	})
@@ -219,8 +227,27 @@ func TestHighlightsOfManyOutages(t *testing.T) {
 		require.LessOrEqual(t, len(m.Highlights(room, false)), room)
 	}
 	lines := m.Highlights(2, false)
-	require.Contains(t, lines[0], "Commits stalled 4 times")
+	require.Contains(t, lines[0], `Commits stalled for 132ms: no write was acknowledged from 898ms to 1.03s, because of "kill db" at 900ms`)
 	require.Equal(t, "Add -v for the read stalls and commit stalls that do not fit here", lines[1])
+}
+
+func TestChartShowsTheStory(t *testing.T) {
+	chartOf := func(text string) *experiments.Chart {
+		plan, err := faults.Parse(t.Name(), "tornpage plan 1\n"+text+"\n")
+		require.NoError(t, err)
+		sc, err := experiments.Find(plan.Scenario)
+		require.NoError(t, err)
+		m, err := sc.Measure(plan, experiments.Options{})
+		require.NoError(t, err)
+		return m.Chart()
+	}
+
+	long := chartOf("scenario local/register clients=2\nseed 1\nat 4040ms for 120ms pause db\nat 10s quiet")
+	require.Equal(t, []int{int(4100 * time.Millisecond / long.Interval)}, long.Series[0].Stalls)
+	require.Contains(t, long.Lines(true)[1], "!")
+
+	stuck := chartOf("scenario local/register\nseed 1\nat 400ms disk db-m/wal eio-write")
+	require.Less(t, stuck.Interval*time.Duration(len(stuck.Series[0].Counts)), time.Second)
 }
 
 func TestPlanWithoutHarmTakesNoRerun(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Chart shows the clients' work over time, above the plan's steps. It has no thresholds, and ends
-// before the final power cut. The terminal, the HTML report and the playground all draw it.
+// Chart shows the clients' work over time, above the plan's steps. It ends soon after the last thing that
+// happens before the final power cut. The terminal, the HTML report and the playground all draw it.
 type Chart struct {
 	Interval time.Duration `json:"interval_ns"` // of one column; the first begins with the run
 	Series   []ChartSeries `json:"series"`
@@ -21,6 +21,8 @@ type ChartSeries struct {
 	// Waiting says of each column without an answer whether clients waited for most of it.
 	// Otherwise they paused, or were busy with other operations.
 	Waiting []bool `json:"waiting"`
+	// Stalls has a column for each stall that is too short to leave one without answers.
+	Stalls []int `json:"stalls,omitempty"`
 }
 
 // ChartRow says in which columns a step, or any of several, was active.
@@ -36,21 +38,25 @@ func (f *Findings) Chart() *Chart {
 	if f.Log == nil || len(f.History.Ops) == 0 && f.commitFlow.waits == nil {
 		return nil
 	}
-	c := &Chart{Interval: roundInterval(f.cutAt / chartColumns)}
-	columns := int(f.cutAt/c.Interval) + 1
+	end := f.chartEnd()
+	c := &Chart{Interval: roundInterval(end / chartColumns)}
+	columns := int(end/c.Interval) + 1
 
 	commits := "commits"
 	if f.writeNoun() == anyOperation {
 		commits = "operations"
 	}
-	c.addSeries(commits, f.commitFlow.traffic, f.cutAt)
-	if f.replicaFlow.answers != nil {
-		c.addSeries("replica reads", f.replicaFlow.traffic, f.cutAt)
-	} else {
-		c.addSeries("reads", f.queryFlow.traffic, f.cutAt)
+	c.addSeries(commits, &f.commitFlow, end)
+	isAlone := func(s stop) bool {
+		return !slices.ContainsFunc(f.commitFlow.stops, func(commits stop) bool { return commits.overlaps(s.span) })
+	}
+	if f.replicaFlow.answers == nil {
+		c.addSeries("reads", &f.queryFlow, end)
+	} else if c.addSeries("replica reads", &f.replicaFlow, end); slices.ContainsFunc(f.queryFlow.stops, isAlone) {
+		c.addSeries("writer reads", &f.queryFlow, end)
 	}
 
-	steps := slices.DeleteFunc(slices.Clone(f.Steps), func(s Step) bool { return s.isCure() || s.From > f.cutAt })
+	steps := slices.DeleteFunc(slices.Clone(f.Steps), func(s Step) bool { return s.isCure() || s.From > end })
 	for _, label := range []func(Step) string{stepLabel, kindLabel} {
 		if c.Rows = c.rowsOf(steps, label, columns); len(c.Rows) <= chartRows {
 			return c
@@ -65,6 +71,36 @@ func (f *Findings) Chart() *Chart {
 		return "other steps"
 	}, columns)
 	return c
+}
+
+// chartEnd returns where the axis ends. A run that cannot make progress goes on for a long time, in which nothing new happens.
+func (f *Findings) chartEnd() time.Duration {
+	var lastAnswer, lastChange time.Duration
+	isStuck := false
+	for _, flow := range []*flow{&f.commitFlow, &f.replicaFlow, &f.queryFlow} {
+		if n := len(flow.answers); n > 0 {
+			lastAnswer = max(lastAnswer, flow.answers[n-1].to)
+		}
+		for _, s := range flow.stops {
+			if s.resumed && s.to < f.cutAt {
+				lastChange = max(lastChange, s.to)
+			} else {
+				lastChange, isStuck = max(lastChange, s.from), true
+			}
+		}
+	}
+
+	for _, s := range f.Steps {
+		if s.To < f.cutAt && !s.isCure() {
+			lastChange = max(lastChange, s.To)
+		} else if s.From < f.cutAt && !s.isCure() {
+			lastChange = max(lastChange, s.From)
+		}
+	}
+	if !isStuck {
+		lastChange = max(lastChange, lastAnswer)
+	}
+	return min(f.cutAt, lastChange+max(lastChange/4, aftermath))
 }
 
 // WithOneRow returns a copy of the chart in which all steps share a row.
@@ -90,7 +126,7 @@ func roundInterval(least time.Duration) time.Duration {
 	}
 }
 
-func (c *Chart) addSeries(label string, t traffic, end time.Duration) {
+func (c *Chart) addSeries(label string, t *flow, end time.Duration) {
 	if t.answers == nil && t.waits == nil {
 		return
 	}
@@ -105,6 +141,13 @@ func (c *Chart) addSeries(label string, t traffic, end time.Duration) {
 	for column := range s.Waiting {
 		gap := stop{span: span{c.Interval * time.Duration(column), c.Interval * time.Duration(column+1)}}
 		s.Waiting[column] = s.Counts[column] == 0 && gap.measure(gap.span, t.waits, c.Interval/2)
+	}
+
+	for _, stall := range t.stops {
+		first, last := min(stall.from, end)/c.Interval, min(stall.to, end)/c.Interval
+		if !slices.Contains(s.Waiting[first:last+1], true) {
+			s.Stalls = append(s.Stalls, int(min(stall.from+stall.length()/2, end)/c.Interval))
+		}
 	}
 	c.Series = append(c.Series, s)
 }

@@ -21,7 +21,7 @@ var (
 	asciiGlyphs   = glyphs{[]rune("_:ioO8#"), '.', '=', "~"}
 )
 
-// Lines draws the chart in at most 80 columns. A blank is a stop, and a dot a pause in which no client waited.
+// Lines draws the chart in at most 80 columns. A blank is a stop, "!" one that is shorter than a column, and a dot a pause in which no client waited.
 func (c *Chart) Lines(ascii bool) []string {
 	const longestLabel, tickEvery = 22, 10
 	g := unicodeGlyphs
@@ -70,6 +70,8 @@ func (s ChartSeries) draw(g glyphs) string {
 	cells := make([]rune, len(s.Counts))
 	for i, count := range s.Counts {
 		switch {
+		case slices.Contains(s.Stalls, i):
+			cells[i] = '!'
 		case count > 0:
 			cells[i] = g.levels[(count*len(g.levels)-1)/most]
 		case s.Waiting[i]:

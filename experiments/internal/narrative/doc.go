@@ -7,7 +7,7 @@
 //  2. Package triage/rerun optionally gives each Episode of harm its Cause.
 //  3. A writer puts the findings into words, as Statements or as Highlights. The Chart needs no cause.
 //
-// There is at most one Statement of each Kind. What did not happen is left out, and so is what the run does
+// There is at most one Statement of each Kind, except that stalls with different causes each have their own. What did not happen is left out, and so is what the run does
 // not prove. The final power cut, which ends every run, is named apart or left out.
 //
 // # Causes
@@ -34,14 +34,15 @@
 // if that is less than three quarters of it (stalls, longest_ns, total_ns, waited_ns, servers_down, down_ns).
 // The text also names the other servers that were down or restarting for a tenth of it, and what the design's marks show a running server to have waited for.
 // If the clients' timeout outlasted those servers' absence, it names that.
-// It names what the servers' sessions waited for during half of the stall or more: storage, or a lock and its holder.
+// The first statement's stalls and total_ns count all stalls of the run. It names what the servers' sessions waited for during half of the stall or more: storage, or a lock and its holder.
 //
 // Waiting decides only whether a gap is a stall. A client waits while its write or its unanswered read is in flight, and
 // while it fails to connect to the writer; not while it thinks, sleeps, has finished, is down or is paused, nor before the run's
 // first write or fault. In one series of waits, with pauses of up to 50 ms, clients must have waited for the run's limit, or ten
 // writes must have failed over that time. The limit is ten times the median latency of the commits that met no fault, and
 // at least four times their 90th percentile. Away from every fault it is five times as long, because healthy servers pause too.
-// It is at most 100 ms if the first writer was down or paused for half of the gap.
+// It is at most 100 ms if the first writer was down or paused for half of the gap, and at most the clients' timeout
+// (or ten median latencies) if a design's mark shows that a server waited in it.
 //
 // Slowdown: ten or more answers that each took half of that limit, with at most two faster ones in a row between them.
 // Near a fault, it is also ten answers that took twice the median latency, with at most eight faster ones in a row, if the

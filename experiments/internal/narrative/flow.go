@@ -21,11 +21,16 @@ type flow struct {
 	failure   string // a typical error of the reads that failed
 
 	stopping, slowing, failing *Finding
-	stopReasons, slowReasons   reasons // of the longest of each
+	slowReasons                reasons // of the longest slowdown
 }
 
-func (f *flow) longestStop() stop {
-	return slices.MaxFunc(f.stops, func(a, b stop) int { return cmp.Compare(a.length(), b.length()) })
+func longestStop(stops []stop) stop {
+	return slices.MaxFunc(stops, func(a, b stop) int { return cmp.Compare(a.length(), b.length()) })
+}
+
+// stopsIn returns the stops of an episode.
+func (f *flow) stopsIn(e *Episode) []stop {
+	return slices.DeleteFunc(slices.Clone(f.stops), func(s stop) bool { return !e.contains(s.from) || !e.contains(s.to) })
 }
 
 func (f *flow) longestSlowdown() slowdown {
@@ -96,6 +101,9 @@ func (d *detector) judge(f *flow, name string, isRead bool) {
 		if !f.onReplica && d.isAbsent(d.FirstWriter, s) { // however slow the workload is, that is no healthy pause
 			least = min(least, 2*longestPause)
 		}
+		if s.length() >= d.Timeout && d.Timeout > 0 && d.isMarkedWait(s) { // nor is one that the design explains, such as back-pressure
+			least = min(least, max(d.Timeout, stopLatencies*f.pace.median))
+		}
 		return least
 	})
 
@@ -122,8 +130,10 @@ func (d *detector) judge(f *flow, name string, isRead bool) {
 	}
 	f.stopping, f.slowing = d.measure(name+" stopped", stopped), d.measure(name+" slowed", slowed)
 
-	if f.stops != nil {
-		f.stopReasons = d.findReasons(f.longestStop().span, f.onReplica, slices.Concat(d.Log.waits, d.Log.unpromoted))
+	for _, e := range f.stopping.Episodes {
+		if longest := longestStop(f.stopsIn(e)); d.original == nil {
+			f.stops[slices.Index(f.stops, longest)].reasons = new(d.findReasons(longest.span, f.onReplica, slices.Concat(d.Log.waits, d.Log.unpromoted)))
+		}
 	}
 	if f.slowdowns != nil {
 		f.slowReasons = d.findReasons(f.longestSlowdown().span, f.onReplica, d.Log.waits)
@@ -133,6 +143,11 @@ func (d *detector) judge(f *flow, name string, isRead bool) {
 	if f.stops == nil && !slices.ContainsFunc(f.failures(), d.isNearFault) {
 		f.failing = nil
 	}
+}
+
+// isMarkedWait reports whether a design's mark shows that a server began to wait in a span, or just before.
+func (d *facts) isMarkedWait(s span) bool {
+	return slices.ContainsFunc(d.Log.waits, func(m reachedMark) bool { return m.Event == Waited && span{s.from - longestPause, s.to}.contains(m.at) })
 }
 
 // isAbsent reports whether a server was down or paused for half of a span.

@@ -53,6 +53,7 @@ type line struct {
 // Nobody expects each step of a generated plan to meet the clients, so those that did not are left out too.
 func (f *Findings) Highlights(room int, isGenerated bool) []string {
 	all := slices.DeleteFunc(f.write().highlights, func(h highlight) bool { return isGenerated && h.Kind == UntestedSteps })
+	byWeight := slices.Clone(all)
 	slices.SortStableFunc(all, func(a, b highlight) int { return cmp.Compare(a.From, b.From) })
 
 	width := 0
@@ -61,8 +62,9 @@ func (f *Findings) Highlights(room int, isGenerated bool) []string {
 	}
 
 	var lines []line
-	for n, h := range all {
-		isFirst := !slices.ContainsFunc(all[:n], func(other highlight) bool { return other.Kind == h.Kind && other.isEssential })
+	for _, h := range all {
+		first := slices.IndexFunc(byWeight, func(other highlight) bool { return other.Kind == h.Kind && other.isEssential })
+		isFirst := first < 0 || byWeight[first].Text == h.Text
 		for i, text := range strings.Split(h.Text, "\n") {
 			at := ""
 			if i == 0 {

@@ -116,7 +116,7 @@ func TestEpisodesInReruns(t *testing.T) {
 func TestChartLines(t *testing.T) {
 	traffic, end := trafficOf(2, phase{20, 2, 0}, phase{1, 40, 40}, phase{8, 5, 0})
 	chart := &Chart{Interval: 10 * time.Millisecond, Rows: []ChartRow{{"a step with a very long action", []bool{4: true, true, true, true}}}}
-	chart.addSeries("commits", traffic, end)
+	chart.addSeries("commits", &flow{traffic: traffic}, end)
 
 	require.Equal(t, []string{
 		"                        0s        100ms",

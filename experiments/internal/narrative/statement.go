@@ -93,10 +93,10 @@ type Numbers map[string]int64
 // Duration returns the figure name+"_ns".
 func (n Numbers) Duration(name string) time.Duration { return time.Duration(n[name+"_ns"]) }
 
-// Statements are those of one run, at most one of each Kind.
+// Statements are those of one run. Only stalls with different causes make several of one Kind, the longest first.
 type Statements []Statement
 
-// Find returns the statement of a kind. It reports false if no such thing happened.
+// Find returns the first statement of a kind. It reports false if no such thing happened.
 func (all Statements) Find(kind Kind) (Statement, bool) {
 	for _, s := range all {
 		if s.Kind == kind {

@@ -23,7 +23,7 @@ type writer struct {
 	highlights []highlight
 }
 
-// Statements returns one statement for each kind of thing that happened.
+// Statements returns what happened, in words.
 func (f *Findings) Statements() Statements { return f.write().statements }
 
 func (f *Findings) write() *writer {
@@ -33,7 +33,7 @@ func (f *Findings) write() *writer {
 	}
 
 	w.writeUntestedSteps()
-	w.writeStall()
+	w.writeStalls()
 	w.writeSlowdown()
 	w.writeRefusedWrites()
 	w.writeReadOutage()

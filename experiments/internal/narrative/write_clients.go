@@ -1,6 +1,7 @@
 package narrative
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -27,26 +28,48 @@ func (w *writer) subjectOf(f *flow) string {
 	return "Reads"
 }
 
-func (w *writer) writeStall() {
+// groupStops returns the stops of each statement, the longest first. Those with the same causes share one.
+// A generated plan has too many faults to tell them apart.
+func (w *writer) groupStops(f *flow) (groups [][]stop) {
+	var causes []string
+	for _, e := range f.stopping.Episodes {
+		cause := ""
+		if len(w.Steps) <= MaxRerunSteps {
+			cause = w.explain(&Statement{}, f.stopping, e.span)
+		}
+		if !slices.Contains(causes, cause) {
+			causes, groups = append(causes, cause), append(groups, nil)
+		}
+		i := slices.Index(causes, cause)
+		groups[i] = append(groups[i], f.stopsIn(e)...)
+	}
+
+	slices.SortStableFunc(groups, func(a, b []stop) int { return cmp.Compare(longestStop(b).length(), longestStop(a).length()) })
+	return groups
+}
+
+func (w *writer) writeStalls() {
 	if w.commitFlow.stops == nil {
 		return
 	}
 
-	s := Statement{Kind: Stall, Numbers: Numbers{}}
-	clauses := w.describeStops(&s, &w.commitFlow, "no "+w.noun+" was acknowledged")
-	if w.Durable && w.lostNothing {
-		clauses = append(clauses, "no acknowledged commit was lost")
+	for i, stops := range w.groupStops(&w.commitFlow) {
+		s := Statement{Kind: Stall, Numbers: Numbers{}}
+		clauses := w.describeStops(&s, &w.commitFlow, stops, "no "+w.noun+" was acknowledged")
+		if i == 0 && w.Durable && w.lostNothing {
+			clauses = append(clauses, "no acknowledged commit was lost")
+		}
+		w.highlight(s, clauses...)
 	}
-	w.highlight(s, clauses...)
 }
 
-// describeStops returns clauses about the longest stop of a flow, and adds its figures to s.
+// describeStops returns clauses about the longest of some stops of a flow, and adds their figures to s.
 // The first one reads "Commits stalled for 1s: no write was acknowledged from 1s to 2s".
-func (w *writer) describeStops(s *Statement, f *flow, symptom string) (clauses []string) {
-	subject, longest := w.subjectOf(f), f.longestStop()
+func (w *writer) describeStops(s *Statement, f *flow, stops []stop, symptom string) (clauses []string) {
+	subject, longest := w.subjectOf(f), longestStop(stops)
 	length := "for " + format.Duration(longest.length())
-	if len(f.stops) > 1 {
-		length = fmt.Sprintf("%d times, for at most %s", len(f.stops), format.Duration(longest.length()))
+	if len(stops) > 1 {
+		length = fmt.Sprintf("%d times, for at most %s", len(stops), format.Duration(longest.length()))
 	}
 
 	from, to := formatTime(longest.from), formatTime(longest.to)
@@ -62,28 +85,31 @@ func (w *writer) describeStops(s *Statement, f *flow, symptom string) (clauses [
 	if longest.mostlyIdle() {
 		clauses = append(clauses, fmt.Sprintf("clients waited for the server for only %s of that time", format.Duration(longest.waited)))
 	}
-	clauses = append(clauses, w.describeReasons(f.stopReasons)...)
-	if last := f.stops[len(f.stops)-1]; longest.resumed && !last.resumed {
+	clauses = append(clauses, w.describeReasons(*longest.reasons)...)
+	if last := stops[len(stops)-1]; longest.resumed && !last.resumed {
 		clauses = append(clauses, fmt.Sprintf("the last stall began at %s, and %s did not resume", formatTime(last.from), strings.ToLower(subject)))
 	}
-	clauses = append(clauses, w.describeOtherEpisodes(s, f.stopping, longest.span, "stalled")...)
 
+	// The first statement of a kind has the totals, by which runs are compared.
+	if longest == longestStop(f.stops) {
+		stops = f.stops
+	}
 	s.From, s.To = longest.from, longest.to
 	maps.Copy(s.Numbers, Numbers{
-		"stalls": int64(len(f.stops)), "longest_ns": int64(longest.length()), "waited_ns": int64(longest.waited),
-		"servers_down": int64(len(f.stopReasons.down)), "down_ns": int64(f.stopReasons.downFor),
+		"stalls": int64(len(stops)), "longest_ns": int64(longest.length()), "waited_ns": int64(longest.waited),
+		"servers_down": int64(len(longest.reasons.down)), "down_ns": int64(longest.reasons.downFor),
 	})
-	for _, stop := range f.stops {
+	for _, stop := range stops {
 		s.Numbers["total_ns"] += int64(stop.length())
 	}
 	return clauses
 }
 
-// otherEpisode begins a clause about a further stop or slowdown.
+// otherEpisode begins a clause about a further slowdown.
 const otherEpisode = "they also"
 
-// describeOtherEpisodes returns a clause for each episode with a cause of its own. A plan can have several outages.
-func (w *writer) describeOtherEpisodes(s *Statement, f *Finding, described span, verb string) (clauses []string) {
+// describeOtherSlowdowns returns a clause for each episode with a cause of its own.
+func (w *writer) describeOtherSlowdowns(s *Statement, f *Finding, described span) (clauses []string) {
 	var named []int
 	for _, e := range slices.Concat(f.episodesWith(described), f.Episodes) {
 		if e.Cause == nil || !slices.ContainsFunc(e.Cause.Steps(), func(step int) bool { return !slices.Contains(named, step) }) {
@@ -94,7 +120,7 @@ func (w *writer) describeOtherEpisodes(s *Statement, f *Finding, described span,
 			if e.times > 1 {
 				length = fmt.Sprintf("%d times, %s in all,", e.times, length)
 			}
-			clauses = append(clauses, fmt.Sprintf("%s %s %s from %s%s", otherEpisode, verb, length, formatTime(e.from), w.explain(s, f, e.span)))
+			clauses = append(clauses, fmt.Sprintf("%s slowed down %s from %s%s", otherEpisode, length, formatTime(e.from), w.explain(s, f, e.span)))
 		}
 	}
 	return clauses
@@ -127,7 +153,7 @@ func (w *writer) writeSlowdown() {
 		clauses = append(clauses, fmt.Sprintf("%s slowed down for %s: %s took %s until %s%s",
 			w.subjectOf(f), format.Duration(longest.length()), which, latency, formatTime(longest.to), w.explain(&s, f.slowing, longest.span)))
 		clauses = append(clauses, w.describeReasons(f.slowReasons)...)
-		clauses = append(clauses, w.describeOtherEpisodes(&s, f.slowing, longest.span, "slowed down")...)
+		clauses = append(clauses, w.describeOtherSlowdowns(&s, f.slowing, longest.span)...)
 	}
 	if clauses != nil {
 		w.highlight(s, clauses...)
@@ -143,9 +169,12 @@ func (w *writer) writeReadOutage() {
 
 	s := Statement{Kind: ReadOutage, Numbers: Numbers{"stalls": 0, "longest_ns": 0, "failed": int64(len(first.failures()) + len(second.failures()))}}
 	var clauses []string
+	var further [][]stop
 	switch {
 	case first.stops != nil:
-		clauses = w.describeStops(&s, first, "none was answered")
+		groups := w.groupStops(first)
+		further = groups[1:]
+		clauses = w.describeStops(&s, first, groups[0], "none was answered")
 		if first.failures() != nil {
 			clauses = append(clauses, w.countFailures(first)+" in all"+withError(first.failure))
 		}
@@ -157,7 +186,7 @@ func (w *writer) writeReadOutage() {
 
 	var others []string
 	if second.stops != nil {
-		longest := second.longestStop().length()
+		longest := longestStop(second.stops).length()
 		s.Numbers["longest_ns"] = max(s.Numbers["longest_ns"], int64(longest))
 		others = append(others, fmt.Sprintf("%s stalled for %s", strings.ToLower(w.subjectOf(second)), format.Duration(longest)))
 	}
@@ -165,6 +194,12 @@ func (w *writer) writeReadOutage() {
 		others = append(others, w.countFailures(second)+" "+describeSpan(hull(second.failures()))+withError(second.failure))
 	}
 	w.highlight(s, append(clauses, others...)...)
+
+	for _, stops := range further {
+		s := Statement{Kind: ReadOutage, Numbers: Numbers{}}
+		clauses := w.describeStops(&s, first, stops, "none was answered")
+		w.highlight(s, clauses...)
+	}
 }
 
 // countFailures returns "3 replica reads failed".

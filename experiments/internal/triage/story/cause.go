@@ -102,10 +102,16 @@ func (w *watch) unprovenFaults(causes []run.Counterfactual) string {
 	return list(groups, faultGroup.String)
 }
 
-// helps reports whether a change of the settings prevents the failure. If that is too rare for the paired test,
-// the own seed is enough only for a damaged page, which the run itself shows.
+// helps reports whether a change prevents the failure. If that is too rare for the paired test, the own
+// seed is enough only for a change that protects pages, where the run itself shows a damaged one.
 func (w *watch) helps(c run.Counterfactual) bool {
-	return c.Breach.Result == checkers.Holds || c.Breach == run.Unconfirmed && w.verdict.Evidence.Page != nil
+	protects := c.Unsafe.Key != "" || makesPagesAtomic(c)
+	return c.Breach.Result == checkers.Holds || c.Breach == run.Unconfirmed && protects && w.verdict.Evidence.Page != nil
+}
+
+func makesPagesAtomic(c run.Counterfactual) bool {
+	sector, _ := faults.Lookup(c.Plan.Config, "disk.sector")
+	return c.Step == 0 && sector == "8192"
 }
 
 // neededSettings returns the unsafe settings whose correction made the plan pass.
@@ -193,8 +199,5 @@ func withSettingNames(cause string, settings []faults.KV) string {
 
 // atomicPagesHelp reports whether the plan passes on a disk that cannot tear a page.
 func (w *watch) atomicPagesHelp(causes []run.Counterfactual) bool {
-	return slices.ContainsFunc(causes, func(c run.Counterfactual) bool {
-		sector, _ := faults.Lookup(c.Plan.Config, "disk.sector")
-		return c.Step == 0 && sector == "8192" && w.helps(c)
-	})
+	return slices.ContainsFunc(causes, func(c run.Counterfactual) bool { return makesPagesAtomic(c) && w.helps(c) })
 }

@@ -21,20 +21,15 @@ type rawLog struct {
 	event     uint64 // the last one
 	processes []string
 	machines  []string
-	files     map[uint64]place
-	renamed   bool // since files was made
 	marks     map[uint64]string
 	lines     []Line
 	after     int
 	all       uint64 // lines there were
 }
 
-// place is a file on a disk.
-type place struct{ disk, file string }
-
 func (l *rawLog) look(w *sim.World) {
 	l.processes, l.machines = w.Processes(), w.Machines()
-	l.files, l.marks = map[uint64]place{}, map[uint64]string{}
+	l.marks = map[uint64]string{}
 }
 
 // say is a line that a process logged.
@@ -65,10 +60,7 @@ func (l *rawLog) hear(w *sim.World, who string, e *trace.Event) {
 	l.event = e.N
 	text := ""
 	switch e.Kind {
-	case trace.TaskRun, trace.TaskStart, trace.TaskEnd, trace.Timer:
-		return
-	case trace.Name:
-		l.renamed = true
+	case trace.TaskRun, trace.TaskStart, trace.TaskEnd, trace.Timer, trace.Name:
 		return
 	case trace.Send, trace.Drop:
 		text = fmt.Sprintf("%s %v to %s, %d bytes", who, e.Kind, l.processes[e.A], e.B)
@@ -77,10 +69,10 @@ func (l *rawLog) hear(w *sim.World, who string, e *trace.Event) {
 	case trace.Connect, trace.Break:
 		text = fmt.Sprintf("%s %v %s", who, e.Kind, l.processes[e.A])
 	case trace.Read, trace.Write:
-		disk, file := l.file(w, e.A)
+		disk, file := lastFile(w)
 		text = fmt.Sprintf("%s %v %s/%s at %d", who, e.Kind, disk, file, e.B)
 	case trace.Sync:
-		disk, file := l.file(w, e.A)
+		disk, file := lastFile(w)
 		text = fmt.Sprintf("%s sync %s/%s", who, disk, file)
 	case trace.Mark:
 		text = fmt.Sprintf("%s mark %s", who, l.mark(w, e.Data))
@@ -104,34 +96,8 @@ func (l *rawLog) mark(w *sim.World, key uint64) string {
 	return l.marks[key]
 }
 
-// file is the file that a trace event has as a number.
-func (l *rawLog) file(w *sim.World, id uint64) (disk, file string) {
-	p, known := l.files[id]
-	if !known || l.renamed {
-		l.renamed = false
-		l.list(w)
-		if p, known = l.files[id]; !known {
-			p = place{"a disk", "an unlinked file"}
-			l.files[id] = p
-		}
-	}
-	return p.disk, p.file
-}
-
-// list looks at the names on all disks.
-func (l *rawLog) list(w *sim.World) {
-	for i, m := range l.machines {
-		for j, name := range w.Disks(m) {
-			d, err := w.Disk(m, name)
-			if err != nil {
-				continue
-			}
-			for _, file := range d.List() {
-				if f, err := d.Open(file, false); err == nil {
-					l.files[(uint64(i)<<8|uint64(j))^f.ID()] = place{m + "/" + name, file}
-					f.Close()
-				}
-			}
-		}
-	}
+// lastFile returns the file of the latest read, write or sync.
+func lastFile(w *sim.World) (disk, file string) {
+	access := w.LastAccess()
+	return access.Machine + "/" + access.Disk, access.File
 }

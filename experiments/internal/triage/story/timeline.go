@@ -25,7 +25,8 @@ const (
 // timeline draws a whole run as SVG, in panels that share one axis of simulated time.
 type timeline struct {
 	*Overview
-	end time.Duration
+	end   time.Duration
+	split time.Duration // what follows it has its own scale; 0: all has one
 
 	svg strings.Builder
 	y   float64 // the top of the next row
@@ -33,7 +34,13 @@ type timeline struct {
 
 // drawTimeline returns the timeline of a story that has an Overview.
 func drawTimeline(s *Story) template.HTML {
-	t := &timeline{Overview: s.Overview, end: max(s.Virtual, 1), y: 2 * rowHeight}
+	t := &timeline{Overview: s.Overview, end: max(s.Virtual, 1), y: 2 * rowHeight, split: s.Overview.FinalAt}
+	if c := t.Chart; c != nil && len(c.Series) > 0 {
+		if chartEnd := c.Interval * time.Duration(len(c.Series[0].Counts)); chartEnd < t.workloadEnd() {
+			t.split = chartEnd
+		}
+	}
+
 	t.drawStatements()
 	t.drawSteps()
 	t.drawServers()
@@ -53,18 +60,18 @@ func drawTimeline(s *Story) template.HTML {
 func (t *timeline) x(at time.Duration) float64 {
 	at = min(at, t.end)
 	switch {
-	case t.FinalAt == 0:
+	case t.split == 0:
 		return plotLeft + (plotRight-plotLeft)*float64(at)/float64(t.end)
-	case at <= t.FinalAt:
-		return plotLeft + (finalLeft-plotLeft)*float64(at)/float64(t.FinalAt)
+	case at <= t.split:
+		return plotLeft + (finalLeft-plotLeft)*float64(at)/float64(t.split)
 	}
-	return finalLeft + (plotRight-finalLeft)*float64(at-t.FinalAt)/float64(t.end-t.FinalAt)
+	return finalLeft + (plotRight-finalLeft)*float64(at-t.split)/float64(t.end-t.split)
 }
 
 // workloadEnd is the last time that the axis shows at its main scale.
 func (t *timeline) workloadEnd() time.Duration {
-	if t.FinalAt > 0 {
-		return t.FinalAt
+	if t.split > 0 {
+		return t.split
 	}
 	return t.end
 }
@@ -113,10 +120,14 @@ func during(from, to time.Duration) string {
 
 func (t *timeline) drawAxis() {
 	const top = 2*rowHeight - 8
-	if t.FinalAt > 0 {
-		t.box("final", t.FinalAt, t.end, top, t.y-top, "The crash that ends every run, recovery and the audit: "+during(t.FinalAt, t.end))
-		t.text("tick", (finalLeft+plotRight)/2, top-16, "final crash and audit")
-		t.text("tick", (finalLeft+plotRight)/2, top-4, briefTime(t.end-t.FinalAt)+", own scale")
+	if t.split > 0 {
+		label, title := "final crash and audit", "The crash that ends every run, recovery and the audit: "
+		if t.split != t.FinalAt {
+			label, title = "rest of the run", "The rest of the run: "
+		}
+		t.box("final", t.split, t.end, top, t.y-top, title+during(t.split, t.end))
+		t.text("tick", (finalLeft+plotRight)/2, top-16, label)
+		t.text("tick", (finalLeft+plotRight)/2, top-4, briefTime(t.end-t.split)+", own scale")
 	}
 	for _, s := range t.Statements {
 		if s.Numbers["stalls"] > 0 { // of commits or of reads
@@ -128,7 +139,7 @@ func (t *timeline) drawAxis() {
 	for at := time.Duration(0); at <= t.workloadEnd(); at += step {
 		fmt.Fprintf(&t.svg, `<path class="grid" d="M%.1f %dV%.1f"/>`, t.x(at), top, t.y)
 		t.text("tick", t.x(at), t.y+13, at.String())
-		if t.FinalAt == 0 || t.x(at) < finalLeft-20 {
+		if t.split == 0 || t.x(at) < finalLeft-20 {
 			t.text("tick", t.x(at), top-4, at.String())
 		}
 	}

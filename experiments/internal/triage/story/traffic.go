@@ -82,7 +82,7 @@ func (t *traffic) hear(w *sim.World, log *rawLog, who string, e *trace.Event) {
 		if !t.matters(e.N, who, who) {
 			return
 		}
-		disk, file := log.file(w, e.A)
+		disk, file := lastFile(w)
 		a := Arrow{From: who, To: disk, Sent: e.N, Came: e.N, Text: "write " + file}
 		if e.Kind == trace.Sync {
 			a = Arrow{From: disk, To: who, Sent: e.N, Came: e.N, Text: "synced " + file}

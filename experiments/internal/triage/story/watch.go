@@ -281,12 +281,12 @@ func (w *watch) tell(more More, causes []run.Counterfactual) (*Story, error) {
 	s.Fork = w.longFork()
 	for _, c := range more.Without {
 		gave := c.Breach.String()
-		if c.Breach.Result == checkers.Holds {
+		if w.helps(c) {
 			gave = "all checks pass"
 		} else if c.Breach == run.Unconfirmed {
 			gave = "unproven: this seed passes, but too few other seeds fail to show a cause"
 		}
-		s.Without = append(s.Without, Without{c.Change, c.Breach.Result == checkers.Holds, gave, faults.Print(c.Plan), c.Decisive()})
+		s.Without = append(s.Without, Without{c.Change, w.helps(c), gave, faults.Print(c.Plan), c.Decisive()})
 	}
 	w.explain(&s.Verdict)
 	told := w.events(causes, more.DelayEvents)
