@@ -54,9 +54,9 @@ func (c *Checker) Picture(w io.Writer, h *History, key int64) error {
 		if len(shown) == len(all) {
 			ops, keys = c.group(root)
 		}
-		c.annotate(ops)
+		labels := c.annotate(ops)
 		if info, agrees := c.findOrders(keys, ops, verdict); agrees {
-			return porcupine.Visualize(c.labelledModel(keys), info, w)
+			return visualize(c.labelledModel(keys), info, labels, w)
 		}
 	}
 	return ErrNoPicture
@@ -73,18 +73,35 @@ func (c *Checker) decideGroup(root int32) Result {
 	return Holds
 }
 
-// annotate gives operations their tooltips, and their clients consecutive numbers.
-// Porcupine draws a row for every number up to the highest.
-func (c *Checker) annotate(ops []porcupine.Operation) {
-	clients := map[int]bool{}
+// annotate gives operations their tooltips and rows, and returns the number of each row's client, as reports have it.
+// A client continues in another row after an unknown outcome, because that operation stays open.
+func (c *Checker) annotate(ops []porcupine.Operation) (labels []string) {
+	workers, hasWorkers := map[int]int{}, slices.ContainsFunc(c.x.h.Ops, func(o Op) bool { return o.Worker > 0 })
 	for _, o := range ops {
-		clients[o.ClientId] = true
+		if workers[o.ClientId] = o.ClientId; hasWorkers {
+			workers[o.ClientId] = c.x.h.Ops[o.Input.(step).i].Worker
+		}
 	}
 
-	rows := slices.Sorted(maps.Keys(clients))
+	rows := slices.SortedFunc(maps.Keys(workers), func(a, b int) int { return cmp.Or(workers[a]-workers[b], a-b) })
 	for n, o := range ops {
 		ops[n].ClientId, ops[n].Metadata = slices.Index(rows, o.ClientId), c.tooltip(o.Input.(step).i)
 	}
+	for _, client := range rows {
+		labels = append(labels, fmt.Sprintf("'client %d'", workers[client]))
+	}
+	return labels
+}
+
+// visualize is porcupine.Visualize with labels for the rows, for which porcupine has no option. Each is a JavaScript literal.
+func visualize(m porcupine.Model, info porcupine.LinearizationInfo, labels []string, w io.Writer) error {
+	var page strings.Builder
+	if err := porcupine.Visualize(m, info, &page); err != nil {
+		return err
+	}
+	label := "i < realClients ? [" + strings.Join(labels, ", ") + "][i] :"
+	_, err := strings.NewReplacer("i < realClients ? i.toString() :", label, "i < realClients ? i :", label).WriteString(w, page.String())
+	return err
 }
 
 // findOrders returns the longest legal orders of ops, and whether they show the verdict. A search

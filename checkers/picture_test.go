@@ -70,3 +70,14 @@ func TestNoPictureWithoutSteps(t *testing.T) {
 	require.ErrorIs(t, c.Picture(&html, h, 0), checkers.ErrNoPicture)
 	require.Empty(t, html.String())
 }
+
+// Porcupine has no option for this, so a new version of it may need another patch.
+func TestRowsHaveTheClientsNumbers(t *testing.T) {
+	put := func(id int64, client, worker int) checkers.Op {
+		return checkers.Op{ID: id, Client: client, Worker: worker, Kind: checkers.Put, Keys: []int64{0}, Values: []uint64{uint64(id)},
+			Outcome: checkers.Committed, Call: 2 * id, Return: 2*id + 1}
+	}
+	var html strings.Builder
+	require.NoError(t, new(checkers.Checker).Picture(&html, &checkers.History{Ops: []checkers.Op{put(1, 4, 7), put(2, 9, 3)}}, 0))
+	require.Equal(t, 2, strings.Count(html.String(), "['client 3', 'client 7'][i]"))
+}
