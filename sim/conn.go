@@ -108,6 +108,9 @@ func (e *endpoint) Send(b []byte) {
 		}
 		e.inc.markSend(e.peer.p.addr, e.port, typ, reply)
 	}
+	if e.w.onSend != nil {
+		e.w.onSend(e.port, e.accepted, b)
+	}
 	d := trace.Bytes(uint64(e.port), b)
 	e.w.log.Add(e.w.now, trace.Send, e.inc.who(), uint64(e.peer.p.addr), uint64(len(b)), d)
 	e.push(msgData, d, b)

@@ -189,6 +189,9 @@ func (m proc) Send(to host.Addr, port host.Port, b []byte) {
 	if w.protocol != nil {
 		inc.markSend(to, port, messageType(b), false)
 	}
+	if w.onSend != nil {
+		w.onSend(port, false, b)
+	}
 	d := trace.Bytes(uint64(port), b)
 	w.log.Add(w.now, trace.Send, m.who(), uint64(to), uint64(len(b)), d)
 	q := w.procs[to]
@@ -292,6 +295,9 @@ func (w *World) traceDelivery(to *incarnation, msg *message) {
 	w.sendEvent = msg.sent
 	w.log.Add(w.now, trace.Deliver, to.who(), uint64(msg.from), uint64(len(msg.buf)), msg.digest)
 }
+
+// OnSend calls f with each message, just before its Send event. isReply says that its sender has accepted the connection.
+func (w *World) OnSend(f func(port host.Port, isReply bool, b []byte)) { w.onSend = f }
 
 // SendEvent is the number of the Send event that caused the latest Deliver event.
 // Payloads cannot pair the two: messages may be equal, lost, duplicated or corrupted.

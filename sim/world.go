@@ -50,6 +50,7 @@ type World struct {
 	diskObserver DiskObserver
 	lastAccess   fileCall
 	onSync       func(FileID, time.Duration)
+	onSend       func(port host.Port, isReply bool, b []byte)
 	onDiskWait   func(string, time.Duration)
 	onExit       func(host.Machine, error)
 	poll         func()

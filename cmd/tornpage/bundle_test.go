@@ -228,31 +228,6 @@ func TestUntil(t *testing.T) {
 	}
 }
 
-// The prompt goes on and back; what it shows of an event is the same both ways.
-func TestShell(t *testing.T) {
-	handed(t)
-	commands := "n\nn 10\np\np 10\n300\ngoto 311\nstate\npage 16384/1\nwal\nops\nfiles\nfoo\ngoto 0\np 9999\nhelp\nquit\n"
-	require.NoError(t, os.WriteFile("commands", []byte(commands), 0o600))
-	in, err := os.Open("commands")
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = in.Close() })
-	stdin := os.Stdin
-	os.Stdin = in
-	stdout, stderr, code := call("replay", "lost.bundle", "--until", "300", "--shell")
-	os.Stdin = stdin
-	require.Equal(t, app.ExitClean, code, stderr)
-	var prompts []string
-	for _, m := range regexp.MustCompile(`event (\d+)> `).FindAllStringSubmatch(stderr, -1) {
-		prompts = append(prompts, m[1])
-	}
-	require.Equal(t, "300 301 311 310 300 300 311 311 311 311 311 311 311 311 311 311", strings.Join(prompts, " "))
-	lines := regexp.MustCompile(`(?m)^311 .*$`).FindAllString(stdout, -1)
-	require.Len(t, lines, 2)
-	require.Equal(t, lines[0], lines[1])
-	require.Contains(t, stderr, `unknown command "foo"; type help`)
-	require.Equal(t, 2, strings.Count(stderr, "the run has events 1 to "))
-}
-
 func TestExport(t *testing.T) {
 	handed(t)
 	for form, want := range map[string]string{

@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -29,6 +30,51 @@ func TestCompletion(t *testing.T) {
 		stdout, _ := expectExit(t, app.ExitClean, "__completeNoDesc "+typed)
 		require.Contains(t, strings.Fields(stdout), want, typed)
 	}
+}
+
+// typeInShell returns the output of the replay shell for some commands, and the event of each prompt.
+func typeInShell(t *testing.T, file string, commands ...string) (stdout, stderr string, prompts []string) {
+	require.NoError(t, os.WriteFile("commands", []byte(strings.Join(commands, "\n")+"\n"), 0o600))
+	in, err := os.Open("commands")
+	require.NoError(t, err)
+	defer func(stdin *os.File) { os.Stdin, _ = stdin, in.Close() }(os.Stdin)
+	os.Stdin = in
+
+	stdout, stderr, code := call("replay", file, "--shell")
+	require.Equal(t, app.ExitClean, code, stderr)
+	for _, m := range regexp.MustCompile(`event (\d+)> `).FindAllStringSubmatch(stderr, -1) {
+		prompts = append(prompts, m[1])
+	}
+	return stdout, stderr, prompts
+}
+
+// The prompt goes on and back; what it shows of an event is the same both ways.
+func TestShell(t *testing.T) {
+	handed(t)
+	stdout, stderr, prompts := typeInShell(t, "lost.bundle", "300", "n all", "n 10 all", "p all", "p 10 all", "300", "goto 311",
+		"state", "page 16384/1", "wal", "ops", "files", "foo", "goto 0", "n no-such-text", "help", "quit")
+	require.Equal(t, "1 300 301 311 310 300 300 311 311 311 311 311 311 311 311 311 311", strings.Join(prompts, " "))
+	lines := regexp.MustCompile(`(?m)^311 .*$`).FindAllString(stdout, -1)
+	require.Len(t, lines, 2)
+	require.Equal(t, lines[0], lines[1])
+	require.Contains(t, stderr, `unknown command "foo"; type help`)
+	require.Equal(t, 2, strings.Count(stderr, "the run has events 1 to "))
+}
+
+func TestShellShowsAGossipGap(t *testing.T) {
+	t.Chdir(t.TempDir())
+	plan, _ := expectExit(t, app.ExitClean, "demo gossip-gap --plan 1")
+	require.NoError(t, os.WriteFile("gap.plan", []byte(plan), 0o600))
+	stdout, _, prompts := typeInShell(t, "gap.plan", "n fault", "n lost", "list 200", "n s6 gossip-request", "messages", "state", "n s6 gossip-fill", "p fault", "p fault")
+
+	lost := regexp.MustCompile(`a message from db to s6 is lost: append of WAL from (\S+)`).FindStringSubmatch(stdout)
+	require.NotNil(t, lost, stdout)
+	require.Contains(t, stdout, "step 1 begins (cut db -> s6)")
+	require.Regexp(t, `s6 sends to s\d: gossip-request.*; arrives in event \d+\n(.*\n)*\d+ messages? in flight`, stdout)
+	require.Regexp(t, `s6 +boot 1 .* complete `+lost[1], stdout)
+	require.Regexp(t, `s6 receives from s\d: gossip-fill of WAL from `+lost[1], stdout)
+	require.NotContains(t, stdout, "task")
+	require.Equal(t, prompts[1], prompts[len(prompts)-1], "going back finds the fault again")
 }
 
 func TestSeedMayBeACommitHash(t *testing.T) {

@@ -1,6 +1,7 @@
 package ndb
 
 import (
+	"tornpage/engine/internal/codec"
 	"tornpage/engine/ndb/internal/proto"
 	"tornpage/engine/ndb/internal/redo"
 )
@@ -34,3 +35,15 @@ const (
 
 // DecodeRedo decodes a chunk of a data node's log.
 func DecodeRedo(chunk []byte) RedoChunk { return redo.DecodeChunk(chunk) }
+
+// MessageKinds returns the types of the messages in one frame between two nodes.
+func MessageKinds(frame []byte) (kinds []string) {
+	for c := codec.Decoder(frame, 0); c.More(); {
+		var m Message
+		if m.Fields(&c); c.Err() != nil {
+			break
+		}
+		kinds = append(kinds, m.Kind.String())
+	}
+	return kinds
+}

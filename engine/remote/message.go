@@ -102,6 +102,23 @@ func decode(b []byte, m *message) error {
 	return nil
 }
 
+var kindNames = [kinds]string{"", "take-over", "opened", "resume", "resumed", "append", "ack", "fenced", "subscribe", "started",
+	"records", "applied", "refused", "get-page", "page", "get-size", "size", "hold", "ping", "pong"}
+
+// DescribeMessage returns a message's type and LSN, or "" if it is invalid, and the WAL positions that its sender reports.
+func DescribeMessage(b []byte) (text string, positions map[string]wal.LSN) {
+	var m message
+	switch err := decode(b, &m); {
+	case err != nil:
+		return "", nil
+	case m.kind == msgAck || m.kind == msgApplied:
+		positions = map[string]wal.LSN{map[kind]string{msgAck: "flushed", msgApplied: "replayed"}[m.kind]: max(m.at, m.durable)}
+	case m.at != 0:
+		return fmt.Sprintf("%s at %v", kindNames[m.kind], m.at), nil
+	}
+	return kindNames[m.kind], positions
+}
+
 // code encodes or decodes the fields of m's kind.
 func (m *message) code(c *codec.Codec) {
 	switch m.kind {

@@ -92,6 +92,24 @@ func (m *message) code(c *codec.Codec) {
 	c.Rest(&m.body)
 }
 
+var kindNames = [kinds]string{"", "follow", "copy", "report", "started", "refused", "base", "blocks", "copied", "WAL", "", "ping", "pong"}
+
+// DescribeMessage returns a message's type and LSNs, or "" if it is invalid, and the WAL positions that its sender reports.
+func DescribeMessage(b []byte) (text string, positions map[string]wal.LSN) {
+	m, err := decode(b)
+	switch {
+	case err != nil:
+		return "", nil
+	case m.kind == msgReport:
+		positions = map[string]wal.LSN{"written": m.at, "flushed": m.end, "replayed": m.applied}
+	case m.kind == msgLog:
+		return fmt.Sprintf("WAL from %v to %v", m.at, m.at+wal.LSN(len(m.body))), nil
+	case m.kind == msgFollow:
+		return fmt.Sprintf("follow from %v", m.at), nil
+	}
+	return kindNames[m.kind], positions
+}
+
 // link is one end of a connection: the codec over host.Watch.
 type link struct {
 	host.Watch

@@ -22,5 +22,7 @@
 //   - Records that a storage logs for itself, such as checkpoints: those are in
 //     its files, see Moment.LogOnDisk.
 //
-// Reading route: walk.go, moment.go, faults.go, pages.go, records.go, disks.go.
+// Transcribe puts all events of a run into sentences, in which a reader can search.
+//
+// Reading route: walk.go, events.go, messages.go, moment.go, faults.go, pages.go, records.go, disks.go.
 package moment

@@ -1,6 +1,8 @@
 package integration_test
 
 import (
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -142,4 +144,33 @@ func TestPageOfAMoment(t *testing.T) {
 	})
 	require.NoError(t, err)
 	require.NotZero(t, differ)
+}
+
+// The lists of message types repeat those of the protocols, so each design must show its main message by name.
+func TestTranscript(t *testing.T) {
+	for design, want := range map[string]string{
+		"local":     `db writes page 16384/\d+ in db-m/data/rel-16384`,
+		"streaming": `db2 sends to db: report, flushed \w+/\w+`,
+		"mirrored":  `db sends to \w+: append`,
+		"remote":    `log receives from db: append at \w+/\w+`,
+		"failover":  `monitor receives from db: report`,
+		"lake":      `sk1 sends to db: ack, flushed \w+/\w+`,
+		"ndb":       `d1 sends to \w+: .*prepare`,
+		"cache":     `sends to db: acquire lease`,
+	} {
+		plan, err := faults.Parse(design, "tornpage plan 1\nscenario "+design+"/register ops=40\nconfig pool.pages=4 rows.per-page=1\nseed 1\nat 30ms for 5ms pause db\n")
+		require.NoError(t, err)
+		sc, err := experiments.Find(plan.Scenario)
+		require.NoError(t, err)
+		m, err := sc.Measure(plan, experiments.Options{})
+		require.NoError(t, err)
+
+		transcript, err := moment.Transcribe(sc, m)
+		require.NoError(t, err)
+		require.Len(t, transcript.Events, int(m.Events), design)
+		text := fmt.Sprint(transcript.Events)
+		require.True(t, regexp.MustCompile(want).MatchString(text), "%s lacks %s", design, want)
+		require.True(t, strings.Contains(text, "step 1 ends (pause db)"), design)
+		require.False(t, strings.Contains(text, "message of type") || strings.Contains(text, "%!"), design)
+	}
 }

@@ -14,19 +14,21 @@ import (
 )
 
 type MomentJSON struct {
-	Event     uint64            `json:"event"`
-	Events    uint64            `json:"events"`
-	AtNS      int64             `json:"at_ns"`
-	Trace     string            `json:"trace"`
-	Processes []moment.Process  `json:"processes"`
-	Faults    []string          `json:"faults"`
-	Log       []moment.Position `json:"log"`
-	UnderWay  []string          `json:"under_way"`
-	Ended     []string          `json:"ended_last"`
-	Page      *pageJSON         `json:"page,omitempty"`
-	Records   []moment.Record   `json:"records,omitempty"`
-	LogEnd    string            `json:"log_on_disk,omitempty"`
-	Files     []moment.File     `json:"files,omitempty"`
+	Event     uint64              `json:"event"`
+	Events    uint64              `json:"events"`
+	AtNS      int64               `json:"at_ns"`
+	Trace     string              `json:"trace"`
+	Text      string              `json:"text"`                       // the event as a sentence
+	Servers   map[string][]string `json:"server_positions,omitempty"` // the WAL positions that each last reached or reported
+	Processes []moment.Process    `json:"processes"`
+	Faults    []string            `json:"faults"`
+	Log       []moment.Position   `json:"log"`
+	UnderWay  []string            `json:"under_way"`
+	Ended     []string            `json:"ended_last"`
+	Page      *pageJSON           `json:"page,omitempty"`
+	Records   []moment.Record     `json:"records,omitempty"`
+	LogEnd    string              `json:"log_on_disk,omitempty"`
+	Files     []moment.File       `json:"files,omitempty"`
 }
 
 type pageJSON struct {
@@ -49,6 +51,13 @@ func (v *view) look(now *moment.Moment, q query) *MomentJSON {
 		Event: now.Event.N, Events: v.m.Events, AtNS: now.Event.At, Trace: now.Line,
 		Processes: now.Processes(), Faults: now.Faults(), Log: now.Positions(),
 	}
+	j.Text, j.Servers = v.Events[now.Event.N-1].Text, map[string][]string{}
+	for server, positions := range v.PositionsAt(now.Event.N) {
+		for _, name := range slices.Sorted(maps.Keys(positions)) {
+			j.Servers[server] = append(j.Servers[server], name+" "+positions[name].String())
+		}
+	}
+
 	under, ended := now.Operations(3)
 	j.UnderWay, j.Ended = opLines(under), opLines(ended)
 	if q.page != nil {
@@ -98,14 +107,14 @@ func (v *view) show(now *moment.Moment, q query) error {
 		return v.a.PrintJSON(j)
 	}
 	out := v.a.Out
-	fmt.Fprintf(out, "after event %s of %s, at %v\n  %s\n", app.Count(j.Event), app.Count(j.Events), time.Duration(j.AtNS), j.Trace)
+	fmt.Fprintf(out, "after event %s of %s, at %v\n  %s\n", app.Count(j.Event), app.Count(j.Events), time.Duration(j.AtNS), j.Text)
 	table := app.NewTable()
 	for _, p := range j.Processes {
 		state := p.State
 		if !p.Up {
 			state = v.a.Paint(app.Red, state)
 		}
-		table.AppendRow([]any{"  " + p.Name, "boot " + app.Number(p.Boots), "on " + p.Machine, state})
+		table.AppendRow([]any{"  " + p.Name, "boot " + app.Number(p.Boots), "on " + p.Machine, state, strings.Join(j.Servers[p.Name], ", ")})
 	}
 	v.a.Print(table)
 	fmt.Fprintf(out, "active faults: %s\n", app.Indent(app.Wrap(j.Faults), 2))

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,15 +14,21 @@ import (
 )
 
 // shellHelp is what the prompt understands.
-const shellHelp = `n [COUNT]       step forward COUNT events (default 1)
-p [COUNT]       step back COUNT events (default 1)
-goto EVENT      go to an event; the number alone works too
-state           processes, active faults and WAL positions
-page REL/BLOCK  decode a page, in memory and on disk
-wal [LSN]       WAL records around LSN (default: end of WAL)
-ops             running and recently finished operations
-files           files and their unsynced sectors
-quit`
+const shellHelp = `n [COUNT] [WORDS]     step forward COUNT events (default 1) that match the words
+p [COUNT] [WORDS]     step back
+list [COUNT] [WORDS]  print the next 20 or COUNT such events, and stay here
+goto EVENT            go to an event; the number alone works too
+messages              messages in flight
+state                 processes with their WAL positions, and active faults
+page REL/BLOCK        decode a page, in memory and on disk
+wal [LSN]             WAL records around LSN (default: end of WAL)
+ops                   running and recently finished operations
+files                 files and their unsynced sectors
+quit
+
+A word is a process, "fault", "mark", or any part of an event's text.
+Only the word "all" includes the scheduler's events.
+Examples: n fault, p mark db, n lost, list s6 receives`
 
 // shell looks around in a run by commands, one a line. To go back it runs the
 // plan again from its start.
@@ -35,7 +42,7 @@ func (v *view) shell(in io.Reader, at uint64, q query) error {
 			if first {
 				shown = v.show(now, q)
 			} else {
-				fmt.Fprintln(v.a.Out, now.Line)
+				fmt.Fprintln(v.a.Out, v.Events[now.Event.N-1])
 			}
 			first = false
 			at = v.prompt(now, lines)
@@ -90,8 +97,22 @@ func (v *view) command(now *moment.Moment, word, rest string) (next uint64, err 
 		word, rest = "goto", word
 	}
 	switch word {
-	case "n", "next", "p", "back", "goto":
-		return step(here, word, rest)
+	case "n", "next", "p", "back", "prev", "list":
+		return v.step(here, word, strings.Fields(rest))
+	case "goto":
+		if next, err = strconv.ParseUint(app.Ungrouped(rest), 10, 63); err != nil {
+			return here, fmt.Errorf("goto %q: expected a number", rest)
+		}
+		return next, nil
+	case "messages":
+		inFlight := 0
+		for _, e := range v.Events[:here] {
+			if e.Arrival > here {
+				inFlight++
+				fmt.Fprintf(v.a.Out, "%v; arrives in event %d\n", e, e.Arrival)
+			}
+		}
+		fmt.Fprintln(v.a.Out, app.Plural(inFlight, "message"), "in flight")
 	case "state":
 		return here, v.show(now, query{})
 	case "page":
@@ -117,22 +138,50 @@ func (v *view) command(now *moment.Moment, word, rest string) (next uint64, err 
 	return here, nil
 }
 
-// step is where n, p and goto lead; 0, which no run has, is before the first.
-func step(here uint64, word, rest string) (uint64, error) {
-	n := uint64(1)
-	if rest != "" || word == "goto" {
-		var err error
-		if n, err = strconv.ParseUint(app.Ungrouped(rest), 10, 63); err != nil {
-			return here, fmt.Errorf("%s %q: expected a number", word, rest)
+// step returns where n and p lead, or prints the events of list.
+func (v *view) step(here uint64, command string, words []string) (uint64, error) {
+	count, direction := map[bool]uint64{false: 1, true: 20}[command == "list"], 1
+	if command[0] == 'p' || command == "back" {
+		direction = -1
+	}
+	if len(words) > 0 {
+		if n, err := strconv.ParseUint(app.Ungrouped(words[0]), 10, 63); err == nil {
+			count, words = n, words[1:]
 		}
 	}
-	switch word[0] {
-	case 'n':
-		return here + n, nil
-	case 'g':
-		return n, nil
+
+	found := here
+	for i := int(here) - 1 + direction; count > 0 && 0 <= i && i < len(v.Events); i += direction {
+		if e := v.Events[i]; v.matches(e, words) {
+			if found, count = e.N, count-1; command == "list" {
+				fmt.Fprintln(v.a.Out, e)
+			}
+		}
 	}
-	return here - min(here, n), nil
+
+	switch {
+	case count > 0 && found == here:
+		fmt.Fprintf(v.a.Err, "no such event in that direction; the run has events 1 to %d\n", v.m.Events)
+	case command != "list":
+		return found, nil
+	}
+	return here, nil
+}
+
+// matches reports whether an event fits all the words of a search.
+func (v *view) matches(e moment.Event, words []string) bool {
+	differs := func(word string) bool {
+		switch {
+		case word == "all":
+			return false
+		case word == "fault" || word == "mark":
+			return e.Kind.String() != word
+		case slices.Contains(v.Processes, word):
+			return e.Process != word
+		}
+		return !strings.Contains(strings.ToLower(e.Text), word)
+	}
+	return (!e.IsScheduling() || slices.Contains(words, "all")) && !slices.ContainsFunc(words, differs)
 }
 
 func (v *view) wal(now *moment.Moment, rest string) error {

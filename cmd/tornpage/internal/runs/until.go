@@ -35,14 +35,17 @@ func (u *untilFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&u.page, "page", "", "with --until: decode page `REL/BLOCK`, in memory and on disk")
 	c.Flags().StringVar(&u.records, "log-records", "", "with --until: list the WAL records around `LSN`")
 	c.Flags().BoolVar(&u.files, "files", false, "with --until: list files and their unsynced sectors")
-	c.Flags().BoolVar(&u.shell, "shell", false, "with --until: open a prompt to inspect the state and step forward or back")
+	c.Flags().BoolVar(&u.shell, "shell", false, "open a prompt to step through the events, search them and inspect the state")
 	c.Flags().Uint64Var(&u.stop, "break", 0, "under a debugger such as dlv: break in the code that produces event `N`")
 }
 
 // check refuses flags that mean nothing without --until.
 func (u *untilFlags) check() error {
-	if u.event == 0 && (u.page != "" || u.records != "" || u.files || u.shell) {
-		return app.Usage(errors.New("--page, --log-records, --files and --shell inspect the state at one event"), "choose the event with --until N")
+	if u.event == 0 && u.shell {
+		u.event = 1
+	}
+	if u.event == 0 && (u.page != "" || u.records != "" || u.files) {
+		return app.Usage(errors.New("--page, --log-records and --files inspect the state at one event"), "choose the event with --until N")
 	}
 	return nil
 }
@@ -53,6 +56,7 @@ type view struct {
 	g  *given
 	sc experiments.Scenario
 	m  *experiments.Measured // of the whole run
+	*moment.Transcript
 }
 
 // until runs up to an event and shows how things stand there.
@@ -65,7 +69,6 @@ func until(a *app.App, c *cobra.Command, g *given, u *untilFlags) error {
 	if err != nil {
 		return app.Usage(err, "try: tornpage list "+g.plan.Scenario)
 	}
-	v := &view{a, g, sc, m}
 	if u.event > m.Events {
 		return app.Usage(fmt.Errorf("--until %d: the run has events 1 to %d", u.event, m.Events), fmt.Sprintf("try: --until %d", ShownAt(m.Worst(), m.History, m.Events)))
 	}
@@ -73,6 +76,12 @@ func until(a *app.App, c *cobra.Command, g *given, u *untilFlags) error {
 	if err != nil {
 		return err
 	}
+
+	transcript, err := moment.Transcribe(sc, m)
+	if err != nil {
+		return err
+	}
+	v := &view{a, g, sc, m, transcript}
 	if u.shell {
 		return v.shell(c.InOrStdin(), u.event, q)
 	}
