@@ -9,7 +9,7 @@ import (
 )
 
 var quorumKinds = strings.Fields(`append ack refused gossip-request gossip-fill take-over state fetch found install get-page page get-size size
-	copy copied staged restore recall recalled subscribe started members stream hold piece backup-gap`)
+	copy copied staged restore recall recalled subscribe started members stream hold piece backup-gap probe probed`)
 
 // describeQuorum describes a datagram of the quorum design, or returns "" for other bytes.
 func describeQuorum(b []byte) (text string, positions map[string]page.LSN) {
