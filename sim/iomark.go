@@ -19,18 +19,20 @@ const (
 type ioMarks struct {
 	write, sync, rename, operation, unprotected *marks
 
-	isUnprotected func(b []byte) bool
+	isUnprotected func(process string, b []byte) bool
 }
 
 // SelectWrites sets the function that decides, from its bytes, whether a write reaches MarkIOUnprotected.
 // It is called only while a fault waits for that mark.
-func (w *World) SelectWrites(isUnprotected func(b []byte) bool) { w.io.isUnprotected = isUnprotected }
+func (w *World) SelectWrites(isUnprotected func(process string, b []byte) bool) {
+	w.io.isUnprotected = isUnprotected
+}
 
 // markWrite reaches the marks of a write that has taken effect.
 func (m *incarnation) markWrite(b []byte) {
 	io := &m.w.io
 	m.markIO(io.write)
-	if io.unprotected != nil && len(io.unprotected.waits) > 0 && io.isUnprotected != nil && io.isUnprotected(b) {
+	if io.unprotected != nil && len(io.unprotected.waits) > 0 && io.isUnprotected != nil && io.isUnprotected(m.p.name, b) {
 		m.markIO(io.unprotected)
 	}
 }

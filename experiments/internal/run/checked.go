@@ -189,13 +189,17 @@ func (x *Checked) Final() sim.Why {
 	}
 
 	x.PoweredOff, x.FinalCrashAt = true, x.World.Now()
-	x.auditLimit = x.StallLimit(x.Allowance.BeginAudit())
+	x.auditLimit = x.Allowance.BeginAudit()
 	x.resetBackoff(x.FinalCrashAt + x.auditLimit)
+	steps, lastStep := x.System.AuditSteps(), x.FinalCrashAt
 	why, storageDown := x.PowerCycle(x.auditLimit, func() bool {
 		x.Allowance.PollAudit()
-		return x.givesUp()
+		if done := x.System.AuditSteps(); done > steps {
+			steps, lastStep = done, x.World.Now()
+		}
+		return x.givesUp() || x.World.Now() > lastStep+x.StallLimit(x.auditLimit)
 	})
-	x.backoff = nil
+	x.backoff, x.auditLimit = nil, x.StallLimit(x.auditLimit)
 
 	if x.Audited && storageDown {
 		x.awaitStorageStarts()

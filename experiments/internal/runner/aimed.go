@@ -44,8 +44,8 @@ func aimAtUnprotectedWrites(p faults.Plan, x *dbrun.Run) faults.Plan {
 	}
 
 	var steps []faults.Step
-	for range 3 * len(servers) {
-		target := servers[r.N(uint64(len(servers)))].Name
+	for i := range max(3, 2*len(servers)) {
+		target := servers[i%len(servers)].Name
 		trigger := faults.OnMark(1+r.N(4<<r.N(4)), sim.MarkIOUnprotected, target)
 		add := func(a faults.Action) {
 			steps = append(steps, faults.Step{Trigger: trigger, For: 10 * time.Millisecond, Action: a})

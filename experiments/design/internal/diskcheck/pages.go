@@ -110,7 +110,7 @@ func (s *storageChecker) checkRepairable(id page.ID, p *page.Page, lsn wal.LSN) 
 	}
 
 	if s.tears != neverTorn {
-		s.env.Unprotected(p)
+		s.env.Unprotected(s.server, p)
 	}
 	if s.tears == torn {
 		s.unprotected++
