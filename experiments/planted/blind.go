@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"tornpage/experiments"
+	"tornpage/experiments/internal/search"
 	"tornpage/faults"
 	"tornpage/faults/zoo"
 )
@@ -71,7 +72,12 @@ type candidate struct {
 	sample
 	runs, credit uint64 // the survey's run included
 	spent        uint64 // events
+	seedOffset   uint64
 }
+
+// seedsPerScenario keeps the scenarios' seeds apart. One seed draws the same settings in every
+// scenario, so a short trial would otherwise try only a few of them, again and again.
+const seedsPerScenario = 32 * search.BlockSeeds
 
 // credits is what the survey's run is worth, by how close it came to the edit.
 // Later runs count only if they reach an edited function.
@@ -86,9 +92,9 @@ func newPicker(b zoo.Bug, samples []sample) *picker {
 		})
 	}
 	p, some := &picker{bug: b}, slices.ContainsFunc(samples, reaches)
-	for _, s := range samples {
+	for i, s := range samples {
 		if (!some || reaches(s)) && !redundant(s) {
-			p.candidates = append(p.candidates, &candidate{sample: s, runs: 1, credit: credits[b.Reach(s.probes)]})
+			p.candidates = append(p.candidates, &candidate{sample: s, runs: 1, credit: credits[b.Reach(s.probes)], seedOffset: uint64(i) * seedsPerScenario})
 		}
 	}
 	return p

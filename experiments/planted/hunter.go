@@ -121,7 +121,7 @@ func (h *Hunter) runner(ctx context.Context, b zoo.Bug) (func(seed uint64) (zoo.
 		// Each scenario takes consecutive seeds from the start of a block, as its own hunt would.
 		first = cmp.Or(first, seed/search.BlockSeeds*search.BlockSeeds+1)
 		c := picker.next()
-		seed = first + c.runs - 1
+		seed = first + c.seedOffset + c.runs - 1
 		o := order{Protocol: windows != nil && windows.Surveys(seed)}
 		s, a, err := h.compare(ctx, strategy.Plan(c.scenario, seed), o)
 		if o.Protocol {
