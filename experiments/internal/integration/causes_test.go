@@ -122,7 +122,7 @@ func TestCausesOfGeneratedPlans(t *testing.T) {
 		if variation.config != "" {
 			text += "\nconfig " + variation.config
 		}
-		at, length, stagger := 300+r.IntN(700), 400+r.IntN(600), r.IntN(3)*(50+r.IntN(70))
+		at, length, stagger := 600+r.IntN(400), 400+r.IntN(600), r.IntN(3)*(50+r.IntN(70))
 		for i, action := range outage {
 			lead := stagger * (len(outage) - 1 - i)
 			text += fmt.Sprintf("\nat %dms for %dms %s", at-lead, length+2*lead, action)

@@ -85,7 +85,10 @@ func (r *Reruns) findCause(e Effect, steps []int) (cause *narrative.Cause, suspe
 		return &narrative.Cause{Needed: needed}, slices.Concat(needed, unknown)
 	}
 
-	// A spare step becomes needed once those that can replace it are left out.
+	// A spare step becomes needed once those that can replace it are left out. The seeds
+	// that choose those favour the answer, so the test of the step itself takes new ones.
+	unbiased := e
+	unbiased.skipped = e.Seeds
 	cause = &narrative.Cause{Needed: needed}
 	for _, step := range others {
 		var leftOut []int
@@ -94,7 +97,7 @@ func (r *Reruns) findCause(e Effect, steps []int) (cause *narrative.Cause, suspe
 				leftOut = append(leftOut, other)
 			}
 		}
-		if answer, _ := r.compare(r.Without(leftOut...), r.Without(append(leftOut, step)...), e); answer == Needed {
+		if answer, _ := r.compare(r.Without(leftOut...), r.Without(append(leftOut, step)...), unbiased); answer == Needed {
 			cause.Spare, cause.Enough = append(cause.Spare, step), max(cause.Enough, len(others)-len(leftOut))
 		}
 	}

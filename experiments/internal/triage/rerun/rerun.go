@@ -40,6 +40,7 @@ type Effect struct {
 	Margin float64                // a share that is smaller by this much is clearly smaller
 	Seeds  int                    // the most other seeds that are tried
 
+	skipped int    // other seeds that the test passes over
 	mayFork bool   // if it is too rare under other seeds, they are tried again from the step on
 	forkAt  uint64 // the event up to which they then repeat the original run
 }
@@ -50,7 +51,7 @@ const leastShare = 0.25
 // reseeded returns a plan with the nth other seed.
 func (e Effect) reseeded(p faults.Plan, n int) faults.Plan {
 	if e.forkAt == 0 {
-		p.Seed += uint64(n)
+		p.Seed += uint64(e.skipped + n)
 		return p
 	}
 	p.Config = faults.WithValues(p.Config, faults.KV{Key: "fork.steps", Value: "on"})
