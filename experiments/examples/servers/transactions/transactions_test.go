@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"flag"
 	"net/http"
 	"testing"
 	"time"
@@ -48,34 +49,65 @@ func withSetting(folder, name string, values ...string) plaingo.Scenario {
 	return s
 }
 
-func TestBadger(t *testing.T) {
+var showsSymptoms = flag.Bool("symptoms", false, "show Badger's known bugs as a client sees them, which the test cannot excuse")
+
+// badger excuses three bugs of Badger, which its server recognizes. Each needs its own fault.
+func badger() plaingo.Scenario {
 	s := withSetting("badger", "sync", "option", "call")
-	if !survey.Collects() { // with DB.Sync, a power failure can empty a value, which looks like any other loss
-		s.Settings[0].Values = []string{"option"}
+	if !*showsSymptoms && !survey.Collects() { // the command realbugs looks for the symptoms
+		s.Servers[0].Args = append(s.Servers[0].Args, "-diagnose")
 	}
 
-	// A compaction that cannot write its output deletes its input, and a failed sync of a value is only logged.
-	const loss = `(durable|isolation) broken`
-	s.KnownFailuresAfter = map[string]string{"full": loss, "eio-write": loss, "fail-sync": loss}
-	survey.Run(t, s)
+	const (
+		lostTables  = `a compaction has deleted its input without output`
+		ignoredSync = `a key lacks its value`                 // a failed sync of the value log is only logged
+		keyFirst    = `a key lacks its value with -sync=call` // DB.Sync syncs the key before its value
+	)
+	s.KnownFailures = []string{keyFirst}
+	s.KnownFailuresAfter = map[string]string{"full": lostTables, "eio-write": lostTables + "|" + ignoredSync, "fail-sync": lostTables + "|" + ignoredSync}
+	return s
 }
 
-func TestBbolt(t *testing.T) {
+func bbolt() plaingo.Scenario {
 	s := withSetting("bbolt", "sync-freelist", "true", "false")
 	// After a failed fsync and a restart, bbolt commits on top of pages that only the page cache has.
 	// A power failure then damages the file or loses commits.
 	s.KnownFailuresAfter = map[string]string{"fail-sync": `(durable|isolation|panic) broken`}
-	survey.Run(t, s)
+	return s
 }
 
-func TestBuntDB(t *testing.T) {
+func buntDB() plaingo.Scenario {
 	s := withSetting("buntdb", "shrink-size", "33554432", "4096")
 	// BuntDB's log has no checksums, so once sectors in its middle are lost, it does not open or returns a torn value.
 	s.KnownFailures = []string{`consecutive starts: exit status 1: invalid database`, `returned a damaged value`}
 	// It also acknowledges a commit although its fsync has failed, and keeps half of a commit whose write is cut short.
 	const halfCommit = `read skew.*before op \d+'s write.*, yet op \d+ saw op \d+'s write`
 	s.KnownFailuresAfter = map[string]string{"fail-sync": `(durable|isolation) broken`, "kill": halfCommit}
-	survey.Run(t, s)
+	return s
+}
+
+func TestBadger(t *testing.T) { survey.Run(t, badger()) }
+
+func TestBbolt(t *testing.T) { survey.Run(t, bbolt()) }
+
+func TestBuntDB(t *testing.T) { survey.Run(t, buntDB()) }
+
+// Each mistake needs a fault after which the scenario excuses a bug of the engine.
+func TestExcusesHideNoMistake(t *testing.T) {
+	for _, c := range []struct {
+		name, mistake string
+		scenario      plaingo.Scenario
+	}{
+		{"badger", "reset", badger()},
+		{"badger", "late-sync", badger()},
+		{"bbolt", "reset", bbolt()},
+		{"buntdb", "reset", buntDB()},
+	} {
+		t.Run(c.name+"-"+c.mistake, func(t *testing.T) {
+			c.scenario.Servers[0].Args = append(c.scenario.Servers[0].Args, "-mistake="+c.mistake)
+			survey.RequireFailure(t, c.scenario, "(dirty|durable|isolation) broken")
+		})
+	}
 }
 
 // TestBboltFailedSync expects the damage that TestBbolt describes.

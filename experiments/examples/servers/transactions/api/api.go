@@ -4,8 +4,11 @@ package api
 import (
 	"encoding/json"
 	"errors"
+	"flag"
 	"log"
 	"net/http"
+	"os"
+	"time"
 )
 
 // Statement stores Value under Key. If Value is empty, it reads Key.
@@ -14,8 +17,23 @@ type Statement struct{ Key, Value string }
 // ErrConflict is the error of a transaction that was rolled back. The client gets status 409.
 var ErrConflict = errors.New("the transaction conflicts with another")
 
+// The planted mistakes, which a test's excuses for the engine's bugs must not hide.
+var mistake = flag.String("mistake", "", `"reset" deletes the database after an error, and "late-sync" acknowledges a commit before its sync`)
+
+// Sync calls an engine's function that makes the commits durable.
+func Sync(sync func() error) error {
+	if *mistake == "late-sync" {
+		time.AfterFunc(100*time.Millisecond, func() { Must(sync()) })
+		return nil
+	}
+	return sync()
+}
+
 // Must ends the process after an error of the engine, because nobody knows what a failed write has saved.
 func Must(err error) {
+	if err != nil && *mistake == "reset" {
+		_ = os.RemoveAll("/data") // which empties it, although it cannot be removed
+	}
 	if err != nil {
 		log.Fatal(err)
 	}
