@@ -11,6 +11,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"tornpage/experiments/examples/servers/internal/survey"
 	"tornpage/experiments/simtest/plaingo"
 )
 
@@ -131,15 +132,33 @@ func TestWatchAndCompareAndSet(t *testing.T) {
 	plaingo.Run(t, s)
 }
 
-func TestMembershipChange(t *testing.T) {
+func changingMembers() plaingo.Scenario {
 	s := fullCluster()
 	s.Actions = []plaingo.Action{{Name: "replace-member", Run: replaceMember}}
-	// A new member creates its bbolt file at any time, so tornFirstWrite can come late.
-	s.KnownFailures = append(slices.Clip(s.KnownFailures), `task main: panic: failed to open database`)
+	// A new member creates its bbolt file at any time, so tornFirstWrite can come late. Such a member has no WAL yet.
+	s.KnownFailures = append(slices.Clip(s.KnownFailures), `(?s)task main: panic: failed to open database.*"member-initialized":false`)
 	for i := range s.Servers { // otherwise etcd refuses a change for 5 s after any reconnect
 		s.Servers[i].Args = append(s.Servers[i].Args, "--strict-reconfig-check=false")
 	}
-	plaingo.Run(t, s)
+	return s
+}
+
+func TestMembershipChange(t *testing.T) { plaingo.Run(t, changingMembers()) }
+
+// The mistake is a quota so large that an established member cannot map its bbolt file. It panics as after a torn first write.
+func TestExcusesHideNoUnreadableBackend(t *testing.T) {
+	s := changingMembers()
+	s.SkipFaults = []string{"statement-delay"} // which saves a second build of etcd
+	s.Actions = []plaingo.Action{{Name: "raise-quota", Run: func(ctx context.Context, operator *plaingo.Operator, server string) error {
+		if _, err := get(ctx, connect(server), "any"); err != nil {
+			return err
+		}
+		time.Sleep(2 * time.Second) // tornFirstWrite excuses the panic until then
+		operator.Stop(server)
+		operator.Start(server, "--quota-backend-bytes=1000000000000000")
+		return nil
+	}}}
+	survey.RequireFailure(t, s, "panic broken.*failed to open database")
 }
 
 // TestUpgrade starts the members on etcd 3.6, and upgrades them one after the other.

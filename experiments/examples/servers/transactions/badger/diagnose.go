@@ -37,7 +37,7 @@ func (d *diagnoser) explain(value []byte, found bool) string {
 	return string(value)
 }
 
-// lostTables reports whether the manifest has a compaction that created no table. No client deletes a key, so each must have output.
+// lostTables reports whether a compaction has lost tables. It reads the manifest only when the tables have changed.
 func (d *diagnoser) lostTables() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -46,14 +46,16 @@ func (d *diagnoser) lostTables() bool {
 	for _, table := range d.db.Tables() {
 		tables = append(tables, table.ID)
 	}
-	if d.hasRead && slices.Equal(tables, d.tables) {
-		return d.hasLostTables
+	if !d.hasRead || !slices.Equal(tables, d.tables) {
+		manifest, err := os.ReadFile(badger.ManifestFilename)
+		api.Must(err)
+		d.tables, d.hasRead, d.hasLostTables = tables, true, deletesWithoutOutput(manifest)
 	}
+	return d.hasLostTables
+}
 
-	manifest, err := os.ReadFile(badger.ManifestFilename)
-	api.Must(err)
-	d.tables, d.hasRead = tables, true
-
+// deletesWithoutOutput reports whether a manifest has a compaction that created no table. No client deletes a key, so each must have output.
+func deletesWithoutOutput(manifest []byte) bool {
 	// The file and each of its records have a header of 8 bytes. That of a record begins with its length.
 	const header = 8
 	for rest := manifest[header:]; len(rest) >= header; {
@@ -64,8 +66,10 @@ func (d *diagnoser) lostTables() bool {
 		}
 
 		creates := func(c *pb.ManifestChange) bool { return c.Op == pb.ManifestChange_CREATE }
-		d.hasLostTables = d.hasLostTables || len(set.Changes) > 0 && !slices.ContainsFunc(set.Changes, creates)
+		if len(set.Changes) > 0 && !slices.ContainsFunc(set.Changes, creates) {
+			return true
+		}
 		rest = rest[end:]
 	}
-	return d.hasLostTables
+	return false
 }
