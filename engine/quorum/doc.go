@@ -39,7 +39,7 @@
 //	    says what may live, not that it is there: its writer may have died before V6
 //	    was done (interrupted).
 //	V8  It annuls nothing that it could have read: a segment that answers late with
-//	    unknown log makes it begin again.
+//	    unknown log makes it begin again, but only once while that segment's disk is stalled.
 //	V9  A group takes log once a write quorum of it has the history, and a write
 //	    quorum of group 0 knows that it exists: no later writer can overlook it.
 //	V10 A membership counts once a write quorum of the one before has stored it. Log

@@ -38,10 +38,11 @@ type node struct {
 	scrubbed     time.Duration
 	scrubPages   blocks.Key
 	scrubLog     hotlog.Pos
-	coalescing   *segment  // whose pages are being made
-	left         int64     // the log's size after something was last given up
-	restoring    []uint32  // groups that are being made from a backup
-	draws        host.Rand // numbers of holds on backups
+	refusedAt    hotlog.Pos // the end of the log when the node last refused to annul WAL
+	coalescing   *segment   // whose pages are being made
+	left         int64      // the log's size after something was last given up
+	restoring    []uint32   // groups that are being made from a backup
+	draws        host.Rand  // numbers of holds on backups
 	rand         host.Rand
 	rec          wal.Record
 	gossiping    bool       // gossip will come by

@@ -130,6 +130,13 @@ func (n *node) install(from host.Addr, m *wire.Message) {
 	renewed := s.epoch != m.Epoch
 	if renewed {
 		if unread && s.annulled(m.History) {
+			// The status Behind restarts the takeover (rule V8), which can read this node only once
+			// its log is durable (rule G1). With a stalled disk, the restarts would never end.
+			if n.refusedAt > n.log.Durable() {
+				n.refuse(from, m, wire.Unknown)
+				return
+			}
+			n.refusedAt = n.log.End()
 			n.m.Mark("quorum.cut-refused")
 			n.refuse(from, m, wire.Behind)
 			return
