@@ -56,6 +56,31 @@ func checkRebuilds(t *testing.T, stride int) {
 	}
 }
 
+// A node with a stalled disk used to restart every takeover, of a monitor or a writer, because it had WAL that nobody could read.
+func TestTakeoverPassesStalledNode(t *testing.T) {
+	for _, steps := range []string{
+		"config quorum.spares=6 quorum.rebuild=500ms\nat 200ms zone c down",
+		"at 250ms for 100ms cut db -> zone a\nat 250ms for 100ms cut db -> zone c\nat 250ms for 100ms cut db -> s5\nat 300ms for 100ms kill db",
+	} {
+		_, plan := parsePlan(t, "scenario quorum/register\nseed 1\n"+steps+"\nat 200ms disk s2-m/hotlog stall\nat 2s quiet\n")
+		result := runGreen(t, plan, experiments.Options{})
+		require.Positive(t, result.Marks["quorum.cut-refused"], steps)
+
+		resumed := slices.ContainsFunc(result.History.Ops, func(op checkers.Op) bool {
+			return op.Kind == checkers.Put && op.Outcome == checkers.Committed && op.Start > 500*time.Millisecond && op.End < 2*time.Second
+		})
+		require.True(t, resumed, steps)
+	}
+}
+
+// The run restarts a zone that the plan leaves down. Later statements used to say that it was still down.
+func TestZoneOutageEndsAtHorizon(t *testing.T) {
+	sc, plan := parsePlan(t, "scenario quorum/register\nseed 1\nat 200ms zone a down\n")
+	measured, err := sc.Measure(plan, experiments.Options{})
+	require.NoError(t, err)
+	require.Contains(t, fmt.Sprint(measured.Statements()), `after "zone a down"`)
+}
+
 // A run says why the monitor waits, and from which copies it rebuilds once it can.
 func TestRebuildIsStated(t *testing.T) {
 	sc, plan := parsePlan(t, `

@@ -36,7 +36,7 @@ func (r *Record) endOf(s Step) time.Duration {
 	switch {
 	case s.EndEvent != 0:
 		return s.To
-	case faults.Describe(s.Action).Crashes:
+	case crashes(s.Action):
 		end := s.From
 		for _, o := range r.outages() {
 			if o.from == s.From {
@@ -48,6 +48,12 @@ func (r *Record) endOf(s Step) time.Duration {
 		return forever
 	}
 	return s.From
+}
+
+// crashes reports whether an action ends processes, as the outage of a zone does too.
+func crashes(action faults.Action) bool {
+	zone, isZone := action.(faults.Zone)
+	return faults.Describe(action).Crashes || isZone && !zone.Up
 }
 
 // effectiveFaults returns the faults and cancels that affected anything, and the switchovers.

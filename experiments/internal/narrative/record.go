@@ -147,8 +147,7 @@ func (r *Record) stepAgainst(name string) int {
 
 // StepBegins is called just before the step with this index acts. r may be nil.
 func (r *Record) StepBegins(index int, action faults.Action) {
-	zone, isZone := action.(faults.Zone)
-	if r == nil || !faults.Describe(action).Crashes && (!isZone || zone.Up) {
+	if r == nil || !crashes(action) {
 		return
 	}
 
