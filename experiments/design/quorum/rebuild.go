@@ -80,11 +80,11 @@ func describeRebuild(e quorum.RebuildEvent, scheme member.Scheme) string {
 
 	switch {
 	case e.Step == quorum.RebuildBegun:
-		return fmt.Sprintf("began to rebuild the write quorum from %s: it fenced the writer, and had them fill %s", copies, spares)
+		return fmt.Sprintf("began to rebuild the write quorum from %s: it fenced any writer, and began to fill %s", copies, spares)
 	case e.Step == quorum.RebuildPublished:
 		return "restored the write quorum with " + spares
 	case e.Step == quorum.RegisterUnreachable:
-		return fmt.Sprintf("could not reach %s to rebuild the write quorum: that store decides who the members are", metadataName)
+		return fmt.Sprintf("could not read %s to rebuild the write quorum: that store decides who the members are", metadataName)
 	case e.Step == quorum.NoSpare:
 		return "found no spare node to rebuild the write quorum: quorum.spares sets how many there are"
 	case len(e.Copies) < needed:
