@@ -248,6 +248,13 @@ func TestChartShowsTheStory(t *testing.T) {
 
 	stuck := chartOf("scenario local/register\nseed 1\nat 400ms disk db-m/wal eio-write")
 	require.Less(t, stuck.Interval*time.Duration(len(stuck.Series[0].Counts)), time.Second)
+
+	// Clients that pause between their attempts do not interrupt a stall.
+	refused := chartOf("scenario streaming/register\nseed 1\nat 300ms disk db-m/wal lose\nat 300ms disk db2-m/wal lose")
+	require.NotContains(t, refused.Series[0].Waiting[310*time.Millisecond/refused.Interval:], false)
+
+	noQuorum := chartOf("scenario quorum/register\nseed 1\nat 200ms for 400ms kill s1\nat 250ms for 400ms kill s2\nat 300ms for 400ms kill s3")
+	require.Equal(t, "writer reads", noQuorum.Series[len(noQuorum.Series)-1].Label)
 }
 
 func TestPlanWithoutHarmTakesNoRerun(t *testing.T) {

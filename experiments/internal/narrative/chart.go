@@ -18,7 +18,7 @@ type Chart struct {
 type ChartSeries struct {
 	Label  string `json:"label"`
 	Counts []int  `json:"counts"`
-	// Waiting says of each column without an answer whether clients waited for most of it.
+	// Waiting says of each column without an answer whether it lies in a stall, or clients waited for most of it.
 	// Otherwise they paused, or were busy with other operations.
 	Waiting []bool `json:"waiting"`
 	// Stalls has a column for each stall that is too short to leave one without answers.
@@ -47,12 +47,14 @@ func (f *Findings) Chart() *Chart {
 		commits = "operations"
 	}
 	c.addSeries(commits, &f.commitFlow, end)
-	isAlone := func(s stop) bool {
-		return !slices.ContainsFunc(f.commitFlow.stops, func(commits stop) bool { return commits.overlaps(s.span) })
+
+	// The writer's reads get a row for a stall that has its own statement, or that the row of commits does not show.
+	needsRow := func(s stop) bool {
+		return f.replicaFlow.stops == nil || !slices.ContainsFunc(f.commitFlow.stops, func(commits stop) bool { return commits.overlaps(s.span) })
 	}
 	if f.replicaFlow.answers == nil {
 		c.addSeries("reads", &f.queryFlow, end)
-	} else if c.addSeries("replica reads", &f.replicaFlow, end); slices.ContainsFunc(f.queryFlow.stops, isAlone) {
+	} else if c.addSeries("replica reads", &f.replicaFlow, end); slices.ContainsFunc(f.queryFlow.stops, needsRow) {
 		c.addSeries("writer reads", &f.queryFlow, end)
 	}
 
@@ -140,7 +142,8 @@ func (c *Chart) addSeries(label string, t *flow, end time.Duration) {
 	}
 	for column := range s.Waiting {
 		gap := stop{span: span{c.Interval * time.Duration(column), c.Interval * time.Duration(column+1)}}
-		s.Waiting[column] = s.Counts[column] == 0 && gap.measure(gap.span, t.waits, c.Interval/2)
+		isStalled := slices.ContainsFunc(t.stops, func(stall stop) bool { return stall.overlap(gap.span) > c.Interval/2 })
+		s.Waiting[column] = s.Counts[column] == 0 && (isStalled || gap.measure(gap.span, t.waits, c.Interval/2))
 	}
 
 	for _, stall := range t.stops {

@@ -12,7 +12,8 @@
 //
 // # Causes
 //
-// An episode is clearly smaller in a rerun if a stall is half as long there, or is shorter by 50 ms and 5%, or if a quarter of the events remain.
+// An episode is clearly smaller in a rerun if a stall is half as long there, or is shorter by 50 ms and 5%, if a quarter of the events remain,
+// or if one of the servers that a statement names lacks the event.
 // A statement says "because of" the steps of a Cause. If that is not known, it says "during" the steps that were active.
 //
 // # Writes
@@ -33,6 +34,7 @@
 // stall is described, with the servers that were down together for most of it, and with the time for which clients waited
 // if that is less than three quarters of it (stalls, longest_ns, total_ns, waited_ns, servers_down, down_ns).
 // The text also names the other servers that were down or restarting for a tenth of it, and what the design's marks show a running server to have waited for.
+// It leaves out servers that a step took down if reruns show that step not to be a cause.
 // If the clients' timeout outlasted those servers' absence, it names that.
 // The first statement's stalls and total_ns count all stalls of the run. It names what the servers' sessions waited for during half of the stall or more: storage, or a lock and its holder.
 //

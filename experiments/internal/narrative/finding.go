@@ -13,6 +13,7 @@ type Finding struct {
 	name     string // the same in every run that has such a thing
 	spans    []span // its occurrences
 	isLength bool   // its size is a duration, and not a count
+	servers  int    // how many servers had the event, if several did
 }
 
 // Episode is occurrences of a Finding that follow each other closely, with no new fault among them.
@@ -53,8 +54,13 @@ func (d *detector) observe(name string, spans []span, isLength bool) *Finding {
 	var current *Episode
 	var first span // of the current episode
 	for _, s := range slices.SortedFunc(slices.Values(spans), func(a, b span) int { return cmp.Compare(a.from, b.from) }) {
-		isNewFault := func(fault Step) bool { return fault.span().overlaps(s) && fault.From > first.to }
-		if current == nil || s.from-current.to > 2*aftermath || slices.ContainsFunc(d.faults, isNewFault) {
+		// An episode has one cause, so it ends where a fault begins. It also ends where clients recover after a fault.
+		separates := func(fault Step) bool {
+			hasBegun := first.to < fault.From && fault.From <= s.to
+			hasRecovered := isLength && fault.span().overlaps(first) && fault.To < s.from && s.from-current.to > longestPause
+			return hasBegun || hasRecovered
+		}
+		if current == nil || s.from-current.to > 2*aftermath || slices.ContainsFunc(d.faults, separates) {
 			current, first = &Episode{span: s, finding: f}, s
 			f.Episodes = append(f.Episodes, current)
 		}
@@ -130,9 +136,11 @@ func (e *Episode) ShareIn(rerun Effects) float64 {
 	return min(1, float64(size)/float64(e.size))
 }
 
-// Margin returns by what share an episode that lasts must shrink to be clearly shorter. The package comment has the rule.
+// Margin returns by what share an episode must shrink to be clearly smaller. The package comment has the rule.
 func (e *Episode) Margin() float64 {
-	if !e.finding.isLength {
+	if n := e.finding.servers; n > 0 && e.times == n { // the statement names each, so one fewer is a clear difference
+		return 0.5 / float64(n)
+	} else if !e.finding.isLength {
 		return 1
 	}
 	return min(max(float64(longestPause)/float64(e.size), 0.05), 0.5)

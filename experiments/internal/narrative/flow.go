@@ -21,7 +21,6 @@ type flow struct {
 	failure   string // a typical error of the reads that failed
 
 	stopping, slowing, failing *Finding
-	slowReasons                reasons // of the longest slowdown
 }
 
 func longestStop(stops []stop) stop {
@@ -87,7 +86,7 @@ func (d *detector) healthyPace(answers []answer) pace {
 	return usual
 }
 
-// judge finds the stops and slowdowns of a flow, with their reasons.
+// judge finds the stops and slowdowns of a flow.
 func (d *detector) judge(f *flow, name string, isRead bool) {
 	slices.SortStableFunc(f.waits, func(a, b wait) int { return cmp.Compare(a.from, b.from) })
 	f.stops, f.slowdowns = f.findDisruptions(span{d.startupEnd(), d.cutAt}, func(s span) time.Duration {
@@ -129,15 +128,6 @@ func (d *detector) judge(f *flow, name string, isRead bool) {
 		f.slowdowns, slowed = append(f.slowdowns, s), append(slowed, s.span)
 	}
 	f.stopping, f.slowing = d.measure(name+" stopped", stopped), d.measure(name+" slowed", slowed)
-
-	for _, e := range f.stopping.Episodes {
-		if longest := longestStop(f.stopsIn(e)); d.original == nil {
-			f.stops[slices.Index(f.stops, longest)].reasons = new(d.findReasons(longest.span, f.onReplica, slices.Concat(d.Log.waits, d.Log.unpromoted)))
-		}
-	}
-	if f.slowdowns != nil {
-		f.slowReasons = d.findReasons(f.longestSlowdown().span, f.onReplica, d.Log.waits)
-	}
 
 	// A healthy server also cancels a read now and then.
 	if f.stops == nil && !slices.ContainsFunc(f.failures(), d.isNearFault) {

@@ -61,7 +61,6 @@ type stop struct {
 	resumed bool          // an answer ends it
 	waited  time.Duration // how long clients waited for the server in it
 	waiting span          // from the first of those waits to the last
-	reasons *reasons      // only of the longest stop of each episode
 }
 
 func (s stop) mostlyIdle() bool { return s.waited < s.length()*3/4 }

@@ -35,10 +35,13 @@ type serverWait struct {
 	servers []string
 }
 
-func (d *detector) findReasons(s span, onReplica bool, marks []reachedMark) reasons {
+// findReasons returns the reasons for one occurrence of a finding. If its cause is known, it leaves out the servers that other steps took down.
+func (d *facts) findReasons(f *Finding, s span, onReplica bool, marks []reachedMark) reasons {
+	cause := f.episodesWith(s)[0].Cause
 	r := reasons{least: max(s.length()/10, 1), restarts: d.findRestarts(s)}
 	outages := slices.DeleteFunc(slices.Clone(d.outages), func(o outage) bool {
-		return !d.IsServer(o.Process) || !o.overlaps(s) || !onReplica && d.isOnlyReplica(o.Process)
+		isHarmless := cause != nil && o.Step != 0 && !slices.Contains(cause.Steps(), o.Step)
+		return isHarmless || !d.IsServer(o.Process) || !o.overlaps(s) || !onReplica && d.isOnlyReplica(o.Process)
 	})
 	r.down, r.downFor = serversDown(outages, s)
 	for _, o := range outages {
@@ -63,12 +66,12 @@ func (d *detector) findReasons(s span, onReplica bool, marks []reachedMark) reas
 }
 
 // tookOver reports whether a server became the writer within a span. It has then not waited for the old one in vain.
-func (d *detector) tookOver(server string, s span) bool {
+func (d *facts) tookOver(server string, s span) bool {
 	return slices.ContainsFunc(d.Failovers(), func(h Handover) bool { return h.To == server && s.contains(d.Log.TimeOf(h.Event)) })
 }
 
 // findSessionWaits returns the two things for which sessions waited the longest in a span. Each must have kept them waiting for half of it.
-func (d *detector) findSessionWaits(s span) []SessionWait {
+func (d *facts) findSessionWaits(s span) []SessionWait {
 	const most = 2
 	total := map[SessionWait]time.Duration{}
 	for wait, spans := range d.Log.sessionWaits {
@@ -86,7 +89,7 @@ func (d *detector) findSessionWaits(s span) []SessionWait {
 
 // findServerWaits returns what some marks show servers to have waited for in a span.
 // If servers are named, it leaves out the others.
-func (d *detector) findServerWaits(s span, marks []reachedMark, servers ...string) (waits []serverWait) {
+func (d *facts) findServerWaits(s span, marks []reachedMark, servers ...string) (waits []serverWait) {
 	restartsMatter := d.findRestarts(s) != nil
 	for _, m := range marks {
 		// A wait at the very end is part of the recovery. A flush can just precede the last acknowledgement, which is of an earlier commit.
@@ -115,7 +118,7 @@ func (d *detector) findServerWaits(s span, marks []reachedMark, servers ...strin
 }
 
 // staysUnconfirmed reports whether a write kept waiting long after a local flush, while its server was up and the durable LSN stood still.
-func (d *detector) staysUnconfirmed(flush reachedMark, s span) bool {
+func (d *facts) staysUnconfirmed(flush reachedMark, s span) bool {
 	until := flush.at + min(longestPause, s.length()/2)
 	advanced := func(p checkers.Point) bool { return p.Event >= flush.event && d.Log.TimeOf(p.Event) < until }
 	crashed := func(o outage) bool { return o.Process == flush.process && o.End.Event > flush.event && o.from < until }
@@ -127,7 +130,7 @@ func (d *detector) staysUnconfirmed(flush reachedMark, s span) bool {
 }
 
 // findRestarts returns the servers that spent at least a tenth of a span between a restart and its opening.
-func (d *detector) findRestarts(s span) (restarts []restart) {
+func (d *facts) findRestarts(s span) (restarts []restart) {
 	total := map[string]time.Duration{}
 	for _, b := range d.Boots {
 		if b.Number > 1 && b.OpenedAt != 0 {

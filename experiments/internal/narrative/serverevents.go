@@ -100,6 +100,7 @@ func (d *detector) observeEvent(e *serverEvent, all []*serverEvent) (own *Findin
 		own = d.count(server+" "+e.what, timesOf(server))
 	}
 	if ofAll := d.count(e.what, timesOf("")); len(e.servers) > 1 {
+		ofAll.servers = len(e.servers)
 		return ofAll
 	}
 	return own

@@ -46,7 +46,7 @@ func serversDown(outages []outage, s span) (servers []string, longest time.Durat
 }
 
 // isOnlyReplica reports whether a server has only ever served reads, and stores nothing that the writer needs.
-func (d *detector) isOnlyReplica(server string) bool {
+func (d *facts) isOnlyReplica(server string) bool {
 	writes := slices.ContainsFunc(d.writerBoots(), func(b checkers.Boot) bool { return b.Host == server })
 	follows := slices.ContainsFunc(d.History.Boots, func(b checkers.Boot) bool { return b.Host == server && b.Follower })
 	hasRole := slices.ContainsFunc(d.Roles, func(role Role) bool { return slices.Contains(role.Servers, server) })

@@ -37,7 +37,7 @@ func (d *detector) findUnknownWrites() *unknownWrites {
 }
 
 // timedOut reports whether a client waited for its whole timeout, and no crash ended the wait.
-func (d *detector) timedOut(op *checkers.Op) bool {
+func (d *facts) timedOut(op *checkers.Op) bool {
 	waited := d.duration(op)
 	crashed := slices.ContainsFunc(d.outages, func(o outage) bool {
 		isOwn := o.Process == d.ClientName(op.Worker) && waited.contains(o.from)

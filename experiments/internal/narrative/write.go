@@ -96,7 +96,9 @@ func (w *writer) explain(s *Statement, f *Finding, spans ...span) string {
 			explained += e.size
 		}
 	}
-	if explained == 0 && (known < total || total == 0) {
+
+	// The cause of a few occurrences must not stand for more whose cause is unknown.
+	if explained < total-known || total == 0 {
 		return w.during(s, spans...)
 	}
 
@@ -111,7 +113,7 @@ func (w *writer) explain(s *Statement, f *Finding, spans ...span) string {
 		return w.during(s, spans...)
 	case explained == 0:
 		return ""
-	case explained < total*3/4, !slices.ContainsFunc(w.stepsOf(all.Steps()), isEarly):
+	case explained < total, !slices.ContainsFunc(w.stepsOf(all.Steps()), isEarly):
 		return ", partly because of " + w.describeCause(all)
 	}
 	return ", because of " + w.describeCause(all)

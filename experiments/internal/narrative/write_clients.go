@@ -85,7 +85,8 @@ func (w *writer) describeStops(s *Statement, f *flow, stops []stop, symptom stri
 	if longest.mostlyIdle() {
 		clauses = append(clauses, fmt.Sprintf("clients waited for the server for only %s of that time", format.Duration(longest.waited)))
 	}
-	clauses = append(clauses, w.describeReasons(*longest.reasons)...)
+	reasons := w.findReasons(f.stopping, longest.span, f.onReplica, slices.Concat(w.Log.waits, w.Log.unpromoted))
+	clauses = append(clauses, w.describeReasons(reasons)...)
 	if last := stops[len(stops)-1]; longest.resumed && !last.resumed {
 		clauses = append(clauses, fmt.Sprintf("the last stall began at %s, and %s did not resume", formatTime(last.from), strings.ToLower(subject)))
 	}
@@ -97,7 +98,7 @@ func (w *writer) describeStops(s *Statement, f *flow, stops []stop, symptom stri
 	s.From, s.To = longest.from, longest.to
 	maps.Copy(s.Numbers, Numbers{
 		"stalls": int64(len(stops)), "longest_ns": int64(longest.length()), "waited_ns": int64(longest.waited),
-		"servers_down": int64(len(longest.reasons.down)), "down_ns": int64(longest.reasons.downFor),
+		"servers_down": int64(len(reasons.down)), "down_ns": int64(reasons.downFor),
 	})
 	for _, stop := range stops {
 		s.Numbers["total_ns"] += int64(stop.length())
@@ -152,7 +153,7 @@ func (w *writer) writeSlowdown() {
 		}}
 		clauses = append(clauses, fmt.Sprintf("%s slowed down for %s: %s took %s until %s%s",
 			w.subjectOf(f), format.Duration(longest.length()), which, latency, formatTime(longest.to), w.explain(&s, f.slowing, longest.span)))
-		clauses = append(clauses, w.describeReasons(f.slowReasons)...)
+		clauses = append(clauses, w.describeReasons(w.findReasons(f.slowing, longest.span, f.onReplica, w.Log.waits))...)
 		clauses = append(clauses, w.describeOtherSlowdowns(&s, f.slowing, longest.span)...)
 	}
 	if clauses != nil {

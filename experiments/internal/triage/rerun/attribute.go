@@ -102,9 +102,12 @@ func (r *Reruns) findCause(e Effect, steps []int) (cause *narrative.Cause, suspe
 		}
 	}
 
-	if len(cause.Steps()) == 0 {
+	// If the effect remains without a step, another one replaces it. To name only the first would be wrong.
+	hasNoSubstitute := cause.Enough >= len(cause.Spare)
+	isReplaced := func(step int) bool { return slices.Contains(byAnswer[NotNeeded], step) }
+	if len(cause.Steps()) == 0 || hasNoSubstitute && slices.ContainsFunc(cause.Spare, isReplaced) {
 		return nil, steps
-	} else if cause.Enough >= len(cause.Spare) { // none can replace another
+	} else if hasNoSubstitute {
 		cause = &narrative.Cause{Needed: cause.Steps()}
 	}
 	return cause, cause.Steps()
