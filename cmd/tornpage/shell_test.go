@@ -75,6 +75,9 @@ func TestShellShowsAGossipGap(t *testing.T) {
 	require.Regexp(t, `s6 receives from s\d: gossip-fill of WAL from `+lost[1], stdout)
 	require.NotContains(t, stdout, "task")
 	require.Equal(t, prompts[1], prompts[len(prompts)-1], "going back finds the fault again")
+
+	stdout, _, _ = typeInShell(t, "gap.plan", "n never arrives", "messages")
+	require.Regexp(t, `never arrives\)\n\d+ messages? in flight`, stdout)
 }
 
 func TestSeedMayBeACommitHash(t *testing.T) {

@@ -26,6 +26,8 @@ type Event struct {
 	Process string     // whose event it is; the receiver of a lost message
 	Text    string
 	Arrival uint64 // of a message that is sent: the event of its first delivery, or 0
+
+	isLost bool // it sends a message that never arrives, and no event shows the loss
 }
 
 func (e Event) String() string { return fmt.Sprintf("%d %v %s", e.N, e.At, e.Text) }
@@ -41,6 +43,16 @@ type Transcript struct {
 	Processes []string
 
 	positions []checkers.Observation // that servers have reached or reported, in order; one without a name begins a boot
+	slowest   time.Duration          // the longest time that a message took to arrive
+}
+
+// InFlightAt returns the events that sent the messages in flight after an event.
+// The trace does not say when a message is lost on its way, so such a one counts for as long as the slowest delivery took.
+func (t *Transcript) InFlightAt(event uint64) []Event {
+	return slices.DeleteFunc(slices.Clone(t.Events[:event]), func(e Event) bool {
+		mayBeUnderWay := e.isLost && t.Events[event-1].At-e.At <= t.slowest
+		return e.Arrival <= event && !mayBeUnderWay
+	})
 }
 
 // PositionsAt returns, by server and name, the WAL positions that each had reached or reported in its latest boot up to an event.
@@ -99,7 +111,7 @@ func Transcribe(sc experiments.Scenario, m *experiments.Measured) (*Transcript, 
 		if key, ok := d.fileCalls[e.N]; ok {
 			e.Text += cmp.Or(d.files[key], "a file")
 		} else if e.Kind == trace.Send && e.Arrival == 0 && !isDropped {
-			e.Text += " (lost: it never arrives)"
+			e.Text, e.isLost = e.Text+" (lost: it never arrives)", true
 		}
 	}
 	d.nameSteps()
@@ -146,7 +158,7 @@ func (d *describer) describe(w *sim.World, e *trace.Event, event *Event) string 
 	case trace.Deliver:
 		sent := &d.Events[w.SendEvent()-1]
 		_, text, _ := strings.Cut(sent.Text, ": ")
-		sent.Arrival = cmp.Or(sent.Arrival, e.N)
+		sent.Arrival, d.slowest = cmp.Or(sent.Arrival, e.N), max(d.slowest, event.At-sent.At)
 		return fmt.Sprintf("%s receives from %s: %s (sent in event %d)", who, peer(), text, sent.N)
 	case trace.Drop:
 		_, text, _ := strings.Cut(d.Events[e.N-2].Text, ": ")

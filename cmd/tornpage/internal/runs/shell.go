@@ -105,14 +105,15 @@ func (v *view) command(now *moment.Moment, word, rest string) (next uint64, err 
 		}
 		return next, nil
 	case "messages":
-		inFlight := 0
-		for _, e := range v.Events[:here] {
-			if e.Arrival > here {
-				inFlight++
+		inFlight := v.InFlightAt(here)
+		for _, e := range inFlight {
+			if e.Arrival == 0 {
+				fmt.Fprintln(v.a.Out, e)
+			} else {
 				fmt.Fprintf(v.a.Out, "%v; arrives in event %d\n", e, e.Arrival)
 			}
 		}
-		fmt.Fprintln(v.a.Out, app.Plural(inFlight, "message"), "in flight")
+		fmt.Fprintln(v.a.Out, app.Plural(len(inFlight), "message"), "in flight")
 	case "state":
 		return here, v.show(now, query{})
 	case "page":
