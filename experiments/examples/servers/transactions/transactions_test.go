@@ -49,7 +49,7 @@ func withSetting(folder, name string, values ...string) plaingo.Scenario {
 	return s
 }
 
-var showsSymptoms = flag.Bool("symptoms", false, "show Badger's known bugs as a client sees them, which the test cannot excuse")
+var showsSymptoms = flag.Bool("symptoms", false, "show the known bugs of Badger and bbolt as a client sees them, which the test cannot excuse")
 
 // badger excuses three bugs of Badger, which its server recognizes. Each needs its own fault.
 func badger() plaingo.Scenario {
@@ -71,8 +71,11 @@ func badger() plaingo.Scenario {
 func bbolt() plaingo.Scenario {
 	s := withSetting("bbolt", "sync-freelist", "true", "false")
 	// After a failed fsync and a restart, bbolt commits on top of pages that only the page cache has.
-	// A power failure then damages the file or loses commits.
-	s.KnownFailuresAfter = map[string]string{"fail-sync": `(durable|isolation|panic) broken`}
+	// A power failure then damages the file or loses commits. An excuse would hide every other loss
+	// after a failed fsync, so the server avoids this one.
+	if !*showsSymptoms && !survey.Collects() {
+		s.Servers[0].Args = append(s.Servers[0].Args, "-rewrite-meta")
+	}
 	return s
 }
 
@@ -108,6 +111,14 @@ func TestExcusesHideNoMistake(t *testing.T) {
 			survey.RequireFailure(t, c.scenario, "(dirty|durable|isolation) broken")
 		})
 	}
+}
+
+// Only a failed fsync can expose this mistake here, and that is also the fault which bbolt's own bug needs.
+func TestBboltHidesNoIgnoredSync(t *testing.T) {
+	s := bbolt()
+	s.Servers[0].Args = append(s.Servers[0].Args, "-mistake=ignore-error")
+	s.SkipFaults = []string{"eio-read", "eio-write", "full"}
+	survey.RequireFailure(t, s, "(durable|isolation) broken")
 }
 
 // TestBboltFailedSync expects the damage that TestBbolt describes.

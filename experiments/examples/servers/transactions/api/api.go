@@ -18,7 +18,7 @@ type Statement struct{ Key, Value string }
 var ErrConflict = errors.New("the transaction conflicts with another")
 
 // The planted mistakes, which a test's excuses for the engine's bugs must not hide.
-var mistake = flag.String("mistake", "", `"reset" deletes the database after an error, and "late-sync" acknowledges a commit before its sync`)
+var mistake = flag.String("mistake", "", `"reset" deletes the database after an error, "late-sync" acknowledges a commit before its sync, and "ignore-error" one that has failed`)
 
 // Sync calls an engine's function that makes the commits durable.
 func Sync(sync func() error) error {
@@ -27,6 +27,13 @@ func Sync(sync func() error) error {
 		return nil
 	}
 	return sync()
+}
+
+// Commit calls an engine's function that commits a transaction, and ends the process if that fails.
+func Commit(commit func() error) {
+	if err := commit(); *mistake != "ignore-error" {
+		Must(err)
+	}
 }
 
 // Must ends the process after an error of the engine, because nobody knows what a failed write has saved.
