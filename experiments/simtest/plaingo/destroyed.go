@@ -10,24 +10,58 @@ import (
 
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
+	"tornpage/sim/simdisk"
 )
 
 // tracker follows one client's write through the files of a server, to find the call that erased it.
 // It recognizes the value in what the server writes, so it follows a compaction to the new copy.
-// If the server encodes its values, it takes all that was written during the operation for the only copy.
+// If the server encodes its values, it takes all that was written during the operation for a copy.
 type tracker struct {
 	isRecognized bool
 	copies       []vfs.Range   // that remain
 	changes      []*vfs.Change // that wrote a copy, or were made during the operation
 
-	erasure    *vfs.Change // of the latest copy to go
+	laterWrites []vfs.Range               // since the operation began, which remain; any may hold an encoded copy
+	headers     map[*simdisk.Inode]header // of all files
+
+	erasure    *vfs.Change // of the latest copy to go, or nil if that may have been a compaction
 	event      int64
 	inRecovery bool // the server was not listening then, or Open had not returned
+}
+
+// header is the part of a file that the server wrote first, with no message in between.
+type header struct {
+	end      int64
+	messages int
+}
+
+// noteWrite remembers a write for mayBeCompaction.
+func (t *tracker) noteWrite(c *vfs.Change, r vfs.Range, hasOpBegun bool) {
+	if h, ok := t.headers[r.File]; !ok || h.messages == c.Messages {
+		t.headers[r.File] = header{max(h.end, r.End), c.Messages}
+	}
+	if hasOpBegun {
+		t.laterWrites = append(t.laterWrites, r)
+	}
+}
+
+// mayBeCompaction reports whether the server may have saved the value, in a form that is not recognized, before it erased a range.
+func (t *tracker) mayBeCompaction(c *vfs.Change, erased vfs.Range) bool {
+	// A compaction into another file does not keep a log's older records while it discards the newer ones.
+	keepsOlderRecords := strings.HasPrefix(c.What, "truncation") && erased.Start > t.headers[erased.File].end
+
+	return slices.ContainsFunc(t.laterWrites, func(w vfs.Range) bool {
+		if w.File == erased.File {
+			return !t.isRecognized
+		}
+		return !keepsOlderRecords
+	})
 }
 
 // note takes a change of a range that erases it, or writes data there. match is where the data has the value, or nil.
 // It reports whether the change has erased a copy.
 func (t *tracker) note(c *vfs.Change, r vfs.Range, isWrite, isDuringOp bool, match []int) (erased bool) {
+	t.laterWrites = slices.DeleteFunc(t.laterWrites, func(w vfs.Range) bool { return w.File == r.File && r.Start <= w.Start && w.End <= r.End })
 	if before := len(t.copies); t.isRecognized || !isWrite { // a page that is written again may still have an encoded value
 		t.copies = slices.DeleteFunc(t.copies, r.Overlaps)
 		erased = len(t.copies) < before
@@ -64,11 +98,20 @@ func (s *lossSearch) explainDestruction() (lines []string) {
 	}
 
 	trackers := make([]tracker, len(s.names))
+	for i := range trackers {
+		trackers[i].headers = map[*simdisk.Inode]header{}
+	}
 	s.run(s.failed.Plan, vfs.History{OnChange: func(server string, c *vfs.Change, r vfs.Range, data []byte) {
 		changed, event := s.world.server(server), int64(s.world.run.Env.World.Event())
 		t := &trackers[changed.index]
 		if event <= shownAt && t.note(c, r, data != nil, write.Call <= event && event <= write.Return, pattern.FindIndex(data)) {
 			t.erasure, t.event, t.inRecovery = c, event, changed.process != nil && !changed.process.listening
+			if t.mayBeCompaction(c, r) {
+				t.erasure = nil
+			}
+		}
+		if data != nil {
+			t.noteWrite(c, r, write.Call <= event)
 		}
 	}}, nil)
 

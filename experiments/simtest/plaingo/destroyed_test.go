@@ -108,6 +108,51 @@ func TestReportNamesTheCallThatDestroyedAWrite(t *testing.T) {
 	}
 }
 
+// Each recovery saves the records correctly in another file. The mistake is that Get does not read that file.
+func TestCompactionIsNotBlamed(t *testing.T) {
+	const header = "journal\n"
+	compactThen := func(discard func()) func() {
+		return func() {
+			if text, err := os.ReadFile("journal"); err == nil {
+				putBy("write tmp", "sync tmp", "rename table", "sync .")("", hex.EncodeToString(text))
+				discard()
+			} else {
+				putBy("write journal", "sync journal", "sync .")("", header)
+			}
+		}
+	}
+
+	for _, c := range []struct {
+		name    string
+		journal *journal
+	}{
+		{"encoded", &journal{recovery: compactThen(removeJournal), isEncoded: true}},
+		{"only the copy is encoded", &journal{recovery: compactThen(removeJournal)}},
+		{"header remains", &journal{recovery: compactThen(func() { os.Truncate("journal", int64(len(header))) })}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			output := replayOutput(t, c.journal.asStore(), "ops=6 keys=8 writes=100 think=20ms")
+			if !strings.Contains(output, "durable broken") || strings.Contains(output, "destroyed:") {
+				t.Errorf("want a lost write, and no call blamed for it, in\n%s", output)
+			}
+		})
+	}
+}
+
+// A recovery that rebuilds an index is no compaction, if it keeps the oldest record of the journal.
+func TestTruncatedTailIsBlamedBesideAnIndex(t *testing.T) {
+	j := &journal{isEncoded: true, recovery: func() {
+		text, err := os.ReadFile("journal")
+		if err != nil {
+			putBy("write journal", "sync journal", "sync .")("", "\n")
+			return
+		}
+		os.WriteFile("index", []byte("rebuilt"), 0o600)
+		os.Truncate("journal", int64(strings.Index(string(text[1:]), "\n")+2))
+	}}
+	replay(t, j.asStore(), "ops=6 keys=8 writes=100 think=20ms", "destroyed: the truncation of /data/journal")
+}
+
 // The power failure undoes a rename. That the recovery then removes the temporary file is no mistake.
 func TestCleanupOfALostWriteIsNotBlamed(t *testing.T) {
 	s := filePerKey(putBy("write tmp", "sync tmp", "sync .", "rename KEY"))

@@ -71,7 +71,7 @@ type Change struct {
 	IsName, IsLost                  bool // it changes a directory; a power failure may have undone it
 	SavedOnExt4, SavedBeforeMessage bool // there, a sync would have saved it: by now, and even before the next message
 
-	messages       int            // that precede it
+	Messages       int            // that precede it
 	renamed        *simdisk.Inode // by a rename
 	target         syncTarget
 	offset, length int64              // of a write
@@ -142,13 +142,13 @@ func (fs *FS) recordName(stored simdisk.NameChange, action string, entries ...en
 
 // Range is a part of a file.
 type Range struct {
-	file       *simdisk.Inode
+	File       *simdisk.Inode
 	Start, End int64
 }
 
 // Overlaps reports whether two ranges share a byte.
 func (r Range) Overlaps(other Range) bool {
-	return r.file == other.file && r.Start < other.End && other.Start < r.End
+	return r.File == other.File && r.Start < other.End && other.Start < r.End
 }
 
 // observe passes the change that has just been recorded to History.OnChange.
@@ -163,7 +163,7 @@ func (h *History) add(c *Change) {
 		h.unsynced, h.syncedLater = map[syncTarget][]*Change{}, map[origin]bool{}
 	}
 	h.addSync()
-	c.messages = h.messages
+	c.Messages = h.messages
 	h.changes = append(h.changes, c)
 	h.unsynced[c.target] = append(h.unsynced[c.target], c)
 }
@@ -188,7 +188,7 @@ func (h *History) endSync(covered []*Change, ext4Commit uint64, err error) {
 	if h != nil && err == nil {
 		for _, c := range h.changes {
 			if c.IsName && c.number <= ext4Commit && !c.SavedOnExt4 {
-				c.SavedOnExt4, c.SavedBeforeMessage = true, c.messages == h.messages
+				c.SavedOnExt4, c.SavedBeforeMessage = true, c.Messages == h.messages
 			}
 		}
 	}
@@ -264,11 +264,11 @@ func (h *History) TakeLosses(d *simdisk.Disk, report simdisk.Report) (losses []L
 // lossOf finds what first relied on a lost change. That is not a later change from the same call, or one after
 // a message: a sync before either of those would come too late. The rename of the changed file always counts.
 func (h *History) lossOf(c *Change, persisted []*Change) Loss {
-	l := Loss{Change: *c, Answered: c.messages < h.messages}
+	l := Loss{Change: *c, Answered: c.Messages < h.messages}
 	for _, later := range persisted {
 		if !c.IsName && later.renamed == c.target.file {
 			l.OvertakenBy, l.IsRenamed = later.What, true
-		} else if !l.IsRenamed && later.Stack != c.Stack && later.messages == c.messages {
+		} else if !l.IsRenamed && later.Stack != c.Stack && later.Messages == c.Messages {
 			l.OvertakenBy = later.What
 		}
 	}
@@ -329,7 +329,7 @@ type overwrite struct {
 
 func (fs *FS) beginOverwrite(e entry, flags int64) {
 	if h := fs.History; h != nil && flags&syscall.O_TRUNC != 0 {
-		o := &overwrite{Change: Change{Stack: fs.namesCaller, messages: h.messages, length: e.size()}}
+		o := &overwrite{Change: Change{Stack: fs.namesCaller, Messages: h.messages, length: e.size()}}
 		if h.IsAtomic != nil && h.IsAtomic(o.Stack) {
 			o.old = make([]byte, o.length)
 			withFile(h.disk, e.flatName(), func(f *simdisk.File) { _, _ = f.ReadAt(o.old, 0) })
@@ -341,7 +341,7 @@ func (fs *FS) beginOverwrite(e entry, flags int64) {
 func (h *History) endOverwrite(n *node) {
 	if h != nil && h.overwrites[n.Inode] != nil && n.size() > 0 {
 		o := h.overwrites[n.Inode]
-		if o.isClosed = true; o.length > 0 && o.messages == h.messages { // a log that is reused stays open for longer
+		if o.isClosed = true; o.length > 0 && o.Messages == h.messages { // a log that is reused stays open for longer
 			h.Overwrites = append(h.Overwrites, o.Change)
 		}
 	}
