@@ -159,7 +159,7 @@ func (s *lossSearch) explainOptions(maySearch bool) (lines []string) {
 	if maySearch {
 		lines, offered = s.rankPromises()
 	}
-	narrower := s.suggestField()
+	narrower, noneHolds := s.suggestField(), maySearch && offered == nil
 
 	// Even if another failure breaks the weakest promise, that hides less than a pattern for every lost write.
 	if offered == nil && s.Survives != Kills && (maySearch || s.needsLoss && narrower == "") {
@@ -172,6 +172,9 @@ func (s *lossSearch) explainOptions(maySearch bool) (lines []string) {
 		return append(lines, option+cmp.Or(narrower, s.suggestPattern()))
 	}
 	lines = append(lines, option+s.suggestPromise(offered))
+	if noneHolds {
+		lines = append(lines, "  the test will still fail, and will then explain a failure that needs no power failure or disk error")
+	}
 	if narrower != "" {
 		lines = append(lines, "  or, for this failure alone, "+narrower)
 	}

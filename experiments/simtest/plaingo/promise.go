@@ -46,6 +46,12 @@ func (x *simulation) describePromise() string {
 	if x.Durability != DurabilityFull {
 		text += ", but may lose acknowledged writes in a restart"
 	}
+	if x.ShowsUnsyncedWrites {
+		text += ", and may show writes before they are durable"
+	}
+	if x.Evicts {
+		text += ", and may evict any key"
+	}
 	return text
 }
 
@@ -98,31 +104,38 @@ func (x *simulation) passesUnder(variant *simulation, p faults.Plan) bool {
 	return err == nil && m.Worst().Green()
 }
 
-// rankPromises searches briefly under each promise, from the weakest up to the first that is broken. It returns
-// the lines of a report, and the variant with the strongest promise that has held, or nil.
+// rankPromises searches under each promise, from the scenario's own down to the first that holds, because only a
+// search that finds nothing is slow. It returns the lines of a report, and the variant with that promise, or nil.
 func (s *lossSearch) rankPromises() (lines []string, strongest *simulation) {
-	lines = []string{"promise: none holds"}
-	base := s.simulation
-	for promise := Kills; promise >= s.Survives; promise-- {
-		v := base.variant(func(changed *Scenario) { changed.Survives = promise })
+	// One rerun settles a failure that breaks even the weakest promise, such as a race.
+	weakest := s.variant(func(changed *Scenario) { changed.Survives = Kills })
+	weakest = cmp.Or(weakest.variant(showUnsyncedWrites), weakest)
+	if weakest.newDriver(s.t).Fails(weakest.withinPromise(s.failed.Plan)) {
+		return []string{"promise: none holds", "  Kills is broken by this plan"}, nil
+	}
+
+	var broken []string
+	for promise := s.Survives; promise <= Kills; promise++ {
+		v := s.variant(func(changed *Scenario) { changed.Survives = promise })
 		failure, plans := v.newDriver(s.t).SearchBriefly(v.withinPromise(s.failed.Plan))
 
 		// Many stores show a write while they sync it. That loses nothing acknowledged, and would hide what they survive.
 		if lenient := v.variant(showUnsyncedWrites); failure != nil && !v.ShowsUnsyncedWrites && s.passesUnder(lenient, failure.Plan) {
-			base, v = lenient, lenient
+			v = lenient
 			failure, plans = v.newDriver(s.t).SearchBriefly(v.withinPromise(s.failed.Plan))
 		}
 		if failure != nil {
-			return append(lines, fmt.Sprintf("  %s is broken by %s", promises[promise].name, failure.Message)), strongest
+			broken = []string{fmt.Sprintf("  %s is broken by %s", promises[promise].name, failure.Message)}
+			continue
 		}
 
-		strongest = v
-		lines[0] = fmt.Sprintf("promise: the strongest that holds is %s, after a short search of %d plans", promises[promise].name, plans)
+		line := fmt.Sprintf("promise: the strongest that holds is %s, after a short search of %d plans", promises[promise].name, plans)
 		if v.ShowsUnsyncedWrites {
-			lines[0] += " with ShowsUnsyncedWrites"
+			line += " with ShowsUnsyncedWrites"
 		}
+		return append([]string{line}, broken...), v
 	}
-	return lines, strongest
+	return append([]string{"promise: none holds"}, broken...), nil
 }
 
 // suggestPromise proposes the promise of a variant, and says what the test then no longer checks.

@@ -5,6 +5,7 @@ package plaingo_test
 import (
 	"context"
 	"log"
+	"math/rand/v2"
 	"os"
 	"regexp"
 	"testing"
@@ -61,7 +62,7 @@ func TestFailureNamesTheStrongestPromise(t *testing.T) {
 		{"syncs no directory", exitsOnErrors("sync tmp", "rename KEY", "sync KEY"),
 			"strongest that holds is PowerFailuresOnExt4, after.*\n *PowerFailures is broken by .*\n.*set `Survives: plaingo.PowerFailuresOnExt4`"},
 		{"loses a write in a kill", buffers,
-			"promise: none holds\n *Kills is broken by seed .*durable broken.*\n.*set `Survives: plaingo.Kills`"},
+			"promise: none holds\n *Kills is broken by seed .*durable broken.*\n.*set `Survives: plaingo.Kills`.*\n *the test will still fail"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			searchQuickly(t)
@@ -88,6 +89,20 @@ func TestPassNamesItsPromise(t *testing.T) {
 		s.Survives, s.SkipFaults = plaingo.PowerFailuresOnExt4, []string{"kill"}
 		requireOutput(t, s, `the code survives power failures on ext4\nnot tested because of SkipFaults: kill`)
 	})
+}
+
+func TestOptionWithoutMeaningIsReported(t *testing.T) {
+	onlySeed1(t)
+	setFlag(t, "test.v", "true")
+
+	s := libraryStore(true)
+	s.Evicts, s.ShowsUnsyncedWrites = true, true
+	s.Contracts = append((&journal{}).asLog().Contracts, plaingo.Freeform{
+		Clients: map[string]func(context.Context, *rand.Rand) error{"idle": func(context.Context, *rand.Rand) error { return nil }},
+		Check:   func(context.Context) error { return nil },
+	})
+	requireOutput(t, s, `(?s)Evicts has no meaning for Contracts\[0\][^\n]*\nwarning: Evicts has no meaning for Contracts\[1\][^\n]*\n`+
+		`warning: ShowsUnsyncedWrites has no meaning for Contracts\[1\].*may show writes before they are durable, and may evict any key`)
 }
 
 func TestReplayOffersKillsBeforeAPattern(t *testing.T) {

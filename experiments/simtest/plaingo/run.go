@@ -38,8 +38,9 @@ type simulation struct {
 	delaysStatements bool                        // generated plans have delaySetting
 	codeCoverage
 
-	keyValue  contract.KeyValue
-	contracts []contract.Contract
+	keyValue       contract.KeyValue
+	contracts      []contract.Contract
+	ignoredOptions []string // a warning for each contract that an option does not apply to
 
 	knownFailures, logFailures []*regexp.Regexp
 	errorFailures              []*regexp.Regexp
@@ -90,6 +91,10 @@ func prepare(t testing.TB, s Scenario, scripted bool) (x *simulation, done func(
 	if err != nil {
 		t.Fatalf("plaingo: %v", err)
 	}
+	for _, warning := range x.ignoredOptions {
+		driver.Notify(t, warning)
+	}
+
 	x.t, x.scripted = t, scripted
 	stopProgress := sync.OnceFunc(x.progress.report(os.Stderr, t.Name(), progressInterval))
 	t.Cleanup(stopProgress)

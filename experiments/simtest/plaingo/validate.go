@@ -182,6 +182,9 @@ type testable interface {
 	workload(Durability) (contract.Contract, error)
 }
 
+// allowUnsyncedWrites has the first method of each Contract that ShowsUnsyncedWrites applies to.
+var allowUnsyncedWrites = []string{call.Execute, call.LogAppend, call.Publish, call.ReplicaPut}
+
 func (x *simulation) addContracts() error {
 	var seen []string
 	for i, c := range x.Contracts {
@@ -203,6 +206,15 @@ func (x *simulation) addContracts() error {
 			return fmt.Errorf("in Contracts[%d]: the scenario already has a contract with %s", i, kind)
 		}
 		seen, x.contracts = append(seen, kind), append(x.contracts, workload)
+
+		// Beside a contract that it does weaken, an option is no error, because earlier releases accepted it.
+		const notice = "warning: %s has no meaning for Contracts[%d], which is checked without it"
+		if x.Evicts && kind != call.Execute {
+			x.ignoredOptions = append(x.ignoredOptions, fmt.Sprintf(notice, "Evicts", i))
+		}
+		if x.ShowsUnsyncedWrites && !slices.Contains(allowUnsyncedWrites, kind) {
+			x.ignoredOptions = append(x.ignoredOptions, fmt.Sprintf(notice, "ShowsUnsyncedWrites", i))
+		}
 	}
 
 	has := func(kinds ...string) bool {
@@ -211,7 +223,7 @@ func (x *simulation) addContracts() error {
 	switch {
 	case x.Evicts && !has(call.Execute):
 		return errors.New("the field Evicts applies only to Put and Get and to Transactions, which the scenario lacks")
-	case x.ShowsUnsyncedWrites && !has(call.Execute, call.LogAppend, call.Publish, call.ReplicaPut):
+	case x.ShowsUnsyncedWrites && !has(allowUnsyncedWrites...):
 		return errors.New("the field ShowsUnsyncedWrites cannot weaken a Feed, whose watchers could not resume, or a contract of your own")
 	}
 	return nil

@@ -96,25 +96,40 @@ func (d *Driver) Survey(ctx context.Context, visit func(SurveyedRun) (more bool)
 	})
 }
 
-// SearchBriefly runs a plan, and then Survey for a quarter of the work of a plain "go test".
+// Fails reports whether a plan has a failure that is not known.
+func (d *Driver) Fails(p faults.Plan) bool {
+	m, err := d.sc.Trace(p, run.Options{})
+	return err == nil && d.unknownFailure(outcome{p, m.Worst(), m.Hash}) != nil
+}
+
+// SearchBriefly runs a plan, and then the opening seeds and the sweep of a plain "go test". With less, that test could contradict it.
 // It returns the first failure that is not known, or nil, and the number of plans that have run. Its Message also names the plan.
 func (d *Driver) SearchBriefly(first faults.Plan) (found *SurveyedRun, plans int) {
 	d.t.Helper()
 	d.prepareSurvey()
-	if m, err := d.sc.Trace(first, run.Options{}); err == nil && d.unknownFailure(outcome{first, m.Worst(), m.Hash}) != nil {
+	if d.Fails(first) {
 		return &SurveyedRun{Plan: first, Message: "this plan"}, 1
 	}
 
-	d.opt.seeds = math.MaxInt32
 	events := uint64(0)
-	d.survey(context.Background(), d.opt, func(strategy search.Strategy, seed uint64, r *search.Row) bool {
+	visit := func(strategy search.Strategy, seed uint64, r *search.Row) bool {
 		if o := d.unknownFailure(outcome{strategy.Plan(d.sc, seed), r.Verdict, r.Hash}); o != nil {
 			message, _, _ := strings.Cut(o.verdict.String(), "\n")
 			found = &SurveyedRun{Plan: o.plan, Message: fmt.Sprintf("seed %d (%s): %.300s", seed, strategy.Name(), message)}
 		}
 		events += r.Events + eventsPerPlan
-		return found == nil && events < d.cfg.SweepEvents/4
-	})
+		return found == nil && events < d.cfg.SweepEvents && !d.sweepProgress().Complete
+	}
+
+	if d.sweepsAndSamples() {
+		d.opt.seeds = openingSeeds
+		d.survey(context.Background(), d.opt, visit)
+		d.opt.strategies, events = []search.Strategy{d.sweep}, 0
+	}
+	if found == nil {
+		d.opt.seeds = math.MaxInt32
+		d.survey(context.Background(), d.opt, visit)
+	}
 	return found, 1 + d.runs
 }
 
