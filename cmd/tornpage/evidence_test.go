@@ -40,7 +40,7 @@ func TestRunWithoutWritesIsNotDurable(t *testing.T) {
 
 	stdout, stderr := expectExit(t, app.ExitClean, "hunt --seeds 2 --verbose"+args)
 	require.Regexp(t, `linear +\d+ operations in 2 of 2 seeds\n`, stdout)
-	require.Contains(t, stderr, "checks that no seed exercised: checkpoints, durable, synced")
+	require.Contains(t, stderr, "checks that no seed exercised: checkpoints, durable, rows, synced")
 }
 
 func TestHuntNamesOnlyChecksThatApply(t *testing.T) {

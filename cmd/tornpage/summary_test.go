@@ -17,7 +17,7 @@ func TestVacuousChecksAreNotListedAsPassed(t *testing.T) {
 	args := []string{"run", "local/bank", "--seed", "1", "--set", "ops=20", "--no-faults", "-v"}
 	stdout, stderr, code := call(args...)
 	require.Equal(t, app.ExitClean, code, stderr)
-	require.Contains(t, stdout, "PASSED: all 8 checks hold")
+	require.Contains(t, stdout, "PASSED: all 10 checks hold")
 	passed, _, _ := strings.Cut(stdout, "\njudged")
 	require.Contains(t, passed, "ledger")
 	require.NotRegexp(t, "durable|linear|dirty|views", passed)

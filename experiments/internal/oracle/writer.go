@@ -109,7 +109,7 @@ func (o *Observer) Encrypted(plaintext, ciphertext []byte) {
 // Verdicts returns the checks of pages, watermarks and rows.
 func (o *Observer) Verdicts() []checkers.Verdict {
 	all := []checkers.Verdict{o.pages.WithCount(o.pagesRead, "page read"), o.Marks.Verdict()}
-	if o.rows != nil {
+	if o.rows != nil && (o.pages.Green() || !o.rows.verdict.Green()) { // a wrong page has stopped it, so it has not passed
 		all = append(all, o.rows.verdict.WithCount(o.rows.records, "WAL record"))
 	}
 	return all

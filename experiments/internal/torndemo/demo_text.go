@@ -263,7 +263,8 @@ func (d *DemoRun) checks(b *demoText) {
 		v := &d.Verdicts[i]
 		switch v.Result {
 		case checkers.Holds.String():
-			if !(checkers.Verdict{Result: checkers.Holds, What: v.What}).Vacuous() {
+			isExcused := strings.HasPrefix(v.What, "except") // as crash-safe is without full-page writes
+			if !isExcused && !(checkers.Verdict{Result: checkers.Holds, What: v.What}).Vacuous() {
 				hold = append(hold, v.Check)
 			}
 			continue
