@@ -149,7 +149,7 @@ func (r *redo) cut(rec *wal.Record) error {
 	r.s.cutOff(rel, blocks, 0)
 	r.pool.Drop(rel, blocks)
 	if r.s.recovery != nil {
-		r.s.recovery.Truncated(rel, blocks)
+		r.s.recovery.Truncated(rel, blocks, rec.End)
 	}
 	if r.held != nil {
 		dropTruncated(r.held.pages, rel, blocks)

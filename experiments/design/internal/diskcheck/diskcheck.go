@@ -137,8 +137,7 @@ func (s *storageChecker) Appended(m *wal.MTR, end wal.LSN) {
 	}
 
 	if rel, blocks, ok := m.Truncation(); ok {
-		s.Truncated(rel, blocks)
-		s.truncations = append(s.truncations, truncation{rel, blocks, end})
+		s.Truncated(rel, blocks, end)
 	}
 }
 
@@ -152,8 +151,9 @@ func (s *storageChecker) Replayed(id page.ID, end wal.LSN, p *page.Page, applied
 	}
 }
 
-// Truncated forgets the changes of pages that no longer exist.
-func (s *storageChecker) Truncated(rel page.Rel, blocks uint32) {
+// Truncated notes the record of a truncation, and forgets the changes of the pages that it removes.
+func (s *storageChecker) Truncated(rel page.Rel, blocks uint32, end wal.LSN) {
+	s.truncations = append(s.truncations, truncation{rel, blocks, end})
 	maps.DeleteFunc(s.changes, func(id page.ID, _ []change) bool { return id.Rel == rel && id.Block >= blocks })
 }
 

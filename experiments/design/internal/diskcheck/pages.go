@@ -70,13 +70,7 @@ func (s *storageChecker) checkDataWrite(f *watch.File, b []byte, offset int64) (
 
 func (s *storageChecker) checkPageWrite(id page.ID, p *page.Page, lsn wal.LSN) {
 	s.crashSafe.Count(1)
-	if lsn > s.control.Redo && (lsn > s.syncedLSN || len(s.unsyncedWAL) > 0) {
-		s.requireWAL(lsn, "writes "+id.String(), "L4: the WAL is flushed before the page")
-	}
-	if consistent := max(s.control.MinRecovery, s.control.Checkpoint); s.control.MinRecovery != 0 && lsn > consistent {
-		s.crashSafe.Fail("%s writes %v with LSN %v, but after a restart it would serve reads from %v on (the minimum recovery point covers every page)",
-			s.server, id, lsn, consistent)
-	}
+	s.checkFileChange(lsn, "writes "+id.String(), "L4: the WAL is flushed before the page")
 	if id.Rel.HasParts() { // each of its sectors is valid on its own
 		return
 	}
@@ -89,6 +83,15 @@ func (s *storageChecker) checkPageWrite(id page.ID, p *page.Page, lsn wal.LSN) {
 		s.crashSafe.Fail("%s writes %v with LSN %v over its version %v (B5: an older copy never lands on a newer one)", s.server, id, lsn, s.writtenLSN[id])
 	}
 	s.writtenLSN[id] = lsn
+}
+
+// checkFileChange verifies that recovery would replay the WAL up to a change that reaches a data file now.
+func (s *storageChecker) checkFileChange(lsn wal.LSN, action, rule string) {
+	s.requireWAL(lsn, action, rule)
+	if c := s.control; c != nil && c.MinRecovery != 0 && lsn > max(c.MinRecovery, c.Checkpoint) {
+		s.crashSafe.Fail("%s %s as of %v, but after a restart it would serve reads from %v on (the minimum recovery point covers the data files)",
+			s.server, action, lsn, max(c.MinRecovery, c.Checkpoint))
+	}
 }
 
 // checkRepairable asks whether redo could rebuild a page if this write tore. Redo starts at the last
@@ -125,7 +128,7 @@ func (s *storageChecker) checkTruncation(f *watch.File, size int64) {
 	}
 
 	end := s.truncations[i].end
-	s.requireWAL(end, "truncates "+f.Name, "L10: the record of a truncation is durable first")
+	s.checkFileChange(end, "truncates "+f.Name, "L10: the record of a truncation is durable first")
 	s.truncations = slices.DeleteFunc(s.truncations, func(t truncation) bool { return t.rel == rel && t.end <= end })
 }
 
