@@ -175,8 +175,11 @@ func TestTablesAreNamedAndRowsDecoded(t *testing.T) {
 
 // A server that cannot start reads the same damaged page hundreds of times.
 func TestRepeatedStepsAreFolded(t *testing.T) {
-	const pendingStep = "after event 1 +100s for 1ms pause c1\n" // without one, the run ends after a few starts
-	r := inspectPlan(t, header+"local/register think=10ms\nconfig fpw=off\nseed 3\nat 200ms for 60ms power-off db-m\n"+pendingStep)
+	plan := header + "local/register think=10ms\nconfig fpw=off\nseed 3\nat 200ms for 60ms power-off db-m\n"
+	for i := range 20 { // the run itself would give up after a few starts
+		plan += fmt.Sprintf("at %dms boot db\n", 300+10*i)
+	}
+	r := inspectPlan(t, plan)
 	id := r.pages.Tears[slices.IndexFunc(r.pages.Tears, func(tear *pagehistory.Tear) bool { return tear.Fate == pagehistory.NotRepaired })].Page
 	require.Greater(t, len(r.pages.Copy("db-m", id).Events), 1000)
 

@@ -43,9 +43,9 @@
 // user's SQL script gets no result after the faults, one client tests writes by creating and
 // dropping a view.
 //
-// A run that has failed ends early. Once "pages" is broken, the clients and the audit get the time
-// limit of progress instead of 30 s. A server without a replica or a standby is given up after it has
-// refused the same damaged data on three starts in a row.
+// A run that has failed ends early. Once "pages" is broken or a server has refused a page, the clients
+// and the audit get the time limit of progress instead of 30 s. A server without a replica or a
+// standby is given up after it has refused the same damaged data on three starts in a row.
 //
 // A client that misses its time limit stays in the run, with a longer timeout. The run then passes
 // with a warning of overload, if all of these hold:

@@ -36,14 +36,15 @@ func (x *checkedRun) ExplainsExit(process string, reason error) bool {
 	}
 	machine := x.World.MachineOf(process)
 	disks, scope := x.DisksOf(machine), process
-	if len(disks) == 0 || among(objects.ErrDamaged) { // storage servers pass their errors on
+	isDiskless := len(disks) == 0
+	if isDiskless || among(objects.ErrDamaged) { // storage servers pass their errors on
 		disks, scope = x.Disks(), process+" on all disks"
 	}
 	struck := countDiskFaults(disks)
 	newErrors := struck.ioErrors > x.ioErrorsAtExit[scope]
 	x.ioErrorsAtExit[scope] = struck.ioErrors
-	torn := func(c sim.Crash) bool { return c.Machine == machine && c.Torn() > 0 }
-	tornByKill := func(t sim.TornWrite) bool { return t.Machine == machine }
+	torn := func(c sim.Crash) bool { return (isDiskless || c.Machine == machine) && c.Torn() > 0 }
+	tornByKill := func(t sim.TornWrite) bool { return isDiskless || t.Machine == machine }
 	switch {
 	case among(host.ErrIO) && newErrors, among(host.ErrNoSpace, engine.ErrFull) && struck.full:
 		return true

@@ -80,7 +80,7 @@ func (x *Checked) Limit(d time.Duration) time.Duration { return d * time.Duratio
 // StallLimit is how long the run waits for clients or an audit that get nothing done. On damaged data they
 // may retry for ever, so the run then waits only as long as the check "progress" allows.
 func (x *Checked) StallLimit(usual time.Duration) time.Duration {
-	if x.IsDamaged != nil && x.IsDamaged() {
+	if x.refusedPage || x.IsDamaged != nil && x.IsDamaged() {
 		return min(usual, x.ProgressBound())
 	}
 	return usual
