@@ -176,7 +176,7 @@ func TestTablesAreNamedAndRowsDecoded(t *testing.T) {
 // A server that cannot start reads the same damaged page hundreds of times.
 func TestRepeatedStepsAreFolded(t *testing.T) {
 	plan := header + "local/register think=10ms\nconfig fpw=off\nseed 3\nat 200ms for 60ms power-off db-m\n"
-	for i := range 20 { // the run itself would give up after a few starts
+	for i := range 50 { // the run itself would give up after a few starts
 		plan += fmt.Sprintf("at %dms boot db\n", 300+10*i)
 	}
 	r := inspectPlan(t, plan)
