@@ -53,7 +53,7 @@ func TestScenarioIsNamedByDesignAndWorkload(t *testing.T) {
 // The second run has no operation at all, and dozens of steps.
 func TestFailureAmongManyFaultsFitsOnAScreen(t *testing.T) {
 	testtier.FullOnly(t)
-	for _, seed := range []string{"1", "11"} {
+	for _, seed := range []string{"2", "11"} {
 		stdout, stderr, _ := call("run", "local/bank", "--set", "fpw=off", "--seed", seed, "--out", t.TempDir())
 		require.Contains(t, stdout, "FAILED")
 		require.Contains(t, stdout, "\ncommits")

@@ -115,11 +115,14 @@ func explainRebuild(r *recording.Recording, f *Figure) ([]Step, error) {
 	f.addSeries("run 2: throughput", "commits", r.Commits, total)
 
 	later := resumed + 100*time.Millisecond
+
+	// A phone has room for three zones, so the monitor's zone takes the place of the lost one.
+	lostZone := clusterView(slices.Concat(quorumServers, []string{spare})...)
 	cluster := func() *View {
-		return clusterView(slices.Concat(quorumServers, []string{spare, monitor, "metadata"})...)
+		return clusterView(slices.Concat([]string{"db", "s2"}, survivors, []string{spare, monitor, "metadata"})...)
 	}
 	return []Step{
-		stepf(1, node.From+settleTime, cluster().since(node.From-settleTime), "In a second run, zone c and s2 never return. The volume has spare nodes and a storage monitor.").
+		stepf(1, node.From+settleTime, lostZone.since(node.From-settleTime), "In a second run, zone c and s2 never return. The volume has spare nodes and a storage monitor.").
 			ask("Only three copies are left. Can commits ever resume?", 1, "No: a commit needs four", "Yes: three copies can fill a fourth"),
 		stepf(1, begun, cluster().note("fenced", "db").since(begun-settleTime),
 			"After %s the monitor fences the writer, and has %s fill the spare %s.", formatTime(begun-node.From), format.List(survivors), spare),

@@ -274,7 +274,15 @@ func (r *exportedRun) checkStall(t *testing.T, all experiments.Statements) {
 		resumed := !strings.Contains(s.Text, "and did not resume")
 		require.Equal(t, longest, exportedGap{s.From, s.To, resumed}, s.Text)
 		require.Equal(t, longest.to-longest.from, s.Numbers.Duration("longest"), s.Text)
-		require.GreaterOrEqual(t, s.Numbers["stalls"], count, s.Text)
+
+		// Stalls with different causes have statements of their own.
+		var told int64
+		for _, other := range all {
+			if other.Kind == narrative.Stall {
+				told += other.Numbers["stalls"]
+			}
+		}
+		require.GreaterOrEqual(t, told, count, s.Text)
 	}
 }
 
@@ -309,7 +317,7 @@ func (r *exportedRun) showsWait(gap exportedGap, least time.Duration) bool {
 	var waited, until time.Duration
 	for _, op := range r.ops { // in order of their calls
 		from, to := max(op.start, gap.from, until), min(op.end, gap.to)
-		if !op.isWrite || from >= to || r.clientMayHaveStopped(op) {
+		if !op.isWrite || from >= to || r.clientMayHaveStopped(op) || r.isSlowAbort(op) {
 			continue
 		}
 
@@ -323,6 +331,14 @@ func (r *exportedRun) showsWait(gap exportedGap, least time.Duration) bool {
 		}
 	}
 	return false
+}
+
+// isSlowAbort reports whether a client on a slow link has aborted. Its statements may each have had a prompt answer, which the export does not show.
+func (r *exportedRun) isSlowAbort(op exportedOp) bool {
+	isSlowLink := func(s faults.Step) bool {
+		return strings.HasPrefix(s.Action.String(), fmt.Sprintf("link c%d -> ", op.worker))
+	}
+	return op.outcome == "aborted" && slices.ContainsFunc(r.Plan.Steps, isSlowLink)
 }
 
 // clientMayHaveStopped reports whether a step that names an operation's client, or its machine or zone, began during the operation.

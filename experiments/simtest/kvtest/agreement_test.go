@@ -125,7 +125,7 @@ func checkHeadline(t *rapid.T, s *story.Story, h *checkers.History) {
 // checkReruns runs every plan about which the report makes a claim.
 func checkReruns(t *rapid.T, sc runner.Scenario, s *story.Story, m *runner.Measured) {
 	for _, c := range s.Without {
-		if c.Gave == (experiments.Breach{Result: checkers.Undecided}).String() {
+		if strings.HasPrefix(c.Gave, "unproven") {
 			continue
 		}
 		gave := runText(t, sc, c.Plan).Breach()
