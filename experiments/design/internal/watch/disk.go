@@ -137,6 +137,19 @@ func (t trackedDisk) Open(name string, class host.FileClass, create bool) (host.
 	return trackedFile{file, d, f}, nil
 }
 
+// List starts to track the files that it finds while NamesInCache is set. Otherwise a later Open
+// that may create its file could not tell that the name has been synced since.
+func (t trackedDisk) List() ([]string, error) {
+	d := t.state
+	names, err := t.Disk.List()
+	for _, name := range names {
+		if d.NamesInCache && d.Find(name) == nil {
+			d.files = append(d.files, &File{Name: name, namedAt: d.tick()})
+		}
+	}
+	return names, err
+}
+
 func (t trackedDisk) Remove(name string) error {
 	if f := t.state.Find(name); f != nil && t.state.Removing != nil {
 		t.state.Removing(f)
