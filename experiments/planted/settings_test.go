@@ -29,9 +29,11 @@ func plant(t *testing.T, names ...string) string {
 	return program
 }
 
-const slowReplicaReads = `scenario streaming/register table=indexed clients=8 keys=16 group=4 think=2ms timeout=1s ops=400
-	at 10ms for 2s link zone c -> db2 delay=10ms
-	config heap.lines=0 vacuum.nap=0s pool.pages=64 `
+func slowReplicaReads(config string) string {
+	return `scenario streaming/register table=indexed clients=8 keys=16 group=4 think=2ms timeout=1s ops=400
+		config heap.lines=0 vacuum.nap=0s pool.pages=64 ` + config + `
+		at 10ms for 2s link zone c -> db2 delay=10ms`
+}
 
 func savedPlan(t *testing.T, name string) string {
 	text, err := os.ReadFile(filepath.Join("../testdata/tornpage/TestScenarios", name))
@@ -63,8 +65,8 @@ func TestNarrowExcusesHideNoBug(t *testing.T) {
 		{"standby-reports-before-sync", savedPlan(t, "streaming/register/former-writer-has-the-same-wal.plan"), "synced broken"},
 
 		// These two also show that the report of a wrong read names the server and the WAL record.
-		{"index-delete-without-conflict", slowReplicaReads + "tree.items=4", `(?s)origin:.*db2 replayed the WAL record\s+Btree/DELETE`},
-		{"standby-trusts-killed-entries", slowReplicaReads + "tree.items=0 checkpoint.records=10", `(?s)origin:.*db2 replayed.*dead\s+in\s+its\s+image`},
+		{"index-delete-without-conflict", slowReplicaReads("tree.items=4"), `(?s)origin:.*db2 replayed the WAL record\s+Btree/DELETE`},
+		{"standby-trusts-killed-entries", slowReplicaReads("tree.items=0 checkpoint.records=10"), `(?s)origin:.*db2 replayed.*dead\s+in\s+its\s+image`},
 	}
 
 	var names []string
