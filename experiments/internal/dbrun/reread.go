@@ -10,6 +10,7 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/row"
+	"tornpage/engine/table"
 	"tornpage/experiments/internal/setting"
 )
 
@@ -50,13 +51,14 @@ func (x *Run) startRereader(m host.Machine, eng *compute.Engine) {
 	m.Go("rereader", func() {
 		for ; r.left > 0 && !x.Quiet() && eng.Failed() == nil; m.Sleep(pause) {
 			if tables := eng.OpenTables(); eng.Serving() && len(tables) > 0 {
-				r.runTransaction(tables[r.rand.N(uint64(len(tables)))].Def())
+				r.runTransaction(tables[r.rand.N(uint64(len(tables)))])
 			}
 		}
 	})
 }
 
-func (r *rereader) runTransaction(table *row.Table) {
+func (r *rereader) runTransaction(opened *table.Table) {
+	def := opened.Def()
 	session := r.eng.NewSession()
 	execute(session, db.Stmt{Kind: db.Begin, Level: db.RepeatableRead})
 	read := checkers.Op{Host: r.m.Name(), Call: r.x.Recorder.Stamp()}
@@ -65,7 +67,7 @@ func (r *rereader) runTransaction(table *row.Table) {
 	var firstPath string
 	for i := range 2 + r.rand.N(8) {
 		r.left--
-		stmt, path := r.drawScan(table)
+		stmt, path := r.drawScan(def)
 		rows, last := scanAll(session, stmt)
 		if last.Err != nil || r.x.Quiet() { // replay may cancel the snapshot, and a client may drop the table
 			break
@@ -77,25 +79,30 @@ func (r *rereader) runTransaction(table *row.Table) {
 			continue
 		}
 		results.scans++
-		if !slices.Equal(rows, first) && results.err == nil {
+		if !slices.Equal(rows, first) && results.err == nil && !r.wasDropped(opened) {
 			read.Token, read.Return = last.At, r.x.Recorder.Stamp()
 			results.failed = read
 			r.x.fail(&results.err, "on %s, two scans of the table %s in the snapshot at %v differ: %d rows through %s, and then %d through %s",
-				read.Host, table.Name, last.At, len(first), firstPath, len(rows), path)
+				read.Host, def.Name, last.At, len(first), firstPath, len(rows), path)
 		}
 		r.m.Sleep(time.Duration(r.rand.N(uint64(2 * r.pause))))
 	}
 	session.Close()
 }
 
+// wasDropped reports whether a table's name now stands for another relation. A replica does not keep a dropped table for older snapshots.
+func (r *rereader) wasDropped(opened *table.Table) bool {
+	return !slices.ContainsFunc(r.eng.OpenTables(), func(t *table.Table) bool { return t.Rel() == opened.Rel() })
+}
+
 // drawScan returns a scan of the heap, or of an index in either direction, and a name for it.
-func (r *rereader) drawScan(table *row.Table) (stmt db.Stmt, path string) {
-	i := int(r.rand.N(uint64(2*len(table.Indexes) + 1)))
-	if i == 2*len(table.Indexes) {
-		return db.Stmt{Kind: db.Scan, Table: table.Name, Heap: true}, "the heap"
+func (r *rereader) drawScan(def *row.Table) (stmt db.Stmt, path string) {
+	i := int(r.rand.N(uint64(2*len(def.Indexes) + 1)))
+	if i == 2*len(def.Indexes) {
+		return db.Stmt{Kind: db.Scan, Table: def.Name, Heap: true}, "the heap"
 	}
-	index := table.Indexes[i/2].Name
-	return db.Stmt{Kind: db.Scan, Table: table.Name, Index: index, Desc: i%2 == 1}, "the index " + index
+	index := def.Indexes[i/2].Name
+	return db.Stmt{Kind: db.Scan, Table: def.Name, Index: index, Desc: i%2 == 1}, "the index " + index
 }
 
 // scanAll returns the sorted hashes of a scan's rows, and the result of its last part.
