@@ -15,6 +15,7 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/page"
+	"tornpage/engine/row"
 	"tornpage/engine/wal"
 	"tornpage/sim"
 )
@@ -177,6 +178,39 @@ func TestAppendFails(t *testing.T) {
 			} else {
 				require.Equal(t, "a", get(t, next, 1))
 			}
+		})
+	}
+}
+
+// TestUnknownOutcomeIsAnError: a statement whose commit may be lost fails, and says that its outcome is unknown (D7).
+func TestUnknownOutcomeIsAnError(t *testing.T) {
+	key := []row.IndexColumn{{Column: 0}}
+	def := &row.Table{Name: "t", Columns: []row.Column{{Name: "k", Type: row.Int8}}}
+	insert := db.Stmt{Kind: db.Insert, Table: "t", Row: []row.Value{row.NewInt8(1)}}
+
+	for _, batch := range [][]db.Stmt{
+		{{Kind: db.CreateIndex, Table: "t", NewIndex: &row.Index{Name: "i", Columns: key}}},
+		{{Kind: db.DropTable, Table: "t"}},
+		{insert},
+		{{Kind: db.Begin}, insert, {Kind: db.Commit}},
+	} {
+		inWorld(t, func(_ *sim.World, m host.Machine) {
+			st := (&computetest.Mem{FlushTime: 10 * time.Millisecond}).Boot(m)
+			e, err := compute.Open(m, st, compute.Config{Relational: true})
+			require.NoError(t, err)
+			var created, out db.Results
+			e.NewSession().Execute([]db.Stmt{{Kind: db.CreateTable, Def: def}}, &created)
+			require.Nil(t, created.Last().Err)
+
+			m.Go("fails during the flush", func() {
+				m.Sleep(5 * time.Millisecond)
+				st.Fail(errors.New("the log is lost"))
+			})
+			e.NewSession().Execute(batch, &out)
+
+			require.Equal(t, db.Unknown, out.Last().Outcome.Status, batch[0].Kind)
+			require.NotNil(t, out.Last().Err, batch[0].Kind)
+			require.Equal(t, db.CodeStorage, out.Last().Err.Code)
 		})
 	}
 }

@@ -151,10 +151,11 @@ func (s *Session) execute(st *db.Stmt, out *db.Results) bool {
 		r = out.Last()
 	}
 	if err != nil {
+		outcome := r.Outcome // it tells an unknown commit from an abort (D7)
 		r.Fail(errorOf(err))
-		return false
+		r.Outcome = outcome
 	}
-	return r.Outcome.Status != db.Unknown
+	return err == nil
 }
 
 // refused gives the reason why a statement is not executed.

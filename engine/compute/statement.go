@@ -213,9 +213,9 @@ func (s *Session) alone(st *db.Stmt, r *db.Result) error {
 	return failure(r.Outcome)
 }
 
-// failure is the error of a transaction that did not commit.
+// failure is the error of a transaction that is not known to have committed.
 func failure(o db.Outcome) error {
-	if o.Status != db.Aborted {
+	if o.Status == db.Committed {
 		return nil
 	}
 	code := db.CodeStorage
