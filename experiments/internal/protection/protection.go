@@ -180,3 +180,8 @@ func (m protectedMachine) Disk(name string) host.Disk {
 	}
 	return m.Machine.Disk(name)
 }
+
+// HasImages reports whether the settings promise a page image for the first change after every checkpoint.
+func HasImages(s *scenario.Settings) bool {
+	return s.Local.FullPageWrites && s.Toggle == 0 && s.Local.NewImagePolicy == nil
+}

@@ -191,15 +191,12 @@ func (x *Checked) Final() sim.Why {
 	x.PoweredOff, x.FinalCrashAt = true, x.World.Now()
 	x.auditLimit = x.Allowance.BeginAudit()
 	x.resetBackoff(x.FinalCrashAt + x.auditLimit)
-	steps, lastStep := x.System.AuditSteps(), x.FinalCrashAt
-	why, storageDown := x.PowerCycle(x.auditLimit, func() bool {
+	limit := func() time.Duration { return x.StallLimit(x.auditLimit) }
+	why, storageDown := x.PowerCycle(limit, func() bool {
 		x.Allowance.PollAudit()
-		if done := x.System.AuditSteps(); done > steps {
-			steps, lastStep = done, x.World.Now()
-		}
-		return x.givesUp() || x.World.Now() > lastStep+x.StallLimit(x.auditLimit)
+		return x.givesUp()
 	})
-	x.backoff, x.auditLimit = nil, x.StallLimit(x.auditLimit)
+	x.backoff, x.auditLimit = nil, limit()
 
 	if x.Audited && storageDown {
 		x.awaitStorageStarts()

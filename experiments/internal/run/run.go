@@ -262,9 +262,9 @@ func (x *Run) Revive() {
 	}
 }
 
-// PowerCycle ends a run: it crashes the servers, restarts them, and gives the audit bound for each
+// PowerCycle ends a run: it crashes the servers, restarts them, and gives the audit limit() for each
 // step. storageDown reports a server with disks that has exited since.
-func (x *Run) PowerCycle(bound time.Duration, givesUp func() bool) (why sim.Why, storageDown bool) {
+func (x *Run) PowerCycle(limit func() time.Duration, givesUp func() bool) (why sim.Why, storageDown bool) {
 	if x.System.WorkloadEnded != nil {
 		x.System.WorkloadEnded()
 	}
@@ -281,11 +281,11 @@ func (x *Run) PowerCycle(bound time.Duration, givesUp func() bool) (why sim.Why,
 	x.World.Boot(AuditName)
 	x.exitsBeforeQuiet = len(x.Recorder.History.Exits)
 
-	steps, end := x.System.AuditSteps(), x.World.Now()+bound
-	for why = sim.TimeUp; !x.Audited && why == sim.TimeUp && x.World.Now() < end && !givesUp(); {
-		why = x.World.Run(min(x.World.Now()+50*time.Millisecond, end))
+	steps, lastStep := x.System.AuditSteps(), x.World.Now()
+	for why = sim.TimeUp; !x.Audited && why == sim.TimeUp && x.World.Now() < lastStep+limit() && !givesUp(); {
+		why = x.World.Run(min(x.World.Now()+50*time.Millisecond, lastStep+limit()))
 		if now := x.System.AuditSteps(); now > steps {
-			steps, end = now, x.World.Now()+bound
+			steps, lastStep = now, x.World.Now()
 		}
 		storageDown = x.storageDown()
 		x.Revive()

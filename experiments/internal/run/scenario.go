@@ -67,6 +67,14 @@ type Overrides struct {
 	Values []faults.KV
 }
 
+// Apply gives a plan the overriding values, through a scenario's Set. An invalid one is the caller's to report.
+func (o Overrides) Apply(p faults.Plan, set func(p faults.Plan, key, value string) (faults.Plan, error)) faults.Plan {
+	for _, kv := range o.Values {
+		p, _ = set(p, kv.Key, kv.Value)
+	}
+	return p
+}
+
 // Wording has the optional parts of a scenario's failure reports.
 type Wording struct {
 	// HasPages says that the servers have the engine's pages, WAL and roles, so that reports may speak of them.

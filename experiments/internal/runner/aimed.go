@@ -6,6 +6,7 @@ import (
 
 	"tornpage/engine/page"
 	"tornpage/experiments/internal/dbrun"
+	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
@@ -16,11 +17,7 @@ import (
 
 // buildDesign returns a run that has only the settings and the topology of a plan, as its design
 // leaves them. Settings alone would not show that a user's design turns full-page writes off.
-func (s Scenario) buildDesign(p faults.Plan, c run.Overrides) (*dbrun.Run, error) {
-	for _, kv := range c.Values {
-		p, _ = s.Set(p, kv.Key, kv.Value) // an invalid one is the caller's to report
-	}
-
+func (s Scenario) buildDesign(p faults.Plan) (*dbrun.Run, error) {
 	x, err := dbrun.New(s.spec(), p, dbrun.Options{}, scenario.Checked)
 	if err == nil {
 		x.Topology, err = s.design.Build(x.Env)
@@ -32,11 +29,10 @@ func (s Scenario) buildDesign(p faults.Plan, c run.Overrides) (*dbrun.Run, error
 // Random crashes seldom meet such a write. Plans that have full-page writes, or atomic pages, stay as they are.
 func aimAtUnprotectedWrites(p faults.Plan, x *dbrun.Run) faults.Plan {
 	storage, r := &x.Settings.Local, draw.New(p.Seed, "unprotected writes")
-	hasImages := storage.FullPageWrites && x.Settings.Toggle == 0 && storage.NewImagePolicy == nil
 	killsDecided := x.Env.Values.Given(setting.TornWritesKey)
 	hasAtomicPages := x.Settings.Disk.TearUnit() >= page.Size && killsDecided && !x.Settings.Disk.KillTearsWrites
 	servers := slices.DeleteFunc(slices.Clone(x.Topology.Nodes), func(n scenario.Node) bool { return len(n.Disks) == 0 })
-	if storage.Observe == nil || hasImages || hasAtomicPages || len(servers) == 0 || r.Chance(1, 4) {
+	if storage.Observe == nil || protection.HasImages(x.Env.Settings) || hasAtomicPages || len(servers) == 0 || r.Chance(1, 4) {
 		return p
 	}
 	if !killsDecided {

@@ -40,7 +40,7 @@ func (sc tuner) Vary(p faults.Plan, c run.Overrides) faults.Plan {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "pool.preempt", Value: "on"}) // so that a stall can fall between any two pages
 	}
 
-	x, err := sc.buildDesign(p, c)
+	x, err := sc.buildDesign(c.Apply(p, sc.Set))
 	if err != nil {
 		return p // running the plan reports the error
 	}

@@ -14,7 +14,7 @@
 // If the user sets a slow network, such as net.cross=15ms, Correlated and Windows draw longer
 // leases and timeouts and larger replication windows to match. They never change a setting that
 // the user has given. Every setting that a design accepts is drawn in some plans;
-// experiments/drawn_test.go lists the exceptions. Lost writes, and bit rot on a single copy, are
+// experiments/internal/integration/drawn_test.go lists the exceptions. Lost writes, and bit rot on a single copy, are
 // never drawn, because they fail a correct engine. The only drawn fault that a design does not
 // tolerate is a misdirected read, under the workload register on local and the designs derived
 // from it. Checksums must detect that fault.

@@ -101,13 +101,9 @@ func (w *Surveys) blockOf(sc run.Scenario, seed uint64) *block {
 	return blocks[first]
 }
 
-// withValues applies the settings that the caller will override. An invalid one is
-// the caller's to report.
+// withValues applies the settings that the caller will override.
 func (c Correlated) withValues(sc run.Scenario, p faults.Plan) faults.Plan {
-	for _, kv := range c.Values {
-		p, _ = sc.Set(p, kv.Key, kv.Value)
-	}
-	return p
+	return run.Overrides(c).Apply(p, sc.Set)
 }
 
 // scheduleOf completes the survey of a seed's block. It returns nil if ctx ends first.

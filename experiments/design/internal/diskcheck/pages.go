@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
 	"tornpage/experiments/design/internal/watch"
+	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
 )
@@ -97,7 +98,7 @@ func (s *storageChecker) checkFileChange(lsn wal.LSN, action, rule string) {
 // checkRepairable asks whether redo could rebuild a page if this write tore. Redo starts at the last
 // completed checkpoint, so a page that the running one has yet to write may gain hint bits without a new image.
 func (s *storageChecker) checkRepairable(id page.ID, p *page.Page, lsn wal.LSN) {
-	control, settings := s.control, s.env.Settings
+	control := s.control
 	hasImage := s.imageLSN[id] > control.Redo
 	onlyHints := lsn <= control.Redo
 	if hasImage || lsn == 0 || onlyHints && !control.Checksums {
@@ -105,7 +106,7 @@ func (s *storageChecker) checkRepairable(id page.ID, p *page.Page, lsn wal.LSN) 
 	}
 
 	// Where images are promised, the check "pages" finds a change without one. A write of hint bits is left (L8).
-	if control.FullPageWrites && settings.Local.FullPageWrites && settings.Toggle == 0 && settings.Local.NewImagePolicy == nil {
+	if control.FullPageWrites && protection.HasImages(s.env.Settings) {
 		if onlyHints && s.storage.Floor() != 0 && !s.isRecovering() {
 			s.checkpoints.Fail("%v with LSN %v is written again after the checkpoint at %v; if torn, it would fail its checksum and have no image", id, lsn, control.Redo)
 		}
