@@ -3,12 +3,14 @@ package main
 import (
 	"encoding/json"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/demo"
+	"tornpage/internal/testtier"
 )
 
 func TestDemoPlanReplays(t *testing.T) {
@@ -24,6 +26,17 @@ func TestDemoPlanReplays(t *testing.T) {
 	out, stderr, code = call("replay", planFile, "--json")
 	require.Zero(t, code, stderr)
 	require.Contains(t, out, lesson.Runs[1].Hash)
+}
+
+// The README's first command is a small program, which must print what the demo does.
+func TestSmallDemoProgramAgrees(t *testing.T) {
+	testtier.FullOnly(t)
+	want, stderr, code := call("demo")
+	require.Zero(t, code, stderr)
+
+	got, err := exec.Command("go", "run", "../../experiments/demo/torn-page").Output()
+	require.NoError(t, err)
+	require.Equal(t, want, string(got))
 }
 
 func TestDemoAndPlayErrors(t *testing.T) {

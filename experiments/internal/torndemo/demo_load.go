@@ -1,6 +1,7 @@
 package torndemo
 
 import (
+	"slices"
 	"time"
 
 	"tornpage/engine"
@@ -8,6 +9,7 @@ import (
 	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/register"
 	"tornpage/faults"
 )
@@ -51,6 +53,20 @@ func Scenario(c *runner.Catalog) runner.Scenario {
 			Budget:  &b,
 		},
 	})
+}
+
+// Catalog knows only the demo and its design, so that a program need not link the other designs.
+func Catalog() *runner.Catalog {
+	c := *runner.DefaultCatalog()
+	c.Accept(slices.Concat(localdesign.Design().Settings, register.TornPage().Settings))
+	c.Readers = []func(*scenario.Values, *scenario.Settings){scenario.ReadSettings, localdesign.ReadSettings}
+	c.Find = func(name string) (runner.Scenario, error) {
+		if name != Name {
+			return runner.DefaultCatalog().Find(name)
+		}
+		return Scenario(&c), nil
+	}
+	return &c
 }
 
 // serveCheckpoints lets a client ask for a checkpoint, as CHECKPOINT does.

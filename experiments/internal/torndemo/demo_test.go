@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -18,10 +17,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
-	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/internal/runner"
-	"tornpage/experiments/scenario"
-	"tornpage/experiments/workload/register"
 	"tornpage/experiments/workload/session"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -30,7 +26,7 @@ import (
 func demoOf(t *testing.T, opt DemoOptions) (string, bool) {
 	t.Helper()
 	var b bytes.Buffer
-	ok, err := Demo(catalog(), &b, opt)
+	ok, err := Demo(Catalog(), &b, opt)
 	require.NoError(t, err)
 	return b.String(), ok
 }
@@ -80,7 +76,7 @@ func TestDemoClasses(t *testing.T) {
 		var first []int64
 		for i := range demoSettings {
 			s := &demoSettings[i]
-			r, perPage, err := runSetting(Scenario(catalog()), s, seed)
+			r, perPage, err := runSetting(Scenario(Catalog()), s, seed)
 			require.NoError(t, err)
 			d := s.judge(r, perPage)
 			at := fmt.Sprintf("seed %d, run %d", seed, i+1)
@@ -154,12 +150,12 @@ func requireConsistent(t *testing.T, r *tornRun, d *DemoRun, at string) {
 // TestDemoReplays runs the plans that the replay lines name, without the demo's
 // instruments.
 func TestDemoReplays(t *testing.T) {
-	r, err := NewDemoReport(catalog(), DemoSeed)
+	r, err := NewDemoReport(Catalog(), DemoSeed)
 	require.NoError(t, err)
 	for i, d := range r.Runs {
 		words := strings.Fields(d.Replay)
 		require.Equal(t, []string{"tornpage", "run", Name, "--seed", strconv.FormatUint(DemoSeed, 10)}, words[:5])
-		sc, err := catalog().Find(words[2])
+		sc, err := Catalog().Find(words[2])
 		require.NoError(t, err)
 		p := sc.Plan(DemoSeed)
 		for words = words[5:]; len(words) > 0; words = words[2:] {
@@ -215,14 +211,14 @@ func TestDemoJSON(t *testing.T) {
 // ok, and names a seed that does.
 func TestDemoWithoutTear(t *testing.T) {
 	for seed := range uint64(20) {
-		r, err := NewDemoReport(catalog(), seed)
+		r, err := NewDemoReport(Catalog(), seed)
 		require.NoError(t, err)
 		if len(r.Runs[1].Torn) > 0 {
 			continue
 		}
 		require.False(t, r.OK)
 		require.NotNil(t, r.NextSeed)
-		next, _, err := runSetting(Scenario(catalog()), &demoSettings[1], *r.NextSeed)
+		next, _, err := runSetting(Scenario(Catalog()), &demoSettings[1], *r.NextSeed)
 		require.NoError(t, err)
 		require.NotEmpty(t, next.torn())
 		require.Contains(t, r.text(DemoOptions{}), fmt.Sprintf("tornpage demo --seed %d", *r.NextSeed))
@@ -318,18 +314,4 @@ func (r *RealTrials) count(t *testing.T, outcome string, plainHeap bool, tear st
 			r.HeapOldFirst++
 		}
 	}
-}
-
-// catalog knows only the demo and its design.
-func catalog() *runner.Catalog {
-	c := *runner.DefaultCatalog()
-	c.Accept(slices.Concat(localdesign.Design().Settings, register.TornPage().Settings))
-	c.Readers = []func(*scenario.Values, *scenario.Settings){scenario.ReadSettings, localdesign.ReadSettings}
-	c.Find = func(name string) (runner.Scenario, error) {
-		if name != Name {
-			return runner.DefaultCatalog().Find(name)
-		}
-		return Scenario(&c), nil
-	}
-	return &c
 }
