@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
@@ -91,7 +92,9 @@ func (m *Moment) Operations(n int) (under, ended []checkers.Op) {
 	for _, o := range m.history.Ops {
 		switch {
 		case o.Call > now:
-		case o.Return > now:
+		case o.Return > now: // the history is that of the whole run, but the client has no answer yet
+			o.Outcome, o.OK, o.Results, o.Token = checkers.Unknown, false, nil, 0
+			o.Return, o.End = checkers.Open, time.Duration(m.Event.At)
 			under = append(under, o)
 		default:
 			ended = append(ended, o)
