@@ -52,7 +52,7 @@
 // (slowdowns, longest_ns, median_ns, usual_ns).
 //
 // ReadOutage: as Stall, for reads on replicas and on the writer, whose limit is at least that of commits;
-// longest_ns is the longer of the two. If clients waited for less than
+// the first statement's longest_ns is the longer of the two. If clients waited for less than
 // three quarters of the gap, it lasts only from their first wait to their last. Without a stall, failed reads are
 // stated if a fault was active (failed, and the numbers of Stall).
 //

@@ -28,15 +28,23 @@ func (w *writer) subjectOf(f *flow) string {
 	return "Reads"
 }
 
+// causeOf returns the words for the cause of a stop. A generated plan has too many faults to tell causes apart.
+func (w *writer) causeOf(f *flow, stop span) string {
+	if len(w.Steps) > MaxRerunSteps {
+		return ""
+	}
+	return w.explain(&Statement{}, f.stopping, stop)
+}
+
 // groupStops returns the stops of each statement, the longest first. Those with the same causes share one.
-// A generated plan has too many faults to tell them apart.
 func (w *writer) groupStops(f *flow) (groups [][]stop) {
+	if f.stops == nil {
+		return nil
+	}
+
 	var causes []string
 	for _, e := range f.stopping.Episodes {
-		cause := ""
-		if len(w.Steps) <= MaxRerunSteps {
-			cause = w.explain(&Statement{}, f.stopping, e.span)
-		}
+		cause := w.causeOf(f, e.span)
 		if !slices.Contains(causes, cause) {
 			causes, groups = append(causes, cause), append(groups, nil)
 		}
@@ -49,10 +57,6 @@ func (w *writer) groupStops(f *flow) (groups [][]stop) {
 }
 
 func (w *writer) writeStalls() {
-	if w.commitFlow.stops == nil {
-		return
-	}
-
 	for i, stops := range w.groupStops(&w.commitFlow) {
 		s := Statement{Kind: Stall, Numbers: Numbers{}}
 		clauses := w.describeStops(&s, &w.commitFlow, stops, "no "+w.noun+" was acknowledged")
@@ -170,11 +174,11 @@ func (w *writer) writeReadOutage() {
 
 	s := Statement{Kind: ReadOutage, Numbers: Numbers{"stalls": 0, "longest_ns": 0, "failed": int64(len(first.failures()) + len(second.failures()))}}
 	var clauses []string
-	var further [][]stop
+	further := map[*flow][][]stop{}
 	switch {
 	case first.stops != nil:
 		groups := w.groupStops(first)
-		further = groups[1:]
+		further[first] = groups[1:]
 		clauses = w.describeStops(&s, first, groups[0], "none was answered")
 		if first.failures() != nil {
 			clauses = append(clauses, w.countFailures(first)+" in all"+withError(first.failure))
@@ -185,21 +189,36 @@ func (w *writer) writeReadOutage() {
 		return
 	}
 
-	var others []string
-	if second.stops != nil {
-		longest := longestStop(second.stops).length()
-		s.Numbers["longest_ns"] = max(s.Numbers["longest_ns"], int64(longest))
-		others = append(others, fmt.Sprintf("%s stalled for %s", strings.ToLower(w.subjectOf(second)), format.Duration(longest)))
+	// A stall of the other reads is only a detail if it has the time and the cause of the described one.
+	for _, stops := range w.groupStops(second) {
+		longest, described := longestStop(stops), span{s.From, s.To}
+		s.Numbers["longest_ns"] = max(s.Numbers["longest_ns"], int64(longest.length()))
+		isSimultaneous := longest.overlap(described) >= longest.length()*3/4
+		if isSimultaneous && w.causeOf(second, longest.span) == w.causeOf(first, described) {
+			clauses = append(clauses, fmt.Sprintf("%s stalled for %s", strings.ToLower(w.subjectOf(second)), format.Duration(longest.length())))
+		} else {
+			further[second] = append(further[second], stops)
+		}
 	}
-	if second.failures() != nil {
-		others = append(others, w.countFailures(second)+" "+describeSpan(hull(second.failures()))+withError(second.failure))
-	}
-	w.highlight(s, append(clauses, others...)...)
 
-	for _, stops := range further {
-		s := Statement{Kind: ReadOutage, Numbers: Numbers{}}
-		clauses := w.describeStops(&s, first, stops, "none was answered")
-		w.highlight(s, clauses...)
+	var failures []string // of the other reads, which go into their own statement if they have one
+	if second.failures() != nil {
+		failures = []string{w.countFailures(second) + " " + describeSpan(hull(second.failures())) + withError(second.failure)}
+	}
+	if further[second] == nil {
+		clauses = append(clauses, failures...)
+	}
+	w.highlight(s, clauses...)
+
+	for _, f := range []*flow{first, second} {
+		for i, stops := range further[f] {
+			s := Statement{Kind: ReadOutage, Numbers: Numbers{}}
+			clauses := w.describeStops(&s, f, stops, "none was answered")
+			if f == second && i == 0 {
+				clauses = append(clauses, failures...)
+			}
+			w.highlight(s, clauses...)
+		}
 	}
 }
 
