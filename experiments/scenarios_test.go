@@ -35,11 +35,10 @@ func TestScenarios(t *testing.T) {
 	wrapped := slices.DeleteFunc(experiments.WrappedScenarios(), func(sc experiments.Scenario) bool {
 		return sc.Workload().Name != "register" && !hasPlans(sc)
 	})
-	quick := experiments.SampleScenarios()[:3] // TestPinned runs a seed of the whole sample
+	quick := []string{"local/register", "remote/bank", "mirrored/tpcb"} // TestPinned runs a seed of every design and workload
 	for _, sc := range append(experiments.Scenarios(), wrapped...) {
 		t.Run(sc.Name, func(t *testing.T) {
-			isQuick := slices.ContainsFunc(quick, func(s experiments.Scenario) bool { return s.Name == sc.Name })
-			if defaults && !isQuick {
+			if defaults && !slices.Contains(quick, sc.Name) {
 				testtier.FullOnly(t)
 			}
 			simtest.Builtin(t, sc.Name)

@@ -3,6 +3,7 @@ package integration_test
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -173,4 +174,20 @@ func TestTranscript(t *testing.T) {
 		require.True(t, strings.Contains(text, "step 1 ends (pause db)"), design)
 		require.False(t, strings.Contains(text, "message of type") || strings.Contains(text, "%!"), design)
 	}
+}
+
+func TestRunningOperationsHaveNoOutcomeYet(t *testing.T) {
+	sc, p, m := measurePlan(t, cutOff)
+	read := m.History.Ops[slices.IndexFunc(m.History.Ops, func(o checkers.Op) bool { return o.Reads() && o.Outcome == checkers.Committed })]
+
+	err := moment.Walk(sc, p, m.History, uint64(read.Return-1), func(now *moment.Moment) uint64 {
+		running, _ := now.Operations(0)
+		require.NotEmpty(t, running)
+		for _, o := range running {
+			require.Equal(t, checkers.Unknown, o.Outcome)
+			require.Empty(t, o.Results)
+		}
+		return 0
+	})
+	require.NoError(t, err)
 }

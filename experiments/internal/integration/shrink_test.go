@@ -23,7 +23,7 @@ import (
 // A disk whose syncs do nothing loses what was acknowledged, and among the other
 // faults of a seed it is found: without the lie nothing is lost.
 func TestShrinkFindsTheLyingDisk(t *testing.T) {
-	sc := register(t)
+	sc := registerScenario(t)
 	p := sc.Plan(3)
 	wal := faults.DiskName{Machine: "db-m", Disk: "wal"}
 	lie := faults.Disk{Disk: wal, Faults: faults.DiskFaults{LostSync: faults.Million}}
@@ -57,7 +57,7 @@ func TestShrinkFindsTheLyingDisk(t *testing.T) {
 // With shrink.Options.Time, about twenty runs remove the faults after the failure and those that never fire.
 func TestSlowRunsLoseTheirTail(t *testing.T) {
 	testtier.FullOnly(t)
-	sc := register(t)
+	sc := registerScenario(t)
 	lie := faults.Disk{Disk: faults.DiskName{Machine: "db-m", Disk: "wal"}, Faults: faults.DiskFaults{LostSync: faults.Million}}
 	steps := []faults.Step{{Trigger: faults.At(time.Millisecond), For: 2 * time.Second, Action: lie}}
 	for i := range 60 {
@@ -73,7 +73,7 @@ func TestSlowRunsLoseTheirTail(t *testing.T) {
 	require.LessOrEqual(t, r.Last.Faults, 2)
 }
 
-func register(t require.TestingT) experiments.Scenario {
+func registerScenario(t require.TestingT) experiments.Scenario {
 	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)
 	return sc
@@ -120,7 +120,7 @@ func TestForks(t *testing.T) {
 }
 
 func TestInterruptKeepsTheSmallestSoFar(t *testing.T) {
-	sc := register(t)
+	sc := registerScenario(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var found *experiments.Measured

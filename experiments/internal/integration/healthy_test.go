@@ -1,0 +1,187 @@
+package integration_test
+
+import (
+	"flag"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"tornpage/checkers"
+	"tornpage/experiments"
+	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+	"tornpage/sim"
+)
+
+var healthy = flag.Bool("healthy", false, "run every scenario for long, and every numeric setting at the ends of its range")
+
+func requireQuiet(t *testing.T, m *experiments.Measured) {
+	require.True(t, m.Green(), "%v", m.Worst())
+	noisy := []narrative.Kind{narrative.Stall, narrative.ReadOutage, narrative.RefusedWrites, narrative.UnknownWrites, narrative.ServerEvents}
+	for _, s := range m.Statements() {
+		if slices.Contains(noisy, s.Kind) {
+			t.Error(s.Text)
+		}
+	}
+}
+
+func TestHealthyRunsAreQuiet(t *testing.T) {
+	if !*healthy {
+		requireQuiet(t, measureText(t, "remote/tpcb", "at 3s quiet"))
+		return
+	}
+
+	// Reading so many keys of a restored database takes longer than one step of an audit may.
+	t.Run("many keys", func(t *testing.T) { requireQuiet(t, measureText(t, "restore/register keys=140000 ops=40", "")) })
+
+	for _, sc := range experiments.Scenarios() {
+		if strings.HasPrefix(sc.Name, "demo/") {
+			continue
+		}
+		t.Run(sc.Name, func(t *testing.T) {
+			// Failed reads are stated only beside a fault, so a harmless one lasts throughout.
+			requireQuiet(t, measureText(t, sc.Name, "at 0s for 1m clock db-m skew=1ms"))
+			if p, err := sc.LongPlan(1, 30*time.Second); err == nil {
+				m, err := sc.Measure(p, experiments.Options{})
+				require.NoError(t, err)
+				requireQuiet(t, m)
+			}
+		})
+	}
+}
+
+// A failure that was saved before the setting stress existed must not pass because the run has become gentler.
+func TestSavedPlansKeepTheirStress(t *testing.T) {
+	const steps = "at 1100ms for 10ms kill db"
+	replay := func(p faults.Plan) uint64 {
+		sc, err := experiments.Find(p.Scenario)
+		require.NoError(t, err)
+		m, err := sc.Measure(p, experiments.Options{})
+		require.NoError(t, err)
+		return m.Hash
+	}
+
+	relaxed, stressed := measureText(t, "local/bank", steps), measureText(t, "local/bank stress=on", steps)
+	require.NotEqual(t, relaxed.Hash, stressed.Hash)
+	require.Equal(t, relaxed.Hash, replay(relaxed.Expecting()))
+
+	old := stressed.Expecting()
+	old.Params = nil
+	require.Equal(t, stressed.Hash, replay(old))
+}
+
+// A setting within its documented range passes a run without faults, or is refused, or is named as the cause of a stall.
+func TestEndsOfRangesPassOrAreNamed(t *testing.T) {
+	const mostEvents, mostMemory = 3_000_000, 1 << 30
+	tried := map[string]bool{}
+	for _, sc := range experiments.Scenarios() {
+		design, workload, _ := strings.Cut(sc.Name, "/")
+		if design == "demo" || design != "local" && workload != "register" && workload != "failover" {
+			continue
+		}
+
+		for _, s := range sc.Settings() {
+			least, most, isNumeric := strings.Cut(s.Range, " to ")
+			isQuick := sc.Name == "local/register" && (s.Key == "rows.per-page" || s.Key == "value.bytes")
+			if id := sc.Design().Name + " " + s.Key; isNumeric && !tried[id] && s.AppliesIn(scenario.Checked) && (*healthy || isQuick) {
+				tried[id] = true
+			} else {
+				continue
+			}
+
+			for _, value := range valuesToTry(least, most) {
+				t.Run(sc.Name+"/"+s.Key+"="+value, func(t *testing.T) {
+					p, err := sc.Set(faults.Plan{Scenario: sc.Name, Seed: 1, Params: []faults.KV{{Key: "ops", Value: "40"}}}, s.Key, value)
+					need, _ := sc.EstimateMemory(p)
+					if err != nil || need > mostMemory || value == s.Default {
+						return
+					}
+
+					m, err := sc.Measure(p, experiments.Options{MaxEvents: mostEvents})
+					if err == nil && m.Why == sim.TooMany {
+						t.Log("not judged: the run is too long for this test")
+					} else if err == nil && s.Key == "clients" && m.Worst().Result == checkers.Undecided {
+						require.Contains(t, m.Worst().What, "fewer clients") // the search's limit, which says what to do
+					} else if err == nil && !m.Green() {
+						unfit, _ := sc.UnfitSettings(t.Context(), p, []string{s.Key})
+						verdict := m.Worst().String() // names a timeout below the round trip, even if some seeds get by with it
+						isNamed := strings.Contains(verdict, "is too short for a network") && strings.Contains(verdict, s.Key)
+						require.True(t, isNamed || len(unfit) > 0, "%.300v", verdict)
+						t.Logf("named: %.300v", m.Worst())
+					}
+				})
+			}
+		}
+	}
+}
+
+// Commands warn that a setting of benchmark runs has no effect in an ordinary run, and the test of ranges skips it.
+func TestBenchmarkSettingsDoNotChangeOrdinaryRuns(t *testing.T) {
+	tried := map[string]bool{}
+	for _, sc := range experiments.Scenarios() {
+		plain := faults.Plan{Scenario: sc.Name, Seed: 1, Params: []faults.KV{{Key: "ops", Value: "40"}}}
+		runPlain := sync.OnceValues(func() (*experiments.Measured, error) { return sc.Measure(plain, experiments.Options{}) })
+
+		for _, s := range sc.Settings() {
+			_, most, isNumeric := strings.Cut(s.Range, " to ")
+			if !isNumeric || tried[s.Key] || s.AppliesIn(scenario.Checked) {
+				continue
+			}
+
+			p, err := sc.Set(plain, s.Key, most)
+			want, plainErr := runPlain()
+			if err != nil || plainErr != nil {
+				continue // a workload of benchmark runs, or a value that the scenario refuses
+			}
+			if got, err := sc.Measure(p, experiments.Options{}); err == nil {
+				tried[s.Key] = true
+				assert.Equal(t, want.Hash, got.Hash, "%s with %s=%s", sc.Name, s.Key, most)
+			}
+		}
+	}
+	require.Greater(t, len(tried), 30)
+}
+
+// valuesToTry returns the ends of a range. Since 0 often means no limit, the lowest value above it is an end too.
+func valuesToTry(least, most string) []string {
+	if lowest, isZero := map[string]string{"0": "1", "0s": "1ms"}[least]; isZero {
+		return []string{least, lowest, most}
+	}
+	return []string{least, most}
+}
+
+// A setting is named as the cause only if reruns show that the failure needs nothing else.
+func TestUnfitSettingsHideNoOtherFailure(t *testing.T) {
+	for name, c := range map[string]struct{ scenario, text, key string }{
+		"a stall that is there anyway": {"lake/register", "config lake.wal-rate=1 pool.pages=77", "pool.pages"},
+		"a stall that needs a fault":   {"local/register", "config disk.size=2MiB\nat 20ms disk db-m/data full", "disk.size"},
+		"a torn page":                  {"local/register", "config fpw=off pool.pages=5", "pool.pages"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sc, err := experiments.Find(c.scenario)
+			require.NoError(t, err)
+			p, err := faults.Parse(name, "tornpage plan 1\nscenario "+c.scenario+"\nseed 1\n"+c.text+"\n")
+			require.NoError(t, err)
+
+			failures := 0
+			for p.Seed = 1; p.Seed <= 12 && failures < 3; p.Seed++ {
+				m, err := sc.Measure(p, experiments.Options{})
+				require.NoError(t, err)
+				if !m.Green() {
+					failures++
+					unfit, _ := sc.UnfitSettings(t.Context(), p, []string{c.key})
+					require.Empty(t, unfit, "seed %d", p.Seed)
+					require.Equal(t, name != "a torn page", runner.TracedOf(m).OnlyUnavailable, "seed %d", p.Seed)
+				}
+			}
+			require.Positive(t, failures)
+		})
+	}
+}

@@ -1,0 +1,84 @@
+package integration_test
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/datadriven"
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments"
+	"tornpage/experiments/internal/run"
+	"tornpage/experiments/story"
+	"tornpage/faults"
+	"tornpage/internal/testtier"
+)
+
+// TestPinned guards the released scenarios against accidental change. The file
+// "plans" must never change, because users refer to plans by seed. The file
+// "runs" changes with the engine: run with -rewrite and explain it in the commit.
+func TestPinned(t *testing.T) {
+	datadriven.Walk(t, "testdata/pinned", func(t *testing.T, path string) {
+		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
+			sc, err := experiments.Find(d.Input)
+			require.NoError(t, err)
+			switch d.Cmd {
+			case "plans":
+				return pinnedPlans(sc)
+			case "long":
+				return pinnedRun(t, smallServer(t, sc.Name, 30*time.Second, "20"))
+			case "measured":
+				if sc.Name != "local/tpcb" && !testtier.Full() && !d.Rewrite {
+					return d.Expected
+				}
+				return pinnedRun(t, measuredPlan(t, sc.Name, "keys=40 clients=4 warmup=20ms duration=50ms", smallBuffers))
+			}
+			var seed uint64
+			d.ScanArgs(t, "seed", &seed)
+			if (seed > 1 || !isSampled(sc)) && !testtier.Full() && !d.Rewrite {
+				return d.Expected
+			}
+			return pinnedRun(t, sc.Plan(seed))
+		})
+	})
+}
+
+// printReleased prints a plan without the two settings that only spell out how all plans ran in earlier releases.
+func printReleased(p faults.Plan) string {
+	implied := []faults.KV{{Key: "ops", Value: "300"}, {Key: "reroute", Value: "off"}}
+	p.Params = slices.DeleteFunc(p.Params, func(kv faults.KV) bool { return slices.Contains(implied, kv) })
+	return faults.Print(p)
+}
+
+func pinnedPlans(sc experiments.Scenario) string {
+	sum := sha256.New()
+	for seed := range uint64(40) {
+		fmt.Fprint(sum, printReleased(experiments.Swarm{}.Plan(sc, seed)), printReleased(experiments.PCT{}.Plan(sc, seed)))
+	}
+	marks := sha256.Sum256([]byte(strings.Join(slices.Sorted(slices.Values(sc.Must())), " ")))
+	return fmt.Sprintf("plan text %.8x, required marks %.8x", sum.Sum(nil), marks)
+}
+
+func pinnedRun(t *testing.T, p faults.Plan) string {
+	r, err := experiments.Run(p, experiments.Options{Context: t.Context()})
+	require.NoError(t, err)
+	var verdicts []string
+	for _, v := range r.Verdicts {
+		require.NotEmpty(t, story.Rule(v.Check), "check %s needs a description, in its design's Checks", v.Check)
+		require.NotZero(t, run.LookUpCheck(v.Check).Class, "check %s needs a row in the table of checks", v.Check)
+		if !v.Green() {
+			v.Check += "=" + v.Result.String()
+		}
+		verdicts = append(verdicts, v.Check)
+	}
+	slices.Sort(verdicts)
+	text := fmt.Sprintf("hash %016x, %d events, %d operations\n%s", r.Hash, r.Events, len(r.History.Ops), strings.Join(verdicts, ", "))
+	if m := r.Measurement; m != nil {
+		text += fmt.Sprintf("\n%d commits, %d WAL bytes, %d network bytes, recovery in %v", m.Commits, m.WALBytes, m.NetworkBytes, m.Recovery)
+	}
+	return text
+}

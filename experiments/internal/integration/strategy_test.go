@@ -1,0 +1,161 @@
+package integration_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/experiments"
+	"tornpage/experiments/internal/torndemo"
+	"tornpage/faults"
+	"tornpage/internal/testtier"
+	"tornpage/sim"
+)
+
+// Whatever a strategy draws can run, stays within what the scenario claims, and
+// is the same again from its text.
+func TestStrategiesDrawGoodPlans(t *testing.T) {
+	testtier.FullOnly(t)
+	for i, sc := range experiments.Scenarios() {
+		for _, s := range experiments.Strategies() {
+			if _, surveys := s.(*experiments.Windows); surveys { // see TestWindowsDependOnTheSeedAlone
+				continue
+			}
+			for seed := range testtier.Pick[uint64](4, 60) {
+				seed += 100 * uint64(i)
+				p := s.Plan(sc, seed)
+				text := faults.Print(p)
+				require.NoError(t, p.Check())
+				require.Equal(t, text, faults.Print(s.Plan(sc, seed)))
+				if _, err := experiments.SettingsOf(p); err != nil {
+					require.NoError(t, err, "%s", text)
+				}
+				if s.Name() == "correlated" && sc.Name != torndemo.Name {
+					require.Empty(t, sc.Warnings(p))
+				}
+				if b := sc.Space.Budget; b != nil {
+					ok, why := faults.Within(p, b.ForPlan(p, sc.Space.Profile))
+					require.True(t, ok, "%s\n%s", why, text)
+				}
+				again, err := faults.Parse("plan", text)
+				require.NoError(t, err)
+				require.Equal(t, text, faults.Print(again))
+			}
+		}
+	}
+}
+
+// PCT changes the schedule and nothing else, in some of the seeds.
+func TestPCT(t *testing.T) {
+	sc, err := experiments.Find("local/bank")
+	require.NoError(t, err)
+	behind := 0
+	for seed := range uint64(100) {
+		own, p := sc.Plan(seed), experiments.PCT{}.Plan(sc, seed)
+		want, err := experiments.SettingsOf(own)
+		require.NoError(t, err)
+		got, err := experiments.SettingsOf(p)
+		require.NoError(t, err)
+		if got.Schedule.Policy == sim.Priorities {
+			behind++
+			got.Schedule = want.Schedule
+		}
+		require.Equal(t, want, got)
+		require.Equal(t, own.Steps, p.Steps)
+	}
+	require.Greater(t, behind, 30)
+	require.Less(t, behind, 70)
+}
+
+func TestFindStrategy(t *testing.T) {
+	for _, s := range experiments.Strategies() {
+		got, err := experiments.FindStrategy(s.Name())
+		require.NoError(t, err)
+		require.Equal(t, s, got)
+		require.NotEmpty(t, s.About())
+	}
+	_, err := experiments.FindStrategy("luck")
+	require.ErrorContains(t, err, `no strategy is named "luck"; there are windows, correlated, swarm, pct`)
+}
+
+// A hunt by a strategy depends on jobs as little as others, and a failing row
+// has its plan where the seed alone would not give it.
+func TestHuntByStrategy(t *testing.T) {
+	sc, err := experiments.Find("local/register")
+	require.NoError(t, err)
+	run := func(jobs int, s experiments.Strategy, change func(faults.Plan) (faults.Plan, error)) (*experiments.Totals, []experiments.Row) {
+		var rows []experiments.Row
+		h := experiments.Hunt{Scenario: sc, Seeds: 8, Jobs: jobs, Strategy: s, Change: change,
+			Each: func(r *experiments.Row) error { rows = append(rows, *r); return nil }}
+		totals, err := h.Run(context.Background())
+		require.NoError(t, err)
+		return totals, rows
+	}
+	one, rows := run(1, experiments.PCT{}, small)
+	three, rows3 := run(3, experiments.PCT{}, small)
+	require.Equal(t, one, three)
+	require.Equal(t, rows, rows3)
+
+	swarm, _ := run(2, nil, small)
+	named, _ := run(2, experiments.Swarm{}, small)
+	require.Equal(t, swarm, named)
+	require.NotEqual(t, swarm.Hash, one.Hash)
+
+	_, rows = run(2, experiments.PCT{}, func(p faults.Plan) (faults.Plan, error) { return planText(t, lyingDiskPlan, p.Seed), nil })
+	failed := 0
+	for _, r := range rows {
+		if r.Verdict.Green() {
+			require.Empty(t, r.Plan)
+			continue
+		}
+		failed++
+		p, err := faults.Parse("row", r.Plan)
+		require.NoError(t, err)
+		m, err := sc.Measure(p, experiments.Options{})
+		require.NoError(t, err)
+		require.Equal(t, r.Hash, m.Hash)
+	}
+	require.NotZero(t, failed)
+}
+
+// The default load makes commits overlap.
+func TestCorrelatedLoadGroupsCommits(t *testing.T) {
+	testtier.FullOnly(t) // a few saturated seeds have most of the grouped commits
+	sc, err := experiments.Find("quorum/register")
+	require.NoError(t, err)
+	totals, err := experiments.Hunt{Scenario: sc, From: 1, Seeds: 60, Strategy: experiments.Correlated{}}.Run(t.Context())
+	require.NoError(t, err)
+	require.Empty(t, totals.Failures)
+	require.GreaterOrEqual(t, 50*totals.Marks["commit.grouped"], totals.Outcomes.All())
+}
+
+// Plans with windows depend neither on the jobs nor on where a hunt starts, although they
+// are derived from earlier runs.
+func TestWindowsDependOnTheSeedAlone(t *testing.T) {
+	testtier.FullOnly(t)
+	sc, err := experiments.Find("remote/register")
+	require.NoError(t, err)
+	values := []faults.KV{{Key: "ops", Value: "40"}, {Key: "think", Value: "1ms"}}
+	run := func(from, seeds uint64, jobs int) (*experiments.Totals, []uint64) {
+		var hashes []uint64
+		totals, err := experiments.Hunt{Scenario: sc, From: from, Seeds: seeds, Jobs: jobs, Strategy: &experiments.Windows{Correlated: experiments.Correlated{Values: values}},
+			Change: func(p faults.Plan) (faults.Plan, error) {
+				p.Params = faults.WithValues(p.Params, values...)
+				return p, nil
+			},
+			Each: func(r *experiments.Row) error { hashes = append(hashes, r.Hash); return nil }}.Run(t.Context())
+		require.NoError(t, err)
+		require.Empty(t, totals.Failures)
+		return totals, hashes
+	}
+	whole, hashes := run(1, 36, 1)
+	first, _ := run(1, 28, 3)
+	second, later := run(29, 8, 2)
+	require.Equal(t, hashes[28:], later)
+	require.Equal(t, whole, experiments.Hunt{Scenario: sc}.Merge(first, second, later))
+	tried, all := whole.Windows.Share()
+	require.Greater(t, tried, 8)
+	require.Less(t, tried, all)
+	require.Contains(t, whole.Windows.Disturbances, "restart log")
+}
