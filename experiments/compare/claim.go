@@ -48,8 +48,8 @@ type ClaimKind string
 
 // The kinds of claim. Only a prediction tests the model.
 const (
-	Predicted      ClaimKind = "predicted"       // no input was fitted to this figure
-	Fitted         ClaimKind = "fitted"          // an input was fitted to it, or an assumed input decides it
+	Predicted      ClaimKind = "predicted"       // no input was fitted, and no assumed one decides it
+	Fitted         ClaimKind = "fitted"          // an input was fitted, or an assumed input decides it
 	ByConstruction ClaimKind = "by-construction" // it repeats an input or a rule of the design
 )
 

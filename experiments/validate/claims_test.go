@@ -17,8 +17,12 @@ func TestEvaluateClaim(t *testing.T) {
 		published, median, margin float64
 		want                      claims.Verdict
 	}{
-		{compare.Times, 15, 12, 1, claims.Matches},
-		{compare.Times, 15, 11.9, 1, claims.Direction},
+		{compare.Times, 15, 12.3, 1, claims.Matches},
+		{compare.Times, 15, 12.1, 1, claims.Direction},
+		{compare.Times, 1.33, 1.08, 0.01, claims.Direction}, // the ratios are close, but the gains are not
+		{compare.Times, 1.2, 1.12, 0.01, claims.Direction},
+		{compare.Times, 1.2, 1.17, 0.01, claims.Matches},
+		{compare.Times, 0.1, 0.2, 0.01, claims.Direction},
 		{compare.Times, 15, 40, 1, claims.Direction},
 		{compare.Times, 15, 1.5, 1, claims.NotReproduced},
 		{compare.Times, 1.1, 0.95, 0.01, claims.NotReproduced}, // within 20%, but the opposite effect
@@ -42,8 +46,22 @@ func TestEvaluateClaim(t *testing.T) {
 	require.Equal(t, "no fleet", claims.Evaluate(compare.Claim{NotTestable: "no fleet"}, stats.Estimate{}).Reason)
 }
 
+func TestFittedInputMakesNoPrediction(t *testing.T) {
+	c := compare.Claim{Published: 1, Unit: "ms", Kind: compare.Predicted}
+	require.Equal(t, compare.Predicted, claims.Evaluate(c, stats.Median([]float64{1})).Kind)
+	c.Fitted = "a rate"
+	require.Equal(t, compare.Fitted, claims.Evaluate(c, stats.Median([]float64{1})).Kind)
+}
+
 func TestSelectClaims(t *testing.T) {
 	studies := []compare.Study{{Name: "plain"}, {Name: "s", Claims: []compare.Claim{{Name: "a", System: "Neon"}, {Name: "b", System: "RDS"}}}}
+	grouped := []compare.Study{{Name: "s", Claims: []compare.Claim{{Name: "a", Case: "group/one"}, {Name: "b", Case: "group/two"}}}}
+	for name, want := range map[string]int{"s-group": 2, "s-one": 1} {
+		got, err := claims.Select(grouped, name)
+		require.NoError(t, err)
+		require.Len(t, got[0].Claims, want, name)
+	}
+
 	for name, want := range map[string]int{"": 2, "s": 2, "b": 1, "NEON": 1} {
 		got, err := claims.Select(studies, name)
 		require.NoError(t, err)

@@ -16,7 +16,7 @@ type Verdict string
 
 // The verdicts.
 const (
-	Matches       Verdict = "matches"        // the median is within Tolerance
+	Matches       Verdict = "matches"        // the median's effect is within Tolerance
 	Direction     Verdict = "direction"      // a significant effect in the same direction, of another size
 	NotReproduced Verdict = "not-reproduced" // no effect, the opposite one, or another absolute figure
 	NotTestable   Verdict = "not-testable"   // the testbed cannot measure it
@@ -39,6 +39,9 @@ type Result struct {
 
 // Evaluate compares a claim with a measured value.
 func Evaluate(c compare.Claim, measured stats.Estimate) Result {
+	if c.Kind == compare.Predicted && c.Fitted != "" {
+		c.Kind = compare.Fitted // even if its inputs were fitted to other figures
+	}
 	if c.NotTestable != "" {
 		return Result{Claim: c, Verdict: NotTestable, Reason: c.NotTestable}
 	}
@@ -61,6 +64,8 @@ func Evaluate(c compare.Claim, measured stats.Estimate) Result {
 		r.Reason = "The 95% interval includes no effect."
 	case relative && effect*published < 0:
 		r.Reason = "The effect is in the opposite direction."
+	case relative && agrees(c, measured.Median):
+		r.Verdict, r.Reason = Matches, "Within 20% of the published effect."
 	case agrees(c, measured.Median):
 		r.Verdict, r.Reason = Matches, "Within 20% of the published figure."
 	case !relative:
@@ -74,11 +79,18 @@ func Evaluate(c compare.Claim, measured stats.Estimate) Result {
 	return r
 }
 
-// agrees reports whether a value is within Tolerance of the published one. A change in
-// percent must also agree as a ratio: -80% leaves over three times as much as -94%.
+// agrees reports whether a value is within Tolerance of the published one. A comparison must
+// agree both as an effect and as a ratio: a gain of 8% is a quarter of one of 33%, and -80%
+// leaves over three times as much as -94%. A published ratio of 1 has no effect to compare.
 func agrees(c compare.Claim, value float64) bool {
 	within := func(v, reference float64) bool { return math.Abs(v-reference) <= Tolerance*math.Abs(reference) }
-	return within(value, c.Published) && (c.Unit != compare.PercentChange || within(100+value, 100+c.Published))
+	switch {
+	case c.Unit == compare.PercentChange:
+		return within(value, c.Published) && within(100+value, 100+c.Published)
+	case c.Unit == compare.Times && c.Published != 1:
+		return within(value-1, c.Published-1) && within(value, c.Published)
+	}
+	return within(value, c.Published)
 }
 
 // DependsOnScale reports whether the verdict is another at twice the scale. It compares
@@ -92,14 +104,15 @@ func (r Result) DependsOnScale() bool {
 
 // Select returns the studies that have claims matching name, each with only those
 // claims. The name is that of a claim, a system, a study, or STUDY-CASE; "" selects all.
+// A case GROUP/NAME has both names.
 func Select(studies []compare.Study, name string) ([]compare.Study, error) {
 	var selected []compare.Study
 	var available []string
 	for _, s := range studies {
 		s.Claims = slices.DeleteFunc(slices.Clone(s.Claims), func(c compare.Claim) bool {
 			names := []string{s.Name, strings.ToLower(c.System), c.Name}
-			if c.Case != "" {
-				names = append(names, s.Name+"-"+c.Case)
+			for part := range strings.FieldsFuncSeq(c.Case, func(r rune) bool { return r == '/' }) {
+				names = append(names, s.Name+"-"+part)
 			}
 			available = append(available, names...)
 			return name != "" && !slices.Contains(names, strings.ToLower(name))

@@ -17,10 +17,8 @@
 //     depends on order.
 //   - Claims are sharded by case, not by run. An experiment never sees a partial result, and
 //     a case's runs share their bulk load.
-//   - Only predicted claims test the model. A figure that an assumed input decides counts as
-//     fitted. Lakebase's gains on 16 and 32 vCPUs do, because the number of shards decides
-//     them. Aurora fits nothing: a CPU speed fitted to its sustained rate made both designs
-//     CPU-bound.
+//   - Only predicted claims test the model. A figure counts as fitted if an assumed input decides
+//     it, or if any of its inputs was fitted, even to another figure.
 //   - Sensitivity scales three groups of costs with plan settings. Varying each parameter
 //     alone would multiply the runs.
 package claims

@@ -34,15 +34,15 @@ func ClaimsCommand(a *app.App) *cobra.Command {
 		Short: "Simulate the published results of Lakebase, Aurora, MySQL Cluster, RDS and pgpool-II",
 		Long: `Simulates a scaled-down version of each published claim and gives a verdict:
 
-  matches         within 20% of the published figure
+  matches         within 20% of the published effect: 1.26x to 1.40x for 1.33x
   direction       an effect in the same direction, of a different size
   not-reproduced  no effect, the opposite one, or a different absolute figure
   not-testable    the testbed cannot simulate it, or the source has no readable figure
 
 Each claim also has a kind, which says how much a match proves:
 
-  predicted        no input was fitted to this figure
-  fitted           an input was fitted to it, or an assumed input decides it
+  predicted        no input was fitted, and no assumed one decides the figure
+  fitted           an input was fitted to any figure, or an assumed input decides it
   by-construction  it repeats an input or a rule of the design
 
 NAME selects a claim, a system, an experiment, or one of its cases, as in

@@ -1,8 +1,10 @@
 package aurora
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -49,7 +51,9 @@ type part struct {
 	name     string
 	shown    []study.Metric // in its table; the first also in a chart
 	evaluate func(*study.Result) estimates
-	double   bool // it repeats a part at twice the scale
+	details  func(*study.Result, *compare.Report) // optional
+	double   bool                                 // it repeats a part at twice the scale
+	variant  string                               // the label of the variant with which it repeats a part
 }
 
 // auroraParts returns the parts that a job selects, and the names of all.
@@ -58,7 +62,7 @@ func auroraParts(job compare.Job) (parts []part, names []string) {
 	if job.Short {
 		z = 1
 	}
-	parts = append(z.parts(), failoverPart(), fullSizePart(job))
+	parts = append(z.parts(), failoverPart())
 	for _, p := range parts {
 		names = append(names, p.name)
 	}
@@ -66,6 +70,16 @@ func auroraParts(job compare.Job) (parts []part, names []string) {
 		for _, p := range (2 * z).parts() {
 			p.Seeds, p.double = 1, true
 			parts = append(parts, p)
+		}
+	}
+	if !job.Short {
+		for _, v := range append(slices.Clone(plausibleVariants), fpwOff) {
+			changed := assumedSetup(z)
+			v.change(&changed)
+			for _, p := range changed.benchmarks() {
+				p.Seeds, p.variant = 1, v.label
+				parts = append(parts, p)
+			}
 		}
 	}
 	return slices.DeleteFunc(parts, func(p part) bool { return !job.Selects(p.name) }), append(names, durabilityCase)
@@ -82,11 +96,27 @@ func runAurora(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	}
 	job.Plan(runs)
 	job.Planned = nil
+	job.Journal = cmp.Or(job.Journal, &compare.Journal{}) // a variant shares the runs that it does not change
+
 	report := &compare.Report{Claims: estimates{}, DoubleScale: estimates{}, Notes: []string{machineScaling}}
+	variants := map[string]estimates{}
 	for _, p := range parts {
-		if err := p.addTo(ctx, job, report); err != nil {
-			return nil, fmt.Errorf("%s: %w", p.name, err)
+		r, err := p.run(ctx, job)
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("%s: %w", strings.TrimSpace(p.name+" "+p.variant), err)
+		case p.variant == "":
+			p.addTo(r, report)
+		case variants[p.variant] == nil:
+			variants[p.variant] = p.evaluate(r)
+		default:
+			maps.Copy(variants[p.variant], p.evaluate(r))
 		}
+	}
+
+	if len(variants) > 0 {
+		table := rangeTable(report.Claims, variants)
+		report.Tables, report.ClaimTables = append(report.Tables, table), append(report.ClaimTables, table)
 	}
 	if runs > 0 {
 		report.Goals = append(report.Goals, compare.Goal{Text: "no run fails a check", Reached: fmt.Sprint(runs, " runs"), Met: true})
@@ -97,21 +127,18 @@ func runAurora(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	return report, nil
 }
 
-// addTo runs the part. A failed check is an error, because its figures would mean nothing.
-func (p part) addTo(ctx context.Context, job compare.Job, report *compare.Report) error {
+// run measures the part. A failed check is an error, because its figures would mean nothing.
+func (p part) run(ctx context.Context, job compare.Job) (*study.Result, error) {
 	r, err := p.RunJob(ctx, job)
-	if err != nil {
-		return err
+	if err == nil && slices.ContainsFunc(r.Arms, func(a *study.Arm) bool { return a.FailedPoints() > 0 }) {
+		err = fmt.Errorf("a check failed: %s", strings.Join(r.Warnings, "\n"))
 	}
-	if slices.ContainsFunc(r.Arms, func(a *study.Arm) bool { return a.FailedPoints() > 0 }) {
-		return fmt.Errorf("a check failed: %s", strings.Join(r.Warnings, "\n"))
-	}
-	if p.Estimate { // its tables include the model's error
-		report.Tables = append(report.Tables, r.Report().Tables...)
-		report.Tables = append(report.Tables, heldDistanceTable(r))
-		p.evaluate(r).copyTo(report.Claims)
-		return nil
-	}
+	return r, err
+}
+
+// addTo adds the part's table, charts and figures to a report.
+func (p part) addTo(r *study.Result, report *compare.Report) {
+	p.name = strings.TrimPrefix(p.name, fullSize)
 	table := r.Table(p.name, p.shown...)
 	table.Header = append(table.Header, "bottleneck")
 	for i, a := range r.Arms {
@@ -125,7 +152,9 @@ func (p part) addTo(ctx context.Context, job compare.Job, report *compare.Report
 		chart.Title += ": " + p.name
 		report.Charts, report.Points = append(report.Charts, chart), append(report.Points, r.Report().Points...)
 		p.evaluate(r).copyTo(report.Claims)
+		if p.details != nil {
+			p.details(r, report)
+		}
 	}
 	report.Tables = append(report.Tables, table)
-	return nil
 }

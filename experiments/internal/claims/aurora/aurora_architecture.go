@@ -14,8 +14,8 @@ import (
 
 func (z scale) trafficPart() part {
 	const multiAZ = "Multi-AZ"
-	p := newPart("traffic", z.sysbenchData(10, 150_000)+fmt.Sprintf("clients=%s rate=%d warmup=150ms duration=450ms", z.clients(1280), 2500*z),
-		storages(claim.Level(multiAZ, "design=mirrored disk.profile=nvme "+z.checkpoints(checkpointGB)), claim.Level(aurora, "design=quorum "+z.segments())))
+	p := newPart("traffic", z.sysbenchData(10, 150_000)+fmt.Sprintf("sysbench.dist=uniform clients=%d rate=%d warmup=300ms duration=900ms", z.share(1280), 2500*z),
+		storages(claim.Level(multiAZ, "design=mirrored disk.profile=nvme "+z.checkpoints(assumedSetup(z).distanceGB)), claim.Level(aurora, "design=quorum "+z.segments())))
 	total, _ := traffic(allStorage, 1)
 	sent, _ := traffic(toStorage, 1)
 	p.Metrics, p.shown = []study.Metric{total, sent}, []study.Metric{total, sent, walBytes, throughput}

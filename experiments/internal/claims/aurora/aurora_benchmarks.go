@@ -1,8 +1,9 @@
 package aurora
 
 import (
+	"cmp"
 	"fmt"
-	"strconv"
+	"slices"
 	"time"
 
 	"tornpage/checkers"
@@ -20,69 +21,23 @@ import (
 	"tornpage/experiments/workload/tpcb"
 )
 
-// scale is the number of writer cores. Data, clients and disk limits grow with it.
-type scale int
+// fullSize begins the name of each case that stands for the slides' whole machine.
+const fullSize = "full-size/"
 
-// What the published figures are divided by for each core; see machineScaling.
-const (
-	dataDivisor   = 4096
-	clientDivisor = 32
-	diskDivisor   = 8
-)
+// The least windows of the benchmarks, in milliseconds. Quorum storage has no cycle to cover.
+const postgresMillis, quorumMillis, pgbenchMillis = 1500, 500, 4000
 
-const (
-	postgres, aurora = "PostgreSQL", "quorum"
-	benchmarkWindow  = "warmup=100ms duration=250ms "
-	// The slides state a checkpoint distance only for the recovery test. This is their largest.
-	checkpointGB = 12.5
-)
+// benchmarks returns the parts that repeat the slides' measurements.
+func (s setup) benchmarks() []part {
+	return []part{s.pgbenchPart(), s.sysbenchPart(), s.responsePart(), s.smallPart(), s.largePart(), s.loadPart(), s.recoveryPart()}
+}
 
 func (z scale) parts() []part {
-	return []part{z.pgbenchPart(), z.sysbenchPart(), z.sizesPart(), z.loadPart(), z.recoveryPart(),
-		z.trafficPart(), z.lagPart(), z.standbyPart(), z.commitPart()}
-}
-
-func (z scale) data(published float64) int { return int(published * float64(z) / dataDivisor) }
-
-func (z scale) clients(published int) string { return strconv.Itoa(published * int(z) / clientDivisor) }
-
-// writer has memory for all data, as the published machine had.
-func (z scale) writer(gigabytes float64) string {
-	pages := z.data(gigabytes*1.3e9)/8192 + 512*int(z)
-	return fmt.Sprintf("cores=%d pool.pages=%d ", z, pages)
-}
-
-// ebs divides the published IOPS, and an assumed 1,250 MB/s, between the WAL and data disks.
-func (z scale) ebs(checkpointGB float64) string {
-	return fmt.Sprintf("disk.profile=gp3 disk.iops=%d disk.mbps=%d ", 45_000*z/diskDivisor/2, 1250*z/diskDivisor/2) + z.checkpoints(checkpointGB)
-}
-
-func (z scale) checkpoints(gigabytes float64) string {
-	return fmt.Sprintf("checkpoint.bytes=%d wal.segment=%dMiB wal.kept=10 redo.pages=%d ", z.data(gigabytes*1e9), z, 2048*z)
-}
-
-// segments gives storage nodes local SSDs.
-func (z scale) segments() string {
-	return fmt.Sprintf("disk.profile=nvme quorum.log-file=%dMiB ", z)
-}
-
-func (z scale) sysbenchData(gigabytes, rowsPerTable float64) string {
-	const publishedTables, tables = 250, 4
-	return z.writer(gigabytes) + fmt.Sprintf("workload=sysbench sysbench.mode=write-only sysbench.dist=uniform sysbench.tables=%d keys=%d ",
-		tables, z.data(publishedTables*rowsPerTable)/tables)
-}
-
-func (z scale) pgbenchData() string {
-	const branches = 2000 // scaled like the clients, which contend for them
-	return z.writer(32) + fmt.Sprintf("keys=%d tpcb.branches=%s fill=90 ", z.data(branches*100_000), z.clients(branches))
+	return append(assumedSetup(z).benchmarks(), z.trafficPart(), z.lagPart(), z.standbyPart(), z.commitPart())
 }
 
 func storages(levels ...study.Level) study.Factor {
 	return study.Factor{Name: "storage", Levels: levels}
-}
-
-func (z scale) bothStorages() study.Factor {
-	return storages(claim.Level(postgres, "design=local "+z.ebs(checkpointGB)), claim.Level(aurora, "design=quorum "+z.segments()))
 }
 
 func newPart(name, settings string, factors ...study.Factor) part {
@@ -109,72 +64,138 @@ func times(factor float64) func(float64) float64 {
 	return func(v float64) float64 { return v * factor }
 }
 
-// steadinessWindow holds several of PostgreSQL's checkpoint cycles, except in the short form.
-func (z scale) steadinessWindow() string {
-	if z == 1 {
-		return benchmarkWindow
-	}
-	return "warmup=100ms duration=1500ms "
+// writeRate returns sysbench's writes per second on the whole machine.
+func (z scale) writeRate(a *study.Arm) stats.Estimate {
+	const writesPerTransaction = 4
+	return a.Metrics[study.Throughput].Map(times(writesPerTransaction * publishedCores / float64(z)))
 }
 
-func (z scale) pgbenchPart() part {
-	both := z.bothStorages()
-	for i, clients := range []int{512, 1280} {
-		both.Levels[i].Settings = append(both.Levels[i].Settings, study.Settings("clients="+z.clients(clients))...)
-	}
-	p := newPart("pgbench", "workload=tpcb "+z.pgbenchData()+z.steadinessWindow(), both)
-	p.shown = append(p.shown, jitter)
+func (s setup) pgbenchPart() part {
+	p := newPart(fullSize+"pgbench", "workload=tpcb "+s.pgbenchData()+s.machine(s.scale),
+		storages(s.onPostgres(postgres, 512, s.distanceGB, pgbenchMillis), s.onQuorum(aurora, 1280, pgbenchMillis)))
+	p.shown, p.details = append(p.shown, jitter), addTimeSeries
 	p.evaluate = func(r *study.Result) estimates {
-		return estimates{"jitter": r.Arm(postgres).Ratio(r.Arm(aurora), jitter.Key)}
+		return estimates{
+			"pgbench": speedup(r.Arm(aurora), r.Arm(postgres)),
+			"jitter":  r.Arm(postgres).Ratio(r.Arm(aurora), jitter.Key),
+		}
 	}
 	return p
 }
 
-func (z scale) sysbenchPart() part {
-	p := newPart("sysbench", z.sysbenchData(30, 400_000)+z.steadinessWindow()+"clients="+z.clients(1280), z.bothStorages())
+// sysbenchOn returns a part that runs sysbench on one of the published data sizes.
+func (s setup) sysbenchOn(name string, gigabytes, rowsPerTable float64, levels ...study.Level) part {
+	return newPart(fullSize+name, s.sysbenchData(gigabytes, rowsPerTable)+s.machine(s.scale)+"sysbench.dist="+s.distribution, storages(levels...))
+}
+
+func (s setup) bothStorages() []study.Level {
+	return []study.Level{s.onPostgres(postgres, s.clients, s.distanceGB, postgresMillis), s.onQuorum(aurora, s.clients, quorumMillis)}
+}
+
+// sysbenchPart runs each number of clients that the slides name.
+func (s setup) sysbenchPart() part {
+	var levels []study.Level
+	for _, clients := range []int{512, 1280, 3076} {
+		suffix := fmt.Sprintf(", %d clients", clients)
+		levels = append(levels, s.onPostgres(postgres+suffix, clients, s.distanceGB, postgresMillis), s.onQuorum(aurora+suffix, clients, quorumMillis))
+	}
+
+	p := s.sysbenchOn("sysbench", 30, 400_000, levels...)
+	p.evaluate = func(r *study.Result) estimates {
+		peak := func(a, b, c *study.Arm) *study.Arm {
+			return slices.MaxFunc([]*study.Arm{a, b, c}, func(a, b *study.Arm) int {
+				return cmp.Compare(a.Metrics[study.Throughput].Median, b.Metrics[study.Throughput].Median)
+			})
+		}
+		arms := r.Arms // PostgreSQL and quorum storage alternate
+		return estimates{
+			"sysbench":    speedup(peak(arms[1], arms[3], arms[5]), peak(arms[0], arms[2], arms[4])),
+			"connections": speedup(arms[5], arms[4]),
+		}
+	}
+	return p
+}
+
+func (s setup) responsePart() part {
+	p := s.sysbenchOn("response", 23, 300_000, s.bothStorages()...)
 	p.measure(meanLatency, latencyDeviation)
 	p.evaluate = func(r *study.Result) estimates {
-		return estimates{"latency-spread": r.Arm(postgres).Ratio(r.Arm(aurora), latencyDeviation.Key)}
+		return estimates{
+			"latency":        r.Arm(postgres).Ratio(r.Arm(aurora), meanLatency.Key),
+			"latency-spread": r.Arm(postgres).Ratio(r.Arm(aurora), latencyDeviation.Key),
+		}
 	}
 	return p
 }
 
-func (z scale) sizesPart() part {
-	p := newPart("sizes", z.sysbenchData(10, 150_000)+benchmarkWindow+"clients="+z.clients(sustainedClients), storages(z.bothStorages().Levels[1]))
+var publishedDistances = []float64{2.1, 8.3, 12.5}
+
+// smallPart has the three slides that use 10 GiB: data size, checkpoint distance and sustained rate.
+func (s setup) smallPart() part {
+	const sustained = aurora + ", 3076 clients"
+	levels := append(s.bothStorages(), s.onQuorum(sustained, 3076, quorumMillis))
+	for _, gb := range publishedDistances {
+		levels = append(levels, s.onPostgres(fmt.Sprintf("%g GB checkpoints", gb), s.clients, gb, postgresMillis))
+	}
+
+	p := s.sysbenchOn("sizes, 10 GiB", 10, 150_000, levels...)
 	aborts := study.Metric{Key: "aborts_per_1000", Name: "aborts", Unit: "per 1,000",
 		Value: func(m *experiments.Measurement) float64 { return 1000 * float64(m.Aborts) / float64(m.Commits) }}
 	p.measure(aborts)
 	p.evaluate = func(r *study.Result) estimates {
-		return estimates{"errors": r.Arm(aurora).Metrics[aborts.Key].Estimate}
+		short, medium, long := r.Arms[3], r.Arms[4], r.Arms[5]
+		return estimates{
+			"10gb":            speedup(r.Arm(aurora), r.Arm(postgres)),
+			"sustained":       s.writeRate(r.Arm(sustained)),
+			"errors":          r.Arm(sustained).Metrics[aborts.Key].Estimate,
+			"checkpoint-2gb":  s.writeRate(short),
+			"checkpoint-8gb":  speedup(medium, short),
+			"checkpoint-12gb": speedup(long, short),
+			"no-checkpoints":  speedup(r.Arm(aurora), long),
+		}
 	}
 	return p
 }
 
-func (z scale) recoveryPart() part {
-	const short, medium, long, crashed = "2.1 GB", "8.3 GB", "12.5 GB", ", crash"
-	const enlarged = 4 // at the usual size, a checkpoint takes longer than any of these distances
+func (s setup) largePart() part {
+	p := s.sysbenchOn("sizes, 100 GiB", 100, 1_500_000, s.bothStorages()...)
+	p.evaluate = func(r *study.Result) estimates {
+		return estimates{"100gb": speedup(r.Arm(aurora), r.Arm(postgres)), "postgres-100gb": s.writeRate(r.Arm(postgres))}
+	}
+	return p
+}
+
+// recoveryPart gives PostgreSQL the whole disk, because one process replays the WAL. Its time then
+// grows with the data, and is multiplied up to the published size. Quorum storage replays nothing.
+func (s setup) recoveryPart() part {
+	const enlarged = 2 // so that the few fsyncs of every start weigh less
 	crash := func(label string, d scenario.Design, settings, when string) study.Level {
-		l := claim.Level(label+crashed, settings, when+" for 1ms power-off db-m")
+		l := claim.Level(label, settings, when+" for 1ms power-off db-m")
 		l.Scenario = new(must(experiments.Compose(timeOpening(d), sysbench.Workload())))
 		return l
 	}
+
+	// Other variants would not reach the second checkpoint within the window.
+	assumed := assumedSetup(s.scale)
 	var levels []study.Level
 	for _, gb := range publishedDistances {
-		label, disks := fmt.Sprintf("%g GB", gb), z.ebs(enlarged*gb)
-		// The most WAL must be replayed when a checkpoint has almost finished. The first
-		// checkpoint is that of the boot.
-		levels = append(levels, crash(label, local.Design(), "warmup=10ms duration=5s "+disks, "after 2 checkpoint.pages-written"))
+		settings := assumed.volumes(publishedCores, enlarged*gb) + fmt.Sprintf("warmup=10ms duration=%.0fms", 250*gb)
+		levels = append(levels, crash(fmt.Sprintf("%g GB checkpoints", gb), local.Design(), settings, "after 2 "+s.crashMark))
 	}
-	levels = append(levels, crash(aurora, quorum.Design(), z.segments()+"warmup=100ms duration=80ms", "at 0s"))
-	p := newPart("recovery", z.sysbenchData(enlarged*10, enlarged*150_000)+"clients="+z.clients(1280), storages(levels...))
+	levels = append(levels, crash(aurora, quorum.Design(), s.segments()+"warmup=100ms duration=80ms", "at 0s"))
+
+	p := newPart("recovery", s.sysbenchData(enlarged*10, enlarged*150_000)+assumed.machine(publishedCores)+
+		fmt.Sprint("sysbench.dist=uniform clients=", s.share(assumed.clients)), storages(levels...))
 	p.Metrics, p.shown = []study.Metric{openTime}, []study.Metric{openTime}
 	p.evaluate = func(r *study.Result) estimates {
-		slower := func(a, b string) stats.Estimate { return r.Arm(a+crashed).Ratio(r.Arm(b+crashed), openTime.Key) }
+		short, medium, long := r.Arms[0], r.Arms[1], r.Arms[2]
+		toFullSize := dataDivisor / float64(enlarged*s.scale)
 		return estimates{
-			"recovery":      slower(long, aurora),
-			"recovery-time": r.Arm(aurora + crashed).Metrics[openTime.Key].Estimate,
-			"redo-8gb":      slower(medium, short),
-			"redo-12gb":     slower(long, short),
+			"recovery":      long.Ratio(r.Arm(aurora), openTime.Key).Map(times(toFullSize)),
+			"recovery-time": r.Arm(aurora).Metrics[openTime.Key].Estimate,
+			"redo-2gb":      short.Metrics[openTime.Key].Map(times(toFullSize / 1000)),
+			"redo-8gb":      medium.Ratio(short, openTime.Key),
+			"redo-12gb":     long.Ratio(short, openTime.Key),
 		}
 	}
 	return p
@@ -182,12 +203,13 @@ func (z scale) recoveryPart() part {
 
 var loadTime = observed("load time", "load", 100)
 
-func (z scale) loadPart() part {
-	both := scale(1).bothStorages() // one session loads, so it gets one core's share of the disks at every scale
+// loadPart gives its one session the whole disk and network.
+func (s setup) loadPart() part {
+	both := storages(claim.Level(postgres, s.volumes(publishedCores, s.distanceGB)), claim.Level(aurora, s.segments()))
 	for i, d := range []scenario.Design{local.Design(), quorum.Design()} {
 		both.Levels[i].Scenario = new(must(experiments.Compose(d, timedLoad())))
 	}
-	p := newPart("load", z.pgbenchData()+"clients=1 warmup=0s duration=2s", both)
+	p := newPart("load", s.pgbenchData()+s.machine(publishedCores)+"clients=1 warmup=0s duration=2s", both)
 	p.shown = nil
 	p.measure(loadTime)
 	p.evaluate = func(r *study.Result) estimates {
@@ -196,7 +218,7 @@ func (z scale) loadPart() part {
 	return p
 }
 
-// timedLoad is pgbench -i: it loads the TPC-B tables within the measured window.
+// timedLoad is pgbench -i: it loads and vacuums the TPC-B tables within the measured window.
 func timedLoad() scenario.Workload {
 	w := tpcb.Workload()
 	benchmark := w.Benchmark
@@ -230,6 +252,9 @@ func loadInWindow(env *scenario.Env, m host.Machine, eng *compute.Engine, tables
 		if _, err := eng.LoadTable(t.Def, t.Rows); err != nil {
 			env.Server(m).Exit(err)
 		}
+	}
+	if _, err := eng.VacuumAll(); err != nil {
+		env.Server(m).Exit(err)
 	}
 	env.Metrics.Observe("load", int64(m.Now()-start))
 }

@@ -9,12 +9,8 @@ import (
 
 const (
 	machineSetup   = " 64 vCPUs; PostgreSQL in one zone on EBS with 45,000 IOPS."
-	machineScaling = "Two cores (short form: one), each with 1/4,096 of the data and of a 12.5 GB checkpoint distance, 1/32 of the clients and 1/8 of the IOPS. " +
-		"The network stays at 10 Gbit/s. Uniform keys; a window of 250 ms, or 1.5 s for steadiness. Repeated with twice the cores."
-	fullSizeScaling = "The analytic estimate at the published size, with 64 cores, 20 Gbit/s, " +
-		"and one device with 45,000 IOPS for WAL and data. " +
-		"Fitted: the CPU time of a statement, and the device's throughput. Assumed: uniform keys and, where the slides state none, " +
-		"1,280 clients and an achieved checkpoint distance of 12.5 GB."
+	machineScaling = "The machine divided by 32: two cores with the calibrated CPU costs, and that share of the clients, the disk and the network. " +
+		"Data and checkpoint distance are divided by 1,024. Repeated at twice the scale, and with other values of each input that the slides omit."
 	transferScaling = "1,000 bank transfers a second per core, on two cores (short form: one). Repeated with twice the cores."
 )
 
@@ -45,90 +41,78 @@ func measuredBy(part, setup, scaling string, claims ...compare.Claim) []compare.
 }
 
 var (
-	predicted = claim.Predicted()
-	byDisks   = claim.Fitted("EBS throughput", "checkpoint distance")
-	timers    = claim.NotTestable("The figure reflects timers and process starts, which AWS does not publish and the testbed does not model.")
+	predicted = claim.Predicted
+	// The benchmarks rest on inputs that were assumed, though none was fitted to a result.
+	assumed = claim.Fitted("assumed, not fitted: checkpoint distance, EBS speed, CPU speed, clients, key distribution")
+	timers  = claim.NotTestable("The figure reflects timers and process starts, which AWS does not publish and the testbed does not model.")
 )
 
 func auroraClaims() []compare.Claim {
 	return slices.Concat(throughputClaims(), benchmarkClaims(), architectureClaims())
 }
 
-// Why the estimates have the values that they have.
+// Why the benchmarks have the values that they have.
 const (
-	diskBound = "PostgreSQL fills its disk with page images and checkpoint writes, while quorum storage is limited by the writer's CPU."
-	sameCPU   = "Both systems have the same CPU cost per statement here, and PostgreSQL's disk has room, so both are limited by the CPU. " +
-		"Lock contention in PostgreSQL 9.6, which Aurora's engine may reduce, is not modelled."
-	flatPeak = diskBound + " Neither slows down with more connections here, so the peak equals the result with many connections."
-	flatSize = diskBound + " The real Aurora lost a quarter of its throughput between 10 and 100 GiB, and the model's writer loses none."
-	shortGap = "A shorter distance logs and writes more pages per transaction. The published bars use only about half of the fitted " +
-		"throughput. A likely cause that the model lacks is that ext4 blocks commits while each checkpoint syncs 750 files."
+	diskBound = "Page images and checkpoint writes fill PostgreSQL's disk, while quorum storage is limited by the writer's CPU."
+	shortGap  = "A shorter distance logs and writes more pages per transaction."
 )
 
-// throughputClaims are estimated at the published sizes, all on one machine.
+// throughputClaims come from closed loops of clients on the scaled machine.
 func throughputClaims() []compare.Claim {
-	const statementCost, diskThroughput = "CPU time per statement", "EBS throughput"
-	assumed := claim.Fitted(statementCost, diskThroughput, "checkpoint distance")
-	published := claim.Predicted(statementCost, diskThroughput)
-	estimatedFor := func(setup string, claims ...compare.Claim) []compare.Claim {
-		return measuredBy(fullSizeCase, setup+machineSetup, fullSizeScaling, claims...)
-	}
 	const perSecond = "writes/s"
+	simulated := func(part, setup string, claims ...compare.Claim) []compare.Claim {
+		for i := range claims {
+			claims[i] = assumed(claims[i])
+		}
+		return measuredBy(fullSize+part, setup+machineSetup, machineScaling, claims...)
+	}
 	return slices.Concat(
-		estimatedFor("sysbench write-only on 10 GiB with 3,076 clients.",
-			claim.Fitted(statementCost)(absolute("sustained", 120_211.75, perSecond,
-				"Aurora sustains 120,212 writes in 30,045 transactions a second on 64 vCPUs.", "The writer's CPU is the limit."))),
-		estimatedFor("sysbench write-only on 100 GiB.", claim.OneMeasurement("100gb",
-			claim.Fitted(diskThroughput)(absolute("postgres-100gb", 27_491, perSecond,
-				"On 100 GiB, PostgreSQL makes 27,491 writes a second.", "")),
-			assumed(ratio("100gb", 82_714.0/27_491,
-				"On 100 GiB, Aurora makes 82,714 writes a second and PostgreSQL 27,491.", flatSize)))...),
-		estimatedFor("pgbench at scale 2,000 (30 GiB) for an hour.",
-			assumed(ratio("pgbench", 2, "Peak throughput on pgbench is at least twice that of PostgreSQL.", sameCPU))),
-		estimatedFor("sysbench write-only on 30 GB, and on 23 GiB for latency.", claim.OneMeasurement("sysbench",
-			assumed(ratio("sysbench", 2, "Peak throughput on sysbench is twice that of PostgreSQL.", flatPeak)),
-			assumed(ratio("connections", 3, "With many connections, throughput is three times that of PostgreSQL.", flatPeak)),
-			assumed(ratio("latency", 2, "Responses are more than twice as fast.",
-				"With a fixed number of clients, mean latency is the inverse of throughput. "+diskBound)))...),
-		estimatedFor("sysbench write-only on 10 GiB.",
-			assumed(ratio("10gb", 112_390.0/75_666, "On 10 GiB, Aurora makes 112,390 writes a second and PostgreSQL 75,666.", sameCPU))),
-		estimatedFor("sysbench write-only on 10 GiB.", claim.OneMeasurement("checkpoints",
-			published(absolute("checkpoint-2gb", 16_075, perSecond,
-				"PostgreSQL makes 16,075 writes a second with 2.1 GB checkpoints.", shortGap)),
-			published(ratio("checkpoint-8gb", 32_765.0/16_075,
-				"PostgreSQL makes 32,765 writes a second with 8.3 GB checkpoints, and 16,075 with 2.1 GB.", shortGap)),
-			published(ratio("checkpoint-12gb", 69_620.0/16_075,
-				"PostgreSQL makes 69,620 writes a second with 12.5 GB checkpoints, and 16,075 with 2.1 GB.", shortGap)),
-			published(ratio("no-checkpoints", 92_415.0/69_620,
-				"Aurora makes 92,415 writes a second without checkpoints, and PostgreSQL 69,620 with 12.5 GB ones.", sameCPU)))...))
+		simulated("pgbench", "pgbench at scale 2,000 (30 GiB) for an hour.",
+			ratio("pgbench", 2, "Peak throughput on pgbench is at least twice that of PostgreSQL.", diskBound),
+			ratio("jitter", 3, "Throughput is at least three times steadier, with 1,280 clients against 512 (read as the coefficient of variation).",
+				"The baseline varies over its checkpoint cycle. Commits complete in bursts, which adds sampling noise to both sides.")),
+		simulated("sysbench", "sysbench write-only on 30 GB.", claim.OneMeasurement("sysbench",
+			ratio("sysbench", 2, "Peak throughput on sysbench is twice that of PostgreSQL.", diskBound),
+			ratio("connections", 3, "With many connections, throughput is three times that of PostgreSQL.", diskBound))...),
+		simulated("response", "sysbench write-only on 23 GiB.",
+			ratio("latency", 2, "Responses are more than twice as fast.", "With a fixed number of clients, mean latency is the inverse of throughput. "+diskBound),
+			ratio("latency-spread", 10, "Response times are ten times steadier (read as the standard deviation).",
+				"Queueing for the CPU spreads both sides. A scaled checkpoint is too small to stall commits for seconds.")),
+		simulated("sizes", "sysbench write-only on 10 GiB.",
+			ratio("10gb", 112_390.0/75_666, "On 10 GiB, Aurora makes 112,390 writes a second and PostgreSQL 75,666.", diskBound)),
+		simulated("sizes", "sysbench write-only on 100 GiB.", claim.OneMeasurement("100gb",
+			absolute("postgres-100gb", 27_491, perSecond, "On 100 GiB, PostgreSQL makes 27,491 writes a second.", ""),
+			ratio("100gb", 82_714.0/27_491, "On 100 GiB, Aurora makes 82,714 writes a second and PostgreSQL 27,491.", diskBound))...),
+		simulated("sizes", "sysbench write-only on 10 GiB with 3,076 clients.",
+			absolute("sustained", 120_211.75, perSecond, "Aurora sustains 120,212 writes in 30,045 transactions a second on 64 vCPUs.",
+				"The writer's CPU is the limit. Two simulated cores are multiplied by 32, which leaves out contention among 64."),
+			absolute("errors", 10.95/30.04473, "per 1,000", "The sustained run ignores 10.95 errors a second, here counted per 1,000 commits.",
+				"Conflicts grow with the clients per row, of which the scaled setup has 32 times as many.")),
+		simulated("sizes", "sysbench write-only on 10 GiB.", claim.OneMeasurement("checkpoints",
+			absolute("checkpoint-2gb", 16_075, perSecond, "PostgreSQL makes 16,075 writes a second with 2.1 GB checkpoints.", shortGap),
+			ratio("checkpoint-8gb", 32_765.0/16_075, "PostgreSQL makes 32,765 writes a second with 8.3 GB checkpoints, and 16,075 with 2.1 GB.", shortGap),
+			ratio("checkpoint-12gb", 69_620.0/16_075, "PostgreSQL makes 69,620 writes a second with 12.5 GB checkpoints, and 16,075 with 2.1 GB.", shortGap),
+			ratio("no-checkpoints", 92_415.0/69_620,
+				"Aurora makes 92,415 writes a second without checkpoints, and PostgreSQL 69,620 with 12.5 GB ones.", diskBound))...))
 }
 
-// benchmarkClaims need a simulation, because an estimate has no tails, conflicts or crashes.
+// benchmarkClaims time the work of one process, which gets the whole disk and network.
 func benchmarkClaims() []compare.Claim {
-	const redo = "Replay grows with the WAL since the last checkpoint, but reading and flushing the small data set does not. " +
-		"At the shortest distance, more WAL than that is written during one checkpoint."
+	const redo = "Replay grows with the WAL since the last checkpoint, but reading and flushing the data does not."
+	byCrash := claim.Fitted("assumed, not fitted: moment of the crash, EBS speed, key distribution")
 	return slices.Concat(
-		measuredBy("pgbench", "pgbench at scale 2,000 (30 GiB) for an hour."+machineSetup, machineScaling,
-			byDisks(ratio("jitter", 3, "Throughput is at least three times steadier, with 1,280 clients against 512 (read as the coefficient of variation).",
-				"The baseline varies over its checkpoint cycle. Commits complete in bursts, which adds sampling noise to both sides."))),
-		measuredBy("sysbench", "sysbench write-only on 23 GiB."+machineSetup, machineScaling+" It uses the scaled 30 GB data.",
-			byDisks(ratio("latency-spread", 10, "Response times are ten times steadier (read as the standard deviation).",
-				"Queueing for the CPU spreads both sides. A scaled checkpoint is too small to stall commits for seconds."))),
-		measuredBy("sizes", "sysbench write-only on 10 GiB with 3,076 clients."+machineSetup, machineScaling,
-			claim.Fitted("clients per row")(absolute("errors", 10.95/30.04473, "per 1,000", "The sustained run ignores 10.95 errors a second, here counted per 1,000 commits.",
-				"Conflicts grow with the clients per row, of which the scaled setup has 128 times as many."))),
-		measuredBy("load", "pgbench -i -s 2000 -F 90."+machineSetup, "The scaled pgbench tables and indexes, loaded inside the server, without a vacuum. The WAL disk writes 78 MB/s at both scales.",
-			byDisks(ratio("load", 3, "Loading pgbench's tables is three times faster.", "The baseline is limited by the assumed throughput of its WAL disk, and quorum storage by its network link, which is not scaled down. The ratio follows those two assumptions."))),
+		measuredBy("load", "pgbench -i -s 2000 -F 90."+machineSetup, "The tables and indexes divided by 1,024, loaded and vacuumed inside the server.",
+			assumed(ratio("load", 3, "Loading pgbench's tables is three times faster.", ""))),
 		measuredBy("recovery", "sysbench write-only on 10 GiB."+machineSetup,
-			machineScaling+" Here data and distances are four times that, and PostgreSQL crashes just before a checkpoint completes.",
+			"Data and distances divided by 512, and PostgreSQL's recovery time multiplied by that. It crashes just before a checkpoint completes.",
 			claim.OneMeasurement("recovery",
-				byDisks(ratio("recovery", 85, "Crash recovery is up to 85 times faster.",
-					"Replay time grows with the checkpoint distance, "+
-						"while a quorum writer needs a few round trips at any size. Neither side includes the start of a process.")),
+				byCrash(ratio("recovery", 85, "Crash recovery is up to 85 times faster.",
+					"A quorum writer needs a few round trips at any size. The start of a process, probably most of Aurora's 1.2 s, is not simulated.")),
 				timers(absolute("recovery-time", 1200, "ms", "Aurora recovers in 1.2 s.",
 					"Only fencing and finding the end of the log are simulated, and not the start of a process.")),
-				byDisks(ratio("redo-8gb", 52.0/13, "PostgreSQL recovers in 52 s with 8.3 GB checkpoints, and in 13 s with 2.1 GB.", redo)),
-				byDisks(ratio("redo-12gb", 102.0/13,
+				byCrash(absolute("redo-2gb", 13, "s", "PostgreSQL recovers in 13 s with 2.1 GB checkpoints.", redo)),
+				byCrash(ratio("redo-8gb", 52.0/13, "PostgreSQL recovers in 52 s with 8.3 GB checkpoints, and in 13 s with 2.1 GB.", redo)),
+				byCrash(ratio("redo-12gb", 102.0/13,
 					"PostgreSQL recovers in 102 s with 12.5 GB checkpoints, and in 13 s with 2.1 GB.", redo)))...))
 }
 

@@ -1,6 +1,7 @@
 package aurora
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -17,7 +18,7 @@ func TestAuroraSetups(t *testing.T) {
 	}
 	for _, c := range auroraClaims() {
 		if c.NotTestable == "" {
-			require.Contains(t, names, c.Case, c.Name)
+			require.True(t, slices.ContainsFunc(names, (&compare.Job{Only: []string{c.Case}}).Selects), c.Name)
 		}
 	}
 }

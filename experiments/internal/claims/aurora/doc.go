@@ -14,21 +14,15 @@
 //
 // # Reading the results of Aurora
 //
-// The throughput and checkpoint claims use the analytic model at the published sizes, all on
-// one machine; aurora_estimates.go has its published, assumed and fitted inputs. The fitted time of
-// a statement is about ten times the calibrated one, and stands for parsing and contention.
+// The benchmarks are simulated on the slides' machine divided by 32, and again divided by 16.
+// aurora_setup.go has the inputs that the slides state, and the assumed value and the plausible
+// variants of each that they omit. No input was fitted, but the published results were known.
 //
-// PostgreSQL's checkpoints are held to their distance (estimate.Checkpoint.Hold). As a setting, the
-// distance would be overrun: thousands of runnable sessions leave the checkpointer little CPU.
-// PostgreSQL would then log few page images, and be almost as fast as Aurora. Other readings of
-// the slides also match fewer ratios.
+// Data and checkpoint distance shrink 32 times more than the machine, so a checkpoint cycle takes
+// a second or two instead of a minute. Their ratio decides the page images, and is as published.
+// The runs are too short for autovacuum, and the buffer pool holds all data.
 //
-// The other benchmarks are simulated on two cores with the calibrated CPU costs. Each core has
-// 1/4,096 of the data (recovery: 1/1,024), 1/32 of the clients and 1/8 of the instance's EBS
-// limits, half for WAL and half for data. They assume uniform keys, 10 Gbit/s, and a checkpoint
-// every 12.5 GB where the slides give no distance.
-//
-// Recovery is timed after a crash just before a checkpoint completes.
+// Recovery and loading are the work of one process, which gets the whole disk and network.
 //
 // For durability, the engine runs with one zone's disks erased, together with each subset of
 // the other four nodes. The claim aurora-loss-rate compares a Monte Carlo simulation of

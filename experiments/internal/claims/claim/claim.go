@@ -31,8 +31,8 @@ func basis(kind compare.ClaimKind, inputs []string) Basis {
 	}
 }
 
-// Predicted marks predictions. inputs are those that were fitted to other figures.
-func Predicted(inputs ...string) Basis { return basis(compare.Predicted, inputs) }
+// Predicted marks a figure that has no fitted input, and that no assumed input decides.
+func Predicted(c compare.Claim) compare.Claim { return basis(compare.Predicted, nil)(c) }
 
 // Fitted marks figures that the given fitted or assumed inputs decide.
 func Fitted(inputs ...string) Basis { return basis(compare.Fitted, inputs) }

@@ -74,9 +74,9 @@ func throughputClaims() (all []compare.Claim) {
 		cell := func(suffix, images string, published float64) compare.Claim {
 			return claim.Figure(s.claimName(suffix), published, "NOPM", fmt.Sprintf("%d vCPUs make %.0f,000 new orders a minute with %s.", s.vCPUs, published/1000, images))
 		}
-		basis := claim.Fitted(assumedShards)
+		basis := claim.Fitted(assumedShards, "checkpoint distance")
 		if row == 0 { // the CPU is the limit, with any number of shards
-			basis = claim.Predicted()
+			basis = claim.Fitted("checkpoint distance")
 		}
 		gain := claim.Figure(s.claimName(""), s.gain, compare.Times,
 			fmt.Sprintf("On %d vCPUs, image pushdown gives %.2f times the new orders per minute.", s.vCPUs, s.gain))
@@ -105,7 +105,7 @@ func claims() []compare.Claim {
 			byDistance(claim.Figure(claimBlowUp, 15, times, "Full-page writes inflate the WAL by up to 15 times.")),
 			byDistance(claim.Figure(claimWALBefore, 58, "kB", "With full-page writes, a transaction logs 58 kB.")))...),
 		measuredBy("cores", benchmarkSetup, coresScaling, "What remains is heap and index records, whose volume depends on the transaction mix and the indexes.",
-			claim.Predicted()(claim.Figure(claimWALAfter, 4, "kB", "With pushdown, a transaction logs under 4 kB."))),
+			claim.Predicted(claim.Between(claimWALAfter, 0, 4, "kB", "With pushdown, a transaction logs under 4 kB."))),
 		measuredBy("reads", productionSetup, readsScaling, readsReason, claim.OneMeasurement(claimTail,
 			byReads(claim.Figure(claimTail, 2, times, "Read tail latency improves twofold.")),
 			byReads(claim.Figure(claimReadP99, -40, percent, "p99 read latency falls by 30% to 50%.")),

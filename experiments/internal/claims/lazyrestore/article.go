@@ -39,7 +39,7 @@ var figures = []figure{
 		claim.Fitted(startupReads, fillRate), "Fitted to minutes 20 and 440 and to the 15-minute steps; the other rows are predicted.",
 		func(idle, _ outcome) float64 { return largestGap(idle, none) }},
 	{"progress-scanned", "With ten table scans, progress follows the published table (largest gap; 3 points is our target)", 0, 3, "points",
-		claim.Predicted(startupReads, fillRate, fetchers), "Predicted from the idle instance, the table size and the scan duration.",
+		claim.Fitted(startupReads, fillRate, fetchers), "Follows from the idle instance, the table size and the scan duration.",
 		func(_, s outcome) float64 { return largestGap(s, tables) }},
 	{"scan-duration", "The first scan of all tables takes 110 minutes", 110, 110, "min", claim.Fitted(fetchers), "Fitted, by the number of concurrent fetches.",
 		func(_, s outcome) float64 { return s.Cold.End }},

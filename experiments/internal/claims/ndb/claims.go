@@ -60,11 +60,11 @@ func claims() []compare.Claim {
 
 func throughputClaims() []compare.Claim {
 	const percent = compare.PercentChange
-	predicted, assumed := claim.Predicted("CPU speed"), claim.Fitted("CPU speed")
+	assumed := claim.Fitted("CPU speed")
 	return slices.Concat(
 		group("replicas", sysbenchSetup, sysbenchScaling, replicaCost,
-			predicted(claim.Figure(claimReplicas+readOnly, -10, percent, "Three replicas instead of two cost about 10% of read-only throughput.")),
-			predicted(claim.Figure(claimReplicas+readWrite, -10, percent,
+			assumed(claim.Figure(claimReplicas+readOnly, -10, percent, "Three replicas instead of two cost about 10% of read-only throughput.")),
+			assumed(claim.Figure(claimReplicas+readWrite, -10, percent,
 				"Three replicas instead of two cost about 10% of read-write throughput."))),
 		group("replicas", sysbenchSetup, sysbenchScaling, byAtom,
 			assumed(claim.Between(claimSQLCPU, 90, 100, "% busy", "With three replicas, SQL nodes are at least 90% busy.")),
@@ -76,7 +76,7 @@ func throughputClaims() []compare.Claim {
 		group("replicas", sysbenchSetup, sysbenchScaling, "No commit waits for the disk while the redo buffer has room. "+
 			"The slide compares two different clusters, and has no error bars.",
 			claim.ByConstruction(claim.Between(claimSSD+readOnly, -2, 2, percent, "With memory tables, an SSD hardly changes read-only throughput (read here as within 2%).")),
-			predicted(claim.Figure(claimSSD+readWrite, 5, percent, "With memory tables, an SSD adds about 5% of read-write throughput."))),
+			assumed(claim.Figure(claimSSD+readWrite, 5, percent, "With memory tables, an SSD adds about 5% of read-write throughput."))),
 		group("disk-tables", "sysbench on 10 million rows with a 64 MB page buffer.", sysbenchScaling+"The page buffer holds three quarters of the pages.",
 			"The size of the effect depends on the page buffer's hit rate.",
 			unreadable(claimDiskSSD+readOnly, 0, percent, "Disk tables on SSD read about as fast as memory tables."),
