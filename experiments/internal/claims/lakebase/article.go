@@ -15,22 +15,23 @@ const articleCase = "article"
 // articleParts measures the throughput and the reads of the article's three arms, and
 // shows how much the gain depends on the assumed number of shards.
 func articleParts(job compare.Job) []part {
-	oneShard, twoShards, longReads := cores(job, 1, 1), cores(job, 1, 2), reads(job, 1, twentyCycles)
+	oneShard, twoShards, fourShards, longReads := cores(job, 1, 1), cores(job, 1, 2), cores(job, 1, 4), reads(job, 1, twentyCycles)
 	oneShard.study.Factors[0] = images(fpwOn, fpwOff, pushdown)
 	longReads.study.Factors[0] = images(fpwOn, fpwOff, pushdown)
 
 	oneShard.name, oneShard.summary = articleCase+", one shard", throughputTable("one shard (assumed)")
 	twoShards.name, twoShards.summary = articleCase+", two shards", throughputTable("two shards")
+	fourShards.name, fourShards.summary = articleCase+", four shards", throughputTable("four shards")
 	longReads.name, longReads.summary = articleCase+", delta chains", readsTable
 
-	twoShards.claims, longReads.claims = nil, nil
+	twoShards.claims, fourShards.claims, longReads.claims = nil, nil, nil
 	oneShard.claims = func(r *study.Result, values map[string]stats.Estimate) {
 		if largest := r.Arm(pushdown.Label, "32"); largest != nil {
 			values[claimWrites] = largest.Ratio(r.Arm(fpwOn.Label, "32"), study.NewOrders)
 		}
 	}
 
-	parts := []part{oneShard, twoShards, longReads}
+	parts := []part{oneShard, twoShards, fourShards, longReads}
 	for i := range parts {
 		parts[i].study.Seeds = 1
 	}
@@ -44,7 +45,8 @@ func throughputTable(shards string) func(*study.Result) compare.Table {
 	return func(r *study.Result) compare.Table {
 		t := compare.Table{
 			Title: "Thousands of new orders per minute, with " + shards, Right: []int{0, 1, 2, 3, 4, 5, 6, 7},
-			Header: []string{"vCPUs", fpwOn.Label, fpwOff.Label, pushdown.Label, "gain", "published\nFPW on", "published\npushdown", "published\ngain"},
+			Header: []string{"vCPUs", fpwOn.Label, fpwOff.Label, pushdown.Label, "gain", "published\nFPW on", "published\npushdown", "published\ngain",
+				"limit with\nFPW on"},
 		}
 		for _, size := range computeSizes {
 			vCPUs := strconv.Itoa(size.vCPUs)
@@ -60,7 +62,7 @@ func throughputTable(shards string) func(*study.Result) compare.Table {
 				}
 			}
 			gain := fmt.Sprintf("%.2f×", after.Ratio(before, study.NewOrders).Median)
-			t.Rows = append(t.Rows, append(row, gain, thousands(size.fpw), thousands(size.pushdown), fmt.Sprintf("%.2f×", size.gain)))
+			t.Rows = append(t.Rows, append(row, gain, thousands(size.fpw), thousands(size.pushdown), fmt.Sprintf("%.2f×", size.gain), before.Bottleneck))
 		}
 		return t
 	}

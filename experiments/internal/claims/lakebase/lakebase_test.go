@@ -14,11 +14,11 @@ func TestArticleHasThreeArms(t *testing.T) {
 	testtier.FullOnly(t)
 	r, err := run(t.Context(), compare.Job{Short: true, ClaimsOnly: true, Seed: 1, Only: []string{articleCase}})
 	require.NoError(t, err)
-	require.Len(t, r.ClaimTables, 3)
+	require.Len(t, r.ClaimTables, 4)
 
-	throughput, reads := r.ClaimTables[0].Rows[0], r.ClaimTables[2].Rows
+	throughput, reads := r.ClaimTables[0].Rows[0], r.ClaimTables[3].Rows
 	require.NotContains(t, throughput, "-")
-	require.Equal(t, []string{"79", "95", "1.20×"}, throughput[5:])
+	require.Equal(t, []string{"79", "95", "1.20×"}, throughput[5:8])
 	require.Len(t, reads, 3)
 }
 
