@@ -44,6 +44,8 @@ type Config struct {
 	LinesPerPage int
 	// Hints says whether hint bits are set.
 	Hints HintRule
+	// ScanWork is the CPU work of scanning a row on an all-visible page, in percent of host.WorkTuple; 0: 100.
+	ScanWork int
 }
 
 // Result tells what a change met.
@@ -102,20 +104,21 @@ var ErrTooBig = errors.New("the row does not fit on a page: shorten it, or split
 // PostgreSQL it remembers the block that it last inserted into: sessions that
 // are to fill pages of their own have a handle each, over one FreeSpace.
 type Heap struct {
-	pg      *pager.Pager
-	m       host.Machine
-	rel     page.Rel
-	free    FreeSpace // nil: none
-	slack   int       // bytes that Insert leaves, for the fill factor
-	lines   int       // line pointers a page may have
-	minFree int       // with less, a page is worth pruning
-	short   [shortcuts]shortcut
-	hint    HintRule
-	target  uint32 // block of the last insert
-	aimed   bool   // there is one
-	idle    *op
-	scans   *Scan
-	Stats   Stats
+	pg       *pager.Pager
+	m        host.Machine
+	rel      page.Rel
+	free     FreeSpace // nil: none
+	slack    int       // bytes that Insert leaves, for the fill factor
+	lines    int       // line pointers a page may have
+	minFree  int       // with less, a page is worth pruning
+	short    [shortcuts]shortcut
+	hint     HintRule
+	scanWork int    // see Config
+	target   uint32 // block of the last insert
+	aimed    bool   // there is one
+	idle     *op
+	scans    *Scan
+	Stats    Stats
 }
 
 // New makes a handle. free may be nil.
@@ -131,7 +134,7 @@ func New(pg *pager.Pager, rel page.Rel, free FreeSpace, cfg Config) *Heap {
 			rel, cfg.FillFactor, cfg.LinesPerPage)
 	}
 	slack := page.Size * (100 - cfg.FillFactor) / 100
-	return &Heap{pg: pg, m: pg.Machine(), rel: rel, free: free, slack: slack,
+	return &Heap{pg: pg, m: pg.Machine(), rel: rel, free: free, slack: slack, scanWork: cfg.ScanWork,
 		lines: min(cfg.LinesPerPage, page.MaxHeapTuples), minFree: max(slack, page.Size/10), hint: cfg.Hints}
 }
 

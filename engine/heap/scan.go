@@ -140,6 +140,9 @@ func (s *Scan) copy(o *op, p *page.Page, n *hinter) error {
 		s.bytes = append(s.bytes, t...)
 		s.rows = append(s.rows, scanned{off, off, from, len(s.bytes)})
 	}
+	if all && s.h.scanWork > 0 {
+		looked = (looked*s.h.scanWork + 50) / 100
+	}
 	s.h.m.Charge(host.WorkTuple, looked)
 	if heapOnly && len(o.ask) == 0 {
 		s.findRoots(p)

@@ -43,6 +43,7 @@ type Config struct {
 	LinesPerPage int           // line pointers that a heap page may grow to; 0: as many as fit
 	ItemsPerPage int           // entries of an index page; 0: as many as fit
 	BuildBytes   int           // index entries that AddIndex sorts in memory at once; 0: 256 MiB
+	ScanWork     int           // see heap.Config
 	Vacuum       vacuum.Config
 	// FastManualVacuum applies Vacuum.CostDelay to autovacuum only, as PostgreSQL does by default.
 	FastManualVacuum bool
@@ -99,7 +100,7 @@ func Open(env Env, def *row.Table, rels Rels, cfg Config) *Table {
 		env: env, m: env.Pager.Machine(), cfg: cfg, def: def, schema: row.NewSchema(def), rel: rels.Heap,
 		free: &fsm.Map{},
 	}
-	t.heap = heap.New(env.Pager, t.rel, t.free, heap.Config{FillFactor: def.Fill, LinesPerPage: cfg.LinesPerPage, Hints: cfg.Hints})
+	t.heap = heap.New(env.Pager, t.rel, t.free, heap.Config{FillFactor: def.Fill, LinesPerPage: cfg.LinesPerPage, Hints: cfg.Hints, ScanWork: cfg.ScanWork})
 	for i := range def.Indexes {
 		t.indexes = append(t.indexes, t.openIndex(&def.Indexes[i], rels.Indexes[i], rels.From[i]))
 	}

@@ -18,6 +18,7 @@
 //	bandwidth of writes          its row of one client, synchronous_commit=off   FitCommit
 //	WorkStatement                its rows with synchronous_commit=off            FitStatement
 //	parsing and planning         postgres-cpu.csv, simple less prepared          FitPlan
+//	a row of a sequential scan   pgpool-cache.csv, direct counts of one client   fitScannedRow
 //	contention for cores         postgres-cpu-waits.csv, update and own-branch   fitContention
 //	recheck of a locked row      the same file, one-row                          fitContention
 //

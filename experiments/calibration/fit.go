@@ -1,6 +1,8 @@
 package calibration
 
 import (
+	"strings"
+
 	"golang.org/x/exp/stats"
 
 	"tornpage/experiments/internal/costs"
@@ -182,4 +184,18 @@ func FitPlan() float64 {
 		}
 	}
 	return stats.Median(shares) * FitCommit().Asynchronous
+}
+
+// fitScannedRow returns the time of a row in a sequential scan, in ns: the median of all
+// direct counts by one client, less the lookups of the table's pages.
+func fitScannedRow() float64 {
+	const rows, rowsPerPage = 100_000, 61
+	var millis []float64
+	for _, r := range measured.Read(measured.CacheSpeed) {
+		isCount := strings.HasPrefix(r.Text("workload"), "count")
+		if isCount && r.Text("path") == "direct" && r.Text("plan") == "seqscan" && r.Int("clients") == 1 {
+			millis = append(millis, r.Float("latency_avg_ms"))
+		}
+	}
+	return 1e6*stats.Median(millis)/rows - float64(lookup)/rowsPerPage
 }

@@ -49,6 +49,8 @@ func TestConstants(t *testing.T) {
 
 	requireFit(t, costs.Plan, 1000*FitPlan(), 500, "parsing and planning")
 
+	requireFit(t, costs.ScannedRow, fitScannedRow(), 0.5, "a scanned row")
+
 	percent, wait, recheck := fitContention()
 	requireFit(t, costs.ContentionPercent, percent, 0.5, "contention, percent")
 	requireFit(t, costs.ContentionWait, wait, 500, "contention, a wait")

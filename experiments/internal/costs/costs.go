@@ -24,6 +24,8 @@ const (
 	Statement        = 17_200 // an update in one process, less what the engine charges for it
 	StatementProcess = 758    // and for each process of the core
 
+	ScannedRow = 45 // a row of a sequential scan, on an all-visible page
+
 	Plan = 26_000 // a statement parsed and planned; BEGIN and COMMIT count as statements
 
 	ContentionPercent = 21     // more time for all work while processes queue for the cores
@@ -52,6 +54,9 @@ func Costs(processes int) sim.Costs {
 	c[host.WorkStatement] = Statement + StatementProcess*int64(processes)
 	return c
 }
+
+// ScanWork returns ScannedRow in percent of WorkTuple, because sim.Costs cannot gain a kind of work.
+func ScanWork() int { return int(100 * ScannedRow / sim.DefaultCosts()[host.WorkTuple]) }
 
 // Profile is the server's disk: a virtual disk with a write cache.
 func Profile() simdisk.Profile {

@@ -52,3 +52,11 @@ func (h *Hardware) readStatementCost(v *Values) {
 	}
 	h.Costs[host.WorkStatement] = statement
 }
+
+// ScanWork returns table.Config.ScanWork, which is calibrated in benchmark runs only.
+func ScanWork(v *Values) int {
+	if !v.measured {
+		return 0
+	}
+	return costs.ScanWork()
+}

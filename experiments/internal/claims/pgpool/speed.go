@@ -37,7 +37,7 @@ func claim(store, place string, published float64) compare.Claim {
 		Source:  "SRA OSS, Inc. Japan: slides on pgpool-II's in-memory query cache",
 		Setup:   "SELECT count(*) on 100,000 rows (13 MB), nearly all hits; PostgreSQL 9.1, pgpool-II and memcached on one dual-core laptop.",
 		Scaling: "The same query and table, one client, pgpool mode; loopback is modelled as 5 µs each way. The short form has 10,000 rows.",
-		Explanation: fmt.Sprintf("The ratio is the time of a scan over that of a round trip, and the cost model's scan is slower than PostgreSQL's. "+
+		Explanation: fmt.Sprintf("The ratio is the time of a scan over that of a round trip. The scan is calibrated to PostgreSQL 15, on another CPU than the slides'. "+
 			"Real pgpool-II 4.3.5 on PostgreSQL 15 measured %.0f times.", measuredRate("pgpool_"+store)/measuredRate("direct")),
 	}
 }
