@@ -120,7 +120,7 @@ func (all Findings) Markdown() string {
 	return b.String()
 }
 
-// writeMarkdown lists the claims that are not testable below the table, by reason.
+// writeMarkdown has a row for every claim. Below the table, it says why some are not testable.
 func (f Finding) writeMarkdown(b *strings.Builder) {
 	t := compare.Table{Right: []int{1, 2, 3}, Header: []string{
 		"claim", "published", "tornpage (95% interval)", "at twice the scale", "verdict", "kind",
@@ -131,11 +131,12 @@ func (f Finding) writeMarkdown(b *strings.Builder) {
 	for _, r := range f.Results {
 		name := "`" + r.Name + "`"
 		published, measured, interval := r.Figures()
+		kind := r.kindName()
 		if r.Verdict == NotTestable {
 			if untestable[r.Reason] = append(untestable[r.Reason], name); !slices.Contains(reasons, r.Reason) {
 				reasons = append(reasons, r.Reason)
 			}
-			continue
+			kind = "untestable"
 		}
 		if r.Measured.Low != r.Measured.High {
 			measured += " (" + interval + ")"
@@ -144,7 +145,7 @@ func (f Finding) writeMarkdown(b *strings.Builder) {
 		if r.DoubleScale != nil {
 			doubled = r.DoubleScale.value()
 		}
-		t.Rows = append(t.Rows, []string{name, published, measured, doubled, r.Outcome(), r.kindName(), r.Fitted, r.Text})
+		t.Rows = append(t.Rows, []string{name, published, measured, doubled, r.Outcome(), kind, r.Fitted, r.Text})
 	}
 	writeMarkdown(b, t)
 	if len(reasons) > 0 {

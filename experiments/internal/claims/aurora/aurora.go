@@ -62,12 +62,12 @@ func auroraParts(job compare.Job) (parts []part, names []string) {
 	if job.Short {
 		z = 1
 	}
-	parts = append(z.parts(), failoverPart())
+	parts = append(z.parts(job.Short), failoverPart())
 	for _, p := range parts {
 		names = append(names, p.name)
 	}
 	if job.Costs == nil {
-		for _, p := range (2 * z).parts() {
+		for _, p := range (2 * z).parts(job.Short) {
 			p.Seeds, p.double = 1, true
 			parts = append(parts, p)
 		}

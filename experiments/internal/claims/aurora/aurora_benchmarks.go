@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/experiments"
+	"tornpage/experiments/compare"
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/design/quorum"
 	"tornpage/experiments/internal/claims/claim"
@@ -32,8 +33,10 @@ func (s setup) benchmarks() []part {
 	return []part{s.pgbenchPart(), s.sysbenchPart(), s.responsePart(), s.smallPart(), s.largePart(), s.loadPart(), s.recoveryPart()}
 }
 
-func (z scale) parts() []part {
-	return append(assumedSetup(z).benchmarks(), z.trafficPart(), z.lagPart(), z.standbyPart(), z.commitPart())
+func (z scale) parts(short bool) []part {
+	s := assumedSetup(z)
+	s.short = short
+	return append(s.benchmarks(), z.trafficPart(), z.lagPart(), z.standbyPart(), z.commitPart())
 }
 
 func storages(levels ...study.Level) study.Factor {
@@ -142,6 +145,10 @@ func (s setup) smallPart() part {
 	aborts := study.Metric{Key: "aborts_per_1000", Name: "aborts", Unit: "per 1,000",
 		Value: func(m *experiments.Measurement) float64 { return 1000 * float64(m.Aborts) / float64(m.Commits) }}
 	p.measure(aborts)
+	p.details = func(r *study.Result, report *compare.Report) {
+		achieved := study.Metric{Key: study.CheckpointDistance, Name: "achieved distance", Unit: "MiB"}
+		report.ClaimTables = append(report.ClaimTables, r.Table("sysbench on 10 GiB, in the scaled machine's units", throughput, walBytes, achieved))
+	}
 	p.evaluate = func(r *study.Result) estimates {
 		short, medium, long := r.Arms[3], r.Arms[4], r.Arms[5]
 		return estimates{

@@ -60,6 +60,7 @@ func (z scale) pgbenchData() string {
 // setup is the slides' machine at one scale, with a value for each input that they omit.
 type setup struct {
 	scale
+	short        bool    // the windows only show that the parts run
 	distanceGB   float64 // between checkpoints; the slides state it only for the recovery test
 	volumeMBps   int
 	diskProfile  string // gives the volumes' latency
@@ -117,9 +118,9 @@ func (s setup) machine(cores scale) string {
 	return fmt.Sprintf("sql.protocol=simple checksums=off cpu.compute.speed=%g net.mbit=%d ", s.cpuSpeed, cores.share(publishedMbit))
 }
 
-// window returns the settings for a warm-up and a window in milliseconds. The short form only shows that they run.
+// window returns the settings for a warm-up and a window in milliseconds.
 func (s setup) window(warmup, duration int, kind string) string {
-	if s.scale == 1 {
+	if s.short {
 		return "warmup=100ms duration=250ms "
 	}
 	return fmt.Sprintf("warmup=%dms duration=%dms window=%s ", warmup, duration, kind)
