@@ -33,11 +33,12 @@ func simulate(t require.TestingT, client func(host.Machine, *Server), prepare ..
 	var w *sim.World
 	finished := false
 	bootServer := func(m host.Machine) {
-		eng, err := compute.Open(m, new(computetest.Mem).Boot(m), compute.Config{Rows: 1, ValueBytes: 8, Relational: true})
+		eng, err := compute.New(m, compute.Config{Rows: 1, ValueBytes: 8, Relational: true})
 		require.NoError(t, err)
 		for _, f := range prepare {
 			f(eng)
 		}
+		require.NoError(t, eng.Open(new(computetest.Mem).Boot(m)))
 		server = Serve(m, Port, &leasedBackend{Engine: eng}, Config{MemoryLimit: 1 << 20})
 		m.Exit(eng.Wait())
 	}
@@ -327,4 +328,63 @@ func TestCancelledWaitWarns(t *testing.T) {
 
 	require.Equal(t, "NCZ", answer(&pgproto3.Query{String: create}))
 	require.Equal(t, "12CNZ", answer(&pgproto3.Parse{Query: create}, &pgproto3.Bind{}, &pgproto3.Execute{}, &pgproto3.Sync{}))
+}
+
+// lateStandby is a standby that is down, behind a slow local flush: a commit's wait for it begins late, and only a cancel ends it.
+type lateStandby struct {
+	m                        host.Machine
+	down, waiting, cancelled bool
+}
+
+func (*lateStandby) Released() wal.LSN  { return 1 << 60 }
+func (*lateStandby) Confirmed() wal.LSN { return 0 }
+
+func (s *lateStandby) WaitReleased(wal.LSN) error {
+	if s.down {
+		s.m.Sleep(time.Second)
+		for s.waiting = true; !s.cancelled; {
+			s.m.Sleep(time.Second)
+		}
+	}
+	return nil
+}
+
+func (s *lateStandby) cancelWait(wal.LSN) bool {
+	s.cancelled = s.waiting
+	return s.waiting
+}
+
+// A cancel that arrives before the wait for the standby has begun ends that wait. One that finds the session idle does not.
+func TestEarlyCancelEndsTheStandbyWait(t *testing.T) {
+	for _, whileIdle := range []bool{false, true} {
+		standby := &lateStandby{}
+		simulate(t, func(m host.Machine, server *Server) {
+			client, err := Connect(m, "db", Port, ClientConfig{})
+			require.NoError(t, err)
+			_, err = client.Query("CREATE TABLE t (a int)")
+			require.NoError(t, err)
+
+			cancel := func() {
+				server.cancel(&pgproto3.CancelRequest{ProcessID: 1, SecretKey: server.conns[1].secret[:]})
+			}
+			standby.m, standby.down = server.m, true
+			if whileIdle {
+				server.m.After(0, cancel)
+				m.Sleep(time.Millisecond)
+			} else {
+				server.m.After(500*time.Millisecond, cancel)
+			}
+
+			committed := false
+			m.Go("insert", func() {
+				_, err := client.Query("INSERT INTO t VALUES (1)")
+				committed = err == nil
+			})
+			m.Sleep(5 * time.Second)
+			require.Equal(t, !whileIdle, committed)
+		}, func(eng *compute.Engine) {
+			eng.WaitForStandbys(standby)
+			eng.AllowCancel(standby.cancelWait)
+		})
+	}
 }

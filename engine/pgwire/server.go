@@ -124,15 +124,18 @@ func (s *Server) accept(c host.Conn) {
 func (s *Server) cancel(request *pgproto3.CancelRequest) {
 	target := s.conns[request.ProcessID]
 	if target != nil && target.sql != nil && subtle.ConstantTimeCompare(target.secret[:], request.SecretKey) == 1 {
-		if target.sql.CancelCommitWait() {
-			s.cancelLaterWaits(target, target.answered, target.sql.EndedTransactions())
-		} else {
+		endedWait := target.sql.CancelCommitWait()
+		if !endedWait {
 			target.sql.Cancel()
+		}
+		if endedWait || target.sql.Running() {
+			s.cancelLaterWaits(target, target.answered, target.sql.EndedTransactions())
 		}
 	}
 }
 
-// cancelLaterWaits lasts until the SQL transaction ends or its request is answered. With DDL or sequences, one
+// cancelLaterWaits keeps a cancel pending until the SQL transaction ends or its request is answered, as
+// SyncRepWaitForLSN sees one that arrived during the local flush. With DDL or sequences, one
 // transaction takes several commits here, where PostgreSQL waits once. The next transaction waits again.
 func (s *Server) cancelLaterWaits(target *session, answered, transactions uint64) {
 	if s.conns[target.id] == target && target.answered == answered && target.sql.EndedTransactions() == transactions {

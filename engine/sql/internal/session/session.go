@@ -251,6 +251,9 @@ func (s *Session) Cancel() {
 	}
 }
 
+// Running reports whether a statement or its commit is in progress.
+func (s *Session) Running() bool { return s.out != nil }
+
 // CancelCommitWait ends a commit's wait for a standby, and reports whether there was one. A timeout or a lost connection must not call it.
 func (s *Session) CancelCommitWait() bool {
 	return s.ctx.Conn.CancelCommitWait() || s.side != nil && s.side.CancelCommitWait()
