@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -22,6 +23,8 @@ var postgresAliases = []postgresAlias{
 	{"shared_buffers", "pool.pages", sizeToPages},
 	{"wal_buffers", "wal.buffer", pagesToSize},
 	{"wal_writer_delay", "wal.writer-delay", defaultUnit("ms")},
+	{"commit_delay", "wal.commit-delay", defaultUnit("us")},
+	{"commit_siblings", "wal.commit-siblings", nil},
 	{"wal_init_zero", "wal.init-zero", nil},
 	{"wal_segment_size", "wal.segment", nil},
 	{"wal_compression", "wal.compression", boolToCompression},
@@ -128,6 +131,10 @@ func (more Aliases) translate(kv KV, known []string) (KV, error) {
 		if foldKey(r.name) == name && slices.Contains(known, r.key) {
 			return kv, fmt.Errorf("%s has no exact equivalent; did you mean %q? It sets %s", r.name, r.key, r.meaning)
 		}
+	}
+	if name == "fsync" {
+		return kv, errors.New(`fsync is no setting, because the engine always syncs. To see what fsync=off can lose, ` +
+			`make a disk ignore syncs with the fault lost-sync, as in "at 0s disk db-m/wal lost-sync", and then cut the power`)
 	}
 	return kv, suggest.Unknown("setting", kv.Key, candidates)
 }

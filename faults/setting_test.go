@@ -10,12 +10,15 @@ import (
 )
 
 func TestNormalizeSetting(t *testing.T) {
-	known := strings.Fields("fpw pool.pages wal.buffer wal.compression checkpoint.time checkpoint.target checkpoint.bytes rows.per-page")
+	known := strings.Fields("fpw pool.pages wal.buffer wal.compression checkpoint.time checkpoint.target checkpoint.bytes rows.per-page wal.commit-delay")
 	for typed, want := range map[string]string{
-		"FPW = ON":                         "fpw=on",
-		"full_page_writes=off;":            "fpw=off",
-		"rows_per_page=2":                  "rows.per-page=2",
-		"shared_buffers='128 MB'":          "pool.pages=16384",
+		"FPW = ON":                "fpw=on",
+		"full_page_writes=off;":   "fpw=off",
+		"rows_per_page=2":         "rows.per-page=2",
+		"shared_buffers='128 MB'": "pool.pages=16384",
+		"commit_delay=100":        "wal.commit-delay=100us",
+		"fsync=off": `fsync is no setting, because the engine always syncs. To see what fsync=off can lose, ` +
+			`make a disk ignore syncs with the fault lost-sync, as in "at 0s disk db-m/wal lost-sync", and then cut the power`,
 		"shared_buffers=128":               "pool.pages=128",
 		"wal_buffers=4":                    "wal.buffer=32KiB",
 		"wal_buffers=“16MB”":               "wal.buffer=16MB",

@@ -42,7 +42,7 @@ func TestSmallDemoProgramAgrees(t *testing.T) {
 func TestDemoAndPlayErrors(t *testing.T) {
 	for want, args := range map[string][]string{
 		`did you mean "quorum-loss"`: {"demo", "qorum-loss"},
-		"has 3 runs":                 {"demo", "group-commit", "--plan", "4"},
+		"has 4 runs":                 {"demo", "group-commit", "--plan", "5"},
 		"is not in a checkout":       {"play", "--port", "0", "--source", t.TempDir()},
 	} {
 		_, stderr, code := call(args...)

@@ -13,6 +13,7 @@ import (
 	"tornpage/engine/pager"
 	"tornpage/engine/txn"
 	"tornpage/engine/wal"
+	"tornpage/internal/embedded"
 )
 
 // ErrNotOpen says that Open has not succeeded.
@@ -101,6 +102,9 @@ func (e *Engine) Open(st engine.Storage) error {
 	}
 	e.status = txn.NewStatus(e.m, e.pool, e.cfg.StatusCache)
 	e.txns = txn.NewManager(e.m, e.status, state.NextXID, state.End, e.cfg.XIDBatch, e.logHorizon)
+	if log, ok := embedded.As[interface{ CountActiveWith(func() int) }](st); ok {
+		log.CountActiveWith(e.txns.CountActive)
+	}
 	e.commits = e.commitLog()
 	e.queue = txn.NewQueue(e.m, e.txns, e.commits, e.publishedDurably)
 	e.queue.PublishedEarly, e.async.onDurable = e.publishedEarly, e.published()

@@ -65,6 +65,7 @@ func openCopy(m host.Machine, cfg Config, keepsMinRecovery bool) (*Copy, error) 
 	}
 	s.leaveSegment()
 	s.ins = c.r.reader.Position()
+	s.replayed = c.opened.End
 	c.told()
 	s.durable.Advance(s.ins.End)
 	c.r.again = false
@@ -241,6 +242,7 @@ func (c *Copy) Repeat(rec *wal.Record) error {
 		return err
 	}
 	c.s.since++
+	c.s.replayed = rec.End
 	return c.r.doubtful()
 }
 

@@ -134,6 +134,33 @@ func TestRequestedCheckpointReportsFailedSync(t *testing.T) {
 	require.ErrorContains(t, checkpoint(simdisk.Rate{Next: 2}), "could not be synced")
 }
 
+// As in PostgreSQL, a timed checkpoint that has failed is repeated at once, and a requested one is not.
+func TestOnlyTimedCheckpointsAreRetried(t *testing.T) {
+	for _, timed := range []bool{true, false} {
+		cfg := local.Config{RedoPages: 4, RetrySync: true, TrustCache: true, SpaceRetry: time.Millisecond, CheckpointTime: time.Second}
+		w := newCellsOn(t, sim.Config{Seed: 1}, 8192, cfg, 6, 16, func(up *engineUp) {
+			require.NoError(t, up.commit([]cell{{1, 1}}))
+			up.m.Sleep(time.Hour)
+		})
+		w.world.Boot("pg")
+		w.run1(500 * time.Millisecond)
+		before := w.up.store.Stats().Checkpoints
+
+		disk, err := w.world.Disk("m", "data")
+		require.NoError(t, err)
+		disk.Set(simdisk.FailSync, simdisk.Rate{Next: 1})
+		if timed {
+			w.run1(700 * time.Millisecond)
+			require.Equal(t, before+1, w.up.store.Stats().Checkpoints)
+		} else {
+			w.up.m.Go("CHECKPOINT", func() { require.Error(t, w.up.store.TryCheckpoint()) })
+			w.run1(200 * time.Millisecond)
+			require.Equal(t, before, w.up.store.Stats().Checkpoints)
+		}
+		require.EqualValues(t, 1, w.world.Marks()["checkpoint.failed"])
+	}
+}
+
 // run1 runs the world for d, unless it has failed.
 func (w *cells) run1(d time.Duration) {
 	if w.world.Failure() == nil {

@@ -56,7 +56,7 @@ func (c *Copy) beginRestartpoint() {
 		s.check.interval = now - s.check.begun
 	}
 	s.check.begun, s.check.answered = now, s.check.asked
-	s.redo, s.since = s.ins.End, 0
+	s.redo, s.since = cmp.Or(s.replayed, s.ins.End), 0
 }
 
 // Hurry makes a Restart that is in progress write its remaining pages without pauses. It does not block.

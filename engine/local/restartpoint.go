@@ -20,10 +20,19 @@ func (c *Copy) MakeRestartpoint() error {
 		return nil
 	}
 
-	return c.Restart(wal.Control{
+	err = c.Restart(wal.Control{
 		Redo: redo.End, RedoPrev: redo.Prev, RedoCRC: redo.CRC, Checkpoint: recordLSN,
 		NextXID: record.NextXID, FullPageWrites: record.FullPageWrites, Time: time.Unix(record.Time, 0).UnixMicro() - unixTo2000,
 	})
+
+	// A restartpoint that failed under Config.RetrySync stays due, unless a newer one has replaced it.
+	if failed := err == nil && c.s.control.Redo < redo.End; failed {
+		if !c.RestartpointDue() {
+			c.r.checkpoint, c.r.checkpointLSN = record, recordLSN
+		}
+		c.s.m.Sleep(c.s.cfg.SpaceRetry)
+	}
+	return err
 }
 
 // findPosition returns what a reader needs to start at the end of a record. CRCs chain, so that

@@ -68,6 +68,7 @@ type Storage struct {
 	backups   int // that are running, and force images
 	nextXID   uint32
 	since     uint64      // records since redo
+	replayed  wal.LSN     // in a Copy, the end of the last record that was replayed; otherwise 0
 	running   wal.Running // at the log's end, if anybody follows it
 	buf       logBuffer
 	spare     []byte
@@ -79,6 +80,7 @@ type Storage struct {
 	wanted   wal.LSN       // the highest LSN that somebody waits, or waited, for
 	written  wal.LSN       // end of the log that was written in this boot, synced or not
 	waits    time.Duration // since when log waits to be written
+	active   func() int    // see CountActiveWith
 	durable  *lsnwait.Point
 	segment  openSegment
 	segments map[uint64]bool // files of the log that exist

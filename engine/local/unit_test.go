@@ -73,3 +73,13 @@ func FuzzNames(f *testing.F) {
 		}
 	})
 }
+
+// A lagging standby's restartpoint is not hurried by WAL that it has only received.
+func TestRestartpointKeepsPaceWithReplay(t *testing.T) {
+	s := &Storage{cfg: Config{CheckpointBytes: 1000, CheckpointTarget: 100}, redo: 5000, ins: wal.Position{End: 9000}}
+	require.True(t, s.behind(1, 2), "a writer")
+	s.replayed = 5400
+	require.False(t, s.behind(1, 2))
+	s.replayed = 5600
+	require.True(t, s.behind(1, 2))
+}

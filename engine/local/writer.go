@@ -7,7 +7,7 @@ import (
 
 // runWriter is the log writer: the first record triggers a write, and the
 // buffer fills until the write is taken. That is the whole of group commit;
-// there is no timer. With Config.WriterDelay a write is due later, see writeDue.
+// only Config.CommitDelay adds a timer. With Config.WriterDelay a write is due later, see writeDue.
 func (s *Storage) runWriter() {
 	for {
 		for !s.writeDue() && !s.closed {
@@ -20,8 +20,23 @@ func (s *Storage) runWriter() {
 		if s.closed {
 			return
 		}
+		if s.delaysFlush() {
+			s.m.Sleep(s.cfg.CommitDelay)
+		}
 		s.flush()
 	}
+}
+
+// CountActiveWith gives the storage the number of active transactions, for Config.CommitSiblings.
+func (s *Storage) CountActiveWith(count func() int) { s.active = count }
+
+// delaysFlush reports whether the next flush waits for more commits first, as in PostgreSQL's XLogFlush.
+// The transaction that asks for the flush is no sibling of itself.
+func (s *Storage) delaysFlush() bool {
+	if s.cfg.CommitDelay == 0 || s.wanted <= s.durable.LSN() {
+		return false
+	}
+	return s.cfg.CommitSiblings == 0 || s.active != nil && s.active() > s.cfg.CommitSiblings
 }
 
 // flush writes the buffer and, if a sync is due, syncs the log and publishes its end.

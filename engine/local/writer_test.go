@@ -91,3 +91,24 @@ func TestFullBufferIsWrittenWithoutSync(t *testing.T) {
 	w.let(10 * time.Second)
 	require.True(t, done)
 }
+
+func TestCommitDelayNeedsSiblings(t *testing.T) {
+	const delay = 50 * time.Millisecond
+	for _, c := range []struct {
+		siblings, active int // active includes the committing transaction
+		waits            bool
+	}{{0, 1, true}, {1, 1, false}, {5, 5, false}, {5, 6, true}} {
+		var latency time.Duration
+		cfg := local.Config{WriterDelay: time.Second, CommitDelay: delay, CommitSiblings: c.siblings, RedoPages: 4}
+		w := newCells(t, 1, cfg, 16, 8, func(up *engineUp) {
+			up.store.CountActiveWith(func() int { return c.active })
+			begun := up.m.Now()
+			require.NoError(t, up.commit([]cell{{1, 1}}))
+			latency = up.m.Now() - begun
+		})
+		w.world.Boot("pg")
+		w.let(time.Second)
+		require.Positive(t, latency)
+		require.Equal(t, c.waits, latency >= delay, "%+v", c)
+	}
+}

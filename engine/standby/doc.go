@@ -133,6 +133,11 @@
 //   - Replay writes the pages that it evicts itself. PostgreSQL also runs its background writer.
 //   - Every checkpoint record starts a restartpoint. PostgreSQL waits for the standby's own
 //     checkpoint_timeout or max_wal_size.
+//   - A standby dials again after Config.Retry, 2 ms by default, so that a run of a second can hold
+//     many reconnections. PostgreSQL leaves 5 s between attempts (wal_retrieve_retry_interval).
+//     After an outage, synchronous commits therefore resume up to 5 s sooner here.
+//   - Streaming resumes after the last whole record, whose CRC shows the writer that the two logs agree.
+//     PostgreSQL fetches the current segment again from its beginning.
 //
 // Sources: PostgreSQL 15 replication/walsender.c, walreceiver.c, syncrep.c, slot.c,
 // backup/basebackup.c, access/transam/xlogrecovery.c, xlog.c (CreateRestartPoint).

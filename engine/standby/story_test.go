@@ -45,6 +45,7 @@ var servers = []string{"one", "two", "three"}
 //	cut A B, heal      cut the links between two; end all cuts
 //	fill N             N commits of large rows, on the writer
 //	slow P MS          its log disk delays each sync
+//	failsync P on|off  syncs of its data disk fail; the pair needs retry, for local.Config.RetrySync
 //	cancel             the writer's waits for the standbys are cancelled
 //	restart S          kills and boots a standby, and says where its reads begin
 //	like postgres      later boots have Config.LikePostgres; any other word turns it off
@@ -107,6 +108,9 @@ func (s *story) begin(d *datadriven.TestData) {
 		Heartbeat: 2 * time.Millisecond, Retry: time.Millisecond,
 		Local: local.Config{SegmentSize: 16384, FullPageWrites: true, Checksums: true, RedoPages: 4,
 			CheckpointRecords: uint64(number("records", 1000)), HeldLog: uint64(number("held", 1<<20))},
+	}
+	if d.HasArg("retry") {
+		s.cfg.Local.RetrySync, s.cfg.Local.SpaceRetry = true, 5*time.Millisecond
 	}
 	if s.cfg.Write { // a commit's records then arrive together, and none waits behind the sync of another
 		s.cfg.Local.WriterDelay = time.Second
@@ -312,6 +316,12 @@ var verbs = map[string]func(*story, []string) string{
 	},
 	"slow": func(s *story, a []string) string {
 		s.w.SetSyncDelay(a[0], "wal", millis(a[1]))
+		return ""
+	},
+	"failsync": func(s *story, a []string) string {
+		disk, err := s.w.Disk(a[0], "data")
+		require.NoError(s.t, err)
+		disk.Set(simdisk.FailSync, map[string]simdisk.Rate{"on": {Next: 1000}}[a[1]])
 		return ""
 	},
 	"cancel": func(s *story, _ []string) string {

@@ -137,6 +137,19 @@ func (t *Manager) RunningXIDs() []uint32 {
 	return t.list
 }
 
+// CountActive returns the number of transactions that have an XID and wait for no lock, as
+// PostgreSQL's MinimumActiveBackends counts them.
+func (t *Manager) CountActive() (active int) {
+	counted := map[*Owner]bool{} // subtransactions share their owner
+	for _, xid := range t.RunningXIDs() {
+		if o := t.window.owner(xid); o == nil || !o.waiting() && !counted[o] {
+			counted[o] = true
+			active++
+		}
+	}
+	return active
+}
+
 // leave takes an XID out of the running set: its commit's LSN, or endAborted.
 func (t *Manager) leave(xid uint32, end wal.LSN) {
 	if !t.Running(xid) {

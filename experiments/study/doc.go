@@ -234,7 +234,6 @@
 //   - synchronous_commit: synchronous-commit; the value local also sets standby.sync=off.
 //   - synchronous_standby_names, if it is empty: standby.sync=off.
 //   - wal_recycle = off: wal.kept=0 and wal.init-zero=on.
-//   - commit_delay: Nothing, with a warning.
 //   - fsync = off, ignore_checksum_failure, ignore_invalid_pages: Nothing; see Study.VoidedBy.
 //
 // # Design decisions

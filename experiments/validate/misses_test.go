@@ -34,6 +34,9 @@ var knownMisses = map[string][]knownMiss{
 	"recovery": {
 		{"every redo time within 25 % of PostgreSQL's, with one calibration", 2, "redo, s", []float64{0.429}},
 	},
+	"group-commit": {
+		{"with commit_delay, commits per flush within 25 % of PostgreSQL's", 3, "commits per flush", []float64{0.558, 0.532, 0.252}},
+	},
 	"rig": {
 		{"MariaDB's throughput ratio within 25%", 1, "MariaDB's throughput ratio", []float64{0.640}},
 	},

@@ -31,6 +31,8 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	c.ZeroSegments = v.Config("wal.init-zero", "fill new WAL segments with zeros; on by default under serve").Sometimes("on").Bool(false)
 	c.WriterDelay = tuning("wal.writer-delay", "how long WAL that no commit waits for stays unflushed; 200ms for register with synchronous-commit=off").Measured("200ms").Duration(0, 0, 10*time.Second)
 	s.Compute.WALWriterDelay = c.WriterDelay
+	c.CommitDelay = tuning("wal.commit-delay", "pause before a WAL flush, so that more commits share it").Duration(0, 0, 100*time.Millisecond)
+	c.CommitSiblings = int(tuning("wal.commit-siblings", "other active transactions without which wal.commit-delay does not apply").Int(5, 0, 1000))
 	c.CheckpointRecords = uint64(tuning("checkpoint.records", "WAL records between checkpoints; 0: no limit").Draw("40", "120", "400").Measured("0").Int(120, 0, 1<<40))
 	c.CheckpointBytes = uint64(tuning("checkpoint.bytes", "WAL volume between checkpoints; 0: no limit").Sometimes("32KiB", "256KiB").Measured("528MiB").Bytes(0, 0, 1<<40))
 	c.CheckpointTime = tuning("checkpoint.time", "time between checkpoints; 0: no limit").Sometimes("20ms", "200ms").Measured("5m").Duration(0, 0, 24*time.Hour)

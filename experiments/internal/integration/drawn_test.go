@@ -21,6 +21,7 @@ const (
 	statesStorage = "a drawn value would hide what the user's storage can do to a page; TestProtections hunts each"
 	sizesRing     = "it matters only with a double-write buffer, and the design doublewrite draws it"
 	setsSpeed     = "it describes a user's hardware; the faults of hunts vary the speed"
+	delaysFlush   = "it only delays a WAL flush, as a slow disk does"
 	refusesLoad   = "a low limit refuses the workload's schema or rows for good, and a high one changes nothing"
 )
 
@@ -50,6 +51,8 @@ var neverDrawn = map[string]string{
 	"standby.rebuild": "off leaves a standby that has lost a disk or fallen behind wal.held stranded, so a correct engine fails catch-up",
 
 	"restart.stop-loop": "it only ends a failed run earlier; the crash trials of studies set it",
+
+	"wal.commit-delay": delaysFlush, "wal.commit-siblings": delaysFlush,
 
 	"recovery.prefetch": "it switches redo.prefetch, which hunts draw",
 

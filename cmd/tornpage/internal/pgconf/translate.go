@@ -95,7 +95,7 @@ func (t *translator) ignore(p Parameter) error {
 	t.Ignored = append(t.Ignored, p.Name)
 	switch off := isOff(p.Value); {
 	case off && p.Name == "fsync":
-		t.note(p, "every commit waits for its WAL flush")
+		t.note(p, "every commit waits for its WAL flush. The fault lost-sync shows what fsync = off can lose")
 		t.Unsafe = append(t.Unsafe, "fsync = off")
 	case !off && (p.Name == "ignore_checksum_failure" || p.Name == "ignore_invalid_pages"):
 		t.note(p, "damage that is detected stops the read")

@@ -48,6 +48,7 @@ var valueReaders = map[string]valueReader{
 	"autovacuum_vacuum_threshold":        integer(nil, "", 0),
 	"bgwriter_lru_maxpages":              integer(nil, "", 0),
 	"commit_delay":                       integer(nil, "", 0),
+	"commit_siblings":                    integer(nil, "", 0),
 	"maintenance_io_concurrency":         integer(nil, "", 0),
 	"vacuum_cost_limit":                  integer(nil, "", 1),
 

@@ -2,6 +2,7 @@ package groupcommit
 
 import (
 	"fmt"
+	"strings"
 
 	"tornpage/experiments/compare"
 )
@@ -11,12 +12,23 @@ const off = 0.25
 
 // conclude adds goals, charts, and what differs.
 func conclude(rep *compare.Report) {
-	factor := compare.Of(rep.Points, perFlush)
+	var immediate, delayed []compare.Point
+	for _, p := range compare.Of(rep.Points, perFlush) {
+		if strings.HasPrefix(p.Group, "commit_delay") {
+			delayed = append(delayed, p)
+		} else {
+			immediate = append(immediate, p)
+		}
+	}
+
 	rep.Goals = append(rep.Goals,
-		compare.Share("commits per flush within 25 % of PostgreSQL's at every client count", factor, 100, off),
+		compare.Share("commits per flush within 25 % of PostgreSQL's at every client count", immediate, 100, off),
 		published(rep.Points))
+	if len(delayed) > 0 {
+		rep.Goals = append(rep.Goals, compare.Share("with commit_delay, commits per flush within 25 % of PostgreSQL's", delayed, 100, off))
+	}
 	rep.Charts = append(rep.Charts,
-		chart(rep.Points, "Commits per WAL flush", perFlush, "commits per flush", ""),
+		chart(rep.Points, "Commits per WAL flush", perFlush, "commits per flush", "commit_delay=1000us"),
 		chart(rep.Points, "Throughput", perSec, "transactions/s", "synchronous_commit=off"),
 		chart(rep.Points, "Median latency", latency+latencyNames[1], "ms", "synchronous_commit=off"),
 		chart(rep.Points, "99th percentile latency", latency+latencyNames[3], "ms", "synchronous_commit=off"))
@@ -81,6 +93,6 @@ var notes = []string{
 		"measurements within 7 %.",
 	"With several clients, PostgreSQL's maximum and 99.9th percentile reflect single events, such as a file system checkpoint. The" +
 		" simulated disk reproduces the tail measured with one client.",
-	"tornpage has no commit_delay or commit_siblings, so measurements that set them are not compared. They have no effect in " +
-		"PostgreSQL with fewer than five active transactions.",
+	"The cases with commit_delay were used neither for calibration nor to choose the model. They have commit_siblings=5, " +
+		"so the delay applies only with 16 and 64 clients.",
 }

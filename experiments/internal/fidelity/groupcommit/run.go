@@ -61,12 +61,12 @@ type outcome struct {
 // quantiles are the percentiles that are compared.
 var quantiles = [...]float64{0.5, 0.95, 0.99, 0.999}
 
-// measure runs so many clients on a server that has just made a checkpoint.
-// sync is synchronous_commit.
-func measure(img *server.Image, seed uint64, z size, clients int, sync bool) (o outcome, err error) {
-	cfg := config(seed, z, clients)
+// measure runs a case on a server that has just made a checkpoint.
+func measure(img *server.Image, seed uint64, z size, k kase) (o outcome, err error) {
+	cfg := config(seed, z, k.clients)
+	cfg.Local.CommitDelay = time.Duration(k.delay) * time.Microsecond
 	cfg.From = img
-	if !sync {
+	if !k.sync {
 		cfg.Watch = Asynchronous
 	}
 	s, err := server.New(cfg)
@@ -86,7 +86,7 @@ func measure(img *server.Image, seed uint64, z size, clients int, sync bool) (o 
 	var all []time.Duration
 	err = s.Do(func(t server.Task) (err error) {
 		begun, before := t.Now(), t.Local.Stats()
-		if all, err = Clients(t, z.scale*pgbench.AccountsPerBranch, clients, z.last); err != nil {
+		if all, err = Clients(t, z.scale*pgbench.AccountsPerBranch, k.clients, z.last); err != nil {
 			return err
 		}
 		after := t.Local.Stats()

@@ -37,28 +37,32 @@ var latencyColumns = [...]string{"lat_avg_ms", "lat_p50_ms", "lat_p95_ms", "lat_
 type kase struct {
 	clients int
 	sync    bool
+	delay   int // commit_delay in µs, with commit_siblings=5
 	runs    int
 	there   map[string]float64
 }
 
 func (k kase) name() string { return fmt.Sprintf("%d clients", k.clients) }
 func (k kase) group() string {
+	if k.delay > 0 {
+		return fmt.Sprintf("commit_delay=%dus", k.delay)
+	}
 	return "synchronous_commit=" + map[bool]string{true: "on", false: "off"}[k.sync]
 }
 
-// cases are those of the file without commit_delay, in the order of clients.
+// cases are those of the file, in the order of clients.
 func cases() []kase {
 	var all []kase
 	for _, sync := range []bool{true, false} {
 		for _, r := range measured.Read(measured.GroupCommit) {
-			if r.Int("commit_delay_us") != 0 || r.On("synchronous_commit") != sync {
+			if r.On("synchronous_commit") != sync {
 				continue
 			}
-			n := int(r.Int("clients"))
-			i := slices.IndexFunc(all, func(k kase) bool { return k.clients == n && k.sync == sync })
+			n, delay := int(r.Int("clients")), int(r.Int("commit_delay_us"))
+			i := slices.IndexFunc(all, func(k kase) bool { return k.clients == n && k.sync == sync && k.delay == delay })
 			if i < 0 {
 				i = len(all)
-				all = append(all, kase{clients: n, sync: sync, there: map[string]float64{}})
+				all = append(all, kase{clients: n, sync: sync, delay: delay, there: map[string]float64{}})
 			}
 			k := &all[i]
 			k.runs++
@@ -102,7 +106,7 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 					return o, err
 				}
 			}
-			return measure(img, job.Seed, z, k.clients, k.sync)
+			return measure(img, job.Seed, z, k)
 		})
 		if err != nil {
 			return nil, fmt.Errorf("group-commit, %s: %w", name, err)

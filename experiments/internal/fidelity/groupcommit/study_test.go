@@ -54,7 +54,7 @@ func TestStatementIsCalibrated(t *testing.T) {
 	base, process, _, err := calibration.FitStatement()
 	require.NoError(t, err)
 	for _, n := range []int{1, 4} {
-		o, err := measure(img, 1, z, n, false)
+		o, err := measure(img, 1, z, kase{clients: n})
 		require.NoError(t, err)
 		us := 1e6 * o.Seconds / float64(o.Commits)
 		t.Logf("%d clients: %.2f µs, the line has %.2f", n, us, base+process*float64(n))
@@ -64,9 +64,10 @@ func TestStatementIsCalibrated(t *testing.T) {
 
 func TestCases(t *testing.T) {
 	all := cases()
-	require.Len(t, all, 8)
+	require.Len(t, all, 16)
 	require.Equal(t, 2, all[0].runs)
 	require.Equal(t, 1.0, all[0].there[perFlush])
-	require.InDelta(t, (15.539+15.03)/2, all[3].there[perFlush], 1e-9)
-	require.False(t, all[4].sync)
+	require.InDelta(t, (15.539+15.03)/2, all[9].there[perFlush], 1e-9)
+	require.Equal(t, 1000, all[11].delay)
+	require.False(t, all[12].sync)
 }

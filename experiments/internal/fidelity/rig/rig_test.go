@@ -114,8 +114,8 @@ func TestUsersCasesAreSimulated(t *testing.T) {
 	require.False(t, r.Goals[0].Met)
 	require.Regexp(t, `^- / [1-9]`, r.Tables[1].Rows[1][1])
 
-	configured, err = Study().Configure([]string{"predict=" + small + "commit_delay=100"})
+	configured, err = Study().Configure([]string{"predict=" + small + "wal_writer_flush_after=0"})
 	require.NoError(t, err)
 	_, err = configured.Run(t.Context(), compare.Job{Seed: 1})
-	require.ErrorContains(t, err, "commit_delay", "a parameter that is not modelled must not be ignored")
+	require.ErrorContains(t, err, "wal_writer_flush_after", "a parameter that is not modelled must not be ignored")
 }
