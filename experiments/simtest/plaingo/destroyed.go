@@ -21,12 +21,19 @@ type tracker struct {
 	copies       []vfs.Range   // that remain
 	changes      []*vfs.Change // that wrote a copy, or were made during the operation
 
-	laterWrites []vfs.Range               // since the operation began, which remain; any may hold an encoded copy
+	laterWrites []laterWrite              // since the operation began, which remain; any may hold an encoded copy
+	opStacks    []string                  // of the writes during the operation
 	headers     map[*simdisk.Inode]header // of all files
 
 	erasure    *vfs.Change // of the latest copy to go, or nil if that may have been a compaction
 	event      int64
 	inRecovery bool // the server was not listening then, or Open had not returned
+}
+
+// laterWrite is a range that the server wrote after the operation had begun.
+type laterWrite struct {
+	vfs.Range
+	stack string
 }
 
 // header is the part of a file that the server wrote first, with no message in between.
@@ -36,12 +43,15 @@ type header struct {
 }
 
 // noteWrite remembers a write for mayBeCompaction.
-func (t *tracker) noteWrite(c *vfs.Change, r vfs.Range, hasOpBegun bool) {
+func (t *tracker) noteWrite(c *vfs.Change, r vfs.Range, hasOpBegun, isDuringOp bool) {
 	if h, ok := t.headers[r.File]; !ok || h.messages == c.Messages {
 		t.headers[r.File] = header{max(h.end, r.End), c.Messages}
 	}
 	if hasOpBegun {
-		t.laterWrites = append(t.laterWrites, r)
+		t.laterWrites = append(t.laterWrites, laterWrite{r, c.Stack})
+	}
+	if isDuringOp {
+		t.opStacks = append(t.opStacks, c.Stack)
 	}
 }
 
@@ -50,9 +60,9 @@ func (t *tracker) mayBeCompaction(c *vfs.Change, erased vfs.Range) bool {
 	// A compaction into another file does not keep a log's older records while it discards the newer ones.
 	keepsOlderRecords := strings.HasPrefix(c.What, "truncation") && erased.Start > t.headers[erased.File].end
 
-	return slices.ContainsFunc(t.laterWrites, func(w vfs.Range) bool {
-		if w.File == erased.File {
-			return !t.isRecognized
+	return slices.ContainsFunc(t.laterWrites, func(w laterWrite) bool {
+		if w.File == erased.File { // the code that stored the value plainly would store a copy plainly too
+			return !t.isRecognized || !slices.Contains(t.opStacks, w.stack)
 		}
 		return !keepsOlderRecords
 	})
@@ -61,7 +71,7 @@ func (t *tracker) mayBeCompaction(c *vfs.Change, erased vfs.Range) bool {
 // note takes a change of a range that erases it, or writes data there. match is where the data has the value, or nil.
 // It reports whether the change has erased a copy.
 func (t *tracker) note(c *vfs.Change, r vfs.Range, isWrite, isDuringOp bool, match []int) (erased bool) {
-	t.laterWrites = slices.DeleteFunc(t.laterWrites, func(w vfs.Range) bool { return w.File == r.File && r.Start <= w.Start && w.End <= r.End })
+	t.laterWrites = slices.DeleteFunc(t.laterWrites, func(w laterWrite) bool { return w.File == r.File && r.Start <= w.Start && w.End <= r.End })
 	if before := len(t.copies); t.isRecognized || !isWrite { // a page that is written again may still have an encoded value
 		t.copies = slices.DeleteFunc(t.copies, r.Overlaps)
 		erased = len(t.copies) < before
@@ -103,15 +113,15 @@ func (s *lossSearch) explainDestruction() (lines []string) {
 	}
 	s.run(s.failed.Plan, vfs.History{OnChange: func(server string, c *vfs.Change, r vfs.Range, data []byte) {
 		changed, event := s.world.server(server), int64(s.world.run.Env.World.Event())
-		t := &trackers[changed.index]
-		if event <= shownAt && t.note(c, r, data != nil, write.Call <= event && event <= write.Return, pattern.FindIndex(data)) {
+		t, isDuringOp := &trackers[changed.index], write.Call <= event && event <= write.Return
+		if event <= shownAt && t.note(c, r, data != nil, isDuringOp, pattern.FindIndex(data)) {
 			t.erasure, t.event, t.inRecovery = c, event, changed.process != nil && !changed.process.listening
 			if t.mayBeCompaction(c, r) {
 				t.erasure = nil
 			}
 		}
 		if data != nil {
-			t.noteWrite(c, r, write.Call <= event)
+			t.noteWrite(c, r, write.Call <= event, isDuringOp)
 		}
 	}}, nil)
 

@@ -89,6 +89,16 @@ func compactJournal() {
 	putBy("write tmp", "sync tmp", "rename journal", "sync .")("", string(text))
 }
 
+// encodeWithinJournal appends an encoded copy of the records, and then blanks them.
+func encodeWithinJournal() {
+	if text, err := os.ReadFile("journal"); err == nil {
+		f, _ := os.OpenFile("journal", os.O_WRONLY, 0)
+		f.WriteAt([]byte(hex.EncodeToString(text)+"\n"), int64(len(text)))
+		f.Sync()
+		f.WriteAt([]byte(strings.Repeat("\n", len(text))), 0)
+	}
+}
+
 func TestReportNamesTheCallThatDestroyedAWrite(t *testing.T) {
 	const plan = "ops=6 keys=8 writes=100 think=20ms"
 	for _, c := range []struct {
@@ -128,6 +138,7 @@ func TestCompactionIsNotBlamed(t *testing.T) {
 	}{
 		{"encoded", &journal{recovery: compactThen(removeJournal), isEncoded: true}},
 		{"only the copy is encoded", &journal{recovery: compactThen(removeJournal)}},
+		{"within one file", &journal{recovery: encodeWithinJournal}},
 		{"header remains", &journal{recovery: compactThen(func() { os.Truncate("journal", int64(len(header))) })}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -27,7 +27,7 @@ func (x *simulation) unscale(d time.Duration) time.Duration {
 }
 
 // adaptPlan adds operator actions to a generated plan and stretches its times, because
-// real servers have timeouts of seconds.
+// real servers have timeouts of seconds. It repeats the defaults of a few settings.
 func (x *simulation) adaptPlan(p faults.Plan) faults.Plan {
 	p.Steps = slices.Concat(x.drawOperatorSteps(p), p.Steps)
 	for i := range p.Steps {

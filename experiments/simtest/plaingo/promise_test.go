@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"regexp"
+	"strconv"
 	"testing"
 
 	"tornpage/experiments/simtest/plaingo"
@@ -70,6 +71,28 @@ func TestFailureNamesTheStrongestPromise(t *testing.T) {
 				t.Errorf("want a match of %s, and no pattern, in\n%s", c.want, output)
 			}
 		})
+	}
+}
+
+// A promise that a report names must have survived the whole sweep, or the next plain test could refute it.
+func TestNamedPromiseSurvivesTheSweep(t *testing.T) {
+	searchQuickly(t)
+	setFlag(t, "test.v", "true")
+	count := func(s plaingo.Scenario, pattern string) int {
+		output := outputOf(t, s)
+		match := regexp.MustCompile(pattern).FindStringSubmatch(output)
+		if match == nil {
+			t.Fatalf("want a match of %s in\n%s", pattern, output)
+		}
+		n, _ := strconv.Atoi(match[1])
+		return n
+	}
+
+	s := exitsOnErrors("rename KEY")
+	searched := count(s, `holds is Kills, after a short search of (\d+) plans`)
+	s.Survives = plaingo.Kills
+	if swept := count(s, `(\d+) plans of the sweep`); searched < swept {
+		t.Errorf("the report rests on %d plans, but the sweep has %d", searched, swept)
 	}
 }
 
