@@ -10,14 +10,14 @@ export GOGC=400 # the compiler and the linters spend much of their time collecti
 GOFLAGS="$(go env GOFLAGS) -gcflags=all=-dwarf=false -ldflags=-w -vet=off -tags=browser"
 export GOFLAGS
 
-releases=(18c3870 d489e40 e4f8b569 386a62ad a56e5360 df87e29a 64fb1ad4 449a6314 441eca5f) # programs written for these commits must keep working
+releases=(18c3870 d489e40 e4f8b569 386a62ad a56e5360 df87e29a 64fb1ad4 449a6314 441eca5f 869e28fd) # programs written for these commits must keep working
 
 # .ci/run skips these tests of the full tier, and .ci/soak runs them. Those of the first line compile
 # large programs, and those of the next two repeat runs or simulate for long.
 slow_tests='Zoo|Edit|PlantedBugsBreakGuarantees|StopWithDelve|PlaygroundInChromium'
 slow_tests+='|RunsAreRepeatable|HashesDoNotDependOnTheRuntime|StrategiesDrawGoodPlans'
 slow_tests+='|SlowPlansPass|CorrectServers|Figures|ShortFormsAgreeWithPostgreSQL'
-slow_tests+='|NarrowExcusesHideNoBug|FailureNamesTheStrongestPromise'
+slow_tests+='|NarrowExcusesHideNoBug|FailureNamesTheStrongestPromise|NamedPromiseSurvivesTheSweep'
 slow_tests+='|RacesAgreeWithPostgres' # a real server's schedule differs from run to run
 slow_tests="^Test($slow_tests)\$"
 

@@ -73,6 +73,10 @@ func TestFilesOfNinthRelease(t *testing.T) {
 	checkReleasedFiles(t, "441eca5f", "ndb-threads.plan", "failover-quiet.plan", "streaming-long.plan")
 }
 
+func TestFilesOfTenthRelease(t *testing.T) {
+	checkReleasedFiles(t, "869e28fd", "indexed-standby.plan", "indexed-quorum.plan")
+}
+
 // checkReleasedFiles requires that the plans of a release still pass, and that its bundle still fails.
 func checkReleasedFiles(t *testing.T, release string, plans ...string) {
 	inCopyOf(t, "testdata/"+release)

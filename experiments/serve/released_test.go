@@ -104,6 +104,10 @@ func TestDataDirectoryOfNinthReleaseOpens(t *testing.T) {
 	checkArchives(t, "ndb-bills", "ndb-killed")
 }
 
+func TestDataDirectoryOfTenthReleaseOpens(t *testing.T) {
+	checkArchives(t, "quorum-869e28fd", "quorum-killed")
+}
+
 // checkArchives serves each archive of a folder, and compares the output of its check.sql with expected.txt.
 func checkArchives(t *testing.T, folder string, names ...string) {
 	testtier.FullOnly(t)
