@@ -267,6 +267,14 @@ func (e example) run(t *testing.T, binary, dir string) {
 }
 
 func (e example) execute(ctx context.Context, t *testing.T, binary, dir string) (stdout, stderr string, exitCode int) {
+	for i, arg := range e.args {
+		if strings.HasPrefix(arg, "docs/") || strings.HasPrefix(arg, "experiments/") { // a file of the checkout
+			path, err := filepath.Abs(filepath.Join("..", arg))
+			require.NoError(t, err)
+			e.args[i] = path
+		}
+	}
+
 	var outBuffer, errBuffer bytes.Buffer
 	cmd := exec.CommandContext(ctx, binary, e.args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &outBuffer, &errBuffer

@@ -163,13 +163,6 @@ func runFigure(t *testing.T, binary, dir, commands string) (outputs []output) {
 			continue
 		}
 
-		for i, arg := range e.args {
-			if strings.HasPrefix(arg, "docs/") || strings.HasPrefix(arg, "experiments/") { // a file of the checkout
-				path, err := filepath.Abs(filepath.Join("..", arg))
-				require.NoError(t, err)
-				e.args[i] = path
-			}
-		}
 		wantsText := slices.Contains(e.args, "--markdown") || strings.HasSuffix(o.Command, " # text")
 		o.Command = strings.TrimSuffix(o.Command, " # text")
 		if !wantsText {
