@@ -29,6 +29,7 @@ type Access struct {
 
 // Fate decides what has become of an operation by the end of the run. Every check and
 // workload asks it or FateBefore, so that they agree on what a rollback excuses.
+// A recovery reuses the lost LSNs, so it places an operation by its events too.
 func (rs Rollbacks) Fate(a Access) Fate {
 	fate := Survived
 	for i := range rs {

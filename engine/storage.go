@@ -39,7 +39,7 @@ type Storage interface {
 	Open() (State, error)
 	// Admit blocks until there is room for about so many bytes of log. It is
 	// the only back-pressure: called without latches, before a
-	// mini-transaction is built. ErrFull refuses this change and no more: once
+	// mini-transaction is built, since a wait in Append would block readers. ErrFull refuses this change and no more: once
 	// there is space again, so does Admit; every other error is final (S6).
 	Admit(bytes int) error
 	// Floor is the redo point that decides images: a page whose LSN is at or
@@ -74,7 +74,8 @@ type Storage interface {
 	Size(r page.Rel, at wal.LSN) (uint32, error)
 }
 
-// State is what Open found.
+// State is what Open found. Recovery's own records reuse the LSNs that a crash lost, even if Open never
+// returns. Anything keyed by LSN must therefore discard its entries above Survived at the mark recovery.redone.
 type State struct {
 	Survived wal.LSN // end of what earlier boots left: all that they appended above it is gone
 	End      wal.LSN // end of the log with what Open itself wrote; all of it is durable

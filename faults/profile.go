@@ -18,6 +18,7 @@ type Profile struct {
 	Cancels bool
 	// StaleViews adds the episodes in which clients fall behind, lose answers or reach only some
 	// servers, and in which a server restarts with an earlier clock. Package plaingo always sets it.
+	// Elsewhere it would take CPU time from faults that find more bugs.
 	StaleViews bool
 
 	// Marks are reached by most runs, RareMarks by few. Both trigger faults, in

@@ -7,6 +7,8 @@ import (
 
 // Contention is the CPU time that processes lose when they take turns on a machine's cores or on a row.
 // Percent and Wait are charged only while some task waits for a core. The zero value charges nothing.
+// A calibration with one client therefore stays valid. Only benchmark runs without cpu.statement set it,
+// because a fitted statement time already includes the load.
 type Contention struct {
 	// Percent is added to all work, since each process finds the CPU's caches filled by others.
 	Percent int64

@@ -53,7 +53,8 @@
 //     the boot lives.
 //   - Authentication, and pipelining: a client waits for each answer. A session
 //     whose client does not is ended.
-//   - Prepared statements, and SQL: a statement names table, index and columns.
+//   - Prepared statements, and SQL: a statement names table, index and columns,
+//     so that a test chooses its own access path.
 //
 // # Departures from PostgreSQL
 //

@@ -51,6 +51,12 @@
 //   - That Wall has anything to do with Now, or with another machine's Wall.
 //   - That a bit that rotted on a disk is reported: checksums are the engine's.
 //
+// # Design decisions
+//
+//   - Recv copies into the caller's buffer. Handing out the message would need a pool and a release call.
+//   - A disk is one flat directory, so one directory sync makes every create, rename and remove durable.
+//   - A port is one byte, so that it indexes an array instead of a map.
+//
 // Reading route: machine.go (the seam), latch.go, watch.go, charge.go, wait.go, then
 // coop (tasks) and hosttest (the rules as tests).
 package host

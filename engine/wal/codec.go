@@ -93,6 +93,7 @@ var (
 )
 
 // workUnitPicoseconds is one unit of host.WorkCompress on the measured machine.
+// All codecs share that kind of work, because sim.Costs is an exported array and cannot grow.
 const workUnitPicoseconds = 700_000
 
 func (b byteCost) work(plain, stored int) int {

@@ -60,6 +60,7 @@ type Env struct {
 	Checkpoint func()
 	// Unprotected is set by the runner. A design calls it before it writes a page that can tear, and of which
 	// the WAL has no image. The disk writes that hold the page then reach the mark io.unprotected.
+	// They are recognized by the page's header, which finds them behind a network volume too.
 	Unprotected func(server string, p *page.Page)
 	// Opened is set by the runner. A writer with OwnEngine calls it after Serve.
 	Opened func(host.Machine, db.Sessions)

@@ -1,5 +1,8 @@
 // Package sqlgen is the workload "sqlgen": each seed generates a schema and concurrent
 // SQL transactions, whose results are checked against the model of package sqlmodel.
+//
+// It learns the commit order from a table, and not from the engine, so the same checker runs against PostgreSQL.
+// In each round all clients work on the same key, because independent random transactions rarely race.
 package sqlgen
 
 import (
