@@ -10,14 +10,16 @@ import (
 	"tornpage/experiments/simtest/plaingo"
 )
 
-// TestBolt has the options that its reports asked for. bbolt does not sync the directory of a new file,
+func TestBolt(t *testing.T) { plaingo.Run(t, boltScenario(nil)) }
+
+// boltScenario has the options that its reports asked for. bbolt does not sync the directory of a new file,
 // shows a commit during its last sync, and cannot open a file whose first write was cut short.
-func TestBolt(t *testing.T) {
+func boltScenario(options *bolt.Options) plaingo.Scenario {
 	var db *bolt.DB
 	bucket := []byte("data")
-	plaingo.Run(t, plaingo.Scenario{
+	return plaingo.Scenario{
 		Open: func() (err error) {
-			if db, err = bolt.Open("db", 0o600, nil); err != nil {
+			if db, err = bolt.Open("db", 0o600, options); err != nil {
 				return err
 			}
 			return db.Update(func(tx *bolt.Tx) error { _, err := tx.CreateBucketIfNotExists(bucket); return err })
@@ -32,5 +34,5 @@ func TestBolt(t *testing.T) {
 		JournaledNames:      true,
 		ShowsUnsyncedWrites: true,
 		KnownFailures:       []string{"exit status .* Open: file size too small .*"},
-	})
+	}
 }

@@ -9,16 +9,18 @@ import (
 	"tornpage/experiments/simtest/plaingo"
 )
 
-// TestBuntDB has the options that its reports asked for. BuntDB does not sync its directory, and cannot
+func TestBuntDB(t *testing.T) { plaingo.Run(t, buntScenario(buntdb.Always)) }
+
+// buntScenario has the options that its reports asked for. BuntDB does not sync its directory, and cannot
 // open a file whose last command is torn. The small AutoShrinkMinSize lets it compact its file in a test.
-func TestBuntDB(t *testing.T) {
+func buntScenario(sync buntdb.SyncPolicy) plaingo.Scenario {
 	var db *buntdb.DB
-	plaingo.Run(t, plaingo.Scenario{
+	return plaingo.Scenario{
 		Open: func() (err error) {
 			if db, err = buntdb.Open("db"); err != nil {
 				return err
 			}
-			return db.SetConfig(buntdb.Config{SyncPolicy: buntdb.Always, AutoShrinkPercentage: 100, AutoShrinkMinSize: 20_000})
+			return db.SetConfig(buntdb.Config{SyncPolicy: sync, AutoShrinkPercentage: 100, AutoShrinkMinSize: 20_000})
 		},
 		Put: func(_ context.Context, k, v string) error {
 			return db.Update(func(tx *buntdb.Tx) error { _, _, err := tx.Set(k, v, nil); return err })
@@ -29,5 +31,5 @@ func TestBuntDB(t *testing.T) {
 		},
 		JournaledNames: true,
 		KnownFailures:  []string{"exit status .* Open: invalid database"},
-	})
+	}
 }

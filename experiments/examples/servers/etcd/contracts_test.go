@@ -11,7 +11,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"tornpage/experiments/examples/servers/internal/survey"
+	"tornpage/experiments/internal/excusetest"
 	"tornpage/experiments/simtest/plaingo"
 )
 
@@ -158,7 +158,15 @@ func TestExcusesHideNoUnreadableBackend(t *testing.T) {
 		operator.Start(server, "--quota-backend-bytes=1000000000000000")
 		return nil
 	}}}
-	survey.RequireFailure(t, s, "panic broken.*failed to open database")
+	excusetest.RequireFailure(t, s, "panic broken.*failed to open database")
+}
+
+// A member that never syncs loses writes, as do some of the known bugs. The scenario has every excuse for one member.
+func TestExcusesHideNoMissingSync(t *testing.T) {
+	s := wholeAPI(1)
+	s.Servers[0].Args = append(s.Servers[0].Args, "--unsafe-no-fsync")
+	s.SkipFaults = []string{"statement-delay"}
+	excusetest.RequireFailure(t, s, "custom broken")
 }
 
 // TestUpgrade starts the members on etcd 3.6, and upgrades them one after the other.

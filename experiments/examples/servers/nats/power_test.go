@@ -5,9 +5,12 @@ package nats
 import (
 	"go/version"
 	"runtime"
+	"strings"
 	"testing"
 
 	"tornpage/experiments/examples/servers/internal/survey"
+	"tornpage/experiments/internal/excusetest"
+	"tornpage/experiments/simtest/plaingo"
 )
 
 // These patterns match the failures of NATS 2.15.4. A purge replaces a stream's files with one that holds its last sequence.
@@ -18,17 +21,25 @@ const (
 	noLeader = `catchup aborted, no leader for stream`
 )
 
-func TestPowerFailuresSingle(t *testing.T)  { testCurrentRelease(t, 1, purgeReset) }
-func TestPowerFailuresCluster(t *testing.T) { testCurrentRelease(t, 3, noLeader) }
+func TestPowerFailuresSingle(t *testing.T)  { survey.Run(t, currentRelease(t, 1, purgeReset)) }
+func TestPowerFailuresCluster(t *testing.T) { survey.Run(t, currentRelease(t, 3, noLeader)) }
 
-func testCurrentRelease(t *testing.T, size int, knownFailure string) {
+// With its default sync interval, NATS acknowledges messages that a power failure loses.
+func TestPowerFailuresWithoutSyncAreNotExcused(t *testing.T) {
+	s := currentRelease(t, 1, purgeReset, noLeader, emptyPurge)
+	files := s.Servers[0].Files
+	files["/etc/nats.conf"] = strings.Replace(files["/etc/nats.conf"], "sync_interval: always", "", 1)
+	excusetest.RequireFailure(t, s, "custom broken")
+}
+
+func currentRelease(t *testing.T, size int, knownFailures ...string) plaingo.Scenario {
 	if version.Compare(runtime.Version(), "go1.27") < 0 {
 		t.Skip("NATS 2.15.4 needs Go 1.27; set GOTOOLCHAIN=go1.27.3")
 	}
 	s := withPowerFailures(size)
-	s.KnownFailures = []string{knownFailure}
+	s.KnownFailures = knownFailures
 	for i := range s.Servers {
 		s.Servers[i].Dir = "v2.15.4"
 	}
-	survey.Run(t, s)
+	return s
 }

@@ -5,11 +5,13 @@ package nsq
 
 import (
 	"context"
+	"math/rand/v2"
 	"testing"
 	"time"
 
 	"github.com/nsqio/go-nsq"
 
+	"tornpage/experiments/internal/excusetest"
 	"tornpage/experiments/simtest/plaingo"
 )
 
@@ -97,11 +99,23 @@ func scenario(skipFaults ...string) plaingo.Scenario {
 	}
 }
 
+// The client library panics if it gets a response that it does not expect: testdata/early-heartbeat.plan.
+const unexpectedResponse = `(?s)index out of range \[0\] with length 0.*\(\*Producer\)\.popTransaction`
+
 func TestNetworkFaults(t *testing.T) {
 	s := scenario("kill", "power-off", "zone-down", "sigterm")
-	// The client library panics if it gets a response that it does not expect: testdata/early-heartbeat.plan.
-	s.KnownFailures = []string{`(?s)index out of range \[0\] with length 0.*\(\*Producer\)\.popTransaction`}
+	s.KnownFailures = []string{unexpectedResponse}
 	plaingo.Run(t, s)
+}
+
+// The mistake is another index out of range in a client.
+func TestExcuseHidesNoOtherPanic(t *testing.T) {
+	s := scenario("kill", "power-off", "zone-down", "sigterm")
+	s.KnownFailures = []string{unexpectedResponse}
+	s.Contracts = append(s.Contracts, plaingo.Freeform{Clients: map[string]func(context.Context, *rand.Rand) error{
+		"careless": func(context.Context, *rand.Rand) error { return make([]error, 0)[0] },
+	}})
+	excusetest.RequireFailure(t, s, "index out of range")
 }
 
 // TestKillLosesMessages shows that nsqd keeps some messages only in memory, even with -mem-queue-size=0.

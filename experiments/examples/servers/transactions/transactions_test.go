@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"tornpage/experiments/examples/servers/internal/survey"
+	"tornpage/experiments/internal/excusetest"
 	"tornpage/experiments/simtest/plaingo"
 )
 
@@ -105,10 +106,11 @@ func TestExcusesHideNoMistake(t *testing.T) {
 		{"badger", "late-sync", badger()},
 		{"bbolt", "reset", bbolt()},
 		{"buntdb", "reset", buntDB()},
+		{"buntdb", "late-sync", buntDB()},
 	} {
 		t.Run(c.name+"-"+c.mistake, func(t *testing.T) {
 			c.scenario.Servers[0].Args = append(c.scenario.Servers[0].Args, "-mistake="+c.mistake)
-			survey.RequireFailure(t, c.scenario, "(dirty|durable|isolation) broken")
+			excusetest.RequireFailure(t, c.scenario, "(dirty|durable|isolation) broken")
 		})
 	}
 }
@@ -118,7 +120,7 @@ func TestBboltHidesNoIgnoredSync(t *testing.T) {
 	s := bbolt()
 	s.Servers[0].Args = append(s.Servers[0].Args, "-mistake=ignore-error")
 	s.SkipFaults = []string{"eio-read", "eio-write", "full"}
-	survey.RequireFailure(t, s, "(durable|isolation) broken")
+	excusetest.RequireFailure(t, s, "(durable|isolation) broken")
 }
 
 // TestBboltFailedSync expects the damage that TestBbolt describes.

@@ -8,6 +8,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"flag"
 	"io"
 	"net/http"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"tornpage/experiments/examples/servers/internal/survey"
+	"tornpage/experiments/internal/excusetest"
 	"tornpage/experiments/simtest/plaingo"
 )
 
@@ -66,15 +68,29 @@ func scenario() plaingo.Scenario {
 
 // lostEntry matches both bugs of Repair. It removes the damaged segment without having synced the copy
 // of its good records. It also renames that segment first, and nothing looks for the new name after a crash.
-const lostEntry = `was acknowledged, but a later read lacks it`
+// A client cannot tell these from other losses, so the server diagnoses them.
+const lostEntry = `exit status 1: Repair has lost records`
 
 // segmentGap is what a crash leaves while Repair removes the segments after the damaged one, oldest first.
 const segmentGap = `exit status 1: get segment range: segments are not sequential`
 
-func TestLog(t *testing.T) {
+var showsSymptoms = flag.Bool("symptoms", false, "show the bugs of Repair as a client sees them, which the test cannot excuse")
+
+func withExcuses() plaingo.Scenario {
 	s := scenario()
 	s.KnownFailures = []string{lostEntry, segmentGap}
-	survey.Run(t, s)
+	if !*showsSymptoms && !survey.Collects() {
+		s.Servers[0].Args = append(s.Servers[0].Args, "-diagnose")
+	}
+	return s
+}
+
+func TestLog(t *testing.T) { survey.Run(t, withExcuses()) }
+
+func TestExcusesHideNoMissingSync(t *testing.T) {
+	s := withExcuses()
+	s.Servers[0].Args = append(s.Servers[0].Args, "-skip-sync")
+	excusetest.RequireFailure(t, s, "log broken")
 }
 
 // TestKills passes the default search. A longer one can kill the server inside Repair, and meet its bugs.

@@ -20,9 +20,12 @@ var ErrConflict = errors.New("the transaction conflicts with another")
 // The planted mistakes, which a test's excuses for the engine's bugs must not hide.
 var mistake = flag.String("mistake", "", `"reset" deletes the database after an error, "late-sync" acknowledges a commit before its sync, and "ignore-error" one that has failed`)
 
+// SyncsLate reports whether the server is to acknowledge a commit before its sync.
+func SyncsLate() bool { return *mistake == "late-sync" }
+
 // Sync calls an engine's function that makes the commits durable.
 func Sync(sync func() error) error {
-	if *mistake == "late-sync" {
+	if SyncsLate() {
 		time.AfterFunc(100*time.Millisecond, func() { Must(sync()) })
 		return nil
 	}

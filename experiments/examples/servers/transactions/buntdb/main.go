@@ -27,7 +27,11 @@ func main() {
 	flag.Parse()
 	db, err := buntdb.Open("bunt.db")
 	api.Must(err)
-	api.Must(db.SetConfig(buntdb.Config{SyncPolicy: buntdb.Always, AutoShrinkPercentage: 100, AutoShrinkMinSize: *shrinkSize}))
+	config := buntdb.Config{SyncPolicy: buntdb.Always, AutoShrinkPercentage: 100, AutoShrinkMinSize: *shrinkSize}
+	if api.SyncsLate() {
+		config.SyncPolicy = buntdb.EverySecond
+	}
+	api.Must(db.SetConfig(config))
 	api.Serve(func(statements []api.Statement) (reads []string, err error) {
 		err = db.Update(func(tx *buntdb.Tx) error {
 			for _, s := range statements {

@@ -4,11 +4,16 @@ package main
 import (
 	"encoding/json"
 	"flag"
+	"fmt"
+	"hash/crc32"
 	"io"
 	"log"
 	"log/slog"
 	"net/http"
 	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/prometheus/prometheus/tsdb/wlog"
@@ -17,7 +22,11 @@ import (
 
 const dir = "wal"
 
-var syncRepair = flag.Bool("sync-repair", false, "sync the segment that Repair has rewritten")
+var (
+	syncRepair = flag.Bool("sync-repair", false, "sync the segment that Repair has rewritten")
+	diagnose   = flag.Bool("diagnose", false, "refuse to start if Repair has lost records, so that a test can tell this loss from others")
+	skipSync   = flag.Bool("skip-sync", false, "a planted mistake: acknowledge a record without syncing it")
+)
 
 func must(err error) {
 	if err != nil {
@@ -60,6 +69,28 @@ func readAll() (records []string, damage error) {
 	return records, damage
 }
 
+// checkRepairs exits if the log does not begin with the records that an earlier Repair was given. Before another
+// Repair, it saves their number and checksum as the name of an empty file, which no crash can tear.
+func checkRepairs(records []string, willRepair bool) {
+	noteOf := func(n int) string {
+		return fmt.Sprintf("repaired-%d-%x", n, crc32.ChecksumIEEE([]byte(strings.Join(records[:n], "\n"))))
+	}
+
+	notes, err := filepath.Glob("repaired-*")
+	must(err)
+	for _, note := range notes {
+		if n, _ := strconv.Atoi(strings.Split(note, "-")[1]); n > len(records) || note != noteOf(n) {
+			log.Fatal("Repair has lost records")
+		}
+	}
+
+	if willRepair {
+		syncPath(dir) // the note must not count a segment whose name a power failure could still lose
+		must(os.WriteFile(noteOf(len(records)), nil, 0o600))
+		syncPath(".")
+	}
+}
+
 // open recovers in the order of Prometheus' tsdb.Open: it opens the log, reads it, and repairs it after an error.
 func open() (*wlog.WL, []string) {
 	wal, err := wlog.New(slog.Default(), nil, dir, compression.None)
@@ -67,6 +98,9 @@ func open() (*wlog.WL, []string) {
 	syncSegments() // a killed process may have left a record that is visible but not durable
 
 	records, damage := readAll()
+	if *diagnose {
+		checkRepairs(records, damage != nil)
+	}
 	if damage != nil {
 		must(wal.Repair(damage))
 		if *syncRepair {
@@ -96,7 +130,9 @@ func main() {
 		mu.Lock()
 		defer mu.Unlock()
 		must(wal.Log(record))
-		must(wal.Sync())
+		if !*skipSync {
+			must(wal.Sync())
+		}
 		records = append(records, string(record))
 	})
 	http.HandleFunc("GET /", func(w http.ResponseWriter, _ *http.Request) {

@@ -1,4 +1,5 @@
-package survey
+// Package excusetest tests the excuses of the examples, which are in two modules.
+package excusetest
 
 import (
 	"flag"
