@@ -1,6 +1,8 @@
 package docs_test
 
 import (
+	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -13,10 +15,12 @@ import (
 
 var codeSpan = regexp.MustCompile("`([^`]+)`")
 
-// listedFolders returns the folders that a table of architecture.md names, by their paths from the module root.
+// listedFolders returns the folders that the tables of a section name, by their paths from the module root.
 // A column "Folders" holds whole paths, and a column such as "In `engine`" holds paths below that folder.
-func listedFolders(t *testing.T, heading string) map[string]bool {
-	text, err := section(readPages(t)[filepath.Join("docs", "architecture.md")], heading)
+func listedFolders(t *testing.T, file, heading string) map[string]bool {
+	page, err := os.ReadFile(file)
+	require.NoError(t, err)
+	text, err := section(strings.ReplaceAll(string(page), "\r", ""), heading)
 	require.NoError(t, err)
 
 	folders := map[string]bool{}
@@ -37,13 +41,18 @@ func listedFolders(t *testing.T, heading string) map[string]bool {
 	return folders
 }
 
-func TestEveryPackageHasATier(t *testing.T) {
-	listed := listedFolders(t, "Tiers")
+const experimentsReadme = "../experiments/README.md"
+
+func TestEveryFolderIsDescribed(t *testing.T) {
+	listed := listedFolders(t, "architecture.md", "Folders")
+	maps.Copy(listed, listedFolders(t, experimentsReadme, "Folders"))
+	delete(listed, "experiments") // each of its subfolders needs a row
+
 	unlisted := map[string]bool{}
 	for name := range readTree(t, ".go") {
 		pkg := path.Dir(filepath.ToSlash(name))
 		if pkg == "." || pkg == "experiments" {
-			continue // The root package has no code. The page gives the other one's tier in a sentence.
+			continue // The root package has no code. A sentence describes the other one.
 		}
 
 		folder := pkg
@@ -54,13 +63,13 @@ func TestEveryPackageHasATier(t *testing.T) {
 			unlisted[pkg] = true
 		}
 	}
-	assert.Empty(t, unlisted, "add these packages to the table of tiers in architecture.md")
+	assert.Empty(t, unlisted, "add these packages to the folders in architecture.md or experiments/README.md")
 }
 
 func TestArchitectureFoldersExist(t *testing.T) {
-	for _, heading := range []string{"Tiers", "Designs"} {
-		for folder := range listedFolders(t, heading) {
-			assert.DirExists(t, filepath.Join("..", folder), "architecture.md lists it under %q", heading)
+	for _, table := range [][2]string{{"architecture.md", "Folders"}, {"architecture.md", "Designs"}, {experimentsReadme, "Folders"}} {
+		for folder := range listedFolders(t, table[0], table[1]) {
+			assert.DirExists(t, filepath.Join("..", folder), "%s lists it under %q", table[0], table[1])
 		}
 	}
 }
