@@ -112,9 +112,11 @@ func TestNetworkFaults(t *testing.T) {
 func TestExcuseHidesNoOtherPanic(t *testing.T) {
 	s := scenario("kill", "power-off", "zone-down", "sigterm")
 	s.KnownFailures = []string{unexpectedResponse}
-	s.Contracts = append(s.Contracts, plaingo.Freeform{Clients: map[string]func(context.Context, *rand.Rand) error{
-		"careless": func(context.Context, *rand.Rand) error { return make([]error, 0)[0] },
-	}})
+	careless := func(context.Context, *rand.Rand) error { return make([]error, 0)[0] }
+	s.Contracts = append(s.Contracts, plaingo.Freeform{
+		Clients: map[string]func(context.Context, *rand.Rand) error{"careless": careless},
+		Check:   func(context.Context) error { return nil },
+	})
 	excusetest.RequireFailure(t, s, "index out of range")
 }
 
