@@ -99,7 +99,7 @@ func TestIncidents(t *testing.T) {
 	for _, in := range incidents {
 		t.Run(in.name, func(t *testing.T) {
 			file := readText(t, "incidents/"+in.name+".plan")
-			header := regexp.MustCompile(`^# .+\n# (https://\S+)\n(# (lesson:|fix:|-|\+|outcome:) .+\n)*`).FindStringSubmatch(file)
+			header := regexp.MustCompile(`^# .+\n# (https://\S+)\n(# (lesson:|decisive:|fix:|-|\+|outcome:) .+\n)*`).FindStringSubmatch(file)
 			require.NotNil(t, header, "a plan starts with its title, which the playground shows, and its source")
 			plan := strings.TrimPrefix(file, header[0])
 			planLink := fmt.Sprintf("[`%s.plan`](incidents/%[1]s.plan):\n", in.name)

@@ -32,6 +32,7 @@ import (
 	"tornpage/experiments/demo"
 	"tornpage/experiments/internal/browsertest"
 	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/playground/internal/simulate"
 	"tornpage/experiments/playground/internal/tradeoff"
 	"tornpage/faults"
 )
@@ -122,7 +123,7 @@ func TestPlaygroundInChromium(t *testing.T) {
 	b := newTab(t)
 	site, err := Build(t.Context(), "../..", func() {})
 	require.NoError(t, err)
-	assert.Less(t, len(site[indexFile])+len(site["tornpage-core.wasm.gz"]), 7_500_000, "bytes of the first download")
+	assert.Less(t, len(site[indexFile])+len(site["tornpage-core.wasm.gz"]), 7_700_000, "bytes of the first download")
 
 	dir := t.TempDir()
 	require.NoError(t, site.Write(dir))
@@ -242,7 +243,7 @@ func checkTradeoff(b tab) {
 	}
 	b.navigate(`document.querySelector("#protections tr:last-child a").click()`)
 	b.requireNativeHash()
-	require.Contains(b.t, b.text("summary"), "did not pass")
+	require.Contains(b.t, b.text("summary"), "failed")
 }
 
 // checkIncidents chooses each incident in the menu on a laptop, and tries its fix.
@@ -261,12 +262,22 @@ func checkIncidents(b tab) {
 		require.Len(b.t, strings.Split(b.text("about"), ". "), 2, "sentences of the lesson")
 		b.audit("auditOneScreen")
 
-		broken := b.text("hash")
+		broken, statement, moment := b.text("hash"), b.text("statement"), b.text("clock")
+		require.Equal(b.t, decisiveMoment(b.t, in), moment)
+		if strings.Contains(statement, "were lost") {
+			require.NotContains(b.t, b.text("verdict"), "passed")
+		}
+
 		b.navigate(`document.getElementById("fix").click()`)
 		b.requireNativeHash()
 		require.NotEqual(b.t, broken, b.text("hash"))
 		require.Contains(b.t, in.Plan, "# outcome: "+b.text("about"))
-		require.Contains(b.t, b.text("verdict"), "✓")
+		require.Regexp(b.t, "^(✓ All|! Commits lost, as designed)", b.text("verdict"))
+		require.Equal(b.t, strings.Contains(in.Title, "MySQL Cluster"), strings.Contains(b.text("verdict"), "Commits lost"), "only NDB loses commits in the final power cut")
+		require.NotEqual(b.t, "0", b.text("commits"), "the fix opens on a cluster at work")
+		require.Regexp(b.t, "^Before: .", b.text("statement"))
+		require.Regexp(b.t, "^After: .", b.text("statement-details"))
+		require.NotEqual(b.t, b.text("statement")[len("Before: "):], b.text("statement-details")[len("After: "):])
 		b.audit("auditOneScreen")
 	}
 
@@ -274,6 +285,14 @@ func checkIncidents(b tab) {
 	b.startPlan("# Aurora: a lagging replica restarts\n# https://repost.aws\n" + header + "quorum/register\nseed 1\nat 200ms for 600ms cut db -> replica\n")
 	b.awaitIdle()
 	require.Equal(b.t, "Aurora: a lagging replica restarts", b.text("title"))
+}
+
+// decisiveMoment returns the clock in the middle of the statement that an incident's plan names.
+func decisiveMoment(t testing.TB, in incident) string {
+	lines := simulate.Run(simulate.Request{Input: []byte(in.Plan), Tell: true}).Recording.Story
+	i := slices.IndexFunc(lines, func(l recording.Line) bool { return strings.Contains(in.Plan, "# decisive: "+l.Kind+"\n") })
+	require.GreaterOrEqual(t, i, 0, in.Title)
+	return fmt.Sprintf("%.3f ms", float64(lines[i].At+max(lines[i].At, lines[i].Until))/2e6)
 }
 
 // checkCrowdedPlan runs a plan with many clients and faults from the editor, and opens its statements by keyboard.

@@ -60,11 +60,14 @@ func (s Site) addIndex(ctx context.Context, checkout string) error {
 	if err != nil {
 		return err
 	}
-	data := pageData{Course: course, Worker: string(support) + readAssets("worker.js")}
+	data := pageData{Worker: string(support) + readAssets("worker.js")}
 	if data.Tradeoff, err = tradeoff.NewPage(); err != nil {
 		return err
 	}
 	if data.Incidents, err = readIncidents(checkout); err != nil {
+		return err
+	}
+	if data.Course, err = runCourse(); err != nil {
 		return err
 	}
 	for _, sc := range experiments.Scenarios() {

@@ -1,48 +1,122 @@
 package playground
 
 import (
+	"cmp"
+	_ "embed"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
+
+	"tornpage/experiments/demo"
+	"tornpage/experiments/playground/internal/inspect"
+	"tornpage/experiments/playground/internal/simulate"
 )
 
-// stop is one screen of the course. It opens on a scene of a write, and one click answers its question.
-type stop struct {
-	Title    string        `json:"title"`
-	Plan     string        `json:"plan"`
-	At       time.Duration `json:"at"`    // the stop follows the first write from this time on
-	Scene    string        `json:"scene"` // the kind of inspect.Scene on which it opens
-	Question string        `json:"question"`
-	Answer   string        `json:"answer"` // the kind of the scene that answers it, or "cut" for a power cut
-}
-
-// coursePlan has slow flushes, so that commits share them. Its pool holds the table, so that a page is written after its commit.
-// Every write commits, and all stops have the seed of the playground's menu.
-func coursePlan(design, params, config, steps string) string {
-	const format = "tornpage plan 1\nscenario %s/register mix=groups %s\nconfig disk.sync=2ms pool.pages=64 %s\nseed 3\n%s"
-	return fmt.Sprintf(format, design, params, config, steps)
-}
+//go:embed course.json
+var courseText []byte
 
 const (
 	courseTime = 250 * time.Millisecond // every design has started by then
-	oneKey     = "group=1 clients=2 think=20ms keys=12"
-	longRows   = "value.bytes=1900 value.fixed=on checkpoint.records=16 checkpoint.target=0" // a write changes several sectors, and reaches its file soon
+
+	// coursePlan has slow flushes, so that commits share them. Its pool holds the table, so that a page is written after its commit.
+	// Every write commits, and all stops have the seed of the playground's menu.
+	coursePlan = "tornpage plan 1\nscenario %s mix=groups\nconfig disk.sync=2ms pool.pages=64 %s\nseed 3\n%s\n"
 )
 
-var course = []stop{
-	{"One server", coursePlan("local", oneKey, longRows, ""), courseTime, "answer",
-		"The client has its answer, but the data file does not have the new row. Does the write survive a power cut?", "cut"},
-	{"Group commit", coursePlan("local", "group=1 clients=16 think=1ms writes=100 keys=96", "checkpoint.records=0 wal.segment=1MiB", ""), courseTime, "append",
-		"A flush takes about 2 ms, and 16 clients are writing. Does each commit need a flush of its own?", "flush"},
-	{"A standby", coursePlan("streaming", oneKey, longRows, ""), courseTime, "flush",
-		"The commit is on db's disk. What else must happen before the client is answered?", "copies"},
-	{"Aurora's quorum", coursePlan("quorum", oneKey, "", ""), courseTime, "flush",
-		"Six storage nodes keep the WAL. How many must sync the commit before the client is answered?", "copies"},
-	{"Gossip", coursePlan("quorum", oneKey, "quorum.past=256KiB", "at 240ms for 40ms cut db -> s6\n"), courseTime, "copies",
-		"The network has dropped this record on its way to s6. Where does s6 get it from?", "late"},
-	{"Neon's deltas", coursePlan("lake", oneKey, "fpw=off", ""), courseTime, "answer",
-		"Neon's server db has no data file. Where does the changed row go?", "delta"},
-	{"A torn page", coursePlan("local", oneKey, longRows, ""), courseTime, "written",
-		"If a power cut tears this page, is the row lost? And without full-page writes?", "cut"},
-	{"Stale, but consistent", coursePlan("streaming", "clients=8 think=4ms keys=6 writes=10", "standby.sync=off", "at 200ms for 200ms link db -> db2 delay=20ms\n"), courseTime, "answer",
-		"This transaction changed three keys, and the standby db2 lags behind. Can its readers see only some of the three?", "replica"},
+// stop is one lesson of the course. course.json has its words and parts, and runCourse adds the rest, in the JSON of demo.Lesson.
+type stop struct {
+	demo.Demo
+	Parts      []part             `json:"parts,omitempty"`
+	Steps      []step             `json:"steps"`
+	Runs       []demo.Run         `json:"runs"`
+	Comparison []inspect.TableRow `json:"comparison"` // the outcome of each part
+}
+
+// part follows one write. Without a scenario, it continues the run of the part before.
+type part struct {
+	Label, Scenario, Config string
+	Faults                  []string
+	Steps                   []step
+}
+
+// step is a scene of the write. course.json names its kind, and may add a note.
+type step struct {
+	inspect.Scene
+	Cut        string           `json:"cut,omitempty"` // the kind of an earlier scene, at which the power is cut
+	Prediction *demo.Prediction `json:"prediction,omitempty"`
+	Run        int              `json:"run"`    // index in the stop's Runs
+	Follow     time.Duration    `json:"follow"` // the write is the first from this time on
+	Plan       string           `json:"plan"`   // without the power cut
+}
+
+// runCourse simulates every stop. It fails if a run lacks a scene, so the course cannot show what did not happen.
+func runCourse() (course []*stop, err error) {
+	if err := json.Unmarshal(courseText, &course); err != nil {
+		return nil, fmt.Errorf("course.json: %w", err)
+	}
+
+	// A term without a definition has that of an earlier stop, or else that of a demo.
+	definitions := map[string]string{}
+	for _, d := range slices.Backward(demo.All()) {
+		for _, term := range d.Terms {
+			definitions[term.Name] = term.Definition
+		}
+	}
+
+	var plan string
+	for _, s := range course {
+		for i, term := range s.Terms {
+			definitions[term.Name] = cmp.Or(term.Definition, definitions[term.Name])
+			s.Terms[i].Definition = definitions[term.Name]
+		}
+
+		s.Comparison = []inspect.TableRow{{Cells: []string{"", "Outcome"}}}
+		for _, p := range s.Parts {
+			if p.Scenario != "" {
+				plan = fmt.Sprintf(coursePlan, p.Scenario, p.Config, strings.Join(p.Faults, "\n"))
+			}
+
+			// Chance decides whether a power cut tears a page, so a later write may be needed.
+			for at := courseTime; ; at += 20 * time.Millisecond {
+				if err := s.add(p, plan, at); err == nil {
+					break
+				} else if at > 2*courseTime {
+					return nil, fmt.Errorf("course.json: %s: %s: %w", s.Title, p.Label, err)
+				}
+			}
+		}
+		s.Parts = nil
+	}
+	return course, nil
+}
+
+// add appends the steps of a part, for the first write from a time on. After an error the stop is unchanged.
+func (s *stop) add(p part, plan string, at time.Duration) error {
+	steps, runs, outcome := s.Steps, s.Runs, ""
+	for _, wanted := range p.Steps {
+		response := simulate.Run(simulate.Request{Input: []byte(plan), Follow: &simulate.Follow{At: at, Cut: wanted.Cut}})
+		if response.Error != "" {
+			return errors.New(response.Error)
+		}
+		i := slices.IndexFunc(response.Life.Scenes, func(s inspect.Scene) bool { return s.Kind == wanted.Kind })
+		if i < 0 {
+			return fmt.Errorf("the write has no scene %q", wanted.Kind)
+		}
+
+		if r := response.Recording; len(runs) == 0 || runs[len(runs)-1].Plan != r.Plan {
+			runs = append(runs, demo.Run{Label: fmt.Sprintf("%d. %s", len(runs)+1, p.Label), Plan: r.Plan, Hash: r.Hash, Replay: "tornpage replay course.plan"})
+		}
+		scene := response.Life.Scenes[i]
+		scene.View.Title, scene.Note, outcome = p.Label, wanted.Note, cmp.Or(scene.Outcome, outcome)
+		steps = append(steps, step{scene, wanted.Cut, wanted.Prediction, len(runs) - 1, at, plan})
+	}
+
+	s.Steps, s.Runs = steps, runs
+	if outcome != "" {
+		s.Comparison = append(s.Comparison, inspect.TableRow{Cells: []string{p.Label, outcome}, Tone: "neutral"})
+	}
+	return nil
 }

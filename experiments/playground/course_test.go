@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -19,7 +20,16 @@ var followedDesigns = []string{"local", "doublewrite", "streaming", "quorum", "l
 
 // firstStopOn returns the plan of the course's first stop, for any design.
 func firstStopOn(design string) string {
-	return strings.Replace(course[0].Plan, "local/", design+"/", 1)
+	const longRows = "value.bytes=1900 value.fixed=on checkpoint.records=16 checkpoint.target=0"
+	return fmt.Sprintf(coursePlan, design+"/register group=1 clients=2 think=20ms keys=12", longRows, "")
+}
+
+var runCourseOnce = sync.OnceValues(runCourse)
+
+func readCourse(t testing.TB) []*stop {
+	course, err := runCourseOnce()
+	require.NoError(t, err)
+	return course
 }
 
 func withSeed(plan string, seed int) string {
@@ -39,45 +49,123 @@ func kindsOf(life *simulate.Life) (kinds []string) {
 	return kinds
 }
 
-// answerOf returns the scene to which a stop's click leads.
-func answerOf(t *testing.T, s stop) inspect.Scene {
-	life := follow(t, s.Plan, s.At, "").Life
-	require.Contains(t, kindsOf(life), s.Scene)
-	if s.Answer == "cut" {
-		return follow(t, s.Plan, s.At, s.Scene).Life.Scenes[0]
-	}
-	require.Greater(t, slices.Index(kindsOf(life), s.Answer), slices.Index(kindsOf(life), s.Scene))
-	return life.Scenes[slices.Index(kindsOf(life), s.Answer)]
-}
-
-var courseAnswers = []string{
-	"finds the commit record, which db had synced", "that is group commit", "db2 has synced it too", "4 of the 6 storage nodes", "that is gossip",
-	"as a delta", "restored it from its full-page image", "none of the transaction before",
+// courseAnswers has, for each prediction of each stop, the right choice and what the simulation says in the next step.
+var courseAnswers = [][][2]string{
+	{{"No", "WAL ends before the commit record. c\\d had no answer"}, {"Yes", "finds the commit record, which db had synced"}},
+	{{"Fewer than that", "waiting in memory for the next flush"}},
+	{{"No", "db2 takes over.*an acknowledged write is lost"}, {"Yes", "db2 takes over, and finds the commit record"}},
+	{{"Yes", "4 of the 6 storage nodes"}, {"It waits", "only 3 of the 4 copies"}},
+	{{"No", `has committed, \d\.\d ms after`}, {"From a peer", "that is gossip"}},
+	{{"In a WAL record", "as a delta"}, {"The speed of reads", "as a delta"}},
+	{{"No", "copies the page image"}, {"No", "no intact copy replaced it"}},
+	{{"No", "still get the old values"}, {"No", "none of the transaction before, and now see all"}},
 }
 
 func TestEveryStopShowsItsEffect(t *testing.T) {
+	course := readCourse(t)
 	require.Len(t, course, len(courseAnswers))
 	for i, s := range course {
-		require.Contains(t, answerOf(t, s).Text, courseAnswers[i], s.Title)
+		answers := courseAnswers[i]
+		for j, step := range s.Steps {
+			if p := step.Prediction; p != nil {
+				require.Equal(t, answers[0][0], p.Choices[p.Answer], p.Question)
+				require.Regexp(t, answers[0][1], s.Steps[j+1].Text, p.Question)
+				answers = answers[1:]
+			}
+		}
+		require.Empty(t, answers, s.Title)
+
+		require.GreaterOrEqual(t, len(s.Comparison), 3, "%s contrasts two outcomes", s.Title)
+		for _, term := range s.Terms {
+			require.NotEmpty(t, term.Definition, term.Name)
+		}
 	}
 
-	first := follow(t, course[0].Plan, course[0].At, "").Life
-	answered := first.Scenes[slices.Index(kindsOf(first), course[0].Scene)].View.Page
-	require.NotEqual(t, answered.Pool.Rows[0], answered.File.Rows[0], "the question says that the data file lacks the row")
+	answered := stepOf(t, course[0], "answer").View.Write
+	require.Equal(t, strings.Repeat("n", 16), placeOf(answered, "buffer pool").Sectors)
+	require.Equal(t, strings.Repeat("o", 16), placeOf(answered, "data file").Sectors, "the question says that the data file lacks the row")
+	require.Equal(t, answered, stepOf(t, course[6], "answer").View.Write, "stop 7 says that it has the write of stop 1")
+
+	torn := stepOf(t, course[6], "torn").View.Write
+	require.Regexp(t, "on|no", placeOf(torn, "data file").Sectors)
+	require.Contains(t, placeOf(torn, "WAL").Boxes, inspect.Box{"image", "page image"})
+
+	neon := course[5].Steps
+	require.Greater(t, neon[2].View.Chain.Deltas, 2*neon[3].View.Chain.Deltas, "new images shorten the chain")
+}
+
+func stepOf(t *testing.T, s *stop, kind string) step {
+	i := slices.IndexFunc(s.Steps, func(s step) bool { return s.Kind == kind })
+	require.GreaterOrEqual(t, i, 0, kind)
+	return s.Steps[i]
+}
+
+// placeOf returns the first place with a label, or an empty one.
+func placeOf(v *inspect.WriteView, label string) inspect.Place {
+	for _, place := range slices.Concat(v.Memory, v.Disk) {
+		if place.Label == label {
+			return place
+		}
+	}
+	return inspect.Place{}
+}
+
+// A small buffer pool evicts pages before their transaction commits.
+func TestNoPictureBreaksTheWriteAheadRule(t *testing.T) {
+	var beforeCommit int
+	for _, design := range []string{"local", "doublewrite", "streaming"} {
+		plan := header + design + "/register clients=5 think=5ms\nconfig disk.sync=2ms value.bytes=900\nseed 3\n"
+		for at := 20 * time.Millisecond; at < 200*time.Millisecond; at += 40 * time.Millisecond {
+			for _, scene := range follow(t, plan, at, "").Life.Scenes {
+				v := scene.View.Write
+				if v == nil || !strings.Contains(placeOf(v, "data file").Sectors, "n") {
+					continue
+				}
+				wal := placeOf(v, "WAL").Boxes
+				require.Contains(t, wal, inspect.Box{"new", "change"}, "%s from %v, at %s", design, at, scene.Kind)
+				if !slices.Contains(wal, inspect.Box{"commit", "commit"}) {
+					beforeCommit++
+				}
+			}
+		}
+	}
+	require.Positive(t, beforeCommit)
+}
+
+func TestLostWriteDoesNotReappear(t *testing.T) {
+	waiting := stepOf(t, readCourse(t)[2], "waiting")
+	life := follow(t, waiting.Plan, waiting.Follow, waiting.Kind).Life
+	require.Equal(t, []string{"lost"}, kindsOf(life), "the deposed writer's redo is not shown")
+}
+
+func TestVerdictNamesTheRightCutAndChecks(t *testing.T) {
+	off := faults.KV{Key: "fpw", Value: "off"}
+	early := follow(t, firstStopOn("local"), courseTime, "answer", off).Life.Scenes[0]
+	require.Equal(t, "survived", early.Kind)
+	require.Contains(t, early.Note, "A second cut, which ends every run")
+
+	tearing := follow(t, firstStopOn("local"), courseTime, "written", off).Life.Scenes[0]
+	require.Equal(t, "Failed checks: “progress”. Undecided checks: “durable” and “pages”. ", tearing.Note)
+}
+
+// The only write after 100 ms commits after the late power cut with which a plan without faults is followed.
+func TestLateMomentFollowsTheLastWrite(t *testing.T) {
+	life := follow(t, header+"local/register ops=10 clients=2 think=20ms keys=12\nconfig disk.sync=2ms\nseed 3\n", 100*time.Millisecond, "").Life
+	require.Subset(t, kindsOf(life), []string{"change", "answer"})
 }
 
 // Whether a power cut can tear pages at all is drawn from the seed, but the moment must not matter much.
 func TestTornPageStopNeedsNoLuckyMoment(t *testing.T) {
-	s, torn := course[6], 0
+	plan, torn := firstStopOn("local"), 0
 	for i := range 10 {
-		at := s.At + time.Duration(i)*20*time.Millisecond
-		if strings.Contains(follow(t, s.Plan, at, s.Scene).Life.Scenes[0].Text, "The cut tore") {
+		at := courseTime + time.Duration(i)*20*time.Millisecond
+		if strings.Contains(follow(t, plan, at, "written").Life.Scenes[0].Text, "The cut tore") {
 			torn++
 		}
 	}
 	require.GreaterOrEqual(t, torn, 7)
 
-	unprotected := follow(t, s.Plan, s.At, s.Scene, faults.KV{Key: "fpw", Value: "off"})
+	unprotected := follow(t, plan, courseTime, "written", faults.KV{Key: "fpw", Value: "off"})
 	require.Equal(t, "damaged", unprotected.Life.Scenes[0].Kind)
 	require.Equal(t, map[string]bool{"fpw": false, "checksums": true}, unprotected.Recording.Switches)
 }
@@ -108,7 +196,7 @@ func TestVerdictsAgreeWithLaterReads(t *testing.T) {
 			for _, scene := range life.Scenes {
 				cut := follow(t, plan, courseTime, scene.Kind)
 				verdict := cut.Life.Scenes[0]
-				require.Contains(t, verdict.Text, "All checks hold")
+				require.Contains(t, verdict.Note, "All checks hold")
 
 				// Values rise with time, so a higher one belongs to a later write and says nothing.
 				for _, op := range cut.Recording.Result.History.Ops {
@@ -126,7 +214,7 @@ func TestVerdictsAgreeWithLaterReads(t *testing.T) {
 }
 
 func TestAsynchronousCommitLosesAnAcknowledgedWrite(t *testing.T) {
-	verdict := follow(t, course[0].Plan, courseTime, "answer", faults.KV{Key: "synchronous-commit", Value: "off"}).Life.Scenes[0]
+	verdict := follow(t, firstStopOn("local"), courseTime, "answer", faults.KV{Key: "synchronous-commit", Value: "off"}).Life.Scenes[0]
 	require.Equal(t, "lost", verdict.Kind)
 	require.Contains(t, verdict.Text, "an acknowledged write is lost")
 }
@@ -138,14 +226,14 @@ func TestVerdictIsAboutTheCutAndHidesNoFailure(t *testing.T) {
 	}{
 		{"local/register clients=2 keys=12\nseed 1\nat 100ms snapshot db-m\nat 800ms restore db-m", "doubtful", "But a later recovery", 200},
 		{"local/register clients=2 keys=48 writes=100 think=20ms\nconfig checkpoint.records=16 checkpoint.target=0\nseed 2\n" +
-			"at 100ms disk db-m/data lost-sync\nat 600ms quiet", "doubtful", "another of its rows.*“durable”", 250},
+			"at 100ms disk db-m/data lost-sync\nat 600ms quiet", "damaged", "tore another page, and no intact copy.*“durable”", 250},
 		{"streaming/register clients=2 keys=6 think=10ms\nconfig standby.sync=off standby.promote=on\nseed 3\nat 200ms for 300ms cut db <-> db2",
 			"lost", "db2 takes over.*only because the plan's settings allow", 250},
-		{strings.TrimPrefix(course[7].Plan, header), "survived", "which db had synced. db2 got it only after the cut", 250},
+		{strings.TrimPrefix(readCourse(t)[7].Steps[0].Plan, header), "survived", "which db had synced. db2 got it only after the cut", 250},
 	} {
 		verdict := follow(t, header+c.plan+"\n", c.at*time.Millisecond, "answer").Life.Scenes[0]
 		require.Equal(t, c.fate, verdict.Kind, verdict.Text)
-		require.Regexp(t, c.text, verdict.Text)
+		require.Regexp(t, c.text, verdict.Text+" "+verdict.Note)
 	}
 }
 

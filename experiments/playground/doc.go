@@ -12,7 +12,7 @@
 //   - The inspector reruns the plan once, on the first selection, because the contents of all
 //     pages would make every recording large. Causes come from a second worker.
 //   - A followed write is a lesson that the worker makes on demand, from the inspector's steps and the recording.
-//     The demos' player shows it.
+//     The demos' player shows it. The course's lessons are made of the same scenes, when the site is built.
 //   - A node's log is read from its disk writes, by record checksum. Rejected: an inspection
 //     interface that every design must implement.
 //   - The trade-off page stores the model's inputs, because pilot runs take too long in a

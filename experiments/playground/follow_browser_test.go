@@ -3,6 +3,7 @@
 package playground
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"strings"
@@ -34,33 +35,83 @@ func (b tab) settle() {
 
 func (b tab) sentence() string { return strings.ReplaceAll(b.text("step-text"), "\u00a0", " ") }
 
-// checkCourse answers every stop with its one button, at three sizes.
+// describePicture lists the shapes of the lesson's picture and their columns. It leaves out text and heights,
+// so that neither a label nor a longer sentence above the picture can tell two steps apart.
+const describePicture = `[...document.querySelectorAll("#picture rect")].map(r => r.classList[0] + " " + Math.round(r.x.baseVal.value / r.ownerSVGElement.viewBox.baseVal.width * 10)).join()` +
+	` + [...document.querySelectorAll("#picture .synced-line")].map(l => l.previousSibling.textContent)`
+
+// takeCourse answers every prediction correctly, and calls visit at each screen. step is nil for a question, a prediction or a takeaway.
+func takeCourse(b tab, visit func(s *stop, step *step)) {
+	for _, s := range readCourse(b.t) {
+		require.Equal(b.t, s.Question, b.sentence())
+		require.Equal(b.t, len(s.Terms), b.count("#terms dd"))
+		visit(s, nil)
+		b.key("n")
+
+		for _, step := range s.Steps {
+			require.Equal(b.t, step.Text, b.sentence())
+			require.NotContains(b.t, b.text("feedback"), "✗")
+			visit(s, &step)
+			b.key("n")
+			if p := step.Prediction; p != nil {
+				require.Equal(b.t, p.Question, b.sentence())
+				visit(s, nil)
+				b.key(fmt.Sprint(p.Answer + 1))
+			}
+		}
+
+		require.Equal(b.t, s.Takeaway, b.sentence())
+		visit(s, nil)
+		b.key("n")
+	}
+	require.Equal(b.t, "quorum/register", b.text("title"), "the course ends in the free playground")
+}
+
+// checkCourse takes the course by keyboard, at three sizes.
 func checkCourse(b tab) {
 	b.settle()
-	require.Contains(b.t, b.sentence(), course[0].Question, "the playground opens on the course")
-
-	for _, size := range [][2]int64{{375, 667}, {1920, 1080}, {1366, 768}} {
+	for _, size := range [][2]int64{{375, 667}, {1920, 1080}} {
 		b.do(chromedp.EmulateViewport(size[0], size[1]))
-		for i, s := range course {
-			b.navigate(fmt.Sprintf(`document.getElementById("course").children[%d].click()`, i))
-			b.settle()
-			require.Contains(b.t, b.sentence(), s.Question)
-			require.Equal(b.t, 1, b.count("#navigation .primary"))
-			b.audit("auditLayout")
-
-			b.eval(`document.querySelector("#navigation .primary").focus()`)
-			b.key(kb.Enter)
-			require.Contains(b.t, b.sentence(), courseAnswers[i])
-			b.audit("auditLayout")
-		}
+		takeCourse(b, func(*stop, *step) { b.audit("auditLayout") })
+		b.navigate(`location.hash = "course=1"`)
+		b.settle()
 	}
+
+	// Within a stop, a picture must determine what a power cut does.
+	b.do(chromedp.EmulateViewport(1366, 768))
+	fates, seen := map[[2]string]string{}, map[string]bool{}
+	takeCourse(b, func(s *stop, step *step) {
+		b.audit("auditLayout")
+		require.Equal(b.t, "true", b.eval(`["step-text", "picture", "next-step"].every(id => document.getElementById(id).getBoundingClientRect().bottom <= innerHeight)`))
+		if step == nil || step.Cut != "" {
+			return
+		}
+
+		picture := [2]string{s.Title, b.eval(describePicture)}
+		fate := follow(b.t, step.Plan, step.Follow, step.Kind).Life.Scenes[0].Kind
+		require.Equal(b.t, cmp.Or(fates[picture], fate), fate, "%s: an earlier step has the picture of %q", s.Title, step.Kind)
+		fates[picture], seen[fate] = fate, true
+	})
+	require.True(b.t, seen["lost"] && seen["survived"])
+
+	// A cut leads back to its step, and the answers are kept.
+	b.navigate(`location.hash = "course=1&step=6&answers=0"`)
+	b.settle()
+	b.key("c")
+	require.Equal(b.t, "The write survived. ", b.text("step-kind"))
+	b.key("c")
+	require.Equal(b.t, "#course=1&step=6&answers=0", b.eval("location.hash"))
+
+	b.navigate(fmt.Sprintf(`location.hash = "follow=0&plan=%s"`, url.QueryEscape(header+"ndb/register\nseed 1\n")))
+	b.await(`document.getElementById("error").checkVisibility()`)
+	require.Contains(b.t, b.text("error"), "no acknowledged write")
 
 	// Only the second build has this design, and the menu does not list it.
 	b.startPlan(header + "cache-lake/register ops=20\nseed 1\n")
 	b.requireNativeHash()
 
-	// The switch keeps the stop and its power cut.
-	b.navigate(`location.hash = "course=7"`)
+	// An address of an earlier release names a stop and a scene. The switch keeps the power cut.
+	b.navigate(fmt.Sprintf(`location.hash = "follow=%d&stop=7&scene=written&plan=%s"`, courseTime, url.QueryEscape(firstStopOn("local"))))
 	b.settle()
 	b.key("c")
 	b.eval(`document.getElementById("switch-fpw").focus()`)
@@ -104,7 +155,7 @@ func checkPowerCuts(b tab, design string) {
 		require.NoError(b.t, err)
 		result, err := scenario.Measure(cut, experiments.Options{})
 		require.NoError(b.t, err)
-		require.Equal(b.t, result.Worst().Green(), strings.Contains(b.sentence(), "All checks hold"))
+		require.Equal(b.t, result.Worst().Green(), strings.Contains(b.text("step-note"), "All checks hold"))
 		b.press("#explore > summary", kb.Enter)
 		b.await(fmt.Sprintf(`document.getElementById("hash").textContent === "%016x"`, result.Hash))
 		b.key("c")
@@ -147,8 +198,8 @@ func BenchmarkFollow(bench *testing.B) {
 		return time.Since(start)
 	}
 	for bench.Loop() {
-		for i := range course {
-			b.navigate(fmt.Sprintf(`location.hash = "course=%d"`, i+1))
+		for i := range readCourse(bench) {
+			b.navigate(fmt.Sprintf(`location.hash = "course=%d&step=2"`, i+1))
 			b.settle()
 			slowestStep = max(slowestStep, timeKey("p"), timeKey("n"))
 			slowestCut = max(slowestCut, timeKey("c"))

@@ -16,7 +16,7 @@ import (
 var web embed.FS
 
 // viewerScripts share one scope, in this order.
-var viewerScripts = []string{"common.js", "cluster.js", "wal.js", "charts.js", "figures.js", "page.js", "mechanisms.js",
+var viewerScripts = []string{"common.js", "cluster.js", "wal.js", "charts.js", "figures.js", "page.js", "write.js", "mechanisms.js",
 	"undolog.js", "story.js", "inspector.js", "player.js", "lesson.js", "follow.js", "simulator.js", "faults.js", "menu.js", "tradeoff.js", "app.js"}
 
 // pageData is what the viewer starts from.
@@ -25,7 +25,7 @@ type pageData struct {
 	Recordings []*recording.Recording `json:"recordings,omitempty"` // lecture pages only
 	Scenarios  []string               `json:"scenarios,omitempty"`  // the playground only
 	Incidents  []incident             `json:"incidents,omitempty"`  // the playground only
-	Course     []stop                 `json:"course,omitempty"`     // the playground only
+	Course     []*stop                `json:"course,omitempty"`     // the playground only
 	Worker     string                 `json:"worker,omitempty"`     // the playground's worker script
 	Tradeoff   *tradeoff.Page         `json:"tradeoff,omitempty"`   // the playground only
 }

@@ -9,6 +9,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/internal/narrative"
 	"tornpage/experiments/internal/pagehistory"
 	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/moment"
@@ -174,6 +175,7 @@ func (r *recorder) finish(m *experiments.Measured) {
 		r.Verdicts = append(r.Verdicts, Verdict{v.Check, v.Result.String(), story.Rule(v.Check), v.What, v.Details})
 	}
 	r.Porcupine, r.Statements, r.Chart = porcupineTimeline(m), m.Statements(), m.Chart()
+	r.HasLostCommits = slices.ContainsFunc(r.Statements, func(s experiments.Statement) bool { return s.Kind == narrative.LostCommits })
 	var unfired []string
 	for _, i := range m.Unfired {
 		unfired = append(unfired, m.Plan.Steps[i].Action.String())

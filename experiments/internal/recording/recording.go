@@ -50,6 +50,9 @@ type Recording struct {
 
 	Story []Line `json:"story"` // empty until Tell is called
 
+	// HasLostCommits is set if a recovery lost acknowledged commits. Some settings allow that, so no check need fail.
+	HasLostCommits bool `json:"hasLostCommits"`
+
 	Verdicts []Verdict `json:"verdicts"` // worst first; without the checks that had nothing to check
 	// Porcupine is the HTML of porcupine's timeline for one group of keys, if the workload has keys.
 	Porcupine string             `json:"porcupine"`

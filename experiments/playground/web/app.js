@@ -1,6 +1,6 @@
 // Navigation and controls. The address holds the state: #demo=NAME&step=N&answers=LIST,
 // #plan=TEXT&at=NANOSECONDS&server=NAME&page=RELATION/BLOCK&step=N, #tradeoff=fpw with the sliders,
-// #course=N, or a WriteAddress.
+// #course=N&step=N&answers=LIST, or a WriteAddress.
 
 const MAX_INPUT_MIB = 64;
 const NOTE_WORDS = 30; // above the panels; the checks list the notes in full
@@ -172,10 +172,11 @@ const menu = simulator && new Menu(page.scenarios, page.incidents ?? [], page.le
 // openPlan simulates and shows a plan or bundle. An edit adds a history entry, so that Back undoes it.
 async function openPlan(input, { time, selection, request, edit = true } = {}) {
   scrollTo({ top: 0, behavior: "instant" });
-  const run = await simulate(input, { ...request, tell: true });
+  const incident = request?.addSteps || request?.set || request?.nextSeed ? undefined : menu.incidentHeading(String(input));
+  const unfixed = incident?.before && (await simulate(incident.before, { tell: true }));
+  const run = unfixed === null ? null : await simulate(input, { ...request, tell: true });
   if (!run && !edit && !pending) $("viewer").hidden = true; // the run before must not pass for that of the address
   if (!run) return;
-  const incident = menu.incidentHeading(String(input));
   showScreen("plan", {
     title: run.scenario, about: `${capitalize(run.about).replace("; ", ". Workload: ")}.`, choice: menu.addressOf(designOf(run.scenario)),
     notes: run.notes.length ? [firstWords(run.notes.join(" "), NOTE_WORDS)] : [], ...incident,
@@ -183,7 +184,11 @@ async function openPlan(input, { time, selection, request, edit = true } = {}) {
   menu.showWorkloads(run.scenario);
   showSwitches(run, (set) => openPlan(run.plan, { time: player.time, selection: inspector.selection, request: { set } }));
 
-  // Without a moment, a run opens where its trouble begins.
+  // Without a moment, a run opens where its trouble begins. An incident opens in the middle of its decisive statement.
+  const [own, before] = [run, unfixed].map((one) => one?.story.find(({ kind }) => kind === incident?.decisive));
+  const decisive = own ?? before;
+  player.story.incident = { decisive: incident?.decisive, before };
+  if (decisive) time ??= Math.max((decisive.at + (decisive.until || decisive.at)) / 2, own ? 0 : startOf(run));
   const failure = run.story.find(({ kind }) => kind === "headline");
   if (failure || run.faults.length) addCauses(run);
   showRun(run, time ?? (run.faults[0] ?? failure)?.at ?? startOf(run), "tornpage replay playground.plan");
@@ -207,9 +212,10 @@ async function openFrame(next, index) {
   const { lesson } = next;
   const { plan, hash } = lesson.runs[next.frames[index].step.run];
   if (pending) cancel();
-  const run = lessonRuns.get(plan) ?? (await simulate(plan));
+  const needsRun = !(next instanceof CourseStage); // the course's pictures are complete without a recording
+  const run = needsRun ? lessonRuns.get(plan) ?? (await simulate(plan)) : { hash, notes: [] };
   if (!run) return;
-  lessonRuns.set(plan, run);
+  if (needsRun) lessonRuns.set(plan, run);
   if (stage !== next) {
     cancelAnimationFrame(stage?.animation);
     $("explore").open = false;
@@ -245,12 +251,13 @@ function openAddress() {
   if (menu && !location.hash) history.replaceState(null, "", addressOf({ course: 1 }));
   const state = new URLSearchParams(location.hash.slice(1));
   const integer = (name) => (/^\d+$/.test(state.get(name)) ? Number(state.get(name)) : undefined);
+  const answers = state.get("answers")?.match(/-?\d+/g)?.map(Number) ?? [];
   $("fault").close();
   if (tradeoff && state.has("tradeoff")) {
     showScreen("tradeoff", TRADEOFF);
     return tradeoff.open(state);
   }
-  if (simulator && state.has("course")) return openStop(clamp(integer("course") ?? 1, 1, page.course.length));
+  if (simulator && state.has("course")) return new CourseStage(clamp(integer("course") ?? 1, 1, page.course.length), answers).open((integer("step") ?? 1) - 1);
   if (simulator && state.has("plan") && state.has("follow")) {
     return openWrite({ ...Object.fromEntries(state), follow: integer("follow") ?? 0, step: integer("step"), stop: integer("stop") });
   }
@@ -263,7 +270,6 @@ function openAddress() {
   const name = state.get("demo") ?? page.lessons[0].name;
   const found = page.lessons.find((candidate) => candidate.name === name);
   if (!found) return showError(`No demo is named "${name}". Available: ${page.lessons.map((l) => l.name).join(", ")}.`);
-  const answers = state.get("answers")?.match(/-?\d+/g)?.map(Number) ?? [];
   const next = new Stage(found, answers, (index) => openFrame(next, index));
   openFrame(next, (integer("step") ?? 1) - 1);
 }
@@ -288,6 +294,7 @@ function cancel() {
 }
 
 function moveStep(direction) {
+  if (stage?.onward && stage.index + direction === stage.frames.length) return stage.onward.click();
   if (stage && stage.index + direction >= 0 && stage.index + direction <= stage.limit) openFrame(stage, stage.index + direction);
 }
 

@@ -51,11 +51,11 @@ function createPicture(picture, { view, at_ns: at }, run, room) {
     return new ClusterView(picture, run, width, { only, notes, notesAt: at, since: view.from_ns || at, stretch });
   }
   if (view.logs) return new WALView(picture, run, width, view.logs, stretch);
-  if (view.commit) return Object.assign(new WALView(picture, run, width, undefined, Math.min(stretch, 2.5)), { followed: view.commit - 1 });
   if (view.lanes) return { show: (time) => drawLanes(picture, view.lanes, view.from_ns, at, time, room) };
   if (view.chain) return { show: (time) => drawChains(picture, view.chain.chains, time, room) };
   if (view.links) drawLinks(picture, view.links.records, room);
-  else if (view.stored) drawStoredChain(picture, view.stored, room);
+  else if (view.stored) drawChains(picture, [{ origin: "", image_ns: 0, deltas_ns: Array(view.stored.deltas).fill(0), rows: view.stored.rows }], 0, room);
+  else if (view.write) drawWrite(picture, view.write, room);
   else if (view.undo_log) drawUndoLog(picture, view.undo_log.records, room);
   else if (view.chart) drawFigure(picture, view.chart, room);
   else if (view.bars) drawComparison(picture, view.bars, room);

@@ -1,13 +1,54 @@
-// Follows one write in the lesson player, and cuts the power at one of its steps. The course is a list of such writes.
+// Follows one write in the lesson player, and cuts the power at one of its steps. A stop of the course contrasts such writes.
 
 /**
  * What the address says about a followed write. follow is the time from which the write is the first, and cut the kind of
- * the scene at which the power is cut. scene names the scene that is shown, and step does so after a cut. stop counts from 1.
- * @typedef {{plan: string, follow: number, scene?: string, cut?: string, step?: number, stop?: number}} WriteAddress
+ * the scene at which the power is cut. scene names the scene that is shown, and step does so after a cut.
+ * If the student came from the course, stop counts from 1, and back and answers are the step and the answers to return to.
+ * @typedef {{plan: string, follow: number, scene?: string, cut?: string, step?: number, stop?: number, back?: string, answers?: string}} WriteAddress
  */
-/** @typedef {{title: string, plan: string, at: number, scene: string, question: string, answer: string}} Stop */
 
-const FATES = { survived: "The write survived. ", doubtful: "The commit survived, but the run fails. ", lost: "The write is gone. ", damaged: "The database is damaged. " };
+const FATES = { survived: "The write survived. ", doubtful: "The commit survived, but a check fails. ", lost: "The write is gone. ", damaged: "The database is damaged. " };
+
+/**
+ * Shows what the course and a followed write add to a lesson's frame.
+ * @param {string} kind of the scene, which may be a fate
+ * @param {number|undefined} stop
+ * @param {string} label of the button for a power cut
+ * @param {?object} address to which that button leads; null disables it
+ */
+function showWriteControls(kind, stop, label, address) {
+  if (kind in FATES) Object.assign($("step-kind"), { textContent: FATES[kind], className: kind });
+  Object.assign($("cut-power"), { hidden: false, textContent: label, ariaDisabled: !address, onclick: () => address && (location.hash = addressOf(address)) });
+  $("course").hidden = !stop;
+  [...$("course").children].forEach((link, i) => (link.ariaCurrent = i + 1 === stop ? "step" : null));
+}
+
+/** CourseStage shows a stop of the course. Its steps were simulated when the site was built. */
+class CourseStage extends Stage {
+  /**
+   * @param {number} stop counts from 1
+   * @param {number[]} answers
+   */
+  constructor(stop, answers) {
+    const lesson = page.course[stop - 1];
+    super({ ...lesson, name: "course", title: `Stop ${stop}: ${lesson.title}`, choice: menu.addressOf(designOf(lesson.runs[0].plan.match(/^scenario +(\S+)/m)[1])) }, answers, (index) => openFrame(this, index));
+    Object.assign(this, { stop, onward: $("course").children[stop] });
+  }
+
+  get address() {
+    return { course: this.stop, step: this.index + 1, answers: this.answers };
+  }
+
+  show(index, run) {
+    super.show(index, run);
+    const { step: { kind, plan, follow, cut: earlierCut }, asks, first, last } = this.frames[index];
+    const isScene = !asks && !first && !last;
+    const cut = { plan, follow, cut: kind, stop: this.stop, back: index + 1, answers: this.answers };
+    showWriteControls(isScene ? kind : "", this.stop, "Cut the power here", isScene && !earlierCut ? cut : null);
+    if (last) Object.assign($("next-step"), { ariaDisabled: false, textContent: `Next: ${this.onward.ariaLabel ?? this.onward.textContent}` });
+    this.draw(false); // the room has changed
+  }
+}
 
 /** WriteStage shows the life of a write, or what a power cut does to it. */
 class WriteStage extends Stage {
@@ -19,54 +60,27 @@ class WriteStage extends Stage {
   constructor(place, { title, scenes }, run) {
     const runs = [{ plan: run.plan, hash: run.hash, replay: "tornpage replay write.plan" }];
     const steps = scenes.map((scene) => ({ ...scene, run: 0 }));
-
-    // At a stop, one click leads from the question to its answer.
-    const stop = page.course.find(({ plan }, i) => i + 1 === place.stop && plan.includes(run.scenario));
-    const [asked, answered] = [stop?.scene, stop?.answer].map((wanted) => steps.findIndex(({ kind }) => kind === wanted));
-    if (asked >= 0 && answered > asked) steps.splice(asked + 1, answered - asked - 1);
-
     const choice = menu.addressOf(designOf(run.scenario));
-    super({ name: "write", title: `${run.scenario}: ${title}`, choice, terms: [], steps, runs }, [], (index) => openFrame(this, index));
-    Object.assign(this, { place, stop, isCut: scenes[0].kind in FATES });
+    super({ name: "write", title: `${scenes[0].kind in FATES ? "Your power cut" : run.scenario}: ${title}`, choice, terms: [], steps, runs }, [], (index) => openFrame(this, index));
+    Object.assign(this, { place, isCut: scenes[0].kind in FATES });
   }
 
   /** @returns {WriteAddress} */
   get address() {
-    const { plan, follow, cut, stop } = this.place;
+    const { scene, cut, step, ...write } = this.place;
     const shown = this.isCut ? { cut, step: this.index + 1 } : { scene: this.frames[this.index].step.kind };
-    return { plan, follow, ...(stop && { stop }), ...shown };
+    return Object.fromEntries(Object.entries({ ...write, ...shown }).filter(([, value]) => value !== undefined));
   }
 
   show(index, run) {
     super.show(index, run);
-    const { kind, text: sentence } = this.frames[index].step;
-    $("step-kind").textContent = FATES[kind] ?? "";
-    $("step-kind").className = kind in FATES ? kind : "";
-    $("cut-power").hidden = false;
-    $("cut-power").textContent = this.isCut ? "Back to the write" : "Cut the power here";
-    $("cut-power").onclick = () => this.toggleCut();
-    showSwitches(run, (set) => openWrite({ ...this.address, step: 1 }, set));
-    if (!this.stop) return;
-
-    // The stop's own scene asks the question, and the others repeat it above their sentence.
-    const asks = kind === this.stop.scene;
-    const button = this.stop.answer === "cut" ? $("cut-power") : $("next-step");
-    $("feedback").hidden = false;
-    $("feedback").className = "";
-    $("feedback").textContent = asks ? sentence : this.stop.question;
-    if (asks) {
-      $("step-kind").textContent = "Question: ";
-      $("step-text").textContent = `${this.stop.question} Press “${button.textContent}” to see.`;
-      for (const other of [$("cut-power"), $("next-step")]) other.classList.toggle("primary", other === button);
-    }
-    $("course").hidden = false;
-    [...$("course").children].forEach((link, i) => (link.ariaCurrent = i + 1 === this.place.stop ? "step" : null));
-    this.draw(false); // the room has changed
-  }
-
-  toggleCut() {
     const { scene, cut, step, ...write } = this.address;
-    location.hash = addressOf(this.isCut ? { ...write, scene: cut } : { ...write, cut: scene });
+    const { kind } = this.frames[index].step;
+    if (!this.isCut) showWriteControls(kind, write.stop, "Cut the power here", { ...write, cut: scene });
+    else if (write.back) showWriteControls(kind, write.stop, "Back to the course", { course: write.stop, step: write.back, answers: write.answers ?? "" });
+    else showWriteControls(kind, write.stop, "Back to the write", { ...write, scene: cut });
+    showSwitches(run, (set) => openWrite({ ...this.address, step: 1 }, set));
+    this.draw(false); // the room has changed
   }
 }
 
@@ -87,12 +101,6 @@ async function openWrite(place, set) {
   const next = new WriteStage({ ...place, plan: life.plan }, life, recording);
   await next.open(next.isCut ? (place.step ?? 1) - 1 : next.frames.findIndex(({ step }) => step.kind === (place.scene ?? place.cut)));
   if (!document.activeElement.checkVisibility() || document.activeElement === document.body) $("navigation").querySelector(".primary").focus({ preventScroll: true });
-}
-
-/** @param {number} stop counts from 1 */
-function openStop(stop) {
-  const { plan, at, scene } = page.course[stop - 1];
-  return openWrite({ plan, follow: at, scene, stop });
 }
 
 /**

@@ -17,7 +17,7 @@ const STAGE_WIDTH = 620; // a wider stage magnifies the picture
  * @param {Lesson} lesson
  * @returns {Frame[]}
  */
-function listFrames({ question, steps, figure, takeaway }) {
+function listFrames({ question, steps, figure, comparison, takeaway }) {
   const frames = steps.flatMap((step, i) => {
     const frame = { step, text: step.text, reveals: steps[i - 1]?.prediction };
     return step.prediction ? [frame, { step, text: step.prediction.question, asks: step.prediction }] : [frame];
@@ -25,7 +25,8 @@ function listFrames({ question, steps, figure, takeaway }) {
   if (!question) return frames; // it is a write's life
 
   const opening = { step: steps[0], text: question, first: true };
-  return [opening, ...frames, { step: { ...steps.at(-1), view: { title: figure.title, chart: figure } }, text: takeaway, last: true }];
+  const view = figure ? { title: figure.title, chart: figure } : { title: "The runs compared", table: comparison };
+  return [opening, ...frames, { step: { ...steps.at(-1), view }, text: takeaway, last: true }];
 }
 
 /** Stage shows the frames of one lesson, and keeps the student's answers. */
@@ -87,9 +88,9 @@ class Stage {
     $("step-number").textContent = `${index + 1} / ${this.frames.length}`;
     $("step-kind").textContent = asks ? "Predict: " : first ? "Question: " : last ? "Takeaway: " : "";
     $("step-kind").className = "";
-    $("next-step").classList.add("primary");
-    $("cut-power").classList.remove("primary");
     $("step-text").textContent = sentence.replaceAll(/(?<=\d) (?=ms|KiB)/g, "\u00a0");
+    $("step-note").textContent = (!asks && !first && !last && step.note) || "";
+    $("next-step").textContent = "Next";
     $("stage-title").textContent = step.view.title;
     $("previous-step").ariaDisabled = index === 0;
     $("next-step").ariaDisabled = index === this.limit;
@@ -136,7 +137,7 @@ class Stage {
     const advance = () => {
       const time = Math.min(to, from + ((to - from) * (performance.now() - began)) / ANIMATION_MS);
       picture.show(time);
-      $("stage-clock").textContent = view.cluster || view.logs || view.commit || view.page || view.chain || view.stored || view.links ? `${(time / MILLISECOND).toFixed(1)} ms` : "";
+      $("stage-clock").textContent = view.cluster || view.logs || view.write || view.stored || view.page || view.chain || view.links ? `${(time / MILLISECOND).toFixed(1)} ms` : "";
       if (time < to) this.animation = requestAnimationFrame(advance);
     };
     advance();

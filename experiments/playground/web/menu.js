@@ -75,8 +75,9 @@ class Menu {
     for (const { title, plan: file } of this.incidents) {
       const [plan, fixed, source] = [withoutComments(file), applyFix(file), file.match(/https:\S+/)?.[0]];
       const says = (label) => commentsOf(file, label).join(" ");
-      if (withoutComments(input) === plan) return { title, source, about: says("lesson:"), fix: { label: says("fix:"), plan: fixed } };
-      if (input === fixed) return { title: `${title} (second run)`, source, about: says("outcome:"), fix: { label: "Back to the incident", plan } };
+      const decisive = says("decisive:");
+      if (withoutComments(input) === plan) return { title, source, decisive, about: says("lesson:"), fix: { label: says("fix:"), plan: fixed } };
+      if (input === fixed) return { title: `${title} (before and after)`, source, decisive, before: plan, about: says("outcome:"), fix: { label: "Back to the incident", plan } };
     }
   }
 

@@ -167,10 +167,12 @@ class Player {
 
   showVerdicts() {
     const { verdicts } = this.run;
-    const failed = verdicts.filter((verdict) => verdict.result !== "holds").length;
-    $("summary").textContent = failed ? `${failed} of ${verdicts.length} checks did not pass` : `All ${verdicts.length} checks passed`;
-    $("verdict").textContent = `${failed ? "✗" : "✓"} ${$("summary").textContent}`;
-    $("verdict").className = failed ? "wrong" : "right";
+    const [failed, undecided] = ["broken", "undecided"].map((wanted) => verdicts.filter(({ result }) => result === wanted).length);
+    const problems = [failed && `${failed} failed`, undecided && `${undecided} undecided`].filter(Boolean).join(", ");
+    const passed = this.run.hasLostCommits ? "Commits lost, as designed" : `All ${verdicts.length} checks passed`;
+    $("summary").textContent = problems ? `Checks: ${problems}` : passed;
+    $("verdict").textContent = `${failed ? "✗" : undecided ? "?" : this.run.hasLostCommits ? "!" : "✓"} ${$("summary").textContent}`;
+    $("verdict").className = problems || this.run.hasLostCommits ? "wrong" : "right";
     $("warnings").replaceChildren(...this.run.notes.map((note) => html("li", {}, note)));
     $("verdicts").replaceChildren(...verdicts.map(({ check, result, rule, what, details }) => {
       const mark = html("span", { class: "mark" }, { holds: "✓", broken: "✗" }[result] ?? "?");

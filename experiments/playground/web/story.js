@@ -7,6 +7,12 @@ const HEADLINE_WORDS = 50;
 const HEADLINE_KINDS = ["headline", "lost-commits", "stall", "refused-writes", "read-outage", "failover", "torn-pages", "anomalies", "slowdown", "log-gap",
   "server-events", "untested-steps"];
 
+// What a run says in place of an incident's decisive statement, if it has none of that kind.
+const ABSENCES = { headline: "No check failed.", "lost-commits": "No commit was lost.", stall: "Commits did not stall.", "server-events": "No server exited or restarted." };
+
+/** @type {(line: Line) => string} its first line, without the scenario, the seed and the faults */
+const summarize = ({ text }) => text.replace(/^\S+ seed \d+: \S+ \S+: |^What the servers did:\s*/, "").split("\n")[0].replace(/, (partly )?(during|after) ".*"/, "");
+
 /** @type {(line: Line) => boolean} */
 const isBadNews = ({ kind }) => ["headline", "event", "lost-commits"].includes(kind);
 
@@ -18,6 +24,8 @@ class Story {
   opened;
   /** @type {Line|undefined} the first torn page, unless only the final power cut tore it and no check minds */
   tear;
+  /** @type {{decisive?: string, before?: Line}} the kind of an incident's headline and, once its fix is applied, the headline without the fix */
+  incident = {};
 
   /** @param {Player} player */
   constructor(player) {
@@ -38,7 +46,7 @@ class Story {
     const tear = told.find(({ kind, at, page }) => kind === "torn-pages" && page && (at < this.player.run.workloadEnd || failure?.page));
     this.tear = tear && { ...tear, page: failure?.page || tear.page };
 
-    const kinds = HEADLINE_KINDS.filter((kind) => kind !== "torn-pages" || tear);
+    const kinds = [this.incident.decisive, ...HEADLINE_KINDS.filter((kind) => kind !== "torn-pages" || tear)];
     this.headline = kinds.map((kind) => this.lines.find((line) => line.kind === kind)).find(Boolean);
     this.opened = this.lines.find(({ kind, at }) => kind === opened?.kind && at === opened.at);
     this.show();
@@ -60,6 +68,12 @@ class Story {
     $("statement").textContent = sentence;
     $("statement-details").textContent = details.map((detail) => detail.trim()).join(" · ");
     $("story").classList.toggle("failure", Boolean(line && isBadNews(line)));
+
+    const { decisive, before } = this.incident;
+    if ($("story").classList.toggle("compared", Boolean(before && !this.opened))) {
+      $("statement").textContent = `Before: ${summarize(before)}`;
+      $("statement-details").textContent = `After: ${line?.kind === decisive ? summarize(line) : ABSENCES[decisive] ?? "This did not happen."}`;
+    }
 
     const [number, count] = [this.lines.indexOf(this.opened) + 1, this.lines.length];
     $("statement-number").textContent = number ? `${number} of ${count}` : `${count} statement${count === 1 ? "" : "s"}`;

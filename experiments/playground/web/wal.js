@@ -13,7 +13,6 @@ const dot = (style) => (cx, cy) => svg("circle", { cx, cy, r: 3.2, class: style 
 /** @type {(left: number, right: number, y: number) => SVGElement} */
 const bracket = (left, right, y) => svg("path", { class: "flush", d: `M${left} ${y - 2}v4H${right}v-4` });
 const WAL_SYMBOLS = {
-  followed: { label: "this write's commit", tone: "followed" },
   change: { label: "page change", symbol: (x, y) => rect(x - 1, y - 3, 2, 6, "muted", 0) },
   image: { label: "with a full-page image", symbol: (x, y) => rect(x - 3, y - 7, 6, 14, "page-image") },
   commit: { label: "commit", symbol: dot("commit") },
@@ -24,9 +23,6 @@ const WAL_SYMBOLS = {
 };
 
 class WALView {
-  /** @type {?number} the index of a commit record to point at */
-  followed = null;
-
   /**
    * @param {SVGSVGElement} picture
    * @param {object} run
@@ -47,7 +43,7 @@ class WALView {
     this.used = new Set(); // the legend's entries
     if (this.run.records.length) this.drawLogs(time);
     else this.drawValue("Commits acknowledged to clients", countUntil(this.run.commits, time));
-    for (const { node, name, values } of this.only || this.followed !== null ? [] : this.run.gauges) {
+    for (const { node, name, values } of this.only ? [] : this.run.gauges) {
       if (name === MEMBER_GAUGE) continue; // the cluster diagram shows it
       this.drawValue(node ? `${node}: ${name}` : name, countUntil(values, time) ? valueAt(values, time) : "–");
     }
@@ -97,18 +93,14 @@ class WALView {
   }
 
   /**
-   * Frames the followed commit, or else lets a click on the column of a commit follow it.
+   * Lets a click on the column of a commit follow it.
    * @type {(first: number, written: number, top: number) => void}
    */
   drawCommitTargets(first, written, top) {
-    const column = (i, style) => rect(this.left + (i - first - 0.14) * this.pitch - 1, top, this.pitch + 2, this.y - top, style, 3);
-    if (this.followed !== null && this.followed >= first) {
-      this.used.add(WAL_SYMBOLS.followed);
-      this.shapes.push(column(this.followed, "followed"));
-    }
+    const column = (i) => rect(this.left + (i - first - 0.14) * this.pitch - 1, top, this.pitch + 2, this.y - top, "target editing", 3);
     for (let i = first; i < written && this.picture.id === "wal"; i++) {
       const { at, commit, acknowledged } = this.run.records[i];
-      if (commit && acknowledged) this.shapes.push(withTooltip(update(column(i, "target editing"), { "data-commit": at }), "Follow this commit"));
+      if (commit && acknowledged) this.shapes.push(withTooltip(update(column(i), { "data-commit": at }), "Follow this commit"));
     }
   }
 

@@ -20,30 +20,25 @@ import (
 // gossipMark is where a storage node of the design quorum has fetched WAL from a peer.
 const gossipMark = "quorum.gossip-filled"
 
+// longWait is how long a commit must wait for its next copy to get a scene about that.
+const longWait = 20 * time.Millisecond
+
 // Scene is one step in the life of a write. It has the JSON of demo.Step, so that the lesson player shows it.
 type Scene struct {
-	Kind string        `json:"kind"` // names the scene in an address
-	At   time.Duration `json:"at_ns"`
-	Text string        `json:"text"`
-	View View          `json:"view"`
+	Kind    string        `json:"kind"` // names the scene in an address
+	At      time.Duration `json:"at_ns"`
+	Text    string        `json:"text"`
+	View    View          `json:"view"`
+	Note    string        `json:"note,omitempty"` // shown below the text
+	Outcome string        `json:"-"`              // a few words for a comparison of runs, or ""
 }
 
-// View is the picture of a scene. Exactly one of the fields after From is set.
+// View is the picture of a scene. It has one of Write, Chain and Table.
 type View struct {
-	Title string        `json:"title"`
-	From  time.Duration `json:"from_ns,omitempty"` // the picture plays from this time
-
-	Page    *PageView    `json:"page,omitempty"`
-	Chain   *ChainView   `json:"stored,omitempty"`
-	Commit  int          `json:"commit,omitempty"` // the WAL, with a mark on this record, counted from 1
-	Cluster *ClusterView `json:"cluster,omitempty"`
-	Table   []TableRow   `json:"table,omitempty"`
-}
-
-// ClusterView has the JSON of demo.ClusterView.
-type ClusterView struct {
-	Nodes []string          `json:"nodes"`
-	Notes map[string]string `json:"notes"`
+	Title string     `json:"title"`
+	Write *WriteView `json:"write,omitempty"`
+	Chain *ChainView `json:"stored,omitempty"`
+	Table []TableRow `json:"table,omitempty"`
 }
 
 // TableRow has the JSON of demo.TableRow.
@@ -59,9 +54,11 @@ type Write struct {
 	*inspector
 	run    *recording.Recording
 	index  int // of its commit record in the recording
+	change int // the index of the record that changed the row
 	commit recording.WALRecord
 	writer *recording.Node
 	client string
+	isLost bool // in a power cut
 
 	page   page.ID
 	record *pagehistory.Record // that changed the row
@@ -71,8 +68,8 @@ type Write struct {
 }
 
 // FindWrite returns the first write whose commit record is appended at or after a time, or else the last one.
-// The recording must have its pages.
-func FindWrite(r *recording.Recording, at time.Duration) (*Write, error) {
+// It considers only writes that are acknowledged before end. The recording must have its pages.
+func FindWrite(r *recording.Recording, at, end time.Duration) (*Write, error) {
 	if r.Encrypted {
 		return nil, errors.New("a write cannot be followed onto encrypted disks")
 	}
@@ -80,7 +77,7 @@ func FindWrite(r *recording.Recording, at time.Duration) (*Write, error) {
 	var last *Write
 	in := newInspector(r.Pages)
 	for i, commit := range r.Records {
-		if !commit.Commit || commit.Op == nil {
+		if !commit.Commit || commit.Op == nil || commit.Acknowledged >= end {
 			continue
 		}
 		if w := in.newWrite(r, i); w.record != nil {
@@ -91,8 +88,12 @@ func FindWrite(r *recording.Recording, at time.Duration) (*Write, error) {
 		}
 	}
 	if last == nil {
-		return nil, errors.New("this run has no acknowledged write that changes a page and commits in the WAL; choose another design or workload")
+		return nil, fmt.Errorf("until %s, this run has no acknowledged write that changes a page and commits in the WAL; choose another design, workload or moment", formatTime(end))
 	}
+
+	last.change = slices.IndexFunc(r.Records, func(c recording.WALRecord) bool {
+		return c.LSN == last.record.End.String() && c.Discarded > last.commit.Appended
+	})
 	return last, nil
 }
 
@@ -125,17 +126,16 @@ func (in *inspector) newWrite(r *recording.Recording, index int) *Write {
 
 // Life returns the scenes of the write in time order, until a time or the end of the workload.
 func (w *Write) Life(end time.Duration) []Scene {
-	scenes := slices.Concat(w.pageScenes(), w.logScenes(), w.replicaScene())
+	scenes := slices.Concat(w.pageScenes(), w.logScenes(), w.replicaScenes())
 	scenes = slices.DeleteFunc(scenes, func(s Scene) bool { return s.At >= min(end, w.run.WorkloadEnd) })
-
-	// Storage may apply a record before its commit is durable. That would interrupt the story of the commit.
-	for i, s := range scenes {
-		if s.View.Chain != nil {
-			scenes[i].At = max(s.At, w.commit.Acknowledged+1)
-		}
-	}
 	slices.SortStableFunc(scenes, func(a, b Scene) int { return cmp.Compare(a.At, b.At) })
 	return scenes
+}
+
+// scene returns a scene with the picture of its moment.
+func (w *Write) scene(kind string, at time.Duration, text, outcome string) Scene {
+	steps := w.pageSteps(w.writer)
+	return Scene{Kind: kind, At: at, Text: text, View: w.view(at, steps[stepsUntil(steps, at)-1].Page), Outcome: outcome}
 }
 
 // pageSteps returns the steps of the write's page on a server, or none if it does not have the page.
@@ -151,10 +151,6 @@ func stepsUntil(steps []Step, at time.Duration) int {
 	return sort.Search(len(steps), func(i int) bool { return steps[i].At > at })
 }
 
-func (w *Write) pageView(server *recording.Node, s Step) View {
-	return View{Title: fmt.Sprintf("%s: %s", server.Name, w.catalog.name(w.history, w.page)), Page: s.Page, Chain: s.Chain}
-}
-
 // pageScenes follows the row from the buffer pool to a data file or to a chain of deltas.
 func (w *Write) pageScenes() (scenes []Scene) {
 	server, steps := w.writer, w.pageSteps(w.writer)
@@ -166,7 +162,16 @@ func (w *Write) pageScenes() (scenes []Scene) {
 		if w.isOverwritten(steps[i].Event) && kind != "change" {
 			text += " A later write has changed the row again."
 		}
-		scenes, steps = append(scenes, Scene{kind, steps[i].At, text, w.pageView(server, steps[i])}), steps[i:]
+
+		scene := w.scene(kind, steps[i].At, text, "")
+		if chain := steps[i].Chain; chain != nil {
+			// Storage may apply a record before its commit is durable. That would interrupt the story of the commit.
+			scene.At, scene.View = max(scene.At, w.commit.Acknowledged+1), View{Title: "The row's page on " + server.Name, Chain: chain}
+			if kind == "delta" {
+				scene.Outcome = "a read replays " + format.Plural(chain.Deltas, "delta")
+			}
+		}
+		scenes, steps = append(scenes, scene), steps[i:]
 		return true
 	}
 	hasRow := func(v *pagehistory.Version) bool { return page.LSNOf(w.page, v.Page()) >= w.record.End }
@@ -182,7 +187,7 @@ func (w *Write) pageScenes() (scenes []Scene) {
 		add("buffered", func(e pagehistory.Event) bool { return e.Kind == pagehistory.Buffered && hasRow(e.Buffer) },
 			"The page leaves the buffer pool. It goes to the double-write buffer first, and is synced there.")
 		add("written", func(e pagehistory.Event) bool { return e.Kind == pagehistory.Written && hasRow(e.File) },
-			"The page is written to its data file. Until that file is synced, a power cut can keep some sectors of the write and lose others.")
+			"The page is written to its data file, but not yet synced. By the write-ahead rule, a page may be written only after its changes are synced in the WAL.")
 		if i := slices.IndexFunc(changed, func(s Step) bool { return s.last.Kind == pagehistory.CheckpointBegun && s.At > w.commit.Appended }); i >= 0 {
 			add("checkpoint", func(e pagehistory.Event) bool { return e.Kind == pagehistory.CheckpointDone && e.At >= changed[i].At },
 				"A checkpoint has synced the data file. Redo now starts after this write, so its WAL can be recycled.")
@@ -240,73 +245,89 @@ func (w *Write) copies() (copies []walCopy, logs []*recording.Node) {
 	return copies, logs
 }
 
+// flushedTogether returns the other commit records that the first flush of this one covered.
+func (w *Write) flushedTogether() (records []int) {
+	copies, _ := w.copies()
+	if len(copies) == 0 {
+		return nil
+	}
+	for _, c := range copies[0].node.Log {
+		if c.Synced == copies[0].Synced && w.run.Records[c.Record].Commit && c.Record != w.index {
+			records = append(records, c.Record)
+		}
+	}
+	return records
+}
+
 // logScenes follows the commit record to the disks, and the answer to the client.
 func (w *Write) logScenes() []Scene {
 	copies, logs := w.copies()
 	commit, writer := w.commit, w.writer.Name
-	wal := View{Title: "The WAL on each node", Commit: w.index + 1}
-	cluster := func(from, at time.Duration) View {
-		view := &ClusterView{Nodes: []string{w.client, writer}, Notes: map[string]string{}}
-		for _, node := range logs {
-			view.Nodes = append(view.Nodes, node.Name)
-			if w.run.Stored(node.Name, at)[w.index] {
-				view.Notes[node.Name] = "✓ synced"
-			}
-		}
-		return View{Title: "Who has synced the commit record", From: from, Cluster: view}
-	}
+	scenes := []Scene{w.scene("append", commit.Appended, writer+" appends the commit record to the WAL. It is still only in memory.", "")}
 
-	text := fmt.Sprintf("%s appends the commit record at LSN %s. It is still only in memory.", writer, commit.LSN)
-	scenes := []Scene{{"append", commit.Appended, text, wal}}
-
-	text = fmt.Sprintf("%s is told that its write has committed, %s after it asked.", w.client, formatTime(commit.Op.End-commit.Op.Start))
+	waited := formatTime(commit.Op.End - commit.Op.Start)
+	text := fmt.Sprintf("%s is told that its write has committed, %s after it asked.", w.client, waited)
+	answer := w.scene("answer", commit.Acknowledged, text, "committed after "+waited)
 	if len(copies) == 0 || copies[0].Synced > commit.Acknowledged {
-		text += " No disk is known to have the commit yet."
-	}
-	answer := Scene{"answer", commit.Acknowledged, text, cluster(commit.Appended, commit.Acknowledged)}
-	if steps := w.pageSteps(w.writer); len(logs) == 1 && steps[0].Page.File != nil { // one server makes a dull cluster
-		answer.View = w.pageView(w.writer, steps[stepsUntil(steps, answer.At)-1])
+		answer.Text += " No disk is known to have the commit yet."
 	}
 	if len(copies) == 0 {
 		return append(scenes, answer)
 	}
 
-	first, together := copies[0], -1
-	for _, c := range first.node.Log {
-		if c.Synced == first.Synced && w.run.Records[c.Record].Commit {
-			together++
-		}
+	// A page can be written before its transaction commits. The flush that allows this then needs a scene of its own.
+	first := copies[0]
+	if i := slices.IndexFunc(first.node.Log, func(c recording.Copy) bool { return c.Record == w.change }); i >= 0 && first.node.Log[i].Synced < first.Synced {
+		scenes = append(scenes, w.scene("ahead", first.node.Log[i].Synced, first.node.Name+" flushes its WAL as far as the change, without the commit record.", ""))
 	}
-	text = fmt.Sprintf("%s syncs its WAL, with this commit record. No other commit was waiting for that flush.", first.node.Name)
-	if together > 0 {
-		text = fmt.Sprintf("%s syncs its WAL. The one flush covers this commit and %s: that is group commit.", first.node.Name, format.Plural(together, "other"))
+
+	together := w.flushedTogether()
+	text = first.node.Name + " flushes its WAL: the commit record is now on its disk."
+	if len(together) > 0 {
+		queued := w.run.Records[max(w.index, slices.Max(together))].Appended
+		scenes = append(scenes, w.scene("queued", queued, "The commit records of several clients are waiting in memory for the next flush.", ""))
+		text += fmt.Sprintf(" The one flush covers this commit and %s: that is group commit.", format.Plural(len(together), "other"))
 	}
-	scenes = append(scenes, Scene{"flush", first.Synced, text, wal})
+	scenes = append(scenes, w.scene("flush", first.Synced, text, format.Plural(len(together)+1, "commit")+" in one flush"))
 
 	if n := commit.Required; n > 1 && n <= len(copies) && copies[n-1].Synced <= commit.Acknowledged {
+		if at := first.Synced + longWait; at < copies[n-1].Synced {
+			count := slices.IndexFunc(copies, func(c walCopy) bool { return c.Synced > at })
+			text = fmt.Sprintf("%s still has no answer: the commit record has only %d of the %d copies that %s waits for.", w.client, count, n, writer)
+			scenes = append(scenes, w.scene("waiting", at, text, fmt.Sprintf("no answer with %d of %d copies", count, n)))
+		}
+
 		last := copies[n-1]
 		text = fmt.Sprintf("Now %d of the %d %ss have synced it. That is the write quorum: %s waits for their replies, and for no others.", n, len(logs), last.node.Role, writer)
 		if n == len(logs) {
-			text = fmt.Sprintf("%s has synced it too, and replies. %s answers the client only after that reply.", last.node.Name, writer)
+			text = fmt.Sprintf("%s has synced the commit record too, and replies. %s answers the client only after that reply.", last.node.Name, writer)
 		}
-		scenes = append(scenes, Scene{"copies", last.Synced, text, cluster(commit.Appended, last.Synced)})
+		scenes = append(scenes, w.scene("copies", last.Synced, text, ""))
 	}
-	scenes = append(scenes, answer)
+	return slices.Concat(scenes, []Scene{answer}, w.lateScenes(copies[len(copies)-1], len(copies)))
+}
 
-	// A copy is late if it takes twice as long as the client waited.
-	if last := copies[len(copies)-1]; len(copies) > 1 && last.Synced > commit.Acknowledged+commit.Op.End-commit.Op.Start {
-		text = fmt.Sprintf("%s syncs the commit record only now, %s after the client was answered.", last.node.Name, formatTime(last.Synced-commit.Acknowledged))
-		view := cluster(commit.Appended, last.Synced)
-		if fetches := w.run.Marks(last.node.Name, gossipMark).Between(commit.Appended, last.Synced+1); len(fetches) > 0 {
-			fetched := fetches[len(fetches)-1]
-			peer := w.lastSender(last.node, fetched.At)
-			text += fmt.Sprintf(" It had found a gap in its log, and fetched the missing records from its peer %s: that is gossip.", peer)
-			view.From = max(view.From, fetched.At-2*time.Millisecond)
-			view.Cluster.Notes[last.node.Name] = "✓ from " + peer
-		}
-		scenes = append(scenes, Scene{"late", last.Synced, text, view})
+// lateScenes shows the last of several copies, if it takes twice as long as the client waited.
+func (w *Write) lateScenes(last walCopy, copies int) (scenes []Scene) {
+	commit, name := w.commit, last.node.Name
+	if copies < 2 || last.Synced <= commit.Acknowledged+commit.Op.End-commit.Op.Start {
+		return nil
 	}
-	return scenes
+
+	if i := slices.IndexFunc(last.node.Log, func(c recording.Copy) bool { return c.Record > w.index }); i >= 0 && last.node.Log[i].Synced < last.Synced {
+		scenes = append(scenes, w.scene("gap", last.node.Log[i].Synced, name+" syncs later records, but still lacks this write: its WAL has a gap.", ""))
+	}
+
+	text := fmt.Sprintf("%s syncs the commit record only now, %s after the client was answered.", name, formatTime(last.Synced-commit.Acknowledged))
+	late := w.scene("late", last.Synced, text, "")
+	if fetches := w.run.Marks(name, gossipMark).Between(commit.Appended, last.Synced+1); len(fetches) > 0 {
+		peer := w.lastSender(last.node, fetches[len(fetches)-1].At)
+		late.Text += fmt.Sprintf(" It has fetched the missing records from its peer %s: that is gossip.", peer)
+		disk := late.View.Write.Disk
+		place := &disk[slices.IndexFunc(disk, func(p Place) bool { return p.Server == name })]
+		place.Fetched, place.Note = peer, "✓ fetched from "+peer
+	}
+	return append(scenes, late)
 }
 
 // lastSender returns the peer whose message reached a node last before a time.
@@ -320,8 +341,8 @@ func (w *Write) lastSender(node *recording.Node, at time.Duration) (peer string)
 	return peer
 }
 
-// replicaScene shows the first read view that passes the commit, with what clients read before and after.
-func (w *Write) replicaScene() []Scene {
+// replicaScenes shows the first read view that passes the commit, with what clients read before and after.
+func (w *Write) replicaScenes() []Scene {
 	for _, node := range w.run.Nodes {
 		applied := node.Applied.Between(w.commit.Appended, min(w.commit.Discarded, w.run.WorkloadEnd))
 		i := slices.IndexFunc(applied, func(s recording.Sample) bool { return s.Value > int64(w.index) })
@@ -329,26 +350,32 @@ func (w *Write) replicaScene() []Scene {
 			continue
 		}
 
-		text := fmt.Sprintf("%s has replayed the commit record, so its read view passes the write. Its readers saw none of the transaction before, and now see all of it.", node.Name)
-		view := View{Title: "The WAL on each node", Commit: w.index + 1}
-		if table := w.readsOn(node.Name); len(table) > 2 {
-			view = View{Title: "What clients read on " + node.Name, Table: table}
+		text := fmt.Sprintf("%s has replayed the commit record. Its readers saw none of the transaction before, and now see all of it.", node.Name)
+		replayed := w.scene("replica", applied[i].At, text, "")
+		table, staleAt := w.readsOn(node.Name)
+		if len(table) < 4 || table[len(table)-1].Tone != "good" || staleAt < w.commit.Appended {
+			return []Scene{replayed}
 		}
-		return []Scene{{"replica", applied[i].At, text, view}}
+
+		title := "What clients read on " + node.Name
+		replayed.View, replayed.Outcome = View{Title: title, Table: table}, "readers see all of the write"
+		text = node.Name + " has not replayed the commit record yet, so its readers still get the old values."
+		return []Scene{{Kind: "stale", At: min(staleAt, replayed.At-1), Text: text, View: View{Title: title, Table: table[:len(table)-1]}, Outcome: "readers see none of the write"}, replayed}
 	}
 	return nil
 }
 
-// readsOn lists the write, and the nearest reads of its keys on a replica.
-func (w *Write) readsOn(replica string) []TableRow {
+// readsOn lists the write, and the nearest reads of its keys on a replica. staleAt is the time of the last read that misses it.
+func (w *Write) readsOn(replica string) (table []TableRow, staleAt time.Duration) {
 	op := w.commit.Op
 	if len(op.Keys) == 0 || len(op.Keys) > 4 {
-		return nil
+		return nil, 0
 	}
 	header, written := []string{""}, []string{"This write"}
 	for i, key := range op.Keys {
 		header, written = append(header, fmt.Sprint("key ", key)), append(written, fmt.Sprint(op.Values[i]))
 	}
+	header, written = append(header, "sees"), append(written, "")
 
 	var before, after []TableRow
 	for _, read := range w.run.Result.History.Ops {
@@ -361,10 +388,10 @@ func (w *Write) readsOn(replica string) []TableRow {
 			cells = append(cells, fmt.Sprint(read.Results[slices.Index(read.Keys, key)]))
 		}
 		if read.Token < op.Token {
-			before = append(before, TableRow{cells, "neutral"})
+			before, staleAt = append(before, TableRow{append(cells, "none of it"), "neutral"}), read.End
 		} else {
-			after = append(after, TableRow{cells, "good"})
+			after = append(after, TableRow{append(cells, "all of it"), "good"})
 		}
 	}
-	return slices.Concat([]TableRow{{Cells: header}, {written, "good"}}, before[max(0, len(before)-2):], after[:min(1, len(after))])
+	return slices.Concat([]TableRow{{Cells: header}, {written, "good"}}, before[max(0, len(before)-2):], after[:min(1, len(after))]), staleAt
 }

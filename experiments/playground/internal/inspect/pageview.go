@@ -17,6 +17,8 @@ type PageView struct {
 	Omitted int          `json:"omitted"`          // further records
 	Buffer  *PageCopy    `json:"buffer,omitempty"` // if the server has a double-write buffer
 	File    *PageCopy    `json:"file,omitempty"`   // if it has data files
+
+	hasImage bool // redo would start from a full-page image that is no later than the pinned record
 }
 
 // PageCopy is the page in the buffer pool, in the double-write buffer or in its data file.
@@ -27,6 +29,8 @@ type PageCopy struct {
 	Writes  []int    `json:"writes"`  // the write that each sector came from; 0 for none, or unlogged
 	Check   string   `json:"check"`   // whether a stored copy passes its verification
 	Rows    []string `json:"rows"`    // the same ones in every copy
+
+	lsn page.LSN
 }
 
 // PageRecord is a WAL record that changes the page, or a checkpoint, which has only a label.
@@ -45,6 +49,9 @@ func (p *filePage) step(events []pagehistory.Event, w *writes, pinned *pagehisto
 	live := slices.DeleteFunc(slices.Clone(p.records[:p.logged]), func(r *pagehistory.Record) bool { return r.IsLost(e.Number) })
 	v := &PageView{Focus: "file", Pool: PageCopy{State: "no dirty copy"}}
 	p.listRecords(v, w, live, cmp.Or(e.Record, pinned))
+	v.hasImage = pinned != nil && slices.ContainsFunc(live, func(r *pagehistory.Record) bool {
+		return r.Image && r.End <= pinned.End && w.number(r) > p.checkpointed
+	})
 
 	switch {
 	case e.Record != nil:
@@ -104,7 +111,7 @@ func (p *filePage) describe(w *writes, v *pagehistory.Version, state string, row
 	} else if v == nil {
 		return &PageCopy{State: "does not have the page"}
 	}
-	c := &PageCopy{LSN: p.lsnOf(v).String(), State: state, Check: verify(p.id, v.Page()), Rows: w.rows(v).describe(rows)}
+	c := &PageCopy{lsn: p.lsnOf(v), LSN: p.lsnOf(v).String(), State: state, Check: verify(p.id, v.Page()), Rows: w.rows(v).describe(rows)}
 
 	// A healthy page can differ too, by hints that are not logged. Redo also applies old records to a page of parts.
 	intended := p.intended(v)

@@ -17,9 +17,11 @@ import (
 const (
 	survived = "survived"
 	lost     = "lost"
-	doubtful = "doubtful" // its commit survived, but a check fails
-	damaged  = "damaged"  // the server does not start, or the row's page stays torn in a run that fails
+	doubtful = "doubtful" // its commit survived, but a check fails, perhaps through this cut
+	damaged  = "damaged"  // the server does not start, or a page that this cut tore stays torn in a run that fails
 )
+
+var outcomes = map[string]string{survived: "the write survived", lost: "the write is gone", doubtful: "a check fails", damaged: "the database is damaged"}
 
 // PowerCut returns the plan step that cuts the writer's power just after a time.
 func (w *Write) PowerCut(at time.Duration) string {
@@ -37,25 +39,39 @@ func (w *Write) Aftermath(rerun *recording.Recording, at time.Duration) ([]Scene
 
 	// The rerun has a history of its own, in which the same change has the same position.
 	after := *w
-	after.inspector, after.run = newInspector(rerun.Pages), rerun
+	after.inspector, after.run, after.writer = newInspector(rerun.Pages), rerun, rerun.Node(w.writer.Name)
 	after.record = rerun.Pages.Records(w.page)[slices.Index(w.history.Records(w.page), w.record)]
 
 	cut := at + 1
 	recovered := rerun.Opened.Next(cut)
-	steps := after.pageSteps(w.writer)
-	later := stepsUntil(steps, cut)
 
-	fate, text := after.verdict(cut, recovered)
-	verdict := Scene{fate, cut, text, after.pageView(w.writer, steps[later-1])}
-	if steps[later-1].Page.File == nil && after.isLogged(cut) {
-		verdict.At, verdict.View = min(recovered, rerun.End), View{Title: "The WAL on each node, after recovery", Commit: w.index + 1}
+	fate, text := after.commitFate(cut, recovered)
+	tear, isRepaired := after.describeTear(cut)
+	fate, checks := after.judgeChecks(fate, cut, isRepaired)
+	after.isLost = fate == lost
+	scenes := []Scene{after.scene(fate, cut, text+tear, outcomes[fate])}
+	scenes[0].Note = checks
+
+	// Redo also replays a write without a commit record, and a deposed writer replays one that it must then discard. No reader sees either.
+	isFailover := recovered != recording.Never && rerun.Opened.At(recovered) != rerun.Opened.At(at)
+	if after.isLost || !after.isLogged(cut) || isFailover {
+		return scenes, nil
 	}
 
-	scenes := []Scene{verdict}
-	for _, s := range steps[later:] {
-		if s.At <= recovered && s.At < rerun.WorkloadEnd && s.Page.File != nil {
-			scenes = append(scenes, Scene{"recovery", s.At, s.Text, after.pageView(w.writer, s)})
+	steps := after.pageSteps(after.writer)
+	for _, s := range steps[stepsUntil(steps, at):] {
+		kind := "recovery"
+		if s.last.Kind == pagehistory.Torn {
+			kind = "torn"
+		} else if s.last.Kind == pagehistory.Replayed && s.last.Record.Image {
+			kind, s.Text = "restored", "Redo copies the page image from the WAL into the buffer pool, whatever the data file holds."
 		}
+		if s.At <= recovered && s.At < rerun.WorkloadEnd && s.Page.File != nil && s.last.Kind != pagehistory.Stopped {
+			scenes = append(scenes, Scene{Kind: kind, At: s.At, Text: s.Text, View: after.view(s.At, s.Page)})
+		}
+	}
+	if fate == survived {
+		scenes = append(scenes, after.scene("recovered", recovered, w.writer.Name+" has finished its recovery, which kept the write.", outcomes[fate]))
 	}
 	return scenes, nil
 }
@@ -63,43 +79,58 @@ func (w *Write) Aftermath(rerun *recording.Recording, at time.Duration) ([]Scene
 // isLogged reports whether the commit record was appended before a power cut. If not, another one takes its place in the recording.
 func (w *Write) isLogged(cut time.Duration) bool { return w.commit.Appended < cut }
 
-// verdict returns the write's fate, and the reasons for it.
-func (w *Write) verdict(cut, recovered time.Duration) (fate, text string) {
-	fate, text = w.commitFate(cut, recovered)
-	tear, isRepaired := w.describeTear(cut)
-
-	var failed []string
+// judgeChecks says what the run's checks found, and corrects the write's fate if a failure may be due to the cut.
+func (w *Write) judgeChecks(fate string, cut time.Duration, isRepaired bool) (_, text string) {
+	checks := map[string][]string{}
 	for _, v := range w.run.Verdicts {
-		if v.Result != checkers.Holds.String() {
-			failed = append(failed, "“"+v.Check+"”")
-		}
+		checks[v.Result] = append(checks[v.Result], "“"+v.Check+"”")
 	}
+	failed := checks[checkers.Broken.String()]
+	if failed != nil {
+		text = fmt.Sprintf("Failed checks: %s. ", format.List(failed))
+	}
+	if undecided := checks[checkers.Undecided.String()]; undecided != nil {
+		text += fmt.Sprintf("Undecided checks: %s. ", format.List(undecided))
+	}
+
+	// Every run ends with a power cut of its own, which can tear a page too.
+	isTornAtEnd := slices.ContainsFunc(w.history.Tears, func(t *pagehistory.Tear) bool { return t.At >= w.run.WorkloadEnd && staysTorn(t) })
 	switch {
-	case failed == nil && fate == lost && w.isLogged(cut) && w.run.Records[w.index].Acknowledged != 0:
-		return fate, text + tear + " The checks hold only because the plan's settings allow such a loss."
+	case text == "" && fate == lost && w.isLogged(cut) && w.run.Records[w.index].Acknowledged != 0:
+		return fate, "The checks hold only because the plan's settings allow such a loss."
+	case text == "":
+		return fate, "All checks hold."
 	case failed == nil:
-		return fate, text + tear + " All checks hold."
+		return fate, text + "No check failed."
 	case fate == damaged || !isRepaired:
-		return damaged, fmt.Sprintf("%s%s The run fails %s.", text, tear, format.List(failed))
+		return damaged, text
+	case isTornAtEnd && len(w.run.Faults) == 1:
+		return fate, "Your cut left no damage. A second cut, which ends every run, later tears a page beyond repair. " + text
 	case fate == survived: // a commit in the WAL does not help if the row's page is wrong
 		fate = doubtful
 	}
-	return fate, fmt.Sprintf("%s%s The run fails %s, through this cut, another fault or its final power cut.", text, tear, format.List(failed))
+	return fate, text + "The cause may be this cut, or another fault of the plan."
 }
 
-// describeTear says what a power cut did to the pages of the write, and whether every torn one was replaced.
+// staysTorn reports whether a server read a torn page, and had no intact copy to replace it with. A page of parts tolerates a tear.
+func staysTorn(t *pagehistory.Tear) bool {
+	return t.IsPage && !t.Page.Rel.HasParts() && pagehistory.ReadBack <= t.Fate && t.Fate < pagehistory.BeforeRedo
+}
+
+// describeTear says what a power cut did to the pages of the write, and whether every page that it tore was replaced.
 func (w *Write) describeTear(cut time.Duration) (text string, isRepaired bool) {
 	for _, t := range w.history.Tears {
 		// A failover can leave a torn page unread.
-		if !t.IsPage || !slices.Contains(w.pages, t.Page) || t.Machine != w.writer.Machine || t.At != cut || t.Fate < pagehistory.ReadBack {
+		isRelevant := slices.Contains(w.pages, t.Page) && t.Fate >= pagehistory.ReadBack || staysTorn(t)
+		if !t.IsPage || !isRelevant || t.Machine != w.writer.Machine || t.At != cut {
 			continue
 		}
 
 		subject := " The cut tore the row's page"
 		if t.Page != w.page {
-			subject = " The cut tore the page of another of its rows"
+			subject = " The cut tore another page"
 		}
-		if t.Fate < pagehistory.BeforeRedo {
+		if staysTorn(t) {
 			return subject + ", and no intact copy replaced it.", false
 		}
 		if text == "" || t.Page == w.page {
@@ -119,19 +150,19 @@ func (w *Write) describeTear(cut time.Duration) (text string, isRepaired bool) {
 // commitFate says whether the first recovery after a cut has the commit record, and why.
 func (w *Write) commitFate(cut, recovered time.Duration) (fate, text string) {
 	if recovered >= w.run.WorkloadEnd {
-		return damaged, fmt.Sprintf("%s does not start again, so nobody can read the row.", w.writer.Name)
+		return damaged, fmt.Sprintf("%s does not start again.", w.writer.Name)
 	}
 	if !w.isLogged(cut) {
-		return lost, fmt.Sprintf("The transaction had no commit record yet, so it never happened. %s had been promised nothing.", w.client)
+		return lost, fmt.Sprintf("The transaction had no commit record yet, so no reader will ever see its change. %s had been promised nothing.", w.client)
 	}
 
-	subject := "Recovery"
+	subject := w.writer.Name + " restarts, and"
 	if next := w.run.Nodes[w.run.Opened.At(recovered)].Name; next != w.writer.Name {
 		subject = next + " takes over, and"
 	}
 	commit := w.run.Records[w.index]
 	if commit.Discarded <= recovered {
-		text = subject + " finds that the WAL ends before the commit record. " + w.client
+		text = subject + " finds that its WAL ends before the commit record. " + w.client
 		if commit.Acknowledged == 0 {
 			return lost, text + " had no answer yet, so no promise is broken."
 		}

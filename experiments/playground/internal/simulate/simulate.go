@@ -152,7 +152,7 @@ func followWrite(sc experiments.Scenario, p faults.Plan, follow Follow) (*record
 	if err != nil {
 		return nil, nil, err
 	}
-	write, err := inspect.FindWrite(r, follow.At)
+	write, err := inspect.FindWrite(r, follow.At, min(end, r.WorkloadEnd))
 	if err != nil {
 		return nil, nil, err
 	}
