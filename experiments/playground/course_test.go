@@ -53,7 +53,7 @@ func kindsOf(life *simulate.Life) (kinds []string) {
 var courseAnswers = [][][2]string{
 	{{"No", "WAL ends before the commit record. c\\d had no answer"}, {"Yes", "finds the commit record, which db had synced"}},
 	{{"Fewer than that", "waiting in memory for the next flush"}},
-	{{"No", "db2 takes over.*an acknowledged write is lost"}, {"Yes", "db2 takes over, and finds the commit record"}},
+	{{"No", "The asynchronous standby db2 takes over.*an acknowledged write is lost"}, {"Yes", "The synchronous standby db2 takes over, and finds the commit record"}},
 	{{"Yes", "4 of the 6 storage nodes"}, {"It waits", "only 3 of the 4 copies"}},
 	{{"No", `has committed, \d\.\d ms after`}, {"From a peer", "that is gossip"}},
 	{{"In a WAL record", "as a delta"}, {"The speed of reads", "as a delta"}},

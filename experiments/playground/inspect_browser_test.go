@@ -122,9 +122,9 @@ func checkStory(b tab) {
 	require.Contains(b.t, b.text("page-event"), "fails its checksum")
 	b.requireStatements(native.Story)
 
-	require.NotContains(b.t, b.text("timeline"), "20000 ms")
+	require.NotContains(b.t, b.text("timeline"), "400 ms")
 	b.press("#timeline", "0")
-	require.Contains(b.t, b.text("timeline"), "20000 ms")
+	require.Contains(b.t, b.text("timeline"), "400 ms")
 	for _, size := range slices.Backward(windowSizes) {
 		b.do(chromedp.EmulateViewport(size[0], size[1]))
 		b.await(`document.getElementById("page").viewBox.baseVal.width === document.getElementById("page").parentElement.clientWidth`)

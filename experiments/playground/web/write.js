@@ -2,7 +2,7 @@
 
 /** @typedef {{server: string, label: string, sectors?: string, boxes?: [kind: string, label: string][], note?: string, tone?: string, fetched?: string}} Place */
 
-const BANDS = { memory: "Memory: lost in a power cut", disk: "Disk: survives a power cut" };
+const BANDS = { memory: "Memory: lost in a power cut", disk: "Disk: synced data survives a power cut" };
 
 /**
  * Draws a band for memory and one for disk, with a line for each place.

@@ -20,9 +20,6 @@ import (
 // gossipMark is where a storage node of the design quorum has fetched WAL from a peer.
 const gossipMark = "quorum.gossip-filled"
 
-// longWait is how long a commit must wait for its next copy to get a scene about that.
-const longWait = 20 * time.Millisecond
-
 // Scene is one step in the life of a write. It has the JSON of demo.Step, so that the lesson player shows it.
 type Scene struct {
 	Kind    string        `json:"kind"` // names the scene in an address
@@ -291,6 +288,7 @@ func (w *Write) logScenes() []Scene {
 	scenes = append(scenes, w.scene("flush", first.Synced, text, format.Plural(len(together)+1, "commit")+" in one flush"))
 
 	if n := commit.Required; n > 1 && n <= len(copies) && copies[n-1].Synced <= commit.Acknowledged {
+		const longWait = 20 * time.Millisecond // several times as long as a healthy commit takes
 		if at := first.Synced + longWait; at < copies[n-1].Synced {
 			count := slices.IndexFunc(copies, func(c walCopy) bool { return c.Synced > at })
 			text = fmt.Sprintf("%s still has no answer: the commit record has only %d of the %d copies that %s waits for.", w.client, count, n, writer)

@@ -29,8 +29,7 @@ type PageCopy struct {
 	Writes  []int    `json:"writes"`  // the write that each sector came from; 0 for none, or unlogged
 	Check   string   `json:"check"`   // whether a stored copy passes its verification
 	Rows    []string `json:"rows"`    // the same ones in every copy
-
-	lsn page.LSN
+	lsn     page.LSN
 }
 
 // PageRecord is a WAL record that changes the page, or a checkpoint, which has only a label.

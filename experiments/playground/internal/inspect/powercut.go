@@ -157,8 +157,10 @@ func (w *Write) commitFate(cut, recovered time.Duration) (fate, text string) {
 	}
 
 	subject := w.writer.Name + " restarts, and"
-	if next := w.run.Nodes[w.run.Opened.At(recovered)].Name; next != w.writer.Name {
-		subject = next + " takes over, and"
+	if next := w.run.Nodes[w.run.Opened.At(recovered)]; next != w.writer && len(next.Log) > 0 {
+		subject = fmt.Sprintf("The %s standby %s takes over, and", map[bool]string{true: "synchronous", false: "asynchronous"}[w.commit.Required > 1], next.Name)
+	} else if next != w.writer {
+		subject = next.Name + " takes over, and"
 	}
 	commit := w.run.Records[w.index]
 	if commit.Discarded <= recovered {

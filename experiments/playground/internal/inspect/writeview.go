@@ -36,8 +36,9 @@ const earlierBox, changeBox, commitBox, othersBox, laterBox = 0, 1, 2, 3, 4
 // view draws the write at a time, with the writer's copies of the page.
 func (w *Write) view(at time.Duration, copies *PageView) View {
 	v := &WriteView{Client: w.client + " has no answer yet"}
-	if w.isLogged(at+1) && w.run.Records[w.index].Acknowledged != 0 && w.run.Records[w.index].Acknowledged <= at {
-		v.Client = w.client + " was told: committed"
+	isDown := w.writer.Up.At(at) == 0
+	if w.isLogged(at+1) && w.run.Records[w.index].Acknowledged != 0 && (w.run.Records[w.index].Acknowledged <= at || isDown) {
+		v.Client = w.client + " was told: committed" // an answer that was sent before a power cut still arrives
 	}
 
 	// A server without a disk keeps a record until other servers have made it durable.
@@ -48,7 +49,7 @@ func (w *Write) view(at time.Duration, copies *PageView) View {
 	})}
 	buffer.Boxes[0], buffer.Boxes[len(buffer.Boxes)-1] = Box{}, Box{} // other writes would only distract here
 	pool := w.pagePlace("buffer pool", &copies.Pool, at)
-	if w.writer.Up.At(at) == 0 {
+	if isDown {
 		pool.Note, pool.Tone, buffer.Note, buffer.Tone = "× lost", "alert", "× lost", "alert"
 	}
 	v.Memory = []Place{pool, buffer}
