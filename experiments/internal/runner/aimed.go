@@ -106,6 +106,17 @@ func (s Scenario) drawRaces(p faults.Plan, x *dbrun.Run) faults.Plan {
 	return p
 }
 
+// drawAsyncCommits turns synchronous-commit off in a share of the plans on the indexed table, if the design
+// lists that among its variants. Only then can cleanup meet a commit that is visible but not yet durable.
+func (s Scenario) drawAsyncCommits(p faults.Plan) faults.Plan {
+	async := []faults.KV{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}}
+	isVariant := slices.ContainsFunc(s.design.Variants, func(variant []faults.KV) bool { return slices.Equal(variant, async) })
+	if r := draw.New(p.Seed, "async commits"); isVariant && slices.Contains(p.Params, indexedTable) && r.Chance(1, 4) {
+		p.Config = faults.WithValues(p.Config, async...)
+	}
+	return p
+}
+
 // hotKeys has many clients change few rows, in a pool that holds them all, so that pages fill, split and empty often.
 func hotKeys(keys, heapLines, treeItems, vacuumNap string) faults.Variant {
 	return faults.Variant{

@@ -32,7 +32,7 @@ func (sc tuner) DrawLayout(seed uint64, c run.Overrides) ([]faults.KV, faults.Sp
 }
 
 func (sc tuner) Vary(p faults.Plan, c run.Overrides) faults.Plan {
-	p = sc.fixLoad(sc.Fit(drawOccasional(c, sc.Scenario, p), c))
+	p = sc.fixLoad(sc.Fit(sc.drawAsyncCommits(drawOccasional(c, sc.Scenario, p)), c))
 	if sc.ownEngine() {
 		return p
 	}
