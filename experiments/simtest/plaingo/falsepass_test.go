@@ -73,22 +73,25 @@ func TestCrashLoopOfKnownPanic(t *testing.T) {
 	setFlag(t, "tornpage.shrink", "0")
 	removeSavedPlans(t)
 
+	const firstBoot = `panic broken: second \(boot 1\).*already closed`
 	for name, c := range map[string]struct {
-		later error
-		want  string
+		later       error
+		known, want string
 	}{
-		"same":  {os.ErrClosed, `known failure at seed 1.*boot 1`},
-		"other": {os.ErrInvalid, `seed 1: panic broken: Process second panicked: invalid argument`},
+		"same":     {os.ErrClosed, firstBoot, `known failure at seed 1.*boot 1`},
+		"other":    {os.ErrInvalid, firstBoot, `seed 1: panic broken: Process second panicked: invalid argument`},
+		"with log": {os.ErrClosed, `(?s)already closed.*starting`, `known failure at seed 1`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := withSecondServer(func(restarted bool) {
+				log.Print("starting")
 				err := os.ErrClosed
 				if restarted {
 					err = c.later
 				}
 				panic(err)
 			})
-			s.KnownFailures = []string{`panic broken: second \(boot 1\).*already closed`}
+			s.KnownFailures = []string{c.known}
 			requireOutput(t, s, c.want)
 		})
 	}

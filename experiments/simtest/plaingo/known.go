@@ -95,7 +95,8 @@ func (w *world) restartsAfterCrash(m host.Machine, exit kernel.Exit) bool {
 		match := pattern.FindStringIndex(withLog.String())
 		return match != nil && match[0] < len(v.String())
 	}
-	if !w.isKnown(v) && slices.ContainsFunc(w.knownFailures, continuesInLog) {
+	isKnownByMessage := w.isKnown(v)
+	if !isKnownByMessage && slices.ContainsFunc(w.knownFailures, continuesInLog) {
 		v = withLog
 	}
 
@@ -106,7 +107,7 @@ func (w *world) restartsAfterCrash(m host.Machine, exit kernel.Exit) bool {
 		return false
 	}
 	if s.knownCrashes == mostKnownCrashes {
-		if !w.isKnown(v) {
+		if !isKnownByMessage { // the run's own verdict would have only the message
 			panic(run.Violation(s.knownVerdict))
 		}
 		return false

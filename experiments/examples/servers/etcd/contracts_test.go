@@ -166,7 +166,7 @@ func TestExcusesHideNoMissingSync(t *testing.T) {
 	s := wholeAPI(1)
 	s.Servers[0].Args = append(s.Servers[0].Args, "--unsafe-no-fsync")
 	s.SkipFaults = []string{"statement-delay"}
-	excusetest.RequireFailure(t, s, "custom broken")
+	excusetest.RequireFailure(t, s, "(custom|progress) broken")
 }
 
 // TestUpgrade starts the members on etcd 3.6, and upgrades them one after the other.
