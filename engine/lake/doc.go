@@ -27,7 +27,7 @@
 // Ingest waits only if the same page is due another image first, so a read replays fewer than 2K
 // deltas. The default of 32 is a choice, since Lakebase has not published its value.
 //
-// Config.ImagePolicy replaces the threshold. It can also keep the page that a read has built.
+// Config.ImagePolicy replaces the threshold. It can also keep the page that a read has built, and build images of idle pages.
 //
 // # Rules
 //

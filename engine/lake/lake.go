@@ -18,7 +18,8 @@ type Config = config.Config
 // ImagePolicy decides when a pageserver builds an image of a page.
 type ImagePolicy = config.ImagePolicy
 
-// PageChain is what an ImagePolicy knows of a page.
+// PageChain is what an ImagePolicy knows of a page: its ID, the Deltas, Bytes and Age of its chain, its Reads, for how
+// long it has been Idle, and why the policy is asked (IsRead, IsIdle). "go doc tornpage/engine/lake/config.PageChain" has the details.
 type PageChain = config.PageChain
 
 // TimelineID identifies the main timeline or a branch.

@@ -63,6 +63,7 @@ type Config struct {
 	// Pageservers.
 	ImageThreshold      int           // image pushdown: deltas of a page before it gets an image; 0: off
 	ImagePolicy         ImagePolicy   // if set, it replaces ImageThreshold
+	IdleInterval        time.Duration // how often ImagePolicy is asked about idle pages; 0: never
 	IngestRate          int64         // bytes per second that a shard stores, counting RecordOverhead; 0: no limit
 	FlushDistance       uint64        // WAL bytes per in-memory layer; default 64 MiB
 	LayerMemory         int64         // memory for the in-memory layers of a timeline, per shard; default 4 flush distances, and at least 16 MiB
@@ -91,14 +92,23 @@ type Config struct {
 //
 // After a delta, a background task replays the chain. After a read, the page that was just built
 // is stored, unless its LSN is in a layer that has been flushed, or Config.LayerMemory is used up.
+//
+// With Config.IdleInterval, it is also asked about each page that has deltas and has not changed for that long.
+// It is asked again whenever the page's idle time has grown by an eighth.
 type ImagePolicy func(PageChain) bool
 
 // PageChain describes a page's history since its last image to an ImagePolicy.
+// Its times begin anew when a shard restarts or moves.
 type PageChain struct {
 	ID     page.ID
-	IsRead bool // the pageserver has just served the page; otherwise a delta has arrived
+	IsRead bool // the pageserver has just served the page
 	Deltas int  // that this read replayed, or that have arrived
 	Reads  int  // that this pageserver has served, including this one
+
+	IsIdle bool          // neither a read nor a delta caused this call; see Config.IdleInterval
+	Bytes  int           // of the WAL records of those deltas
+	Age    time.Duration // since the oldest delta arrived
+	Idle   time.Duration // since the newest delta arrived
 }
 
 // Events are optional callbacks for checks and metrics. They must not block or
@@ -167,7 +177,7 @@ func (c *Config) Validate() error {
 	case c.SegmentBytes > maxSegment:
 		return fmt.Errorf("lake: SegmentBytes is %d; the maximum is %d", c.SegmentBytes, maxSegment)
 	case min(c.Shards, c.Transfers, c.StripePages, c.MaxUncommitted, c.SegmentBytes, c.SafekeeperBuffer, c.ImageThreshold, c.LayerFileBytes, c.CompactionThreshold, c.ImageLayerThreshold) < 0,
-		min(c.CheckpointInterval, c.FlushInterval, c.PITR, c.Lease, c.GCInterval, c.Timeout, c.Heartbeat, c.Offline, c.WALBurst) < 0,
+		min(c.CheckpointInterval, c.FlushInterval, c.PITR, c.Lease, c.GCInterval, c.Timeout, c.Heartbeat, c.Offline, c.WALBurst, c.IdleInterval) < 0,
 		min(c.CacheBytes, c.LayerMemory, c.WALRate, c.IngestRate) < 0:
 		return errors.New("lake: a size or duration is negative; use 0 for the default")
 	}
@@ -203,8 +213,5 @@ func (c Config) WithDefaults() *Config {
 	c.Timeout = cmp.Or(c.Timeout, 2*time.Second)
 	c.Heartbeat = cmp.Or(c.Heartbeat, c.Timeout/2)
 	c.Offline = cmp.Or(c.Offline, 3*c.Timeout)
-	if c.ImagePolicy == nil && c.ImageThreshold > 0 {
-		c.ImagePolicy = func(chain PageChain) bool { return !chain.IsRead && chain.Deltas >= c.ImageThreshold }
-	}
 	return &c
 }

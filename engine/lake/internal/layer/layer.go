@@ -63,6 +63,14 @@ func (c Chain) Deltas() int {
 	return len(c)
 }
 
+// DeltaBytes returns the size of the deltas' WAL records.
+func (c Chain) DeltaBytes() (bytes int) {
+	for _, v := range c[:c.Deltas()] {
+		bytes += len(v.Data)
+	}
+	return bytes
+}
+
 // Extend adds the versions at or below lsn, from a list in ascending LSN order,
 // until the chain is complete.
 func (c Chain) Extend(versions []Version, lsn wal.LSN) Chain {

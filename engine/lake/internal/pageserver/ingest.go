@@ -49,6 +49,9 @@ func startTimeline(sh *shard, info *proto.Timeline) *timeline {
 		t.parent = sh.timeline(info.Parent)
 	}
 	sh.m.Go("ingest", t.runIngest)
+	if sh.cfg.ImagePolicy != nil && sh.cfg.IdleInterval > 0 {
+		sh.m.Go("idle pages", t.watchIdlePages)
+	}
 	return t
 }
 

@@ -43,7 +43,7 @@ func (t *timeline) keysToLoad(records []byte) (keys []layer.Key) {
 			if _, loaded := t.sizes[ref.ID.Rel]; !loaded {
 				keys = append(keys, layer.SizeKey(ref.ID.Rel))
 			}
-			counted := t.shard.cfg.ImagePolicy != nil && !ref.Init && t.shard.owns(ref.ID)
+			counted := t.buildsImages() && !ref.Init && t.shard.owns(ref.ID)
 			if key := layer.PageKey(ref.ID); counted && t.pushdown.counters[key] == nil {
 				keys = append(keys, key)
 			}

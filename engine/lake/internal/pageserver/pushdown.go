@@ -1,6 +1,8 @@
 package pageserver
 
 import (
+	"time"
+
 	"tornpage/engine/host"
 	"tornpage/engine/lake/config"
 	"tornpage/engine/lake/internal/layer"
@@ -18,6 +20,7 @@ const imageWorkers = 4
 // built. If the policy asks at every K-th delta, no read replays 2K deltas or more.
 type pushdown struct {
 	counters map[layer.Key]*deltaCounter
+	keys     []layer.Key       // of counters, in a deterministic order
 	reads    map[layer.Key]int // since the last base or scheduled image
 	jobs     []*imageJob       // in LSN order; the first is unfinished
 	claimed  int               // leading jobs that a worker has taken
@@ -25,9 +28,12 @@ type pushdown struct {
 	finished *host.Cond
 }
 
+// deltaCounter describes the deltas of a page since its last base or scheduled image.
 type deltaCounter struct {
-	deltas   int  // since the last base or scheduled image
-	building bool // an image is scheduled
+	deltas, bytes  int
+	oldest, newest time.Duration // when those deltas arrived
+	askedIdle      time.Duration // the idle time at which the policy was last asked
+	building       bool          // an image is scheduled
 }
 
 // imageJob replaces a key's version at lsn with an image.
@@ -38,10 +44,14 @@ type imageJob struct {
 	done   bool
 }
 
+func (t *timeline) buildsImages() bool {
+	return t.shard.cfg.ImagePolicy != nil || t.shard.cfg.ImageThreshold > 0
+}
+
 // admitDelta blocks until a page can take another delta. Counters are not stored:
 // after an attach or a branch, each is recomputed from the layers on first use.
 func (t *timeline) admitDelta(key layer.Key) error {
-	if t.shard.cfg.ImagePolicy == nil {
+	if !t.buildsImages() {
 		return nil
 	}
 	counter := t.pushdown.counters[key]
@@ -50,17 +60,28 @@ func (t *timeline) admitDelta(key layer.Key) error {
 		if err != nil {
 			return err
 		}
-		counter = &deltaCounter{deltas: chain.Deltas()}
-		t.pushdown.counters[key] = counter
+		now := t.shard.m.Now()
+		counter = &deltaCounter{deltas: chain.Deltas(), bytes: chain.DeltaBytes(), oldest: now, newest: now}
+		t.pushdown.counters[key], t.pushdown.keys = counter, append(t.pushdown.keys, key)
 	}
-	for counter.building && t.wantsImage(key, counter.deltas+1, false) && !t.stopped {
+	for counter.building && t.wantsImage(key, config.PageChain{Deltas: counter.deltas + 1, Bytes: counter.bytes}) && !t.stopped {
 		t.pushdown.finished.Wait()
 	}
 	return nil
 }
 
-func (t *timeline) wantsImage(key layer.Key, deltas int, isRead bool) bool {
-	return t.shard.cfg.ImagePolicy(config.PageChain{ID: key.Page(), IsRead: isRead, Deltas: deltas, Reads: t.pushdown.reads[key]})
+// wantsImage completes the description of a chain, and asks the policy or the threshold about it.
+func (t *timeline) wantsImage(key layer.Key, chain config.PageChain) bool {
+	cfg := t.shard.cfg
+	if cfg.ImagePolicy == nil {
+		return cfg.ImageThreshold > 0 && !chain.IsRead && chain.Deltas >= cfg.ImageThreshold
+	}
+
+	chain.ID, chain.Reads = key.Page(), t.pushdown.reads[key]
+	if counter := t.pushdown.counters[key]; counter != nil && counter.deltas > 0 {
+		chain.Age, chain.Idle = t.shard.m.Now()-counter.oldest, t.shard.m.Now()-counter.newest
+	}
+	return cfg.ImagePolicy(chain)
 }
 
 // countVersion accounts for the version just added to the open layer. Any base
@@ -74,18 +95,55 @@ func (t *timeline) countVersion(key layer.Key, v layer.Version) {
 	if counter == nil {
 		return
 	}
-	counter.deltas++
 	if v.Kind != layer.Delta {
-		counter.deltas = 0
+		counter.deltas, counter.bytes = 0, 0
 		return
 	}
-	if !t.wantsImage(key, counter.deltas, false) {
-		return
+
+	counter.newest, counter.askedIdle = t.shard.m.Now(), 0
+	if counter.deltas == 0 {
+		counter.oldest = counter.newest
 	}
-	*counter = deltaCounter{building: true}
+	counter.deltas++
+	counter.bytes += len(v.Data)
+	if t.wantsImage(key, config.PageChain{Deltas: counter.deltas, Bytes: counter.bytes}) {
+		t.scheduleImage(key, v.LSN)
+	}
+}
+
+// watchIdlePages asks the policy about the pages that have deltas and no longer change, until the timeline stops.
+func (t *timeline) watchIdlePages() {
+	m, interval := t.shard.m, t.shard.cfg.IdleInterval
+	for m.Sleep(interval); !t.stopped; m.Sleep(interval) {
+		for _, key := range t.pushdown.keys {
+			counter := t.pushdown.counters[key]
+			idle := m.Now() - counter.newest
+			isDue := counter.deltas > 0 && !counter.building && idle >= max(interval, counter.askedIdle+counter.askedIdle/8)
+
+			// The page's last delta may be in a flushed layer, so the image gets the newest LSN.
+			if !isDue || !t.canStoreImage(t.ingestedLSN) {
+				continue
+			}
+			counter.askedIdle = idle
+			if t.wantsImage(key, config.PageChain{IsIdle: true, Deltas: counter.deltas, Bytes: counter.bytes}) {
+				t.scheduleImage(key, t.ingestedLSN)
+			}
+		}
+	}
+}
+
+// canStoreImage reports whether the open layer has room, and covers an LSN. No other layer can take a version.
+func (t *timeline) canStoreImage(lsn wal.LSN) bool {
+	return lsn > max(t.flushedLSN, t.frozenLSN) && t.openBytes+t.frozenBytes < t.shard.cfg.LayerMemory
+}
+
+// scheduleImage has a background task put a page's image as of an LSN into the open layer.
+func (t *timeline) scheduleImage(key layer.Key, lsn wal.LSN) {
+	p := &t.pushdown
+	*p.counters[key] = deltaCounter{building: true}
 	delete(p.reads, key)
 	t.openBytes += page.Size
-	p.jobs = append(p.jobs, &imageJob{memory: t.open, key: key, lsn: v.LSN})
+	p.jobs = append(p.jobs, &imageJob{memory: t.open, key: key, lsn: lsn})
 	if p.workers < imageWorkers {
 		p.workers++
 		t.shard.m.Go("build images", t.buildImages)
@@ -115,16 +173,14 @@ func (t *timeline) buildImages() {
 
 // countRead accounts for a read that has built p as of lsn, and stores p if the policy asks for that.
 // It does not block.
-func (t *timeline) countRead(key layer.Key, lsn wal.LSN, deltas int, p *page.Page) {
+func (t *timeline) countRead(key layer.Key, lsn wal.LSN, chain layer.Chain, p *page.Page) {
 	if t.shard.cfg.ImagePolicy == nil {
 		return
 	}
 	t.pushdown.reads[key]++
 
-	// Only the open layer can take a version, and only within its own range of LSNs.
-	isOpen := lsn > max(t.flushedLSN, t.frozenLSN)
-	hasRoom := t.openBytes+t.frozenBytes < t.shard.cfg.LayerMemory
-	if !t.wantsImage(key, deltas, true) || deltas == 0 || !isOpen || !hasRoom {
+	wanted := t.wantsImage(key, config.PageChain{IsRead: true, Deltas: chain.Deltas(), Bytes: chain.DeltaBytes()})
+	if !wanted || chain.Deltas() == 0 || !t.canStoreImage(lsn) {
 		return
 	}
 
@@ -132,8 +188,8 @@ func (t *timeline) countRead(key layer.Key, lsn wal.LSN, deltas int, p *page.Pag
 	t.shard.m.Charge(host.WorkPageCopy, 1)
 	newer := t.open.Put(key, image)
 	t.openBytes += page.Size
-	if counter := t.pushdown.counters[key]; counter != nil {
-		counter.deltas = min(counter.deltas, newer)
+	if counter := t.pushdown.counters[key]; counter != nil && newer < counter.deltas {
+		counter.deltas, counter.bytes = newer, layer.Chain(nil).Extend(t.open[key], t.ingestedLSN).DeltaBytes()
 	}
 	delete(t.pushdown.reads, key)
 	t.reportImage(key, image)

@@ -56,7 +56,7 @@ func (s *server) getPage(req *proto.GetPage) (*proto.PageReply, error) {
 		report(req.At.Timeline, req.Page, chain.Deltas())
 	}
 	if exists {
-		t.countRead(key, lsn, chain.Deltas(), &s.scratch)
+		t.countRead(key, lsn, chain, &s.scratch)
 	}
 	return &proto.PageReply{Exists: exists, Page: &s.scratch}, err
 }
