@@ -47,6 +47,8 @@ type Env struct {
 	// Refusal is set by a workload that finds, during a simulated run, that it cannot run the
 	// user's input. The run then ends with this InputError instead of verdicts.
 	Refusal error
+	// LoadedPages has the size of each relation after the bulk load. The runner sets it before the servers of a benchmark start.
+	LoadedPages map[page.Rel]uint32
 	// Oracle knows every version of every page, in Checked runs only.
 	Oracle *checkers.Oracle
 	// WrapWriter, if set, is called by Serve and returns the backend to serve. It may

@@ -44,20 +44,23 @@ func (r *Result) Brief(lines, width int) Brief {
 	knownError = append(knownError, r.partialCycles())
 	room -= len(b.Table.Rows)
 
+	var speed []string
+	if !r.withholds(Throughput) {
+		speed = fold([]string{r.bottlenecks(), r.checkpointDip()})
+		if r.hasGrowingLag() {
+			speed = append(speed, fold(r.lagSentences())...)
+		}
+	}
+
 	headline := withoutEmpty(r.headline())
 	head, tail := fold(headline, r.reservations()), fold(r.risks(), r.safetyWarnings(), r.advice(), knownError)
-	if height(head)+height(tail) > room {
+	if height(head)+height(speed)+height(tail) > room {
 		tail = fold(r.worstRisks(), r.safetyWarnings(), r.advice(), knownError)
 		if len(headline) > mostComparisons { // the leaders stand in for them, and the table has each arm's cost
 			head = fold([]string{r.answer(), r.rangesSentence()}, r.reservations())
 		}
 	}
-	if !r.withholds(Throughput) {
-		head = append(head, fold([]string{r.bottlenecks(), r.checkpointDip()})...)
-		if r.hasGrowingLag() {
-			head = append(head, fold(r.lagSentences())...)
-		}
-	}
+	head = append(head, speed...)
 	room -= height(head) + height(tail)
 
 	var notes []string
@@ -195,8 +198,10 @@ func (r *Result) describeLargestCost(a *Arm) string {
 
 	pairs := [][2]*Arm{{a, r.Arms[0]}}
 	effects := r.largestEffects(slices.Concat(headlineMetrics, r.secondaryMetrics(pairs)), pairs)
-	if i := slices.IndexFunc(effects, effect.isCost); i >= 0 {
-		return effects[i].Name + " " + cmp.Or(r.rangeOfChange(a, effects[i].Key), formatChange(effects[i].highest))
+	for _, isCost := range []func(effect) bool{r.isRealCost, effect.isCost} {
+		if i := slices.IndexFunc(effects, isCost); i >= 0 {
+			return effects[i].Name + " " + cmp.Or(r.rangeOfChange(a, effects[i].Key), formatChange(effects[i].highest))
+		}
 	}
 	if costs := r.newCosts(r.secondaryMetrics(pairs), pairs); len(costs) > 0 {
 		return costs[0].Name + " " + r.briefCell(a, costs[0].Metric)

@@ -152,12 +152,12 @@ func (r *Result) change(factor, level int) string {
 
 // secondaryMetrics returns the metrics besides throughput and WAL volume in which pairs of arms can be compared.
 func (r *Result) secondaryMetrics(pairs [][2]*Arm) []Metric {
-	secondary := slices.Concat(latencyMetrics, costMetrics[1:], reconstructionMetrics, lagMetrics[2:3], r.ownMetrics())
+	secondary := slices.Concat(latencyMetrics, costMetrics[1:], reconstructionMetrics, lagMetrics[2:3], r.comparableOwnMetrics(pairs))
 	if len(r.armsWith(protection.CopyOnWrite)) > 0 { // the database's own writes leave out what the file system adds
 		secondary[slices.IndexFunc(secondary, func(m Metric) bool { return m.Key == DiskBytes })] = deviceWrites
 	}
 	if distortsImages(pairs) {
-		secondary = slices.Concat(latencyMetrics, reconstructionMetrics, lagMetrics[2:3], r.ownMetrics())
+		secondary = slices.Concat(latencyMetrics, reconstructionMetrics, lagMetrics[2:3], r.comparableOwnMetrics(pairs))
 	}
 	if r.Baseline != nil { // recovery time has its own sentence, which says what it rests on
 		secondary = slices.DeleteFunc(secondary, func(m Metric) bool { return m.Key == Recovery })
@@ -192,9 +192,10 @@ func (r *Result) describePairs(pairs [][2]*Arm) string {
 	secondary := r.secondaryMetrics(pairs)
 	others := onePerQuantity(r.largestEffects(secondary, pairs))
 	largestCost, largestGain := slices.IndexFunc(others, effect.isCost), slices.IndexFunc(others, effect.isGain)
+	largestRealCost := slices.IndexFunc(others, r.isRealCost)
 	for i, e := range others {
 		// Beside a range, a change of less than a factor of two is as uncertain.
-		if i == largestCost || (i < 2 || i == largestGain) && (len(inputs) == 0 || e.size() > math.Ln2) {
+		if i == largestCost || i == largestRealCost || (i < 2 || i == largestGain) && (len(inputs) == 0 || e.size() > math.Ln2) {
 			clauses = append(clauses, e.String())
 		}
 	}
@@ -312,6 +313,12 @@ func (e effect) isCost() bool {
 		return e.lowest.Median < 0
 	}
 	return e.highest.Median > 0
+}
+
+// isRealCost reports whether an effect costs time or a resource. Chain lengths, images built and a design's own counters only explain such costs.
+func (r *Result) isRealCost(e effect) bool {
+	explains := slices.ContainsFunc(slices.Concat(reconstructionMetrics, r.ownMetrics()), func(m Metric) bool { return m.Key == e.Key })
+	return e.isCost() && (!explains || e.Unit == "µs")
 }
 
 func (e effect) isGain() bool { return !e.isCost() }

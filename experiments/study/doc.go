@@ -35,6 +35,9 @@
 // unsettled.go withholds the figures of an arm that did not cover whole cycles of its design. tail.go takes p99 latency
 // at a fixed rate from a larger size, and gives a range for one that lies on a cliff.
 //
+// limits.go tests a user's design for limits that the small server does not reach. layers.go takes the figures that depend on
+// lake's flushes and compactions from a run of whole cycles.
+//
 // Result.Table finally prints Arm.Metrics. The folder testdata/pinned has the plans and results of twelve studies.
 //
 // An arm with a duration skips the survey, and runs as it was given. With faults, the window ends a second
@@ -89,8 +92,8 @@
 // These settings enable crash trials by default: fpw=off, fpw.toggle, checksums=off,
 // zero-damaged=on, trust-cache=on, standby.sync=off, ndb.replicas=1 and a quorum.scheme
 // other than 4/6. A count of zero is printed with the upper end of its exact 95% interval.
-// The last column of the risk table counts the power cuts that end the measured runs, at the
-// arm's real size and checkpoint distance.
+// The last column of the risk table counts the power cuts that end the measured runs, which
+// are scaled down like the figures.
 //
 // A study of a user's own design also has trials by default. A trial has the arm's settings, but the
 // small sizes and frequent checkpoints of a hunt, and none of the study's faults. Every server loses power
@@ -255,6 +258,8 @@
 //   - With a checkpoint_timeout under a minute, the warm-up has at most 20 cycles. Such a study is
 //     compared with a benchmark on tables that were just loaded. It also checks the steady state.
 //   - A scaled-down comparison runs again at a smaller factor, because no rule predicts which workloads scale.
+//   - An image policy is shown the full-size server inside the small run, so that its answers move every figure. A full-size
+//     run takes too long, and an affordable larger one would miss most limits.
 //   - Alternatives follow from plans, not from results, because shards must know them before any point has run.
 //   - Another data size or flush time describes another server, so it gets a sentence and not a range.
 //   - Row locks are never the bottleneck. Their holders wait for something, and that is what

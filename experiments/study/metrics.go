@@ -11,6 +11,7 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/experiments"
+	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/internal/plan"
@@ -229,7 +230,9 @@ func standardMetrics(m *experiments.Measurement) map[string]float64 {
 		"disk_read_bytes_per_txn": m.DiskReadBytes, "syncs_per_txn": m.DiskSyncs,
 	}
 	for name, n := range m.Counters {
-		totals[snakeCase.Replace(name)+perTxn] = n
+		if name != setting.UnprotectedWrites { // it covers more than the window
+			totals[snakeCase.Replace(name)+perTxn] = n
+		}
 	}
 	for key, n := range totals {
 		if m.Commits > 0 {

@@ -151,7 +151,7 @@ func (r *Result) dataLoss() (string, report.RiskLevel) {
 	text = strings.ToUpper(text[:1]) + text[1:]
 
 	switch {
-	case len(r.harms()) > 0 || len(r.VoidedBy) > 0 || slices.ContainsFunc(r.Arms, (*Arm).losesCommitsAtFailover):
+	case len(r.harms()) > 0 || slices.ContainsFunc(r.Arms, (*Arm).isUnsafeAtSize) || len(r.VoidedBy) > 0 || slices.ContainsFunc(r.Arms, (*Arm).losesCommitsAtFailover):
 		return text, report.DataLost
 	case slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Risk == nil || !a.Risk.Tested || a.isUnprotected() }):
 		return text, report.DataLossUntested
@@ -168,7 +168,7 @@ func (r *Result) tradeOffMetrics(arms []*Arm) []Metric {
 		metrics = append(metrics, throughputMetrics[0])
 	}
 	secondary := []Metric{latencyMetrics[1], latencyMetrics[2], latencyMetrics[4], lagMetrics[2], dataWrites}
-	secondary = slices.Concat(secondary, reconstructionMetrics, r.ownMetrics())
+	secondary = slices.Concat(secondary, reconstructionMetrics, r.comparableOwnMetrics(pairs))
 	if r.comparesWAL() {
 		metrics = append(metrics, costMetrics[0])
 		secondary = append(secondary, costMetrics[1:]...)

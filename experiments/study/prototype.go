@@ -1,12 +1,12 @@
 package study
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"tornpage/experiments"
+	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 )
@@ -22,8 +22,8 @@ func (p *Point) describePrototype(r *experiments.Result) {
 	if !isOutside(r.Plan) {
 		return
 	}
-	p.Counters = slices.Sorted(maps.Keys(r.Measurement.Counters))
-	p.Histograms = slices.Sorted(maps.Keys(r.Measurement.Histograms))
+	p.Counters = slices.DeleteFunc(slices.Sorted(maps.Keys(r.Measurement.Counters)), isBuiltInFigure)
+	p.Histograms = slices.DeleteFunc(slices.Sorted(maps.Keys(r.Measurement.Histograms)), isBuiltInFigure)
 
 	const remedy = "; embed host.File in the wrapper, or implement "
 	if r.Measurement.LostWriteback {
@@ -36,6 +36,22 @@ func (p *Point) describePrototype(r *experiments.Result) {
 		p.Lost = append(p.Lost, "the storage's methods Stats and Checkpoint, which end the bulk load "+
 			"and start the first checkpoint cycle; embed the storage in the wrapper, or forward both")
 	}
+}
+
+// isBuiltInFigure reports whether a counter or a histogram belongs to the built-in design that a user's is made from.
+func isBuiltInFigure(name string) bool {
+	isReconstruction := slices.ContainsFunc(reconstructionMetrics, func(m Metric) bool { return m.Key == name+perTxn || m.Key == name+"_p99" })
+	return isReconstruction || name == setting.UnprotectedWrites || name+perTxn == layerUploads || strings.HasPrefix(name, "ingest_bytes_shard")
+}
+
+// comparableOwnMetrics leaves out the counters that only one arm of a pair has. The other may do as much, and not count it.
+func (r *Result) comparableOwnMetrics(pairs [][2]*Arm) []Metric {
+	return slices.DeleteFunc(r.ownMetrics(), func(m Metric) bool {
+		return slices.ContainsFunc(pairs, func(p [2]*Arm) bool {
+			isSameDesign := p[0].run.Scenario.Name == p[1].run.Scenario.Name
+			return !isSameDesign && (p[0].Metrics[m.Key].N == 0 || p[1].Metrics[m.Key].N == 0)
+		})
+	})
 }
 
 // prototypeMetrics returns the counters and histograms of the points as metrics.
@@ -85,9 +101,6 @@ func (r *Result) prototypeAdvice() string {
 
 	text := "Crash trials only cut the power and kill servers. Before you trust the design " + strings.Join(names, " or ") +
 		", hunt it with the workloads register and bank."
-	if r.plan.Scale > 1 {
-		text += fmt.Sprintf(" If it has a limit in bytes or pages, these figures hold only with that limit divided by %.0f.", r.plan.Scale)
-	}
 	if run := r.Arms[i].run; run.Server.HasOwnDuration() && run.Number("window.settle") == 0 && r.Estimate == nil {
 		text += " With --duration, the study does not check that its figures have settled."
 	}

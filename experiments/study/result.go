@@ -98,6 +98,8 @@ type Arm struct {
 
 	largerSizes []*Arm // the same server, scaled down less and less
 	tail        *Arm   // the one of those that gives TxnP99; nil if the arm's own points do
+	larger      *Arm   // the same server at a much larger size, if the study tests a user's design for limits
+	layers      *Arm   // of lake: the same server over whole cycles of its pageservers; without points if those are too long
 }
 
 // Summary is one metric of an arm over all seeds.
@@ -166,6 +168,7 @@ func (r *Result) Failed() bool {
 
 func (r *Result) summarize() {
 	r.Withheld = summarizeArms(r.Arms)
+	r.withholdScaleDependent()
 	r.alternatives = append(r.alternatives, r.imageBounds()...)
 	r.ScaleDependence = r.findScaleDependence()
 	r.compareWithServer()
@@ -193,6 +196,7 @@ func (a *Arm) summarize(first *Arm) figures.Arm {
 
 	a.withholdUnsettled()
 	a.settleTail()
+	a.withholdPartialLayerCycles()
 	if len(a.Withheld) > 0 || a.tail != nil {
 		a.summarizeMetrics(first)
 	}
@@ -210,9 +214,13 @@ func (a *Arm) summarize(first *Arm) figures.Arm {
 
 func (a *Arm) summarizeMetrics(baseline *Arm) {
 	a.Metrics = map[string]Summary{}
-	for _, p := range a.Points {
+	points := a.Points
+	if a.layers != nil {
+		points = slices.Concat(points, a.layers.Points)
+	}
+	for _, p := range points {
 		for key := range p.Metrics {
-			if a.Withheld[key] == "" {
+			if len(a.Samples(key)) > 0 {
 				a.Metrics[key] = Summary{}
 			}
 		}

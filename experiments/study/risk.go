@@ -65,6 +65,10 @@ type Trial struct {
 	// that this tore the page, and that the other fields describe that run.
 	Killed     bool `json:"killed,omitempty"`
 	TornByKill bool `json:"torn_by_kill,omitempty"`
+
+	// UnprotectedWrites counts the page writes that redo could not have repaired if they had torn. It is nil if nothing counted them.
+	// In a measured run of an image policy, they are those of the server that the policy saw.
+	UnprotectedWrites *int `json:"unprotected_page_writes,omitempty"`
 }
 
 func (t Trial) unexplained() bool { return t.Problem != "" && !t.tore() }
@@ -163,10 +167,12 @@ func (s Study) chooseCrashes(servers []describe.Server) int {
 	return max(s.Crashes, 0)
 }
 
+// A crash trial has a random number of operations between these.
+const fewestOps, mostOps = 40, 200
+
 // trialPlan returns a crash trial. It has no fault steps: the power cut is the one
 // with which every run ends, directly after the last operation.
 func (a *Arm) trialPlan(seed uint64) faults.Plan {
-	const fewestOps, mostOps = 40, 200
 	r := host.NewRand(host.RandKey(seed, "study", 0, "power cut", 0))
 	p := faults.Plan{Scenario: a.run.Plan.Scenario, Seed: seed, Config: slices.Clone(a.server.Given.Plan.Config),
 		Params: Settings(fmt.Sprintf("horizon=0s ops=%d", fewestOps+r.N(mostOps-fewestOps)))}
@@ -211,7 +217,7 @@ func outcomeOf(check, scenarioName string) Outcome {
 // newTrial classifies a finished run.
 func newTrial(r *experiments.Result) Trial {
 	t := Trial{Seed: r.Plan.Seed, Plan: (&experiments.Measured{Result: r}).Expecting().String(), Hash: fmt.Sprintf("%016x", r.Hash), Outcome: Intact}
-	t.TornPages = int(r.Struck["torn-page"])
+	t.TornPages, t.UnprotectedWrites = int(r.Struck["torn-page"]), unprotectedWritesOf(r)
 	for _, c := range r.Crashes {
 		for _, f := range c.Files {
 			if testsProtection(r, c.Disk, f.Name) {

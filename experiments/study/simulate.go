@@ -67,9 +67,14 @@ func (q *queue) runPoint(ctx context.Context, t task) error {
 		}
 	}
 
-	point, err := q.measure(ctx, run, seed, !isOwn)
+	point, err := q.measure(ctx, run, seed, !isOwn && t.batch.Role != alternatives.HiddenLimits)
 	if err != nil {
 		return err
+	}
+	if t.batch == own && seed == q.study.FirstSeed && !q.study.SkipBaseline {
+		if err := q.measureLayerCycles(ctx, a, point); err != nil {
+			return err
+		}
 	}
 
 	aged := a.server.Load
@@ -91,8 +96,8 @@ func (q *queue) runPoint(ctx context.Context, t task) error {
 	return nil
 }
 
-// measure returns a point as it was simulated. An alternative needs no power cut, recovery and audit after its window.
-func (q *queue) measure(ctx context.Context, run plan.Run, seed uint64, windowOnly bool) (Point, error) {
+// simulate returns the point of exactly this run. An alternative needs no power cut, recovery and audit after its window.
+func (q *queue) simulate(ctx context.Context, run plan.Run, seed uint64, windowOnly bool) (Point, error) {
 	run.Plan.Seed = seed
 	key := run.Plan.String()
 	for _, m := range q.study.Metrics {

@@ -148,14 +148,19 @@ func (d *description) plan() error {
 			return err
 		}
 	}
-	if d.SkipBaseline || d.SkipAlternatives {
+	if d.SkipBaseline {
 		return nil
 	}
 
-	// At a fixed rate, the last batch decides the headroom and the advice, so its scale is checked too.
+	var all []alternatives.Alternative
 	own, last := d.stated[0], d.stated[len(d.stated)-1]
-	all := alternatives.For(own.plan)
-	if last.Role == alternatives.FullLoad && d.setup.FixedRate && len(own.arms) > 1 && !d.Estimate {
+	if !d.SkipAlternatives {
+		all = alternatives.For(own.plan)
+	}
+	all = append(all, alternatives.ForHiddenLimits(own.plan)...)
+
+	// At a fixed rate, the last batch decides the headroom and the advice, so its scale is checked too.
+	if last.Role == alternatives.FullLoad && d.setup.FixedRate && len(own.arms) > 1 && !d.Estimate && !d.SkipAlternatives {
 		all = append(all, alternatives.SmallerScale(last.plan, alternatives.FullLoadScale))
 	}
 
@@ -241,6 +246,10 @@ func (d *description) newResult(complete bool) *Result {
 				if len(larger.Points) > 0 {
 					r.Arms[i].largerSizes = append(r.Arms[i].largerSizes, larger)
 				}
+			}
+		case b.Role == alternatives.HiddenLimits:
+			for i, larger := range b.arms {
+				r.Arms[i].larger = larger
 			}
 		case b.Role == alternatives.Assumption:
 			r.assumptions = append(r.assumptions, b)

@@ -122,19 +122,17 @@ func (r *Result) nameChange(a *Arm) string {
 	return strings.Join(names, " ")
 }
 
-const unprotectedVerdict = "unsafe, because nothing repairs a torn page"
-
 // risks says what the power cuts did, or that nobody looked.
 func (r *Result) risks() (sentences []string) {
 	safe := r.describeGroups(func(a *Arm) string {
 		if a.Risk == nil || a.harm() != "" {
 			return ""
 		}
-		return fmt.Sprint(a.Risk.PowerCuts, a.Risk.Kills > 0, a.Risk.Tested, a.overwritesPages(), a.isUnprotected())
+		return fmt.Sprint(a.Risk.PowerCuts, a.Risk.Kills > 0, a.Risk.Tested, a.overwritesPages(), a.isUnprotected(), a.unprotectedVerdict())
 	}, describeUnharmed)
 	untried := r.groupArms(func(a *Arm) string {
 		if a.Risk == nil && a.harm() == "" && a.isUnprotected() {
-			return unprotectedVerdict
+			return a.unprotectedVerdict()
 		}
 		return ""
 	})
@@ -152,7 +150,7 @@ func (r *Result) risks() (sentences []string) {
 	}
 
 	if all := withoutEmpty([]string{r.voidVerdict()}, r.failovers(), untried, powerCuts); len(all) > 0 {
-		return []string{"Risk: " + strings.Join(all, "; ") + "."}
+		return []string{"Risk: " + strings.Join(all, "; ") + "." + r.describeTestedSize()}
 	}
 	return nil
 }
@@ -166,7 +164,7 @@ func (r *Result) worstRisks() []string {
 	if len(r.harms()) == 0 || lucky {
 		return r.risks()
 	}
-	return []string{"Risk: " + strings.Join(withoutEmpty([]string{r.voidVerdict()}, r.failovers(), r.harms()), "; ") + "."}
+	return []string{"Risk: " + strings.Join(withoutEmpty([]string{r.voidVerdict()}, r.failovers(), r.harms()), "; ") + "." + r.describeTestedSize()}
 }
 
 // harms describes the damage in each group of arms that had some.
@@ -182,7 +180,7 @@ func describeUnharmed(arms []*Arm) string {
 
 	switch {
 	case a.isUnprotected():
-		return fmt.Sprintf("%s, although %s happened to do no damage", unprotectedVerdict, cuts)
+		return fmt.Sprintf("%s, although %s happened to do no damage", a.unprotectedVerdict(), cuts)
 	case !a.overwritesPages():
 		return "all data was correct after " + cuts
 	case !a.Risk.Tested:
@@ -206,10 +204,7 @@ func (a *Arm) powerCuts() (trials []Trial) {
 	if a.harmedInTrials() {
 		return a.trials
 	}
-	for _, p := range a.Points {
-		trials = append(trials, p.Trial)
-	}
-	return trials
+	return a.measuredTrials()
 }
 
 func (a *Arm) harmedInTrials() bool {

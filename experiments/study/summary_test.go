@@ -77,7 +77,7 @@ func TestSummaryOfNoisyArms(t *testing.T) {
 		"Compared with fpw=on, fpw=off lowers WAL by 95% (from 8,000 to 400 bytes/txn) and makes no detectable difference to throughput.",
 		"Bottleneck: with fpw=on, WAL flushes (95% utilized); with fpw=off, CPU (95% utilized).",
 		"Risk: with fpw=off, 1 of 2 power cuts left a database that did not start or could not be read; " +
-			"with fpw=on, all data was correct after 2 power cuts, of which 1 tore pages.",
+			"with fpw=on, all data was correct after 2 power cuts, of which 1 tore pages. Tested in crash trials of under 200 operations.",
 		"The window does not cover whole checkpoint cycles with fpw=on, so WAL volume and recovery time differ from their long-run averages. " +
 			"No checkpoint began in time; set window.limit=0 to wait longer, or add --estimate.",
 		"More seeds are needed for commit p99, where an interval is wider than its value; try --seeds 10.",
@@ -126,7 +126,7 @@ func TestHeadlineNamesAPeak(t *testing.T) {
 
 func TestTrialsThatTearNothingAreNotTested(t *testing.T) {
 	r := summarizeRuns(t, Vary("disk.sector", "8192"), []float64{1000})
-	require.Contains(t, r.Summary, "Risk: not tested for torn pages, because 1 power cut tore none (all data was correct).")
+	require.Contains(t, r.Summary, "Risk: not tested for torn pages, because 1 power cut tore none (all data was correct). Tested in crash trials of under 200 operations.")
 	require.Contains(t, r.riskTable().Rows[0], "not tested")
 }
 

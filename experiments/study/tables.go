@@ -154,7 +154,7 @@ func (r *Result) riskTable() compare.Table {
 		})
 	}
 	if r.Estimate == nil {
-		r.addColumn(&t, "full-size\nruns failed", func(a *Arm) string { return fmt.Sprintf("%d of %d", a.FailedPoints(), len(a.Points)) })
+		r.addColumn(&t, "measured\nruns failed", func(a *Arm) string { return fmt.Sprintf("%d of %d", a.FailedPoints(), len(a.Points)) })
 	}
 	return t
 }

@@ -88,6 +88,9 @@ func (a *Arm) source(key string) *Arm {
 	if key == TxnP99 && a.tail != nil {
 		return a.tail
 	}
+	if a.layers != nil && len(a.layers.Points) > 0 && a.dependsOnLayers(key) {
+		return a.layers
+	}
 	return a
 }
 

@@ -52,6 +52,7 @@ func (r *Result) mayMissEffects() bool {
 func (r *Result) armWithheldSentences() (sentences []string) {
 	for _, figure := range []struct{ key, subject string }{
 		{Throughput, "All figures are"}, {WALBytes, "WAL volume is"}, {TxnP99, "Transaction p99 is"}, {Recovery, "Recovery time is"},
+		{layerUploads, "Disk and network bytes are"},
 	} {
 		reason := func(a *Arm) string {
 			if r.withholds(figure.key) || figure.key != Throughput && a.Withheld[Throughput] != "" {

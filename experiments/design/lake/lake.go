@@ -12,6 +12,7 @@ import (
 	"tornpage/engine/objects"
 	"tornpage/engine/quorum/hotlog"
 	"tornpage/engine/wal"
+	"tornpage/experiments/design/internal/fullsize"
 	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/scenario"
 	"tornpage/sim"
@@ -51,7 +52,7 @@ func Design() scenario.Design {
 		Offers: scenario.ComputeFeatures,
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage", "fpw.toggle"),
 			scenario.RoleSettings("storage", "safekeeper", "pageserver")),
-		Faults: targets, Build: func(env *scenario.Env) (scenario.Topology, error) { return build(env, nil) },
+		Faults: targets, Build: func(env *scenario.Env) (scenario.Topology, error) { return build(env, nil, 0) },
 		RealSystem: longFork,
 		ModelledOn: map[string]string{"lake": "Neon"},
 		CellNotes: []scenario.CellNote{
@@ -72,9 +73,26 @@ func Design() scenario.Design {
 
 // WithImagePolicy returns the design with a policy in place of lake.image-threshold. Rename the
 // result. newPolicy is called once per run. Every check applies except "chains", the threshold's bound.
+//
+// In a scaled-down study, the policy sees the pages and times of the full-size server.
 func WithImagePolicy(newPolicy func(*scenario.Env) lake.ImagePolicy) scenario.Design {
+	return withPolicy(newPolicy, func(*scenario.Values) time.Duration { return 0 })
+}
+
+// WithIdleImagePolicy is WithImagePolicy for a policy that is also asked about idle pages, with PageChain.IsIdle.
+func WithIdleImagePolicy(newPolicy func(*scenario.Env) lake.ImagePolicy) scenario.Design {
+	return withPolicy(newPolicy, func(v *scenario.Values) time.Duration {
+		return v.Config("lake.idle-check", "how often a pageserver asks its image policy about idle pages").
+			Runtime().Measured("100ms").Duration(10*time.Millisecond, time.Microsecond, day)
+	})
+}
+
+func withPolicy(newPolicy func(*scenario.Env) lake.ImagePolicy, readIdleInterval func(*scenario.Values) time.Duration) scenario.Design {
 	d := Design()
-	d.Build = func(env *scenario.Env) (scenario.Topology, error) { return build(env, newPolicy(env)) }
+	d.Settings = slices.Concat(d.Settings, scenario.Declare(readIdleInterval), scenario.Declare(fullsize.ReadFactor))
+	d.Build = func(env *scenario.Env) (scenario.Topology, error) {
+		return build(env, fullsize.NewLakePolicy(env, newPolicy), readIdleInterval(env.Values))
+	}
 	return d
 }
 
@@ -86,11 +104,11 @@ type deployment struct {
 	prober *prober  // nil outside measured runs, and with lake.probe=0
 }
 
-func build(env *scenario.Env, policy lake.ImagePolicy) (scenario.Topology, error) {
+func build(env *scenario.Env, policy lake.ImagePolicy, idleInterval time.Duration) (scenario.Topology, error) {
 	d := &deployment{settings: readSettings(env.Values), env: env}
 	d.cfg.FullPageWrites = d.cfg.FullPageWrites && env.Settings.Local.FullPageWrites // a variant may have turned them off
 	if policy != nil {
-		d.cfg.ImagePolicy, d.cfg.ImageThreshold = policy, 0
+		d.cfg.ImagePolicy, d.cfg.ImageThreshold, d.cfg.IdleInterval = policy, 0, idleInterval
 	}
 	useRealDefaults(&d.cfg, env)
 	timing.FitObjectTimeout(env, &d.cfg.Objects)

@@ -199,6 +199,9 @@ func (p *pair) config(m host.Machine) standby.Config {
 	c := p.env.Settings.Standby
 	c.Local.FullPageWrites = c.Local.FullPageWrites && p.env.Settings.Local.FullPageWrites // a variant may have turned them off
 	c.Local.NewImagePolicy = p.env.Settings.Local.NewImagePolicy
+	if p.env.Mode == scenario.Measured { // a policy's observer belongs to it
+		c.Local.Observe = p.env.Settings.Local.Observe
+	}
 	c.Writer = peerOf(m.Name())
 	c.Standbys = []string{c.Writer}
 	c.Synced = p.env.Recorder.Durable

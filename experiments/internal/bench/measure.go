@@ -222,7 +222,9 @@ func (m *meter) Drive() sim.Why {
 	m.start = x.World.Now() + m.Window.Warmup
 	x.QuietAt = m.start + m.Window.Duration
 	measure := func() bool { return m.measureWindow(m.measureDuration) }
-	if m.Window.WholeCycles {
+	if m.probe != nil && m.probe.CycleMark != "" {
+		x.QuietAt, measure = faults.Never, m.measureMarkedCycles
+	} else if m.Window.WholeCycles {
 		x.QuietAt, measure = faults.Never, m.measureCycles
 	} else if m.Window.Settle > 0 {
 		x.QuietAt, measure = faults.Never, func() bool { return m.measureWindow(m.measureSlices) }

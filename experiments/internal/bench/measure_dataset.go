@@ -100,7 +100,7 @@ func (m *meter) loadData() (err error) {
 	for _, pages := range load.data.sizes {
 		m.DataBytes += uint64(pages) * page.Size
 	}
-	m.sizesAfterLoad = load.data.sizes
+	m.sizesAfterLoad, x.Env.LoadedPages = load.data.sizes, load.data.sizes
 	for _, n := range x.Topology.Nodes {
 		for i, d := range n.Disks {
 			n.Disks[i].Start = load.data.images[faults.DiskName{Machine: scenario.MachineOf(n.Name), Disk: d.Name}]

@@ -111,7 +111,24 @@ func repeats(values []float64, period int) bool {
 	for i, v := range values {
 		squares += math.Pow(v-phaseMeans[i%period], 2)
 	}
-	return math.Sqrt(squares/(n-float64(period))/n) <= settledError*mean
+	return math.Sqrt(squares/(n-float64(period))/n) <= settledError*mean && !hasTrend(values, period, mean, squares)
+}
+
+// hasTrend reports whether the values rise or fall from period to period, by more than noise and by enough to matter.
+// squares is the sum of their squared distances from the means of their phases.
+func hasTrend(values []float64, period int, mean, squares float64) bool {
+	const leastStandardErrors = 4
+	periods := float64(len(values) / period)
+
+	var covariance, variance float64
+	for i, v := range values {
+		x := float64(i/period) - (periods-1)/2
+		covariance, variance = covariance+x*v, variance+x*x
+	}
+	slope := covariance / variance
+
+	noise := max(squares-slope*covariance, 0) / float64(max(len(values)-period-1, 1))
+	return math.Abs(slope)*periods > 2*settledError*mean && math.Abs(slope) > leastStandardErrors*math.Sqrt(noise/variance)
 }
 
 // missesCostlyInterval reports whether a checkpoint interval before the window logged so much more

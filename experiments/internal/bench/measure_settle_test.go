@@ -18,6 +18,10 @@ func TestShortestPeriod(t *testing.T) {
 		{"equal halves of a longer period", []float64{100, 500, 100, 100, 100, 100, 500, 100}, 0},
 		{"one burst", []float64{100, 100, 100, 100, 100, 500, 100, 100}, 0},
 		{"rising", []float64{100, 120, 140, 160, 180, 200, 220, 240}, 0},
+		{"rising by a quarter", []float64{100, 103.5, 107, 110.5, 114, 117.5, 121, 124.5}, 0},
+		{"falling by a tenth, with noise", []float64{110, 109, 107, 107, 104, 103, 101, 100}, 0},
+		{"a period that rises", []float64{500, 100, 520, 120, 540, 140, 560, 160}, 0},
+		{"rising by a fiftieth", []float64{100, 100.3, 100.6, 100.9, 101.2, 101.5, 101.8, 102.1}, 1},
 		{"one part", []float64{100}, 0},
 		{"no WAL", []float64{0, 0}, 1},
 	} {

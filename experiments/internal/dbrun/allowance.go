@@ -8,6 +8,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/sim"
 )
@@ -58,6 +59,9 @@ func (x *checkedRun) PollAudit() {
 
 func (x *checkedRun) Qualify(r *run.Result, progress checkers.Verdict) checkers.Verdict {
 	r.LacksImages = !x.Settings.Local.FullPageWrites || x.Settings.Local.NewImagePolicy != nil
+	if storage := &x.Settings.Local; storage.NewImagePolicy != nil && storage.FullPageWrites && x.Settings.Toggle == 0 {
+		r.FollowsPolicy = setting.Index(x.Spec.Settings(), setting.SkipDamagedKey) >= 0
+	}
 	r.OnlyUnavailable = x.isOnlyUnavailable(r, progress)
 	if why := x.describeUnfitTimeout(); why != "" && r.OnlyUnavailable && !progress.Green() {
 		progress.What += "; " + why

@@ -43,6 +43,8 @@ type Result struct {
 
 	// LacksImages says that full-page writes were off or replaced by a policy, so that a page may stay torn.
 	LacksImages bool
+	// FollowsPolicy says that a user's policy decided on every page image.
+	FollowsPolicy bool
 
 	// ExplicitLoad has the settings that fix the load which this run derived from its plan. The shrinker starts with them.
 	ExplicitLoad []faults.KV

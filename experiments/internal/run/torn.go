@@ -2,6 +2,7 @@ package run
 
 import (
 	"slices"
+	"strings"
 
 	"tornpage/engine/page"
 )
@@ -18,6 +19,16 @@ func (m *Traced) Group() Breach {
 		group.Cause = TornPageCause
 	}
 	return group
+}
+
+// explainExitByTear corrects the verdict on a server that exited at a page which a user's policy left torn.
+func (m *Traced) explainExitByTear() {
+	if !m.FollowsPolicy || m.Group().Cause != TornPageCause {
+		return
+	}
+	for i, v := range m.Verdicts {
+		m.Verdicts[i].What = strings.Replace(v.What, ", and no fault explains it", "", 1)
+	}
 }
 
 // wasTorn reports whether a power failure or a kill has torn a page during the run.

@@ -87,6 +87,7 @@ func (s Scenario) Trace(p faults.Plan, opt Options) (m *Traced, err error) {
 	m.Kinds = kindsStruck(m.Result)
 	if !m.Green() {
 		m.Beyond = beyondBudget(m.Result, s.BudgetFor(p))
+		m.explainExitByTear()
 	}
 	return m, nil
 }

@@ -3,6 +3,7 @@ package setting
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,6 +44,10 @@ type Setting struct {
 
 	File bool // its value names a file; see PinFile
 
+	// Divide is set by Field.Scaled. It returns a value divided by a factor, within the setting's range, and the factor that it achieved.
+	Divide func(value string, factor float64) (divided string, achieved float64)
+
+	scaled   bool
 	optional bool // a common setting that applies only where it is listed
 	read     func(*faults.Values)
 }
@@ -172,6 +177,10 @@ func (f Field) NetworkTimeout() Field { f.setting.NetworkTimeout = true; return 
 // A hunt that sets a slow network multiplies the value that it draws by Hardware.NetworkSlowdown.
 func (f Field) GrowsWithLatency() Field { f.setting.GrowsWithLatency = true; return f }
 
+// Scaled marks a count, size or time that is in proportion to the server's data or its checkpoint interval.
+// A study that scales the server down divides it by the same factor.
+func (f Field) Scaled() Field { f.setting.scaled = true; return f }
+
 // Optional marks a common setting that applies only in the scenarios that list it.
 func Optional(f Field) Field { f.setting.optional = true; return f }
 
@@ -202,33 +211,42 @@ func readField[T any](f Field, get func(line *faults.Values, key string) T, desc
 	return value
 }
 
-func describeRange[T any](format func(T) string, def, least, most T) func() (string, string) {
-	return func() (string, string) { return format(def), format(least) + " to " + format(most) }
+// readQuantity reads a number, size or time that has a range.
+func readQuantity[T ~int64](f Field, get func(*faults.Values, string, T, T, T) T, format func(T) string, def, least, most T) T {
+	if f.setting.scaled {
+		f.setting.Divide = func(value string, factor float64) (string, float64) {
+			before := get(faults.NewValues("", []faults.KV{{Value: value}}), "", 0, least, most)
+			if before <= 0 { // it means "no limit", or is invalid
+				return value, factor
+			}
+			after := max(T(math.Round(float64(before)/factor)), least, 1)
+			return format(after), float64(before) / float64(after)
+		}
+	}
+
+	return readField(f, func(v *faults.Values, key string) T { return get(v, key, def, least, most) },
+		func() (string, string) { return format(def), format(least) + " to " + format(most) })
 }
 
 // Int reads a whole number.
 func (f Field) Int(def, least, most int64) int64 {
-	return readField(f, func(v *faults.Values, key string) int64 { return v.Int(key, def, least, most) },
-		describeRange(func(n int64) string { return strconv.FormatInt(n, 10) }, def, least, most))
+	return readQuantity(f, (*faults.Values).Int, func(n int64) string { return strconv.FormatInt(n, 10) }, def, least, most)
 }
 
 // Thousandths reads a number such as 12.5 and returns 12500. The arguments are in
 // thousandths too.
 func (f Field) Thousandths(def, least, most int64) int64 {
-	return readField(f, func(v *faults.Values, key string) int64 { return v.Thousandths(key, def, least, most) },
-		describeRange(faults.FormatThousandths, def, least, most))
+	return readQuantity(f, (*faults.Values).Thousandths, faults.FormatThousandths, def, least, most)
 }
 
 // Bytes reads a size such as 8KiB.
 func (f Field) Bytes(def, least, most int64) int64 {
-	return readField(f, func(v *faults.Values, key string) int64 { return v.Bytes(key, def, least, most) },
-		describeRange(format.Bytes, def, least, most))
+	return readQuantity(f, (*faults.Values).Bytes, format.Bytes, def, least, most)
 }
 
 // Duration reads a time such as 10ms.
 func (f Field) Duration(def, least, most time.Duration) time.Duration {
-	return readField(f, func(v *faults.Values, key string) time.Duration { return v.Duration(key, def, least, most) },
-		describeRange(faults.FormatDuration, def, least, most))
+	return readQuantity(f, (*faults.Values).Duration, faults.FormatDuration, def, least, most)
 }
 
 // Bool reads on or off.

@@ -28,6 +28,8 @@ type checks struct {
 	crashSafe   *violation.First
 	observed    bool
 	unprotected int // page writes
+
+	skipsDamaged bool // false only for an image policy that lacks SkipDamaged
 }
 
 // Add puts every storage that is opened with env.Settings.Local or env.Settings.Standby.Local under the checks.
@@ -41,6 +43,15 @@ func Add(env *scenario.Env, t *scenario.Topology) {
 		crashSafe:   violation.NewFirst(env, "crash-safe", "disk write"),
 	}
 	t.InheritedVerdicts = c.verdicts
+
+	c.skipsDamaged = true
+	if newPolicy := env.Settings.Local.NewImagePolicy; newPolicy != nil {
+		env.Settings.Local.NewImagePolicy = func(m host.Machine) local.ImagePolicy {
+			policy := newPolicy(m)
+			c.skipsDamaged = policy.SkipDamaged
+			return policy
+		}
+	}
 	env.Settings.Local.Observe, env.Settings.Standby.Local.Observe = c.observe, c.observe
 }
 
@@ -63,7 +74,7 @@ func (c *checks) observe(storage *local.Storage) local.Observer {
 	c.observed = true
 	return &storageChecker{
 		checks: c, storage: storage, segments: map[*watch.File][]byte{},
-		changes: map[page.ID][]change{}, writtenLSN: map[page.ID]wal.LSN{}, imageLSN: map[page.ID]wal.LSN{},
+		changes: map[page.ID][]change{}, writtenLSN: map[page.ID]wal.LSN{}, images: map[page.ID]PageImages{},
 	}
 }
 
@@ -74,6 +85,8 @@ type storageChecker struct {
 	server   string
 	tears    tearing
 	sequence uint64 // orders changes and writes
+
+	hasAppended bool // until then, only redo has changed pages
 
 	control        *wal.Control // as a crash would leave it; nil until this boot has synced one
 	controlOffset  int64
@@ -88,8 +101,8 @@ type storageChecker struct {
 	changes     map[page.ID][]change // that are not durable in the data files, oldest first
 	uncounted   []wal.LSN            // the ends of the changes that no checkpoint has covered yet
 	writtenLSN  map[page.ID]wal.LSN  // of the last write since recovery ended
-	imageLSN    map[page.ID]wal.LSN  // the end of the last record from which redo can rebuild the page
-	truncations []truncation         // that are logged, and not yet made
+	images      map[page.ID]PageImages
+	truncations []truncation // that are logged, and not yet made
 }
 
 type change struct {
@@ -125,6 +138,7 @@ func (*storageChecker) Checkpointed() {}
 
 // Appended notes the changes of a writer's record.
 func (s *storageChecker) Appended(m *wal.MTR, end wal.LSN) {
+	s.hasAppended = true
 	for i := range m.Blocks() {
 		id, p, flags, hasImage := m.Block(i)
 		if p == nil {
@@ -133,6 +147,8 @@ func (s *storageChecker) Appended(m *wal.MTR, end wal.LSN) {
 		s.noteChange(id, end, page.LSNOf(id, p))
 		if hasImage || flags&wal.WillInit != 0 {
 			s.Imaged(id, end)
+		} else {
+			s.images[id] = s.images[id].WithChange(m, end)
 		}
 	}
 
@@ -158,7 +174,7 @@ func (s *storageChecker) Truncated(rel page.Rel, blocks uint32, end wal.LSN) {
 }
 
 // Imaged notes a record from which redo can rebuild a page.
-func (s *storageChecker) Imaged(id page.ID, end wal.LSN) { s.imageLSN[id] = end }
+func (s *storageChecker) Imaged(id page.ID, end wal.LSN) { s.images[id] = s.images[id].WithImage(end) }
 
 func (s *storageChecker) isRecovering() bool { return s.storage.Durable() == 0 }
 

@@ -99,9 +99,8 @@ func (s *storageChecker) checkFileChange(lsn wal.LSN, action, rule string) {
 // completed checkpoint, so a page that the running one has yet to write may gain hint bits without a new image.
 func (s *storageChecker) checkRepairable(id page.ID, p *page.Page, lsn wal.LSN) {
 	control := s.control
-	hasImage := s.imageLSN[id] > control.Redo
 	onlyHints := lsn <= control.Redo
-	if hasImage || lsn == 0 || onlyHints && !control.Checksums {
+	if s.images[id].CanRepair(control, lsn, s.skipsDamaged) {
 		return
 	}
 
@@ -116,9 +115,38 @@ func (s *storageChecker) checkRepairable(id page.ID, p *page.Page, lsn wal.LSN) 
 	if s.tears != neverTorn {
 		s.env.Unprotected(s.server, p)
 	}
-	if s.tears == torn {
+
+	// Under a policy, redo may start before a page's last change, although the file has it. Writing that version again
+	// tears nothing but hint bits. Redo's own writes are either such a version, or have an image that lies ahead.
+	repeatsVersion := !s.hasAppended || lsn == s.writtenLSN[id] && !control.Checksums
+	if s.tears == torn && !(repeatsVersion && s.env.Settings.Local.NewImagePolicy != nil) {
 		s.unprotected++
 	}
+}
+
+// WatchPageWrites returns a data disk that reports each page write that a crash could tear, with the durable control file.
+// It is for measured runs, which are too large for the other checks.
+func WatchPageWrites(env *scenario.Env, server string, data host.Disk, writing func(control *wal.Control, id page.ID, pageLSN wal.LSN)) host.Disk {
+	var control *wal.Control
+	writtenLSN := map[page.ID]wal.LSN{}
+	canTear := (&checks{env: env}).tearingOf(server, data) == torn
+
+	state := &watch.Disk{Writing: func(f *watch.File, b []byte, offset int64) (durable func()) {
+		if rel, isRelation := relationOf(f.Name); isRelation && len(b) == page.Size && control != nil && canTear {
+			id := page.ID{Rel: rel, Block: uint32(offset / page.Size)}
+			lsn := page.LSNOf(id, (*page.Page)(b))
+			if lsn != writtenLSN[id] || control.Checksums { // otherwise only hint bits can tear
+				writing(control, id, lsn)
+			}
+			writtenLSN[id] = lsn
+		} else if strings.HasPrefix(f.Name, controlFile) {
+			if next, err := wal.DecodeControl(b); err == nil {
+				return func() { control = &next }
+			}
+		}
+		return nil
+	}}
+	return state.Wrap(data, func() uint64 { return 0 })
 }
 
 func (s *storageChecker) checkTruncation(f *watch.File, size int64) {

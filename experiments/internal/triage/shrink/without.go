@@ -69,6 +69,10 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 		}
 		all = append(all, c)
 	}
+	if s.best.ToreAnyFile() && s.best.FollowsPolicy {
+		p := with(s.plan, []faults.KV{{Key: setting.SkipDamagedKey, Value: "on"}})
+		all = append(all, run.Counterfactual{Change: "with SkipDamaged in the policy (" + setting.SkipDamagedKey + "=on)", Plan: p})
+	}
 	if s.best.ToreAnyFile() {
 		p := s.plan
 		p.Config = changed(p.Config, "disk.sector", "8192")

@@ -6,6 +6,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/internal/triage/rerun"
 	"tornpage/faults"
 	"tornpage/internal/format"
@@ -105,13 +106,28 @@ func (w *watch) unprovenFaults(causes []run.Counterfactual) string {
 // helps reports whether a change prevents the failure. If that is too rare for the paired test, the own
 // seed is enough only for a change that protects pages, where the run itself shows a damaged one.
 func (w *watch) helps(c run.Counterfactual) bool {
-	protects := c.Unsafe.Key != "" || makesPagesAtomic(c)
+	protects := c.Unsafe.Key != "" || makesPagesAtomic(c) || skipsDamagedPages(c)
 	return c.Breach.Result == checkers.Holds || c.Breach == run.Unconfirmed && protects && w.verdict.Evidence.Page != nil
 }
 
 func makesPagesAtomic(c run.Counterfactual) bool {
 	sector, _ := faults.Lookup(c.Plan.Config, "disk.sector")
 	return c.Step == 0 && sector == "8192"
+}
+
+func skipsDamagedPages(c run.Counterfactual) bool {
+	return strings.Contains(c.Change, setting.SkipDamagedKey+"=on)")
+}
+
+// blamePolicy says what a user's image policy did to the torn page, as clauses that end a sentence.
+func (w *watch) blamePolicy(causes []run.Counterfactual) string {
+	switch {
+	case !w.first.FollowsPolicy:
+		return ""
+	case slices.ContainsFunc(causes, func(c run.Counterfactual) bool { return skipsDamagedPages(c) && w.helps(c) }):
+		return ", and the policy had declined its image until later; set SkipDamaged in the policy, with which a rerun passes"
+	}
+	return ", and the policy had declined its image"
 }
 
 // neededSettings returns the unsafe settings whose correction made the plan pass.
@@ -170,10 +186,13 @@ func (w *watch) cause(told []telling, causes []run.Counterfactual, settings []fa
 	}
 	text := strings.Join(append(parts, afterFinalCut...), ", then ")
 	if torn {
-		text += "; a page was torn"
+		text += "; a page was torn" + w.blamePolicy(causes)
 		if w.sc.ExplainTear != nil {
 			text += w.sc.ExplainTear(settings)
 		}
+	}
+	if !torn && w.first.FollowsPolicy && w.first.Group().Cause == run.TornPageCause { // the run shows that without reruns
+		text = strings.TrimPrefix(text+"; a page was torn"+w.blamePolicy(causes), "; ")
 	}
 	return withSettingNames(text, settings)
 }

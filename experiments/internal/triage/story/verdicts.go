@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/run"
 	"tornpage/internal/format"
 	"tornpage/sim"
 )
@@ -20,6 +21,9 @@ func (w *watch) words(v checkers.Verdict) Verdict {
 	}
 	if w.hasOwnWords(v) {
 		said.What = v.What
+	}
+	if v.Check == "exits" && v.Result == checkers.Broken && w.first.FollowsPolicy && w.first.Group().Cause == run.TornPageCause {
+		said.What = "A server exited because it met a torn page."
 	}
 	if w.isCustom() && v.Check == "recovery" {
 		said.Rule = "every kind of operation works again after the faults"

@@ -36,6 +36,7 @@ const (
 	FullLoadScale             // the same for the last alternative at full load
 	Assumption                // the summary gives its answer beside the study's own
 	LargerSize                // it shows whether p99 latency at a fixed rate has settled, and runs only until it has
+	HiddenLimits              // it shows whether a user's design behaves differently at a much larger size
 )
 
 // For returns the alternatives to the choices in a plan. Their number does
@@ -115,6 +116,23 @@ func largerSizes(p plan.Plan) (all []Alternative) {
 		all = append(all, a)
 	}
 	return all
+}
+
+// ForHiddenLimits returns the plan at the largest affordable size, if a user's design in it can have limits that only a larger run would reach.
+func ForHiddenLimits(p plan.Plan) []Alternative {
+	if !slices.ContainsFunc(p.Runs, func(r plan.Run) bool { return r.Scale > 0 && r.IsOutside() && !r.HasPolicy() }) {
+		return nil
+	}
+
+	sizes := largerSizes(p)
+	largest := sizes[0]
+	for _, a := range sizes {
+		if !a.Skipped {
+			largest = a
+		}
+	}
+	largest.Role, largest.Change = HiddenLimits, "a larger size, for limits in your design"
+	return []Alternative{largest}
 }
 
 // AgeInput names the input on which the figures of tables that still change depend.

@@ -1,0 +1,138 @@
+// Package fullsize shows a user's image policy the full-size server while a study simulates a scaled-down one.
+// A policy may have limits in any unit, such as slots, bytes, LSNs or seconds, which the small server never reaches.
+//
+// With the factor N, each simulated page stands for N pages, its copies. The policy is asked about each
+// copy, and sees LSNs and times that are N times as large. The simulation follows the answer for one copy.
+//
+// Small tables and the last page of a growing one are no larger on the real server, but change N times
+// as often. Such a hot page has one copy, about which the policy is asked N times.
+package fullsize
+
+import (
+	"time"
+
+	"tornpage/engine/host"
+	"tornpage/engine/page"
+	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/scenario"
+)
+
+// ReadFactor reads the setting that a study uses to turn the full-size view on.
+func ReadFactor(v *scenario.Values) int64 {
+	const help = "how many times larger than the simulated server is the one that the image policy sees; a study sets it"
+	return v.Config(setting.PolicyScaleKey, help).In(scenario.Measured).Runtime().Int(1, 1, 1<<16)
+}
+
+// View is the full-size server as one policy sees it.
+type View struct {
+	Env    *scenario.Env // for the policy
+	factor int
+
+	simulated  *scenario.Env
+	lastBlock  map[page.Rel]uint32 // the highest that the policy was asked about
+	smallTable uint32              // a relation with fewer pages was not scaled down
+	questions  uint64
+	isExtra    bool // the simulation does not follow the present call, so its costs do not count
+}
+
+// NewView returns the view for the factor in the run's plan.
+func NewView(env *scenario.Env) *View {
+	v := &View{Env: env, simulated: env, factor: 1, lastBlock: map[page.Rel]uint32{}}
+	if env.Mode == scenario.Measured {
+		v.factor = int(ReadFactor(env.Values))
+	}
+	if v.factor == 1 {
+		return v
+	}
+
+	// A policy may derive its limits from these.
+	s := new(*env.Settings)
+	s.Keys *= int64(v.factor)
+	s.Compute.Pool.Frames *= v.factor
+	s.Local.CheckpointBytes *= uint64(v.factor)
+	s.Local.CheckpointRecords *= uint64(v.factor)
+	s.Local.CheckpointTime *= time.Duration(v.factor)
+
+	v.Env = new(*env)
+	v.Env.Settings = s
+	return v
+}
+
+// call runs the policy's code under the clock of the full-size server. f must not block.
+func (v *View) call(f func()) {
+	world := v.simulated.World
+	v.Env.World = world // a design may create its policy before the world exists
+
+	world.ScaleNow(v.factor)
+	defer world.ScaleNow(1)
+	f()
+}
+
+// isHot reports whether a page stands for one page that changes more often, and not for several.
+func (v *View) isHot(id page.ID) bool {
+	const smallTable, shareOfLargest = 32, 8
+	if v.smallTable == 0 {
+		for _, pages := range v.simulated.LoadedPages {
+			v.smallTable = max(v.smallTable, min(smallTable, pages/shareOfLargest), 1)
+		}
+	}
+
+	loaded, last := v.simulated.LoadedPages[id.Rel], max(v.lastBlock[id.Rel], id.Block)
+	v.lastBlock[id.Rel] = last
+	isSmall := loaded < v.smallTable && last < loaded+smallTable
+	return isSmall || id.Block == last && last >= loaded
+}
+
+// followedCopy returns the copy of a page that the simulation follows. It differs between pages,
+// so that they sample all block numbers and all positions in the order of the calls.
+func (v *View) followedCopy(id page.ID) int {
+	return int(host.Mix(uint64(id.Rel)<<32|uint64(id.Block)) % uint64(v.factor))
+}
+
+// ask calls a policy for each event of the full-size server that one simulated event
+// of a page stands for. It returns the answer that the simulation follows.
+func (v *View) ask(id page.ID, isHot bool, policy func(copyIndex int, id page.ID) bool) (answer bool) {
+	ownCopy := v.followedCopy(id)
+	followedCall := ownCopy
+	if v.questions++; isHot {
+		followedCall = int(host.Mix(v.questions) % uint64(v.factor))
+	}
+
+	metrics := v.simulated.Metrics
+	wasActive := metrics.Active
+	v.call(func() {
+		for i := range v.factor {
+			copyIndex := i
+			if isHot {
+				copyIndex = ownCopy
+			}
+
+			v.isExtra, metrics.Active = i != followedCall, wasActive && i == followedCall
+			if policy(copyIndex, page.ID{Rel: id.Rel, Block: id.Block*uint32(v.factor) + uint32(copyIndex)}) && !v.isExtra {
+				answer = true
+			}
+		}
+	})
+	v.isExtra, metrics.Active = false, wasActive
+	return answer
+}
+
+// machine has the clock of the full-size server, and charges CPU time only for the calls that the simulation follows.
+type machine struct {
+	host.Machine
+	view *View
+}
+
+func (m machine) Now() time.Duration    { return m.Machine.Now() * time.Duration(m.view.factor) }
+func (m machine) Wall() time.Time       { return m.Machine.Wall().Add(m.Now() - m.Machine.Now()) }
+func (m machine) Sleep(d time.Duration) { m.Machine.Sleep(d / time.Duration(m.view.factor)) }
+
+func (m machine) After(d time.Duration, f func()) {
+	m.Machine.After(d/time.Duration(m.view.factor), func() { m.view.call(f) })
+}
+
+func (m machine) Charge(w host.Work, n int) {
+	if !m.view.isExtra {
+		m.Machine.Charge(w, n)
+	}
+}

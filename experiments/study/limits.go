@@ -1,0 +1,189 @@
+package study
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"tornpage/experiments"
+	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/report"
+	"tornpage/experiments/study/internal/alternatives"
+	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/internal/plan"
+)
+
+// A user's code may have limits that a scaled-down run never reaches. An image policy is therefore shown the
+// full-size server, and any other design is run again at a larger size. A verdict on safety names those sizes.
+
+// measure returns a point as it was simulated. Showing a policy the full-size server takes time, so
+// the later seeds do without that if it changed no figure of the first.
+func (q *queue) measure(ctx context.Context, run plan.Run, seed uint64, windowOnly bool) (Point, error) {
+	if run.PolicyFactor() == 1 {
+		return q.simulate(ctx, run, seed, windowOnly)
+	}
+
+	fullSize := run.WithFullSizePolicy()
+	first, err := q.simulate(ctx, fullSize, q.study.FirstSeed, windowOnly)
+	if err != nil || seed == q.study.FirstSeed {
+		return first, err
+	}
+
+	small, err := q.simulate(ctx, run, q.study.FirstSeed, windowOnly)
+	if err != nil || !maps.Equal(small.Metrics, first.Metrics) {
+		return q.simulate(ctx, fullSize, seed, windowOnly)
+	}
+	point, err := q.simulate(ctx, run, seed, windowOnly)
+	point.UnprotectedWrites = nil // it would be the count of another size
+	return point, err
+}
+
+// withholdScaleDependent withholds the figures of each user's design that gave another result at a larger size.
+func (r *Result) withholdScaleDependent() {
+	builtIn := slices.IndexFunc(r.Arms, func(a *Arm) bool { return !a.outside() })
+	for _, a := range r.armsWhere((*Arm).isTestedAtLargerSize) {
+		from := a // without a built-in design to compare it with, its own figures must stay
+		if builtIn >= 0 {
+			from = r.Arms[builtIn]
+		}
+
+		for _, m := range []Metric{costMetrics[0], costMetrics[2], throughputMetrics[0]} {
+			own, larger := effectOn(m.Key, a, from), effectOn(m.Key, a.larger, from.larger).Estimate
+			if !own.MovesTo(larger, alternatives.Scale) {
+				continue
+			}
+
+			format := formatSingle
+			if from != a {
+				format = func(percent float64) string { return formatError(percent / 100) }
+			}
+			reason := fmt.Sprintf("they depend on the scale: %s was %s with %s of data, but %s with %s (declare your design's limits as Scaled settings, or give --duration)",
+				m.Name, format(own.Median), a.simulatedData(), format(larger.Median), a.larger.simulatedData())
+			a.withhold(reason, slices.DeleteFunc(slices.Collect(maps.Keys(a.Metrics)), func(key string) bool { return slices.Contains(windowKeys, key) })...)
+			for _, each := range r.Arms {
+				each.summarizeMetrics(r.Arms[0])
+			}
+			break
+		}
+	}
+}
+
+func (a *Arm) isTestedAtLargerSize() bool {
+	return a.larger != nil && len(a.larger.Points) > 0 && a.outside() && !a.run.HasPolicy()
+}
+
+// measuredTrials returns the power cuts that ended the arm's measured runs.
+func (a *Arm) measuredTrials() (trials []Trial) {
+	for _, p := range a.Points {
+		trials = append(trials, p.Trial)
+	}
+	if a.isTestedAtLargerSize() {
+		trials = append(trials, a.larger.Points[0].Trial)
+	}
+	return trials
+}
+
+// unprotectedWritesOf returns a run's count of the page writes that redo could not have repaired, or nil if it has none.
+func unprotectedWritesOf(r *experiments.Result) *int {
+	if m := r.Measurement; m != nil {
+		if n, isCounted := m.Counters[setting.UnprotectedWrites]; isCounted {
+			return new(int(n))
+		}
+	}
+	for _, v := range r.Verdicts {
+		if v.Check == "crash-safe" {
+			return new(v.Evidence.Excused)
+		}
+	}
+	return nil
+}
+
+func countUnprotected(trials []Trial) (writes int, isCounted bool) {
+	for _, t := range trials {
+		if t.UnprotectedWrites != nil {
+			writes, isCounted = writes+*t.UnprotectedWrites, true
+		}
+	}
+	return writes, isCounted
+}
+
+// isUnsafeAtSize reports whether a policy protects every page write of the small crash trials, but not of the measured runs.
+// One that leaves pages unprotected at any size may be meant to, because a wrapper of the disk protects them.
+func (a *Arm) isUnsafeAtSize() bool {
+	inTrials, isCounted := countUnprotected(a.trials)
+	measured, _ := countUnprotected(a.measuredTrials())
+	return isCounted && inTrials == 0 && measured > 0
+}
+
+// unprotectedVerdict is the verdict on an arm for which isUnprotected is true.
+func (a *Arm) unprotectedVerdict() string {
+	switch {
+	case a.isUnsafeAtSize():
+		return "unsafe at the server's size, because the policy leaves page writes without an image"
+	case a.run.HasPolicy():
+		return "unsafe unless a wrapper protects the pages, because the policy leaves page writes without an image"
+	}
+	return "unsafe, because nothing repairs a torn page"
+}
+
+func (a *Arm) simulatedData() string { return describe.FormatData(a.Points[0].DataBytes) }
+
+// describeTestedSize returns the sentences that follow a verdict on safety, after a space.
+func (r *Result) describeTestedSize() (text string) {
+	wasTested := func(a *Arm) bool { return a.Risk != nil || a.harm() != "" || a.describeUnprotectedWrites() != "" }
+	if !slices.ContainsFunc(r.Arms, wasTested) {
+		return "" // the verdict follows from the settings
+	}
+
+	var sizes []float64
+	for _, a := range r.Arms {
+		if len(a.Points) > 0 && a.Points[0].DataBytes > 0 {
+			sizes = append(sizes, a.Points[0].DataBytes)
+		}
+	}
+
+	var tests []string
+	if len(sizes) > 0 {
+		tests = append(tests, "with "+describe.FormatRange(sizes, describe.FormatData)+" of data")
+		if r.plan.Scale > 1 {
+			tests[0] += fmt.Sprintf(" (the server divided by %.0f)", r.plan.Scale)
+		}
+	}
+	if slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Risk != nil }) {
+		tests = append(tests, fmt.Sprintf("in crash trials of under %d operations", mostOps))
+	}
+	if len(tests) > 0 {
+		text = " Tested " + strings.Join(append([]string{strings.Join(tests, " and ")}, r.groupArms((*Arm).describeLargerTest)...), "; ") + "."
+	}
+
+	if counts := r.groupArms((*Arm).describeUnprotectedWrites); len(counts) > 0 {
+		text += " Page writes that redo could not have repaired: " + strings.Join(counts, "; ") + "."
+	}
+	return text
+}
+
+func (a *Arm) describeLargerTest() string {
+	factor := a.run.PolicyFactor()
+	switch {
+	case a.isTestedAtLargerSize():
+		return "also once with " + a.larger.simulatedData() + ", so limits beyond that were not reached"
+	case factor == 1:
+		return ""
+	case factor < a.Scale:
+		return "the policy saw the page changes of " + describe.FormatData(a.server.DataBytes*factor/a.Scale) + ", so limits beyond that were not reached"
+	}
+	return "the policy saw the page changes of all " + describe.FormatData(a.server.DataBytes)
+}
+
+func (a *Arm) describeUnprotectedWrites() string {
+	var counts []string
+	if writes, isCounted := countUnprotected(a.measuredTrials()); isCounted {
+		counts = append(counts, report.Number(float64(writes))+" in the measured runs")
+	}
+	if writes, isCounted := countUnprotected(a.trials); isCounted && (writes > 0 || a.outside()) {
+		counts = append(counts, report.Number(float64(writes))+" in the crash trials")
+	}
+	return strings.Join(counts, " and ")
+}

@@ -1,0 +1,117 @@
+package study
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"tornpage/engine/host"
+	"tornpage/engine/local"
+	"tornpage/experiments"
+	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/report"
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/study/internal/plan"
+	"tornpage/internal/testtier"
+)
+
+// studyAgainstLocal compares a design with local, on a server of 100,000 accounts in 1,640 pages that is divided by 16.
+func studyAgainstLocal(t *testing.T, d scenario.Design, crashes int) *Result {
+	builtIn, err := experiments.Find("local/tpcb")
+	require.NoError(t, err)
+	d.Name = "mine"
+	mine, err := experiments.Compose(d, builtIn.Workload())
+	require.NoError(t, err)
+
+	r, err := Study{
+		Scenario: builtIn, Seeds: 1, FirstSeed: 1, Crashes: crashes, SkipAlternatives: true,
+		Factors:  []Factor{{Name: "storage", Levels: []Level{{Label: "local"}, {Label: "mine", Scenario: &mine}}}},
+		Settings: Settings("keys=100000 clients=2 rate=1000 checkpoint.time=3s"),
+	}.run(t.Context(), Options{Workers: 1}, plan.Choices{Scale: 16})
+	require.NoError(t, err)
+	return r
+}
+
+func imagesBelow(blocks uint32) local.ImagePolicy {
+	return local.ImagePolicy{OnChange: func(p local.PageState) bool { return p.ID.Block < blocks && p.LastImage <= p.RedoStart }}
+}
+
+func TestPolicySeesTheFullSizeServer(t *testing.T) {
+	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(*scenario.Env, host.Machine) local.ImagePolicy {
+		return imagesBelow(820)
+	}), 2)
+	mine := r.Arms[1]
+
+	// Half of the accounts get no image.
+	assert.InDelta(t, 0.55, mine.Ratio(r.Arms[0], ImageBytes).Median, 0.12)
+	assert.True(t, mine.isUnsafeAtSize())
+
+	verdict, level := r.dataLoss()
+	assert.Equal(t, report.DataLost, level)
+	assert.Contains(t, verdict, "(the server divided by 16)")
+	assert.Contains(t, verdict, "the policy saw the page changes of all 16 MB")
+	assert.Contains(t, verdict, "in the measured runs and 0 in the crash trials")
+}
+
+func TestPolicyWithoutLimitsEqualsTheBuiltInRule(t *testing.T) {
+	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(env *scenario.Env, _ host.Machine) local.ImagePolicy {
+		return local.ImagePolicy{OnChange: func(p local.PageState) bool {
+			env.Metrics.Add("questions", 1)
+			return p.LastImage <= p.RedoStart
+		}}
+	}), NoCrashes)
+	mine := r.Arms[1]
+
+	assert.InDelta(t, 1, mine.Ratio(r.Arms[0], WALBytes).Median, 0.03)
+	assert.Equal(t, new(0), mine.Points[0].UnprotectedWrites)
+
+	// The counter is per simulated transaction, and the other arm only lacks it.
+	assert.InDelta(t, 6, mine.Metrics["questions_per_txn"].Median, 3)
+	assert.NotContains(t, strings.Join(r.Summary, "\n"), "questions")
+	assert.NotContains(t, r.describeLargestCost(mine), "questions")
+}
+
+// This design bypasses WithImagePolicy, so only a larger run can reach its limit.
+func TestLimitOfAnyDesignIsFoundOrScaled(t *testing.T) {
+	testtier.FullOnly(t)
+	design := func(read func(*scenario.Values) int64) scenario.Design {
+		d := localdesign.Design()
+		build := d.Build
+		d.Settings = append(d.Settings, scenario.Declare(read)...)
+		d.Build = func(env *scenario.Env) (scenario.Topology, error) {
+			env.Settings.Local.NewImagePolicy = func(host.Machine) local.ImagePolicy { return imagesBelow(uint32(read(env.Values))) }
+			return build(env)
+		}
+		return d
+	}
+	field := func(v *scenario.Values) scenario.Field { return v.Config("mine.blocks", "pages with images").Runtime() }
+
+	hidden := studyAgainstLocal(t, design(func(v *scenario.Values) int64 { return field(v).Int(820, 1, 1<<20) }), NoCrashes)
+	assert.NotContains(t, hidden.Arms[1].Metrics, WALBytes)
+	assert.Contains(t, strings.Join(hidden.Summary, "\n"), "All figures are withheld with storage=mine, because they depend on the scale")
+
+	scaled := studyAgainstLocal(t, design(func(v *scenario.Values) int64 { return field(v).Scaled().Int(820, 1, 1<<20) }), NoCrashes)
+	mine := scaled.Arms[1]
+	assert.Equal(t, "51", mine.run.Value("mine.blocks"))
+	assert.InEpsilon(t, mine.larger.Ratio(scaled.Arms[0].larger, WALBytes).Median, mine.Ratio(scaled.Arms[0], WALBytes).Median, 0.1)
+}
+
+func TestLakeVolumesCoverWholeLayerCycles(t *testing.T) {
+	study := func(settings string) *Arm {
+		r, err := Study{Seeds: 1, FirstSeed: 1, Crashes: NoCrashes, SkipAlternatives: true,
+			Settings: Settings("design=lake workload=tpcb fpw=off keys=2000 clients=4 " + settings)}.Run(t.Context(), Options{Workers: 1})
+		require.NoError(t, err)
+		return r.Arms[0]
+	}
+
+	assert.Contains(t, study("duration=50ms").Withheld[DiskBytes], "no run covered a whole cycle")
+
+	// Neither window ends with a cycle. Each byte of a layer is uploaded once by a flush, and once by a compaction.
+	const layers = "lake.flush=128KiB lake.compaction=4 lake.image-layer=2 "
+	short, long := study(layers+"duration=400ms"), study(layers+"duration=1100ms")
+	assert.Equal(t, short.Metrics[DiskBytes].Median, long.Metrics[DiskBytes].Median)
+	stored := long.Metrics[WALBytes].Median + long.Metrics["pushed_image_bytes_per_txn"].Median
+	assert.Greater(t, long.Metrics[layerUploads].Median, 2*stored)
+}
