@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 
 // testDesigns returns the ideas, the same policies on other designs, and policies with a mistake.
 func testDesigns() []scenario.Design {
-	designs := []scenario.Design{everyNth(), onWrite(), oneSector(), onRead()}
+	designs := []scenario.Design{everyNth(), onWrite(), oneSector(), onRead(), byBytes(), whenIdle()}
 	add := func(name string, base scenario.Design, newPolicy func() storage.ImagePolicy) {
 		d := local.WithImagePolicy(base, func(*scenario.Env, host.Machine) storage.ImagePolicy { return newPolicy() })
 		d.Name = name
@@ -65,10 +65,16 @@ func testDesigns() []scenario.Design {
 		p.OnWrite = func(p storage.PageState) bool { return p.LastImage == 0 }
 		return p
 	})
+	add("noindex", local.Design(), func() storage.ImagePolicy {
+		return storage.ImagePolicy{OnChange: func(p storage.PageState) bool {
+			_, isIndex := p.Page.IndexOpaque()
+			return !isIndex && needsImage(p)
+		}}
+	})
 	add("bad-redo-start", local.Design(), func() storage.ImagePolicy {
 		return storage.ImagePolicy{RedoStart: func(starts []wal.LSN) wal.LSN { return starts[0] + 1 }}
 	})
-	return designs
+	return append(designs, limitedDesigns()...)
 }
 
 // slidingPolicy always starts redo two checkpoints back, so a page's image may follow its first change there.
@@ -124,12 +130,15 @@ func TestSafePoliciesPass(t *testing.T) {
 		"onwrite-streaming/bank --seed 8 --seeds 1",                                    // a restartpoint begins while replay reads a page
 		"onwrite-streaming/register --seed 31 --seeds 1 --set streaming.like=postgres", // fpw.toggle after a base backup
 		"onwrite-mirrored/register --seeds 4", "onwrite-lazy/register --seeds 4",
-		"onread/register --seeds 8",
+		"onread/register --seeds 8", "bybytes/register --seeds 4", "whenidle/register --seeds 8",
 	} {
 		t.Run(hunt, func(t *testing.T) {
 			output, code := command(t, "hunt --shrink 0 "+hunt)
 			require.Zero(t, code, output)
 			require.Contains(t, output, "clean")
+			if strings.HasPrefix(hunt, "sliding/") {
+				require.NotContains(t, output, "unprotected")
+			}
 		})
 	}
 }
@@ -137,7 +146,7 @@ func TestSafePoliciesPass(t *testing.T) {
 func TestUnsafePoliciesFailWithOneCause(t *testing.T) {
 	for _, hunt := range []string{
 		"sector/bank --seeds 6", "nth-late-redo/register --seeds 20", "sliding-no-skip/register --seeds 20",
-		"onwrite-no-skip/register --seeds 20", "onwrite-once/register --seeds 20",
+		"onwrite-no-skip/register --seeds 20", "onwrite-once/register --seeds 20", "noindex/register --seeds 20",
 	} {
 		t.Run(hunt, func(t *testing.T) {
 			output, code := command(t, "hunt --shrink 0 --json "+hunt)
@@ -186,5 +195,50 @@ func TestEachIdeaIsShortAndUsesPublicPackages(t *testing.T) {
 		for _, imported := range file.Imports {
 			require.NotContains(t, imported.Path.Value, "/internal", name)
 		}
+	}
+}
+
+func TestFailureNamesThePolicy(t *testing.T) {
+	oneLine := func(args string) string {
+		output, code := command(t, args)
+		require.Equal(t, 1, code, output)
+		return strings.Join(strings.Fields(output), " ")
+	}
+
+	output := oneLine("hunt --shrink 0 --seeds 8 onwrite-once/register")
+	require.Contains(t, output, "the policy had declined its image")
+
+	output = oneLine("hunt --seeds 1 onwrite-no-skip/register")
+	require.Contains(t, output, "set SkipDamaged in the policy")
+}
+
+// The crash trials, and a run of the scaled-down server alone, reach none of these limits.
+func TestStudyReachesHiddenLimits(t *testing.T) {
+	output, code := command(t, "study local/tpcb --set keys=800000 --set checkpoint_timeout=20s --set rate=500 --set clients=2 "+
+		"--vary design=slots,budget,high-blocks,timer,forgetful,distance --seeds 1 --crashes 0 --no-alternatives --json")
+	require.Zero(t, code, output)
+
+	var result struct {
+		Arms []struct {
+			Name   string
+			Scale  float64
+			Points []struct {
+				Unprotected int `json:"unprotected_page_writes"`
+			}
+		}
+	}
+	require.NoError(t, json.Unmarshal([]byte(output), &result))
+	require.Len(t, result.Arms, 6)
+	for i, arm := range result.Arms {
+		require.GreaterOrEqual(t, arm.Scale, 8.0)
+		require.Equal(t, i < 4, arm.Points[0].Unprotected > 0, arm.Name)
+	}
+}
+
+func TestPolicyThatIsNeverAskedIsAnError(t *testing.T) {
+	for _, design := range []string{"unused-lake", "unused-doublewrite"} {
+		output, code := command(t, "hunt --seeds 1 "+design+"/register")
+		require.NotZero(t, code)
+		require.Contains(t, output, "the image policy is never asked")
 	}
 }
