@@ -117,9 +117,11 @@ func (a *Arm) isUnsafeAtSize() bool {
 	return isCounted && inTrials == 0 && measured > 0
 }
 
-// unprotectedVerdict is the verdict on an arm for which isUnprotected is true.
+// unprotectedVerdict is the verdict on an arm whose pages can tear beyond repair, and "" for any other.
 func (a *Arm) unprotectedVerdict() string {
 	switch {
+	case !a.isUnprotected():
+		return ""
 	case a.isUnsafeAtSize():
 		return "unsafe at the server's size, because the policy leaves page writes without an image"
 	case a.run.HasPolicy():

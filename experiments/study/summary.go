@@ -128,10 +128,10 @@ func (r *Result) risks() (sentences []string) {
 		if a.Risk == nil || a.harm() != "" {
 			return ""
 		}
-		return fmt.Sprint(a.Risk.PowerCuts, a.Risk.Kills > 0, a.Risk.Tested, a.overwritesPages(), a.isUnprotected(), a.unprotectedVerdict())
+		return fmt.Sprint(a.Risk.PowerCuts, a.Risk.Kills > 0, a.Risk.Tested, a.overwritesPages(), a.unprotectedVerdict())
 	}, describeUnharmed)
 	untried := r.groupArms(func(a *Arm) string {
-		if a.Risk == nil && a.harm() == "" && a.isUnprotected() {
+		if a.Risk == nil && a.harm() == "" {
 			return a.unprotectedVerdict()
 		}
 		return ""

@@ -147,8 +147,8 @@ func (s *storageChecker) Appended(m *wal.MTR, end wal.LSN) {
 		s.noteChange(id, end, page.LSNOf(id, p))
 		if hasImage || flags&wal.WillInit != 0 {
 			s.Imaged(id, end)
-		} else {
-			s.images[id] = s.images[id].WithChange(m, end)
+		} else if m.Rmgr() != wal.RmgrXLOG { // redo ignores a record that stands for hint bits
+			s.images[id] = s.images[id].WithChange(end)
 		}
 	}
 

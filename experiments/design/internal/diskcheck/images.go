@@ -20,11 +20,9 @@ func (p PageImages) WithImage(end wal.LSN) PageImages {
 	return p
 }
 
-// WithChange returns the state after a record without the page's image. Redo ignores one that only stands for hint bits.
-func (p PageImages) WithChange(m *wal.MTR, end wal.LSN) PageImages {
-	if m.Rmgr() != wal.RmgrXLOG {
-		p.lastChange = end
-	}
+// WithChange returns the state after a record that changes the page and has no image.
+func (p PageImages) WithChange(end wal.LSN) PageImages {
+	p.lastChange = end
 	return p
 }
 

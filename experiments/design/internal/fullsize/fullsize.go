@@ -31,8 +31,7 @@ type View struct {
 	simulated  *scenario.Env
 	lastBlock  map[page.Rel]uint32 // the highest that the policy was asked about
 	smallTable uint32              // a relation with fewer pages was not scaled down
-	questions  uint64
-	isExtra    bool // the simulation does not follow the present call, so its costs do not count
+	isExtra    bool                // the simulation does not follow the present call, so its costs do not count
 }
 
 // NewView returns the view for the factor in the run's plan.
@@ -83,38 +82,26 @@ func (v *View) isHot(id page.ID) bool {
 	return isSmall || id.Block == last && last >= loaded
 }
 
-// followedCopy returns the copy of a page that the simulation follows. It differs between pages,
-// so that they sample all block numbers and all positions in the order of the calls.
-func (v *View) followedCopy(id page.ID) int {
-	return int(host.Mix(uint64(id.Rel)<<32|uint64(id.Block)) % uint64(v.factor))
+// copyOf returns the ID of a page's nth copy. The simulation follows copy 0, whose position among
+// the others differs between pages, so that the simulated pages sample all block numbers.
+func (v *View) copyOf(id page.ID, n int) page.ID {
+	factor := uint32(v.factor)
+	offset := uint32(host.Mix(uint64(id.Rel)<<32|uint64(id.Block))%uint64(factor)) + uint32(n)
+	return page.ID{Rel: id.Rel, Block: id.Block*factor + offset%factor}
 }
 
-// ask calls a policy for each event of the full-size server that one simulated event
-// of a page stands for. It returns the answer that the simulation follows.
-func (v *View) ask(id page.ID, isHot bool, policy func(copyIndex int, id page.ID) bool) (answer bool) {
-	ownCopy := v.followedCopy(id)
-	followedCall := ownCopy
-	if v.questions++; isHot {
-		followedCall = int(host.Mix(v.questions) % uint64(v.factor))
-	}
-
+// forOtherCopies calls f for a range of the copies that the simulation does not follow. The policy's counters and CPU time do not count meanwhile.
+func (v *View) forOtherCopies(from, to int, f func(n int)) {
 	metrics := v.simulated.Metrics
 	wasActive := metrics.Active
-	v.call(func() {
-		for i := range v.factor {
-			copyIndex := i
-			if isHot {
-				copyIndex = ownCopy
-			}
+	v.isExtra, metrics.Active = true, false
 
-			v.isExtra, metrics.Active = i != followedCall, wasActive && i == followedCall
-			if policy(copyIndex, page.ID{Rel: id.Rel, Block: id.Block*uint32(v.factor) + uint32(copyIndex)}) && !v.isExtra {
-				answer = true
-			}
+	v.call(func() {
+		for n := from; n < to; n++ {
+			f(n)
 		}
 	})
 	v.isExtra, metrics.Active = false, wasActive
-	return answer
 }
 
 // machine has the clock of the full-size server, and charges CPU time only for the calls that the simulation follows.

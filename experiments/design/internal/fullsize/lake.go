@@ -3,8 +3,8 @@ package fullsize
 import (
 	"time"
 
+	"tornpage/engine/host"
 	"tornpage/engine/lake"
-	"tornpage/engine/page"
 	"tornpage/experiments/scenario"
 )
 
@@ -16,16 +16,30 @@ func NewLakePolicy(env *scenario.Env, newPolicy func(*scenario.Env) lake.ImagePo
 		return policy
 	}
 
-	return func(chain lake.PageChain) bool {
-		isHot := view.isHot(chain.ID)
+	var calls uint64
+	return func(chain lake.PageChain) (answer bool) {
+		id, isHot := chain.ID, view.isHot(chain.ID)
 		if !isHot || chain.IsIdle { // a hot page's deltas arrive as fast as on the real server
 			chain.Age *= time.Duration(view.factor)
 			chain.Idle *= time.Duration(view.factor)
 		}
 
-		return view.ask(chain.ID, isHot, func(_ int, id page.ID) bool {
-			chain.ID = id
-			return policy(chain)
-		})
+		// The followed call has a random position, or it would always be the first to use up a budget.
+		calls++
+		position := 1 + int(host.Mix(calls)%uint64(view.factor))
+		others := func(from, to int) {
+			view.forOtherCopies(from, to, func(n int) {
+				if chain.ID = view.copyOf(id, n); isHot {
+					chain.ID = view.copyOf(id, 0)
+				}
+				policy(chain)
+			})
+		}
+
+		others(1, position)
+		chain.ID = view.copyOf(id, 0)
+		view.call(func() { answer = policy(chain) })
+		others(position, view.factor)
+		return answer
 	}
 }

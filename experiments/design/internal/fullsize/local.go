@@ -20,17 +20,34 @@ type LocalPolicy struct {
 	user   local.ImagePolicy
 	pages  map[page.ID]*pageCopies
 	latest wal.LSN // the end of the last record, or the start of the last checkpoint
+
+	// A transaction's changes of a page follow each other closely, which matters to a policy with a cache.
+	// The other copies therefore wait until a few changes have gathered, and then repeat those one copy at a time.
+	waiting []change
 }
 
 // pageCopies is the state of the pages that one simulated page stands for. Its LSNs are those of the simulation.
 type pageCopies struct {
-	copies []pageCopy
-	isHot  bool // at its last change
+	images   []diskcheck.PageImages // by copy
+	isHot    bool                   // at its last change
+	hotImage wal.LSN                // the last that the policy wanted in a call that the simulation did not follow
+
+	// The question about the record that is being appended, and its answer.
+	asked      local.PageState
+	pageLSN    wal.LSN
+	wantsImage bool
 }
 
-type pageCopy struct {
-	images     diskcheck.PageImages
-	wantsImage bool // the policy's latest answer
+// change is one page of a WAL record.
+type change struct {
+	*pageCopies
+	state   local.PageState
+	content page.Page
+	end     wal.LSN
+
+	wasAsked, isHot      bool
+	isForced, takesImage bool // it has an image whatever the answer, and it can have one
+	isHint               bool
 }
 
 // NewLocalPolicy creates the user's policy for a measured run.
@@ -54,6 +71,7 @@ func (p *LocalPolicy) ImagePolicy() local.ImagePolicy {
 }
 
 func (p *LocalPolicy) chooseRedoStart(starts []wal.LSN) wal.LSN {
+	p.repeatWaiting()
 	p.latest = max(p.latest, starts[len(starts)-1])
 	if p.user.RedoStart == nil {
 		return starts[len(starts)-1]
@@ -75,57 +93,64 @@ func (p *LocalPolicy) enlarge(lsn wal.LSN) wal.LSN { return lsn * wal.LSN(p.view
 
 func (p *LocalPolicy) copiesOf(id page.ID, lastImage wal.LSN) *pageCopies {
 	if p.pages[id] == nil {
-		p.pages[id] = &pageCopies{copies: slices.Repeat([]pageCopy{{images: diskcheck.PageImages{Last: lastImage}}}, p.view.factor), isHot: p.view.isHot(id)}
+		p.pages[id] = &pageCopies{images: slices.Repeat([]diskcheck.PageImages{{Last: lastImage}}, p.view.factor), isHot: p.view.isHot(id)}
 	}
 	return p.pages[id]
 }
 
+// askAbout calls one of the user's functions about the nth copy of a page.
+func (p *LocalPolicy) askAbout(policy func(local.PageState) bool, state local.PageState, n int, lastImage wal.LSN) bool {
+	return policy(local.PageState{ID: p.view.copyOf(state.ID, n), Page: state.Page, RedoStart: p.enlarge(state.RedoStart), LastImage: p.enlarge(lastImage)})
+}
+
+// decide returns the answer that the simulation follows.
+func (p *LocalPolicy) decide(policy func(local.PageState) bool, c *pageCopies, state local.PageState) (answer bool) {
+	pageLSN := state.Page.LSN()
+	state.Page.SetLSN(p.enlarge(pageLSN))
+	defer state.Page.SetLSN(pageLSN)
+	p.view.call(func() { answer = p.askAbout(policy, state, 0, max(state.LastImage, c.hotImage)) })
+
+	// One call in N is a fair sample of a hot page's images, but it may miss the one that protects the page.
+	return answer || c.hotImage > state.RedoStart && state.LastImage <= state.RedoStart
+}
+
 func (p *LocalPolicy) onChange(state local.PageState) bool {
+	const fewestWaiting = 8
 	c := p.copiesOf(state.ID, state.LastImage)
-	c.isHot = p.view.isHot(state.ID)
-	return p.decide(c, state, p.user.OnChange)
+	if len(p.waiting) >= 4*fewestWaiting || len(p.waiting) >= fewestWaiting && !p.isWaiting(c) {
+		p.repeatWaiting()
+	}
+
+	c.isHot, c.asked = p.view.isHot(state.ID), state
+	c.wantsImage, c.pageLSN = p.decide(p.user.OnChange, c, state), state.Page.LSN()
+	return c.wantsImage
 }
 
 func (p *LocalPolicy) onWrite(state local.PageState) bool {
 	c := p.copiesOf(state.ID, state.LastImage)
-	answer := p.decide(c, state, p.user.OnWrite)
-	for i := range c.copies {
-		if each := &c.copies[i]; each.wantsImage {
-			*each = pageCopy{images: each.images.WithImage(max(p.latest, state.RedoStart) + 1)}
-		}
+	if p.isWaiting(c) {
+		p.repeatWaiting()
 	}
-	return answer
-}
 
-// decide asks one of the user's functions about all copies of a page, and returns whether the simulation logs an image.
-func (p *LocalPolicy) decide(c *pageCopies, state local.PageState, policy func(local.PageState) bool) bool {
-	c.copies[p.view.followedCopy(state.ID)].images.Last = state.LastImage
-	pageLSN := state.Page.LSN()
-	state.Page.SetLSN(p.enlarge(pageLSN))
-	defer state.Page.SetLSN(pageLSN)
+	answer, imageLSN := p.decide(p.user.OnWrite, c, state), max(p.latest, state.RedoStart)+1
+	if answer {
+		c.images[0] = c.images[0].WithImage(imageLSN)
+	}
 
-	var hotImage wal.LSN // of an earlier call about the same hot page
-	answer := p.view.ask(state.ID, c.isHot, func(i int, id page.ID) bool {
-		lastImage := max(c.copies[i].images.Last, hotImage)
-		wanted := policy(local.PageState{ID: id, Page: state.Page, RedoStart: p.enlarge(state.RedoStart), LastImage: p.enlarge(lastImage)})
-		if c.copies[i].wantsImage = wanted; wanted && c.isHot {
-			hotImage = max(p.latest, state.RedoStart) + 1
+	content := *state.Page
+	content.SetLSN(p.enlarge(content.LSN()))
+	state.Page = &content
+	p.view.forOtherCopies(1, p.view.factor, func(n int) {
+		if c.isHot { // it is written no more often than the simulated page
+			c.images[n] = c.images[0]
+		} else if p.askAbout(p.user.OnWrite, state, n, c.images[n].Last) {
+			c.images[n] = c.images[n].WithImage(imageLSN)
 		}
-		return wanted
 	})
-	if !c.isHot {
-		return answer
-	}
-
-	// One call in N is a fair sample of a hot page's images, but it may miss the one that protects the page.
-	answer = answer || hotImage > 0 && state.LastImage <= state.RedoStart
-	for i := range c.copies {
-		c.copies[i].wantsImage = answer
-	}
 	return answer
 }
 
-// Appended notes which copies of a record's pages got an image.
+// Appended notes the images of a record, and keeps its changes for the other copies.
 func (p *LocalPolicy) Appended(m *wal.MTR, end wal.LSN) {
 	p.latest = max(p.latest, end)
 	for block := range m.Blocks() {
@@ -135,16 +160,57 @@ func (p *LocalPolicy) Appended(m *wal.MTR, end wal.LSN) {
 		}
 
 		c := p.copiesOf(id, 0)
-		isForced := flags&wal.WillInit != 0 || hasImage && !c.copies[p.view.followedCopy(id)].wantsImage
-		takesImage := flags&(wal.NoImage|wal.Implied) == 0
-		for i, each := range c.copies {
-			if isForced || each.wantsImage && takesImage {
-				c.copies[i] = pageCopy{images: each.images.WithImage(end)}
-			} else {
-				c.copies[i] = pageCopy{images: each.images.WithChange(m, end)}
-			}
+		p.waiting = append(p.waiting, change{
+			pageCopies: c, state: c.asked, content: *content, end: end, wasAsked: c.asked.ID == id, isHot: c.isHot,
+			isForced:   flags&wal.WillInit != 0 || hasImage && !c.wantsImage,
+			takesImage: flags&(wal.NoImage|wal.Implied) == 0, isHint: m.Rmgr() == wal.RmgrXLOG,
+		})
+		added := &p.waiting[len(p.waiting)-1]
+		added.content.SetLSN(p.enlarge(c.pageLSN))
+		added.applyTo(0, c.wantsImage)
+		c.asked, c.wantsImage = local.PageState{}, false
+	}
+
+	if p.user.OnChange == nil || p.view.factor == 1 || len(p.waiting) > 64 { // onChange has not done it
+		p.repeatWaiting()
+	}
+}
+
+func (c *change) applyTo(n int, wantsImage bool) {
+	if c.isForced || wantsImage && c.takesImage {
+		c.images[n] = c.images[n].WithImage(c.end)
+	} else if !c.isHint {
+		c.images[n] = c.images[n].WithChange(c.end)
+	}
+}
+
+func (p *LocalPolicy) isWaiting(c *pageCopies) bool {
+	for i := range p.waiting { // a change is too large to copy
+		if p.waiting[i].pageCopies == c {
+			return true
 		}
 	}
+	return false
+}
+
+// repeatWaiting asks the policy about the waiting changes of all other copies.
+func (p *LocalPolicy) repeatWaiting() {
+	p.view.forOtherCopies(1, p.view.factor, func(n int) {
+		for i := range p.waiting {
+			c := &p.waiting[i]
+			c.state.Page = &c.content
+			if !c.isHot {
+				c.applyTo(n, c.wasAsked && p.askAbout(p.user.OnChange, c.state, n, c.images[n].Last))
+				continue
+			}
+
+			c.images[n] = c.images[0]
+			if c.wasAsked && p.askAbout(p.user.OnChange, c.state, 0, max(c.images[0].Last, c.hotImage)) && c.takesImage {
+				c.hotImage = c.end
+			}
+		}
+	})
+	p.waiting = p.waiting[:0]
 }
 
 // Checkpointed is not needed, because the data disk shows the control file.
@@ -159,13 +225,17 @@ func (p *LocalPolicy) DataDisk(disk host.Disk) host.Disk {
 			return
 		}
 
-		copies := c.copies
+		if p.isWaiting(c) {
+			p.repeatWaiting()
+		}
+
+		copies := c.images
 		if c.isHot {
-			copies = copies[p.view.followedCopy(id):][:1]
+			copies = copies[:1]
 		}
 		var unprotected uint64
-		for _, each := range copies {
-			if !each.images.CanRepair(control, pageLSN, p.user.SkipDamaged) {
+		for _, images := range copies {
+			if !images.CanRepair(control, pageLSN, p.user.SkipDamaged) {
 				unprotected++
 			}
 		}
