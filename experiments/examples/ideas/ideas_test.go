@@ -214,8 +214,7 @@ func TestFailureNamesThePolicy(t *testing.T) {
 
 // The crash trials, and a run of the scaled-down server alone, reach none of these limits.
 func TestStudyReachesHiddenLimits(t *testing.T) {
-	output, code := command(t, "study local/tpcb --set keys=800000 --set checkpoint_timeout=20s --set rate=500 --set clients=2 "+
-		"--vary design=slots,budget,high-blocks,timer,forgetful,distance --seeds 1 --crashes 0 --no-alternatives --json")
+	output, code := command(t, "study local/tpcb --vary design=slots,budget,high-blocks,timer,forgetful,distance --seeds 1 --crashes 0 --no-alternatives --json")
 	require.Zero(t, code, output)
 
 	var result struct {
