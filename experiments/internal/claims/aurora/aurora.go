@@ -77,8 +77,9 @@ func auroraParts(job compare.Job) (parts []part, names []string) {
 			changed := assumedSetup(z)
 			v.change(&changed)
 			for _, p := range changed.benchmarks() {
-				p.Seeds, p.variant = 1, v.label
-				parts = append(parts, p)
+				if p.Seeds, p.variant = 1, v.label; p.name != recoveryCase || v.label != fpwOff.label {
+					parts = append(parts, p)
+				}
 			}
 		}
 	}

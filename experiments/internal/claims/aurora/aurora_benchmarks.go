@@ -172,6 +172,8 @@ func (s setup) largePart() part {
 	return p
 }
 
+const recoveryCase = "recovery"
+
 // recoveryPart gives PostgreSQL the whole disk, because one process replays the WAL. Its time then
 // grows with the data, and is multiplied up to the published size. Quorum storage replays nothing.
 func (s setup) recoveryPart() part {
@@ -182,7 +184,7 @@ func (s setup) recoveryPart() part {
 		return l
 	}
 
-	// Other variants would not reach the second checkpoint within the window.
+	// Only the moment of the crash varies. Other variants would not reach the second checkpoint within the window.
 	assumed := assumedSetup(s.scale)
 	var levels []study.Level
 	for _, gb := range publishedDistances {
@@ -191,7 +193,7 @@ func (s setup) recoveryPart() part {
 	}
 	levels = append(levels, crash(aurora, quorum.Design(), s.segments()+"warmup=100ms duration=80ms", "at 0s"))
 
-	p := newPart("recovery", s.sysbenchData(enlarged*10, enlarged*150_000)+assumed.machine(publishedCores)+
+	p := newPart(recoveryCase, s.sysbenchData(enlarged*10, enlarged*150_000)+assumed.machine(publishedCores)+
 		fmt.Sprint("sysbench.dist=uniform clients=", s.share(assumed.clients)), storages(levels...))
 	p.Metrics, p.shown = []study.Metric{openTime}, []study.Metric{openTime}
 	p.evaluate = func(r *study.Result) estimates {

@@ -68,7 +68,7 @@ type setup struct {
 	distribution string // of sysbench's keys
 	clients      int    // of sysbench
 	crashMark    string // the moment of the crash, in the second checkpoint
-	fpw          string
+	fpw          string // settings
 }
 
 // assumedSetup has the values that the claims use. None was fitted to a result.
@@ -80,7 +80,7 @@ func assumedSetup(z scale) setup {
 		clients:    1280,                       // Aurora's best on pgbench
 		crashMark:  "checkpoint.pages-written", // leaves the most WAL to replay
 
-		diskProfile: "gp3", cpuSpeed: 1, distribution: "uniform", fpw: "on",
+		diskProfile: "gp3", cpuSpeed: 1, distribution: "uniform", fpw: "fpw=on",
 	}
 }
 
@@ -103,13 +103,13 @@ var (
 		{"3,076 clients", func(s *setup) { s.clients = 3076 }},
 		{"crash after a checkpoint", func(s *setup) { s.crashMark = "checkpoint.done" }},
 	}
-	fpwOff = variant{"FPW off", func(s *setup) { s.fpw = "off" }}
+	fpwOff = variant{"FPW off", func(s *setup) { s.fpw = "fpw=off disk.sector=8KiB" }} // the run's final power cut must tear no page
 )
 
 // volumes returns PostgreSQL's settings, with the disk of so many of the published cores.
 func (s setup) volumes(cores scale, distanceGB float64) string {
 	iops := min(cores.share(publishedIOPS)+flushIOPS, publishedIOPS)
-	return s.checkpoints(distanceGB) + fmt.Sprintf("fpw=%s trust-cache=on disk.layout=shared disk.profile=%s disk.iops=%d disk.mbps=%d ",
+	return s.checkpoints(distanceGB) + fmt.Sprintf("%s trust-cache=on disk.layout=shared disk.profile=%s disk.iops=%d disk.mbps=%d ",
 		s.fpw, s.diskProfile, iops, cores.share(s.volumeMBps))
 }
 

@@ -14,7 +14,7 @@ import (
 func rangeTable(assumed map[string]stats.Estimate, variants map[string]estimates) compare.Table {
 	t := compare.Table{Title: "Ranges over the inputs that the slides omit, changed one at a time", Right: []int{1, 3, 5},
 		Header: []string{"claim", "lowest", "lowest with", "highest", "highest with", "control:\nFPW off"}}
-	for _, name := range slices.Sorted(maps.Keys(variants[fpwOff.label])) {
+	for _, name := range slices.Sorted(maps.Keys(variants[plausibleVariants[0].label])) {
 		lowest, highest := assumed[claimPrefix+name].Median, assumed[claimPrefix+name].Median
 		lowestWith, highestWith := "the assumed setup", "the assumed setup"
 		for _, v := range plausibleVariants {
@@ -25,8 +25,11 @@ func rangeTable(assumed map[string]stats.Estimate, variants map[string]estimates
 			}
 		}
 
-		t.Rows = append(t.Rows, []string{claimPrefix + name, study.FormatNumber(lowest), lowestWith,
-			study.FormatNumber(highest), highestWith, study.FormatNumber(variants[fpwOff.label][name].Median)})
+		control := "-"
+		if value := variants[fpwOff.label][name]; value.N > 0 {
+			control = study.FormatNumber(value.Median)
+		}
+		t.Rows = append(t.Rows, []string{claimPrefix + name, study.FormatNumber(lowest), lowestWith, study.FormatNumber(highest), highestWith, control})
 	}
 	return t
 }
