@@ -55,9 +55,6 @@ func Costs(processes int) sim.Costs {
 	return c
 }
 
-// ScanWork returns ScannedRow in percent of WorkTuple, because sim.Costs cannot gain a kind of work.
-func ScanWork() int { return int(100 * ScannedRow / sim.DefaultCosts()[host.WorkTuple]) }
-
 // Profile is the server's disk: a virtual disk with a write cache.
 func Profile() simdisk.Profile {
 	const us = 1000

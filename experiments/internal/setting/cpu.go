@@ -54,9 +54,10 @@ func (h *Hardware) readStatementCost(v *Values) {
 }
 
 // ScanWork returns table.Config.ScanWork, which is calibrated in benchmark runs only.
+// It is a share of WorkTuple, because sim.Costs cannot gain a kind of work.
 func ScanWork(v *Values) int {
 	if !v.measured {
 		return 0
 	}
-	return costs.ScanWork()
+	return int(100 * costs.ScannedRow / sim.DefaultCosts()[host.WorkTuple])
 }

@@ -64,10 +64,8 @@ func Evaluate(c compare.Claim, measured stats.Estimate) Result {
 		r.Reason = "The 95% interval includes no effect."
 	case relative && effect*published < 0:
 		r.Reason = "The effect is in the opposite direction."
-	case relative && agrees(c, measured.Median):
-		r.Verdict, r.Reason = Matches, "Within 20% of the published effect."
 	case agrees(c, measured.Median):
-		r.Verdict, r.Reason = Matches, "Within 20% of the published figure."
+		r.Verdict, r.Reason = Matches, "Within 20% of the published figure or effect."
 	case !relative:
 		r.Reason = "More than 20% from the published figure."
 	case math.Abs(effect) < math.Abs(published):

@@ -30,15 +30,6 @@ type estimates map[string]stats.Estimate
 
 const claimPrefix = "aurora-"
 
-// exact returns values that have no sampling error.
-func exact(values map[string]float64) estimates {
-	e := estimates{}
-	for name, v := range values {
-		e[name] = stats.Median([]float64{v})
-	}
-	return e
-}
-
 func (e estimates) copyTo(claims map[string]stats.Estimate) {
 	for name, value := range e {
 		claims[claimPrefix+name] = value

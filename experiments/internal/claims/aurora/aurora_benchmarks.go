@@ -105,8 +105,8 @@ func (s setup) sysbenchPart() part {
 
 	p := s.sysbenchOn("sysbench", 30, 400_000, levels...)
 	p.evaluate = func(r *study.Result) estimates {
-		peak := func(a, b, c *study.Arm) *study.Arm {
-			return slices.MaxFunc([]*study.Arm{a, b, c}, func(a, b *study.Arm) int {
+		peak := func(arms ...*study.Arm) *study.Arm {
+			return slices.MaxFunc(arms, func(a, b *study.Arm) int {
 				return cmp.Compare(a.Metrics[study.Throughput].Median, b.Metrics[study.Throughput].Median)
 			})
 		}
@@ -175,7 +175,8 @@ func (s setup) largePart() part {
 const recoveryCase = "recovery"
 
 // recoveryPart gives PostgreSQL the whole disk, because one process replays the WAL. Its time then
-// grows with the data, and is multiplied up to the published size. Quorum storage replays nothing.
+// grows with the data, and is multiplied up to the published size. The clients are paced, because at full
+// load with that disk they would leave the checkpointer too little CPU to keep its distance.
 func (s setup) recoveryPart() part {
 	const enlarged = 2 // so that the few fsyncs of every start weigh less
 	crash := func(label string, d scenario.Design, settings, when string) study.Level {
@@ -188,13 +189,13 @@ func (s setup) recoveryPart() part {
 	assumed := assumedSetup(s.scale)
 	var levels []study.Level
 	for _, gb := range publishedDistances {
-		settings := assumed.volumes(publishedCores, enlarged*gb) + fmt.Sprintf("warmup=10ms duration=%.0fms", 250*gb)
+		settings := assumed.volumes(publishedCores, enlarged*gb) + fmt.Sprintf("warmup=10ms duration=%.0fms", 750*gb)
 		levels = append(levels, crash(fmt.Sprintf("%g GB checkpoints", gb), local.Design(), settings, "after 2 "+s.crashMark))
 	}
 	levels = append(levels, crash(aurora, quorum.Design(), s.segments()+"warmup=100ms duration=80ms", "at 0s"))
 
 	p := newPart(recoveryCase, s.sysbenchData(enlarged*10, enlarged*150_000)+assumed.machine(publishedCores)+
-		fmt.Sprint("sysbench.dist=uniform clients=", s.share(assumed.clients)), storages(levels...))
+		fmt.Sprintf("sysbench.dist=uniform clients=%d rate=%d", s.share(assumed.clients), 500*s.scale), storages(levels...))
 	p.Metrics, p.shown = []study.Metric{openTime}, []study.Metric{openTime}
 	p.evaluate = func(r *study.Result) estimates {
 		short, medium, long := r.Arms[0], r.Arms[1], r.Arms[2]

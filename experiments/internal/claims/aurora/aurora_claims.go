@@ -54,7 +54,7 @@ func auroraClaims() []compare.Claim {
 // Why the benchmarks have the values that they have.
 const (
 	diskBound = "Page images and checkpoint writes fill PostgreSQL's disk, while quorum storage is limited by the writer's CPU."
-	shortGap  = "A shorter distance logs and writes more pages per transaction."
+	shortGap  = "A shorter distance logs and writes more pages per transaction. Here the full disk makes checkpoints overrun the shortest one fourfold."
 )
 
 // throughputClaims come from closed loops of clients on the scaled machine.
@@ -85,7 +85,7 @@ func throughputClaims() []compare.Claim {
 			ratio("100gb", 82_714.0/27_491, "On 100 GiB, Aurora makes 82,714 writes a second and PostgreSQL 27,491.", diskBound))...),
 		simulated("sizes", "sysbench write-only on 10 GiB with 3,076 clients.",
 			absolute("sustained", 120_211.75, perSecond, "Aurora sustains 120,212 writes in 30,045 transactions a second on 64 vCPUs.",
-				"The writer's CPU is the limit. Two simulated cores are multiplied by 32, which leaves out contention among 64."),
+				"The writer's CPU is the limit. Two calibrated cores are multiplied by 32, which leaves out contention among 64 hyperthreads of 2016."),
 			absolute("errors", 10.95/30.04473, "per 1,000", "The sustained run ignores 10.95 errors a second, here counted per 1,000 commits.",
 				"Conflicts grow with the clients per row, of which the scaled setup has 32 times as many.")),
 		simulated("sizes", "sysbench write-only on 10 GiB.", claim.OneMeasurement("checkpoints",
@@ -102,9 +102,10 @@ func benchmarkClaims() []compare.Claim {
 	byCrash := claim.Fitted("assumed, not fitted: moment of the crash, EBS speed, key distribution")
 	return slices.Concat(
 		measuredBy("load", "pgbench -i -s 2000 -F 90."+machineSetup, "The tables and indexes divided by 1,024, loaded and vacuumed inside the server.",
-			assumed(ratio("load", 3, "Loading pgbench's tables is three times faster.", ""))),
+			assumed(ratio("load", 3, "Loading pgbench's tables is three times faster.",
+				"One session's CPU limits both sides, because the load leaves the disk room. The slides do not say where PostgreSQL spent its time."))),
 		measuredBy("recovery", "sysbench write-only on 10 GiB."+machineSetup,
-			"Data and distances divided by 512, and PostgreSQL's recovery time multiplied by that. It crashes just before a checkpoint completes.",
+			"Data and distances divided by 512, and PostgreSQL's recovery time multiplied by that. It crashes under a paced load, just before a checkpoint completes.",
 			claim.OneMeasurement("recovery",
 				byCrash(ratio("recovery", 85, "Crash recovery is up to 85 times faster.",
 					"A quorum writer needs a few round trips at any size. The start of a process, probably most of Aurora's 1.2 s, is not simulated.")),

@@ -93,6 +93,7 @@ type variant struct {
 // plausibleVariants give each figure its range. fpwOff is the control, and no part of that range.
 var (
 	plausibleVariants = []variant{
+		{"the assumed setup", func(*setup) {}}, // first, so that no variant is named for a figure that it does not change
 		{"2.1 GB checkpoints", func(s *setup) { s.distanceGB = 2.1 }},
 		{"25 GB checkpoints", func(s *setup) { s.distanceGB = 25 }},
 		{"1,250 MB/s", func(s *setup) { s.volumeMBps = 1250 }}, // the limit of the instance

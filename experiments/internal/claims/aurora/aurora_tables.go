@@ -16,7 +16,7 @@ func rangeTable(assumed map[string]stats.Estimate, variants map[string]estimates
 		Header: []string{"claim", "lowest", "lowest with", "highest", "highest with", "control:\nFPW off"}}
 	for _, name := range slices.Sorted(maps.Keys(variants[plausibleVariants[0].label])) {
 		lowest, highest := assumed[claimPrefix+name].Median, assumed[claimPrefix+name].Median
-		lowestWith, highestWith := "the assumed setup", "the assumed setup"
+		lowestWith, highestWith := plausibleVariants[0].label, plausibleVariants[0].label
 		for _, v := range plausibleVariants {
 			if value := variants[v.label][name]; value.N > 0 && value.Median < lowest {
 				lowest, lowestWith = value.Median, v.label
