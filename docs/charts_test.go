@@ -15,49 +15,67 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// claimsTable excerpts the output of "tornpage claims --markdown". The name of each claim is followed by its label.
-func claimsTable(text, title string, namesAndLabels ...string) (string, error) {
-	table := "| " + title + " | Published | tornpage (95% interval) |\n|---|--:|--:|\n"
-	for pair := range slices.Chunk(namesAndLabels, 2) {
-		table += "| " + pair[1]
-		for _, column := range []string{"published", "tornpage (95% interval)"} {
-			figure, err := cell(text, "`"+pair[0]+"`", column)
-			if err != nil {
-				return "", err
-			}
-			table += " | " + strings.NewReplacer(" x", "×", " %", "%").Replace(figure)
-		}
-		table += " |\n"
+// claimFigure returns a column of a claim in claims.md, without its interval.
+func claimFigure(page, name, column string) (string, error) {
+	if column == "tornpage" {
+		column += " (95% interval)"
 	}
-
-	if !strings.Contains(table, " to ") {
-		table = strings.Replace(table, " (95% interval)", "", 1)
-	}
-	return table, nil
+	figure, err := cell(page, "`"+name+"`", column)
+	figure, _, _ = strings.Cut(figure, " (")
+	return strings.NewReplacer(" x", "×", " %", "%").Replace(figure), err
 }
 
-// TestPublishedCharts draws each chart of published.md from the first table of its section.
+// countPredictions adds up the counts of the systems in claims.md.
+func countPredictions(page string) string {
+	var matching, all int
+	for line := range strings.Lines(page) {
+		var m, n int
+		if _, err := fmt.Sscanf(line, "Independent predictions that match: %d of %d.", &m, &n); err == nil {
+			matching, all = matching+m, all+n
+		}
+	}
+	return fmt.Sprintf("%d of %d", matching, all)
+}
+
+// TestPublishedCharts draws the charts of published.md from the tables of claims.md.
 // After a figure has changed, run it with -rewrite.
 func TestPublishedCharts(t *testing.T) {
-	page, err := os.ReadFile("published.md")
-	require.NoError(t, err)
+	page := readPages(t)[filepath.Join("docs", "claims.md")]
 	tableOf := func(heading string) []tableRow {
-		text, err := section(strings.ReplaceAll(string(page), "\r", ""), heading)
+		text, err := section(page, heading)
 		require.NoError(t, err)
-		rows := tableRows(text)
-		require.NotEmpty(t, rows, heading)
-		header := rows[0].header
-		return slices.DeleteFunc(rows, func(r tableRow) bool { return !slices.Equal(r.header, header) })
+		require.NotEmpty(t, tableRows(text), heading)
+		return tableRows(text)
+	}
+	bars := func(title string, namesAndLabels ...string) string {
+		var rows []tableRow
+		for pair := range slices.Chunk(namesAndLabels, 2) {
+			row := tableRow{header: []string{title}, cells: []string{pair[1]}}
+			for _, column := range []string{"published", "tornpage"} {
+				figure, err := claimFigure(page, pair[0], column)
+				require.NoError(t, err)
+				row.cells = append(row.cells, figure)
+			}
+			rows = append(rows, row)
+		}
+		return barChart(t, rows)
 	}
 
+	const byShards = "Thousands of new orders per minute, with "
+	pgbench, restore := tableOf("pgbench over time, first seed"), tableOf("Reported progress in percent; the model is continuous")
 	for name, svg := range map[string]string{
-		"lakebase": lineChart(t, tableOf("Lakebase"), "Lakebase: TPC-C new orders per minute, in thousands", 100,
-			curve{"Image pushdown", "pushdown", "published pushdown"}, curve{"Full-page writes", "FPW on", "published FPW on"}),
-		"rds": lineChart(t, tableOf("RDS"), "RDS: percent of a restored volume that is loaded", 25,
-			curve{"With table scans", "scanned: tornpage", "scanned: RDS"}, curve{"Idle", "idle: tornpage", "idle: RDS"}),
-		"aurora": barChart(t, tableOf("Aurora")),
-		"ndb":    barChart(t, tableOf("MySQL Cluster")),
-		"pgpool": barChart(t, tableOf("pgpool-II")),
+		"lakebase": lineChart(t, "Lakebase: TPC-C throughput with image pushdown, as a multiple of FPW on", 1,
+			curve{label: "1 shard", rows: tableOf(byShards + "one shard (assumed)"), simulated: "gain", published: "published gain"},
+			curve{label: "2 shards", rows: tableOf(byShards + "two shards"), simulated: "gain"},
+			curve{label: "4 shards", rows: tableOf(byShards + "four shards"), simulated: "gain"}),
+		"aurora": lineChart(t, "Aurora: pgbench transactions per second, on 1/32 of the slides' machine", 1000,
+			curve{label: "Quorum storage", rows: pgbench, simulated: "quorum, txn/s"},
+			curve{label: "PostgreSQL", rows: pgbench, simulated: "PostgreSQL, txn/s", checkpoints: "a checkpoint begins at"}),
+		"rds": lineChart(t, "RDS: percent of a restored volume that is loaded", 25,
+			curve{label: "With table scans", rows: restore, simulated: "scanned: tornpage", published: "scanned: RDS"},
+			curve{label: "Idle", rows: restore, simulated: "idle: tornpage", published: "idle: RDS"}),
+		"ndb":    bars("Throughput with a third replica", "ndb-replicas-read-only", "Read-only", "ndb-replicas-read-write", "Read-write"),
+		"pgpool": bars("Speed-up of a cached count", "pgpool-shmem", "Shared memory", "pgpool-memcached", "memcached"),
 	} {
 		checkChart(t, name, svg)
 	}
@@ -85,7 +103,7 @@ func checkChart(t *testing.T, name, svg string) {
 	require.Equal(t, svg, strings.ReplaceAll(string(stored), "\r", ""), "%s is stale; run this test with -rewrite", path)
 }
 
-const ink, grey, blue, orange = "#24292f", "#8c959f", "#0969da", "#bc4c00"
+const ink, grey, blue, orange, green = "#24292f", "#8c959f", "#0969da", "#bc4c00", "#1a7f37"
 
 // drawing is an SVG file. It has its own background, so that it is legible on a dark page.
 type drawing struct{ strings.Builder }
@@ -117,49 +135,86 @@ func magnitude(t *testing.T, cell string) float64 {
 	return math.Abs(value)
 }
 
-// curve names the two columns of one quantity.
-type curve struct{ label, simulated, published string }
+// curve is one quantity of a table, whose first column is the x axis. The last three fields name columns, and only simulated is required.
+type curve struct {
+	label                             string
+	rows                              []tableRow
+	simulated, published, checkpoints string
+}
 
-// lineChart draws simulated columns as lines and published ones as rings, over the first column.
-func lineChart(t *testing.T, rows []tableRow, title string, gridStep float64, curves ...curve) string {
-	const left, right, top, bottom = 52, 500, 68, 290
-	value := func(r tableRow, column string) float64 { return magnitude(t, r.cells[slices.Index(r.header, column)]) }
-	last := rows[len(rows)-1]
-	highest := gridStep * math.Ceil(max(value(last, curves[0].simulated), value(last, curves[0].published))/gridStep)
-	x := func(r tableRow) float64 {
-		return left + (right-left)*magnitude(t, r.cells[0])/magnitude(t, last.cells[0])
+// points returns the x and y of each row that has a value in a column.
+func (c curve) points(t *testing.T, column string) (points [][2]float64) {
+	for _, r := range c.rows {
+		if i := slices.Index(r.header, column); i >= 0 && r.cells[i] != "" {
+			points = append(points, [2]float64{magnitude(t, r.cells[0]), magnitude(t, r.cells[i])})
+		}
 	}
+	return points
+}
+
+// lineChart draws simulated columns as lines, published ones as rings, and checkpoints as dashed lines.
+func lineChart(t *testing.T, title string, gridStep float64, curves ...curve) string {
+	const left, right, top, bottom, labelWidth, lineHeight = 52, 500, 68, 290, 40, 15
+	var widest, highest float64
+	for _, c := range curves {
+		for _, p := range append(c.points(t, c.simulated), c.points(t, c.published)...) {
+			widest, highest = max(widest, p[0]), max(highest, gridStep*math.Ceil(p[1]/gridStep))
+		}
+	}
+	x := func(v float64) float64 { return left + (right-left)*v/widest }
 	y := func(v float64) float64 { return bottom - (bottom-top)*v/highest }
 
 	d := newDrawing(title, bottom+50)
-	d.add(`<path d="M52 46h24" stroke="%s" stroke-width="2.5"/>`, ink)
-	d.label(82, 50, "start", ink, "tornpage")
-	d.ring(170, 46, ink)
-	d.label(182, 50, "start", ink, "published")
+	if curves[0].published != "" {
+		d.add(`<path d="M52 46h24" stroke="%s" stroke-width="2.5"/>`, ink)
+		d.label(82, 50, "start", ink, "tornpage")
+		d.ring(170, 46, ink)
+		d.label(182, 50, "start", ink, "published")
+	}
 
 	for v := 0.0; v <= highest; v += gridStep {
 		d.add(`<path d="M%d %.0fH%d" stroke="#d8dee4"/>`, left, y(v), right)
-		d.label(left-10, y(v)+4, "end", ink, fmt.Sprint(v))
+		d.label(left-10, y(v)+4, "end", ink, formatNumber(0, v))
 	}
-	for _, r := range rows {
-		d.label(x(r), bottom+20, "middle", ink, r.cells[0])
-	}
-	d.label((left+right)/2, bottom+40, "middle", ink, last.header[0])
-
-	for i, c := range curves {
-		colour := []string{blue, orange}[i]
-		var points []string
-		for _, r := range rows {
-			points = append(points, fmt.Sprintf("%.0f,%.0f", x(r), y(value(r, c.simulated))))
-			d.ring(x(r), y(value(r, c.published)), colour)
+	free := 0.0
+	for _, r := range curves[0].rows {
+		if at := x(magnitude(t, r.cells[0])); at >= free {
+			d.label(at, bottom+20, "middle", ink, r.cells[0])
+			free = at + labelWidth
 		}
-		d.add(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2.5"/>`, strings.Join(points, " "), colour)
-		d.label(right+14, y(value(last, c.simulated))+4, "start", colour, c.label)
+	}
+	d.label((left+right)/2, bottom+40, "middle", ink, curves[0].rows[0].header[0])
+
+	var labelHeights []float64
+	for i, c := range curves {
+		colour := []string{blue, orange, green}[i]
+		for _, p := range c.points(t, c.checkpoints) {
+			d.add(`<path d="M%.0f %dV%d" stroke="%s" stroke-dasharray="4 4"/>`, x(p[1]), top-6, bottom, colour)
+			d.label(x(p[1]), top-12, "middle", colour, "checkpoint")
+		}
+		for _, p := range c.points(t, c.published) {
+			d.ring(x(p[0]), y(p[1]), ink)
+		}
+
+		var line []string
+		var end float64
+		for _, p := range c.points(t, c.simulated) {
+			line, end = append(line, fmt.Sprintf("%.0f,%.0f", x(p[0]), y(p[1]))), y(p[1])
+		}
+		d.add(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2.5"/>`, strings.Join(line, " "), colour)
+
+		for _, other := range labelHeights { // a label that would cover another moves away from it
+			if math.Abs(end-other) < lineHeight {
+				end = other + math.Copysign(lineHeight, end-other)
+			}
+		}
+		labelHeights = append(labelHeights, end)
+		d.label(right+14, end+4, "start", colour, c.label)
 	}
 	return d.finish()
 }
 
-// barChart draws the published and the simulated figure of each row of a claimsTable.
+// barChart draws the published and the simulated figure of each row, which follow its label.
 func barChart(t *testing.T, rows []tableRow) string {
 	const left, longest, top, rowHeight, barHeight = 150, 350, 44, 52, 20
 	var highest float64

@@ -31,7 +31,7 @@
 // These commands regenerate the cheap figures, and one slow figure:
 //
 //	go test ./docs -run TestFigures -rewrite
-//	go test ./docs -timeout 0 -run TestFigures/evidence.md/claims -slow -rewrite
+//	go test ./docs -timeout 0 -run TestFigures/claims.md/claims-rds -slow -rewrite
 package docs_test
 
 import (

@@ -63,19 +63,20 @@ func figureTemplates(t *testing.T) *template.Template {
 			text := o.JSON["goals"].([]any)[goal].(map[string]any)["reached"].(string)
 			return worstCase.ReplaceAllString(strings.ReplaceAll(text, " %", "%"), "worst ratio")
 		},
-		"section":  section,
-		"claims":   claimsTable,
-		"cell":     cell,
-		"excerpt":  excerpt,
-		"columns":  func(names ...string) []string { return names },
-		"replace":  func(old, new, text string) string { return strings.ReplaceAll(text, old, new) },
-		"lines":    linesBetween,
-		"match":    matches,
-		"fold":     fold,
-		"recorded": recordedErrors,
-		"span":     span,
-		"worst":    worst,
-		"before":   func(separator, text string) string { return strings.Split(text, separator)[0] },
+		"section":     section,
+		"claim":       claimFigure,
+		"predictions": countPredictions,
+		"cell":        cell,
+		"excerpt":     excerpt,
+		"columns":     func(names ...string) []string { return names },
+		"replace":     func(old, new, text string) string { return strings.ReplaceAll(text, old, new) },
+		"lines":       linesBetween,
+		"match":       matches,
+		"fold":        fold,
+		"recorded":    recordedErrors,
+		"span":        span,
+		"worst":       worst,
+		"before":      func(separator, text string) string { return strings.Split(text, separator)[0] },
 	}).ParseFiles("figures.tmpl")
 	require.NoError(t, err)
 	return templates
