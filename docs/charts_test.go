@@ -64,11 +64,11 @@ func TestPublishedCharts(t *testing.T) {
 	const byShards = "Thousands of new orders per minute, with "
 	pgbench, restore := tableOf("pgbench over time, first seed"), tableOf("Reported progress in percent; the model is continuous")
 	for name, svg := range map[string]string{
-		"lakebase": lineChart(t, "Lakebase: TPC-C throughput with image pushdown, as a multiple of FPW on", 1,
+		"lakebase": lineChart(t, "Lakebase: times the TPC-C throughput with image pushdown", 1,
 			curve{label: "1 shard", rows: tableOf(byShards + "one shard (assumed)"), simulated: "gain", published: "published gain"},
 			curve{label: "2 shards", rows: tableOf(byShards + "two shards"), simulated: "gain"},
 			curve{label: "4 shards", rows: tableOf(byShards + "four shards"), simulated: "gain"}),
-		"aurora": lineChart(t, "Aurora: pgbench transactions per second, on 1/32 of the slides' machine", 1000,
+		"aurora": lineChart(t, "Aurora: pgbench txn/s, on 1/32 of the slides' machine", 1000,
 			curve{label: "Quorum storage", rows: pgbench, simulated: "quorum, txn/s"},
 			curve{label: "PostgreSQL", rows: pgbench, simulated: "PostgreSQL, txn/s", checkpoints: "a checkpoint begins at"}),
 		"rds": lineChart(t, "RDS: percent of a restored volume that is loaded", 25,

@@ -54,7 +54,7 @@ func auroraClaims() []compare.Claim {
 // Why the benchmarks have the values that they have.
 const (
 	diskBound = "Page images and checkpoint writes fill PostgreSQL's disk, while quorum storage is limited by the writer's CPU."
-	shortGap  = "A shorter distance logs and writes more pages per transaction. Here the full disk makes checkpoints overrun the shortest one fourfold."
+	shortGap  = "A shorter distance logs and writes more pages per transaction. Here the saturated disk makes checkpoints overrun the shortest one fourfold."
 )
 
 // throughputClaims come from closed loops of clients on the scaled machine.
