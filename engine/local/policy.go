@@ -172,6 +172,14 @@ func (s *Storage) addImages(m *wal.MTR, builtFor wal.LSN) error {
 	return nil
 }
 
+// markIfUnprotected marks a page write that redo could not repair under the policy. Saved plans tie their crashes to this mark.
+func (s *Storage) markIfUnprotected(id page.ID) {
+	lastImage := s.policy.lastImage
+	if lastImage != nil && s.cfg.FullPageWrites && !id.Rel.HasParts() && lastImage[id] <= s.control.Redo {
+		s.m.Mark("page.written-without-image")
+	}
+}
+
 // logImageForWrite logs an image of a page that is about to be written, if OnWrite asks for one.
 // No change of the page may be logged during the call, or redo would undo it with this image.
 func (s *Storage) logImageForWrite(id page.ID, p *page.Page, redoStart wal.LSN) {

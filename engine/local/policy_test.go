@@ -32,6 +32,7 @@ func TestPoliciesThatProtectEveryWriteSurviveCrashes(t *testing.T) {
 			}
 		})
 
+		require.Zero(rt, w.world.Marks()["page.written-without-image"])
 		tornReads += w.world.Marks()["page.torn"]
 	})
 	require.Positive(t, tornReads, "redo never met a torn page")

@@ -221,6 +221,7 @@ func (s *Storage) tryWrite(id page.ID, p *page.Page) error {
 	r.unsafe = true
 	if err == nil {
 		s.stats.PagesWritten++
+		s.markIfUnprotected(id)
 	}
 	return err
 }
