@@ -277,6 +277,9 @@ func checkIncidents(b tab) {
 		require.NotEqual(b.t, "0", b.text("commits"), "the fix opens on a cluster at work")
 		require.Regexp(b.t, "^Before: .", b.text("statement"))
 		require.Regexp(b.t, "^After: .", b.text("statement-details"))
+		if strings.Contains(in.Plan, "# decisive: lost-commits") {
+			require.Equal(b.t, "After: No acknowledged commit was lost.", b.text("statement-details"), "unacknowledged commits may still be lost")
+		}
 		require.NotEqual(b.t, b.text("statement")[len("Before: "):], b.text("statement-details")[len("After: "):])
 		b.audit("auditOneScreen")
 	}

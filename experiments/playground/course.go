@@ -42,7 +42,7 @@ type part struct {
 	Steps                   []step
 }
 
-// step is a scene of the write. course.json names its kind, and may add a note.
+// step is a scene of the write. course.json names its kind, and may add a text before the scene's own, and a note after it.
 type step struct {
 	inspect.Scene
 	Cut        string           `json:"cut,omitempty"` // the kind of an earlier scene, at which the power is cut
@@ -111,6 +111,7 @@ func (s *stop) add(p part, plan string, at time.Duration) error {
 		}
 		scene := response.Life.Scenes[i]
 		scene.View.Title, scene.Note, outcome = p.Label, wanted.Note, cmp.Or(scene.Outcome, outcome)
+		scene.Text = strings.TrimSpace(wanted.Text + " " + scene.Text)
 		steps = append(steps, step{scene, wanted.Cut, wanted.Prediction, len(runs) - 1, at, plan})
 	}
 

@@ -159,7 +159,7 @@ func TestTornPageStopNeedsNoLuckyMoment(t *testing.T) {
 	plan, torn := firstStopOn("local"), 0
 	for i := range 10 {
 		at := courseTime + time.Duration(i)*20*time.Millisecond
-		if strings.Contains(follow(t, plan, at, "written").Life.Scenes[0].Text, "The cut tore") {
+		if strings.Contains(follow(t, plan, at, "written").Life.Scenes[0].Text, "The cut tore the row's page") {
 			torn++
 		}
 	}
@@ -248,5 +248,65 @@ func TestEveryDesignIsFollowedOrRefused(t *testing.T) {
 		require.Equal(t, "survived", follow(t, plan, 0, "answer").Life.Scenes[0].Kind, scenario)
 	}
 	response := simulate.Run(simulate.Request{Input: []byte(header + "ndb/register\nseed 1\n"), Follow: &simulate.Follow{}})
-	require.Contains(t, response.Error, "choose another design")
+	require.Contains(t, response.Error, "choose another design or workload")
+}
+
+// cutAt returns the scenes after a power cut at one step of a busy workload's write.
+func cutAt(t *testing.T, design, config, step string) []inspect.Scene {
+	plan := fmt.Sprintf("%s%s/register clients=2 keys=8 writes=100 think=10ms\nconfig disk.sync=2ms %s\nseed 2\n", header, design, config)
+	return follow(t, plan, 120*time.Millisecond, step).Life.Scenes
+}
+
+func TestVerdictCountsOtherLostCommits(t *testing.T) {
+	verdict := cutAt(t, "local", "synchronous-commit=off", "checkpoint")[0]
+	require.Equal(t, "survived", verdict.Kind)
+	require.Equal(t, "This cut lost 2 acknowledged commits. The checks hold only because the plan's settings allow such a loss.", verdict.Note)
+}
+
+// Later writes replace every row of the zeroed page, so no check fails, and the run's last recovery rebuilds the page.
+func TestVerdictReportsAZeroedPage(t *testing.T) {
+	scenes := cutAt(t, "local", "value.bytes=900 fpw=off zero-damaged=on checkpoint.records=30", "written")
+	require.Equal(t, "damaged", scenes[0].Kind)
+	require.Contains(t, scenes[0].Text, "page of zeros, so its rows are lost")
+	require.Equal(t, "No check noticed the damage.", scenes[0].Note)
+	require.Contains(t, scenes[3].Text, "uses a page of zeros instead")
+	require.NotContains(t, kindsOf(&simulate.Life{Scenes: scenes}), "recovered")
+}
+
+// The design lazy reads the torn page for a snapshot, before redo replaces it.
+func TestSnapshotOfATornPageIsNoDamage(t *testing.T) {
+	verdict := cutAt(t, "lazy", "", "written")[0]
+	require.Equal(t, "survived", verdict.Kind)
+	require.NotContains(t, verdict.Text, "no intact copy")
+	require.Contains(t, verdict.Text, "The cut tore another page, but redo rebuilt it")
+}
+
+func TestAnswerInFlightIsShown(t *testing.T) {
+	flush := stepOf(t, readCourse(t)[2], "flush")
+	verdict := follow(t, flush.Plan, flush.Follow, flush.Kind).Life.Scenes[0]
+	require.Equal(t, "“committed” is on its way to c1", flush.View.Write.Client)
+	require.Equal(t, flush.View.Write.Client, verdict.View.Write.Client)
+	require.Contains(t, verdict.Text, "answer was already on its way")
+	require.Equal(t, "db2", verdict.View.Write.Recovers)
+}
+
+func TestLossOfASyncedCommitHasAReason(t *testing.T) {
+	const fsyncPlan = header + "local/register clients=1 keys=4 writes=100 think=20ms\nseed 2\n" +
+		"at 50ms disk db-m/wal lost-sync\nat 200ms for 10ms power-off db-m\nat 300ms quiet\n"
+	for reason, verdict := range map[string]inspect.Scene{
+		"Only vol had synced it, and recovery may discard a commit that has fewer than 4 copies": cutAt(t, "mirrored", "", "flush")[0],
+		"db's disk had reported the sync as done, without storing the record":                    follow(t, fsyncPlan, 120*time.Millisecond, "answer").Life.Scenes[0],
+	} {
+		require.Equal(t, "lost", verdict.Kind)
+		require.Contains(t, verdict.Text, reason)
+		for _, place := range verdict.View.Write.Disk {
+			require.NotEqual(t, "synced", place.Tone, reason)
+		}
+	}
+}
+
+func TestPageImageStaysInTheWAL(t *testing.T) {
+	for _, step := range readCourse(t)[6].Steps[:5] {
+		require.Contains(t, placeOf(step.View.Write, "WAL").Boxes, inspect.Box{"image", "page image"}, step.Kind)
+	}
 }

@@ -54,7 +54,7 @@ function createPicture(picture, { view, at_ns: at }, run, room) {
   if (view.lanes) return { show: (time) => drawLanes(picture, view.lanes, view.from_ns, at, time, room) };
   if (view.chain) return { show: (time) => drawChains(picture, view.chain.chains, time, room) };
   if (view.links) drawLinks(picture, view.links.records, room);
-  else if (view.stored) drawChains(picture, [{ origin: "", image_ns: 0, deltas_ns: Array(view.stored.deltas).fill(0), rows: view.stored.rows?.slice(0, 1) }], 0, room);
+  else if (view.stored) drawChains(picture, [{ origin: "", image_ns: 0, deltas_ns: Array(view.stored.deltas).fill(0), rows: view.stored.rows?.slice(0, 1).map((row) => row.split(" (txn")[0]) }], 0, room);
   else if (view.write) drawWrite(picture, view.write, room);
   else if (view.undo_log) drawUndoLog(picture, view.undo_log.records, room);
   else if (view.chart) drawFigure(picture, view.chart, room);

@@ -8,7 +8,7 @@ const HEADLINE_KINDS = ["headline", "lost-commits", "stall", "refused-writes", "
   "server-events", "untested-steps"];
 
 // What a run says in place of an incident's decisive statement, if it has none of that kind.
-const ABSENCES = { headline: "No check failed.", "lost-commits": "No commit was lost.", stall: "Commits did not stall.", "server-events": "No server exited or restarted." };
+const ABSENCES = { headline: "No check failed.", "lost-commits": "No acknowledged commit was lost.", stall: "Commits did not stall.", "server-events": "No server exited or restarted." };
 
 /** @type {(line: Line) => string} its first line, without the scenario, the seed and the faults */
 const summarize = ({ text }) => text.replace(/^\S+ seed \d+: \S+ \S+: |^What the servers did:\s*/, "").split("\n")[0].replace(/, (partly )?(during|after) ".*"/, "");

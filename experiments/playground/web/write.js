@@ -7,7 +7,7 @@ const BANDS = { memory: "Memory: lost in a power cut", disk: "Disk: synced data 
 /**
  * Draws a band for memory and one for disk, with a line for each place.
  * @param {SVGSVGElement} picture
- * @param {{client: string, memory: Place[], disk: Place[]}} view
+ * @param {{client: string, memory: Place[], disk: Place[], recovers?: string}} view
  * @param {Room} room
  */
 function drawWrite(picture, view, { width, stretch }) {
@@ -21,6 +21,7 @@ function drawWrite(picture, view, { width, stretch }) {
   for (const band of Object.keys(BANDS)) {
     const top = y;
     shapes.push(text(10, y + 16, "bold", BANDS[band]));
+    if (band === "disk" && view.recovers) shapes.push(text(width - 10, (y += isNarrow ? 18 : 0) + 16, "bold end recovers", `${view.recovers} recovers`));
     y += 22;
     for (const place of view[band]) {
       const baseline = isNarrow ? (y += 13) - 3 : y + height / 2 + 4;
@@ -28,6 +29,7 @@ function drawWrite(picture, view, { width, stretch }) {
       const style = `small bold ${place.tone === "alert" ? "alert" : `note-${place.tone}`} ${isNarrow ? "end" : ""}`;
       shapes.push(text(isNarrow ? left : 26, baseline, "small", `${place.server}: ${place.label}`), ...drawBoxes(place, band === "disk", left, y, right - left, height));
       shapes.push(...note.map((part, i) => text(isNarrow ? right : right + 10, baseline + 12 * (i - (note.length - 1) / 2), style, part)));
+      if (band === "disk" && place.boxes && place.server === view.recovers) shapes.push(rect(isNarrow ? left - 3 : 20, y - 2, width - (isNarrow ? left + 4 : 26), height + 4, "recovering", 4));
       middles.set(place.server, y + height / 2);
       y += height + (isNarrow ? 2 : Math.min(4 * stretch, 9));
     }
@@ -41,7 +43,7 @@ function drawWrite(picture, view, { width, stretch }) {
   }
   const key = legend(2, y + 9, [
     { label: "old page, other records", tone: "box-old" }, { label: "new page, this change", tone: "box-new" },
-    { label: "WAL is synced up to here", symbol: (x, middle) => line(x, middle - 7, x, middle + 7, "synced-line") },
+    { label: "WAL is synced without a gap up to here", symbol: (x, middle) => line(x, middle - 7, x, middle + 7, "synced-line") },
   ], width);
   draw(picture, width, key.bottom + 4, [...shapes, ...key.shapes]);
 }
@@ -56,7 +58,7 @@ function drawBoxes({ sectors = "", boxes, tone }, isOnDisk, left, y, width, heig
 
   const shapes = boxes.flatMap(([kind, label], i) => (!kind ? [] : [
     rect(left + i * pitch, y, pitch - 4, height, `box-${kind}`, 2),
-    text(left + (i + 0.5) * pitch - 2, y + height / 2 + 4, `small middle on-${kind}`, label),
+    text(left + (i + 0.5) * pitch - 2, y + height / 2 + 4, `small middle on-${kind}`, kind === "image" && pitch < 70 ? "image" : label),
   ]));
   const gap = boxes.findIndex(([kind]) => kind === "missing");
   const end = left + pitch * (gap >= 0 ? gap : boxes.findLastIndex(([kind]) => kind) + 1) - 2;

@@ -52,15 +52,16 @@ type Write struct {
 	run    *recording.Recording
 	index  int // of its commit record in the recording
 	change int // the index of the record that changed the row
+	image  int // the index of the record with the full-page image that the change builds on, or -1
 	commit recording.WALRecord
 	writer *recording.Node
 	client string
-	isLost bool // in a power cut
+	isCut  bool // the run has the student's power cut
+	isLost bool // in that cut
 
 	page   page.ID
 	record *pagehistory.Record // that changed the row
 	row    string              // its name
-	pages  []page.ID           // of all its rows
 	others int                 // how many further rows the transaction changed
 }
 
@@ -84,13 +85,25 @@ func FindWrite(r *recording.Recording, at, end time.Duration) (*Write, error) {
 			break
 		}
 	}
-	if last == nil {
+	if last == nil && !slices.ContainsFunc(r.Records, func(c recording.WALRecord) bool { return c.Commit }) {
+		return nil, errors.New("no acknowledged write can be followed, because this run logs no commit record; choose another design or workload")
+	} else if last == nil {
 		return nil, fmt.Errorf("until %s, this run has no acknowledged write that changes a page and commits in the WAL; choose another design, workload or moment", formatTime(end))
 	}
 
-	last.change = slices.IndexFunc(r.Records, func(c recording.WALRecord) bool {
-		return c.LSN == last.record.End.String() && c.Discarded > last.commit.Appended
-	})
+	indexOf := func(record *pagehistory.Record) int {
+		return slices.IndexFunc(r.Records, func(c recording.WALRecord) bool {
+			return c.LSN == record.End.String() && c.Discarded > last.commit.Appended
+		})
+	}
+	last.change, last.image = indexOf(last.record), -1
+
+	// An image matters only to a writer with data files, whose pages can be torn.
+	for _, record := range r.Pages.Records(last.page) {
+		if record.Image && record.Event <= last.record.Event && record.End <= last.record.End && slices.Contains(in.storing, last.writer.Machine) {
+			last.image = indexOf(record)
+		}
+	}
 	return last, nil
 }
 
@@ -109,7 +122,7 @@ func (in *inspector) newWrite(r *recording.Recording, index int) *Write {
 			}
 			writes := in.writesOf(c.ID)
 			for _, name := range writes.changedRows(e.Record) {
-				changed[fmt.Sprint(c.ID.Rel, name)], w.pages = true, append(w.pages, c.ID)
+				changed[fmt.Sprint(c.ID.Rel, name)] = true
 				text := writes.rows(e.Record.Content)[name]
 				if text, isNew := strings.CutSuffix(text, fmt.Sprintf(" (txn %d)", commit.XID)); isNew && (w.record == nil || e.Record.End < w.record.End) {
 					w.page, w.record, w.row, w.Title = c.ID, e.Record, name, fmt.Sprintf("%s writes %s %s", w.client, name, text)
@@ -240,6 +253,20 @@ func (w *Write) copies() (copies []walCopy, logs []*recording.Node) {
 	}
 	slices.SortStableFunc(copies, func(a, b walCopy) int { return cmp.Compare(a.Synced, b.Synced) })
 	return copies, logs
+}
+
+// syncedCopies returns the copies of the commit record that were synced by a time.
+func (w *Write) syncedCopies(at time.Duration) []walCopy {
+	copies, _ := w.copies()
+	return slices.DeleteFunc(copies, func(c walCopy) bool { return c.Synced > at })
+}
+
+// isAnswered reports whether the answer to the client has been sent by a time. A power cut does not stop it then.
+func (w *Write) isAnswered(at time.Duration) bool {
+	arrived := w.run.Records[w.index].Acknowledged
+	return w.isLogged(at+1) && arrived != 0 && (arrived <= at || w.isCut || slices.ContainsFunc(w.run.Messages, func(m recording.Message) bool {
+		return m.Arrived == arrived && m.Sent <= at && w.run.Nodes[m.To].Client
+	}))
 }
 
 // flushedTogether returns the other commit records that the first flush of this one covered.

@@ -17,8 +17,6 @@ type PageView struct {
 	Omitted int          `json:"omitted"`          // further records
 	Buffer  *PageCopy    `json:"buffer,omitempty"` // if the server has a double-write buffer
 	File    *PageCopy    `json:"file,omitempty"`   // if it has data files
-
-	hasImage bool // redo would start from a full-page image that is no later than the pinned record
 }
 
 // PageCopy is the page in the buffer pool, in the double-write buffer or in its data file.
@@ -48,9 +46,6 @@ func (p *filePage) step(events []pagehistory.Event, w *writes, pinned *pagehisto
 	live := slices.DeleteFunc(slices.Clone(p.records[:p.logged]), func(r *pagehistory.Record) bool { return r.IsLost(e.Number) })
 	v := &PageView{Focus: "file", Pool: PageCopy{State: "no dirty copy"}}
 	p.listRecords(v, w, live, cmp.Or(e.Record, pinned))
-	v.hasImage = pinned != nil && slices.ContainsFunc(live, func(r *pagehistory.Record) bool {
-		return r.Image && r.End <= pinned.End && w.number(r) > p.checkpointed
-	})
 
 	switch {
 	case e.Record != nil:

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"tornpage/checkers"
 	"tornpage/experiments/internal/pagehistory"
 	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/scenario"
 	"tornpage/internal/format"
 )
 
@@ -18,7 +20,7 @@ const (
 	survived = "survived"
 	lost     = "lost"
 	doubtful = "doubtful" // its commit survived, but a check fails, perhaps through this cut
-	damaged  = "damaged"  // the server does not start, or a page that this cut tore stays torn in a run that fails
+	damaged  = "damaged"  // the server does not start, or a page that this cut tore is unusable, or stays torn in a run that fails
 )
 
 var outcomes = map[string]string{survived: "the write survived", lost: "the write is gone", doubtful: "a check fails", damaged: "the database is damaged"}
@@ -46,11 +48,14 @@ func (w *Write) Aftermath(rerun *recording.Recording, at time.Duration) ([]Scene
 	recovered := rerun.Opened.Next(cut)
 
 	fate, text := after.commitFate(cut, recovered)
-	tear, isRepaired := after.describeTear(cut)
-	fate, checks := after.judgeChecks(fate, cut, isRepaired)
-	after.isLost = fate == lost
+	after.isCut, after.isLost = true, fate == lost
+	tear, damage := after.describeTear(cut)
+	fate, checks := after.judgeChecks(fate, cut, damage)
 	scenes := []Scene{after.scene(fate, cut, text+tear, outcomes[fate])}
-	scenes[0].Note = checks
+	scenes[0].Note = after.describeLosses(cut, recovered) + checks
+	if recovered < rerun.WorkloadEnd {
+		scenes[0].View.Write.Recovers = rerun.Nodes[rerun.Opened.At(recovered)].Name
+	}
 
 	// Redo also replays a write without a commit record, and a deposed writer replays one that it must then discard. No reader sees either.
 	isFailover := recovered != recording.Never && rerun.Opened.At(recovered) != rerun.Opened.At(at)
@@ -65,6 +70,8 @@ func (w *Write) Aftermath(rerun *recording.Recording, at time.Duration) ([]Scene
 			kind = "torn"
 		} else if s.last.Kind == pagehistory.Replayed && s.last.Record.Image {
 			kind, s.Text = "restored", "Redo copies the page image from the WAL into the buffer pool, whatever the data file holds."
+		} else if s.last.Kind == pagehistory.Rejected && damage == pagehistory.NotRepaired && w.zeroesDamagedPages() {
+			s.Text += " The server uses a page of zeros instead, and redo skips its changes. The data file keeps the torn bytes."
 		}
 		if s.At <= recovered && s.At < rerun.WorkloadEnd && s.Page.File != nil && s.last.Kind != pagehistory.Stopped {
 			scenes = append(scenes, Scene{Kind: kind, At: s.At, Text: s.Text, View: after.view(s.At, s.Page)})
@@ -79,8 +86,31 @@ func (w *Write) Aftermath(rerun *recording.Recording, at time.Duration) ([]Scene
 // isLogged reports whether the commit record was appended before a power cut. If not, another one takes its place in the recording.
 func (w *Write) isLogged(cut time.Duration) bool { return w.commit.Appended < cut }
 
+// zeroesDamagedPages reports whether the plan has the equivalent of PostgreSQL's zero_damaged_pages.
+func (w *Write) zeroesDamagedPages() bool {
+	return scenario.NewValues(w.run.Result.Plan, nil).Config("zero-damaged", "").Bool(false)
+}
+
+// describeLosses says whether a power cut, or else another crash of the run, lost acknowledged commits of any client.
+func (w *Write) describeLosses(cut, recovered time.Duration) string {
+	count := 0
+	for _, r := range w.run.Records {
+		if r.Commit && r.Acknowledged != 0 && cut <= r.Discarded && r.Discarded <= recovered && recovered != recording.Never {
+			count++
+		}
+	}
+
+	if count > 0 {
+		return fmt.Sprintf("This cut lost %s. ", format.Plural(count, "acknowledged commit"))
+	} else if w.run.HasLostCommits {
+		return "This run loses acknowledged commits at another moment. "
+	}
+	return ""
+}
+
 // judgeChecks says what the run's checks found, and corrects the write's fate if a failure may be due to the cut.
-func (w *Write) judgeChecks(fate string, cut time.Duration, isRepaired bool) (_, text string) {
+// damage is the result of describeTear.
+func (w *Write) judgeChecks(fate string, cut time.Duration, damage pagehistory.Fate) (_, text string) {
 	checks := map[string][]string{}
 	for _, v := range w.run.Verdicts {
 		checks[v.Result] = append(checks[v.Result], "“"+v.Check+"”")
@@ -94,15 +124,17 @@ func (w *Write) judgeChecks(fate string, cut time.Duration, isRepaired bool) (_,
 	}
 
 	// Every run ends with a power cut of its own, which can tear a page too.
-	isTornAtEnd := slices.ContainsFunc(w.history.Tears, func(t *pagehistory.Tear) bool { return t.At >= w.run.WorkloadEnd && staysTorn(t) })
+	isTornAtEnd := slices.ContainsFunc(w.history.Tears, func(t *pagehistory.Tear) bool { return t.At >= w.run.WorkloadEnd && w.staysTorn(t) })
 	switch {
-	case text == "" && fate == lost && w.isLogged(cut) && w.run.Records[w.index].Acknowledged != 0:
+	case failed == nil && damage == pagehistory.NotRepaired:
+		return damaged, text + "No check noticed the damage."
+	case text == "" && w.run.HasLostCommits:
 		return fate, "The checks hold only because the plan's settings allow such a loss."
-	case text == "":
-		return fate, "All checks hold."
+	case text == "" && damage == undamaged:
+		return fate, "All checks hold: the simulator's tests found no broken promise to a client, and no damage."
 	case failed == nil:
 		return fate, text + "No check failed."
-	case fate == damaged || !isRepaired:
+	case fate == damaged || damage != undamaged:
 		return damaged, text
 	case isTornAtEnd && len(w.run.Faults) == 1:
 		return fate, "Your cut left no damage. A second cut, which ends every run, later tears a page beyond repair. " + text
@@ -112,16 +144,41 @@ func (w *Write) judgeChecks(fate string, cut time.Duration, isRepaired bool) (_,
 	return fate, text + "The cause may be this cut, or another fault of the plan."
 }
 
-// staysTorn reports whether a server read a torn page, and had no intact copy to replace it with. A page of parts tolerates a tear.
-func staysTorn(t *pagehistory.Tear) bool {
-	return t.IsPage && !t.Page.Rel.HasParts() && pagehistory.ReadBack <= t.Fate && t.Fate < pagehistory.BeforeRedo
+// undamaged stands for the fate of torn pages if none of them stays torn.
+const undamaged = pagehistory.NotRead
+
+// tearFate returns what had become of a torn page when the server next used it. Tear.Fate can differ: it counts a
+// volume snapshot as a reader of the page, and credits a later recovery with rebuilding a page whose rows were already lost.
+func (w *Write) tearFate(t *pagehistory.Tear) pagehistory.Fate {
+	c, fate := w.history.Copy(t.Machine, t.Page), t.Fate
+	for i := 0; c != nil && i < len(c.Events); i++ {
+		switch e := c.Events[i]; {
+		case e.Number < t.Event:
+		case e.Kind == pagehistory.Repaired:
+			return t.Fate
+		case e.Kind == pagehistory.Logged:
+			return fate
+		case e.Kind == pagehistory.Rejected:
+			fate = pagehistory.NotRepaired
+		case e.Kind == pagehistory.Replayed && replacesPage(e.Record) && t.Fate == pagehistory.ReadBack:
+			return map[bool]pagehistory.Fate{true: pagehistory.FromImage, false: pagehistory.Rebuilt}[e.Record.Image]
+		}
+	}
+	return fate
 }
 
-// describeTear says what a power cut did to the pages of the write, and whether every page that it tore was replaced.
-func (w *Write) describeTear(cut time.Duration) (text string, isRepaired bool) {
+// staysTorn reports whether a server read a torn page, and had no intact copy to replace it with. A page of parts tolerates a tear.
+func (w *Write) staysTorn(t *pagehistory.Tear) bool {
+	fate := w.tearFate(t)
+	return t.IsPage && !t.Page.Rel.HasParts() && pagehistory.ReadBack <= fate && fate < pagehistory.BeforeRedo
+}
+
+// describeTear says what a power cut did to the writer's pages. damage is the fate of a page that stays torn, or undamaged.
+func (w *Write) describeTear(cut time.Duration) (text string, damage pagehistory.Fate) {
 	for _, t := range w.history.Tears {
 		// A failover can leave a torn page unread.
-		isRelevant := slices.Contains(w.pages, t.Page) && t.Fate >= pagehistory.ReadBack || staysTorn(t)
+		fate := w.tearFate(t)
+		isRelevant := !t.Page.Rel.HasParts() && fate >= pagehistory.BeforeRedo || w.staysTorn(t)
 		if !t.IsPage || !isRelevant || t.Machine != w.writer.Machine || t.At != cut {
 			continue
 		}
@@ -130,11 +187,13 @@ func (w *Write) describeTear(cut time.Duration) (text string, isRepaired bool) {
 		if t.Page != w.page {
 			subject = " The cut tore another page"
 		}
-		if staysTorn(t) {
-			return subject + ", and no intact copy replaced it.", false
+		if w.staysTorn(t) && fate == pagehistory.NotRepaired && w.zeroesDamagedPages() {
+			return subject + ". With zero-damaged=on, the server took it for a page of zeros, so its rows are lost.", fate
+		} else if w.staysTorn(t) {
+			return subject + ", and no intact copy replaced it.", fate
 		}
 		if text == "" || t.Page == w.page {
-			text = subject + ", but " + repairs[t.Fate] + t.Source + "."
+			text = subject + ", but " + repairs[fate] + t.Source + "."
 		}
 	}
 
@@ -144,7 +203,7 @@ func (w *Write) describeTear(cut time.Duration) (text string, isRepaired bool) {
 	if text == "" && isUnsynced {
 		text = " The page had an unsynced write, but this cut happened to keep or lose it as a whole."
 	}
-	return text, true
+	return text, undamaged
 }
 
 // commitFate says whether the first recovery after a cut has the commit record, and why.
@@ -164,9 +223,11 @@ func (w *Write) commitFate(cut, recovered time.Duration) (fate, text string) {
 	}
 	commit := w.run.Records[w.index]
 	if commit.Discarded <= recovered {
-		text = subject + " finds that its WAL ends before the commit record. " + w.client
+		text = subject + " finds that its WAL ends before the commit record. " + w.explainLostCopies(cut, recovered) + w.client
 		if commit.Acknowledged == 0 {
 			return lost, text + " had no answer yet, so no promise is broken."
+		} else if commit.Acknowledged >= cut {
+			return lost, text + "'s answer was already on its way and still arrives, so an acknowledged write is lost."
 		}
 		return lost, text + " has been told that it committed, so an acknowledged write is lost."
 	}
@@ -179,6 +240,35 @@ func (w *Write) commitFate(cut, recovered time.Duration) (fate, text string) {
 		text += fmt.Sprintf(" But a later recovery, at %s, loses it.", formatTime(commit.Discarded))
 	}
 	return survived, text
+}
+
+// explainLostCopies says why a recovery lacks a commit record that some nodes had synced before a power cut.
+func (w *Write) explainLostCopies(cut, recovered time.Duration) string {
+	var names []string
+	for _, c := range w.syncedCopies(cut - 1) {
+		if w.ignoresSyncs(c.node, c.Synced) {
+			return c.node.Name + "'s disk had reported the sync as done, without storing the record. "
+		}
+		names = append(names, c.node.Name)
+	}
+
+	switch next := w.run.Nodes[w.run.Opened.At(recovered)]; {
+	case names == nil:
+		return ""
+	case next != w.writer && len(next.Log) > 0 && !slices.Contains(names, next.Name):
+		return fmt.Sprintf("Only %s had synced it. ", format.List(names))
+	case len(names) < w.commit.Required:
+		return fmt.Sprintf("Only %s had synced it, and recovery may discard a commit that has fewer than %d copies. ", format.List(names), w.commit.Required)
+	}
+	return fmt.Sprintf("%s had synced it, but recovery could not read it there. ", format.List(names))
+}
+
+// ignoresSyncs reports whether a fault makes the disk of a node's WAL acknowledge syncs or writes that it does not carry out.
+func (w *Write) ignoresSyncs(node *recording.Node, at time.Duration) bool {
+	return slices.ContainsFunc(w.run.Faults, func(f recording.Fault) bool {
+		isFalseSync := strings.Contains(f.Action, "lost-sync") || strings.Contains(f.Action, "lost-write")
+		return isFalseSync && !strings.Contains(f.Action, "/data ") && slices.Contains(f.Nodes, node.Name) && f.From <= at && at <= f.To
+	})
 }
 
 // describeCopies says which nodes had the commit record at a power cut, and which got it before the recovery.

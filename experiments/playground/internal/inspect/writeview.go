@@ -14,6 +14,8 @@ type WriteView struct {
 	Client string  `json:"client"` // what the client knows
 	Memory []Place `json:"memory"`
 	Disk   []Place `json:"disk"`
+
+	Recovers string `json:"recovers,omitempty"` // the server that recovers after a power cut
 }
 
 // Place is one line of a WriteView: a copy of the page, or a list of WAL records.
@@ -37,8 +39,10 @@ const earlierBox, changeBox, commitBox, othersBox, laterBox = 0, 1, 2, 3, 4
 func (w *Write) view(at time.Duration, copies *PageView) View {
 	v := &WriteView{Client: w.client + " has no answer yet"}
 	isDown := w.writer.Up.At(at) == 0
-	if w.isLogged(at+1) && w.run.Records[w.index].Acknowledged != 0 && (w.run.Records[w.index].Acknowledged <= at || isDown) {
-		v.Client = w.client + " was told: committed" // an answer that was sent before a power cut still arrives
+	if w.isAnswered(at) && w.run.Records[w.index].Acknowledged <= at {
+		v.Client = w.client + " was told: committed"
+	} else if w.isAnswered(at) {
+		v.Client = "“committed” is on its way to " + w.client
 	}
 
 	// A server without a disk keeps a record until other servers have made it durable.
@@ -47,7 +51,11 @@ func (w *Write) view(at time.Duration, copies *PageView) View {
 		hasRestarted := w.writer.Up.Next(w.run.Records[i].Appended+1) <= at
 		return !onDisk[i] && int64(i) >= w.run.Durable.At(at) && !hasRestarted
 	})}
-	buffer.Boxes[0], buffer.Boxes[len(buffer.Boxes)-1] = Box{}, Box{} // other writes would only distract here
+	for i, box := range buffer.Boxes {
+		if box[0] == "old" { // other writes would only distract here
+			buffer.Boxes[i] = Box{}
+		}
+	}
 	pool := w.pagePlace("buffer pool", &copies.Pool, at)
 	if isDown {
 		pool.Note, pool.Tone, buffer.Note, buffer.Tone = "× lost", "alert", "× lost", "alert"
@@ -57,11 +65,9 @@ func (w *Write) view(at time.Duration, copies *PageView) View {
 	_, logs := w.copies()
 	for _, node := range logs {
 		place := w.logPlace(node, at)
-		if node.Up.At(at) == 0 && len(logs) > 1 {
+		isRestarting := w.isCut && node == w.writer && w.run.Nodes[w.run.Opened.At(w.run.Opened.Next(at))] == node
+		if node.Up.At(at) == 0 && len(logs) > 1 && !isRestarting && place.Tone != "alert" {
 			place.Note, place.Tone = "× down", "alert"
-		}
-		if node == w.writer && copies.hasImage && copies.File != nil && (copies.File.lsn >= w.record.End || copies.File.State == "torn") {
-			place.Boxes[earlierBox] = Box{"image", "page image"}
 		}
 		v.Disk = append(v.Disk, place)
 	}
@@ -102,6 +108,9 @@ func (w *Write) groupRecords(at time.Duration, has func(record int) bool) []Box 
 			boxes[i] = Box{}
 		}
 	}
+	if i := w.image; i >= 0 && w.run.Records[i].Appended <= at && at < w.run.Records[i].Discarded && has(i) {
+		boxes[earlierBox] = Box{"image", "page image"}
+	}
 	if len(together) == 0 {
 		return slices.Delete(boxes, othersBox, laterBox)
 	}
@@ -120,7 +129,17 @@ func (w *Write) logPlace(node *recording.Node, at time.Duration) Place {
 		place.Label = fmt.Sprintf("WAL (zone %s)", node.Zone)
 	}
 
-	if place.Boxes[commitBox][0] == "commit" {
+	isSuspect := slices.ContainsFunc(w.syncedCopies(at), func(c walCopy) bool { return c.node == node && w.ignoresSyncs(node, c.Synced) })
+	switch {
+	case place.Boxes[commitBox][0] != "commit":
+	case isSuspect && w.isLost:
+		place.Note, place.Tone = "× the disk's sync was false", "alert"
+		place.Boxes = w.groupRecords(at, func(i int) bool { return has(i) && w.run.Records[i].Discarded != w.run.Records[w.index].Discarded })
+	case isSuspect:
+		place.Note, place.Tone = "commit synced, says a faulty disk", "alert"
+	case w.isLost:
+		place.Note, place.Tone = "× synced, but not used by recovery", "alert"
+	default:
 		place.Note, place.Tone = "✓ commit synced", "synced"
 	}
 	return place
@@ -128,7 +147,7 @@ func (w *Write) logPlace(node *recording.Node, at time.Duration) Place {
 
 // pagePlace draws a copy of the page as old, as new, or as part of each. A new page includes the write.
 func (w *Write) pagePlace(label string, c *PageCopy, at time.Duration) Place {
-	state := strings.NewReplacer("dirty copy", "changed page", "does not have the page", "page not written yet").Replace(c.State)
+	state := strings.NewReplacer("dirty copy", "unwritten change", "does not have the page", "page not written yet").Replace(c.State)
 	place := Place{Server: w.writer.Name, Label: label, Note: state}
 	isNew := c.lsn >= w.record.End
 	for _, sector := range c.Sectors {
@@ -138,7 +157,8 @@ func (w *Write) pagePlace(label string, c *PageCopy, at time.Duration) Place {
 	if i := slices.IndexFunc(c.Rows, func(row string) bool { return strings.HasPrefix(row, w.row+" ") }); i >= 0 {
 		place.Note, _, _ = strings.Cut(c.Rows[i], " (")
 	}
-	if isNew && (!w.isLogged(at+1) || w.isLost) {
+	isPending := !w.isCut && !w.isAnswered(at) && len(w.syncedCopies(at)) < max(1, w.commit.Required)
+	if isNew && (isPending || !w.isLogged(at+1) || w.isLost) {
 		place.Note += ", not committed"
 	}
 	if c.State == "torn" || slices.Contains(c.Sectors, "bad") {
