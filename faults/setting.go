@@ -134,7 +134,7 @@ func (more Aliases) translate(kv KV, known []string) (KV, error) {
 	}
 	if name == "fsync" {
 		return kv, errors.New(`fsync is no setting, because the engine always syncs. To see what fsync=off can lose, ` +
-			`make a disk ignore syncs with the fault lost-sync, as in "at 0s disk db-m/wal lost-sync", and then cut the power`)
+			`make a disk ignore syncs with the fault lost-sync, as in "at 0s disk db-m/wal lost-sync" for the design local, and then cut the power`)
 	}
 	return kv, suggest.Unknown("setting", kv.Key, candidates)
 }

@@ -79,7 +79,7 @@ func explainGroupCommit(runs []*recording.Recording) (Figure, []Step, error) {
 			flushRates[many].Value, flushRates[one].Value),
 		stepf(many, ends[many], views[many], "Commits that arrive during a flush share the next one, so several end together: group commit. Clients without a reply are waiting for a row lock."),
 		stepf(timer, ends[timer], barsView("Throughput", commitRates[one], commitRates[timer]),
-			"Traditional group commit waits for a timer instead: here commit_delay, 2 ms. A single client has nobody to wait for, and falls from %.0f to %.0f commits per second. "+
+			"Traditional group commit waits for a timer instead: here commit_delay=2ms, with commit_siblings=0. A single client has nobody to wait for, and falls from %.0f to %.0f commits per second. "+
 				"PostgreSQL therefore waits only while commit_siblings other transactions are active.", commitRates[one].Value, commitRates[timer].Value),
 	}, nil
 }

@@ -24,6 +24,8 @@ func TestEvaluateClaim(t *testing.T) {
 		{compare.Times, 1.2, 1.17, 0.01, claims.Matches},
 		{compare.Times, 0.1, 0.2, 0.01, claims.Direction},
 		{compare.Times, 15, 40, 1, claims.Direction},
+		{compare.Times, 3, 1.02, 0.001, claims.NotReproduced},
+		{compare.Times, 85, 28_000, 1, claims.NotReproduced},
 		{compare.Times, 15, 1.5, 1, claims.NotReproduced},
 		{compare.Times, 1.1, 0.95, 0.01, claims.NotReproduced}, // within 20%, but the opposite effect
 		{compare.Times, 1, 1.05, 0.1, claims.Matches},

@@ -17,7 +17,7 @@ type Verdict string
 // The verdicts.
 const (
 	Matches       Verdict = "matches"        // the median's effect is within Tolerance
-	Direction     Verdict = "direction"      // a significant effect in the same direction, of another size
+	Direction     Verdict = "direction"      // a significant effect in the same direction, within a factor of ten
 	NotReproduced Verdict = "not-reproduced" // no effect, the opposite one, or another absolute figure
 	NotTestable   Verdict = "not-testable"   // the testbed cannot measure it
 )
@@ -68,6 +68,8 @@ func Evaluate(c compare.Claim, measured stats.Estimate) Result {
 		r.Verdict, r.Reason = Matches, "Within 20% of the published figure or effect."
 	case !relative:
 		r.Reason = "More than 20% from the published figure."
+	case effect/published < 0.1 || effect/published > 10:
+		r.Reason = "The effect is of another order of magnitude."
 	case math.Abs(effect) < math.Abs(published):
 		r.Verdict, r.Reason = Direction, "Same direction, but a smaller effect."
 	default:

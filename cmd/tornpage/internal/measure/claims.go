@@ -35,7 +35,7 @@ func ClaimsCommand(a *app.App) *cobra.Command {
 		Long: `Simulates a scaled-down version of each published claim and gives a verdict:
 
   matches         within 20% of the published effect: 1.26x to 1.40x for 1.33x
-  direction       an effect in the same direction, of a different size
+  direction       an effect in the same direction, within a factor of ten
   not-reproduced  no effect, the opposite one, or a different absolute figure
   not-testable    the testbed cannot simulate it, or the source has no readable figure
 

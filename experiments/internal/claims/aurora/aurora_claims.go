@@ -132,7 +132,7 @@ func architectureClaims() []compare.Claim {
 			timers(fromSlides(claim.Between("failover-recovery", 3, 10, "s", "The second takes 3 to 10 s (read as the rest, for a replica-aware client)."), ""))),
 		measuredBy("traffic", diagram+" The baseline is RDS Multi-AZ.", "The scaled 10 GiB sysbench data at 2,500 transactions a second per core; bytes between servers, without replicas.",
 			claim.Fitted("workload", "checkpoint distance")(ratio("traffic", 9, "Network traffic is a ninth of that of Multi-AZ.", "Mirrored traffic follows the pages dirtied per checkpoint, for which the slide names no workload. Quorum traffic is six copies of the WAL with framing.")),
-			predicted(ratio("log-copies", 6, "The writer sends its log six times.", "The slide counts copies, and this figure counts bytes. Each record also carries back links, and each message a header."))),
+			predicted(absolute("log-copies", 6, "copies", "The writer sends its log six times.", "The slide counts copies, and this figure counts bytes. Each record also carries back links, and each message a header."))),
 		measuredBy("lag", "Not stated.", transferScaling+" The p99 from durable to visible, over 15 replicas.",
 			claim.Fitted("network latency")(fromSlides(claim.Between("replica-lag", 0, 10, "ms", "Up to 15 replicas lag by single-digit milliseconds (under 25 ms in the roadmap)."), ""))),
 		measuredBy("standby", diagram+" The baseline is streaming replication.", transferScaling,

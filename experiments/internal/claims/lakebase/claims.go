@@ -94,7 +94,7 @@ func claims() []compare.Claim {
 	const times, percent = compare.Times, compare.PercentChange
 	var (
 		byDistance = claim.Fitted("checkpoint distance")
-		byReads    = claim.Fitted("buffer pool size", "image threshold")
+		byReads    = claim.Fitted("checkpoint interval", "buffer pool size", "image threshold")
 		byIngest   = claim.Fitted(assumedShards, "cores", "index size")
 		private    = claim.NotTestable("The figure depends on private production workloads that the source does not describe.")
 	)

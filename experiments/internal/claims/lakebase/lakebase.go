@@ -227,7 +227,7 @@ func selectParts(job compare.Job) []part {
 	}
 	unscaled := scaled(1)
 	if job.ClaimsOnly {
-		unscaled[0].summary = throughputTable("one shard (assumed)")
+		unscaled[0].summary = throughputTable("one shard, over all seeds")
 	}
 
 	parts := slices.Concat(articleParts(job), unscaled, []part{rollout()})

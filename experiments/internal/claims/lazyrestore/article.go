@@ -36,7 +36,7 @@ const startupReads, fillRate, fetchers, readAhead = "startup reads", "fill rate"
 
 var figures = []figure{
 	{"progress-idle", "Without warm-up, progress follows the published table (largest gap; 3 points is our target)", 0, 3, "points",
-		claim.Fitted(startupReads, fillRate), "Fitted to minutes 20 and 440 and to the 15-minute steps; the other rows are predicted.",
+		claim.Fitted(startupReads, fillRate), "Fitted to minutes 20 and 440 and to the 15-minute steps; the other rows follow from those.",
 		func(idle, _ outcome) float64 { return largestGap(idle, none) }},
 	{"progress-scanned", "With ten table scans, progress follows the published table (largest gap; 3 points is our target)", 0, 3, "points",
 		claim.Fitted(startupReads, fillRate, fetchers), "Follows from the idle instance, the table size and the scan duration.",
