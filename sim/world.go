@@ -28,7 +28,7 @@ const (
 // World is one simulated world. It is not safe for concurrent use; run
 // several worlds on several goroutines instead.
 type World struct {
-	extraNow int64 // Now adds the time so many more times; see ScaleNow
+	nowShift int64 // see ShiftNow
 
 	cfg      Config
 	net      latencies
@@ -301,11 +301,11 @@ func (w *World) machine(name string) *machine {
 }
 
 // Now is the virtual time since the world began.
-func (w *World) Now() time.Duration { return time.Duration(w.now + w.now*w.extraNow) }
+func (w *World) Now() time.Duration { return time.Duration(w.now + w.nowShift) }
 
-// ScaleNow multiplies the result of Now by a factor, for code that must see the time of a larger system.
-// It changes nothing in the simulation. Set the factor back to 1 before any other code runs.
-func (w *World) ScaleNow(factor int) { w.extraNow = int64(factor) - 1 }
+// ShiftNow adds a duration to the result of Now, for code that must see the time of a larger system.
+// It changes nothing in the simulation. Set the shift back to 0 before any other code runs.
+func (w *World) ShiftNow(shift time.Duration) { w.nowShift = int64(shift) }
 
 // Event is the number of the last event; event numbers order a history.
 func (w *World) Event() uint64 { return w.log.N() }

@@ -48,6 +48,7 @@ type ImagePolicy struct {
 type PageState struct {
 	ID page.ID
 	// Page is the content after the change, or as it will be written. Do not keep or modify it.
+	// In OnChange its LSN is still that of the previous change, because the record has none yet.
 	Page *page.Page
 	// RedoStart is the latest point from which redo may start if this version of the page is torn.
 	RedoStart wal.LSN

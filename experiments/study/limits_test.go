@@ -3,6 +3,7 @@ package study
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -53,6 +54,30 @@ func TestPolicySeesTheFullSizeServer(t *testing.T) {
 	assert.Contains(t, verdict, "(the server divided by 16)")
 	assert.Contains(t, verdict, "the policy saw the page changes of all 16 MB")
 	assert.Contains(t, verdict, "in the measured runs and 0 in the crash trials")
+}
+
+// The run follows one call in 16, so neither a period of 16 calls nor 16 calls at one instant may bias it.
+func TestPolicyWithACounterOrARateLimit(t *testing.T) {
+	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(env *scenario.Env, m host.Machine) local.ImagePolicy {
+		var calls, atOnce int
+		var latest time.Duration
+		return local.ImagePolicy{OnChange: func(p local.PageState) bool {
+			if calls++; calls%16 == 0 {
+				env.Metrics.Add("extra", 1)
+			}
+			env.Metrics.Add("questions", 1)
+
+			if m.Now() != latest {
+				latest, atOnce = m.Now(), 0
+			}
+			atOnce++
+			return atOnce <= 64 && p.LastImage <= p.RedoStart
+		}}
+	}), NoCrashes)
+	mine := r.Arms[1]
+
+	assert.InDelta(t, 1.0/16, mine.Metrics["extra_per_txn"].Median/mine.Metrics["questions_per_txn"].Median, 0.015)
+	assert.Equal(t, new(0), mine.Points[0].UnprotectedWrites)
 }
 
 func TestPolicyWithoutLimitsEqualsTheBuiltInRule(t *testing.T) {

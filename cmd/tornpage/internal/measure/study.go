@@ -270,7 +270,7 @@ func runStudy(ctx context.Context, a *app.App, o *studyOptions, opt study.Option
 	}
 	err = errors.Join(err, opt.Journal.Close())
 	if refusal, refused := errors.AsType[scenario.InputError](err); refused { // results of wrong input mean nothing
-		return app.Usage(refusal, "correct the file and run the study again")
+		return app.Usage(refusal, "correct that and run the study again")
 	}
 	if result == nil && ctx.Err() == nil { // only the surveys showed how far the server can be scaled down
 		return o.refuse(err, opt)

@@ -32,6 +32,9 @@ type View struct {
 	lastBlock  map[page.Rel]uint32 // the highest that the policy was asked about
 	smallTable uint32              // a relation with fewer pages was not scaled down
 	isExtra    bool                // the simulation does not follow the present call, so its costs do not count
+
+	clock    time.Duration // of the full-size server
+	isAsking bool          // the policy is being asked about a page, during which the clock stands
 }
 
 // NewView returns the view for the factor in the run's plan.
@@ -57,14 +60,34 @@ func NewView(env *scenario.Env) *View {
 	return v
 }
 
+// now returns the time of the full-size server. Questions about pages see an earlier time, from
+// which forOtherCopies catches up, because the copies of a page must not all change at one instant.
+func (v *View) now(simulated time.Duration) time.Duration {
+	const longestLag = time.Second
+	present := simulated * time.Duration(v.factor)
+	if v.isAsking && v.factor > 1 {
+		present -= longestLag
+	}
+
+	v.clock = max(v.clock, present)
+	return v.clock
+}
+
 // call runs the policy's code under the clock of the full-size server. f must not block.
 func (v *View) call(f func()) {
 	world := v.simulated.World
 	v.Env.World = world // a design may create its policy before the world exists
 
-	world.ScaleNow(v.factor)
-	defer world.ScaleNow(1)
+	world.ShiftNow(v.now(world.Now()) - world.Now())
+	defer world.ShiftNow(0)
 	f()
+}
+
+// ask is call for a question about a page.
+func (v *View) ask(f func()) {
+	v.isAsking = true
+	v.call(f)
+	v.isAsking = false
 }
 
 // isHot reports whether a page stands for one page that changes more often, and not for several.
@@ -96,11 +119,11 @@ func (v *View) forOtherCopies(from, to int, f func(n int)) {
 	wasActive := metrics.Active
 	v.isExtra, metrics.Active = true, false
 
-	v.call(func() {
-		for n := from; n < to; n++ {
-			f(n)
-		}
-	})
+	present := v.simulated.World.Now() * time.Duration(v.factor)
+	for n := from; n < to; n++ {
+		v.ask(func() { f(n) })
+		v.clock += (present - v.clock) / time.Duration(v.factor-n)
+	}
 	v.isExtra, metrics.Active = false, wasActive
 }
 
@@ -110,7 +133,7 @@ type machine struct {
 	view *View
 }
 
-func (m machine) Now() time.Duration    { return m.Machine.Now() * time.Duration(m.view.factor) }
+func (m machine) Now() time.Duration    { return m.view.now(m.Machine.Now()) }
 func (m machine) Wall() time.Time       { return m.Machine.Wall().Add(m.Now() - m.Machine.Now()) }
 func (m machine) Sleep(d time.Duration) { m.Machine.Sleep(d / time.Duration(m.view.factor)) }
 

@@ -38,7 +38,7 @@ func NewLakePolicy(env *scenario.Env, newPolicy func(*scenario.Env) lake.ImagePo
 
 		others(1, position)
 		chain.ID = view.copyOf(id, 0)
-		view.call(func() { answer = policy(chain) })
+		view.ask(func() { answer = policy(chain) })
 		others(position, view.factor)
 		return answer
 	}

@@ -19,6 +19,7 @@ type LocalPolicy struct {
 	server string
 	user   local.ImagePolicy
 	pages  map[page.ID]*pageCopies
+	random host.Rand
 	latest wal.LSN // the end of the last record, or the start of the last checkpoint
 
 	// A transaction's changes of a page follow each other closely, which matters to a policy with a cache.
@@ -108,7 +109,7 @@ func (p *LocalPolicy) decide(policy func(local.PageState) bool, c *pageCopies, s
 	pageLSN := state.Page.LSN()
 	state.Page.SetLSN(p.enlarge(pageLSN))
 	defer state.Page.SetLSN(pageLSN)
-	p.view.call(func() { answer = p.askAbout(policy, state, 0, max(state.LastImage, c.hotImage)) })
+	p.view.ask(func() { answer = p.askAbout(policy, state, 0, max(state.LastImage, c.hotImage)) })
 
 	// One call in N is a fair sample of a hot page's images, but it may miss the one that protects the page.
 	return answer || c.hotImage > state.RedoStart && state.LastImage <= state.RedoStart
@@ -140,7 +141,7 @@ func (p *LocalPolicy) onWrite(state local.PageState) bool {
 	content := *state.Page
 	content.SetLSN(p.enlarge(content.LSN()))
 	state.Page = &content
-	p.view.forOtherCopies(1, p.view.factor, func(n int) {
+	p.forOtherCopies(func(n int) {
 		if c.isHot { // it is written no more often than the simulated page
 			c.images[n] = c.images[0]
 		} else if p.askAbout(p.user.OnWrite, state, n, c.images[n].Last) {
@@ -193,9 +194,23 @@ func (p *LocalPolicy) isWaiting(c *pageCopies) bool {
 	return false
 }
 
+// forOtherCopies calls f for each copy that the simulation does not follow, and now and then for one of them twice.
+// The followed calls would otherwise be every Nth, and a policy that counts could act in all of them, or in none.
+func (p *LocalPolicy) forOtherCopies(f func(n int)) {
+	factor := p.view.factor
+	if factor > 1 && p.random.Chance(uint64(min(factor, 32)), 64) {
+		p.view.forOtherCopies(1, 2, f)
+	}
+	p.view.forOtherCopies(1, factor, f)
+}
+
 // repeatWaiting asks the policy about the waiting changes of all other copies.
 func (p *LocalPolicy) repeatWaiting() {
-	p.view.forOtherCopies(1, p.view.factor, func(n int) {
+	if len(p.waiting) == 0 {
+		return
+	}
+
+	p.forOtherCopies(func(n int) {
 		for i := range p.waiting {
 			c := &p.waiting[i]
 			c.state.Page = &c.content
