@@ -154,9 +154,16 @@ func (c *Copy) FileAt(event uint64) *Version {
 
 // Logged is called for each page that a record of the writer changes.
 func (h *History) Logged(process string, id page.ID, r Record, p *page.Page) {
-	if h == nil || h.TearsOnly && !r.Image && !r.Init {
+	if h == nil {
 		return
 	}
+
+	// A server that changes a page which it had rejected has replaced it with zeros. No later recovery brings its rows back.
+	h.unwatch(func(t *Tear) bool { return t.Fate == NotRepaired && t.Page == id && t.reader == process })
+	if h.TearsOnly && !r.Image && !r.Init {
+		return
+	}
+
 	kept := r
 	kept.Event = h.event.N
 

@@ -147,24 +147,25 @@ func (w *Write) judgeChecks(fate string, cut time.Duration, damage pagehistory.F
 // undamaged stands for the fate of torn pages if none of them stays torn.
 const undamaged = pagehistory.NotRead
 
-// tearFate returns what had become of a torn page when the server next used it. Tear.Fate can differ: it counts a
-// volume snapshot as a reader of the page, and credits a later recovery with rebuilding a page whose rows were already lost.
+// tearFate is Tear.Fate, except for a page that was only read, as by a volume snapshot, before redo replaced it.
 func (w *Write) tearFate(t *pagehistory.Tear) pagehistory.Fate {
-	c, fate := w.history.Copy(t.Machine, t.Page), t.Fate
-	for i := 0; c != nil && i < len(c.Events); i++ {
-		switch e := c.Events[i]; {
+	c := w.history.Copy(t.Machine, t.Page)
+	if c == nil || t.Fate != pagehistory.ReadBack {
+		return t.Fate
+	}
+
+	for _, e := range c.Events {
+		switch {
 		case e.Number < t.Event:
-		case e.Kind == pagehistory.Repaired:
-			return t.Fate
 		case e.Kind == pagehistory.Logged:
-			return fate
-		case e.Kind == pagehistory.Rejected:
-			fate = pagehistory.NotRepaired
-		case e.Kind == pagehistory.Replayed && replacesPage(e.Record) && t.Fate == pagehistory.ReadBack:
-			return map[bool]pagehistory.Fate{true: pagehistory.FromImage, false: pagehistory.Rebuilt}[e.Record.Image]
+			return t.Fate
+		case e.Kind == pagehistory.Replayed && e.Record.Image:
+			return pagehistory.FromImage
+		case e.Kind == pagehistory.Replayed && e.Record.Init:
+			return pagehistory.Rebuilt
 		}
 	}
-	return fate
+	return t.Fate
 }
 
 // staysTorn reports whether a server read a torn page, and had no intact copy to replace it with. A page of parts tolerates a tear.
