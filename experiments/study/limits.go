@@ -10,6 +10,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/report"
+	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"
@@ -173,10 +174,17 @@ func (a *Arm) describeLargerTest() string {
 		return "also once with " + a.larger.simulatedData() + ", so limits beyond that were not reached"
 	case factor == 1:
 		return ""
-	case factor < a.Scale:
-		return "the policy saw the page changes of " + describe.FormatData(a.server.DataBytes*factor/a.Scale) + ", so limits beyond that were not reached"
 	}
-	return "the policy saw the page changes of all " + describe.FormatData(a.server.DataBytes)
+
+	data := describe.FormatData(a.server.DataBytes * factor / a.Scale)
+	if factor >= a.Scale {
+		data = "all " + data
+	}
+
+	// One digit lets similar arms share the sentence.
+	measured, unit := inNaturalUnit(stats.Estimate{Median: a.Metrics[WindowSeconds].Median * factor}, "s")
+	return fmt.Sprintf("the policy saw the page changes of %s for about %s %s, so limits beyond that were not reached",
+		data, report.Number(describe.Round(measured.Median, 1)), unit)
 }
 
 func (a *Arm) describeUnprotectedWrites() string {

@@ -52,7 +52,7 @@ func TestPolicySeesTheFullSizeServer(t *testing.T) {
 	verdict, level := r.dataLoss()
 	assert.Equal(t, report.DataLost, level)
 	assert.Contains(t, verdict, "(the server divided by 16)")
-	assert.Contains(t, verdict, "the policy saw the page changes of all 16 MB")
+	assert.Regexp(t, `the policy saw the page changes of all 16 MB for about [1-9]\d* s,`, verdict)
 	assert.Contains(t, verdict, "in the measured runs and 0 in the crash trials")
 }
 

@@ -119,10 +119,12 @@ func (v *View) forOtherCopies(from, to int, f func(n int)) {
 	wasActive := metrics.Active
 	v.isExtra, metrics.Active = true, false
 
+	// Several rounds can fall on one simulated instant, so each leaves some time for the next.
+	const roundsToCatchUp = 8
 	present := v.simulated.World.Now() * time.Duration(v.factor)
 	for n := from; n < to; n++ {
 		v.ask(func() { f(n) })
-		v.clock += (present - v.clock) / time.Duration(v.factor-n)
+		v.clock += (present - v.clock) / time.Duration(roundsToCatchUp*v.factor)
 	}
 	v.isExtra, metrics.Active = false, wasActive
 }
