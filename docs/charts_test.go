@@ -74,7 +74,7 @@ func TestPublishedCharts(t *testing.T) {
 		"rds": lineChart(t, "RDS: percent of a restored volume that is loaded", 25,
 			curve{label: "With table scans", rows: restore, simulated: "scanned: tornpage", published: "scanned: RDS"},
 			curve{label: "Idle", rows: restore, simulated: "idle: tornpage", published: "idle: RDS"}),
-		"ndb":    bars("Throughput with a third replica", "ndb-replicas-read-only", "Read-only", "ndb-replicas-read-write", "Read-write"),
+		"ndb":    bars("Throughput lost to a third replica", "ndb-replicas-read-only", "Read-only", "ndb-replicas-read-write", "Read-write"),
 		"pgpool": bars("Speed-up of a cached count", "pgpool-shmem", "Shared memory", "pgpool-memcached", "memcached"),
 	} {
 		checkChart(t, name, svg)
@@ -228,7 +228,7 @@ func barChart(t *testing.T, rows []tableRow) string {
 		for j, source := range []string{"published", "tornpage"} {
 			y, length := float64(top+rowHeight*i+barHeight*j), longest*magnitude(t, r.cells[1+j])/highest
 			d.add(`<rect x="%d" y="%.0f" width="%.0f" height="%d" fill="%s"/>`, left, y, length, barHeight-2, []string{grey, blue}[j])
-			d.label(left+length+6, y+14, "start", ink, strings.Fields(r.cells[1+j])[0]+" "+source)
+			d.label(left+length+6, y+14, "start", ink, strings.TrimPrefix(strings.Fields(r.cells[1+j])[0], "-")+" "+source)
 		}
 	}
 	return d.finish()
