@@ -18,7 +18,7 @@ func TestNormalizeSetting(t *testing.T) {
 		"shared_buffers='128 MB'": "pool.pages=16384",
 		"commit_delay=100":        "wal.commit-delay=100us",
 		"fsync=off": `fsync is no setting, because the engine always syncs. To see what fsync=off can lose, ` +
-			`make a disk ignore syncs with the fault lost-sync, as in "at 0s disk db-m/wal lost-sync", and then cut the power`,
+			`make a disk ignore syncs with the fault lost-sync, as in "at 0s disk db-m/wal lost-sync" for the design local, and then cut the power`,
 		"shared_buffers=128":               "pool.pages=128",
 		"wal_buffers=4":                    "wal.buffer=32KiB",
 		"wal_buffers=“16MB”":               "wal.buffer=16MB",
