@@ -131,7 +131,10 @@ func (m *checkedNode) Handle(port host.Port, f func(host.Addr, []byte)) {
 // (rules G4 and HL1).
 func (m *checkedNode) recovered() {
 	n := m.n
-	n.serving, m.obeying = true, true
+
+	// A node whose log has rotted may have lost its promise. It then reads the register before it sends
+	// its recall, and ignores writers meanwhile. Its first answer to a writer shows that it obeys.
+	n.serving, m.obeying = true, !watch.Rotted(n.c.env, n.name, hotlogDisk)
 	if r := n.c.register; r != nil {
 		m.reservedAtStart, m.answeredAtStart = r.reserved, r.answered[n.name]
 	}
