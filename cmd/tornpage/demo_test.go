@@ -34,7 +34,7 @@ func TestSmallDemoProgramAgrees(t *testing.T) {
 	want, stderr, code := call("demo")
 	require.Zero(t, code, stderr)
 
-	got, err := exec.Command("go", "run", "../../experiments/demo/torn-page").Output()
+	got, err := exec.Command("go", "run", "../../experiments/demo/internal/torn-page").Output()
 	require.NoError(t, err)
 	require.Equal(t, want, string(got))
 }
