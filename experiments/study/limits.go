@@ -10,14 +10,15 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/report"
-	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"
+	"tornpage/internal/format"
 )
 
 // A user's code may have limits that a scaled-down run never reaches. An image policy is therefore shown the
 // full-size server, and any other design is run again at a larger size. A verdict on safety names those sizes.
+// For limits of time, see uptime.go.
 
 // measure returns a point as it was simulated. Showing a policy the full-size server takes time, so
 // the later seeds do without that if it changed no figure of the first.
@@ -28,17 +29,37 @@ func (q *queue) measure(ctx context.Context, run plan.Run, seed uint64, windowOn
 
 	fullSize := run.WithFullSizePolicy()
 	first, err := q.simulate(ctx, fullSize, q.study.FirstSeed, windowOnly)
-	if err != nil || seed == q.study.FirstSeed {
+	hasFineTimer := first.Metrics[setting.FineTimers+perTxn] > 0
+	if err != nil || seed == q.study.FirstSeed && !hasFineTimer {
 		return first, err
 	}
 
 	small, err := q.simulate(ctx, run, q.study.FirstSeed, windowOnly)
-	if err != nil || !maps.Equal(small.Metrics, first.Metrics) {
+	if err != nil {
+		return small, err
+	}
+
+	// A timer cannot fire between the copies of a page, so it may be the cause of any difference.
+	unprotected, _ := countUnprotected([]Trial{first.Trial})
+	differs := unprotected > 0 || !withinFactor(small.Metrics[WALBytes], first.Metrics[WALBytes], 1+alternatives.ScaleTolerance)
+	isDistorted := hasFineTimer && differs
+	if !isDistorted && !maps.Equal(small.Metrics, first.Metrics) {
 		return q.simulate(ctx, fullSize, seed, windowOnly)
 	}
+
 	point, err := q.simulate(ctx, run, seed, windowOnly)
 	point.UnprotectedWrites = nil // it would be the count of another size
+	if isDistorted {
+		point.Unsettled = timerTooFine
+	}
 	return point, err
+}
+
+const timerTooFine = "a scaled-down run cannot time the policy's timers of under a second (read the clock in the policy's functions instead, or give --duration)"
+
+// missedFullSize reports whether a policy could not be shown the full-size server.
+func (a *Arm) missedFullSize() bool {
+	return len(a.Points) > 0 && a.Points[0].Unsettled == timerTooFine
 }
 
 // withholdScaleDependent withholds the figures of each user's design that gave another result at a larger size.
@@ -62,7 +83,7 @@ func (r *Result) withholdScaleDependent() {
 			}
 			reason := fmt.Sprintf("they depend on the scale: %s was %s with %s of data, but %s with %s (declare your design's limits as Scaled settings, or give --duration)",
 				m.Name, format(own.Median), a.simulatedData(), format(larger.Median), a.larger.simulatedData())
-			a.withhold(reason, slices.DeleteFunc(slices.Collect(maps.Keys(a.Metrics)), func(key string) bool { return slices.Contains(windowKeys, key) })...)
+			a.withholdAll(reason)
 			for _, each := range r.Arms {
 				each.summarizeMetrics(r.Arms[0])
 			}
@@ -118,6 +139,8 @@ func (a *Arm) isUnsafeAtSize() bool {
 	return isCounted && inTrials == 0 && measured > 0
 }
 
+func (a *Arm) hasUnsafeLimit() bool { return a.isUnsafeAtSize() || a.uptimeVerdict() != "" }
+
 // unprotectedVerdict is the verdict on an arm whose pages can tear beyond repair, and "" for any other.
 func (a *Arm) unprotectedVerdict() string {
 	switch {
@@ -125,6 +148,8 @@ func (a *Arm) unprotectedVerdict() string {
 		return ""
 	case a.isUnsafeAtSize():
 		return "unsafe at the server's size, because the policy leaves page writes without an image"
+	case a.uptimeVerdict() != "":
+		return a.uptimeVerdict()
 	case a.run.HasPolicy():
 		return "unsafe unless a wrapper protects the pages, because the policy leaves page writes without an image"
 	}
@@ -168,23 +193,27 @@ func (r *Result) describeTestedSize() (text string) {
 }
 
 func (a *Arm) describeLargerTest() string {
-	factor := a.run.PolicyFactor()
-	switch {
-	case a.isTestedAtLargerSize():
-		return "also once with " + a.larger.simulatedData() + ", so limits beyond that were not reached"
-	case factor == 1:
+	const limits = ", so limits beyond that were not reached"
+	if a.isTestedAtLargerSize() {
+		return "also once with " + a.larger.simulatedData() + limits
+	}
+
+	var seen []string
+	if factor := a.run.PolicyFactor(); factor > 1 && !a.missedFullSize() {
+		data := describe.FormatData(a.server.DataBytes * factor / a.Scale)
+		if factor >= a.Scale {
+			data = "all " + data
+		}
+		seen = append(seen, "the page changes of "+data+" for "+formatUptime(a.Metrics[WindowSeconds].Median*factor))
+	}
+	if a.old != nil && a.old.Failure == nil {
+		seen = append(seen, "a quiet server for "+formatUptime(a.old.Uptime))
+	}
+
+	if len(seen) == 0 {
 		return ""
 	}
-
-	data := describe.FormatData(a.server.DataBytes * factor / a.Scale)
-	if factor >= a.Scale {
-		data = "all " + data
-	}
-
-	// One digit lets similar arms share the sentence.
-	measured, unit := inNaturalUnit(stats.Estimate{Median: a.Metrics[WindowSeconds].Median * factor}, "s")
-	return fmt.Sprintf("the policy saw the page changes of %s for about %s %s, so limits beyond that were not reached",
-		data, report.Number(describe.Round(measured.Median, 1)), unit)
+	return "the policy saw " + strings.Join(seen, " and ") + limits
 }
 
 func (a *Arm) describeUnprotectedWrites() string {
@@ -192,8 +221,11 @@ func (a *Arm) describeUnprotectedWrites() string {
 	if writes, isCounted := countUnprotected(a.measuredTrials()); isCounted {
 		counts = append(counts, report.Number(float64(writes))+" in the measured runs")
 	}
+	if a.old != nil && a.old.Unprotected > 0 {
+		counts = append(counts, report.Number(float64(a.old.Unprotected))+" on the quiet server")
+	}
 	if writes, isCounted := countUnprotected(a.trials); isCounted && (writes > 0 || a.outside()) {
 		counts = append(counts, report.Number(float64(writes))+" in the crash trials")
 	}
-	return strings.Join(counts, " and ")
+	return format.List(counts)
 }

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"math"
 	"strings"
 	"testing"
 	"time"
@@ -10,16 +11,19 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/engine/local"
+	"tornpage/engine/page"
+	"tornpage/engine/wal"
 	"tornpage/experiments"
 	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/report"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/plan"
+	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
 
 // studyAgainstLocal compares a design with local, on a server of 100,000 accounts in 1,640 pages that is divided by 16.
-func studyAgainstLocal(t *testing.T, d scenario.Design, crashes int) *Result {
+func studyAgainstLocal(t *testing.T, d scenario.Design, crashes int, settings ...string) *Result {
 	builtIn, err := experiments.Find("local/tpcb")
 	require.NoError(t, err)
 	d.Name = "mine"
@@ -29,7 +33,7 @@ func studyAgainstLocal(t *testing.T, d scenario.Design, crashes int) *Result {
 	r, err := Study{
 		Scenario: builtIn, Seeds: 1, FirstSeed: 1, Crashes: crashes, SkipAlternatives: true,
 		Factors:  []Factor{{Name: "storage", Levels: []Level{{Label: "local"}, {Label: "mine", Scenario: &mine}}}},
-		Settings: Settings("keys=100000 clients=2 rate=1000 checkpoint.time=3s"),
+		Settings: Settings("keys=100000 clients=2 rate=1000 checkpoint.time=3s " + strings.Join(settings, " ")),
 	}.run(t.Context(), Options{Workers: 1}, plan.Choices{Scale: 16})
 	require.NoError(t, err)
 	return r
@@ -56,6 +60,74 @@ func TestPolicySeesTheFullSizeServer(t *testing.T) {
 	assert.Contains(t, verdict, "in the measured runs and 0 in the crash trials")
 }
 
+func TestPolicyWithALimitOfUptime(t *testing.T) {
+	testtier.FullOnly(t)
+
+	// study gives the policy the number of checkpoints since the server's start.
+	study := func(t *testing.T, wantsImage func(checkpoints int, isNeeded bool) bool) *Result {
+		return studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(*scenario.Env, host.Machine) local.ImagePolicy {
+			var checkpoints int
+			return local.ImagePolicy{
+				RedoStart: func(starts []wal.LSN) wal.LSN {
+					checkpoints++
+					return starts[len(starts)-1]
+				},
+				OnChange: func(p local.PageState) bool { return wantsImage(checkpoints, p.LastImage <= p.RedoStart) },
+			}
+		}), 1)
+	}
+
+	t.Run("unsafe", func(t *testing.T) {
+		r := study(t, func(checkpoints int, isNeeded bool) bool { return isNeeded && checkpoints <= math.MaxUint16 })
+		verdict, level := r.dataLoss()
+		assert.Equal(t, report.DataLost, level)
+		assert.Contains(t, verdict, "unsafe after about 2 days of uptime") // checkpoints are 3 s apart
+	})
+
+	t.Run("costly", func(t *testing.T) {
+		r := study(t, func(checkpoints int, isNeeded bool) bool { return isNeeded || checkpoints > math.MaxUint16 })
+		assert.Contains(t, r.Arms[1].Withheld[WALBytes], "they depend on the uptime")
+		assert.False(t, r.Arms[1].isUnprotected())
+	})
+
+	t.Run("panic", func(t *testing.T) {
+		var table [256]bool
+		r := study(t, func(checkpoints int, isNeeded bool) bool { return isNeeded || table[checkpoints] })
+		require.True(t, r.Failed())
+
+		saved, err := faults.Parse("quiet.plan", r.Arms[1].QuietFailure.Plan)
+		require.NoError(t, err)
+		replayed, err := r.Arms[1].run.Scenario.Run(saved, experiments.Options{})
+		require.NoError(t, err)
+		assert.ErrorContains(t, replayed.Failure, "index out of range [256]")
+	})
+}
+
+// The real server needs at most 10 images in 10 ms. The 16 copies of several pages would use up the tokens before the timer fires.
+func TestPolicyWithAFineTimerIsNotCalledUnsafe(t *testing.T) {
+	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(_ *scenario.Env, m host.Machine) local.ImagePolicy {
+		var tokens int
+		m.Go("refill", func() {
+			for {
+				tokens = 40
+				m.Sleep(10 * time.Millisecond)
+			}
+		})
+		return local.ImagePolicy{OnChange: func(p local.PageState) bool {
+			if p.LastImage > p.RedoStart {
+				return false
+			}
+			tokens--
+			return tokens >= 0
+		}}
+	}), 1)
+
+	verdict, level := r.dataLoss()
+	assert.Equal(t, report.DataLossUntested, level)
+	assert.Contains(t, verdict, "not tested at the server's size")
+	assert.Equal(t, timerTooFine, r.Arms[1].Withheld[WALBytes])
+}
+
 // The run follows one call in 16, so neither a period of 16 calls nor 16 calls at one instant may bias it.
 func TestPolicyWithACounterOrARateLimit(t *testing.T) {
 	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(env *scenario.Env, m host.Machine) local.ImagePolicy {
@@ -78,6 +150,24 @@ func TestPolicyWithACounterOrARateLimit(t *testing.T) {
 
 	assert.InDelta(t, 1.0/16, mine.Metrics["extra_per_txn"].Median/mine.Metrics["questions_per_txn"].Median, 0.015)
 	assert.Equal(t, new(0), mine.Points[0].UnprotectedWrites)
+}
+
+// On the real server, the tellers' pages change too often to leave a cache of 256 pages.
+func TestPolicyWithACacheKeepsHotPages(t *testing.T) {
+	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(env *scenario.Env, _ host.Machine) local.ImagePolicy {
+		var slots [256]page.ID
+		return local.ImagePolicy{OnChange: func(p local.PageState) bool {
+			slot := &slots[host.Mix(uint64(p.ID.Rel)<<32|uint64(p.ID.Block))%256]
+			if *slot != p.ID && env.LoadedPages[p.ID.Rel] <= 4 {
+				env.Metrics.Add("hot_misses", 1)
+			}
+			*slot = p.ID
+			return p.LastImage <= p.RedoStart
+		}}
+	}), NoCrashes, "tpcb.branches=20")
+
+	// Each transaction brings in about one page, which evicts one of the few hot pages from 256 slots.
+	assert.Less(t, r.Arms[1].Metrics["hot_misses_per_txn"].Median, 0.025)
 }
 
 func TestPolicyWithoutLimitsEqualsTheBuiltInRule(t *testing.T) {

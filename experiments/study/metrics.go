@@ -230,7 +230,7 @@ func standardMetrics(m *experiments.Measurement) map[string]float64 {
 		"disk_read_bytes_per_txn": m.DiskReadBytes, "syncs_per_txn": m.DiskSyncs,
 	}
 	for name, n := range m.Counters {
-		if name != setting.UnprotectedWrites { // it covers more than the window
+		if !strings.HasPrefix(name, setting.UnprotectedWrites) { // those cover more than the window
 			totals[snakeCase.Replace(name)+perTxn] = n
 		}
 	}

@@ -151,9 +151,9 @@ func (r *Result) dataLoss() (string, report.RiskLevel) {
 	text = strings.ToUpper(text[:1]) + text[1:]
 
 	switch {
-	case len(r.harms()) > 0 || slices.ContainsFunc(r.Arms, (*Arm).isUnsafeAtSize) || len(r.VoidedBy) > 0 || slices.ContainsFunc(r.Arms, (*Arm).losesCommitsAtFailover):
+	case len(r.harms()) > 0 || slices.ContainsFunc(r.Arms, (*Arm).hasUnsafeLimit) || len(r.VoidedBy) > 0 || slices.ContainsFunc(r.Arms, (*Arm).losesCommitsAtFailover):
 		return text, report.DataLost
-	case slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Risk == nil || !a.Risk.Tested || a.isUnprotected() }):
+	case slices.ContainsFunc(r.Arms, func(a *Arm) bool { return a.Risk == nil || !a.Risk.Tested || a.isUnprotected() || a.missedFullSize() }):
 		return text, report.DataLossUntested
 	}
 	return text, report.DataKept

@@ -41,7 +41,8 @@ func (p *Point) describePrototype(r *experiments.Result) {
 // isBuiltInFigure reports whether a counter or a histogram belongs to the built-in design that a user's is made from.
 func isBuiltInFigure(name string) bool {
 	isReconstruction := slices.ContainsFunc(reconstructionMetrics, func(m Metric) bool { return m.Key == name+perTxn || m.Key == name+"_p99" })
-	return isReconstruction || name == setting.UnprotectedWrites || name+perTxn == layerUploads || strings.HasPrefix(name, "ingest_bytes_shard")
+	return isReconstruction || strings.HasPrefix(name, setting.UnprotectedWrites) || name == setting.FineTimers ||
+		name+perTxn == layerUploads || strings.HasPrefix(name, "ingest_bytes_shard")
 }
 
 // comparableOwnMetrics leaves out the counters that only one arm of a pair has. The other may do as much, and not count it.

@@ -65,6 +65,7 @@ type queue struct {
 	surveys memo[pilot.Survey]
 	points  memo[Point]
 	trials  memo[Trial]
+	uptimes memo[quietRun]
 }
 
 func newQueue(d *description, opt Options) *queue {

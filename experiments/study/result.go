@@ -85,6 +85,8 @@ type Arm struct {
 	Withheld map[string]string `json:"withheld,omitempty"`
 	// Cliffs has, by key, the range in milliseconds of each p99 latency that lies on a cliff: from p98 to p99.5, over the seeds.
 	Cliffs map[string][2]float64 `json:"p99_ranges,omitempty"`
+	// QuietFailure is set if the server failed in the long run that tests an image policy for limits of time.
+	QuietFailure *Trial `json:"quiet_server_failure,omitempty"`
 	// Inputs are what the model was given for an estimate.
 	Inputs estimate.Inputs `json:"-"`
 
@@ -100,6 +102,8 @@ type Arm struct {
 	tail        *Arm   // the one of those that gives TxnP99; nil if the arm's own points do
 	larger      *Arm   // the same server at a much larger size, if the study tests a user's design for limits
 	layers      *Arm   // of lake: the same server over whole cycles of its pageservers; without points if those are too long
+
+	young, old *quietRun // of a policy: a quiet server after its start, and after months
 }
 
 // Summary is one metric of an arm over all seeds.
@@ -162,7 +166,7 @@ func (a *Arm) paired(other *Arm, key string) (own, others []float64) {
 // Damage from torn pages is something that studies measure, and is not a failure.
 func (r *Result) Failed() bool {
 	return slices.ContainsFunc(r.Arms, func(a *Arm) bool {
-		return slices.ContainsFunc(a.trials, Trial.unexplained) || slices.ContainsFunc(a.Points, (*Point).unexplained)
+		return a.QuietFailure != nil || slices.ContainsFunc(a.trials, Trial.unexplained) || slices.ContainsFunc(a.Points, (*Point).unexplained)
 	})
 }
 
@@ -197,6 +201,7 @@ func (a *Arm) summarize(first *Arm) figures.Arm {
 	a.withholdUnsettled()
 	a.settleTail()
 	a.withholdPartialLayerCycles()
+	a.withholdUptimeDependent()
 	if len(a.Withheld) > 0 || a.tail != nil {
 		a.summarizeMetrics(first)
 	}

@@ -75,6 +75,9 @@ func (q *queue) runPoint(ctx context.Context, t task) error {
 		if err := q.measureLayerCycles(ctx, a, point); err != nil {
 			return err
 		}
+		if err := q.measureUptime(ctx, a, point); err != nil {
+			return err
+		}
 	}
 
 	aged := a.server.Load

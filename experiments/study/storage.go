@@ -85,7 +85,7 @@ func (a *Arm) omitsImages() bool {
 // isUnprotected reports whether a power cut or a kill can tear a page of some server that nothing
 // repairs. It follows from the settings or the decisions of a policy, because a few crash trials can miss it.
 func (a *Arm) isUnprotected() bool {
-	if unprotected, _ := countUnprotected(a.measuredTrials()); unprotected > 0 {
+	if unprotected, _ := countUnprotected(a.measuredTrials()); unprotected > 0 || a.uptimeVerdict() != "" {
 		return true
 	}
 	if !a.omitsImages() || !a.run.Has(protection.Key) || a.outside() {

@@ -23,14 +23,21 @@ func (a *Arm) withhold(reason string, keys ...string) {
 	}
 }
 
+// withholdAll withholds every metric but those that describe the measurement.
+func (a *Arm) withholdAll(reason string) {
+	for key := range a.Metrics {
+		if !slices.Contains(windowKeys, key) {
+			a.withhold(reason, key)
+		}
+	}
+}
+
 // withholdUnsettled withholds the figures that do not stand for whole cycles of the arm's design.
 // One such seed is enough, because the others may only have missed a part of the cycle.
 func (a *Arm) withholdUnsettled() {
 	for _, p := range a.Points {
-		for key := range a.Metrics {
-			if p.Unsettled != "" && !slices.Contains(windowKeys, key) {
-				a.withhold(p.Unsettled, key)
-			}
+		if p.Unsettled != "" {
+			a.withholdAll(p.Unsettled)
 		}
 		if p.HiddenRedo {
 			a.withhold("the design has a cycle of several checkpoints, and no control file on the writer shows where redo starts", Recovery)

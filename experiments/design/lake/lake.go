@@ -89,7 +89,7 @@ func WithIdleImagePolicy(newPolicy func(*scenario.Env) lake.ImagePolicy) scenari
 
 func withPolicy(newPolicy func(*scenario.Env) lake.ImagePolicy, readIdleInterval func(*scenario.Values) time.Duration) scenario.Design {
 	d := Design()
-	d.Settings = slices.Concat(d.Settings, scenario.Declare(readIdleInterval), scenario.Declare(fullsize.ReadFactor))
+	d.Settings = slices.Concat(d.Settings, scenario.Declare(readIdleInterval), scenario.Declare(fullsize.ReadFactors))
 	d.Build = func(env *scenario.Env) (scenario.Topology, error) {
 		return build(env, fullsize.NewLakePolicy(env, newPolicy), readIdleInterval(env.Values))
 	}

@@ -31,7 +31,7 @@ func WithImagePolicy(d scenario.Design, newPolicy func(*scenario.Env, host.Machi
 	build, describeFaults := d.Build, d.Faults
 	d.Variants = nil // they are about the settings of the built-in policy
 	if setting.Index(d.Settings, setting.SkipDamagedKey) < 0 {
-		d.Settings = slices.Concat(d.Settings, scenario.Declare(readSkipDamaged), scenario.Declare(fullsize.ReadFactor))
+		d.Settings = slices.Concat(d.Settings, scenario.Declare(readSkipDamaged), scenario.Declare(fullsize.ReadFactors))
 	}
 
 	// The usual description of this check also promises an image for each page write.

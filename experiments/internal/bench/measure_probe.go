@@ -41,6 +41,8 @@ type Usage struct {
 	Replies   float64                  // messages from the writer to a client per transaction, with Probe.Transactions
 	Relations map[page.Rel]Relation    // of Benchmark.Tables
 	Pages     map[page.Rel]uint32      // of every relation that the bulk load filled
+	Events    uint64                   // of the whole simulation
+	End       time.Duration            // the time at which it stopped
 }
 
 // Device is a part of a server that can be busy.
@@ -102,7 +104,7 @@ func (p Probe) Run(x *dbrun.Run) (_ *Usage, err error) {
 	} else if !m.ended {
 		return nil, RunFailure{m.failure()}
 	}
-	u.Measurement = m.Measurement
+	u.Measurement, u.Events, u.End = m.Measurement, x.World.Event(), x.World.Now()
 	for _, t := range x.World.Traffic() {
 		if p.Transactions > 0 && t.From == scenario.WriterName && slices.ContainsFunc(x.Clients, func(c *scenario.Client) bool { return c.Name == t.To }) {
 			u.Replies += float64(t.Messages) / float64(p.Skip+m.Commits)

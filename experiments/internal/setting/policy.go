@@ -3,8 +3,14 @@ package setting
 // Keys of the settings that a design with a user's image policy has.
 const (
 	PolicyScaleKey = "policy.scale"
+	PolicyClockKey = "policy.clock-scale"
+	PolicyLSNKey   = "policy.lsn-scale"
 	SkipDamagedKey = "policy.skip-damaged"
 )
 
-// UnprotectedWrites is the counter of such a design's page writes that redo could not have repaired.
-const UnprotectedWrites = "unprotected_page_writes"
+// Counters of such a design, which cover the whole run.
+const (
+	UnprotectedWrites = "unprotected_page_writes"     // that redo could not have repaired
+	FirstUnprotected  = UnprotectedWrites + "_from_s" // the time of the first, in seconds of the policy's clock
+	FineTimers        = "policy_fine_timers"          // 1 if the policy set a timer that is too short for a scaled-down run
+)

@@ -324,8 +324,8 @@ func (o *studyOptions) writeFiles(r *study.Result, command string) (err error) {
 	return nil
 }
 
-// writeStudyPlans writes armA-seedS.plan for each point, and armA-crashS.plan for
-// each failed crash trial. Arms are numbered from 1, in the order of the table. An
+// writeStudyPlans writes armA-seedS.plan for each point, armA-crashS.plan for each failed crash
+// trial, and armA-quietS.plan for a failed long run of a policy. Arms are numbered from 1, in the order of the table. An
 // estimate has checkN.plan for each of its checks in place of points.
 func writeStudyPlans(dir string, r *study.Result) error {
 	err := os.MkdirAll(dir, 0o755)
@@ -349,6 +349,9 @@ func writeStudyPlans(dir string, r *study.Result) error {
 			for _, t := range arm.Risk.Failures {
 				write("crash", t)
 			}
+		}
+		if arm.QuietFailure != nil {
+			write("quiet", *arm.QuietFailure)
 		}
 	}
 	return err

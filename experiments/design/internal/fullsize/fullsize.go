@@ -6,27 +6,44 @@
 //
 // Small tables and the last page of a growing one are no larger on the real server, but change N times
 // as often. Such a hot page has one copy, about which the policy is asked N times.
+//
+// The clock and the LSNs can have factors of their own, with which a short run shows the policy months of uptime.
 package fullsize
 
 import (
+	"cmp"
 	"time"
 
 	"tornpage/engine/host"
 	"tornpage/engine/page"
+	"tornpage/engine/wal"
 	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
 )
 
-// ReadFactor reads the setting that a study uses to turn the full-size view on.
-func ReadFactor(v *scenario.Values) int64 {
-	const help = "how many times larger than the simulated server is the one that the image policy sees; a study sets it"
-	return v.Config(setting.PolicyScaleKey, help).In(scenario.Measured).Runtime().Int(1, 1, 1<<16)
+// Factors say how many times larger than the simulated server is the one that a policy sees.
+type Factors struct {
+	factor      int // copies of a page
+	clockFactor time.Duration
+	lsnFactor   wal.LSN
+}
+
+// ReadFactors reads the settings that a study uses to turn the full-size view on.
+func ReadFactors(v *scenario.Values) Factors {
+	field := func(key, help string) scenario.Field {
+		return v.Config(key, help+"; a study sets it").In(scenario.Measured).Runtime()
+	}
+
+	size := field(setting.PolicyScaleKey, "how many times larger than the simulated server is the one that the image policy sees").Int(1, 1, 1<<16)
+	clock := field(setting.PolicyClockKey, "how many times faster the image policy's clock runs; 0: as policy.scale").Int(0, 0, 1<<24)
+	lsn := field(setting.PolicyLSNKey, "how many times larger the image policy's LSNs are; 0: as policy.scale").Int(0, 0, 1<<24)
+	return Factors{int(size), time.Duration(cmp.Or(clock, size)), wal.LSN(cmp.Or(lsn, size))}
 }
 
 // View is the full-size server as one policy sees it.
 type View struct {
-	Env    *scenario.Env // for the policy
-	factor int
+	Env *scenario.Env // for the policy
+	Factors
 
 	simulated  *scenario.Env
 	lastBlock  map[page.Rel]uint32 // the highest that the policy was asked about
@@ -39,11 +56,11 @@ type View struct {
 
 // NewView returns the view for the factor in the run's plan.
 func NewView(env *scenario.Env) *View {
-	v := &View{Env: env, simulated: env, factor: 1, lastBlock: map[page.Rel]uint32{}}
+	v := &View{Env: env, simulated: env, Factors: Factors{1, 1, 1}, lastBlock: map[page.Rel]uint32{}}
 	if env.Mode == scenario.Measured {
-		v.factor = int(ReadFactor(env.Values))
+		v.Factors = ReadFactors(env.Values)
 	}
-	if v.factor == 1 {
+	if v.factor == 1 && v.clockFactor == 1 {
 		return v
 	}
 
@@ -53,18 +70,20 @@ func NewView(env *scenario.Env) *View {
 	s.Compute.Pool.Frames *= v.factor
 	s.Local.CheckpointBytes *= uint64(v.factor)
 	s.Local.CheckpointRecords *= uint64(v.factor)
-	s.Local.CheckpointTime *= time.Duration(v.factor)
+	s.Local.CheckpointTime *= v.clockFactor
 
 	v.Env = new(*env)
 	v.Env.Settings = s
 	return v
 }
 
+// longestLag is the resolution of the policy's time, because all copies of a page are asked about at one simulated instant.
+const longestLag = time.Second
+
 // now returns the time of the full-size server. Questions about pages see an earlier time, from
 // which forOtherCopies catches up, because the copies of a page must not all change at one instant.
 func (v *View) now(simulated time.Duration) time.Duration {
-	const longestLag = time.Second
-	present := simulated * time.Duration(v.factor)
+	present := simulated * v.clockFactor
 	if v.isAsking && v.factor > 1 {
 		present -= longestLag
 	}
@@ -121,7 +140,7 @@ func (v *View) forOtherCopies(from, to int, f func(n int)) {
 
 	// Several rounds can fall on one simulated instant, so each leaves some time for the next.
 	const roundsToCatchUp = 8
-	present := v.simulated.World.Now() * time.Duration(v.factor)
+	present := v.simulated.World.Now() * v.clockFactor
 	for n := from; n < to; n++ {
 		v.ask(func() { f(n) })
 		v.clock += (present - v.clock) / time.Duration(roundsToCatchUp*v.factor)
@@ -137,10 +156,18 @@ type machine struct {
 
 func (m machine) Now() time.Duration    { return m.view.now(m.Machine.Now()) }
 func (m machine) Wall() time.Time       { return m.Machine.Wall().Add(m.Now() - m.Machine.Now()) }
-func (m machine) Sleep(d time.Duration) { m.Machine.Sleep(d / time.Duration(m.view.factor)) }
+func (m machine) Sleep(d time.Duration) { m.Machine.Sleep(m.shorten(d)) }
 
 func (m machine) After(d time.Duration, f func()) {
-	m.Machine.After(d/time.Duration(m.view.factor), func() { m.view.call(f) })
+	m.Machine.After(m.shorten(d), func() { m.view.call(f) })
+}
+
+// shorten returns the simulated length of a wait. It rounds up, or a loop of short waits would stop the clock.
+func (m machine) shorten(d time.Duration) time.Duration {
+	if m.view.factor > 1 && d < longestLag {
+		m.view.simulated.Metrics.Counters[setting.FineTimers] = 1
+	}
+	return d/m.view.clockFactor + min(d%m.view.clockFactor, 1)
 }
 
 func (m machine) Charge(w host.Work, n int) {

@@ -1,8 +1,6 @@
 package fullsize
 
 import (
-	"time"
-
 	"tornpage/engine/host"
 	"tornpage/engine/lake"
 	"tornpage/experiments/scenario"
@@ -20,8 +18,8 @@ func NewLakePolicy(env *scenario.Env, newPolicy func(*scenario.Env) lake.ImagePo
 	return func(chain lake.PageChain) (answer bool) {
 		id, isHot := chain.ID, view.isHot(chain.ID)
 		if !isHot || chain.IsIdle { // a hot page's deltas arrive as fast as on the real server
-			chain.Age *= time.Duration(view.factor)
-			chain.Idle *= time.Duration(view.factor)
+			chain.Age *= view.clockFactor
+			chain.Idle *= view.clockFactor
 		}
 
 		// The followed call has a random position, or it would always be the first to use up a budget.

@@ -37,6 +37,7 @@ type pageCopies struct {
 	asked      local.PageState
 	pageLSN    wal.LSN
 	wantsImage bool
+	askedEarly bool // about one of the other copies
 }
 
 // change is one page of a WAL record.
@@ -47,6 +48,7 @@ type change struct {
 	end     wal.LSN
 
 	wasAsked, isHot      bool
+	skipsLastCopy        bool // onChange has asked about it
 	isForced, takesImage bool // it has an image whatever the answer, and it can have one
 	isHint               bool
 }
@@ -90,7 +92,7 @@ func (p *LocalPolicy) chooseRedoStart(starts []wal.LSN) wal.LSN {
 	return chosen // the storage reports that mistake
 }
 
-func (p *LocalPolicy) enlarge(lsn wal.LSN) wal.LSN { return lsn * wal.LSN(p.view.factor) }
+func (p *LocalPolicy) enlarge(lsn wal.LSN) wal.LSN { return lsn * p.view.lsnFactor }
 
 func (p *LocalPolicy) copiesOf(id page.ID, lastImage wal.LSN) *pageCopies {
 	if p.pages[id] == nil {
@@ -104,12 +106,17 @@ func (p *LocalPolicy) askAbout(policy func(local.PageState) bool, state local.Pa
 	return policy(local.PageState{ID: p.view.copyOf(state.ID, n), Page: state.Page, RedoStart: p.enlarge(state.RedoStart), LastImage: p.enlarge(lastImage)})
 }
 
-// decide returns the answer that the simulation follows.
-func (p *LocalPolicy) decide(policy func(local.PageState) bool, c *pageCopies, state local.PageState) (answer bool) {
+// askAboutFollowed is askAbout for the page in the buffer pool.
+func (p *LocalPolicy) askAboutFollowed(policy func(local.PageState) bool, c *pageCopies, state local.PageState) bool {
 	pageLSN := state.Page.LSN()
 	state.Page.SetLSN(p.enlarge(pageLSN))
 	defer state.Page.SetLSN(pageLSN)
-	p.view.ask(func() { answer = p.askAbout(policy, state, 0, max(state.LastImage, c.hotImage)) })
+	return p.askAbout(policy, state, 0, max(state.LastImage, c.hotImage))
+}
+
+// decide returns the answer that the simulation follows.
+func (p *LocalPolicy) decide(policy func(local.PageState) bool, c *pageCopies, state local.PageState) (answer bool) {
+	p.view.ask(func() { answer = p.askAboutFollowed(policy, c, state) })
 
 	// One call in N is a fair sample of a hot page's images, but it may miss the one that protects the page.
 	return answer || c.hotImage > state.RedoStart && state.LastImage <= state.RedoStart
@@ -123,6 +130,16 @@ func (p *LocalPolicy) onChange(state local.PageState) bool {
 	}
 
 	c.isHot, c.asked = p.view.isHot(state.ID), state
+
+	// The N calls about a hot page come in a burst. If the followed one were always the first, it would pay for every miss in a cache.
+	if c.askedEarly = c.isHot && !p.random.Chance(1, uint64(p.view.factor)); c.askedEarly {
+		p.view.forOtherCopies(0, 1, func(int) {
+			if p.askAboutFollowed(p.user.OnChange, c, state) {
+				c.hotImage = max(p.latest, state.RedoStart) + 1
+			}
+		})
+	}
+
 	c.wantsImage, c.pageLSN = p.decide(p.user.OnChange, c, state), state.Page.LSN()
 	return c.wantsImage
 }
@@ -162,7 +179,7 @@ func (p *LocalPolicy) Appended(m *wal.MTR, end wal.LSN) {
 
 		c := p.copiesOf(id, 0)
 		p.waiting = append(p.waiting, change{
-			pageCopies: c, state: c.asked, content: *content, end: end, wasAsked: c.asked.ID == id, isHot: c.isHot,
+			pageCopies: c, state: c.asked, content: *content, end: end, wasAsked: c.asked.ID == id, isHot: c.isHot, skipsLastCopy: c.askedEarly,
 			isForced:   flags&wal.WillInit != 0 || hasImage && !c.wantsImage,
 			takesImage: flags&(wal.NoImage|wal.Implied) == 0, isHint: m.Rmgr() == wal.RmgrXLOG,
 		})
@@ -220,7 +237,8 @@ func (p *LocalPolicy) repeatWaiting() {
 			}
 
 			c.images[n] = c.images[0]
-			if c.wasAsked && p.askAbout(p.user.OnChange, c.state, 0, max(c.images[0].Last, c.hotImage)) && c.takesImage {
+			isDue := c.wasAsked && !(c.skipsLastCopy && n == p.view.factor-1)
+			if isDue && p.askAbout(p.user.OnChange, c.state, 0, max(c.images[0].Last, c.hotImage)) && c.takesImage {
 				c.hotImage = c.end
 			}
 		}
@@ -253,6 +271,10 @@ func (p *LocalPolicy) DataDisk(disk host.Disk) host.Disk {
 			if !images.CanRepair(control, pageLSN, p.user.SkipDamaged) {
 				unprotected++
 			}
+		}
+
+		if unprotected > 0 && counters[setting.UnprotectedWrites] == 0 {
+			counters[setting.FirstUnprotected] = uint64((p.view.simulated.World.Now() * p.view.clockFactor).Seconds())
 		}
 		counters[setting.UnprotectedWrites] += unprotected
 	})

@@ -100,6 +100,24 @@ func (c *Config) SetDefault(key, value string) {
 	}
 }
 
+// WithWorkload returns a measured run of the same design under a built-in workload, with those of the settings that it has.
+func (c Config) WithWorkload(name string, settings []faults.KV) (Config, error) {
+	builtIn, err := experiments.Find("local/" + name)
+	if err != nil {
+		return Config{}, err
+	}
+	sc, err := experiments.Compose(c.Scenario.Design(), builtIn.Workload())
+	if err != nil {
+		return Config{}, err
+	}
+
+	other := Config{sc, faults.Plan{Scenario: sc.Name, Params: Settings("measure=on")}, sc.Settings()}
+	for _, kv := range settings {
+		other.Set(kv.Key, kv.Value)
+	}
+	return other, nil
+}
+
 // HasFaults reports whether the plan injects any.
 func (c Config) HasFaults() bool { return len(c.Plan.Steps) > 0 }
 
