@@ -50,12 +50,15 @@ func withSetting(folder, name string, values ...string) plaingo.Scenario {
 	return s
 }
 
-var showsSymptoms = flag.Bool("symptoms", false, "show the known bugs of Badger and bbolt as a client sees them, which the test cannot excuse")
+var showsSymptoms = flag.Bool("symptoms", false, "show the known bugs of Badger, bbolt and BuntDB as a client sees them, which the test cannot excuse")
+
+// hidesSymptoms is false under the command realbugs too, which looks for the symptoms.
+func hidesSymptoms() bool { return !*showsSymptoms && !survey.Collects() }
 
 // badger excuses three bugs of Badger, which its server recognizes. Each needs its own fault.
 func badger() plaingo.Scenario {
 	s := withSetting("badger", "sync", "option", "call")
-	if !*showsSymptoms && !survey.Collects() { // the command realbugs looks for the symptoms
+	if hidesSymptoms() {
 		s.Servers[0].Args = append(s.Servers[0].Args, "-diagnose")
 	}
 
@@ -74,19 +77,30 @@ func bbolt() plaingo.Scenario {
 	// After a failed fsync and a restart, bbolt commits on top of pages that only the page cache has.
 	// A power failure then damages the file or loses commits. An excuse would hide every other loss
 	// after a failed fsync, so the server avoids this one.
-	if !*showsSymptoms && !survey.Collects() {
+	if hidesSymptoms() {
 		s.Servers[0].Args = append(s.Servers[0].Args, "-rewrite-meta")
 	}
 	return s
 }
 
-func buntDB() plaingo.Scenario {
+func buntDB(callsSync bool) plaingo.Scenario {
 	s := withSetting("buntdb", "shrink-size", "33554432", "4096")
 	// BuntDB's log has no checksums, so once sectors in its middle are lost, it does not open or returns a torn value.
 	s.KnownFailures = []string{`consecutive starts: exit status 1: invalid database`, `returned a damaged value`}
-	// It also acknowledges a commit although its fsync has failed, and keeps half of a commit whose write is cut short.
-	const halfCommit = `read skew.*before op \d+'s write.*, yet op \d+ saw op \d+'s write`
-	s.KnownFailuresAfter = map[string]string{"fail-sync": `(durable|isolation) broken`, "kill": halfCommit}
+
+	// It also keeps half of a commit whose write is cut short, which its server recognizes.
+	if hidesSymptoms() {
+		s.Servers[0].Args = append(s.Servers[0].Args, "-diagnose")
+		s.KnownFailures = append(s.KnownFailures, `half of the last commit has survived`)
+	}
+
+	// With SyncPolicy Always, it acknowledges a commit although its fsync has failed. An excuse would hide
+	// every other loss after that fault, so only the server that calls DB.Sync meets it.
+	if callsSync {
+		s.Servers[0].Args = append(s.Servers[0].Args, "-call-sync")
+	} else if hidesSymptoms() {
+		s.SkipFaults = []string{"fail-sync"}
+	}
 	return s
 }
 
@@ -94,7 +108,9 @@ func TestBadger(t *testing.T) { survey.Run(t, badger()) }
 
 func TestBbolt(t *testing.T) { survey.Run(t, bbolt()) }
 
-func TestBuntDB(t *testing.T) { survey.Run(t, buntDB()) }
+func TestBuntDB(t *testing.T) { survey.Run(t, buntDB(false)) }
+
+func TestBuntDBSyncCall(t *testing.T) { plaingo.Run(t, buntDB(true)) }
 
 // Each mistake needs a fault after which the scenario excuses a bug of the engine.
 func TestExcusesHideNoMistake(t *testing.T) {
@@ -105,8 +121,9 @@ func TestExcusesHideNoMistake(t *testing.T) {
 		{"badger", "reset", badger()},
 		{"badger", "late-sync", badger()},
 		{"bbolt", "reset", bbolt()},
-		{"buntdb", "reset", buntDB()},
-		{"buntdb", "late-sync", buntDB()},
+		{"buntdb", "reset", buntDB(false)},
+		{"buntdb", "late-sync", buntDB(false)},
+		{"buntdb-call", "late-sync", buntDB(true)},
 	} {
 		t.Run(c.name+"-"+c.mistake, func(t *testing.T) {
 			c.scenario.Servers[0].Args = append(c.scenario.Servers[0].Args, "-mistake="+c.mistake)
@@ -115,12 +132,15 @@ func TestExcusesHideNoMistake(t *testing.T) {
 	}
 }
 
-// Only a failed fsync can expose this mistake here, and that is also the fault which bbolt's own bug needs.
-func TestBboltHidesNoIgnoredSync(t *testing.T) {
-	s := bbolt()
-	s.Servers[0].Args = append(s.Servers[0].Args, "-mistake=ignore-error")
-	s.SkipFaults = []string{"eio-read", "eio-write", "full"}
-	excusetest.RequireFailure(t, s, "(durable|isolation) broken")
+// Only a failed fsync can expose this mistake here, and that is also the fault which the engines' own bugs need.
+func TestExcusesHideNoIgnoredSync(t *testing.T) {
+	for name, s := range map[string]plaingo.Scenario{"bbolt": bbolt(), "buntdb": buntDB(true)} {
+		t.Run(name, func(t *testing.T) {
+			s.Servers[0].Args = append(s.Servers[0].Args, "-mistake=ignore-error")
+			s.SkipFaults = []string{"eio-read", "eio-write", "full"}
+			excusetest.RequireFailure(t, s, "(durable|isolation) broken|a synced commit is damaged")
+		})
+	}
 }
 
 // TestBboltFailedSync expects the damage that TestBbolt describes.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
+	"io"
 	"log"
 	"net/http"
 	"os"
@@ -47,6 +48,19 @@ func Must(err error) {
 	if err != nil {
 		log.Fatal(err)
 	}
+}
+
+// Rewrite marks the first bytes of a file dirty, so that the next sync saves them. After a failed
+// fsync, only the page cache may have them, and the engine would commit on top of them.
+func Rewrite(name string, size int64) {
+	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
+	Must(err)
+	defer f.Close()
+
+	content, err := io.ReadAll(io.LimitReader(f, size))
+	Must(err)
+	_, err = f.WriteAt(content, 0)
+	Must(err)
 }
 
 // Serve runs each request's statements through execute, and answers with the values that were read.

@@ -28,20 +28,6 @@ func create(name string, options *bbolt.Options) {
 	api.Must(os.Rename(temporary, name))
 }
 
-// rewriteMetaPages marks the two meta pages dirty, so that the next sync saves them. After a failed
-// fsync, only the page cache may have the newer one, and bbolt would commit on top of it.
-func rewriteMetaPages(name string) {
-	f, err := os.OpenFile(name, os.O_RDWR, 0)
-	api.Must(err)
-	defer f.Close()
-
-	pages := make([]byte, 2*os.Getpagesize())
-	_, err = f.ReadAt(pages, 0)
-	api.Must(err)
-	_, err = f.WriteAt(pages, 0)
-	api.Must(err)
-}
-
 func main() {
 	syncFreelist := flag.Bool("sync-freelist", true, "store the list of free pages, instead of rebuilding it at each start")
 	rewritesMeta := flag.Bool("rewrite-meta", false, "write the meta pages again at each start, in case their fsync has failed")
@@ -52,7 +38,7 @@ func main() {
 		create(name, options)
 	}
 	if *rewritesMeta {
-		rewriteMetaPages(name)
+		api.Rewrite(name, 2*int64(os.Getpagesize()))
 	}
 	dir, err := os.Open(".")
 	api.Must(err)
