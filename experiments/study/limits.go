@@ -73,7 +73,7 @@ func (r *Result) withholdScaleDependent() {
 
 		for _, m := range []Metric{costMetrics[0], costMetrics[2], throughputMetrics[0]} {
 			own, larger := effectOn(m.Key, a, from), effectOn(m.Key, a.larger, from.larger).Estimate
-			if !own.MovesTo(larger, alternatives.Scale) {
+			if r.takesFromLayers(m.Key) || !own.MovesTo(larger, alternatives.Scale) {
 				continue
 			}
 

@@ -230,3 +230,22 @@ func TestLakeVolumesCoverWholeLayerCycles(t *testing.T) {
 	stored := long.Metrics[WALBytes].Median + long.Metrics["pushed_image_bytes_per_txn"].Median
 	assert.Greater(t, long.Metrics[layerUploads].Median, 2*stored)
 }
+
+// The pageservers' disks are slow and the writer's pool is small, so compactions delay the writer's reads.
+func TestLakeThroughputCoversWholeLayerCycles(t *testing.T) {
+	testtier.FullOnly(t)
+	study := func(settings string) *Arm {
+		r, err := Study{Seeds: 1, FirstSeed: 1, Crashes: NoCrashes, SkipAlternatives: true,
+			Settings: Settings("design=lake workload=tpcb fpw=off keys=50000 pool.pages=288 clients=4 disk.cache=256 disk.pageserver.mbps=20 " + settings),
+		}.Run(t.Context(), Options{Workers: 1})
+		require.NoError(t, err)
+		return r.Arms[0]
+	}
+
+	assert.Contains(t, study("").Withheld[Throughput], "sessions wait for the pageservers")
+
+	const layers = "lake.flush=1MiB lake.compaction=4 lake.image-layer=1 "
+	short, long := study(layers), study(layers+"warmup=10s duration=20s")
+	assert.Greater(t, short.Points[0].Metrics[Throughput], 1.1*long.Metrics[Throughput].Median, "the ordinary run should be too fast")
+	assert.InEpsilon(t, long.Metrics[Throughput].Median, short.Metrics[Throughput].Median, 0.1)
+}

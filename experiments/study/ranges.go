@@ -71,6 +71,10 @@ func effectOn(key string, a, from *Arm) alternatives.Effect {
 func (r *Result) rangeOf(key string, a, from *Arm) Range {
 	own := effectOn(key, a, from)
 	found := Range{Arm: a.Name, Metric: key, Low: own.Median, High: own.Median}
+	if r.takesFromLayers(key) {
+		return found
+	}
+
 	for _, b := range r.alternatives {
 		other := effectOn(key, b.arms[slices.Index(r.Arms, a)], b.arms[slices.Index(r.Arms, from)]).Estimate
 		if b.Role == alternatives.FullLoadScale || b.withheld[key] != "" || own.N == 0 || other.N == 0 {
@@ -154,7 +158,7 @@ func (r *Result) rangesSentence() string {
 
 // sharedMetrics returns the headline metrics that both the study and an alternative give.
 func (r *Result) sharedMetrics(b *batch) []Metric {
-	return slices.DeleteFunc(r.measured(headlineMetrics), func(m Metric) bool { return b.whyWithheld(m.Key) != "" })
+	return slices.DeleteFunc(r.measured(headlineMetrics), func(m Metric) bool { return b.whyWithheld(m.Key) != "" || r.takesFromLayers(m.Key) })
 }
 
 // mostMoved returns the index of the arm, and the metric, whose effect an alternative moves furthest. The index is -1 if it moves none.

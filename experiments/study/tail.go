@@ -85,11 +85,11 @@ func (a *Arm) settleTail() {
 
 // source returns the arm whose points give a metric.
 func (a *Arm) source(key string) *Arm {
+	if a.isFromLayers(key) {
+		return a.layers
+	}
 	if key == TxnP99 && a.tail != nil {
 		return a.tail
-	}
-	if a.layers != nil && len(a.layers.Points) > 0 && a.dependsOnLayers(key) {
-		return a.layers
 	}
 	return a
 }

@@ -72,7 +72,11 @@ func (r *Result) armWithheldSentences() (sentences []string) {
 		for _, same := range groupBy(withheld, reason) {
 			first := withheld[same[0]]
 			arms := r.armsWhere(func(a *Arm) bool { return reason(a) == reason(first) })
-			sentences = append(sentences, fmt.Sprintf("%s withheld%s, because %s.", figure.subject, r.nameArms(arms), reason(first)))
+			subject := figure.subject
+			if figure.key == Throughput && first.Withheld[WALBytes] == "" {
+				subject = "Throughput, latencies, and disk and network bytes are"
+			}
+			sentences = append(sentences, fmt.Sprintf("%s withheld%s, because %s.", subject, r.nameArms(arms), reason(first)))
 		}
 	}
 	return sentences
