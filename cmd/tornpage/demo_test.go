@@ -1,14 +1,22 @@
 package main
 
 import (
+	"bufio"
+	"context"
 	"encoding/json"
+	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"tornpage/cmd/tornpage/internal/app"
+	"tornpage/cmd/tornpage/internal/commands"
 	"tornpage/experiments/demo"
 	"tornpage/internal/testtier"
 )
@@ -37,6 +45,34 @@ func TestSmallDemoProgramAgrees(t *testing.T) {
 	got, err := exec.Command("go", "run", "../../experiments/demo/internal/torn-page").Output()
 	require.NoError(t, err)
 	require.Equal(t, want, string(got))
+}
+
+// The README shows this command. It serves until Ctrl-C, so the tests of the manual cannot run it.
+func TestPlayServesThePlayground(t *testing.T) {
+	testtier.FullOnly(t)
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+
+	output, out := io.Pipe()
+	exitCode := make(chan int, 1)
+	go func() {
+		a := &app.App{Out: out, Err: t.Output(), Env: func(string) string { return "" }, Now: time.Now}
+		exitCode <- commands.Execute(ctx, a, []string{"play", "--port", "0"})
+		_ = out.Close()
+	}()
+
+	line, err := bufio.NewReader(output).ReadString('\n')
+	require.NoError(t, err)
+	response, err := http.Get(regexp.MustCompile(`http://\S+`).FindString(line))
+	require.NoError(t, err)
+	defer response.Body.Close()
+
+	index, err := io.ReadAll(response.Body)
+	require.NoError(t, err)
+	require.Contains(t, string(index), "<title>tornpage")
+
+	interrupt()
+	require.Zero(t, <-exitCode)
 }
 
 func TestDemoAndPlayErrors(t *testing.T) {

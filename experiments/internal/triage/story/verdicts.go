@@ -77,6 +77,11 @@ func (w *watch) explain(v *Verdict) {
 		w.explainStop(v)
 	case "panic":
 		if f := w.first.Failure; f != nil {
+			if own, ok := f.Value.(run.Violation); ok { // a check has ended the run, and f names that check's process
+				v.What, _, _ = strings.Cut(own.What, "\n")
+				break
+			}
+
 			v.Got, _, _ = strings.Cut(fmt.Sprint(f.Value), "\n")
 			message := truncate(strings.TrimPrefix(v.Got, "panic: "))
 			v.What = fmt.Sprintf("Process %s panicked: %s.", f.Process, strings.TrimSuffix(message, "."))
