@@ -138,7 +138,7 @@ func changingMembers() plaingo.Scenario {
 	// A new member creates its bbolt file at any time, so tornFirstWrite can come late. Such a member has no WAL yet.
 	s.KnownFailures = append(slices.Clip(s.KnownFailures), `(?s)task main: panic: failed to open database.*"member-initialized":false`)
 	// The old bbolt file that staleBackend brings back can also lack a new member.
-	s.KnownFailures = append(s.KnownFailures, `task main: panic: failed to update; member unknown`)
+	s.KnownFailuresAfter = map[string]string{"power-off": `task main: panic: failed to update; member unknown`}
 	for i := range s.Servers { // otherwise etcd refuses a change for 5 s after any reconnect
 		s.Servers[i].Args = append(s.Servers[i].Args, "--strict-reconfig-check=false")
 	}
