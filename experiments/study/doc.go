@@ -260,6 +260,7 @@
 //   - A scaled-down comparison runs again at a smaller factor, because no rule predicts which workloads scale.
 //   - An image policy is shown the full-size server inside the small run, so that its answers move every figure. A full-size
 //     run takes too long, and an affordable larger one would miss most limits.
+//   - Limits of time are tested on a quiet server, because months under the full load would take days to simulate.
 //   - Alternatives follow from plans, not from results, because shards must know them before any point has run.
 //   - Another data size or flush time describes another server, so it gets a sentence and not a range.
 //   - Row locks are never the bottleneck. Their holders wait for something, and that is what

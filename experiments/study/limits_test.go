@@ -170,6 +170,23 @@ func TestPolicyWithACacheKeepsHotPages(t *testing.T) {
 	assert.Less(t, r.Arms[1].Metrics["hot_misses_per_txn"].Median, 0.025)
 }
 
+// Redo starts one checkpoint earlier than it must, so it needs the images of every interval, also those of hot pages.
+func TestPolicyWithALaggingRedoStart(t *testing.T) {
+	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(*scenario.Env, host.Machine) local.ImagePolicy {
+		var latest wal.LSN
+		return local.ImagePolicy{
+			RedoStart: func(starts []wal.LSN) wal.LSN {
+				latest = starts[len(starts)-1]
+				return starts[len(starts)-2]
+			},
+			OnChange: func(p local.PageState) bool { return p.LastImage <= max(latest, p.RedoStart) },
+		}
+	}), NoCrashes)
+
+	assert.Equal(t, new(0), r.Arms[1].Points[0].UnprotectedWrites)
+	assert.InDelta(t, 1, r.Arms[1].Ratio(r.Arms[0], WALBytes).Median, 0.03)
+}
+
 func TestPolicyWithoutLimitsEqualsTheBuiltInRule(t *testing.T) {
 	r := studyAgainstLocal(t, localdesign.WithImagePolicy(localdesign.Design(), func(env *scenario.Env, _ host.Machine) local.ImagePolicy {
 		return local.ImagePolicy{OnChange: func(p local.PageState) bool {

@@ -21,6 +21,7 @@ type LocalPolicy struct {
 	pages  map[page.ID]*pageCopies
 	random host.Rand
 	latest wal.LSN // the end of the last record, or the start of the last checkpoint
+	began  wal.LSN // the start of the last checkpoint
 
 	// A transaction's changes of a page follow each other closely, which matters to a policy with a cache.
 	// The other copies therefore wait until a few changes have gathered, and then repeat those one copy at a time.
@@ -75,7 +76,8 @@ func (p *LocalPolicy) ImagePolicy() local.ImagePolicy {
 
 func (p *LocalPolicy) chooseRedoStart(starts []wal.LSN) wal.LSN {
 	p.repeatWaiting()
-	p.latest = max(p.latest, starts[len(starts)-1])
+	p.began = starts[len(starts)-1]
+	p.latest = max(p.latest, p.began)
 	if p.user.RedoStart == nil {
 		return starts[len(starts)-1]
 	}
@@ -119,7 +121,9 @@ func (p *LocalPolicy) decide(policy func(local.PageState) bool, c *pageCopies, s
 	p.view.ask(func() { answer = p.askAboutFollowed(policy, c, state) })
 
 	// One call in N is a fair sample of a hot page's images, but it may miss the one that protects the page.
-	return answer || c.hotImage > state.RedoStart && state.LastImage <= state.RedoStart
+	// That is the first after any point from which redo may start, now or later.
+	isFirstAfter := func(start wal.LSN) bool { return c.hotImage > start && state.LastImage <= start }
+	return answer || isFirstAfter(state.RedoStart) || isFirstAfter(p.began)
 }
 
 func (p *LocalPolicy) onChange(state local.PageState) bool {
