@@ -40,7 +40,7 @@ func TestRecoveredRuntimeError(t *testing.T) {
 		})))
 	})
 	replay(t, s, "ops=4 writes=100",
-		`seed 1: panic broken: net/http recovered from a panic in store: assignment to entry in nil map\n.*nil map; +in \S+TestRecoveredRuntimeError`)
+		`seed 1: panic broken: net/http recovered from a panic in store: assignment to entry in nil map\n.*nil map; +in \S+TestRecoveredRuntimeError(?s:.*)ms  net/http recovered`)
 }
 
 func TestKnownFailureExcusesOnlyItself(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"tornpage/checkers"
+	"tornpage/experiments/internal/run"
 	"tornpage/internal/format"
 	"tornpage/sim/simdisk"
 )
@@ -236,6 +237,9 @@ func (w *watch) breach() []telling {
 			e.Lane = f.Process
 			text, _, _ := strings.Cut(fmt.Sprint(f.Value), "\n")
 			e.Text = fmt.Sprintf("%s panics: %s", f.Process, truncate(text))
+			if own, ok := f.Value.(run.Violation); ok { // a check has ended the run, and f names that check's process
+				e.Text, _, _ = strings.Cut(own.What, "\n")
+			}
 			e.More = upper(strings.Join(w.verdict.Details, ", called "))
 		}
 	case "progress":
