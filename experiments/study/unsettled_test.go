@@ -15,6 +15,7 @@ import (
 	"tornpage/engine/local"
 	"tornpage/engine/wal"
 	"tornpage/experiments"
+	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 	"tornpage/internal/testtier"
 )
@@ -188,6 +189,26 @@ func TestWindowGrowsUntilAHiddenCycleRepeats(t *testing.T) {
 			assert.Contains(t, r.Arms[4].Withheld[WALBytes], "had not settled after 32 checkpoints")
 		})
 	}
+}
+
+// The default database is so small that the vacuums of its history table are much of the WAL.
+func TestAdviceSettlesTheBurstsOfVacuum(t *testing.T) {
+	testtier.FullOnly(t)
+
+	builtIn, err := experiments.Find("local/tpcb")
+	require.NoError(t, err)
+	design := localdesign.WithImagePolicy(localdesign.Design(), func(*scenario.Env, host.Machine) local.ImagePolicy { return local.ImagePolicy{} })
+	design.Name = "mine"
+	mine, err := experiments.Compose(design, builtIn.Workload())
+	require.NoError(t, err)
+
+	whyWithheld := func(settings string) string {
+		r, err := Study{Scenario: mine, Seeds: 1, Crashes: NoCrashes, SkipAlternatives: true, Settings: Settings(settings)}.Run(t.Context(), Options{})
+		require.NoError(t, err)
+		return r.Arms[0].Withheld[WALBytes]
+	}
+	assert.Contains(t, whyWithheld(""), "--set vacuum.nap=0s")
+	assert.Empty(t, whyWithheld("vacuum.nap=0s"))
 }
 
 // Recovery is several times longer in some intervals of a hidden cycle than in others, and the window may end in any of them.

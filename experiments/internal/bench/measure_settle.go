@@ -71,10 +71,16 @@ func (m *meter) needsLongerWindow(length int) bool {
 		return length < m.Window.Settle || s.period == 0 || m.Window.WholeCycles && m.awaitsImages()
 	}
 
+	// The vacuums of a growing table become rarer and larger, so a longer window may not average them out.
+	remedy := fmt.Sprintf("--set window.settle=%d measures for longer", length)
+	if m.Settings.Compute.Auto.Naptime > 0 {
+		remedy = "--set vacuum.nap=0s leaves out autovacuum's bursts of WAL, and " + remedy
+	}
+
 	if s.period == 0 && m.Window.WholeCycles {
-		m.Unsettled = fmt.Sprintf("throughput or WAL volume had not settled after %d checkpoints (--set window.settle=%d measures for longer)", length, length)
+		m.Unsettled = fmt.Sprintf("throughput or WAL volume had not settled after %d checkpoints (%s)", length, remedy)
 	} else if s.period == 0 {
-		m.Unsettled = fmt.Sprintf("throughput or WAL volume had not settled after %v (--set window.settle=%d measures for longer)", m.Duration, length)
+		m.Unsettled = fmt.Sprintf("throughput or WAL volume had not settled after %v (%s)", m.Duration, remedy)
 	}
 	return false
 }
