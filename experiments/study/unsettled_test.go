@@ -15,7 +15,6 @@ import (
 	"tornpage/engine/local"
 	"tornpage/engine/wal"
 	"tornpage/experiments"
-	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 	"tornpage/internal/testtier"
 )
@@ -197,10 +196,7 @@ func TestAdviceSettlesTheBurstsOfVacuum(t *testing.T) {
 
 	builtIn, err := experiments.Find("local/tpcb")
 	require.NoError(t, err)
-	design := localdesign.WithImagePolicy(localdesign.Design(), func(*scenario.Env, host.Machine) local.ImagePolicy { return local.ImagePolicy{} })
-	design.Name = "mine"
-	mine, err := experiments.Compose(design, builtIn.Workload())
-	require.NoError(t, err)
+	mine := variantOf(t, builtIn, func(env *scenario.Env, build builder) (scenario.Topology, error) { return build(env) })
 
 	whyWithheld := func(settings string) string {
 		r, err := Study{Scenario: mine, Seeds: 1, Crashes: NoCrashes, SkipAlternatives: true, Settings: Settings(settings)}.Run(t.Context(), Options{})

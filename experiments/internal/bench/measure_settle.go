@@ -71,17 +71,21 @@ func (m *meter) needsLongerWindow(length int) bool {
 		return length < m.Window.Settle || s.period == 0 || m.Window.WholeCycles && m.awaitsImages()
 	}
 
+	if s.period != 0 {
+		return false
+	}
+
 	// The vacuums of a growing table become rarer and larger, so a longer window may not average them out.
 	remedy := fmt.Sprintf("--set window.settle=%d measures for longer", length)
 	if m.Settings.Compute.Auto.Naptime > 0 {
 		remedy = "--set vacuum.nap=0s leaves out autovacuum's bursts of WAL, and " + remedy
 	}
 
-	if s.period == 0 && m.Window.WholeCycles {
-		m.Unsettled = fmt.Sprintf("throughput or WAL volume had not settled after %d checkpoints (%s)", length, remedy)
-	} else if s.period == 0 {
-		m.Unsettled = fmt.Sprintf("throughput or WAL volume had not settled after %v (%s)", m.Duration, remedy)
+	window := m.Duration.String()
+	if m.Window.WholeCycles {
+		window = fmt.Sprintf("%d checkpoints", length)
 	}
+	m.Unsettled = fmt.Sprintf("throughput or WAL volume had not settled after %s (%s)", window, remedy)
 	return false
 }
 

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"tornpage/checkers"
-	"tornpage/experiments/internal/run"
 	"tornpage/internal/format"
 	"tornpage/sim/simdisk"
 )
@@ -237,8 +236,8 @@ func (w *watch) breach() []telling {
 			e.Lane = f.Process
 			text, _, _ := strings.Cut(fmt.Sprint(f.Value), "\n")
 			e.Text = fmt.Sprintf("%s panics: %s", f.Process, truncate(text))
-			if own, ok := f.Value.(run.Violation); ok { // a check has ended the run, and f names that check's process
-				e.Text, _, _ = strings.Cut(own.What, "\n")
+			if message, ok := w.violationMessage(); ok {
+				e.Text = message
 			}
 			e.More = upper(strings.Join(w.verdict.Details, ", called "))
 		}

@@ -43,6 +43,14 @@ func (w *watch) hasOwnWords(v checkers.Verdict) bool {
 	return v.Check == "recovery" || slices.ContainsFunc(w.first.OpsOf(v), func(o *checkers.Op) bool { return o.Kind == checkers.Other })
 }
 
+// violationMessage returns the first line of a check's message, if that check's panic has ended the run.
+// The run's Failure, which must be set, then names the check's process and not the one at fault.
+func (w *watch) violationMessage() (message string, ok bool) {
+	violation, ok := w.first.Failure.Value.(run.Violation)
+	message, _, _ = strings.Cut(violation.What, "\n")
+	return message, ok
+}
+
 // explain fills in what the verdict says of its object.
 func (w *watch) explain(v *Verdict) {
 	if w.verdict.Result == checkers.Undecided || w.hasOwnWords(w.verdict) {
@@ -77,8 +85,8 @@ func (w *watch) explain(v *Verdict) {
 		w.explainStop(v)
 	case "panic":
 		if f := w.first.Failure; f != nil {
-			if own, ok := f.Value.(run.Violation); ok { // a check has ended the run, and f names that check's process
-				v.What, _, _ = strings.Cut(own.What, "\n")
+			if message, ok := w.violationMessage(); ok {
+				v.What = message
 				break
 			}
 
