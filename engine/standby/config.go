@@ -52,7 +52,7 @@ type Config struct {
 	Ahead int
 	// Prewarm makes a standby fill its buffer pool before it replays.
 	Prewarm bool
-	// Retry is the pause before a standby dials again. Default 2 ms.
+	// Retry is the least time between two attempts to stream again (wal_retrieve_retry_interval). Default 5 s.
 	Retry time.Duration
 	// Heartbeat is how often a standby asks whether the writer is there. Default 50 ms.
 	Heartbeat time.Duration
@@ -92,7 +92,7 @@ func (c Config) withDefaults() Config {
 		c.Ahead = 1 << 20
 	}
 	if c.Retry <= 0 {
-		c.Retry = 2 * time.Millisecond
+		c.Retry = 5 * time.Second
 	}
 	if c.Heartbeat <= 0 {
 		c.Heartbeat = 50 * time.Millisecond

@@ -43,9 +43,9 @@
 //
 // # Two behaviours
 //
-// The default is stricter than PostgreSQL. Config.LikePostgres, together with the methods
-// WaitForStandbys and PublishOnWake of compute.Engine, behaves as PostgreSQL does. The setting
-// streaming.like=postgres turns all three on. The two behaviours differ in seven places.
+// The default of Config is stricter than PostgreSQL. Config.LikePostgres, together with the methods
+// WaitForStandbys and PublishOnWake of compute.Engine, behaves as PostgreSQL does. The design
+// streaming turns all three on, unless streaming.like=strict. The two behaviours differ in seven places.
 //
 // The order of commits. By default, the first session that wakes makes all durable commits
 // visible, in WAL order. The standby replays them in the same order, so it shows only states
@@ -133,9 +133,7 @@
 //   - Replay writes the pages that it evicts itself. PostgreSQL also runs its background writer.
 //   - Every checkpoint record starts a restartpoint. PostgreSQL waits for the standby's own
 //     checkpoint_timeout or max_wal_size.
-//   - A standby dials again after Config.Retry, 2 ms by default, so that a run of a second can hold
-//     many reconnections. PostgreSQL leaves 5 s between attempts (wal_retrieve_retry_interval).
-//     After an outage, synchronous commits therefore resume up to 5 s sooner here.
+//   - Config.Retry applies only once a standby has streamed, as if it had been started after its writer.
 //   - Streaming resumes after the last whole record, whose CRC shows the writer that the two logs agree.
 //     PostgreSQL fetches the current segment again from its beginning.
 //

@@ -3,6 +3,7 @@ package standby
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"tornpage/engine"
 	"tornpage/engine/errkind"
@@ -34,7 +35,8 @@ type Follower struct {
 	replaying bool        // replay has begun
 	fine      bool        // the writer has agreed to go on from this copy, in this boot
 
-	restarting bool // the task that makes restartpoints runs
+	restarting bool          // the task that makes restartpoints runs
+	nextRetry  time.Duration // when the receiver may dial again
 
 	changed *host.Cond // anything that somebody may wait for
 	failed  error

@@ -3,6 +3,7 @@ package standby
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"tornpage/engine/local"
 	"tornpage/engine/wal"
@@ -22,7 +23,7 @@ func (f *Follower) run() {
 
 		l, err := f.dial()
 		if err != nil {
-			f.m.Sleep(f.cfg.Retry)
+			f.awaitRetry()
 			continue
 		}
 		f.line = l
@@ -38,9 +39,22 @@ func (f *Follower) run() {
 			f.m.Logf("standby: from %s: %v; connection closed", f.cfg.Writer, err)
 		}
 		if f.failed == nil {
-			f.m.Sleep(f.cfg.Retry)
+			f.awaitRetry()
 		}
 	}
+}
+
+// redialTime stands for starting a new process, a WAL receiver or pg_basebackup.
+const redialTime = 2 * time.Millisecond
+
+// awaitRetry blocks until the standby may try to stream again. As in PostgreSQL, Config.Retry counts
+// from the previous retry, so a connection that had lasted for long is replaced at once.
+func (f *Follower) awaitRetry() {
+	f.m.Sleep(redialTime)
+	for f.fine && f.failed == nil && f.m.Now() < f.nextRetry {
+		f.changed.WaitFor(int64(f.nextRetry - f.m.Now()))
+	}
+	f.nextRetry = f.m.Now() + f.cfg.Retry
 }
 
 // follow goes on from where the log here ends, until the line does.
@@ -176,7 +190,7 @@ func (f *Follower) fetch() error {
 	for f.failed == nil {
 		l, err := f.dial()
 		if err != nil {
-			f.m.Sleep(f.cfg.Retry)
+			f.m.Sleep(redialTime)
 			continue
 		}
 		f.line = l
@@ -190,7 +204,7 @@ func (f *Follower) fetch() error {
 			return err
 		}
 		f.m.Mark("standby.copy-interrupted")
-		f.m.Sleep(f.cfg.Retry)
+		f.m.Sleep(redialTime)
 	}
 	return f.failed
 }

@@ -176,6 +176,7 @@ func (t *Table) update(x *txn.Xact, w *work, r heap.Row, sets []Set) (heap.Resul
 	if !inPlace {
 		w.fresh = t.schema.AppendTuple(w.fresh[:0], xid, w.want)
 	}
+	t.env.Locks.NoteUpdate(txn.RowLock(t.rel, r.Root), xid)
 	res, tid, wasHot, err := t.heap.Update(x, r.TID, w.fresh, hot)
 	if err != nil || res != heap.Done || wasHot {
 		return res, err

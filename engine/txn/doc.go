@@ -106,9 +106,7 @@
 //     depend on speed. A queue is never reordered to avoid one, as PostgreSQL
 //     does for "soft" edges.
 //   - A free row lock goes to the first waiter. In PostgreSQL, the waiters for a
-//     row that was updated race for it, which Config.RowRace imitates. They then also race after
-//     a rollback or a mere FOR UPDATE, where PostgreSQL's tuple lock keeps their order, because
-//     the lock table does not know what a holder did to the row.
+//     row that was updated race for it, which Config.RowRace imitates.
 //   - The number of live subtransactions and their spread are bounded (Config,
 //     T10), for there is one commit record and it changes whole pages.
 //

@@ -11,8 +11,9 @@ import (
 	"tornpage/engine/page"
 )
 
-// contendForRow has sessions update one row in a loop, and returns how long each update waited.
-func contendForRow(t *testing.T, cfg Config, sessions, updates int, hold time.Duration) (waits []time.Duration) {
+// contendForRow has sessions lock one row in a loop, and returns how long each waited.
+// A holder writes a new version with the XID updater, unless that is 0, and then commits the XID committed.
+func contendForRow(t *testing.T, cfg Config, updater, committed uint32, sessions, updates int, hold time.Duration) (waits []time.Duration) {
 	k := newTalk(t, setup{batch: 1 << 20, cfg: cfg})
 	defer k.w.Close()
 
@@ -29,6 +30,8 @@ func contendForRow(t *testing.T, cfg Config, sessions, updates int, hold time.Du
 				k.m.Sleep(hold)
 				assert.Equal(t, 1, holders)
 				holders--
+				k.table.NoteUpdate(row, updater)
+				k.table.noteCommit(o, []uint32{committed})
 				k.table.ReleaseAll(o)
 			}
 		})
@@ -44,6 +47,12 @@ func contendForRow(t *testing.T, cfg Config, sessions, updates int, hold time.Du
 func TestRowRaceLengthensTheLongestWaits(t *testing.T) {
 	const sessions, updates, hold = 8, 100, time.Millisecond
 
-	assert.Less(t, slices.Max(contendForRow(t, Config{}, sessions, updates, hold)), sessions*hold)
-	assert.Greater(t, slices.Max(contendForRow(t, Config{RowRace: true}, sessions, updates, hold)), 3*sessions*hold)
+	longestWait := func(cfg Config, updater, committed uint32) time.Duration {
+		return slices.Max(contendForRow(t, cfg, updater, committed, sessions, updates, hold))
+	}
+
+	assert.Less(t, longestWait(Config{}, 7, 7), sessions*hold)
+	assert.Greater(t, longestWait(Config{RowRace: true}, 7, 7), 3*sessions*hold)
+	assert.Less(t, longestWait(Config{RowRace: true}, 0, 7), sessions*hold, "FOR UPDATE keeps the queue")
+	assert.Less(t, longestWait(Config{RowRace: true}, 8, 7), sessions*hold, "so does an update that is rolled back")
 }

@@ -95,6 +95,7 @@ func (x *Xact) End() {
 			invariant.Broken("T5", "%v ends while its XID %d runs", &x.owner, xid)
 		}
 	}
+	x.t.locks.noteCommit(&x.owner, x.live)
 	x.close()
 }
 
