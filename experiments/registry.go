@@ -90,11 +90,7 @@ func composeBuiltin(d scenario.Design, w scenario.Workload) (Scenario, error) {
 	case "failover/register":
 		name = "quorum/failover"
 	}
-	sc, err := registry().Compose(name, d, w)
-	if err == nil && registry().HasDesign(d.Name) { // a design from Register may report errors only as text
-		sc = runner.WithTypedErrors(sc)
-	}
-	return sc, err
+	return registry().Compose(name, d, w)
 }
 
 // Each list is built once.

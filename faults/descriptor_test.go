@@ -197,10 +197,3 @@ at 2ms for 1ms nic m slow=2x
 	require.Equal(t, []string{"1ms 10% true", "2ms 50% true", "3ms 10% true", "4ms 0% false"}, states)
 	require.Equal(t, Spell{From: time.Millisecond, Until: 4 * time.Millisecond, state: "nic m jam"}, health.Spells("db")[0])
 }
-
-// The text is part of the trace hash of every plan with a disk fault.
-func TestTraceTextOfDiskFaults(t *testing.T) {
-	const first = "{LostWrite:0% LostSync:0% EIORead:1% EIOWrite:0% MisdirectRead:0% MisdirectWrite:0% Full:false Stall:false Slow:0"
-	require.Equal(t, first+"}", traceText(DiskFaults{EIORead: 10_000}))
-	require.Equal(t, first+" SyncDelay:1ms}", traceText(DiskFaults{EIORead: 10_000, SyncDelay: time.Millisecond}))
-}

@@ -2,9 +2,7 @@ package faults
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
-	"strings"
 	"time"
 
 	"tornpage/sim"
@@ -99,7 +97,7 @@ func (w OnSim) disk(n DiskName) *simdisk.Disk {
 
 // SetDisk implements World.
 func (w OnSim) SetDisk(n DiskName, f DiskFaults) {
-	w.NoteFault(fmt.Sprintf("disk %v %s", n, traceText(f)))
+	w.NoteFault(fmt.Sprintf("disk %v %+v", n, f))
 	d := w.disk(n)
 	set := func(k simdisk.Fault, r Rate) { d.Set(k, simdisk.Rate{PPM: uint32(r)}) }
 	set(simdisk.LostWrite, f.LostWrite)
@@ -112,20 +110,6 @@ func (w OnSim) SetDisk(n DiskName, f DiskFaults) {
 	d.SetSlow(f.Slow)
 	w.SetStall(n.Machine, n.Disk, f.Stall)
 	w.SetSyncDelay(n.Machine, n.Disk, f.SyncDelay)
-}
-
-// traceText prints disk faults for the trace. The fields after Slow came later than the
-// first release. They are left out while zero, so that older plans keep their trace hashes.
-func traceText(f DiskFaults) string {
-	var words []string
-	isLater := false
-	for field, value := range reflect.ValueOf(f).Fields() {
-		if !isLater || !value.IsZero() {
-			words = append(words, fmt.Sprintf("%s:%v", field.Name, value))
-		}
-		isLater = isLater || field.Name == "Slow"
-	}
-	return "{" + strings.Join(words, " ") + "}"
 }
 
 // FailSync implements World.

@@ -29,6 +29,7 @@ var postgresAliases = []postgresAlias{
 	{"wal_segment_size", "wal.segment", nil},
 	{"wal_compression", "wal.compression", boolToCompression},
 	{"max_slot_wal_keep_size", "wal.held", defaultUnit("MiB")},
+	{"wal_retrieve_retry_interval", "standby.retry", defaultUnit("ms")},
 	{"checkpoint_timeout", "checkpoint.time", defaultUnit("s")},
 	{"checkpoint_completion_target", "checkpoint.target", fractionToPercent},
 	{"checkpoint_flush_after", "checkpoint.flush-after", sizeToPages},

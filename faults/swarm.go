@@ -41,10 +41,6 @@ type Dim struct {
 	Values []string
 }
 
-// lastSwarmKind is the last kind of the first release. Swarm draws no later one,
-// because it promises the same plan for a seed in every release.
-const lastSwarmKind = KindDrift
-
 // defaultMaxSteps is few enough to read a plan at a glance.
 const defaultMaxSteps = 16
 
@@ -189,9 +185,6 @@ func candidates(seed uint64, s Space, active time.Duration) []candidate {
 	}
 	var all []candidate
 	for _, k := range slices.Compact(slices.Sorted(slices.Values(kinds))) {
-		if k > lastSwarmKind {
-			break
-		}
 		r := draw.New(seed, "faults.swarm", k.String())
 		if !r.Chance(m.density, 8) {
 			continue

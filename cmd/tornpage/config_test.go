@@ -77,11 +77,20 @@ func TestCommandLineReplacesTheFile(t *testing.T) {
 	testtier.FullOnly(t)
 	t.Chdir(t.TempDir())
 	const command = "study streaming/tpcb --seeds 1 --crashes 0 --set keys=100 --warmup 0s --duration 5ms --config a.conf --plans plans "
+	const synchronous = "synchronous_standby_names = '*'\n"
 	for _, c := range []struct{ file, flags, want, unwanted string }{
-		{"synchronous_commit = local", "--vary synchronous_commit=on", "synchronous-commit=on", "standby.sync=off"},
+		// A postgresql.conf has PostgreSQL's values for what it omits. A file of tornpage's own settings has not.
+		{"work_mem = 4MB", "", "standby.sync=off", "standby.sync=on"},
+		{"shared_buffers = 1MB", "", "checksums=off", "checksums=on"},
+		{"shared_buffers = 1MB", "--set checksums=on", "checksums=on", "checksums=off"},
+		{"synchronous_commit = remote_apply", "--set standby.sync=on", "synchronous-commit=remote_apply", "standby.sync=off"},
+		{"synchronous_commit = local\n" + synchronous, "", "standby.sync=off", "standby.sync=on"},
+		{"cores = 4\ndisk.mbps = 100", "", "cores=4", "standby.sync=off"},
+
+		{synchronous + "synchronous_commit = local", "--vary synchronous_commit=on", "synchronous-commit=on", "standby.sync=off"},
 		{"standby.sync = on", "--vary synchronous_commit=LOCAL", "standby.sync=off", "standby.sync=on"},
 		{"synchronous_standby_names = ''", "--vary synchronous_commit=remote_write", "standby.sync=off", "standby.sync=on"},
-		{"synchronous_commit = local", "--vary synchronous_commit=remote_apply", "synchronous-commit=remote_apply", "standby.sync=off"},
+		{synchronous + "synchronous_commit = local", "--vary synchronous_commit=remote_apply", "synchronous-commit=remote_apply", "standby.sync=off"},
 		{"bgwriter_lru_maxpages = 0", "--vary bgwriter_lru_maxpages=50", "writer.pages=50", "writer.delay"},
 		{"wal_compression = zstd", "--vary protection=atomic-write,none", "wal.compression=zstd", "fpw=on"},
 		{"full_page_writes = on", "--vary full_page_writes=f", "fpw=off", "fpw=on"},

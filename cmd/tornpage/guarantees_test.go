@@ -132,17 +132,17 @@ func TestGuaranteesCarryTheirNotes(t *testing.T) {
 
 func TestLargeSectorsAreNoGuaranteeAgainstKills(t *testing.T) {
 	t.Chdir(t.TempDir())
-	const command, note = "guarantees local --seeds 2 --shrink 0 --set disk.sector=8KiB --set fpw=", "Unsafe on Linux"
-	unprotected, _ := expectExit(t, app.ExitClean, command+"off")
-	require.Contains(t, unprotected, note)
+	const command = "guarantees local --seeds 4 --shrink 0 --set disk.sector=8KiB --set fpw=off"
+	unprotected, _ := expectExit(t, app.ExitClean, command)
+	require.Regexp(t, `durable-crash +broken`, unprotected)
 
-	protected, _ := expectExit(t, app.ExitClean, command+"on")
-	require.NotContains(t, protected, note)
+	atomic, _ := expectExit(t, app.ExitClean, command+" --set kill.torn-writes=off")
+	require.Regexp(t, `durable-crash +held`, atomic)
 }
 
 func TestKeptDataStalls(t *testing.T) {
 	t.Chdir(t.TempDir())
-	stdout, _ := expectExit(t, app.ExitClean, "guarantees streaming --set standby.rebuild=off --seeds 6 --shrink 0")
+	stdout, _ := expectExit(t, app.ExitClean, "guarantees streaming --set streaming.like=strict --set standby.rebuild=off --seeds 6 --shrink 0")
 	require.Regexp(t, `durable-disk-loss +stalls`, stdout)
 }
 

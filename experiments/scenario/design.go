@@ -31,6 +31,8 @@ type Design struct {
 	// the workload's Driver must be a PastAuditor.
 	Restores bool
 	Settings []Setting
+	// Measured replaces the defaults of common settings in measured runs. Those of the workload come first.
+	Measured []faults.KV
 	// Faults describes the faults to draw under a workload that uses the given
 	// features. If it is nil, every node is a target of faults.LocalBudget.
 	Faults func(uses Features) Faults
@@ -160,8 +162,8 @@ type Topology struct {
 	// ExpectedExits are errors with which a correct server may exit at any time,
 	// and FaultExits those it may give once any fault has struck. If either is set,
 	// any other exit must report an I/O error or damage (errkind.ErrDamaged) that the
-	// server's own disks had; otherwise any earlier fault explains an exit. Without
-	// Env.TypedErrors, an error's text counts too, as do the words "damaged" and "checksum".
+	// server's own disks had; otherwise any earlier fault explains an exit. Errors are
+	// recognized by their kind and never by their text, so wrap them with %w.
 	ExpectedExits, FaultExits []error
 	// Dependencies optionally lists the nodes without whose data the database stalls.
 	// A report of a stall names the first one that is not met.

@@ -41,9 +41,6 @@ type Env struct {
 	// It is called for each such commit that a failover loses, and adds it to loss if the design explains that.
 	// recovered says that the commit was first shown after a restart of the writer.
 	ExcuseLoss func(commit wal.LSN, recovered bool, loss *checkers.StandbyLoss) bool
-	// TypedErrors says that the servers wrap their errors with %w and classify damage with package errkind,
-	// so that checks ignore the errors' text. It is set for the built-in designs, and Design.Build may set it.
-	TypedErrors bool
 	// Refusal is set by a workload that finds, during a simulated run, that it cannot run the
 	// user's input. The run then ends with this InputError instead of verdicts.
 	Refusal error

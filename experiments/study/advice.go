@@ -98,7 +98,7 @@ func (r *Result) risksTornPages(a *Arm) bool {
 	}
 
 	sector, _ := faults.ParseBytes(size)
-	killsTear := !r.isStated(setting.TornWritesKey) || !slices.ContainsFunc(r.Arms, (*Arm).rulesOutTornKills)
+	killsTear := !slices.ContainsFunc(r.Arms, (*Arm).rulesOutTornKills)
 	return a.run.Scenario.Design().Name == "local" && !a.run.IsOn("fpw") && (sector < page.Size || killsTear)
 }
 

@@ -29,6 +29,8 @@ func TestStudiesAssumeTheRealSystemsDefaults(t *testing.T) {
 		{"design=lake", "checksums", "off"},
 		{"design=lake checksums=on", "checksums", "on"},
 		{"design=local", "checksums", "on"},
+		{"design=lazy", "prewarm", "off"},
+		{"design=streaming", "standby.retry", "5s"},
 	} {
 		r, err := Study{Settings: Settings("workload=tpcb keys=1000 " + c.settings)}.prepare()
 		require.NoError(t, err)

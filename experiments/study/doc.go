@@ -106,8 +106,7 @@
 // study counts the commits that it lacked. standby.promote=off restarts the writer instead. As in
 // PostgreSQL, a promoted synchronous standby commits nothing until the former writer follows it.
 //
-// Unless they are given, a study of ndb has MySQL's ndb.heartbeat=5s, and one of lake has
-// checksums=off, as Neon does. That assumption does not enable crash trials.
+// Unless it is given, a study of lake has checksums=off, as Neon does. That default does not enable crash trials.
 //
 // # Temporary files and the load cache
 //
@@ -235,7 +234,7 @@
 //   - shared_buffers: pool.pages, and wal.buffer unless wal_buffers is set.
 //   - autovacuum = off: vacuum.nap=0s.
 //   - synchronous_commit: synchronous-commit; the value local also sets standby.sync=off.
-//   - synchronous_standby_names, if it is empty: standby.sync=off.
+//   - synchronous_standby_names: standby.sync, which is off if it is empty or omitted.
 //   - wal_recycle = off: wal.kept=0 and wal.init-zero=on.
 //   - fsync = off, ignore_checksum_failure, ignore_invalid_pages: Nothing; see Study.VoidedBy.
 //

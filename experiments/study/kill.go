@@ -16,9 +16,7 @@ import (
 )
 
 // rulesOutTornKills reports whether the user has stated that a kill never ends a write early.
-func (a *Arm) rulesOutTornKills() bool {
-	return a.server.Given.Sets(setting.TornWritesKey) && !a.run.IsOn(setting.TornWritesKey)
-}
+func (a *Arm) rulesOutTornKills() bool { return !a.run.IsOn(setting.TornWritesKey) }
 
 // killTrial repeats the survey's run, and kills a server while it writes a page. On Linux, that
 // can tear a buffered write on any disk. The trial is empty if no server wrote a page.
@@ -31,7 +29,6 @@ func (a *Arm) killTrial(survey *experiments.Result, r *host.Rand, opt experiment
 
 	plan := survey.Plan
 	plan.Params = faults.WithValues(plan.Params, faults.KV{Key: "horizon", Value: faults.FormatDuration(survey.Virtual)})
-	plan.Config = faults.WithValues(plan.Config, faults.KV{Key: setting.TornWritesKey, Value: "on"})
 	writes, err := a.findPageWrites(plan, survey, target, opt)
 	if err != nil || len(writes) == 0 {
 		return Trial{}, err

@@ -96,7 +96,6 @@ func (a *Arm) isUnprotected() bool {
 	chosen, device := protection.Read(values), setting.ReadDisk(values)
 	canTear := func() bool {
 		disk, _ := chosen.Disk("data", device) // the runs report the error
-		disk.KillTearsWrites = !a.rulesOutTornKills()
 		return chosen.Name != protection.DoubleWrite && (disk.TearUnit() < page.Size || disk.KillTearsPages())
 	}
 	if isWriterExposed := canTear(); isWriterExposed || !a.run.Has("standby.protection") {

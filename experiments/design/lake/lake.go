@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments/design/internal/fullsize"
 	"tornpage/experiments/design/internal/timing"
 	"tornpage/experiments/scenario"
+	"tornpage/faults"
 	"tornpage/sim"
 )
 
@@ -49,7 +50,9 @@ func Design() scenario.Design {
 			"lake.backpressure":      {Event: scenario.Waited, Source: "a lagging pageserver (back-pressure)"},
 			"pageserver.read-waited": {Event: scenario.Waited, Source: "WAL before it could serve a page"},
 		},
-		Offers: scenario.ComputeFeatures,
+		// Neon has neither checksums nor wal_log_hints, so hint bits log no images.
+		Measured: []faults.KV{{Key: "checksums", Value: "off"}},
+		Offers:   scenario.ComputeFeatures,
 		Settings: slices.Concat(scenario.Declare(readSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage", "fpw.toggle"),
 			scenario.RoleSettings("storage", "safekeeper", "pageserver")),
 		Faults: targets, Build: func(env *scenario.Env) (scenario.Topology, error) { return build(env, nil, 0) },

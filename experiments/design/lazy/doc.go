@@ -14,8 +14,8 @@
 // # Measured runs
 //
 // A measured run restores its bulk-loaded tables once, with S3's latency. Time spent waiting for
-// chunks is the wait event IO:SnapshotFetch. The WAL is on the restored volume too, and the prewarm
-// reads only tables. Commits therefore stall when a WAL segment of the snapshot is first recycled,
+// chunks is the wait event IO:SnapshotFetch. The WAL is on the restored volume too, and prewarm=on
+// reads only tables. Even then, commits stall when a WAL segment of the snapshot is first recycled,
 // while its chunks are fetched. A real volume would fetch the same chunks one at a time, as each is
 // first written.
 //

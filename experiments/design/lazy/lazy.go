@@ -29,8 +29,11 @@ func Design() scenario.Design {
 			{Name: "chunk-map", Rule: "the chunk map records exactly the chunks that are synced", Violation: "A crash now could have left the restored volume with wrong data."},
 		},
 		Offers: scenario.ComputeFeatures, Settings: append(local.Settings(), scenario.Declare(readSettings)...),
-		Marks:  scenario.MarkMeanings{"lazy.fetched": {Event: scenario.Waited, Source: "fetches of chunks from the snapshot"}},
-		Faults: targets, Build: build, ModelledOn: map[string]string{"lazy": "RDS, restored from a snapshot"},
+		Marks: scenario.MarkMeanings{"lazy.fetched": {Event: scenario.Waited, Source: "fetches of chunks from the snapshot"}},
+		// Prewarming would fetch the tables before the measurement starts.
+		Measured: []faults.KV{{Key: "prewarm", Value: "off"}},
+		Notes:    []scenario.Note{{Text: "The volume of lazy is still loading, so its figures depend on the warm-up and on the length of the window."}},
+		Faults:   targets, Build: build, ModelledOn: map[string]string{"lazy": "RDS, restored from a snapshot"},
 	}
 }
 

@@ -37,7 +37,7 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	c.CheckpointBytes = uint64(tuning("checkpoint.bytes", "WAL volume between checkpoints; 0: no limit").Sometimes("32KiB", "256KiB").Measured("528MiB").Bytes(0, 0, 1<<40))
 	c.CheckpointTime = tuning("checkpoint.time", "time between checkpoints; 0: no limit").Sometimes("20ms", "200ms").Measured("5m").Duration(0, 0, 24*time.Hour)
 	c.CheckpointLag = tuning("checkpoint.lag", "how far behind its schedule a checkpoint begins; 0 to 1s in PostgreSQL").
-		In(scenario.Measured).Studied("500ms").Duration(0, 0, time.Second)
+		In(scenario.Measured).Measured("500ms").Duration(0, 0, time.Second)
 	c.FullPageWrites = tuning("fpw", "full-page writes: log a page's image at its first change after a checkpoint").Bool(true)
 	c.Compression = ReadCompression(v)
 	c.CheckpointTarget = uint64(tuning("checkpoint.target", "percentage of the interval over which a checkpoint spreads its writes").Draw("0", "90").Int(90, 0, 100))

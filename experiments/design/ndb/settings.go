@@ -77,8 +77,8 @@ func tuning(v *scenario.Values, key, help, measured string) scenario.Field {
 }
 
 func readTimers(v *scenario.Values, c *ndb.Config) {
-	c.Heartbeat = tuning(v, "ndb.heartbeat", "heartbeat interval; four missed ones mean failure; 5s under serve (HeartbeatIntervalDbDb)", "1500ms").
-		Studied("5s").NetworkTimeout().Duration(heartbeat, 10*millisecond, time.Minute)
+	c.Heartbeat = tuning(v, "ndb.heartbeat", "heartbeat interval; four missed ones mean failure (HeartbeatIntervalDbDb)", "5s").
+		NetworkTimeout().Duration(heartbeat, 10*millisecond, time.Minute)
 	c.ArbitrationTimeout = tuning(v, "ndb.arbitration-timeout", "how long half a cluster waits for the arbitrator (ArbitrationTimeout)", "7500ms").
 		NetworkTimeout().Sometimes("30ms", "400ms").
 		Duration(100*millisecond, 10*millisecond, day)

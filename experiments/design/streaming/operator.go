@@ -25,7 +25,7 @@ type operator struct {
 }
 
 func readRebuild(v *scenario.Values) bool {
-	return v.Config("standby.rebuild", "an operator rebuilds a server that has lost a disk from the other one, which is promoted if necessary; with streaming.like=postgres, also a standby that has fallen behind the retained WAL").
+	return v.Config("standby.rebuild", "an operator rebuilds a server that has lost a disk from the other one, which is promoted if necessary; unless streaming.like=strict, also a standby that has fallen behind the retained WAL").
 		In(scenario.Checked).Bool(true)
 }
 

@@ -26,10 +26,10 @@ const (
 
 func readLikePostgres(v *scenario.Values) bool {
 	field := v.Config(likeKey, "postgres has the anomalies of PostgreSQL's streaming replication; strict rules them out")
-	return field.Runtime().Choice(likeStrict, likeStrict, likePostgres) == likePostgres
+	return field.Runtime().Choice(likePostgres, likePostgres, likeStrict) == likePostgres
 }
 
-// extendForPostgres adds to a hunt what only PostgreSQL's behaviour has. Other hunts keep their plans.
+// extendForPostgres adds to a hunt what only PostgreSQL's behaviour has.
 func extendForPostgres(layout *scenario.Values, f *scenario.Faults) {
 	if !readLikePostgres(layout) {
 		return

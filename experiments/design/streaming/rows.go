@@ -16,19 +16,19 @@ const (
 	longFork      = "The primary can show commits in another order than the standby (a long fork), without any fault."
 	soleCopy      = "Under tornpage's simulated operator, a promoted standby commits alone until the old writer follows it, so the loss of its disk before then loses commits. " +
 		"PostgreSQL's would inherit synchronous_standby_names, and wait."
-	isStricter = "PostgreSQL is weaker. Its rows have streaming.like=postgres."
+	isStricter = "PostgreSQL is weaker, as the rows without streaming.like=strict show."
 )
 
-// withTableRows adds the rows of "tornpage guarantees": the strict design's, and PostgreSQL's for each level of synchronous_commit.
+// withTableRows adds the rows of "tornpage guarantees": PostgreSQL's for each level of synchronous_commit, and the strict design's.
 func withTableRows(d scenario.Design) scenario.Design {
 	const (
 		promoted = " standby.promote=on"
-		postgres = likeKey + "=" + likePostgres
+		strict   = likeKey + "=" + likeStrict
 		durable  = scenario.DurableAfterFailover | scenario.DurableAfterDiskLoss
 	)
 	type notes = []scenario.CellNote
 
-	d.RealSystem, d.ModelledOn = isStricter, map[string]string{}
+	d.ModelledOn = map[string]string{}
 	add := func(system, settings string, cells notes) {
 		var variant []faults.KV
 		for word := range strings.FieldsSeq(settings) {
@@ -47,25 +47,26 @@ func withTableRows(d scenario.Design) scenario.Design {
 		}
 	}
 
-	const alwaysWeaker = scenario.ConsistentPrefix | scenario.MonotonicReplicas
-	const weaker = alwaysWeaker | durable | scenario.Linearizable
 	alone := scenario.CellNote{Guarantees: scenario.DurableAfterDiskLoss, Text: soleCopy}
-	add(scenario.OwnVariant, "", notes{{Guarantees: weaker, Text: isStricter}, alone})
-	add(scenario.OwnVariant, "synchronous-commit=remote_apply", notes{{Guarantees: weaker | scenario.ReadYourWrites, Text: isStricter}})
-	add(scenario.OwnVariant, "standby.sync=off"+promoted, notes{{Guarantees: alwaysWeaker, Text: isStricter}})
-
 	fork := scenario.CellNote{Guarantees: scenario.ConsistentPrefix, Text: longFork}
 	failover := scenario.CellNote{Guarantees: scenario.Linearizable, Text: needsFailover}
 	cancel := scenario.CellNote{Guarantees: durable, Text: needsCancel}
 	addLevel := func(level scenario.CommitLevel, cells ...scenario.CellNote) {
-		add("PostgreSQL, synchronous_commit = "+string(level), postgres+" synchronous-commit="+string(level)+promoted, append(cells, fork))
+		add("PostgreSQL, synchronous_commit = "+string(level), "synchronous-commit="+string(level)+promoted, append(cells, fork))
 	}
 
-	add("PostgreSQL's default", postgres+" standby.sync=off"+promoted, notes{failover, fork})
+	add("PostgreSQL, with a synchronous standby", "", notes{failover, cancel, alone, fork})
+	add("PostgreSQL's default", "standby.sync=off"+promoted, notes{failover, fork})
 	addLevel(scenario.CommitAsync)
 	addLevel(scenario.CommitLocal, failover)
 	addLevel(scenario.CommitWritten, failover, scenario.CellNote{Guarantees: durable, Text: needsPower}, alone)
 	addLevel(scenario.CommitFlushed, failover, cancel, alone)
 	addLevel(scenario.CommitApplied, failover, cancel, scenario.CellNote{Guarantees: scenario.ReadYourWrites, Text: needsRewind})
+
+	const alwaysWeaker = scenario.ConsistentPrefix | scenario.MonotonicReplicas
+	const weaker = alwaysWeaker | durable | scenario.Linearizable
+	add(scenario.OwnVariant, strict, notes{{Guarantees: weaker, Text: isStricter}, alone})
+	add(scenario.OwnVariant, strict+" synchronous-commit=remote_apply", notes{{Guarantees: weaker | scenario.ReadYourWrites, Text: isStricter}})
+	add(scenario.OwnVariant, strict+" standby.sync=off"+promoted, notes{{Guarantees: alwaysWeaker, Text: isStricter}})
 	return d
 }

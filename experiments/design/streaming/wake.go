@@ -11,7 +11,7 @@ import (
 // readWakeDelay returns the longest time for which a committing session is not scheduled.
 func readWakeDelay(v *scenario.Values) time.Duration {
 	field := v.Config("streaming.wake-delay",
-		"with streaming.like=postgres, the sessions of one client in three wait up to this long for a CPU before their commits become visible; "+
+		"unless streaming.like=strict, the sessions of one client in three wait up to this long for a CPU before their commits become visible; "+
 			"at most a quarter of timeout")
 	return field.In(scenario.Checked).Sometimes("0s").Duration(30*time.Millisecond, 0, time.Second)
 }

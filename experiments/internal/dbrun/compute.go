@@ -120,7 +120,7 @@ func (x *Run) troubled(err error) {
 	if errors.Is(err, cluster.ErrAnotherRole) || errors.Is(err, engine.ErrFenced) {
 		return
 	}
-	if !x.Env.ErrorIs(err, host.ErrIO) {
+	if !scenario.ErrorIs(err, host.ErrIO) {
 		x.Recorder.BackgroundError(err)
 	}
 }

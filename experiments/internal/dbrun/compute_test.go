@@ -14,7 +14,7 @@ import (
 )
 
 func TestInjectedIOErrorIsNoBackgroundFailure(t *testing.T) {
-	x := &Run{Run: &run.Run{Recorder: &run.Recorder{}}, Env: &scenario.Env{TypedErrors: true}}
+	x := &Run{Run: &run.Run{Recorder: &run.Recorder{}}, Env: &scenario.Env{}}
 	x.troubled(fmt.Errorf("vacuum: %w", host.ErrIO))
 	x.troubled(fmt.Errorf("vacuum: every segment has failed: %w", errkind.Decode(errkind.Encode(host.ErrIO))))
 	x.troubled(errors.New("vacuum: table \"input/output error\" has a wrong checksum"))

@@ -27,7 +27,7 @@ func (x *Run) recordExit(m host.Machine, reason error) {
 // since the process last exited, and damaged data explains only an exit that reports damage.
 func (x *checkedRun) ExplainsExit(process string, reason error) bool {
 	t := &x.Topology
-	among := func(errs ...error) bool { return x.Env.ErrorIs(reason, errs...) }
+	among := func(errs ...error) bool { return scenario.ErrorIs(reason, errs...) }
 	if among(t.ExpectedExits...) {
 		return true
 	}

@@ -31,9 +31,8 @@ type Spec struct {
 	Settings     func() []scenario.Setting
 	ReadSettings func(faults.Plan) (scenario.Settings, *scenario.Values, error)
 
-	Relational  bool   // the workload has tables with indexes
-	TypedErrors bool   // as in scenario.Env
-	ClientName  string // optional, of the only client
+	Relational bool   // the workload has tables with indexes
+	ClientName string // optional, of the only client
 	// Serve optionally starts further services in a writer that has opened.
 	Serve func(host.Machine, engine.Storage)
 }
@@ -132,7 +131,7 @@ func New(s *Spec, p faults.Plan, opt Options, mode scenario.Mode) (*Run, error) 
 	x.Env = &scenario.Env{
 		Runner: x, Mode: ModeOf(&set, x.Window, mode), Plan: p, Values: v, Settings: &x.Settings, Hardware: scenario.ReadHardware(v),
 		Recorder: x.Recorder, Oracle: x.Observer.Oracle, Offers: s.Design.Offers, Opened: x.ownWriterOpened, Unprotected: x.Observer.NoteUnprotected,
-		Restores: s.Design.Restores, BulkLoad: x.Plan.Seed == LoadSeed, TypedErrors: s.TypedErrors,
+		Restores: s.Design.Restores, BulkLoad: x.Plan.Seed == LoadSeed,
 	}
 	if x.Env.Mode != scenario.Checked { // the setting has no effect, and the caller warns of that
 		x.Demanded = 0

@@ -22,7 +22,6 @@ func Servers(s *dbrun.Spec, config []faults.KV, memory int64) (*scenario.Env, si
 	productionSizes := []faults.KV{{Key: "measure", Value: "on"}}
 	config = faults.WithValues([]faults.KV{
 		{Key: "wal.init-zero", Value: "on"}, {Key: "vacuum.manual-delay", Value: "off"},
-		{Key: "ndb.heartbeat", Value: "5s"}, // data nodes share cores, and send none while they commit millions of rows
 	}, config...)
 	x, err := dbrun.New(s, faults.Plan{Scenario: s.Name, Params: productionSizes, Config: config}, dbrun.Options{}, scenario.Served)
 	if err == nil {

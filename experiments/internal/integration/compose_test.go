@@ -126,27 +126,22 @@ func TestReplicaThatNeverCatchesUp(t *testing.T) {
 
 func TestExitsNeedMatchingDamage(t *testing.T) {
 	const badPage = "rel 1 block 0: checksum 0001, want 0002; rebuild the page from an image in the log or from a copy"
-	const byText, byKind = false, true
 	for _, c := range []struct {
-		fault            string
-		reason           error
-		typed, explained bool
+		fault     string
+		reason    error
+		explained bool
 	}{
-		{"rot=1", errors.New(badPage), byText, true},
-		{"rot=1", errors.New("hotlog: position 79864: no chunk begins here (input/output error)"), byText, true},
-		{"rot=1", errors.New("out of file descriptors"), byText, false},
-		{"rot=1", host.ErrIO, byText, false},
-		{"full", host.ErrIO, byText, false},
-		{"full", errors.New(badPage), byText, false},
+		{"rot=1", errkind.Damagedf("block 7 is unreadable"), true},
+		{"rot=1", errkind.Decode(errkind.Encode(errkind.BadPagef("block 7 is unreadable"))), true},
+		{"full", errkind.BadPagef("block 7 is unreadable"), false},
+		{"rot=1", host.ErrIO, false},
+		{"full", host.ErrIO, false},
 
-		{"rot=1", errkind.Damagedf("block 7 is unreadable"), byText, true},
-		{"rot=1", errkind.Decode(errkind.Encode(errkind.BadPagef("block 7 is unreadable"))), byKind, true},
-		{"rot=1", errors.New("the connection was lost"), byKind, false},
-		{"rot=1", errors.New(badPage), byKind, false},
-		{"full", errkind.BadPagef("block 7 is unreadable"), byKind, false},
+		// The words of an error excuse nothing.
+		{"rot=1", errors.New("the connection was lost"), false},
+		{"rot=1", errors.New(badPage), false},
 	} {
 		sc := variant(t, func(env *scenario.Env, m host.Machine) {
-			env.TypedErrors = c.typed
 			if m.Boot() == 1 {
 				f, err := m.Disk("spare").Open("unused", 0, true)
 				require.NoError(t, err)

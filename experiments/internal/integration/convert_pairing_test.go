@@ -18,7 +18,7 @@ import (
 // An idle primary sends equal heartbeats 50 ms apart. Each arrival belongs to its
 // own send.
 func TestEqualMessages(t *testing.T) {
-	sc, p := parsePlan(t, "scenario streaming/register clients=1 ops=10\nseed 1\nat 400ms quiet\n")
+	sc, p := parsePlan(t, "scenario streaming/register clients=1 ops=10\nconfig streaming.like=strict\nseed 1\nat 400ms quiet\n")
 	b, _, err := bundle.Record(sc, p)
 	require.NoError(t, err)
 

@@ -26,7 +26,7 @@ func TestTableWorkloadsDoNotOverlookALostCommit(t *testing.T) {
 
 func TestADesignToleratesTheDiskLossThatItPromisesToSurvive(t *testing.T) {
 	for config, want := range map[string]bool{"standby.sync=on": true, "standby.sync=off": false} {
-		sc, plan := parsePlan(t, "scenario streaming/register\nconfig "+config+"\nseed 1\nat 300ms disk db-m/wal lose\n")
+		sc, plan := parsePlan(t, "scenario streaming/register\nconfig streaming.like=strict "+config+"\nseed 1\nat 300ms disk db-m/wal lose\n")
 		tolerated, why := faults.Within(plan, sc.BudgetFor(plan))
 		require.Equal(t, want, tolerated, why)
 	}

@@ -28,6 +28,7 @@ const (
 // neverDrawn gives the reason for each setting that hunts leave at its default, and for each value that they leave out.
 var neverDrawn = map[string]string{
 	"measure": selectsMode, "soak": selectsMode,
+	"kill.torn-writes":     "off is safer than Linux, so only the plans that need atomic pages have it",
 	"horizon":              "generated plans end their faults with a quiet step",
 	"seed.offset":          "the windows strategy sets it",
 	"only":                 "the shrinker sets it",

@@ -71,7 +71,7 @@ func TestRemoteWriteSurvivesKills(t *testing.T) {
 }
 
 func TestCancelNeedsLikePostgres(t *testing.T) {
-	p, err := faults.Parse(t.Name(), "tornpage plan 1\nscenario streaming/register\nseed 1\nat 10ms cancel db\n")
+	p, err := faults.Parse(t.Name(), "tornpage plan 1\nscenario streaming/register\nconfig streaming.like=strict\nseed 1\nat 10ms cancel db\n")
 	require.NoError(t, err)
 	_, err = experiments.Run(p, experiments.Options{})
 	require.ErrorIs(t, err, faults.ErrNoCancel)

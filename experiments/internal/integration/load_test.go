@@ -123,11 +123,18 @@ func TestLateStepsAct(t *testing.T) {
 }
 
 func TestEarlyFaultsKeepTheHash(t *testing.T) {
-	for _, steps := range []string{"", "at 200ms for 100ms cut db -> s6\nat 1s quiet", "after 30 client.operation for 10ms kill s1"} {
+	for _, steps := range []string{"", "at 200ms for 100ms cut db -> s6", "after 30 client.operation for 10ms kill s1"} {
 		open := traceText(t, "scenario quorum/register\nseed 1\n"+steps)
 		fixed := traceText(t, "scenario quorum/register ops=300 reroute=off\nseed 1\n"+steps)
 		require.Equal(t, fixed.Hash, open.Hash, steps)
 	}
+}
+
+func TestClientsWorkUntilTheQuietStep(t *testing.T) {
+	m := traceText(t, "scenario local/register think=1ms\nseed 1\nat 800ms quiet")
+	require.True(t, slices.ContainsFunc(m.History.Ops, func(op checkers.Op) bool {
+		return op.Worker > 0 && 700*time.Millisecond < op.End && op.End < 800*time.Millisecond
+	}))
 }
 
 func TestTooLongPlansAreRefused(t *testing.T) {
@@ -171,7 +178,7 @@ func TestLateFailureShrinks(t *testing.T) {
 }
 
 func TestPassedChecksNameTheirExceptions(t *testing.T) {
-	m := traceText(t, "scenario streaming/register\nconfig standby.sync=off standby.promote=on\nseed 1\n"+
+	m := traceText(t, "scenario streaming/register\nconfig streaming.like=strict standby.sync=off standby.promote=on\nseed 1\n"+
 		"at 200ms for 400ms cut db <-> db2\nat 400ms for 600ms power-off db-m")
 	require.True(t, m.Green())
 	require.Contains(t, experiments.Exceptions(m.Checks()),

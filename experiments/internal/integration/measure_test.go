@@ -63,7 +63,7 @@ func TestMeasureEveryDesign(t *testing.T) {
 				if _, err := experiments.Find(d.Name + "/" + workload); err != nil && !d.Offers.Has(scenario.RepeatableRead) {
 					t.Skip(err)
 				}
-				params := strings.Replace(briefWindow, "keys=2000", "keys=40", 1)
+				params := strings.Replace(briefWindow, "keys=2000", "keys=40 prewarm=on", 1) // or lazy would fetch for longer than the window
 				m := runMeasured(t, measuredPlan(t, d.Name+"/"+workload, params, smallBuffers+" ndb.gcp=20ms ndb.lock-timeout=5ms cache.lease=10ms"), nil).Measurement
 				require.Greater(t, m.Commits, uint64(10))
 				require.Zero(t, m.Errors)

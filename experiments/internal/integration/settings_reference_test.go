@@ -165,9 +165,6 @@ func (s documentedSetting) appliesTo() string {
 }
 
 func (s documentedSetting) cells() []string {
-	if s.Studied != "" {
-		s.Measured = s.Studied
-	}
 	if s.Measured != "" && s.Measured != s.Default {
 		s.Default += " (" + s.Measured + ")"
 	}

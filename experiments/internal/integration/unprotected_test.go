@@ -56,6 +56,30 @@ func TestHuntsTearUnprotectedPages(t *testing.T) {
 	}
 }
 
+// A seed's own faults need not meet an unprotected write, so the hunt adds crashes that do, and can name that plan again.
+func TestHuntIsNotCleanBeforeItHasTorn(t *testing.T) {
+	hunt := huntWith(t, "local/register", "fpw=off checksums=off", 4)
+	hunt.Strategy = experiments.Swarm{}
+	totals, err := hunt.Run(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, checkers.Broken, totals.Worst())
+	for _, group := range totals.Failures {
+		for _, seed := range group.Seeds {
+			p, err := hunt.Plan(seed)
+			require.NoError(t, err)
+			r, err := experiments.Run(p, experiments.Options{})
+			require.NoError(t, err)
+			require.False(t, r.Green(), "seed %d", seed)
+		}
+	}
+
+	change := hunt.Change
+	hunt.Change = func(p faults.Plan) (faults.Plan, error) { return change(experiments.WithoutFaults(p)) }
+	totals, err = hunt.Run(t.Context())
+	require.NoError(t, err)
+	require.NotEqual(t, checkers.Holds, totals.Worst(), "without faults, nothing was tested")
+}
+
 func TestPassingRunCountsUnprotectedWrites(t *testing.T) {
 	for config, isUnprotected := range map[string]bool{
 		"fpw=on":                   false,
@@ -77,7 +101,7 @@ func TestPassingRunCountsUnprotectedWrites(t *testing.T) {
 // A damaged page stops a lone server for good, so its run ends after a few starts, and says so.
 func TestRunEndsSoonAfterRefusedStart(t *testing.T) {
 	r, err := experiments.Run(planOf(t, `scenario local/register writes=100
-config fpw=off kill.torn-writes=on restart.delay=5ms
+config fpw=off restart.delay=5ms
 after 20 io.unprotected on db for 10ms kill db
 at 5s quiet`), experiments.Options{})
 	require.NoError(t, err)

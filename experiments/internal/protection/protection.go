@@ -93,7 +93,6 @@ func ImagesOff(config []faults.KV) (by faults.KV, off bool) {
 }
 
 // Guarantees returns the standard guarantees, less those that a damaged page breaks if the plan turns a safeguard off.
-// Large sectors count as a protection only while kill.torn-writes is off, which is the default of plans but not true of Linux.
 func Guarantees(env *scenario.Env) scenario.Guarantees {
 	_, lacksImages := ImagesOff(env.Plan.Config)
 	chosen := Read(env.Values)

@@ -73,9 +73,9 @@ func timedSteps(p faults.Plan) (lastStart, lastEnd time.Duration) {
 	slices.SortStableFunc(timed, func(a, b faults.Step) int { return cmp.Compare(a.Trigger.Time, b.Trigger.Time) })
 	for _, s := range timed {
 		if s.Action == (faults.Quiet{}) {
-			// Beside a quiet step at a mark, this one is only a limit. And saved plans of up to a second keep their schedules.
+			// Beside a quiet step at a mark, this one is only a limit.
 			endsAtMark := slices.ContainsFunc(p.Steps, func(other faults.Step) bool { return other.Action == s.Action && other.Trigger.Kind != faults.AtTime })
-			if s.Trigger.Time > time.Second && !endsAtMark {
+			if !endsAtMark {
 				lastStart = s.Trigger.Time
 			}
 			break

@@ -34,6 +34,9 @@ type Plans struct {
 	// With AlwaysAimed, they also stand beside those of a strategy that aims its own.
 	Aimed       func(seed uint64) []faults.Step
 	AlwaysAimed bool
+	// TearingPlans, if set, returns variants of a plan that crash within its unprotected page writes.
+	// There are none if the plan's settings rule such writes out.
+	TearingPlans func(faults.Plan) []faults.Plan
 	// FixLoad, if set, adds to a drawn plan the settings that keep its clients from adapting to its faults.
 	FixLoad func(faults.Plan) faults.Plan
 	// DrawVariant, if set, may return another form of the scenario, from which the correlated plan of a seed is drawn.
@@ -87,11 +90,16 @@ type Wording struct {
 	ExplainTear func(config []faults.KV) string
 	// Guarantees names what the design promises under a plan's settings, and what the plan demands.
 	Guarantees func(faults.Plan) (promised, demanded []string)
+	// Variants lists the single settings under which the guarantees differ from the default ones.
+	Variants []Variant
 	// StallingSettings returns the settings because of which a plan stalls even without faults. It costs up to a dozen reruns, and one per setting.
 	StallingSettings func(faults.Plan) []faults.KV
 	// SameSettings reports whether two plans configure the system alike.
 	SameSettings func(a, b faults.Plan) bool
 }
+
+// Variant is the default of a setting, and another value.
+type Variant struct{ Default, Other faults.KV }
 
 // Check describes a check to somebody who reads a failure report.
 type Check struct {

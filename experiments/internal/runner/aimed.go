@@ -25,44 +25,72 @@ func (s Scenario) buildDesign(p faults.Plan) (*dbrun.Run, error) {
 	return x, err
 }
 
-// aimAtUnprotectedWrites adds crashes within the disk writes that hold a page without an image in the WAL.
-// Random crashes seldom meet such a write. Plans that have full-page writes, or atomic pages, stay as they are.
-func aimAtUnprotectedWrites(p faults.Plan, x *dbrun.Run) faults.Plan {
-	storage, r := &x.Settings.Local, draw.New(p.Seed, "unprotected writes")
-	killsDecided := x.Env.Values.Given(setting.TornWritesKey)
-	hasAtomicPages := x.Settings.Disk.TearUnit() >= page.Size && killsDecided && !x.Settings.Disk.KillTearsWrites
-	servers := slices.DeleteFunc(slices.Clone(x.Topology.Nodes), func(n scenario.Node) bool { return len(n.Disks) == 0 })
-	if storage.Observe == nil || protection.HasImages(x.Env.Settings) || hasAtomicPages || len(servers) == 0 || r.Chance(1, 4) {
-		return p
+// exposedServers returns the servers with disks, unless the plan has full-page writes or atomic pages.
+func exposedServers(x *dbrun.Run) []scenario.Node {
+	disk := &x.Settings.Disk
+	hasAtomicPages := disk.TearUnit() >= page.Size && !disk.KillTearsWrites
+	if x.Settings.Local.Observe == nil || protection.HasImages(x.Env.Settings) || hasAtomicPages {
+		return nil
 	}
-	if !killsDecided {
-		p.Config = faults.WithValues(p.Config, faults.KV{Key: setting.TornWritesKey, Value: "on"})
+	return slices.DeleteFunc(slices.Clone(x.Topology.Nodes), func(n scenario.Node) bool { return len(n.Disks) == 0 })
+}
+
+// crashWithin returns the steps that crash a server within its nth disk write of a page without an image in the WAL.
+func crashWithin(x *dbrun.Run, server string, n uint64, r *draw.Stream) (steps []faults.Step) {
+	add := func(a faults.Action) {
+		steps = append(steps, faults.Step{Trigger: faults.OnMark(n, sim.MarkIOUnprotected, server), For: 10 * time.Millisecond, Action: a})
+	}
+
+	// A kill keeps a prefix of the write, which a power failure seldom does to a journal.
+	if r.Chance(2, 3) {
+		add(faults.Kill{Host: server})
+	} else {
+		add(faults.PowerOff{Machine: scenario.MachineOf(server)})
+	}
+
+	// Behind a network volume, a mirror or the writer's cache would otherwise complete the write.
+	hasVolume := len(exposedServers(x)) < len(x.Topology.Nodes)
+	for _, other := range x.Topology.Nodes {
+		if hasVolume && other.Name != server {
+			add(faults.PowerOff{Machine: scenario.MachineOf(other.Name)})
+		}
+	}
+	return steps
+}
+
+// aimAtUnprotectedWrites adds a few crashes within unprotected page writes to most plans. Random crashes seldom meet one.
+func aimAtUnprotectedWrites(p faults.Plan, x *dbrun.Run) faults.Plan {
+	servers, r := exposedServers(x), draw.New(p.Seed, "unprotected writes")
+	if len(servers) == 0 || r.Chance(1, 4) {
+		return p
 	}
 
 	var steps []faults.Step
 	for i := range max(3, 2*len(servers)) {
-		target := servers[i%len(servers)].Name
-		trigger := faults.OnMark(1+r.N(4<<r.N(4)), sim.MarkIOUnprotected, target)
-		add := func(a faults.Action) {
-			steps = append(steps, faults.Step{Trigger: trigger, For: 10 * time.Millisecond, Action: a})
-		}
-
-		// A kill keeps a prefix of the write, which a power failure seldom does to a journal.
-		if r.Chance(2, 3) {
-			add(faults.Kill{Host: target})
-		} else {
-			add(faults.PowerOff{Machine: scenario.MachineOf(target)})
-		}
-
-		// Behind a network volume, a mirror or the writer's cache would otherwise complete the write.
-		for _, other := range x.Topology.Nodes {
-			if other.Name != target && len(servers) < len(x.Topology.Nodes) {
-				add(faults.PowerOff{Machine: scenario.MachineOf(other.Name)})
-			}
-		}
+		steps = append(steps, crashWithin(x, servers[i%len(servers)].Name, 1+r.N(4<<r.N(4)), &r)...)
 	}
 	p.Steps = append(steps, p.Steps...)
 	return p
+}
+
+// tearingPlans is the database's run.Plans.TearingPlans. Each plan crashes one server many times, because a tear can be harmless.
+func (s Scenario) tearingPlans(p faults.Plan) (plans []faults.Plan) {
+	const crashes = 16
+	x, err := s.withTableOf(p).buildDesign(p)
+	if err != nil || s.ownEngine() {
+		return nil // running the plan reports the error
+	}
+
+	others := slices.DeleteFunc(slices.Clone(p.Steps), func(step faults.Step) bool { return step.Trigger.Mark == sim.MarkIOUnprotected })
+	for _, server := range exposedServers(x) {
+		var steps []faults.Step
+		r := draw.New(p.Seed, "tearing plan", server.Name)
+		for n := range uint64(crashes) {
+			steps = append(steps, crashWithin(x, server.Name, 1+n, &r)...)
+		}
+		plans = append(plans, p.WithSteps(append(steps, others...)))
+	}
+	return plans
 }
 
 // drawRaces adds what a race between readers and cleanup needs, each part in a share of the plans so

@@ -6,6 +6,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments/internal/dbrun"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -67,6 +68,19 @@ func (s Scenario) guaranteeNames(p faults.Plan) (promised, demanded []string) {
 // Judge says what the run shows about one guarantee, which the design must declare or the plan demand. The
 // verdict is that of a check that found a violation. Otherwise it counts what tested the guarantee, which may be nothing.
 func (m *Measured) Judge(g scenario.Guarantees) checkers.Verdict { return dbrun.Judge(TracedOf(m), g) }
+
+// singleVariants is the database's run.Wording.Variants.
+func (s Scenario) singleVariants() (all []run.Variant) {
+	for _, variant := range s.design.Variants {
+		if len(variant) != 1 {
+			continue
+		}
+		if i := setting.Index(s.design.Settings, variant[0].Key); i >= 0 {
+			all = append(all, run.Variant{Default: faults.KV{Key: variant[0].Key, Value: s.design.Settings[i].Default}, Other: variant[0]})
+		}
+	}
+	return all
+}
 
 // variantKeys returns the settings on which the design's guarantees depend.
 func (s Scenario) variantKeys() (keys []string) {

@@ -9,7 +9,6 @@ import (
 	"tornpage/engine"
 	"tornpage/engine/host"
 	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -38,9 +37,8 @@ type Scenario struct {
 	// relational: the load has tables with indexes.
 	relational bool
 	// must are marks without which a set of runs has tested nothing.
-	must        []string
-	disabled    map[faults.KV][]string // scenario.Faults.DisabledMarks
-	typedErrors bool                   // as in scenario.Env
+	must     []string
+	disabled map[faults.KV][]string // scenario.Faults.DisabledMarks
 	// custom is set where the engine is not this project's.
 	custom  *customServers
 	builtin bool // the program's own tests show that it is deterministic
@@ -86,7 +84,7 @@ func (c *Catalog) Compose(name string, d scenario.Design, w scenario.Workload) (
 	s.Budget, s.Space, s.aimed, s.alwaysAimed = *f.Budget, f.Space, f.Aimed, f.AlwaysAimed && f.Aimed != nil
 	s.layouts, s.extend = f.Layouts, f.Extend
 	s.Space.Scenario, s.Space.Horizon, s.Space.Quiet = name, time.Second+run.QuietTail, run.QuietTail
-	s.Space.Profile = f.Profile.With(w.Profile).With(setting.TornWrites())
+	s.Space.Profile = f.Profile.With(w.Profile)
 	s.Space.Params = slices.Clone(w.Params)
 	s.Space.Config = append(computeDims(w.Requires), f.Config...)
 	if s.ownEngine() {
@@ -159,12 +157,6 @@ func computeDims(uses scenario.Features) []faults.Dim {
 		{Key: "status.cache", Values: []string{"4", "64"}},
 		{Key: "cores", Values: []string{"1", "2", "4"}},
 	}
-}
-
-// WithTypedErrors returns a scenario whose runs have scenario.Env.TypedErrors set.
-func WithTypedErrors(s Scenario) Scenario {
-	s.typedErrors = true
-	return s
 }
 
 // Must are the marks without which a set of runs has tested nothing.

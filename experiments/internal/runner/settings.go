@@ -27,7 +27,7 @@ func (s Scenario) Settings() []scenario.Setting {
 		all = setting.Merge(all, scenario.Common("rate", "sql.protocol"))
 	}
 	for i := range all {
-		if value, ok := faults.Lookup(s.workload.Measured, all[i].Key); ok {
+		if value, ok := faults.Lookup(s.measuredDefaults(), all[i].Key); ok {
 			all[i].Measured = value
 		}
 		all[i].Drawn = nil
@@ -38,6 +38,11 @@ func (s Scenario) Settings() []scenario.Setting {
 		}
 	}
 	return all
+}
+
+// measuredDefaults returns the defaults that the workload and the design replace in measured runs.
+func (s Scenario) measuredDefaults() []faults.KV {
+	return faults.WithValues(s.design.Measured, s.workload.Measured...)
 }
 
 // AcceptedSettings returns every setting that a plan of the scenario may contain.
@@ -133,7 +138,7 @@ func (s Scenario) readSettings(p faults.Plan) (set Settings, v *scenario.Values,
 	if s.custom != nil { // its engine interprets its own keys, even if ours have the same names
 		p = setting.WithoutConfig(p, s.design.Settings)
 	}
-	v = scenario.NewValues(s.withStress(p), s.workload.Measured)
+	v = scenario.NewValues(s.withStress(p), s.measuredDefaults())
 	for _, read := range CatalogOf(s).Readers {
 		read(v, &set)
 	}

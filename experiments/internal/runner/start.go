@@ -85,6 +85,10 @@ func (s Scenario) core(opt Options) run.Scenario {
 	}
 	sc.Patience, sc.Tuner, sc.HasPages, sc.ExplainTear = s.spec().Patience(), tuner{s}, true, explainTear
 	sc.Guarantees, sc.FixLoad, sc.StallingSettings = s.guaranteeNames, s.fixLoad, s.stallingSettings
+	sc.Variants = s.singleVariants()
+	if s.steps == nil {
+		sc.TearingPlans = s.tearingPlans
+	}
 	if s.hasIndexedTable() {
 		sc.DrawVariant = s.drawTable
 	}
@@ -108,7 +112,7 @@ func explainTear(config []faults.KV) (text string) {
 func (s Scenario) spec() *dbrun.Spec {
 	return &dbrun.Spec{
 		Name: s.Name, Design: s.design, Workload: s.workload, Settings: s.Settings, ReadSettings: s.readSettings,
-		Relational: s.relational, TypedErrors: s.typedErrors, ClientName: s.clientName, Serve: s.serve,
+		Relational: s.relational, ClientName: s.clientName, Serve: s.serve,
 	}
 }
 

@@ -29,9 +29,7 @@ func (s Scenario) withStress(p faults.Plan) faults.Plan {
 		isLong = (isLong || len(p.Steps) == 0) && clients.Ops > setting.DefaultOps && !v.Given("pool.pages")
 	}
 
-	// A saved run states stress=off if it had that. Earlier releases had only stress, and their failures must recur.
-	_, isSaved, _ := run.ExpectedOf(p)
-	isRelaxed := !setting.ReadStress(v) || isLong && !isSaved && !v.GivenParam("only") && !v.GivenParam(setting.StressKey)
+	isRelaxed := !setting.ReadStress(v) || isLong && !v.GivenParam("only") && !v.GivenParam(setting.StressKey)
 
 	if isRelaxed && !clients.Soak && !scenario.ReadWindow(v).Measure {
 		p.Params = faults.WithValues(p.Params, faults.KV{Key: setting.StressKey, Value: "off"})

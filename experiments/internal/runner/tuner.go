@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
@@ -88,6 +89,12 @@ func drawOccasional(c run.Overrides, sc Scenario, p faults.Plan) faults.Plan {
 // A lease that is shorter than a round trip would stall a correct design.
 func (sc tuner) Fit(p faults.Plan, c run.Overrides) faults.Plan {
 	p = sc.withoutVariants(p, c)
+
+	// Some seeds draw atomic pages, so that they can do without images. That would hide the risk of the caller's own choice to do so.
+	if _, lacksImages := protection.ImagesOff(c.Values); lacksImages && slices.Contains(p.Config, faults.KV{Key: setting.TornWritesKey, Value: "off"}) {
+		isAtomicity := func(kv faults.KV) bool { return kv.Key == setting.TornWritesKey || kv.Key == "disk.sector" }
+		p.Config = slices.DeleteFunc(slices.Clone(p.Config), isAtomicity)
+	}
 
 	hardware := scenario.ReadHardware(scenario.NewValues(faults.Plan{Config: c.Values}, nil))
 	if hardware.NetworkSlowdown() == 1 {

@@ -22,7 +22,10 @@
 // On the database, Correlated and Windows also combine what races need: hot keys, many deletes, old
 // snapshots on the writer and on replicas (the setting reread), slow clients and long stalls. If the WAL
 // may lack a page's image, three plans in four crash within the disk writes that hold such a page
-// (the mark io.unprotected). Those plans turn kill.torn-writes on, unless the user has set it.
+// (the mark io.unprotected).
+//
+// Under every strategy, a seed that passes although it wrote such pages is repeated for each server, with crashes within
+// its first 16 such writes. A hunt in which no such crash tore a write is inconclusive. Written plans stay as they are.
 //
 // A hunt of 50 or more seeds is inconclusive if it misses a mark that the scenario requires.
 // With fpw=off, wal.compression=off or standby.sync=off, the marks of the disabled code are not required.

@@ -91,8 +91,10 @@ func (g Group) SharesCause(other Group) bool {
 const enoughSeeds = 50
 
 // Untested reports that marks were missed by a set that is large enough to
-// reach them all: its green means nothing.
-func (t *Totals) Untested() bool { return t.Seeds >= enoughSeeds && len(t.Missed) > 0 }
+// reach them all, or that a set of any size tore none of its unprotected page writes: its green means nothing.
+func (t *Totals) Untested() bool {
+	return t.Seeds >= enoughSeeds && len(t.Missed) > 0 || slices.Contains(t.Missed, sim.MarkIOUnprotected)
+}
 
 // Worst is Broken if any seed was, else Undecided if any was or the set is
 // Untested.
@@ -149,7 +151,7 @@ func (h Hunt) Run(ctx context.Context) (*Totals, error) {
 			}
 		}
 	}
-	t.finish(h.requiredMarks())
+	t.finish(h.requiredMarks(&t.Totals))
 	if failed == nil && t.Seeds < h.Seeds {
 		failed = context.Cause(ctx)
 	}
@@ -198,9 +200,19 @@ func (h Hunt) runAndSend(ctx context.Context, i uint64, c *checkers.Checker, reu
 	result.row, result.err = h.one(ctx, seed, c, reuse)
 }
 
-// Plan is the plan that runs for a seed.
+// Plan is the plan whose result counts for a seed. If that may write unprotected pages, finding it takes some runs.
 func (h Hunt) Plan(seed uint64) (faults.Plan, error) {
-	return h.changed(h.draw(context.Background(), seed).plan)
+	ctx := context.Background()
+	p, err := h.changed(h.draw(ctx, seed).plan)
+	if err != nil || len(h.tearingPlans(p)) == 0 {
+		return p, err
+	}
+
+	r, err := h.one(ctx, seed, nil, nil)
+	if err != nil {
+		return p, nil // running the plan reports the error
+	}
+	return r.plan, nil
 }
 
 func (h Hunt) draw(ctx context.Context, seed uint64) aimedPlan {
@@ -214,7 +226,7 @@ func (h Hunt) draw(ctx context.Context, seed uint64) aimedPlan {
 }
 
 // requiredMarks leaves out the marks that a fixed setting of the hunt turns off.
-func (h Hunt) requiredMarks() []string {
+func (h Hunt) requiredMarks(t *Totals) []string {
 	if h.MarksOptional {
 		return nil
 	}
@@ -222,6 +234,9 @@ func (h Hunt) requiredMarks() []string {
 	marks := slices.Clone(h.Scenario.RequiredMarks)
 	for _, setting := range h.Fixed {
 		marks = slices.DeleteFunc(marks, func(m string) bool { return slices.Contains(h.Scenario.DisabledMarks[setting], m) })
+	}
+	if h.Scenario.TearingPlans != nil && countUnprotected(t.Checks) > 0 {
+		marks = append(marks, sim.MarkIOUnprotected)
 	}
 	return marks
 }
@@ -244,34 +259,43 @@ func (h Hunt) one(ctx context.Context, seed uint64, c *checkers.Checker, reuse *
 	windows, _ := h.Strategy.(*Windows)
 	surveys := windows != nil && windows.Surveys(seed) && faults.Print(p) == faults.Print(windows.withValues(h.Scenario, drawn.plan))
 
-	var demands []Demand
-	if h.Demands != nil {
-		demands = h.Demands(p)
-	}
-
-	m, err := h.Scenario.Trace(p, run.Options{
-		Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents, Context: ctx, RecordProtocol: surveys, SkipStatements: !h.KeepStatements,
-	})
+	opt := run.Options{Checker: c, Reuse: reuse, MaxEvents: h.MaxEvents, Context: ctx, RecordProtocol: surveys, SkipStatements: !h.KeepStatements}
+	m, r, err := h.runPlan(p, opt)
 	if err != nil {
-		return nil, fmt.Errorf("%s seed %d: %w", h.Scenario.Name, seed, err)
-	}
-	if m.Interrupted {
-		return nil, context.Cause(ctx)
+		return nil, err
 	}
 	if surveys && m.Why != sim.TooMany && m.Failure == nil {
 		windows.Observe(h.Scenario, seed, m.Protocol)
 	}
+	r.windows = drawn.coverage(m.Result)
+	return h.tearUnprotected(r, opt)
+}
+
+// runPlan runs one plan of a seed.
+func (h Hunt) runPlan(p faults.Plan, opt run.Options) (*run.Traced, *Row, error) {
+	m, err := h.Scenario.Trace(p, opt)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s seed %d: %w", h.Scenario.Name, p.Seed, err)
+	}
+	if m.Interrupted {
+		return nil, nil, context.Cause(opt.Context)
+	}
+
 	r := RowOf(m)
-	r.Demands = judgeDemands(m, demands)
+	r.plan, r.PorcupineOps = p, m.PorcupineOps
+	if h.Demands != nil {
+		r.Demands = judgeDemands(m, h.Demands(p))
+	}
 	if h.KeepStatements {
 		r.Statements = m.Statements()
 	}
-	r.windows = drawn.coverage(m.Result)
-	r.PorcupineOps = m.PorcupineOps
-	if text := faults.Print(p); !r.Verdict.Green() && text != faults.Print(h.Scenario.Plan(seed)) {
+	if text := faults.Print(p); !r.Verdict.Green() && text != faults.Print(h.Scenario.Plan(p.Seed)) {
 		r.Plan = text
 	}
-	return r, nil
+	if toreUnprotected(m) {
+		r.marks[sim.MarkIOUnprotected] = 1
+	}
+	return m, r, nil
 }
 
 // tally adds rows up.

@@ -33,7 +33,7 @@ func (h Hunt) Merge(first, second *Totals, hashes []uint64) *Totals {
 	for _, g := range second.Failures {
 		t.addFailures(g.Breach, g.Seeds...)
 	}
-	t.finish(h.requiredMarks())
+	t.finish(h.requiredMarks(&t.Totals))
 	return &t.Totals
 }
 

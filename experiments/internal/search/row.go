@@ -39,6 +39,7 @@ type Row struct {
 	// Statements is nil without Hunt.KeepStatements.
 	Statements narrative.Statements
 
+	plan    faults.Plan
 	planned kindSet
 	group   run.Breach // of a failed run
 	marks   map[string]uint64

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"tornpage/experiments/internal/costs"
-	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/draw"
 	"tornpage/sim/simdisk"
@@ -118,14 +117,8 @@ func (c costPercent) scaleRates(rates ...*int64) {
 	}
 }
 
-// TornWritesKey is the setting with which a kill can tear a write. It is off by default, because
-// plans that were saved without it must keep their results.
+// TornWritesKey is the setting with which a kill can tear a write.
 const TornWritesKey = "kill.torn-writes"
-
-// TornWrites returns the search profile that turns TornWritesKey on in some generated plans.
-func TornWrites() faults.Profile {
-	return faults.Profile{Config: []faults.Dim{faults.Vary(TornWritesKey, "on")}}
-}
 
 // ReadDisk reads the settings of all disks.
 func ReadDisk(v *Values) simdisk.Config {
@@ -139,7 +132,7 @@ func ReadDisk(v *Values) simdisk.Config {
 	}
 	c.ReadAheadPages = int(v.Config("disk.readahead", "read-ahead of sequential reads, merged into one request; 0: none").Sometimes("32KiB").Runtime().Bytes(0, 0, 64<<20)+simdisk.PageSize-1) / simdisk.PageSize
 	c.KillTearsWrites = v.Config(TornWritesKey, "a kill can end a buffered write at a 4 KiB boundary, as on Linux, whatever disk.sector is").
-		Runtime().Bool(false)
+		Runtime().Bool(true)
 	readBlockLayer(v, &c)
 	rot := v.Config("disk.rot", "where a rot fault strikes; disk: any sectors; file: sectors of one file; last-write: those that one file wrote last").
 		Runtime().Choice("disk", "disk", "file", "last-write")

@@ -40,8 +40,6 @@ type Setting struct {
 	NetworkTimeout   bool // see Field.NetworkTimeout
 	GrowsWithLatency bool // see Field.GrowsWithLatency
 
-	Studied string // the default in studies, if it differs from Measured; see Field.Studied
-
 	File bool // its value names a file; see PinFile
 
 	// Divide is set by Field.Scaled. It returns a value divided by a factor, within the setting's range, and the factor that it achieved.
@@ -155,10 +153,6 @@ func (f Field) Sometimes(values ...string) Field { f.setting.Occasional = values
 
 // Measured sets the default for measured runs.
 func (f Field) Measured(value string) Field { f.setting.Measured = value; return f }
-
-// Studied sets the default for studies, which write it into their plans. Saved plans without
-// the setting therefore keep the default of Measured.
-func (f Field) Studied(value string) Field { f.setting.Studied = value; return f }
 
 // Needs limits the setting to workloads that require the features.
 func (f Field) Needs(features Features) Field { f.setting.Needs = features; return f }

@@ -10,7 +10,6 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/setting"
 	"tornpage/faults"
 	"tornpage/internal/format"
 	"tornpage/sim"
@@ -101,7 +100,7 @@ func (c Spec) Scenario() (run.Scenario, error) {
 			}, c.Settings...),
 			Horizon: time.Second + run.QuietTail,
 			Quiet:   run.QuietTail,
-			Profile: c.Profile.With(setting.TornWrites()),
+			Profile: c.Profile,
 		},
 	}
 	if c.Probes {

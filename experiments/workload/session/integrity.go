@@ -57,7 +57,7 @@ func (i *Integrity) CheckReplicaError(err error) {
 	if !errors.As(err, &e) || e.Code != db.CodeStorage {
 		return
 	}
-	if !i.Env.ErrorIs(e, host.ErrIO, buffer.ErrFailed) && !i.Env.ErrorIs(e, i.Env.Endpoints.ReplicaErrors...) {
+	if !scenario.ErrorIs(e, host.ErrIO, buffer.ErrFailed) && !scenario.ErrorIs(e, i.Env.Endpoints.ReplicaErrors...) {
 		i.Report("a replica returned: %v", e)
 	}
 }

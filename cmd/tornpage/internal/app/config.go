@@ -15,6 +15,9 @@ import (
 
 // ConfigFlag is the value of --config: files in the syntax of postgresql.conf.
 type ConfigFlag struct {
+	// HasDataDirectory says that the server keeps the choices of initdb, which no postgresql.conf states, with its data.
+	HasDataDirectory bool
+
 	files   []string
 	config  pgconf.Config
 	inFiles []pgconf.Parameter // without those of the command line
@@ -47,7 +50,11 @@ func (f *ConfigFlag) Apply(a *App, set *[]faults.KV, factors []study.Factor, add
 		a.Warn("--config: found no parameters in %s", strings.Join(f.files, ", "))
 	}
 	f.inFiles = slices.Clone(parameters)
-	parameters = overrideParameters(parameters, set, factors)
+	defaults := pgconf.FileDefaults
+	if !f.HasDataDirectory {
+		defaults += pgconf.InitdbDefaults
+	}
+	parameters = overrideParameters(pgconf.WithDefaults(parameters, defaults, knownKeys()), set, factors)
 	varied := findVariedParameters(factors)
 	for _, v := range varied {
 		parameters = append(parameters, v.levels[0]...)

@@ -67,8 +67,8 @@ func checkVaried(factors []study.Factor) error {
 // overrideParameters removes the varied parameters from those of the files, and moves the
 // PostgreSQL parameters of set to their end.
 func overrideParameters(parameters []pgconf.Parameter, set *[]faults.KV, factors []study.Factor) []pgconf.Parameter {
-	// A line can reach a second setting, which the levels would not replace: synchronous_commit = local
-	// makes the standby asynchronous.
+	// A line can reach a second setting, which the levels would not replace: bgwriter_lru_maxpages = 0
+	// changes the background writer's delay.
 	varied := slices.Concat(levelSettings(factors)...)
 	for _, kv := range varied {
 		if override, ok := pgconf.Override("--vary", kv); ok {

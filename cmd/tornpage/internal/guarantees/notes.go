@@ -1,6 +1,7 @@
 package guarantees
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -30,10 +31,16 @@ type realResult struct {
 	Confirms bool `json:"confirms"`
 }
 
-// isNamed reports whether a name consists of the row's design and settings, in any order.
+// isNamed reports whether a name consists of the row's design and settings, in any order. Defaults may be spelled out.
 func (r *row) isNamed(name string) bool {
-	sorted := func(text string) []string { return slices.Sorted(strings.FieldsSeq(text)) }
-	return slices.Equal(sorted(name), sorted(r.Name()))
+	essentials := func(text string) []string {
+		words := slices.Sorted(strings.FieldsSeq(text))
+		for _, s := range r.scenario.Settings() {
+			words = slices.DeleteFunc(words, func(word string) bool { return word == s.Key+"="+s.Default })
+		}
+		return words
+	}
+	return slices.Equal(essentials(name), essentials(r.Name()))
 }
 
 // describe adds what a design says about the row and its cells.
@@ -52,27 +59,6 @@ func (r *row) describe(d scenario.Design) {
 			}
 		}
 	}
-}
-
-// noteTornKills marks the guarantees that the row's plan has only because its kills tear no write.
-func (r *row) noteTornKills(p faults.Plan) error {
-	const key = "kill.torn-writes"
-	if !hasSetting(r.scenario, key) {
-		return nil
-	}
-
-	p.Config = faults.WithValues(p.Config, faults.KV{Key: key, Value: "on"})
-	onLinux, err := r.scenario.Promise(p)
-	if err != nil {
-		return err
-	}
-
-	for _, c := range r.Cells {
-		if c.Declared && !onLinux.Declared.Has(c.guarantee) {
-			c.Notes = append(c.Notes, &note{Text: "Unsafe on Linux, where kill -9 can tear a page whatever the sectors are (" + key + "=on)."})
-		}
-	}
-	return nil
 }
 
 // numberNotes numbers the notes in the order in which they are read. Equal texts share a number.
@@ -101,15 +87,16 @@ func (t *table) numberNotes() {
 
 // postgresLevel returns the postgres.Outcome.Level under which the row was measured, or "".
 func (r *row) postgresLevel() string {
-	like, _ := faults.Lookup(r.settings, "streaming.like")
-	if like != "postgres" || r.ModelledOn == "" { // other settings were not measured
+	isPostgres := r.Design == "streaming" && strings.HasPrefix(r.ModelledOn, "PostgreSQL")
+	if !isPostgres { // other settings were not measured
 		return ""
 	}
 
-	if level, isSynchronous := faults.Lookup(r.settings, "synchronous-commit"); isSynchronous {
-		return level
+	if sync, _ := faults.Lookup(r.settings, "standby.sync"); sync == "off" {
+		return "async"
 	}
-	return "async"
+	level, _ := faults.Lookup(r.settings, "synchronous-commit")
+	return cmp.Or(level, "on")
 }
 
 // compareWithPostgres adds the stored results of a real server to the cells, once they have their outcomes.

@@ -192,7 +192,7 @@ func newRow(design string, sc experiments.Scenario, settings []faults.KV) (*row,
 		r.Cells = append(r.Cells, c)
 	}
 	r.describe(sc.Design())
-	return r, r.noteTornKills(p)
+	return r, nil
 }
 
 // unsupportedRow is the row of a design that cannot run the workload.

@@ -16,7 +16,7 @@ var walSizeKeys = []string{"wal.segment", "checkpoint.target", "pool.pages", "ch
 func Override(flag string, kv faults.KV) (p Parameter, ok bool) {
 	name := strings.NewReplacer("-", "_", ".", "_").Replace(strings.ToLower(strings.TrimSpace(kv.Key)))
 	p = Parameter{Name: name, Value: strings.Trim(kv.Value, ` '"`), Where: flag}
-	if valueReaders[name] != nil || name == "synchronous_standby_names" && p.Value == "" {
+	if valueReaders[name] != nil || name == "synchronous_standby_names" {
 		return p, true
 	}
 	p.Name, ok = faults.Aliases{}.Key(kv.Key, walSizeKeys)

@@ -28,7 +28,7 @@ type Parameter struct {
 	Name, Value string // the name in lower case, the value without quotes
 	Where       string // FILE:LINE
 	Assumed     bool   // its comment begins with "assumed", as in a file of tornpage calibrate
-	BuiltIn     bool   // it is from a built-in server, which has settings for several workloads and designs
+	BuiltIn     bool   // it is a default or from a built-in server, and so need not apply to the workload and design
 }
 
 // Read returns the parameters of the files in order, with include, include_if_exists

@@ -74,9 +74,6 @@ func (t *translator) translate(p Parameter) error {
 	if err == nil {
 		t.set(Setting{KV: kv, From: p})
 	}
-	if p.Name == "synchronous_commit" && p.Value == "local" && slices.Contains(t.known, "standby.sync") {
-		t.set(Setting{KV: faults.KV{Key: "standby.sync", Value: "off"}, From: p})
-	}
 	return err
 }
 
@@ -118,17 +115,6 @@ func (t *translator) resolveSpecialValue(p Parameter) (kv faults.KV, used bool) 
 	const never = "1h" // longer than a measured run
 	kv = faults.KV{Key: p.Name, Value: p.Value}
 	switch p.Name + "=" + strings.ToLower(p.Value) {
-	case "synchronous_commit=local":
-		kv.Value = "on"
-	case "synchronous_commit=remote_write", "synchronous_commit=remote_apply":
-		// Without this line, a design's standby stays synchronous.
-		if names, ok := t.last["synchronous_standby_names"]; ok && names.Value == "" {
-			kv.Value = "on"
-		} else if !ok && slices.Contains(t.known, "standby.sync") {
-			t.Notes = append(t.Notes, p.Where+": commits wait for the standby here, but in PostgreSQL they do so only if synchronous_standby_names is set too")
-		}
-	case "synchronous_standby_names=":
-		kv = faults.KV{Key: "standby.sync", Value: "off"}
 	case "wal_buffers=0", "wal_buffers=1", "wal_buffers=2", "wal_buffers=3":
 		kv.Value = "4" // PostgreSQL's minimum
 	case "autovacuum_vacuum_cost_delay=-1":
@@ -150,6 +136,11 @@ func (t *translator) resolveSpecialValue(p Parameter) (kv faults.KV, used bool) 
 		kv = faults.KV{Key: "bgwriter_delay", Value: never}
 	}
 	switch p.Name {
+	case "synchronous_standby_names":
+		kv = faults.KV{Key: "standby.sync", Value: "on"}
+		if p.Value == "" {
+			kv.Value = "off"
+		}
 	case "checkpoint_completion_target": // the setting is a whole percentage
 		if target, err := strconv.ParseFloat(p.Value, 64); err == nil {
 			kv.Value = strconv.FormatFloat(target, 'f', 2, 64)

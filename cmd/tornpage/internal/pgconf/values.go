@@ -43,6 +43,8 @@ var valueReaders = map[string]valueReader{
 	"checkpoint_timeout": integer(timeUnits, "s", 30),
 	"wal_writer_delay":   integer(timeUnits, "ms", 1),
 
+	"wal_retrieve_retry_interval": integer(timeUnits, "ms", 1),
+
 	"autovacuum_vacuum_cost_limit":       integer(nil, "", -1),
 	"autovacuum_vacuum_insert_threshold": integer(nil, "", -1),
 	"autovacuum_vacuum_threshold":        integer(nil, "", 0),

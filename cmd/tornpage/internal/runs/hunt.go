@@ -218,7 +218,7 @@ func checkHunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *hunt
 
 // firstPlan returns the plan of the first seed. It can be interrupted, because the strategy may first run the seeds of its survey.
 func (f *huntFlags) firstPlan(ctx context.Context, sc experiments.Scenario) (faults.Plan, error) {
-	return app.Interruptible(ctx, func() (faults.Plan, error) { return f.drawn(sc, f.seed) })
+	return app.Interruptible(ctx, func() (faults.Plan, error) { return f.draw(sc, f.seed) })
 }
 
 // halted is what is said of a hunt that did not come to its end.
@@ -284,7 +284,7 @@ func explainFailures(ctx context.Context, a *app.App, sc experiments.Scenario, f
 // explain runs the first seed of a failure once more, makes its plan small if that
 // was asked for, and saves it.
 func explain(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags, x *failure) error {
-	p, err := f.drawn(sc, x.Seeds[0])
+	p, err := f.draw(sc, x.Seeds[0])
 	if err != nil {
 		return err
 	}

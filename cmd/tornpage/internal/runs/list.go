@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -163,7 +162,7 @@ func describe(sc experiments.Scenario) ScenarioJSON {
 func settings(sc experiments.Scenario, line scenario.Line) (all []settingJSON) {
 	for _, s := range sc.Settings() {
 		if s.Line == line {
-			all = append(all, settingJSON{Key: s.Key, Default: s.Default, Measured: cmp.Or(s.Studied, s.Measured),
+			all = append(all, settingJSON{Key: s.Key, Default: s.Default, Measured: s.Measured,
 				Range: s.Range, Swarm: s.Drawn, About: s.Help})
 		}
 	}

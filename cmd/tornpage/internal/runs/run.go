@@ -114,13 +114,15 @@ func (f *runFlags) addSeedFlags(c *cobra.Command) {
 	c.Flags().StringVar(&f.strategy, "strategy", experiments.Strategies()[0].Name(), "how plans are generated from seeds:\n"+strings.Join(names, "\n"))
 }
 
-// draw is the plan that the strategy draws from a seed.
+// draw is the plan whose result a hunt counts for a seed, changed as asked for.
 func (f *runFlags) draw(sc experiments.Scenario, seed uint64) (faults.Plan, error) {
 	s, err := f.chosenStrategy(sc)
 	if err != nil {
 		return faults.Plan{}, err
 	}
-	return f.keepDistinct(s.Plan(sc, seed)), nil
+
+	change := func(p faults.Plan) (faults.Plan, error) { return f.change(f.keepDistinct(p)) }
+	return experiments.Hunt{Scenario: sc, Strategy: s, Change: change, MarksOptional: f.given != nil}.Plan(seed)
 }
 
 // keepDistinct removes seed.offset from a drawn plan that will lose its faults. It would repeat an earlier seed's run.
@@ -129,15 +131,6 @@ func (f *runFlags) keepDistinct(p faults.Plan) faults.Plan {
 		p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return kv.Key == "seed.offset" })
 	}
 	return p
-}
-
-// drawn is that plan, changed as asked for.
-func (f *runFlags) drawn(sc experiments.Scenario, seed uint64) (faults.Plan, error) {
-	p, err := f.draw(sc, seed)
-	if err == nil {
-		p, err = f.change(p)
-	}
-	return p, err
 }
 
 // change carries out --set and --no-faults.

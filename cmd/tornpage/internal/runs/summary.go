@@ -201,17 +201,6 @@ func stepWarnings(m *experiments.Measured) (lines []string) {
 		}
 	}
 
-	// Saved plans keep their schedules, so an early quiet step does not keep the clients working.
-	_, hasOps := faults.Lookup(m.Plan.Params, "ops")
-	if n := len(m.Plan.Steps) - 1; n >= 0 && !hasOps && m.Plan.Steps[n].Action == (faults.Quiet{}) {
-		quiet := m.Plan.Steps[n].Trigger.Time
-		_, endsAnyway := m.Plan.WithSteps(m.Plan.Steps[:n]).QuietAt()
-		isLate := func(o checkers.Op) bool { return o.Worker > 0 && o.End > quiet*3/4 }
-		if endsAnyway && 0 < quiet && quiet <= time.Second && m.History != nil && !slices.ContainsFunc(m.History.Ops, isLate) {
-			lines = append(lines, fmt.Sprintf("the clients finished well before the quiet step at %v; only one after 1s keeps them working", quiet))
-		}
-	}
-
 	var never []string
 	for _, k := range kindsOf(m) {
 		if m.Kinds[k] == 0 {

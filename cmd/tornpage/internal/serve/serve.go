@@ -45,6 +45,7 @@ than loopback requires a password.`,
 			if err := f.resolve(a.Env(passwordEnv)); err != nil {
 				return app.Usage(err, hint)
 			}
+			f.config.HasDataDirectory = true
 			if err := f.config.Apply(a, &f.Settings, nil, f.AddDefaults); err != nil {
 				return app.Usage(err, hint)
 			}

@@ -12,7 +12,6 @@ import (
 	"tornpage/engine/wal"
 	"tornpage/experiments/design/internal/watch"
 	"tornpage/experiments/internal/protection"
-	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/scenario"
 )
 
@@ -30,9 +29,7 @@ func (c *checks) tearingOf(server string, data host.Disk) tearing {
 	canTear := disk.TearUnit() < page.Size // all that is known of a network volume
 
 	if own, err := c.env.World.Disk(scenario.MachineOf(server), "data"); err == nil {
-		// Plans leave tears by a kill out by default, but Linux has them.
 		disk = own.Config()
-		disk.KillTearsWrites = disk.KillTearsWrites || !c.env.Values.Given(setting.TornWritesKey)
 		canTear = disk.TearUnit() < page.Size || disk.KillTearsPages()
 	}
 

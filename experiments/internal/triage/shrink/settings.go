@@ -31,7 +31,8 @@ func NeededSettings(sc run.Scenario, p faults.Plan, known []run.Counterfactual, 
 }
 
 // corrections returns a plan for each unsafe setting of p, in which that setting is safe. A setting
-// is unsafe if it turns off a safeguard, or if the design promises more without it.
+// is unsafe if it turns off a safeguard, or if the design promises more without it. A default is unsafe
+// if a variant of the design promises what the plan demands.
 func corrections(sc run.Scenario, p faults.Plan) (all []run.Counterfactual) {
 	for _, safe := range safeguards {
 		if value, ok := faults.Lookup(p.Config, safe.Key); ok && value != safe.Value {
@@ -43,19 +44,37 @@ func corrections(sc run.Scenario, p faults.Plan) (all []run.Counterfactual) {
 		return all
 	}
 
-	promised, _ := sc.Guarantees(p)
-	for _, kv := range p.Config {
-		if _, safeguard := faults.Lookup(safeguards, kv.Key); safeguard {
-			continue
+	_, demanded := sc.Guarantees(p)
+	stricter := []faults.Plan{p}
+	for _, v := range sc.Variants {
+		variant := with(p, []faults.KV{v.Other})
+		gained := gainedGuarantees(sc, p, variant)
+		if len(gained) > 0 {
+			stricter = append(stricter, variant)
 		}
-		c := withoutSetting(p, kv)
-		otherwise, _ := sc.Guarantees(c.Plan)
-		if slices.ContainsFunc(otherwise, func(g string) bool { return !slices.Contains(promised, g) }) {
+		if slices.ContainsFunc(gained, func(g string) bool { return slices.Contains(demanded, g) }) {
+			all = append(all, run.Counterfactual{Change: fmt.Sprintf("with %s=%s", v.Other.Key, v.Other.Value), Plan: variant, Unsafe: v.Default})
+		}
+	}
+
+	// A default can void the same guarantee as a setting, and so hide that the setting weakens it.
+	for _, kv := range p.Config {
+		_, safeguard := faults.Lookup(safeguards, kv.Key)
+		weakens := func(base faults.Plan) bool { return len(gainedGuarantees(sc, base, withoutSetting(base, kv).Plan)) > 0 }
+		if !safeguard && slices.ContainsFunc(stricter, weakens) {
+			c := withoutSetting(p, kv)
 			c.Unsafe = kv
 			all = append(all, c)
 		}
 	}
 	return all
+}
+
+// gainedGuarantees returns what the design promises under the changed plan, and not under p.
+func gainedGuarantees(sc run.Scenario, p, changed faults.Plan) []string {
+	before, _ := sc.Guarantees(p)
+	after, _ := sc.Guarantees(changed)
+	return slices.DeleteFunc(after, func(g string) bool { return slices.Contains(before, g) })
 }
 
 func withoutSetting(p faults.Plan, kv faults.KV) run.Counterfactual {

@@ -77,9 +77,7 @@ func (s *search) withoutFaults() (all []run.Counterfactual) {
 		p := s.plan
 		p.Config = changed(p.Config, "disk.sector", "8192")
 		p.Config = changed(p.Config, "disk.standby.sector", "")
-		if faults.NewValues("", p.Config).Bool(setting.TornWritesKey, false) {
-			p.Config = changed(p.Config, setting.TornWritesKey, "")
-		}
+		p.Config = changed(p.Config, setting.TornWritesKey, "off")
 
 		// This is a diagnosis and not a remedy: on Linux, a kill tears pages whatever the sectors are.
 		all = append(all, run.Counterfactual{Change: "if no page could tear (disk.sector=8192 " + setting.TornWritesKey + "=off)", Plan: p})

@@ -137,7 +137,7 @@ func (c Config) WritesPages() bool { return c.Has("checkpoint.target") }
 func (c Config) LogsHints() bool { return c.IsOn("checksums") || c.IsOn("wal.log-hints") }
 
 // StartsCold reports whether the run begins with an empty buffer pool.
-func (c Config) StartsCold() bool { return c.Sets("prewarm") && !c.IsOn("prewarm") }
+func (c Config) StartsCold() bool { return c.Has("prewarm") && !c.IsOn("prewarm") }
 
 // FollowsCycles reports whether the window starts and ends with a checkpoint.
 func (c Config) FollowsCycles() bool { return c.Value("window") == "cycles" }

@@ -61,7 +61,6 @@ func NewSetup(inputs []Input, file *Calibration, estimate bool) (setup Setup, er
 		}
 		s := Server{Config: given, Given: given, Name: in.Name, File: file}
 		s.compareWithFile()
-		s.assumeRealDefaults()
 		if s.HasFaults() {
 			s.SetDefault("standby.promote", "on")
 		}
@@ -98,18 +97,6 @@ func NewSetup(inputs []Input, file *Calibration, estimate bool) (setup Setup, er
 		setup.Warnings = append(setup.Warnings, "the workload observed imitates no real server here; give --config a file from tornpage calibrate")
 	}
 	return setup, nil
-}
-
-// assumeRealDefaults applies the real systems' defaults where a plan's differ. Saved plans rely on those, so they cannot change.
-func (s *Server) assumeRealDefaults() {
-	for _, declared := range s.declared {
-		if declared.Studied != "" {
-			s.SetDefault(declared.Key, declared.Studied)
-		}
-	}
-	if s.Has("lake.shards") {
-		s.SetDefault("checksums", "off") // Neon has neither checksums nor wal_log_hints, so hint bits log no images
-	}
 }
 
 // HasOwnDuration reports whether the user chose the window. Such an arm runs exactly as it was given.

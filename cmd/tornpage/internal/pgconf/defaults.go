@@ -1,0 +1,31 @@
+package pgconf
+
+import (
+	"slices"
+	"strings"
+)
+
+// PostgreSQL's values of the parameters whose settings have another default.
+const (
+	// FileDefaults are those of postgresql.conf.
+	FileDefaults = "max_slot_wal_keep_size = -1\nsynchronous_standby_names = ''\n"
+	// InitdbDefaults are those that a data directory gets when it is made, before version 18.
+	InitdbDefaults = "data_checksums = off\n"
+)
+
+// WithDefaults puts defaults before the parameters of a user's files, if those configure a PostgreSQL server.
+// Files with only tornpage's own settings, which known lists, describe hardware or a load, and get none.
+func WithDefaults(parameters []Parameter, defaults string, known []string) []Parameter {
+	isPostgres := func(p Parameter) bool {
+		return !p.BuiltIn && !slices.Contains(known, p.Name) && !strings.Contains(p.Name, ".")
+	}
+	if !slices.ContainsFunc(parameters, isPostgres) {
+		return parameters
+	}
+
+	omitted, _ := Parse("PostgreSQL's defaults", defaults) // a test reads them
+	for i := range omitted {
+		omitted[i].BuiltIn = true
+	}
+	return append(omitted, parameters...)
+}

@@ -1,0 +1,72 @@
+package integration_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/checkers"
+	"tornpage/experiments"
+	"tornpage/sim"
+	"tornpage/sim/trace"
+)
+
+// markTimes runs the lines of a plan, and returns the times at which it reached each mark.
+func markTimes(t *testing.T, lines string) map[string][]time.Duration {
+	times := map[string][]time.Duration{}
+	note := func(w *sim.World, e *trace.Event) {
+		if e.Kind != trace.Mark {
+			return
+		}
+		for name, count := range w.Marks() {
+			if int(count) > len(times[name]) {
+				times[name] = append(times[name], w.Now())
+			}
+		}
+	}
+
+	r, err := experiments.Run(planOf(t, lines), experiments.Options{Trace: note})
+	require.NoError(t, err)
+	require.True(t, r.Green(), "%v", checkers.Worst(r.Verdicts))
+	return times
+}
+
+func TestCommentsChangeNoRun(t *testing.T) {
+	const lines = "scenario local/bank clients=1\nat 1100ms for 10ms kill db"
+	plain, err := experiments.Run(planOf(t, lines), experiments.Options{})
+	require.NoError(t, err)
+
+	commented := planOf(t, lines)
+	commented.Comment = []string{"expect: holds"}
+	r, err := experiments.Run(commented, experiments.Options{})
+	require.NoError(t, err)
+	require.Equal(t, plain.Hash, r.Hash)
+}
+
+func TestKillsTearPagesByDefault(t *testing.T) {
+	const kill = "\nafter 20 io.unprotected on db kill db"
+	for config, holds := range map[string]bool{"": false, "kill.torn-writes=off": true} {
+		r, err := experiments.Run(planOf(t, "scenario local/register\nconfig fpw=off disk.sector=8KiB "+config+kill), experiments.Options{})
+		require.NoError(t, err)
+		require.Equal(t, holds, r.Green(), config)
+	}
+}
+
+// PostgreSQL's checkpointer sleeps at most 100 ms after a page, however far ahead of its schedule it is.
+func TestSmallCheckpointEndsEarly(t *testing.T) {
+	times := markTimes(t, `scenario local/register clients=1 keys=48 writes=100 think=500ms ops=400 horizon=70s
+config checkpoint.time=30s checkpoint.records=0 pool.pages=1024`)
+
+	took := times["checkpoint.pages-written"][1] - times["checkpoint.begun"][1]
+	require.Greater(t, took, time.Second)
+	require.Less(t, took, 4*time.Second) // it has under 40 pages
+}
+
+// A standby retries at once after the first failure, and then at the interval.
+func TestStandbyPacesItsRetries(t *testing.T) {
+	times := markTimes(t, "scenario streaming/register ops=2000\nconfig standby.retry=5s\nat 300ms for 10ms kill db")
+	followed := times["standby.followed"]
+	require.Greater(t, len(followed), 1)
+	require.Greater(t, followed[1], 5*time.Second)
+}
