@@ -3,6 +3,7 @@ package sql_test
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"tornpage/engine/compute"
 	"tornpage/engine/db"
 	"tornpage/engine/host"
+	"tornpage/engine/row"
 	"tornpage/engine/sql"
 	"tornpage/internal/testtier"
 )
@@ -96,6 +98,36 @@ func TestCancel(t *testing.T) {
 			require.Equal(t, "ERROR 57014", run(s, text).String(), text)
 			s.Cancel() // while idle
 			require.Equal(t, "(1)", mustRun(t, s, "table t"))
+		}
+	})
+}
+
+// cancelingOutput cancels the statement when it produces a row or asks for COPY data.
+type cancelingOutput struct {
+	result
+	cancel func()
+	data   string
+}
+
+func (o *cancelingOutput) Row([]row.Value) error {
+	o.cancel()
+	return nil
+}
+
+func (o *cancelingOutput) CopyIn(bool, int) io.Reader {
+	o.cancel()
+	return strings.NewReader(o.data)
+}
+
+func TestCancelOfAShortStatement(t *testing.T) {
+	simulate(t, func(m host.Machine, database *compute.Engine) {
+		s := connect(t, singleNode(m, database))
+		mustRun(t, s, "create table t (id int)")
+		for _, c := range []struct{ text, data string }{
+			{"copy t from stdin", "1\n2\n"}, {"copy t from stdin", ""}, {"insert into t values (1) returning id", ""},
+		} {
+			require.ErrorContains(t, s.Query(c.text, &cancelingOutput{cancel: s.Cancel, data: c.data}), "57014", c.text)
+			require.Equal(t, "(0)", mustRun(t, s, "select count(*) from t"))
 		}
 	})
 }

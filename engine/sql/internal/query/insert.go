@@ -217,7 +217,7 @@ func (c *Context) BindCopy(n *ast.CopyStmt, open func(binary bool, columns int) 
 					values[i], err = x.Names.ResolveEnum(t, values[i])
 				}
 			}
-			if !x.Check(err) || !x.step() || !emit() {
+			if !x.Check(err) || !x.Check(x.Interrupted()) || !x.step() || !emit() {
 				// Rows are sent in batches, so the backend's errors belong to no known line.
 				if e := pgerr.From(x.Err); e.Code != pgerr.UniqueViolation && e.Code != pgerr.LimitExceeded {
 					e.Where = fmt.Sprintf("COPY %s, %s", w.table.Name, reader.Position())

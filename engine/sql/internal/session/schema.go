@@ -154,7 +154,7 @@ func (s *Session) runDDL(st *Statement) error {
 	s.engine.builders++
 	defer func() { s.engine.builders-- }()
 	change, err := s.changeCatalog(func(c *ddl.Change) error { return c.Run(st.Info.Tree) })
-	if err != nil {
+	if err = cmp.Or(err, s.interrupt); err != nil {
 		return err
 	}
 	s.noteIgnored(change.Ignored)

@@ -244,6 +244,7 @@ func (s *Session) runPlan(st *Statement, params []row.Value) (tag string, err er
 	s.ctx.ReadOnly = s.tx.readOnly
 	s.announce(st)
 	count, err := p.Run(params, s.out.Row)
+	err = cmp.Or(err, s.interrupt) // a plan looks for a cancel only now and then
 	switch {
 	case epoch == s.engine.epoch && !s.engine.replica: // a replica's locks do not hold back the writer's DDL
 	case err == nil: // DDL began meanwhile, and may have changed a table before the plan locked it
