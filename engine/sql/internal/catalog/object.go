@@ -89,6 +89,10 @@ type TableOptions struct {
 	Checks         []Check      `json:",omitempty"`
 	ForeignKeys    []ForeignKey `json:",omitempty"`
 	Triggers       []Trigger    `json:",omitempty"` // by name, which is the firing order
+
+	// RowSecurity and ForceRowSecurity come from a dump. The policies are not stored; see RequireAllRows.
+	RowSecurity      bool `json:",omitempty"`
+	ForceRowSecurity bool `json:",omitempty"`
 }
 
 // Binding is a relation in a view's query. Columns added later stay invisible.

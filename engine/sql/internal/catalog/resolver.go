@@ -32,6 +32,15 @@ func (r Resolver) Require(o *Object, p Privilege) error {
 	return pgerr.New(pgerr.InsufficientPrivilege, "permission denied for %s %s", o.Kind, o.Name)
 }
 
+// RequireAllRows fails if row security applies to the role. Policies are not evaluated, so any row may be a hidden one.
+func (r Resolver) RequireAllRows(o *Object) error {
+	if !o.RowSecurity || o.Owner == r.User && !o.ForceRowSecurity || r.IsSuperuser() {
+		return nil
+	}
+	return pgerr.New(pgerr.InsufficientPrivilege, "permission denied for table %s: it has row-level security, and policies are not supported", o.Name).
+		WithHint("Use a superuser, or ALTER TABLE ... DISABLE ROW LEVEL SECURITY to show all rows.")
+}
+
 // RequireOwner fails unless the role may alter or drop an object.
 func (r Resolver) RequireOwner(o *Object) error {
 	if o.Owner == r.User || r.IsSuperuser() {

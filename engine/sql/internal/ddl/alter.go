@@ -83,6 +83,13 @@ func (e *executor) alterCommand(a *alteration, n *ast.AlterTableCmd) {
 	case ast.AlterTableType_AT_DisableTrig, ast.AlterTableType_AT_DisableTrigAll, ast.AlterTableType_AT_DisableTrigUser,
 		ast.AlterTableType_AT_EnableReplicaTrig: // no session here has session_replication_role = replica
 		e.switchTriggers(t, n, true)
+	case ast.AlterTableType_AT_EnableRowSecurity, ast.AlterTableType_AT_DisableRowSecurity:
+		t.RowSecurity = n.Subtype == ast.AlterTableType_AT_EnableRowSecurity
+		if t.RowSecurity && !e.restoring() {
+			e.Unsupported("ALTER TABLE %s", syntax.EnumName(n.Subtype))
+		}
+	case ast.AlterTableType_AT_ForceRowSecurity, ast.AlterTableType_AT_NoForceRowSecurity:
+		t.ForceRowSecurity = n.Subtype == ast.AlterTableType_AT_ForceRowSecurity
 	default:
 		e.Unsupported("ALTER TABLE %s", syntax.EnumName(n.Subtype))
 	}

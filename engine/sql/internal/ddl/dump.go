@@ -27,7 +27,6 @@ func (c *Change) restoring() bool {
 var harmlessAlterations = []ast.AlterTableType{
 	ast.AlterTableType_AT_ChangeOwner, ast.AlterTableType_AT_SetStatistics, ast.AlterTableType_AT_SetOptions, ast.AlterTableType_AT_ClusterOn,
 	ast.AlterTableType_AT_SetStorage, ast.AlterTableType_AT_SetCompression, ast.AlterTableType_AT_ReplicaIdentity,
-	ast.AlterTableType_AT_EnableRowSecurity, ast.AlterTableType_AT_ForceRowSecurity,
 }
 
 // leavesStorageAlone reports whether a dump may skip a statement.
@@ -82,6 +81,10 @@ func (c *Change) ignore(statement *ast.Node, reason error) error {
 	}
 	c.Ignored = append(c.Ignored, command)
 	return c.apply(func(e *executor) {
+		if revoke := statement.GetGrantStmt(); revoke != nil && !revoke.IsGrant && !revoke.GrantOption {
+			e.revokeWhatExists(revoke)
+		}
+
 		o := &catalog.Object{Unsupported: pgerr.From(reason).Message}
 		if view := statement.GetViewStmt().GetView(); view != nil {
 			o.Kind, o.Schema, o.Name = catalog.View, e.creationSchema(view.Schemaname, view.Relpersistence == "t"), view.Relname
@@ -100,6 +103,36 @@ func (c *Change) ignore(statement *ast.Node, reason error) error {
 			e.Check(reason)
 		}
 	})
+}
+
+// revokeWhatExists runs the supported part of a skipped REVOKE. Otherwise one missing
+// role or unknown privilege in it would leave all the others granted.
+func (e *executor) revokeWhatExists(n *ast.GrantStmt) {
+	var privileges catalog.Privilege
+	for _, item := range n.Privileges {
+		if p := item.GetAccessPriv(); len(p.Cols) == 0 { // no column has privileges of its own
+			privileges |= privilegeNames[p.PrivName]
+		}
+	}
+
+	for _, item := range n.Objects {
+		attempt := &executor{Change: e.Change, names: e.names} // its errors are discarded
+		objects, all := attempt.grantTargets(&ast.GrantStmt{Targtype: n.Targtype, Objtype: n.Objtype, Objects: []*ast.Node{item}})
+		if attempt.Err != nil {
+			continue
+		}
+		if len(n.Privileges) == 0 {
+			privileges = all
+		}
+
+		for _, o := range objects {
+			for _, grantee := range n.Grantees {
+				if role := e.roleName(grantee.GetRoleSpec()); o.Grants[role] != 0 && e.Check(e.names.RequireOwner(o)) {
+					e.names.Edit(o.ID).Grants[role] &^= privileges
+				}
+			}
+		}
+	}
 }
 
 // comment checks that the table or column of a COMMENT exists, and discards the text.

@@ -197,7 +197,12 @@ func (b *binder) relation(name *ast.RangeVar, privilege catalog.Privilege) (*cat
 	} else if o.Unsupported != "" {
 		b.Fail(pgerr.FeatureNotSupported, "view %q cannot be used: %s", o.Name, o.Unsupported)
 	}
-	if !b.Check(b.names.Require(o, privilege)) {
+	if !b.Check(b.names.Require(o, privilege)) || !b.Check(b.names.RequireAllRows(o)) {
+		return nil, nil
+	}
+
+	// A view's owner is not enough here. If a dump names an owner that does not exist, the view belongs to a superuser.
+	if b.view != nil && !b.Check(b.plan.ctx.Names.RequireAllRows(o)) {
 		return nil, nil
 	}
 	if o.Kind == catalog.Table && !slices.Contains(b.plan.Tables, o) {

@@ -37,3 +37,28 @@ select substr(id::text, 1, 8), substr(id::text, 15, 1), uuidv4() <> public.uuid_
 
 -- An array selects index ranges.
 explain select from t where id = any ('{1,2}') --> (Index Scan using t_pkey on t)
+
+-- Policies are not evaluated, so the roles that they apply to get no rows at all.
+create user ann; create user keeper; create table docs (id int primary key, owner text); insert into docs values (1, 'ann'), (2, 'bob') --> INSERT 0 2
+create table notes (doc int references docs); create view all_docs as table docs; alter view all_docs owner to app; alter table docs owner to keeper --> ALTER TABLE
+create policy own on docs using (owner = current_user); alter table docs enable row level security; grant all on docs, all_docs, notes to ann --> GRANT
+a: set role ann --> SET
+a: table docs --> ERROR 42501 permission denied for table docs: it has row-level security, and policies are not supported
+a: table all_docs --> ERROR 42501 permission denied for table docs: it has row-level security, and policies are not supported
+a: select (select max(owner) from docs) --> ERROR 42501 permission denied for table docs: it has row-level security, and policies are not supported
+a: update docs set id = id returning owner --> ERROR 42501 permission denied for table docs: it has row-level security, and policies are not supported
+a: delete from docs --> ERROR 42501 permission denied for table docs: it has row-level security, and policies are not supported
+a: insert into docs values (2, 'x') on conflict (id) do update set id = 2 returning owner --> ERROR 42501 permission denied for table docs: it has row-level security, and policies are not supported
+a: copy docs from stdin <<< "3\tbob\n" --> ERROR 42501 permission denied for table docs: it has row-level security, and policies are not supported
+a: insert into notes values (1) --> INSERT 0 1
+k: set role keeper; select count(*) from docs --> (2)
+alter table only docs force row level security; select count(*) from all_docs --> (2)
+k: select count(*) from docs --> ERROR 42501 permission denied for table docs: it has row-level security, and policies are not supported
+alter table docs disable row level security --> ALTER TABLE
+a: select count(*) from docs --> (2)
+
+-- A skipped REVOKE still removes what it can, and a skipped GRANT gives nothing.
+revoke select, maintain on docs, missing from app, ann; grant select (id) on docs to ann --> GRANT
+a: select id from docs --> ERROR 42501 permission denied for table docs
+revoke all on all tables in schema public from app, ann --> REVOKE
+a: table notes --> ERROR 42501 permission denied for table notes
