@@ -6,6 +6,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"os"
+	"path/filepath"
 
 	"github.com/xdg-go/scram"
 
@@ -13,6 +15,26 @@ import (
 )
 
 const scramIterations = 4096 // PostgreSQL's default
+
+// anyUser has the generated password, which is valid for every role. No role has this name.
+const anyUser = ""
+
+// admitOnlyOwner keeps other accounts out of a server that was given no password. If the system
+// cannot tell who is connecting, it generates a password and returns the libpq password file with it.
+func (s *childSpec) admitOnlyOwner(dir *dataDir, identifiesPeers bool) (passfile string, err error) {
+	if identifiesPeers {
+		s.OwnerUID = new(os.Geteuid())
+		return "", nil
+	}
+
+	password := rand.Text()
+	if s.Auth, err = newAuthenticator(map[string]string{anyUser: password}); err != nil {
+		return "", err
+	}
+
+	passfile = filepath.Join(dir.path, "pgpass")
+	return passfile, os.WriteFile(passfile, []byte("*:*:*:*:"+password+"\n"), 0o600)
+}
 
 // authenticator holds SCRAM verifiers. Passwords never leave the supervisor.
 type authenticator struct {
@@ -54,6 +76,9 @@ func (a *authenticator) keyFactors(user string) scram.KeyFactors {
 // begin starts an exchange. That of an unknown user fails at its last step, because
 // no proof hashes to an empty key.
 func (a *authenticator) begin(user string) pgwire.Conversation {
+	if _, isGenerated := a.Users[anyUser]; isGenerated && len(a.Users) == 1 {
+		user = anyUser
+	}
 	credentials := a.Users[user]
 	credentials.KeyFactors = a.keyFactors(user)
 	// The user name inside the exchange is ignored, as in PostgreSQL. NewServer never fails.

@@ -42,6 +42,7 @@ type childSpec struct {
 	Sockets        socketDir
 	MaxConnections int
 	Auth           *authenticator
+	OwnerUID       *int // the only account that may connect; set if Auth is nil
 	TLS            *tlsSpec
 }
 
@@ -144,11 +145,8 @@ func (n *node) listener() (l oshost.RawListener, err error) {
 		return l, err
 	}
 	l.Socket = socket.(*net.TCPListener)
-	if n.TLS == nil {
-		return l, nil
-	}
-	negotiator, err := n.TLS.negotiator()
-	l.Handshake = negotiator.handshake
+	gate, err := n.newGate()
+	l.Handshake = gate.handshake
 	return l, err
 }
 

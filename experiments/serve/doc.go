@@ -17,6 +17,7 @@
 //   - nodes/: The disks of each node.
 //   - sockets/: The Unix socket of each node, while the server runs. If the path is too long
 //     for a socket, a private temporary directory is used instead.
+//   - pgpass: The generated password, on a system that cannot tell which account connects.
 //   - log/: One log per node, never rotated.
 //
 // # Protocol and limits
@@ -37,7 +38,7 @@
 //   - Parameters and rows held by a session's portals: 256 MiB. 54000.
 //   - With --cache, messages and rows above 64 KiB that all sessions relay at once: 128 MiB.
 //     53200, and the session ends.
-//   - Time to authenticate: 30 s. Connection closed.
+//   - Time to begin the startup message: 10 s. To authenticate: 30 s. Connection closed.
 //   - Nesting: See docs/sql.md. 54001.
 //
 // A message above 16 MiB ends the session. The server first reads it to its end, unless the
@@ -70,6 +71,8 @@
 //     choose it by the name of the database, so it needs no port.
 //   - Nodes use Unix sockets in a private directory. Rejected: a secret on loopback ports,
 //     which another user could collect on the port of a node that is down.
+//   - Without a password, the kernel is asked which account owns each client's socket. Rejected:
+//     always generating a password, which every client would then have to be given.
 //   - Only a single-process server polls client sockets on its loop. With storage nodes,
 //     their replies would have to wake that loop from another thread.
 //   - A served lake has a long object store timeout and few transfers at a time. With a

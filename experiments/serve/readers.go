@@ -26,9 +26,9 @@ const (
 
 // readerEndpoint relays each connection to the reader port to the next replica in turn.
 type readerEndpoint struct {
-	listener   net.Listener
-	negotiator *tlsNegotiator // nil without TLS
-	slots      chan struct{}  // one for each connection
+	listener net.Listener
+	gate     gate          // TLS ends here, because the replica is chosen by what the first message is
+	slots    chan struct{} // one for each connection
 
 	mu      sync.Mutex
 	sockets []string // of the nodes that have been replicas, the next one to try first
@@ -36,16 +36,13 @@ type readerEndpoint struct {
 
 // listenForReaders opens the reader port, and serves it until ctx is done.
 func (s *supervisor) listenForReaders(ctx context.Context, opt Options, ip netip.Addr) error {
-	// Each replica limits its own sessions. This only bounds the supervisor's descriptors.
-	e := &readerEndpoint{slots: make(chan struct{}, pgwire.MaxConnections)}
-	if s.spec.TLS != nil {
-		negotiator, err := s.spec.TLS.negotiator()
-		if err != nil {
-			return err
-		}
-		e.negotiator = &negotiator
+	gate, err := s.spec.newGate()
+	if err != nil {
+		return err
 	}
 
+	// Each replica limits its own sessions. This only bounds the supervisor's descriptors.
+	e := &readerEndpoint{gate: gate, slots: make(chan struct{}, pgwire.MaxConnections)}
 	listener, err := listenTCP(netip.AddrPortFrom(ip, opt.ReaderPort))
 	if err != nil {
 		return fmt.Errorf("%w; choose another --reader-port", err)
@@ -91,7 +88,7 @@ func (e *readerEndpoint) run(ctx context.Context) {
 // serve handles one connection. A failed write needs no handling, because it ends the connection.
 func (e *readerEndpoint) serve(ctx context.Context, client net.Conn) {
 	_ = client.SetDeadline(time.Now().Add(startupTimeout))
-	client, head, err := e.readStartup(client)
+	client, head, err := e.gate.handshake(client)
 	if err != nil {
 		return
 	}
@@ -118,26 +115,6 @@ func (e *readerEndpoint) serve(ctx context.Context, client net.Conn) {
 		_ = replica.CloseWrite()
 	}()
 	_, _ = io.Copy(client, replica)
-}
-
-// readStartup negotiates encryption, and returns the length and code of the first message after that.
-// TLS ends here, because the replica is chosen by what that message is.
-func (e *readerEndpoint) readStartup(client net.Conn) (_ net.Conn, head []byte, err error) {
-	if e.negotiator != nil {
-		if client, head, err = e.negotiator.handshake(client); err != nil || head != nil {
-			return client, head, err
-		}
-	}
-
-	for head = make([]byte, 8); ; {
-		if _, err := io.ReadFull(client, head); err != nil {
-			return nil, nil, err
-		}
-		if code := binary.BigEndian.Uint32(head[4:]); code != pgwire.SSLRequest && code != pgwire.GSSRequest {
-			return client, head, nil
-		}
-		_, _ = client.Write([]byte{'N'})
-	}
 }
 
 // cancel passes a cancel request to every replica. Only the one with the session knows its secret key.

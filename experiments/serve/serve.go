@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
+	"strings"
 
 	"tornpage/engine/pgwire"
 	"tornpage/experiments/design/cache"
@@ -34,6 +35,7 @@ type Options struct {
 	MaxConnections int    // on the writer, and on each replica
 
 	// Passwords are by user. If there are any, every client must authenticate.
+	// Otherwise only the account that runs the server can connect.
 	Passwords       map[string]string
 	PasswordFiles   []string // that Passwords came from; only their permissions are checked
 	TLSCert, TLSKey string   // PEM files
@@ -41,6 +43,8 @@ type Options struct {
 
 	// OnEvent is called by the goroutine of Run.
 	OnEvent func(Event)
+
+	passfile string // holds the password that Run has generated, if any
 }
 
 // EventKind says what an Event reports.
@@ -93,6 +97,11 @@ func Run(ctx context.Context, opt Options) error {
 	defer func() { _ = socket.Close() }()
 	if err := dir.applyManifest(&spec.Design); err != nil {
 		return err
+	}
+	if spec.Auth == nil {
+		if opt.passfile, err = spec.admitOnlyOwner(dir, canIdentifyPeers(address)); err != nil {
+			return err
+		}
 	}
 	env, world, err := spec.Design.build()
 	if err != nil {
@@ -160,6 +169,9 @@ func (o Options) url(address netip.AddrPort) string {
 	}
 	if o.TLSCert != "" {
 		u.RawQuery = "sslmode=require"
+	}
+	if o.passfile != "" {
+		u.RawQuery += "&passfile=" + strings.ReplaceAll(url.QueryEscape(o.passfile), "+", "%20") // libpq takes "+" literally
 	}
 	return u.String()
 }
