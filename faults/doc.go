@@ -65,9 +65,8 @@
 // step below; those above the last head line, or below the last step, to the
 // plan. A comment behind a step is printed above it.
 //
-// Parse also accepts text as people save it: any common encoding, keywords and
-// units in any letter case, spaces around "=" and before a unit, times such as
-// 5min or 1m0.5s, and a plan inside Markdown, a mail or tornpage's own output.
+// Parse also accepts text as people type it: keywords and units in any letter case,
+// spaces around "=" and before a unit, and times such as 5min or 1m0.5s.
 //
 // # Faults
 //
@@ -200,13 +199,12 @@
 //
 // # Accepted input
 //
-//   - Encodings: UTF-8, UTF-16, UTF-32, Windows-1252; any line ending; non-breaking spaces.
-//   - Surroundings: A Markdown code block, a quoted or signed mail, the HTML failure report,
-//     the output of export --to md, show --all and show --json.
+//   - Encodings: UTF-8, or UTF-16 with a byte order mark. A comment may hold any bytes.
+//   - Layout: Any indentation and line ending.
 //   - Spelling: Any letter case; fpw = off; '8 kB'; 30,000; PostgreSQL's parameter names.
 //   - Units: kB, MB, GB and KiB, MiB, GiB, all powers of 1024; ns, us, ms, s, min, h, d, or
 //     1m0.5s.
 //
-// A second plan, or a plan line outside the plan's block, is an error. A bundle does not
-// survive a mail program that wraps long lines: attach it.
+// A file holds one plan and nothing else, so copy a plan out of a mail, a Markdown page or a
+// report. The error for a look-alike character, such as a no-break space, gives its code point.
 package faults

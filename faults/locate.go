@@ -4,10 +4,16 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
+
+	"tornpage/internal/textin"
 )
 
 // position is a line and column of a plan's text.
-type position struct{ line, col int }
+type position struct {
+	line, col int
+	hint      string // names a look-alike character in the word there
+}
 
 // part identifies something in a plan whose position the parser records.
 type part struct {
@@ -27,7 +33,7 @@ func (e *partError) Unwrap() error { return e.err }
 // recordPosition notes that a part of the plan starts at w.
 func (p *parser) recordPosition(what part, w word) {
 	if p.positions != nil {
-		p.positions[what] = position{p.line, w.col}
+		p.positions[what] = position{p.line, w.col, textin.LookAlikeHint(w.text)}
 	}
 }
 
@@ -37,9 +43,9 @@ func (p *parser) recordPosition(what part, w word) {
 func Locate(file, text string, err error) error {
 	if about, ok := errors.AsType[*partError](err); ok {
 		p := parser{positions: map[part]position{}}
-		_ = p.parseDocument(text) // positions before a syntax error are still valid
+		_ = p.parse(text) // positions before a syntax error are still valid
 		if at, ok := p.positions[about.part]; ok {
-			return &SyntaxError{File: file, Line: at.line, Col: at.col, Msg: about.Error()}
+			return &SyntaxError{File: file, Line: at.line, Col: at.col, Msg: about.Error() + at.hint}
 		}
 	}
 	return fmt.Errorf("%s: %w", file, err)
@@ -47,6 +53,22 @@ func Locate(file, text string, err error) error {
 
 // ScenarioError marks err as being about a plan's scenario name, for Locate.
 func ScenarioError(err error) error { return &partError{part{line: "scenario"}, err} }
+
+// LengthError marks err, which may be nil, as being about the step that ends last, for Locate.
+// It spells that time out, since the usual cause is a wrong unit, as in "200m".
+func LengthError(p Plan, err error) error {
+	last, end := 0, time.Duration(0)
+	for i, s := range p.Steps {
+		if stepEnd := s.Trigger.Time + s.Trigger.Delay + s.For; stepEnd > end {
+			last, end = i+1, stepEnd
+		}
+	}
+
+	if err == nil || last == 0 {
+		return err
+	}
+	return &partError{part{"step", last}, fmt.Errorf("step %d ends after %v: %w", last, end, err)}
+}
 
 // NormalizeSettings applies NormalizeSetting to every setting of the plan, given
 // the keys of the scenario line and of the config lines. The receiver is not changed.

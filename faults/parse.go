@@ -2,8 +2,13 @@ package faults
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
+
+	"tornpage/internal/suggest"
+	"tornpage/internal/textin"
 )
 
 // parser reads a plan, line by line.
@@ -13,7 +18,6 @@ type parser struct {
 	pending []string // comment lines that wait for their step
 	seeded  bool     // the seed line was read
 
-	continued string            // "scenario" or "config" while the next line may continue that one
 	positions map[part]position // nil unless Locate needs them
 }
 
@@ -23,15 +27,20 @@ func Parse(file, text string) (Plan, error) {
 	p := &parser{scanner: scanner{file: file}}
 	if len(text) > MaxText {
 		p.line = 1
-		return Plan{}, p.errorAt(1, "the text has %d bytes, above the limit of %d", len(text), MaxText)
+		return Plan{}, p.errorAt(1, "the text has %d bytes, above the limit of %d; %s", len(text), MaxText, copyOutHint)
 	}
-	if err := p.parseDocument(text); err != nil {
+	if err := p.parse(text); err != nil {
 		return Plan{}, err
 	}
 	return p.plan, nil
 }
 
-func (p *parser) parse() error {
+func (p *parser) parse(contents string) (err error) {
+	if p.rest, err = textin.Decode(contents); err != nil {
+		p.line = 1
+		return p.errorAt(1, "%v", err)
+	}
+
 	if err := p.magicLine(); err != nil {
 		return err
 	}
@@ -66,11 +75,19 @@ func (p *parser) parse() error {
 	return nil
 }
 
+const copyOutHint = "if the plan is inside another document, copy it out into a file of its own"
+
+// embeddedHeader matches the first line of a plan or bundle anywhere in a text.
+var embeddedHeader = regexp.MustCompile(`(?i)tornpage (plan|bundle) \d`)
+
 func (p *parser) magicLine() error {
 	for !p.more() {
 		if !p.nextLine() {
 			p.line = 1
 			return p.errorAt(1, "the file is empty; a plan starts with %q", magic)
+		}
+		if p.hasNote {
+			p.pending = append(p.pending, p.comment)
 		}
 	}
 	found := make([]string, 0, 3)
@@ -80,23 +97,22 @@ func (p *parser) magicLine() error {
 	line := strings.Join(found, " ")
 	switch {
 	case strings.EqualFold(line, magic):
-		if p.hasNote {
-			p.pending = append(p.pending, p.comment)
-		}
 		return nil
 	case len(found) == 3 && strings.HasPrefix(magic, found[0]+" "+found[1]+" "):
 		return p.errorIn(p.words[2], "expected version 1 of the plan format, found %s", quote(found[2]))
+	}
+
+	others := p.text[p.words[0].col:] + "\n" + p.rest // without the first byte, so that a mistyped header does not match
+	if at := embeddedHeader.FindStringSubmatchIndex(others); at != nil {
+		p.line += strings.Count(others[:at[0]], "\n")
+		kind := strings.ToLower(others[at[2]:at[3]])
+		return p.errorAt(1, "a %s starts in this line, after other text; copy it out into a file of its own", kind)
 	}
 	return p.errorAt(1, "expected %q as the first line, found %s", magic, quote(line))
 }
 
 // statement reads one line that is not blank.
 func (p *parser) statement() error {
-	// Mail wraps long lines, so a line that starts with a setting continues the last one.
-	if p.continued != "" && strings.Contains(p.peek(), "=") {
-		return p.settingsLine(p.continued)
-	}
-	p.continued = ""
 	w, err := p.takeKeyword("a line")
 	if err != nil {
 		return err
@@ -104,7 +120,7 @@ func (p *parser) statement() error {
 	switch w.text {
 	case "tornpage":
 		if p.accept("plan") {
-			return p.errorIn(w, secondPlan)
+			return p.errorIn(w, "a second plan starts here; keep one plan per file")
 		}
 	case "scenario", "config", "seed":
 		if len(p.plan.Steps) > 0 {
@@ -128,7 +144,15 @@ func (p *parser) statement() error {
 	if strings.Contains(w.text, "=") && !strings.HasPrefix(w.text, "seed=") {
 		return p.errorIn(w, "a setting needs a keyword; did you mean %s?", quote("config "+w.text))
 	}
-	return p.unknown("keyword", w, []string{"scenario", "config", "seed", "at", "after"})
+	if slices.Contains(verbs, w.text) {
+		return p.errorIn(w, "a step starts with its time, as in %q", exampleStep)
+	}
+
+	keywords := []string{"scenario", "config", "seed", "at", "after"}
+	if suggest.Closest(w.text, keywords) == "" && p.lookAlikeHint(w.col) == "" {
+		return p.errorIn(w, "expected a keyword (%s), found %s; %s", list(keywords), quote(w.text), copyOutHint)
+	}
+	return p.unknown("keyword", w, keywords)
 }
 
 func (p *parser) scenario(w word) (err error) {
@@ -148,7 +172,6 @@ func (p *parser) settingsLine(line string) (err error) {
 	if line == "scenario" {
 		kvs = &p.plan.Params
 	}
-	p.continued = line
 	*kvs, err = p.settings(line, *kvs)
 	return err
 }
@@ -203,6 +226,8 @@ func (p *parser) settings(line string, kvs []KV) ([]KV, error) {
 	return kvs, nil
 }
 
+const exampleStep = "at 200ms for 100ms kill db"
+
 func (p *parser) step(first word) error {
 	if len(p.plan.Steps) >= MaxSteps {
 		return p.errorIn(first, "step %d is above the limit of %d steps", len(p.plan.Steps)+1, MaxSteps)
@@ -233,7 +258,12 @@ func (p *parser) step(first word) error {
 	if p.more() {
 		action = p.words[p.next]
 	}
-	if s.Action, err = p.action(); err != nil {
+	actionWords := p.words[p.next:]
+	s.Action, err = p.action()
+	lateFor := slices.IndexFunc(actionWords, func(w word) bool { return strings.EqualFold(w.text, "for") })
+	if lateFor > 0 && (err != nil || p.more()) { // in a valid action, "for" is a name
+		return p.errorIn(actionWords[lateFor], "\"for\" goes before the action, as in %q", exampleStep)
+	} else if err != nil {
 		return err
 	}
 	if err := s.Action.descriptor().check(s.Action); err != nil {

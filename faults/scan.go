@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"tornpage/internal/suggest"
+	"tornpage/internal/textin"
 )
 
 // SyntaxError says where a plan's text goes wrong, what is there and what was
@@ -32,6 +33,7 @@ type scanner struct {
 	file    string
 	rest    string // lines not yet read
 	line    int    // number of the current line, from 1
+	text    string // the current line, without its comment
 	words   []word // of the current line
 	next    int    // index of the next word
 	end     int    // column behind the last word
@@ -42,6 +44,7 @@ type scanner struct {
 // nextLine moves to the next line and splits it; false at the end of the text.
 func (s *scanner) nextLine() bool {
 	if s.rest == "" {
+		s.text = ""
 		return false
 	}
 	var text string
@@ -65,8 +68,41 @@ func (s *scanner) nextLine() bool {
 		i += n
 		s.end = i + 1
 	}
-	s.words = joinWords(s.words)
+	s.text, s.words = text[:s.end-1], joinWords(s.words)
 	return true
+}
+
+// joinWords undoes spaces around "=" and before a unit, so that "delay = 3 ms"
+// is one word.
+func joinWords(words []word) []word {
+	joined := words[:0]
+	for i, w := range words {
+		if i > 0 && continuesWord(joined, w.text) {
+			joined[len(joined)-1].text += w.text
+		} else {
+			joined = append(joined, w)
+		}
+	}
+	return joined
+}
+
+// continuesWord reports whether next belongs to the last of words.
+func continuesWord(words []word, next string) bool {
+	last := words[len(words)-1].text
+	_, value, isSetting := strings.Cut(last, "=")
+	switch {
+	case !isSetting && strings.HasPrefix(next, "="):
+		return true
+	case isSetting && value == "":
+		return !strings.Contains(next, "=")
+	}
+	return isSetting && isQuantity(strings.TrimLeft(value, quoteMarks), strings.TrimRight(next, quoteMarks+",;"))
+}
+
+// isQuantity reports whether two words are a number and its unit.
+func isQuantity(number, unit string) bool {
+	_, _, ok := decimal(strings.TrimPrefix(number, "-"))
+	return ok && isUnit(unit)
 }
 
 func (s *scanner) more() bool { return s.next < len(s.words) }
@@ -119,7 +155,15 @@ func (s *scanner) takeName(what string, slash bool) (string, error) {
 }
 
 func (s *scanner) errorAt(col int, format string, args ...any) error {
-	return &SyntaxError{File: s.file, Line: s.line, Col: col, Msg: fmt.Sprintf(format, args...)}
+	return &SyntaxError{File: s.file, Line: s.line, Col: col, Msg: fmt.Sprintf(format, args...) + s.lookAlikeHint(col)}
+}
+
+// lookAlikeHint names a character that is not ASCII, between a column and the line's comment.
+func (s *scanner) lookAlikeHint(col int) string {
+	if col > len(s.text) {
+		return ""
+	}
+	return textin.LookAlikeHint(s.text[col-1:])
 }
 
 func (s *scanner) errorIn(w word, format string, args ...any) error {

@@ -172,8 +172,7 @@ var keySeparators = strings.NewReplacer(".", "_", "-", "_")
 
 func foldKey(key string) string { return keySeparators.Replace(strings.ToLower(key)) }
 
-// quoteMarks includes the typographic quotes that word processors substitute.
-const quoteMarks = "'\"`‘’“”"
+const quoteMarks = "'\"`"
 
 func normalizeValue(value string) string {
 	value = strings.TrimRight(strings.TrimSpace(value), ",;")

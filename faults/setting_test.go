@@ -21,7 +21,7 @@ func TestNormalizeSetting(t *testing.T) {
 			`make a disk ignore syncs with the fault lost-sync, as in "at 0s disk db-m/wal lost-sync" for the design local, and then cut the power`,
 		"shared_buffers=128":               "pool.pages=128",
 		"wal_buffers=4":                    "wal.buffer=32KiB",
-		"wal_buffers=“16MB”":               "wal.buffer=16MB",
+		`wal_buffers="16MB"`:               "wal.buffer=16MB",
 		"wal_compression=on":               "wal.compression=pglz",
 		"checkpoint_timeout=30":            "checkpoint.time=30s",
 		"checkpoint_timeout=5min":          "checkpoint.time=5min",

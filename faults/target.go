@@ -256,7 +256,6 @@ func (t linkTarget) parse(p *parser) error {
 	if err != nil {
 		return err
 	}
-	w.text = arrows.Replace(w.text)
 	if w.text != "->" && w.text != "<->" {
 		return p.errorIn(w, "expected -> or <->, found %s", quote(w.text))
 	}

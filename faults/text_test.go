@@ -94,7 +94,7 @@ func FuzzParse(f *testing.F) {
 
 func TestLimits(t *testing.T) {
 	_, err := faults.Parse("p", strings.Repeat("#", faults.MaxText+1))
-	require.EqualError(t, err, "p:1:1: the text has 1048577 bytes, above the limit of 1048576")
+	require.ErrorContains(t, err, "p:1:1: the text has 1048577 bytes, above the limit of 1048576")
 
 	head := "tornpage plan 1\nscenario s\nseed 1\n"
 	_, err = faults.Parse("p", head+strings.Repeat("at 1s quiet\n", faults.MaxSteps+1))

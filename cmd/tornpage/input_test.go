@@ -14,7 +14,7 @@ import (
 
 func TestSavedFilesReplay(t *testing.T) {
 	t.Chdir("testdata/inputs")
-	for _, file := range strings.Fields("bom.plan utf16.plan comment-first.plan nbsp.plan fenced.plan trailing-spaces.bundle signature.bundle") {
+	for _, file := range strings.Fields("bom.plan utf16.plan comment-first.plan trailing-spaces.bundle") {
 		stdout, _ := expectExit(t, app.ExitViolation, "replay "+file)
 		require.Regexp(t, "^REPRODUCED", stdout)
 	}
@@ -40,13 +40,16 @@ func TestTypedSettings(t *testing.T) {
 
 func TestErrorsNameTheLine(t *testing.T) {
 	inCopyOf(t, "testdata/inputs")
-	edited := strings.Replace(fileText(t, "signature.bundle"), "fpw=off", "fpw=of", 1)
-	require.NoError(t, os.WriteFile("edited.bundle", []byte("Hello,\n\n"+edited), 0o600))
+	edited := strings.Replace(fileText(t, "trailing-spaces.bundle"), "fpw=off", "fpw=of", 1)
+	require.NoError(t, os.WriteFile("edited.bundle", []byte("\n\n"+edited), 0o600))
 	const typo = `mark-typo.plan:7:1: step 3, "after 3 wal.flushd on db power-off db-m": unknown mark "wal.flushd"; did you mean "wal.flushed"?`
 	for line, want := range map[string]string{
 		"replay wrong-line.plan":    `wrong-line.plan:2:46: setting "wal.kept" belongs on a config line`,
 		"replay edited.bundle":      `edited.bundle:13:31: config: fpw: "of" is neither on nor off`,
 		"plan check mark-typo.plan": typo,
+		"replay nbsp.plan":          "U+00A0",
+		"replay fenced.plan":        "fenced.plan:2:1: a plan starts in this line, after other text; copy it out",
+		"replay signature.bundle":   "get the bundle again as an attachment",
 		"run Local/regster":         `did you mean "local/register"?`,
 		"replay bom.plan --untl 3":  `did you mean "--until"?`,
 	} {
@@ -57,25 +60,30 @@ func TestErrorsNameTheLine(t *testing.T) {
 	require.Contains(t, stderr, "warning: "+typo)
 }
 
-// Every output that contains a plan is accepted as that plan.
+// A printed plan is accepted as input. Other output that contains it gets advice.
 func TestOwnOutputIsInput(t *testing.T) {
 	inCopyOf(t, "testdata/v1")
 	want, _ := expectExit(t, app.ExitClean, "plan print torn-page.bundle")
+	for _, text := range []string{want, strings.ToUpper(want)} {
+		require.NoError(t, os.WriteFile("saved", []byte(text), 0o600))
+		got, _ := expectExit(t, app.ExitClean, "plan print saved")
+		require.Equal(t, strings.ToLower(want), strings.ToLower(got))
+	}
+
 	expectExit(t, app.ExitClean, "show torn-page.bundle --html report.html")
-	texts := map[string]string{
+	documents := map[string]string{
 		"HTML report":   fileText(t, "report.html"),
-		"upper case":    strings.ToUpper(want),
 		"quoted bundle": "You wrote:\n> " + strings.ReplaceAll(fileText(t, "torn-page.bundle"), "\n", " \r\n> ") + "\r\nThanks\r\n",
 	}
-	for _, command := range []string{"plan print", "plan print --json", "show --all", "show --json", "export --to md"} {
-		stdout, stderr := expectExit(t, app.ExitClean, command+" torn-page.bundle")
-		texts[command] = stdout + stderr
+	for _, command := range []string{"plan print --json", "show --all", "show --json", "export --to md"} {
+		documents[command], _ = expectExit(t, app.ExitClean, command+" torn-page.bundle")
 	}
-	for name, text := range texts {
+	for name, text := range documents {
 		require.NoError(t, os.WriteFile("saved", []byte(text), 0o600))
-		got, stderr, _ := call("plan", "print", "saved")
-		require.Equal(t, strings.ToLower(want), strings.ToLower(got), "%s: %s", name, stderr)
+		_, stderr := expectExit(t, app.ExitUsage, "plan print saved")
+		require.Contains(t, stderr, "copy it out", name)
 	}
+
 	stdout, _ := expectExit(t, app.ExitClean, "replay local.plan --until 1,204")
 	require.Contains(t, stdout, "after event 1,204 of")
 }

@@ -52,6 +52,8 @@
 // status beside an explicit type ok only gets a warning. Other unknown fields are named in a
 // warning, unless their event has the type fail or info. A record that gives one field twice is refused.
 //
+// The file is UTF-8, or UTF-16 with a byte order mark. Strings are compared character by character.
+//
 // Transactions may be given as completions only, as in Elle's examples, for levels without
 // real-time order.
 //

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"unicode/utf8"
 
+	"tornpage/internal/textin"
 	"tornpage/internal/textin/linelimit"
 )
 
@@ -71,7 +73,7 @@ func parseEvent(record value, line int) (*event, error) {
 	return e, nil
 }
 
-var recordsStart = regexp.MustCompile(`^(?:\s|(?:;|# |//|\x60{3}).*\n|[\[(])*(?:#[\w./-]+\s*)?\{\s*(.?)`)
+var recordsStart = regexp.MustCompile(`^(?:\s|(?:;|# |//).*\n|[\[(])*(?:#[\w./-]+\s*)?\{\s*(.?)`)
 
 func (f *file) readEvents(text string) ([]*event, error) {
 	switch start := recordsStart.FindStringSubmatch(beginning(text)); {
@@ -79,7 +81,7 @@ func (f *file) readEvents(text string) ([]*event, error) {
 		return nil, errors.New("this is Jepsen's binary test file; check the history.edn or history.txt beside it")
 	case start == nil:
 		f.Format = "Jepsen text"
-		return f.readLog(text)
+		return f.readLog(textin.UnixLines(text))
 	case start[1] == `"`:
 		f.Format = "JSON"
 	default:
@@ -90,12 +92,17 @@ func (f *file) readEvents(text string) ([]*event, error) {
 
 // readRecords reads a sequence of maps, which may be enclosed in a vector or list.
 func (f *file) readRecords(text string) (events []*event, err error) {
+	newline := "\n" // what line numbers count
+	if !strings.Contains(text, newline) {
+		newline = "\r"
+	}
+
 	line, enclosed := 1, false
 	for text != "" {
 		length := 1
 		switch c := rune(text[0]); {
-		case strings.ContainsRune(" \t\n,", c):
-		case c == ';' || strings.HasPrefix(text, "# ") || strings.HasPrefix(text, "//") || strings.HasPrefix(text, "```"):
+		case strings.ContainsRune(" \t\r\n,", c):
+		case c == ';' || strings.HasPrefix(text, "# ") || strings.HasPrefix(text, "//"):
 			length = len(firstLine(text))
 		case !enclosed && strings.ContainsRune("[(", c), enclosed && strings.ContainsRune("])", c):
 			enclosed = !enclosed
@@ -108,6 +115,9 @@ func (f *file) readRecords(text string) (events []*event, err error) {
 			if err == nil && !record.isMap() {
 				return nil, lineError(line, "%.60q, want a map with process, type, f and value", firstLine(text))
 			}
+			if at := textin.IndexInvalid(string(record)); at >= 0 {
+				return nil, lineError(line+strings.Count(text[:at], newline), "%v", textin.ErrNotUTF8)
+			}
 			var e *event
 			if err == nil {
 				e, err = parseEvent(record, line)
@@ -119,7 +129,7 @@ func (f *file) readRecords(text string) (events []*event, err error) {
 				events = append(events, e)
 			}
 		}
-		line, text = line+strings.Count(text[:length], "\n"), text[length:]
+		line, text = line+strings.Count(text[:length], newline), text[length:]
 	}
 	if enclosed {
 		return nil, lineError(line, "the file ends before the closing bracket; it may be truncated")
@@ -128,8 +138,10 @@ func (f *file) readRecords(text string) (events []*event, err error) {
 }
 
 func firstLine(text string) string {
-	line, _, _ := strings.Cut(text, "\n")
-	return line
+	if end := strings.IndexAny(text, "\r\n"); end >= 0 {
+		return text[:end]
+	}
+	return text
 }
 
 // The lines of history.txt and of Jepsen's logs.
@@ -171,10 +183,14 @@ func (f *file) readLog(text string) (events []*event, err error) {
 	inMessage := false
 	for line := range strings.Lines(text) {
 		number++
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' || line[0] == ';' || strings.HasPrefix(line, "```") {
+		if line = strings.Trim(line, " \t\n"); line == "" || line[0] == '#' || line[0] == ';' {
 			continue
 		}
 		switch e, rest := matchEvent(line); {
+		case e != nil && !utf8.ValidString(line):
+			return nil, lineError(number, "%v", textin.ErrNotUTF8)
+		case e != nil && strings.Contains(rest, "\x1b["): // it would become part of the value
+			return nil, lineError(number, "the event has a terminal colour code; save the log without colours")
 		case e != nil:
 			var errorText string
 			if e.value, errorText, err = cutValue(rest); err != nil && e.process != nemesis {
@@ -191,7 +207,7 @@ func (f *file) readLog(text string) (events []*event, err error) {
 			}
 			inMessage = true
 		default:
-			return nil, lineError(number, `%.60q, want an event such as "0 :invoke :write 3"`, line)
+			return nil, lineError(number, `%.60q, want an event such as "0 :invoke :write 3"%s`, line, textin.LookAlikeHint(line))
 		}
 	}
 	if skipped > 0 {

@@ -70,13 +70,13 @@ func (f *file) warn(format string, args ...any) {
 // Check detects the format of a history and checks it. An error means that the text
 // is malformed, and names the line.
 func Check(text string, opt Options) (*Report, error) {
-	text, err := textin.Decode(text)
+	text, err := textin.ToUTF8(text) // not Decode, because a string can hold a carriage return
 	if err != nil {
 		return nil, err
 	}
 	f := &file{source: map[int64]Operation{}}
 	if nativeHeader.MatchString(beginning(text)) {
-		err = f.readNative(text)
+		err = f.readNative(textin.UnixLines(text))
 	} else {
 		err = f.readForeign(text, opt)
 	}
@@ -122,8 +122,8 @@ const maxEventBytes = 8 << 20
 
 // beginning returns the part of a text that shows its format. Matching all of it can take a minute.
 func beginning(text string) string {
-	text = strings.TrimLeft(text, " \t\n")
-	return text[:min(len(text), 1<<20)]
+	text = strings.TrimLeft(text, " \t\r\n")
+	return textin.UnixLines(text[:min(len(text), 1<<20)])
 }
 
 func (f *file) readNative(text string) (err error) {

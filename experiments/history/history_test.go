@@ -41,6 +41,9 @@ func runFileCase(t *testing.T, d *datadriven.TestData) string {
 	}
 	fromWindows, err := Check("\ufeff"+strings.ReplaceAll(d.Input, "\n", "\r\n"), opt)
 	require.NoError(t, err)
+	for i, warning := range fromWindows.Warnings { // a string of several lines keeps its carriage returns
+		fromWindows.Warnings[i] = strings.ReplaceAll(warning, `\r\n`, `\n`)
+	}
 	require.Equal(t, r, fromWindows)
 	lines := append(r.Warnings, fmt.Sprintf("%s, %d operations: %v", r.Format, r.Operations, r.Verdict))
 	for _, o := range r.Counterexample {

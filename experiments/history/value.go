@@ -20,7 +20,7 @@ type value string
 
 // delimiters marks the bytes that end a number, keyword or symbol.
 var delimiters = func() (table [256]bool) {
-	for _, c := range " \t\n\f,;\"()[]{}" {
+	for _, c := range " \t\r\n\f,;\"()[]{}" {
 		table[c] = true
 	}
 	return table
@@ -32,7 +32,7 @@ var errUnclosed = errors.New("a bracket or quote is not closed")
 func skipSpace(text string, i int) int {
 	for i < len(text) {
 		switch text[i] {
-		case ' ', ',', '\n', '\t', '\f':
+		case ' ', ',', '\r', '\n', '\t', '\f':
 			i++
 		case ';':
 			i += len(firstLine(text[i:]))
@@ -265,6 +265,11 @@ func canonicalString(quoted string) string {
 	var text string
 	if json.Unmarshal([]byte(quoted), &text) != nil { // EDN allows raw line breaks
 		text = quoted[1 : len(quoted)-1]
+	}
+
+	// Package json turns every unpaired surrogate into U+FFFD. Python writes undecodable bytes as such escapes.
+	if strings.Contains(text, "\ufffd") && strings.Contains(strings.ToLower(quoted), `\ud`) {
+		return quoted
 	}
 	return strconv.Quote(text)
 }

@@ -134,7 +134,8 @@ func newManifest(spec designSpec) ([]byte, error) {
 // merge adds the settings of an encoded manifest, and fails if the two disagree.
 func (s *designSpec) merge(encoded []byte) error {
 	var m manifest
-	err := json.Unmarshal([]byte(textin.Clean(string(encoded))), &m)
+	text, err := textin.ToUTF8(string(encoded))
+	err = cmp.Or(err, json.Unmarshal([]byte(text), &m))
 	switch {
 	case m.Format != 0 && m.Format != dataFormat:
 		return fmt.Errorf("the data has format %d, but this version of tornpage reads format %d", m.Format, dataFormat)

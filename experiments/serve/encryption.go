@@ -4,8 +4,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 
 	"tornpage/engine/encrypt"
@@ -17,16 +15,11 @@ func readMasterKey(path string) (*encrypt.MasterKey, error) {
 	if path == "" {
 		return nil, nil
 	}
-	file, err := os.Open(path)
+	data, err := textin.ReadFile(path, 1<<20)
 	if err != nil {
 		return nil, fmt.Errorf("master key: %w", err)
 	}
-	defer func() { _ = file.Close() }()
-	data, err := io.ReadAll(io.LimitReader(file, 4096))
-	if err != nil {
-		return nil, fmt.Errorf("master key: %w", err)
-	}
-	text, textErr := textin.Transcode(string(data))
+	text, textErr := textin.ToUTF8(string(data))
 	key, err := hex.DecodeString(strings.Join(strings.Fields(text), ""))
 	if textErr != nil || err != nil || len(key) != encrypt.KeySize {
 		return nil, fmt.Errorf("%s: expected a master key of %d hexadecimal digits, as from \"openssl rand -hex %d\"", path, 2*encrypt.KeySize, encrypt.KeySize)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 
 	"tornpage/experiments"
 	"tornpage/experiments/study/internal/describe"
@@ -96,14 +97,14 @@ func Settings(text string) (settings []faults.KV) { return describe.Settings(tex
 // ParseFaults reads fault steps as a plan has them: "at 2s for 1s zone a down".
 func ParseFaults(lines ...string) (steps []faults.Step, err error) {
 	for _, line := range lines {
+		if words := strings.Fields(strings.ToLower(line)); len(words) == 0 || words[0] != "at" && words[0] != "after" {
+			return nil, fmt.Errorf("fault %q: expected a step that starts with its time, such as \"at 2s for 1s zone a down\"", line)
+		}
 		p, err := faults.Parse("", "tornpage plan 1\nscenario study\nseed 0\n"+line+"\n")
 		if syntax, ok := errors.AsType[*faults.SyntaxError](err); ok {
 			return nil, fmt.Errorf("fault %q, column %d: %s", line, syntax.Col, syntax.Msg)
 		} else if err != nil {
 			return nil, fmt.Errorf("fault %q: %w", line, err)
-		}
-		if len(p.Steps) == 0 || len(p.Config) > 0 {
-			return nil, fmt.Errorf("fault %q: expected a step such as \"at 2s for 1s zone a down\"", line)
 		}
 		steps = append(steps, p.Steps...)
 	}

@@ -178,7 +178,8 @@ func TestRefusals(t *testing.T) {
 	} {
 		require.ErrorContains(t, small(t, f).Check(study.Options{}), want)
 	}
-	for fault, want := range map[string]string{"at 1s kill db": "after the measurement window", "at 1ms kill nobody": "nobody", "at soon": "column 4", "": "expected a step"} {
+	for fault, want := range map[string]string{"at 1s kill db": "after the measurement window", "at 1ms kill nobody": "nobody", "at soon": "column 4",
+		"zone b down": "starts with its time", "": "expected a step"} {
 		s := small(t)
 		var err error
 		if s.Faults, err = study.ParseFaults(fault); err == nil {

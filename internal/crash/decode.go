@@ -13,6 +13,7 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"unicode/utf8"
 	"unique"
 
 	"tornpage/internal/textin"
@@ -25,7 +26,6 @@ const (
 	maxHeaderBytes  = 128 << 20 // it lists the lost effects
 	maxLineBytes    = 16 << 20
 	maxOldLineBytes = MaxBytes/3*4 + maxLineBytes // formats 1 and 2 have each write on one line
-	maxWideBytes    = 64 << 20                    // of a file that an editor saved as UTF-16 or UTF-32
 	maxTextBytes    = 1 << 20                     // of a name, message or other value that is not file data
 )
 
@@ -89,53 +89,29 @@ func DecodeWithin(file io.Reader, checkMemory func(need int64) error) (label Lab
 	return header.Label, img, nil
 }
 
-// openSaved returns the text of a file. It refuses most other files by their first bytes.
+// openSaved returns the text of a file that Encode or EncodeCompressed wrote.
 func openSaved(file io.Reader) (*bufio.Reader, error) {
-	const peeked = 4096
-	text := bufio.NewReader(file)
-	start, _ := text.Peek(2) // a later read reports the error
-	if bytes.Equal(start, []byte{0x1f, 0x8b}) {
-		unzipped, err := gzip.NewReader(text)
-		if err != nil {
-			return nil, err
-		}
-		text = bufio.NewReader(unzipped)
+	raw := bufio.NewReader(file)
+	start, _ := raw.Peek(2) // a later read reports the error
+	if !bytes.Equal(start, []byte{0x1f, 0x8b}) {
+		return bufio.NewReader(textin.NewReader(raw)), nil
 	}
-	start, _ = text.Peek(peeked)
-	decoded, err := textin.Decode(string(start))
+
+	unzipped, err := gzip.NewReader(raw)
 	if err != nil {
 		return nil, err
 	}
-	first := strings.TrimSpace(decoded)
-	if first != "" && first[0] != '{' && !bytes.HasPrefix(start, []byte("\ufeff")) {
-		return nil, fmt.Errorf("line %d: %w", 1+strings.Count(decoded[:strings.Index(decoded, first)], "\n"), errNoHeader)
-	} else if !bytes.Contains(start[:min(len(start), 4)], []byte{0}) {
-		return text, nil
-	}
-	wide, err := io.ReadAll(io.LimitReader(text, maxWideBytes+1))
-	if err != nil {
-		return nil, err
-	} else if len(wide) > maxWideBytes {
-		return nil, fmt.Errorf("the file is larger than %d MiB and not in UTF-8; save it as UTF-8", maxWideBytes>>20)
-	}
-	decoded, err = textin.Decode(string(wide))
-	return bufio.NewReader(strings.NewReader(decoded)), err
+	return bufio.NewReader(textin.NewReader(unzipped)), nil
 }
 
 func (d *decoder) readLines(text *bufio.Reader) error {
 	var line []byte
-	for number := 1; ; {
-		part, readErr := text.ReadSlice('\n')
-		line = append(line, part...)
-		err := d.checkLength(len(line))
-		switch {
-		case err != nil:
-		case readErr == bufio.ErrBufferFull && !bytes.Contains(part, []byte{0}): // JSON has no NUL, so parsing will fail
-			continue
-		case readErr != nil && readErr != io.EOF && readErr != bufio.ErrBufferFull:
-			err = readErr
-		default:
-			err = d.decodeText(line, &number)
+	for number := 1; ; number++ {
+		var readErr error
+		line, readErr = d.readLine(text, line[:0])
+		err := readErr
+		if readErr == nil || readErr == io.EOF {
+			err = d.decodeLine(line)
 		}
 		if d.read += int64(len(line)); err == nil && d.read > maxPaddingBytes+2*d.memory {
 			err = fmt.Errorf("the file has more than %d MiB of text that describes no operation, which is the limit", maxPaddingBytes>>20)
@@ -145,7 +121,24 @@ func (d *decoder) readLines(text *bufio.Reader) error {
 		} else if readErr == io.EOF {
 			return nil
 		}
-		line = line[:0]
+	}
+}
+
+// readLine appends the next line to a buffer. It stops early in one that cannot be JSON, which then fails to parse.
+func (d *decoder) readLine(text *bufio.Reader, line []byte) ([]byte, error) {
+	for {
+		part, readErr := text.ReadSlice('\n')
+		line = append(line, part...)
+		if err := d.checkLength(len(line)); err != nil {
+			return nil, err
+		} else if readErr != bufio.ErrBufferFull {
+			return line, readErr
+		}
+
+		isOtherFile := d.header.Format == "" && !bytes.ContainsAny(line[:1], "{ \t")
+		if isOtherFile || bytes.Contains(part, []byte{0}) {
+			return line, nil
+		}
 	}
 }
 
@@ -203,35 +196,14 @@ func checkTexts(texts ...string) error {
 	return nil
 }
 
-// decodeText undoes what an editor may have done to a line, decodes it, and counts it.
-// Carriage returns may divide it into several lines.
-func (d *decoder) decodeText(text []byte, number *int) error {
-	if slices.ContainsFunc(text, func(b byte) bool { return b >= 0x7f || b < ' ' && b != '\n' }) {
-		const maxGrowth = 3 // from Windows-1252 to UTF-8
-		if err := d.checkLineFits(len(text), maxGrowth*memoryPerLineByte*int64(len(text))); err != nil {
-			return err
-		}
-		plain, err := textin.Decode(string(text))
-		if err != nil {
-			return err
-		}
-		text = []byte(plain)
-	}
-	for line := range bytes.Lines(text) {
-		if err := d.decodeLine(line); err != nil {
-			return err
-		}
-		*number++
-	}
-	return nil
-}
-
 func (d *decoder) decodeLine(line []byte) error {
 	switch {
 	case len(bytes.TrimSpace(line)) == 0:
 		return nil
 	case d.header.Format == "":
 		return d.decodeHeader(line)
+	case !utf8.Valid(line): // package json would replace the byte
+		return textin.ErrNotUTF8
 	case d.partial != nil:
 		return d.decodeData(line)
 	}
@@ -260,6 +232,8 @@ func (d *decoder) decodeHeader(line []byte) error {
 	formats := []string{savedFormat, savedFormat6, savedFormat5, savedFormat4, savedFormat3, savedFormat2, savedFormat1}
 	if json.Unmarshal(line, &d.header) != nil || !slices.Contains(formats, d.header.Format) || !slices.Contains(Models, d.header.Model) {
 		return errNoHeader
+	} else if !utf8.Valid(line) {
+		return textin.ErrNotUTF8
 	} else if err := checkTexts(d.header.Test, d.header.Check, d.header.Message, string(d.header.Dir), d.header.Context); err != nil {
 		return err
 	} else if err := CheckSectorSize(cmp.Or(d.header.SectorSize, DefaultSectorSize)); err != nil {

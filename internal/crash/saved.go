@@ -109,7 +109,7 @@ func EncodeCompressed(w io.Writer, label Label, img Image) error {
 	return errors.Join(Encode(z, label, img), z.Close())
 }
 
-// escapeNonASCII keeps file names intact through editors and textin.Decode.
+// escapeNonASCII keeps file names intact through editors.
 func escapeNonASCII(line []byte) (ascii []byte) {
 	if !slices.ContainsFunc(line, func(b byte) bool { return b >= 0x7f }) {
 		return line

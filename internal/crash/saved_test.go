@@ -132,8 +132,7 @@ func TestDecodeAcceptsEditedText(t *testing.T) {
 	text := string(encode(t, img))
 	utf16, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(text)
 	require.NoError(t, err)
-	for _, edited := range []string{"\ufeff" + text, "\n" + strings.ReplaceAll(text, "\n", "\r\n"),
-		strings.ReplaceAll(text, "\n", "\r"), utf16} {
+	for _, edited := range []string{"\ufeff" + text, "\n" + strings.ReplaceAll(text, "\n", "\r\n"), utf16} {
 		_, decoded, err := Decode(strings.NewReader(edited))
 		require.NoError(t, err)
 		require.Equal(t, img.key(), decoded.key())
@@ -151,6 +150,8 @@ func TestDecodeRefusesEndlessInput(t *testing.T) {
 	for want, input := range map[string]io.Reader{
 		"line 1: want a header":       endless(0),
 		"line 2: invalid character":   io.MultiReader(strings.NewReader(header+"{    "), endless(0)),
+		"line 2: want a header":       io.MultiReader(strings.NewReader("\n"), endless('x')),
+		"line 2: the line has a byte": strings.NewReader(header + "{\"op\":\"ack\",\"path\":\"\xe9\"}"),
 		"line 2: the line is longer":  io.MultiReader(strings.NewReader(header), endless('x')),
 		"line 2: the file has more":   strings.NewReader(header + `{"op":"ack","size":2000000000}`),
 		"line 3: want the remaining ": strings.NewReader(header + `{"op":"ack","size":1}` + "\n" + `{"data":"eHg="}`),

@@ -63,11 +63,11 @@ func DidYouMean(name string, candidates []string) string {
 
 // Unknown returns the error for a name that is not among the candidates; kind is
 // a noun such as "scenario". It suggests the closest candidate or, failing that,
-// lists them all if they are few.
+// lists them all if they are few. Characters outside ASCII are escaped, which exposes look-alikes.
 func Unknown(kind, name string, candidates []string) error {
 	hint := DidYouMean(name, candidates)
 	if hint == "" && len(candidates) > 0 && len(candidates) <= maxListed {
 		hint = "; available: " + strings.Join(candidates, ", ")
 	}
-	return fmt.Errorf("unknown %s %.60q%s", kind, name, hint)
+	return fmt.Errorf("unknown %s %+.60q%s", kind, name, hint)
 }

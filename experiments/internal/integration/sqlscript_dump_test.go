@@ -84,14 +84,17 @@ func TestPgDumpOptions(t *testing.T) {
 	output, err := exec.Command(pgtest.Program(t, "psql"), "-X", "-v", "ON_ERROR_STOP=1", "-f", "testdata/ledger.sql", url).CombinedOutput()
 	require.NoError(t, err, "%s", output)
 	for _, options := range []string{"--clean --if-exists --column-inserts --on-conflict-do-nothing", "--create --quote-all-identifiers",
-		"-n public -n ledger --no-owner",
-		"--encoding=LATIN9", "--encoding=GB18030 --inserts"} {
+		"-n public -n ledger --no-owner", "--encoding=UTF8 --inserts"} {
 		t.Run(options, func(t *testing.T) {
 			dump, err := exec.Command(pgtest.Program(t, "pg_dump"), append(strings.Fields(options), url)...).Output()
 			require.NoError(t, err)
 			runLedger(t, "local/sql", dump)
 		})
 	}
+
+	dump, err := exec.Command(pgtest.Program(t, "pg_dump"), "--encoding=LATIN9", url).Output()
+	require.NoError(t, err)
+	require.Contains(t, outcome(newPlan(t, t.TempDir(), checked, string(dump), atomic)), "use pg_dump --encoding=UTF8")
 }
 
 func TestDataOnlyDumpWithDisabledTriggers(t *testing.T) {

@@ -51,7 +51,7 @@ func (p *textParser) parse(name string, in io.Reader) error {
 	for lines.Scan() {
 		p.line++
 		sinceRecord += len(lines.Bytes()) + 1
-		line := strings.TrimSpace(strings.ReplaceAll(lines.Text(), "\u00a0", " "))
+		line := strings.TrimSpace(lines.Text())
 		if strings.HasPrefix(line, "rmgr:") {
 			if err := p.deliver(); err != nil {
 				return err
@@ -159,7 +159,7 @@ func (p *textParser) parseLine(line string) error {
 			p.info.Version = 14
 		}
 		p.info.Since15 = p.info.Since15 || strings.Contains(line, ": error: error in WAL record")
-	case line == "", line == "\x1a", line[0] == '#', strings.HasPrefix(line, "```"), strings.HasPrefix(line, "first record is after"):
+	case line == "", line[0] == '#', strings.HasPrefix(line, "first record is after"):
 	case t.accept("Type", "N"):
 		return errors.New("this is the summary of pg_waldump --stats; run pg_waldump -b without --stats")
 	case strings.Contains(line, "len (rec/tot)"), p.recordLine > 0 && !hasUserText(p.record.Type):

@@ -64,7 +64,7 @@ func (x *Checked) AdaptLoad(load Load) error {
 
 	const slowOperation = 20 * time.Millisecond
 	each := x.load.lastEnd / (x.Settings.Think/4 + slowOperation) // half of the operations have a pause, of half the think time
-	return x.load.checkLength(float64(each) * float64(x.Settings.Clients))
+	return faults.LengthError(x.Plan, x.load.checkLength(float64(each)*float64(x.Settings.Clients)))
 }
 
 // timedSteps returns when the last step with a time starts, and until when the faults are known to last.
@@ -132,7 +132,7 @@ func (x *Checked) extendShare(c *Client) {
 	now := max(x.World.Now(), 1)
 	expected := float64(len(x.Recorder.History.Ops)) * float64(max(x.load.lastEnd, now)) / float64(now)
 	if err := x.load.checkLength(expected); err != nil {
-		x.load.Refuse(err)
+		x.load.Refuse(faults.LengthError(x.Plan, err))
 		x.Interrupted = true
 		x.World.Stop()
 	}

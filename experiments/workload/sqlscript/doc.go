@@ -9,8 +9,8 @@
 //   - Variables: :scale (from sql.scale), :client_id, :default_seed, and those of sql.define.
 //     Quoted text in sql.init and sql.check is never changed. In sql.script, variables are
 //     replaced inside quotes too, as in pgbench, unless sql.quoted-variables says otherwise.
-//   - Encodings: A file is read as UTF-8, UTF-16, UTF-32 or Windows-1252, whichever fits,
-//     until SET client_encoding or \encoding names another. A byte order mark overrides them.
+//   - Encodings: A file is UTF-8, or UTF-16 with a byte order mark; a comment may hold any bytes.
+//     After SET client_encoding or \encoding has named another encoding, only ASCII may follow.
 //   - Errors: Deadlocks, serialization failures and constraint violations count as aborts.
 //     After any other error that no fault explains, or a false sql.check, the same
 //     transactions are repeated on a scratch database without faults: one at a time,

@@ -5,13 +5,12 @@ import (
 	"strings"
 
 	"tornpage/faults"
-	"tornpage/internal/textin"
 )
 
 // ParseSettings parses the arguments of --set.
 func ParseSettings(args []string) (settings []faults.KV, err error) {
 	for _, arg := range args {
-		key, value, ok := strings.Cut(textin.Clean(arg), "=")
+		key, value, ok := strings.Cut(arg, "=")
 		if !ok {
 			return nil, fmt.Errorf("--set %q: expected KEY=VALUE", arg)
 		}

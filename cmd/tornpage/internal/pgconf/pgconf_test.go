@@ -99,3 +99,18 @@ func FuzzTranslate(f *testing.F) {
 		}
 	})
 }
+
+func TestTextIsNotRewritten(t *testing.T) {
+	parameters, err := Parse("f", "# caf\xe9\ncluster_name = 'a\u00a0b' # \xe9\n")
+	require.NoError(t, err)
+	require.Equal(t, "a\u00a0b", parameters[0].Value)
+
+	for line, want := range map[string]string{
+		"cluster_name = 'caf\xe9'":         "f:2: the line has a byte that is not UTF-8",
+		"synchronous_standby_names = ‘’":   "U+2018",
+		"full_page_writes\u00a0=\u00a0off": "U+00A0",
+	} {
+		_, err := Parse("f", "\n"+line)
+		require.ErrorContains(t, err, want)
+	}
+}

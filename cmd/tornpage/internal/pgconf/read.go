@@ -112,10 +112,10 @@ func (r *reader) include(directive Parameter, dir string, depth int) error {
 }
 
 // assignment matches a name, an optional "=", a value and an optional comment. The
-// value is in single quotes, or in the quotes that editors substitute for them, or is
-// one word, or a number and its unit.
+// value is in quotes, or is one word, or a number and its unit. A word has no typographic
+// quotes, which would pass for part of the value.
 var assignment = regexp.MustCompile(`^([\pL_][\pL\d_.$-]*)(?:\s*=\s*|\s+)` +
-	`(?:'((?:[^'\\]|\\.|'')*)'|["‘“]([^"’”]*)["’”]|([\d.]+ \pL+|[^\s#'"=]+?))\s*;?\s*(?:#\s*(.*))?$`)
+	`(?:'((?:[^'\\]|\\.|'')*)'|"([^"]*)"|([\d.]+ \pL+|[^\s\pZ\p{Cf}#'"=‘’“”]+?))\s*;?\s*(?:#\s*(.*))?$`)
 
 // nameThenQuote matches an assignment with neither a space nor "=" before its value.
 var nameThenQuote = regexp.MustCompile(`^([\w.]+)'`)
@@ -146,7 +146,12 @@ func Parse(file, text string) (parameters []Parameter, err error) {
 		line = nameThenQuote.ReplaceAllString(line, "$1 '")
 		where, m := fmt.Sprintf("%s:%d", file, i+1), assignment.FindStringSubmatch(line)
 		if m == nil {
-			return nil, fmt.Errorf("%s: expected NAME = VALUE as in postgresql.conf; put a value with spaces in single quotes, and # before a comment", where)
+			unquoted := line[:strings.IndexAny(line+"#", "'#")]
+			return nil, fmt.Errorf("%s: expected NAME = VALUE as in postgresql.conf; put a value with spaces in single quotes, and # before a comment%s",
+				where, textin.LookAlikeHint(unquoted))
+		}
+		if textin.IndexInvalid(m[2]+m[3]+m[4]) >= 0 {
+			return nil, fmt.Errorf("%s: %w", where, textin.ErrNotUTF8)
 		}
 		quoted := escape.ReplaceAllStringFunc(m[2], unescape)
 		parameters = append(parameters, Parameter{

@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -34,8 +32,8 @@ func ServeCommand(a *app.App) *cobra.Command {
 and accepts PostgreSQL clients. A process that dies is restarted. Ctrl-C shuts
 the server down. A design with replicas also prints a read-only port.
 
-Connect as user postgres to database postgres. Listening on any address other
-than loopback requires a password.`,
+Connect as user postgres to database postgres. Without a password, only your own
+account can connect, and only on loopback.`,
 		Example: `  tornpage serve quorum --data DIR --port 5433
   tornpage serve local --data DIR --cache shmem --set shared_buffers=1GB`,
 		Args: app.Exactly(1, "a design, such as local"),
@@ -100,19 +98,17 @@ func (f *serveFlags) resolve(envPassword string) (err error) {
 // readPassword returns the only line of a file.
 func readPassword(path string) (string, error) {
 	const maxSize = 4096
-	file, err := os.Open(path)
+	data, err := textin.ReadFile(path, 1<<20)
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = file.Close() }()
-	data, err := io.ReadAll(io.LimitReader(file, maxSize+1))
-	if err != nil {
-		return "", err
-	}
-	text, err := textin.Transcode(string(data))
+	text, err := textin.Decode(string(data))
 	password := strings.Trim(text, "\n")
 	if err != nil || password == "" || len(data) > maxSize || strings.Contains(password, "\n") {
 		return "", fmt.Errorf("%s: expected a password on one line of at most %d bytes", path, maxSize)
+	}
+	if at := textin.IndexInvalid(text); at >= 0 {
+		return "", fmt.Errorf("%s:%d: %w", path, 1+strings.Count(text[:at], "\n"), textin.ErrNotUTF8)
 	}
 	return password, nil
 }
@@ -129,6 +125,9 @@ func printServeEvent(a *app.App, e serve.Event) {
 		fmt.Fprintf(a.Out, "%-12s pid %-8d log %s\n", e.Process, e.PID, e.Log)
 	case serve.Ready:
 		fmt.Fprintf(a.Out, "%s %s\n", a.Paint(app.Green, "Ready:"), e.URL)
+		if strings.Contains(e.URL, "passfile=") { // the usual psql command would ask for a password
+			fmt.Fprintf(a.Out, "Connect with: psql '%s'\n", e.URL)
+		}
 	case serve.ReadOnly:
 		fmt.Fprintf(a.Out, "%s %s\n", a.Paint(app.Green, "Read-only:"), e.URL)
 	case serve.Exited:

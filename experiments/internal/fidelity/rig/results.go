@@ -87,6 +87,9 @@ func (all *setups) addResult(line string) error {
 		rigcase.Result
 		Case *string `json:"case"` // an empty case is valid, but a missing one is not
 	}
+	if textin.IndexInvalid(line) >= 0 {
+		return textin.ErrNotUTF8
+	}
 	r.IdleCores = rigcase.MinIdleCores // if the line does not say
 	if err := json.Unmarshal([]byte(line), &r); err != nil {
 		return fmt.Errorf("expected one JSON object on each line, as the rig prints them: %w", err)

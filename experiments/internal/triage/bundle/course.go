@@ -156,12 +156,7 @@ func parseCourse(s *section) (*Course, error) {
 		{"every ", func(v string) (err error) { c.Every, err = strconv.ParseUint(v, 10, 64); return err }},
 		{"processes ", func(v string) error { c.Who = strings.Fields(v); return nil }},
 	}
-	previous := 0
 	for number, line := range s.lines() {
-		if len(head) == 0 && c.Every > 0 && uint64(len(c.digests)) == c.Events/c.Every && number > previous+1 {
-			break // the section is complete; what follows a blank line is the rest of a mail
-		}
-		previous = number
 		if len(head) > 0 {
 			value, ok := strings.CutPrefix(line+" ", head[0].key)
 			if !ok || head[0].read(strings.TrimSpace(value)) != nil {

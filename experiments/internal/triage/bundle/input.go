@@ -58,8 +58,9 @@ func (in *Input) parse(data []byte) (err error) {
 // error concerns one setting or step.
 func (in *Input) Locate(err error) error { return faults.Locate(in.file, in.planText, err) }
 
-// Is reports whether text holds a bundle, judging by its header line.
-func Is(text []byte) bool {
-	doc, err := textin.Extract(string(text))
-	return err == nil && (doc.Kind == "bundle" || strings.HasPrefix(string(text), header))
+// Is reports whether data holds a bundle, judging by its header line.
+func Is(data []byte) bool {
+	const headBytes = 4096
+	head, err := textin.Decode(string(data[:min(len(data), headBytes)]))
+	return err == nil && strings.HasPrefix(firstLine(head), header)
 }

@@ -19,6 +19,9 @@ import (
 // MaxText is how many bytes a bundle may have.
 const MaxText = 64 << 20
 
+// maxLines bounds the memory for the lines of a bundle. One of the largest size has fewer.
+const maxLines = 4_000_000
+
 // section is a part of a bundle's file.
 type section struct {
 	file, name string
@@ -45,8 +48,7 @@ func (s *section) errorf(number int, format string, args ...any) error {
 	return fmt.Errorf("%s:%d: section %s: %s", s.file, s.before+number+1, s.name, fmt.Sprintf(format, args...))
 }
 
-// Parse reads a bundle; file is its name for errors. The text may be in any
-// common encoding, and inside Markdown or a mail.
+// Parse reads a bundle; file is its name for errors.
 func Parse(file string, text []byte) (*Bundle, error) {
 	sections, err := splitSections(file, text)
 	if err != nil {
@@ -55,21 +57,30 @@ func Parse(file string, text []byte) (*Bundle, error) {
 	return readSections(file, sections)
 }
 
-func splitSections(file string, text []byte) ([]*section, error) {
-	if len(text) > MaxText {
+func splitSections(file string, data []byte) ([]*section, error) {
+	if len(data) > MaxText {
 		return nil, fmt.Errorf("%s: larger than the limit of %d MiB for a bundle", file, MaxText>>20)
 	}
-	doc, err := textin.Extract(string(text))
+	text, err := textin.Decode(string(data))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	if doc.Kind == "plan" { // the bundle's own header is damaged or missing
-		doc = textin.Document{Body: strings.Join(append(doc.Before, doc.Body), "\n")}
+	if strings.Count(text, "\n") > maxLines {
+		return nil, fmt.Errorf("%s: the text has more than %d million lines, which is the limit", file, maxLines/1_000_000)
 	}
-	if err := checkHeader(doc.Body); err != nil {
-		return nil, fmt.Errorf("%s:%d: %w", file, len(doc.Before)+1, err)
+
+	if err := checkHeader(firstLine(text)); err != nil {
+		return nil, fmt.Errorf("%s:1: %w", file, err)
 	}
-	return sectionsOf(file, strings.Repeat("\n", len(doc.Before))+doc.Body)
+	return sectionsOf(file, text)
+}
+
+// firstLine returns the first line that is not blank, in lower case and with single spaces.
+func firstLine(text string) string {
+	const maxBytes = 200 // a file that is no bundle can be one long line
+	text = strings.TrimSpace(text)
+	line, _, _ := strings.Cut(text[:min(len(text), maxBytes)], "\n")
+	return strings.ToLower(strings.Join(strings.Fields(line), " "))
 }
 
 var sectionMarker = regexp.MustCompile(`^-- (.*) --$`)
@@ -119,11 +130,10 @@ func readSections(file string, sections []*section) (*Bundle, error) {
 }
 
 // checkHeader reads the first line.
-func checkHeader(text string) error {
-	first, _, _ := strings.Cut(text, "\n")
-	rest, ok := strings.CutPrefix(strings.ToLower(strings.Join(strings.Fields(first), " ")), header)
+func checkHeader(first string) error {
+	rest, ok := strings.CutPrefix(first, header)
 	if !ok {
-		return fmt.Errorf("%.60q: expected %q", first, header+strconv.Itoa(Format))
+		return fmt.Errorf("%.60q: expected %q; if the bundle is inside another document, copy it out", first, header+strconv.Itoa(Format))
 	}
 	digits, _, _ := strings.Cut(rest, ":")
 	version, err := strconv.ParseUint(digits, 10, 31)

@@ -31,19 +31,22 @@ func TestPsqlFiles(t *testing.T) {
 		`SELECT :scale, 'a:scale', ":scale", $$:scale$$, E'\':scale' /* :scale */, 1::scale`://
 		`SELECT 7, 'a:scale', ":scale", $$:scale$$, E'\':scale' /* :scale */, 1::scale`,
 
-		"SELECT 'a\r\nb\rc',\r\n2; -- x\r\nSELECT 3":       "SELECT 'a\r\nb\rc',\n2|SELECT 3",
-		"-- x\rSELECT 1;\r\\set a 1\rSELECT :a;\r\\oops\r": `init.sql:5: \oops is not supported`,
-		"COPY t FROM stdin CSV;\n\"a\rb\"\n\\.\n":          "COPY t FROM stdin CSV\"a\rb\"\n",
-		"COPY t FROM stdin;\r\r\n1\r\r\n\\.\r\r\n":         "COPY t FROM stdin1\r\n",
+		"SELECT 'a\r\nb\rc',\r\n2; -- x\r\nSELECT 3":        "SELECT 'a\r\nb\rc',\n2|SELECT 3",
+		"-- x\rSELECT 1;\r\\set a 1\rSELECT :a;\r\\oops\r":  `init.sql:5: \oops is not supported`,
+		"COPY t FROM stdin CSV;\n\"a\rb\"\n\\.\n":           "COPY t FROM stdin CSV\"a\rb\"\n",
+		"COPY t FROM stdin CSV;\r\n\"a\r\r\nb\"\r\n\\.\r\n": "COPY t FROM stdin CSV\"a\r\r\nb\"\r\n",
 
-		"SET client_encoding = 'LATIN2';\nSELECT '\xb3'":                        utf8 + "SELECT 'ł'",
-		"SET client_encoding TO sjis;\nSELECT E'\x95\x5c'":                      utf8 + "SELECT E'表'", // the second byte is a backslash
-		"\\encoding KOI8-R\nSELECT '\xd1';\nSET NAMES 'UTF8';\nSELECT 'é'":      "SELECT 'я'|" + utf8 + "SELECT 'é'",
-		"\ufeffSET client_encoding = 'LATIN1';\nSELECT 'é'":                     utf8 + "SELECT 'é'",
-		"SELECT '\nSET client_encoding = latin1;\né'":                           "SELECT '\nSET client_encoding = latin1;\né'",
-		"SET client_encoding = 'EUC_TW';\nSELECT 1":                             utf8 + "SELECT 1",
-		"SET client_encoding = 'EUC_TW';\nSELECT '\xc4\xa1'":                    "init.sql:1: encoding EUC_TW: not supported",
-		"SET client_encoding = 'WIN1252';\nSELECT 1;\nSELECT '\x81'; SELECT 2;": "init.sql:1: encoding WIN1252: 2 lines further on",
+		"-- caf\xe9\nSELECT /* \xe9 */ 'é\u00a0'; -- \xe9":    "SELECT /* ? */ 'é\u00a0'",
+		"\xff\xfeS\x00E\x00L\x00E\x00C\x00T\x00 \x00\xe9\x00": "SELECT é",
+		"SELECT 1;\nSELECT\n'a\n\xe9\n'":                      "init.sql:4: the line has a byte that is not UTF-8",
+		"COPY t FROM stdin;\na\n\xe9\n\\.\n":                  "init.sql:3: the line has a byte that is not UTF-8",
+		"SELECT 1;\n\\set a\xe9 1":                            "init.sql:2: the line has a byte that is not UTF-8",
+
+		"SET client_encoding = 'LATIN1';\n-- \xe9\nSELECT 1": utf8 + "SELECT 1",
+		"\\encoding KOI8-R\nSET NAMES 'UTF8';\nSELECT 'é'":   utf8 + "SELECT 'é'",
+		"SELECT '\nSET client_encoding = latin1;\né'":        "SELECT '\nSET client_encoding = latin1;\né'",
+		"SET client_encoding = 'LATIN2';\nSELECT '\xb3'":     "init.sql:2: the line is not ASCII, and the file declares the encoding LATIN2",
+		"\\encoding LATIN1\nSELECT 'é'":                      "init.sql:2: the line is not ASCII",
 	} {
 		got := load(contents)
 		if strings.HasPrefix(want, "init.sql") {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"tornpage/internal/sysmem"
+	"tornpage/internal/textin"
 	"tornpage/internal/textin/linelimit"
 )
 
@@ -98,7 +99,6 @@ type conditional struct {
 type parser struct {
 	Script
 	scanner
-	decoder
 	dialect   Dialect
 	dump      bool // the file contains the output of pg_dump
 	open      []conditional
@@ -121,7 +121,7 @@ func ParseAll(file, contents string, dialect Dialect) (_ *Script, errs []*LineEr
 		err := fmt.Errorf("the line is longer than %d MiB, which is the limit", long.Limit>>20)
 		return &p.Script, []*LineError{p.locate(long.Line, err)}
 	}
-	text, err := p.start(contents)
+	text, err := textin.ToUTF8(contents)
 	if err != nil {
 		return &p.Script, []*LineError{p.locate(1, err)}
 	}
@@ -132,7 +132,9 @@ func ParseAll(file, contents string, dialect Dialect) (_ *Script, errs []*LineEr
 		if p.rest[0] == '\\' {
 			parse = p.parseMeta
 		}
-		if err := parse(); err != nil {
+		if err := parse(); p.encodingErr != nil {
+			return &Script{file: file}, append(errs, p.locate(p.encodingErr.Line, p.encodingErr.Err))
+		} else if err != nil {
 			errs = append(errs, p.locate(line, err))
 		}
 		if err := sysmem.Check(memoryPerCommand * int64(len(p.commands))); err != nil {
@@ -163,8 +165,8 @@ func (p *parser) parseSQL() (err error) {
 	if copyFromStdin.MatchString(c.Text) {
 		c.CopyData, err = p.copyData()
 	} else if m := setEncoding.FindStringSubmatch(c.Text); m != nil {
-		c.Text = "SET client_encoding = 'UTF8'" // the server gets the converted text
-		err = p.declare(m[1], &p.scanner)
+		c.Text = "SET client_encoding = 'UTF8'" // the server accepts no other
+		p.declareEncoding(m[1])
 	}
 	c.references = findReferences(c.Text, p.dialect == Pgbench)
 	p.commands = append(p.commands, c)
@@ -202,7 +204,8 @@ func (p *parser) parseMeta() (err error) {
 	case "restrict", "unrestrict": // pg_dump's guard against commands hidden in a dump
 		return nil
 	case "encoding":
-		return p.declare(args, &p.scanner)
+		p.declareEncoding(args)
+		return nil
 	case "connect":
 		return p.parseConnect()
 	default:

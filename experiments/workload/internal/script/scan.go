@@ -17,13 +17,16 @@ type scanner struct {
 	rest    string
 	line    int
 	newline string // what line numbers count: LF, or CR in a file without LF
+
+	otherEncoding string     // the declared encoding, unless it is UTF-8
+	encodingErr   *LineError // the first one; it has no File
 }
 
 func newScanner(text string) scanner {
 	if !strings.Contains(text, "\n") {
-		return scanner{text, 1, "\r"}
+		return scanner{rest: text, line: 1, newline: "\r"}
 	}
-	return scanner{text, 1, "\n"}
+	return scanner{rest: text, line: 1, newline: "\n"}
 }
 
 func (s *scanner) take(n int) string {
@@ -41,7 +44,7 @@ func (s *scanner) takeToLineEnd() string {
 }
 
 func (s *scanner) takeLineEnd() string {
-	for _, end := range [...]string{"\n", "\r\n", "\r\r\n", "\r"} { // the third is CRLF that was converted twice
+	for _, end := range [...]string{"\n", "\r\n", "\r"} {
 		if strings.HasPrefix(s.rest, end) {
 			return s.take(len(end))
 		}
@@ -71,6 +74,7 @@ func (s *scanner) metaLine() string {
 	parts := []string{s.take(1)}
 	for {
 		line, continued := strings.CutSuffix(s.takeToLineEnd(), `\`)
+		s.checkEncoding(line)
 		parts = append(parts, line, " ")
 		if !continued {
 			return strings.Join(parts, "")
@@ -102,7 +106,12 @@ func (s *scanner) statement() (string, error) {
 			return "", errors.New("unterminated string, identifier or comment")
 		}
 		token := s.take(length)
-		empty = empty && (strings.HasPrefix(token, "/*") || strings.TrimSpace(token) == "")
+		if strings.HasPrefix(token, "/*") {
+			token = strings.ToValidUTF8(token, "?") // the server checks comments too
+		} else {
+			s.checkEncoding(token)
+			empty = empty && strings.TrimSpace(token) == ""
+		}
 		switch {
 		case strings.EqualFold(token, "atomic") && beginAtomic.MatchString(text.String()), blocks > 0 && strings.EqualFold(token, "case"):
 			blocks++
@@ -178,12 +187,13 @@ func (s *scanner) copyData() (string, error) {
 	if after := strings.TrimSpace(s.takeToLineEnd()); after != "" && !strings.HasPrefix(after, "--") {
 		return "", errors.New("COPY FROM STDIN must end its line")
 	}
-	lineEnd := s.takeLineEnd()
+	s.takeLineEnd()
 	for data := s.rest; s.rest != ""; {
-		if end := len(data) - len(s.rest); strings.TrimSpace(s.takeLine()) == `\.` {
-			if lineEnd == "\r\r\n" {
-				return strings.ReplaceAll(data[:end], lineEnd, "\r\n"), nil
-			}
+		end := len(data) - len(s.rest)
+		line := s.takeToLineEnd()
+		s.checkEncoding(line)
+		s.takeLineEnd()
+		if strings.TrimSpace(line) == `\.` {
 			return data[:end], nil
 		}
 	}

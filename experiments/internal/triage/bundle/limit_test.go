@@ -1,4 +1,4 @@
-package textin
+package bundle
 
 import (
 	"strings"
@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestExtractLimitsLines(t *testing.T) {
-	_, err := Extract("tornpage plan 1" + strings.Repeat("\n", maxLines+1))
+func TestParseLimitsLines(t *testing.T) {
+	_, err := Parse("x", []byte(header+"1"+strings.Repeat("\n", maxLines+1)))
 	require.ErrorContains(t, err, "more than 4 million lines")
 }
