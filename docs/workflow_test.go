@@ -28,6 +28,22 @@ func TestWorkflows(t *testing.T) {
 	require.NoError(t, err, "%s", output)
 }
 
+// For go-version-file, setup-go installs the oldest release that go.mod allows, which is too old for some examples.
+func TestWorkflowsUseAVerifiedGoRelease(t *testing.T) {
+	edits, err := os.ReadFile("../experiments/simtest/plaingo/internal/overlay/edits.go")
+	require.NoError(t, err)
+	verified := string(regexp.MustCompile(`var verified = .*`).Find(edits))
+
+	workflows, _ := filepath.Glob("../.github/workflows/*.yml")
+	for _, file := range append(workflows, "ci.md") {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		version := regexp.MustCompile(`go-version: "(.*?)"`).FindSubmatch(text)
+		require.NotNil(t, version, file)
+		require.Contains(t, verified, `"go`+string(version[1])+`"`, file)
+	}
+}
+
 // A test that hangs must reach its own timeout, which prints its stacks, before the workflow ends its step.
 func TestSoakTimeoutsFitTheWorkflow(t *testing.T) {
 	matches := func(file, pattern string) [][]string {

@@ -18,5 +18,5 @@ jobs:
           fetch-depth: 0 # the API is compared with earlier commits
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: "1.26.8" # go.mod names the oldest release, not one that plaingo has verified
       - run: .ci/run --install

@@ -19,7 +19,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: "1.26.8" # go.mod names the oldest release, not one that plaingo has verified
       - run: go run ./cmd/tornpage play --source . --out site
       - uses: actions/upload-pages-artifact@v4
         with:

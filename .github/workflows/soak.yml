@@ -32,7 +32,7 @@ jobs:
           fetch-depth: 0 # the examples of earlier releases are run
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: "1.26.8" # go.mod names the oldest release, not one that plaingo has verified
       - run: sudo apt-get update && sudo apt-get install -y postgresql mariadb-server redis-server sqlite3 sysbench fuse3 xfsprogs btrfs-progs
       # Some steps mount loop devices. Each has a machine to itself, so the budgets are larger than the defaults.
       - run: sudo env "PATH=$PATH" SOAK_TIME=30s SOAK_CASES=1000 SOAK_CONTRACT_SEEDS=100 .ci/soak "$STEP" | tee soak.log
