@@ -13,6 +13,13 @@ spec:
   parallelism: 4
   backoffLimitPerIndex: 3
   podReplacementPolicy: Failed # a replacement waits until the old pod has stopped writing
+  podFailurePolicy:
+    rules:
+      - action: Ignore # an eviction or a preemption uses no retry
+        onPodConditions:
+          - type: DisruptionTarget
+      - action: FailJob # invalid arguments would fail again
+        onExitCodes: { operator: In, values: [64] }
   template:
     spec:
       restartPolicy: Never
@@ -26,8 +33,14 @@ spec:
             - |
               shard=$((JOB_COMPLETION_INDEX + 1))
               mkdir -p shards
+              ./tornpage "$@" --shard "$shard/$SHARDS" --resume "shards/$shard.shard" &
+              pid=$!
+              # Only this shell gets SIGTERM. A stopped shard is unfinished, whatever it has found.
+              trap 'kill $pid; wait $pid || true; exit 143' TERM
+              code=0
+              wait $pid || code=$?
               # Exit code 1 is a finished hunt that found failures; merge reports them.
-              ./tornpage "$@" --shard "$shard/$SHARDS" --resume "shards/$shard.shard" || [ $? -eq 1 ]
+              [ $code -eq 1 ] || exit $code
             - sh
           args: [hunt, quorum/bank, --seeds, "100000"]
           env:
