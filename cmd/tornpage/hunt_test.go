@@ -142,8 +142,10 @@ func TestHuntShrinks(t *testing.T) {
 	require.Contains(t, story, "local/register seed 9:")
 	require.Regexp(t, `passes: +with fpw=on`, story)
 	require.Contains(t, found.String(), "checksums=off")
+	before := fileText(t, "failures/local-register-9.bundle")
 	stdout, _, _ = call("shrink", "failures/local-register-9.bundle", "--tries", "5")
-	require.NotContains(t, stdout, "failures/local-register-9.bundle", "the input is not overwritten")
+	require.Contains(t, stdout, "failures/local-register-9-2.bundle")
+	require.Equal(t, before, fileText(t, "failures/local-register-9.bundle"), "the input is not overwritten")
 }
 
 func TestResumeKeepsTheStrategy(t *testing.T) {

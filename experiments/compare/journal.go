@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"tornpage/internal/outfile"
 	"tornpage/internal/textin/linelimit"
 )
 
@@ -51,7 +52,7 @@ func OpenJournal(path, identity string) (*Journal, error) {
 	if err != nil {
 		return nil, err
 	}
-	if j.f, err = os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o644); err != nil {
+	if j.f, err = os.OpenFile(path, os.O_CREATE|os.O_WRONLY, outfile.Permitted(0o644)); err != nil {
 		return nil, err
 	}
 	if err = j.f.Truncate(whole); err == nil {
@@ -137,14 +138,20 @@ func Once[T any](j *Journal, name string, measure func() (T, error)) (v T, err e
 	if v, err = measure(); err != nil || j == nil {
 		return v, err
 	}
-	raw, err := json.Marshal(v)
+	return v, j.Store(name, v)
+}
+
+// Store records a result. It takes the place of an earlier one with the same name.
+func (j *Journal) Store(name string, result any) error {
+	raw, err := json.Marshal(result)
 	if err != nil {
-		return v, err
+		return err
 	}
 	line, err := json.Marshal(journalLine{name, raw})
 	if err != nil {
-		return v, err
+		return err
 	}
+
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.have == nil {
@@ -153,5 +160,5 @@ func Once[T any](j *Journal, name string, measure func() (T, error)) (v T, err e
 	if j.have[name] = raw; j.f != nil {
 		_, err = j.f.Write(append(line, '\n'))
 	}
-	return v, err
+	return err
 }

@@ -61,6 +61,9 @@ func (s *session) runControls(r *crash.Recording, searchTime time.Duration) {
 			s.t.Logf("control: %s", c.Text)
 		}
 	}
+	if crash.IsUndecided(controls) {
+		s.t.Error("crashtest: undecided: the check accepts an empty directory; let it fail if a file or acknowledged work is missing")
+	}
 }
 
 // userFlags returns the flags that can decide whether a test reaches its call of Run.

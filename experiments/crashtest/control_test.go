@@ -30,9 +30,6 @@ func TestControls(t *testing.T) {
 				return nil
 			}
 		}, rejected},
-		{"blind", func(_ *testing.T, test *crashtest.Test) {
-			test.Check = func(*crashtest.FS, []string) error { return nil }
-		}, "warning: coverage is incomplete: the check also passes on an empty directory"},
 		{"differs in the copy", func(_ *testing.T, test *crashtest.Test) {
 			if os.Getenv("CRASHTEST_WORKLOAD") != "" {
 				test.Check = func(*crashtest.FS, []string) error { return errors.New("another key") }
@@ -53,6 +50,16 @@ func TestControls(t *testing.T) {
 			require.Contains(t, result.logs, c.want)
 		})
 	}
+}
+
+func TestBlindCheckDoesNotPass(t *testing.T) {
+	test := saveConfig(safeSave)
+	test.Check = func(*crashtest.FS, []string) error { return nil }
+
+	result := observe(t, test)
+
+	require.Contains(t, result.failure, "undecided: the check accepts an empty directory")
+	require.Contains(t, result.logs, "warning: coverage is incomplete: the check also passes on an empty directory")
 }
 
 func TestRequireComplete(t *testing.T) {

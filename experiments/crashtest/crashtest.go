@@ -67,8 +67,9 @@ type Test struct {
 	RecoverDir func(dir string) error
 
 	// SkipControls is for a test that must not run twice. Otherwise Run follows a pass with images
-	// that the check must reject, and logs a warning if it accepts them. It checks them in a copy of
-	// the test process, which runs the test function up to this call, and then Setup and Workload.
+	// that the check must reject, and logs a warning if it accepts them. The test fails if the check
+	// accepts an empty directory. The controls are checked in a copy of the test process,
+	// which runs the test function up to this call, and then Setup and Workload.
 	SkipControls bool
 	// RequireComplete makes Run fail the test if its coverage is incomplete: the check accepts a
 	// control, the controls cannot run, or the recording misses something. The flag
@@ -228,17 +229,15 @@ func (s *session) save(f *Finding) string {
 	}
 	var text bytes.Buffer
 	_ = crash.Encode(&text, crash.Label{Test: s.t.Name()}, f.failure.Image) // a buffer does not fail
-	data := text.Bytes()
-	file := filepath.Join(s.savedDir(), fmt.Sprintf("%.4x.jsonl", sha256.Sum256(data)))
-	err := os.MkdirAll(s.savedDir(), 0o755)
-	if err == nil {
-		err = outfile.WriteBytes(file, data)
-	}
+	stem := filepath.Join(s.savedDir(), fmt.Sprintf("%.4x", sha256.Sum256(text.Bytes())))
+
+	outfile.KeepPrivate() // the recording holds the data of every file
+	stem, err := outfile.WriteNew(stem, outfile.Part{Extension: ".jsonl", Content: outfile.Text(text.String())})
 	if err != nil {
 		s.t.Logf("cannot save the recording: %v", err)
 		return ""
 	}
-	return file
+	return filepath.FromSlash(stem) + ".jsonl"
 }
 
 func (s *session) load(file string) (test string, img crash.Image) {

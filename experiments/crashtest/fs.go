@@ -345,5 +345,5 @@ func (d dirFS) Open(name string) (fs.File, error) {
 func (f *FS) Export(dir string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return crash.Export(f.state, dir, !f.real)
+	return crash.ExportPrivately(f.state, dir, !f.real)
 }

@@ -49,7 +49,19 @@ func (s Site) Write(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(s)) {
+
+	// Without an index, the files in dir are somebody else's. So the index is written first.
+	names := slices.Sorted(maps.Keys(s))
+	if _, err := os.Stat(filepath.Join(dir, indexFile)); err != nil {
+		for _, name := range names {
+			if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
+				return fmt.Errorf("%s exists and was not written by tornpage play", filepath.Join(dir, name))
+			}
+		}
+		names = slices.Insert(names, 0, indexFile)
+	}
+
+	for _, name := range names {
 		if err := outfile.WriteBytes(filepath.Join(dir, name), s[name]); err != nil {
 			return err
 		}

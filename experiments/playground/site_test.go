@@ -23,6 +23,10 @@ func TestWriteReplacesOnlyAPlayground(t *testing.T) {
 	kept, err := os.ReadFile(index)
 	require.NoError(t, err)
 	require.Equal(t, "course page", string(kept))
+
+	require.NoError(t, os.Rename(index, filepath.Join(dir, "plans.txt")))
+	site["plans.txt"] = nil
+	require.ErrorContains(t, site.Write(dir), "plans.txt exists and was not written by tornpage play")
 }
 
 func TestCoreBuildOmitsSQL(t *testing.T) {

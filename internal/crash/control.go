@@ -19,6 +19,14 @@ type Control struct {
 	Files  []Name `json:"files,omitempty"` // of damaged_files: those whose damage the check accepts
 }
 
+// EmptyDirectory is the name of the control that a check must not accept: a pass would prove nothing.
+const EmptyDirectory = "empty_directory"
+
+// IsUndecided reports whether the check has accepted the control EmptyDirectory.
+func IsUndecided(controls []Control) bool {
+	return slices.ContainsFunc(controls, func(c Control) bool { return c.Name == EmptyDirectory && c.IsGap })
+}
+
 // Promises holds what the user has said about a program, because no recording shows it.
 type Promises struct {
 	// AtomicOnly means that a crash may undo any update, but must not leave one half done.
@@ -39,7 +47,8 @@ func (r *Recording) Controls(promises Promises, harshest Model, limit int, seed 
 	}
 
 	if c.AtomicOnly {
-		c.tryBrokenFiles(limit)
+		c.tryDamagedFiles(limit) // lost work is allowed, and the syncs may serve only durability
+		c.tryEmptyDirectory()
 		return c.results
 	}
 
@@ -51,11 +60,10 @@ func (r *Recording) Controls(promises Promises, harshest Model, limit int, seed 
 	if slices.ContainsFunc(c.results, func(result Control) bool { return !result.IsGap }) {
 		c.tryLateAcks(harshest, limit, seed)
 		c.tryDoubtfulAcks(harshest, limit)
-	} else {
-		c.tryEmptyDirectory()
 	}
 
 	c.tryDamagedFiles(limit)
+	c.tryEmptyDirectory()
 	return c.results
 }
 
@@ -227,26 +235,20 @@ func (c *controller) emptyDirectory() Image {
 	return img.Damaged(everything)
 }
 
-// tryEmptyDirectory looks for the reason why a check has accepted everything so far.
+// tryEmptyDirectory comes last, because it needs the verdicts of the other controls.
 func (c *controller) tryEmptyDirectory() {
-	if img := c.emptyDirectory(); img.State.hash != c.Initial().State.hash && c.accepts(img) {
-		c.report("empty_directory", true, "the check also passes on an empty directory; make sure that it reads the crash image")
-	}
 	c.images = 0
-}
+	isEmpty := func(img Image) bool { return len(maps.Collect(img.State.List(Root))) == 0 }
 
-// tryBrokenFiles is the control for a program that promises only atomicity. Lost work is
-// allowed then, and its syncs may serve only durability. But the check must still reject something.
-func (c *controller) tryBrokenFiles(limit int) {
-	c.tryDamagedFiles(limit)
-	if slices.Contains(slices.Collect(maps.Values(c.verdicts)), false) {
+	// A correct program may leave an empty directory. Its check must then reject something else.
+	promisesFiles := !c.AtomicOnly && len(c.commits()) > 0
+	mayBeEmpty := isEmpty(c.Final()) || isEmpty(c.Initial()) && !promisesFiles
+	if mayBeEmpty && slices.Contains(slices.Collect(maps.Values(c.verdicts)), false) {
 		return
 	}
 
 	if c.accepts(c.emptyDirectory()) {
-		c.report("empty_directory", true, "the check rejects no damage, not even an empty directory; make sure that it reads the crash image")
-	} else {
-		c.report("empty_directory", false, "the check failed, as it should, on an empty directory")
+		c.report(EmptyDirectory, true, "the check also passes on an empty directory; make sure that it reads the crash image")
 	}
 }
 

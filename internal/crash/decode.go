@@ -234,7 +234,7 @@ func (d *decoder) decodeHeader(line []byte) error {
 		return errNoHeader
 	} else if !utf8.Valid(line) {
 		return textin.ErrNotUTF8
-	} else if err := checkTexts(d.header.Test, d.header.Check, d.header.Message, string(d.header.Dir), d.header.Context); err != nil {
+	} else if err := checkTexts(d.header.Test, d.header.Message, string(d.header.Dir), d.header.Context); err != nil {
 		return err
 	} else if err := CheckSectorSize(cmp.Or(d.header.SectorSize, DefaultSectorSize)); err != nil {
 		return err

@@ -77,7 +77,7 @@ func Export(s *State, dir string, accessible bool) error {
 	if existing, _ := os.ReadDir(dir); len(existing) > 0 {
 		return fmt.Errorf("cannot export to %s: it is not empty; remove it or choose another directory", dir)
 	}
-	if err := os.MkdirAll(dir, 0o777); err != nil {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 	dir, err := RealPath(dir)
@@ -90,6 +90,15 @@ func Export(s *State, dir string, accessible bool) error {
 		root.inode = s.Inode(Root)
 	}
 	return m.update(s, root)
+}
+
+// ExportPrivately is Export for a directory that only its owner may enter. The original
+// may have been protected by the directories above it.
+func ExportPrivately(s *State, dir string, accessible bool) error {
+	if err := Export(s, dir, accessible); err != nil {
+		return err
+	}
+	return os.Chmod(dir, 0o700)
 }
 
 // Show makes the directory hold a state, which must not be modified afterwards.

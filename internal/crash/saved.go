@@ -28,11 +28,10 @@ const (
 // needs a second copy of a large write.
 const dataPerLine = 256 << 10
 
-// Label says where a saved image came from. Nothing in it is ever executed.
+// Label says where a saved image came from. It holds no command, because one may contain a password.
 type Label struct {
 	Test    string `json:"test"`             // the name of a Go test
-	Check   string `json:"check,omitzero"`   // the command that failed
-	Message string `json:"message,omitzero"` // how it failed
+	Message string `json:"message,omitzero"` // how the check failed
 	Dir     Name   `json:"dir,omitzero"`     // the path at which the workload saw its directory
 }
 

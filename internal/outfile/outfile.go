@@ -1,7 +1,8 @@
-// Package outfile writes output files atomically, and checks before long work
-// starts that they can be written.
+// Package outfile writes output files, and checks before long work starts that they
+// can be written. Create and Write replace a file that the user has named. Every
+// other file is saved with WriteNew, which replaces nothing.
 //
-// Data goes to a temporary file beside the target, which is synced and renamed
+// To replace a file, data goes to a temporary file beside it, which is synced and renamed
 // over it, so a failed or interrupted write leaves the old contents. Symbolic
 // links are followed and permissions kept. Devices and pipes are written directly.
 package outfile
@@ -11,10 +12,12 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 )
 
@@ -54,15 +57,23 @@ func (f *File) open() (err error) {
 			return err
 		}
 	}
-	if f.file, err = createTemp(filepath.Dir(f.target)); err == nil && old != nil {
-		_ = f.file.Chmod(old.Mode().Perm()) // some file systems have no permissions
+
+	if old == nil {
+		f.file, err = createTemp(f.target, Permitted(0o666))
+	} else if f.file, err = createTemp(f.target, 0o600); err == nil {
+		_ = f.file.Chmod(Permitted(old.Mode().Perm())) // some file systems have no permissions
 	}
 	return err
 }
 
 // createTemp differs from os.CreateTemp in that the umask decides the permissions.
-func createTemp(dir string) (*os.File, error) {
-	return os.OpenFile(filepath.Join(dir, ".tornpage-"+rand.Text()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+func createTemp(target string, mode fs.FileMode) (*os.File, error) {
+	return os.OpenFile(filepath.Join(filepath.Dir(target), tempPrefix(target)+rand.Text()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+}
+
+// tempPrefix starts the name of every temporary file for a target, whose own name may be too long to be a part of it.
+func tempPrefix(target string) string {
+	return fmt.Sprintf(".tornpage-%08x-", crc32.ChecksumIEEE([]byte(filepath.Base(target))))
 }
 
 // isStream reports whether a file must not be replaced: a device, a pipe, or
@@ -89,6 +100,21 @@ func (f *File) Commit() error {
 	if err == nil && f.target != "" {
 		err = os.Rename(f.file.Name(), f.target)
 	}
+	return writeError(f.name, err)
+}
+
+// Publish makes what has been written visible under the file's name. Later writes are appended to it.
+func (f *File) Publish() (err error) {
+	if f.target == "" {
+		return writeError(f.name, f.Flush())
+	}
+	if err := f.Commit(); err != nil {
+		return err
+	}
+
+	f.target = ""
+	f.file, err = os.OpenFile(f.name, os.O_WRONLY|os.O_APPEND, 0)
+	f.Reset(f.file)
 	return writeError(f.name, err)
 }
 
@@ -132,16 +158,26 @@ func WriteBytes(name string, data []byte) error {
 	})
 }
 
-// Check returns an error if the file could not be written. It changes nothing.
+// Check returns an error if the file could not be written. It changes nothing,
+// but removes the temporary files that a killed writer of this file has left.
 func Check(name string) error {
 	if info, err := os.Stat(name); err == nil && isStream(info) {
 		return nil // opening and closing a pipe would end its reader
 	}
 	f, err := Create(name)
-	if err == nil {
-		f.Discard()
+	if err != nil {
+		return err
 	}
-	return err
+	f.Discard()
+
+	dir := filepath.Dir(f.target)
+	entries, _ := os.ReadDir(dir) // writing does not need this permission
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), tempPrefix(f.target)) {
+			_ = os.Remove(filepath.Join(dir, e.Name()))
+		}
+	}
+	return nil
 }
 
 // CheckDir returns an error if files could not be written in dir, which need
@@ -154,7 +190,7 @@ func CheckDir(dir string) error {
 		}
 		existing = filepath.Dir(existing)
 	}
-	f, err := createTemp(existing)
+	f, err := createTemp(filepath.Join(existing, "probe"), 0o600)
 	if err == nil {
 		err = errors.Join(f.Close(), os.Remove(f.Name()))
 	}

@@ -62,3 +62,42 @@ func TestChecksChangeNothing(t *testing.T) {
 	require.Error(t, CheckDir("a/b"))
 	requireFiles(t, map[string]string{"a": "old"})
 }
+
+func TestCheckRemovesWhatAKilledWriterLeft(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile(tempPrefix("a")+"X", nil, 0o600))
+	require.NoError(t, os.WriteFile(tempPrefix("b")+"X", nil, 0o600))
+
+	require.NoError(t, Check("a"))
+
+	requireFiles(t, map[string]string{tempPrefix("b") + "X": ""})
+}
+
+func TestPartsOfAFailureBelongTogether(t *testing.T) {
+	t.Chdir(t.TempDir())
+	defer Reset()
+	Reserve("--html", "f-4.html")
+
+	for _, c := range []struct {
+		plan, bundle Content
+		want         string
+	}{
+		{Text("plan"), Text("bundle"), "f"},
+		{Text("plan"), Text("bundle"), "f"},
+		{Text("plan"), nil, "f"},
+		{Text("pla"), nil, "f-2"},
+		{nil, Text("other"), "f-3"},
+		{Text("plan 2"), nil, "f-5"},
+		{Text("pla"), Text("its bundle"), "f-2"},
+	} {
+		stem, err := WriteFailure("f", c.plan, c.bundle, nil)
+		require.NoError(t, err)
+		require.Equal(t, c.want, stem)
+	}
+
+	_, err := WriteFailure("g", func(io.Writer, string) error { return io.ErrShortWrite }, nil, nil)
+	require.ErrorIs(t, err, io.ErrShortWrite)
+	requireFiles(t, map[string]string{
+		"f.plan": "plan", "f.bundle": "bundle", "f-2.plan": "pla", "f-2.bundle": "its bundle", "f-3.bundle": "other", "f-5.plan": "plan 2",
+	})
+}

@@ -5,11 +5,16 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"tornpage/internal/outfile"
 )
 
 // ReadFile is os.ReadFile for a file that a user names. It refuses one above the limit, so
 // that a disk image given by mistake cannot exhaust the memory.
 func ReadFile(path string, limit int64) ([]byte, error) {
+	if err := outfile.ProtectInput(path); err != nil {
+		return nil, err
+	}
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err

@@ -60,6 +60,11 @@ var arrows = []arrow{
 		why:  "describing the executable needs only quoting",
 	},
 	{
+		from: "internal/textin",
+		may:  []string{"internal/outfile"},
+		why:  "a file that is read must not be replaced by an output",
+	},
+	{
 		from: "internal/filecache",
 		may:  []string{"internal/tempfile"},
 		why:  "a cache of files needs only the free disk space",

@@ -32,13 +32,15 @@ type Hunt struct {
 	Before *search.Totals
 	// KeepStatements fills Row.Statements, which costs a log of each run.
 	KeepStatements bool
+	// Progress, if set, is called after Each with the totals so far, which it must not keep. An error ends the hunt.
+	Progress func(*search.Totals) error
 }
 
 func (h Hunt) core() search.Hunt {
 	core := search.Hunt{
 		Scenario: Core(h.Scenario), From: h.From, Seeds: h.Seeds, Jobs: h.Jobs, Change: h.Change, Fixed: h.Fixed,
 		Each: h.Each, MaxEvents: h.MaxEvents, Before: h.Before, MarksOptional: h.MarksOptional,
-		Demands: demandsOf, KeepStatements: h.KeepStatements,
+		Demands: demandsOf, KeepStatements: h.KeepStatements, Progress: h.Progress,
 	}
 	if windows, ok := h.Strategy.(*Windows); ok {
 		core.Strategy = windows.core()

@@ -44,6 +44,8 @@ type Hunt struct {
 	Demands func(faults.Plan) []Demand
 	// KeepStatements fills Row.Statements, which costs a log of each run.
 	KeepStatements bool
+	// Progress, if set, is called after Each with the totals so far, which it must not keep. An error ends the hunt.
+	Progress func(*Totals) error
 }
 
 // Totals is what a hunt found.
@@ -164,10 +166,16 @@ func (h Hunt) take(t *tally, d done) error {
 		return d.err
 	}
 	t.add(d.row)
-	if h.Each == nil {
+	if h.Each != nil {
+		if err := h.Each(d.row); err != nil {
+			return err
+		}
+	}
+	if h.Progress == nil {
 		return nil
 	}
-	return h.Each(d.row)
+	t.finish(nil) // only the final totals list the missed marks
+	return h.Progress(&t.Totals)
 }
 
 // work runs seeds until none is left.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"tornpage/faults"
+	"tornpage/internal/outfile"
 )
 
 // BuiltinFile is the default of a File, for which the workload supplies the contents.
@@ -62,6 +63,9 @@ func (f File) readAndPin() (contents, pinned string, err error) {
 	}
 	if info, err := os.Stat(path); err == nil && (!info.Mode().IsRegular() || info.Size() > maxFileSize) {
 		return "", "", fmt.Errorf("%s: expected a regular file of at most %d MiB", path, maxFileSize>>20)
+	}
+	if err := outfile.ProtectInput(path); err != nil {
+		return "", "", err
 	}
 	data, err := os.ReadFile(path)
 	digest := sha256.Sum256(data)

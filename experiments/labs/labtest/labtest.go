@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -111,7 +112,7 @@ func abort(reason string) {
 	os.Exit(1)
 }
 
-// report shrinks a failing plan, writes base.plan and base.html, and explains the failure.
+// report shrinks a failing plan, saves it and its report under a free name that starts with base, and explains the failure.
 func report(t *testing.T, sc runner.Scenario, text, base string) error {
 	plan, err := faults.Parse(sc.Name, text)
 	if err != nil {
@@ -121,13 +122,14 @@ func report(t *testing.T, sc runner.Scenario, text, base string) error {
 		m, err := suite.Measure(sc, p, runner.Options{})
 		return runner.TracedOf(m), err
 	}
-	planFile, reportFile := base+".plan", base+".html"
-	command := "go test -plan " + planFile
-	if err := errors.Join(os.MkdirAll(failuresDir, 0o755), outfile.WriteBytes(planFile, []byte(text))); err != nil {
+
+	// The original is saved first, because a solution that hangs while it is shrunk ends the process.
+	original, err := outfile.WriteFailure(base+"-unshrunk", outfile.Text(text), nil, nil)
+	if err != nil {
 		return err
 	}
 	if m, err := trace(plan); err == nil && m.Why == sim.TooMany {
-		return fmt.Errorf("the run is too long to shrink; replay it with: %s", command)
+		return fmt.Errorf("the run is too long to shrink; replay it with: %s", replayCommand(original))
 	}
 	core := runner.Core(sc)
 	shrunk, err := shrink.Shrink(core, plan, shrink.Options{Tries: shrinkTries, Run: trace, Keep: []string{"timeout"}})
@@ -139,14 +141,21 @@ func report(t *testing.T, sc runner.Scenario, text, base string) error {
 		return err
 	}
 	b.Env.Replay = "go test -plan FILE"
-	page := b.Page(command)
+	page := b.Page("")
 	if page == nil {
 		return errors.New("the shrunk plan no longer fails")
 	}
+
 	text = faults.Print(m.Plan)
-	fmt.Fprintf(t.Output(), "%s\n\nShrunk plan:\n%s\nReplay with logs: %s\nReport: %s\n", explain(page), text, command, reportFile)
-	return errors.Join(outfile.WriteBytes(planFile, []byte(text)), outfile.Write(reportFile, page.HTML))
+	stem, err := outfile.WriteFailure(base, outfile.Text(text), nil, func(w io.Writer, stem string) error { return b.Page(replayCommand(stem)).HTML(w) })
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(t.Output(), "%s\n\nShrunk plan:\n%s\nReplay with logs: %s\nReport: %s.html\n", explain(page), text, replayCommand(stem), stem)
+	return nil
 }
+
+func replayCommand(stem string) string { return "go test -plan " + stem + ".plan" }
 
 func explain(s *story.Story) string { return strings.Join(s.Text(story.Full), "\n") }
 

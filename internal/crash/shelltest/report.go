@@ -27,6 +27,8 @@ func (r *Report) Headline() string {
 		return "The saved crash image passes the check."
 	case r.Failed > 0:
 		return fmt.Sprintf("%s of %s failed the check, with %s.", format.Count(r.Failed), format.Plural(r.Images, "crash image"), format.Plural(len(r.Findings), "cause"))
+	case crash.IsUndecided(r.Controls):
+		return fmt.Sprintf("Undecided: the check accepted %s, but also an empty directory.", format.Plural(r.Images, "crash image"))
 	case len(r.Warnings) > 0:
 		return fmt.Sprintf("%s passed the check, with %s.",
 			format.Plural(r.Images, "crash image"), format.Plural(len(r.Warnings), "warning"))
@@ -167,7 +169,8 @@ func drawSectors(s crash.Step, sectorSize int64) (cells []cell) {
 //go:embed report.html
 var reportTemplate string
 
-// WriteHTML writes an offline report. replay returns the command that replays a saved finding.
+// WriteHTML writes an offline report, without the commands, which may hold passwords.
+// replay returns the command that replays a saved finding.
 func (r *Report) WriteHTML(w io.Writer, css string, replay func(file string) string) error {
 	t, err := template.New("").Funcs(template.FuncMap{
 		"css":         func() template.CSS { return template.CSS(css) },

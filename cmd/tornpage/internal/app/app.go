@@ -5,6 +5,8 @@ import (
 	"io"
 	"time"
 
+	"github.com/gofrs/flock"
+
 	"tornpage/checkers"
 	"tornpage/experiments/compare"
 	"tornpage/experiments/validate"
@@ -36,6 +38,8 @@ type App struct {
 	// Rename puts the name of a user's own command line in place of "tornpage" in
 	// the commands that a text suggests. It is nil in tornpage itself.
 	Rename func(text string) string
+
+	resumeLock *flock.Flock
 }
 
 // ExitError is an error that carries the code. Err is nil if all was said already.

@@ -3,6 +3,7 @@ package app
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -85,6 +86,9 @@ func OpenShard(c *cobra.Command, shard ShardFlag, file string) (*compare.Journal
 		return nil, Unknown(err, "--shard must be able to read this executable")
 	}
 	journal, err := compare.OpenShard(file, compare.ShardHeader{Shard: shard.Shard, Args: ResultArgs(c), Executable: hash})
+	if _, isIO := errors.AsType[*fs.PathError](err); isIO {
+		return nil, Unknown(fmt.Errorf("--resume: %w", err), "choose another file with --resume")
+	}
 	if err != nil {
 		return nil, Usage(fmt.Errorf("--resume: %w", err), "each shard needs a file of its own")
 	}

@@ -122,7 +122,7 @@ func (a *App) PrintJSON(v any) error {
 	e := json.NewEncoder(a.Out)
 	e.SetIndent("", "  ")
 	if err := e.Encode(v); err != nil {
-		return Unknown(fmt.Errorf("writing the output: %w", err), "check where standard output goes")
+		return Unknown(err, "try it without --json")
 	}
 	return nil
 }

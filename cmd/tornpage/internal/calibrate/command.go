@@ -27,7 +27,7 @@ const watchingGCPercent, fittingGCPercent = 20, 50
 // Command returns the command "calibrate".
 func Command(a *app.App) *cobra.Command {
 	var o options
-	var out string
+	var out outputFile
 	c := &cobra.Command{
 		Use:   "calibrate [URL]",
 		Short: "Watch a running PostgreSQL, and describe it for a study",
@@ -47,33 +47,55 @@ Exit codes: 0 written, 2 interrupted or not written, 64 refused.`,
 			if o.duration < shortestWatch || o.duration > longestWatch {
 				return app.Usage(fmt.Errorf("--for %v: expected 2s to 168h", o.duration), "cover at least three checkpoints")
 			}
-			if err := outfile.Check(out); err != nil { // before the long wait
+			if err := out.check(); err != nil { // before the long wait
 				return app.Unknown(err, "choose another file with --out")
 			}
 			if err := o.checkFiles(); err != nil {
 				return app.Usage(err, "try: tornpage calibrate --help")
 			}
-			p, err := o.observe(c.Context(), a, strings.Join(args, ""), out)
+			p, err := o.observe(c.Context(), a, strings.Join(args, ""), &out)
 			if refused, ok := errors.AsType[*refusal](err); ok && c.Context().Err() == nil {
 				return app.Usage(refused, refused.advice)
 			} else if err != nil {
 				return app.Unknown(err, "nothing was written; run it again")
 			}
-			if err := outfile.WriteBytes(out, []byte(p.file())); err != nil {
+			if err := out.write(p); err != nil {
 				return app.Unknown(err, "choose another file with --out")
 			}
-			if err := show(a, p, out); err != nil || c.Context().Err() == nil {
+			if err := show(a, p, out.name); err != nil || c.Context().Err() == nil {
 				return err
 			}
 			return app.ErrInterrupted
 		},
 	}
 	c.Flags().DurationVar(&o.duration, "for", 15*time.Minute, "how long to watch; cover at least three checkpoints")
-	c.Flags().StringVar(&out, "out", "server.conf", "write the description to `FILE`")
+	c.Flags().StringVar(&out.name, "out", "", "write the description to `FILE` (default: server.conf, or server-2.conf and so on if that exists)")
 	c.Flags().StringVar(&o.wal, "wal", "", "read record sizes and compression from the WAL at `PATH`, as whatif does; "+
 		"none reads no WAL (default: the server's pg_wal, if readable)")
 	c.Flags().StringArrayVar(&o.pgbenchLogs, "pgbench-log", nil, "read the clients and their pacing from `FILE` of pgbench -l; repeatable")
 	return c
+}
+
+// outputFile is the file of --out. Without that flag, the first write chooses a free name.
+type outputFile struct{ name string }
+
+func (f *outputFile) check() error {
+	if f.name != "" {
+		return nil // as every named output, it has been checked
+	}
+	return outfile.CheckDir(".")
+}
+
+func (f *outputFile) write(p *profile) error {
+	if f.name != "" {
+		return outfile.WriteBytes(f.name, []byte(p.file()))
+	}
+
+	stem, err := outfile.WriteNew("server", outfile.Part{Extension: ".conf", Content: outfile.Text(p.file())})
+	if err == nil {
+		f.name = stem + ".conf"
+	}
+	return err
 }
 
 // options holds the flags that say what to observe.
@@ -97,7 +119,7 @@ func (o options) checkFiles() error {
 }
 
 // observe watches the server at a connection string, and describes it.
-func (o options) observe(ctx context.Context, a *app.App, address, out string) (*profile, error) {
+func (o options) observe(ctx context.Context, a *app.App, address string, out *outputFile) (*profile, error) {
 	s, err := newServer(address)
 	if err != nil {
 		return nil, err
@@ -138,13 +160,13 @@ func (o options) observe(ctx context.Context, a *app.App, address, out string) (
 
 // saveDraft writes the file before the simulations. They need far more memory than the watch,
 // which must not be lost if the kernel or a second Ctrl-C ends them.
-func saveDraft(p profile, out string) {
-	if info, err := os.Lstat(out); err == nil && !info.Mode().IsRegular() { // a pipe would get both versions
+func saveDraft(p profile, out *outputFile) {
+	if info, err := os.Lstat(out.name); err == nil && !info.Mode().IsRegular() { // a pipe would get both versions
 		return
 	}
 	p.Gaps = slices.Clone(p.Gaps)
 	p.note("The fitted values are first guesses, because calibrate ended before it had simulated the server.")
-	_ = outfile.WriteBytes(out, []byte(p.file())) // the final write reports an error
+	_ = out.write(&p) // the final write reports an error
 }
 
 func (o options) watchServer(ctx context.Context, a *app.App, s *server) (seen observations, err error) {

@@ -49,7 +49,7 @@ Exit codes:
 		SilenceErrors: true,
 		PersistentPreRunE: func(c *cobra.Command, args []string) error {
 			a.FoldOutput(c)
-			return checkFlags(c, args)
+			return checkFlags(a, c, args)
 		},
 	}
 	root.SetVersionTemplate("{{.Version}}\n")
@@ -82,11 +82,11 @@ Exit codes:
 	return root
 }
 
-func checkFlags(c *cobra.Command, args []string) error {
+func checkFlags(a *app.App, c *cobra.Command, args []string) error {
 	if err := app.ApplyDefineFlag(c); err != nil {
 		return err
 	}
-	return app.CheckOutputs(c, args)
+	return a.CheckOutputs(c, args)
 }
 
 // addDefineFlag adds -D to the commands that build a scenario from its settings.
@@ -162,15 +162,25 @@ func versionLine() string {
 
 // Execute runs the command line and gives the exit code.
 func Execute(ctx context.Context, a *app.App, args []string) int {
+	defer a.Finish()
+	stdout := &app.CheckedWriter{W: a.Out}
+	if !a.OutTTY { // child processes must inherit a terminal itself
+		a.Out = stdout
+	}
+
 	root := New(a)
 	setUpHelp(a, root)
 	root.SetArgs(args)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)
 	err := app.ExecuteInterruptibly(ctx, root, args)
+	if failed := stdout.Err(); failed != nil {
+		err = app.Unknown(fmt.Errorf("writing the output: %w", failed), "check where standard output goes")
+	}
 	if err == nil {
 		return app.ExitClean
 	}
+
 	var e *app.ExitError
 	if !errors.As(err, &e) {
 		// Cobra's own: an unknown command or flag, a wrong number of arguments.

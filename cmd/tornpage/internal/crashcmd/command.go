@@ -40,11 +40,12 @@ the message, or its error if it ends with a stack trace.
 Failures are grouped by mechanism. Each cause names the missing or misplaced
 sync, which is then tried on the recording, and is saved as failure.crash,
 failure-2.crash and so on. Such a file holds all the data, so --replay needs no
-workload.
+workload. Only you can read it, and it holds none of your commands.
 
 After a pass, the check gets controls: images that it must reject. If it accepts
 them, a warning says what it cannot see, and the coverage is incomplete.
-With --require-complete, the exit code is then 2.
+The exit code is 2 if it accepts an empty directory, and with --require-complete
+whenever the coverage is incomplete.
 
 Limits: 1 GiB of data in the directory, 1 GiB written, 1 million operations,
 4 GiB per file. io_uring and Linux AIO fail with ENOSYS.`
@@ -62,10 +63,16 @@ func Command(a *app.App) *cobra.Command {
   tornpage crash --replay failure.crash --export broken/`,
 		Args: app.Exactly(0, "no arguments; quote the commands of --run and --check"),
 		RunE: func(c *cobra.Command, _ []string) error {
+			outfile.KeepPrivate() // findings and reports hold the data of --dir
 			if err := f.validate(c); err != nil {
 				return app.Usage(err, "try: tornpage crash --help")
 			} else if f.replay != "" {
 				return replay(c.Context(), a, &f)
+			}
+			if f.Check != "" && !f.isInsideDir(f.out) {
+				if err := outfile.CheckDir(f.out); err != nil {
+					return app.Unknown(err, "choose another directory with --out")
+				}
 			}
 			return search(c.Context(), a, &f)
 		},
@@ -163,9 +170,6 @@ func (f *flags) validateOutputs(c *cobra.Command) error {
 		} else if err := outfile.CheckDir(f.export); err != nil {
 			return fmt.Errorf("--export: %w", err)
 		}
-	}
-	if f.html != "" && app.Overwrites(f.html, f.replay) {
-		return fmt.Errorf("--html %s would overwrite the input file", f.html)
 	}
 	for name, path := range map[string]string{"html": f.html, "export": f.export, "out": f.out} {
 		if c.Flags().Changed(name) && f.isInsideDir(path) {

@@ -5,11 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime/debug"
-	"strings"
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/report/style"
@@ -36,12 +34,15 @@ func search(ctx context.Context, a *app.App, f *flags) error {
 	case saveErr != nil:
 		return app.Unknown(fmt.Errorf("cannot save a finding: %w", saveErr), "choose another directory with --out")
 	case len(r.Findings) > 0:
-		a.Next("%s", f.replayCommand(r.Findings[0].File))
+		a.Next("%s", replayCommand(r.Findings[0].File, f.Check))
 		return app.Ended(app.ExitViolation)
 	case r.Interrupted:
 		return app.ErrInterrupted
 	case r.Images == 0 && f.Check != "":
 		return app.Unknown(errors.New("the time ran out before the first crash image"), "allow more with --for")
+	case crash.IsUndecided(r.Controls):
+		return app.Unknown(errors.New("the check accepts an empty directory, so its pass proves nothing"),
+			"let it fail if a file or acknowledged work is missing from $TORNPAGE_DIR")
 	case r.Incomplete && f.requireComplete:
 		return app.Unknown(errors.New("the coverage is incomplete, and --require-complete is set"), "the warnings say what the test cannot see")
 	}
@@ -75,12 +76,9 @@ func (f *flags) save(r *shelltest.Report) (err error) {
 		return nil
 	}
 	if f.isInsideDir(f.out) { // the default, if the current directory is tested
-		f.out, err = os.MkdirTemp("", "tornpage-findings-")
-	} else {
-		err = os.MkdirAll(f.out, 0o777)
-	}
-	if err != nil {
-		return err
+		if f.out, err = os.MkdirTemp("", "tornpage-findings-"); err != nil {
+			return err
+		}
 	}
 
 	for _, finding := range r.Findings {
@@ -102,28 +100,20 @@ func (f *flags) save(r *shelltest.Report) (err error) {
 
 // saveImage writes an image to the first free name of failure.crash, failure-2.crash, ...
 func (f *flags) saveImage(r *shelltest.Report, message string, img crash.Image) (string, error) {
-	for n := 1; ; n++ {
-		file := filepath.Join(f.out, strings.Replace(fmt.Sprintf("failure-%d.crash", n), "-1.", ".", 1))
-		if _, err := os.Lstat(file); err == nil {
-			continue
-		} else if !errors.Is(err, fs.ErrNotExist) {
-			return "", err
-		}
-
-		label := crash.Label{Check: f.Check, Message: message, Dir: crash.Name(r.SeenAt)}
-		if err := outfile.Write(file, func(w io.Writer) error { return crash.EncodeCompressed(w, label, img) }); err != nil {
-			return "", err
-		}
-		return file, nil
+	label := crash.Label{Message: message, Dir: crash.Name(r.SeenAt)}
+	encode := func(w io.Writer, _ string) error { return crash.EncodeCompressed(w, label, img) }
+	stem, err := outfile.WriteNew(filepath.Join(f.out, "failure"), outfile.Part{Extension: ".crash", Content: encode})
+	if err != nil {
+		return "", err
 	}
+	return stem + ".crash", nil
 }
 
-func (f *flags) replayCommand(file string) string {
-	command := "tornpage crash --replay " + app.QuoteFile(file)
-	if f.Check != "" {
-		command += " --check " + app.Quote(f.Check)
-	}
-	return command
+// checkPlaceholder stands for the check in files, because a command may contain a password.
+const checkPlaceholder = "COMMAND"
+
+func replayCommand(file, check string) string {
+	return "tornpage crash --replay " + app.QuoteFile(file) + " --check " + app.Quote(check)
 }
 
 func replay(ctx context.Context, a *app.App, f *flags) error {
@@ -160,10 +150,8 @@ func replay(ctx context.Context, a *app.App, f *flags) error {
 	if err := f.exportImage(a, img); err != nil {
 		return err
 	}
-	if f.export = ""; f.Check == "" && label.Check != "" {
-		// A command from a file is shown, never run.
-		f.Check = crash.Printable(label.Check)
-		defer a.Next("%s", f.replayCommand(f.replay))
+	if f.export = ""; f.Check == "" && label.Test == "" {
+		defer a.Next("%s", replayCommand(f.replay, checkPlaceholder))
 	}
 	if err := f.finish(a, r); err != nil || r.Failed == 0 {
 		return err
@@ -175,7 +163,7 @@ func (f *flags) exportImage(a *app.App, img crash.Image) error {
 	if f.export == "" {
 		return nil
 	}
-	if err := crash.Export(img.State, f.export, !img.Recording.IsReal()); err != nil {
+	if err := crash.ExportPrivately(img.State, f.export, !img.Recording.IsReal()); err != nil {
 		return app.Unknown(err, "choose another directory with --export")
 	} else if !a.JSON {
 		fmt.Fprintf(a.Err, "exported the crash image to %s\n", f.export)
@@ -191,7 +179,7 @@ func (f *flags) finish(a *app.App, r *shelltest.Report) error {
 		return err
 	}
 	if f.html != "" {
-		command := func(file string) string { return a.Renamed(f.replayCommand(file)) }
+		command := func(file string) string { return a.Renamed(replayCommand(file, checkPlaceholder)) }
 		if err := outfile.Write(f.html, func(w io.Writer) error { return r.WriteHTML(w, style.CSS, command) }); err != nil {
 			return app.Unknown(err, "choose another file with --html")
 		}

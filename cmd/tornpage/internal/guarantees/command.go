@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -145,22 +144,34 @@ func (v *violation) save(f *flags, title string) error {
 	if v == nil {
 		return nil
 	}
-	if err := os.MkdirAll(f.out, 0o755); err != nil {
-		return err
+
+	var report outfile.Content
+	if f.html != "" && v.story != nil {
+		report = func(w io.Writer, stem string) error {
+			v.story.Replay = replayCommand(stem + ".plan")
+			return v.story.HTML(w)
+		}
 	}
 
 	words := strings.FieldsFunc(title, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
-	name := filepath.ToSlash(filepath.Join(f.out, strings.Join(words, "-")))
-	v.PlanFile = name + ".plan"
-	if err := outfile.WriteBytes(v.PlanFile, []byte(v.plan)); err != nil || f.html == "" || v.story == nil {
+	stem, err := outfile.WriteFailure(filepath.Join(f.out, strings.Join(words, "-")), outfile.Text(v.plan), nil, report)
+	if err != nil {
 		return err
 	}
 
-	v.ReportFile, v.story.Replay = name+".html", v.Replay()
-	return outfile.Write(v.ReportFile, v.story.HTML)
+	v.PlanFile = stem + ".plan"
+	if report != nil {
+		v.ReportFile = stem + ".html"
+	}
+	return nil
 }
 
 // Replay returns the command that repeats the violation.
 func (v *violation) Replay() string {
-	return program.Command() + " replay " + app.QuoteFile(v.PlanFile)
+	if v.PlanFile == "" {
+		return "its plan was not saved"
+	}
+	return replayCommand(v.PlanFile)
 }
+
+func replayCommand(file string) string { return program.Command() + " replay " + app.QuoteFile(file) }

@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -82,8 +81,7 @@ func (f *whatifFlags) validate() error {
 	}
 	// A mistyped "--html pg_wal/0*" must not overwrite a segment.
 	if out, err := os.Stat(f.html); err == nil && out.Mode().IsRegular() && out.Size() > 0 {
-		isInput := func(name string) bool { return outfile.Same(name, f.html) }
-		if !strings.HasPrefix(strings.ToLower(filepath.Ext(f.html)), ".htm") || slices.ContainsFunc(f.Paths, isInput) {
+		if !strings.HasPrefix(strings.ToLower(filepath.Ext(f.html)), ".htm") {
 			return fmt.Errorf("--html would overwrite %s, which is not an HTML report", f.html)
 		}
 	}

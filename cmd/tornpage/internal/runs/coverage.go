@@ -152,7 +152,7 @@ func (f *huntFlags) coverageArgs(a *app.App, c *cobra.Command, scenarios []exper
 	}
 	for i := 0; i < len(scenarios) && err == nil && (i == 0 || len(f.set) > 0); i++ {
 		f.chosen = nil // it belongs to one scenario
-		_, err = checkHunt(c.Context(), a, scenarios[i], f)
+		err = checkHunt(c.Context(), a, scenarios[i], f)
 	}
 	return args, err
 }

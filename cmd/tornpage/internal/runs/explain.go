@@ -3,6 +3,7 @@ package runs
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"tornpage/checkers"
@@ -35,9 +36,20 @@ func tell(ctx context.Context, a *app.App, sc experiments.Scenario, m *experimen
 // explainRun explains a run that file replays: from its story or, if s is nil, in the checker's own words.
 func explainRun(m *experiments.Measured, s *story.Story, file string) explanation {
 	if s == nil {
-		return m.Explain(file)
+		namesUnsavedFile := func(line string) bool {
+			return file == "" && (strings.HasPrefix(line, "  replay: ") || strings.HasPrefix(line, "  plan: "))
+		}
+		return slices.DeleteFunc(m.Explain(file), namesUnsavedFile)
 	}
-	return append(s.Text(story.Brief), "  replay: "+program.Command()+" replay "+app.QuoteFile(file))
+	return explanation(s.Text(story.Brief)).withReplay(file)
+}
+
+// withReplay adds the command that replays a file, unless none was saved.
+func (e explanation) withReplay(file string) explanation {
+	if file == "" {
+		return e
+	}
+	return append(e, "  replay: "+program.Command()+" replay "+app.QuoteFile(file))
 }
 
 // print folds every line but the headline, which stays whole for grep unless it goes to a terminal.

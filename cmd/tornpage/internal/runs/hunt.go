@@ -37,6 +37,8 @@ type huntFlags struct {
 
 	coverage coverageFlags
 
+	first faults.Plan // of the first seed
+
 	shard   app.ShardFlag
 	journal *compare.Journal // of a shard or a merge, instead of the resume file
 
@@ -109,18 +111,14 @@ and hunts each in turn: if there are several, for 2s unless --for or --seeds is 
 
 // hunt runs many seeds.
 func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags) error {
-	first, err := checkHunt(ctx, a, sc, f)
-	if err != nil {
+	if err := checkHunt(ctx, a, sc, f); err != nil {
 		return err
 	}
 	before, err := f.before(a, sc)
 	if err != nil {
 		return err
 	}
-	rows, err := f.openCSV(sc, first)
-	if err != nil {
-		return err
-	}
+	rows := f.openCSV(sc)
 	step, done := huntProgress(a, sc, f, before)
 	strategy, err := f.chosenStrategy(sc)
 	if err != nil {
@@ -139,14 +137,15 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 		KeepStatements: f.statements != nil,
 	}
 	begin := a.Now()
-	t, err := f.run(ctx, h)
+	t, err := f.run(ctx, a, h)
 	wall := a.Now().Sub(begin)
 	done()
 	if e := rows.close(a, t.Seeds); err == nil {
 		err = e
 	}
+	failures := explainFailures(ctx, a, sc, f, t)
 	if t.Seeds > 0 {
-		if e := printTotals(ctx, a, sc, f, t, wall, before == nil && a.Merged == nil); e != nil {
+		if e := printTotals(ctx, a, sc, f, t, failures, wall, before == nil && a.Merged == nil); e != nil {
 			return e
 		}
 	}
@@ -158,7 +157,7 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 	} else if f.shard.Count > 0 && f.resume != "" {
 		a.Next(app.MergeHint)
 	} else {
-		hintAfter(a, sc, f, t)
+		hintAfter(a, sc, f, t, failures)
 	}
 	return app.Ended(app.CodeOf(t.Worst()))
 }
@@ -204,16 +203,15 @@ func (f *runFlags) setValues(sc experiments.Scenario) (values []faults.KV) {
 	return values
 }
 
-// checkHunt refuses what a worker would only meet later. It returns the plan of the first seed.
-func checkHunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags) (faults.Plan, error) {
+// checkHunt refuses what a worker would only meet later. It sets f.first.
+func checkHunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags) (err error) {
 	if err := f.checkRange(sc); err != nil {
-		return faults.Plan{}, err
+		return err
 	}
-	p, err := f.firstPlan(ctx, sc)
-	if err == nil {
-		f.jobs, err = preflight(a, sc, p, f.jobs)
+	if f.first, err = f.firstPlan(ctx, sc); err == nil {
+		f.jobs, err = preflight(a, sc, f.first, f.jobs)
 	}
-	return p, err
+	return err
 }
 
 // firstPlan returns the plan of the first seed. It can be interrupted, because the strategy may first run the seeds of its survey.
@@ -236,15 +234,19 @@ func halted(ctx context.Context, err error, sc experiments.Scenario, f *huntFlag
 		finished = app.Plural(t.Seeds, "seed")
 		budget = fmt.Sprintf("--for %v", f.limit)
 	}
-	if ctx.Err() != nil {
-		err = fmt.Errorf("interrupted after %s", finished)
-	}
 
 	on := fmt.Sprintf("tornpage hunt %s --seed %d %s%s", f.argument(sc), f.seed+t.Seeds, budget, f.again())
 	if f.resume != "" {
 		on = "the same command: " + f.resume + " has the results so far"
 	}
-	e := app.Unknown(err, "continue with "+on)
+
+	e, hasAdvice := errors.AsType[*app.ExitError](err) // as a failed write of --csv or --resume has
+	if !hasAdvice {
+		if ctx.Err() != nil {
+			err = fmt.Errorf("interrupted after %s", finished)
+		}
+		e = app.Unknown(err, "continue with "+on)
+	}
 	if t.Worst() == checkers.Broken {
 		e.Code = app.ExitViolation
 	}
@@ -255,7 +257,7 @@ func halted(ctx context.Context, err error, sc experiments.Scenario, f *huntFlag
 type failure struct {
 	experiments.Group
 	lines explanation
-	file  string
+	file  string              // its bundle or plan; "" if none was saved
 	also  []experiments.Group // other checks that the same cause broke
 }
 
@@ -289,9 +291,9 @@ func explain(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFl
 		return err
 	}
 	if ctx.Err() != nil {
-		x.file, p.Comment = planFile(f.out, f.outputName(sc), p.Seed), program.Stamp(p.Comment)
-		savePlan(a, x.file, faults.Print(p))
-		x.lines = []string{"  " + x.Cause, "  replay: " + program.Command() + " replay " + app.QuoteFile(x.file)}
+		p.Comment = program.Stamp(p.Comment)
+		x.file = savePlan(a, failureStem(f.out, f.outputName(sc), p.Seed), p)
+		x.lines = explanation{"  " + x.Cause}.withReplay(x.file)
 		return nil
 	}
 	if f.tries > 0 {
@@ -300,7 +302,7 @@ func explain(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFl
 			return explain(ctx, a, sc, f, x)
 		}
 		if err == nil {
-			x.lines, x.file = l.lines(), l.replayFile()
+			x.lines, x.file = l.lines(), l.file
 		}
 		return err
 	}
@@ -339,14 +341,15 @@ func (f *runFlags) setAgain() (flags string) {
 	return flags
 }
 
-func hintAfter(a *app.App, sc experiments.Scenario, f *huntFlags, t *experiments.Totals) {
-	if len(t.Failures) > 0 && f.tries > 0 {
-		a.Next("open the first failure's report in a browser, or: tornpage show %s",
-			app.QuoteFile(strings.TrimSuffix(planFile(f.out, f.outputName(sc), t.Failures[0].Seeds[0]), ".plan")+".bundle"))
-		return
-	}
-	if len(t.Failures) > 0 {
-		a.Next("tornpage replay %s --log", app.QuoteFile(planFile(f.out, f.outputName(sc), t.Failures[0].Seeds[0])))
+func hintAfter(a *app.App, sc experiments.Scenario, f *huntFlags, t *experiments.Totals, failures []failure) {
+	if len(failures) > 0 {
+		switch file := failures[0].file; {
+		case file == "":
+		case f.tries > 0:
+			a.Next("open the first failure's report in a browser, or: tornpage show %s", app.QuoteFile(file))
+		default:
+			a.Next("tornpage replay %s --log", app.QuoteFile(file))
+		}
 		return
 	}
 	if f.resume != "" && t.Seeds < f.seeds {

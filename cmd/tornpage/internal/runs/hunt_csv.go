@@ -2,7 +2,6 @@ package runs
 
 import (
 	"encoding/csv"
-	"errors"
 	"os"
 	"slices"
 	"strconv"
@@ -10,7 +9,6 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
 	"tornpage/experiments/scenario"
-	"tornpage/faults"
 	"tornpage/internal/outfile"
 )
 
@@ -18,8 +16,7 @@ import (
 // that the file has for its earlier seeds. A nil seedCSV writes nothing.
 type seedCSV struct {
 	name      string
-	file      *outfile.File
-	writer    *csv.Writer
+	file      *outfile.File // nil before the first row
 	firstSeed uint64
 	rows      uint64     // written so far
 	earlier   [][]string // rows of consecutive seeds from firstSeed, until they are copied
@@ -29,25 +26,20 @@ type seedCSV struct {
 	figures []experiments.Figure
 }
 
-// openCSV starts the file that --csv names. The old one stays in place until close.
-func (f *huntFlags) openCSV(sc experiments.Scenario, first faults.Plan) (*seedCSV, error) {
+// openCSV prepares the file that --csv names. The old one stays in place until the first row.
+func (f *huntFlags) openCSV(sc experiments.Scenario) *seedCSV {
 	if f.csv == "" {
-		return nil, nil
+		return nil
 	}
 
-	file, err := outfile.Create(f.csv)
-	if err != nil {
-		return nil, app.Unknown(err, "give another file with --csv")
-	}
-
-	c := &seedCSV{name: f.csv, file: file, writer: csv.NewWriter(file), firstSeed: f.seed, demands: demandedBy(first)}
+	c := &seedCSV{name: f.csv, firstSeed: f.seed, demands: demandedBy(f.first)}
 	if f.statements != nil {
 		c.figures = experiments.Figures()
 	}
 	if f.resume != "" {
 		c.earlier = readSeedRows(f.csv, sc.Name, f.seed, c.columns())
 	}
-	return c, c.writer.Write(c.columns())
+	return c
 }
 
 func (c *seedCSV) columns() []string {
@@ -94,9 +86,7 @@ func readSeedRows(name, scenarioName string, firstSeed uint64, columns []string)
 	defer file.Close()
 
 	reader := csv.NewReader(file)
-	header, _ := reader.Read()
-	isOlderHeader := slices.Equal(header, experiments.Columns()) // earlier releases had no columns for demands
-	if !isOlderHeader && !slices.Equal(header, columns) {
+	if header, _ := reader.Read(); !slices.Equal(header, columns) {
 		return nil
 	}
 
@@ -105,20 +95,28 @@ func readSeedRows(name, scenarioName string, firstSeed uint64, columns []string)
 		if err != nil || row[0] != scenarioName || row[1] != strconv.FormatUint(seed, 10) {
 			return rows
 		}
-		rows = append(rows, append(row, make([]string, len(columns)-len(row))...))
+		rows = append(rows, row)
 	}
 }
 
-// copyEarlier writes the old rows of the seeds that this process has skipped. Only its first call does anything.
-func (c *seedCSV) copyEarlier(skipped uint64) error {
-	rows := c.earlier[:min(skipped, uint64(len(c.earlier)))]
-	c.earlier = nil
-	if len(rows) == 0 {
-		return nil
+// add puts rows into the file at once, so that a killed hunt keeps them. Its first call replaces
+// the old file, and copies from it the rows of the seeds that this process has skipped.
+func (c *seedCSV) add(skipped uint64, rows ...[]string) (err error) {
+	c.rows += uint64(len(rows))
+	if c.file == nil {
+		if c.file, err = outfile.Create(c.name); err != nil {
+			return app.Unknown(err, "choose another file with --csv")
+		}
+		copied := c.earlier[:min(skipped, uint64(len(c.earlier)))]
+		c.rows += uint64(len(copied))
+		rows = slices.Concat([][]string{c.columns()}, copied, rows)
 	}
 
-	c.rows += uint64(len(rows))
-	return c.writer.WriteAll(rows)
+	_ = csv.NewWriter(c.file).WriteAll(rows) // Publish reports a failed write
+	if err := c.file.Publish(); err != nil {
+		return app.Unknown(err, "choose another file with --csv")
+	}
+	return nil
 }
 
 // write adds the row of the next seed.
@@ -126,25 +124,20 @@ func (c *seedCSV) write(r *experiments.Row) error {
 	if c == nil {
 		return nil
 	}
-	if err := c.copyEarlier(r.Seed - c.firstSeed); err != nil {
-		return err
-	}
-
-	c.rows++
-	return c.writer.Write(c.cells(r))
+	return c.add(r.Seed-c.firstSeed, c.cells(r))
 }
 
-// close replaces the old file, and warns if the new one lacks some of the seeds that the hunt has finished.
+// close warns if the file lacks some of the seeds that the hunt has finished.
 func (c *seedCSV) close(a *app.App, seeds uint64) error {
 	if c == nil {
 		return nil
 	}
+	if err := c.add(seeds); err != nil {
+		return err
+	}
 
-	err := c.copyEarlier(seeds)
 	if c.rows < seeds {
 		a.Warn("%s has rows for only %s of %s; the others ran in an earlier process", c.name, app.Count(c.rows), app.Plural(seeds, "seed"))
 	}
-
-	c.writer.Flush()
-	return errors.Join(err, c.writer.Error(), c.file.Commit())
+	return c.file.Commit()
 }

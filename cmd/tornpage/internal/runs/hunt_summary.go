@@ -14,9 +14,9 @@ import (
 // printTotals prints the summary, the failures, and what the green does not mean.
 // ranAll says that wall covers every seed, so none came from a resume file.
 func printTotals(
-	ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags, t *experiments.Totals, wall time.Duration, ranAll bool,
+	ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags, t *experiments.Totals, failures []failure,
+	wall time.Duration, ranAll bool,
 ) error {
-	failures := explainFailures(ctx, a, sc, f, t)
 	if a.JSON {
 		j := totalsJSON(sc, &f.runFlags, t, wall, failures)
 		j.Interrupted, j.Narrative = ctx.Err() != nil, f.statements.totals()

@@ -125,7 +125,7 @@ func (f *runFlags) argument(sc experiments.Scenario) string {
 	return app.QuoteFile(f.given.file)
 }
 
-// outputName is what the files of failing seeds are named after. With the seed appended, it never names the input.
+// outputName is what the files of failing seeds are named after.
 func (f *runFlags) outputName(sc experiments.Scenario) string {
 	if f.given == nil {
 		return sc.Name

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +15,7 @@ import (
 	"tornpage/experiments/bundle"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/outfile"
 )
 
 // realFlags are the flags of a run on real machines.
@@ -64,9 +66,12 @@ func deploy(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 		return nil
 	}
 	b := bundle.OfDeployed(d)
-	file := filepath.ToSlash(filepath.Join(f.out, b.FileName()))
-	savePlan(a, file, string(b.Text()))
-	a.Next("tornpage show %s", app.QuoteFile(file))
+	stem := filepath.Join(f.out, strings.TrimSuffix(b.FileName(), ".bundle"))
+	if stem, err := outfile.WriteFailure(stem, nil, outfile.Text(string(b.Text())), nil); err != nil {
+		warnUnsaved(a, err)
+	} else {
+		a.Next("tornpage show %s", app.QuoteFile(stem+".bundle"))
+	}
 	return app.Ended(app.ExitViolation)
 }
 

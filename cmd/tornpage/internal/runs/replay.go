@@ -15,7 +15,6 @@ import (
 	"tornpage/cmd/tornpage/internal/source"
 	"tornpage/experiments"
 	"tornpage/experiments/bundle"
-	"tornpage/faults"
 )
 
 // replayFlags are the flags of replay.
@@ -215,10 +214,8 @@ func (r *replayed) saveNearby(ctx context.Context, a *app.App, sc experiments.Sc
 		return
 	}
 
-	file := filepath.Join(dir, fmt.Sprintf("%s-nearby-%08x.plan", strings.ReplaceAll(r.plan.Scenario, "/", "-"), failed.m.Hash>>32))
-	if savePlan(a, file, faults.Print(failed.m.Expecting())) {
-		r.nearbyFile = file
-	}
+	stem := filepath.Join(dir, fmt.Sprintf("%s-nearby-%08x", strings.ReplaceAll(r.plan.Scenario, "/", "-"), failed.m.Hash>>32))
+	r.nearbyFile = savePlan(a, stem, failed.m.Expecting())
 }
 
 // explain sets the story of a failed replay. If the run is the recorded one, that is the bundle's own.

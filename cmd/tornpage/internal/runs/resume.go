@@ -6,14 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"runtime/debug"
+	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
 	"tornpage/faults"
 	"tornpage/internal/outfile"
+	"tornpage/internal/program"
 	"tornpage/internal/textin"
 )
 
@@ -29,7 +31,8 @@ type huntFile struct {
 	Set      []string            `json:"set,omitempty"`
 	NoFaults bool                `json:"no_faults,omitempty"`
 	Strategy string              `json:"strategy"`
-	Plan     string              `json:"plan,omitempty"` // of a hunt that varies only the seed
+	Plan     string              `json:"plan,omitempty"`  // of a hunt that varies only the seed
+	Files    []string            `json:"files,omitempty"` // the files that Set names, each with a digest of its contents
 	Found    *experiments.Totals `json:"found"`
 }
 
@@ -45,28 +48,30 @@ func (h huntFile) describe() string {
 	return text + ", with faults"
 }
 
-// build names the source that this program was built from, as far as it knows.
-func build() string {
-	text := "unknown"
-	if b, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range b.Settings {
-			if s.Key == "vcs.revision" {
-				text = s.Value
-			}
-			if s.Key == "vcs.modified" && s.Value == "true" {
-				text += " with changes"
-			}
+// file describes the hunt as it starts.
+func (f *huntFlags) file(sc experiments.Scenario) huntFile {
+	h := huntFile{Format: resumeFormat, Scenario: sc.Name, From: f.seed, Set: f.set, NoFaults: f.noFaults, Strategy: f.strategy}
+	h.Build, _ = app.ExecutableHash() // without it, only a warning is lost
+	if f.given != nil {
+		h.Plan = faults.Print(reseeded{f.given.plan}.Plan(sc, f.seed))
+	}
+	for _, kv := range slices.Concat(f.first.Params, f.first.Config) {
+		if strings.Contains(kv.Value, "@sha256:") && slices.Contains(f.setKeys(sc), kv.Key) {
+			h.Files = append(h.Files, kv.Value)
 		}
 	}
-	return text
+	slices.Sort(h.Files)
+	return h
 }
 
-func (f *huntFlags) file(sc experiments.Scenario, t *experiments.Totals) huntFile {
-	plan := ""
-	if f.given != nil {
-		plan = faults.Print(reseeded{f.given.plan}.Plan(sc, f.seed))
+// readResumeFile does not use textin.ReadFile, which refuses a file that is also an output.
+func readResumeFile(name string) ([]byte, error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, err
 	}
-	return huntFile{resumeFormat, build(), sc.Name, f.seed, f.set, f.noFaults, f.strategy, plan, t}
+	defer file.Close()
+	return textin.ReadAll(file, name, 256<<20)
 }
 
 // before is what an earlier hunt left in the file of --resume; nil: nothing.
@@ -74,7 +79,7 @@ func (f *huntFlags) before(a *app.App, sc experiments.Scenario) (*experiments.To
 	if f.resume == "" || f.journal != nil {
 		return nil, nil
 	}
-	text, err := textin.ReadFile(f.resume, 256<<20)
+	text, err := readResumeFile(f.resume)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -89,13 +94,19 @@ func (f *huntFlags) before(a *app.App, sc experiments.Scenario) (*experiments.To
 	if !f.strategyGiven {
 		f.strategy = old.Strategy
 	}
-	now := f.file(sc, nil)
+	now := f.file(sc)
 	switch {
 	case old.Format != now.Format || old.Found == nil || old.Found.Marks == nil:
 		return nil, app.Usage(fmt.Errorf("%s is incomplete or has an unsupported format (%d; expected %d)", f.resume, old.Format, now.Format), again)
 	case old.Scenario != now.Scenario || old.From != now.From || old.NoFaults != now.NoFaults || old.Strategy != now.Strategy || !slices.Equal(old.Set, now.Set),
 		old.Plan != now.Plan:
 		return nil, app.Usage(fmt.Errorf("%s belongs to a different hunt: %s", f.resume, old.describe()), again)
+	case old.Files == nil && now.Files != nil, old.Build != now.Build && program.IsExtended(): // a user's own design is an input too
+		a.Warn("%s may be from other scripts or code, so its %s will be run again", f.resume, app.Plural(old.Found.Seeds, "seed"))
+		return nil, nil
+	case !slices.Equal(old.Files, now.Files):
+		changed := slices.DeleteFunc(now.Files, func(file string) bool { return slices.Contains(old.Files, file) })
+		return nil, app.Usage(fmt.Errorf("an input has changed since %s was written: %s", f.resume, strings.Join(changed, ", ")), again)
 	case old.Build != now.Build:
 		a.Warn("%s was written by a different build (%s; this is %s): its %s will not be run again", f.resume, old.Build, now.Build, app.Plural(old.Found.Seeds, "seed"))
 	}
@@ -127,60 +138,69 @@ func refreshCauses(ctx context.Context, h experiments.Hunt) {
 	}
 }
 
-// chunk is how many seeds lie between two savings of what was found.
-const chunk = 400
+// saveInterval is how much finished work a killed hunt may lose.
+const saveInterval = 2 * time.Second
+
+// periodically returns a Hunt.Progress that calls save at most once per saveInterval.
+func periodically(a *app.App, save func(*experiments.Totals) error) func(*experiments.Totals) error {
+	saved := a.Now()
+	return func(t *experiments.Totals) error {
+		now := a.Now()
+		if now.Sub(saved) < saveInterval {
+			return nil
+		}
+		saved = now
+		return save(t)
+	}
+}
 
 // errNoSeed ends a hunt whose time limit is shorter than its first seed.
 var errNoSeed = errors.New("no seed finished within the time limit, so nothing was tested")
 
 // run hunts until the seeds or the time are used up. Running out of time is a
 // good end, unless no seed has finished.
-func (f *huntFlags) run(ctx context.Context, h experiments.Hunt) (*experiments.Totals, error) {
+func (f *huntFlags) run(ctx context.Context, a *app.App, h experiments.Hunt) (*experiments.Totals, error) {
 	if f.journal != nil {
-		return f.runBatches(ctx, h)
+		return f.runBatches(ctx, a, h)
 	}
 	refreshCauses(ctx, h)
+
 	timed := ctx
 	if f.limit > 0 {
 		var cancel context.CancelFunc
 		timed, cancel = context.WithTimeout(ctx, f.limit)
 		defer cancel()
 	}
-	for {
-		done := uint64(0)
-		if h.Before != nil {
-			done = h.Before.Seeds
-		}
-		h.Seeds = max(done, f.seeds)
-		if f.resume != "" {
-			h.Seeds = max(done, min(f.seeds, done+chunk))
-		}
-		t, err := h.Run(timed)
-		if e := f.save(h.Scenario, t); e != nil {
-			return t, e
-		}
-		switch {
-		case err != nil && ctx.Err() == nil && timed.Err() != nil && t.Seeds > 0:
-			return t, nil
-		case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil:
-			return t, errNoSeed
-		case err != nil || t.Seeds >= f.seeds:
-			return t, err
-		}
-		h.Before = t
+	save := func(*experiments.Totals) error { return nil }
+	if f.resume != "" {
+		file := f.file(h.Scenario)
+		save = func(t *experiments.Totals) error { return file.save(f.resume, t) }
+		h.Progress = periodically(a, save)
 	}
+
+	h.Seeds = f.seeds
+	t, err := h.Run(timed)
+	if err := save(t); err != nil {
+		return t, err
+	}
+
+	if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
+		return t, err
+	}
+	if t.Seeds == 0 {
+		return t, errNoSeed
+	}
+	return t, nil
 }
 
 // save writes the file anew, whole or not at all.
-func (f *huntFlags) save(sc experiments.Scenario, t *experiments.Totals) error {
-	if f.resume == "" {
-		return nil
-	}
-	text, err := json.MarshalIndent(f.file(sc, t), "", "  ")
+func (h huntFile) save(name string, found *experiments.Totals) error {
+	h.Found = found
+	text, err := json.MarshalIndent(h, "", "  ")
 	if err != nil {
 		return err
 	}
-	if err := outfile.WriteBytes(f.resume, append(text, '\n')); err != nil {
+	if err := outfile.WriteBytes(name, append(text, '\n')); err != nil {
 		return app.Unknown(err, "choose another file with --resume")
 	}
 	return nil

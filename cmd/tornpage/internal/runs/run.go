@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/outfile"
 	"tornpage/internal/program"
 )
 
@@ -205,6 +206,7 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 		a.Next("open %s in a browser", app.QuoteFile(f.watch.reportFile()))
 	case file != "":
 		a.Next("tornpage replay %s --log", app.QuoteFile(file))
+	case !m.Worst().Green(): // its plan could not be saved
 	case f.watch.load.html != "":
 		a.Next("open %s", app.QuoteFile(f.watch.load.html))
 	case f.length > 0:
@@ -215,17 +217,26 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	return app.Ended(app.CodeOf(m.Worst().Result))
 }
 
-// saveFailure writes a failing run's plan and gives the file's name, also where it
-// could not be written: then a warning says so.
+// saveFailure is savePlan for a failing run.
 func (f *runFlags) saveFailure(a *app.App, sc experiments.Scenario, m *experiments.Measured) string {
-	p := m.Expecting()
-	file := planFile(f.out, f.outputName(sc), p.Seed)
-	savePlan(a, file, faults.Print(p))
-	return file
+	return savePlan(a, failureStem(f.out, f.outputName(sc), m.Plan.Seed), m.Expecting())
 }
 
-// planFile is where a failing run's plan goes.
-func planFile(dir, name string, seed uint64) string {
-	file := fmt.Sprintf("%s-%d.plan", strings.ReplaceAll(name, "/", "-"), seed)
-	return filepath.ToSlash(filepath.Join(dir, file))
+// failureStem is the preferred path of a failure's files, without their extensions.
+func failureStem(dir, name string, seed uint64) string {
+	return filepath.Join(dir, fmt.Sprintf("%s-%d", strings.ReplaceAll(name, "/", "-"), seed))
+}
+
+// savePlan writes a plan under a free name, and returns that name. If it cannot, it warns and returns "".
+func savePlan(a *app.App, stem string, p faults.Plan) string {
+	stem, err := outfile.WriteFailure(stem, outfile.Text(faults.Print(p)), nil, nil)
+	if err != nil {
+		warnUnsaved(a, err)
+		return ""
+	}
+	return stem + ".plan"
+}
+
+func warnUnsaved(a *app.App, err error) {
+	a.Warn("the failure was not saved: %v; choose another directory with --out", err)
 }

@@ -42,6 +42,10 @@ func huntShard(a *app.App, c *cobra.Command, sc experiments.Scenario, f *huntFla
 	if err != nil {
 		return err
 	}
+	if f.resume == "" && a.Merged == nil {
+		a.Warn("without --resume FILE, this shard saves no results for tornpage merge")
+	}
+
 	first, seeds := f.shard.Range(f.seeds)
 	if f.seed, f.seeds = f.seed+first, seeds; seeds == 0 {
 		return a.FinishShard(f.shard, f.journal, nil)
@@ -57,7 +61,7 @@ type huntBatch struct {
 }
 
 // runBatches runs the seeds that the journal lacks, and adds up all batches.
-func (f *huntFlags) runBatches(ctx context.Context, h experiments.Hunt) (*experiments.Totals, error) {
+func (f *huntFlags) runBatches(ctx context.Context, a *app.App, h experiments.Hunt) (*experiments.Totals, error) {
 	const seedsPerWorker = 50
 	total := &experiments.Totals{Marks: map[string]uint64{}}
 	for total.Seeds < f.seeds {
@@ -66,7 +70,8 @@ func (f *huntFlags) runBatches(ctx context.Context, h experiments.Hunt) (*experi
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return total, err
 		}
-		batch, err := compare.Once(f.journal, plan.String(), func() (huntBatch, error) { return runBatch(ctx, h) })
+		name := plan.String()
+		batch, err := compare.Once(f.journal, name, func() (huntBatch, error) { return f.runBatch(ctx, a, h, name) })
 		if err != nil {
 			return total, err
 		} else if n := batch.Totals.Seeds; n == 0 || n != uint64(len(batch.Hashes)) || n > f.seeds-total.Seeds {
@@ -79,14 +84,21 @@ func (f *huntFlags) runBatches(ctx context.Context, h experiments.Hunt) (*experi
 	return total, f.journal.FinishShard()
 }
 
-// runBatch returns a shorter batch if it is interrupted.
-func runBatch(ctx context.Context, h experiments.Hunt) (huntBatch, error) {
+// runBatch returns a shorter batch if it is interrupted. In case it is killed, it also stores shorter ones under the batch's name.
+func (f *huntFlags) runBatch(ctx context.Context, a *app.App, h experiments.Hunt, name string) (huntBatch, error) {
 	var hashes []uint64
 	each := h.Each
 	h.Each = func(r *experiments.Row) error {
 		hashes = append(hashes, r.Hash)
 		return each(r)
 	}
+	h.Progress = periodically(a, func(t *experiments.Totals) error {
+		if t.Seeds == h.Seeds {
+			return nil // the caller stores the whole batch
+		}
+		return f.journal.Store(name, huntBatch{*t, hashes})
+	})
+
 	t, err := h.Run(ctx)
 	if ctx.Err() != nil && t.Seeds > 0 {
 		err = nil

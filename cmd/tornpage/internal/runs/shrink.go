@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
@@ -25,7 +25,6 @@ type shrinkFlags struct {
 	tries int
 	out   string
 	keep  []string
-	input string // a file that must not be overwritten
 	name  string // what the files are named after; "": the scenario
 }
 
@@ -74,7 +73,6 @@ const ShrinkTries = 3000
 
 // check validates the flags against the input.
 func (f *shrinkFlags) check(g *given) error {
-	f.input = g.file
 	keys := keysOf(g.plan)
 	for _, key := range f.keep {
 		if !slices.Contains(keys, key) {
@@ -88,8 +86,10 @@ func (f *shrinkFlags) check(g *given) error {
 // has no bundle and no report.
 type left struct {
 	*experiments.Measured
-	b                  *bundle.Bundle
-	plan, bundle, page string
+	b      *bundle.Bundle
+	plan   string // these are "" if they were not saved
+	file   string // to replay: the bundle, or else the plan
+	report string
 }
 
 // smallest shrinks a plan and writes its files.
@@ -98,21 +98,27 @@ func smallest(ctx context.Context, a *app.App, sc experiments.Scenario, p faults
 	if err != nil {
 		return nil, err
 	}
-	name := strings.TrimSuffix(planFile(f.out, cmp.Or(f.name, sc.Name), experiments.OriginalSeed(p)), ".plan")
-	if f.input != "" && slices.ContainsFunc([]string{".plan", ".bundle", ".html"}, func(ext string) bool { return outfile.Same(f.input, name+ext) }) {
-		name += "-shrunk"
-	}
-	l.plan = name + ".plan"
-	savePlan(a, l.plan, faults.Print(l.Expecting()))
+
+	stem := failureStem(f.out, cmp.Or(f.name, sc.Name), experiments.OriginalSeed(p))
 	if l.b == nil {
+		l.plan = savePlan(a, stem, l.Expecting())
+		l.file = l.plan
 		return l, nil
 	}
-	l.bundle, l.page = name+".bundle", name+".html"
-	savePlan(a, l.bundle, string(l.b.Text()))
-	if told := l.b.Page(l.b.Replay(l.bundle)); told != nil {
-		if err := outfile.Write(l.page, told.HTML); err != nil {
-			a.Warn("cannot write %s: %v; give another directory with --out", l.page, err)
-		}
+
+	var report outfile.Content
+	if l.b.Told() != nil {
+		report = func(w io.Writer, stem string) error { return l.b.Page(l.b.Replay(stem + ".bundle")).HTML(w) }
+	}
+	stem, err = outfile.WriteFailure(stem, outfile.Text(faults.Print(l.Expecting())), outfile.Text(string(l.b.Text())), report)
+	if err != nil {
+		warnUnsaved(a, err)
+		return l, nil
+	}
+
+	l.plan, l.file = stem+".plan", stem+".bundle"
+	if report != nil {
+		l.report = stem + ".html"
 	}
 	return l, nil
 }
@@ -160,27 +166,34 @@ func shrinkPlan(ctx context.Context, a *app.App, sc experiments.Scenario, p faul
 }
 
 func printSmallest(a *app.App, l *left) error {
-	if l.b == nil {
+	if l.b == nil && l.plan != "" {
 		a.Warn("interrupted; continue with: tornpage shrink %s", app.QuoteFile(l.plan))
 	}
+
 	if a.JSON {
 		j := jsonOf(l.Measured, 0, l.plan)
 		j.Explanation = l.lines()
-		return a.PrintJSON(j)
+		if err := a.PrintJSON(j); err != nil {
+			return err
+		}
+	} else {
+		l.lines().print(a)
 	}
-	l.lines().print(a)
-	if l.b != nil {
-		a.Next("open %s in a browser, or: tornpage show %s", app.QuoteFile(l.page), app.QuoteFile(l.bundle))
+
+	if l.report != "" {
+		a.Next("open %s in a browser, or: tornpage show %s", app.QuoteFile(l.report), app.QuoteFile(l.file))
 	}
 	return app.Ended(app.CodeOf(l.Worst().Result))
 }
 
-func (l *left) replayFile() string { return cmp.Or(l.bundle, l.plan) }
-
 // lines explain the failure and name its files.
 func (l *left) lines() explanation {
-	if l.b == nil || l.b.Told() == nil {
-		return l.Explain(l.replayFile())
+	if l.b == nil {
+		return explainRun(l.Measured, nil, l.file)
 	}
-	return append(explainRun(l.Measured, l.b.Told(), l.bundle), "  report: "+l.page)
+	lines := explainRun(l.Measured, l.b.Told(), l.file)
+	if l.report != "" {
+		lines = append(lines, "  report: "+l.report)
+	}
+	return lines
 }

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -17,7 +15,6 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
 	"tornpage/faults"
-	"tornpage/internal/outfile"
 )
 
 // sweepFlags are the flags of sweep.
@@ -187,10 +184,10 @@ func swept(a *app.App, p faults.Plan, f *sweepFlags, all []cuts) error {
 	switch {
 	case missed > 0:
 		return &app.ExitError{Code: app.CodeAfter(code), Err: fmt.Errorf("interrupted after %s; continue with the same command and --from %d", app.Plural(j.Events, "event"), missed)}
-	case len(j.Checks) > 0:
-		a.Next("tornpage replay %s", app.QuoteFile(j.Checks[0].Plan))
-	default:
+	case len(j.Checks) == 0:
 		a.Next("tornpage run %s --seeds 1000%s", app.QuoteFile(f.input), f.again())
+	case j.Checks[0].Plan != "":
+		a.Next("tornpage replay %s", app.QuoteFile(j.Checks[0].Plan))
 	}
 	return app.Ended(code)
 }
@@ -203,11 +200,7 @@ func weigh(a *app.App, j *sweepJSON, f *sweepFlags, c cuts) {
 		i := slices.IndexFunc(j.Checks, func(w weakness) bool { return w.Check == b.Check && w.Result == b.Result.String() })
 		if i < 0 {
 			i = len(j.Checks)
-			file := filepath.ToSlash(filepath.Join(f.out, fmt.Sprintf("%s-%d-%s-event-%d.plan", strings.ReplaceAll(j.Scenario, "/", "-"), j.Seed, b.Check, c.event)))
-			if app.Overwrites(file, f.input) {
-				file = strings.TrimSuffix(file, ".plan") + "-2.plan"
-			}
-			savePlan(a, file, faults.Print(b.plan))
+			file := savePlan(a, fmt.Sprintf("%s-%s-event-%d", failureStem(f.out, j.Scenario, j.Seed), b.Check, c.event), b.plan)
 			j.Checks = append(j.Checks, weakness{Check: b.Check, Result: b.Result.String(), First: c.event, Plan: file})
 		}
 		if !seen[b.String()] {
@@ -215,18 +208,6 @@ func weigh(a *app.App, j *sweepJSON, f *sweepFlags, c cuts) {
 		}
 		seen[b.String()] = true
 	}
-}
-
-// savePlan writes a file, and its folder if need be, or warns.
-func savePlan(a *app.App, file, text string) (saved bool) {
-	err := os.MkdirAll(filepath.Dir(file), 0o755)
-	if err == nil {
-		err = outfile.WriteBytes(file, []byte(text))
-	}
-	if err != nil {
-		a.Warn("%s was not saved: %v; choose another directory with --out", file, err)
-	}
-	return err == nil
 }
 
 // The chart of a sweep.
@@ -251,7 +232,7 @@ func printSwept(a *app.App, j *sweepJSON, f *sweepFlags) error {
 		return nil
 	}
 	for _, w := range j.Checks {
-		fmt.Fprintf(a.Out, "  %s %s after %s, first after event %d: %s\n", w.Check, w.Result, app.Plural(w.Events, "event"), w.First, w.Plan)
+		fmt.Fprintf(a.Out, "  %s %s after %s, first after event %d: %s\n", w.Check, w.Result, app.Plural(w.Events, "event"), w.First, cmp.Or(w.Plan, "not saved"))
 	}
 	fmt.Fprintln(a.Out, "share of power cuts that fail a check, by position in the run")
 	t := app.NewTable("  events", "", "")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -90,23 +89,22 @@ func listMutants(a *app.App, mutants []zoo.Mutant) error {
 func reportMutants(a *app.App, f *zooFlags, scores []zoo.Score) error {
 	var mutants []mutantJSON
 	var err error
-	save := func(dir, name, text string) string {
-		if err == nil {
-			err = os.MkdirAll(dir, 0o755)
+	save := func(dir string, m zoo.Mutant, plan outfile.Content) (bugFile string) {
+		stem, saveErr := outfile.WriteNew(filepath.Join(dir, m.Name),
+			outfile.Part{Extension: ".bug", Content: outfile.Text(m.BugFile())}, outfile.Part{Extension: ".plan", Content: plan})
+		if saveErr != nil {
+			err = saveErr
+			return ""
 		}
-		if name = filepath.Join(dir, name); err == nil {
-			err = outfile.WriteBytes(name, []byte(text))
-		}
-		return name
+		return stem + ".bug"
 	}
 	for _, s := range scores {
 		m := f.mutants[slices.IndexFunc(f.mutants, func(m zoo.Mutant) bool { return m.Name == s.Bug.Name })]
 		j := describeMutant(m)
 		if j.record(s.Trials[0]); j.Outcome == survived || j.Outcome == neverReached {
-			j.BugFile = save(f.out, m.Name+".bug", m.BugFile())
+			j.BugFile = save(f.out, m, nil)
 		} else if f.plans != "" {
-			save(f.plans, m.Name+".bug", m.BugFile())
-			save(f.plans, m.Name+".plan", j.Plan)
+			save(f.plans, m, outfile.Text(j.Plan))
 		}
 		mutants = append(mutants, j)
 	}

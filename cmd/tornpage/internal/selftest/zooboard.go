@@ -7,7 +7,6 @@ import (
 	"io"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -89,7 +88,7 @@ func reportScores(a *app.App, f *zooFlags, scores []zoo.Score) error {
 			escaped = append(escaped, s.Bug.Name)
 		}
 	}
-	if err := f.write(scores, all); err != nil {
+	if err := f.write(a, scores, all); err != nil {
 		return err
 	}
 	if a.JSON {
@@ -184,7 +183,7 @@ func sizeOf(m *zoo.Small) string {
 }
 
 // write writes the files that were asked for.
-func (f *zooFlags) write(scores []zoo.Score, all []bugJSON) error {
+func (f *zooFlags) write(a *app.App, scores []zoo.Score, all []bugJSON) error {
 	if f.csv != "" {
 		if err := writeBugs(f.csv, scores, all); err != nil {
 			return app.Unknown(err, "give another file with --csv")
@@ -193,18 +192,17 @@ func (f *zooFlags) write(scores []zoo.Score, all []bugJSON) error {
 	if f.plans == "" {
 		return nil
 	}
-	err := os.MkdirAll(f.plans, 0o755)
 	for _, b := range all {
 		plan := b.Plan
 		if b.Small != nil {
 			plan = b.Small.Plan
 		}
-		if err == nil && plan != "" {
-			err = outfile.WriteBytes(filepath.Join(f.plans, b.Bug+".plan"), []byte(plan))
+		if plan == "" {
+			continue
 		}
-	}
-	if err != nil {
-		return app.Unknown(err, "give another directory with --plans")
+		if err := a.SavePlan(f.plans, b.Bug, plan); err != nil {
+			return app.Unknown(err, "give another directory with --plans")
+		}
 	}
 	return nil
 }

@@ -137,7 +137,7 @@ func TestEveryEntryIsAccountedFor(t *testing.T) {
 func TestAssignedLab(t *testing.T) {
 	const redo, undo = " a/x.go a/lab.txt:redo", " b/x.go b/lab.txt:undo"
 	for files, want := range map[string]string{
-		redo + " c/x.go d/x.go d/lab.txt:nonsense": "redo",
+		redo + " c/x.go d/x.go d/lab.txt:nonsense": "only one submission names its lab",
 		redo + undo + " c/1/x.go c/1/lab.txt:undo": "undo",
 		redo + undo:     "the submissions name different labs: redo and undo",
 		"a/x.go b/x.go": "no submission names its lab in a lab.txt",
@@ -149,6 +149,16 @@ func TestAssignedLab(t *testing.T) {
 			require.Equal(t, want, lab.Name)
 		}
 	}
+}
+
+func TestSubmissionCannotChooseItsLab(t *testing.T) {
+	dir := writeTree(t, map[string]string{"log.go": "package lab", "lab.txt": "durable-log"})
+
+	_, _, err := runGrade(t.Context(), dir)
+	require.ErrorContains(t, err, "name the lab with --lab")
+
+	_, _, err = runGrade(t.Context(), dir, "--csv", filepath.Join(t.TempDir(), "grades.csv"))
+	require.ErrorContains(t, err, "name the lab with --lab")
 }
 
 func TestNamesStayText(t *testing.T) {
@@ -182,7 +192,7 @@ func TestGradeClass(t *testing.T) {
 	})
 	out := t.TempDir()
 	table, results, plans := filepath.Join(out, "grades.csv"), filepath.Join(out, "class.json"), filepath.Join(out, "plans")
-	stdout, stderr, err := runGrade(t.Context(), dir, "--csv", table, "--results", results, "--plans", plans)
+	stdout, stderr, err := runGrade(t.Context(), dir, "--lab", "durable-log", "--csv", table, "--results", results, "--plans", plans)
 	require.NoError(t, err)
 	require.Regexp(t, `ann +0/100 +graded the folder lab1; Basic: `, stdout)
 	require.Regexp(t, `bob +0/100 .*log.go:2:`, stdout)
@@ -200,7 +210,7 @@ func TestGradeClass(t *testing.T) {
 		Students []struct{ Results json.RawMessage }
 	}
 	require.NoError(t, json.Unmarshal([]byte(readFile(t, results)), &class))
-	_, _, err = runGrade(t.Context(), filepath.Join(dir, "ann/lab1"), "--results", results)
+	_, _, err = runGrade(t.Context(), filepath.Join(dir, "ann/lab1"), "--lab", "durable-log", "--results", results)
 	require.NoError(t, err)
 	require.JSONEq(t, readFile(t, results), string(class.Students[0].Results))
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -50,7 +49,7 @@ Grading runs student code: use a sandbox.`,
 		RunE: func(c *cobra.Command, args []string) error { return gradeLab(a, c, args[0], f) },
 	}
 	c.Flags().StringVar(&f.Secret, "secret", "", "text from which the seeds are derived (default: $TORNPAGE_LAB_SECRET)")
-	c.Flags().StringVar(&f.lab, "lab", "", "the lab that was assigned (default: the one that the submission names)")
+	c.Flags().StringVar(&f.lab, "lab", "", "the lab that was assigned (default for a class: the one that most submissions name)")
 	c.Flags().StringVar(&f.results, "results", "", "write Gradescope JSON to this `file`; --json prints it")
 	c.Flags().StringVar(&f.csv, "csv", "", "write a table with a row for each student to this `file`")
 	c.Flags().StringVar(&f.plans, "plans", "", "write the plans of failing runs to this `directory`")
@@ -80,7 +79,7 @@ func gradeLab(a *app.App, c *cobra.Command, dir string, f gradeFlags) error {
 	if f.lab == "" && class != nil {
 		lab, err = class.assignedLab()
 	} else if f.lab == "" {
-		lab, err = labs.Identify(dir)
+		err = errors.New("a single submission needs --lab, or its author could choose an easier lab")
 	}
 	if err != nil {
 		return app.Usage(err, "name the lab with --lab")
@@ -103,7 +102,7 @@ func gradeLab(a *app.App, c *cobra.Command, dir string, f gradeFlags) error {
 	if err != nil {
 		return labError(c, err)
 	}
-	if err := f.save(grade); err != nil {
+	if err := f.save(a, grade); err != nil {
 		return app.Unknown(err, "check --results and --plans")
 	}
 	if a.JSON {
@@ -120,23 +119,20 @@ func gradeLab(a *app.App, c *cobra.Command, dir string, f gradeFlags) error {
 	return nil
 }
 
-func (f gradeFlags) save(grade *labs.Grade) error {
-	if err := savePlans(f.plans, grade); err != nil {
+func (f gradeFlags) save(a *app.App, grade *labs.Grade) error {
+	if err := savePlans(a, f.plans, grade); err != nil {
 		return err
 	}
 	return saveJSON(f.results, grade)
 }
 
 // savePlans writes the plans of failing runs into dir, unless that is "".
-func savePlans(dir string, grade *labs.Grade) error {
+func savePlans(a *app.App, dir string, grade *labs.Grade) error {
 	for _, part := range grade.Tests {
 		if dir == "" || part.Plan == "" {
 			continue
 		}
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return err
-		}
-		if err := outfile.WriteBytes(filepath.Join(dir, part.Name+".plan"), []byte(part.Plan)); err != nil {
+		if err := a.SavePlan(dir, part.Name, part.Plan); err != nil {
 			return err
 		}
 	}

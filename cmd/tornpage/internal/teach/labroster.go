@@ -169,6 +169,9 @@ func (r *roster) assignedLab() (labs.Lab, error) {
 		}
 	}
 
+	if voters == 1 {
+		return labs.Lab{}, errors.New("only one submission names its lab")
+	}
 	for name, count := range votes {
 		if 2*count > voters {
 			return labs.Find(name)
