@@ -5,7 +5,6 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 )
@@ -68,7 +67,7 @@ func Encode(w io.Writer, label Label, img Image) error {
 	encoder.SetEscapeHTML(false)
 	flush := func(err error) error {
 		if err == nil {
-			_, err = w.Write(escapeNonASCII(line.Bytes()))
+			_, err = w.Write(line.Bytes())
 		}
 		line.Reset()
 		return err
@@ -106,19 +105,4 @@ func Encode(w io.Writer, label Label, img Image) error {
 func EncodeCompressed(w io.Writer, label Label, img Image) error {
 	z, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
 	return errors.Join(Encode(z, label, img), z.Close())
-}
-
-// escapeNonASCII keeps file names intact through editors.
-func escapeNonASCII(line []byte) (ascii []byte) {
-	if !slices.ContainsFunc(line, func(b byte) bool { return b >= 0x7f }) {
-		return line
-	}
-	for _, r := range string(line) {
-		if r >= 0x7f && r <= 0xffff {
-			ascii = fmt.Appendf(ascii, `\u%04x`, r)
-		} else {
-			ascii = append(ascii, string(r)...)
-		}
-	}
-	return ascii
 }

@@ -190,12 +190,10 @@ func (c *CheckedWriter) Err() error {
 	return nil
 }
 
-// SavePlan writes NAME.plan into the directory of --plans. It warns if an earlier plan keeps that name.
-func (a *App) SavePlan(dir, name, plan string) error {
-	stem := filepath.ToSlash(filepath.Join(dir, name))
-	saved, err := outfile.WriteFailure(stem, outfile.Text(plan), nil, nil)
-	if err == nil && saved != stem {
-		a.Warn("%s.plan is from an earlier run; the new plan is %s.plan", stem, saved)
+// SavePlan writes NAME.plan into the directory of --plans. The user has named that output, so an earlier plan is replaced.
+func SavePlan(dir, name, plan string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
 	}
-	return err
+	return outfile.WriteBytes(filepath.Join(dir, name+".plan"), []byte(plan))
 }

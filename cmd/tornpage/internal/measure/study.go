@@ -274,7 +274,7 @@ func runStudy(ctx context.Context, a *app.App, o *studyOptions, opt study.Option
 		return o.refuse(err, opt)
 	}
 	if finished > 0 && result != nil {
-		if err := errors.Join(o.writeFiles(a, result, command), showStudyResult(a, result, o.verbose)); err != nil {
+		if err := errors.Join(o.writeFiles(result, command), showStudyResult(a, result, o.verbose)); err != nil {
 			return err
 		}
 	}
@@ -304,7 +304,7 @@ func studyInterrupted(o *studyOptions, finished int) error {
 	return app.Unknown(err, "finished runs are kept in "+app.QuoteFile(o.resume)+"; run the same command again to continue")
 }
 
-func (o *studyOptions) writeFiles(a *app.App, r *study.Result, command string) (err error) {
+func (o *studyOptions) writeFiles(r *study.Result, command string) (err error) {
 	write := func(name string, content func(io.Writer) error) {
 		if name != "" {
 			err = errors.Join(err, outfile.Write(name, content))
@@ -314,7 +314,7 @@ func (o *studyOptions) writeFiles(a *app.App, r *study.Result, command string) (
 	write(o.benchstat, r.WriteBenchstat)
 	write(o.html, func(w io.Writer) error { return r.WriteHTML(w, command) })
 	if o.plans != "" {
-		err = errors.Join(err, writeStudyPlans(a, o.plans, r))
+		err = errors.Join(err, writeStudyPlans(o.plans, r))
 	}
 	if err != nil {
 		return app.Unknown(err, "choose another place for the output")
@@ -325,16 +325,16 @@ func (o *studyOptions) writeFiles(a *app.App, r *study.Result, command string) (
 // writeStudyPlans writes armA-seedS.plan for each point, armA-crashS.plan for each failed crash
 // trial, and armA-quietS.plan for a failed long run of a policy. Arms are numbered from 1, in the order of the table. An
 // estimate has checkN.plan for each of its checks in place of points.
-func writeStudyPlans(a *app.App, dir string, r *study.Result) (err error) {
+func writeStudyPlans(dir string, r *study.Result) (err error) {
 	if r.Estimate != nil {
 		for i, c := range r.Estimate.Checks {
-			err = errors.Join(err, a.SavePlan(dir, fmt.Sprintf("check%d", i+1), c.Plan))
+			err = errors.Join(err, app.SavePlan(dir, fmt.Sprintf("check%d", i+1), c.Plan))
 		}
 	}
 	for i, arm := range r.Arms {
 		write := func(kind string, t study.Trial) {
 			if err == nil {
-				err = a.SavePlan(dir, fmt.Sprintf("arm%d-%s%d", i+1, kind, t.Seed), t.Plan)
+				err = app.SavePlan(dir, fmt.Sprintf("arm%d-%s%d", i+1, kind, t.Seed), t.Plan)
 			}
 		}
 		for _, p := range arm.Points {

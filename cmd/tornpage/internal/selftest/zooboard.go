@@ -200,7 +200,7 @@ func (f *zooFlags) write(a *app.App, scores []zoo.Score, all []bugJSON) error {
 		if plan == "" {
 			continue
 		}
-		if err := a.SavePlan(f.plans, b.Bug, plan); err != nil {
+		if err := app.SavePlan(f.plans, b.Bug, plan); err != nil {
 			return app.Unknown(err, "give another directory with --plans")
 		}
 	}

@@ -59,7 +59,7 @@ func gradeClass(a *app.App, c *cobra.Command, course labs.Course, lab labs.Lab, 
 			graded++
 		}
 		if row.Results != nil && f.plans != "" {
-			plansErr = cmp.Or(plansErr, savePlans(a, filepath.Join(f.plans, s.name), row.Results))
+			plansErr = cmp.Or(plansErr, savePlans(filepath.Join(f.plans, s.name), row.Results))
 		}
 		step()
 	}

@@ -120,19 +120,19 @@ func gradeLab(a *app.App, c *cobra.Command, dir string, f gradeFlags) error {
 }
 
 func (f gradeFlags) save(a *app.App, grade *labs.Grade) error {
-	if err := savePlans(a, f.plans, grade); err != nil {
+	if err := savePlans(f.plans, grade); err != nil {
 		return err
 	}
 	return saveJSON(f.results, grade)
 }
 
 // savePlans writes the plans of failing runs into dir, unless that is "".
-func savePlans(a *app.App, dir string, grade *labs.Grade) error {
+func savePlans(dir string, grade *labs.Grade) error {
 	for _, part := range grade.Tests {
 		if dir == "" || part.Plan == "" {
 			continue
 		}
-		if err := a.SavePlan(dir, part.Name, part.Plan); err != nil {
+		if err := app.SavePlan(dir, part.Name, part.Plan); err != nil {
 			return err
 		}
 	}
