@@ -49,32 +49,19 @@ func TestReleasedPlans(t *testing.T) {
 	}
 }
 
-func TestFilesOfThirdRelease(t *testing.T) {
-	checkReleasedFiles(t, "e4f8b569", "doublewrite-register.plan", "streaming-bank.plan", "lake-tpcb.plan", "quorum-sqlgen.plan")
-}
-
-func TestFilesOfFifthRelease(t *testing.T) {
-	checkReleasedFiles(t, "a56e5360", "snapshot-together.plan", "streaming-bank.plan", "failover-register.plan")
-}
-
-func TestFilesOfSixthRelease(t *testing.T) {
-	checkReleasedFiles(t, "df87e29a", "ndb-register.plan", "lake-register.plan", "quorum-bank.plan")
-}
-
-func TestFilesOfSeventhRelease(t *testing.T) {
-	checkReleasedFiles(t, "64fb1ad4", "streaming-demand.plan", "failover-register.plan")
-}
-
-func TestFilesOfEighthRelease(t *testing.T) {
-	checkReleasedFiles(t, "449a6314", "cancelled-wait.plan", "streaming-bank.plan")
-}
-
-func TestFilesOfNinthRelease(t *testing.T) {
-	checkReleasedFiles(t, "441eca5f", "ndb-threads.plan", "failover-quiet.plan", "streaming-long.plan")
-}
-
-func TestFilesOfTenthRelease(t *testing.T) {
-	checkReleasedFiles(t, "869e28fd", "indexed-standby.plan", "indexed-quorum.plan")
+func TestFilesOfReleases(t *testing.T) {
+	for release, plans := range map[string][]string{
+		"e4f8b569": {"doublewrite-register.plan", "streaming-bank.plan", "lake-tpcb.plan", "quorum-sqlgen.plan"},
+		"a56e5360": {"snapshot-together.plan", "streaming-bank.plan", "failover-register.plan"},
+		"df87e29a": {"ndb-register.plan", "lake-register.plan", "quorum-bank.plan"},
+		"64fb1ad4": {"streaming-demand.plan", "failover-register.plan"},
+		"449a6314": {"cancelled-wait.plan", "streaming-bank.plan"},
+		"441eca5f": {"ndb-threads.plan", "failover-quiet.plan", "streaming-long.plan"},
+		"869e28fd": {"indexed-standby.plan", "indexed-quorum.plan"},
+		"e7da6164": {"commit-delay.plan", "rebuild-quorum.plan"},
+	} {
+		t.Run(release, func(t *testing.T) { checkReleasedFiles(t, release, plans...) })
+	}
 }
 
 // checkReleasedFiles requires that the plans of a release still pass, and that its bundle still fails.

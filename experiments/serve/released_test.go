@@ -76,36 +76,20 @@ func TestReleasedDoubleWriteDirectoriesOpen(t *testing.T) {
 	}
 }
 
-func TestDataDirectoriesOfThirdReleaseOpen(t *testing.T) {
-	checkArchives(t, "bills", "local-clean", "doublewrite-clean", "doublewrite-killed", "streaming-killed", "lake-killed")
-}
-
-func TestDataDirectoriesOfFourthReleaseOpen(t *testing.T) {
-	checkArchives(t, "compressed", "local-lz4", "doublewrite-killed", "streaming-zstd")
-}
-
-func TestDataDirectoryOfFifthReleaseOpens(t *testing.T) {
-	checkArchives(t, "branches", "lake-killed")
-}
-
-func TestDataDirectoryOfSixthReleaseOpens(t *testing.T) {
-	checkArchives(t, "quorum-bills", "quorum-killed")
-}
-
-func TestDataDirectoryOfSeventhReleaseOpens(t *testing.T) {
-	checkArchives(t, "lake-bills", "lake-killed")
-}
-
-func TestDataDirectoryOfEighthReleaseOpens(t *testing.T) {
-	checkArchives(t, "streaming-bills", "streaming-killed")
-}
-
-func TestDataDirectoryOfNinthReleaseOpens(t *testing.T) {
-	checkArchives(t, "ndb-bills", "ndb-killed")
-}
-
-func TestDataDirectoryOfTenthReleaseOpens(t *testing.T) {
-	checkArchives(t, "quorum-869e28fd", "quorum-killed")
+func TestDataDirectoriesOfReleasesOpen(t *testing.T) {
+	for folder, archives := range map[string][]string{
+		"bills":           {"local-clean", "doublewrite-clean", "doublewrite-killed", "streaming-killed", "lake-killed"},
+		"compressed":      {"local-lz4", "doublewrite-killed", "streaming-zstd"},
+		"branches":        {"lake-killed"},
+		"quorum-bills":    {"quorum-killed"},
+		"lake-bills":      {"lake-killed"},
+		"streaming-bills": {"streaming-killed"},
+		"ndb-bills":       {"ndb-killed"},
+		"quorum-869e28fd": {"quorum-killed"},
+		"lake-e7da6164":   {"lake-killed"},
+	} {
+		t.Run(folder, func(t *testing.T) { checkArchives(t, folder, archives...) })
+	}
 }
 
 // checkArchives serves each archive of a folder, and compares the output of its check.sql with expected.txt.
