@@ -30,6 +30,9 @@ func PrefixWithPowerFailures(h *History, powerFailures []int64) Verdict {
 	s := newSurvival(&c.x, powerFailures)
 	for s.propagate() {
 	}
+
+	// An undecided epoch must not hide a later one that is broken.
+	worst := holds(check)
 	for epoch := range len(c.x.boots) + 1 {
 		if !slices.ContainsFunc(s.ops, func(l lifetime) bool { return l.latest == epoch }) {
 			continue
@@ -39,9 +42,11 @@ func PrefixWithPowerFailures(h *History, powerFailures []int64) Verdict {
 			continue
 		}
 		v.Check, v.Details = check, append(s.explain(v.Ops, epoch), v.Details...)
-		return withCounts(h, v)[0]
+		if worst = Worst([]Verdict{worst, v}); worst.Result == Broken {
+			break
+		}
 	}
-	return withCounts(h, holds(check))[0]
+	return withCounts(h, worst)[0]
 }
 
 // lifetime bounds the epochs in which an operation is part of the server's state.

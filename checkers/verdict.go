@@ -78,6 +78,8 @@ type Evidence struct {
 	Origin string `json:"origin,omitempty"`
 	// Anomaly is the class of an isolation anomaly, such as "G-single" or "lost update".
 	Anomaly string `json:"anomaly,omitempty"`
+	// LostWrite says that a check other than "durable" misses an acknowledged write.
+	LostWrite bool `json:"lost,omitempty"`
 	// Excused counts the anomalies that a passing check has accepted, because the contract allows them.
 	Excused int `json:"excused,omitempty"`
 	// Malformed says that the check is undecided because no run can have produced the history.
