@@ -51,12 +51,11 @@ func TestNamedPlanShrinksForATime(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, plan, string(named))
 
-	// Another plan of that seed does not replace the saved one, but shrinking the saved one does.
+	// The same result adds no copy, and shrinking the saved plan leaves it as it is.
 	watch(t, "TestStore", run(s), "plan=x.plan", "shrink=1m")
-	watch(t, "TestStore", run(s), "plan=testdata/tornpage/TestStore/7-2.plan", "shrink=1m")
-	saved, err := filepath.Glob("testdata/tornpage/TestStore/*")
-	require.NoError(t, err)
-	require.Len(t, saved, 2)
+	require.NoFileExists(t, "testdata/tornpage/TestStore/7-2.plan")
+	watch(t, "TestStore", run(s), "plan=testdata/tornpage/TestStore/7.plan", "shrink=1m")
+	require.Equal(t, string(small), filesBelow(t, ".")["testdata/tornpage/TestStore/7.plan"])
 }
 
 func TestReportShowsErrorOfDo(t *testing.T) {
@@ -113,7 +112,7 @@ func inMemory(delay time.Duration) func(host.Machine) {
 func TestReportShowsDirtyRead(t *testing.T) {
 	s := scenario(inMemory(time.Minute))
 	s.Next = func(_ *host.Rand, op *checkers.Op) {
-		op.Kind = map[int]checkers.Kind{1: checkers.Put, 2: checkers.Get}[op.Worker]
+		op.Kind = map[int]checkers.Kind{0: checkers.Get, 1: checkers.Put, 2: checkers.Get}[op.Worker]
 	}
 	text, html := reportOf(t, s, "clients=2 keys=1 ops=4 after=0 only=1:0,2:1\nseed 1")
 	require.Regexp(t, `the outcome is unknown. Operation \d, sent to store. Error: no answer from store within`, text)

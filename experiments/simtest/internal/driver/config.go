@@ -95,9 +95,10 @@ type Diagnosis struct {
 
 // Summary counts the runs of a test that has passed.
 type Summary struct {
-	Plans         uint64 // that seeds generated
-	Runs          int    // of those and of fixed plans
-	KnownFailures int    // how many of the runs had one
+	Plans         uint64        // that seeds generated
+	Runs          int           // of those and of fixed plans
+	KnownFailures int           // how many of the runs had one
+	Struck        []faults.Kind // the faults that have happened in them, with repeats
 	Sweep         SweepProgress
 }
 

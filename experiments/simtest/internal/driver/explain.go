@@ -22,7 +22,7 @@ import (
 // failedRun is a failure that is about to be explained.
 type failedRun struct {
 	*run.Traced
-	file     string       // has its plan
+	file     string       // has its plan; "" if that could not be saved
 	original *faults.Plan // as it was found; nil if it was not shrunk
 	more     story.More
 	nearby   string // how often nearby schedules fail, if they have run
@@ -37,15 +37,18 @@ func (d *Driver) explain(f failedRun) {
 			return err
 		})
 	}
-	f.more.Replay, f.more.NoReruns = d.replayLine(f.file), d.shrinkTries() == 0 || d.opt.reportTime > 0
+	f.more.Replay = d.replayLine(cmp.Or(f.file, "FILE"))
+	f.more.NoReruns = d.shrinkTries() == 0 || d.opt.reportTime > 0
 
 	told, lines := d.narrate(f.Traced, f.more, d.opt.plan == "" && d.shrinkTries() > 0)
 	if f.nearby != "" {
 		lines = append(lines, "  nearby:    "+f.nearby)
 	}
-	lines = append(lines, d.shrinkAdvice(f.more)...)
-	lines = append(lines, "  replay: "+f.more.Replay)
-	lines = append(lines, fmt.Sprintf("  plan:   %s (%s), hash %016x", f.file, format.Plural(len(f.Plan.Steps), "step"), f.Hash))
+	if f.file != "" {
+		lines = append(lines, d.shrinkAdvice(f.more)...)
+		lines = append(lines, "  replay: "+f.more.Replay)
+	}
+	lines = append(lines, fmt.Sprintf("  plan:   %s (%s), hash %016x", cmp.Or(f.file, "not saved"), format.Plural(len(f.Plan.Steps), "step"), f.Hash))
 
 	text := strings.Join(lines, "\n")
 	if report := d.report(f, told); report != "" {
@@ -55,7 +58,9 @@ func (d *Driver) explain(f failedRun) {
 	d.t.Error(text + stall)
 	d.logStatements(f.Traced)
 	d.t.Attr("tornpage.verdict", f.Breach().String())
-	d.t.Attr("tornpage.plan", f.file)
+	if f.file != "" {
+		d.t.Attr("tornpage.plan", f.file)
+	}
 }
 
 // narrate returns the story of a failed run and its text. If reruns do not

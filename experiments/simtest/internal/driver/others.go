@@ -1,15 +1,14 @@
 package driver
 
 import (
+	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"tornpage/experiments/internal/run"
 	"tornpage/faults"
-	"tornpage/internal/outfile"
 )
 
 // A hunt goes on briefly after its first failure, which might otherwise hide a worse bug until it is fixed.
@@ -53,19 +52,11 @@ func (d *Driver) listOtherFailures(others failures) {
 		return
 	}
 
-	dir := filepath.Join(d.dir(), "other")
-	err := os.MkdirAll(dir, 0o755)
 	text := "the search went on, and met failures that may have other causes; replay one with -tornpage.plan=FILE:"
 	for _, f := range others {
-		file := filepath.Join(dir, fmt.Sprintf("%d.plan", f.seed))
-		if err == nil {
-			err = outfile.WriteBytes(file, []byte(faults.Print(f.plan)))
-		}
+		file, _ := d.savePlan(filepath.Join("other", fmt.Sprint(f.seed)), faults.Print(f.plan))
 		message, _, _ := strings.Cut(f.verdict.String(), "\n")
-		text += fmt.Sprintf("\n  %s: %s", file, message)
-	}
-	if err != nil {
-		text += fmt.Sprintf("\ntheir plans are not kept: %v", err)
+		text += fmt.Sprintf("\n  %s: %s", cmp.Or(file, "not saved"), message)
 	}
 	d.t.Logf("%s", text)
 }

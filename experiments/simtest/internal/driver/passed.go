@@ -2,7 +2,6 @@ package driver
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -10,7 +9,6 @@ import (
 	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/search"
 	"tornpage/experiments/internal/triage/story"
-	"tornpage/internal/outfile"
 )
 
 // showFirstSeed shows the first seed of a test that passed, as an example. All seeds would flood the log.
@@ -39,19 +37,14 @@ func (d *Driver) showPass(m *run.Traced, replay string) {
 		return
 	}
 
-	// The suffix keeps the report of an earlier failure of this seed.
-	name := fmt.Sprintf("%s-%d-passed.html", strings.ReplaceAll(m.Plan.Scenario, "/", "-"), run.OriginalSeed(m.Plan))
-	file := filepath.Join(d.opt.report, name)
-
 	var told *story.Story
 	d.guard(func() (err error) {
 		told, err = story.Summarize(d.sc, m.Plan, replay)
 		return err
 	})
-	err := os.MkdirAll(d.opt.report, 0o755)
-	if err == nil {
-		err = outfile.Write(file, told.HTML)
-	}
+
+	name := fmt.Sprintf("%s-%d-passed", strings.ReplaceAll(m.Plan.Scenario, "/", "-"), run.OriginalSeed(m.Plan))
+	file, err := saveReport(filepath.Join(d.opt.report, name), told, fileSet{})
 	if err != nil {
 		d.t.Logf("there is no report: %v", err)
 		return

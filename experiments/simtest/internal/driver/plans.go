@@ -15,7 +15,6 @@ import (
 	"tornpage/experiments/internal/triage/bundle"
 	"tornpage/experiments/internal/triage/shrink"
 	"tornpage/faults"
-	"tornpage/internal/outfile"
 	"tornpage/internal/textin"
 )
 
@@ -36,7 +35,6 @@ func (d *Driver) kept() bool {
 			return false
 		}
 	}
-	d.passed = files
 	if len(files) > 0 && !d.lostStatement {
 		d.t.Logf("kept plans, all green now: %d", len(files))
 	}
@@ -130,7 +128,7 @@ func (d *Driver) replay(file string, opt run.Options) bool {
 	}
 	if d.opt.shrinksPlan {
 		d.announce(file, m.Worst())
-		d.shrinkAndExplain(p, d.shrunkFile(file, run.OriginalSeed(p)))
+		d.shrinkAndExplain(p)
 		return false
 	}
 
@@ -156,7 +154,7 @@ func (d *Driver) rerun(p faults.Plan, hash uint64) *run.Traced {
 }
 
 // red makes a seed that failed a small plan that is kept, and explains it.
-func (d *Driver) red(p faults.Plan, seed, hash uint64) {
+func (d *Driver) red(p faults.Plan, hash uint64) {
 	d.t.Helper()
 	m := d.rerun(p, hash)
 	if m == nil {
@@ -165,17 +163,16 @@ func (d *Driver) red(p faults.Plan, seed, hash uint64) {
 	if d.reportUnreachable(p, m) {
 		return
 	}
-	file := d.planFile(seed)
-	d.save(m, file) // a test that runs out of time has it at least
+	file := d.saveDraft(m) // a test that runs out of time has it at least
 	if d.shrinkTries() == 0 {
 		d.explain(failedRun{Traced: m, file: file})
 		return
 	}
-	d.shrinkAndExplain(p, file)
+	d.shrinkAndExplain(p)
 }
 
-// shrinkAndExplain saves the smallest plan that fails like p in a file, and fails the test with its explanation.
-func (d *Driver) shrinkAndExplain(p faults.Plan, file string) {
+// shrinkAndExplain saves the smallest plan that fails like p, and fails the test with its explanation.
+func (d *Driver) shrinkAndExplain(p faults.Plan) {
 	d.t.Helper()
 	options := shrink.Options{Tries: d.opt.tries, Time: d.opt.shrinkTime, CallTriggers: d.cfg.CallTriggers}
 	options.IsKnown = func(m *run.Traced) bool { return d.isKnown(m.Plan, m.Worst()) }
@@ -187,11 +184,11 @@ func (d *Driver) shrinkAndExplain(p faults.Plan, file string) {
 	})
 	small.Traced.Plan = run.ShrunkFrom(small.Traced.Plan, p)
 	origin := fmt.Sprintf("made of a plan with %d faults and %d operations", small.First.Faults, small.First.Operations)
-	d.save(small.Traced, file, origin) // in case the test runs out of time
+	file := d.saveDraft(small.Traced, origin) // in case the test runs out of time
 
 	failed := failedRun{Traced: small.Traced, file: file, original: &p, more: bundle.Found(small)}
 	if rate := d.measureRate(small.Traced); rate.Runs > 0 {
-		d.save(small.Traced, file, origin, rate.Comment())
+		failed.file = d.saveDraft(small.Traced, origin, rate.Comment())
 		failed.nearby = rate.String() + " similar schedules"
 	}
 	d.explain(failed)
@@ -215,40 +212,42 @@ func (d *Driver) itemized(p faults.Plan) faults.Plan {
 	return steps
 }
 
-// planFile names the plan of a failing seed. Different strategies fail with the same
-// seed, and none may overwrite a regression test, which has passed by now.
-func (d *Driver) planFile(seed uint64) string {
-	file := filepath.Join(d.dir(), fmt.Sprintf("%d.plan", seed))
-	for n := 2; slices.Contains(d.passed, file); n++ {
-		file = filepath.Join(d.dir(), fmt.Sprintf("%d-%d.plan", seed, n))
+// saveDraft saves the plan of a failing seed, and returns its file, or "" after an error.
+// It replaces the previous draft of that failure, but no file that was there before the test.
+func (d *Driver) saveDraft(m *run.Traced, comment ...string) string {
+	d.t.Helper()
+	text := d.planText(m, comment...)
+
+	// The previous draft goes first, so that the new one gets its name. After an error the log has the plan.
+	for _, file := range d.draft {
+		_ = os.Remove(file) // if it stays, the new draft gets another name
 	}
+
+	var file string
+	file, d.draft = d.savePlan(fmt.Sprint(run.OriginalSeed(m.Plan)), text)
 	return file
 }
 
-// shrunkFile names the result of shrinking the plan in a file. It may replace that plan, but no other.
-func (d *Driver) shrunkFile(original string, seed uint64) string {
-	saved, _ := filepath.Glob(filepath.Join(d.dir(), "*.plan")) // the folder's name has no pattern characters
-	d.passed = slices.DeleteFunc(saved, func(file string) bool { return file == filepath.Clean(original) })
-	return d.planFile(seed)
+// savePlan writes a plan below the test's folder, as fileSet.save does. After an error it logs the plan, and returns "".
+func (d *Driver) savePlan(name, text string) (file string, created []string) {
+	d.t.Helper()
+	stem, created, err := fileSet{".plan": []byte(text)}.save(filepath.Join(d.dir(), name))
+	if err != nil {
+		d.t.Logf("the plan is not kept: %v\n%s", err, text)
+		return "", nil
+	}
+	return stem + ".plan", created
 }
 
-// save writes the run's plan, with what fails in its comment.
-func (d *Driver) save(m *run.Traced, file string, comment ...string) {
-	d.t.Helper()
+// planText returns the run's plan, with what fails in its comment.
+func (d *Driver) planText(m *run.Traced, comment ...string) string {
 	if d.cfg.NameStatements != nil {
 		m.Plan = d.cfg.NameStatements(d.sc, m.Plan) // a bundle gets them too
 	}
 	p := m.Expecting()
 	p.Comment = slices.DeleteFunc(p.Comment, search.IsRateComment) // that of the plan from which this one was made
-	p.Comment = slices.Concat([]string{strings.TrimSpace(m.Explain(file)[0])}, comment, p.Comment)
-
-	err := os.MkdirAll(filepath.Dir(file), 0o755)
-	if err == nil {
-		err = outfile.WriteBytes(file, []byte(faults.Print(p)))
-	}
-	if err != nil {
-		d.t.Logf("the plan is not kept: %v\n%s", err, faults.Print(p))
-	}
+	p.Comment = slices.Concat([]string{strings.TrimSpace(m.Explain("")[0])}, comment, p.Comment)
+	return faults.Print(p)
 }
 
 // shrinkTries returns how many runs shrinking may use.

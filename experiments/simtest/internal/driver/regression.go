@@ -147,8 +147,7 @@ func (d *Driver) explainNearby(p faults.Plan, hash uint64, file, summary string)
 		return
 	}
 
-	name := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file)) + ".plan"
-	file = filepath.Join(d.dir(), "nearby", name)
-	d.save(m, file)
+	name := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
+	file, _ = d.savePlan(filepath.Join("nearby", name), d.planText(m))
 	d.explain(failedRun{Traced: m, file: file, nearby: summary})
 }

@@ -1,10 +1,10 @@
 package driver
 
 import (
+	"bytes"
 	"cmp"
 	"flag"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -13,7 +13,6 @@ import (
 	"tornpage/experiments/internal/triage/bundle"
 	"tornpage/experiments/internal/triage/story"
 	"tornpage/faults"
-	"tornpage/internal/outfile"
 )
 
 // report writes the page and the bundle of a failing plan, if somebody wants them,
@@ -45,32 +44,36 @@ func (d *Driver) write(dir string, p faults.Plan, first *faults.Plan, told *stor
 	}
 	told = b.Page(told.Replay)
 	told.Picture = cmp.Or(m.Evidence.Picture(m.Worst().Check), told.Picture)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", err
-	}
-	name := filepath.Join(dir, b.FileName())
-	if err := os.WriteFile(name, b.Text(), 0o644); err != nil {
-		return "", err
-	}
-	page := strings.TrimSuffix(name, filepath.Ext(name)) + ".html"
+
+	files := fileSet{".bundle": b.Text()}
 	if d.cfg.RealProcesses {
-		if err := d.writeLogs(strings.TrimSuffix(page, ".html"), p); err != nil {
+		if err := d.addLogs(files, p); err != nil {
 			return "", err
 		}
 	}
-	return page, outfile.Write(page, told.HTML)
+	return saveReport(filepath.Join(dir, strings.TrimSuffix(b.FileName(), ".bundle")), told, files)
 }
 
-// writeLogs writes the whole log of each process to PREFIX.PROCESS.log. The report has only the lines near the failure.
-func (d *Driver) writeLogs(prefix string, p faults.Plan) error {
-	logs := map[string][]byte{}
-	_, err := d.sc.Run(p, run.Options{Log: func(at time.Duration, process, line string) {
-		logs[process] = fmt.Appendf(logs[process], "%12v %s\n", at, line)
-	}})
-	for process, text := range logs {
-		if err == nil {
-			err = os.WriteFile(prefix+"."+strings.ReplaceAll(PlainName(process), "/", "_")+".log", text, 0o644)
-		}
+// saveReport saves the HTML report of a story together with some other files, and returns its name.
+func saveReport(stem string, told *story.Story, files fileSet) (string, error) {
+	var html bytes.Buffer
+	if err := told.HTML(&html); err != nil {
+		return "", err
 	}
+	files[".html"] = html.Bytes()
+
+	stem, _, err := files.save(stem)
+	if err != nil {
+		return "", err
+	}
+	return stem + ".html", nil
+}
+
+// addLogs adds the whole log of each process as STEM.PROCESS.log. The report has only the lines near the failure.
+func (d *Driver) addLogs(files fileSet, p faults.Plan) error {
+	_, err := d.sc.Run(p, run.Options{Log: func(at time.Duration, process, line string) {
+		suffix := "." + strings.ReplaceAll(PlainName(process), "/", "_") + ".log"
+		files[suffix] = fmt.Appendf(files[suffix], "%12v %s\n", at, line)
+	}})
 	return err
 }

@@ -32,9 +32,10 @@ type Driver struct {
 
 	runs, passedRuns, knownFailures int // of generated plans
 
-	passed        []string    // kept plans
-	lostStatement bool        // some kept plan has
-	progressed    atomic.Bool // a seed has finished since the watchdog last looked
+	struck        []faults.Kind // in the generated plans
+	draft         []string      // the file that saveDraft has created, if any
+	lostStatement bool          // some kept plan has lost a statement
+	progressed    atomic.Bool   // a seed has finished since the watchdog last looked
 }
 
 var errDiffers = errors.New("two runs of a plan differ")
@@ -155,13 +156,14 @@ func (d *Driver) hunt(strategy search.Strategy, opt options) (all *search.Totals
 	})
 	switch {
 	case len(failed) > 0:
-		d.red(failed[0].plan, failed[0].seed, failed[0].hash)
+		d.red(failed[0].plan, failed[0].hash)
 		d.listOtherFailures(failed[1:])
 	case errors.Is(err, errDiffers):
 		d.differs(strategy.Plan(d.sc, last.Seed))
 	case err != nil && !errors.Is(err, search.ErrEnough) && !errors.Is(err, context.DeadlineExceeded):
 		d.t.Fatalf("simtest: %v", err)
 	default:
+		d.struck = append(d.struck, all.Struck...)
 		return all, true
 	}
 	return nil, false
@@ -255,7 +257,7 @@ func join(kinds []faults.Kind) string {
 func (d *Driver) reportPass(plans uint64) {
 	d.t.Helper()
 	if d.cfg.Passed != nil {
-		d.cfg.Passed(Summary{Plans: plans, Runs: d.runs, KnownFailures: d.knownFailures, Sweep: d.sweepProgress()})
+		d.cfg.Passed(Summary{Plans: plans, Runs: d.runs, KnownFailures: d.knownFailures, Struck: d.struck, Sweep: d.sweepProgress()})
 	}
 }
 
