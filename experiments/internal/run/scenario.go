@@ -162,11 +162,3 @@ func (s Scenario) CheckPlan(p faults.Plan) error {
 	}
 	return err
 }
-
-// ProbeSetting, with the value "on", makes the run of a user's servers verify that every kind of operation works again after
-// the faults. It is off by default, so that plans of earlier releases keep their schedules and results.
-const ProbeSetting = "recovery.probes"
-
-// SyncErrorsSetting, with the value "file", makes plaingo report a failed fsync through every open description of the file,
-// as Linux does. Plans of earlier releases lack it. Shrinking keeps it, because a correct server can fail without it.
-const SyncErrorsSetting = "fs.sync-errors"

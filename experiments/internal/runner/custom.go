@@ -28,7 +28,6 @@ type Custom struct {
 	MayLoseSuffix    bool
 	DiskLosses       int
 	RecoveryTime     time.Duration
-	Probes           bool
 	UnvariedSettings []string
 	OptionalMarks    []string
 	FinalCrash       userrun.FinalCrash
@@ -76,7 +75,7 @@ func (c *Custom) spec(env *scenario.Env) *userrun.Spec {
 	s := &userrun.Spec{
 		Name: c.Name, World: c.World, Next: c.Next, Last: c.Last, Checks: c.Checks, Budget: c.Budget, Settings: c.Settings,
 		Marks: c.Marks, Profile: c.Profile, MayLoseSuffix: c.MayLoseSuffix, DiskLosses: c.DiskLosses, RecoveryTime: c.RecoveryTime,
-		Probes: c.Probes, UnvariedSettings: c.UnvariedSettings, OptionalMarks: c.OptionalMarks, FinalCrash: c.FinalCrash,
+		UnvariedSettings: c.UnvariedSettings, OptionalMarks: c.OptionalMarks, FinalCrash: c.FinalCrash,
 		LastsUntilQuiet: c.LastsUntilQuiet,
 	}
 	if c.Client != nil {

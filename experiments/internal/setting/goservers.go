@@ -1,20 +1,20 @@
 package setting
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // GoServers are the settings that package plaingo adds to a plan's config line. They are declared here,
 // and not in plaingo, so that the reference of settings can list them on every platform.
-//
-// Each is off by default, so a plan that was saved before a setting existed runs as it did then.
 type GoServers struct {
-	Order          string // of goroutines
-	Preempt        int
-	Stall          time.Duration
-	StatementDelay time.Duration
-	Delay          time.Duration
-	DelayRate      int
-	DelayOps       int
-	CollectEvery   time.Duration
+	Order        string // of goroutines
+	Preempt      int
+	Stall        time.Duration
+	Delay        time.Duration
+	DelayRate    int
+	DelayOps     int
+	CollectEvery time.Duration
 
 	Pause, HoldSyncs, HoldMessages time.Duration
 	Sigterm                        time.Duration
@@ -26,14 +26,10 @@ type GoServers struct {
 	ValueSize     int
 	Verifies      bool
 
-	Probes, AllProbes bool
-	Short             bool
-	ShutsDown         bool
+	Short bool
 
-	Ext4             bool
-	Commit           string // the rule for the names that the sync of a file saves
-	LosesUnsynced    bool
-	SharedSyncErrors bool
+	Ext4          bool
+	LosesUnsynced bool
 }
 
 // ReadGoServers reads the settings of a plaingo run.
@@ -50,8 +46,7 @@ func ReadGoServers(v *Values) (s GoServers) {
 	s.Delay = duration("statements.delay", "longest delay of a goroutine between two statements, from load.start until the faults end; 0: none", time.Minute)
 	s.DelayRate = int(v.Config("statements.rate", "about how many of those delays begin in a server within each statements.delay").Int(1, 1, 100))
 	s.DelayOps = int(v.Config("statements.ops", "number of operations of other clients for which such a delay goes on, if it does not block them").Int(0, 0, 1_000_000))
-	s.StatementDelay = duration("goroutines.statements",
-		"like statements.delay, but one goroutine at a time, only in your own packages and only in the first 255 passes of a statement", time.Second)
+	s.Delay = cmp.Or(s.Delay, duration("goroutines.statements", "another name for statements.delay", time.Minute))
 	s.Pause = duration("goroutines.pause", "longest pause of one goroutine, at a lock or channel operation that is seldom reached; 0: none", time.Minute)
 	s.CollectEvery = duration("gc.period", "interval between garbage collections that run finalizers and cleanups; 0: none of them ever runs", time.Hour)
 
@@ -69,21 +64,12 @@ func ReadGoServers(v *Values) (s GoServers) {
 	s.Verifies = v.Config("load.verify",
 		"read a key after a write with an unknown outcome and, if a server has restarted, read all keys before the final crash").Bool(false)
 
-	probes := v.Config("recovery.probes", "check after the faults, and after the final crash, that every kind of operation works; "+
-		"on: without the sequences of writes, and without waiting for a queue's lost deliveries").Choice("off", "off", "on", "all")
-	s.Probes, s.AllProbes = probes != "off", probes == "all"
 	s.Short = v.Config("recovery.short",
 		"save CPU time after the faults: drop the overdue operations of load.period, and do not read back keys that were never written").Bool(false)
-	s.ShutsDown = v.Config("recovery.shutdown", "restart every server by SIGTERM before the final reads, where SkipFaults allows no final crash").Bool(false)
 
 	s.Ext4 = v.Config("fs.ext4", "creates, renames and removes persist in order, and syncs save them as on ext4").Bool(false)
-	s.Commit = v.Config("fs.commit", "with JournaledNames, the directory changes that the sync of a changed file saves; "+
-		"all: every earlier one; inode: those up to the file's last change; metadata: the same, but an overwrite is no change, as on ext4").
-		Choice("all", "all", "inode", "metadata")
 	s.LosesUnsynced = v.Config("fs.unsynced", "what a power failure does to unsynced data; random: it loses a random part; lost: it loses all").
 		Choice("random", "random", "lost") == "lost"
-	s.SharedSyncErrors = v.Config("fs.sync-errors", "who learns of a failed fsync; call: only its caller; "+
-		"file: every open description of the file, once, as on Linux").Choice("call", "call", "file") == "file"
 
 	return s
 }

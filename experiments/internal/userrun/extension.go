@@ -19,8 +19,7 @@ type Extension interface {
 	// Client is called at each boot of a client's process. The returned function
 	// runs one operation of the plan, and returns nil if that committed.
 	Client(m host.Machine, s Session) func(r *host.Rand) error
-	// Operator returns the boot function of the process run.OperatorName, or nil if the run
-	// needs none. No fault is aimed at that process.
+	// Operator returns the boot function of the process run.OperatorName, at which no fault is aimed.
 	Operator() func(m host.Machine, s Session)
 	// Audit reads everything after the final crash, and blocks until it has.
 	Audit(m host.Machine, s Session)

@@ -7,8 +7,6 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/run"
-	"tornpage/faults"
 )
 
 const (
@@ -20,11 +18,6 @@ const (
 type probeClass struct {
 	kind            checkers.Kind
 	deletes, oldKey bool
-}
-
-func (l *Workload) probes() bool {
-	value, _ := faults.Lookup(l.env.Plan.Config, run.ProbeSetting)
-	return value == "on" && l.env.extension == nil // an Extension has probes of its own
 }
 
 // SeparateOperations lets an event pass. Checkers take a call in the event of an earlier return

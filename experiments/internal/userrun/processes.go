@@ -31,10 +31,9 @@ func (e *Env) processes(cfg sim.Config) sim.Config {
 	nodes = append(nodes, e.AuditNode(e.workload.Audit))
 
 	if e.extension != nil {
-		if operate := e.extension.Operator(); operate != nil {
-			boot := func(m host.Machine) { operate(m, Session{e.workload.lastAsker()}) }
-			nodes = append(nodes, run.Node{Name: run.OperatorName, Zone: run.AuditZone, Boot: boot})
-		}
+		operate := e.extension.Operator()
+		boot := func(m host.Machine) { operate(m, Session{e.workload.lastAsker()}) }
+		nodes = append(nodes, run.Node{Name: run.OperatorName, Zone: run.AuditZone, Boot: boot})
 	}
 	return run.WithNodes(cfg, nodes)
 }
@@ -47,7 +46,11 @@ func (e *Env) addServers(cfg *sim.Config) {
 		m.Zone, m.Cores = cmp.Or(m.Zone, defaultZone), cmp.Or(m.Cores, e.Settings.Cores)
 		m.Disks = slices.Clone(m.Disks)
 		for i := range m.Disks {
-			m.Disks[i].Config = cmp.Or(m.Disks[i].Config, e.Settings.Disk)
+			disk := cmp.Or(m.Disks[i].Config, e.Settings.Disk)
+
+			// The kernel tears the write, so a user who only describes the device has not ruled that out.
+			disk.KillTearsWrites = disk.KillTearsWrites || e.Settings.Disk.KillTearsWrites
+			m.Disks[i].Config = disk
 		}
 		cfg.Machines = append(cfg.Machines, m)
 	}

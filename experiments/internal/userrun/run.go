@@ -83,8 +83,7 @@ func (c *Spec) Install(x *run.Run) (_ *Workload, err error) {
 
 // crash applies the final crash to the machines that have disks.
 func (e *Env) crash(machine string) {
-	// Released versions also crash a machine that is named like the built-in writer's.
-	if len(e.World.Disks(machine)) == 0 && machine != "db-m" {
+	if len(e.World.Disks(machine)) == 0 {
 		return
 	}
 

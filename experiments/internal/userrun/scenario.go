@@ -34,8 +34,6 @@ type Spec struct {
 	// RecoveryTime, if above QuietTail, is how long after the faults clients may take to commit.
 	RecoveryTime time.Duration
 
-	// Probes gives every generated plan the ProbeSetting.
-	Probes bool
 	// UnvariedSettings are further keys that plans may have on their config line. Seeds draw values only for those in Settings.
 	UnvariedSettings []string
 	// OptionalMarks are marks at which faults aim, and that the runs need not reach.
@@ -102,9 +100,6 @@ func (c Spec) Scenario() (run.Scenario, error) {
 			Quiet:   run.QuietTail,
 			Profile: c.Profile,
 		},
-	}
-	if c.Probes {
-		sc.Space.Config = append(sc.Space.Config, faults.Vary(run.ProbeSetting, "on"))
 	}
 	sc.Space.MachineOf = map[string]string{}
 	for _, h := range c.World.Hosts {

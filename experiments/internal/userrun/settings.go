@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/setting"
 	"tornpage/faults"
 )
@@ -20,13 +19,16 @@ var DatabaseSettings = func() []setting.Setting {
 		wal.log-hints writer.delay writer.pages xid.batch`)...)
 }
 
+// ignoredSettings are keys that stored plans have. The rules that they chose between now apply to every run.
+var ignoredSettings = []string{"fs.commit", "fs.sync-errors", "recovery.probes", "recovery.shutdown"}
+
 // OwnSettings returns the keys that the servers interpret, even if a common setting has the same name.
 func (c *Spec) OwnSettings() []setting.Setting {
 	var keys []string
 	for _, dim := range c.Settings {
 		keys = append(keys, dim.Key)
 	}
-	return setting.OnConfigLine(slices.Concat(keys, []string{run.ProbeSetting}, c.UnvariedSettings)...)
+	return setting.OnConfigLine(slices.Concat(keys, ignoredSettings, c.UnvariedSettings)...)
 }
 
 func (c *Spec) acceptedSettings() []setting.Setting {

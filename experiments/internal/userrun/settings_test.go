@@ -24,12 +24,13 @@ func TestSettingsOfAPlan(t *testing.T) {
 	require.NoError(t, err)
 
 	for lines, want := range map[string]string{
-		"keys=4 writes=10\nconfig disk.sector=4096": "",
-		"\nconfig sched.changes=many":               "", // the user's own setting hides a common one
-		"group=16\nconfig pool.pages=8 hints=off":   "", // released versions accept the database's
-		"\nconfig pool.page=8":                      "pool.page",
-		"clients=0":                                 "clients",
-		"measure=on":                                "no long or measured run",
+		"keys=4 writes=10\nconfig disk.sector=4096":  "",
+		"\nconfig sched.changes=many":                "", // the user's own setting hides a common one
+		"group=16\nconfig pool.pages=8 hints=off":    "", // released versions accept the database's
+		"\nconfig pool.page=8":                       "pool.page",
+		"\nconfig recovery.probes=off fs.commit=all": "", // stored plans have these
+		"clients=0":  "clients",
+		"measure=on": "no long or measured run",
 	} {
 		p, err := faults.Parse("plan", "tornpage plan 1\nscenario store "+lines+"\nseed 1\n")
 		require.NoError(t, err)

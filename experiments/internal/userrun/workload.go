@@ -68,7 +68,7 @@ func (l *Workload) Audit(m host.Machine) {
 
 	// A probe's writes can hide a loss from the reads, but the user's checks may expect that those end the history.
 	readsComeLast := len(l.c.Last) > 0 || len(l.c.Checks) > 0
-	if l.probes() && readsComeLast && l.env.Plan.Seed%2 == 0 {
+	if readsComeLast && l.env.Plan.Seed%2 == 0 {
 		a.probe(m, carryOut, "after the final crash")
 	}
 
@@ -87,7 +87,7 @@ func (l *Workload) Audit(m host.Machine) {
 		}
 	}
 
-	if l.probes() && !readsComeLast {
+	if !readsComeLast {
 		a.probe(m, carryOut, "after the final crash")
 	}
 }
@@ -118,13 +118,11 @@ func (a *asker) stepper(m host.Machine) func(*host.Rand) error {
 	}
 	carryOut := a.l.c.Client(m)
 	return func(r *host.Rand) error {
-		if a.AfterQuiet > 0 && !a.l.probed && a.l.probes() {
+		if a.AfterQuiet > 0 && !a.l.probed {
 			a.l.probed = true
 			a.probe(m, carryOut, "before the final crash")
 		}
-		if a.l.probes() {
-			SeparateOperations(m)
-		}
+		SeparateOperations(m)
 		return a.ask(carryOut, a.draw(r))
 	}
 }

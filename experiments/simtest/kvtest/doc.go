@@ -34,10 +34,10 @@
 //
 // # After the faults
 //
-// Generated plans have the setting recovery.probes=on. After the faults, and again after the
-// final power failure, a client then runs each kind of operation on a written key. It also uses
-// an unwritten key if it draws one. An operation that keeps failing for 5 seconds is reported as
-// "recovery broken". Operations of kind Other are left out.
+// After the faults, and again after the final power failure of the machines that have disks, a
+// client runs each kind of operation on a written key. It also uses an unwritten key if it draws
+// one. An operation that keeps failing for 5 seconds is reported as "recovery broken". Operations
+// of kind Other are left out.
 //
 // A server that exits after the faults is restarted every 50 ms. The pauses double once 12 starts
 // in a row have ended with the same error, without a commit or a change in the number or size of

@@ -108,7 +108,7 @@ func (s Scenario) Build(name string) (runner.Scenario, error) {
 	c := runner.Custom{
 		Name: driver.PlainName(name), World: s.World, Next: s.Next, Last: s.Last, Checks: s.Checks,
 		Budget: s.Budget, Settings: s.Settings, Marks: s.Marks, Profile: s.Profile, MayLoseSuffix: s.MayLoseSuffix,
-		DiskLosses: s.DiskLosses, Probes: true,
+		DiskLosses: s.DiskLosses,
 		Client: func(m host.Machine, set *runner.Settings) func(*checkers.Op) error {
 			c := &Client{Machine: m, Timeout: set.Timeout, hosts: s.World.Hosts, picks: m.Rand("simtest.node", 0)}
 			return func(op *checkers.Op) error { return c.do(s.Do, op) }

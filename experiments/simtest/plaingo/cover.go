@@ -22,9 +22,6 @@ import (
 	"tornpage/internal/format"
 )
 
-// coverageComment marks the copy of a plan that runs on servers with coverage counters.
-const coverageComment = "counting coverage"
-
 // shownFunctions is how many functions that never ran are named.
 const shownFunctions = 10
 
@@ -37,23 +34,25 @@ type codeCoverage struct {
 	scenario run.Scenario
 	plans    []faults.Plan
 	counters cover.Collector
+
+	countsCoverage bool // the plans are running again
 }
 
 // notePlan is driver.Observers.Ran.
 func (c *codeCoverage) notePlan(sc run.Scenario, plan func() faults.Plan) {
 	if len(c.covered) > 0 {
-		p := plan()
-		p.Comment = []string{coverageComment}
-		c.scenario, c.plans = sc, append(c.plans, p)
+		c.scenario, c.plans = sc, append(c.plans, plan())
 	}
 }
 
 // countStatements runs the plans again, and adds what the servers ran to the test's own coverage.
+// No other plan may run during or after the call.
 func (c *codeCoverage) countStatements(t testing.TB) {
 	t.Helper()
 	if len(c.plans) == 0 {
 		return
 	}
+	c.countsCoverage = true
 
 	var workers sync.WaitGroup
 	plans := make(chan faults.Plan)

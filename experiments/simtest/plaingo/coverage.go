@@ -16,6 +16,7 @@ import (
 	"tornpage/experiments/simtest/plaingo/internal/assertion"
 	"tornpage/experiments/simtest/plaingo/internal/call"
 	"tornpage/experiments/simtest/plaingo/internal/contract"
+	"tornpage/faults"
 	"tornpage/internal/format"
 )
 
@@ -103,7 +104,12 @@ func (x *simulation) reportCoverage(t testing.TB, s driver.Summary) {
 	if len(failures) > 0 {
 		return
 	}
-	driver.Notify(t, "passed under the promise that the code "+x.describePromise())
+
+	// A script or a short search may have left out faults that the scenario allows.
+	hasStruck := func(fault string) bool {
+		return slices.ContainsFunc(s.Struck, func(k faults.Kind) bool { return k.String() == fault })
+	}
+	driver.Notify(t, "passed under the promise that the code "+x.describePromise(hasStruck))
 	if len(x.SkipFaults) > 0 {
 		driver.Notify(t, "not tested because of SkipFaults: "+format.List(x.SkipFaults))
 	}

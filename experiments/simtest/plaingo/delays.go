@@ -20,6 +20,7 @@ import (
 // The settings of random delays between statements. A faults.StatementDelay is a single one.
 const (
 	delaySetting     = "statements.delay"
+	delayAlias       = "goroutines.statements"
 	delayRateSetting = "statements.rate"
 	delayOpsSetting  = "statements.ops"
 )
@@ -174,10 +175,14 @@ func (w *world) UnmetDelays() (steps []int) {
 	return steps
 }
 
+func hasRandomDelays(p faults.Plan) bool {
+	return slices.ContainsFunc(p.Config, func(kv faults.KV) bool { return kv.Key == delaySetting || kv.Key == delayAlias })
+}
+
 // withDelaysAsSteps returns a plan that runs exactly as p does up to its failure, but has a step for each random delay.
 // Shrinking can then remove them one by one. Operations keep their times, so the others stay where they were.
 func (x *simulation) withDelaysAsSteps(sc run.Scenario, p faults.Plan) faults.Plan {
-	if _, ok := faults.Lookup(p.Config, delaySetting); !ok {
+	if !hasRandomDelays(p) {
 		return p
 	}
 	var w *world
@@ -186,7 +191,7 @@ func (x *simulation) withDelaysAsSteps(sc run.Scenario, p faults.Plan) faults.Pl
 		return p
 	}
 
-	randomDelays := []string{delaySetting, delayRateSetting, delayOpsSetting}
+	randomDelays := []string{delaySetting, delayAlias, delayRateSetting, delayOpsSetting}
 	p.Config = slices.DeleteFunc(slices.Clone(p.Config), func(kv faults.KV) bool { return slices.Contains(randomDelays, kv.Key) })
 	var delays []faults.Step
 	for _, h := range w.heldStatements {

@@ -48,7 +48,7 @@ func (x *simulation) explainSteps(sc run.Scenario, failed *run.Traced) (lines []
 
 // explainDelays returns the lines of a report that name each delay without which the plan passes, and what ran meanwhile.
 func (x *simulation) explainDelays(sc run.Scenario, failed *run.Traced) (lines []string, events []uint64) {
-	if _, ok := faults.Lookup(failed.Plan.Config, delaySetting); ok {
+	if hasRandomDelays(failed.Plan) {
 		return []string{"delay: goroutines are delayed at random in this plan; if shrinking does not name the decisive one, try another failing seed"}, nil
 	}
 	if !slices.ContainsFunc(failed.Plan.Steps, isDelay) {

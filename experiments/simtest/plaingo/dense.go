@@ -88,7 +88,7 @@ func (d *dense) Plan(sc run.Scenario, seed uint64) faults.Plan {
 
 	g.plan.Steps = slices.DeleteFunc(g.plan.Steps, func(s faults.Step) bool { return s.Trigger.Time >= g.start+g.end })
 	g.add(faults.At(g.start+g.end), 0, faults.Quiet{})
-	return d.withEnding(g.plan)
+	return withShortEnding(g.plan)
 }
 
 // addOperatorSteps copies the operator steps of another plan, and scales their times so that all fall within the workload.

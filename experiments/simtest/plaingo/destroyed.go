@@ -126,7 +126,7 @@ func (s *lossSearch) explainDestruction() (lines []string) {
 	}}, nil)
 
 	// Under other checks the write need not be lost, and a later one may rightly have replaced it. A recovery serves no such write.
-	isLost := v.Check == "durable" || strings.Contains(v.What, "was acknowledged, but")
+	isLost := v.Check == "durable" || v.Evidence.LostWrite
 	for i, t := range trackers {
 		// After a missing sync, the recovery that discards the remains of a write is not to blame.
 		wasUnsynced := slices.ContainsFunc(t.changes, func(c *vfs.Change) bool { return c.IsLost })

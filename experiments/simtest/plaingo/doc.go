@@ -67,8 +67,6 @@
 //     loses a race that depends on the timing of all earlier ones.
 //   - The strategy swarm is not used, because its faults are too short for real timeouts. Nor are
 //     kvtest's fixed plans, because the sweep disturbs the same calls.
-//   - Whatever changes a schedule, such as the probes after the faults, is a setting that
-//     generated plans have. A saved plan of an earlier release lacks it, and runs as it did.
 //   - Turns pass through a pipe and a socket, and runs are not pinned to a core. Pinning and GOGC=400
 //     together saved 12% of raftkv's CPU time, too little for locking threads and changing the test's
 //     collector.

@@ -97,8 +97,8 @@ func (x *simulation) newDriver(t testing.TB) *driver.Driver {
 // explainStall runs a plan again, and says what each server was doing.
 func (x *simulation) explainStall(p faults.Plan, rerun func()) (shown, startupLogs string) {
 	var inspection kernel.Inspection
-	x.inspections.Store(planKey(p), &inspection)
-	defer x.inspections.Delete(planKey(p))
+	x.reruns.Store(planKey(p), func(w *world) { w.inspection = &inspection })
+	defer x.reruns.Delete(planKey(p))
 	rerun()
 	return inspection.Describe(x.names), inspection.StartupLogs(x.names)
 }

@@ -5,33 +5,9 @@ package plaingo
 import (
 	"slices"
 
-	"tornpage/experiments/internal/run"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/faults"
 )
-
-// commitSetting says which directory changes the sync of a changed file saves under Scenario.JournaledNames.
-// Generated plans have "metadata", the rule of ext4. Those of earlier releases save more, with "inode" or the default "all".
-const commitSetting = "fs.commit"
-
-// withSyncRules gives a generated plan the rules for syncs that plans of earlier releases lack.
-func (x *simulation) withSyncRules(p faults.Plan) faults.Plan {
-	p.Config = faults.WithValues(p.Config, faults.KV{Key: run.SyncErrorsSetting, Value: "file"})
-	if x.JournaledNames {
-		p.Config = faults.WithValues(p.Config, faults.KV{Key: commitSetting, Value: "metadata"})
-	}
-	return p
-}
-
-// withJournal returns the configuration of a file system with the rules that the scenario and the plan select.
-func (w *world) withJournal(c vfs.Config) vfs.Config {
-	c.Ext4, c.Ordered = w.JournaledNames, w.options.Ext4 || w.Survives == PowerFailuresOnExt4
-	if w.JournaledNames && w.Survives != PowerFailuresOnExt4 {
-		c.Journaled, c.JournalsOverwrites = w.options.Commit == "all", w.options.Commit == "inode"
-	}
-	c.SharedSyncErrors = w.options.SharedSyncErrors
-	return c
-}
 
 // judgeExt4 returns the line of a report that says whether ext4 can lose the blamed changes. Only two of its
 // rules prevent a loss: a sync saves the earlier directory changes too, and those persist in order.

@@ -18,8 +18,6 @@ import (
 	"tornpage/internal/testtier"
 )
 
-const withProbes = "\nconfig recovery.probes=on"
-
 func TestFailureInCallback(t *testing.T) {
 	s := keyValue("")
 	s.Get = func(context.Context, string) (string, error) {
@@ -193,15 +191,14 @@ func TestSizeLimits(t *testing.T) {
 		}
 		return put(ctx, key, value)
 	}
-	replay(t, s, "ops=10"+withProbes, `(?s)recovery broken: Put of an? \w+ key does not work.*too long.*set Scenario.MaxValueSize`)
+	replay(t, s, "ops=10", `(?s)recovery broken: Put of an? \w+ key does not work.*too long.*set Scenario.MaxValueSize`)
 
 	s.MaxKeySize, s.MaxValueSize = 4, 64
-	replay(t, s, "ops=30 keys=500"+withProbes, `is green`)
+	replay(t, s, "ops=30 keys=500", `is green`)
 	replay(t, s, "ops=10 keys=501", `MaxKeySize allows at most keys=500`)
 }
 
-// Only a plan that asks for probes gets them, so that plans of earlier releases keep their results.
-func TestProbesAreASetting(t *testing.T) {
+func TestEveryPlanHasProbes(t *testing.T) {
 	s := readOnly(func() {
 		log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPut {
@@ -210,22 +207,23 @@ func TestProbesAreASetting(t *testing.T) {
 		})))
 	})
 	s.RecoveryTime = 2 * time.Second
-	replay(t, s, onlyReads, `is green`)
-	replay(t, s, onlyReads+withProbes, `(?s)recovery broken: Put of a new key does not work for 2s .* before the final crash.*read-only`)
+	for _, config := range []string{"", "\nconfig recovery.probes=off"} {
+		replay(t, s, onlyReads+config, `(?s)recovery broken: Put of a new key does not work for 2s .* before the final crash.*read-only`)
+	}
 }
 
 // The server applies a write to a new key only after the next write, so only the read right behind it can tell.
 func TestReadMissesOwnWrite(t *testing.T) {
 	s := keyValue("")
 	s.Servers[0].Args = append(s.Servers[0].Args, "-flaw", "reorder/put/new/always")
-	replay(t, s, "ops=2"+withProbes, `linear broken`)
+	replay(t, s, "ops=2", `linear broken`)
 }
 
 // Only the probes write without reading, and only the final crash loses what they wrote.
 func TestForgottenBlindWrite(t *testing.T) {
 	s := toy("", transactions(plaingo.Serializable))
 	s.Servers[0].Args = append(s.Servers[0].Args, "-flaw", "forget/blind-write/new/always")
-	replay(t, s, "ops=40 keys=32"+withProbes, `durable broken`)
+	replay(t, s, "ops=40 keys=32", `durable broken`)
 }
 
 // Each client could run 500 operations after the faults, and the server fails at its 100th request.
@@ -248,7 +246,7 @@ func TestProbesFillMaxValueSize(t *testing.T) {
 	s.Put = func(ctx context.Context, key, value string) error {
 		return put(ctx, key, value[:min(len(value), s.MaxValueSize-1)])
 	}
-	replay(t, s, "ops=10"+withProbes, `(?s)dirty broken.*65535 bytes`)
+	replay(t, s, "ops=10", `(?s)dirty broken.*65535 bytes`)
 }
 
 func TestProbesFillMaxKeySize(t *testing.T) {
@@ -257,13 +255,13 @@ func TestProbesFillMaxKeySize(t *testing.T) {
 	s.Put = func(ctx context.Context, key, value string) error {
 		return put(ctx, key[:min(len(key), s.MaxKeySize-1)], value)
 	}
-	replay(t, s, "ops=10"+withProbes, `(linear|durable) broken`)
+	replay(t, s, "ops=10", `(linear|durable) broken`)
 }
 
 // The workload writes nothing, so the probes must write the key that they delete.
 func TestProbesDeleteAnExistingKey(t *testing.T) {
 	s := keyValue("volatile-delete")
-	replay(t, s, onlyReads+withProbes, `durable broken`)
+	replay(t, s, onlyReads, `durable broken`)
 }
 
 // The workload writes nothing, so only a probe can replace the write that the server then applies again.
@@ -272,7 +270,7 @@ func TestProbesReplaceANewKey(t *testing.T) {
 		t.Run(operation, func(t *testing.T) {
 			s := keyValue("")
 			s.Servers[0].Args = append(s.Servers[0].Args, "-flaw", "repeat/"+operation+"/new/until-restart")
-			replay(t, s, onlyReads+withProbes, `(linear|durable) broken`)
+			replay(t, s, onlyReads, `(linear|durable) broken`)
 		})
 	}
 }
@@ -287,5 +285,5 @@ func TestProbesExpectAValueInAMissingKey(t *testing.T) {
 		}
 		return compareAndSet(ctx, key, old, value)
 	}
-	replay(t, s, onlyReads+withProbes, `(linear|dirty) broken`)
+	replay(t, s, onlyReads, `(linear|dirty) broken`)
 }

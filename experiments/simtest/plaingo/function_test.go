@@ -80,8 +80,12 @@ func outputOf(t *testing.T, s plaingo.Scenario) string {
 	return r.output.String()
 }
 
-// readOnly is a scenario whose plans need no storage, because they only read.
-func readOnly(main func()) plaingo.Scenario { return scenario(plaingo.Server{Main: main}) }
+// readOnly is a scenario whose plans need no storage, because they only read. Its server may drop what the probes write.
+func readOnly(main func()) plaingo.Scenario {
+	s := scenario(plaingo.Server{Main: main})
+	s.Evicts = true
+	return s
+}
 
 const onlyReads = "ops=10 writes=0 think=200ms"
 
@@ -106,6 +110,10 @@ func TestTLSAndSIGTERM(t *testing.T) {
 			return "", err
 		}
 		return "", response.Body.Close()
+	}
+	s.Put = func(ctx context.Context, key, _ string) error {
+		_, err := s.Get(ctx, key)
+		return err
 	}
 	replay(t, s, onlyReads+"\nconfig sigterm=100ms", `(?s)hello world\n.*HTTP/2.0.*receives SIGTERM.*shut down: <nil>.*hello world\n.*HTTP/2.0.* is green`)
 }
@@ -206,5 +214,7 @@ func TestCgoIsRefused(t *testing.T) {
 }
 
 func TestOldSDKRunsWithoutAssertions(t *testing.T) {
-	replay(t, scenario(plaingo.Server{Package: ".", Dir: "testdata/oldsdk"}), onlyReads, `is green`)
+	s := scenario(plaingo.Server{Package: ".", Dir: "testdata/oldsdk"})
+	s.Evicts = true // it stores nothing
+	replay(t, s, onlyReads, `is green`)
 }

@@ -3,7 +3,6 @@
 package plaingo
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -13,6 +12,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments/internal/run"
+	"tornpage/experiments/internal/userrun"
 	"tornpage/experiments/simtest/internal/driver"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
@@ -160,48 +160,100 @@ func (s *lossSearch) explainOptions(maySearch bool) (lines []string) {
 	if maySearch {
 		lines, offered = s.rankPromises()
 	}
-	narrower, noneHolds := s.suggestField(), maySearch && offered == nil
+	narrower := s.narrowOptions()
+	noneHolds := maySearch && offered == nil
 
 	// Even if another failure breaks the weakest promise, that hides less than a pattern for every lost write.
-	if offered == nil && s.Survives != Kills && (maySearch || s.needsLoss && narrower == "") {
+	if offered == nil && s.Survives != Kills && (maySearch || s.needsLoss && len(narrower) == 0) {
 		if kills := s.variant(func(changed *Scenario) { changed.Survives = Kills }); s.passesUnder(kills, s.failed.Plan) {
 			offered = kills
 		}
 	}
-
 	if offered == nil || offered.Survives == s.Survives {
-		return append(lines, option+cmp.Or(narrower, s.suggestPattern()))
+		if len(narrower) == 0 {
+			return append(lines, option+s.suggestPattern())
+		}
+		return append(lines, option+narrower[0].text)
 	}
+
+	// A weaker promise takes whole kinds of fault out of the test, so it is the last resort.
+	if offered.Survives == Kills {
+		narrower = append(narrower, s.durabilityOptions()...)
+	}
+	for _, r := range narrower {
+		if !maySearch || s.survivesSearch(r) {
+			return append(lines, option+r.text)
+		}
+	}
+
 	lines = append(lines, option+s.suggestPromise(offered))
 	if noneHolds {
 		lines = append(lines, "  the test will still fail, and will then explain a failure that needs no power failure or disk error")
 	}
-	if narrower != "" {
-		lines = append(lines, "  or, for this failure alone, "+narrower)
+	if len(narrower) > 0 {
+		lines = append(lines, "  or, for this failure alone, "+narrower[0].text)
 	}
 	return lines
 }
 
-// suggestField names the narrowest field with which the plan passes in a rerun, and what the test then no longer checks. It may return "".
-func (s *lossSearch) suggestField() string {
+// relaxation is a change of the scenario under which a failed plan has passed a rerun.
+type relaxation struct {
+	variant *simulation
+	plan    faults.Plan // without the faults that the variant leaves out
+	text    string      // the fields to set, and what the test then no longer checks
+}
+
+func (s *lossSearch) survivesSearch(r relaxation) bool {
+	failure, _ := r.variant.newDriver(s.t).SearchBriefly(r.plan)
+	return failure == nil
+}
+
+// narrowOptions returns the relaxations that keep all crashes in the test, the narrowest first.
+func (s *lossSearch) narrowOptions() (all []relaxation) {
+	failed := s.failed.Plan
 	journaled := s.variant(func(changed *Scenario) { changed.JournaledNames = true })
-	if s.isSavedOnExt4 && !s.JournaledNames && s.passesUnder(journaled, s.failed.Plan) {
-		return "set `JournaledNames: true`. A pass then holds for ext4, but not for every file system."
+	if s.isSavedOnExt4 && !s.JournaledNames && s.passesUnder(journaled, failed) {
+		const text = "set `JournaledNames: true`. A pass then holds for ext4, but not for every file system."
+		all = append(all, relaxation{journaled, failed, text})
 	}
-	if !s.ShowsUnsyncedWrites && s.passesUnder(s.variant(showUnsyncedWrites), s.failed.Plan) {
-		return "set `ShowsUnsyncedWrites: true`. A crash may then lose a value that a client has read, unless its write was acknowledged."
+
+	lenient := s.variant(showUnsyncedWrites)
+	if !s.ShowsUnsyncedWrites && s.passesUnder(lenient, failed) {
+		const text = "set `ShowsUnsyncedWrites: true`. A crash may then lose a value that a client has read, unless its write was acknowledged."
+		all = append(all, relaxation{lenient, failed, text})
 	}
 
 	// A mistake that has a tested fix needs only a crash, so it would return without the skipped fault.
 	for _, kind := range disclaimableFaults {
 		injects := func(step faults.Step) bool { return slices.Contains(step.Action.Kinds(), kind) }
-		p := s.failed.Plan.WithSteps(slices.DeleteFunc(slices.Clone(s.failed.Plan.Steps), injects))
-		if !s.hasFix && len(p.Steps) < len(s.failed.Plan.Steps) && s.passes(p, vfs.History{}, nil) {
-			return suggestEntry("SkipFaults", s.SkipFaults, kind.String(),
+		p := failed.WithSteps(slices.DeleteFunc(slices.Clone(failed.Steps), injects))
+		if !s.hasFix && len(p.Steps) < len(failed.Steps) && s.passes(p, vfs.History{}, nil) {
+			skipping := s.variant(func(changed *Scenario) { changed.SkipFaults = append(slices.Clip(s.SkipFaults), kind.String()) })
+			text := suggestEntry("SkipFaults", s.SkipFaults, kind.String(),
 				"Do so only if you do not claim to survive that fault. It is then never tested, and the bug stays and may have other triggers.")
+			all = append(all, relaxation{skipping, p, text})
 		}
 	}
-	return ""
+	return all
+}
+
+// durabilityOptions returns the relaxations that excuse lost writes, but keep the power failures that can tear a file.
+func (s *lossSearch) durabilityOptions() (all []relaxation) {
+	if s.finalCrash() != userrun.FinalPowerFailure {
+		return nil
+	}
+	for promise := s.Survives; promise < Kills; promise++ {
+		for durability := s.Durability + 1; durability <= DurabilityNone; durability++ {
+			v := s.variant(func(changed *Scenario) {
+				changed.Survives = promise
+				changed.Durability = durability
+			})
+			if s.passesUnder(v, s.failed.Plan) {
+				all = append(all, relaxation{v, v.withinPromise(s.failed.Plan), s.suggestPromise(v)})
+			}
+		}
+	}
+	return all
 }
 
 // suggestPattern proposes an entry of KnownFailures.

@@ -88,11 +88,12 @@ func TestLibraryHasARace(t *testing.T) {
 func TestLibraryIsClosedAfterItsCalls(t *testing.T) {
 	var calls atomic.Int32
 	s := inMemory()
-	s.Get = func(context.Context, string) (string, error) {
+	get := s.Get
+	s.Get = func(ctx context.Context, key string) (string, error) {
 		calls.Add(1)
 		defer calls.Add(-1)
 		time.Sleep(100 * time.Millisecond)
-		return "", nil
+		return get(ctx, key)
 	}
 	s.Open = func() error { log.Print("opened"); return nil }
 	s.Close = func() error { return fmt.Errorf("closed with %d calls", calls.Load()) }

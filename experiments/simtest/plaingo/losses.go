@@ -311,7 +311,10 @@ func (s *lossSearch) advice(l loss) string {
 	syncOthers := func(h *vfs.History, d *simdisk.Disk) {
 		h.Persist(d, func(stack string) bool { return stack != l.Stack && !slices.Contains(s.harmless, stack) })
 	}
-	if !s.passes(s.failed.Plan, vfs.History{SyncedStack: l.Stack}, syncOthers) {
+
+	// A sync that the user adds after this line runs for all of the line's callers.
+	hasSameLine := func(stack string) bool { return lineOf(stack) == lineOf(l.Stack) }
+	if !s.passes(s.failed.Plan, vfs.History{IsSynced: hasSameLine}, syncOthers) {
 		return fmt.Sprintf("no fix found: a rerun with an %s after this call did not pass. The power can fail before that sync.", l.Sync)
 	}
 

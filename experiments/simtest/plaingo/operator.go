@@ -13,7 +13,6 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments/internal/userrun"
 	"tornpage/experiments/simtest/plaingo/internal/call"
-	"tornpage/experiments/simtest/plaingo/internal/contract"
 	"tornpage/faults"
 	"tornpage/internal/suggest"
 )
@@ -69,19 +68,9 @@ func (w *world) Operate(step faults.Operator) {
 	}
 }
 
-func (w *world) needsOperator() bool {
-	return w.operated || w.options.ShutsDown || w.run.Probes || slices.ContainsFunc(w.contracts, func(c contract.Contract) bool {
-		_, settles := c.(contract.Settler)
-		return settles
-	})
-}
-
 // Operator implements userrun.Extension. The process runs the plan's actions one at a time.
 // When the clients have finished and the servers are up, it lets the contracts compare and probe the servers.
 func (w *world) Operator() func(host.Machine, userrun.Session) {
-	if !w.needsOperator() {
-		return nil
-	}
 	return func(m host.Machine, session userrun.Session) {
 		if w.compared {
 			return // the runner restarts every process that has ended
@@ -102,7 +91,7 @@ func (w *world) Operator() func(host.Machine, userrun.Session) {
 			m.Sleep(w.pollInterval())
 		}
 		c.Settle(w.contracts)
-		if w.options.ShutsDown {
+		if w.endsWithShutdown() {
 			w.restartAll(m)
 		}
 		w.compared = true
@@ -186,7 +175,7 @@ func (w *world) runAction(c *client, step faults.Operator) {
 		}
 		if last {
 			what := fmt.Sprintf("action %s on %s still fails after %v without faults", step.Name, step.Host, w.RecoveryTime)
-			w.run.Fail(checkers.Verdict{Check: operatorCheck, What: what, Details: []string{err.Error()}})
+			w.run.FailUnanswered(checkers.Verdict{Check: operatorCheck, What: what, Details: []string{err.Error()}})
 		}
 	}
 }

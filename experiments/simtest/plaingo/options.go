@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/run"
 	"tornpage/experiments/internal/setting"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
@@ -29,23 +28,15 @@ const (
 )
 
 var lastingSettings = []string{
-	pauseSetting, syncHoldSetting, messageHoldSetting, periodSetting, burstSetting, deleteSetting, verifySetting, collectSetting, delaySetting,
+	pauseSetting, syncHoldSetting, messageHoldSetting, periodSetting, burstSetting, deleteSetting, verifySetting, collectSetting,
+	delaySetting, delayAlias,
 }
 
 // finalizerFault is the name of collectSetting in Scenario.SkipFaults.
 const finalizerFault = "finalizers"
 
-// shutdownSetting restarts every server by SIGTERM before the final reads. It takes the place of a final crash.
-const shutdownSetting = "recovery.shutdown"
-
 // unsyncedSetting with the value "lost" makes every power failure lose all that was not synced. Otherwise it loses a random part.
 const unsyncedSetting = "fs.unsynced"
-
-// probeSetting turns on contract.Contract.Probe. Every generated plan has it.
-const probeSetting = run.ProbeSetting
-
-// allProbes is the value of probeSetting in generated plans. Saved plans with "on" keep the probes of their release.
-const allProbes = "all"
 
 // shortSetting saves work after the faults. Clients with a periodSetting drop the operations that outages
 // have left over, and the final reads skip the keys that nothing has tried to write.

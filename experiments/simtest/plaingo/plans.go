@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"time"
 
-	"tornpage/experiments/internal/userrun"
 	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/draw"
@@ -48,7 +47,7 @@ func (x *simulation) adaptPlan(p faults.Plan) faults.Plan {
 	if delay := faults.NewValues("", p.Config).Duration("restart.delay", 0, 0, time.Hour); delay > 0 {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: "restart.delay", Value: faults.FormatDuration(x.scale(delay))})
 	}
-	return x.withSyncRules(withProbes(p))
+	return p
 }
 
 // varyPlan completes an adapted plan of a strategy. Half of them get short delays between statements.
@@ -56,20 +55,12 @@ func (x *simulation) varyPlan(p faults.Plan) faults.Plan {
 	if r := draw.New(p.Seed, "plaingo", "statements"); x.delaysStatements && r.Chance(1, 2) {
 		p.Config = faults.WithValues(p.Config, faults.KV{Key: delaySetting, Value: faults.FormatDuration(ordinaryDelay)})
 	}
-	return x.withEnding(x.limitKeys(p))
+	return withShortEnding(x.limitKeys(p))
 }
 
-// withEnding adds the settings for what happens after the faults of a generated plan.
-func (x *simulation) withEnding(p faults.Plan) faults.Plan {
+// withShortEnding gives a generated plan the shortSetting.
+func withShortEnding(p faults.Plan) faults.Plan {
 	p.Config = faults.WithValues(p.Config, faults.KV{Key: shortSetting, Value: "on"})
-	if x.finalCrash() == userrun.NoFinalCrash && !x.skips(sigtermSetting) {
-		p.Config = faults.WithValues(p.Config, faults.KV{Key: shutdownSetting, Value: "on"})
-	}
-	return x.withSyncRules(withProbes(p))
-}
-
-func withProbes(p faults.Plan) faults.Plan {
-	p.Config = faults.WithValues(p.Config, faults.KV{Key: probeSetting, Value: allProbes})
 	return p
 }
 

@@ -96,8 +96,8 @@ func (x *simulation) record(sc run.Scenario, p faults.Plan) *recording {
 	r := &recording{byPoint: map[*kernel.Point]*visit{}, stop: stop}
 
 	p.Comment = []string{"recording"} // another worker may be running the plan itself
-	x.recordings.Store(planKey(p), r)
-	defer x.recordings.Delete(planKey(p))
+	x.reruns.Store(planKey(p), func(w *world) { w.recording = r })
+	defer x.reruns.Delete(planKey(p))
 	_, _ = sc.Run(p, run.Options{Context: ctx})
 	return r
 }

@@ -14,23 +14,36 @@ import (
 	"tornpage/internal/format"
 )
 
-var diskErrors = []string{"eio-read", "eio-write", "fail-sync", "full"}
+var (
+	diskErrors    = []string{"eio-read", "eio-write", "fail-sync", "full"}
+	powerFailures = []string{"power-off", "zone-down"}
+)
 
-// promises has the name of each Promise, and the faults that it leaves out.
+// promises has the name of each Promise, the faults that it is named for, and those that it leaves out.
 var promises = [...]struct {
-	name    string
-	skipped []string
+	name            string
+	faults, skipped []string
 }{
-	DiskErrors:          {"DiskErrors", nil},
-	PowerFailures:       {"PowerFailures", diskErrors},
-	PowerFailuresOnExt4: {"PowerFailuresOnExt4", diskErrors},
-	Kills:               {"Kills", append([]string{"power-off", "zone-down"}, diskErrors...)},
+	DiskErrors:          {"DiskErrors", diskErrors, nil},
+	PowerFailures:       {"PowerFailures", powerFailures, diskErrors},
+	PowerFailuresOnExt4: {"PowerFailuresOnExt4", powerFailures, diskErrors},
+	Kills:               {"Kills", []string{"kill"}, slices.Concat(powerFailures, diskErrors)},
 }
 
-// describePromise says what a pass has tested. It follows the faults that plans can have, because SkipFaults also weakens a promise.
-func (x *simulation) describePromise() string {
+// durabilities has the name of each Durability, and what a restart may lose under it.
+var durabilities = [...]struct{ name, loss string }{
+	DurabilityFull:   {"DurabilityFull", "no acknowledged write"},
+	DurabilityPrefix: {"DurabilityPrefix", "the most recent writes"},
+	DurabilityNone:   {"DurabilityNone", "any write"},
+}
+
+// injects reports whether generated plans can have a fault.
+func (x *simulation) injects(fault string) bool { return !x.skips(fault) }
+
+// describePromise says what a pass shows, if its plans have had the given faults before the final crash.
+func (x *simulation) describePromise(tested func(fault string) bool) string {
 	var survived []string
-	if !x.skips(faults.KindKill.String()) {
+	if tested(faults.KindKill.String()) || x.finalCrash() == userrun.FinalKill {
 		survived = append(survived, "kills")
 	}
 	if x.finalCrash() == userrun.FinalPowerFailure && (x.Survives == PowerFailuresOnExt4 || x.JournaledNames) {
@@ -38,8 +51,12 @@ func (x *simulation) describePromise() string {
 	} else if x.finalCrash() == userrun.FinalPowerFailure {
 		survived = append(survived, "power failures as POSIX allows them")
 	}
-	if slices.ContainsFunc(diskErrors, func(fault string) bool { return !x.skips(fault) }) {
+
+	testedErrors := slices.DeleteFunc(slices.Clone(diskErrors), func(fault string) bool { return !tested(fault) })
+	if len(testedErrors) == len(diskErrors) {
 		survived = append(survived, "disk errors")
+	} else if len(testedErrors) > 0 {
+		survived = append(survived, "disk errors (only "+format.List(testedErrors)+")")
 	}
 
 	text := "survives " + cmp.Or(format.List(survived), "only faults other than crashes and disk errors")
@@ -68,7 +85,7 @@ func (x *simulation) variant(change func(*Scenario)) *simulation {
 		return nil
 	}
 	v.programs, v.assertions, v.progress = x.programs, x.assertions, x.progress
-	v.preemptible, v.delayable, v.delaysStatements = x.preemptible, x.delayable, x.delaysStatements
+	v.delayable, v.delaysStatements = x.delayable, x.delaysStatements
 	return v
 }
 
@@ -91,7 +108,7 @@ func (x *simulation) withinPromise(p faults.Plan) faults.Plan {
 			steps[i].Action = faults.Kill{Host: strings.TrimSuffix(off.Machine, machineOf(""))}
 		}
 	}
-	return x.withSyncRules(p.WithSteps(slices.DeleteFunc(steps, x.exceedsPromise)))
+	return p.WithSteps(slices.DeleteFunc(steps, x.exceedsPromise))
 }
 
 // passesUnder reports whether a plan passes under a variant of the scenario, which may be nil.
@@ -116,6 +133,10 @@ func (s *lossSearch) rankPromises() (lines []string, strongest *simulation) {
 
 	var broken []string
 	for promise := s.Survives; promise <= Kills; promise++ {
+		if !slices.ContainsFunc(promises[promise].faults, s.injects) {
+			continue // a search without its faults would prove nothing
+		}
+
 		v := s.variant(func(changed *Scenario) { changed.Survives = promise })
 		failure, plans := v.newDriver(s.t).SearchBriefly(v.withinPromise(s.failed.Plan))
 
@@ -130,20 +151,48 @@ func (s *lossSearch) rankPromises() (lines []string, strongest *simulation) {
 		}
 
 		line := fmt.Sprintf("promise: the strongest that holds is %s, after a short search of %d plans", promises[promise].name, plans)
-		if v.ShowsUnsyncedWrites {
-			line += " with ShowsUnsyncedWrites"
-		}
-		return append([]string{line}, broken...), v
+		return append([]string{line + v.describeWeakenings()}, broken...), v
+	}
+
+	if s.skips(faults.KindKill.String()) {
+		broken = append(broken, "  Kills was not tested because of SkipFaults")
 	}
 	return append([]string{"promise: none holds"}, broken...), nil
 }
 
-// suggestPromise proposes the promise of a variant, and says what the test then no longer checks.
-func (s *lossSearch) suggestPromise(v *simulation) string {
-	fields := "Survives: plaingo." + promises[v.Survives].name
-	if v.ShowsUnsyncedWrites && !s.ShowsUnsyncedWrites {
-		fields += ", ShowsUnsyncedWrites: true"
+// describeWeakenings names the fields under which a search shows less than Scenario.Survives says. It continues a sentence.
+func (x *simulation) describeWeakenings() (text string) {
+	fields := trueKeys(map[string]bool{
+		"ShowsUnsyncedWrites": x.ShowsUnsyncedWrites,
+		"JournaledNames":      x.JournaledNames && x.Survives < PowerFailuresOnExt4,
+		"Evicts":              x.Evicts,
+		"KnownFailures":       len(x.KnownFailures)+len(x.KnownFailuresAfter) > 0,
+
+		durabilities[x.Durability].name: x.Durability != DurabilityFull,
+	})
+	if len(fields) > 0 {
+		text = " with " + format.List(fields)
 	}
-	return fmt.Sprintf("delete the saved plan and set `%s`. The test then skips %s, and a pass says only that the code %s.",
-		fields, format.List(promises[v.Survives].skipped), v.describePromise())
+	if len(x.SkipFaults) > 0 {
+		text += "; not tested because of SkipFaults: " + format.List(x.SkipFaults)
+	}
+	return text
+}
+
+// suggestPromise proposes the promise and the Durability of a variant, and says what the test then no longer checks.
+func (s *lossSearch) suggestPromise(v *simulation) string {
+	var fields, costs []string
+	if v.Survives != s.Survives {
+		fields = append(fields, "Survives: plaingo."+promises[v.Survives].name)
+		costs = append(costs, "skips "+format.List(promises[v.Survives].skipped))
+	}
+	if v.Durability != s.Durability {
+		fields = append(fields, "Durability: plaingo."+durabilities[v.Durability].name)
+		costs = append(costs, "lets a restart lose "+durabilities[v.Durability].loss+" but never damage one")
+	}
+	if v.ShowsUnsyncedWrites && !s.ShowsUnsyncedWrites {
+		fields = append(fields, "ShowsUnsyncedWrites: true")
+	}
+	return fmt.Sprintf("delete the saved plan and set `%s`. The test then %s, and a pass says only that the code %s.",
+		strings.Join(fields, ", "), strings.Join(costs, ", "), v.describePromise(v.injects))
 }

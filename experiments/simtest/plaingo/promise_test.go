@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"tornpage/experiments/simtest/plaingo"
 	"tornpage/internal/testtier"
 )
@@ -128,10 +130,10 @@ func TestOptionWithoutMeaningIsReported(t *testing.T) {
 		`warning: ShowsUnsyncedWrites has no meaning for Contracts\[1\].*may show writes before they are durable, and may evict any key`)
 }
 
-func TestReplayOffersKillsBeforeAPattern(t *testing.T) {
+func TestReplayOffersAFieldBeforeAPattern(t *testing.T) {
 	const plan = "ops=6 keys=8 writes=100 think=20ms\nconfig fs.unsynced=lost"
 	s := exitsOnErrors("rename KEY")
-	replay(t, s, plan, "option: .*set `Survives: plaingo.Kills`")
+	replay(t, s, plan, "option: .*set `Durability: plaingo.DurabilityPrefix`")
 
 	s.Survives = plaingo.Kills
 	replay(t, s, plan, "is green")
@@ -158,9 +160,27 @@ func TestOverwriteSavesNoRenameOnExt4(t *testing.T) {
 	}
 
 	s.JournaledNames = true
-	replay(t, s, plan+" fs.commit=metadata", "durable broken")
-	replay(t, s, plan+" fs.commit=inode", "is green") // as earlier releases saved it
+	for _, stored := range []string{"", " fs.commit=all", " fs.commit=inode", " fs.commit=metadata"} {
+		replay(t, s, plan+stored, "durable broken")
+	}
 
 	s.JournaledNames, s.Survives = false, plaingo.PowerFailuresOnExt4
 	replay(t, s, plan, "durable broken")
+}
+
+func TestSkippedFaultIsNoPromise(t *testing.T) {
+	searchQuickly(t)
+	s := filePerKey(putBy("write tmp", "rename KEY")) // it drops the errors, and never syncs
+	s.SkipFaults = []string{"power-off", "zone-down"}
+	requireOutput(t, s, `strongest that holds is Kills, after .*; not tested because of SkipFaults: power-off and zone-down`)
+}
+
+// The store replaces its files atomically, but can lose the newest rename. Under Kills it would also pass without its sync.
+func TestOptionKeepsPowerFailures(t *testing.T) {
+	searchQuickly(t)
+	s := exitsOnErrors("sync tmp", "rename KEY")
+	s.Survives = plaingo.PowerFailures
+	output := outputOf(t, s)
+	require.Regexp(t, "option: .*set `Durability: plaingo.Durability(None|Prefix)`", output)
+	require.NotContains(t, output, "Survives: plaingo.Kills")
 }

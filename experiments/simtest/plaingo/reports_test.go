@@ -4,6 +4,7 @@ package plaingo_test
 
 import (
 	"context"
+	"encoding/json"
 	"io"
 	"log"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -20,27 +22,30 @@ import (
 	"tornpage/internal/testtier"
 )
 
-// drainsFor is a scenario whose only key is in memory. After SIGTERM the server goes on for a while, and then saves it.
+// drainsFor is a scenario whose keys are in memory. After SIGTERM the server goes on for a while, and then saves them.
 func drainsFor(drain time.Duration) plaingo.Scenario {
 	s := scenario(plaingo.Server{Main: func() {
 		ctx, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM)
-		saved, _ := os.ReadFile("value")
-		value := make(chan []byte, 1)
-		value <- saved
+		var mu sync.Mutex
+		values := map[string][]byte{}
+		saved, _ := os.ReadFile("values")
+		json.Unmarshal(saved, &values)
 		go http.ListenAndServe(":8080", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			time.Sleep(50 * time.Millisecond) // so that the clients outlast the shutdown
 			body, _ := io.ReadAll(r.Body)
-			current := <-value
+			mu.Lock()
+			defer mu.Unlock()
 			if r.Method == http.MethodPut {
-				current = body
+				values[r.URL.Path] = body
 			}
-			value <- current
-			w.Write(current)
+			w.Write(values[r.URL.Path])
 		}))
 
 		<-ctx.Done()
 		time.Sleep(drain)
-		os.WriteFile("value", <-value, 0o600)
+		mu.Lock()
+		saved, _ = json.Marshal(values)
+		os.WriteFile("values", saved, 0o600)
 	}})
 	s.RecoveryTime, s.SkipFaults = 2*time.Second, []string{"kill", "power-off", "zone-down"}
 	return s
@@ -71,9 +76,7 @@ func TestTimelineShowsEveryRestart(t *testing.T) {
 func TestDamagedValueIsAResponse(t *testing.T) {
 	s := keyValue("")
 	s.Get = func(context.Context, string) (string, error) { return "\x00", nil }
-	for _, plan := range []string{onlyReads, onlyReads + withProbes} {
-		replay(t, s, plan, `(?s)dirty broken: Damaged value of key \d.*> .* reads key \d and sees a corrupt value`)
-	}
+	replay(t, s, onlyReads, `(?s)dirty broken: Damaged value of key \d.*> .* reads key \d and sees a corrupt value`)
 }
 
 func TestDamagedEntryIsAResponse(t *testing.T) {
@@ -120,10 +123,9 @@ func TestLostDeliveryMustReturn(t *testing.T) {
 		return toy(mode, q)
 	}
 
-	const plan = "ops=20\nconfig recovery.probes="
-	replay(t, losesAnswer("endless-lease"), plan+"all", `queue broken: .* never delivered within 2m0s without faults or a restart`)
-	replay(t, losesAnswer("long-lease"), plan+"all", `is green`)
-	replay(t, losesAnswer("endless-lease"), plan+"on", `is green`)
+	const plan = "ops=20"
+	replay(t, losesAnswer("endless-lease"), plan, `queue broken: .* never delivered within 2m0s without faults or a restart`)
+	replay(t, losesAnswer("long-lease"), plan, `is green`)
 }
 
 func TestDefaultPlansFindAnEndlessLease(t *testing.T) {
@@ -171,9 +173,8 @@ func TestProbesCombineWrites(t *testing.T) {
 		return put(ctx, key, value)
 	}
 
-	const plan = onlyReads + "\nconfig seed.offset=48 recovery.probes=" // a seed that draws this sequence
-	replay(t, s, plan+"on", `is green`)
-	replay(t, s, plan+"all", `(linear|durable) broken`)
+	const plan = onlyReads + "\nconfig seed.offset=48" // a seed that draws this sequence
+	replay(t, s, plan, `(linear|durable) broken`)
 }
 
 // The server syncs a file whose last change precedes the renames.
@@ -191,8 +192,7 @@ func TestExt4SavesNoLaterRename(t *testing.T) {
 	const plan = slowOps + "\n" + redraw
 	replay(t, s, plan, `ext4: allows this`)
 	s.JournaledNames = true
-	replay(t, s, plan+" fs.commit=inode", `lost: the rename of /data/h.new`)
-	replay(t, s, plan, `is green`)
+	replay(t, s, plan, `lost: the rename of /data/h.new`)
 }
 
 func TestPassHasStatementsAndAReport(t *testing.T) {

@@ -33,8 +33,7 @@ type simulation struct {
 	programs map[string]program // by the names of Scenario.serverPrograms, and clientProgram
 	space    faults.Space       // of the scenario, once newScenario has made it
 
-	preemptible      func() (executables, error) // builds the servers for the setting goroutines.statements
-	delayable        func() (executables, error) // builds them with delay points
+	delayable        func() (executables, error) // builds the servers with delay points
 	delaysStatements bool                        // generated plans have delaySetting
 	codeCoverage
 
@@ -50,9 +49,7 @@ type simulation struct {
 	assertions                 assertion.Catalog
 	coverage                   coverage
 	progress                   *progress
-	reruns                     sync.Map // func(*world) by the planKey of a plan that rerun is running
-	inspections                sync.Map // *kernel.Inspection by the planKey of a plan whose stall is being explained
-	recordings                 sync.Map // *recording by the planKey of a plan that the sweep learns from
+	reruns                     sync.Map // func(*world) by the planKey of a plan; it sees the world before the run starts
 }
 
 // RecoveryTime is a multiple of baseRecoveryTime, for which the strategies generate plans.

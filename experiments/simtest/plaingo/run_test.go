@@ -89,7 +89,7 @@ func TestPlansAreStretched(t *testing.T) {
 		return p
 	}
 	require.Equal(t,
-		faults.Print(parse("clients=6 think=10ms timeout=2s", "config recovery.probes=all fs.sync-errors=file\nat 500ms for 100ms kill db\nat 5s quiet\n")),
+		faults.Print(parse("clients=6 think=10ms timeout=2s", "at 500ms for 100ms kill db\nat 5s quiet\n")),
 		faults.Print(x.adaptPlan(parse("clients=32 think=2ms timeout=1s", "at 100ms for 20ms kill db\nat 1s quiet\n"))))
 }
 
@@ -212,4 +212,19 @@ func TestSeedsCorruptOnlyAMinority(t *testing.T) {
 		most = max(most, len(damaged))
 	}
 	require.Equal(t, s.Corruptions, most)
+}
+
+func TestPassNamesOnlyTestedFaults(t *testing.T) {
+	x, err := newSimulation(validScenario())
+	require.NoError(t, err)
+
+	const finalCrash = "power failures as POSIX allows them"
+	for struck, want := range map[string]string{
+		"":          finalCrash,
+		"kill":      "kills and " + finalCrash,
+		"fail-sync": finalCrash + " and disk errors (only fail-sync)",
+	} {
+		require.Equal(t, "survives "+want, x.describePromise(func(fault string) bool { return fault == struck }))
+	}
+	require.Equal(t, "survives kills, "+finalCrash+" and disk errors", x.describePromise(x.injects))
 }

@@ -12,7 +12,6 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments/internal/userrun"
-	"tornpage/experiments/simtest/plaingo/internal/instrument"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/experiments/simtest/plaingo/internal/wire"
@@ -57,11 +56,12 @@ type server struct {
 	program   string   // name of the program that it runs next
 	extraArgs []string // from Operator.Start
 
-	process   *serverProcess // nil while none runs
-	boots     int
-	listened  bool   // some process of it has listened
-	lastExit  string // how it last ended by itself
-	calmExits int    // how often it did so after the faults
+	process    *serverProcess // nil while none runs
+	boots      int
+	listened   bool          // some process of it has listened
+	lastExit   string        // how it last ended by itself
+	calmExits  int           // how often it did so after the faults
+	calmExitAt time.Duration // the latest of those times
 
 	marks      map[string]uint64 // how often it has reached those of kernel.Calls, if the run observes them
 	callFaults kernel.CallFaults
@@ -139,6 +139,7 @@ func bootServer(m host.Machine) {
 		}
 		if w.run.Env.Quiet() {
 			s.calmExits++
+			s.calmExitAt = m.Now()
 		}
 		exits[0] = min(streak+1, 20)
 		m.Exit(errors.New(exit.Message))
@@ -171,9 +172,12 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 		noteRestart()
 	}()
 	program := w.programOf(s)
+	fs := vfs.Config{Disk: p.Disk(diskName), Files: program.files, History: s.history}
+	fs.Ext4 = w.JournaledNames
+	fs.Ordered = w.options.Ext4 || w.Survives == PowerFailuresOnExt4
 	config := kernel.Config{
 		Schedule:   schedule,
-		FS:         w.withJournal(vfs.Config{Disk: p.Disk(diskName), Files: program.files, History: s.history}),
+		FS:         fs,
 		Holds:      w.holdsOf(p),
 		Delays:     w.delaysOf(p),
 		OnSend:     w.observeTraffic(p),
@@ -203,7 +207,7 @@ func (w *world) runServer(p *serverProcess, schedule kernel.Schedule, sigterm ti
 			})
 			p.After(wait+w.RecoveryTime/5, kill)
 		}
-		if w.operated || w.options.ShutsDown {
+		if w.operated || w.endsWithShutdown() {
 			w.whenStopped(p, func() {
 				terminate()
 				p.After(w.RecoveryTime/5, kill)
@@ -217,9 +221,6 @@ func (w *world) execute(m host.Machine, p program, c kernel.Config, answer func(
 	c.Executable, c.Args, c.Env, c.Servers, c.Monitor = p.executable, p.args, p.environment(), w.names, &w.monitor
 	c.DisabledSyscalls, c.TCPTimeout = p.disabledSyscalls, w.options.TCPTimeout
 	c.FS.Sinks = map[string]func([]byte){assertionFile: byLine(func(line []byte) { w.checkAssertion(m, line) })}
-	if w.options.StatementDelay > 0 {
-		c.FS.Sinks[instrument.LogFile] = byLine(func(line []byte) { m.Logf("%s", bytes.TrimSpace(line)) })
-	}
 	c.OnRecovered = func(message string) {
 		what := fmt.Sprintf("net/http recovered from a panic in %s: %s", m.Name(), message)
 		if !w.isDamaged(m.Name()) {

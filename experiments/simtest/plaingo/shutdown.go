@@ -52,3 +52,8 @@ func (w *world) noteStopped(p *serverProcess, exit kernel.Exit) {
 	w.run.Env.NoteShutdown(p, "exits: "+exit.Message)
 	userrun.NoteRestart(p.Machine)
 }
+
+// endsWithShutdown reports whether every server is restarted by SIGTERM before the final reads, in place of a final crash.
+func (x *simulation) endsWithShutdown() bool {
+	return x.finalCrash() == userrun.NoFinalCrash && !x.skips(sigtermSetting)
+}

@@ -18,7 +18,7 @@ import (
 )
 
 // The steps of a plan have lines and counts, which edits of the servers change. A saved plan therefore has a comment
-// for each of its statements, from which a replay corrects the steps. Earlier releases ignore these comments.
+// for each of its statements, from which a replay corrects the steps.
 const (
 	statementPrefix = "statement: "
 	delayFormat     = statementPrefix + "%s %s is match %d of %d for %q in %s" // server, place, among equal ones, text, function

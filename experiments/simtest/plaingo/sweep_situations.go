@@ -88,7 +88,7 @@ func (s *sweep) drawSituation(sc run.Scenario, seed uint64, row situation) *tiny
 	if !p.recorded { // each disturbance may get only one try
 		g.configure(verifySetting, "on")
 	}
-	p.Plan = s.withEnding(g.finish(s.RecoveryTime))
+	p.Plan = withShortEnding(g.finish(s.RecoveryTime))
 	return p
 }
 

@@ -5,8 +5,6 @@ package plaingo_test
 import (
 	"log"
 	"net/http"
-	"os"
-	"strings"
 	"syscall"
 	"testing"
 
@@ -48,33 +46,19 @@ func syncingServer(firstSync func(fd int) error) plaingo.Scenario {
 }
 
 func TestEachDescriptionReportsAFailedSyncOnce(t *testing.T) {
-	const rule = "\nconfig fs.sync-errors=file"
 	for _, c := range []struct {
 		name           string
 		firstSync      func(fd int) error
 		config, failed string
 	}{
-		{"fsync", syscall.Fsync, rule, "first second O_DSYNC msync"},
-		{"plan-of-an-earlier-release", syscall.Fsync, "", "first"},
+		{"fsync", syscall.Fsync, "", "first second O_DSYNC msync"},
+		{"stored-setting", syscall.Fsync, "\nconfig fs.sync-errors=call", "first second O_DSYNC msync"},
 		// No description has reported the failure of a syncfs, so even a new one does.
-		{"syncfs", unix.Syncfs, rule, "first opened-later duplicate second O_DSYNC msync"},
+		{"syncfs", unix.Syncfs, "", "first opened-later duplicate second O_DSYNC msync"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			plan := onlyReads + c.config + "\nafter 1 write.ends on store disk store-m/disk fail-sync"
 			replay(t, syncingServer(c.firstSync), plan, `failed: \[`+c.failed+`\]`)
 		})
-	}
-}
-
-func TestShrunkPlanKeepsTheRuleForSyncErrors(t *testing.T) {
-	fullTierFlags(t, "tornpage.strategy", "sweep", "tornpage.seeds", "1", "tornpage.shrink", "10")
-	removeSavedPlans(t)
-	s := syncingServer(syscall.Fsync)
-	s.LogFailures = []string{"failed"}
-	requireOutput(t, s, "assertion broken")
-
-	saved, err := os.ReadFile("testdata/tornpage/" + t.Name() + "/1.plan")
-	if plan := string(saved); !strings.Contains(plan, "fs.sync-errors=file") || strings.Contains(plan, "goroutines.order") {
-		t.Errorf("want a shrunk plan with fs.sync-errors=file, got %v and\n%s", err, plan)
 	}
 }

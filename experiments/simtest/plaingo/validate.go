@@ -30,12 +30,16 @@ var (
 
 const nameRule = "start with a letter, and use up to 41 lowercase letters, digits and hyphens"
 
+// trueKeys returns the keys whose value is true, in order.
+func trueKeys(m map[string]bool) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(m)), func(key string) bool { return !m[key] })
+}
+
 func (x *simulation) checkOptions() error {
-	serverFields := map[string]bool{
+	serverFields := trueKeys(map[string]bool{
 		"Servers": len(x.Servers) > 1, "GetFrom": x.GetFrom != nil, // Open has added one server
 		"DiskLosses": x.DiskLosses > 0, "Corruptions": x.Corruptions > 0,
-	}
-	maps.DeleteFunc(serverFields, func(_ string, isSet bool) bool { return !isSet })
+	})
 
 	switch {
 	case len(x.Servers) == 0 || (x.Put == nil) != (x.Get == nil) || x.Put == nil && len(x.Contracts) == 0:
@@ -44,7 +48,7 @@ func (x *simulation) checkOptions() error {
 		return errors.New("the function Close needs Open; a server handles SIGTERM itself")
 	case x.Open != nil && len(serverFields) > 0:
 		return fmt.Errorf("the scenario sets both Open and %s, but a library runs in one process; remove one or the other",
-			strings.Join(slices.Sorted(maps.Keys(serverFields)), ", "))
+			strings.Join(serverFields, ", "))
 	case x.RecoveryTime < baseRecoveryTime || x.RecoveryTime > longestRecoveryTime:
 		return fmt.Errorf("RecoveryTime is %v; choose between %v and %v", x.RecoveryTime, baseRecoveryTime, longestRecoveryTime)
 	case x.Survives < DiskErrors || x.Survives > Kills:
@@ -158,14 +162,12 @@ func compileAll(patterns []string) (all []*regexp.Regexp, err error) {
 
 // addKeyValue adds the contract of Put and Get.
 func (x *simulation) addKeyValue() error {
-	present := map[string]bool{
+	x.keyValue.Optional = trueKeys(map[string]bool{
 		call.Delete: x.Delete != nil, call.CompareAndSet: x.CompareAndSet != nil,
 		call.PutBatch: x.PutBatch != nil, call.GetBatch: x.GetBatch != nil,
-	}
-	maps.DeleteFunc(present, func(_ string, isSet bool) bool { return !isSet })
-	x.keyValue.Optional = slices.Sorted(maps.Keys(present))
+	})
 	switch {
-	case x.Put == nil && (len(present) > 0 || x.GetFrom != nil):
+	case x.Put == nil && (len(x.keyValue.Optional) > 0 || x.GetFrom != nil):
 		return errors.New("the functions Delete, CompareAndSet, PutBatch, GetBatch and GetFrom need Put and Get")
 	case x.Evicts && x.GetFrom != nil:
 		return errors.New("servers that evict keys need not agree; remove either Evicts or GetFrom")
@@ -207,7 +209,7 @@ func (x *simulation) addContracts() error {
 		}
 		seen, x.contracts = append(seen, kind), append(x.contracts, workload)
 
-		// Beside a contract that it does weaken, an option is no error, because earlier releases accepted it.
+		// Beside a contract that it does weaken, an option is no error.
 		const notice = "warning: %s has no meaning for Contracts[%d], which is checked without it"
 		if x.Evicts && kind != call.Execute {
 			x.ignoredOptions = append(x.ignoredOptions, fmt.Sprintf(notice, "Evicts", i))

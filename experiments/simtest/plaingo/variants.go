@@ -11,9 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"tornpage/experiments/simtest/plaingo/internal/instrument"
 	"tornpage/experiments/simtest/plaingo/internal/overlay"
-	"tornpage/faults"
 )
 
 // executables are the servers' programs in one overlay.Variant, by the names of Scenario.serverPrograms.
@@ -35,7 +33,6 @@ func (x *simulation) buildVariant(t testing.TB, v overlay.Variant) (executables,
 
 // buildVariants builds what the plans of this test may need. A saved plan waits until it turns out to need delays.
 func (x *simulation) buildVariants(t testing.TB) (err error) {
-	x.preemptible = sync.OnceValues(func() (executables, error) { return x.buildVariant(t, overlay.Variant{Preempt: true}) })
 	x.delayable = sync.OnceValues(func() (executables, error) { return x.buildDelayed(t) })
 	if flag.Lookup("tornpage.plan").Value.String() == "" && !x.scripted && !x.skips(delayFault) {
 		all, err := x.delayable()
@@ -53,19 +50,6 @@ func (x *simulation) buildVariants(t testing.TB) (err error) {
 	return err
 }
 
-// chooseVariant selects the executables of a run.
-func (w *world) chooseVariant(p faults.Plan) (err error) {
-	switch {
-	case slices.Contains(p.Comment, coverageComment):
-		w.variant, w.countsCoverage = w.covered, true
-	case w.options.Delay > 0 || len(w.plannedDelays) > 0:
-		w.variant, err = w.delayable()
-	case w.options.StatementDelay > 0:
-		w.variant, err = w.preemptible()
-	}
-	return err
-}
-
 // programOf returns the program that a server starts in this run.
 func (w *world) programOf(s *server) program {
 	p := w.programs[s.program].withSettings(w.values)
@@ -74,7 +58,6 @@ func (w *world) programOf(s *server) program {
 	}
 	if executable := w.variant[s.program]; executable != nil {
 		p.executable = executable
-		p.env = append(p.env, instrument.Variable+"="+w.options.StatementDelay.String())
 	}
 	return p
 }

@@ -66,7 +66,8 @@ func TestFinalCrashFollowsSkipFaults(t *testing.T) {
 		{"nosync", "kill", "durable broken"},
 		{"nosync", "power-off zone-down", "is green"},
 		{"memory", "power-off zone-down", "durable broken"},
-		{"memory", "power-off zone-down kill", "is green"},
+		{"memory", "power-off zone-down kill", "durable broken"},
+		{"memory", "power-off zone-down kill sigterm", "is green"},
 	} {
 		s := keyValue(c.mode)
 		s.SkipFaults = strings.Fields(c.skip)
@@ -156,5 +157,5 @@ func TestPlanOfEarlierRelease(t *testing.T) {
 	setFlag(t, "tornpage.plan", "testdata/e4f8b569.plan")
 	setFlag(t, "tornpage.shrink", "0")
 	s := scenario(plaingo.Server{Package: "./testdata/store", Args: []string{"-syncdir=false"}})
-	requireOutput(t, s, `durable broken: put of client \d \(op 16, .* was lost: key 0 held 6`)
+	requireOutput(t, s, `durable broken: put of client \d .* was lost: key 0 held \d+, .* saw 1 `)
 }

@@ -42,9 +42,8 @@ type world struct {
 	longDelays, pendingReads eventSet // that prolong keeps up; calls in progress that write no value
 	watchesDelays            bool     // to explain them
 
-	variant        executables // that replace the servers' ordinary ones
-	countsCoverage bool
-	recording      *recording // nil unless the sweep learns from the run
+	variant   executables // that replace the servers' ordinary ones
+	recording *recording  // nil unless the sweep learns from the run
 
 	operated bool              // the plan has operator steps
 	pending  []faults.Operator // that have fired and wait for the operator
@@ -70,19 +69,13 @@ func (x *simulation) newWorld(env *userrun.Env) (userrun.Extension, error) {
 			w.awaited[step.Trigger.Mark] = true
 		}
 	}
-	if inspection, ok := x.inspections.Load(faults.Print(env.Plan)); ok {
-		w.inspection = inspection.(*kernel.Inspection)
-	}
-	if r, ok := x.recordings.Load(faults.Print(env.Plan)); ok {
-		w.recording = r.(*recording)
-	}
 	if env.Settings.Keys > x.mostKeys() {
 		return nil, fmt.Errorf("plan for %s: MaxKeySize allows at most keys=%d", env.Plan.Scenario, x.mostKeys())
 	}
 	w.run = contract.Run{
 		Env: env, RecoveryTime: x.RecoveryTime, Durability: contract.Durability(x.Durability), Servers: w.runningServers,
-		Damaged: w.isDamaged, MaxValueSize: x.MaxValueSize, Probes: w.options.Probes || x.MaxKeySize > 0, SkipsUnwritten: w.options.Short,
-		SkewedClocks: slices.ContainsFunc(env.Plan.Steps, changesClock), AllProbes: w.options.AllProbes, Deletes: w.options.Deletes, Verifies: w.options.Verifies,
+		Damaged: w.isDamaged, RecentExits: w.recentExits, MaxValueSize: x.MaxValueSize, SkipsUnwritten: w.options.Short,
+		SkewedClocks: slices.ContainsFunc(env.Plan.Steps, changesClock), Deletes: w.options.Deletes, Verifies: w.options.Verifies,
 		Evicts: x.Evicts, ShowsUnsyncedWrites: x.ShowsUnsyncedWrites, IsLibrary: x.Open != nil, ValueSize: w.options.ValueSize,
 	}
 	for i, s := range x.Servers {
@@ -99,10 +92,14 @@ func (x *simulation) newWorld(env *userrun.Env) (userrun.Extension, error) {
 	if err := w.planDelays(env.Plan); err != nil {
 		return nil, err
 	}
-	if err := w.chooseVariant(env.Plan); err != nil {
-		return nil, err
+	if w.countsCoverage {
+		w.variant = w.covered
+	} else if w.options.Delay > 0 || len(w.plannedDelays) > 0 {
+		if w.variant, err = w.delayable(); err != nil {
+			return nil, err
+		}
 	}
-	w.operatorDone, w.compared = !w.operated, !w.needsOperator()
+	w.operatorDone = !w.operated
 	if adopt, ok := x.reruns.Load(faults.Print(env.Plan)); ok {
 		adopt.(func(*world))(w)
 	}
@@ -153,6 +150,16 @@ func (w *world) runningServers() (names []string) {
 	return names
 }
 
+// recentExits implements contract.Run.RecentExits. An exit from which a server has recovered must not excuse a later failure.
+func (w *world) recentExits() (exits []string) {
+	for _, s := range w.servers {
+		if s.calmExits > 0 && !s.damaged && w.run.Env.World.Now()-s.calmExitAt < w.RecoveryTime {
+			exits = append(exits, fmt.Sprintf("server %s has exited: %s", s.name, s.lastExit))
+		}
+	}
+	return exits
+}
+
 // Client implements userrun.Extension.
 func (w *world) Client(m host.Machine, s userrun.Session) func(*host.Rand) error {
 	_, c := w.newClient(m, s, false)
@@ -162,7 +169,7 @@ func (w *world) Client(m host.Machine, s userrun.Session) func(*host.Rand) error
 			s.SkipRest()
 		}
 
-		if len(w.contracts) == 1 { // without a draw, so that saved plans keep their operations
+		if len(w.contracts) == 1 { // a draw would change the operations that shrunk plans select by their numbers
 			return w.contracts[0].Step(c, r)
 		}
 		return w.contracts[r.N(uint64(len(w.contracts)))].Step(c, r)
@@ -172,7 +179,7 @@ func (w *world) Client(m host.Machine, s userrun.Session) func(*host.Rand) error
 // Audit implements userrun.Extension.
 func (w *world) Audit(m host.Machine, s userrun.Session) {
 	_, c := w.newClient(m, s, true)
-	w.run.Probes = w.run.Probes && w.clientsDone // clients that are stuck have shown the failure already
+	w.run.SkipsProbes = !w.clientsDone // clients that are stuck have shown the failure already
 	c.Audit(w.contracts)
 }
 

@@ -3,7 +3,6 @@ package shrink
 import (
 	"slices"
 
-	"tornpage/experiments/internal/run"
 	"tornpage/faults"
 )
 
@@ -17,7 +16,7 @@ var safeguards = []faults.KV{
 // keptOf returns the settings of p that every smaller plan must have too.
 func keptOf(p faults.Plan, keys []string) (kept faults.Plan) {
 	free := func(kv faults.KV) bool {
-		if safe, ok := faults.Lookup(safeguards, kv.Key); ok && kv.Value != safe || kv.Key == run.SyncErrorsSetting {
+		if safe, ok := faults.Lookup(safeguards, kv.Key); ok && kv.Value != safe {
 			return false
 		}
 		return !slices.Contains(keys, kv.Key) || slices.Contains([]string{"clients", "ops", "only", "after"}, kv.Key)

@@ -84,7 +84,7 @@ func (s *search) incidental() {
 // incidentalSettings does the same for settings, and also for the safeguards that are turned off.
 func (s *search) incidentalSettings() {
 	for _, kv := range slices.Concat(s.plan.Params, s.plan.Config) {
-		if slices.Contains(sizing, kv.Key) || slices.Contains(s.chosen, kv.Key) || kv.Key == run.SyncErrorsSetting {
+		if slices.Contains(sizing, kv.Key) || slices.Contains(s.chosen, kv.Key) {
 			continue
 		}
 

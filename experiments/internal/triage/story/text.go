@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/internal/run"
 	"tornpage/internal/format"
 )
 
@@ -140,8 +139,7 @@ func passingChanges(s *Story) string {
 	const few = 2
 	var changes []string
 	for _, c := range s.Without {
-		skipsCheck := strings.Contains(c.Change, run.ProbeSetting)
-		if c.Passes && !skipsCheck && (!c.Decisive || s.Cause == "") && len(changes) < few {
+		if c.Passes && (!c.Decisive || s.Cause == "") && len(changes) < few {
 			changes = append(changes, c.Change)
 		}
 	}

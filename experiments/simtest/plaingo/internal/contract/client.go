@@ -41,9 +41,7 @@ type Client struct {
 // record records op around a call of do. After an error it pauses before the next operation,
 // or an election would use up the plan's operations.
 func (c *Client) record(op checkers.Op, do func(*checkers.Op) error) error {
-	if c.Probes {
-		userrun.SeparateOperations(c.Machine)
-	}
+	userrun.SeparateOperations(c.Machine)
 	err := c.Session.Record(op, func(op *checkers.Op) error {
 		if c.backoff > 0 {
 			c.Machine.Sleep(c.backoff)
@@ -80,7 +78,7 @@ func (c *Client) call(method string, in call.Message) *Op {
 // send calls a method without recording it. The checks after the faults are patient, because they test whether it works at all.
 func (c *Client) send(method string, in call.Message) (call.Message, error) {
 	timeout := c.Env.Settings.Timeout
-	if c.Final && c.Probes {
+	if c.Final {
 		timeout = max(timeout, c.RecoveryTime/5)
 	}
 	for _, value := range in.Values {

@@ -65,10 +65,8 @@ type Run struct {
 	Evicts, ShowsUnsyncedWrites bool
 	// IsLibrary says that the user's functions run in the server's process.
 	IsLibrary bool
-	// Probes turns on Contract.Probe. Plans of earlier releases run without.
-	Probes bool
-	// AllProbes adds the probes that would change the schedules of plans that release a56e5360 has saved.
-	AllProbes bool
+	// SkipsProbes turns Contract.Probe off.
+	SkipsProbes bool
 	// SkipsUnwritten leaves the keys that no operation has tried to write out of the final reads of a KeyValue.
 	SkipsUnwritten bool
 	// SkewedClocks says that a later write may have an earlier timestamp.
@@ -81,6 +79,8 @@ type Run struct {
 	Servers func() []string
 	// Damaged reports whether a server has a corrupt file. It need not answer, but its answers must be right.
 	Damaged func(server string) bool
+	// RecentExits describes how servers have ended by themselves within the last RecoveryTime without faults.
+	RecentExits func() []string
 	// Restarts are the events at which a server's process ended or started again, in order.
 	Restarts []int64
 	// Audited says that the final reads of all contracts have ended.
@@ -141,6 +141,13 @@ func (run *Run) Fail(v checkers.Verdict) {
 	}
 }
 
+// FailUnanswered is Fail for calls that keep failing. It adds the servers' exit
+// messages, which name the cause and are what a pattern of KnownFailures matches.
+func (run *Run) FailUnanswered(v checkers.Verdict) {
+	v.Details = append(v.Details, run.RecentExits()...)
+	run.Fail(v)
+}
+
 // Failed reports whether Fail has recorded a violation of a check.
 func (run *Run) Failed(check string) bool {
 	return slices.ContainsFunc(run.Failures, func(v checkers.Verdict) bool { return v.Check == check })
@@ -165,6 +172,19 @@ func broken(check string, ops []*Op, format string, args ...any) checkers.Verdic
 		v.Ops = append(v.Ops, o.ID)
 	}
 	return v
+}
+
+// lostWrite is broken for an acknowledged write that has vanished.
+func lostWrite(check string, ops []*Op, format string, args ...any) checkers.Verdict {
+	v := broken(check, ops, format, args...)
+	v.Evidence.LostWrite = true
+	return v
+}
+
+// isWorse reports whether a verdict outranks an earlier one. A check that judges a history in parts
+// must go on after an undecided part, because a later one may be broken.
+func isWorse(v, earlier checkers.Verdict) bool {
+	return checkers.Worst([]checkers.Verdict{earlier, v}).Result != earlier.Result
 }
 
 // NewestWrite returns the last write to begin that is one of some operations or was read by one, or else nil.

@@ -153,10 +153,8 @@ func TestChecks(t *testing.T) {
 	}
 }
 
-// checkCounter checks operations that follow each other against a counter. "+" is an
-// addition of unknown outcome, and a number is a read.
-func checkCounter(history string) checkers.Verdict {
-	counter := Custom[bool, int]{Name: "counter", Model: porcupine.Model{
+func newCounter() Custom[bool, int] {
+	return Custom[bool, int]{Name: "counter", Model: porcupine.Model{
 		Init: func() any { return 0 },
 		Step: func(state, add, output any) (bool, any) {
 			if add.(bool) {
@@ -165,7 +163,12 @@ func checkCounter(history string) checkers.Verdict {
 			return output == state, state
 		},
 	}}
-	run := &Run{}
+}
+
+// checkCounter checks operations that follow each other against a counter. "+" is an
+// addition of unknown outcome, and a number is a read.
+func checkCounter(counter Custom[bool, int], history string) checkers.Verdict {
+	run := &Run{Audited: true}
 	for i, word := range strings.Fields(history) {
 		o := &Op{ID: int64(i + 1), Client: i, Method: call.Custom("counter"), Call: int64(10 * i), Return: int64(10*i + 5)}
 		o.In.Data, o.Out.Data, o.Outcome = fmt.Append(nil, word == "+"), []byte(word), checkers.Committed
@@ -186,8 +189,48 @@ func TestModelWithUnknownOutcomes(t *testing.T) {
 		"+ 1 0":                               checkers.Broken,
 		"+ 2":                                 checkers.Broken,
 	} {
-		require.Equal(t, want, checkCounter(history).Result, history)
+		require.Equal(t, want, checkCounter(newCounter(), history).Result, history)
 	}
+}
+
+func TestUndecidedPartitionHidesNoBrokenOne(t *testing.T) {
+	const hardOps = 41
+	hard := strings.Repeat("+ ", hardOps-1) + "99"
+	counter := newCounter()
+	require.Equal(t, checkers.Undecided, checkCounter(counter, hard).Result)
+
+	counter.Model.Partition = func(ops []porcupine.Operation) [][]porcupine.Operation {
+		return [][]porcupine.Operation{ops[:hardOps], ops[hardOps:]}
+	}
+	v := checkCounter(counter, hard+" 7")
+	require.Equal(t, checkers.Broken, v.Result)
+	require.Equal(t, []int64{hardOps + 1}, v.Ops)
+}
+
+func TestPanicOfTheUserIsAVerdict(t *testing.T) {
+	type counter = Custom[bool, int]
+	for name, change := range map[string]func(*counter){
+		"Init":  func(c *counter) { c.Model.Init = func() any { panic("oops") } },
+		"Step":  func(c *counter) { c.Model.Step = func(_, _, output any) (bool, any) { return output.(bool), 0 } },
+		"Equal": func(c *counter) { c.Model.Equal = func(_, _ any) bool { panic("oops") } },
+		"Hash":  func(c *counter) { c.Model.Hash = func(any) uint64 { panic("oops") } },
+		"Partition": func(c *counter) {
+			c.Model.Partition = func([]porcupine.Operation) [][]porcupine.Operation { panic("oops") }
+		},
+		"Check": func(c *counter) {
+			c.Model, c.Judge = porcupine.Model{}, func([]Operation[bool, int]) error { panic("oops") }
+		},
+	} {
+		c := newCounter()
+		change(&c)
+		v := checkCounter(c, "+ + 1 0")
+		require.Regexp(t, `undecided: .* of counter panicked: .*\n  in \S+ at contract_test.go:\d+`, v.String(), name)
+	}
+
+	c := newCounter()
+	c.Model.Step = func(_, _, output any) (bool, any) { return output.(bool), 0 }
+	require.NotContains(t, checkCounter(c, "0").String(), "nil output")
+	require.Contains(t, checkCounter(c, "+ 0").String(), "nil output")
 }
 
 func TestDamagedValuesAreNoticed(t *testing.T) {

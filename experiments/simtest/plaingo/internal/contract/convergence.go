@@ -48,11 +48,9 @@ func (v Convergence) Settle(c *Client) { v.Audit(c) }
 // or keep their first value also agree.
 func (Convergence) Audit(c *Client) {
 	c.converge(call.ReplicaGet, keysOf(c.opsOf(call.ReplicaPut)), c.objectTo)
-	servers, firstKey := c.Servers(), len(c.ops)
-	if c.Probes { // small numbers, which fit every limit on the size of keys
-		firstKey = c.auditedKeys
-		c.auditedKeys += len(servers)
-	}
+	servers := c.Servers()
+	firstKey := c.auditedKeys // small numbers fit every limit on the size of keys
+	c.auditedKeys += len(servers)
 	for range 2 {
 		var keys []string
 		for i, server := range servers {
@@ -119,7 +117,7 @@ func (c *Client) putTo(server, key string, longValue bool) *Op {
 	if !answered {
 		v := broken(convergenceCheck, nil, "server %s accepts no write for %v after the faults", server, c.RecoveryTime)
 		v.Details = []string{o.Err.Error()}
-		c.Fail(v)
+		c.FailUnanswered(v)
 	}
 	if o == nil || o.Err != nil {
 		return nil
@@ -160,16 +158,21 @@ func (c *Client) converge(method string, keys []string, expected expectation) {
 
 		// Reading many keys can outlast the deadline. A wrong value is then final, but a read that fails is still repeated.
 		var v checkers.Verdict
+		var answered bool
 		c.eventually(c.deadline(), func() bool {
 			overdue := c.Machine.Now() > deadline
-			var answered bool
 			v, answered = c.compareServers(method, key, expected)
 			return v.Green() || overdue && answered
 		})
 
-		if !v.Green() {
-			v.What += fmt.Sprintf(", even after %v without faults", c.RecoveryTime)
+		if v.Green() {
+			continue
+		}
+		v.What += fmt.Sprintf(", even after %v without faults", c.RecoveryTime)
+		if answered {
 			c.Fail(v)
+		} else {
+			c.FailUnanswered(v)
 		}
 	}
 }

@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"path"
+	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/anishathalye/porcupine"
 
@@ -108,6 +111,12 @@ func unlessAborted(err error) error {
 
 // Check implements Contract.
 func (x Custom[In, Out]) Check(run *Run) (verdicts []checkers.Verdict) {
+	defer func() {
+		if value := recover(); value != nil {
+			verdicts = append(verdicts, describePanic(customCheck, "Partition or Check of "+x.Name, value))
+		}
+	}()
+
 	var history []Operation[In, Out]
 	model := linearization{name: x.Name, model: x.Model}
 	ops := run.opsOf(x.Methods()...)
@@ -143,6 +152,24 @@ func (x Custom[In, Out]) Check(run *Run) (verdicts []checkers.Verdict) {
 		verdicts = append(verdicts, v)
 	}
 	return verdicts
+}
+
+// describePanic returns the verdict of a check in which a function of the user has panicked. It is undecided,
+// because the servers may be right. Only the deferred function that has recovered the value can call it.
+func describePanic(check, function string, value any) checkers.Verdict {
+	v := checkers.Verdict{Check: check, Result: checkers.Undecided, What: fmt.Sprintf("%s panicked: %v", function, value)}
+
+	// Above the panicking function are the frames of runtime, of the deferred function and of this one.
+	for skip := 2; ; skip++ {
+		pc, file, line, ok := runtime.Caller(skip)
+		if !ok {
+			return v
+		}
+		if name := runtime.FuncForPC(pc).Name(); !strings.HasPrefix(name, "runtime.") {
+			v.Details = []string{fmt.Sprintf("in %s at %s:%d", name, path.Base(file), line)}
+			return v
+		}
+	}
 }
 
 var errOverlapsFinal = errors.New("the operation ended after the final operations had begun")
@@ -198,7 +225,7 @@ func (Freeform) Audit(c *Client) {
 		return o.Err == nil
 	})
 	if !passed {
-		c.Fail(broken(customCheck, []*Op{o}, "%s still fails %v after the final crash: %v", call.FreeformCheck, c.RecoveryTime, o.Err))
+		c.FailUnanswered(broken(customCheck, []*Op{o}, "%s still fails %v after the final crash: %v", call.FreeformCheck, c.RecoveryTime, o.Err))
 	}
 }
 

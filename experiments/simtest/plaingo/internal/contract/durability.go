@@ -30,16 +30,18 @@ func (run *Run) checkEpochs(name string, ops []*Op, check func([]*Op) checkers.V
 			histories = append(histories, run.historyOf(ops, observed, epoch))
 		}
 	}
+
+	worst := holds(name)
 	for epoch, history := range histories {
 		if !slices.ContainsFunc(history, (*Op).committed) {
 			continue
 		}
-		if v := check(history); !v.Green() {
+		if v := check(history); isWorse(v, worst) {
 			v.Details = append(v.Details, run.explainSurvivors(ops, v.Ops, epoch)...)
-			return v.WithCount(countCommitted(ops), "operation")
+			worst = v
 		}
 	}
-	return holds(name).WithCount(countCommitted(ops), "operation")
+	return worst.WithCount(countCommitted(ops), "operation")
 }
 
 // explainSurvivors says why the blamed writes of earlier epochs count, although a restart may lose writes.

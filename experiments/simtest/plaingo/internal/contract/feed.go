@@ -99,7 +99,7 @@ func (c *Client) catchUp(write *Op) {
 	if !c.watch.running && c.watch.err != nil {
 		v.Details = []string{fmt.Sprint("Watch returned: ", c.watch.err)}
 	}
-	c.Fail(v)
+	c.FailUnanswered(v)
 }
 
 // Audit implements Contract. It writes once more, and watches from the beginning up to that write.

@@ -57,7 +57,7 @@ func (kv KeyValue) Step(c *Client, r *host.Rand) error {
 
 	// If all clients share one key, what a client last saw is nearly always outdated. A
 	// compare-and-set that expected it would seldom get as far as its write.
-	if op.Kind == checkers.CAS && c.Probes && c.Env.Settings.Keys == 1 && r.Chance(3, 4) {
+	if op.Kind == checkers.CAS && c.Env.Settings.Keys == 1 && r.Chance(3, 4) {
 		op.Old = c.latestWrite(op.Keys[0])
 	}
 

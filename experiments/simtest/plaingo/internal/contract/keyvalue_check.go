@@ -34,21 +34,29 @@ func (run *Run) checkKeyValue(h checkers.History) []checkers.Verdict {
 	}
 
 	// This comes first under Prefix too, so that a wrong answer between two restarts is not blamed on recovery.
+	worst := holds("linear")
 	for epoch := range len(run.Restarts) + 1 {
-		if v := checkers.Worst(checkPatiently(run.keyValueHistoryOf(h.Ops, epoch))); !v.Green() {
-			return []checkers.Verdict{run.explainEpoch(v, h.Ops, epoch)}
+		if v := checkers.Worst(checkPatiently(run.keyValueHistoryOf(h.Ops, epoch))); isWorse(v, worst) {
+			worst = run.explainEpoch(v, h.Ops, epoch)
+		}
+		if worst.Result == checkers.Broken {
+			return []checkers.Verdict{worst}
 		}
 	}
 	if run.Durability == None {
 		committed := slices.DeleteFunc(slices.Clone(h.Ops), func(o checkers.Op) bool { return o.Outcome != checkers.Committed })
-		return []checkers.Verdict{holds("linear").WithCount(len(committed), "operation")}
+		return []checkers.Verdict{worst.WithCount(len(committed), "operation")}
 	}
 
 	h.Boots = nil // it lacks the processes that never listened, and the ends of all
 	for i, event := range slices.Compact(slices.Clone(run.Restarts)) {
 		h.Boots = append(h.Boots, checkers.Boot{Host: "server", Boot: uint64(i + 1), OpenedAt: event})
 	}
-	return []checkers.Verdict{checkers.PrefixWithPowerFailures(&h, run.Env.PowerFailures)}
+	prefix := checkers.PrefixWithPowerFailures(&h, run.Env.PowerFailures)
+	if isWorse(worst, prefix) {
+		return []checkers.Verdict{worst}
+	}
+	return []checkers.Verdict{prefix}
 }
 
 // explainEpoch adds what a reader must know about the blamed operations that did not run within the epoch.

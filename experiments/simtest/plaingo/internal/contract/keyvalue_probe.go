@@ -54,7 +54,7 @@ func (kv KeyValue) probe(c *Client, r *host.Rand) (keys []int64) {
 		keys = append(keys, key)
 	}
 
-	if sequences := kv.writeSequences(); c.AllProbes && len(sequences) > 0 {
+	if sequences := kv.writeSequences(); len(sequences) > 0 {
 		target := probeTarget{key: c.unusedKey(), age: "a new key"}
 		for _, method := range sequences[r.N(uint64(len(sequences)))] {
 			kv.probeWrite(c, r, method, target)

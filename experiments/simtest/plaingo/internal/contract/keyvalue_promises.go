@@ -30,9 +30,12 @@ func (run *Run) checkWithUnsyncedWrites(h checkers.History) (verdicts []checkers
 			return !run.committedIn(o, epoch) && run.mayShowLostWrite(o, i, ops, survivors)
 		})
 
-		verdicts = slices.DeleteFunc(checkPatiently(&h), lacksFinalRead)
-		if !checkers.Worst(verdicts).Green() {
-			break
+		latest := slices.DeleteFunc(checkPatiently(&h), lacksFinalRead)
+		if checkers.Worst(latest).Result == checkers.Broken {
+			return latest
+		}
+		if epoch == 0 || checkers.Worst(verdicts).Green() { // an undecided epoch stays, unless a later one is broken
+			verdicts = latest
 		}
 	}
 	return verdicts

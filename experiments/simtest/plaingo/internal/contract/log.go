@@ -70,7 +70,7 @@ func (l Log) check(ops []*Op) checkers.Verdict {
 		}
 		for _, o := range appends {
 			if o.before(read) && !slices.Contains(entries, number(o.In.Values[0])) {
-				return broken(logCheck, []*Op{read, o}, "entry %s was acknowledged, but a later read lacks it", short(o.In.Values[0]))
+				return lostWrite(logCheck, []*Op{read, o}, "entry %s was acknowledged, but a later read lacks it", short(o.In.Values[0]))
 			}
 		}
 		h.Txns = append(h.Txns, transactionOf(read, []isolation.Op{{Kind: isolation.ReadList, List: entries}}))

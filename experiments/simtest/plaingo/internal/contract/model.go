@@ -25,6 +25,8 @@ type linearization struct {
 	model porcupine.Model
 	ops   []porcupine.Operation
 	steps int // left in the current search
+
+	panicked *checkers.Verdict // nil unless the model has panicked
 }
 
 func (l *linearization) check(run *Run) checkers.Verdict {
@@ -35,31 +37,54 @@ func (l *linearization) check(run *Run) checkers.Verdict {
 	// Partition often iterates over a map, and the first failure must not depend on that order.
 	partitions = slices.DeleteFunc(partitions, func(ops []porcupine.Operation) bool { return len(ops) == 0 })
 	slices.SortFunc(partitions, func(a, b []porcupine.Operation) int { return cmp.Compare(opOf(a[0]).ID, opOf(b[0]).ID) })
+
+	worst := holds(modelCheck)
 	for _, ops := range partitions {
 		if l.holdsWithin(ops, 1) || l.holdsWithin(ops, 8) {
 			continue
 		}
-		if v := l.search(run, ops); !v.Green() {
-			return v
+
+		v, picture := l.search(ops)
+		if l.panicked != nil { // the model has given no answers since
+			return *l.panicked
+		}
+		if isWorse(v, worst) {
+			worst = v
+			run.pictures = map[string]func() string{modelCheck: picture}
+		}
+		if worst.Result == checkers.Broken {
+			break
 		}
 	}
-	return holds(modelCheck)
+	return worst
+}
+
+// notePanic recovers from a panic of the model, and keeps the first. Every call of the model must defer it,
+// because porcupine makes them in a goroutine of its own, where a panic would end the test process.
+func (l *linearization) notePanic(advice string) {
+	value := recover()
+	if value == nil || l.panicked != nil {
+		return
+	}
+
+	l.panicked = new(describePanic(modelCheck, "the Model of "+l.name, value))
+	if advice != "" {
+		l.panicked.Details = append(l.panicked.Details, advice)
+	}
 }
 
 func opOf(o porcupine.Operation) *Op { return o.Metadata.(*Op) }
 
-// step calls the model, unless the search has used up its steps.
+// step calls the model, unless the search has used up its steps or the model has panicked.
 func (l *linearization) step(state, input, output any) (bool, any) {
 	l.steps--
-	if l.steps < 0 {
+	if l.steps < 0 || l.panicked != nil {
 		return false, state
 	}
+
+	defer l.notePanic("")
 	if output == nil {
-		defer func() {
-			if v := recover(); v != nil {
-				panic(fmt.Sprintf("the Model of %s must accept a nil output, which stands for an unknown outcome: %v", l.name, v))
-			}
-		}()
+		defer l.notePanic("Step must accept a nil output, which stands for an unknown outcome")
 	}
 	if l.model.Step == nil {
 		return l.model.StepContext(context.Background(), state, input, output)
@@ -70,9 +95,16 @@ func (l *linearization) step(state, input, output any) (bool, any) {
 func (l *linearization) equal(a, b any) bool {
 	l.steps--
 	if l.model.Equal == nil {
+		defer l.notePanic("a state that == cannot compare needs Model.Equal")
 		return a == b
 	}
+	defer l.notePanic("")
 	return l.model.Equal(a, b)
+}
+
+func (l *linearization) initialState() any {
+	defer l.notePanic("")
+	return l.model.Init()
 }
 
 // holdsWithin is a shortcut for histories with unknown outcomes. It looks for a legal order in which
@@ -105,7 +137,7 @@ func (l *linearization) holdsWithin(ops []porcupine.Operation, n int) bool {
 	}
 	l.steps = modelSteps
 	optional := porcupine.NondeterministicModel{
-		Init:  func() []any { return []any{l.model.Init()} },
+		Init:  func() []any { return []any{l.initialState()} },
 		Equal: l.equal,
 		Step: func(state, input, output any) (states []any) {
 			if ok, next := l.step(state, input, output); ok {
@@ -117,12 +149,12 @@ func (l *linearization) holdsWithin(ops []porcupine.Operation, n int) bool {
 			return states
 		},
 	}
-	return porcupine.CheckOperations(optional.ToModel(), ops)
+	return porcupine.CheckOperations(optional.ToModel(), ops) && l.panicked == nil
 }
 
 // search is the full search. An operation of unknown outcome stays open to the end of the
 // history, where taking effect is the same as having none.
-func (l *linearization) search(run *Run, ops []porcupine.Operation) checkers.Verdict {
+func (l *linearization) search(ops []porcupine.Operation) (_ checkers.Verdict, picture func() string) {
 	ops = slices.Clone(ops)
 	end, unknown, lanes := int64(0), 0, map[int]int{}
 	for _, o := range ops {
@@ -147,7 +179,7 @@ func (l *linearization) search(run *Run, ops []porcupine.Operation) checkers.Ver
 	l.steps = modelSteps
 	result, info := porcupine.CheckOperationsVerbose(model, ops, 0)
 	if result == porcupine.Ok {
-		return holds(modelCheck)
+		return holds(modelCheck), nil
 	}
 	stuck := firstIllegal(recorded, info)
 	isUnrelated := func(o *Op) bool { return o == stuck || !o.committed() || o.before(stuck) || stuck.before(o) }
@@ -158,20 +190,26 @@ func (l *linearization) search(run *Run, ops []porcupine.Operation) checkers.Ver
 		v.Details = []string{fmt.Sprintf("the search ended after %d steps, with %d unknown outcomes; "+
 			"give the Model a Partition, and wrap ErrAborted where an operation had no effect", modelSteps, unknown)}
 	}
-	run.pictures = map[string]func() string{modelCheck: func() string {
+	return v, func() string {
+		defer l.notePanic("") // of a function that describes a state or an operation
 		var html strings.Builder
 		l.steps = modelSteps // the view replays the orders that were found
 		if porcupine.Visualize(model, info, &html) != nil {
 			return ""
 		}
 		return html.String()
-	}}
-	return v
+	}
 }
 
 // boundedModel returns the user's model for one partition, with the limit of steps.
 func (l *linearization) boundedModel() porcupine.Model {
-	model := porcupine.Model{Init: l.model.Init, Equal: l.equal, Hash: l.model.Hash, DescribeState: l.model.DescribeState}
+	model := porcupine.Model{Init: l.initialState, Equal: l.equal, DescribeState: l.model.DescribeState}
+	if l.model.Hash != nil {
+		model.Hash = func(state any) uint64 {
+			defer l.notePanic("")
+			return l.model.Hash(state)
+		}
+	}
 	model.Step = func(state, input, output any) (bool, any) {
 		ok, next := l.step(state, input, output)
 		if !ok && output == nil && l.steps >= 0 {

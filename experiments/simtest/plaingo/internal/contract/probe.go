@@ -47,7 +47,7 @@ func (c *Client) probeAround(contracts []Contract, phase string, read func(Contr
 		c.probePhase = phase
 		for _, each := range shuffled(&r, contracts) {
 			_, isEarly := each.(earlyProber)
-			if c.Probes && isEarly == early {
+			if !c.SkipsProbes && isEarly == early {
 				each.Probe(c, &r)
 			}
 		}
@@ -80,7 +80,7 @@ func (c *Client) require(what string, attempt func() error) bool {
 				hint := fmt.Sprintf("the value had %d bytes; if that is too long, set Scenario.MaxValueSize", c.longestSent)
 				v.Details = append(v.Details, hint)
 			}
-			c.Fail(v)
+			c.FailUnanswered(v)
 		}
 		c.keepAuditAlive()
 		c.Machine.Sleep(c.RecoveryTime / probeAttempts)

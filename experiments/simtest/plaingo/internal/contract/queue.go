@@ -89,7 +89,7 @@ func (q Queue) Audit(c *Client) {
 	}
 
 	if last.Err != nil {
-		c.Fail(broken("progress", nil, "%s still fails after %v without faults: %v", call.Receive, c.RecoveryTime, last.Err))
+		c.FailUnanswered(broken("progress", nil, "%s still fails after %v without faults: %v", call.Receive, c.RecoveryTime, last.Err))
 		return
 	}
 	c.drains = append(c.drains, last)
@@ -126,7 +126,7 @@ func (q Queue) Probe(c *Client, r *host.Rand) {
 		c.require(call.Publish, func() error { return publish(false) })
 		q.probeBacklog(c) // a message must also arrive if nothing follows it
 	}
-	if q.Acks && c.AllProbes && !c.auditing && !c.IsLibrary && (drains || c.mayHaveLostDelivery()) {
+	if q.Acks && !c.auditing && !c.IsLibrary && (drains || c.mayHaveLostDelivery()) {
 		q.probeRedelivery(c)
 	}
 	c.require(call.Publish, func() error { return publish(false) })
@@ -159,7 +159,7 @@ func (q Queue) probeBacklog(c *Client) {
 			return len(waiting()) < before || len(waiting()) <= unknownReceives(c.ops, checkers.Open)
 		})
 		if !progressed {
-			c.Fail(broken(queueCheck, waiting()[:1], "message %s was acknowledged, but never delivered before the final crash",
+			c.FailUnanswered(lostWrite(queueCheck, waiting()[:1], "message %s was acknowledged, but never delivered before the final crash",
 				short(waiting()[0].In.Values[0])))
 		}
 	}
@@ -195,10 +195,10 @@ func (q Queue) probeRedelivery(c *Client) {
 		case len(waiting) == 0:
 			return
 		case isLate:
-			v := broken(queueCheck, []*Op{last, waiting[0]},
+			v := lostWrite(queueCheck, []*Op{last, waiting[0]},
 				"message %s was acknowledged, but never delivered within %v without faults or a restart", short(waiting[0].In.Values[0]), longestLock)
 			v.Details = []string{"if the answer to a Receive is lost, its message must be delivered again, because no client has confirmed it"}
-			c.Fail(v)
+			c.FailUnanswered(v)
 		default:
 			c.Machine.Sleep(pause)
 		}
@@ -269,7 +269,7 @@ func (q Queue) checkLoss(run *Run, ops, all []*Op, delivered map[string]*Op) che
 	if receives := filter(ops, call.Receive); len(receives) > 0 {
 		shown = append(receives[len(receives)-1:], shown...)
 	}
-	return broken(queueCheck, shown, "message %s was acknowledged, but never delivered (%d lost in all)",
+	return lostWrite(queueCheck, shown, "message %s was acknowledged, but never delivered (%d lost in all)",
 		short(lost[0].In.Values[0]), len(lost))
 }
 

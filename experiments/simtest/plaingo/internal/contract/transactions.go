@@ -59,10 +59,7 @@ func (Transactions) Audit(c *Client) {
 }
 
 func (c *Client) readKeys(keys []string) {
-	size := max(len(keys), 1)
-	if c.Probes { // a correct server may be too slow to read hundreds of keys within one timeout
-		size = 16
-	}
+	const size = 16 // a correct server may be too slow to read hundreds of keys within one timeout
 	for part := range slices.Chunk(keys, size) {
 		c.persist(func() error { return c.execute(call.Message{Keys: part, Values: make([]string, len(part))}).Err })
 	}
@@ -249,7 +246,7 @@ func (run *Run) checkFinalRead(final *Op, ops []*Op) checkers.Verdict {
 }
 
 // checksAtomicity reports whether checkAtomicity applies. With weaker durability, a restart may undo a commit that was observed.
-func (run *Run) checksAtomicity() bool { return run.Probes && run.Durability == Full }
+func (run *Run) checksAtomicity() bool { return run.Durability == Full }
 
 // observedCommits returns the transactions of unknown outcome of which some write was read before an event.
 func observedCommits(ops []*Op, event int64) (observed []*Op) {

@@ -32,7 +32,7 @@ func TestAtomicityOfUnknownOutcome(t *testing.T) {
 		{"undone", all, none, false},
 	} {
 		write := &Op{In: call.Message{Keys: keys, Values: all}, Outcome: checkers.Unknown, Call: 1, Return: 2}
-		run := &Run{Probes: true}
+		run := &Run{}
 		verdict := run.checkFinalReads([]*Op{write, read(10, c.first), read(20, c.second)})
 		require.Equal(t, c.holds, verdict.Green(), c.name)
 	}

@@ -19,7 +19,7 @@ const DelayPackage = "testing/simdelay"
 func DelaySource(prefix, name string, source []byte, hasGenerics bool) ([]byte, error) {
 	sites := fmt.Sprintf("_tornpageSites%08x", crc32.ChecksumIEEE([]byte(filepath.Base(name))))
 	points := &delayPoints{prefix: prefix, array: sites, taken: map[string]bool{}}
-	return edit(name, source, editor{imported: DelayPackage, points: points, inEmptyLoops: true, inExpressions: hasGenerics})
+	return edit(name, source, editor{points: points, inExpressions: hasGenerics})
 }
 
 // delayPoints gives each point of a file its own element of an array, so that no two share their state.
@@ -63,7 +63,7 @@ func Statements(prefix, name string, source []byte) (all []Statement) {
 	note := func(function string, node ast.Node) {
 		all = append(all, Statement{points.places[len(all)], notInPlans.ReplaceAllString(function, "_"), textOf(node)})
 	}
-	_, _ = edit(name, source, editor{points: points, inEmptyLoops: true, inExpressions: true, onPoint: note})
+	_, _ = edit(name, source, editor{points: points, inExpressions: true, onPoint: note})
 	return all
 }
 

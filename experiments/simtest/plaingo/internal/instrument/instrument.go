@@ -1,8 +1,5 @@
 // Package instrument adds points to Go source at which a goroutine can be held: before each statement, and after
 // each atomic operation whose result the same statement uses. It adds no lines, so stack traces stay right.
-//
-// Generated plans use the points of DelaySource. Those of Source serve the setting goroutines.statements,
-// and must not change, because saved plans would lose their schedules.
 package instrument
 
 import (
@@ -11,25 +8,15 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"hash/crc32"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 )
 
-const (
-	// Package is the import path of what the points call. Its source is in overlay/_std/preempt.
-	Package = "testing/simpreempt"
-	// Variable is the environment variable that holds the longest delay. Without it, no point delays.
-	Variable = "TORNPAGE_PREEMPT"
-	// LogFile is where the program writes a line for each delay.
-	LogFile = "/dev/preempt"
+// alias is the name under which an edited file imports DelayPackage.
+const alias = "_tornpagePreempt"
 
-	alias = "_tornpagePreempt"
-)
-
-// atomicName matches the functions and methods of package sync/atomic that return a value. Source
+// atomicName matches the functions and methods of package sync/atomic that return a value. The editor
 // has no types, so it also matches others with these names. A point there does no harm.
 var atomicName = regexp.MustCompile(`^(Load|Add|Swap|CompareAndSwap|And|Or)(U?[iI]nt(32|64)|Uintptr|Pointer)?$`)
 
@@ -39,39 +26,14 @@ type insertion struct {
 }
 
 type editor struct {
-	imported      string // the package that the points call
-	points        points
+	points        *delayPoints
 	inExpressions bool
-	inEmptyLoops  bool
 	onPoint       func(function string, node ast.Node) // may be nil
 
 	file       *token.File
 	function   string // that is being edited
 	insertions []insertion
 }
-
-// points is a kind of point.
-type points interface {
-	// arguments returns those of the next point, after any result.
-	arguments(at token.Position) string
-	// declarations returns what the points so far need at the end of their file.
-	declarations() string
-}
-
-// Source returns a file with the points, or nil if it has no place for one.
-func Source(name string, source []byte) ([]byte, error) {
-	return edit(name, source, editor{imported: Package, points: preemptPoints{}, inExpressions: true})
-}
-
-type preemptPoints struct{}
-
-// arguments returns the number and the name of a point. Neither depends on the folder, so a plan replays in any checkout.
-func (preemptPoints) arguments(at token.Position) string {
-	place := fmt.Sprintf("%s:%d", filepath.Base(at.Filename), at.Line)
-	return fmt.Sprintf("%d, %q", uint16(crc32.ChecksumIEEE(fmt.Append(nil, place, ":", at.Column))), place)
-}
-
-func (preemptPoints) declarations() string { return "" }
 
 func edit(name string, source []byte, e editor) ([]byte, error) {
 	files := token.NewFileSet()
@@ -88,7 +50,7 @@ func edit(name string, source []byte, e editor) ([]byte, error) {
 	if len(e.insertions) == 0 {
 		return nil, nil
 	}
-	e.insert(parsed.Name.End(), fmt.Sprintf("; import %s %q", alias, e.imported))
+	e.insert(parsed.Name.End(), fmt.Sprintf("; import %s %q", alias, DelayPackage))
 
 	slices.SortStableFunc(e.insertions, func(a, b insertion) int { return cmp.Compare(a.offset, b.offset) })
 	var edited []byte
@@ -118,7 +80,7 @@ func (e *editor) visit(node ast.Node) bool {
 		isNosplit := func(c *ast.Comment) bool { return strings.HasPrefix(c.Text, "//go:nosplit") }
 		return n.Doc == nil || !slices.ContainsFunc(n.Doc.List, isNosplit)
 	case *ast.ForStmt: // it may spin until a delayed goroutine goes on
-		if e.inEmptyLoops && !slices.ContainsFunc(n.Body.List, getsPoint) {
+		if !slices.ContainsFunc(n.Body.List, getsPoint) {
 			e.insert(n.Body.Lbrace+1, e.point(n.Body.Lbrace, n))
 		}
 	case *ast.BlockStmt:

@@ -38,16 +38,17 @@ func g() { return }
 
 var unmarked = strings.NewReplacer("•", "", "‹", "", "›", "").Replace(marked)
 
-func TestSource(t *testing.T) {
-	edited, err := Source("p.go", []byte(unmarked))
+func TestPlacesOfPoints(t *testing.T) {
+	edited, err := DelaySource("", "p.go", []byte(unmarked), true)
 	require.NoError(t, err)
 
-	text := strings.Replace(string(edited), `; import _tornpagePreempt "testing/simpreempt"`, "", 1)
-	text = regexp.MustCompile(`_tornpagePreempt\.At\(\d+, "p.go:\d+"\); `).ReplaceAllString(text, "•")
-	text = regexp.MustCompile(`_tornpagePreempt\.After\((.*?), \d+, "p.go:\d+"\)`).ReplaceAllString(text, "‹$1›")
+	text := strings.Replace(string(edited), `; import _tornpagePreempt "testing/simdelay"`, "", 1)
+	text = regexp.MustCompile(`_tornpagePreempt\.At\(&\w+\[\d+\], "p.go:[\d:]+"\); `).ReplaceAllString(text, "•")
+	text = regexp.MustCompile(`_tornpagePreempt\.After\((.*?), &\w+\[\d+\], "p.go:[\d:]+"\)`).ReplaceAllString(text, "‹$1›")
+	text, _, _ = strings.Cut(text, "\nvar _tornpageSites")
 	require.Equal(t, marked, text)
 
-	edited, err = Source("p.go", []byte("package p\n\nconst n = 1 + 2\n"))
+	edited, err = DelaySource("", "p.go", []byte("package p\n\nconst n = 1 + 2\n"), true)
 	require.NoError(t, err)
 	require.Nil(t, edited)
 }
@@ -85,15 +86,11 @@ func TestStatementsIgnoreLayout(t *testing.T) {
 func FuzzSource(f *testing.F) {
 	f.Add(unmarked)
 	f.Fuzz(func(t *testing.T, source string) {
-		edited, _ := Source("p.go", []byte(source))
+		edited, _ := DelaySource("", "p.go", []byte(source), true)
 		if edited != nil {
 			_, err := parser.ParseFile(token.NewFileSet(), "p.go", edited, 0)
 			require.NoError(t, err)
-			require.Equal(t, strings.Count(source, "\n"), strings.Count(string(edited), "\n"))
-
-			edited, _ = DelaySource("", "p.go", []byte(source), true)
-			_, err = parser.ParseFile(token.NewFileSet(), "p.go", edited, 0)
-			require.NoError(t, err)
+			require.Equal(t, strings.Count(source, "\n")+2, strings.Count(string(edited), "\n"), "only the final declaration adds lines")
 		}
 	})
 }

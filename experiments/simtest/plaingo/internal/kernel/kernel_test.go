@@ -55,7 +55,7 @@ func newWorld(t *testing.T, seed uint64, commands ...string) *world {
 		config.Machines = append(config.Machines, sim.Machine{Name: name, Disks: []sim.Disk{{Name: "disk"}}})
 		config.Hosts = append(config.Hosts, sim.Host{Name: name, Machine: name, Boot: func(m host.Machine) {
 			c := w.config
-			c.Args, c.FS = append([]string{"probe"}, strings.Split(command, "\t")...), vfs.Config{Disk: m.Disk("disk"), Journaled: c.FS.Journaled}
+			c.Args, c.FS = append([]string{"probe"}, strings.Split(command, "\t")...), vfs.Config{Disk: m.Disk("disk"), Ext4: c.FS.Ext4}
 			w.exit = Run(m, c, func(p *Process) { w.process = p })
 		}})
 	}
@@ -89,7 +89,7 @@ func TestWhatSurvivesACrash(t *testing.T) {
 		count := map[string]int{}
 		for seed := range uint64(seeds) {
 			w := newWorld(t, seed, "crash")
-			w.config.FS.Journaled = journaled
+			w.config.FS.Ext4 = journaled
 			w.At(time.Second, func() { crash(w) })
 			for line := range strings.Lines(w.finish(t).log) {
 				count[strings.TrimSpace(line)]++

@@ -29,7 +29,7 @@ var added embed.FS
 // addedPackages maps the folders of added to those below GOROOT/src.
 var addedPackages = map[string]string{
 	"_std/runtime": "runtime", "_std/guest": "internal/tornpage", "_std/testing": "testing",
-	"_std/cfile": "internal/coverage/cfile", "_std/preempt": instrument.Package, "_std/delay": instrument.DelayPackage,
+	"_std/cfile": "internal/coverage/cfile", "_std/delay": instrument.DelayPackage,
 }
 
 // Toolchain is a Go installation together with its overlay.

@@ -14,15 +14,13 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/simtest/plaingo/internal/instrument"
 	"tornpage/internal/outfile"
 )
 
-// Variant is a way to build the user's own packages. The ordinary build has none, and stays the same to the
-// byte: pauses of goroutines depend on the addresses of code, and saved plans must keep their schedules.
+// Variant is a way to build the user's own packages. The ordinary build has none, because pauses of
+// goroutines depend on the addresses of code, and a plan must replay alike with and without coverage.
 type Variant struct {
 	CoverMode    string // as for go build -covermode; "": no coverage
-	Preempt      bool   // with the points of instrument.Source
 	Delay        bool   // with the points of instrument.DelaySource, also in the whole module of the main package
 	DelayImports bool   // Delay also applies to the modules that the target's test files import
 
@@ -104,10 +102,6 @@ func (t *Toolchain) variantFlags(ctx context.Context, target *Target, dir string
 	if err != nil {
 		return nil, err
 	}
-	if target.Variant.Preempt {
-		overlayFile, err := t.writePreemptOverlay(own, dir)
-		return []string{"-overlay", overlayFile}, err
-	}
 
 	var paths []string
 	for _, p := range own {
@@ -115,23 +109,6 @@ func (t *Toolchain) variantFlags(ctx context.Context, target *Target, dir string
 	}
 	slices.Sort(paths)
 	return []string{"-covermode", target.Variant.CoverMode, "-coverpkg", strings.Join(slices.Compact(paths), ",")}, nil
-}
-
-// writePreemptOverlay writes instrumented copies of the packages to a folder, and returns an overlay that has them too.
-func (t *Toolchain) writePreemptOverlay(own []Package, dir string) (string, error) {
-	overlay, err := t.newSourceOverlay(dir)
-	if err != nil {
-		return "", err
-	}
-
-	for _, p := range own {
-		for _, name := range p.GoFiles {
-			if err := overlay.edit(filepath.Join(p.Dir, name), instrument.Source); err != nil {
-				return "", err
-			}
-		}
-	}
-	return overlay.write()
 }
 
 // sourceOverlay is the overlay of the standard library, extended by edited files of one program.

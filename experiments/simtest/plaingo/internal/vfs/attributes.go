@@ -31,7 +31,6 @@ func (fs *FS) touch(n *node) {
 
 // journal puts a change of an inode into ext4's journal, behind all changes of names so far.
 func (fs *FS) journal(n *node) {
-	n.inodeChanged = true
 	if !n.builtIn {
 		n.LastChange = fs.disk.Device().DirPoint()
 	}
@@ -46,7 +45,7 @@ func (fs *FS) touchRange(n *node, offset, length int64) {
 	fs.touch(n)
 	if offset+length > n.size() || n.allocatedFrom(offset) < length {
 		n.LastResize = n.LastChange
-	} else if !fs.JournalsOverwrites {
+	} else {
 		n.LastChange = lastChange
 	}
 	n.reserve(offset, offset+length)

@@ -116,9 +116,6 @@ func openable(e entry, flags int64) error {
 func (fs *FS) openFile(e entry) (err error) {
 	if e.file == nil && !e.builtIn && e.is(unix.S_IFREG) {
 		e.file, err = fs.Disk.Open(e.flatName(), host.ClassData, false)
-		if err == nil && fs.Journaled && !fs.unsynced {
-			e.committed = new(e.layout())
-		}
 	}
 	return err
 }

@@ -14,8 +14,8 @@ import (
 // History records which call made each change of one disk since its last power failure. It outlasts
 // the processes that use the disk. The zero value is ready to use, and does not affect them.
 type History struct {
-	// SyncedStack makes the disk act as if a sync followed each change from this call.
-	SyncedStack string
+	// IsSynced, if set, selects by their stacks the calls after which the disk acts as if a sync followed.
+	IsSynced func(stack string) bool
 	// IsAtomic, if set, selects by their stacks the calls that SettleOverwrites applies to.
 	IsAtomic func(stack string) bool
 	// Overwrites are the calls that have truncated a file, and refilled and closed it before the next message.
@@ -215,10 +215,10 @@ func (h *History) NoteMessage() {
 	}
 }
 
-// addSync carries out SyncedStack just before the program's next step. A power failure can still precede it, as it can a real sync.
+// addSync carries out IsSynced just before the program's next step. A power failure can still precede it, as it can a real sync.
 func (h *History) addSync() {
-	if h.SyncedStack != "" {
-		h.Persist(h.disk, func(stack string) bool { return stack == h.SyncedStack })
+	if h.IsSynced != nil {
+		h.Persist(h.disk, h.IsSynced)
 	}
 }
 

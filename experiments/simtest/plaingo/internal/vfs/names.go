@@ -59,13 +59,8 @@ func (fs *FS) create(e entry, mode uint32, target string) (_ *node, err error) {
 
 func (fs *FS) addName(e entry, n *node) {
 	e.dir.attach(e.name, n)
-	fs.changedDirectory(e.dir)
+	fs.touch(e.dir)
 	fs.reportName(e.dir, e.name, n, unix.IN_CREATE, 0)
-}
-
-func (fs *FS) changedDirectory(dir *node) {
-	fs.unsynced = true
-	fs.touch(dir)
 }
 
 // makeNode is mknod. Only the superuser may create devices.
@@ -145,7 +140,7 @@ func (fs *FS) remove(e entry, wantDir bool) error {
 func (fs *FS) dropName(e entry) {
 	delete(e.dir.children, e.name)
 	e.links--
-	fs.changedDirectory(e.dir)
+	fs.touch(e.dir)
 	if !e.isDir() {
 		fs.changedInode(e.node, false)
 	}
@@ -219,8 +214,8 @@ func (fs *FS) rename(from, to entry, replace bool) error {
 	to.dir.children[to.name] = n
 	n.parent, n.name, n.suffix, n.Changed = to.dir, to.name, model.suffix, fs.now()
 	fs.journal(n)
-	fs.changedDirectory(from.dir)
-	fs.changedDirectory(to.dir)
+	fs.touch(from.dir)
+	fs.touch(to.dir)
 	return nil
 }
 

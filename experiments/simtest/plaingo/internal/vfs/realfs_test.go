@@ -179,7 +179,7 @@ func scriptUntil(script realfs.Script, o realfs.Observation) realfs.Script {
 	return append(done, next)
 }
 
-// The simulated disk gives the states that real file systems do, and with Ext4, Ordered or Journaled those of ext4.
+// The simulated disk gives the states that real file systems do, and with Ext4 or Ordered those of ext4.
 func TestRealStates(t *testing.T) {
 	testtier.FullOnly(t)
 	cases, err := realfs.Known()
@@ -191,8 +191,8 @@ func TestRealStates(t *testing.T) {
 			latest[o.State] = o
 		}
 		for state, o := range latest {
-			for _, config := range []Config{{}, {Ext4: true}, {Ordered: true}, {Journaled: true}} {
-				if (config.Ext4 || config.Ordered || config.Journaled) && c.FileSystem != "ext4" {
+			for _, config := range []Config{{}, {Ext4: true}, {Ordered: true}} {
+				if (config.Ext4 || config.Ordered) && c.FileSystem != "ext4" {
 					continue
 				}
 				script := scriptUntil(c.Script, o)

@@ -26,7 +26,7 @@ func (fs *FS) syncHandle(h *handle, dataOnly bool) error {
 
 	// The count is read after the wait, because a concurrent sync may have dropped the data that this one covers.
 	failed := &h.syncErrors
-	if !fs.SharedSyncErrors || h.seenSyncErrors == failed.count {
+	if h.seenSyncErrors == failed.count {
 		return err
 	}
 	h.seenSyncErrors, failed.reported = failed.count, failed.count

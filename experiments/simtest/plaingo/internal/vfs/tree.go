@@ -34,20 +34,12 @@ const Home = "/data"
 
 // Config describes a file system.
 type Config struct {
-	Disk      host.Disk         // nil: nothing can be created
-	Files     map[string]string // read-only files by path
-	Ext4      bool              // a sync also saves the names that ext4 would; see ext4Commit
-	Ordered   bool              // as Ext4, and names also persist in order
-	Journaled bool              // for plans of earlier releases, in place of Ext4: a sync of a changed file saves all names
-	Memory    Memory
-	History   *History // may be nil
-
-	// JournalsOverwrites is for plans of earlier releases, in which an overwrite and an fsync save all earlier names.
-	JournalsOverwrites bool
-
-	// SharedSyncErrors reports a failed sync through every open description of the file.
-	// Plans of earlier releases lack it, and fail only the one call.
-	SharedSyncErrors bool
+	Disk    host.Disk         // nil: nothing can be created
+	Files   map[string]string // read-only files by path
+	Ext4    bool              // a sync also saves the names that ext4 would; see ext4Commit
+	Ordered bool              // as Ext4, and names also persist in order
+	Memory  Memory
+	History *History // may be nil
 
 	Executable string                             // the path that os.Executable returns
 	FileEvent  func(instance int64, event []byte) // passes an inotify event to the process
@@ -67,7 +59,6 @@ type FS struct {
 	disk        sim.InodeDisk
 	names       *host.Latch // held by calls that look up or change names
 	namesCaller string      // the stack of the call that holds names
-	unsynced    bool        // names may have changed since all were last synced
 	root, cwd   *node
 	handles     map[int64]*handle
 	lastHandle  int64
@@ -94,9 +85,6 @@ type node struct {
 	children map[string]*node // nil unless it is a directory, whose ID is Target
 	suffix   string           // ends a directory's name on the disk: its ID, or that of a directory which it replaced
 
-	inodeChanged bool    // since the journal last committed for it
-	committed    *layout // at that time; nil for a new file
-
 	content []byte    // of a built-in file
 	file    host.File // opened on first use
 	sink    func(data []byte)
@@ -118,7 +106,7 @@ func (n *node) isDir() bool { return n.children != nil }
 // Mount reads the disk's directories. It blocks.
 func Mount(m host.Machine, c Config) *FS {
 	fs := &FS{
-		Config: c, m: m, names: host.NewLatch(m, host.WaitName), unsynced: true, handles: map[int64]*handle{},
+		Config: c, m: m, names: host.NewLatch(m, host.WaitName), handles: map[int64]*handle{},
 		unlocked: m.NewCond(host.WaitWork), entropy: m.Rand("urandom", uint64(m.Now())), shortWrites: m.Rand("short writes", uint64(m.Now())),
 	}
 	fs.root = fs.newBuiltIn(unix.S_IFDIR | 0o755)
@@ -286,24 +274,13 @@ func (fs *FS) releaseIfUnused(n *node) {
 	}
 }
 
-// layout is the metadata that is needed to read a file's data.
-type layout struct{ size, allocated int64 }
-
-func (n *node) layout() layout { return layout{n.size(), n.allocatedBytes()} }
-
-// needsCommit reports whether a sync saves all names under Journaled. fdatasync after an overwrite
-// does not persist a rename, not even that of the same file.
-func (n *node) needsCommit(dataOnly bool) bool {
-	return n.isDir() || n.committed == nil || *n.committed != n.layout() || n.inodeChanged && !dataOnly
-}
-
 // syncFile saves what an fsync does, or with dataOnly an fdatasync. It returns only its own error.
 func (fs *FS) syncFile(n *node, dataOnly bool) error {
 	covered, cut := fs.History.beginSync(n), fs.ext4Commit(n, dataOnly)
-	err := fs.flush(n, dataOnly)
+	err := fs.flush(n)
 
 	// The commit makes no further call of the disk, so that Ordered changes no schedule before the first power failure.
-	if err == nil && (fs.Ext4 || fs.Ordered) && !fs.Journaled && fs.Disk != nil {
+	if err == nil && (fs.Ext4 || fs.Ordered) && fs.Disk != nil {
 		fs.disk.Device().CommitNames(cut)
 	}
 	fs.History.endSync(covered, cut, err) // not deferred, because a sync that a crash interrupts has not ended
@@ -325,27 +302,15 @@ func (fs *FS) ext4Commit(n *node, dataOnly bool) uint64 {
 }
 
 // flush makes the calls of the disk that a sync needs.
-func (fs *FS) flush(n *node, dataOnly bool) (err error) {
+func (fs *FS) flush(n *node) (err error) {
 	switch {
 	case fs.Disk == nil:
 		return nil
-	case n.isDir() && !fs.Journaled:
+	case n.isDir():
 		return fs.disk.SyncNames(func(flat string) bool { return directoryOf(flat) == n.Target })
-	case !n.isDir() && n.file != nil:
+	case n.file != nil:
 		err, n.storeErr = cmp.Or(n.file.Sync(), n.storeErr), nil
 		n.syncErrors.add(err)
-	}
-	if err == nil && fs.Journaled && n.needsCommit(dataOnly) {
-		current := n.layout()
-		fs.names.Lock() // so that no sync returns while an earlier one is still saving the names
-		defer fs.names.Unlock()
-		if fs.unsynced {
-			err = fs.Disk.SyncDir()
-			fs.unsynced = err != nil
-		}
-		if err == nil { // the names are still locked, so no rename has come between
-			n.committed, n.inodeChanged = &current, false
-		}
 	}
 	return err
 }
