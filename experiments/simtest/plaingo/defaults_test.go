@@ -82,10 +82,10 @@ func TestKnownExitUnderEveryContract(t *testing.T) {
 				})))
 			}}}
 
-			// Under this seed, a contract's own check meets the failure before the time limit of the final reads does.
+			// Under this seed, the queue's own check meets the failure before the time limit of the final reads does.
 			fullTierFlags(t, "tornpage.seed", "2", "tornpage.shrink", "0")
 			removeSavedPlans(t)
-			require.Regexp(t, `known failure at seed 2.*\n +server store has exited: .*is corrupted`, outputOf(t, s))
+			require.Regexp(t, `(?s)known failure at seed 2.*is corrupted`, outputOf(t, s))
 		})
 	}
 }

@@ -313,7 +313,13 @@ func (s *lossSearch) advice(l loss) string {
 	}
 
 	// A sync that the user adds after this line runs for all of the line's callers.
-	hasSameLine := func(stack string) bool { return lineOf(stack) == lineOf(l.Stack) }
+	lines := map[string]string{l.Stack: lineOf(l.Stack)} // the rerun asks about every change at each step, and lineOf is slow
+	hasSameLine := func(stack string) bool {
+		if lines[stack] == "" {
+			lines[stack] = lineOf(stack)
+		}
+		return lines[stack] == lines[l.Stack]
+	}
 	if !s.passes(s.failed.Plan, vfs.History{IsSynced: hasSameLine}, syncOthers) {
 		return fmt.Sprintf("no fix found: a rerun with an %s after this call did not pass. The power can fail before that sync.", l.Sync)
 	}
