@@ -37,23 +37,6 @@ func QuorumBudget() Budget {
 	}}
 }
 
-// LakeBudget is what three safekeepers and a pageserver claim: one zone gone,
-// and one disk that decays or is lost, be it a safekeeper's (two of three keep
-// the log) or the pageserver's (layers are in the object store, what is younger
-// in the log). The zone must come back: there is one pageserver.
-//
-// Not claimed, for the reason given at QuorumBudget: lost-write, lost-sync,
-// misdirect-write.
-//
-// Deprecated: a design declares its own budget; use the Budget of a lake scenario.
-func LakeBudget() Budget {
-	return Budget{Storage: "lake", Claims: []Claim{
-		{Kinds: passing()},
-		{Kinds: []Kind{KindZoneDown}, AtOnce: 1},
-		{Kinds: []Kind{KindRot, KindMisdirectRead, KindLose}, AtOnce: 1},
-	}}
-}
-
 // AnyBudget claims everything: plans for it go beyond every storage's claims,
 // where nothing but an honest refusal is asked.
 func AnyBudget() Budget {

@@ -49,9 +49,6 @@ type question struct {
 // ErrAnotherRole ends what an instance did in the role that it had.
 var ErrAnotherRole = errkind.New("cluster: the monitor has given this instance another role; connect again")
 
-// RunInstance is Join followed by Member.Run.
-func RunInstance(m host.Machine, cfg Config, run Instance) { Join(m, cfg).Run(run) }
-
 // takeRoles takes the role that the monitors assign, again and again.
 func (i *instance) takeRoles() {
 	m := i.m

@@ -2,7 +2,6 @@ package heap
 
 import (
 	"errors"
-	"math"
 
 	"tornpage/engine"
 	"tornpage/engine/buffer"
@@ -99,12 +98,9 @@ func hintBits(t page.Tuple, fates Fates) (bits uint16) {
 	return bits
 }
 
-// SetHints sets all hints on p, which is latched, whose fates are at hand, and
+// SetHintsBelow sets all hints on p, which is latched, whose fates are at hand, and
 // tells whether there were any. The caller has the frame know (MarkHint), and by
-// LoggedHints logs the image.
-func SetHints(p *page.Page, fates Fates) bool { return SetHintsBelow(p, fates, math.MaxUint32) }
-
-// SetHintsBelow is SetHints, except that it records no commit of an XID from limit on.
+// LoggedHints logs the image. It records no commit of an XID from limit on.
 func SetHintsBelow(p *page.Page, fates Fates, limit uint32) bool {
 	n := hinter{fates: fates, limit: limit, inPlace: true}
 	for off, last := uint16(1), p.MaxOffset(); off <= last; off++ {

@@ -13,7 +13,6 @@ import (
 
 	"tornpage/experiments/labs/internal/rules"
 	"tornpage/experiments/labs/internal/suite"
-	identity "tornpage/internal/program"
 	"tornpage/internal/textin"
 )
 
@@ -83,21 +82,6 @@ func Open(source string) (Course, error) {
 func isCheckout(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, skeletonsDir))
 	return err == nil
-}
-
-// CheckoutOf returns the checkout that the go.mod in dir refers to, or "". Only
-// modules from earlier releases refer to one. The student controls that file, so
-// grading must not use the result.
-func CheckoutOf(dir string) string {
-	data, _ := os.ReadFile(filepath.Join(dir, "go.mod"))
-	if module, err := modfile.Parse("go.mod", data, nil); err == nil {
-		for _, r := range module.Replace {
-			if r.Old.Path == identity.Module && isCheckout(r.New.Path) {
-				return r.New.Path
-			}
-		}
-	}
-	return ""
 }
 
 func (c Course) read(elements ...string) (string, error) {

@@ -98,7 +98,6 @@ func TestStartGivesNoSolutionAway(t *testing.T) {
 		started, err := Identify(dir)
 		require.NoError(t, err)
 		require.Equal(t, lab.Name, started.Name)
-		require.Empty(t, CheckoutOf(dir))
 
 		sources, err := rules.ReadSources(dir)
 		require.NoError(t, err)
@@ -119,13 +118,6 @@ func TestStartGivesNoSolutionAway(t *testing.T) {
 			return err
 		}))
 	}
-}
-
-func TestCheckoutOfAnEarlierRelease(t *testing.T) {
-	course, _ := openLab(t, "redo")
-	dir := t.TempDir()
-	require.NoError(t, writeFiles(dir, rules.Sources{"go.mod": fmt.Sprintf("module %s\nreplace tornpage => %q\n", modulePath, course.root)}))
-	require.Equal(t, course.root, CheckoutOf(dir))
 }
 
 func TestEveryLabHasItsVariants(t *testing.T) {

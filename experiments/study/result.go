@@ -18,8 +18,7 @@ import (
 type Result struct {
 	Scenario string `json:"scenario"`
 	Seeds    int    `json:"seeds"`
-	Complete bool   `json:"complete"`                  // false if the study was interrupted
-	Rate     int    `json:"paced_txn_per_s,omitempty"` // always 0: no study paces its clients
+	Complete bool   `json:"complete"` // false if the study was interrupted
 	// Server is what the study simulated.
 	Server []Fact `json:"server"`
 	// Summary is the answer in a few sentences: what changed, the bottlenecks and the risk.

@@ -90,13 +90,6 @@ func (b *Bug) complete() {
 	}
 }
 
-// Checks are the names of the checks of the first designs and workloads.
-//
-// Deprecated: scenarios bring their own checks. Use Score.Checks.
-func Checks() []string {
-	return []string{"dirty", "linear", "views", "durable", "isolation", "ledger", "integrity", "pages", "copies", "restored pages", "restore", "watermarks", "service", "progress"}
-}
-
 // Dir is where the bugs of a checkout are.
 const Dir = "faults/zoo/bugs"
 

@@ -32,8 +32,8 @@ verify also need tornpage's source. The instructor's guide is docs/labs/README.m
 }
 
 // openCourse opens the checkout that the user named, or else fallback, or else searches.
-func openCourse(a *app.App, c *cobra.Command, fallback string) (labs.Course, error) {
-	dir := cmp.Or(c.Flag("source").Value.String(), a.Env(source.Env), fallback)
+func openCourse(a *app.App, c *cobra.Command) (labs.Course, error) {
+	dir := cmp.Or(c.Flag("source").Value.String(), a.Env(source.Env))
 	if dir == "" {
 		var err error
 		if dir, err = source.Installed(c.Context()); err != nil {
@@ -78,7 +78,7 @@ func labStartCommand(a *app.App) *cobra.Command {
 			if err != nil {
 				return app.Usage(err, "try: tornpage lab list")
 			}
-			course, err := openCourse(a, c, labs.CheckoutOf("."))
+			course, err := openCourse(a, c)
 			if err != nil {
 				return err
 			}
@@ -155,7 +155,7 @@ func openHints(a *app.App, c *cobra.Command, lab labs.Lab, dir string) (labs.Cou
 			return course, nil
 		}
 	}
-	return openCourse(a, c, cmp.Or(labs.CheckoutOf(dir), labs.CheckoutOf(".")))
+	return openCourse(a, c)
 }
 
 func labHintCommand(a *app.App) *cobra.Command {

@@ -87,7 +87,7 @@ func gradeLab(a *app.App, c *cobra.Command, dir string, f gradeFlags) error {
 	if err := labs.CheckPrivateTests(lab, f.PrivateTests); err != nil {
 		return app.Usage(err, privateHint)
 	}
-	course, err := openCourse(a, c, "")
+	course, err := openCourse(a, c)
 	if err != nil {
 		return err
 	}
@@ -173,7 +173,7 @@ func labVerifyCommand(a *app.App) *cobra.Command {
 			} else if err := labs.CheckPrivateTests(selected[0], private); err != nil {
 				return app.Usage(err, privateHint)
 			}
-			course, err := openCourse(a, c, "")
+			course, err := openCourse(a, c)
 			if err != nil {
 				return err
 			}
