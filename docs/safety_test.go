@@ -96,7 +96,7 @@ func TestSafetyOfStudiesAndDemo(t *testing.T) {
 }
 
 func TestSafetyOfPlaygroundTradeOffs(t *testing.T) {
-	text, err := os.ReadFile("../experiments/playground/internal/tradeoff/measurements.json")
+	text, err := os.ReadFile("../experiments/demo/playground/internal/tradeoff/measurements.json")
 	require.NoError(t, err)
 	var stored struct {
 		Risks [][]struct {

@@ -3,7 +3,7 @@ package experiments
 import (
 	"context"
 
-	"tornpage/experiments/internal/deploy"
+	"tornpage/experiments/dbrun/deploy"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"

@@ -4,8 +4,8 @@ package experiments
 
 import (
 	"tornpage/experiments/design/cache"
-	"tornpage/experiments/internal/sqlgen"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/workload/sqlgen"
 	"tornpage/experiments/workload/sqlscript"
 )
 

@@ -107,7 +107,7 @@ type Costs [host.Works]int64
 
 // DefaultCosts are of the order of what PostgreSQL 15 spends on one core of a
 // server of 2020. Those that were fitted to a measured server are in
-// experiments/calibration. WorkImage, WorkFetch and WorkWake are 0: an image costs
+// experiments/evidence/calibration. WorkImage, WorkFetch and WorkWake are 0: an image costs
 // no more than its bytes, and devices cost no processor.
 func DefaultCosts() Costs {
 	return Costs{

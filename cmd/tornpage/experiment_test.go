@@ -19,8 +19,8 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/commands"
 	"tornpage/cmd/tornpage/internal/measure"
-	"tornpage/experiments/compare"
-	"tornpage/experiments/validate"
+	"tornpage/experiments/evidence/validate"
+	"tornpage/experiments/study/compare"
 )
 
 // bench is two experiments that take no time. Each case is a number, there as

@@ -8,7 +8,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/engine/page"
-	"tornpage/experiments/moment"
+	"tornpage/experiments/replay/moment"
 )
 
 // A page that somebody looks at is often a damaged one.

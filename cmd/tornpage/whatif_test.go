@@ -14,7 +14,7 @@ import (
 )
 
 func TestWhatif(t *testing.T) {
-	const capture = "../../experiments/whatif/testdata/pg14-rows.tar.gz"
+	const capture = "../../experiments/study/whatif/testdata/pg14-rows.tar.gz"
 	other := filepath.Join(t.TempDir(), "000000010000000000000001")
 	require.NoError(t, os.WriteFile(other, []byte("short"), 0o600))
 	for _, c := range []struct {

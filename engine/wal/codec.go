@@ -86,7 +86,7 @@ func (c Codec) decompress(plain, compressed []byte) (err error) {
 type byteCost struct{ plain, stored int }
 
 // The costs are those of the C code that PostgreSQL runs. They are fitted to
-// experiments/measured/data/postgres-compression-cpu.csv, and a test there compares them.
+// experiments/evidence/measured/data/postgres-compression-cpu.csv, and a test there compares them.
 var (
 	compressCosts   = [...]byteCost{PGLZ: {3_000, 47_000}, LZ4: {100, 2_400}, Zstd: {900, 18_500}}
 	decompressCosts = [...]byteCost{PGLZ: {100, 2_000}, LZ4: {50, 650}, Zstd: {1_150, 3_000}}

@@ -5,15 +5,15 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/runner"
-	"tornpage/experiments/internal/triage/bundle"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/shrink"
 	"tornpage/experiments/story"
 	"tornpage/faults"
 )
 
-// "go doc -all tornpage/experiments/internal/triage/bundle" has the fields and methods of these types.
+// "go doc -all tornpage/experiments/harness/bundle" has the fields and methods of these types.
 type (
 	Course      = bundle.Course      // the running hash after each event
 	Split       = bundle.Split       // the first event in which two courses differ

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"tornpage/experiments/demo/recording"
 	"tornpage/experiments/design/lake"
-	"tornpage/experiments/internal/recording"
 )
 
 // ChainView shows the versions of one page on a pageserver: each image, and the chain of deltas that follows it.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"tornpage/experiments/internal/narrative"
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
+	"tornpage/experiments/harness/narrative"
 )
 
 var delayedAck = Demo{

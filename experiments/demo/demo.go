@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
 	"tornpage/experiments/labs"
 	"tornpage/experiments/labs/kit"
 	"tornpage/faults"

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
 	"tornpage/experiments/labs/kit"
 	"tornpage/faults"
 	"tornpage/internal/testtier"

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"tornpage/checkers"
-	"tornpage/experiments/internal/narrative"
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
+	"tornpage/experiments/harness/narrative"
 )
 
 // exampleOps returns the write and the read that show a run's statement of some kind, or nil if it has none.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
 )
 
 // columns is the width of a figure over time.

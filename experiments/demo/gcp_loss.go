@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 
+	"tornpage/experiments/demo/recording"
 	"tornpage/experiments/design/ndb"
-	"tornpage/experiments/internal/narrative"
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/harness/narrative"
 )
 
 var gcpLoss = Demo{

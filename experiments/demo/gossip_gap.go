@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"tornpage/experiments/internal/narrative"
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
+	"tornpage/experiments/harness/narrative"
 )
 
 var gossipGap = Demo{

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
 )
 
 var groupCommit = Demo{

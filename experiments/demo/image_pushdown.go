@@ -3,7 +3,7 @@ package demo
 import (
 	"fmt"
 
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
 )
 
 var imagePushdown = Demo{

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
 )
 
 // LinksView shows consecutive WAL records on one storage node, each with its back link.

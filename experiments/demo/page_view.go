@@ -9,8 +9,8 @@ import (
 	"tornpage/engine/compute"
 	"tornpage/engine/page"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/pagehistory"
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
+	"tornpage/experiments/harness/pagehistory"
 	"tornpage/experiments/workload/register"
 )
 

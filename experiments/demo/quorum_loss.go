@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/experiments/demo/recording"
 	"tornpage/experiments/design/quorum"
-	"tornpage/experiments/internal/narrative"
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/internal/format"
 )
 

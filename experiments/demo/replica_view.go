@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"tornpage/checkers"
-	"tornpage/experiments/internal/narrative"
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
+	"tornpage/experiments/harness/narrative"
 )
 
 var replicaView = Demo{

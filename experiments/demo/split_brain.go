@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/experiments/demo/recording"
 	"tornpage/experiments/design/ndb"
-	"tornpage/experiments/internal/recording"
 )
 
 var splitBrain = Demo{

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
 )
 
 var staleCache = Demo{

@@ -8,8 +8,8 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/page"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/pagehistory"
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
+	"tornpage/experiments/harness/pagehistory"
 )
 
 var tornPage = Demo{

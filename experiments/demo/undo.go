@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
 	"tornpage/experiments/labs/kit"
 	reference "tornpage/experiments/labs/testdata/solutions/undo"
 )

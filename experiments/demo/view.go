@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
 )
 
 // View is the one picture that a browser shows beside a step. Exactly one of the

@@ -10,8 +10,8 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/wal"
-	"tornpage/experiments/internal/narrative"
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
@@ -68,7 +68,7 @@ type Design struct {
 	Wrap func(inner Design) Design
 }
 
-// The meanings of marks. "go doc -all tornpage/experiments/internal/narrative" has the details.
+// The meanings of marks. "go doc -all tornpage/experiments/harness/narrative" has the details.
 type (
 	MarkMeanings = narrative.MarkMeanings // by the mark's name
 	MarkMeaning  = narrative.MarkMeaning  // an Event, and for a repair its Source, such as "a peer"

@@ -1,5 +1,5 @@
 // Package scenario is the contract between storage designs, workloads and the
-// runner in experiments/internal/dbrun.
+// runner in experiments/dbrun.
 //
 // A Design describes servers: their machines, boot functions, settings and the
 // faults they tolerate. A Workload describes clients: their transactions and

@@ -10,7 +10,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/sim"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/setting"
 	"tornpage/internal/suggest"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/setting"
 	"tornpage/sim"
 )
 

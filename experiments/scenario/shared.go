@@ -2,13 +2,13 @@ package scenario
 
 import (
 	"tornpage/checkers"
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/setting"
 	"tornpage/faults"
 )
 
 // The parts of the contract that tests of other servers use too. "go doc -all" on
-// tornpage/experiments/internal/setting and tornpage/experiments/internal/run has their fields and methods.
+// tornpage/experiments/harness/setting and tornpage/experiments/harness/run has their fields and methods.
 type (
 	Values       = setting.Values       // reads the settings of a plan
 	Field        = setting.Field        // a setting that is being declared

@@ -10,7 +10,7 @@ import (
 	"tornpage/engine/row"
 	"tornpage/engine/table"
 	"tornpage/engine/wal"
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 

@@ -20,7 +20,7 @@ import (
 	"tornpage/engine/host/oshost"
 	"tornpage/engine/pgwire"
 	"tornpage/engine/sql"
-	"tornpage/experiments/internal/osproc"
+	"tornpage/experiments/dbrun/osproc"
 	"tornpage/experiments/scenario"
 	"tornpage/sim"
 )

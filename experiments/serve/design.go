@@ -9,8 +9,8 @@ import (
 	"tornpage/engine/encrypt"
 	"tornpage/experiments"
 	"tornpage/experiments/design/cache"
-	"tornpage/experiments/internal/misspelled"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/scenario/misspelled"
 	"tornpage/faults"
 	"tornpage/sim"
 )

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"tornpage/engine/pgwire"
+	"tornpage/experiments/dbrun/osproc"
 	"tornpage/experiments/design/cache"
-	"tornpage/experiments/internal/osproc"
 	"tornpage/faults"
 )
 

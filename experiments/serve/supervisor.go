@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"tornpage/experiments/internal/osproc"
+	"tornpage/experiments/dbrun/osproc"
 )
 
 const (

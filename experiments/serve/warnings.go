@@ -5,7 +5,7 @@ import (
 	"os"
 	"slices"
 
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/scenario"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/runner"
 )
 
 func TestRemoteApplyWarnsWithoutASynchronousStandby(t *testing.T) {

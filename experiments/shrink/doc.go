@@ -73,5 +73,5 @@
 //   - That a run without the change a Counterfactual names differs in nothing
 //     else: a fault moves all that comes after it.
 //
-// The implementation is in tornpage/experiments/internal/triage/shrink.
+// The implementation is in tornpage/experiments/harness/shrink.
 package shrink

@@ -4,13 +4,13 @@ import (
 	"context"
 	"time"
 
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/runner"
-	"tornpage/experiments/internal/triage/shrink"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/shrink"
 	"tornpage/faults"
 )
 
-// "go doc -all tornpage/experiments/internal/triage/shrink" has the fields and methods of these types.
+// "go doc -all tornpage/experiments/harness/shrink" has the fields and methods of these types.
 type (
 	Size        = shrink.Size        // how much there is to understand in a plan
 	Chance      = shrink.Chance      // how likely a failure was at some events of its run

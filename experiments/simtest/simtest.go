@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/simtest/kvtest"
 )
 

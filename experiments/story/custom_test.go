@@ -10,7 +10,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/story"
 	"tornpage/faults"
 	"tornpage/sim"

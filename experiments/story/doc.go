@@ -78,5 +78,5 @@
 //   - The reruns for the line "chance" end the active faults, and keep the clients' operations. The
 //     chance then jumps at the damage, not at the start of a long fault or at the read that saw it.
 //
-// The implementation is in tornpage/experiments/internal/triage/story.
+// The implementation is in tornpage/experiments/harness/story.
 package story

@@ -1,12 +1,12 @@
 package story
 
 import (
-	"tornpage/experiments/internal/runner"
-	"tornpage/experiments/internal/triage/story"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 )
 
-// "go doc -all tornpage/experiments/internal/triage/story" has the fields and methods of these types.
+// "go doc -all tornpage/experiments/harness/story" has the fields and methods of these types.
 type (
 	Story   = story.Story   // a run as plain data
 	Verdict = story.Verdict // a check's answer in plain words

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tornpage/engine/page"
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 	"tornpage/internal/format"

@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/plan"
+	"tornpage/experiments/study/stats"
 )
 
 // alternativesOf lists what a study would also run, without any survey.

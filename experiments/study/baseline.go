@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/compare"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/internal/format"
 )

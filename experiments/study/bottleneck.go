@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/compare"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/figures"
 )
 

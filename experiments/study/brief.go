@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/compare"
-	"tornpage/experiments/internal/validated"
-	"tornpage/experiments/report"
-	"tornpage/experiments/stats"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/stats"
+	"tornpage/experiments/study/validated"
 	"tornpage/internal/format"
 )
 

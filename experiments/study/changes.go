@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/internal/protection"
-	"tornpage/experiments/stats"
+	"tornpage/experiments/scenario/protection"
+	"tornpage/experiments/study/stats"
 	"tornpage/internal/format"
 	"tornpage/model/estimate"
 )

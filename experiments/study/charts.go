@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/compare"
-	"tornpage/experiments/stats"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/plan"
+	"tornpage/experiments/study/stats"
 	"tornpage/faults"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/compare"
-	"tornpage/experiments/report"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/pilot"
+	"tornpage/experiments/study/report"
 	"tornpage/internal/format"
 	"tornpage/model/estimate"
 )

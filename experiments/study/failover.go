@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"tornpage/experiments"
-	"tornpage/experiments/report"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
+	"tornpage/experiments/study/report"
 )
 
 // Keys of the metrics of a design with a standby. The first two are the median and the maximum,

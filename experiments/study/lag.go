@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"tornpage/experiments"
-	"tornpage/experiments/stats"
+	"tornpage/experiments/study/stats"
 )
 
 // Keys of the metrics of a design with a replica. With several replicas, they describe the slowest.

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/bench"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/figures"
 )

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/setting"
-	"tornpage/experiments/report"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"
+	"tornpage/experiments/study/report"
 	"tornpage/internal/format"
 )
 

@@ -15,9 +15,9 @@ import (
 	"tornpage/engine/wal"
 	"tornpage/experiments"
 	localdesign "tornpage/experiments/design/local"
-	"tornpage/experiments/report"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/plan"
+	"tornpage/experiments/study/report"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )

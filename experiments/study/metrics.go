@@ -11,10 +11,10 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/setting"
-	"tornpage/experiments/stats"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/internal/plan"
+	"tornpage/experiments/study/stats"
 )
 
 // Keys of the standard metrics. A point also has TYPE_per_min for each transaction

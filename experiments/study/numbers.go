@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"tornpage/experiments/report"
-	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/stats"
 )
 
 // FormatNumber prints three significant digits, or all digits before the point.

@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 
-	"tornpage/experiments/compare"
-	"tornpage/experiments/report"
-	"tornpage/experiments/stats"
+	"tornpage/experiments/study/compare"
+	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/stats"
 	"tornpage/internal/format"
 )
 

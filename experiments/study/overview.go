@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/report"
-	"tornpage/experiments/stats"
+	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/stats"
 	"tornpage/internal/format"
 )
 

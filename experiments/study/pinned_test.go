@@ -19,7 +19,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/compare"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
 )

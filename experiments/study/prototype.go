@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 )

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"tornpage/experiments"
-	"tornpage/experiments/compare"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/pilot"

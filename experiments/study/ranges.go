@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/figures"
+	"tornpage/experiments/study/stats"
 	"tornpage/internal/format"
 )
 

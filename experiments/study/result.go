@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"tornpage/experiments"
-	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/internal/pilot"
 	"tornpage/experiments/study/internal/plan"
+	"tornpage/experiments/study/stats"
 	"tornpage/model/estimate"
 )
 

@@ -11,11 +11,11 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
-	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/stats"
 	"tornpage/faults"
 )
 

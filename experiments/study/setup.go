@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"tornpage/engine/page"
-	"tornpage/experiments/report"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/report"
 	"tornpage/faults"
 )
 

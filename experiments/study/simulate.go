@@ -8,10 +8,10 @@ import (
 	"slices"
 
 	"tornpage/experiments"
-	"tornpage/experiments/compare"
-	"tornpage/experiments/internal/bench"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"

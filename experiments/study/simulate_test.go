@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/compare"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/internal/tempfile"
 )

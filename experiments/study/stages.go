@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"tornpage/experiments/compare"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/stats"
 )
 
 // endsStalled reports whether a fault stopped the commits of every run for good.

@@ -9,7 +9,7 @@ import (
 	"gonum.org/v1/gonum/stat"
 
 	"tornpage/experiments"
-	"tornpage/experiments/compare"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/describe"
 )
 

@@ -8,10 +8,10 @@ import (
 
 	"tornpage/engine/page"
 	"tornpage/experiments"
-	"tornpage/experiments/compare"
-	"tornpage/experiments/internal/protection"
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/scenario/protection"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
 	"tornpage/faults"

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/bench"
-	"tornpage/experiments/stats"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/study/stats"
 )
 
 // measurementOf returns a second of 100 intervals.

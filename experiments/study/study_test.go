@@ -13,10 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/compare"
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/workload/tpcb"
 	"tornpage/faults"
 	"tornpage/internal/testtier"

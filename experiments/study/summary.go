@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
-	"tornpage/experiments/internal/validated"
-	"tornpage/experiments/report"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/figures"
+	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/validated"
 	"tornpage/internal/format"
 )
 

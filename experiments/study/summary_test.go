@@ -10,10 +10,10 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/validated"
-	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/plan"
+	"tornpage/experiments/study/stats"
+	"tornpage/experiments/study/validated"
 	"tornpage/faults"
 )
 

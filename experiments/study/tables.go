@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"tornpage/experiments"
-	"tornpage/experiments/compare"
-	"tornpage/experiments/report"
-	"tornpage/experiments/stats"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/plan"
+	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/stats"
 	"tornpage/faults"
 	"tornpage/internal/format"
 )

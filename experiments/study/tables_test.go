@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/stats"
+	"tornpage/experiments/study/stats"
 )
 
 func TestFormatDifference(t *testing.T) {

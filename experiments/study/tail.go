@@ -7,9 +7,9 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/stats"
 	"tornpage/internal/format"
 )
 

@@ -10,10 +10,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/compare"
 	"tornpage/experiments/scenario"
-	"tornpage/experiments/stats"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/plan"
+	"tornpage/experiments/study/stats"
 )
 
 func TestCheckpointBeginsWithABurst(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/report"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
+	"tornpage/experiments/study/report"
 )
 
 // windowKeys are the metrics that describe the measurement, and so hold even if nothing else does.

@@ -8,13 +8,13 @@ import (
 	"slices"
 	"time"
 
-	"tornpage/experiments/internal/bench"
-	"tornpage/experiments/internal/runner"
-	"tornpage/experiments/internal/setting"
-	"tornpage/experiments/report"
-	"tornpage/experiments/stats"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
+	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/stats"
 )
 
 // The measured runs cover about ten checkpoints, but a policy's counters, timers and LSNs can overflow after thousands.

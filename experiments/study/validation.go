@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/internal/validated"
-	"tornpage/experiments/report"
 	"tornpage/experiments/study/internal/describe"
+	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/validated"
 	"tornpage/internal/format"
 	"tornpage/model/estimate"
 )

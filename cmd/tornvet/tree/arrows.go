@@ -22,10 +22,10 @@ var oshost = []string{"engine/host/oshost/..."}
 
 // The internal packages of experiments that run the database, and those that use the runner or the registry.
 var (
-	aboveRunner    = []string{"experiments/internal/torndemo", "experiments/internal/fidelity/...", "experiments/internal/claims/...", "experiments/internal/recording"}
-	runnerAndAbove = append([]string{"experiments/internal/runner"}, aboveRunner...)
-	benchAndAbove  = append([]string{"experiments/internal/bench", "experiments/internal/deploy"}, runnerAndAbove...)
-	dbrunAndAbove  = append([]string{"experiments/internal/dbrun"}, benchAndAbove...)
+	aboveRunner    = []string{"experiments/demo/torndemo", "experiments/evidence/fidelity/...", "experiments/evidence/published/...", "experiments/demo/recording"}
+	runnerAndAbove = append([]string{"experiments/dbrun/runner"}, aboveRunner...)
+	benchAndAbove  = append([]string{"experiments/dbrun/bench", "experiments/dbrun/deploy"}, runnerAndAbove...)
+	dbrunAndAbove  = append([]string{"experiments/dbrun"}, benchAndAbove...)
 )
 
 // arrows is rule T1. The longest layer that fits a package decides; no arrow of
@@ -85,43 +85,43 @@ var arrows = []arrow{
 		why: "the contract depends on neither the runner nor any design or workload",
 	},
 	{
-		from: "experiments/internal/setting",
+		from: "experiments/harness/setting",
 		may:  belowRun(), testsToo: true,
 		why: "the settings of every run know no database",
 	},
 	{
-		from: "experiments/internal/journal",
+		from: "experiments/harness/journal",
 		may:  []string{"checkers", "engine/page"}, testsToo: true,
 		why: "every run has a recorder, which can write a journal",
 	},
 	{
-		from: "experiments/internal/pagehistory",
+		from: "experiments/harness/pagehistory",
 		may:  []string{"sim/...", "engine/page"},
 		why:  "statements read it, so it must not link the database",
 	},
 	{
-		from: "experiments/internal/narrative",
+		from: "experiments/harness/narrative",
 		may:  belowRun(), testsToo: true,
 		why: "every run has statements, also that of a user's servers",
 	},
 	{
-		from: "experiments/internal/run",
-		may:  belowRun("experiments/internal/setting", "experiments/internal/journal"), testsToo: true,
+		from: "experiments/harness/run",
+		may:  belowRun("experiments/harness/setting", "experiments/harness/journal"), testsToo: true,
 		why: "a run knows a world, a plan, clients and verdicts, but not what it tests",
 	},
 	{
-		from: "experiments/internal/userrun",
+		from: "experiments/harness/userrun",
 		may:  withRun(), testsToo: true,
 		why: "a user's servers need no database",
 	},
 	{
-		from: "experiments/internal/search",
+		from: "experiments/harness/search",
 		may:  withRun(), testsToo: true,
 		why: "one search serves every scenario",
 	},
 	{
 		from: "experiments/internal/triage/...",
-		may:  withRun("experiments/internal/triage/...", "experiments/report/style"), testsToo: true,
+		may:  withRun("experiments/internal/triage/...", "experiments/harness/style"), testsToo: true,
 		why: "one shrinker and one report serve every scenario",
 	},
 	{
@@ -140,27 +140,27 @@ var arrows = []arrow{
 		why:  "it tests plaingo with kvtest's scripts, and nothing imports it",
 	},
 	{
-		from: "experiments/internal/dbrun",
+		from: "experiments/dbrun",
 		may:  belowRunner("experiments/scenario"), never: benchAndAbove,
 		why: "the database's part of a run is the same in every kind of run, and for every design",
 	},
 	{
-		from: "experiments/internal/bench",
+		from: "experiments/dbrun/bench",
 		may:  belowRunner("experiments/scenario", "experiments/workload/session"), never: runnerAndAbove,
 		why: "a benchmark runs any design and any workload",
 	},
 	{
-		from: "experiments/internal/deploy",
+		from: "experiments/dbrun/deploy",
 		may:  belowRunner("experiments/scenario"), never: runnerAndAbove,
 		why: "a deployment runs any design and any workload",
 	},
 	{
-		from: "experiments/internal/runner",
+		from: "experiments/dbrun/runner",
 		may:  belowRunner("experiments/scenario"), never: aboveRunner,
 		why: "a program that runs one scenario must not link every design and workload",
 	},
 	{
-		from: "experiments/internal/oracle",
+		from: "experiments/dbrun/oracle",
 		may:  belowRunner("experiments/scenario"), never: dbrunAndAbove,
 		why: "the oracle sees a storage through its interface, whoever runs it",
 	},
@@ -341,18 +341,18 @@ var arrows = []arrow{
 func belowRun(more ...string) []string {
 	return append([]string{
 		"sim/...", "faults", "checkers", "checkers/isolation", "engine/host", "engine/errkind", "engine/invariant", "engine/page",
-		"internal/...", "experiments/internal/costs", "experiments/internal/narrative", "experiments/internal/pagehistory",
+		"internal/...", "experiments/harness/costs", "experiments/harness/narrative", "experiments/harness/pagehistory",
 	}, more...)
 }
 
 // withRun is what the packages that serve every scenario may import, and more.
 func withRun(more ...string) []string {
-	return belowRun(append(more, "experiments/internal/setting", "experiments/internal/run", "experiments/internal/userrun")...)
+	return belowRun(append(more, "experiments/harness/setting", "experiments/harness/run", "experiments/harness/userrun")...)
 }
 
 // withDriver is what a test of a user's servers may import, and more.
 func withDriver(more ...string) []string {
-	return withRun(append(more, "experiments/internal/search", "experiments/internal/triage/...")...)
+	return withRun(append(more, "experiments/harness/search", "experiments/internal/triage/...")...)
 }
 
 // belowRunner is what the parts of a scenario may import, and more.

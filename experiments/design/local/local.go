@@ -6,8 +6,8 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/local"
 	"tornpage/experiments/design/internal/diskcheck"
-	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/scenario/protection"
 	"tornpage/faults"
 )
 

@@ -9,7 +9,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/local"
 	"tornpage/experiments/design/internal/fullsize"
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )

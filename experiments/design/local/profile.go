@@ -1,7 +1,7 @@
 package local
 
 import (
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )

@@ -31,8 +31,8 @@ import (
 	"tornpage/experiments/design/internal/diskcheck"
 	"tornpage/experiments/design/internal/ha"
 	localdesign "tornpage/experiments/design/local"
-	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/scenario/protection"
 	"tornpage/faults"
 )
 

@@ -6,7 +6,7 @@ import (
 	"tornpage/engine/quorum/node"
 	"tornpage/engine/quorum/wire"
 	"tornpage/engine/wal"
-	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/scenario"
 )
 

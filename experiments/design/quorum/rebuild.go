@@ -11,7 +11,7 @@ import (
 	"tornpage/engine/objects"
 	"tornpage/engine/quorum"
 	"tornpage/engine/quorum/member"
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/format"

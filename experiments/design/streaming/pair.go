@@ -12,8 +12,8 @@ import (
 	"tornpage/engine/local"
 	"tornpage/engine/standby"
 	localdesign "tornpage/experiments/design/local"
-	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/scenario/protection"
 )
 
 // pair boots the two servers and acts as the operator who decides which one writes.

@@ -7,8 +7,8 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/engine/standby"
-	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/scenario/protection"
 	"tornpage/sim"
 	"tornpage/sim/simdisk"
 )

@@ -16,9 +16,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/narrative"
-	"tornpage/experiments/internal/runner"
-	"tornpage/experiments/internal/triage/shrink"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/shrink"
 	"tornpage/experiments/story"
 	"tornpage/faults"
 	"tornpage/internal/testtier"

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/bundle"
-	"tornpage/experiments/convert"
+	"tornpage/experiments/replay/convert"
 )
 
 // An idle primary sends equal heartbeats 50 ms apart. Each arrival belongs to its

@@ -15,7 +15,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments"
 	"tornpage/experiments/bundle"
-	"tornpage/experiments/convert"
+	"tornpage/experiments/replay/convert"
 	"tornpage/experiments/story"
 	"tornpage/faults"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )

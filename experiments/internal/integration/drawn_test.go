@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/torndemo"
+	"tornpage/experiments/demo/torndemo"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )

@@ -11,7 +11,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )

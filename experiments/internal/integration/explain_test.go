@@ -10,9 +10,9 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/runner"
-	"tornpage/experiments/internal/search"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/trace"

@@ -13,8 +13,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/narrative"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"

@@ -8,9 +8,9 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/internal/dbrun"
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 )
 

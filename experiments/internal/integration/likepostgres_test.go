@@ -9,7 +9,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/faults"
 )
 

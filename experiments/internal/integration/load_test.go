@@ -12,9 +12,9 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/narrative"
-	"tornpage/experiments/internal/runner"
-	"tornpage/experiments/internal/triage/shrink"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/shrink"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/testtier"

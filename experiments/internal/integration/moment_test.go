@@ -12,7 +12,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/page"
 	"tornpage/experiments"
-	"tornpage/experiments/moment"
+	"tornpage/experiments/replay/moment"
 	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/trace"

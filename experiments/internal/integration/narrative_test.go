@@ -10,7 +10,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/bundle"
 	"tornpage/experiments/design/local"
-	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/bench"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )

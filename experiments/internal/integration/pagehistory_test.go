@@ -8,7 +8,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments"
 	"tornpage/experiments/design/local"
-	"tornpage/experiments/internal/narrative"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/recording"
+	"tornpage/experiments/demo/recording"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )

@@ -10,7 +10,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/shrink"
 	"tornpage/faults"
 	"tornpage/internal/testtier"

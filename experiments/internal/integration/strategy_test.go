@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/torndemo"
+	"tornpage/experiments/demo/torndemo"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 	"tornpage/sim"

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/design/local"
-	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/shrink"
 	"tornpage/faults"

@@ -14,7 +14,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments"
 	"tornpage/experiments/bundle"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/shrink"
 	"tornpage/experiments/simtest/kvtest"
 	"tornpage/experiments/story"

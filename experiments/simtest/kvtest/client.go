@@ -7,7 +7,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/sim"
 )
 

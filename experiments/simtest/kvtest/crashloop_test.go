@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/faults"
 )
 

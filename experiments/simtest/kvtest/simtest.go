@@ -6,8 +6,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/runner"
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/experiments/simtest/internal/driver"
 	"tornpage/faults"
 	"tornpage/sim"

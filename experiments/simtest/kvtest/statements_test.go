@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/simtest/kvtest"
 	"tornpage/faults"
 )

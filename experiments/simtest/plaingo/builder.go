@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/internal/faultinfo"
 	"tornpage/sim/draw"

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/simtest/plaingo/internal/instrument"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"

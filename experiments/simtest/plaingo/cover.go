@@ -16,7 +16,7 @@ import (
 	"sync"
 	"testing"
 
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/simtest/plaingo/internal/cover"
 	"tornpage/faults"
 	"tornpage/internal/format"

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/triage/shrink"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/shrink"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
 	"tornpage/internal/suggest"

@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/triage/rerun"
+	"tornpage/experiments/harness/rerun"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
 	"tornpage/internal/format"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/sim/simdisk"
 )

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/faults"
 	"tornpage/internal/shell"

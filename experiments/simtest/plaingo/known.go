@@ -11,8 +11,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/experiments/simtest/internal/driver"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"

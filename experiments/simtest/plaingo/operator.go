@@ -11,7 +11,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/experiments/simtest/plaingo/internal/call"
 	"tornpage/faults"
 	"tornpage/internal/suggest"

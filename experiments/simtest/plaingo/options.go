@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
 )

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
 )

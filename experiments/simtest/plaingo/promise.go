@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/faults"
 	"tornpage/internal/format"
 )

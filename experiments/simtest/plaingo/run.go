@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/experiments/simtest/internal/driver"
 	"tornpage/experiments/simtest/plaingo/internal/assertion"
 	"tornpage/experiments/simtest/plaingo/internal/contract"

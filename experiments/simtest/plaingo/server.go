@@ -11,7 +11,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"
 	"tornpage/experiments/simtest/plaingo/internal/wire"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"syscall"
 
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"
 )

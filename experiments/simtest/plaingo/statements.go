@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/search"
-	"tornpage/experiments/internal/triage/shrink"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
+	"tornpage/experiments/harness/shrink"
 	"tornpage/experiments/simtest/plaingo/internal/instrument"
 	"tornpage/faults"
 	"tornpage/internal/format"

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"sync"
 
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/simtest/internal/driver"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/faults"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/setting"
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/setting"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/experiments/simtest/plaingo/internal/contract"
 	"tornpage/experiments/simtest/plaingo/internal/kernel"
 	"tornpage/experiments/simtest/plaingo/internal/vfs"

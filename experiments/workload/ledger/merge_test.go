@@ -14,7 +14,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/wal"
-	"tornpage/experiments/internal/journal"
+	"tornpage/experiments/harness/journal"
 	"tornpage/experiments/scenario"
 )
 

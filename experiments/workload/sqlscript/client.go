@@ -12,9 +12,9 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/pgwire"
 	"tornpage/engine/sql"
-	"tornpage/experiments/internal/pgrand"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/internal/script"
+	"tornpage/experiments/workload/pgrand"
 )
 
 const (

@@ -11,10 +11,10 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/pgwire"
-	"tornpage/experiments/internal/pgrand"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/internal/oltp"
 	"tornpage/experiments/workload/internal/script"
+	"tornpage/experiments/workload/pgrand"
 	"tornpage/faults"
 )
 

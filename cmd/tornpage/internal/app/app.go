@@ -8,8 +8,8 @@ import (
 	"github.com/gofrs/flock"
 
 	"tornpage/checkers"
-	"tornpage/experiments/compare"
-	"tornpage/experiments/validate"
+	"tornpage/experiments/evidence/validate"
+	"tornpage/experiments/study/compare"
 )
 
 // The exit codes; see K2 in the documentation of cmd/tornpage.

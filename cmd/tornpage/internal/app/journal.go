@@ -8,7 +8,7 @@ import (
 	"os"
 	"sync"
 
-	"tornpage/experiments/compare"
+	"tornpage/experiments/study/compare"
 )
 
 // OpenJournal opens the file of --resume for a job. Without a file it returns nil.

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"tornpage/experiments/compare"
+	"tornpage/experiments/study/compare"
 	"tornpage/internal/program"
 )
 

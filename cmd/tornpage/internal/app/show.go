@@ -11,7 +11,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"tornpage/checkers"
-	"tornpage/experiments/compare"
+	"tornpage/experiments/study/compare"
 	"tornpage/internal/format"
 	"tornpage/internal/shell"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/whatif"
+	"tornpage/experiments/study/whatif"
 	"tornpage/internal/outfile"
 )
 

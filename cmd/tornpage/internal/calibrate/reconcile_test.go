@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/whatif"
+	"tornpage/experiments/study/whatif"
 )
 
 // What a loadedServer writes per transaction, over whole cycles.
@@ -76,7 +76,7 @@ func TestForcedImages(t *testing.T) {
 }
 
 func TestReadWAL(t *testing.T) {
-	s, _, err := readWAL(t.Context(), whatif.Options{Paths: []string{"../../../../experiments/whatif/testdata/pg18-bulk.tar.gz"}}, "off")
+	s, _, err := readWAL(t.Context(), whatif.Options{Paths: []string{"../../../../experiments/study/whatif/testdata/pg18-bulk.tar.gz"}}, "off")
 	require.NoError(t, err)
 	require.Positive(t, s.commits)
 	require.Positive(t, s.forcedImages)

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"math"
 
-	"tornpage/experiments/whatif"
+	"tornpage/experiments/study/whatif"
 )
 
 // fewestRecords is the size below which a sample of the WAL says too little.

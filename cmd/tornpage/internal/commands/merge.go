@@ -11,7 +11,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/runs"
-	"tornpage/experiments/compare"
+	"tornpage/experiments/study/compare"
 )
 
 func mergeCommand(a *app.App) *cobra.Command {

@@ -10,7 +10,7 @@ import (
 	"runtime/debug"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/report/style"
+	"tornpage/experiments/harness/style"
 	"tornpage/internal/crash"
 	"tornpage/internal/crash/shelltest"
 	"tornpage/internal/outfile"

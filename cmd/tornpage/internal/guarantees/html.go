@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"tornpage/checkers"
-	"tornpage/experiments/report/style"
+	"tornpage/experiments/harness/style"
 )
 
 //go:embed table.html

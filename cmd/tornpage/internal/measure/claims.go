@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/compare"
-	"tornpage/experiments/report"
-	"tornpage/experiments/study/claims"
+	"tornpage/experiments/evidence/claims"
+	"tornpage/experiments/study/compare"
+	"tornpage/experiments/study/report"
 	"tornpage/internal/outfile"
 )
 

@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/measured"
-	"tornpage/experiments/report"
-	"tornpage/experiments/validate"
+	"tornpage/experiments/evidence/measured"
+	"tornpage/experiments/evidence/validate"
+	"tornpage/experiments/study/report"
 )
 
 // StudyFlags are the flags of experiment and of validate.

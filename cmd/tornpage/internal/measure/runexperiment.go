@@ -12,9 +12,9 @@ import (
 	"sync"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/compare"
-	"tornpage/experiments/report"
-	"tornpage/experiments/validate"
+	"tornpage/experiments/evidence/validate"
+	"tornpage/experiments/study/compare"
+	"tornpage/experiments/study/report"
 	"tornpage/internal/outfile"
 )
 

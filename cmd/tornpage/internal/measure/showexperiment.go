@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/compare"
-	"tornpage/experiments/measured"
-	"tornpage/experiments/report"
-	"tornpage/experiments/validate"
+	"tornpage/experiments/evidence/measured"
+	"tornpage/experiments/evidence/validate"
+	"tornpage/experiments/study/compare"
+	"tornpage/experiments/study/report"
 )
 
 // Limits of what is printed; --html and --json have more.

@@ -8,9 +8,9 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/compare"
-	"tornpage/experiments/report"
 	"tornpage/experiments/study"
+	"tornpage/experiments/study/compare"
+	"tornpage/experiments/study/report"
 )
 
 const (

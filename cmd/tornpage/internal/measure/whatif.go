@@ -13,8 +13,8 @@ import (
 	"golang.org/x/term"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/report"
-	"tornpage/experiments/whatif"
+	"tornpage/experiments/study/report"
+	"tornpage/experiments/study/whatif"
 	"tornpage/internal/outfile"
 )
 

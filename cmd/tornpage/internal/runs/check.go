@@ -11,7 +11,7 @@ import (
 
 	"tornpage/checkers/isolation"
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/history"
+	"tornpage/experiments/harness/history"
 	"tornpage/internal/outfile"
 )
 

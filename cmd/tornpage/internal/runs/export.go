@@ -15,7 +15,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
 	"tornpage/experiments/bundle"
-	"tornpage/experiments/convert"
+	"tornpage/experiments/replay/convert"
 	"tornpage/experiments/story"
 	"tornpage/internal/outfile"
 )

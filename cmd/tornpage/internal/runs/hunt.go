@@ -14,8 +14,8 @@ import (
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
-	"tornpage/experiments/compare"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/study/compare"
 	"tornpage/faults"
 	"tornpage/internal/program"
 )

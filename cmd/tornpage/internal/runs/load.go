@@ -12,7 +12,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/host"
 	"tornpage/experiments"
-	"tornpage/experiments/moment"
+	"tornpage/experiments/replay/moment"
 	"tornpage/faults"
 )
 

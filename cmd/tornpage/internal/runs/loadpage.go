@@ -10,9 +10,9 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/host"
 	"tornpage/experiments"
-	"tornpage/experiments/compare"
-	"tornpage/experiments/moment"
-	"tornpage/experiments/report"
+	"tornpage/experiments/replay/moment"
+	"tornpage/experiments/study/compare"
+	"tornpage/experiments/study/report"
 	"tornpage/internal/outfile"
 )
 

@@ -11,7 +11,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/host"
 	"tornpage/experiments"
-	"tornpage/experiments/compare"
+	"tornpage/experiments/study/compare"
 )
 
 // topStatements is how many statements and lock conflicts the tables show.

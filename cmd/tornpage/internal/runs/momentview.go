@@ -10,7 +10,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/page"
-	"tornpage/experiments/moment"
+	"tornpage/experiments/replay/moment"
 )
 
 type MomentJSON struct {

@@ -10,7 +10,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
-	"tornpage/experiments/compare"
+	"tornpage/experiments/study/compare"
 )
 
 // checkRange refuses flags that do not describe a range of seeds to run.

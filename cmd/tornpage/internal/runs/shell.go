@@ -10,7 +10,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/page"
-	"tornpage/experiments/moment"
+	"tornpage/experiments/replay/moment"
 )
 
 // shellHelp is what the prompt understands.

@@ -14,7 +14,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/page"
 	"tornpage/experiments"
-	"tornpage/experiments/moment"
+	"tornpage/experiments/replay/moment"
 	"tornpage/internal/program"
 	"tornpage/sim"
 	"tornpage/sim/trace"

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/planted"
+	"tornpage/experiments/evidence/planted"
 	"tornpage/faults/zoo"
 	"tornpage/internal/outfile"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/stats"
+	"tornpage/experiments/study/stats"
 	"tornpage/faults"
 	"tornpage/faults/zoo"
 )

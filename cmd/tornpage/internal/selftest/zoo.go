@@ -19,8 +19,8 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/source"
 	"tornpage/experiments"
-	"tornpage/experiments/compare"
-	"tornpage/experiments/planted"
+	"tornpage/experiments/evidence/planted"
+	"tornpage/experiments/study/compare"
 	"tornpage/faults/zoo"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/report"
+	"tornpage/experiments/study/report"
 	"tornpage/faults"
 	"tornpage/faults/zoo"
 	"tornpage/internal/outfile"

@@ -9,7 +9,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
 	"tornpage/experiments/demo"
-	"tornpage/experiments/playground"
+	"tornpage/experiments/demo/playground"
 	"tornpage/faults"
 	"tornpage/internal/outfile"
 )

@@ -12,7 +12,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/source"
-	"tornpage/experiments/playground"
+	"tornpage/experiments/demo/playground"
 	"tornpage/internal/program"
 )
 

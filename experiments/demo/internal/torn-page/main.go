@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/term"
 
-	"tornpage/experiments/internal/torndemo"
+	"tornpage/experiments/demo/torndemo"
 )
 
 func main() {

@@ -11,8 +11,8 @@ import (
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
 	"tornpage/experiments/design/internal/watch"
-	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/scenario/protection"
 )
 
 // tearing says what a crash can do to a server's page write.

@@ -17,7 +17,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
 )
 

@@ -8,7 +8,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
 	"tornpage/experiments/design/internal/diskcheck"
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"tornpage/checkers"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/labs/kit"
 	"tornpage/faults"
 )

@@ -12,8 +12,8 @@ import (
 	"strconv"
 
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/runner"
-	"tornpage/experiments/internal/triage/bundle"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/labs/kit"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"

@@ -9,8 +9,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/design/local"
-	"tornpage/experiments/internal/runner"
 	"tornpage/experiments/labs/kit"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/register"

@@ -4,8 +4,8 @@ import (
 	"regexp"
 	"strings"
 
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/search"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 

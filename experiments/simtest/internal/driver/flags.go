@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"tornpage/experiments/internal/search"
+	"tornpage/experiments/harness/search"
 	"tornpage/internal/seedtext"
 	"tornpage/internal/shard"
 )

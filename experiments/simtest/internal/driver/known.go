@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"tornpage/checkers"
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/search"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/search"
-	"tornpage/experiments/internal/triage/story"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
+	"tornpage/experiments/harness/story"
 )
 
 // showFirstSeed shows the first seed of a test that passed, as an example. All seeds would flood the log.

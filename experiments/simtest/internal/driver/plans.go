@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"tornpage/checkers"
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/search"
-	"tornpage/experiments/internal/triage/bundle"
-	"tornpage/experiments/internal/triage/shrink"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
+	"tornpage/experiments/harness/shrink"
 	"tornpage/faults"
 	"tornpage/internal/textin"
 )

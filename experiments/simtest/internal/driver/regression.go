@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/search"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 )
 

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/triage/bundle"
-	"tornpage/experiments/internal/triage/story"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 )
 

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"tornpage/checkers"
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/search"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 	"tornpage/internal/gocmd"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/search"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 )
 

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"tornpage/checkers"
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/search"
-	"tornpage/experiments/internal/triage/story"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
+	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"tornpage/experiments/internal/search"
+	"tornpage/experiments/harness/search"
 )
 
 // SweepName is the name of Config.NewSweep in -tornpage.strategy.

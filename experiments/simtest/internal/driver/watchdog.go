@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"tornpage/experiments/internal/run"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/trace"
@@ -117,7 +117,7 @@ func blockedTask(root string) goroutine {
 // Functions at the bottom of the stack of a task, and of a handler.
 const (
 	taskFrame = "tornpage/engine/host/coop.(*Loop).run"
-	loopFrame = "tornpage/experiments/internal/run.Scenario."
+	loopFrame = "tornpage/experiments/harness/run.Scenario."
 )
 
 // userFrames lists the innermost frames of a stack that belong to the engine under test.

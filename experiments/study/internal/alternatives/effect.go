@@ -3,8 +3,8 @@ package alternatives
 import (
 	"math"
 
-	"tornpage/experiments/stats"
 	"tornpage/experiments/study/internal/figures"
+	"tornpage/experiments/study/stats"
 )
 
 // Effect is what a study says about one metric of an arm: its change from another arm in percent, or its value.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )

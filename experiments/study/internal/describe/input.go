@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/scenario/protection"
 	"tornpage/faults"
 	"tornpage/internal/suggest"
 )

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"tornpage/engine/page"
-	"tornpage/experiments/internal/protection"
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/setting"
+	"tornpage/experiments/scenario/protection"
 	"tornpage/faults"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"tornpage/experiments"
-	"tornpage/experiments/internal/bench"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/model/estimate"

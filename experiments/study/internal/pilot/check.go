@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"tornpage/engine/page"
-	"tornpage/experiments/internal/bench"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/faults"
 	"tornpage/model/estimate"
 )

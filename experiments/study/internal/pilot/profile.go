@@ -8,8 +8,8 @@ import (
 
 	"tornpage/engine/page"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/design/local"
-	"tornpage/experiments/internal/bench"
 	"tornpage/faults"
 	"tornpage/model/estimate"
 )

@@ -5,8 +5,8 @@ import (
 	"math"
 
 	"tornpage/engine/page"
-	"tornpage/experiments/internal/protection"
 	"tornpage/experiments/scenario"
+	"tornpage/experiments/scenario/protection"
 	"tornpage/model/estimate"
 	"tornpage/sim/simdisk"
 )

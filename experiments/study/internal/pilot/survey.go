@@ -8,8 +8,8 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/engine/wal"
-	"tornpage/experiments/internal/bench"
-	"tornpage/experiments/internal/runner"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/model/estimate"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"tornpage/experiments/internal/bench"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/scenario"
 	"tornpage/model/estimate"
 )

@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"tornpage/experiments/internal/bench"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/model/estimate"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"tornpage/engine/page"
-	"tornpage/experiments/internal/setting"
+	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/study/internal/describe"
 )
 

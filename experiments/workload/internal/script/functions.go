@@ -8,7 +8,7 @@ import (
 	"math/big"
 	"slices"
 
-	"tornpage/experiments/internal/pgrand"
+	"tornpage/experiments/workload/pgrand"
 )
 
 // function is a function or operator. It is not called if an argument is NULL.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tornpage/engine/pgwire"
-	"tornpage/experiments/internal/pgrand"
+	"tornpage/experiments/workload/pgrand"
 )
 
 // Interpreter runs scripts for one client, whose variables persist between runs.

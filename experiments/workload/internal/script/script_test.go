@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/pgwire"
-	"tornpage/experiments/internal/pgrand"
+	"tornpage/experiments/workload/pgrand"
 )
 
 // transcript runs a script against a server that answers every statement with one row.

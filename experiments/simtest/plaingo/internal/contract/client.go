@@ -8,8 +8,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/run"
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/experiments/simtest/plaingo/internal/call"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/checkers/isolation"
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/experiments/simtest/plaingo/internal/call"
 )
 

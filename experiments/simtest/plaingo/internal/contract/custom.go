@@ -14,7 +14,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/experiments/simtest/plaingo/internal/call"
 )
 

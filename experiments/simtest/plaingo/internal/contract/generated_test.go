@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/checkers"
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/internal/testtier"
 )
 

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/checkers"
-	"tornpage/experiments/internal/userrun"
+	"tornpage/experiments/harness/userrun"
 )
 
 func TestPromisesExcuseNothingElse(t *testing.T) {

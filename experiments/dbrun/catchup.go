@@ -1,0 +1,156 @@
+package dbrun
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/engine"
+	"tornpage/engine/host"
+	"tornpage/engine/page"
+	"tornpage/engine/wal"
+	"tornpage/experiments/dbrun/oracle"
+	"tornpage/internal/embedded"
+	"tornpage/sim"
+)
+
+// TrackedFollower compares a replica's pages with the page oracle. It also notes how far a replica has applied the log: when it asks for a
+// batch, it has applied the one before.
+type TrackedFollower struct {
+	engine.Follower
+	received, applied wal.LSN
+	receivedEarlier   wal.LSN // by earlier boots of the same replica
+	process           string
+	x                 *Run
+}
+
+func (f *TrackedFollower) Start() (wal.LSN, engine.Running, error) {
+	at, running, err := f.Follower.Start()
+	f.received = at
+	return at, running, err
+}
+
+func (f *TrackedFollower) Next() (engine.Batch, error) {
+	f.applied = f.received
+	f.x.mostApplied = max(f.x.mostApplied, f.applied)
+	if w := f.x.witness; w != nil && w.Applied != nil {
+		w.Applied(f.process, f.applied)
+	}
+	b, err := f.Follower.Next()
+	f.received = max(f.received, b.Durable)
+	f.x.Observer.PollDurable()
+	return b, err
+}
+
+func (f *TrackedFollower) ReadPage(id page.ID, at wal.LSN, p *page.Page) error {
+	err := f.Follower.ReadPage(id, at, p)
+	if err == nil {
+		f.x.CheckPage(id, at, p)
+	} else if errors.Is(err, engine.ErrNoPage) {
+		f.x.CheckPage(id, at, nil)
+	}
+	return err
+}
+
+// pageReplayer is a follower with pages of its own, which can be behind what it has given to readers.
+type pageReplayer interface{ Replayed() wal.LSN }
+
+// ReplayedLSN returns the LSN up to which a replica has finished with the WAL.
+func (f *TrackedFollower) ReplayedLSN() wal.LSN {
+	if replayer, ok := embedded.As[pageReplayer](f.Follower); ok {
+		return replayer.Replayed()
+	}
+	return f.applied
+}
+
+// Follow implements scenario.Runner.
+func (x *Run) Follow(m host.Machine, f engine.Follower) engine.Follower {
+	if x.Replicas == nil {
+		x.Replicas = map[string]*TrackedFollower{}
+	}
+
+	tracked := &TrackedFollower{Follower: f, process: m.Name(), x: x}
+	if last := x.Replicas[m.Name()]; last != nil {
+		tracked.receivedEarlier = max(last.receivedEarlier, last.received)
+	}
+	x.Replicas[m.Name()] = tracked
+	return tracked
+}
+
+// storageCatchUp is how long a storage node may take to catch up. It may have to copy all pages.
+const storageCatchUp = 10 * time.Second
+
+// awaitReplicas gives every replica and storage node time to get the first commit after
+// the faults ended, or the last one if there was none, and notes one that does not.
+func (x *checkedRun) awaitReplicas(commitsBeforeQuiet int) sim.Why {
+	commits := x.Recorder.History.Commits
+	if len(commits) == 0 {
+		return sim.TimeUp
+	}
+	owed := min(commitsBeforeQuiet+1, len(commits))
+	target := commits[owed-1].LSN
+	why := x.awaitCatchUp(target, x.Spec.Patience(), x.laggingReplica)
+	if why == sim.TimeUp && x.lagging == nil && x.Topology.LaggingCopy != nil {
+		why = x.awaitCatchUp(target, storageCatchUp, x.Topology.LaggingCopy)
+	}
+
+	if why == sim.TimeUp && (len(x.Replicas) > 0 || x.Topology.LaggingCopy != nil) {
+		x.commitsCaughtUp = owed
+	}
+	return why
+}
+
+func (x *Run) laggingReplica(target wal.LSN) string {
+	for _, name := range slices.Sorted(maps.Keys(x.Replicas)) {
+		if applied := x.Replicas[name].applied; applied < target {
+			return fmt.Sprintf("%s has applied the WAL up to %v, and", name, applied)
+		}
+	}
+	return ""
+}
+
+// awaitCatchUp runs until lagging names nobody, for at most bound.
+func (x *checkedRun) awaitCatchUp(target wal.LSN, bound time.Duration, lagging func(wal.LSN) string) sim.Why {
+	why := sim.TimeUp
+	for end := x.World.Now() + x.check.Limit(bound); why == sim.TimeUp; x.Revive() {
+		who := lagging(target)
+		if who == "" {
+			break
+		}
+		if x.World.Now() >= end {
+			x.lagging = x.timeoutNow("%s still lacks the commit at %v after %v to catch up", who, target, x.check.Limit(bound))
+			break
+		}
+		why = x.World.Run(x.World.Now() + 20*time.Millisecond)
+	}
+	return why
+}
+
+// awaitRepairs runs until storage has stopped repairing itself, and notes if it does not.
+func (x *checkedRun) awaitRepairs() sim.Why {
+	why := sim.TimeUp
+	for end := x.World.Now() + x.check.Limit(storageCatchUp); why == sim.TimeUp; x.Revive() {
+		repair := x.Topology.Repairing()
+		if repair == "" {
+			break
+		}
+		if x.World.Now() >= end {
+			x.restless = x.timeoutNow("after %v with no client running, %s", x.check.Limit(storageCatchUp), repair)
+			break
+		}
+		why = x.World.Run(x.World.Now() + 20*time.Millisecond)
+	}
+
+	if why == sim.TimeUp {
+		x.idlePeriods++
+	}
+	return why
+}
+
+// timeoutNow returns the violation of a time limit that passes at the current event.
+func (x *checkedRun) timeoutNow(format string, args ...any) error {
+	return oracle.Violation{Err: fmt.Errorf(format, args...), Evidence: checkers.Evidence{Event: int64(x.World.Event()), TimedOut: true}}
+}

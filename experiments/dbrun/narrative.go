@@ -1,0 +1,79 @@
+package dbrun
+
+import (
+	"maps"
+	"slices"
+
+	"tornpage/checkers"
+	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/pagehistory"
+	"tornpage/experiments/scenario"
+)
+
+// narrativeSystem collects what the design and the workload add to the record and the statements of a run.
+func (x *Run) narrativeSystem() narrative.System {
+	s := narrative.System{Marks: x.markMeanings(), Roles: rolesOf(x.Topology.Dependencies), LossesAreKnown: true, Timeout: x.Settings.Timeout}
+	if !x.Spec.OwnEngine() {
+		s.FirstWriter, s.PageAt = scenario.WriterName, pagehistory.RelationFiles
+		s.CommitsAreOperations = !x.Spec.Relational // the key-value table has no DDL
+	}
+
+	if d, ok := x.Driver.(interface{ Writes(*checkers.Op) bool }); ok {
+		s.Writes = d.Writes
+	}
+	switch d := x.Driver.(type) {
+	case interface{ Ledger() *checkers.Ledger }:
+		s.Ledger = d.Ledger
+	case interface{ Journal() *checkers.Ledger }:
+		s.Ledger = d.Journal
+	}
+	return s
+}
+
+// serverActions says what the engine's marks mean on any design, as narrative.Acted describes.
+var serverActions = map[string]string{
+	"local.disk-full":               "began to refuse writes: a disk was full",
+	"local.space-returned":          "accepted writes again",
+	"checkpoint.failed":             "failed a checkpoint: an fsync failed, and the next one does not write its pages again",
+	"standby.log-gone":              "turned its standby away: the WAL that it needed was removed (see wal.held)",
+	"standby.refused":               "turned its standby away: their WAL had diverged",
+	"standby.anew":                  "discarded its data: it could not follow the writer",
+	"standby.cleared":               "discarded its data: it had lost a disk",
+	"commit.unconfirmed":            "committed without its standby: the wait was cancelled, so a failover can lose such a commit",
+	"volume.copied":                 "got rebuilt from another copy of the volume",
+	"quorum.member-suspected":       "began to replace a segment: its storage node did not answer",
+	"quorum.member-returned":        "kept a segment: its storage node answered again",
+	"quorum.member-replaced":        "replaced a segment with one on another node",
+	"quorum.segment-filled":         "rebuilt a segment from its peers",
+	"controller.shard-moved":        "moved a shard to another pageserver",
+	"controller.membership-changed": "replaced a safekeeper",
+	"safekeeper.journal-damaged":    "discarded its WAL: its journal was damaged",
+	"ndb.copy-done":                 "copied rows to rejoin the cluster",
+}
+
+// markMeanings adds the design's marks to the one that every design with package compute has.
+func (x *Run) markMeanings() narrative.MarkMeanings {
+	all := narrative.MarkMeanings{"txn.deadlock": {Event: narrative.Waited, Source: "the detection of a deadlock"}}
+	for mark, source := range serverActions {
+		all[mark] = narrative.MarkMeaning{Event: narrative.Acted, Source: source}
+	}
+	maps.Copy(all, x.Spec.Design.Marks)
+
+	if x.Settings.Standby.Synchronous == 0 { // no commit waits for a standby
+		maps.DeleteFunc(all, func(_ string, m narrative.MarkMeaning) bool { return m.Event == narrative.LogFlushed })
+	}
+	return all
+}
+
+// rolesOf merges the dependencies on servers of one role, such as several node groups.
+func rolesOf(dependencies []scenario.Dependency) (roles []narrative.Role) {
+	for _, d := range dependencies {
+		i := slices.IndexFunc(roles, func(r narrative.Role) bool { return r.Name == d.Role })
+		if i < 0 {
+			i, roles = len(roles), append(roles, narrative.Role{Name: d.Role})
+		}
+		roles[i].Servers = append(roles[i].Servers, d.Nodes...)
+		roles[i].Spares = roles[i].Spares || len(d.Nodes) > d.Copies
+	}
+	return roles
+}

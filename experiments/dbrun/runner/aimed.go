@@ -1,0 +1,156 @@
+package runner
+
+import (
+	"slices"
+	"time"
+
+	"tornpage/engine/page"
+	"tornpage/experiments/dbrun"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/setting"
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/scenario/protection"
+	"tornpage/faults"
+	"tornpage/sim"
+	"tornpage/sim/draw"
+)
+
+// buildDesign returns a run that has only the settings and the topology of a plan, as its design
+// leaves them. Settings alone would not show that a user's design turns full-page writes off.
+func (s Scenario) buildDesign(p faults.Plan) (*dbrun.Run, error) {
+	x, err := dbrun.New(s.spec(), p, dbrun.Options{}, scenario.Checked)
+	if err == nil {
+		x.Topology, err = s.design.Build(x.Env)
+	}
+	return x, err
+}
+
+// exposedServers returns the servers with disks, unless the plan has full-page writes or atomic pages.
+func exposedServers(x *dbrun.Run) []scenario.Node {
+	disk := &x.Settings.Disk
+	hasAtomicPages := disk.TearUnit() >= page.Size && !disk.KillTearsWrites
+	if x.Settings.Local.Observe == nil || protection.HasImages(x.Env.Settings) || hasAtomicPages {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(x.Topology.Nodes), func(n scenario.Node) bool { return len(n.Disks) == 0 })
+}
+
+// crashWithin returns the steps that crash a server within its nth disk write of a page without an image in the WAL.
+func crashWithin(x *dbrun.Run, server string, n uint64, r *draw.Stream) (steps []faults.Step) {
+	add := func(a faults.Action) {
+		steps = append(steps, faults.Step{Trigger: faults.OnMark(n, sim.MarkIOUnprotected, server), For: 10 * time.Millisecond, Action: a})
+	}
+
+	// A kill keeps a prefix of the write, which a power failure seldom does to a journal.
+	if r.Chance(2, 3) {
+		add(faults.Kill{Host: server})
+	} else {
+		add(faults.PowerOff{Machine: scenario.MachineOf(server)})
+	}
+
+	// Behind a network volume, a mirror or the writer's cache would otherwise complete the write.
+	hasVolume := len(exposedServers(x)) < len(x.Topology.Nodes)
+	for _, other := range x.Topology.Nodes {
+		if hasVolume && other.Name != server {
+			add(faults.PowerOff{Machine: scenario.MachineOf(other.Name)})
+		}
+	}
+	return steps
+}
+
+// aimAtUnprotectedWrites adds a few crashes within unprotected page writes to most plans. Random crashes seldom meet one.
+func aimAtUnprotectedWrites(p faults.Plan, x *dbrun.Run) faults.Plan {
+	servers, r := exposedServers(x), draw.New(p.Seed, "unprotected writes")
+	if len(servers) == 0 || r.Chance(1, 4) {
+		return p
+	}
+
+	var steps []faults.Step
+	for i := range max(3, 2*len(servers)) {
+		steps = append(steps, crashWithin(x, servers[i%len(servers)].Name, 1+r.N(4<<r.N(4)), &r)...)
+	}
+	p.Steps = append(steps, p.Steps...)
+	return p
+}
+
+// tearingPlans is the database's run.Plans.TearingPlans. Each plan crashes one server many times, because a tear can be harmless.
+func (s Scenario) tearingPlans(p faults.Plan) (plans []faults.Plan) {
+	const crashes = 16
+	x, err := s.withTableOf(p).buildDesign(p)
+	if err != nil || s.ownEngine() {
+		return nil // running the plan reports the error
+	}
+
+	others := slices.DeleteFunc(slices.Clone(p.Steps), func(step faults.Step) bool { return step.Trigger.Mark == sim.MarkIOUnprotected })
+	for _, server := range exposedServers(x) {
+		var steps []faults.Step
+		r := draw.New(p.Seed, "tearing plan", server.Name)
+		for n := range uint64(crashes) {
+			steps = append(steps, crashWithin(x, server.Name, 1+n, &r)...)
+		}
+		plans = append(plans, p.WithSteps(append(steps, others...)))
+	}
+	return plans
+}
+
+// drawRaces adds what a race between readers and cleanup needs, each part in a share of the plans so
+// that they also combine: old snapshots, slow clients and long stalls. hotKeys adds the contention.
+func (s Scenario) drawRaces(p faults.Plan, x *dbrun.Run) faults.Plan {
+	r := draw.New(p.Seed, "races")
+	set := func(key string, values ...string) {
+		p.Config = faults.WithValues(p.Config, faults.KV{Key: key, Value: values[r.N(uint64(len(values)))]})
+	}
+
+	// Shorter stalls are those of designs with checks of response times.
+	if x.Settings.Schedule.Stall >= time.Millisecond && r.Chance(1, 2) {
+		set("sched.long-stall", "30ms", "100ms")
+	}
+	if !s.relational {
+		return p
+	}
+	if r.Chance(2, 3) {
+		set(setting.RereadKey, "2ms", "10ms", "30ms")
+
+		// The first kind of cleanup that meets an old snapshot cancels it, and so hides the others.
+		for _, rarer := range []faults.KV{{Key: "heap.lines", Value: "0"}, {Key: "tree.items", Value: "0"}, {Key: "vacuum.nap", Value: "0s"}} {
+			if r.Chance(1, 3) {
+				set(rarer.Key, rarer.Value)
+			}
+		}
+	}
+
+	// A slow client holds its locks and its snapshot between two statements.
+	if replica := x.Topology.Endpoints.Replica; r.Chance(1, 4) && s.custom == nil {
+		server := scenario.WriterName
+		if replica != "" && r.Chance(3, 4) {
+			server = replica
+		}
+		for worker := 1; worker <= (x.Settings.Clients+1)/2 && worker <= 4; worker++ {
+			ends := faults.Ends{From: faults.HostEnd(run.ClientName(worker)), To: faults.HostEnd(server)}
+			slow := faults.Link{Ends: ends, Faults: faults.LinkFaults{Delay: 10 * time.Millisecond}}
+			p.Steps = slices.Insert(p.Steps, 0, faults.Step{Trigger: faults.At(0), For: time.Second, Action: slow})
+		}
+	}
+	return p
+}
+
+// drawAsyncCommits turns synchronous-commit off in a share of the plans on the indexed table, if the design
+// lists that among its variants. Only then can cleanup meet a commit that is visible but not yet durable.
+func (s Scenario) drawAsyncCommits(p faults.Plan) faults.Plan {
+	async := []faults.KV{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}}
+	isVariant := slices.ContainsFunc(s.design.Variants, func(variant []faults.KV) bool { return slices.Equal(variant, async) })
+	if r := draw.New(p.Seed, "async commits"); isVariant && slices.Contains(p.Params, indexedTable) && r.Chance(1, 4) {
+		p.Config = faults.WithValues(p.Config, async...)
+	}
+	return p
+}
+
+// hotKeys has many clients change few rows, in a pool that holds them all, so that pages fill, split and empty often.
+func hotKeys(keys, heapLines, treeItems, vacuumNap string) faults.Variant {
+	return faults.Variant{
+		Params: []faults.KV{{Key: "keys", Value: keys}, {Key: "clients", Value: "8"}, {Key: "think", Value: "2ms"}, {Key: "timeout", Value: "1500ms"}},
+		Config: []faults.KV{
+			{Key: "pool.pages", Value: "64"}, {Key: "heap.lines", Value: heapLines}, {Key: "tree.items", Value: treeItems}, {Key: "vacuum.nap", Value: vacuumNap},
+		},
+	}
+}

@@ -1,0 +1,110 @@
+package runner
+
+import (
+	"slices"
+
+	"tornpage/checkers"
+	"tornpage/experiments/dbrun"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/setting"
+	"tornpage/experiments/scenario"
+	"tornpage/faults"
+)
+
+// Promise is what a design guarantees under the settings of one plan.
+type Promise struct {
+	Declared scenario.Guarantees
+	// Inapplicable says, for each guarantee that has no meaning under these settings, why.
+	Inapplicable map[scenario.Guarantees]string
+
+	Primary string            // as in scenario.Topology
+	Replica string            // as in scenario.Endpoints
+	Servers []string          // in the order of the topology
+	Disks   []faults.DiskName // whose loss scenario.DurableAfterDiskLoss covers
+
+	CanCancel bool // a plan may cancel the primary's waits for its standby
+}
+
+// Promise returns what the scenario's design guarantees under a plan's settings.
+func (s Scenario) Promise(p faults.Plan) (Promise, error) {
+	x, err := s.build(p, scenario.Checked)
+	if err != nil {
+		return Promise{}, err
+	}
+
+	promise := Promise{
+		Declared: x.Declared(), Inapplicable: map[scenario.Guarantees]string{},
+		Primary: x.Topology.Primary, Replica: x.Topology.Endpoints.Replica, Disks: x.LosableDisks(),
+		CanCancel: x.Topology.Cancel != nil && x.Topology.Primary != "" && x.Settings.Standby.Synchronous > 0,
+	}
+	for _, n := range x.Topology.Nodes {
+		promise.Servers = append(promise.Servers, n.Name)
+	}
+	for _, g := range scenario.EveryGuarantee().List() {
+		if why := x.Inapplicable(g); why != "" {
+			promise.Inapplicable[g] = why
+			promise.Declared &^= g
+		}
+	}
+	return promise, nil
+}
+
+// guaranteeNames is the database's run.Wording.Guarantees. An invalid plan has none.
+func (s Scenario) guaranteeNames(p faults.Plan) (promised, demanded []string) {
+	x, err := s.build(p, scenario.Checked)
+	if err != nil {
+		return nil, nil
+	}
+
+	for _, g := range x.Declared().List() {
+		promised = append(promised, g.String())
+	}
+	for _, g := range x.Demanded.List() {
+		demanded = append(demanded, g.String())
+	}
+	return promised, demanded
+}
+
+// Judge says what the run shows about one guarantee, which the design must declare or the plan demand. The
+// verdict is that of a check that found a violation. Otherwise it counts what tested the guarantee, which may be nothing.
+func (m *Measured) Judge(g scenario.Guarantees) checkers.Verdict { return dbrun.Judge(TracedOf(m), g) }
+
+// singleVariants is the database's run.Wording.Variants.
+func (s Scenario) singleVariants() (all []run.Variant) {
+	for _, variant := range s.design.Variants {
+		if len(variant) != 1 {
+			continue
+		}
+		if i := setting.Index(s.design.Settings, variant[0].Key); i >= 0 {
+			all = append(all, run.Variant{Default: faults.KV{Key: variant[0].Key, Value: s.design.Settings[i].Default}, Other: variant[0]})
+		}
+	}
+	return all
+}
+
+// variantKeys returns the settings on which the design's guarantees depend.
+func (s Scenario) variantKeys() (keys []string) {
+	for _, kv := range slices.Concat(s.design.Variants...) {
+		keys = append(keys, kv.Key)
+	}
+	return keys
+}
+
+// withoutVariants removes the drawn values of variantKeys if the caller demands a guarantee, since a
+// violation would otherwise be one of other settings. It also does so if they contradict the caller's settings.
+func (s Scenario) withoutVariants(p faults.Plan, c run.Overrides) faults.Plan {
+	keys := s.variantKeys()
+	isVariant := func(kv faults.KV) bool { return slices.Contains(keys, kv.Key) }
+
+	remove := slices.Contains(c.Fixed, scenario.DemandKey)
+	if given := slices.DeleteFunc(slices.Clone(c.Values), func(kv faults.KV) bool { return !isVariant(kv) }); !remove && len(given) > 0 {
+		combined := faults.Plan{Scenario: p.Scenario, Config: faults.WithValues(p.Config, given...)}
+		_, refusal := s.Promise(combined)
+		remove = refusal != nil
+	}
+
+	if remove {
+		p.Config = slices.DeleteFunc(slices.Clone(p.Config), isVariant)
+	}
+	return p
+}

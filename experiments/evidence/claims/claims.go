@@ -1,0 +1,133 @@
+package claims
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"tornpage/experiments/study/compare"
+	"tornpage/experiments/study/stats"
+	"tornpage/internal/suggest"
+)
+
+// Verdict says how a measured value relates to the published one.
+type Verdict string
+
+// The verdicts.
+const (
+	Matches       Verdict = "matches"        // the median's effect is within Tolerance
+	Direction     Verdict = "direction"      // a significant effect in the same direction, within a factor of ten
+	NotReproduced Verdict = "not-reproduced" // no effect, the opposite one, or another absolute figure
+	NotTestable   Verdict = "not-testable"   // the testbed cannot measure it
+)
+
+// Tolerance is the largest relative deviation that still matches.
+const Tolerance = 0.20
+
+// Result is a claim with its measured value and verdict.
+type Result struct {
+	compare.Claim
+	Measured stats.Estimate // N is 0 if nothing was measured
+	Verdict  Verdict
+	Reason   string
+	// DoubleScale is the result in a setup of twice the size, if that was measured.
+	DoubleScale *Result
+	// Sensitivity, if measured, has one result for each of CostChanges.
+	Sensitivity []Result
+}
+
+// Evaluate compares a claim with a measured value.
+func Evaluate(c compare.Claim, measured stats.Estimate) Result {
+	if c.Kind == compare.Predicted && c.Fitted != "" {
+		c.Kind = compare.Fitted // even if its inputs were fitted to other figures
+	}
+	if c.NotTestable != "" {
+		return Result{Claim: c, Verdict: NotTestable, Reason: c.NotTestable}
+	}
+	if c.Unreadable {
+		return Result{Claim: c, Verdict: NotTestable, Reason: "The source has no readable figure."}
+	}
+	if sum := measured.Median + measured.Low + measured.High; measured.N == 0 || math.IsNaN(sum) || math.IsInf(sum, 0) {
+		return Result{Claim: c, Verdict: NotTestable, Reason: "The experiment produced no value for this claim."}
+	}
+	noEffect, relative := map[compare.ClaimUnit]float64{compare.Times: 1, compare.PercentChange: 0}[c.Unit]
+	effect, published := measured.Median-noEffect, c.Published-noEffect
+	relative = relative && published != 0
+	r := Result{Claim: c, Measured: measured, Verdict: NotReproduced}
+	switch {
+	case c.Range != [2]float64{}:
+		if r.Reason = "Outside the range."; c.Range[0] <= measured.Median && measured.Median <= c.Range[1] {
+			r.Verdict, r.Reason = Matches, "Within the range."
+		}
+	case relative && (effect == 0 || measured.N > 1 && !measured.Excludes(noEffect)):
+		r.Reason = "The 95% interval includes no effect."
+	case relative && effect*published < 0:
+		r.Reason = "The effect is in the opposite direction."
+	case agrees(c, measured.Median):
+		r.Verdict, r.Reason = Matches, "Within 20% of the published figure or effect."
+	case !relative:
+		r.Reason = "More than 20% from the published figure."
+	case effect/published < 0.1 || effect/published > 10:
+		r.Reason = "The effect is of another order of magnitude."
+	case math.Abs(effect) < math.Abs(published):
+		r.Verdict, r.Reason = Direction, "Same direction, but a smaller effect."
+	default:
+		r.Verdict, r.Reason = Direction, "Same direction, but a larger effect."
+	}
+	r.Reason = strings.TrimSpace(r.Reason + " " + c.Explanation)
+	return r
+}
+
+// agrees reports whether a value is within Tolerance of the published one. A comparison must
+// agree both as an effect and as a ratio: a gain of 8% is a quarter of one of 33%, and -80%
+// leaves over three times as much as -94%. A published ratio of 1 has no effect to compare.
+func agrees(c compare.Claim, value float64) bool {
+	within := func(v, reference float64) bool { return math.Abs(v-reference) <= Tolerance*math.Abs(reference) }
+	switch {
+	case c.Unit == compare.PercentChange:
+		return within(value, c.Published) && within(100+value, 100+c.Published)
+	case c.Unit == compare.Times && c.Published != 1:
+		return within(value-1, c.Published-1) && within(value, c.Published)
+	}
+	return within(value, c.Published)
+}
+
+// DependsOnScale reports whether the verdict is another at twice the scale. It compares
+// the verdicts of the medians, because the larger setup has no interval.
+func (r Result) DependsOnScale() bool {
+	if r.DoubleScale == nil || r.Verdict == NotTestable || r.DoubleScale.Verdict == NotTestable {
+		return false
+	}
+	return r.Verdict != r.DoubleScale.Verdict && Evaluate(r.Claim, stats.Median([]float64{r.Measured.Median})).Verdict != r.DoubleScale.Verdict
+}
+
+// Select returns the studies that have claims matching name, each with only those
+// claims. The name is that of a claim, a system, a study, or STUDY-CASE; "" selects all.
+// A case GROUP/NAME has both names.
+func Select(studies []compare.Study, name string) ([]compare.Study, error) {
+	var selected []compare.Study
+	var available []string
+	for _, s := range studies {
+		s.Claims = slices.DeleteFunc(slices.Clone(s.Claims), func(c compare.Claim) bool {
+			names := []string{s.Name, strings.ToLower(c.System), c.Name}
+			for part := range strings.FieldsFuncSeq(c.Case, func(r rune) bool { return r == '/' }) {
+				names = append(names, s.Name+"-"+part)
+			}
+			available = append(available, names...)
+			return name != "" && !slices.Contains(names, strings.ToLower(name))
+		})
+		if len(s.Claims) > 0 {
+			selected = append(selected, s)
+		}
+	}
+	if len(selected) == 0 && name != "" {
+		slices.Sort(available)
+		available = slices.Compact(available)
+		if hint := suggest.DidYouMean(name, available); hint != "" {
+			return nil, fmt.Errorf("no claim, system or experiment matches %q%s", name, hint)
+		}
+		return nil, fmt.Errorf("no claim, system or experiment matches %q. Available: %s", name, strings.Join(available, ", "))
+	}
+	return selected, nil
+}

@@ -1,0 +1,86 @@
+package walrecords
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"tornpage/experiments/study/compare"
+)
+
+// Study compares the engine's log records with a real server's.
+func Study() compare.Study {
+	return compare.Study{
+		Name:  "wal-records",
+		Title: "WAL records of single operations",
+		Asks:  "Does each operation write the same WAL records as PostgreSQL, with the same lengths, images and holes?",
+		Run:   run,
+	}
+}
+
+// job is one script with one set of settings.
+type job struct {
+	script
+	settings
+}
+
+// name tells jobs apart in a journal, and for Job.Only.
+func (j job) title() string {
+	s := j.script.name
+	if j.Checksums {
+		s += ", checksums"
+	}
+	if j.Compression != "off" {
+		s += ", " + j.Compression
+	}
+	return s
+}
+
+func jobs(j compare.Job) []job {
+	var all []job
+	for _, set := range []settings{{false, "off"}, {true, "off"}, {false, "pglz"}, {true, "pglz"}} {
+		for _, sc := range scripts() {
+			x := job{sc, set}
+			if j.Short && !sc.short || set.Compression != "off" && !sc.images || !wanted(j.Only, x.title()) {
+				continue
+			}
+			all = append(all, x)
+		}
+	}
+	return all
+}
+
+func wanted(only []string, name string) bool {
+	return len(only) == 0 || slices.ContainsFunc(only, func(s string) bool { return strings.Contains(name, s) })
+}
+
+func run(ctx context.Context, j compare.Job) (*compare.Report, error) {
+	all := jobs(j)
+	j.Plan(len(all))
+	found := map[key][]Record{}
+	for _, x := range all {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		cases, err := compare.Once(j.Journal, x.title(), func() (map[string][]Record, error) { return x.measure(j.Seed) })
+		if err != nil {
+			return nil, err
+		}
+		for name, list := range cases {
+			found[key{name, x.Checksums, x.Compression, !strings.HasPrefix(name, "nofpw/")}] = list
+		}
+		j.Tell(x.title())
+	}
+	return newReport(j, found), nil
+}
+
+// measure runs the script on a server of its own.
+func (x job) measure(seed uint64) (map[string][]Record, error) {
+	p, err := open(x.settings, seed)
+	if err != nil {
+		return nil, err
+	}
+	defer p.s.Close()
+	x.script.run(p)
+	return p.found, p.err
+}

@@ -1,0 +1,100 @@
+package planted
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/faults/zoo"
+	"tornpage/internal/testtier"
+)
+
+// plant returns a program that has some bugs.
+func plant(t *testing.T, names ...string) string {
+	testtier.FullOnly(t)
+	root, err := zoo.Root(".")
+	require.NoError(t, err)
+	bugs, err := zoo.All(root)
+	require.NoError(t, err)
+	bugs = slices.DeleteFunc(bugs, func(b zoo.Bug) bool { return !slices.Contains(names, b.Name) })
+	require.Len(t, bugs, len(names))
+
+	program := filepath.Join(t.TempDir(), "program")
+	require.NoError(t, Build(t.Context(), root, program, bugs))
+	return program
+}
+
+func slowReplicaReads(config string) string {
+	return `scenario streaming/register table=indexed clients=8 keys=16 group=4 think=2ms timeout=1s ops=400
+		config heap.lines=0 vacuum.nap=0s pool.pages=64 ` + config + `
+		at 10ms for 2s link zone c -> db2 delay=10ms`
+}
+
+func savedPlan(t *testing.T, name string) string {
+	text, err := os.ReadFile(filepath.Join("../../testdata/tornpage/TestScenarios", name))
+	require.NoError(t, err)
+	return string(text)
+}
+
+// Each bug would pass, or be called bad input, if one excuse were wider than its reason.
+func TestNarrowExcusesHideNoBug(t *testing.T) {
+	cases := []struct{ bug, plan, want string }{
+		{"sender-needs-whole-page", "scenario streaming/register\nconfig standby.window=4096", `(?s)progress broken.*the\s+setting\s+standby.window=4096`},
+		{"read-waits-for-one", `scenario quorum/register clients=16 keys=2000 think=1ms ops=1200 writes=80 timeout=2s
+			config pool.pages=16 disk.sync=8ms
+			at 400ms for 800ms pause s1`, "service broken"},
+		{"cancel-without-warning", `scenario streaming/register clients=4 keys=8 think=2ms writes=80 ops=400
+			config streaming.like=postgres standby.promote=on
+			at 200ms for 200ms cut db <-> db2
+			at 280ms cancel db
+			at 300ms for 500ms kill db`, "durable broken"},
+		{"restarted-standby-confirms-early", `scenario streaming/register clients=8 keys=8 think=0s writes=50 ops=1500 timeout=2s
+			config streaming.like=postgres synchronous-commit=remote_apply standby.sync=on standby.ahead=1 redo.pages=2 rows.per-page=1
+			at 200ms for 300ms cut db <-> db2
+			at 450ms for 500ms disk db2-m/data stall
+			at 200ms for 100ms kill db2`, "read-your-writes broken"},
+		{"slot-keeps-nothing", `scenario streaming/register
+			config standby.sync=off wal.held=1GiB wal.segment=16KiB checkpoint.records=50
+			at 200ms for 800ms kill db2
+			at 2s quiet`, "wal-held broken"},
+		{"standby-reports-before-sync", savedPlan(t, "streaming/register/former-writer-has-the-same-wal.plan"), "synced broken"},
+
+		// These two also show that the report of a wrong read names the server and the WAL record.
+		{"index-delete-without-conflict", slowReplicaReads("tree.items=4"), `(?s)origin:.*db2 replayed the WAL record\s+Btree/DELETE`},
+		{"standby-trusts-killed-entries", slowReplicaReads("tree.items=0 checkpoint.records=10"), `(?s)origin:.*db2 replayed.*dead\s+in\s+its\s+image`},
+	}
+
+	var names []string
+	for _, c := range cases {
+		names = append(names, c.bug)
+	}
+	program := plant(t, names...)
+
+	for _, c := range cases {
+		t.Run(c.bug, func(t *testing.T) {
+			dir, text := t.TempDir(), c.plan
+			if !strings.HasPrefix(text, "tornpage plan") {
+				text = "tornpage plan 1\nseed 1\n" + text + "\n"
+			}
+			require.NoError(t, os.WriteFile(filepath.Join(dir, "case.plan"), []byte(text), 0o644))
+			run := func(bug string) (string, int) {
+				command := exec.CommandContext(t.Context(), program, "run", "case.plan")
+				command.Dir, command.Env = dir, append(os.Environ(), zoo.Env+"="+bug)
+				output, _ := command.CombinedOutput()
+				return string(output), command.ProcessState.ExitCode()
+			}
+
+			output, code := run(c.bug)
+			require.Equal(t, 1, code, output)
+			require.Regexp(t, c.want, output)
+
+			output, code = run("")
+			require.Zero(t, code, output)
+		})
+	}
+}

@@ -1,0 +1,270 @@
+package aurora
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"tornpage/checkers"
+	"tornpage/engine/compute"
+	"tornpage/engine/db"
+	"tornpage/engine/host"
+	"tornpage/experiments"
+	"tornpage/experiments/design/local"
+	"tornpage/experiments/design/quorum"
+	"tornpage/experiments/evidence/published/claim"
+	"tornpage/experiments/scenario"
+	"tornpage/experiments/study"
+	"tornpage/experiments/study/compare"
+	"tornpage/experiments/study/stats"
+	"tornpage/experiments/workload/sysbench"
+	"tornpage/experiments/workload/tpcb"
+)
+
+// fullSize begins the name of each case that stands for the slides' whole machine.
+const fullSize = "full-size/"
+
+// The least windows of the benchmarks, in milliseconds. Quorum storage has no cycle to cover.
+const postgresMillis, quorumMillis, pgbenchMillis = 1500, 500, 4000
+
+// benchmarks returns the parts that repeat the slides' measurements.
+func (s setup) benchmarks() []part {
+	return []part{s.pgbenchPart(), s.sysbenchPart(), s.responsePart(), s.smallPart(), s.largePart(), s.loadPart(), s.recoveryPart()}
+}
+
+func (z scale) parts(short bool) []part {
+	s := assumedSetup(z)
+	s.short = short
+	return append(s.benchmarks(), z.trafficPart(), z.lagPart(), z.standbyPart(), z.commitPart())
+}
+
+func storages(levels ...study.Level) study.Factor {
+	return study.Factor{Name: "storage", Levels: levels}
+}
+
+func newPart(name, settings string, factors ...study.Factor) part {
+	return part{name: name, Study: study.Study{Crashes: study.NoCrashes, Settings: study.Settings(settings), Factors: factors}, shown: []study.Metric{throughput, walBytes, commitP50}}
+}
+
+// measure adds metrics to the runs and to the table.
+func (p *part) measure(metrics ...study.Metric) {
+	p.Metrics, p.shown = append(p.Metrics, metrics...), append(p.shown, metrics...)
+}
+
+var (
+	walBytes    = study.Metric{Key: study.WALBytes, Name: "WAL", Unit: "bytes/txn"}
+	meanLatency = study.Metric{Key: "txn_mean_ms", Name: "mean latency", Unit: "ms",
+		Value: func(m *experiments.Measurement) float64 { return m.TransactionLatency.Mean() / 1e6 }}
+	latencyDeviation = study.Metric{Key: "txn_stddev_ms", Name: "its deviation", Unit: "ms",
+		Value: func(m *experiments.Measurement) float64 { return m.TransactionLatency.StdDev() / 1e6 }}
+	jitter = study.Metric{Key: study.ThroughputVariation, Name: "jitter", Unit: "%"}
+)
+
+func speedup(fast, slow *study.Arm) stats.Estimate { return fast.Ratio(slow, study.Throughput) }
+
+func times(factor float64) func(float64) float64 {
+	return func(v float64) float64 { return v * factor }
+}
+
+// writeRate returns sysbench's writes per second on the whole machine.
+func (z scale) writeRate(a *study.Arm) stats.Estimate {
+	const writesPerTransaction = 4
+	return a.Metrics[study.Throughput].Map(times(writesPerTransaction * publishedCores / float64(z)))
+}
+
+func (s setup) pgbenchPart() part {
+	p := newPart(fullSize+"pgbench", "workload=tpcb "+s.pgbenchData()+s.machine(s.scale),
+		storages(s.onPostgres(postgres, 512, s.distanceGB, pgbenchMillis), s.onQuorum(aurora, 1280, pgbenchMillis)))
+	p.shown, p.details = append(p.shown, jitter), addTimeSeries
+	p.evaluate = func(r *study.Result) estimates {
+		return estimates{
+			"pgbench": speedup(r.Arm(aurora), r.Arm(postgres)),
+			"jitter":  r.Arm(postgres).Ratio(r.Arm(aurora), jitter.Key),
+		}
+	}
+	return p
+}
+
+// sysbenchOn returns a part that runs sysbench on one of the published data sizes.
+func (s setup) sysbenchOn(name string, gigabytes, rowsPerTable float64, levels ...study.Level) part {
+	return newPart(fullSize+name, s.sysbenchData(gigabytes, rowsPerTable)+s.machine(s.scale)+"sysbench.dist="+s.distribution, storages(levels...))
+}
+
+func (s setup) bothStorages() []study.Level {
+	return []study.Level{s.onPostgres(postgres, s.clients, s.distanceGB, postgresMillis), s.onQuorum(aurora, s.clients, quorumMillis)}
+}
+
+// sysbenchPart runs each number of clients that the slides name.
+func (s setup) sysbenchPart() part {
+	var levels []study.Level
+	for _, clients := range []int{512, 1280, 3076} {
+		suffix := fmt.Sprintf(", %d clients", clients)
+		levels = append(levels, s.onPostgres(postgres+suffix, clients, s.distanceGB, postgresMillis), s.onQuorum(aurora+suffix, clients, quorumMillis))
+	}
+
+	p := s.sysbenchOn("sysbench", 30, 400_000, levels...)
+	p.evaluate = func(r *study.Result) estimates {
+		peak := func(arms ...*study.Arm) *study.Arm {
+			return slices.MaxFunc(arms, func(a, b *study.Arm) int {
+				return cmp.Compare(a.Metrics[study.Throughput].Median, b.Metrics[study.Throughput].Median)
+			})
+		}
+		arms := r.Arms // PostgreSQL and quorum storage alternate
+		return estimates{
+			"sysbench":    speedup(peak(arms[1], arms[3], arms[5]), peak(arms[0], arms[2], arms[4])),
+			"connections": speedup(arms[5], arms[4]),
+		}
+	}
+	return p
+}
+
+func (s setup) responsePart() part {
+	p := s.sysbenchOn("response", 23, 300_000, s.bothStorages()...)
+	p.measure(meanLatency, latencyDeviation)
+	p.evaluate = func(r *study.Result) estimates {
+		return estimates{
+			"latency":        r.Arm(postgres).Ratio(r.Arm(aurora), meanLatency.Key),
+			"latency-spread": r.Arm(postgres).Ratio(r.Arm(aurora), latencyDeviation.Key),
+		}
+	}
+	return p
+}
+
+var publishedDistances = []float64{2.1, 8.3, 12.5}
+
+// smallPart has the three slides that use 10 GiB: data size, checkpoint distance and sustained rate.
+func (s setup) smallPart() part {
+	const sustained = aurora + ", 3076 clients"
+	levels := append(s.bothStorages(), s.onQuorum(sustained, 3076, quorumMillis))
+	for _, gb := range publishedDistances {
+		levels = append(levels, s.onPostgres(fmt.Sprintf("%g GB checkpoints", gb), s.clients, gb, postgresMillis))
+	}
+
+	p := s.sysbenchOn("sizes, 10 GiB", 10, 150_000, levels...)
+	aborts := study.Metric{Key: "aborts_per_1000", Name: "aborts", Unit: "per 1,000",
+		Value: func(m *experiments.Measurement) float64 { return 1000 * float64(m.Aborts) / float64(m.Commits) }}
+	p.measure(aborts)
+	p.details = func(r *study.Result, report *compare.Report) {
+		achieved := study.Metric{Key: study.CheckpointDistance, Name: "achieved distance", Unit: "MiB"}
+		report.ClaimTables = append(report.ClaimTables, r.Table("sysbench on 10 GiB, in the scaled machine's units", throughput, walBytes, achieved))
+	}
+	p.evaluate = func(r *study.Result) estimates {
+		short, medium, long := r.Arms[3], r.Arms[4], r.Arms[5]
+		return estimates{
+			"10gb":            speedup(r.Arm(aurora), r.Arm(postgres)),
+			"sustained":       s.writeRate(r.Arm(sustained)),
+			"errors":          r.Arm(sustained).Metrics[aborts.Key].Estimate,
+			"checkpoint-2gb":  s.writeRate(short),
+			"checkpoint-8gb":  speedup(medium, short),
+			"checkpoint-12gb": speedup(long, short),
+			"no-checkpoints":  speedup(r.Arm(aurora), long),
+		}
+	}
+	return p
+}
+
+func (s setup) largePart() part {
+	p := s.sysbenchOn("sizes, 100 GiB", 100, 1_500_000, s.bothStorages()...)
+	p.evaluate = func(r *study.Result) estimates {
+		return estimates{"100gb": speedup(r.Arm(aurora), r.Arm(postgres)), "postgres-100gb": s.writeRate(r.Arm(postgres))}
+	}
+	return p
+}
+
+const recoveryCase = "recovery"
+
+// recoveryPart gives PostgreSQL the whole disk, because one process replays the WAL. Its time then
+// grows with the data, and is multiplied up to the published size. The clients are paced, because at full
+// load with that disk they would leave the checkpointer too little CPU to keep its distance.
+func (s setup) recoveryPart() part {
+	const enlarged = 2 // so that the few fsyncs of every start weigh less
+	crash := func(label string, d scenario.Design, settings, when string) study.Level {
+		l := claim.Level(label, settings, when+" for 1ms power-off db-m")
+		l.Scenario = new(must(experiments.Compose(timeOpening(d), sysbench.Workload())))
+		return l
+	}
+
+	// Only the moment of the crash varies. Other variants would not reach the second checkpoint within the window.
+	assumed := assumedSetup(s.scale)
+	var levels []study.Level
+	for _, gb := range publishedDistances {
+		settings := assumed.volumes(publishedCores, enlarged*gb) + fmt.Sprintf("warmup=10ms duration=%.0fms", 750*gb)
+		levels = append(levels, crash(fmt.Sprintf("%g GB checkpoints", gb), local.Design(), settings, "after 2 "+s.crashMark))
+	}
+	levels = append(levels, crash(aurora, quorum.Design(), s.segments()+"warmup=100ms duration=80ms", "at 0s"))
+
+	p := newPart(recoveryCase, s.sysbenchData(enlarged*10, enlarged*150_000)+assumed.machine(publishedCores)+
+		fmt.Sprintf("sysbench.dist=uniform clients=%d rate=%d", s.share(assumed.clients), 500*s.scale), storages(levels...))
+	p.Metrics, p.shown = []study.Metric{openTime}, []study.Metric{openTime}
+	p.evaluate = func(r *study.Result) estimates {
+		short, medium, long := r.Arms[0], r.Arms[1], r.Arms[2]
+		toFullSize := dataDivisor / float64(enlarged*s.scale)
+		return estimates{
+			"recovery":      long.Ratio(r.Arm(aurora), openTime.Key).Map(times(toFullSize)),
+			"recovery-time": r.Arm(aurora).Metrics[openTime.Key].Estimate,
+			"redo-2gb":      short.Metrics[openTime.Key].Map(times(toFullSize / 1000)),
+			"redo-8gb":      medium.Ratio(short, openTime.Key),
+			"redo-12gb":     long.Ratio(short, openTime.Key),
+		}
+	}
+	return p
+}
+
+var loadTime = observed("load time", "load", 100)
+
+// loadPart gives its one session the whole disk and network.
+func (s setup) loadPart() part {
+	both := storages(claim.Level(postgres, s.volumes(publishedCores, s.distanceGB)), claim.Level(aurora, s.segments()))
+	for i, d := range []scenario.Design{local.Design(), quorum.Design()} {
+		both.Levels[i].Scenario = new(must(experiments.Compose(d, timedLoad())))
+	}
+	p := newPart("load", s.pgbenchData()+s.machine(publishedCores)+"clients=1 warmup=0s duration=2s", both)
+	p.shown = nil
+	p.measure(loadTime)
+	p.evaluate = func(r *study.Result) estimates {
+		return estimates{"load": r.Arm(postgres).Ratio(r.Arm(aurora), loadTime.Key)}
+	}
+	return p
+}
+
+// timedLoad is pgbench -i: it loads and vacuums the TPC-B tables within the measured window.
+func timedLoad() scenario.Workload {
+	w := tpcb.Workload()
+	benchmark := w.Benchmark
+	w.Name, w.Benchmark = "tpcb-load", func(env *scenario.Env) (*scenario.Benchmark, error) {
+		b, err := benchmark(env)
+		if err != nil {
+			return nil, err
+		}
+		tables := b.Tables[1:]
+		b.Tables = b.Tables[:1] // the empty history table
+		env.OnServe(func(m host.Machine, backend db.Backend) {
+			m.Go("load", func() { loadInWindow(env, m, backend.(*compute.Engine), tables) })
+		})
+		b.Session = func(m host.Machine, _ *scenario.Router, _ int) scenario.SessionTransaction {
+			return func(*host.Rand) (int, checkers.Outcome, error) {
+				m.Sleep(time.Hour) // until the runner ends the client
+				return 0, checkers.Aborted, nil
+			}
+		}
+		return b, nil
+	}
+	return w
+}
+
+func loadInWindow(env *scenario.Env, m host.Machine, eng *compute.Engine, tables []scenario.Table) {
+	for !env.Metrics.Active {
+		m.Sleep(10 * time.Millisecond)
+	}
+	start := m.Now()
+	for _, t := range tables {
+		if _, err := eng.LoadTable(t.Def, t.Rows); err != nil {
+			env.Server(m).Exit(err)
+		}
+	}
+	if _, err := eng.VacuumAll(); err != nil {
+		env.Server(m).Exit(err)
+	}
+	env.Metrics.Observe("load", int64(m.Now()-start))
+}

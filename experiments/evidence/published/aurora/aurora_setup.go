@@ -1,0 +1,137 @@
+package aurora
+
+import (
+	"fmt"
+
+	"tornpage/experiments/evidence/published/claim"
+	"tornpage/experiments/study"
+)
+
+// The slides' machine is an m4.16xlarge. PostgreSQL has one ext4 file system on three EBS volumes.
+const (
+	publishedCores = 64
+	publishedIOPS  = 45_000
+	publishedMbit  = 20_000
+)
+
+const (
+	// dataDivisor is what the data and the checkpoint distance are divided by, for one core.
+	dataDivisor = 2048
+	// flushIOPS is added to a scaled disk, because fewer clients do not flush the WAL less often.
+	flushIOPS = 1000
+)
+
+const postgres, aurora = "PostgreSQL", "quorum"
+
+// scale is the number of writer cores. Data, clients, disk and network grow with it.
+type scale int
+
+// share returns the scaled machine's part of something that the published one has.
+func (z scale) share(published int) int { return published * int(z) / publishedCores }
+
+func (z scale) data(published float64) int { return int(published * float64(z) / dataDivisor) }
+
+// writer has memory for all data, as the published machine had.
+func (z scale) writer(gigabytes float64) string {
+	pages := z.data(gigabytes*1.3e9)/8192 + 512*int(z)
+	return fmt.Sprintf("cores=%d pool.pages=%d ", z, pages)
+}
+
+func (z scale) checkpoints(gigabytes float64) string {
+	return fmt.Sprintf("checkpoint.bytes=%d checkpoint.lag=0s wal.segment=%dMiB wal.kept=10 redo.pages=%d ", z.data(gigabytes*1e9), z, 2048*z)
+}
+
+// segments gives storage nodes local SSDs.
+func (z scale) segments() string {
+	return fmt.Sprintf("disk.profile=nvme quorum.log-file=%dMiB ", z)
+}
+
+func (z scale) sysbenchData(gigabytes, rowsPerTable float64) string {
+	const publishedTables, tables = 250, 4
+	return z.writer(gigabytes) + fmt.Sprintf("workload=sysbench sysbench.mode=write-only sysbench.tables=%d keys=%d ",
+		tables, z.data(publishedTables*rowsPerTable)/tables)
+}
+
+func (z scale) pgbenchData() string {
+	const branches = 2000 // scaled like the clients, which contend for them
+	return z.writer(32) + fmt.Sprintf("keys=%d tpcb.branches=%d fill=90 ", z.data(branches*100_000), z.share(branches))
+}
+
+// setup is the slides' machine at one scale, with a value for each input that they omit.
+type setup struct {
+	scale
+	short        bool    // the windows only show that the parts run
+	distanceGB   float64 // between checkpoints; the slides state it only for the recovery test
+	volumeMBps   int
+	diskProfile  string // gives the volumes' latency
+	cpuSpeed     float64
+	distribution string // of sysbench's keys
+	clients      int    // of sysbench
+	crashMark    string // the moment of the crash, in the second checkpoint
+	fpw          string // settings
+}
+
+// assumedSetup has the values that the claims use. None was fitted to a result.
+func assumedSetup(z scale) setup {
+	return setup{
+		scale:      z,
+		distanceGB: 12.5,                       // the largest that the slides name
+		volumeMBps: 960,                        // the limit of three io1 volumes in 2017
+		clients:    1280,                       // Aurora's best on pgbench
+		crashMark:  "checkpoint.pages-written", // leaves the most WAL to replay
+
+		diskProfile: "gp3", cpuSpeed: 1, distribution: "uniform", fpw: "fpw=on",
+	}
+}
+
+// variant changes one input of the assumed setup.
+type variant struct {
+	label  string
+	change func(*setup)
+}
+
+// plausibleVariants give each figure its range. fpwOff is the control, and no part of that range.
+var (
+	plausibleVariants = []variant{
+		{"the assumed setup", func(*setup) {}}, // first, so that no variant is named for a figure that it does not change
+		{"2.1 GB checkpoints", func(s *setup) { s.distanceGB = 2.1 }},
+		{"25 GB checkpoints", func(s *setup) { s.distanceGB = 25 }},
+		{"1,250 MB/s", func(s *setup) { s.volumeMBps = 1250 }}, // the limit of the instance
+		{"io2 latency", func(s *setup) { s.diskProfile = "io2" }},
+		{"half-speed CPU", func(s *setup) { s.cpuSpeed = 0.5 }},
+		{"skewed keys", func(s *setup) { s.distribution = "special" }}, // sysbench's default
+		{"512 clients", func(s *setup) { s.clients = 512 }},
+		{"3,076 clients", func(s *setup) { s.clients = 3076 }},
+		{"crash after a checkpoint", func(s *setup) { s.crashMark = "checkpoint.done" }},
+	}
+	fpwOff = variant{"FPW off", func(s *setup) { s.fpw = "fpw=off disk.sector=8KiB" }} // the run's final power cut must tear no page
+)
+
+// volumes returns PostgreSQL's settings, with the disk of so many of the published cores.
+func (s setup) volumes(cores scale, distanceGB float64) string {
+	iops := min(cores.share(publishedIOPS)+flushIOPS, publishedIOPS)
+	return s.checkpoints(distanceGB) + fmt.Sprintf("%s trust-cache=on disk.layout=shared disk.profile=%s disk.iops=%d disk.mbps=%d ",
+		s.fpw, s.diskProfile, iops, cores.share(s.volumeMBps))
+}
+
+// machine returns what both systems share. Neither client prepares its statements, and PostgreSQL 9.6 has no checksums by default.
+func (s setup) machine(cores scale) string {
+	return fmt.Sprintf("sql.protocol=simple checksums=off cpu.compute.speed=%g net.mbit=%d ", s.cpuSpeed, cores.share(publishedMbit))
+}
+
+// window returns the settings for a warm-up and a window in milliseconds.
+func (s setup) window(warmup, duration int, kind string) string {
+	if s.short {
+		return "warmup=100ms duration=250ms "
+	}
+	return fmt.Sprintf("warmup=%dms duration=%dms window=%s ", warmup, duration, kind)
+}
+
+// onPostgres measures whole checkpoint cycles, for at least so many milliseconds.
+func (s setup) onPostgres(label string, clients int, distanceGB float64, millis int) study.Level {
+	return claim.Level(label, "design=local "+s.volumes(s.scale, distanceGB)+s.window(1000, millis, "cycles")+fmt.Sprint("clients=", s.share(clients)))
+}
+
+func (s setup) onQuorum(label string, clients, millis int) study.Level {
+	return claim.Level(label, "design=quorum "+s.segments()+s.window(200, millis, "fixed")+fmt.Sprint("clients=", s.share(clients)))
+}

@@ -1,0 +1,189 @@
+package run
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"tornpage/experiments/harness/narrative"
+	"tornpage/faults"
+	"tornpage/sim"
+)
+
+// StepEffect is what one step of a plan did in a run.
+type StepEffect struct {
+	Event, EndEvent uint64 // first event after the step started and after it ended; 0: it did not
+	At, EndAt       time.Duration
+	// Hits is how many disk calls, sectors or messages the fault affected. A fault
+	// for which the simulator counts nothing, such as a kill or a pause, has 1 hit.
+	// Network faults of one kind that overlap in time share their hits.
+	Hits uint64
+}
+
+// effectCounter attributes the simulator's fault counters to the steps of a plan.
+// A step gets the increase of its counters between its start and its end.
+type effectCounter struct {
+	world   *sim.World
+	steps   []faults.Step
+	effects []StepEffect
+	clients []narrative.Clients // by step: what they were doing when it began
+	latest  *StepEffect         // of the step that started last
+	open    map[int]uint64      // by step that is still counting: its counters at the start
+}
+
+// Inject schedules the steps of p and counts their effects.
+func (x *Run) Inject(p faults.Plan) error {
+	inj, err := faults.Inject(p, switchingWorld{x.Health, x})
+	if err != nil {
+		return err
+	}
+	c := &effectCounter{world: x.World, steps: p.Steps, effects: make([]StepEffect, len(p.Steps)), clients: make([]narrative.Clients, len(p.Steps)), open: map[int]uint64{}}
+	inj.OnStart = func(step int) {
+		c.start(step)
+		if x.clientState != nil {
+			c.clients[step] = x.clientState()
+		}
+		x.record.StepBegins(step, p.Steps[step].Action)
+		if w := x.Options.Witness; w != nil && w.Step != nil {
+			w.Step(step)
+		}
+	}
+	inj.OnEnd = c.end
+	x.inj, x.effects = inj, c
+	return nil
+}
+
+func (c *effectCounter) start(step int) {
+	e, action := &c.effects[step], c.steps[step].Action
+	e.Event, e.At, c.latest = c.world.Event()+1, c.world.Now(), e
+	for _, kind := range action.Kinds() {
+		if faults.DescribeKind(kind).Counters == nil {
+			e.Hits = 1
+		}
+	}
+	switch action.(type) {
+	case faults.Operator, faults.Snapshot, faults.Call, faults.StatementDelay:
+		e.Hits = 1
+	}
+
+	// An instantaneous fault has no end, so the next one of its kind takes over the counters.
+	// Disks count separately. A second fail-sync also replaces one that is still waiting.
+	if !faults.Lasting(action) {
+		for other := range c.open {
+			earlier := c.steps[other].Action
+			if slices.Equal(earlier.Kinds(), action.Kinds()) && diskOf(earlier) == diskOf(action) {
+				c.stopCounting(other)
+			}
+		}
+	}
+
+	c.open[step] = c.count(action)
+}
+
+func (c *effectCounter) end(step int) {
+	c.effects[step].EndEvent, c.effects[step].EndAt = c.world.Event()+1, c.world.Now()
+	c.stopCounting(step)
+}
+
+func (c *effectCounter) stopCounting(step int) {
+	if before, ok := c.open[step]; ok {
+		c.effects[step].Hits += c.count(c.steps[step].Action) - before
+		delete(c.open, step)
+	}
+}
+
+// finish returns the effects at the end of a run.
+func (c *effectCounter) finish() []StepEffect {
+	for step := range c.open {
+		c.stopCounting(step)
+	}
+	return c.effects
+}
+
+// triggered returns the steps that have acted, for the run's record.
+func (c *effectCounter) triggered() (all []narrative.Step) {
+	for i, e := range c.effects {
+		if e.Event != 0 {
+			all = append(all, narrative.Step{
+				Number: i + 1, Action: c.steps[i].Action, IsTimed: c.steps[i].Trigger.Kind == faults.AtTime,
+				Hits: e.Hits, Clients: c.clients[i], From: e.At, To: e.EndAt, Event: int64(e.Event), EndEvent: int64(e.EndEvent),
+			})
+		}
+	}
+	return all
+}
+
+// count sums the counters of an action's kinds. Of the disks it takes only the action's own.
+func (c *effectCounter) count(action faults.Action) (sum uint64) {
+	counts := c.world.Strikes()
+	if name := diskOf(action); name.Disk != "" {
+		if disk, err := c.world.Disk(name.Machine, name.Disk); err == nil {
+			addDiskFaults(counts, disk)
+		}
+	}
+	for _, kind := range action.Kinds() {
+		for _, name := range faults.DescribeKind(kind).Counters {
+			sum += counts[name]
+		}
+	}
+	return sum
+}
+
+// diskOf returns the disk that an action applies to, or the zero name.
+func diskOf(action faults.Action) faults.DiskName {
+	info := faults.Describe(action)
+	if info.Disk == "" {
+		return faults.DiskName{}
+	}
+	return faults.DiskName{Machine: info.On.Name, Disk: info.Disk}
+}
+
+// HasActed reports whether a step that passes a test had acted by an event. Before the run, any such step of the plan counts.
+func (x *Run) HasActed(test func(faults.Step) bool, event int64) bool {
+	for i, step := range x.Plan.Steps {
+		if test(step) && (x.effects == nil || x.effects.effects[i].Event != 0 && int64(x.effects.effects[i].Event) <= event) {
+			return true
+		}
+	}
+	return false
+}
+
+// unfired returns the steps that have not acted, in order. A delay acts only once it holds a goroutine.
+func (x *Run) unfired() []int {
+	steps := x.inj.Unfired()
+	if x.System.UnmetDelays != nil {
+		steps = append(steps, x.System.UnmetDelays()...)
+		slices.Sort(steps)
+	}
+	return slices.Compact(steps)
+}
+
+// beyondBudget says how the faults that took effect exceed a budget, or returns "".
+func beyondBudget(r *Result, budget faults.Budget) string {
+	var effective []faults.Step
+	for i, step := range r.Plan.Steps {
+		if i < len(r.Effects) && r.Effects[i].Hits > 0 || len(step.Action.Kinds()) == 0 {
+			effective = append(effective, step)
+		}
+	}
+	// Within names only the first excess, so each claim's limit is checked by itself.
+	var reasons []string
+	for checked := range budget.Claims {
+		one := budget
+		one.Claims = slices.Clone(budget.Claims)
+		for i := range one.Claims {
+			one.Claims[i].Forever = true // the runner ends every fault
+			if i != checked {
+				one.Claims[i].AtOnce = 0
+			}
+		}
+		if within, _ := faults.Within(r.Plan.WithSteps(effective), one); within {
+			continue
+		}
+		_, why := faults.Within(r.Plan, one) // with the step numbers of the whole plan
+		if why != "" && !slices.Contains(reasons, why) {
+			reasons = append(reasons, why)
+		}
+	}
+	return strings.Join(reasons, "; ")
+}

@@ -1,0 +1,58 @@
+package search
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"tornpage/checkers"
+	"tornpage/experiments/harness/run"
+)
+
+func TestMarksThatWereMissed(t *testing.T) {
+	var row Row
+	row.marks = map[string]uint64{"a": 2}
+	var sum tally
+	sum.Marks = map[string]uint64{}
+	sum.add(&row)
+	sum.add(&row)
+	sum.finish([]string{"a", "b"})
+	require.Equal(t, []string{"b"}, sum.Missed)
+	require.Equal(t, uint64(4), sum.Marks["a"])
+}
+
+// A set of runs that misses a mark is green only while it is small.
+func TestSetsThatTestNothing(t *testing.T) {
+	var row Row
+	row.Verdict.Result = checkers.Holds
+	row.marks = map[string]uint64{"a": 1}
+	set := func(seeds int, must ...string) *Totals {
+		var sum tally
+		sum.Marks = map[string]uint64{}
+		for range seeds {
+			sum.add(&row)
+		}
+		sum.finish(must)
+		return &sum.Totals
+	}
+	few := set(enoughSeeds-1, "a", "b")
+	require.Equal(t, []string{"b"}, few.Missed)
+	require.False(t, few.Untested())
+	require.Equal(t, checkers.Holds, few.Worst())
+
+	many := set(enoughSeeds, "a", "b")
+	require.True(t, many.Untested())
+	require.Equal(t, checkers.Undecided, many.Worst())
+	require.Equal(t, checkers.Holds, set(enoughSeeds, "a").Worst())
+
+	row.Verdict.Result = checkers.Broken
+	row.group = run.GroupOf(row.Verdict)
+	require.Equal(t, checkers.Broken, set(enoughSeeds, "b").Worst(), "what is broken counts for more")
+}
+
+func TestCheckpointsAreCounted(t *testing.T) {
+	must := []string{"checkpoint.done", "btree.split"}
+	require.Equal(t, must, missing(must, nil))
+	require.Equal(t, must[:1], missing(must, map[string]uint64{"checkpoint.done": 2, "btree.split": 1}))
+	require.Empty(t, missing(must, map[string]uint64{"checkpoint.done": 3, "btree.split": 1}))
+}

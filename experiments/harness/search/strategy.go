@@ -1,0 +1,49 @@
+package search
+
+import (
+	"fmt"
+	"strings"
+
+	"tornpage/experiments/harness/run"
+	"tornpage/faults"
+)
+
+// Strategy draws the plans of a hunt. A plan depends on scenario and seed alone,
+// so that any seed of a hunt can be run again without the others.
+type Strategy interface {
+	Name() string
+	About() string // one line
+	Plan(sc run.Scenario, seed uint64) faults.Plan
+}
+
+// Strategies lists all strategies, the default of the commands first.
+func Strategies() []Strategy {
+	return []Strategy{&Windows{Memory: new(Surveys)}, Correlated{}, Swarm{}, PCT{}}
+}
+
+// Find returns the one of some strategies that has a name.
+func Find[S interface{ Name() string }](all []S, name string) (none S, err error) {
+	var names []string
+	for _, s := range all {
+		if s.Name() == name {
+			return s, nil
+		}
+		names = append(names, s.Name())
+	}
+	return none, fmt.Errorf("no strategy is named %q; there are %s", name, strings.Join(names, ", "))
+}
+
+// Swarm gives each seed its own plan: a random subset of the kinds of fault and
+// sizes that the scenario varies.
+type Swarm struct{}
+
+// Name implements Strategy.
+func (Swarm) Name() string { return "swarm" }
+
+// About implements Strategy.
+func (Swarm) About() string {
+	return "independent random faults and sizes, uniform scheduling"
+}
+
+// Plan implements Strategy.
+func (Swarm) Plan(sc run.Scenario, seed uint64) faults.Plan { return sc.Plan(seed) }
