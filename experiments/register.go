@@ -59,7 +59,7 @@ func Register(designs []scenario.Design, workloads []scenario.Workload, scenario
 	}
 	registered.workloads = append(registered.workloads, workloads...)
 	registered.scenarios = append(registered.scenarios, scenarios...)
-	registry = sync.OnceValue(newCatalog)
+	catalog = sync.OnceValue(newCatalog)
 	return nil
 }
 
@@ -93,12 +93,12 @@ func indexScenario(all []Scenario, name string) int {
 }
 
 // registeredScenario returns the complete scenario that was registered under name.
-// Otherwise it returns the zero Scenario, which has the settings of all designs and workloads.
+// Otherwise it returns the empty Scenario, which has the settings of all designs and workloads.
 func registeredScenario(name string) Scenario {
 	if i := indexScenario(registered.scenarios, name); i >= 0 {
 		return registered.scenarios[i]
 	}
-	return Scenario{}
+	return Catalog().Empty()
 }
 
 // isRegistered reports whether any part of a scenario comes from Register.

@@ -70,7 +70,7 @@ func newWorkloads() []scenario.Workload {
 
 // settingsReaders fill Settings, whatever the design. The list is closed, because
 // Settings gains no fields.
-var settingsReaders = []func(*scenario.Values, *Settings){
+var settingsReaders = []func(*scenario.Values, *scenario.Settings){
 	scenario.ReadSettings, local.ReadSettings, remote.ReadSettings, streaming.ReadSettings, quorum.ReadSettings,
 }
 
@@ -90,7 +90,7 @@ func composeBuiltin(d scenario.Design, w scenario.Workload) (Scenario, error) {
 	case "failover/register":
 		name = "quorum/failover"
 	}
-	return registry().Compose(name, d, w)
+	return Catalog().Compose(name, d, w)
 }
 
 // Each list is built once.
@@ -112,13 +112,15 @@ func huntedWorkloads() []scenario.Workload {
 	return slices.DeleteFunc(slices.Clone(allWorkloads()), func(w scenario.Workload) bool { return w.Name == observed.Name })
 }
 
-// registry returns the catalog of all designs and workloads.
-var registry func() *runner.Catalog
+// Scenario is a storage design with a workload.
+type Scenario = runner.Scenario
 
-func init() { // an initializer cannot refer to Find, which uses it
-	registry = sync.OnceValue(newCatalog)
-	runner.DefaultCatalog = registry
-}
+// Catalog returns the catalog of all designs and workloads.
+func Catalog() *runner.Catalog { return catalog() }
+
+var catalog func() *runner.Catalog
+
+func init() { catalog = sync.OnceValue(newCatalog) } // an initializer cannot refer to Find, which uses it
 
 func newCatalog() *runner.Catalog {
 	c := &runner.Catalog{Settings: scenario.Universal(), Readers: settingsReaders, Marks: MarkNames(), Find: Find, Memory: sysmem.Available,
@@ -142,7 +144,7 @@ func Scenarios() (all []Scenario) {
 			}
 		}
 	}
-	return append(append(all, torndemo.Scenario(registry())), registered.scenarios...)
+	return append(append(all, torndemo.Scenario(Catalog())), registered.scenarios...)
 }
 
 // WrappedScenarios lists the pairs of a design such as cache-quorum and a workload that
@@ -208,7 +210,7 @@ func lookUp(name string) (sc Scenario, found bool, err error) {
 	}
 	switch name = strings.ToLower(name); name {
 	case torndemo.Name:
-		return torndemo.Scenario(registry()), true, nil
+		return torndemo.Scenario(Catalog()), true, nil
 	case "quorum/failover":
 		name = "failover/register"
 	}

@@ -13,7 +13,9 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/experiments"
-	"tornpage/experiments/bundle"
+	"tornpage/experiments/dbrun/deploy"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
 	"tornpage/internal/testtier"
 )
 
@@ -78,7 +80,7 @@ func TestBundleIsReplayed(t *testing.T) {
 	// The same from other code, whose run was another one.
 	sc, err := experiments.Find(b.Plan.Scenario)
 	require.NoError(t, err)
-	other, _, err := bundle.Record(sc, b.Plan.WithSteps(b.Plan.Steps[:1]))
+	other, _, err := bundle.Record(sc.Harness(), b.Plan.WithSteps(b.Plan.Steps[:1]))
 	require.NoError(t, err)
 	b.Course = other.Course
 	put(t, "other.bundle", b)
@@ -97,7 +99,7 @@ func TestFixedOrHidden(t *testing.T) {
 	testtier.FullOnly(t)
 	b := handed(t)
 	mended := *b
-	mended.Plan = experiments.WithoutFaults(b.Plan)
+	mended.Plan = b.Plan.WithSteps(nil)
 	put(t, "mended.bundle", &mended)
 	stdout, _, code := call("replay", "mended.bundle")
 	require.Equal(t, app.ExitClean, code)
@@ -107,7 +109,7 @@ func TestFixedOrHidden(t *testing.T) {
 
 	hidden := *b
 	for hidden.Plan.Seed = 100; ; hidden.Plan.Seed++ { // a seed with which the lying disk does no harm
-		m, err := experiments.Measure(hidden.Plan, experiments.Options{})
+		m, err := experiments.Trace(hidden.Plan, run.Options{})
 		require.NoError(t, err)
 		if m.Worst().Green() {
 			break
@@ -168,10 +170,10 @@ at 500ms for 1ms power-off db-m
 // Nothing repeats a run on real machines. That its twin passes says nothing.
 func TestBundleOfRealMachines(t *testing.T) {
 	b := handed(t)
-	d := &experiments.Deployed{Plan: experiments.WithoutFaults(b.Plan), History: b.History, Log: []string{"1ms db killed"},
+	d := &deploy.Deployed{Plan: b.Plan.WithSteps(nil), History: b.History, Log: []string{"1ms db killed"},
 		Verdicts: []checkers.Verdict{{Check: "pages", Result: checkers.Holds}, {Check: "durable", Result: checkers.Broken, What: "op 3 is gone"}},
 		Tails:    map[string]string{"db": "panic: x\n\t/home/somebody/engine/x.go:12 +0x1\n"}}
-	put(t, "real.bundle", bundle.OfDeployed(d))
+	put(t, "real.bundle", runs.BundleOfDeployed(d))
 	b = reread(t, "real.bundle")
 	require.True(t, b.Real())
 	require.Equal(t, []string{"db panic: x", "db  x.go:12 +0x1", "1ms db killed"}, b.Log)
@@ -261,7 +263,7 @@ func TestDiff(t *testing.T) {
 	require.NoError(t, err)
 	sc, err := experiments.Find(b.Plan.Scenario)
 	require.NoError(t, err)
-	x, _, err := bundle.Record(sc, other.Plan)
+	x, _, err := bundle.Record(sc.Harness(), other.Plan)
 	require.NoError(t, err)
 	put(t, "other.bundle", x)
 	stdout, _, code = call("diff", "lost.bundle", "other.bundle")

@@ -21,6 +21,8 @@ import (
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/cmd/tornpage/internal/selftest"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -158,7 +160,7 @@ func TestReplay(t *testing.T) {
 	require.NoError(t, err)
 	p, err := faults.Parse(file, string(text))
 	require.NoError(t, err)
-	m, err := experiments.Measure(p, experiments.Options{})
+	m, err := experiments.Trace(p, run.Options{})
 	require.NoError(t, err)
 	write := func(name string, p faults.Plan) {
 		require.NoError(t, os.WriteFile(name, []byte(faults.Print(p)), 0o600))
@@ -170,7 +172,7 @@ func TestReplay(t *testing.T) {
 	require.Regexp(t, `^REPRODUCED: saved.plan: expected (\w+) broken, found (\w+) broken \(hash equal\)\n`, stdout)
 	require.Contains(t, stderr, "next: tornpage replay saved.plan --log --trace trace.txt")
 
-	write("mended.plan", experiments.WithoutFaults(m.Expecting()))
+	write("mended.plan", m.Expecting().WithSteps(nil))
 	stdout, _, code = call("replay", "mended.plan")
 	require.Equal(t, app.ExitClean, code)
 	require.Regexp(t, `^FIXED: mended.plan: expected \w+ broken, found holds \(hash differs: the code or plan changed`, stdout)
@@ -208,7 +210,7 @@ func TestHunt(t *testing.T) {
 	table, err := csv.NewReader(bytes.NewReader(rows)).ReadAll()
 	require.NoError(t, err)
 	require.Len(t, table, 21)
-	require.Equal(t, experiments.Columns(), table[0])
+	require.Equal(t, search.Columns(), table[0])
 
 	again, _, _ := call(append(args, "-j", "3")...)
 	require.Equal(t, stdout, again, "how many worlds run at a time changes nothing")
@@ -237,9 +239,9 @@ func TestListIsComplete(t *testing.T) {
 	testtier.FullOnly(t)
 	checked := map[string]bool{}
 	for _, sc := range experiments.Scenarios() {
-		silent, err := experiments.SettingsOf(faults.Plan{Scenario: sc.Name})
+		silent, err := experiments.Catalog().SettingsOf(faults.Plan{Scenario: sc.Name})
 		require.NoError(t, err)
-		params, config := experiments.Keys(sc.Name)
+		params, config := experiments.Catalog().Keys()
 		require.NotEmpty(t, params)
 		require.NotEmpty(t, config)
 		stdout, _, code := call("list", sc.Name, "--all")
@@ -252,7 +254,7 @@ func TestListIsComplete(t *testing.T) {
 				checked[set.Key] = true
 				p, err := experiments.Set(faults.Plan{Scenario: sc.Name}, set.Key, set.Default)
 				require.NoError(t, err)
-				s, err := experiments.SettingsOf(p)
+				s, err := experiments.Catalog().SettingsOf(p)
 				require.NoError(t, err)
 				require.Equal(t, silent, s, "the default of %s", set.Key)
 			}

@@ -23,9 +23,9 @@ import (
 	"tornpage/experiments/study/compare"
 )
 
-// bench is two experiments that take no time. Each case is a number, there as
+// fakeExperiments is two experiments that take no time. Each case is a number, there as
 // its name says.
-type bench struct {
+type fakeExperiments struct {
 	measured int                // cases that were not in a journal
 	stopAt   string             // a case that is a person's ctrl-C
 	stop     context.CancelFunc // what it does
@@ -33,7 +33,7 @@ type bench struct {
 
 // parts are the experiments: near meets its goals, far misses one, broken
 // fails.
-func (b *bench) parts() []validate.Part {
+func (b *fakeExperiments) parts() []validate.Part {
 	study := func(name string, off float64) validate.Part {
 		return validate.Part{
 			Study: compare.Study{
@@ -46,7 +46,7 @@ func (b *bench) parts() []validate.Part {
 	return []validate.Part{study("near", 0.01), study("far", 0.2), study("broken", -1)}
 }
 
-func (b *bench) run(ctx context.Context, job compare.Job, name string, off float64) (*compare.Report, error) {
+func (b *fakeExperiments) run(ctx context.Context, job compare.Job, name string, off float64) (*compare.Report, error) {
 	if off < 0 {
 		return nil, errors.New("the scales are out of order")
 	}
@@ -97,8 +97,8 @@ func keep(cases, only []string) (kept []string) {
 	return kept
 }
 
-// call runs a command line over the bench's experiments.
-func (b *bench) call(args ...string) (stdout, stderr string, code int) {
+// call runs a command line over the fakeExperiments's experiments.
+func (b *fakeExperiments) call(args ...string) (stdout, stderr string, code int) {
 	var out, err bytes.Buffer
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
@@ -109,14 +109,14 @@ func (b *bench) call(args ...string) (stdout, stderr string, code int) {
 }
 
 // Conversations about experiments: "tornpage ARGS" runs a command, over a fresh
-// bench; "stop=CASE" is a person who stops it after the case.
+// fakeExperiments; "stop=CASE" is a person who stops it after the case.
 func TestStudies(t *testing.T) {
 	root, err := filepath.Abs("testdata/studies")
 	require.NoError(t, err)
 	datadriven.Walk(t, root, func(t *testing.T, path string) {
 		t.Chdir(t.TempDir())
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			b := &bench{}
+			b := &fakeExperiments{}
 			d.MaybeScanArgs(t, "stop", &b.stopAt)
 			if d.Cmd == "cat" {
 				text, err := os.ReadFile(strings.TrimSpace(d.Input))
@@ -138,26 +138,26 @@ func TestStudies(t *testing.T) {
 func TestResume(t *testing.T) {
 	t.Chdir(t.TempDir())
 	args := []string{"experiment", "near", "--resume", "j", "--csv", "out.csv"}
-	b := &bench{stopAt: "200"}
+	b := &fakeExperiments{stopAt: "200"}
 	_, stderr, code := b.call(args...)
 	require.Equal(t, app.ExitUnknown, code)
 	require.Contains(t, stderr, "interrupted after 2 cases\n")
 	require.Contains(t, stderr, "continue with: tornpage experiment near --resume j --csv out.csv\n")
 	require.NoFileExists(t, "out.csv", "what is not whole is not written")
 
-	b = &bench{}
+	b = &fakeExperiments{}
 	resumed, stderr, code := b.call(args...)
 	require.Equal(t, app.ExitClean, code, stderr)
 	require.Equal(t, 1, b.measured, "one case was left")
-	whole, _, _ := (&bench{}).call("experiment", "near")
+	whole, _, _ := (&fakeExperiments{}).call("experiment", "near")
 	require.Equal(t, whole, resumed)
 
-	_, stderr, code = (&bench{}).call("experiment", "near", "--resume", "j", "--seed", "2")
+	_, stderr, code = (&fakeExperiments{}).call("experiment", "near", "--resume", "j", "--seed", "2")
 	require.Equal(t, app.ExitUnknown, code)
 	require.Contains(t, stderr, "j belongs to another program or job")
 	require.Contains(t, stderr, "experiment near, seed 1, short false, settings [], executable ")
 
-	b = &bench{stopAt: "200"}
+	b = &fakeExperiments{stopAt: "200"}
 	stdout, stderr, code := b.call("validate", "--short", "--resume", "dir", "--html", "page.html")
 	require.Equal(t, app.ExitUnknown, code)
 	require.Contains(t, stdout, "No result: not run.")
@@ -168,7 +168,7 @@ func TestResume(t *testing.T) {
 
 func TestStudyFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
-	_, stderr, code := (&bench{}).call("validate", "--csv", "points.csv", "--html", "page.html")
+	_, stderr, code := (&fakeExperiments{}).call("validate", "--csv", "points.csv", "--html", "page.html")
 	require.Equal(t, app.ExitViolation, code)
 	require.Contains(t, stderr, "next: open page.html")
 	text, err := os.ReadFile("points.csv")
@@ -183,7 +183,7 @@ func TestStudyFiles(t *testing.T) {
 		require.True(t, bytes.Contains(page, []byte(want)), want)
 	}
 	for _, flag := range []string{"--csv", "--html"} {
-		b := &bench{}
+		b := &fakeExperiments{}
 		_, stderr, code = b.call("experiment", "near", flag, "no/such/x")
 		require.Equal(t, app.ExitUnknown, code)
 		require.Contains(t, stderr, "choose another file with "+flag)
@@ -192,7 +192,7 @@ func TestStudyFiles(t *testing.T) {
 }
 
 func TestStudyJSON(t *testing.T) {
-	stdout, _, code := (&bench{}).call("validate", "--json")
+	stdout, _, code := (&fakeExperiments{}).call("validate", "--json")
 	require.Equal(t, app.ExitViolation, code)
 	var all struct {
 		Result, Verdict string
@@ -209,7 +209,7 @@ func TestStudyJSON(t *testing.T) {
 	require.Equal(t, "met", all.Parts[0].Result)
 	require.Equal(t, "the scales are out of order", all.Parts[2].Error)
 
-	stdout, _, code = (&bench{}).call("experiment", "near", "--only", "20", "--only", "3", "--json")
+	stdout, _, code = (&fakeExperiments{}).call("experiment", "near", "--only", "20", "--only", "3", "--json")
 	require.Equal(t, app.ExitClean, code)
 	require.Contains(t, stdout, `"command": "tornpage experiment near --only 20 --only 3"`)
 	b, err := json.Marshal(measure.JsonOfStudy(validate.Result{Report: &compare.Report{Points: []compare.Point{{Here: 1}}}}, &measure.StudyFlags{}))
@@ -220,7 +220,7 @@ func TestStudyJSON(t *testing.T) {
 // What is printed for a person on a terminal has colours, and a bar that waits.
 func TestStudyOnTerminal(t *testing.T) {
 	var out, err bytes.Buffer
-	a := &app.App{Out: &out, Err: &err, OutTTY: true, ErrTTY: true, Env: func(string) string { return "" }, Now: time.Now, Studies: (&bench{}).parts()}
+	a := &app.App{Out: &out, Err: &err, OutTTY: true, ErrTTY: true, Env: func(string) string { return "" }, Now: time.Now, Studies: (&fakeExperiments{}).parts()}
 	require.Equal(t, app.ExitViolation, commands.Execute(context.Background(), a, []string{"validate", "--only", "near", "--only", "far"}))
 	require.Contains(t, out.String(), "\x1b[32mmet   \x1b[0m")
 	require.Contains(t, out.String(), "\x1b[31mmissed\x1b[0m")

@@ -10,6 +10,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/experiments"
+	"tornpage/experiments/scenario"
 )
 
 func TestSavedFilesReplay(t *testing.T) {
@@ -22,10 +23,10 @@ func TestSavedFilesReplay(t *testing.T) {
 
 func TestTypedSettings(t *testing.T) {
 	t.Chdir("testdata/inputs")
-	read := func(file string) experiments.Settings {
+	read := func(file string) scenario.Settings {
 		p, err := runs.ReadPlan(file)
 		require.NoError(t, err)
-		s, err := experiments.SettingsOf(p)
+		s, err := experiments.Catalog().SettingsOf(p)
 		require.NoError(t, err)
 		return s
 	}

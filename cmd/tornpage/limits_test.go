@@ -18,6 +18,7 @@ import (
 	"tornpage/cmd/tornpage/internal/commands"
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/internal/testtier"
 )
 
@@ -63,7 +64,7 @@ func TestWatchingKeepsTheHash(t *testing.T) {
 		require.NoError(t, os.WriteFile("p", []byte(plan), 0o600))
 		p, err := runs.ReadPlan("p")
 		require.NoError(t, err)
-		plain, err := experiments.Run(p, experiments.Options{})
+		plain, err := experiments.Run(p, run.Options{})
 		require.NoError(t, err)
 		var out bytes.Buffer
 		a := &app.App{Out: &out, Err: io.Discard, ErrTTY: true, Env: os.Getenv, Now: time.Now}

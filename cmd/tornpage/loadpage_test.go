@@ -11,7 +11,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/engine/host"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun"
 )
 
 // TestWaitLabels checks that reports use a design's label for a wait event, and JSON its name.
@@ -48,7 +48,7 @@ func TestLoadPage(t *testing.T) {
 
 // Two intervals: one session that reads, then three that sync and one that works.
 func TestLoadPageNumbers(t *testing.T) {
-	l := &experiments.Load{Process: "db", Cores: 2, Samples: []experiments.LoadSample{{To: time.Second, Boots: 1}, {From: time.Second, To: 2 * time.Second}}}
+	l := &dbrun.Load{Process: "db", Cores: 2, Samples: []dbrun.LoadSample{{To: time.Second, Boots: 1}, {From: time.Second, To: 2 * time.Second}}}
 	l.Samples[0].Waited[host.WaitDataRead] = time.Second
 	l.Samples[0].Waited[host.WaitSleep] = time.Hour
 	l.Samples[1].Waited[host.WaitWALSync] = 3 * time.Second
@@ -66,7 +66,7 @@ func TestLoadPageNumbers(t *testing.T) {
 
 	l.Cores = 4
 	require.True(t, runs.LoadPage(l, &runs.LoadFlags{}).Good)
-	empty := runs.LoadPage(&experiments.Load{Process: "db", Cores: 1}, &runs.LoadFlags{})
+	empty := runs.LoadPage(&dbrun.Load{Process: "db", Cores: 1}, &runs.LoadFlags{})
 	require.Contains(t, empty.Verdict, "0.00 average active sessions")
 }
 

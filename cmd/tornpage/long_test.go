@@ -10,7 +10,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/runs"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 )
 
 // long is a call of a long run of a small server.
@@ -91,5 +91,5 @@ func TestMeterGrew(t *testing.T) {
 	require.Equal(t, 3*time.Second, flat.Took(2))
 	require.EqualValues(t, 40, runs.PerSecond(120, flat.Took(2)))
 	require.Zero(t, runs.PerSecond(120, 0))
-	require.Zero(t, runs.LongTotals(&experiments.Long{}).Commits)
+	require.Zero(t, runs.LongTotals(&bench.Long{}).Commits)
 }

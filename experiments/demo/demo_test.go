@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments"
 	"tornpage/experiments/demo/recording"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/labs/kit"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -32,16 +32,16 @@ func TestDemos(t *testing.T) {
 			for line := range strings.SplitSeq(text, "\n") {
 				require.LessOrEqual(t, utf8.RuneCountInString(line), textWidth, line)
 			}
-			for _, run := range lesson.Runs {
-				require.Empty(t, run.Recording.Notes)
-				plan, err := faults.Parse(d.Name, run.Plan)
+			for _, taught := range lesson.Runs {
+				require.Empty(t, taught.Recording.Notes)
+				plan, err := faults.Parse(d.Name, taught.Plan)
 				require.NoError(t, err)
 				sc, _, err := d.prepare(plan)
 				require.NoError(t, err)
-				replayed, err := sc.Run(plan, experiments.Options{})
+				replayed, err := sc.Run(plan, run.Options{})
 				require.NoError(t, err)
-				require.Equal(t, run.Hash, fmt.Sprintf("%016x", replayed.Hash))
-				require.Equal(t, run.Passed, replayed.Green())
+				require.Equal(t, taught.Hash, fmt.Sprintf("%016x", replayed.Hash))
+				require.Equal(t, taught.Passed, replayed.Green())
 			}
 		})
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/demo/recording"
 	"tornpage/experiments/design/ndb"
 	"tornpage/experiments/harness/narrative"
@@ -34,7 +35,7 @@ func explainGCPLoss(runs []*recording.Recording) (Figure, []Step, error) {
 	crash, power := r.Faults[0], r.Faults[1]
 	f := timeFigure("Acknowledged commits that are only in memory", 0, r.WorkloadEnd)
 	for i, run := range runs {
-		if len(run.Result.Rollbacks) != 2 { // the second is the power cut that ends every run
+		if len(bench.StatsOf(run.Result.Stats).Rollbacks) != 2 { // the second is the power cut that ends every run
 			return f, nil, errors.New("the cluster did not restart exactly once")
 		}
 		f.addLevel(gcpVariants[i].label, "commits", run.Gauge("", ndb.UnsavedCommits).At)

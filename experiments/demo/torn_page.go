@@ -9,6 +9,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/experiments"
 	"tornpage/experiments/demo/recording"
+	"tornpage/experiments/demo/torndemo"
 	"tornpage/experiments/harness/pagehistory"
 )
 
@@ -49,12 +50,12 @@ var tornPageVariants = []variant{
 // tornPageStory is the same block in each of the four runs.
 type tornPageStory struct {
 	runs   []*recording.Recording
-	report *experiments.DemoReport
+	report *torndemo.DemoReport
 	pages  []*pageScenes
 }
 
 func explainTornPage(runs []*recording.Recording) (Figure, []Step, error) {
-	report, err := experiments.NewDemoReport(runs[0].Result.Plan.Seed)
+	report, err := torndemo.NewDemoReport(experiments.Catalog(), runs[0].Result.Plan.Seed)
 	if err != nil {
 		return Figure{}, nil, err
 	}
@@ -66,7 +67,7 @@ func explainTornPage(runs []*recording.Recording) (Figure, []Step, error) {
 			return Figure{}, nil, fmt.Errorf("run %d ended as %s, expected %s", i+1, run.Class, run.Expected)
 		}
 	}
-	block := slices.MaxFunc(report.Runs[unprotected].Torn, func(a, b experiments.DemoPage) int { return a.Wrong - b.Wrong }).Block
+	block := slices.MaxFunc(report.Runs[unprotected].Torn, func(a, b torndemo.DemoPage) int { return a.Wrong - b.Wrong }).Block
 	story := tornPageStory{runs: runs, report: report}
 	f := Figure{Title: fmt.Sprintf("Block %d after the restart", block), Left: "first sector", Right: "last sector",
 		Legend: []State{{"new", Good}, {"stale", Bad}, {"unchanged", Neutral}}}
@@ -164,10 +165,10 @@ func (s tornPageStory) rowsView(run int) (v *View, wrong int) {
 	v = &View{Title: fmt.Sprintf("Changed rows of block %d after recovery", h.id.Block), Table: []TableRow{{Cells: []string{"Key", "Committed", "Read back", "Result"}}}}
 	for i := range h.changes {
 		write := s.writeOf(run, i)
-		row := TableRow{[]string{fmt.Sprint(write.Keys[0]), experiments.DemoValue(write.Values[0]).String(), "an error", "wrong"}, Bad}
+		row := TableRow{[]string{fmt.Sprint(write.Keys[0]), torndemo.DemoValue(write.Values[0]).String(), "an error", "wrong"}, Bad}
 		for _, op := range s.runs[run].Result.History.Ops {
 			if op.Kind == checkers.Get && op.Outcome == checkers.Committed && op.End > h.recovered.at && op.Keys[0] == write.Keys[0] {
-				row.Cells[2] = experiments.DemoValue(op.Results[0]).String()
+				row.Cells[2] = torndemo.DemoValue(op.Results[0]).String()
 				break
 			}
 		}

@@ -19,10 +19,10 @@ func (o *Options) AddDefaults(defaults []faults.KV) (inapplicable []string, err 
 	if err != nil {
 		return nil, err
 	}
-	params, config := experiments.Keys("")
+	params, config := experiments.Catalog().Keys()
 	overridden := map[string]bool{}
 	for _, kv := range slices.Concat(spec.Settings, o.Settings) {
-		key, _ := experiments.Scenario{}.Aliases().Key(kv.Key, slices.Concat(params, config))
+		key, _ := experiments.Catalog().Empty().Aliases().Key(kv.Key, slices.Concat(params, config))
 		overridden[key] = true
 	}
 	for _, kv := range defaults {

@@ -41,7 +41,7 @@ func newDesignSpec(o Options) (designSpec, error) {
 		return s, err
 	}
 	for _, typed := range o.Settings {
-		kv, err := experiments.Scenario{}.NormalizeSetting(typed)
+		kv, err := experiments.Catalog().Empty().NormalizeSetting(typed)
 		if err != nil {
 			return s, err
 		}
@@ -92,7 +92,7 @@ func (s designSpec) build() (*scenario.Env, sim.Config, error) {
 	if err != nil {
 		return nil, sim.Config{}, err
 	}
-	return experiments.BuildServers(d, s.Settings)
+	return experiments.Catalog().BuildServers(d, s.Settings)
 }
 
 func applies(key string, d scenario.Design) bool {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/simtest/internal/driver"
 	"tornpage/experiments/simtest/kvtest"
 )
 
@@ -17,7 +17,7 @@ func Builtin(t testing.TB, name string) {
 	if err != nil {
 		t.Fatalf("simtest: %v", err)
 	}
-	kvtest.RunScenario(t, runner.Builtin(sc))
+	driver.New(t, driver.Config{Scenario: sc.Harness(), Deterministic: true}).Run()
 }
 
 // RunScenario runs seeds of a scenario that experiments.Compose made, such as

@@ -12,7 +12,7 @@ import (
 // runOnce runs a study of one small arm with one seed.
 func runOnce(t *testing.T, settings string, crashes int) *study.Result {
 	const sizes = "workload=tpcb keys=2000 pool.pages=256 "
-	return run(t, study.Study{Settings: study.Settings(sizes + settings), Seeds: 1, FirstSeed: 1, Crashes: crashes}, study.Options{})
+	return runStudy(t, study.Study{Settings: study.Settings(sizes + settings), Seeds: 1, FirstSeed: 1, Crashes: crashes}, study.Options{})
 }
 
 func TestBottleneckIsWhatLockHoldersWaitFor(t *testing.T) {
@@ -41,7 +41,7 @@ func TestBottleneckNamesAContendedLatch(t *testing.T) {
 	const ingest = "design=local workload=ingest cores=16 disk.profile=fast warmup=20ms duration=50ms "
 	s := study.Study{Settings: study.Settings(ingest), Factors: []study.Factor{study.Vary("clients", "1", "64")},
 		Seeds: 1, FirstSeed: 1, Crashes: study.NoCrashes}
-	arms := run(t, s, study.Options{}).Arms
+	arms := runStudy(t, s, study.Options{}).Arms
 
 	require.Equal(t, "number of clients", arms[0].Bottleneck)
 	require.Equal(t, "waits for LWLock:BufferContent", arms[1].Bottleneck)

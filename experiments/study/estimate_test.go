@@ -16,7 +16,7 @@ func TestEstimateOfATerabyte(t *testing.T) {
 	s := study.Study{Estimate: true, FirstSeed: 1, Factors: []study.Factor{study.Vary("fpw", "on", "off")},
 		Settings: study.Settings("design=local workload=tpcb keys=7000000000 shared_buffers=64GB disk.cache=0 disk.wal.mbps=20")}
 	runs := 0
-	r := run(t, s, study.Options{Done: func(string) { runs++ }})
+	r := runStudy(t, s, study.Options{Done: func(string) { runs++ }})
 	require.Equal(t, s.Runs(), runs)
 	on, off := r.Arm("on"), r.Arm("off")
 	require.InEpsilon(t, 1.1e12, on.DataBytes, 0.1)

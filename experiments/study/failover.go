@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
@@ -25,13 +26,13 @@ const (
 const Restarts = figures.Restarts
 
 // addFailoverMetrics adds what a promotion of the standby would lose, and how often a writer was promoted or restarted.
-func addFailoverMetrics(values map[string]float64, r *experiments.Result) {
+func addFailoverMetrics(values map[string]float64, r *run.Result) {
 	if n := r.Marks["copy.promoted"]; n > 0 {
 		values[Promotions] = float64(n)
 	}
 
 	restarts := float64(r.Marks[scenario.OpenedMark]) - 1
-	if r.Measurement.Recovered { // from the power cut after the window
+	if bench.StatsOf(r.Stats).Measurement.Recovered { // from the power cut after the window
 		restarts--
 	}
 	if restarts > 0 {
@@ -39,7 +40,7 @@ func addFailoverMetrics(values map[string]float64, r *experiments.Result) {
 	}
 
 	var unreceived []float64
-	for _, lag := range r.Measurement.Lag {
+	for _, lag := range bench.StatsOf(r.Stats).Measurement.Lag {
 		unreceived = append(unreceived, float64(lag.Unreceived))
 	}
 	if slices.Sort(unreceived); len(unreceived) > 0 && slices.Max(unreceived) > 0 {

@@ -15,7 +15,7 @@ func studyFailover(t *testing.T, settings string, faults ...string) (*study.Arm,
 	steps, err := study.ParseFaults(faults...)
 	require.NoError(t, err)
 
-	r := run(t, study.Study{Settings: study.Settings(small + settings), Faults: steps, Seeds: 1, Crashes: study.NoCrashes}, study.Options{})
+	r := runStudy(t, study.Study{Settings: study.Settings(small + settings), Faults: steps, Seeds: 1, Crashes: study.NoCrashes}, study.Options{})
 	require.False(t, r.Failed(), r.Warnings)
 	return r.Arms[0], strings.Join(r.Summary, "\n")
 }
@@ -61,6 +61,6 @@ func TestOutageOfAScaledDownServerIsWithheld(t *testing.T) {
 	require.NoError(t, err)
 
 	settings := study.Settings("design=local workload=tpcb keys=8000 rate=300 clients=2 warmup=100ms wal.segment=1MiB")
-	r := run(t, study.Study{Settings: settings, Faults: steps, Seeds: 1, Crashes: study.NoCrashes}, study.Options{})
+	r := runStudy(t, study.Study{Settings: settings, Faults: steps, Seeds: 1, Crashes: study.NoCrashes}, study.Options{})
 	require.Contains(t, r.Withheld[study.TxnP99], "less WAL to replay")
 }

@@ -8,7 +8,7 @@ import (
 	"runtime"
 	"slices"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/internal/sysmem"
 	"tornpage/internal/tempfile"
 )
@@ -40,7 +40,7 @@ func (q *queue) fit(asked Options) (diskBytes int64, err error) {
 			err = tempfile.Check(disk)
 		}
 		if err != nil {
-			b.Skipped, b.arms, need = true, nil, experiments.Footprint{}
+			b.Skipped, b.arms, need = true, nil, bench.Footprint{}
 			q.study.setup.Warnings = append(q.study.setup.Warnings, fmt.Sprintf("the study was not repeated with %s: %v", b.Change, err))
 		}
 		largest = max(largest, need.Memory)
@@ -52,15 +52,15 @@ func (q *queue) fit(asked Options) (diskBytes int64, err error) {
 }
 
 // estimateFootprints gives each arm of a batch its footprint, and returns that with the most memory.
-func (q *queue) estimateFootprints(b *batch, limit int64) (experiments.Footprint, error) {
+func (q *queue) estimateFootprints(b *batch, limit int64) (bench.Footprint, error) {
 	if b.Choices.Estimate {
-		return experiments.Footprint{}, nil
+		return bench.Footprint{}, nil
 	}
 
 	largest := &Arm{}
 	for _, a := range b.arms {
 		var err error
-		a.footprint, err = a.run.Scenario.EstimateFootprint(a.run.Plan, experiments.Options{Datasets: q.Datasets, DiskMemory: q.DiskMemory})
+		a.footprint, err = a.run.Scenario.EstimateFootprint(a.run.Plan, bench.Instruments{Datasets: q.Datasets, DiskMemory: q.DiskMemory})
 		if err != nil {
 			return a.footprint, fmt.Errorf("%s: %w", a.Name, err)
 		}

@@ -7,8 +7,8 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/engine/local"
-	"tornpage/experiments"
 	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/setting"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -20,7 +20,7 @@ func (a *Arm) rulesOutTornKills() bool { return !a.run.IsOn(setting.TornWritesKe
 
 // killTrial repeats the survey's run, and kills a server while it writes a page. On Linux, that
 // can tear a buffered write on any disk. The trial is empty if no server wrote a page.
-func (a *Arm) killTrial(survey *experiments.Result, r *host.Rand, opt experiments.Options) (Trial, error) {
+func (a *Arm) killTrial(survey *run.Result, r *host.Rand, opt run.Options) (Trial, error) {
 	syncs := pageSyncs(survey)
 	if len(syncs) == 0 {
 		return Trial{}, nil
@@ -69,8 +69,8 @@ type pageWrite struct {
 
 // findPageWrites runs a plan, and returns the page writes of the target's process to the target's
 // disk, up to the final power cut.
-func (a *Arm) findPageWrites(plan faults.Plan, survey *experiments.Result, target sim.ProtocolEvent,
-	opt experiments.Options) (writes []pageWrite, err error) {
+func (a *Arm) findPageWrites(plan faults.Plan, survey *run.Result, target sim.ProtocolEvent,
+	opt run.Options) (writes []pageWrite, err error) {
 	// The mark does not name its file, but it directly follows the trace event that does.
 	type place struct{ file, offset uint64 }
 	var last place

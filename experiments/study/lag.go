@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/study/stats"
 )
 
@@ -31,7 +31,7 @@ const (
 )
 
 // addLagMetrics summarizes the samples of replay lag, if the run has any.
-func addLagMetrics(values map[string]float64, m *experiments.Measurement) {
+func addLagMetrics(values map[string]float64, m *bench.Measurement) {
 	n := len(m.Lag)
 	if n < quarters {
 		return

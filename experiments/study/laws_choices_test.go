@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/study/internal/describe"
 )
 
@@ -59,7 +59,7 @@ func drawChoice(t *rapid.T) (settings string, factor Factor, other func(*Result)
 // The headline does not rest on a hidden choice. If a longer warm-up, another plausible memory or the checkpoint
 // cycle at full size changes an effect by a third, the study gives a range that has the other value.
 func TestLawChoices(t *testing.T) {
-	ranges, cases, datasets := 0, 0, &experiments.DatasetCache{Dir: t.TempDir(), Build: "test"}
+	ranges, cases, datasets := 0, 0, &bench.DatasetCache{Dir: t.TempDir(), Build: "test"}
 	checkLaw(t, 2, func(t *rapid.T) {
 		settings, factor, other := drawChoice(t)
 		firstSeed := rapid.Uint64Range(1, 1<<20).Draw(t, "seed")

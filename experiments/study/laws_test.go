@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/scenario"
 	"tornpage/internal/testtier"
 )
@@ -128,8 +129,8 @@ func TestLawConservation(t *testing.T) {
 		}
 		s.Scenario = variantOf(t, s.Scenario, devices.build)
 
-		var m *experiments.Measurement
-		s.Metrics = []Metric{{Key: "commits", Value: func(measured *experiments.Measurement) float64 {
+		var m *bench.Measurement
+		s.Metrics = []Metric{{Key: "commits", Value: func(measured *bench.Measurement) float64 {
 			m = measured
 			return float64(m.Commits)
 		}}}
@@ -167,7 +168,7 @@ func TestSecondLogCountsOnSlowDisk(t *testing.T) {
 
 	devices := &deviceCounter{ownLog: inOwnFile}
 	s := Study{Scenario: variantOf(t, sc, devices.build), Seeds: 1, FirstSeed: 3, Crashes: NoCrashes}
-	s.Metrics = []Metric{{Key: "logged", Value: func(m *experiments.Measurement) float64 { return float64(m.WALBytes) }}}
+	s.Metrics = []Metric{{Key: "logged", Value: func(m *bench.Measurement) float64 { return float64(m.WALBytes) }}}
 	_, err = s.AddDefaults(Settings("warmup=100ms duration=400ms wal.segment=1MiB keys=5000 clients=16 pool.pages=1024 " +
 		"checkpoint.time=100ms fpw=off disk.layout=shared disk.sync=8ms disk.mbps=20"))
 	require.NoError(t, err)

@@ -7,7 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
@@ -108,8 +109,8 @@ func (a *Arm) measuredTrials() (trials []Trial) {
 }
 
 // unprotectedWritesOf returns a run's count of the page writes that redo could not have repaired, or nil if it has none.
-func unprotectedWritesOf(r *experiments.Result) *int {
-	if m := r.Measurement; m != nil {
+func unprotectedWritesOf(r *run.Result) *int {
+	if m := bench.StatsOf(r.Stats).Measurement; m != nil {
 		if n, isCounted := m.Counters[setting.UnprotectedWrites]; isCounted {
 			return new(int(n))
 		}

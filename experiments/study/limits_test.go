@@ -15,6 +15,7 @@ import (
 	"tornpage/engine/wal"
 	"tornpage/experiments"
 	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/experiments/study/report"
@@ -97,7 +98,7 @@ func TestPolicyWithALimitOfUptime(t *testing.T) {
 
 		saved, err := faults.Parse("quiet.plan", r.Arms[1].QuietFailure.Plan)
 		require.NoError(t, err)
-		replayed, err := r.Arms[1].run.Scenario.Run(saved, experiments.Options{})
+		replayed, err := r.Arms[1].run.Scenario.Run(saved, run.Options{})
 		require.NoError(t, err)
 		assert.ErrorContains(t, replayed.Failure, "index out of range [256]")
 	})

@@ -10,7 +10,9 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"tornpage/engine/host"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/internal/plan"
@@ -57,7 +59,7 @@ type Metric struct {
 	Key        string // in JSON and CSV
 	Name, Unit string // in tables and charts; without a Name it appears in neither
 	// Value returns NaN if the run has no such figure.
-	Value func(*experiments.Measurement) float64
+	Value func(*bench.Measurement) float64
 }
 
 // The standard metrics that tables and charts show, in order.
@@ -159,8 +161,8 @@ func (p *Point) figures() figures.Point {
 }
 
 // NewPoint derives the standard metrics and any extra ones from a measured run.
-func NewPoint(r *experiments.Result, extra ...Metric) (Point, error) {
-	m, trial := r.Measurement, newTrial(r)
+func NewPoint(r *run.Result, extra ...Metric) (Point, error) {
+	m, trial := bench.StatsOf(r.Stats).Measurement, newTrial(r)
 	if m == nil || m.Duration <= 0 {
 		return Point{}, fmt.Errorf("the run ended before its measurement window: %s\n%s", trial.Problem, trial.Plan)
 	}
@@ -175,7 +177,7 @@ func NewPoint(r *experiments.Result, extra ...Metric) (Point, error) {
 }
 
 // windowPoint is the part of NewPoint that needs nothing of a run but its window.
-func windowPoint(trial Trial, m *experiments.Measurement, extra []Metric) Point {
+func windowPoint(trial Trial, m *bench.Measurement, extra []Metric) Point {
 	p := Point{Trial: trial, Metrics: standardMetrics(m), Waits: map[string]float64{}, WALCopies: figures.Copies(m)}
 	for _, metric := range extra {
 		if v := metric.Value(m); !math.IsNaN(v) && !math.IsInf(v, 0) {
@@ -183,7 +185,7 @@ func windowPoint(trial Trial, m *experiments.Measurement, extra []Metric) Point 
 		}
 	}
 	for i, waited := range m.Waits {
-		if event := host.WaitEvent(i); waited > 0 && !experiments.Idle(event) {
+		if event := host.WaitEvent(i); waited > 0 && !dbrun.Idle(event) {
 			p.Waits[host.EventName(event)] = float64(waited) / float64(m.Duration)
 		}
 	}
@@ -214,7 +216,7 @@ const perTxn, perMinute = "_per_txn", "_per_min"
 
 var snakeCase = strings.NewReplacer("-", "_", ".", "_", " ", "_")
 
-func standardMetrics(m *experiments.Measurement) map[string]float64 {
+func standardMetrics(m *bench.Measurement) map[string]float64 {
 	seconds := m.Duration.Seconds()
 	values := map[string]float64{
 		Throughput: float64(m.Commits) / seconds, Aborts: float64(m.Aborts) / seconds, Errors: float64(m.Errors) / seconds,

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
@@ -18,21 +19,21 @@ func (a *Arm) outside() bool { return isOutside(a.run.Plan) }
 
 // describePrototype adds what only a run of the user's own design has: the names of its
 // counters and histograms, and the capabilities that its wrappers lost.
-func (p *Point) describePrototype(r *experiments.Result) {
+func (p *Point) describePrototype(r *run.Result) {
 	if !isOutside(r.Plan) {
 		return
 	}
-	p.Counters = slices.DeleteFunc(slices.Sorted(maps.Keys(r.Measurement.Counters)), isBuiltInFigure)
-	p.Histograms = slices.DeleteFunc(slices.Sorted(maps.Keys(r.Measurement.Histograms)), isBuiltInFigure)
+	p.Counters = slices.DeleteFunc(slices.Sorted(maps.Keys(bench.StatsOf(r.Stats).Measurement.Counters)), isBuiltInFigure)
+	p.Histograms = slices.DeleteFunc(slices.Sorted(maps.Keys(bench.StatsOf(r.Stats).Measurement.Histograms)), isBuiltInFigure)
 
 	const remedy = "; embed host.File in the wrapper, or implement "
-	if r.Measurement.LostWriteback {
+	if bench.StatsOf(r.Stats).Measurement.LostWriteback {
 		p.Lost = append(p.Lost, "early writeback (checkpoint.flush-after), which changes disk writes and latency"+remedy+"host.Flusher")
 	}
-	if r.Measurement.LostPrefetch {
+	if bench.StatsOf(r.Stats).Measurement.LostPrefetch {
 		p.Lost = append(p.Lost, "prefetching in recovery (redo.prefetch), which changes recovery time"+remedy+"host.Adviser")
 	}
-	if r.Measurement.LostStorageMethods {
+	if bench.StatsOf(r.Stats).Measurement.LostStorageMethods {
 		p.Lost = append(p.Lost, "the storage's methods Stats and Checkpoint, which end the bulk load "+
 			"and start the first checkpoint cycle; embed the storage in the wrapper, or forward both")
 	}

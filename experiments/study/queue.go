@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
@@ -31,7 +31,7 @@ type Options struct {
 	// goes to temporary files. 0: 512 MiB.
 	DiskMemory int64
 	// Datasets, if set, supplies the bulk loads, for example from earlier invocations.
-	Datasets *experiments.DatasetCache
+	Datasets *bench.DatasetCache
 	// Journal, if set, stores finished runs under their plans and supplies them again.
 	Journal *compare.Journal
 	// Done, if set, is called after each run, never concurrently.
@@ -69,7 +69,7 @@ type queue struct {
 }
 
 func newQueue(d *description, opt Options) *queue {
-	opt.Datasets = cmp.Or(opt.Datasets, &experiments.DatasetCache{})
+	opt.Datasets = cmp.Or(opt.Datasets, &bench.DatasetCache{})
 	return &queue{Options: opt, study: d}
 }
 

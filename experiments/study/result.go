@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
 	"tornpage/experiments/study/internal/pilot"
@@ -92,7 +92,7 @@ type Arm struct {
 	levels    []int // by factor
 	server    describe.Server
 	run       plan.Run
-	footprint experiments.Footprint // of one point
+	footprint bench.Footprint // of one point
 	trials    []Trial
 	noTrials  string // the warning that says why there are none
 	estimate  *pilot.Estimate

@@ -11,7 +11,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/describe"
@@ -204,7 +204,7 @@ func (a *Arm) trialPlan(seed uint64) faults.Plan {
 func outcomeOf(check, scenarioName string) Outcome {
 	_, workload, _ := strings.Cut(scenarioName, "/")
 	sc, err := experiments.Find("local/" + workload)
-	builtIn := err == nil && !runner.DefaultCatalog().IsRegistered(sc)
+	builtIn := err == nil && !experiments.Catalog().IsRegistered(sc)
 	switch class := run.LookUpCheck(check).Class; {
 	case class == run.Availability:
 		return Refused
@@ -215,8 +215,8 @@ func outcomeOf(check, scenarioName string) Outcome {
 }
 
 // newTrial classifies a finished run.
-func newTrial(r *experiments.Result) Trial {
-	t := Trial{Seed: r.Plan.Seed, Plan: (&experiments.Measured{Result: r}).Expecting().String(), Hash: fmt.Sprintf("%016x", r.Hash), Outcome: Intact}
+func newTrial(r *run.Result) Trial {
+	t := Trial{Seed: r.Plan.Seed, Plan: (&run.Traced{Result: r}).Expecting().String(), Hash: fmt.Sprintf("%016x", r.Hash), Outcome: Intact}
 	t.TornPages, t.UnprotectedWrites = int(r.Struck["torn-page"]), unprotectedWritesOf(r)
 	for _, c := range r.Crashes {
 		for _, f := range c.Files {
@@ -232,7 +232,7 @@ func newTrial(r *experiments.Result) Trial {
 		}
 	}
 	switch {
-	case r.Green() && r.Rollbacks.Commits() > 0:
+	case r.Green() && bench.StatsOf(r.Stats).Rollbacks.Commits() > 0:
 		t.Outcome = RolledBack
 	case r.Green() && t.tore():
 		t.Outcome = Repaired

@@ -3,7 +3,7 @@ package study
 import (
 	"math"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/faults"
 )
@@ -50,7 +50,7 @@ func (s *Server) metrics() []Metric {
 	return []Metric{{Key: CommitMean, Value: meanCommitLatency}}
 }
 
-func meanCommitLatency(m *experiments.Measurement) float64 {
+func meanCommitLatency(m *bench.Measurement) float64 {
 	if m.CommitLatency.TotalCount() == 0 {
 		return math.NaN()
 	}

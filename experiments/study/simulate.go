@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 
-	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/alternatives"
@@ -20,8 +20,8 @@ import (
 	"tornpage/faults"
 )
 
-func (q *queue) simulatorOptions(ctx context.Context) experiments.Options {
-	return experiments.Options{Context: ctx, Datasets: q.Datasets, DiskMemory: q.DiskMemory}
+func (q *queue) simulatorOptions(ctx context.Context) run.Options {
+	return run.Options{Context: ctx, System: bench.Instruments{Datasets: q.Datasets, DiskMemory: q.DiskMemory}}
 }
 
 // surveyServer gives a server the load that short runs show.

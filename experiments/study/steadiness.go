@@ -8,7 +8,7 @@ import (
 
 	"gonum.org/v1/gonum/stat"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/describe"
 )
@@ -32,7 +32,7 @@ var steadinessMetrics = []Metric{
 const cycleParts = 10
 
 // addSteadinessMetrics adds nothing if the time series is too coarse to show the parts of a cycle.
-func addSteadinessMetrics(values map[string]float64, m *experiments.Measurement) {
+func addSteadinessMetrics(values map[string]float64, m *bench.Measurement) {
 	bounds := cycleBounds(m)
 	cycles := len(bounds) - 1
 	if m.Commits == 0 || len(m.Series) < cycles*cycleParts {
@@ -78,7 +78,7 @@ func (r *Result) checkpointDip() string {
 }
 
 // checkpointTimes returns when checkpoints began, including the one that opened the window.
-func checkpointTimes(m *experiments.Measurement) []time.Duration {
+func checkpointTimes(m *bench.Measurement) []time.Duration {
 	if m.WholeCycles && len(m.CheckpointStarts) > 0 {
 		return slices.Compact(append([]time.Duration{0}, m.CheckpointStarts...))
 	}
@@ -86,7 +86,7 @@ func checkpointTimes(m *experiments.Measurement) []time.Duration {
 }
 
 // cycleBounds returns the ends of the window's whole checkpoint cycles, or else of the window.
-func cycleBounds(m *experiments.Measurement) []time.Duration {
+func cycleBounds(m *bench.Measurement) []time.Duration {
 	if starts := checkpointTimes(m); len(starts) > 1 {
 		return starts
 	}
@@ -94,7 +94,7 @@ func cycleBounds(m *experiments.Measurement) []time.Duration {
 }
 
 // commitsBetween assumes that the commits of each interval of the series are spread evenly.
-func commitsBetween(m *experiments.Measurement, from, to time.Duration) (commits float64) {
+func commitsBetween(m *bench.Measurement, from, to time.Duration) (commits float64) {
 	for _, in := range m.Series {
 		if overlap := min(to, in.To) - max(from, in.From); overlap > 0 {
 			commits += float64(in.Commits) * float64(overlap) / float64(in.To-in.From)

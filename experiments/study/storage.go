@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tornpage/engine/page"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/scenario/protection"
@@ -24,7 +24,7 @@ const (
 )
 
 // addStorageFigures adds replay lag, steadiness and device writes to a point.
-func (p *Point) addStorageFigures(m *experiments.Measurement) {
+func (p *Point) addStorageFigures(m *bench.Measurement) {
 	addLagMetrics(p.Metrics, m)
 	addSteadinessMetrics(p.Metrics, m)
 	if m.Commits > 0 {

@@ -14,9 +14,9 @@ import (
 )
 
 // measurementOf returns a second of 100 intervals.
-func measurementOf(commits func(step int) uint64, lag func(step int) time.Duration) *experiments.Measurement {
+func measurementOf(commits func(step int) uint64, lag func(step int) time.Duration) *bench.Measurement {
 	const step = 10 * time.Millisecond
-	m := &experiments.Measurement{Duration: time.Second}
+	m := &bench.Measurement{Duration: time.Second}
 	for i := range 100 {
 		from := time.Duration(i) * step
 		m.Commits += commits(i)

@@ -13,7 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/design/local"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study"
 	"tornpage/experiments/study/compare"
@@ -29,7 +31,7 @@ func small(t *testing.T, factors ...study.Factor) study.Study {
 		Settings: study.Settings("keys=2000 clients=2 pool.pages=128 redo.pages=128 wal.segment=1MiB warmup=1ms duration=20ms")}
 }
 
-func run(t *testing.T, s study.Study, opt study.Options) *study.Result {
+func runStudy(t *testing.T, s study.Study, opt study.Options) *study.Result {
 	r, err := s.Run(t.Context(), opt)
 	require.NoError(t, err)
 	return r
@@ -42,7 +44,7 @@ func asJSON(t *testing.T, r *study.Result) string {
 }
 
 func TestPointsArePairedAndReplay(t *testing.T) {
-	r := run(t, small(t, study.Vary("full_page_writes", "on", "off")), study.Options{})
+	r := runStudy(t, small(t, study.Vary("full_page_writes", "on", "off")), study.Options{})
 	require.Empty(t, r.Warnings)
 	require.False(t, r.Failed())
 	require.Nil(t, r.Arm("on").Metrics[study.WALBytes].Difference)
@@ -52,7 +54,7 @@ func TestPointsArePairedAndReplay(t *testing.T) {
 	point := r.Arm("off").Points[1]
 	plan, err := faults.Parse("point", point.Plan)
 	require.NoError(t, err)
-	result, err := experiments.Run(plan, experiments.Options{})
+	result, err := experiments.Run(plan, run.Options{})
 	require.NoError(t, err)
 	replayed, err := study.NewPoint(result)
 	require.NoError(t, err)
@@ -76,13 +78,13 @@ func TestInterruptAndResume(t *testing.T) {
 	require.Equal(t, []string{"the study is incomplete: 1 of 6 runs finished"}, partial.Warnings)
 	require.NoError(t, partial.WriteHTML(&bytes.Buffer{}, ""))
 	require.NoError(t, partial.WriteCSV(&bytes.Buffer{}))
-	require.Equal(t, asJSON(t, run(t, s, study.Options{Workers: 3})), asJSON(t, run(t, s, study.Options{Workers: 1, Journal: open()})))
+	require.Equal(t, asJSON(t, runStudy(t, s, study.Options{Workers: 3})), asJSON(t, runStudy(t, s, study.Options{Workers: 1, Journal: open()})))
 }
 
 func TestCrashOutcomes(t *testing.T) {
 	s := small(t, study.Vary("fpw", "on", "off"), study.Vary("checksums", "on", "off"))
 	s.Seeds, s.Crashes, s.Settings = 1, 3, study.Settings("keys=200 pool.pages=12 redo.pages=16 wal.segment=64KiB checkpoint.time=1h warmup=0s duration=5ms")
-	r := run(t, s, study.Options{})
+	r := runStudy(t, s, study.Options{})
 	require.Empty(t, r.Arm("on", "off").Risk.Failures)
 	require.Positive(t, r.Arm("on", "on").Risk.Outcomes[study.Repaired].Count)
 	require.Positive(t, r.Arm("off", "on").Risk.Outcomes[study.Refused].Count)
@@ -101,8 +103,8 @@ func TestUnregisteredDesign(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, 2*(2+study.DefaultCrashes), s.Runs(), "an outside design gets crash trials")
 	s.Seeds, s.Crashes = 1, 1
-	s.Metrics = []study.Metric{{Key: "commits", Value: func(m *experiments.Measurement) float64 { return float64(m.Commits) }}}
-	r := run(t, s, study.Options{})
+	s.Metrics = []study.Metric{{Key: "commits", Value: func(m *bench.Measurement) float64 { return float64(m.Commits) }}}
+	r := runStudy(t, s, study.Options{})
 	require.Positive(t, r.Arms[1].Metrics["commits"].Median)
 	require.Len(t, r.Warnings, 1)
 	require.Contains(t, r.Warnings[0], "varying unused changed nothing")
@@ -119,7 +121,7 @@ func TestDataTooLargeForCrashTrials(t *testing.T) {
 	t.Chdir(dir)
 	sc, err := experiments.Find("local/sql")
 	require.NoError(t, err)
-	r := run(t, study.Study{Scenario: sc, Factors: []study.Factor{study.Vary("fpw", "on", "off")}, Seeds: 1, Crashes: 2,
+	r := runStudy(t, study.Study{Scenario: sc, Factors: []study.Factor{study.Vary("fpw", "on", "off")}, Seeds: 1, Crashes: 2,
 		Settings: study.Settings("sql.init=init.sql sql.script=script.sql warmup=0s duration=20ms")}, study.Options{})
 	require.True(t, r.Complete)
 	require.Contains(t, strings.Join(r.Warnings, "\n"), "no crash trials, because the data is too large")
@@ -129,7 +131,7 @@ func TestDataTooLargeForCrashTrials(t *testing.T) {
 func TestSummary(t *testing.T) {
 	s := small(t, study.Vary("fpw", "on", "off"))
 	require.Equal(t, 4, s.Runs(), "Go callers get no crash trials that they did not ask for")
-	r := run(t, s, study.Options{})
+	r := runStudy(t, s, study.Options{})
 	summary := strings.Join(r.Summary, "\n")
 	require.Regexp(t, `^Compared with fpw=on, fpw=off .*lowers WAL by [\d.]+% \(from [\d,]+ to \d+ bytes/txn\)`, summary)
 	require.Contains(t, summary, "\nBottleneck: ")
@@ -150,7 +152,7 @@ func TestOutputsKeepLabelsAsText(t *testing.T) {
 	steps, err := study.ParseFaults("at 5ms for 5ms pause db")
 	require.NoError(t, err)
 	s := small(t, study.Factor{Name: "case", Levels: []study.Level{{Label: "=1+1"}, {Label: "<b>a/b c", Faults: steps}}})
-	r := run(t, s, study.Options{})
+	r := runStudy(t, s, study.Options{})
 	var html, table, bench strings.Builder
 	require.NoError(t, r.WriteHTML(&html, ""))
 	require.NotContains(t, html.String(), "<b>a")
@@ -198,7 +200,7 @@ func TestQuorumOpensOnASlowLink(t *testing.T) {
 	testtier.FullOnly(t)
 	s := study.Study{Seeds: 1, Settings: study.Settings("design=quorum workload=sysbench keys=20000 clients=1 " +
 		"net.mbit=200 net.cross=4ms warmup=0s duration=100ms")}
-	r := run(t, s, study.Options{})
+	r := runStudy(t, s, study.Options{})
 	require.False(t, r.Failed(), r.Warnings)
 	require.Less(t, r.Arms[0].Metrics[study.Recovery].Median, 1000.0)
 }
@@ -208,7 +210,7 @@ func TestAFewCommitsShowNoDifference(t *testing.T) {
 	s := study.Study{Seeds: 2, Crashes: study.NoCrashes, Factors: []study.Factor{study.Vary("cores", "0.5", "4")},
 		Settings: study.Settings("design=mirrored workload=tpcb keys=20000 clients=4 warmup=100ms duration=400ms pool.pages=1024 " +
 			"wal.segment=1MiB checkpoint.time=250ms disk.sync=8ms disk.mbps=20 disk.iops=3000 net.cross=4ms net.mbit=200")}
-	r := run(t, s, study.Options{})
+	r := runStudy(t, s, study.Options{})
 	require.NotRegexp(t, "(lowers|raises) throughput", r.Summary[0])
 	require.Contains(t, strings.Join(r.Warnings, "\n"), "give a longer --duration")
 }

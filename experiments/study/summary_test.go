@@ -10,6 +10,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/experiments/study/stats"
@@ -39,7 +40,7 @@ func TestOnlyWrongDataIsCorrupt(t *testing.T) {
 		{"local/mine", []string{"my-invariant"}, Corrupt},
 		{"local/mine", []string{"synced"}, RuleBroken},
 	} {
-		r := &experiments.Result{Plan: faults.Plan{Scenario: c.scenario}}
+		r := &run.Result{Plan: faults.Plan{Scenario: c.scenario}}
 		for _, check := range c.broken {
 			r.Verdicts = append(r.Verdicts, checkers.Verdict{Check: check, Result: checkers.Broken})
 		}
@@ -51,7 +52,7 @@ func TestTrialCountsTornPagesAsRunDoes(t *testing.T) {
 	for _, design := range []string{"local", "mirrored", "lake"} {
 		tears := 0
 		for seed := range uint64(4) {
-			m, err := experiments.Measure(faults.Plan{Scenario: design + "/register", Seed: seed}, experiments.Options{})
+			m, err := experiments.Trace(faults.Plan{Scenario: design + "/register", Seed: seed}, run.Options{})
 			require.NoError(t, err)
 			trial := newTrial(m.Result)
 			require.EqualValues(t, m.Torn, trial.TornPages, design)

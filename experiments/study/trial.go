@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"tornpage/engine/host"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -19,7 +20,7 @@ import (
 // has not tested the protection, and is repeated with a further power cut that is aimed.
 // If the data survives, the trial is repeated with a kill during a page write.
 func (a *Arm) crashTrial(ctx context.Context, plan faults.Plan, reuse *sim.Reuse) (Trial, error) {
-	survey, err := a.run.Scenario.Run(plan, experiments.Options{Context: ctx, Reuse: reuse, RecordSyncs: true})
+	survey, err := a.run.Scenario.Run(plan, run.Options{Context: ctx, Reuse: reuse, RecordSyncs: true})
 	if err = cmp.Or(ctx.Err(), err); err != nil {
 		return Trial{}, fmt.Errorf("crash trial: %w", err)
 	}
@@ -30,7 +31,7 @@ func (a *Arm) crashTrial(ctx context.Context, plan faults.Plan, reuse *sim.Reuse
 		if !ok {
 			break
 		}
-		result, err := a.run.Scenario.Run(aimed, experiments.Options{Context: ctx, Reuse: reuse})
+		result, err := a.run.Scenario.Run(aimed, run.Options{Context: ctx, Reuse: reuse})
 		if err = cmp.Or(ctx.Err(), err); err != nil {
 			return Trial{}, fmt.Errorf("aimed crash trial: %w", err)
 		}
@@ -40,7 +41,7 @@ func (a *Arm) crashTrial(ctx context.Context, plan faults.Plan, reuse *sim.Reuse
 		return trial, nil
 	}
 
-	killed, err := a.killTrial(survey, &aims, experiments.Options{Context: ctx, Reuse: reuse})
+	killed, err := a.killTrial(survey, &aims, run.Options{Context: ctx, Reuse: reuse})
 	if err = cmp.Or(ctx.Err(), err); err != nil {
 		return Trial{}, fmt.Errorf("crash trial with a kill: %w", err)
 	}
@@ -56,18 +57,18 @@ func (a *Arm) overwritesPages() bool { return a.run.WritesPages() || a.outside()
 
 // aimedAttempts returns how often a trial is repeated at most. Many syncs of a relation file
 // find it clean, and runs of the local storage are cheap.
-func aimedAttempts(survey *experiments.Result) int {
+func aimedAttempts(survey *run.Result) int {
 	if usesLocalStorage(survey) {
 		return 3
 	}
 	return 1
 }
 
-func usesLocalStorage(r *experiments.Result) bool { return r.Local.Checkpoints > 0 }
+func usesLocalStorage(r *run.Result) bool { return bench.StatsOf(r.Stats).Local.Checkpoints > 0 }
 
 // aimPowerCut adds a power cut just before a server syncs pages, when the most of them are
 // in flight. survey is the run of the plan as it is. ok is false if that synced no pages.
-func aimPowerCut(plan faults.Plan, survey *experiments.Result, r *host.Rand) (aimed faults.Plan, ok bool) {
+func aimPowerCut(plan faults.Plan, survey *run.Result, r *host.Rand) (aimed faults.Plan, ok bool) {
 	syncs := pageSyncs(survey)
 	if len(syncs) == 0 {
 		return plan, false
@@ -84,7 +85,7 @@ func aimPowerCut(plan faults.Plan, survey *experiments.Result, r *host.Rand) (ai
 }
 
 // pageSyncs returns the run's syncs of files that hold pages.
-func pageSyncs(survey *experiments.Result) []sim.ProtocolEvent {
+func pageSyncs(survey *run.Result) []sim.ProtocolEvent {
 	return slices.DeleteFunc(slices.Clone(survey.Syncs), func(e sim.ProtocolEvent) bool {
 		_, file, _ := strings.Cut(e.Mark, "/")
 		return file == "" || !testsProtection(survey, e.Disk, file)
@@ -93,7 +94,7 @@ func pageSyncs(survey *experiments.Result) []sim.ProtocolEvent {
 
 // testsProtection reports whether a torn write to a file tests a design's protection. One to the
 // WAL, or to a file beside the relations such as a double-write buffer, does not.
-func testsProtection(r *experiments.Result, disk, file string) bool {
+func testsProtection(r *run.Result, disk, file string) bool {
 	if usesLocalStorage(r) && disk == "data" {
 		return strings.HasPrefix(file, "rel") // the mark of a sync leaves out the relation's number
 	}

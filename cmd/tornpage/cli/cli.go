@@ -40,7 +40,7 @@ type Extensions struct {
 	Designs []scenario.Design
 	// Workloads run on every design that supports them.
 	Workloads []scenario.Workload
-	// Tests holds scenarios of kvtest or simtest. To replay the plans and bundles
+	// Tests holds scenarios of kvtest. To replay the plans and bundles
 	// of a Go test, use that test's name as the key, such as "TestStore".
 	Tests map[string]kvtest.Scenario
 }
@@ -68,7 +68,11 @@ func (x Extensions) register() error {
 	program.SetExtended()
 	var tests []experiments.Scenario
 	for _, name := range slices.Sorted(maps.Keys(x.Tests)) {
-		sc, err := x.Tests[name].Build(name)
+		spec, err := x.Tests[name].Spec(name)
+		if err != nil {
+			return fmt.Errorf("test %s: %w", name, err)
+		}
+		sc, err := experiments.Catalog().Custom(spec)
 		if err != nil {
 			return fmt.Errorf("test %s: %w", name, err)
 		}

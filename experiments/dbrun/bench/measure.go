@@ -60,7 +60,7 @@ const (
 )
 
 // Measure builds x as a measured run.
-func Measure(x *dbrun.Run, opt Options) error {
+func Measure(x *dbrun.Run, opt Instruments) error {
 	if x.Settings.Soak {
 		return errors.New("scenario: soak and measure exclude each other; set duration for a long benchmark run")
 	}

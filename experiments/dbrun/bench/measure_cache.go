@@ -63,7 +63,7 @@ func (c *DatasetCache) fetch(ctx context.Context, s *dbrun.Spec, p faults.Plan, 
 			c.warn(fmt.Sprintf("repeating a cached bulk load: %v", err))
 		}
 	}
-	data, err := bulkLoad(ctx, s, p, Options{DiskMemory: diskMemory, Datasets: c})
+	data, err := bulkLoad(ctx, s, p, Instruments{DiskMemory: diskMemory, Datasets: c})
 	if err != nil || !c.persistent() {
 		return data, err
 	}

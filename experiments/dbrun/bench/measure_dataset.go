@@ -164,7 +164,7 @@ func (m *meter) loadPlan() faults.Plan {
 const settleTime = 3 * time.Second
 
 // bulkLoad loads the tables in a world of its own.
-func bulkLoad(ctx context.Context, s *dbrun.Spec, p faults.Plan, opt Options) (*dataset, error) {
+func bulkLoad(ctx context.Context, s *dbrun.Spec, p faults.Plan, opt Instruments) (*dataset, error) {
 	x, err := dbrun.New(s, p, dbrun.Options{Options: run.Options{Context: ctx}}, scenario.Checked)
 	if err == nil {
 		err = Measure(x, opt)

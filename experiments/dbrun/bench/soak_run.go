@@ -82,7 +82,7 @@ type longRun struct {
 }
 
 // Soak builds x as a long run.
-func Soak(x *dbrun.Run, opt Options) error {
+func Soak(x *dbrun.Run, opt Instruments) error {
 	l := &longRun{baseMode: baseMode{dbrun.BaseMode{Run: x}, opt}, sight: oracle.NewSight()}
 	if err := l.build(l, l); err != nil {
 		return err

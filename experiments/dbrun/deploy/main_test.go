@@ -8,7 +8,6 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/deploy"
-	"tornpage/experiments/dbrun/runner"
 	"tornpage/faults"
 )
 
@@ -16,7 +15,7 @@ import (
 
 // TestMain makes the test program a process of what the tests deploy.
 func TestMain(m *testing.M) {
-	deploy.Builtin = runner.DefaultCatalog().BuildReal
+	deploy.Builtin = experiments.Catalog().BuildReal
 	if handled, code := deploy.RunChild(deploy.Builtin); handled {
 		os.Exit(code)
 	}

@@ -1,13 +1,11 @@
 package runner
 
 import (
-	"fmt"
 	"math"
 	"reflect"
 	"slices"
 
 	"tornpage/experiments/harness/setting"
-	"tornpage/experiments/harness/userrun"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -35,35 +33,19 @@ type Catalog struct {
 	Find func(name string) (Scenario, error)
 }
 
-// DefaultCatalog serves scenarios that were given no catalog: the zero Scenario and those of
-// Custom. It has only the common settings, unless the program links the built-in designs.
-// Their registry replaces it, because released versions accept every built-in setting there.
-var DefaultCatalog = func() *Catalog { return &commonCatalog }
-
-func init() {
-	userrun.DatabaseSettings = func() []scenario.Setting {
-		return slices.Concat(DefaultCatalog().Settings, scenario.DeclareFields(DefaultCatalog().Readers...))
+// NewCatalog returns a catalog with only the common settings. The caller sets Find.
+func NewCatalog() *Catalog {
+	return &Catalog{
+		Settings:     scenario.Universal(),
+		Readers:      []func(*scenario.Values, *Settings){scenario.ReadSettings},
+		Memory:       func() int64 { return math.MaxInt64 },
+		HasDesign:    func(string) bool { return false },
+		IsRegistered: func(Scenario) bool { return false },
 	}
 }
 
-var commonCatalog = Catalog{
-	Settings:     scenario.Universal(),
-	Readers:      []func(*scenario.Values, *Settings){scenario.ReadSettings},
-	Memory:       func() int64 { return math.MaxInt64 },
-	HasDesign:    func(string) bool { return false },
-	IsRegistered: func(Scenario) bool { return false },
-	Find: func(name string) (Scenario, error) {
-		return Scenario{}, fmt.Errorf("no scenario is named %q in this program", name)
-	},
-}
-
-// CatalogOf returns a scenario's catalog.
-func CatalogOf(s Scenario) *Catalog {
-	if s.catalog == nil {
-		return DefaultCatalog()
-	}
-	return s.catalog
-}
+// Catalog returns the catalog that composed the scenario.
+func (s Scenario) Catalog() *Catalog { return s.catalog }
 
 // Accept adds the settings that the catalog lacks.
 func (c *Catalog) Accept(settings []scenario.Setting) {
@@ -105,11 +87,5 @@ func (c *Catalog) sameSettings(a, b faults.Plan) bool {
 	return firstErr == nil && secondErr == nil && reflect.DeepEqual(first, second)
 }
 
-// Builtin marks a scenario as one of this project's.
-func Builtin(s Scenario) Scenario {
-	s.builtin = true
-	return s
-}
-
-// IsBuiltin reports whether a scenario comes from Builtin.
-func IsBuiltin(s Scenario) bool { return s.builtin }
+// Empty returns a scenario without a design, which accepts the settings and aliases of the whole catalog.
+func (c *Catalog) Empty() Scenario { return Scenario{catalog: c} }

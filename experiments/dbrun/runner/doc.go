@@ -1,11 +1,7 @@
-// Package runner has the types that package experiments exports, which documents their promises.
-//
-// Those types show the database: a Scenario has a Design, and a Result has the engine's counters.
-// The packages run, search and triage must not link the database, so they have plain types of
-// their own, and this package converts between the two. It also composes a design and a workload
-// into a Scenario, and chooses the kind of run for a plan.
+// Package runner composes a design and a workload into a Scenario, and chooses the kind of run for a plan.
+// Scenario.Harness gives it to the packages that search, shrink and explain.
 //
 // It imports no design, workload or registry: what a scenario knows of those is its Catalog.
 //
-// Reading route: scenario.go, start.go, result.go; settings.go and tuner.go; custom.go; search.go.
+// Reading route: scenario.go, start.go; settings.go and tuner.go; custom.go.
 package runner

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"tornpage/checkers"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -17,7 +18,7 @@ const downtime = 5 * time.Millisecond
 // EveryEvent crashes a machine directly after each event of a run, from first
 // to last, and again at a drawn event of the recovery that follows. visit gets
 // each result, until it returns false. The plan's own steps stay.
-func (c *Catalog) EveryEvent(p faults.Plan, machine string, first, last uint64, visit func(*Result) bool) error {
+func (c *Catalog) EveryEvent(p faults.Plan, machine string, first, last uint64, visit func(*run.Result) bool) error {
 	sc, err := c.Find(p.Scenario)
 	if err != nil {
 		return err
@@ -26,7 +27,7 @@ func (c *Catalog) EveryEvent(p faults.Plan, machine string, first, last uint64, 
 	for n := first; n <= last; n++ {
 		once := p.WithSteps(append([]faults.Step{crashAfter(n, machine)}, p.Steps...))
 		recovery := window{machine: machine}
-		r, err := sc.Run(once, Options{Checker: checker, Trace: recovery.see})
+		r, err := sc.Run(once, run.Options{Checker: checker, Trace: recovery.see})
 		if err != nil {
 			return err
 		}
@@ -39,7 +40,7 @@ func (c *Catalog) EveryEvent(p faults.Plan, machine string, first, last uint64, 
 		d := draw.New(p.Seed, "every event", machine)
 		again := recovery.from + 1 + (d.Uint64()+n*7919)%(recovery.to-recovery.from)
 		twice := once.WithSteps(append([]faults.Step{once.Steps[0], crashAfter(again, machine)}, p.Steps...))
-		if r, err = sc.Run(twice, Options{Checker: checker}); err != nil {
+		if r, err = sc.Run(twice, run.Options{Checker: checker}); err != nil {
 			return err
 		}
 		if !visit(r) {

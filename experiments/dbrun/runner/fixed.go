@@ -4,6 +4,7 @@ import (
 	"tornpage/engine"
 	"tornpage/engine/host"
 	"tornpage/engine/local"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -30,8 +31,8 @@ func (c *Catalog) Fixed(f FixedScenario) Scenario {
 
 // Inspect is Scenario.Run that calls attach once the world exists and the plan's faults are
 // scheduled. stats returns the counters of the current writer's local storage.
-func Inspect(s Scenario, p faults.Plan, opt Options, attach func(w *sim.World, stats func() local.Stats)) (*Result, error) {
-	x, err := s.start(p, opt.core(), opt)
+func Inspect(s Scenario, p faults.Plan, opt run.Options, attach func(w *sim.World, stats func() local.Stats)) (*run.Result, error) {
+	x, err := s.start(p, opt)
 	if err == nil {
 		err = x.CreateWorld()
 	}
@@ -39,5 +40,5 @@ func Inspect(s Scenario, p faults.Plan, opt Options, attach func(w *sim.World, s
 		return nil, err
 	}
 	attach(x.World, func() local.Stats { return x.Storage.Stats() })
-	return resultOf(x.Complete()), nil
+	return x.Complete(), nil
 }

@@ -65,9 +65,13 @@ func (s Scenario) guaranteeNames(p faults.Plan) (promised, demanded []string) {
 	return promised, demanded
 }
 
-// Judge says what the run shows about one guarantee, which the design must declare or the plan demand. The
-// verdict is that of a check that found a violation. Otherwise it counts what tested the guarantee, which may be nothing.
-func (m *Measured) Judge(g scenario.Guarantees) checkers.Verdict { return dbrun.Judge(TracedOf(m), g) }
+// demandsOf is the database's run.Scenario.Demands.
+func demandsOf(p faults.Plan) (all []run.Demand) {
+	for _, g := range scenario.ReadDemand(scenario.NewValues(p, nil)).List() {
+		all = append(all, run.Demand{Name: g.String(), Judge: func(t *run.Traced) checkers.Verdict { return dbrun.Judge(t, g) }})
+	}
+	return all
+}
 
 // singleVariants is the database's run.Wording.Variants.
 func (s Scenario) singleVariants() (all []run.Variant) {

@@ -26,7 +26,7 @@ func (s Scenario) indexed() Scenario {
 	w := s.workload
 	w.Requires |= scenario.ComputeFeatures
 	w.Params = append(slices.Clip(w.Params), faults.Vary("ops", "160"), faults.Vary(indexedTable.Key, indexedTable.Value))
-	withTables, err := CatalogOf(s).Compose(s.Name, s.design, w)
+	withTables, err := s.catalog.Compose(s.Name, s.design, w)
 	if err != nil {
 		return s // it has composed with the thin table, so this does not happen
 	}
@@ -56,5 +56,5 @@ func (s Scenario) drawTable(seed uint64, c run.Overrides) (run.Scenario, bool) {
 	if !isDrawn && !slices.Contains(c.Values, indexedTable) {
 		return run.Scenario{}, false
 	}
-	return Core(s.indexed()), true
+	return s.indexed().Harness(), true
 }

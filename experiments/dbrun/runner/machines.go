@@ -18,7 +18,7 @@ type MachineNames struct {
 
 // Machines returns the machines of a plan's world without running it. It leaves out those of the audit and the operator.
 func (s Scenario) Machines(p faults.Plan) (machines []MachineNames, err error) {
-	x, err := Core(s).Open(p, run.Options{})
+	x, err := s.Harness().Open(p, run.Options{})
 	if err != nil {
 		return nil, err
 	}

@@ -52,7 +52,7 @@ func (s Scenario) otherMarks() []string {
 		component, _, _ := strings.Cut(mark, ".")
 		runs[component] = true
 	}
-	return slices.DeleteFunc(slices.Clone(CatalogOf(s).Marks), func(mark string) bool {
+	return slices.DeleteFunc(slices.Clone(s.catalog.Marks), func(mark string) bool {
 		component, _, _ := strings.Cut(mark, ".")
 		return !runs[component] || slices.Contains(listed, mark)
 	})

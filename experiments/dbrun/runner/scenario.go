@@ -24,7 +24,7 @@ type Scenario struct {
 	// Space is what seeds draw plans from.
 	Space faults.Space
 
-	catalog  *Catalog // nil: DefaultCatalog
+	catalog  *Catalog
 	design   scenario.Design
 	workload scenario.Workload
 	// steps, if any, stand in every plan in place of the swarm's.
@@ -40,8 +40,7 @@ type Scenario struct {
 	must     []string
 	disabled map[faults.KV][]string // scenario.Faults.DisabledMarks
 	// custom is set where the engine is not this project's.
-	custom  *customServers
-	builtin bool // the program's own tests show that it is deterministic
+	custom *customServers
 	// clientName and serve come from a FixedScenario.
 	clientName string
 	serve      func(host.Machine, engine.Storage)
@@ -56,7 +55,7 @@ func (s Scenario) Workload() scenario.Workload { return s.workload }
 func (s Scenario) ownEngine() bool { return s.design.Offers.Has(scenario.OwnEngine) }
 
 // Plan draws the plan of a seed.
-func (s Scenario) Plan(seed uint64) faults.Plan { return Core(s).Plan(seed) }
+func (s Scenario) Plan(seed uint64) faults.Plan { return s.Harness().Plan(seed) }
 
 // Compose returns the scenario of a design and a workload.
 func (c *Catalog) Compose(name string, d scenario.Design, w scenario.Workload) (Scenario, error) {

@@ -48,7 +48,7 @@ func (s Scenario) measuredDefaults() []faults.KV {
 // AcceptedSettings returns every setting that a plan of the scenario may contain.
 // Those of other built-in designs and workloads are accepted and ignored.
 func (s Scenario) AcceptedSettings() []scenario.Setting {
-	builtin, own := slices.Clone(CatalogOf(s).Settings), slices.Concat(s.design.Settings, s.workload.Settings)
+	builtin, own := slices.Clone(s.catalog.Settings), slices.Concat(s.design.Settings, s.workload.Settings)
 
 	// A workload that was written before register had the setting "table" may have one of its own.
 	if i, j := setting.Index(builtin, setting.TableKey), setting.Index(own, setting.TableKey); i >= 0 && j >= 0 {
@@ -139,7 +139,7 @@ func (s Scenario) readSettings(p faults.Plan) (set Settings, v *scenario.Values,
 		p = setting.WithoutConfig(p, s.design.Settings)
 	}
 	v = scenario.NewValues(s.withStress(p), s.measuredDefaults())
-	for _, read := range CatalogOf(s).Readers {
+	for _, read := range s.catalog.Readers {
 		read(v, &set)
 	}
 	return set, v, cmp.Or(v.Err(known), set.Disk.Check())
@@ -147,7 +147,7 @@ func (s Scenario) readSettings(p faults.Plan) (set Settings, v *scenario.Values,
 
 // Aliases returns the other names of AcceptedSettings, besides PostgreSQL's.
 func (s Scenario) Aliases() faults.Aliases {
-	return slices.Concat(s.design.Aliases, CatalogOf(s).Aliases)
+	return slices.Concat(s.design.Aliases, s.catalog.Aliases)
 }
 
 // NormalizeSetting translates a setting as a user typed it into one of AcceptedSettings.
@@ -193,7 +193,7 @@ func restoreWarnings(p faults.Plan) (warnings []string) {
 // neither in experiments.MarkNames nor declared by the scenario. Such a plan still runs, but
 // unless other code reaches the mark, the step never triggers.
 func (s Scenario) CheckMarks(p faults.Plan) error {
-	known := slices.Concat(CatalogOf(s).Marks, s.Must(), s.Space.Names.Marks)
+	known := slices.Concat(s.catalog.Marks, s.Must(), s.Space.Names.Marks)
 	slices.Sort(known)
 	return p.CheckMarks(slices.Compact(known))
 }

@@ -161,7 +161,7 @@ func drawEncryption(c run.Overrides, sc Scenario, seed uint64) []faults.KV {
 	if sc.relational {
 		oneIn = 64
 	}
-	builtin := CatalogOf(sc).HasDesign(sc.design.Name)
+	builtin := sc.catalog.HasDesign(sc.design.Name)
 	if r := draw.New(seed, "encryption", sc.Name); !builtin || slices.Contains(c.Fixed, "encryption") || !r.Chance(1, oneIn) {
 		return nil
 	}

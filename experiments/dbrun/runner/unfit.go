@@ -16,14 +16,14 @@ import (
 // If so, it returns those settings and a run that stalls. It names none for a wrong answer or damaged data.
 //
 // The run has failed all the same. Reruns cannot tell a value that no server could work with from a bug that depends on a size.
-func (s Scenario) UnfitSettings(ctx context.Context, p faults.Plan, keys []string) (unfit []faults.KV, failed *Measured) {
+func (s Scenario) UnfitSettings(ctx context.Context, p faults.Plan, keys []string) (unfit []faults.KV, failed *run.Traced) {
 	suspects := s.numericSettings(p, keys)
 	if len(suspects) == 0 {
 		return nil, nil
 	}
 
 	trace := func(p faults.Plan) (*run.Traced, error) {
-		return Core(s).Trace(p, run.Options{Context: ctx, SkipStatements: true})
+		return s.Harness().Trace(p, run.Options{Context: ctx, SkipStatements: true})
 	}
 	first, err := trace(p)
 	if err != nil || !first.OnlyUnavailable || first.Worst().Result != checkers.Broken { // an undecided run may only be slow
@@ -61,7 +61,7 @@ func (s Scenario) UnfitSettings(ctx context.Context, p faults.Plan, keys []strin
 		}
 	}
 
-	failed, _ = s.Measure(without(needless...), Options{Context: ctx})
+	failed, _ = s.Trace(without(needless...), run.Options{Context: ctx})
 	return unfit, failed
 }
 

@@ -28,11 +28,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/bundle"
 	"tornpage/experiments/demo"
 	"tornpage/experiments/demo/playground/internal/simulate"
 	"tornpage/experiments/demo/playground/internal/tradeoff"
 	"tornpage/experiments/demo/recording"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/internal/browsertest"
 	"tornpage/faults"
 )
@@ -114,7 +115,7 @@ func (b tab) requireNativeHash() {
 	require.Equal(b.t, "true", b.eval(`document.getElementById("error").hidden`), b.text("error"))
 	plan, err := faults.Parse("plan", b.plan())
 	require.NoError(b.t, err)
-	native, err := experiments.Run(plan, experiments.Options{})
+	native, err := experiments.Run(plan, run.Options{})
 	require.NoError(b.t, err)
 	require.Equal(b.t, fmt.Sprintf("%016x", native.Hash), b.text("hash"))
 }
@@ -362,7 +363,7 @@ func checkUntrustedText(b tab) {
 	require.NoError(b.t, err)
 	sc, err := experiments.Find(plan.Scenario)
 	require.NoError(b.t, err)
-	failure, _, err := bundle.Record(sc, plan)
+	failure, _, err := bundle.Record(sc.Harness(), plan)
 	require.NoError(b.t, err)
 	b.eval(`(() => {
 		const dataTransfer = new DataTransfer();

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
@@ -153,7 +154,7 @@ func checkPowerCuts(b tab, design string) {
 		require.NoError(b.t, err)
 		scenario, err := experiments.Find(cut.Scenario)
 		require.NoError(b.t, err)
-		result, err := scenario.Measure(cut, experiments.Options{})
+		result, err := scenario.Trace(cut, run.Options{})
 		require.NoError(b.t, err)
 		require.Equal(b.t, result.Worst().Green(), strings.Contains(b.text("step-note"), "All checks hold"))
 		b.press("#explore > summary", kb.Enter)

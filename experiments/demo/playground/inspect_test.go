@@ -14,7 +14,6 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/page"
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/demo/playground/internal/inspect"
 	"tornpage/experiments/demo/playground/internal/simulate"
 	"tornpage/experiments/demo/recording"
@@ -41,7 +40,7 @@ func inspectPlan(t testing.TB, text string) inspectedRun {
 	require.NoError(t, err)
 
 	pages := &pagehistory.History{}
-	rerun, err := runner.Core(sc).Trace(plan, run.Options{Pages: pages})
+	rerun, err := sc.Harness().Trace(plan, run.Options{Pages: pages})
 	require.NoError(t, err)
 	require.Equal(t, r.Result.Hash, rerun.Hash, "following pages changes nothing")
 	return inspectedRun{r, sc, pages}

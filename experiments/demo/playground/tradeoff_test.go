@@ -15,6 +15,7 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/demo/playground/internal/tradeoff"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/study"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -59,7 +60,7 @@ func TestTradeoffMeasurements(t *testing.T) {
 	for _, row := range rows {
 		plan, err := faults.Parse(row.Label, row.Risk.Plan)
 		require.NoError(t, err)
-		result, err := experiments.Run(plan, experiments.Options{})
+		result, err := experiments.Run(plan, run.Options{})
 		require.NoError(t, err)
 		if row.Risk.Refused+row.Risk.Corrupt == 0 {
 			assert.True(t, result.Green(), row.Label)

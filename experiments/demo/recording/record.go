@@ -9,12 +9,14 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/dbrun/oracle"
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/pagehistory"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/story"
 	"tornpage/experiments/replay/moment"
 	"tornpage/experiments/scenario"
-	"tornpage/experiments/story"
 	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/trace"
@@ -52,10 +54,10 @@ func record(sc experiments.Scenario, p faults.Plan, pages *pagehistory.History) 
 	out := &Recording{Pages: pages, Scenario: sc.Name, About: sc.About, Plan: faults.Print(p), WorkloadEnd: Never,
 		Notes: sc.Warnings(p), marks: map[markID]Series{}}
 	r := &recorder{Recording: out, wal: newWALTracker(out), inFlight: map[uint64]int{}, position: map[int64]int64{}}
-	result, err := runner.MeasurePages(sc, p, experiments.Options{MaxEvents: maxEvents, Trace: r.observeEvent, Witness: &experiments.Witness{
+	result, err := sc.Trace(p, run.Options{Pages: pages, MaxEvents: maxEvents, Trace: r.observeEvent, System: bench.Instruments{Witness: &oracle.Witness{
 		Built: r.attach, Logged: r.wal.append, Position: r.wal.observePosition, Applied: r.wal.observeReplica, Disks: r.wal,
 		Faults: func(w faults.World) faults.World { return r.faults.Watch(diskLossObserver{w, r.wal}) },
-	}}, pages)
+	}}})
 	if err != nil {
 		return nil, err
 	}
@@ -142,11 +144,11 @@ func (r *recorder) observeGauge(node, name string, value int64) {
 	r.Gauges[i].Values = append(r.Gauges[i].Values, Sample{r.env.World.Now(), value})
 }
 
-func (r *recorder) finish(m *experiments.Measured) {
+func (r *recorder) finish(m *run.Traced) {
 	r.Result, r.Hash, r.Events, r.End = m.Result, fmt.Sprintf("%016x", m.Hash), m.Events, m.Virtual
 	r.WorkloadEnd, r.measured = min(r.WorkloadEnd, r.End), m
 
-	record := runner.TracedOf(m).Record()
+	record := m.Record()
 	for _, b := range record.Boots {
 		up := &r.Node(b.Process).Up
 		up.set(b.Start.At, 1)
@@ -172,10 +174,10 @@ func (r *recorder) finish(m *experiments.Measured) {
 		r.Faults = append(r.Faults, r.describeFault(span))
 	}
 	for _, v := range slices.DeleteFunc(m.Checks(), checkers.Verdict.Vacuous) {
-		r.Verdicts = append(r.Verdicts, Verdict{v.Check, v.Result.String(), story.Rule(v.Check), v.What, v.Details})
+		r.Verdicts = append(r.Verdicts, Verdict{v.Check, v.Result.String(), story.Rule(experiments.Catalog().Empty().Harness(), v.Check), v.What, v.Details})
 	}
-	r.Porcupine, r.Statements, r.Chart = porcupineTimeline(m), m.Statements(), m.Chart()
-	r.HasLostCommits = slices.ContainsFunc(r.Statements, func(s experiments.Statement) bool { return s.Kind == narrative.LostCommits })
+	r.Porcupine, r.Statements, r.Chart = porcupineTimeline(m), m.Statements(), m.Findings().Chart()
+	r.HasLostCommits = slices.ContainsFunc(r.Statements, func(s narrative.Statement) bool { return s.Kind == narrative.LostCommits })
 	var unfired []string
 	for _, i := range m.Unfired {
 		unfired = append(unfired, m.Plan.Steps[i].Action.String())
@@ -199,7 +201,7 @@ func (r *recorder) describeFault(span moment.FaultSpan) Fault {
 }
 
 // porcupineTimeline draws the first key that a failed check names, or else the busiest key.
-func porcupineTimeline(m *experiments.Measured) string {
+func porcupineTimeline(m *run.Traced) string {
 	history := m.History.Keyed()
 	var suspects []int64
 	for _, v := range m.Checks() {

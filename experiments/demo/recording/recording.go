@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"tornpage/checkers"
-	"tornpage/experiments"
+	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/pagehistory"
+	"tornpage/experiments/harness/rerun"
+	"tornpage/experiments/harness/run"
 	"tornpage/sim"
 )
 
@@ -55,16 +57,17 @@ type Recording struct {
 
 	Verdicts []Verdict `json:"verdicts"` // worst first; without the checks that had nothing to check
 	// Porcupine is the HTML of porcupine's timeline for one group of keys, if the workload has keys.
-	Porcupine string             `json:"porcupine"`
-	Chart     *experiments.Chart `json:"chart"` // as "tornpage run" draws it; nil if no client worked
-	Notes     []string           `json:"notes"` // warnings about the plan, and what was left out
+	Porcupine string           `json:"porcupine"`
+	Chart     *narrative.Chart `json:"chart"` // as "tornpage run" draws it; nil if no client worked
+	Notes     []string         `json:"notes"` // warnings about the plan, and what was left out
 
-	Result *experiments.Result  `json:"-"`
+	Result *run.Result          `json:"-"`
 	Pages  *pagehistory.History `json:"-"` // nil unless RecordPages made the recording
 	Opened Series               `json:"-"` // when a writer had recovered, and its index in Nodes
 	// Statements says what happened, as "tornpage run" does.
-	Statements experiments.Statements `json:"-"`
-	measured   *experiments.Measured
+	Statements narrative.Statements `json:"-"`
+	measured   *run.Traced
+	reruns     *rerun.Reruns // those that found the causes, or nil
 	marks      map[markID]Series
 }
 

@@ -10,9 +10,9 @@ import (
 
 	"tornpage/engine/page"
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/harness/narrative"
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/rerun"
+	"tornpage/experiments/harness/story"
 )
 
 // Line is a sentence about a run, and where to look for what it says.
@@ -33,7 +33,7 @@ func PageKey(id page.ID) string {
 // Tell fills Story with what "tornpage run" prints. Causes need reruns, which can take many times as long as the run.
 func (r *Recording) Tell(sc experiments.Scenario, withCauses bool) {
 	if withCauses {
-		_ = r.measured.FindCauses(context.Background(), sc, 1, func() {}) // without the reruns, statements say "during"
+		r.reruns, _ = rerun.Attribute(context.Background(), sc.Harness(), r.measured, 1, func() {}) // without the reruns, statements say "during"
 	}
 	if !r.measured.Worst().Green() {
 		r.tellFailure(sc, withCauses)
@@ -53,7 +53,7 @@ func (r *Recording) Tell(sc experiments.Scenario, withCauses bool) {
 
 // tellUndoneTears explains why a page that the statements call not repaired is intact at the end.
 func (r *Recording) tellUndoneTears() {
-	for _, tear := range runner.TracedOf(r.measured).Pages().Tears {
+	for _, tear := range r.measured.Pages().Tears {
 		if tear.Undone == 0 {
 			continue
 		}
@@ -68,7 +68,7 @@ func (r *Recording) tellUndoneTears() {
 }
 
 func (r *Recording) tellFailure(sc experiments.Scenario, withCauses bool) {
-	s, err := story.Tell(sc, r.measured.Plan, story.More{NoReruns: !withCauses, Reruns: r.measured.Reruns()})
+	s, err := story.Tell(sc.Harness(), r.measured.Plan, story.More{NoReruns: !withCauses, Reruns: r.reruns})
 	if err != nil {
 		r.Story = append(r.Story, Line{Kind: "headline", Text: r.measured.Worst().What, At: r.End})
 		return
@@ -110,7 +110,7 @@ func (r *Recording) tellFailure(sc experiments.Scenario, withCauses bool) {
 
 // pointAtTear moves a line to the first tear of a page, or of any page if id is nil.
 func (r *Recording) pointAtTear(line *Line, id *page.ID) {
-	for _, tear := range runner.TracedOf(r.measured).Pages().Tears {
+	for _, tear := range r.measured.Pages().Tears {
 		if tear.IsPage && (id == nil || tear.Page == *id) {
 			line.At, line.Server, line.Page = tear.At, r.serverIn(tear.Machine, tear.At), PageKey(tear.Page)
 			return

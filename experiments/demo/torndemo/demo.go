@@ -11,6 +11,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/scenario/protection"
 	"tornpage/faults"
@@ -174,11 +175,11 @@ func runSetting(sc runner.Scenario, s *demoSetting, seed uint64) (t *tornRun, pe
 			return nil, 0, err
 		}
 	}
-	at, err := runner.CatalogOf(sc).SettingsOf(p)
+	at, err := sc.Catalog().SettingsOf(p)
 	if err != nil {
 		return nil, 0, err
 	}
-	t, err = runTorn(sc, p, runner.Options{})
+	t, err = runTorn(sc, p, run.Options{})
 	return t, at.Compute.RowsPerPage, err
 }
 

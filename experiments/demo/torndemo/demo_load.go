@@ -1,6 +1,7 @@
 package torndemo
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -57,16 +58,16 @@ func Scenario(c *runner.Catalog) runner.Scenario {
 
 // Catalog knows only the demo and its design, so that a program need not link the other designs.
 func Catalog() *runner.Catalog {
-	c := *runner.DefaultCatalog()
+	c := runner.NewCatalog()
 	c.Accept(slices.Concat(localdesign.Design().Settings, register.TornPage().Settings))
 	c.Readers = []func(*scenario.Values, *scenario.Settings){scenario.ReadSettings, localdesign.ReadSettings}
 	c.Find = func(name string) (runner.Scenario, error) {
 		if name != Name {
-			return runner.DefaultCatalog().Find(name)
+			return runner.Scenario{}, fmt.Errorf("no scenario is named %q in this program", name)
 		}
-		return Scenario(&c), nil
+		return Scenario(c), nil
 	}
-	return &c
+	return c
 }
 
 // serveCheckpoints lets a client ask for a checkpoint, as CHECKPOINT does.

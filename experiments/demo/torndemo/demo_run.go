@@ -9,6 +9,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/harness/pagehistory"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/register"
 	"tornpage/faults"
@@ -20,7 +21,7 @@ import (
 // marks: nothing of it changes the run, so that Run of its plan has the same
 // hash and verdicts.
 type tornRun struct {
-	*runner.Result
+	*run.Result
 	filled, loaded, cut, read tornTable   // the table's file at each mark
 	filledLog, loadedLog      local.Stats // of the boot that the power cut ended
 	recovery                  local.Stats // of the first boot after it, once it had redone or refused
@@ -34,7 +35,7 @@ type tornRun struct {
 type tornTable []page.Page
 
 // runTorn carries out a plan of demo/torn-page.
-func runTorn(sc runner.Scenario, p faults.Plan, opt runner.Options) (t *tornRun, err error) {
+func runTorn(sc runner.Scenario, p faults.Plan, opt run.Options) (t *tornRun, err error) {
 	t = &tornRun{file: fmt.Sprintf("rel-%d", compute.DefaultRel)}
 	opt.Trace = func(_ *sim.World, e *trace.Event) { t.pages.See(e) }
 	if t.Result, err = runner.Inspect(sc, p, opt, t.observe); err != nil {

@@ -17,7 +17,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/page"
-	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/workload/session"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -165,7 +165,7 @@ func TestDemoReplays(t *testing.T) {
 			require.NoError(t, err)
 		}
 		require.Equal(t, d.Plan, faults.Print(p), "run %d", i+1)
-		again, err := sc.Run(p, runner.Options{})
+		again, err := sc.Run(p, run.Options{})
 		require.NoError(t, err)
 		require.Equal(t, d.Hash, fmt.Sprintf("%016x", again.Hash), "run %d", i+1)
 		require.Len(t, again.Verdicts, len(d.Verdicts))

@@ -20,9 +20,9 @@ func rangeOf(trial int) uint64 { return 1_000_000 * uint64(trial+1) }
 type Hunter struct {
 	with, without process
 	survey        *survey
-	strategy      experiments.Strategy // of blind trials; nil: the default
-	cpu           time.Duration        // budget of a trial; 0: none
-	anyFailure    bool                 // see Scoring
+	strategy      search.Strategy // of blind trials; nil: the default
+	cpu           time.Duration   // budget of a trial; 0: none
+	anyFailure    bool            // see Scoring
 }
 
 // NewHunter makes a hunter from the program with the bug and the one without.
@@ -112,10 +112,10 @@ func (h *Hunter) runner(ctx context.Context, b zoo.Bug) (func(seed uint64) (zoo.
 	}
 	samples, err := h.survey.take(ctx, probed)
 	picker, strategy := newPicker(b, samples), h.strategy
-	if _, ok := strategy.(*experiments.Windows); ok || strategy == nil {
-		strategy = &experiments.Windows{} // it must survey the runs with this bug
+	if _, ok := strategy.(*search.Windows); ok || strategy == nil {
+		strategy = &search.Windows{} // it must survey the runs with this bug
 	}
-	windows, _ := strategy.(*experiments.Windows)
+	windows, _ := strategy.(*search.Windows)
 	var first uint64
 	return func(seed uint64) (zoo.Sighting, answer, error) {
 		// Each scenario takes consecutive seeds from the start of a block, as its own hunt would.
@@ -123,9 +123,9 @@ func (h *Hunter) runner(ctx context.Context, b zoo.Bug) (func(seed uint64) (zoo.
 		c := picker.next()
 		seed = first + c.seedOffset + c.runs - 1
 		o := order{Protocol: windows != nil && windows.Surveys(seed)}
-		s, a, err := h.compare(ctx, strategy.Plan(c.scenario, seed), o)
+		s, a, err := h.compare(ctx, strategy.Plan(c.scenario.Harness(), seed), o)
 		if o.Protocol {
-			windows.Observe(c.scenario, seed, a.Protocol)
+			windows.Observe(c.scenario.Harness(), seed, a.Protocol)
 		}
 		picker.record(c, a.Events, a.Probes)
 		return s, a, err

@@ -9,6 +9,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults/zoo"
 	"tornpage/internal/testtier"
 )
@@ -29,7 +31,7 @@ func TestZoo(t *testing.T) {
 	// With no bug on, the overlay changes nothing (rule Z3).
 	p, err := bugs[0].Plan(1, drawPlan)
 	require.NoError(t, err)
-	plain, err := experiments.Run(p, experiments.Options{})
+	plain, err := experiments.Run(p, run.Options{})
 	require.NoError(t, err)
 	off := process{program: Program{Path: program}}
 	a, _, err := off.ask(t.Context(), p, order{})
@@ -114,7 +116,7 @@ const almost = fading
 	require.NoError(t, err)
 	with, without, err := BuildEdit(t.Context(), root, t.TempDir(), b)
 	require.NoError(t, err)
-	scores, err := Scoring{Bugs: []zoo.Bug{b}, Trials: 1, Strategy: experiments.Swarm{}, Shrink: true, Without: without, With: func(zoo.Bug) Program { return with }}.Run(t.Context())
+	scores, err := Scoring{Bugs: []zoo.Bug{b}, Trials: 1, Strategy: search.Swarm{}, Shrink: true, Without: without, With: func(zoo.Bug) Program { return with }}.Run(t.Context())
 	require.NoError(t, err)
 	require.Zero(t, scores[0].Escaped())
 	small := scores[0].Small()

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"tornpage/experiments"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/study/compare"
 	"tornpage/faults/zoo"
 )
@@ -30,7 +30,7 @@ type Scoring struct {
 	// From is added to every seed.
 	From uint64
 	// Strategy draws the plans for bugs without hints; nil: the default.
-	Strategy experiments.Strategy
+	Strategy search.Strategy
 	// CPU, if not 0, ends a trial once its runs have taken so much CPU time.
 	CPU time.Duration
 	// AnyFailure also ends a trial at an engine assertion, a panic, a hang or exhausted

@@ -16,7 +16,8 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/invariant"
 	"tornpage/experiments"
-	"tornpage/experiments/shrink"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/shrink"
 	"tornpage/faults"
 	"tornpage/faults/zoo"
 	"tornpage/sim"
@@ -87,7 +88,7 @@ func Serve(in io.Reader, out io.Writer) error {
 		if heapBytes() > maxMemory/2 { // garbage of earlier runs must not count against this one
 			runtime.GC()
 		}
-		a, err := carryOut(p, o.Shrink, experiments.Options{MaxEvents: cmp.Or(o.MaxEvents, maxEvents), Checker: &checker, Reuse: &reuse, RecordProtocol: o.Protocol})
+		a, err := carryOut(p, o.Shrink, run.Options{MaxEvents: cmp.Or(o.MaxEvents, maxEvents), Checker: &checker, Reuse: &reuse, RecordProtocol: o.Protocol})
 		if err != nil {
 			return err
 		}
@@ -99,7 +100,7 @@ func Serve(in io.Reader, out io.Writer) error {
 	}
 }
 
-func carryOut(p faults.Plan, small bool, opt experiments.Options) (answer, error) {
+func carryOut(p faults.Plan, small bool, opt run.Options) (answer, error) {
 	if !small {
 		r, err := experiments.Run(p, opt)
 		if err != nil {
@@ -111,11 +112,11 @@ func carryOut(p faults.Plan, small bool, opt experiments.Options) (answer, error
 	if err != nil {
 		return answer{}, err
 	}
-	r, err := shrink.Shrink(sc, p, shrink.Options{})
+	r, err := shrink.Shrink(sc.Harness(), p, shrink.Options{})
 	if err != nil {
 		return answer{}, err
 	}
-	a := answerOf(r.Measured.Result)
+	a := answerOf(r.Traced.Result)
 	a.Small = &zoo.Small{Plan: faults.Print(r.Plan), Tries: r.Tries, Clients: r.Last.Clients,
 		Operations: r.Last.Operations, Faults: r.Last.Faults, Settings: r.Last.Settings, Events: r.Last.Events}
 	for _, w := range r.Without {
@@ -124,7 +125,7 @@ func carryOut(p faults.Plan, small bool, opt experiments.Options) (answer, error
 	return a, nil
 }
 
-func answerOf(r *experiments.Result) answer {
+func answerOf(r *run.Result) answer {
 	a := answer{Hash: r.Hash, Events: r.Events, Endless: r.Why == sim.TooMany, Protocol: r.Protocol}
 	if r.Failure != nil {
 		a.Failure = r.Failure.Error()

@@ -92,3 +92,12 @@ func OfShrunk(sc run.Scenario, original, shrunk faults.Plan, more story.More) (*
 	}
 	return b, m, b.Tell(sc, more)
 }
+
+// Smallest shrinks a failing plan and returns the bundle of the result, with its report.
+func Smallest(sc run.Scenario, p faults.Plan, opt shrink.Options) (*Bundle, *run.Traced, error) {
+	r, err := shrink.Shrink(sc, p, opt)
+	if err != nil {
+		return nil, nil, err
+	}
+	return OfShrunk(sc, p, r.Plan, Found(r))
+}

@@ -20,6 +20,7 @@ type Options struct {
 	Witness   *Witness
 	Pages     *pagehistory.History // if set, a traced run fills it
 	Context   context.Context      // if set, stops the run when it is cancelled; see Result.Interrupted
+	System    SystemOptions        // those that only one system has
 
 	// These are used again from run to run, by one run at a time.
 	Checker *checkers.Checker
@@ -33,6 +34,9 @@ type Options struct {
 	// original is the run that this one repeats without some steps. The clients work, and servers stay down, for as long as in that.
 	original *Traced
 }
+
+// SystemOptions are options that the harness passes on to Scenario.Start. The database's are bench.Instruments.
+type SystemOptions interface{ IsSystemOptions() }
 
 // Witness has optional callbacks for what the trace does not show.
 type Witness struct {

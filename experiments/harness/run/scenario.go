@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/checkers"
 	"tornpage/faults"
 )
 
@@ -16,9 +17,19 @@ type Scenario struct {
 	Start func(faults.Plan, Options) (*Run, error)
 	// Set changes one setting of a plan, on the line that it belongs to, and checks the value.
 	Set func(p faults.Plan, key, value string) (faults.Plan, error)
+	// Normalize, if set, corrects the spelling of a plan that a user wrote.
+	Normalize func(faults.Plan) (faults.Plan, error)
+	// Demands, if set, returns the guarantees that a plan demands. The rows and totals of a hunt then have their results.
+	Demands func(faults.Plan) []Demand
 
 	Plans
 	Wording
+}
+
+// Demand is a guarantee that a plan asks for. Judge returns a vacuous verdict for a run that has not tested it.
+type Demand struct {
+	Name  string
+	Judge func(*Traced) checkers.Verdict
 }
 
 // Plans describes the plans that seeds draw for a scenario.

@@ -5,12 +5,6 @@ import (
 	"tornpage/experiments/harness/run"
 )
 
-// Demand is a guarantee that a plan asks for. Judge returns a vacuous verdict for a run that has not tested it.
-type Demand struct {
-	Name  string
-	Judge func(*run.Traced) checkers.Verdict
-}
-
 // DemandTotal counts the seeds of a hunt by what they showed about one demand.
 type DemandTotal struct {
 	Broken    uint64 `json:"broken"`
@@ -35,7 +29,7 @@ func (d DemandTotal) Result() string {
 	return "not tested"
 }
 
-func judgeDemands(m *run.Traced, demands []Demand) map[string]DemandTotal {
+func judgeDemands(m *run.Traced, demands []run.Demand) map[string]DemandTotal {
 	results := map[string]DemandTotal{}
 	for _, d := range demands {
 		switch v := d.Judge(m); {

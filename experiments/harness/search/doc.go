@@ -8,7 +8,7 @@
 //
 // The commands hunt, run and "plan print" draw the same plan from the same seed, strategy and
 // settings. A resumed hunt keeps the strategy of its file. Swarm is what Scenario.Plan draws, and
-// the default of experiments.Hunt. The plans of Correlated and Windows change with the design;
+// the default of search.Hunt. The plans of Correlated and Windows change with the design;
 // package faults lists their episodes.
 //
 // If the user sets a slow network, such as net.cross=15ms, Correlated and Windows draw longer

@@ -40,8 +40,6 @@ type Hunt struct {
 	// goes on behind it, to Seeds in all.
 	Before *Totals
 
-	// Demands, if set, returns the guarantees that a plan demands. Rows and totals then have their results.
-	Demands func(faults.Plan) []Demand
 	// KeepStatements fills Row.Statements, which costs a log of each run.
 	KeepStatements bool
 	// Progress, if set, is called after Each with the totals so far, which it must not keep. An error ends the hunt.
@@ -291,8 +289,8 @@ func (h Hunt) runPlan(p faults.Plan, opt run.Options) (*run.Traced, *Row, error)
 
 	r := RowOf(m)
 	r.plan, r.PorcupineOps = p, m.PorcupineOps
-	if h.Demands != nil {
-		r.Demands = judgeDemands(m, h.Demands(p))
+	if h.Scenario.Demands != nil {
+		r.Demands = judgeDemands(m, h.Scenario.Demands(p))
 	}
 	if h.KeepStatements {
 		r.Statements = m.Statements()

@@ -152,3 +152,15 @@ func (n NearbyResult) String() string {
 	}
 	return text
 }
+
+// ConfirmFix runs the schedules near a saved failure whose plan has now passed: other seeds, shifted faults and
+// more operations. The bug is fixed if the result has no Example. If the run is still the saved one, it runs none.
+func ConfirmFix(ctx context.Context, sc run.Scenario, passed *run.Traced) (NearbyResult, error) {
+	if !IsInconclusive(passed) {
+		return NearbyResult{}, nil
+	}
+
+	// A Go test must stay fast, but this caller is waiting for one answer.
+	const events, fewestRuns = 10_000_000, 40
+	return Nearby{Scenario: sc, Events: max(events, fewestRuns*passed.Events)}.Confirm(ctx, passed)
+}

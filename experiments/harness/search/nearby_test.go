@@ -2,6 +2,7 @@ package search
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -39,7 +40,7 @@ func TestNearbyPlansAreValid(t *testing.T) {
 			Machines: []sim.Machine{{Name: "server", Disks: []sim.Disk{{Name: "a"}, {Name: "b"}}}},
 			Hosts:    []sim.Host{{Name: "store", Machine: "server", Boot: func(host.Machine) {}}},
 		},
-		Client:     func(host.Machine) func(*checkers.Op) error { return nil },
+		Client:     func(host.Machine, time.Duration) func(*checkers.Op) error { return nil },
 		DiskLosses: 1,
 	}.Scenario()
 	require.NoError(t, err)

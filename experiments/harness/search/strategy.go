@@ -18,7 +18,7 @@ type Strategy interface {
 
 // Strategies lists all strategies, the default of the commands first.
 func Strategies() []Strategy {
-	return []Strategy{&Windows{Memory: new(Surveys)}, Correlated{}, Swarm{}, PCT{}}
+	return []Strategy{&Windows{}, Correlated{}, Swarm{}, PCT{}}
 }
 
 // Find returns the one of some strategies that has a name.
@@ -47,3 +47,6 @@ func (Swarm) About() string {
 
 // Plan implements Strategy.
 func (Swarm) Plan(sc run.Scenario, seed uint64) faults.Plan { return sc.Plan(seed) }
+
+// FindStrategy returns the strategy of a name.
+func FindStrategy(name string) (Strategy, error) { return Find(Strategies(), name) }

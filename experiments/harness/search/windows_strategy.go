@@ -35,19 +35,20 @@ const (
 type Windows struct {
 	Correlated
 	// Adapt, if set, is what the caller does to every plan. The survey does the same.
-	Adapt  func(faults.Plan) faults.Plan
-	Memory *Surveys
+	Adapt func(faults.Plan) faults.Plan
+
+	memory surveys
 }
 
-// Surveys holds what a Windows strategy has learned. The zero value is ready.
-type Surveys struct {
+// surveys holds what a Windows strategy has learned. The zero value is ready.
+type surveys struct {
 	mu     sync.Mutex
 	blocks map[string]map[uint64]*block // by scenario and first seed
 }
 
 // block holds the survey of BlockSeeds seeds and the windows derived from it.
 type block struct {
-	observed [surveySeeds]bool // guarded by Surveys.mu, like events
+	observed [surveySeeds]bool // guarded by surveys.mu, like events
 	events   [surveySeeds][]sim.ProtocolEvent
 
 	mu       sync.Mutex // held while the schedule is made
@@ -76,13 +77,13 @@ func (*Windows) Surveys(seed uint64) bool { return positionOf(seed) < surveySeed
 
 // Observe records the Result.Protocol of a seed that Surveys accepts.
 func (w *Windows) Observe(sc run.Scenario, seed uint64, events []sim.ProtocolEvent) {
-	b := w.Memory.blockOf(sc, seed)
-	w.Memory.mu.Lock()
-	defer w.Memory.mu.Unlock()
+	b := w.memory.blockOf(sc, seed)
+	w.memory.mu.Lock()
+	defer w.memory.mu.Unlock()
 	b.observed[positionOf(seed)], b.events[positionOf(seed)] = true, events
 }
 
-func (w *Surveys) blockOf(sc run.Scenario, seed uint64) *block {
+func (w *surveys) blockOf(sc run.Scenario, seed uint64) *block {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.blocks == nil {
@@ -108,7 +109,7 @@ func (c Correlated) withValues(sc run.Scenario, p faults.Plan) faults.Plan {
 
 // scheduleOf completes the survey of a seed's block. It returns nil if ctx ends first.
 func (w *Windows) scheduleOf(ctx context.Context, sc run.Scenario, seed uint64) *windowSchedule {
-	b, first := w.Memory.blockOf(sc, seed), seed-positionOf(seed)
+	b, first := w.memory.blockOf(sc, seed), seed-positionOf(seed)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.schedule != nil {
@@ -116,10 +117,10 @@ func (w *Windows) scheduleOf(ctx context.Context, sc run.Scenario, seed uint64) 
 	}
 	var runs [surveySeeds][]sim.ProtocolEvent
 	for i := range runs {
-		w.Memory.mu.Lock()
+		w.memory.mu.Lock()
 		observed := b.observed[i]
 		runs[i] = b.events[i]
-		w.Memory.mu.Unlock()
+		w.memory.mu.Unlock()
 		if !observed {
 			p := w.withValues(sc, w.Correlated.Plan(sc, first+uint64(i)))
 			if w.Adapt != nil {

@@ -72,7 +72,7 @@ func toyScenario(t require.TestingT) run.Scenario {
 			Hosts:    []sim.Host{{Name: "db", Machine: "db-m"}},
 		},
 		Settings: []faults.Dim{faults.Vary("pool.pages", "4", "6"), faults.Vary("xid.batch", "4", "64")},
-		Client:   func(host.Machine) func(*checkers.Op) error { return nil },
+		Client:   func(host.Machine, time.Duration) func(*checkers.Op) error { return nil },
 	}.Scenario()
 	require.NoError(t, err)
 	return sc

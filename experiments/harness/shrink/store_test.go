@@ -151,7 +151,7 @@ func buggyStore(t *testing.T, bug storeBug) run.Scenario {
 			Machines: []sim.Machine{{Name: "server", Disks: []sim.Disk{{Name: "disk"}}}},
 			Hosts:    []sim.Host{{Name: "store", Machine: "server", Boot: boot}},
 		},
-		Client: func(m host.Machine) func(*checkers.Op) error {
+		Client: func(m host.Machine, _ time.Duration) func(*checkers.Op) error {
 			return func(op *checkers.Op) error { return callStore(m, op) }
 		},
 	}.Scenario()

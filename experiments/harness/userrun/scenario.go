@@ -47,8 +47,8 @@ type Spec struct {
 	Extend func(*Env) (Extension, error)
 
 	// Client is called at each boot of a client's process. What it gives asks the
-	// engine for one operation and waits for the answer.
-	Client func(m host.Machine) func(op *checkers.Op) error
+	// engine for one operation and waits for the answer, for at most timeout.
+	Client func(m host.Machine, timeout time.Duration) func(op *checkers.Op) error
 }
 
 // What Spec.Client may answer beside nil, for committed, and any other error,

@@ -10,9 +10,8 @@ import (
 	"tornpage/faults"
 )
 
-// DatabaseSettings returns the settings of the built-in database. Released versions accept them
-// in any plan, so they are accepted and ignored. Package runner replaces the list with its catalog.
-var DatabaseSettings = func() []setting.Setting {
+// databaseSettings returns settings of the built-in database that stored plans of any scenario may have. They are ignored.
+func databaseSettings() []setting.Setting {
 	return setting.OnConfigLine(strings.Fields(`checksums demand feedback.every feedback.expiry fill fpw.toggle heap.lines hints
 		pool.lasting pool.pages pool.preempt rows.per-page status.cache synchronous-commit tree.items vacuum.dead vacuum.delay
 		vacuum.inserts vacuum.limit vacuum.manual-delay vacuum.nap vacuum.numbers vacuum.threshold value.bytes value.fixed
@@ -33,7 +32,7 @@ func (c *Spec) OwnSettings() []setting.Setting {
 
 func (c *Spec) acceptedSettings() []setting.Setting {
 	universal := slices.DeleteFunc(slices.Clone(setting.Common()), setting.IsOptional)
-	return setting.Merge(universal, slices.Concat(c.OwnSettings(), setting.Common(), DatabaseSettings()))
+	return setting.Merge(universal, slices.Concat(c.OwnSettings(), setting.Common(), databaseSettings()))
 }
 
 // readSettings reads and validates the scenario and config lines of a plan.

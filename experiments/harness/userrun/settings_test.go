@@ -2,6 +2,7 @@ package userrun
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -19,7 +20,7 @@ func TestSettingsOfAPlan(t *testing.T) {
 			Hosts:    []sim.Host{{Name: "store", Machine: "server", Boot: func(host.Machine) {}}},
 		},
 		Settings: []faults.Dim{faults.Vary("sched.changes", "few", "many")},
-		Client:   func(host.Machine) func(*checkers.Op) error { return nil },
+		Client:   func(host.Machine, time.Duration) func(*checkers.Op) error { return nil },
 	}.Scenario()
 	require.NoError(t, err)
 

@@ -64,7 +64,7 @@ func (l *Workload) Audit(m host.Machine) {
 		l.env.extension.Audit(m, Session{a})
 		return
 	}
-	carryOut := l.c.Client(m)
+	carryOut := l.c.Client(m, l.env.Settings.Timeout)
 
 	// A probe's writes can hide a loss from the reads, but the user's checks may expect that those end the history.
 	readsComeLast := len(l.c.Last) > 0 || len(l.c.Checks) > 0
@@ -116,7 +116,7 @@ func (a *asker) stepper(m host.Machine) func(*host.Rand) error {
 	if a.l.env.extension != nil {
 		return a.l.env.extension.Client(m, Session{a})
 	}
-	carryOut := a.l.c.Client(m)
+	carryOut := a.l.c.Client(m, a.l.env.Settings.Timeout)
 	return func(r *host.Rand) error {
 		if a.AfterQuiet > 0 && !a.l.probed {
 			a.l.probed = true

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -30,7 +31,7 @@ func TestBeyondTheQuorum(t *testing.T) {
 				b.WriteString("at 400ms for 20ms power-off db-m\nat 1s quiet\n")
 				p, err := faults.Parse("beyond", b.String())
 				require.NoError(t, err)
-				r, err := experiments.Run(p, experiments.Options{})
+				r, err := experiments.Run(p, run.Options{})
 				require.NoError(t, err)
 				require.Empty(t, lostKeys(r.History), "seed %d", seed+1)
 				require.Equal(t, lost <= 3, r.Green(), "seed %d: %v", seed+1, r.Verdicts)

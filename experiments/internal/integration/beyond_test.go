@@ -7,6 +7,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -92,7 +93,7 @@ func lossesAreReported(t *testing.T, runs uint64, with faults.Dim) {
 	space.Config = append(space.Config, with)
 	losses, refusals, silent := 0, 0, 0
 	for seed := range runs {
-		r, err := experiments.Run(faults.Swarm(seed, space), experiments.Options{})
+		r, err := experiments.Run(faults.Swarm(seed, space), run.Options{})
 		require.NoError(t, err)
 		lost := lostKeys(r.History)
 		switch {

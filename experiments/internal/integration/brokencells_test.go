@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -25,7 +26,7 @@ func TestPlansOfBrokenCells(t *testing.T) {
 		require.NoError(t, err)
 		plan, err := faults.Parse(file, string(text))
 		require.NoError(t, err)
-		result, err := experiments.Run(plan, experiments.Options{})
+		result, err := experiments.Run(plan, run.Options{})
 		require.NoError(t, err)
 		assert.False(t, result.Green(), "%s passes. Run go test ./docs -timeout 0 -run TestFigures/guarantees.md -slow -rewrite", file)
 	}

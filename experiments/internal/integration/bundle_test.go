@@ -13,7 +13,8 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/page"
 	"tornpage/experiments"
-	"tornpage/experiments/bundle"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/faults/plangen"
 )
@@ -28,10 +29,10 @@ at 400ms power-off db-m
 at 401ms boot db-m
 `
 
-func recordBundle(t testing.TB, text string) (*bundle.Bundle, *experiments.Measured) {
+func recordBundle(t testing.TB, text string) (*bundle.Bundle, *run.Traced) {
 	t.Helper()
 	sc, p := parsePlan(t, text)
-	b, m, err := bundle.Record(sc, p)
+	b, m, err := bundle.Record(sc.Harness(), p)
 	require.NoError(t, err)
 	return b, m
 }
@@ -40,7 +41,7 @@ func recordBundle(t testing.TB, text string) (*bundle.Bundle, *experiments.Measu
 func TestBundleOfARun(t *testing.T) {
 	b, m := recordBundle(t, lying)
 	require.False(t, m.Worst().Green(), "a disk that lies lost nothing: take another seed")
-	alone, err := experiments.Measure(m.Plan, experiments.Options{})
+	alone, err := experiments.Trace(m.Plan, run.Options{})
 	require.NoError(t, err)
 	require.Equal(t, alone.Hash, m.Hash)
 	require.Equal(t, m.Events, b.Course.Events)
@@ -171,15 +172,15 @@ func TestBundleSplit(t *testing.T) {
 	p := m.Plan.WithSteps(m.Plan.Steps[:1])
 	sc, err := experiments.Find(p.Scenario)
 	require.NoError(t, err)
-	b, _, err := bundle.Record(sc, p)
+	b, _, err := bundle.Record(sc.Harness(), p)
 	require.NoError(t, err)
-	side := func(p faults.Plan) experiments.Side {
-		return experiments.Side{
-			Steps:  func(every uint64) ([]experiments.Step, error) { return experiments.Steps(p, every) },
-			Events: func(from, to uint64) ([]string, error) { return experiments.Events(p, from, to) },
+	side := func(p faults.Plan) run.Side {
+		return run.Side{
+			Steps:  func(every uint64) ([]run.Step, error) { return harnessOf(p).Steps(p, every) },
+			Events: func(from, to uint64) ([]string, error) { return harnessOf(p).Events(p, from, to) },
 		}
 	}
-	want, err := experiments.FirstDifference(side(m.Plan), side(p))
+	want, err := run.FirstDifference(side(m.Plan), side(p))
 	require.NoError(t, err)
 	s, ok := a.Course.Split(b.Course)
 	require.True(t, ok)

@@ -16,10 +16,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/rerun"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/shrink"
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -30,22 +31,23 @@ var (
 )
 
 // runWithCauses returns the statements of a plan, and how many reruns they took.
-func runWithCauses(t *testing.T, text string) (experiments.Statements, int) {
-	_, m, reruns := measureWithCauses(t, text)
+func runWithCauses(t *testing.T, text string) (narrative.Statements, int) {
+	_, m, _, reruns := measureWithCauses(t, text)
 	return m.Statements(), reruns
 }
 
-func measureWithCauses(t *testing.T, text string) (experiments.Scenario, *experiments.Measured, int) {
+func measureWithCauses(t *testing.T, text string) (experiments.Scenario, *run.Traced, *rerun.Reruns, int) {
 	plan, err := faults.Parse(t.Name(), "tornpage plan 1\n"+text+"\n")
 	require.NoError(t, err)
 	sc, err := experiments.Find(plan.Scenario)
 	require.NoError(t, err)
-	m, err := sc.Measure(plan, experiments.Options{})
+	m, err := sc.Trace(plan, run.Options{})
 	require.NoError(t, err, text)
 
 	reruns := 0
-	require.NoError(t, m.FindCauses(t.Context(), sc, 1, func() { reruns++ }))
-	return sc, m, reruns
+	found, err := rerun.Attribute(t.Context(), sc.Harness(), m, 1, func() { reruns++ })
+	require.NoError(t, err)
+	return sc, m, found, reruns
 }
 
 func TestCauses(t *testing.T) { runCauseFile(t, "testdata/causes") }
@@ -134,10 +136,10 @@ func TestCausesOfGeneratedPlans(t *testing.T) {
 			text += fmt.Sprintf("\nat %dms for %dms %s", 100+r.IntN(1500), 100+r.IntN(700), harmlessActions[i])
 		}
 
-		sc, m, _ := measureWithCauses(t, text)
+		sc, m, found, _ := measureWithCauses(t, text)
 		all := m.Statements()
 		stall, _ := all.Find(narrative.Stall)
-		blamesHarmless := func(s experiments.Statement) bool {
+		blamesHarmless := func(s narrative.Statement) bool {
 			return slices.ContainsFunc(s.Causes, func(cause string) bool { return !slices.Contains(outage, cause) })
 		}
 		isComplete := !slices.ContainsFunc(outage, func(action string) bool {
@@ -151,7 +153,7 @@ func TestCausesOfGeneratedPlans(t *testing.T) {
 			t.Logf("%s\n%s", text, strings.Join(all.Lines(), "\n"))
 		}
 		if !m.Green() {
-			requireAgreement(t, sc, m)
+			requireAgreement(t, sc, m, found)
 		}
 	}
 
@@ -170,7 +172,7 @@ func blamesNoStepForRareFailure(t *testing.T, r *rand.Rand) bool {
 
 	for range 2000 {
 		plan.Seed++
-		report, err := story.Tell(sc, plan, story.More{})
+		report, err := story.Tell(sc.Harness(), plan, story.More{})
 		if errors.Is(err, story.ErrGreen) {
 			continue
 		}
@@ -187,8 +189,8 @@ func blamesNoStepForRareFailure(t *testing.T, r *rand.Rand) bool {
 }
 
 // requireAgreement requires that the servers' exits and the failure's report have the same causes.
-func requireAgreement(t *testing.T, sc experiments.Scenario, m *experiments.Measured) {
-	reruns, err := shrink.NeededFaults(runner.Core(sc), m.Plan, shrink.Options{Reruns: m.Reruns()})
+func requireAgreement(t *testing.T, sc experiments.Scenario, m *run.Traced, found *rerun.Reruns) {
+	reruns, err := shrink.NeededFaults(sc.Harness(), m.Plan, shrink.Options{Reruns: found})
 	require.NoError(t, err)
 	require.NotEmpty(t, reruns)
 
@@ -204,12 +206,12 @@ func requireAgreement(t *testing.T, sc experiments.Scenario, m *experiments.Meas
 // Without the power-off, the final power cut tears a page. That is a later failure, and does not excuse the power-off.
 func TestReportNamesTheCrashThatStatementsBlame(t *testing.T) {
 	testtier.FullOnly(t)
-	sc, m, _ := measureWithCauses(t, "scenario local/bank\nconfig fpw=off\nseed 3\nat 600ms for 500ms power-off db-m\nat 200ms for 300ms link db -> c1 delay=1ms")
+	sc, m, found, _ := measureWithCauses(t, "scenario local/bank\nconfig fpw=off\nseed 3\nat 600ms for 500ms power-off db-m\nat 200ms for 300ms link db -> c1 delay=1ms")
 	events, _ := m.Statements().Find(narrative.ServerEvents)
 	require.Equal(t, []string{"power-off db-m"}, events.Causes)
-	requireAgreement(t, sc, m)
+	requireAgreement(t, sc, m, found)
 
-	report, err := story.Tell(sc, m.Plan, story.More{Reruns: m.Reruns()})
+	report, err := story.Tell(sc.Harness(), m.Plan, story.More{Reruns: found})
 	require.NoError(t, err)
 	require.Contains(t, report.Cause, "a power failure of db-m")
 	require.NotContains(t, report.Cause, "final power cut")
@@ -221,25 +223,25 @@ func TestHighlightsOfManyOutages(t *testing.T) {
 	for i := range 4 {
 		text += fmt.Sprintf("\nat %dms for 100ms kill db", 100+400*i)
 	}
-	_, m, _ := measureWithCauses(t, text)
+	_, m, _, _ := measureWithCauses(t, text)
 
 	for room := 1; room < 12; room++ {
-		require.LessOrEqual(t, len(m.Highlights(room, false)), room)
+		require.LessOrEqual(t, len(m.Findings().Highlights(room, false)), room)
 	}
-	lines := m.Highlights(2, false)
+	lines := m.Findings().Highlights(2, false)
 	require.Contains(t, lines[0], `Commits stalled for 132ms: no write was acknowledged from 898ms to 1.03s, because of "kill db" at 900ms`)
 	require.Equal(t, "Add -v for the read stalls and commit stalls that do not fit here", lines[1])
 }
 
 func TestChartShowsTheStory(t *testing.T) {
-	chartOf := func(text string) *experiments.Chart {
+	chartOf := func(text string) *narrative.Chart {
 		plan, err := faults.Parse(t.Name(), "tornpage plan 1\n"+text+"\n")
 		require.NoError(t, err)
 		sc, err := experiments.Find(plan.Scenario)
 		require.NoError(t, err)
-		m, err := sc.Measure(plan, experiments.Options{})
+		m, err := sc.Trace(plan, run.Options{})
 		require.NoError(t, err)
-		return m.Chart()
+		return m.Findings().Chart()
 	}
 
 	long := chartOf("scenario local/register clients=2\nseed 1\nat 4040ms for 120ms pause db\nat 10s quiet")

@@ -17,6 +17,7 @@ import (
 	"tornpage/experiments"
 	localdesign "tornpage/experiments/design/local"
 	quorumdesign "tornpage/experiments/design/quorum"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/simtest"
 	"tornpage/experiments/workload/bank"
@@ -46,7 +47,7 @@ func variant(t *testing.T, boot func(*scenario.Env, host.Machine)) experiments.S
 // brokenChecks runs a plan without faults and returns the messages of the checks that fail.
 func brokenChecks(t *testing.T, sc experiments.Scenario) map[string]string {
 	t.Helper()
-	r, err := sc.Run(faults.Plan{Scenario: sc.Name, Seed: 1}, experiments.Options{})
+	r, err := sc.Run(faults.Plan{Scenario: sc.Name, Seed: 1}, run.Options{})
 	require.NoError(t, err)
 	broken := map[string]string{}
 	for _, v := range r.Verdicts {
@@ -155,7 +156,7 @@ func TestExitsNeedMatchingDamage(t *testing.T) {
 		})
 		plan, err := faults.Parse("test", "tornpage plan 1\nscenario variant/register clients=1 ops=4\nseed 1\nat 90ms disk db-m/spare "+c.fault+"\n")
 		require.NoError(t, err)
-		r, err := sc.Run(plan, experiments.Options{})
+		r, err := sc.Run(plan, run.Options{})
 		require.NoError(t, err)
 		require.Equal(t, c.explained, r.Green(), "%+v: %v", c, r.Verdicts)
 	}
@@ -182,7 +183,7 @@ func TestOutageIsNotOverload(t *testing.T) {
 	})
 	plan, err := faults.Parse("test", "tornpage plan 1\nscenario variant/register clients=32 ops=32 after=1\nseed 1\nat 1ms quiet\n")
 	require.NoError(t, err)
-	r, err := sc.Run(plan, experiments.Options{})
+	r, err := sc.Run(plan, run.Options{})
 	require.NoError(t, err)
 	require.Contains(t, checkers.Worst(r.Verdicts).What, "committed nothing")
 }
@@ -202,7 +203,7 @@ func TestSlowStorageExtendsTheProgressLimit(t *testing.T) {
 		require.NoError(t, err)
 		plan, err := faults.Parse("test", "tornpage plan 1\nscenario local/register clients=2 ops=4 after=1\nseed 1\nat 1ms quiet\n")
 		require.NoError(t, err)
-		r, err := sc.Run(plan, experiments.Options{})
+		r, err := sc.Run(plan, run.Options{})
 		require.NoError(t, err)
 		require.Equal(t, green, r.Green(), "slowdown %d: %v", slowdown, r.Verdicts)
 	}
@@ -212,7 +213,7 @@ func TestSlowStorageExtendsTheProgressLimit(t *testing.T) {
 func TestRestoreAuditBypassesTheCache(t *testing.T) {
 	plan, err := faults.Parse("test", "tornpage plan 1\nscenario cache-restore/bank clients=2 ops=30\nseed 1\n")
 	require.NoError(t, err)
-	r, err := experiments.Run(plan, experiments.Options{})
+	r, err := experiments.Run(plan, run.Options{})
 	require.NoError(t, err)
 	require.True(t, r.Green(), "%v", r.Verdicts)
 }

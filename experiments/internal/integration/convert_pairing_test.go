@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/bundle"
+	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/replay/convert"
 )
 
@@ -19,7 +19,7 @@ import (
 // own send.
 func TestEqualMessages(t *testing.T) {
 	sc, p := parsePlan(t, "scenario streaming/register clients=1 ops=10\nconfig streaming.like=strict\nseed 1\nat 400ms quiet\n")
-	b, _, err := bundle.Record(sc, p)
+	b, _, err := bundle.Record(sc.Harness(), p)
 	require.NoError(t, err)
 
 	var text bytes.Buffer

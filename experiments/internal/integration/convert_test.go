@@ -14,9 +14,10 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/bundle"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/story"
 	"tornpage/experiments/replay/convert"
-	"tornpage/experiments/story"
 	"tornpage/faults"
 )
 
@@ -35,7 +36,7 @@ at 401ms boot db-m
 func recordBroken(t *testing.T) (experiments.Scenario, faults.Plan, *bundle.Bundle) {
 	t.Helper()
 	sc, p := parsePlan(t, broken)
-	b, m, err := bundle.Record(sc, p)
+	b, m, err := bundle.Record(sc.Harness(), p)
 	require.NoError(t, err)
 	require.False(t, m.Worst().Green(), "take another seed")
 	return sc, p, b
@@ -147,8 +148,8 @@ func TestCSV(t *testing.T) {
 func TestMarkdown(t *testing.T) {
 	sc, _, b := recordBroken(t)
 	id := strconv.FormatInt(b.Worst().Ops[0], 10)
-	require.NoError(t, b.Tell(sc, story.More{Without: []experiments.Counterfactual{
-		{Change: "without step_1", Breach: experiments.Breach{Result: checkers.Holds}},
+	require.NoError(t, b.Tell(sc.Harness(), story.More{Without: []run.Counterfactual{
+		{Change: "without step_1", Breach: run.Breach{Result: checkers.Holds}},
 	}}))
 	b.Verdicts[0].What = "key_1 is <gone> | #3"
 	b.Log = []string{"```", "last"}

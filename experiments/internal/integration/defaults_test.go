@@ -8,6 +8,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/sim"
 	"tornpage/sim/trace"
 )
@@ -26,7 +27,7 @@ func markTimes(t *testing.T, lines string) map[string][]time.Duration {
 		}
 	}
 
-	r, err := experiments.Run(planOf(t, lines), experiments.Options{Trace: note})
+	r, err := experiments.Run(planOf(t, lines), run.Options{Trace: note})
 	require.NoError(t, err)
 	require.True(t, r.Green(), "%v", checkers.Worst(r.Verdicts))
 	return times
@@ -34,12 +35,12 @@ func markTimes(t *testing.T, lines string) map[string][]time.Duration {
 
 func TestCommentsChangeNoRun(t *testing.T) {
 	const lines = "scenario local/bank clients=1\nat 1100ms for 10ms kill db"
-	plain, err := experiments.Run(planOf(t, lines), experiments.Options{})
+	plain, err := experiments.Run(planOf(t, lines), run.Options{})
 	require.NoError(t, err)
 
 	commented := planOf(t, lines)
 	commented.Comment = []string{"expect: holds"}
-	r, err := experiments.Run(commented, experiments.Options{})
+	r, err := experiments.Run(commented, run.Options{})
 	require.NoError(t, err)
 	require.Equal(t, plain.Hash, r.Hash)
 }
@@ -47,7 +48,7 @@ func TestCommentsChangeNoRun(t *testing.T) {
 func TestKillsTearPagesByDefault(t *testing.T) {
 	const kill = "\nafter 20 io.unprotected on db kill db"
 	for config, holds := range map[string]bool{"": false, "kill.torn-writes=off": true} {
-		r, err := experiments.Run(planOf(t, "scenario local/register\nconfig fpw=off disk.sector=8KiB "+config+kill), experiments.Options{})
+		r, err := experiments.Run(planOf(t, "scenario local/register\nconfig fpw=off disk.sector=8KiB "+config+kill), run.Options{})
 		require.NoError(t, err)
 		require.Equal(t, holds, r.Green(), config)
 	}

@@ -25,7 +25,7 @@ func hashesOf(t *testing.T, scenarios []experiments.Scenario, seed uint64) strin
 	t.Helper()
 	var b strings.Builder
 	for _, sc := range scenarios {
-		steps, err := experiments.Steps(sc.Plan(seed), 4096)
+		steps, err := sc.Harness().Steps(sc.Plan(seed), 4096)
 		require.NoError(t, err)
 		fmt.Fprintf(&b, "%s %d %v\n", sc.Name, seed, steps)
 	}
@@ -58,11 +58,11 @@ func TestHashesDoNotDependOnTheRuntime(t *testing.T) {
 	}
 }
 
-func sideOf(name string, p faults.Plan) experiments.Side {
-	return experiments.Side{
+func sideOf(name string, p faults.Plan) run.Side {
+	return run.Side{
 		Name:   name,
-		Steps:  func(every uint64) ([]experiments.Step, error) { return experiments.Steps(p, every) },
-		Events: func(from, to uint64) ([]string, error) { return experiments.Events(p, from, to) },
+		Steps:  func(every uint64) ([]run.Step, error) { return harnessOf(p).Steps(p, every) },
+		Events: func(from, to uint64) ([]string, error) { return harnessOf(p).Events(p, from, to) },
 	}
 }
 
@@ -80,11 +80,11 @@ func TestFirstDifference(t *testing.T) {
 		})
 	}
 	straight := skewed(1 << 40)
-	all, err := experiments.Events(straight, 1, 1<<40)
+	all, err := harnessOf(straight).Events(straight, 1, 1<<40)
 	require.NoError(t, err)
 	require.Greater(t, len(all), 6*run.Stride, "the run is long enough")
 	for _, n := range []uint64{1, 700, run.Stride - 1, run.Stride, run.Stride + 1, 2 * run.Stride, 5 * run.Stride} {
-		d, err := experiments.FirstDifference(sideOf("a", straight), sideOf("b", skewed(n)))
+		d, err := run.FirstDifference(sideOf("a", straight), sideOf("b", skewed(n)))
 		require.NoError(t, err)
 		require.NotNil(t, d, "event %d", n)
 		require.Contains(t, d.Lines[1], " fault ", "what differs is the clock that one side changes")
@@ -92,17 +92,17 @@ func TestFirstDifference(t *testing.T) {
 		require.Equal(t, all[d.Event-1], d.Lines[0])
 		require.Equal(t, all[d.Event-2], d.Before)
 	}
-	d, err := experiments.FirstDifference(sideOf("a", straight), sideOf("b", straight))
+	d, err := run.FirstDifference(sideOf("a", straight), sideOf("b", straight))
 	require.NoError(t, err)
 	require.Nil(t, d)
 }
 
 // One side may just end earlier.
 func TestFirstDifferenceAtTheEnd(t *testing.T) {
-	lines := func(n int) experiments.Side {
-		return experiments.Side{
-			Steps: func(every uint64) ([]experiments.Step, error) {
-				return []experiments.Step{{Event: uint64(n), Hash: uint64(n)}}, nil
+	lines := func(n int) run.Side {
+		return run.Side{
+			Steps: func(every uint64) ([]run.Step, error) {
+				return []run.Step{{Event: uint64(n), Hash: uint64(n)}}, nil
 			},
 			Events: func(from, to uint64) (all []string, err error) {
 				for i := range n {
@@ -112,19 +112,19 @@ func TestFirstDifferenceAtTheEnd(t *testing.T) {
 			},
 		}
 	}
-	d, err := experiments.FirstDifference(lines(2), lines(3))
+	d, err := run.FirstDifference(lines(2), lines(3))
 	require.NoError(t, err)
-	require.Equal(t, &experiments.Difference{Event: 3, Lines: [2]string{"", "event 3"}, Before: "event 2"}, d)
+	require.Equal(t, &run.Difference{Event: 3, Lines: [2]string{"", "event 3"}, Before: "event 2"}, d)
 }
 
 func TestEventLines(t *testing.T) {
 	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)
-	p, err := small(experiments.WithoutFaults(sc.Plan(3)))
+	p, err := small(sc.Plan(3).WithSteps(nil))
 	require.NoError(t, err)
-	lines, err := experiments.Events(p, 1, 1<<40)
+	lines, err := harnessOf(p).Events(p, 1, 1<<40)
 	require.NoError(t, err)
-	steps, err := experiments.Steps(p, 1)
+	steps, err := harnessOf(p).Steps(p, 1)
 	require.NoError(t, err)
 	require.Len(t, lines, len(steps)-1, "one line an event; the run's end is a step of its own")
 	for i, l := range lines {
@@ -134,4 +134,13 @@ func TestEventLines(t *testing.T) {
 	require.Contains(t, text, " db mark db.opened 1")
 	require.Contains(t, text, " world power-off db-m")
 	require.Regexp(t, `c1 send db b=\d+ data=[0-9a-f]{16}`, text)
+}
+
+// harnessOf returns the built-in scenario that a plan names.
+func harnessOf(p faults.Plan) run.Scenario {
+	sc, err := experiments.Find(p.Scenario)
+	if err != nil {
+		panic(err)
+	}
+	return sc.Harness()
 }

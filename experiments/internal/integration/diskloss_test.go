@@ -6,7 +6,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -15,19 +17,19 @@ import (
 func TestTableWorkloadsDoNotOverlookALostCommit(t *testing.T) {
 	const steps = "\nseed 1\nat 500ms for 400ms cut db <-> db2\nat 560ms cancel db\nat 600ms for 10ms power-off db-m\nat 605ms disk db-m/wal lose\n"
 	sc, plan := parsePlan(t, "scenario streaming/bank\nconfig streaming.like=postgres"+steps)
-	lenient, err := sc.Run(plan, experiments.Options{})
+	lenient, err := sc.Run(plan, run.Options{})
 	require.NoError(t, err)
 	require.True(t, lenient.Green())
-	require.Positive(t, lenient.Rollbacks.Commits())
+	require.Positive(t, bench.StatsOf(lenient.Stats).Rollbacks.Commits())
 
 	m := traceText(t, "scenario streaming/bank\nconfig streaming.like=postgres demand=durable-disk-loss"+steps)
-	require.Equal(t, checkers.Broken, m.Judge(scenario.DurableAfterDiskLoss).Result)
+	require.Equal(t, checkers.Broken, dbrun.Judge(m, scenario.DurableAfterDiskLoss).Result)
 }
 
 func TestADesignToleratesTheDiskLossThatItPromisesToSurvive(t *testing.T) {
 	for config, want := range map[string]bool{"standby.sync=on": true, "standby.sync=off": false} {
 		sc, plan := parsePlan(t, "scenario streaming/register\nconfig streaming.like=strict "+config+"\nseed 1\nat 300ms disk db-m/wal lose\n")
-		tolerated, why := faults.Within(plan, sc.BudgetFor(plan))
+		tolerated, why := faults.Within(plan, sc.Harness().BudgetFor(plan))
 		require.Equal(t, want, tolerated, why)
 	}
 }

@@ -8,6 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/study"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -20,10 +23,10 @@ func TestPowerCutDuringDoubleWrite(t *testing.T) {
 		for seed := range uint64(testtier.Pick(10, 200)) {
 			steps, err := study.ParseFaults(fmt.Sprintf("after %d %s for 5ms power-off db-m", 3+seed%10, mark))
 			require.NoError(t, err)
-			r, err := experiments.Run(faults.Plan{Scenario: "doublewrite/register", Seed: seed, Steps: steps}, experiments.Options{})
+			r, err := experiments.Run(faults.Plan{Scenario: "doublewrite/register", Seed: seed, Steps: steps}, run.Options{})
 			require.NoError(t, err)
 			require.True(t, r.Green(), "%s, seed %d: %v", mark, seed, r.Verdicts)
-			require.Zero(t, r.Local.RedoImages, "full-page images must not do the repair")
+			require.Zero(t, bench.StatsOf(r.Stats).Local.RedoImages, "full-page images must not do the repair")
 			for _, crash := range r.Crashes {
 				if crash.Disk == "data" {
 					torn += crash.Torn()
@@ -39,12 +42,12 @@ func TestHuntsReachTheRing(t *testing.T) {
 	testtier.FullOnly(t)
 	sc, err := experiments.Find("doublewrite/register")
 	require.NoError(t, err)
-	hunt := experiments.Hunt{Scenario: sc, Strategy: experiments.Strategies()[0]}
+	hunt := search.Hunt{Scenario: sc.Harness(), Strategy: search.Strategies()[0]}
 	var wrapped, tornBatches, tornPages int
 	for seed := range uint64(100) {
 		plan, err := hunt.Plan(seed)
 		require.NoError(t, err)
-		r := runGreen(t, plan, experiments.Options{})
+		r := runGreen(t, plan, run.Options{})
 		if r.Marks["doublewrite.wrapped"] > 0 {
 			wrapped++
 		}

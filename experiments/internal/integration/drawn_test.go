@@ -10,6 +10,7 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/demo/torndemo"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -120,7 +121,7 @@ func TestEverySettingIsDrawn(t *testing.T) {
 		for _, name := range slices.Sorted(maps.Keys(missing)) {
 			key, _, _ := strings.Cut(name, "=")
 			for seed := uint64(1); seed <= 1000 && missing[name] != nil; seed++ {
-				p := experiments.Correlated{}.Plan(missing[name][seed%uint64(len(missing[name]))], seed)
+				p := search.Correlated{}.Plan(missing[name][seed%uint64(len(missing[name]))].Harness(), seed)
 				drawn := slices.Concat(p.Params, p.Config)
 				for _, kv := range drawn {
 					delete(missing, kv.Key)

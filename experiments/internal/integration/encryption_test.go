@@ -7,6 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/dbrun/oracle"
+	"tornpage/experiments/harness/run"
 	"tornpage/internal/testtier"
 	"tornpage/sim"
 )
@@ -32,7 +35,7 @@ func TestEncryptionLeavesNoPlaintext(t *testing.T) {
 			search := func(encryption string) plaintextFinder {
 				found := plaintextFinder{}
 				runCleanPlan(t, d.Name+"/register ops=80", "config value.bytes=300 value.fixed=on encryption="+encryption+
-					"\nat 150ms for 5ms zone a down\nat 400ms quiet", experiments.Options{Witness: &experiments.Witness{Disks: found}})
+					"\nat 150ms for 5ms zone a down\nat 400ms quiet", run.Options{System: bench.Instruments{Witness: &oracle.Witness{Disks: found}}})
 				return found
 			}
 			control := search("off")

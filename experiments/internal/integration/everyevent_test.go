@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -54,7 +55,7 @@ func everyEvent(t *testing.T, plan, machine string, last uint64) map[string]uint
 		last /= 5
 	}
 	runs, marks := 0, map[string]uint64{}
-	require.NoError(t, experiments.EveryEvent(p, machine, 1, last, func(r *experiments.Result) bool {
+	require.NoError(t, experiments.Catalog().EveryEvent(p, machine, 1, last, func(r *run.Result) bool {
 		requireGreen(t, r)
 		require.NotZero(t, r.Struck["power-off"])
 		runs++

@@ -12,6 +12,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/experiments"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -29,7 +30,7 @@ func evidenceScenarios() []experiments.Scenario {
 }
 
 // runWithoutFaults runs a short plan with some settings, and stops it after maxEvents unless that is 0.
-func runWithoutFaults(t *testing.T, sc experiments.Scenario, settings string, maxEvents uint64) *experiments.Result {
+func runWithoutFaults(t *testing.T, sc experiments.Scenario, settings string, maxEvents uint64) *run.Result {
 	t.Helper()
 	p := faults.Plan{Scenario: sc.Name, Seed: 1}
 	for _, setting := range strings.Fields("ops=24 " + settings) {
@@ -39,13 +40,13 @@ func runWithoutFaults(t *testing.T, sc experiments.Scenario, settings string, ma
 		p = changed
 	}
 
-	r, err := sc.Run(p, experiments.Options{MaxEvents: maxEvents})
+	r, err := sc.Run(p, run.Options{MaxEvents: maxEvents})
 	require.NoError(t, err)
 	return r
 }
 
 // passedChecks returns the checks that a summary lists as passed, and requires that each has judged something.
-func passedChecks(t *testing.T, r *experiments.Result) (passed []string) {
+func passedChecks(t *testing.T, r *run.Result) (passed []string) {
 	t.Helper()
 	for _, v := range r.Verdicts {
 		if !v.Green() {
@@ -61,7 +62,7 @@ func passedChecks(t *testing.T, r *experiments.Result) (passed []string) {
 	return passed
 }
 
-func requireNotPassed(t *testing.T, r *experiments.Result, checks ...string) {
+func requireNotPassed(t *testing.T, r *run.Result, checks ...string) {
 	t.Helper()
 	passed := passedChecks(t, r)
 	for _, check := range checks {
@@ -105,7 +106,7 @@ func TestChecksPassOnlyOnEvidence(t *testing.T) {
 }
 
 // lastClientEvent returns the event at which a client called its last operation.
-func lastClientEvent(r *experiments.Result) (event uint64) {
+func lastClientEvent(r *run.Result) (event uint64) {
 	for _, o := range r.History.Ops {
 		if o.Worker > 0 {
 			event = max(event, uint64(o.Call))
@@ -116,7 +117,7 @@ func lastClientEvent(r *experiments.Result) (event uint64) {
 
 // lastEventWithoutReads returns the event at which the workload calls its first read, or else its last operation.
 // Some clients read whatever the share of writes, such as those of replicas.
-func lastEventWithoutReads(r *experiments.Result) uint64 {
+func lastEventWithoutReads(r *run.Result) uint64 {
 	event := lastClientEvent(r)
 	for _, o := range r.History.Ops {
 		if o.Reads() || o.Kind == checkers.CAS {
@@ -159,21 +160,21 @@ func TestHuntSumsCounts(t *testing.T) {
 		}
 		return experiments.Set(p, "writes", "0")
 	}
-	run := func(from, seeds uint64, before *experiments.Totals) *experiments.Totals {
-		totals, err := experiments.Hunt{Scenario: sc, From: from, Seeds: seeds, Change: readOnly, Before: before}.Run(context.Background())
+	run := func(from, seeds uint64, before *search.Totals) *search.Totals {
+		totals, err := search.Hunt{Scenario: sc.Harness(), From: from, Seeds: seeds, Change: readOnly, Before: before}.Run(context.Background())
 		require.NoError(t, err)
 		return totals
 	}
 
 	whole := run(1, 3, nil)
-	require.Equal(t, experiments.CheckTotal{Judged: checkers.Judged{Count: whole.Outcomes.Committed, Unit: "operation"}, Seeds: 3}, whole.Checks["linear"])
+	require.Equal(t, search.CheckTotal{Judged: checkers.Judged{Count: whole.Outcomes.Committed, Unit: "operation"}, Seeds: 3}, whole.Checks["linear"])
 	require.Equal(t, []string{"checkpoints", "durable", "rows", "synced"}, whole.Unexercised())
 
 	first := run(1, 1, nil)
-	require.Equal(t, whole.Checks, experiments.Hunt{Scenario: sc}.Merge(first, run(2, 2, nil), nil).Checks)
+	require.Equal(t, whole.Checks, search.Hunt{Scenario: sc.Harness()}.Merge(first, run(2, 2, nil), nil).Checks)
 
 	// A resume file of an earlier release has no counts, so its seeds may have exercised any check.
-	var old experiments.Totals
+	var old search.Totals
 	require.NoError(t, json.Unmarshal([]byte(`{"Seeds": 1, "Marks": {}}`), &old))
 	resumed := run(1, 3, &old)
 	require.EqualValues(t, 2, resumed.CountedSeeds)

@@ -9,20 +9,22 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
-func measureText(t *testing.T, scenarioLine, rest string) *experiments.Measured {
+func measureText(t *testing.T, scenarioLine, rest string) *run.Traced {
 	t.Helper()
 	p, err := faults.Parse(t.Name(), "tornpage plan 1\nscenario "+scenarioLine+"\nseed 1\n"+rest+"\n")
 	require.NoError(t, err)
-	m, err := experiments.Measure(p, experiments.Options{})
+	m, err := experiments.Trace(p, run.Options{})
 	require.NoError(t, err)
 	return m
 }
 
-func resultOfCheck(m *experiments.Measured, check string) checkers.Result {
+func resultOfCheck(m *run.Traced, check string) checkers.Result {
 	return m.Verdicts[slices.IndexFunc(m.Verdicts, func(v checkers.Verdict) bool { return v.Check == check })].Result
 }
 
@@ -74,7 +76,7 @@ at 300ms for 500ms kill db`)
 
 func TestRollbacksOfIdenticalRunsAreEqual(t *testing.T) {
 	const text = "config synchronous-commit=off\nat 100ms for 10ms power-off db-m"
-	first, second := measureText(t, "local/register", text).Rollbacks, measureText(t, "local/register", text).Rollbacks
+	first, second := bench.StatsOf(measureText(t, "local/register", text).Stats).Rollbacks, bench.StatsOf(measureText(t, "local/register", text).Stats).Rollbacks
 	require.NotNil(t, first[0].List)
 	require.True(t, slices.Equal(first, second))
 }
@@ -82,7 +84,7 @@ func TestRollbacksOfIdenticalRunsAreEqual(t *testing.T) {
 func TestServiceSaysWhatItExcused(t *testing.T) {
 	m := measureText(t, "quorum/register clients=16 think=1ms writes=80 timeout=2s", "config disk.sync=20ms")
 	require.True(t, m.Green(), "%v", m.Worst())
-	require.Regexp(t, `service: except for \d+ calls?, which waited \S+ in total`, experiments.Exceptions(m.Checks()))
+	require.Regexp(t, `service: except for \d+ calls?, which waited \S+ in total`, run.Exceptions(m.Checks()))
 }
 
 // The paused node resumes and completes the quorum while a healthy one is still in a slow sync.
@@ -93,7 +95,7 @@ func TestServiceExcusesARunningSync(t *testing.T) {
 		require.NoError(t, err)
 
 		for p.Seed = 1; p.Seed <= 8; p.Seed++ {
-			m, err := experiments.Measure(p, experiments.Options{})
+			m, err := experiments.Trace(p, run.Options{})
 			require.NoError(t, err)
 			require.True(t, m.Green(), "%s, seed %d: %v", design, p.Seed, m.Worst())
 		}
@@ -104,7 +106,7 @@ func TestRowsThatDoNotFitAreRefusedOnBothTables(t *testing.T) {
 	for _, table := range []string{"thin", "indexed"} {
 		p, err := faults.Parse(t.Name(), "tornpage plan 1\nscenario local/register table="+table+"\nseed 1\nconfig value.bytes=2000\n")
 		require.NoError(t, err)
-		_, err = experiments.Measure(p, experiments.Options{})
+		_, err = experiments.Trace(p, run.Options{})
 		require.ErrorContains(t, err, "lower rows.per-page or value.bytes")
 	}
 }
@@ -114,7 +116,7 @@ func TestLaggingStandbyMakesRestartpoints(t *testing.T) {
 	for _, like := range []string{"postgres", "strict"} {
 		runCleanPlan(t, "streaming/register", "config streaming.like="+like+` standby.sync=off wal.held=1GiB disk.size=1MiB value.bytes=900 reserve=on
 at 2s for 15s power-off db2-m
-at 25s quiet`, experiments.Options{})
+at 25s quiet`, run.Options{})
 	}
 }
 
@@ -126,7 +128,7 @@ func TestSlowSafekeeperStallsNoCommit(t *testing.T) {
 }
 
 func TestStandbyWithAFullWALDiskStaysUp(t *testing.T) {
-	r := runCleanPlan(t, "streaming/register", "config streaming.like=postgres wal.init-zero=on\nat 200ms for 1500ms disk db2-m/wal full", experiments.Options{})
+	r := runCleanPlan(t, "streaming/register", "config streaming.like=postgres wal.init-zero=on\nat 200ms for 1500ms disk db2-m/wal full", run.Options{})
 	require.Positive(t, r.Marks["local.waits-for-space"])
 	require.Empty(t, r.History.Exits)
 }
@@ -149,7 +151,7 @@ func TestSyncRetryFailsOnlyTheCheckpoint(t *testing.T) {
 }
 
 func TestWriterFreesWALWhileItRefusesWrites(t *testing.T) {
-	r := runCleanPlan(t, "streaming/register", "config standby.sync=off wal.held=1GiB disk.size=1MiB reserve=on\nat 1s for 25s power-off db2-m", experiments.Options{})
+	r := runCleanPlan(t, "streaming/register", "config standby.sync=off wal.held=1GiB disk.size=1MiB reserve=on\nat 1s for 25s power-off db2-m", run.Options{})
 	require.Positive(t, r.Marks["local.space-returned"])
 }
 
@@ -167,8 +169,8 @@ func TestLaterDiskLossIsNotBlamedForAFailover(t *testing.T) {
 at 200ms for 150ms cut db -> db2
 at 250ms cancel db
 at 300ms for 300ms power-off db-m
-at 1200ms disk db-m/data lose`, experiments.Options{})
-	require.Positive(t, r.Rollbacks.Commits())
+at 1200ms disk db-m/data lose`, run.Options{})
+	require.Positive(t, bench.StatsOf(r.Stats).Rollbacks.Commits())
 }
 
 func TestLossOfTheOnlyCopyIsAFailure(t *testing.T) {

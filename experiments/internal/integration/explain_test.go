@@ -10,7 +10,6 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
 	"tornpage/faults"
@@ -38,10 +37,10 @@ func planText(t *testing.T, text string, args ...any) faults.Plan {
 }
 
 // brokenRun is the first seed of the lying disk for which some check breaks.
-func brokenRun(t *testing.T) *experiments.Measured {
+func brokenRun(t *testing.T) *run.Traced {
 	t.Helper()
 	for seed := range uint64(20) {
-		m, err := experiments.Measure(planText(t, lyingDiskPlan, seed), experiments.Options{})
+		m, err := experiments.Trace(planText(t, lyingDiskPlan, seed), run.Options{})
 		require.NoError(t, err)
 		if m.Worst().Result == checkers.Broken {
 			return m
@@ -54,7 +53,7 @@ func brokenRun(t *testing.T) *experiments.Measured {
 func TestExplain(t *testing.T) {
 	m := brokenRun(t)
 	lines := m.Explain("out/x.plan")
-	require.LessOrEqual(t, len(lines), experiments.MaxLines)
+	require.LessOrEqual(t, len(lines), run.MaxLines)
 	text := strings.Join(lines, "\n")
 	worst := m.Worst()
 	require.Contains(t, lines[0], fmt.Sprintf("local/register seed %d: %s broken: ", m.Plan.Seed, worst.Check))
@@ -65,16 +64,16 @@ func TestExplain(t *testing.T) {
 	for _, l := range lines {
 		require.LessOrEqual(t, len(l), run.LineWidth)
 	}
-	again, err := experiments.Measure(m.Plan, experiments.Options{})
+	again, err := experiments.Trace(m.Plan, run.Options{})
 	require.NoError(t, err)
 	require.Equal(t, lines, again.Explain("out/x.plan"), "the same plan has one explanation")
 	more := again.Explain("x", "without step 1 every check holds", "so it does without step 2")
-	require.LessOrEqual(t, len(more), experiments.MaxLines)
+	require.LessOrEqual(t, len(more), run.MaxLines)
 	require.Equal(t, []string{"  without step 1 every check holds", "  so it does without step 2"}, more[len(more)-4:len(more)-2])
 }
 
 func TestGreenRunsNeedNoExplanation(t *testing.T) {
-	m, err := experiments.Measure(experiments.WithoutFaults(planText(t, lyingDiskPlan, 1)), experiments.Options{})
+	m, err := experiments.Trace(planText(t, lyingDiskPlan, 1).WithSteps(nil), run.Options{})
 	require.NoError(t, err)
 	require.True(t, m.Worst().Green(), "%v", m.Worst())
 	require.Empty(t, m.Explain("x"))
@@ -90,17 +89,17 @@ func TestExplainStaysShort(t *testing.T) {
 	}
 	long := strings.Repeat("very long\nand in lines ", 60)
 	v := checkers.Verdict{Check: "durable", Result: checkers.Broken, What: long, Ops: ops, Details: []string{long, long, long, long, long}}
-	m := &experiments.Measured{Result: &experiments.Result{History: h, Verdicts: []checkers.Verdict{{Check: "linear", Result: checkers.Broken}, v}}}
+	m := &run.Traced{Result: &run.Result{History: h, Verdicts: []checkers.Verdict{{Check: "linear", Result: checkers.Broken}, v}}}
 	m.Failure = &sim.Failure{Process: "db", Value: errors.New("gone"), Stack: "tornpage/engine/local.(*Storage).Open(0x1)\n"}
 	lines := m.Explain("x")
-	require.LessOrEqual(t, len(lines), experiments.MaxLines)
+	require.LessOrEqual(t, len(lines), run.MaxLines)
 	require.Contains(t, lines[0], "panic broken: db (boot 0)", "a panic is nearer to the cause than what it broke")
 	require.Contains(t, lines[1], "in tornpage/engine/local.(*Storage).Open")
 	require.Contains(t, lines[2], "also: durable broken, linear broken")
 
 	m.Failure = nil
 	lines = m.Explain("x")
-	require.LessOrEqual(t, len(lines), experiments.MaxLines)
+	require.LessOrEqual(t, len(lines), run.MaxLines)
 	require.Contains(t, lines[0], "durable broken: very long; and in lines")
 	for _, l := range lines {
 		require.NotContains(t, l, "\n")
@@ -111,8 +110,8 @@ func TestExplainStaysShort(t *testing.T) {
 // A world that panics is a failed run, which is explained and replayed.
 func TestPanicOfTheWorld(t *testing.T) {
 	p := planText(t, lyingDiskPlan, 1)
-	run := func() *experiments.Measured {
-		m, err := experiments.Measure(p, experiments.Options{Trace: func(_ *sim.World, e *trace.Event) {
+	run := func() *run.Traced {
+		m, err := experiments.Trace(p, run.Options{Trace: func(_ *sim.World, e *trace.Event) {
 			if e.Kind == trace.PowerOff {
 				panic("the sky falls")
 			}
@@ -126,7 +125,7 @@ func TestPanicOfTheWorld(t *testing.T) {
 	require.Contains(t, m.Explain("x")[1], " at explain_test.go:")
 	require.NotZero(t, m.Hash)
 	require.Equal(t, m.Hash, run().Hash)
-	require.Equal(t, "panic broken", search.RowOf(runner.TracedOf(m)).Verdict.Check+" "+search.RowOf(runner.TracedOf(m)).Verdict.Result.String())
+	require.Equal(t, "panic broken", search.RowOf(m).Verdict.Check+" "+search.RowOf(m).Verdict.Result.String())
 }
 
 func TestFaultsThatStruck(t *testing.T) {
@@ -144,32 +143,32 @@ func TestFaultsThatStruck(t *testing.T) {
 func TestExpectations(t *testing.T) {
 	m := brokenRun(t)
 	p := m.Expecting()
-	e, said, err := experiments.ExpectedOf(p)
+	e, said, err := run.ExpectedOf(p)
 	require.NoError(t, err)
 	require.True(t, said)
-	require.Equal(t, experiments.Expected{Check: m.Worst().Check, Result: "broken", Hash: fmt.Sprintf("%016x", m.Hash)}, e)
-	require.Equal(t, experiments.Reproduced, e.Judge(m))
+	require.Equal(t, run.Expected{Check: m.Worst().Check, Result: "broken", Hash: fmt.Sprintf("%016x", m.Hash)}, e)
+	require.Equal(t, run.Reproduced, e.Judge(m))
 	require.Equal(t, p, measuredRun(t, p).Expecting(), "comments are replaced, not added")
 
-	clean := measuredRun(t, experiments.WithoutFaults(p))
-	require.Equal(t, experiments.Fixed, e.Judge(clean))
-	require.Equal(t, experiments.Different, experiments.Expected{Check: "views", Result: "undecided"}.Judge(m))
-	require.Equal(t, experiments.Different, experiments.Expected{Result: "holds"}.Judge(m))
-	require.Equal(t, experiments.Reproduced, experiments.Expected{Result: "holds"}.Judge(clean))
+	clean := measuredRun(t, p.WithSteps(nil))
+	require.Equal(t, run.Fixed, e.Judge(clean))
+	require.Equal(t, run.Different, run.Expected{Check: "views", Result: "undecided"}.Judge(m))
+	require.Equal(t, run.Different, run.Expected{Result: "holds"}.Judge(m))
+	require.Equal(t, run.Reproduced, run.Expected{Result: "holds"}.Judge(clean))
 
 	for _, bad := range []string{"expect: ", "expect: durable", "expect: durable holds", "expect: a b c"} {
-		_, said, err := experiments.ExpectedOf(faults.Plan{Comment: []string{bad}})
+		_, said, err := run.ExpectedOf(faults.Plan{Comment: []string{bad}})
 		require.ErrorContains(t, err, "want \"expect: CHECK broken\"", bad)
 		require.False(t, said)
 	}
-	_, said, err = experiments.ExpectedOf(faults.Plan{Comment: []string{"found at night", "hash: 12"}})
+	_, said, err = run.ExpectedOf(faults.Plan{Comment: []string{"found at night", "hash: 12"}})
 	require.NoError(t, err)
 	require.False(t, said)
 }
 
-func measuredRun(t *testing.T, p faults.Plan) *experiments.Measured {
+func measuredRun(t *testing.T, p faults.Plan) *run.Traced {
 	t.Helper()
-	m, err := experiments.Measure(p, experiments.Options{})
+	m, err := experiments.Trace(p, run.Options{})
 	require.NoError(t, err)
 	return m
 }

@@ -13,8 +13,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -22,7 +22,7 @@ import (
 
 var healthy = flag.Bool("healthy", false, "run every scenario for long, and every numeric setting at the ends of its range")
 
-func requireQuiet(t *testing.T, m *experiments.Measured) {
+func requireQuiet(t *testing.T, m *run.Traced) {
 	require.True(t, m.Green(), "%v", m.Worst())
 	noisy := []narrative.Kind{narrative.Stall, narrative.ReadOutage, narrative.RefusedWrites, narrative.UnknownWrites, narrative.ServerEvents}
 	for _, s := range m.Statements() {
@@ -49,7 +49,7 @@ func TestHealthyRunsAreQuiet(t *testing.T) {
 			// Failed reads are stated only beside a fault, so a harmless one lasts throughout.
 			requireQuiet(t, measureText(t, sc.Name, "at 0s for 1m clock db-m skew=1ms"))
 			if p, err := sc.LongPlan(1, 30*time.Second); err == nil {
-				m, err := sc.Measure(p, experiments.Options{})
+				m, err := sc.Trace(p, run.Options{})
 				require.NoError(t, err)
 				requireQuiet(t, m)
 			}
@@ -62,7 +62,7 @@ func TestSavedPlansKeepTheirStress(t *testing.T) {
 	replay := func(p faults.Plan) uint64 {
 		sc, err := experiments.Find(p.Scenario)
 		require.NoError(t, err)
-		m, err := sc.Measure(p, experiments.Options{})
+		m, err := sc.Trace(p, run.Options{})
 		require.NoError(t, err)
 		return m.Hash
 	}
@@ -100,7 +100,7 @@ func TestEndsOfRangesPassOrAreNamed(t *testing.T) {
 						return
 					}
 
-					m, err := sc.Measure(p, experiments.Options{MaxEvents: mostEvents})
+					m, err := sc.Trace(p, run.Options{MaxEvents: mostEvents})
 					if err == nil && m.Why == sim.TooMany {
 						t.Log("not judged: the run is too long for this test")
 					} else if err == nil && s.Key == "clients" && m.Worst().Result == checkers.Undecided {
@@ -123,7 +123,7 @@ func TestBenchmarkSettingsDoNotChangeOrdinaryRuns(t *testing.T) {
 	tried := map[string]bool{}
 	for _, sc := range experiments.Scenarios() {
 		plain := faults.Plan{Scenario: sc.Name, Seed: 1, Params: []faults.KV{{Key: "ops", Value: "40"}}}
-		runPlain := sync.OnceValues(func() (*experiments.Measured, error) { return sc.Measure(plain, experiments.Options{}) })
+		runPlain := sync.OnceValues(func() (*run.Traced, error) { return sc.Trace(plain, run.Options{}) })
 
 		for _, s := range sc.Settings() {
 			_, most, isNumeric := strings.Cut(s.Range, " to ")
@@ -136,7 +136,7 @@ func TestBenchmarkSettingsDoNotChangeOrdinaryRuns(t *testing.T) {
 			if err != nil || plainErr != nil {
 				continue // a workload of benchmark runs, or a value that the scenario refuses
 			}
-			if got, err := sc.Measure(p, experiments.Options{}); err == nil {
+			if got, err := sc.Trace(p, run.Options{}); err == nil {
 				tried[s.Key] = true
 				assert.Equal(t, want.Hash, got.Hash, "%s with %s=%s", sc.Name, s.Key, most)
 			}
@@ -168,13 +168,13 @@ func TestUnfitSettingsHideNoOtherFailure(t *testing.T) {
 
 			failures := 0
 			for p.Seed = 1; p.Seed <= 12 && failures < 3; p.Seed++ {
-				m, err := sc.Measure(p, experiments.Options{})
+				m, err := sc.Trace(p, run.Options{})
 				require.NoError(t, err)
 				if !m.Green() {
 					failures++
 					unfit, _ := sc.UnfitSettings(t.Context(), p, []string{c.key})
 					require.Empty(t, unfit, "seed %d", p.Seed)
-					require.Equal(t, name != "a torn page", runner.TracedOf(m).OnlyUnavailable, "seed %d", p.Seed)
+					require.Equal(t, name != "a torn page", m.OnlyUnavailable, "seed %d", p.Seed)
 				}
 			}
 			require.Positive(t, failures)

@@ -11,6 +11,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
@@ -36,7 +37,7 @@ func TestFaultsBeyondTheHorizon(t *testing.T) {
 		{"late on one copy", "quorum/register", "after 2 quorum.took-over for 20s pause s1", checkers.Undecided, "after the horizon"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			m := measureWithOptions(t, "tornpage plan 1\nscenario "+c.scenario+" ops=20\nseed 1\n"+c.steps, experiments.Options{})
+			m := measureWithOptions(t, "tornpage plan 1\nscenario "+c.scenario+" ops=20\nseed 1\n"+c.steps, run.Options{})
 			require.Empty(t, m.Unfired)
 
 			first := m.Checks()[0]
@@ -68,10 +69,10 @@ func TestLateFaultIsNoStall(t *testing.T) {
 		step := rapid.SampledFrom(lasting).Draw(t, "fault")
 		step.For = rapid.SampledFrom([]time.Duration{step.For, 3 * time.Second, 40 * time.Second}).Draw(t, "duration")
 
-		runWithFaultAt := func(event uint64) *experiments.Result {
+		runWithFaultAt := func(event uint64) *run.Result {
 			step.Trigger = faults.Trigger{Kind: faults.AfterEvent, Event: event}
 			plan.Steps = []faults.Step{step}
-			r, err := sc.Run(plan, experiments.Options{})
+			r, err := sc.Run(plan, run.Options{})
 			require.NoError(t, err, "%v", plan)
 			return r
 		}

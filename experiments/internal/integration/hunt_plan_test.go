@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -16,14 +17,14 @@ import (
 )
 
 // huntPlan runs a hunt whose only seed has the given plan.
-func huntPlan(t *testing.T, text string) (*experiments.Totals, error) {
+func huntPlan(t *testing.T, text string) (*search.Totals, error) {
 	plan, err := faults.Parse("test", text)
 	require.NoError(t, err)
 	sc, err := experiments.Find(plan.Scenario)
 	require.NoError(t, err)
 
 	replace := func(faults.Plan) (faults.Plan, error) { return plan, nil }
-	return experiments.Hunt{Scenario: sc, Seeds: 1, Change: replace}.Run(t.Context())
+	return search.Hunt{Scenario: sc.Harness(), Seeds: 1, Change: replace}.Run(t.Context())
 }
 
 func TestHuntCountsOverload(t *testing.T) {
@@ -48,8 +49,8 @@ func TestDrawnTimeoutsFitTheNetwork(t *testing.T) {
 	sc, err := experiments.Find("ndb/register")
 	require.NoError(t, err)
 	heartbeat := func(latency string) time.Duration {
-		strategy := experiments.Correlated{Fixed: []string{"net.cross"}, Values: []faults.KV{{Key: "net.cross", Value: latency}}}
-		return faults.NewValues("", strategy.Plan(sc, 1).Config).Duration("ndb.heartbeat", 20*time.Millisecond, 0, time.Hour)
+		strategy := search.Correlated{Fixed: []string{"net.cross"}, Values: []faults.KV{{Key: "net.cross", Value: latency}}}
+		return faults.NewValues("", strategy.Plan(sc.Harness(), 1).Config).Duration("ndb.heartbeat", 20*time.Millisecond, 0, time.Hour)
 	}
 
 	require.LessOrEqual(t, heartbeat("1ms"), 20*time.Millisecond)
@@ -63,9 +64,9 @@ func TestDrawnLeaseOutlastsJitter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		median := time.Duration(rapid.IntRange(1, 2000).Draw(t, "latency")) * 100 * time.Microsecond
 		latency := faults.KV{Key: "net.cross", Value: faults.FormatDuration(median)}
-		strategy := experiments.Correlated{Fixed: []string{latency.Key}, Values: []faults.KV{latency}}
+		strategy := search.Correlated{Fixed: []string{latency.Key}, Values: []faults.KV{latency}}
 
-		drawn := faults.NewValues("", strategy.Plan(sc, rapid.Uint64().Draw(t, "seed")).Config)
+		drawn := faults.NewValues("", strategy.Plan(sc.Harness(), rapid.Uint64().Draw(t, "seed")).Config)
 		lease := drawn.Duration("cluster.lease", 50*time.Millisecond, 0, time.Hour)
 		beat := drawn.Duration("cluster.beat", 10*time.Millisecond, 0, time.Hour)
 
@@ -79,8 +80,8 @@ func TestDrawnWindowsFitTheNetwork(t *testing.T) {
 	sc, err := experiments.Find("streaming/ingest")
 	require.NoError(t, err)
 	window := func(key, value string) int64 {
-		strategy := experiments.Correlated{Fixed: []string{key}, Values: []faults.KV{{Key: key, Value: value}}}
-		return faults.NewValues("", strategy.Plan(sc, 6).Config).Bytes("standby.window", 1, 1, 1<<30)
+		strategy := search.Correlated{Fixed: []string{key}, Values: []faults.KV{{Key: key, Value: value}}}
+		return faults.NewValues("", strategy.Plan(sc.Harness(), 6).Config).Bytes("standby.window", 1, 1, 1<<30)
 	}
 
 	require.Equal(t, 200*window("net.cross", "1ms"), window("net.cross", "200ms"))
@@ -90,7 +91,7 @@ func TestHuntNeedsNoDisabledMarks(t *testing.T) {
 	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)
 	missed := func(fixed ...faults.KV) []string {
-		totals, err := experiments.Hunt{Scenario: sc, Fixed: fixed}.Run(t.Context())
+		totals, err := search.Hunt{Scenario: sc.Harness(), Fixed: fixed}.Run(t.Context())
 		require.NoError(t, err)
 		return totals.Missed
 	}

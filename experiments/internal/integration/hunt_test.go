@@ -12,19 +12,20 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 )
 
 // small keeps a hunt's runs short.
 func small(p faults.Plan) (faults.Plan, error) { return experiments.Set(p, "ops", "40") }
 
-func hunt(t *testing.T, jobs int, change func(faults.Plan) (faults.Plan, error)) (*experiments.Totals, [][]string) {
+func hunt(t *testing.T, jobs int, change func(faults.Plan) (faults.Plan, error)) (*search.Totals, [][]string) {
 	t.Helper()
 	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)
 	var rows [][]string
-	h := experiments.Hunt{Scenario: sc, From: 5, Seeds: 12, Jobs: jobs, Change: change,
-		Each: func(r *experiments.Row) error { rows = append(rows, r.Cells()); return nil }}
+	h := search.Hunt{Scenario: sc.Harness(), From: 5, Seeds: 12, Jobs: jobs, Change: change,
+		Each: func(r *search.Row) error { rows = append(rows, r.Cells()); return nil }}
 	totals, err := h.Run(context.Background())
 	require.NoError(t, err)
 	return totals, rows
@@ -41,10 +42,10 @@ func TestHuntDoesNotDependOnJobs(t *testing.T) {
 
 	require.Len(t, rows1, 12)
 	for i, r := range rows1 {
-		require.Len(t, r, len(experiments.Columns()))
+		require.Len(t, r, len(search.Columns()))
 		require.Equal(t, []string{"local/register", []string{"5", "6", "7", "8", "9", "10", "11", "12", "13", "14", "15", "16"}[i]}, r[:2])
 	}
-	cols := experiments.Columns()
+	cols := search.Columns()
 	slices.Sort(cols)
 	require.Len(t, slices.Compact(cols), len(rows1[0]), "no column twice")
 }
@@ -70,12 +71,12 @@ func TestHuntGoesOn(t *testing.T) {
 	whole, _ := hunt(t, 2, small)
 	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)
-	h := experiments.Hunt{Scenario: sc, From: 5, Seeds: 5, Jobs: 2, Change: small}
+	h := search.Hunt{Scenario: sc.Harness(), From: 5, Seeds: 5, Jobs: 2, Change: small}
 	first, err := h.Run(context.Background())
 	require.NoError(t, err)
 	text, err := json.Marshal(first)
 	require.NoError(t, err)
-	h.Before, h.Seeds = new(experiments.Totals), 12
+	h.Before, h.Seeds = new(search.Totals), 12
 	require.NoError(t, json.Unmarshal(text, h.Before))
 	rest, err := h.Run(context.Background())
 	require.NoError(t, err)
@@ -88,7 +89,7 @@ func TestHuntEndsEarly(t *testing.T) {
 
 	full := errors.New("disk full")
 	n := 0
-	h := experiments.Hunt{Scenario: sc, Seeds: 1000, Jobs: 2, Change: small, Each: func(*experiments.Row) error {
+	h := search.Hunt{Scenario: sc.Harness(), Seeds: 1000, Jobs: 2, Change: small, Each: func(*search.Row) error {
 		if n++; n == 3 {
 			return full
 		}
@@ -99,7 +100,7 @@ func TestHuntEndsEarly(t *testing.T) {
 	require.Equal(t, uint64(3), totals.Seeds)
 
 	ctx, cancel := context.WithCancel(context.Background())
-	h.Each = func(*experiments.Row) error { cancel(); return nil }
+	h.Each = func(*search.Row) error { cancel(); return nil }
 	totals, err = h.Run(ctx)
 	require.ErrorIs(t, err, context.Canceled)
 	require.NotZero(t, totals.Seeds)
@@ -132,7 +133,7 @@ func TestSet(t *testing.T) {
 	q, err = experiments.Set(q, "fpw", "off")
 	require.NoError(t, err)
 	require.Equal(t, before, faults.Print(p), "the plan that was given stays as it was")
-	s, err := experiments.SettingsOf(q)
+	s, err := experiments.Catalog().SettingsOf(q)
 	require.NoError(t, err)
 	require.Equal(t, 7, s.Ops)
 	require.False(t, s.Local.FullPageWrites)

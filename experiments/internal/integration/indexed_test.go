@@ -8,6 +8,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 )
 
@@ -36,7 +38,7 @@ func TestIndexedTableAllowsOnlyTheLossesOfItsSettings(t *testing.T) {
 	} {
 		allowed := measureText(t, "streaming/register table=indexed", "config "+config+"\n"+steps)
 		require.True(t, allowed.Green(), "%s: %v", config, allowed.Worst())
-		require.Positive(t, allowed.Rollbacks.Commits(), config)
+		require.Positive(t, bench.StatsOf(allowed.Stats).Rollbacks.Commits(), config)
 
 		demanded := measureText(t, "streaming/register table=indexed", "config demand=linearizable "+config+"\n"+steps)
 		require.Equal(t, checkers.Broken, resultOfCheck(demanded, "linear"), config)
@@ -46,9 +48,9 @@ func TestIndexedTableAllowsOnlyTheLossesOfItsSettings(t *testing.T) {
 func TestHuntsDrawTheTableThatIsSet(t *testing.T) {
 	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)
-	countIndexed := func(c experiments.Correlated) (n int) {
+	countIndexed := func(c search.Correlated) (n int) {
 		for seed := range uint64(80) {
-			p := c.Plan(sc, seed+1)
+			p := c.Plan(sc.Harness(), seed+1)
 			_, hasTreeSize := faults.Lookup(p.Config, "tree.items")
 			require.Equal(t, hasTreeSize, slices.Contains(p.Params, faults.KV{Key: "table", Value: "indexed"}))
 			if hasTreeSize {
@@ -58,10 +60,10 @@ func TestHuntsDrawTheTableThatIsSet(t *testing.T) {
 		return n
 	}
 
-	set := func(value string) experiments.Correlated {
-		return experiments.Correlated{Fixed: []string{"table"}, Values: []faults.KV{{Key: "table", Value: value}}}
+	set := func(value string) search.Correlated {
+		return search.Correlated{Fixed: []string{"table"}, Values: []faults.KV{{Key: "table", Value: value}}}
 	}
-	require.InDelta(t, 20, countIndexed(experiments.Correlated{}), 8)
+	require.InDelta(t, 20, countIndexed(search.Correlated{}), 8)
 	require.Zero(t, countIndexed(set("thin")))
 	require.Equal(t, 80, countIndexed(set("indexed")))
 }

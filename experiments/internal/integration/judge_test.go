@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/dbrun"
-	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 )
@@ -18,7 +17,7 @@ import (
 func TestDemands(t *testing.T) {
 	datadriven.RunTest(t, "testdata/demands", func(t *testing.T, d *datadriven.TestData) string {
 		sc, plan := parsePlan(t, d.Input+"\n")
-		m, err := runner.Core(sc).Trace(plan, run.Options{SkipStatements: true})
+		m, err := sc.Harness().Trace(plan, run.Options{SkipStatements: true})
 		require.NoError(t, err)
 
 		var out strings.Builder
@@ -45,7 +44,7 @@ config synchronous-commit=off demand=durable-crash
 seed 15
 after 1 recovery.begun on db +50us for 1ms  power-off db-m
 `)
-	m, err := runner.Core(sc).Trace(plan, run.Options{})
+	m, err := sc.Harness().Trace(plan, run.Options{})
 	require.NoError(t, err)
 
 	cuts := m.Record().PowerCuts

@@ -6,29 +6,32 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/internal/testtier"
 	"tornpage/sim"
 )
 
-func runSeed(t testing.TB, name string, seed uint64, opt experiments.Options) {
+func runSeed(t testing.TB, name string, seed uint64, opt run.Options) {
 	sc, err := experiments.Find(name)
 	require.NoError(t, err)
-	runGreen(t, experiments.Correlated{}.Plan(sc, seed), opt)
+	runGreen(t, search.Correlated{}.Plan(sc.Harness(), seed), opt)
 }
 
 func TestLakeSeeds(t *testing.T) {
 	for seed := range testtier.Pick[uint64](1, 20) {
-		runSeed(t, "lake/register", seed, experiments.Options{})
-		runSeed(t, "lake/mixed", seed, experiments.Options{})
+		runSeed(t, "lake/register", seed, run.Options{})
+		runSeed(t, "lake/mixed", seed, run.Options{})
 	}
 }
 
 func TestPushdownShortensHotChains(t *testing.T) {
-	opt := experiments.Options{Datasets: &experiments.DatasetCache{}}
-	measure := func(threshold string) *experiments.Measurement {
+	opt := run.Options{System: bench.Instruments{Datasets: &bench.DatasetCache{}}}
+	measure := func(threshold string) *bench.Measurement {
 		_, plan := parsePlan(t, "scenario lake/tpcb measure=on keys=20000 warmup=0s duration=500ms\nseed 1\n"+
 			"config fpw=off lake.probe=10 lake.image-threshold="+threshold+"\n")
-		return runGreen(t, plan, opt).Measurement
+		return bench.StatsOf(runGreen(t, plan, opt).Stats).Measurement
 	}
 	off, on := measure("0"), measure("8")
 	require.Greater(t, off.Histograms["hot_chain_length"].Max(), int64(100))
@@ -39,7 +42,7 @@ func TestPushdownShortensHotChains(t *testing.T) {
 }
 
 func BenchmarkLakeSeed(b *testing.B) {
-	opt := experiments.Options{Reuse: &sim.Reuse{}}
+	opt := run.Options{Reuse: &sim.Reuse{}}
 	for seed := uint64(1); b.Loop(); seed++ {
 		runSeed(b, "lake/tpcb", seed, opt)
 	}
@@ -54,7 +57,7 @@ func BenchmarkLakeCommit(b *testing.B) {
 			var commits uint64
 			began := testtier.CPUTime()
 			for b.Loop() {
-				commits += runGreen(b, plan, experiments.Options{}).Measurement.Commits
+				commits += bench.StatsOf(runGreen(b, plan, run.Options{}).Stats).Measurement.Commits
 			}
 			b.ReportMetric(float64((testtier.CPUTime()-began).Microseconds())/float64(commits), "cpu-µs/commit")
 		})

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
@@ -25,7 +26,7 @@ func TestPoolOutlives(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			p, err := faults.Parse(c.name, c.plan)
 			require.NoError(t, err)
-			r, err := experiments.Run(p, experiments.Options{})
+			r, err := experiments.Run(p, run.Options{})
 			require.NoError(t, err)
 			require.True(t, r.Green(), "%v", r.Verdicts)
 			require.Positive(t, r.Marks[c.reaches])

@@ -9,7 +9,9 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
@@ -33,11 +35,11 @@ func TestPostgresAnomalies(t *testing.T) {
 	const maxSeeds = 40
 	for _, a := range postgresAnomalies {
 		t.Run(a.number, func(t *testing.T) {
-			measure := func(seed int, demand string) *experiments.Measured {
+			measure := func(seed int, demand string) *run.Traced {
 				p, err := faults.Parse(t.Name(), fmt.Sprintf("tornpage plan 1\nscenario streaming/register %s\nconfig %s demand=%s\nseed %d\n%s\n",
 					a.params, a.config, demand, seed, a.steps))
 				require.NoError(t, err)
-				m, err := experiments.Measure(p, experiments.Options{})
+				m, err := experiments.Trace(p, run.Options{})
 				require.NoError(t, err)
 				return m
 			}
@@ -67,13 +69,13 @@ func TestPostgresAnomalies(t *testing.T) {
 func TestRemoteWriteSurvivesKills(t *testing.T) {
 	runCleanPlan(t, "streaming/register clients=4 keys=4 think=1ms writes=90",
 		"config synchronous-commit=remote_write wal.writer-delay=200ms standby.promote=on demand=durable-failover\n"+
-			"at 60ms for 20ms disk db2-m/wal sync-delay=20ms\nat 70ms for 50ms kill db\nat 71ms for 1ms kill db2\nat 200ms quiet", experiments.Options{})
+			"at 60ms for 20ms disk db2-m/wal sync-delay=20ms\nat 70ms for 50ms kill db\nat 71ms for 1ms kill db2\nat 200ms quiet", run.Options{})
 }
 
 func TestCancelNeedsLikePostgres(t *testing.T) {
 	p, err := faults.Parse(t.Name(), "tornpage plan 1\nscenario streaming/register\nconfig streaming.like=strict\nseed 1\nat 10ms cancel db\n")
 	require.NoError(t, err)
-	_, err = experiments.Run(p, experiments.Options{})
+	_, err = experiments.Run(p, run.Options{})
 	require.ErrorIs(t, err, faults.ErrNoCancel)
 }
 
@@ -86,7 +88,7 @@ after 100 client.operation for 1ms kill db2
 after 200 client.operation for 1ms kill db2
 after 300 client.operation for 1ms power-off db2-m
 after 400 client.operation for 1ms kill db2
-after 480 client.operation quiet`, experiments.Options{})
+after 480 client.operation quiet`, run.Options{})
 }
 
 // A standby that lacks cancelled commits is promoted under every workload. The loss fails the run only under a demand.
@@ -94,12 +96,12 @@ func TestTableWorkloadsFollowAFailoversLoss(t *testing.T) {
 	const maxSeeds = 10
 	for _, workload := range []string{"bank", "tpcb", "mixed", "isolation", "sql", "sqlgen"} {
 		t.Run(workload, func(t *testing.T) {
-			measure := func(seed int, demand string) *experiments.Measured {
+			measure := func(seed int, demand string) *run.Traced {
 				p, err := faults.Parse(t.Name(), fmt.Sprintf("tornpage plan 1\nscenario streaming/%s\n"+
 					"config streaming.like=postgres standby.promote=on demand=%s\nseed %d\n"+
 					"at 1500ms for 300ms cut db <-> db2\nat 1550ms cancel db\nat 1600ms kill db\n", workload, demand, seed))
 				require.NoError(t, err)
-				m, err := experiments.Measure(p, experiments.Options{})
+				m, err := experiments.Trace(p, run.Options{})
 				require.NoError(t, err)
 				return m
 			}
@@ -107,7 +109,7 @@ func TestTableWorkloadsFollowAFailoversLoss(t *testing.T) {
 			for seed := 1; seed <= maxSeeds; seed++ {
 				lenient := measure(seed, "none")
 				require.True(t, lenient.Green(), "seed %d: %v", seed, lenient.Verdicts)
-				if lenient.Rollbacks.Commits() > 0 {
+				if bench.StatsOf(lenient.Stats).Rollbacks.Commits() > 0 {
 					require.False(t, measure(seed, "durable-failover").Green(), "seed %d", seed)
 					return
 				}

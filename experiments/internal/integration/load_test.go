@@ -12,18 +12,21 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/shrink"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
 
-func traceText(t *testing.T, text string) *experiments.Measured {
+func traceText(t *testing.T, text string) *run.Traced {
 	t.Helper()
 	sc, plan := parsePlan(t, text+"\n")
-	m, err := sc.Measure(plan, experiments.Options{})
+	m, err := sc.Trace(plan, run.Options{})
 	require.NoError(t, err)
 	return m
 }
@@ -68,10 +71,10 @@ func TestStepsMeetClientsAtAnyTime(t *testing.T) {
 			broken = append(broken, 0)
 
 			for plan.Seed = 1; plan.Seed <= seeds; plan.Seed++ {
-				m, err := sc.Measure(plan, experiments.Options{})
+				m, err := sc.Trace(plan, run.Options{})
 				require.NoError(t, err)
 				requireStepsMetClients(t, m)
-				if m.Judge(scenario.Linearizable).Result == checkers.Broken {
+				if dbrun.Judge(m, scenario.Linearizable).Result == checkers.Broken {
 					broken[len(broken)-1]++
 				}
 			}
@@ -86,9 +89,9 @@ func TestStepsMeetClientsAtAnyTime(t *testing.T) {
 }
 
 // requireStepsMetClients requires, from the history alone, operations shortly before the first step and after the last one.
-func requireStepsMetClients(t *testing.T, m *experiments.Measured) {
+func requireStepsMetClients(t *testing.T, m *run.Traced) {
 	t.Helper()
-	require.False(t, runner.TracedOf(m).HasUntestedStep(), "%v", m.Plan)
+	require.False(t, m.HasUntestedStep(), "%v", m.Plan)
 
 	first, last := m.Effects[0].At, m.Effects[len(m.Effects)-1].EndAt
 	before, after := 0, 0
@@ -118,7 +121,7 @@ func TestLateStepsAct(t *testing.T) {
 		m := traceText(t, text)
 		require.True(t, m.Green(), "%v", m.Worst())
 		require.Empty(t, m.Unfired)
-		require.False(t, runner.TracedOf(m).HasUntestedStep())
+		require.False(t, m.HasUntestedStep())
 	}
 }
 
@@ -144,7 +147,7 @@ func TestTooLongPlansAreRefused(t *testing.T) {
 	// Only the clients' pace shows that this one is.
 	sc, plan = parsePlan(t, "scenario local/register think=0s\nseed 1\nat 10m for 1s kill db\n")
 	require.NoError(t, sc.CheckPlan(plan))
-	_, err := sc.Run(plan, experiments.Options{})
+	_, err := sc.Run(plan, run.Options{})
 	require.ErrorContains(t, err, "shorten its times, raise think")
 }
 
@@ -172,7 +175,7 @@ func TestClientsDoNotWaitForEachOthersServer(t *testing.T) {
 func TestLateFailureShrinks(t *testing.T) {
 	sc, plan := parsePlan(t, "scenario streaming/register\nconfig standby.sync=off standby.promote=on demand=durable-failover\nseed 1\n"+
 		"at 2s for 500ms cut db <-> db2\nat 2200ms for 500ms power-off db-m\n")
-	r, err := shrink.Shrink(runner.Core(sc), plan, shrink.Options{Tries: 150})
+	r, err := shrink.Shrink(sc.Harness(), plan, shrink.Options{Tries: 150})
 	require.NoError(t, err)
 	require.Less(t, r.Last.Operations, 100, "%v", r.Plan)
 }
@@ -181,13 +184,13 @@ func TestPassedChecksNameTheirExceptions(t *testing.T) {
 	m := traceText(t, "scenario streaming/register\nconfig streaming.like=strict standby.sync=off standby.promote=on\nseed 1\n"+
 		"at 200ms for 400ms cut db <-> db2\nat 400ms for 600ms power-off db-m")
 	require.True(t, m.Green())
-	require.Contains(t, experiments.Exceptions(m.Checks()),
-		fmt.Sprintf("durable, views, monotonic-replicas, linear: except for %d lost commits, which the settings allow", m.Rollbacks.Commits()))
+	require.Contains(t, run.Exceptions(m.Checks()),
+		fmt.Sprintf("durable, views, monotonic-replicas, linear: except for %d lost commits, which the settings allow", bench.StatsOf(m.Stats).Rollbacks.Commits()))
 
 	m = traceText(t, "scenario local/sql ops=40\nconfig synchronous-commit=off\nseed 1")
-	require.Contains(t, strings.Join(experiments.Exceptions(m.Checks()), "\n"), "synced: except for asynchronous commits")
+	require.Contains(t, strings.Join(run.Exceptions(m.Checks()), "\n"), "synced: except for asynchronous commits")
 
-	require.Empty(t, experiments.Exceptions(traceText(t, "scenario local/register\nseed 1").Checks()))
+	require.Empty(t, run.Exceptions(traceText(t, "scenario local/register\nseed 1").Checks()))
 }
 
 // BenchmarkFiveMinutePlan compares a load that lasts as long as its plan with a fixed one of about the same size.
@@ -197,7 +200,7 @@ func BenchmarkFiveMinutePlan(b *testing.B) {
 			sc, plan := parsePlan(b, "scenario quorum/register "+params+"\nseed 1\nat 299s for 1s zone a down\n")
 			b.ReportAllocs()
 			for b.Loop() {
-				m, err := sc.Measure(plan, experiments.Options{})
+				m, err := sc.Trace(plan, run.Options{})
 				require.NoError(b, err)
 				require.NotEmpty(b, m.Statements())
 			}

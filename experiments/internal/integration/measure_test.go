@@ -10,6 +10,8 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -27,9 +29,9 @@ const (
 	smallBuffers = "config pool.pages=256 redo.pages=256 wal.segment=1MiB"
 )
 
-func runMeasured(t *testing.T, p faults.Plan, cache *experiments.DatasetCache) *experiments.Result {
+func runMeasured(t *testing.T, p faults.Plan, cache *bench.DatasetCache) *run.Result {
 	t.Helper()
-	r, err := experiments.Run(p, experiments.Options{Datasets: cache})
+	r, err := experiments.Run(p, run.Options{System: bench.Instruments{Datasets: cache}})
 	require.NoError(t, err)
 	require.True(t, r.Green(), "%v %v", r.Failure, r.Verdicts)
 	return r
@@ -46,8 +48,8 @@ func TestSpillingAndCachingChangeNoHash(t *testing.T) {
 			}
 			p := measuredPlan(t, d.Name+"/tpcb", "keys=2000 clients=2 warmup=0s duration=60ms", config)
 			want, dir := runMeasured(t, p, nil), t.TempDir()
-			for _, cache := range []*experiments.DatasetCache{nil, {Dir: dir, Build: "a"}, {Dir: dir, Build: "a"}} {
-				got, err := experiments.Run(p, experiments.Options{Datasets: cache, DiskMemory: 128 << 10})
+			for _, cache := range []*bench.DatasetCache{nil, {Dir: dir, Build: "a"}, {Dir: dir, Build: "a"}} {
+				got, err := experiments.Run(p, run.Options{System: bench.Instruments{Datasets: cache, DiskMemory: 128 << 10}})
 				require.NoError(t, err)
 				require.Equal(t, want.Hash, got.Hash)
 				require.Equal(t, want.Verdicts, got.Verdicts)
@@ -64,7 +66,7 @@ func TestMeasureEveryDesign(t *testing.T) {
 					t.Skip(err)
 				}
 				params := strings.Replace(briefWindow, "keys=2000", "keys=40 prewarm=on", 1) // or lazy would fetch for longer than the window
-				m := runMeasured(t, measuredPlan(t, d.Name+"/"+workload, params, smallBuffers+" ndb.gcp=20ms ndb.lock-timeout=5ms cache.lease=10ms"), nil).Measurement
+				m := bench.StatsOf(runMeasured(t, measuredPlan(t, d.Name+"/"+workload, params, smallBuffers+" ndb.gcp=20ms ndb.lock-timeout=5ms cache.lease=10ms"), nil).Stats).Measurement
 				require.Greater(t, m.Commits, uint64(10))
 				require.Zero(t, m.Errors)
 				require.EqualValues(t, m.Commits, m.TransactionLatency.TotalCount())
@@ -85,11 +87,11 @@ func TestMeasureEveryDesign(t *testing.T) {
 
 func TestMeasuredFaultsCountFromTheWindow(t *testing.T) {
 	r := runMeasured(t, measuredPlan(t, "local/tpcb", briefWindow+" rate=1000", smallBuffers+"\nat 100ms for 40ms pause db"), nil)
-	m := r.Measurement
+	m := bench.StatsOf(r.Stats).Measurement
 	for _, step := range m.Series[51:70] {
 		require.Zero(t, step.Commits, "at %v", step.From)
 	}
-	unpaused := runMeasured(t, measuredPlan(t, "local/tpcb", briefWindow+" rate=1000", smallBuffers), nil).Measurement
+	unpaused := bench.StatsOf(runMeasured(t, measuredPlan(t, "local/tpcb", briefWindow+" rate=1000", smallBuffers), nil).Stats).Measurement
 	require.InDelta(t, unpaused.Commits, m.Commits, 8, "the clients catch up")
 	require.Greater(t, time.Duration(m.TransactionLatency.ValueAtQuantile(90)), 15*time.Millisecond, "queued transactions count their wait")
 	require.Empty(t, r.Unfired)
@@ -98,18 +100,18 @@ func TestMeasuredFaultsCountFromTheWindow(t *testing.T) {
 func TestMeasureManyClients(t *testing.T) {
 	testtier.FullOnly(t)
 	r := runMeasured(t, measuredPlan(t, "local/bank", "keys=50000 clients=4096 warmup=1s duration=1500ms", ""), nil)
-	require.Greater(t, r.Measurement.Commits, uint64(4096))
-	require.Zero(t, r.Measurement.Errors)
+	require.Greater(t, bench.StatsOf(r.Stats).Measurement.Commits, uint64(4096))
+	require.Zero(t, bench.StatsOf(r.Stats).Measurement.Errors)
 }
 
 // BenchmarkMeasuredTPCB reports the cost of a measured transaction, boot and final
 // audit included. Compare it with BenchmarkTPCB of engine/compute.
 func BenchmarkMeasuredTPCB(b *testing.B) {
-	var cache experiments.DatasetCache
+	var cache bench.DatasetCache
 	run := func(duration string) uint64 {
-		r, err := experiments.Run(measuredPlan(b, "local/tpcb", "keys=100000 clients=32 warmup=0s duration="+duration, ""), experiments.Options{Datasets: &cache})
+		r, err := experiments.Run(measuredPlan(b, "local/tpcb", "keys=100000 clients=32 warmup=0s duration="+duration, ""), run.Options{System: bench.Instruments{Datasets: &cache}})
 		require.NoError(b, err)
-		return r.Measurement.Commits
+		return bench.StatsOf(r.Stats).Measurement.Commits
 	}
 	run("1ms")
 	for _, duration := range []string{"10s", "100s"} {
@@ -127,7 +129,7 @@ func BenchmarkMeasuredTPCB(b *testing.B) {
 func TestAutovacuumLeavesLoadedTablesAlone(t *testing.T) {
 	images := func(nap string) uint64 {
 		p := measuredPlan(t, "local/tpcb", "keys=20000 clients=1 rate=20 warmup=0s duration=1s", smallBuffers+" vacuum.nap="+nap)
-		return runMeasured(t, p, nil).Measurement.Images
+		return bench.StatsOf(runMeasured(t, p, nil).Stats).Measurement.Images
 	}
 	require.Equal(t, images("1h"), images("100ms"))
 }
@@ -151,7 +153,7 @@ func TestNoNapMeansNoAutovacuum(t *testing.T) {
 
 // ANALYZE logs an image of each sampled page that was changed before the last checkpoint, and not since.
 func TestAutomaticAnalyzeLogsHintBits(t *testing.T) {
-	cache := new(experiments.DatasetCache)
+	cache := new(bench.DatasetCache)
 	images := func(duration, config string) float64 {
 		p := measuredPlan(t, "local/tpcb", "keys=20000 clients=1 rate=1000 warmup=0s verify=on duration="+duration,
 			"config wal.segment=1MiB checkpoint.time=40ms vacuum.nap=70ms vacuum.inserts=100000 vacuum.threshold=100000 "+config)
@@ -168,11 +170,11 @@ func TestAutomaticAnalyzeLogsHintBits(t *testing.T) {
 
 // The first read of a page that was not vacuumed after its load sets hint bits.
 func TestReadsAfterALoadWithoutVacuumLogImages(t *testing.T) {
-	cache := new(experiments.DatasetCache)
+	cache := new(bench.DatasetCache)
 	images := func(vacuum string) uint64 {
 		p := measuredPlan(t, "local/sysbench", "keys=3700 clients=1 sysbench.mode=point-select sysbench.dist=uniform "+
 			"warmup=0s duration=100ms load.vacuum="+vacuum, smallBuffers)
-		return runMeasured(t, p, cache).Measurement.Images
+		return bench.StatsOf(runMeasured(t, p, cache).Stats).Measurement.Images
 	}
 	require.Zero(t, images("on"))
 	require.InDelta(t, 3700/37, images("off"), 5)

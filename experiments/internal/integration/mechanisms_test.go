@@ -6,14 +6,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/internal/testtier"
 )
 
 // measureTPCB measures a TPC-B workload whose clients rarely wait for each other's rows.
-func measureTPCB(t *testing.T, design, params, config string) *experiments.Measurement {
+func measureTPCB(t *testing.T, design, params, config string) *bench.Measurement {
 	params = "keys=4000 tpcb.branches=400 rate=0 warmup=100ms " + params
-	return runMeasured(t, measuredPlan(t, design+"/tpcb", params, "config "+config), nil).Measurement
+	return bench.StatsOf(runMeasured(t, measuredPlan(t, design+"/tpcb", params, "config "+config), nil).Stats).Measurement
 }
 
 // With one group of commits in flight, a commit would wait for up to two round trips.
@@ -48,6 +48,6 @@ func TestTriggersSkipThePrewarmCheckpoint(t *testing.T) {
 	for _, prewarm := range []string{"on", "off"} {
 		p := measuredPlan(t, "local/tpcb", "keys=2000 clients=2 warmup=0s duration=150ms prewarm="+prewarm,
 			smallBuffers+" checkpoint.time=100ms\nafter 2 checkpoint.begun for 1ms kill db")
-		require.Positive(t, runMeasured(t, p, nil).Measurement.Errors, "prewarm=%s", prewarm)
+		require.Positive(t, bench.StatsOf(runMeasured(t, p, nil).Stats).Measurement.Errors, "prewarm=%s", prewarm)
 	}
 }

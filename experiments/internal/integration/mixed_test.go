@@ -7,6 +7,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
@@ -23,7 +24,7 @@ at 900ms quiet
 func TestMixedDoesEverything(t *testing.T) {
 	p, err := faults.Parse("plan", mixedCalm)
 	require.NoError(t, err)
-	r, err := experiments.Run(p, experiments.Options{})
+	r, err := experiments.Run(p, run.Options{})
 	require.NoError(t, err)
 	requireGreen(t, r)
 

@@ -12,6 +12,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/page"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/replay/moment"
 	"tornpage/faults"
 	"tornpage/sim"
@@ -32,10 +33,10 @@ at 200ms power-off db-m
 at 202ms boot db-m
 `
 
-func measurePlan(t *testing.T, text string) (experiments.Scenario, faults.Plan, *experiments.Measured) {
+func measurePlan(t *testing.T, text string) (experiments.Scenario, faults.Plan, *run.Traced) {
 	t.Helper()
 	sc, p := parsePlan(t, text)
-	m, err := sc.Measure(p, experiments.Options{})
+	m, err := sc.Trace(p, run.Options{})
 	require.NoError(t, err)
 	return sc, p, m
 }
@@ -54,7 +55,7 @@ func ask(m *moment.Moment) {
 func TestLookingChangesNothing(t *testing.T) {
 	sc, p, m := measurePlan(t, cutOff)
 	hashes := []uint64{0}
-	_, err := sc.Run(p, experiments.Options{Trace: func(w *sim.World, _ *trace.Event) { hashes = append(hashes, w.Hash()) }})
+	_, err := sc.Run(p, run.Options{Trace: func(w *sim.World, _ *trace.Event) { hashes = append(hashes, w.Hash()) }})
 	require.NoError(t, err)
 	at := uint64(1)
 	err = moment.Walk(sc, p, m.History, at, func(now *moment.Moment) uint64 {
@@ -75,7 +76,7 @@ func TestWhatIsLost(t *testing.T) {
 	sc, p, m := measurePlan(t, cutOff)
 	require.NotEmpty(t, m.Crashes)
 	var off, opened uint64
-	_, err := sc.Run(p, experiments.Options{Trace: func(_ *sim.World, e *trace.Event) {
+	_, err := sc.Run(p, run.Options{Trace: func(_ *sim.World, e *trace.Event) {
 		if e.Kind == trace.PowerOff && off == 0 {
 			off = e.N
 		}
@@ -163,7 +164,7 @@ func TestTranscript(t *testing.T) {
 		require.NoError(t, err)
 		sc, err := experiments.Find(plan.Scenario)
 		require.NoError(t, err)
-		m, err := sc.Measure(plan, experiments.Options{})
+		m, err := sc.Trace(plan, run.Options{})
 		require.NoError(t, err)
 
 		transcript, err := moment.Transcribe(sc, m)

@@ -16,9 +16,11 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/page"
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/dbrun/oracle"
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/replay/convert"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -40,7 +42,7 @@ type exportedOp struct {
 
 // exportedRun is a run as somebody sees it who has only its exported history and its plan.
 type exportedRun struct {
-	*experiments.Measured
+	*run.Traced
 	ops     []exportedOp
 	commits []exportedOp // in order of their return
 	finalAt time.Duration
@@ -58,7 +60,7 @@ func TestStatementsAgreeWithTheExportedHistory(t *testing.T) {
 	for n := range testtier.Pick(4, 200) {
 		sc, err := experiments.Find(scenarios[n%len(scenarios)])
 		require.NoError(t, err)
-		plan := experiments.Correlated{}.Plan(sc, uint64(n+1))
+		plan := search.Correlated{}.Plan(sc.Harness(), uint64(n+1))
 
 		t.Run(fmt.Sprint(sc.Name, "-", n+1), func(t *testing.T) {
 			r := export(t, sc, plan)
@@ -84,21 +86,18 @@ func export(t *testing.T, sc experiments.Scenario, plan faults.Plan) *exportedRu
 	r := &exportedRun{}
 	var env *scenario.Env
 	var world *sim.World
-	m, err := sc.Measure(plan, experiments.Options{
-		Trace: func(w *sim.World, _ *trace.Event) { world = w },
-		Witness: &experiments.Witness{Built: func(e *scenario.Env, topology *scenario.Topology) error {
-			r.clientZone = cmp.Or(topology.Endpoints.ClientZone, run.ClientZone)
-			ended := topology.WorkloadEnded
-			env, topology.WorkloadEnded = e, func() {
-				if r.finalAt = world.Now(); ended != nil {
-					ended()
-				}
+	m, err := sc.Trace(plan, run.Options{Trace: func(w *sim.World, _ *trace.Event) { world = w }, System: bench.Instruments{Witness: &oracle.Witness{Built: func(e *scenario.Env, topology *scenario.Topology) error {
+		r.clientZone = cmp.Or(topology.Endpoints.ClientZone, run.ClientZone)
+		ended := topology.WorkloadEnded
+		env, topology.WorkloadEnded = e, func() {
+			if r.finalAt = world.Now(); ended != nil {
+				ended()
 			}
-			return nil
-		}},
-	})
+		}
+		return nil
+	}}}})
 	require.NoError(t, err)
-	r.Measured = m
+	r.Traced = m
 
 	var text bytes.Buffer
 	require.NoError(t, convert.CSV(&text, m.History))
@@ -146,7 +145,7 @@ func sortedLatencies(ops []exportedOp) (all []time.Duration) {
 	return all
 }
 
-func (r *exportedRun) checkSlowestCommit(t *testing.T, all experiments.Statements) {
+func (r *exportedRun) checkSlowestCommit(t *testing.T, all narrative.Statements) {
 	s, stated := all.Find(narrative.SlowestCommit)
 	require.Equal(t, len(r.commits) > 0, stated)
 	if n := len(r.commits); stated {
@@ -156,7 +155,7 @@ func (r *exportedRun) checkSlowestCommit(t *testing.T, all experiments.Statement
 }
 
 // checkUnknownWrites requires the number of such writes, and at least the outcomes that the values read imply.
-func (r *exportedRun) checkUnknownWrites(t *testing.T, all experiments.Statements) {
+func (r *exportedRun) checkUnknownWrites(t *testing.T, all narrative.Statements) {
 	type keyValue struct{ key, value string }
 	read, last, writer := map[keyValue]bool{}, map[string]string{}, map[keyValue]exportedOp{}
 	for _, op := range r.ops {
@@ -185,7 +184,7 @@ func (r *exportedRun) checkUnknownWrites(t *testing.T, all experiments.Statement
 		survivor := writer[keyValue{key, last[key]}]
 		if read[keyValue{key, op.values[0]}] {
 			seen++
-		} else if last[key] != "0" && survivor.changed && survivor.ret < op.call && r.Rollbacks.Commits() == 0 {
+		} else if last[key] != "0" && survivor.changed && survivor.ret < op.call && bench.StatsOf(r.Stats).Rollbacks.Commits() == 0 {
 			absent++
 		}
 	}
@@ -197,7 +196,7 @@ func (r *exportedRun) checkUnknownWrites(t *testing.T, all experiments.Statement
 	require.GreaterOrEqual(t, s.Numbers["undetermined"], int64(0), s.Text)
 }
 
-func (r *exportedRun) checkStaleReads(t *testing.T, all experiments.Statements) {
+func (r *exportedRun) checkStaleReads(t *testing.T, all narrative.Statements) {
 	var reads, stale int64
 	var oldest time.Duration
 	for _, read := range r.ops {
@@ -215,7 +214,7 @@ func (r *exportedRun) checkStaleReads(t *testing.T, all experiments.Statements) 
 	}
 
 	s, stated := all.Find(narrative.StaleReads)
-	if r.Rollbacks.Commits() > 0 { // nobody misses a write that a recovery has discarded
+	if bench.StatsOf(r.Stats).Rollbacks.Commits() > 0 { // nobody misses a write that a recovery has discarded
 		require.LessOrEqual(t, s.Numbers["stale"], stale, s.Text)
 		return
 	}
@@ -232,7 +231,7 @@ type exportedGap struct {
 }
 
 // checkStall requires that the stated stall equals the longest gap in which clients waited.
-func (r *exportedRun) checkStall(t *testing.T, all experiments.Statements) {
+func (r *exportedRun) checkStall(t *testing.T, all narrative.Statements) {
 	var gaps []exportedGap
 	var from time.Duration
 	for _, op := range r.commits {
@@ -301,7 +300,7 @@ func (r *exportedRun) shortestStall() time.Duration {
 }
 
 func (r *exportedRun) isNearFault(from, to time.Duration) bool {
-	return slices.ContainsFunc(runner.TracedOf(r.Measured).Record().Steps, func(s narrative.Step) bool {
+	return slices.ContainsFunc(r.Traced.Record().Steps, func(s narrative.Step) bool {
 		verb := strings.Fields(s.Action.String())[0]
 		hasEffect := verb == "switchover" || s.Hits > 0 && (s.IsFault() && verb != "clock" || verb == "cancel")
 		return hasEffect && s.From <= to && from-100*time.Millisecond <= s.To
@@ -356,12 +355,12 @@ func (r *exportedRun) clientMayHaveStopped(op exportedOp) bool {
 }
 
 // checkCrashes compares with the counts of the simulator and of the design.
-func (r *exportedRun) checkCrashes(t *testing.T, all experiments.Statements) {
+func (r *exportedRun) checkCrashes(t *testing.T, all narrative.Statements) {
 	torn, _ := all.Find(narrative.TornPages)
 	require.EqualValues(t, r.Torn, torn.Numbers["torn"])
-	require.EqualValues(t, r.FinalCrash().Torn, torn.Numbers["by_final_power_cut"])
+	require.EqualValues(t, r.Final.Torn, torn.Numbers["by_final_power_cut"])
 
 	lost, _ := all.Find(narrative.LostCommits)
 	require.Zero(t, lost.Numbers["beyond_recovered_wal"], "tolerated faults lose nothing else: %s", lost.Text)
-	require.EqualValues(t, r.Rollbacks.Commits(), lost.Numbers["before_final_power_cut"]+lost.Numbers["by_final_power_cut"])
+	require.EqualValues(t, bench.StatsOf(r.Stats).Rollbacks.Commits(), lost.Numbers["before_final_power_cut"]+lost.Numbers["by_final_power_cut"])
 }

@@ -8,9 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/bundle"
 	"tornpage/experiments/design/local"
+	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -20,11 +21,11 @@ func TestStatements(t *testing.T) {
 	datadriven.RunTest(t, "testdata/statements", func(t *testing.T, d *datadriven.TestData) string {
 		plan, err := faults.Parse(d.Pos, "tornpage plan 1\n"+d.Input+"\n")
 		require.NoError(t, err)
-		recorder, opt := bundle.NewRecorder(experiments.Options{})
-		m, err := experiments.Measure(plan, opt)
+		recorder, opt := bundle.NewRecorder(run.Options{})
+		m, err := experiments.Trace(plan, opt)
 		require.NoError(t, err)
 
-		unwatched, err := experiments.Run(plan, experiments.Options{})
+		unwatched, err := experiments.Run(plan, run.Options{})
 		require.NoError(t, err)
 		require.Equal(t, unwatched.Hash, m.Hash)
 
@@ -51,7 +52,7 @@ func TestStatementsFollowTheMeaningsOfMarks(t *testing.T) {
 		design.Marks = marks
 		sc, err := experiments.Compose(design, builtin.Workload())
 		require.NoError(t, err)
-		m, err := sc.Measure(faults.Plan{Scenario: sc.Name, Seed: 2}, experiments.Options{})
+		m, err := sc.Trace(faults.Plan{Scenario: sc.Name, Seed: 2}, run.Options{})
 		require.NoError(t, err)
 
 		s, _ := m.Statements().Find(narrative.TornPages)

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/study"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -24,10 +26,10 @@ func BenchmarkNDBCommit(b *testing.B) {
 			var commits uint64
 			for b.Loop() {
 				var ticks []time.Duration
-				r, err := experiments.Run(p, experiments.Options{Tick: func(time.Duration) { ticks = append(ticks, testtier.CPUTime()) }})
+				r, err := experiments.Run(p, run.Options{System: bench.Instruments{Tick: func(time.Duration) { ticks = append(ticks, testtier.CPUTime()) }}})
 				require.NoError(b, err)
 				require.True(b, r.Green(), "%v", r.Verdicts)
-				cpu, commits = cpu+ticks[len(ticks)-1]-ticks[0], commits+r.Measurement.Commits-r.Measurement.Series[0].Commits
+				cpu, commits = cpu+ticks[len(ticks)-1]-ticks[0], commits+bench.StatsOf(r.Stats).Measurement.Commits-bench.StatsOf(r.Stats).Measurement.Series[0].Commits
 			}
 			b.ReportMetric(float64(cpu.Microseconds())/float64(commits), "cpu-µs/commit")
 		})
@@ -39,12 +41,12 @@ func TestNDBMemoryStaysFlat(t *testing.T) {
 	p := faults.Plan{Scenario: "ndb/tpcb", Seed: 1, Config: study.Settings("ndb.lcp=128KiB"),
 		Params: study.Settings("soak=on horizon=2m keys=500 rate=200 history.keep=500 timeout=30s")}
 	var heap []uint64
-	r, err := experiments.Run(p, experiments.Options{Row: func(*experiments.LongRow) {
+	r, err := experiments.Run(p, run.Options{System: bench.Instruments{Row: func(*bench.LongRow) {
 		var stats runtime.MemStats
 		runtime.GC()
 		runtime.ReadMemStats(&stats)
 		heap = append(heap, stats.HeapAlloc)
-	}})
+	}}})
 	require.NoError(t, err)
 	require.True(t, r.Green(), "%v", r.Verdicts)
 	t.Log("live heap per interval:", heap)

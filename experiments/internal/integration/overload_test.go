@@ -16,8 +16,9 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
 	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/ingest"
 	"tornpage/experiments/workload/sqlscript"
@@ -45,7 +46,7 @@ var slowSettings = []faults.Dim{
 
 // overloadedPlan draws a plan as a hunt does if the user makes the servers too slow for their clients.
 func overloadedPlan(t *rapid.T, sc experiments.Scenario) faults.Plan {
-	var strategy experiments.Correlated
+	var strategy search.Correlated
 	for _, d := range slowSettings {
 		applies := slices.ContainsFunc(sc.Settings(), func(s scenario.Setting) bool { return s.Key == d.Key })
 		if value := rapid.SampledFrom(d.Values).Draw(t, d.Key); value != "" && applies {
@@ -54,7 +55,7 @@ func overloadedPlan(t *rapid.T, sc experiments.Scenario) faults.Plan {
 		}
 	}
 
-	plan := strategy.Plan(sc, rapid.Uint64Range(1, 1<<32).Draw(t, "seed"))
+	plan := strategy.Plan(sc.Harness(), rapid.Uint64Range(1, 1<<32).Draw(t, "seed"))
 	if !rapid.Bool().Draw(t, "faults") {
 		plan.Steps = nil
 	}
@@ -85,7 +86,7 @@ func TestOverloadIsNoStall(t *testing.T) {
 	checkCorrectScenarios(t, func(t *rapid.T, sc experiments.Scenario) {
 		plan := overloadedPlan(t, sc)
 
-		r, err := sc.Run(plan, experiments.Options{})
+		r, err := sc.Run(plan, run.Options{})
 		require.NoError(t, err, "%v", plan)
 
 		worst := checkers.Worst(r.Verdicts)
@@ -111,7 +112,7 @@ func TestSlowPlansPass(t *testing.T) {
 			text, err := os.ReadFile(path)
 			require.NoError(t, err)
 
-			m := measureWithOptions(t, string(text), experiments.Options{})
+			m := measureWithOptions(t, string(text), run.Options{})
 			require.True(t, m.Green(), "%v", checkers.Worst(m.Verdicts))
 		})
 	}
@@ -122,8 +123,8 @@ func TestLateHeartbeatsAreAStall(t *testing.T) {
 	text, err := os.ReadFile("testdata/stalled/late-heartbeat.plan")
 	require.NoError(t, err)
 
-	m := measureWithOptions(t, string(text), experiments.Options{})
-	require.Contains(t, runner.TracedOf(m).Stall.Mistuned, "keeps failing over", "%v", checkers.Worst(m.Verdicts))
+	m := measureWithOptions(t, string(text), run.Options{})
+	require.Contains(t, m.Stall.Mistuned, "keeps failing over", "%v", checkers.Worst(m.Verdicts))
 }
 
 func TestRepeatedFailoverWarns(t *testing.T) {
@@ -131,7 +132,7 @@ func TestRepeatedFailoverWarns(t *testing.T) {
 scenario mirrored/register clients=2 ops=60 think=600ms
 config mirrored.failover=on cluster.beat=200ms cluster.lease=150ms
 seed 1`
-	m := measureWithOptions(t, plan, experiments.Options{})
+	m := measureWithOptions(t, plan, run.Options{})
 	require.True(t, m.Green(), "%v", checkers.Worst(m.Verdicts))
 
 	progress := slices.IndexFunc(m.Verdicts, func(v checkers.Verdict) bool { return v.Check == "progress" })
@@ -143,17 +144,17 @@ func TestStoppedLoopIsNamed(t *testing.T) {
 	text, err := os.ReadFile("testdata/slow/short-lease.plan")
 	require.NoError(t, err)
 
-	m := measureWithOptions(t, strings.Replace(string(text), "config ", "config restart.stop-loop=on ", 1), experiments.Options{})
+	m := measureWithOptions(t, strings.Replace(string(text), "config ", "config restart.stop-loop=on ", 1), run.Options{})
 	require.Regexp(t, `operations did not run: \w+ exited on 12 consecutive starts`, m.Checks()[0].What)
 }
 
-func measureWithOptions(t *testing.T, text string, opt experiments.Options) *experiments.Measured {
+func measureWithOptions(t *testing.T, text string, opt run.Options) *run.Traced {
 	plan, err := faults.Parse(t.Name(), text)
 	require.NoError(t, err)
 	sc, err := experiments.Find(plan.Scenario)
 	require.NoError(t, err)
 
-	m, err := sc.Measure(plan, opt)
+	m, err := sc.Trace(plan, opt)
 	require.NoError(t, err)
 	return m
 }
@@ -161,10 +162,10 @@ func measureWithOptions(t *testing.T, text string, opt experiments.Options) *exp
 // A slow run that is cut short, during the workload or the audit, says so first.
 func TestSlowRunOutOfEventsIsUndecided(t *testing.T) {
 	const plan = "tornpage plan 1\nscenario local/bank ops=20\nconfig disk.profile=hdd\nseed 1\n"
-	all := measureWithOptions(t, plan, experiments.Options{}).Events
+	all := measureWithOptions(t, plan, run.Options{}).Events
 
 	for _, limit := range []uint64{all * 3 / 4, all - 50} {
-		first := measureWithOptions(t, plan, experiments.Options{MaxEvents: limit}).Checks()[0]
+		first := measureWithOptions(t, plan, run.Options{MaxEvents: limit}).Checks()[0]
 		require.Equal(t, checkers.Undecided, first.Result, first.What)
 		require.Contains(t, first.What, "used up its events")
 	}
@@ -191,7 +192,7 @@ func progressUnder(t *testing.T, workload scenario.Workload, params string, outa
 	plan, err := faults.Parse("test", text)
 	require.NoError(t, err)
 
-	r, err := sc.Run(plan, experiments.Options{})
+	r, err := sc.Run(plan, run.Options{})
 	require.NoError(t, err)
 	return r.Verdicts[slices.IndexFunc(r.Verdicts, func(v checkers.Verdict) bool { return v.Check == "progress" })]
 }

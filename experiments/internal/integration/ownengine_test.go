@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/faults"
 )
 
@@ -21,7 +22,7 @@ func TestMySQLParameterNames(t *testing.T) {
 func TestMeasuredRunReportsLostCommits(t *testing.T) {
 	for _, workload := range []string{"tpcb", "sysbench", "ingest"} {
 		p := measuredPlan(t, "ndb/"+workload, "keys=200 clients=2 rate=200 ingest.rows=2 warmup=0s duration=300ms", "config ndb.gcp=200ms")
-		m := runMeasured(t, p, nil).Measurement
+		m := bench.StatsOf(runMeasured(t, p, nil).Stats).Measurement
 		require.Positive(t, m.Rollbacks.Commits(), workload)
 		require.Less(t, m.Rollbacks.Commits(), int(m.Commits), workload)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -40,13 +41,13 @@ func pacePlan(b *testing.B, scenario string, rate int, length time.Duration) fau
 func benchPace(b *testing.B, scenario string, rate int) {
 	p := pacePlan(b, scenario, rate, bench.LongSlice*time.Duration(b.N+1))
 	var from, to [2]time.Duration // simulated, and the processor's
-	r, err := experiments.Run(p, experiments.Options{Tick: func(now time.Duration) {
+	r, err := experiments.Run(p, run.Options{System: bench.Instruments{Tick: func(now time.Duration) {
 		to = [2]time.Duration{now, testtier.CPUTime()}
 		if from[0] == 0 {
 			from = to
 			b.ResetTimer()
 		}
-	}})
+	}}})
 	require.NoError(b, err)
 	require.Nil(b, r.Failure)
 	b.ReportMetric((to[0]-from[0]).Seconds()/(to[1]-from[1]).Seconds(), "sim-s/cpu-s")
@@ -64,7 +65,7 @@ func BenchmarkHeapQuorum(b *testing.B) {
 	p, err := experiments.Set(p, "backup", "on")
 	require.NoError(b, err)
 	var heap []uint64
-	r, err := experiments.Run(p, experiments.Options{Tick: func(now time.Duration) {
+	r, err := experiments.Run(p, run.Options{System: bench.Instruments{Tick: func(now time.Duration) {
 		if now < time.Duration(len(heap)+1)*time.Minute {
 			return
 		}
@@ -72,7 +73,7 @@ func BenchmarkHeapQuorum(b *testing.B) {
 		runtime.GC()
 		runtime.ReadMemStats(&m)
 		heap = append(heap, m.HeapAlloc)
-	}})
+	}}})
 	require.NoError(b, err)
 	require.Nil(b, r.Failure)
 	b.Logf("heap in use after each minute, MiB: %v", mebibytes(heap))

@@ -9,6 +9,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -50,7 +51,7 @@ func TestTornPageThatIsReadInParts(t *testing.T) {
 	sc, err := experiments.Compose(design, builtin.Workload())
 	require.NoError(t, err)
 
-	m, err := sc.Measure(faults.Plan{Scenario: sc.Name, Seed: 3}, experiments.Options{})
+	m, err := sc.Trace(faults.Plan{Scenario: sc.Name, Seed: 3}, run.Options{})
 	require.NoError(t, err)
 	s, _ := m.Statements().Find(narrative.TornPages)
 	require.Positive(t, s.Numbers["not_repaired"], s.Text)
@@ -60,7 +61,7 @@ func TestTornPageThatIsReadInParts(t *testing.T) {
 func TestVolumeFilesHoldPages(t *testing.T) {
 	var pages uint64
 	for seed := range uint64(4) {
-		m, err := experiments.Measure(faults.Plan{Scenario: "mirrored/register", Seed: seed}, experiments.Options{})
+		m, err := experiments.Trace(faults.Plan{Scenario: "mirrored/register", Seed: seed}, run.Options{})
 		require.NoError(t, err)
 		s, _ := m.Statements().Find(narrative.TornPages)
 		require.EqualValues(t, m.Torn, s.Numbers["torn"], s.Text)
@@ -75,7 +76,7 @@ func TestTornBlocksAreNotPages(t *testing.T) {
 
 	var blocks uint64
 	for seed := range uint64(4) {
-		m, err := sc.Measure(faults.Plan{Scenario: sc.Name, Seed: seed}, experiments.Options{})
+		m, err := sc.Trace(faults.Plan{Scenario: sc.Name, Seed: seed}, run.Options{})
 		require.NoError(t, err)
 		require.Zero(t, m.Torn, "lake overwrites no page")
 		blocks += m.Struck["torn-block"]

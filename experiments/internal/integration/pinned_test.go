@@ -12,8 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/search"
+	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -57,18 +59,18 @@ func printReleased(p faults.Plan) string {
 func pinnedPlans(sc experiments.Scenario) string {
 	sum := sha256.New()
 	for seed := range uint64(40) {
-		fmt.Fprint(sum, printReleased(experiments.Swarm{}.Plan(sc, seed)), printReleased(experiments.PCT{}.Plan(sc, seed)))
+		fmt.Fprint(sum, printReleased(search.Swarm{}.Plan(sc.Harness(), seed)), printReleased(search.PCT{}.Plan(sc.Harness(), seed)))
 	}
 	marks := sha256.Sum256([]byte(strings.Join(slices.Sorted(slices.Values(sc.Must())), " ")))
 	return fmt.Sprintf("plan text %.8x, required marks %.8x", sum.Sum(nil), marks)
 }
 
 func pinnedRun(t *testing.T, p faults.Plan) string {
-	r, err := experiments.Run(p, experiments.Options{Context: t.Context()})
+	r, err := experiments.Run(p, run.Options{Context: t.Context()})
 	require.NoError(t, err)
 	var verdicts []string
 	for _, v := range r.Verdicts {
-		require.NotEmpty(t, story.Rule(v.Check), "check %s needs a description, in its design's Checks", v.Check)
+		require.NotEmpty(t, story.Rule(experiments.Catalog().Empty().Harness(), v.Check), "check %s needs a description, in its design's Checks", v.Check)
 		require.NotZero(t, run.LookUpCheck(v.Check).Class, "check %s needs a row in the table of checks", v.Check)
 		if !v.Green() {
 			v.Check += "=" + v.Result.String()
@@ -77,7 +79,7 @@ func pinnedRun(t *testing.T, p faults.Plan) string {
 	}
 	slices.Sort(verdicts)
 	text := fmt.Sprintf("hash %016x, %d events, %d operations\n%s", r.Hash, r.Events, len(r.History.Ops), strings.Join(verdicts, ", "))
-	if m := r.Measurement; m != nil {
+	if m := bench.StatsOf(r.Stats).Measurement; m != nil {
 		text += fmt.Sprintf("\n%d commits, %d WAL bytes, %d network bytes, recovery in %v", m.Commits, m.WALBytes, m.NetworkBytes, m.Recovery)
 	}
 	return text

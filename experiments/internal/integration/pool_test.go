@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/sim"
 )
 
@@ -19,9 +20,9 @@ func TestReuseChangesNothing(t *testing.T) {
 	before := countCoroutines()
 	var pool sim.Reuse
 	for seed := range uint64(6) {
-		alone, err := experiments.Run(sc.Plan(seed), experiments.Options{})
+		alone, err := experiments.Run(sc.Plan(seed), run.Options{})
 		require.NoError(t, err)
-		lent, err := experiments.Run(sc.Plan(seed), experiments.Options{Reuse: &pool})
+		lent, err := experiments.Run(sc.Plan(seed), run.Options{Reuse: &pool})
 		require.NoError(t, err)
 		require.Equal(t, alone.Hash, lent.Hash, "seed %d", seed)
 		require.Equal(t, alone.Events, lent.Events)

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/faults/plangen"
 	"tornpage/internal/testtier"
@@ -27,7 +28,7 @@ func TestAnyPlanWithinTheBudget(t *testing.T) {
 				if ok, _ := faults.Within(p, sc.Budget); !ok {
 					return // plangen may go beyond; TestBeyondTheBudget is about that
 				}
-				r, err := experiments.Run(p, experiments.Options{})
+				r, err := experiments.Run(p, run.Options{})
 				require.NoError(t, err)
 				for _, v := range r.Verdicts {
 					require.True(t, v.Green(), "%v\n%s", v, faults.Print(p))

@@ -8,6 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -18,7 +21,7 @@ func planWith(t *testing.T, sc experiments.Scenario, seed uint64, settings ...fa
 	for _, kv := range settings {
 		fixed = append(fixed, kv.Key)
 	}
-	p := experiments.Correlated{Fixed: fixed}.Plan(sc, seed)
+	p := search.Correlated{Fixed: fixed}.Plan(sc.Harness(), seed)
 	for _, kv := range settings {
 		var err error
 		p, err = sc.Set(p, kv.Key, kv.Value)
@@ -41,7 +44,7 @@ func TestProtections(t *testing.T) {
 		for _, protection := range []string{"double-write", "atomic-write", "copy-on-write"} {
 			for seed := uint64(1); seed <= seeds; seed++ {
 				p := planWith(t, sc, seed, faults.KV{Key: "protection", Value: protection})
-				r, err := sc.Run(p, experiments.Options{Context: t.Context()})
+				r, err := sc.Run(p, run.Options{Context: t.Context()})
 				require.NoError(t, err)
 				require.True(t, r.Green(), "%v\n%v", r.Verdicts, p)
 
@@ -51,7 +54,7 @@ func TestProtections(t *testing.T) {
 				lasting, _ := faults.Lookup(p.Config, "pool.lasting")
 				table, _ := faults.Lookup(p.Params, "table") // a new index is logged as images
 				if !toggles && lasting != "on" && table != "indexed" && r.Marks["basebackup.images-forced"] == 0 {
-					require.Zero(t, r.Local.Images, "%v", p)
+					require.Zero(t, bench.StatsOf(r.Stats).Local.Images, "%v", p)
 				}
 			}
 		}
@@ -78,7 +81,7 @@ func TestWhichProtectionsAKillDefeats(t *testing.T) {
 		p, err := faults.Parse("plan", text+"at 1s quiet\n")
 		require.NoError(t, err)
 
-		r, err := experiments.Run(p, experiments.Options{Context: t.Context()})
+		r, err := experiments.Run(p, run.Options{Context: t.Context()})
 		require.NoError(t, err)
 		require.Equal(t, defeated, !r.Green(), config)
 	}
@@ -94,21 +97,21 @@ func TestImpossibleProtectionsAreRefused(t *testing.T) {
 	} {
 		p, err := faults.Parse("plan", "tornpage plan 1\nscenario streaming/register\nconfig "+config+"\nseed 1\n")
 		require.NoError(t, err)
-		_, err = experiments.Run(p, experiments.Options{})
+		_, err = experiments.Run(p, run.Options{})
 		require.ErrorContains(t, err, want, config)
 	}
 }
 
 // Without images, a standby with a small cache reads most pages that it changes.
 func TestStandbyLagsWithoutImagesOrPrefetch(t *testing.T) {
-	var datasets experiments.DatasetCache
+	var datasets bench.DatasetCache
 	const standby = "config standby.sync=off disk.profile=nvme disk.standby.read=5ms disk.standby.cache=32 standby.pool.pages=32 "
 	replayed := func(config string) float64 {
 		p := measuredPlan(t, "streaming/tpcb", "keys=10000 clients=4 rate=600 warmup=0s duration=300ms", standby+config)
-		r, err := experiments.Run(p, experiments.Options{Context: t.Context(), Datasets: &datasets})
+		r, err := experiments.Run(p, run.Options{Context: t.Context(), System: bench.Instruments{Datasets: &datasets}})
 		require.NoError(t, err)
-		lag := r.Measurement.Lag
-		return float64(lag[len(lag)-1].Replayed-lag[0].Replayed) / float64(r.Measurement.Commits)
+		lag := bench.StatsOf(r.Stats).Measurement.Lag
+		return float64(lag[len(lag)-1].Replayed-lag[0].Replayed) / float64(bench.StatsOf(r.Stats).Measurement.Commits)
 	}
 
 	require.Less(t, replayed("protection=none recovery.prefetch=off"), 0.4)
@@ -120,9 +123,9 @@ func TestRunningBackupForcesImages(t *testing.T) {
 	testtier.FullOnly(t)
 	images := func(config string) uint64 {
 		p := measuredPlan(t, "local/tpcb", "keys=2000 clients=2 warmup=50ms duration=50ms", "config fpw=off checkpoint.time=20ms "+config)
-		r, err := experiments.Run(p, experiments.Options{Context: t.Context()})
+		r, err := experiments.Run(p, run.Options{Context: t.Context()})
 		require.NoError(t, err)
-		return r.Measurement.Images
+		return bench.StatsOf(r.Stats).Measurement.Images
 	}
 
 	require.Zero(t, images(""))

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/internal/testtier"
 )
 
@@ -19,7 +19,7 @@ seed 1
 at 50ms for 100ms power-off s1-m
 `)
 	for ; plan.Seed <= testtier.Pick[uint64](1, 3); plan.Seed++ {
-		result := runGreen(t, plan, experiments.Options{})
+		result := runGreen(t, plan, run.Options{})
 		require.EqualValues(t, 2, result.Marks["quorum.filling"], "seed %d", plan.Seed)
 	}
 }
@@ -37,6 +37,6 @@ after 300 client.operation for 100ms zone a down
 after 380 client.operation quiet
 at 19s quiet
 `)
-	result := runGreen(t, plan, experiments.Options{})
+	result := runGreen(t, plan, run.Options{})
 	require.Less(t, result.Marks["quorum.member-suspected"], uint64(100))
 }

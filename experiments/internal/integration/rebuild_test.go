@@ -11,6 +11,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -48,7 +50,7 @@ func checkRebuilds(t *testing.T, stride int) {
 
 	for i := 0; i < len(plans); i += stride {
 		_, plan := parsePlan(t, plans[i])
-		result := runGreen(t, plan, experiments.Options{})
+		result := runGreen(t, plan, run.Options{})
 		resumed := slices.ContainsFunc(result.History.Ops, func(op checkers.Op) bool {
 			return op.Kind == checkers.Put && op.Outcome == checkers.Committed && op.Start > 650*time.Millisecond && op.End < horizon
 		})
@@ -63,7 +65,7 @@ func TestTakeoverPassesStalledNode(t *testing.T) {
 		"at 250ms for 100ms cut db -> zone a\nat 250ms for 100ms cut db -> zone c\nat 250ms for 100ms cut db -> s5\nat 300ms for 100ms kill db",
 	} {
 		_, plan := parsePlan(t, "scenario quorum/register\nseed 1\n"+steps+"\nat 200ms disk s2-m/hotlog stall\nat 2s quiet\n")
-		result := runGreen(t, plan, experiments.Options{})
+		result := runGreen(t, plan, run.Options{})
 		require.Positive(t, result.Marks["quorum.cut-refused"], steps)
 
 		resumed := slices.ContainsFunc(result.History.Ops, func(op checkers.Op) bool {
@@ -76,7 +78,7 @@ func TestTakeoverPassesStalledNode(t *testing.T) {
 // The run restarts a zone that the plan leaves down. Later statements used to say that it was still down.
 func TestZoneOutageEndsAtHorizon(t *testing.T) {
 	sc, plan := parsePlan(t, "scenario quorum/register\nseed 1\nat 200ms zone a down\n")
-	measured, err := sc.Measure(plan, experiments.Options{})
+	measured, err := sc.Trace(plan, run.Options{})
 	require.NoError(t, err)
 	require.Contains(t, fmt.Sprint(measured.Statements()), `after "zone a down"`)
 }
@@ -91,7 +93,7 @@ at 50ms zone c down
 at 50ms power-off s2-m
 at 50ms for 300ms power-off s5-m
 `)
-	measured, err := sc.Measure(plan, experiments.Options{})
+	measured, err := sc.Trace(plan, run.Options{})
 	require.NoError(t, err)
 	require.True(t, measured.Green())
 
@@ -106,12 +108,12 @@ func TestHuntsRebuild(t *testing.T) {
 	testtier.FullOnly(t)
 	sc, err := experiments.Find("failover/register")
 	require.NoError(t, err)
-	strategy := experiments.Correlated{Values: []faults.KV{{Key: "quorum.rebuild", Value: "40ms"}, {Key: "quorum.spares", Value: "3"}}}
+	strategy := search.Correlated{Values: []faults.KV{{Key: "quorum.rebuild", Value: "40ms"}, {Key: "quorum.spares", Value: "3"}}}
 
 	const seeds = 10
 	rebuilt := 0
 	for seed := range uint64(seeds) {
-		if runGreen(t, strategy.Plan(sc, seed+1), experiments.Options{}).Marks["rebuild.published"] > 0 {
+		if runGreen(t, strategy.Plan(sc.Harness(), seed+1), run.Options{}).Marks["rebuild.published"] > 0 {
 			rebuilt++
 		}
 	}
@@ -127,7 +129,7 @@ seed 1
 at 300ms for 400ms zone c down
 at 300ms for 400ms power-off s2-m
 `)
-		result := runGreen(t, plan, experiments.Options{})
+		result := runGreen(t, plan, run.Options{})
 		require.EqualValues(t, 1, result.Marks["rebuild.published"])
 		reopened := slices.ContainsFunc(result.History.Exits, func(e checkers.Exit) bool { return strings.Contains(e.Reason, "epoch 2") })
 		require.True(t, reopened, design)

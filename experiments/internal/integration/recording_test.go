@@ -9,6 +9,7 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/demo/recording"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -32,7 +33,7 @@ func TestEveryDesignIsRecordedUnchanged(t *testing.T) {
 			plan := testtier.Pick(faults.Plan{Scenario: sc.Name, Params: []faults.KV{{Key: "ops", Value: "30"}}}, sc.Plan(1))
 			r, err := recording.Record(sc, plan)
 			require.NoError(t, err)
-			unobserved, err := sc.Run(plan, experiments.Options{})
+			unobserved, err := sc.Run(plan, run.Options{})
 			require.NoError(t, err)
 			require.Equal(t, unobserved.Hash, r.Result.Hash)
 			require.NotEmpty(t, r.Commits)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
@@ -47,7 +48,7 @@ func statedRules(t *testing.T) (rules []string) {
 func checksOf(t *testing.T, name string) (checks []string) {
 	p := faults.Plan{Scenario: name, Seed: 1, Params: []faults.KV{{Key: "ops", Value: "4"}, {Key: "horizon", Value: "50ms"}}}
 	p.Config = []faults.KV{{Key: "reread", Value: "2ms"}}
-	r, err := experiments.Run(p, experiments.Options{})
+	r, err := experiments.Run(p, run.Options{})
 	require.NoError(t, err)
 	for _, v := range r.Verdicts {
 		checks = append(checks, v.Check)

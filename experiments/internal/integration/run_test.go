@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
@@ -22,7 +23,7 @@ func parsePlan(t testing.TB, text string) (experiments.Scenario, faults.Plan) {
 }
 
 // runGreen runs a plan that must pass every check.
-func runGreen(t testing.TB, plan faults.Plan, opt experiments.Options) *experiments.Result {
+func runGreen(t testing.TB, plan faults.Plan, opt run.Options) *run.Result {
 	t.Helper()
 	result, err := experiments.Run(plan, opt)
 	require.NoError(t, err)

@@ -8,6 +8,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -15,7 +17,7 @@ import (
 )
 
 // requireGreen fails with all that a person needs to replay the run.
-func requireGreen(t *testing.T, r *experiments.Result) {
+func requireGreen(t *testing.T, r *run.Result) {
 	t.Helper()
 	if r.Green() {
 		return
@@ -38,7 +40,7 @@ func TestPoolIsSmall(t *testing.T) {
 		sc, err := experiments.Find(name)
 		require.NoError(t, err)
 		for seed := range uint64(200) {
-			s, err := experiments.SettingsOf(sc.Plan(seed))
+			s, err := experiments.Catalog().SettingsOf(sc.Plan(seed))
 			require.NoError(t, err)
 			_, geo, err := s.Compute.Table()
 			require.NoError(t, err)
@@ -68,7 +70,7 @@ func benchSeed(b *testing.B, scenario string) {
 	b.ReportAllocs()
 	start := testtier.CPUTime()
 	for i := range b.N {
-		r, err := experiments.Run(sc.Plan(uint64(i)), experiments.Options{Checker: &c, Reuse: &reuse})
+		r, err := experiments.Run(sc.Plan(uint64(i)), run.Options{Checker: &c, Reuse: &reuse})
 		require.NoError(b, err)
 		require.True(b, r.Green(), "seed %d", i)
 		ops += len(r.History.Ops)
@@ -90,7 +92,7 @@ at 100ms for 5ms kill db
 at 500ms quiet
 `)
 	require.NoError(t, err)
-	r, err := experiments.Run(p, experiments.Options{})
+	r, err := experiments.Run(p, run.Options{})
 	require.NoError(t, err)
 	requireGreen(t, r)
 	require.EqualValues(t, 3, r.Marks[scenario.OpenedMark])
@@ -100,8 +102,8 @@ at 500ms quiet
 			committed++
 		}
 	}
-	require.GreaterOrEqual(t, r.Compute.Committed, committed)
-	require.Equal(t, r.Marks["checkpoint.done"], r.Local.Checkpoints)
+	require.GreaterOrEqual(t, bench.StatsOf(r.Stats).Compute.Committed, committed)
+	require.Equal(t, r.Marks["checkpoint.done"], bench.StatsOf(r.Stats).Local.Checkpoints)
 }
 
 // BenchmarkSeedTables is a seed on tables with indexes, which storage quorum keeps.

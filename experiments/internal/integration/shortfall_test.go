@@ -10,6 +10,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
@@ -26,7 +27,7 @@ func withSettings(t *testing.T, p faults.Plan, settings string) faults.Plan {
 }
 
 func TestEveryOperationRuns(t *testing.T) {
-	r, err := experiments.Run(withSettings(t, faults.Plan{Scenario: "local/register"}, "clients=1 ops=400 think=1s"), experiments.Options{})
+	r, err := experiments.Run(withSettings(t, faults.Plan{Scenario: "local/register"}, "clients=1 ops=400 think=1s"), run.Options{})
 	require.NoError(t, err)
 	requireGreen(t, r)
 	require.Greater(t, r.Virtual, 2*run.LoadBound)
@@ -34,14 +35,14 @@ func TestEveryOperationRuns(t *testing.T) {
 }
 
 func TestShortLongRunSaysWhatItSkips(t *testing.T) {
-	r, err := experiments.Run(withSettings(t, smallServer(t, "local/tpcb", 12*time.Second, "20"), "history.keep=10000"), experiments.Options{})
+	r, err := experiments.Run(withSettings(t, smallServer(t, "local/tpcb", 12*time.Second, "20"), "history.keep=10000"), run.Options{})
 	require.NoError(t, err)
 	requireGreen(t, r)
-	require.Equal(t, []string{"growth: too short to measure table growth; run for at least 17 minutes or lower history.keep"}, r.Long.Skipped)
+	require.Equal(t, []string{"growth: too short to measure table growth; run for at least 17 minutes or lower history.keep"}, bench.StatsOf(r.Stats).Long.Skipped)
 }
 
 func TestCrashLoopStopsEarly(t *testing.T) {
-	r, err := experiments.Run(withSettings(t, smallServer(t, "local/tpcb", 12*time.Second, "20"), "fpw=off pool.pages=8 keys=4000 checkpoint.time=5s checkpoint.target=0"), experiments.Options{})
+	r, err := experiments.Run(withSettings(t, smallServer(t, "local/tpcb", 12*time.Second, "20"), "fpw=off pool.pages=8 keys=4000 checkpoint.time=5s checkpoint.target=0"), run.Options{})
 	require.NoError(t, err)
 	require.Len(t, r.Refusals, run.CrashLoopExits)
 	require.Contains(t, r.Verdicts[len(r.Verdicts)-1].What, "db exited on 12 consecutive starts: does not open")
@@ -55,7 +56,7 @@ seed 2
 after 33 io.write for 40us power-off db-m
 `)
 	require.NoError(t, err)
-	r, err := experiments.Run(p, experiments.Options{})
+	r, err := experiments.Run(p, run.Options{})
 	require.NoError(t, err)
 
 	progress := r.Verdicts[len(r.Verdicts)-1]
@@ -66,11 +67,11 @@ after 33 io.write for 40us power-off db-m
 func TestCancelledRunIsUndecided(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	r, err := experiments.Run(smallServer(t, "local/tpcb", time.Minute, "20"), experiments.Options{Context: ctx, Row: func(*experiments.LongRow) { cancel() }})
+	r, err := experiments.Run(smallServer(t, "local/tpcb", time.Minute, "20"), run.Options{Context: ctx, System: bench.Instruments{Row: func(*bench.LongRow) { cancel() }}})
 	require.NoError(t, err)
 	require.True(t, r.Interrupted)
 	require.False(t, r.Green())
-	require.Len(t, r.Long.Rows, 1)
+	require.Len(t, bench.StatsOf(r.Stats).Long.Rows, 1)
 }
 
 func TestIneffectiveSettingsWarn(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/harness/run"
-	"tornpage/experiments/shrink"
+	"tornpage/experiments/harness/shrink"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 	"tornpage/sim"
@@ -31,10 +31,10 @@ func TestShrinkFindsTheLyingDisk(t *testing.T) {
 		{Trigger: faults.At(20 * time.Millisecond), For: 900 * time.Millisecond, Action: lie},
 		{Trigger: faults.At(765432 * time.Microsecond), For: 20 * time.Millisecond, Action: faults.PowerOff{Machine: "db-m"}},
 	}, p.Steps...)
-	r, err := shrink.Shrink(sc, p, shrink.Options{})
+	r, err := shrink.Shrink(sc.Harness(), p, shrink.Options{})
 	require.NoError(t, err)
 	t.Logf("%+v\n%+v in %d tries\n%v", r.First, r.Last, r.Tries, r.Plan)
-	require.Equal(t, "durable broken", r.Measured.Breach().String())
+	require.Equal(t, "durable broken", r.Traced.Breach().String())
 	require.Len(t, r.Plan.Steps, 1)
 	require.Equal(t, lie, r.Plan.Steps[0].Action)
 	require.Equal(t, 1, r.Last.Operations)
@@ -42,13 +42,13 @@ func TestShrinkFindsTheLyingDisk(t *testing.T) {
 	require.Equal(t, "without step 1 (disk db-m/wal lost-sync=100%)", r.Without[0].Change)
 
 	// What it says is so.
-	again, err := sc.Measure(r.Plan, experiments.Options{})
+	again, err := sc.Trace(r.Plan, run.Options{})
 	require.NoError(t, err)
-	require.Equal(t, again.Hash, r.Measured.Hash)
+	require.Equal(t, again.Hash, r.Traced.Hash)
 	other := r.Plan
 	other.Seed = r.Neighbour
 	for _, p := range []faults.Plan{r.Without[0].Plan, other} {
-		m, err := sc.Measure(p, experiments.Options{})
+		m, err := sc.Trace(p, run.Options{})
 		require.NoError(t, err)
 		require.Equal(t, checkers.Holds, m.Breach().Result, "%v", p)
 	}
@@ -67,7 +67,7 @@ func TestSlowRunsLoseTheirTail(t *testing.T) {
 			faults.Step{Trigger: faults.OnMark(1<<40, "io.sync", "db"), For: time.Millisecond, Action: faults.Kill{Host: "db"}})
 	}
 	p := sc.Plan(3).WithSteps(append(steps, faults.Step{Trigger: faults.At(3 * time.Second), Action: faults.Quiet{}}))
-	r, err := shrink.Shrink(sc, p, shrink.Options{Tries: 300, Time: time.Hour}) // a run counts as 13 tries at first
+	r, err := shrink.Shrink(sc.Harness(), p, shrink.Options{Tries: 300, Time: time.Hour}) // a run counts as 13 tries at first
 	require.NoError(t, err)
 	require.Equal(t, 121, r.First.Faults)
 	require.LessOrEqual(t, r.Last.Faults, 2)
@@ -80,9 +80,9 @@ func registerScenario(t require.TestingT) experiments.Scenario {
 }
 
 // tracedRun runs a plan and returns its events.
-func tracedRun(t require.TestingT, sc runner.Scenario, p faults.Plan) (*runner.Measured, []trace.Event) {
+func tracedRun(t require.TestingT, sc runner.Scenario, p faults.Plan) (*run.Traced, []trace.Event) {
 	var events []trace.Event
-	m, err := sc.Measure(p, runner.Options{Trace: func(_ *sim.World, e *trace.Event) { events = append(events, *e) }})
+	m, err := sc.Trace(p, run.Options{Trace: func(_ *sim.World, e *trace.Event) { events = append(events, *e) }})
 	require.NoError(t, err)
 	return m, events
 }
@@ -106,7 +106,7 @@ func TestForks(t *testing.T) {
 
 		at := original.Events * f.percent / 100
 		one, got := tracedRun(t, sc, run.Forked(original.Plan, at, 1))
-		shared := run.LastSharedEvent(runner.TracedOf(one))
+		shared := run.LastSharedEvent(one)
 		require.GreaterOrEqual(t, shared, at, f)
 		require.True(t, slices.Equal(want[:shared], got[:shared]), f)
 		require.True(t, one.Green(), "%v: %v", f, one.Worst())
@@ -123,12 +123,12 @@ func TestInterruptKeepsTheSmallestSoFar(t *testing.T) {
 	sc := registerScenario(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	var found *experiments.Measured
-	r, err := shrink.Shrink(sc, sc.Plan(1), shrink.Options{
-		Context: ctx, Step: func(int, shrink.Size) { cancel() }, Found: func(m *experiments.Measured) { found = m },
-		Run: func(p faults.Plan) (*experiments.Measured, error) {
+	var found *run.Traced
+	r, err := shrink.Shrink(sc.Harness(), sc.Plan(1), shrink.Options{
+		Context: ctx, Step: func(int, shrink.Size) { cancel() }, Found: func(m *run.Traced) { found = m },
+		Run: func(p faults.Plan) (*run.Traced, error) {
 			always := checkers.Verdict{Check: "toy", Result: checkers.Broken}
-			return &experiments.Measured{Result: &experiments.Result{Plan: p, Verdicts: []checkers.Verdict{always}}}, nil
+			return &run.Traced{Result: &run.Result{Plan: p, Verdicts: []checkers.Verdict{always}}}, nil
 		},
 	})
 	require.NoError(t, err)

@@ -8,6 +8,7 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -40,14 +41,12 @@ func TestLongRun(t *testing.T) {
 			const rate, minutes = 20, 3
 			shown := 0
 			ticks := []time.Duration{}
-			r, err := experiments.Run(smallServer(t, name, minutes*time.Minute, "20"), experiments.Options{
-				Row:  func(*experiments.LongRow) { shown++ },
-				Tick: func(now time.Duration) { ticks = append(ticks, now) },
-			})
+			r, err := experiments.Run(smallServer(t, name, minutes*time.Minute, "20"), run.Options{System: bench.Instruments{Row: func(*bench.LongRow) { shown++ },
+				Tick: func(now time.Duration) { ticks = append(ticks, now) }}})
 			require.NoError(t, err)
 			requireGreen(t, r)
-			require.NotNil(t, r.Long)
-			require.Len(t, r.Long.Rows, 12)
+			require.NotNil(t, bench.StatsOf(r.Stats).Long)
+			require.Len(t, bench.StatsOf(r.Stats).Long.Rows, 12)
 			require.Equal(t, 12, shown)
 			require.GreaterOrEqual(t, len(ticks), 18)
 			require.IsIncreasing(t, ticks)
@@ -56,8 +55,8 @@ func TestLongRun(t *testing.T) {
 			require.Empty(t, r.History.Durable)
 			require.Empty(t, r.History.Commits)
 
-			var sum experiments.LongRow
-			for _, row := range r.Long.Rows {
+			var sum bench.LongRow
+			for _, row := range bench.StatsOf(r.Stats).Long.Rows {
 				sum.Commits += row.Commits
 				sum.Deleted += row.Deleted
 				sum.Vacuums += row.Vacuums
@@ -65,9 +64,9 @@ func TestLongRun(t *testing.T) {
 				sum.Reclaimed += row.Reclaimed
 				sum.Freed += row.Freed
 				sum.Reused += row.Reused
-				require.Len(t, row.Pages, len(r.Long.Relations))
+				require.Len(t, row.Pages, len(bench.StatsOf(r.Stats).Long.Relations))
 			}
-			last := r.Long.Rows[11]
+			last := bench.StatsOf(r.Stats).Long.Rows[11]
 			require.InDelta(t, rate*minutes*60, sum.Commits, rate*10)
 			require.InDelta(t, 200, last.Journal, 2*rate+trimBatch)
 			require.EqualValues(t, sum.Commits-sum.Deleted, last.Journal)
@@ -76,14 +75,14 @@ func TestLongRun(t *testing.T) {
 			require.Greater(t, sum.Removed, sum.Deleted)
 			require.Positive(t, sum.Freed)
 			require.Positive(t, sum.Reused)
-			require.Equal(t, "status", r.Long.Relations[len(r.Long.Relations)-1])
-			for i, name := range r.Long.Relations {
+			require.Equal(t, "status", bench.StatsOf(r.Stats).Long.Relations[len(bench.StatsOf(r.Stats).Long.Relations)-1])
+			for i, name := range bench.StatsOf(r.Stats).Long.Relations {
 				require.Positive(t, last.Pages[i], name)
-				require.LessOrEqual(t, last.Pages[i], 2*r.Long.Rows[5].Pages[i]+bench.GrowthPages, name)
+				require.LessOrEqual(t, last.Pages[i], 2*bench.StatsOf(r.Stats).Long.Rows[5].Pages[i]+bench.GrowthPages, name)
 			}
 			// Two in each interval, but for the first (the tables are filled) and
 			// the last (it ends with the load); and the one after recovery.
-			require.GreaterOrEqual(t, r.Long.Audits, uint64(22))
+			require.GreaterOrEqual(t, bench.StatsOf(r.Stats).Long.Audits, uint64(22))
 			require.Positive(t, r.Marks["buffer.evicted-dirty"])
 			require.Positive(t, r.Marks["recovery.redone"])
 		})
@@ -94,18 +93,18 @@ func TestLongRun(t *testing.T) {
 func TestLongRunsAreRepeatable(t *testing.T) {
 	testtier.FullOnly(t)
 	p := smallServer(t, "local/tpcb", testtier.Pick(2*time.Second, 12*time.Second), "0")
-	a, err := experiments.Run(p, experiments.Options{Row: func(*experiments.LongRow) {}, Tick: func(time.Duration) {}})
+	a, err := experiments.Run(p, run.Options{System: bench.Instruments{Row: func(*bench.LongRow) {}, Tick: func(time.Duration) {}}})
 	require.NoError(t, err)
 	require.Greater(t, longCommits(a), uint64(1000))
-	b, err := experiments.Run(p, experiments.Options{})
+	b, err := experiments.Run(p, run.Options{})
 	require.NoError(t, err)
 	require.Equal(t, a.Hash, b.Hash)
-	require.Equal(t, a.Long, b.Long)
+	require.Equal(t, bench.StatsOf(a.Stats).Long, bench.StatsOf(b.Stats).Long)
 	require.Equal(t, a.Verdicts, b.Verdicts)
 }
 
-func longCommits(r *experiments.Result) (n uint64) {
-	for _, row := range r.Long.Rows {
+func longCommits(r *run.Result) (n uint64) {
+	for _, row := range bench.StatsOf(r.Stats).Long.Rows {
 		n += row.Commits
 	}
 	return n
@@ -120,7 +119,7 @@ func TestLongRunRefuses(t *testing.T) {
 	}
 	p, err := faults.Parse("plan", "tornpage plan 1\nscenario local/tpcb soak=on\nseed 1\nat 1ms kill db\n")
 	require.NoError(t, err)
-	_, err = experiments.Run(p, experiments.Options{})
+	_, err = experiments.Run(p, run.Options{})
 	require.ErrorContains(t, err, "the plan has 1 steps")
 }
 

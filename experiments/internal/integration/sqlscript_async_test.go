@@ -7,6 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -15,10 +17,10 @@ import (
 const slowFlush = " wal.writer-delay=200ms checkpoint.records=0 pool.pages=256 writer.delay=1h vacuum.nap=1h"
 
 func requireLossPasses(t *testing.T, p faults.Plan) {
-	r, err := experiments.Run(p, experiments.Options{})
+	r, err := experiments.Run(p, run.Options{})
 	require.NoError(t, err)
 	require.True(t, r.Green(), "%s: %v", p.Scenario, r.Verdicts)
-	require.Positive(t, r.Rollbacks.Commits(), p.Scenario)
+	require.Positive(t, bench.StatsOf(r.Stats).Rollbacks.Commits(), p.Scenario)
 }
 
 func TestOnlyAsynchronousCommitsMayBeLost(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -39,7 +40,7 @@ func TestMistakesAreNotVerdicts(t *testing.T) {
 		{racy, check, "a race in the script"},
 	} {
 		for _, mode := range testtier.Pick([]string{checked}, []string{checked, measured}) {
-			_, err := experiments.Run(withCheck(t, newPlan(t, t.TempDir(), mode, schema, c.script), c.check), experiments.Options{})
+			_, err := experiments.Run(withCheck(t, newPlan(t, t.TempDir(), mode, schema, c.script), c.check), run.Options{})
 			require.ErrorAs(t, err, &scenario.InputError{}, "%s: %s", mode, c.script)
 			require.ErrorContains(t, err, c.want, mode)
 		}
@@ -67,7 +68,7 @@ COMMIT;`
 }
 
 // findOutcome runs a script under the faults of generated plans until a run's outcome satisfies wanted.
-func findOutcome(t *testing.T, settings, script, check string, wanted func(*experiments.Result, error) bool) {
+func findOutcome(t *testing.T, settings, script, check string, wanted func(*run.Result, error) bool) {
 	sc, err := experiments.Find("local/sql")
 	require.NoError(t, err)
 	files := withCheck(t, newPlan(t, t.TempDir(), settings, schema, script), check)
@@ -77,7 +78,7 @@ func findOutcome(t *testing.T, settings, script, check string, wanted func(*expe
 			p, err = experiments.Set(p, kv.Key, kv.Value)
 			require.NoError(t, err)
 		}
-		if wanted(experiments.Run(p, experiments.Options{})) {
+		if wanted(experiments.Run(p, run.Options{})) {
 			return
 		}
 	}
@@ -86,7 +87,7 @@ func findOutcome(t *testing.T, settings, script, check string, wanted func(*expe
 
 func TestScriptThatACrashInterrupts(t *testing.T) {
 	const twoTransactions = "UPDATE counters SET n = n + 1 WHERE id = 1;\n\\sleep 5 ms\nUPDATE counters SET n = n - 1 WHERE id = 2;"
-	findOutcome(t, "", twoTransactions, "SELECT sum(n) = 0 FROM counters", func(r *experiments.Result, err error) bool {
+	findOutcome(t, "", twoTransactions, "SELECT sum(n) = 0 FROM counters", func(r *run.Result, err error) bool {
 		if err == nil {
 			require.True(t, r.Green(), "%v", r.Verdicts)
 			return false
@@ -98,7 +99,7 @@ func TestScriptThatACrashInterrupts(t *testing.T) {
 
 func TestDamagedDataRemainsAVerdict(t *testing.T) {
 	testtier.FullOnly(t)
-	findOutcome(t, "fpw=off checksums=off", atomic, check, func(r *experiments.Result, err error) bool {
+	findOutcome(t, "fpw=off checksums=off", atomic, check, func(r *run.Result, err error) bool {
 		require.NoError(t, err)
 		return slices.ContainsFunc(r.Verdicts, func(v checkers.Verdict) bool {
 			return v.Result == checkers.Broken && strings.Contains(v.What, "check.sql:1")

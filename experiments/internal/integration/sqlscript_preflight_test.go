@@ -7,13 +7,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 )
 
 // refusal returns the blockers for which a run is refused, without the folder and the SQLSTATEs.
 func refusal(t *testing.T, settings, init, script string) (blockers []string) {
 	dir := t.TempDir()
-	_, err := experiments.Run(newPlan(t, dir, settings, init, script), experiments.Options{})
+	_, err := experiments.Run(newPlan(t, dir, settings, init, script), run.Options{})
 	require.Error(t, err)
 	for _, line := range strings.Split(err.Error(), "\n")[1:] {
 		line, _, _ = strings.Cut(line[strings.Index(line, "my ")+3:], " (SQLSTATE")
@@ -81,7 +82,7 @@ func TestMistakesAreRefusedOnce(t *testing.T) {
 func TestSchemaBeyondTheDesignsLimitsIsRefused(t *testing.T) {
 	p := newPlan(t, t.TempDir(), checked+" ndb.max-ordered-indexes=2", schema+strings.Repeat(";\nCREATE INDEX ON counters (n)", 3), atomic)
 	p.Scenario = "ndb/sql"
-	_, err := experiments.Run(p, experiments.Options{})
+	_, err := experiments.Run(p, run.Options{})
 	require.ErrorAs(t, err, &scenario.InputError{})
 	require.ErrorContains(t, err, "too many ordered indexes")
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -48,7 +49,7 @@ func newPlan(t *testing.T, dir, settings, init, script string) faults.Plan {
 }
 
 func outcome(p faults.Plan) string {
-	r, err := experiments.Run(p, experiments.Options{})
+	r, err := experiments.Run(p, run.Options{})
 	switch {
 	case err != nil:
 		return err.Error()

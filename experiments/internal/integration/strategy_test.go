@@ -8,6 +8,8 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/demo/torndemo"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 	"tornpage/sim"
@@ -18,17 +20,17 @@ import (
 func TestStrategiesDrawGoodPlans(t *testing.T) {
 	testtier.FullOnly(t)
 	for i, sc := range experiments.Scenarios() {
-		for _, s := range experiments.Strategies() {
-			if _, surveys := s.(*experiments.Windows); surveys { // see TestWindowsDependOnTheSeedAlone
+		for _, s := range search.Strategies() {
+			if _, surveys := s.(*search.Windows); surveys { // see TestWindowsDependOnTheSeedAlone
 				continue
 			}
 			for seed := range testtier.Pick[uint64](4, 60) {
 				seed += 100 * uint64(i)
-				p := s.Plan(sc, seed)
+				p := s.Plan(sc.Harness(), seed)
 				text := faults.Print(p)
 				require.NoError(t, p.Check())
-				require.Equal(t, text, faults.Print(s.Plan(sc, seed)))
-				if _, err := experiments.SettingsOf(p); err != nil {
+				require.Equal(t, text, faults.Print(s.Plan(sc.Harness(), seed)))
+				if _, err := experiments.Catalog().SettingsOf(p); err != nil {
 					require.NoError(t, err, "%s", text)
 				}
 				if s.Name() == "correlated" && sc.Name != torndemo.Name {
@@ -52,10 +54,10 @@ func TestPCT(t *testing.T) {
 	require.NoError(t, err)
 	behind := 0
 	for seed := range uint64(100) {
-		own, p := sc.Plan(seed), experiments.PCT{}.Plan(sc, seed)
-		want, err := experiments.SettingsOf(own)
+		own, p := sc.Plan(seed), search.PCT{}.Plan(sc.Harness(), seed)
+		want, err := experiments.Catalog().SettingsOf(own)
 		require.NoError(t, err)
-		got, err := experiments.SettingsOf(p)
+		got, err := experiments.Catalog().SettingsOf(p)
 		require.NoError(t, err)
 		if got.Schedule.Policy == sim.Priorities {
 			behind++
@@ -69,13 +71,13 @@ func TestPCT(t *testing.T) {
 }
 
 func TestFindStrategy(t *testing.T) {
-	for _, s := range experiments.Strategies() {
-		got, err := experiments.FindStrategy(s.Name())
+	for _, s := range search.Strategies() {
+		got, err := search.FindStrategy(s.Name())
 		require.NoError(t, err)
 		require.Equal(t, s, got)
 		require.NotEmpty(t, s.About())
 	}
-	_, err := experiments.FindStrategy("luck")
+	_, err := search.FindStrategy("luck")
 	require.ErrorContains(t, err, `no strategy is named "luck"; there are windows, correlated, swarm, pct`)
 }
 
@@ -84,25 +86,25 @@ func TestFindStrategy(t *testing.T) {
 func TestHuntByStrategy(t *testing.T) {
 	sc, err := experiments.Find("local/register")
 	require.NoError(t, err)
-	run := func(jobs int, s experiments.Strategy, change func(faults.Plan) (faults.Plan, error)) (*experiments.Totals, []experiments.Row) {
-		var rows []experiments.Row
-		h := experiments.Hunt{Scenario: sc, Seeds: 8, Jobs: jobs, Strategy: s, Change: change,
-			Each: func(r *experiments.Row) error { rows = append(rows, *r); return nil }}
+	hunt := func(jobs int, s search.Strategy, change func(faults.Plan) (faults.Plan, error)) (*search.Totals, []search.Row) {
+		var rows []search.Row
+		h := search.Hunt{Scenario: sc.Harness(), Seeds: 8, Jobs: jobs, Strategy: s, Change: change,
+			Each: func(r *search.Row) error { rows = append(rows, *r); return nil }}
 		totals, err := h.Run(context.Background())
 		require.NoError(t, err)
 		return totals, rows
 	}
-	one, rows := run(1, experiments.PCT{}, small)
-	three, rows3 := run(3, experiments.PCT{}, small)
+	one, rows := hunt(1, search.PCT{}, small)
+	three, rows3 := hunt(3, search.PCT{}, small)
 	require.Equal(t, one, three)
 	require.Equal(t, rows, rows3)
 
-	swarm, _ := run(2, nil, small)
-	named, _ := run(2, experiments.Swarm{}, small)
+	swarm, _ := hunt(2, nil, small)
+	named, _ := hunt(2, search.Swarm{}, small)
 	require.Equal(t, swarm, named)
 	require.NotEqual(t, swarm.Hash, one.Hash)
 
-	_, rows = run(2, experiments.PCT{}, func(p faults.Plan) (faults.Plan, error) { return planText(t, lyingDiskPlan, p.Seed), nil })
+	_, rows = hunt(2, search.PCT{}, func(p faults.Plan) (faults.Plan, error) { return planText(t, lyingDiskPlan, p.Seed), nil })
 	failed := 0
 	for _, r := range rows {
 		if r.Verdict.Green() {
@@ -112,7 +114,7 @@ func TestHuntByStrategy(t *testing.T) {
 		failed++
 		p, err := faults.Parse("row", r.Plan)
 		require.NoError(t, err)
-		m, err := sc.Measure(p, experiments.Options{})
+		m, err := sc.Trace(p, run.Options{})
 		require.NoError(t, err)
 		require.Equal(t, r.Hash, m.Hash)
 	}
@@ -124,7 +126,7 @@ func TestCorrelatedLoadGroupsCommits(t *testing.T) {
 	testtier.FullOnly(t) // a few saturated seeds have most of the grouped commits
 	sc, err := experiments.Find("quorum/register")
 	require.NoError(t, err)
-	totals, err := experiments.Hunt{Scenario: sc, From: 1, Seeds: 60, Strategy: experiments.Correlated{}}.Run(t.Context())
+	totals, err := search.Hunt{Scenario: sc.Harness(), From: 1, Seeds: 60, Strategy: search.Correlated{}}.Run(t.Context())
 	require.NoError(t, err)
 	require.Empty(t, totals.Failures)
 	require.GreaterOrEqual(t, 50*totals.Marks["commit.grouped"], totals.Outcomes.All())
@@ -137,23 +139,23 @@ func TestWindowsDependOnTheSeedAlone(t *testing.T) {
 	sc, err := experiments.Find("remote/register")
 	require.NoError(t, err)
 	values := []faults.KV{{Key: "ops", Value: "40"}, {Key: "think", Value: "1ms"}}
-	run := func(from, seeds uint64, jobs int) (*experiments.Totals, []uint64) {
+	hunt := func(from, seeds uint64, jobs int) (*search.Totals, []uint64) {
 		var hashes []uint64
-		totals, err := experiments.Hunt{Scenario: sc, From: from, Seeds: seeds, Jobs: jobs, Strategy: &experiments.Windows{Correlated: experiments.Correlated{Values: values}},
+		totals, err := search.Hunt{Scenario: sc.Harness(), From: from, Seeds: seeds, Jobs: jobs, Strategy: &search.Windows{Correlated: search.Correlated{Values: values}},
 			Change: func(p faults.Plan) (faults.Plan, error) {
 				p.Params = faults.WithValues(p.Params, values...)
 				return p, nil
 			},
-			Each: func(r *experiments.Row) error { hashes = append(hashes, r.Hash); return nil }}.Run(t.Context())
+			Each: func(r *search.Row) error { hashes = append(hashes, r.Hash); return nil }}.Run(t.Context())
 		require.NoError(t, err)
 		require.Empty(t, totals.Failures)
 		return totals, hashes
 	}
-	whole, hashes := run(1, 36, 1)
-	first, _ := run(1, 28, 3)
-	second, later := run(29, 8, 2)
+	whole, hashes := hunt(1, 36, 1)
+	first, _ := hunt(1, 28, 3)
+	second, later := hunt(29, 8, 2)
 	require.Equal(t, hashes[28:], later)
-	require.Equal(t, whole, experiments.Hunt{Scenario: sc}.Merge(first, second, later))
+	require.Equal(t, whole, search.Hunt{Scenario: sc.Harness()}.Merge(first, second, later))
 	tried, all := whole.Windows.Share()
 	require.Greater(t, tried, 8)
 	require.Less(t, tried, all)

@@ -7,13 +7,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
-func runText(t *testing.T, text string) *experiments.Result {
+func runText(t *testing.T, text string) *run.Result {
 	p, err := faults.Parse("test", "tornpage plan 1\nscenario local/register clients=2 ops=40 think=2ms writes=100\nseed 1\n"+text)
 	require.NoError(t, err)
-	r, err := experiments.Run(p, experiments.Options{})
+	r, err := experiments.Run(p, run.Options{})
 	require.NoError(t, err)
 	requireGreen(t, r)
 	return r

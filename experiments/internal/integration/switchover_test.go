@@ -9,11 +9,12 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
 // runCleanPlan runs a plan given by its scenario line and its remaining lines.
-func runCleanPlan(t *testing.T, scenarioLine, rest string, opt experiments.Options) *experiments.Result {
+func runCleanPlan(t *testing.T, scenarioLine, rest string, opt run.Options) *run.Result {
 	t.Helper()
 	p, err := faults.Parse(t.Name(), "tornpage plan 1\nscenario "+scenarioLine+"\nseed 1\n"+rest+"\n")
 	require.NoError(t, err)
@@ -24,7 +25,7 @@ func runCleanPlan(t *testing.T, scenarioLine, rest string, opt experiments.Optio
 }
 
 // writersOf returns the processes that committed writes before a time, in order.
-func writersOf(r *experiments.Result, before time.Duration) (writers []string) {
+func writersOf(r *run.Result, before time.Duration) (writers []string) {
 	for _, op := range r.History.Ops {
 		if op.Writes() && op.Outcome == checkers.Committed && op.End < before {
 			writers = append(writers, op.Host)
@@ -36,7 +37,7 @@ func writersOf(r *experiments.Result, before time.Duration) (writers []string) {
 func TestSwitchoverLeavesNoCommitInDoubt(t *testing.T) {
 	for name, target := range map[string]string{"failover/register": "db3", "failover/bank": "db2", "mirrored/register": "standby"} {
 		r := runCleanPlan(t, name+" ops=500 think=10ms", "config cluster.monitors=3 mirrored.failover=on pool.pages=64\n"+
-			"after 100 client.operation switchover "+target+"\nafter 300 client.operation switchover db\nat 3s quiet", experiments.Options{})
+			"after 100 client.operation switchover "+target+"\nafter 300 client.operation switchover db\nat 3s quiet", run.Options{})
 		require.EqualValues(t, 2, r.Marks["cluster.released"], name)
 		if r.Ledger == nil {
 			require.Equal(t, []string{"db", target, "db"}, writersOf(r, faults.Never), name)
@@ -53,7 +54,7 @@ func TestSwitchoverLeavesNoCommitInDoubt(t *testing.T) {
 
 func TestSwitchoverNeedsAnInstance(t *testing.T) {
 	for name, want := range map[string]string{"mirrored/bank": "mirrored.failover=on", "failover/bank": "database instance"} {
-		_, err := experiments.Run(faults.Plan{Scenario: name, Steps: []faults.Step{{Trigger: faults.At(time.Second), Action: faults.Switchover{Host: "c1"}}}}, experiments.Options{})
+		_, err := experiments.Run(faults.Plan{Scenario: name, Steps: []faults.Step{{Trigger: faults.At(time.Second), Action: faults.Switchover{Host: "c1"}}}}, run.Options{})
 		require.ErrorContains(t, err, want)
 	}
 }
@@ -66,7 +67,7 @@ func TestMirroredFailover(t *testing.T) {
 		"kill monitor": {"db"},
 		"kill standby": {"db"},
 	} {
-		r := runCleanPlan(t, "mirrored/register ops=120 think=150ms", "config mirrored.failover=on cluster.monitors=3\nat 300ms "+fault+"\nat 2s quiet", experiments.Options{})
+		r := runCleanPlan(t, "mirrored/register ops=120 think=150ms", "config mirrored.failover=on cluster.monitors=3\nat 300ms "+fault+"\nat 2s quiet", run.Options{})
 		require.Equal(t, want, writersOf(r, 2*time.Second), fault)
 		require.True(t, slices.ContainsFunc(r.History.Ops, func(op checkers.Op) bool {
 			return op.Writes() && op.Outcome == checkers.Committed && op.Start > 700*time.Millisecond && op.End < 2*time.Second

@@ -7,10 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/design/local"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
+	"tornpage/experiments/harness/shrink"
 	"tornpage/experiments/scenario"
-	"tornpage/experiments/shrink"
 	"tornpage/faults"
 )
 
@@ -26,8 +27,8 @@ func TestGeneratedPlanIsNeverBeyondTolerance(t *testing.T) {
 	sc, err := experiments.Compose(d, experiments.Workloads()[0])
 	require.NoError(t, err)
 
-	measure := func(p faults.Plan) *experiments.Measured {
-		m, err := sc.Measure(p, experiments.Options{})
+	measure := func(p faults.Plan) *run.Traced {
+		m, err := sc.Trace(p, run.Options{})
 		require.NoError(t, err)
 		return m
 	}
@@ -35,17 +36,17 @@ func TestGeneratedPlanIsNeverBeyondTolerance(t *testing.T) {
 	var drawn faults.Plan
 	for seed := uint64(1); !strings.Contains(drawn.String(), "misdirect-read") || measure(drawn).Green(); seed++ {
 		require.Less(t, seed, uint64(300))
-		drawn = experiments.Correlated{}.Plan(sc, seed)
+		drawn = search.Correlated{}.Plan(sc.Harness(), seed)
 	}
-	require.Empty(t, runner.TracedOf(measure(drawn)).Beyond)
+	require.Empty(t, measure(drawn).Beyond)
 
-	shrunk, err := shrink.Shrink(sc, drawn, shrink.Options{Tries: 150})
+	shrunk, err := shrink.Shrink(sc.Harness(), drawn, shrink.Options{Tries: 150})
 	require.NoError(t, err)
 	require.Contains(t, shrunk.Plan.String(), "misdirect-read")
-	require.Empty(t, runner.TracedOf(measure(shrunk.Plan)).Beyond)
+	require.Empty(t, measure(shrunk.Plan).Beyond)
 
 	// With checksums turned off by the plan, the design does not claim to tolerate the fault.
 	edited, err := sc.Set(drawn, "checksums", "off")
 	require.NoError(t, err)
-	require.Contains(t, runner.TracedOf(measure(edited)).Beyond, "mine does not tolerate misdirect-read")
+	require.Contains(t, measure(edited).Beyond, "mine does not tolerate misdirect-read")
 }

@@ -8,6 +8,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -19,11 +21,11 @@ func planOf(t *testing.T, lines string) faults.Plan {
 }
 
 // huntWith returns the default hunt of a scenario under some settings, as the command makes it.
-func huntWith(t *testing.T, scenario, settings string, seeds uint64) experiments.Hunt {
+func huntWith(t *testing.T, scenario, settings string, seeds uint64) search.Hunt {
 	sc, err := experiments.Find(scenario)
 	require.NoError(t, err)
 
-	strategy := &experiments.Windows{}
+	strategy := &search.Windows{}
 	strategy.Values = planOf(t, "scenario "+scenario+"\nconfig "+settings).Config
 	for _, kv := range strategy.Values {
 		strategy.Fixed = append(strategy.Fixed, kv.Key)
@@ -32,7 +34,7 @@ func huntWith(t *testing.T, scenario, settings string, seeds uint64) experiments
 		p.Config = faults.WithValues(p.Config, strategy.Values...)
 		return p, nil
 	}
-	return experiments.Hunt{Scenario: sc, From: 1, Seeds: seeds, Strategy: strategy, Change: change, Fixed: strategy.Values}
+	return search.Hunt{Scenario: sc.Harness(), From: 1, Seeds: seeds, Strategy: strategy, Change: change, Fixed: strategy.Values}
 }
 
 // The manual calls each of these setups unsafe, so a short hunt must lose a page.
@@ -59,7 +61,7 @@ func TestHuntsTearUnprotectedPages(t *testing.T) {
 // A seed's own faults need not meet an unprotected write, so the hunt adds crashes that do, and can name that plan again.
 func TestHuntIsNotCleanBeforeItHasTorn(t *testing.T) {
 	hunt := huntWith(t, "local/register", "fpw=off checksums=off", 4)
-	hunt.Strategy = experiments.Swarm{}
+	hunt.Strategy = search.Swarm{}
 	totals, err := hunt.Run(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, checkers.Broken, totals.Worst())
@@ -67,14 +69,14 @@ func TestHuntIsNotCleanBeforeItHasTorn(t *testing.T) {
 		for _, seed := range group.Seeds {
 			p, err := hunt.Plan(seed)
 			require.NoError(t, err)
-			r, err := experiments.Run(p, experiments.Options{})
+			r, err := experiments.Run(p, run.Options{})
 			require.NoError(t, err)
 			require.False(t, r.Green(), "seed %d", seed)
 		}
 	}
 
 	change := hunt.Change
-	hunt.Change = func(p faults.Plan) (faults.Plan, error) { return change(experiments.WithoutFaults(p)) }
+	hunt.Change = func(p faults.Plan) (faults.Plan, error) { return change(p.WithSteps(nil)) }
 	totals, err = hunt.Run(t.Context())
 	require.NoError(t, err)
 	require.NotEqual(t, checkers.Holds, totals.Worst(), "without faults, nothing was tested")
@@ -91,9 +93,9 @@ func TestPassingRunCountsUnprotectedWrites(t *testing.T) {
 		"fpw=off disk.sector=8KiB kill.torn-writes=off": false,
 	} {
 		// The final power cut could tear a page, so the run may fail. The count does not depend on that.
-		r, err := experiments.Run(planOf(t, "scenario local/register\nconfig "+config), experiments.Options{})
+		r, err := experiments.Run(planOf(t, "scenario local/register\nconfig "+config), run.Options{})
 		require.NoError(t, err)
-		exceptions := strings.Join(experiments.Exceptions(r.Verdicts), "\n")
+		exceptions := strings.Join(run.Exceptions(r.Verdicts), "\n")
 		require.Equal(t, isUnprotected, strings.Contains(exceptions, "unprotected page write"), "%s: %s", config, exceptions)
 	}
 }
@@ -103,7 +105,7 @@ func TestRunEndsSoonAfterRefusedStart(t *testing.T) {
 	r, err := experiments.Run(planOf(t, `scenario local/register writes=100
 config fpw=off restart.delay=5ms
 after 20 io.unprotected on db for 10ms kill db
-at 5s quiet`), experiments.Options{})
+at 5s quiet`), run.Options{})
 	require.NoError(t, err)
 
 	worst := checkers.Worst(r.Verdicts)

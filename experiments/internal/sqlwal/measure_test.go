@@ -12,6 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/internal/pgtest"
 )
@@ -74,16 +76,16 @@ func newPlan(t *testing.T, scenario string, settings ...string) faults.Plan {
 	return plan
 }
 
-func runPlan(t *testing.T, plan faults.Plan, cache *experiments.DatasetCache) *experiments.Measurement {
-	r, err := experiments.Run(plan, experiments.Options{Datasets: cache})
+func runPlan(t *testing.T, plan faults.Plan, cache *bench.DatasetCache) *bench.Measurement {
+	r, err := experiments.Run(plan, run.Options{System: bench.Instruments{Datasets: cache}})
 	require.NoError(t, err)
 	require.True(t, r.Green(), r.Verdicts)
-	require.Zero(t, r.Measurement.Aborts+r.Measurement.Errors)
-	return r.Measurement
+	require.Zero(t, bench.StatsOf(r.Stats).Measurement.Aborts+bench.StatsOf(r.Stats).Measurement.Errors)
+	return bench.StatsOf(r.Stats).Measurement
 }
 
 // simulate returns the measurement of a case on local/sql.
-func (c testCase) simulate(t *testing.T, fpw bool) *experiments.Measurement {
+func (c testCase) simulate(t *testing.T, fpw bool) *bench.Measurement {
 	m := runPlan(t, newPlan(t, "local/sql", "fpw="+onOff[fpw], "checksums="+onOff[c.checksums],
 		"sql.init="+writeFile(t, c.init), "sql.script="+writeFile(t, c.fullScript())), nil)
 	require.Greater(t, m.Commits, uint64(c.transactions), "the window is too short")

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 )
 
 const withheldSchema = `
@@ -41,7 +41,7 @@ func TestWALDiffers(t *testing.T) {
 			[]string{"CREATE TABLE" + catalogs, "table own is temporary, but writes WAL here"}},
 	} {
 		// Every case but the first reads the load from the cache's directory.
-		cache := &experiments.DatasetCache{Dir: cacheDir, Build: "test"}
+		cache := &bench.DatasetCache{Dir: cacheDir, Build: "test"}
 		plan := newPlan(t, "local/sql", "sql.init="+init, "sql.script="+writeFile(t, c.script), "duration=50ms")
 		assert.Equal(t, c.want, runPlan(t, plan, cache).WALDiffers, c.script)
 	}

@@ -19,10 +19,10 @@ import (
 	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/shrink"
+	"tornpage/experiments/harness/story"
 	"tornpage/experiments/labs/internal/rules"
 	"tornpage/experiments/labs/internal/suite"
 	"tornpage/experiments/labs/kit"
-	"tornpage/experiments/story"
 	"tornpage/faults"
 	"tornpage/internal/outfile"
 	"tornpage/sim"
@@ -119,8 +119,8 @@ func report(t *testing.T, sc runner.Scenario, text, base string) error {
 		return err
 	}
 	trace := func(p faults.Plan) (*run.Traced, error) {
-		m, err := suite.Measure(sc, p, runner.Options{})
-		return runner.TracedOf(m), err
+		m, err := suite.Measure(sc, p, run.Options{})
+		return m, err
 	}
 
 	// The original is saved first, because a solution that hangs while it is shrunk ends the process.
@@ -131,7 +131,7 @@ func report(t *testing.T, sc runner.Scenario, text, base string) error {
 	if m, err := trace(plan); err == nil && m.Why == sim.TooMany {
 		return fmt.Errorf("the run is too long to shrink; replay it with: %s", replayCommand(original))
 	}
-	core := runner.Core(sc)
+	core := sc.Harness()
 	shrunk, err := shrink.Shrink(core, plan, shrink.Options{Tries: shrinkTries, Run: trace, Keep: []string{"timeout"}})
 	if err != nil {
 		return err
@@ -165,9 +165,9 @@ func replay(t *testing.T, lab suite.Lab, solution kit.Solution, file string) {
 	must(t, err)
 	text, err := os.ReadFile(file)
 	must(t, err)
-	input, err := bundle.ReadInput(file, text, runner.CatalogOf(sc).Normalize)
+	input, err := bundle.ReadInput(file, text, sc.Catalog().Normalize)
 	must(t, err)
-	m, err := suite.Measure(sc, input.Plan, runner.Options{Log: func(at time.Duration, process, line string) {
+	m, err := suite.Measure(sc, input.Plan, run.Options{Log: func(at time.Duration, process, line string) {
 		fmt.Printf("%10v  %-3s %s\n", at.Round(time.Microsecond), process, line)
 	}})
 	must(t, err)
@@ -178,7 +178,7 @@ func replay(t *testing.T, lab suite.Lab, solution kit.Solution, file string) {
 		return
 	}
 
-	told, err := story.Tell(sc, input.Plan, story.More{MaxEvents: suite.MaxEvents})
+	told, err := story.Tell(sc.Harness(), input.Plan, story.More{MaxEvents: suite.MaxEvents})
 	must(t, err)
 	t.Error(explain(told))
 }

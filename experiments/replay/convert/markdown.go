@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"tornpage/checkers"
-	"tornpage/experiments/bundle"
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 )
 

@@ -12,7 +12,9 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/page"
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/dbrun/oracle"
+	"tornpage/experiments/harness/run"
 	"tornpage/sim"
 	"tornpage/sim/draw"
 	"tornpage/sim/trace"
@@ -73,8 +75,8 @@ func (t *Transcript) PositionsAt(event uint64) map[string]map[string]page.LSN {
 // describer makes a Transcript while a run repeats an earlier one.
 type describer struct {
 	Transcript
-	earlier *experiments.Measured
-	names   experiments.EventNames
+	earlier *run.Traced
+	names   run.EventNames
 
 	sending   message
 	lakeCalls map[lakeCall]string
@@ -83,23 +85,20 @@ type describer struct {
 }
 
 // Transcribe repeats a run, and returns its events.
-func Transcribe(sc experiments.Scenario, m *experiments.Measured) (*Transcript, error) {
+func Transcribe(sc experiments.Scenario, m *run.Traced) (*Transcript, error) {
 	d := &describer{earlier: m, lakeCalls: map[lakeCall]string{}, files: map[uint64]string{}, fileCalls: map[uint64]uint64{}}
-	_, err := sc.Measure(m.Plan, experiments.Options{
-		Witness: &experiments.Witness{Position: func(o checkers.Observation) { d.positions = append(d.positions, o) }},
-		Trace: func(w *sim.World, e *trace.Event) {
-			if len(d.Events) == 0 {
-				d.Processes = w.Processes()
-				w.OnSend(func(port host.Port, isReply bool, b []byte) { d.sending = message{port, isReply, b} })
-			}
-			event := Event{N: e.N, At: time.Duration(e.At), Kind: e.Kind}
-			if e.Who > 0 {
-				event.Process = w.ProcessOf(e.Who)
-			}
-			event.Text = d.describe(w, e, &event)
-			d.Events = append(d.Events, event)
-		},
-	})
+	_, err := sc.Trace(m.Plan, run.Options{Trace: func(w *sim.World, e *trace.Event) {
+		if len(d.Events) == 0 {
+			d.Processes = w.Processes()
+			w.OnSend(func(port host.Port, isReply bool, b []byte) { d.sending = message{port, isReply, b} })
+		}
+		event := Event{N: e.N, At: time.Duration(e.At), Kind: e.Kind}
+		if e.Who > 0 {
+			event.Process = w.ProcessOf(e.Who)
+		}
+		event.Text = d.describe(w, e, &event)
+		d.Events = append(d.Events, event)
+	}, System: bench.Instruments{Witness: &oracle.Witness{Position: func(o checkers.Observation) { d.positions = append(d.positions, o) }}}})
 	if err != nil {
 		return nil, err
 	}
@@ -202,7 +201,7 @@ func (d *describer) describeAccess(a sim.FileAccess, kind trace.Kind) string {
 	if kind == trace.Sync {
 		return file
 	}
-	if layout := runner.TracedOf(d.earlier).Record().PageAt; layout != nil && a.Length == page.Size {
+	if layout := d.earlier.Record().PageAt; layout != nil && a.Length == page.Size {
 		if id, ok := layout(a.File, a.Offset/page.Size); ok {
 			return fmt.Sprintf("page %v/%d in %s", id.Rel, id.Block, file)
 		}

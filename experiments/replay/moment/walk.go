@@ -6,6 +6,9 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/dbrun/oracle"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/trace"
@@ -14,7 +17,7 @@ import (
 // watch is what has been seen of a run until now.
 type watch struct {
 	history   *checkers.History // of the whole run
-	names     experiments.EventNames
+	names     run.EventNames
 	positions []Position
 	faults    FaultLog
 	pages     pages
@@ -43,25 +46,22 @@ func Each(sc experiments.Scenario, p faults.Plan, history *checkers.History, loo
 }
 
 // walk calls look after event stop, which look moves; 0 ends the run.
-func walk(sc experiments.Scenario, p faults.Plan, history *checkers.History, stop *uint64, look func(*Moment) uint64) (*experiments.Measured, error) {
+func walk(sc experiments.Scenario, p faults.Plan, history *checkers.History, stop *uint64, look func(*Moment) uint64) (*run.Traced, error) {
 	w := &watch{history: history}
-	opt := experiments.Options{
-		Witness: &experiments.Witness{
-			Position: w.position, Logged: w.logged, Appended: w.appended, Recovered: w.recovered,
-			Faults: w.faults.Watch,
-		},
-		Trace: func(world *sim.World, e *trace.Event) {
-			w.event = e.N
-			switch {
-			case *stop == 0:
-				world.Stop() // each phase of the run ends at its first event
-			case e.N == *stop:
-				line := strings.TrimSuffix(w.names.Line(world, e), "\n")
-				if *stop = look(&Moment{watch: w, World: world, Event: *e, Line: line}); *stop <= e.N {
-					*stop = 0
-				}
+	opt := run.Options{Trace: func(world *sim.World, e *trace.Event) {
+		w.event = e.N
+		switch {
+		case *stop == 0:
+			world.Stop() // each phase of the run ends at its first event
+		case e.N == *stop:
+			line := strings.TrimSuffix(w.names.Line(world, e), "\n")
+			if *stop = look(&Moment{watch: w, World: world, Event: *e, Line: line}); *stop <= e.N {
+				*stop = 0
 			}
-		},
-	}
-	return sc.Measure(p, opt)
+		}
+	}, System: bench.Instruments{Witness: &oracle.Witness{
+		Position: w.position, Logged: w.logged, Appended: w.appended, Recovered: w.recovered,
+		Faults: w.faults.Watch,
+	}}}
+	return sc.Trace(p, opt)
 }

@@ -12,12 +12,11 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/checkers"
-	"tornpage/experiments"
-	"tornpage/experiments/bundle"
-	"tornpage/experiments/dbrun/runner"
-	"tornpage/experiments/shrink"
+	"tornpage/experiments/harness/bundle"
+	harness "tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/shrink"
+	"tornpage/experiments/harness/story"
 	"tornpage/experiments/simtest/kvtest"
-	"tornpage/experiments/story"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -25,19 +24,19 @@ import (
 func init() { testtier.Rapid(1) }
 
 // drawFailure returns a generated plan that fails on a broken engine.
-func drawFailure(t *rapid.T) (runner.Scenario, faults.Plan) {
+func drawFailure(t *rapid.T) (harness.Scenario, faults.Plan) {
 	var s kvtest.Scenario
 	if rapid.Bool().Draw(t, "generated") {
 		s = storeWithFlaw(rapid.SampledFrom(generatedFlaws()).Draw(t, "flaw"))
 	} else {
 		s = flawedStore(rapid.SampledFrom(storageFlaws).Draw(t, "flaw"))
 	}
-	sc, err := s.Build("TestStore")
+	sc, err := build(s)
 	require.NoError(t, err)
 
 	first := rapid.Uint64Range(1, 1<<20).Draw(t, "seed")
 	for seed := first; seed < first+10; seed++ {
-		m, err := sc.Measure(sc.Plan(seed), runner.Options{})
+		m, err := sc.Trace(sc.Plan(seed), harness.Options{})
 		require.NoError(t, err)
 		if m.Worst().Result == checkers.Broken {
 			return sc, m.Plan
@@ -55,7 +54,7 @@ func TestReportAgreesWithItselfAndItsReruns(t *testing.T) {
 		if rapid.IntRange(1, 4).Draw(t, "shrunk if 4") == 4 {
 			small, err := shrink.Shrink(sc, p, shrink.Options{Tries: 60})
 			require.NoError(t, err)
-			p, more = experiments.ShrunkFrom(small.Plan, p), bundle.Found(small)
+			p, more = harness.ShrunkFrom(small.Plan, p), bundle.Found(small)
 		}
 		s, err := story.Tell(sc, p, more)
 		require.NoError(t, err)
@@ -71,10 +70,10 @@ func TestReportAgreesWithItselfAndItsReruns(t *testing.T) {
 	})
 }
 
-func runText(t *rapid.T, sc runner.Scenario, plan string) *runner.Measured {
+func runText(t *rapid.T, sc harness.Scenario, plan string) *harness.Traced {
 	p, err := faults.Parse("report", plan)
 	require.NoError(t, err)
-	m, err := sc.Measure(p, runner.Options{})
+	m, err := sc.Trace(p, harness.Options{})
 	require.NoError(t, err)
 	return m
 }
@@ -123,7 +122,7 @@ func checkHeadline(t *rapid.T, s *story.Story, h *checkers.History) {
 }
 
 // checkReruns runs every plan about which the report makes a claim.
-func checkReruns(t *rapid.T, sc runner.Scenario, s *story.Story, m *runner.Measured) {
+func checkReruns(t *rapid.T, sc harness.Scenario, s *story.Story, m *harness.Traced) {
 	for _, c := range s.Without {
 		if strings.HasPrefix(c.Gave, "unproven") {
 			continue
@@ -154,10 +153,19 @@ func checkReruns(t *rapid.T, sc runner.Scenario, s *story.Story, m *runner.Measu
 }
 
 func TestFaultsDoNotDisplaceTheAcknowledgement(t *testing.T) {
-	sc, err := flawedStore("rename-not-synced").Build("TestStore")
+	sc, err := build(flawedStore("rename-not-synced"))
 	require.NoError(t, err)
 
 	s, err := story.Tell(sc, sc.Plan(2425), story.More{NoReruns: true})
 	require.NoError(t, err)
 	require.Contains(t, strings.Join(s.Text(story.Full), "\n"), "Client 2 receives a commit acknowledgement")
+}
+
+// build returns the scenario that kvtest.Run runs in TestStore.
+func build(s kvtest.Scenario) (harness.Scenario, error) {
+	spec, err := s.Spec("TestStore")
+	if err != nil {
+		return harness.Scenario{}, err
+	}
+	return spec.Scenario()
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/engine/host"
-	"tornpage/experiments/dbrun/runner"
+	harness "tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
@@ -34,18 +34,18 @@ func TestCrashLoop(t *testing.T) {
 		}, "holds", 35},
 	} {
 		t.Run(name, func(t *testing.T) {
-			sc, err := scenario(func(m host.Machine) {
+			sc, err := build(scenario(func(m host.Machine) {
 				m.Sleep(time.Microsecond) // an exit before the first fault would be a failure of its own
 				if c.refuses(m) {
 					m.Exit(errors.New("not yet"))
 				}
 				files(m)
-			}).Build("TestStore")
+			}))
 			require.NoError(t, err)
 			p, err := faults.Parse("plan", "tornpage plan 1\nscenario TestStore clients=1 ops=4\nseed 1\nat 0s for 1ms pause c1\n")
 			require.NoError(t, err)
 
-			m, err := sc.Measure(p, runner.Options{})
+			m, err := sc.Trace(p, harness.Options{})
 			require.NoError(t, err)
 			require.Equal(t, c.verdict, m.Breach().String(), m.Worst())
 			require.LessOrEqual(t, len(m.Refusals), c.mostExits)

@@ -3,10 +3,11 @@ package kvtest
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
-	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/userrun"
 	"tornpage/experiments/simtest/internal/driver"
 	"tornpage/faults"
@@ -82,46 +83,42 @@ func Run(t testing.TB, s Scenario) {
 
 func newDriver(t testing.TB, s Scenario) *driver.Driver {
 	t.Helper()
-	sc, err := s.Build(t.Name())
+	spec, err := s.Spec(t.Name())
 	if err != nil {
 		t.Fatalf("simtest: %v", err)
 	}
-	return driver.New(t, configOf(sc, true))
-}
-
-func configOf(sc runner.Scenario, custom bool) driver.Config {
-	return driver.Config{
-		Scenario: runner.Core(sc), Custom: custom, Deterministic: runner.IsBuiltin(sc), Normalize: runner.CatalogOf(sc).Normalize,
+	sc, err := spec.Scenario()
+	if err != nil {
+		t.Fatalf("simtest: %v", err)
 	}
+	return driver.New(t, driver.Config{Scenario: sc, Custom: true})
 }
 
-// Build returns the scenario that Run runs in the test of that name, for use outside
-// a test. The result is an experiments.Scenario.
-func (s Scenario) Build(name string) (runner.Scenario, error) {
+// Spec returns the servers that Run runs in the test of that name. Package cli calls it.
+func (s Scenario) Spec(name string) (userrun.Spec, error) {
 	if s.Do == nil {
-		return runner.Scenario{}, errors.New("a Scenario needs Do, which asks the engine for an operation")
+		return userrun.Spec{}, errors.New("a Scenario needs Do, which asks the engine for an operation")
 	}
 	if s.SeedCryptoRand {
 		interceptCryptoRand()
 	}
 	s.World.Hosts = wrapHosts(s.World.Hosts, s.SeedCryptoRand)
-	c := runner.Custom{
+	return userrun.Spec{
 		Name: driver.PlainName(name), World: s.World, Next: s.Next, Last: s.Last, Checks: s.Checks,
 		Budget: s.Budget, Settings: s.Settings, Marks: s.Marks, Profile: s.Profile, MayLoseSuffix: s.MayLoseSuffix,
 		DiskLosses: s.DiskLosses,
-		Client: func(m host.Machine, set *runner.Settings) func(*checkers.Op) error {
-			c := &Client{Machine: m, Timeout: set.Timeout, hosts: s.World.Hosts, picks: m.Rand("simtest.node", 0)}
+		Client: func(m host.Machine, timeout time.Duration) func(*checkers.Op) error {
+			c := &Client{Machine: m, Timeout: timeout, hosts: s.World.Hosts, picks: m.Rand("simtest.node", 0)}
 			return func(op *checkers.Op) error { return c.do(s.Do, op) }
 		},
-	}
-	return c.Scenario()
+	}, nil
 }
 
 // RunScenario runs seeds of a scenario that experiments.Compose made, such as
 // your own storage under a built-in workload.
-func RunScenario(t testing.TB, sc runner.Scenario) {
+func RunScenario(t testing.TB, sc interface{ Harness() run.Scenario }) {
 	t.Helper()
-	driver.New(t, configOf(sc, false)).Run()
+	driver.New(t, driver.Config{Scenario: sc.Harness()}).Run()
 }
 
 // Setting is what the plan of this run says for one of Scenario.Settings. m is

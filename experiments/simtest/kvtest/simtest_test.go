@@ -14,7 +14,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/engine/host"
-	"tornpage/experiments/bundle"
+	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/simtest"
 	"tornpage/experiments/simtest/kvtest"
 	"tornpage/faults"

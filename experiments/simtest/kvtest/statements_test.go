@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/dbrun/runner"
+	harness "tornpage/experiments/harness/run"
 	"tornpage/experiments/simtest/kvtest"
 	"tornpage/faults"
 )
@@ -15,11 +15,11 @@ import (
 // A user's servers get statements too, which claim no more than their histories show.
 func TestStatementsOfUserServers(t *testing.T) {
 	tell := func(s kvtest.Scenario) string {
-		sc, err := s.Build("TestStore")
+		sc, err := build(s)
 		require.NoError(t, err)
 		plan, err := faults.Parse("x.plan", "tornpage plan 1\nscenario TestStore\nseed 1\nat 100ms for 300ms  kill store\n")
 		require.NoError(t, err)
-		m, err := sc.Measure(plan, runner.Options{})
+		m, err := sc.Trace(plan, harness.Options{})
 		require.NoError(t, err)
 		return strings.Join(m.Statements().Lines(), "\n")
 	}

@@ -10,6 +10,7 @@ import (
 	"tornpage/checkers/isolation"
 	"tornpage/experiments"
 	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	workload "tornpage/experiments/workload/isolation"
 	"tornpage/faults"
@@ -35,7 +36,7 @@ func appended(t *testing.T, text string) (h *isolation.History) {
 	}
 	sc, err := experiments.Compose(localdesign.Design(), w)
 	require.NoError(t, err)
-	r, err := sc.Run(p, experiments.Options{})
+	r, err := sc.Run(p, run.Options{})
 	require.NoError(t, err)
 	require.True(t, r.Green(), "%v", r.Verdicts)
 	return h

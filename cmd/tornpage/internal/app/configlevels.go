@@ -86,5 +86,5 @@ func (v variedParameters) derive(baseline []pgconf.Parameter) (map[string][]stri
 }
 
 func translateConfig(parameters []pgconf.Parameter) (pgconf.Config, error) {
-	return pgconf.Translate(parameters, knownKeys(), experiments.Scenario{}.Aliases())
+	return pgconf.Translate(parameters, knownKeys(), experiments.Catalog().Empty().Aliases())
 }

@@ -31,13 +31,13 @@ func respell(set []faults.KV, factors []study.Factor) {
 }
 
 func knownKeys() []string {
-	params, config := experiments.Keys("")
+	params, config := experiments.Catalog().Keys()
 	return slices.Concat(params, config)
 }
 
 // unsimulated is pgconf.Unsimulated, but leaves the names alone that a design has for its settings.
 func unsimulated(kv faults.KV) (pgconf.Parameter, bool) {
-	_, isAlias := experiments.Scenario{}.Aliases().Key(kv.Key, knownKeys())
+	_, isAlias := experiments.Catalog().Empty().Aliases().Key(kv.Key, knownKeys())
 	p, ok := pgconf.Unsimulated(kv, knownKeys())
 	return p, ok && !isAlias
 }

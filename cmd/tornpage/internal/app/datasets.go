@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/faults"
 	"tornpage/internal/tempfile"
 )
@@ -28,8 +28,8 @@ func (a *App) LoadCacheDir() string {
 }
 
 // Datasets returns a cache of bulk loads that shows their progress and keeps them between invocations.
-func (a *App) Datasets() (c *experiments.DatasetCache, err error) {
-	c = &experiments.DatasetCache{Dir: a.LoadCacheDir(), Progress: a.Progress, Warn: func(text string) { a.Warn("%s", text) }}
+func (a *App) Datasets() (c *bench.DatasetCache, err error) {
+	c = &bench.DatasetCache{Dir: a.LoadCacheDir(), Progress: a.Progress, Warn: func(text string) { a.Warn("%s", text) }}
 	if size := a.Env(loadCacheSizeVar); size != "" {
 		if c.Limit, err = faults.ParseBytes(size); err != nil || c.Limit <= 0 {
 			return nil, Usage(fmt.Errorf("%s=%s: expected a size such as 100GiB", loadCacheSizeVar, size), "to disable the cache, set "+loadCacheVar+"=off")

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/study"
 	"tornpage/internal/testtier"
 	"tornpage/model/estimate"
@@ -180,7 +180,7 @@ func TestTuningReachesTheObservedThroughput(t *testing.T) {
 	o.flushes = findFlushes(pollDisk(disk{sync: 0.002, page: 0.001}, 0.0002)) // about twice too fast
 	p, err := newProfile(15, o)
 	require.NoError(t, err)
-	datasets := &experiments.DatasetCache{}
+	datasets := &bench.DatasetCache{}
 	require.NoError(t, p.tune(t.Context(), func() {}))
 	point, err := p.simulate(t.Context(), datasets)
 	require.NoError(t, err)

@@ -10,7 +10,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/pgconf"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/study"
 	"tornpage/model/estimate"
 )
@@ -123,7 +123,7 @@ const tuningRounds = 7
 // agrees with the observations. It keeps the best round. It calls step after each one.
 func (p *profile) tune(ctx context.Context, step func()) error {
 	const closeEnough = 0.025
-	datasets := &experiments.DatasetCache{}
+	datasets := &bench.DatasetCache{}
 	best, leastError := p.inputs, math.Inf(1)
 	defer func() {
 		p.inputs = best
@@ -148,7 +148,7 @@ func (p *profile) tune(ctx context.Context, step func()) error {
 }
 
 // simulate runs the workload observed as a study would with the profile's file.
-func (p *profile) simulate(ctx context.Context, datasets *experiments.DatasetCache) (*study.Point, error) {
+func (p *profile) simulate(ctx context.Context, datasets *bench.DatasetCache) (*study.Point, error) {
 	var lines []pgconf.Parameter
 	for _, s := range p.Settings {
 		lines = append(lines, pgconf.Parameter{Name: s.Name, Value: s.Value, Where: "the description"})

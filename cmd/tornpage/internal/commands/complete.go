@@ -11,6 +11,7 @@ import (
 	"tornpage/cmd/tornpage/internal/runs"
 	"tornpage/experiments"
 	"tornpage/experiments/demo"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/labs"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/observed"
@@ -121,7 +122,7 @@ func labNames() (names []string) {
 }
 
 func completeStrategy(_ *cobra.Command, _ []string, typed string) (names []string, _ cobra.ShellCompDirective) {
-	for _, s := range experiments.Strategies() {
+	for _, s := range search.Strategies() {
 		names = append(names, cobra.CompletionWithDesc(s.Name(), s.About()))
 	}
 	return withPrefix(names, typed), cobra.ShellCompDirectiveNoFileComp

@@ -42,7 +42,7 @@ plan to replay, or "stalls" if the data is kept but no server can serve it.
 		Example: `  tornpage guarantees streaming
   tornpage guarantees quorum --set quorum.scheme=2/3 --seeds 200
   tornpage guarantees --html guarantees.html`,
-		RunE: func(c *cobra.Command, args []string) error { return run(c.Context(), a, args, &f) },
+		RunE: func(c *cobra.Command, args []string) error { return testDesigns(c.Context(), a, args, &f) },
 	}
 	c.Flags().Uint64Var(&f.seed, "seed", 1, "the first random seed")
 	c.Flags().Uint64Var(&f.seeds, "seeds", 36, fmt.Sprintf("runs for each row; a guarantee that it does not promise gets up to %d times as many", undeclaredEffort))
@@ -54,7 +54,7 @@ plan to replay, or "stalls" if the data is kept but no server can serve it.
 	return c
 }
 
-func run(ctx context.Context, a *app.App, designs []string, f *flags) error {
+func testDesigns(ctx context.Context, a *app.App, designs []string, f *flags) error {
 	if err := f.check(); err != nil {
 		return app.Usage(err, "try: tornpage guarantees --help")
 	}

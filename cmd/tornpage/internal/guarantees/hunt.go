@@ -6,11 +6,12 @@ import (
 	"slices"
 
 	"tornpage/checkers"
-	"tornpage/experiments"
-	"tornpage/experiments/bundle"
+	"tornpage/experiments/dbrun"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/shrink"
+	"tornpage/experiments/harness/story"
 	"tornpage/experiments/scenario"
-	"tornpage/experiments/shrink"
-	"tornpage/experiments/story"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -69,7 +70,7 @@ func huntsOf(r *row, f *flags) (hunts []*hunt) {
 func (h *hunt) run(ctx context.Context, step func()) error {
 	var reuse sim.Reuse
 	defer reuse.Close()
-	opt := experiments.Options{Context: ctx, Checker: &checkers.Checker{}, Reuse: &reuse}
+	opt := run.Options{Context: ctx, Checker: &checkers.Checker{}, Reuse: &reuse}
 
 	for seed := h.firstSeed; seed-h.firstSeed < h.seeds; seed++ {
 		if slices.ContainsFunc(h.cells, func(c *cell) bool { return c.Outcome != broken }) {
@@ -82,12 +83,12 @@ func (h *hunt) run(ctx context.Context, step func()) error {
 	return nil
 }
 
-func (h *hunt) runSeed(ctx context.Context, seed uint64, opt experiments.Options) error {
+func (h *hunt) runSeed(ctx context.Context, seed uint64, opt run.Options) error {
 	p, err := h.plan(seed)
 	if err != nil {
 		return err
 	}
-	m, err := h.row.scenario.Measure(p, opt)
+	m, err := h.row.scenario.Trace(p, opt)
 	if err != nil {
 		return err
 	}
@@ -103,14 +104,14 @@ func (h *hunt) runSeed(ctx context.Context, seed uint64, opt experiments.Options
 
 	// A pass of the cells must not hide a failure that no guarantee describes.
 	if h.declared && h.row.Other == nil && !m.Worst().Green() && !h.explains(m) {
-		h.row.Other, err = h.shrink(ctx, m, (*experiments.Measured).Worst)
+		h.row.Other, err = h.shrink(ctx, m, (*run.Traced).Worst)
 	}
 	return err
 }
 
 // explains reports whether a failed run shows in a cell of its row.
-func (h *hunt) explains(m *experiments.Measured) bool {
-	if slices.ContainsFunc(h.cells, func(c *cell) bool { return m.Judge(c.guarantee).Result == checkers.Broken }) {
+func (h *hunt) explains(m *run.Traced) bool {
+	if slices.ContainsFunc(h.cells, func(c *cell) bool { return dbrun.Judge(m, c.guarantee).Result == checkers.Broken }) {
 		return true
 	}
 
@@ -119,8 +120,8 @@ func (h *hunt) explains(m *experiments.Measured) bool {
 }
 
 // record adds what one run shows about a cell.
-func (h *hunt) record(ctx context.Context, c *cell, m *experiments.Measured) (err error) {
-	v := m.Judge(c.guarantee)
+func (h *hunt) record(ctx context.Context, c *cell, m *run.Traced) (err error) {
+	v := dbrun.Judge(m, c.guarantee)
 	failure := broken
 	if v.Evidence.Anomaly == scenario.Stalls {
 		failure = stalls // the hunt goes on, because another run may lose data
@@ -130,7 +131,7 @@ func (h *hunt) record(ctx context.Context, c *cell, m *experiments.Measured) (er
 	case c.Outcome == broken:
 	case v.Result == checkers.Broken && c.Outcome != failure:
 		c.Outcome = failure
-		c.Violation, err = h.shrink(ctx, m, func(m *experiments.Measured) checkers.Verdict { return m.Judge(c.guarantee) })
+		c.Violation, err = h.shrink(ctx, m, func(m *run.Traced) checkers.Verdict { return dbrun.Judge(m, c.guarantee) })
 	case c.Outcome == stalls:
 	case v.Result == checkers.Holds && judged != nil && judged.Count > 0:
 		c.Runs, c.Judged, c.Unit = c.Runs+1, c.Judged+judged.Count, judged.Unit
@@ -142,20 +143,20 @@ func (h *hunt) record(ctx context.Context, c *cell, m *experiments.Measured) (er
 }
 
 // shrink makes a failing run small. judge returns the verdict that the result must still fail.
-func (h *hunt) shrink(ctx context.Context, failed *experiments.Measured, judge func(*experiments.Measured) checkers.Verdict) (*violation, error) {
+func (h *hunt) shrink(ctx context.Context, failed *run.Traced, judge func(*run.Traced) checkers.Verdict) (*violation, error) {
 	// The shrinker preserves the run's worst check, which need not be the one that judge looks at.
 	sc, smallest := h.row.scenario, failed.Plan
 	opt := shrink.Options{Tries: max(1, h.shrinkTries), Keep: keysOf(h.settings), Context: ctx}
-	opt.Found = func(m *experiments.Measured) {
+	opt.Found = func(m *run.Traced) {
 		if !judge(m).Green() {
 			smallest = m.Plan
 		}
 	}
 
-	b, m, err := bundle.Smallest(sc, failed.Plan, opt)
+	b, m, err := bundle.Smallest(sc.Harness(), failed.Plan, opt)
 	if err == nil && judge(m).Green() {
-		if b, m, err = bundle.Record(sc, smallest); err == nil {
-			err = b.Tell(sc, story.More{})
+		if b, m, err = bundle.Record(sc.Harness(), smallest); err == nil {
+			err = b.Tell(sc.Harness(), story.More{})
 		}
 	}
 	if err != nil {

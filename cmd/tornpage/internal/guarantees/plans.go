@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/faultinfo"
@@ -18,7 +20,7 @@ const fewestOps, mostOps = 24, 300
 const indexedOneIn = 4
 
 // aims returns the plans that test some guarantees.
-func aims(target scenario.Guarantees, promise experiments.Promise) (simple, complicated []faultinfo.Aim) {
+func aims(target scenario.Guarantees, promise runner.Promise) (simple, complicated []faultinfo.Aim) {
 	if target == scenario.Linearizable && promise.Primary != "" { // a failover may lose what a crash does not
 		target |= scenario.DurableAfterFailover
 	}
@@ -65,8 +67,8 @@ func (h *hunt) plan(seed uint64) (faults.Plan, error) {
 
 	if turn.Kind == faultinfo.DrawnPlan {
 		// With a demand, the strategy does not draw the settings of other rows.
-		strategy := experiments.Correlated{Fixed: append(keysOf(h.settings), scenario.DemandKey), Values: h.settings}
-		return withSettings(sc, strategy.Plan(sc, seed), h.settings)
+		strategy := search.Correlated{Fixed: append(keysOf(h.settings), scenario.DemandKey), Values: h.settings}
+		return withSettings(sc, strategy.Plan(sc.Harness(), seed), h.settings)
 	}
 
 	// A hunt that expects a violation starts with short runs, which leave little to shrink.

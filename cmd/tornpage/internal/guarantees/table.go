@@ -8,8 +8,9 @@ import (
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/story"
 	"tornpage/experiments/scenario"
-	"tornpage/experiments/story"
 	"tornpage/faults"
 	"tornpage/internal/suggest"
 )
@@ -51,7 +52,7 @@ type row struct {
 
 	scenario experiments.Scenario
 	settings []faults.KV
-	promise  experiments.Promise
+	promise  runner.Promise
 }
 
 // cell is one guarantee of a row.

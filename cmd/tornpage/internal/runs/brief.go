@@ -7,6 +7,8 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/run"
 	"tornpage/internal/format"
 )
 
@@ -14,7 +16,7 @@ import (
 const mostWrittenSteps = 8
 
 // printChart draws the clients' work above the plan's steps, and returns the number of lines.
-func printChart(a *app.App, chart *experiments.Chart) int {
+func printChart(a *app.App, chart *narrative.Chart) int {
 	locale := strings.ToUpper(cmp.Or(a.Env("LC_ALL"), a.Env("LC_CTYPE"), a.Env("LANG"), "UTF-8"))
 	isUnicode := strings.Contains(locale, "UTF-8") || strings.Contains(locale, "UTF8")
 
@@ -25,7 +27,7 @@ func printChart(a *app.App, chart *experiments.Chart) int {
 
 // printBrief prints the chart, what a reader must know in time order, and which run it was.
 // printed is the number of lines above it, which count toward one screen.
-func printBrief(a *app.App, m *experiments.Measured, chart *experiments.Chart, printed int, isGenerated bool) {
+func printBrief(a *app.App, m *run.Traced, chart *narrative.Chart, printed int, isGenerated bool) {
 	const passedLines, failedLines, nextLines, leastStatementLines = 24, 40, 1, 4
 	text := fmt.Sprintf("%s, hash %016x", describeScenario(m), m.Hash)
 	if implied := describeImplied(m); implied != "" {
@@ -48,7 +50,7 @@ func printBrief(a *app.App, m *experiments.Measured, chart *experiments.Chart, p
 	}
 	room -= printChart(a, chart)
 
-	highlights := m.Highlights(room-1, isGenerated) // a blank line follows
+	highlights := m.Findings().Highlights(room-1, isGenerated) // a blank line follows
 	for _, line := range highlights {
 		printStatementLine(a, line)
 	}
@@ -69,10 +71,12 @@ func scenarioName(stored string) string {
 }
 
 // describeImplied lists the settings that the plan does not give, but that follow from its steps.
-func describeImplied(m *experiments.Measured) string {
+func describeImplied(m *run.Traced) string {
 	var implied []string
-	for _, kv := range m.ImpliedSettings() {
-		implied = append(implied, kv.Key+"="+kv.Value)
+	for _, kv := range m.ExplicitLoad {
+		if kv.Key != "ops" && kv.Key != "horizon" {
+			implied = append(implied, kv.Key+"="+kv.Value)
+		}
 	}
 	return format.List(implied)
 }

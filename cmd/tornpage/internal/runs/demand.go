@@ -6,7 +6,10 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -18,12 +21,12 @@ type demand struct {
 }
 
 // demandsOf judges the guarantees of a checked run's setting "demand".
-func demandsOf(m *experiments.Measured) (all []demand) {
-	if m.Measurement != nil || m.Long != nil || m.Interrupted {
+func demandsOf(m *run.Traced) (all []demand) {
+	if bench.StatsOf(m.Stats).Measurement != nil || bench.StatsOf(m.Stats).Long != nil || m.Interrupted {
 		return nil
 	}
 	for _, g := range demandedBy(m.Plan) {
-		all = append(all, demand{g, m.Judge(g)})
+		all = append(all, demand{g, dbrun.Judge(m, g)})
 	}
 	return all
 }
@@ -33,7 +36,7 @@ func demandedBy(p faults.Plan) []scenario.Guarantees {
 }
 
 // printDemandTotals prints a line for each demand, with the number of seeds for each result.
-func printDemandTotals(a *app.App, t *experiments.Totals) {
+func printDemandTotals(a *app.App, t *search.Totals) {
 	for _, g := range scenario.EveryGuarantee().List() {
 		total, isDemanded := t.Demands[g.String()]
 		if !isDemanded {

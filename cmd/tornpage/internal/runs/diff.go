@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments"
-	"tornpage/experiments/bundle"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
@@ -56,8 +56,8 @@ func sideOf(g *given) (*side, error) {
 	if err != nil {
 		return nil, err
 	}
-	recorder, opt := bundle.NewRecorder(experiments.Options{})
-	if _, err := sc.Measure(g.plan, opt); err != nil {
+	recorder, opt := bundle.NewRecorder(run.Options{})
+	if _, err := sc.Trace(g.plan, opt); err != nil {
 		return nil, app.Usage(err, "try: tornpage list "+g.plan.Scenario)
 	}
 	s := &side{g, recorder.Course(), recorder.Course().Events}
@@ -76,7 +76,8 @@ func sideOf(g *given) (*side, error) {
 func (s *side) lines(from, to uint64) (lines []string, err error) {
 	to = min(to, s.course.Events)
 	if to <= s.known {
-		lines, err = experiments.Events(s.plan, from, to)
+		sc, _ := s.scenario() // the plan has run already
+		lines, err = sc.Harness().Events(s.plan, from, to)
 		for i, l := range lines {
 			_, lines[i], _ = strings.Cut(l, " ") // the hash differs in every line from the first on
 		}

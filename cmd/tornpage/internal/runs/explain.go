@@ -9,7 +9,10 @@ import (
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
-	"tornpage/experiments/story"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/rerun"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/story"
 	"tornpage/internal/program"
 )
 
@@ -18,15 +21,15 @@ import (
 type explanation []string
 
 // tell reruns a failed run to explain it. It returns nil if the run is too long for
-// that, has no history, or ctx ends first.
-func tell(ctx context.Context, a *app.App, sc experiments.Scenario, m *experiments.Measured) *story.Story {
+// that, has no history, or ctx ends first. reruns are those of findCauses, or nil.
+func tell(ctx context.Context, a *app.App, sc experiments.Scenario, m *run.Traced, reruns *rerun.Reruns) *story.Story {
 	const maxEvents = 5_000_000
-	if m.Worst().Green() || m.Interrupted || m.Long != nil || isMeasured(m.Plan) || m.Events > maxEvents {
+	if m.Worst().Green() || m.Interrupted || bench.StatsOf(m.Stats).Long != nil || isMeasured(m.Plan) || m.Events > maxEvents {
 		return nil
 	}
 	_, done := a.Progress(app.UnknownTotal, "explaining the failure")
 	defer done()
-	s, err := app.Interruptible(ctx, func() (*story.Story, error) { return story.Tell(sc, m.Plan, story.More{Reruns: m.Reruns()}) })
+	s, err := app.Interruptible(ctx, func() (*story.Story, error) { return story.Tell(sc.Harness(), m.Plan, story.More{Reruns: reruns}) })
 	if err != nil {
 		return nil
 	}
@@ -34,7 +37,7 @@ func tell(ctx context.Context, a *app.App, sc experiments.Scenario, m *experimen
 }
 
 // explainRun explains a run that file replays: from its story or, if s is nil, in the checker's own words.
-func explainRun(m *experiments.Measured, s *story.Story, file string) explanation {
+func explainRun(m *run.Traced, s *story.Story, file string) explanation {
 	if s == nil {
 		namesUnsavedFile := func(line string) bool {
 			return file == "" && (strings.HasPrefix(line, "  replay: ") || strings.HasPrefix(line, "  plan: "))

@@ -14,9 +14,9 @@ import (
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
-	"tornpage/experiments/bundle"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/story"
 	"tornpage/experiments/replay/convert"
-	"tornpage/experiments/story"
 	"tornpage/internal/outfile"
 )
 
@@ -163,7 +163,7 @@ func (x *exported) bundle(w io.Writer) error {
 	if x.g.b == nil {
 		sc, err := x.g.scenario()
 		if err == nil {
-			err = x.b.Tell(sc, story.More{})
+			err = x.b.Tell(sc.Harness(), story.More{})
 		}
 		if err != nil {
 			return app.Unknown(err, "try: "+x.g.again())

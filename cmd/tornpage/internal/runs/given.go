@@ -9,7 +9,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
-	"tornpage/experiments/bundle"
+	"tornpage/experiments/harness/bundle"
 	"tornpage/faults"
 	"tornpage/internal/program"
 )
@@ -38,7 +38,7 @@ func readGiven(file string) (*given, error) {
 	if err != nil {
 		return nil, app.Usage(err, "give a file, not a directory")
 	}
-	in, err := bundle.ReadInput(file, text)
+	in, err := bundle.ReadInput(file, text, experiments.Catalog().Normalize)
 	if err != nil && isCrashFinding(text) {
 		return nil, app.Usage(fmt.Errorf("%s is a crash finding, not a plan or a bundle", file),
 			"try: tornpage crash --replay "+app.QuoteFile(file)+" --check COMMAND")
@@ -97,7 +97,7 @@ func (g *given) bundled() (*bundle.Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	b, _, err := bundle.Record(sc, g.plan)
+	b, _, err := bundle.Record(sc.Harness(), g.plan)
 	if err != nil {
 		return nil, app.Usage(err, "try: tornpage list "+g.plan.Scenario)
 	}

@@ -14,6 +14,8 @@ import (
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/compare"
 	"tornpage/faults"
@@ -124,12 +126,12 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 	if err != nil {
 		return err
 	}
-	h := experiments.Hunt{
+	h := search.Hunt{
 		Strategy: strategy,
 		Fixed:    f.setValues(sc),
-		Scenario: sc, From: f.seed, Jobs: f.jobs, Before: before, MarksOptional: f.given != nil,
+		Scenario: sc.Harness(), From: f.seed, Jobs: f.jobs, Before: before, MarksOptional: f.given != nil,
 		Change: func(p faults.Plan) (faults.Plan, error) { return f.change(f.keepDistinct(p)) },
-		Each: func(r *experiments.Row) error {
+		Each: func(r *search.Row) error {
 			step()
 			f.statements.add(r)
 			return rows.write(r)
@@ -137,7 +139,7 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 		KeepStatements: f.statements != nil,
 	}
 	begin := a.Now()
-	t, err := f.run(ctx, a, h)
+	t, err := f.run(ctx, a, sc, h)
 	wall := a.Now().Sub(begin)
 	done()
 	if e := rows.close(a, t.Seeds); err == nil {
@@ -163,23 +165,23 @@ func hunt(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags
 }
 
 // chosenStrategy returns the strategy that --strategy names, or that of the given plan.
-func (f *runFlags) chosenStrategy(sc experiments.Scenario) (experiments.Strategy, error) {
+func (f *runFlags) chosenStrategy(sc experiments.Scenario) (search.Strategy, error) {
 	if f.given != nil {
 		return reseeded{f.given.plan}, nil
 	}
 	if f.chosen != nil && f.chosen.Name() == f.strategy {
 		return f.chosen, nil
 	}
-	s, err := experiments.FindStrategy(f.strategy)
+	s, err := search.FindStrategy(f.strategy)
 	if err != nil {
 		return nil, app.Usage(err, "leave --strategy out")
 	}
-	correlated := experiments.Correlated{Fixed: f.setKeys(sc), Values: f.setValues(sc)}
+	correlated := search.Correlated{Fixed: f.setKeys(sc), Values: f.setValues(sc)}
 	switch s.(type) {
-	case experiments.Correlated:
+	case search.Correlated:
 		s = correlated
-	case *experiments.Windows:
-		s = &experiments.Windows{Correlated: correlated}
+	case *search.Windows:
+		s = &search.Windows{Correlated: correlated}
 	}
 	f.chosen = s
 	return s, nil
@@ -220,7 +222,7 @@ func (f *huntFlags) firstPlan(ctx context.Context, sc experiments.Scenario) (fau
 }
 
 // halted is what is said of a hunt that did not come to its end.
-func halted(ctx context.Context, err error, sc experiments.Scenario, f *huntFlags, t *experiments.Totals) error {
+func halted(ctx context.Context, err error, sc experiments.Scenario, f *huntFlags, t *search.Totals) error {
 	if refusal, ok := errors.AsType[scenario.InputError](err); ok {
 		return app.Usage(refusal, "try: tornpage list "+sc.Name)
 	}
@@ -255,15 +257,15 @@ func halted(ctx context.Context, err error, sc experiments.Scenario, f *huntFlag
 
 // failure is a check that failed in some seeds, and its first seed explained.
 type failure struct {
-	experiments.Group
+	search.Group
 	lines explanation
-	file  string              // its bundle or plan; "" if none was saved
-	also  []experiments.Group // other checks that the same cause broke
+	file  string         // its bundle or plan; "" if none was saved
+	also  []search.Group // other checks that the same cause broke
 }
 
 // explainFailures has each cause, and the first seed of the first few explained and
 // its plan saved.
-func explainFailures(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags, t *experiments.Totals) (all []failure) {
+func explainFailures(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags, t *search.Totals) (all []failure) {
 	for _, g := range t.Failures {
 		if i := slices.IndexFunc(all, func(x failure) bool { return x.SharesCause(g) }); i >= 0 {
 			all[i].also = append(all[i].also, g)
@@ -306,13 +308,13 @@ func explain(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFl
 		}
 		return err
 	}
-	m, err := sc.Measure(p, experiments.Options{Context: ctx})
+	m, err := sc.Trace(p, run.Options{Context: ctx})
 	if ctx.Err() != nil {
 		return explain(ctx, a, sc, f, x)
 	}
 	if err == nil {
 		x.file = f.saveFailure(a, sc, m)
-		x.lines = explainRun(m, tell(ctx, a, sc, m), x.file)
+		x.lines = explainRun(m, tell(ctx, a, sc, m, nil), x.file)
 	}
 	return err
 }
@@ -321,7 +323,7 @@ func explain(ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFl
 func (f *runFlags) again() string {
 	var b strings.Builder
 	b.WriteString(f.setAgain())
-	if f.strategy != experiments.Strategies()[0].Name() {
+	if f.strategy != search.Strategies()[0].Name() {
 		b.WriteString(" --strategy " + f.strategy)
 	}
 	if f.noFaults {
@@ -341,7 +343,7 @@ func (f *runFlags) setAgain() (flags string) {
 	return flags
 }
 
-func hintAfter(a *app.App, sc experiments.Scenario, f *huntFlags, t *experiments.Totals, failures []failure) {
+func hintAfter(a *app.App, sc experiments.Scenario, f *huntFlags, t *search.Totals, failures []failure) {
 	if len(failures) > 0 {
 		switch file := failures[0].file; {
 		case file == "":

@@ -8,6 +8,8 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
 	"tornpage/internal/outfile"
 )
@@ -21,9 +23,9 @@ type seedCSV struct {
 	rows      uint64     // written so far
 	earlier   [][]string // rows of consecutive seeds from firstSeed, until they are copied
 
-	// Each of these has a column after experiments.Columns.
+	// Each of these has a column after search.Columns.
 	demands []scenario.Guarantees
-	figures []experiments.Figure
+	figures []narrative.Figure
 }
 
 // openCSV prepares the file that --csv names. The old one stays in place until the first row.
@@ -34,7 +36,7 @@ func (f *huntFlags) openCSV(sc experiments.Scenario) *seedCSV {
 
 	c := &seedCSV{name: f.csv, firstSeed: f.seed, demands: demandedBy(f.first)}
 	if f.statements != nil {
-		c.figures = experiments.Figures()
+		c.figures = narrative.Figures
 	}
 	if f.resume != "" {
 		c.earlier = readSeedRows(f.csv, sc.Name, f.seed, c.columns())
@@ -43,7 +45,7 @@ func (f *huntFlags) openCSV(sc experiments.Scenario) *seedCSV {
 }
 
 func (c *seedCSV) columns() []string {
-	columns := experiments.Columns()
+	columns := search.Columns()
 	for _, g := range c.demands {
 		columns = append(columns, "demand_"+g.String())
 	}
@@ -58,7 +60,7 @@ func (c *seedCSV) columns() []string {
 }
 
 // cells returns a seed's values in the order of columns. That of a statement is empty if the run had none.
-func (c *seedCSV) cells(r *experiments.Row) []string {
+func (c *seedCSV) cells(r *search.Row) []string {
 	cells := r.Cells()
 	for _, g := range c.demands {
 		cells = append(cells, r.Demands[g.String()].Result())
@@ -120,7 +122,7 @@ func (c *seedCSV) add(skipped uint64, rows ...[]string) (err error) {
 }
 
 // write adds the row of the next seed.
-func (c *seedCSV) write(r *experiments.Row) error {
+func (c *seedCSV) write(r *search.Row) error {
 	if c == nil {
 		return nil
 	}

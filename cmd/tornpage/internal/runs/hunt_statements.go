@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments"
+	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/search"
 )
 
 // statementTally collects the main figure of each statement of a plan's seeds, by kind.
@@ -31,8 +32,8 @@ type statementTotal struct {
 	WorstSeed uint64  `json:"worst_seed"` // the first of several
 }
 
-func (t statementTally) add(r *experiments.Row) {
-	for _, f := range experiments.Figures() {
+func (t statementTally) add(r *search.Row) {
+	for _, f := range narrative.Figures {
 		if value, happened := f.Value(r.Statements); happened {
 			t[string(f.Kind)] = append(t[string(f.Kind)], seedValue{r.Seed, value})
 		}
@@ -41,7 +42,7 @@ func (t statementTally) add(r *experiments.Row) {
 
 // totals returns a summary of each kind that some seed had.
 func (t statementTally) totals() (all []statementTotal) {
-	for _, f := range experiments.Figures() {
+	for _, f := range narrative.Figures {
 		values := t[string(f.Kind)]
 		n := len(values)
 		if n == 0 {

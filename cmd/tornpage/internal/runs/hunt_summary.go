@@ -8,13 +8,14 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/search"
 	"tornpage/internal/program"
 )
 
 // printTotals prints the summary, the failures, and what the green does not mean.
 // ranAll says that wall covers every seed, so none came from a resume file.
 func printTotals(
-	ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags, t *experiments.Totals, failures []failure,
+	ctx context.Context, a *app.App, sc experiments.Scenario, f *huntFlags, t *search.Totals, failures []failure,
 	wall time.Duration, ranAll bool,
 ) error {
 	if a.JSON {
@@ -59,7 +60,7 @@ func printTotals(
 			break
 		}
 		a.Warn("mark %s was reached %s, need at least %d: that code path is untested",
-			m, app.Plural(t.Marks[m], "time"), experiments.Least(m))
+			m, app.Plural(t.Marks[m], "time"), search.Least(m))
 	}
 	if t.Untested() && len(t.Failures) == 0 && len(f.set) > 0 {
 		a.Warn("no seed failed; if a --set value turns that code off, more seeds will not reach it")
@@ -82,7 +83,7 @@ func printTotals(
 }
 
 // printCheckTotals prints how much each check judged, and in how many seeds.
-func printCheckTotals(a *app.App, t *experiments.Totals) {
+func printCheckTotals(a *app.App, t *search.Totals) {
 	table := app.NewTable()
 	for _, name := range sortedKeys(t.Checks) {
 		total := t.Checks[name]
@@ -92,7 +93,7 @@ func printCheckTotals(a *app.App, t *experiments.Totals) {
 }
 
 // printExcusedTotals says in how many seeds each check held only with an exception.
-func printExcusedTotals(a *app.App, t *experiments.Totals) {
+func printExcusedTotals(a *app.App, t *search.Totals) {
 	var parts []string
 	for _, name := range sortedKeys(t.Checks) {
 		switch total := t.Checks[name]; {
@@ -126,7 +127,7 @@ func printOtherCauses(a *app.App, sc experiments.Scenario, f *huntFlags, groups 
 }
 
 // byCheck says in how many seeds each check failed, whatever the cause.
-func byCheck(groups []experiments.Group) string {
+func byCheck(groups []search.Group) string {
 	var checks []string
 	seeds := map[string]int{}
 	for _, g := range groups {

@@ -8,6 +8,10 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 )
 
@@ -35,7 +39,7 @@ type outcomesJSON struct {
 	Pending   uint64 `json:"pending"`
 }
 
-func outcomes(o experiments.Outcomes) outcomesJSON {
+func outcomes(o run.Outcomes) outcomesJSON {
 	return outcomesJSON{o.All(), o.Committed, o.Aborted, o.Unknown, o.Pending}
 }
 
@@ -75,9 +79,9 @@ type RunJSON struct {
 	Long        *longJSON          `json:"long,omitempty"`
 	Rollbacks   checkers.Rollbacks `json:"rollbacks,omitempty"`
 
-	Narrative  experiments.Statements `json:"narrative,omitempty"`
-	Chart      *experiments.Chart     `json:"chart,omitempty"`
-	FinalCrash finalCrashJSON         `json:"final_crash"`
+	Narrative  narrative.Statements `json:"narrative,omitempty"`
+	Chart      *narrative.Chart     `json:"chart,omitempty"`
+	FinalCrash finalCrashJSON       `json:"final_crash"`
 }
 
 // finalCrashJSON is the part of a run's totals that belongs to the crash with which every run ends.
@@ -104,18 +108,18 @@ type divergedJSON struct {
 	Is    string `json:"is"`
 }
 
-func jsonOf(m *experiments.Measured, wall time.Duration, file string) *RunJSON {
+func jsonOf(m *run.Traced, wall time.Duration, file string) *RunJSON {
 	j := &RunJSON{
 		Scenario: m.Plan.Scenario, Seed: m.Plan.Seed, Result: m.Worst().Result.String(),
 		Explanation: m.Explain(file), PlanFile: file,
 		Hash: fmt.Sprintf("%016x", m.Hash), Events: m.Events, VirtualNS: int64(m.Virtual), WallNS: int64(wall),
-		Steps: len(m.Plan.Steps), Unfired: []int{}, Operations: outcomes(experiments.OutcomesOf(m.History)), Porcupine: m.PorcupineOps,
+		Steps: len(m.Plan.Steps), Unfired: []int{}, Operations: outcomes(run.OutcomesOf(m.History)), Porcupine: m.PorcupineOps,
 		Struck: map[string]uint64{}, Kills: m.Kills, PowerOffs: m.PowerOffs, Torn: m.Torn, Refusals: len(m.Refusals),
-		Marks: m.Marks, Warnings: append(stepWarnings(m), warnings(m)...), Interrupted: m.Interrupted, Rollbacks: m.Rollbacks,
-		Narrative: m.Statements(), Chart: m.Chart(), FinalCrash: finalCrashJSON(m.FinalCrash()),
+		Marks: m.Marks, Warnings: append(stepWarnings(m), warnings(m)...), Interrupted: m.Interrupted, Rollbacks: bench.StatsOf(m.Stats).Rollbacks,
+		Narrative: m.Statements(), Chart: m.Findings().Chart(), FinalCrash: finalCrashJSON(m.Final),
 	}
 	if point := measuredPoint(m.Result); point != nil {
-		j.Performance, j.WALDiffers = point.Metrics, m.Measurement.WALDiffers
+		j.Performance, j.WALDiffers = point.Metrics, bench.StatsOf(m.Stats).Measurement.WALDiffers
 	}
 	for _, i := range m.Unfired {
 		j.Unfired = append(j.Unfired, i+1)
@@ -160,9 +164,9 @@ type HuntJSON struct {
 	Windows     *WindowsJSON      `json:"windows,omitempty"`
 	Interrupted bool              `json:"interrupted,omitempty"` // Result covers only the seeds that had finished
 
-	Checks       map[string]experiments.CheckTotal `json:"checks,omitempty"`
-	CountedSeeds uint64                            `json:"counted_seeds"` // that Checks covers
-	Unexercised  []string                          `json:"checks_never_exercised"`
+	Checks       map[string]search.CheckTotal `json:"checks,omitempty"`
+	CountedSeeds uint64                       `json:"counted_seeds"` // that Checks covers
+	Unexercised  []string                     `json:"checks_never_exercised"`
 
 	Demands   []demandJSON     `json:"demands,omitempty"`
 	Narrative []statementTotal `json:"narrative,omitempty"`
@@ -170,12 +174,12 @@ type HuntJSON struct {
 
 // demandJSON is the result of one demanded guarantee, with the number of seeds for each result.
 type demandJSON struct {
-	Guarantee string                  `json:"guarantee"`
-	Result    string                  `json:"result"`
-	Seeds     experiments.DemandTotal `json:"seeds"`
+	Guarantee string             `json:"guarantee"`
+	Result    string             `json:"result"`
+	Seeds     search.DemandTotal `json:"seeds"`
 }
 
-func totalsJSON(sc experiments.Scenario, f *runFlags, t *experiments.Totals, wall time.Duration, failures []failure) *HuntJSON {
+func totalsJSON(sc experiments.Scenario, f *runFlags, t *search.Totals, wall time.Duration, failures []failure) *HuntJSON {
 	j := &HuntJSON{
 		Scenario: sc.Name, FirstSeed: f.seed, Seeds: t.Seeds, Result: t.Worst().String(),
 		Hash: fmt.Sprintf("%016x", t.Hash), Events: t.Events, VirtualNS: int64(t.Virtual), WallNS: int64(wall),
@@ -214,7 +218,7 @@ type WindowsJSON struct {
 	Types        map[string][]string `json:"types"` // the disturbances that happened while each was held
 }
 
-func windowsJSON(t *experiments.Totals) *WindowsJSON {
+func windowsJSON(t *search.Totals) *WindowsJSON {
 	if t.Windows == nil {
 		return nil
 	}

@@ -7,13 +7,14 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/runner"
 	"tornpage/faults"
 )
 
 // namesJSON is what the steps of a plan can name.
 type namesJSON struct {
-	Machines []experiments.MachineNames `json:"machines"`
-	Marks    []string                   `json:"marks"`
+	Machines []runner.MachineNames `json:"machines"`
+	Marks    []string              `json:"marks"`
 }
 
 // namesOf returns the machines of a plan's world, and the marks that its scenario declares.

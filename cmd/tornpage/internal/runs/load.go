@@ -11,7 +11,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/host"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun"
 	"tornpage/experiments/replay/moment"
 	"tornpage/faults"
 )
@@ -48,7 +48,7 @@ func (l *LoadFlags) interval() time.Duration {
 const loadRows = 20
 
 // shown joins intervals so that about loadRows are left.
-func (l *LoadFlags) shown(all []experiments.LoadSample) []experiments.LoadSample {
+func (l *LoadFlags) shown(all []dbrun.LoadSample) []dbrun.LoadSample {
 	if l.every > 0 {
 		return all
 	}
@@ -56,7 +56,7 @@ func (l *LoadFlags) shown(all []experiments.LoadSample) []experiments.LoadSample
 }
 
 // joined joins intervals until at most so many are left.
-func joined(all []experiments.LoadSample, most int) (out []experiments.LoadSample) {
+func joined(all []dbrun.LoadSample, most int) (out []dbrun.LoadSample) {
 	n := max(1, (len(all)+most-1)/most)
 	for part := range slices.Chunk(all, n) {
 		s := part[0]
@@ -73,7 +73,7 @@ const loadColumns = 6
 
 // busiest are the wait events with the most time, without those of tasks that
 // have nothing to do.
-func busiest(samples []experiments.LoadSample) []host.WaitEvent {
+func busiest(samples []dbrun.LoadSample) []host.WaitEvent {
 	var total [host.AllWaitEvents]time.Duration
 	for i := range samples {
 		for ev, d := range samples[i].Waits() {
@@ -82,7 +82,7 @@ func busiest(samples []experiments.LoadSample) []host.WaitEvent {
 	}
 	var events []host.WaitEvent
 	for ev := range host.AllWaitEvents {
-		if total[ev] > 0 && !experiments.Idle(ev) {
+		if total[ev] > 0 && !dbrun.Idle(ev) {
 			events = append(events, ev)
 		}
 	}
@@ -91,7 +91,7 @@ func busiest(samples []experiments.LoadSample) []host.WaitEvent {
 }
 
 // printLoad prints average active sessions by wait event, an interval a line.
-func printLoad(a *app.App, l *experiments.Load, f *LoadFlags) {
+func printLoad(a *app.App, l *dbrun.Load, f *LoadFlags) {
 	samples := f.shown(l.Samples)
 	events := busiest(samples)
 	columns := events[:min(len(events), loadColumns)]
@@ -127,7 +127,7 @@ func printLoad(a *app.App, l *experiments.Load, f *LoadFlags) {
 	}
 }
 
-func active(s *experiments.LoadSample, events []host.WaitEvent) float64 {
+func active(s *dbrun.LoadSample, events []host.WaitEvent) float64 {
 	sum := 0.0
 	for _, ev := range events {
 		sum += s.Active(ev)
@@ -154,7 +154,7 @@ func bar(x, peak float64) string {
 }
 
 // faultsIn returns the faults that began during an interval.
-func (l *LoadFlags) faultsIn(s *experiments.LoadSample) []moment.FaultSpan {
+func (l *LoadFlags) faultsIn(s *dbrun.LoadSample) []moment.FaultSpan {
 	return slices.DeleteFunc(l.faults.Spans(s.To), func(f moment.FaultSpan) bool { return f.From < s.From || f.From >= s.To })
 }
 
@@ -172,7 +172,7 @@ func describeFaults(spans []moment.FaultSpan) string {
 }
 
 // annotate summarises an interval's faults and process starts in one cell.
-func (l *LoadFlags) annotate(s *experiments.LoadSample) string {
+func (l *LoadFlags) annotate(s *dbrun.LoadSample) string {
 	var notes []string
 	if began := l.faultsIn(s); len(began) > 0 {
 		notes = append(notes, describeFaults(began))
@@ -192,10 +192,10 @@ type loadJSON struct {
 	Active map[string]float64 `json:"active_sessions"`
 }
 
-func jsonOfLoad(l *experiments.Load, f *LoadFlags) (out []loadJSON) {
+func jsonOfLoad(l *dbrun.Load, f *LoadFlags) (out []loadJSON) {
 	for _, s := range f.shown(l.Samples) {
 		j := loadJSON{FromNS: int64(s.From), ToNS: int64(s.To), Boots: s.Boots, Active: map[string]float64{}}
-		for _, ev := range busiest([]experiments.LoadSample{s}) {
+		for _, ev := range busiest([]dbrun.LoadSample{s}) {
 			j.Active[host.EventName(ev)] = s.Active(ev)
 		}
 		for _, fault := range f.faultsIn(&s) {

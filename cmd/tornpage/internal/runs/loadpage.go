@@ -9,7 +9,9 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/host"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/replay/moment"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/report"
@@ -23,11 +25,11 @@ const (
 )
 
 // writeLoadPage writes the load of a run as a page.
-func writeLoadPage(m *experiments.Measured, f *LoadFlags) error {
-	if f.html == "" || m.Load == nil {
+func writeLoadPage(m *run.Traced, f *LoadFlags) error {
+	if f.html == "" || bench.StatsOf(m.Stats).Load == nil {
 		return nil
 	}
-	page := LoadPage(m.Load, f)
+	page := LoadPage(bench.StatsOf(m.Stats).Load, f)
 	markFaults(page.Parts[0].Report, f.faults.Spans(m.Virtual))
 	page.Title = fmt.Sprintf("Database load of %s, seed %d", m.Plan.Scenario, m.Plan.Seed)
 	if err := outfile.Write(f.html, func(w io.Writer) error { return report.Write(w, page) }); err != nil {
@@ -71,7 +73,7 @@ func faultEvents(spans []moment.FaultSpan) (events []compare.Event) {
 
 // LoadPage is a page like the dashboards of databases' services: a stack of waits over
 // time, the number of cores, and the waits by weight.
-func LoadPage(l *experiments.Load, f *LoadFlags) report.Page {
+func LoadPage(l *dbrun.Load, f *LoadFlags) report.Page {
 	samples := l.Samples
 	if f.every == 0 {
 		samples = joined(samples, pageIntervals)
@@ -114,7 +116,7 @@ func LoadPage(l *experiments.Load, f *LoadFlags) report.Page {
 
 // loadChart stacks the busiest events, and all others as one, in steps: an
 // interval has one height.
-func loadChart(l *experiments.Load, samples []experiments.LoadSample, events []host.WaitEvent) compare.Chart {
+func loadChart(l *dbrun.Load, samples []dbrun.LoadSample, events []host.WaitEvent) compare.Chart {
 	c := compare.Chart{Title: "Active sessions over time", X: "simulated seconds", Y: "average active sessions", Stacked: true}
 	add := func(name string, of []host.WaitEvent) {
 		s := compare.Series{Name: name, Line: true}
@@ -139,7 +141,7 @@ func loadChart(l *experiments.Load, samples []experiments.LoadSample, events []h
 }
 
 // topWaits are the busiest events with their share and their worst interval.
-func topWaits(l *experiments.Load, samples []experiments.LoadSample, events []host.WaitEvent) compare.Table {
+func topWaits(l *dbrun.Load, samples []dbrun.LoadSample, events []host.WaitEvent) compare.Table {
 	t := compare.Table{Title: "Top waits", Header: []string{"wait event", "average active sessions", "share", "peak", "time of peak"}, Right: []int{1, 2, 3, 4}}
 	total, length := time.Duration(0), time.Duration(0)
 	waited := map[host.WaitEvent]time.Duration{}
@@ -151,7 +153,7 @@ func topWaits(l *experiments.Load, samples []experiments.LoadSample, events []ho
 		}
 	}
 	for _, ev := range events[:min(len(events), pageWaits)] {
-		worst := slices.MaxFunc(samples, func(a, b experiments.LoadSample) int { return cmp.Compare(a.Active(ev), b.Active(ev)) })
+		worst := slices.MaxFunc(samples, func(a, b dbrun.LoadSample) int { return cmp.Compare(a.Active(ev), b.Active(ev)) })
 		t.Rows = append(t.Rows, []string{l.Label(ev), fmt.Sprintf("%.2f", float64(waited[ev])/float64(length)),
 			fmt.Sprintf("%.1f %%", 100*float64(waited[ev])/float64(total)), fmt.Sprintf("%.2f", worst.Active(ev)), app.Span(worst.From)})
 	}
@@ -160,7 +162,7 @@ func topWaits(l *experiments.Load, samples []experiments.LoadSample, events []ho
 
 // bootsOf says when the process began anew, which is where its load stops and
 // recovery is.
-func bootsOf(process string, samples []experiments.LoadSample) compare.Table {
+func bootsOf(process string, samples []dbrun.LoadSample) compare.Table {
 	t := compare.Table{Title: "Starts of " + process, Header: []string{"from", "to", "starts"}, Right: []int{0, 1, 2}}
 	for _, s := range samples {
 		if s.Boots > 0 {

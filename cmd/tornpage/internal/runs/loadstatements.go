@@ -10,7 +10,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/host"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun"
 	"tornpage/experiments/study/compare"
 )
 
@@ -20,12 +20,12 @@ const topStatements = 8
 func firstN[T any](all []T, n int) []T { return all[:min(len(all), n)] }
 
 // averageSessions converts session time to average active sessions over the run.
-func averageSessions(l *experiments.Load, d time.Duration) float64 {
+func averageSessions(l *dbrun.Load, d time.Duration) float64 {
 	return float64(d) / float64(l.Samples[len(l.Samples)-1].To)
 }
 
 // statementTables returns the top statements, their plans and their lock conflicts.
-func statementTables(l *experiments.Load) []compare.Table {
+func statementTables(l *dbrun.Load) []compare.Table {
 	top := compare.Table{Title: "Top statements", Header: []string{"#", "statement", "active sessions", "top waits"}, Right: []int{0, 2}}
 	plans := compare.Table{Title: "Plans of the top statements", Header: []string{"#", "plan"}, Right: []int{0}}
 	for i, st := range firstN(l.Statements, topStatements) {
@@ -46,7 +46,7 @@ func statementTables(l *experiments.Load) []compare.Table {
 	return slices.DeleteFunc([]compare.Table{top, plans, blocking}, func(t compare.Table) bool { return len(t.Rows) == 0 })
 }
 
-func topWaitsOf(l *experiments.Load, st *experiments.StatementLoad) string {
+func topWaitsOf(l *dbrun.Load, st *dbrun.StatementLoad) string {
 	events := slices.SortedFunc(maps.Keys(st.ByWait), func(a, b host.WaitEvent) int {
 		return cmp.Or(cmp.Compare(st.ByWait[b], st.ByWait[a]), cmp.Compare(a, b))
 	})
@@ -57,7 +57,7 @@ func topWaitsOf(l *experiments.Load, st *experiments.StatementLoad) string {
 	return strings.Join(parts, ", ")
 }
 
-func worstMoment(b *experiments.Blocking) string {
+func worstMoment(b *dbrun.Blocking) string {
 	holder, waiters := fmt.Sprint("session ", b.Holder), app.Plural(len(b.Waiters), "session")
 	if b.Holder == 0 {
 		holder = "it"
@@ -69,9 +69,9 @@ func worstMoment(b *experiments.Blocking) string {
 }
 
 // statementChart stacks the top statements over intervals, each of which joins some of l.Samples.
-func statementChart(l *experiments.Load, intervals []experiments.LoadSample) compare.Chart {
+func statementChart(l *dbrun.Load, intervals []dbrun.LoadSample) compare.Chart {
 	c := compare.Chart{Title: "Active sessions by statement", X: "simulated seconds", Y: "average active sessions", Stacked: true}
-	add := func(name string, statements ...*experiments.StatementLoad) {
+	add := func(name string, statements ...*dbrun.StatementLoad) {
 		series, next := compare.Series{Name: name, Line: true}, 0
 		for _, interval := range intervals {
 			var total time.Duration
@@ -110,7 +110,7 @@ type blockingJSON struct {
 	Waiters   []int   `json:"peak_waiters"`
 }
 
-func jsonOfStatements(l *experiments.Load) (statements []statementJSON, blocking []blockingJSON) {
+func jsonOfStatements(l *dbrun.Load) (statements []statementJSON, blocking []blockingJSON) {
 	for _, st := range l.Statements {
 		j := statementJSON{st.Text, st.Plan, map[string]float64{}}
 		for ev, d := range st.ByWait {

@@ -12,6 +12,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/faults"
 )
 
@@ -59,13 +60,13 @@ type MeasuredRow struct {
 
 // long adds to the options what a long run is watched with; done ends the
 // progress bar.
-func (w *watchFlags) long(a *app.App, p faults.Plan, opt *experiments.Options) (done func()) {
-	s, err := experiments.SettingsOf(p)
+func (w *watchFlags) long(a *app.App, p faults.Plan, opt *bench.Instruments) (done func()) {
+	s, err := experiments.Catalog().SettingsOf(p)
 	if err != nil || !s.Soak {
 		return measurementProgress(a, p, opt)
 	}
 	w.meter = &Meter{begin: a.Now()}
-	opt.Row = func(*experiments.LongRow) {
+	opt.Row = func(*bench.LongRow) {
 		var m runtime.MemStats
 		runtime.GC()
 		runtime.ReadMemStats(&m)
@@ -102,7 +103,7 @@ func PerSecond(n uint64, d time.Duration) uint64 {
 func mega(n uint64) string { return fmt.Sprintf("%.1f", float64(n)/(1<<20)) }
 
 // printLong prints a long run interval by interval.
-func printLong(a *app.App, l *experiments.Long, m *Meter) {
+func printLong(a *app.App, l *bench.Long, m *Meter) {
 	if len(l.Rows) == 0 {
 		return
 	}
@@ -123,7 +124,7 @@ func printLong(a *app.App, l *experiments.Long, m *Meter) {
 }
 
 // longPages is the table of sizes.
-func longPages(l *experiments.Long) table.Writer {
+func longPages(l *bench.Long) table.Writer {
 	header := []any{"until", "history rows"}
 	for _, name := range l.Relations {
 		header = append(header, strings.TrimPrefix(name, "pgbench_"))
@@ -145,7 +146,7 @@ func longPages(l *experiments.Long) table.Writer {
 }
 
 // LongTotals are a long run's intervals in one.
-func LongTotals(l *experiments.Long) (sum experiments.LongRow) {
+func LongTotals(l *bench.Long) (sum bench.LongRow) {
 	for _, r := range l.Rows {
 		sum.Commits += r.Commits
 		sum.Aborted += r.Aborted
@@ -164,7 +165,7 @@ func LongTotals(l *experiments.Long) (sum experiments.LongRow) {
 }
 
 // longSummary is what the summary of a long run says in place of faults.
-func longSummary(l *experiments.Long, m *Meter, wall time.Duration) [][2]string {
+func longSummary(l *bench.Long, m *Meter, wall time.Duration) [][2]string {
 	if len(l.Rows) == 0 {
 		return [][2]string{{"workload", "stopped before the first reporting interval ended"}}
 	}
@@ -240,7 +241,7 @@ type longRowJSON struct {
 	WallNS      int64             `json:"wall_ns,omitempty"`
 }
 
-func jsonOfLong(l *experiments.Long, m *Meter) *longJSON {
+func jsonOfLong(l *bench.Long, m *Meter) *longJSON {
 	j := &longJSON{FillNS: int64(l.Fill), Audits: l.Audits, Skipped: l.Skipped, Rows: []longRowJSON{}}
 	for i, r := range l.Rows {
 		row := longRowJSON{FromNS: int64(r.From), ToNS: int64(r.To), Commits: r.Commits, Aborted: r.Aborted, Deleted: r.Deleted,

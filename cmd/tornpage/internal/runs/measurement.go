@@ -8,6 +8,8 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study"
 	"tornpage/faults"
@@ -15,8 +17,8 @@ import (
 )
 
 // measuredPoint returns the figures of a run with measure=on, or nil.
-func measuredPoint(r *experiments.Result) *study.Point {
-	if r.Measurement != nil {
+func measuredPoint(r *run.Result) *study.Point {
+	if bench.StatsOf(r.Stats).Measurement != nil {
 		if p, err := study.NewPoint(r); err == nil { // otherwise the verdicts say why
 			return &p
 		}
@@ -25,7 +27,7 @@ func measuredPoint(r *experiments.Result) *study.Point {
 }
 
 // measurementSummary returns the rows that a measured run adds to its summary.
-func measurementSummary(m *experiments.Measurement, p *study.Point) [][2]string {
+func measurementSummary(m *bench.Measurement, p *study.Point) [][2]string {
 	window := fmt.Sprintf("%v: %s committed, %s aborted, %s failed", m.Duration, app.Count(m.Commits), app.Count(m.Aborts), app.Count(m.Errors))
 	rows := append([][2]string{{"measured", window}}, p.Rows()...)
 	for _, reason := range m.WALDiffers {
@@ -35,7 +37,7 @@ func measurementSummary(m *experiments.Measurement, p *study.Point) [][2]string 
 }
 
 // waitSummary says what the design's marks show its servers to have waited for. A measured run has no statements for that.
-func waitSummary(m *experiments.Measured) (rows [][2]string) {
+func waitSummary(m *run.Traced) (rows [][2]string) {
 	sc, _ := experiments.Find(m.Plan.Scenario) // an unknown scenario has no marks
 	meanings := sc.Design().Marks
 	for _, mark := range slices.Sorted(maps.Keys(meanings)) {
@@ -49,7 +51,7 @@ func waitSummary(m *experiments.Measured) (rows [][2]string) {
 func isMeasured(p faults.Plan) bool { return scenario.ReadWindow(scenario.NewValues(p, nil)).Measure }
 
 // measurementProgress shows a progress bar if the plan is measured.
-func measurementProgress(a *app.App, p faults.Plan, opt *experiments.Options) (done func()) {
+func measurementProgress(a *app.App, p faults.Plan, opt *bench.Instruments) (done func()) {
 	window := scenario.ReadWindow(scenario.NewValues(p, nil))
 	if !window.Measure {
 		return func() {}

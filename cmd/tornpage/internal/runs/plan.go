@@ -10,6 +10,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/internal/program"
 )
@@ -85,7 +86,7 @@ func checkPlan(ctx context.Context, a *app.App, file string) checkJSON {
 	if c.err = err; err != nil {
 		return c
 	}
-	if _, _, err = experiments.ExpectedOf(p); err == nil {
+	if _, _, err = run.ExpectedOf(p); err == nil {
 		err = sc.CheckMarks(p)
 	}
 	if err != nil {
@@ -100,7 +101,7 @@ func checkPlan(ctx context.Context, a *app.App, file string) checkJSON {
 		}
 	}
 	c.Warnings = planWarnings(sc, p)
-	c.Within, c.Why = faults.Within(p, sc.BudgetFor(p))
+	c.Within, c.Why = faults.Within(p, sc.Harness().BudgetFor(p))
 	return c
 }
 

@@ -14,6 +14,8 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
@@ -26,7 +28,7 @@ type reseeded struct{ plan faults.Plan }
 func (reseeded) Name() string  { return "plan" }
 func (reseeded) About() string { return "one plan with different seeds" }
 
-func (s reseeded) Plan(_ experiments.Scenario, seed uint64) faults.Plan {
+func (s reseeded) Plan(_ run.Scenario, seed uint64) faults.Plan {
 	p := s.plan
 	p.Seed, p.Comment = seed, nil // the comment records the result and the origin of one seed
 	return p
@@ -151,8 +153,8 @@ func keysOf(p faults.Plan) (keys []string) {
 }
 
 // hintMoreSeeds suggests further seeds after a run that passed. flags are as runFlags.again returns them.
-func hintMoreSeeds(a *app.App, m *experiments.Measured, argument, flags string) {
-	if m.Long != nil || isMeasured(m.Plan) { // a thousand of these would take hours
+func hintMoreSeeds(a *app.App, m *run.Traced, argument, flags string) {
+	if bench.StatsOf(m.Stats).Long != nil || isMeasured(m.Plan) { // a thousand of these would take hours
 		a.Next("tornpage run %s --seed %d%s", argument, m.Plan.Seed+1, flags)
 		return
 	}

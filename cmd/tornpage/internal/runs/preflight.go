@@ -6,6 +6,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/faults"
 	"tornpage/internal/sysmem"
 	"tornpage/internal/tempfile"
@@ -49,7 +50,7 @@ func checkDisk(a *app.App, sc experiments.Scenario, p faults.Plan, jobs int) err
 	if err != nil {
 		return err
 	}
-	f, _ := sc.EstimateFootprint(p, experiments.Options{Datasets: datasets})
+	f, _ := sc.EstimateFootprint(p, bench.Instruments{Datasets: datasets})
 	if need := int64(jobs) * (f.LoadDisk + f.RunDisk); need > 0 {
 		if err := tempfile.Check(need); err != nil {
 			return app.Usage(fmt.Errorf("this run %w", err), app.MoreDiskHint)
@@ -73,7 +74,7 @@ const longFaultPhase = 10 * time.Minute
 
 // faultsEnd returns the simulated time at which a plan's faults end; 0 for a soak test.
 func faultsEnd(p faults.Plan) time.Duration {
-	s, err := experiments.SettingsOf(p)
+	s, err := experiments.Catalog().SettingsOf(p)
 	if err != nil || s.Soak {
 		return 0
 	}

@@ -10,9 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
-	"tornpage/experiments/bundle"
+	"tornpage/experiments/dbrun"
+	"tornpage/experiments/dbrun/deploy"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/outfile"
@@ -29,9 +33,9 @@ func (f *realFlags) add(c *cobra.Command) {
 	c.Flags().IntVar(&f.kills, "kills", 3, "with --real: number of times a server is killed (SIGKILL) and restarted")
 }
 
-// deploy runs one seed with one OS process per host. Of faults it has kills
+// runReal runs one seed with one OS process per host. Of faults it has kills
 // only: whatever else a plan may do needs the simulated world.
-func deploy(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlags) error {
+func runReal(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlags) error {
 	if f.kills < 0 {
 		return app.Usage(fmt.Errorf("--kills %d: expected 0 or more", f.kills), "try: tornpage run "+sc.Name+" --real")
 	}
@@ -51,7 +55,7 @@ func deploy(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	if _, err := preflight(a, sc, p, 1); err != nil {
 		return err
 	}
-	d, err := experiments.Deploy(ctx, p, experiments.DeployOptions{})
+	d, err := experiments.Deploy(ctx, p, deploy.DeployOptions{})
 	if err != nil && ctx.Err() != nil {
 		return app.ErrInterrupted
 	}
@@ -65,7 +69,7 @@ func deploy(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 		a.Next("tornpage run %s --seed %d%s", sc.Name, f.seed, f.again())
 		return nil
 	}
-	b := bundle.OfDeployed(d)
+	b := BundleOfDeployed(d)
 	stem := filepath.Join(f.out, strings.TrimSuffix(b.FileName(), ".bundle"))
 	if stem, err := outfile.WriteFailure(stem, nil, outfile.Text(string(b.Text())), nil); err != nil {
 		warnUnsaved(a, err)
@@ -82,4 +86,14 @@ func setFlags(p faults.Plan) string {
 		f.set = append(f.set, kv.Key+"="+kv.Value)
 	}
 	return f.setAgain()
+}
+
+// BundleOfDeployed returns the bundle of a run on real machines.
+func BundleOfDeployed(d *deploy.Deployed) *bundle.Bundle {
+	verdicts := slices.Clone(d.Verdicts)
+	if d.Failure != "" {
+		verdicts = append(verdicts, checkers.Verdict{Check: "panic", Result: checkers.Broken, What: d.Failure})
+	}
+	result := &run.Result{Plan: d.Plan, Verdicts: verdicts, History: d.History, Evidence: dbrun.Evidence{}}
+	return bundle.OfRealRun(&run.Traced{Result: result}, d.Tails, d.Log)
 }

@@ -14,7 +14,9 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/source"
 	"tornpage/experiments"
-	"tornpage/experiments/bundle"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 )
 
 // replayFlags are the flags of replay.
@@ -87,19 +89,19 @@ faults and WAL positions.`,
 type replayed struct {
 	*given
 	simulation
-	expected experiments.Expected
-	answer   experiments.Answer // "" if the file expects nothing
-	moved    bool               // it is known to be another run than the file's
-	split    *bundle.Split      // where, of a bundle
-	plain    bool               // a planted bug was on, and is off
+	expected run.Expected
+	answer   run.Answer    // "" if the file expects nothing
+	moved    bool          // it is known to be another run than the file's
+	split    *bundle.Split // where, of a bundle
+	plain    bool          // a planted bug was on, and is off
 
-	nearby     experiments.NearbyResult // if a failure is gone
-	nearbyFile string                   // has the plan of nearby.Example
+	nearby     search.NearbyResult // if a failure is gone
+	nearbyFile string              // has the plan of nearby.Example
 }
 
 // diverged is the answer where a change of the code hides a failure, or where
 // equal code gives other events.
-const diverged experiments.Answer = "DIVERGED"
+const diverged run.Answer = "DIVERGED"
 
 func replay(ctx context.Context, a *app.App, g *given, f *replayFlags) error {
 	sc, err := g.scenario()
@@ -112,7 +114,7 @@ func replay(ctx context.Context, a *app.App, g *given, f *replayFlags) error {
 	f.watch.load.again = g.again()
 	w, r := &f.watch, &replayed{given: g, plain: f.plain && g.b != nil && g.b.Edit != ""}
 	var said bool
-	if r.expected, said, err = experiments.ExpectedOf(g.plan); err != nil {
+	if r.expected, said, err = run.ExpectedOf(g.plan); err != nil {
 		return app.Usage(fmt.Errorf("%s: %w", g.file, err), "fix or remove the comment")
 	}
 	if _, err := preflight(a, sc, g.plan, 1); err != nil {
@@ -176,17 +178,17 @@ func (r *replayed) compare(ctx context.Context, sc experiments.Scenario, course 
 	}
 	here := bundle.Here()
 	switch {
-	case r.b != nil && r.b.Real() && r.answer == experiments.Fixed:
+	case r.b != nil && r.b.Real() && r.answer == run.Fixed:
 		r.answer = "" // the simulator says nothing of a real machine's moment
 		return app.ExitUnknown, nil
 	case r.moved && r.b != nil && !r.plain && r.b.Env.SameCode(here):
 		r.answer = diverged
 		return app.ExitDiverged, nil
-	case r.plain || r.answer != experiments.Fixed:
+	case r.plain || r.answer != run.Fixed:
 		return app.ExitClean, nil
 	}
 
-	nearby, err := experiments.ConfirmFix(ctx, sc, r.m)
+	nearby, err := search.ConfirmFix(ctx, sc.Harness(), r.m)
 	if err != nil {
 		return app.ExitUnknown, err
 	}
@@ -195,7 +197,7 @@ func (r *replayed) compare(ctx context.Context, sc experiments.Scenario, course 
 		return app.ExitClean, nil
 	}
 
-	r.answer = experiments.Different
+	r.answer = run.Different
 	if nearby.Failed > 0 {
 		r.answer = diverged
 	}
@@ -224,10 +226,10 @@ func (r *replayed) explain(ctx context.Context, a *app.App, sc experiments.Scena
 		r.story = r.b.Page(r.again())
 	}
 	if r.story == nil {
-		r.story = tell(ctx, a, sc, r.m)
+		r.story = tell(ctx, a, sc, r.m, nil)
 	}
 	if r.story != nil && r.b != nil && r.b.First != nil { // older bundles lack the plan's comment
-		r.story.Seed = experiments.OriginalSeed(*r.b.First)
+		r.story.Seed = run.OriginalSeed(*r.b.First)
 	}
 }
 
@@ -274,7 +276,7 @@ func (r *replayed) lines(a *app.App) (lines []string) {
 	if r.answer == "" {
 		return []string{fmt.Sprintf("%s: %s", r.file, headline(a, r.m))}
 	}
-	colour := map[experiments.Answer]string{experiments.Reproduced: app.Yellow, experiments.Fixed: app.Green}[r.answer]
+	colour := map[run.Answer]string{run.Reproduced: app.Yellow, run.Fixed: app.Green}[r.answer]
 	if colour == "" {
 		colour = app.Red
 	}

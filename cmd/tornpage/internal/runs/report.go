@@ -7,7 +7,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 	"tornpage/internal/outfile"
 )
@@ -22,7 +22,7 @@ func (w *watchFlags) reportFile() string {
 
 // checkReport refuses, before a run, a report that could not be made after it.
 func (w *watchFlags) checkReport(p faults.Plan) error {
-	if settings, err := experiments.SettingsOf(p); w.reportFile() == "" || err != nil || !settings.Soak && !isMeasured(p) {
+	if settings, err := experiments.Catalog().SettingsOf(p); w.reportFile() == "" || err != nil || !settings.Soak && !isMeasured(p) {
 		return nil
 	}
 	return app.Usage(errors.New("--html needs the history of operations, which a soak test or a benchmark run does not keep"),
@@ -53,7 +53,7 @@ func summarize(ctx context.Context, a *app.App, sc experiments.Scenario, p fault
 	_, done := a.Progress(app.UnknownTotal, "making the report")
 	defer done()
 
-	s, err := app.Interruptible(ctx, func() (*story.Story, error) { return story.Summarize(sc, p, replay) })
+	s, err := app.Interruptible(ctx, func() (*story.Story, error) { return story.Summarize(sc.Harness(), p, replay) })
 	if err != nil {
 		return nil, app.Unknown(fmt.Errorf("no report was written: %w", err), "try: "+replay)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/search"
 	"tornpage/faults"
 	"tornpage/internal/outfile"
 	"tornpage/internal/program"
@@ -24,16 +25,16 @@ const resumeFormat = 1
 
 // huntFile is what a hunt keeps, so that another one can go on from it.
 type huntFile struct {
-	Format   int                 `json:"format"`
-	Build    string              `json:"build"` // what was hunted in; another build is another engine
-	Scenario string              `json:"scenario"`
-	From     uint64              `json:"first_seed"`
-	Set      []string            `json:"set,omitempty"`
-	NoFaults bool                `json:"no_faults,omitempty"`
-	Strategy string              `json:"strategy"`
-	Plan     string              `json:"plan,omitempty"`  // of a hunt that varies only the seed
-	Files    []string            `json:"files,omitempty"` // the files that Set names, each with a digest of its contents
-	Found    *experiments.Totals `json:"found"`
+	Format   int            `json:"format"`
+	Build    string         `json:"build"` // what was hunted in; another build is another engine
+	Scenario string         `json:"scenario"`
+	From     uint64         `json:"first_seed"`
+	Set      []string       `json:"set,omitempty"`
+	NoFaults bool           `json:"no_faults,omitempty"`
+	Strategy string         `json:"strategy"`
+	Plan     string         `json:"plan,omitempty"`  // of a hunt that varies only the seed
+	Files    []string       `json:"files,omitempty"` // the files that Set names, each with a digest of its contents
+	Found    *search.Totals `json:"found"`
 }
 
 // describe lists everything in which a hunt must agree with the file to resume from it.
@@ -53,7 +54,7 @@ func (f *huntFlags) file(sc experiments.Scenario) huntFile {
 	h := huntFile{Format: resumeFormat, Scenario: sc.Name, From: f.seed, Set: f.set, NoFaults: f.noFaults, Strategy: f.strategy}
 	h.Build, _ = app.ExecutableHash() // without it, only a warning is lost
 	if f.given != nil {
-		h.Plan = faults.Print(reseeded{f.given.plan}.Plan(sc, f.seed))
+		h.Plan = faults.Print(reseeded{f.given.plan}.Plan(sc.Harness(), f.seed))
 	}
 	for _, kv := range slices.Concat(f.first.Params, f.first.Config) {
 		if strings.Contains(kv.Value, "@sha256:") && slices.Contains(f.setKeys(sc), kv.Key) {
@@ -75,7 +76,7 @@ func readResumeFile(name string) ([]byte, error) {
 }
 
 // before is what an earlier hunt left in the file of --resume; nil: nothing.
-func (f *huntFlags) before(a *app.App, sc experiments.Scenario) (*experiments.Totals, error) {
+func (f *huntFlags) before(a *app.App, sc experiments.Scenario) (*search.Totals, error) {
 	if f.resume == "" || f.journal != nil {
 		return nil, nil
 	}
@@ -116,7 +117,7 @@ func (f *huntFlags) before(a *app.App, sc experiments.Scenario) (*experiments.To
 // refreshCauses rewords the causes in a resume file, so that new failures join the
 // stored groups even if another version phrased the verdict differently. It reruns
 // the first seed of each group, and leaves a group alone unless the same check fails.
-func refreshCauses(ctx context.Context, h experiments.Hunt) {
+func refreshCauses(ctx context.Context, h search.Hunt) {
 	if h.Before == nil {
 		return
 	}
@@ -132,7 +133,7 @@ func refreshCauses(ctx context.Context, h experiments.Hunt) {
 			continue
 		}
 		now := found.Failures[0].Breach
-		if now.Same(g.Breach) && !slices.ContainsFunc(groups, func(o experiments.Group) bool { return o.Breach == now }) {
+		if now.Same(g.Breach) && !slices.ContainsFunc(groups, func(o search.Group) bool { return o.Breach == now }) {
 			groups[i].Breach = now
 		}
 	}
@@ -142,9 +143,9 @@ func refreshCauses(ctx context.Context, h experiments.Hunt) {
 const saveInterval = 2 * time.Second
 
 // periodically returns a Hunt.Progress that calls save at most once per saveInterval.
-func periodically(a *app.App, save func(*experiments.Totals) error) func(*experiments.Totals) error {
+func periodically(a *app.App, save func(*search.Totals) error) func(*search.Totals) error {
 	saved := a.Now()
-	return func(t *experiments.Totals) error {
+	return func(t *search.Totals) error {
 		now := a.Now()
 		if now.Sub(saved) < saveInterval {
 			return nil
@@ -159,7 +160,7 @@ var errNoSeed = errors.New("no seed finished within the time limit, so nothing w
 
 // run hunts until the seeds or the time are used up. Running out of time is a
 // good end, unless no seed has finished.
-func (f *huntFlags) run(ctx context.Context, a *app.App, h experiments.Hunt) (*experiments.Totals, error) {
+func (f *huntFlags) run(ctx context.Context, a *app.App, sc experiments.Scenario, h search.Hunt) (*search.Totals, error) {
 	if f.journal != nil {
 		return f.runBatches(ctx, a, h)
 	}
@@ -171,10 +172,10 @@ func (f *huntFlags) run(ctx context.Context, a *app.App, h experiments.Hunt) (*e
 		timed, cancel = context.WithTimeout(ctx, f.limit)
 		defer cancel()
 	}
-	save := func(*experiments.Totals) error { return nil }
+	save := func(*search.Totals) error { return nil }
 	if f.resume != "" {
-		file := f.file(h.Scenario)
-		save = func(t *experiments.Totals) error { return file.save(f.resume, t) }
+		file := f.file(sc)
+		save = func(t *search.Totals) error { return file.save(f.resume, t) }
 		h.Progress = periodically(a, save)
 	}
 
@@ -194,7 +195,7 @@ func (f *huntFlags) run(ctx context.Context, a *app.App, h experiments.Hunt) (*e
 }
 
 // save writes the file anew, whole or not at all.
-func (h huntFile) save(name string, found *experiments.Totals) error {
+func (h huntFile) save(name string, found *search.Totals) error {
 	h.Found = found
 	text, err := json.MarshalIndent(h, "", "  ")
 	if err != nil {
@@ -208,7 +209,7 @@ func (h huntFile) save(name string, found *experiments.Totals) error {
 
 // huntProgress shows how far a hunt is: by seeds, or by time where it has a
 // limit of time alone.
-func huntProgress(a *app.App, sc experiments.Scenario, f *huntFlags, before *experiments.Totals) (step, done func()) {
+func huntProgress(a *app.App, sc experiments.Scenario, f *huntFlags, before *search.Totals) (step, done func()) {
 	if f.limit == 0 {
 		left := f.seeds
 		if before != nil {

@@ -13,6 +13,8 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 	"tornpage/internal/outfile"
@@ -31,8 +33,8 @@ type runFlags struct {
 	jobs        int
 	out         string
 	watch       watchFlags
-	chosen      experiments.Strategy // made once, since it may remember runs
-	given       *given               // the plan file that stands in for a scenario, or nil
+	chosen      search.Strategy // made once, since it may remember runs
+	given       *given          // the plan file that stands in for a scenario, or nil
 	realFlags
 }
 
@@ -69,7 +71,7 @@ audits. Memory use stays constant. See the settings rate and history.keep.`,
 				return err
 			}
 			if f.real {
-				return deploy(c.Context(), a, sc, &f)
+				return runReal(c.Context(), a, sc, &f)
 			}
 			if c.Flags().Changed("seeds") || f.csv != "" {
 				many := &huntFlags{runFlags: f, verbose: f.watch.verbose}
@@ -109,10 +111,10 @@ func (f *runFlags) addSeedFlags(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.set, "set", nil, "override a setting with `KEY=VALUE`; repeatable; see tornpage list SCENARIO")
 	c.Flags().BoolVar(&f.noFaults, "no-faults", false, "remove all faults from the plan")
 	var names []string
-	for _, s := range experiments.Strategies() {
+	for _, s := range search.Strategies() {
 		names = append(names, s.Name()+": "+s.About())
 	}
-	c.Flags().StringVar(&f.strategy, "strategy", experiments.Strategies()[0].Name(), "how plans are generated from seeds:\n"+strings.Join(names, "\n"))
+	c.Flags().StringVar(&f.strategy, "strategy", search.Strategies()[0].Name(), "how plans are generated from seeds:\n"+strings.Join(names, "\n"))
 }
 
 // draw is the plan whose result a hunt counts for a seed, changed as asked for.
@@ -123,7 +125,7 @@ func (f *runFlags) draw(sc experiments.Scenario, seed uint64) (faults.Plan, erro
 	}
 
 	change := func(p faults.Plan) (faults.Plan, error) { return f.change(f.keepDistinct(p)) }
-	return experiments.Hunt{Scenario: sc, Strategy: s, Change: change, MarksOptional: f.given != nil}.Plan(seed)
+	return search.Hunt{Scenario: sc.Harness(), Strategy: s, Change: change, MarksOptional: f.given != nil}.Plan(seed)
 }
 
 // keepDistinct removes seed.offset from a drawn plan that will lose its faults. It would repeat an earlier seed's run.
@@ -146,7 +148,7 @@ func (f *runFlags) change(p faults.Plan) (faults.Plan, error) {
 		}
 	}
 	if f.noFaults {
-		p = experiments.WithoutFaults(p)
+		p = p.WithSteps(nil)
 	}
 	if clients, _ := faults.Lookup(p.Params, "clients"); clients == "1" {
 		p = p.WithSteps(slices.DeleteFunc(slices.Clone(p.Steps), namesSecondClient))
@@ -182,7 +184,7 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 		return err
 	}
 	if f.given != nil && !f.noReruns {
-		findCauses(ctx, a, sc, s.m, jobs)
+		s.reruns = findCauses(ctx, a, sc, s.m, jobs)
 	}
 	if s.m.Interrupted || ctx.Err() != nil {
 		return reportInterrupted(a, s, &f.watch)
@@ -190,7 +192,7 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 	m, file := s.m, ""
 	if !m.Worst().Green() {
 		file = f.saveFailure(a, sc, m)
-		s.story = tell(ctx, a, sc, m)
+		s.story = tell(ctx, a, sc, m, s.reruns)
 	}
 	if !a.JSON {
 		fmt.Fprintln(a.Out, headline(a, m))
@@ -218,7 +220,7 @@ func runOne(ctx context.Context, a *app.App, sc experiments.Scenario, f *runFlag
 }
 
 // saveFailure is savePlan for a failing run.
-func (f *runFlags) saveFailure(a *app.App, sc experiments.Scenario, m *experiments.Measured) string {
+func (f *runFlags) saveFailure(a *app.App, sc experiments.Scenario, m *run.Traced) string {
 	return savePlan(a, failureStem(f.out, f.outputName(sc), m.Plan.Seed), m.Expecting())
 }
 

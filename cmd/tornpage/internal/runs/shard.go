@@ -10,6 +10,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/study/compare"
 )
 
@@ -56,14 +57,14 @@ func huntShard(a *app.App, c *cobra.Command, sc experiments.Scenario, f *huntFla
 // huntBatch is the result of consecutive seeds. A journal stores it under the plan of
 // its first seed, so batches may have any length.
 type huntBatch struct {
-	Totals experiments.Totals
+	Totals search.Totals
 	Hashes []uint64
 }
 
 // runBatches runs the seeds that the journal lacks, and adds up all batches.
-func (f *huntFlags) runBatches(ctx context.Context, a *app.App, h experiments.Hunt) (*experiments.Totals, error) {
+func (f *huntFlags) runBatches(ctx context.Context, a *app.App, h search.Hunt) (*search.Totals, error) {
 	const seedsPerWorker = 50
-	total := &experiments.Totals{Marks: map[string]uint64{}}
+	total := &search.Totals{Marks: map[string]uint64{}}
 	for total.Seeds < f.seeds {
 		h.From, h.Seeds = f.seed+total.Seeds, min(f.seeds-total.Seeds, uint64(seedsPerWorker*h.Jobs))
 		plan, err := h.Plan(h.From)
@@ -85,14 +86,14 @@ func (f *huntFlags) runBatches(ctx context.Context, a *app.App, h experiments.Hu
 }
 
 // runBatch returns a shorter batch if it is interrupted. In case it is killed, it also stores shorter ones under the batch's name.
-func (f *huntFlags) runBatch(ctx context.Context, a *app.App, h experiments.Hunt, name string) (huntBatch, error) {
+func (f *huntFlags) runBatch(ctx context.Context, a *app.App, h search.Hunt, name string) (huntBatch, error) {
 	var hashes []uint64
 	each := h.Each
-	h.Each = func(r *experiments.Row) error {
+	h.Each = func(r *search.Row) error {
 		hashes = append(hashes, r.Hash)
 		return each(r)
 	}
-	h.Progress = periodically(a, func(t *experiments.Totals) error {
+	h.Progress = periodically(a, func(t *search.Totals) error {
 		if t.Seeds == h.Seeds {
 			return nil // the caller stores the whole batch
 		}

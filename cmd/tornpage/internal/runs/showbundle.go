@@ -10,9 +10,10 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments"
-	"tornpage/experiments/bundle"
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 )
 
@@ -60,7 +61,7 @@ type ShownJSON struct {
 	Story    *story.Story       `json:"story,omitempty"`
 	Log      []string           `json:"log,omitempty"`
 
-	Narrative experiments.Statements `json:"narrative,omitempty"`
+	Narrative narrative.Statements `json:"narrative,omitempty"`
 }
 
 func show(a *app.App, g *given, all bool) error {
@@ -136,7 +137,7 @@ func shown(g *given, all bool) explanation {
 	lines = append(lines, plan...)
 	if !all {
 		lines = append(lines, "checks  "+others(rest))
-		for _, line := range experiments.Exceptions(b.Verdicts) {
+		for _, line := range run.Exceptions(b.Verdicts) {
 			lines = append(lines, "excused "+line)
 		}
 		return lines
@@ -199,7 +200,7 @@ func (g *given) report(ctx context.Context, a *app.App) (*story.Story, error) {
 	if g.b.Story == nil {
 		sc, err := g.scenario()
 		if err == nil {
-			err = g.b.Tell(sc, story.More{})
+			err = g.b.Tell(sc.Harness(), story.More{})
 		}
 		if err != nil {
 			return nil, app.Unknown(err, "try: "+g.again())

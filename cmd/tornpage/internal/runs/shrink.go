@@ -13,8 +13,9 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
-	"tornpage/experiments/bundle"
-	"tornpage/experiments/shrink"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/shrink"
 	"tornpage/faults"
 	"tornpage/internal/outfile"
 	"tornpage/internal/suggest"
@@ -85,7 +86,7 @@ func (f *shrinkFlags) check(g *given) error {
 // left is a small failing plan with its files. If shrinking was interrupted it
 // has no bundle and no report.
 type left struct {
-	*experiments.Measured
+	*run.Traced
 	b      *bundle.Bundle
 	plan   string // these are "" if they were not saved
 	file   string // to replay: the bundle, or else the plan
@@ -99,7 +100,7 @@ func smallest(ctx context.Context, a *app.App, sc experiments.Scenario, p faults
 		return nil, err
 	}
 
-	stem := failureStem(f.out, cmp.Or(f.name, sc.Name), experiments.OriginalSeed(p))
+	stem := failureStem(f.out, cmp.Or(f.name, sc.Name), run.OriginalSeed(p))
 	if l.b == nil {
 		l.plan = savePlan(a, stem, l.Expecting())
 		l.file = l.plan
@@ -126,11 +127,11 @@ func smallest(ctx context.Context, a *app.App, sc experiments.Scenario, p faults
 // shrinkPlan searches in the background, so that it can return the smallest
 // plan so far as soon as ctx ends, even in the middle of a run or of the report.
 func shrinkPlan(ctx context.Context, a *app.App, sc experiments.Scenario, p faults.Plan, f shrinkFlags) (*left, error) {
-	var best atomic.Pointer[experiments.Measured]
+	var best atomic.Pointer[run.Traced]
 	whole, finished, spent := &left{}, make(chan error, 1), make(chan int, 1)
 	go func() {
 		var err error
-		whole.b, whole.Measured, err = bundle.Smallest(sc, p, shrink.Options{
+		whole.b, whole.Traced, err = bundle.Smallest(sc.Harness(), p, shrink.Options{
 			Tries: f.tries, Keep: f.keep, Context: ctx, Found: best.Store,
 			Step: func(tries int, _ shrink.Size) {
 				select {
@@ -156,9 +157,9 @@ func shrinkPlan(ctx context.Context, a *app.App, sc experiments.Scenario, p faul
 		case <-ctx.Done():
 			if m := best.Load(); m != nil {
 				small, result := *m, *m.Result // the search may still be reading m
-				result.Plan = experiments.ShrunkFrom(m.Plan, p)
+				result.Plan = run.ShrunkFrom(m.Plan, p)
 				small.Result = &result
-				return &left{Measured: &small}, nil
+				return &left{Traced: &small}, nil
 			}
 			return nil, ctx.Err()
 		}
@@ -171,7 +172,7 @@ func printSmallest(a *app.App, l *left) error {
 	}
 
 	if a.JSON {
-		j := jsonOf(l.Measured, 0, l.plan)
+		j := jsonOf(l.Traced, 0, l.plan)
 		j.Explanation = l.lines()
 		if err := a.PrintJSON(j); err != nil {
 			return err
@@ -189,9 +190,9 @@ func printSmallest(a *app.App, l *left) error {
 // lines explain the failure and name its files.
 func (l *left) lines() explanation {
 	if l.b == nil {
-		return explainRun(l.Measured, nil, l.file)
+		return explainRun(l.Traced, nil, l.file)
 	}
-	lines := explainRun(l.Measured, l.b.Told(), l.file)
+	lines := explainRun(l.Traced, l.b.Told(), l.file)
 	if l.report != "" {
 		lines = append(lines, "  report: "+l.report)
 	}

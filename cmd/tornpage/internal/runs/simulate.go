@@ -8,8 +8,10 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
-	"tornpage/experiments/bundle"
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/rerun"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 	"tornpage/sim"
 	"tornpage/sim/trace"
@@ -17,7 +19,8 @@ import (
 
 // simulation is one run that a user waited for.
 type simulation struct {
-	m      *experiments.Measured
+	reruns *rerun.Reruns // those that found the causes, or nil
+	m      *run.Traced
 	wall   time.Duration
 	course *bundle.Course // nil unless it was recorded
 	story  *story.Story   // nil unless the run failed and has been explained
@@ -39,17 +42,21 @@ func simulate(ctx context.Context, a *app.App, sc experiments.Scenario, p faults
 		s.course = recorder.Course()
 	}
 	opt.Context = ctx
+
+	instruments := w.instruments()
 	if isMeasured(p) {
-		if opt.Datasets, err = a.Datasets(); err != nil {
+		if instruments.Datasets, err = a.Datasets(); err != nil {
 			return s, err
 		}
 	}
-	defer w.long(a, p, &opt)()
+	defer w.long(a, p, &instruments)()
+	opt.System = instruments
+
 	if w.meter == nil && (a.ErrTTY || faultsEnd(p) > longFaultPhase) {
 		defer showStatus(a, &opt)()
 	}
 	begin := a.Now()
-	s.m, err = app.Interruptible(ctx, func() (*experiments.Measured, error) { return sc.Measure(p, opt) })
+	s.m, err = app.Interruptible(ctx, func() (*run.Traced, error) { return sc.Trace(p, opt) })
 	s.wall = a.Now().Sub(begin)
 	switch {
 	case err != nil && ctx.Err() != nil:
@@ -62,7 +69,7 @@ func simulate(ctx context.Context, a *app.App, sc experiments.Scenario, p faults
 
 // showStatus reports how far a run of unknown length has got, once it has taken a
 // while. On a terminal the line is updated in place, and erase removes it.
-func showStatus(a *app.App, opt *experiments.Options) (erase func()) {
+func showStatus(a *app.App, opt *run.Options) (erase func()) {
 	const pollEvents, eraseLine = 10_000, "\r\x1b[K"
 	format, interval := "%s\n", 5*time.Second
 	if a.ErrTTY {

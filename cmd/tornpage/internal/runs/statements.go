@@ -8,20 +8,24 @@ import (
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/narrative"
+	"tornpage/experiments/harness/rerun"
+	"tornpage/experiments/harness/run"
 )
 
-// findCauses gives a run's statements their causes.
-func findCauses(ctx context.Context, a *app.App, sc experiments.Scenario, m *experiments.Measured, jobs int) {
+// findCauses gives a run's statements their causes. It returns the reruns, which the story of a failure can share.
+func findCauses(ctx context.Context, a *app.App, sc experiments.Scenario, m *run.Traced, jobs int) *rerun.Reruns {
 	step, done := a.Progress(app.UnknownTotal, "reruns")
-	err := m.FindCauses(ctx, sc, jobs, step)
+	reruns, err := rerun.Attribute(ctx, sc.Harness(), m, jobs, step)
 	done()
 	if err != nil && ctx.Err() == nil {
 		a.Warn("the statements name no causes, because a rerun failed: %v", err)
 	}
+	return reruns
 }
 
 // printStatements prints all that happened in a run.
-func printStatements(a *app.App, all experiments.Statements) {
+func printStatements(a *app.App, all narrative.Statements) {
 	for text := range strings.Lines(strings.Join(all.Lines(), "\n")) {
 		printStatementLine(a, "  "+strings.TrimSuffix(text, "\n"))
 	}
@@ -36,8 +40,8 @@ func printStatementLine(a *app.App, line string) {
 }
 
 // crashSummary returns a row for the crashes during the workload, and one for the crash that ends every run.
-func crashSummary(m *experiments.Measured) (rows [][2]string) {
-	final := m.FinalCrash()
+func crashSummary(m *run.Traced) (rows [][2]string) {
+	final := m.Final
 	earlyExits := len(m.Refusals) - int(final.Exits)
 	add := func(label string, kills, powerOffs, torn uint64, exits []checkers.Exit) {
 		if text := describeCrashes(kills, powerOffs, torn, len(exits)); text != "" {

@@ -8,12 +8,13 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
 // headline is a run's verdict in one line.
-func headline(a *app.App, m *experiments.Measured) string {
+func headline(a *app.App, m *run.Traced) string {
 	checks := slices.DeleteFunc(m.Checks(), checkers.Verdict.Vacuous)
 	worst, total := m.Worst().Result, app.Plural(len(checks), "check")
 	switch n := len(checksWith(checks, worst)); worst {
@@ -41,12 +42,12 @@ func (w *watchFlags) runJSON(s simulation, file string) (*RunJSON, error) {
 	m := s.m
 	j := jsonOf(m, s.wall, file)
 	j.Explanation = explainRun(m, s.story, file)
-	if m.Load != nil {
-		j.Load = jsonOfLoad(m.Load, &w.load)
-		j.Statements, j.Blocking = jsonOfStatements(m.Load)
+	if bench.StatsOf(m.Stats).Load != nil {
+		j.Load = jsonOfLoad(bench.StatsOf(m.Stats).Load, &w.load)
+		j.Statements, j.Blocking = jsonOfStatements(bench.StatsOf(m.Stats).Load)
 	}
-	if m.Long != nil {
-		j.Long = jsonOfLong(m.Long, w.meter)
+	if bench.StatsOf(m.Stats).Long != nil {
+		j.Long = jsonOfLong(bench.StatsOf(m.Stats).Long, w.meter)
 	}
 	return j, writeLoadPage(m, &w.load)
 }
@@ -66,7 +67,7 @@ func printRun(a *app.App, s simulation, file string, w *watchFlags) error {
 		printed += explainRun(m, s.story, file).print(a)
 	}
 
-	chart := m.Chart()
+	chart := m.Findings().Chart()
 	isBrief := chart != nil && !w.verbose && !w.marks && !m.Interrupted
 	skipsSteps := isBrief && (w.generated || len(m.Plan.Steps) > mostWrittenSteps)
 	if isBrief {
@@ -79,11 +80,11 @@ func printRun(a *app.App, s simulation, file string, w *watchFlags) error {
 		printRows(a, summaryRows(m, wall, w))
 	}
 
-	if m.Load != nil {
-		printLoad(a, m.Load, &w.load)
+	if bench.StatsOf(m.Stats).Load != nil {
+		printLoad(a, bench.StatsOf(m.Stats).Load, &w.load)
 	}
-	if m.Long != nil {
-		printLong(a, m.Long, w.meter)
+	if bench.StatsOf(m.Stats).Long != nil {
+		printLong(a, bench.StatsOf(m.Stats).Long, w.meter)
 	}
 
 	if !skipsSteps {
@@ -108,8 +109,8 @@ func printRows(a *app.App, rows [][2]string) {
 	a.Print(t)
 }
 
-func describeScenario(m *experiments.Measured) string {
-	seed := experiments.OriginalSeed(m.Plan)
+func describeScenario(m *run.Traced) string {
+	seed := run.OriginalSeed(m.Plan)
 	text := fmt.Sprintf("%s, seed %d", scenarioName(m.Plan.Scenario), seed)
 	if seed != m.Plan.Seed {
 		text += fmt.Sprintf(" (shrinking changed the plan's seed to %d)", m.Plan.Seed)
@@ -118,11 +119,11 @@ func describeScenario(m *experiments.Measured) string {
 }
 
 // qualifyingRows returns the rows without which a reader would misjudge the verdict.
-func qualifyingRows(m *experiments.Measured) (rows [][2]string) {
+func qualifyingRows(m *run.Traced) (rows [][2]string) {
 	if m.PorcupineOps > 0 && m.Worst().Green() {
 		rows = append(rows, [2]string{"porcupine", "accepted " + app.Plural(m.PorcupineOps, "operation") + " as linearizable"})
 	}
-	for _, line := range experiments.Exceptions(m.Checks()) {
+	for _, line := range run.Exceptions(m.Checks()) {
 		rows = append(rows, [2]string{"excused", app.FoldLines(line, exitWidth)})
 	}
 	for _, d := range demandsOf(m) {
@@ -132,7 +133,7 @@ func qualifyingRows(m *experiments.Measured) (rows [][2]string) {
 }
 
 // summaryRows returns the labelled rows of a run's summary table.
-func summaryRows(m *experiments.Measured, wall time.Duration, w *watchFlags) [][2]string {
+func summaryRows(m *run.Traced, wall time.Duration, w *watchFlags) [][2]string {
 	rows := [][2]string{{"scenario", describeScenario(m)}}
 	addChecks := func(label string, r checkers.Result) {
 		if names := checksWith(m.Checks(), r); len(names) > 0 {
@@ -149,8 +150,8 @@ func summaryRows(m *experiments.Measured, wall time.Duration, w *watchFlags) [][
 	if w.verbose {
 		rows = append(rows, [2]string{"judged", judgedLines(m.Checks())})
 	}
-	if m.Long != nil {
-		rows = append(rows, longSummary(m.Long, w.meter, wall)...)
+	if bench.StatsOf(m.Stats).Long != nil {
+		rows = append(rows, longSummary(bench.StatsOf(m.Stats).Long, w.meter, wall)...)
 	} else {
 		rows = append(rows, faultSummary(m)...)
 	}
@@ -169,7 +170,7 @@ func summaryRows(m *experiments.Measured, wall time.Duration, w *watchFlags) [][
 }
 
 // faultSummary returns the rows about operations and faults, which a soak test lacks.
-func faultSummary(m *experiments.Measured) [][2]string {
+func faultSummary(m *run.Traced) [][2]string {
 	steps := app.Plural(len(m.Plan.Steps), "step")
 	if n := len(m.Unfired); n > 0 {
 		steps += fmt.Sprintf(", %d never triggered", n)
@@ -180,18 +181,18 @@ func faultSummary(m *experiments.Measured) [][2]string {
 			injected = append(injected, fmt.Sprintf("%v (%s)", k, app.Plural(m.Kinds[k], "hit")))
 		}
 	}
-	o := experiments.OutcomesOf(m.History)
+	o := run.OutcomesOf(m.History)
 	rows := [][2]string{{"operations", fmt.Sprintf("%s: %s committed, %s aborted, %s with unknown outcome, %s unfinished",
 		app.Count(o.All()), app.Count(o.Committed), app.Count(o.Aborted), app.Count(o.Unknown), app.Count(o.Pending))}}
 	if point := measuredPoint(m.Result); point != nil {
-		rows = append(measurementSummary(m.Measurement, point), waitSummary(m)...)
+		rows = append(measurementSummary(bench.StatsOf(m.Stats).Measurement, point), waitSummary(m)...)
 	}
 	rows = append(rows, [2]string{"plan", steps}, [2]string{"faults", app.Wrap(injected)})
 	return append(rows, crashSummary(m)...)
 }
 
 // stepWarnings say which of the plan's steps did nothing.
-func stepWarnings(m *experiments.Measured) (lines []string) {
+func stepWarnings(m *run.Traced) (lines []string) {
 	if m.Interrupted {
 		return nil
 	}
@@ -214,7 +215,7 @@ func stepWarnings(m *experiments.Measured) (lines []string) {
 }
 
 // warnings say what a green run did not test.
-func warnings(m *experiments.Measured) (lines []string) {
+func warnings(m *run.Traced) (lines []string) {
 	if m.Interrupted {
 		return nil
 	}
@@ -234,6 +235,6 @@ func warnings(m *experiments.Measured) (lines []string) {
 }
 
 // kindsOf are the kinds of fault in a run's plan, in the order of faults.Kinds.
-func kindsOf(m *experiments.Measured) []faults.Kind {
+func kindsOf(m *run.Traced) []faults.Kind {
 	return slices.DeleteFunc(faults.Kinds(), func(k faults.Kind) bool { _, ok := m.Kinds[k]; return !ok })
 }

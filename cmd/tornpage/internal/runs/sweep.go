@@ -14,6 +14,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 )
 
@@ -67,16 +68,16 @@ type cuts struct {
 }
 
 type brokenRun struct {
-	experiments.Breach
+	run.Breach
 	plan faults.Plan
 }
 
 // cutAfter runs the plan with a power cut after an event, and with two.
 func cutAfter(p faults.Plan, machine string, event uint64) cuts {
 	c := cuts{event: event}
-	c.err = experiments.EveryEvent(p, machine, event, event, func(r *experiments.Result) bool {
+	c.err = experiments.Catalog().EveryEvent(p, machine, event, event, func(r *run.Result) bool {
 		c.runs++
-		if m := (&experiments.Measured{Result: r}); !m.Worst().Green() {
+		if m := (&run.Traced{Result: r}); !m.Worst().Green() {
 			c.broke = append(c.broke, brokenRun{m.Breach(), m.Expecting()})
 		}
 		return true

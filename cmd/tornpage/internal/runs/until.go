@@ -14,6 +14,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/page"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/replay/moment"
 	"tornpage/internal/program"
 	"tornpage/sim"
@@ -55,7 +56,7 @@ type view struct {
 	a  *app.App
 	g  *given
 	sc experiments.Scenario
-	m  *experiments.Measured // of the whole run
+	m  *run.Traced // of the whole run
 	*moment.Transcript
 }
 
@@ -65,7 +66,7 @@ func until(a *app.App, c *cobra.Command, g *given, u *untilFlags) error {
 	if err != nil {
 		return err
 	}
-	m, err := sc.Measure(g.plan, experiments.Options{})
+	m, err := sc.Trace(g.plan, run.Options{})
 	if err != nil {
 		return app.Usage(err, "try: tornpage list "+g.plan.Scenario)
 	}
@@ -190,7 +191,7 @@ func breakAt(g *given, event uint64) error {
 	if err != nil {
 		return err
 	}
-	m, err := sc.Measure(g.plan, experiments.Options{Trace: func(_ *sim.World, e *trace.Event) {
+	m, err := sc.Trace(g.plan, run.Options{Trace: func(_ *sim.World, e *trace.Event) {
 		if e.N == event {
 			runtime.Breakpoint() // the code that made the event is some frames up the stack
 		}

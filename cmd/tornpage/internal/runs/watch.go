@@ -7,7 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
+	"tornpage/experiments/dbrun/oracle"
+	"tornpage/experiments/harness/run"
 	"tornpage/internal/outfile"
 	"tornpage/sim"
 	"tornpage/sim/trace"
@@ -35,11 +37,16 @@ func (w *watchFlags) add(c *cobra.Command) {
 
 func (w *watchFlags) any() bool { return w.log || w.trace != "" || w.load.load || w.load.html != "" }
 
-// options are the options of the run; finish, called after it, ends the trace.
-func (w *watchFlags) options(a *app.App) (opt experiments.Options, finish func() error, err error) {
-	if opt.Load = w.load.interval(); opt.Load > 0 {
-		opt.Witness = &experiments.Witness{Faults: w.load.faults.Watch}
+// instruments returns what the flags for the database's load need.
+func (w *watchFlags) instruments() (i bench.Instruments) {
+	if i.Load = w.load.interval(); i.Load > 0 {
+		i.Witness = &oracle.Witness{Faults: w.load.faults.Watch}
 	}
+	return i
+}
+
+// options are the options of the run; finish, called after it, ends the trace.
+func (w *watchFlags) options(a *app.App) (opt run.Options, finish func() error, err error) {
 	if w.log {
 		opt.Log = func(at time.Duration, process, line string) {
 			fmt.Fprintf(a.Err, "%12v %-8s %s\n", at, process, line)
@@ -52,7 +59,7 @@ func (w *watchFlags) options(a *app.App) (opt experiments.Options, finish func()
 	if err != nil {
 		return opt, nil, app.Unknown(err, "choose another file with --trace")
 	}
-	var names experiments.EventNames
+	var names run.EventNames
 	opt.Trace = func(world *sim.World, e *trace.Event) { f.WriteString(names.Line(world, e)) }
 	return opt, func() error {
 		if err := f.Commit(); err != nil {

@@ -15,6 +15,8 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/source"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/search"
 )
 
 // determinismFlags are the flags of determinism.
@@ -69,7 +71,7 @@ type Trial struct {
 	Detail  string `json:"detail,omitempty"`
 
 	p      *builtVariant
-	hashes map[uint64][]experiments.Step
+	hashes map[uint64][]run.Step
 	err    error
 }
 
@@ -154,7 +156,7 @@ func (t *Trial) Run(ctx context.Context, path string, env []string, scenario str
 		var hash uint64
 		for seed := first; seed < first+seeds; seed++ {
 			for _, s := range t.hashes[seed] {
-				hash = experiments.FoldHash(hash, s.Hash)
+				hash = search.FoldHash(hash, s.Hash)
 				t.Events += s.Event
 			}
 		}
@@ -198,7 +200,7 @@ func differ(scenario string, a, b *Trial) string {
 		if fmt.Sprint(a.hashes[seed]) == fmt.Sprint(b.hashes[seed]) {
 			continue
 		}
-		d, err := experiments.FirstDifference(a.p.side(scenario, seed), b.p.side(scenario, seed))
+		d, err := run.FirstDifference(a.p.side(scenario, seed), b.p.side(scenario, seed))
 		switch {
 		case err != nil:
 			return fmt.Sprintf("seed %d: %v", seed, err)
@@ -262,7 +264,7 @@ func HashesCommand(a *app.App) *cobra.Command {
 			}
 			w := bufio.NewWriter(a.Out)
 			for s := seed; s < seed+seeds; s++ {
-				steps, err := experiments.Steps(sc.Plan(s), every)
+				steps, err := sc.Harness().Steps(sc.Plan(s), every)
 				if err != nil {
 					return app.Unknown(err, "try: tornpage run "+sc.Name)
 				}
@@ -292,7 +294,7 @@ func EventsCommand(a *app.App) *cobra.Command {
 			if err != nil {
 				return app.Usage(err, "try: tornpage list")
 			}
-			lines, err := experiments.Events(sc.Plan(seed), from, to)
+			lines, err := sc.Harness().Events(sc.Plan(seed), from, to)
 			if err != nil {
 				return app.Unknown(err, "try: tornpage run "+sc.Name)
 			}

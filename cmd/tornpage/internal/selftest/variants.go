@@ -13,7 +13,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/source"
-	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/internal/gocmd"
 	"tornpage/internal/program"
 )
@@ -114,15 +114,15 @@ func (p *builtVariant) call(args ...string) ([]string, error) {
 }
 
 // steps gives the running hashes of seeds, by seed.
-func (p *builtVariant) steps(scenario string, seed, seeds, every uint64) (map[uint64][]experiments.Step, error) {
+func (p *builtVariant) steps(scenario string, seed, seeds, every uint64) (map[uint64][]run.Step, error) {
 	lines, err := p.call("hashes", scenario, "--seed", app.Number(seed), "--seeds", app.Number(seeds), "--every", app.Number(every))
 	if err != nil {
 		return nil, err
 	}
-	all := map[uint64][]experiments.Step{}
+	all := map[uint64][]run.Step{}
 	for _, l := range lines {
 		var of uint64
-		var s experiments.Step
+		var s run.Step
 		if _, err := fmt.Sscanf(l, "%d %d %x", &of, &s.Event, &s.Hash); err != nil {
 			return nil, fmt.Errorf("%s: line %q of the hidden command hashes: %w", p.name, l, err)
 		}
@@ -132,10 +132,10 @@ func (p *builtVariant) steps(scenario string, seed, seeds, every uint64) (map[ui
 }
 
 // side is the program with one seed, for the search of a difference.
-func (p *builtVariant) side(scenario string, seed uint64) experiments.Side {
-	return experiments.Side{
+func (p *builtVariant) side(scenario string, seed uint64) run.Side {
+	return run.Side{
 		Name: p.name,
-		Steps: func(every uint64) ([]experiments.Step, error) {
+		Steps: func(every uint64) ([]run.Step, error) {
 			all, err := p.steps(scenario, seed, 1, every)
 			return all[seed], err
 		},

@@ -18,8 +18,8 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/source"
-	"tornpage/experiments"
 	"tornpage/experiments/evidence/planted"
+	"tornpage/experiments/harness/search"
 	"tornpage/experiments/study/compare"
 	"tornpage/faults/zoo"
 )
@@ -102,7 +102,7 @@ func (f *zooFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&f.blind, "blind", false, "ignore the bugs' hints and pick scenarios by the code they run")
 	c.Flags().BoolVar(&f.slow, "slow", false, "hunt only the bugs marked slow, which a plain run skips")
 	c.Flags().DurationVar(&f.cpu, "cpu", 0, "maximum CPU time per trial; 0: no limit")
-	c.Flags().StringVar(&f.strategy, "strategy", experiments.Strategies()[0].Name(), "how plans are drawn for bugs without hints")
+	c.Flags().StringVar(&f.strategy, "strategy", search.Strategies()[0].Name(), "how plans are drawn for bugs without hints")
 	c.Flags().IntVar(&f.trials, "trials", 6, "hunts per bug, on disjoint seeds; six give a 95% interval")
 	c.Flags().Uint64Var(&f.from, "seed", 0, "offset added to every seed, to score on fresh seeds; also draws the mutants")
 	c.Flags().Uint64Var(&f.seeds, "seeds", 0, "maximum seeds per trial; 0: the bug's own budget, usually 2,000")
@@ -232,7 +232,7 @@ func runScoring(ctx context.Context, a *app.App, f *zooFlags, s planted.Scoring)
 // prepareScoring selects the bugs and builds the programs that run them.
 func prepareScoring(ctx context.Context, a *app.App, f *zooFlags, root, dir string, names []string) (s planted.Scoring, err error) {
 	s = planted.Scoring{Trials: f.trials, Jobs: f.jobs, Shrink: !f.whole, CPU: f.cpu, From: f.from}
-	if s.Strategy, err = experiments.FindStrategy(f.strategy); err != nil {
+	if s.Strategy, err = search.FindStrategy(f.strategy); err != nil {
 		return s, app.Usage(err, "leave --strategy out")
 	}
 	if a.ErrTTY {

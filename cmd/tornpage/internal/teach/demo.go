@@ -10,6 +10,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/demo"
 	"tornpage/experiments/demo/playground"
+	"tornpage/experiments/demo/torndemo"
 	"tornpage/faults"
 	"tornpage/internal/outfile"
 )
@@ -56,7 +57,7 @@ func DemoCommand(a *app.App) *cobra.Command {
 			return runDemo(a, d, f)
 		},
 	}
-	c.Flags().Uint64Var(&seed, "seed", experiments.DemoSeed, "seed for the workload and the faults; demos other than torn-page default to their plan's")
+	c.Flags().Uint64Var(&seed, "seed", torndemo.DemoSeed, "seed for the workload and the faults; demos other than torn-page default to their plan's")
 	c.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "also print each run's details and verdicts")
 	c.Flags().BoolVar(&f.list, "list", false, "list the demos")
 	c.Flags().IntVar(&f.plan, "plan", 0, "print the plan of run `N` instead of running the demo")
@@ -99,7 +100,7 @@ func printDemoPlan(a *app.App, d demo.Demo, f demoFlags) error {
 
 // printTornPage prints the default demo, which has its own text and JSON.
 func printTornPage(a *app.App, seed uint64, verbose bool) error {
-	ok, err := experiments.Demo(a.Out, experiments.DemoOptions{Seed: seed, Color: a.Colours(), JSON: a.JSON, Verbose: verbose})
+	ok, err := torndemo.Demo(experiments.Catalog(), a.Out, torndemo.DemoOptions{Seed: seed, Color: a.Colours(), JSON: a.JSON, Verbose: verbose})
 	if err != nil {
 		return app.Unknown(err, "try: tornpage demo, without --seed")
 	}

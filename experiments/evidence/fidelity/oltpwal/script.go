@@ -12,7 +12,9 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/local"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	localdesign "tornpage/experiments/design/local"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -35,7 +37,7 @@ type script struct {
 	err              error
 }
 
-func (t trial) measure(seed uint64, options experiments.Options) (volume, error) {
+func (t trial) measure(seed uint64, options run.Options) (volume, error) {
 	s := &script{trial: t, err: errors.New("the transactions did not finish within the measurement window")}
 	design, workload := localdesign.Design(), t.workload()
 	design.Build, workload.Benchmark = s.buildServer, s.benchmark
@@ -56,7 +58,7 @@ func (t trial) measure(seed uint64, options experiments.Options) (volume, error)
 	case !r.Green():
 		return volume{}, errors.New(checkers.Worst(r.Verdicts).String())
 	}
-	m := r.Measurement
+	m := bench.StatsOf(r.Stats).Measurement
 	return volume{float64(m.WALBytes), float64(m.ImageBytes), float64(m.WALRecords)}, s.err
 }
 

@@ -8,8 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/evidence/measured"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/workload/sysbench"
@@ -24,7 +25,7 @@ const (
 // Study returns the comparison.
 func Study() compare.Study {
 	return compare.Study{
-		Name: studyName, Title: "WAL volume of TPC-C and sysbench", Run: run,
+		Name: studyName, Title: "WAL volume of TPC-C and sysbench", Run: compareWAL,
 		Asks:      "How much WAL does a TPC-C or sysbench transaction write, by checkpoint distance and with full-page writes on and off?",
 		Compares:  "WAL bytes, records and page images per TPC-C and sysbench transaction, by checkpoint distance and full-page writes",
 		UsefulFor: "how much WAL workloads with secondary indexes and wide rows write, and how much of it is full-page images",
@@ -84,7 +85,7 @@ func chooseTrials(job compare.Job) (trials []trial, err error) {
 	return trials, nil
 }
 
-func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
+func compareWAL(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	trials, err := chooseTrials(job)
 	if err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 		"tornpage draws its own random numbers, so it runs the same distribution of transactions as PostgreSQL did, not the same transactions.",
 		"TPC-C's money and rates are integers here and numeric in PostgreSQL, which changes row widths by a few bytes.",
 	}}
-	options := experiments.Options{Context: ctx, Datasets: &experiments.DatasetCache{}}
+	options := run.Options{Context: ctx, System: bench.Instruments{Datasets: &bench.DatasetCache{}}}
 	for _, t := range trials {
 		got, err := compare.Once(job.Journal, t.label(), func() (volume, error) { return t.measure(job.Seed, options) })
 		if err != nil {

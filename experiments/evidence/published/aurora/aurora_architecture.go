@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/evidence/published/claim"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study"
@@ -53,7 +53,7 @@ func (z scale) lagPart() part {
 func (z scale) standbyPart() part {
 	p := z.replicaPart("standby", 1)
 	p.Settings = append(p.Settings, study.Settings("wal.segment=1MiB redo.pages=1024")...)
-	share := study.Metric{Key: "standby_share", Name: "disk writes", Unit: "of the primary's", Value: func(m *experiments.Measurement) float64 {
+	share := study.Metric{Key: "standby_share", Name: "disk writes", Unit: "of the primary's", Value: func(m *bench.Measurement) float64 {
 		return float64(m.DiskWrites[replicaName(0)]) / float64(m.DiskWrites[scenario.WriterName])
 	}}
 	p.measure(share)

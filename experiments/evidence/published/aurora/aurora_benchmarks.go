@@ -11,6 +11,7 @@ import (
 	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/design/local"
 	"tornpage/experiments/design/quorum"
 	"tornpage/experiments/evidence/published/claim"
@@ -55,9 +56,9 @@ func (p *part) measure(metrics ...study.Metric) {
 var (
 	walBytes    = study.Metric{Key: study.WALBytes, Name: "WAL", Unit: "bytes/txn"}
 	meanLatency = study.Metric{Key: "txn_mean_ms", Name: "mean latency", Unit: "ms",
-		Value: func(m *experiments.Measurement) float64 { return m.TransactionLatency.Mean() / 1e6 }}
+		Value: func(m *bench.Measurement) float64 { return m.TransactionLatency.Mean() / 1e6 }}
 	latencyDeviation = study.Metric{Key: "txn_stddev_ms", Name: "its deviation", Unit: "ms",
-		Value: func(m *experiments.Measurement) float64 { return m.TransactionLatency.StdDev() / 1e6 }}
+		Value: func(m *bench.Measurement) float64 { return m.TransactionLatency.StdDev() / 1e6 }}
 	jitter = study.Metric{Key: study.ThroughputVariation, Name: "jitter", Unit: "%"}
 )
 
@@ -143,7 +144,7 @@ func (s setup) smallPart() part {
 
 	p := s.sysbenchOn("sizes, 10 GiB", 10, 150_000, levels...)
 	aborts := study.Metric{Key: "aborts_per_1000", Name: "aborts", Unit: "per 1,000",
-		Value: func(m *experiments.Measurement) float64 { return 1000 * float64(m.Aborts) / float64(m.Commits) }}
+		Value: func(m *bench.Measurement) float64 { return 1000 * float64(m.Aborts) / float64(m.Commits) }}
 	p.measure(aborts)
 	p.details = func(r *study.Result, report *compare.Report) {
 		achieved := study.Metric{Key: study.CheckpointDistance, Name: "achieved distance", Unit: "MiB"}

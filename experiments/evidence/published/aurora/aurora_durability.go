@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/study"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/stats"
@@ -41,7 +42,7 @@ func volumeLost(ctx context.Context, seed uint64, nodes []int) (bool, error) {
 		Params: study.Settings("ops=30 clients=2 keys=12 think=10ms horizon=200ms")}
 	bounded, cancel := context.WithCancel(ctx)
 	defer cancel()
-	m, err := experiments.Measure(plan, experiments.Options{Context: bounded, Trace: func(w *sim.World, _ *trace.Event) {
+	m, err := experiments.Trace(plan, run.Options{Context: bounded, Trace: func(w *sim.World, _ *trace.Event) {
 		if w.Now() > 2*time.Second {
 			cancel()
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"tornpage/engine/host"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study"
 	"tornpage/experiments/study/stats"
@@ -41,7 +41,7 @@ func kindOf(t sim.Traffic) string {
 // traffic returns the metrics for one kind of traffic, per transaction and receiver.
 func traffic(kind string, receivers int) (bytes, messages study.Metric) {
 	metric := func(unit string, count func(sim.Traffic) uint64) study.Metric {
-		return study.Metric{Key: kind + " " + unit, Name: kind, Unit: unit + "/txn", Value: func(m *experiments.Measurement) (sum float64) {
+		return study.Metric{Key: kind + " " + unit, Name: kind, Unit: unit + "/txn", Value: func(m *bench.Measurement) (sum float64) {
 			for _, t := range m.Traffic {
 				if k := kindOf(t); k == kind || kind == allStorage && k != withReplicas {
 					sum += float64(count(t))
@@ -74,7 +74,7 @@ func millis(h *hdrhistogram.Histogram, percentile float64) float64 {
 // observed is a percentile of the times that a design recorded under a name.
 func observed(name, histogram string, percentile float64) study.Metric {
 	return study.Metric{Key: name, Name: name, Unit: "ms",
-		Value: func(m *experiments.Measurement) float64 { return millis(m.Histograms[histogram], percentile) }}
+		Value: func(m *bench.Measurement) float64 { return millis(m.Histograms[histogram], percentile) }}
 }
 
 var percentiles = []float64{1, 5, 10, 25, 50, 75, 90, 95, 99, 99.9}
@@ -83,7 +83,7 @@ var percentiles = []float64{1, 5, 10, 25, 50, 75, 90, 95, 99, 99.9}
 func latencyCurve() (all []study.Metric) {
 	for _, p := range percentiles {
 		all = append(all, study.Metric{Key: fmt.Sprintf("commit_p%g_ms", p),
-			Value: func(m *experiments.Measurement) float64 { return millis(m.CommitLatency, p) }})
+			Value: func(m *bench.Measurement) float64 { return millis(m.CommitLatency, p) }})
 	}
 	return all
 }
@@ -93,11 +93,11 @@ var (
 	commitP50       = study.Metric{Key: study.CommitP50, Name: "commit p50", Unit: "ms"}
 	commitP99       = study.Metric{Key: study.CommitP99, Name: "commit p99", Unit: "ms"}
 	commitDeviation = study.Metric{Key: "commit_stddev_ms", Name: "standard deviation", Unit: "ms",
-		Value: func(m *experiments.Measurement) float64 { return m.CommitLatency.StdDev() / 1e6 }}
+		Value: func(m *bench.Measurement) float64 { return m.CommitLatency.StdDev() / 1e6 }}
 	openTime       = observed("time to open", openGroup, 100)
 	restartMetrics = []study.Metric{openTime,
-		{Key: "page_reads", Name: "read from storage", Unit: "pages", Value: func(m *experiments.Measurement) float64 { return float64(m.PageReadLatency.TotalCount()) }},
-		{Key: "commits", Name: "committed", Unit: "txn", Value: func(m *experiments.Measurement) float64 { return float64(m.Commits) }},
+		{Key: "page_reads", Name: "read from storage", Unit: "pages", Value: func(m *bench.Measurement) float64 { return float64(m.PageReadLatency.TotalCount()) }},
+		{Key: "commits", Name: "committed", Unit: "txn", Value: func(m *bench.Measurement) float64 { return float64(m.Commits) }},
 	}
 )
 

@@ -15,7 +15,7 @@ import (
 	"tornpage/engine/row"
 	"tornpage/engine/standby"
 	"tornpage/engine/wal"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/design/local"
 	quorumdesign "tornpage/experiments/design/quorum"
 	"tornpage/experiments/scenario"
@@ -34,12 +34,12 @@ func (z size) replicaCase(n int) *comparison {
 	baseline, other := arm(streaming, checkpointEvery(z.window)), arm(shared, "")
 	baseline.Label, other.Label = "streaming", "quorum"
 	c := z.newCase(replicasGroup, fmt.Sprint(n, " replicas"), z.window, baseline, other)
-	perReplica := func(name, unit string, total func(*experiments.Measurement) float64) study.Metric {
+	perReplica := func(name, unit string, total func(*bench.Measurement) float64) study.Metric {
 		return study.Metric{Key: name, Name: name, Unit: unit,
-			Value: func(m *experiments.Measurement) float64 { return total(m) / float64(m.Commits) / float64(n) }}
+			Value: func(m *bench.Measurement) float64 { return total(m) / float64(m.Commits) / float64(n) }}
 	}
-	cpu := perReplica("CPU", "µs/txn", func(m *experiments.Measurement) float64 { return float64(m.Counters["CPU"]) / 1e3 })
-	disk := perReplica("disk writes", "bytes/txn", func(m *experiments.Measurement) (sum float64) {
+	cpu := perReplica("CPU", "µs/txn", func(m *bench.Measurement) float64 { return float64(m.Counters["CPU"]) / 1e3 })
+	disk := perReplica("disk writes", "bytes/txn", func(m *bench.Measurement) (sum float64) {
 		for i := range n {
 			sum += float64(m.DiskWrites[replicaName(i)])
 		}

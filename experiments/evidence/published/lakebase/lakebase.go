@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/design/lake"
 	"tornpage/experiments/evidence/published/claim"
 	"tornpage/experiments/study"
@@ -144,7 +145,7 @@ func reads(job compare.Job, scale int, window string) part {
 func chainPercentile(p float64) study.Metric {
 	return study.Metric{
 		Key: fmt.Sprintf("%s_p%g", lake.ChainLength, p), Name: fmt.Sprintf("chain length p%g", p), Unit: "deltas/read",
-		Value: func(m *experiments.Measurement) float64 {
+		Value: func(m *bench.Measurement) float64 {
 			if h := m.Histograms[lake.ChainLength]; h != nil {
 				return float64(h.ValueAtPercentile(p))
 			}

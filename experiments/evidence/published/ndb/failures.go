@@ -3,7 +3,7 @@ package ndb
 import (
 	"time"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/evidence/published/claim"
 	"tornpage/experiments/study"
 	"tornpage/faults"
@@ -13,7 +13,7 @@ import (
 const killInterval = 400 * time.Millisecond
 
 var (
-	outage = study.Metric{Key: "outage_s", Name: "longest outage", Unit: "s", Value: func(m *experiments.Measurement) float64 {
+	outage = study.Metric{Key: "outage_s", Name: "longest outage", Unit: "s", Value: func(m *bench.Measurement) float64 {
 		var longest, lastCommit time.Duration // an upper bound, in steps of the time series
 		for _, step := range m.Series {
 			if longest = max(longest, step.To-lastCommit); step.Commits > 0 {
@@ -22,7 +22,7 @@ var (
 		}
 		return longest.Seconds()
 	}}
-	survived = study.Metric{Key: "failures_survived", Value: func(m *experiments.Measurement) (failures float64) {
+	survived = study.Metric{Key: "failures_survived", Value: func(m *bench.Measurement) (failures float64) {
 		for _, step := range m.Series {
 			if step.Commits > 0 && step.From%killInterval > killInterval/2 {
 				failures = float64(step.From / killInterval)
@@ -30,7 +30,7 @@ var (
 		}
 		return failures
 	}}
-	lostSpan = study.Metric{Key: "lost_span_s", Name: "lost at power cut", Unit: "s of commits", Value: func(m *experiments.Measurement) (seconds float64) {
+	lostSpan = study.Metric{Key: "lost_span_s", Name: "lost at power cut", Unit: "s of commits", Value: func(m *bench.Measurement) (seconds float64) {
 		for _, r := range m.Rollbacks {
 			seconds += r.Span.Seconds()
 		}

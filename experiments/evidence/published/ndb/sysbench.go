@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"tornpage/engine/host"
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/evidence/published/claim"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study"
@@ -22,7 +22,7 @@ var (
 	throughput = []study.Metric{{Key: study.Throughput, Name: "throughput", Unit: "txn/s"}}
 	bothModes  = study.Vary("sysbench.mode", readOnly, readWrite)
 
-	sqlInbound = study.Metric{Key: "sql_inbound_mb_per_s", Name: "SQL node inbound", Unit: "MB/s", Value: func(m *experiments.Measurement) (rate float64) {
+	sqlInbound = study.Metric{Key: "sql_inbound_mb_per_s", Name: "SQL node inbound", Unit: "MB/s", Value: func(m *bench.Measurement) (rate float64) {
 		for _, t := range m.Traffic {
 			if t.To == scenario.WriterName {
 				rate += float64(t.Bytes) / 1e6 / m.Duration.Seconds()
@@ -30,7 +30,7 @@ var (
 		}
 		return rate
 	}}
-	sqlCPU = study.Metric{Key: "sql_cpu_percent", Name: "SQL node CPU", Unit: "% busy", Value: func(m *experiments.Measurement) float64 {
+	sqlCPU = study.Metric{Key: "sql_cpu_percent", Name: "SQL node CPU", Unit: "% busy", Value: func(m *bench.Measurement) float64 {
 		return min(100, 100*m.Waits[host.WaitCPU].Seconds()/m.Duration.Seconds()/cores)
 	}}
 )

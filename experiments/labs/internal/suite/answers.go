@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"tornpage/checkers"
-	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/labs/kit"
 	"tornpage/faults"
 )
@@ -27,7 +27,7 @@ at 300ms            quiet
 
 const shrunkFaults, shrunkOperations = 2, 5
 
-func runPlan(text string) (*runner.Measured, error) {
+func runPlan(text string) (*run.Traced, error) {
 	plan, err := faults.Parse("plan", text)
 	if err != nil {
 		return nil, err
@@ -36,17 +36,17 @@ func runPlan(text string) (*runner.Measured, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Measure(sc, plan, runner.Options{})
+	return Measure(sc, plan, run.Options{})
 }
 
-func checkName(a kit.Answers, failure *runner.Measured) error {
+func checkName(a kit.Answers, failure *run.Traced) error {
 	if !strings.EqualFold(strings.TrimSpace(a.Check), failure.Worst().Check) {
 		return fmt.Errorf("%q is not the first check that failure.plan fails", a.Check)
 	}
 	return nil
 }
 
-func checkKey(a kit.Answers, failure *runner.Measured) error {
+func checkKey(a kit.Answers, failure *run.Traced) error {
 	for _, op := range failure.History.Ops {
 		if op.Writes() && slices.Contains(failure.Worst().Ops, op.ID) && slices.Contains(op.Keys, int64(a.Key)) {
 			return nil
@@ -55,7 +55,7 @@ func checkKey(a kit.Answers, failure *runner.Measured) error {
 	return fmt.Errorf("key %d is not written by the commit that the failure names", a.Key)
 }
 
-func checkSteps(a kit.Answers, failure *runner.Measured) error {
+func checkSteps(a kit.Answers, failure *run.Traced) error {
 	var needed []int
 	for i := range len(failure.Plan.Steps) - 1 { // the last is "quiet"
 		m, err := runPlan(faults.Print(failure.Plan.Removed(i)))
@@ -72,7 +72,7 @@ func checkSteps(a kit.Answers, failure *runner.Measured) error {
 	return nil
 }
 
-func checkShrunkPlan(a kit.Answers, failure *runner.Measured) error {
+func checkShrunkPlan(a kit.Answers, failure *run.Traced) error {
 	if strings.TrimSpace(a.ShrunkPlan) == "" {
 		return errors.New("the shrunk plan is empty")
 	}

@@ -14,6 +14,7 @@ import (
 	"tornpage/engine/host"
 	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/harness/bundle"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/labs/kit"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -33,7 +34,7 @@ type Lab struct {
 	// FailurePlan is handed out in a lab that asks for a diagnosis instead of code.
 	FailurePlan string `json:"-"`
 
-	topology func(*run) scenario.Topology
+	topology func(*labRun) scenario.Topology
 }
 
 // Part is a test that earns all of its points or none.
@@ -47,7 +48,7 @@ type Part struct {
 	// mechanism is a loose budget that any implementation of the lab's mechanism meets.
 	// Without it, code that is correct because it omits the mechanism would pass.
 	mechanism *Part
-	answer    func(kit.Answers, *runner.Measured) error // replaces the runs
+	answer    func(kit.Answers, *run.Traced) error // replaces the runs
 }
 
 // IsBudget reports whether the part limits cost. It earns points only if all
@@ -79,9 +80,9 @@ type Outcome struct {
 const MaxEvents = 400_000
 
 // Measure runs one plan of a lab's scenario.
-func Measure(sc runner.Scenario, p faults.Plan, opt runner.Options) (*runner.Measured, error) {
+func Measure(sc runner.Scenario, p faults.Plan, opt run.Options) (*run.Traced, error) {
 	opt.MaxEvents = MaxEvents
-	return sc.Measure(p, opt)
+	return sc.Trace(p, opt)
 }
 
 // Run runs a part on plans drawn from seed, and stops at the first failure.
@@ -112,7 +113,7 @@ func (l Lab) runPlans(part Part, solution kit.Solution, seed uint64) (Outcome, e
 		return Outcome{}, err
 	}
 	random := host.NewRand(host.RandKey(seed, l.Name, 0, part.Name, 0))
-	reused := runner.Options{Reuse: new(sim.Reuse)}
+	reused := run.Options{Reuse: new(sim.Reuse)}
 	for i := range part.runs {
 		plan, err := drawPlan(sc.Name, part.plan, &random)
 		if err != nil {
@@ -142,7 +143,7 @@ func (l Lab) RunPrivate(plans []PrivatePlan, solution kit.Solution) (Outcome, er
 		if err := sc.CheckMarks(input.Plan); err != nil {
 			return Outcome{}, input.Locate(err)
 		}
-		outcome, err := checkRun(sc, input.Plan, runner.Options{}, fmt.Sprintf("private test %d of %d", i+1, len(plans)))
+		outcome, err := checkRun(sc, input.Plan, run.Options{}, fmt.Sprintf("private test %d of %d", i+1, len(plans)))
 		if err != nil {
 			return Outcome{}, input.Locate(err)
 		} else if !outcome.Passed {
@@ -153,7 +154,7 @@ func (l Lab) RunPrivate(plans []PrivatePlan, solution kit.Solution) (Outcome, er
 }
 
 // checkRun runs one plan. name identifies the run in the message of a failure.
-func checkRun(sc runner.Scenario, plan faults.Plan, opt runner.Options, name string) (Outcome, error) {
+func checkRun(sc runner.Scenario, plan faults.Plan, opt run.Options, name string) (Outcome, error) {
 	before := readMetric(allocatedBytes)
 	m, err := Measure(sc, plan, opt)
 	if err != nil {

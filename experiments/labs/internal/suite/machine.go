@@ -24,7 +24,7 @@ func readBitFlips(v *scenario.Values) bool {
 // clients' connections and the simulator's own methods.
 type machine struct {
 	host.Machine
-	run      *run
+	run      *labRun
 	random   host.Rand
 	bitFlips bool
 	ioFailed bool // a disk returned an injected error during this boot
@@ -34,7 +34,7 @@ type machine struct {
 	sinceCheckpoint int64
 }
 
-func newMachine(r *run, m host.Machine) *machine {
+func newMachine(r *labRun, m host.Machine) *machine {
 	return &machine{
 		Machine: m, run: r, random: m.Rand("lab", 0), disks: map[string]*meteredDisk{},
 		bitFlips: readBitFlips(r.env.Values) && m.Boot() <= 4,

@@ -62,7 +62,7 @@ type replicatedRecord struct {
 	syncedOn []string
 }
 
-func quorumCluster(r *run) scenario.Topology {
+func quorumCluster(r *labRun) scenario.Topology {
 	q := &quorumChecker{unreachable: readUnreachable(r.env.Values)}
 	r.deliver = q.deliver
 	if outage := readOutage(r.env.Values); outage > 0 {
@@ -103,7 +103,7 @@ func (q *quorumChecker) deliver(from *machine, to string, datagram []byte) bool 
 // convergeWithoutRestart verifies that nodes find out what their peers lack. Sending
 // records blindly for a while misses the node that is cut off, and sending them
 // forever fails the check of the idle network.
-func (q *quorumChecker) convergeWithoutRestart(r *run, m host.Machine, outage time.Duration) {
+func (q *quorumChecker) convergeWithoutRestart(r *labRun, m host.Machine, outage time.Duration) {
 	q.writerStopped = true
 	m.Logf("the writer stops")
 	m.Sleep(outage)
@@ -141,7 +141,7 @@ func (q *quorumChecker) Read(keys []int) (values []kit.Value, err error) {
 }
 
 // awaitGossip waits until every node has synced every acknowledged record.
-func (q *quorumChecker) awaitGossip(r *run, m host.Machine, since string) {
+func (q *quorumChecker) awaitGossip(r *labRun, m host.Machine, since string) {
 	deadline := m.Now() + gossipTimeout
 	for i := range q.acked {
 		for len(q.log[i].syncedOn) < len(storageNodes) && r.violation == nil {

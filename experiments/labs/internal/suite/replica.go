@@ -47,7 +47,7 @@ type viewChecker struct {
 	views             []kit.LSN
 }
 
-func replicaNode(r *run) scenario.Topology {
+func replicaNode(r *labRun) scenario.Topology {
 	log := &sharedLog{}
 	boot := func(m *machine) {
 		start := log.last()

@@ -40,9 +40,9 @@ func disk(name string, sector int, sync time.Duration) sim.Disk {
 	return sim.Disk{Name: name, Config: simdisk.Config{Sector: sector, Profile: profile}}
 }
 
-// run is the tests' state during one simulated run. It survives crashes, so a
+// labRun is the tests' state during one simulated run. It survives crashes, so a
 // solution must never get a reference into it.
-type run struct {
+type labRun struct {
 	env       *scenario.Env
 	solution  kit.Solution
 	cost      *cost // where to count now: total, or a value that is discarded
@@ -99,7 +99,7 @@ func (l Lab) scenario(solution kit.Solution, total *cost) (runner.Scenario, erro
 			scenario.Declare(readBitFlips), scenario.Declare(readUnreachable), scenario.Declare(readOutage), scenario.Declare(readCheckpoints)),
 		Checks: undoChecks,
 		Build: func(env *scenario.Env) (scenario.Topology, error) {
-			r := &run{env: env, solution: solution, cost: new(cost), total: total}
+			r := &labRun{env: env, solution: solution, cost: new(cost), total: total}
 			t := l.topology(r)
 			t.Endpoints.ClientZone = writerZone
 			t.ExpectedExits = []error{errStopped}
@@ -115,7 +115,7 @@ func (l Lab) scenario(solution kit.Solution, total *cost) (runner.Scenario, erro
 }
 
 // fail records a violation and ends the process and the run. It does not return.
-func (r *run) fail(m host.Machine, check, format string, args ...any) {
+func (r *labRun) fail(m host.Machine, check, format string, args ...any) {
 	what := fmt.Sprintf(format, args...)
 	if r.violation == nil {
 		r.violation = []checkers.Verdict{{Check: check, Result: checkers.Broken, What: what}}
@@ -126,7 +126,7 @@ func (r *run) fail(m host.Machine, check, format string, args ...any) {
 }
 
 // node returns a server whose boot function gets a restricted machine.
-func (r *run) node(name, zone string, boot func(*machine), disks ...sim.Disk) scenario.Node {
+func (r *labRun) node(name, zone string, boot func(*machine), disks ...sim.Disk) scenario.Node {
 	disks = slices.Clone(disks)
 	for i := range disks { // a report reruns its plan with larger sectors to see whether tearing matters
 		disks[i].Config.Sector = max(disks[i].Config.Sector, r.env.Settings.Disk.Sector)

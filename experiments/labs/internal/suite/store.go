@@ -20,8 +20,8 @@ const requestTimeout = 2 * time.Second
 type checkpointer interface{ Checkpoint() error }
 
 // singleNode returns the topology of a lab whose solution is a kit.Store or a kit.Log.
-func singleNode(disks ...sim.Disk) func(*run) scenario.Topology {
-	return func(r *run) scenario.Topology {
+func singleNode(disks ...sim.Disk) func(*labRun) scenario.Topology {
+	return func(r *labRun) scenario.Topology {
 		records := issuedRecords{}
 		boot := func(m *machine) {
 			store, err := openStore(m, records)

@@ -46,7 +46,7 @@ func readCheckpoints(v *scenario.Values) bool {
 }
 
 // undoNode returns the topology of the lab whose solution is a kit.RecoveryManager.
-func undoNode(r *run) scenario.Topology {
+func undoNode(r *labRun) scenario.Topology {
 	var appended []kit.LogRecord
 	boot := func(m *machine) {
 		store := openUndoStore(m, &appended)

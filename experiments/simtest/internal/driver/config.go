@@ -18,8 +18,6 @@ type Config struct {
 	RealProcesses bool
 	// Deterministic says that other tests show that a seed always gives the same run, so none is repeated.
 	Deterministic bool
-	// Normalize corrects the spelling of a saved plan.
-	Normalize func(faults.Plan) (faults.Plan, error)
 
 	Planning
 	Observers

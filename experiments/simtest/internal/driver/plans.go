@@ -68,7 +68,7 @@ func (d *Driver) read(file string) faults.Plan {
 	if err != nil {
 		d.t.Fatalf("simtest: %v", err)
 	}
-	in, err := bundle.ReadInput(file, text, d.cfg.Normalize)
+	in, err := bundle.ReadInput(file, text, d.cfg.Scenario.Normalize)
 	if err != nil {
 		d.t.Fatalf("simtest: %v; fix the plan or delete it", err)
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -124,7 +123,7 @@ func (c Config) HasFaults() bool { return len(c.Plan.Steps) > 0 }
 // IsOutside reports whether the design is not built in.
 func (c Config) IsOutside() bool {
 	design, _, _ := strings.Cut(c.Plan.Scenario, "/")
-	return !runner.DefaultCatalog().HasDesign(design)
+	return !experiments.Catalog().HasDesign(design)
 }
 
 // HasStandby reports whether the design has a streaming standby.

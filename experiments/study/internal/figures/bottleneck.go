@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"
@@ -58,7 +57,7 @@ func (p Point) ingest(run plan.Run) Resource {
 
 // Resources names the devices of a run that were noticeably busy, busiest first.
 // waits are the average active sessions by wait event.
-func Resources(m *experiments.Measurement, waits map[string]float64) (resources []Resource) {
+func Resources(m *bench.Measurement, waits map[string]float64) (resources []Resource) {
 	const negligible = 0.01
 	// One task at a time writes and syncs the WAL, so its waits are the utilization.
 	if busy := min(waits["IO:WALWrite"]+waits["IO:WALSync"], 1); busy >= negligible {

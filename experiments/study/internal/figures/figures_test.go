@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/model/estimate"
@@ -48,7 +49,7 @@ func TestSmallTablesDoNotCountForEachShortCycle(t *testing.T) {
 	r.Scale = 8
 
 	// A writer and its standby each store the WAL, and one link carries it.
-	copies := Copies(&experiments.Measurement{WALBytes: 9000, ImageBytes: 8500, DiskWrites: map[string]uint64{"db": 15_000, "standby": 15_000},
+	copies := Copies(&bench.Measurement{WALBytes: 9000, ImageBytes: 8500, DiskWrites: map[string]uint64{"db": 15_000, "standby": 15_000},
 		Traffic: []sim.Traffic{{From: "db", To: "standby", Bytes: 9100}, {From: "standby", To: "db", Bytes: 200}}})
 	raw := Point{WALCopies: copies, Metrics: map[string]float64{Throughput: 80, CheckpointInterval: 1.25, CheckpointDistance: 0.9,
 		WALBytes: 9000, ImageBytes: 8500, DiskBytes: 30_000, DeviceBytes: 31_000, NetworkBytes: 9300, WriterBytes: 9100}}

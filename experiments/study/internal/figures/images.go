@@ -3,7 +3,7 @@ package figures
 import (
 	"maps"
 
-	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"
@@ -26,7 +26,7 @@ func NeedsExtrapolation(r plan.Run, p Point) bool {
 
 // Copies returns how often a byte of WAL counts in each metric that carries it. A server
 // or a link is taken to have one copy if it wrote or sent at least about as much as the WAL.
-func Copies(m *experiments.Measurement) map[string]float64 {
+func Copies(m *bench.Measurement) map[string]float64 {
 	copies := map[string]float64{}
 	count := func(bytes uint64, keys ...string) {
 		for _, key := range keys {

@@ -8,6 +8,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
 	"tornpage/faults"
 	"tornpage/model/estimate"
 )
@@ -64,7 +65,7 @@ func (e *Estimator) Check(c Config, full Estimate, size int) (check Check, err e
 	if check.Predicted, err = e.predict(small, w.small, estimate.Window{Warmup: duration.Seconds() / 4, Duration: duration.Seconds()}, false); err != nil {
 		return check, err
 	}
-	u, err := runner.Probe(bench.Probe{}, small.Scenario, small.Plan, runner.Options{Context: e.Context, Datasets: &e.datasets})
+	u, err := runner.Probe(bench.Probe{}, small.Scenario, small.Plan, run.Options{Context: e.Context, System: bench.Instruments{Datasets: &e.datasets}})
 	if err != nil {
 		return check, fmt.Errorf("simulation at %s: %w", check.Size, err)
 	}

@@ -15,6 +15,7 @@ import (
 	"tornpage/engine/page"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
 	"tornpage/model/estimate"
 )
 
@@ -118,7 +119,7 @@ func (e *Estimator) run(c Config, j job) (*observation, error) {
 	}
 	r := &recorder{allImages: j.allImages, dropImages: j.dropImages}
 	probe := bench.Probe{Skip: j.skip, Transactions: j.transactions, Sessions: j.sessions, Wrap: r.attach}
-	usage, err := runner.Probe(probe, c.Scenario, c.Plan, runner.Options{Context: e.Context, Datasets: &e.datasets})
+	usage, err := runner.Probe(probe, c.Scenario, c.Plan, run.Options{Context: e.Context, System: bench.Instruments{Datasets: &e.datasets}})
 	if err != nil {
 		return nil, fmt.Errorf("pilot run: %w", err)
 	}

@@ -10,6 +10,7 @@ import (
 	"tornpage/engine/wal"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/run"
 	"tornpage/model/estimate"
 )
 
@@ -30,7 +31,7 @@ type Survey struct {
 }
 
 // RunSurvey runs a plan that has no checkpoints, up to the end of its window.
-func RunSurvey(c Config, opt runner.Options) (Survey, error) {
+func RunSurvey(c Config, opt run.Options) (Survey, error) {
 	r := &changeRecorder{pages: map[page.ID]pageState{}, relations: map[page.Rel]*relationChanges{}, inserting: map[uint32]*relationChanges{}}
 	r.images = newImageSizer(c)
 	u, err := runner.Probe(bench.Probe{Wrap: r.attach}, c.Scenario, c.Plan, opt)

@@ -12,7 +12,9 @@ import (
 	"tornpage/engine/host"
 	"tornpage/engine/row"
 	"tornpage/experiments"
+	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/design/local"
+	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/ingest"
 	"tornpage/experiments/workload/internal/oltp"
@@ -102,7 +104,7 @@ func withDamage(w scenario.Workload, f damage) scenario.Workload {
 func failedChecks(t *testing.T, w scenario.Workload, settings string) (failed []string) {
 	sc, err := experiments.Compose(local.Design(), w)
 	require.NoError(t, err)
-	r, err := sc.Run(parsePlan(t, sc.Name, settings), experiments.Options{})
+	r, err := sc.Run(parsePlan(t, sc.Name, settings), run.Options{})
 	require.NoError(t, err)
 	require.Nil(t, r.Failure)
 	for _, v := range r.Verdicts {
@@ -206,12 +208,12 @@ func TestOversizedCheckedRunsAreRefused(t *testing.T) {
 func BenchmarkMeasured(b *testing.B) {
 	for _, name := range []string{"tpcc", "sysbench", "ingest"} {
 		b.Run(name, func(b *testing.B) {
-			var cache experiments.DatasetCache
+			var cache bench.DatasetCache
 			run := func(duration string) uint64 {
-				r, err := experiments.Run(parsePlan(b, "local/"+name, "measure=on warmup=0s duration="+duration), experiments.Options{Datasets: &cache})
+				r, err := experiments.Run(parsePlan(b, "local/"+name, "measure=on warmup=0s duration="+duration), run.Options{System: bench.Instruments{Datasets: &cache}})
 				require.NoError(b, err)
 				require.True(b, r.Green(), "%v %v", r.Failure, r.Verdicts)
-				return r.Measurement.Commits
+				return bench.StatsOf(r.Stats).Measurement.Commits
 			}
 			run("1ms")
 			commits, begin := uint64(0), testtier.CPUTime()

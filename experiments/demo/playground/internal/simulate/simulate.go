@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"tornpage/experiments"
-	"tornpage/experiments/bundle"
 	"tornpage/experiments/demo/playground/internal/inspect"
 	"tornpage/experiments/demo/playground/internal/tradeoff"
 	"tornpage/experiments/demo/recording"
+	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -72,7 +72,7 @@ func Run(req Request) Response {
 		}
 		return Response{Tradeoff: rows}
 	}
-	in, err := bundle.ReadInput(req.Name, req.Input)
+	in, err := bundle.ReadInput(req.Name, req.Input, experiments.Catalog().Normalize)
 	if err != nil {
 		return Response{Error: err.Error()}
 	}

@@ -1,4 +1,4 @@
-package story_test
+package storytest
 
 import (
 	"bytes"
@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 )
 
@@ -18,7 +18,7 @@ func TestSame(t *testing.T) {
 	s := tell(t, lying)
 	require.True(t, s.Same)
 	sc, p := scenarioOf(t, lying)
-	again, err := story.Tell(sc, p, story.More{})
+	again, err := story.Tell(sc.Harness(), p, story.More{})
 	require.NoError(t, err)
 	require.Equal(t, s, again)
 	text, err := json.Marshal(s)
@@ -38,7 +38,7 @@ func page(t *testing.T, s *story.Story) string {
 
 func TestNothingToTell(t *testing.T) {
 	sc, p := scenarioOf(t, lying)
-	_, err := story.Tell(sc, experiments.WithoutFaults(p), story.More{})
+	_, err := story.Tell(sc.Harness(), p.WithSteps(nil), story.More{})
 	require.ErrorIs(t, err, story.ErrGreen)
 }
 
@@ -51,7 +51,7 @@ func TestWhole(t *testing.T) {
 	space.Kinds = []faults.Kind{faults.KindLostSync, faults.KindLostWrite, faults.KindRot, faults.KindPowerOff, faults.KindKill, faults.KindCut}
 	failed := 0
 	for seed := range uint64(8) {
-		s, err := story.Tell(sc, faults.Swarm(seed, space), story.More{MaxEvents: 100_000})
+		s, err := story.Tell(sc.Harness(), faults.Swarm(seed, space), story.More{MaxEvents: 100_000})
 		if errors.Is(err, story.ErrGreen) {
 			continue
 		}

@@ -1,4 +1,4 @@
-package story_test
+package storytest
 
 import (
 	"fmt"
@@ -13,7 +13,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments"
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -58,7 +59,7 @@ func TestExplanationsAreTrue(t *testing.T) {
 
 			found := 0
 			for ; p.Seed <= maxSeeds && found < wanted; p.Seed++ {
-				m, err := sc.Measure(p, experiments.Options{})
+				m, err := sc.Trace(p, run.Options{})
 				require.NoError(t, err)
 				if m.Worst().Result != checkers.Broken {
 					continue
@@ -66,7 +67,7 @@ func TestExplanationsAreTrue(t *testing.T) {
 
 				// Reruns take most of the time, so only the first seeds get them.
 				reruns := found == 0
-				s, err := story.Tell(sc, p, story.More{NoReruns: !reruns})
+				s, err := story.Tell(sc.Harness(), p, story.More{NoReruns: !reruns})
 				require.NoError(t, err)
 				t.Logf("seed %d: %s (%s)", p.Seed, s.Verdict.What, s.Cause)
 
@@ -104,7 +105,7 @@ func checkSettings(t *testing.T, sc experiments.Scenario, p faults.Plan, cause s
 
 		without := p
 		without.Config = slices.Delete(slices.Clone(p.Config), i, i+1)
-		m, err := sc.Measure(without, experiments.Options{})
+		m, err := sc.Trace(without, run.Options{})
 		require.NoError(t, err)
 		assert.True(t, m.Worst().Green(), "without %s: %v", kv.Key, m.Worst())
 	}

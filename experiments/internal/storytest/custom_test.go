@@ -1,4 +1,4 @@
-package story_test
+package storytest
 
 import (
 	"encoding/binary"
@@ -10,8 +10,9 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments"
-	"tornpage/experiments/dbrun/runner"
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/story"
+	"tornpage/experiments/harness/userrun"
 	"tornpage/faults"
 	"tornpage/sim"
 )
@@ -45,17 +46,17 @@ func forgetful(unbearable uint64) func(host.Machine) {
 
 func custom(t *testing.T, unbearable uint64) (experiments.Scenario, faults.Plan) {
 	t.Helper()
-	sc, err := experiments.Custom{
+	sc, err := experiments.Catalog().Custom(userrun.Spec{
 		Name: "TestForgetful",
 		World: sim.Config{
 			Machines: []sim.Machine{{Name: "server", Disks: []sim.Disk{{Name: "disk"}}}},
 			Hosts:    []sim.Host{{Name: "store", Machine: "server", Boot: forgetful(unbearable)}},
 		},
-		Client: func(m host.Machine, _ *experiments.Settings) func(*checkers.Op) error {
+		Client: func(m host.Machine, _ time.Duration) func(*checkers.Op) error {
 			return func(op *checkers.Op) error {
 				c, err := m.Dial(m.Lookup("store"), storePort)
 				if err != nil {
-					return experiments.ErrNotSent
+					return userrun.ErrNotSent
 				}
 				request := binary.LittleEndian.AppendUint64(nil, uint64(op.Keys[0]))
 				if op.Writes() {
@@ -69,7 +70,7 @@ func custom(t *testing.T, unbearable uint64) (experiments.Scenario, faults.Plan)
 				return err
 			}
 		},
-	}.Scenario()
+	})
 	require.NoError(t, err)
 	p, err := faults.Parse("test", "tornpage plan 1\nscenario TestForgetful clients=2 keys=2 ops=8 after=0\nseed 1\n")
 	require.NoError(t, err)
@@ -79,7 +80,7 @@ func custom(t *testing.T, unbearable uint64) (experiments.Scenario, faults.Plan)
 // An engine without LSNs and pages has a story too.
 func TestCustom(t *testing.T) {
 	sc, p := custom(t, ^uint64(0))
-	s, err := story.Tell(sc, p, story.More{})
+	s, err := story.Tell(sc.Harness(), p, story.More{})
 	require.NoError(t, err)
 	require.Regexp(t, `^Key \d lost a write that was acknowledged to client \d\.$`, s.Verdict.What)
 	require.Regexp(t, `^nothing, read by the final check at event \d+$`, s.Verdict.Got)
@@ -90,7 +91,7 @@ func TestCustom(t *testing.T) {
 
 func TestPanic(t *testing.T) {
 	sc, p := custom(t, 1)
-	s, err := story.Tell(sc, p, story.More{})
+	s, err := story.Tell(sc.Harness(), p, story.More{})
 	require.NoError(t, err)
 	require.Regexp(t, `^Process store panicked: a value that I cannot bear\.$`, s.Verdict.What)
 	require.Regexp(t, `^a value that I cannot bear \(in \S+ at custom_test.go:\d+\)$`, s.Verdict.Got)
@@ -101,12 +102,12 @@ func TestPanic(t *testing.T) {
 
 func TestPowerFailureDuringFinalRecovery(t *testing.T) {
 	sc, p := custom(t, ^uint64(0))
-	m, err := sc.Measure(p, experiments.Options{})
+	m, err := sc.Trace(p, run.Options{})
 	require.NoError(t, err)
 
-	afterRestart := faults.Trigger{Kind: faults.AfterEvent, Event: runner.TracedOf(m).FinalEvent + 1, Delay: time.Microsecond}
+	afterRestart := faults.Trigger{Kind: faults.AfterEvent, Event: m.FinalEvent + 1, Delay: time.Microsecond}
 	p.Steps = []faults.Step{{Trigger: afterRestart, For: time.Millisecond, Action: faults.PowerOff{Machine: "server"}}}
-	s, err := story.Tell(sc, p, story.More{})
+	s, err := story.Tell(sc.Harness(), p, story.More{})
 	require.NoError(t, err)
 	require.Contains(t, timeline(s), "server loses power, as at the end of every run.")
 	require.Contains(t, timeline(s), "server loses power.")

@@ -1,6 +1,6 @@
 //go:build browser
 
-package story_test
+package storytest
 
 import (
 	"context"
@@ -20,9 +20,9 @@ import (
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
 
+	"tornpage/experiments/harness/shrink"
+	"tornpage/experiments/harness/story"
 	"tornpage/experiments/internal/browsertest"
-	"tornpage/experiments/shrink"
-	"tornpage/experiments/story"
 )
 
 // complaints are what a browser finds wrong with a page, and all that the page

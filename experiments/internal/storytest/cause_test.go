@@ -1,4 +1,4 @@
-package story_test
+package storytest
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/story"
 	"tornpage/internal/testtier"
 )
 

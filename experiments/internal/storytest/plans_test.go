@@ -1,4 +1,4 @@
-package story_test
+package storytest
 
 import (
 	"sync"
@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments"
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 )
 
@@ -94,7 +94,7 @@ func tell(t *testing.T, text string) *story.Story {
 	defer told.Unlock()
 	if told.stories[text] == nil {
 		sc, p := scenarioOf(t, text)
-		s, err := story.Tell(sc, p, story.More{})
+		s, err := story.Tell(sc.Harness(), p, story.More{})
 		require.NoError(t, err)
 		told.stories[text] = s
 	}

@@ -1,4 +1,4 @@
-package story_test
+package storytest
 
 import (
 	"encoding/json"
@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/checkers"
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/story"
 )
 
 // outage passes, although nothing commits while the server is down.
@@ -22,7 +22,7 @@ after 9999 io.sync  kill db
 func summarize(t *testing.T, text string) *story.Story {
 	t.Helper()
 	sc, p := scenarioOf(t, text)
-	s, err := story.Summarize(sc, p, "tornpage replay mine.plan")
+	s, err := story.Summarize(sc.Harness(), p, "tornpage replay mine.plan")
 	require.NoError(t, err)
 	return s
 }

@@ -1,4 +1,4 @@
-package story_test
+package storytest
 
 import (
 	"flag"
@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments"
-	"tornpage/experiments/story"
+	"tornpage/experiments/harness/run"
+	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
 )
@@ -94,16 +94,16 @@ func TestWords(t *testing.T) {
 // What the shrinker found out decides which fault is the decisive one.
 func TestCounterfactuals(t *testing.T) {
 	sc, p := scenarioOf(t, lying)
-	without := func(i int, result experiments.Breach) experiments.Counterfactual {
-		return experiments.Counterfactual{Change: fmt.Sprintf("without step %d (%v)", i+1, p.Steps[i].Action), Plan: p.Removed(i), Breach: result}
+	without := func(i int, result run.Breach) run.Counterfactual {
+		return run.Counterfactual{Change: fmt.Sprintf("without step %d (%v)", i+1, p.Steps[i].Action), Plan: p.Removed(i), Breach: result}
 	}
-	m, err := sc.Measure(p, experiments.Options{})
+	m, err := sc.Trace(p, run.Options{})
 	require.NoError(t, err)
-	green, err := sc.Measure(experiments.WithoutFaults(p), experiments.Options{})
+	green, err := sc.Trace(p.WithSteps(nil), run.Options{})
 	require.NoError(t, err)
-	s, err := story.Tell(sc, p, story.More{
+	s, err := story.Tell(sc.Harness(), p, story.More{
 		Replay: "tornpage replay lost.plan", Neighbour: 3, First: story.Size{Events: 18204, Faults: 31, Operations: 300},
-		Without: []experiments.Counterfactual{without(0, green.Breach()), without(1, m.Breach())},
+		Without: []run.Counterfactual{without(0, green.Breach()), without(1, m.Breach())},
 	})
 	require.NoError(t, err)
 	for _, e := range s.Told {
