@@ -80,6 +80,7 @@ func TestCommandLineReplacesTheFile(t *testing.T) {
 	const synchronous = "synchronous_standby_names = '*'\n"
 	for _, c := range []struct{ file, flags, want, unwanted string }{
 		// A postgresql.conf has PostgreSQL's values for what it omits. A file of tornpage's own settings has not.
+		{"#work_mem = 4MB", "", "standby.sync=off", "standby.sync=on"},
 		{"work_mem = 4MB", "", "standby.sync=off", "standby.sync=on"},
 		{"shared_buffers = 1MB", "", "checksums=off", "checksums=on"},
 		{"shared_buffers = 1MB", "--set checksums=on", "checksums=on", "checksums=off"},

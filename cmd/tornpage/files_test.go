@@ -96,10 +96,10 @@ func TestOutputNeverOverwritesIndirectInput(t *testing.T) {
 		"study local/tpcb --config main.conf --html more.conf",
 		"calibrate --pgbench-log txn.sql --out link",
 		"lab grade . --results txn.sql",
-		"crash --dir . --run true --check ./txn.sql --html txn.sql",
+		"crash --dir data --run true --check $PWD/txn.sql --html txn.sql",
 	} {
 		_, stderr := expectExit(t, app.ExitUsage, line)
-		require.Contains(t, stderr, "would overwrite the input file", line)
+		require.Regexp(t, "would overwrite (the input file|.*, which is not an HTML report)", stderr, line)
 	}
 }
 
@@ -109,12 +109,16 @@ func TestOutputOfPrivateInputIsPrivate(t *testing.T) {
 	}
 	inCopyOf(t, "testdata/v1")
 	require.NoError(t, os.Chmod("torn-page.bundle", 0o600))
+	require.NoError(t, os.Mkdir("private", 0o700))
+	require.NoError(t, os.Rename("demo.bundle", "private/demo.bundle"))
 
-	expectExit(t, app.ExitClean, "show torn-page.bundle --html report.html")
+	for input, report := range map[string]string{"torn-page.bundle": "file.html", "private/demo.bundle": "directory.html"} {
+		expectExit(t, app.ExitClean, "show "+input+" --html "+report)
 
-	info, err := os.Stat("report.html")
-	require.NoError(t, err)
-	require.EqualValues(t, 0o600, info.Mode())
+		info, err := os.Stat(report)
+		require.NoError(t, err)
+		require.EqualValues(t, 0o600, info.Mode(), input)
+	}
 }
 
 func TestResumeNoticesEditedScript(t *testing.T) {

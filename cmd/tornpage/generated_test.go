@@ -47,7 +47,7 @@ const commandConventions = `## Conventions
 - FILE is a [plan](plans.md) or a [bundle](failures.md); "-" reads standard input. [Settings](settings.md) have their own page.
 - Output paths are checked before the work starts. A command replaces only a file that you name as an output, and never an input.
   Other files get a free name, such as server-2.conf, unless the existing file has the same contents.
-- If an input file is not readable by everybody, only you can read the outputs.
+- If an input file is not readable by everybody, or with -D, only you can read the outputs.
 - Only one process at a time can use a file of --resume. It locks FILE.tornpage-lock, which does no harm if a kill leaves it behind.
 - Ctrl-C or SIGTERM stops a command, which prints its partial results and exits with 2, or with 1 if it had already found a
   failure. A second Ctrl-C ends the process immediately.

@@ -67,6 +67,17 @@ func (r *Recording) Controls(promises Promises, harshest Model, limit int, seed 
 	return c.results
 }
 
+// ReplayControls tests a check that has passed a saved image. If the recording begins and ends with files, it must reject an empty directory.
+func (r *Recording) ReplayControls(check func(Image) error) []Control {
+	c := &controller{Recording: r, check: check, verdicts: map[imageKey]bool{}}
+	if !r.Initial().isEmpty() && !r.Final().isEmpty() {
+		c.tryEmptyDirectory()
+	}
+	return c.results
+}
+
+func (img Image) isEmpty() bool { return len(maps.Collect(img.State.List(Root))) == 0 }
+
 // controller is one call of Controls.
 type controller struct {
 	*Recording
@@ -238,11 +249,10 @@ func (c *controller) emptyDirectory() Image {
 // tryEmptyDirectory comes last, because it needs the verdicts of the other controls.
 func (c *controller) tryEmptyDirectory() {
 	c.images = 0
-	isEmpty := func(img Image) bool { return len(maps.Collect(img.State.List(Root))) == 0 }
 
 	// A correct program may leave an empty directory. Its check must then reject something else.
 	promisesFiles := !c.AtomicOnly && len(c.commits()) > 0
-	mayBeEmpty := isEmpty(c.Final()) || isEmpty(c.Initial()) && !promisesFiles
+	mayBeEmpty := c.Final().isEmpty() || c.Initial().isEmpty() && !promisesFiles
 	if mayBeEmpty && slices.Contains(slices.Collect(maps.Values(c.verdicts)), false) {
 		return
 	}

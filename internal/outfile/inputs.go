@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 )
@@ -38,7 +39,7 @@ func ProtectInput(name string) error {
 		return nil // reading it reports the error
 	}
 
-	if info.Mode()&0o004 == 0 {
+	if info.Mode()&0o004 == 0 || name != "-" && isInPrivateDirectory(name) {
 		KeepPrivate()
 	}
 	for output, flag := range reserved.Range {
@@ -47,6 +48,19 @@ func ProtectInput(name string) error {
 		}
 	}
 	return nil
+}
+
+// isInPrivateDirectory reports whether a directory above a file keeps other accounts out.
+func isInPrivateDirectory(name string) bool {
+	path, _ := filepath.Abs(name)
+	path, _ = filepath.EvalSymlinks(path) // the caller has just found the file
+
+	for ; path != filepath.Dir(path); path = filepath.Dir(path) {
+		if info, err := os.Stat(filepath.Dir(path)); err == nil && info.Mode()&0o001 == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // KeepPrivate lets only their owner use the files that are written from now on.

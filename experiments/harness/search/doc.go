@@ -25,7 +25,7 @@
 // (the mark io.unprotected).
 //
 // Under every strategy, a seed that passes although it wrote such pages is repeated for each server, with crashes within
-// its first 16 such writes. A hunt in which no such crash tore a write is inconclusive. Written plans stay as they are.
+// its first 16 such writes. A hunt in which no such crash tore a write is inconclusive. A written plan gets no further crashes, so its own must tear a page.
 //
 // A hunt of 50 or more seeds is inconclusive if it misses a mark that the scenario requires.
 // With fpw=off, wal.compression=off or standby.sync=off, the marks of the disabled code are not required.

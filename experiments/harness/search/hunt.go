@@ -233,7 +233,11 @@ func (h Hunt) draw(ctx context.Context, seed uint64) aimedPlan {
 
 // requiredMarks leaves out the marks that a fixed setting of the hunt turns off.
 func (h Hunt) requiredMarks(t *Totals) []string {
-	if h.MarksOptional {
+	hasUnprotected := h.Scenario.TearingPlans != nil && countUnprotected(t.Checks) > 0
+	switch {
+	case h.MarksOptional && hasUnprotected && t.Torn == 0: // the user's own faults must have torn a page
+		return []string{sim.MarkIOUnprotected}
+	case h.MarksOptional:
 		return nil
 	}
 
@@ -241,7 +245,7 @@ func (h Hunt) requiredMarks(t *Totals) []string {
 	for _, setting := range h.Fixed {
 		marks = slices.DeleteFunc(marks, func(m string) bool { return slices.Contains(h.Scenario.DisabledMarks[setting], m) })
 	}
-	if h.Scenario.TearingPlans != nil && countUnprotected(t.Checks) > 0 {
+	if hasUnprotected {
 		marks = append(marks, sim.MarkIOUnprotected)
 	}
 	return marks

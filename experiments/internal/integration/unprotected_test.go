@@ -80,6 +80,12 @@ func TestHuntIsNotCleanBeforeItHasTorn(t *testing.T) {
 	totals, err = hunt.Run(t.Context())
 	require.NoError(t, err)
 	require.NotEqual(t, checkers.Holds, totals.Worst(), "without faults, nothing was tested")
+
+	hunt.MarksOptional, hunt.Seeds = true, 1 // as for a written plan
+	totals, err = hunt.Run(t.Context())
+	require.NoError(t, err)
+	require.Zero(t, totals.Torn)
+	require.Equal(t, checkers.Undecided, totals.Worst())
 }
 
 func TestPassingRunCountsUnprotectedWrites(t *testing.T) {

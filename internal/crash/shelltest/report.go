@@ -21,14 +21,14 @@ func (r *Report) Headline() string {
 		return "The workload was recorded; no check was run."
 	case r.Images == 0:
 		return "No crash image was checked."
+	case crash.IsUndecided(r.Controls):
+		return fmt.Sprintf("Undecided: the check accepted %s, but also an empty directory.", format.Plural(r.Images, "crash image"))
 	case r.Run == "" && r.Failed > 0:
 		return "The saved crash image fails the check."
 	case r.Run == "":
 		return "The saved crash image passes the check."
 	case r.Failed > 0:
 		return fmt.Sprintf("%s of %s failed the check, with %s.", format.Count(r.Failed), format.Plural(r.Images, "crash image"), format.Plural(len(r.Findings), "cause"))
-	case crash.IsUndecided(r.Controls):
-		return fmt.Sprintf("Undecided: the check accepted %s, but also an empty directory.", format.Plural(r.Images, "crash image"))
 	case len(r.Warnings) > 0:
 		return fmt.Sprintf("%s passed the check, with %s.",
 			format.Plural(r.Images, "crash image"), format.Plural(len(r.Warnings), "warning"))

@@ -54,7 +54,7 @@ func (f *ConfigFlag) Apply(a *App, set *[]faults.KV, factors []study.Factor, add
 	if !f.HasDataDirectory {
 		defaults += pgconf.InitdbDefaults
 	}
-	parameters = overrideParameters(pgconf.WithDefaults(parameters, defaults, knownKeys()), set, factors)
+	parameters = overrideParameters(pgconf.WithDefaults(f.files, parameters, defaults, knownKeys()), set, factors)
 	varied := findVariedParameters(factors)
 	for _, v := range varied {
 		parameters = append(parameters, v.levels[0]...)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"tornpage/internal/outfile"
 )
 
 // defineSetting is the setting of the workload sql that holds the variables of -D.
@@ -23,6 +25,8 @@ func ApplyDefineFlag(c *cobra.Command) error {
 	if !c.Flags().Changed("define") {
 		return nil
 	}
+	outfile.KeepPrivate() // a replay needs the values, and one may be a secret
+
 	var items []string
 	for _, text := range c.Flag("define").Value.(pflag.SliceValue).GetSlice() {
 		name, value, ok := strings.Cut(text, "=")

@@ -25,12 +25,8 @@ var (
 	outputDirFlags  = []string{"out", "plans"}
 )
 
-// Flags with these names are inputs in every command: paths, or shell commands whose words may be paths.
-// The files of settings and of --config are protected when they are read.
-var (
-	inputPathFlags    = []string{"dir", "edit", "pgbench-log", "private", "program", "replay", "wal"}
-	inputCommandFlags = []string{"check", "recover", "run"}
-)
+// Flags with these names are input paths in every command. The files of settings and of --config are protected when they are read.
+var inputPathFlags = []string{"dir", "edit", "pgbench-log", "private", "program", "replay", "wal"}
 
 // searchCommands are run to find failures, so they need the default of --out too.
 var searchCommands = []string{"guarantees", "hunt", "run", "shrink", "sweep"}
@@ -72,6 +68,13 @@ func (a *App) CheckOutputs(c *cobra.Command, args []string) error {
 		}
 	}
 
+	// A mistyped "--html pg_wal/0*", or the script of a check, is no earlier report.
+	if f := c.Flag("html"); f != nil && !strings.HasPrefix(strings.ToLower(filepath.Ext(f.Value.String())), ".htm") {
+		if info, err := os.Stat(f.Value.String()); err == nil && info.Mode().IsRegular() && info.Size() > 0 {
+			return Usage(fmt.Errorf("--html would overwrite %s, which is not an HTML report", f.Value), "choose another file with --html")
+		}
+	}
+
 	for _, f := range dirs {
 		dir := filepath.Clean(f.Value.String())
 		if err := outfile.CheckDir(dir); err != nil {
@@ -98,7 +101,7 @@ func (a *App) CheckOutputs(c *cobra.Command, args []string) error {
 
 // inputPaths returns what the command line names as inputs. Some of it may not be a file.
 func inputPaths(c *cobra.Command, args []string, outputs []*pflag.Flag) []string {
-	paths, words := slices.Clone(args), []string(nil)
+	paths := slices.Clone(args)
 	c.Flags().Visit(func(f *pflag.Flag) {
 		values := []string{f.Value.String()}
 		if list, ok := f.Value.(pflag.SliceValue); ok {
@@ -106,8 +109,6 @@ func inputPaths(c *cobra.Command, args []string, outputs []*pflag.Flag) []string
 		}
 		if slices.Contains(inputPathFlags, f.Name) {
 			paths = append(paths, values...)
-		} else if slices.Contains(inputCommandFlags, f.Name) {
-			words = append(words, strings.FieldsFunc(values[0], func(r rune) bool { return strings.ContainsRune(" \t\n'\";&|<>()=", r) })...)
 		}
 	})
 
@@ -120,7 +121,7 @@ func inputPaths(c *cobra.Command, args []string, outputs []*pflag.Flag) []string
 			paths = append(paths, output.Value.String())
 		}
 	}
-	return append(paths, words...)
+	return paths
 }
 
 // containsFile reports whether an existing file has a name below dir.

@@ -17,6 +17,9 @@ import (
 	"tornpage/internal/sysmem"
 )
 
+var errBlindCheck = app.Unknown(errors.New("the check accepts an empty directory, so its pass proves nothing"),
+	"let it fail if a file or acknowledged work is missing from $TORNPAGE_DIR")
+
 func search(ctx context.Context, a *app.App, f *flags) error {
 	f.Stage = func(name string, steps int) (step, done func()) {
 		return a.Progress(uint64(max(steps, 0)), name)
@@ -41,8 +44,7 @@ func search(ctx context.Context, a *app.App, f *flags) error {
 	case r.Images == 0 && f.Check != "":
 		return app.Unknown(errors.New("the time ran out before the first crash image"), "allow more with --for")
 	case crash.IsUndecided(r.Controls):
-		return app.Unknown(errors.New("the check accepts an empty directory, so its pass proves nothing"),
-			"let it fail if a file or acknowledged work is missing from $TORNPAGE_DIR")
+		return errBlindCheck
 	case r.Incomplete && f.requireComplete:
 		return app.Unknown(errors.New("the coverage is incomplete, and --require-complete is set"), "the warnings say what the test cannot see")
 	}
@@ -153,10 +155,15 @@ func replay(ctx context.Context, a *app.App, f *flags) error {
 	if f.export = ""; f.Check == "" && label.Test == "" {
 		defer a.Next("%s", replayCommand(f.replay, checkPlaceholder))
 	}
-	if err := f.finish(a, r); err != nil || r.Failed == 0 {
+	switch err := f.finish(a, r); {
+	case err != nil:
 		return err
+	case r.Failed > 0:
+		return app.Ended(app.ExitViolation)
+	case crash.IsUndecided(r.Controls):
+		return errBlindCheck
 	}
-	return app.Ended(app.ExitViolation)
+	return nil
 }
 
 func (f *flags) exportImage(a *app.App, img crash.Image) error {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -77,12 +76,6 @@ func (f *whatifFlags) validate() error {
 		var err error
 		if f.CheckpointTimeout, err = time.ParseDuration(text); err != nil {
 			return fmt.Errorf("--checkpoint-timeout %q is not a duration such as 900s, 15min or 1h", f.timeout)
-		}
-	}
-	// A mistyped "--html pg_wal/0*" must not overwrite a segment.
-	if out, err := os.Stat(f.html); err == nil && out.Mode().IsRegular() && out.Size() > 0 {
-		if !strings.HasPrefix(strings.ToLower(filepath.Ext(f.html)), ".htm") {
-			return fmt.Errorf("--html would overwrite %s, which is not an HTML report", f.html)
 		}
 	}
 	return f.Validate()

@@ -1,8 +1,8 @@
 package pgconf
 
 import (
+	"path/filepath"
 	"slices"
-	"strings"
 )
 
 // PostgreSQL's values of the parameters whose settings have another default.
@@ -13,13 +13,13 @@ const (
 	InitdbDefaults = "data_checksums = off\n"
 )
 
-// WithDefaults puts defaults before the parameters of a user's files, if those configure a PostgreSQL server.
-// Files with only tornpage's own settings, which known lists, describe hardware or a load, and get none.
-func WithDefaults(parameters []Parameter, defaults string, known []string) []Parameter {
-	isPostgres := func(p Parameter) bool {
-		return !p.BuiltIn && !slices.Contains(known, p.Name) && !strings.Contains(p.Name, ".")
-	}
-	if !slices.ContainsFunc(parameters, isPostgres) {
+// WithDefaults puts defaults before the parameters of files, if those configure a PostgreSQL server, as even a file of
+// comments does. Files with only tornpage's own settings, which known lists, describe hardware or a load, and get none.
+func WithDefaults(files []string, parameters []Parameter, defaults string, known []string) []Parameter {
+	hasPostgresName := slices.ContainsFunc(files, func(file string) bool { return filepath.Base(file) == "postgresql.conf" })
+	hasPostgresParameter := slices.ContainsFunc(parameters, func(p Parameter) bool { return !p.BuiltIn && !slices.Contains(known, p.Name) })
+	hasOnlyComments := len(files) > 0 && len(parameters) == 0
+	if !hasPostgresName && !hasPostgresParameter && !hasOnlyComments {
 		return parameters
 	}
 

@@ -10,6 +10,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/harness/search"
 	"tornpage/internal/program"
+	"tornpage/sim"
 )
 
 // printTotals prints the summary, the failures, and what the green does not mean.
@@ -58,6 +59,10 @@ func printTotals(
 	for _, m := range t.Missed {
 		if len(t.Failures) > 0 { // untested code weakens only a clean result
 			break
+		}
+		if m == sim.MarkIOUnprotected {
+			a.Warn(`no crash tore an unprotected page write; in a plan, aim one with "after 3 %s on db kill db"`, m)
+			continue
 		}
 		a.Warn("mark %s was reached %s, need at least %d: that code path is untested",
 			m, app.Plural(t.Marks[m], "time"), search.Least(m))
