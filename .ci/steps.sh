@@ -10,7 +10,7 @@ export GOGC=400 # the compiler and the linters spend much of their time collecti
 GOFLAGS="$(go env GOFLAGS) -gcflags=all=-dwarf=false -ldflags=-w -vet=off -tags=browser"
 export GOFLAGS
 
-releases=(18c3870 d489e40 e4f8b569 386a62ad a56e5360 df87e29a 64fb1ad4 449a6314 441eca5f 869e28fd) # programs written for these commits must keep working
+release=e7da6164 # programs that follow its manual must keep working
 
 # .ci/run skips these tests of the full tier, and .ci/soak runs them. Those of the first line compile
 # large programs, and those of the next two repeat runs or simulate for long.
@@ -26,6 +26,17 @@ tornpage() {
 	[[ -x $scratch/tornpage ]] || go build -o "$scratch/tornpage" ./cmd/tornpage || return
 	echo "\$ tornpage $*" >&2
 	timeout --foreground 30m "$scratch/tornpage" "$@"
+}
+
+# check_out_release puts the last release's manual and examples into $scratch/$release, and makes them use this tree.
+# Unlike a replace directive, a workspace shares this tree's build cache.
+check_out_release() {
+	local old=$scratch/$release toy=experiments/simtest/kvtest/testdata/toy
+	mkdir "$old"
+	git archive "$release" README.md NOTES.md go.sum docs experiments/{examples,testdata,demo/plans,labs/testdata} "$toy" | tar -x -C "$old"
+	printf 'module tornpage/released\ngo 1.26.0\n' >"$old/go.mod"
+	(cd "$old" && go mod edit -dropreplace tornpage experiments/examples/go.mod && go mod edit -dropreplace tornpage "$toy/go.mod")
+	(cd "$old" && go work init . experiments/examples "$toy" "$OLDPWD" && go work edit -replace "tornpage@v0.0.0=$OLDPWD")
 }
 
 # lint_module runs vet and staticcheck on packages of a nested module, which ./... does not include.

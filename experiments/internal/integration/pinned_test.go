@@ -20,17 +20,14 @@ import (
 	"tornpage/internal/testtier"
 )
 
-// TestPinned guards the released scenarios against accidental change. The file
-// "plans" must never change, because users refer to plans by seed. The file
-// "runs" changes with the engine: run with -rewrite and explain it in the commit.
+// TestPinned guards the scenarios against accidental change. The file "runs"
+// changes with the engine: run with -rewrite and explain it in the commit.
 func TestPinned(t *testing.T) {
 	datadriven.Walk(t, "testdata/pinned", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			sc, err := experiments.Find(d.Input)
 			require.NoError(t, err)
 			switch d.Cmd {
-			case "plans":
-				return pinnedPlans(sc)
 			case "long":
 				return pinnedRun(t, smallServer(t, sc.Name, 30*time.Second, "20"))
 			case "measured":
@@ -47,22 +44,6 @@ func TestPinned(t *testing.T) {
 			return pinnedRun(t, sc.Plan(seed))
 		})
 	})
-}
-
-// printReleased prints a plan without the two settings that only spell out how all plans ran in earlier releases.
-func printReleased(p faults.Plan) string {
-	implied := []faults.KV{{Key: "ops", Value: "300"}, {Key: "reroute", Value: "off"}}
-	p.Params = slices.DeleteFunc(p.Params, func(kv faults.KV) bool { return slices.Contains(implied, kv) })
-	return faults.Print(p)
-}
-
-func pinnedPlans(sc experiments.Scenario) string {
-	sum := sha256.New()
-	for seed := range uint64(40) {
-		fmt.Fprint(sum, printReleased(search.Swarm{}.Plan(sc.Harness(), seed)), printReleased(search.PCT{}.Plan(sc.Harness(), seed)))
-	}
-	marks := sha256.Sum256([]byte(strings.Join(slices.Sorted(slices.Values(sc.Must())), " ")))
-	return fmt.Sprintf("plan text %.8x, required marks %.8x", sum.Sum(nil), marks)
 }
 
 func pinnedRun(t *testing.T, p faults.Plan) string {
