@@ -7,6 +7,7 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/engine/host/coop"
+	"tornpage/internal/clockshift"
 	"tornpage/sim/draw"
 	"tornpage/sim/sched"
 	"tornpage/sim/simdisk"
@@ -28,7 +29,7 @@ const (
 // World is one simulated world. It is not safe for concurrent use; run
 // several worlds on several goroutines instead.
 type World struct {
-	nowShift int64 // see ShiftNow
+	nowShift
 
 	cfg      Config
 	net      latencies
@@ -301,11 +302,10 @@ func (w *World) machine(name string) *machine {
 }
 
 // Now is the virtual time since the world began.
-func (w *World) Now() time.Duration { return time.Duration(w.now + w.nowShift) }
+func (w *World) Now() time.Duration { return time.Duration(w.now) + clockshift.Of(&w.nowShift) }
 
-// ShiftNow adds a duration to the result of Now, for code that must see the time of a larger system.
-// It changes nothing in the simulation. Set the shift back to 0 before any other code runs.
-func (w *World) ShiftNow(shift time.Duration) { w.nowShift = int64(shift) }
+// nowShift is an alias so that the embedded field is not exported.
+type nowShift = clockshift.Shift
 
 // Event is the number of the last event; event numbers order a history.
 func (w *World) Event() uint64 { return w.log.N() }

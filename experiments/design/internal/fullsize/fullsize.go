@@ -19,6 +19,7 @@ import (
 	"tornpage/engine/wal"
 	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/scenario"
+	"tornpage/internal/clockshift"
 )
 
 // Factors say how many times larger than the simulated server is the one that a policy sees.
@@ -97,8 +98,8 @@ func (v *View) call(f func()) {
 	world := v.simulated.World
 	v.Env.World = world // a design may create its policy before the world exists
 
-	world.ShiftNow(v.now(world.Now()) - world.Now())
-	defer world.ShiftNow(0)
+	clockshift.Set(world, v.now(world.Now())-world.Now())
+	defer clockshift.Set(world, 0)
 	f()
 }
 
