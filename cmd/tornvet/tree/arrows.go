@@ -1,8 +1,6 @@
 package tree
 
 import (
-	"fmt"
-	"strconv"
 	"strings"
 )
 
@@ -13,166 +11,27 @@ type arrow struct {
 	may   []string
 	never []string // taken out of may again
 	why   string
-	// testsToo denies its tests what testMay allows others, because "go mod tidy" makes users download what they need.
-	testsToo bool
 }
 
 // oshost is named often: what knows the real machine cannot be simulated.
 var oshost = []string{"engine/host/oshost/..."}
 
-// The internal packages of experiments that run the database, and those that use the runner or the registry.
-var (
-	aboveRunner    = []string{"experiments/demo/torndemo", "experiments/evidence/fidelity/...", "experiments/evidence/published/...", "experiments/demo/recording"}
-	runnerAndAbove = append([]string{"experiments/dbrun/runner"}, aboveRunner...)
-	benchAndAbove  = append([]string{"experiments/dbrun/bench", "experiments/dbrun/deploy"}, runnerAndAbove...)
-	dbrunAndAbove  = append([]string{"experiments/dbrun"}, benchAndAbove...)
-)
-
-// arrows is rule T1. The longest layer that fits a package decides; no arrow of
-// an outer layer applies besides.
+// arrows narrows the floors for the packages that it names, which are mostly the engine's.
+// The longest layer that fits a package decides; no arrow of an outer layer applies besides.
 var arrows = []arrow{
 	{
 		from: ".",
 		why:  "the root package is only a guide to the others",
 	},
 	{
-		from: "cmd/...",
-		may:  []string{"cmd/...", "experiments/...", "checkers/...", "faults/...", "sim/...", "engine/...", "model/...", "internal/..."},
-		why:  "commands are the top: nothing imports them",
-	},
-	{
-		from: "experiments/...",
-		may:  []string{"experiments/...", "checkers/...", "faults/...", "sim/...", "engine/...", "model/...", "internal/..."},
-		why:  "an experiment puts engine, world, faults and checkers together; how it is shown belongs to cmd",
-	},
-	{
-		from: "experiments/examples/ideas",
-		may:  []string{"cmd/tornpage/cli", "experiments/design/...", "experiments/scenario", "engine/..."},
-		why:  "the ideas are a user's program, which adds designs to the command",
-	},
-	{
 		from: "internal/...",
-		why:  "helpers for reading input and writing output know nothing about databases",
-	},
-	{
-		from: "internal/program",
-		may:  []string{"internal/shell"},
-		why:  "describing the executable needs only quoting",
-	},
-	{
-		from: "internal/textin",
-		may:  []string{"internal/outfile"},
-		why:  "a file that is read must not be replaced by an output",
-	},
-	{
-		from: "internal/filecache",
-		may:  []string{"internal/tempfile"},
-		why:  "a cache of files needs only the free disk space",
-	},
-	{
-		from: "internal/crash/...",
 		may:  []string{"internal/..."},
-		why:  "crash images of ordinary programs need neither the engine nor the simulator",
+		why:  "utilities and the crash tests of ordinary programs need neither the engine nor the simulator",
 	},
 	{
 		from: "experiments/crashtest",
 		may:  []string{"internal/..."},
 		why:  "a crash test of ordinary code should not have to compile the engine or the simulator",
-	},
-	{
-		from: "experiments/scenario",
-		may:  belowRunner(), never: dbrunAndAbove,
-		why: "the contract depends on neither the runner nor any design or workload",
-	},
-	{
-		from: "experiments/harness/setting",
-		may:  belowRun(), testsToo: true,
-		why: "the settings of every run know no database",
-	},
-	{
-		from: "experiments/harness/journal",
-		may:  []string{"checkers", "engine/page"}, testsToo: true,
-		why: "every run has a recorder, which can write a journal",
-	},
-	{
-		from: "experiments/harness/pagehistory",
-		may:  []string{"sim/...", "engine/page"},
-		why:  "statements read it, so it must not link the database",
-	},
-	{
-		from: "experiments/harness/narrative",
-		may:  belowRun(), testsToo: true,
-		why: "every run has statements, also that of a user's servers",
-	},
-	{
-		from: "experiments/harness/run",
-		may:  belowRun("experiments/harness/setting", "experiments/harness/journal"), testsToo: true,
-		why: "a run knows a world, a plan, clients and verdicts, but not what it tests",
-	},
-	{
-		from: "experiments/harness/userrun",
-		may:  withRun(), testsToo: true,
-		why: "a user's servers need no database",
-	},
-	{
-		from: "experiments/harness/search",
-		may:  withRun(), testsToo: true,
-		why: "one search serves every scenario",
-	},
-	{
-		from: "experiments/internal/triage/...",
-		may:  withRun("experiments/internal/triage/...", "experiments/harness/style"), testsToo: true,
-		why: "one shrinker and one report serve every scenario",
-	},
-	{
-		from: "experiments/simtest/internal/driver",
-		may:  withDriver(), testsToo: true,
-		why: "plaingo imports the driver, and must not link the database",
-	},
-	{
-		from: "experiments/simtest/plaingo/...",
-		may:  withDriver("experiments/simtest/plaingo/...", "experiments/simtest/internal/..."), testsToo: true,
-		why: "a test of an ordinary Go server must not download or compile the database",
-	},
-	{
-		from: "experiments/simtest/plaingo/internal/scripttest",
-		may:  withDriver("experiments/simtest/..."),
-		why:  "it tests plaingo with kvtest's scripts, and nothing imports it",
-	},
-	{
-		from: "experiments/dbrun",
-		may:  belowRunner("experiments/scenario"), never: benchAndAbove,
-		why: "the database's part of a run is the same in every kind of run, and for every design",
-	},
-	{
-		from: "experiments/dbrun/bench",
-		may:  belowRunner("experiments/scenario", "experiments/workload/session"), never: runnerAndAbove,
-		why: "a benchmark runs any design and any workload",
-	},
-	{
-		from: "experiments/dbrun/deploy",
-		may:  belowRunner("experiments/scenario"), never: runnerAndAbove,
-		why: "a deployment runs any design and any workload",
-	},
-	{
-		from: "experiments/dbrun/runner",
-		may:  belowRunner("experiments/scenario"), never: aboveRunner,
-		why: "a program that runs one scenario must not link every design and workload",
-	},
-	{
-		from: "experiments/dbrun/oracle",
-		may:  belowRunner("experiments/scenario"), never: dbrunAndAbove,
-		why: "the oracle sees a storage through its interface, whoever runs it",
-	},
-	{
-		from: "experiments/design/...",
-		may:  belowRunner("experiments/scenario", "experiments/design/..."), never: dbrunAndAbove,
-		why: "a design runs under any workload and knows the runner only through the contract",
-	},
-	{
-		from: "experiments/workload/...",
-		may:  belowRunner("experiments/scenario", "experiments/workload/..."), never: dbrunAndAbove,
-		why: "a workload runs on any design and knows the runner only through the contract",
 	},
 	{
 		from: "checkers/...",
@@ -186,7 +45,7 @@ var arrows = []arrow{
 	},
 	{
 		from: "sim/...",
-		may:  []string{"sim/...", "engine/host/...", "engine/invariant"}, never: oshost,
+		may:  []string{"sim/...", "engine/host/...", "engine/invariant", "internal/clockshift"}, never: oshost,
 		why: "the world offers the host interface and knows nothing of what runs on it",
 	},
 	{
@@ -323,10 +182,6 @@ var arrows = []arrow{
 		why: "the engine cannot tell whether its machine is simulated, who injects faults, or who checks",
 	},
 	{
-		from: "internal/...",
-		why:  "helpers that every layer may use cannot depend on any layer",
-	},
-	{
 		from: "docs/...",
 		why:  "the manual's tests use the product as a reader does, through its commands",
 	},
@@ -337,69 +192,9 @@ var arrows = []arrow{
 	},
 }
 
-// belowRun is what package run may import, and more. Of the engine, that is only the machine and the format of a page.
-func belowRun(more ...string) []string {
-	return append([]string{
-		"sim/...", "faults", "checkers", "checkers/isolation", "engine/host", "engine/errkind", "engine/invariant", "engine/page",
-		"internal/...", "experiments/harness/costs", "experiments/harness/narrative", "experiments/harness/pagehistory",
-	}, more...)
-}
-
-// withRun is what the packages that serve every scenario may import, and more.
-func withRun(more ...string) []string {
-	return belowRun(append(more, "experiments/harness/setting", "experiments/harness/run", "experiments/harness/userrun")...)
-}
-
-// withDriver is what a test of a user's servers may import, and more.
-func withDriver(more ...string) []string {
-	return withRun(append(more, "experiments/harness/search", "experiments/internal/triage/...")...)
-}
-
-// belowRunner is what the parts of a scenario may import, and more.
-func belowRunner(more ...string) []string {
-	return append([]string{"experiments/internal/...", "internal/...", "checkers/...", "faults/...", "sim/...", "engine/...", "model/..."}, more...)
-}
-
 // below is what every part of the engine may import, and more.
 func below(more ...string) []string {
 	return append([]string{"engine/host/...", "engine/page", "engine/wal", "engine/invariant", "engine/errkind"}, more...)
-}
-
-// testMay is what test files of a layer may import besides: an engine test runs
-// the engine on the simulated machine. Nothing that ships depends on it.
-var testMay = []struct {
-	from string
-	may  []string
-}{
-	{"experiments/...", []string{"experiments/..."}},
-	{"engine/...", []string{"sim/...", "engine/..."}},
-}
-
-// Arrows reports imports that break T1, and packages that no layer holds.
-func (t *Tree) Arrows() []string {
-	var found []string
-	for _, f := range t.Go {
-		from := layerOf(f.Dir)
-		if from == nil {
-			found = append(found, fmt.Sprintf("%s: %s belongs to no layer; move it, or give its layer an arrow in cmd/tornvet/tree/arrows.go", f.Path, f.Dir))
-			continue
-		}
-		for _, spec := range f.AST.Imports {
-			imported, err := strconv.Unquote(spec.Path.Value)
-			if err != nil {
-				continue // the parser took it, so this cannot be
-			}
-			below, ok := strings.CutPrefix(imported, module+"/")
-			if !ok && imported != module {
-				continue
-			}
-			if !from.allows(below) && !(f.Test && !from.testsToo && testAllows(f.Dir, below)) {
-				found = append(found, fmt.Sprintf("%s:%d: imports %s, which breaks the arrow from %s to %s: %s",
-					f.Path, t.line(spec.Pos()), imported, from.from, from.targets(), from.why))
-			}
-		}
-	}
-	return found
 }
 
 // layerOf finds the arrow with the longest layer that holds the folder.
@@ -442,16 +237,4 @@ func (a *arrow) targets() string {
 		text += " without " + strings.Join(a.never, ", ")
 	}
 	return text
-}
-
-func testAllows(dir, imported string) bool {
-	if imported == "internal/testtier" || imported == "internal/pgtest" {
-		return true
-	}
-	for _, more := range testMay {
-		if covers(more.from, dir) && coversAny(more.may, imported) {
-			return true
-		}
-	}
-	return false
 }

@@ -8,10 +8,9 @@
 //
 // # Rules
 //
-//	T1  Imports follow the arrows: cmd > experiments > checkers, faults > sim >
-//	    engine/host; engine > engine/host; checkers > model. The table with a
-//	    reason for each is in arrows.go. A test file of the engine may import
-//	    sim, to run the engine on it.
+//	T1  A package imports only its own floor and lower ones (floors.go). Within the
+//	    engine, the simulator and the checkers, arrows.go is stricter, and gives
+//	    its reasons. A test file of the engine may import sim, to run the engine on it.
 //	T2  Every package has a package comment that starts with its name.
 //	T3  The top level of the checkout has the entries that the design names and
 //	    no other.
@@ -19,6 +18,8 @@
 //	    a marker of unfinished work.
 //	T5  Package forbid finds nothing under engine/ and sim/, and everything there
 //	    type-checks: of what does not, nothing would be known.
+//	T6  An importable package is listed in docs/compatibility.md, or its comment
+//	    says that it may change.
 //
 // # Not promised
 //

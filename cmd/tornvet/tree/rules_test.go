@@ -26,12 +26,18 @@ func mapFS(files map[string]string) fstest.MapFS {
 // importing is a source file with one import.
 func importing(path string) string { return "package x\n\nimport _ \"" + path + "\"\n" }
 
-func TestArrows(t *testing.T) {
+func TestImports(t *testing.T) {
 	for _, c := range []struct{ file, imports, broken string }{
 		{"cmd/a/a.go", "tornpage/experiments", ""},
 		{"cmd/a/a.go", "tornpage/engine/host/oshost", ""},
 		{"experiments/a.go", "tornpage/sim", ""},
-		{"experiments/a.go", "tornpage/cmd/a", "from experiments/... to"},
+		{"experiments/a.go", "tornpage/cmd/a", "higher floor"},
+		{"experiments/design/a/a.go", "tornpage/experiments/dbrun", "higher floor"},
+		{"experiments/design/a/a_test.go", "tornpage/experiments", ""},
+		{"experiments/study/a.go", "tornpage/experiments/evidence/measured", "higher floor"},
+		{"experiments/harness/run/a.go", "tornpage/engine/page", ""},
+		{"experiments/harness/run/a.go", "tornpage/engine/local", "must not link the database"},
+		{"experiments/simtest/kvtest/a_test.go", "tornpage/experiments/scenario", "higher floor"},
 		{"checkers/a.go", "tornpage/model", ""},
 		{"checkers/a.go", "tornpage/engine/wal", ""},
 		{"checkers/a.go", "tornpage/engine/quorum", "from checkers/... to"},
@@ -60,9 +66,9 @@ func TestArrows(t *testing.T) {
 		{"model/a.go", "tornpages/sim", ""},
 		{"model/a.go", "fmt", ""},
 		{"a.go", "tornpage/sim", "only a guide"},
-		{"simple/a.go", "fmt", "belongs to no layer"},
+		{"simple/a.go", "fmt", "on no floor"},
 	} {
-		found := checkout(t, map[string]string{c.file: importing(c.imports)}).Arrows()
+		found := checkout(t, map[string]string{c.file: importing(c.imports)}).Imports()
 		requireOne(t, found, c.broken, c.file+" imports "+c.imports)
 	}
 }
@@ -76,6 +82,20 @@ func requireOne(t *testing.T, found []string, want, about string) {
 	}
 	require.Len(t, found, 1, about)
 	require.Contains(t, found[0], want, about)
+}
+
+func TestSupport(t *testing.T) {
+	const stable, unstable = "// Package x is one.\npackage x\n", "// Package x is one.\n//\n// " + MayChange + "\npackage x\n"
+	for _, c := range []struct{ file, text, want string }{
+		{"listed/a.go", stable, ""},
+		{"listed/a.go", unstable, "is supported"},
+		{"other/a.go", unstable, ""},
+		{"other/a.go", stable, "must say"},
+		{"other/internal/a.go", stable, ""},
+	} {
+		found := checkout(t, map[string]string{c.file: c.text, supportPage: "| Tests | `listed` |\n"}).Support()
+		requireOne(t, found, c.want, c.file)
+	}
 }
 
 func TestDocs(t *testing.T) {

@@ -23,8 +23,9 @@ func TestCheckout(t *testing.T) {
 	require.NotEmpty(t, tree.Go)
 
 	for name, rule := range map[string]func() []string{
-		"imports": tree.Arrows,
+		"imports": tree.Imports,
 		"docs":    tree.Docs,
+		"support": tree.Support,
 		"layout":  tree.Layout,
 		"text":    tree.Words,
 	} {
