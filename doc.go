@@ -4,8 +4,9 @@
 //   - [tornpage/experiments/simtest/plaingo] tests unmodified Go servers under simulated faults.
 //   - [tornpage/experiments/crashtest] tests a Go library's files against power failures.
 //   - [tornpage/experiments/simtest/kvtest] tests an engine that is written for the simulator.
-//   - [tornpage/experiments/study] compares designs and settings on the same seeds.
+//   - [tornpage/experiments/simtest] runs seeds of a storage design.
 //   - [tornpage/cmd/tornpage/cli] adds your own designs and workloads to the command line.
 //
-// The command is in cmd/tornpage, and README.md leads to the manual.
+// docs/compatibility.md lists all supported packages. The command is in cmd/tornpage,
+// and README.md leads to the manual.
 package tornpage

@@ -6,7 +6,7 @@
 // have, and a topology: machines, processes and their boot functions. Run takes
 // a plan (or Scenario.Plan draws one), runs it in a simulated world, and gives a Result:
 // verdicts, statistics, the history and the trace hash. The same boot functions
-// run on real machines, one OS process each; see Deploy.
+// run on real machines, one OS process each; see package dbrun/deploy.
 //
 // # Promises
 //
@@ -26,7 +26,7 @@
 // # Folders
 //
 // This package holds the lists of built-in designs and workloads (registry.go) and
-// exports the runner (api.go, plans.go). Importing it links every design and SQL.
+// runs their plans (plans.go). Importing it links every design and SQL.
 //
 // docs/architecture.md lists the other folders, and follows one run through the code.
 package experiments

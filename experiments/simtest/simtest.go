@@ -7,7 +7,6 @@ import (
 
 	"tornpage/experiments"
 	"tornpage/experiments/simtest/internal/driver"
-	"tornpage/experiments/simtest/kvtest"
 )
 
 // Builtin runs seeds of a scenario of this project, such as local/register.
@@ -18,11 +17,4 @@ func Builtin(t testing.TB, name string) {
 		t.Fatalf("simtest: %v", err)
 	}
 	driver.New(t, driver.Config{Scenario: sc.Harness(), Deterministic: true}).Run()
-}
-
-// RunScenario runs seeds of a scenario that experiments.Compose made, such as
-// your own storage under a built-in workload.
-func RunScenario(t testing.TB, sc experiments.Scenario) {
-	t.Helper()
-	kvtest.RunScenario(t, sc)
 }

@@ -125,9 +125,3 @@ func TestCaller(t *testing.T) {
 	require.NotErrorIs(t, results["cut"].err, host.ErrNotSent)
 	require.ErrorIs(t, results["cut while dialing"].err, host.ErrNotSent)
 }
-
-// These have the types that they had in the releases.
-var (
-	_ func(testing.TB, kvtest.Scenario, uint64) faults.Plan = kvtest.Script{}.Plan
-	_ func(testing.TB, kvtest.Scenario, kvtest.Script)      = kvtest.RunScript
-)

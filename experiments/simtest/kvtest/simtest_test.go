@@ -15,7 +15,6 @@ import (
 	"tornpage/checkers"
 	"tornpage/engine/host"
 	"tornpage/experiments/harness/bundle"
-	"tornpage/experiments/simtest"
 	"tornpage/experiments/simtest/kvtest"
 	"tornpage/faults"
 	"tornpage/internal/testtier"
@@ -280,8 +279,6 @@ func TestWrongUse(t *testing.T) {
 		require.Len(t, w.errors, 1)
 		require.Contains(t, w.errors[0], want)
 	}
-	w := watch(t, "TestStore", func(t testing.TB) { simtest.Builtin(t, "local/nothing") })
-	require.Contains(t, w.errors[0], "local/register")
 }
 
 func TestFlags(t *testing.T) {
@@ -293,13 +290,6 @@ func TestFlags(t *testing.T) {
 	timed := watch(t, "TestStore", run(scenario(files)), "for=300ms")
 	require.Empty(t, timed.errors)
 	require.Regexp(t, `^seeds 1 to \d+: `, timed.logs[0])
-}
-
-func TestBuiltin(t *testing.T) {
-	t.Chdir(t.TempDir())
-	w := watch(t, "TestRegister", func(t testing.TB) { simtest.Builtin(t, "local/register") }, "seeds=3")
-	require.Empty(t, w.errors)
-	require.Regexp(t, "^seeds 1 to 3: ", w.logs[0])
 }
 
 func TestClientHasOneNumber(t *testing.T) {

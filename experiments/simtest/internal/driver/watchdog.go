@@ -74,7 +74,7 @@ var (
 	blockedState    = regexp.MustCompile(`^(sync\.|chan |select|sleep|IO wait)`)
 	stackFrame      = regexp.MustCompile(`(?m)^(\S.*?)(?:\([^()]*\)| in goroutine \d+)\n\t(.*:\d+)`)
 	internalFrame   = regexp.MustCompile(`^(created by )?(runtime|internal|sync|time|iter|tornpage/(sim|engine/host))[./]|` +
-		`^tornpage/experiments(/simtest(/kvtest|/internal/driver)?|/scenario|/internal/(run|userrun|dbrun|search|runner))?\.`)
+		`^tornpage/experiments(/simtest(/kvtest|/internal/driver)?|/scenario|/harness/(run|userrun|search)|/dbrun(/runner)?)?\.`)
 )
 
 func parseGoroutine(text string) (g goroutine) {

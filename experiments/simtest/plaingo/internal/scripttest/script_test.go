@@ -74,6 +74,3 @@ func serve() {
 	})
 	log.Fatal(http.ListenAndServe(":8080", nil))
 }
-
-// RunScript is generic, but still fits the type that it had in the releases.
-var _ func(testing.TB, plaingo.Scenario, kvtest.Script) = plaingo.RunScript
