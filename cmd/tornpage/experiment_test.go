@@ -20,6 +20,7 @@ import (
 	"tornpage/cmd/tornpage/internal/commands"
 	"tornpage/cmd/tornpage/internal/measure"
 	"tornpage/experiments/evidence/validate"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 )
 
@@ -63,7 +64,7 @@ func (b *fakeExperiments) run(ctx context.Context, job compare.Job, name string,
 		if err != nil {
 			return nil, err
 		}
-		here, err := compare.Once(job.Journal, c, func() (float64, error) {
+		here, err := resume.Once(job.Journal, c, func() (float64, error) {
 			b.measured++
 			return there * (1 + off*float64(i+1)), ctx.Err()
 		})

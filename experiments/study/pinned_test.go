@@ -19,7 +19,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/study/compare"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/faults"
 )
@@ -81,7 +81,7 @@ func runOnStoredRuns(t *testing.T, d *datadriven.TestData, stored string) (*Resu
 	before := readCompressed(t, stored)
 	path := filepath.Join(t.TempDir(), "journal")
 	require.NoError(t, os.WriteFile(path, before, 0o644))
-	journal, err := compare.OpenJournal(path, "pinned")
+	journal, err := resume.Open(path, "pinned")
 	require.NoError(t, err)
 
 	s, runs, choices := parseStudy(t, d), 0, plan.Choices{}

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"tornpage/experiments/dbrun/bench"
-	"tornpage/experiments/study/compare"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/pilot"
@@ -33,11 +33,11 @@ type Options struct {
 	// Datasets, if set, supplies the bulk loads, for example from earlier invocations.
 	Datasets *bench.DatasetCache
 	// Journal, if set, stores finished runs under their plans and supplies them again.
-	Journal *compare.Journal
+	Journal *resume.Journal
 	// Done, if set, is called after each run, never concurrently.
 	Done func(name string)
 	// Shard, if set, runs only its part of the study, for merging journals later.
-	Shard compare.Shard
+	Shard resume.Shard
 }
 
 // MemoryError reports an arm that does not fit in Options.Memory.
@@ -79,13 +79,13 @@ type memo[T any] struct {
 	runs map[string]func() (T, error)
 }
 
-func (m *memo[T]) once(j *compare.Journal, key string, run func() (T, error)) (T, error) {
+func (m *memo[T]) once(j *resume.Journal, key string, run func() (T, error)) (T, error) {
 	m.mu.Lock()
 	if m.runs == nil {
 		m.runs = map[string]func() (T, error){}
 	}
 	if m.runs[key] == nil {
-		m.runs[key] = sync.OnceValues(func() (T, error) { return compare.Once(j, key, run) })
+		m.runs[key] = sync.OnceValues(func() (T, error) { return resume.Once(j, key, run) })
 	}
 	shared := m.runs[key]
 	m.mu.Unlock()

@@ -9,9 +9,9 @@ import (
 
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
-	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
@@ -166,7 +166,7 @@ func (q *queue) checkTasks(b *batch) (tasks []task) {
 }
 
 func (q *queue) runEstimate(estimator *pilot.Estimator, a *Arm) error {
-	e, err := compare.Once(q.Journal, fmt.Sprint("estimate ", estimator.Seed, a.run.Plan), func() (pilot.Estimate, error) {
+	e, err := resume.Once(q.Journal, fmt.Sprint("estimate ", estimator.Seed, a.run.Plan), func() (pilot.Estimate, error) {
 		return estimator.Predict(plan.Pilot(a.run.Config), a.run.Window)
 	})
 	if err == nil {
@@ -177,7 +177,7 @@ func (q *queue) runEstimate(estimator *pilot.Estimator, a *Arm) error {
 
 func (q *queue) runCheck(estimator *pilot.Estimator, t task) error {
 	a := t.batch.arms[t.arm]
-	c, err := compare.Once(q.Journal, fmt.Sprint("check ", t.seed, t.size, a.run.Plan), func() (pilot.Check, error) {
+	c, err := resume.Once(q.Journal, fmt.Sprint("check ", t.seed, t.size, a.run.Plan), func() (pilot.Check, error) {
 		return estimator.Check(plan.Pilot(a.run.Config), *a.estimate, t.size)
 	})
 	if err == nil {

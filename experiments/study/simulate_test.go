@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"tornpage/experiments/study/compare"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/internal/tempfile"
 )
@@ -19,7 +19,7 @@ func TestSurveyIsNotSavedAfterAnErrorOfTheMachine(t *testing.T) {
 	survey := plan.FirstSurvey(r.Arms[0].server)
 
 	dir := t.TempDir()
-	journal, err := compare.OpenJournal(filepath.Join(dir, "journal"), "test")
+	journal, err := resume.Open(filepath.Join(dir, "journal"), "test")
 	require.NoError(t, err)
 	defer func() { require.NoError(t, journal.Close()) }()
 	options := Options{Journal: journal, DiskMemory: 128 << 10}

@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/design/local"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study"
@@ -65,8 +66,8 @@ func TestInterruptAndResume(t *testing.T) {
 	s := small(t, study.Vary("checksums", "on", "off"))
 	s.Crashes = 1
 	path := filepath.Join(t.TempDir(), "journal")
-	open := func() *compare.Journal {
-		j, err := compare.OpenJournal(path, "test")
+	open := func() *resume.Journal {
+		j, err := resume.Open(path, "test")
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, j.Close()) })
 		return j

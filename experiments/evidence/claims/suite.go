@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 )
 
@@ -64,7 +65,7 @@ func neededCases(study compare.Study) (cases []string) {
 // jobs returns the main job, followed by those of the sensitivity table.
 func (s Suite) jobs(study compare.Study) []compare.Job {
 	job := s.Job
-	job.ClaimsOnly, job.Journal = true, cmp.Or(job.Journal, &compare.Journal{}) // the jobs share some runs
+	job.ClaimsOnly, job.Journal = true, cmp.Or(job.Journal, &resume.Journal{}) // the jobs share some runs
 	jobs := []compare.Job{job}
 	if s.Sensitivity && !study.OwnCosts {
 		for _, change := range CostChanges() {
@@ -149,7 +150,7 @@ func (s Suite) runStudy(ctx context.Context, study compare.Study) (f Finding, er
 
 // RunShard stores a shard's part of the runs in Job.Journal. The unit of work is one
 // case under one cost model, because its runs share their bulk loads.
-func (s Suite) RunShard(ctx context.Context, shard compare.Shard) error {
+func (s Suite) RunShard(ctx context.Context, shard resume.Shard) error {
 	unit := -1
 	for _, study := range s.Studies {
 		for _, name := range neededCases(study) {

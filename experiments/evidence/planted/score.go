@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/harness/search"
-	"tornpage/experiments/study/compare"
 	"tornpage/faults/zoo"
 )
 
@@ -23,9 +23,9 @@ type Scoring struct {
 	Jobs    int                   // trials at a time; below 1: one
 	With    func(zoo.Bug) Program // the program with a bug
 	Without Program
-	Shrink  bool             // also look for the smallest plan, once a bug
-	Journal *compare.Journal // has the trials of an earlier run; nil: none are kept
-	Step    func()           // if set, called after every trial, by one goroutine at a time
+	Shrink  bool            // also look for the smallest plan, once a bug
+	Journal *resume.Journal // has the trials of an earlier run; nil: none are kept
+	Step    func()          // if set, called after every trial, by one goroutine at a time
 
 	// From is added to every seed.
 	From uint64
@@ -99,7 +99,7 @@ func (s Scoring) trial(ctx context.Context, h *Hunter, one *sync.Mutex, b zoo.Bu
 		name += " any failure"
 	}
 	one.Lock()
-	t, err := compare.Once(s.Journal, name, func() (zoo.Trial, error) { return zoo.Trial{}, errNew })
+	t, err := resume.Once(s.Journal, name, func() (zoo.Trial, error) { return zoo.Trial{}, errNew })
 	one.Unlock()
 	if !errors.Is(err, errNew) {
 		return t, err
@@ -115,5 +115,5 @@ func (s Scoring) trial(ctx context.Context, h *Hunter, one *sync.Mutex, b zoo.Bu
 	}
 	one.Lock()
 	defer one.Unlock()
-	return compare.Once(s.Journal, name, func() (zoo.Trial, error) { return t, nil })
+	return resume.Once(s.Journal, name, func() (zoo.Trial, error) { return t, nil })
 }

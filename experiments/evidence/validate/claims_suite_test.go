@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/evidence/claims"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/stats"
 )
@@ -67,7 +68,7 @@ func TestSuiteOfClaims(t *testing.T) {
 
 	unsharded := runs
 	for i := range 3 {
-		require.NoError(t, suite.RunShard(t.Context(), compare.Shard{Index: i + 1, Count: 3}))
+		require.NoError(t, suite.RunShard(t.Context(), resume.Shard{Index: i + 1, Count: 3}))
 	}
 	require.Equal(t, 2*unsharded, runs, "the shards together run everything once")
 }

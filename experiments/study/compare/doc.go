@@ -16,6 +16,6 @@
 //     study could not measure is in its Notes.
 //   - Deterministic studies give the same Report from the same seed. Those that
 //     measure this machine say so (Study.Real).
-//   - A Journal keeps what was measured: a run that was stopped goes on from
+//   - Job.Journal keeps what was measured: a run that was stopped goes on from
 //     there, and does not measure again.
 package compare

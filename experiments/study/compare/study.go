@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/stats"
 )
 
@@ -34,11 +35,11 @@ type Study struct {
 
 // Job says how a study is to run.
 type Job struct {
-	Short   bool     // a part that takes seconds, with the same goals
-	Seed    uint64   // of everything that is drawn
-	Only    []string // cases to run, by substrings of their names; none: all
-	Journal *Journal // nil: nothing is kept
-	Workers int      // concurrent runs; 0: one per CPU
+	Short   bool            // a part that takes seconds, with the same goals
+	Seed    uint64          // of everything that is drawn
+	Only    []string        // cases to run, by substrings of their names; none: all
+	Journal *resume.Journal // nil: nothing is kept
+	Workers int             // concurrent runs; 0: one per CPU
 	// Dir is where a study that measures this machine puts its files; empty: os.TempDir.
 	Dir string
 	// WALDir is where that machine keeps its WAL; empty: in Dir, or where Dir's pg_wal leads.

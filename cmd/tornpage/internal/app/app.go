@@ -9,7 +9,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/evidence/validate"
-	"tornpage/experiments/study/compare"
+	"tornpage/experiments/harness/resume"
 )
 
 // The exit codes; see K2 in the documentation of cmd/tornpage.
@@ -31,9 +31,9 @@ type App struct {
 	Now      func() time.Time
 	JSON     bool
 	NoColor  bool
-	CacheDir string           // the user's cache directory; "": none, as in tests
-	Studies  []validate.Part  // nil: all that there are
-	Merged   *compare.Journal // set by merge: the results of all shards
+	CacheDir string          // the user's cache directory; "": none, as in tests
+	Studies  []validate.Part // nil: all that there are
+	Merged   *resume.Journal // set by merge: the results of all shards
 
 	// Rename puts the name of a user's own command line in place of "tornpage" in
 	// the commands that a text suggests. It is nil in tornpage itself.

@@ -8,17 +8,17 @@ import (
 	"os"
 	"sync"
 
-	"tornpage/experiments/study/compare"
+	"tornpage/experiments/harness/resume"
 )
 
 // OpenJournal opens the file of --resume for a job. Without a file it returns nil.
-func OpenJournal(file, job string) (journal *compare.Journal, err error) {
+func OpenJournal(file, job string) (journal *resume.Journal, err error) {
 	if file == "" {
 		return nil, nil
 	}
 	identity, err := journalIdentity(job)
 	if err == nil {
-		journal, err = compare.OpenJournal(file, identity)
+		journal, err = resume.Open(file, identity)
 	}
 	if err != nil {
 		return nil, Unknown(fmt.Errorf("--resume: %w", err), "or omit --resume")

@@ -9,19 +9,19 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"tornpage/experiments/study/compare"
+	"tornpage/experiments/harness/resume"
 	"tornpage/internal/program"
 )
 
 const MergeHint = "when all shards have finished: tornpage merge FILE..."
 
 // ShardFlag is the value of --shard.
-type ShardFlag struct{ compare.Shard }
+type ShardFlag struct{ resume.Shard }
 
 func (s *ShardFlag) Type() string { return "shard" }
 
 func (s *ShardFlag) Set(text string) (err error) {
-	s.Shard, err = compare.ParseShard(text)
+	s.Shard, err = resume.ParseShard(text)
 	return err
 }
 
@@ -64,7 +64,7 @@ func CommandLine(args []string) string {
 }
 
 // JournalFor returns the journal of a study or of claims, or nil if there is none.
-func (a *App) JournalFor(c *cobra.Command, shard ShardFlag, file, job string) (*compare.Journal, error) {
+func (a *App) JournalFor(c *cobra.Command, shard ShardFlag, file, job string) (*resume.Journal, error) {
 	if a.Merged != nil {
 		return a.Merged, nil
 	} else if shard.Count == 0 {
@@ -80,12 +80,12 @@ func (a *App) JournalFor(c *cobra.Command, shard ShardFlag, file, job string) (*
 	return OpenShard(c, shard, file)
 }
 
-func OpenShard(c *cobra.Command, shard ShardFlag, file string) (*compare.Journal, error) {
+func OpenShard(c *cobra.Command, shard ShardFlag, file string) (*resume.Journal, error) {
 	hash, err := ExecutableHash()
 	if err != nil {
 		return nil, Unknown(err, "--shard must be able to read this executable")
 	}
-	journal, err := compare.OpenShard(file, compare.ShardHeader{Shard: shard.Shard, Args: ResultArgs(c), Executable: hash})
+	journal, err := resume.OpenShard(file, resume.ShardHeader{Shard: shard.Shard, Args: ResultArgs(c), Executable: hash})
 	if _, isIO := errors.AsType[*fs.PathError](err); isIO {
 		return nil, Unknown(fmt.Errorf("--resume: %w", err), "choose another file with --resume")
 	}
@@ -96,7 +96,7 @@ func OpenShard(c *cobra.Command, shard ShardFlag, file string) (*compare.Journal
 }
 
 // FinishShard closes the journal of a shard whose work ended with err.
-func (a *App) FinishShard(shard ShardFlag, journal *compare.Journal, err error) error {
+func (a *App) FinishShard(shard ShardFlag, journal *resume.Journal, err error) error {
 	if err == nil {
 		err = journal.FinishShard()
 	}

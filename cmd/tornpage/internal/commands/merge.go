@@ -11,7 +11,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/runs"
-	"tornpage/experiments/study/compare"
+	"tornpage/experiments/harness/resume"
 )
 
 func mergeCommand(a *app.App) *cobra.Command {
@@ -44,7 +44,7 @@ the exit code is then 64. The shards and merge must use the same executable.`,
 
 // merge runs the shards' command again, with a journal that already has every result.
 func merge(a *app.App, c *cobra.Command, files []string) error {
-	journal, header, err := compare.MergeShards(files...)
+	journal, header, err := resume.MergeShards(files...)
 	if err != nil {
 		return app.Usage(err, "merge needs the finished --resume file of each shard, once")
 	}

@@ -14,10 +14,10 @@ import (
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
-	"tornpage/experiments/study/compare"
 	"tornpage/faults"
 	"tornpage/internal/program"
 )
@@ -42,7 +42,7 @@ type huntFlags struct {
 	first faults.Plan // of the first seed
 
 	shard   app.ShardFlag
-	journal *compare.Journal // of a shard or a merge, instead of the resume file
+	journal *resume.Journal // of a shard or a merge, instead of the resume file
 
 	statements statementTally // of "run PLAN --seeds N"
 

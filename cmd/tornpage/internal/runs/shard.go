@@ -10,8 +10,8 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/harness/search"
-	"tornpage/experiments/study/compare"
 )
 
 // checkRange refuses flags that do not describe a range of seeds to run.
@@ -37,7 +37,7 @@ func huntShard(a *app.App, c *cobra.Command, sc experiments.Scenario, f *huntFla
 	if err == nil { // before the file is tied to these flags
 		_, err = f.firstPlan(c.Context(), sc)
 	}
-	if f.journal = cmp.Or(a.Merged, &compare.Journal{}); err == nil && f.resume != "" {
+	if f.journal = cmp.Or(a.Merged, &resume.Journal{}); err == nil && f.resume != "" {
 		f.journal, err = app.OpenShard(c, f.shard, f.resume)
 	}
 	if err != nil {
@@ -72,7 +72,7 @@ func (f *huntFlags) runBatches(ctx context.Context, a *app.App, h search.Hunt) (
 			return total, err
 		}
 		name := plan.String()
-		batch, err := compare.Once(f.journal, name, func() (huntBatch, error) { return f.runBatch(ctx, a, h, name) })
+		batch, err := resume.Once(f.journal, name, func() (huntBatch, error) { return f.runBatch(ctx, a, h, name) })
 		if err != nil {
 			return total, err
 		} else if n := batch.Totals.Seeds; n == 0 || n != uint64(len(batch.Hashes)) || n > f.seeds-total.Seeds {

@@ -19,8 +19,8 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/source"
 	"tornpage/experiments/evidence/planted"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/harness/search"
-	"tornpage/experiments/study/compare"
 	"tornpage/faults/zoo"
 )
 
@@ -191,7 +191,7 @@ func runZoo(ctx context.Context, a *app.App, f *zooFlags, names []string) error 
 	if f.resume != "" {
 		identity, err := planted.Identity(root)
 		if err == nil {
-			s.Journal, err = compare.OpenJournal(f.resume, identity)
+			s.Journal, err = resume.Open(f.resume, identity)
 		}
 		if err != nil {
 			return app.Unknown(fmt.Errorf("--resume: %w", err), "or leave --resume out")

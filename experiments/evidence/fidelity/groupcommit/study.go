@@ -8,6 +8,7 @@ import (
 
 	"tornpage/experiments/evidence/measured"
 	"tornpage/experiments/evidence/server"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 )
 
@@ -100,7 +101,7 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 			return nil, err
 		}
 		name := k.group() + " " + k.name()
-		o, err := compare.Once(job.Journal, name, func() (o outcome, err error) {
+		o, err := resume.Once(job.Journal, name, func() (o outcome, err error) {
 			if img == nil {
 				if img, err = load(job.Seed, z); err != nil {
 					return o, err

@@ -10,6 +10,7 @@ import (
 
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/evidence/measured"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/compare"
@@ -97,7 +98,7 @@ func compareWAL(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	}}
 	options := run.Options{Context: ctx, System: bench.Instruments{Datasets: &bench.DatasetCache{}}}
 	for _, t := range trials {
-		got, err := compare.Once(job.Journal, t.label(), func() (volume, error) { return t.measure(job.Seed, options) })
+		got, err := resume.Once(job.Journal, t.label(), func() (volume, error) { return t.measure(job.Seed, options) })
 		if err != nil {
 			return nil, fmt.Errorf("%s: %s: %w", studyName, t.label(), err)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"tornpage/experiments/evidence/server"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 )
 
@@ -82,7 +83,7 @@ func (r *runner) series(ctx context.Context, s *series) ([]result, error) {
 		}
 		k := &s.cases[i]
 		name := s.group() + " " + k.name()
-		here, err := compare.Once(r.job.Journal, name, func() (f facts, err error) {
+		here, err := resume.Once(r.job.Journal, name, func() (f facts, err error) {
 			if l == nil {
 				if l, err = r.start(s); err != nil {
 					return f, err

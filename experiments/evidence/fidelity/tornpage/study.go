@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 )
 
@@ -88,7 +89,7 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	ours := tally{}
 	var again []Trial
 	for _, s := range cases {
-		trials, err := compare.Once(job.Journal, s.String(), func() ([]Trial, error) { return trialsOf(ctx, s, job.Seed, job.Short) })
+		trials, err := resume.Once(job.Journal, s.String(), func() ([]Trial, error) { return trialsOf(ctx, s, job.Seed, job.Short) })
 		if err != nil {
 			return nil, err
 		}

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"tornpage/experiments/evidence/measured"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 	"tornpage/internal/testtier"
 )
@@ -251,12 +252,12 @@ func TestShort(t *testing.T) {
 // TestSameSeedSameReport, with and without a journal.
 func TestSameSeedSameReport(t *testing.T) {
 	const only = "insert, checksums off, full-page writes off"
-	once := func(seed uint64, j *compare.Journal) *compare.Report {
+	once := func(seed uint64, j *resume.Journal) *compare.Report {
 		r, err := Study().Run(context.Background(), compare.Job{Short: true, Seed: seed, Only: []string{only}, Journal: j})
 		require.NoError(t, err)
 		return r
 	}
-	j, err := compare.OpenJournal(filepath.Join(t.TempDir(), "j"), "x")
+	j, err := resume.Open(filepath.Join(t.TempDir(), "j"), "x")
 	require.NoError(t, err)
 	defer func() { require.NoError(t, j.Close()) }()
 	first := once(1, j)

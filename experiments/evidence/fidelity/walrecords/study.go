@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 )
 
@@ -62,7 +63,7 @@ func run(ctx context.Context, j compare.Job) (*compare.Report, error) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		cases, err := compare.Once(j.Journal, x.title(), func() (map[string][]Record, error) { return x.measure(j.Seed) })
+		cases, err := resume.Once(j.Journal, x.title(), func() (map[string][]Record, error) { return x.measure(j.Seed) })
 		if err != nil {
 			return nil, err
 		}

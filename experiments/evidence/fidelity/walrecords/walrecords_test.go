@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/evidence/fidelity/walrecords"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 )
 
@@ -63,7 +64,7 @@ func TestSame(t *testing.T) {
 	first := study(t, compare.Job{Only: only, Done: func(name string) { done = append(done, name) }})
 	require.Equal(t, []string{"narrow", "transactions", "narrow, checksums", "transactions, checksums"}, done)
 	for range 2 {
-		j, err := compare.OpenJournal(path, "x")
+		j, err := resume.Open(path, "x")
 		require.NoError(t, err)
 		require.Equal(t, first, study(t, compare.Job{Only: only, Journal: j}))
 		require.NoError(t, j.Close())

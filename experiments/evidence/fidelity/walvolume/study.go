@@ -11,6 +11,7 @@ import (
 
 	"tornpage/experiments/evidence/measured"
 	"tornpage/experiments/evidence/server"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 )
 
@@ -55,7 +56,7 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	h := holder{seed: job.Seed}
 	here := map[string][]Interval{}
 	for _, c := range inOrder(cs) {
-		v, err := compare.Once(job.Journal, c.id, func() ([]Interval, error) { return h.run(ctx, c, job.Seed) })
+		v, err := resume.Once(job.Journal, c.id, func() ([]Interval, error) { return h.run(ctx, c, job.Seed) })
 		if err != nil {
 			return nil, err
 		}
@@ -65,7 +66,7 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 		here[c.id] = v
 		job.Tell(c.id)
 	}
-	again, err := compare.Once(job.Journal, "again", func() (bool, error) { return h.repeats(ctx, cs, here, job.Seed) })
+	again, err := resume.Once(job.Journal, "again", func() (bool, error) { return h.repeats(ctx, cs, here, job.Seed) })
 	if err != nil {
 		return nil, err
 	}

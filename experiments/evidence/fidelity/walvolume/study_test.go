@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"tornpage/experiments/evidence/measured"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 )
 
@@ -69,7 +70,7 @@ func TestStudy(t *testing.T) {
 	planned, done := 0, 0
 	job := compare.Job{Short: true, Seed: 1, Only: only, Planned: func(n int) { planned = n }, Done: func(string) { done++ }}
 	path := t.TempDir() + "/journal"
-	j, err := compare.OpenJournal(path, "x")
+	j, err := resume.Open(path, "x")
 	require.NoError(t, err)
 	job.Journal = j
 	a, err := Study().Run(context.Background(), job)
@@ -93,7 +94,7 @@ func TestStudy(t *testing.T) {
 	cancel()
 	_, err = Study().Run(ctx, compare.Job{Only: only})
 	require.ErrorIs(t, err, context.Canceled)
-	if job.Journal, err = compare.OpenJournal(path, "x"); err != nil {
+	if job.Journal, err = resume.Open(path, "x"); err != nil {
 		require.NoError(t, err)
 	}
 	again, err := Study().Run(ctx, job)

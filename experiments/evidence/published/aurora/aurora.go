@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/stats"
@@ -88,7 +89,7 @@ func runAurora(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	}
 	job.Plan(runs)
 	job.Planned = nil
-	job.Journal = cmp.Or(job.Journal, &compare.Journal{}) // a variant shares the runs that it does not change
+	job.Journal = cmp.Or(job.Journal, &resume.Journal{}) // a variant shares the runs that it does not change
 
 	report := &compare.Report{Claims: estimates{}, DoubleScale: estimates{}, Notes: []string{machineScaling}}
 	variants := map[string]estimates{}

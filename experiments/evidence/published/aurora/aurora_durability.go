@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tornpage/experiments"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/study"
 	"tornpage/experiments/study/compare"
@@ -118,7 +119,7 @@ func auroraGroup(mttf float64) model.Durability {
 const acceleratedMTTF = 300
 
 func addDurability(ctx context.Context, job compare.Job, report *compare.Report) error {
-	lost, err := compare.Once(job.Journal, "aurora durability", func() (lossTable, error) { return measureLosses(ctx, job.Seed) })
+	lost, err := resume.Once(job.Journal, "aurora durability", func() (lossTable, error) { return measureLosses(ctx, job.Seed) })
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/design/lake"
 	"tornpage/experiments/evidence/published/claim"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/stats"
@@ -252,7 +253,7 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	}
 	job.Plan(runs)
 	job.Planned = nil
-	job.Journal = cmp.Or(job.Journal, &compare.Journal{}) // the parts share some runs
+	job.Journal = cmp.Or(job.Journal, &resume.Journal{}) // the parts share some runs
 
 	for _, p := range parts {
 		result, err := p.addTo(ctx, job, report)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 	"tornpage/faults"
 )
@@ -64,7 +65,7 @@ func run(ctx context.Context, job compare.Job, settings []faults.KV) (*compare.R
 	for _, s := range r.strategies {
 		if same, ok := r.outcomes[tables]; ok && s == indexes && p.indexes == 0 {
 			r.outcomes[s] = same
-		} else if r.outcomes[s], err = compare.Once(job.Journal, string(s), func() (outcome, error) {
+		} else if r.outcomes[s], err = resume.Once(job.Journal, string(s), func() (outcome, error) {
 			return simulate(ctx, p, s, p.scale(job.Short), job.Seed)
 		}); err != nil {
 			return nil, err

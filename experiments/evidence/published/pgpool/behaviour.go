@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"tornpage/experiments/evidence/measured"
+	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study"
 	"tornpage/experiments/study/compare"
 )
@@ -61,7 +62,7 @@ func runProbes(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	var t tally
 	for _, row := range rows {
 		p := probe{row}
-		o, err := compare.Once(job.Journal, p.label(), func() (outcome, error) { return p.observe(job.Seed) })
+		o, err := resume.Once(job.Journal, p.label(), func() (outcome, error) { return p.observe(job.Seed) })
 		if err != nil {
 			return nil, fmt.Errorf("probe %s: %w", p.label(), err)
 		} else if ctx.Err() != nil {

@@ -1,4 +1,4 @@
-package compare
+package resume
 
 import (
 	"bufio"
@@ -61,13 +61,13 @@ type ShardHeader struct {
 // finishedEntry is the last entry of a shard's journal.
 const finishedEntry = "shard finished"
 
-// OpenShard is OpenJournal for a shard. Call FinishShard when its work is done.
+// OpenShard is Open for a shard. Call FinishShard when its work is done.
 func OpenShard(path string, h ShardHeader) (*Journal, error) {
 	identity, err := json.Marshal(h)
 	if err != nil {
 		return nil, err
 	}
-	return OpenJournal(path, string(identity))
+	return Open(path, string(identity))
 }
 
 // FinishShard records that the journal has all results of its shard.

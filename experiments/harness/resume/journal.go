@@ -1,4 +1,4 @@
-package compare
+package resume
 
 import (
 	"bufio"
@@ -39,10 +39,10 @@ type journalLine struct {
 	Value json.RawMessage `json:"value"`
 }
 
-// OpenJournal opens or begins a journal for a job that identity describes. A
+// Open opens or begins a journal for a job that identity describes. A
 // journal of another one is an error, and so is a damaged line, but for a last
 // one that was cut off.
-func OpenJournal(path, identity string) (*Journal, error) {
+func Open(path, identity string) (*Journal, error) {
 	j := &Journal{path: path, have: map[string]json.RawMessage{}}
 	head, err := json.Marshal(journalLine{Name: "identity", Value: mustJSON(identity)})
 	if err != nil {
