@@ -3,7 +3,6 @@ package planted
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -38,9 +37,6 @@ type Scoring struct {
 	AnyFailure bool
 }
 
-// errNew says that a journal does not have a trial yet.
-var errNew = errors.New("not in the journal")
-
 // Run scores all bugs. Beside an error are the trials that had ended.
 func (s Scoring) Run(ctx context.Context) ([]zoo.Score, error) {
 	jobs := max(1, s.Jobs)
@@ -63,7 +59,7 @@ func (s Scoring) Run(ctx context.Context) ([]zoo.Score, error) {
 			}
 			h := <-hunters
 			defer func() { hunters <- h }()
-			t, err := s.trial(ctx, h, &one, b, trial)
+			t, err := s.trial(ctx, h, b, trial)
 			if err != nil {
 				return err
 			}
@@ -86,7 +82,7 @@ func (s Scoring) Run(ctx context.Context) ([]zoo.Score, error) {
 }
 
 // trial takes a trial from the journal, or runs it.
-func (s Scoring) trial(ctx context.Context, h *Hunter, one *sync.Mutex, b zoo.Bug, trial int) (zoo.Trial, error) {
+func (s Scoring) trial(ctx context.Context, h *Hunter, b zoo.Bug, trial int) (zoo.Trial, error) {
 	sum := sha256.Sum256(fmt.Append(nil, b)) // a bug that was changed is run again
 	name := fmt.Sprintf("%s %x trial %d", b.Name, sum[:4], trial)
 	if s.Strategy != nil && len(b.Hunts) == 0 {
@@ -98,22 +94,12 @@ func (s Scoring) trial(ctx context.Context, h *Hunter, one *sync.Mutex, b zoo.Bu
 	if s.AnyFailure {
 		name += " any failure"
 	}
-	one.Lock()
-	t, err := resume.Once(s.Journal, name, func() (zoo.Trial, error) { return zoo.Trial{}, errNew })
-	one.Unlock()
-	if !errors.Is(err, errNew) {
-		return t, err
-	}
-	h.use(s.With(b))
-	if t, err = h.Trial(ctx, b, s.From+rangeOf(trial)); err != nil {
-		return t, err
-	}
-	if s.Shrink && trial == 0 && !t.Escaped() {
-		if t.Small, err = h.Shrink(ctx, t.Found); err != nil {
-			return t, err
+	return resume.Once(s.Journal, name, func() (zoo.Trial, error) {
+		h.use(s.With(b))
+		t, err := h.Trial(ctx, b, s.From+rangeOf(trial))
+		if err == nil && s.Shrink && trial == 0 && !t.Escaped() {
+			t.Small, err = h.Shrink(ctx, t.Found)
 		}
-	}
-	one.Lock()
-	defer one.Unlock()
-	return resume.Once(s.Journal, name, func() (zoo.Trial, error) { return t, nil })
+		return t, err
+	})
 }

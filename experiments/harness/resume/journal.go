@@ -44,7 +44,7 @@ type journalLine struct {
 // one that was cut off.
 func Open(path, identity string) (*Journal, error) {
 	j := &Journal{path: path, have: map[string]json.RawMessage{}}
-	head, err := json.Marshal(journalLine{Name: "identity", Value: mustJSON(identity)})
+	head, err := json.Marshal(map[string]string{"name": "identity", "value": identity})
 	if err != nil {
 		return nil, err
 	}
@@ -65,14 +65,6 @@ func Open(path, identity string) (*Journal, error) {
 		return nil, errors.Join(err, j.f.Close())
 	}
 	return j, nil
-}
-
-func mustJSON(s string) json.RawMessage {
-	b, err := json.Marshal(s)
-	if err != nil {
-		panic(err) // a string can always be written
-	}
-	return b
 }
 
 // read takes in what the file has, and gives the length of its whole lines.

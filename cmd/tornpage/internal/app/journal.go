@@ -16,9 +16,9 @@ func OpenJournal(file, job string) (journal *resume.Journal, err error) {
 	if file == "" {
 		return nil, nil
 	}
-	identity, err := journalIdentity(job)
+	hash, err := ExecutableHash()
 	if err == nil {
-		journal, err = resume.Open(file, identity)
+		journal, err = resume.Open(file, fmt.Sprintf("%s, executable %s", job, hash))
 	}
 	if err != nil {
 		return nil, Unknown(fmt.Errorf("--resume: %w", err), "or omit --resume")
@@ -26,13 +26,8 @@ func OpenJournal(file, job string) (journal *resume.Journal, err error) {
 	return journal, nil
 }
 
-// journalIdentity says whose results a journal holds. The program has no version that
-// could be trusted while it is worked on, so its file stands for it.
-func journalIdentity(job string) (string, error) {
-	hash, err := ExecutableHash()
-	return fmt.Sprintf("%s, executable %s", job, hash), err
-}
-
+// ExecutableHash identifies the program that wrote a result. A version would not
+// change while the program is being worked on.
 var ExecutableHash = sync.OnceValues(func() (string, error) {
 	name, err := os.Executable()
 	if err != nil {
