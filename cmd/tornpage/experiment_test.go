@@ -34,17 +34,15 @@ type fakeExperiments struct {
 
 // parts are the experiments: near meets its goals, far misses one, broken
 // fails.
-func (b *fakeExperiments) parts() []validate.Part {
-	study := func(name string, off float64) validate.Part {
-		return validate.Part{
-			Study: compare.Study{
-				Name: name, Title: "Weights of " + name, Asks: "How heavy is each thing, there and here?",
-				Run: func(ctx context.Context, job compare.Job) (*compare.Report, error) { return b.run(ctx, job, name, off) },
-			},
-			Compared: "weights", Carries: "how heavy things are",
+func (b *fakeExperiments) parts() []compare.Experiment {
+	study := func(name string, off float64) compare.Experiment {
+		return compare.Experiment{
+			Name: name, Title: "Weights of " + name, Asks: "How heavy is each thing, there and here?",
+			Run:      func(ctx context.Context, job compare.Job) (*compare.Report, error) { return b.run(ctx, job, name, off) },
+			Compares: "weights", UsefulFor: "how heavy things are",
 		}
 	}
-	return []validate.Part{study("near", 0.01), study("far", 0.2), study("broken", -1)}
+	return []compare.Experiment{study("near", 0.01), study("far", 0.2), study("broken", -1)}
 }
 
 func (b *fakeExperiments) run(ctx context.Context, job compare.Job, name string, off float64) (*compare.Report, error) {
@@ -104,7 +102,7 @@ func (b *fakeExperiments) call(args ...string) (stdout, stderr string, code int)
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
 	b.stop = stop
-	a := &app.App{Out: &out, Err: &err, Env: func(string) string { return "" }, Now: time.Now, Studies: b.parts()}
+	a := &app.App{Out: &out, Err: &err, Env: func(string) string { return "" }, Now: time.Now, Experiments: b.parts()}
 	code = commands.Execute(ctx, a, args)
 	return out.String(), err.String(), code
 }
@@ -221,7 +219,7 @@ func TestStudyJSON(t *testing.T) {
 // What is printed for a person on a terminal has colours, and a bar that waits.
 func TestStudyOnTerminal(t *testing.T) {
 	var out, err bytes.Buffer
-	a := &app.App{Out: &out, Err: &err, OutTTY: true, ErrTTY: true, Env: func(string) string { return "" }, Now: time.Now, Studies: (&fakeExperiments{}).parts()}
+	a := &app.App{Out: &out, Err: &err, OutTTY: true, ErrTTY: true, Env: func(string) string { return "" }, Now: time.Now, Experiments: (&fakeExperiments{}).parts()}
 	require.Equal(t, app.ExitViolation, commands.Execute(context.Background(), a, []string{"validate", "--only", "near", "--only", "far"}))
 	require.Contains(t, out.String(), "\x1b[32mmet   \x1b[0m")
 	require.Contains(t, out.String(), "\x1b[31mmissed\x1b[0m")

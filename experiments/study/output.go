@@ -53,7 +53,7 @@ func (r *Result) WriteHTML(w io.Writer, command string) error {
 		Title: "Study of " + r.Scenario, Lead: r.Describe(),
 		Foot: "The simulation is deterministic: the same command gives the same report.",
 		Parts: []report.Part{{Report: rep, Command: command,
-			Study: compare.Study{Name: "study", Title: "Results", Asks: asks}}},
+			Study: compare.Experiment{Name: "study", Title: "Results", Asks: asks}}},
 	}
 	return report.Write(w, page)
 }

@@ -102,13 +102,13 @@ func (r Result) DependsOnScale() bool {
 	return r.Verdict != r.DoubleScale.Verdict && Evaluate(r.Claim, stats.Median([]float64{r.Measured.Median})).Verdict != r.DoubleScale.Verdict
 }
 
-// Select returns the studies that have claims matching name, each with only those
-// claims. The name is that of a claim, a system, a study, or STUDY-CASE; "" selects all.
+// Select returns the experiments that have claims matching name, each with only those
+// claims. The name is that of a claim, a system, an experiment, or EXPERIMENT-CASE; "" selects all.
 // A case GROUP/NAME has both names.
-func Select(studies []compare.Study, name string) ([]compare.Study, error) {
-	var selected []compare.Study
+func Select(experiments []compare.Experiment, name string) ([]compare.Experiment, error) {
+	var selected []compare.Experiment
 	var available []string
-	for _, s := range studies {
+	for _, s := range experiments {
 		s.Claims = slices.DeleteFunc(slices.Clone(s.Claims), func(c compare.Claim) bool {
 			names := []string{s.Name, strings.ToLower(c.System), c.Name}
 			for part := range strings.FieldsFuncSeq(c.Case, func(r rune) bool { return r == '/' }) {

@@ -1,6 +1,6 @@
 // Package claims compares published figures with what the testbed measures.
 //
-// The registry is the list of experiments: each compare.Study declares its Claims
+// The registry is the list of experiments: each compare.Experiment declares its Claims
 // and reports their measured values. All but RDS run on the same cost model, which
 // is never adjusted for a claim, so "not-reproduced" is a result and not a failure.
 //
@@ -8,7 +8,7 @@
 //
 // List a compare.Claim with its Kind in an experiment's Claims, and put its measured value
 // in Report.Claims, as experiments/evidence/published/fpw does. An experiment is one line in
-// experiments/evidence/validate/studies.go.
+// experiments/evidence/validate/experiments.go.
 //
 // # Design decisions
 //

@@ -143,7 +143,7 @@ func (f Finding) part(flags string, allCharts bool) report.Part {
 		}
 	}
 	r.Tables = append([]compare.Table{reasons, setups}, f.Report.Tables...)
-	return report.Part{Study: f.Study, Report: &r, Command: "tornpage claims " + f.Study.Name + flags}
+	return report.Part{Study: f.Experiment, Report: &r, Command: "tornpage claims " + f.Experiment.Name + flags}
 }
 
 // Page returns the HTML report. flags are those that a command needs to reproduce it.
@@ -157,10 +157,10 @@ func (all Findings) Page(flags string) report.Page {
 	page.Lead = fmt.Sprintf("%s Only predictions test the model; the other claims are fitted or true by construction. "+
 		"To reproduce one row: tornpage claims NAME%s", counts.Title, flags)
 	page.Parts = append(page.Parts, report.Part{Report: &compare.Report{Tables: []compare.Table{counts}}, Command: "tornpage claims" + flags,
-		Study: compare.Study{Name: "kinds", Title: "Verdicts by kind of claim", Asks: "How many of the matches are predictions?"}})
+		Study: compare.Experiment{Name: "kinds", Title: "Verdicts by kind of claim", Asks: "How many of the matches are predictions?"}})
 	if tables := all.Tables(); len(tables) > 0 {
 		page.Parts = append(page.Parts, report.Part{Report: &compare.Report{Tables: tables}, Command: "tornpage claims NAME --sensitivity" + flags,
-			Study: compare.Study{Name: "sensitivity", Title: "Scale and sensitivity", Asks: "Which results depend on the size of the setup or on the cost model?"}})
+			Study: compare.Experiment{Name: "sensitivity", Title: "Scale and sensitivity", Asks: "Which results depend on the size of the setup or on the cost model?"}})
 	}
 	for _, f := range all {
 		page.Parts = append(page.Parts, f.part(flags, len(all) == 1))

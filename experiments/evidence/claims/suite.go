@@ -21,21 +21,19 @@ func CostChanges() []compare.CostChange {
 	return changes
 }
 
-// Suite measures the claims of some studies, usually those that Select returned.
+// Suite measures the claims of some experiments, usually those that Select returned.
 type Suite struct {
-	Studies []compare.Study
-	Job     compare.Job
-	// Sensitivity repeats each study's short form with one seed for each of CostChanges.
+	Experiments []compare.Experiment
+	Job         compare.Job
+	// Sensitivity repeats each experiment's short form with one seed for each of CostChanges.
 	Sensitivity bool
-	// Execute, if set, is called instead of Study.Run, for example to show progress.
-	Execute func(context.Context, compare.Study, compare.Job) (*compare.Report, error)
 }
 
-// Finding is what one study measured, with the results of its claims.
+// Finding is what one experiment measured, with the results of its claims.
 type Finding struct {
-	Study   compare.Study
-	Report  *compare.Report
-	Results []Result
+	Experiment compare.Experiment
+	Report     *compare.Report
+	Results    []Result
 }
 
 // Findings is the result of a Suite.
@@ -49,9 +47,9 @@ func (all Findings) Results() (results []Result) {
 	return results
 }
 
-// neededCases returns the cases that measure a study's claims. The case "" is the whole study.
-func neededCases(study compare.Study) (cases []string) {
-	for _, c := range study.Claims {
+// neededCases returns the cases that measure an experiment's claims. The case "" is the whole experiment.
+func neededCases(e compare.Experiment) (cases []string) {
+	for _, c := range e.Claims {
 		if c.NotTestable == "" && !c.Unreadable && !slices.Contains(cases, c.Case) {
 			cases = append(cases, c.Case)
 		}
@@ -63,11 +61,11 @@ func neededCases(study compare.Study) (cases []string) {
 }
 
 // jobs returns the main job, followed by those of the sensitivity table.
-func (s Suite) jobs(study compare.Study) []compare.Job {
+func (s Suite) jobs(e compare.Experiment) []compare.Job {
 	job := s.Job
 	job.ClaimsOnly, job.Journal = true, cmp.Or(job.Journal, &resume.Journal{}) // the jobs share some runs
 	jobs := []compare.Job{job}
-	if s.Sensitivity && !study.OwnCosts {
+	if s.Sensitivity && !e.OwnCosts {
 		for _, change := range CostChanges() {
 			job.Short, job.Costs = true, &change
 			jobs = append(jobs, job)
@@ -76,32 +74,28 @@ func (s Suite) jobs(study compare.Study) []compare.Job {
 	return jobs
 }
 
-func (s Suite) execute(ctx context.Context, study compare.Study, job compare.Job, cases ...string) (r *compare.Report, err error) {
+func (s Suite) execute(ctx context.Context, e compare.Experiment, job compare.Job, cases ...string) (*compare.Report, error) {
 	if len(cases) == 0 {
 		return &compare.Report{}, nil
 	} else if cases[0] != "" {
 		job.Only = cases
 	}
-	if s.Execute != nil {
-		r, err = s.Execute(ctx, study, job)
-	} else {
-		r, err = study.Run(ctx, job)
-	}
+	r, err := e.Run(ctx, job)
 	switch {
 	case ctx.Err() != nil:
-		return nil, fmt.Errorf("interrupted during experiment %s", study.Name)
+		return nil, fmt.Errorf("interrupted during experiment %s", e.Name)
 	case err != nil && job.Costs != nil:
-		return nil, fmt.Errorf("experiment %s, costs %v: %w", study.Name, job.Costs, err)
+		return nil, fmt.Errorf("experiment %s, costs %v: %w", e.Name, job.Costs, err)
 	case err != nil:
-		return nil, fmt.Errorf("experiment %s: %w", study.Name, err)
+		return nil, fmt.Errorf("experiment %s: %w", e.Name, err)
 	}
 	return r, nil
 }
 
-// Run measures every study. One that fails does not stop the others.
+// Run measures every experiment. One that fails does not stop the others.
 func (s Suite) Run(ctx context.Context) (all Findings, failures error) {
-	for _, study := range s.Studies {
-		found, err := s.runStudy(ctx, study)
+	for _, e := range s.Experiments {
+		found, err := s.runExperiment(ctx, e)
 		if found.Report != nil {
 			all = append(all, found)
 		}
@@ -112,14 +106,14 @@ func (s Suite) Run(ctx context.Context) (all Findings, failures error) {
 	return all, failures
 }
 
-// runStudy keeps the main results if a sensitivity run fails.
-func (s Suite) runStudy(ctx context.Context, study compare.Study) (f Finding, err error) {
-	jobs, cases := s.jobs(study), neededCases(study)
-	f.Study = study
-	if f.Report, err = s.execute(ctx, study, jobs[0], cases...); err != nil {
+// runExperiment keeps the main results if a sensitivity run fails.
+func (s Suite) runExperiment(ctx context.Context, e compare.Experiment) (f Finding, err error) {
+	jobs, cases := s.jobs(e), neededCases(e)
+	f.Experiment = e
+	if f.Report, err = s.execute(ctx, e, jobs[0], cases...); err != nil {
 		return f, err
 	}
-	for _, c := range study.Claims {
+	for _, c := range e.Claims {
 		r := Evaluate(c, f.Report.Claims[c.Name])
 		if value, ok := f.Report.DoubleScale[c.Name]; ok {
 			r.DoubleScale = new(Evaluate(c, value))
@@ -134,7 +128,7 @@ func (s Suite) runStudy(ctx context.Context, study compare.Study) (f Finding, er
 	}
 	complete := slices.Clone(f.Results)
 	for _, job := range jobs[1:] {
-		changed, err := s.execute(ctx, study, job, cases...)
+		changed, err := s.execute(ctx, e, job, cases...)
 		if err != nil {
 			return f, err
 		}
@@ -152,16 +146,16 @@ func (s Suite) runStudy(ctx context.Context, study compare.Study) (f Finding, er
 // case under one cost model, because its runs share their bulk loads.
 func (s Suite) RunShard(ctx context.Context, shard resume.Shard) error {
 	unit := -1
-	for _, study := range s.Studies {
-		for _, name := range neededCases(study) {
-			for _, job := range s.jobs(study) {
+	for _, e := range s.Experiments {
+		for _, name := range neededCases(e) {
+			for _, job := range s.jobs(e) {
 				if job.Costs == nil || job.Costs.Group != "" { // unchanged costs stay with the main job
 					unit++
 				}
 				if !shard.Owns(unit) {
 					continue
 				}
-				if _, err := s.execute(ctx, study, job, name); err != nil {
+				if _, err := s.execute(ctx, e, job, name); err != nil {
 					return err
 				}
 			}

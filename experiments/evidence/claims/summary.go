@@ -47,7 +47,7 @@ func (all Findings) worstOutcomes() map[independentResult]string {
 			if r.DependsOnScale() {
 				outcome = scaleDependent
 			}
-			key := independentResult{f.Study.Name, r.kindName(), cmp.Or(r.Measurement, r.Name)}
+			key := independentResult{f.Experiment.Name, r.kindName(), cmp.Or(r.Measurement, r.Name)}
 			if slices.Index(outcomesBestFirst, outcome) > slices.Index(outcomesBestFirst, worst[key]) {
 				worst[key] = outcome
 			}
@@ -107,7 +107,7 @@ func (all Findings) Markdown() string {
 	fmt.Fprintf(&b, "%s\n\n", counts.Title)
 	writeMarkdown(&b, counts)
 	for _, f := range all {
-		fmt.Fprintf(&b, "\n### %s\n\n", f.Study.Title)
+		fmt.Fprintf(&b, "\n### %s\n\n", f.Experiment.Title)
 		f.writeMarkdown(&b)
 		if f.Report == nil {
 			continue

@@ -13,8 +13,8 @@ import (
 )
 
 // diskBound has a claim that follows the cost of the disk, and one that is constant.
-func diskBound(runs *int) compare.Study {
-	s := compare.Study{Name: "s", Claims: []compare.Claim{
+func diskBound(runs *int) compare.Experiment {
+	s := compare.Experiment{Name: "s", Claims: []compare.Claim{
 		{Name: "constant", Case: "constant", Text: "It takes 100 ms.", Published: 100, Unit: "ms", Kind: compare.Fitted, Fitted: "a|b; c"},
 		{Name: "disk", Case: "disk", Published: 100, Unit: "ms", Kind: compare.Predicted}}}
 	s.Run = func(_ context.Context, job compare.Job) (*compare.Report, error) {
@@ -48,7 +48,7 @@ func TestCountsOneMeasurementOnce(t *testing.T) {
 
 func TestSuiteOfClaims(t *testing.T) {
 	runs := 0
-	suite := claims.Suite{Studies: []compare.Study{diskBound(&runs)}, Sensitivity: true}
+	suite := claims.Suite{Experiments: []compare.Experiment{diskBound(&runs)}, Sensitivity: true}
 	found, err := suite.Run(t.Context())
 	require.NoError(t, err)
 	tables := found.Tables()

@@ -56,8 +56,8 @@ func TestFittedInputMakesNoPrediction(t *testing.T) {
 }
 
 func TestSelectClaims(t *testing.T) {
-	studies := []compare.Study{{Name: "plain"}, {Name: "s", Claims: []compare.Claim{{Name: "a", System: "Neon"}, {Name: "b", System: "RDS"}}}}
-	grouped := []compare.Study{{Name: "s", Claims: []compare.Claim{{Name: "a", Case: "group/one"}, {Name: "b", Case: "group/two"}}}}
+	studies := []compare.Experiment{{Name: "plain"}, {Name: "s", Claims: []compare.Claim{{Name: "a", System: "Neon"}, {Name: "b", System: "RDS"}}}}
+	grouped := []compare.Experiment{{Name: "s", Claims: []compare.Claim{{Name: "a", Case: "group/one"}, {Name: "b", Case: "group/two"}}}}
 	for name, want := range map[string]int{"s-group": 2, "s-one": 1} {
 		got, err := claims.Select(grouped, name)
 		require.NoError(t, err)

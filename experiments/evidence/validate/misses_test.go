@@ -53,14 +53,14 @@ func TestKnownMisses(t *testing.T) {
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(40)) // the tables take gigabytes
 
-	for _, p := range validate.Parts() {
-		if p.Study.Real {
+	for _, p := range validate.Experiments() {
+		if p.Real {
 			continue // it times this machine's disk, so its result does not repeat
 		}
-		t.Run(p.Study.Name, func(t *testing.T) {
+		t.Run(p.Name, func(t *testing.T) {
 			result := validate.Run(t.Context(), p, compare.Job{Seed: 1})
 			t.Logf("goals met: %s", result.Goals())
-			require.NoError(t, checkMisses(result, knownMisses[p.Study.Name]))
+			require.NoError(t, checkMisses(result, knownMisses[p.Name]))
 		})
 	}
 }

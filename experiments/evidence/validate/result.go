@@ -11,22 +11,22 @@ import (
 	"tornpage/experiments/study/report"
 )
 
-// Result is a part and what it found.
+// Result is an experiment and what it found.
 type Result struct {
-	Part
+	compare.Experiment
 	Report *compare.Report // nil: nothing
 	Err    error           // why there is no report
 }
 
-// The errors of parts when a run is stopped.
+// The errors of experiments when a run is stopped.
 var (
 	ErrNotRun  = errors.New("not run") // its turn did not come
 	ErrStopped = errors.New("interrupted")
 )
 
-// Run runs a part.
-func Run(ctx context.Context, p Part, job compare.Job) Result {
-	r, err := p.Study.Run(ctx, job)
+// Run runs an experiment.
+func Run(ctx context.Context, e compare.Experiment, job compare.Job) Result {
+	r, err := e.Run(ctx, job)
 	if ctx.Err() != nil {
 		err = ErrStopped
 	}
@@ -34,10 +34,10 @@ func Run(ctx context.Context, p Part, job compare.Job) Result {
 		err = errors.New("the study produced no report")
 	}
 	if err != nil {
-		return Result{Part: p, Err: err}
+		return Result{Experiment: e, Err: err}
 	}
-	r.Study, r.Short = p.Study.Name, job.Short
-	return Result{Part: p, Report: r}
+	r.Study, r.Short = e.Name, job.Short
+	return Result{Experiment: e, Report: r}
 }
 
 // Outcome is what a result comes to.
@@ -113,7 +113,7 @@ func (r Result) Means() string {
 		}
 		return "No result: the study has no goals."
 	case Met:
-		return fmt.Sprintf("Suitable for studying %s.", r.Carries)
+		return fmt.Sprintf("Suitable for studying %s.", r.UsefulFor)
 	}
 	var missed []string
 	for _, g := range r.Report.Goals {
@@ -121,7 +121,7 @@ func (r Result) Means() string {
 			missed = append(missed, strconv.Quote(g.Text))
 		}
 	}
-	return fmt.Sprintf("Use with care for studying %s. Missed: %s.", r.Carries, strings.Join(missed, " and "))
+	return fmt.Sprintf("Use with care for studying %s. Missed: %s.", r.UsefulFor, strings.Join(missed, " and "))
 }
 
 // Worst names the point that is farthest off; "" if all are exact.

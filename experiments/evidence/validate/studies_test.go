@@ -18,7 +18,7 @@ import (
 )
 
 // meetGoals runs a job of a study, and requires that it meets all its goals.
-func meetGoals(t *testing.T, s compare.Study, job compare.Job) *compare.Report {
+func meetGoals(t *testing.T, s compare.Experiment, job compare.Job) *compare.Report {
 	t.Helper()
 	report, err := s.Run(t.Context(), job)
 	require.NoError(t, err)
@@ -30,13 +30,13 @@ func meetGoals(t *testing.T, s compare.Study, job compare.Job) *compare.Report {
 
 func TestUnknownCaseListsTheOthers(t *testing.T) {
 	for _, c := range []struct {
-		study      compare.Study
+		study      compare.Experiment
 		only, want string
 	}{
-		{fpw.Study(), "raid", "Available: full-page writes"},
-		{oltpwal.Study(), "tpch", "tpcc_fpwon_N500"},
-		{realdisk.Study(), "clients=3", "no case matches"},
-		{waldevice.Study(), "tpcc", "Available: tpcb"},
+		{fpw.Experiment(), "raid", "Available: full-page writes"},
+		{oltpwal.Experiment(), "tpch", "tpcc_fpwon_N500"},
+		{realdisk.Experiment(), "clients=3", "no case matches"},
+		{waldevice.Experiment(), "tpcc", "Available: tpcb"},
 	} {
 		_, err := c.study.Run(t.Context(), compare.Job{Only: []string{c.only}})
 		require.ErrorContains(t, err, c.want, c.study.Name)
@@ -46,13 +46,13 @@ func TestUnknownCaseListsTheOthers(t *testing.T) {
 func TestShortFormsAgreeWithPostgreSQL(t *testing.T) {
 	testtier.FullOnly(t)
 	for _, c := range []struct {
-		study compare.Study
+		study compare.Experiment
 		only  []string
 		goals int
 	}{
-		{oltpwal.Study(), nil, 3},
-		{realdisk.Study(), []string{"clients=1"}, 2},
-		{waldevice.Study(), nil, 3},
+		{oltpwal.Experiment(), nil, 3},
+		{realdisk.Experiment(), []string{"clients=1"}, 2},
+		{waldevice.Experiment(), nil, 3},
 	} {
 		t.Run(c.study.Name, func(t *testing.T) {
 			require.Len(t, meetGoals(t, c.study, compare.Job{Short: true, Seed: 1, Only: c.only}).Goals, c.goals)
@@ -76,7 +76,7 @@ func TestFPWFitsInMemory(t *testing.T) {
 }
 
 func TestFPWShortForm(t *testing.T) {
-	report := meetGoals(t, fpw.Study(), compare.Job{Short: true, Seed: 1, ClaimsOnly: !testtier.Full()})
+	report := meetGoals(t, fpw.Experiment(), compare.Job{Short: true, Seed: 1, ClaimsOnly: !testtier.Full()})
 	require.Greater(t, report.Claims["fpw-blow-up"].Median, 2.0)
 	require.Len(t, report.Goals, testtier.Pick(0, 3))
 }
@@ -84,8 +84,8 @@ func TestFPWShortForm(t *testing.T) {
 func TestNDBFailureAndQueryClaims(t *testing.T) {
 	testtier.FullOnly(t)
 	job := compare.Job{Short: true, Seed: 1, Only: []string{"failures", "queries", "scan-limit"}}
-	measured := meetGoals(t, ndb.Study(), job).Claims
-	for _, c := range ndb.Study().Claims {
+	measured := meetGoals(t, ndb.Experiment(), job).Claims
+	for _, c := range ndb.Experiment().Claims {
 		require.Equal(t, job.Selects(c.Case) && c.Name != "ndb-query-large", measured[c.Name].N > 0, c.Name)
 	}
 

@@ -9,7 +9,7 @@ import (
 	"tornpage/experiments/study/report"
 )
 
-// Summary is one row for each part.
+// Summary is one row for each experiment.
 func Summary(all []Result) compare.Table {
 	t := compare.Table{
 		Title:  "Summary",
@@ -23,7 +23,7 @@ func Summary(all []Result) compare.Table {
 			points = report.Number(float64(n))
 			within = fmt.Sprintf("%d %%", 100*compare.Within(r.Report.Points, 0.05)/n) // rounded down: 100 means all
 		}
-		t.Rows = append(t.Rows, []string{r.Study.Name, r.Compared, points, within, r.Goals(), r.Worst(), r.Means()})
+		t.Rows = append(t.Rows, []string{r.Name, r.Compares, points, within, r.Goals(), r.Worst(), r.Means()})
 	}
 	return t
 }
@@ -39,9 +39,9 @@ func Verdict(all []Result) string {
 		}
 		switch r.Outcome() {
 		case Missed:
-			missed = append(missed, r.Study.Name)
+			missed = append(missed, r.Name)
 		case Undecided:
-			undecided = append(undecided, r.Study.Name)
+			undecided = append(undecided, r.Name)
 		}
 	}
 	var b strings.Builder
@@ -64,9 +64,9 @@ func Verdict(all []Result) string {
 	return b.String() + "."
 }
 
-// Page makes the page of the results; command gives the line that runs a part
-// again.
-func Page(all []Result, command func(Part) string) report.Page {
+// Page makes the page of the results; command gives the line that runs an
+// experiment again.
+func Page(all []Result, command func(compare.Experiment) string) report.Page {
 	p := report.Page{
 		Title:   "tornpage compared with " + measured.ServerName,
 		Lead:    "The same workloads on a real PostgreSQL server and in the simulator.",
@@ -74,16 +74,15 @@ func Page(all []Result, command func(Part) string) report.Page {
 		Foot: fmt.Sprintf("Reference: %s, %s. The simulation is deterministic: the same command gives the same report, except for experiments that "+
 			"measure this machine.", measured.ServerName, measured.ServerDetail),
 	}
-	if len(all) == 1 && all[0].Study.Against != "" {
-		s := all[0].Study
-		p.Title, p.Lead = s.Title, "All arms use the same workload, network and disks. Baseline: "+s.Against+"."
+	if len(all) == 1 && all[0].Against != "" {
+		p.Title, p.Lead = all[0].Title, "All arms use the same workload, network and disks. Baseline: "+all[0].Against+"."
 		p.Foot = "The simulation is deterministic: the same command gives the same report."
 	}
 	if len(all) > 1 {
 		p.Summary = Summary(all)
 	}
 	for _, r := range all {
-		part := report.Part{Study: r.Study, Report: r.Report, Means: r.Means(), Command: command(r.Part)}
+		part := report.Part{Study: r.Experiment, Report: r.Report, Means: r.Means(), Command: command(r.Experiment)}
 		if r.Err != nil {
 			part.Why, part.Means = r.Means(), ""
 		}

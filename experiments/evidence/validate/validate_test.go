@@ -13,36 +13,36 @@ import (
 	"tornpage/experiments/study/report"
 )
 
-// Every study has a name of its own and says what it is good for.
-func TestParts(t *testing.T) {
+// Every experiment has a name of its own and says what it is good for.
+func TestExperiments(t *testing.T) {
 	names := map[string]bool{}
-	for _, p := range validate.Parts() {
-		require.NotEmpty(t, p.Compared, "%s: say in parts.go what it compares", p.Study.Name)
-		require.NotEmpty(t, p.Carries, "%s: say in parts.go what it is good for", p.Study.Name)
-		require.NotEmpty(t, p.Study.Title)
-		require.NotEmpty(t, p.Study.Asks)
-		require.NotNil(t, p.Study.Run)
-		require.False(t, names[p.Study.Name], "%s twice", p.Study.Name)
-		names[p.Study.Name] = true
+	for _, p := range validate.Experiments() {
+		require.NotEmpty(t, p.Compares, "%s: say what it compares", p.Name)
+		require.NotEmpty(t, p.UsefulFor, "%s: say what it is good for", p.Name)
+		require.NotEmpty(t, p.Title)
+		require.NotEmpty(t, p.Asks)
+		require.NotNil(t, p.Run)
+		require.False(t, names[p.Name], "%s twice", p.Name)
+		names[p.Name] = true
 	}
 }
 
-func part(name string, r *compare.Report, err error) validate.Part {
-	return validate.Part{
-		Study:    compare.Study{Name: name, Title: "T " + name, Asks: "A?", Run: func(context.Context, compare.Job) (*compare.Report, error) { return r, err }},
-		Compared: "this and that", Carries: "what is so",
+func part(name string, r *compare.Report, err error) compare.Experiment {
+	return compare.Experiment{
+		Name: name, Title: "T " + name, Asks: "A?", Compares: "this and that", UsefulFor: "what is so",
+		Run: func(context.Context, compare.Job) (*compare.Report, error) { return r, err },
 	}
 }
 
-func run(p validate.Part) validate.Result {
+func run(p compare.Experiment) validate.Result {
 	return validate.Run(context.Background(), p, compare.Job{Short: true})
 }
 
 func TestFind(t *testing.T) {
-	parts := []validate.Part{part("a", nil, nil), part("b", nil, nil), part("c", nil, nil)}
+	parts := []compare.Experiment{part("a", nil, nil), part("b", nil, nil), part("c", nil, nil)}
 	found, err := validate.Find(parts, "c", "a")
 	require.NoError(t, err)
-	require.Equal(t, "a", found[0].Study.Name, "the order is that of the list")
+	require.Equal(t, "a", found[0].Name, "the order is that of the list")
 	require.Len(t, found, 2)
 	found, err = validate.Find(parts)
 	require.NoError(t, err)
@@ -89,7 +89,7 @@ func TestResults(t *testing.T) {
 	require.Equal(t, []string{"failed", "this and that", "0", "", "undecided", "", "No result: disk full."}, s.Rows[2])
 
 	var b bytes.Buffer
-	require.NoError(t, report.Write(&b, validate.Page(all, func(p validate.Part) string { return "run " + p.Study.Name })))
+	require.NoError(t, report.Write(&b, validate.Page(all, func(p compare.Experiment) string { return "run " + p.Name })))
 	for _, want := range []string{"2 of 3 goals are met", "T good", "T bad", "T failed", "No result: disk full.", "run failed"} {
 		require.True(t, bytes.Contains(b.Bytes(), []byte(want)), want)
 	}
@@ -106,7 +106,7 @@ func TestStopped(t *testing.T) {
 
 func TestEveryTestableClaimHasAKind(t *testing.T) {
 	for _, p := range validate.Paired() {
-		for _, c := range p.Study.Claims {
+		for _, c := range p.Claims {
 			require.Equal(t, c.NotTestable == "" && !c.Unreadable, c.Kind != "", c.Name)
 			if c.Kind == compare.Fitted {
 				require.NotEmpty(t, c.FittedInputs(), c.Name)

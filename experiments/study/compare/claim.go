@@ -2,8 +2,8 @@ package compare
 
 import "strings"
 
-// Claim is a figure that somebody published about a real system. A Study declares
-// it, the study's Report carries the measured value, and package claims compares
+// Claim is a figure that somebody published about a real system. An Experiment declares
+// it, the experiment's Report carries the measured value, and package claims compares
 // the two.
 type Claim struct {
 	Name      string // unique, for the command line: "fpw-blow-up"
@@ -11,7 +11,7 @@ type Claim struct {
 	Text      string // the claim, in one sentence
 	Source    string // where it was published
 	Setup     string // the published hardware, workload and sizes
-	Scaling   string // what the study runs instead
+	Scaling   string // what the experiment runs instead
 	Published float64
 	Unit      ClaimUnit
 	// Range, if set, is the interval that matches, and Published its midpoint.
@@ -30,7 +30,7 @@ type Claim struct {
 	// Fitted names the inputs that were fitted to published figures, or assumed because
 	// the source omits them, separated by "; ".
 	Fitted string `json:",omitempty"`
-	// Measurement, if set, is shared by the claims of a study that are not independent, such as
+	// Measurement, if set, is shared by the claims of an experiment that are not independent, such as
 	// a ratio and its two terms. A summary counts those of one Kind once, with their worst verdict.
 	Measurement string `json:",omitempty"`
 }

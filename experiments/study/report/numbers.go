@@ -70,7 +70,7 @@ func Points(title string, points []compare.Point) compare.Table {
 }
 
 // StudyPoints is Points with the value columns named after what the study compares.
-func StudyPoints(s compare.Study, title string, points []compare.Point) compare.Table {
+func StudyPoints(s compare.Experiment, title string, points []compare.Point) compare.Table {
 	t := Points(title, points)
 	switch {
 	case s.Against != "":

@@ -33,7 +33,7 @@ type Page struct {
 
 // Part is a study and what it found.
 type Part struct {
-	Study   compare.Study
+	Study   compare.Experiment
 	Report  *compare.Report // nil: nothing
 	Why     string          // why there is no report
 	Means   string          // what can be concluded from it; may be empty

@@ -56,9 +56,9 @@ func small() report.Page {
 		Title: "The engine against PostgreSQL", Lead: "The same loads on both.", Verdict: "1 of 2 goals is met.",
 		Summary: compare.Table{Title: "Summary", Header: []string{"part", "points"}, Right: []int{1}, Rows: [][]string{{"volume", "3"}, {"tears", "0"}}},
 		Parts: []report.Part{
-			{Study: compare.Study{Name: "volume", Title: "Volume of the log", Asks: "How much log does a load write?"}, Report: volume, Means: "Volumes can be trusted.", Command: "tornpage experiment volume --short"},
-			{Study: compare.Study{Name: "lengths", Title: "Lengths of records", Asks: "How long is each?"}, Report: &compare.Report{Points: points}, Command: "tornpage experiment lengths"},
-			{Study: compare.Study{Name: "tears", Title: "Torn pages", Asks: "What becomes of them?", Real: true}, Why: "stopped", Command: "tornpage experiment tears"},
+			{Study: compare.Experiment{Name: "volume", Title: "Volume of the log", Asks: "How much log does a load write?"}, Report: volume, Means: "Volumes can be trusted.", Command: "tornpage experiment volume --short"},
+			{Study: compare.Experiment{Name: "lengths", Title: "Lengths of records", Asks: "How long is each?"}, Report: &compare.Report{Points: points}, Command: "tornpage experiment lengths"},
+			{Study: compare.Experiment{Name: "tears", Title: "Torn pages", Asks: "What becomes of them?", Real: true}, Why: "stopped", Command: "tornpage experiment tears"},
 		},
 		Foot: "PostgreSQL 15.18.",
 	}
@@ -159,7 +159,7 @@ func TestSize(t *testing.T) {
 	}
 	p.Parts = nil
 	for i := range 6 {
-		p.Parts = append(p.Parts, report.Part{Study: compare.Study{Name: fmt.Sprint("study-", i)}, Report: &r})
+		p.Parts = append(p.Parts, report.Part{Study: compare.Experiment{Name: fmt.Sprint("study-", i)}, Report: &r})
 	}
 	page := write(t, p)
 	require.Less(t, len(page), report.MaxBytes, "R3")

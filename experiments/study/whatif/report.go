@@ -106,7 +106,7 @@ func (r *Result) Page(command string, top int) report.Page {
 		Verdict: fmt.Sprintf("With full_page_writes=off this workload would write %.1f%% less WAL. That is safe only on storage that cannot tear a page, and it rules out backups from a standby and the supported use of pg_rewind.",
 			100-r.percent(r.WALBytesFPWOff)),
 		Parts: []report.Part{{
-			Study:   compare.Study{Name: "whatif", Title: "Details", Asks: "Where does the WAL go, and what would reads cost without full-page images?"},
+			Study:   compare.Experiment{Name: "whatif", Title: "Details", Asks: "Where does the WAL go, and what would reads cost without full-page images?"},
 			Report:  &compare.Report{Tables: tables[1:], Charts: r.charts(), Notes: slices.Concat(r.Warnings, r.Notes())},
 			Command: command,
 		}},

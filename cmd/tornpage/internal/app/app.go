@@ -8,8 +8,8 @@ import (
 	"github.com/gofrs/flock"
 
 	"tornpage/checkers"
-	"tornpage/experiments/evidence/validate"
 	"tornpage/experiments/harness/resume"
+	"tornpage/experiments/study/compare"
 )
 
 // The exit codes; see K2 in the documentation of cmd/tornpage.
@@ -23,17 +23,17 @@ const (
 
 // App is one call of the command.
 type App struct {
-	Out, Err io.Writer
-	OutTTY   bool
-	ErrTTY   bool
-	Width    int // of the terminal, in columns; 0: there is none
-	Env      func(string) string
-	Now      func() time.Time
-	JSON     bool
-	NoColor  bool
-	CacheDir string          // the user's cache directory; "": none, as in tests
-	Studies  []validate.Part // nil: all that there are
-	Merged   *resume.Journal // set by merge: the results of all shards
+	Out, Err    io.Writer
+	OutTTY      bool
+	ErrTTY      bool
+	Width       int // of the terminal, in columns; 0: there is none
+	Env         func(string) string
+	Now         func() time.Time
+	JSON        bool
+	NoColor     bool
+	CacheDir    string               // the user's cache directory; "": none, as in tests
+	Experiments []compare.Experiment // nil: all that there are
+	Merged      *resume.Journal      // set by merge: the results of all shards
 
 	// Rename puts the name of a user's own command line in place of "tornpage" in
 	// the commands that a text suggests. It is nil in tornpage itself.

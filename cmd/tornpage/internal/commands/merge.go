@@ -59,7 +59,7 @@ func merge(a *app.App, c *cobra.Command, files []string) error {
 		return strings.HasPrefix(arg, "-") && !slices.Contains(app.ResultFlags[name], strings.TrimPrefix(flag, "--"))
 	}
 	root := New(&app.App{Out: a.Out, Err: a.Err, OutTTY: a.OutTTY, Width: a.Width,
-		Env: a.Env, Now: a.Now, Studies: a.Studies, Merged: journal})
+		Env: a.Env, Now: a.Now, Experiments: a.Experiments, Merged: journal})
 	target, _, err := root.Find(args[:1])
 	if err != nil || app.ResultFlags[name] == nil || slices.ContainsFunc(args, foreign) {
 		return app.Usage(fmt.Errorf("%s: %q is not the command of a shard", files[0], args), "run the shards again")

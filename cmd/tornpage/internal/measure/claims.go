@@ -56,11 +56,7 @@ Every verdict is a result, so the exit code is 0 unless a run fails (2).`,
 			} else if o.markdown && a.JSON {
 				return app.Usage(errors.New("--markdown and --json are two formats"), "give one of them")
 			}
-			var all []compare.Study
-			for _, p := range allExperiments(a) {
-				all = append(all, p.Study)
-			}
-			selected, err := claims.Select(all, strings.Join(args, ""))
+			selected, err := claims.Select(allExperiments(a), strings.Join(args, ""))
 			if err != nil {
 				return app.Usage(err, "try: tornpage claims")
 			}
@@ -84,35 +80,27 @@ Every verdict is a result, so the exit code is 0 unless a run fails (2).`,
 	return c
 }
 
-func runClaims(ctx context.Context, a *app.App, studies []compare.Study, o claimsOptions) error {
+func runClaims(ctx context.Context, a *app.App, selected []compare.Experiment, o claimsOptions) error {
 	defer spare(a)()
-	suite := claims.Suite{Studies: studies, Job: o.job, Sensitivity: o.sensitivity}
-	suite.Execute = func(ctx context.Context, s compare.Study, job compare.Job) (*compare.Report, error) {
-		return runWithProgress(ctx, a, s, job)
+	r := runner{a: a}
+	suite := claims.Suite{Job: o.job, Sensitivity: o.sensitivity}
+	for _, e := range selected {
+		suite.Experiments = append(suite.Experiments, r.supervise(e))
 	}
+
 	if o.shard.Count > 0 {
 		return a.FinishShard(o.shard, o.job.Journal, suite.RunShard(ctx, o.shard.Shard))
 	}
 	found, err := suite.Run(ctx)
 	err = errors.Join(err, o.job.Journal.Close(), showClaims(a, found, o.markdown))
 	if o.html != "" && len(found) > 0 {
-		flags := StudyFlags{short: o.job.Short, seed: o.job.Seed}
+		flags := StudyFlags{job: o.job}
 		err = errors.Join(err, outfile.Write(o.html, func(w io.Writer) error { return report.Write(w, found.Page(flags.common())) }))
 	}
 	if err != nil {
 		return app.Unknown(err, "with --resume FILE, a second run continues where the first one stopped")
 	}
 	return nil
-}
-
-func runWithProgress(ctx context.Context, a *app.App, s compare.Study, job compare.Job) (*compare.Report, error) {
-	bar := &casesBar{a: a, what: s.Name}
-	if job.Costs != nil {
-		bar.what += ", sensitivity: " + job.Costs.String()
-	}
-	defer bar.close()
-	job.Planned, job.Done = bar.planned, bar.ended
-	return app.Interruptible(ctx, func() (*compare.Report, error) { return s.Run(ctx, job) })
 }
 
 // ClaimJSON is one claim in --json. Measured, Low and High are null if it is not testable.

@@ -9,25 +9,24 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/evidence/measured"
 	"tornpage/experiments/evidence/validate"
+	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/report"
 )
 
 // StudyFlags are the flags of experiment and of validate.
 type StudyFlags struct {
-	short    bool
-	seed     uint64
-	only     []string
-	set      []string
-	resume   string // a file; of validate, a directory
-	csv      string
-	html     string
-	dir, out string // of host-disk
-	walDir   string // of host-disk
+	job    compare.Job // --short and --seed; for host-disk, --dir and --wal-dir
+	only   []string    // cases; for validate, experiments
+	set    []string
+	resume string // a file; of validate, a directory
+	csv    string
+	html   string
+	out    string // of host-disk
 }
 
 func (f *StudyFlags) add(c *cobra.Command) {
-	c.Flags().BoolVar(&f.short, "short", false, "run fewer cases against the same goals")
-	c.Flags().Uint64Var(&f.seed, "seed", 1, "random seed")
+	c.Flags().BoolVar(&f.job.Short, "short", false, "run fewer cases against the same goals")
+	c.Flags().Uint64Var(&f.job.Seed, "seed", 1, "random seed")
 	c.Flags().StringVar(&f.csv, "csv", "", "write every data point to `FILE`")
 	c.Flags().StringVar(&f.html, "html", "", "write an offline HTML report with charts to `FILE`")
 }
@@ -64,10 +63,10 @@ workload, hardware and faults. Without NAME, lists the experiments.
 			if err != nil {
 				return app.Usage(err, "try: tornpage experiment")
 			}
-			if (f.dir != "" || f.walDir != "" || f.out != "") && !found[0].Study.Real {
+			if (f.job.Dir != "" || f.job.WALDir != "" || f.out != "") && !found[0].Real {
 				return app.Usage(fmt.Errorf("--dir and --out do not apply to %s, nor does --wal-dir", args[0]), "try: tornpage experiment host-disk --out hardware.conf")
 			}
-			if s := &found[0].Study; len(f.set) > 0 {
+			if s := &found[0]; len(f.set) > 0 {
 				if s.Configure == nil {
 					return app.Usage(fmt.Errorf("experiment %s has no settings", s.Name), "to vary settings, see: tornpage study --help")
 				}
@@ -80,8 +79,8 @@ workload, hardware and faults. Without NAME, lists the experiments.
 	}
 	f.add(c)
 	c.Flags().StringArrayVar(&f.set, "set", nil, "`KEY=VALUE`: a parameter of lazy-restore; for rig, results=FILE or predict=CASE; repeatable")
-	c.Flags().StringVar(&f.dir, "dir", "", "host-disk: measure the disk that holds `DIR` (default: the directory for temporary files)")
-	c.Flags().StringVar(&f.walDir, "wal-dir", "", "host-disk: the WAL is in `DIR` (default: pg_wal in --dir if it exists, else --dir)")
+	c.Flags().StringVar(&f.job.Dir, "dir", "", "host-disk: measure the disk that holds `DIR` (default: the directory for temporary files)")
+	c.Flags().StringVar(&f.job.WALDir, "wal-dir", "", "host-disk: the WAL is in `DIR` (default: pg_wal in --dir if it exists, else --dir)")
 	c.Flags().StringVar(&f.out, "out", "", "host-disk: write the disk's settings to `FILE`, for tornpage study --config")
 	c.Flags().StringArrayVar(&f.only, "only", nil, "run only cases whose name contains `TEXT`; repeatable")
 	c.Flags().StringVar(&f.resume, "resume", "", "save progress to `FILE` and resume from it")
@@ -102,11 +101,11 @@ the simulator can therefore answer.
   tornpage validate --only torn-page --only recovery`,
 		Args: app.Exactly(0, "no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			parts, err := validate.Find(validationParts(a), f.only...)
+			selected, err := validate.Find(experimentsOf(a, validate.Experiments()), f.only...)
 			if err != nil {
 				return app.Usage(err, "try: tornpage experiment")
 			}
-			return runValidation(c.Context(), a, parts, &f)
+			return runValidation(c.Context(), a, selected, &f)
 		},
 	}
 	f.add(c)
@@ -115,28 +114,24 @@ the simulator can therefore answer.
 	return c
 }
 
-// allExperiments are all of them: parts, and those that hold storages against each
-// other.
-func allExperiments(a *app.App) []validate.Part {
-	if a.Studies != nil {
-		return a.Studies
+// experimentsOf returns the list, unless a test has supplied its own.
+func experimentsOf(a *app.App, list []compare.Experiment) []compare.Experiment {
+	if a.Experiments != nil {
+		return a.Experiments
 	}
-	return append(validate.Parts(), validate.Paired()...)
+	return list
 }
 
-// validationParts are the experiments of validate; a test has its own.
-func validationParts(a *app.App) []validate.Part {
-	if a.Studies != nil {
-		return a.Studies
-	}
-	return validate.Parts()
+// allExperiments returns the comparisons with a real server and those between storage designs.
+func allExperiments(a *app.App) []compare.Experiment {
+	return experimentsOf(a, append(validate.Experiments(), validate.Paired()...))
 }
 
 func listStudies(a *app.App) error {
 	if a.JSON {
 		all := []studyJSON{}
 		for _, p := range allExperiments(a) {
-			all = append(all, studyJSON{Name: p.Study.Name, Title: p.Study.Title, Question: p.Study.Asks, Real: p.Study.Real})
+			all = append(all, studyJSON{Name: p.Name, Title: p.Title, Question: p.Asks, Real: p.Real})
 		}
 		return a.PrintJSON(struct {
 			Experiments []studyJSON `json:"experiments"`
@@ -144,20 +139,20 @@ func listStudies(a *app.App) error {
 	}
 	t := app.NewTable("experiment", "title", "question")
 	for _, p := range allExperiments(a) {
-		t.AppendRow([]any{a.Paint(app.Green, p.Study.Name), p.Study.Title, report.Fold(p.Study.Asks, app.WrapAt)})
+		t.AppendRow([]any{a.Paint(app.Green, p.Name), p.Title, report.Fold(p.Asks, app.WrapAt)})
 	}
 	a.Print(t)
 	a.Next("tornpage validate --short")
 	return nil
 }
 
-// again is the command line that makes a part's report again. Files are not
+// again is the command line that makes an experiment's report again. Files are not
 // part of it.
-func (f *StudyFlags) again(p validate.Part) string {
+func (f *StudyFlags) again(p compare.Experiment) string {
 	var b strings.Builder
-	b.WriteString("tornpage experiment " + p.Study.Name + f.common())
+	b.WriteString("tornpage experiment " + p.Name + f.common())
 	for _, o := range f.only {
-		if o != p.Study.Name { // of validate they are names
+		if o != p.Name { // of validate they are names
 			b.WriteString(" --only " + app.Quote(o))
 		}
 	}
@@ -168,20 +163,20 @@ func (f *StudyFlags) again(p validate.Part) string {
 // measured.
 func (f *StudyFlags) common() string {
 	s := ""
-	if f.short {
+	if f.job.Short {
 		s += " --short"
 	}
 	for _, setting := range f.set {
 		s += " --set " + app.Quote(setting)
 	}
-	if f.dir != "" {
-		s += " --dir " + app.Quote(f.dir)
+	if f.job.Dir != "" {
+		s += " --dir " + app.Quote(f.job.Dir)
 	}
-	if f.walDir != "" {
-		s += " --wal-dir " + app.Quote(f.walDir)
+	if f.job.WALDir != "" {
+		s += " --wal-dir " + app.Quote(f.job.WALDir)
 	}
-	if f.seed != 1 {
-		s += fmt.Sprintf(" --seed %d", f.seed)
+	if f.job.Seed != 1 {
+		s += fmt.Sprintf(" --seed %d", f.job.Seed)
 	}
 	return s
 }

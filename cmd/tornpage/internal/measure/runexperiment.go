@@ -7,9 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"strconv"
-	"sync"
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/evidence/validate"
@@ -18,56 +16,60 @@ import (
 	"tornpage/internal/outfile"
 )
 
-// runExperiment runs one part and shows what it found.
-func runExperiment(ctx context.Context, a *app.App, p validate.Part, f *StudyFlags) error {
+// runExperiment runs one experiment and shows what it found.
+func runExperiment(ctx context.Context, a *app.App, e compare.Experiment, f *StudyFlags) error {
 	defer spare(a)()
-	r, done, err := runPart(ctx, a, p, f, f.resume, f.only)
+	r := runner{a: a}
+	f.job.Only = f.only
+	result, err := r.measure(ctx, e, f, f.resume)
 	if err != nil {
 		return err
 	}
-	if r.Err != nil {
+	if result.Err != nil {
 		if ctx.Err() != nil {
-			return stopped(f.again(p)+f.files(), f.resume, done)
+			return r.interrupted(f.again(e), f)
 		}
-		return app.Unknown(fmt.Errorf("%s: %w", p.Study.Name, r.Err), "to retry: "+f.again(p)+f.files())
+		return app.Unknown(fmt.Errorf("%s: %w", e.Name, result.Err), "to retry: "+f.again(e)+f.files())
 	}
-	all := []validate.Result{r}
+
+	all := []validate.Result{result}
 	if err := writeResults(all, f); err != nil {
 		return err
 	}
-	if err := showStudy(a, r, f); err != nil {
+	if err := showStudy(a, result, f); err != nil {
 		return err
 	}
 	return judged(a, all, f)
 }
 
-// runValidation runs parts and shows what they found together. A part that fails
+// runValidation runs experiments and shows what they found together. One that fails
 // does not keep others from their turn.
-func runValidation(ctx context.Context, a *app.App, parts []validate.Part, f *StudyFlags) error {
+func runValidation(ctx context.Context, a *app.App, selected []compare.Experiment, f *StudyFlags) error {
 	if f.resume != "" {
 		if err := os.MkdirAll(f.resume, 0o755); err != nil {
 			return app.Unknown(err, "choose another directory with --resume")
 		}
 	}
+
 	defer spare(a)()
+	r := runner{a: a}
 	var all []validate.Result
-	cases := 0
-	for _, p := range parts {
+	for _, e := range selected {
 		if ctx.Err() != nil {
-			all = append(all, validate.Result{Part: p, Err: validate.ErrNotRun})
+			all = append(all, validate.Result{Experiment: e, Err: validate.ErrNotRun})
 			continue
 		}
 		file := ""
 		if f.resume != "" {
-			file = filepath.Join(f.resume, p.Study.Name+".journal")
+			file = filepath.Join(f.resume, e.Name+".journal")
 		}
-		r, done, err := runPart(ctx, a, p, f, file, nil)
+		result, err := r.measure(ctx, e, f, file)
 		if err != nil {
 			return err
 		}
-		all = append(all, r)
-		cases += done
+		all = append(all, result)
 	}
+
 	if ctx.Err() == nil {
 		if err := writeResults(all, f); err != nil {
 			return err
@@ -77,7 +79,7 @@ func runValidation(ctx context.Context, a *app.App, parts []validate.Part, f *St
 		return err
 	}
 	if ctx.Err() != nil {
-		e := stopped("tornpage validate"+f.common()+f.named()+f.files(), f.resume, cases)
+		e := r.interrupted("tornpage validate"+f.common()+f.named(), f)
 		if validate.Together(all) == validate.Missed {
 			e.Code = app.ExitViolation
 		}
@@ -105,7 +107,7 @@ func judged(a *app.App, all []validate.Result, f *StudyFlags) error {
 	case f.html != "":
 		a.Next("open %s", app.QuoteFile(f.html))
 	case len(all) == 1:
-		a.Next("%s --html %s.html", f.again(all[0].Part), all[0].Study.Name)
+		a.Next("%s --html %s.html", f.again(all[0].Experiment), all[0].Name)
 	default:
 		a.Next("tornpage validate%s%s --html validate.html", f.common(), f.named())
 	}
@@ -116,83 +118,6 @@ func judged(a *app.App, all []validate.Result, f *StudyFlags) error {
 		return app.Ended(app.ExitViolation)
 	}
 	return app.Ended(app.ExitUnknown)
-}
-
-// stopped says how to go on.
-func stopped(again, resume string, done int) *app.ExitError {
-	err := fmt.Errorf("interrupted after %s", app.Plural(done, "case"))
-	if resume == "" {
-		return app.Unknown(err, "progress was not saved; add --resume to make the run resumable: "+again)
-	}
-	return app.Unknown(err, "progress was saved; continue with: "+again)
-}
-
-// runPart runs one part with its journal and progress bar. done counts the cases
-// that have ended; err is about the journal.
-func runPart(ctx context.Context, a *app.App, p validate.Part, f *StudyFlags, resume string, only []string) (r validate.Result, done int, err error) {
-	job := compare.Job{Short: f.short, Seed: f.seed, Only: only, Dir: f.dir, WALDir: f.walDir}
-	if job.Journal, err = app.OpenJournal(resume, fmt.Sprintf("experiment %s, seed %d, short %t, settings %q", p.Study.Name, f.seed, f.short, f.set)); err != nil {
-		return r, 0, err
-	}
-	bar := &casesBar{a: a, what: p.Study.Name}
-	job.Planned, job.Done = bar.planned, bar.ended
-	r, err = app.Interruptible(ctx, func() (validate.Result, error) { return validate.Run(ctx, p, job), nil })
-	if err != nil {
-		r = validate.Result{Part: p, Err: ctx.Err()}
-	}
-	done = bar.close()
-	if err := job.Journal.Close(); err != nil && r.Err == nil {
-		a.Warn("%s is not complete: %v", resume, err)
-	}
-	return r, done, nil
-}
-
-// casesBar is the progress of one part. Cases may end in several goroutines.
-type casesBar struct {
-	a    *app.App
-	what string
-
-	mu    sync.Mutex
-	n     int
-	step  func()
-	clear func()
-}
-
-func (b *casesBar) planned(cases int) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.step == nil && cases > 0 {
-		b.step, b.clear = b.a.Progress(uint64(cases), b.what)
-	}
-}
-
-func (b *casesBar) ended(string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.n++
-	if b.step != nil {
-		b.step()
-	}
-}
-
-func (b *casesBar) close() (finished int) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.clear != nil {
-		b.clear()
-	}
-	return b.n
-}
-
-// spare makes the collector run early: data of a real server's size
-// would otherwise be kept five times over. restore ends that.
-func spare(a *app.App) (restore func()) {
-	const percent = 40 // most of the heap is pages without pointers, which are cheap to mark
-	if a.Env("GOGC") != "" {
-		return func() {}
-	}
-	old := debug.SetGCPercent(percent)
-	return func() { debug.SetGCPercent(old) }
 }
 
 // writeResults writes the files that were asked for.
@@ -228,7 +153,7 @@ func writePoints(w io.Writer, all []validate.Result) error {
 			continue
 		}
 		for _, p := range r.Report.Points {
-			if err := c.Write([]string{r.Study.Name, p.Group, p.Case, p.What, number(p.There), number(p.Here), number(p.Ratio())}); err != nil {
+			if err := c.Write([]string{r.Name, p.Group, p.Case, p.What, number(p.There), number(p.Here), number(p.Ratio())}); err != nil {
 				return err
 			}
 		}

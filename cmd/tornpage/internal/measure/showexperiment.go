@@ -18,31 +18,31 @@ const (
 	mostWorst = 8 // points
 )
 
-// showStudy prints one part.
+// showStudy prints one experiment.
 func showStudy(a *app.App, r validate.Result, f *StudyFlags) error {
 	if a.JSON {
 		return a.PrintJSON(JsonOfStudy(r, f))
 	}
 	form := ""
-	if f.short {
+	if f.job.Short {
 		form = " (short form)"
 	}
-	if r.Study.Real {
+	if r.Real {
 		form += "; it also measures this machine, so figures vary between runs"
 	}
-	fmt.Fprintf(a.Out, "%s: %s%s\n%s\n\n", r.Study.Name, r.Study.Title, form, report.Fold(r.Study.Asks, app.WrapAt))
+	fmt.Fprintf(a.Out, "%s: %s%s\n%s\n\n", r.Name, r.Title, form, report.Fold(r.Asks, app.WrapAt))
 	printGoals(a, r.Report.Goals)
 	for _, t := range r.Report.Tables {
 		a.PrintTable(t)
 	}
-	if far := report.Farthest(r.Report.Points, mostWorst); len(far) > 0 && r.Study.Against == "" {
-		a.PrintTable(report.StudyPoints(r.Study, "Largest differences from the reference", far))
+	if far := report.Farthest(r.Report.Points, mostWorst); len(far) > 0 && r.Against == "" {
+		a.PrintTable(report.StudyPoints(r.Experiment, "Largest differences from the reference", far))
 	}
 	printNotes(a, r)
-	if r.Study.Against == "" {
+	if r.Against == "" {
 		fmt.Fprintf(a.Out, "%s compared with the reference: %s\n", app.Plural(len(r.Report.Points), "point"), within(r.Report.Points))
 	}
-	fmt.Fprintln(a.Out, painted(a, validate.Together([]validate.Result{r}), r.Means()))
+	fmt.Fprintln(a.Out, painted(a, r.Outcome(), r.Means()))
 	return nil
 }
 
@@ -84,7 +84,7 @@ func printNotes(a *app.App, r validate.Result) {
 	}
 }
 
-// showValidate prints what all parts found.
+// showValidate prints what all experiments found.
 func showValidate(a *app.App, all []validate.Result, f *StudyFlags) error {
 	if a.JSON {
 		j := validateJSON{Server: measured.ServerName, Result: validate.Together(all).String(), Verdict: validate.Verdict(all), Parts: []studyJSON{}}
@@ -101,7 +101,7 @@ func showValidate(a *app.App, all []validate.Result, f *StudyFlags) error {
 	a.Print(t)
 	fmt.Fprintln(a.Out)
 	for _, r := range all {
-		fmt.Fprintf(a.Out, "%s: %s\n  %s\n\n", r.Study.Name, r.Study.Title, app.Indent(painted(a, r.Outcome(), r.Means()), 2))
+		fmt.Fprintf(a.Out, "%s: %s\n  %s\n\n", r.Name, r.Title, app.Indent(painted(a, r.Outcome(), r.Means()), 2))
 		if r.Report != nil {
 			printGoals(a, r.Report.Goals)
 			printNotes(a, r)
@@ -182,8 +182,8 @@ func (n jsonNumber) MarshalJSON() ([]byte, error) {
 }
 
 func JsonOfStudy(r validate.Result, f *StudyFlags) studyJSON {
-	j := studyJSON{Name: r.Study.Name, Title: r.Study.Title, Question: r.Study.Asks, Real: r.Study.Real,
-		Result: r.Outcome().String(), Means: r.Means(), Command: f.again(r.Part)}
+	j := studyJSON{Name: r.Name, Title: r.Title, Question: r.Asks, Real: r.Real,
+		Result: r.Outcome().String(), Means: r.Means(), Command: f.again(r.Experiment)}
 	if r.Report == nil {
 		j.Error = r.Err.Error()
 		return j

@@ -106,7 +106,7 @@ func LoadPage(l *dbrun.Load, f *LoadFlags) report.Page {
 		Lead:    fmt.Sprintf("Where the sessions and background tasks of process %s spent their time. Idle tasks are not counted.", l.Process),
 		Verdict: verdict, Good: good,
 		Parts: []report.Part{{
-			Study: compare.Study{Name: "load", Title: "Average active sessions by wait event and statement",
+			Study: compare.Experiment{Name: "load", Title: "Average active sessions by wait event and statement",
 				Asks: "A session that runs or waits for a whole interval counts as 1. The horizontal dashed line is the number of cores. Vertical lines and shading mark faults."},
 			Report: r, Command: f.again + " --load --html load.html",
 		}},

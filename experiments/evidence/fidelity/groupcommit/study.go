@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"tornpage/experiments/evidence/measured"
 	"tornpage/experiments/evidence/server"
@@ -12,13 +11,15 @@ import (
 	"tornpage/experiments/study/compare"
 )
 
-// Study is the comparison.
-func Study() compare.Study {
-	return compare.Study{
-		Name:  "group-commit",
-		Title: "Group commit",
-		Asks:  "How do commits per WAL flush and commit latency change with the number of clients?",
-		Run:   run,
+// Experiment is the comparison.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
+		Name:      "group-commit",
+		Title:     "Group commit",
+		Asks:      "How do commits per WAL flush and commit latency change with the number of clients?",
+		Compares:  "commits per flush, throughput and latency by number of clients",
+		UsefulFor: "how commits share flushes as clients are added, and relative latencies",
+		Run:       run,
 	}
 }
 
@@ -89,7 +90,7 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	}
 	var todo []kase
 	for _, k := range cases() {
-		if wanted(job.Only, k.group()+" "+k.name()) {
+		if job.Selects(k.group() + " " + k.name()) {
 			todo = append(todo, k)
 		}
 	}
@@ -117,10 +118,6 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	}
 	conclude(rep)
 	return rep, nil
-}
-
-func wanted(only []string, name string) bool {
-	return len(only) == 0 || slices.ContainsFunc(only, func(s string) bool { return strings.Contains(name, s) })
 }
 
 // points compares one case. A flush without a commit that waits for it is

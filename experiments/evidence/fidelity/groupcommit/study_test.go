@@ -17,7 +17,7 @@ func TestStudy(t *testing.T) {
 	var told []string
 	job.Planned = func(n int) { require.Equal(t, 4, n) }
 	job.Done = func(name string) { told = append(told, name) }
-	rep, err := Study().Run(context.Background(), job)
+	rep, err := Experiment().Run(context.Background(), job)
 	require.NoError(t, err)
 	require.Len(t, told, 4)
 	require.Len(t, rep.Points, 4*(2+len(latencyNames)))
@@ -33,7 +33,7 @@ func TestStudy(t *testing.T) {
 	require.Equal(t, 1.0, rep.Points[0].Here, "one client, one commit a flush")
 
 	job = compare.Job{Short: true, Seed: 1, Only: []string{"=on 4 clients"}}
-	again, err := Study().Run(context.Background(), job)
+	again, err := Experiment().Run(context.Background(), job)
 	require.NoError(t, err)
 	require.Equal(t, rep.Points[2+len(latencyNames):2*(2+len(latencyNames))], again.Points)
 }
@@ -41,7 +41,7 @@ func TestStudy(t *testing.T) {
 func TestCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	_, err := Study().Run(ctx, compare.Job{Short: true})
+	_, err := Experiment().Run(ctx, compare.Job{Short: true})
 	require.ErrorIs(t, err, context.Canceled)
 }
 

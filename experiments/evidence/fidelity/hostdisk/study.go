@@ -11,14 +11,16 @@ import (
 	"tornpage/experiments/study/compare"
 )
 
-// Study is the comparison.
-func Study() compare.Study {
-	return compare.Study{
-		Name:  "host-disk",
-		Title: "Simulated and real disk",
-		Asks:  "How close is commit latency on a simulated disk to this machine's disk, which it was fitted to?",
-		Real:  true,
-		Run:   study,
+// Experiment is the comparison.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
+		Name:      "host-disk",
+		Title:     "Simulated and real disk",
+		Asks:      "How close is commit latency on a simulated disk to this machine's disk, which it was fitted to?",
+		Compares:  "commit latency on this machine's disk and on a simulated disk fitted to it",
+		UsefulFor: "how closely a simulated disk matches a real one at each percentile",
+		Real:      true,
+		Run:       study,
 	}
 }
 

@@ -19,7 +19,7 @@ func TestStudy(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
 	var told []string
-	rep, err := Study().Run(context.Background(), compare.Job{Short: true, Seed: 1, Done: func(name string) { told = append(told, name) }})
+	rep, err := Experiment().Run(context.Background(), compare.Job{Short: true, Seed: 1, Done: func(name string) { told = append(told, name) }})
 	require.NoError(t, err)
 	require.Equal(t, []string{"this machine", "simulated"}, told)
 	left, err := filepath.Glob(filepath.Join(dir, "*"))
@@ -44,6 +44,6 @@ func TestStudy(t *testing.T) {
 
 func TestCannotWrite(t *testing.T) {
 	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "missing"))
-	_, err := Study().Run(context.Background(), compare.Job{Short: true})
+	_, err := Experiment().Run(context.Background(), compare.Job{Short: true})
 	require.ErrorIs(t, err, os.ErrNotExist)
 }

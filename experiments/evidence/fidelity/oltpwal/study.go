@@ -23,9 +23,9 @@ const (
 	walBytes  = "WAL bytes per transaction"
 )
 
-// Study returns the comparison.
-func Study() compare.Study {
-	return compare.Study{
+// Experiment returns the comparison.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
 		Name: studyName, Title: "WAL volume of TPC-C and sysbench", Run: compareWAL,
 		Asks:      "How much WAL does a TPC-C or sysbench transaction write, by checkpoint distance and with full-page writes on and off?",
 		Compares:  "WAL bytes, records and page images per TPC-C and sysbench transaction, by checkpoint distance and full-page writes",
@@ -76,7 +76,7 @@ func chooseTrials(job compare.Job) (trials []trial, err error) {
 			continue
 		}
 		available = append(available, t.label())
-		if len(job.Only) == 0 || slices.ContainsFunc(job.Only, func(s string) bool { return strings.Contains(t.label(), s) }) {
+		if job.Selects(t.label()) {
 			trials = append(trials, t)
 		}
 	}

@@ -49,9 +49,9 @@ var (
 	}
 )
 
-// Study returns the comparison.
-func Study() compare.Study {
-	return compare.Study{
+// Experiment returns the comparison.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
 		Name: studyName, Title: "Throughput on a fast real disk", Run: run,
 		Asks:      "Do studies predict the throughput and latency of a server that is not limited by its disk?",
 		Compares:  "throughput, p99 latency and WAL bytes of TPC-B with one and eight clients on two cores",

@@ -4,19 +4,20 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"tornpage/experiments/evidence/server"
 	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 )
 
-// Study is the comparison.
-func Study() compare.Study {
-	return compare.Study{
-		Name:  "recovery",
-		Title: "Crash recovery",
-		Asks:  "How long does redo take after a crash, and does it depend on records and pages or on WAL bytes?",
+// Experiment is the comparison.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
+		Name:      "recovery",
+		Title:     "Crash recovery",
+		Asks:      "How long does redo take after a crash, and does it depend on records and pages or on WAL bytes?",
+		Compares:  "records and bytes replayed after a crash, and redo time with a cold and a warm cache",
+		UsefulFor: "how recovery time depends on WAL length, full-page images and cache state",
 		Run: func(ctx context.Context, job compare.Job) (*compare.Report, error) {
 			if job.Short {
 				return run(ctx, job, quick(3_000, 15_000))
@@ -46,7 +47,7 @@ func run(ctx context.Context, job compare.Job, of []series) (*compare.Report, er
 	cases := 0
 	for i := range of {
 		s := &of[i]
-		s.cases = slices.DeleteFunc(s.cases, func(k kase) bool { return !wanted(job.Only, s.group()+" "+k.name()) })
+		s.cases = slices.DeleteFunc(s.cases, func(k kase) bool { return !job.Selects(s.group() + " " + k.name()) })
 		cases += len(s.cases)
 	}
 	job.Plan(cases)
@@ -60,10 +61,6 @@ func run(ctx context.Context, job compare.Job, of []series) (*compare.Report, er
 		results = append(results, got...)
 	}
 	return report(job.Short, results), nil
-}
-
-func wanted(only []string, name string) bool {
-	return len(only) == 0 || slices.ContainsFunc(only, func(s string) bool { return strings.Contains(name, s) })
 }
 
 // runner keeps data sets from one series to the next.

@@ -100,9 +100,9 @@ func TestAgain(t *testing.T) {
 func TestCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	_, err := Study().Run(ctx, compare.Job{Short: true})
+	_, err := Experiment().Run(ctx, compare.Job{Short: true})
 	require.ErrorIs(t, err, context.Canceled)
-	rep, err := Study().Run(context.Background(), compare.Job{Short: true, Only: []string{"no such case"}})
+	rep, err := Experiment().Run(context.Background(), compare.Job{Short: true, Only: []string{"no such case"}})
 	require.NoError(t, err)
 	require.Empty(t, rep.Points)
 	require.False(t, rep.Goals[1].Met)

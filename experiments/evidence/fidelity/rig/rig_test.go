@@ -48,7 +48,7 @@ func TestBadResultsAreRefused(t *testing.T) {
 	} {
 		require.ErrorContains(t, new(setups).addResults("f", text), want)
 	}
-	_, err := Study().Configure([]string{"result=f"})
+	_, err := Experiment().Configure([]string{"result=f"})
 	require.ErrorContains(t, err, "use results=FILE")
 }
 
@@ -107,14 +107,14 @@ func TestUsersCasesAreSimulated(t *testing.T) {
 	const small = "workload=sysbench rows=2000 seconds=1 "
 	file := filepath.Join(t.TempDir(), "results.jsonl")
 	require.NoError(t, os.WriteFile(file, []byte(`{"case": "`+small+`", "txn_per_s": 1e6, "p99_ms": 5}`), 0o600))
-	configured, err := Study().Configure([]string{"results=" + file, "predict=" + small + "wal_compression=zstd"})
+	configured, err := Experiment().Configure([]string{"results=" + file, "predict=" + small + "wal_compression=zstd"})
 	require.NoError(t, err)
 	r, err := configured.Run(t.Context(), compare.Job{Seed: 1})
 	require.NoError(t, err)
 	require.False(t, r.Goals[0].Met)
 	require.Regexp(t, `^- / [1-9]`, r.Tables[1].Rows[1][1])
 
-	configured, err = Study().Configure([]string{"predict=" + small + "wal_writer_flush_after=0"})
+	configured, err = Experiment().Configure([]string{"predict=" + small + "wal_writer_flush_after=0"})
 	require.NoError(t, err)
 	_, err = configured.Run(t.Context(), compare.Job{Seed: 1})
 	require.ErrorContains(t, err, "wal_writer_flush_after", "a parameter that is not modelled must not be ignored")

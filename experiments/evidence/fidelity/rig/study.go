@@ -23,11 +23,11 @@ import (
 
 const studyName = "rig"
 
-// Study returns the comparison with the recorded results.
-func Study() compare.Study { return newStudy(nil) }
+// Experiment returns the comparison with the recorded results.
+func Experiment() compare.Experiment { return newExperiment(nil) }
 
-func newStudy(sources []string) compare.Study {
-	return compare.Study{
+func newExperiment(sources []string) compare.Experiment {
+	return compare.Experiment{
 		Name: studyName, Title: "Real servers on emulated disks and links",
 		Asks: "Do studies predict a real server's throughput and latency with shared or separate disks, " +
 			"WAL compression, a standby or a double-write buffer?",
@@ -43,9 +43,9 @@ func newStudy(sources []string) compare.Study {
 			}
 			return all.report(job.Short, len(sources) == 0), nil
 		},
-		Configure: func(settings []string) (compare.Study, error) {
+		Configure: func(settings []string) (compare.Experiment, error) {
 			_, err := readSetups(settings)
-			return newStudy(settings), err
+			return newExperiment(settings), err
 		},
 	}
 }

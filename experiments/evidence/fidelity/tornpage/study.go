@@ -6,7 +6,6 @@ import (
 	"hash/fnv"
 	"math/rand/v2"
 	"slices"
-	"strings"
 
 	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
@@ -15,13 +14,15 @@ import (
 // name is the study's on the command line.
 const name = "torn-page"
 
-// Study holds torn pages against the real server's trials.
-func Study() compare.Study {
-	return compare.Study{
-		Name:  name,
-		Title: "Torn pages",
-		Asks:  "What happens when a crash persists only part of a page, with and without checksums and full-page writes?",
-		Run:   run,
+// Experiment holds torn pages against the real server's trials.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
+		Name:      name,
+		Title:     "Torn pages",
+		Asks:      "What happens when a crash persists only part of a page, with and without checksums and full-page writes?",
+		Compares:  "outcome of one torn page: repaired, startup failure, read error or silent corruption",
+		UsefulFor: "when torn pages are repaired, detected or missed, with and without full-page writes and checksums",
+		Run:       run,
 	}
 }
 
@@ -74,14 +75,10 @@ func settings() (all []setting) {
 	return all
 }
 
-func wanted(s setting, only []string) bool {
-	return len(only) == 0 || slices.ContainsFunc(only, func(text string) bool { return strings.Contains(s.String(), text) })
-}
-
 func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	var cases []setting
 	for _, s := range settings() {
-		if wanted(s, job.Only) {
+		if job.Selects(s.String()) {
 			cases = append(cases, s)
 		}
 	}

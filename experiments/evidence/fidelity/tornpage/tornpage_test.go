@@ -216,7 +216,7 @@ func TestMeasured(t *testing.T) {
 func TestShort(t *testing.T) {
 	testtier.FullOnly(t)
 	planned, done := 0, 0
-	r, err := Study().Run(context.Background(), compare.Job{Short: true, Seed: 1,
+	r, err := Experiment().Run(context.Background(), compare.Job{Short: true, Seed: 1,
 		Planned: func(n int) { planned = n }, Done: func(string) { done++ }})
 	require.NoError(t, err)
 	require.Equal(t, 28, planned)
@@ -253,7 +253,7 @@ func TestShort(t *testing.T) {
 func TestSameSeedSameReport(t *testing.T) {
 	const only = "insert, checksums off, full-page writes off"
 	once := func(seed uint64, j *resume.Journal) *compare.Report {
-		r, err := Study().Run(context.Background(), compare.Job{Short: true, Seed: seed, Only: []string{only}, Journal: j})
+		r, err := Experiment().Run(context.Background(), compare.Job{Short: true, Seed: seed, Only: []string{only}, Journal: j})
 		require.NoError(t, err)
 		return r
 	}
@@ -279,6 +279,6 @@ func TestSameSeedSameReport(t *testing.T) {
 func TestCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	_, err := Study().Run(ctx, compare.Job{Short: true})
+	_, err := Experiment().Run(ctx, compare.Job{Short: true})
 	require.ErrorIs(t, err, context.Canceled)
 }

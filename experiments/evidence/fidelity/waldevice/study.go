@@ -27,9 +27,9 @@ const (
 	latency    = "p99 latency, ms"
 )
 
-// Study returns the comparison.
-func Study() compare.Study {
-	return compare.Study{
+// Experiment returns the comparison.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
 		Name: studyName, Title: "Throughput on a slow WAL device", Run: run,
 		Asks:      "How much throughput does turning full-page writes off gain on a WAL device with a given fsync latency and bandwidth?",
 		Compares:  "throughput, p99 latency and WAL bytes of TPC-B and sysbench with full-page writes on and off, by WAL device and clients",

@@ -2,20 +2,21 @@ package walrecords
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/study/compare"
 )
 
-// Study compares the engine's log records with a real server's.
-func Study() compare.Study {
-	return compare.Study{
-		Name:  "wal-records",
-		Title: "WAL records of single operations",
-		Asks:  "Does each operation write the same WAL records as PostgreSQL, with the same lengths, images and holes?",
-		Run:   run,
+// Experiment compares the engine's log records with a real server's.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
+		Name:      "wal-records",
+		Title:     "WAL records of single operations",
+		Asks:      "Does each operation write the same WAL records as PostgreSQL, with the same lengths, images and holes?",
+		Compares:  "type, length and full-page image of each WAL record of single statements",
+		UsefulFor: "exactly what a statement writes to WAL",
+		Run:       run,
 	}
 }
 
@@ -42,17 +43,13 @@ func jobs(j compare.Job) []job {
 	for _, set := range []settings{{false, "off"}, {true, "off"}, {false, "pglz"}, {true, "pglz"}} {
 		for _, sc := range scripts() {
 			x := job{sc, set}
-			if j.Short && !sc.short || set.Compression != "off" && !sc.images || !wanted(j.Only, x.title()) {
+			if j.Short && !sc.short || set.Compression != "off" && !sc.images || !j.Selects(x.title()) {
 				continue
 			}
 			all = append(all, x)
 		}
 	}
 	return all
-}
-
-func wanted(only []string, name string) bool {
-	return len(only) == 0 || slices.ContainsFunc(only, func(s string) bool { return strings.Contains(name, s) })
 }
 
 func run(ctx context.Context, j compare.Job) (*compare.Report, error) {

@@ -16,7 +16,7 @@ import (
 
 func study(t *testing.T, j compare.Job) *compare.Report {
 	j.Seed = 1
-	r, err := walrecords.Study().Run(context.Background(), j)
+	r, err := walrecords.Experiment().Run(context.Background(), j)
 	require.NoError(t, err)
 	return r
 }
@@ -80,7 +80,7 @@ func TestStopped(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	planned := 0
-	_, err := walrecords.Study().Run(ctx, compare.Job{Planned: func(n int) { planned = n }})
+	_, err := walrecords.Experiment().Run(ctx, compare.Job{Planned: func(n int) { planned = n }})
 	require.ErrorIs(t, err, context.Canceled)
 	require.Equal(t, 22, planned)
 }

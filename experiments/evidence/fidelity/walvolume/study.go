@@ -7,7 +7,6 @@ import (
 	"reflect"
 	"runtime/debug"
 	"slices"
-	"strings"
 
 	"tornpage/experiments/evidence/measured"
 	"tornpage/experiments/evidence/server"
@@ -15,13 +14,15 @@ import (
 	"tornpage/experiments/study/compare"
 )
 
-// Study is the comparison.
-func Study() compare.Study {
-	return compare.Study{
-		Name:  "wal-volume",
-		Title: "WAL volume under pgbench",
-		Asks:  "How much WAL does a pgbench transaction write, by checkpoint distance, data size and access pattern?",
-		Run:   run,
+// Experiment is the comparison.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
+		Name:      "wal-volume",
+		Title:     "WAL volume under pgbench",
+		Asks:      "How much WAL does a pgbench transaction write, by checkpoint distance, data size and access pattern?",
+		Compares:  "WAL bytes, records, full-page images and pages touched by pgbench, by checkpoint distance, scale, fill factor and skew",
+		UsefulFor: "how full-page writes, checkpoints, fill factor and skew affect WAL volume",
+		Run:       run,
 	}
 }
 
@@ -35,7 +36,7 @@ func short(c *configuration) bool {
 func choose(job compare.Job) (cs []*configuration) {
 	for _, file := range [...]string{measured.WALVolume, measured.WALCurve} {
 		for _, c := range configurations(file) {
-			wanted := len(job.Only) == 0 || slices.ContainsFunc(job.Only, func(s string) bool { return strings.Contains(c.id, s) })
+			wanted := job.Selects(c.id)
 			if wanted && (!job.Short || short(c)) {
 				cs = append(cs, c)
 			}

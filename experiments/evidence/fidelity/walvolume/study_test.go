@@ -73,7 +73,7 @@ func TestStudy(t *testing.T) {
 	j, err := resume.Open(path, "x")
 	require.NoError(t, err)
 	job.Journal = j
-	a, err := Study().Run(context.Background(), job)
+	a, err := Experiment().Run(context.Background(), job)
 	require.NoError(t, err)
 	require.NoError(t, j.Close())
 	require.Equal(t, 2, planned)
@@ -86,21 +86,21 @@ func TestStudy(t *testing.T) {
 	require.Len(t, a.Goals, 3, "nothing was compressed")
 	require.NotEmpty(t, a.Tables[0].Rows)
 
-	b, err := Study().Run(context.Background(), compare.Job{Short: true, Seed: 2, Only: only})
+	b, err := Experiment().Run(context.Background(), compare.Job{Short: true, Seed: 2, Only: only})
 	require.NoError(t, err)
 	require.Equal(t, a, b)
 
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	_, err = Study().Run(ctx, compare.Job{Only: only})
+	_, err = Experiment().Run(ctx, compare.Job{Only: only})
 	require.ErrorIs(t, err, context.Canceled)
 	if job.Journal, err = resume.Open(path, "x"); err != nil {
 		require.NoError(t, err)
 	}
-	again, err := Study().Run(ctx, job)
+	again, err := Experiment().Run(ctx, job)
 	require.NoError(t, err, "all of it is in the journal")
 	require.Equal(t, a, again)
 	require.NoError(t, job.Journal.Close())
-	_, err = Study().Run(context.Background(), compare.Job{Only: []string{"no such"}})
+	_, err = Experiment().Run(context.Background(), compare.Job{Only: []string{"no such"}})
 	require.ErrorContains(t, err, "no configuration matches")
 }

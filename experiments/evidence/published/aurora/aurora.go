@@ -15,8 +15,8 @@ import (
 )
 
 // Aurora returns the experiment that tests the figures of AWS's slides on Aurora PostgreSQL.
-func Aurora() compare.Study {
-	return compare.Study{
+func Aurora() compare.Experiment {
+	return compare.Experiment{
 		Name: "aurora", Title: "Aurora: quorum storage compared with PostgreSQL on EBS",
 		Asks:      "Which of Aurora's published advantages follow from sending only WAL to a quorum?",
 		Against:   "the first configuration of each part",

@@ -11,13 +11,15 @@ import (
 	"tornpage/experiments/study/compare"
 )
 
-// Study is the comparison.
-func Study() compare.Study {
-	return compare.Study{
-		Name:    "quorum",
-		Title:   "Quorum storage compared with mirrored volumes",
-		Asks:    "What do six segments cost and save in traffic, commit latency, recovery time and replica lag, compared with PostgreSQL on a volume mirrored across two zones?",
-		Against: "mirrored volumes",
+// Experiment is the comparison.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
+		Name:      "quorum",
+		Title:     "Quorum storage compared with mirrored volumes",
+		Asks:      "What do six segments cost and save in traffic, commit latency, recovery time and replica lag, compared with PostgreSQL on a volume mirrored across two zones?",
+		Compares:  "network traffic, commit latency under faults, recovery time and replica cost of quorum storage and mirrored volumes",
+		UsefulFor: "the costs and benefits of quorum storage and mirrored volumes on equal networks and disks",
+		Against:   "mirrored volumes",
 		Run: func(ctx context.Context, job compare.Job) (*compare.Report, error) {
 			if job.Short {
 				return measure(ctx, job, short)

@@ -53,11 +53,11 @@ func TestSelection(t *testing.T) {
 	r, err := measure(t.Context(), compare.Job{Only: []string{healthy + ", quorum"}}, tiny)
 	require.NoError(t, err)
 	require.Empty(t, r.Points, "half of a pair")
-	_, err = Study().Run(t.Context(), compare.Job{Only: []string{"3/3"}})
+	_, err = Experiment().Run(t.Context(), compare.Job{Only: []string{"3/3"}})
 	require.ErrorContains(t, err, "Available: "+healthy)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err = Study().Run(ctx, compare.Job{})
+	_, err = Experiment().Run(ctx, compare.Job{})
 	require.ErrorIs(t, err, context.Canceled)
 }
 

@@ -27,9 +27,9 @@ const (
 	blowUpClaim      = "fpw-blow-up"
 )
 
-// Study returns the experiment.
-func Study() compare.Study {
-	return compare.Study{
+// Experiment returns the experiment.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
 		Name: "fpw", Title: "Torn-page protections: cost and risk",
 		Asks:      "What does each way of surviving torn pages cost, and what happens without one?",
 		Against:   "the first arm",

@@ -18,9 +18,9 @@ import (
 	"tornpage/experiments/study/stats"
 )
 
-// Study returns the experiment.
-func Study() compare.Study {
-	return compare.Study{
+// Experiment returns the experiment.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
 		Name: "lakebase", Title: "Lakebase: image pushdown instead of full-page writes",
 		Asks:      "What changes when storage builds page images and the WAL carries none?",
 		Against:   "full-page writes on the same storage",

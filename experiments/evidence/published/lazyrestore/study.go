@@ -11,9 +11,9 @@ import (
 	"tornpage/faults"
 )
 
-// Study returns the experiment with the published setup.
-func Study() compare.Study {
-	return compare.Study{
+// Experiment returns the experiment with the published setup.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
 		Name: "lazy-restore", Title: "Lazy loading after a snapshot restore",
 		Asks:      "When is a database restored from a snapshot really ready, and which warm-up gets it there first?",
 		Against:   "a published measurement of Amazon RDS",
@@ -24,8 +24,8 @@ func Study() compare.Study {
 	}
 }
 
-func configure(settings []string) (compare.Study, error) {
-	s := Study()
+func configure(settings []string) (compare.Experiment, error) {
+	s := Experiment()
 	var kvs []faults.KV
 	for _, text := range settings {
 		key, value, ok := strings.Cut(text, "=")

@@ -12,7 +12,7 @@ import (
 )
 
 func TestPublishedRestore(t *testing.T) {
-	r, err := Study().Run(t.Context(), compare.Job{Seed: 1, Short: !testtier.Full()})
+	r, err := Experiment().Run(t.Context(), compare.Job{Seed: 1, Short: !testtier.Full()})
 	require.NoError(t, err)
 	for _, g := range r.Goals {
 		require.True(t, g.Met, "%+v", g)

@@ -22,9 +22,9 @@ const (
 	withSSD  = "net.mbit=1000 disk.profile=sata-ssd "
 )
 
-// Study returns the experiment.
-func Study() compare.Study {
-	return compare.Study{
+// Experiment returns the experiment.
+func Experiment() compare.Experiment {
+	return compare.Experiment{
 		Name: "ndb", Title: "MySQL NDB Cluster: replicas, scaling, disk tables and failover",
 		Asks:      "What limits a shared-nothing in-memory cluster, and what do its failures cost?",
 		Against:   "the first configuration of each part",

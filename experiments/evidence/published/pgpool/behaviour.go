@@ -16,8 +16,8 @@ import (
 )
 
 // Behaviour returns the comparison of hits and stale results.
-func Behaviour() compare.Study {
-	return compare.Study{
+func Behaviour() compare.Experiment {
+	return compare.Experiment{
 		Name: "query-cache", Title: "Hits and stale results of pgpool-II's query cache", Run: runProbes,
 		Asks:      "Does pgpool mode cache, invalidate and go stale where pgpool-II 4.3.5 does, and does safe mode never?",
 		Compares:  "hits and results before and after writes, DDL, triggers, cascades, privilege changes and races, on both stores",

@@ -18,8 +18,8 @@ import (
 )
 
 // Speed returns the experiment behind the published speed-ups.
-func Speed() compare.Study {
-	return compare.Study{
+func Speed() compare.Experiment {
+	return compare.Experiment{
 		Name: "pgpool", Title: "pgpool-II: what a query cache gains", Run: runSpeed,
 		Asks:      "How much faster is a cached query, at what write rate does the gain vanish, and what does safe mode cost?",
 		Against:   "direct connections to the database",

@@ -10,8 +10,8 @@ import (
 	"tornpage/experiments/study/stats"
 )
 
-// Study is one comparison with a real server, or with another storage.
-type Study struct {
+// Experiment is one comparison with a real server, or with another storage.
+type Experiment struct {
 	Name  string // of the experiment on the command line
 	Title string
 	Asks  string // the question, one sentence
@@ -29,22 +29,22 @@ type Study struct {
 	Claims []Claim
 	// OwnCosts says that Run does not use the shared cost model, and ignores Job.Costs.
 	OwnCosts bool
-	// Configure, if set, returns the study with KEY=VALUE settings applied.
-	Configure func(settings []string) (Study, error)
+	// Configure, if set, returns the experiment with KEY=VALUE settings applied.
+	Configure func(settings []string) (Experiment, error)
 }
 
-// Job says how a study is to run.
+// Job says how an experiment is to run.
 type Job struct {
 	Short   bool            // a part that takes seconds, with the same goals
 	Seed    uint64          // of everything that is drawn
 	Only    []string        // cases to run, by substrings of their names; none: all
 	Journal *resume.Journal // nil: nothing is kept
 	Workers int             // concurrent runs; 0: one per CPU
-	// Dir is where a study that measures this machine puts its files; empty: os.TempDir.
+	// Dir is where an experiment that measures this machine puts its files; empty: os.TempDir.
 	Dir string
 	// WALDir is where that machine keeps its WAL; empty: in Dir, or where Dir's pg_wal leads.
 	WALDir string
-	// ClaimsOnly lets the study skip cases that none of its claims needs.
+	// ClaimsOnly lets the experiment skip cases that none of its claims needs.
 	ClaimsOnly bool
 	// Costs, if set, asks for a sensitivity run: one seed at the smallest scale, with
 	// this change to the cost model.
@@ -88,7 +88,7 @@ func (j *Job) Tell(name string) {
 	}
 }
 
-// Report is what a study found.
+// Report is what an experiment found.
 type Report struct {
 	Study  string // its name
 	Short  bool
@@ -99,7 +99,7 @@ type Report struct {
 	Notes  []string // what differs, and by which mechanism
 	// Config holds settings that describe this machine, in the syntax of postgresql.conf.
 	Config string `json:",omitempty"`
-	// Claims holds the measured value of each of Study.Claims, by name.
+	// Claims holds the measured value of each of Experiment.Claims, by name.
 	Claims map[string]stats.Estimate
 	// DoubleScale holds the values of claims in a setup of twice the size, where measured.
 	DoubleScale map[string]stats.Estimate `json:",omitempty"`
@@ -110,7 +110,7 @@ type Report struct {
 }
 
 // Point is one quantity of one case, measured on the real server (or what
-// Study.Against says) and on the engine.
+// Experiment.Against says) and on the engine.
 type Point struct {
 	Group string // of cases that belong together, for instance a configuration
 	Case  string
@@ -127,7 +127,7 @@ func (p Point) Ratio() float64 {
 	return p.Here / p.There
 }
 
-// Goal is what a study was to reach.
+// Goal is what an experiment was to reach.
 type Goal struct {
 	Text    string // what was to be reached
 	Reached string // what was reached
