@@ -8,15 +8,15 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/engine/wal"
-	"tornpage/experiments/evidence/calibration"
 	"tornpage/experiments/evidence/measured"
+	"tornpage/experiments/harness/costs"
 )
 
 // The simulated CPU time of compressing and decompressing an image is within 30% of
 // the faster measured run, for every codec and kind of page.
 func TestCompressionCosts(t *testing.T) {
 	codecs := map[string]wal.Codec{"pglz": wal.PGLZ, "lz4": wal.LZ4, "zstd": wal.Zstd}
-	unit := calibration.Costs(1)[host.WorkCompress]
+	unit := costs.Costs(1)[host.WorkCompress]
 	rows := measured.Read(measured.CompressionCPU)
 	fastest := func(like measured.Row, column string) (ns int64) {
 		for _, r := range rows {

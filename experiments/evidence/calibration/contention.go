@@ -21,7 +21,7 @@ func fitContention() (percent, wait, recheck float64) {
 
 	var percents, waits, scales []float64
 	for script, statements := range map[string]float64{"update": 1, "own-branch": 7} {
-		alone := 1000*FitCommit().Asynchronous + (statements-1)*(costs.Statement+costs.StatementProcess)
+		alone := 1000*fitCommit().Asynchronous + (statements-1)*(costs.Statement+costs.StatementProcess)
 		shared := alone + statements*(sessionsPerCore-1)*costs.StatementProcess
 
 		single, busy, committing := medianCPU(script, 1, false), medianCPU(script, 8, false), medianCPU(script, 8, true)

@@ -10,14 +10,14 @@
 // single cases.
 //
 //	constant                     fitted to                                       by
-//	WorkRedo, WorkRecordBytes    postgres-recovery.csv, rows "warm"              FitRedo
-//	cached call of the disk      the same: a page without an image               FitRedo
-//	random read of the disk      its two rows "cold", prefetch off               FitRead
-//	WorkWake                     postgres-commit-latency.csv, rows of one client FitCommit
-//	barrier of the disk          the same: sync time, percentiles of latency     FitCommit
-//	bandwidth of writes          its row of one client, synchronous_commit=off   FitCommit
+//	WorkRedo, WorkRecordBytes    postgres-recovery.csv, rows "warm"              fitRedo
+//	cached call of the disk      the same: a page without an image               fitRedo
+//	random read of the disk      its two rows "cold", prefetch off               fitRead
+//	WorkWake                     postgres-commit-latency.csv, rows of one client fitCommit
+//	barrier of the disk          the same: sync time, percentiles of latency     fitCommit
+//	bandwidth of writes          its row of one client, synchronous_commit=off   fitCommit
 //	WorkStatement                its rows with synchronous_commit=off            FitStatement
-//	parsing and planning         postgres-cpu.csv, simple less prepared          FitPlan
+//	parsing and planning         postgres-cpu.csv, simple less prepared          fitPlan
 //	a row of a sequential scan   pgpool-cache.csv, direct counts of one client   fitScannedRow
 //	contention for cores         postgres-cpu-waits.csv, update and own-branch   fitContention
 //	recheck of a locked row      the same file, one-row                          fitContention

@@ -9,8 +9,8 @@ import (
 	"tornpage/experiments/harness/costs"
 )
 
-// Redo is what recovery's time is made of on the server, in µs.
-type Redo struct {
+// redoTimes is what recovery's time is made of on the server, in µs.
+type redoTimes struct {
 	Record float64 // a log record
 	Page   float64 // a page that is read
 	Image  float64 // a page that is made from an image
@@ -24,8 +24,8 @@ func terms(r measured.Row) []float64 {
 	return []float64{r.Float("wal_records"), max(r.Float("end_of_recovery_checkpoint_buffers")-images, 0), images}
 }
 
-// FitRedo fits the time of redo from a warm cache.
-func FitRedo() (Redo, error) {
+// fitRedo fits the time of redo from a warm cache.
+func fitRedo() (redoTimes, error) {
 	var x [][]float64
 	var y []float64
 	for _, r := range measured.Read(measured.Recovery) {
@@ -35,12 +35,12 @@ func FitRedo() (Redo, error) {
 	}
 	f, err := Relative(x, y)
 	if err != nil {
-		return Redo{}, err
+		return redoTimes{}, err
 	}
-	return Redo{f.Terms[0], f.Terms[1], f.Terms[2], f}, nil
+	return redoTimes{f.Terms[0], f.Terms[1], f.Terms[2], f}, nil
 }
 
-// Constants of the engine's redo that FitRedo's terms are made of there.
+// Constants of the engine's redo that fitRedo's terms are made of there.
 const (
 	pagesPerRecord = 1.12 // of TPC-B
 	unitsPerRecord = 1.4  // of 64 bytes, of a record without images
@@ -51,24 +51,24 @@ const (
 
 // RestoredImage is WorkImage in ns: an image, less what reading and checking it
 // takes.
-func (r Redo) RestoredImage() float64 {
+func (r redoTimes) RestoredImage() float64 {
 	reading := (costs.CachedCall + 131072*costs.CachedByte/1000.0) / imagesPerRead
 	return 1000*r.Image - reading - unitsPerImage*costs.RecordBytes
 }
 
 // RedoPage is redo of one record on one page, in ns.
-func (r Redo) RedoPage() float64 {
+func (r redoTimes) RedoPage() float64 {
 	return (1000*r.Record-unitsPerRecord*costs.RecordBytes)/pagesPerRecord - lookup
 }
 
 // CachedCall is a call that the page cache serves, in ns.
-func (r Redo) CachedCall() float64 { return 1000*r.Page - 8192*costs.CachedByte/1000.0 }
+func (r redoTimes) CachedCall() float64 { return 1000*r.Page - 8192*costs.CachedByte/1000.0 }
 
-// FitRead is what a random read of a page takes in µs, on the processor (fetch)
+// fitRead is what a random read of a page takes in µs, on the processor (fetch)
 // and of the device: the row that reads all its pages from a cold disk, one at a
 // time, beside those that read them from a warm cache. The processor's part is
 // that of the system's time.
-func FitRead() (fetch, device float64) {
+func fitRead() (fetch, device float64) {
 	var cold, coldSys, pages float64
 	var warm, warmSys []float64
 	for _, r := range measured.Read(measured.Recovery) {
@@ -87,8 +87,8 @@ func FitRead() (fetch, device float64) {
 	return fetch, (cold-stats.Median(warm))/pages - fetch
 }
 
-// Commit is what a commit of one client is made of, in µs.
-type Commit struct {
+// commitTimes is what a commit of one client is made of, in µs.
+type commitTimes struct {
 	Asynchronous float64 // mean latency with synchronous_commit=off
 	Imaged       float64 // its 95th percentile less its median: one in eight logs an image
 	Latency      float64 // mean, with it on
@@ -98,10 +98,10 @@ type Commit struct {
 	P50, P95, P99, P999, Max float64
 }
 
-// FitCommit takes the rows of one client. commit_delay does nothing there:
+// fitCommit takes the rows of one client. commit_delay does nothing there:
 // nobody else is active.
-func FitCommit() Commit {
-	var c Commit
+func fitCommit() commitTimes {
+	var c commitTimes
 	all := map[string][]float64{}
 	var long, longBytes float64
 	for _, r := range measured.Read(measured.GroupCommit) {
@@ -129,23 +129,23 @@ func FitCommit() Commit {
 // Wake is WorkWake in µs: what a transaction takes beyond its own work, the
 // device and the call that writes, twice: a sync waits for the writes and then
 // for the flush.
-func (c Commit) Wake() float64 {
+func (c commitTimes) Wake() float64 {
 	return (c.Latency - c.Asynchronous - c.Sync - (costs.CachedCall+8192*costs.CachedByte/1000.0)/1000) / 2
 }
 
 // Barrier is what a percentile of the latency leaves for the flush.
-func (c Commit) Barrier(latency float64) float64 {
+func (c commitTimes) Barrier(latency float64) float64 {
 	return latency - (c.Latency - c.Sync) - costs.Near/1000.0
 }
 
 // RecordBytes is WorkRecordBytes in ns, by what an update with an image takes
 // longer. The engine goes over a record twice: as it is built and as it is put
 // into the log.
-func (c Commit) RecordBytes() float64 { return 1000 * c.Imaged / (2 * unitsPerImage) }
+func (c commitTimes) RecordBytes() float64 { return 1000 * c.Imaged / (2 * unitsPerImage) }
 
 // P90 is the percentile that makes P95 lie on the line from it to P99, as
 // quantiles are drawn.
-func (c Commit) P90() float64 { return (c.P95 - c.P99*5/9) * 9 / 4 }
+func (c commitTimes) P90() float64 { return (c.P95 - c.P99*5/9) * 9 / 4 }
 
 // FitStatement gives the time of a transaction without a flush in µs, as a line
 // in the number of clients.
@@ -163,11 +163,11 @@ func FitStatement() (base, process float64, fit *Fit, err error) {
 	return fit.Terms[0], fit.Terms[1], fit, nil
 }
 
-// FitPlan gives the time to parse and plan a statement in µs. Its rows come from a busy
+// fitPlan gives the time to parse and plan a statement in µs. Its rows come from a busy
 // machine, where all work took several times longer. Each difference between the simple and
 // the prepared protocol is therefore scaled by the prepared update of the same round, which
-// is the transaction of Commit.Asynchronous.
-func FitPlan() float64 {
+// is the transaction of commitTimes.Asynchronous.
+func fitPlan() float64 {
 	type key struct{ round, script, protocol string }
 	cpu := map[key]float64{}
 	for _, r := range measured.Read(measured.CPUTime) {
@@ -183,7 +183,7 @@ func FitPlan() float64 {
 			shares = append(shares, perStatement/cpu[key{k.round, "update", "prepared"}])
 		}
 	}
-	return stats.Median(shares) * FitCommit().Asynchronous
+	return stats.Median(shares) * fitCommit().Asynchronous
 }
 
 // fitScannedRow returns the time of a row in a sequential scan, in ns: the median of all

@@ -19,7 +19,7 @@ func requireFit(t *testing.T, constant, fitted, rounding float64, name string) {
 
 // TestConstants: every constant is what its rows give.
 func TestConstants(t *testing.T) {
-	r, err := FitRedo()
+	r, err := fitRedo()
 	require.NoError(t, err)
 	requireFit(t, costs.CachedCall, r.CachedCall(), 50, "cached call")
 	requireFit(t, costs.RedoPage, r.RedoPage(), 1, "redo of a page")
@@ -27,15 +27,15 @@ func TestConstants(t *testing.T) {
 	require.Less(t, r.Fit.Worst, 0.15)
 	require.Less(t, r.Fit.RMS, 0.06)
 
-	on, device := FitRead()
+	on, device := fitRead()
 	requireFit(t, costs.Fetch, 1000*on, 50, "fetch")
-	requireFit(t, mean0(Profile().Read), 1000*device, 500, "read")
+	requireFit(t, mean0(costs.Profile().Read), 1000*device, 500, "read")
 
-	c := FitCommit()
+	c := fitCommit()
 	requireFit(t, costs.Wake, 1000*c.Wake(), 50, "wake")
 	requireFit(t, costs.RecordBytes, c.RecordBytes(), 1, "record bytes")
 	requireFit(t, costs.WriteBytes, c.Bandwidth, 5e6, "bandwidth")
-	b := Profile().Barrier
+	b := costs.Profile().Barrier
 	for i, latency := range map[int]float64{1: c.P50, 2: c.P90(), 3: c.P99, 4: c.P999, 6: c.Max} {
 		requireFit(t, float64(b[i]), 1000*c.Barrier(latency), 5000, "barrier")
 	}
@@ -47,7 +47,7 @@ func TestConstants(t *testing.T) {
 	require.Greater(t, 1000*base, float64(costs.Statement+4*costs.Message), "an update is charged for beside")
 	require.Less(t, fit.Worst, 0.07)
 
-	requireFit(t, costs.Plan, 1000*FitPlan(), 500, "parsing and planning")
+	requireFit(t, costs.Plan, 1000*fitPlan(), 500, "parsing and planning")
 
 	requireFit(t, costs.ScannedRow, fitScannedRow(), 0.5, "a scanned row")
 
@@ -56,7 +56,7 @@ func TestConstants(t *testing.T) {
 	requireFit(t, costs.ContentionWait, wait, 500, "contention, a wait")
 	requireFit(t, costs.Recheck, recheck, 500, "the recheck of a row")
 
-	require.Equal(t, int64(costs.Statement+3*costs.StatementProcess), Costs(3)[host.WorkStatement])
+	require.Equal(t, int64(costs.Statement+3*costs.StatementProcess), costs.Costs(3)[host.WorkStatement])
 	require.NoError(t, Disk().Check())
 }
 
@@ -90,7 +90,7 @@ func TestRelative(t *testing.T) {
 	require.InDelta(t, 1.2, f.Terms[0], 1e-9, "the small one counts as much: at 1.2 the squared errors 0.4 and 0.2 are smallest")
 	require.InDelta(t, 0.4, f.Worst, 1e-9)
 	_, err = Relative([][]float64{{1, 2}, {2, 4}}, []float64{1, 2})
-	require.ErrorIs(t, err, ErrSingular)
+	require.ErrorIs(t, err, errSingular)
 	_, err = Relative(nil, nil)
-	require.ErrorIs(t, err, ErrSingular)
+	require.ErrorIs(t, err, errSingular)
 }

@@ -8,8 +8,8 @@ import (
 	"gonum.org/v1/gonum/mat"
 )
 
-// ErrSingular says that the rows do not tell the terms apart.
-var ErrSingular = errors.New("calibration: the terms cannot be told apart by these rows")
+// errSingular says that the rows do not tell the terms apart.
+var errSingular = errors.New("calibration: the terms cannot be told apart by these rows")
 
 // Fit is the result of a least-squares fit of y = sum of Terms times x.
 type Fit struct {
@@ -18,8 +18,8 @@ type Fit struct {
 	RMS   float64 // the root of the mean squared relative error
 }
 
-// Predict is the fit's y for one row of x.
-func (f *Fit) Predict(x []float64) (y float64) {
+// predict is the fit's y for one row of x.
+func (f *Fit) predict(x []float64) (y float64) {
 	for i, t := range f.Terms {
 		y += t * x[i]
 	}
@@ -31,7 +31,7 @@ func (f *Fit) Predict(x []float64) (y float64) {
 // as one of seconds. All y must be positive.
 func Relative(x [][]float64, y []float64) (*Fit, error) {
 	if len(x) == 0 || len(x) != len(y) || len(x[0]) == 0 || len(x) < len(x[0]) {
-		return nil, ErrSingular
+		return nil, errSingular
 	}
 	// Dividing each row by its y makes the residuals relative.
 	a, ones := mat.NewDense(len(x), len(x[0]), nil), mat.NewVecDense(len(x), nil)
@@ -41,11 +41,11 @@ func Relative(x [][]float64, y []float64) (*Fit, error) {
 	}
 	var terms mat.VecDense
 	if mat.Cond(a, 2) > 1e12 || terms.SolveVec(a, ones) != nil {
-		return nil, ErrSingular
+		return nil, errSingular
 	}
 	f := &Fit{Terms: terms.RawVector().Data}
 	for r := range x {
-		off := f.Predict(x[r])/y[r] - 1
+		off := f.predict(x[r])/y[r] - 1
 		f.Worst = max(f.Worst, math.Abs(off))
 		f.RMS += off * off / float64(len(x))
 	}

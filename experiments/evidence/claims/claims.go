@@ -16,14 +16,14 @@ type Verdict string
 
 // The verdicts.
 const (
-	Matches       Verdict = "matches"        // the median's effect is within Tolerance
+	Matches       Verdict = "matches"        // the median's effect is within tolerance
 	Direction     Verdict = "direction"      // a significant effect in the same direction, within a factor of ten
 	NotReproduced Verdict = "not-reproduced" // no effect, the opposite one, or another absolute figure
 	NotTestable   Verdict = "not-testable"   // the testbed cannot measure it
 )
 
-// Tolerance is the largest relative deviation that still matches.
-const Tolerance = 0.20
+// tolerance is the largest relative deviation that still matches.
+const tolerance = 0.20
 
 // Result is a claim with its measured value and verdict.
 type Result struct {
@@ -79,11 +79,11 @@ func Evaluate(c compare.Claim, measured stats.Estimate) Result {
 	return r
 }
 
-// agrees reports whether a value is within Tolerance of the published one. A comparison must
+// agrees reports whether a value is within tolerance of the published one. A comparison must
 // agree both as an effect and as a ratio: a gain of 8% is a quarter of one of 33%, and -80%
 // leaves over three times as much as -94%. A published ratio of 1 has no effect to compare.
 func agrees(c compare.Claim, value float64) bool {
-	within := func(v, reference float64) bool { return math.Abs(v-reference) <= Tolerance*math.Abs(reference) }
+	within := func(v, reference float64) bool { return math.Abs(v-reference) <= tolerance*math.Abs(reference) }
 	switch {
 	case c.Unit == compare.PercentChange:
 		return within(value, c.Published) && within(100+value, 100+c.Published)

@@ -51,7 +51,7 @@ func scaleTable(results []Result) compare.Table {
 			continue
 		}
 		small, large, holds := r.Measured, r.DoubleScale.Measured, "no"
-		if small.N > 0 && large.N > 0 && math.Abs(large.Median-small.Median) <= Tolerance*math.Abs(small.Median) {
+		if small.N > 0 && large.N > 0 && math.Abs(large.Median-small.Median) <= tolerance*math.Abs(small.Median) {
 			holds = "yes"
 		}
 		t.Rows = append(t.Rows, []string{r.Name, r.value(), r.DoubleScale.value(), holds})

@@ -17,7 +17,7 @@ type Data struct {
 // Rows of a branch, and pgbench's names.
 const (
 	AccountsPerBranch = 100_000
-	TellersPerBranch  = 10
+	tellersPerBranch  = 10
 
 	Accounts = "pgbench_accounts"
 	Tellers  = "pgbench_tellers"
@@ -36,8 +36,8 @@ func (d Data) keyed(name, key string, filler int, others ...row.Column) *row.Tab
 	return t
 }
 
-// Tables are the definitions: accounts, tellers, branches, history.
-func (d Data) Tables() [4]*row.Table {
+// tables are the definitions: accounts, tellers, branches, history.
+func (d Data) tables() [4]*row.Table {
 	return [4]*row.Table{
 		d.keyed(Accounts, "aid", 84, int4("bid"), int4("abalance")),
 		d.keyed(Tellers, "tid", 84, int4("bid"), int4("tbalance")),
@@ -50,7 +50,7 @@ func (d Data) Tables() [4]*row.Table {
 // Load makes the tables and vacuums them. Fillers are null but that of
 // accounts, which is blank (COPY cannot tell it from an empty one).
 func (d Data) Load(t server.Task) error {
-	tables := d.Tables()
+	tables := d.tables()
 	zero, blank, num := row.NewInt4(0), row.NewChar(""), func(n int64) row.Value { return row.NewInt4(int32(n)) }
 	loads := [...]struct {
 		n   int64
@@ -59,13 +59,13 @@ func (d Data) Load(t server.Task) error {
 		{d.Scale * AccountsPerBranch, func(v []row.Value, i int64) {
 			v[0], v[1], v[2], v[3] = num(i+1), num(i/AccountsPerBranch+1), zero, blank
 		}},
-		{d.Scale * TellersPerBranch, func(v []row.Value, i int64) {
-			v[0], v[1], v[2], v[3] = num(i+1), num(i/TellersPerBranch+1), zero, row.Null()
+		{d.Scale * tellersPerBranch, func(v []row.Value, i int64) {
+			v[0], v[1], v[2], v[3] = num(i+1), num(i/tellersPerBranch+1), zero, row.Null()
 		}},
 		{d.Scale, func(v []row.Value, i int64) { v[0], v[1], v[2] = num(i+1), zero, row.Null() }},
 	}
 	for i, l := range loads {
-		err := Fill(t, tables[i], func(add func([]row.Value) error) error {
+		err := fillTable(t, tables[i], func(add func([]row.Value) error) error {
 			v := make([]row.Value, len(tables[i].Columns))
 			for k := range l.n {
 				l.row(v, k)
@@ -79,12 +79,12 @@ func (d Data) Load(t server.Task) error {
 			return err
 		}
 	}
-	return Execute(t, db.Stmt{Kind: db.CreateTable, Def: tables[3]}, db.Stmt{Kind: db.Vacuum, Table: Accounts},
+	return executeAll(t, db.Stmt{Kind: db.CreateTable, Def: tables[3]}, db.Stmt{Kind: db.Vacuum, Table: Accounts},
 		db.Stmt{Kind: db.Vacuum, Table: Tellers}, db.Stmt{Kind: db.Vacuum, Table: Branches})
 }
 
-// Fill makes a table with the rows that it is given.
-func Fill(t server.Task, def *row.Table, rows func(add func([]row.Value) error) error) error {
+// fillTable makes a table with the rows that it is given.
+func fillTable(t server.Task, def *row.Table, rows func(add func([]row.Value) error) error) error {
 	o, err := t.Engine.LoadTable(def, rows)
 	if err == nil && o.Status != db.Committed {
 		err = fmt.Errorf("%v", o)
@@ -95,9 +95,9 @@ func Fill(t server.Task, def *row.Table, rows func(add func([]row.Value) error) 
 	return nil
 }
 
-// Execute executes statements in a session of their own, and gives the last one's
+// executeAll executes statements in a session of their own, and gives the last one's
 // error.
-func Execute(t server.Task, stmts ...db.Stmt) error {
+func executeAll(t server.Task, stmts ...db.Stmt) error {
 	s := t.Engine.NewSession()
 	defer s.Close()
 	var out db.Results

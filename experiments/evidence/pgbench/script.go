@@ -54,7 +54,7 @@ func (s *Script) draw(r *pgrand.Source, scale int64) (d draw) {
 		d.aid = r.Zipfian(accounts, s.zipf)
 	}
 	d.bid = r.Between(1, scale)
-	d.tid = r.Between(1, scale*TellersPerBranch)
+	d.tid = r.Between(1, scale*tellersPerBranch)
 	d.delta = r.Between(-5000, 5000)
 	return d
 }

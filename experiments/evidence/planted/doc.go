@@ -6,8 +6,8 @@
 //
 // Build makes the command tornpage with all bugs in it, BuildEdit one with
 // somebody's own edit. Each runs as a process that is given plans (Serve), since
-// a bug is chosen when a program starts, and may loop or eat memory. A Hunter
-// has two of them, with the bug and without it; a Scoring has a Hunter for each
+// a bug is chosen when a program starts, and may loop or eat memory. A hunter
+// has two of them, with the bug and without it; a Scoring has a hunter for each
 // job and gives every bug its trials.
 //
 // # Promises

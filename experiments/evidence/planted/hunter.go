@@ -16,8 +16,8 @@ import (
 // rangeOf is the first seed of a trial. Ranges are wider than any budget.
 func rangeOf(trial int) uint64 { return 1_000_000 * uint64(trial+1) }
 
-// Hunter runs the hunts of one bug, one seed after the other.
-type Hunter struct {
+// hunter runs the hunts of one bug, one seed after the other.
+type hunter struct {
 	with, without process
 	survey        *survey
 	strategy      search.Strategy // of blind trials; nil: the default
@@ -25,14 +25,14 @@ type Hunter struct {
 	anyFailure    bool            // see Scoring
 }
 
-// NewHunter makes a hunter from the program with the bug and the one without.
+// newHunter makes a hunter from the program with the bug and the one without.
 // Close ends their processes.
-func NewHunter(with, without Program) *Hunter {
-	return &Hunter{with: process{program: with}, without: process{program: without}, survey: &survey{}}
+func newHunter(with, without Program) *hunter {
+	return &hunter{with: process{program: with}, without: process{program: without}, survey: &survey{}}
 }
 
 // use takes another program with a bug.
-func (h *Hunter) use(with Program) {
+func (h *hunter) use(with Program) {
 	if h.with.program != with {
 		h.with.end()
 		h.with.program = with
@@ -40,14 +40,14 @@ func (h *Hunter) use(with Program) {
 }
 
 // Close ends the processes.
-func (h *Hunter) Close() {
+func (h *hunter) Close() {
 	h.with.end()
 	h.without.end()
 }
 
 // Trial runs seeds from the first on until a check catches the bug or its
 // budget is spent. A bug without hints is hunted blind.
-func (h *Hunter) Trial(ctx context.Context, b zoo.Bug, first uint64) (zoo.Trial, error) {
+func (h *hunter) Trial(ctx context.Context, b zoo.Bug, first uint64) (zoo.Trial, error) {
 	t := zoo.Trial{Apart: map[zoo.Kind]int{}, Found: zoo.Sighting{Kind: zoo.Green}}
 	run, err := h.runner(ctx, b)
 	if err != nil {
@@ -83,20 +83,9 @@ func (h *Hunter) Trial(ctx context.Context, b zoo.Bug, first uint64) (zoo.Trial,
 	return t, nil
 }
 
-// Seed runs one seed of a bug's hunt, and if a check caught the bug, the same
-// plan without the bug (rule Z5).
-func (h *Hunter) Seed(ctx context.Context, b zoo.Bug, seed uint64) (zoo.Sighting, error) {
-	run, err := h.runner(ctx, b)
-	if err != nil {
-		return zoo.Sighting{}, err
-	}
-	s, _, err := run(seed)
-	return s, err
-}
-
 // runner returns a function that draws and runs the plan of a seed: by the bug's
 // hints if it has any, and otherwise as a plain hunt of a picked scenario would.
-func (h *Hunter) runner(ctx context.Context, b zoo.Bug) (func(seed uint64) (zoo.Sighting, answer, error), error) {
+func (h *hunter) runner(ctx context.Context, b zoo.Bug) (func(seed uint64) (zoo.Sighting, answer, error), error) {
 	if len(b.Hunts) > 0 {
 		return func(seed uint64) (zoo.Sighting, answer, error) {
 			p, err := b.Plan(seed, drawPlan)
@@ -132,8 +121,8 @@ func (h *Hunter) runner(ctx context.Context, b zoo.Bug) (func(seed uint64) (zoo.
 	}, err
 }
 
-// compare runs a plan with the bug and, if a check fails, without it.
-func (h *Hunter) compare(ctx context.Context, p faults.Plan, o order) (zoo.Sighting, answer, error) {
+// compare runs a plan with the bug and, if a check fails, without it (rule Z5).
+func (h *hunter) compare(ctx context.Context, p faults.Plan, o order) (zoo.Sighting, answer, error) {
 	if h.anyFailure {
 		return h.compareAny(ctx, p, o)
 	}
@@ -150,7 +139,7 @@ func (h *Hunter) compare(ctx context.Context, p faults.Plan, o order) (zoo.Sight
 
 // Shrink looks for the smallest plan that fails as the one that caught a bug
 // did, and that is green without the bug. nil: there is none.
-func (h *Hunter) Shrink(ctx context.Context, s zoo.Sighting) (*zoo.Small, error) {
+func (h *hunter) Shrink(ctx context.Context, s zoo.Sighting) (*zoo.Small, error) {
 	p, err := faults.Parse("found", s.Plan)
 	if err != nil {
 		return nil, err

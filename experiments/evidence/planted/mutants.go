@@ -42,7 +42,7 @@ func isFailure(k zoo.Kind) bool {
 
 // compareAny is compare for Scoring.AnyFailure. A failure of any kind stands if the plan
 // passes without the bug, and a hang only if that run is also far from the limits.
-func (h *Hunter) compareAny(ctx context.Context, p faults.Plan, o order) (zoo.Sighting, answer, error) {
+func (h *hunter) compareAny(ctx context.Context, p faults.Plan, o order) (zoo.Sighting, answer, error) {
 	o.MaxCPU = loopCPU
 	s, a, err := h.with.sight(ctx, p, o)
 	if err != nil && ctx.Err() == nil && a.Events > 0 { // the program started, and refused the plan or crashed

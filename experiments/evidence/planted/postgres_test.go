@@ -70,7 +70,7 @@ func TestExcusesHideNoBug(t *testing.T) {
 
 	caught := 0
 	for _, b := range bugs {
-		hunter := NewHunter(Program{Path: program, Bug: b.Name}, Program{Path: program})
+		hunter := newHunter(Program{Path: program, Bug: b.Name}, Program{Path: program})
 		hunt := func(like string, seeds uint64) zoo.Trial {
 			trial, err := hunter.Trial(t.Context(), onStreaming(t, b, like, seeds), rangeOf(0))
 			require.NoError(t, err, b.Name)

@@ -40,10 +40,10 @@ type Scoring struct {
 // Run scores all bugs. Beside an error are the trials that had ended.
 func (s Scoring) Run(ctx context.Context) ([]zoo.Score, error) {
 	jobs := max(1, s.Jobs)
-	hunters := make(chan *Hunter, jobs)
+	hunters := make(chan *hunter, jobs)
 	shared := &survey{}
 	for range jobs {
-		h := &Hunter{without: process{program: s.Without}, survey: shared, strategy: s.Strategy, cpu: s.CPU, anyFailure: s.AnyFailure}
+		h := &hunter{without: process{program: s.Without}, survey: shared, strategy: s.Strategy, cpu: s.CPU, anyFailure: s.AnyFailure}
 		defer h.Close()
 		hunters <- h
 	}
@@ -82,7 +82,7 @@ func (s Scoring) Run(ctx context.Context) ([]zoo.Score, error) {
 }
 
 // trial takes a trial from the journal, or runs it.
-func (s Scoring) trial(ctx context.Context, h *Hunter, b zoo.Bug, trial int) (zoo.Trial, error) {
+func (s Scoring) trial(ctx context.Context, h *hunter, b zoo.Bug, trial int) (zoo.Trial, error) {
 	sum := sha256.Sum256(fmt.Append(nil, b)) // a bug that was changed is run again
 	name := fmt.Sprintf("%s %x trial %d", b.Name, sum[:4], trial)
 	if s.Strategy != nil && len(b.Hunts) == 0 {

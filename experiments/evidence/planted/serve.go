@@ -61,7 +61,7 @@ type answer struct {
 // probes replaces it.
 var takeProbes = func() []string { return nil }
 
-// Serve is what a program with planted bugs does when it is asked by a Hunter:
+// Serve is what a program with planted bugs does when it is asked by a hunter:
 // it reads plans, runs them, and says what became of each, a line of JSON for
 // a line of JSON, until in ends. The bug that is on was decided when the
 // program started (zoo.Env).

@@ -60,7 +60,7 @@ func Profile() simdisk.Profile {
 	const us = 1000
 	return simdisk.Profile{
 		Name: "measured", Depth: 32, WriteBytes: WriteBytes,
-		// Its mean is FitRead's; the tail is that of the barrier.
+		// Its mean is that of fitRead in package calibration; the tail is that of the barrier.
 		Read:      simdisk.Quantiles{27 * us, 31 * us, 36 * us, 70 * us, 900 * us, 2_730 * us, 7_580 * us},
 		Write:     simdisk.Quantiles{command, command, command, command, command, command, command},
 		Near:      simdisk.Quantiles{Near, Near, Near, Near, Near, Near, Near},

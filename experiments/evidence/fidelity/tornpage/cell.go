@@ -25,7 +25,7 @@ func (c cell) String() string {
 }
 
 // counts are the trials of a cell by outcome.
-type counts map[Outcome]int
+type counts map[trialOutcome]int
 
 // add adds the trials of m.
 func (n counts) add(m counts) {
@@ -77,7 +77,7 @@ func (n counts) String() string {
 // tally is trials by cell and outcome.
 type tally map[cell]counts
 
-func (t tally) add(c cell, o Outcome) {
+func (t tally) add(c cell, o trialOutcome) {
 	if t[c] == nil {
 		t[c] = counts{}
 	}

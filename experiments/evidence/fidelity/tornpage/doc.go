@@ -15,7 +15,7 @@
 //	T1  Tears are those of the server's trials: the first 4 KiB new, the last
 //	    old; the reverse; and 8 drawn sectors of 16 old.
 //	T2  Pages are drawn among those that the change has changed.
-//	T3  An outcome is named by the rules of the server's file (Outcome); the
+//	T3  An outcome is named by the rules of the server's file (trialOutcome); the
 //	    engine's own check stands for amcheck.
 //	T4  Counts of a cell (load, setting, page, tear, start option) are compared
 //	    by Fisher's exact test at 5 %.

@@ -11,14 +11,14 @@ func notes(all []cell, here tally, again []twin) []string {
 		case c.option == zeroDamaged:
 			zeroed.add(n)
 		case !c.checksums || c.option == ignoreChecksum:
-			read += n[AtRead]
+			read += n[atRead]
 			of += n.sum()
 		}
 	}
 	return []string{
 		fmt.Sprintf("Without checksum verification, %d of %d tornpage trials ended in %s, and no PostgreSQL trial did. In these a sector boundary "+
 			"splits a tuple header, leaving zeros after the XIDs. PostgreSQL returns an all-null row; tornpage reports an invalid row. "+
-			"Both treat an all-zero header as aborted and an all-zero index entry as the smallest key. %s", read, of, AtRead, otherwise(again)),
+			"Both treat an all-zero header as aborted and an all-zero index entry as the smallest key. %s", read, of, atRead, otherwise(again)),
 		"Counts are compared with Fisher's exact test because both sides are samples, PostgreSQL's with only 2 or 3 trials per cell. " +
 			"Pages of one data set are not independent in either system.",
 		"In the hint workload, rows are first read after the checkpoint, which sets their hint bits. With checksums and full-page " +
@@ -44,9 +44,9 @@ func otherwise(again []twin) string {
 		}
 		other++
 		switch {
-		case t.here.Outcome == AtRead && t.there.outcome == Silent:
+		case t.here.Outcome == atRead && t.there.outcome == silent:
 			loud++
-		case t.here.Outcome == AtRead && t.there.outcome == Latent:
+		case t.here.Outcome == atRead && t.there.outcome == latent:
 			deep++
 		}
 	}

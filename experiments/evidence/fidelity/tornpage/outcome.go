@@ -2,29 +2,29 @@ package tornpage
 
 import "slices"
 
-// Outcome is what became of a trial: the names are those of the server's file.
-type Outcome string
+// trialOutcome is what became of a trial: the names are those of the server's file.
+type trialOutcome string
 
 // The outcomes.
 const (
-	Repaired Outcome = "repaired_by_fpi"                           // right, full-page writes on
-	NoDamage Outcome = "no_damage"                                 // right without: redo rewrote what was torn
-	NewPage  Outcome = "no_damage_page_created_after_checkpoint"   // its first record makes it from nothing
-	NotTorn  Outcome = "no_actual_tear"                            // the versions do not differ in the old part
-	HintOnly Outcome = "no_damage_hint_bits_only"                  // only hint bits differ
-	Refused  Outcome = "detected_server_refuses_to_start"          // redo meets the page
-	AtRead   Outcome = "detected_at_read"                          // the start does not, the first read of the page does
-	Silent   Outcome = "silent_wrong_result"                       // no error, wrong rows
-	Latent   Outcome = "latent_damage_results_right_amcheck_fails" // right rows; the check finds damage
+	repaired       trialOutcome = "repaired_by_fpi"                           // right, full-page writes on
+	noDamage       trialOutcome = "no_damage"                                 // right without: redo rewrote what was torn
+	newPage        trialOutcome = "no_damage_page_created_after_checkpoint"   // its first record makes it from nothing
+	notTorn        trialOutcome = "no_actual_tear"                            // the versions do not differ in the old part
+	hintOnly       trialOutcome = "no_damage_hint_bits_only"                  // only hint bits differ
+	refusedToStart trialOutcome = "detected_server_refuses_to_start"          // redo meets the page
+	atRead         trialOutcome = "detected_at_read"                          // the start does not, the first read of the page does
+	silent         trialOutcome = "silent_wrong_result"                       // no error, wrong rows
+	latent         trialOutcome = "latent_damage_results_right_amcheck_fails" // right rows; the check finds damage
 )
 
 // outcomes is the order of reports: from harmless to harmful.
-var outcomes = []Outcome{Repaired, NoDamage, NewPage, HintOnly, NotTorn, Refused, AtRead, Latent, Silent}
+var outcomes = []trialOutcome{repaired, noDamage, newPage, hintOnly, notTorn, refusedToStart, atRead, latent, silent}
 
 // right reports an outcome with all rows right and nothing damaged.
-func (o Outcome) right() bool {
+func (o trialOutcome) right() bool {
 	switch o {
-	case Repaired, NoDamage, NewPage, HintOnly, NotTorn:
+	case repaired, noDamage, newPage, hintOnly, notTorn:
 		return true
 	}
 	return false
@@ -40,25 +40,25 @@ type facts struct {
 }
 
 // judge names the outcome by comparison with the same data set without a tear.
-func judge(f facts, truth view) Outcome {
+func judge(f facts, truth view) trialOutcome {
 	right := slices.Equal(f.seen.scan, truth.scan) && slices.Equal(f.seen.keys, truth.keys)
 	switch {
 	case !f.differs && f.seen.err == nil && right:
-		return NotTorn
+		return notTorn
 	case f.seen.refused:
-		return Refused
+		return refusedToStart
 	case f.seen.err != nil:
-		return AtRead
+		return atRead
 	case !right:
-		return Silent
+		return silent
 	case len(f.seen.findings) > 0:
-		return Latent
+		return latent
 	case f.images:
-		return Repaired
+		return repaired
 	case f.hint:
-		return HintOnly
+		return hintOnly
 	case f.created:
-		return NewPage
+		return newPage
 	}
-	return NoDamage
+	return noDamage
 }

@@ -16,7 +16,7 @@ type theirs struct {
 	block   int
 	old     mask
 	differs int // bytes of the old sectors that differ
-	outcome Outcome
+	outcome trialOutcome
 }
 
 // serverTrials are those of the server's file, in its order.
@@ -29,7 +29,7 @@ func serverTrials() (all []theirs) {
 			block:   int(r.Int("block")),
 			old:     sectorMask(r.Text("old_sectors")),
 			differs: int(r.Int("differing_bytes_in_old_part")),
-			outcome: Outcome(r.Text("outcome")),
+			outcome: trialOutcome(r.Text("outcome")),
 		})
 	}
 	return all
@@ -63,10 +63,10 @@ func replayed(s setting, short bool) bool {
 }
 
 // replays are the server's trials of a setting, to be made again.
-func replays(s setting) (all []Trial) {
+func replays(s setting) (all []trial) {
 	for _, x := range serverTrials() {
 		if x.load == s.load.name && x.checksums == s.checksums && x.images == s.images {
-			all = append(all, Trial{Of: x.number, Target: x.target, Block: x.block, Tear: x.tear, Old: uint16(x.old), Option: x.option})
+			all = append(all, trial{Of: x.number, Target: x.target, Block: x.block, Tear: x.tear, Old: uint16(x.old), Option: x.option})
 		}
 	}
 	return all
@@ -75,7 +75,7 @@ func replays(s setting) (all []Trial) {
 // twin is a trial of the server and the same made here.
 type twin struct {
 	there theirs
-	here  Trial
+	here  trial
 }
 
 // nearly is how many bytes an LSN, an XID or a checksum may make out.
@@ -87,7 +87,7 @@ func (t twin) differsBy() int {
 }
 
 // twins finds the server's trials to those that were made again.
-func twins(again []Trial) (all []twin) {
+func twins(again []trial) (all []twin) {
 	i := 0
 	for _, x := range serverTrials() {
 		if i < len(again) && again[i].Of == x.number {

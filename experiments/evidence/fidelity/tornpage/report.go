@@ -56,7 +56,7 @@ func share(k, n int) float64 { return float64(k) / float64(n) }
 
 // differ are the outcomes of a cell whose counts differ beyond chance, and how
 // many were tested.
-func differ(there, here counts) (differing []Outcome, tested int) {
+func differ(there, here counts) (differing []trialOutcome, tested int) {
 	for _, o := range outcomes {
 		if there[o]+here[o] == 0 {
 			continue

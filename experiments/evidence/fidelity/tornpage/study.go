@@ -50,8 +50,8 @@ func sizeOf(s setting, short bool) size {
 	return size{3, 2}
 }
 
-// Trial is one torn page and what became of it.
-type Trial struct {
+// trial is one torn page and what became of it.
+type trial struct {
 	Of      int    // the number of the server's trial that this one makes again; 0: drawn here
 	Target  string // t or t_pkey
 	Block   int
@@ -59,7 +59,7 @@ type Trial struct {
 	Old     uint16 // sectors of the version at the checkpoint, bit 0 the first
 	Differs int    // bytes of these that differ between the versions
 	Option  string
-	Outcome Outcome
+	Outcome trialOutcome
 	Detail  string // the error, or the first finding
 }
 
@@ -84,9 +84,9 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	}
 	job.Plan(len(cases))
 	ours := tally{}
-	var again []Trial
+	var again []trial
 	for _, s := range cases {
-		trials, err := resume.Once(job.Journal, s.String(), func() ([]Trial, error) { return trialsOf(ctx, s, job.Seed, job.Short) })
+		trials, err := resume.Once(job.Journal, s.String(), func() ([]trial, error) { return trialsOf(ctx, s, job.Seed, job.Short) })
 		if err != nil {
 			return nil, err
 		}
@@ -104,7 +104,7 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 
 // trialsOf makes a data set and tears its pages, those of the server's trials at
 // the end.
-func trialsOf(ctx context.Context, s setting, seed uint64, short bool) (all []Trial, err error) {
+func trialsOf(ctx context.Context, s setting, seed uint64, short bool) (all []trial, err error) {
 	c, err := crash(s, seed)
 	if err != nil {
 		return nil, err
@@ -144,9 +144,9 @@ func (c *crashed) draw(r *rand.Rand, target, most int) []int {
 // tears are the trials of one page. The start options were tried where the
 // server had refused: with checksums, without images, on heap pages whose first
 // half was new.
-func (c *crashed) tears(r *rand.Rand, target, block int) []Trial {
-	t := Trial{Target: targets[target], Block: block, Tear: newFirst, Old: 0xFF00, Option: noOption}
-	all := []Trial{t}
+func (c *crashed) tears(r *rand.Rand, target, block int) []trial {
+	t := trial{Target: targets[target], Block: block, Tear: newFirst, Old: 0xFF00, Option: noOption}
+	all := []trial{t}
 	if c.checksums && !c.images && target == heapTarget {
 		for _, option := range []string{ignoreChecksum, zeroDamaged} {
 			t.Option = option
@@ -164,7 +164,7 @@ func (c *crashed) tears(r *rand.Rand, target, block int) []Trial {
 }
 
 // try does one trial.
-func (c *crashed) try(t Trial) (Trial, error) {
+func (c *crashed) try(t trial) (trial, error) {
 	x := tear{target: slices.Index(targets, t.Target), block: t.Block, old: mask(t.Old), option: t.Option}
 	v, err := c.recover(&x)
 	if err != nil {

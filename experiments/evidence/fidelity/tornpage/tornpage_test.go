@@ -27,7 +27,7 @@ func loadOf(t require.TestingT, name string) *load {
 func TestOutcomes(t *testing.T) {
 	const first, last, edge, hole = mask(0x00FF), mask(0xFF00), mask(0x8000), mask(0x0002)
 	for _, c := range []struct {
-		want      Outcome
+		want      trialOutcome
 		load      string
 		checksums bool
 		images    bool
@@ -36,27 +36,27 @@ func TestOutcomes(t *testing.T) {
 		old       mask
 		detail    string
 	}{
-		{Repaired, "hot", false, true, heapTarget, 10, last, ""},
-		{Silent, "hot", false, false, heapTarget, 10, last, "in no chain"},
-		{NoDamage, "hot", false, false, heapTarget, 10, first, ""},
-		{Refused, "hot", true, false, heapTarget, 10, last, "does not open"},
-		{AtRead, "lost_after_checkpoint", true, true, heapTarget, 10, first, "checksum"},
-		{NewPage, "insert", true, false, keyTarget, 8, last, ""},
-		{Latent, "nonhot", false, false, keyTarget, 7, edge, "t_pkey"},
-		{NotTorn, "hot", true, false, heapTarget, 10, hole, ""},
-		{HintOnly, "hint", false, true, heapTarget, 10, last, ""},
-		{Repaired, "hint", true, true, heapTarget, 10, last, ""},
-		{AtRead, "hint", true, false, heapTarget, 10, last, "checksum"},
+		{repaired, "hot", false, true, heapTarget, 10, last, ""},
+		{silent, "hot", false, false, heapTarget, 10, last, "in no chain"},
+		{noDamage, "hot", false, false, heapTarget, 10, first, ""},
+		{refusedToStart, "hot", true, false, heapTarget, 10, last, "does not open"},
+		{atRead, "lost_after_checkpoint", true, true, heapTarget, 10, first, "checksum"},
+		{newPage, "insert", true, false, keyTarget, 8, last, ""},
+		{latent, "nonhot", false, false, keyTarget, 7, edge, "t_pkey"},
+		{notTorn, "hot", true, false, heapTarget, 10, hole, ""},
+		{hintOnly, "hint", false, true, heapTarget, 10, last, ""},
+		{repaired, "hint", true, true, heapTarget, 10, last, ""},
+		{atRead, "hint", true, false, heapTarget, 10, last, "checksum"},
 	} {
 		t.Run(c.load+" "+string(c.want), func(t *testing.T) {
 			t.Parallel()
 			d, err := crash(setting{loadOf(t, c.load), c.checksums, c.images}, 1)
 			require.NoError(t, err)
-			got, err := d.try(Trial{Target: targets[c.target], Block: c.block, Old: uint16(c.old), Option: noOption})
+			got, err := d.try(trial{Target: targets[c.target], Block: c.block, Old: uint16(c.old), Option: noOption})
 			require.NoError(t, err)
 			require.Equal(t, c.want, got.Outcome, "%s", got.Detail)
 			require.Contains(t, got.Detail, c.detail)
-			require.Equal(t, c.want != NotTorn, got.Differs > 0)
+			require.Equal(t, c.want != notTorn, got.Differs > 0)
 		})
 	}
 }
@@ -121,14 +121,14 @@ func difference(truth, seen []pair) (missed, twice, extra int) {
 // TestStartOptions: a page whose checksum is ignored is used as it is; one that is
 // given up is read as zeros, whether redo has a change for it or not.
 func TestStartOptions(t *testing.T) {
-	for load, want := range map[string]map[string]Outcome{
-		"hot":                   {ignoreChecksum: Silent, zeroDamaged: Silent},
-		"lost_after_checkpoint": {ignoreChecksum: Silent, zeroDamaged: Silent},
+	for load, want := range map[string]map[string]trialOutcome{
+		"hot":                   {ignoreChecksum: silent, zeroDamaged: silent},
+		"lost_after_checkpoint": {ignoreChecksum: silent, zeroDamaged: silent},
 	} {
 		d, err := crash(setting{loadOf(t, load), true, false}, 1)
 		require.NoError(t, err)
 		for option, outcome := range want {
-			got, err := d.try(Trial{Target: targets[heapTarget], Block: 10, Old: 0xFF00, Option: option})
+			got, err := d.try(trial{Target: targets[heapTarget], Block: 10, Old: 0xFF00, Option: option})
 			require.NoError(t, err)
 			require.Equal(t, outcome, got.Outcome, "%s %s: %s", load, option, got.Detail)
 		}
@@ -138,16 +138,16 @@ func TestStartOptions(t *testing.T) {
 func TestJudge(t *testing.T) {
 	truth := view{scan: []pair{{1, 1}}, keys: []pair{{1, 1}}}
 	right, broken := truth, errors.New("broken")
-	for want, f := range map[Outcome]facts{
-		NotTorn:  {seen: right, images: true},
-		Refused:  {differs: true, seen: view{err: broken, refused: true}},
-		AtRead:   {seen: view{err: broken}},
-		Silent:   {differs: true, images: true, seen: view{scan: truth.scan, keys: []pair{{1, 2}}, findings: []string{"x"}}},
-		Latent:   {differs: true, seen: view{scan: truth.scan, keys: truth.keys, findings: []string{"x"}}},
-		Repaired: {differs: true, images: true, created: true, seen: right},
-		HintOnly: {differs: true, hint: true, created: true, seen: right},
-		NewPage:  {differs: true, created: true, seen: right},
-		NoDamage: {differs: true, seen: right},
+	for want, f := range map[trialOutcome]facts{
+		notTorn:        {seen: right, images: true},
+		refusedToStart: {differs: true, seen: view{err: broken, refused: true}},
+		atRead:         {seen: view{err: broken}},
+		silent:         {differs: true, images: true, seen: view{scan: truth.scan, keys: []pair{{1, 2}}, findings: []string{"x"}}},
+		latent:         {differs: true, seen: view{scan: truth.scan, keys: truth.keys, findings: []string{"x"}}},
+		repaired:       {differs: true, images: true, created: true, seen: right},
+		hintOnly:       {differs: true, hint: true, created: true, seen: right},
+		newPage:        {differs: true, created: true, seen: right},
+		noDamage:       {differs: true, seen: right},
 	} {
 		require.Equal(t, want, judge(f, truth))
 	}
@@ -181,11 +181,11 @@ func TestGoals(t *testing.T) {
 		}
 		return met
 	}
-	require.Equal(t, []bool{true, true, true, true}, goals(counts{Silent: 3}, counts{Silent: 20}))
-	require.Equal(t, []bool{true, true, true, true}, goals(counts{Silent: 3}, counts{Silent: 18, NoDamage: 2}))
-	require.Equal(t, []bool{false, false, true, false}, goals(counts{Silent: 3}, counts{AtRead: 20}), "as harmful, but not silent")
-	require.Equal(t, []bool{false, false, false, false}, goals(counts{Silent: 3}, counts{NoDamage: 20}))
-	require.Equal(t, []bool{false, true, true, true}, goals(counts{NoDamage: 2, Silent: 1}, counts{NoDamage: 20}), "an outcome that never came")
+	require.Equal(t, []bool{true, true, true, true}, goals(counts{silent: 3}, counts{silent: 20}))
+	require.Equal(t, []bool{true, true, true, true}, goals(counts{silent: 3}, counts{silent: 18, noDamage: 2}))
+	require.Equal(t, []bool{false, false, true, false}, goals(counts{silent: 3}, counts{atRead: 20}), "as harmful, but not silent")
+	require.Equal(t, []bool{false, false, false, false}, goals(counts{silent: 3}, counts{noDamage: 20}))
+	require.Equal(t, []bool{false, true, true, true}, goals(counts{noDamage: 2, silent: 1}, counts{noDamage: 20}), "an outcome that never came")
 	for _, g := range report(true, tally{}, tally{}, nil).Goals {
 		require.False(t, g.Met, "nothing was compared")
 	}
@@ -239,7 +239,7 @@ func TestShort(t *testing.T) {
 	}
 	require.Equal(t, 2*(57+9), again, "the server's trials without full-page writes")
 	for _, row := range r.Tables[2].Rows {
-		require.Equal(t, string(AtRead), row[5], "%q", row)
+		require.Equal(t, string(atRead), row[5], "%q", row)
 		require.Contains(t, row[6], "leads to no tuple", "%q: a header of which zeros are a part", row)
 	}
 	require.NotEmpty(t, r.Points)
@@ -268,10 +268,10 @@ func TestSameSeedSameReport(t *testing.T) {
 	}
 	require.Equal(t, first, once(1, nil))
 	require.Equal(t, first, once(2, j), "kept")
-	drawn := func(seed uint64) []Trial {
+	drawn := func(seed uint64) []trial {
 		trials, err := trialsOf(context.Background(), setting{loadOf(t, "insert"), false, false}, seed, true)
 		require.NoError(t, err)
-		return slices.DeleteFunc(trials, func(t Trial) bool { return t.Of != 0 })
+		return slices.DeleteFunc(trials, func(t trial) bool { return t.Of != 0 })
 	}
 	require.NotEqual(t, drawn(1), drawn(2), "other pages and sectors")
 }

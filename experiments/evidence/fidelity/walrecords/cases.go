@@ -5,7 +5,7 @@ import "slices"
 // comparison is a case on both sides.
 type comparison struct {
 	*known
-	own    map[string][]Record // of ours by the reason why there is none there
+	own    map[string][]record // of ours by the reason why there is none there
 	absent map[string][]theirs // of theirs by the reason why there is none here
 	pairs  []pair
 	counts []count
@@ -15,10 +15,10 @@ type comparison struct {
 // pair is a record of theirs and ours.
 type pair struct {
 	there *theirs
-	here  *Record // nil: there is none
+	here  *record // nil: there is none
 }
 
-func (p pair) exact() bool { return p.here != nil && p.there.Record == *p.here }
+func (p pair) exact() bool { return p.here != nil && p.there.record == *p.here }
 
 // packed is a record with an image that is compressed on both sides, in which
 // all but the compressed length is exact.
@@ -26,7 +26,7 @@ func (p pair) packed() bool {
 	if p.here == nil || p.there.Saved == 0 || p.here.Saved == 0 {
 		return false
 	}
-	a, b := p.there.Record, *p.here
+	a, b := p.there.record, *p.here
 	a.Total, a.Saved, b.Total, b.Saved = 0, 0, 0, 0
 	return a == b
 }
@@ -38,8 +38,8 @@ type count struct {
 }
 
 // newComparison compares the records of a case.
-func newComparison(c *known, ours []Record) *comparison {
-	x := &comparison{known: c, own: map[string][]Record{}, absent: map[string][]theirs{}, order: true}
+func newComparison(c *known, ours []record) *comparison {
+	x := &comparison{known: c, own: map[string][]record{}, absent: map[string][]theirs{}, order: true}
 	var groups []group // of ours, in the order of their first records
 	at := map[group][]int{}
 	for i := range ours {

@@ -8,42 +8,42 @@ import (
 	"tornpage/experiments/study/compare"
 )
 
-func rec(kind string, length, image int) Record {
-	r := Record{Kind: kind, Length: length, Total: length + image}
+func rec(kind string, length, image int) record {
+	r := record{Kind: kind, Length: length, Total: length + image}
 	if image > 0 {
 		r.Images, r.HoleOff, r.HoleLen = 1, 40, 8192-image
 	}
 	return r
 }
 
-func there(seq, nth, same int, r Record) theirs {
-	return theirs{Record: r, seq: seq, nth: nth, same: same}
+func there(seq, nth, same int, r record) theirs {
+	return theirs{record: r, seq: seq, nth: nth, same: same}
 }
 
 // example is a case of four records; ours is what it is compared with.
-func example() (*known, []Record) {
+func example() (*known, []record) {
 	a, b, c := rec("Heap/UPDATE", 65, 500), rec("Btree/INSERT_LEAF", 64, 0), rec("Transaction/COMMIT", 34, 0)
 	k := &known{key: key{name: "x/y", compression: "off", fpw: true}, records: []theirs{
 		there(0, 0, 1, a), there(1, 0, 2, b), there(2, 1, 2, b), there(3, 0, 1, rec("Standby/LOCK", 42, 0)), there(4, 0, 1, c)}}
-	return k, []Record{a, b, rec("XLOG/NEXTXID", 30, 0), b, c}
+	return k, []record{a, b, rec("XLOG/NEXTXID", 30, 0), b, c}
 }
 
 func TestComparison(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		change func([]Record) []Record
+		change func([]record) []record
 		exact  int
 		counts int // that are equal
 		order  bool
 	}{
-		{"equal", func(r []Record) []Record { return r }, 4, 3, true},
-		{"longer", func(r []Record) []Record { r[1].Length++; return r }, 3, 3, true},
-		{"other hole", func(r []Record) []Record { r[0].HoleOff++; return r }, 3, 3, true},
-		{"no image", func(r []Record) []Record { r[0] = rec("Heap/UPDATE", 71, 0); return r }, 3, 2, true},
-		{"one less", func(r []Record) []Record { return append(r[:3], r[4]) }, 3, 2, true},
-		{"one more", func(r []Record) []Record { return append(r, rec("Heap/LOCK", 54, 0)) }, 4, 3, true},
-		{"swapped", func(r []Record) []Record { r[0], r[1] = r[1], r[0]; return r }, 4, 3, false},
-		{"none", func([]Record) []Record { return nil }, 0, 0, true},
+		{"equal", func(r []record) []record { return r }, 4, 3, true},
+		{"longer", func(r []record) []record { r[1].Length++; return r }, 3, 3, true},
+		{"other hole", func(r []record) []record { r[0].HoleOff++; return r }, 3, 3, true},
+		{"no image", func(r []record) []record { r[0] = rec("Heap/UPDATE", 71, 0); return r }, 3, 2, true},
+		{"one less", func(r []record) []record { return append(r[:3], r[4]) }, 3, 2, true},
+		{"one more", func(r []record) []record { return append(r, rec("Heap/LOCK", 54, 0)) }, 4, 3, true},
+		{"swapped", func(r []record) []record { r[0], r[1] = r[1], r[0]; return r }, 4, 3, false},
+		{"none", func([]record) []record { return nil }, 0, 0, true},
 	} {
 		k, ours := example()
 		x := newComparison(k, c.change(ours))
@@ -69,11 +69,11 @@ func TestComparison(t *testing.T) {
 // TestUnknownDifference: what no mechanism explains is said to be not known.
 func TestUnknownDifference(t *testing.T) {
 	k := measuredCases()[0] // narrow/insert_empty_table
-	var ours []Record
+	var ours []record
 	for i := range k.records {
-		ours = append(ours, k.records[i].Record)
+		ours = append(ours, k.records[i].record)
 	}
-	report := func() *compare.Report { return newReport(compare.Job{}, map[key][]Record{k.key: ours}) }
+	report := func() *compare.Report { return newReport(compare.Job{}, map[key][]record{k.key: ours}) }
 	r := report()
 	require.True(t, r.Goals[0].Met && r.Goals[1].Met && r.Goals[2].Met)
 	require.Empty(t, r.Tables[1].Rows)

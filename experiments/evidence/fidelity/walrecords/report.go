@@ -41,7 +41,7 @@ type summary struct {
 	bytes   []compare.Point
 }
 
-func newReport(j compare.Job, found map[key][]Record) *compare.Report {
+func newReport(j compare.Job, found map[key][]record) *compare.Report {
 	s := &summary{rep: &compare.Report{Study: "wal-records", Short: j.Short}, kinds: map[string]*tally{}, skipped: map[string]int{},
 		causes: map[string]int{}, own: map[string]map[string]int{}}
 	for _, c := range measuredCases() {
@@ -111,7 +111,7 @@ func (s *summary) add(x *comparison) {
 		if p.here != nil {
 			here = p.here.String()
 		}
-		s.differ(x.key, p.there.Kind, p.there.Record.String(), here, mechanism(x.key, p.there))
+		s.differ(x.key, p.there.Kind, p.there.record.String(), here, mechanism(x.key, p.there))
 	}
 	s.cases++
 	if x.order {

@@ -32,8 +32,8 @@ type psql struct {
 	out    db.Results
 	layout wal.Layout
 	reader *wal.Reader
-	log    []Record // since the case began
-	found  map[string][]Record
+	log    []record // since the case began
+	found  map[string][]record
 	err    error
 
 	compression string
@@ -62,7 +62,7 @@ func open(set settings, seed uint64) (*psql, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &psql{s: s, compression: set.Compression, layout: wal.Layout{SegSize: segment}, found: map[string][]Record{}}
+	p := &psql{s: s, compression: set.Compression, layout: wal.Layout{SegSize: segment}, found: map[string][]record{}}
 	p.reader = wal.NewReader(p.layout, p.read, wal.Position{End: p.layout.First()})
 	if err := s.Boot(); err != nil {
 		return nil, errors.Join(err, p.close())
@@ -157,8 +157,8 @@ func (p *psql) read(b []byte, at wal.LSN) (int, error) {
 	return f.ReadAt(b, p.layout.Offset(at))
 }
 
-func recordOf(r *wal.Record) Record {
-	x := Record{Kind: wal.OpName(r.Rmgr, r.Info), Length: int(r.Len), Total: int(r.Len)}
+func recordOf(r *wal.Record) record {
+	x := record{Kind: wal.OpName(r.Rmgr, r.Info), Length: int(r.Len), Total: int(r.Len)}
 	for i := range r.Blocks {
 		b := &r.Blocks[i]
 		x.Catalog = x.Catalog || b.ID.Rel < compute.DefaultRel

@@ -55,12 +55,12 @@ func jobs(j compare.Job) []job {
 func run(ctx context.Context, j compare.Job) (*compare.Report, error) {
 	all := jobs(j)
 	j.Plan(len(all))
-	found := map[key][]Record{}
+	found := map[key][]record{}
 	for _, x := range all {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		cases, err := resume.Once(j.Journal, x.title(), func() (map[string][]Record, error) { return x.measure(j.Seed) })
+		cases, err := resume.Once(j.Journal, x.title(), func() (map[string][]record, error) { return x.measure(j.Seed) })
 		if err != nil {
 			return nil, err
 		}
@@ -73,7 +73,7 @@ func run(ctx context.Context, j compare.Job) (*compare.Report, error) {
 }
 
 // measure runs the script on a server of its own.
-func (x job) measure(seed uint64) (map[string][]Record, error) {
+func (x job) measure(seed uint64) (map[string][]record, error) {
 	p, err := open(x.settings, seed)
 	if err != nil {
 		return nil, err

@@ -8,8 +8,8 @@ import (
 	"tornpage/experiments/evidence/measured"
 )
 
-// Record is what is compared of a log record. Lengths in bytes.
-type Record struct {
+// record is what is compared of a log record. Lengths in bytes.
+type record struct {
 	Kind    string // pg_waldump's, as "Heap/INSERT+INIT"
 	Length  int    // without images
 	Total   int
@@ -26,7 +26,7 @@ type group struct {
 	images bool
 }
 
-func (r *Record) group() group { return group{r.Kind, r.Images > 0} }
+func (r *record) group() group { return group{r.Kind, r.Images > 0} }
 
 func (g group) String() string {
 	if g.images {
@@ -53,7 +53,7 @@ func (k key) String() string {
 
 // theirs is a record of the real server's.
 type theirs struct {
-	Record
+	record
 	seq      int // its place in the case
 	nth      int // of its group in the case, from 0
 	same     int // records of its group in the case
@@ -82,7 +82,7 @@ func measuredCases() []*known {
 		}
 		t := theirs{seq: int(r.Int("seq")), same: int(r.Int("same_kind_in_case")), refs: r.Text("blkrefs"), desc: r.Text("desc"),
 			min: int(r.Int("same_kind_min_rec_len")), max: int(r.Int("same_kind_max_rec_len")),
-			Record: Record{Kind: r.Text("rmgr") + "/" + r.Text("op"), Length: int(r.Int("rec_len_without_fpi")),
+			record: record{Kind: r.Text("rmgr") + "/" + r.Text("op"), Length: int(r.Int("rec_len_without_fpi")),
 				Total: int(r.Int("tot_len")), Images: int(r.Int("n_fpi"))}}
 		for column, at := range map[string]*int{"fpi_hole_offset": &t.HoleOff, "fpi_hole_length": &t.HoleLen, "fpi_compression_saved": &t.Saved} {
 			if r.Has(column) {
@@ -101,7 +101,7 @@ func measuredCases() []*known {
 }
 
 // String is a record as tables show it.
-func (r Record) String() string {
+func (r record) String() string {
 	s := fmt.Sprintf("%d", r.Length)
 	if r.Images > 0 {
 		s += fmt.Sprintf(" + %d", r.Total-r.Length)

@@ -51,7 +51,7 @@ func noCounterpart(t *theirs) string {
 }
 
 // ownReason gives the reason why a record of ours has none there.
-func ownReason(caseName string, r *Record) string {
+func ownReason(caseName string, r *record) string {
 	switch {
 	case r.Kind == "XLOG/NEXTXID":
 		return "XID reservation, needed by storage that opens without reading WAL (wal/doc.go)"

@@ -48,14 +48,14 @@ func configurations(file string) (all []*configuration) {
 }
 
 // rmgrRow is what the real server wrote of one kind of record in an interval.
-func rmgrRows() map[string]map[string]Sum {
-	all := map[string]map[string]Sum{}
+func rmgrRows() map[string]map[string]walSum {
+	all := map[string]map[string]walSum{}
 	for _, r := range measured.Read(measured.WALRmgr) {
 		key := intervalKey(r.Text("config_id"), r.Int("interval"))
 		if all[key] == nil {
-			all[key] = map[string]Sum{}
+			all[key] = map[string]walSum{}
 		}
-		all[key][r.Text("rmgr")+"/"+r.Text("op")] = Sum{Records: r.Int("count"), RecordBytes: r.Int("record_bytes"),
+		all[key][r.Text("rmgr")+"/"+r.Text("op")] = walSum{Records: r.Int("count"), RecordBytes: r.Int("record_bytes"),
 			ImageBytes: r.Int("fpi_bytes"), Images: r.Int("fpi_blocks")}
 	}
 	return all

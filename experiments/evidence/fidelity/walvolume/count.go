@@ -6,15 +6,15 @@ import (
 	"tornpage/engine/wal"
 )
 
-// Sum is records that were added up.
-type Sum struct {
+// walSum is records that were added up.
+type walSum struct {
 	Records     int64
 	RecordBytes int64 // without images
 	ImageBytes  int64
 	Images      int64
 }
 
-func (s *Sum) add(o Sum) {
+func (s *walSum) add(o walSum) {
 	s.Records += o.Records
 	s.RecordBytes += o.RecordBytes
 	s.ImageBytes += o.ImageBytes
@@ -22,7 +22,7 @@ func (s *Sum) add(o Sum) {
 }
 
 // Bytes is the records' lengths, as pg_stat_wal.wal_bytes counts.
-func (s Sum) Bytes() int64 { return s.RecordBytes + s.ImageBytes }
+func (s walSum) Bytes() int64 { return s.RecordBytes + s.ImageBytes }
 
 // kind is an operation without its name, which takes time to find.
 type kind struct {
@@ -33,12 +33,12 @@ type kind struct {
 // meter adds up what is appended to a storage.
 type meter struct {
 	engine.Storage
-	kinds map[kind]*Sum
+	kinds map[kind]*walSum
 	pages map[page.ID]bool // that records refer to; those which they only imply are not named there either
 }
 
 func (m *meter) reset() {
-	m.kinds, m.pages = map[kind]*Sum{}, map[page.ID]bool{}
+	m.kinds, m.pages = map[kind]*walSum{}, map[page.ID]bool{}
 }
 
 // Append adds the record up once it is in the log.
@@ -50,7 +50,7 @@ func (m *meter) Append(r *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 	k := kind{r.Rmgr(), r.Info()}
 	s := m.kinds[k]
 	if s == nil {
-		s = &Sum{}
+		s = &walSum{}
 		m.kinds[k] = s
 	}
 	s.Records++
@@ -73,8 +73,8 @@ func (m *meter) Append(r *wal.MTR, builtFor wal.LSN) (wal.LSN, error) {
 }
 
 // byOp is the sums by pg_waldump's names, "Heap/INSERT+INIT".
-func (m *meter) byOp() map[string]Sum {
-	all := map[string]Sum{}
+func (m *meter) byOp() map[string]walSum {
+	all := map[string]walSum{}
 	for k, s := range m.kinds { // sums commute
 		op := wal.OpName(k.rmgr, k.info)
 		sum := all[op]

@@ -14,7 +14,7 @@ import (
 // chart per workload and data set, and in it one pair of lines (tornpage and
 // PostgreSQL) per full-page write setting. A point is a configuration's last
 // interval, which is closest to the steady state.
-func distanceCharts(configs []*configuration, results map[string][]Interval) []compare.Chart {
+func distanceCharts(configs []*configuration, results map[string][]checkpointInterval) []compare.Chart {
 	var charts []compare.Chart
 	for _, c := range configs {
 		distance, err := strconv.ParseFloat(c.every, 64)

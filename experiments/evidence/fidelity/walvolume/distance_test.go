@@ -10,10 +10,10 @@ import (
 
 func TestDistanceCharts(t *testing.T) {
 	configs := choose(compare.Job{})
-	results := map[string][]Interval{}
+	results := map[string][]checkpointInterval{}
 	for _, c := range configs {
 		for _, p := range c.parts {
-			results[c.id] = append(results[c.id], Interval{Ops: map[string]Sum{"any": {RecordBytes: 100 * p.txns}}})
+			results[c.id] = append(results[c.id], checkpointInterval{Ops: map[string]walSum{"any": {RecordBytes: 100 * p.txns}}})
 		}
 	}
 	charts := distanceCharts(configs, results)

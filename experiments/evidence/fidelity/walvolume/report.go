@@ -18,7 +18,7 @@ const (
 	pagesTxn   = "distinct pages a transaction"
 )
 
-func report(job compare.Job, cs []*configuration, here map[string][]Interval, again bool) *compare.Report {
+func report(job compare.Job, cs []*configuration, here map[string][]checkpointInterval, again bool) *compare.Report {
 	r := &compare.Report{Study: "wal-volume", Short: job.Short}
 	for _, c := range cs {
 		for i, p := range c.parts {
@@ -67,7 +67,7 @@ func goals(plain, packed []compare.Point, again bool) (g []compare.Goal) {
 }
 
 // points are the quantities of one interval.
-func points(c *configuration, p part, v *Interval) []compare.Point {
+func points(c *configuration, p part, v *checkpointInterval) []compare.Point {
 	t, n := v.total(), float64(p.txns)
 	point := func(what, column string, here int64) compare.Point {
 		return compare.Point{Group: c.id, Case: fmt.Sprintf("interval %d", p.interval), What: what,
@@ -83,9 +83,9 @@ func points(c *configuration, p part, v *Interval) []compare.Point {
 
 // kinds adds up the kinds of records over all intervals whose kinds were
 // counted on the real server: the first and the last of each configuration.
-func kinds(cs []*configuration, here map[string][]Interval) compare.Table {
+func kinds(cs []*configuration, here map[string][]checkpointInterval) compare.Table {
 	type both struct {
-		there, here Sum
+		there, here walSum
 		equal, of   int
 	}
 	all := map[string]*both{}
@@ -148,7 +148,7 @@ func scatterChart(cs []*configuration, all []compare.Point) compare.Chart {
 }
 
 // curves are the bytes since a checkpoint, added up.
-func curves(cs []*configuration, here map[string][]Interval) (compare.Chart, bool) {
+func curves(cs []*configuration, here map[string][]checkpointInterval) (compare.Chart, bool) {
 	ch := compare.Chart{Title: "WAL since the checkpoint", X: "transactions since the checkpoint", Y: "WAL, MB", LogX: true, LogY: true}
 	const mb = 1e6
 	for _, c := range cs {

@@ -14,16 +14,16 @@ import (
 	"tornpage/sim/simdisk"
 )
 
-// Interval is what was written between two readings.
-type Interval struct {
+// checkpointInterval is what was written between two readings.
+type checkpointInterval struct {
 	Number int64
 	Txns   int64
-	Pages  int64          // distinct pages that records refer to
-	Ops    map[string]Sum // by pg_waldump's names
+	Pages  int64             // distinct pages that records refer to
+	Ops    map[string]walSum // by pg_waldump's names
 }
 
 // total is the sum over all kinds of records.
-func (v *Interval) total() (s Sum) {
+func (v *checkpointInterval) total() (s walSum) {
 	for _, o := range v.Ops { // sums commute
 		s.add(o)
 	}
@@ -89,7 +89,7 @@ func (k dataSet) load(seed uint64) (*server.Image, error) {
 }
 
 // run carries out a configuration.
-func (c *configuration) run(ctx context.Context, seed uint64, from *server.Image) ([]Interval, error) {
+func (c *configuration) run(ctx context.Context, seed uint64, from *server.Image) ([]checkpointInterval, error) {
 	script, err := pgbench.ParseScript(c.script)
 	if err != nil {
 		return nil, err
@@ -112,7 +112,7 @@ func (c *configuration) run(ctx context.Context, seed uint64, from *server.Image
 	if err := r.s.Boot(); err != nil {
 		return nil, err
 	}
-	var all []Interval
+	var all []checkpointInterval
 	for _, p := range c.parts {
 		v, err := r.part(ctx, p)
 		if err != nil {
@@ -135,7 +135,7 @@ type runner struct {
 
 // part runs up to and with an interval. Those before it that were not read, of
 // "never", are run as well.
-func (r *runner) part(ctx context.Context, p part) (v Interval, err error) {
+func (r *runner) part(ctx context.Context, p part) (v checkpointInterval, err error) {
 	if p.since == 0 || r.next == 0 {
 		if err := r.s.Checkpoint(); err != nil {
 			return v, err
@@ -155,7 +155,7 @@ func (r *runner) part(ctx context.Context, p part) (v Interval, err error) {
 		return v, err
 	}
 	r.next++
-	return Interval{Number: p.interval, Txns: p.txns, Pages: int64(len(r.meter.pages)), Ops: r.meter.byOp()}, nil
+	return checkpointInterval{Number: p.interval, Txns: p.txns, Pages: int64(len(r.meter.pages)), Ops: r.meter.byOp()}, nil
 }
 
 // slice is how many transactions run before it is asked whether to stop.

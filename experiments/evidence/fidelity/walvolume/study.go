@@ -55,9 +55,9 @@ func run(ctx context.Context, job compare.Job) (*compare.Report, error) {
 	// differ from the image. A heap that may double would take four times as much.
 	defer debug.SetGCPercent(debug.SetGCPercent(20))
 	h := holder{seed: job.Seed}
-	here := map[string][]Interval{}
+	here := map[string][]checkpointInterval{}
 	for _, c := range inOrder(cs) {
-		v, err := resume.Once(job.Journal, c.id, func() ([]Interval, error) { return h.run(ctx, c, job.Seed) })
+		v, err := resume.Once(job.Journal, c.id, func() ([]checkpointInterval, error) { return h.run(ctx, c, job.Seed) })
 		if err != nil {
 			return nil, err
 		}
@@ -97,7 +97,7 @@ type holder struct {
 	image *server.Image
 }
 
-func (h *holder) run(ctx context.Context, c *configuration, seed uint64) ([]Interval, error) {
+func (h *holder) run(ctx context.Context, c *configuration, seed uint64) ([]checkpointInterval, error) {
 	if h.image == nil || h.data != c.data {
 		h.image = nil
 		img, err := c.data.load(h.seed)
@@ -110,7 +110,7 @@ func (h *holder) run(ctx context.Context, c *configuration, seed uint64) ([]Inte
 }
 
 // repeats runs the smallest configuration once more, from another load.
-func (h *holder) repeats(ctx context.Context, cs []*configuration, here map[string][]Interval, seed uint64) (bool, error) {
+func (h *holder) repeats(ctx context.Context, cs []*configuration, here map[string][]checkpointInterval, seed uint64) (bool, error) {
 	size := func(c *configuration) (n int64) {
 		for _, p := range c.parts {
 			n += p.since + p.txns
