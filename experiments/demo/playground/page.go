@@ -9,7 +9,7 @@ import (
 	"tornpage/experiments/demo"
 	"tornpage/experiments/demo/playground/internal/tradeoff"
 	"tornpage/experiments/demo/recording"
-	"tornpage/experiments/harness/style"
+	"tornpage/internal/htmlreport"
 )
 
 //go:embed web
@@ -48,7 +48,7 @@ func writePage(w io.Writer, data pageData) error {
 		Data   pageData
 		CSS    template.CSS
 		Script template.JS
-	}{data, template.CSS(style.CSS + readAssets("viewer.css")), template.JS(readAssets(viewerScripts...))})
+	}{data, template.CSS(htmlreport.CSS + readAssets("viewer.css")), template.JS(readAssets(viewerScripts...))})
 }
 
 func readAssets(names ...string) string {

@@ -3,13 +3,12 @@ package history
 import (
 	_ "embed"
 	"fmt"
-	"html/template"
 	"io"
 	"math"
 	"slices"
 
 	"tornpage/checkers"
-	"tornpage/experiments/harness/style"
+	"tornpage/internal/htmlreport"
 )
 
 //go:embed report.html
@@ -33,14 +32,13 @@ func (r *Report) WriteHTML(w io.Writer, title string) error {
 	page := struct {
 		*Report
 		Title         string
-		CSS           template.CSS
 		Bars          []bar
 		Nodes, Arrows []shape
-	}{Report: r, Title: title, CSS: template.CSS(style.CSS), Bars: r.timeline()}
+	}{Report: r, Title: title, Bars: r.timeline()}
 	if len(r.Dependencies) > 0 {
 		page.Nodes, page.Arrows = r.graph()
 	}
-	return template.Must(template.New("report").Parse(reportHTML)).Execute(w, page)
+	return htmlreport.Template(reportHTML, nil).Execute(w, page)
 }
 
 // timeline spaces calls and returns evenly, because only their order matters.

@@ -3,7 +3,7 @@ package story
 import (
 	"bytes"
 	"crypto/sha256"
-	"embed"
+	_ "embed"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -12,15 +12,23 @@ import (
 	"regexp"
 	"time"
 
-	"tornpage/experiments/harness/style"
 	"tornpage/internal/format"
+	"tornpage/internal/htmlreport"
 )
 
 // MaxBytes is what a page stays below (T4).
 const MaxBytes = 1_000_000
 
-//go:embed page.html overview.html page.css page.js
-var files embed.FS
+var (
+	//go:embed page.html
+	pageHTML string
+	//go:embed overview.html
+	overviewHTML string
+	//go:embed page.css
+	pageCSS string
+	//go:embed page.js
+	pageJS string
+)
 
 // content is page.html's data.
 type content struct {
@@ -46,10 +54,7 @@ var functions = template.FuncMap{
 // HTML writes the page. Where it would be larger than MaxBytes, the raw log and
 // porcupine's picture are cut.
 func (s *Story) HTML(w io.Writer) error {
-	t, err := template.New("page.html").Funcs(functions).ParseFS(files, "page.html", "overview.html")
-	if err != nil {
-		return err
-	}
+	t := template.Must(htmlreport.Template(pageHTML, functions).Parse(overviewHTML))
 	own := *s
 	for {
 		c, err := own.content()
@@ -88,15 +93,7 @@ func (s *Story) cut() bool {
 }
 
 func (s *Story) content() (*content, error) {
-	css, err := files.ReadFile("page.css")
-	if err != nil {
-		return nil, err
-	}
-	js, err := files.ReadFile("page.js")
-	if err != nil {
-		return nil, err
-	}
-	c := &content{Story: s, CSS: template.CSS(style.CSS + string(css)), JS: template.JS(js)}
+	c := &content{Story: s, CSS: template.CSS(pageCSS), JS: template.JS(pageJS)}
 	data := struct {
 		Told    []uint64    `json:"told"`
 		Places  [][2]uint64 `json:"places"` // events and where they lie
@@ -118,7 +115,7 @@ func (s *Story) content() (*content, error) {
 		return nil, err
 	}
 	c.Data = template.JS(text)
-	c.Policy = "default-src 'none'; style-src 'unsafe-inline'; script-src " + hashOf(string(js))
+	c.Policy = "default-src 'none'; style-src 'unsafe-inline'; script-src " + hashOf(pageJS)
 	if s.Picture != "" {
 		for _, m := range scripts.FindAllStringSubmatch(s.Picture, -1) {
 			c.Policy += " " + hashOf(m[1])

@@ -34,6 +34,6 @@
 //   - Each point of a crowd: points at the same place (a quarter of a typographic
 //     point) are drawn once.
 //
-// Reading route: page.go with page.html and style/page.css, chart.go, axis.go,
+// Reading route: page.go with page.html, chart.go, axis.go,
 // series.go, stack.go, svg.go, numbers.go.
 package report

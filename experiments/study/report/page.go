@@ -2,14 +2,13 @@ package report
 
 import (
 	"bytes"
-	"embed"
+	_ "embed"
 	"fmt"
-	"html/template"
 	"io"
 	"slices"
 
-	"tornpage/experiments/harness/style"
 	"tornpage/experiments/study/compare"
+	"tornpage/internal/htmlreport"
 )
 
 // MaxBytes is what a page stays below (R3).
@@ -41,7 +40,7 @@ type Part struct {
 }
 
 //go:embed page.html
-var files embed.FS
+var pageHTML string
 
 // section is a part ready for the page.
 type section struct {
@@ -96,19 +95,15 @@ func (t folded) Caption() string {
 // page.html's data.
 type content struct {
 	Page
-	CSS      template.CSS
 	Summary  folded
 	Sections []section
 }
 
 // Write writes the page.
 func Write(w io.Writer, p Page) error {
-	t, err := template.ParseFS(files, "page.html")
-	if err != nil {
-		return err
-	}
+	t := htmlreport.Template(pageHTML, nil)
 	rows := 0
-	c := content{Page: p, CSS: template.CSS(style.CSS), Summary: folded{p.Summary, &rows}}
+	c := content{Page: p, Summary: folded{p.Summary, &rows}}
 	for _, part := range p.Parts {
 		s, err := sectionOf(part, &rows)
 		if err != nil {
@@ -127,7 +122,7 @@ func Write(w io.Writer, p Page) error {
 			break
 		}
 	}
-	_, err = w.Write(b.Bytes())
+	_, err := w.Write(b.Bytes())
 	return err
 }
 

@@ -209,7 +209,7 @@ func TestProtocol(t *testing.T) {
 		DescribeUnsynced(r.Protocol[3]))
 	require.Equal(t, []string{"everything is synced"}, DescribeUnsynced(r.Protocol[6]))
 	var html bytes.Buffer
-	require.NoError(t, r.WriteHTML(&html, "", nil))
+	require.NoError(t, r.WriteHTML(&html, nil))
 	require.Contains(t, html.String(), "unsynced: data of config")
 }
 

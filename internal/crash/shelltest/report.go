@@ -10,6 +10,7 @@ import (
 
 	"tornpage/internal/crash"
 	"tornpage/internal/format"
+	"tornpage/internal/htmlreport"
 )
 
 // Headline returns the result in one sentence.
@@ -171,9 +172,8 @@ var reportTemplate string
 
 // WriteHTML writes an offline report, without the commands, which may hold passwords.
 // replay returns the command that replays a saved finding.
-func (r *Report) WriteHTML(w io.Writer, css string, replay func(file string) string) error {
-	t, err := template.New("").Funcs(template.FuncMap{
-		"css":         func() template.CSS { return template.CSS(css) },
+func (r *Report) WriteHTML(w io.Writer, replay func(file string) string) error {
+	t := htmlreport.Template(reportTemplate, template.FuncMap{
 		"count":       format.Count[int],
 		"bytes":       format.Count[int64],
 		"plural":      format.Plural[int],
@@ -186,9 +186,6 @@ func (r *Report) WriteHTML(w io.Writer, css string, replay func(file string) str
 		"diagram":     drawProtocol,
 		"unsynced":    DescribeUnsynced,
 		"firstEvents": func(events []crash.Event) []crash.Event { return events[:min(len(events), 5000)] },
-	}).Parse(reportTemplate)
-	if err != nil {
-		return err
-	}
+	})
 	return t.Execute(w, r)
 }

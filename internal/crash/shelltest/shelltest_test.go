@@ -51,7 +51,7 @@ func TestFindingReplays(t *testing.T) {
 	require.Equal(t, "old\n", string(config))
 
 	var html, saved bytes.Buffer
-	require.NoError(t, r.WriteHTML(&html, "", func(file string) string { return file }))
+	require.NoError(t, r.WriteHTML(&html, func(file string) string { return file }))
 	require.Contains(t, html.String(), `class="sector-lost"`)
 	require.NotRegexp(t, "<b>|<script", html.String())
 

@@ -10,7 +10,6 @@ import (
 	"runtime/debug"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/harness/style"
 	"tornpage/internal/crash"
 	"tornpage/internal/crash/shelltest"
 	"tornpage/internal/outfile"
@@ -187,7 +186,7 @@ func (f *flags) finish(a *app.App, r *shelltest.Report) error {
 	}
 	if f.html != "" {
 		command := func(file string) string { return a.Renamed(replayCommand(file, checkPlaceholder)) }
-		if err := outfile.Write(f.html, func(w io.Writer) error { return r.WriteHTML(w, style.CSS, command) }); err != nil {
+		if err := outfile.Write(f.html, func(w io.Writer) error { return r.WriteHTML(w, command) }); err != nil {
 			return app.Unknown(err, "choose another file with --html")
 		}
 	}

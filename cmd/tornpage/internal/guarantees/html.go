@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"tornpage/checkers"
-	"tornpage/experiments/harness/style"
+	"tornpage/internal/htmlreport"
 )
 
 //go:embed table.html
@@ -19,18 +19,14 @@ type htmlTable struct {
 	*table
 	Verdict, Reason string
 	Passed          bool
-	CSS             template.CSS
 }
 
 // writeHTML writes the table as a file of the directory dir, from which its links lead to the reports.
 func (t *table) writeHTML(w io.Writer, dir string) error {
 	link := func(file string) (string, error) { return relativeURL(dir, file) }
-	page, err := template.New("table").Funcs(template.FuncMap{"link": link}).Parse(tableTemplate)
-	if err != nil {
-		return err
-	}
+	page := htmlreport.Template(tableTemplate, template.FuncMap{"link": link})
 
-	data := htmlTable{table: t, Passed: t.Result == checkers.Holds, CSS: template.CSS(style.CSS)}
+	data := htmlTable{table: t, Passed: t.Result == checkers.Holds}
 	data.Verdict, data.Reason = t.Headline()
 	return page.Execute(w, data)
 }
