@@ -10,6 +10,7 @@ import (
 	"tornpage/experiments/study/internal/plan"
 	"tornpage/experiments/study/stats"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // maxTimeSeries is how many arms a chart over time can show legibly.
@@ -77,7 +78,7 @@ func (r *Result) charts(differingOnly bool) []compare.Chart {
 // Chart plots one metric of every arm, with error bars.
 func (r *Result) Chart(m Metric) compare.Chart {
 	title := cmp.Or(m.Name, m.Key)
-	c := r.armChart(strings.ToUpper(title[:1])+title[1:], m.Unit, func(a *Arm) stats.Estimate { return a.Metrics[m.Key].Estimate })
+	c := r.armChart(format.Capitalize(title), m.Unit, func(a *Arm) stats.Estimate { return a.Metrics[m.Key].Estimate })
 	var values []float64
 	for _, a := range r.Arms {
 		values = append(values, a.Samples(m.Key)...)

@@ -148,7 +148,7 @@ func (r *Result) dataLoss() (string, report.RiskLevel) {
 	if risks := r.worstRisks(); len(risks) > 0 { // the findings have the other arms
 		text = strings.TrimPrefix(risks[0], "Risk: ")
 	}
-	text = strings.ToUpper(text[:1]) + text[1:]
+	text = format.Capitalize(text)
 
 	switch {
 	case len(r.harms()) > 0 || slices.ContainsFunc(r.Arms, (*Arm).hasUnsafeLimit) || len(r.VoidedBy) > 0 || slices.ContainsFunc(r.Arms, (*Arm).losesCommitsAtFailover):

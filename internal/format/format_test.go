@@ -20,6 +20,26 @@ func TestFormat(t *testing.T) {
 	}
 }
 
+func TestNumbers(t *testing.T) {
+	for v, want := range map[float64]string{
+		0: "0", 7: "7", 1234567: "1,234,567", -1234: "-1,234", 1234.56: "1,235", 99.999: "100", 12.3456: "12.35", 0.012345: "0.01235",
+		0.00001234: "1.234e-05", 1e18: "1e+18", math.Inf(1): "∞",
+	} {
+		require.Equal(t, want, Number(v))
+	}
+	require.Equal(t, "?", Number(math.NaN()))
+	require.Equal(t, "1.050", Ratio(1.05))
+	require.Equal(t, "1 point", Plural(1, "point"))
+}
+
+func TestBar(t *testing.T) {
+	require.Equal(t, "###", Bar("#", 3, 10, 10))
+	require.Equal(t, "#", Bar("#", 0.001, 10, 10), "a small value is visible")
+	require.Equal(t, "###", Bar("#", 0.1, 0.1, 3), "rounding does not exceed the width")
+	require.Empty(t, Bar("#", 0, 10, 10))
+	require.Empty(t, Bar("#", 0, 0, 10))
+}
+
 func TestWrap(t *testing.T) {
 	require.Equal(t, "- 5 µs of\n  a\n  checkpointer\n  run", Wrap("- ", "  ", "5 µs of\n a checkpointer run", 9))
 	require.Equal(t, "\x1b[1m> \x1b[0mab cd\nef", Wrap("\x1b[1m> \x1b[0m", "", "ab cd ef", 7), "colours take no columns")

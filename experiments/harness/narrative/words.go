@@ -1,7 +1,6 @@
 package narrative
 
 import (
-	"strings"
 	"time"
 
 	"tornpage/internal/format"
@@ -40,5 +39,3 @@ func wasOrWere(n int) string {
 	}
 	return "were"
 }
-
-func capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:] }

@@ -215,11 +215,11 @@ func (w *writer) writeTears() {
 
 	steps, _ := w.activeIn(planned, 0)
 	s.Faults = actionsOf(steps)
-	w.add(s, capitalize(strings.Join(clauses, nextLine)))
+	w.add(s, format.Capitalize(strings.Join(clauses, nextLine)))
 
 	// Every power cut can tear the end of a log, which harms nothing.
 	if ofPages != nil {
-		s.Text = capitalize(strings.Join(ofPages, nextLine))
+		s.Text = format.Capitalize(strings.Join(ofPages, nextLine))
 		w.highlights = append(w.highlights, highlight{s, true})
 	}
 }

@@ -36,7 +36,7 @@ func (w *watch) longFork() *Fork {
 			return isRead && isAlsoRead && onReplica != onWriter
 		})
 		keys[i] = write.Keys[n]
-		fork.Writes[i] = fmt.Sprintf("%s writes %s to key %d\ncommit LSN %v", upper(whoAsks(write)), value(write.Values[n]), keys[i], write.Token)
+		fork.Writes[i] = fmt.Sprintf("%s writes %s to key %d\ncommit LSN %v", format.Capitalize(whoAsks(write)), value(write.Values[n]), keys[i], write.Token)
 	}
 
 	for i, read := range []*checkers.Op{replicaRead, writerRead} {
@@ -44,7 +44,7 @@ func (w *watch) longFork() *Fork {
 		atSecond, _ := observed(read, keys[1])
 		fork.Hosts[i] = read.Host
 		fork.Reads[i] = fmt.Sprintf("%s reads at %s\nkey %d: %s, key %d: %s",
-			upper(whoAsks(read)), format.Duration(read.End), keys[0], value(atFirst), keys[1], value(atSecond))
+			format.Capitalize(whoAsks(read)), format.Duration(read.End), keys[0], value(atFirst), keys[1], value(atSecond))
 	}
 	return &fork
 }

@@ -19,7 +19,7 @@ func (w *watch) operations() (all []telling) {
 	}
 	for i, o := range w.guilty[:min(len(w.guilty), few)] {
 		weight := ofVerdict - i
-		who, lane := upper(whoAsks(o)), clientOf(o)
+		who, lane := format.Capitalize(whoAsks(o)), clientOf(o)
 		call := Event{Event: uint64(o.Call), At: o.Start, Lane: lane, Kind: Write, Text: who + " " + w.asks(o) + "."}
 		end := Event{Event: uint64(o.Return), At: o.End, Lane: lane, Kind: Ack, Text: who + " " + w.got(o) + "."}
 		end.More = w.answer(o)
@@ -80,7 +80,7 @@ func (w *watch) racing(delayEvents []uint64) (all []telling) {
 			}
 
 			e := Event{Event: min(uint64(o.Return), w.first.Events), Lane: clientOf(o), Kind: Ack, More: fmt.Sprintf("Called at event %d.", o.Call)}
-			e.At, e.Text = w.first.TimeOf(e.Event), fmt.Sprintf("%s %s and %s.", upper(whoAsks(o)), w.asks(o), w.got(o))
+			e.At, e.Text = w.first.TimeOf(e.Event), fmt.Sprintf("%s %s and %s.", format.Capitalize(whoAsks(o)), w.asks(o), w.got(o))
 			if !slices.ContainsFunc(w.guilty, func(named *checkers.Op) bool { return named.ID == o.ID }) {
 				all = append(all, telling{Event: e})
 			}
@@ -170,9 +170,9 @@ func (w *watch) pageHistory() (all []telling) {
 		e := Event{Event: r.event, At: w.first.TimeOf(r.event), Lane: r.host, Kind: Write,
 			Text: fmt.Sprintf("%s changes %s (%s, LSN %v).", r.host, w.pages.name(id), r.name, r.end)}
 		if o := w.during(r.event); o != nil {
-			e.More = fmt.Sprintf("%s %s.", upper(whoAsks(o)), w.asks(o))
+			e.More = fmt.Sprintf("%s %s.", format.Capitalize(whoAsks(o)), w.asks(o))
 			if len(o.Keys) > manyKeys {
-				e.More = fmt.Sprintf("%s writes %d keys in one transaction.", upper(whoAsks(o)), len(o.Keys))
+				e.More = fmt.Sprintf("%s writes %d keys in one transaction.", format.Capitalize(whoAsks(o)), len(o.Keys))
 			}
 		}
 		all = append(all, telling{Event: e, weight: ofAnswer - len(all)})
@@ -204,7 +204,7 @@ func (w *watch) meanwhile() (all []telling) {
 		if o.Return == checkers.Open && uint64(o.Call) <= w.seen && w.verdict.Check == "panic" && under < 2 {
 			under++
 			all = append(all, telling{weight: ofAnswer, Event: Event{
-				Event: uint64(o.Call), At: o.Start, Lane: clientOf(o), Kind: Write, Text: fmt.Sprintf("%s %s.", upper(whoAsks(o)), w.asks(o)),
+				Event: uint64(o.Call), At: o.Start, Lane: clientOf(o), Kind: Write, Text: fmt.Sprintf("%s %s.", format.Capitalize(whoAsks(o)), w.asks(o)),
 			}})
 		}
 		if uint64(o.Return) > w.seen || o.Worker == 0 || slices.Contains(w.guilty, o) || o.Outcome == checkers.Aborted {
@@ -212,7 +212,7 @@ func (w *watch) meanwhile() (all []telling) {
 		}
 		all = append(all, telling{weight: ofOthers, Event: Event{
 			Event: uint64(o.Return), At: o.End, Lane: clientOf(o), Kind: Ack,
-			Text: fmt.Sprintf("%s %s and %s.", upper(whoAsks(o)), w.asks(o), w.got(o)),
+			Text: fmt.Sprintf("%s %s and %s.", format.Capitalize(whoAsks(o)), w.asks(o), w.got(o)),
 		}})
 	}
 	return all
@@ -229,7 +229,7 @@ func (w *watch) breach() []telling {
 	case "durable":
 		if a := w.anomaly; a != nil && a.kind == lostWrite && a.read != nil {
 			e.Event, e.At, e.Lane, e.More = uint64(a.read.Return), a.read.End, clientOf(a.read), w.answer(a.read)
-			e.Text = fmt.Sprintf("%s reads key %d and sees %s, not %s.", upper(whoAsks(a.read)), a.key, value(a.got), value(a.want))
+			e.Text = fmt.Sprintf("%s reads key %d and sees %s, not %s.", format.Capitalize(whoAsks(a.read)), a.key, value(a.got), value(a.want))
 		}
 	case "panic":
 		if f := w.first.Failure; f != nil {
@@ -239,13 +239,13 @@ func (w *watch) breach() []telling {
 			if message, ok := w.violationMessage(); ok {
 				e.Text = message
 			}
-			e.More = upper(strings.Join(w.verdict.Details, ", called "))
+			e.More = format.Capitalize(strings.Join(w.verdict.Details, ", called "))
 		}
 	case "progress":
 		if w.refusal() != nil {
 			break
 		}
-		e.Text = upper(w.verdict.What) + "."
+		e.Text = format.Capitalize(w.verdict.What) + "."
 		if at := w.first.Stall.At; at > 0 {
 			e.At = at // the limit can pass between two events
 		}

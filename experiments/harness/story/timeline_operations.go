@@ -19,7 +19,7 @@ func (t *timeline) drawChart() {
 	const height = 44
 	for _, series := range t.Chart.Series {
 		peak := slices.Max(series.Counts)
-		t.name(strings.ToUpper(series.Label[:1]) + series.Label[1:])
+		t.name(format.Capitalize(series.Label))
 		t.text("scale", plotLeft-8, t.y+27, "per "+t.Chart.Interval.String())
 		t.text("scale", plotLeft-8, t.y+40, "at most "+format.Count(peak))
 		for i, n := range series.Counts {

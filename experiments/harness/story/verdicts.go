@@ -183,7 +183,7 @@ func (w *watch) explainRead(v *Verdict) {
 		v.What = fmt.Sprintf("Damaged value of key %d: %s reads a value that no client wrote.", r.Keys[n], whoAsks(r))
 	}
 	if durable := w.verdict.Evidence.LSN; durable != nil && w.verdict.Check == "views" {
-		v.What = fmt.Sprintf("%s read data that was not yet durable.", upper(whoAsks(r)))
+		v.What = fmt.Sprintf("%s read data that was not yet durable.", format.Capitalize(whoAsks(r)))
 		v.Want = fmt.Sprintf("a snapshot at or below the durable LSN, %v at event %s", *durable, format.Count(r.Return))
 		v.Got = fmt.Sprintf("a snapshot at %v", r.Token)
 	}
@@ -211,7 +211,7 @@ func (w *watch) explainPage(v *Verdict) {
 		return
 	}
 	d := w.pages.judge(b)
-	v.What = fmt.Sprintf("%s %s.", upper(w.pages.name(b.id)), d.what)
+	v.What = fmt.Sprintf("%s %s.", format.Capitalize(w.pages.name(b.id)), d.what)
 	v.Want, v.Got = d.want, d.got
 	if b := w.verdict.Evidence.Difference; b != nil && v.Want == "" {
 		v.Want, v.Got = fmt.Sprintf("byte %d is %s (%s)", b.Offset, b.Want, b.Field), fmt.Sprintf("byte %d is %s", b.Offset, b.Got)

@@ -7,6 +7,7 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/experiments/harness/run"
+	"tornpage/internal/format"
 )
 
 // clientOf is the process of an operation's client; auditor for the one that
@@ -31,14 +32,6 @@ func whoAsks(o *checkers.Op) string {
 	return fmt.Sprintf("client %d", o.Worker)
 }
 
-// upper begins a sentence.
-func upper(s string) string {
-	if s == "" {
-		return s
-	}
-	return strings.ToUpper(s[:1]) + s[1:]
-}
-
 // corruptValue is what a history has for a value that no client wrote.
 const corruptValue = ^uint64(0)
 
@@ -55,18 +48,11 @@ func value(v uint64) string {
 
 // list prints "4", "4 and 5", "4, 5 and 6".
 func list[T any](all []T, text func(T) string) string {
-	var b strings.Builder
-	for i, v := range all {
-		switch {
-		case i == 0:
-		case i == len(all)-1:
-			b.WriteString(" and ")
-		default:
-			b.WriteString(", ")
-		}
-		b.WriteString(text(v))
+	var words []string
+	for _, v := range all {
+		words = append(words, text(v))
 	}
-	return b.String()
+	return format.List(words)
 }
 
 // asks says what an operation is for, without who: "writes 8 to key 4".

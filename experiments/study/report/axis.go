@@ -5,6 +5,8 @@ import (
 	"strconv"
 
 	"gonum.org/v1/plot"
+
+	"tornpage/internal/format"
 )
 
 // span is what an axis shows.
@@ -143,5 +145,5 @@ func short(v float64) string {
 
 // digits prints up to six digits, without what rounding left behind.
 func digits(v float64) string {
-	return trim(strconv.FormatFloat(v+0, 'f', 6, 64)) // -0 + 0 is 0
+	return format.Decimal(v+0, 6) // -0 + 0 is 0
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"tornpage/experiments/study/compare"
+	"tornpage/internal/format"
 )
 
 // Bars draws a chart of positive values for a terminal, with one bar per point.
@@ -32,7 +33,7 @@ func Bars(c compare.Chart) string {
 		for _, p := range s.Points {
 			bar := ""
 			if p[1] > 0 {
-				bar = strings.Repeat("█", int(math.Ceil(width*length(p[1]))))
+				bar = format.Bar("█", length(p[1]), 1, width)
 			}
 			fmt.Fprintf(&b, "  %6s %s %.3g\n", Number(p[0]), bar, p[1])
 		}

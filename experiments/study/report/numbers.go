@@ -4,51 +4,14 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strconv"
-	"strings"
 
 	"tornpage/experiments/study/compare"
 	"tornpage/internal/format"
 )
 
-// Number prints a number for people: whole numbers as they are, others with four
-// digits, thousands apart.
-func Number(v float64) string {
-	a := math.Abs(v)
-	switch {
-	case math.IsNaN(v):
-		return "?"
-	case math.IsInf(v, 0):
-		return Ratio(v)
-	case v == math.Trunc(v) && a < 1e15, a >= 1000 && a < 1e15:
-		return format.Count(int64(math.RoundToEven(v)))
-	case a >= 1e15 || a < 1e-4:
-		return strconv.FormatFloat(v, 'g', 4, 64)
-	}
-	whole := 1 + int(math.Floor(math.Log10(a))) // digits before the point; not above 0: zeros behind it
-	return trim(strconv.FormatFloat(v, 'f', 4-whole, 64))
-}
+func Number(v float64) string { return format.Number(v) }
 
-// trim drops zeros at the end of a fraction.
-func trim(s string) string {
-	if !strings.Contains(s, ".") {
-		return s
-	}
-	return strings.TrimSuffix(strings.TrimRight(s, "0"), ".")
-}
-
-// Ratio prints a ratio with three digits behind the point.
-func Ratio(v float64) string {
-	switch {
-	case math.IsNaN(v):
-		return "?"
-	case math.IsInf(v, 1):
-		return "∞"
-	case math.IsInf(v, -1):
-		return "-∞"
-	}
-	return strconv.FormatFloat(v, 'f', 3, 64)
-}
+func Ratio(v float64) string { return format.Ratio(v) }
 
 // Farthest gives up to n points, those farthest off first, and none that is
 // exact. Of those where nothing was there, the largest come first.

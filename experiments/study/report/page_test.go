@@ -190,18 +190,6 @@ func TestAnyChart(t *testing.T) {
 	})
 }
 
-func TestNumbers(t *testing.T) {
-	for v, want := range map[float64]string{
-		0: "0", 7: "7", 1234567: "1,234,567", -1234: "-1,234", 1234.56: "1,235", 99.999: "100", 12.3456: "12.35", 0.012345: "0.01235",
-		0.00001234: "1.234e-05", 1e18: "1e+18", math.Inf(1): "∞",
-	} {
-		require.Equal(t, want, report.Number(v))
-	}
-	require.Equal(t, "?", report.Number(math.NaN()))
-	require.Equal(t, "1.050", report.Ratio(1.05))
-	require.Equal(t, "1 point", report.Plural(1, "point"))
-}
-
 // Ticks are round, within the axis, and few.
 func TestTicks(t *testing.T) {
 	labels := func(c compare.Chart, values ...float64) string {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"tornpage/experiments/study/whatif/pgwal"
+	"tornpage/internal/format"
 )
 
 // analyzer accumulates one pass over the log.
@@ -211,7 +212,7 @@ func (a *analyzer) result(info pgwal.Info, o Options) (*Result, error) {
 	if percent := res.Activity.unusedPercent(); percent >= 25 {
 		res.Findings = append(res.Findings, fmt.Sprintf("%.1f%% of the %s of segments is unused space after segment switches, which archive_timeout, "+
 			"base backups and pg_switch_wal() cause. The predictions count only the %s bytes of records; to shrink the archive, compress it or raise archive_timeout.",
-			percent, size(res.Activity.SegmentBytes), count(res.WALBytes)))
+			percent, size(res.Activity.SegmentBytes), format.Count(res.WALBytes)))
 	}
 	compression, err := a.predictCompression(res.WALBytes, info, feedback)
 	if err != nil {

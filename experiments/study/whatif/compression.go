@@ -6,6 +6,7 @@ import (
 
 	"tornpage/engine/host"
 	"tornpage/experiments/study/whatif/pgwal"
+	"tornpage/internal/format"
 )
 
 const sampleSize = 512
@@ -113,7 +114,7 @@ func (a *analyzer) predictMethod(total int64, method pgwal.Compression) (Predict
 		}
 		p.shift(cost, max(0, cost-margin), min(s.plainCost, cost+margin))
 		p.Why = []string{fmt.Sprintf("Compression was measured on %d of %s images. The range covers the sampling error and, "+
-			"for lz4 and zstd, the difference from the server's libraries.", len(s.kept), count(s.n))}
+			"for lz4 and zstd, the difference from the server's libraries.", len(s.kept), format.Count(s.n))}
 		relative := float64(margin) / float64(max(1, cost))
 		ratios.overall, ratios.scales = float64(cost)/float64(s.plainCost), [3]float64{1, max(0, 1-relative), 1 + relative}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/report"
+	"tornpage/internal/format"
 )
 
 var safety = []string{
@@ -22,9 +23,7 @@ var safety = []string{
 		"PostgreSQL's manual also requires full-page writes for pg_rewind, so after a failover plan for a new base backup of the old primary.",
 }
 
-func size(n int64) string  { return humanize.IBytes(uint64(max(0, n))) }
-func count(n int64) string { return humanize.Comma(n) }
-
+func size(n int64) string                 { return humanize.IBytes(uint64(max(0, n))) }
 func (r *Result) percent(n int64) float64 { return 100 * float64(n) / float64(r.WALBytes) }
 
 // Headline describes the input in two sentences, followed by the findings.
@@ -38,19 +37,19 @@ func (r *Result) Headline() string {
 		last = fmt.Sprint(last, " on timeline ", r.Timeline)
 	}
 	headline := fmt.Sprintf("%s WAL from %s to %s: %s records, %s bytes, %s pages, %s. Full-page images (FPI) are %s bytes, or %.1f%%.",
-		server, r.FirstLSN, last, count(r.Records), count(r.WALBytes), count(r.Pages),
-		report.Plural(r.Cycles, "checkpoint cycle"), count(r.FPIBytes), r.percent(r.FPIBytes))
+		server, r.FirstLSN, last, format.Count(r.Records), format.Count(r.WALBytes), format.Count(r.Pages),
+		report.Plural(r.Cycles, "checkpoint cycle"), format.Count(r.FPIBytes), r.percent(r.FPIBytes))
 	return strings.Join(append([]string{headline}, r.Findings...), " ")
 }
 
 // Tables returns the predictions, the activity over time, the top record types and relations, and the delta chains.
 func (r *Result) Tables(top int) []compare.Table {
 	predicted := compare.Table{Title: "Predicted WAL volume", Header: []string{"setting", "WAL bytes", "change", "low", "high"}, Right: []int{1, 2, 3, 4},
-		Rows: [][]string{{"as captured", count(r.WALBytes), "", "", ""}}}
+		Rows: [][]string{{"as captured", format.Count(r.WALBytes), "", "", ""}}}
 	for _, p := range r.Predictions {
-		row := []string{p.Setting, "unknown", "", count(p.Low), count(p.High)}
+		row := []string{p.Setting, "unknown", "", format.Count(p.Low), format.Count(p.High)}
 		if p.WALBytes != 0 {
-			row[1], row[2] = count(p.WALBytes), fmt.Sprintf("%+.1f%%", r.percent(p.WALBytes)-100)
+			row[1], row[2] = format.Count(p.WALBytes), fmt.Sprintf("%+.1f%%", r.percent(p.WALBytes)-100)
 		}
 		predicted.Rows = append(predicted.Rows, row)
 	}
@@ -63,7 +62,7 @@ func (r *Result) Tables(top int) []compare.Table {
 		} else if c.FPWOff {
 			name = "FPW off, no pushdown"
 		}
-		chains.Rows = append(chains.Rows, []string{name, fmt.Sprintf("%.1f", c.Mean), count(int64(c.P99)), count(c.Max), count(c.Images), size(c.ImageBytes)})
+		chains.Rows = append(chains.Rows, []string{name, fmt.Sprintf("%.1f", c.Mean), format.Count(int64(c.P99)), format.Count(c.Max), format.Count(c.Images), size(c.ImageBytes)})
 	}
 	return []compare.Table{predicted, r.Activity.table(), r.shareTable("record type", r.Types, top), r.shareTable("relation", r.Relations, top), chains}
 }
@@ -79,8 +78,8 @@ func (r *Result) shareTable(by string, shares []Share, top int) compare.Table {
 	t := compare.Table{Title: "WAL by " + by, Header: []string{by, "records", "WAL bytes", "FPI bytes", "share", ""}, Right: []int{1, 2, 3, 4}}
 	for _, s := range shares {
 		share := r.percent(s.WALBytes)
-		t.Rows = append(t.Rows, []string{s.Name, count(s.Records), count(s.WALBytes), count(s.FPIBytes),
-			fmt.Sprintf("%.1f%%", share), strings.Repeat("█", int(share/5+0.5))})
+		t.Rows = append(t.Rows, []string{s.Name, format.Count(s.Records), format.Count(s.WALBytes), format.Count(s.FPIBytes),
+			fmt.Sprintf("%.1f%%", share), format.Bar("█", share, 100, 20)})
 	}
 	return t
 }

@@ -14,6 +14,7 @@ import (
 	"tornpage/experiments/dbrun"
 	"tornpage/experiments/replay/moment"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // LoadFlags ask for the load by wait event.
@@ -118,7 +119,7 @@ func printLoad(a *app.App, l *dbrun.Load, f *LoadFlags) {
 		if len(events) > len(columns) {
 			row = append(row, sessions(active(s, events[len(columns):])))
 		}
-		t.AppendRow(append(row, bar(active(s, events), peak), f.annotate(s)))
+		t.AppendRow(append(row, format.Bar("#", active(s, events), peak, loadBar), f.annotate(s)))
 	}
 	a.Print(t)
 	fmt.Fprintln(a.Out)
@@ -145,13 +146,6 @@ func sessions(x float64) string {
 
 // loadBar is the length of the longest bar.
 const loadBar = 24
-
-func bar(x, peak float64) string {
-	if peak == 0 {
-		return ""
-	}
-	return strings.Repeat("#", int(x/peak*loadBar+0.5))
-}
 
 // faultsIn returns the faults that began during an interval.
 func (l *LoadFlags) faultsIn(s *dbrun.LoadSample) []moment.FaultSpan {

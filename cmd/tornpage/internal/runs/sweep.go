@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
@@ -16,6 +15,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // sweepFlags are the flags of sweep.
@@ -249,7 +249,7 @@ func printSwept(a *app.App, j *sweepJSON, f *sweepFlags) error {
 			}
 		}
 		// A bar begins with the first event that breaks something.
-		bar := strings.Repeat("#", (broken*chartWidth+n-1)/n)
+		bar := format.Bar("#", broken, n, chartWidth)
 		t.AppendRow([]any{fmt.Sprintf("  %d to %d", first, last), fmt.Sprintf("%-*s", chartWidth, bar), fmt.Sprintf("%d %%", broken*100/n)})
 	}
 	a.Print(t)
