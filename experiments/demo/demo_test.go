@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/labs/kit"
 	"tornpage/faults"
+	"tornpage/internal/screen"
 	"tornpage/internal/testtier"
 )
 
@@ -24,13 +25,13 @@ func TestDemos(t *testing.T) {
 			lesson, err := d.Run(nil)
 			require.NoError(t, err)
 			require.NotEmpty(t, lesson.Steps)
-			text := lesson.Text(TextOptions{})
+			text := lesson.Text(screen.Options{})
 			t.Log("\n" + text)
 			require.NotEmpty(t, d.Terms)
 			require.True(t, strings.HasSuffix(d.Question, "?"))
 			checkSteps(t, lesson)
 			for line := range strings.SplitSeq(text, "\n") {
-				require.LessOrEqual(t, utf8.RuneCountInString(line), textWidth, line)
+				require.LessOrEqual(t, utf8.RuneCountInString(line), screen.Width, line)
 			}
 			for _, taught := range lesson.Runs {
 				require.Empty(t, taught.Recording.Notes)

@@ -5,35 +5,23 @@ import (
 	"math"
 	"strings"
 
-	"tornpage/internal/format"
+	"tornpage/internal/screen"
 )
 
-const (
-	textWidth = 80
-	barLines  = 2 // height of a bar chart
+const barLines = 2 // height of a bar chart
 
-	ansiBold = "1"
-	ansiBlue = "34"
-)
+var toneStyles = map[Tone]struct {
+	glyph string
+	color screen.Style
+}{Good: {"=", screen.Green}, Bad: {"x", screen.Red}, Neutral: {"·", screen.Faint}}
 
-var toneStyles = map[Tone]struct{ glyph, color string }{Good: {"=", "32"}, Bad: {"x", "31"}, Neutral: {"·", "2"}}
-
-// TextOptions control Lesson.Text.
-type TextOptions struct {
-	Color   bool
-	Verbose bool // add each run's plan and verdicts
-}
-
-// screen is terminal output being built.
-type screen struct {
-	strings.Builder
-	color bool
-}
+// lessonScreen draws the parts of a lesson.
+type lessonScreen struct{ screen.Screen }
 
 // Text formats the lesson for a terminal of 80 columns.
-func (l *Lesson) Text(opt TextOptions) string {
-	s := &screen{color: opt.Color}
-	fmt.Fprintln(s, s.paint(ansiBold, l.Title))
+func (l *Lesson) Text(opt screen.Options) string {
+	s := &lessonScreen{screen.Screen{Options: opt}}
+	s.Heading(l.Title)
 	s.paragraph("", l.Question)
 	s.terms(l.Terms)
 	s.figure(l.Figure)
@@ -64,19 +52,12 @@ func (l *Lesson) Text(opt TextOptions) string {
 	return s.String()
 }
 
-func (s *screen) paint(code, text string) string {
-	if !s.color {
-		return text
-	}
-	return "\x1b[" + code + "m" + text + "\x1b[0m"
-}
-
 // paragraph wraps text, with a hanging indent as wide as lead.
-func (s *screen) paragraph(lead, text string) {
-	fmt.Fprintln(s, format.Wrap(s.paint(ansiBold, lead), strings.Repeat(" ", len(lead)), text, textWidth))
+func (s *lessonScreen) paragraph(lead, text string) {
+	s.Paragraph(s.Paint(screen.Bold, lead), strings.Repeat(" ", len(lead)), "%s", text)
 }
 
-func (s *screen) terms(terms []Term) {
+func (s *lessonScreen) terms(terms []Term) {
 	width := 0
 	for _, t := range terms {
 		width = max(width, len(t.Name))
@@ -88,23 +69,23 @@ func (s *screen) terms(terms []Term) {
 }
 
 // sketch draws the views that have a text form.
-func (s *screen) sketch(v *View) {
+func (s *lessonScreen) sketch(v *View) {
 	const indent = "   "
 	switch {
 	case v.Chain != nil:
-		fmt.Fprintln(s, indent+s.paint(ansiBlue, v.Chain.sketch(textWidth-len(indent))))
+		fmt.Fprintln(s, indent+s.Paint(screen.Blue, v.Chain.sketch(screen.Width-len(indent))))
 	case v.Links != nil:
-		fmt.Fprintln(s, indent+s.paint(ansiBlue, v.Links.sketch()))
+		fmt.Fprintln(s, indent+s.Paint(screen.Blue, v.Links.sketch()))
 	case v.UndoLog != nil:
 		fmt.Fprintln(s)
 		for _, line := range v.UndoLog.sketch() {
-			fmt.Fprintln(s, indent+s.paint(ansiBlue, line))
+			fmt.Fprintln(s, indent+s.Paint(screen.Blue, line))
 		}
 		fmt.Fprintln(s)
 	}
 }
 
-func (s *screen) figure(f Figure) {
+func (s *lessonScreen) figure(f Figure) {
 	var labelWidth, width int
 	for _, row := range f.Rows {
 		labelWidth, width = max(labelWidth, len(row.Label)), max(width, len(row.Values), len(row.States))
@@ -112,7 +93,7 @@ func (s *screen) figure(f Figure) {
 			labelWidth = max(labelWidth, len(scaleOf(row)))
 		}
 	}
-	labelWidth = min(labelWidth, textWidth-width-len(" ||"))
+	labelWidth = min(labelWidth, screen.Width-width-len(" ||"))
 	line := func(label, text string) {
 		if len(label) > labelWidth {
 			fmt.Fprintln(s, label)
@@ -120,7 +101,7 @@ func (s *screen) figure(f Figure) {
 		}
 		fmt.Fprintf(s, "%*s %s\n", labelWidth, label, text)
 	}
-	fmt.Fprintf(s, "\n%s\n", s.paint(ansiBold, f.Title))
+	fmt.Fprintf(s, "\n%s\n", s.Paint(screen.Bold, f.Title))
 	for _, row := range f.Rows {
 		if row.Values == nil {
 			var strip strings.Builder
@@ -130,8 +111,8 @@ func (s *screen) figure(f Figure) {
 			line(row.Label, "│"+strip.String()+"│")
 			continue
 		}
-		line(row.Label, "│"+s.paint(ansiBlue, barLine(row, 1))+"│")
-		line(scaleOf(row), "│"+s.paint(ansiBlue, barLine(row, 0))+"│")
+		line(row.Label, "│"+s.Paint(screen.Blue, barLine(row, 1))+"│")
+		line(scaleOf(row), "│"+s.Paint(screen.Blue, barLine(row, 0))+"│")
 	}
 	line("", fmt.Sprintf("%s %*s", f.Left, max(0, width+1-len(f.Left)), f.Right))
 	var legend []string
@@ -147,9 +128,9 @@ func (s *screen) figure(f Figure) {
 // scaleOf labels the vertical axis of a bar chart.
 func scaleOf(row Row) string { return "(0-" + formatAmount(row.Max, row.Unit) + ")" }
 
-func (s *screen) glyph(state State) string {
+func (s *lessonScreen) glyph(state State) string {
 	style := toneStyles[state.Tone]
-	return s.paint(style.color, style.glyph)
+	return s.Paint(style.color, style.glyph)
 }
 
 // barLine returns one line of a bar chart, counted from the bottom. Only zero is blank.

@@ -15,7 +15,7 @@ import (
 
 var tornPage = Demo{
 	Name:  Default,
-	Title: "Why full-page writes exist",
+	Title: torndemo.Title,
 	Question: "Every commit is safe in the WAL when the power fails, but the changed 8 KiB pages are not yet synced, " +
 		"and the disk writes only 512-byte sectors atomically. Can recovery restore every row?",
 	Terms: []Term{
@@ -28,11 +28,11 @@ var tornPage = Demo{
 	},
 	Takeaway: "Redo needs an intact page to start from. Full-page writes supply one, checksums only detect the damage, " +
 		"and atomic direct I/O prevents it.",
-	variants: tornPageVariants,
+	variants: tornPageVariants(),
 	explain:  explainTornPage,
 }
 
-// The runs of the demo, as indexes in tornPageVariants.
+// The runs of the demo, as indexes in torndemo.Settings.
 const (
 	withImages = iota
 	unprotected
@@ -40,11 +40,11 @@ const (
 	atomicWrites
 )
 
-var tornPageVariants = []variant{
-	{label: "full-page writes on"},
-	{label: "off, no checksums", settings: "fpw=off", mayFail: true},
-	{label: "off, with checksums", settings: "fpw=off checksums=on", mayFail: true},
-	{label: "off, atomic direct I/O", settings: "fpw=off protection=atomic-write"},
+func tornPageVariants() (variants []variant) {
+	for i, s := range torndemo.Settings {
+		variants = append(variants, variant{label: s.Label, settings: s.Changes, mayFail: i == unprotected || i == withChecksums})
+	}
+	return variants
 }
 
 // tornPageStory is the same block in each of the four runs.
@@ -79,7 +79,7 @@ func explainTornPage(runs []*recording.Recording) (Figure, []Step, error) {
 		if crashed := h.describe(h.crashed.page, len(h.changes), ""); i != atomicWrites && crashed.count(Bad) == 0 {
 			return f, nil, fmt.Errorf("block %d was not torn in run %d", block, i+1)
 		}
-		row := Row{Label: tornPageVariants[i].label}
+		row := Row{Label: torndemo.Settings[i].Label}
 		for _, tone := range h.describe(h.recovered.page, len(h.changes), "").Sectors {
 			row.States = append(row.States, slices.IndexFunc(f.Legend, func(s State) bool { return s.Tone == tone }))
 		}
@@ -91,7 +91,7 @@ func explainTornPage(runs []*recording.Recording) (Figure, []Step, error) {
 // repairSteps follow the page from the checkpoint to its repair, with full-page writes on.
 func (s tornPageStory) repairSteps() []Step {
 	const run = withImages
-	h, label := s.pages[run], tornPageVariants[run].label
+	h, label := s.pages[run], torndemo.Settings[run].Label
 	first, n := h.changes[0], len(h.changes)
 	changed, torn := h.inPool(label, "pool", 1), h.inFile(label, h.crashed, "torn")
 	redone, _ := h.afterRedo(label)
@@ -140,7 +140,7 @@ func (s tornPageStory) alternativeSteps() []Step {
 	redone, skipped := atomic.afterRedo(atomicLabel)
 	var walBytes []Bar
 	for i, run := range s.report.Runs {
-		walBytes = append(walBytes, Bar{tornPageVariants[i].label, float64(run.LogPerChange), "bytes"})
+		walBytes = append(walBytes, Bar{torndemo.Settings[i].Label, float64(run.LogPerChange), "bytes"})
 	}
 	return []Step{
 		stepf(withChecksums, checked.crashed.at, checked.inFile(checkedLabel, checked.crashed, "torn"), "The third run also has no images, but each page has a checksum. The page tears again.").
@@ -165,17 +165,13 @@ func (s tornPageStory) rowsView(run int) (v *View, wrong int) {
 	v = &View{Title: fmt.Sprintf("Changed rows of block %d after recovery", h.id.Block), Table: []TableRow{{Cells: []string{"Key", "Committed", "Read back", "Result"}}}}
 	for i := range h.changes {
 		write := s.writeOf(run, i)
-		row := TableRow{[]string{fmt.Sprint(write.Keys[0]), torndemo.DemoValue(write.Values[0]).String(), "an error", "wrong"}, Bad}
-		for _, op := range s.runs[run].Result.History.Ops {
-			if op.Kind == checkers.Get && op.Outcome == checkers.Committed && op.End > h.recovered.at && op.Keys[0] == write.Keys[0] {
-				row.Cells[2] = torndemo.DemoValue(op.Results[0]).String()
-				break
+		key, committed := write.Keys[0], torndemo.DemoValue(write.Values[0]).String()
+		row := TableRow{[]string{fmt.Sprint(key), committed, committed, "correct"}, Good}
+		for _, r := range s.report.Runs[run].Wrong {
+			if r.Key == key {
+				row.Cells[2], row.Cells[3], row.Tone = r.ReadBack(), "wrong", Bad
+				wrong++
 			}
-		}
-		if row.Cells[1] == row.Cells[2] {
-			row.Cells[3], row.Tone = "correct", Good
-		} else {
-			wrong++
 		}
 		v.Table = append(v.Table, row)
 	}

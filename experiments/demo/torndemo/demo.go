@@ -1,10 +1,11 @@
 // Package torndemo shows why full-page writes exist: one workload and one power cut, under four settings.
+//
+// It holds the runs and the README's table, on which package demo builds its lecture. It is
+// a package of its own so that a program can print the table and link only one design.
 package torndemo
 
 import (
-	"encoding/json"
 	"fmt"
-	"io"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,18 +18,12 @@ import (
 	"tornpage/faults"
 )
 
-// DemoSeed is a seed for Demo that shows every kind of damage. Others show
+// DemoSeed is a seed that shows every kind of damage. Others show
 // other pages and rows, and some none: then the disk tore nothing.
 const DemoSeed uint64 = 2
 
-// DemoOptions of Demo.
-type DemoOptions struct {
-	Seed  uint64 // DemoSeed is a good one
-	Color bool   // for terminals
-	JSON  bool   // a DemoReport instead of text
-	// Verbose adds each run's recovery, wrong rows, verdicts and replay command to the text.
-	Verbose bool
-}
+// Title is the heading of the demo.
+const Title = "Why full-page writes exist"
 
 // Class is how a run of the demo ended.
 type Class string
@@ -45,28 +40,28 @@ const (
 	Unfit     Class = "unexpected"        // anything else: a check failed that no torn page explains
 )
 
-// demoSetting is one of the four ways to run the demo.
-type demoSetting struct {
-	title, short, lesson string
-	set                  []faults.KV
-	expected             Class
+// Setting is one of the four ways to run the demo.
+type Setting struct {
+	title    string
+	Label    string // a short title
+	lesson   string
+	Changes  string // to the scenario's plan: KEY=VALUE, separated by spaces
+	expected Class
 }
 
-var demoSettings = [...]demoSetting{
+// Settings are the demo's runs, in order.
+var Settings = [...]Setting{
 	{"Full-page writes on", "full-page writes on",
-		"the first change to a page after a checkpoint logs the whole page.", nil, Repaired},
+		"the first change to a page after a checkpoint logs the whole page.", "", Repaired},
 	{"Full-page writes off, no checksums", "off, no checksums",
-		"nothing detects or repairs a torn page.",
-		[]faults.KV{{Key: "fpw", Value: "off"}}, Silent},
+		"nothing detects or repairs a torn page.", "fpw=off", Silent},
 	{"Full-page writes off, checksums on", "off, with checksums",
-		"a torn page is detected but cannot be repaired.",
-		[]faults.KV{{Key: "fpw", Value: "off"}, {Key: "checksums", Value: "on"}}, Refused},
+		"a torn page is detected but cannot be repaired.", "fpw=off checksums=on", Refused},
 	{"Full-page writes off, direct I/O to a disk with atomic writes", "off, atomic direct I/O",
-		"pages cannot tear. Through the page cache, a kill could still tear them.",
-		[]faults.KV{{Key: "fpw", Value: "off"}, {Key: protection.Key, Value: protection.AtomicWrite}}, Safe},
+		"pages cannot tear. Through the page cache, a kill could still tear them.", "fpw=off protection=atomic-write", Safe},
 }
 
-// DemoReport is what Demo found; all of it comes from the runs.
+// DemoReport is what the demo found; all of it comes from the runs.
 type DemoReport struct {
 	Seed       uint64       `json:"seed"`
 	OK         bool         `json:"ok"` // every run ended as expected
@@ -97,7 +92,7 @@ type DemoRun struct {
 	Plan         string        `json:"plan"`
 	Hash         string        `json:"hash"`
 	mode         string        // how much the disk kept
-	setting      *demoSetting
+	setting      *Setting
 }
 
 // DemoPage is a page that the power cut tore.
@@ -126,28 +121,12 @@ type DemoVerdict struct {
 	What   string `json:"what,omitempty"`
 }
 
-// Demo shows why full-page writes exist: one load and one power cut, under four
-// settings. ok: each run ended as it should; the error is about the means.
-func Demo(c *runner.Catalog, w io.Writer, opt DemoOptions) (ok bool, err error) {
-	r, err := NewDemoReport(c, opt.Seed)
-	if err != nil {
-		return false, err
-	}
-	if opt.JSON {
-		e := json.NewEncoder(w)
-		e.SetIndent("", "  ")
-		return r.OK, e.Encode(r)
-	}
-	_, err = io.WriteString(w, r.text(opt))
-	return r.OK, err
-}
-
 // NewDemoReport carries out the four runs.
 func NewDemoReport(c *runner.Catalog, seed uint64) (*DemoReport, error) {
 	sc := Scenario(c)
 	r := &DemoReport{Seed: seed, OK: true, RealServer: realServer[:]}
-	for i := range demoSettings {
-		s := &demoSettings[i]
+	for i := range Settings {
+		s := &Settings[i]
 		t, perPage, err := runSetting(sc, s, seed)
 		if err != nil {
 			return nil, err
@@ -168,10 +147,11 @@ func NewDemoReport(c *runner.Catalog, seed uint64) (*DemoReport, error) {
 	return r, nil
 }
 
-func runSetting(sc runner.Scenario, s *demoSetting, seed uint64) (t *tornRun, perPage int64, err error) {
+func runSetting(sc runner.Scenario, s *Setting, seed uint64) (t *tornRun, perPage int64, err error) {
 	p := sc.Plan(seed)
-	for _, kv := range s.set {
-		if p, err = sc.Set(p, kv.Key, kv.Value); err != nil {
+	for change := range strings.FieldsSeq(s.Changes) {
+		key, value, _ := strings.Cut(change, "=")
+		if p, err = sc.Set(p, key, value); err != nil {
 			return nil, 0, err
 		}
 	}
@@ -185,7 +165,7 @@ func runSetting(sc runner.Scenario, s *demoSetting, seed uint64) (t *tornRun, pe
 
 // tearingSeed is the next seed that tears a page, nil if none of the next few
 // does: about six in ten do.
-func tearingSeed(sc runner.Scenario, s *demoSetting, seed uint64) *uint64 {
+func tearingSeed(sc runner.Scenario, s *Setting, seed uint64) *uint64 {
 	for range 16 {
 		seed++
 		if t, _, err := runSetting(sc, s, seed); err == nil && len(t.torn()) > 0 {
@@ -211,7 +191,7 @@ func sizes(t *tornRun) (rows, pages, changes int) {
 }
 
 // judge makes the report of a run.
-func (s *demoSetting) judge(t *tornRun, perPage int64) DemoRun {
+func (s *Setting) judge(t *tornRun, perPage int64) DemoRun {
 	d := DemoRun{
 		Title: s.title, Expected: s.expected, setting: s, mode: t.mode(),
 		LogBytes: t.loadedLog.RecordBytes - t.filledLog.RecordBytes,
@@ -221,8 +201,8 @@ func (s *demoSetting) judge(t *tornRun, perPage int64) DemoRun {
 		Plan:     faults.Print(t.Plan),
 		Hash:     fmt.Sprintf("%016x", t.Hash),
 	}
-	for _, kv := range s.set {
-		d.Replay += " --set " + kv.Key + "=" + kv.Value
+	for change := range strings.FieldsSeq(s.Changes) {
+		d.Replay += " --set " + change
 	}
 	if _, _, n := sizes(t); n > 0 {
 		d.LogPerChange = d.LogBytes / uint64(n)

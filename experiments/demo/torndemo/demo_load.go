@@ -21,7 +21,7 @@ const (
 	loadName = "load" // the demo's only client
 )
 
-// Scenario is the scenario of Demo: fill a table, checkpoint, change some
+// Scenario is the demo's scenario: fill a table, checkpoint, change some
 // rows, have every changed page written, cut the power, recover, read all.
 func Scenario(c *runner.Catalog) runner.Scenario {
 	b := faults.LocalBudget()

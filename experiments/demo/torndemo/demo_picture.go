@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"tornpage/engine/page"
+	"tornpage/internal/screen"
 )
 
 // drawPage draws one torn page, the one with the most kinds of damage: its
@@ -14,8 +15,8 @@ func drawPage(t *tornRun, d *DemoRun) []string {
 	if p == nil {
 		return nil
 	}
-	b := &demoText{}
-	b.line("Block %d in run 2 after the power failure (sectors: N new, o old, = unchanged)", p.Block)
+	b := &screen.Screen{}
+	b.Line("Block %d in run 2 after the power failure (sectors: N new, o old, = unchanged)", p.Block)
 	var numbers, letters, holds strings.Builder
 	for i, c := range []byte(p.Sectors) {
 		fmt.Fprintf(&numbers, " %2d ", i)
@@ -24,9 +25,9 @@ func drawPage(t *tornRun, d *DemoRun) []string {
 	}
 	rule := strings.Repeat("+---", len(p.Sectors)) + "+"
 	for _, s := range []string{numbers.String(), rule, letters.String() + "|", holds.String() + "|", rule} {
-		b.line("   %s", strings.TrimRight(s, " "))
+		b.Line("   %s", strings.TrimRight(s, " "))
 	}
-	b.para("   ", "   ", "hdr: header and line pointers; new: rows added since the checkpoint; row: older rows; blank: free space")
+	b.Paragraph("   ", "   ", "hdr: header and line pointers; new: rows added since the checkpoint; row: older rows; blank: free space")
 	t.explainLSN(b, p)
 	for i := range d.Wrong {
 		if r := &d.Wrong[i]; r.Block == p.Block {
@@ -71,20 +72,20 @@ func (t *tornRun) content(block int64, sector int) string {
 }
 
 // explainLSN says what recovery makes of the page's header.
-func (t *tornRun) explainLSN(b *demoText, p *DemoPage) {
+func (t *tornRun) explainLSN(b *screen.Screen, p *DemoPage) {
 	old, loaded := t.filled.page(p.Block).LSN(), t.loaded.page(p.Block).LSN()
 	switch p.Sectors[0] {
 	case 'N', '=':
-		b.para("   ", "   ", "The header has the new page LSN, %s, so recovery skips this page's WAL records and the old sectors are never repaired.", p.LSN)
+		b.Paragraph("   ", "   ", "The header has the new page LSN, %s, so recovery skips this page's WAL records and the old sectors are never repaired.", p.LSN)
 	case 'o':
-		b.para("   ", "   ", "The header has the old page LSN, %v, and the last change is at %v, so recovery replays every change.", old, loaded)
+		b.Paragraph("   ", "   ", "The header has the old page LSN, %v, and the last change is at %v, so recovery replays every change.", old, loaded)
 	default:
-		b.para("   ", "   ", "The header has page LSN %s, between the checkpoint (%v) and the last change (%v), so recovery replays only the later changes.", p.LSN, old, loaded)
+		b.Paragraph("   ", "   ", "The header has page LSN %s, between the checkpoint (%v) and the last change (%v), so recovery replays only the later changes.", p.LSN, old, loaded)
 	}
 }
 
 // explainRow says which sector did what to a row.
-func (t *tornRun) explainRow(b *demoText, p *DemoPage, r *DemoRow) {
+func (t *tornRun) explainRow(b *screen.Screen, p *DemoPage, r *DemoRow) {
 	var parts []string
 	for _, v := range versions(t.loaded.page(p.Block), r.Key) {
 		letter := p.Sectors[v.sector]
@@ -104,5 +105,5 @@ func (t *tornRun) explainRow(b *demoText, p *DemoPage, r *DemoRow) {
 		}
 		parts = append(parts, fmt.Sprintf("%v, sector %d (%c), %s", v.value, v.sector, letter, state))
 	}
-	b.para(fmt.Sprintf("   key %-4d %-19s ", r.Key, r.Damage+":"), strings.Repeat(" ", 32), "%s", strings.Join(parts, "; "))
+	b.Paragraph(fmt.Sprintf("   key %-4d %-19s ", r.Key, r.Damage+":"), strings.Repeat(" ", 32), "%s", strings.Join(parts, "; "))
 }

@@ -1,7 +1,6 @@
 package torndemo
 
 import (
-	"bytes"
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
@@ -20,15 +19,15 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/workload/session"
 	"tornpage/faults"
+	"tornpage/internal/screen"
 	"tornpage/internal/testtier"
 )
 
-func demoOf(t *testing.T, opt DemoOptions) (string, bool) {
+func demoOf(t *testing.T, seed uint64, opt screen.Options) (string, bool) {
 	t.Helper()
-	var b bytes.Buffer
-	ok, err := Demo(Catalog(), &b, opt)
+	r, err := NewDemoReport(Catalog(), seed)
 	require.NoError(t, err)
-	return b.String(), ok
+	return r.Text(opt), r.OK
 }
 
 func TestDemoText(t *testing.T) {
@@ -36,7 +35,7 @@ func TestDemoText(t *testing.T) {
 		var seed uint64
 		d.ScanArgs(t, "seed", &seed)
 		require.Equal(t, DemoSeed, seed)
-		text, ok := demoOf(t, DemoOptions{Seed: seed, Verbose: d.HasArg("verbose")})
+		text, ok := demoOf(t, seed, screen.Options{Verbose: d.HasArg("verbose")})
 		if !d.HasArg("verbose") {
 			require.LessOrEqual(t, strings.Count(text, "\n"), 60)
 		}
@@ -49,11 +48,11 @@ var ansi = regexp.MustCompile("\x1b\\[[0-9]*m")
 
 func TestDemoTextFits(t *testing.T) {
 	for _, seed := range testtier.Pick([]uint64{DemoSeed}, []uint64{DemoSeed, DemoSeed + 1}) {
-		plain, _ := demoOf(t, DemoOptions{Seed: seed, Verbose: true})
+		plain, _ := demoOf(t, seed, screen.Options{Verbose: true})
 		for _, line := range strings.Split(plain, "\n") {
-			require.LessOrEqual(t, utf8.RuneCountInString(line), demoWidth, line)
+			require.LessOrEqual(t, utf8.RuneCountInString(line), screen.Width, line)
 		}
-		coloured, _ := demoOf(t, DemoOptions{Seed: seed, Verbose: true, Color: true})
+		coloured, _ := demoOf(t, seed, screen.Options{Verbose: true, Color: true})
 		require.NotEqual(t, plain, coloured)
 		require.Equal(t, plain, ansi.ReplaceAllString(coloured, ""), "colours add nothing to the words")
 	}
@@ -62,20 +61,20 @@ func TestDemoTextFits(t *testing.T) {
 // TestDemoClasses holds each setting against what the real server did, over
 // seeds; of these some tear no page at all.
 func TestDemoClasses(t *testing.T) {
-	may := [len(demoSettings)][]Class{
+	may := [len(Settings)][]Class{
 		append(realServer[0].classes(), NoTear),
 		append(realServer[2].classes(), NoTear),
 		append(realServer[3].classes(), NoTear),
 		{Safe}, // not measured there
 	}
-	var seen [len(demoSettings)]map[Class]int
+	var seen [len(Settings)]map[Class]int
 	for i := range seen {
 		seen[i] = map[Class]int{}
 	}
 	for seed := range testtier.Pick[uint64](3, 20) {
 		var first []int64
-		for i := range demoSettings {
-			s := &demoSettings[i]
+		for i := range Settings {
+			s := &Settings[i]
 			r, perPage, err := runSetting(Scenario(Catalog()), s, seed)
 			require.NoError(t, err)
 			d := s.judge(r, perPage)
@@ -95,7 +94,7 @@ func TestDemoClasses(t *testing.T) {
 			requireConsistent(t, r, &d, at)
 		}
 	}
-	for i, s := range demoSettings {
+	for i, s := range Settings {
 		require.Positive(t, seen[i][s.expected], "run %d never ended as %s: %v", i+1, s.expected, seen[i])
 	}
 }
@@ -176,8 +175,11 @@ func TestDemoReplays(t *testing.T) {
 }
 
 func TestDemoJSON(t *testing.T) {
-	text, ok := demoOf(t, DemoOptions{Seed: DemoSeed, JSON: true})
-	require.True(t, ok)
+	report, err := NewDemoReport(Catalog(), DemoSeed)
+	require.NoError(t, err)
+	require.True(t, report.OK)
+	text, err := json.Marshal(report)
+	require.NoError(t, err)
 	var r struct {
 		Seed uint64
 		OK   bool
@@ -192,12 +194,12 @@ func TestDemoJSON(t *testing.T) {
 			} `json:"wrong_rows"`
 		}
 	}
-	require.NoError(t, json.Unmarshal([]byte(text), &r))
+	require.NoError(t, json.Unmarshal(text, &r))
 	require.Equal(t, DemoSeed, r.Seed)
 	require.True(t, r.OK)
-	require.Len(t, r.Runs, len(demoSettings))
+	require.Len(t, r.Runs, len(Settings))
 	for i, d := range r.Runs {
-		require.Equal(t, string(demoSettings[i].expected), d.Class)
+		require.Equal(t, string(Settings[i].expected), d.Class)
 		_, err := faults.Parse("plan of the report", d.Plan)
 		require.NoError(t, err)
 	}
@@ -218,10 +220,10 @@ func TestDemoWithoutTear(t *testing.T) {
 		}
 		require.False(t, r.OK)
 		require.NotNil(t, r.NextSeed)
-		next, _, err := runSetting(Scenario(Catalog()), &demoSettings[1], *r.NextSeed)
+		next, _, err := runSetting(Scenario(Catalog()), &Settings[1], *r.NextSeed)
 		require.NoError(t, err)
 		require.NotEmpty(t, next.torn())
-		require.Contains(t, r.text(DemoOptions{}), fmt.Sprintf("tornpage demo --seed %d", *r.NextSeed))
+		require.Contains(t, r.Text(screen.Options{}), fmt.Sprintf("tornpage demo --seed %d", *r.NextSeed))
 		return
 	}
 	t.Fatal("every seed tears a page: the disk draws no crash that keeps all, nothing or a prefix")

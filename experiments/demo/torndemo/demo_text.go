@@ -6,10 +6,8 @@ import (
 
 	"tornpage/checkers"
 	"tornpage/internal/format"
+	"tornpage/internal/screen"
 )
-
-// demoWidth is the widest line of the demo, in columns.
-const demoWidth = 80
 
 // outcomes are the classes in words.
 var outcomes = map[Class]string{
@@ -17,94 +15,67 @@ var outcomes = map[Class]string{
 	NoTear: "no page was torn", Undamaged: "torn, without damage", Latent: "LATENT DAMAGE", Unfit: "UNEXPECTED",
 }
 
-// demoText is a text being written.
-type demoText struct {
-	strings.Builder
-	color bool
-}
-
-func (b *demoText) line(format string, args ...any) { fmt.Fprintf(b, format+"\n", args...) }
-
-// para writes words, broken into lines that begin with indent; the first one
-// begins with lead.
-func (b *demoText) para(lead, indent, text string, args ...any) {
-	b.line("%s", format.Wrap(lead, indent, fmt.Sprintf(text, args...), demoWidth))
-}
-
 // field is a paragraph with a label in front.
-func (b *demoText) field(label, format string, args ...any) {
-	b.para(fmt.Sprintf("   %-11s", label), strings.Repeat(" ", 14), format, args...)
+func field(b *screen.Screen, label, format string, args ...any) {
+	b.Paragraph(fmt.Sprintf("   %-11s", label), strings.Repeat(" ", 14), format, args...)
 }
 
-const ansiReset = "\x1b[0m"
-
-// paint colours a text on a terminal: the words say the same without.
-func (b *demoText) paint(code, s string) string {
-	if !b.color {
-		return s
-	}
-	return "\x1b[" + code + "m" + s + ansiReset
-}
-
-// heading is a line that stands out.
-func (b *demoText) heading(s string) { b.line("%s", b.paint("1", s)) }
-
-// text is the report for people.
-func (r *DemoReport) text(opt DemoOptions) string {
-	b := &demoText{color: opt.Color}
+// Text is the report for people.
+func (r *DemoReport) Text(opt screen.Options) string {
+	b := &screen.Screen{Options: opt}
 	r.intro(b)
 	r.table(b)
-	b.line("")
+	b.Line("")
 	for i := range r.Runs {
 		d := &r.Runs[i]
 		if opt.Verbose && i > 0 {
-			b.line("")
+			b.Line("")
 		}
-		b.para(b.paint("1", fmt.Sprintf("%d  %s:", i+1, d.Title))+" ", "   ", "%s", d.setting.lesson)
+		b.Paragraph(b.Paint(screen.Bold, fmt.Sprintf("%d  %s:", i+1, d.Title))+" ", "   ", "%s", d.setting.lesson)
 		if opt.Verbose {
 			d.details(b)
 		}
 	}
 	for i, line := range r.picture {
 		if i == 0 {
-			b.line("")
-			b.heading(line)
+			b.Line("")
+			b.Heading(line)
 			continue
 		}
-		b.line("%s", b.letters(line))
+		b.Line("%s", letters(b, line))
 	}
-	r.real(b, opt.Verbose)
+	r.real(b)
 	r.next(b)
 	return b.String()
 }
 
 // letters colours the sectors of a drawn page.
-func (b *demoText) letters(line string) string {
-	if !b.color || !strings.HasPrefix(strings.TrimSpace(line), "|") {
+func letters(b *screen.Screen, line string) string {
+	if !b.Color || !strings.HasPrefix(strings.TrimSpace(line), "|") {
 		return line
 	}
-	line = strings.ReplaceAll(line, " N ", b.paint("32", " N "))
-	return strings.ReplaceAll(line, " o ", b.paint("31", " o "))
+	line = strings.ReplaceAll(line, " N ", b.Paint(screen.Green, " N "))
+	return strings.ReplaceAll(line, " o ", b.Paint(screen.Red, " o "))
 }
 
-func (r *DemoReport) intro(b *demoText) {
-	b.heading(fmt.Sprintf("Why full-page writes exist: one power failure, four settings (seed %d)", r.Seed))
-	b.line("")
-	b.para("", "", "Every commit is in the write-ahead log (WAL) when the power fails. Can recovery restore every row?")
-	b.line("")
-	b.para("", "", "A table has %d rows on %d pages of 8 KiB. After a checkpoint, %d transactions each change one row and commit, so their WAL "+
+func (r *DemoReport) intro(b *screen.Screen) {
+	b.Heading(fmt.Sprintf("%s: one power failure, four settings (seed %d)", Title, r.Seed))
+	b.Line("")
+	b.Paragraph("", "", "Every commit is in the write-ahead log (WAL) when the power fails. Can recovery restore every row?")
+	b.Line("")
+	b.Paragraph("", "", "A table has %d rows on %d pages of 8 KiB. After a checkpoint, %d transactions each change one row and commit, so their WAL "+
 		"records are on disk. The changed pages are written but not yet synced when the power fails. The disk writes only 512-byte "+
 		"sectors atomically, so a page can end up TORN: part old, part new. Recovery then replays the WAL from the checkpoint. "+
 		"A page's LSN is the WAL position of its last change.", r.Rows, r.Pages, r.Changes)
-	b.line("")
+	b.Line("")
 }
 
-func (r *DemoReport) table(b *demoText) {
-	b.heading(fmt.Sprintf("   %-22s %7s %6s  %-9s  %s", "full-page writes", "WAL per", "pages", "recovery", "outcome"))
-	b.heading(fmt.Sprintf("   %-22s %7s %6s", "", "txn (B)", "torn"))
+func (r *DemoReport) table(b *screen.Screen) {
+	b.Heading(fmt.Sprintf("   %-22s %7s %6s  %-9s  %s", "full-page writes", "WAL per", "pages", "recovery", "outcome"))
+	b.Heading(fmt.Sprintf("   %-22s %7s %6s", "", "txn (B)", "torn"))
 	for i := range r.Runs {
 		d := &r.Runs[i]
-		b.line("%d  %-22s %7d %6d  %-9s  %s", i+1, d.setting.short, d.LogPerChange, len(d.Torn), d.brief(), d.outcome(b))
+		b.Line("%d  %-22s %7d %6d  %-9s  %s", i+1, d.setting.Label, d.LogPerChange, len(d.Torn), d.brief(), d.outcome(b))
 	}
 }
 
@@ -120,34 +91,34 @@ func (d *DemoRun) brief() string {
 	return "no images"
 }
 
-func (d *DemoRun) outcome(b *demoText) string {
+func (d *DemoRun) outcome(b *screen.Screen) string {
 	s := outcomes[d.Class]
 	if d.Class == Silent {
 		s += ", " + format.Plural(len(d.Wrong), "row")
 	}
 	switch d.Class {
 	case Repaired, Safe:
-		return b.paint("32", s)
+		return b.Paint(screen.Green, s)
 	case Refused:
-		return b.paint("33", s)
+		return b.Paint(screen.Yellow, s)
 	case NoTear, Undamaged:
 		return s
 	}
-	return b.paint("31", s)
+	return b.Paint(screen.Red, s)
 }
 
 // details prints a run's WAL volume, recovery, wrong rows and verdicts.
-func (d *DemoRun) details(b *demoText) {
+func (d *DemoRun) details(b *screen.Screen) {
 	images := "no page images"
 	if d.Logged > 0 {
 		images = format.Plural(d.Logged, "page image") + " included"
 	}
-	b.field("WAL", "%d bytes, %s", d.LogBytes, images)
-	b.field("torn", "%s", d.torn())
-	b.field("recovery", "%s", d.recovery())
+	field(b, "WAL", "%d bytes, %s", d.LogBytes, images)
+	field(b, "torn", "%s", d.torn())
+	field(b, "recovery", "%s", d.recovery())
 	d.rows(b)
 	d.checks(b)
-	b.line("   %s", strings.Replace(d.Replay, " --set protection", " \\\n      --set protection", 1)) // too long for one line
+	b.Line("   %s", strings.Replace(d.Replay, " --set protection", " \\\n      --set protection", 1)) // too long for one line
 }
 
 func (d *DemoRun) torn() string {
@@ -222,22 +193,23 @@ func isOrAre(n int, thing string) string {
 const demoRows = 24
 
 // rows lists the rows that read wrong.
-func (d *DemoRun) rows(b *demoText) {
+func (d *DemoRun) rows(b *screen.Screen) {
 	for i, r := range d.Wrong {
 		label := ""
 		if i == 0 {
-			b.line("   %-11s%3s %5s  %-10s %s", "wrong rows", "key", "block", "committed", "read back")
+			b.Line("   %-11s%3s %5s  %-10s %s", "wrong rows", "key", "block", "committed", "read back")
 		}
 		if i == demoRows {
-			b.line("   %-11s... and %d more (--json lists all)", label, len(d.Wrong)-i)
+			b.Line("   %-11s... and %d more (--json lists all)", label, len(d.Wrong)-i)
 			return
 		}
-		row := fmt.Sprintf("   %-11s%3d %5d  %-10v %-15v ", label, r.Key, r.Block, r.Committed, r.shown())
-		b.para(row, strings.Repeat(" ", len(row)), "%s", r.why())
+		row := fmt.Sprintf("   %-11s%3d %5d  %-10v %-15v ", label, r.Key, r.Block, r.Committed, r.ReadBack())
+		b.Paragraph(row, strings.Repeat(" ", len(row)), "%s", r.why())
 	}
 }
 
-func (r *DemoRow) shown() string {
+// ReadBack returns what a client gets when it reads the row.
+func (r *DemoRow) ReadBack() string {
 	if r.Damage == damageRefused {
 		return "an error"
 	}
@@ -256,7 +228,7 @@ func (r *DemoRow) why() string {
 }
 
 // checks says what the checkers found, and for one of them why.
-func (d *DemoRun) checks(b *demoText) {
+func (d *DemoRun) checks(b *screen.Screen) {
 	var hold, fail, undecided []string
 	var tell *DemoVerdict
 	for i := range d.Verdicts {
@@ -284,23 +256,23 @@ func (d *DemoRun) checks(b *demoText) {
 		results = "Undecided: " + strings.Join(undecided, ", ") + ". " + results
 	}
 	if tell == nil {
-		b.field("checks", "%s", results)
+		field(b, "checks", "%s", results)
 		return
 	}
-	b.field("checks", "FAILED: %s. %s", strings.Join(fail, ", "), results)
-	b.field("", "%s: %s", tell.Check, tell.What)
+	field(b, "checks", "FAILED: %s. %s", strings.Join(fail, ", "), results)
+	field(b, "", "%s: %s", tell.Check, tell.What)
 }
 
 // real holds the demo against a real server.
-func (r *DemoReport) real(b *demoText, verbose bool) {
+func (r *DemoReport) real(b *screen.Screen) {
 	on, off, sums := r.RealServer[0], r.RealServer[2], r.RealServer[3]
-	b.line("")
-	b.heading("Measured on PostgreSQL 15.18, tearing one page per trial")
-	b.line("1  %d of %d repaired", on.Repaired, on.Trials)
-	b.line("2  %d of %d silently corrupt, and %d more with a damaged index", off.Silent, off.Trials, off.Latent)
-	b.line("3  %d of %d refused to start", sums.Refused, sums.Trials)
-	if verbose {
-		b.para("   ", "   ", `Of the other trials, %d in setting 2 and %d in setting 3 tore a page created after the checkpoint,
+	b.Line("")
+	b.Heading("Measured on PostgreSQL 15.18, tearing one page per trial")
+	b.Line("1  %d of %d repaired", on.Repaired, on.Trials)
+	b.Line("2  %d of %d silently corrupt, and %d more with a damaged index", off.Silent, off.Trials, off.Latent)
+	b.Line("3  %d of %d refused to start", sums.Refused, sums.Trials)
+	if b.Verbose {
+		b.Paragraph("   ", "   ", `Of the other trials, %d in setting 2 and %d in setting 3 tore a page created after the checkpoint,
 			which redo rebuilds, and %d in setting 2 were undamaged. The header decides in PostgreSQL too: with a new first
 			half, %d of %d heap pages were corrupt; with an old first half, %d of %d were undamaged. Setting 4 was not measured.`,
 			off.NewPage, sums.NewPage, off.Undamaged, off.HeapNewFirst, off.HeapNewTrials, off.HeapOldFirst, off.HeapOldTrials)
@@ -308,25 +280,25 @@ func (r *DemoReport) real(b *demoText, verbose bool) {
 }
 
 // next closes with what to try, or with what went otherwise than it should.
-func (r *DemoReport) next(b *demoText) {
-	b.line("")
+func (r *DemoReport) next(b *screen.Screen) {
+	b.Line("")
 	if !r.OK {
-		b.heading("Unexpected result")
+		b.Heading("Unexpected result")
 		for i := range r.Runs {
 			if d := &r.Runs[i]; d.Class != d.Expected {
-				b.para("   ", "   ", "run %d ended as %s, expected %s", i+1, d.Class, d.Expected)
+				b.Paragraph("   ", "   ", "run %d ended as %s, expected %s", i+1, d.Class, d.Expected)
 			}
 		}
 		if r.NextSeed != nil {
-			b.para("   ", "   ", "With seed %d the power failure tears no page. Try:", r.Seed)
-			b.line("   tornpage demo --seed %d", *r.NextSeed)
+			b.Paragraph("   ", "   ", "With seed %d the power failure tears no page. Try:", r.Seed)
+			b.Line("   tornpage demo --seed %d", *r.NextSeed)
 		}
-		b.line("")
+		b.Line("")
 	}
-	b.line("Replay run 2: %s", r.Runs[1].Replay)
-	b.heading("Next (from a checkout: go run ./cmd/tornpage ...)")
-	b.line("   tornpage demo --verbose         wrong rows, verdicts and replay commands")
-	b.line("   tornpage demo --list            the other demos")
-	b.line("   tornpage hunt local/register    test the engine under random faults")
-	b.line("   tornpage list                   all scenarios")
+	b.Line("Replay run 2: %s", r.Runs[1].Replay)
+	b.Heading("Next (from a checkout: go run ./cmd/tornpage ...)")
+	b.Line("   tornpage demo --verbose         wrong rows, verdicts and replay commands")
+	b.Line("   tornpage demo --list            the other demos")
+	b.Line("   tornpage hunt local/register    test the engine under random faults")
+	b.Line("   tornpage list                   all scenarios")
 }

@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/demo/torndemo"
 	"tornpage/faults"
 	"tornpage/internal/outfile"
+	"tornpage/internal/screen"
 )
 
 type demoFlags struct {
@@ -100,11 +101,18 @@ func printDemoPlan(a *app.App, d demo.Demo, f demoFlags) error {
 
 // printTornPage prints the default demo, which has its own text and JSON.
 func printTornPage(a *app.App, seed uint64, verbose bool) error {
-	ok, err := torndemo.Demo(experiments.Catalog(), a.Out, torndemo.DemoOptions{Seed: seed, Color: a.Colours(), JSON: a.JSON, Verbose: verbose})
+	report, err := torndemo.NewDemoReport(experiments.Catalog(), seed)
 	if err != nil {
 		return app.Unknown(err, "try: tornpage demo, without --seed")
 	}
-	if !ok {
+
+	if !a.JSON {
+		fmt.Fprint(a.Out, report.Text(screen.Options{Color: a.Colours(), Verbose: verbose}))
+	} else if err := a.PrintJSON(report); err != nil {
+		return err
+	}
+
+	if !report.OK {
 		a.Next("tornpage demo, without --seed, for a power failure that shows every kind of damage")
 		return app.Ended(app.ExitViolation)
 	}
@@ -127,7 +135,7 @@ func runDemo(a *app.App, d demo.Demo, f demoFlags) error {
 	case a.JSON:
 		return a.PrintJSON(lesson)
 	default:
-		fmt.Fprint(a.Out, lesson.Text(demo.TextOptions{Color: a.Colours(), Verbose: f.verbose}))
+		fmt.Fprint(a.Out, lesson.Text(screen.Options{Color: a.Colours(), Verbose: f.verbose}))
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/term"
 
 	"tornpage/experiments/demo/torndemo"
+	"tornpage/internal/screen"
 )
 
 func main() {
@@ -17,12 +18,18 @@ func main() {
 		os.Exit(2)
 	}
 
-	color := term.IsTerminal(int(os.Stdout.Fd())) && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
-	ok, err := torndemo.Demo(torndemo.Catalog(), os.Stdout, torndemo.DemoOptions{Seed: torndemo.DemoSeed, Color: color})
+	report, err := torndemo.NewDemoReport(torndemo.Catalog(), torndemo.DemoSeed)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
 	}
-	if !ok {
+
+	color := term.IsTerminal(int(os.Stdout.Fd())) && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
+	if _, err := fmt.Print(report.Text(screen.Options{Color: color})); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	if !report.OK {
 		os.Exit(1)
 	}
 }
