@@ -19,7 +19,7 @@ import (
 	quorumdesign "tornpage/experiments/design/quorum"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/scenario"
-	"tornpage/experiments/simtest"
+	"tornpage/experiments/simtest/kvtest"
 	"tornpage/experiments/workload/bank"
 	"tornpage/experiments/workload/register"
 	"tornpage/faults"
@@ -62,7 +62,7 @@ func TestComposedScenarioHunts(t *testing.T) {
 	testtier.FullOnly(t)
 	sc := variant(t, localdesign.Boot)
 	require.Equal(t, []string{"db", "c1", "c2"}, sc.Space.Hosts)
-	simtest.RunScenario(t, sc)
+	kvtest.RunScenario(t, sc)
 }
 
 func TestComposeNamesTheMissingFeature(t *testing.T) {
