@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
@@ -209,7 +210,7 @@ func TestBundleWithPlantedBug(t *testing.T) {
 
 func TestUntil(t *testing.T) {
 	b := handed(t)
-	at := app.Number(runs.ShownAt(b.Worst(), b.History, b.Course.Events))
+	at := fmt.Sprint(runs.ShownAt(b.Worst(), b.History, b.Course.Events))
 	stdout, stderr, code := call("replay", "lost.bundle", "--until", at, "--page", "16384/0", "--log-records", "0/8200", "--files")
 	require.Equal(t, app.ExitClean, code, stderr)
 	require.Contains(t, stdout, "active faults: disk db-m/wal lost-sync=100%\n")
@@ -220,7 +221,7 @@ func TestUntil(t *testing.T) {
 	stdout, _, _ = call("replay", "lost.bundle", "--until", at, "--json", "--files")
 	var j runs.MomentJSON
 	require.NoError(t, json.Unmarshal([]byte(stdout), &j))
-	require.Equal(t, at, app.Number(j.Event))
+	require.Equal(t, at, fmt.Sprint(j.Event))
 	require.Equal(t, "db", j.Processes[0].Name)
 	require.NotEmpty(t, j.Files)
 

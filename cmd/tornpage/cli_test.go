@@ -24,6 +24,7 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
 	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/internal/testtier"
 )
 
@@ -335,12 +336,12 @@ func TestColour(t *testing.T) {
 }
 
 func TestWords(t *testing.T) {
-	require.Equal(t, "1,234,567", app.Count(1234567))
-	require.Equal(t, "999", app.Count(999))
-	require.Equal(t, "1 seed", app.Plural(1, "seed"))
-	require.Equal(t, "1,000 seeds", app.Plural(1000, "seed"))
-	require.Equal(t, "3m36s", app.Span(216*time.Second+123*time.Millisecond))
-	require.Equal(t, "1.05s", app.Span(1049*time.Millisecond))
+	require.Equal(t, "1,234,567", format.Count(1234567))
+	require.Equal(t, "999", format.Count(999))
+	require.Equal(t, "1 seed", format.Plural(1, "seed"))
+	require.Equal(t, "1,000 seeds", format.Plural(1000, "seed"))
+	require.Equal(t, "3m36s", format.Duration(216*time.Second+123*time.Millisecond))
+	require.Equal(t, "1.05s", format.Duration(1049*time.Millisecond))
 	require.Equal(t, "2,000x", app.SpeedUp(4000*time.Second, 2*time.Second))
 	require.Equal(t, "1.5x", app.SpeedUp(3*time.Second, 2*time.Second))
 	require.Equal(t, "?x", app.SpeedUp(time.Second, 0))

@@ -7,7 +7,6 @@ import (
 
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/describe"
-	"tornpage/experiments/study/report"
 	"tornpage/experiments/study/stats"
 	"tornpage/experiments/study/validated"
 	"tornpage/internal/format"
@@ -26,7 +25,7 @@ func (r *Result) Brief(lines, width int) Brief {
 	const blankLines, mostComparisons = 2, 3
 	fold := func(paragraphs ...[]string) (folded []string) {
 		for _, p := range withoutEmpty(paragraphs...) {
-			folded = append(folded, report.Fold(p, width))
+			folded = append(folded, format.Wrap("", "", p, width))
 		}
 		return folded
 	}
@@ -185,7 +184,7 @@ func (r *Result) briefCell(a *Arm, m Metric) string {
 // formatChange prints a change in percent or, if it is very large, as a factor.
 func formatChange(change stats.Estimate) string {
 	if change.Median >= 900 {
-		return "×" + report.Number(describe.Round(1+change.Median/100, 2))
+		return "×" + format.Number(describe.Round(1+change.Median/100, 2))
 	}
 	return withSign(change.Median, formatPercent(change))
 }

@@ -8,7 +8,6 @@ import (
 
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/pilot"
-	"tornpage/experiments/study/report"
 	"tornpage/internal/format"
 	"tornpage/model/estimate"
 )
@@ -70,7 +69,7 @@ func (r *Result) accuracy() string {
 	throughput, wal := r.Estimate.worst()
 	text := fmt.Sprintf("These figures are estimates. Against the simulator, in %s on less data, they were off by at most %.1f%% on throughput "+
 		"and %.1f%% on WAL. The simulator's own error against a real server comes on top.",
-		report.Plural(len(r.Estimate.Checks), "run"), throughput, wal)
+		format.Plural(len(r.Estimate.Checks), "run"), throughput, wal)
 	if r.fixedRate {
 		text += " Those runs had the fixed rate, so they do not test the headroom."
 	}
@@ -184,5 +183,5 @@ func (r *Result) describeEstimate(windows []string) string {
 	if r.Arms[0].run.Window.Duration == 0 {
 		window = "whole checkpoint cycles soon after the bulk load"
 	}
-	return fmt.Sprintf("%s: %s with up to %s, estimated for %s", r.Scenario, report.Plural(len(r.Arms), "arm"), size, window)
+	return fmt.Sprintf("%s: %s with up to %s, estimated for %s", r.Scenario, format.Plural(len(r.Arms), "arm"), size, window)
 }

@@ -11,7 +11,7 @@ import (
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
-	"tornpage/experiments/study/report"
+	"tornpage/internal/format"
 )
 
 // Keys of the metrics of a design with a standby. The first two are the median and the maximum,
@@ -79,13 +79,13 @@ func (r *Result) failovers() []string {
 		}
 		switch lost := commits(LostCommits); {
 		case arms[0].Metrics[Promotions].N == 0:
-			count := "up to " + report.Number(max(slices.Max(commits(FailoverLossMax)), 1))
+			count := "up to " + format.Number(max(slices.Max(commits(FailoverLossMax)), 1))
 			if !arms[0].run.HasFaults() {
-				count = "typically " + describe.FormatRange(commits(FailoverLoss), report.Number) + " and " + count
+				count = "typically " + describe.FormatRange(commits(FailoverLoss), format.Number) + " and " + count
 			}
 			return "a failover loses the acknowledged commits that the standby has not received, " + count
 		case slices.Max(lost) > 0:
-			return "the standby was promoted, and lacked " + describe.FormatRange(lost, report.Number) + " of the acknowledged commits"
+			return "the standby was promoted, and lacked " + describe.FormatRange(lost, format.Number) + " of the acknowledged commits"
 		case arms[0].losesCommitsAtFailover():
 			return "the standby was promoted, and only by chance had every acknowledged commit"
 		}

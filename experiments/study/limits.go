@@ -13,7 +13,6 @@ import (
 	"tornpage/experiments/study/internal/alternatives"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/plan"
-	"tornpage/experiments/study/report"
 	"tornpage/internal/format"
 )
 
@@ -220,13 +219,13 @@ func (a *Arm) describeLargerTest() string {
 func (a *Arm) describeUnprotectedWrites() string {
 	var counts []string
 	if writes, isCounted := countUnprotected(a.measuredTrials()); isCounted {
-		counts = append(counts, report.Number(float64(writes))+" in the measured runs")
+		counts = append(counts, format.Number(float64(writes))+" in the measured runs")
 	}
 	if a.old != nil && a.old.Unprotected > 0 {
-		counts = append(counts, report.Number(float64(a.old.Unprotected))+" on the quiet server")
+		counts = append(counts, format.Number(float64(a.old.Unprotected))+" on the quiet server")
 	}
 	if writes, isCounted := countUnprotected(a.trials); isCounted && (writes > 0 || a.outside()) {
-		counts = append(counts, report.Number(float64(writes))+" in the crash trials")
+		counts = append(counts, format.Number(float64(writes))+" in the crash trials")
 	}
 	return format.List(counts)
 }

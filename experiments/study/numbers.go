@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"tornpage/experiments/study/internal/describe"
-	"tornpage/experiments/study/report"
 	"tornpage/experiments/study/stats"
+	"tornpage/internal/format"
 )
 
 // FormatNumber prints three significant digits, or all digits before the point.
@@ -17,7 +17,7 @@ func FormatNumber(v float64) string {
 	if math.Abs(v) < 1000 {
 		v = describe.Round(v, 3)
 	}
-	return report.Number(v)
+	return format.Number(v)
 }
 
 // FormatEstimate prints a median with the half-width of its interval: "1,250 ±2.1%".
@@ -38,7 +38,7 @@ func percent(fraction float64) string {
 	if v := math.Abs(100 * fraction); v < 99.95 {
 		return strconv.FormatFloat(v, 'f', 1, 64)
 	}
-	return report.Number(math.Round(math.Abs(100 * fraction)))
+	return format.Number(math.Round(math.Abs(100 * fraction)))
 }
 
 // largerUnits says from which value on a figure is printed in the next unit.
@@ -70,11 +70,11 @@ func formatMedian(e stats.Estimate) string {
 	if e.Median != 0 && e.High-e.Median >= secondDigit {
 		digits = 2
 	}
-	return report.Number(describe.Round(e.Median, digits))
+	return format.Number(describe.Round(e.Median, digits))
 }
 
 // formatSingle prints a figure that has no interval.
-func formatSingle(v float64) string { return report.Number(describe.Round(v, 3)) }
+func formatSingle(v float64) string { return format.Number(describe.Round(v, 3)) }
 
 // formatQuantity prints a median with its unit: "2.6 min".
 func formatQuantity(e stats.Estimate, unit string) string {
@@ -119,7 +119,7 @@ func formatMargin(margin float64) string {
 	if margin < 0.95 {
 		return strconv.FormatFloat(max(margin, 0.1), 'f', 1, 64)
 	}
-	return report.Number(math.Round(describe.Round(margin, 2)))
+	return format.Number(math.Round(describe.Round(margin, 2)))
 }
 
 // formatPercent prints the magnitude of a change in percent, with a decimal only if its interval supports one.
@@ -135,7 +135,7 @@ func formatPercent(change stats.Estimate) string {
 	default:
 		size = math.Round(describe.Round(size, 3))
 	}
-	return report.Number(size) + "%"
+	return format.Number(size) + "%"
 }
 
 // withSign puts the sign of v before a printed magnitude, unless that is zero.
@@ -185,5 +185,5 @@ func formatDifference(s Summary, unit string) string {
 
 // formatBound prints an end of an interval with its sign, and never rounds it to zero.
 func formatBound(v float64) string {
-	return withSign(v, report.Number(describe.Round(math.Abs(v), 2)))
+	return withSign(v, format.Number(describe.Round(math.Abs(v), 2)))
 }

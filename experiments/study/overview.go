@@ -36,7 +36,7 @@ func (r *Result) overview() *report.Overview {
 	if len(r.Arms) > 1 && !r.isUnreliable() {
 		o.ChartTitle = "What each arm gains and pays, compared with " + r.Arms[0].Name
 		if more := len(r.Arms) - 1 - mostTradeOffArms; more > 0 {
-			o.ChartTitle += fmt.Sprintf(" (the tables have %s)", report.Plural(more, "more arm"))
+			o.ChartTitle += fmt.Sprintf(" (the tables have %s)", format.Plural(more, "more arm"))
 		}
 
 		arms := r.Arms[1:min(len(r.Arms), 1+mostTradeOffArms)]

@@ -8,8 +8,8 @@ import (
 
 	"tornpage/engine/page"
 	"tornpage/experiments/study/internal/describe"
-	"tornpage/experiments/study/report"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // Fact is one property of the server that a study is about.
@@ -115,7 +115,7 @@ func plural(n float64, noun string) string {
 	if n != 1 {
 		noun += "s"
 	}
-	return report.Number(n) + " " + noun
+	return format.Number(n) + " " + noun
 }
 
 // nearlyEmpty is the size in bytes below which tables have too few pages to stand for real ones.
@@ -254,7 +254,7 @@ func describeDisk(a *Arm) string {
 
 func describeLoad(a *Arm) string {
 	if rate := a.server.Number("rate"); rate > 0 {
-		return report.Number(rate) + " txn/s offered"
+		return format.Number(rate) + " txn/s offered"
 	} else if think := a.server.Duration("think"); think > 0 {
 		return "pauses of up to " + faults.FormatDuration(think)
 	}

@@ -9,7 +9,6 @@ import (
 
 	"tornpage/experiments/scenario"
 	"tornpage/experiments/study/internal/figures"
-	"tornpage/experiments/study/report"
 	"tornpage/experiments/study/validated"
 	"tornpage/internal/format"
 )
@@ -173,9 +172,9 @@ func (r *Result) harms() []string { return r.groupArms((*Arm).harm) }
 // describeUnharmed describes arms whose crash trials, equally many, did no damage.
 func describeUnharmed(arms []*Arm) string {
 	a := arms[0]
-	cuts := report.Plural(a.Risk.PowerCuts, "power cut")
+	cuts := format.Plural(a.Risk.PowerCuts, "power cut")
 	if a.Risk.Kills > 0 {
-		cuts = report.Plural(a.Risk.PowerCuts, "trial") + " with power cuts and kills"
+		cuts = format.Plural(a.Risk.PowerCuts, "trial") + " with power cuts and kills"
 	}
 
 	switch {
@@ -216,14 +215,14 @@ func (a *Arm) harmedInTrials() bool {
 // harm describes the power cuts that did damage.
 func (a *Arm) harm() string {
 	trials := a.powerCuts()
-	total := report.Plural(len(trials), "power cut")
+	total := format.Plural(len(trials), "power cut")
 	if a.run.HasFaults() && !a.harmedInTrials() { // either may have done the damage
-		total = report.Plural(len(trials), "run") + " with the injected faults and a final power cut"
+		total = format.Plural(len(trials), "run") + " with the injected faults and a final power cut"
 	}
 	if slices.ContainsFunc(trials, func(t Trial) bool { return t.Problem != "" && t.TornByKill }) {
-		total = report.Plural(len(trials), "kill") + " during a page write"
+		total = format.Plural(len(trials), "kill") + " during a page write"
 		if slices.ContainsFunc(trials, func(t Trial) bool { return t.Outcome.harms() && !t.TornByKill }) {
-			total = report.Plural(len(trials), "trial") + " with power cuts and kills"
+			total = format.Plural(len(trials), "trial") + " with power cuts and kills"
 		}
 	}
 

@@ -10,7 +10,6 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/internal/plan"
-	"tornpage/experiments/study/report"
 	"tornpage/experiments/study/stats"
 	"tornpage/faults"
 	"tornpage/internal/format"
@@ -237,7 +236,7 @@ func (r *Result) Describe() string {
 		}
 	}
 	text := fmt.Sprintf("%s: %s, %s each, measured for %s of simulated time", r.Scenario,
-		report.Plural(len(r.Arms), "arm"), report.Plural(r.Seeds, "seed"), strings.Join(windows, " / "))
+		format.Plural(len(r.Arms), "arm"), format.Plural(r.Seeds, "seed"), strings.Join(windows, " / "))
 	if r.Estimate != nil {
 		text = r.describeEstimate(windows)
 	}
@@ -260,13 +259,13 @@ func (r *Result) DescribeRuns() string {
 
 // title is Describe without the windows and settings.
 func (r *Result) title() string {
-	runs := report.Plural(r.Seeds, "seed") + " each"
+	runs := format.Plural(r.Seeds, "seed") + " each"
 	if r.Estimate != nil {
 		runs = "estimated"
 	} else if cycles := r.describeCycles(); cycles != "" {
 		runs += "; " + cycles
 	}
-	return fmt.Sprintf("%s: %s, %s%s", r.Scenario, report.Plural(len(r.Arms), "arm"), runs, r.describeFaults())
+	return fmt.Sprintf("%s: %s, %s%s", r.Scenario, format.Plural(len(r.Arms), "arm"), runs, r.describeFaults())
 }
 
 func (r *Result) describeFaults() (text string) {

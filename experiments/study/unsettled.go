@@ -8,7 +8,7 @@ import (
 
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
-	"tornpage/experiments/study/report"
+	"tornpage/internal/format"
 )
 
 // windowKeys are the metrics that describe the measurement, and so hold even if nothing else does.
@@ -101,7 +101,7 @@ func (r *Result) describeCycles() string {
 				counts = append(counts, float64(p.Cycles))
 			}
 		}
-		text := describe.FormatRange(counts, report.Number) + " " + length(arms[0])
+		text := describe.FormatRange(counts, format.Number) + " " + length(arms[0])
 		if slices.Max(counts) == 1 {
 			text = strings.Replace(text, "cycles", "cycle", 1)
 		}

@@ -13,8 +13,8 @@ import (
 	"tornpage/experiments/harness/setting"
 	"tornpage/experiments/study/internal/describe"
 	"tornpage/experiments/study/internal/figures"
-	"tornpage/experiments/study/report"
 	"tornpage/experiments/study/stats"
+	"tornpage/internal/format"
 )
 
 // The measured runs cover about ten checkpoints, but a policy's counters, timers and LSNs can overflow after thousands.
@@ -135,5 +135,5 @@ func formatUptime(seconds float64) string {
 	if seconds >= 2*day {
 		value.Median, unit = seconds/day, "days"
 	}
-	return "about " + report.Number(describe.Round(value.Median, 1)) + " " + unit
+	return "about " + format.Number(describe.Round(value.Median, 1)) + " " + unit
 }

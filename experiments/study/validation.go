@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"tornpage/experiments/study/internal/describe"
-	"tornpage/experiments/study/report"
 	"tornpage/experiments/study/validated"
 	"tornpage/internal/format"
 	"tornpage/model/estimate"
@@ -115,7 +114,7 @@ func describeComparisons(cases []validated.Comparison, figure, setups string, er
 	slices.Sort(servers)
 	count := validated.CountSetups(cases)
 	if count > 1 {
-		setups = report.Plural(count, setups)
+		setups = format.Plural(count, setups)
 	}
 	method := "not a blind test"
 	if blind > 0 {

@@ -8,6 +8,7 @@ import (
 	"tornpage/experiments/study"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/report"
+	"tornpage/internal/format"
 )
 
 // Figures formats the published value, the measured one and its interval; "-" if there is none.
@@ -18,7 +19,7 @@ func (r Result) Figures() (published, measured, interval string) {
 	case r.Unreadable:
 		published = "unreadable"
 	case r.Range != [2]float64{}:
-		published = report.Number(r.Range[0]) + " to " + figure(r.Range[1])
+		published = format.Number(r.Range[0]) + " to " + figure(r.Range[1])
 	case r.Published != 0 || r.Measured.N > 0:
 		published = figure(r.Published)
 	}

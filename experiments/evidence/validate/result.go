@@ -9,6 +9,7 @@ import (
 
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/report"
+	"tornpage/internal/format"
 )
 
 // Result is an experiment and what it found.
@@ -134,5 +135,5 @@ func (r Result) Worst() string {
 		return ""
 	}
 	p := far[0]
-	return fmt.Sprintf("%s, %s, %s: %s", p.Group, p.Case, p.What, report.Ratio(p.Ratio()))
+	return fmt.Sprintf("%s, %s, %s: %s", p.Group, p.Case, p.What, format.Ratio(p.Ratio()))
 }

@@ -7,6 +7,7 @@ import (
 	"tornpage/experiments/evidence/measured"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/report"
+	"tornpage/internal/format"
 )
 
 // Summary is one row for each experiment.
@@ -20,7 +21,7 @@ func Summary(all []Result) compare.Table {
 		points, within := "0", ""
 		if r.Report != nil && len(r.Report.Points) > 0 {
 			n := len(r.Report.Points)
-			points = report.Number(float64(n))
+			points = format.Number(float64(n))
 			within = fmt.Sprintf("%d %%", 100*compare.Within(r.Report.Points, 0.05)/n) // rounded down: 100 means all
 		}
 		t.Rows = append(t.Rows, []string{r.Name, r.Compares, points, within, r.Goals(), r.Worst(), r.Means()})
@@ -53,7 +54,7 @@ func Verdict(all []Result) string {
 	case met == goals:
 		fmt.Fprintf(&b, "All %d goals are met", goals)
 	default:
-		fmt.Fprintf(&b, "%d of %s are met", met, report.Plural(goals, "goal"))
+		fmt.Fprintf(&b, "%d of %s are met", met, format.Plural(goals, "goal"))
 	}
 	if len(missed) > 0 {
 		fmt.Fprintf(&b, "; missed goals in %s", strings.Join(missed, ", "))

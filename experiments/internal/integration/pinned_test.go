@@ -1,7 +1,6 @@
 package integration_test
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
-	"tornpage/experiments/harness/search"
 	"tornpage/experiments/harness/story"
 	"tornpage/faults"
 	"tornpage/internal/testtier"

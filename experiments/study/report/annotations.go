@@ -10,6 +10,7 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 
 	"tornpage/experiments/study/compare"
+	"tornpage/internal/format"
 )
 
 // categoryTicks labels an axis with category names, skipping some if there are many.
@@ -22,9 +23,9 @@ func categoryTicks(names []string) (ticks plot.ConstantTicks) {
 	return ticks
 }
 
-// foldLabel is like Fold, but also breaks a line that is still too long after its last hyphen.
+// foldLabel is like format.Wrap, but also breaks a line that is still too long after its last hyphen.
 func foldLabel(label string, letters int) string {
-	lines := strings.Split(Fold(label, letters), "\n")
+	lines := strings.Split(format.Wrap("", "", label, letters), "\n")
 	for i, line := range lines {
 		if at := strings.LastIndexByte(line, '-'); at > 0 && utf8.RuneCountInString(line) > letters {
 			lines[i] = line[:at+1] + "\n" + line[at+1:]
@@ -38,7 +39,7 @@ func (p *plotted) xLabel(x float64) string {
 	if x >= 0 && x < float64(len(p.Categories)) {
 		return p.Categories[int(x)]
 	}
-	return Number(x)
+	return format.Number(x)
 }
 
 // dodge returns a series' points, shifted sideways within their category so that

@@ -35,7 +35,7 @@ func Bars(c compare.Chart) string {
 			if p[1] > 0 {
 				bar = format.Bar("█", length(p[1]), 1, width)
 			}
-			fmt.Fprintf(&b, "  %6s %s %.3g\n", Number(p[0]), bar, p[1])
+			fmt.Fprintf(&b, "  %6s %s %.3g\n", format.Number(p[0]), bar, p[1])
 		}
 	}
 	return b.String()

@@ -58,7 +58,7 @@ func drawChart(id string, c compare.Chart) (figure, error) {
 	}
 	f := figure{Title: c.Title, SVG: template.HTML(svg), Data: p.numbers()}
 	if p.hidden > 0 {
-		f.Hidden = fmt.Sprintf("%s cannot be shown on these axes.", Plural(p.hidden, "point"))
+		f.Hidden = fmt.Sprintf("%s cannot be shown on these axes.", format.Plural(p.hidden, "point"))
 	}
 	for i, l := range p.looks() {
 		if err := f.key(p.Series[i].Name, l); err != nil {
@@ -191,7 +191,7 @@ func axis(a *plot.Axis, label string, s span, room vg.Length) {
 	face := font.Font{Typeface: "Liberation", Variant: "Sans"}
 	a.Min, a.Max = s.at(s.min), s.at(s.max)
 	a.Padding = 0
-	a.Label.Text = Fold(plain(label), int(room/labelSize*2)) // a letter is half as wide as high
+	a.Label.Text = format.Wrap("", "", plain(label), int(room/labelSize*2)) // a letter is half as wide as high
 	a.Label.Padding = 5
 	a.Tick.Marker = plot.ConstantTicks(s.ticks())
 	a.Tick.Length = 5
@@ -205,9 +205,6 @@ func axis(a *plot.Axis, label string, s span, room vg.Length) {
 	}
 }
 
-// Fold breaks a text at blanks into lines of at most n letters, where it can.
-func Fold(s string, n int) string { return format.Wrap("", "", s, n) }
-
 // describe says in words what is drawn.
 func (p *plotted) describe() string {
 	var b strings.Builder
@@ -219,10 +216,10 @@ func (p *plotted) describe() string {
 	}
 	fmt.Fprintf(&b, "Horizontal axis: %s%s. Vertical axis: %s%s.", p.X, name(p.LogX), p.Y, name(p.LogY))
 	for _, s := range p.Series {
-		fmt.Fprintf(&b, " %s: %s", s.Name, Plural(len(s.Points), "point"))
+		fmt.Fprintf(&b, " %s: %s", s.Name, format.Plural(len(s.Points), "point"))
 		if len(s.Points) > 0 {
 			x0, x1, y0, y1 := bounds(s.Points)
-			fmt.Fprintf(&b, ", horizontally from %s to %s, vertically from %s to %s", p.xLabel(x0), p.xLabel(x1), Number(y0), Number(y1))
+			fmt.Fprintf(&b, ", horizontally from %s to %s, vertically from %s to %s", p.xLabel(x0), p.xLabel(x1), format.Number(y0), format.Number(y1))
 		}
 		b.WriteByte('.')
 	}
@@ -246,7 +243,7 @@ func (p *plotted) numbers() (t compare.Table) {
 	t = compare.Table{Title: p.Title, Header: []string{"series", p.X, p.Y}, Right: []int{1, 2}}
 	for _, s := range p.Series {
 		for _, v := range s.Points {
-			t.Rows = append(t.Rows, []string{s.Name, p.xLabel(v[0]), Number(v[1])})
+			t.Rows = append(t.Rows, []string{s.Name, p.xLabel(v[0]), format.Number(v[1])})
 		}
 	}
 	if len(t.Rows) > most {

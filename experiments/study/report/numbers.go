@@ -9,10 +9,6 @@ import (
 	"tornpage/internal/format"
 )
 
-func Number(v float64) string { return format.Number(v) }
-
-func Ratio(v float64) string { return format.Ratio(v) }
-
 // Farthest gives up to n points, those farthest off first, and none that is
 // exact. Of those where nothing was there, the largest come first.
 func Farthest(points []compare.Point, n int) []compare.Point {
@@ -27,7 +23,7 @@ func Farthest(points []compare.Point, n int) []compare.Point {
 func Points(title string, points []compare.Point) compare.Table {
 	t := compare.Table{Title: title, Header: []string{"group", "case", "quantity", "PostgreSQL", "tornpage", "ratio"}, Right: []int{3, 4, 5}}
 	for _, p := range points {
-		t.Rows = append(t.Rows, []string{p.Group, p.Case, p.What, Number(p.There), Number(p.Here), Ratio(p.Ratio())})
+		t.Rows = append(t.Rows, []string{p.Group, p.Case, p.What, format.Number(p.There), format.Number(p.Here), format.Ratio(p.Ratio())})
 	}
 	return t
 }
@@ -43,6 +39,3 @@ func StudyPoints(s compare.Experiment, title string, points []compare.Point) com
 	}
 	return t
 }
-
-// Plural is "1 point" or "2 points".
-func Plural(n int, noun string) string { return format.Plural(n, noun) }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"tornpage/experiments/study/compare"
+	"tornpage/internal/format"
 	"tornpage/internal/htmlreport"
 )
 
@@ -67,7 +68,7 @@ func (t folded) Cut() string {
 	if len(t.Rows) <= *t.most {
 		return ""
 	}
-	return fmt.Sprintf("The first %d of %s; --csv FILE has all points, --json all tables.", *t.most, Plural(len(t.Rows), "row"))
+	return fmt.Sprintf("The first %d of %s; --csv FILE has all points, --json all tables.", *t.most, format.Plural(len(t.Rows), "row"))
 }
 
 // Open: the table is short enough to be shown at once.
@@ -147,7 +148,7 @@ func sectionOf(p Part, rows *int) (section, error) {
 	for _, t := range r.Tables {
 		s.Tables = append(s.Tables, folded{t, rows})
 	}
-	s.Points = folded{StudyPoints(p.Study, fmt.Sprintf("All %s", Plural(len(r.Points), "point")), r.Points), rows}
+	s.Points = folded{StudyPoints(p.Study, fmt.Sprintf("All %s", format.Plural(len(r.Points), "point")), r.Points), rows}
 	if p.Study.Against != "" {
 		s.Within = fmt.Sprintf("Baseline: %s.", p.Study.Against)
 		s.Far = folded{most: rows}
@@ -155,7 +156,7 @@ func sectionOf(p Part, rows *int) (section, error) {
 	}
 	const far = 8
 	s.Far = folded{StudyPoints(p.Study, "Largest errors", Farthest(r.Points, far)), rows}
-	s.Within = fmt.Sprintf("%s: %d within 1 %%, %d within 5 %%, %d within 10 %%, %d within 25 %%.", Plural(len(r.Points), "point"),
+	s.Within = fmt.Sprintf("%s: %d within 1 %%, %d within 5 %%, %d within 10 %%, %d within 25 %%.", format.Plural(len(r.Points), "point"),
 		compare.Within(r.Points, 0.01), compare.Within(r.Points, 0.05), compare.Within(r.Points, 0.10), compare.Within(r.Points, 0.25))
 	return s, nil
 }

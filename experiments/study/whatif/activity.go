@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"tornpage/experiments/study/compare"
-	"tornpage/experiments/study/report"
 	"tornpage/experiments/study/whatif/pgwal"
+	"tornpage/internal/format"
 )
 
 // Activity describes the input over time. A figure is 0 if the input does not give it:
@@ -164,7 +164,7 @@ func duration(seconds float64) string {
 }
 
 func (a *Activity) table() compare.Table {
-	span, rate, interval := "unknown: fewer than two records have a time", "unknown", "unknown: the input has "+report.Plural(a.Checkpoints, "checkpoint record")
+	span, rate, interval := "unknown: fewer than two records have a time", "unknown", "unknown: the input has "+format.Plural(a.Checkpoints, "checkpoint record")
 	if a.SpanSeconds > 0 {
 		span, rate = duration(a.SpanSeconds), size(a.WALBytesPerHour)+" of records"
 	}

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"sort"
 
-	"tornpage/experiments/study/report"
 	"tornpage/experiments/study/whatif/pgwal"
+	"tornpage/internal/format"
 )
 
 var checkpointFactors = [...]int{2, 4, 8}
@@ -106,7 +106,7 @@ func (a *analyzer) predictCheckpoints(total int64, info pgwal.Info) (all []Predi
 		if floor, _ := a.predict(total-a.hintCost, fpwOffScenario); cycles < factor && floor.Low < p.Low {
 			p.Low = floor.Low
 			p.Why = append(p.Why, fmt.Sprintf("The input spans only %s. For longer intervals the estimate understates the saving, "+
-				"and the range extends down to the volume without images.", report.Plural(cycles, "checkpoint cycle")))
+				"and the range extends down to the volume without images.", format.Plural(cycles, "checkpoint cycle")))
 		}
 		all = append(all, p)
 	}

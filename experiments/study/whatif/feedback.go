@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"tornpage/experiments/study/report"
 	"tornpage/experiments/study/whatif/pgwal"
+	"tornpage/internal/format"
 )
 
 // maxTouches bounds the memory of a touchLog.
@@ -224,5 +224,5 @@ func (t *sizeTrigger) describe(checkpoints int) string {
 	return fmt.Sprintf("Checkpoints look triggered by max_wal_size: %d of %s start %s after the one before, which fits max_wal_size = %s "+
 		"at the default checkpoint_completion_target. Less WAL then means fewer checkpoints and fewer images, so savings computed with fixed "+
 		"checkpoints are understated. The wal_compression and max_wal_size rows include this effect; the checkpoint interval rows multiply the time between checkpoints.",
-		t.count, report.Plural(checkpoints, "checkpoint"), size(t.segments*t.segmentSize), size(t.maxWALSegments()*t.segmentSize))
+		t.count, format.Plural(checkpoints, "checkpoint"), size(t.segments*t.segmentSize), size(t.maxWALSegments()*t.segmentSize))
 }

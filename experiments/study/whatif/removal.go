@@ -3,8 +3,8 @@ package whatif
 import (
 	"fmt"
 
-	"tornpage/experiments/study/report"
 	"tornpage/experiments/study/whatif/pgwal"
+	"tornpage/internal/format"
 )
 
 // A scenario is a rule for which images go away. Scenario 0 is FPW off; scenario
@@ -128,7 +128,7 @@ func (a *analyzer) predictFPWOff(total int64, info pgwal.Info) Prediction {
 		}
 	}
 	explain(estimated > 0, "A record with a page image omits its row or item data. For %s that data was estimated from the page or from similar records.",
-		report.Plural(int(estimated), "image"))
+		format.Plural(int(estimated), "image"))
 	explain(estimated > 0 && info.Format == "text", "Segment files give a narrower range than text, because rows can be measured in the images.")
 	explain(a.forcedBytes > 0, "%s of images remain with FPW off: index builds, table rewrites and base backups force them.", size(a.forcedBytes))
 	explain(a.sawFPWOff, "full_page_writes was already off for some or all of this log.")

@@ -38,7 +38,7 @@ func (r *Result) Headline() string {
 	}
 	headline := fmt.Sprintf("%s WAL from %s to %s: %s records, %s bytes, %s pages, %s. Full-page images (FPI) are %s bytes, or %.1f%%.",
 		server, r.FirstLSN, last, format.Count(r.Records), format.Count(r.WALBytes), format.Count(r.Pages),
-		report.Plural(r.Cycles, "checkpoint cycle"), format.Count(r.FPIBytes), r.percent(r.FPIBytes))
+		format.Plural(r.Cycles, "checkpoint cycle"), format.Count(r.FPIBytes), r.percent(r.FPIBytes))
 	return strings.Join(append([]string{headline}, r.Findings...), " ")
 }
 

@@ -11,6 +11,7 @@ import (
 	"tornpage/cmd/tornpage/internal/pgconf"
 	"tornpage/experiments/study"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // ConfigFlag is the value of --config: files in the syntax of postgresql.conf.
@@ -98,7 +99,7 @@ func (f *ConfigFlag) warnIgnored(a *App, inapplicable []string) {
 		if len(f.files) == 0 {
 			flag = "--set"
 		}
-		a.Warn(flag+": ignored %s without effect here: %s", Plural(len(ignored), "parameter"), strings.Join(ignored, ", "))
+		a.Warn(flag+": ignored %s without effect here: %s", format.Plural(len(ignored), "parameter"), strings.Join(ignored, ", "))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/internal/seedtext"
 )
 
@@ -56,8 +57,8 @@ func (v translatedValue) Set(text string) error { return v.Value.Set(v.translate
 
 // Ungrouped undoes count. Any other text is returned unchanged.
 func Ungrouped(text string) string {
-	if n, err := strconv.ParseUint(strings.ReplaceAll(text, ",", ""), 10, 64); err == nil && Count(n) == text {
-		return Number(n)
+	if n, err := strconv.ParseUint(strings.ReplaceAll(text, ",", ""), 10, 64); err == nil && format.Count(n) == text {
+		return fmt.Sprint(n)
 	}
 	return text
 }
@@ -77,6 +78,6 @@ func Exactly(n int, what string) cobra.PositionalArgs {
 		if len(args) == n {
 			return nil
 		}
-		return Usage(fmt.Errorf("%s: expected %s, got %s", strings.TrimPrefix(c.CommandPath(), c.Root().CommandPath()+" "), what, Plural(len(args), "argument")), "try: "+c.CommandPath()+" --help")
+		return Usage(fmt.Errorf("%s: expected %s, got %s", strings.TrimPrefix(c.CommandPath(), c.Root().CommandPath()+" "), what, format.Plural(len(args), "argument")), "try: "+c.CommandPath()+" --help")
 	}
 }

@@ -56,12 +56,6 @@ func AlignRight(columns ...int) []table.ColumnConfig {
 	return cs
 }
 
-// Count prints a number with thousands apart: 34,511.
-func Count[T uint64 | int](n T) string { return format.Count(n) }
-
-// Span prints a time with three digits.
-func Span(d time.Duration) string { return format.Duration(d) }
-
 // SpeedUp is how much faster than the clock on the wall a world went.
 func SpeedUp(virtual, wall time.Duration) string {
 	if wall <= 0 {
@@ -71,11 +65,8 @@ func SpeedUp(virtual, wall time.Duration) string {
 	if f < 10 {
 		return strconv.FormatFloat(f, 'f', 1, 64) + "x"
 	}
-	return Count(uint64(f)) + "x"
+	return format.Count(uint64(f)) + "x"
 }
-
-// Plural is "1 seed" or "2 seeds".
-func Plural[T uint64 | int](n T, noun string) string { return format.Plural(n, noun) }
 
 // MaxRows is how many rows of a table are printed.
 const MaxRows = 40
@@ -113,7 +104,7 @@ func (a *App) PrintTable(t compare.Table) {
 	}
 	a.Print(p)
 	if n := len(t.Rows) - MaxRows; n > 0 {
-		fmt.Fprintf(a.Out, "... %s more; see --html FILE or --json\n", Plural(n, "row"))
+		fmt.Fprintf(a.Out, "... %s more; see --html FILE or --json\n", format.Plural(n, "row"))
 	}
 	fmt.Fprintln(a.Out)
 }
@@ -177,5 +168,3 @@ func Quote(s string) string { return shell.Quote(s) }
 
 // QuoteFile is Quote for a file name.
 func QuoteFile(name string) string { return shell.QuoteFile(name) }
-
-func Number(n uint64) string { return strconv.FormatUint(n, 10) }

@@ -10,6 +10,7 @@ import (
 
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/internal/crash/shelltest"
+	"tornpage/internal/format"
 )
 
 const width = 80
@@ -66,7 +67,7 @@ func printReport(a *app.App, r *shelltest.Report) {
 	for i, f := range r.Findings {
 		heading := "Cause"
 		if r.Run != "" {
-			heading = fmt.Sprintf("Cause %d, in %s", i+1, app.Plural(f.Images, "image"))
+			heading = fmt.Sprintf("Cause %d, in %s", i+1, format.Plural(f.Images, "image"))
 		}
 		fmt.Fprintf(a.Out, "\n%s\n", wrap(heading+": "+f.Mechanism.Title()+"\n  "+app.Indent(f.Details(), 2), 0))
 		if r.Run != "" && f.File != "" {
@@ -78,7 +79,7 @@ func printReport(a *app.App, r *shelltest.Report) {
 		t := app.NewTable("model", "images checked", "failed", "coverage")
 		t.SetColumnConfigs(app.AlignRight(2, 3))
 		for _, c := range r.Models {
-			t.AppendRow([]any{c.Model, app.Count(c.Checked), app.Count(c.Failed), shelltest.Method(c)})
+			t.AppendRow([]any{c.Model, format.Count(c.Checked), format.Count(c.Failed), shelltest.Method(c)})
 		}
 		fmt.Fprintf(a.Out, "\n%s\n", t.Render())
 	}

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/cmd/tornpage/internal/guarantees/postgres"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // This file relates the table to real systems: what a row is modelled on, what a cell
@@ -120,5 +120,5 @@ func (r *realResult) String() string {
 	if r.Violated {
 		return r.System + " violated it"
 	}
-	return fmt.Sprintf("%s kept it in %s, none with a power failure", r.System, app.Plural(r.Trials, "trial"))
+	return fmt.Sprintf("%s kept it in %s, none with a power failure", r.System, format.Plural(r.Trials, "trial"))
 }

@@ -8,6 +8,7 @@ import (
 	"tornpage/checkers"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/scenario"
+	"tornpage/internal/format"
 )
 
 // column describes one guarantee to the reader.
@@ -54,7 +55,7 @@ func legend() string {
 
 // Headline returns the verdict and its reason.
 func (t *table) Headline() (verdict, reason string) {
-	declared := app.Plural(t.count(func(c *cell) bool { return c.Declared }), "promised guarantee")
+	declared := format.Plural(t.count(func(c *cell) bool { return c.Declared }), "promised guarantee")
 	untested := t.count(isUntestedPromise)
 	switch {
 	case t.Result == checkers.Broken:
@@ -80,7 +81,7 @@ func (c *cell) Word() string {
 
 // Detail returns what follows the cell's word.
 func (c *cell) Detail() string {
-	evidence := fmt.Sprintf("%s judged in %s", app.Plural(c.Judged, c.Unit), app.Plural(c.Runs, "run"))
+	evidence := fmt.Sprintf("%s judged in %s", format.Plural(c.Judged, c.Unit), format.Plural(c.Runs, "run"))
 	switch {
 	case c.Outcome == notApplicable:
 		return c.Reason

@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments/evidence/claims"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/report"
+	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 )
 
@@ -179,11 +180,11 @@ func showClaims(a *app.App, found claims.Findings, markdown bool) error {
 	summary := app.NewTable("claim", "kind", "published", "tornpage", "95% interval", "verdict")
 	summary.SetColumnConfigs(app.AlignRight(3, 4, 5))
 	for i, r := range results {
-		fmt.Fprintln(a.Out, report.Fold(r.Name+": "+r.Text, app.WrapAt))
+		fmt.Fprintln(a.Out, format.Wrap("", "", r.Name+": "+r.Text, app.WrapAt))
 		for _, line := range [][2]string{{"source", r.Source}, {"their setup", r.Setup}, {"our setup", r.Scaling},
 			{"kind", string(r.Kind)}, {"fitted", r.Fitted}, {"verdict", string(r.Verdict) + ". " + r.Reason}} {
 			if line[1] != "" {
-				fmt.Fprintf(a.Out, "  %-13s%s\n", line[0], app.Indent(report.Fold(line[1], app.WrapAt-15), 15))
+				fmt.Fprintf(a.Out, "  %-13s%s\n", line[0], app.Indent(format.Wrap("", "", line[1], app.WrapAt-15), 15))
 			}
 		}
 		fmt.Fprintln(a.Out)

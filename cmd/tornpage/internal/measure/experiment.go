@@ -10,7 +10,7 @@ import (
 	"tornpage/experiments/evidence/measured"
 	"tornpage/experiments/evidence/validate"
 	"tornpage/experiments/study/compare"
-	"tornpage/experiments/study/report"
+	"tornpage/internal/format"
 )
 
 // StudyFlags are the flags of experiment and of validate.
@@ -139,7 +139,7 @@ func listStudies(a *app.App) error {
 	}
 	t := app.NewTable("experiment", "title", "question")
 	for _, p := range allExperiments(a) {
-		t.AppendRow([]any{a.Paint(app.Green, p.Name), p.Title, report.Fold(p.Asks, app.WrapAt)})
+		t.AppendRow([]any{a.Paint(app.Green, p.Name), p.Title, format.Wrap("", "", p.Asks, app.WrapAt)})
 	}
 	a.Print(t)
 	a.Next("tornpage validate --short")

@@ -9,6 +9,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/evidence/validate"
 	"tornpage/experiments/study/compare"
+	"tornpage/internal/format"
 )
 
 // runner runs the experiments of the commands experiment, validate and claims, one at a time.
@@ -54,7 +55,7 @@ func (r *runner) measure(ctx context.Context, e compare.Experiment, f *StudyFlag
 
 // interrupted returns the error that says how to continue a command.
 func (r *runner) interrupted(command string, f *StudyFlags) *app.ExitError {
-	err := fmt.Errorf("interrupted after %s", app.Plural(r.finishedCases, "case"))
+	err := fmt.Errorf("interrupted after %s", format.Plural(r.finishedCases, "case"))
 	if f.resume == "" {
 		return app.Unknown(err, "progress was not saved; add --resume to make the run resumable: "+command+f.files())
 	}

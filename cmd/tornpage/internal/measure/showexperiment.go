@@ -11,6 +11,7 @@ import (
 	"tornpage/experiments/evidence/validate"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/report"
+	"tornpage/internal/format"
 )
 
 // Limits of what is printed; --html and --json have more.
@@ -30,7 +31,7 @@ func showStudy(a *app.App, r validate.Result, f *StudyFlags) error {
 	if r.Real {
 		form += "; it also measures this machine, so figures vary between runs"
 	}
-	fmt.Fprintf(a.Out, "%s: %s%s\n%s\n\n", r.Name, r.Title, form, report.Fold(r.Asks, app.WrapAt))
+	fmt.Fprintf(a.Out, "%s: %s%s\n%s\n\n", r.Name, r.Title, form, format.Wrap("", "", r.Asks, app.WrapAt))
 	printGoals(a, r.Report.Goals)
 	for _, t := range r.Report.Tables {
 		a.PrintTable(t)
@@ -40,7 +41,7 @@ func showStudy(a *app.App, r validate.Result, f *StudyFlags) error {
 	}
 	printNotes(a, r)
 	if r.Against == "" {
-		fmt.Fprintf(a.Out, "%s compared with the reference: %s\n", app.Plural(len(r.Report.Points), "point"), within(r.Report.Points))
+		fmt.Fprintf(a.Out, "%s compared with the reference: %s\n", format.Plural(len(r.Report.Points), "point"), within(r.Report.Points))
 	}
 	fmt.Fprintln(a.Out, painted(a, r.Outcome(), r.Means()))
 	return nil
@@ -57,7 +58,7 @@ func within(points []compare.Point) string {
 
 // painted paints what was said of an outcome.
 func painted(a *app.App, o validate.Outcome, s string) string {
-	return a.Paint(map[validate.Outcome]string{validate.Met: app.Green, validate.Missed: app.Red, validate.Undecided: app.Yellow}[o], report.Fold(s, app.WrapAt))
+	return a.Paint(map[validate.Outcome]string{validate.Met: app.Green, validate.Missed: app.Red, validate.Undecided: app.Yellow}[o], format.Wrap("", "", s, app.WrapAt))
 }
 
 // printGoals prints what was to be reached, and what was.
@@ -67,7 +68,7 @@ func printGoals(a *app.App, goals []compare.Goal) {
 		if !g.Met {
 			mark = a.Paint(app.Red, "missed")
 		}
-		fmt.Fprintf(a.Out, "  %s  %s\n          %s\n", mark, app.Indent(report.Fold(g.Text, app.WrapAt), 10), app.Indent(report.Fold(g.Reached, app.WrapAt), 10))
+		fmt.Fprintf(a.Out, "  %s  %s\n          %s\n", mark, app.Indent(format.Wrap("", "", g.Text, app.WrapAt), 10), app.Indent(format.Wrap("", "", g.Reached, app.WrapAt), 10))
 	}
 	if len(goals) > 0 {
 		fmt.Fprintln(a.Out)
@@ -77,7 +78,7 @@ func printGoals(a *app.App, goals []compare.Goal) {
 // printNotes prints what differs, and by which mechanism.
 func printNotes(a *app.App, r validate.Result) {
 	for _, n := range r.Report.Notes {
-		fmt.Fprintf(a.Out, "  - %s\n", app.Indent(report.Fold(n, app.WrapAt), 4))
+		fmt.Fprintf(a.Out, "  - %s\n", app.Indent(format.Wrap("", "", n, app.WrapAt), 4))
 	}
 	if len(r.Report.Notes) > 0 {
 		fmt.Fprintln(a.Out)

@@ -10,7 +10,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/study"
 	"tornpage/experiments/study/compare"
-	"tornpage/experiments/study/report"
+	"tornpage/internal/format"
 )
 
 const (
@@ -30,7 +30,7 @@ func showStudyResult(a *app.App, r *study.Result, verbose bool) (err error) {
 		printBrief(a, r.Brief(studyLines, studyWidth))
 	}
 	for _, w := range r.Warnings {
-		a.Warn("%s", report.Fold(w, studyWidth-len("warning: ")))
+		a.Warn("%s", format.Wrap("", "", w, studyWidth-len("warning: ")))
 	}
 	return err
 }
@@ -43,7 +43,7 @@ func printBrief(a *app.App, b study.Brief) {
 func printStudy(a *app.App, r *study.Result) {
 	printFolded := func(paragraphs ...string) {
 		for _, p := range paragraphs {
-			fmt.Fprintln(a.Out, report.Fold(p, studyWidth))
+			fmt.Fprintln(a.Out, format.Wrap("", "", p, studyWidth))
 		}
 	}
 	printFolded(r.Describe(), r.DescribeServer(), "")
@@ -94,7 +94,7 @@ func foldCell(cell string) string {
 	if text.LongestLineLen(cell) <= widestCell {
 		return cell
 	}
-	return report.Fold(cell, widestCell)
+	return format.Wrap("", "", cell, widestCell)
 }
 
 func columnWidth(t compare.Table, column int) int {

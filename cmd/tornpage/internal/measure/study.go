@@ -19,6 +19,7 @@ import (
 	"tornpage/experiments/study"
 	"tornpage/faults"
 	"tornpage/internal/filecache"
+	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 	"tornpage/internal/tempfile"
 )
@@ -114,7 +115,7 @@ func clearLoadCache(a *app.App) error {
 	} else if a.JSON {
 		return a.PrintJSON(map[string]int64{"removed": int64(count), "bytes": bytes})
 	}
-	fmt.Fprintf(a.Out, "Removed %s (%s MiB) from %s\n", app.Plural(count, "cached bulk load"), app.Count(int(bytes>>20)), dir)
+	fmt.Fprintf(a.Out, "Removed %s (%s MiB) from %s\n", format.Plural(count, "cached bulk load"), format.Count(int(bytes>>20)), dir)
 	return nil
 }
 
@@ -297,7 +298,7 @@ func runStudy(ctx context.Context, a *app.App, o *studyOptions, opt study.Option
 }
 
 func studyInterrupted(o *studyOptions, finished int) error {
-	err := fmt.Errorf("interrupted after %d of %s", finished, app.Plural(o.Runs(), "run"))
+	err := fmt.Errorf("interrupted after %d of %s", finished, format.Plural(o.Runs(), "run"))
 	if o.resume == "" {
 		return app.Unknown(err, "to be able to continue next time, add --resume FILE")
 	}

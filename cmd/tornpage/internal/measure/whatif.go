@@ -14,6 +14,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/study/report"
 	"tornpage/experiments/study/whatif"
+	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 )
 
@@ -125,12 +126,12 @@ func runWhatif(a *app.App, c *cobra.Command, f *whatifFlags) error {
 	if a.JSON {
 		return a.PrintJSON(r)
 	}
-	fmt.Fprintf(a.Out, "%s\n\n", report.Fold(r.Headline(), app.WrapAt))
+	fmt.Fprintf(a.Out, "%s\n\n", format.Wrap("", "", r.Headline(), app.WrapAt))
 	for _, t := range r.Tables(f.top) {
 		a.PrintTable(t)
 	}
 	for _, note := range r.Notes() {
-		fmt.Fprintf(a.Out, "- %s\n", app.Indent(report.Fold(note, app.WrapAt), 2))
+		fmt.Fprintf(a.Out, "- %s\n", app.Indent(format.Wrap("", "", note, app.WrapAt), 2))
 	}
 	return nil
 }

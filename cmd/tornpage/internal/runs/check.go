@@ -12,6 +12,7 @@ import (
 	"tornpage/checkers/isolation"
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/harness/history"
+	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 )
 
@@ -144,7 +145,7 @@ func printHistoryReport(a *app.App, name string, r *history.Report) error {
 	if r.Transactions {
 		unit = "transaction"
 	}
-	fmt.Fprintf(a.Out, "%s: %s (%s)\n%s: %s\n", name, app.Plural(r.Operations, unit), r.Format, r.Property, a.Verdict(v.Result))
+	fmt.Fprintf(a.Out, "%s: %s (%s)\n%s: %s\n", name, format.Plural(r.Operations, unit), r.Format, r.Property, a.Verdict(v.Result))
 	if v.What != "" {
 		fmt.Fprintf(a.Out, "  %s\n", strings.Join(append([]string{v.What}, v.Details...), "\n  "))
 	}

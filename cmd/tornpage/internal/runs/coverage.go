@@ -20,6 +20,7 @@ import (
 	"tornpage/cmd/tornpage/internal/coverage"
 	"tornpage/cmd/tornpage/internal/source"
 	"tornpage/experiments"
+	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 	"tornpage/internal/program"
 )
@@ -95,7 +96,7 @@ func huntCoverage(a *app.App, c *cobra.Command, f *huntFlags, patterns []string)
 	}
 	code := out.exitCode()
 	if len(out.Hunts) < len(scenarios) {
-		return &app.ExitError{Code: app.CodeAfter(code), Err: fmt.Errorf("interrupted after %d of %s", len(out.Hunts), app.Plural(len(scenarios), "scenario"))}
+		return &app.ExitError{Code: app.CodeAfter(code), Err: fmt.Errorf("interrupted after %d of %s", len(out.Hunts), format.Plural(len(scenarios), "scenario"))}
 	}
 	return app.Ended(code)
 }
@@ -221,7 +222,7 @@ func (r coverageJSON) show(a *app.App, profile string) (err error) {
 		}
 	}
 	if unfinished > 0 {
-		a.Warn("%s finished no seed; --for is real time, so raise it on a busy machine, or use --seeds", app.Plural(unfinished, "scenario"))
+		a.Warn("%s finished no seed; --for is real time, so raise it on a busy machine, or use --seeds", format.Plural(unfinished, "scenario"))
 	}
 	if profile == "" {
 		a.Next("add --coverprofile FILE to see the lines that never ran")
@@ -238,15 +239,15 @@ func (r coverageJSON) print(a *app.App) {
 		seeds += h.Seeds
 	}
 	fmt.Fprintf(a.Out, "%s of %s ran %.1f%% of the engine's statements (%s of %s).\n\n",
-		app.Plural(seeds, "seed"), app.Plural(len(r.Hunts), "scenario"), r.Percent, app.Count(r.Run), app.Count(r.Statements))
+		format.Plural(seeds, "seed"), format.Plural(len(r.Hunts), "scenario"), r.Percent, format.Count(r.Run), format.Count(r.Statements))
 	packages := app.NewTable("package", "statements", "never run", "run")
 	packages.SetColumnConfigs(app.AlignRight(2, 3, 4))
 	for _, p := range r.Packages {
-		packages.AppendRow([]any{p.Name, app.Count(p.Statements), app.Count(p.Statements - p.Run), fmt.Sprintf("%.1f%%", p.Percent)})
+		packages.AppendRow([]any{p.Name, format.Count(p.Statements), format.Count(p.Statements - p.Run), fmt.Sprintf("%.1f%%", p.Percent)})
 	}
 	a.Print(packages)
 	if len(r.NeverRun) > 0 {
-		fmt.Fprintf(a.Out, "\n%s never ran. The largest:\n", app.Plural(len(r.NeverRun), "function"))
+		fmt.Fprintf(a.Out, "\n%s never ran. The largest:\n", format.Plural(len(r.NeverRun), "function"))
 		functions := app.NewTable("function", "statements", "file")
 		for _, f := range r.NeverRun[:min(functionsShown, len(r.NeverRun))] {
 			functions.AppendRow([]any{f.Name, f.Statements, fmt.Sprintf("%s:%d", f.File, f.Line)})

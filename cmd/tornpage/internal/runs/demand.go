@@ -12,6 +12,7 @@ import (
 	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // demand is what a run shows about one guarantee that its plan asks for.
@@ -46,14 +47,14 @@ func printDemandTotals(a *app.App, t *search.Totals) {
 		var parts []string
 		add := func(result string, seeds uint64) {
 			if seeds > 0 {
-				parts = append(parts, result+" in "+app.Count(seeds))
+				parts = append(parts, result+" in "+format.Count(seeds))
 			}
 		}
 		add("broken", total.Broken)
 		add("undecided", total.Undecided)
 		add("held", total.Held)
 		add("not tested", total.NotTested)
-		fmt.Fprintf(a.Out, "demanded %v: %s of %s\n", g, strings.Join(parts, ", "), app.Plural(total.Seeds(), "seed"))
+		fmt.Fprintf(a.Out, "demanded %v: %s of %s\n", g, strings.Join(parts, ", "), format.Plural(total.Seeds(), "seed"))
 
 		if total.NotTested == total.Seeds() {
 			a.Warn("no seed tested demand=%v; it needs %s", g, demand{guarantee: g}.needs())

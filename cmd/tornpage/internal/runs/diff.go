@@ -11,6 +11,7 @@ import (
 	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 func DiffCommand(a *app.App) *cobra.Command {
@@ -149,10 +150,10 @@ func printDiff(a *app.App, j *DiffJSON, x, y *side) {
 		}
 	}
 	if j.Event == 0 {
-		fmt.Fprintf(a.Out, "the runs are equal: %s, hash %016x\n", app.Plural(x.course.Events, "event"), x.course.Hash)
+		fmt.Fprintf(a.Out, "the runs are equal: %s, hash %016x\n", format.Plural(x.course.Events, "event"), x.course.Hash)
 		return
 	}
-	fmt.Fprintf(a.Out, "event %s is the first that differs\n", app.Count(j.Event))
+	fmt.Fprintf(a.Out, "event %s is the first that differs\n", format.Count(j.Event))
 	for _, l := range j.Before {
 		fmt.Fprintf(a.Out, "  both  %s\n", l)
 	}
@@ -183,7 +184,7 @@ func settingsApart(a, b faults.Plan) []settingDiff {
 		}
 	}
 	add("scenario", a.Scenario, b.Scenario)
-	add("seed", app.Number(a.Seed), app.Number(b.Seed))
+	add("seed", fmt.Sprint(a.Seed), fmt.Sprint(b.Seed))
 	for _, line := range [][2][]faults.KV{{a.Params, b.Params}, {a.Config, b.Config}} {
 		var keys []string
 		for _, kv := range slices.Concat(line[0], line[1]) {

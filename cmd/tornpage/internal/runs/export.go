@@ -17,6 +17,7 @@ import (
 	"tornpage/experiments/harness/bundle"
 	"tornpage/experiments/harness/story"
 	"tornpage/experiments/replay/convert"
+	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 )
 
@@ -136,7 +137,7 @@ func (x *exported) shiviz(w io.Writer) error {
 	n, err := convert.ShiViz(w, sc, x.g.plan, x.b.History, x.f.from, x.f.up)
 	if n > enoughForShiViz {
 		at := ShownAt(x.b.Worst(), x.b.History, x.b.Course.Events)
-		x.a.Warn("%s will make ShiViz slow; try --from %d --up-to %d", app.Plural(n, "event"), at-min(at-1, 5000), at)
+		x.a.Warn("%s will make ShiViz slow; try --from %d --up-to %d", format.Plural(n, "event"), at-min(at-1, 5000), at)
 	}
 	return err
 }

@@ -19,6 +19,7 @@ import (
 	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/internal/program"
 )
 
@@ -230,10 +231,10 @@ func halted(ctx context.Context, err error, sc experiments.Scenario, f *huntFlag
 		return app.Unknown(err, fmt.Sprintf("give --for more than %v, or use --seeds instead", f.limit))
 	}
 
-	finished := fmt.Sprintf("%s of %s", app.Count(t.Seeds), app.Plural(f.seeds, "seed"))
+	finished := fmt.Sprintf("%s of %s", format.Count(t.Seeds), format.Plural(f.seeds, "seed"))
 	budget := fmt.Sprintf("--seeds %d", f.seeds-t.Seeds)
 	if f.timeOnly {
-		finished = app.Plural(t.Seeds, "seed")
+		finished = format.Plural(t.Seeds, "seed")
 		budget = fmt.Sprintf("--for %v", f.limit)
 	}
 

@@ -11,6 +11,7 @@ import (
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/search"
 	"tornpage/experiments/scenario"
+	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 )
 
@@ -139,7 +140,7 @@ func (c *seedCSV) close(a *app.App, seeds uint64) error {
 	}
 
 	if c.rows < seeds {
-		a.Warn("%s has rows for only %s of %s; the others ran in an earlier process", c.name, app.Count(c.rows), app.Plural(seeds, "seed"))
+		a.Warn("%s has rows for only %s of %s; the others ran in an earlier process", c.name, format.Count(c.rows), format.Plural(seeds, "seed"))
 	}
 	return c.file.Commit()
 }

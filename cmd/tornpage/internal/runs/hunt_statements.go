@@ -9,6 +9,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/search"
+	"tornpage/internal/format"
 )
 
 // statementTally collects the main figure of each statement of a plan's seeds, by kind.
@@ -72,9 +73,9 @@ func (t statementTally) print(a *app.App, seeds uint64) {
 	for _, s := range t.totals() {
 		median, worst := fmt.Sprint(s.Median), fmt.Sprint(s.Worst)
 		if s.Unit == "ns" {
-			median, worst = app.Span(time.Duration(s.Median)), app.Span(time.Duration(s.Worst))
+			median, worst = format.Duration(time.Duration(s.Median)), format.Duration(time.Duration(s.Worst))
 		}
-		table.AppendRow([]any{s.Label, app.Count(s.Seeds) + " of " + app.Count(seeds), median, worst, fmt.Sprint(s.WorstSeed)})
+		table.AppendRow([]any{s.Label, format.Count(s.Seeds) + " of " + format.Count(seeds), median, worst, fmt.Sprint(s.WorstSeed)})
 	}
 	a.Print(table)
 }

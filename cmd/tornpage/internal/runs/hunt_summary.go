@@ -9,6 +9,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments"
 	"tornpage/experiments/harness/search"
+	"tornpage/internal/format"
 	"tornpage/internal/program"
 	"tornpage/sim"
 )
@@ -28,24 +29,24 @@ func printTotals(
 	if len(t.Failures) > 0 {
 		word = a.Paint(app.Red, byCheck(t.Failures))
 	} else if t.Untested() {
-		word = a.Paint(app.Red, fmt.Sprintf("inconclusive (%s not reached)", app.Plural(uint64(len(t.Missed)), "required mark")))
+		word = a.Paint(app.Red, fmt.Sprintf("inconclusive (%s not reached)", format.Plural(uint64(len(t.Missed)), "required mark")))
 	}
-	operations := app.Plural(t.Outcomes.All(), "operation")
+	operations := format.Plural(t.Outcomes.All(), "operation")
 	if t.PorcupineOps > 0 {
-		operations += fmt.Sprintf(" (%s checked by porcupine)", app.Count(t.PorcupineOps))
+		operations += fmt.Sprintf(" (%s checked by porcupine)", format.Count(t.PorcupineOps))
 	}
-	simulated := app.Span(t.Virtual) + " simulated"
+	simulated := format.Duration(t.Virtual) + " simulated"
 	if ranAll {
-		simulated += fmt.Sprintf(" in %s (%s)", app.Span(wall), app.SpeedUp(t.Virtual, wall))
+		simulated += fmt.Sprintf(" in %s (%s)", format.Duration(wall), app.SpeedUp(t.Virtual, wall))
 	}
 	fmt.Fprintf(a.Out, "%s: %s from %d, %s: %s, %s, %d of %d planned fault kinds took effect, %s, %s, hash %016x\n",
-		scenarioName(sc.Name), app.Plural(t.Seeds, "seed"), f.seed, word, simulated,
-		app.Plural(t.Kills+t.PowerOffs, "crash point"), len(t.Struck), len(t.Planned), app.Plural(t.Torn, "torn page"),
+		scenarioName(sc.Name), format.Plural(t.Seeds, "seed"), f.seed, word, simulated,
+		format.Plural(t.Kills+t.PowerOffs, "crash point"), len(t.Struck), len(t.Planned), format.Plural(t.Torn, "torn page"),
 		operations, t.Hash)
 	if w := windowsJSON(t); w != nil && f.verbose {
 		fmt.Fprintf(a.Out, "windows: %d%% covered: %s of %s pairs (%s of message or sync, %s)\n",
-			100*w.Covered/w.Pairs, app.Count(w.Covered), app.Count(w.Pairs),
-			app.Plural(len(w.Types), "type"), app.Plural(len(w.Disturbances), "disturbance"))
+			100*w.Covered/w.Pairs, format.Count(w.Covered), format.Count(w.Pairs),
+			format.Plural(len(w.Types), "type"), format.Plural(len(w.Disturbances), "disturbance"))
 	}
 	printDemandTotals(a, t)
 	printExcusedTotals(a, t)
@@ -65,21 +66,21 @@ func printTotals(
 			continue
 		}
 		a.Warn("mark %s was reached %s, need at least %d: that code path is untested",
-			m, app.Plural(t.Marks[m], "time"), search.Least(m))
+			m, format.Plural(t.Marks[m], "time"), search.Least(m))
 	}
 	if t.Untested() && len(t.Failures) == 0 && len(f.set) > 0 {
 		a.Warn("no seed failed; if a --set value turns that code off, more seeds will not reach it")
 	}
 	if t.Overloaded > 0 {
-		a.Warn("overload in %s: a client missed its time limit, while the server kept working", app.Plural(t.Overloaded, "seed"))
+		a.Warn("overload in %s: a client missed its time limit, while the server kept working", format.Plural(t.Overloaded, "seed"))
 	}
 	if never := t.NeverStruck(); len(never) > 0 {
 		a.Warn("planned faults that never took effect: %s", join(never))
 	}
 	for _, x := range failures[:min(explained, len(failures))] {
-		fmt.Fprintf(a.Out, "\n%s in %s of %s: %s\n", x.Group, app.Count(len(x.Seeds)), app.Plural(t.Seeds, "seed"), some(x.Seeds))
+		fmt.Fprintf(a.Out, "\n%s in %s of %s: %s\n", x.Group, format.Count(len(x.Seeds)), format.Plural(t.Seeds, "seed"), some(x.Seeds))
 		for _, g := range x.also {
-			fmt.Fprintf(a.Out, "the same cause has %s in %s: %s\n", g, app.Plural(len(g.Seeds), "more seed"), some(g.Seeds))
+			fmt.Fprintf(a.Out, "the same cause has %s in %s: %s\n", g, format.Plural(len(g.Seeds), "more seed"), some(g.Seeds))
 		}
 		x.lines.print(a)
 	}
@@ -92,7 +93,7 @@ func printCheckTotals(a *app.App, t *search.Totals) {
 	table := app.NewTable()
 	for _, name := range sortedKeys(t.Checks) {
 		total := t.Checks[name]
-		table.AppendRow([]any{name, fmt.Sprintf("%v in %s of %s", total.Judged, app.Count(total.Seeds), app.Plural(t.CountedSeeds, "seed"))})
+		table.AppendRow([]any{name, fmt.Sprintf("%v in %s of %s", total.Judged, format.Count(total.Seeds), format.Plural(t.CountedSeeds, "seed"))})
 	}
 	a.Print(table)
 }
@@ -105,14 +106,14 @@ func printExcusedTotals(a *app.App, t *search.Totals) {
 		case total.ExcusedSeeds == 0:
 		case name == "crash-safe":
 			fmt.Fprintf(a.Out, "%s in %s of %s: a crash could have torn them, and redo could not have repaired them\n",
-				app.Plural(total.Excused, "unprotected page write"), app.Count(total.ExcusedSeeds), app.Plural(t.CountedSeeds, "seed"))
+				format.Plural(total.Excused, "unprotected page write"), format.Count(total.ExcusedSeeds), format.Plural(t.CountedSeeds, "seed"))
 		default:
-			parts = append(parts, name+" in "+app.Count(total.ExcusedSeeds))
+			parts = append(parts, name+" in "+format.Count(total.ExcusedSeeds))
 		}
 	}
 	if parts != nil {
 		fmt.Fprintf(a.Out, "excused what the settings allow, such as lost commits: %s of %s\n",
-			strings.Join(parts, ", "), app.Plural(t.CountedSeeds, "seed"))
+			strings.Join(parts, ", "), format.Plural(t.CountedSeeds, "seed"))
 	}
 }
 
@@ -122,7 +123,7 @@ func printOtherCauses(a *app.App, sc experiments.Scenario, f *huntFlags, groups 
 		return
 	}
 	fmt.Fprintf(a.Out, "\n%s more; see one with: %s run %s%s --seed SEED\n",
-		app.Plural(len(groups), "cause"), program.Command(), f.argument(sc), f.again())
+		format.Plural(len(groups), "cause"), program.Command(), f.argument(sc), f.again())
 	for _, g := range groups[:min(causesTold, len(groups))] {
 		fmt.Fprintf(a.Out, "  %s in %s: %s\n", g.Group, some(g.Seeds), g.Cause)
 	}
@@ -142,7 +143,7 @@ func byCheck(groups []search.Group) string {
 		seeds[g.String()] += len(g.Seeds)
 	}
 	for i, c := range checks {
-		checks[i] = fmt.Sprintf("%s in %s", c, app.Plural(seeds[c], "seed"))
+		checks[i] = fmt.Sprintf("%s in %s", c, format.Plural(seeds[c], "seed"))
 	}
 	return strings.Join(checks, ", ")
 }

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // some names the first seeds.
@@ -17,7 +17,7 @@ func some(seeds []uint64) string {
 	}
 	text := "seeds " + strings.Join(words, ", ")
 	if n := len(seeds) - seedsTold; n > 0 {
-		text += fmt.Sprintf(" and %s more", app.Count(n))
+		text += fmt.Sprintf(" and %s more", format.Count(n))
 	}
 	return text
 }

@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/internal/program"
 )
 
@@ -199,7 +200,7 @@ func printCommonSettings(a *app.App, j ScenarioJSON, keys []string) {
 	printSettings(a, j)
 
 	if more := total - len(j.Params) - len(j.Config); more > 0 {
-		fmt.Fprintf(a.Out, "  %s: add --all\n", app.Plural(more, "more setting"))
+		fmt.Fprintf(a.Out, "  %s: add --all\n", format.Plural(more, "more setting"))
 	}
 }
 

@@ -112,7 +112,7 @@ func printLoad(a *app.App, l *dbrun.Load, f *LoadFlags) {
 	}
 	for i := range samples {
 		s := &samples[i]
-		row := []any{app.Span(s.From), fmt.Sprintf("%.2f", active(s, events))}
+		row := []any{format.Duration(s.From), fmt.Sprintf("%.2f", active(s, events))}
 		for _, ev := range columns {
 			row = append(row, sessions(s.Active(ev)))
 		}
@@ -172,7 +172,7 @@ func (l *LoadFlags) annotate(s *dbrun.LoadSample) string {
 		notes = append(notes, describeFaults(began))
 	}
 	if s.Boots > 0 {
-		notes = append(notes, app.Plural(s.Boots, "start"))
+		notes = append(notes, format.Plural(s.Boots, "start"))
 	}
 	return strings.Join(notes, "; ")
 }

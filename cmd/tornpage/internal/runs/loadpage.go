@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments/replay/moment"
 	"tornpage/experiments/study/compare"
 	"tornpage/experiments/study/report"
+	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 )
 
@@ -44,9 +45,9 @@ func markFaults(r *compare.Report, spans []moment.FaultSpan) {
 	for _, f := range spans {
 		duration := "instant"
 		if f.To > f.From {
-			duration = app.Span(f.To - f.From)
+			duration = format.Duration(f.To - f.From)
 		}
-		t.Rows = append(t.Rows, []string{app.Span(f.From), duration, f.Action.String()})
+		t.Rows = append(t.Rows, []string{format.Duration(f.From), duration, f.Action.String()})
 	}
 	if len(spans) > 0 {
 		r.Tables = slices.Insert(r.Tables, 0, t)
@@ -61,9 +62,9 @@ func faultEvents(spans []moment.FaultSpan) (events []compare.Event) {
 		for ; n < len(spans) && spans[n].From <= to; n++ {
 			to = max(to, spans[n].To)
 		}
-		when := app.Span(from)
+		when := format.Duration(from)
 		if to > from {
-			when += " to " + app.Span(to)
+			when += " to " + format.Duration(to)
 		}
 		events = append(events, compare.Event{Label: when + ": " + describeFaults(spans[:n]), From: from.Seconds(), To: to.Seconds()})
 		spans = spans[n:]
@@ -91,7 +92,7 @@ func LoadPage(l *dbrun.Load, f *LoadFlags) report.Page {
 		mean /= float64(max(1, samples[n-1].To-samples[0].From))
 	}
 	good := mean <= float64(l.Cores)
-	verdict := fmt.Sprintf("%.2f average active sessions on %s, with a peak of %.2f at %s.", mean, app.Plural(l.Cores, "core"), peak, app.Span(at))
+	verdict := fmt.Sprintf("%.2f average active sessions on %s, with a peak of %.2f at %s.", mean, format.Plural(l.Cores, "core"), peak, format.Duration(at))
 	if len(events) > 0 {
 		verdict += fmt.Sprintf(" Top wait event: %s.", l.Label(events[0]))
 	}
@@ -134,7 +135,7 @@ func loadChart(l *dbrun.Load, samples []dbrun.LoadSample, events []host.WaitEven
 		add("others", events[own:])
 	}
 	if n := len(samples); n > 0 {
-		c.Series = append(c.Series, compare.Series{Name: app.Plural(l.Cores, "core"), Line: true, Dashed: true,
+		c.Series = append(c.Series, compare.Series{Name: format.Plural(l.Cores, "core"), Line: true, Dashed: true,
 			Points: [][2]float64{{samples[0].From.Seconds(), float64(l.Cores)}, {samples[n-1].To.Seconds(), float64(l.Cores)}}})
 	}
 	return c
@@ -155,7 +156,7 @@ func topWaits(l *dbrun.Load, samples []dbrun.LoadSample, events []host.WaitEvent
 	for _, ev := range events[:min(len(events), pageWaits)] {
 		worst := slices.MaxFunc(samples, func(a, b dbrun.LoadSample) int { return cmp.Compare(a.Active(ev), b.Active(ev)) })
 		t.Rows = append(t.Rows, []string{l.Label(ev), fmt.Sprintf("%.2f", float64(waited[ev])/float64(length)),
-			fmt.Sprintf("%.1f %%", 100*float64(waited[ev])/float64(total)), fmt.Sprintf("%.2f", worst.Active(ev)), app.Span(worst.From)})
+			fmt.Sprintf("%.1f %%", 100*float64(waited[ev])/float64(total)), fmt.Sprintf("%.2f", worst.Active(ev)), format.Duration(worst.From)})
 	}
 	return t
 }
@@ -166,7 +167,7 @@ func bootsOf(process string, samples []dbrun.LoadSample) compare.Table {
 	t := compare.Table{Title: "Starts of " + process, Header: []string{"from", "to", "starts"}, Right: []int{0, 1, 2}}
 	for _, s := range samples {
 		if s.Boots > 0 {
-			t.Rows = append(t.Rows, []string{app.Span(s.From), app.Span(s.To), fmt.Sprint(s.Boots)})
+			t.Rows = append(t.Rows, []string{format.Duration(s.From), format.Duration(s.To), fmt.Sprint(s.Boots)})
 		}
 	}
 	return t

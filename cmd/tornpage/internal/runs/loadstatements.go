@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/host"
 	"tornpage/experiments/dbrun"
 	"tornpage/experiments/study/compare"
+	"tornpage/internal/format"
 )
 
 // topStatements is how many statements and lock conflicts the tables show.
@@ -58,14 +58,14 @@ func topWaitsOf(l *dbrun.Load, st *dbrun.StatementLoad) string {
 }
 
 func worstMoment(b *dbrun.Blocking) string {
-	holder, waiters := fmt.Sprint("session ", b.Holder), app.Plural(len(b.Waiters), "session")
+	holder, waiters := fmt.Sprint("session ", b.Holder), format.Plural(len(b.Waiters), "session")
 	if b.Holder == 0 {
 		holder = "it"
 	}
 	if len(b.Waiters) == 1 {
 		waiters = fmt.Sprint("session ", b.Waiters[0])
 	}
-	return fmt.Sprintf("%s: %s blocks %s", app.Span(b.PeakAt), holder, waiters)
+	return fmt.Sprintf("%s: %s blocks %s", format.Duration(b.PeakAt), holder, waiters)
 }
 
 // statementChart stacks the top statements over intervals, each of which joins some of l.Samples.

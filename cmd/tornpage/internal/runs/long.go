@@ -14,6 +14,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // planOf is the plan of the seed: the strategy's, the given one, or that of a long run.
@@ -113,10 +114,10 @@ func printLong(a *app.App, l *bench.Long, m *Meter) {
 	for i, r := range l.Rows {
 		heap, speed := "", ""
 		if m != nil && i < len(m.Rows) {
-			heap, speed = mega(m.Rows[i].Heap), app.Count(PerSecond(r.Events, m.Took(i)))
+			heap, speed = mega(m.Rows[i].Heap), format.Count(PerSecond(r.Events, m.Took(i)))
 		}
-		t.AppendRow([]any{app.Span(r.To), app.Count(r.Commits), app.Count(r.Aborted), app.Count(r.Deleted), mega(r.LogBytes), app.Count(r.Images),
-			app.Count(r.Checkpoints), app.Count(r.Vacuums), app.Count(r.Removed), app.Count(r.Reclaimed), app.Count(r.Cut), heap, speed})
+		t.AppendRow([]any{format.Duration(r.To), format.Count(r.Commits), format.Count(r.Aborted), format.Count(r.Deleted), mega(r.LogBytes), format.Count(r.Images),
+			format.Count(r.Checkpoints), format.Count(r.Vacuums), format.Count(r.Removed), format.Count(r.Reclaimed), format.Count(r.Cut), heap, speed})
 	}
 	a.Print(t)
 	fmt.Fprintln(a.Out, "\nrelation sizes in pages")
@@ -136,11 +137,11 @@ func longPages(l *bench.Long) table.Writer {
 	}
 	t.SetColumnConfigs(app.AlignRight(columns...))
 	for _, r := range l.Rows {
-		row := []any{app.Span(r.To), app.Count(uint64(r.Journal))}
+		row := []any{format.Duration(r.To), format.Count(uint64(r.Journal))}
 		for _, n := range r.Pages {
-			row = append(row, app.Count(uint64(n)))
+			row = append(row, format.Count(uint64(n)))
 		}
-		t.AppendRow(append(row, app.Count(r.Freed), app.Count(r.Reused)))
+		t.AppendRow(append(row, format.Count(r.Freed), format.Count(r.Reused)))
 	}
 	return t
 }
@@ -175,11 +176,11 @@ func longSummary(l *bench.Long, m *Meter, wall time.Duration) [][2]string {
 		each = wall / time.Duration(t.Commits)
 	}
 	rows := [][2]string{
-		{"workload", fmt.Sprintf("data loaded in %s; %s committed, %s aborted, %s of wall time per commit", app.Span(l.Fill), app.Count(t.Commits), app.Count(t.Aborted), app.Span(each))},
-		{"WAL", fmt.Sprintf("%s MiB, %s, %s", mega(t.LogBytes), app.Plural(t.Images, "full-page image"), app.Plural(t.Checkpoints, "checkpoint"))},
-		{"vacuum", fmt.Sprintf("%s; %s removed, %s reclaimed; %s freed, %s reused; %s", app.Plural(t.Vacuums, "autovacuum run"),
-			app.Plural(t.Removed, "row version"), app.Plural(t.Reclaimed, "line pointer"), app.Plural(t.Freed, "index page"), app.Count(t.Reused), app.Plural(t.Cut, "truncation"))},
-		{"audits", fmt.Sprintf("%s, each checking every balance", app.Count(l.Audits))},
+		{"workload", fmt.Sprintf("data loaded in %s; %s committed, %s aborted, %s of wall time per commit", format.Duration(l.Fill), format.Count(t.Commits), format.Count(t.Aborted), format.Duration(each))},
+		{"WAL", fmt.Sprintf("%s MiB, %s, %s", mega(t.LogBytes), format.Plural(t.Images, "full-page image"), format.Plural(t.Checkpoints, "checkpoint"))},
+		{"vacuum", fmt.Sprintf("%s; %s removed, %s reclaimed; %s freed, %s reused; %s", format.Plural(t.Vacuums, "autovacuum run"),
+			format.Plural(t.Removed, "row version"), format.Plural(t.Reclaimed, "line pointer"), format.Plural(t.Freed, "index page"), format.Count(t.Reused), format.Plural(t.Cut, "truncation"))},
+		{"audits", fmt.Sprintf("%s, each checking every balance", format.Count(l.Audits))},
 	}
 	for _, reason := range l.Skipped {
 		rows = append(rows, [2]string{"not checked", reason})

@@ -28,7 +28,7 @@ func measuredPoint(r *run.Result) *study.Point {
 
 // measurementSummary returns the rows that a measured run adds to its summary.
 func measurementSummary(m *bench.Measurement, p *study.Point) [][2]string {
-	window := fmt.Sprintf("%v: %s committed, %s aborted, %s failed", m.Duration, app.Count(m.Commits), app.Count(m.Aborts), app.Count(m.Errors))
+	window := fmt.Sprintf("%v: %s committed, %s aborted, %s failed", m.Duration, format.Count(m.Commits), format.Count(m.Aborts), format.Count(m.Errors))
 	rows := append([][2]string{{"measured", window}}, p.Rows()...)
 	for _, reason := range m.WALDiffers {
 		rows = append(rows, [2]string{"warning", "the WAL volume is not PostgreSQL's, because " + reason})

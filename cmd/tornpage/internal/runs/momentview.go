@@ -11,6 +11,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/page"
 	"tornpage/experiments/replay/moment"
+	"tornpage/internal/format"
 )
 
 type MomentJSON struct {
@@ -66,7 +67,7 @@ func (v *view) look(now *moment.Moment, q query) *MomentJSON {
 	if q.records != nil {
 		j.Records = now.Records(*q.records, recordsShown)
 		if found, end := now.LogOnDisk(); end != "" {
-			j.LogEnd = fmt.Sprintf("%s since the redo point; %s", app.Plural(len(found), "record"), end)
+			j.LogEnd = fmt.Sprintf("%s since the redo point; %s", format.Plural(len(found), "record"), end)
 		}
 	}
 	if q.files {
@@ -107,14 +108,14 @@ func (v *view) show(now *moment.Moment, q query) error {
 		return v.a.PrintJSON(j)
 	}
 	out := v.a.Out
-	fmt.Fprintf(out, "after event %s of %s, at %v\n  %s\n", app.Count(j.Event), app.Count(j.Events), time.Duration(j.AtNS), j.Text)
+	fmt.Fprintf(out, "after event %s of %s, at %v\n  %s\n", format.Count(j.Event), format.Count(j.Events), time.Duration(j.AtNS), j.Text)
 	table := app.NewTable()
 	for _, p := range j.Processes {
 		state := p.State
 		if !p.Up {
 			state = v.a.Paint(app.Red, state)
 		}
-		table.AppendRow([]any{"  " + p.Name, "boot " + app.Number(p.Boots), "on " + p.Machine, state, strings.Join(j.Servers[p.Name], ", ")})
+		table.AppendRow([]any{"  " + p.Name, "boot " + fmt.Sprint(p.Boots), "on " + p.Machine, state, strings.Join(j.Servers[p.Name], ", ")})
 	}
 	v.a.Print(table)
 	fmt.Fprintf(out, "active faults: %s\n", app.Indent(app.Wrap(j.Faults), 2))
@@ -123,7 +124,7 @@ func (v *view) show(now *moment.Moment, q query) error {
 	for _, p := range j.Log {
 		value := p.LSN.String()
 		if p.Name == "epoch" {
-			value = app.Number(uint64(p.LSN))
+			value = fmt.Sprint(uint64(p.LSN))
 			// Until a restarted writer has opened, these are the positions of its previous boot.
 			label += fmt.Sprintf(" in the writer's boot %d", p.Boot)
 		}
@@ -191,7 +192,7 @@ func (v *view) showFiles(files []moment.File) {
 	table := app.NewTable("file", "bytes", "unsynced sectors", "sectors lost by fsync")
 	table.SetColumnConfigs(app.AlignRight(2, 3, 4))
 	for _, f := range files {
-		table.AppendRow([]any{f.Name, app.Count(uint64(f.Size)), f.Dirty, f.Lost})
+		table.AppendRow([]any{f.Name, format.Count(uint64(f.Size)), f.Dirty, f.Lost})
 	}
 	v.a.Print(table)
 }

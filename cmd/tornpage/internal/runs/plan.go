@@ -12,6 +12,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/internal/program"
 )
 
@@ -53,7 +54,7 @@ func planCheck(a *app.App) *cobra.Command {
 				}
 			}
 			if bad > 0 {
-				return &app.ExitError{Code: app.ExitUsage, Err: fmt.Errorf("%d of %s failed the check", bad, app.Plural(len(args), "plan"))}
+				return &app.ExitError{Code: app.ExitUsage, Err: fmt.Errorf("%d of %s failed the check", bad, format.Plural(len(args), "plan"))}
 			}
 			a.Next("tornpage replay %s", app.QuoteFile(args[0]))
 			return nil
@@ -107,7 +108,7 @@ func checkPlan(ctx context.Context, a *app.App, file string) checkJSON {
 
 // line is what plan check says of a plan that can run.
 func (c *checkJSON) line(a *app.App) string {
-	s := fmt.Sprintf("%s: %s, seed %d, %s: %s, ", c.File, c.Scenario, c.Seed, app.Plural(c.Steps, "step"), a.Paint(app.Green, "ok"))
+	s := fmt.Sprintf("%s: %s, seed %d, %s: %s, ", c.File, c.Scenario, c.Seed, format.Plural(c.Steps, "step"), a.Paint(app.Green, "ok"))
 	if c.Within {
 		return s + "within the scenario's fault budget"
 	}

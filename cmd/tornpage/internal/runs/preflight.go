@@ -8,6 +8,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/internal/sysmem"
 	"tornpage/internal/tempfile"
 )
@@ -64,7 +65,7 @@ func planWarnings(sc experiments.Scenario, p faults.Plan) []string {
 	warnings := sc.Warnings(p)
 	if end := faultsEnd(p); end > longFaultPhase {
 		warnings = append(warnings, fmt.Sprintf("faults end only after %s of simulated time, so the run may be slow and "+
-			"reach its event limit first; end them earlier, or use run --for to soak test", app.Span(end)))
+			"reach its event limit first; end them earlier, or use run --for to soak test", format.Duration(end)))
 	}
 	return warnings
 }

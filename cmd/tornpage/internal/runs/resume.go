@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/harness/search"
 	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 	"tornpage/internal/program"
 	"tornpage/internal/textin"
@@ -103,13 +104,13 @@ func (f *huntFlags) before(a *app.App, sc experiments.Scenario) (*search.Totals,
 		old.Plan != now.Plan:
 		return nil, app.Usage(fmt.Errorf("%s belongs to a different hunt: %s", f.resume, old.describe()), again)
 	case old.Files == nil && now.Files != nil, old.Build != now.Build && program.IsExtended(): // a user's own design is an input too
-		a.Warn("%s may be from other scripts or code, so its %s will be run again", f.resume, app.Plural(old.Found.Seeds, "seed"))
+		a.Warn("%s may be from other scripts or code, so its %s will be run again", f.resume, format.Plural(old.Found.Seeds, "seed"))
 		return nil, nil
 	case !slices.Equal(old.Files, now.Files):
 		changed := slices.DeleteFunc(now.Files, func(file string) bool { return slices.Contains(old.Files, file) })
 		return nil, app.Usage(fmt.Errorf("an input has changed since %s was written: %s", f.resume, strings.Join(changed, ", ")), again)
 	case old.Build != now.Build:
-		a.Warn("%s was written by a different build (%s; this is %s): its %s will not be run again", f.resume, old.Build, now.Build, app.Plural(old.Found.Seeds, "seed"))
+		a.Warn("%s was written by a different build (%s; this is %s): its %s will not be run again", f.resume, old.Build, now.Build, format.Plural(old.Found.Seeds, "seed"))
 	}
 	return old.Found, nil
 }

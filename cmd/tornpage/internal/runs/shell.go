@@ -11,6 +11,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/engine/page"
 	"tornpage/experiments/replay/moment"
+	"tornpage/internal/format"
 )
 
 // shellHelp is what the prompt understands.
@@ -113,7 +114,7 @@ func (v *view) command(now *moment.Moment, word, rest string) (next uint64, err 
 				fmt.Fprintf(v.a.Out, "%v; arrives in event %d\n", e, e.Arrival)
 			}
 		}
-		fmt.Fprintln(v.a.Out, app.Plural(len(inFlight), "message"), "in flight")
+		fmt.Fprintln(v.a.Out, format.Plural(len(inFlight), "message"), "in flight")
 	case "state":
 		return here, v.show(now, query{})
 	case "page":

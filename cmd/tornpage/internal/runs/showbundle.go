@@ -15,6 +15,7 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/story"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 func ShowCommand(a *app.App) *cobra.Command {
@@ -132,7 +133,7 @@ func shown(g *given, all bool) explanation {
 	}
 	plan := indented("plan", faults.Print(b.Plan))
 	if more := len(plan) - maxPlanLines; more > 1 && !all {
-		plan = append(plan[:maxPlanLines], fmt.Sprintf("  ... %s more: --all", app.Plural(more, "line")))
+		plan = append(plan[:maxPlanLines], fmt.Sprintf("  ... %s more: --all", format.Plural(more, "line")))
 	}
 	lines = append(lines, plan...)
 	if !all {

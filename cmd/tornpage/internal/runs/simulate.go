@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/story"
 	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/sim"
 	"tornpage/sim/trace"
 )
@@ -71,9 +72,9 @@ func simulate(ctx context.Context, a *app.App, sc experiments.Scenario, p faults
 // while. On a terminal the line is updated in place, and erase removes it.
 func showStatus(a *app.App, opt *run.Options) (erase func()) {
 	const pollEvents, eraseLine = 10_000, "\r\x1b[K"
-	format, interval := "%s\n", 5*time.Second
+	statusLine, interval := "%s\n", 5*time.Second
 	if a.ErrTTY {
-		format, interval = eraseLine+"%s", 100*time.Millisecond
+		statusLine, interval = eraseLine+"%s", 100*time.Millisecond
 	}
 	begin, inner := time.Now(), opt.Trace
 	due := begin.Add(app.Patience)
@@ -83,7 +84,7 @@ func showStatus(a *app.App, opt *run.Options) (erase func()) {
 		}
 		if e.N%pollEvents == 0 && time.Now().After(due) {
 			due = time.Now().Add(interval)
-			fmt.Fprintf(a.Err, format, fmt.Sprintf("running: %s simulated, %s", app.Span(world.Now()), app.Plural(e.N, "event")))
+			fmt.Fprintf(a.Err, statusLine, fmt.Sprintf("running: %s simulated, %s", format.Duration(world.Now()), format.Plural(e.N, "event")))
 		}
 	}
 	return func() {
@@ -96,7 +97,7 @@ func showStatus(a *app.App, opt *run.Options) (erase func()) {
 // reportInterrupted prints what a run had found when Ctrl-C stopped the command.
 func reportInterrupted(a *app.App, s simulation, w *watchFlags) error {
 	if !a.JSON {
-		fmt.Fprintf(a.Out, "%s after %s of simulated time; results so far:\n", a.Paint(app.Yellow, "INTERRUPTED"), app.Span(s.m.Virtual))
+		fmt.Fprintf(a.Out, "%s after %s of simulated time; results so far:\n", a.Paint(app.Yellow, "INTERRUPTED"), format.Duration(s.m.Virtual))
 	}
 	if err := printRun(a, s, "", w); err != nil {
 		return err

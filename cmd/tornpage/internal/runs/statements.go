@@ -11,6 +11,7 @@ import (
 	"tornpage/experiments/harness/narrative"
 	"tornpage/experiments/harness/rerun"
 	"tornpage/experiments/harness/run"
+	"tornpage/internal/format"
 )
 
 // findCauses gives a run's statements their causes. It returns the reruns, which the story of a failure can share.
@@ -71,7 +72,7 @@ func describeCrashes(kills, powerOffs, torn uint64, exits int) string {
 	var parts []string
 	add := func(n uint64, noun, predicate string) {
 		if n > 0 {
-			parts = append(parts, app.Plural(n, noun)+predicate)
+			parts = append(parts, format.Plural(n, noun)+predicate)
 		}
 	}
 

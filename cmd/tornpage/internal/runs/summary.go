@@ -11,12 +11,13 @@ import (
 	"tornpage/experiments/dbrun/bench"
 	"tornpage/experiments/harness/run"
 	"tornpage/faults"
+	"tornpage/internal/format"
 )
 
 // headline is a run's verdict in one line.
 func headline(a *app.App, m *run.Traced) string {
 	checks := slices.DeleteFunc(m.Checks(), checkers.Verdict.Vacuous)
-	worst, total := m.Worst().Result, app.Plural(len(checks), "check")
+	worst, total := m.Worst().Result, format.Plural(len(checks), "check")
 	switch n := len(checksWith(checks, worst)); worst {
 	case checkers.Holds:
 		return a.Paint(app.Green, "PASSED") + ": all " + total + " hold"
@@ -121,7 +122,7 @@ func describeScenario(m *run.Traced) string {
 // qualifyingRows returns the rows without which a reader would misjudge the verdict.
 func qualifyingRows(m *run.Traced) (rows [][2]string) {
 	if m.PorcupineOps > 0 && m.Worst().Green() {
-		rows = append(rows, [2]string{"porcupine", "accepted " + app.Plural(m.PorcupineOps, "operation") + " as linearizable"})
+		rows = append(rows, [2]string{"porcupine", "accepted " + format.Plural(m.PorcupineOps, "operation") + " as linearizable"})
 	}
 	for _, line := range run.Exceptions(m.Checks()) {
 		rows = append(rows, [2]string{"excused", app.FoldLines(line, exitWidth)})
@@ -158,32 +159,32 @@ func summaryRows(m *run.Traced, wall time.Duration, w *watchFlags) [][2]string {
 	if w.marks {
 		var marks []string
 		for _, name := range sortedKeys(m.Marks) {
-			marks = append(marks, name+" "+app.Count(m.Marks[name]))
+			marks = append(marks, name+" "+format.Count(m.Marks[name]))
 		}
 		rows = append(rows, [2]string{"marks", app.Wrap(marks)})
 	}
 	return append(rows, [][2]string{
-		{"time", fmt.Sprintf("%s simulated in %s (%s real time)", app.Span(m.Virtual), app.Span(wall), app.SpeedUp(m.Virtual, wall))},
-		{"events", app.Count(m.Events)},
+		{"time", fmt.Sprintf("%s simulated in %s (%s real time)", format.Duration(m.Virtual), format.Duration(wall), app.SpeedUp(m.Virtual, wall))},
+		{"events", format.Count(m.Events)},
 		{"hash", fmt.Sprintf("%016x", m.Hash)},
 	}...)
 }
 
 // faultSummary returns the rows about operations and faults, which a soak test lacks.
 func faultSummary(m *run.Traced) [][2]string {
-	steps := app.Plural(len(m.Plan.Steps), "step")
+	steps := format.Plural(len(m.Plan.Steps), "step")
 	if n := len(m.Unfired); n > 0 {
 		steps += fmt.Sprintf(", %d never triggered", n)
 	}
 	var injected []string
 	for _, k := range kindsOf(m) {
 		if m.Kinds[k] > 0 {
-			injected = append(injected, fmt.Sprintf("%v (%s)", k, app.Plural(m.Kinds[k], "hit")))
+			injected = append(injected, fmt.Sprintf("%v (%s)", k, format.Plural(m.Kinds[k], "hit")))
 		}
 	}
 	o := run.OutcomesOf(m.History)
 	rows := [][2]string{{"operations", fmt.Sprintf("%s: %s committed, %s aborted, %s with unknown outcome, %s unfinished",
-		app.Count(o.All()), app.Count(o.Committed), app.Count(o.Aborted), app.Count(o.Unknown), app.Count(o.Pending))}}
+		format.Count(o.All()), format.Count(o.Committed), format.Count(o.Aborted), format.Count(o.Unknown), format.Count(o.Pending))}}
 	if point := measuredPoint(m.Result); point != nil {
 		rows = append(measurementSummary(bench.StatsOf(m.Stats).Measurement, point), waitSummary(m)...)
 	}

@@ -184,7 +184,7 @@ func swept(a *app.App, p faults.Plan, f *sweepFlags, all []cuts) error {
 	code := app.CodeOf(j.result())
 	switch {
 	case missed > 0:
-		return &app.ExitError{Code: app.CodeAfter(code), Err: fmt.Errorf("interrupted after %s; continue with the same command and --from %d", app.Plural(j.Events, "event"), missed)}
+		return &app.ExitError{Code: app.CodeAfter(code), Err: fmt.Errorf("interrupted after %s; continue with the same command and --from %d", format.Plural(j.Events, "event"), missed)}
 	case len(j.Checks) == 0:
 		a.Next("tornpage run %s --seeds 1000%s", app.QuoteFile(f.input), f.again())
 	case j.Checks[0].Plan != "":
@@ -222,18 +222,18 @@ func printSwept(a *app.App, j *sweepJSON, f *sweepFlags) error {
 		return a.PrintJSON(j)
 	}
 	word := a.Paint(app.Green, "all checks passed")
-	switch events := app.Plural(len(j.Broken), "event"); j.result() {
+	switch events := format.Plural(len(j.Broken), "event"); j.result() {
 	case checkers.Broken:
 		word = a.Paint(app.Red, "checks failed after "+events)
 	case checkers.Undecided:
 		word = a.Paint(app.Yellow, "checks were undecided after "+events)
 	}
-	fmt.Fprintf(a.Out, "%s seed %d: power of %s cut after each of %s, in %s: %s\n", j.Scenario, j.Seed, j.Machine, app.Plural(j.Events, "event"), app.Plural(j.Runs, "run"), word)
+	fmt.Fprintf(a.Out, "%s seed %d: power of %s cut after each of %s, in %s: %s\n", j.Scenario, j.Seed, j.Machine, format.Plural(j.Events, "event"), format.Plural(j.Runs, "run"), word)
 	if len(j.Broken) == 0 {
 		return nil
 	}
 	for _, w := range j.Checks {
-		fmt.Fprintf(a.Out, "  %s %s after %s, first after event %d: %s\n", w.Check, w.Result, app.Plural(w.Events, "event"), w.First, cmp.Or(w.Plan, "not saved"))
+		fmt.Fprintf(a.Out, "  %s %s after %s, first after event %d: %s\n", w.Check, w.Result, format.Plural(w.Events, "event"), w.First, cmp.Or(w.Plan, "not saved"))
 	}
 	fmt.Fprintln(a.Out, "share of power cuts that fail a check, by position in the run")
 	t := app.NewTable("  events", "", "")

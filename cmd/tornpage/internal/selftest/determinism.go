@@ -17,6 +17,7 @@ import (
 	"tornpage/experiments"
 	"tornpage/experiments/harness/run"
 	"tornpage/experiments/harness/search"
+	"tornpage/internal/format"
 )
 
 // determinismFlags are the flags of determinism.
@@ -113,7 +114,7 @@ func determinism(ctx context.Context, a *app.App, scenario string, f *determinis
 		return err
 	}
 	if ctx.Err() != nil {
-		return &app.ExitError{Code: app.CodeAfter(code), Err: fmt.Errorf("interrupted after %s", app.Plural(len(trials), "variant"))}
+		return &app.ExitError{Code: app.CodeAfter(code), Err: fmt.Errorf("interrupted after %s", format.Plural(len(trials), "variant"))}
 	}
 	switch code {
 	case app.ExitClean:
@@ -225,7 +226,7 @@ func printTrials(a *app.App, scenario string, f *determinismFlags, trials []*Tri
 	if a.JSON {
 		return a.PrintJSON(map[string]any{"scenario": scenario, "first_seed": f.seed, "seeds": f.seeds, "trials": trials})
 	}
-	fmt.Fprintf(a.Out, "%s, %s from %d\n", scenario, app.Plural(f.seeds, "seed"), f.seed)
+	fmt.Fprintf(a.Out, "%s, %s from %d\n", scenario, format.Plural(f.seeds, "seed"), f.seed)
 	table := app.NewTable("variant", "hash", "events", "time", "result")
 	table.SetColumnConfigs(app.AlignRight(3, 4))
 	colours := map[string]string{"reference": app.Green, "equal": app.Green, "differs": app.Red, "failed": app.Red}
@@ -234,11 +235,11 @@ func printTrials(a *app.App, scenario string, f *determinismFlags, trials []*Tri
 		if !ok {
 			colour = app.Yellow
 		}
-		hash, wall := t.Hash, app.Span(time.Duration(t.WallNS))
+		hash, wall := t.Hash, format.Duration(time.Duration(t.WallNS))
 		if t.err != nil {
 			hash, wall = "-", "-"
 		}
-		table.AppendRow([]any{t.Variant, hash, app.Count(t.Events), wall, a.Paint(colour, t.Result)})
+		table.AppendRow([]any{t.Variant, hash, format.Count(t.Events), wall, a.Paint(colour, t.Result)})
 	}
 	a.Print(table)
 	for _, t := range trials {

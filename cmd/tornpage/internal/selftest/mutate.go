@@ -12,6 +12,7 @@ import (
 	"tornpage/cmd/tornpage/internal/app"
 	"tornpage/experiments/evidence/planted"
 	"tornpage/faults/zoo"
+	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 )
 
@@ -49,7 +50,7 @@ func (f *zooFlags) sampleMutants(a *app.App, root string, packages []string) err
 	if len(f.mutants) == 0 {
 		return app.Usage(errors.New("no mutation applies to this code"), "name a larger package, or none")
 	} else if len(f.mutants) < f.mutate {
-		a.Warn("this code has only %s", app.Plural(len(f.mutants), "mutant"))
+		a.Warn("this code has only %s", format.Plural(len(f.mutants), "mutant"))
 	}
 	return nil
 }
@@ -60,7 +61,7 @@ func (f *zooFlags) buildMutants(ctx context.Context, a *app.App, s *planted.Scor
 	if err != nil {
 		return app.Unknown(err, "check that the source compiles: go build ./engine/...")
 	} else if n := len(f.mutants) - len(built); n > 0 {
-		a.Warn("leaving out %s that did not compile", app.Plural(n, "mutant"))
+		a.Warn("leaving out %s that did not compile", format.Plural(n, "mutant"))
 	}
 	f.mutants, s.AnyFailure, s.Without.Path = built, true, program
 	for _, m := range built {

@@ -13,6 +13,7 @@ import (
 	"tornpage/experiments/study/stats"
 	"tornpage/faults"
 	"tornpage/faults/zoo"
+	"tornpage/internal/format"
 )
 
 // outcome is what the hunt of a mutant found.
@@ -140,7 +141,7 @@ func summarizeMutants(f *zooFlags, mutants []mutantJSON) mutationReport {
 func (r mutationReport) print(a *app.App) {
 	t := r.Total
 	fmt.Fprintf(a.Out, "Caught %d of %s: %.0f%% (95%% interval %.0f%% to %.0f%%). Never reached: %d. Survived: %d.\n",
-		t.caught(), app.Plural(t.Mutants, "mutant"), t.Percent, t.Low, t.High, t.NeverReached, t.Survived)
+		t.caught(), format.Plural(t.Mutants, "mutant"), t.Percent, t.Low, t.High, t.NeverReached, t.Survived)
 	printMutationScores(a, "package", append(slices.Clone(r.Packages), t))
 	printMutationScores(a, "operator", r.Operators)
 	example := ""
@@ -154,7 +155,7 @@ func (r mutationReport) print(a *app.App) {
 		}
 		fmt.Fprintf(a.Out, "\n%s\n", section.title)
 		for _, m := range listed[:min(len(listed), app.MaxRows)] {
-			fmt.Fprintf(a.Out, "  %s, reached in %s of %s\n    %s\n", m.BugFile, app.Count(m.Reached), app.Plural(m.Seeds, "seed"), m.change())
+			fmt.Fprintf(a.Out, "  %s, reached in %s of %s\n    %s\n", m.BugFile, format.Count(m.Reached), format.Plural(m.Seeds, "seed"), m.change())
 		}
 		if more := len(listed) - app.MaxRows; more > 0 {
 			fmt.Fprintf(a.Out, "  and %d more; --csv lists all\n", more)
@@ -181,7 +182,7 @@ func printMutationScores(a *app.App, title string, scores []mutationScore) {
 func (r mutationReport) writeCSV(w io.Writer) error {
 	rows := [][]string{{"mutant", "package", "operator", "outcome", "caught_by", "seeds", "seeds_reaching_edit", "cpu_seconds", "scenario", "file", "line", "change", "bug_file"}}
 	for _, m := range r.Mutants {
-		rows = append(rows, []string{m.Name, m.Package, string(m.Operator), string(m.Outcome), m.CaughtBy, app.Number(m.Seeds), app.Number(m.Reached),
+		rows = append(rows, []string{m.Name, m.Package, string(m.Operator), string(m.Outcome), m.CaughtBy, fmt.Sprint(m.Seeds), fmt.Sprint(m.Reached),
 			fmt.Sprintf("%.3f", m.CPU), m.Scenario, m.File, fmt.Sprint(m.Line), m.change(), m.BugFile})
 	}
 	return csv.NewWriter(w).WriteAll(rows)

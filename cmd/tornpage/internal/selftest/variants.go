@@ -115,7 +115,7 @@ func (p *builtVariant) call(args ...string) ([]string, error) {
 
 // steps gives the running hashes of seeds, by seed.
 func (p *builtVariant) steps(scenario string, seed, seeds, every uint64) (map[uint64][]run.Step, error) {
-	lines, err := p.call("hashes", scenario, "--seed", app.Number(seed), "--seeds", app.Number(seeds), "--every", app.Number(every))
+	lines, err := p.call("hashes", scenario, "--seed", fmt.Sprint(seed), "--seeds", fmt.Sprint(seeds), "--every", fmt.Sprint(every))
 	if err != nil {
 		return nil, err
 	}
@@ -140,7 +140,7 @@ func (p *builtVariant) side(scenario string, seed uint64) run.Side {
 			return all[seed], err
 		},
 		Events: func(from, to uint64) ([]string, error) {
-			return p.call("events", scenario, "--seed", app.Number(seed), "--from", app.Number(from), "--to", app.Number(to))
+			return p.call("events", scenario, "--seed", fmt.Sprint(seed), "--from", fmt.Sprint(from), "--to", fmt.Sprint(to))
 		},
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"tornpage/experiments/harness/resume"
 	"tornpage/experiments/harness/search"
 	"tornpage/faults/zoo"
+	"tornpage/internal/format"
 )
 
 // zooFlags are the flags of tornpage zoo.
@@ -246,7 +247,7 @@ func prepareScoring(ctx context.Context, a *app.App, f *zooFlags, root, dir stri
 		err = f.buildZoo(ctx, &s, root, dir, names)
 		if all := len(s.Bugs); len(names) == 0 && !f.blind && !f.slow {
 			if s.Bugs = slices.DeleteFunc(s.Bugs, func(b zoo.Bug) bool { return b.Escapes || b.Slow }); len(s.Bugs) < all {
-				a.Warn("skipping %s marked escapes or slow; --blind includes them", app.Plural(all-len(s.Bugs), "bug"))
+				a.Warn("skipping %s marked escapes or slow; --blind includes them", format.Plural(all-len(s.Bugs), "bug"))
 			}
 		}
 	}

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"tornpage/cmd/tornpage/internal/app"
-	"tornpage/experiments/study/report"
 	"tornpage/faults"
 	"tornpage/faults/zoo"
+	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 	"tornpage/internal/textin"
 )
@@ -109,7 +109,7 @@ func reportScores(a *app.App, f *zooFlags, scores []zoo.Score) error {
 		return nil
 	}
 	return &app.ExitError{Code: app.ExitViolation, Err: fmt.Errorf("%s escaped: %s\ntry: a larger budget (--cpu, --seeds); faults/zoo/README.md says what to do about an escape",
-		app.Plural(len(escaped), "bug"), strings.Join(escaped, ", "))}
+		format.Plural(len(escaped), "bug"), strings.Join(escaped, ", "))}
 }
 
 func showBoard(a *app.App, f *zooFlags, scores []zoo.Score) {
@@ -123,7 +123,7 @@ func showBoard(a *app.App, f *zooFlags, scores []zoo.Score) {
 		if b.Escaped > 0 {
 			seeds += a.Paint(app.Red, fmt.Sprintf(" escaped %d of %d", b.Escaped, b.Trials))
 		}
-		caught := cmp.Or(s.CaughtBy(), a.Paint(app.Red, "nothing")+"; the edited branch ran in "+app.Plural(b.Reached, "seed"))
+		caught := cmp.Or(s.CaughtBy(), a.Paint(app.Red, "nothing")+"; the edited branch ran in "+format.Plural(b.Reached, "seed"))
 		if b.Apart != "" {
 			caught += "; not counted: " + b.Apart
 		}
@@ -142,20 +142,20 @@ func showBoard(a *app.App, f *zooFlags, scores []zoo.Score) {
 		counts = append(counts, fmt.Sprintf("%s %d", check, alone[check]))
 	}
 	if counts != nil {
-		fmt.Fprintln(a.Out, report.Fold("Bugs caught by one check only: "+strings.Join(counts, ", "), 110))
+		fmt.Fprintln(a.Out, format.Wrap("", "", "Bugs caught by one check only: "+strings.Join(counts, ", "), 110))
 	}
 }
 
 // showDetectionTimes prints the score, and a bar chart of the bugs caught by CPU time.
 func showDetectionTimes(a *app.App, scores []zoo.Score) {
 	caught := slices.DeleteFunc(slices.Clone(scores), func(s zoo.Score) bool { return s.Escaped() > 0 })
-	fmt.Fprintf(a.Out, "\nCaught %d of %s (%.1f%%)\n", len(caught), app.Plural(len(scores), "bug"), 100*float64(len(caught))/float64(len(scores)))
+	fmt.Fprintf(a.Out, "\nCaught %d of %s (%.1f%%)\n", len(caught), format.Plural(len(scores), "bug"), 100*float64(len(caught))/float64(len(scores)))
 	if len(caught) < 2 {
 		return
 	}
 	for _, limit := range []time.Duration{100 * time.Millisecond, time.Second, 5 * time.Second, blindCPU} {
 		n := len(slices.DeleteFunc(slices.Clone(caught), func(s zoo.Score) bool { return s.CPU() > limit }))
-		fmt.Fprintf(a.Out, "  within %5v of CPU time %4d  %s\n", limit, n, strings.Repeat("#", 40*n/len(scores)))
+		fmt.Fprintf(a.Out, "  within %5v of CPU time %4d  %s\n", limit, n, format.Bar("#", n, len(scores), 40))
 	}
 }
 
@@ -179,7 +179,7 @@ func sizeOf(m *zoo.Small) string {
 	if m == nil {
 		return "-"
 	}
-	return app.Plural(m.Faults, "fault") + ", " + app.Plural(m.Operations, "operation")
+	return format.Plural(m.Faults, "fault") + ", " + format.Plural(m.Operations, "operation")
 }
 
 // write writes the files that were asked for.
@@ -232,7 +232,7 @@ func listBugs(a *app.App, f *zooFlags, root string, names []string) error {
 	}
 	t := app.NewTable("bug", "breaks", "origin")
 	for _, b := range bugs {
-		t.AppendRow([]any{b.Name, report.Fold(b.Breaks, 70), report.Fold(b.Origin, 60)})
+		t.AppendRow([]any{b.Name, format.Wrap("", "", b.Breaks, 70), format.Wrap("", "", b.Origin, 60)})
 	}
 	a.Print(t)
 	return nil

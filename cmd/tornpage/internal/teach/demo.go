@@ -12,6 +12,7 @@ import (
 	"tornpage/experiments/demo/playground"
 	"tornpage/experiments/demo/torndemo"
 	"tornpage/faults"
+	"tornpage/internal/format"
 	"tornpage/internal/outfile"
 	"tornpage/internal/screen"
 )
@@ -89,7 +90,7 @@ func printDemoPlan(a *app.App, d demo.Demo, f demoFlags) error {
 		return err
 	}
 	if f.plan < 1 || f.plan > len(plans) {
-		return app.Usage(fmt.Errorf("--plan %d: demo %s has %s", f.plan, d.Name, app.Plural(len(plans), "run")), "try: --plan 1")
+		return app.Usage(fmt.Errorf("--plan %d: demo %s has %s", f.plan, d.Name, format.Plural(len(plans), "run")), "try: --plan 1")
 	}
 	text := faults.Print(plans[f.plan-1])
 	if a.JSON {
