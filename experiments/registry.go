@@ -68,12 +68,6 @@ func newWorkloads() []scenario.Workload {
 	}, sqlWorkloads(), []scenario.Workload{observed.Workload()})
 }
 
-// settingsReaders fill Settings, whatever the design. The list is closed, because
-// Settings gains no fields.
-var settingsReaders = []func(*scenario.Values, *scenario.Settings){
-	scenario.ReadSettings, local.ReadSettings, remote.ReadSettings, streaming.ReadSettings, quorum.ReadSettings,
-}
-
 // composeBuiltin is Compose with the exceptions that released scenarios have.
 func composeBuiltin(d scenario.Design, w scenario.Workload) (Scenario, error) {
 	name := d.Name + "/" + w.Name
@@ -123,7 +117,7 @@ var catalog func() *runner.Catalog
 func init() { catalog = sync.OnceValue(newCatalog) } // an initializer cannot refer to Find, which uses it
 
 func newCatalog() *runner.Catalog {
-	c := &runner.Catalog{Settings: scenario.Universal(), Readers: settingsReaders, Marks: MarkNames(), Find: Find, Memory: sysmem.Available,
+	c := &runner.Catalog{Settings: scenario.Universal(), Marks: MarkNames(), Find: Find, Memory: sysmem.Available,
 		HasDesign: func(name string) bool { _, ok := findDesign(builtinDesigns(), name); return ok }, IsRegistered: isRegistered}
 	for _, w := range allWorkloads() {
 		c.Accept(w.Settings)

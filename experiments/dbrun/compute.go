@@ -129,7 +129,7 @@ func (x *Run) troubled(err error) {
 // for conflicting reads.
 func (x *Run) Replica(m host.Machine, f engine.Follower) error {
 	boot := checkers.Boot{Host: m.Name(), Boot: m.Boot(), Follower: true}
-	if x.Env.LikePostgres && x.Settings.Standby.Apply { // only then may a restart hide a commit from its own client
+	if x.Env.LikePostgres && x.Env.RemoteApply { // only then may a restart hide a commit from its own client
 		boot.Applied = x.mostApplied
 	}
 	x.Recorder.Boot(boot)

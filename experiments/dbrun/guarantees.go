@@ -206,7 +206,7 @@ func (x *Run) excusePostgres(c *checkers.Contract) {
 	c.LongForks = !x.required().Has(scenario.ConsistentPrefix)
 
 	// remote_apply does not promise read-your-writes there, but it must fail only for the known reasons.
-	if x.Settings.Standby.Apply && !c.ReadYourWrites && !x.Env.SetsAsyncCommit {
+	if x.Env.RemoteApply && !c.ReadYourWrites && !x.Env.SetsAsyncCommit {
 		c.ReadYourWrites, c.RewindsMissWrites, c.Cancels = true, true, x.cancels
 		c.Released = x.Recorder.Released
 	}

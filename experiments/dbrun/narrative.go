@@ -59,7 +59,7 @@ func (x *Run) markMeanings() narrative.MarkMeanings {
 	}
 	maps.Copy(all, x.Spec.Design.Marks)
 
-	if x.Settings.Standby.Synchronous == 0 { // no commit waits for a standby
+	if x.Env.AsyncStandby {
 		maps.DeleteFunc(all, func(_ string, m narrative.MarkMeaning) bool { return m.Event == narrative.LogFlushed })
 	}
 	return all

@@ -119,7 +119,7 @@ func New(s *Spec, p faults.Plan, opt Options, mode scenario.Mode) (*Run, error) 
 		// By default storage flushes at once, and a crash would then rarely find a commit to lose. Plans
 		// with tables keep that default, because saved ones depend on it.
 		const postgresDelay = 200 * time.Millisecond
-		x.Settings.Local.WriterDelay, x.Settings.Standby.Local.WriterDelay = postgresDelay, postgresDelay
+		x.Settings.Local.WriterDelay = postgresDelay
 	}
 	x.Settings.Compute.Relational, x.Settings.Compute.AsyncCommit = s.Relational, set.AsyncCommit
 	x.Window.Measure = x.Window.Measure && mode != scenario.Served
@@ -145,7 +145,7 @@ func (x *Run) Build() (err error) {
 		return scenario.InputError{Err: fmt.Errorf("wal.segment: %w", err)}
 	}
 	if pages := x.Options.Pages; pages != nil {
-		x.Settings.Local.Replayed, x.Settings.Standby.Local.Replayed = pages.Replayed, pages.Replayed
+		x.Settings.Local.Replayed = pages.Replayed
 	}
 	if _, err := heap.NewGeometry(1, x.Settings.Compute.RowsPerPage, x.Settings.Compute.ValueBytes); err != nil && !x.Spec.OwnEngine() && x.Spec.hasKeyedHistory() {
 		return scenario.InputError{Err: fmt.Errorf("lower rows.per-page or value.bytes: %w", err)}

@@ -17,7 +17,7 @@ func (x *checkedRun) anyServerFailed() bool {
 
 // describeShortBeat explains why clients find no writer on a slow network, or returns "".
 func (x *checkedRun) describeShortBeat() string {
-	beat := x.Settings.Cluster.Beat
+	beat := x.Topology.Heartbeat
 	if len(x.Topology.Instances) == 0 || beat == 0 || x.anyServerFailed() {
 		return ""
 	}

@@ -96,7 +96,7 @@ func (s *waitSampler) resourceOf(event host.WaitEvent, isWALDiskBusy bool) strin
 		return "the WAL disk"
 	case slices.ContainsFunc(s.Topology.Dependencies, func(d scenario.Dependency) bool { return 1 < d.Needed && d.Needed < d.Copies }):
 		return "a write quorum"
-	case s.Settings.Standby.Synchronous > 0 && s.Spec.Design.Marks["wal.flushed"].Event == narrative.LogFlushed:
+	case !s.Env.AsyncStandby && s.Spec.Design.Marks["wal.flushed"].Event == narrative.LogFlushed:
 		return "the standby"
 	}
 	return "their WAL to become durable"

@@ -31,6 +31,11 @@ type Design struct {
 	// the workload's Driver must be a PastAuditor.
 	Restores bool
 	Settings []Setting
+	// ReadSettings optionally returns the configuration that Build reads from those settings. A report
+	// compares it between plans, to tell which settings differ from their defaults.
+	ReadSettings func(*Values) any
+	// IneffectiveSettings optionally describes the settings that do nothing without another one.
+	IneffectiveSettings func(*Values) []string
 	// Measured replaces the defaults of common settings in measured runs. Those of the workload come first.
 	Measured []faults.KV
 	// Faults describes the faults to draw under a workload that uses the given
@@ -174,6 +179,8 @@ type Topology struct {
 	// Switchover optionally begins a planned handover to one of Instances. It does not block.
 	Switchover func(instance string)
 	Instances  []string
+	// Heartbeat is optionally how long a client waits for the address of one of Instances.
+	Heartbeat time.Duration
 	// Cancel optionally ends the waits of a server's commits for a synchronous standby. It does not block.
 	Cancel func(faults.Cancel) (endedWait bool)
 	// LaggingCopy optionally names a storage node that should have the WAL up to lsn and

@@ -34,6 +34,11 @@ type Env struct {
 	// LossyFailover is set by a design that promotes an asynchronous standby.
 	// Recorder.Rollbacks then has the commits that a promotion lost.
 	LossyFailover bool
+	// AsyncStandby is set by a design that has a standby for which no commit waits.
+	AsyncStandby bool
+	// RemoteWrite and RemoteApply are set by a design whose commits wait until a standby
+	// has written them, or shows them, instead of for its flush.
+	RemoteWrite, RemoteApply bool
 	// LikePostgres is set by a design whose writer and standby have the anomalies of PostgreSQL's
 	// streaming replication. Package engine/standby lists them, and the checks excuse only those.
 	LikePostgres bool

@@ -152,7 +152,7 @@ func (n *node) listener() (l oshost.RawListener, err error) {
 
 func (n *node) sqlConfig() pgwire.Config {
 	cfg := pgwire.Config{MaxConnections: n.MaxConnections, SharedCatalog: n.env.Endpoints.SharedCatalog,
-		AsyncCommit: n.env.Settings.AsyncCommit, RemoteApply: n.env.Settings.Standby.Apply, RemoteWrite: n.env.Settings.Standby.Write,
+		AsyncCommit: n.env.Settings.AsyncCommit, RemoteApply: n.env.RemoteApply, RemoteWrite: n.env.RemoteWrite,
 		MemoryLimit: sqlMemoryLimit(n.env.Settings.Compute.Pool.Frames),
 		FillSecret:  func(key []byte) { _, _ = rand.Read(key) }}
 	if n.Auth != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"tornpage/experiments/dbrun/runner"
+	"tornpage/experiments/design/quorum"
 	"tornpage/experiments/scenario"
 )
 
@@ -20,8 +21,8 @@ func (o Options) warnings(env *scenario.Env) (warnings []string) {
 		warnings = append(warnings, "commits are acknowledged before they are durable, even with synchronous_commit = on: "+
 			"a crash of all data nodes loses the epochs since the last global checkpoint (setting ndb.gcp)")
 	}
-	if scenario.ReadCommitLevel(env.Values) == scenario.CommitApplied && !env.Settings.Standby.Apply {
+	if scenario.ReadCommitLevel(env.Values) == scenario.CommitApplied && !env.RemoteApply {
 		warnings = append(warnings, runner.RemoteApplyWarning)
 	}
-	return append(warnings, runner.IneffectiveSettings(env.Settings)...)
+	return append(warnings, quorum.IneffectiveSettings(env.Values)...)
 }

@@ -251,7 +251,7 @@ func (m *meter) Drive() sim.Why {
 // them only in the page cache. PostgreSQL does not, and the power cut empties that cache anyway.
 func (m *meter) recoverAsPostgres() {
 	if _, chosen := faults.Lookup(m.Plan.Config, "trust-cache"); !chosen {
-		m.Settings.Local.TrustCache, m.Settings.Standby.Local.TrustCache = true, true
+		m.Settings.Local.TrustCache = true
 	}
 }
 

@@ -19,8 +19,6 @@ type Catalog struct {
 	Aliases faults.Aliases
 	// Checks describes the checks of the designs.
 	Checks []scenario.Check
-	// Readers fill Settings, whatever the design.
-	Readers []func(*scenario.Values, *Settings)
 	// Marks are the names of all marks in the built-in code, sorted.
 	Marks []string
 	// HasDesign reports whether a design is built in.
@@ -37,7 +35,6 @@ type Catalog struct {
 func NewCatalog() *Catalog {
 	return &Catalog{
 		Settings:     scenario.Universal(),
-		Readers:      []func(*scenario.Values, *Settings){scenario.ReadSettings},
 		Memory:       func() int64 { return math.MaxInt64 },
 		HasDesign:    func(string) bool { return false },
 		IsRegistered: func(Scenario) bool { return false },

@@ -35,7 +35,7 @@ func (s Scenario) Promise(p faults.Plan) (Promise, error) {
 	promise := Promise{
 		Declared: x.Declared(), Inapplicable: map[scenario.Guarantees]string{},
 		Primary: x.Topology.Primary, Replica: x.Topology.Endpoints.Replica, Disks: x.LosableDisks(),
-		CanCancel: x.Topology.Cancel != nil && x.Topology.Primary != "" && x.Settings.Standby.Synchronous > 0,
+		CanCancel: x.Topology.Cancel != nil && x.Topology.Primary != "" && !x.Env.AsyncStandby,
 	}
 	for _, n := range x.Topology.Nodes {
 		promise.Servers = append(promise.Servers, n.Name)

@@ -70,7 +70,7 @@ func (s Scenario) Warnings(p faults.Plan) (warnings []string) {
 	mode, own := dbrun.ModeOf(&set, scenario.ReadWindow(v), scenario.Checked), s.Settings()
 	kind := map[scenario.Mode]string{scenario.Checked: "an ordinary run", scenario.Long: "a long run", scenario.Measured: "a benchmark run"}[mode]
 	length := max(set.Horizon, run.LengthOf(p))
-	waitsForStandby := setting.Index(own, "standby.sync") >= 0 && set.Standby.Synchronous > 0
+	waitsForStandby := setting.Index(own, "standby.sync") >= 0 && scenario.ReadStandbySync(v)
 	for _, kv := range slices.Concat(p.Params, p.Config) {
 		drawn := slices.ContainsFunc(s.Space.Config, func(d faults.Dim) bool { return d.Key == kv.Key && slices.Contains(d.Values, kv.Value) })
 		switch i := setting.Index(own, kv.Key); {
@@ -117,19 +117,13 @@ func (s Scenario) InputWarnings(p faults.Plan) (warnings []string) {
 	if s.workload.InputWarnings != nil {
 		warnings = s.workload.InputWarnings(v)
 	}
-	if dbrun.ModeOf(&set, scenario.ReadWindow(v), scenario.Checked) == scenario.Checked { // hunts draw settings independently
-		return warnings
-	}
-	return append(warnings, IneffectiveSettings(&set)...)
-}
 
-// IneffectiveSettings describes the settings that do nothing without another one.
-func IneffectiveSettings(s *Settings) []string {
-	const segmentsPerGroup = 6
-	if s.Rebalance > 0 && s.Nodes <= segmentsPerGroup {
-		return []string{"quorum.rebalance has no effect, because there is no node to move a segment to; set quorum.spares=3"}
+	// Hunts draw settings independently of each other.
+	isChecked := dbrun.ModeOf(&set, scenario.ReadWindow(v), scenario.Checked) == scenario.Checked
+	if s.design.IneffectiveSettings != nil && !isChecked {
+		warnings = append(warnings, s.design.IneffectiveSettings(v)...)
 	}
-	return nil
+	return warnings
 }
 
 // readSettings reads and validates the scenario and config lines of a plan.
@@ -139,8 +133,9 @@ func (s Scenario) readSettings(p faults.Plan) (set Settings, v *scenario.Values,
 		p = setting.WithoutConfig(p, s.design.Settings)
 	}
 	v = scenario.NewValues(s.withStress(p), s.measuredDefaults())
-	for _, read := range s.catalog.Readers {
-		read(v, &set)
+	scenario.ReadSettings(v, &set)
+	if s.design.ReadSettings != nil {
+		set.Design = s.design.ReadSettings(v)
 	}
 	return set, v, cmp.Or(v.Err(known), set.Disk.Check())
 }

@@ -10,7 +10,6 @@ import (
 	"tornpage/experiments/dbrun/runner"
 	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/harness/run"
-	"tornpage/experiments/scenario"
 	"tornpage/experiments/workload/register"
 	"tornpage/faults"
 )
@@ -60,7 +59,6 @@ func Scenario(c *runner.Catalog) runner.Scenario {
 func Catalog() *runner.Catalog {
 	c := runner.NewCatalog()
 	c.Accept(slices.Concat(localdesign.Design().Settings, register.TornPage().Settings))
-	c.Readers = []func(*scenario.Values, *scenario.Settings){scenario.ReadSettings, localdesign.ReadSettings}
 	c.Find = func(name string) (runner.Scenario, error) {
 		if name != Name {
 			return runner.Scenario{}, fmt.Errorf("no scenario is named %q in this program", name)

@@ -16,7 +16,7 @@ import (
 func Design() scenario.Design {
 	d := local.Design()
 	d.Name, d.About = "doublewrite", "one writer whose pages go through a double-write buffer, without full-page writes (InnoDB)"
-	d.Settings = slices.DeleteFunc(local.Settings(), func(s scenario.Setting) bool { return configuresImages(s.Key) })
+	d.Settings = slices.DeleteFunc(scenario.LocalSettings(), func(s scenario.Setting) bool { return configuresImages(s.Key) })
 	d.Settings = append(d.Settings, scenario.Declare(readRing)...)
 	d.Build, d.Faults = build, drawnFaults
 	d.Estimate.Design, d.Variants = d.Name, nil

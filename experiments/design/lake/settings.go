@@ -7,7 +7,6 @@ import (
 	"tornpage/engine/lake"
 	"tornpage/engine/local"
 	"tornpage/engine/objects"
-	localdesign "tornpage/experiments/design/local"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
 )
@@ -68,7 +67,7 @@ func readCompute(v *scenario.Values, c *lake.Config) {
 	c.CheckpointRecords = uint64(tuning("checkpoint.records", "WAL records between checkpoints; 0: no limit").Draw("400", "40").Measured("0").Int(120, 0, 1<<40))
 	c.CheckpointBytes = uint64(tuning("checkpoint.bytes", "WAL volume between checkpoints; 0: no limit").Sometimes("32KiB", "256KiB").Measured("528MiB").Bytes(0, 0, 1<<40))
 	c.CheckpointInterval = tuning("checkpoint.time", "time between checkpoints; 0: no limit").Sometimes("20ms", "200ms").Measured("5m").Duration(0, 0, day)
-	if compression := localdesign.ReadCompression(v); compression != local.Plain {
+	if compression := scenario.ReadCompression(v); compression != local.Plain {
 		c.CompressImages, c.ImageCodec = true, compression.Codec()
 	}
 	c.MaxUncommitted = int(tuning("lake.uncommitted", "WAL that may await a quorum of safekeepers").Draw("64KiB", "1KiB").Measured("16MiB").Bytes(64<<10, 1<<10, 1<<30))

@@ -28,7 +28,7 @@ func Design() scenario.Design {
 			{Name: "volume", Rule: "a restored volume reads as its snapshot plus the later writes", Violation: "A restored volume returned wrong data."},
 			{Name: "chunk-map", Rule: "the chunk map records exactly the chunks that are synced", Violation: "A crash now could have left the restored volume with wrong data."},
 		},
-		Offers: scenario.ComputeFeatures, Settings: append(local.Settings(), scenario.Declare(readSettings)...),
+		Offers: scenario.ComputeFeatures, Settings: append(scenario.LocalSettings(), scenario.Declare(readSettings)...),
 		Marks: scenario.MarkMeanings{"lazy.fetched": {Event: scenario.Waited, Source: "fetches of chunks from the snapshot"}},
 		// Prewarming would fetch the tables before the measurement starts.
 		Measured: []faults.KV{{Key: "prewarm", Value: "off"}},

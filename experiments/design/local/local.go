@@ -21,7 +21,7 @@ func Design() scenario.Design {
 		Name: "local", About: "one writer on its own disks (PostgreSQL)",
 		Checks: []scenario.Check{{Name: "checkpoints", Rule: "a completed checkpoint has synced every earlier page change, and each page write has an image", Violation: "A checkpoint or a page write broke a rule that recovery depends on."}},
 		Marks:  Marks(),
-		Offers: scenario.ComputeFeatures, Settings: append(Settings(), protection.Settings()...), Faults: targets,
+		Offers: scenario.ComputeFeatures, Settings: append(scenario.LocalSettings(), protection.Settings()...), Faults: targets,
 		Estimate: scenario.EstimateTerms{Design: "local", Commit: scenario.LocalFlush},
 		Variants: [][]faults.KV{
 			{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}},
@@ -93,7 +93,7 @@ func Faults(design string, uses scenario.Features) (f scenario.Faults) {
 		{Key: "fpw", Value: "off"}:             {"wal.image-compressed"},
 		{Key: "wal.compression", Value: "off"}: {"wal.image-compressed"},
 	}
-	f.Config = scenario.Dims(Settings(), scenario.Common("disk.sector", "disk.cache", "disk.profile"))
+	f.Config = scenario.Dims(scenario.LocalSettings(), scenario.Common("disk.sector", "disk.cache", "disk.profile"))
 	if uses.Has(scenario.Tables) {
 		// With a pool of a few pages, a run on slower disks only waits for reads.
 		f.Config[len(f.Config)-1].Values = []string{"fast", "nvme"}

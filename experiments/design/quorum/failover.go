@@ -32,9 +32,10 @@ func Failover() scenario.Design {
 		}, volumeChecks...),
 		Marks:  volumeMarks(),
 		Offers: scenario.ComputeFeatures, Settings: append(settings, scenario.Declare(readBalanced)...), Faults: failoverFaults, Build: buildFailover,
-		Variants:   [][]faults.KV{{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}}},
-		ModelledOn: map[string]string{"failover": "Aurora", "failover synchronous-commit=off": "Aurora"},
-		CellNotes:  []scenario.CellNote{longForkNote},
+		ReadSettings: readAnySettings,
+		Variants:     [][]faults.KV{{{Key: "synchronous-commit", Value: string(scenario.CommitAsync)}}},
+		ModelledOn:   map[string]string{"failover": "Aurora", "failover synchronous-commit=off": "Aurora"},
+		CellNotes:    []scenario.CellNote{longForkNote},
 	}
 }
 
@@ -50,7 +51,8 @@ func buildFailover(env *scenario.Env) (scenario.Topology, error) {
 		return scenario.Topology{}, err
 	}
 
-	c, cfg := &failoverCluster{volume: newVolume(env)}, env.Settings.Cluster
+	c := &failoverCluster{volume: newVolume(env, readSettings(env.Values))}
+	cfg := c.settings.cluster
 	count, replica := len(cfg.Instances), ""
 	if count > 1 {
 		replica = cfg.Instances[1]
@@ -75,7 +77,7 @@ func buildFailover(env *scenario.Env) (scenario.Topology, error) {
 
 func (c *failoverCluster) bootInstance(m host.Machine) {
 	s := c.env.Settings
-	for !slices.Contains(s.Cluster.Instances, m.Name()) {
+	for !slices.Contains(c.settings.cluster.Instances, m.Name()) {
 		m.Sleep(time.Hour)
 	}
 
@@ -85,7 +87,7 @@ func (c *failoverCluster) bootInstance(m host.Machine) {
 	}
 	cfg := s.Compute
 	if len(cfg.Feedback.Writers) > 0 {
-		cfg.Feedback.Writers = s.Cluster.Instances
+		cfg.Feedback.Writers = c.settings.cluster.Instances
 	}
 	var writer *observedWriter
 	c.members.Join(m).Run(cluster.Instance{
@@ -98,13 +100,13 @@ func (c *failoverCluster) bootInstance(m host.Machine) {
 		Follower: c.newFollower,
 		Serve:    c.members.Serve,
 		Opened: func(e *compute.Engine) {
-			if writer.Opened(e); s.Quorum.Rebuild > 0 {
+			if writer.Opened(e); c.settings.quorum.Rebuild > 0 {
 				writer.writer.OnStop(e.Stop)
 			}
 		},
 		Ended: func(_ cluster.Role, why error) {
 			c.env.Recorder.Exit(m, why)
-			if s.Quorum.Rebuild > 0 && (errors.Is(why, engine.ErrFenced) || errors.Is(why, quorum.ErrStranded)) {
+			if c.settings.quorum.Rebuild > 0 && (errors.Is(why, engine.ErrFenced) || errors.Is(why, quorum.ErrStranded)) {
 				c.members.WriterFenced(m.Name())
 			}
 		},
@@ -114,8 +116,8 @@ func (c *failoverCluster) bootInstance(m host.Machine) {
 // nextRole returns the volume's configuration for an instance that changes role.
 func (c *failoverCluster) nextRole() quorum.Config {
 	c.roles++
-	q := c.env.Settings.Quorum
-	q.Writers, q.Turn = c.env.Settings.Cluster.Instances, c.roles
+	q := c.settings.quorum
+	q.Writers, q.Turn = c.settings.cluster.Instances, c.roles
 	return q
 }
 
@@ -168,7 +170,7 @@ func failoverFaults(uses scenario.Features) scenario.Faults {
 		ha.ExtendFaults(layout, f)
 	}
 	f.Aimed = strikeWriters
-	f.Config = append(f.Config, scenario.Dims(scenario.DeclareFields(readCluster))...)
+	f.Config = append(f.Config, scenario.Dims(declare(readCluster))...)
 	f.Marks = append(f.Marks, "cluster.decided", "cluster.opened", "cluster.renamed", "cluster.missed")
 	f.RequiredMarks = append(f.RequiredMarks, "cluster.decided", "cluster.missed", "cluster.opened", "cluster.renamed", "quorum.replica-dropped", "quorum.stopped")
 	if !uses.Has(scenario.Tables) {

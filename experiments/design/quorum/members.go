@@ -25,7 +25,7 @@ type shownGroup struct {
 
 // showMembers updates MemberGauge if a membership is the newest of its group.
 func (c *protocolChecker) showMembers(number uint32, members *member.Group, by uint64) {
-	nodes, shown := c.env.Settings.Quorum.Node.Nodes, &c.volume.group(number).shown
+	nodes, shown := c.cfg.Node.Nodes, &c.volume.group(number).shown
 	if c.env.OnGauge == nil || len(nodes) == members.Scheme.Size() || !members.Newer(by, &shown.members, shown.by) {
 		return
 	}

@@ -38,9 +38,9 @@ func volumeProfile(writers ...string) faults.Profile {
 
 // extendVolume extends the faults to the spare nodes and the storage monitors of a layout.
 func extendVolume(layout *scenario.Values, f *scenario.Faults) {
-	var s scenario.Settings
+	var s settings
 	readVolume(layout, &s)
-	f.TargetSpares(nodeName(1), s.Quorum.Node.Nodes[6:], hotlogDisk, pagesDisk)
+	f.TargetSpares(nodeName(1), s.quorum.Node.Nodes[6:], hotlogDisk, pagesDisk)
 	targetStorageMonitors(layout, f)
 }
 

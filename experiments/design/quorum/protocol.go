@@ -25,6 +25,7 @@ type protocolChecker struct {
 	*violation.First
 	segments  *violation.First // the check of storage nodes
 	env       *scenario.Env
+	cfg       *quorum.Config
 	numbers   map[host.Addr]member.Node
 	nodes     []*nodeChecker
 	volume    *volumeModel
@@ -39,20 +40,20 @@ type protocolChecker struct {
 }
 
 // newProtocolChecker returns nil outside checked runs. runNode and newWriter accept nil.
-func newProtocolChecker(env *scenario.Env) *protocolChecker {
+func newProtocolChecker(env *scenario.Env, cfg *quorum.Config) *protocolChecker {
 	if env.Mode != scenario.Checked {
 		return nil
 	}
-	c := &protocolChecker{First: violation.NewFirst(env, "quorums", "WAL record"), env: env, numbers: map[host.Addr]member.Node{}}
-	c.volume = newVolumeModel(c.First, &env.Settings.Quorum)
+	c := &protocolChecker{First: violation.NewFirst(env, "quorums", "WAL record"), env: env, cfg: cfg, numbers: map[host.Addr]member.Node{}}
+	c.volume = newVolumeModel(c.First, cfg)
 	c.segments = violation.NewFirst(env, "segments", "acknowledgement")
-	for i, name := range env.Settings.Quorum.Node.Nodes {
+	for i, name := range cfg.Node.Nodes {
 		c.nodes = append(c.nodes, newNodeChecker(c, member.Node(i), name))
 	}
-	if env.Settings.Quorum.Node.Backup.Prefix != "" {
+	if cfg.Node.Backup.Prefix != "" {
 		c.backup = newBackupChecker(violation.NewFirst(env, "backup", "object change"), c.volume, nil)
 	}
-	if env.Settings.Quorum.Rebuild > 0 {
+	if cfg.Rebuild > 0 {
 		c.register = &registerModel{owners: map[uint64]uint64{}, takeovers: map[uint64]*checkedWriter{}, answered: map[string]int{}}
 	}
 	return c
@@ -115,7 +116,7 @@ func (c *protocolChecker) lookUpNodes(m host.Machine) {
 	}
 }
 
-func (c *protocolChecker) port() host.Port { return c.env.Settings.Quorum.Node.WithDefaults().Port }
+func (c *protocolChecker) port() host.Port { return c.cfg.Node.WithDefaults().Port }
 
 func lastEpoch(history []wire.Span) uint64 {
 	if len(history) == 0 {

@@ -25,7 +25,7 @@ func (c *protocolChecker) watchRegister(m host.Machine) host.Machine {
 		return m
 	}
 
-	cfg := c.env.Settings.Quorum.Node.Register
+	cfg := c.cfg.Node.Register
 	reads := watch.Conns(m, cfg.ListenPort(), func(peer host.Addr) watch.Tap {
 		return watch.Tap{Sending: func([]byte) { c.register.answered[m.NameOf(peer)]++ }}
 	})

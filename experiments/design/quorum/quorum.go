@@ -37,10 +37,11 @@ func Design() scenario.Design {
 		Name: "quorum", About: "a writer that sends its WAL to six segments in three zones, with 4/6 writes (Aurora)",
 		Checks: volumeChecks, Marks: volumeMarks(),
 		Offers: scenario.ComputeFeatures, Settings: volumeSettings(readBackup), Faults: singleWriterFaults,
+		ReadSettings: readAnySettings, IneffectiveSettings: IneffectiveSettings,
 		RealSystem: longForkNote.Text,
 		ModelledOn: map[string]string{"quorum": "Aurora's storage"}, CellNotes: singleWriterNotes(),
 		Build: func(env *scenario.Env) (scenario.Topology, error) {
-			return newVolume(env).singleWriter(), checkRebuild(env)
+			return newVolume(env, readSettings(env.Values)).singleWriter(), checkRebuild(env)
 		},
 		Estimate: scenario.EstimateTerms{
 			Design: "quorum", Commit: scenario.PipelinedFlush, Roles: map[string]string{"s": "storage node", "store": "object store"},
@@ -60,6 +61,7 @@ func singleWriterNotes() []scenario.CellNote {
 // volume is the state that the three designs share during one run.
 type volume struct {
 	env       *scenario.Env
+	settings  *settings
 	service   *service          // nil: latency is not checked
 	protocol  *protocolChecker  // nil outside checked runs
 	writer    *quorum.Writer    // of the single writer's current boot
@@ -68,42 +70,52 @@ type volume struct {
 	copies    *checkers.Verdict // its result
 }
 
-func newVolume(env *scenario.Env) *volume {
-	if env.Mode == scenario.Served {
-		// Real processes share cores and a disk. With the defaults they would resend
-		// WAL that is merely queued, and drop replicas that are merely slow.
-		const interval = 100 * time.Millisecond
-		q := &env.Settings.Quorum
-		q.Beat, q.Hedge, q.Retry, q.Node.Gossip, q.Alive = interval, interval, interval, interval, time.Second
-	}
-	if slowdown := time.Duration(env.Hardware.TimeoutFactor()); slowdown > 1 && env.Mode != scenario.Served {
-		// These have no settings, and their defaults would expire within one round trip.
-		interval := slowdown * 10 * time.Millisecond
-		q := &env.Settings.Quorum
-		q.Beat, q.Hedge, q.Node.Gossip = interval, interval, interval
-		q.Node.CopyTimeout = 2 * interval
-		q.Alive = 5 * interval
-	}
-	if slowdown := timing.DiskFactor(env); slowdown > 1 && env.Mode != scenario.Served {
-		// A peer reads a whole batch of pages before it answers, and each read can queue.
-		env.Settings.Quorum.Node.CopyTimeout += slowdown * 100 * time.Millisecond
-	}
-	fitRetry(env)
-	timing.FitObjectTimeout(env, &env.Settings.Quorum.Node.Backup.Service)
-	timing.FitObjectTimeout(env, &env.Settings.Quorum.Node.Register)
-	v := &volume{env: env, service: newService(env), protocol: newProtocolChecker(env)}
+func newVolume(env *scenario.Env, s *settings) *volume {
+	fitTimeouts(env, &s.quorum)
+	v := &volume{env: env, settings: s, service: newService(env, s.quorum.Node.Nodes), protocol: newProtocolChecker(env, &s.quorum)}
 	if v.service != nil {
 		v.protocol.diskWaits = &v.service.diskWaits
 	}
 	return v
 }
 
+// VolumeConfig returns the configuration with which Design's writer and replicas open the volume.
+func VolumeConfig(env *scenario.Env) quorum.Config {
+	cfg := readSettings(env.Values).quorum
+	fitTimeouts(env, &cfg)
+	return cfg
+}
+
+// fitTimeouts adapts the volume's timeouts to the mode and the hardware.
+func fitTimeouts(env *scenario.Env, q *quorum.Config) {
+	if env.Mode == scenario.Served {
+		// Real processes share cores and a disk. With the defaults they would resend
+		// WAL that is merely queued, and drop replicas that are merely slow.
+		const interval = 100 * time.Millisecond
+		q.Beat, q.Hedge, q.Retry, q.Node.Gossip, q.Alive = interval, interval, interval, interval, time.Second
+	}
+	if slowdown := time.Duration(env.Hardware.TimeoutFactor()); slowdown > 1 && env.Mode != scenario.Served {
+		// These have no settings, and their defaults would expire within one round trip.
+		interval := slowdown * 10 * time.Millisecond
+		q.Beat, q.Hedge, q.Node.Gossip = interval, interval, interval
+		q.Node.CopyTimeout = 2 * interval
+		q.Alive = 5 * interval
+	}
+	if slowdown := timing.DiskFactor(env); slowdown > 1 && env.Mode != scenario.Served {
+		// A peer reads a whole batch of pages before it answers, and each read can queue.
+		q.Node.CopyTimeout += slowdown * 100 * time.Millisecond
+	}
+	fitRetry(env, q)
+	timing.FitObjectTimeout(env, &q.Node.Backup.Service)
+	timing.FitObjectTimeout(env, &q.Node.Register)
+}
+
 // fitRetry keeps a new writer from asking again for WAL that is still on its way, faster than the copies can drain.
 // If the nodes share its network card fairly, nothing arrives until each of them has sent a whole datagram.
-func fitRetry(env *scenario.Env) {
+func fitRetry(env *scenario.Env, q *quorum.Config) {
 	const datagram, defaultRetry = 64 << 10, 10 * time.Millisecond
 
-	net, q := env.Hardware.Net, &env.Settings.Quorum
+	net := env.Hardware.Net
 	if !net.Fair {
 		return
 	}
@@ -116,7 +128,7 @@ func fitRetry(env *scenario.Env) {
 
 // topology returns the writers followed by the storage nodes.
 func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Topology {
-	env := v.env
+	env, cfg, scheme := v.env, v.settings.quorum.Node, v.settings.quorum.Scheme
 	t := scenario.Topology{
 		Nodes: writers, WorkloadEnded: v.workloadEnded, Audit: v.auditCopies, Verdicts: v.verdicts,
 		Endpoints: scenario.Endpoints{Replica: replica, ClientZone: "app",
@@ -125,14 +137,13 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 	t.Guarantees = scenario.StandardGuarantees | scenario.DurableAfterDiskLoss
 	if v.protocol != nil {
 		t.LaggingCopy = v.protocol.laggingMember
-		if env.Settings.Nodes > env.Settings.Quorum.Scheme.Size() {
+		if len(cfg.Nodes) > scheme.Size() {
 			t.Repairing = v.repairing
 		}
 	}
-	t.WAL = scenario.SyncedOn(smallestWriteQuorum(env.Settings.Quorum.Scheme), hotlogDisk)
+	t.WAL = scenario.SyncedOn(smallestWriteQuorum(scheme), hotlogDisk)
 	t.WAL.Decode = hotlog.AppendBodies
 	t.ExpectedExits, t.FaultExits = t.Endpoints.ReplicaErrors, []error{engine.ErrFenced, quorum.ErrStranded}
-	cfg, scheme := env.Settings.Quorum.Node, env.Settings.Quorum.Scheme
 	// A read quorum suffices, because the other nodes are refilled from it.
 	t.Dependencies = []scenario.Dependency{{Role: "storage node", Nodes: cfg.Nodes, Needed: readQuorumSize(scheme), Copies: scheme.Size()}}
 	for i, name := range cfg.Nodes {
@@ -143,13 +154,13 @@ func (v *volume) topology(replica string, writers ...scenario.Node) scenario.Top
 }
 
 func (v *volume) singleWriter() scenario.Topology {
-	env, s := v.env, v.env.Settings
+	env, s := v.env, v.settings
 	t := v.topology(replicaName, env.ComputeNode(scenario.WriterName, "a", v.bootWriter))
 	t.Guarantees |= scenario.MonotonicReplicas // clients use one replica, which resumes at the writer's durable point
-	if s.Backup {
-		t.Nodes = append(t.Nodes, objectStore(env, storeName, "store", func(m host.Machine) { v.protocol.runStore(m, s.Quorum.Node.Backup.Service) }))
+	if s.backup {
+		t.Nodes = append(t.Nodes, objectStore(env, storeName, "store", func(m host.Machine) { v.protocol.runStore(m, s.quorum.Node.Backup.Service) }))
 	}
-	for i := range s.Replicas {
+	for i := range s.replicas {
 		name := replicaName
 		if i > 0 {
 			name += strconv.Itoa(i + 1)
@@ -168,16 +179,16 @@ func objectStore(env *scenario.Env, name, zone string, boot func(host.Machine)) 
 
 func (v *volume) bootWriter(m host.Machine) {
 	v.env.Writer(m, recoveredMark, func(m host.Machine, e *compute.Engine) engine.Storage {
-		cfg := v.env.Settings.Quorum
+		cfg := v.settings.quorum
 		cfg.Synced = v.env.Recorder.Durable
 		v.writer = v.protocol.newWriter(m, cfg)
 		if cfg.Rebuild > 0 {
 			v.writer.OnStop(e.Stop)
 		}
-		if v.env.Settings.Move > 0 {
+		if v.settings.move > 0 {
 			m.Go("mover", func() { v.moveSegments(m, v.writer) })
 		}
-		if v.env.Settings.Rebalance > 0 {
+		if v.settings.rebalance > 0 {
 			m.Go("rebalancer", func() { v.rebalance(m, v.writer) })
 		}
 		return v.service.storage(m, v.writer)
@@ -187,13 +198,13 @@ func (v *volume) bootWriter(m host.Machine) {
 // moveSegments keeps moving segments between nodes until the final audit, which
 // needs complete copies. A move is refused without a spare node or during another move.
 func (v *volume) moveSegments(m host.Machine, w *quorum.Writer) {
-	s, r := v.env.Settings, m.Rand("mover", 0)
+	s, r := v.settings, m.Rand("mover", 0)
 	for !v.inspected {
-		m.Sleep(s.Move)
+		m.Sleep(s.move)
 		if v.settling {
 			continue
 		}
-		group, from := uint32(r.N(4)), s.Quorum.Node.Nodes[r.N(uint64(s.Nodes))]
+		group, from := uint32(r.N(4)), s.quorum.Node.Nodes[r.N(uint64(len(s.quorum.Node.Nodes)))]
 		if err := w.Move(group, from, ""); err == nil {
 			m.Logf("group %d leaves %s", group, from)
 		}
@@ -202,7 +213,7 @@ func (v *volume) moveSegments(m host.Machine, w *quorum.Writer) {
 
 // rebalance keeps moving segments off slow nodes, and pauses when moveSegments does.
 func (v *volume) rebalance(m host.Machine, w *quorum.Writer) {
-	for m.Sleep(v.env.Settings.Rebalance); !v.inspected; m.Sleep(v.env.Settings.Rebalance) {
+	for m.Sleep(v.settings.rebalance); !v.inspected; m.Sleep(v.settings.rebalance) {
 		if v.settling {
 			continue
 		}
@@ -226,7 +237,7 @@ func (v *volume) workloadEnded() {
 }
 
 func (v *volume) bootReplica(m host.Machine) {
-	f := quorum.NewFollower(m, v.env.Settings.Quorum)
+	f := quorum.NewFollower(m, v.settings.quorum)
 	v.env.Server(m).Exit(v.env.Replica(m, v.service.follower(m, f)))
 }
 
@@ -258,7 +269,7 @@ func volumeFaults(uses scenario.Features, servers ...string) (f scenario.Faults)
 		f.Markers = append(f.Markers, nodeName(i+1))
 	}
 	f.Layouts, f.Extend = []faults.Dim{faults.Vary("quorum.spares", "0", "0", "3", "3", "6"), rebuildLayout}, extendVolume
-	f.Config = scenario.Dims(scenario.Common("pool.lasting"), scenario.DeclareFields(readVolume),
+	f.Config = scenario.Dims(scenario.Common("pool.lasting"), declare(readVolume),
 		scenario.Common("disk.sector", "disk.profile"), scenario.ReplicaSettings())
 	f.Marks = []string{"quorum.promised", "quorum.installed", "quorum.coalesced", "quorum.log-dropped", "quorum.gap", "quorum.gossip-filled",
 		recoveredMark, "buffer.evicted", "heap.pruned", "commit.grouped"}

@@ -16,7 +16,7 @@ import (
 func (c *failoverCluster) addReaderEndpoint(t *scenario.Topology) {
 	newEndpoint := func(m host.Machine) cluster.Finder {
 		// The endpoint waits one beat for the slowest instance. On a slow network, a beat covers only a typical round trip.
-		cfg := c.env.Settings.Cluster
+		cfg := c.settings.cluster
 		cfg.Beat *= time.Duration(min(c.env.Hardware.NetworkSlowdown(), 4))
 		return cluster.NewReaderEndpoint(m, cfg, c.members.Finder(m))
 	}
@@ -28,7 +28,7 @@ func (c *failoverCluster) addReaderEndpoint(t *scenario.Topology) {
 	audit, verdicts := t.Audit, t.Verdicts
 	t.Audit = func(m host.Machine) {
 		audit(m)
-		balance = append(balance, auditBalance(m, newEndpoint(m), c.env.Settings.Cluster.Instances, timing.Limit(c.env, 2*time.Second)))
+		balance = append(balance, auditBalance(m, newEndpoint(m), c.settings.cluster.Instances, timing.Limit(c.env, 2*time.Second)))
 	}
 	t.Verdicts = func() []checkers.Verdict { return append(verdicts(), balance...) }
 }

@@ -37,7 +37,7 @@ func readRebuild(v *scenario.Values) time.Duration {
 
 // checkRebuild refuses the storage monitor under serve.
 func checkRebuild(env *scenario.Env) error {
-	if env.Mode != scenario.Served || env.Settings.Quorum.Rebuild == 0 {
+	if env.Mode != scenario.Served || readRebuild(env.Values) == 0 {
 		return nil
 	}
 	return &faults.SettingError{Line: "config", Key: rebuildKey, Err: errors.New("serve has no storage monitor; leave the setting out, or use run or study")}
@@ -45,7 +45,7 @@ func checkRebuild(env *scenario.Env) error {
 
 // addStorageMonitors adds the monitors and their register to a volume that has quorum.rebuild.
 func (v *volume) addStorageMonitors(t *scenario.Topology) {
-	env, cfg := v.env, v.env.Settings.Quorum
+	env, cfg := v.env, v.settings.quorum
 	if cfg.Rebuild == 0 {
 		return
 	}

@@ -44,26 +44,27 @@ func Restore() scenario.Design {
 		Marks:  volumeMarks(),
 		Offers: scenario.ComputeFeatures, Restores: true, Settings: volumeSettings(readBackup, readRestore),
 		Faults: restoreFaults, Build: buildRestore,
+		ReadSettings: readAnySettings, IneffectiveSettings: IneffectiveSettings,
 		ModelledOn: map[string]string{"restore": "Aurora's storage and backups"}, CellNotes: singleWriterNotes(),
 	}
 }
 
 func buildRestore(env *scenario.Env) (scenario.Topology, error) {
-	s := env.Settings
-	n := &s.Quorum.Node
+	s := readSettings(env.Values)
+	n := &s.quorum.Node
 	n.Backup.Service, n.Backup.Prefix = objects.Config{Server: storeName}, backupOf
-	if s.Backup = env.Mode&(scenario.Measured|scenario.Served) != 0; s.Backup { // measure the backup's cost; nothing is restored
-		return newVolume(env).singleWriter(), checkRebuild(env)
+	if s.backup = env.Mode&(scenario.Measured|scenario.Served) != 0; s.backup { // measure the backup's cost; nothing is restored
+		return newVolume(env, s).singleWriter(), checkRebuild(env)
 	}
 	if n.Backup.Every >= scenario.AuditTimeout && env.Mode == scenario.Checked {
 		return scenario.Topology{}, scenario.InputError{Err: fmt.Errorf("the checks wait for the backup, so backup.every must be below %v outside of studies", scenario.AuditTimeout)}
 	}
 	n.Backup.Service.Timeout = 50 * time.Millisecond
-	if s.Away {
+	if s.away {
 		n.Retain, n.Past = 40, 4<<10 // so that the WAL awaiting upload does not fit in memory
 	}
-	v := newVolume(env)
-	l := newRestorer(env) // it copies the timeouts that newVolume has fitted to the network
+	v := newVolume(env, s)
+	l := newRestorer(env, s) // it copies the timeouts that newVolume has fitted to the network
 	l.protocol = v.protocol
 	t := v.singleWriter()
 	t.Auxiliary = l.nodes()
@@ -78,13 +79,13 @@ func buildRestore(env *scenario.Env) (scenario.Topology, error) {
 	return t, nil
 }
 
-func newRestorer(env *scenario.Env) *restorer {
-	l := &restorer{env: env, cfg: env.Settings.Quorum, fresh: map[page.ID]bool{},
+func newRestorer(env *scenario.Env, s *settings) *restorer {
+	l := &restorer{env: env, settings: s, cfg: s.quorum, fresh: map[page.ID]bool{},
 		pages: checkers.Verdict{Check: "restored pages", Result: checkers.Holds},
 		state: checkers.Verdict{Check: "restore", Result: checkers.Holds}}
 	l.cfg.Spares, l.cfg.Node.Nodes, l.cfg.Node.Backup.Prefix = 0, nil, "copy"
 	l.cfg.Rebuild, l.cfg.Node.Register = 0, objects.Config{}
-	if env.Settings.Region {
+	if s.region {
 		l.cfg.Node.Backup.Service.Server = farStoreName
 	}
 	l.wrongClock = slices.ContainsFunc(env.Plan.Steps, func(s faults.Step) bool { _, is := s.Action.(faults.Clock); return is })
@@ -102,7 +103,7 @@ func (l *restorer) nodes() []scenario.Node {
 		env.ComputeNode(secondName, "far", l.second),
 		env.ComputeNode("operator", "far", l.operator),
 	}
-	if b, far := env.Settings.Quorum.Node.Backup, l.cfg.Node.Backup.Service; env.Settings.Region {
+	if b, far := l.settings.quorum.Node.Backup, l.cfg.Node.Backup.Service; l.settings.region {
 		runStore := l.protocol.copyStore()
 		nodes = append(nodes,
 			objectStore(env, farStoreName, "far", func(m host.Machine) { runStore(m, far) }),
@@ -121,7 +122,7 @@ func restoreFaults(uses scenario.Features) scenario.Faults {
 	f.Profile = restoreProfile()
 	f.Target(storeName)
 	f.Markers = append(f.Markers, storeName)
-	f.Config = append(f.Config, scenario.Dims(scenario.DeclareFields(readBackup, readRestore))...)
+	f.Config = append(f.Config, scenario.Dims(declare(readBackup, readRestore))...)
 	f.Marks = append(f.Marks, "backup.staged", "backup.snapshot", "backup.looked", "backup.thinning", "objects.put")
 	f.RequiredMarks = append(f.RequiredMarks,
 		"backup.looked", "backup.pinned", "backup.snapshot", "backup.staged", "backup.thinned", "backup.thinning",

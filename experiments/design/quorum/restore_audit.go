@@ -23,14 +23,15 @@ import (
 // restorer restores the volume into other nodes as of random points, opens each
 // copy with a second writer, and compares it with the history up to that point.
 type restorer struct {
-	env   *scenario.Env
-	cfg   quorum.Config // of the second volume
-	ready bool
-	at    wal.LSN // as of which it is
-	pages checkers.Verdict
-	state checkers.Verdict
-	fresh map[page.ID]bool // pages that the second writer has changed
-	early int              // how far the restore under the load is
+	env      *scenario.Env
+	settings *settings     // of the first volume
+	cfg      quorum.Config // of the second volume
+	ready    bool
+	at       wal.LSN // as of which it is
+	pages    checkers.Verdict
+	state    checkers.Verdict
+	fresh    map[page.ID]bool // pages that the second writer has changed
+	early    int              // how far the restore under the load is
 
 	protocol   *protocolChecker
 	wrongClock bool // at some time: the window is as exact as clocks are
@@ -73,7 +74,7 @@ func (l *restorer) audit(m host.Machine) {
 		l.clear(m)
 	}
 	l.staged(m, commits)
-	if l.env.Settings.Region {
+	if l.settings.region {
 		l.part(true)
 		defer l.part(false)
 	}
@@ -122,7 +123,7 @@ func (l *restorer) staged(m host.Machine, commits []commit) {
 // that had a part only.
 func (l *restorer) patience() time.Duration {
 	p := time.Second + 2*6*4*l.cfg.Node.Backup.Every
-	if l.env.Settings.Region {
+	if l.settings.region {
 		p *= 2
 	}
 	return timing.CopyLimit(l.env, p)
@@ -245,10 +246,10 @@ func (l *restorer) disturb(m host.Machine, r *host.Rand) {
 // operator is the boot function of who restores under the load, in some runs.
 func (l *restorer) operator(m host.Machine) {
 	r := m.Rand("operator", 0)
-	if l.env.World != nil && l.env.Settings.Region && m.Boot() == 1 && r.Chance(1, 2) {
+	if l.env.World != nil && l.settings.region && m.Boot() == 1 && r.Chance(1, 2) {
 		m.After(time.Duration(r.N(uint64(time.Second))), func() { l.env.World.Kill(copierName) })
 	}
-	if m.Boot() == 1 && r.Chance(1, 2) && !l.env.Settings.Away {
+	if m.Boot() == 1 && r.Chance(1, 2) && !l.settings.away {
 		m.Sleep(time.Duration(r.N(uint64(time.Second))))
 		if l.env.ClientsDone() {
 			return // the audit needs the nodes
@@ -295,10 +296,10 @@ func (l *restorer) commits() (list []commit) {
 
 // store is the boot function of object storage.
 func (l *restorer) store(m host.Machine) {
-	for l.env.Settings.Away && !l.env.ClientsDone() {
+	for l.settings.away && !l.env.ClientsDone() {
 		m.Sleep(20 * time.Millisecond)
 	}
-	l.protocol.runStore(m, l.env.Settings.Quorum.Node.Backup.Service)
+	l.protocol.runStore(m, l.settings.quorum.Node.Backup.Service)
 }
 
 // second is the boot function of the second volume's writer.

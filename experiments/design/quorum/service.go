@@ -23,6 +23,7 @@ import (
 // whenever a write quorum of nodes is healthy.
 type service struct {
 	env     *scenario.Env
+	nodes   []string     // the storage nodes
 	watches []*stopwatch // one per boot
 	writer  *stopwatch   // of the newest writer
 	ended   bool         // the workload is over; later calls are not checked
@@ -34,11 +35,11 @@ type service struct {
 
 // newService returns nil outside checked runs, and on disks with a low IOPS
 // limit, where every node waits once the limit is reached.
-func newService(env *scenario.Env) *service {
+func newService(env *scenario.Env, nodes []string) *service {
 	if budget := env.Settings.Disk.Profile.WriteIOPS; env.Mode != scenario.Checked || 0 < budget && budget < leastBudget {
 		return nil
 	}
-	return &service{env: env, slowSyncs: map[string][]checkers.Span{}, refills: map[string][]checkers.Span{}}
+	return &service{env: env, nodes: nodes, slowSyncs: map[string][]checkers.Span{}, refills: map[string][]checkers.Span{}}
 }
 
 const (
@@ -112,7 +113,7 @@ func (s *service) follower(m host.Machine, f engine.Follower) engine.Follower {
 
 func (s *service) watch(m host.Machine) *stopwatch {
 	s.env.World.OnSync(s.recordSync)
-	s.diskWaits.Watch(s.env, s.env.Settings.Quorum.Node.Nodes)
+	s.diskWaits.Watch(s.env, s.nodes)
 	w := &stopwatch{s: s, process: m.Name(), stopped: s.ended}
 	s.watches = append(s.watches, w)
 	return w

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"tornpage/engine/cluster"
 	"tornpage/engine/objects"
 	"tornpage/engine/quorum"
 	"tornpage/engine/quorum/member"
@@ -11,35 +12,70 @@ import (
 	"tornpage/experiments/scenario"
 )
 
-// ReadSettings fills the fields of s that belong to this package's designs.
-func ReadSettings(v *scenario.Values, s *scenario.Settings) {
+// settings configure the three designs of this package.
+type settings struct {
+	quorum    quorum.Config
+	cluster   cluster.Config // of the design failover
+	replicas  int
+	move      time.Duration // between two moves of a segment; 0: none
+	rebalance time.Duration // between two searches for a slow node; 0: none
+	backup    bool          // the volume has one, though nobody restores it
+	away      bool          // object storage is unavailable while the workload runs
+	region    bool          // restores read a copy of the backup in another region
+}
+
+func readSettings(v *scenario.Values) *settings {
+	s := &settings{}
 	readVolume(v, s)
 	readBackup(v, s)
 	readRestore(v, s)
 	readCluster(v, s)
+	return s
 }
 
-func volumeSettings(more ...func(*scenario.Values, *scenario.Settings)) []scenario.Setting {
-	return slices.Concat(scenario.DeclareFields(readVolume), scenario.DeclareFields(more...), scenario.ReplicaSettings(), scenario.Common("cores.storage"),
+// readAnySettings implements Design.ReadSettings.
+func readAnySettings(v *scenario.Values) any { return readSettings(v) }
+
+// declare lists the settings that the readers ask for.
+func declare(readers ...func(*scenario.Values, *settings)) []scenario.Setting {
+	return scenario.Declare(func(v *scenario.Values) (s settings) {
+		for _, read := range readers {
+			read(v, &s)
+		}
+		return s
+	})
+}
+
+func volumeSettings(more ...func(*scenario.Values, *settings)) []scenario.Setting {
+	return slices.Concat(declare(readVolume), declare(more...), scenario.ReplicaSettings(), scenario.Common("cores.storage"),
 		scenario.RoleSettings("storage", hotlogDisk, pagesDisk))
+}
+
+// IneffectiveSettings describes the volume's settings that do nothing without another one.
+func IneffectiveSettings(v *scenario.Values) []string {
+	const segmentsPerGroup = 6
+	if s := readSettings(v); s.rebalance > 0 && len(s.quorum.Node.Nodes) <= segmentsPerGroup {
+		return []string{"quorum.rebalance has no effect, because there is no node to move a segment to; set quorum.spares=3"}
+	}
+	return nil
 }
 
 // readVolume reads the volume's settings. Measured runs have Aurora's 10 GiB
 // segments, in extents of 1 MiB.
-func readVolume(v *scenario.Values, s *scenario.Settings) {
+func readVolume(v *scenario.Values, s *settings) {
 	tuning := func(key, help string) scenario.Field { return v.Config("quorum."+key, help).Runtime() }
 	layout := func(key, help string) scenario.Field { return v.Config("quorum."+key, help) }
-	s.Quorum = quorum.Config{Zones: len(zones), Writers: []string{scenario.WriterName}}
-	q, n := &s.Quorum, &s.Quorum.Node
+	s.quorum = quorum.Config{Zones: len(zones), Writers: []string{scenario.WriterName}}
+	q, n := &s.quorum, &s.quorum.Node
 	schemes := []string{"4/6", "3/4", "3/3", "2/3", "full+tail"} // in the order of member.Scheme
 	q.Scheme = member.Scheme(slices.Index(schemes,
 		layout("scheme", "write quorum and number of copies; full+tail: three copies with pages, three with WAL only").Sometimes("full+tail", "3/4", "2/3", "3/3").Choice(schemes[0], schemes...)))
 	q.Unacknowledged = int(tuning("unacknowledged", "WAL that may await its write quorum").Draw("4KiB", "64KiB", "1MiB").Measured("16MiB").Bytes(64<<10, 1<<10, 1<<30))
-	s.Replicas = int(tuning("replicas", "read replicas").Draw("1", "3").Int(1, 1, 15)) // Aurora's limit
+	s.replicas = int(tuning("replicas", "read replicas").Draw("1", "3").Int(1, 1, 15)) // Aurora's limit
 	q.Spares = int(layout("spares", "spare storage nodes that replace unresponsive ones").Draw("0", "3").Int(0, 0, 54))
-	s.Nodes = max(int(layout("nodes", "storage nodes, spares included").Sometimes("9", "12").Int(6, 6, 60)), 6+q.Spares)
-	s.Move = tuning("move", "interval between segment moves; 0: never").Draw("0s", "60ms").Duration(0, 0, 24*time.Hour)
-	s.Rebalance = tuning("rebalance", "interval at which a segment may move off the slowest node, to a spare in its zone; 0: never").
+	nodes := max(int(layout("nodes", "storage nodes, spares included").Sometimes("9", "12").Int(6, 6, 60)), 6+q.Spares)
+	s.move = tuning("move", "interval between segment moves; 0: never").Draw("0s", "60ms").Duration(0, 0, 24*time.Hour)
+	s.rebalance = tuning("rebalance", "interval at which a segment may move off the slowest node, to a spare in its zone; 0: never").
 		Sometimes("20ms").Duration(0, 0, 24*time.Hour)
 	q.Suspect = tuning("suspect", "silence after which a segment is replaced").
 		NetworkTimeout().Draw("50ms", "200ms").Measured("10s").Duration(100*time.Millisecond, time.Millisecond, 24*time.Hour)
@@ -55,14 +91,14 @@ func readVolume(v *scenario.Values, s *scenario.Settings) {
 	n.Past = int(tuning("past", "applied WAL that a storage node keeps for gossip").Draw("1", "4KiB", "256KiB").Measured("256KiB").Bytes(4<<10, 1, 1<<30))
 	n.Dirty = int(tuning("dirty", "dirty pages that make a storage node flush").Draw("2", "16", "200").Measured("2048").Int(16, 1, 1<<24))
 	n.Scrub = tuning("scrub", "interval between scrubbing steps").Measured("1s").Duration(250*time.Millisecond, time.Millisecond, 24*time.Hour)
-	for i := range s.Nodes {
+	for i := range nodes {
 		n.Nodes = append(n.Nodes, nodeName(i+1))
 	}
 }
 
-func readBackup(v *scenario.Values, s *scenario.Settings) {
-	b := &s.Quorum.Node.Backup
-	if s.Backup = v.Config("backup", "continuous backup to object storage; always on in the restore design").Sometimes("on").Bool(false); s.Backup {
+func readBackup(v *scenario.Values, s *settings) {
+	b := &s.quorum.Node.Backup
+	if s.backup = v.Config("backup", "continuous backup to object storage; always on in the restore design").Sometimes("on").Bool(false); s.backup {
 		b.Service, b.Prefix = objects.Config{Server: storeName}, backupOf
 	}
 	b.Every = v.Config("backup.every", "interval between uploads of a segment's WAL").Sometimes("20ms").Draw("20ms", "100ms").Measured("1s").Duration(50*time.Millisecond, time.Millisecond, time.Hour)
@@ -70,17 +106,17 @@ func readBackup(v *scenario.Values, s *scenario.Settings) {
 	b.Keep = v.Config("backup.keep", "point-in-time restore window; 0: unlimited").Sometimes("200ms").Draw("0s", "200ms", "1s").Duration(0, 0, 10*365*24*time.Hour)
 }
 
-func readRestore(v *scenario.Values, s *scenario.Settings) {
+func readRestore(v *scenario.Values, s *settings) {
 	field := func(key, help string) scenario.Field { return v.Config(key, help).In(^scenario.Measured) }
-	s.Region = field("restore.region", "other: restore from a copy of the backup while the first region is unreachable").
+	s.region = field("restore.region", "other: restore from a copy of the backup while the first region is unreachable").
 		Draw("same", "same", "other").Choice("same", "same", "other") == "other"
-	s.Quorum.Node.Backup.Pace = field("restore.pace", "pause between background reads of a restore").Draw("0s", "20ms").Duration(0, 0, time.Hour)
-	s.Away = field("backup.away", "load: object storage is unavailable while the workload runs").Draw("no", "no", "load").Choice("no", "no", "load") == "load"
+	s.quorum.Node.Backup.Pace = field("restore.pace", "pause between background reads of a restore").Draw("0s", "20ms").Duration(0, 0, time.Hour)
+	s.away = field("backup.away", "load: object storage is unavailable while the workload runs").Draw("no", "no", "load").Choice("no", "no", "load") == "load"
 }
 
-func readCluster(v *scenario.Values, s *scenario.Settings) {
-	s.Cluster = ha.ReadConfig(v)
-	s.Cluster.Instances, _ = readInstances(v) // the design's Build reports the error
+func readCluster(v *scenario.Values, s *settings) {
+	s.cluster = ha.ReadConfig(v)
+	s.cluster.Instances, _ = readInstances(v) // the design's Build reports the error
 }
 
 func readBalanced(v *scenario.Values) bool {

@@ -33,18 +33,18 @@ func design(withReplica bool) scenario.Design {
 	return scenario.Design{
 		Name: "remote", About: "a diskless writer with one log server and one page server",
 		Offers: scenario.ComputeFeatures, ModelledOn: map[string]string{"remote": scenario.OwnVariant},
-		Settings: slices.Concat(scenario.DeclareFields(ReadSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage"),
+		Settings: slices.Concat(scenario.Declare(readSettings), scenario.ReplicaSettings(), scenario.Common("cores.storage"),
 			scenario.RoleSettings("storage", logName)),
-		Faults: func(uses scenario.Features) scenario.Faults { return targets(uses, withReplica) },
-		Build:  func(env *scenario.Env) (scenario.Topology, error) { return build(env, withReplica), nil },
-		Marks:  scenario.MarkMeanings{"remote.page-waited": {Event: scenario.Waited, Source: "WAL before it could serve a page"}},
+		ReadSettings: func(v *scenario.Values) any { return readSettings(v) },
+		Faults:       func(uses scenario.Features) scenario.Faults { return targets(uses, withReplica) },
+		Build:        func(env *scenario.Env) (scenario.Topology, error) { return build(env, withReplica), nil },
+		Marks:        scenario.MarkMeanings{"remote.page-waited": {Event: scenario.Waited, Source: "WAL before it could serve a page"}},
 	}
 }
 
-// ReadSettings fills s.Remote.
-func ReadSettings(v *scenario.Values, s *scenario.Settings) {
+func readSettings(v *scenario.Values) remote.Config {
 	size := func(key, help string) scenario.Field { return v.Config(key, help).Measured("16MiB").Runtime() }
-	s.Remote = remote.Config{
+	return remote.Config{
 		Unacknowledged: int(size("remote.unacknowledged", "WAL that may await the log server's acknowledgement").Draw("4KiB", "64KiB", "1MiB").Bytes(64<<10, 1<<10, 1<<30)),
 		Batch:          int(v.Config("remote.batch", "WAL gathered for one message while no commit waits for it").Measured("8KiB").Sometimes("8KiB").Runtime().Bytes(0, 0, 1<<20)),
 		StreamWindow:   uint64(size("remote.window", "WAL in flight to each reader of the log").Draw("4KiB", "64KiB").Bytes(64<<10, 1<<10, 1<<30)),
@@ -55,7 +55,7 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 }
 
 func build(env *scenario.Env, withReplica bool) scenario.Topology {
-	cfg := env.Settings.Remote
+	cfg := readSettings(env.Values)
 	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, env.Hardware.Heartbeat())
 	cfg.Log, cfg.Pages, cfg.LogDisk, cfg.Synced = logName, pagesName, logName, env.Recorder.Durable
 	t := scenario.Topology{Nodes: []scenario.Node{
@@ -90,7 +90,7 @@ func targets(uses scenario.Features, withReplica bool) (f scenario.Faults) {
 	}
 	f.Markers = slices.Clone(f.Hosts)
 	f.TargetClients()
-	f.Config = scenario.Dims(scenario.DeclareFields(ReadSettings), scenario.Common("disk.sector", "disk.profile"), scenario.ReplicaSettings())
+	f.Config = scenario.Dims(scenario.Declare(readSettings), scenario.Common("disk.sector", "disk.profile"), scenario.ReplicaSettings())
 	f.Marks = []string{"remote.log-synced", "remote.taken-over", "remote.took-over", "remote.reconnecting", "remote.resumed"}
 	f.RequiredMarks = []string{"buffer.evicted", "remote.reconnected", "remote.taken-over", "remote.page-waited",
 		"replica.applied", "replica.kept-for-fetch", "replica.view-moved", "feedback.begun"}

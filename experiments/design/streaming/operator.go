@@ -60,7 +60,7 @@ func (p *pair) rebuildIfNeeded(m host.Machine) {
 
 	// Count first: a disk that is lost during the call below needs another rebuild.
 	losses := p.countLostDisks(server)
-	if err := local.Discard(m, p.env.Settings.Standby.Local); err != nil {
+	if err := local.Discard(m, p.offlineConfig()); err != nil {
 		p.env.Server(m).Exit(err)
 	}
 	p.operator.knownLosses[server] = losses
@@ -94,7 +94,7 @@ func (p *pair) standbyHasJoined() bool {
 func (p *pair) promoteSurvivor(server string) {
 	p.promote(server)
 
-	cfg := &p.env.Settings.Standby
+	cfg := &p.cfg
 	p.operator.isAlone = p.env.Mode == scenario.Checked && cfg.Synchronous > 0 && !cfg.Apply
 }
 

@@ -19,6 +19,7 @@ import (
 // pair boots the two servers and acts as the operator who decides which one writes.
 type pair struct {
 	env       *scenario.Env
+	cfg       standby.Config // see config
 	second    secondServer
 	operator  operator
 	retention retentionChecker
@@ -107,7 +108,7 @@ func (p *pair) boot(m host.Machine) {
 // so once a synchronous writer has opened. Real processes share no operator, and
 // standby.promote leaves nothing to chance; see failOver.
 func (p *pair) mayPromote() bool {
-	return p.env.Mode&(scenario.Real|scenario.Served|scenario.Measured) == 0 && !p.second.promote && p.env.Settings.Standby.Synchronous > 0 &&
+	return p.env.Mode&(scenario.Real|scenario.Served|scenario.Measured) == 0 && !p.second.promote && p.cfg.Synchronous > 0 &&
 		p.env.World.Marks()[scenario.OpenedMark] > p.opened && p.standbyIsEligible() && !p.operator.isAlone
 }
 
@@ -149,7 +150,7 @@ func (p *pair) promoteDisks(m host.Machine) bool {
 	if p.timeline == 0 {
 		return true
 	}
-	err := local.Promote(m, p.env.Settings.Standby.Local, p.timeline)
+	err := local.Promote(m, p.offlineConfig(), p.timeline)
 	if errors.Is(err, local.ErrNoCopy) {
 		p.promote(peerOf(m.Name()))
 		return false
@@ -167,7 +168,7 @@ func (p *pair) requiredCopies(appended time.Duration) int {
 	if p.operator.isAlone || appended <= max(p.copiedAt, p.cancelledAt, p.operator.protectedAt) {
 		return 1
 	}
-	return 1 + p.env.Settings.Standby.Synchronous
+	return 1 + p.cfg.Synchronous
 }
 
 // trackBaseBackup notes when a base backup is complete. That is so once its control file has
@@ -195,13 +196,27 @@ func (p *pair) nextRole(m host.Machine) host.Machine {
 	return scenario.WithBoot(m, p.roles)
 }
 
-func (p *pair) config(m host.Machine) standby.Config {
-	c := p.env.Settings.Standby
-	c.Local.FullPageWrites = c.Local.FullPageWrites && p.env.Settings.Local.FullPageWrites // a variant may have turned them off
-	c.Local.NewImagePolicy = p.env.Settings.Local.NewImagePolicy
-	if p.env.Mode == scenario.Measured { // a policy's observer belongs to it
-		c.Local.Observe = p.env.Settings.Local.Observe
+// storageConfig returns the configuration of either server's disks. It reads env.Settings.Local
+// at each call, because a variant may change that after Build.
+func (p *pair) storageConfig() local.Config {
+	c := p.env.Settings.Local
+	c.HeldLog = p.cfg.Local.HeldLog
+	return c
+}
+
+// offlineConfig is for promoting or discarding disks, which logs no page images and must not start a policy.
+func (p *pair) offlineConfig() local.Config {
+	c := p.storageConfig()
+	c.NewImagePolicy = nil
+	if p.env.Mode == scenario.Measured { // the observer belongs to the policy
+		c.Observe = nil
 	}
+	return c
+}
+
+func (p *pair) config(m host.Machine) standby.Config {
+	c := p.cfg
+	c.Local = p.storageConfig()
 	c.Writer = peerOf(m.Name())
 	c.Standbys = []string{c.Writer}
 	c.Synced = p.env.Recorder.Durable

@@ -58,7 +58,7 @@ type standbyLag struct {
 
 // weakenGuarantees returns what is left of the strict design's guarantees, and tells the checks what to excuse.
 func (p *pair) weakenGuarantees(g scenario.Guarantees) scenario.Guarantees {
-	env, cfg := p.env, &p.env.Settings.Standby
+	env, cfg := p.env, &p.cfg
 	if env.LikePostgres = cfg.LikePostgres; env.LikePostgres {
 		g &^= scenario.ConsistentPrefix
 	}
@@ -198,7 +198,7 @@ func (p *pair) excuseLoss(commit wal.LSN, recovered bool, loss *checkers.Standby
 		loss.Recovered++
 	case p.env.Recorder.Released[p.env.Recorder.EarlierReleased:].Contains(commit):
 		loss.Cancelled++
-	case commit <= p.lag.droppedLSN && p.env.Settings.Standby.Write:
+	case commit <= p.lag.droppedLSN && p.cfg.Write:
 		loss.Unsynced++
 	default:
 		return false

@@ -50,7 +50,7 @@ func (p *pair) checkRetention(name string, writer *standby.Writer) {
 	}
 
 	// The writer counts from the end of its WAL buffer, which can be ahead of its disk.
-	cfg, lag := &p.env.Settings.Standby.Local, uint64(writer.Storage.Durable()-needed)
+	cfg, lag := p.storageConfig(), uint64(writer.Storage.Durable()-needed)
 	if lag+2*uint64(cfg.WALBuffer) < cfg.HeldLog {
 		r.Fail("%s no longer had the WAL for its standby, which was only %d bytes behind; wal.held is %d bytes", name, lag, cfg.HeldLog)
 	}

@@ -32,7 +32,7 @@ import (
 func variant(t *testing.T, boot func(*scenario.Env, host.Machine)) experiments.Scenario {
 	t.Helper()
 	sc, err := experiments.Compose(scenario.Design{
-		Name: "variant", Offers: scenario.ComputeFeatures, Settings: localdesign.Settings(),
+		Name: "variant", Offers: scenario.ComputeFeatures, Settings: scenario.LocalSettings(),
 		Build: func(env *scenario.Env) (scenario.Topology, error) {
 			topology := localdesign.Topology(env, func(m host.Machine) { boot(env, m) })
 			topology.WAL, topology.ExpectedExits = scenario.SyncedOn(1, "wal"), []error{}

@@ -112,13 +112,12 @@ func Guarantees(env *scenario.Env) scenario.Guarantees {
 
 // SetImages decides what the writers of a run put into their WAL.
 func (c Config) SetImages(env *scenario.Env) {
-	for _, storage := range []*local.Config{&env.Settings.Local, &env.Settings.Standby.Local} {
-		if _, off := ImagesOff(env.Plan.Config); off {
-			storage.FullPageWrites = false
-		}
-		if c.Name == CompressedFPW && storage.Compression == local.Plain {
-			storage.Compression = local.LZ4
-		}
+	storage := &env.Settings.Local
+	if _, off := ImagesOff(env.Plan.Config); off {
+		storage.FullPageWrites = false
+	}
+	if c.Name == CompressedFPW && storage.Compression == local.Plain {
+		storage.Compression = local.LZ4
 	}
 }
 

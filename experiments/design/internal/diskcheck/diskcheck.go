@@ -32,7 +32,7 @@ type checks struct {
 	skipsDamaged bool // false only for an image policy that lacks SkipDamaged
 }
 
-// Add puts every storage that is opened with env.Settings.Local or env.Settings.Standby.Local under the checks.
+// Add puts every storage that is opened with env.Settings.Local under the checks.
 func Add(env *scenario.Env, t *scenario.Topology) {
 	if env.Mode != scenario.Checked {
 		return
@@ -52,7 +52,7 @@ func Add(env *scenario.Env, t *scenario.Topology) {
 			return policy
 		}
 	}
-	env.Settings.Local.Observe, env.Settings.Standby.Local.Observe = c.observe, c.observe
+	env.Settings.Local.Observe = c.observe
 }
 
 func (c *checks) verdicts() []checkers.Verdict {

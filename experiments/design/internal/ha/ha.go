@@ -34,7 +34,7 @@ type member struct {
 
 // New returns a cluster of the given instances, in the order of promotion.
 func New(env *scenario.Env, instances ...string) *Cluster {
-	c := &Cluster{env: env, cfg: env.Settings.Cluster, members: map[string]member{}}
+	c := &Cluster{env: env, cfg: ReadConfig(env.Values), members: map[string]member{}}
 	c.cfg.Instances = instances
 	c.checker = leaseChecker{First: violation.NewFirst(env, "leases", "writer start"), Cluster: c, stableSince: faults.Never, leasedSince: map[string]time.Duration{},
 		instances: map[string]*observedInstance{}, monitors: map[string]*monitorModel{}, writers: map[uint64]string{},
@@ -54,6 +54,7 @@ func (c *Cluster) AddTo(t *scenario.Topology) {
 		t.Nodes = append(t.Nodes, c.env.StorageNode(name, zones[i], boot, monitorDisk))
 	}
 	t.Endpoints.Finder, t.Switchover, t.Instances = c.Finder, c.switchover, c.cfg.Instances
+	t.Heartbeat = c.cfg.Beat
 	if len(c.cfg.Instances) > 1 {
 		t.Primary = c.cfg.Instances[0]
 	}

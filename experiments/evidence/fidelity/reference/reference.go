@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"tornpage/experiments/design/local"
 	"tornpage/experiments/evidence/server"
 	"tornpage/experiments/scenario"
 	"tornpage/faults"
@@ -27,7 +26,6 @@ func Config(seed uint64, clients int, settings string) server.Config {
 	var s scenario.Settings
 	v := scenario.NewValues(plan, nil)
 	scenario.ReadSettings(v, &s)
-	local.ReadSettings(v, &s)
 	hardware := scenario.ReadHardware(v)
 	if err := v.Err(nil); err != nil {
 		panic(err)

@@ -30,7 +30,7 @@ var failoverMarks = []struct{ mark, step string }{
 // failoverStudy crashes the writer of both designs, with the same monitors and timers.
 func failoverStudy(dnsTTL time.Duration) study.Study {
 	probes := scenario.Workload{Name: "probe", Requires: scenario.Keys,
-		New: func(env *scenario.Env) (scenario.Driver, error) { return &failoverProbe{env: env}, nil }}
+		New: func(env *scenario.Env) (scenario.Driver, error) { return &failoverProbe{env: env, dnsTTL: dnsTTL}, nil }}
 	baseline, other := claim.Level("mirrored", "mirrored.failover=on wal.segment=1MiB redo.pages=64"), claim.Level("quorum", "")
 	baseline.Scenario = new(must(experiments.Compose(mirrored.Design(), probes)))
 	other.Scenario = new(must(experiments.Compose(quorum.Failover(), probes)))
@@ -52,17 +52,17 @@ func (z size) failoverCase() *comparison {
 // client has a driver that asks every instance, and one caches the writer's name.
 type failoverProbe struct {
 	env     *scenario.Env
+	dnsTTL  time.Duration
 	crashed time.Duration // 0: not yet
 }
 
 func (p *failoverProbe) Client(c *scenario.Client) func(host.Machine) {
 	return func(m host.Machine) {
-		cfg := p.env.Settings.Cluster
 		switch {
 		case p.crashed > 0:
 		case c.Worker == 1:
 			r := m.Rand("failover.crash", 0) // every age of the cached name is equally likely
-			p.env.World.At(p.env.World.Now()+time.Second+time.Duration(r.N(uint64(cfg.TTL))), p.crashWriter)
+			p.env.World.At(p.env.World.Now()+time.Second+time.Duration(r.N(uint64(p.dnsTTL))), p.crashWriter)
 			p.writeUntilRecovered(m, 1, driverCommit, p.env.Endpoints.Finder(m))
 		default:
 			p.writeUntilRecovered(m, 2, dnsCommit, p.env.Endpoints.Finder(m))

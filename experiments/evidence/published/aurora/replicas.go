@@ -71,7 +71,7 @@ func quorumReplicas(env *scenario.Env, n int) (scenario.Topology, error) {
 	if err != nil {
 		return t, err
 	}
-	lag, cfg := &lagMeter{env: env}, env.Settings.Quorum
+	lag, cfg := &lagMeter{env: env}, quorumdesign.VolumeConfig(env)
 	cfg.Synced = lag.recordDurable
 	nodes := slices.DeleteFunc(t.Nodes, func(node scenario.Node) bool { return strings.HasPrefix(node.Name, replicaPrefix) })
 	nodes[0].Boot = func(m host.Machine) {

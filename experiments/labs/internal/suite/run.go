@@ -63,7 +63,6 @@ var scenarios = sync.OnceValue(func() *runner.Catalog {
 	design, workload := local.Design(), register.Workload()
 	c := &runner.Catalog{
 		Settings:     scenario.Universal(),
-		Readers:      []func(*scenario.Values, *scenario.Settings){scenario.ReadSettings, local.ReadSettings},
 		Marks:        []string{sim.MarkOperation, sim.MarkIORename, sim.MarkIOSync, sim.MarkIOWrite, markSteal, markUndo, markCheckpoint},
 		Memory:       func() int64 { return math.MaxInt64 },
 		HasDesign:    func(name string) bool { return name == design.Name },

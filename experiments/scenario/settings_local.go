@@ -1,29 +1,28 @@
-package local
+package scenario
 
 import (
 	"slices"
 	"time"
 
 	"tornpage/engine/local"
-	"tornpage/experiments/scenario"
 )
 
-// Settings returns the settings of engine/local.
-func Settings() []scenario.Setting {
-	return append(scenario.DeclareFields(ReadSettings), scenario.Common("fpw.toggle")...)
+// LocalSettings returns the settings of engine/local.
+func LocalSettings() []Setting {
+	return append(declareFields(readLocal), Common("fpw.toggle")...)
 }
 
 // ReadCompression reads the setting wal.compression.
-func ReadCompression(v *scenario.Values) local.Compression {
+func ReadCompression(v *Values) local.Compression {
 	names := local.Compressions()
 	field := v.Config("wal.compression", "compression of full-page images").Runtime().Draw("off", "pglz").Sometimes("lz4", "zstd")
 	return local.Compression(max(slices.Index(names, field.Choice("off", names...)), 0))
 }
 
-// ReadSettings fills s.Local, after scenario.ReadSettings. The defaults for
+// readLocal fills s.Local, after readCommon. The defaults for
 // measured runs are those of PostgreSQL 15.
-func ReadSettings(v *scenario.Values, s *scenario.Settings) {
-	tuning := func(key, help string) scenario.Field { return v.Config(key, help).Runtime() }
+func readLocal(v *Values, s *Settings) {
+	tuning := func(key, help string) Field { return v.Config(key, help).Runtime() }
 	c := &s.Local
 	c.WALBuffer = int(tuning("wal.buffer", "WAL buffer size").Draw("8KiB", "16KiB", "64KiB").Measured("4MiB").Bytes(32<<10, 8<<10, 1<<30))
 	c.SegmentSize = uint32(v.Config("wal.segment", "WAL segment size, a power of two").Draw("16KiB", "32KiB", "64KiB").Measured("16MiB").Bytes(32<<10, 16<<10, 1<<30))
@@ -37,7 +36,7 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 	c.CheckpointBytes = uint64(tuning("checkpoint.bytes", "WAL volume between checkpoints; 0: no limit").Sometimes("32KiB", "256KiB").Measured("528MiB").Bytes(0, 0, 1<<40))
 	c.CheckpointTime = tuning("checkpoint.time", "time between checkpoints; 0: no limit").Sometimes("20ms", "200ms").Measured("5m").Duration(0, 0, 24*time.Hour)
 	c.CheckpointLag = tuning("checkpoint.lag", "how far behind its schedule a checkpoint begins; 0 to 1s in PostgreSQL").
-		In(scenario.Measured).Measured("500ms").Duration(0, 0, time.Second)
+		In(Measured).Measured("500ms").Duration(0, 0, time.Second)
 	c.FullPageWrites = tuning("fpw", "full-page writes: log a page's image at its first change after a checkpoint").Bool(true)
 	c.Compression = ReadCompression(v)
 	c.CheckpointTarget = uint64(tuning("checkpoint.target", "percentage of the interval over which a checkpoint spreads its writes").Draw("0", "90").Int(90, 0, 100))
@@ -60,7 +59,7 @@ func ReadSettings(v *scenario.Values, s *scenario.Settings) {
 }
 
 // readPrefetch returns how many pages WAL replay reads ahead.
-func readPrefetch(v *scenario.Values) int {
+func readPrefetch(v *Values) int {
 	const postgresDepth = 10
 	depth := v.Config("redo.prefetch", "pages that recovery and a standby read ahead at once; 0: none").
 		Runtime().Sometimes("2", "10").Measured("10").Int(0, 0, 1000)
