@@ -28,9 +28,6 @@ type CallFaults struct {
 	AcceptError  bool // the accept of a TCP connection fails with EMFILE, and the connection stays in the backlog
 }
 
-// callInterceptor is a World that can carry out a Call step.
-type callInterceptor interface{ SetCallFaults(Call) }
-
 // ErrNoCalls refuses a Call step in a scenario whose servers make no system calls.
 var ErrNoCalls = errors.New("only scenarios of package plaingo have calls that can fail or wait")
 
@@ -51,8 +48,7 @@ var callDescriptor = &descriptor[Call]{
 		}
 	},
 	lasting: true,
-	needs:   needs[callInterceptor](ErrNoCalls),
-	set:     func(w World, c Call, _ bool) { w.(callInterceptor).SetCallFaults(c) },
+	set:     func(w World, c Call, _ bool) { w.Apply(c, c.Faults != CallFaults{}) },
 	traits:  faultinfo.Traits{Hinders: true, AffectsOneCall: true},
 	endless: "the call of %s may wait for ever",
 	wording: func(c Call, active bool) faultinfo.Wording {

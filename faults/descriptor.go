@@ -35,8 +35,6 @@ type descriptor[A Action] struct {
 	set func(w World, merged A, active bool)
 	// simulate takes the place of start and set where World has no method for the effect.
 	simulate func(w OnSim, merged A, active bool)
-	// needs returns an error if a world lacks an optional interface that start uses.
-	needs func(World) error
 	// cure returns the action that undoes this one, apart from "for" and quiet.
 	cure func(A) Action
 	// cancel withdraws an instantaneous action whose effect is still waiting for a call.
@@ -71,7 +69,6 @@ type actionType interface {
 	parseArguments(p *parser, siblings []actionType) (Action, error)
 	check(Action) error
 
-	checkWorld(World) error
 	startOn(*Injector, Action)
 	setOn(w World, merged Action, active bool)
 	simulateOn(w OnSim, merged Action, active bool)
@@ -156,16 +153,6 @@ func (d *descriptor[A]) check(action Action) error {
 	return checkFields(d.fieldsOf(&a))
 }
 
-func (d *descriptor[A]) checkWorld(w World) error {
-	if _, ok := w.(Applier); d.simulate != nil && !ok {
-		return errNeedsSimulator
-	}
-	if d.needs != nil {
-		return d.needs(w)
-	}
-	return nil
-}
-
 func (d *descriptor[A]) startOn(in *Injector, a Action) {
 	switch {
 	case d.start != nil:
@@ -173,13 +160,13 @@ func (d *descriptor[A]) startOn(in *Injector, a Action) {
 	case d.lasting:
 		in.refresh(a)
 	default:
-		in.world.(Applier).Apply(a, true)
+		in.world.Apply(a, true)
 	}
 }
 
 func (d *descriptor[A]) setOn(w World, merged Action, active bool) {
 	if d.set == nil {
-		w.(Applier).Apply(merged, active)
+		w.Apply(merged, active)
 		return
 	}
 	d.set(w, merged.(A), active)
@@ -187,8 +174,9 @@ func (d *descriptor[A]) setOn(w World, merged Action, active bool) {
 
 func (d *descriptor[A]) simulateOn(w OnSim, merged Action, active bool) {
 	if d.simulate == nil {
-		panic(fmt.Sprintf("faults: %q is carried out by a method of World, not by Apply", merged))
+		return
 	}
+	w.NoteFault(fmt.Sprintf("%v %v", merged, active))
 	d.simulate(w, merged.(A), active)
 }
 

@@ -150,17 +150,6 @@ func (j jam) Kinds() []Kind        { return kindsOf(j) }
 func (j jam) String() string       { return formatAction(j) }
 func (jam) descriptor() actionType { return jamDescriptor }
 
-// observedSim carries out such faults as a run does: Health observes, and the simulator applies.
-type observedSim struct {
-	*Health
-	sim OnSim
-}
-
-func (w observedSim) Apply(a Action, active bool) {
-	w.Observe(a, active)
-	w.sim.Apply(a, active)
-}
-
 func TestDescriptorAloneReachesTheSimulator(t *testing.T) {
 	listed := descriptors
 	descriptors = append(slices.Clip(listed), jamDescriptor)
@@ -189,9 +178,6 @@ at 2ms for 1ms nic m slow=2x
 	health := NewHealth(onSim, "", onSim.Under)
 
 	_, err = Inject(p, health)
-	require.ErrorIs(t, err, errNeedsSimulator)
-
-	_, err = Inject(p, observedSim{health, onSim})
 	require.NoError(t, err)
 	world.Run(time.Second)
 	require.Equal(t, []string{"1ms 10% true", "2ms 50% true", "3ms 10% true", "4ms 0% false"}, states)

@@ -178,10 +178,8 @@ func (h *Health) Lose(d DiskName) {
 	h.World.Lose(d)
 }
 
-// Observe records a fault that reaches the simulator through Applier, and not through
-// a method of World. It does not carry the fault out. If the wrapped World has an
-// Observe method too, it is notified.
-func (h *Health) Observe(a Action, active bool) {
+// Apply implements World.
+func (h *Health) Apply(a Action, active bool) {
 	info := Describe(a)
 	processes := h.under(End(info.On))
 	if info.Peer.Name != "" {
@@ -195,7 +193,5 @@ func (h *Health) Observe(a Action, active bool) {
 		h.suffer(processes, damaged, true)
 	}
 
-	if observer, ok := h.World.(interface{ Observe(Action, bool) }); ok {
-		observer.Observe(a, active)
-	}
+	h.World.Apply(a, active)
 }

@@ -52,9 +52,6 @@ func Inject(p Plan, w World) (*Injector, error) {
 	if err := w.Names().Check(p); err != nil {
 		return nil, fmt.Errorf("plan for %s: %w", p.Scenario, err)
 	}
-	if err := p.checkSteps(func(s Step) error { return s.Action.descriptor().checkWorld(w) }); err != nil {
-		return nil, fmt.Errorf("plan for %s: %w", p.Scenario, err)
-	}
 	in := &Injector{plan: p, world: w, fired: make([]bool, len(p.Steps))}
 	for i, s := range p.Steps {
 		switch t := s.Trigger; t.Kind {

@@ -14,11 +14,9 @@ type OnSim struct{ *sim.World }
 
 var _ World = OnSim{}
 
-// Apply implements Applier.
-func (w OnSim) Apply(a Action, active bool) {
-	w.NoteFault(fmt.Sprintf("%v %v", a, active))
-	a.descriptor().simulateOn(w, a, active)
-}
+// Apply implements World. It ignores the actions that only a run can carry out:
+// Switchover, Operator, Call, Snapshot and Restore.
+func (w OnSim) Apply(a Action, active bool) { a.descriptor().simulateOn(w, a, active) }
 
 // Names implements World.
 func (w OnSim) Names() Names {

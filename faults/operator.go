@@ -11,20 +11,13 @@ import (
 // The scenario defines the names. It is not a fault, so every budget allows it.
 type Operator struct{ Name, Host string }
 
-// Operable is a World that can carry out an Operator step.
-type Operable interface {
-	// Operate begins the action and returns at once.
-	Operate(Operator)
-}
-
 // ErrNoOperator refuses an Operator step in a scenario that defines no operator actions.
 var ErrNoOperator = errors.New("only scenarios of package plaingo have operator actions")
 
 var operatorDescriptor = &descriptor[Operator]{
 	verb:   "operator",
 	target: func(o *Operator) target { return nameTarget{hostName, &o.Host} },
-	needs:  needs[Operable](ErrNoOperator),
-	start:  func(in *Injector, o Operator) { in.world.(Operable).Operate(o) },
+	start:  func(in *Injector, o Operator) { in.world.Apply(o, true) },
 	wording: func(o Operator, _ bool) faultinfo.Wording {
 		text := fmt.Sprintf("The operator action %s is requested for %s.", o.Name, o.Host)
 		return faultinfo.Wording{Text: text, Lane: o.Host, Harm: faultinfo.Disruption}

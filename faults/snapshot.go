@@ -1,8 +1,6 @@
 package faults
 
 import (
-	"errors"
-
 	"tornpage/internal/faultinfo"
 )
 
@@ -14,19 +12,10 @@ type Snapshot struct{ Machine, Disk string }
 // A disk without a snapshot stays as the power cut left it.
 type Restore struct{ Machine string }
 
-// Snapshotter is a World that can carry out Snapshot and Restore. Both methods return at once.
-type Snapshotter interface {
-	Snapshot(Snapshot)
-	Restore(Restore)
-}
-
-var needsSnapshotter = needs[Snapshotter](errors.New("only simulated disks have snapshots"))
-
 var snapshotDescriptor = &descriptor[Snapshot]{
 	verb:   "snapshot",
 	target: func(s *Snapshot) target { return diskTarget{name: (*DiskName)(s), orMachine: true} },
-	needs:  needsSnapshotter,
-	start:  func(in *Injector, s Snapshot) { in.world.(Snapshotter).Snapshot(s) },
+	start:  func(in *Injector, s Snapshot) { in.world.Apply(s, true) },
 	wording: func(s Snapshot, _ bool) faultinfo.Wording {
 		text := "A snapshot is taken of all disks of " + s.Machine + "."
 		if s.Disk != "" {
@@ -49,10 +38,9 @@ var restoreDescriptor = &descriptor[Restore]{
 	phrase:  "a restore from snapshots of",
 	verb:    "restore",
 	target:  func(r *Restore) target { return nameTarget{machineName, &r.Machine} },
-	needs:   needsSnapshotter,
 	start: func(in *Injector, r Restore) {
 		in.drop(func(x effect) bool { return x.action == PowerOff(r) })
-		in.world.(Snapshotter).Restore(r)
+		in.world.Apply(r, true)
 	},
 	wording: func(r Restore, _ bool) faultinfo.Wording {
 		text := "The disks of " + r.Machine + " go back to their snapshots."

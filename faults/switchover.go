@@ -10,19 +10,12 @@ import (
 // It is not a fault, so every budget allows it.
 type Switchover struct{ Host string }
 
-// Switcher is a World that can carry out a Switchover.
-type Switcher interface {
-	// Switchover begins the handover and returns at once.
-	Switchover(host string)
-}
-
 var errNoSwitchover = errors.New("this design has no switchover; use failover, or mirrored with mirrored.failover=on")
 
 var switchoverDescriptor = &descriptor[Switchover]{
 	verb:   "switchover",
 	target: func(s *Switchover) target { return nameTarget{hostName, &s.Host} },
-	needs:  needs[Switcher](errNoSwitchover),
-	start:  func(in *Injector, s Switchover) { in.world.(Switcher).Switchover(s.Host) },
+	start:  func(in *Injector, s Switchover) { in.world.Apply(s, true) },
 	wording: func(s Switchover, _ bool) faultinfo.Wording {
 		return faultinfo.Wording{Text: "A switchover to " + s.Host + " is requested.", Lane: s.Host, Harm: faultinfo.Disruption}
 	},

@@ -1,7 +1,6 @@
 package faults
 
 import (
-	"errors"
 	"time"
 )
 
@@ -62,24 +61,8 @@ type World interface {
 	// SetClock sets the error of a wall clock: an offset, and how many parts
 	// per million it runs fast from now on.
 	SetClock(name string, skew time.Duration, drift int64)
-}
 
-// Applier is a World that can carry out the faults for which World has no method.
-// World never gains methods, so kinds of fault that are added later arrive here.
-type Applier interface {
-	// Apply carries out an action and returns at once. For a lasting action it gets a state, as
-	// the methods of World do: the merged faults of the target, and whether any is still active.
+	// Apply carries out any other action. For a lasting action it gets a state, as the
+	// other methods do: the merged faults of the target, and whether any is still active.
 	Apply(a Action, active bool)
-}
-
-var errNeedsSimulator = errors.New("this fault needs the simulator")
-
-// needs returns a check that refuses a world with err unless it has the optional interface I.
-func needs[I any](err error) func(World) error {
-	return func(w World) error {
-		if _, ok := w.(I); !ok {
-			return err
-		}
-		return nil
-	}
 }

@@ -9,9 +9,6 @@ import (
 )
 
 // World reports each fault to Notify, and then passes it on. Return it from Witness.Faults.
-//
-// The methods that are not part of faults.World only report, because the run itself
-// carries those actions out. A new kind of fault needs no method: it arrives at Observe.
 type World struct {
 	faults.World
 	// Notify gets the state of a lasting fault's slot, merged over overlapping steps, and
@@ -91,17 +88,8 @@ func (w World) SetClock(name string, skew time.Duration, drift int64) {
 	w.World.SetClock(name, skew, drift)
 }
 
-// Switchover implements faults.Switcher.
-func (w World) Switchover(host string) { w.Notify(faults.Switchover{Host: host}, true) }
-
-// Operate implements faults.Operable.
-func (w World) Operate(o faults.Operator) { w.Notify(o, true) }
-
-// Snapshot implements faults.Snapshotter.
-func (w World) Snapshot(s faults.Snapshot) { w.Notify(s, true) }
-
-// Restore implements faults.Snapshotter.
-func (w World) Restore(r faults.Restore) { w.Notify(r, true) }
-
-// Observe is called by faults.Health for the faults that have no method in faults.World.
-func (w World) Observe(a faults.Action, active bool) { w.Notify(a, active) }
+// Apply implements faults.World.
+func (w World) Apply(a faults.Action, active bool) {
+	w.Notify(a, active)
+	w.World.Apply(a, active)
+}

@@ -8,49 +8,57 @@ import (
 	"tornpage/faults"
 )
 
-// switchingWorld passes a plan's switchovers and operator actions to the system, and to the
-// simulator whatever else faults.World has no method for.
+// switchingWorld carries out the actions of a plan that need more than the simulator.
 type switchingWorld struct {
 	*faults.Health
 	x *Run
 }
 
-// Switchover implements faults.Switcher.
-func (w switchingWorld) Switchover(host string) {
-	if witness, ok := w.World.(faults.Switcher); ok {
-		witness.Switchover(host)
-	}
-	w.x.World.NoteFault(faults.Switchover{Host: host}.String())
-	w.At(w.Now(), func() { w.x.System.Switchover(host) }) // outside the task that reached a mark
-}
+// Apply implements faults.World. What an operator does on purpose makes no process
+// unhealthy, so those actions bypass Health and go directly to the witness behind it.
+func (w switchingWorld) Apply(action faults.Action, active bool) {
+	x, witness := w.x, w.Health.World
+	switch a := action.(type) {
+	case faults.Switchover:
+		witness.Apply(a, active)
+		x.World.NoteFault(a.String())
+		w.At(w.Now(), func() { x.System.Switchover(a.Host) }) // outside the task that reached a mark
 
-// Operate implements faults.Operable.
-func (w switchingWorld) Operate(a faults.Operator) {
-	if witness, ok := w.World.(faults.Operable); ok {
-		witness.Operate(a)
-	}
-	w.x.World.NoteFault(a.String())
-	w.x.System.Operate(a)
-}
+	case faults.Operator:
+		witness.Apply(a, active)
+		x.World.NoteFault(a.String())
+		x.System.Operate(a)
 
-// SetCallFaults carries out a faults.Call step, or ends it.
-func (w switchingWorld) SetCallFaults(c faults.Call) {
-	w.Observe(c, c.Faults != faults.CallFaults{})
-	w.x.World.NoteFault(c.String())
-	w.x.System.SetCallFaults(c)
-}
+	case faults.Snapshot:
+		witness.Apply(a, active)
+		x.World.NoteFault(a.String())
+		x.World.Snapshot(a.Machine, a.Disk)
 
-// Apply implements faults.Applier. A witness may hide that interface, so the simulator is called directly.
-func (w switchingWorld) Apply(a faults.Action, active bool) {
-	w.Observe(a, active)
-	faults.OnSim{World: w.x.World}.Apply(a, active)
-	if cancel, ok := a.(faults.Cancel); ok {
-		effect := w.x.effects.latest
+	case faults.Restore:
+		w.At(w.Now(), func() { // outside the task that reached a mark, which the power cut would unwind
+			w.PowerOff(a.Machine)
+			witness.Apply(a, active)
+			x.World.NoteFault(a.String())
+			x.World.RestoreSnapshots(a.Machine)
+			w.Boot(a.Machine)
+		})
+
+	case faults.Call:
+		w.Health.Apply(a, active)
+		x.World.NoteFault(a.String())
+		x.System.SetCallFaults(a)
+
+	case faults.Cancel:
+		w.Health.Apply(a, active)
+		effect := x.effects.latest
 		w.At(w.Now(), func() { // outside the task that reached a mark
-			if w.x.System.Cancel(cancel) {
+			if x.System.Cancel(a) {
 				effect.Hits = 1
 			}
 		})
+
+	default:
+		w.Health.Apply(a, active)
 	}
 }
 

@@ -10,7 +10,8 @@ import (
 // Extension replaces the workload and the checks of a Spec for one run.
 // Package plaingo implements it.
 type Extension interface {
-	faults.Operable
+	// Operate begins an operator action and returns at once.
+	Operate(faults.Operator)
 	// SetCallFaults receives the faults of a server's calls whenever they change.
 	SetCallFaults(faults.Call)
 	// UnmetDelays returns the indexes of the faults.StatementDelay steps that have held no goroutine.

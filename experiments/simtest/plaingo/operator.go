@@ -57,7 +57,7 @@ func (w *world) expectStep(step faults.Operator) error {
 	return nil
 }
 
-// Operate implements faults.Operable. A start does not wait for its turn, because
+// Operate implements userrun.Extension. A start does not wait for its turn, because
 // the action in progress may need that server.
 func (w *world) Operate(step faults.Operator) {
 	s := w.server(step.Host)
