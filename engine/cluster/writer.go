@@ -21,8 +21,6 @@ type writer struct {
 	released bool
 }
 
-var _ db.Voucher = (*writer)(nil)
-
 func (i *instance) newWriter(eng *compute.Engine) *writer {
 	i.m.Mark("cluster.opened")
 	w := &writer{Engine: eng, i: i, term: i.term, idle: i.m.NewCond(host.WaitWork)}
@@ -91,7 +89,7 @@ func (w *writer) Do(req *db.Request, resp *db.Response) {
 	w.transactionEnded()
 }
 
-// NewSession implements db.Sessions.
+// NewSession implements db.Backend.
 func (w *writer) NewSession() db.Session {
 	return &session{Session: w.Engine.NewSession().(*compute.Session), w: w}
 }

@@ -1,6 +1,6 @@
 // Package compute is the writer, over any engine.Storage: it joins access
 // methods, buffer pool, transactions and the commit queue, and serves the
-// client seam (db.Backend and db.Sessions).
+// client seam (db.Backend).
 //
 // # Model
 //

@@ -145,6 +145,9 @@ func (e *Engine) Running() engine.Running {
 // Serving reports whether the engine is open and has not failed.
 func (e *Engine) Serving() bool { return e.open && e.failed == nil }
 
+// Vouch implements db.Backend. An engine holds no lease; package cluster adds one.
+func (e *Engine) Vouch() bool { return true }
+
 // Failed is the error that ended the boot (rule C6), nil while there is none.
 func (e *Engine) Failed() error { return e.failed }
 

@@ -35,14 +35,10 @@ type touch struct {
 	inserted, updated, deleted uint64
 }
 
-// NewSession makes a session (db.Sessions).
+// NewSession makes a session (db.Backend).
 func (e *Engine) NewSession() db.Session { return &Session{e: e} }
 
-var (
-	_ db.Sessions = (*Engine)(nil)
-	_ db.Canceler = (*Session)(nil)
-	_ db.Freezer  = (*Session)(nil)
-)
+var _ db.Freezer = (*Session)(nil)
 
 // Cancel makes a statement that waits for a lock fail, and all after it.
 func (s *Session) Cancel() {
@@ -50,7 +46,7 @@ func (s *Session) Cancel() {
 	s.Interrupt()
 }
 
-// Interrupt fails a statement that is waiting for a lock (db.Interrupter).
+// Interrupt fails a statement that is waiting for a lock.
 func (s *Session) Interrupt() {
 	if s.x != nil {
 		s.e.lockTable.Cancel(s.x.Owner(), errCancelled)

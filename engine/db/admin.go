@@ -48,6 +48,6 @@ type Branches interface {
 	Create(name, parent string, at Token) error
 	// Drop deletes a branch.
 	Drop(name string) error
-	// Open starts a writer on a branch. The backend is a Sessions and a WALReporter until stop is called.
+	// Open starts a writer on a branch. The backend is a WALReporter until stop is called.
 	Open(name string) (backend Backend, stop func(), err error)
 }

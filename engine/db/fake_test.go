@@ -30,6 +30,8 @@ func newFake(m host.Machine) *fake {
 
 func (f *fake) Serving() bool { return f.open }
 
+func (f *fake) Vouch() bool { return true }
+
 func (f *fake) Do(_ *db.Request, resp *db.Response) { resp.Commit(f.token) }
 
 func (f *fake) NewSession() db.Session {
@@ -54,6 +56,8 @@ func (s *fakeSession) Cancel() {
 	s.cancelled = true
 	s.f.freed.Broadcast()
 }
+
+func (s *fakeSession) Interrupt() {}
 
 func (s *fakeSession) Close() {
 	s.rollback(0)

@@ -96,10 +96,5 @@ func (s *Server) answer(req *Request, resp *Response) bool {
 		return true
 	}
 	s.backend.Do(req, resp)
-	return s.vouched()
-}
-
-func (s *Server) vouched() bool {
-	v, ok := s.backend.(Voucher)
-	return !ok || v.Vouch()
+	return s.backend.Vouch()
 }

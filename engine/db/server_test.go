@@ -24,6 +24,10 @@ type toy struct {
 
 func (b *toy) Serving() bool { return b.open }
 
+func (b *toy) Vouch() bool { return true }
+
+func (b *toy) NewSession() db.Session { panic("toy executes no statements") }
+
 func (b *toy) Do(req *db.Request, resp *db.Response) {
 	b.token++
 	switch {

@@ -17,13 +17,6 @@ type Freezer interface {
 	InsertFrozen(table string, rows func(add func([]row.Value) error) error, out *Results)
 }
 
-// Sessions is a backend that also executes statements.
-type Sessions interface {
-	// NewSession begins a session: what a connection has from its first batch
-	// to its end. It does not block.
-	NewSession() Session
-}
-
 // Session is the state of one connection: its transaction block.
 type Session interface {
 	// Execute executes the statements, which are valid, up to the first that
@@ -34,14 +27,13 @@ type Session interface {
 	// Close rolls back what is open and gives up what is held. It may block.
 	// Nothing is called after it.
 	Close()
-}
-
-// Canceler is a session that can be told to give up.
-type Canceler interface {
 	// Cancel makes a statement that waits for a lock fail soon, with
 	// CodeCancelled, and all after it. It is called in a handler and never
 	// blocks; Close follows once Execute has returned.
 	Cancel()
+	// Interrupt fails a statement that is waiting for a lock, with CodeCancelled,
+	// and otherwise does nothing. The session goes on. It never blocks.
+	Interrupt()
 }
 
 // inbox takes a connection's messages in a handler, so that its end is seen
@@ -66,9 +58,7 @@ func (i *inbox) receive(msg []byte, err error) {
 		return
 	case err != nil:
 		i.end = err
-		if i.cancel != nil {
-			i.cancel()
-		}
+		i.cancel()
 	default:
 		i.msg = append(i.msg[:0], msg...)
 		i.have = true
@@ -91,17 +81,9 @@ func (i *inbox) take(b []byte) ([]byte, error) {
 
 // converse serves a connection from its first batch, which is in first.
 func (s *Server) converse(c host.Conn, first []byte) {
-	sessions, ok := s.backend.(Sessions)
-	if !ok {
-		s.refuseSessions(c, first)
-		return
-	}
-	session := sessions.NewSession()
+	session := s.backend.NewSession()
 	defer session.Close()
-	in := &inbox{arrived: s.m.NewCond(host.WaitClient)}
-	if can, ok := session.(Canceler); ok {
-		in.cancel = can.Cancel
-	}
+	in := &inbox{arrived: s.m.NewCond(host.WaitClient), cancel: session.Cancel}
 	c.OnRecv(in.receive)
 	probes := keepalive.New(s.m, c)
 	var batch Batch
@@ -117,7 +99,7 @@ func (s *Server) converse(c host.Conn, first []byte) {
 		results.Reset(batch.ID)
 		if s.backend.Serving() {
 			session.Execute(batch.Stmts, &results)
-			if !s.vouched() {
+			if !s.backend.Vouch() {
 				return
 			}
 		} else {
@@ -141,21 +123,6 @@ func (s *Server) converse(c host.Conn, first []byte) {
 		}
 		s.m.Charge(host.WorkMessage, 1)
 	}
-}
-
-// refuseSessions answers the first batch of a connection to a backend without
-// sessions, and ends the connection.
-func (s *Server) refuseSessions(c host.Conn, msg []byte) {
-	var batch Batch
-	if err := DecodeBatch(msg, &batch); err != nil {
-		s.corrupt(c, "batch", err)
-		return
-	}
-	s.Stats.Batches++
-	var results Results
-	results.Reset(batch.ID)
-	results.Refuse(Errorf(CodeNotSupported, "ask the writer", "%s executes no statements", s.m.Name()))
-	c.Send(AppendResults(nil, &results))
 }
 
 // corrupt tells of a message that breaks its connection.

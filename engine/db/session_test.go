@@ -115,17 +115,6 @@ func TestFailedCalls(t *testing.T) {
 	})
 }
 
-// TestNoSessions: a backend of one-shot requests alone says so.
-func TestNoSessions(t *testing.T) {
-	run(t, serveToy, func(_ *sim.World, m host.Machine) {
-		c, err := db.Connect(m, "server", port, time.Second)
-		require.NoError(t, err)
-		var failed *db.Error
-		require.ErrorAs(t, c.Begin(db.ReadCommitted), &failed)
-		require.Equal(t, "not supported: server executes no statements; ask the writer", failed.Error())
-	})
-}
-
 // raw gives the test one connection to a fake server, with messages as bytes.
 func raw(t *testing.T, f func(m host.Machine, c host.Conn)) (s *db.Server, back *fake) {
 	run(t, func(_ *sim.World, m host.Machine) {

@@ -188,21 +188,12 @@ type Backend interface {
 	// Do executes one request and fills resp, which is reset. It blocks. It
 	// keeps neither of them.
 	Do(req *Request, resp *Response)
-}
-
-// Voucher is a backend that may find out too late that its answers do not hold:
-// it has lost its place to another server meanwhile.
-type Voucher interface {
-	// Vouch blocks until the answer that was just made may be given. false: it may
-	// never be; the connection breaks without it.
+	// NewSession begins a session: what a connection has from its first batch
+	// to its end. It does not block.
+	NewSession() Session
+	// Vouch blocks until the answer that was just made may be given. It returns false if
+	// another server may have taken this one's place; the connection then breaks without the answer.
 	Vouch() bool
-}
-
-// Interrupter is a session whose lock wait can be ended without ending the session.
-type Interrupter interface {
-	// Interrupt fails a statement that is waiting for a lock, with CodeCancelled,
-	// and otherwise does nothing. It never blocks.
-	Interrupt()
 }
 
 // Query is a statement of a higher layer, which runs as any number of Stmts.

@@ -1,7 +1,7 @@
 // Package ndb is a shared-nothing in-memory cluster modelled on MySQL NDB Cluster.
 //
 // Data nodes hold hash-partitioned rows, replicated within node groups. SQL nodes
-// implement db.Backend and db.Sessions on top of them. Management nodes arbitrate.
+// implement db.Backend on top of them. Management nodes arbitrate.
 // A commit is acknowledged once it is in the memory of every replica, and reaches
 // disk with the next global checkpoint.
 //

@@ -43,7 +43,6 @@ const (
 // Backend is an SQL node as db.Serve takes it.
 type Backend interface {
 	db.Backend
-	db.Sessions
 	// Checkpoint blocks until everything that has committed is durable.
 	Checkpoint() error
 }

@@ -29,7 +29,7 @@ type database struct {
 
 func (s *Server) newDatabase(name string, backend db.Backend) *database {
 	cfg := s.sqlConfig
-	cfg.Database, cfg.Connect = name, sql.Local(backend.(db.Sessions))
+	cfg.Database, cfg.Connect = name, sql.Local(backend)
 	cfg.WAL, _ = embedded.As[db.WALReporter](backend)
 	cfg.Oversize, _ = embedded.As[db.OversizeReporter](backend)
 	cfg.Checkpointer, _ = embedded.As[db.Checkpointer](backend)

@@ -11,7 +11,7 @@
 //   - After an error in an extended query, messages are discarded until Sync.
 //   - A session ends with its connection, and its transaction is rolled back.
 //   - No response is sent before a backend that may have been replaced has
-//     confirmed that it is still the writer (db.Voucher).
+//     confirmed that it is still the writer (db.Backend.Vouch).
 //
 // Reading order: conn.go, decoder.go, client.go, server.go, session.go, extended.go.
 package pgwire

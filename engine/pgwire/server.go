@@ -80,8 +80,8 @@ type Server struct {
 	ended    *host.Cond
 }
 
-// Serve accepts PostgreSQL clients from now on. The backend must implement db.Sessions.
-// If it is a replica, every transaction is read-only.
+// Serve accepts PostgreSQL clients from now on.
+// If the backend is a replica, every transaction is read-only.
 func Serve(m host.Machine, port host.Port, backend db.Backend, cfg Config) *Server {
 	cfg.MaxConnections = cmp.Or(cfg.MaxConnections, MaxConnections)
 	sqlConfig := sql.Config{SingleNode: !cfg.SharedCatalog, FillRandom: cfg.FillSecret,

@@ -6,7 +6,6 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"tornpage/engine/db"
 	"tornpage/engine/host"
 	"tornpage/engine/sql"
 )
@@ -222,7 +221,7 @@ func (s *session) reportSettings() {
 // flush sends the buffered responses, unless another server may have taken over
 // before they were computed.
 func (s *session) flush() error {
-	if backend, ok := s.server.backend.(db.Voucher); ok && s.sql != nil && !backend.Vouch() {
+	if s.sql != nil && !s.server.backend.Vouch() {
 		s.conn.Close()
 	}
 	s.conn.Flush()

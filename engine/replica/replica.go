@@ -103,7 +103,6 @@ func (r *Replica) shown() {
 
 var _ interface {
 	db.Backend
-	db.Sessions
 	db.WALReporter
 } = (*Replica)(nil)
 
@@ -113,12 +112,15 @@ func (r *Replica) Engine() *compute.Engine { return r.eng }
 // Serving implements db.Backend.
 func (r *Replica) Serving() bool { return r.eng.Serving() }
 
+// Vouch implements db.Backend. A replica holds no lease.
+func (r *Replica) Vouch() bool { return true }
+
 // WAL implements db.WALReporter.
 func (r *Replica) WAL() db.WALState {
 	return db.WALState{Replica: true, Inserted: r.vol.at, Durable: max(r.vol.at, r.cfg.Stats.Durable)}
 }
 
-// NewSession implements db.Sessions.
+// NewSession implements db.Backend.
 func (r *Replica) NewSession() db.Session { return r.eng.NewSession() }
 
 // Do implements db.Backend: views, and nothing that writes or must be the

@@ -19,7 +19,7 @@ import (
 // crashingNode is an SQL node that dies at a chosen backend call. The backend then
 // rolls back its sessions, as recovery does when both crash together.
 type crashingNode struct {
-	database  db.Sessions
+	database  db.Backend
 	callsLeft int
 	sessions  []sql.Backend
 }
@@ -45,7 +45,7 @@ func (b crashingBackend) Do(batch *db.Batch) (*db.Results, error) {
 }
 
 // runUntilCrash runs a query on a new node that survives so many calls.
-func runUntilCrash(m host.Machine, database db.Sessions, calls int, text string) (acknowledged, crashed bool) {
+func runUntilCrash(m host.Machine, database db.Backend, calls int, text string) (acknowledged, crashed bool) {
 	node := &crashingNode{database: database, callsLeft: calls}
 	if s, err := sql.NewEngine(m, sql.Config{Connect: node.connect, SingleNode: true}).NewSession("postgres", nil); err == nil {
 		acknowledged = run(s, text).err == nil

@@ -46,7 +46,7 @@ func simulateWith(t testing.TB, cfg compute.Config, f func(m host.Machine, datab
 	require.ErrorIs(t, world.LastExit("db"), errFinished)
 }
 
-func singleNode(m host.Machine, database db.Sessions) *sql.Engine {
+func singleNode(m host.Machine, database db.Backend) *sql.Engine {
 	return sql.NewEngine(m, sql.Config{Connect: sql.Local(database), SingleNode: true})
 }
 

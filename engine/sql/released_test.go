@@ -30,7 +30,7 @@ var releasedObjects = []struct {
 		`{"Name":"v","Type":1700,"Modifier":{"Length":4,"Scale":1}}],"Source":"SELECT * FROM t","Bindings":{"\u0000t":{"ID":16384,"Columns":2}}}`},
 }
 
-func storeReleasedCatalog(t *testing.T, database db.Sessions) {
+func storeReleasedCatalog(t *testing.T, database db.Backend) {
 	const format, version = 1, 2
 	store := func(st db.Stmt) {
 		var results db.Results

@@ -53,7 +53,7 @@ const CatalogTable = catalog.ObjectsTable
 func NewEngine(m host.Machine, cfg Config) *Engine { return session.NewEngine(m, cfg) }
 
 // Local returns a Config.Connect for a database in the same process.
-func Local(sessions db.Sessions) func() (Backend, error) {
+func Local(sessions db.Backend) func() (Backend, error) {
 	return func() (Backend, error) { return store.NewLocal(sessions.NewSession()), nil }
 }
 

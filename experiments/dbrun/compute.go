@@ -176,7 +176,7 @@ func (x *Run) heed(m host.Machine) host.Machine {
 }
 
 // ownWriterOpened implements scenario.Env.Opened. Measurements follow the first writer.
-func (x *Run) ownWriterOpened(m host.Machine, sessions db.Sessions) {
+func (x *Run) ownWriterOpened(m host.Machine, sessions db.Backend) {
 	x.Recorder.Boot(checkers.Boot{Host: m.Name(), Boot: m.Boot()})
 	m.Mark(scenario.OpenedMark)
 	if m.Name() == scenario.WriterName {

@@ -130,9 +130,6 @@ func (x *Run) TrackSessions() {
 		if x.sampler != nil && !x.Env.Endpoints.SharedCatalog {
 			x.sampler.follow(m.Name())
 		}
-		if _, ok := backend.(db.Sessions); !ok {
-			return backend
-		}
 
 		tracked := &activity.Backend{Backend: backend, World: x.World}
 		x.Sessions[m.Name()] = tracked

@@ -23,7 +23,7 @@ type Mode interface {
 type OpenedWriter struct {
 	Engine   *compute.Engine
 	Storage  engine.Storage
-	Sessions db.Sessions
+	Sessions db.Backend
 }
 
 // BaseMode puts the writer under the page oracle. Other modes embed it.

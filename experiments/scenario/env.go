@@ -67,7 +67,7 @@ type Env struct {
 	// They are recognized by the page's header, which finds them behind a network volume too.
 	Unprotected func(server string, p *page.Page)
 	// Opened is set by the runner. A writer with OwnEngine calls it after Serve.
-	Opened func(host.Machine, db.Sessions)
+	Opened func(host.Machine, db.Backend)
 
 	// InitTime is optionally set by a Driver to how long the user's sql.init took. Clients
 	// cannot commit meanwhile, so the check of their progress allows that much longer.

@@ -138,7 +138,7 @@ type Benchmark struct {
 	// Client returns the transaction function of a client, numbered from 1.
 	Client func(worker int) Transaction
 	// Load optionally adds data through the writer's sessions, under the rules of Tables.
-	Load func(host.Machine, db.Sessions) error
+	Load func(host.Machine, db.Backend) error
 	// LoadReads names the Runtime settings on which Load depends nevertheless.
 	LoadReads []string
 	// Session replaces Client for workloads that manage their own connections. It is

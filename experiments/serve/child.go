@@ -193,7 +193,7 @@ func (n *node) serveSQL(m host.Machine, backend db.Backend) {
 
 // createCatalog opens a session, which creates the catalog of a new database. A replica cannot do that for its clients.
 func createCatalog(m host.Machine, backend db.Backend) {
-	engine := sql.NewEngine(m, sql.Config{Connect: sql.Local(backend.(db.Sessions))})
+	engine := sql.NewEngine(m, sql.Config{Connect: sql.Local(backend)})
 	if session, err := engine.NewSession(Superuser, nil); err == nil { // a client would get the same error
 		session.Close()
 	}

@@ -15,7 +15,7 @@ import (
 const insertSettleTime = time.Minute
 
 // insertTables is the bulk load of a design that has only the client interface.
-func (d *benchmarkDriver) insertTables(m host.Machine, sessions db.Sessions) error {
+func (d *benchmarkDriver) insertTables(m host.Machine, sessions db.Backend) error {
 	l := inserter{m: m, session: sessions.NewSession()}
 	for _, t := range d.Tables {
 		if err := l.load(t); err != nil {

@@ -113,10 +113,10 @@ func (c *tier) addTo(t *scenario.Topology) {
 		}
 		backend = env.TrackSessions(m, backend) // a wrapper above the cache would hide it from pgwire
 		if c.slowRead > 0 {
-			backend = &slowReads{decorate(backend), m, c.slowRead, m.Rand("cache.slow-read", 0)}
+			backend = &slowReads{backend, m, c.slowRead, m.Rand("cache.slow-read", 0)}
 		}
 		if c.leases != nil {
-			backend = checkedCommits{decorate(backend), writer}
+			backend = checkedCommits{backend, writer}
 		}
 		backend = querycache.Attach(leaseServer, c.Config, backend)
 		if next != nil {

@@ -47,7 +47,7 @@ func (c *leaseChecker) holder(keys []int64) (name string, key int64, found bool)
 
 // checkedCommits sees each request after the writer's side of the cache has let it through.
 type checkedCommits struct {
-	decorator
+	db.Backend
 	writer *checkedWriter
 }
 

@@ -138,9 +138,9 @@ func (w *checkedWriter) commit(tables []querycache.Table, run func() db.Status) 
 	}
 }
 
-// NewSession implements db.Sessions.
+// NewSession implements db.Backend.
 func (b checkedCommits) NewSession() db.Session {
-	return &checkedSession{Session: b.decorator.NewSession(), writer: b.writer}
+	return &checkedSession{Session: b.Backend.NewSession(), writer: b.writer}
 }
 
 // checkedSession collects the tables that a transaction writes.
@@ -178,20 +178,6 @@ func (s *checkedSession) Execute(stmts []db.Stmt, out *db.Results) {
 	})
 	if s.state = out.State; s.state == db.Idle {
 		s.written = nil
-	}
-}
-
-// Cancel implements db.Canceler.
-func (s *checkedSession) Cancel() {
-	if canceler, ok := s.Session.(db.Canceler); ok {
-		canceler.Cancel()
-	}
-}
-
-// Interrupt implements db.Interrupter.
-func (s *checkedSession) Interrupt() {
-	if interrupter, ok := s.Session.(db.Interrupter); ok {
-		interrupter.Interrupt()
 	}
 }
 

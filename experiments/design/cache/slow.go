@@ -10,7 +10,7 @@ import (
 // slowReads makes half of the key-value reads take longer after their snapshot. They
 // stand for the expensive queries that people cache, which the register workload lacks.
 type slowReads struct {
-	decorator
+	db.Backend
 	m       host.Machine
 	longest time.Duration
 	random  host.Rand

@@ -22,10 +22,13 @@ type lsnRecorder struct {
 	lsns  map[int64]wal.LSN
 }
 
-// NewSession implements db.Sessions.
+// NewSession implements db.Backend.
 func (b lsnRecorder) NewSession() db.Session {
-	return &lsnSession{Session: b.Backend.(db.Sessions).NewSession(), recorder: b}
+	return &lsnSession{Session: b.Backend.NewSession(), recorder: b}
 }
+
+// Vouch implements db.Backend. It does not wait for a writer's lease, because that would change the runs of saved plans.
+func (b lsnRecorder) Vouch() bool { return true }
 
 // Observe implements pgwire.Observable, for a query cache.
 func (b lsnRecorder) Observe(params map[string]string, s *sql.Session) pgwire.Observer {
@@ -53,13 +56,6 @@ func (s *lsnSession) Execute(stmts []db.Stmt, out *db.Results) {
 	}
 	if out.State == db.Idle {
 		s.id = 0
-	}
-}
-
-// Interrupt implements db.Interrupter.
-func (s *lsnSession) Interrupt() {
-	if inner, ok := s.Session.(db.Interrupter); ok {
-		inner.Interrupt()
 	}
 }
 

@@ -99,7 +99,7 @@ func (d *driver) serve(m host.Machine, backend db.Backend) {
 		return
 	}
 	for start := m.Now(); backend.Serving(); m.Sleep(retryPause) {
-		commitsTable, created, err := d.createSchema(m, backend.(db.Sessions))
+		commitsTable, created, err := d.createSchema(m, backend)
 		if !backend.Serving() || err != nil && sqlmodel.Interrupted(sql.AsError(err).Code) {
 			continue
 		}
@@ -120,7 +120,7 @@ func (d *driver) serve(m host.Machine, backend db.Backend) {
 }
 
 // createSchema uses one transaction, because a crash can interrupt it. It returns the storage name of the table commits.
-func (d *driver) createSchema(m host.Machine, sessions db.Sessions) (commitsTable string, created bool, err error) {
+func (d *driver) createSchema(m host.Machine, sessions db.Backend) (commitsTable string, created bool, err error) {
 	s, err := sql.NewEngine(m, sql.Config{Connect: sql.Local(sessions)}).NewSession("postgres", nil)
 	if err != nil {
 		return "", false, err

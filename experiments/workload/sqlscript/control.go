@@ -115,7 +115,7 @@ type control struct {
 	err      error // the first error of the script
 }
 
-func (c *control) run(m host.Machine, database db.Sessions) error {
+func (c *control) run(m host.Machine, database db.Backend) error {
 	w := c.original
 	c.copy = &workload{config: w.config, env: w.env, init: w.init, script: w.script, check: w.check, defined: w.defined, isControl: true}
 	load := c.copy.loadDurably
@@ -125,7 +125,7 @@ func (c *control) run(m host.Machine, database db.Sessions) error {
 	if err := load(m, database); err != nil {
 		return err
 	}
-	pgwire.Serve(m, pgwire.Port, database.(db.Backend), pgwire.Config{})
+	pgwire.Serve(m, pgwire.Port, database, pgwire.Config{})
 	for worker := range min(w.env.Settings.Clients, maxControlClients) {
 		c.clients = append(c.clients, c.newClient(m, worker+1))
 	}

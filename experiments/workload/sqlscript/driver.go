@@ -54,7 +54,7 @@ func (d *driver) loadAndListen(m host.Machine, backend db.Backend) {
 	}
 	for ; backend.Serving(); m.Sleep(retryPause) {
 		start := m.Now()
-		if err := d.loadDurably(m, backend.(db.Sessions)); backend.Serving() && !causedByFault(err) && !hasState(err, "40", "55P03") {
+		if err := d.loadDurably(m, backend); backend.Serving() && !causedByFault(err) && !hasState(err, "40", "55P03") {
 			if d.initFile != scenario.BuiltinFile {
 				d.env.InitTime = max(d.env.InitTime, m.Now()-start)
 			}

@@ -76,7 +76,7 @@ func (w *workload) countIgnored() (counts map[string]int) {
 	if err != nil || !slices.ContainsFunc(file.Statements(), enablesIgnoring.MatchString) {
 		return nil
 	}
-	_ = onScratchDatabase(func(m host.Machine, database db.Sessions) error {
+	_ = onScratchDatabase(func(m host.Machine, database db.Backend) error {
 		s, err := openDirect(m, sql.Local(database), func(*db.Stmt) error { return nil })
 		if err == nil {
 			w.newInterpreter(m, 0, nil).Survey(file, func(st script.Statement, _ script.Site) *pgwire.Result {

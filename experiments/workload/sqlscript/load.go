@@ -58,7 +58,7 @@ func (l *loader) exec(st script.Statement) (*pgwire.Result, error) {
 }
 
 // openLoader returns a loader with a limit of about limit bytes.
-func openLoader(m host.Machine, sessions db.Sessions, limit int64, kind string) (l *loader, err error) {
+func openLoader(m host.Machine, sessions db.Backend, limit int64, kind string) (l *loader, err error) {
 	var loaded, tables int64
 	l = &loader{}
 	l.directSession, err = openDirect(dayEarlier{m}, sql.Local(sessions), func(st *db.Stmt) error {
@@ -87,7 +87,7 @@ func openLoader(m host.Machine, sessions db.Sessions, limit int64, kind string) 
 }
 
 // bulkLoad runs sql.init before a measured run.
-func (w *workload) bulkLoad(m host.Machine, sessions db.Sessions) error {
+func (w *workload) bulkLoad(m host.Machine, sessions db.Backend) error {
 	err := w.loadUpTo(m, sessions, sysmem.Available()/memoryPerByte)
 	if _, inFile := errors.AsType[*script.LineError](err); inFile && !causedByFault(err) {
 		return scenario.InputError{Err: err} // in data beyond what the preflight loads
@@ -95,7 +95,7 @@ func (w *workload) bulkLoad(m host.Machine, sessions db.Sessions) error {
 	return err
 }
 
-func (w *workload) loadUpTo(m host.Machine, sessions db.Sessions, limit int64) error {
+func (w *workload) loadUpTo(m host.Machine, sessions db.Backend, limit int64) error {
 	s, err := openLoader(m, sessions, limit, "this machine's memory")
 	if err != nil {
 		return err
@@ -110,7 +110,7 @@ func (w *workload) loadUpTo(m host.Machine, sessions db.Sessions, limit int64) e
 var outsideTransaction = regexp.MustCompile(`(?is)^(/\*.*?\*/\s*)*(begin|start|commit|end|vacuum)\b`)
 
 // loadDurably prepares a checked run, at each boot of a writer.
-func (w *workload) loadDurably(m host.Machine, sessions db.Sessions) error {
+func (w *workload) loadDurably(m host.Machine, sessions db.Backend) error {
 	s, err := openLoader(m, sessions, maxCheckedLoad, "a checked run; a study can load more")
 	if err != nil {
 		return err

@@ -71,7 +71,7 @@ func (w *workload) refuseIfUnsupported(err error, further ...string) error {
 }
 
 // onScratchDatabase runs f in a simulation of its own, with an empty database in memory.
-func onScratchDatabase(f func(host.Machine, db.Sessions) error) error {
+func onScratchDatabase(f func(host.Machine, db.Backend) error) error {
 	result := errors.New("trying the SQL files did not finish: a statement waits for ever")
 	var world *sim.World
 	world, err := sim.New(sim.Config{MaxEvents: 1 << 62, Machines: []sim.Machine{{Name: "m", Zone: "a"}},
@@ -107,7 +107,7 @@ type rehearsal struct {
 }
 
 // loadAndSurvey runs sql.init as the run will, and then tries the other files.
-func (r *rehearsal) loadAndSurvey(m host.Machine, database db.Sessions) error {
+func (r *rehearsal) loadAndSurvey(m host.Machine, database db.Backend) error {
 	if len(r.parseErrors) > 0 {
 		r.incomplete = true
 		return nil
@@ -130,7 +130,7 @@ func (r *rehearsal) loadAndSurvey(m host.Machine, database db.Sessions) error {
 }
 
 // surveyWithoutData finds the further blockers of a sql.init that failed or is too large.
-func (r *rehearsal) surveyWithoutData(m host.Machine, database db.Sessions) error {
+func (r *rehearsal) surveyWithoutData(m host.Machine, database db.Backend) error {
 	s, err := openDirect(m, sql.Local(database), func(*db.Stmt) error { return nil })
 	if err != nil {
 		return err
@@ -178,7 +178,7 @@ func (s directSession) execWithoutData(st script.Statement) (*pgwire.Result, err
 }
 
 // surveyClientFiles tries each statement of sql.script and sql.check once.
-func (r *rehearsal) surveyClientFiles(m host.Machine, database db.Sessions) error {
+func (r *rehearsal) surveyClientFiles(m host.Machine, database db.Backend) error {
 	s, err := openDirect(m, sql.Local(database), func(st *db.Stmt) error {
 		if st.Level == db.RepeatableRead && !r.env.Offers.Has(scenario.RepeatableRead) {
 			return db.Errorf(db.CodeNotSupported, "", "this design has no repeatable read")

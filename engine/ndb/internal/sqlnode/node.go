@@ -12,7 +12,7 @@ import (
 	"tornpage/engine/ndb/internal/transport"
 )
 
-// Node implements db.Backend and db.Sessions.
+// Node implements db.Backend.
 type Node struct {
 	m    host.Machine
 	cfg  *proto.Config
@@ -67,6 +67,9 @@ func (n *Node) Checkpoint() error { return n.newTransaction().awaitCheckpoint() 
 
 // Serving implements db.Backend.
 func (n *Node) Serving() bool { return true }
+
+// Vouch implements db.Backend. An SQL node holds no lease.
+func (n *Node) Vouch() bool { return true }
 
 // Receive implements transport.Handler.
 func (n *Node) Receive(from proto.NodeID, msg *proto.Message) {

@@ -35,16 +35,16 @@ const (
 
 func cancelled() error { return db.Errorf(db.CodeCancelled, "", "the statement was cancelled") }
 
-// NewSession implements db.Sessions.
+// NewSession implements db.Backend.
 func (n *Node) NewSession() db.Session { return &session{node: n, txn: n.newTransaction()} }
 
-// Cancel implements db.Canceler.
+// Cancel implements db.Session.
 func (s *session) Cancel() {
 	s.cancelled = true
 	s.Interrupt()
 }
 
-// Interrupt implements db.Interrupter.
+// Interrupt implements db.Session.
 func (s *session) Interrupt() {
 	if !s.txn.committing {
 		s.txn.fail(cancelled())

@@ -9,11 +9,8 @@ import (
 // Serving implements db.Backend.
 func (t *Tracker) Serving() bool { return t.backend.Serving() }
 
-// Vouch implements db.Voucher: it reports whether no other writer has taken over.
-func (t *Tracker) Vouch() bool {
-	voucher, ok := t.backend.(db.Voucher)
-	return !ok || voucher.Vouch()
-}
+// Vouch implements db.Backend: it reports whether no other writer has taken over.
+func (t *Tracker) Vouch() bool { return t.backend.Vouch() }
 
 // Do implements db.Backend.
 func (t *Tracker) Do(req *db.Request, resp *db.Response) {
@@ -30,9 +27,9 @@ func (t *Tracker) Do(req *db.Request, resp *db.Response) {
 	}
 }
 
-// NewSession implements db.Sessions, as the wrapped backend must.
+// NewSession implements db.Backend.
 func (t *Tracker) NewSession() db.Session {
-	return &session{Session: t.backend.(db.Sessions).NewSession(), tracker: t}
+	return &session{Session: t.backend.NewSession(), tracker: t}
 }
 
 // session collects the tables that a transaction writes. It sits below SQL, so it
@@ -95,18 +92,4 @@ func inDoubt(results *db.Results) bool {
 		}
 	}
 	return false
-}
-
-// Cancel implements db.Canceler.
-func (s *session) Cancel() {
-	if canceler, ok := s.Session.(db.Canceler); ok {
-		canceler.Cancel()
-	}
-}
-
-// Interrupt implements db.Interrupter.
-func (s *session) Interrupt() {
-	if interrupter, ok := s.Session.(db.Interrupter); ok {
-		interrupter.Interrupt()
-	}
 }

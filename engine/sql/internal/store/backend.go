@@ -4,7 +4,7 @@ package store
 
 import "tornpage/engine/db"
 
-// Backend is one session of the database. It may also be a db.Interrupter.
+// Backend is one session of the database.
 type Backend interface {
 	// Do executes a batch. The results are valid until the next call.
 	Do(batch *db.Batch) (*db.Results, error)
@@ -29,10 +29,4 @@ func (l *local) Do(batch *db.Batch) (*db.Results, error) {
 	l.results.Reset(0)
 	l.Execute(batch.Stmts, &l.results)
 	return &l.results, nil
-}
-
-func (l *local) Interrupt() {
-	if s, ok := l.Session.(db.Interrupter); ok {
-		s.Interrupt()
-	}
 }

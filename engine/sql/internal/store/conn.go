@@ -29,10 +29,10 @@ func NewConn(backend Backend) *Conn { return &Conn{backend: backend} }
 // Close closes the backend, which rolls back.
 func (c *Conn) Close() { c.backend.Close() }
 
-// Interrupt ends a lock wait, if the backend can.
+// Interrupt ends a lock wait, if the session is in this process.
 func (c *Conn) Interrupt() {
-	if backend, ok := c.backend.(db.Interrupter); ok {
-		backend.Interrupt()
+	if l, ok := c.backend.(*local); ok {
+		l.Interrupt()
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 	"tornpage/sim"
 )
 
-// Backend tracks the sessions of the backend that it wraps, which must be a db.Sessions.
+// Backend tracks the sessions of the backend that it wraps.
 type Backend struct {
 	db.Backend
 	World *sim.World
@@ -88,12 +88,6 @@ func (b *Backend) lockOwners() map[*txn.Owner]*session {
 	return owners
 }
 
-// Vouch implements db.Voucher.
-func (b *Backend) Vouch() bool {
-	voucher, ok := b.Backend.(db.Voucher)
-	return !ok || voucher.Vouch()
-}
-
 // Do implements db.Backend.
 func (b *Backend) Do(req *db.Request, resp *db.Response) {
 	s := &session{backend: b}
@@ -103,10 +97,10 @@ func (b *Backend) Do(req *db.Request, resp *db.Response) {
 	b.remove(s)
 }
 
-// NewSession implements db.Sessions.
+// NewSession implements db.Backend.
 func (b *Backend) NewSession() db.Session {
 	b.opened++
-	s := &session{Session: b.Backend.(db.Sessions).NewSession(), backend: b, id: b.opened}
+	s := &session{Session: b.Backend.NewSession(), backend: b, id: b.opened}
 	b.sessions = append(b.sessions, s)
 	return s
 }
@@ -170,16 +164,4 @@ func (s *session) Execute(stmts []db.Stmt, out *db.Results) {
 func (s *session) Close() {
 	s.Session.Close()
 	s.backend.remove(s)
-}
-
-func (s *session) Cancel() {
-	if inner, ok := s.Session.(db.Canceler); ok {
-		inner.Cancel()
-	}
-}
-
-func (s *session) Interrupt() {
-	if inner, ok := s.Session.(db.Interrupter); ok {
-		inner.Interrupt()
-	}
 }

@@ -92,17 +92,14 @@ func (c *Cluster) Serve(m host.Machine, backend db.Backend) {
 
 // Checked adds a check that a writer answers only while it holds its lease (rule F2).
 func (c *Cluster) Checked(instance string, backend db.Backend) db.Backend {
-	if writer, ok := backend.(writerBackend); ok && c.env.Mode == scenario.Checked {
-		return checkedBackend{writer, c, instance}
+	if c.env.Mode == scenario.Checked {
+		return checkedBackend{backend, c, instance}
 	}
 	return backend
 }
 
-type writerBackend interface {
-	db.Backend
-	db.Sessions
-	db.Voucher
-}
+// writerBackend is unexported, so embedded.As does not find the writer's optional methods through it.
+type writerBackend interface{ db.Backend }
 
 type checkedBackend struct {
 	writerBackend
@@ -110,7 +107,7 @@ type checkedBackend struct {
 	name    string
 }
 
-// Vouch implements db.Voucher.
+// Vouch implements db.Backend.
 func (b checkedBackend) Vouch() bool {
 	vouched := b.writerBackend.Vouch()
 	if vouched && !b.HoldsLease() {

@@ -51,7 +51,7 @@ func workload() scenario.Workload {
 	}
 }
 
-func (x mix) load(m host.Machine, _ db.Sessions) error {
+func (x mix) load(m host.Machine, _ db.Backend) error {
 	client, err := pgwire.Connect(m, m.Name(), pgwire.Port, pgwire.ClientConfig{})
 	if err != nil {
 		return err
