@@ -97,9 +97,25 @@ func (p *past) locate(to Target) (at wal.LSN, groups uint32, err error) {
 		if groups, grown, err = p.volume(at); err != nil || int(groups) <= len(p.groups) {
 			return at, groups, err
 		}
-		// The volume had grown by a group of which nothing is staged yet.
-		at = grown
+
+		// The volume had grown by a group of which nothing is staged yet, so the point lies before that.
+		// If a snapshot already has the growth, only the log behind an older one shows where it was.
+		if grown != 0 || !p.groups[0].discardBase(at) {
+			at = grown
+		}
 	}
+}
+
+// discardBase forgets the snapshot that a restore to at would build on, and all later ones.
+// It reports whether there was one.
+func (g *groupPast) discardBase(at wal.LSN) bool {
+	for i, s := range slices.Backward(g.snapshots) {
+		if s.At <= at {
+			g.snapshots = g.snapshots[:i]
+			return true
+		}
+	}
+	return false
 }
 
 // refuseGap returns ErrReach if a group's backup breaks off before at and resumes after it.
