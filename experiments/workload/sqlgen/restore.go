@@ -27,9 +27,6 @@ func (b lsnRecorder) NewSession() db.Session {
 	return &lsnSession{Session: b.Backend.NewSession(), recorder: b}
 }
 
-// Vouch implements db.Backend. It does not wait for a writer's lease, because that would change the runs of saved plans.
-func (b lsnRecorder) Vouch() bool { return true }
-
 // Observe implements pgwire.Observable, for a query cache.
 func (b lsnRecorder) Observe(params map[string]string, s *sql.Session) pgwire.Observer {
 	if inner, ok := b.Backend.(pgwire.Observable); ok {

@@ -98,18 +98,15 @@ func (c *Cluster) Checked(instance string, backend db.Backend) db.Backend {
 	return backend
 }
 
-// writerBackend is unexported, so embedded.As does not find the writer's optional methods through it.
-type writerBackend interface{ db.Backend }
-
 type checkedBackend struct {
-	writerBackend
+	db.Backend
 	cluster *Cluster
 	name    string
 }
 
 // Vouch implements db.Backend.
 func (b checkedBackend) Vouch() bool {
-	vouched := b.writerBackend.Vouch()
+	vouched := b.Backend.Vouch()
 	if vouched && !b.HoldsLease() {
 		b.cluster.checker.Fail("%s answered a client without a lease", b.name)
 	}
