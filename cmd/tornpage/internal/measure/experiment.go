@@ -2,7 +2,6 @@ package measure
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -149,14 +148,7 @@ func listStudies(a *app.App) error {
 // again is the command line that makes an experiment's report again. Files are not
 // part of it.
 func (f *StudyFlags) again(p compare.Experiment) string {
-	var b strings.Builder
-	b.WriteString("tornpage experiment " + p.Name + f.common())
-	for _, o := range f.only {
-		if o != p.Name { // of validate they are names
-			b.WriteString(" --only " + app.Quote(o))
-		}
-	}
-	return b.String()
+	return "tornpage experiment " + p.Name + f.common() + onlyFlags(f.job.Only)
 }
 
 // common are the flags that both commands have and that change what is

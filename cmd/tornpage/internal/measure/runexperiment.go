@@ -79,7 +79,7 @@ func runValidation(ctx context.Context, a *app.App, selected []compare.Experimen
 		return err
 	}
 	if ctx.Err() != nil {
-		e := r.interrupted("tornpage validate"+f.common()+f.named(), f)
+		e := r.interrupted("tornpage validate"+f.common()+onlyFlags(f.only), f)
 		if validate.Together(all) == validate.Missed {
 			e.Code = app.ExitViolation
 		}
@@ -88,9 +88,9 @@ func runValidation(ctx context.Context, a *app.App, selected []compare.Experimen
 	return judged(a, all, f)
 }
 
-// named are validate's --only flags.
-func (f *StudyFlags) named() (s string) {
-	for _, o := range f.only {
+// onlyFlags repeats --only, whose values are cases of an experiment, or the experiments of validate.
+func onlyFlags(values []string) (s string) {
+	for _, o := range values {
 		s += " --only " + app.Quote(o)
 	}
 	return s
@@ -109,7 +109,7 @@ func judged(a *app.App, all []validate.Result, f *StudyFlags) error {
 	case len(all) == 1:
 		a.Next("%s --html %s.html", f.again(all[0].Experiment), all[0].Name)
 	default:
-		a.Next("tornpage validate%s%s --html validate.html", f.common(), f.named())
+		a.Next("tornpage validate%s%s --html validate.html", f.common(), onlyFlags(f.only))
 	}
 	switch result {
 	case validate.Met:
